@@ -365,6 +365,7 @@ help:
 #: make check-resilience  compare the breaker with gobreaker, and measure a hedge
 #: make check-cache   race a million writes against the cache, also with Redis
 #: make check-nginx   run http behind nginx, and kill a handler under load
+#: make check-search  kill search and its database 100 times, and compare the index with a new one
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots

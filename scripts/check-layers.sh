@@ -165,7 +165,7 @@ for file in core/libcell/*/*.c; do
 done
 
 # A provider with an ordinary word for a name is found only where that word is a name.
-ordinary_words='cache secret validate'
+ordinary_words='cache search secret validate'
 for manifest in cells/*/*.cell; do
 	name=$(basename "$manifest" .cell)
 	grep -qx '\[macros\]' "$manifest" || continue

@@ -12,6 +12,7 @@ Installs the missing Debian packages, and says which:
   test-all    test, and what `make test-all` and `make lint` use
   bench   run, and what `make bench` compares with
   replicas    run, and what `make bench-replicas` compares with
+  search  run, and what `make bench-search` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
@@ -55,7 +56,7 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
 run="$run $llhttp libwslay-dev zlib1g-dev $curl ca-certificates tzdata"
-run="$run libhiredis-dev librdkafka-dev libnats-dev"
+run="$run libhiredis-dev librdkafka-dev libnats-dev libstemmer-dev libutf8proc-dev"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
@@ -99,6 +100,7 @@ run) wanted=$run ;;
 test) wanted="$run $test" ;;
 test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
+search) wanted="$run postgresql python3-xapian" ;;
 replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $llhttp $curl $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;

@@ -284,6 +284,12 @@ check-oidc: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/oidc.bats
 
+REAL_CHECKS += check-search
+.PHONY: check-search
+check-search: all $(TEST_TOOLS)
+	@O=$(O) SEARCH_KILLS=$(or $(KILLS),100) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/search_kills.bats
+
 check-patroni: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/patroni.bats

@@ -6,6 +6,7 @@
 #include "jobs.cell.h"
 #include "kv.cell.h"
 #include "nucleus.cell.h"
+#include "search.cell.h"
 #include "stream.cell.h"
 
 #include <cell/cell.h>
@@ -229,6 +230,26 @@ static void ask_stream(struct cell_call *call, struct sheet *sheet)
 	}
 }
 
+static void ask_search(struct cell_call *call, struct sheet *sheet)
+{
+	struct search_listing list;
+
+	if (search_list(call, &list) < 0)
+		return;
+	for (const struct search_index *i = list.indexes; i < list.indexes + list.n_indexes;
+	     i++) {
+		PUT(GAUGE, "search_ready", "0 while the index does not follow its table.",
+		    i->state == SEARCH_STATE_READY, LABELS(i->store, i->table), "store",
+		    "table");
+		PUT(GAUGE, "search_rows", "Rows in the index.", i->rows,
+		    LABELS(i->store, i->table), "store", "table");
+		PUT(COUNTER, "search_builds_total", "Times that the whole table was read.",
+		    i->builds, LABELS(i->store, i->table), "store", "table");
+		PUT(COUNTER, "search_searches_total", "Searches of the index.", i->searches,
+		    LABELS(i->store, i->table), "store", "table");
+	}
+}
+
 void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 {
 	static const struct {
@@ -239,6 +260,7 @@ void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 		{ "celldb", ask_celldb },   { "consensus", ask_consensus },
 		{ "gateway", ask_gateway }, { "jobs", ask_jobs },
 		{ "nucleus", ask_nucleus }, { "stream", ask_stream },
+		{ "search", ask_search },
 	};
 
 	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)

@@ -17,7 +17,7 @@ static bool starts_no_traces(const char *cell)
 		"auth",     "autoscaler", "celldb",  "codegen", "consensus", "coord",
 		"dht",      "egress",     "gateway", "log",     "macro",     "nucleus",
 		"postgres", "registry",   "secret",  "txn",     "telemetry", "validate",
-		"vivaldi",  "resilience", "test",
+		"vivaldi",  "resilience", "search",  "test",
 	};
 
 	return strings_have(cells, sizeof cells / sizeof *cells, cell);

@@ -6,7 +6,7 @@
 /* Draining these would close the front door, cut links or long jobs, or stop the node. */
 static const char *const running[] = { ".disabled", "auth",   "egress", "gateway", "http",
 				       "jobs",      "kafka",  "log",    "nats",    "nucleus",
-				       "postgres",  "secret", "vivaldi" };
+				       "postgres",  "search", "secret", "vivaldi" };
 
 enum treatment_cell treatment_of_cell(const char *cell)
 {
@@ -46,6 +46,7 @@ static const struct treatment files[] = {
 	{ "postgres/outbox.pause", TREAT_NEVER, NULL },
 	{ "registry/incoming", TREAT_NEVER, NULL },
 	{ "registry/trash", TREAT_NEVER, NULL },
+	{ "search/index", TREAT_NEVER, "the indexes, which are built again from the tables" },
 	{ "secret/*.sealed", 0, NULL },
 	{ "secret/master.key*", TREAT_KEY, "the master key, which opens all secrets" },
 	{ NULL, 0, NULL },

@@ -19,7 +19,8 @@ static const struct {
 	{ "Look",
 	  { "ps", "top", "dashboard", "health", "logs", "describe", "spy", "trace",
 	    "doctor" } },
-	{ "Use", { "call", "generate", "registry", "http", "auth", "egress", "secret", "cache" } },
+	{ "Use",
+	  { "call", "generate", "registry", "http", "auth", "egress", "secret", "cache" } },
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "mesh", "nucleus", "vivaldi",
 	    "dht" } },
@@ -27,8 +28,8 @@ static const struct {
 	  { "deploy", "scale", "swap", "restart", "rollout", "drain", "autoscaler" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "Keep and measure",
-	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres",
-	    "kafka", "nats", "telemetry" } },
+	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres", "kafka",
+	    "nats", "search", "telemetry" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

@@ -1,0 +1,220 @@
+/*
+ * From words to terms. A word stands for its stem. If no row has that, it stands for the
+ * nearest words that rows do have. A prefix also stands for all that begin so.
+ *
+ * Tokens have only letters, digits and marks. So none can end its quotes in an expression.
+ */
+#include "query.h"
+#include "typo.h"
+#include "words.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+#include <math.h>
+
+/* The share of a term that is not what was typed. */
+#define GUESS_WEIGHT 0.8
+/* Words of one text that are looked up for typos, and the guesses for one word. */
+#define TYPO_WORDS_MAX 8
+#define GUESSES_MAX    12
+/* Behind all text in the order of bytes. */
+#define LAST_CHARACTER "\xf4\x8f\xbf\xbf"
+
+struct expanding {
+	struct query *query;
+	struct copy *copy;
+	struct cell_call *call;
+	size_t n_counted; /* terms that know their rows */
+};
+
+static void term_put(struct strbuf *to, const struct engine *engine, const struct term *term)
+{
+	strbuf_put(to, "%s%s%s%s", engine->quote, term->text, engine->quote,
+		   term->is_prefix ? engine->prefix : "");
+}
+
+static int term_add(struct expanding *e, struct term term)
+{
+	struct query *query = e->query;
+	size_t n_own = 0;
+
+	for (size_t i = 0; i < query->n_terms; i++) {
+		const struct term *other = &query->terms[i];
+
+		if (other->word == term.word && other->is_prefix == term.is_prefix &&
+		    strcmp(other->text, term.text) == 0)
+			return 0;
+		n_own += other->word == term.word;
+	}
+	if (n_own > GUESSES_MAX || query->n_terms == QUERY_TERMS_MAX)
+		return 0;
+	term.text = cell_arena_strdup(cell_arena(e->call), term.text);
+	query->terms[query->n_terms] = term;
+	query->n_terms += term.text != NULL;
+	return term.text ? 0 : no_memory(cell_error_slot(e->call), "a search");
+}
+
+/* Count the rows of the new terms, and drop those that have none. */
+static int terms_count(struct expanding *e)
+{
+	struct query *query = e->query;
+	const size_t first = e->n_counted, n = query->n_terms - first;
+	struct sql sql = sql_new(e->copy, e->call);
+	struct answer counts = { 0 };
+	int r;
+
+	for (size_t i = 0; i < n; i++) {
+		struct strbuf one = strbuf_new(cell_arena(e->call));
+
+		term_put(&one, e->copy->engine, &query->terms[first + i]);
+		sql_put(&sql, i ? ", " : "SELECT ");
+		sql_put(&sql, "(SELECT CAST(count(*) AS text)");
+		e->copy->engine->put_match(&sql, strbuf_text(&one), false);
+		sql_put(&sql, ")");
+	}
+	r = n ? sql_ask(&sql, e->copy, e->call, n, &counts) : 0;
+	for (size_t i = 0; r == 0 && i < n && i < counts.n_texts; i++) {
+		struct term *term = &query->terms[first + i];
+
+		term->n_rows = strtoull(counts.texts[i], NULL, 10);
+		if (term->n_rows)
+			query->terms[e->n_counted++] = *term;
+	}
+	query->n_terms = e->n_counted;
+	return r;
+}
+
+/* Of the most frequent term of WORD; 0 if it has none. */
+static uint64_t word_rows(const struct query *query, size_t word)
+{
+	uint64_t most = 0;
+
+	for (size_t i = 0; i < query->n_terms; i++)
+		if (query->terms[i].word == word && query->terms[i].n_rows > most)
+			most = query->terms[i].n_rows;
+	return most;
+}
+
+/* "runn" begins no stem. But it begins the word "running", whose stem is "run". */
+static int prefix_add(struct expanding *e, size_t word)
+{
+	const char *typed = e->query->words[word].word;
+	struct sql sql = sql_new(e->copy, e->call);
+	struct answer words = { 0 };
+	char stem[WORD_MAX + 1];
+	int r = term_add(e, (struct term){ typed, word, true, .weight = GUESS_WEIGHT });
+
+	sql_put(&sql,
+		"SELECT word FROM @words WHERE word > ? AND word < ? ORDER BY 1 LIMIT 200",
+		typed, cell_arena_printf(cell_arena(e->call), "%s" LAST_CHARACTER, typed));
+	if (r == 0 && e->copy->layout->stemmer)
+		r = sql_ask(&sql, e->copy, e->call, 1, &words);
+	for (size_t i = 0; r == 0 && i < words.n_texts; i++) {
+		word_stem(e->copy->layout->stemmer, words.texts[i], stem);
+		if (!starts_with(stem, typed))
+			r = term_add(e, (struct term){ stem, word, false,
+						       .weight = GUESS_WEIGHT });
+	}
+	return r;
+}
+
+static int typos_add(struct expanding *e, size_t word, unsigned typos)
+{
+	const char *typed = e->query->words[word].word;
+	struct answer words = { 0 };
+	char stem[WORD_MAX + 1];
+	int r = e->copy->engine->near(e->copy, e->call, typed, typos, &words);
+
+	for (size_t i = 0; r == 0 && i < words.n_texts; i++)
+		if (typos_count(typed, words.texts[i], typos, &(size_t){ 0 }) == typos) {
+			word_stem(e->copy->layout->stemmer, words.texts[i], stem);
+			r = term_add(e, (struct term){ stem, word, false,
+						       .weight = pow(GUESS_WEIGHT, typos) });
+		}
+	return r ?: terms_count(e);
+}
+
+static int typos_mend(struct expanding *e)
+{
+	const struct query *query = e->query;
+	size_t n_mended = 0;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < query->n_words && n_mended < TYPO_WORDS_MAX; i++) {
+		const struct token *word = &query->words[i];
+		unsigned allowed = word->kind == TOKEN_WORD ? typos_allowed(word->word) : 0;
+
+		n_mended += allowed && !word_rows(query, i);
+		for (unsigned typos = 1; r == 0 && typos <= allowed && !word_rows(query, i);
+		     typos++)
+			r = typos_add(e, i, typos);
+	}
+	return r;
+}
+
+static int by_word(const void *a, const void *b)
+{
+	const struct term *left = a, *right = b;
+
+	return (left->word > right->word) - (left->word < right->word)
+		       ?: strcmp(left->text, right->text) ?: left->is_prefix - right->is_prefix;
+}
+
+/* All terms of a word get the rarity of the most frequent. Else a rare guess would win. */
+static void terms_weigh(struct query *query, const struct copy *copy)
+{
+	qsort(query->terms, query->n_terms, sizeof *query->terms, by_word);
+	for (size_t i = 0; i < query->n_terms; i++)
+		query->terms[i].weight *=
+			log(((double)copy->n_rows + 1) /
+			    ((double)word_rows(query, query->terms[i].word) + 0.5));
+	query->mean_terms = copy->n_terms ? (double)copy->n_terms / (double)copy->n_rows : 1;
+}
+
+static const char *expression_of(const struct query *query, const struct engine *engine,
+				 struct cell_arena *arena)
+{
+	const enum search_match match = query->in->match;
+	struct strbuf text = strbuf_new(arena);
+
+	strbuf_put(&text, "(");
+	for (size_t i = 0; i < query->n_terms; i++) {
+		const struct term *term = &query->terms[i];
+
+		if (i && match == SEARCH_MATCH_ALL && term->word != term[-1].word)
+			strbuf_put(&text, ")%s(", engine->all);
+		else if (i)
+			strbuf_put(&text, "%s",
+				   match == SEARCH_MATCH_PHRASE ? engine->next : engine->any);
+		term_put(&text, engine, term);
+	}
+	strbuf_put(&text, ")");
+	return strbuf_text(&text);
+}
+
+int query_expand(struct query *query, struct copy *copy, struct cell_call *call)
+{
+	const struct search_request *in = query->in;
+	struct expanding e = { query, copy, .call = call };
+	int r = 0;
+
+	query->terms =
+		cell_arena_alloc(cell_arena(call), QUERY_TERMS_MAX * sizeof *query->terms);
+	if (!query->terms)
+		return no_memory(cell_error_slot(call), "a search");
+	for (size_t i = 0; r == 0 && i < query->n_words; i++)
+		r = term_add(&e,
+			     (struct term){ query->words[i].term, i, false, .weight = 1 });
+	if (r == 0 && in->prefix && query->n_words)
+		r = prefix_add(&e, query->n_words - 1);
+	r = r ?: terms_count(&e);
+	if (r == 0 && !in->no_typos && in->match != SEARCH_MATCH_PHRASE)
+		r = typos_mend(&e);
+	for (size_t i = 0; in->match != SEARCH_MATCH_ANY && i < query->n_words; i++)
+		if (!word_rows(query, i))
+			query->n_terms = 0;
+	terms_weigh(query, copy);
+	query->expression = expression_of(query, copy->engine, cell_arena(call));
+	return r;
+}

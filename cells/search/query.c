@@ -1,0 +1,194 @@
+/* Reading a request, and its filters. Pure. expand.c finds its terms. */
+#include "query.h"
+
+#include "words.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+#define LIMIT_DEFAULT 20
+#define CRITERIA_MAX  128
+
+static const struct {
+	const char *sql;
+	bool holds[3]; /* if the row's value is less, equal or greater */
+} tests[] = {
+	[SEARCH_TEST_IS] = { "=", { false, true, false } },
+	[SEARCH_TEST_IS_NOT] = { "<>", { true, false, true } },
+	[SEARCH_TEST_BELOW] = { "<", { true, false, false } },
+	[SEARCH_TEST_AT_MOST] = { "<=", { true, true, false } },
+	[SEARCH_TEST_ABOVE] = { ">", { false, false, true } },
+	[SEARCH_TEST_AT_LEAST] = { ">=", { false, true, true } },
+};
+
+/* ---- words ---- */
+
+static int words_read(struct query *query, const struct layout *layout,
+		      struct cell_call *call)
+{
+	const struct search_request *in = query->in;
+	struct words words = { layout->stemmer, (const char *)in->text, .len = in->n_text };
+	bool is_phrase = in->match == SEARCH_MATCH_PHRASE;
+	struct token token, *to;
+
+	while (words_next(&words, &token)) {
+		const struct token *last =
+			query->n_words ? &query->words[query->n_words - 1] : NULL;
+
+		/* Pairs say more than their signs. A sign counts only if it stands alone. */
+		if (!is_phrase && token.kind == TOKEN_SIGN && last && last->end == token.end)
+			continue;
+		if (!is_phrase && token.kind == TOKEN_PAIR && last &&
+		    last->kind == TOKEN_SIGN)
+			to = &query->words[query->n_words - 1];
+		else if (query->n_words < QUERY_WORDS_MAX)
+			to = array_push(cell_arena(call), query->words, query->n_words);
+		else
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "the text has more than %d words",
+					   QUERY_WORDS_MAX);
+		if (!to)
+			return no_memory(cell_error_slot(call), "a search");
+		*to = token;
+	}
+	return 0;
+}
+
+/* Common words stay if there is no other. A prefix stays, since "the" may become "theory". */
+static void common_drop(struct query *query, const char *language)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < query->n_words; i++)
+		if (!word_is_common(language, query->words[i].word) ||
+		    (query->in->prefix && i + 1 == query->n_words))
+			query->words[n++] = query->words[i];
+	query->n_words = n ?: query->n_words;
+}
+
+/* ---- the request ---- */
+
+static int filter_find(const struct layout *layout, const char *member,
+		       struct cell_call *call)
+{
+	int i = layout_filter(layout, member);
+
+	return i >= 0 ? i
+		      : cell_refuse(call, CELL_INVALID_ARGUMENT,
+				    "table '%s' has no member '%.63s' with search::filter",
+				    layout->told.table, member);
+}
+
+static int criteria_read(struct query *query, const struct layout *layout,
+			 struct cell_call *call)
+{
+	const struct search_request *in = query->in;
+	int r = 0;
+
+	query->criteria = cell_arena_calloc(cell_arena(call), in->n_filters + 1,
+					    sizeof *query->criteria);
+	if (!query->criteria)
+		return no_memory(cell_error_slot(call), "a search");
+	for (size_t i = 0; r >= 0 && i < in->n_facets; i++)
+		r = filter_find(layout, in->facets[i], call);
+	for (size_t i = 0; r >= 0 && i < in->n_filters; i++) {
+		const struct search_filter *filter = &in->filters[i];
+		struct criterion *to = &query->criteria[i];
+
+		if ((unsigned)filter->test >= sizeof tests / sizeof *tests)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "no filter has the test %d", filter->test);
+		r = filter_find(layout, filter->member, call);
+		*to = (struct criterion){ .filter = (size_t)r, .test = filter->test };
+		if (r >= 0)
+			r = filter_parse(layout->filters[r], filter->value, cell_arena(call),
+					 &to->value, cell_error_slot(call));
+	}
+	return r < 0 ? r : 0;
+}
+
+static int limit_check(struct cell_call *call, const char *what, size_t is, size_t max)
+{
+	return is <= max ? 0
+			 : cell_refuse(call, CELL_INVALID_ARGUMENT, "%s is %zu, at most %zu",
+				       what, is, max);
+}
+
+int query_read(struct query *ret, const struct search_request *in,
+	       const struct layout *layout, struct cell_call *call)
+{
+	int r = limit_check(call, "the text's length", in->n_text, QUERY_TEXT_MAX)
+			?: limit_check(call, "the limit", in->limit, QUERY_LIMIT_MAX)
+			?: limit_check(call, "the offset", in->offset, QUERY_OFFSET_MAX)
+			?: limit_check(call, "the number of filters", in->n_filters, CRITERIA_MAX)
+			?: limit_check(call, "the number of facets", in->n_facets, FILTERS_MAX)
+			?: limit_check(call, "the match", (unsigned)in->match, SEARCH_MATCH_PHRASE);
+
+	if (r == 0 && in->prefix && in->match == SEARCH_MATCH_PHRASE)
+		r = cell_refuse(call, CELL_INVALID_ARGUMENT,
+				"a phrase cannot end in a prefix");
+	*ret = (struct query){ .in = in, .limit = in->limit ?: LIMIT_DEFAULT };
+	r = r ?: words_read(ret, layout, call) ?: criteria_read(ret, layout, call);
+	if (r == 0 && in->match != SEARCH_MATCH_PHRASE)
+		common_drop(ret, layout->told.language);
+	return r;
+}
+
+/* ---- filters ---- */
+
+/* Whether B may hold in place of A: each holds for itself, and so do all IS of a member. */
+static bool stands_for(const struct criterion *a, const struct criterion *b)
+{
+	return a == b || (a->filter == b->filter && a->test == SEARCH_TEST_IS &&
+			  b->test == SEARCH_TEST_IS);
+}
+
+void query_put_rows(const struct query *query, struct sql *sql, bool has_filters)
+{
+	const struct criterion *all = query->criteria, *end = all + query->in->n_filters;
+
+	sql->copy->engine->put_match(sql, query->expression, has_filters || all < end);
+	for (const struct criterion *a = all; a < end; a++) {
+		const struct criterion *b = all;
+
+		while (!stands_for(a, b))
+			b++;
+		if (b < a)
+			continue;
+		for (; b < end; b++)
+			if (stands_for(a, b)) {
+				strbuf_put(&sql->text, "%sf%zu %s ",
+					   a == b ? " AND (" : " OR ", b->filter,
+					   tests[b->test].sql);
+				sql_put(sql, "?", b->value);
+			}
+		sql_put(sql, ")");
+	}
+}
+
+bool query_admits(const struct query *query, const char *const *stored)
+{
+	const struct criterion *all = query->criteria, *end = all + query->in->n_filters;
+	bool holds = true;
+
+	for (const struct criterion *a = all; holds && a < end; a++) {
+		holds = false;
+		for (const struct criterion *b = all; stored[a->filter] && b < end; b++) {
+			int order = strcmp(stored[a->filter], b->value);
+
+			holds |= stands_for(a, b) &&
+				 tests[b->test].holds[(order >= 0) + (order > 0)];
+		}
+	}
+	return holds;
+}
+
+bool query_has(const struct query *query, const char *term)
+{
+	for (const struct term *t = query->terms; t < query->terms + query->n_terms; t++)
+		if (t->is_prefix ? starts_with(term, t->text) : strcmp(term, t->text) == 0)
+			return true;
+	return false;
+}

@@ -1,0 +1,54 @@
+/* A request as terms that the index has, each with its share of the score. */
+#pragma once
+
+#include "copy.h"
+
+#define QUERY_TEXT_MAX   4096
+#define QUERY_WORDS_MAX  128
+#define QUERY_TERMS_MAX  256
+#define QUERY_LIMIT_MAX  200
+#define QUERY_OFFSET_MAX 10000
+
+/* One way to read a word of the text. A row scores for the best way of each word. */
+struct term {
+	const char *text;
+	size_t word; /* which one; the terms of a word are neighbours */
+	bool is_prefix;
+	double weight;
+	uint64_t n_rows; /* that have it */
+};
+
+struct criterion {
+	size_t filter; /* of the layout */
+	enum search_test test;
+	const char *value; /* in its stored form */
+};
+
+/* It lives in the call. */
+struct query {
+	const struct search_request *in;
+	struct token *words;
+	size_t n_words;
+	struct term *terms;
+	size_t n_terms;
+	const char *expression;     /* of the terms, in the engine's language */
+	struct criterion *criteria; /* one for each filter of the request */
+	uint32_t limit;
+	double mean_terms; /* of a row */
+};
+
+/* Read IN for LAYOUT. Pure. CELL_INVALID_ARGUMENT says what is wrong. */
+int query_read(struct query *ret, const struct search_request *in,
+	       const struct layout *layout, struct cell_call *call);
+
+/* Give QUERY its terms, from what COPY has. Without any, no row matches. */
+int query_expand(struct query *query, struct copy *copy, struct cell_call *call);
+
+/* Add "FROM … WHERE …" for the rows that match the terms and the filters. */
+void query_put_rows(const struct query *query, struct sql *sql, bool has_filters);
+
+/* Whether a row passes the filters. STORED has its value for each filter of the layout. */
+bool query_admits(const struct query *query, const char *const *stored);
+
+/* Whether a row's TERM is one that QUERY looks for. */
+bool query_has(const struct query *query, const char *term);

@@ -1,0 +1,243 @@
+#include "words.h"
+
+#include <cell/internal/text.h>
+#include <libstemmer.h>
+#include <stdio.h>
+#include <utf8proc.h>
+
+/* Code points of a word while it is folded. Unicode turns one into at most 18. */
+#define CODES_MAX (WORD_MAX + 18)
+
+enum role { ROLE_SPACE, ROLE_LETTER, ROLE_DIGIT, ROLE_SIGN, ROLE_MARK };
+
+/* Scripts that are written without spaces, or that join particles to their words. */
+static bool is_sign(uint32_t code)
+{
+	static const uint32_t ranges[][2] = {
+		{ 0x0e00, 0x0eff },   /* Thai, Lao */
+		{ 0x1000, 0x109f },   /* Myanmar */
+		{ 0x1100, 0x11ff },   /* Hangul letters */
+		{ 0x1780, 0x17ff },   /* Khmer */
+		{ 0x2e80, 0x9fff },   /* kana, Han */
+		{ 0xac00, 0xd7ff },   /* Hangul syllables */
+		{ 0xf900, 0xfaff },   /* Han */
+		{ 0xff66, 0xffdc },   /* half-width forms */
+		{ 0x20000, 0x3ffff }, /* Han */
+	};
+
+	for (size_t i = 0; i < sizeof ranges / sizeof *ranges && code >= ranges[i][0]; i++)
+		if (code <= ranges[i][1])
+			return true;
+	return false;
+}
+
+static enum role role_of(uint32_t code)
+{
+	utf8proc_category_t is = utf8proc_category((utf8proc_int32_t)code);
+
+	/* Also the soft hyphen, the rest of a Hangul syllable, and half-width voice marks. */
+	if ((is >= UTF8PROC_CATEGORY_MN && is <= UTF8PROC_CATEGORY_ME) || code == 0xad ||
+	    (code >= 0x1160 && code <= 0x11ff) || code == 0xff9e || code == 0xff9f)
+		return ROLE_MARK;
+	if (is < UTF8PROC_CATEGORY_LU || is > UTF8PROC_CATEGORY_NO)
+		return ROLE_SPACE;
+	if (is_sign(code))
+		return ROLE_SIGN;
+	return is >= UTF8PROC_CATEGORY_ND ? ROLE_DIGIT : ROLE_LETTER;
+}
+
+/* Of the character at the cursor. */
+static enum role role_next(const struct words *words, size_t *ret_len)
+{
+	uint32_t code = 0;
+	size_t len = words->at < words->len ? utf8_read(words->text + words->at,
+							words->len - words->at, &code)
+					    : 0;
+
+	*ret_len = len ?: 1;
+	return len ? role_of(code) : ROLE_SPACE;
+}
+
+/* ---- folding ---- */
+
+/* Accents, and the vowel points of Hebrew and Arabic. The Cyrillic short i is a letter. */
+static bool is_accent(int32_t before, int32_t code)
+{
+	if (code >= 0x300 && code <= 0x36f)
+		return before != 0x438 || code != 0x306;
+	return code >= 0x591 && code <= 0x65f && role_of((uint32_t)code) == ROLE_MARK;
+}
+
+/* Latin letters whose stroke or ligature Unicode does not take apart. */
+static const char *plain_of(int32_t code)
+{
+	switch (code) {
+	case 0xe6: return "ae";
+	case 0xf0:
+	case 0x111: return "d";
+	case 0xf8: return "o";
+	case 0x131: return "i";
+	case 0x142: return "l";
+	case 0x153: return "oe";
+	default: return NULL;
+	}
+}
+
+static size_t codes_fold(const char *text, size_t len, int32_t codes[static CODES_MAX])
+{
+	size_t n = 0;
+
+	for (size_t at = 0; at < len && n < WORD_MAX;) {
+		int32_t parts[18];
+		uint32_t code = 0;
+		utf8proc_ssize_t n_parts;
+
+		at += utf8_read(text + at, len - at, &code) ?: 1;
+		n_parts = utf8proc_decompose_char((utf8proc_int32_t)code, parts, 18,
+						  UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT |
+							  UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
+						  &(int){ 0 });
+		for (utf8proc_ssize_t i = 0; i < n_parts && i < 18; i++)
+			if (role_of((uint32_t)parts[i]) != ROLE_SPACE &&
+			    !is_accent(n ? codes[n - 1] : 0, parts[i]))
+				codes[n++] = parts[i];
+	}
+	return (size_t)utf8proc_normalize_utf32(codes, (utf8proc_ssize_t)n, UTF8PROC_COMPOSE);
+}
+
+/* At most ROOM bytes, and a NUL. */
+static void fold(const char *text, size_t len, char *out, size_t room)
+{
+	int32_t codes[CODES_MAX];
+	size_t n = 0, n_codes;
+
+	for (; n < len && n < room && !(text[n] & 0x80); n++)
+		out[n] = (char)(text[n] | 0x20); /* digits have that bit */
+	out[n] = '\0';
+	if (n == len)
+		return;
+	n_codes = codes_fold(text, len, codes);
+	n = 0;
+	for (size_t i = 0; i < n_codes; i++) {
+		const char *plain = plain_of(codes[i]);
+		char bytes[4];
+		size_t size = plain ? strlen(plain) : utf8_put(bytes, (uint32_t)codes[i]);
+
+		if (n + size > room)
+			break;
+		memcpy(out + n, plain ?: bytes, size);
+		n += size;
+	}
+	out[n] = '\0';
+}
+
+void word_stem(struct sb_stemmer *stemmer, const char *word, char ret[static WORD_MAX + 1])
+{
+	const char *stem =
+		stemmer ? (const char *)sb_stemmer_stem(stemmer, (const sb_symbol *)word,
+							(int)strlen(word))
+			: NULL;
+	size_t len = stem ? (size_t)sb_stemmer_length(stemmer) : 0;
+
+	if (len == 0 || len > WORD_MAX) {
+		stem = word;
+		len = strlen(word);
+	}
+	memcpy(ret, stem, len);
+	ret[len] = '\0';
+}
+
+/* ---- cutting ---- */
+
+/* The next word or sign. Its word may be empty. */
+static bool piece_next(struct words *words, struct token *ret)
+{
+	enum role role;
+	size_t len;
+
+	while ((role = role_next(words, &len)) == ROLE_SPACE || role == ROLE_MARK) {
+		if (words->at >= words->len)
+			return false;
+		words->at += len;
+	}
+	ret->start = words->at;
+	ret->kind = role == ROLE_SIGN ? TOKEN_SIGN : TOKEN_WORD;
+	do {
+		if (role == ROLE_DIGIT)
+			ret->kind = TOKEN_CODE;
+		words->at += len;
+		role = role_next(words, &len);
+	} while (role == ROLE_MARK ||
+		 (ret->kind != TOKEN_SIGN && role != ROLE_SPACE && role != ROLE_SIGN));
+	ret->end = words->at;
+	fold(words->text + ret->start, ret->end - ret->start, ret->word,
+	     ret->kind == TOKEN_SIGN ? WORD_MAX / 2 : WORD_MAX);
+	return true;
+}
+
+bool words_next(struct words *words, struct token *ret)
+{
+	do {
+		if (!piece_next(words, ret))
+			return false;
+	} while (!*ret->word);
+	if (ret->kind == TOKEN_SIGN && !words->has_paired && *words->sign.word &&
+	    words->sign.end == ret->start) {
+		size_t len = strlen(words->sign.word);
+
+		words->at = ret->start; /* the sign comes again, behind its pair */
+		memmove(ret->word + len, ret->word, strlen(ret->word) + 1);
+		memcpy(ret->word, words->sign.word, len);
+		ret->start = words->sign.start;
+		ret->kind = TOKEN_PAIR;
+	}
+	words->has_paired = ret->kind == TOKEN_PAIR;
+	word_stem(ret->kind == TOKEN_WORD ? words->stemmer : NULL, ret->word, ret->term);
+	if (ret->kind == TOKEN_SIGN)
+		words->sign = *ret;
+	return true;
+}
+
+/* ---- languages ---- */
+
+bool word_is_common(const char *language, const char *word)
+{
+	static const char english[] =
+		" a about an and any are as at be been but by can could do does for from had has"
+		" have how i if in into is it its of on or s should so such than that the their"
+		" them then there these they this those to was were what when where which while"
+		" who why will with would ";
+	char spaced[WORD_MAX + 3];
+
+	(void)snprintf(spaced, sizeof spaced, " %s ", word);
+	return strcmp(language, "english") == 0 && strstr(english, spaced);
+}
+
+const char *language_name(size_t i)
+{
+	return i ? sb_stemmer_list()[i - 1] : "none";
+}
+
+bool language_is_known(const char *language)
+{
+	for (size_t i = 0; language_name(i); i++)
+		if (strcmp(language_name(i), language) == 0)
+			return true;
+	return false;
+}
+
+struct sb_stemmer *stemmer_new(const char *language)
+{
+	return sb_stemmer_new(language, "UTF_8");
+}
+
+void stemmer_free(struct sb_stemmer *stemmer)
+{
+	if (stemmer)
+		sb_stemmer_delete(stemmer);
+}
+
+const char *words_version(void)
+{
+	return utf8proc_unicode_version();
+}
