@@ -314,6 +314,11 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-replicas: $(BENCH_CONSENSUS)
 	$(BENCH_REPLICAS_RUN)
 
+.PHONY: bench-search
+bench-search: all
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh search)
+	O=$(O) tests/bench/search.sh $(if $(ROWS),-n $(ROWS)) $(if $(COLLECTION),-c '$(COLLECTION)')
+
 bench-queries: all
 	O=$(O) tests/bench/queries.sh
 
