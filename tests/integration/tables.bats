@@ -96,13 +96,13 @@ passes_its_tests() {
 
 @test "the shop is the same on PostgreSQL, by its attributes alone" {
 	postgres_start
-	for cell in postgres cache egress resilience; do
+	for cell in postgres cache egress resilience search; do
 		cell -q run $cell
 	done
 	example shop
 	export CFLAGS=-O2 LDFLAGS=-Wl,--strip-debug
 	# As its README says.
-	sed -i 's/\<db::/postgres::/g' shop.c
+	sed -i 's/\<db::/postgres::/g' shop.c reviews.c
 	sed -i 's/celldb/postgres/' shop.cell .cell/project
 	make CC=cellc >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	[ -z "$(grep -E 'warning|error:' "$dir/made")" ]

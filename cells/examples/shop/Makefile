@@ -22,7 +22,7 @@ $(O)/%.o: %.c
 	$(COMPILE) -MMD -MP -c -o $@ $<
 -include $(wildcard $(O)/*.d $(O)/tests/*.d)
 
-$(O)/shop: $(O)/shop.o $(O)/rates.o
+$(O)/shop: $(O)/shop.o $(O)/rates.o $(O)/reviews.o
 	$(CC) $(LDFLAGS) -o $@ $^ $(CELL)/lib/libcell-main.a $(CELL_LIBS)
 
 # cell::remote asks the running shop for its methods.

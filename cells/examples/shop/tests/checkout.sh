@@ -46,6 +46,12 @@ refused 'the cart is empty' checkout '{"customer": 1}'
 [ "$(stock tea)" = 7 ] || fail "what was refused took tea: $(stock tea)"
 [ "$(shop history '{"id": 1}' | grep -c product)" -eq 2 ] || fail "history: $(shop history '{"id": 1}')"
 
+# A search forgives a typo, and leaves out what has too few stars.
+shop create_review '{"product": "tea", "text": "Fresh and green", "stars": 5}' >/dev/null
+shop create_review '{"product": "pot", "text": "Green, but it leaks", "stars": 1}' >/dev/null
+said=$(shop find_reviews '{"text": "grene", "least_stars": 3}')
+case $said in *leaks*) fail "one star passed: $said" ;; *Fresh*) ;; *) fail "no review: $said" ;; esac
+
 # Who is still in a bill stays.
 refused 'line' delete_product '{"code": "tea"}'
 
