@@ -101,6 +101,7 @@ CELL_CPPFLAGS := -D_GNU_SOURCE -DCELL_VERSION='"$(VERSION)"' -Icore/include -I$(
 CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
 	-fstack-protector-strong $(WARNINGS)
 CELL_LDFLAGS := -Wl,--as-needed -Wl,-z,relro -Wl,-z,now
+DROP_UNUSED := -Wl,--gc-sections
 # Packed relocations make each program about 6 % smaller. glibc reads them from 2.36 on.
 PACKED_RELOCATIONS := $(shell $$($(CC) -print-prog-name=ld) --help 2>/dev/null | grep -q pack-relative-relocs && \
 	grep -qs GLIBC_ABI_DT_RELR "$$($(CC) -print-file-name=libc.so.6)" && echo -Wl,-z,pack-relative-relocs)
@@ -196,7 +197,7 @@ ALL_OBJECTS += $(2)
 $(1): $(2) $(3) | $(if $(filter $(LIBCELL_TWIN),$(3)),$(SHARED_LINKS))
 	@mkdir -p $$(@D)
 	$$(call say,LD,$$@) $$(CC) $$(CELL_CFLAGS) $$(CFLAGS) $$(CELL_LDFLAGS) $$(LDFLAGS) -o $$@ $(2) \
-		$(if $(filter $(O)/bin/% $(O)/cells/%,$(1)),$(if $(findstring -fuse-ld,$(CFLAGS) $(LDFLAGS)),,$(PACKED_RELOCATIONS))) \
+		$(if $(filter $(O)/bin/% $(O)/cells/%,$(1)),$(DROP_UNUSED) $(if $(findstring -fuse-ld,$(CFLAGS) $(LDFLAGS)),,$(PACKED_RELOCATIONS))) \
 		-Wl,--start-group $(3) -Wl,--end-group $(4) $$(call runpath,$$@,$$^) $$(LDLIBS)
 endef
 

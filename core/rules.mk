@@ -95,6 +95,8 @@ $(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
 		{ echo 'static const uint8_t marks_set[] = {'; \
 		od -An -v -tu1 $(@:.h=) | sed 's/[0-9][0-9]*/&,/g'; echo '};'; } >$@
 GENERATED_HEADERS += $(O)/gen/marks.set.h
+# Each program has its own copy of these, and calls few of their functions. The linker drops the rest.
+$(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
