@@ -11,6 +11,7 @@
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
 #   NAME_GENERATED  objects of generated code that only its daemon needs
+#   NAME_CLIENT_USES  cells whose run-time libraries its own calls, and so contains
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
 #   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_ARCHIVES, NAME_CMD_SOURCES    of its command:
 #                packages, libraries without one, archives, and files of the cell's own that it shares
@@ -45,7 +46,8 @@ $(foreach c,$(CELLS),$(eval $(call cell,$(c))))
 
 # Run-time libraries. Each has the stubs of its cell, unless libcell has them.
 client_objects = $(call objects,$(wildcard cells/$(1)/client/*.c)) \
-	$(filter $(O)/obj/gen/$(1).cell.o,$(PROTO_OBJECTS))
+	$(filter $(O)/obj/gen/$(1).cell.o,$(PROTO_OBJECTS)) \
+	$(foreach other,$($(1)_CLIENT_USES),$(call client_objects,$(other)))
 CLIENT_LIBS := $(CLIENTS:%=$(O)/lib/libcell-%.a)
 $(foreach c,$(CLIENTS),$(eval $(call archive,$(O)/lib/libcell-$(c).a,$(call client_objects,$(c)))))
 CLIENT_HEADERS := $(foreach c,$(CLIENTS),$(if $(wildcard cells/$(c)/client/$(c).h),$(O)/gen/cell/$(c).h))

@@ -254,6 +254,7 @@ int cell_table_get(struct cell_call *call, const struct cell_table *table, unsig
 	struct table_fetched fetched;
 	int r;
 
+	table = table_meant(call, table);
 	if (call_has_txn(call))
 		return table_txn_get(call, table, key, row, ret_row);
 	r = table_fetch(call, table, key, row, &fetched);
@@ -372,6 +373,7 @@ int table_write_now(struct cell_call *call, const struct cell_table *table,
 static int write_row(struct cell_call *call, const struct cell_table *table,
 		     enum table_write_kind kind, const void *row)
 {
+	table = table_meant(call, table);
 	if (call_has_txn(call))
 		return table_txn_write(call, table, kind, row);
 	return table_write_now(call, table, kind, row);
@@ -401,6 +403,7 @@ int cell_table_put_all(struct cell_call *call, const struct cell_table *table,
 	struct batch batch;
 	int r = 0;
 
+	table = table_meant(call, table);
 	if (n == 0)
 		return 0;
 	if (call_has_txn(call)) {

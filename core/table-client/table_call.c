@@ -74,6 +74,7 @@ static void call_tables_end(struct call_root *root)
 	table_txn_clear(tables);
 	table_turns_leave(root);
 	tables->ticket = NULL;
+	tables->redirected = NULL;
 	root->tables = NULL;
 	table_seen_clear(&tables->seen);
 	cell_arena_trim(&tables->arena);

@@ -234,8 +234,10 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 int cell_table_insert(struct cell_call *call, const struct cell_table *table, void *row)
 {
 	uint64_t wants = number_wants(table, row);
-	int r = insert(call, table, row, wants);
+	int r;
 
+	table = table_meant(call, table);
+	r = insert(call, table, row, wants);
 	/* Rows may have been imported with numbers that were taken here ahead. */
 	if (r != CELL_ALREADY_EXISTS || !wants || call_has_txn(call))
 		return r;

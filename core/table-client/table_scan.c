@@ -461,6 +461,7 @@ struct cell_cursor table_scan_open(struct cell_call *call, const struct cell_tab
 struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_table *table,
 				   const struct cell_scan *range)
 {
+	table = table_meant(call, table);
 	return table_scan_open(call, table, range, call->page);
 }
 
@@ -555,6 +556,7 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 	int64_t own = 0;
 	int r = fence_before_read(call, table->ref);
 
+	table = table_meant(call, table);
 	if (r < 0)
 		return r;
 	if (call_has_txn(call) && call->root->tables->is_broken)

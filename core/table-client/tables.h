@@ -169,6 +169,7 @@ struct call_tables {
 	struct ticket *ticket; /* of its turns at a leader; in the call's arena */
 	uint64_t retry_until_ns; /* of a transaction that has lost a race */
 	struct fenced *fenced; /* table_fence.h: innermost first */
+	const struct cell_table *redirected, *redirected_to; /* cell_table_redirect() */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
 
@@ -214,6 +215,16 @@ static inline bool call_has_txn(const struct cell_call *call)
 	const struct call_tables *tables = call->root->tables;
 
 	return tables && tables->txn.level;
+}
+
+/* The table that CALL uses in place of TABLE. */
+static inline const struct cell_table *table_meant(const struct cell_call *call,
+						   const struct cell_table *table)
+{
+	const struct call_tables *tables = call->root->tables;
+
+	return CELL_UNLIKELY(tables && tables->redirected == table) ? tables->redirected_to
+								    : table;
 }
 
 /* --- table_hash.c --- */

@@ -100,6 +100,7 @@ int cell_table_increment(struct cell_call *call, const struct cell_table *table,
 	struct cell_atomic atomic;
 	int err;
 
+	table = table_meant(call, table);
 	if (column >= table->n_columns || table->columns[column].kind < CELL_COLUMN_INT32 ||
 	    table->columns[column].kind > CELL_COLUMN_UINT64 ||
 	    table->columns[column].flags & CELL_COLUMN_REPEATED)

@@ -69,8 +69,8 @@ static int parts_collect(struct cell_call *call, struct stream_schema_file *file
 }
 
 /* Two encoded sets, one behind the other, are one set. */
-static int schema_add(struct cell_call *call, struct stream_topic *topic,
-		      const struct cell_message_type *type)
+int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
+		      size_t *ret_len, const uint8_t **ret_set)
 {
 	struct stream_schema_file file = { .name = "attributes.proto", .syntax = "proto3" };
 	const struct stream_schema schema = { 1, &file };
@@ -84,10 +84,8 @@ static int schema_add(struct cell_call *call, struct stream_topic *topic,
 	if (!bytes)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for a schema");
 	memcpy(bytes, set.at, set.len);
-	topic->type = type->name;
-	topic->schema = bytes;
-	topic->n_schema =
-		(size_t)(stream_schema_type.encode(&schema, bytes + set.len) - bytes);
+	*ret_set = bytes;
+	*ret_len = (size_t)(stream_schema_type.encode(&schema, bytes + set.len) - bytes);
 	return 0;
 }
 
@@ -99,7 +97,8 @@ static int declare(struct cell_call *call, const char *declared, size_t len,
 	int r = stream_topic_type.decode(&topic, (const uint8_t *)declared, len, 0,
 					 cell_arena(call), cell_error_slot(call));
 
-	return r ?: schema_add(call, &topic, type) ?: stream_declare(cell_to_default(call), &topic);
+	topic.type = type->name;
+	return r ?: cell_topic_schema(call, type, &topic.n_schema, &topic.schema) ?: stream_declare(cell_to_default(call), &topic);
 }
 
 /* ---- publishing ---- */

@@ -19,3 +19,7 @@ int cell_topic_publish(struct cell_call *call, const char *name, const char *dec
  */
 int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 		    const struct cell_message_type *type, const void *message);
+
+/* A FileDescriptorSet that has TYPE, a message of attributes. It lives in CALL. */
+int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
+		      size_t *ret_len, const uint8_t **ret_set);

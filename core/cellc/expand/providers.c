@@ -8,7 +8,7 @@
 #include "session.h"
 
 #include <cell/cell.h>
-#include <cell/internal/deliver.h>
+#include <cell/internal/implied.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -224,7 +224,7 @@ static bool is_in(const struct scan *scan, const char *ns)
 	for (size_t i = 0; i < scan->n_attributes; i++)
 		if (strcmp(scan->attributes[i].ns, ns) == 0 ||
 		    (strcmp(ns, "cell") == 0 &&
-		     macro_is_delivered(scan->attributes[i].ns, scan->attributes[i].name)))
+		     macro_implies(scan->attributes[i].ns, scan->attributes[i].name, NULL)))
 			return true;
 	return false;
 }

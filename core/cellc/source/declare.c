@@ -2,7 +2,7 @@
 
 #include "../util/vector.h"
 
-#include <cell/internal/deliver.h>
+#include <cell/internal/implied.h>
 #include <cell/internal/macrocheck.h>
 
 static const char *const prefixes[] = {
@@ -462,33 +462,34 @@ static void attributes_collect(struct builder *builder,
 	}
 }
 
-/* A subscriber or a job is a handler, also if it does not say so. */
-static void handler_imply(struct builder *builder, struct attribute_list *on)
+/* A subscriber is a handler, and an aggregate a message, also if it does not say so. */
+static void attribute_imply(struct builder *builder, struct attribute_list *on,
+			    const char *name)
 {
 	struct cell_arena *arena = builder->context->arena;
 	const struct attribute *cause = NULL;
-	struct attribute *handler;
+	struct attribute *implied;
 
 	for (size_t i = 0; i < builder->attributes.n; i++) {
 		const struct attribute *it = builder->attributes.items[i];
 
-		if (strcmp(it->ns, "cell") == 0 && strcmp(it->name, "handler") == 0)
+		if (strcmp(it->ns, "cell") == 0 && strcmp(it->name, name) == 0)
 			return;
-		if (macro_is_delivered(it->ns, it->name))
+		if (macro_implies(it->ns, it->name, name))
 			cause = it;
 	}
 	if (!cause)
 		return;
-	handler = memory_new(arena, 1, sizeof *handler);
-	*handler = *cause;
-	handler->ns = "cell";
-	handler->name = "handler";
-	handler->n_values = 0;
-	handler->implied_by = cause;
-	*VECTOR_ADD(arena, &builder->attributes) = handler;
+	implied = memory_new(arena, 1, sizeof *implied);
+	*implied = *cause;
+	implied->ns = "cell";
+	implied->name = name;
+	implied->n_values = 0;
+	implied->implied_by = cause;
+	*VECTOR_ADD(arena, &builder->attributes) = implied;
 	*VECTOR_ADD(arena, &builder->marks) = NULL;
 	*VECTOR_ADD(arena, &on->all) = (struct macro_attribute){
-		.id = (uint32_t)builder->attributes.n, .ns = "cell", .name = "handler"
+		.id = (uint32_t)builder->attributes.n, .ns = "cell", .name = name
 	};
 }
 
@@ -627,7 +628,9 @@ void declare_make(const struct declare_context *context,
 	/* First, so that their ids are the lowest. */
 	attributes_collect(&builder, source, start, &on);
 	if (declaration->place == MACRO_PLACE_FUNCTION)
-		handler_imply(&builder, &on);
+		attribute_imply(&builder, &on, "handler");
+	else if (declaration->place == MACRO_PLACE_STRUCT)
+		attribute_imply(&builder, &on, "message");
 	context_collect(&builder, &on, SIZE_MAX, &around);
 	declaration->type = type_add(&builder, source->type);
 	if (source->place == MACRO_PLACE_PROTOTYPE)

@@ -117,6 +117,20 @@ int cell_own_table_of(struct cell_call *call, const struct cell_own_table *own,
 		      const char *database, const char *store,
 		      const struct cell_table **ret_table);
 
+/*
+ * Create a second table with the columns and indexes of the program's TABLE, as
+ * "cell_next_NAME", unless it is there. *ret_shadow lives in CALL. Waits.
+ */
+int cell_table_shadow(struct cell_call *call, const struct cell_table *table,
+		      const struct cell_table **ret_shadow);
+
+/*
+ * From now on, CALL uses TO wherever it names TABLE, but in queries and watches. This
+ * replaces the last redirection; NULL only ends it. Returns 0 or -ENOMEM.
+ */
+int cell_table_redirect(struct cell_call *call, const struct cell_table *table,
+			const struct cell_table *to);
+
 #ifdef __cplusplus
 }
 #endif
