@@ -197,6 +197,10 @@ bench bench-check bench-programs bench-streams: $(BENCH_OUT)/streams_load
 bench-streams: all
 	$(BENCH_STREAMS_RUN) $(PARTS)
 
+.PHONY: bench-outbox
+bench-outbox: all
+	O=$(O) tests/bench/outbox.sh
+
 # cellc is measured with the cells of the same build.
 BENCH_CELLC := $(BENCH_NODE) $(patsubst %,$(O)/bin/%,cellc cell) \
 	$(foreach c,macro validate,$(O)/cells/$(c)/$(c) $(O)/cells/$(c)/$(c).cell)

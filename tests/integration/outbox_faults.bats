@@ -124,6 +124,15 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 	until_so 60 prints "1500 0" books
 }
 
+@test "entries and a key of format 1 go on" {
+	gunzip <"$BATS_TEST_DIRNAME/outbox/format-1.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	bank_start local
+	until_so 30 prints "18 0" books
+	[ "$(cell call ledger Count | jq -r .value)" = north ]
+	[ "$(cell call ledger Credit --key one '{"account": 2, "turn": 1, "cents": 7}' | jq -r .cents)" = 7 ]
+}
+
 rename_story() {
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'
