@@ -115,12 +115,24 @@ static bool is_news(enum macro_query_result_outcome outcome)
 	       outcome == MACRO_QUERY_RESULT_OUTCOME_CYCLE;
 }
 
+/* Optional wants of one key are alternatives, such as a table in either database. */
+static bool has_alternative(const struct macro_plan *plan, const struct macro_want *want)
+{
+	for (size_t i = plan->n_wants; want->optional && i-- && &plan->wants[i] != want;)
+		if (plan->wants[i].optional && strcmp(plan->wants[i].key, want->key) == 0)
+			return true;
+	return false;
+}
+
 static void say_missing(struct coordination *c, size_t part, const struct macro_want *want,
 			enum macro_query_result_outcome outcome, bool was_planned)
 {
 	struct coordination_part *state = &c->state[part];
 	bool is_error = !want->optional || (c->is_strict && is_news(outcome));
 
+	if (outcome == MACRO_QUERY_RESULT_OUTCOME_OFFLINE &&
+	    has_alternative(c->parts[part].plan, want))
+		return;
 	if (outcome == MACRO_QUERY_RESULT_OUTCOME_TIMEOUT ||
 	    outcome == MACRO_QUERY_RESULT_OUTCOME_OFFLINE)
 		state->is_degraded = true;
