@@ -20,7 +20,8 @@ int main(void)
 
 		if (!rest)
 			return 2;
-		if (zone_check(zone, &err) < 0 || cron_parse(&cron, text, &offset, &err) < 0) {
+		if (zone_check(zone, &err) < 0 ||
+		    cron_parse(&cron, text, &offset, &err) < 0) {
 			printf("error: %s\n", err.text);
 			continue;
 		}
