@@ -67,7 +67,8 @@ static struct cell_call *reach(struct group *group, struct cell_call *call)
 
 	if (r < 0)
 		return NULL;
-	return group->pool ? cell_pool_next(group->pool, call) : cell_to(call, cell, 0);
+	return group->pool && !group->skips_pool ? cell_pool_next(group->pool, call)
+						 : cell_to(call, cell, 0);
 }
 
 /* The topic or the group may have changed since the group's cell started. */
@@ -167,8 +168,21 @@ static void on_reply(void *event)
 	cell_event_set(event);
 }
 
+/* Whether the cell refuses every call, as one on another node may. No method has an empty
+ * name. */
+static bool refuses_all(struct cell_call *to, struct cell_ref *ref)
+{
+	const struct cell_error before = *cell_error(to);
+	struct cell_bytes reply;
+	int r = cell_invoke_bytes(to, ref, CELL_CHANNEL_DELIVER, "", NULL, 0, &reply.at,
+				  &reply.len);
+
+	*cell_error_slot(to) = before;
+	return r == CELL_PERMISSION_DENIED;
+}
+
 /* libcell must not repeat the call: we count the attempts. */
-static enum outcome send_once(const struct group *group, struct cell_call *to,
+static enum outcome send_once(struct group *group, struct cell_call *to,
 			      struct cell_bytes request)
 {
 	static struct cell_ref ref = { .cell = "" };
@@ -192,10 +206,12 @@ static enum outcome send_once(const struct group *group, struct cell_call *to,
 	waited = cell_event_wait(to, &replied);
 	was_lost = cell_future_was_lost(&future);
 	r = cell_future_take(&future, &out, &was_sent);
+	group->skips_pool = r == CELL_PERMISSION_DENIED && refuses_all(to, &ref);
 	if (r == 0)
 		return OUTCOME_DONE;
 	/* An old or a new version of the cell may lack the method. */
-	if (!was_sent || r == CELL_UNIMPLEMENTED || waited == CELL_CANCELLED)
+	if (!was_sent || group->skips_pool || r == CELL_UNIMPLEMENTED ||
+	    waited == CELL_CANCELLED)
 		return OUTCOME_UNREACHED;
 	if (waited < 0)
 		(void)cell_refuse(to, waited, "no answer within %u ms", timeout_ms);

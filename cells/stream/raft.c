@@ -225,9 +225,13 @@ static int topic_announce(struct raft *raft, struct cell_call *call, struct topi
 {
 	const char *name = cell_arena_printf(cell_arena(call), "topic %s", topic->name) ?: "";
 	struct cell_bytes value = { 0 };
+	struct stream_topic known = { 0 };
 	int r = raft->is_ready ? store_note(&raft->copy.store, call, name, &value) : 0;
 
-	if (r < 0 || (value.len && !topic->is_news))
+	if (r == 0 && value.len)
+		r = message_decode(cell_arena(call), &stream_topic_type, value, &known,
+				   cell_error_slot(call));
+	if (r < 0 || (value.len && !topic->is_news && (known.n_schema || !topic->type)))
 		return r;
 	topic->is_news = false;
 	value = message_encode(cell_arena(call), &stream_topic_type, &topic->declared);
@@ -284,10 +288,14 @@ static void sync_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (raft->must_sync && cell_sleep_ms(call, pause_ms) == 0 &&
 	       !cell_call_is_cancelled(call)) {
+		const uint64_t n_asked = raft->n_asked;
+
 		raft->must_sync = false;
 		raft->trouble = sync_once(raft, call) < 0 ? *cell_error(call)
 							  : (struct cell_error){ 0 };
 		raft->must_sync |= raft->trouble.code != 0;
+		raft->n_synced = n_asked;
+		condition_wake(&raft->copy.changed);
 		pause_ms = raft->trouble.code ? backoff_next(pause_ms, AGAIN_MS, RETRY_MAX_MS)
 					      : 0;
 		cell_rewind(call, mark);
@@ -300,8 +308,40 @@ void raft_sync(struct raft *raft)
 {
 	raft->must_sync =
 		raft->self->log == &raft->self->local.log; /* else a broker has all topics */
+	raft->n_asked++;
 	if (raft->must_sync && !raft->is_syncing)
 		raft->is_syncing = cell_spawn_task(raft->self->root, sync_task, raft) == 0;
+}
+
+static int sync_await(struct raft *raft, struct cell_call *call)
+{
+	const uint64_t n_asked = raft->n_asked;
+	int r = 0;
+
+	while (r == 0 && raft->is_syncing && raft->n_synced < n_asked)
+		r = condition_wait(&raft->copy.changed, call);
+	return r;
+}
+
+/* A message must not overtake the schema that says how to read it: not into the log... */
+static int append(struct log *log, struct cell_call *call, const char *name,
+		  struct stream_record *records, size_t n)
+{
+	struct raft *raft = raft_of(log);
+	const struct topic *topic = topic_find(raft->self, name);
+	int r = sync_await(raft, call);
+
+	if (r == 0 && topic && topic->is_news && topic->type && raft->trouble.code)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", raft->trouble.text);
+	return r ?: embedded_ops.append(log, call, name, records, n);
+}
+
+/* ...and not out of it. */
+static int records_read(struct log *log, struct cell_call *call,
+			const struct log_range *range, struct log_batch *ret_batch)
+{
+	return embedded_ops.read(log, call, range, ret_batch)
+		       ?: sync_await(raft_of(log), call);
 }
 
 const struct cell_error *raft_trouble(const struct raft *raft)
@@ -392,6 +432,8 @@ int raft_new(struct stream *self, struct cell_call *call)
 		return no_memory(cell_error_slot(call), "the replicated log");
 	raft->self = self;
 	raft->ops = embedded_ops;
+	raft->ops.append = append;
+	raft->ops.read = records_read;
 	raft->ops.claim = claim;
 	raft->copy.log = (struct log){ &raft->ops, "raft" };
 	raft->copy.catch_up = catch_up;

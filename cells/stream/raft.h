@@ -37,7 +37,8 @@ struct raft {
 		size_t n;
 	} awaited;
 	bool is_syncing, must_sync;
-	struct cell_error trouble; /* of the catalog */
+	uint64_t n_asked, n_synced; /* calls of raft_sync(), and those that had their round */
+	struct cell_error trouble;  /* of the catalog */
 };
 
 /* ---- raft.c ---- */

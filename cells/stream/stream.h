@@ -88,6 +88,7 @@ struct group {
 	/* deliver.c */
 	struct cell_pool *pool;
 	struct task_lock pooling;
+	bool skips_pool; /* another node has refused us, so start an instance here */
 	struct cell_timer *timer;
 	enum { FIT_UNKNOWN, FIT_SAME, FIT_RENUMBERED } fit;
 	unsigned n_running;

@@ -8,10 +8,13 @@ load "$CELL_TOP/tests/lib/consensus"
 
 setup() { compile_setup; }
 teardown() {
+	[ -n "$BATS_TEST_COMPLETED" ] || for n in "${!cores[@]}"; do mesh_on "$n" report; done
+	[ -n "$BATS_TEST_COMPLETED" ] || [ -z "${new:-}" ] || on_copy report
 	[ -z "${new:-}" ] || on_copy cell -q down || true
 	if [ ${#cores[@]} -gt 0 ]; then mesh_stop; else node_stop; fi
 }
 
+report() { cell health || true; cell stream lag || true; cell logs -n 8 stream || true; }
 on_copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$new "$@"; }
 topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[0] | "\(.log) \(.end)"')" = "$1" ]; }
 
@@ -26,7 +29,6 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 		until_so 60 mesh_on $n topic_is "raft 0"
 	done
 	build billing
-	cell -q stream drop orders billing
 	cell -q run "$shop"
 	mesh_on 1 cell -q run "$billing"
 	until_so 60 prints active mesh_on 1 lag .state
@@ -38,12 +40,18 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	run ! mesh_on 2 cell stream seek orders billing start
 	[[ $output == *"this node does not deliver"* ]]
 
+	# The instance on node 2 does not serve node 1. That is no attempt.
+	mesh_on 1 cell -q retire billing
+	place 21 1 3
+	until_so 60 prints 21 mesh_on 1 count_handled
+	[ "$(mesh_on 1 lag .failed)" = 0 ]
+
 	mesh_down 1
-	until_so 60 eval 'cell -q stream publish orders "{\"id\": 21}"'
-	until_so 60 eval '[[ $(mesh_on 2 handled) == 21* ]]'
+	until_so 60 eval 'cell -q stream publish orders "{\"id\": 22}"'
+	until_so 60 eval '[[ $(mesh_on 2 handled) == 22* ]]'
 	mesh_again 1
 	until_so 60 prints standby mesh_on 1 lag .state
-	[ "$(mesh_on 1 count_handled)" = 20 ]
+	[ "$(mesh_on 1 count_handled)" = 21 ]
 	mesh_on 1 in_order
 }
 
@@ -53,7 +61,7 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
 	until_so 60 mesh_on 1 topic_is "raft 0"
 	# The log forgets entries after twice 32 MiB.
-	yes "{\"a\": \"$(printf %900000s)\"}" | head -n 80 | cell stream publish orders
+	printf '{"a": "%900000s"}\n' $(seq 80) | cell stream publish orders
 	until_so 60 mesh_on 1 topic_is "raft 80"
 	mesh_on 1 cell -q disable stream
 	until_so 60 prints "" mesh_on 1 node_pids stream
@@ -78,6 +86,7 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	on_copy cell -q restore "$dir/node.tar"
 	on_copy cell -q init --name "copy$$"
 	on_copy cell -q up
+	on_copy cell -q deploy consensus
 	until_so 60 on_copy topic_is "raft 1"
 	on_copy cell stream publish orders '{"id": 2}'
 	[ "$(on_copy cell stream tail orders --json | jq .value.id | xargs)" = "1 2" ]
