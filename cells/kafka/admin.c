@@ -1,7 +1,6 @@
 /* Questions to the server: topics, their ends, and the positions of groups. */
 #include "driver.h"
 
-#include <cell/internal/thread.h>
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -5,6 +5,7 @@
 #include <cell/internal/broker.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/thread.h>
 #include <librdkafka/rdkafka.h>
 
 /* A topic must take a batch of this size, or one large record would fail its neighbours. */
@@ -27,6 +28,8 @@ struct broker_link {
 	struct task_lock asking; /* limits the threads */
 	struct list appends;
 	uintptr_t n_produced;
+	struct worker flusher;
+	bool must_flush;               /* under its lock */
 	char why[CELL_ERROR_TEXT_MAX]; /* the last error of a connection */
 };
 
@@ -38,6 +41,8 @@ void kafka_close(struct broker_link *link);
 /* NULL if it fails; CALL then has the error. */
 struct client *client_add(struct cell_call *call, struct broker_link *link,
 			  rd_kafka_type_t type);
+/* Send all records now. Never waits. */
+void kafka_flush(struct broker_link *link);
 /* A new queue that wakes the loop. */
 rd_kafka_queue_t *queue_new(struct broker_link *link, rd_kafka_t *kafka);
 

@@ -1,9 +1,9 @@
 /* The clients of librdkafka: their settings, their events and their end. */
 #include "driver.h"
 
-#include <cell/internal/thread.h>
 #include <stdio.h>
 
+#define LINGER_MS       5
 #define TEXT_OF(number) #number
 #define TEXT(number)    TEXT_OF(number)
 
@@ -21,8 +21,7 @@ static const char *const always[][2] = {
 	/* If one record timed out, the next could still arrive. The whole link ends instead.
 	 */
 	{ "message.timeout.ms", "0" },
-	/* The cell stream has made the batch already. */
-	{ "linger.ms", "0" },
+	{ "linger.ms", TEXT(LINGER_MS) },
 	{ "batch.size", TEXT(BATCH_BYTES) },
 	/* Java's clients choose the same partition for a key. */
 	{ "partitioner", "murmur2_random" },
@@ -111,6 +110,38 @@ static int conf_fill(struct cell_call *call, rd_kafka_conf_t *conf,
 		       ?: conf_set(call, conf, chosen, sizeof chosen / sizeof *chosen);
 }
 
+/*
+ * The cell stream has made the batch already. Without a linger, the library would send it in
+ * pieces, and the server would sync each. Only a flush ends the linger, and a flush blocks.
+ */
+static void *flusher_run(void *userdata)
+{
+	struct broker_link *link = userdata;
+	struct worker *flusher = &link->flusher;
+
+	pthread_mutex_lock(&flusher->lock);
+	while (!flusher->stops) {
+		if (!link->must_flush) {
+			pthread_cond_wait(&flusher->wake, &flusher->lock);
+			continue;
+		}
+		link->must_flush = false;
+		pthread_mutex_unlock(&flusher->lock);
+		(void)rd_kafka_flush(link->producer, LINGER_MS);
+		pthread_mutex_lock(&flusher->lock);
+	}
+	pthread_mutex_unlock(&flusher->lock);
+	return NULL;
+}
+
+void kafka_flush(struct broker_link *link)
+{
+	pthread_mutex_lock(&link->flusher.lock);
+	link->must_flush = true;
+	pthread_mutex_unlock(&link->flusher.lock);
+	pthread_cond_signal(&link->flusher.wake);
+}
+
 /* It blocks. */
 static int probe(void *producer)
 {
@@ -137,6 +168,7 @@ int kafka_connect(struct cell_call *call, struct broker *broker,
 	link->replicas = settings->replicas ? (int)settings->replicas : -1;
 	list_init(&link->clients);
 	list_init(&link->appends);
+	worker_init(&link->flusher);
 	*ret_link = link;
 	r = conf_fill(call, link->conf, settings);
 	if (r)
@@ -145,6 +177,8 @@ int kafka_connect(struct cell_call *call, struct broker *broker,
 	if (!client)
 		return CELL_UNAVAILABLE;
 	link->producer = client->kafka;
+	if (worker_start(&link->flusher, flusher_run, link))
+		return cell_refuse(call, CELL_UNAVAILABLE, "no thread");
 	r = thread_run(call, probe, link->producer);
 	kafka_poll(link);
 	return r ? cell_refuse(call, CELL_UNAVAILABLE, "%s",
@@ -186,6 +220,7 @@ void kafka_close(struct broker_link *link)
 {
 	struct client *client;
 
+	worker_deinit(&link->flusher);
 	if (link->producer)
 		(void)rd_kafka_purge(link->producer,
 				     RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);

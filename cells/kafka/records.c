@@ -99,6 +99,7 @@ int kafka_append(struct cell_call *call, struct broker_link *link,
 			receipt_refuse(link, &receipts[i], code);
 		err = broker_check(call, link->broker);
 	}
+	kafka_flush(link);
 	list_append(&link->appends, &append.node);
 	while (!err && append.n_waiting)
 		err = broker_wait(call, link->broker);

@@ -99,7 +99,7 @@ static void kafka_run(const char *address)
 	const char *settings[][2] = { { "bootstrap.servers", address },
 				      { "enable.idempotence", "true" },
 				      { "socket.nagle.disable", "true" },
-				      { "linger.ms", getenv("LINGER_MS") ?: "0" } };
+				      { "linger.ms", "0" } };
 	rd_kafka_conf_t *conf = rd_kafka_conf_new();
 	rd_kafka_t *kafka;
 	char why[256];
