@@ -111,16 +111,17 @@ static int time_ask(void *userdata)
 static int ask(struct cell_call *call, struct broker_link *link, int (*fn)(void *),
 	       struct question *question)
 {
-	int r = task_lock_take(&link->asking, call);
+	int r, err = task_lock_take(&link->asking, call);
 
-	if (r)
-		return r;
+	if (err)
+		return err;
 	question->kafka = link->producer;
-	r = thread_run(call, fn, question);
+	err = broker_check(call, link->broker);
+	r = err ? 0 : thread_run(call, fn, question);
 	task_lock_release(&link->asking);
 	if (r == RD_KAFKA_RESP_ERR__TIMED_OUT)
 		broker_break(link->broker, "the server does not answer");
-	return refusal(call, question->place->topic, r, NULL);
+	return err ?: refusal(call, question->place->topic, r, NULL);
 }
 
 int kafka_bounds(struct cell_call *call, struct broker_link *link,
@@ -256,7 +257,7 @@ int kafka_ensure(struct cell_call *call, struct broker_link *link,
 		err = topic_create(call, link, topic, retention);
 		/* The brokers learn of it a moment later. */
 		while (!err && ask(call, link, bounds_ask, &question))
-			err = cell_sleep_ms(call, 50);
+			err = broker_check(call, link->broker) ?: cell_sleep_ms(call, 50);
 	}
 	if (!err)
 		*ret_partitions = question.bounds.partitions;
@@ -265,7 +266,8 @@ int kafka_ensure(struct cell_call *call, struct broker_link *link,
 
 /* ---- positions: those of a consumer group that has no members ---- */
 
-static int group_judge(struct cell_call *call, const struct broker_place *place,
+static int group_judge(struct cell_call *call, struct broker_link *link,
+		       const struct broker_place *place,
 		       const rd_kafka_group_result_t *result, uint64_t *ret_offset)
 {
 	const rd_kafka_topic_partition_list_t *list =
@@ -282,6 +284,9 @@ static int group_judge(struct cell_call *call, const struct broker_place *place,
 			"kafka: another program is in the consumer group '%s'; stop it, "
 			"or give the subscriber another group",
 			place->group);
+	/* The library would go on asking the old one. */
+	if (code == RD_KAFKA_RESP_ERR_NOT_COORDINATOR)
+		broker_break(link->broker, "a consumer group has moved to another broker");
 	if (!code && ret_offset)
 		*ret_offset = first && first->offset > 0 ? (uint64_t)first->offset : 0;
 	return refusal(call, place->topic, code, NULL);
@@ -301,7 +306,7 @@ int kafka_position(struct cell_call *call, struct broker_link *link,
 	rd_kafka_ListConsumerGroupOffsets_destroy(wish);
 	rd_kafka_topic_partition_list_destroy(list);
 	return answer_wait(call, link, place->topic, queue, &event)
-		       ?: group_judge(call, place,
+		       ?: group_judge(call, link, place,
 				      *rd_kafka_ListConsumerGroupOffsets_result_groups(event,
 										       &n),
 				      ret_offset);
@@ -340,7 +345,7 @@ static int position_store(struct cell_call *call, struct broker_link *link,
 	rd_kafka_AlterConsumerGroupOffsets_destroy(wish);
 	rd_kafka_topic_partition_list_destroy(list);
 	return answer_wait(call, link, place->topic, queue, &event)
-		       ?: group_judge(call, place,
+		       ?: group_judge(call, link, place,
 				      *rd_kafka_AlterConsumerGroupOffsets_result_groups(event,
 											&n),
 				      NULL);

@@ -116,7 +116,7 @@ nats() { ./nats_client "$server_address" "$@"; }
 	ensure
 	put one
 	ask claim '"group": "g"'
-	ask commit '"group": "g", "offset": 1'
+	until_so 60 ask commit '"group": "g", "offset": 1'
 	reader=$(cell "$kind" --json | jq -r ".groups[] | select(.topic == \"$topic\" and .is_here) | .reader")
 	ask await_loss '"group": "g"' >/dev/null 3>&- &
 	waiter=$!
@@ -175,7 +175,7 @@ theirs_put() {
 		nats put asked "$2" cell-key "$1" ${3:+content-type "$3"}
 	else
 		printf %s "$2" >value
-		kcat -P -b "$server_address" -t asked -k "$1" ${3:+-H "content-type=$3"} value
+		kcat -P -X partitioner=murmur2_random -b "$server_address" -t asked -k "$1" ${3:+-H "content-type=$3"} value
 	fi
 }
 theirs_get() {
