@@ -195,6 +195,7 @@ theirs_get() {
 	theirs_put ada $'\xff\xff\xff' ''
 	theirs_put ada $'\x0a\x03ada\x12\x05proto' ''
 	cell -q stream publish asked '{"who": "ada", "text": "ours"}'
+	topic=answered until_so 60 ask get_bounds
 	theirs_get answered 3 | tr -d '\n\3\4\5\22' >got
 	[ "$(<got)" = "$(printf 'ada|application/x-protobuf|ada%s' json proto ours)" ]
 	[ "$(cell stream lag asked --json | jq '.groups[0].dead')" = 1 ]
