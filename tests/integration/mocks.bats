@@ -93,7 +93,10 @@ teardown() { [ -z "${server:-}" ] || kill "$server" 2>/dev/null || true; }
 @test "cell test records calls without their secrets, and a replay shows what differs" {
 	project_enter "$dir/taped" taped
 	echo '1.25' >rate.txt
-	python3 -u -m http.server --bind 127.0.0.1 0 >server.log 2>&1 3>&- &
+	python3 -u -c 'import http.server as h
+class Paged(h.SimpleHTTPRequestHandler):
+	def end_headers(self): self.send_header("Link", "</2>"); super().end_headers()
+h.test(Paged, port=0, bind="127.0.0.1")' >server.log 2>&1 3>&- &
 	server=$!
 	until_so 30 grep -q port server.log
 	port=$(sed -n 's/.* port \([0-9]*\) .*/\1/p' server.log)
@@ -109,6 +112,17 @@ teardown() { [ -z "${server:-}" ] || kill "$server" 2>/dev/null || true; }
 	file=tests/recordings/taped.json
 	run -1 grep -E 'sesame|4242-|987654' $file
 	[ "$(jq -r '.calls[0].request.card, .calls[2].reply.text' $file)" = $'(secret)\n1.25' ]
+	[ "$(jq -r '.calls[2].reply.headers[] | select(.name == "link").value' $file)" = '</2>' ]
+
+	# Only a run that passes replaces the file. The user's edits and other files stay.
+	sed -i 's/"450"/"(any)"/' $file
+	cp $file edited
+	echo '{}' >tests/recordings/mine.json
+	CHANGE=failure run -1 cell test --record -- -s
+	cmp $file edited
+	run -0 cell test --record -- -s
+	[ "$(jq -r '.calls[0].request.cents' $file)" = '(any)' ]
+	[ -e tests/recordings/mine.json ]
 	kill "$server"
 
 	# The node does not know this cell, so only a replay can do without it.
@@ -136,6 +150,8 @@ teardown() { [ -z "${server:-}" ] || kill "$server" 2>/dev/null || true; }
 	[[ $output == *'payment History has a stream'* ]]
 
 	mkdir old
+	run -1 replay nothing old
+	[[ $output == *'the file is missing or broken; run: cell test --record'* ]]
 	sed "s/PORT/$port/" "$BATS_TEST_DIRNAME/mocks/recording-1.json" >old/taped.json
 	run -0 replay nothing old
 	[ "$output" = "$said" ]

@@ -20,7 +20,7 @@ static bool is_among(const char *word, const char *const *words)
 	return word && *words;
 }
 
-/* Any other header may hold a credential. */
+/* Any other header may hold a credential. URLs are kept here as everywhere. */
 static bool is_plain_header(const char *name)
 {
 	static const char *const plain[] = {
@@ -30,9 +30,12 @@ static bool is_plain_header(const char *name)
 		"content-encoding",
 		"content-language",
 		"content-length",
+		"content-range",
 		"content-type",
 		"etag",
 		"last-modified",
+		"link",
+		"location",
 		"retry-after",
 		NULL,
 	};

@@ -11,7 +11,8 @@
 #include <unistd.h>
 
 static enum { OFF, RECORDING, REPLAYING } mode;
-static struct tape tape;
+static struct tape tape; /* from the project */
+static json_t *heard;    /* the entries of a new recording */
 static char name[NAME_MAX + 1], path[PATH_MAX];
 
 static int problem(struct cell_error *error)
@@ -61,6 +62,7 @@ static int record(struct cell_call *call, struct cell_outgoing *outgoing, json_t
 {
 	const int err = cell_outgoing_next(call, outgoing);
 	struct cell_error why = { 0 };
+	const json_t *earlier;
 
 	/* Whether the loser of a hedge was sent at all is a matter of luck. */
 	if (err == CELL_CANCELLED)
@@ -68,7 +70,11 @@ static int record(struct cell_call *call, struct cell_outgoing *outgoing, json_t
 	if (cell_test_entry_end(entry, call, outgoing, err, &why) < 0)
 		(void)problem(&why);
 	(void)pthread_mutex_lock(&cell_test_lock);
-	(void)json_array_append(tape.calls, entry);
+	/* The earlier request may have an "(any)" that the user wrote. */
+	earlier = cell_test_tape_take(&tape, entry, &why);
+	if (earlier)
+		(void)json_object_set(entry, "request", json_object_get(earlier, "request"));
+	(void)json_array_append(heard, entry);
 	(void)pthread_mutex_unlock(&cell_test_lock);
 	return err;
 }
@@ -83,6 +89,9 @@ static int replay(struct cell_call *call, struct cell_outgoing *outgoing, json_t
 	(void)pthread_mutex_lock(&cell_test_lock);
 	recorded = cell_test_tape_take(&tape, entry, &why);
 	(void)pthread_mutex_unlock(&cell_test_lock);
+	if (!tape.calls)
+		(void)cell_fail(&why, CELL_FAILED_PRECONDITION,
+				"the file is missing or broken; run: cell test --record");
 	if (!recorded) {
 		*error = why;
 		return problem(error);
@@ -124,7 +133,7 @@ CELL_LINK_HOOK(tape_link, tape_hook);
 
 /* --- the file -------------------------------------------------------------------------- */
 
-/* Each run of a program has its own file. `cell test` reads the marks that count them. */
+/* Each run of a program makes its own file at PATH, which `cell test` reads in the end. */
 static int name_choose(const char *marks, struct cell_error *error)
 {
 	int fd = -1;
@@ -141,14 +150,16 @@ static int name_choose(const char *marks, struct cell_error *error)
 }
 
 /* A run that made no call has no file. */
-static int tape_load(struct cell_error *error)
+static int tape_load(const char *folder, struct cell_error *error)
 {
+	char from[PATH_MAX];
 	json_error_t why;
 	json_t *file;
 
-	if (access(path, F_OK) < 0 && errno == ENOENT)
+	(void)snprintf(from, sizeof from, "%s/%s", folder, name);
+	if (access(from, F_OK) < 0 && errno == ENOENT)
 		return 0;
-	file = json_load_file(path, JSON_ALLOW_NUL, &why);
+	file = json_load_file(from, JSON_ALLOW_NUL, &why);
 	if (!file)
 		return cell_fail(error, CELL_INVALID_ARGUMENT, "line %d: %s", why.line,
 				 why.text);
@@ -164,7 +175,7 @@ static int tape_load(struct cell_error *error)
 
 static int tape_save(struct cell_error *error)
 {
-	json_t *file = json_pack("{s:i, s:O}", "version", TAPE_VERSION, "calls", tape.calls);
+	json_t *file = json_pack("{s:i, s:O}", "version", TAPE_VERSION, "calls", heard);
 	char temporary[sizeof path + 4];
 	FILE *out;
 	bool is_written;
@@ -190,12 +201,9 @@ void cell_test_tape_open(void)
 		return;
 	mode = to ? RECORDING : REPLAYING;
 	r = name_choose(marks, &error);
-	(void)snprintf(path, sizeof path, "%s/%s", to ?: from, name);
-	if (to)
-		tape.calls = json_array();
-	else if (r == 0)
-		r = tape_load(&error);
-	if (r < 0)
+	heard = to ? json_array() : NULL;
+	/* A new recording replaces a broken one. */
+	if (r < 0 || (tape_load(to ?: from, &error) < 0 && !to))
 		(void)problem(&error);
 }
 
@@ -203,9 +211,7 @@ void cell_test_tape_close(void)
 {
 	struct cell_error error;
 
-	if (mode == RECORDING && json_array_size(tape.calls) == 0)
-		(void)unlink(path);
-	else if (mode == RECORDING ? tape_save(&error) < 0
-				   : !cell_test_tape_is_done(&tape, &error))
+	if (mode == RECORDING ? json_array_size(heard) && tape_save(&error) < 0
+			      : !cell_test_tape_is_done(&tape, &error))
 		(void)problem(&error);
 }

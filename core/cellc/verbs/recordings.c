@@ -66,21 +66,52 @@ int recordings_begin(struct recordings *it, const char *node, struct cell_error 
 	return 0;
 }
 
+/* Put what the programs have recorded beside their node into the project. */
+static int runs_keep(const struct recordings *it, size_t *ret_n, struct cell_error *err)
+{
+	const char **names;
+	size_t n = 0, len;
+	char *text;
+	int r = folder_list(it->runs, "*.json", it->arena, &names, &n, err);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *to = must_printf(it->arena, RECORDINGS "/%s", names[i]);
+
+		r = path_read(must_printf(it->arena, "%s/%s", it->runs, names[i]), INT32_MAX,
+			      it->arena, &text, &len, err);
+		if (r == 0 && it->replays)
+			*ret_n += path_exists(to);
+		else if (r == 0 && len == 0) /* that run made no call */
+			(void)unlink(to);
+		else if (r == 0 && (r = path_write(to, text, len, err)) == 0)
+			++*ret_n;
+	}
+	return r;
+}
+
+/* The user may keep other files in that folder. */
+static bool is_recording(const char *path)
+{
+	json_t *file = json_load_file(path, JSON_ALLOW_NUL, NULL);
+	const bool is = json_object_get(file, "version") && json_object_get(file, "calls");
+
+	json_decref(file);
+	return is;
+}
+
 int recordings_end(const struct recordings *it, bool are_all, struct command *command)
 {
-	const char **names, *unused = NULL;
+	const char **names;
 	size_t n = 0, n_used = 0;
-	int r = it->runs ? folder_list(RECORDINGS, "*.json", it->arena, &names, &n,
-				       &command->error)
-			 : 0;
+	int r;
 
-	if (r < 0 || !it->runs)
+	if (!it->runs)
+		return 0;
+	r = runs_keep(it, &n_used, &command->error)
+		    ?: folder_list(RECORDINGS, "*.json", it->arena, &names, &n,
+				   &command->error);
+	if (r < 0)
 		return r;
-	for (size_t i = 0; i < n; i++)
-		if (path_exists(must_printf(it->arena, "%s/%s", it->runs, names[i]))) {
-			names[i] = NULL;
-			n_used++;
-		}
 	if (n_used == 0)
 		return command_fail(
 			command, CELL_UNKNOWN,
@@ -88,13 +119,17 @@ int recordings_end(const struct recordings *it, bool are_all, struct command *co
 			"and must call another cell itself",
 			it->records ? "recorded" : "replayed");
 	for (size_t i = 0; are_all && i < n; i++) {
-		unused = names[i] ? must_printf(it->arena, RECORDINGS "/%s", names[i]) : NULL;
-		if (unused && it->replays)
+		const char *path = must_printf(it->arena, RECORDINGS "/%s", names[i]);
+
+		if (path_exists(must_printf(it->arena, "%s/%s", it->runs, names[i])) ||
+		    !is_recording(path))
+			continue;
+		if (it->replays)
 			return command_fail(command, CELL_UNKNOWN,
 					    "no program replayed %s; run: cell test --record",
-					    unused);
-		if (unused && unlink(unused) == 0)
-			command_note(command, "removed %s: no program made it", unused);
+					    path);
+		if (unlink(path) == 0)
+			command_note(command, "removed %s: no program made it", path);
 	}
 	if (it->records)
 		command_note(command, "%zu recording%s in " RECORDINGS, n_used,

@@ -9,7 +9,7 @@
 
 struct recordings {
 	bool records, replays;
-	const char *runs; /* the folder in which each run of a test program leaves its name */
+	const char *runs; /* each run of a test program leaves its new recording here */
 	struct cell_arena *arena;
 };
 
@@ -21,7 +21,8 @@ int recordings_spare(const struct recordings *it, struct project *project,
 int recordings_begin(struct recordings *it, const char *node, struct cell_error *err);
 
 /*
- * The tests have passed. Fail if none had a recording. If ARE_ALL the tests, also remove the
- * recordings that are out of date, or fail for one that nobody has replayed.
+ * The tests have passed, so keep their recordings. Fail if none had one. If ARE_ALL the
+ * tests, also remove the recordings that are out of date, or fail for one that nobody has
+ * replayed.
  */
 int recordings_end(const struct recordings *it, bool are_all, struct command *command);

@@ -150,6 +150,8 @@ static int make_test(struct command *command, struct recordings *recordings,
 	if (r == 0)
 		r = step_make(is_all ? "test" : NULL, args, n + 1, ret_status,
 			      &command->error);
+	if (r == 0 && *ret_status && recordings->records)
+		command_note(command, "the tests failed, so " RECORDINGS " is as it was");
 	return r < 0 || *ret_status ? r : recordings_end(recordings, is_all, command);
 }
 

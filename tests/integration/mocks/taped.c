@@ -42,6 +42,8 @@ int main(void)
 	struct greeter_greeting greeting;
 
 	buy(call);
+	if (changes("failure"))
+		return 1;
 	fetch(call);
 	for (int n = changes("fewer") ? 0 : changes("more") ? 2 : 1; n > 0; n--)
 		if (greeter_greet(call, &(struct greeter_hello){ .name = "Ada" }, &greeting) == 0)
