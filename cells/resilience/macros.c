@@ -3,10 +3,12 @@
 #include "resilience.h"
 
 #include <cell/cell.h>
+#include <cell/internal/units.h>
 #include <ctype.h>
 #include <string.h>
 
-#define HOUR_MS 3600000
+#define HOUR_MS   3600000
+#define MAX_PAUSE "2s"
 
 /* A macro that is not on the declaration leaves its braces empty. */
 #define SETTINGS                                                                             \
@@ -51,9 +53,50 @@ static const char *fallback_of(struct cell_macro_work *work)
 	return it ? cell_macro_text(work, it, "function", NULL) : NULL;
 }
 
+/* An argument of IT, which may be NULL. 0 if it is no duration: the kit says so. */
+static uint64_t ns_of(struct cell_macro_work *work, const struct macro_attribute *it,
+		      const char *name, const char *fallback)
+{
+	uint64_t ns;
+
+	return it && cell_duration_parse(cell_macro_text(work, it, name, fallback), &ns) == 0
+		       ? ns
+		       : 0;
+}
+
+/* Why MINE would not do what it says; or NULL. */
+static const char *conflict_of(struct cell_macro_work *work,
+			       const struct macro_attribute *mine)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const uint64_t timeout_ns =
+		ns_of(work,
+		      cell_macro_find(request->attributes, request->n_attributes,
+				      "resilience", "timeout"),
+		      "after", "0");
+
+	if (strcmp(mine->name, "retry") == 0 &&
+	    ns_of(work, mine, "pause", "0") > ns_of(work, mine, "max_pause", MAX_PAUSE))
+		return "pause is longer than max_pause, which is " MAX_PAUSE " by default";
+	if (strcmp(mine->name, "bulkhead") == 0 && cell_macro_argument(work, mine, "queue") &&
+	    !ns_of(work, mine, "wait", "0"))
+		return "a queue needs a wait, such as wait = \"1s\"";
+	if (strcmp(mine->name, "hedge") == 0 && timeout_ns &&
+	    ns_of(work, mine, "after", "0") >= timeout_ns)
+		return "the timeout ends the call before the second attempt begins";
+	if (strcmp(mine->name, "fallback") == 0 && !is_client(work) &&
+	    strcmp(fallback_of(work), cell_macro_declaration(work)->name) == 0)
+		return "a function cannot be its own fallback";
+	return NULL;
+}
+
 static int plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		const void *)
 {
+	const char *conflict = conflict_of(work, mine);
+
+	if (conflict)
+		return cell_macro_refuse(work, mine, NULL, "%s", conflict);
 	if (!is_client(work))
 		return wrapper_plan(work, mine, layer_of(mine));
 	if (cell_macro_has(work, "cell", "remote"))
@@ -133,7 +176,8 @@ static const struct cell_kit_argument retry[] = {
 	  .doc = "how many more attempts may follow the first" },
 	{ TIME("pause"), .fallback = "25ms", .min = 1,
 	  .doc = "the longest wait before the first retry; it doubles each time" },
-	{ TIME("max_pause"), .fallback = "2s", .min = 1, .doc = "where the doubling ends" },
+	{ TIME("max_pause"), .fallback = MAX_PAUSE, .min = 1,
+	  .doc = "where the doubling ends" },
 	{ 0 },
 };
 

@@ -462,7 +462,8 @@ static void print_details(struct job *job, const struct schema *schema)
 		if (type && json_from_bytes(type, (const uint8_t *)detail->value, detail->len,
 					    0, "detail", &value, NULL) == 0)
 			text = out_json_text(value, false);
-		command_note(job->command, "detail %s: %s", detail->name,
+		command_note(job->command, "detail %s%s%s", detail->name,
+			     text || detail->len ? ": " : "",
 			     text ? text : in_base64(job, detail));
 		free(text);
 		json_decref(value);

@@ -24,7 +24,10 @@ setup() {
 	./functions hints
 }
 
-@test "retry repeats no effect, and nothing that was retried below" { ./functions effects layers; }
+@test "retry repeats no effect, and nothing that was retried below" {
+	run -0 ./functions effects layers
+	[ "$(grep -c 'event=no_retry name=put_then_get reason=effect' <<<"$output")" = 1 ]
+}
 
 @test "inside a transaction, a failed attempt's writes are taken back" { ./functions transactions; }
 
@@ -53,9 +56,12 @@ setup() {
 	# The budget also earns one retry in ten seconds.
 	[ "$output" -le $((360 + (SECONDS - began) / 10)) ]
 
+	grep -rq 'event=no_retry .*reason=budget' "$CELL_RUNDIR/log"
+
 	for _ in 1 2 3; do
 		run -4 cell call lower trip
 	done
+	grep -q 'detail cell.resilience.v1.Retried$' <<<"$output"
 	[[ $output == *'the breaker of trip is open'* ]]
 	run -0 cell top --once -n 50ms lower
 	grep -qE '^ +[0-9]+ lower +trip\(\) +open +0 +1 +1$' <<<"$output"
@@ -91,6 +97,11 @@ setup() {
 		[[resilience::retry(1)]] int f(struct cell_call *c, struct x_sink *out) { return !c + !out; }'
 	CELLC_FLAGS=--start refused 'with coord::once cannot run twice' \
 		'[[resilience::hedge("1s"), coord::once]] int f(struct cell_call *c) { return !c; }'
+	f='int f(struct cell_call *c) { return !c; }'
+	refused 'longer than max_pause' "[[resilience::retry(1, pause = \"5s\")]] $f"
+	refused 'a queue needs a wait' "[[resilience::bulkhead(1, queue = 5)]] $f"
+	refused 'before the second attempt' "[[resilience::hedge(\"2s\"), resilience::timeout(\"1s\")]] $f"
+	refused 'its own fallback' "[[resilience::fallback(f)]] $f"
 	refused 'it needs a client' '[[resilience::retry(1)]];'
 	cellc $flags -Wno-unused-function --features resilience=off -o plain layer.c $libs
 	nm layer | grep -q outgoing_hook

@@ -40,6 +40,8 @@ struct state {
 	const struct cell_resilience *policy;
 	struct circuit circuit;
 	struct budget retries, hedges;
+	/* Until then, the log has said why there was no retry. */
+	uint64_t effect_quiet_ns, budget_quiet_ns;
 	uint32_t n_running, n_waiting; /* in the bulkhead */
 	struct place *waiting;         /* the first in its queue */
 };

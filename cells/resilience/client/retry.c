@@ -13,6 +13,18 @@ struct retrying {
 	bool is_final;   /* nobody above shall retry either */
 };
 
+/* The source does not show these reasons, so the log does: each at most once a minute. */
+static bool decline(const struct retrying *it, const char *reason, uint64_t *quiet_until_ns,
+		    uint64_t now_ns)
+{
+	if (now_ns >= *quiet_until_ns) {
+		*quiet_until_ns = now_ns + 60000 * MS;
+		cell_log(CELL_LOG_INFO, "resilience", "no_retry", "name=%s reason=%s",
+			 it->policy->name, reason);
+	}
+	return false;
+}
+
 /* After a transient failure of LAST: whether to try again. If so, this has waited for it. */
 static bool pause_before(struct cell_call *call, struct retrying *it,
 			 const struct attempt *last, int err)
@@ -28,13 +40,15 @@ static bool pause_before(struct cell_call *call, struct retrying *it,
 		(void)budget_spend(&it->state->retries, now_ns);
 	it->is_final = it->n_made > 1 || last->hint_ms || last->was_retried ||
 		       cell_resilience_was_retried(call, err);
-	if (last->has_effect || last->was_retried || cell_resilience_was_retried(call, err) ||
+	if (last->was_retried || cell_resilience_was_retried(call, err) ||
 	    it->n_made > policy->retry.count || last->hint_ms > HINT_MAX_MS ||
 	    cell_call_is_cancelled(call) || ms * MS >= cell_call_left_ns(call))
 		return false;
+	if (last->has_effect)
+		return decline(it, "effect", &it->state->effect_quiet_ns, now_ns);
 	it->is_final = true;
 	if (!budget_spend(&it->state->retries, now_ns))
-		return false;
+		return decline(it, "budget", &it->state->budget_quiet_ns, now_ns);
 	if (is_in_transaction(call))
 		cell_txn_give_way(call);
 	return cell_sleep_ms(call, ms) == 0;
