@@ -16,6 +16,7 @@
 
 #define HASH_BYTES 16
 #define KEEP_S     (24 * INT64_C(3600))
+#define RECHECK_MS 5000
 /* Longer than that is for ever. */
 #define KEEP_MAX_S (KEEP_S * 365 * 100)
 
@@ -47,6 +48,7 @@ struct cell_inbox {
 	const struct cell_table *table; /* NULL: the call has no key */
 	struct inbox_row row;
 	int64_t keep_s;
+	bool is_found;             /* after a failure */
 	struct cell_atomic atomic; /* its `call` is NULL before the first run */
 	struct list node;          /* among the running ones */
 	struct condition ended;
@@ -156,9 +158,8 @@ static int inbox_open(struct cell_inbox *inbox)
 }
 
 /* Returns 0, an error, or INBOX_FOUND after it has given the stored reply. */
-static int reply_find(struct cell_inbox *inbox)
+static int reply_find(struct cell_inbox *inbox, struct cell_call *call)
 {
-	struct cell_call *call = inbox->call;
 	struct inbox_row found;
 	int r = cell_table_get(call, inbox->table, 0, &inbox->row, &found);
 
@@ -169,7 +170,8 @@ static int reply_find(struct cell_inbox *inbox)
 				   "this idempotency key was used for another request");
 	if (inbox->out)
 		r = inbox->method->out->decode(inbox->out, found.reply, found.n_reply, 0,
-					       cell_arena(call), cell_error_slot(call));
+					       cell_arena(inbox->call),
+					       cell_error_slot(call));
 	return r < 0 ? r : INBOX_FOUND;
 }
 
@@ -191,18 +193,12 @@ static int reply_store(struct cell_inbox *inbox)
 }
 
 /* The handler may have failed only because another instance has done the work meanwhile. */
-static int failure_recheck(struct cell_inbox *inbox, int status)
+static int failure_recheck(struct cell_call *apart, void *userdata)
 {
-	const struct cell_error error = *cell_error(inbox->call);
-	int r = reply_find(inbox);
+	struct cell_inbox *inbox = userdata;
 
-	if (r == INBOX_FOUND)
-		return 0;
-	/* An outer transaction has lost its race, and runs again. */
-	if (r == CELL_ABORTED && call_has_txn(inbox->call))
-		return r;
-	*cell_error_slot(inbox->call) = error;
-	return status;
+	inbox->is_found = reply_find(inbox, cell_within_ms(apart, RECHECK_MS)) == INBOX_FOUND;
+	return 0;
 }
 
 /* --- the wrapper ----------------------------------------------------------------------- */
@@ -226,7 +222,7 @@ static bool run_begin(struct cell_inbox *inbox, int *err)
 	if (inbox->out)
 		memset(inbox->out, 0, inbox->method->out->size);
 	if (r == 0 && inbox->table)
-		r = reply_find(inbox);
+		r = reply_find(inbox, inbox->call);
 	*err = r < 0 ? r : 0;
 	return r == 0;
 }
@@ -252,8 +248,10 @@ bool cell_inbox_next(struct cell_inbox *inbox, int *err)
 			return true;
 	if (!inbox->table)
 		return false;
-	if (*err < 0 && has_run)
-		*err = failure_recheck(inbox, *err);
+	/* In a call of its own, so that the handler's error keeps its details. */
+	if (*err < 0 && has_run && !cell_call_is_cancelled(inbox->call))
+		(void)cell_call_apart(inbox->call, failure_recheck, inbox);
+	*err = inbox->is_found ? 0 : *err;
 	list_unlink(&inbox->node);
 	condition_wake(&inbox->ended);
 	return false;

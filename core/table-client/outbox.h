@@ -36,6 +36,7 @@ struct outbox {
 	uint64_t backoff_ms;  /* not 0: it is held up, and only the timer starts it */
 	uint64_t renew_at_ns; /* 0: it has no lease */
 	size_t n_sent;        /* and not yet deleted */
+	char trouble[CELL_ERROR_TEXT_MAX + 32]; /* the lease tells it, until an entry goes */
 	struct outbox_id sent[OUTBOX_BATCH];
 };
 
@@ -55,12 +56,11 @@ void outbox_close(struct cell_call *call, struct outbox *outbox);
 /* outbox_lease.c */
 enum { OUTBOX_TAKEN = 1 };
 /*
- * Take the lease or renew it, for MS and a margin. TROUBLE is for the database's health.
+ * Take the lease or renew it, for MS and a margin.
  * Returns 0, an error, or OUTBOX_TAKEN: another instance has it, and *ret_ms is for how long.
  */
 int outbox_lease(struct cell_call *call, struct outbox *outbox,
-		 const struct cell_table *table, uint64_t ms, const char *trouble,
-		 uint64_t *ret_ms);
+		 const struct cell_table *table, uint64_t ms, uint64_t *ret_ms);
 /* The same, if that is due. */
 int outbox_lease_keep(struct cell_call *call, struct outbox *outbox,
 		      const struct cell_table *table, uint64_t *ret_ms);

@@ -35,8 +35,7 @@ static int lease_write(struct cell_call *call, const struct cell_table *table,
 }
 
 int outbox_lease(struct cell_call *call, struct outbox *outbox,
-		 const struct cell_table *table, uint64_t ms, const char *trouble,
-		 uint64_t *ret_ms)
+		 const struct cell_table *table, uint64_t ms, uint64_t *ret_ms)
 {
 	struct outbox_row mine = lease_key;
 	const uint64_t began_ns = cell_now_ns();
@@ -45,7 +44,7 @@ int outbox_lease(struct cell_call *call, struct outbox *outbox,
 
 	(void)snprintf(holder, sizeof holder, "%016" PRIx64, outbox->origin);
 	mine.cell = holder;
-	mine.error = trouble;
+	mine.error = outbox->trouble;
 	mine.until = (cell_time)(clock_us(CLOCK_REALTIME) + (ms + LEASE_MS) * 1000);
 	*ret_ms = RACE_MS;
 	r = cell_txn_end(call, r ?: lease_write(call, table, &mine, ret_ms));
@@ -61,7 +60,7 @@ int outbox_lease_keep(struct cell_call *call, struct outbox *outbox,
 {
 	return cell_now_ns() < outbox->renew_at_ns
 		       ? 0
-		       : outbox_lease(call, outbox, table, 0, "", ret_ms);
+		       : outbox_lease(call, outbox, table, 0, ret_ms);
 }
 
 static int deletion_add(struct cell_call *call, const struct cell_table *table,

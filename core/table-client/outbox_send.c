@@ -255,6 +255,8 @@ static int batch_send(struct round *round)
 			return r;
 		r = rows_send(round, row, max < round->n_rows - at ? max : round->n_rows - at,
 			      &n);
+		if (r == 0)
+			*outbox->trouble = '\0';
 		for (size_t i = 0; r == 0 && i < n; i++)
 			outbox->sent[outbox->n_sent++] =
 				(struct outbox_id){ row[i].at, row[i].origin, row[i].number };
@@ -303,6 +305,7 @@ static void round_back_off(struct round *round, int status)
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 	uint64_t ms;
 
+	(void)snprintf(outbox->trouble, sizeof outbox->trouble, "%s", trouble);
 	if (!outbox->backoff_ms)
 		cell_log(CELL_LOG_WARN, "outbox", "held_up", "reason=\"%s\"",
 			 cell_log_quote(quoted, sizeof quoted, trouble));
@@ -311,8 +314,7 @@ static void round_back_off(struct round *round, int status)
 	round->wait_ms = backoff_jitter(outbox->backoff_ms, cell_now_ns());
 	(void)outbox_delete_sent(round->call, outbox, round->table, false);
 	if (outbox->renew_at_ns)
-		(void)outbox_lease(round->call, outbox, round->table, round->wait_ms, trouble,
-				   &ms);
+		(void)outbox_lease(round->call, outbox, round->table, round->wait_ms, &ms);
 }
 
 /* --- the task -------------------------------------------------------------------------- */

@@ -167,5 +167,10 @@ rename_story() {
 	[ "$(post a 5 | jq -r .cents)" = 5 ]
 	[ "$(post a 5 | jq -r .cents)" = 5 ]
 	[ "$(post b 5 | jq -r .cents)" = 10 ]
+	# The handler's own refusal reaches the client, and is not stored.
+	cell call ledger SetMood '{"status": 9}'
+	[[ $(post c 13) == *"not on a Friday"* ]]
+	cell call ledger SetMood '{}'
+	[ "$(post c 13 | jq -r .cents)" = 23 ]
 	[ "$(post a 6 -o /dev/null -w '%{http_code}')" = 400 ]
 }

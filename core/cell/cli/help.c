@@ -27,6 +27,7 @@ static const struct {
 	{ "Deploy",
 	  { "deploy", "scale", "swap", "restart", "rollout", "drain", "autoscaler" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
+	{ "Work later", { "stream", "jobs", "events", "outbox" } },
 	{ "Keep and measure",
 	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres", "kafka",
 	    "nats", "search", "telemetry" } },
