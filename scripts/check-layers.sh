@@ -165,7 +165,7 @@ for file in core/libcell/*/*.c; do
 done
 
 # A provider with an ordinary word for a name is found only where that word is a name.
-ordinary_words='cache search secret validate'
+ordinary_words='cache events search secret validate'
 for manifest in cells/*/*.cell; do
 	name=$(basename "$manifest" .cell)
 	grep -qx '\[macros\]' "$manifest" || continue
@@ -176,9 +176,10 @@ for manifest in cells/*/*.cell; do
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these two.
 	case $name in macro | http) continue ;; esac
-	# A fence needs the namespace of the default database.
+	# A fence needs the namespace of the default database, and own tables choose a database.
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client | grep -vF '"celldb") == 0 ? "db"' |
+		grep -viE '^core/table-client/own[._].*(celldb|postgres)' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
 

@@ -141,7 +141,7 @@ static int running_enter(struct cell_inbox *inbox)
 
 /* --- rows ------------------------------------------------------------------------------ */
 
-/* Only `stream` and `jobs` say how long. A new version may decode their request otherwise. */
+/* Only a delivery says how long. A new version may decode their request otherwise. */
 static int inbox_open(struct cell_inbox *inbox)
 {
 	struct cell_call *call = inbox->call;
