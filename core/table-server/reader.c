@@ -141,7 +141,7 @@ static int snapshot(struct table_reader *reader, struct cell_call *call,
 
 	reader->position = (struct table_reader_position){ 0 };
 	r = reader->ops->on_reset(reader, call);
-	if (r == 0 && !reader->skips_snapshot) {
+	if (r == 0) {
 		struct cell_stream *stream =
 			table_tables_scan(cell_to(call, reader->cell, 0), &in).stream;
 		const struct table_rows *item;

@@ -43,7 +43,6 @@ struct table_reader {
 	const char *cell; /* "celldb" or "postgres" */
 	const char *store, *name;
 	const struct table_reader_ops *ops;
-	bool skips_snapshot; /* after on_reset, only changes come */
 	struct table_reader_position position;
 
 	/* The rest starts zeroed. These two may be read. */
