@@ -167,7 +167,9 @@ run apt-get install -q -y --no-install-recommends $missing
 # Debian starts these services, etcd without a password. The tests start their own, so stop new ones.
 for package in $missing; do
 	case $package in
-	etcd-server | pgbouncer | patroni | nginx | prometheus) service=${package%-server} ;;
+	etcd-server) service=etcd ;;
+	pgbouncer | patroni | nginx | prometheus | redis-server) service=$package ;;
+	nats-server) service=$package; [ -d /run/systemd/system ] || continue ;; # it has only a unit
 	*) continue ;;
 	esac
 	if [ -d /run/systemd/system ]; then
