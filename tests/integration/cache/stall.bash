@@ -33,7 +33,8 @@ cents_of() { cell call "${@:1:$#-2}" stall "${@: -2}" | jq -r '.cents // 0'; }
 # differs RUN [OPTION...] METHOD JSON
 differs() {
 	local now
-	now=$(run_of "${@:2}") && [ "$now" != "$1" ]
+	now=$(run_of "${@:2}") || return
+	[ "$now" != "$1" ]
 }
 # computed ID: how often, by the log
 computed() { cell logs -n 0 stall | grep -c "event=computes id=$1\$" || true; }
