@@ -64,6 +64,12 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 			"%s is due, but cannot start; run `cell run %s`, or if it is gone "
 			"`cell jobs forget %s`: %s",
 			job->name, job->program, job->program, job->failure.text);
+	else if (job->last.code == CELL_UNIMPLEMENTED)
+		(void)cell_fail(
+			out, code,
+			"the last run of %s has failed; restart %s, or if it has no jobs "
+			"any more, run `cell jobs forget %s`: %s",
+			job->name, job->program, job->program, job->last.text);
 	else if (job->last.code)
 		(void)cell_fail(out, code,
 				"the last run of %s has failed; `cell jobs run %s` "
@@ -79,10 +85,12 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		(void)cell_fail(out, code,
 				"%s has %" PRIu64
 				" %s %s; see `cell jobs list --state %s %s`, "
-				"then retry or cancel",
+				"then retry or cancel%s",
 				job->name, job->n_stuck,
 				kind == KIND_TASK ? "failed" : "paused", runs,
-				kind == KIND_TASK ? "failed" : "paused", job->name);
+				kind == KIND_TASK ? "failed" : "paused", job->name,
+				kind == KIND_TASK ? ""
+						  : "; --force skips an undo that fails");
 	else if (policy_is_schedule(&job->policy))
 		*out = job->book->all->mesh_trouble;
 	return out->code ? out->text : NULL;
@@ -97,11 +105,6 @@ static bool is_stuck(const struct run *run)
 
 static void on_ended(struct job *job, const struct run *run)
 {
-	struct waiter *waiter;
-
-	list_walk(waiter, &job->waiters, struct waiter, node)
-		if (strcmp(waiter->id, run->id) == 0)
-			cell_event_set(&waiter->event);
 	/* A workflow ends its own run, and still has to return. */
 	if (run->state == JOBS_STATE_CANCELLED && job->policy.kind != KIND_WORKFLOW)
 		flight_drop(job, run->token);
@@ -114,9 +117,14 @@ static void on_ended(struct job *job, const struct run *run)
 static void on_change(struct book *book, const struct run *before, const struct run *run)
 {
 	struct job *job = before || run ? book_job(book, (run ?: before)->job) : NULL;
+	struct waiter *waiter;
 
 	if (!job)
 		return;
+	if (run && run->state >= JOBS_STATE_PAUSED)
+		list_walk(waiter, &job->waiters, struct waiter, node)
+			if (strcmp(waiter->id, run->id) == 0)
+				cell_event_set(&waiter->event);
 	job->needs_count |=
 		is_stuck(before) || is_stuck(run) || job->policy.kind == KIND_GONE;
 	if (job->needs_count || policy_is_schedule(&job->policy) ||

@@ -47,14 +47,15 @@ static const struct opts_command show_verb = { .name = "show",
 static const struct opts_command run_table = {
 	.name = "run",
 	.summary = "start a run, and print its id",
-	.options = (const struct opts_option[]){ { 0, "id", OPTS_TEXT, AT(id), .value = "ID",
-						   .help = "its id (a new one)" },
-						 { 0, "delay", OPTS_DURATION, AT(delay_ns),
-						   .value = "TIME",
-						   .help = "start it so much later" },
-						 { 'w', "wait", OPTS_FLAG, AT(wait),
-						   .help = "wait for its end, and show it" },
-						 { 0 } },
+	.options =
+		(const struct opts_option[]){
+			{ 0, "id", OPTS_TEXT, AT(id), .value = "ID",
+			  .help = "its id; a job with `unique` needs it" },
+			{ 0, "delay", OPTS_DURATION, AT(delay_ns), .value = "TIME",
+			  .help = "start it so much later" },
+			{ 'w', "wait", OPTS_FLAG, AT(wait),
+			  .help = "wait for its end, and show it" },
+			{ 0 } },
 	.arguments = (const struct opts_argument[]){ { JOB },
 						     { "REQUEST", .help = "as JSON ({})",
 						       .is_optional = true },
@@ -322,7 +323,8 @@ static int run(struct command *command, const struct options *options)
 		return err;
 	if (options->wait)
 		return wait_and_show(command,
-				     &(struct jobs_query){ order.job, .id = started.id });
+				     &(struct jobs_query){ order.job, started.id,
+							   .state = JOBS_STATE_PAUSED });
 	if (command->is_json)
 		return command_json(command, show_value(&jobs_run_type, &started, NULL));
 	out_print(&command->out, OUT_PLAIN, "%s\n", started.id);
@@ -351,6 +353,24 @@ static int change(struct command *command, const struct options *options,
 	return err;
 }
 
+static int forget(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_job_list jobs;
+	int err = jobs_list(command_call(command), query, &jobs);
+	uint64_t n = 0;
+
+	for (size_t i = 0; !err && i < jobs.n_jobs; i++)
+		n += jobs.jobs[i].waiting + jobs.jobs[i].running + jobs.jobs[i].paused;
+	err = jobs_forget(command_call(command), query);
+	if (!err && n)
+		command_note(command,
+			     "warning: %s has %" PRIu64
+			     " unfinished %s; nothing runs until it "
+			     "starts with its jobs again",
+			     query->job, n, n == 1 ? "run" : "runs");
+	return err;
+}
+
 static int act(struct command *command, const struct options *options)
 {
 	const struct opts_command *verb = command->opts.command;
@@ -370,7 +390,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &retry_table || verb == &cancel_table)
 		return change(command, options, &query);
 	err = verb == &signal_table ? jobs_signal(command_call(command), &sending)
-				    : jobs_forget(command_call(command), &query);
+				    : forget(command, &query);
 	return !err && command->is_json ? command_json(command, json_object()) : err;
 }
 

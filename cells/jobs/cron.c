@@ -133,8 +133,19 @@ static bool has_a_day(const struct cron *cron)
 static int fields_read(struct parser *p, struct cron *cron)
 {
 	const char *starts[CRON_FIELDS];
+	const char *rest = p->at + strspn(p->at, BLANKS);
 	unsigned n_open_days = 0;
 
+	/* First, because a field for seconds makes the others wrong. */
+	for (unsigned i = 0; i < CRON_FIELDS; i++) {
+		rest += strcspn(rest, BLANKS);
+		rest += strspn(rest, BLANKS);
+	}
+	if (*rest) {
+		p->at = rest;
+		return refuse(p,
+			      "it has more than five fields; for seconds, use jobs::every");
+	}
 	for (unsigned i = 0; i < CRON_FIELDS; i++) {
 		int r;
 
@@ -146,10 +157,6 @@ static int fields_read(struct parser *p, struct cron *cron)
 		n_open_days += (i == CRON_DAY || i == CRON_WEEKDAY) && *starts[i] == '*' &&
 			       p->at == starts[i] + 1;
 	}
-	p->at += strspn(p->at, BLANKS);
-	if (*p->at)
-		return refuse(p,
-			      "it has more than five fields; for seconds, use jobs::every");
 	cron->is_either_day = !n_open_days;
 	p->at = starts[CRON_DAY];
 	return has_a_day(cron) ? 0

@@ -95,6 +95,7 @@ static int method_read(struct reader *reader, const char *service, const struct 
 		    ?: policy_read(&job.policy, &mark, reader->err);
 	if (r == 0) {
 		job.name = *mark.name ? mark.name : job.name;
+		job.unique = mark.unique;
 		job.has_own_tables = mark.own_tables;
 		r = job_check(reader, &job);
 	}
@@ -168,6 +169,14 @@ int declared_read(struct declared *ret, const struct ops_schema_report *report,
 	if (r == 0)
 		*ret = declared;
 	return r;
+}
+
+const struct declared_job *declared_find(const struct declared *declared, const char *method)
+{
+	for (size_t i = 0; i < declared->n_jobs; i++)
+		if (strcmp(declared->jobs[i].method, method) == 0)
+			return &declared->jobs[i];
+	return NULL;
 }
 
 const char *declared_shape(const struct declared *declared, const char *name)

@@ -15,6 +15,7 @@
 struct declared_job {
 	const char *name;
 	const char *method, *input_type, *output_type; /* full names */
+	const char *unique;                            /* or "" */
 	bool has_own_tables;
 	struct job_policy policy;
 };
@@ -33,6 +34,9 @@ bool declared_is_name(const char *text);
  */
 int declared_read(struct declared *ret, const struct ops_schema_report *report,
 		  struct cell_arena *arena, struct cell_error *err);
+
+/* The job with this METHOD, or NULL. */
+const struct declared_job *declared_find(const struct declared *declared, const char *method);
 
 /* The shape of the step NAME, or NULL. */
 const char *declared_shape(const struct declared *declared, const char *name);

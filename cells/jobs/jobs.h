@@ -131,6 +131,7 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 	      enum reading how, struct run **ret_runs, size_t *ret_n);
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
 	       uint64_t *ret_n);
+int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n);
 /* Record how the attempt TOKEN has ended, unless the run has gone on without it. */
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome);
@@ -152,6 +153,9 @@ void flight_drop(struct job *job, uint64_t token);
 
 /* CELL_FAILED_PRECONDITION if unfinished runs have passed a step that NOW lacks. */
 int passed_check(struct cell_call *call, struct book *book, const struct declared *now);
+/* The same if a job of OLD has unfinished runs, and takes another message in NOW. */
+int passed_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct declared *now);
 
 /* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
 int mesh_look(struct jobs *all, struct cell_call *call);

@@ -174,18 +174,12 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 /* A later run that succeeds mends a schedule. A workflow that fails has been undone. */
 static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
 {
-	uint64_t n = 0, sum = 0;
-	int err = 0;
+	const uint32_t state = kind == KIND_TASK ? JOBS_STATE_FAILED : JOBS_STATE_PAUSED;
+	uint64_t n = 0;
+	int err = kind == KIND_GONE ? runs_count_unfinished(call, job, &n)
+				    : runs_count(call, job, state, &n);
 
-	for (uint32_t state = JOBS_STATE_WAITING; !err && state <= JOBS_STATE_FAILED; state++)
-		if (kind == KIND_GONE ? state <= JOBS_STATE_PAUSED
-		    : kind == KIND_WORKFLOW
-			    ? state == JOBS_STATE_PAUSED
-			    : kind == KIND_TASK && state == JOBS_STATE_FAILED) {
-			err = runs_count(call, job, state, &n);
-			sum += n;
-		}
-	job->n_stuck = sum;
+	job->n_stuck = n;
 	return err;
 }
 
@@ -201,7 +195,9 @@ static int last_find(struct cell_call *call, struct job *job)
 				&n_done);
 	job->last.code = 0;
 	if (!err && n_failed && (!n_done || done->due < failed->due))
-		(void)cell_fail(&job->last, CELL_UNKNOWN, "%s", failed->error);
+		(void)cell_fail(&job->last,
+				cell_status_from_wire(failed->status) ?: CELL_UNKNOWN, "%s",
+				failed->error);
 	return err;
 }
 
@@ -214,9 +210,8 @@ int look(struct cell_call *call, void *userdata)
 
 	if (!err && (job->needs_count || job->last.code)) {
 		job->needs_count = false;
-		err = stuck_count(call, job, policy.kind)
-			      ?: policy_is_schedule(&policy) ? last_find(call, job)
-							     : 0;
+		err = policy_is_schedule(&policy) ? last_find(call, job)
+						  : stuck_count(call, job, policy.kind);
 		job->needs_count |= err != 0;
 	}
 	if (err || job->sweep_at > cell_time_now())

@@ -155,6 +155,7 @@ static int queue_check(struct cell_macro_work *work, const struct macro_attribut
 
 	(void)messages_find(work, to);
 	to->mark.own_tables = true;
+	to->mark.unique = cell_macro_text(work, mine, "unique", NULL);
 	to->mark.workflow = wrapper->order;
 	if (r < 0 || !to->mark.workflow)
 		return r;

@@ -1,5 +1,4 @@
-/* Whether a new version of a program still has the steps that its unfinished runs have
- * passed. */
+/* Whether a new version of a program fits the steps and requests of its unfinished runs. */
 #include "jobs.h"
 
 #include <cell/internal/array.h>
@@ -53,11 +52,11 @@ static int refuse(struct cell_call *call, const struct search *search,
 			"%" PRIu64 " unfinished %s of %s %s passed step '%s' as (%s), "
 			"and it is now (%s); keep it, and give the new step another name",
 			n, runs, job, have, first->step, first->shape, shape);
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "%" PRIu64
-			   " unfinished %s of %s %s passed step '%s', which is gone; "
-			   "keep it until then, or see `cell jobs list %s`",
-			   n, runs, job, have, first->step, job);
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"%" PRIu64 " unfinished %s of %s %s passed step '%s', which is gone; "
+		"keep it, give its successor name = \"%s\", or see `cell jobs list %s`",
+		n, runs, job, have, first->step, first->step, job);
 }
 
 /* It names the first step in the way, and counts the runs of one job that have passed it. */
@@ -98,4 +97,53 @@ int passed_check(struct cell_call *call, struct book *book, const struct declare
 	if (err || end || !search.n)
 		return err ?: end == CELL_NOT_FOUND ? 0 : end;
 	return runs_check(call, book, &search);
+}
+
+/* Without its package, which a program may rename. */
+static const char *request_of(const struct declared_job *job)
+{
+	const char *dot = strrchr(job->input_type, '.');
+
+	return dot ? dot + 1 : job->input_type;
+}
+
+static int request_check(struct cell_call *call, const struct job *job,
+			 const struct declared_job *old, const struct declared *now)
+{
+	for (size_t i = 0; i < now->n_jobs; i++) {
+		const struct declared_job *next = &now->jobs[i];
+		uint64_t n = 0;
+		int err;
+
+		if (strcmp(next->name, old->name) != 0 ||
+		    next->has_own_tables != old->has_own_tables ||
+		    strcmp(request_of(next), request_of(old)) == 0)
+			continue;
+		err = runs_count_unfinished(call, job, &n);
+		if (err || !n)
+			return err;
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s has %" PRIu64
+				   " unfinished %s with the request %s, and now "
+				   "takes %s; keep it, and give the new job another name",
+				   job->name, n, n == 1 ? "run" : "runs", request_of(old),
+				   request_of(next));
+	}
+	return 0;
+}
+
+int passed_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct declared *now)
+{
+	const struct declared_job *it;
+	struct book *book;
+	struct job *job;
+	int err = 0;
+
+	list_walk(book, &all->books, struct book, node)
+		list_walk(job, &book->jobs, struct job, node)
+			if (!err && strcmp(job->program, old->name) == 0 &&
+			    (it = declared_find(&old->declared, job->method)))
+				err = request_check(call, job, it, now);
+	return err;
 }

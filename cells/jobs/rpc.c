@@ -38,6 +38,7 @@ static int job_find(struct cell_call *call, struct jobs *all, const char *name,
 {
 	struct guess guess = { .word = name };
 	struct job *job, *found = NULL;
+	const char *whole = NULL; /* NAME lacks its program */
 	struct book *book;
 
 	list_walk(book, &all->books, struct book, node)
@@ -45,16 +46,18 @@ static int job_find(struct cell_call *call, struct jobs *all, const char *name,
 			if (!may_use(call, all, job))
 				continue;
 			guess_try(&guess, job->name);
+			if (*job->method && strcmp(strchr(job->name, '/') + 1, name) == 0)
+				whole = job->name;
 			if (strcmp(job->name, name) == 0 &&
 			    (!found || (job->policy.kind == KIND_GONE
 						? wants_left && job->n_stuck
 						: !(wants_left && found->n_stuck))))
 				found = job;
 		}
-	if (!found && guess.best)
+	if (!found && (whole || guess.best))
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "there is no job '%.100s'; did you mean '%s'?", name,
-				   guess.best);
+				   whole ?: guess.best);
 	if (!found)
 		return cell_refuse(
 			call, CELL_NOT_FOUND,
@@ -219,17 +222,15 @@ static void types_fill(const struct jobs *all, const struct job *job,
 		       struct jobs_details *out)
 {
 	const struct program *program = store_find(all, job->program);
+	const struct declared_job *it =
+		program ? declared_find(&program->declared, job->method) : NULL;
 
-	for (size_t i = 0; program && i < program->declared.n_jobs; i++) {
-		const struct declared_job *it = &program->declared.jobs[i];
-
-		if (strcmp(it->method, job->method) != 0)
-			continue;
-		out->input_type = it->input_type;
-		out->output_type = it->output_type;
-		out->schema = program->stored.schema->file_descriptor_set;
-		out->n_schema = program->stored.schema->n_file_descriptor_set;
-	}
+	if (!it)
+		return;
+	out->input_type = it->input_type;
+	out->output_type = it->output_type;
+	out->schema = program->stored.schema->file_descriptor_set;
+	out->n_schema = program->stored.schema->n_file_descriptor_set;
 }
 
 static int by_time(const void *a, const void *b)
@@ -287,7 +288,7 @@ static int wait_ended(struct cell_call *call, void *self, const struct jobs_quer
 	list_append(&job->waiters, &waiter.node);
 	while (!(err = cell_jobs_run_get(call, &job->book->tables, job->stored, in->id,
 					 &run)) &&
-	       !run_has_ended(&run)) {
+	       !run_has_ended(&run) && run.state != in->state) {
 		cell_idle_begin(call);
 		err = cell_event_wait(call, &waiter.event);
 		cell_idle_end(call);
@@ -302,6 +303,21 @@ static int wait_ended(struct cell_call *call, void *self, const struct jobs_quer
 
 /* ---- changing ---- */
 
+/* Only the program can make the id from a request. A random one would pass `unique` by. */
+static int id_may_lack(struct cell_call *call, const struct jobs *all, const struct job *job)
+{
+	const struct program *program = store_find(all, job->program);
+	const struct declared_job *it =
+		program ? declared_find(&program->declared, job->method) : NULL;
+
+	if (it && *it->unique)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"%s has unique = \"%s\"; give the run such an id with --id",
+			job->name, it->unique);
+	return 0;
+}
+
 static int start(struct cell_call *call, void *self, const struct jobs_order *in,
 		 struct jobs_run *out)
 {
@@ -313,6 +329,8 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 								"a delay has up to 100 years")
 						  : job_find_live(call, self, in->job, &job);
 
+	if (!err && !run.id)
+		err = id_may_lack(call, self, job);
 	if (err)
 		return err;
 	run.job = job->stored;

@@ -65,6 +65,20 @@ int runs_count(struct cell_call *call, const struct job *job, uint32_t state, ui
 	return cell_cursor_count(&cursor, ret_n);
 }
 
+int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n)
+{
+	uint64_t n = 0;
+	int err = book_tables(job->book, call);
+
+	*ret_n = 0;
+	for (uint32_t state = JOBS_STATE_WAITING; !err && state <= JOBS_STATE_PAUSED;
+	     state++) {
+		err = runs_count(call, job, state, &n);
+		*ret_n += n;
+	}
+	return err;
+}
+
 /* The arguments of a change, for cell_atomically(). */
 struct change {
 	struct job *job;

@@ -259,7 +259,8 @@ static int program_renew(struct jobs *all, struct cell_call *call, struct progra
 	int err = body.at && old.at ? program_decode(&next, body, cell_error_slot(call))
 				    : no_memory(cell_error_slot(call), "a schema");
 
-	err = err ?: next_check(all, call, program, &next);
+	err = err ?: next_check(all, call, program, &next)
+		  ?: passed_check_requests(call, all, program, &next.declared);
 	if (!err && (body.len != old.len || memcmp(body.at, old.at, old.len) != 0))
 		err = file_write(all, call, program->name, body);
 	cell_arena_deinit(err ? &next.arena : &program->arena);

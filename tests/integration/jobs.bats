@@ -31,6 +31,10 @@ teardown() { node_stop; }
 	[ "$(counted mail '[.waiting, .done] | @csv')" = 1,1 ]
 	cell call shop Post '{"id": 3}'
 	until_so 60 prints "post mail post mail" diary 3
+	run -2 cell jobs run shop/mail '{"id": 2}'
+	[[ $output == *'unique = "mail-{id}"'*--id* ]]
+	run -3 cell jobs run mail
+	[[ $output == *"did you mean 'shop/mail'"* ]]
 	run ! cell call shop Mail '{"id": 4}'
 	[[ $output == *"only the cell jobs calls"* ]]
 }

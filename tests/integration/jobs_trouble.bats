@@ -10,8 +10,13 @@ load "$CELL_TOP/tests/lib/postgres"
 setup_file() {
 	node_start
 	shop_build plain
+	SHOP_EDIT='/int brief(/,/^}/{s/struct order/struct ticket/; s/is(in, "hold")/*in->id/}' \
+		shop_build other
 	shop_build fewer -DWITHOUT_RESERVE
-	SHOP_EDIT='s/int mail(/int letter(/; s/mail_later/letter_later/' shop_build more -DWITH_WRAP -DTICK
+	SHOP_EDIT='s/int mail(/int letter(/; s/mail_later/letter_later/; s/"approve"/"accept"/' \
+		shop_build more -DWITH_WRAP -DTICK
+	SHOP_EDIT='/^static bool is(/,$c [[cell::handler]] int ping(struct cell_call *call) { return !call; }' \
+		shop_build jobless
 }
 teardown_file() { node_stop; }
 
@@ -72,7 +77,7 @@ teardown() {
 
 @test "a workflow pauses after crashes, a failing undo or another input, and retry continues it" {
 	shop_run plain
-	start fulfil 1 bad-undo
+	run -1 timeout 60 cell jobs run --wait shop/fulfil --id 1 '{"id": 1, "mode": "bad-undo"}'
 	reaches fulfil 1 paused
 	[[ $(field fulfil 1 .error) == "the undo of step 'charge' fails: the bank says no" ]]
 	start fulfil 2 drift
@@ -84,6 +89,7 @@ teardown() {
 	start fulfil 3 poison
 	reaches fulfil 3 paused
 	until_so 60 health_says "shop/fulfil has 3 paused runs"
+	health_says --force
 	switch mended
 	cell jobs retry --all shop/fulfil
 	reaches fulfil 1 failed
@@ -96,19 +102,39 @@ teardown() {
 	until_so 60 prints "charge reserve ship release refund charge reserve ship release refund" diary 1
 }
 
-@test "a new version may add a step, but not remove one that runs have passed" {
+@test "a new version may add a step and rename a signal, but not remove a step that runs have passed" {
 	grep -F 'step charge = order%20->%20receipt' "$BATS_FILE_TMPDIR/plain/.cell/jobs.schema.lock"
 	shop_run plain
 	for i in 1 2 3; do start fulfil $i await; done
 	for i in 1 2 3; do waits $i "signal approve"; done
 	cell jobs cancel --force shop/fulfil 3
 	run ! shop_run fewer
-	[[ $output == *"2 unfinished runs of shop/fulfil have passed step 'reserve', which is gone"* ]]
+	[[ $output == *"2 unfinished runs of shop/fulfil have passed step 'reserve', which is gone"*'name = "reserve"'* ]]
 	shop_run more
-	for i in 1 2; do cell jobs signal shop/fulfil $i approve; done
+	for i in 1 2; do cell jobs signal shop/fulfil $i accept; done
 	for i in 1 2; do reaches fulfil $i 'done'; done
 	[ "$(diary 1), $(diary 3)" = "charge reserve wrap ship, charge reserve" ]
 	shop_run fewer
+}
+
+@test "a job cannot take another request while its runs wait" {
+	shop_run plain
+	cell jobs run shop/brief --delay 1h '{"id": 1}'
+	run ! shop_run other
+	[[ $output == *"shop/brief has 1 unfinished run with the request Order, and now takes Ticket"* ]]
+	cell jobs cancel --all shop/brief
+	shop_run other
+}
+
+@test "health says what to do when a program has lost its last job" {
+	shop_run plain
+	cell call shop Post '{"id": 1, "delay": "1h"}'
+	shop_run jobless
+	run -1 cell jobs run --wait shop/report
+	until_so 60 health_says "no jobs any more"
+	run -0 advice 'cell jobs forget'
+	[[ $output == *"shop has 1 unfinished run"* ]]
+	is_healthy
 }
 
 @test "a deploy without such a step is rolled back, and says why" {

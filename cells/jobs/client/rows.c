@@ -205,9 +205,9 @@ static int signal_add(struct cell_call *call, void *userdata)
 				   run.id, run.job, RUN_SIGNALS_MAX);
 	step.run = run.key;
 	step.count = ++run.n_signals;
+	/* Any name wakes it, because a new version may wait for another one. */
 	if (run.state == JOBS_STATE_WAITING && run.due > step.at &&
-	    strncmp(run.waits_for, RUN_AWAITS, strlen(RUN_AWAITS)) == 0 &&
-	    strcmp(run.waits_for + strlen(RUN_AWAITS), step.name) == 0)
+	    strncmp(run.waits_for, RUN_AWAITS, strlen(RUN_AWAITS)) == 0)
 		run.due = step.at;
 	return cell_table_put(call, change->tables->steps, &step)
 		       ?: cell_table_put(call, change->tables->runs, &run);

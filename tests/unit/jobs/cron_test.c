@@ -86,7 +86,7 @@ TEST(says_what_is_wrong_and_where)
 		{ "0 0 30 2 *", 4, "never due" },
 		{ "0 0 31 4,6 *", 4, "never due" },
 		{ "* * * *", 7, "the day of the week is missing" },
-		{ "0 * * * * *", 10, "more than five fields" },
+		{ "0 0 0 * * *", 10, "more than five fields" },
 		{ "*/0 * * * *", 2, "the step of the minute" },
 		{ "* 22-2 * * *", 2, "write 22-23,0-2" },
 		{ "* * L * *", 4, "must be a number" },
