@@ -7,7 +7,6 @@ load "$CELL_TOP/tests/lib/node"
 setup_file() {
 	node_start "sandbox = none"
 	export dir core
-	cell -q run cache
 	cell -q run validate
 	cell -q run celldb
 }
@@ -75,7 +74,7 @@ merge_other() {
 	expand shop.c
 	commit shop
 	[ "$(git ls-files .cell | xargs -n 1 basename | xargs)" = \
-		".gitattributes .gitignore cache.schema.lock cell.schema.lock db.schema.lock generated project" ]
+		".gitattributes .gitignore cell.schema.lock db.schema.lock generated project" ]
 	[[ $(git check-attr linguist-generated .cell/generated) == *": set" ]]
 	git clone -q -c core.autocrlf=true . clone
 	cd clone

@@ -61,7 +61,7 @@ passes_its_tests() {
 	run cell -q test
 	[ "$status" -eq 0 ] || { echo "$output"; return 1; }
 	[[ $output == *"ok: "* ]]
-	[ "$(code "$1.c")" -lt 80 ]
+	[ "$(code "$1.c")" -lt 60 ]
 }
 
 @test "the bank: its table is there before it runs, and it passes its own tests" {

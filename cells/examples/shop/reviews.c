@@ -12,6 +12,14 @@ struct [[cell::message, db::table, db::crud, search::index(language = "english")
 };
 
 struct [[cell::message]] wish { const char *text; int32_t least_stars; };
+struct [[cell::message]] choice { uint64_t id; };
+
+/* It answers from memory until the review changes. */
+[[cell::handler(idempotent = true), cache::memoize(ttl = "5m", stale = "1h", until = "review:{id}")]]
+static int show_review(struct cell_call *call, const struct choice *in, struct review *out)
+{
+	return review_get(call, in->id, out);
+}
 
 /* The reviews that fit best. The text may have typos. */
 [[cell::handler(idempotent = true)]]

@@ -33,14 +33,6 @@ struct [[cell::message]] item  { const char *product; int64_t pieces; };
 struct [[cell::message]] cart  { uint64_t customer; size_t n_items; const struct item *items; };
 struct [[cell::message]] bill  { uint64_t purchase; int64_t total; };
 struct [[cell::message]] entry { uint64_t purchase; const char *product; int64_t pieces, total; };
-struct [[cell::message]] label { const char *code; };
-
-/* It answers from memory until the product changes, as it does with each sale. */
-[[cell::handler(idempotent = true), cache::memoize(ttl = "5m", stale = "1h", until = "product:{code}")]]
-static int show(struct cell_call *call, const struct label *in, struct product *out)
-{
-	return product_get(call, in->code, out);
-}
 
 /* Checks and references of the tables refuse what cannot be; then nothing of it stays. */
 [[cell::handler, db::atomic]]

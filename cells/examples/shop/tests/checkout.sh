@@ -19,9 +19,9 @@ refused() {
 	case $said in *"$1"*) ;; *) fail "$2 $3: $said" ;; esac
 }
 
-# stock CODE: how many there are, through the cache; a zero is not in what is answered
+# stock CODE: how many there are; a zero is not in what is answered
 stock() {
-	left=$(shop show "{\"code\": \"$1\"}" | sed -n 's/.*"stock": *"\{0,1\}\([0-9]*\).*/\1/p')
+	left=$(shop get_product "{\"code\": \"$1\"}" | sed -n 's/.*"stock": *"\{0,1\}\([0-9]*\).*/\1/p')
 	echo "${left:-0}"
 }
 
@@ -51,6 +51,11 @@ shop create_review '{"product": "tea", "text": "Fresh and green", "stars": 5}' >
 shop create_review '{"product": "pot", "text": "Green, but it leaks", "stars": 1}' >/dev/null
 said=$(shop find_reviews '{"text": "grene", "least_stars": 3}')
 case $said in *leaks*) fail "one star passed: $said" ;; *Fresh*) ;; *) fail "no review: $said" ;; esac
+
+# The cache forgets a review when it changes.
+case $(shop show_review '{"id": 2}') in *leaks*) ;; *) fail 'review 2 is not shown' ;; esac
+shop update_review '{"id": 2, "product": "pot", "text": "Mended", "stars": 4}' >/dev/null
+case $(shop show_review '{"id": 2}') in *Mended*) ;; *) fail 'review 2 is stale' ;; esac
 
 # Who is still in a bill stays.
 refused 'line' delete_product '{"code": "tea"}'
