@@ -183,6 +183,7 @@ static void on_news(struct context *context, struct database *db)
 {
 	struct celldb *celldb = cell_container_of(context, struct celldb, context);
 
+	celldb->outboxes.is_quiet = false;
 	if (celldb->is_started && celldb->doubt_timer.repeat != DOUBT_INTERVAL_S) {
 		celldb->doubt_timer.repeat = DOUBT_INTERVAL_S;
 		ev_timer_again(cell_loop_ev(context->call), &celldb->doubt_timer);

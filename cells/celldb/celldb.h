@@ -44,6 +44,7 @@ struct celldb {
 	struct {
 		struct trouble trouble;
 		bool is_looking;
+		bool is_quiet; /* no entry waits, and nothing was committed since that look */
 	} outboxes; /* for upkeep/outboxes.c */
 	struct mover *mover;
 	ev_timer doubt_timer; /* it rests while there is nothing to do */

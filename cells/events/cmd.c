@@ -63,7 +63,7 @@ static const struct opts_command rebuild_command = {
 
 static const struct opts_command table = {
 	.name = "cell events",
-	.summary = "show the events and states of aggregates, and rebuild projections",
+	.summary = "show events and states, and rebuild projections",
 	.examples =
 		(const struct opts_example[]){
 			{ "cell events show bank/account 7", "what happened to account 7" },

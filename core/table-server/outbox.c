@@ -198,3 +198,11 @@ const char *outbox_look(struct cell_call *call, const struct outbox_reader *read
 				     n, n == 1 ? "entry" : "entries", store)
 		 : NULL;
 }
+
+bool outbox_has_waiting(struct cell_call *call, const struct outbox_reader *reader,
+			const char *store)
+{
+	const struct look look = { call, reader, .table = { store, OUTBOX_TABLE, 0 } };
+
+	return entries_count(&look, OUTBOX_WAITING, 0, 1);
+}

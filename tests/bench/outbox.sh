@@ -52,7 +52,7 @@ transfers() {
 )
 (
 	begin events
-	bank_start '/events::projection/,$d' 2>/dev/null
+	bank_start "/events::projection/,\$d" 2>/dev/null
 	for ((i = 0; i < EVENTS / 1000; i++)); do deposit 1 0 1000; done
 	compared=$(cell call -t 1h bank Compare "{\"id\": 1, \"count\": 1000, \"version\": $((EVENTS / 20))}" | jq -r .version)
 	# The most events that can follow a snapshot.

@@ -60,12 +60,15 @@ static void look_task(struct cell_call *call, void *userdata)
 	struct found *all = NULL;
 	size_t n = 0;
 
+	celldb->outboxes.is_quiet = true;
 	outboxes_find(celldb, cell_arena(call), &all, &n);
 	for (size_t i = 0; i < n; i++) {
 		const struct outbox_reader reader = { get, count, all[i].db };
 		const char *trouble = outbox_look(call, &reader, all[i].store);
 
 		first = first ?: trouble;
+		if (outbox_has_waiting(call, &reader, all[i].store))
+			celldb->outboxes.is_quiet = false;
 		database_unref(all[i].db);
 	}
 	if (first)
@@ -80,6 +83,8 @@ bool outboxes_look(struct celldb *celldb)
 	bool has_any = *celldb->outboxes.trouble.text;
 	struct database *db;
 
+	if (celldb->outboxes.is_quiet)
+		return celldb->outboxes.is_looking;
 	list_walk(db, &celldb->context.databases, struct database, link)
 		has_any = has_any || outbox_next(db, NULL);
 	if (has_any && !celldb->outboxes.is_looking)

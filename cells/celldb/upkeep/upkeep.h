@@ -43,6 +43,6 @@ void survey_look(struct celldb *celldb);
 extern const struct upkeep_handlers celldb_upkeep_handlers;
 
 /* outboxes.c: start the programs whose entries wait; to be called from the loop each second.
- * False if there is no outbox.
+ * False if only a commit can give it work.
  */
 bool outboxes_look(struct celldb *celldb);

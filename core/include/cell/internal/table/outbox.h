@@ -76,6 +76,9 @@ struct outbox_reader {
  */
 const char *outbox_look(struct cell_call *call, const struct outbox_reader *reader,
 			const char *store);
+/* Whether an entry waits there. If none does, only a commit can make a look worth while. */
+bool outbox_has_waiting(struct cell_call *call, const struct outbox_reader *reader,
+			const char *store);
 
 /* CELL_UNAVAILABLE if the request reads or deletes entries during a backup. Else 0. */
 int outbox_check_scan(struct cell_call *call, const struct table_scan_request *in);
