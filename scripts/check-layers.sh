@@ -16,7 +16,8 @@ for each breach; exits 1 if there is one.
     macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
   - core/libcell uses the other folders of its library only through hooks, and
     its folders base, wire and transport use nothing of call
-  - the folders of core that make libcell name no provider, but for macro and http
+  - the folders of core that make libcell name no provider, but for macro, http, stream
+    and jobs
   - cells/NAME/client uses only its own files, public headers and stable symbols
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
@@ -174,8 +175,8 @@ for manifest in cells/*/*.cell; do
 	*" $name "*) pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell" ;;
 	esac
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
-	# libcell serves the channels of these two.
-	case $name in macro | http) continue ;; esac
+	# libcell serves the channels of these four.
+	case $name in macro | http | stream | jobs) continue ;; esac
 	# A fence needs the namespace of the default database, and own tables choose a database.
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client | grep -vF '"celldb") == 0 ? "db"' |
