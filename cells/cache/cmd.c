@@ -133,15 +133,28 @@ static int status(struct command *command)
 	return 0;
 }
 
+/* A row is also part of its table, as when it is written. A table stands for all its rows. */
+static size_t names_of(const char *tag, uint64_t ret_names[static MEMO_NAMES_MAX])
+{
+	size_t n = 0;
+
+	for (const char *at = tag; n + 1 < MEMO_NAMES_MAX && (at = strchr(at, ':')); at++)
+		ret_names[n++] = memo_name_add(MEMO_NAME_EMPTY, tag, (size_t)(at - tag));
+	if (!n) /* see memo_watch() */
+		ret_names[n++] = memo_name_add(MEMO_NAME_EMPTY, tag, strlen(tag) + 1);
+	ret_names[n] = memo_name_add(MEMO_NAME_EMPTY, tag, strlen(tag));
+	return n + 1;
+}
+
 /* CELL NULL: of all. TAG NULL: everything. Another node may know a cell that this one does
  * not. */
 static int drop(struct command *command, const char *cell, const char *tag)
 {
-	const uint64_t name =
-		tag ? memo_name_add(MEMO_NAME_EMPTY, tag, strlen(tag)) : MEMO_NAME_ALL;
-	const struct cache_tags tags = {
-		.cell = cell, .is_for_all = !cell, .n_names = 1, .names = &name
-	};
+	uint64_t names[MEMO_NAMES_MAX] = { MEMO_NAME_ALL };
+	const struct cache_tags tags = { .cell = cell,
+					 .is_for_all = !cell,
+					 .n_names = tag ? names_of(tag, names) : 1,
+					 .names = names };
 	struct cache_status now;
 	bool is_known = !cell;
 	int err = cell && !*cell ? command_fail(command, CELL_INVALID_ARGUMENT, "name a cell")
@@ -155,7 +168,9 @@ static int drop(struct command *command, const char *cell, const char *tag)
 	if (command->is_json)
 		return command_json(command, json_pack("{s:s?, s:s?, s:b}", "cell", cell,
 						       "tag", tag, "is_known", is_known));
-	if (is_known)
+	if (is_known && tag)
+		command_note(command, "results that depend on exactly '%s' are dropped", tag);
+	else if (is_known)
 		command_note(command, "dropped");
 	else
 		command_note(command,

@@ -145,6 +145,18 @@ static struct command *begin(struct command *command, const char *verb)
 	return command;
 }
 
+/* Give TOKEN the random VALUE, unless it has one. */
+static struct command *token_offer(struct command *command, const struct memo_key *token,
+				   const struct memo_key *value)
+{
+	add_key(begin(command, "SET"), 'n', token);
+	add_bytes(command, value, sizeof *value);
+	add_word(command, "NX");
+	add_word(command, "EX");
+	add_word(command, TOKEN_LIFE_S);
+	return command;
+}
+
 /* NULL if it was not sent. */
 static struct pending *command_send(struct redis *redis, struct command *command)
 {
@@ -190,6 +202,7 @@ static bool link_open(struct redis *redis, struct cell_call *call, const char *a
 {
 	const char *secret = redis->settings.password_secret;
 	struct secret_value password;
+	struct memo_key value;
 	struct command command;
 
 	if (secret && secret_get(call, &(struct secret_name){ secret }, &password) < 0) {
@@ -214,7 +227,11 @@ static bool link_open(struct redis *redis, struct cell_call *call, const char *a
 		(void)command_send(redis, &command);
 	}
 	add_key(begin(&command, "DEL"), 'n', &redis->all);
-	return command_run(redis, call, &command, CONNECT_MS, &(struct waiting){ 0 });
+	(void)command_send(redis, &command);
+	/* A full server still deletes. */
+	randombytes_buf(&value, sizeof value);
+	return command_run(redis, call, token_offer(&command, &redis->all, &value),
+			   CONNECT_MS, &(struct waiting){ 0 });
 }
 
 static void connect_run(struct cell_call *call, void *userdata)
@@ -390,12 +407,7 @@ void redis_fetch(struct redis *redis, struct cell_call *call, const struct memo_
 	for (size_t i = 0; i < f.n_tokens; i++) {
 		const struct memo_key *token = i < n ? &tokens[i] : &redis->all;
 
-		add_key(begin(&set, "SET"), 'n', token);
-		add_bytes(&set, &values[i], sizeof *values);
-		add_word(&set, "NX");
-		add_word(&set, "EX");
-		add_word(&set, TOKEN_LIFE_S);
-		(void)command_send(redis, &set);
+		(void)command_send(redis, token_offer(&set, token, &values[i]));
 		add_key(&get, 'n', token);
 	}
 	add_key(&get, 'e', key);

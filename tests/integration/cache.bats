@@ -94,6 +94,13 @@ setup() { skip_if_sanitized; }
 	cell db put item id=3 cents=30
 	until_so 10 prints 3 cents_of "$b" count '{}'
 	[ "$(run_of "$b" show '{"id": 2}')" = "$two" ]
+
+	all=$(run_of "$b" count '{}')
+	cell cache invalidate stall item:1
+	until_so 10 differs "$all" "$b" count '{}'
+	[ "$(run_of "$b" show '{"id": 2}')" = "$two" ]
+	cell cache invalidate stall item
+	until_so 10 differs "$two" "$b" show '{"id": 2}'
 }
 
 @test "a process reads its own writes, also those of a cascade" {

@@ -134,3 +134,9 @@ from_redis() {
 	cell cache redis "$redis" --password-secret redis
 	cell health cache
 }
+
+@test "a server that is full is refused" {
+	redis_start --maxmemory 1
+	run -4 cell cache redis "$redis"
+	[[ $output == *OOM* ]]
+}
