@@ -96,6 +96,9 @@ static int filter_add(struct command *command, const char *text, struct search_r
 	for (size_t i = 0; len && i < sizeof tests / sizeof *tests; i++) {
 		const char *value = text_after(sign, tests[i].sign);
 
+		/* "==" and "<>" would quietly become part of a text. */
+		if (value && strspn(value, "<=>"))
+			break;
 		if (value)
 			return cell_append(
 				call, in->n_filters, in->filters,

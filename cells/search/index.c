@@ -352,6 +352,16 @@ int index_enter(struct index *index, struct cell_call *call, bool waits, bool is
 	return waits ? index_leave(index, *ret, r) : 0;
 }
 
+int index_await_build(struct index *index, struct cell_call *call)
+{
+	struct cell_call *patient = cell_within_ms(call, INDEX_WAIT_MS);
+	int r = 0;
+
+	while (r == 0 && index->wants_build)
+		r = condition_wait(&index->changed, patient);
+	return r == CELL_DEADLINE_EXCEEDED ? refuse_unready(index, call) : r;
+}
+
 int index_leave(struct index *index, struct copy *copy, int r)
 {
 	task_lock_release(&copy->lock);

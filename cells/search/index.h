@@ -66,6 +66,8 @@ void index_restart(struct index *index, bool builds);
  */
 int index_enter(struct index *index, struct cell_call *call, bool waits, bool is_declared,
 		struct copy **ret);
+/* Wait until a new copy has replaced a damaged one. It fails like index_enter(). */
+int index_await_build(struct index *index, struct cell_call *call);
 /* Unlock COPY. R is what its engine last returned, and is passed on. */
 int index_leave(struct index *index, struct copy *copy, int r);
 

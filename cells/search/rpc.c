@@ -177,7 +177,11 @@ static int find(struct cell_call *call, void *self, const struct search_request 
 	if (r < 0 || !index)
 		return r;
 	out->table = in->table->version ? NULL : table;
-	return find_rows(index, call, in, table, out);
+	r = find_rows(index, call, in, table, out);
+	if (r != CELL_DATA_LOSS || !index->wants_build)
+		return r;
+	*out = (struct search_found){ .table = out->table };
+	return index_await_build(index, call) ?: find_rows(index, call, in, table, out);
 }
 
 static enum search_state state_of(const struct index *index)
@@ -191,11 +195,15 @@ static enum search_state state_of(const struct index *index)
 
 static const char *trouble_of(const struct index *index, struct cell_arena *arena)
 {
-	if (index->serving && index->serving->write_error.code)
+	/* After a failed write, no copy serves until it is loaded again. */
+	const struct copy *copy = index->serving ?: index->n_failures ? NULL : index->filling;
+
+	/* A damaged copy is replaced without the owner's help. */
+	if (copy && copy->write_error.code && copy->write_error.code != CELL_DATA_LOSS)
 		return cell_arena_printf(
 			       arena,
 			       "the index of %s/%s cannot be written: %s; mend that, and run: cell search",
-			       index->store, index->table, index->serving->write_error.text)
+			       index->store, index->table, copy->write_error.text)
 			       ?: "an index cannot be written";
 	if (index->n_failures < INDEX_FAILURES_TOLD || index->reader.is_following)
 		return "";

@@ -99,6 +99,14 @@ changes_renames_and_goes() {
 	cell -q enable search
 	finds 8 straw
 
+	# With these pages gone, the file still opens.
+	cell -q disable search
+	for file in "$CELL_STATEDIR"/search/index/*.db; do
+		dd if=/dev/zero of="$file" bs=4096 seek=2 count=6 conv=notrunc
+	done
+	cell -q enable search
+	[ "$(cell search --json product straw | jq .total)" = 1 ]
+
 	cell -q disable celldb
 	until_so 60 eval '! cell health search'
 	run -8 cell health search

@@ -79,6 +79,8 @@ filters_and_pages() {
 	finds 3 red --where 'brand!=Acme'
 	finds 1 red --limit 1 --offset 1
 	[ "$(cell search --json product red -n 1 -f cents | jq -c '[.total, .facets[].value]')" = '[3,"-100","4900","9900"]' ]
+	run -2 cell search product red --where brand==Acme
+	finds '' red --where 'brand= =Acme'
 	run -2 cell search product red --where name=x
 	[[ $output == *"no member 'name' with search::filter"* ]]
 	run -2 cell search product red --where 'cents<cheap'
