@@ -29,6 +29,9 @@ struct mailbox {
 	uint64_t number;
 };
 
+/* The cell stream creates its topics when it starts. */
+#define LOST_ADVICE "; if it is lost, run: cell retire stream && cell run stream"
+
 struct broker_link {
 	struct broker *broker;
 	natsConnection *connection;

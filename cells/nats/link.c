@@ -300,7 +300,7 @@ int reply_parse(struct cell_call *call, const char *topic, natsMsg *message,
 	why = json_string_value(
 		json_object_get(json_object_get(*ret_json, "error"), "description"));
 	if (natsMsg_IsNoResponders(message))
-		why = "the server has no such stream, or its JetStream is off";
+		why = "no such stream, or JetStream is off" LOST_ADVICE;
 	else if (!*ret_json)
 		why = "the answer is not from JetStream";
 	natsMsg_Destroy(message);

@@ -27,7 +27,7 @@ int stream_name_of(struct cell_call *call, struct broker_link *link, const char 
 	name = json_string_value(json_array_get(json_object_get(reply, "streams"), 0));
 	if (!name)
 		return cell_refuse(call, CELL_NOT_FOUND,
-				   "nats: no stream has the subject '%s'", topic);
+				   "nats: no stream has the subject '%s'" LOST_ADVICE, topic);
 	*ret_name = cell_arena_strdup(cell_arena(call), name);
 	return *ret_name ? 0 : no_memory(cell_error_slot(call), "a name");
 }
@@ -107,7 +107,8 @@ int nats_ensure(struct cell_call *call, struct broker_link *link,
 		err = stream_adopt(call, link, topic->name, json_object_get(info, "config"),
 				   age_ns);
 	else if (err == CELL_NOT_FOUND)
-		err = stream_create(call, link, name, topic->name, age_ns, -1);
+		err = broker_positions_reset(call, link->broker, topic->name)
+			      ?: stream_create(call, link, name, topic->name, age_ns, -1);
 	if (!err)
 		*ret_partitions = 1;
 	return err;

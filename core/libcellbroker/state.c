@@ -83,6 +83,29 @@ int state_put(struct cell_call *call, const struct broker *broker,
 	return 0;
 }
 
+int broker_positions_reset(struct cell_call *call, const struct broker *broker,
+			   const char *topic)
+{
+	char path[PATH_MAX];
+	const char **groups;
+	size_t n = 0;
+	int err;
+
+	(void)snprintf(path, sizeof path, "%s/positions", broker->folder);
+	err = folder_list(path, "*", cell_arena(call), &groups, &n, cell_error_slot(call));
+	for (size_t i = 0; !err && i < n; i++) {
+		const struct broker_place place = { .topic = topic, .group = groups[i] };
+		uint64_t offset = 0;
+
+		if (state_get(call, broker, &place, &offset) || !offset)
+			continue;
+		cell_log(CELL_LOG_ERR, "broker", "topic_lost",
+			 "topic=%s group=%s position=%" PRIu64, topic, place.group, offset);
+		err = state_put(call, broker, &place, 0);
+	}
+	return err;
+}
+
 int state_forget(struct cell_call *call, const struct broker *broker,
 		 const struct broker_place *place)
 {

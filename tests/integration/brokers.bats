@@ -222,6 +222,36 @@ theirs_get() {
 	[[ $output == *'group echo of asked has 1 unread'* ]]
 }
 
+@test "a reader, its positions and its claims of format 1 go on" {
+	local kept=$BATS_TEST_DIRNAME/brokers/format-1
+	topic=kept
+	cp "$kept/reader" "$CELL_STATEDIR/$kind"
+	ensure
+	cp -r "$kept/positions" "$CELL_STATEDIR/$kind"
+	cell "$kind"
+	topic=cell-claims ask append "\"records\": $(jq -Rn '[inputs | split("=") |
+		{key: (.[0] | @base64), value: (.[1] | @base64)}]' "$kept/claims")"
+	[ "$(cell "$kind" --json | jq -r '.groups[] | select(.topic == "kept") | .group, .reader' | xargs)" = \
+		'billing node1-0a1b2c3d mail node2-99887766' ]
+	ask claim '"group": "billing"'
+	run -1 ask claim '"group": "mail"'
+	[ "$(ask get_position '"group": "billing"' | jq -r .offset)" = 42 ]
+}
+
+@test "a topic that NATS has lost is made anew, and none of its new messages is skipped" {
+	[ "$kind" = nats ] || skip 'only for NATS'
+	ensure
+	put old
+	ask claim '"group": "g"'
+	ask commit '"group": "g", "offset": 1'
+	nats ask "\$JS.API.STREAM.DELETE.${topic/./\~}" ''
+	run ! put lost
+	[[ $output == *'run: cell retire stream && cell run stream'* ]]
+	ensure
+	put new
+	[ "$(ask get_position '"group": "g"' | jq -r '.offset // 0')" = 0 ]
+}
+
 @test "the page's example works" {
 	rm -r "${CELL_STATEDIR:?}"/{stream,"$kind"}
 	KIND=$kind SERVER=$server_address follow cell-broker.7 EXAMPLES

@@ -83,5 +83,9 @@ int broker_wait(struct cell_call *call, struct broker *broker);
 int broker_header_add(struct cell_call *call, struct stream_record *record, const char *name,
 		      const void *value, size_t len);
 
+/* Before a topic with one partition is created: positions in a former one become 0. */
+int broker_positions_reset(struct cell_call *call, const struct broker *broker,
+			   const char *topic);
+
 /* The link is of no more use. All calls fail with WHY, and a new link follows. */
 void broker_break(struct broker *broker, const char *why);
