@@ -203,7 +203,7 @@ static int run(struct command *command, const struct options *options, struct ty
 
 	if (!slash)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "'%s' lacks its program, as in bank/%s", path, path);
+				    "'%s' is not PROGRAM/NAME, such as bank/account", path);
 	path = cell_arena_strndup(cell_arena(call), path, (size_t)(slash - path)) ?: "";
 	call = cell_within_ms(cell_to(call, path, 0), LONG_MS);
 	r = command->opts.command == &show_command ? show(call, types, &place)

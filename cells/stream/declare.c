@@ -270,6 +270,30 @@ static int group_check(const struct topic *topic, struct cell_call *call,
 	return topic_check_reader(topic, call, in->cell);
 }
 
+/* A method has one group. Its former one would give it each message a second time. */
+static int formers_detach(struct stream *self, struct cell_call *call,
+			  const struct topics_group *next)
+{
+	const struct group *own =
+		group_find(self, next->settings->topic, next->settings->group);
+	struct group *group;
+	int r = 0;
+
+	groups_walk(group, self)
+	{
+		struct topics_group former = group->declared;
+
+		if (r < 0 || group == own || !*next->method ||
+		    strcmp(former.method, next->method) != 0 ||
+		    strcmp(former.cell, next->cell) != 0)
+			continue;
+		former.method = "";
+		former.n_schema = 0;
+		r = group_store(self, call, &former);
+	}
+	return r;
+}
+
 static int group_merge(struct stream *self, struct cell_call *call, struct topics_group *next,
 		       struct declaring *how)
 {
@@ -307,7 +331,7 @@ static int group_merge(struct stream *self, struct cell_call *call, struct topic
 	if (!topic)
 		r = topic_merge(self, call, &(struct stream_topic){ .name = of->topic },
 				&(struct declaring){ .by = how->by });
-	return r ?: group_store(self, call, next);
+	return r ?: formers_detach(self, call, next) ?: group_store(self, call, next);
 }
 
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,

@@ -17,6 +17,8 @@
 #define PAUSE_MIN_MS  10
 #define PAUSE_TOLD_MS 160
 #define PAUSE_MAX_MS  10000
+/* Health shows a message that has failed so often, and is still tried again. */
+#define STUCK_ATTEMPTS 6
 /* How long an inbox remembers a message of a topic that keeps it for ever: ten years. */
 #define KEEP_MAX_S 315360000
 /* Retention is up to an hour late, and a message in memory may wait longer still. */
@@ -284,15 +286,37 @@ static void failure_settle(const struct delivery *it, struct cell_call *call,
 		}
 		pause_ms = pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS;
 	}
+	if (slot->attempts >= STUCK_ATTEMPTS)
+		(void)group_note(group, TROUBLE_STUCK, call,
+				 cell_wrap(cell_error_slot(call), CELL_ABORTED,
+					   "message %" PRIu64 " has failed %u times",
+					   slot->offset, slot->attempts));
 	schedule_retry(&it->lane->schedule, slot,
 		       clock_ms(CLOCK_MONOTONIC) +
 			       backoff_jitter(pause_ms, randombytes_random()));
+}
+
+static bool has_stuck(const struct group *group)
+{
+	const struct slot *slot;
+	struct lane *lane;
+
+	lanes_walk(lane, group)
+	{
+		if (!lane->is_open)
+			continue;
+		list_walk(slot, &lane->schedule.slots, struct slot, node)
+			if (slot->attempts >= STUCK_ATTEMPTS)
+				return true;
+	}
+	return false;
 }
 
 static void delivery_task(struct cell_call *call, void *userdata)
 {
 	const struct delivery it = *(struct delivery *)userdata;
 	struct group *group = it.lane->group;
+	const bool was_stuck = it.slot->attempts >= STUCK_ATTEMPTS;
 	enum outcome outcome = OUTCOME_UNREACHED;
 	struct stream_record record;
 
@@ -315,6 +339,8 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	} else if (outcome != OUTCOME_UNREACHED) {
 		failure_settle(&it, call, &record, outcome);
 	}
+	if (was_stuck && !has_stuck(group))
+		group->troubles[TROUBLE_STUCK].code = 0;
 	group->is_exclusive = false;
 	group->n_running--;
 	condition_wake(&group->settled);

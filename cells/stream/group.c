@@ -187,8 +187,8 @@ static int seek_check(const struct group *group, struct cell_call *call,
 	const uint32_t n = group->topic->partitions;
 
 	if (in->has_partition && in->partition >= n)
-		return cell_refuse(call, CELL_OUT_OF_RANGE, "topic %s has %u partitions",
-				   in->topic, n);
+		return cell_refuse(call, CELL_OUT_OF_RANGE, "topic %s has no partition %u",
+				   in->topic, in->partition);
 	if (in->to == STREAM_SEEKING_TO_OFFSET && !in->has_partition && n > 1)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "topic %s has %u partitions; name one with --partition",

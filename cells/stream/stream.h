@@ -56,6 +56,7 @@ enum group_trouble {
 	TROUBLE_REACH,
 	TROUBLE_DEAD,
 	TROUBLE_COMMIT,
+	TROUBLE_STUCK,
 	TROUBLES
 };
 

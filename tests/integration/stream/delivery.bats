@@ -107,6 +107,28 @@ teardown() { node_stop; }
 	run -2 cell stream publish orders '{"idd": 1}'
 }
 
+@test "a function whose group is renamed gets each message once" {
+	launch billing
+	sed -i 's/group = "billing"/group = "invoices"/' billing.c
+	compile billing
+	cell -q retire billing
+	cell -q run "$dir/billing/billing.cell"
+	cell stream publish orders '{"id": 1}'
+	until_so 60 health_has "run: cell stream drop orders billing"
+	until_so 60 prints 1 handled
+	cell stream drop orders billing
+	is_healthy
+}
+
+@test "health shows a message that keeps failing, until it is handled" {
+	launch billing "" "retries = 1000"
+	cell stream publish orders '{"id": 1, "mood": "FAILS"}'
+	until_so 60 health_has "times: no card for 1"
+	mend
+	until_so 60 is_healthy
+	[ "$(handled)" = 1 ]
+}
+
 @test "a subscriber that does not fit its topic does not compile" {
 	build shop
 	cell -q run "$dir/shop/shop.cell"
