@@ -78,7 +78,9 @@ has_handled() { [ "$(count_handled)" -ge "$1" ]; }
 	launch shop
 	launch billing "" "retries = 1"
 	cell -q disable billing
-	place 0 1 1 FAILS
+	# A small dead letter could fit into the room that is left.
+	printf '{"customer": 0, "mood": "FAILS", "items": [{"name": "%100000s"}]}\n' '' |
+		cell stream publish orders
 	place 1 1 1
 	until_so 60 health_has "cell enable billing"
 	cell call stream declare '{"name": "filler"}'
