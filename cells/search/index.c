@@ -241,7 +241,7 @@ int indexes_open(struct indexes *indexes, struct cell_call *root)
 		return cell_refuse(root, CELL_FAILED_PRECONDITION,
 				   "no state folder: start it with `cell run search`");
 	r = core_status(root, &status)
-		    ?: folder_create(state_path(folder, "index"), err)
+		    ?: folder_create(state_path(folder, "cell-index"), err)
 		    ?: folder_create(state_path(folder, "declared"), err)
 		    ?: folder_list(folder, "*.index", cell_arena(root), &names, &n, err);
 	indexes->node = r == 0 ? status.node : "";

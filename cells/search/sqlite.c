@@ -18,7 +18,7 @@
 
 static const char *path_of(const struct copy *copy, struct cell_call *call, const char *end)
 {
-	return cell_arena_printf(cell_arena(call), "%s/index/%s.db%s", cell_state_folder(),
+	return cell_arena_printf(cell_arena(call), "%s/cell-index/%s.db%s", cell_state_folder(),
 				 copy->name, end)
 		       ?: "";
 }

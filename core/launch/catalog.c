@@ -10,6 +10,8 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/shipped.h>
 #include <cell/log.h>
 #include <dirent.h>
 #include <errno.h>
@@ -79,18 +81,39 @@ static const char *installed_path(const struct launch *launch, const char *name,
 	return out;
 }
 
+/* Whether PATH is a manifest that came with Cell, and that any other of its name replaces. */
+static bool is_last_choice(const struct launch *launch, const char *name, const char *path)
+{
+	return shipped_gives_way(name) && launch->default_cells && *launch->default_cells &&
+	       cell_path_is_below(path, launch->default_cells);
+}
+
+static bool has_installed(const struct launch *launch, const char *name)
+{
+	char link[2 * PATH_MAX];
+
+	return access(installed_path(launch, name, link), F_OK) == 0;
+}
+
 static char *find_manifest(const struct launch *launch, const char *name)
 {
 	const char *folders = launch->daemon.conf.cells;
 	char path[RUNDIR_PATH_MAX];
+	char *found = NULL, *last = NULL;
 
-	while (folder_next(&folders, path)) {
-		char *found = find_in_folder(path, name);
-
-		if (found)
-			return found;
+	while (!found && folder_next(&folders, path)) {
+		found = find_in_folder(path, name);
+		if (found && is_last_choice(launch, name, found)) {
+			free(last);
+			last = cell_steal(&found);
+		}
 	}
-	return file_at(rundir_path(&launch->rundir, path, "manifests/%s.cell", name));
+	if (!found)
+		found = file_at(rundir_path(&launch->rundir, path, "manifests/%s.cell", name));
+	if (!found && last && !has_installed(launch, name))
+		return last;
+	free(last);
+	return found;
 }
 
 static struct known *known_ensure(struct kernel_cell *cell)
@@ -108,6 +131,9 @@ static bool known_is_current(const struct launch *launch, const struct kernel_ce
 	struct stat st;
 
 	if (!known || !cell->path)
+		return false;
+	if (is_last_choice(launch, cell->name, cell->path) && kernel_cell_running(cell) == 0 &&
+	    has_installed(launch, cell->name))
 		return false;
 	/* An update moves a link, and leaves the old file where it is. */
 	path = known->is_installed ? installed_path(launch, cell->name, link) : cell->path;
@@ -340,12 +366,14 @@ static int name_of_path(const char *path, char ret_name[CELL_NAME_MAX + 1], stru
 	return 0;
 }
 
-/* A loaded manifest replaces an installed one, unless instances of that one run. */
-static bool known_gives_way(const struct kernel_cell *cell, const char *real)
+/* A loaded manifest replaces an installed one or a last choice, unless that one runs. */
+static bool known_gives_way(const struct launch *launch, const struct kernel_cell *cell,
+			    const char *real)
 {
 	const struct known *known = cell->userdata;
 
-	return known && cell->path && known->is_installed && strcmp(cell->path, real) != 0 &&
+	return known && cell->path && strcmp(cell->path, real) != 0 &&
+	       (known->is_installed || is_last_choice(launch, cell->name, cell->path)) &&
 	       kernel_cell_running(cell) == 0;
 }
 
@@ -374,7 +402,7 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell && cell->has_deployment)
 		return refuse_deployed(launch, real, name, err);
-	if (cell && known_gives_way(cell, real))
+	if (cell && known_gives_way(launch, cell, real))
 		known_forget(launch, cell, cell->userdata);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)
 		return cell_fail(err, CELL_ALREADY_EXISTS,

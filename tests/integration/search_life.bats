@@ -15,7 +15,7 @@ teardown() {
 # How many tables or files the indexes have.
 stored() {
 	if [ "$ns" = db ]; then
-		find "$CELL_STATEDIR/search/index" -type f | wc -l
+		find "$CELL_STATEDIR/search/cell-index" -type f | wc -l
 	else
 		sql "SELECT count(*) FROM pg_tables WHERE schemaname = 'cell_search'"
 	fi
@@ -77,7 +77,7 @@ changes_renames_and_goes() {
 	cell -q backup "$dir/node.tar"
 	tar -tf "$dir/node.tar" >saved
 	grep -q search/declared/celldb+shop+product.index saved
-	run ! grep search/index/ saved
+	run ! grep search/cell-index/ saved
 
 	# The restored database passes the index's position before the index looks.
 	cell -q db backup "$dir/tables"
@@ -95,7 +95,7 @@ changes_renames_and_goes() {
 	[ "$(cell search --json product lost | jq .total)" = 0 ]
 
 	cell -q disable search
-	for file in "$CELL_STATEDIR"/search/index/*.db; do echo damaged >"$file"; done
+	for file in "$CELL_STATEDIR"/search/cell-index/*.db; do echo damaged >"$file"; done
 	cell -q enable search
 	finds 8 straw
 

@@ -9,6 +9,7 @@
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
+#include <cell/internal/shipped.h>
 #include <cell/internal/replace.h>
 #include <cell/internal/command.h>
 #include <limits.h>
@@ -66,6 +67,8 @@ int rollout_check_name(struct command *command, const struct pin *pin, const cha
 	if (info && !is_from_package(info))
 		other = info->manifest;
 	else if (!path_exists(other))
+		return 0;
+	if (shipped_gives_way(cell) && cell_path_is_below(other, program_cells()))
 		return 0;
 	return command_fail(command, CELL_ALREADY_EXISTS,
 			    "%s provides the cell %s, but the node has one from %s",

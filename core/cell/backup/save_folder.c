@@ -9,6 +9,8 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
+#include <cell/internal/program.h>
+#include <cell/internal/shipped.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -192,6 +194,19 @@ static int folder_copy(struct saving *saving, const char *name, const char *fold
 			    "'%s' keeps changing while it is copied", folder);
 }
 
+/* A user's cell may have the name of one of ours, and is then treated as any other. */
+static enum treatment_cell treatment_of(struct saving *saving, const char *name)
+{
+	const struct core_list_request request = { .cell = name };
+	struct core_cell_page page;
+
+	if (shipped_gives_way(name) &&
+	    core_list_cells(command_call(saving->command), &request, &page) == 0 &&
+	    page.n_cells && !cell_path_is_below(page.cells->manifest, program_cells()))
+		return TREAT_DRAINED;
+	return treatment_of_cell(name);
+}
+
 int save_folder(struct saving *saving, const char *name, const char **how, uint64_t *bytes)
 {
 	const char *folder =
@@ -200,8 +215,8 @@ int save_folder(struct saving *saving, const char *name, const char **how, uint6
 	struct pause pause;
 	int r = walk_run(saving, folder, false, &survey);
 	/* Most programs have a folder, and never use it. */
-	bool drains =
-		treatment_of_cell(name) == TREAT_DRAINED && (survey.n_files || r == -EAGAIN);
+	bool drains = (survey.n_files || r == -EAGAIN) &&
+		      treatment_of(saving, name) == TREAT_DRAINED;
 
 	if (r < 0 && r != -EAGAIN)
 		return r;

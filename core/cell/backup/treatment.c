@@ -46,7 +46,7 @@ static const struct treatment files[] = {
 	{ "postgres/outbox.pause", TREAT_NEVER, NULL },
 	{ "registry/incoming", TREAT_NEVER, NULL },
 	{ "registry/trash", TREAT_NEVER, NULL },
-	{ "search/index", TREAT_NEVER, "the indexes, which are built again from the tables" },
+	{ "search/cell-index", TREAT_NEVER, "the indexes, which are built again from the tables" },
 	{ "secret/*.sealed", 0, NULL },
 	{ "secret/master.key*", TREAT_KEY, "the master key, which opens all secrets" },
 	{ NULL, 0, NULL },
