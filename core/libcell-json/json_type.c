@@ -17,7 +17,22 @@
 #define HEAD_MAX 11
 
 /* Field numbers of descriptor.proto. */
-enum { SET_FILE = 1, FILE_NAME = 1, FILE_MESSAGE = 4, FILE_ENUM = 5, FILE_SYNTAX = 12 };
+enum {
+	SET_FILE = 1,
+	FILE_NAME = 1,
+	FILE_DEPENDENCY = 3,
+	FILE_MESSAGE = 4,
+	FILE_ENUM = 5,
+	FILE_SYNTAX = 12
+};
+
+/* A cell_time is a Timestamp, but has no description. This is the file of one. */
+#define TIME_FILE_NAME "google/protobuf/timestamp.proto"
+static const char time_file[] = "\012\037" TIME_FILE_NAME "\022\017google.protobuf"
+				"\042\053\012\011Timestamp"
+				"\022\017\012\007seconds\030\001\040\001\050\003"
+				"\022\015\012\005nanos\030\002\040\001\050\005"
+				"\142\006proto3";
 
 /* ---- a set for a message of attributes ---- */
 
@@ -58,6 +73,8 @@ static int message_add(struct parts *parts, const struct cell_message_type *type
 {
 	const struct cell_message_schema *own = type->schema;
 
+	if (strcmp(type->name, "google.protobuf.Timestamp") == 0)
+		return 0;
 	if (!own)
 		return undescribed(type, err);
 	return part_add(parts,
@@ -99,7 +116,8 @@ static int parts_parse(const struct parts *parts, struct schema **ret_schema,
 		       struct cell_error *err)
 {
 	static const char name[] = "attributes.proto", syntax[] = "proto3";
-	size_t room = parts->size_bytes + sizeof name + sizeof syntax + 3 * (size_t)HEAD_MAX;
+	size_t room = parts->size_bytes + sizeof name + sizeof syntax + 2 * sizeof time_file +
+		      5 * (size_t)HEAD_MAX;
 	uint8_t *file = malloc(2 * room), *set, *end;
 	int r;
 
@@ -108,9 +126,11 @@ static int parts_parse(const struct parts *parts, struct schema **ret_schema,
 	set = file + room;
 	end = field_put(file, FILE_NAME, name, strlen(name));
 	end = field_put(end, FILE_SYNTAX, syntax, strlen(syntax));
+	end = field_put(end, FILE_DEPENDENCY, TIME_FILE_NAME, strlen(TIME_FILE_NAME));
 	for (const struct part *it = parts->items; it < parts->items + parts->n; it++)
 		end = field_put(end, it->field, it->bytes, it->len);
-	end = field_put(set, SET_FILE, file, (size_t)(end - file));
+	end = field_put(field_put(set, SET_FILE, time_file, sizeof time_file - 1), SET_FILE,
+			file, (size_t)(end - file));
 	r = schema_parse(ret_schema, set, (size_t)(end - set), NULL, 0, err);
 	free(file);
 	return r;

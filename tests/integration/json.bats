@@ -83,3 +83,27 @@ example() {
 		-lcell-json -lcell -ljansson -lprotobuf-c -Wl,-rpath,"$CELL_BUILD/lib"
 	[ "$(./client)" = '{"text":"Hello, Ada!","number":"1"}' ]
 }
+
+@test "a message of attributes may have a time" {
+	cat >late.c <<-'E'
+		#include <cell/cell.h>
+		#include <cell/json.h>
+		#include <stdio.h>
+
+		struct [[cell::message]] late { cell_time since; };
+
+		int main(void)
+		{
+			struct cell_call *call = cell_open("late");
+			const char *text = "";
+			int err = cell_json_write(&cell_late_type, &(struct late){ 86400500000 }, 0,
+						  cell_arena(call), &text, cell_error_slot(call));
+
+			puts(text);
+			return cell_exit(call, err);
+		}
+	E
+	cellc -I"$CELL_BUILD/include" -I"$CELL_BUILD/gen" -o late late.c -L"$CELL_BUILD/lib" \
+		-lcell-json -lcell -ljansson -lprotobuf-c -Wl,-rpath,"$CELL_BUILD/lib"
+	[ "$(./late)" = '{"since":"1970-01-02T00:00:00.500Z"}' ]
+}
