@@ -1,4 +1,7 @@
 /* cell outbox: the calls that wait in a program's outbox, and those that have failed. */
+#include "node/deployed.h"
+#include "node/node.h"
+
 #include "celldb.cell.h"
 #include "macro.cell.h"
 #include "postgres.cell.h"
@@ -102,6 +105,10 @@ static int table_find(struct command *command, const char *store, const char *na
 		*ret = (struct found){ "celldb", *described.table };
 	if (r != CELL_NOT_FOUND)
 		return r;
+	/* A question would start that cell, and it would look for a server. */
+	if (!node_runs(call, "postgres") && !deployed_has(call, "postgres"))
+		return command_fail(command, r, "no running database has the table %s/%s", store,
+				    name);
 	ret->database = "postgres";
 	if (postgres_describe(call, &(struct table_table_ref){ store, name, 0 },
 			      &ret->told) == 0)

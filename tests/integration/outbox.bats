@@ -35,6 +35,12 @@ syncs() { cell db stats --json | jq .batches; }
 	[ "$(cell db count bank/account)" = 0 ]
 }
 
+@test "a mistyped name starts no other database" {
+	run ! cell outbox list bnak
+	[[ $output == *"no running database has the table bnak/cell_outbox"* ]]
+	[ "$(cell ps --json | jq '[.instances[] | select(.cell == "postgres")] | length')" = 0 ]
+}
+
 @test "100 callers with one key: the handler commits once, and all get its reply" {
 	story_of_one_key
 }
