@@ -5,7 +5,7 @@
 
 #include <cell/cell.h>
 
-TEST_DEFAULTS(.before = scratch_setup, .after = scratch_teardown);
+TEST_DEFAULTS(.before = scratch_enter, .after = scratch_teardown);
 
 #define RAW(key, bytes)                                                                      \
 	{                                                                                    \
