@@ -4,6 +4,7 @@ import asyncio
 import itertools
 import sys
 import time
+from collections.abc import Iterator
 from datetime import timedelta
 
 from temporalio import activity, workflow
@@ -26,7 +27,7 @@ class Idle:
             await workflow.execute_activity(nothing, n, start_to_close_timeout=timedelta(minutes=1))
 
 
-async def connect(address):
+async def connect(address: str) -> Client:
     for _ in range(300):
         try:
             return await Client.connect(address)
@@ -35,11 +36,11 @@ async def connect(address):
     return await Client.connect(address)
 
 
-async def race(client, ids, lanes, seconds):
+async def race(client: Client, ids: Iterator[int], lanes: int, seconds: int) -> int:
     """Steps a second. No workflow starts after SECONDS."""
     begun, done = time.monotonic(), []
 
-    async def lane():
+    async def lane() -> None:
         while time.monotonic() < begun + seconds:
             n = next(ids)
             done.append(await client.execute_workflow(Idle.run, n, id=str(n), task_queue="bench"))
@@ -48,10 +49,15 @@ async def race(client, ids, lanes, seconds):
     return round(STEPS * len(done) / (time.monotonic() - begun))
 
 
-async def main(address, seconds):
+async def main(address: str, seconds: int) -> None:
     client, ids = await connect(address), itertools.count()
-    async with Worker(client, task_queue="bench", workflows=[Idle], activities=[nothing],
-                      workflow_runner=UnsandboxedWorkflowRunner()):
+    async with Worker(
+        client,
+        task_queue="bench",
+        workflows=[Idle],
+        activities=[nothing],
+        workflow_runner=UnsandboxedWorkflowRunner(),
+    ):
         await race(client, ids, 4, 2)
         print(max([await race(client, ids, lanes, seconds) for lanes in (8, 64)]))
 

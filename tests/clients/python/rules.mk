@@ -36,12 +36,15 @@ $(PY_OUT)/newest.stamp $(PY_OUT)/linters.stamp: $(PY_OUT)/%.stamp: $(PY_DIR)/req
 PY_RUFF := RUFF_NO_CACHE=true $(PY_OUT)/linters/bin/ruff -q
 PY_TYPED := clients/python/src clients/python/tests $(PY_DIR)
 PY_WRITTEN := $(PY_TYPED) tests/clients/conformance $(wildcard tests/bench/*.py tests/bench/clients/*.py tests/bench/clients/python)
+# Scripts of stories need no annotations.
+PY_STORIES := $(wildcard tests/real/*.py tests/integration/jobs/*.py tests/integration/stream/*.py)
 PY_LINT_PROTOS := $(sort $(LINT_PROTOS) $(PY_PROTOS) $(wildcard tests/unit/proto/*.proto))
 
 lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)
 	@rm -rf $(PY_OUT)/generated && mkdir $(PY_OUT)/generated
 	@$(call py_generate,$(PY_LINT_PROTOS),$(PY_OUT)/generated)
-	@$(PY_RUFF) format --config clients/python/pyproject.toml --diff $(PY_WRITTEN)
+	@$(PY_RUFF) format --config clients/python/pyproject.toml --diff $(PY_WRITTEN) $(PY_STORIES)
+	@$(PY_RUFF) check --config clients/python/pyproject.toml --ignore ANN $(PY_STORIES)
 	@$(PY_RUFF) check --config clients/python/pyproject.toml $(PY_WRITTEN)
 	@$(PY_RUFF) format --isolated --diff $(PY_OUT)/generated/*.py
 	@$(PY_RUFF) check --isolated $(PY_OUT)/generated/*.py
