@@ -101,7 +101,7 @@ changes_renames_and_goes() {
 
 	# With these pages gone, the file still opens.
 	cell -q disable search
-	for file in "$CELL_STATEDIR"/search/index/*.db; do
+	for file in "$CELL_STATEDIR"/search/cell-index/*.db; do
 		dd if=/dev/zero of="$file" bs=4096 seek=2 count=6 conv=notrunc
 	done
 	cell -q enable search
