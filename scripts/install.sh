@@ -52,6 +52,9 @@ link() {
 binary() {
 	install -m "$1" "$2" "$3.new"
 	$STRIP --strip-debug "$3.new"
+	# No backtrace needs these names: aliases, tables of protobuf-c, and __func__.
+	[ "$1" != 755 ] || $STRIP --strip-debug --wildcard --strip-symbol='*.localalias' \
+		--strip-symbol='google__protobuf__*' --strip-symbol='__*__.*' "$3.new"
 	[ "$1" != 755 ] || ! $is_system || chrpath -d "$3.new"
 	mv -f "$3.new" "$3"
 }
