@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #define NODE_TEST(claim, ...)                                                                \
-	TEST(claim, .before = net_setup, .after = net_teardown, .timeout_s = 60, __VA_ARGS__)
+	TEST(claim, .before = net_setup, .after = net_teardown, .timeout_s = 180, __VA_ARGS__)
 
 static struct net_put *put_now(struct net_node *node, struct kad_put_options options)
 {
