@@ -35,7 +35,7 @@ struct watched {
 	uint64_t after; /* all commits up to this one are reported */
 };
 
-/* What belongs to one cell, or to one program that cellcore did not start. */
+/* The state of one cell, or of one program that cellcore did not start. */
 struct scope {
 	uint64_t id; /* a hash of its name: the same on all nodes */
 	uint16_t number;

@@ -32,7 +32,7 @@ static const struct macro_attribute *attribute_of(const struct macro_type *type,
 	return type ? cell_macro_find(type->attributes, type->n_attributes, ns, name) : NULL;
 }
 
-/* What the names of a message's generated code have. */
+/* The stem of the names in a message's generated code. */
 static const char *noun_of(struct cell_macro_work *work, const struct macro_type *type)
 {
 	const struct macro_attribute *message = attribute_of(type, "cell", "message");

@@ -1,5 +1,5 @@
 /*
- * What the code of cache:: attributes calls. That code declares all of this again, so that a
+ * The code of cache:: attributes calls these. That code declares all of this again, so that a
  * source needs no header. Locks keep it, so nothing here may change.
  */
 #pragma once

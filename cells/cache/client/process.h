@@ -1,5 +1,5 @@
 /*
- * What one loop of a program keeps: its entries, its computations, and the streams that tell
+ * The state of one loop of a program: its entries, its computations, and the streams that tell
  * it of changes. It has entries only while those streams are open.
  */
 #pragma once

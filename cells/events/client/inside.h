@@ -1,4 +1,4 @@
-/* What the files of libcell-events.a share. Their names must not meet those of a program. */
+/* The files of libcell-events.a share these. The names must not meet those of a program. */
 #pragma once
 
 #include "events.h"

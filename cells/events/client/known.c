@@ -1,4 +1,4 @@
-/* What the program has linked in, and whether that fits what it has stored. */
+/* Finds the program's linked records, and checks them against its stored events. */
 #include "inside.h"
 
 #include "events.cell.h"
