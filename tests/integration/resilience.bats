@@ -77,7 +77,8 @@ setup() {
 	cellc $flags -DCLIENT -o hedged hedged.c $libs
 	cell -q run --new flaky
 	# One of the two never answers. So few calls stay within the budget.
-	./hedged 8 3600000
+	# cellcore names the instances only after the first hedge has begun.
+	./hedged 8 3600000 "kill -STOP $core; (sleep 0.1; kill -CONT $core) &"
 	cell -q retire flaky
 	cell -q run flaky
 }

@@ -13,6 +13,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/array.h>
+#include <cell/internal/condition.h>
 #include <cell/internal/encode.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,8 @@ struct hook_link {
 struct spread {
 	struct spread *next;
 	struct cell_pool *pool; /* NULL: none yet */
-	bool is_settled;        /* nobody need open it: it is open, opening, or of no use */
+	bool is_settled;        /* nobody need open it: it is open, or of no use */
+	struct task_lock opening;
 	char cell[];
 };
 
@@ -108,12 +110,24 @@ static struct cell_bytes report(struct cell_call *call)
 
 /* --- the last step --------------------------------------------------------------------- */
 
+static void spread_open(struct spread *spread, struct cell_call *call, struct cell_ref *ref)
+{
+	struct connection *conn;
+
+	if (call_connect_unhooked(call, ref, call_deadline(call).at_ns, &conn) < 0)
+		return;
+	spread->is_settled = conn->is_stand_in;
+	if (spread->is_settled)
+		return;
+	spread->pool = cell_pool_open(call, spread->cell, CELL_POOL_ROUND_ROBIN);
+	spread->is_settled = spread->pool || cell_error(call)->code == CELL_PERMISSION_DENIED;
+}
+
 /* NULL if there is none now. The call that follows meets the same trouble, and reports it. */
 static struct cell_pool *pool_of(struct cell_call *call, const struct cell_outgoing *outgoing)
 {
 	struct hooks *hooks = hooks_of(call);
 	struct spread *spread = hooks->spreads;
-	struct connection *conn;
 
 	while (spread && strcmp(spread->cell, outgoing->cell) != 0)
 		spread = spread->next;
@@ -122,17 +136,12 @@ static struct cell_pool *pool_of(struct cell_call *call, const struct cell_outgo
 		spread->next = hooks->spreads;
 		hooks->spreads = spread;
 	}
-	if (!spread || spread->is_settled)
-		return spread ? spread->pool : NULL;
-	spread->is_settled = true;
-	if (call_connect_unhooked(call, outgoing->ref, call_deadline(call).at_ns, &conn) <
-	    0) {
-		spread->is_settled = false;
-	} else if (!conn->is_stand_in) {
-		spread->pool = cell_pool_open(call, spread->cell, CELL_POOL_ROUND_ROBIN);
-		spread->is_settled =
-			spread->pool || cell_error(call)->code == CELL_PERMISSION_DENIED;
-	}
+	/* A hedge that went on without the pool could meet the first attempt's instance. */
+	if (!spread || task_lock_take(&spread->opening, call) < 0)
+		return NULL;
+	if (!spread->is_settled)
+		spread_open(spread, call, outgoing->ref);
+	task_lock_release(&spread->opening);
 	return spread->pool;
 }
 

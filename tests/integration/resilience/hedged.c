@@ -2,6 +2,7 @@
  * hedged N: call flaky N times, and print the 99th percentile in microseconds. A function
  * hedges, or with -DCLIENT the client does. With -DPLAIN a pool just spreads the calls.
  * hedged N MS: before that, make one instance slow by MS.
+ * hedged N MS COMMAND: and then run COMMAND.
  */
 #include "expect.h"
 
@@ -36,6 +37,8 @@ int main(int argc, char **argv)
 
 	if (argc > 2)
 		EXPECT(flaky_slow(call, &(struct flaky_delay){ (uint32_t)atoi(argv[2]) }) == 0);
+	if (argc > 3)
+		EXPECT(system(argv[3]) == 0);
 #ifdef PLAIN
 	struct cell_pool *pool = cell_pool_open(call, "flaky", CELL_POOL_ROUND_ROBIN);
 #endif
