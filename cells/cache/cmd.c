@@ -146,8 +146,10 @@ static size_t names_of(const char *tag, uint64_t ret_names[static MEMO_NAMES_MAX
 	return n + 1;
 }
 
-/* CELL NULL: of all. TAG NULL: everything. Another node may know a cell that this one does
- * not. */
+/*
+ * CELL NULL: of all. TAG NULL: everything. Another node may know a cell that this one does
+ * not.
+ */
 static int drop(struct command *command, const char *cell, const char *tag)
 {
 	uint64_t names[MEMO_NAMES_MAX] = { MEMO_NAME_ALL };

@@ -21,7 +21,8 @@ static int need_owner(struct cell_call *call)
 				     "only the node's owner may do that");
 }
 
-/* The name of the caller's scope. No cell has an '@' in its name. NULL: CALL has the error.
+/*
+ * The name of the caller's scope. No cell has an '@' in its name. NULL: CALL has the error.
  */
 static const char *caller_name(const struct cache *cache, struct cell_call *call,
 			       const char *program)

@@ -1,4 +1,5 @@
-/* events::aggregate, ::apply, ::projection and ::retired. Their code calls client/events.h.
+/*
+ * events::aggregate, ::apply, ::projection and ::retired. Their code calls client/events.h.
  */
 #include "macros.h"
 

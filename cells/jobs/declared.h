@@ -30,7 +30,8 @@ struct declared {
 /* Whether TEXT can name a job or a step. */
 bool declared_is_name(const char *text);
 
-/* All of *RET lives in ARENA. Returns 0, -ENOMEM, or CELL_INVALID_ARGUMENT naming the method.
+/*
+ * All of *RET lives in ARENA. Returns 0, -ENOMEM, or CELL_INVALID_ARGUMENT naming the method.
  */
 int declared_read(struct declared *ret, const struct ops_schema_report *report,
 		  struct cell_arena *arena, struct cell_error *err);

@@ -1,5 +1,7 @@
-/* jobs::task, ::every, ::cron, ::workflow and ::step. client/jobs.h has what their code
- * calls. */
+/*
+ * jobs::task, ::every, ::cron, ::workflow and ::step. client/jobs.h has what their code
+ * calls.
+ */
 #include "jobs.h"
 #include "zone.h"
 

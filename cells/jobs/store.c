@@ -1,4 +1,5 @@
-/* The programs that have registered. Each has a file, so its jobs run before it starts again.
+/*
+ * The programs that have registered. Each has a file, so its jobs run before it starts again.
  */
 #include "jobs.h"
 #include "zone.h"

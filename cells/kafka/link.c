@@ -18,7 +18,8 @@ static const char *const always[][2] = {
 
 	/* All copies have a record before we say so, and retries keep the order. */
 	{ "enable.idempotence", "true" },
-	/* If one record timed out, the next could still arrive. The whole link ends instead.
+	/*
+	 * If one record timed out, the next could still arrive. The whole link ends instead.
 	 */
 	{ "message.timeout.ms", "0" },
 	{ "linger.ms", TEXT(LINGER_MS) },

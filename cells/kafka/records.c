@@ -3,7 +3,8 @@
 
 #include <cell/internal/array.h>
 
-/* Its handler may give up before the answers come. So a record has a number, and no pointer.
+/*
+ * Its handler may give up before the answers come. So a record has a number, and no pointer.
  */
 struct append {
 	struct list node;
@@ -21,7 +22,8 @@ struct broker_cursor {
 
 /* ---- writing ---- */
 
-/* Only a fault of the record is final. The publisher keeps it while anything else is mended.
+/*
+ * Only a fault of the record is final. The publisher keeps it while anything else is mended.
  */
 static void receipt_refuse(struct broker_link *link, struct broker_receipt *receipt,
 			   rd_kafka_resp_err_t code)

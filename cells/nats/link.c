@@ -23,7 +23,8 @@ static void letters_free(struct list *letters)
 
 /* ---- on the library's threads ---- */
 
-/* The driver, the connection and the subscription each hold the link. They end in any order.
+/*
+ * The driver, the connection and the subscription each hold the link. They end in any order.
  */
 static void link_release(void *userdata)
 {

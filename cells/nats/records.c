@@ -50,7 +50,8 @@ static natsStatus headers_add(struct cell_call *call, natsMsg *message,
 		const struct stream_header *header = &record->headers[i];
 		const char *name = header->name;
 
-		/* A dead letter has the headers of a stranger. The server would obey these.
+		/*
+		 * A dead letter has the headers of a stranger. The server would obey these.
 		 */
 		if (strncasecmp(name, "Nats-", 5) == 0 || !*name || name[token_len(name)])
 			continue;
@@ -85,7 +86,8 @@ static natsStatus record_send(struct cell_call *call, struct mailbox *mailbox,
 	return status;
 }
 
-/* Only a fault of the record is final. The publisher keeps it while anything else is mended.
+/*
+ * Only a fault of the record is final. The publisher keeps it while anything else is mended.
  */
 static int receipt_fill(struct cell_call *call, const char *topic, natsMsg *message,
 			struct broker_receipt *receipt)

@@ -1,4 +1,5 @@
-/* The attributes of one declaration fill one struct cell_resilience of client/resilience.h.
+/*
+ * The attributes of one declaration fill one struct cell_resilience of client/resilience.h.
  */
 #include "resilience.h"
 

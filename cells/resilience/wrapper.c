@@ -88,7 +88,8 @@ static int parameter_check(struct cell_macro_work *work, const struct macro_attr
 	return 0;
 }
 
-/* These keep what a run has done in its call, and a hedge's attempts have calls of their own.
+/*
+ * These keep what a run has done in its call, and a hedge's attempts have calls of their own.
  */
 static int hedge_check(struct cell_macro_work *work, const struct macro_attribute *mine)
 {

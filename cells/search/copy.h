@@ -93,7 +93,8 @@ int copy_drop(struct copy *copy, struct cell_call *call);
 void copy_close(struct copy *copy);
 
 struct sql sql_new(const struct copy *copy, struct cell_call *call);
-/* Add TEXT. In it, "@" is the place of the copy's tables, and each "?" takes the next VALUE.
+/*
+ * Add TEXT. In it, "@" is the place of the copy's tables, and each "?" takes the next VALUE.
  */
 void sql_put(struct sql *sql, const char *text, ...);
 /* Run it. RET may be NULL if N_COLUMNS is 0. */

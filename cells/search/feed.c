@@ -54,7 +54,8 @@ static int on_reset(struct table_reader *reader, struct cell_call *call)
 	struct copy *copy = other_copy(index, index->serving);
 	int r = 0;
 
-	/* A snapshot holds a connection of postgres. Many would leave none for their writes.
+	/*
+	 * A snapshot holds a connection of postgres. Many would leave none for their writes.
 	 */
 	if (copy->engine == &postgres_engine && !index->has_turn) {
 		r = task_lock_take(&index->indexes->building, call);

@@ -52,7 +52,8 @@ struct index *index_find(const struct indexes *indexes, const char *cell, const 
 struct index *index_ref(struct index *index);
 void index_unrefp(struct index **index);
 
-/* Make or change the index of LAYOUT's table. Takes LAYOUT. Returns 1 if that is news, or 0.
+/*
+ * Make or change the index of LAYOUT's table. Takes LAYOUT. Returns 1 if that is news, or 0.
  */
 int index_declare(struct indexes *indexes, struct layout *layout, struct cell_error *err);
 

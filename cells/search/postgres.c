@@ -258,7 +258,8 @@ static const char *terms_json(const struct query *query, struct cell_arena *aren
 	return strbuf_text(&json);
 }
 
-/* The score of the row `hit`: for each term how often, for each word the best, and the sum.
+/*
+ * The score of the row `hit`: for each term how often, for each word the best, and the sum.
  */
 static void score_put(struct sql *sql, const struct query *query)
 {

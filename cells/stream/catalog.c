@@ -13,7 +13,9 @@ struct topic *topic_find(const struct stream *self, const char *name)
 {
 	struct topic *topic;
 
-	topics_walk(topic, self) if (strcmp(topic->name, name) == 0) return topic;
+	topics_walk(topic, self)
+		if (strcmp(topic->name, name) == 0)
+			return topic;
 	return NULL;
 }
 
@@ -21,8 +23,9 @@ struct group *group_find(const struct stream *self, const char *topic, const cha
 {
 	struct group *group;
 
-	groups_walk(group, self) if (strcmp(group->name, name) == 0 &&
-				     strcmp(group->topic->name, topic) == 0) return group;
+	groups_walk(group, self)
+		if (strcmp(group->name, name) == 0 && strcmp(group->topic->name, topic) == 0)
+			return group;
 	return NULL;
 }
 
@@ -89,7 +92,8 @@ static int topic_take(struct stream *self, struct cell_bytes bytes, struct cell_
 	topic->declared = it;
 	topic->is_news = true;
 	topic->type = topic->schema ? schema_message(topic->schema, it.type) : NULL;
-	groups_walk(group, self) group->fit = FIT_UNKNOWN;
+	groups_walk(group, self)
+		group->fit = FIT_UNKNOWN;
 	return 0;
 }
 
@@ -157,7 +161,8 @@ int catalog_load(struct stream *self, struct cell_call *call)
 		r = topic_take(self, NOTE_VALUE(&topics.changes[i]), err);
 	for (size_t i = 0; r == 0 && i < groups.n_changes; i++)
 		r = group_take(self, NOTE_VALUE(&groups.changes[i]), err);
-	topics_walk(topic, self) topic->is_news = false;
+	topics_walk(topic, self)
+		topic->is_news = false;
 	cell_rewind(call, mark);
 	return r < 0 ? cell_wrap(err, r, "reading the list of topics") : 0;
 }
@@ -167,13 +172,11 @@ void catalog_deinit(struct stream *self)
 	struct topic *topic;
 	struct group *group;
 
-	groups_walk(group, self)
-	{
+	groups_walk(group, self) {
 		parsed_deinit(&(struct parsed){ group->arena, group->schema });
 		free(group);
 	}
-	topics_walk(topic, self)
-	{
+	topics_walk(topic, self) {
 		parsed_deinit(&(struct parsed){ topic->arena, topic->schema });
 		free(topic);
 	}
@@ -212,8 +215,10 @@ struct storing {
 	int (*take)(struct stream *, struct cell_bytes, struct cell_error *);
 };
 
-/* It runs apart from its caller, so that a cancellation cannot leave the memory behind the
- * disk. */
+/*
+ * It runs apart from its caller, so that a cancellation cannot leave the memory behind the
+ * disk.
+ */
 static int store_and_take(struct cell_call *call, void *userdata)
 {
 	const struct storing *it = userdata;

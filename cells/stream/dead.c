@@ -225,7 +225,8 @@ static int redriven_store(struct group *group, struct cell_call *call, uint64_t 
 	struct lane *lane;
 	int r = log->ops->commit(log, call, group->dead_topic, group->name, 0, position);
 
-	lanes_walk(lane, group) lane->knows_buried = false;
+	lanes_walk(lane, group)
+		lane->knows_buried = false;
 	if (r == 0 && log->ops->trim)
 		r = log->ops->trim(log, call, group->dead_topic, INT64_MAX, position);
 	return r ?: dead_bounds(group, call, &(struct log_bounds){ 0 });

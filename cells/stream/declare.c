@@ -167,13 +167,14 @@ static void groups_warn(struct stream *self, struct cell_call *call,
 	struct cell_error why;
 	struct group *group;
 
-	groups_walk(group, self) if (strcmp(group->topic->name, next->name) == 0 &&
-				     !group->declared.is_dropped && next->n_fields &&
-				     strcmp(group->declared.cell, how->by) != 0 &&
-				     fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared),
-					       false, &why) < 0) how->warning =
-		SAY(call, "group %s of %s does not fit topic %s: %s", group->name,
-		    group->declared.cell, next->name, why.text);
+	groups_walk(group, self)
+		if (strcmp(group->topic->name, next->name) == 0 &&
+		    !group->declared.is_dropped && next->n_fields &&
+		    strcmp(group->declared.cell, how->by) != 0 &&
+		    fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared), false, &why) < 0)
+			how->warning =
+				SAY(call, "group %s of %s does not fit topic %s: %s",
+				    group->name, group->declared.cell, next->name, why.text);
 }
 
 static int topic_merge(struct stream *self, struct cell_call *call,
@@ -207,8 +208,7 @@ static void topic_renew(struct stream *self, struct cell_call *call, struct topi
 	topic->partitions = 0;
 	topic->trouble.code = 0;
 	cell_event_set(&self->expiry);
-	groups_walk(group, self)
-	{
+	groups_walk(group, self) {
 		if (group->topic != topic || !group->is_supervised ||
 		    group->log == topic_log(self, topic) ||
 		    task_lock_take(&group->control, call) < 0)
@@ -279,8 +279,7 @@ static int formers_detach(struct stream *self, struct cell_call *call,
 	struct group *group;
 	int r = 0;
 
-	groups_walk(group, self)
-	{
+	groups_walk(group, self) {
 		struct topics_group former = group->declared;
 
 		if (r < 0 || group == own || !*next->method ||

@@ -42,9 +42,9 @@ static int pool_open(struct group *group, struct cell_call *call, const char *ce
 
 	if (r < 0)
 		return r;
-	groups_walk(other,
-		    group->self) if (!group->pool && strcmp(other->declared.cell, cell) == 0)
-		group->pool = other->pool;
+	groups_walk(other, group->self)
+		if (!group->pool && strcmp(other->declared.cell, cell) == 0)
+			group->pool = other->pool;
 	if (!group->pool) {
 		struct cell_pool *pool =
 			cell_pool_open(call, cell, CELL_POOL_LEAST_IN_FLIGHT);
@@ -58,7 +58,8 @@ static int pool_open(struct group *group, struct cell_call *call, const char *ce
 	return r;
 }
 
-/* CALL, directed to an instance. That starts one if needed, which registers. NULL: see CALL.
+/*
+ * CALL, directed to an instance. That starts one if needed, which registers. NULL: see CALL.
  */
 static struct cell_call *reach(struct group *group, struct cell_call *call)
 {
@@ -170,8 +171,10 @@ static void on_reply(void *event)
 	cell_event_set(event);
 }
 
-/* Whether the cell refuses every call, as one on another node may. No method has an empty
- * name. */
+/*
+ * Whether the cell refuses every call, as one on another node may. No method has an empty
+ * name.
+ */
 static bool refuses_all(struct cell_call *to, struct cell_ref *ref)
 {
 	const struct cell_error before = *cell_error(to);
@@ -301,8 +304,7 @@ static bool has_stuck(const struct group *group)
 	const struct slot *slot;
 	struct lane *lane;
 
-	lanes_walk(lane, group)
-	{
+	lanes_walk(lane, group) {
 		if (!lane->is_open)
 			continue;
 		list_walk(slot, &lane->schedule.slots, struct slot, node)
@@ -355,9 +357,9 @@ static bool delivery_start(struct group *group, uint64_t now_ms, uint64_t *due_m
 	struct slot *slot = NULL;
 	struct lane *lane;
 
-	lanes_walk(lane,
-		   group) if (lane->is_open &&
-			      (slot = schedule_peek(&lane->schedule, now_ms, due_ms))) break;
+	lanes_walk(lane, group)
+		if (lane->is_open && (slot = schedule_peek(&lane->schedule, now_ms, due_ms)))
+			break;
 	if (!slot || (slot->is_suspect && group->n_running))
 		return false;
 	it = malloc(sizeof *it);

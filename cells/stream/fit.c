@@ -123,7 +123,8 @@ static const struct schema_field *target_of(const struct schema_message *from,
 	return named ?: same && !schema_field_named(from, same->name) ? same : NULL;
 }
 
-/* Returns the end of what it wrote at OUT; NULL if the bytes from AT to END are no message.
+/*
+ * Returns the end of what it wrote at OUT; NULL if the bytes from AT to END are no message.
  */
 static uint8_t *renumber(const struct schema_message *from, const struct schema_message *to,
 			 const uint8_t *at, const uint8_t *end, unsigned depth, uint8_t *out)

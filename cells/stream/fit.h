@@ -38,7 +38,8 @@ int fields_merge(struct cell_call *call, struct fields *fields, struct fields ot
 int fit_check(struct fields topic, struct fields read, bool may_be_new,
 	      struct cell_error *err);
 
-/* A field of B that has another number in A; NULL if there is none. Then A's is *RET_NUMBER.
+/*
+ * A field of B that has another number in A; NULL if there is none. Then A's is *RET_NUMBER.
  */
 const struct schema_field *fit_find_moved(const struct schema_message *a,
 					  const struct schema_message *b,

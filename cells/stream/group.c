@@ -1,4 +1,5 @@
-/* Each group has a supervisor. It gets the partitions from the log, and keeps a lane on each.
+/*
+ * Each group has a supervisor. It gets the partitions from the log, and keeps a lane on each.
  */
 #include "raft.h"
 #include "stream.h"
@@ -96,8 +97,10 @@ void group_start(struct group *group)
 	if (group->is_supervised || group->declared.is_dropped || self->is_ending)
 		return;
 	group->log = topic_log(self, group->topic);
-	/* A node that has only built the program must not take the group from one that runs
-	 * it. */
+	/*
+	 * A node that has only built the program must not take the group from one that runs
+	 * it.
+	 */
 	if (group->log == &self->raft->copy.log && !group->type)
 		return;
 	group->has_dead_topic = group->is_leaving = false;

@@ -1,4 +1,5 @@
-/* A lane has up to three chores: it reads forward, it reads back, and it stores its position.
+/*
+ * A lane has up to three chores: it reads forward, it reads back, and it stores its position.
  */
 #include "stream.h"
 
@@ -92,7 +93,8 @@ static int commit_chore(struct lane *lane, struct cell_call *call)
 	return CHORE_DONE;
 }
 
-/* Retention has dropped the messages from FROM to the first that is kept, if there are any.
+/*
+ * Retention has dropped the messages from FROM to the first that is kept, if there are any.
  */
 static int loss_note(struct lane *lane, struct cell_call *call, uint64_t from)
 {
@@ -106,8 +108,8 @@ static int loss_note(struct lane *lane, struct cell_call *call, uint64_t from)
 	cell_log(CELL_LOG_ERR, "deliver", "messages_lost", "topic=%s group=%s count=%" PRIu64,
 		 group->topic->name, group->name, bounds.first - from);
 	group->lost += bounds.first - from;
-	(void)group_save(group,
-			 call); /* health has it from memory, and the next save stores it */
+	/* If this fails, health has the count from memory, and the next save stores it. */
+	(void)group_save(group, call);
 	return 0;
 }
 
@@ -127,8 +129,10 @@ static int lane_open(struct lane *lane, struct cell_call *call)
 	if (r < 0)
 		return r;
 	lane->committed = position;
-	/* A new group has missed nothing. A position past the end is of a log that began
-	 * anew. */
+	/*
+	 * A new group has missed nothing. A position past the end is of a log that began
+	 * anew.
+	 */
 	if ((!position && !group->has_begun) || position > bounds.end)
 		position = bounds.first;
 	schedule_init(&lane->schedule, position, WINDOW_SLOTS / shares,
@@ -137,7 +141,9 @@ static int lane_open(struct lane *lane, struct cell_call *call)
 	if (r < 0)
 		return r;
 	lane->is_open = true;
-	lanes_walk(other, group) if (!other->is_open || group->has_begun) return 0;
+	lanes_walk(other, group)
+		if (!other->is_open || group->has_begun)
+			return 0;
 	group->has_begun = true;
 	return group_save(group, call);
 }
@@ -247,8 +253,7 @@ static int stop_run(struct cell_call *call, void *userdata)
 		if (condition_wait(&group->settled, call) < 0)
 			return 0; /* the process ends */
 	call = cell_within_ms(call, LAST_COMMIT_MS);
-	lanes_walk(lane, group)
-	{
+	lanes_walk(lane, group) {
 		if (lane->is_open) {
 			(void)position_store(lane, call); /* else some messages come again */
 			schedule_deinit(&lane->schedule);

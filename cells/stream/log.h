@@ -52,8 +52,10 @@ struct log_share {
 };
 
 struct log_ops {
-	/* Create the topic, or adopt it. A broker's topic never loses partitions or
-	 * retention. */
+	/*
+	 * Create the topic, or adopt it. A broker's topic never loses partitions or
+	 * retention.
+	 */
 	int (*ensure)(struct log *, struct cell_call *, const struct log_topic *,
 		      uint32_t *ret_partitions);
 	/*
@@ -63,7 +65,8 @@ struct log_ops {
 	 */
 	int (*append)(struct log *, struct cell_call *, const char *topic,
 		      struct stream_record *records, size_t n);
-	/* Most reads go on where the last one ended. Some go back, for a key that was held.
+	/*
+	 * Most reads go on where the last one ended. Some go back, for a key that was held.
 	 */
 	int (*read)(struct log *, struct cell_call *, const struct log_range *,
 		    struct log_batch *ret_batch);

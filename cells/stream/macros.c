@@ -434,8 +434,10 @@ static int provision(struct cell_macro_work *work, const struct macro_declared *
 	int r;
 
 	how.is_trusted = how.is_build || peer->is_owner;
-	/* A topic that was only checked lacks its new fields, so its groups cannot be
-	 * compared. */
+	/*
+	 * A topic that was only checked lacks its new fields, so its groups cannot be
+	 * compared.
+	 */
 	if (!is_topic(declared) &&
 	    (only_check ? comes_with_topic(work, declared) : !how.is_build))
 		return 0;

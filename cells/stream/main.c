@@ -27,17 +27,20 @@ static int leftovers_check(struct stream *self, struct cell_call *call)
 		struct log_bounds bounds = { 0 };
 		uint64_t at = 0;
 		int r = local->ops->bounds(local, call, topic, 0, &bounds)
-				?: local->ops->position(local, call, topic, group->name, 0, &at);
+				?: local->ops->position(local, call, topic, group->name, 0,
+							&at);
 
 		if (r < 0 && r != CELL_NOT_FOUND)
 			return r;
 		at = at > bounds.first ? at : bounds.first;
 		if (at < bounds.end && !group->declared.is_dropped)
-			return cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "group %s of %s has %" PRIu64 " unread messages in the embedded "
-					   "log; keep `server = embedded` in stream.conf until `cell "
-					   "stream lag` shows none",
-					   group->name, topic, bounds.end - at);
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"group %s of %s has %" PRIu64
+				" unread messages in the embedded "
+				"log; keep `server = embedded` in stream.conf until `cell "
+				"stream lag` shows none",
+				group->name, topic, bounds.end - at);
 	}
 	return 0;
 }
@@ -72,9 +75,11 @@ static int start(struct stream *self, struct cell_call *call)
 		r = leftovers_check(self, call);
 	if (r < 0)
 		return r;
-	topics_walk(topic, self) if (topic->declared.settings->is_replicated)
-		raft_sync(self->raft);
-	groups_walk(group, self) group_start(group);
+	topics_walk(topic, self)
+		if (topic->declared.settings->is_replicated)
+			raft_sync(self->raft);
+	groups_walk(group, self)
+		group_start(group);
 	return cell_spawn_task(call, retention_task, self);
 }
 
@@ -85,8 +90,7 @@ static void on_drain(struct cell_call *call, void *userdata)
 	struct group *group;
 
 	self->is_ending = true;
-	groups_walk(group, self)
-	{
+	groups_walk(group, self) {
 		if (task_lock_take(&group->control, call) < 0)
 			return;
 		group_stop(group, call);
@@ -100,13 +104,12 @@ static void groups_release(struct stream *self)
 	struct group *group, *other;
 
 	self->is_ending = true;
-	groups_walk(group, self)
-	{
+	groups_walk(group, self) {
 		struct cell_pool *pool = group->pool;
 
 		cell_timer_free(cell_steal(&group->timer));
-		groups_walk(other, self) other->pool =
-			other->pool == pool ? NULL : other->pool;
+		groups_walk(other, self)
+			other->pool = other->pool == pool ? NULL : other->pool;
 		cell_pool_close(pool);
 	}
 }

@@ -101,8 +101,10 @@ static int entry_submit(struct queue *queue, struct cell_call *call,
 	return r;
 }
 
-/* A part that is too large for one batch waits for the one before, so a failure leaves no
- * gap. */
+/*
+ * A part that is too large for one batch waits for the one before, so a failure leaves no
+ * gap.
+ */
 int queue_submit(struct queue *queue, struct cell_call *call,
 		 const struct topics_change *changes, size_t n, uint64_t *results)
 {

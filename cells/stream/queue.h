@@ -1,4 +1,5 @@
-/* Changes wait here while a write is under way. Then one write, and one sync, takes them all.
+/*
+ * Changes wait here while a write is under way. Then one write, and one sync, takes them all.
  */
 #pragma once
 

@@ -15,8 +15,10 @@
 #define WRITE_MS     10000
 #define AGAIN_MS     50
 #define RETRY_MAX_MS 5000
-/* A committed entry must find room in the copy, so the leader refuses messages a little
- * early. */
+/*
+ * A committed entry must find room in the copy, so the leader refuses messages a little
+ * early.
+ */
 #define ROOM_BYTES ((uint64_t)16 << 20)
 
 struct cell_call *raft_fellow(struct cell_call *call, const char *node)
@@ -269,8 +271,9 @@ static int sync_once(struct raft *raft, struct cell_call *call)
 	int r = 0;
 
 	(void)catch_up(&raft->copy, call); /* a node that is no member only announces */
-	topics_walk(topic, raft->self) if (r == 0 && topic->declared.settings->is_replicated)
-		r = topic_announce(raft, call, topic);
+	topics_walk(topic, raft->self)
+		if (r == 0 && topic->declared.settings->is_replicated)
+			r = topic_announce(raft, call, topic);
 	if (r == 0 && raft->is_ready)
 		r = catch_up(&raft->copy, call)
 			    ?: store_notes(&raft->copy.store, call, "topic ", &notes);

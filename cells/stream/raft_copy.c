@@ -250,8 +250,10 @@ static void wake_task(struct cell_call *call, void *node)
 	free(node);
 }
 
-/* The log keeps its entries on a member until a copy there has them. So each needs a
- * `stream`. */
+/*
+ * The log keeps its entries on a member until a copy there has them. So each needs a
+ * `stream`.
+ */
 static int holders_take(struct following *it, struct cell_call *call,
 			const struct logs_batch *batch)
 {

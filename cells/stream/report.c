@@ -19,8 +19,7 @@ static uint64_t oldest_age_ms(const struct group *group)
 	int64_t oldest_ms = now_ms;
 	struct lane *lane;
 
-	lanes_walk(lane, group)
-	{
+	lanes_walk(lane, group) {
 		int64_t time_ms =
 			lane->is_open ? schedule_oldest_ms(&lane->schedule) : now_ms;
 
@@ -94,12 +93,15 @@ void report_health(struct cell_call *call, void *userdata)
 	struct topic *topic;
 	struct group *group;
 
-	topics_walk(topic, self) if (topic_trouble(topic)->code && !n++)(void)
-		cell_fail(&first, topic->trouble.code, "topic %s takes no messages: %s",
-			  topic->name, topic->trouble.text);
-	groups_walk(group, self) if (group_trouble(group, &one) < 0 && !n++)(void)
-		cell_fail(&first, one.code, "group %s of %s: %s", group->name,
-			  group->topic->name, one.text);
+	topics_walk(topic, self)
+		if (topic_trouble(topic)->code && !n++)
+			(void)cell_fail(&first, topic->trouble.code,
+					"topic %s takes no messages: %s", topic->name,
+					topic->trouble.text);
+	groups_walk(group, self)
+		if (group_trouble(group, &one) < 0 && !n++)
+			(void)cell_fail(&first, one.code, "group %s of %s: %s", group->name,
+					group->topic->name, one.text);
 	if (n > 1)
 		(void)cell_wrap(&first, first.code, "%u troubles; the first", n);
 	cell_set_health(call, n ? first.text : NULL);
@@ -128,8 +130,8 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 	}
 	info.retention_ms = topic->declared.settings->retention_ms;
 	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(topic));
-	groups_walk(group, self) info.groups +=
-		group->topic == topic && !group->declared.is_dropped;
+	groups_walk(group, self)
+		info.groups += group->topic == topic && !group->declared.is_dropped;
 	return info;
 }
 
@@ -140,8 +142,7 @@ int report_topics(struct cell_call *call, void *self, const struct stream_name *
 	int r = *in->topic ? rpc_topic(self, call, in->topic, &named) : 0;
 
 	call = cell_within_ms(call, ASK_MS);
-	topics_walk(topic, (struct stream *)self)
-	{
+	topics_walk(topic, (struct stream *)self) {
 		struct stream_topic_info info;
 
 		if (r < 0 || (named && topic != named))
@@ -169,8 +170,9 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 
 	if (r < 0)
 		return r;
-	lanes_walk(lane, group) if (lane->partition == partition && lane->is_open) position =
-		schedule_position(&lane->schedule);
+	lanes_walk(lane, group)
+		if (lane->partition == partition && lane->is_open)
+			position = schedule_position(&lane->schedule);
 	position = position > bounds.first ? position : bounds.first;
 	*lag += position < bounds.end ? bounds.end - position : 0;
 	return 0;
@@ -187,7 +189,8 @@ static struct stream_group_info group_describe(struct group *group, struct cell_
 	     r == 0 && !group->declared.is_dropped && i < group->topic->partitions; i++)
 		r = lag_add(group, call, i, &info.lag);
 	r = r ?: dead_bounds(group, call, &(struct log_bounds){ 0 });
-	lanes_walk(lane, group) info.held += (uint32_t)lane->schedule.n_held;
+	lanes_walk(lane, group)
+		info.held += (uint32_t)lane->schedule.n_held;
 	info.cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
 	info.state = group->declared.is_dropped     ? "dropped"
 		     : list_is_empty(&group->lanes) ? "standby"
@@ -211,10 +214,10 @@ int report_lag(struct cell_call *call, void *self, const struct stream_name *in,
 	int r = *in->topic ? rpc_topic(self, call, in->topic, &named) : 0;
 
 	call = cell_within_ms(call, ASK_MS);
-	groups_walk(group,
-		    (struct stream *)self) if (r == 0 && (!named || group->topic == named) &&
-					       (!*in->group ||
-						strcmp(group->name, in->group) == 0)) r =
-		cell_append(call, out->n_groups, out->groups, group_describe(group, call));
+	groups_walk(group, (struct stream *)self)
+		if (r == 0 && (!named || group->topic == named) &&
+		    (!*in->group || strcmp(group->name, in->group) == 0))
+			r = cell_append(call, out->n_groups, out->groups,
+					group_describe(group, call));
 	return r;
 }

@@ -1,5 +1,7 @@
-/* Drops old messages from the logs that do not see to it themselves. It sleeps until one is
- * due. */
+/*
+ * Drops old messages from the logs that do not see to it themselves. It sleeps until one is
+ * due.
+ */
 #include "stream.h"
 
 #include <cell/extend.h>
@@ -61,8 +63,7 @@ void retention_task(struct cell_call *call, void *userdata)
 		struct topic *topic;
 		bool has_failed = false;
 
-		topics_walk(topic, self)
-		{
+		topics_walk(topic, self) {
 			has_failed |= topic_expire(topic_log(self, topic), call, topic,
 						   &due_ms) < 0;
 			cell_rewind(call, mark);

@@ -237,7 +237,8 @@ static int method_register(struct stream *self, struct cell_call *call,
 		     : declared_log(&how, 0);
 }
 
-/* Every cell has the channel deliver. Only its manifest can give it the right to read topics.
+/*
+ * Every cell has the channel deliver. Only its manifest can give it the right to read topics.
  */
 static int subscriber_check(struct stream *self, struct cell_call *call)
 {

@@ -39,7 +39,8 @@ void schedule_deinit(struct schedule *schedule)
 
 	list_walk(slot, &schedule->slots, struct slot, node)
 		slot_free(schedule, slot);
-	keys_walk(it, schedule) free(key_of(it));
+	keys_walk(it, schedule)
+		free(key_of(it));
 	hash_deinit(&schedule->keys);
 }
 
@@ -89,16 +90,17 @@ uint64_t schedule_wanted(struct schedule *schedule, enum schedule_reader reader)
 	uint64_t from = SCHEDULE_NEVER;
 
 	if (schedule->n_held && is_full(schedule, reader))
-		keys_walk(it, schedule) if (key_is_held(key_of(it)))
-			key_spill(schedule, key_of(it));
+		keys_walk(it, schedule)
+			if (key_is_held(key_of(it)))
+				key_spill(schedule, key_of(it));
 	if (is_full(schedule, reader))
 		return SCHEDULE_NEVER;
 	if (reader == SCHEDULE_FORWARD)
 		return schedule->next;
 	if (schedule->n_skipped)
-		keys_walk(it, schedule) if (key_is_behind(key_of(it)) &&
-					    key_of(it)->resume < from) from =
-			key_of(it)->resume;
+		keys_walk(it, schedule)
+			if (key_is_behind(key_of(it)) && key_of(it)->resume < from)
+				from = key_of(it)->resume;
 	return from;
 }
 
@@ -169,8 +171,7 @@ static int back_add(struct schedule *schedule, uint64_t from,
 
 static void back_advance(struct schedule *schedule, uint64_t from, uint64_t next)
 {
-	keys_walk(it, schedule)
-	{
+	keys_walk(it, schedule) {
 		struct schedule_key *key = key_of(it);
 
 		if (!key_is_behind(key) || key->resume < from || key->resume > next)
@@ -234,8 +235,7 @@ uint64_t schedule_position(const struct schedule *schedule)
 {
 	uint64_t position = schedule->next;
 
-	keys_walk(it, schedule)
-	{
+	keys_walk(it, schedule) {
 		const struct schedule_key *key = key_of(it);
 		uint64_t oldest = key->first ? key->first->offset : key->resume;
 

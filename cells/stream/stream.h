@@ -1,4 +1,5 @@
-/* The state of the cell `stream`, and what its files share. Functions with a call may wait.
+/*
+ * The state of the cell `stream`, and what its files share. Functions with a call may wait.
  */
 #pragma once
 
@@ -34,7 +35,8 @@ struct stream {
 	bool is_ending;
 };
 
-/* A `declared` and its `type` are replaced by a change, so nobody keeps them across a wait.
+/*
+ * A `declared` and its `type` are replaced by a change, so nobody keeps them across a wait.
  */
 struct topic {
 	struct list node;

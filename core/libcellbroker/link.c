@@ -57,7 +57,8 @@ void broker_break(struct broker *broker, const char *why)
 	condition_wake(&broker->keeper);
 }
 
-/* Bad settings, too, are UNAVAILABLE: an outbox must keep its messages until they are mended.
+/*
+ * Bad settings, too, are UNAVAILABLE: an outbox must keep its messages until they are mended.
  */
 int broker_check(struct cell_call *call, const struct broker *broker)
 {

@@ -14,7 +14,8 @@
 #define IDLE_S 10.
 /* Each idle cursor holds what it has read ahead. */
 #define IDLE_MAX_PER_PARTITION 4
-/* A server says nothing when a topic grows, or when it has lost a cursor. So ask this often.
+/*
+ * A server says nothing when a topic grows, or when it has lost a cursor. So ask this often.
  */
 #define CHECK_MS        60000
 #define BATCH_MAX       4096

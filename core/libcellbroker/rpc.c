@@ -15,7 +15,8 @@ static int name_check(struct cell_call *call, const char *name, const char *allo
 	return 0;
 }
 
-/* TOPIC and GROUP may be NULL. A record says who has sent it, so only stream may write one.
+/*
+ * TOPIC and GROUP may be NULL. A record says who has sent it, so only stream may write one.
  */
 static int enter(struct cell_call *call, struct broker *broker, const char *topic,
 		 const char *group)

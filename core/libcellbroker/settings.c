@@ -1,5 +1,7 @@
-/* The file NAME.conf. Each connection reads it, and the password, so a change needs no
- * restart. */
+/*
+ * The file NAME.conf. Each connection reads it, and the password, so a change needs no
+ * restart.
+ */
 #include "inside.h"
 
 #include "secret.cell.h"

@@ -341,8 +341,10 @@ static void sender_task(struct cell_call *call, void *userdata)
 		else
 			outbox->backoff_ms = 0;
 		cell_rewind(call, mark);
-		/* After it gives up the lease it looks again: others leave their entries to
-		 * it. */
+		/*
+		 * After it gives up the lease it looks again: others leave their entries to
+		 * it.
+		 */
 		goes_on = r >= 0 && (outbox->has_news ||
 				     (r == 0 && (round.is_full || !is_leaving(outbox))));
 		if (goes_on && r != ROUND_EMPTY && !round.is_full)

@@ -1,6 +1,6 @@
 /*
  * 64 publishers, each with one message of 1 KiB in flight. Prints how many were stored a
- *second.
+ * second.
  *
  *	streams_load cell|kafka|nats TOPIC MILLISECONDS [ADDRESS]
  */
@@ -118,8 +118,7 @@ static void kafka_run(const char *address)
 	rd_kafka_destroy(kafka);
 }
 
-/* ---- plain libnats. Its default delays each write for a millisecond, which is slower. ----
- */
+/* ---- plain libnats. Its default delays each write for a millisecond, which is slower. ---- */
 
 static sem_t nats_ended;
 

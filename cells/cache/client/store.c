@@ -127,7 +127,8 @@ static void index_grow(struct memo_store *store)
 
 /* --- entries --------------------------------------------------------------------------- */
 
-/* A popular key that was invalidated comes back to the main queue. A value may be a secret.
+/*
+ * A popular key that was invalidated comes back to the main queue. A value may be a secret.
  */
 void memo_drop(struct memo_store *store, struct memo_entry *entry)
 {

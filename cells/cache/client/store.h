@@ -107,7 +107,8 @@ void memo_names_of(const struct memo_entry *entry, struct memo_names *ret_names)
 size_t memo_entry_bytes(const struct memo_entry *entry);
 size_t memo_bytes(const struct memo_store *store);
 
-/* Names are FNV-1a hashes of their text. NAME is MEMO_NAME_EMPTY, or that of the text so far.
+/*
+ * Names are FNV-1a hashes of their text. NAME is MEMO_NAME_EMPTY, or that of the text so far.
  */
 #define MEMO_NAME_EMPTY UINT64_C(0xcbf29ce484222325)
 /* In messages, it stands for all names. */

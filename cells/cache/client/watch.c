@@ -239,7 +239,8 @@ static void watch_from(struct memo_watch *watch, struct cell_call *call, uint64_
 	const struct table_changes *item;
 	struct report report;
 
-	/* Changes from before arrive ahead of this answer. Callers go on when we wait again.
+	/*
+	 * Changes from before arrive ahead of this answer. Callers go on when we wait again.
 	 */
 	if (after == now || point_get(watch, call, &now))
 		memo_feed_opened(watch->memo, &watch->feed);

@@ -22,7 +22,8 @@ struct known {
 	} applies[];
 };
 
-/* The next of the program's records of this KIND, from *AT on; or NULL. *AT starts as NULL.
+/*
+ * The next of the program's records of this KIND, from *AT on; or NULL. *AT starts as NULL.
  */
 static inline const void *record_next(const struct cell_linked *const **at, uint32_t kind)
 {

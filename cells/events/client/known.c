@@ -61,7 +61,8 @@ static uint64_t shape_hash(uint64_t hash, const struct cell_message_type *type,
 	return hash;
 }
 
-/* An apply may call anything, so only a promise of its author lets snapshots outlast a build.
+/*
+ * An apply may call anything, so only a promise of its author lets snapshots outlast a build.
  */
 static int64_t fingerprint_of(const struct cell_aggregate *aggregate)
 {
@@ -250,7 +251,8 @@ static void rebuild_task(struct cell_call *call, void *userdata)
 						projection->name, cell_error(call)->text));
 }
 
-/* A new projection lacks the events that its topic has dropped. A broken swap must end, too.
+/*
+ * A new projection lacks the events that its topic has dropped. A broken swap must end, too.
  */
 static int projection_start(struct cell_call *call, const struct cell_table *table,
 			    const struct cell_projection *projection)

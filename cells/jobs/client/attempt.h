@@ -59,7 +59,8 @@ int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt ha
 /* Whether the error ERR of the running code is worth another attempt. */
 bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err);
 
-/* Store STEP in the call's transaction, or in a new one. Only an await may be there already.
+/*
+ * Store STEP in the call's transaction, or in a new one. Only an await may be there already.
  */
 int cell_jobs_store(struct cell_call *call, struct step *step);
 

@@ -15,7 +15,8 @@ int cell_topic_publish(struct cell_call *call, const char *name, const char *dec
 		       const void *message, const char *key_format, ...)
 	__attribute__((format(printf, 8, 9)));
 
-/* Publish to TOPIC, whatever its type. KEY may be NULL. A transaction takes it to its outbox.
+/*
+ * Publish to TOPIC, whatever its type. KEY may be NULL. A transaction takes it to its outbox.
  */
 int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 		    const struct cell_message_type *type, const void *message);
