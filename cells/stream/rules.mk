@@ -1,4 +1,4 @@
 # It reads schemas and JSON with the code of the commands.
 stream_ARCHIVES := $(COMMAND_LIB)
 stream_CMD_SOURCES := cells/stream/record.c
-stream_IMPURE := broker catalog dead declare deliver embedded group lane queue raft raft_copy report retention
+stream_IMPURE := broker catalog dead declare deliver embedded group lane queue raft raft_copy report retention writer

@@ -6,7 +6,6 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
-#include <cell/internal/thread.h>
 #include <endian.h>
 
 /* Both numbers bound the resident memory, whatever the size of the store. */
@@ -82,6 +81,7 @@ int store_open(struct store *store, const char *folder, uint64_t max_bytes,
 
 void store_close(struct store *store)
 {
+	writer_stop(&store->writer);
 	cell_store_close(cell_steal(&store->map));
 }
 
@@ -281,7 +281,7 @@ int store_apply_aside(struct store *store, struct cell_call *call,
 		      const struct topics_change *changes, size_t n, uint64_t *results)
 {
 	struct applying applying = { store, changes, n, results, { 0 } };
-	int r = thread_run(call, apply_run, &applying);
+	int r = writer_run(&store->writer, call, apply_run, &applying);
 
 	for (size_t i = 0; i < n; i++)
 		touch(store, changes[i].kind == TOPICS_CHANGE_KIND_TRIM

@@ -12,6 +12,7 @@
 
 #include "log.h"
 #include "topics.cell.h"
+#include "writer.h"
 
 #include <cell/store.h>
 
@@ -23,6 +24,7 @@
 struct store {
 	struct cell_store *map; /* NULL: it is closed, and reads fail with CELL_UNAVAILABLE */
 	size_t touched_bytes;   /* since its pages last left our memory */
+	struct writer writer;
 };
 
 /* Creates FOLDER. MAX_BYTES 0: no limit. */
