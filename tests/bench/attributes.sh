@@ -7,7 +7,7 @@ usage() {
 	cat <<'TXT'
 usage: O=BUILD tests/bench/attributes.sh [-h] [-q]
 
-One cell calls its own handlers for a user, one call at a time. Each handler has one attribute,
+One cell calls another for a user, one call at a time. Each handler has one attribute,
 and one has all five. Prints the median time of a call, and what the attribute adds.
 
   -q   a few calls: do the programs work?
@@ -37,13 +37,16 @@ node_start
 for cell in cache coord resilience telemetry; do cell -q run $cell; done
 consensus_start_alone
 cell -q auth add ada editor <<<'correct horse'
-project_enter "$dir/cost" cost
-cp "$CELL_TOP/tests/bench/attributes_cost.c" cost.c
-printf '[uses]\ncost = app ticket\nauth = ticket\ncache = app\ncoord = app\ntelemetry = app\n' >cost.cell
-# shellcheck disable=SC2046 # lists of words
-cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o cost cost.c -L"$O/lib" "$O"/lib/libcell{-main,}.a \
-	-lev -lm -lpthread $(pkg-config --libs libprotobuf-c libsodium)
-chmod -R a+rX .
-cell -q run .
+# One source makes both cells. A cell that called itself would time a socket, not a ring.
+for name in cost caller; do
+	project_enter "$dir/$name" $name
+	sed "s/service(\"cost\")/service(\"$name\")/" "$CELL_TOP/tests/bench/attributes_cost.c" >$name.c
+	printf '[uses]\ncost = app ticket\nauth = ticket\ncache = app\ncoord = app\ntelemetry = app\n' >$name.cell
+	# shellcheck disable=SC2046 # lists of words
+	cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o $name $name.c -L"$O/lib" "$O"/lib/libcell{-main,}.a \
+		-lev -lm -lpthread $(pkg-config --libs libprotobuf-c libsodium)
+	chmod -R a+rX .
+	cell -q run .
+done
 echo "attributes: $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
-cell call --as ada --timeout 10m cost measure "{\"calls\": $calls}" | jq -j .text
+cell call --as ada --timeout 10m caller measure "{\"calls\": $calls}" | jq -j .text

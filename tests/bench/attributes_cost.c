@@ -1,4 +1,4 @@
-/* The cell of attributes.sh. */
+/* Both cells of attributes.sh. */
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/resilience.h>
@@ -79,8 +79,10 @@ static int measure(struct cell_call *call, const struct order *in, struct note *
 	int64_t ns[CASES][ROUNDS];
 	int err = 0;
 
+	/* After a slow case, both sides need some thousand calls until they poll again. */
 	for (size_t i = 0; !err && i < ROUNDS * CASES; i++)
-		err = time_calls(call, cases[i % CASES][0], in->calls, &ns[i % CASES][i / CASES]);
+		err = time_calls(call, cases[0][0], in->calls, &(int64_t){ 0 })
+			      ?: time_calls(call, cases[i % CASES][0], in->calls, &ns[i % CASES][i / CASES]);
 	out->text = "";
 	for (size_t i = 0; !err && i < CASES; i++) {
 		qsort(ns[i], ROUNDS, sizeof **ns, compare);
