@@ -7,7 +7,6 @@
 #   any other file with a main    $(O)/bin/FILE
 # A rules.mk in a cell's folder, or in a folder of that, may set, with its name in front:
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
-#   NAME_STATIC  not empty: the daemon links the archives of libcell and libcellstore
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
 #   NAME_GENERATED  objects of generated code that only its daemon needs
@@ -31,7 +30,7 @@ $(1)_OBJECTS := $$(call objects,$$($(1)_FILES)) $($(1)_GENERATED)
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
 $$(eval $$(call archive,$(O)/lib/cells/$(1).a,$$($(1)_OBJECTS)))
-$$(eval $$(call program,$(O)/cells/$(1)/$(1),$(O)/obj/cells/$(1)/main.o $(if $($(1)_SHARED),,$$($(1)_OBJECTS)),$(if $($(1)_SHARED),$$($(1)_LIB)) $($(1)_ARCHIVES) $(if $($(1)_STATIC),$(CELL_ARCHIVES),$(CELL_SHARED)),$$($(1)_ALL_LIBS)))
+$$(eval $$(call program,$(O)/cells/$(1)/$(1),$(O)/obj/cells/$(1)/main.o $(if $($(1)_SHARED),,$$($(1)_OBJECTS)),$(if $($(1)_SHARED),$$($(1)_LIB)) $($(1)_ARCHIVES) $(CELL_SHARED),$$($(1)_ALL_LIBS)))
 PROGRAMS += $(O)/cells/$(1)/$(1)
 $(O)/obj/cells/$(1)/%.o: EXTRA = $$(call pkg_cflags,$($(1)_PKGS) $($(1)_CMD_PKGS))
 

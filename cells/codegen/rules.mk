@@ -4,5 +4,3 @@ codegen_CMD_SOURCES := $(GEN_SOURCES) $(filter-out $(addprefix cells/codegen/,cm
 	$(wildcard cells/codegen/*.c cells/codegen/*/*.c))
 # These files touch the disk or start processes.
 codegen_IMPURE := disk protoc worker
-# It executes itself for each request, also after an upgrade has replaced libcell.so.0.
-codegen_STATIC := yes

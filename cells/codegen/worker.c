@@ -12,8 +12,8 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
-#include <cell/internal/subprocess.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -67,20 +67,35 @@ static int on_run(void *userdata)
 	return r;
 }
 
-int worker_main(const char *folder)
+static void *on_thread(void *folder)
 {
 	struct work work = { .folder = folder };
 	int r;
 
 	if (setenv("TMPDIR", folder, 1) < 0)
-		return 1;
+		_exit(1);
 	if (generate_run(on_run, &work, &work.answer.error) == 0)
 		work.answer.len = work.output.len;
 	r = fd_write_all(STDOUT_FILENO, &work.answer, sizeof work.answer);
 	if (r == 0)
 		r = fd_write_all(STDOUT_FILENO, work.output.bytes, work.answer.len);
-	cell_arena_deinit(&work.arena);
-	return r < 0;
+	_exit(r < 0);
+}
+
+/* After fork(). It executes no program, because an upgrade may have replaced libcell.so.0. */
+static _Noreturn void worker_main(char *folder, int out_fd)
+{
+	pthread_t thread;
+
+	(void)signal(SIGTERM, SIG_DFL);
+	(void)signal(SIGINT, SIG_DFL);
+	if (setpgid(0, 0) < 0 || dup2(out_fd, STDOUT_FILENO) < 0)
+		_exit(1);
+	closefrom(STDERR_FILENO + 1);
+	/* A handler has a small stack. A thread gets a full one. */
+	if (pthread_create(&thread, NULL, on_thread, folder) == 0)
+		(void)pthread_join(thread, NULL);
+	_exit(1);
 }
 
 /* ---- in the cell ---- */
@@ -116,16 +131,18 @@ static int request_write(struct cell_call *call, struct worker *worker,
 
 static int worker_start(struct worker *worker, struct cell_error *err)
 {
-	const char *const argv[] = { "codegen", WORKER_OPTION, worker->folder, NULL };
-	struct subprocess program = SUBPROCESS("/proc/self/exe", argv);
 	int ends[2], r;
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return disk_fail("making a pipe", err);
 	worker->fd = ends[0];
-	program.out = ends[1];
-	program.closes_others = program.leads_group = true;
-	r = subprocess_start(&program, &worker->pid);
+	worker->pid = fork();
+	if (worker->pid == 0)
+		worker_main(worker->folder, ends[1]);
+	r = worker->pid < 0 ? -errno : 0;
+	/* Both sides do this, so that the group exists before either goes on. */
+	if (r == 0)
+		(void)setpgid(worker->pid, worker->pid);
 	fd_close(&ends[1]);
 	return r ? cell_fail(err, r, "starting a worker: %s", strerror(-r)) : 0;
 }

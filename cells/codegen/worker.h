@@ -6,15 +6,9 @@
 
 #include "codegen.cell.h"
 
-/* A worker is this program with the arguments WORKER_OPTION FOLDER. */
-#define WORKER_OPTION "--worker"
-
 /*
  * Have a worker answer REQUEST, and wait for it. It is killed if CALL ends first. *ret_output
  * lives in CALL. Returns as generate() does, or CELL_INTERNAL if the worker died.
  */
 int worker_ask(struct cell_call *call, const struct codegen_request *request,
 	       struct codegen_output *ret_output);
-
-/* The worker's main(). FOLDER is for its temporary files. */
-int worker_main(const char *folder);

@@ -22,10 +22,10 @@ listed() { awk '/^ [a-z]/ { print $1 }' "$CELL_TOP/core/symbols/$1.symbols" | so
 	diff <(comm -12 public defined) <({ listed libcell; listed libcellstore; } | sed 's/@.*//' | sort)
 }
 
-@test "our programs link the shared library, with four exceptions" {
+@test "our programs link the shared library, with three exceptions" {
 	cd "$CELL_BUILD"
 	static=$(for program in bin/cell* cells/*/*; do
 		[ ! -x "$program" ] || [[ $(readelf -d "$program") == *'[libcell.so.0]'* ]] || echo "${program##*/}"
 	done | LC_ALL=C sort | paste -sd ' ')
-	[ "$static" = "cell cell-sandbox cellc codegen" ]
+	[ "$static" = "cell cell-sandbox cellc" ]
 }
