@@ -10,6 +10,7 @@
 #include "expand/deployed.h"
 #include "expand/expand.h"
 #include "output/link.h"
+#include "util/fs.h"
 #include "util/process.h"
 #include "output/link_info.h"
 #include "output/compile_step.h"
@@ -517,7 +518,7 @@ static int dependencies_write(struct job *job)
 	return say(job, r);
 }
 
-/* Write the side files of the expansions, and create their folders. */
+/* Write the side files of the expansions, unless they are unchanged. */
 static int files_write(struct job *job)
 {
 	const char *beside = folder_of(job->output ? job->output : ".", job->arena);
@@ -526,11 +527,18 @@ static int files_write(struct job *job)
 		const struct macro_file *file = &job->expansion.files[i];
 		char *path = cell_arena_printf(job->arena, "%s/%s", beside ? beside : ".",
 					       file->path);
+		struct cell_error ignored;
+		size_t len;
+		char *old;
 		int r;
 
 		if (!path)
 			return say(job,
 				   no_memory(&job->err, "'%s'", job->source->input->path));
+		if (!is_special(path) &&
+		    fs_read(path, file->n_content, job->arena, &old, &len, &ignored) == 0 &&
+		    len == file->n_content && (!len || memcmp(old, file->content, len) == 0))
+			continue;
 		r = folder_create_above(path, 0777);
 		if (r < 0)
 			return say(job, cell_fail(&job->err, r, "writing '%s': %s", path,
