@@ -368,6 +368,7 @@ help:
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-search  kill search and its database 100 times, and compare the index with a new one
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
+#: make check-models  compare pydantic, zod and ajv with validate::, and try the Avro schema
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13

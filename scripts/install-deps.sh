@@ -22,6 +22,7 @@ Installs the missing Debian packages, and says which:
   check-oidc  test, and what `make check-oidc` uses
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
+  check-models    test, and what `make check-models` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -105,6 +106,7 @@ replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $llhttp $curl $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-cron) wanted="$run python3-venv" ;;
+check-models) wanted="$run $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;

@@ -239,6 +239,14 @@ REAL_CHECKS += check-resilience
 check-resilience: all $(TEST_TOOLS)
 	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
 
+# MESSAGES and SEED choose the messages.
+REAL_CHECKS += check-models
+.PHONY: check-models
+check-models: all
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/models.bats
+	@cat $(O)/check-models.txt
+
 check-nginx: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats

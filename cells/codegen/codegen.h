@@ -3,6 +3,7 @@
 
 #include <cell/internal/condition.h>
 
+struct cell_macro_provider;
 struct codegen_handlers;
 
 struct codegen {
@@ -13,3 +14,5 @@ struct codegen {
 
 /* They take a struct codegen as `self`. */
 extern const struct codegen_handlers codegen_handlers;
+
+extern const struct cell_macro_provider codegen_provider;

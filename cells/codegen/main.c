@@ -4,6 +4,7 @@
 #include "codegen.cell.h"
 
 #include <cell/cell.h>
+#include <cell/macro.h>
 
 int main(void)
 {
@@ -11,5 +12,7 @@ int main(void)
 	struct cell_call *call = cell_open("codegen");
 	int err = cell_serve(call, &codegen_service, &codegen_handlers, &codegen);
 
+	if (!err)
+		err = cell_provide_macros(call, &codegen_provider, NULL);
 	return cell_exit(call, err ? err : cell_loop_run(call));
 }

@@ -18,6 +18,7 @@
 #include <cell/internal/gen.h>
 
 struct bundle;
+struct model_limits;
 
 struct model_value {
 	const char *name; /* "COLOR_RED" */
@@ -47,6 +48,7 @@ struct model_field {
 	const char *json_name; /* any text */
 	const char *doc;
 	const field_proto *proto; /* for its options */
+	const struct model_limits *limits; /* only of a C struct: see struct/struct.h */
 	uint32_t number;
 	enum gen_kind kind;
 	const struct model_message *message;  /* for GEN_MESSAGE, unless it is a map */
