@@ -257,7 +257,7 @@ static int make(struct command *command, const struct scaffold *scaffold, const 
 	return err;
 }
 
-static int make_hosted(struct command *command, const char *language, const char *name,
+static int make_hosted(struct command *command, const struct options *o, const char *name,
 		       const char *dir)
 {
 	struct cell_error why = { 0 };
@@ -266,7 +266,7 @@ static int make_hosted(struct command *command, const char *language, const char
 	int err;
 
 	cell_arena_init(&arena, 0);
-	err = template_read(&scaffold, language, &arena, &why);
+	err = template_read(&scaffold, o->language, o->is_provider, &arena, &why);
 	err = err ? command_fail(command, err, "%s", why.text)
 		  : make(command, &scaffold, name, dir);
 	cell_arena_deinit(&arena);
@@ -289,11 +289,13 @@ int main(int argc, char **argv)
 	if (o.is_app && (o.is_provider || o.is_in_tree))
 		return command_usage(&command,
 				     "--app does not go with --provider or --in-tree");
-	if (is_hosted && (o.is_app || o.is_provider || o.is_in_tree))
-		return command_usage(&command, "--app, --provider and --in-tree are for C");
+	if (is_hosted && (o.is_app || o.is_in_tree))
+		return command_usage(&command, "--app and --in-tree are for C");
+	if (is_hosted && o.is_provider && strcmp(o.language, "python") != 0)
+		return command_usage(&command, "--provider is for C and Python");
 	if (is_hosted)
 		return command_end(&command,
-				   make_hosted(&command, o.language, name, dir ? dir : name));
+				   make_hosted(&command, &o, name, dir ? dir : name));
 	if (o.is_in_tree && dir)
 		return command_usage(&command, "--in-tree takes no folder");
 	(void)snprintf(in_tree, sizeof in_tree, "cells/%s", name);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #define FILES_MAX 64
+#define SCHEMA    "@ID@.proto"
 
 struct reader {
 	struct scaffold_file *files;
@@ -30,19 +31,23 @@ static const char *target_path(const char *path, struct cell_arena *arena)
 	return cell_arena_strdup(arena, path);
 }
 
-/* BELOW is the path of ENTRY within its template. */
+/* BELOW is the path of ENTRY within its template. It replaces a file of that path. */
 static int file_add(struct reader *reader, const FTSENT *entry, const char *below)
 {
 	size_t size = (size_t)entry->fts_statp->st_size + 2;
 	char *text = cell_arena_alloc(reader->arena, size);
 	const char *path = target_path(below, reader->arena);
 	ssize_t n = text && path ? file_read(entry->fts_path, text, size) : -ENOMEM;
+	size_t i = 0;
 
 	if (n < 0)
 		return (int)n;
-	if (reader->n_files == FILES_MAX)
+	while (i < reader->n_files && strcmp(reader->files[i].path, path) != 0)
+		i++;
+	if (i == FILES_MAX)
 		return -E2BIG;
-	reader->files[reader->n_files++] =
+	reader->n_files += i == reader->n_files;
+	reader->files[i] =
 		(struct scaffold_file){ path, text, strncmp(text, "#!/", 3) ? 0644 : 0755 };
 	return 0;
 }
@@ -52,6 +57,7 @@ static int by_name(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
+/* NAME is a folder of templates, or the file of the schema. */
 static int folder_add(struct reader *reader, const char *name, struct cell_error *err)
 {
 	char top[PATH_MAX];
@@ -67,6 +73,8 @@ static int folder_add(struct reader *reader, const char *name, struct cell_error
 	for (r = 0; r == 0 && (entry = fts_read(walk));) {
 		if (entry->fts_info == FTS_F && entry->fts_level > 0)
 			r = file_add(reader, entry, entry->fts_path + strlen(top) + 1);
+		else if (entry->fts_info == FTS_F)
+			r = file_add(reader, entry, SCHEMA);
 		else
 			r = -entry->fts_errno;
 		if (r < 0)
@@ -77,20 +85,26 @@ static int folder_add(struct reader *reader, const char *name, struct cell_error
 	return r;
 }
 
-int template_read(struct scaffold *ret, const char *language, struct cell_arena *arena,
-		  struct cell_error *err)
+int template_read(struct scaffold *ret, const char *language, bool is_provider,
+		  struct cell_arena *arena, struct cell_error *err)
 {
 	struct reader reader = { .arena = arena };
+	char provider[NAME_MAX];
 	int r;
 
 	reader.files = cell_arena_calloc(arena, FILES_MAX, sizeof *reader.files);
 	if (!reader.files)
 		return cell_fail(err, -ENOMEM, "no memory for a template");
 	reader.files[reader.n_files++] =
-		(struct scaffold_file){ "@ID@.proto", scaffold_proto, 0644 };
+		(struct scaffold_file){ SCHEMA, scaffold_proto, 0644 };
 	r = folder_add(&reader, "common", err);
 	if (r == 0)
 		r = folder_add(&reader, language, err);
+	(void)snprintf(provider, sizeof provider, "%s-provider", language);
+	if (r == 0 && is_provider)
+		r = folder_add(&reader, provider, err);
+	if (r == 0 && is_provider)
+		r = folder_add(&reader, "../../proto/macro.proto", err);
 	if (r == 0)
 		*ret = (struct scaffold){ reader.files, .n_files = reader.n_files };
 	return r;

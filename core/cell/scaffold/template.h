@@ -5,12 +5,14 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <stdbool.h>
 
 /*
  * The schema, the common files and those of LANGUAGE. `gitignore` and `gitattributes` get a
  * dot, and a suffix `.in` is dropped. The result lives in ARENA.
+ * A provider has macro.proto as its schema, and the files of LANGUAGE-provider on top.
  *
  * Returns 0, -ENOENT if the templates are not installed, or -errno.
  */
-int template_read(struct scaffold *ret, const char *language, struct cell_arena *arena,
-		  struct cell_error *err);
+int template_read(struct scaffold *ret, const char *language, bool is_provider,
+		  struct cell_arena *arena, struct cell_error *err);

@@ -81,6 +81,27 @@ examples_work() {
 	package_bundled my-service .
 }
 
+@test "cell new writes a typed provider, and cellc follows a change of its code" {
+	export PIP_CONSTRAINT="$BATS_TEST_DIRNAME/requirements-newest.txt $BATS_TEST_DIRNAME/requirements-linters.txt"
+	run -2 cell new --provider --language go my-enums
+	cell new --provider --language python my-enums
+	cd my-enums
+	make test
+	.venv/bin/pip install -q --no-compile mypy ruff
+	.venv/bin/ruff check ./*.py
+	.venv/bin/ruff format --diff ./*.py
+	.venv/bin/mypy --strict ./*.py
+
+	make run
+	cell macro info my_enums::names | grep unknown
+	mkdir -p .cell
+	echo 'enum [[my_enums::names]] color { RED };' >use.c
+	cellc -E use.c | grep -F '"RED"'
+	sed -i 's/literal(it.name)/literal(it.name.lower())/' main.py
+	make run
+	cellc -E use.c | grep -F '"red"'
+}
+
 @test "a new project is published, installed and called" {
 	cell new --language python parrot
 	cd parrot
