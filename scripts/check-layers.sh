@@ -34,7 +34,8 @@ TXT
 cd "$(dirname "$0")/.."
 O=${O:-build}
 faults=$(mktemp)
-trap 'rm -f "$faults"' EXIT
+undefined=$(mktemp)
+trap 'rm -f "$faults" "$undefined"' EXIT
 
 core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/encode.c
 	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c
@@ -85,38 +86,52 @@ below() {
 	esac
 }
 
-# check_includes FILE FOLDER: its quoted includes are generated, in FOLDER, or below it
+# check_includes FOLDER: the quoted includes of its files are generated, in FOLDER, or below it
 check_includes() {
-	sed -nE 's/^[ \t]*#[ \t]*include[ \t]+"([^"]+)".*/\1/p' "$1" | while read -r header; do
-		case $header in *.cell.h | *.pb-c.h) continue ;; esac
-		path=$(realpath -qe --relative-to=. "${1%/*}/$header" || true)
-		for allowed in "$2" $(below "$2"); do
-			case $path in "$allowed"/*) continue 2 ;; esac
-		done
-		fault "$1: includes \"$header\", which $2 may not use"
-	done
-	grep -nE '^[ \t]*#[ \t]*include[ \t]+<cells?/\.\./|<(cells|core|libcell|cellcore)/' "$1" |
-		sed "s,^,$1:," >>"$faults" || true
+	# shellcheck disable=SC2016 # for awk
+	find "$1" -maxdepth 2 -name '*.[ch]' -exec awk -v folders="$1 $(below "$1")" '
+	function is_allowed(header,    path, i, line) {
+		path = FILENAME
+		sub("[^/]*$", header, path)
+		while (sub("[^/.]+/\\.\\./", "", path))
+			;
+		if ((getline line <path) < 0)
+			return 0
+		close(path)
+		for (i in allowed)
+			if (index(path, allowed[i] "/") == 1)
+				return 1
+		return 0
+	}
+	BEGIN { FS = "\""; split(folders, allowed, " ") }
+	/^[ \t]*#[ \t]*include[ \t]+"/ && $2 !~ /\.(cell|pb-c)\.h$/ && !is_allowed($2) {
+		print FILENAME ": includes \"" $2 "\", which " allowed[1] " may not use"
+	}
+	/^[ \t]*#[ \t]*include[ \t]+<cells?\/\.\.\/|<(cells|core|libcell|cellcore)\// {
+		print FILENAME ":" FNR ":" $0
+	}' {} + >>"$faults"
 }
 
 for folder in core/*/ cells/*/; do
-	folder=${folder%/}
-	case $folder in core/include | cells/examples) continue ;; esac
-	for file in "$folder"/*.[ch] "$folder"/*/*.[ch]; do
-		[ ! -e "$file" ] || check_includes "$file" "$folder"
-	done
+	case $folder in core/include/ | cells/examples/) ;; *) check_includes "${folder%/}" ;; esac
 done
+
+# nm runs once for all objects, because each start loads the plugins of all compilers.
+[ ! -d "$O/obj" ] || find "$O/obj/" -name tests -prune -o -name '*.o' -exec nm -APu {} + >"$undefined"
+
+# uses FILE: the symbols that its object needs, if that is built
+uses() {
+	grep -F "$O/obj/${1%.c}.o: " "$undefined" | cut -d ' ' -f 2
+}
 
 check_pure() {
 	grep -nE "^[ \t]*#[ \t]*include[ \t]+<($io_headers)\.h>" "$1" |
 		sed "s,^,$1:," | sed 's,$,    (a pure file),' >>"$faults" || true
-	object=$O/obj/${1%.c}.o
-	[ -e "$object" ] || return 0
 	# Sanitizers and coverage add calls of their own, so only a plain tree is asked.
 	case $O in
 	*-*) return 0 ;;
 	esac
-	nm -u "$object" | awk '{ print $2 }' | sed 's/@.*//; s/^__\(.*\)_chk$/\1/' |
+	uses "$1" | sed 's/@.*//; s/^__\(.*\)_chk$/\1/' |
 		grep -xE "($io_calls)" | while read -r call; do
 		fault "$1: calls $call() (a pure file)"
 	done
@@ -153,9 +168,9 @@ symbols() {
 	done | xargs -r nm -gj "$option"
 }
 
-# check_calls FILE PATTERNS WHY: its object uses no symbol that a line of PATTERNS matches
+# check_calls FILE NAMES WHY [-E]: its object uses none of these symbols; with -E they are patterns
 check_calls() {
-	symbols --undefined-only "$1" | grep -xE "$2" |
+	uses "$1" | grep -x "${4:--F}" "$2" |
 		sed "s,.*,$1: uses & ($3)," >>"$faults" || true
 }
 
@@ -200,7 +215,7 @@ done
 launch_symbols=$(symbols --defined-only core/launch/*.c)
 for file in core/cellcore/*.c; do
 	check_calls "$file" "$launch_symbols" 'that is in core/launch'
-	check_calls "$file" "$reading_calls" 'only core/launch reads files and folders'
+	check_calls "$file" "$reading_calls" 'only core/launch reads files and folders' -E
 done
 grep -nE "^[ \t]*#[ \t]*include[ \t]+<($reading_headers)\.h>" core/cellcore/*.[ch] |
 	sed 's,$,    (only core/launch reads files and folders),' >>"$faults" || true
