@@ -5,6 +5,7 @@
 #include "ops.cell.h"
 
 #include <cell/internal/clock.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -157,7 +158,7 @@ static int show_stats(struct command *command, const struct place *place)
 
 static bool is_trace_id(const char *text)
 {
-	size_t len = strspn(text, "0123456789abcdef");
+	size_t len = strspn(text, "0123456789abcdefABCDEF");
 
 	return !text[len] && len >= TRACE_DIGITS_MIN && len <= TRACE_DIGITS_MAX;
 }
@@ -195,8 +196,11 @@ int main(int argc, char **argv)
 		o.lines = o.trace ? 0 : LINES_DEFAULT;
 	if (o.trace) {
 		(void)snprintf(word, sizeof word, "trace=%s", o.trace);
+		for (char *at = word; *at; at++)
+			*at = (char)tolower((unsigned char)*at);
 		/* A whole id is also found in other forms, such as JSON. */
-		o.contains = strlen(o.trace) == TRACE_DIGITS_MAX ? o.trace : word;
+		o.contains =
+			strlen(o.trace) == TRACE_DIGITS_MAX ? word + strlen("trace=") : word;
 		o.mesh = !place.node && has_resolver(command_call(&command));
 	}
 	if (o.set)

@@ -72,6 +72,7 @@ tries() { cell telemetry --json tries_total | jq '[.[].sum] | add'; }
 	json_says '.missing == []' <"$dir/trace"
 	id=$(jq -r .trace "$dir/trace")
 	until_so 10 prints 'http relay shop' logged "${id:0:8}"
+	[ "$(logged "${id^^}")" = 'http relay shop' ]
 	# The filter matches on one node, and the row counts the spans of all.
 	shows 'map([.name, .spans]) == [["GET /hello/{name}", 4]]' --cell greeter
 
