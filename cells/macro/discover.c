@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/optional.h>
+#include <cell/internal/shipped.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
@@ -190,6 +191,20 @@ static int add_guards(struct cell_arena *arena, struct providers *providers)
 	return providers_add_builtin(arena, providers, &guard_provider, NULL);
 }
 
+/* The same holds for the namespaces of Cell's later cells. Each has its cell's name. */
+static void remove_latecomers(struct providers *providers)
+{
+	for (size_t i = providers->n; i-- > 0;) {
+		struct provider *it = &providers->items[i];
+		const char *ns;
+
+		if (it->n_namespaces == 1 && announces(it, it->cell) &&
+		    shipped_namespace_gives_way(it->cell) &&
+		    providers_rival(providers, it, &ns))
+			*it = providers->items[--providers->n];
+	}
+}
+
 int providers_discover(struct cell_call *call, struct cell_arena *arena,
 		       const struct cell_macro_provider *builtin, void *self,
 		       struct providers *ret_providers)
@@ -207,6 +222,7 @@ int providers_discover(struct cell_call *call, struct cell_arena *arena,
 				   "no memory for the list of providers");
 	if (r < 0)
 		return r;
+	remove_latecomers(&discovery.providers);
 	providers_sort(&discovery.providers);
 	*ret_providers = discovery.providers;
 	return 0;

@@ -32,6 +32,19 @@ own_cell() {
 	run ! cell call search greet '{"name": "Ada"}'
 }
 
+@test "a user's cell keeps the namespace of a later cell of Cell, but not of an older one" {
+	own_cell memo
+	printf '[macros]\nnamespace = cache codegen coord\n' >>"$dir/memo/memo.cell"
+	cell -q run "$dir/memo/memo.cell"
+	cell -q retire memo
+	cell -q run macro
+	run -0 cell macro list --json
+	providers_of() { jq -r --arg ns "$1" '.. | objects | select(.namespaces | arrays | index($ns)) | .cell' <<<"$output" | xargs; }
+	[ "$(providers_of cache)" = memo ]
+	[ "$(providers_of codegen)" = memo ]
+	[ "$(providers_of coord)" = 'coord memo' ]
+}
+
 @test "the older cells of Cell keep their names" {
 	own_cell coord
 	run -7 cell run "$dir/coord/coord.cell"

@@ -15,3 +15,9 @@ static inline bool shipped_gives_way(const char *name)
 			return true;
 	return false;
 }
+
+/* The same for a namespace of macros. The cell codegen is older than its namespace. */
+static inline bool shipped_namespace_gives_way(const char *ns)
+{
+	return shipped_gives_way(ns) || strcmp(ns, "codegen") == 0;
+}
