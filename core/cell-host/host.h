@@ -26,6 +26,7 @@ struct host {
 	struct connection *program; /* the host stream; NULL until then */
 	struct cell_error breach;   /* set if the program broke the protocol */
 	struct cell_event news;     /* wakes main() */
+	struct cell_event told;     /* the program has answered the notice of the drain */
 	bool is_registered;         /* the program has told its schema */
 	bool is_stopped;            /* a signal asked for the end before that */
 };

@@ -15,6 +15,9 @@
 /* Load waits so long for the program's health. A program that hangs still has figures. */
 #define LOAD_HEALTH_MS 200
 
+/* A drain waits so long for the answer to its notice. A program that hangs must still end. */
+#define DRAIN_NOTICE_MS 500
+
 static const struct common_empty nothing;
 
 static struct method_entry *entry_of(struct host *host, uint8_t channel, const char *name)
@@ -113,6 +116,46 @@ static int set_log_level(struct cell_call *call, void *self, const struct ops_lo
 	return forward_result(host, call, ask(host, call, OPS "SetLogLevel", in, &reply));
 }
 
+/*
+ * Only the host stream has this method, and an older runtime answers UNIMPLEMENTED. It has no
+ * deadline, so a busy program gets it late rather than never.
+ */
+static void notice_send(struct cell_call *call, void *self)
+{
+	struct host *host = self;
+	const struct cell_method method = {
+		.name = "Drain",
+		.full_name = OPS "Drain",
+		.hash = cell_method_hash(OPS "Drain"),
+		.channel = CELL_CHANNEL_OPS,
+		.in = &common_empty_type,
+		.out = &common_empty_type,
+	};
+	struct common_empty reply;
+
+	cell_idle_begin(call);
+	if (host->program)
+		(void)connection_invoke(host->program, call, &method, &nothing, &reply,
+					UINT64_MAX, NULL, NULL);
+	cell_idle_end(call);
+	cell_event_set(&host->told);
+}
+
+/* Keep the stream open for the answer. A program may take a failed write for an error. */
+static void notice_await(struct cell_call *call, void *self)
+{
+	struct host *host = self;
+
+	if (cell_spawn_task(call, notice_send, host) == 0)
+		(void)cell_event_wait(cell_within_ms(call, DRAIN_NOTICE_MS), &host->told);
+}
+
+/* The task runs after the goaway. So a caller whose stream ends calls another instance. */
+static void on_drain(struct cell_call *call, void *self)
+{
+	(void)cell_spawn_task(call, notice_await, self);
+}
+
 static void replace(struct host *host, uint8_t channel, const char *name,
 		    const void *handlers)
 {
@@ -137,4 +180,5 @@ void ops_take_over(struct host *host)
 	replace(host, CELL_CHANNEL_OPS, OPS "SetLogLevel", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "Load", &ops);
 	replace(host, CELL_CHANNEL_APP, "cell.core.v1.Instance/Pulse", &control);
+	cell_before_drain(host->call, on_drain, host);
 }

@@ -9,5 +9,5 @@ struct ops_schema_report;
 /* Waits for the answer, which lives in main()'s call. Returns 0 or the call's status. */
 int ops_ask_schema(struct host *host, struct ops_schema_report *ret_report);
 
-/* From now on Ping, Health, SetLogLevel and Pulse ask the program, too. */
+/* From now on Ping, Health, SetLogLevel and Pulse ask the program, and a drain tells it. */
 void ops_take_over(struct host *host);

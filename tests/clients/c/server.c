@@ -2,6 +2,7 @@
 #include "describe.h"
 #include "messages.h"
 
+#include <cell/extend.h>
 #include <stdio.h>
 
 #define COUNTERS_MAX 256
@@ -82,6 +83,8 @@ static int perform(struct cell_call *call, void *counters, const struct conforma
 	if (in->increment[0])
 		++*counter_find(counters, in->increment);
 	r = in->wait_for[0] ? counter_wait(call, counters, in->wait_for) : 0;
+	while (r == 0 && in->wait_for_drain && cell_is_healthy(call))
+		r = cell_health_wait(call);
 	if (r < 0)
 		return r;
 	if (in->has_health)

@@ -32,9 +32,10 @@ def retiring_under_load_loses_and_repeats_no_call(pair: Pair) -> None:
 
 
 @case()
-def a_draining_server_finishes_a_stream(pair: Pair) -> None:
+def a_draining_server_tells_its_handler_and_finishes_a_stream(pair: Pair) -> None:
     started, gate = counters(2)
-    pair.start("converse", forward({"increment": started, "wait_for": gate}), {}, {})
+    first, last = forward({"increment": started}), forward({"wait_for": gate})
+    pair.start("converse", first, {"wait_for_drain": True}, last)
     pair.wait_for(started, BACKEND)
     pair.increment(started)
     with ThreadPoolExecutor() as pool:
