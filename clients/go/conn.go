@@ -20,6 +20,8 @@ type Conn struct {
 	name    string
 	rundir  string
 	timeout time.Duration
+	unary   []UnaryInterceptor
+	stream  []StreamClientInterceptor
 
 	life  context.Context // ends at Close
 	close context.CancelFunc

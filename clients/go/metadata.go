@@ -50,6 +50,7 @@ const (
 	metadataSink
 	incomingMetadata
 	servedCall
+	drainNotice
 )
 
 // WithTrace returns a context whose calls belong to trace.

@@ -49,6 +49,10 @@ func newMethodInfo(name string, options MethodOptions) methodInfo {
 
 // Call makes a unary call.
 func (m *Method[In, Out]) Call(ctx context.Context, conn *Conn, in In) (out Out, err error) {
+	if conn.unary != nil {
+		out, err = typed[Out](m.intercept(ctx, conn, kindRequest, in))
+		return out, m.describe(err)
+	}
 	reply, err := m.invoke(ctx, conn, kindRequest, in)
 	if err == nil {
 		out, err = decode[Out](reply, Internal)
@@ -59,13 +63,17 @@ func (m *Method[In, Out]) Call(ctx context.Context, conn *Conn, in In) (out Out,
 // CallOneWay sends a request that gets no answer. It returns when the request has
 // left this process.
 func (m *Method[In, Out]) CallOneWay(ctx context.Context, conn *Conn, in In) error {
+	if conn.unary != nil {
+		_, err := m.intercept(ctx, conn, kindOneWay, in)
+		return m.describe(err)
+	}
 	_, err := m.invoke(ctx, conn, kindOneWay, in)
 	return m.describe(err)
 }
 
 // CallServerStream begins a call in which the server streams.
 func (m *Method[In, Out]) CallServerStream(ctx context.Context, conn *Conn, in In) (*ServerStream[Out], error) {
-	s, err := m.openStream(ctx, conn, serverStreams, in)
+	s, err := m.open(ctx, conn, conn.stream, serverStreams, in)
 	if err != nil {
 		return nil, m.describe(err)
 	}
@@ -74,16 +82,16 @@ func (m *Method[In, Out]) CallServerStream(ctx context.Context, conn *Conn, in I
 
 // CallClientStream begins a call in which the client streams.
 func (m *Method[In, Out]) CallClientStream(ctx context.Context, conn *Conn) (*ClientStream[In, Out], error) {
-	s, err := m.openStream(ctx, conn, clientStreams, nil)
+	s, err := m.open(ctx, conn, conn.stream, clientStreams, nil)
 	if err != nil {
 		return nil, m.describe(err)
 	}
-	return &ClientStream[In, Out]{s}, nil
+	return &ClientStream[In, Out]{s, &m.methodInfo}, nil
 }
 
 // CallBidiStream begins a call in which both sides stream.
 func (m *Method[In, Out]) CallBidiStream(ctx context.Context, conn *Conn) (*BidiStream[In, Out], error) {
-	s, err := m.openStream(ctx, conn, bothStream, nil)
+	s, err := m.open(ctx, conn, conn.stream, bothStream, nil)
 	if err != nil {
 		return nil, m.describe(err)
 	}

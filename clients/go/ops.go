@@ -27,19 +27,20 @@ func SetHealth(reason string) { healthReason.Store(cleanText(reason, errorTextMa
 func OnLogLevel(hook func(level string)) { logLevelHook.Store(hook) }
 
 // opsHandlers returns the methods of cell.ops.v1.Ops that cell-host passes on.
-func opsHandlers(services []Service) []Handler {
+func opsHandlers(services []Service, drain func()) []Handler {
 	return []Handler{
 		opsHandler("Ping", func(request []byte) ([]byte, error) { return request, nil }),
 		opsHandler("Health", func([]byte) ([]byte, error) { return healthReport(), nil }),
 		opsHandler("Schema", func([]byte) ([]byte, error) { return schemaReport(services), nil }),
 		opsHandler("SetLogLevel", func(request []byte) ([]byte, error) { return nil, setLogLevel(request) }),
+		opsHandler("Drain", func([]byte) ([]byte, error) { drain(); return nil, nil }),
 	}
 }
 
 func opsHandler(name string, f func(request []byte) ([]byte, error)) Handler {
 	method := newMethodInfo("cell.ops.v1.Ops/"+name, MethodOptions{Channel: channelOps})
 	serve := func(_ context.Context, _ *call, request []byte) ([]byte, error) { return f(request) }
-	return Handler{&method, unary, serve}
+	return Handler{method: &method, serve: serve}
 }
 
 func healthReport() []byte {

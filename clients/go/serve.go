@@ -24,7 +24,30 @@ type Service struct {
 // Serve returns nil when the node has drained the cell, and ctx.Err() if ctx ends
 // first. It cancels the handlers that still run, and does not wait for them.
 func Serve(ctx context.Context, services ...Service) error {
-	handlers, err := handlerTable(services)
+	return new(Server).Serve(ctx, services...)
+}
+
+// A Server serves with interceptors. The first of each list is the outermost.
+// They do not see the host's own calls, such as health checks.
+type Server struct {
+	UnaryInterceptors  []UnaryInterceptor
+	StreamInterceptors []StreamServerInterceptor
+}
+
+// Draining returns a channel that is closed when the cell begins to drain. The node
+// then waits for the calls in flight, so a handler should end a long one.
+// The channel is nil unless ctx comes from a handler's context.
+func Draining(ctx context.Context) <-chan struct{} {
+	draining, _ := ctx.Value(drainNotice).(<-chan struct{})
+	return draining
+}
+
+// Serve is like the function [Serve].
+func (s *Server) Serve(ctx context.Context, services ...Service) error {
+	draining, drain := context.WithCancel(context.Background())
+	defer drain()
+	ctx = context.WithValue(ctx, drainNotice, draining.Done())
+	handlers, err := s.handlerTable(services, drain)
 	if err != nil {
 		return err
 	}
@@ -54,10 +77,13 @@ func isHangUp(err error) bool {
 	return err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, syscall.ECONNRESET)
 }
 
-func handlerTable(services []Service) (map[methodKey]*Handler, error) {
-	all := opsHandlers(services)
+func (s *Server) handlerTable(services []Service, drain func()) (map[methodKey]*Handler, error) {
+	all := opsHandlers(services, drain)
 	for _, service := range services {
-		all = append(all, service.Handlers...)
+		for _, h := range service.Handlers {
+			h.serve = h.bind(s)
+			all = append(all, h)
+		}
 	}
 	table := make(map[methodKey]*Handler, len(all))
 	for i, h := range all {

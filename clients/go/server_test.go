@@ -144,6 +144,17 @@ func TestHandlerSeesCancelDeadlineAndTheEnd(t *testing.T) {
 	}
 }
 
+func TestHandlerSeesTheDrainAndStillAnswers(t *testing.T) {
+	p, _ := mockHost(t, plain.Handle(func(ctx context.Context, _ text) (text, error) {
+		return newText(fmt.Sprint(isClosed(Draining(ctx)), ctx.Err())), nil
+	}))
+	p.send(plainRequest(1, nil))
+	wantEqual(t, p.expect(kindReply, 1).body, encoded("false <nil>"))
+	p.ops(2, "Drain", nil)
+	p.send(plainRequest(3, nil))
+	wantEqual(t, p.expect(kindReply, 3).body, encoded("true <nil>"))
+}
+
 func TestHandlerGetsMetadataAndPassesOnOnlyTheTrace(t *testing.T) {
 	contexts := make(chan context.Context, 1)
 	p, _ := mockHost(t, plain.Handle(func(ctx context.Context, _ text) (text, error) {

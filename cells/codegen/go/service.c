@@ -172,6 +172,28 @@ static void handlers_emit(const struct service *service)
 	code_close(service->code, "},");
 }
 
+static void unimplemented_emit(const struct service *service, const char *server)
+{
+	const char *name = claim(service, "Unimplemented", "Server");
+	struct code *code = service->code;
+
+	code_blank(code, 1);
+	code_line(code, "// %s answers every call with [cell.Unimplemented].", name);
+	code_line(code, "// Embed it to implement a part of [%s].", server);
+	code_line(code, "type %s struct{}", name);
+	for (size_t i = 0; i < service->model->n_methods; i++) {
+		const struct stub *stub = &service->stubs[i];
+
+		code_blank(code, 1);
+		code_open(code, "func (%s) %s {", name, signature(stub, stub->shape->server));
+		code_line(
+			code,
+			"return %scell.Errorf(cell.Unimplemented, \"%s is not implemented\")",
+			stub->method->server_streams ? "" : "nil, ", stub->method->name);
+		code_close(code, "}");
+	}
+}
+
 static void server_emit(const struct service *service, const char *schema)
 {
 	const char *name = claim(service, "", "Server");
@@ -179,6 +201,7 @@ static void server_emit(const struct service *service, const char *schema)
 	struct code *code = service->code;
 
 	interface_emit(service, name, true);
+	unimplemented_emit(service, name);
 	code_blank(code, 1);
 	code_line(code, "// %s prepares server for [cell.Serve].", constructor);
 	code_open(code, "func %s(server %s) cell.Service {", constructor, name);

@@ -26,6 +26,20 @@ generate() {
 	[[ $output == *GreeterServer*GreetAll* ]]
 }
 
+@test "the base server answers UNIMPLEMENTED" {
+	generate "$CELL_TOP/proto/greeter.proto" --output greeter
+	cat >main.go <<-'END'
+		package main
+		import ("fmt"; "celltest/greeter")
+		func main() {
+			var server greeter.GreeterServer = struct{ greeter.UnimplementedGreeterServer }{}
+			_, err := server.Greet(nil, nil)
+			fmt.Print(err, server.GreetEach(nil, nil, nil))
+		}
+	END
+	[[ $(go run .) == "UNIMPLEMENTED: Greet "*"UNIMPLEMENTED: GreetEach "* ]]
+}
+
 @test "two versions of a schema live in one program, and renamed types keep their full names" {
 	schema v1/shop.proto 'package shop; import "common.proto"; message Item { int32 n = 1; }'
 	schema v2/shop.proto 'package shop; import "common.proto"; message Item { int32 n = 1; int32 m = 2; }'

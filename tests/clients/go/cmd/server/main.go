@@ -65,6 +65,9 @@ func (s *server) Unary(ctx context.Context, in *pb.Request) (*pb.Response, error
 	if err := s.waitFor(ctx, in.WaitFor); err != nil {
 		return nil, err
 	}
+	if in.WaitForDrain {
+		<-cell.Draining(ctx)
+	}
 	if in.Health != nil {
 		cell.SetHealth(*in.Health)
 	}
