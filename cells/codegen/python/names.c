@@ -87,6 +87,9 @@ static void name_service(struct python_module *module, struct python_service *na
 			python_claim(&module->globals, gen_printf("%sClient", stem));
 		names->servicer[is_async] =
 			python_claim(&module->globals, gen_printf("%sServicer", stem));
+		names->unimplemented[is_async] =
+			python_claim(&module->globals,
+				     gen_printf("Unimplemented%sServicer", stem));
 	}
 	names->constant = claim_private(module, name_upper(service->flat_name));
 	names->methods = gen_take(service->n_methods * sizeof *names->methods);

@@ -30,7 +30,7 @@ struct python_method {
 
 struct python_service {
 	const struct model_service *model;
-	const char *client[2], *servicer[2]; /* blocking, then asyncio */
+	const char *client[2], *servicer[2], *unimplemented[2]; /* blocking, then asyncio */
 	const char *constant;
 	struct python_method *methods;
 };

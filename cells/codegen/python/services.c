@@ -1,7 +1,7 @@
-/* A service: its description, two clients and two servicers, blocking and for asyncio. */
+/* A service: its description, two clients and four servicers, blocking and for asyncio. */
 #include "python.h"
 
-/* A method in one of the four classes. */
+/* A method in one of the classes. */
 struct stub {
 	struct python_module *module;
 	const struct model_method *method;
@@ -180,13 +180,10 @@ static void put_one_way_stub(const struct stub *stub)
 	stub->module->code->depth--;
 }
 
-static void put_handler(const struct stub *stub)
+static void open_handler(const struct stub *stub, const char *def)
 {
 	const struct model_method *method = stub->method;
 	const char *iterator = stub->is_async ? "AsyncIterator" : "Iterator";
-	/* To a type checker, an async generator is a plain function that returns an iterator.
-	 */
-	const char *def = stub->is_async && !method->server_streams ? "async def" : "def";
 	const char *request = gen_printf("request: %s", stub->in), *result = stub->out;
 	struct python_module *module = stub->module;
 	struct python_list parameters = { 0 };
@@ -201,11 +198,22 @@ static void put_handler(const struct stub *stub)
 	python_add(&parameters, request);
 	python_add(&parameters, gen_printf("context: %s", python_runtime(module, "Context")));
 	python_add(&parameters, "/");
-	code_blank(code, 1);
-	code_line(code, "@%s", python_import(module, "abc", "abstractmethod"));
 	python_put_list(code, gen_printf("%s %s(", def, stub->names->name), &parameters,
 			gen_printf(") -> %s:", result));
 	code->depth++;
+}
+
+static void put_handler(const struct stub *stub)
+{
+	const struct model_method *method = stub->method;
+	/* To a type checker, an async generator is a plain function that returns an iterator.
+	 */
+	const char *def = stub->is_async && !method->server_streams ? "async def" : "def";
+	struct code *code = stub->module->code;
+
+	code_blank(code, 1);
+	code_line(code, "@%s", python_import(stub->module, "abc", "abstractmethod"));
+	open_handler(stub, def);
 	python_put_doc(code,
 		       *method->doc ? method->doc : gen_printf("Handle %s.", method->name),
 		       method->is_deprecated);
@@ -255,6 +263,42 @@ static void put_servicer(struct python_module *module, const struct python_servi
 	module->code->depth--;
 }
 
+static void put_refusal(const struct stub *stub)
+{
+	const char *error = python_runtime(stub->module, "UnimplementedError");
+	struct code *code = stub->module->code;
+	struct python_list text = { 0 };
+
+	python_add(&text, gen_printf("\"%s is not implemented\"", stub->method->name));
+	code_blank(code, 1);
+	open_handler(stub, stub->is_async ? "async def" : "def");
+	python_put_list(code, gen_printf("raise %s(", error), &text, ")");
+	if (stub->is_async && stub->method->server_streams)
+		code_line(code, "yield  # makes this an async generator");
+	code->depth--;
+}
+
+static void put_unimplemented(struct python_module *module,
+			      const struct python_service *service, bool is_async)
+{
+	struct python_list base = { 0 };
+	struct code *code = module->code;
+
+	python_add(&base, service->servicer[is_async]);
+	code_blank(code, 2);
+	python_put_list(code, gen_printf("class %s(", service->unimplemented[is_async]),
+			&base, "):");
+	code->depth++;
+	python_put_doc(code, "Each handler that you do not override answers UNIMPLEMENTED.",
+		       false);
+	for (size_t i = 0; i < service->model->n_methods; i++) {
+		struct stub stub = stub_of(module, service, i, is_async);
+
+		put_refusal(&stub);
+	}
+	code->depth--;
+}
+
 void python_put_service(struct python_module *module, const struct python_service *service)
 {
 	put_constants(module, service);
@@ -262,4 +306,6 @@ void python_put_service(struct python_module *module, const struct python_servic
 	put_client(module, service, true);
 	put_servicer(module, service, false);
 	put_servicer(module, service, true);
+	put_unimplemented(module, service, false);
+	put_unimplemented(module, service, true);
 }

@@ -13,6 +13,31 @@ from peer import EVERY_CALL, MORE, PATIENCE_S, Frame, Kind, PeerTest, hello, not
 from sample import AsyncSampleClient, Note, SampleClient
 
 
+class Mark(cell.ClientInterceptor, cell.StreamListener):
+    """Appends a letter to messages."""
+
+    def __init__(self, letter: str) -> None:
+        self.letter = letter
+        self.ends: list[type] = []
+
+    def intercept_unary(self, call: cell.OutgoingCall, proceed: Any) -> Any:
+        call.request.text += self.letter
+        return proceed(call)
+
+    def intercept_stream(self, call: cell.OutgoingCall) -> cell.StreamListener:
+        call.timeout = 1000
+        return self
+
+    def on_send(self, request: Note) -> Note:
+        return Note(text=request.text + self.letter)
+
+    def on_receive(self, response: Note) -> Note:
+        return self.on_send(response)
+
+    def on_end(self, error: BaseException | None) -> None:
+        self.ends.append(type(error))
+
+
 class Blocking(PeerTest):
     client_class: Any = SampleClient
 
@@ -37,6 +62,28 @@ class Blocking(PeerTest):
         self.assertEqual(peer.expect(Kind.REQUEST).body, b"\4\0\3\1\0k" + note("x"))
         peer.send(Frame(Kind.REPLY, 1))
         self.assert_text(call, "")
+
+    def test_interceptors_nest_around_calls_and_streams(self) -> None:
+        outer, sent = Mark("a"), Note(text="-")
+        self.client = self.client_class(rundir=self.rundir, interceptors=[outer, Mark("b")])
+        call = self.call("put", sent)
+        peer = self.accept()
+        peer.echo()
+        self.assert_text(call, "-ab")
+        self.call("tell_one_way", sent).result(PATIENCE_S)
+        self.assertEqual(peer.expect(Kind.ONE_WAY).body, note("-ab"))
+
+        call = self.call("upload", [sent])
+        first, item, _ = peer.read(), peer.read(), peer.read()
+        self.assertGreater(first.timeout, 0)
+        peer.echo(item)
+        self.assert_text(call, "-abba")
+        call = self.call("download", sent)
+        first = peer.read()
+        self.assertEqual(first.body, note("-ab"))
+        peer.send(Frame(Kind.ERROR, first.call, code=5))
+        self.assert_fails(call, cell.NotFoundError)
+        self.assertEqual(outer.ends, [type(None), cell.NotFoundError])
 
     def test_goaway_finishes_old_calls_and_moves_new_ones(self) -> None:
         slow = self.call("put", text="slow")

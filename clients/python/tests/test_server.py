@@ -8,13 +8,19 @@ import os
 import queue
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
 from unittest import mock
 
 import cell
 from peer import METADATA, MORE, PATIENCE_S, Frame, Kind, PeerTest, note, spawn
-from sample import Note, SampleClient, SamplerServicer
+from sample import (
+    Note,
+    SampleClient,
+    SamplerServicer,
+    UnimplementedAsyncSamplerServicer,
+    UnimplementedSamplerServicer,
+)
 
 
 def request(call: int, method: str, body: bytes = b"", **fields: int) -> Frame:
@@ -30,11 +36,16 @@ class Server(PeerTest):
     def serve(self, **handlers: Callable[[Any, cell.Context], object]) -> None:
         echoes = dict.fromkeys(SamplerServicer.__abstractmethods__, lambda request, _: request)
         methods = {name: staticmethod(handler) for name, handler in {**echoes, **handlers}.items()}
-        self.servicer = type("Sampler", (SamplerServicer,), methods)()
+        self.start(type("Sampler", (SamplerServicer,), methods)())
+
+    def start(self, servicer: cell.Servicer, *interceptors: cell.ServerInterceptor) -> None:
+        self.servicer = servicer
         self.events: queue.SimpleQueue[str] = queue.SimpleQueue()
         listener = self.listen("host.sock")
         with mock.patch.dict(os.environ, CELL_HOST_SOCKET=listener.getsockname()):
-            self.served = spawn(lambda: cell.serve(self.servicer, max_threads=self.max_threads))
+            self.served = spawn(
+                cell.serve, servicer, max_threads=self.max_threads, interceptors=interceptors
+            )
             self.addCleanup(self.served.exception, PATIENCE_S)
             self.host = self.accept(listener, window=1)
 
@@ -185,6 +196,54 @@ class Server(PeerTest):
         self.assertIn(inner.timeout, range(1, 10**12))
         self.host.send(Frame(Kind.CANCEL, 1))
         peer.expect(Kind.CANCEL)
+
+    def test_handlers_see_the_drain(self) -> None:
+        self.serve(put=lambda _, context: Note(text=str(context.wait_for_drain(0))))
+        for frame, reply in (
+            (request(1, "Put"), note("False")),
+            (request(2, "Drain", channel=2), b""),
+            (request(3, "Put"), note("True")),
+        ):
+            self.host.send(frame)
+            self.assertEqual(self.host.expect(Kind.REPLY).body, reply)
+
+    def check_interceptors(self, servicer: cell.Servicer, inner: cell.ServerInterceptor) -> None:
+        def guard(method: Any, request: Any, context: cell.Context, proceed: Any) -> Any:
+            if method.client_streams:
+                raise cell.PermissionDeniedError(method.name)
+            return proceed(Note(text=request.text + "a"), context)
+
+        self.start(servicer, guard, inner)
+        self.host.send(request(1, "Chat"))
+        self.expect_error(cell.Status.PERMISSION_DENIED)
+        self.host.send(request(2, "Put"))
+        self.expect_error(cell.Status.UNIMPLEMENTED)
+        self.host.send(request(3, "Download", note("-")))
+        self.assertEqual(self.host.expect(Kind.ITEM).body, note("-abc"))
+
+    def test_interceptors_nest_around_a_partial_servicer(self) -> None:
+        class Partial(UnimplementedSamplerServicer):
+            def download(self, request: Note, context: cell.Context) -> Iterator[Note]:
+                yield request
+
+        def mark(method: Any, request: Note, context: cell.Context, proceed: Any) -> Any:
+            responses = proceed(Note(text=request.text + "b"), context)
+            return (Note(text=each.text + "c") for each in responses)
+
+        self.check_interceptors(Partial(), mark)
+
+    def test_interceptors_nest_around_a_partial_async_servicer(self) -> None:
+        class Partial(UnimplementedAsyncSamplerServicer):
+            async def download(self, request: Note, context: cell.Context) -> AsyncIterator[Note]:
+                yield request
+
+        async def mark(method: Any, request: Note, context: cell.Context, proceed: Any) -> Any:
+            responses = await proceed(Note(text=request.text + "b"), context)
+            return (Note(text=each.text + "c") async for each in responses)
+
+        self.check_interceptors(Partial(), mark)
+        with self.assertRaisesRegex(TypeError, "needs an async handler"):
+            cell.serve(UnimplementedSamplerServicer(), interceptors=[mark])
 
     def test_the_log_level_reaches_logging(self) -> None:
         self.serve()

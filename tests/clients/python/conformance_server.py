@@ -88,6 +88,8 @@ class Plain(ConformanceServicer):
         except (cell.CancelledError, cell.DeadlineExceededError):
             increment(request.wait_for + ".cancelled")
             raise
+        if request.wait_for_drain:
+            context.wait_for_drain()
         obey(request, context)
         if request.HasField("forward"):
             with ConformanceClient(request.forward.cell) as client:
@@ -120,6 +122,8 @@ class Async(AsyncConformanceServicer):
         except asyncio.CancelledError:
             increment(request.wait_for + ".cancelled")
             raise
+        if request.wait_for_drain:
+            await context.wait_for_drain_async()
         obey(request, context)
         if request.HasField("forward"):
             async with AsyncConformanceClient(request.forward.cell) as client:

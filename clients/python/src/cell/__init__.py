@@ -28,6 +28,8 @@ from ._errors import (
     UnimplementedError,
     UnknownError,
 )
+from ._handler import ServerInterceptor
+from ._interceptors import ClientInterceptor, OutgoingCall, StreamListener
 from ._metadata import Caller, Metadata, ReplyMetadata, Trace
 from ._method import Method, Service, Servicer
 from ._ops import set_health
@@ -45,6 +47,7 @@ __all__ = [
     "CancelScope",
     "CancelledError",
     "Client",
+    "ClientInterceptor",
     "Context",
     "DataLossError",
     "DeadlineExceededError",
@@ -58,6 +61,7 @@ __all__ = [
     "Method",
     "NotFoundError",
     "OutOfRangeError",
+    "OutgoingCall",
     "PermissionDeniedError",
     "RepeatedMessage",
     "RepeatedScalar",
@@ -65,10 +69,12 @@ __all__ = [
     "ResourceExhaustedError",
     "ScalarMap",
     "Schema",
+    "ServerInterceptor",
     "Service",
     "Servicer",
     "Status",
     "Stream",
+    "StreamListener",
     "Submessage",
     "Trace",
     "UnauthenticatedError",

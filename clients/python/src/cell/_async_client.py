@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import AsyncIterable, AsyncIterator, Iterable, Mapping
-from typing import Generic, TypeVar
+from typing import Generic, TypeVar, cast
 
 from ._async_channel import AsyncChannel
 from ._channel import CONNECT
 from ._client import BaseClient, BaseStream, check, close_channels, reply_of
 from ._client_connection import ClientCall
+from ._interceptors import OutgoingCall, run_unary
 from ._metadata import Metadata
 from ._method import Method, RequestT, ResponseT
 from ._wire import ONE_WAY
@@ -44,6 +45,7 @@ class AsyncStream(BaseStream[AsyncChannel, ResponseT]):
         """Cancel the call."""
         self._channel.cancel(self._call)
         self._channel.flush_soon()
+        self._tell_end()
 
 
 class AsyncDuplexStream(AsyncStream[ResponseT], Generic[RequestT, ResponseT]):
@@ -98,6 +100,12 @@ class AsyncClient(BaseClient[AsyncChannel]):
         channel = self._channels[loop] = AsyncChannel(self._target, loop)
         return channel
 
+    async def _proceed(self, outgoing: OutgoingCall) -> object:
+        call = self._new_intercepted(outgoing, outgoing.method)
+        await self._open(call).wait(call, call.has_ended)
+        check(call)
+        return None if outgoing.one_way else reply_of(call.method, call)
+
     # Generated code calls the remaining methods, so their signatures must stay.
 
     async def _unary(
@@ -108,6 +116,9 @@ class AsyncClient(BaseClient[AsyncChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> ResponseT:
+        if self._interceptors:
+            outgoing = OutgoingCall(method, method.request_of(request, fields), timeout, metadata)
+            return cast(ResponseT, await run_unary(self._interceptors, outgoing, self._proceed))
         call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
         await self._open(call).wait(call, call.has_ended)
         return reply_of(method, call)
@@ -120,6 +131,11 @@ class AsyncClient(BaseClient[AsyncChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> None:
+        if self._interceptors:
+            request = method.request_of(request, fields)
+            outgoing = OutgoingCall(method, request, timeout, metadata, one_way=True)
+            await run_unary(self._interceptors, outgoing, self._proceed)
+            return
         call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
         call.kind = ONE_WAY
         await self._open(call).wait(call, call.has_ended)
@@ -133,7 +149,7 @@ class AsyncClient(BaseClient[AsyncChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> AsyncStream[ResponseT]:
-        call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
+        call = self._new_stream(method, request, fields, timeout, metadata)
         return AsyncStream(self, self._open(call), call)
 
     async def _client_stream(
@@ -156,7 +172,7 @@ class AsyncClient(BaseClient[AsyncChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> AsyncDuplexStream[RequestT, ResponseT]:
-        call = self._new_call(method, b"", timeout, metadata)
+        call = self._new_stream(method, None, {}, timeout, metadata)
         channel = self._open(call)
         stream: AsyncDuplexStream[RequestT, ResponseT] = AsyncDuplexStream(self, channel, call)
         if requests is not None and not call.is_done:

@@ -3,12 +3,13 @@
 import contextvars
 import threading
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Generic, TypeVar
+from typing import Generic, TypeVar, cast
 
 from ._blocking_channel import BlockingChannel
 from ._channel import CONNECT
 from ._client import BaseClient, BaseStream, check, close_channels, reply_of
 from ._client_connection import ClientCall
+from ._interceptors import OutgoingCall, run_unary, tell_end
 from ._metadata import Metadata
 from ._method import Method, RequestT, ResponseT
 from ._wire import ONE_WAY
@@ -47,6 +48,7 @@ class Stream(BaseStream[BlockingChannel, ResponseT]):
     def cancel(self) -> None:
         """Cancel the call. Any thread may do so."""
         self._channel.cancel_soon(self._call)
+        self._tell_end()
 
 
 class DuplexStream(Stream[ResponseT], Generic[RequestT, ResponseT]):
@@ -100,6 +102,12 @@ class Client(BaseClient[BlockingChannel]):
         channel.wait(call, call.is_flushed, channel.start)
         return channel
 
+    def _proceed(self, outgoing: OutgoingCall) -> object:
+        call = self._new_intercepted(outgoing, outgoing.method)
+        self._perform(call)
+        check(call)
+        return None if outgoing.one_way else reply_of(call.method, call)
+
     # Generated code calls the remaining methods, so their signatures must stay.
 
     def _unary(
@@ -110,6 +118,9 @@ class Client(BaseClient[BlockingChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> ResponseT:
+        if self._interceptors:
+            outgoing = OutgoingCall(method, method.request_of(request, fields), timeout, metadata)
+            return cast(ResponseT, run_unary(self._interceptors, outgoing, self._proceed))
         call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
         return reply_of(method, self._perform(call))
 
@@ -121,6 +132,11 @@ class Client(BaseClient[BlockingChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> None:
+        if self._interceptors:
+            request = method.request_of(request, fields)
+            outgoing = OutgoingCall(method, request, timeout, metadata, one_way=True)
+            run_unary(self._interceptors, outgoing, self._proceed)
+            return
         call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
         call.kind = ONE_WAY
         check(self._perform(call))
@@ -133,7 +149,7 @@ class Client(BaseClient[BlockingChannel]):
         timeout: float | None,
         metadata: Metadata | None,
     ) -> Stream[ResponseT]:
-        call = self._new_call(method, method.encode_arguments(request, fields), timeout, metadata)
+        call = self._new_stream(method, request, fields, timeout, metadata)
         return Stream(self, self._open(call), call)
 
     def _client_stream(
@@ -144,15 +160,17 @@ class Client(BaseClient[BlockingChannel]):
         metadata: Metadata | None,
     ) -> ResponseT:
         source = iter(requests)
-        call = self._new_call(method, b"", timeout, metadata)
+        call = self._new_stream(method, None, {}, timeout, metadata)
         channel = self._open(call)
         try:
             _send_all(channel, call, source)
             channel.wait(call, call.has_ended)
-        except BaseException:
-            channel.cancel_soon(call)
+            return cast(ResponseT, reply_of(call.method, call))
+        except BaseException as error:
+            if not call.is_done:
+                channel.cancel_soon(call)
+            tell_end(call.method, error)
             raise
-        return reply_of(method, call)
 
     def _duplex_stream(
         self,
@@ -162,7 +180,7 @@ class Client(BaseClient[BlockingChannel]):
         metadata: Metadata | None,
     ) -> DuplexStream[RequestT, ResponseT]:
         source = None if requests is None else iter(requests)
-        call = self._new_call(method, b"", timeout, metadata)
+        call = self._new_stream(method, None, {}, timeout, metadata)
         channel = self._open(call)
         stream: DuplexStream[RequestT, ResponseT] = DuplexStream(self, channel, call)
         if source is not None:

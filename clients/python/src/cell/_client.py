@@ -4,7 +4,7 @@ import copy
 import math
 import os
 import weakref
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable, Mapping
 from time import monotonic
 from typing import Any, ClassVar, Generic, TypeVar
 
@@ -12,7 +12,8 @@ from . import _wire as wire
 from ._channel import Channel
 from ._client_connection import ClientCall
 from ._dial import Target
-from ._errors import InternalError
+from ._errors import CancelledError, InternalError
+from ._interceptors import ClientInterceptor, ListenedMethod, OutgoingCall, tell_end
 from ._metadata import Metadata, encode_block, encode_values
 from ._method import AnyMethod, Method, ResponseT
 from ._scope import current_scope
@@ -26,6 +27,7 @@ class BaseClient(Generic[ChannelT]):
     """A target, and the channels to it."""
 
     _default_cell: ClassVar[str] = ""
+    _interceptors: tuple[ClientInterceptor, ...] = ()
 
     def __init__(
         self,
@@ -33,16 +35,19 @@ class BaseClient(Generic[ChannelT]):
         *,
         timeout: float | None = None,
         rundir: str | os.PathLike[str] | None = None,
+        interceptors: Iterable[ClientInterceptor] = (),
     ) -> None:
         """Make a client. It connects at its first call, and again after a loss.
 
         `cell` is "NAME" or "NAME@NODE". `timeout` is the default for unary calls, in seconds.
         Without it they get the deadline of the handler that makes them, or else 30 seconds.
         `rundir` chooses another node than the one that the command `cell` would use.
+        The first of `interceptors` is the outermost.
         """
         name = self._default_cell if cell is None else cell
         self._target = Target(name, None if rundir is None else os.fspath(rundir))
         self._timeout = None if timeout is None else _check_timeout(timeout)
+        self._interceptors = tuple(interceptors)
         self._init_channels()
 
     def __repr__(self) -> str:
@@ -89,6 +94,36 @@ class BaseClient(Generic[ChannelT]):
             call.values_size = len(values)
         return call
 
+    def _new_intercepted(self, outgoing: OutgoingCall, method: AnyMethod) -> ClientCall:
+        body = b"" if method.client_streams else method.encode(method.request, outgoing.request)
+        call = self._new_call(method, body, outgoing.timeout, outgoing.metadata)
+        if outgoing.one_way:
+            call.kind = wire.ONE_WAY
+        return call
+
+    def _new_stream(
+        self,
+        method: AnyMethod,
+        request: Any,
+        fields: Mapping[str, object],
+        timeout: float | None,
+        metadata: Metadata | None,
+    ) -> ClientCall:
+        if not self._interceptors:
+            body = b"" if method.client_streams else method.encode_arguments(request, fields)
+            return self._new_call(method, body, timeout, metadata)
+        request = None if method.client_streams else method.request_of(request, fields)
+        outgoing = OutgoingCall(method, request, timeout, metadata)
+        listened = ListenedMethod(method)
+        try:
+            for interceptor in self._interceptors:
+                if (listener := interceptor.intercept_stream(outgoing)) is not None:
+                    listened.listeners.append(listener)
+            return self._new_intercepted(outgoing, listened)
+        except BaseException as error:
+            tell_end(listened, error)
+            raise
+
 
 class BaseStream(Generic[ChannelT, ResponseT]):
     """The program's handle of a streaming call. Dropping it cancels the call."""
@@ -103,9 +138,17 @@ class BaseStream(Generic[ChannelT, ResponseT]):
     def __del__(self) -> None:
         if not self._call.is_done:
             self._channel.cancel_soon(self._call)
+        self._tell_end()
+
+    def _tell_end(self) -> None:
+        if isinstance(self._method, ListenedMethod):
+            call = self._call
+            error = call.error if call.is_done else CancelledError("the call was cancelled")
+            tell_end(self._method, self._source_errors[0] if self._source_errors else error)
 
     def _decode(self, item: bytes | None) -> ResponseT | None:
         if item is None:
+            self._tell_end()
             if self._source_errors:
                 raise self._source_errors[0]
             check(self._call)
@@ -114,6 +157,7 @@ class BaseStream(Generic[ChannelT, ResponseT]):
             return self._method.decode(self._method.response, item, InternalError)
         except InternalError as error:
             self._channel.cancel_soon(self._call, copy.copy(error))
+            tell_end(self._method, error)
             raise
 
     def _encode(self, request: object) -> bytes:

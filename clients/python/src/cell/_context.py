@@ -1,5 +1,6 @@
 """What a handler knows about its call."""
 
+import asyncio
 import copy
 import math
 import threading
@@ -27,14 +28,30 @@ class HandlerScope(CancelScope):
         return find_record(self.records, metadata.VALUES)
 
 
+class Drain:
+    """The notice that the cell drains, for threads and for tasks."""
+
+    def __init__(self) -> None:
+        self.scope = CancelScope()
+        self.event = asyncio.Event()
+
+    def begin(self) -> None:
+        """Wake all who wait. Call it on the server's loop."""
+        self.scope.cancel()
+        self.event.set()
+
+
 class Context:
     """The second argument of every handler. A unit test may pass `cell.Context()`."""
 
     _headers: bytes | None = b""  # None once they have left
     _trailers = b""
 
-    def __init__(self, _deadline: float = math.inf, _records: bytes = b"", /) -> None:
+    def __init__(
+        self, _deadline: float = math.inf, _records: bytes = b"", _drain: Drain | None = None, /
+    ) -> None:
         self._scope = HandlerScope(_deadline, _records)
+        self._drain = _drain or Drain()
 
     @property
     def caller(self) -> Caller:
@@ -102,10 +119,28 @@ class Context:
 
     def sleep(self, seconds: float) -> None:
         """Sleep in a plain handler. Raises like check() as soon as the call is cancelled."""
-        cancelled = threading.Event()
+        self._wait(seconds, self._scope)
+
+    @property
+    def draining(self) -> bool:
+        """Whether the cell drains. The node waits for this call, so a long one should end."""
+        return self._drain.scope.cancelled
+
+    def wait_for_drain(self, timeout: float = math.inf) -> bool:
+        """Like sleep(), but return as soon as the cell drains. Returns whether it does."""
+        self._wait(timeout, self._scope, self._drain.scope)
+        return self.draining
+
+    async def wait_for_drain_async(self) -> None:
+        """Wait in an async handler until the cell drains."""
+        await self._drain.event.wait()
+
+    def _wait(self, seconds: float, *scopes: CancelScope) -> None:
+        woken = threading.Event()
         try:
-            if not self._scope._subscribe(cancelled, lambda _: cancelled.set()):
-                cancelled.wait(min(seconds, threading.TIMEOUT_MAX))
+            if not any(scope._subscribe(woken, lambda _: woken.set()) for scope in scopes):
+                woken.wait(min(seconds, threading.TIMEOUT_MAX))
         finally:
-            self._scope._unsubscribe(cancelled)
+            for scope in scopes:
+                scope._unsubscribe(woken)
         self.check()

@@ -6,7 +6,7 @@ import inspect
 import logging
 import math
 import threading
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from typing import Any
 
 from ._connection import too_large
@@ -23,17 +23,47 @@ _ITEMS_PER_TURN = 64
 
 _log = logging.getLogger("cell")
 
+Proceed = Callable[[Any, Context], Any]
+# Its arguments are the method, the request or an iterator, the context, and the rest of the call.
+ServerInterceptor = Callable[[AnyMethod, Any, Context, Proceed], Any]
+
 
 class Handler:
     """The program's function for a method."""
 
-    def __init__(self, method: AnyMethod, function: Callable[[Any, Context], Any]) -> None:
+    def __init__(
+        self, method: AnyMethod, function: Proceed, interceptors: Sequence[ServerInterceptor]
+    ) -> None:
         self.method = method
         self.function = function
-        self.is_async = any(
-            inspect.iscoroutinefunction(layer) or inspect.isasyncgenfunction(layer)
-            for layer in (function, inspect.unwrap(function))
-        )
+        self.is_async = _is_async(function)
+        for interceptor in reversed(interceptors):
+            self._wrap(interceptor)
+        if interceptors and self.is_async:
+            self.function = _awaitable(self.function)
+
+    def _wrap(self, interceptor: ServerInterceptor) -> None:
+        if not self.is_async and (_is_async(interceptor) or _is_async(type(interceptor).__call__)):
+            raise TypeError(f"{self.method.name}: an async interceptor needs an async handler")
+        proceed = _awaitable(self.function) if self.is_async else self.function
+        self.function = lambda request, context: interceptor(self.method, request, context, proceed)
+
+
+def _is_async(function: Callable[..., object]) -> bool:
+    return any(
+        inspect.iscoroutinefunction(layer) or inspect.isasyncgenfunction(layer)
+        for layer in (function, inspect.unwrap(function))
+    )
+
+
+def _awaitable(function: Proceed) -> Proceed:
+    """Let an interceptor await the rest of every call, even an async generator."""
+
+    async def proceed(request: object, context: Context) -> object:
+        result = function(request, context)
+        return await result if inspect.isawaitable(result) else result
+
+    return proceed
 
 
 class Invocation:

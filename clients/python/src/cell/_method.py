@@ -39,6 +39,10 @@ class Method(Generic[RequestT, ResponseT]):
         self.server_streams = server_streams
         self.idempotent = idempotent
 
+    def request_of(self, request: RequestT | None, fields: Mapping[str, object]) -> RequestT:
+        """Return the request of a stub as a new message, which interceptors may change."""
+        return self.request.FromString(self.encode_arguments(request, fields))
+
     def encode_arguments(self, request: RequestT | None, fields: Mapping[str, object]) -> bytes:
         """Encode the request of a stub, which takes a message or its fields."""
         if request is None:

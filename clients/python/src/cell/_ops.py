@@ -28,12 +28,17 @@ def set_health(reason: str | None) -> None:
 
 
 def ops_handlers(
-    services: Sequence[Service], trouble: Callable[[], str | None]
+    services: Sequence[Service], trouble: Callable[[], str | None], drain: Callable[[], None]
 ) -> dict[int, Callable[[bytes], bytes]]:
     """Return functions from an encoded request to its encoded reply, by the method's hash.
 
     `trouble` returns the runtime's own reason to be unhealthy.
     """
+
+    def on_drain(_: bytes) -> bytes:
+        drain()
+        return b""
+
     descriptors = dict.fromkeys(service.schema.descriptor_set for service in services)
     names = b"".join(_field(3, service.name.encode()) for service in services)
     handlers: dict[str, Callable[[bytes], bytes]] = {
@@ -41,6 +46,7 @@ def ops_handlers(
         "Health": lambda _: _health_report(_health_reason or encode_error_text(trouble() or "")),
         "Schema": lambda _: _field(1, b"".join(descriptors)) + names,
         "SetLogLevel": _on_set_log_level,
+        "Drain": on_drain,
     }
     return {method_hash(f"cell.ops.v1.Ops/{name}"): run for name, run in handlers.items()}
 

@@ -10,7 +10,7 @@ import socket
 from collections.abc import Sequence
 from time import monotonic
 
-from ._context import Context
+from ._context import Context, Drain
 from ._dial import connect
 from ._errors import (
     CancelledError,
@@ -21,7 +21,7 @@ from ._errors import (
     UnavailableError,
     UnimplementedError,
 )
-from ._handler import Handler, Invocation
+from ._handler import Handler, Invocation, ServerInterceptor
 from ._host import Host
 from ._loop import Timer
 from ._method import Servicer, services_of
@@ -41,22 +41,30 @@ _MORE_THREADS = "use async handlers, or raise max_threads of serve() and [limits
 _log = logging.getLogger("cell")
 
 
-def serve(*servicers: Servicer, max_threads: int | None = None) -> None:
+def serve(
+    *servicers: Servicer,
+    max_threads: int | None = None,
+    interceptors: Sequence[ServerInterceptor] = (),
+) -> None:
     """Serve calls until the node stops this cell.
 
     Async handlers run on one event loop. Plain handlers run in up to `max_threads` threads, so
-    they must lock what they share.
+    they must lock what they share. The first of `interceptors` is the outermost.
     """
-    asyncio.run(serve_async(*servicers, max_threads=max_threads))
+    asyncio.run(serve_async(*servicers, max_threads=max_threads, interceptors=interceptors))
 
 
-async def serve_async(*servicers: Servicer, max_threads: int | None = None) -> None:
+async def serve_async(
+    *servicers: Servicer,
+    max_threads: int | None = None,
+    interceptors: Sequence[ServerInterceptor] = (),
+) -> None:
     """Like serve(), on the running event loop."""
     if not servicers:
         raise TypeError("serve() needs at least one servicer")
     if max_threads is not None and max_threads < 1:
         raise ValueError(f"max_threads: expected 1 or more, got {max_threads}")
-    await _Server(servicers, max_threads or default_max_threads()).run()
+    await _Server(servicers, max_threads or default_max_threads(), interceptors).run()
 
 
 def _connect_to_host() -> socket.socket:
@@ -72,7 +80,9 @@ def _connect_to_host() -> socket.socket:
         raise UnavailableError(f"cannot reach cell-host at {path}: {error.strerror}") from None
 
 
-def _handlers_of(servicers: Sequence[Servicer]) -> dict[tuple[int, int], Handler]:
+def _handlers_of(
+    servicers: Sequence[Servicer], interceptors: Sequence[ServerInterceptor]
+) -> dict[tuple[int, int], Handler]:
     """Return all handlers by their channel and hash."""
     handlers: dict[tuple[int, int], Handler] = {}
     for servicer in servicers:
@@ -80,15 +90,22 @@ def _handlers_of(servicers: Sequence[Servicer]) -> dict[tuple[int, int], Handler
             for name, method in service.methods.items():
                 if other := handlers.get((method.channel, method.code)):
                     raise ValueError(f"cannot serve both {other.method.name} and {method.name}")
-                handlers[method.channel, method.code] = Handler(method, getattr(servicer, name))
+                handler = Handler(method, getattr(servicer, name), interceptors)
+                handlers[method.channel, method.code] = handler
     return handlers
 
 
 class _Server:
-    def __init__(self, servicers: Sequence[Servicer], max_threads: int) -> None:
-        self._handlers = _handlers_of(servicers)
+    def __init__(
+        self,
+        servicers: Sequence[Servicer],
+        max_threads: int,
+        interceptors: Sequence[ServerInterceptor],
+    ) -> None:
+        self._handlers = _handlers_of(servicers, interceptors)
+        self._drain = Drain()
         services = [service for each in servicers for service in services_of(each)]
-        self._ops = ops_handlers(services, self._trouble)
+        self._ops = ops_handlers(services, self._trouble, self._drain.begin)
         self._workers = Workers(max_threads)
         self._has_warned_of_streams = False
         self._tasks: dict[ServerCall, asyncio.Task[None]] = {}
@@ -116,7 +133,7 @@ class _Server:
             self._connection.answer(header, self._ops[header.code](request))
         elif handler := self._handlers.get((header.channel, header.code)):
             deadline = monotonic() + header.timeout_ns / 1e9 if header.timeout_ns else math.inf
-            context = Context(deadline, records)
+            context = Context(deadline, records, self._drain)
             self._start(handler, ServerCall(handler.method, header, request, context))
         else:
             text = f"no method {header.code:#010x} on channel {header.channel}"
