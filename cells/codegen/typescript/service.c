@@ -166,6 +166,27 @@ static void write_handlers(const struct stubs *stubs, const char *name)
 	code_close(code, "}");
 }
 
+static void write_unimplemented(const struct stubs *stubs, const char *handlers)
+{
+	const struct model_service *service = stubs->service;
+	struct code *code = stubs->ts->code;
+
+	code_blank(code, 1);
+	code_line(code,
+		  "/** Handlers that answer UNIMPLEMENTED. Spread them before yours. */");
+	code_open(code, "export const %s: %s = {",
+		  claim(stubs->ts, "unimplemented", handlers), handlers);
+	for (size_t i = 0; i < service->n_methods; i++) {
+		code_open(code, "%s() {", stubs->names[i]);
+		code_line(code,
+			  "throw new cell.CellError(cell.Status.UNIMPLEMENTED, "
+			  "\"%s is not implemented\");",
+			  service->methods[i].name);
+		code_close(code, "},");
+	}
+	code_close(code, "};");
+}
+
 static void write_server(const struct stubs *stubs)
 {
 	const struct model_service *service = stubs->service;
@@ -173,6 +194,7 @@ static void write_server(const struct stubs *stubs)
 	struct code *code = stubs->ts->code;
 
 	write_handlers(stubs, handlers);
+	write_unimplemented(stubs, handlers);
 	code_blank(code, 1);
 	code_line(code, "/** Makes a service for serve(). */");
 	code_open(code, "export function %s(handlers: %s): cell.Service {",

@@ -47,11 +47,34 @@ export interface Trace {
   readonly traceFlags: number;
 }
 
+/**
+ * Runs around a call. `next` carries out the rest of it, and resolves to the reply, or to a Source
+ * if the server streams. The interceptor returns the same. The first of a list is the outermost.
+ */
+export type Interceptor<Call> = (call: Call, next: (call: Call) => Promise<unknown>) => unknown;
+
+export interface OutgoingCall {
+  readonly method: Method;
+  /** The request, or a Source if the client streams. */
+  readonly input: unknown;
+  readonly options: CallOptions;
+  /** The call has no reply. */
+  readonly oneWay: boolean;
+}
+
+export interface IncomingCall {
+  readonly method: Method;
+  /** The request, or an AsyncIterable if the client streams. */
+  readonly input: unknown;
+  readonly context: Context;
+}
+
 export interface ClientOptions {
   /** The node's run directory. By default, the client finds it as the cell command does. */
   readonly rundir?: string | undefined;
   /** The default time limit of unary and one-way calls. It is 30,000 unless given. */
   readonly timeoutMs?: number | undefined;
+  readonly interceptors?: readonly Interceptor<OutgoingCall>[] | undefined;
 }
 
 export interface CallOptions {
@@ -127,10 +150,14 @@ export type LogLevel = "error" | "warn" | "info" | "debug";
 export interface ServeOptions {
   /** Called when an operator sets the cell's log level. */
   readonly onLogLevel?: ((level: LogLevel) => void) | undefined;
+  readonly interceptors?: readonly Interceptor<IncomingCall>[] | undefined;
 }
 
 /** Serves calls until the cell stops. Rejects if the program does not run as a cell. */
 export declare function serve(services: Service | Service[], options?: ServeOptions): Promise<void>;
+
+/** Aborts when the cell begins to drain. The node waits for open calls, so end the long ones. */
+export declare const draining: AbortSignal;
 
 /** Reports that the cell cannot do its work, and why. No reason means that it is healthy. */
 export declare function setHealth(reason?: string): void;

@@ -1,11 +1,13 @@
 // The client of one cell. It gives each call a connection.
 "use strict";
-/** @import { CallOptions, ClientOptions, Method, Source } from "./api.js" */
+/** @import * as api from "./api.js" */
+/** @import { CallOptions, ClientOptions, Method, Source, Stream } from "./api.js" */
 const { nextTurn } = require("#node");
 const { ClientCall } = require("./client-call.js");
 const { Connection } = require("./connection.js");
 const { CellError, Status } = require("./error.js");
 const { Kind } = require("./frame.js");
+const { chain } = require("./intercept.js");
 const { findAddress, findRundir } = require("./rundir.js");
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -54,6 +56,7 @@ class Channel {
 
 class Client {
   #channel;
+  #chain;
 
   /**
    * @param {string} target
@@ -67,6 +70,32 @@ class Client {
       );
     }
     this.#channel = new Channel(target, options);
+    if (!options.interceptors?.length) return;
+    this.#chain = chain(options.interceptors, ({ method, input, options, oneWay }) => {
+      if (method.serverStreams) return this.#stream(method, input, options);
+      return oneWay ? this.#send(method, input, options) : this.#call(method, input, options);
+    });
+  }
+
+  /** @type {api.Client["call"]} */
+  call(method, input, options = {}) {
+    if (!this.#chain) return this.#call(method, input, options);
+    return /** @type {Promise<never>} */ (this.#chain({ method, input, options, oneWay: false }));
+  }
+
+  /** @type {api.Client["stream"]} */
+  stream(method, input, options = {}) {
+    const run = this.#chain;
+    if (!run) return this.#stream(method, input, options);
+    return (async function* () {
+      yield* /** @type {Stream<never>} */ (await run({ method, input, options, oneWay: false }));
+    })();
+  }
+
+  /** @type {api.Client["send"]} */
+  send(method, input, options = {}) {
+    if (!this.#chain) return this.#send(method, input, options);
+    return /** @type {Promise<void>} */ (this.#chain({ method, input, options, oneWay: true }));
   }
 
   /**
@@ -75,7 +104,7 @@ class Client {
    * @param {In | Source<In>} input
    * @param {CallOptions} [options]
    */
-  async call(method, input, options) {
+  async #call(method, input, options) {
     const call = new ClientCall(this.#channel, Kind.REQUEST, method, input, options);
     return call.decode(await call.reply().catch(rethrow));
   }
@@ -86,7 +115,7 @@ class Client {
    * @param {In | Source<In>} input
    * @param {CallOptions} [options]
    */
-  async *stream(method, input, options) {
+  async *#stream(method, input, options) {
     const call = new ClientCall(this.#channel, Kind.REQUEST, method, input, options);
     try {
       yield* call.items();
@@ -103,7 +132,7 @@ class Client {
    * @param {In} request
    * @param {CallOptions} [options]
    */
-  async send(method, request, options) {
+  async #send(method, request, options) {
     await new ClientCall(this.#channel, Kind.ONE_WAY, method, request, options)
       .reply()
       .catch(rethrow);

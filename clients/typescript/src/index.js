@@ -4,7 +4,16 @@ const { Client } = require("./client.js");
 const { messageCodec } = require("./codec.js");
 const { CellError, Status } = require("./error.js");
 const { defineMethod } = require("./method.js");
-const { setHealth } = require("./ops.js");
+const { draining, setHealth } = require("./ops.js");
 const { serve } = require("./server.js");
 
-module.exports = { CellError, Client, defineMethod, messageCodec, serve, setHealth, Status };
+module.exports = {
+  CellError,
+  Client,
+  defineMethod,
+  draining,
+  messageCodec,
+  serve,
+  setHealth,
+  Status,
+};

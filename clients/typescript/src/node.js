@@ -2,6 +2,7 @@
 "use strict";
 const { AsyncResource } = require("node:async_hooks");
 const { isUtf8 } = require("node:buffer");
+const { EventEmitter } = require("node:events");
 const { existsSync, statSync } = require("node:fs");
 const { Socket } = require("node:net");
 const paths = require("node:path");
@@ -11,6 +12,7 @@ const { isUint8Array } = require("node:util/types");
 
 module.exports = {
   AsyncResource,
+  EventEmitter,
   existsSync,
   isUint8Array,
   isUtf8,

@@ -1,6 +1,7 @@
 // The methods of cell.ops.v1.Ops that only the program can answer. cell-host answers the rest.
 "use strict";
 /** @import * as api from "./api.js" */
+const { EventEmitter } = require("#node");
 const { CellError, decodeText, encodeText, Status } = require("./error.js");
 const { EMPTY } = require("./frame.js");
 const { defineMethod } = require("./method.js");
@@ -21,6 +22,11 @@ const LOG_LEVELS = new Map([
 const RAW = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 
 let healthReport = HEALTHY;
+
+const drain = new AbortController();
+const draining = drain.signal;
+// Every open call may listen.
+EventEmitter.setMaxListeners(0, draining);
 
 /** @type {typeof api.setHealth} */
 function setHealth(reason) {
@@ -63,6 +69,10 @@ function opsService(services, options) {
     Ping: (request) => request,
     Health: () => healthReport,
     Schema: () => schemaReport(services),
+    Drain() {
+      drain.abort(new CellError(Status.UNAVAILABLE, "the cell drains"));
+      return EMPTY;
+    },
     SetLogLevel(request) {
       const level = plainLevel(request);
       if (level) options.onLogLevel?.(level);
@@ -78,4 +88,4 @@ function opsService(services, options) {
   return { name: NAME, descriptors: EMPTY, methods, handlers };
 }
 
-module.exports = { opsService, setHealth };
+module.exports = { draining, opsService, setHealth };

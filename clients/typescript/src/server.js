@@ -4,6 +4,7 @@
 const { Assembler } = require("./assembler.js");
 const { CellError, encodeText, ProtocolError, Status, wrapError } = require("./error.js");
 const { Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } = require("./frame.js");
+const { chain } = require("./intercept.js");
 const { opsService } = require("./ops.js");
 const { ServerCall } = require("./server-call.js");
 const { Transport } = require("./transport.js");
@@ -22,7 +23,7 @@ const LIMITS = {
 /** @type {typeof api.serve} */
 async function serve(services, options = {}) {
   const list = [services].flat();
-  const routes = buildRoutes([...list, opsService(list, options)]);
+  const routes = buildRoutes(list, options);
   const path = process.env.CELL_HOST_SOCKET;
   if (!path) {
     throw new CellError(
@@ -44,11 +45,28 @@ function routeKey(channel, hash) {
   return channel * 2 ** 32 + hash;
 }
 
-/** @param {api.Service[]} services */
-function buildRoutes(services) {
+/**
+ * @param {api.Method} method
+ * @param {Handler} handler
+ * @param {api.ServeOptions["interceptors"]} interceptors
+ * @returns {Handler}
+ */
+function intercept(method, handler, interceptors) {
+  if (!interceptors?.length) return handler;
+  const run = chain(interceptors, ({ input, context }) => handler(input, context));
+  return (input, context) => run({ method, input, context });
+}
+
+/**
+ * @param {api.Service[]} services
+ * @param {api.ServeOptions} options
+ */
+function buildRoutes(services, options) {
+  const ops = opsService(services, options);
   /** @type {Map<number, Route>} */
   const routes = new Map();
-  for (const { methods, handlers } of services) {
+  for (const { methods, handlers } of [...services, ops]) {
+    const interceptors = handlers === ops.handlers ? [] : options.interceptors;
     for (const [name, method] of Object.entries(methods)) {
       const handler = /** @type {Record<string, Handler>} */ (handlers)[name];
       if (typeof handler !== "function") {
@@ -58,7 +76,7 @@ function buildRoutes(services) {
       const other = routes.get(key)?.method.name;
       if (other)
         throw new CellError(Status.ALREADY_EXISTS, `${method.name} has the hash of ${other}`);
-      routes.set(key, { method, handler: handler.bind(handlers) });
+      routes.set(key, { method, handler: intercept(method, handler.bind(handlers), interceptors) });
     }
   }
   return routes;

@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Flag, Kind } from "../src/frame.js";
 import { Client, Status } from "../src/index.js";
-import { frame, hello, listen, methods } from "./mock.js";
+import { frame, hello, listen, mark, methods } from "./mock.js";
 
 const { plain, idempotent, upload, download } = methods;
 
@@ -280,4 +280,25 @@ test("a program finds the node above its folder, and exits with an idle client",
   await peer.echo("hi");
   await peer.echo("hi");
   assert.deepEqual(await output, { stdout: "hi\nhi\n", stderr: "" });
+});
+
+test("interceptors nest around calls and streams", async (t) => {
+  const { rundir, accept } = await listen(t);
+  const client = new Client("mock", { rundir, interceptors: [mark("a"), mark("b")] });
+  t.after(() => {
+    client.close();
+  });
+  const reply = client.call(plain, "-");
+  const peer = await accept();
+  await peer.echo("-ab");
+  assert.equal(await reply, "-abba");
+  await client.send(plain, "-");
+  await peer.expect(Kind.ONE_WAY, "-ab");
+
+  const stream = client.stream(download, "-");
+  const first = stream.next();
+  peer.write(frame(Kind.ITEM, (await peer.expect(Kind.REQUEST, "-ab")).id, "+"));
+  assert.equal((await first).value, "+ba");
+  await stream.return();
+  await peer.expect(Kind.CANCEL);
 });

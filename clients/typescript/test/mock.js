@@ -1,7 +1,7 @@
 // A scripted peer on a Unix socket in a temporary folder.
 /** @import { Socket } from "node:net" */
 /** @import { TestContext } from "node:test" */
-/** @import { Codec } from "../src/api.js" */
+/** @import { Codec, Method } from "../src/api.js" */
 import assert from "node:assert/strict";
 import { on, once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -44,6 +44,28 @@ export function frame(
   header.writeUInt32LE(total, 20);
   header.writeBigUInt64LE(timeoutNs, 24);
   return Buffer.concat([header, Buffer.from(text)]);
+}
+
+/**
+ * Returns an interceptor that appends a letter to each message.
+ * @param {string} letter
+ */
+export function mark(letter) {
+  /** @param {unknown} source */
+  async function* each(source) {
+    const texts = /** @type {AsyncIterable<string>} */ (source);
+    for await (const text of texts) yield text + letter;
+  }
+  /**
+   * @template {{ method: Method, input: unknown }} Call
+   * @param {Call} call
+   * @param {(call: Call) => Promise<unknown>} next
+   */
+  return async (call, next) => {
+    const input = call.method.clientStreams ? each(call.input) : String(call.input) + letter;
+    const output = await next({ ...call, input });
+    return call.method.serverStreams ? each(output) : String(output) + letter;
+  };
 }
 
 export function hello({ messageMax = 1 << 24, callsMax = 1024, window = 1 << 18 } = {}) {

@@ -5,8 +5,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
 import { test } from "node:test";
 import { EMPTY, Flag, Kind } from "../src/frame.js";
-import { CellError, defineMethod, serve, Status } from "../src/index.js";
-import { frame, listen, methods } from "./mock.js";
+import { CellError, defineMethod, draining, serve, Status } from "../src/index.js";
+import { frame, listen, mark, methods } from "./mock.js";
 
 const { plain } = methods;
 const code = plain.hash;
@@ -140,4 +140,23 @@ test("passes the plain log level on", async (t) => {
   host.write(frame(Kind.REQUEST, 1, "\x0a\x0cerr,db=debug", { code: hash, channel: 2 }));
   await host.expect(Kind.REPLY, "");
   assert.deepEqual(levels, ["error"]);
+});
+
+test("interceptors nest around a stream", async (t) => {
+  const interceptors = [mark("a"), mark("b")];
+  const { host } = await setUp(t, (text) => [text], methods.download, { interceptors });
+  host.write(frame(Kind.REQUEST, 1, "-", { code: methods.download.hash }));
+  await host.expect(Kind.ITEM, "-abba");
+});
+
+test("handlers see the drain, and interceptors do not see the host's call", async (t) => {
+  const interceptors = [mark("!")];
+  const { host } = await setUp(t, () => draining.aborted, plain, { interceptors });
+  const { hash } = defineMethod("cell.ops.v1.Ops/Drain", plain.input, plain.output);
+  host.write(frame(Kind.REQUEST, 1, "", { code }));
+  await host.expect(Kind.REPLY, "false!");
+  host.write(frame(Kind.REQUEST, 2, "", { code: hash, channel: 2 }));
+  await host.expect(Kind.REPLY, "");
+  host.write(frame(Kind.REQUEST, 3, "", { code }));
+  await host.expect(Kind.REPLY, "true!");
 });

@@ -5,7 +5,7 @@ import * as protobuf from "@bufbuild/protobuf";
 import { messageCodec } from "cell-runtime";
 import * as awkward from "./gen/awkward.js";
 import { ValuesSchema } from "./gen/conformance.js";
-import { createGreeterService } from "./gen/greeter.js";
+import { createGreeterService, unimplementedGreeterHandlers } from "./gen/greeter.js";
 import { InheritedSchema2, Mode, Record_Schema } from "./gen/legacy.js";
 
 const values = messageCodec(protobuf, ValuesSchema);
@@ -115,4 +115,10 @@ test("a wrong encoding is refused with its path", () => {
   })) {
     assert.throws(() => values.decode(Buffer.from(hex, "hex")), message);
   }
+});
+
+test("the base handlers answer UNIMPLEMENTED", () => {
+  const { greet, greetEach } = unimplementedGreeterHandlers;
+  for (const handler of [greet, greetEach])
+    assert.throws(handler as () => unknown, { code: "UNIMPLEMENTED" });
 });

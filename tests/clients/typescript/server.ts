@@ -1,7 +1,8 @@
 // The conformance server. See conformance.proto.
 import { EventEmitter, once } from "node:events";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { CellError, serve, setHealth, type Context, type Entry, type Status } from "cell-runtime";
+import { CellError, draining, serve, setHealth } from "cell-runtime";
+import type { Context, Entry, Status } from "cell-runtime";
 import { CallInfoSchema, createConformanceService, ResponseSchema } from "./gen/conformance.js";
 import { StatusSchema } from "./gen/conformance.js";
 import type { CallInfo, ConformanceHandlers, Request, Response } from "./gen/conformance.js";
@@ -42,6 +43,7 @@ async function perform(request: Request, context: Context): Promise<Response> {
   const { fail, forward, values } = request;
   if (request.increment) increment(request.increment);
   if (request.waitFor) await waitFor(request.waitFor, context.signal);
+  if (request.waitForDrain && !draining.aborted) await once(draining, "abort");
   if (request.health !== undefined) setHealth(request.health);
   for (const [name, value] of request.mirror ? context.values : []) {
     context.addHeader(name, value);
