@@ -29,6 +29,7 @@ enum java_class {
 	JAVA_BIDI_STREAM,
 	JAVA_CALL,
 	JAVA_CALL_OPTIONS,
+	JAVA_CELL_EXCEPTION,
 	JAVA_CLIENT,
 	JAVA_CLIENT_STREAM,
 	JAVA_METHOD,
@@ -36,6 +37,7 @@ enum java_class {
 	JAVA_SENDER,
 	JAVA_SERVER_STREAM,
 	JAVA_SERVICE,
+	JAVA_STATUS,
 	JAVA_BYTE_STRING,
 	JAVA_AUTO_CLOSEABLE,
 	JAVA_DEPRECATED,
@@ -57,7 +59,7 @@ void java_rename_fields(message_proto *message);
 /* The same for the values of an enum. */
 void java_rename_values(enum_proto *enumeration);
 
-/* Write the client, the server interface and the method table of SERVICE. */
+/* Write the client, the server interface, its base and the method table of SERVICE. */
 void java_emit_service(struct java_package *package, const struct model_service *service);
 
 struct java_source java_source_begin(struct java_package *package);

@@ -1,4 +1,4 @@
-/* The classes of a service: GreeterClient, GreeterServer, and GreeterMethods for both. */
+/* The classes of a service: GreeterClient, GreeterServer, GreeterImplBase, GreeterMethods. */
 #include "java.h"
 
 #include <string.h>
@@ -29,7 +29,8 @@ struct stub {
 
 struct stubs {
 	const struct model_service *service;
-	const char *table; /* the class with the constants */
+	const char *table;  /* the class with the constants */
+	const char *server; /* the interface */
 	struct stub *all;
 };
 
@@ -247,22 +248,22 @@ static void write_client(struct java_source *source, const struct stubs *stubs,
 }
 
 /* A server must implement deprecated methods too, so they carry no annotation here. */
-static void write_handler(struct java_source *source, const struct stub *stub)
+static const char *handler_signature(struct java_source *source, const struct stub *stub,
+				     const char *modifier, const char *end)
 {
 	const struct model_method *method = stub->method;
 	const char *in = java_type(source, method->in), *out = java_type(source, method->out);
-	const char *head =
-		gen_printf("%s %s", method->server_streams ? "void" : out, stub->name);
+	const char *head = gen_printf("%s%s %s", modifier,
+				      method->server_streams ? "void" : out, stub->name);
 	const char *tail = gen_printf("%s request", in);
 
 	if (method->client_streams)
 		tail = gen_printf("%s requests", generic(source, JAVA_RECEIVER, in));
 	if (method->server_streams)
 		tail = gen_printf("%s, %s replies", tail, generic(source, JAVA_SENDER, out));
-	tail = gen_printf("%s, %s call) throws %s;", tail, java_use(source, JAVA_CALL),
-			  java_use(source, JAVA_EXCEPTION));
-	java_doc(source, method->doc, "", false);
-	code_line(&source->code, "%s", wrapped(&source->code, head, tail));
+	tail = gen_printf("%s, %s call) throws %s%s", tail, java_use(source, JAVA_CALL),
+			  java_use(source, JAVA_EXCEPTION), end);
+	return wrapped(&source->code, head, tail);
 }
 
 static void write_server(struct java_source *source, const struct stubs *stubs,
@@ -278,8 +279,10 @@ static void write_server(struct java_source *source, const struct stubs *stubs,
 			    service->full_name),
 		 false);
 	code_open(code, "public interface %s {", name);
-	for (size_t i = 0; i < service->n_methods; i++)
-		write_handler(source, &stubs->all[i]);
+	for (size_t i = 0; i < service->n_methods; i++) {
+		java_doc(source, service->methods[i].doc, "", false);
+		code_line(code, "%s", handler_signature(source, &stubs->all[i], "", ";"));
+	}
 	java_doc(source, "", "Returns a service for {@link cell.Server#add}.", false);
 	code_open(code, "static %s bind(%s handlers) {", type, name);
 	code_put(code, "return new %s(\"%s\", %s.schema())", type, service->full_name,
@@ -292,6 +295,28 @@ static void write_server(struct java_source *source, const struct stubs *stubs,
 	}
 	code_line(code, ";");
 	code_close(code, "}");
+	code_close(code, "}");
+}
+
+static void write_base(struct java_source *source, const struct stubs *stubs,
+		       const char *name)
+{
+	struct code *code = &source->code;
+
+	java_doc(source, "", "Each handler that you do not override answers UNIMPLEMENTED.",
+		 false);
+	code_open(code, "public abstract class %s implements %s {", name, stubs->server);
+	code_line(code, "protected %s() {}", name);
+	for (size_t i = 0; i < stubs->service->n_methods; i++) {
+		code_blank(code, 1);
+		code_line(code, "@%s", java_use(source, JAVA_OVERRIDE));
+		code_open(code, "%s",
+			  handler_signature(source, &stubs->all[i], "public ", " {"));
+		code_line(code, "throw new %s(%s.UNIMPLEMENTED, \"%s is not implemented\");",
+			  java_use(source, JAVA_CELL_EXCEPTION),
+			  java_use(source, JAVA_STATUS), stubs->service->methods[i].name);
+		code_close(code, "}");
+	}
 	code_close(code, "}");
 }
 
@@ -317,5 +342,6 @@ void java_emit_service(struct java_package *package, const struct model_service 
 
 	stubs.table = emit_class(package, &stubs, "Methods", write_table);
 	(void)emit_class(package, &stubs, "Client", write_client);
-	(void)emit_class(package, &stubs, "Server", write_server);
+	stubs.server = emit_class(package, &stubs, "Server", write_server);
+	(void)emit_class(package, &stubs, "ImplBase", write_base);
 }

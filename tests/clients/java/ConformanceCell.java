@@ -17,6 +17,7 @@ import cells.conformance.Responses;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The server of conformance.proto. */
@@ -37,6 +38,11 @@ final class ConformanceCell implements ConformanceServer {
     }
     if (!request.getWaitFor().isEmpty()) {
       waitFor(request.getWaitFor(), call);
+    }
+    if (request.getWaitForDrain()) {
+      CompletableFuture<Void> draining = new CompletableFuture<>();
+      call.onDrain(() -> draining.complete(null));
+      draining.join();
     }
     if (request.hasHealth()) {
       server.setHealth(request.getHealth());

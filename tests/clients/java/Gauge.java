@@ -1,9 +1,9 @@
 import cell.Call;
 import cell.CellException;
-import cell.Receiver;
 import cell.Sender;
 import cell.Server;
 import cells.greeter.GreeterClient;
+import cells.greeter.GreeterImplBase;
 import cells.greeter.GreeterServer;
 import cells.greeter.Greeting;
 import cells.greeter.Hello;
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A cell that shows its limits, and with an argument a client that fills it. See cell.bats. */
-final class Gauge implements GreeterServer {
+final class Gauge extends GreeterImplBase {
   public static void main(String[] args) {
     if (args.length == 0) {
       new Server().add(GreeterServer.bind(new Gauge())).serve();
@@ -49,15 +49,5 @@ final class Gauge implements GreeterServer {
   public void greetMany(HelloMany request, Sender<Greeting> replies, Call call) {
     replies.send(Greeting.getDefaultInstance());
     call.sleep(Duration.ofDays(1));
-  }
-
-  @Override
-  public Greeting greetAll(Receiver<Hello> requests, Call call) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public void greetEach(Receiver<Hello> requests, Sender<Greeting> replies, Call call) {
-    throw new UnsupportedOperationException();
   }
 }

@@ -32,6 +32,13 @@ teardown() {
 	[ "$threads" -lt 63 ]
 }
 
+@test "the base class answers UNIMPLEMENTED" {
+	cell run "$built/gauge.cell"
+	run cell call gauge GreetAll <<<'{}'
+	[ "$status" -ne 0 ]
+	[[ $output == *"GreetAll is not implemented"* ]]
+}
+
 @test "a server outside a cell says how to run it" {
 	run env -u CELL_HOST_SOCKET java "@$built/quick.args" Greeter
 	[ "$status" -eq 1 ]

@@ -10,11 +10,9 @@ import com.google.protobuf.MessageLite;
  */
 public final class BidiStream<Q extends MessageLite, R extends MessageLite>
     implements Receiver<R>, AutoCloseable {
-  private final Method<Q, R> method;
-  private final ClientCall call;
+  private final StreamCall<Q, R> call;
 
-  BidiStream(Method<Q, R> method, ClientCall call) {
-    this.method = method;
+  BidiStream(StreamCall<Q, R> call) {
     this.call = call;
   }
 
@@ -25,7 +23,7 @@ public final class BidiStream<Q extends MessageLite, R extends MessageLite>
    * @throws CellException if the call has failed
    */
   public boolean send(Q request) {
-    return call.sendItem(Client.encode(request));
+    return call.send(request);
   }
 
   /** Ends the stream of requests. Replies still arrive. */
@@ -35,12 +33,12 @@ public final class BidiStream<Q extends MessageLite, R extends MessageLite>
 
   @Override
   public R receive() {
-    return call.receive(method::parseReply);
+    return call.receive();
   }
 
   /** Cancels the call unless it has ended. Any thread may do so. */
   @Override
   public void close() {
-    call.cancel();
+    call.close();
   }
 }

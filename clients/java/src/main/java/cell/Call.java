@@ -64,6 +64,14 @@ public interface Call {
   /** Runs the action on another thread if the call is or becomes cancelled. */
   void onCancel(Runnable action);
 
+  /** Returns whether the cell drains. The node waits for this call, so a long one should end. */
+  default boolean isDraining() {
+    return false;
+  }
+
+  /** Runs the action on another thread if the cell drains, or begins to during this call. */
+  default void onDrain(Runnable action) {}
+
   /**
    * Waits for the duration.
    *

@@ -83,6 +83,12 @@ public final class CallOptions {
     return new CallOptions(timeout, trace, idempotencyKey, values, reply, () -> null);
   }
 
+  /** Keeps this thread's parent, because an interceptor may go on in another thread. */
+  CallOptions pinned() {
+    ServerCall served = parent.get();
+    return served == null ? withoutParent() : withParent(served);
+  }
+
   /** Returns the encoded values of a call, or null if it has none. */
   byte[] encodeValues(ServerCall served) {
     List<Entry> all = served == null ? List.of() : served.values();

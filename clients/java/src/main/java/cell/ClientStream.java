@@ -10,11 +10,9 @@ import com.google.protobuf.MessageLite;
  */
 public final class ClientStream<Q extends MessageLite, R extends MessageLite>
     implements AutoCloseable {
-  private final Method<Q, R> method;
-  private final ClientCall call;
+  private final StreamCall<Q, R> call;
 
-  ClientStream(Method<Q, R> method, ClientCall call) {
-    this.method = method;
+  ClientStream(StreamCall<Q, R> call) {
     this.call = call;
   }
 
@@ -25,18 +23,18 @@ public final class ClientStream<Q extends MessageLite, R extends MessageLite>
    * @throws CellException if the call has failed
    */
   public boolean send(Q request) {
-    return call.sendItem(Client.encode(request));
+    return call.send(request);
   }
 
   /** Ends the stream and waits for the reply. */
   public R finish() {
     call.closeSend();
-    return method.parseReply(call.awaitReply());
+    return call.receive();
   }
 
   /** Cancels the call unless it has ended. Any thread may do so. */
   @Override
   public void close() {
-    call.cancel();
+    call.close();
   }
 }

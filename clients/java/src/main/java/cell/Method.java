@@ -58,6 +58,16 @@ public final class Method<Q extends MessageLite, R extends MessageLite> {
     this.replies = Objects.requireNonNull(replies, "replies");
   }
 
+  /** Returns which sides send a stream. */
+  public Kind kind() {
+    return kind;
+  }
+
+  /** Returns whether a call may be carried out twice. */
+  public boolean isIdempotent() {
+    return idempotent;
+  }
+
   /** Returns the full name. */
   @Override
   public String toString() {

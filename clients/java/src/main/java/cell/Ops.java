@@ -37,6 +37,7 @@ final class Ops {
         .unary(method("Ping", Empty.parser()), (ping, call) -> ping.getUnknownFields())
         .unary(method("Health", Empty.parser()), (empty, call) -> health())
         .unary(method("Schema", Empty.parser()), (empty, call) -> schema(served))
+        .unary(method("Drain", Empty.parser()), (empty, call) -> drain())
         .unary(method("SetLogLevel", StringValue.parser()), this::onSetLogLevel);
   }
 
@@ -44,6 +45,11 @@ final class Ops {
       String name, Parser<Q> requests) {
     Parser<UnknownFieldSet> replies = UnknownFieldSet.getDefaultInstance().getParserForType();
     return new Method<>(NAME + "/" + name, Method.Kind.UNARY, CHANNEL, true, requests, replies);
+  }
+
+  private static UnknownFieldSet drain() {
+    ServerCall.current().connection().drain();
+    return UnknownFieldSet.getDefaultInstance();
   }
 
   private UnknownFieldSet health() {

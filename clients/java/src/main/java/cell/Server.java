@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 /** Serves a cell's methods under cell-host(8). Handlers run on many threads at once. */
 public final class Server {
   private final List<Service> services = new ArrayList<>();
+  private final List<ServerInterceptor> interceptors = new ArrayList<>();
   private final Ops ops = new Ops();
   private Executor executor;
 
@@ -21,6 +22,12 @@ public final class Server {
   /** Adds a service, before {@link #serve}. */
   public Server add(Service service) {
     services.add(Objects.requireNonNull(service, "service"));
+    return this;
+  }
+
+  /** Adds an interceptor for all services, before {@link #serve}. The first is the outermost. */
+  public Server intercept(ServerInterceptor interceptor) {
+    interceptors.add(Objects.requireNonNull(interceptor, "interceptor"));
     return this;
   }
 
@@ -76,8 +83,8 @@ public final class Server {
   }
 
   private Map<Long, Service.Route> routes() {
-    List<Service.Route> all = new ArrayList<>(ops.service(List.copyOf(services)).routes);
-    services.forEach(service -> all.addAll(service.routes));
+    List<Service.Route> all = new ArrayList<>(ops.service(List.copyOf(services)).routes(List.of()));
+    services.forEach(service -> all.addAll(service.routes(interceptors)));
     Map<Long, Service.Route> routes = new HashMap<>();
     for (Service.Route route : all) {
       Method<?, ?> method = route.method();

@@ -35,6 +35,9 @@ final class ServerCall extends Exchange implements Call {
   private List<Entry> values = List.of();
   private List<Entry> trailers = List.of();
 
+  /** Null while there are none. */
+  private List<Runnable> drainActions;
+
   /** Null once they have left. */
   private List<Entry> headers = List.of();
 
@@ -138,6 +141,31 @@ final class ServerCall extends Exchange implements Call {
   }
 
   @Override
+  public boolean isDraining() {
+    return connection.draining;
+  }
+
+  @Override
+  public void onDrain(Runnable action) {
+    Objects.requireNonNull(action, "action");
+    lock.lock();
+    try {
+      drainActions = Objects.requireNonNullElseGet(drainActions, ArrayList::new);
+      drainActions.add(action);
+      runDrainActions();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void runDrainActions() {
+    if (drainActions != null && isDraining()) {
+      drainActions.forEach(Threads.CALLBACKS::execute);
+      drainActions = null;
+    }
+  }
+
+  @Override
   public void sleep(Duration duration) {
     lock.lock();
     try {
@@ -232,7 +260,7 @@ final class ServerCall extends Exchange implements Call {
   }
 
   @Override
-  Connection connection() {
+  ServerConnection connection() {
     return connection;
   }
 

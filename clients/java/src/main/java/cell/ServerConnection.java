@@ -16,6 +16,8 @@ final class ServerConnection extends Connection {
   private static final long STOP_GRACE_NANOS = 1_000_000_000;
   private static final long QUICK_NANOS = 200_000;
 
+  volatile boolean draining;
+
   private final Map<Long, Service.Route> routes;
   private final Scheduler scheduler;
   private final Map<Long, ServerCall> calls = new HashMap<>();
@@ -47,6 +49,17 @@ final class ServerConnection extends Connection {
       close();
       onLost(e);
       Thread.currentThread().interrupt();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Tells all handlers that the cell drains. */
+  void drain() {
+    lock.lock();
+    try {
+      draining = true;
+      calls.values().forEach(ServerCall::runDrainActions);
     } finally {
       lock.unlock();
     }

@@ -8,22 +8,20 @@ import com.google.protobuf.MessageLite;
  * @param <R> the reply
  */
 public final class ServerStream<R extends MessageLite> implements Receiver<R>, AutoCloseable {
-  private final Method<?, R> method;
-  private final ClientCall call;
+  private final StreamCall<?, R> call;
 
-  ServerStream(Method<?, R> method, ClientCall call) {
-    this.method = method;
+  ServerStream(StreamCall<?, R> call) {
     this.call = call;
   }
 
   @Override
   public R receive() {
-    return call.receive(method::parseReply);
+    return call.receive();
   }
 
   /** Cancels the call unless it has ended. Any thread may do so. */
   @Override
   public void close() {
-    call.cancel();
+    call.close();
   }
 }

@@ -73,6 +73,32 @@ public class ClientTest {
   }
 
   @Test
+  public void interceptorsNestAndPassOnCancelsAndErrors() throws IOException {
+    client = client.withInterceptor(new Mark("a")).withInterceptor(new Mark("b"));
+    var reply = call("-");
+    Peer peer = accept(Limits.SERVER);
+    peer.reply(1, peer.expectText(Frame.REQUEST, 1));
+    assertEquals("-abba", reply.join().getValue());
+    client.oneWay(Peer.UNARY, HI, CallOptions.DEFAULT);
+    assertEquals("hiab", peer.expectText(Frame.ONE_WAY, 2));
+
+    var stream = client.bidiStream(Peer.BIDI, CallOptions.DEFAULT);
+    stream.send(HI);
+    peer.expect(Frame.REQUEST, 3);
+    peer.send(Frame.ITEM, 3, 0, Peer.encode(peer.expectText(Frame.ITEM, 3)));
+    assertEquals("hiabba", stream.receive().getValue());
+
+    var unwanted = call("");
+    peer.expect(Frame.REQUEST, 4);
+    unwanted.cancel(false);
+    peer.expect(Frame.CANCEL, 4);
+    client.close();
+    var e =
+        assertThrows(CellException.class, () -> client.call(Peer.UNARY, HI, CallOptions.DEFAULT));
+    assertEquals(Status.CANCELLED, e.status());
+  }
+
+  @Test
   public void beginsNoCallAfterTheFirstGoaway() throws IOException {
     var first = call("a");
     call("keeps the connection open");

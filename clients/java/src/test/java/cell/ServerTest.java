@@ -38,7 +38,7 @@ public class ServerTest {
 
   @Before
   public void serve() throws IOException {
-    Path socket = folder.getRoot().toPath().resolve("host.sock");
+    Path socket = folder.newFolder().toPath().resolve("host.sock");
     try (var listener = Peer.listen(socket)) {
       serving = CompletableFuture.runAsync(() -> server.serve(socket, THREADS), Threads.CALLBACKS);
       host = new Peer(listener).hello(Limits.CLIENT);
@@ -164,6 +164,30 @@ public class ServerTest {
   }
 
   @Test
+  public void interceptorsNestAroundHandlersButNotOps() throws IOException {
+    close();
+    server.intercept(new Mark("a")).intercept(new Mark("b"));
+    serve();
+    request(1, "-");
+    assertEquals("-abba", host.expectText(Frame.REPLY, 1));
+    host.send(Frame.REQUEST, 2, Peer.BIDI.hash);
+    host.send(Frame.ITEM, 2, 0, Peer.encode("-"));
+    assertEquals("-abba", host.expectText(Frame.ITEM, 2));
+    ops(3, "Ping", "-");
+    assertEquals("-", host.expectText(Frame.REPLY, 3));
+  }
+
+  @Test
+  public void handlersSeeTheDrain() throws IOException {
+    request(1, "draining");
+    assertEquals("false", host.expectText(Frame.REPLY, 1));
+    ops(2, "Drain", "");
+    host.expect(Frame.REPLY, 2);
+    request(3, "draining");
+    assertEquals("true", host.expectText(Frame.REPLY, 3));
+  }
+
+  @Test
   public void failsWhenTheHostBreaksARule() throws IOException {
     assertServes(2);
     request(1, "an old id");
@@ -184,6 +208,9 @@ public class ServerTest {
         call.onCancel(cancelled::release);
         started.release();
         call.sleep(Duration.ofDays(1));
+      }
+      case "draining" -> {
+        return StringValue.of(String.valueOf(call.isDraining()));
       }
       case "interrupt" -> Thread.currentThread().interrupt();
       case "fail" -> throw new CellException(Status.ABORTED, "\n\ud800" + "\u00e9".repeat(200));
