@@ -1,4 +1,4 @@
-/* A service, as two clients and a server trait. */
+/* A service, as two clients and two server traits. */
 #include "rust.h"
 
 #include <string.h>
@@ -20,6 +20,7 @@ struct stubs {
 	struct code *code;
 	const struct model_service *service;
 	const char *trait;
+	bool is_base; /* the trait's handlers answer UNIMPLEMENTED by default */
 	struct rpc *rpcs;
 };
 
@@ -222,11 +223,20 @@ static void handler(const struct stubs *stubs, const struct rpc *rpc)
 	rust_doc(stubs->code, method->doc, false);
 	signature(stubs->code, gen_printf("fn %s", rpc->name),
 		  gen_printf(", context: %s%s%s", runtime(stubs, "Context"), in, out),
-		  gen_printf("impl %s<Output = %s<%s>> + %s;",
+		  gen_printf("impl %s<Output = %s<%s>> + %s%s",
 			     rust_path(stubs->rust, "std::future::Future"),
 			     runtime(stubs, "Result"),
 			     method->server_streams ? "()" : rpc->out,
-			     rust_path(stubs->rust, "std::marker::Send")));
+			     rust_path(stubs->rust, "std::marker::Send"),
+			     stubs->is_base ? " {" : ";"));
+	if (stubs->is_base)
+		code_line(stubs->code,
+			  "    let status = cell_runtime::Status::Unimplemented;\n"
+			  "    let error = cell_runtime::Error::new(status, "
+			  "\"%s is not implemented\");\n"
+			  "    std::future::ready(%s(error))\n"
+			  "}",
+			  method->name, rust_path(stubs->rust, "std::result::Result::Err"));
 }
 
 static void binding(const struct stubs *stubs, const struct rpc *rpc)
@@ -261,7 +271,9 @@ static void into_service(const struct stubs *stubs)
 
 static void server_trait(const struct stubs *stubs)
 {
-	service_doc(stubs, "The handlers");
+	service_doc(stubs, stubs->is_base ? "The optional handlers" : "The handlers");
+	if (stubs->is_base)
+		code_line(stubs->code, "#[allow(unused_variables)]");
 	code_open(stubs->code, "pub trait %s: %s + %s + %s + 'static {", stubs->trait,
 		  rust_path(stubs->rust, "std::marker::Sized"),
 		  rust_path(stubs->rust, "std::marker::Send"),
@@ -274,7 +286,7 @@ static void server_trait(const struct stubs *stubs)
 
 void rust_service(struct rust *rust, const struct model_service *service, const char *trait)
 {
-	const struct stubs stubs = {
+	struct stubs stubs = {
 		.rust = rust,
 		.code = rust->code,
 		.service = service,
@@ -287,5 +299,8 @@ void rust_service(struct rust *rust, const struct model_service *service, const 
 		method_constant(&stubs, &stubs.rpcs[i]);
 	client(&stubs, false);
 	client(&stubs, true);
+	server_trait(&stubs);
+	stubs.trait = scope_claim(&rust->types, gen_printf("%sBase", service->flat_name));
+	stubs.is_base = true;
 	server_trait(&stubs);
 }

@@ -15,7 +15,7 @@ use prost::Message;
 use tokio::runtime::Handle;
 
 use crate::sync::{lock, new_runtime};
-use crate::{Error, Method, Options, Result, Status};
+use crate::{Answer, Error, Method, Options, OutgoingCall, Result, Status};
 
 fn wait<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
     background()?.block_on(future)
@@ -63,6 +63,18 @@ impl Client {
     #[must_use]
     pub fn with(&self, options: Options) -> Self {
         Self(self.0.with(options))
+    }
+
+    /// Adds an interceptor, as [`crate::Client::interceptor`] does.
+    #[must_use]
+    pub fn interceptor<F>(
+        self,
+        interceptor: impl Fn(OutgoingCall) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Answer>> + Send + 'static,
+    {
+        Self(self.0.interceptor(interceptor))
     }
 
     /// Sends a request and waits for the reply.

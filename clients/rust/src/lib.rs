@@ -19,11 +19,11 @@ pub mod types;
 mod wire;
 
 pub use cancel::CancelToken;
-pub use client::{Client, Options};
+pub use client::{Answer, Client, Options, OutgoingCall};
 pub use entries::{Entries, ReplyMetadata};
 pub use error::{Error, Result, Status};
 pub use metadata::{Caller, Trace};
 pub use method::Method;
-pub use server::{Context, Server, Service, set_health};
+pub use server::{Context, Handled, IncomingCall, Server, Service, set_health};
 pub use stream::{Receiver, Sender, Upload};
 pub use {log, tokio};

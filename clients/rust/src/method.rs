@@ -20,6 +20,16 @@ impl Method {
         }
     }
 
+    /// The full name.
+    pub const fn name(&self) -> &'static str {
+        self.name
+    }
+
+    /// Whether a call may be carried out twice.
+    pub const fn is_idempotent(&self) -> bool {
+        self.idempotent
+    }
+
     /// Puts the method on another channel.
     pub const fn channel(self, channel: u8) -> Self {
         Self { channel, ..self }

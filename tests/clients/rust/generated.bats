@@ -14,7 +14,7 @@ generate() {
 	cell generate -I "$CELL_TOP/proto" "$@" --language rust --output "$(basename "$1" .proto).rs"
 }
 
-@test "a missing handler fails to compile" {
+@test "a missing handler fails to compile, except with the base trait" {
 	generate "$CELL_TOP/proto/greeter.proto"
 	sed 's/^use cell_tests::/mod greeter; use /' "$BATS_TEST_DIRNAME/src/bin/greeter.rs" >main.rs
 	rustc "${flags[@]}" --emit metadata main.rs
@@ -22,6 +22,9 @@ generate() {
 	run rustc "${flags[@]}" --emit metadata main.rs
 	[ "$status" -eq 1 ]
 	[[ $output == *E0046*greet_each* ]]
+	grep -q Status::Unimplemented greeter.rs
+	sed -i 's/\bGreeter\b/GreeterBase/' main.rs
+	rustc "${flags[@]}" --emit metadata main.rs
 }
 
 @test "messages keep -0.0 everywhere, and proto2 has its defaults" {

@@ -46,6 +46,19 @@ impl Call {
         shape: Shape,
         request: impl Message,
     ) -> Result<Arc<Self>> {
+        Self::encoded_by(client, method, shape, |body| {
+            body.reserve_exact(request.encoded_len());
+            request.encode_raw(body);
+        })
+    }
+
+    /// `encode` appends the request to the metadata.
+    pub fn encoded_by(
+        client: &Client,
+        method: Method,
+        shape: Shape,
+        encode: impl FnOnce(&mut Vec<u8>),
+    ) -> Result<Arc<Self>> {
         let parent = client.options.find_parent();
         let values = client.options.values(parent.as_ref())?;
         let mut body = client.options.metadata(parent.as_ref(), &values)?;
@@ -56,8 +69,7 @@ impl Call {
         if method.idempotent {
             flags |= IDEMPOTENT;
         }
-        body.reserve_exact(request.encoded_len());
-        request.encode_raw(&mut body);
+        encode(&mut body);
         let default_timeout = (shape == Shape::Unary).then_some(UNARY_TIMEOUT);
         Ok(Arc::new(Self {
             target: client.target.clone(),

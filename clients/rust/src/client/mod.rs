@@ -2,6 +2,7 @@
 
 mod call;
 mod connection;
+mod intercept;
 mod options;
 mod rundir;
 mod target;
@@ -12,9 +13,11 @@ use std::sync::Arc;
 use prost::Message;
 
 use crate::method::Shape;
-use crate::stream::decode_reply;
-use crate::{Method, Receiver, Result, Sender, Upload};
+use crate::stream::{Handle, decode_reply};
+use crate::{Error, Method, Receiver, Result, Sender, Status, Upload};
 use call::Call;
+use intercept::Interceptor;
+pub use intercept::{Answer, OutgoingCall};
 pub use options::Options;
 use target::Target;
 
@@ -26,6 +29,7 @@ use target::Target;
 pub struct Client {
     target: Arc<Target>,
     options: Options,
+    interceptors: Vec<Interceptor>,
 }
 
 impl Client {
@@ -34,6 +38,7 @@ impl Client {
         Self {
             target: Target::new(None, cell.into()),
             options: Options::new(),
+            interceptors: Vec::new(),
         }
     }
 
@@ -42,6 +47,7 @@ impl Client {
         Self {
             target: Target::new(Some(rundir.into()), cell.into()),
             options: Options::new(),
+            interceptors: Vec::new(),
         }
     }
 
@@ -51,7 +57,22 @@ impl Client {
         Self {
             target: self.target.clone(),
             options,
+            interceptors: self.interceptors.clone(),
         }
+    }
+
+    /// Runs `interceptor` around each call. The first one is the outermost.
+    #[must_use]
+    pub fn interceptor<F>(
+        mut self,
+        interceptor: impl Fn(OutgoingCall) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Answer>> + Send + 'static,
+    {
+        let boxed = Interceptor(Arc::new(move |call| Box::pin(interceptor(call))));
+        self.interceptors.push(boxed);
+        self
     }
 
     /// Sends a request and waits for the reply.
@@ -60,6 +81,10 @@ impl Client {
         method: Method,
         request: impl Message,
     ) -> Result<R> {
+        if !self.interceptors.is_empty() {
+            let answer = OutgoingCall::start(self, method, Some(Shape::Unary), request);
+            return decode_reply(answer.await?.reply);
+        }
         decode_reply(
             Call::new(self, method, Shape::Unary, request)?
                 .unary()
@@ -69,6 +94,10 @@ impl Client {
 
     /// Sends a request that nobody answers. Returns when the socket has taken it.
     pub async fn one_way(&self, method: Method, request: impl Message) -> Result<()> {
+        if !self.interceptors.is_empty() {
+            let answer = OutgoingCall::start(self, method, None, request);
+            return answer.await.map(drop);
+        }
         Call::new(self, method, Shape::Unary, request)?
             .one_way()
             .await
@@ -80,8 +109,8 @@ impl Client {
         method: Method,
         request: impl Message,
     ) -> Result<Receiver<R>> {
-        let call = Call::new(self, method, Shape::ServerStream, request)?;
-        Ok(Receiver::new(call.stream().await?, decode_reply))
+        let handle = self.open(method, Shape::ServerStream, request).await?;
+        Ok(Receiver::new(handle, decode_reply))
     }
 
     /// Opens a stream that the server answers with one reply.
@@ -89,8 +118,8 @@ impl Client {
         &self,
         method: Method,
     ) -> Result<Upload<T, R>> {
-        let call = Call::new(self, method, Shape::ClientStream, ())?;
-        Ok(Upload::new(call.stream().await?))
+        let handle = self.open(method, Shape::ClientStream, ()).await?;
+        Ok(Upload::new(handle))
     }
 
     /// Opens a stream in each direction.
@@ -98,11 +127,21 @@ impl Client {
         &self,
         method: Method,
     ) -> Result<(Sender<T>, Receiver<R>)> {
-        let call = Call::new(self, method, Shape::Bidirectional, ())?;
-        let handle = call.stream().await?;
+        let handle = self.open(method, Shape::Bidirectional, ()).await?;
         Ok((
             Sender::new(handle.share()),
             Receiver::new(handle, decode_reply),
         ))
+    }
+
+    async fn open(&self, method: Method, shape: Shape, request: impl Message) -> Result<Handle> {
+        if self.interceptors.is_empty() {
+            return Call::new(self, method, shape, request)?.stream().await;
+        }
+        let answer = OutgoingCall::start(self, method, Some(shape), request).await?;
+        let text = "an interceptor returned the answer of another call";
+        answer
+            .stream
+            .ok_or_else(|| Error::new(Status::Internal, text))
     }
 }

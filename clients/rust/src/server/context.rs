@@ -3,6 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use super::ops::DRAINING;
 use crate::cancel::Signal;
 use crate::exchange::Exchange;
 use crate::metadata::Metadata;
@@ -66,6 +67,16 @@ impl Context {
     /// Waits until [`is_cancelled`](Self::is_cancelled) is true, and returns the reason.
     pub async fn cancelled(&self) -> Error {
         self.0.cancellation.wait().await
+    }
+
+    /// Whether the cell drains. The node waits for this call, so a long one should end.
+    pub fn is_draining(&self) -> bool {
+        DRAINING.is_raised()
+    }
+
+    /// Waits until [`is_draining`](Self::is_draining) is true. This method is cancel safe.
+    pub async fn draining(&self) {
+        DRAINING.wait().await;
     }
 
     /// The process that made the call. cell-host(8) always names it.

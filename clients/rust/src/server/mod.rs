@@ -1,6 +1,7 @@
 //! The serving side.
 
 mod context;
+mod intercept;
 mod logger;
 mod ops;
 mod service;
@@ -8,12 +9,14 @@ mod session;
 
 use std::collections::HashMap;
 use std::env;
+use std::sync::Arc;
 
 use tokio::net::UnixStream;
 
 use crate::sync::new_runtime;
 use crate::{Error, Result, Status};
 pub use context::Context;
+pub use intercept::{Handled, IncomingCall};
 pub use ops::set_health;
 use service::Handler;
 pub use service::Service;
@@ -27,6 +30,7 @@ type Handlers = HashMap<(u8, u32), Handler>;
 pub struct Server {
     schema: ops::SchemaReport,
     handlers: Vec<Handler>,
+    interceptors: Vec<intercept::Interceptor>,
 }
 
 impl Server {
@@ -42,6 +46,21 @@ impl Server {
             .extend_from_slice(service.schema);
         self.schema.services.push(service.name.to_owned());
         self.handlers.extend(service.handlers);
+        self
+    }
+
+    /// Runs `interceptor` around the handlers of all services. The first one is the outermost.
+    pub fn interceptor<F>(
+        mut self,
+        interceptor: impl Fn(IncomingCall) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Handled>> + Send + 'static,
+    {
+        self.interceptors.push(Arc::new(move |call| {
+            let handled = interceptor(call);
+            Box::pin(async { Ok(handled.await?.0) })
+        }));
         self
     }
 
@@ -81,6 +100,7 @@ impl Server {
         for handler in self
             .handlers
             .into_iter()
+            .map(|handler| self.interceptors.iter().rfold(handler, intercept::wrap))
             .chain(ops::service(self.schema).handlers)
         {
             let method = handler.method;

@@ -4,20 +4,23 @@
 //! stand for `PingMessage` and `LogLevel`.
 
 use std::future::ready;
-use std::sync::Mutex;
+use std::sync::{LazyLock, Mutex};
 
 use prost::Message;
 
 use super::logger;
+use crate::cancel::Signal;
 use crate::sync::lock;
-use crate::{Method, Service};
+use crate::{Error, Method, Service};
 
 const CHANNEL: u8 = 2;
 const PING: Method = Method::new("cell.ops.v1.Ops/Ping").channel(CHANNEL);
 const HEALTH: Method = Method::new("cell.ops.v1.Ops/Health").channel(CHANNEL);
 const SCHEMA: Method = Method::new("cell.ops.v1.Ops/Schema").channel(CHANNEL);
+const DRAIN: Method = Method::new("cell.ops.v1.Ops/Drain").channel(CHANNEL);
 const SET_LOG_LEVEL: Method = Method::new("cell.ops.v1.Ops/SetLogLevel").channel(CHANNEL);
 
+pub(super) static DRAINING: LazyLock<Signal> = LazyLock::new(Signal::default);
 static UNHEALTHY: Mutex<Option<String>> = Mutex::new(None);
 
 /// Tells `cell health` why this cell is unhealthy. `None` says that it is healthy.
@@ -54,6 +57,10 @@ pub fn service(schema: SchemaReport) -> Service<SchemaReport> {
         .unary(PING, |_, _, data: Vec<u8>| ready(Ok(data)))
         .unary(HEALTH, |_, _, ()| ready(Ok(health())))
         .unary(SCHEMA, |schema, _, ()| ready(Ok((*schema).clone())))
+        .unary(DRAIN, |_, _, ()| {
+            DRAINING.raise(Error::cancelled());
+            ready(Ok(()))
+        })
         .unary(SET_LOG_LEVEL, |_, _, level: String| {
             ready(logger::set_level(&level))
         })

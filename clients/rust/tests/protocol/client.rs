@@ -217,3 +217,38 @@ fn outlives_its_tokio_runtime() {
         assert_eq!(Pending(pending).value(), 7);
     }
 }
+
+#[test]
+fn interceptors_repeat_calls_and_set_options() {
+    let node = Node::new();
+    let pending = node.spawn(|client| {
+        let client = client
+            .interceptor(|mut call| async {
+                call.options = call.options.idempotency_key("outer");
+                match call.clone().proceed().await {
+                    Err(_) => call.proceed().await,
+                    answer => answer,
+                }
+            })
+            .interceptor(|mut call| {
+                call.options = call.options.idempotency_key("k");
+                call.proceed()
+            })
+            .with(Options::new());
+        let reply: String = client.unary(GREET, "Ada".to_owned())?;
+        client.one_way(GREET, reply.clone())?;
+        client
+            .server_stream::<String>(GREET, reply)?
+            .next()
+            .unwrap()
+    });
+    let (mut peer, body) = (node.accept(), b"\x04\0\x03\x01\0k\x0a\x03Ada");
+    assert_eq!(peer.expect(REQUEST, 1).body, body);
+    peer.send(frame(ERROR, 1).code(10));
+    assert_eq!(peer.expect(REQUEST, 2).body, body);
+    peer.send(frame(REPLY, 2).text("Ada"));
+    assert_eq!(peer.expect(ONE_WAY, 3).body, body);
+    assert_eq!(peer.expect(REQUEST, 4).body, body);
+    peer.send(frame(ITEM, 4).text("item"));
+    assert_eq!(pending.value(), "item");
+}

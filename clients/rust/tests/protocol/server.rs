@@ -20,6 +20,7 @@ async fn act(events: Arc<Events>, context: Context, what: String) -> Result<Stri
         }
         "large" => return Ok("x".repeat(1 << 20)),
         "principal" => return Ok(context.principal().unwrap().into()),
+        "draining" => return Ok(context.is_draining().to_string()),
         "wait" => events.send(context.cancelled().await.status()).unwrap(),
         _ => {}
     }
@@ -173,4 +174,45 @@ fn refuses_a_method_that_is_served_twice() {
     let [one, two] = [(); 2].map(|()| service(mpsc::channel().0));
     let (_host, server) = spawn(Server::new().service(one).service(two));
     assert_eq!(server.status(), Status::AlreadyExists);
+}
+
+#[test]
+fn a_handler_sees_the_drain() {
+    let (mut host, ..) = start();
+    host.send(request(1, "Act").text("draining"));
+    assert_eq!(host.expect(REPLY, 1).decode(), "false");
+    host.send(Frame {
+        channel: 2,
+        ..request(2, "cell.ops.v1.Ops/Drain")
+    });
+    host.expect(REPLY, 2);
+    host.send(request(3, "Act").text("draining"));
+    assert_eq!(host.expect(REPLY, 3).decode(), "true");
+}
+
+#[test]
+fn interceptors_nest_around_handlers_but_not_ops() {
+    let server = Server::new()
+        .interceptor(|call| async {
+            let result = call.proceed().await;
+            result.map_err(|error| Error::new(error.status(), "outer"))
+        })
+        .service(service(mpsc::channel().0))
+        .interceptor(|call| async {
+            match call.method.name() {
+                "Act" => call.proceed().await,
+                _ => Err(Error::new(Status::PermissionDenied, "inner")),
+            }
+        });
+    let mut host = spawn(server).0.greet(1, 1 << 18);
+    host.send(request(1, "Act").text("a"));
+    assert_eq!(host.expect(REPLY, 1).decode(), "a");
+    host.send(request(2, "Sink"));
+    let refusal = host.expect(ERROR, 2);
+    assert_eq!((refusal.code, &refusal.body[..]), (7, &b"outer"[..]));
+    host.send(Frame {
+        channel: 2,
+        ..request(3, "cell.ops.v1.Ops/Ping")
+    });
+    host.expect(REPLY, 3);
 }

@@ -47,6 +47,9 @@ impl Counters {
         if !request.wait_for.is_empty() {
             self.wait_for(context, &request.wait_for).await;
         }
+        if request.wait_for_drain {
+            context.draining().await;
+        }
         if let Some(reason) = request.health {
             set_health((!reason.is_empty()).then_some(&reason));
         }
