@@ -231,7 +231,9 @@ static int run_once(struct table_reader *reader, struct cell_call *call)
 	r = body.at ? schema_new(&reader->schema, body.at, body.len, cell_error_slot(call))
 		    : no_memory(cell_error_slot(call), "table '%s'", reader->name);
 	reader->is_unordered = looked.is_unordered;
-	if (r == 0 && reader->position.history != looked.history)
+	/* The watch's refusal could come too late: table_reader_sync() sees no lost change. */
+	if (r == 0 && (reader->position.history != looked.history ||
+		       reader->position.after < looked.pruned))
 		r = snapshot(reader, call, &looked);
 	r = r ?: follow(reader, call);
 	schema_free(cell_steal(&reader->schema));

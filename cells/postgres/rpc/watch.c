@@ -410,7 +410,8 @@ static int look_at(struct watching *w, struct pg_session *session, uint64_t afte
 			?: horizon(w, session, &w->after)
 			?: pg_do(w->call, session,
 				 "SELECT coalesce(to_regclass($4)::oid::bigint, 0), max(at), "
-				 "count(*) FROM cell.changes WHERE store = $1 AND name = $2 AND "
+				 "count(*), coalesce((SELECT last FROM cell.pruned), 0) "
+				 "FROM cell.changes WHERE store = $1 AND name = $2 AND "
 				 "at = (SELECT max(at) FROM cell.changes WHERE store = $1 AND "
 				 "name = $2 AND at > $3)",
 				 values, 4, &result);
@@ -425,6 +426,7 @@ static int look_at(struct watching *w, struct pg_session *session, uint64_t afte
 		.last = (uint64_t)pg_integer(result, 0, 1),
 		.changes = (uint64_t)pg_integer(result, 0, 2),
 		.is_unordered = true,
+		.pruned = (uint64_t)pg_integer(result, 0, 3),
 	};
 	/* Somebody waits for these changes, and a trigger wakes no watcher. */
 	if (out->last)
