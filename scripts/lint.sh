@@ -15,8 +15,7 @@ Runs, and exits 1 if any finds something:
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
 ANALYZED names a commit that passed. A source that has not changed since then gets the
-same checks, but the analyzer does not repeat its search. If the source names a header that
-has changed, the analyzer runs, and follows calls only into small functions.
+same checks, but the analyzer follows its calls only into small functions.
 TXT
 }
 
@@ -51,12 +50,6 @@ analyzed() {
 	fi
 	git diff --name-only --no-renames "$ANALYZED" >"$temp/changed"
 	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed"
-}
-
-# Patterns for the #include lines that name a header which has changed since ANALYZED.
-changed_includes() {
-	[ ! -s "$temp/analyzed" ] || git diff --name-only --diff-filter=M "$ANALYZED" |
-		sed -n 's,.*/,,; s,\.proto$,.cell.h,; s,.*\.h$,^#include .*["</]&[">],p'
 }
 
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq'
@@ -101,12 +94,9 @@ header)
 tidy)
 	# The analyzer takes nine tenths of the time, and is faster with huge pages.
 	# It gets the budget of its own shallow mode for each function, and still follows calls.
-	depth=max-nodes=75000 without=
-	if grep -qxF "$file" "$TEMP/analyzed"; then
-		depth=mode=shallow
-		grep -qf "$TEMP/includes" "$file" || without='-clang-analyzer-*'
-	fi
-	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet --checks="$without" "$file" -- \
+	depth=max-nodes=75000
+	! grep -qxF "$file" "$TEMP/analyzed" || depth=mode=shallow
+	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$file" -- \
 		-Xclang -analyzer-config -Xclang "$depth" \
 		-std=gnu2x -Wall -Wextra -Wshadow $FLAGS $extra 2>"$TEMP/$$.err" ||
 		{ cat "$TEMP/$$.err"; status=1; }
@@ -125,7 +115,6 @@ run_each() {
 git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
 sources "$@" >"$temp/sources"
 analyzed >"$temp/analyzed"
-changed_includes >"$temp/includes"
 printf '%s\n' core/include/cell/*.h >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"
 run_each header 'headers alone' <"$temp/headers"
