@@ -98,8 +98,7 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 	return order_read(&(struct order){ .work = work, .mine = mine });
 }
 
-/* Members are read only here: by now cell::message and validate:: have reported their errors.
- */
+/* Only this step reads members: cell::message and validate:: report their errors first. */
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	struct order order = { .work = work, .mine = mine };

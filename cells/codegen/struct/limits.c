@@ -1,4 +1,4 @@
-/* What a member accepts. `make check-models` compares this with the checks of validate::. */
+/* A member's type and guards give its limits. `make check-models` compares them with C's. */
 #include "struct.h"
 
 #include "../base/array.h"
@@ -49,8 +49,7 @@ static bool span_narrow(struct span *span, const struct macro_attribute *guard)
 	return span->min <= span->max;
 }
 
-/* C rounds a number to a float before it compares. This is the largest that stays within MAX.
- */
+/* C rounds a number to a float before it compares. Returns the largest within MAX. */
 static double float_edge(double max)
 {
 	float last = (float)fmax(fmin(max, FLT_MAX), -FLT_MAX);

@@ -1,5 +1,4 @@
-/* Limits as text. JSON has 64-bit integers and bytes as strings, so their limits are
- * patterns. */
+/* JSON has 64-bit integers and bytes as strings, so their limits become patterns. */
 #include "struct.h"
 
 #include <inttypes.h>
@@ -8,8 +7,7 @@
 
 #define BASE64 "[A-Za-z0-9_+/-]"
 
-/* Add alternatives for MIN to MAX. Each is a prefix, a range of one digit, and free digits.
- */
+/* Add alternatives for MIN to MAX. Each is a prefix, one digit's range, and free digits. */
 static void range_put(struct gen_text *out, const char *sign, uint64_t min, uint64_t max)
 {
 	for (;;) {
