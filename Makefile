@@ -138,8 +138,11 @@ else
 say =
 endif
 
-pkg_cflags = $(if $(1),$(shell pkg-config --cflags $(1) 2>/dev/null))
-pkg_libs = $(if $(1),$(shell pkg-config --libs $(1) 2>/dev/null))
+# Recipes ask the same thousands of times, so each answer is kept in a variable.
+pkg_once = $(if $(filter undefined,$(origin $(2))),$(eval $(2) := $$(shell pkg-config $(1) 2>/dev/null)))$($(2))
+pkg_config = $(if $(strip $(2)),$(call pkg_once,$(1) $(2),pkg$(1)-$(subst $() ,-,$(strip $(2)))))
+pkg_cflags = $(call pkg_config,--cflags,$(1))
+pkg_libs = $(call pkg_config,--libs,$(1))
 
 # Compilers and flags in use; rewritten only when they change, and every object depends on it.
 FLAGS := $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $(CFLAGS)
