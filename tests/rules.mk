@@ -178,8 +178,10 @@ fuzzers: $(call chosen,$(FUZZ_PROGRAMS))
 tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
 build-for-test: $(call builds,$(test_RUN))
 build-for-test-all: $(call builds,$(test-all_RUN))
-# Some unit tests start a node, so they need the product.
-build-for-sanitizers: all $(TEST_TOOLS) $(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))
+# Some unit tests start a node or compile a program. None runs the commands.
+build-for-sanitizers: $(LIBRARIES) $(O)/include/cell $(addprefix $(O)/,bin/cellcore bin/cell-sandbox \
+	tests/bin/dummy_cell tests/bin/macro_cell) \
+	$(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))
 
 test: $(if $(T),build-for-test,$(filter $(O)/$(WAITING),$(test_RUN)))
 test-all: $(filter $(O)/$(WAITING),$(test-all_RUN)) | $(filter test,$(MAKECMDGOALS))
