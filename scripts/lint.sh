@@ -15,7 +15,7 @@ Runs, and exits 1 if any finds something:
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
 ANALYZED names a commit that passed. A source that has not changed since then gets the
-same checks, but the analyzer follows its calls only into small functions.
+same checks, but the analyzer tries fewer paths, and follows calls only into small functions.
 TXT
 }
 
@@ -64,7 +64,7 @@ done
 test_flags='-Itests/lib -Icore -Icells -I.'
 
 cat >"$temp/one.sh" <<'SH'
-# One tool on one file; its environment says the rest.
+# One tool on one file, or clang-tidy on some with the same flags. The environment says the rest.
 file=$1
 status=0
 wrong() {
@@ -91,13 +91,10 @@ header)
 	printf '#include "%s"\n' "$PWD/$file" >"$TEMP/$$.c"
 	$CC -std=gnu2x -Wall -Wextra -Werror -fsyntax-only $FLAGS $extra "$TEMP/$$.c" || wrong 'does not compile alone'
 	;;
-tidy)
+tidy:*)
 	# The analyzer takes nine tenths of the time, and is faster with huge pages.
-	# It gets the budget of its own shallow mode for each function, and still follows calls.
-	depth=max-nodes=75000
-	! grep -qxF "$file" "$TEMP/analyzed" || depth=mode=shallow
-	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$file" -- \
-		-Xclang -analyzer-config -Xclang "$depth" \
+	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$@" -- \
+		-Xclang -analyzer-config -Xclang "${TOOL#tidy:}" \
 		-std=gnu2x -Wall -Wextra -Wshadow $FLAGS $extra 2>"$TEMP/$$.err" ||
 		{ cat "$TEMP/$$.err"; status=1; }
 	;;
@@ -110,6 +107,14 @@ export O CC CXX CLANG TEMP="$temp" FLAGS="$flags" TEST_FLAGS="$test_flags"
 run_each() {
 	note "$2"
 	TOOL=$1 xargs -P "$(nproc)" -n 1 sh "$temp/one.sh" || failed=1
+}
+
+# tidy SETTINGS LIST: the start of clang-tidy costs as much as a file, so each process gets ten
+tidy() {
+	for select in -e -ve; do
+		grep "$select" '^tests/' "$2" |
+			TOOL=tidy:$1 xargs -r -P "$(nproc)" -n 10 sh "$temp/one.sh" || failed=1
+	done
 }
 
 git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
@@ -130,7 +135,13 @@ git ls-files '*.bats' 'tests/*.bash' |
 note 'checks in stories'
 git ls-files '*.bats' 'tests/*.bash' | xargs -r awk -f scripts/lint-bats.awk || failed=1
 
-run_each tidy clang-tidy <"$temp/sources"
+note clang-tidy
+grep -vxFf "$temp/analyzed" "$temp/sources" >"$temp/new" || true
+grep -xFf "$temp/analyzed" "$temp/sources" >"$temp/old" || true
+# The analyzer has the budget of its own shallow mode for each function, and still follows calls.
+tidy max-nodes=75000 "$temp/new"
+# It visits unseen code first. So a small budget costs combinations of branches, and hardly a line.
+tidy mode=shallow,max-nodes=4000 "$temp/old"
 
 [ "$failed" -eq 0 ] || { echo 'lint: see above' >&2; exit 1; }
 echo 'lint: nothing to report'
