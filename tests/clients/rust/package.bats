@@ -66,6 +66,8 @@ new_project() {
 	cell new --language rust parrot
 	cd parrot
 	pin_versions
+	# It is built twice from nothing, and optimizing tokio takes minutes.
+	printf '[profile.release]\nopt-level = 0\n' >>Cargo.toml
 	make vendor
 	package_released parrot
 }
