@@ -12,7 +12,7 @@ the scripts of tests/integration/deb. Needs root, and the mirror that apt uses.
 
   -k FOLDER   keep the roots there, and use the build root again next time
 
-If CCACHE_DIR is set, the build uses that cache. It also gets DEB_CFLAGS_APPEND.
+If CCACHE_DIR is set, the build uses that cache.
 TXT
 }
 
@@ -101,8 +101,7 @@ make_build_root() {
 # Nobody downloads these packages, so they get the quickest compression.
 build() {
 	in_root build env CCACHE_DIR=/var/cache/ccache PATH=/usr/lib/ccache:/usr/bin:/bin \
-		DEB_CFLAGS_APPEND="${DEB_CFLAGS_APPEND:-}" DPKG_DEB_COMPRESSOR_LEVEL=1 \
-		make -C /src deb
+		DPKG_DEB_COMPRESSOR_LEVEL=1 make -C /src deb
 }
 
 # Errors and warnings fail the check. Lesser remarks are shown.

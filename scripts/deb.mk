@@ -6,4 +6,4 @@ deb: dist
 	@sh scripts/make-deb.sh $(O)/cell-$(VERSION).tar.gz $(O)/deb
 
 check-deb:
-	@$(if $(filter 0,$(shell id -u)),,sudo --preserve-env=DEB_CFLAGS_APPEND) sh scripts/check-deb.sh $(T)
+	@$(if $(filter 0,$(shell id -u)),,sudo) sh scripts/check-deb.sh $(T)

@@ -15,7 +15,7 @@ Runs, and exits 1 if any finds something:
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
 ANALYZED names a commit that passed. A source that has not changed since then gets the
-same checks, but the analyzer tries fewer paths, and follows calls only into small functions.
+same checks, but the analyzer follows its calls only into small functions.
 TXT
 }
 
@@ -140,8 +140,7 @@ grep -vxFf "$temp/analyzed" "$temp/sources" >"$temp/new" || true
 grep -xFf "$temp/analyzed" "$temp/sources" >"$temp/old" || true
 # The analyzer has the budget of its own shallow mode for each function, and still follows calls.
 tidy max-nodes=75000 "$temp/new"
-# It visits unseen code first. So a small budget costs combinations of branches, and hardly a line.
-tidy mode=shallow,max-nodes=4000 "$temp/old"
+tidy mode=shallow "$temp/old"
 
 [ "$failed" -eq 0 ] || { echo 'lint: see above' >&2; exit 1; }
 echo 'lint: nothing to report'

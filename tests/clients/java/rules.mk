@@ -38,8 +38,6 @@ $(JAVA_PROTOBUF) $(JAVA_FORMAT) &:
 		$(MAVEN_DEPENDENCY):copy -Dartifact=$$jar -DoutputDirectory=$(abspath $(@D)) || exit 1; \
 	done
 
-# Each package has its own copy of the messages that it imports, and those are half of the code.
-# javac only reads the copies from proto/: it checks such a file in the package of that name.
 lint-java: $(GENERATOR) $(JAVA_PROTOBUF) $(JAVA_FORMAT)
 	$(call say,LINT,java) java $(JAVA_QUICK) -jar $(JAVA_FORMAT) --dry-run --set-exit-if-changed \
 		$(JAVA_SOURCES) $(wildcard tests/bench/clients/java/*.java)
@@ -47,10 +45,5 @@ lint-java: $(GENERATOR) $(JAVA_PROTOBUF) $(JAVA_FORMAT)
 	@for proto in $(LINT_PROTOS) tests/clients/java/clashes.proto; do \
 		$(GENERATE) -q $$proto -l java -p cells.$$(basename $$proto .proto) -o $(JAVA_OUT)/lint || exit 1; \
 	done
-	@for package in $(JAVA_OUT)/lint/cells/*; do \
-		printf '// source: %s\n' $(notdir $(wildcard proto/*.proto)) | \
-			grep -vF " $${package##*/}.proto" | grep -LxFf - $$package/*.java || :; \
-	done >$(JAVA_OUT)/lint/sources
-	@$(JAVAC) -J-Xms3g -Xlint:all -Werror -Xdoclint:all,-missing -Xdoclint/package:cell -d $(JAVA_OUT)/lint/classes \
-		-cp $(JAVA_PROTOBUF):/usr/share/java/junit4.jar -sourcepath $(JAVA_OUT)/lint -implicit:none \
-		$(JAVA_SOURCES) @$(JAVA_OUT)/lint/sources
+	@$(JAVAC) -J-Xms1g -Xlint:all -Werror -Xdoclint:all,-missing -Xdoclint/package:cell -d $(JAVA_OUT)/lint/classes \
+		-cp $(JAVA_PROTOBUF):/usr/share/java/junit4.jar $(JAVA_SOURCES) $(JAVA_OUT)/lint/cells/*/*.java

@@ -41,13 +41,12 @@ for program in tests/clients/rust/src/bin/*.rs; do
 	clippy "$program"
 done
 
-# Some lints look only at exported items, and others only at private ones. The tests' own
-# schemas have every construct, so only they are checked both ways.
+# Some lints look only at exported items, and others only at private ones.
 for proto; do
 	name=$(basename "$proto" .proto)_schema
 	"$CELL_BUILD/bin/cell-generate" -q -I proto "$proto" --language rust --output "$out/lint/$name.rs"
 	echo "pub mod $name;" >>"$out/lint/lib.rs"
-	case $proto in tests/*) echo "mod $name;" >>"$out/lint/main.rs" ;; esac
+	echo "mod $name;" >>"$out/lint/main.rs"
 done
 echo 'fn main() {}' >>"$out/lint/main.rs"
 externs=$(libraries cell_runtime)
