@@ -109,7 +109,7 @@ run_each() {
 	TOOL=$1 xargs -P "$(nproc)" -n 1 sh "$temp/one.sh" || failed=1
 }
 
-# tidy SETTINGS LIST: the start of clang-tidy costs as much as a file, so each process gets ten
+# tidy SETTINGS LIST: clang-tidy is slow to start, so each process gets ten files
 tidy() {
 	for select in -e -ve; do
 		grep "$select" '^tests/' "$2" |

@@ -91,6 +91,16 @@ struct found {
 	struct table_table told;
 };
 
+/* Also while the node restarts it: a call waits for that. */
+static bool postgres_is_in_use(struct cell_call *call)
+{
+	const struct core_instance_info *instances;
+	size_t n;
+
+	return (node_instances(call, "postgres", &instances, &n) == 0 && n > 0) ||
+	       deployed_has(call, "postgres");
+}
+
 static int table_find(struct command *command, const char *store, const char *name,
 		      struct found *ret)
 {
@@ -106,7 +116,7 @@ static int table_find(struct command *command, const char *store, const char *na
 	if (r != CELL_NOT_FOUND)
 		return r;
 	/* A question would start that cell, and it would look for a server. */
-	if (!node_runs(call, "postgres") && !deployed_has(call, "postgres"))
+	if (!postgres_is_in_use(call))
 		return command_fail(command, r, "no running database has the table %s/%s", store,
 				    name);
 	ret->database = "postgres";

@@ -45,6 +45,13 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 @test "one key on PostgreSQL" {
 	bank_start postgres
 	story_of_one_key
+	# The command waits for a database that restarts.
+	for _ in 1 2 3; do
+		pid=$(node_pids postgres)
+		node_kill postgres
+		until_so 30 eval '[ "$(node_pids postgres)" != "$pid" ]'
+		cell outbox list bank
+	done
 }
 
 @test "an entry that fails for good shows in health, and can be sent again" {

@@ -54,7 +54,8 @@ transfer() { cell call bank Transfer "{\"account\": 1, \"cents\": $1${2:+, $2}}"
 books() { cell call ledger Sum | jq -r '"\(.cents // 0) \(.disorder // 0)"'; }
 
 ledger_runs() { cell call ledger Count | jq -r '.runs // 0'; }
-entries() { cell outbox list "${1:-bank}" --json | jq -r '[.entries[].state] | join(" ")'; }
+# entries [PROGRAM]: their states. A list that fails must not look empty.
+entries() { cell outbox list "${1:-bank}" --json | jq -r '[.entries[].state] | join(" ")' | grep '' || echo unknown; }
 instances() { cell ps "$1" --json | jq -r '.instances[].instance'; }
 
 # health_says TEXT: of the database
