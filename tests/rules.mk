@@ -192,7 +192,7 @@ test test-all: all $(TEST_TOOLS)
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
 REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-stream check-vault check-web check-dashboard
 REAL_CHECKS += check-cron check-workflows
-REAL_CHECKS += check-cache
+REAL_CHECKS += check-cache check-go-race
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done

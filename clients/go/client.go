@@ -28,6 +28,7 @@ type request struct {
 	flags uint16
 	body  []byte
 
+	values     []Entry
 	valuesSize int
 	sink       *Metadata
 }
@@ -59,12 +60,18 @@ func (cl *client) begin(ctx context.Context, req *request) (*call, error) {
 	body := req.body
 	if req.valuesSize > 0 && !cl.theirs.takesContext {
 		body = dropValues(body, req.valuesSize)
+	} else if req.valuesSize > 0 && cl.ring != nil {
+		body = dropUser(req)
 	}
 	f := c.frame(req.kind, req.hash, body)
 	f.flags = req.flags
 
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
+	if cl.isAloneLocked(req) {
+		cl.ring.stayAwake()
+		defer cl.pollAloneLocked()
+	}
 	err := c.sendLocked(f, func(f frame) (frame, error) { return cl.registerLocked(c, f) })
 	if c.id == 0 {
 		<-cl.slots
@@ -168,6 +175,10 @@ func (cl *client) failLocked(err *Error) {
 // readLoop handles frames until the socket ends. It calls ready once it has
 // handled those that came with the hello, so that no call overtakes a refusal.
 func (cl *client) readLoop(ready func()) (err error) {
+	if cl.ring != nil {
+		ready()
+		return cl.readRing()
+	}
 	for err == nil && cl.in.Buffered() > 0 {
 		err = cl.readOne(cl.onFrameLocked)
 	}

@@ -124,7 +124,7 @@ func (c *Conn) client(ctx context.Context) (*client, error) {
 	c.mu.Lock()
 	if c.current == nil || c.current.isSpent() {
 		c.current = &attempt{done: make(chan struct{})}
-		go c.run(c.current)
+		go c.run(c.current, wantsRings())
 	}
 	a := c.current
 	c.mu.Unlock()
@@ -148,14 +148,20 @@ func (a *attempt) finish(cl *client, err error) {
 }
 
 // run connects, and then reads the socket until it ends.
-func (c *Conn) run(a *attempt) {
+func (c *Conn) run(a *attempt, withRings bool) {
 	socket, preface, err := dial(c.rundir, c.name)
 	if err != nil {
 		a.finish(nil, err)
 		return
 	}
 	defer closeWith(c.life, socket)()
-	t, err := newTransport(socket, preface, clientLimits)
+	ours := clientLimits
+	ours.takesRings = withRings
+	t, err := newTransport(socket, preface, ours)
+	if err == errNoRings {
+		go c.run(a, false)
+		return
+	}
 	if err != nil {
 		a.finish(nil, c.lost(err, retryAlways))
 		return

@@ -14,6 +14,7 @@ const (
 	helloSize          = 30
 	fragmentMax        = 30720
 	offersContext      = 1 // in the byte after those of helloSize
+	offersRings        = 4
 	errorTextMax       = 239
 	listMax            = 16384
 	messageMax         = 16 << 20
@@ -122,13 +123,8 @@ func (f *frame) check(length uint32) error {
 	return nil
 }
 
-// readFrame returns the next frame, or io.EOF if the stream ends between frames.
-// The body is valid until the next read.
-func readFrame(in *bufio.Reader) (frame, error) {
-	b, err := peek(in, headerSize)
-	if err != nil {
-		return frame{}, err
-	}
+// parseHeader returns a frame without its body, and the length of the body.
+func parseHeader(b []byte) (frame, int, error) {
 	length := le.Uint32(b)
 	f := frame{
 		channel: b[4],
@@ -139,10 +135,21 @@ func readFrame(in *bufio.Reader) (frame, error) {
 		total:   le.Uint32(b[20:]),
 		timeout: time.Duration(le.Uint64(b[24:])),
 	}
-	if err = f.check(length); err != nil {
+	return f, int(length), f.check(length)
+}
+
+// readFrame returns the next frame, or io.EOF if the stream ends between frames.
+// The body is valid until the next read.
+func readFrame(in *bufio.Reader) (frame, error) {
+	b, err := peek(in, headerSize)
+	if err != nil {
 		return frame{}, err
 	}
-	if b, err = peek(in, headerSize+int(length)); err != nil {
+	f, length, err := parseHeader(b)
+	if err != nil {
+		return frame{}, err
+	}
+	if b, err = peek(in, headerSize+length); err != nil {
 		return frame{}, err
 	}
 	f.body = b[headerSize:]
@@ -161,7 +168,7 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 // limits holds what one side accepts. Its hello announces them.
 type limits struct {
 	messageMax, callsMax, window uint32
-	takesContext                 bool
+	takesContext, takesRings     bool
 }
 
 func (l limits) hello() frame {
@@ -170,8 +177,15 @@ func (l limits) hello() frame {
 	le.PutUint32(body[2:], l.messageMax)
 	le.PutUint32(body[6:], l.callsMax)
 	le.PutUint32(body[10:], l.window)
+	var offers byte
 	if l.takesContext {
-		body = append(body, offersContext)
+		offers |= offersContext
+	}
+	if l.takesRings {
+		offers |= offersRings
+	}
+	if offers != 0 {
+		body = append(body, offers)
 	}
 	return frame{kind: kindHello, total: uint32(len(body)), body: body}
 }
@@ -188,6 +202,12 @@ func readHello(in *bufio.Reader) (limits, error) {
 	case le.Uint16(f.body) != protocolVersion:
 		return limits{}, breach("version %d, expected %d", le.Uint16(f.body), protocolVersion)
 	}
-	takesContext := len(f.body) > helloSize && f.body[helloSize]&offersContext != 0
-	return limits{le.Uint32(f.body[2:]), le.Uint32(f.body[6:]), le.Uint32(f.body[10:]), takesContext}, nil
+	var offers byte
+	if len(f.body) > helloSize {
+		offers = f.body[helloSize]
+	}
+	return limits{
+		le.Uint32(f.body[2:]), le.Uint32(f.body[6:]), le.Uint32(f.body[10:]),
+		offers&offersContext != 0, offers&offersRings != 0,
+	}, nil
 }

@@ -146,6 +146,27 @@ func dropValues(body []byte, size int) []byte {
 	return append(appendSized(nil, records[:len(records)-size-3]), rest...)
 }
 
+// dropUser returns a request without the values in which cell-host tells the user.
+// The host takes them out of a stream, but it does not see a ring.
+func dropUser(req *request) []byte {
+	var values []byte
+	for _, e := range req.values {
+		if e.Name != "cell-user" && e.Name != "cell-grant" && e.Name != "cell-ticket" {
+			values = appendEntry(values, e)
+		}
+	}
+	if len(values) == req.valuesSize {
+		return req.body
+	}
+	body := dropValues(req.body, req.valuesSize)
+	if values == nil {
+		return body
+	}
+	records, rest, _ := cutSized(body)
+	records = appendSized(append(records[:len(records):len(records)], tagValues), values)
+	return append(appendSized(nil, records), rest...)
+}
+
 // cutMetadata checks the metadata block that body begins with, and cuts it off.
 func cutMetadata(body []byte) (records, rest []byte, err error) {
 	records, rest, ok := cutSized(body)

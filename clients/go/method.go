@@ -108,7 +108,8 @@ func (m *methodInfo) invoke(ctx context.Context, conn *Conn, kind kind, in proto
 
 // encode sets the body and the flags. The request of a client's stream has a nil message.
 func (r *request) encode(ctx context.Context, in proto.Message) (err error) {
-	values, err := appendValues(nil, ValuesFrom(ctx)...)
+	r.values = ValuesFrom(ctx)
+	values, err := appendValues(nil, r.values...)
 	if err != nil {
 		return err
 	}

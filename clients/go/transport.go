@@ -22,6 +22,8 @@ const (
 // for the writer. Senders append frames to a queue, and a second goroutine writes
 // the whole queue at once. A call that is alone has nothing to share a write with,
 // so it writes by itself and saves the switch.
+//
+// A client may have a ring, which then carries the frames: see client_ring.go.
 type transport struct {
 	socket       *net.UnixConn
 	raw          syscall.RawConn
@@ -46,6 +48,10 @@ type transport struct {
 	written  uint64        // bytes that the kernel has taken
 	writing  int           // bytes that the writer is writing now
 	progress chan struct{} // nil if nobody waits for the writer
+
+	ring       *ring // or nil
+	ringErr    error // why the ring has ended
+	peerIsGone bool  // its last frames may still be in the ring
 }
 
 // A signal wakes one goroutine, now or at its next wait.
@@ -69,7 +75,9 @@ func newTransport(socket *net.UnixConn, preface string, ours limits) (*transport
 	hello := ours.hello()
 	// A peer that refuses us may have closed already. Its reason can still be read.
 	_, _ = socket.Write(hello.appendTo([]byte(preface)))
-	in := bufio.NewReaderSize(socket, readBufferSize)
+	source := &fdReader{socket: socket, wantsFDs: ours.takesRings}
+	defer func() { closeAll(source.take()) }()
+	in := bufio.NewReaderSize(source, readBufferSize)
 	theirs, err := readHello(in)
 	if err != nil {
 		return nil, err
@@ -80,7 +88,17 @@ func newTransport(socket *net.UnixConn, preface string, ours limits) (*transport
 		fragmenting: make(chan struct{}, 1),
 		calls:       make(map[uint64]*call),
 	}
-	go t.writeLoop()
+	if ours.takesRings && theirs.takesRings {
+		if t.ring, err = readRings(in, source); err != nil {
+			return nil, err
+		}
+	}
+	if t.ring != nil {
+		t.in = nil
+		go t.bellLoop()
+	} else {
+		go t.writeLoop()
+	}
 	return t, nil
 }
 
@@ -105,6 +123,10 @@ func (t *transport) readOne(handle func(frame) error) error {
 // queueLocked sends one frame. It never waits.
 func (t *transport) queueLocked(f frame) {
 	if t.closed {
+		return
+	}
+	if t.ring != nil {
+		t.queueInRingLocked(f)
 		return
 	}
 	idle := t.written == t.queued

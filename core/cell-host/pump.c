@@ -1,5 +1,7 @@
 #include "pump.h"
 
+#include "../libcell/transport/sock.h"
+
 #include <errno.h>
 #include <sys/socket.h>
 
@@ -96,21 +98,36 @@ static void sift(struct pump *pump)
 	pump->have -= from - pump->end;
 }
 
+/* Only hellos come before descriptors, so the target has room. If not, it gets none. */
+static void pass_fds(struct pump *pump, const struct sock_packet *packet)
+{
+	const struct iovec first = { .iov_base = pump->bytes, .iov_len = 1 };
+
+	pump->passes_fds = false;
+	if (sock_send(pump->target.fd, &first, 1, packet->fds, packet->n_fds, NULL) == 0)
+		pump->at = 1;
+}
+
 static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct pump *pump = list_entry(io, struct pump, source);
-	ssize_t n;
+	struct sock_packet packet;
+	int r;
 
 	pump->have -= pump->end;
 	memmove(pump->bytes, pump->bytes + pump->end, pump->have);
 	pump->at = pump->end = 0;
-	n = recv(io->fd, pump->bytes + pump->have, sizeof pump->bytes - pump->have,
-		 MSG_DONTWAIT);
-	if (n > 0) {
-		pump->have += (size_t)n;
+	r = sock_recv(io->fd, pump->bytes + pump->have, sizeof pump->bytes - pump->have,
+		      &packet, NULL);
+	/* The bytes count, even if there was no room for their descriptors. */
+	if (packet.len > 0) {
+		pump->have += packet.len;
 		sift(pump);
+		if (r == 0 && packet.n_fds > 0 && pump->passes_fds && pump->end > 0)
+			pass_fds(pump, &packet);
+		sock_packet_close(&packet);
 		flush(pump);
-	} else if (n == 0 || errno != EAGAIN) {
+	} else if (r != SOCK_WAIT) {
 		finish(pump, PUMP_FINISHED);
 	}
 }
@@ -120,6 +137,7 @@ void pump_start(struct pump *pump, struct runtime *rt, int source, int target,
 {
 	pump->at = pump->end = pump->have = pump->passing = 0;
 	pump->edit = edit;
+	pump->passes_fds = false;
 	pump->rt = rt;
 	pump->state = PUMP_RUNNING;
 	pump->ended = ended;

@@ -30,6 +30,7 @@ struct pump {
 	size_t have;    /* those from END to here wait for the rest of their frame */
 	size_t passing; /* bytes to come of a frame that stays as it is */
 	pump_edit_fn *edit; /* NULL: all bytes pass from now on */
+	bool passes_fds;    /* once: those that come with the answer to an offer of rings */
 	uint8_t bytes[64 * 1024];
 };
 

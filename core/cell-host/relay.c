@@ -1,6 +1,7 @@
 #include "relay.h"
 
 #include "../libcell/call/callstate.h"
+#include "../libcell/call/upgrade.h"
 #include "pump.h"
 
 #include <cell/defaults.h>
@@ -51,12 +52,21 @@ static void refuse(int fd, const struct cell_error *why)
 	(void)send(fd, bytes, frame_refusal_encode(why, bytes), MSG_NOSIGNAL);
 }
 
+/* Only the host can put a ticket into a request, so such a connection stays a stream. */
+static void limit_offers(const struct relay *relay, const struct frame *hello, uint8_t *body)
+{
+	if (relay->passes_ticket && hello->length > FRAME_HELLO_SIZE)
+		body[FRAME_HELLO_SIZE] &= (uint8_t)~UPGRADE_OFFER;
+}
+
 static void on_hello(struct pump *pump, struct frame *header, uint8_t *body)
 {
 	struct relay *relay = list_entry(pump, struct relay, down);
 
 	relay->takes_ticket = header->length > FRAME_HELLO_SIZE &&
 			      body[FRAME_HELLO_SIZE] & FRAME_OFFERS_TICKET;
+	limit_offers(relay, header, body);
+	pump->passes_fds = !relay->passes_ticket;
 	pump->edit = NULL;
 }
 
@@ -64,7 +74,9 @@ static void on_request(struct pump *pump, struct frame *header, uint8_t *body)
 {
 	struct relay *relay = list_entry(pump, struct relay, up);
 
-	if (header->kind != FRAME_HELLO)
+	if (header->kind == FRAME_HELLO)
+		limit_offers(relay, header, body);
+	else
 		user_pass_on(relay->relays->users, header, body,
 			     relay->passes_ticket && relay->takes_ticket);
 }

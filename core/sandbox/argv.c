@@ -354,6 +354,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_pass(&words, from, "TZ", NULL);
 	/* How libcell behaves is for who runs the node to say. */
 	env_pass(&words, from, "CELL_NUDGE", NULL);
+	env_pass(&words, from, "CELL_RINGS", NULL);
 	env_pass(&words, from, "CELL_WAKE", NULL);
 	env_set(&words, "CELL_CONTROL_FD", "3");
 #ifdef CELL_SANITIZED

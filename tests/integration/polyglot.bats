@@ -81,7 +81,7 @@ wire() {
 		wire.raw(hello + request)
 		assert wire.input.read(46) == hello[:46]
 		assert struct.unpack("<Q", wire.input.read(8)) == (1 << 30,)
-		assert wire.input.read(9)[8] == 3
+		assert wire.input.read(9)[8] == 7
 		assert wire.input.read(len(reply)) == reply
 		wire = Wire(hello=None)
 		wire.raw(hello)

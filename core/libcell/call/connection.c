@@ -5,6 +5,7 @@
 #include "large.h"
 #include "payload.h"
 #include "server.h"
+#include "upgrade.h"
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
@@ -107,6 +108,8 @@ static int send_hello(struct connection *conn, struct cell_error *err)
 	}, body);
 	body[FRAME_HELLO_SIZE] =
 		conn->is_foreign ? 0 : FRAME_OFFERS_CONTEXT | FRAME_OFFERS_TICKET;
+	if (upgrade_is_offered(conn))
+		body[FRAME_HELLO_SIZE] |= UPGRADE_OFFER;
 	return connection_send_bytes(conn, &frame, body, sizeof body, err);
 }
 
@@ -291,6 +294,7 @@ static int hello(struct connection *conn, const struct frame *frame, const uint8
 		return cell_fail(err, -EPROTO, "%s instead of hello",
 				 frame_kind_name(frame->kind));
 	memcpy(copy, body, len);
+	connection_consume(conn, frame);
 	r = frame_hello_decode(&conn->theirs, copy, len, err);
 	if (r < 0)
 		return r;
@@ -311,6 +315,9 @@ static int hello(struct connection *conn, const struct frame *frame, const uint8
 		conn->takes_context && copy[FRAME_HELLO_SIZE] & FRAME_OFFERS_TICKET;
 	condition_wake(&conn->hello_came);
 	wheel_disarm(&conn->rt->wheel, &conn->hello_timer);
+	if (len > FRAME_HELLO_SIZE && copy[FRAME_HELLO_SIZE] & UPGRADE_OFFER &&
+	    upgrade_is_offered(conn))
+		return upgrade_answer(conn, err);
 	return 0;
 }
 
@@ -329,7 +336,7 @@ static inline bool is_for_client(const struct connection *conn, const struct fra
 	}
 }
 
-/* One frame. It is consumed in any case, before handlers run. */
+/* One frame. It is consumed before handlers run. */
 static int take_frame(struct connection *conn, const struct frame *frame, const uint8_t *body,
 		      struct cell_error *err)
 {
@@ -340,11 +347,8 @@ static int take_frame(struct connection *conn, const struct frame *frame, const 
 	conn->rt->stats.bytes_in += frame->length;
 	if (__builtin_expect(!list_is_empty(&conn->rt->taps), 0))
 		tap_frame(conn->rt, conn, frame, body, false);
-	if (__builtin_expect(!conn->has_hello || frame->kind == FRAME_HELLO, 0)) {
-		r = hello(conn, frame, body, err);
-		connection_consume(conn, frame);
-		return r;
-	}
+	if (__builtin_expect(!conn->has_hello || frame->kind == FRAME_HELLO, 0))
+		return hello(conn, frame, body, err);
 	for_client = is_for_client(conn, frame);
 	if ((for_client && conn->role == CONNECTION_SERVER) ||
 	    (!for_client && conn->role == CONNECTION_CLIENT))

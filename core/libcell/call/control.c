@@ -404,7 +404,9 @@ int runtime_adopt(struct runtime *rt, const int *fds, size_t n_fds, bool is_stre
 	} else {
 		r = carrier_open_ring(&carrier, fds[0], role == CONNECTION_SERVER, fds[1], fds[2], fds[3],
 				   err);
-		if (r == 0)
+		if (r == 0 && rt->keeps_memfds)
+			carrier.memfd = fds[0];
+		else if (r == 0)
 			(void)close(fds[0]);
 	}
 	if (r < 0) {

@@ -214,8 +214,7 @@ int payload_send(struct connection *conn, struct cell_payload *payload, struct f
 	if (conn->is_broken)
 		return cell_fail(err, CELL_UNAVAILABLE, "the connection to %s is closed",
 				 conn->peer_cell);
-	if (conn->carrier.kind == CARRIER_PACKET ||
-	    (conn->carrier.kind == CARRIER_STREAM && conn->theirs.payload_max == 0))
+	if (conn->carrier.kind == CARRIER_PACKET || conn->theirs.payload_max == 0)
 		return connection_send_bytes(conn, frame, payload->map, payload->size, err);
 	if (payload->size > conn->theirs.payload_max + PREFIX_SIZE)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,

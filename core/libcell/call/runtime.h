@@ -174,6 +174,7 @@ struct runtime {
 	bool is_development; /* node.conf says so */
 	bool is_test;        /* the same */
 	bool reaps_children; /* the program does, also as process 1 */
+	bool keeps_memfds;   /* of rings, in their carriers */
 	bool is_serving;    /* said ready */
 	bool is_draining;
 	bool clients_have_heard; /* at the last look */

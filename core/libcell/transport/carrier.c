@@ -18,7 +18,9 @@
 
 static void carrier_init(struct carrier *carrier, enum carrier_kind kind)
 {
-	*carrier = (struct carrier){ .kind = kind, .fd = -1, .bell = -1, .peer_bell = -1 };
+	*carrier = (struct carrier){
+		.kind = kind, .fd = -1, .bell = -1, .peer_bell = -1, .memfd = -1
+	};
 }
 
 int carrier_open_ring(struct carrier *carrier, int memfd, unsigned side, int bell, int peer_bell,
@@ -63,6 +65,8 @@ void carrier_close(struct carrier *carrier)
 		(void)close(carrier->bell);
 	if (carrier->peer_bell >= 0)
 		(void)close(carrier->peer_bell);
+	if (carrier->memfd >= 0)
+		(void)close(carrier->memfd);
 	carrier_init(carrier, carrier->kind);
 }
 

@@ -29,6 +29,7 @@ struct carrier {
 	int fd;        /* the stream or packet socket; a ring's lifeline */
 	int bell;      /* ring: we sleep on it */
 	int peer_bell; /* ring: we wake the peer with it */
+	int memfd;     /* ring: -1, unless its owner keeps it here to pass it on */
 	bool has_rung; /* ring: we rang that bell; cleared by whoever asks */
 	struct ring ring;
 

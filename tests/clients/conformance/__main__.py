@@ -10,6 +10,7 @@ from pathlib import Path
 
 import cases_calls  # noqa: F401
 import cases_lifecycle  # noqa: F401
+import cases_rings  # noqa: F401
 import cases_values  # noqa: F401
 from pair import C_CLIENT, C_SERVER, CASES, Case, Pair
 from processes import cell, node
@@ -17,6 +18,7 @@ from schema import PROGRAMS
 
 LIMIT_SECONDS = int(os.environ.get("BATS_TEST_TIMEOUT", "120"))
 LANGUAGES = sorted(each.parent.name for each in Path(__file__).parent.parent.glob("*/rules.mk"))
+ON_RINGS = ("go",)
 
 
 def on_alarm(*_: object) -> None:
@@ -25,6 +27,8 @@ def on_alarm(*_: object) -> None:
 
 def run_case(case: Case, pair: Pair, client: Path) -> bool:
     name = f"{client.relative_to(PROGRAMS)} -> {pair.server}: {case.name}"
+    if rings := os.environ["CELL_RINGS"]:
+        name += f" (CELL_RINGS={rings})"
     signal.alarm(LIMIT_SECONDS)
     try:
         case.function(pair, *case.arguments)
@@ -58,16 +62,21 @@ def cases_of(*sides: str) -> list[Case]:
     return [case for case in CASES if case.side in sides and word in case.name]
 
 
-def run_language(language: str) -> Iterator[bool]:
-    folder = PROGRAMS / language
+def run_language(build: str) -> Iterator[bool]:
+    folder, language = PROGRAMS / build, build.removesuffix("-race")
+    ring = "ring " if language in ON_RINGS else ""
     clients = [folder / "client", *sorted(folder.glob("client-*"))]
     for client in clients:
         with node(["c"]):
-            yield from run_cases(client, [C_SERVER], cases_of("both", "client"))
+            yield from run_cases(client, [C_SERVER], cases_of("both", "client", f"{ring}client"))
     flavours = sorted(m.stem for m in folder.glob(f"conformance-{language}-*.cell"))
     servers = [f"conformance-{language}", *flavours]
-    with node(["c", language]):
-        yield from run_cases(C_CLIENT, servers, cases_of("both", "server"))
+    with node(["c", build]):
+        yield from run_cases(C_CLIENT, servers, cases_of("both", "server", f"{ring}server"))
+    if ring:
+        with node(["c"], rings="off"):
+            cases = cases_of("both", "client", "stream client")
+            yield from run_cases(clients[0], [C_SERVER], cases)
 
 
 def run_c() -> Iterator[bool]:
@@ -91,7 +100,7 @@ def main() -> int:
             results = list(run_pairs())
         case "c":
             results = list(run_c())
-        case str(language) if language in LANGUAGES:
+        case str(language) if language.removesuffix("-race") in LANGUAGES:
             results = list(run_language(language))
         case _:
             sys.exit(f"TEST_VARIANT must be pairs or one of {', '.join(LANGUAGES)}")

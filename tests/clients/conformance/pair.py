@@ -83,7 +83,7 @@ class Pair:
 @dataclass
 class Case:
     name: str
-    # "client" or "server" if the case tests only that side.
+    # "client" or "server" if the case tests only that side. __main__.py has those for rings.
     side: str
     function: Callable[..., None]
     arguments: tuple[str, ...]

@@ -59,7 +59,7 @@ def _gather_manifests(home: Path, languages: list[str]) -> None:
 
 
 @contextlib.contextmanager
-def node(languages: list[str]) -> Iterator[None]:
+def node(languages: list[str], rings: str = "") -> Iterator[None]:
     """Run a node with the cells of these languages, and point the environment to it."""
     with tempfile.TemporaryDirectory(prefix="cell-conformance.") as temporary:
         home = Path(temporary)
@@ -70,6 +70,7 @@ def node(languages: list[str]) -> Iterator[None]:
             f"[node]\nname = {node_name()}\nlog = log\ncells = {home}\n"
         )
         os.environ.update(CELL_RUNDIR=f"{home}/run", CELL_STATEDIR=f"{home}/state")
+        os.environ["CELL_RINGS"] = rings
         with (home / "output").open("w") as log, subprocess.Popen(["cellcore"], stderr=log) as core:
             try:
                 until(lambda: core.poll() is not None or cell("ps", "--json", check=False))
@@ -90,6 +91,11 @@ class Client:
         self._program = program
         self._schema = schema
         self._process: subprocess.Popen[bytes] | None = None
+
+    @property
+    def pid(self) -> int:
+        assert self._process
+        return self._process.pid
 
     def send(self, **command: Any) -> None:
         if not self._process:

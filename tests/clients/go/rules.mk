@@ -18,6 +18,15 @@ $(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PRO
 	@cd $(@D)/src && $(GO) test -c -vet=off -o ../unit cell.internal/cell
 	@touch $@
 
+# The unit tests and the conformance cases under the race detector, which needs cgo.
+check-go-race: all clients-c clients-go
+	@mkdir -p $(GO_OUT)-race
+	@cd $(GO_OUT)/src && GOWORK=off go test -race cell.internal/cell && \
+		GOWORK=off go build -race -buildvcs=false -o ../../go-race ./cmd/client ./cmd/server
+	@sed 's/^memory.*/memory = 2G\n[sandbox]\nenv = GORACE/' $(GO_OUT)/conformance-go.cell \
+		>$(GO_OUT)-race/conformance-go.cell
+	@GORACE='halt_on_error=1 atexit_sleep_ms=0' O=$(O) sh tests/run.sh tests/clients/conformance@go-race
+
 lint-go: $(GENERATOR)
 	@$(call go_module,tests/clients/go,$(GO_OUT)/lint)
 	@GENERATE='$(GENERATE)' sh tests/clients/go/lint.sh $(GO_OUT)/lint $(LINT_PROTOS) \

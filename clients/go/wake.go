@@ -1,0 +1,166 @@
+package cell
+
+import (
+	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// These are the rules of libcell's wake.c. Only pollMin is longer, as Go is slower.
+const (
+	pollMin    = 10 * time.Microsecond
+	pollMax    = 60 * time.Microsecond
+	waitMax    = 4 * pollMax
+	waryWaits  = 4096
+	missesMax  = 3
+	skipMin    = 16
+	skipMax    = 4096
+	probeEvery = 256
+
+	pollsPerLook = 64 // at the clock
+)
+
+var (
+	// The number of the system call getcpu. Other processors use no rings.
+	sysGetcpu = map[string]uintptr{"amd64": 309, "arm64": 168}[runtime.GOARCH]
+	pollers   atomic.Int32
+	epoch     = time.Now()
+)
+
+func wantsRings() bool { return sysGetcpu != 0 && os.Getenv("CELL_RINGS") != "off" }
+
+// monotonic reads one clock, where time.Now reads two.
+func monotonic() time.Duration { return time.Since(epoch) }
+
+// A waker decides how long to poll an empty ring. Polling pays only if the answer
+// comes soon and the peer has a CPU of its own.
+type waker struct {
+	pollersMax   int32         // in the whole program
+	average      time.Duration // of recent waits
+	misses       int           // polls in vain since the last hit
+	skip         int           // waits without a poll after the last miss
+	skipLeft     int
+	probes       int
+	waryLeft     int // waits until we poll through the peer's wake-up again
+	hasWokenPeer bool
+	waitingSince time.Duration // 0 unless a wait has gone on as a sleep
+	cpu          uint32        // ours plus 1; 0 after a sleep
+}
+
+func newWaker() waker {
+	w := waker{average: pollMin / 2}
+	if os.Getenv("CELL_WAKE") != "sleep" {
+		w.pollersMax = int32(runtime.GOMAXPROCS(0) / 2)
+	}
+	return w
+}
+
+// limit returns how long to poll now.
+func (w *waker) limit(onOneCPU bool) time.Duration {
+	hasWokenPeer := w.hasWokenPeer
+	w.hasWokenPeer = false
+	switch {
+	case w.skipLeft > 0:
+		w.skipLeft--
+		return 0
+	case onOneCPU:
+		return 0
+	case w.average > pollMax:
+		if w.probes++; w.probes%probeEvery != 0 {
+			return 0
+		}
+		return pollMax
+	case hasWokenPeer && w.waryLeft == 0, 2*w.average > pollMax:
+		return pollMax
+	case 2*w.average < pollMin:
+		return pollMin
+	}
+	return 2 * w.average
+}
+
+func (w *waker) waited(d time.Duration) {
+	if d > waitMax {
+		d, w.waryLeft = waitMax, waryWaits
+	} else if w.waryLeft > 0 {
+		w.waryLeft--
+	}
+	w.average += (d - w.average) / 8
+}
+
+func (w *waker) hit(after time.Duration) {
+	w.misses, w.skip = 0, 0
+	w.waited(after)
+}
+
+func (w *waker) miss() {
+	if w.misses++; w.misses < missesMax {
+		return
+	}
+	if w.skip == 0 {
+		w.skip = skipMin
+	} else if w.skip < skipMax {
+		w.skip *= 2
+	}
+	w.skipLeft = w.skip
+}
+
+// endWait notes that a frame has come.
+func (w *waker) endWait() {
+	if w.waitingSince != 0 {
+		w.waited(monotonic() - w.waitingSince)
+		w.waitingSince, w.cpu = 0, 0
+	}
+}
+
+// isOnPeersCPU asks the kernel only after a sleep, because a running thread rarely moves.
+func (r *ring) isOnPeersCPU() bool {
+	if r.cpu == 0 {
+		_, _, _ = syscall.RawSyscall(sysGetcpu, uintptr(unsafe.Pointer(&r.cpu)), 0, 0)
+		r.cpu++
+		r.own.cpu.Store(r.cpu)
+	}
+	return r.peer.cpu.Load() == r.cpu
+}
+
+// poll releases mu and waits for a frame, as long as that pays. It reports whether one
+// has come. sleep must follow in the end.
+func (r *ring) poll(mu *sync.Mutex) (ready bool) {
+	if r.polling || r.waitingSince != 0 {
+		return false
+	}
+	limit, start := r.limit(r.isOnPeersCPU()), monotonic()
+	defer pollers.Add(-1)
+	if pollers.Add(1) > r.pollersMax || limit == 0 {
+		r.waitingSince = start
+		return false
+	}
+	r.polling = true
+	r.stayAwake()
+	tail, head := &r.peer.tail, r.head
+	mu.Unlock()
+	waited, ready := pollIndex(tail, head, start, limit)
+	mu.Lock()
+	r.polling = false
+	if ready {
+		r.hit(waited)
+	} else {
+		r.miss()
+		r.waitingSince = start
+	}
+	return ready
+}
+
+func pollIndex(index *atomic.Uint64, old uint64, start, limit time.Duration) (waited time.Duration, moved bool) {
+	for ; waited < limit; waited = monotonic() - start {
+		for i := 0; i < pollsPerLook; i++ {
+			if index.Load() != old {
+				return waited, true
+			}
+		}
+	}
+	return waited, false
+}
