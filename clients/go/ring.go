@@ -28,7 +28,8 @@ type indices struct {
 	tail      atomic.Uint64
 	_         [120]byte
 	head      atomic.Uint64
-	_         [120]byte
+	lastID    atomic.Uint64 // of the requests that a loan has taken
+	_         [112]byte
 	sleeping  atomic.Uint32
 	wantsRoom atomic.Uint32
 	cpu       atomic.Uint32

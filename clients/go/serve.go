@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -18,7 +19,7 @@ type Service struct {
 // Serve makes this program a cell that offers the services. The program must run
 // under cell-host(8), and may call Serve once.
 //
-// Each call runs in its own goroutine, with a context derived from ctx. A panic in
+// Calls run at the same time, each with a context derived from ctx. A panic in
 // a handler is logged, and fails only that call.
 //
 // Serve returns nil when the node has drained the cell, and ctx.Err() if ctx ends
@@ -56,6 +57,7 @@ func (s *Server) Serve(ctx context.Context, services ...Service) error {
 		return errorf(FailedPrecondition, "CELL_HOST_SOCKET is not set: this program is a cell; "+
 			`put "language = go" in its manifest and start it with "cell run"`)
 	}
+	defer borrow(ctx, filepath.Dir(path), handlers)()
 	socket, err := dialUnix(path)
 	if err != nil {
 		return errorf(Unavailable, "connecting to cell-host: %w", err)

@@ -69,7 +69,7 @@ func (s *server) acceptLocked(f frame) *call {
 	if h != nil {
 		shape = h.shape
 	}
-	ctx, cancel := s.callContext(f)
+	ctx, cancel := callContext(s.ctx, f)
 	c := s.newCall(ctx, f.channel, shape)
 	c.id, c.handler, c.cancel, c.oneWay = f.id, h, cancel, f.kind == kindOneWay
 	switch {
@@ -86,11 +86,11 @@ func (s *server) acceptLocked(f frame) *call {
 	return nil
 }
 
-func (s *server) callContext(f frame) (context.Context, context.CancelFunc) {
+func callContext(ctx context.Context, f frame) (context.Context, context.CancelFunc) {
 	if f.timeout > 0 {
-		return context.WithTimeout(s.ctx, f.timeout)
+		return context.WithTimeout(ctx, f.timeout)
 	}
-	return context.WithCancel(s.ctx)
+	return context.WithCancel(ctx)
 }
 
 func (s *server) onCallFrameLocked(c *call, f frame) error {
@@ -109,21 +109,26 @@ func (s *server) onCallFrameLocked(c *call, f frame) error {
 	}
 	request, complete, err := c.assembleLocked(f)
 	if complete {
-		go s.run(c, c.handler, request)
+		go c.handler.run(c, request, s)
 		c.handler = nil
 	}
 	return err
 }
 
+// An answerer takes the result of a handler.
+type answerer interface {
+	answer(c *call, reply []byte, failure *Error)
+}
+
 // run runs a handler and answers the call, even after a panic or runtime.Goexit.
-func (s *server) run(c *call, h *Handler, request message) {
+func (h *Handler) run(c *call, request message, to answerer) {
 	var reply []byte
 	failure := errPanicked
 	defer func() {
 		if failure == errPanicked {
 			log.Printf("panic in %s: %v\n%s", h.method.name, recover(), debug.Stack())
 		}
-		s.answer(c, reply, failure)
+		to.answer(c, reply, failure)
 	}()
 	ctx := context.WithValue(c.ctx, incomingMetadata, request.metadata)
 	reply, err := h.serve(context.WithValue(ctx, servedCall, c), c, request.data)

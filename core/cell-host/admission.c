@@ -10,8 +10,6 @@
 #define CALLS_MANY (CALLS_MAX / 2)
 /* From here on each caller may add one large request at a time. */
 #define BYTES_MANY (32u * 1024 * 1024)
-/* CALLS_MAX bounds the memory of smaller requests. */
-#define LARGE_BYTES 4096u
 /*
  * Large requests get one of so many parts of the cell's memory. The host and the program copy
  * a request and its reply about eight times, and a garbage collector frees the copies late.
@@ -79,12 +77,17 @@ static int payload_wait(struct admission *admission, struct ticket *ticket,
 	return r;
 }
 
+bool admission_is_crowded(const struct admission *admission, unsigned n_more)
+{
+	return admission->n_calls + n_more > CALLS_MANY;
+}
+
 int admission_enter(struct admission *admission, struct ticket *ticket, struct served *served,
 		    size_t len, struct cell_error *err)
 {
 	struct runtime *rt = served->root.rt;
 
-	if (admission->n_calls == CALLS_MAX) {
+	if (admission->n_calls >= CALLS_MAX) {
 		rt->stats.refused++;
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
 				 "%s has %d calls in flight already", rt->cell, CALLS_MAX);
@@ -92,7 +95,7 @@ int admission_enter(struct admission *admission, struct ticket *ticket, struct s
 	*ticket = (struct ticket){ .served = served };
 	/* A stream needs its caller's credit to end, so its request must not hold the caller.
 	 */
-	if (len >= LARGE_BYTES && !served->stream)
+	if (len >= ADMISSION_LARGE_BYTES && !served->stream)
 		ticket->bytes = len;
 	admission->n_calls++;
 	admission->bytes += ticket->bytes;

@@ -12,10 +12,13 @@
 #include <cell/internal/list.h>
 #include <cell/server.h>
 
+/* The limit of calls bounds the memory of smaller requests. */
+#define ADMISSION_LARGE_BYTES 4096u
+
 struct served;
 
 struct admission {
-	unsigned n_calls;     /* in the program */
+	unsigned n_calls;     /* in the program, or reserved for its loans */
 	size_t bytes;         /* of their large requests */
 	struct list holding;  /* tickets whose callers are not read from */
 	struct list payloads; /* tickets of requests in shared memory, the oldest first */
@@ -33,6 +36,9 @@ struct ticket {
 /* MEMORY_BYTES is the cell's limit, or 0 if it has none. */
 void admission_init(struct admission *admission, struct cell_call *call,
 		    uint64_t memory_bytes);
+
+/* Whether N_MORE calls would use over half of the limit. */
+bool admission_is_crowded(const struct admission *admission, unsigned n_more);
 
 /*
  * Count SERVED, whose request has LEN bytes, until admission_leave(). A payload waits for

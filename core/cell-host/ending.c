@@ -108,6 +108,7 @@ static void tell_callers(struct runtime *rt, const char *why)
 int ending_run(struct host *host, int result)
 {
 	struct verdict verdict = judge(host, result);
+	const char *why = verdict.why.code ? verdict.why.text : "the drain timed out";
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	terminate(host);
@@ -119,6 +120,7 @@ int ending_run(struct host *host, int result)
 		cell_log(CELL_LOG_ERR, "host", "program_ended", "reason=\"%s\"",
 			 cell_log_quote(quoted, sizeof quoted, verdict.why.text));
 	tell_cellcore(host, &verdict);
-	tell_callers(host->rt, verdict.why.code ? verdict.why.text : "the drain timed out");
+	loans_close(host, why);
+	tell_callers(host->rt, why);
 	return verdict.status;
 }

@@ -16,6 +16,8 @@ int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
 	(void)snprintf(folder->host_socket, sizeof folder->host_socket, "%s/host.sock", path);
 	(void)snprintf(folder->connect_socket, sizeof folder->connect_socket,
 		       "%s/connect.sock", path);
+	(void)snprintf(folder->loan_socket, sizeof folder->loan_socket, "%s/loans.sock",
+		       path);
 	return 0;
 }
 
@@ -25,6 +27,7 @@ void socket_folder_close(struct socket_folder *folder)
 		return;
 	(void)unlink(folder->host_socket);
 	(void)unlink(folder->connect_socket);
+	(void)unlink(folder->loan_socket);
 	(void)rmdir(folder->path);
 	folder->path[0] = '\0';
 }

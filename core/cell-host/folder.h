@@ -1,5 +1,5 @@
 /*
- * The private folder that holds the program's two sockets. It is the program's $CELL_RUNDIR.
+ * The private folder that holds the program's sockets. It is the program's $CELL_RUNDIR.
  */
 #pragma once
 
@@ -12,6 +12,7 @@ struct socket_folder {
 	char path[sizeof FOLDER_TEMPLATE]; /* "" if there is none */
 	char host_socket[sizeof FOLDER_TEMPLATE "/host.sock"];
 	char connect_socket[sizeof FOLDER_TEMPLATE "/connect.sock"];
+	char loan_socket[sizeof FOLDER_TEMPLATE "/loans.sock"];
 };
 
 /* Create the folder, and name the sockets. Returns 0 or -errno. */

@@ -24,8 +24,6 @@
  */
 #define STREAM_ROOM_NS (3 * UINT64_C(1000000000))
 
-/* The caller's record: instance, uid, flags, a length and two names. */
-#define CALLER_MAX (8 + 4 + 1 + 1 + 2 * 64)
 enum { CALLER_OUTSIDE = 1, CALLER_OWNER = 2, CALLER_OBSERVER = 4 };
 
 /* A call as the program gets it. */
@@ -38,7 +36,7 @@ struct request {
 	struct user_call user;
 };
 
-static size_t caller_encode(const struct cell_peer *peer, uint8_t out[static CALLER_MAX])
+size_t caller_encode(const struct cell_peer *peer, uint8_t out[static CALLER_MAX])
 {
 	struct cell_writer writer = cell_writer(out, CALLER_MAX);
 	size_t cell_len = strlen(peer->cell), node_len = strlen(peer->node);
@@ -237,6 +235,20 @@ static int forward(const struct request *request, struct served *served, void *o
 	return r;
 }
 
+/* The handler runs already. Ops.Join gets its answer, and errors still name its method. */
+static int forward_join(struct request request, const struct join *join,
+			struct served *served, void *out)
+{
+	const struct cell_raw message = { (const uint8_t *)join, sizeof *join };
+	struct cell_method method = *request.method;
+
+	method.channel = CELL_CHANNEL_OPS;
+	method.hash = cell_method_hash("cell.ops.v1.Ops/Join");
+	request.method = &method;
+	request.message = &message;
+	return forward(&request, served, out);
+}
+
 int forward_result(struct host *host, struct cell_call *call, int status)
 {
 	struct served *served = list_entry(call->root, struct served, root);
@@ -256,6 +268,8 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 	struct host *host = self;
 	struct request request;
 	struct ticket ticket;
+	struct join join;
+	const bool is_join = loans_take_join(&host->loans, served, &join);
 	size_t len;
 	int r;
 
@@ -275,11 +289,15 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 				    &call->root->error);
 	if (r < 0)
 		return r;
+	if (admission_is_crowded(&host->admission, 0))
+		loans_recall(&host->loans);
 	if (served->stream)
 		user_stream_begin(&host->users, &request.user);
-	r = forward(&request, served, out);
+	r = is_join ? forward_join(request, &join, served, out)
+		    : forward(&request, served, out);
 	if (served->stream)
 		user_stream_end(&request.user);
 	admission_leave(&host->admission, &ticket);
+	loans_note(host, served, len < ADMISSION_LARGE_BYTES && !request.metadata.values);
 	return forward_result(host, call, r);
 }

@@ -5,6 +5,7 @@
 
 #include <cell/message.h>
 
+struct cell_peer;
 struct host;
 
 /* The handler of all the program's methods. SELF is the host. */
@@ -15,3 +16,9 @@ cell_invoke_fn forward_call;
  * this waits for the host's end. Callers repeat a call only if it had no answer.
  */
 int forward_result(struct host *host, struct cell_call *call, int status);
+
+/* The caller's record: instance, uid, flags, a length and two names. */
+#define CALLER_MAX (8 + 4 + 1 + 1 + 2 * 64)
+
+/* Write that record for PEER, and return its length. */
+size_t caller_encode(const struct cell_peer *peer, uint8_t out[static CALLER_MAX]);

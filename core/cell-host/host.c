@@ -88,6 +88,8 @@ static int open_sockets(struct host *host, struct cell_error *err)
 	int fd, r = socket_folder_open(&host->folder, err);
 
 	if (r == 0)
+		r = loans_listen(host, err);
+	if (r == 0)
 		r = sock_listen(&fd, folder->host_socket, SOCK_STREAM, 0600, 1, err);
 	if (r < 0)
 		return r;
@@ -117,6 +119,7 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	*host = (struct host){ .call = call, .rt = call->root->rt };
 	admission_init(&host->admission, call,
 		       strtoull(getenv("CELL_MEMORY_MAX") ?: "", NULL, 10));
+	loans_init(&host->loans);
 	cell_on_batch(call, on_batch, NULL);
 	/* Polling a ring would take the program's CPU, and miss its answer on the socket. */
 	host->rt->wake_mode = WAKE_MODE_SLEEP;
@@ -193,6 +196,7 @@ int host_register(struct host *host)
 
 	if (r < 0)
 		return r;
+	loans_accept(host);
 	r = ops_ask_schema(host, &report);
 	if (r == 0)
 		r = services_build(&services, &report, forward_call, cell_arena(call), err);

@@ -6,6 +6,7 @@
 #include "admission.h"
 #include "child.h"
 #include "folder.h"
+#include "loan.h"
 #include "output.h"
 #include "relay.h"
 
@@ -20,6 +21,7 @@ struct host {
 	struct users users;
 	struct relays relays;
 	struct admission admission;
+	struct loans loans;
 	ev_io signals;
 	ev_io listener; /* until the program has connected */
 

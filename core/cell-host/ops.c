@@ -18,6 +18,9 @@
 /* A drain waits so long for the answer to its notice. A program that hangs must still end. */
 #define DRAIN_NOTICE_MS 500
 
+/* Statistics and taps wait so long for the rings that the program has. */
+#define RECALL_MS 1000
+
 static const struct common_empty nothing;
 
 static struct method_entry *entry_of(struct host *host, uint8_t channel, const char *name)
@@ -93,15 +96,47 @@ static int load(struct cell_call *call, void *self, struct ops_load_report *out)
 	struct cell_call *briefly = cell_within_ms(call, LOAD_HEALTH_MS);
 	struct ops_health_report theirs;
 	struct host *host = self;
-	bool has_answered = ask(host, briefly, OPS "Health", &nothing, &theirs) == 0;
+	bool has_answered;
 	int r;
 
+	loans_bar(&host->loans, call, LOAD_HEALTH_MS);
+	has_answered = ask(host, briefly, OPS "Health", &nothing, &theirs) == 0;
+	loans_unbar(&host->loans);
 	if (has_answered)
 		cell_set_health(call, reason_of(&theirs));
 	r = ops_handlers.load(call, host->rt, out);
 	if (has_answered && !theirs.healthy)
 		out->reason = reason_of(&theirs);
 	return r;
+}
+
+static int stats(struct cell_call *call, void *self, struct ops_stats_report *out)
+{
+	struct host *host = self;
+
+	loans_bar(&host->loans, call, RECALL_MS);
+	loans_unbar(&host->loans);
+	return ops_handlers.stats(call, host->rt, out);
+}
+
+static int tap(struct cell_call *call, void *self, const struct ops_tap_request *in,
+	       struct ops_tap_frame_sink *out)
+{
+	struct host *host = self;
+	int r;
+
+	loans_bar(&host->loans, call, RECALL_MS);
+	r = ops_handlers.tap(call, host->rt, in, out);
+	loans_unbar(&host->loans);
+	return r;
+}
+
+static int tracing(struct cell_call *call, void *self, const struct core_tracing_note *in)
+{
+	struct host *host = self;
+
+	loans_recall(&host->loans);
+	return control_handlers.tracing(call, host->rt, in);
 }
 
 /* libcell comes first: it checks the caller's rights and the levels. */
@@ -153,6 +188,7 @@ static void notice_await(struct cell_call *call, void *self)
 /* The task runs after the goaway. So a caller whose stream ends calls another instance. */
 static void on_drain(struct cell_call *call, void *self)
 {
+	loans_bar(&((struct host *)self)->loans, call, DRAIN_NOTICE_MS);
 	(void)cell_spawn_task(call, notice_await, self);
 }
 
@@ -167,18 +203,24 @@ static void replace(struct host *host, uint8_t channel, const char *name,
 
 void ops_take_over(struct host *host)
 {
-	static const struct core_instance_handlers control = { .pulse = pulse };
+	static const struct core_instance_handlers control = { .pulse = pulse,
+							       .tracing = tracing };
 	static const struct ops_handlers ops = {
 		.ping = ping,
 		.health = health,
 		.set_log_level = set_log_level,
 		.load = load,
+		.stats = stats,
+		.tap = tap,
 	};
 
 	replace(host, CELL_CHANNEL_OPS, OPS "Ping", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "Health", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "SetLogLevel", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "Load", &ops);
+	replace(host, CELL_CHANNEL_OPS, OPS "Stats", &ops);
+	replace(host, CELL_CHANNEL_OPS, OPS "Tap", &ops);
 	replace(host, CELL_CHANNEL_APP, "cell.core.v1.Instance/Pulse", &control);
+	replace(host, CELL_CHANNEL_APP, "cell.core.v1.Instance/Tracing", &control);
 	cell_before_drain(host->call, on_drain, host);
 }

@@ -96,7 +96,7 @@ is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 	files=$(cell call script Ops.Schema | jq -r '.file_descriptor_set // .fileDescriptorSet' |
 		base64 -d | protoc -I /usr/include --decode google.protobuf.FileDescriptorSet \
 		google/protobuf/descriptor.proto | sed -n 's/^  name: //p' | xargs)
-	[ "$files" = "common.proto ops.proto script.proto" ]
+	[ "$files" = "common.proto ops.proto google/protobuf/descriptor.proto auth_marks.proto script.proto" ]
 }
 
 @test "a stream goes as fast as its reader, in both directions" {
@@ -332,6 +332,28 @@ fails_with_its_own_words() {
 @test "the watchdog ends a frozen program, also without new callers" {
 	start "watchdog = 3s"
 	story frozen "$(program)"
+	until_so 30 ps_says "hung: gave no sign of life"
+}
+
+# calls_on_rings SECONDS: connect, pause, earn a loan, and wait for the end of the connection
+calls_on_rings() {
+	PYTHONPATH=$CELL_TOP/tests/clients/conformance /usr/bin/python3 -BSc "import ring, time
+caller = ring.Ring('script', 'cell.script.v1.Script/Echo')
+time.sleep($1)
+for _ in range(16): caller.call()
+caller.lifeline.recv(1)"
+}
+
+@test "a loan has no guarded method and no stream, and a bad report ends the program" {
+	EXEC="/usr/bin/env BORROW=nonsense /usr/bin/python3 -S program.py" start
+	calls_on_rings 0
+	until_so 30 log_has "lent: Do Echo Note."
+	until_so 30 ps_says "a bad packet on loans.sock"
+}
+
+@test "the watchdog ends a program that freezes with a ring" {
+	EXEC="/usr/bin/env BORROW=freeze /usr/bin/python3 -S program.py" start "watchdog = 3s"
+	calls_on_rings 1.5 # the check for a new caller has passed by then
 	until_so 30 ps_says "hung: gave no sign of life"
 }
 

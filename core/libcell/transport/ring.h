@@ -47,6 +47,8 @@ struct ring_side_shared {
 	_Alignas(RING_LINE) _Atomic uint64_t tail;
 	/* As consumer: bytes read, and free again. */
 	_Alignas(RING_LINE) _Atomic uint64_t head;
+	/* While cell-host lends the ring: the id of the last request that was taken. */
+	_Atomic uint64_t last_id;
 	/* Set before sleeping; taken down by whoever wakes, so these two have two writers. */
 	_Alignas(RING_LINE) _Atomic uint32_t sleeping;
 	_Atomic uint32_t wants_room;

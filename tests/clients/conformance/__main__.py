@@ -31,6 +31,8 @@ def run_case(case: Case, pair: Pair, client: Path) -> bool:
         name += f" (CELL_RINGS={rings})"
     signal.alarm(LIMIT_SECONDS)
     try:
+        if rings == "eager":
+            pair.call("idempotent", {})  # the case begins in a loan
         case.function(pair, *case.arguments)
     except Exception:
         signal.alarm(0)
@@ -77,6 +79,10 @@ def run_language(build: str) -> Iterator[bool]:
         with node(["c"], rings="off"):
             cases = cases_of("both", "client", "stream client")
             yield from run_cases(clients[0], [C_SERVER], cases)
+        with node(["c", build], rings="eager"):
+            yield from run_cases(clients[0], servers, cases_of("both", "server"))
+        with node(["c", build]):
+            yield from run_cases(clients[0], servers, cases_of("loan"))
 
 
 def run_c() -> Iterator[bool]:

@@ -8,6 +8,7 @@ import contextlib
 import mmap
 import os
 import signal
+import socket
 import struct
 import sys
 import time
@@ -168,7 +169,7 @@ METHODS = {
     method_hash(service + name): name
     for service, names in (
         ("cell.ops.v1.Ops/", "Schema Health SetLogLevel Ping"),
-        (frames.SCRIPT, "Do Note Echo Many Sum Chat"),
+        (frames.SCRIPT, "Do Note Echo Many Sum Chat Guarded"),
     )
     for name in names.split()
 }
@@ -190,7 +191,23 @@ async def serve(host: Peer) -> None:
             calls[frame.call].send(frames.ERROR, code=CANCELLED)
 
 
+def on_loan(loans: socket.socket) -> None:
+    """Log the methods of the loan. Then freeze, or answer with nonsense."""
+    asyncio.get_running_loop().remove_reader(loans)
+    packet = loans.recv(4096)
+    *_, count = struct.unpack_from("<9Q", packet)
+    names = sorted(METHODS[each] for each in struct.unpack_from(f"<{count}Q", packet, 72))
+    print(f"lent: {' '.join(names)}.", flush=True)
+    if os.environ["BORROW"] == "freeze":
+        signal.raise_signal(signal.SIGSTOP)
+    loans.send(packet[:16])
+
+
 async def main() -> None:
+    if "BORROW" in os.environ:
+        loans = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        loans.connect(os.environ["CELL_RUNDIR"] + "/loans.sock")
+        asyncio.get_running_loop().add_reader(loans, on_loan, loans)
     asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, gate.set)
     with contextlib.suppress(EOFError, ConnectionError):
         await serve(Peer(*await asyncio.open_unix_connection(os.environ["CELL_HOST_SOCKET"])))
