@@ -338,7 +338,7 @@ fails_with_its_own_words() {
 # calls_on_rings SECONDS: connect, pause, earn a loan, and wait for the end of the connection
 calls_on_rings() {
 	PYTHONPATH=$CELL_TOP/tests/clients/conformance /usr/bin/python3 -BSc "import ring, time
-caller = ring.Ring('script', 'cell.script.v1.Script/Echo')
+caller = ring.connect('script', 'cell.script.v1.Script/Echo')
 time.sleep($1)
 for _ in range(16): caller.call()
 caller.lifeline.recv(1)"

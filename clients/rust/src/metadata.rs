@@ -166,6 +166,27 @@ pub(crate) fn drop_values(mut body: &[u8], size: usize) -> Vec<u8> {
     [&(kept as u16).to_le_bytes(), &body[..kept], &body[len..]].concat()
 }
 
+/// The same request without the values in which cell-host(8) tells the user. The host takes
+/// them out of a stream, but it does not see a ring.
+pub(crate) fn drop_user(mut body: &[u8], size: usize) -> Result<Vec<u8>> {
+    let len = usize::from(body.get_u16_le());
+    let (mut records, mut kept) = (body[..len - size - 3].to_vec(), Entries::default());
+    for (name, value) in Entries(body[len - size..len].to_vec()).iter() {
+        if !matches!(name, "cell-user" | "cell-grant" | "cell-ticket") {
+            kept.push(name, value, false)?;
+        }
+    }
+    if !kept.0.is_empty() {
+        put_record(&mut records, VALUES, &kept.0);
+    }
+    Ok([
+        &(records.len() as u16).to_le_bytes(),
+        &records[..],
+        &body[len..],
+    ]
+    .concat())
+}
+
 fn put_record(block: &mut Vec<u8>, tag: u8, value: &[u8]) {
     block.put_u8(tag);
     block.put_u16_le(value.len() as u16);

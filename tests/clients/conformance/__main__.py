@@ -18,7 +18,7 @@ from schema import PROGRAMS
 
 LIMIT_SECONDS = int(os.environ.get("BATS_TEST_TIMEOUT", "120"))
 LANGUAGES = sorted(each.parent.name for each in Path(__file__).parent.parent.glob("*/rules.mk"))
-ON_RINGS = ("go",)
+ON_RINGS = ("go", "rust")
 
 
 def on_alarm(*_: object) -> None:
@@ -79,6 +79,7 @@ def run_language(build: str) -> Iterator[bool]:
         with node(["c"], rings="off"):
             cases = cases_of("both", "client", "stream client")
             yield from run_cases(clients[0], [C_SERVER], cases)
+    if language == "go":
         with node(["c", build], rings="eager"):
             yield from run_cases(clients[0], servers, cases_of("both", "server"))
         with node(["c", build]):

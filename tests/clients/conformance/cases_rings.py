@@ -13,7 +13,7 @@ from pathlib import Path
 from cases_calls import forward
 from pair import BACKEND, Pair, case, counters, equal
 from processes import cell, instances, kill, until
-from ring import METADATA, TAIL, Ring
+from ring import METADATA, OFFERS, TAIL, Ring, accept, connect, greet, listen
 from schema import Code, Fields, current
 
 UNARY = "cell.conformance.v1.Conformance/Unary"
@@ -137,7 +137,7 @@ def a_caller_in_c_gets_a_loan_unless_it_may_send_tickets(pair: Pair) -> None:
 @case(side="loan")
 def a_caller_cannot_name_itself_or_a_user(pair: Pair) -> None:
     for tag, value in (2, b"root"), (4, bytes(13) + b"\4root"), (5, b"\tcell-user\4\0root"):
-        with closing(Ring(pair.server, UNARY)) as ring:
+        with closing(connect(pair.server, UNARY)) as ring:
             lend(pair, ring.call)
             block = struct.pack("<HBH", len(value) + 3, tag, len(value)) + value
             ring.send(block + current.Request(mirror=True).SerializeToString(), flags=METADATA)
@@ -146,12 +146,12 @@ def a_caller_cannot_name_itself_or_a_user(pair: Pair) -> None:
 
 
 NONSENSE: dict[str, Callable[[Ring], None]] = {
-    "a tail far ahead": lambda ring: ring.store(TAIL, 1 << 40),
-    "a tail that goes back": lambda ring: ring.store(TAIL, 8),
-    "half a header": lambda ring: ring.store(TAIL, ring.indices[TAIL] + 16),
+    "a tail far ahead": lambda ring: ring.publish(1 << 40),
+    "a tail that goes back": lambda ring: ring.publish((ring.own[TAIL] - 8) % 2**64),
+    "half a header": lambda ring: ring.publish(ring.own[TAIL] + 16),
     "an unknown kind": lambda ring: ring.send(kind=99),
     "an old id": lambda ring: ring.send(step=0),
-    "bad metadata": lambda ring: ring.send(b"\3\0\1\0\0", flags=METADATA),
+    "bad metadata": lambda ring: ring.send(b"\3\0\1\7\0", flags=METADATA),
 }
 
 
@@ -159,7 +159,7 @@ NONSENSE: dict[str, Callable[[Ring], None]] = {
 def nonsense_in_a_ring_ends_only_its_connection(pair: Pair, name: str) -> None:
     started, gate, never = counters(3)
     pair.start("unary", {"increment": started, "wait_for": gate})
-    with closing(Ring(pair.server, UNARY)) as ring:
+    with closing(connect(pair.server, UNARY)) as ring:
         lend(pair, ring.call)
         ring.send(current.Request(increment=started, wait_for=never).SerializeToString())
         until(lambda: pair.count(started) == 2)
@@ -179,3 +179,41 @@ def a_call_in_a_loan_learns_why_the_program_ended(pair: Pair) -> None:
     kill(pair.server)
     text = pair.finish(Code.UNAVAILABLE).status.text
     assert "killed by SIGKILL" in text, text
+
+
+@case(*NONSENSE, side="ring client")
+def nonsense_from_a_server_ends_only_its_connection(pair: Pair, name: str) -> None:
+    (mock,) = counters(1)
+    with listen(mock) as listener:
+        pair.start("unary", {}, cell=mock)
+        with closing(accept(listener)) as ring:
+            ring.receive()
+            NONSENSE[name](ring)
+            pair.finish(Code.UNAVAILABLE)
+            equal(ring.lifeline.recv(1), b"")
+    pair.call("unary", {})
+
+
+@case(side="ring client")
+def an_unread_call_is_repeated_and_names_no_user(pair: Pair) -> None:
+    (mock,) = counters(1)
+    values = [{"name": n, "value": b"b"} for n in ("cell-user", "a", "cell-grant", "cell-ticket")]
+    with listen(mock) as listener:
+        pair.start("unary", {}, cell=mock, named_values=values)
+        with closing(accept(listener)) as ring:
+            until(lambda: ring.peer[TAIL])
+        with closing(accept(listener)) as ring:
+            equal(ring.receive()[1], b"\x08\0\5\5\0\1a\1\0b")
+            ring.send()
+        pair.finish()
+
+
+@case(side="ring client")
+def rings_without_seals_are_refused(pair: Pair) -> None:
+    (mock,) = counters(1)
+    with listen(mock) as listener:
+        pair.start("unary", {}, cell=mock)
+        with closing(accept(listener, seals=0)), listener.accept()[0] as stream:
+            assert greet(stream) != OFFERS
+            assert stream.recv(4096), "the request comes on the stream"
+        pair.finish(Code.UNAVAILABLE)

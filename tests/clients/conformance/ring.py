@@ -1,5 +1,6 @@
-"""A client on rings that sends whatever a case tells it to."""
+"""Peers on rings that send whatever a test tells them to."""
 
+import fcntl
 import mmap
 import os
 import socket
@@ -7,12 +8,13 @@ import struct
 import time
 
 HEADER = struct.Struct("<IBBHQIIQ")
-HELLO, REQUEST = 1, 2
+HELLO, REQUEST, REPLY = 1, 2, 3
 METADATA = 8
 OFFERS = 5  # context and rings
 SIZE = 65536
-# The places of the indices, in words.
-TAIL, HEAD, SERVER_TAIL = 0, 16, 48
+SEALS = fcntl.F_SEAL_SEAL | fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW
+# The places of one side's indices, in words.
+TAIL, HEAD, SIDE = 0, 16, 48
 
 
 def method_hash(name: str) -> int:
@@ -22,48 +24,73 @@ def method_hash(name: str) -> int:
     return value
 
 
+def greet(stream: socket.socket) -> int:
+    """Exchange hellos, and return the peer's offers."""
+    hello = struct.pack("<HIIIQQB", 1, SIZE, 1024, SIZE, 0, 0, OFFERS)
+    stream.sendall(HEADER.pack(len(hello), 0, HELLO, 0, 0, 0, 0, 0) + hello)
+    return stream.recv(HEADER.size + len(hello), socket.MSG_WAITALL)[-1]
+
+
 class Ring:
     """It polls, and sends too little to wrap around."""
 
-    def __init__(self, name: str, method: str) -> None:
-        self._method = method_hash(method)
-        self.lifeline = socket.socket(socket.AF_UNIX)
-        self.lifeline.connect(f"{os.environ['CELL_RUNDIR']}/cells/{name}.sock")
-        hello = struct.pack("<HIIIQQB", 1, SIZE, 1024, SIZE, 0, 0, OFFERS)
-        self.lifeline.sendall(HEADER.pack(len(hello), 0, HELLO, 0, 0, 0, 0, 0) + hello)
-        self.lifeline.recv(HEADER.size + len(hello), socket.MSG_WAITALL)
-        _, self._fds, _, _ = socket.recv_fds(self.lifeline, HEADER.size, 3)
-        self._memory = mmap.mmap(self._fds[0], 0)
-        self.indices = memoryview(self._memory)[2 * SIZE :].cast("Q")
-        self.last_id = 0
+    def __init__(self, lifeline: socket.socket, fds: list[int], side: int, code: int) -> None:
+        self.lifeline, self._fds, self._side, self._code = lifeline, fds, side, code
+        memory = memoryview(mmap.mmap(fds[0], 0))
+        words = memory[2 * SIZE :].cast("Q")
+        self._out, self._in = memory[side * SIZE :], memory[(1 - side) * SIZE :]
+        self.own, self.peer = words[side * SIDE :], words[(1 - side) * SIDE :]
+        self._last_id = 0
 
     def close(self) -> None:
         self.lifeline.close()
         for fd in self._fds:
             os.close(fd)
 
-    def store(self, index: int, value: int) -> None:
-        self.indices[index] = value
-        os.eventfd_write(self._fds[2], 1)
+    def publish(self, tail: int) -> None:
+        self.own[TAIL] = tail
+        os.eventfd_write(self._fds[2 - self._side], 1)
 
-    def send(self, body: bytes = b"", kind: int = REQUEST, flags: int = 0, step: int = 1) -> None:
-        self.last_id += step
-        words = len(body), 0, kind, flags, self.last_id, self._method, len(body), 0
-        frame = HEADER.pack(*words) + body + bytes(-len(body) % 8)
-        tail = self.indices[TAIL]
-        self._memory[tail : tail + len(frame)] = frame
-        self.store(TAIL, tail + len(frame))
+    def send(self, body: bytes = b"", kind: int = 0, flags: int = 0, step: int = 1) -> None:
+        self._last_id += step
+        kind = kind or (REQUEST, REPLY)[self._side]
+        header = HEADER.pack(len(body), 0, kind, flags, self._last_id, self._code, len(body), 0)
+        frame, tail = header + body + bytes(-len(body) % 8), self.own[TAIL]
+        self._out[tail : tail + len(frame)] = frame
+        self.publish(tail + len(frame))
+
+    def receive(self) -> tuple[int, bytes]:
+        """The code and the body of the next frame."""
+        head = self.own[HEAD]
+        while self.peer[TAIL] == head:
+            time.sleep(0.001)
+        length, *_, code, _, _ = HEADER.unpack_from(self._in, head)
+        self.own[HEAD] = head + HEADER.size + length + -length % 8
+        return code, bytes(self._in[head + HEADER.size :][:length])
 
     def call(self) -> tuple[int, bytes]:
         self.send()
         return self.receive()
 
-    def receive(self) -> tuple[int, bytes]:
-        """The code and the body of the next frame."""
-        head = self.indices[HEAD]
-        while self.indices[SERVER_TAIL] == head:
-            time.sleep(0.001)
-        length, *_, code, _, _ = HEADER.unpack_from(self._memory, SIZE + head)
-        start = SIZE + head + HEADER.size
-        self.indices[HEAD] = head + HEADER.size + length + -length % 8
-        return code, self._memory[start : start + length]
+
+def connect(name: str, method: str) -> Ring:
+    stream = socket.socket(socket.AF_UNIX)
+    stream.connect(f"{os.environ['CELL_RUNDIR']}/cells/{name}.sock")
+    greet(stream)
+    return Ring(stream, socket.recv_fds(stream, HEADER.size, 3)[1], 0, method_hash(method))
+
+
+def listen(name: str) -> socket.socket:
+    path = f"{os.environ['CELL_RUNDIR']}/cells/{name}.sock"
+    return socket.create_server(path, family=socket.AF_UNIX)
+
+
+def accept(listener: socket.socket, seals: int = SEALS) -> Ring:
+    stream, _ = listener.accept()
+    assert greet(stream) == OFFERS
+    memfd = os.memfd_create("mock", os.MFD_ALLOW_SEALING | os.MFD_CLOEXEC)
+    os.ftruncate(memfd, 2 * SIZE + 4096)
+    fcntl.fcntl(memfd, fcntl.F_ADD_SEALS, seals)
+    fds = [memfd, *(os.eventfd(0, os.EFD_NONBLOCK | os.EFD_CLOEXEC) for _ in range(2))]
+    socket.send_fds(stream, [HEADER.pack(0, 0, HELLO, 0, 0, 1, 0, 0)], fds)
+    return Ring(stream, fds, 1, 0)

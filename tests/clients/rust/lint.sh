@@ -32,7 +32,7 @@ libraries() {
 find clients/rust/src clients/rust/tests tests/clients/rust tests/bench/clients/rust \
 	tests/bench/iceoryx2 -name '*.rs' -exec rustfmt --edition 2024 --check {} +
 
-externs=$(libraries 'cell_runtime|cell_tests|futures_core|log|prost|prost_types|tokio')
+externs=$(libraries 'cell_runtime|cell_tests|futures_core|libc|log|prost|prost_types|tokio')
 clippy --crate-type lib -D missing_docs clients/rust/src/lib.rs
 check rustdoc clients/rust/src/lib.rs
 clippy --test clients/rust/tests/protocol/main.rs

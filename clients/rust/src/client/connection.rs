@@ -10,10 +10,11 @@ use tokio::sync::{Notify, Semaphore};
 use super::call::Call;
 use crate::entries::{DETAILS, HEADERS, TEXT, TRAILERS};
 use crate::exchange::Route;
-use crate::metadata::{Metadata, drop_values};
+use crate::metadata::{Metadata, drop_user, drop_values};
 use crate::method::Shape;
 use crate::sync::{lock, race};
 use crate::wire::frame::{Header, Hello, Kind, WINDOW};
+use crate::wire::upgrade::{self, Answer};
 use crate::wire::{self, Endpoint, Flush, Outbox};
 use crate::{Entries, Error, Result, Status};
 
@@ -37,6 +38,7 @@ pub struct Connection {
 #[derive(Default)]
 struct Table {
     peer: Hello,
+    has_missed_rings: bool,
     last_id: u64,
     /// The end of the last one-way request in the outgoing stream.
     last_one_way: u64,
@@ -78,11 +80,20 @@ impl InFlight {
 }
 
 impl Connection {
-    pub fn spawn(socket: UnixStream, preamble: &str, cell: &str) -> Result<Arc<Self>> {
+    pub fn spawn(
+        socket: UnixStream,
+        preamble: &str,
+        cell: &str,
+        takes_rings: bool,
+    ) -> Result<Arc<Self>> {
+        let hello = Hello {
+            takes_rings,
+            ..Driver::HELLO
+        };
         let (reader, writer) = wire::split(socket)?;
         let connection = Arc::new(Self {
             cell: cell.to_owned(),
-            outbox: Arc::new(Outbox::new(writer, preamble.as_bytes(), Driver::HELLO)),
+            outbox: Arc::new(Outbox::new(writer, preamble.as_bytes(), hello)),
             permits: Semaphore::new(0),
             unused: Notify::new(),
             table: Mutex::default(),
@@ -91,12 +102,17 @@ impl Connection {
             connection: connection.clone(),
             new_permits: 0,
         };
-        tokio::spawn(driver.run(reader));
+        tokio::spawn(driver.run(reader, takes_rings));
         Ok(connection)
     }
 
     pub fn takes_calls(&self) -> bool {
         !self.permits.is_closed()
+    }
+
+    /// Whether the next connection should stay a stream.
+    pub fn has_missed_rings(&self) -> bool {
+        lock(&self.table).has_missed_rings
     }
 
     /// No client and no call refers to the connection any more.
@@ -138,6 +154,9 @@ impl Connection {
         };
         let position = if call.values_size > 0 && !peer.takes_context {
             let body = drop_values(&call.body, call.values_size);
+            self.outbox.send(header, &body, flush)
+        } else if call.values_size > 0 && self.outbox.has_ring() {
+            let body = drop_user(&call.body, call.values_size).map_err(NotSent::Failed)?;
             self.outbox.send(header, &body, flush)
         } else {
             self.outbox.send(header, &call.body, flush)
@@ -267,9 +286,26 @@ struct Driver {
 }
 
 impl Driver {
-    async fn run(mut self, socket: wire::Reader) {
+    async fn drive(&mut self, socket: wire::Reader, takes_rings: bool) -> Result<()> {
+        let Connection { outbox, table, .. } = &*self.connection.clone();
+        if !takes_rings {
+            return wire::drive(socket, Vec::new(), outbox, self).await;
+        }
+        let is_busy = || !lock(table).calls.is_empty();
+        match upgrade::negotiate(&socket, outbox).await? {
+            Answer::Stream(bytes) => wire::drive(socket, bytes, outbox, self).await?,
+            Answer::Rings(bytes) => {
+                upgrade::drive_rings(socket, &bytes, outbox, self, is_busy).await?
+            }
+            Answer::Missing => lock(table).has_missed_rings = true,
+            Answer::Closed => {}
+        }
+        Ok(())
+    }
+
+    async fn run(mut self, socket: wire::Reader, takes_rings: bool) {
         let connection = self.connection.clone();
-        let drive = wire::drive(socket, &connection.outbox, &mut self);
+        let drive = self.drive(socket, takes_rings);
         match race(drive, connection.finished()).await {
             Ok(()) => connection.lose_all(connection.unavailable("the connection was closed")),
             Err(error) => connection.fail_all(connection.unavailable(error.message())),
@@ -294,6 +330,7 @@ impl Endpoint for Driver {
         calls_max: 1024,
         window: WINDOW,
         takes_context: true,
+        takes_rings: false,
     };
 
     fn on_hello(&mut self, peer: Hello) {

@@ -11,6 +11,7 @@ use tokio::net::UnixStream;
 use super::connection::Connection;
 use super::rundir;
 use crate::sync::lock;
+use crate::wire::ring::wants_rings;
 use crate::{Error, Result, Status};
 
 const NAME_MAX: usize = 63;
@@ -53,7 +54,11 @@ impl Target {
             return Ok(connection);
         }
         let (socket, preamble) = self.dial().await?;
-        let connection = Connection::spawn(socket, &preamble, &self.name)?;
+        let has_missed = lock(&self.current)
+            .as_deref()
+            .is_some_and(Connection::has_missed_rings);
+        let takes_rings = wants_rings() && !has_missed;
+        let connection = Connection::spawn(socket, &preamble, &self.name, takes_rings)?;
         *lock(&self.current) = Some(connection.clone());
         Ok(connection)
     }

@@ -36,7 +36,7 @@ pub async fn serve(socket: UnixStream, handlers: Handlers) -> Result<()> {
         peer: Hello::default(),
         last_id: 0,
     };
-    let result = wire::drive(reader, &shared.outbox, &mut session).await;
+    let result = wire::drive(reader, Vec::new(), &shared.outbox, &mut session).await;
     drop(session);
     while !lock(&shared.calls).is_empty() {
         shared.idle.notified().await;
@@ -143,6 +143,7 @@ impl Endpoint for Session {
         calls_max: 65536,
         window: WINDOW,
         takes_context: true,
+        takes_rings: false,
     };
 
     fn on_hello(&mut self, peer: Hello) {

@@ -16,6 +16,7 @@ const VERSION: u16 = 1;
 const HELLO_SIZE: usize = 30;
 /// In the byte after those: the sender takes values and context frames.
 const OFFERS_CONTEXT: u8 = 1;
+const OFFERS_RINGS: u8 = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -150,6 +151,7 @@ pub struct Hello {
     pub calls_max: u32,
     pub window: u32,
     pub takes_context: bool,
+    pub takes_rings: bool,
 }
 
 impl Hello {
@@ -165,13 +167,14 @@ impl Hello {
             calls_max: body.get_u32_le(),
             window: body.get_u32_le(),
             takes_context: offers & OFFERS_CONTEXT != 0,
+            takes_rings: offers & OFFERS_RINGS != 0,
         })
     }
 
     /// The body of the frame. It accepts no payloads and names no schema.
     pub fn encode(&self) -> [u8; HELLO_SIZE + 1] {
         let mut body = [0; HELLO_SIZE + 1];
-        body[HELLO_SIZE] = OFFERS_CONTEXT;
+        body[HELLO_SIZE] = OFFERS_CONTEXT | if self.takes_rings { OFFERS_RINGS } else { 0 };
         let mut out = &mut body[..];
         out.put_u16_le(VERSION);
         out.put_u32_le(self.message_max);

@@ -1,4 +1,4 @@
-//! Frames on a Unix stream, for clients and servers alike.
+//! Frames on a Unix stream or on rings, for clients and servers alike.
 //!
 //! One task drives each connection: it reads frames and hands them to an [`Endpoint`], and
 //! it writes what other tasks have put into the [`Outbox`].
@@ -6,7 +6,11 @@
 mod assembler;
 pub mod frame;
 mod outbox;
+pub mod ring;
 mod socket;
+pub mod sys;
+pub mod upgrade;
+mod wake;
 
 use std::future::poll_fn;
 use std::io::ErrorKind;
@@ -41,12 +45,20 @@ pub trait Endpoint {
     fn has_call(&self, id: u64) -> bool;
 }
 
-/// Drives a connection until the peer closes it (`Ok`) or it breaks.
-pub async fn drive(socket: Reader, outbox: &Outbox, endpoint: &mut impl Endpoint) -> Result<()> {
+/// Drives a connection until the peer closes it (`Ok`) or it breaks. `buffer` was read before.
+pub async fn drive(
+    socket: Reader,
+    mut buffer: Vec<u8>,
+    outbox: &Outbox,
+    endpoint: &mut impl Endpoint,
+) -> Result<()> {
     let mut assembler = Assembler::default();
-    let mut buffer = vec![0; READ_SIZE];
-    let mut filled = 0;
+    let mut filled = buffer.len();
+    buffer.resize(READ_SIZE, 0);
     loop {
+        let used = deliver(&buffer[..filled], &mut assembler, endpoint)?;
+        buffer.copy_within(used..filled, 0);
+        filled -= used;
         let read = poll_fn(|cx| {
             outbox.drive(cx);
             socket.poll_read(cx, &mut buffer[filled..])
@@ -58,9 +70,6 @@ pub async fn drive(socket: Reader, outbox: &Outbox, endpoint: &mut impl Endpoint
             Err(e) if e.kind() == ErrorKind::ConnectionReset => return Ok(()),
             Err(e) => return Err(Error::new(Status::Unavailable, format!("cannot read: {e}"))),
         }
-        let used = deliver(&buffer[..filled], &mut assembler, endpoint)?;
-        buffer.copy_within(used..filled, 0);
-        filled -= used;
     }
 }
 

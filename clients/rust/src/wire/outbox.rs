@@ -1,4 +1,4 @@
-//! The bytes that wait for the socket.
+//! The bytes that wait for the socket, or for a client's ring.
 
 use std::io;
 use std::sync::Mutex;
@@ -8,7 +8,9 @@ use prost::bytes::{Buf, BytesMut};
 use tokio::sync::Notify;
 
 use super::frame::{Header, Hello, Kind};
+use super::ring::{Ring, encode_padded};
 use super::socket::Writer;
+use crate::Result;
 use crate::sync::{lock, wake};
 
 /// New calls wait while more bytes than this are queued. Credit limits the streams.
@@ -30,6 +32,8 @@ pub struct Outbox {
 
 struct State {
     socket: Option<Writer>,
+    /// If set, it carries the frames, and the positions count its bytes.
+    ring: Option<Ring>,
     queue: BytesMut,
     /// The queue has outgrown the limit, so its memory is freed once it is empty.
     oversized: bool,
@@ -45,6 +49,7 @@ impl Outbox {
         Header::new(Kind::Hello, 0, 0, 0).encode(&hello.encode(), &mut queue);
         let state = State {
             socket: Some(socket),
+            ring: None,
             queued: queue.len() as u64,
             queue,
             oversized: false,
@@ -63,11 +68,29 @@ impl Outbox {
         let Some(socket) = &mut state.socket else {
             return u64::MAX;
         };
+        // No answer will show that the server is gone, and the driver may not have run since.
+        if header.kind == Kind::OneWay && state.ring.is_some() && socket.write(&[]).is_err() {
+            return u64::MAX;
+        }
         let before = state.queue.len();
-        header.encode(body, &mut state.queue);
+        match state.ring {
+            Some(_) => encode_padded(header, body, &mut state.queue),
+            None => header.encode(body, &mut state.queue),
+        }
         state.queued += (state.queue.len() - before) as u64;
         state.oversized |= state.queue.len() > BACKLOG_MAX;
-        if flush == Flush::Now {
+        if let Some(ring) = &mut state.ring {
+            let is_alone = flush == Flush::Now;
+            if !is_alone || (header.kind == Kind::Request && ring.expect_frame()) {
+                wake(&mut state.driver);
+            }
+            // The driver will try again, and then report the error.
+            let count = ring.write(&state.queue).unwrap_or(0);
+            if is_alone {
+                ring.wake_peer();
+            }
+            self.on_written(state, Ok(count));
+        } else if flush == Flush::Now {
             let result = socket.write(&state.queue);
             self.on_written(state, result);
         }
@@ -135,9 +158,65 @@ impl Outbox {
     }
 }
 
+/// The driver's side of a ring.
+impl Outbox {
+    pub fn move_to(&self, ring: Ring) {
+        let state = &mut *lock(&self.state);
+        (state.ring, state.queued, state.written) = (Some(ring), 0, 0);
+        state.queue.clear();
+    }
+
+    pub fn has_ring(&self) -> bool {
+        lock(&self.state).ring.is_some()
+    }
+
+    /// Writes what fits, and then polls briefly if that pays.
+    pub fn drive_ring(&self, cx: &mut Context<'_>, expects_frame: bool) -> Result<()> {
+        let state = &mut *lock(&self.state);
+        state.driver.get_or_insert_with(|| cx.waker().clone());
+        let Some(ring) = &mut state.ring else {
+            return Ok(());
+        };
+        let count = ring.write(&state.queue)?;
+        ring.wake_peer();
+        if expects_frame {
+            ring.expect_frame();
+        }
+        ring.poll();
+        if count > 0 {
+            self.on_written(state, Ok(count));
+        }
+        Ok(())
+    }
+
+    pub fn take_frame(&self, body: &mut Vec<u8>) -> Result<Option<Header>> {
+        match &mut lock(&self.state).ring {
+            Some(ring) => Ok(ring.peek(body)?.inspect(|_| ring.consume(body))),
+            None => Ok(None),
+        }
+    }
+
+    pub fn wait_on_ring(&self, cx: &mut Context<'_>) {
+        let state = &mut *lock(&self.state);
+        if let Some(ring) = &mut state.ring {
+            ring.wait(cx, !state.queue.is_empty());
+        }
+    }
+
+    /// The server is gone. Calls that it had not read may go to another one.
+    pub fn forget_unread(&self) {
+        let state = &mut *lock(&self.state);
+        if let Some(Ok(head)) = state.ring.as_mut().map(Ring::load_peer_head) {
+            state.written = head;
+        }
+        state.close();
+    }
+}
+
 impl State {
     fn close(&mut self) {
         self.socket = None;
+        self.ring = None;
         self.queue = BytesMut::new();
     }
 }

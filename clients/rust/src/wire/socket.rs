@@ -6,6 +6,7 @@
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::Shutdown;
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -13,6 +14,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
+use super::sys;
 use crate::{Error, Result, Status};
 
 pub struct Reader(AsyncFd<Arc<UnixStream>>);
@@ -36,13 +38,28 @@ pub fn split(socket: tokio::net::UnixStream) -> Result<(Reader, Writer)> {
 }
 
 // Newer versions of tokio prefer an unsafe function, because a borrowed descriptor could be
-// closed too early. The `Arc` keeps this one open.
+// closed too early. Our callers pass an owner.
 #[allow(deprecated)]
-fn watch(socket: Arc<UnixStream>, interest: Interest) -> io::Result<AsyncFd<Arc<UnixStream>>> {
-    AsyncFd::with_interest(socket, interest)
+pub fn watch<T: AsRawFd>(owner: T, interest: Interest) -> io::Result<AsyncFd<T>> {
+    AsyncFd::with_interest(owner, interest)
 }
 
 impl Reader {
+    /// Reads bytes, and the descriptors that come with them.
+    pub fn poll_receive(
+        &self,
+        cx: &mut Context<'_>,
+        buffer: &mut [u8],
+        fds: &mut Vec<OwnedFd>,
+    ) -> Poll<io::Result<usize>> {
+        loop {
+            let mut guard = ready!(self.0.poll_read_ready(cx))?;
+            if let Ok(result) = guard.try_io(|socket| sys::receive(socket.as_fd(), buffer, fds)) {
+                return Poll::Ready(result);
+            }
+        }
+    }
+
     pub fn poll_read(&self, cx: &mut Context<'_>, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
         loop {
             let mut guard = ready!(self.0.poll_read_ready(cx))?;

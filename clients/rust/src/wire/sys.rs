@@ -1,0 +1,109 @@
+//! The system calls that std lacks. This is the crate's only unsafe code.
+#![allow(unsafe_code)]
+
+use std::fs::File;
+use std::os::fd::{AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
+use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::{io, mem, ptr};
+
+pub const RING_WORDS: usize = 8192;
+const MEMFD_SIZE: usize = 2 * 8 * RING_WORDS + 4096;
+const FDS_MAX: usize = 4;
+
+#[repr(C)]
+pub struct Indices {
+    pub tail: AtomicU64,
+    _after_tail: [AtomicU64; 15],
+    pub head: AtomicU64,
+    pub last_id: AtomicU64,
+    _after_head: [AtomicU64; 14],
+    pub sleeping: AtomicU32,
+    pub wants_room: AtomicU32,
+    pub cpu: AtomicU32,
+    _after_flags: [AtomicU32; 29],
+}
+
+/// The layout of THE RING in cell-protocol(7). The peer may write any of it at any time.
+#[repr(C)]
+pub struct Shared {
+    pub areas: [[AtomicU64; RING_WORDS]; 2],
+    pub sides: [Indices; 2],
+}
+
+const _: () = assert!(size_of::<Indices>() == 384 && size_of::<Shared>() <= MEMFD_SIZE);
+
+pub struct Mapping(*mut libc::c_void);
+
+// SAFETY: a mapping belongs to no thread.
+unsafe impl Send for Mapping {}
+
+impl Mapping {
+    /// Insists on seals. Without them the peer could shrink the file, and crash us.
+    pub fn new(memfd: File) -> Option<Self> {
+        const SEALS: i32 = libc::F_SEAL_SEAL | libc::F_SEAL_SHRINK | libc::F_SEAL_GROW;
+        let (fd, access) = (memfd.as_raw_fd(), libc::PROT_READ | libc::PROT_WRITE);
+        // SAFETY: this command takes no pointer.
+        let seals = unsafe { libc::fcntl(fd, libc::F_GET_SEALS) };
+        if seals < 0 || seals & SEALS != SEALS || memfd.metadata().ok()?.len() != MEMFD_SIZE as u64
+        {
+            return None;
+        }
+        // SAFETY: the kernel chooses an unused address.
+        let at =
+            unsafe { libc::mmap(ptr::null_mut(), MEMFD_SIZE, access, libc::MAP_SHARED, fd, 0) };
+        (at != libc::MAP_FAILED).then(|| Self(at))
+    }
+
+    pub fn get(&self) -> &Shared {
+        // SAFETY: the memory is aligned and cannot shrink. `Shared` has only atomic integers.
+        unsafe { &*self.0.cast() }
+    }
+}
+
+impl Drop for Mapping {
+    fn drop(&mut self) {
+        // SAFETY: no reference from `get` outlives `self`.
+        unsafe { libc::munmap(self.0, MEMFD_SIZE) };
+    }
+}
+
+/// Reads bytes. If descriptors come with them, they replace `fds`.
+pub fn receive(
+    socket: BorrowedFd<'_>,
+    bytes: &mut [u8],
+    fds: &mut Vec<OwnedFd>,
+) -> io::Result<usize> {
+    #[repr(C)]
+    struct Control(libc::cmsghdr, [RawFd; FDS_MAX]);
+
+    // SAFETY: zero is a valid value for all fields.
+    let (mut message, mut control): (libc::msghdr, Control) = unsafe { mem::zeroed() };
+    let mut part = libc::iovec {
+        iov_base: bytes.as_mut_ptr().cast(),
+        iov_len: bytes.len(),
+    };
+    (message.msg_iov, message.msg_iovlen) = (&raw mut part, 1);
+    message.msg_control = (&raw mut control).cast();
+    message.msg_controllen = size_of::<Control>() as _;
+    // SAFETY: `message` points to live buffers of the sizes that it states.
+    let count = unsafe { libc::recvmsg(socket.as_raw_fd(), &mut message, libc::MSG_CMSG_CLOEXEC) };
+    let count = usize::try_from(count).map_err(|_| io::Error::last_os_error())?;
+    let Control(header, numbers) = control;
+    if (header.cmsg_level, header.cmsg_type) == (libc::SOL_SOCKET, libc::SCM_RIGHTS) {
+        let size: usize = header.cmsg_len as _;
+        let numbers = &numbers[..(size - size_of_val(&header)) / size_of::<RawFd>()];
+        // SAFETY: the kernel has just opened these for us.
+        *fds = Vec::from_iter(
+            numbers
+                .iter()
+                .map(|&fd| unsafe { OwnedFd::from_raw_fd(fd) }),
+        );
+    }
+    Ok(count)
+}
+
+/// The number of this thread's CPU plus 1, or 0 if it is unknown.
+pub fn cpu() -> u32 {
+    // SAFETY: it has no arguments.
+    (unsafe { libc::sched_getcpu() } + 1) as u32
+}
