@@ -230,6 +230,14 @@ impl Exchange {
         std::mem::take(&mut lock(&self.0).reply)
     }
 
+    pub fn has_reply(&self) -> bool {
+        lock(&self.0).reply != Default::default()
+    }
+
+    pub fn set_reply(&self, reply: (Entries, Entries)) {
+        lock(&self.0).reply = reply;
+    }
+
     /// Ends a client's items.
     pub fn send_end(&self) {
         let mut state = lock(&self.0);

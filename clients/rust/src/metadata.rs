@@ -48,7 +48,7 @@ pub struct Caller<'a> {
 }
 
 /// The records of a block. A value is parsed when somebody asks for it.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata(Bytes);
 
 impl Metadata {
@@ -79,6 +79,23 @@ impl Metadata {
             return Err(broken());
         }
         Ok(metadata)
+    }
+
+    pub fn of_caller(caller: &[u8]) -> Self {
+        let mut records = Vec::new();
+        put_record(&mut records, CALLER, caller);
+        Self(records.into())
+    }
+
+    /// Adds `more`, if that has only a key and a trace that is not sampled.
+    pub fn with_plain(&self, more: &Self) -> Option<Self> {
+        let mut rest = &more.0[..];
+        let is_plain = std::iter::from_fn(|| next_record(&mut rest)).all(|record| match record {
+            (TRACE, [ids @ .., flags]) => ids.len() == 24 && flags & 1 == 0,
+            (IDEMPOTENCY_KEY, key) => (1..=KEY_MAX).contains(&key.len()),
+            _ => false,
+        });
+        is_plain.then(|| Self([&self.0[..], &more.0].concat().into()))
     }
 
     fn find(&self, wanted: u8) -> Option<&[u8]> {

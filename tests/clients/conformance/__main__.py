@@ -79,7 +79,6 @@ def run_language(build: str) -> Iterator[bool]:
         with node(["c"], rings="off"):
             cases = cases_of("both", "client", "stream client")
             yield from run_cases(clients[0], [C_SERVER], cases)
-    if language == "go":
         with node(["c", build], rings="eager"):
             yield from run_cases(clients[0], servers, cases_of("both", "server"))
         with node(["c", build]):

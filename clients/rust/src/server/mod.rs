@@ -1,7 +1,9 @@
 //! The serving side.
 
+mod borrow;
 mod context;
 mod intercept;
+mod loan;
 mod logger;
 mod ops;
 mod service;
@@ -13,8 +15,9 @@ use std::sync::Arc;
 
 use tokio::net::UnixStream;
 
-use crate::sync::new_runtime;
+use crate::sync::{new_runtime, or_never, race};
 use crate::{Error, Result, Status};
+use borrow::Borrower;
 pub use context::Context;
 pub use intercept::{Handled, IncomingCall};
 pub use ops::set_health;
@@ -84,24 +87,30 @@ impl Server {
                  put `language = rust` in its manifest and start it with `cell run`",
             ));
         };
+        let borrower = Borrower::connect(path.as_ref());
         let socket = UnixStream::connect(&path).await.map_err(|e| {
             let text = format!("cannot connect to cell-host at {path:?}: {e}");
             Error::new(Status::Unavailable, text)
         })?;
         logger::install();
-        self.serve_on(socket).await
+        self.serve_with(socket, borrower).await
     }
 
     /// Serves one connection until the peer closes it. This is useful in tests.
     ///
     /// The server believes what the peer says about callers.
     pub async fn serve_on(self, socket: UnixStream) -> Result<()> {
+        self.serve_with(socket, None).await
+    }
+
+    async fn serve_with(self, socket: UnixStream, borrower: Option<Borrower>) -> Result<()> {
         let mut handlers = Handlers::new();
         for handler in self
             .handlers
             .into_iter()
             .map(|handler| self.interceptors.iter().rfold(handler, intercept::wrap))
             .chain(ops::service(self.schema).handlers)
+            .chain(borrower.as_ref().map(Borrower::join_handler))
         {
             let method = handler.method;
             if let Some(other) = handlers.insert((method.channel, method.hash), handler) {
@@ -112,6 +121,8 @@ impl Server {
                 return Err(Error::new(Status::AlreadyExists, text));
             }
         }
-        session::serve(socket, handlers).await
+        let handlers = Arc::new(handlers);
+        let loans = or_never(borrower, |borrower| borrower.run(handlers.clone()));
+        race(session::serve(socket, handlers.clone()), loans).await
     }
 }

@@ -18,6 +18,7 @@ const PING: Method = Method::new("cell.ops.v1.Ops/Ping").channel(CHANNEL);
 const HEALTH: Method = Method::new("cell.ops.v1.Ops/Health").channel(CHANNEL);
 const SCHEMA: Method = Method::new("cell.ops.v1.Ops/Schema").channel(CHANNEL);
 const DRAIN: Method = Method::new("cell.ops.v1.Ops/Drain").channel(CHANNEL);
+pub const JOIN: Method = Method::new("cell.ops.v1.Ops/Join").channel(CHANNEL);
 const SET_LOG_LEVEL: Method = Method::new("cell.ops.v1.Ops/SetLogLevel").channel(CHANNEL);
 
 pub(super) static DRAINING: LazyLock<Signal> = LazyLock::new(Signal::default);

@@ -22,7 +22,7 @@ use crate::wire::{self, Endpoint, Flush, Outbox};
 use crate::{Context, Error, Result, Status};
 
 /// Serves until the connection ends. Returns when all handlers are gone.
-pub async fn serve(socket: UnixStream, handlers: Handlers) -> Result<()> {
+pub async fn serve(socket: UnixStream, handlers: Arc<Handlers>) -> Result<()> {
     let (reader, writer) = wire::split(socket)?;
     let outbox = Arc::new(Outbox::new(writer, &[], Session::HELLO));
     let shared = Arc::new(Shared {
@@ -46,7 +46,7 @@ pub async fn serve(socket: UnixStream, handlers: Handlers) -> Result<()> {
 
 struct Session {
     shared: Arc<Shared>,
-    handlers: Handlers,
+    handlers: Arc<Handlers>,
     peer: Hello,
     last_id: u64,
 }
@@ -253,7 +253,7 @@ fn cancel(call: &Call, reason: Error) {
 }
 
 /// Runs a handler until it returns, panics or is cancelled.
-async fn run(method: &str, call: &Call, mut work: Work) -> Result<Vec<u8>> {
+pub async fn run(method: &str, call: &Call, mut work: Work) -> Result<Vec<u8>> {
     let context = &call.context;
     let mut handler = poll_fn(|cx| contain(method, || work.as_mut().poll(cx))?);
     let interruption = async { Err(race(context.cancelled(), expiry(context.deadline())).await) };

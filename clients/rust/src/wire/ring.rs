@@ -187,6 +187,11 @@ impl Ring {
         Ok(Some(header))
     }
 
+    /// Tells the host which request we take, in case we crash.
+    pub fn set_last_id(&self, id: u64) {
+        self.own().last_id.store(id, Relaxed);
+    }
+
     /// Steps over the frame whose body `peek` has returned.
     pub fn consume(&mut self, body: &[u8]) {
         self.head = self.head.wrapping_add(size_in_ring(body.len()) as u64);

@@ -3,6 +3,8 @@
 
 use std::fs::File;
 use std::os::fd::{AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::{io, mem, ptr};
 
@@ -100,6 +102,31 @@ pub fn receive(
         );
     }
     Ok(count)
+}
+
+/// Connects a SOCK_SEQPACKET socket that does not block.
+pub fn connect_packets(path: &Path) -> Option<OwnedFd> {
+    const TYPE: i32 = libc::SOCK_SEQPACKET | libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
+    let mut address = libc::sockaddr_un {
+        sun_family: libc::AF_UNIX as _,
+        sun_path: [0; 108],
+    };
+    let path = path.as_os_str().as_bytes();
+    for (to, &byte) in address
+        .sun_path
+        .get_mut(..=path.len())?
+        .iter_mut()
+        .zip(path)
+    {
+        *to = byte as _;
+    }
+    // SAFETY: nobody else owns the new descriptor, and `address` has the stated size.
+    unsafe {
+        let fd = libc::socket(libc::AF_UNIX, TYPE, 0);
+        let socket = (fd >= 0).then(|| OwnedFd::from_raw_fd(fd))?;
+        let size = size_of_val(&address) as _;
+        (libc::connect(fd, (&raw const address).cast(), size) == 0).then_some(socket)
+    }
 }
 
 /// The number of this thread's CPU plus 1, or 0 if it is unknown.
