@@ -10,16 +10,17 @@ import (
 	"unsafe"
 )
 
-// These are the rules of libcell's wake.c. Only pollMin is longer, as Go is slower.
+// These are the rules of libcell's wake.c. Some times are longer, as Go wakes more slowly.
 const (
-	pollMin    = 10 * time.Microsecond
-	pollMax    = 60 * time.Microsecond
-	waitMax    = 4 * pollMax
-	waryWaits  = 4096
-	missesMax  = 3
-	skipMin    = 16
-	skipMax    = 4096
-	probeEvery = 256
+	pollMin     = 30 * time.Microsecond
+	pollMax     = 60 * time.Microsecond
+	waitMax     = 4 * pollMax
+	crowdedWait = time.Millisecond // somebody else had the CPU
+	waryWaits   = 64
+	missesMax   = 3
+	skipMin     = 16
+	skipMax     = 4096
+	probeEvery  = 256
 
 	pollsPerLook = 64 // at the clock
 )
@@ -74,7 +75,9 @@ func (w *waker) limit(onOneCPU bool) time.Duration {
 			return 0
 		}
 		return pollMax
-	case hasWokenPeer && w.waryLeft == 0, 2*w.average > pollMax:
+	case hasWokenPeer && w.waryLeft == 0:
+		return waitMax
+	case 2*w.average > pollMax:
 		return pollMax
 	case 2*w.average < pollMin:
 		return pollMin
@@ -83,10 +86,13 @@ func (w *waker) limit(onOneCPU bool) time.Duration {
 }
 
 func (w *waker) waited(d time.Duration) {
-	if d > waitMax {
-		d, w.waryLeft = waitMax, waryWaits
+	if d > crowdedWait {
+		w.waryLeft = waryWaits
 	} else if w.waryLeft > 0 {
 		w.waryLeft--
+	}
+	if d > waitMax {
+		d = waitMax
 	}
 	w.average += (d - w.average) / 8
 }
@@ -111,7 +117,11 @@ func (w *waker) miss() {
 // endWait notes that a frame has come.
 func (w *waker) endWait() {
 	if w.waitingSince != 0 {
-		w.waited(monotonic() - w.waitingSince)
+		d := monotonic() - w.waitingSince
+		if d < waitMax {
+			d /= 4 // most of it was the two wake-ups
+		}
+		w.waited(d)
 		w.waitingSince, w.cpu = 0, 0
 	}
 }
