@@ -92,7 +92,7 @@ func (cl *client) isAloneLocked(req *request) bool {
 
 // pollAloneLocked lets such a call read its own answer. That saves two switches of goroutine.
 func (cl *client) pollAloneLocked() {
-	if cl.usesRingLocked() && cl.ring.poll(&cl.mu) {
+	if cl.usesRingLocked() && cl.ring.poll(&cl.mu, false) {
 		cl.turnLocked()
 	}
 	if cl.usesRingLocked() && !cl.ring.sleep(len(cl.queue) > 0) {
@@ -122,13 +122,17 @@ func (cl *client) onBell() (done bool) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for {
+		written := cl.written
 		n := cl.turnLocked()
 		switch {
 		case !cl.usesRingLocked(), cl.peerIsGone && n == 0:
 			return true
+		case cl.written != written:
+			cl.ring.endWait()
+			yield(&cl.mu)
 		case n > 1, n == 1 && len(cl.calls) > 0, cl.peerIsGone:
 			yield(&cl.mu) // the callers may send more
-		case len(cl.calls) > 0 && len(cl.queue) == 0 && cl.ring.poll(&cl.mu):
+		case len(cl.calls) > 0 && cl.ring.poll(&cl.mu, len(cl.queue) > 0):
 		case cl.ring.sleep(len(cl.queue) > 0):
 			return false
 		}

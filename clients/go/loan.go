@@ -155,7 +155,7 @@ func (l *loan) next(isRelief bool) *lentCall {
 			l.recall()
 		case ok:
 			return l.acceptLocked(f)
-		case !isRelief && l.ring.poll(&l.mu):
+		case !isRelief && l.ring.poll(&l.mu, false):
 		case l.isOver.Load() || l.ring.sleep(false):
 			return nil
 		}

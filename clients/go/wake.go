@@ -114,7 +114,7 @@ func (w *waker) miss() {
 	w.skipLeft = w.skip
 }
 
-// endWait notes that a frame has come.
+// endWait notes that a frame or room has come.
 func (w *waker) endWait() {
 	if w.waitingSince != 0 {
 		d := monotonic() - w.waitingSince
@@ -136,9 +136,9 @@ func (r *ring) isOnPeersCPU() bool {
 	return r.peer.cpu.Load() == r.cpu
 }
 
-// poll releases mu and waits for a frame, as long as that pays. It reports whether one
-// has come. sleep must follow in the end.
-func (r *ring) poll(mu *sync.Mutex) (ready bool) {
+// poll releases mu and waits for a frame or for wanted room, as long as that pays. It
+// reports whether one has come. sleep must follow in the end.
+func (r *ring) poll(mu *sync.Mutex, wantsRoom bool) (ready bool) {
 	if r.polling || r.waitingSince != 0 {
 		return false
 	}
@@ -150,9 +150,11 @@ func (r *ring) poll(mu *sync.Mutex) (ready bool) {
 	}
 	r.polling = true
 	r.stayAwake()
-	tail, head := &r.peer.tail, r.head
+	peer, tail, head := r.peer, r.head, r.peerHead
 	mu.Unlock()
-	waited, ready := pollIndex(tail, head, start, limit)
+	waited, ready := pollUntil(start, limit, func() bool {
+		return peer.tail.Load() != tail || wantsRoom && peer.head.Load() != head
+	})
 	mu.Lock()
 	r.polling = false
 	if ready {
@@ -164,10 +166,10 @@ func (r *ring) poll(mu *sync.Mutex) (ready bool) {
 	return ready
 }
 
-func pollIndex(index *atomic.Uint64, old uint64, start, limit time.Duration) (waited time.Duration, moved bool) {
+func pollUntil(start, limit time.Duration, isReady func() bool) (waited time.Duration, ready bool) {
 	for ; waited < limit; waited = monotonic() - start {
 		for i := 0; i < pollsPerLook; i++ {
-			if index.Load() != old {
+			if isReady() {
 				return waited, true
 			}
 		}

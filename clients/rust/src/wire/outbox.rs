@@ -178,6 +178,9 @@ impl Outbox {
             return Ok(());
         };
         let count = ring.write(&state.queue)?;
+        if count > 0 {
+            ring.end_wait();
+        }
         ring.wake_peer();
         if expects_frame {
             ring.expect_frame();

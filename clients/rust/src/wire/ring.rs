@@ -17,12 +17,12 @@ use tokio::io::unix::AsyncFd;
 
 use super::frame::{HEADER_SIZE, Header};
 use super::socket::watch;
-use super::sys::{self, Indices, Mapping, RING_WORDS};
+use super::sys::{self, Indices, Mapping, RING_SIZE};
 use super::wake::Waits;
 use crate::{Error, Result};
 
 const WORD: usize = 8;
-const SIZE: u64 = (RING_WORDS * WORD) as u64;
+const SIZE: u64 = RING_SIZE as u64;
 /// Other tasks run after so many frames, or so many looks at an empty ring.
 pub const FRAMES_PER_TURN: usize = 32;
 const POLLS_PER_TURN: usize = 32;
@@ -43,10 +43,6 @@ fn size_in_ring(length: usize) -> usize {
 
 fn is_aligned(index: u64) -> bool {
     index & (WORD as u64 - 1) == 0
-}
-
-fn word_at(index: u64) -> usize {
-    (index % SIZE) as usize / WORD
 }
 
 /// Clears a flag, and returns whether it was set.
@@ -121,13 +117,8 @@ impl Ring {
                 _ => break,
             }
         }
-        let area = &self.memory.get().areas[self.side];
-        let (mut rest, mut at) = (&frames[..count], word_at(self.tail));
-        while let Some((word, after)) = rest.split_first_chunk() {
-            area[at % RING_WORDS].store(u64::from_ne_bytes(*word), Relaxed);
-            (rest, at) = (after, at + 1);
-        }
         if count > 0 {
+            self.memory.write(self.side, self.tail, &frames[..count]);
             self.tail = self.tail.wrapping_add(count as u64);
             self.own().tail.store(self.tail, SeqCst);
             self.owes_bell = self.peer().sleeping.load(SeqCst) != 0;
@@ -148,13 +139,9 @@ impl Ring {
         let _ = self.peer_bell.write(&1u64.to_ne_bytes());
     }
 
-    fn copy_out(&self, offset: usize, mut to: &mut [u8]) {
-        let area = &self.memory.get().areas[1 - self.side];
-        let mut at = word_at(self.head) + offset / WORD;
-        while let Some((word, after)) = to.split_first_chunk_mut() {
-            *word = area[at % RING_WORDS].load(Relaxed).to_ne_bytes();
-            (to, at) = (after, at + 1);
-        }
+    fn copy_out(&self, offset: usize, to: &mut [u8]) {
+        self.memory
+            .read(1 - self.side, self.head.wrapping_add(offset as u64), to);
     }
 
     fn unread(&self) -> u64 {
@@ -181,9 +168,11 @@ impl Ring {
         if size_in_ring(length) as u64 > self.unread() {
             return Err(broken());
         }
-        body.resize(length.next_multiple_of(WORD), 0);
-        self.copy_out(HEADER_SIZE, body);
+        if body.len() < length {
+            *body = vec![0; length];
+        }
         body.truncate(length);
+        self.copy_out(HEADER_SIZE, body);
         Ok(Some(header))
     }
 
@@ -228,6 +217,11 @@ impl Ring {
             self.stay_awake();
         }
         self.waits.is_polling()
+    }
+
+    /// Room has come, which ends a wait as a frame does.
+    pub fn end_wait(&mut self) {
+        self.waits.end();
     }
 
     /// Polls briefly, if `expect_frame` has said so.

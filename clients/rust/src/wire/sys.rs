@@ -5,11 +5,11 @@ use std::fs::File;
 use std::os::fd::{AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 use std::{io, mem, ptr};
 
-pub const RING_WORDS: usize = 8192;
-const MEMFD_SIZE: usize = 2 * 8 * RING_WORDS + 4096;
+pub const RING_SIZE: usize = 64 << 10;
+const MEMFD_SIZE: usize = 2 * RING_SIZE + 4096;
 const FDS_MAX: usize = 4;
 
 #[repr(C)]
@@ -28,7 +28,7 @@ pub struct Indices {
 /// The layout of THE RING in cell-protocol(7). The peer may write any of it at any time.
 #[repr(C)]
 pub struct Shared {
-    pub areas: [[AtomicU64; RING_WORDS]; 2],
+    areas: [[AtomicU8; RING_SIZE]; 2],
     pub sides: [Indices; 2],
 }
 
@@ -59,6 +59,31 @@ impl Mapping {
     pub fn get(&self) -> &Shared {
         // SAFETY: the memory is aligned and cannot shrink. `Shared` has only atomic integers.
         unsafe { &*self.0.cast() }
+    }
+
+    /// The place of `count` bytes in an area. They may wrap around its end.
+    fn parts(&self, side: usize, index: u64, count: usize) -> [&[AtomicU8]; 2] {
+        let (start, end) = self.get().areas[side].split_at(index as usize % RING_SIZE);
+        let first = count.min(end.len());
+        [&end[..first], &start[..count - first]]
+    }
+
+    pub fn read(&self, side: usize, index: u64, mut to: &mut [u8]) {
+        for part in self.parts(side, index, to.len()) {
+            // SAFETY: `to` has room. A peer that writes meanwhile only changes what we copy.
+            unsafe { ptr::copy_nonoverlapping(part.as_ptr().cast(), to.as_mut_ptr(), part.len()) };
+            to = &mut to[part.len()..];
+        }
+    }
+
+    pub fn write(&mut self, side: usize, index: u64, mut from: &[u8]) {
+        for part in self.parts(side, index, from.len()) {
+            // SAFETY: `from` is long enough, and atomics may change behind a shared reference.
+            unsafe {
+                ptr::copy_nonoverlapping(from.as_ptr(), part.as_ptr() as *mut u8, part.len())
+            };
+            from = &from[part.len()..];
+        }
     }
 }
 
