@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
-from cases_calls import forward
+from cases_calls import TRACE, forward
 from pair import BACKEND, Pair, case, counters, equal
 from processes import cell, instances, kill, until
 from ring import METADATA, OFFERS, TAIL, Ring, accept, connect, greet, listen
@@ -106,6 +106,17 @@ def a_call_outlasts_its_loan(pair: Pair) -> None:
     until(lambda: int(ops(pair.server, "Load").get("inFlight", 0)) == 5)
     pair.increment(gate)
     equal([each.count for each in pair.finish().responses], [5] * 5)
+
+
+@case("a sampled trace", "4 KiB", side="loan")
+def the_host_gets_a_call_that_is_not_plain(pair: Pair, why: str) -> None:
+    _, program = host_and_program(pair)
+    lend(pair, lambda: pair.call("unary", {}))
+    if why == "4 KiB":
+        pair.call("unary", {"padding": bytes(4096)})
+    else:
+        pair.call("unary", {}, trace=TRACE)
+    equal(rings(program), [])
 
 
 @case(side="loan")
