@@ -104,6 +104,8 @@ static struct subject subject_of(struct cell_macro_work *work, const struct macr
 	s.value = cell_macro_plain_type(work, s.type->element);
 	if (s.is_repeated && is_byte(s.value)) {
 		s.what = WHAT_BYTES;
+		s.has_presence = i > 1 && is_named(before - 1, "has_", s.member->name) &&
+				 !macro_is_without(work, MACRO_ABSENT_BYTES);
 	} else if (s.is_repeated && s.value && s.value->kind == MACRO_TYPE_KIND_POINTER &&
 		   is_char(work, s.value->element)) {
 		s.what = WHAT_STRING;
@@ -751,7 +753,12 @@ static void put_member(const struct place *p, const struct subject *s)
 	bool is_nested = s->what == WHAT_STRUCT && is_guarded_below(p->work, s->value, 0);
 	struct place inner = *p;
 
-	if (s->is_repeated) {
+	if (s->what == WHAT_BYTES && s->has_presence &&
+	    cell_macro_find(s->member->attributes, s->member->n_attributes, "validate",
+			    "length")) {
+		cell_piece_put(p->piece, "%sif (%shas_%s) {\n", p->indent, p->at,
+			       s->member->name);
+	} else if (s->is_repeated) {
 		put_guards(p, s, false);
 		if (s->what == WHAT_BYTES || (!is_nested && !has_guards(s)))
 			return;
@@ -771,7 +778,7 @@ static void put_member(const struct place *p, const struct subject *s)
 		return;
 	}
 	inner.indent = cell_macro_printf(p->work, "%s\t", p->indent);
-	put_guards(&inner, s, true);
+	put_guards(&inner, s, s->what != WHAT_BYTES);
 	if (is_nested)
 		put_struct(&inner, s);
 	cell_piece_put(p->piece, "%s}\n", p->indent);

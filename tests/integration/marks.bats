@@ -184,6 +184,14 @@ serve() {
 	run -1 cellc $flags --locked -c shop.c
 }
 
+@test "a lock that checks absent bytes holds, until a build may write it" {
+	cp -r "$CELL_TOP/tests/integration/lock-2-bytes/." .
+	cellc $flags --start --locked -c seal.c
+	run -1 grep -r 'it->has_seal' .cell
+	cellc $flags -c seal.c
+	grep -rq 'it->has_seal' .cell
+}
+
 @test "the rows of a replicated table do not show in a spy of consensus" {
 	consensus_start_alone
 	cat >app.c <<-'C'

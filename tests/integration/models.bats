@@ -21,7 +21,7 @@ stamps() { stat -c '%n %i %y' out/models/*; }
 	python3 -W error -m ast out/models/order.py >/dev/null
 	grep -F '.min(9007199254740993n).max(9223372036854775806n)' out/models/order.ts
 	grep -Fx '  /** So does this: ") *&#47; \x */' out/models/order.ts
-	[ "$(jq -r '.required | join(" ")' out/models/order.schema.json)" = "serial debt mail str seal first list" ]
+	[ "$(jq -r '.required | join(" ")' out/models/order.schema.json)" = "serial debt mail str first list" ]
 	[ "$(jq -r '.fields[0].doc' out/models/order.avsc)" = 'So does this: ") */ \x' ]
 
 	before=$(stamps)

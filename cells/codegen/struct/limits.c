@@ -165,14 +165,14 @@ static const char *string_read(struct model_limits *it, struct model_field *fiel
 }
 
 const char *limits_read(struct model_field *field, const struct cell_macro_member *member,
-			bool is_time)
+			struct cell_macro_work *work)
 {
 	struct model_limits *it = gen_take(sizeof *it);
 	struct span *length = field->is_repeated ? &it->items : &it->bytes;
 	const char *why = NULL;
 
 	field->limits = it;
-	it->is_time = is_time;
+	it->is_time = cell_macro_is_time(work, member->value);
 	it->is_secret = macro_is_secret(member->at);
 	it->is_email = guard_find(member->at, "email");
 	it->items.max = it->characters.max = SPAN_MAX;
@@ -196,8 +196,9 @@ const char *limits_read(struct model_field *field, const struct cell_macro_membe
 		field->is_required |= field->message->fields[i].is_required;
 
 	field->is_required = length->min || (field->is_required && !field->is_repeated);
-	/* validate::length checks bytes even if they are absent. */
-	if (field->has_presence && field->kind != GEN_BYTES)
+	/* In older locks, validate::length checks bytes even if they are absent. */
+	if (field->has_presence &&
+	    (field->kind != GEN_BYTES || !macro_is_without(work, MACRO_ABSENT_BYTES)))
 		field->is_required = false;
 	field->has_presence &= !field->is_required;
 	return why;

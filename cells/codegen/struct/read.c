@@ -112,7 +112,7 @@ static int field_read(struct reader *reader, const struct cell_macro_member *mem
 		if (!field.message)
 			return CELL_INVALID_ARGUMENT;
 	}
-	why = limits_read(&field, member, cell_macro_is_time(reader->work, member->value));
+	why = limits_read(&field, member, reader->work);
 	if (!why && cell_macro_find(at->attributes, at->n_attributes, "cell", "map"))
 		why = map_read(&field);
 	for (size_t i = 0; i < m->n_fields; i++)

@@ -53,7 +53,7 @@ int struct_read(struct model *ret_model, struct cell_macro_work *work,
 
 /* Set `limits` and `is_required` of FIELD. Returns NULL, or why no model can check MEMBER. */
 const char *limits_read(struct model_field *field, const struct cell_macro_member *member,
-			bool is_time);
+			struct cell_macro_work *work);
 
 /* A pattern for the decimal integers, or for the base64 texts, that pass LIMITS. */
 const char *pattern_integer(const struct model_limits *limits);

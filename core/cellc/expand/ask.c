@@ -192,6 +192,8 @@ static bool turn_marks_off(const struct work *w, struct item *item)
 	for (size_t i = 0; i < request->n_features_off; i++)
 		*must_add(w->arena, off, n) = request->features_off[i];
 	change = strings_have(off, n, MACRO_QUIET_KEYS) ? MACRO_MARKS : MACRO_QUIET_KEYS;
+	if (!strings_have(off, n, MACRO_ABSENT_BYTES))
+		change = MACRO_ABSENT_BYTES;
 	*must_add(w->arena, off, n) = change;
 	request->features_off = off;
 	request->n_features_off = n;

@@ -82,7 +82,7 @@ def pairs(key: Draw, value: Draw) -> Draw:
 
 ITEM = {"name": "tea", "size": "LARGE"}
 LEAST: dict[str, Any] = {"serial": str(2**53 + 1), "debt": -100, "mail": "a@b.c", "str": "abc"}
-LEAST |= {"seal": "AAA", "first": ITEM, "list": [ITEM]}
+LEAST |= {"first": ITEM, "list": [ITEM]}
 FIELDS: dict[str, Draw] = {
     **dict.fromkeys(["orderId", "balance", "serial", "debt", "code"], wide),
     **dict.fromkeys(["share", "weight", "price"], real),

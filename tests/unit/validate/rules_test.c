@@ -96,6 +96,7 @@ static const char guarded[] =
 	"	[[validate::one_of(1, 2, -3)]] int64_t number;\n"
 	"	size_t n_tags; [[validate::length(1, 2), validate::one_of(\"x\", \"y\")]] const char *const *tags;\n"
 	"	size_t n_data; [[validate::length(1)]] const uint8_t *data;\n"
+	"	bool has_seal; size_t n_seal; [[validate::length(2)]] const uint8_t *seal;\n"
 	"	struct inner inner;\n"
 	"	const struct inner *maybe;\n"
 	"	size_t n_inners; const struct inner *inners;\n"
@@ -153,6 +154,9 @@ static const struct passing {
 	{ "it.n_tags = 3", "tags: 3 items, not 1 to 2" },
 	{ "it.tags = tags + 1, it.n_tags = 2", "tags: 'z' is not one of those that may be" },
 	{ "it.n_data = 0", "data: 0 bytes, at least 1" },
+	{ "it.n_seal = 1", NULL },
+	{ "it.has_seal = true", "seal: 0 bytes, at least 2" },
+	{ "it.has_seal = true, it.n_seal = 2", NULL },
 	{ "it.inner.digit = 10", "digit: 10 is not within 1 and 9" },
 	{ "it.maybe = &good", NULL },
 	{ "it.maybe = &bad", "digit: 0 is not within 1 and 9" },

@@ -60,7 +60,8 @@ bool macro_is_without_marks(const struct cell_macro_work *work);
 
 /* The same for later changes of generated text. cellc turns them off one by one, newest
  * first. */
-#define MACRO_QUIET_KEYS "cellc:quiet-keys"
+#define MACRO_ABSENT_BYTES "cellc:absent-bytes"
+#define MACRO_QUIET_KEYS   "cellc:quiet-keys"
 bool macro_is_without(const struct cell_macro_work *work, const char *change);
 
 /* The namespace of the guards. Its attributes stay when its feature is off. */
