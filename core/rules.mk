@@ -80,9 +80,10 @@ $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(LIBCELL_TWIN),$(BAS
 $(eval $(call generate,outline,core/cell-host))
 GENERATED_HEADERS += $(O)/gen/outline.cell.h
 HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cell-host/*.c))) $(O)/obj/gen/outline.cell.o
+include core/cell-host/assist/rules.mk
 HOST_LIB := $(O)/lib/libcellhost.a
 $(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))
-$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/cell-host/main.o,$(HOST_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
+$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/cell-host/main.o,$(HOST_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 PROGRAMS += $(O)/bin/cell-host
 
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----

@@ -78,6 +78,7 @@ below() {
 	cells/http | cells/stream) echo core/libcell-json ;;
 	core/libcell | core/libcellstore | cells/*) ;;
 	core/machine | core/provider | core/table-client) echo core/libcell ;;
+	core/cell-host) echo core/libcell core/machine core/table-client ;;
 	core/linked) echo core/libcell core/table-client ;;
 	core/launch) echo core/libcell core/machine core/cellcore ;;
 	core/cell) echo core/libcell core/machine core/libcell-json ;;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
@@ -18,6 +19,12 @@ int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
 		       "%s/connect.sock", path);
 	(void)snprintf(folder->loan_socket, sizeof folder->loan_socket, "%s/loans.sock",
 		       path);
+	(void)stpcpy(stpcpy(folder->assist, path), "/assist");
+	(void)stpcpy(stpcpy(folder->assist_cells, path), "/assist/cells");
+	(void)stpcpy(stpcpy(folder->assist_socket, path), "/assist/cells/host.sock");
+	if (mkdir(folder->assist, 0700) < 0 || mkdir(folder->assist_cells, 0700) < 0)
+		return cell_fail(err, -errno, "creating %s: %s", folder->assist_cells,
+				 strerror(errno));
 	return 0;
 }
 
@@ -28,6 +35,9 @@ void socket_folder_close(struct socket_folder *folder)
 	(void)unlink(folder->host_socket);
 	(void)unlink(folder->connect_socket);
 	(void)unlink(folder->loan_socket);
+	(void)unlink(folder->assist_socket);
+	(void)rmdir(folder->assist_cells);
+	(void)rmdir(folder->assist);
 	(void)rmdir(folder->path);
 	folder->path[0] = '\0';
 }

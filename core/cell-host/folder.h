@@ -13,6 +13,10 @@ struct socket_folder {
 	char host_socket[sizeof FOLDER_TEMPLATE "/host.sock"];
 	char connect_socket[sizeof FOLDER_TEMPLATE "/connect.sock"];
 	char loan_socket[sizeof FOLDER_TEMPLATE "/loans.sock"];
+	/* A second run directory, whose only cell is the host. */
+	char assist[sizeof FOLDER_TEMPLATE "/assist"];
+	char assist_cells[sizeof FOLDER_TEMPLATE "/assist/cells"];
+	char assist_socket[sizeof FOLDER_TEMPLATE "/assist/cells/host.sock"];
 };
 
 /* Create the folder, and name the sockets. Returns 0 or -errno. */

@@ -128,7 +128,7 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	if (r == 0 && !describe_is_wanted())
 		r = runtime_control(host->rt, call, UINT64_MAX, &control);
 	if (r == 0)
-		r = open_sockets(host, err);
+		r = open_sockets(host, err) ?: assist_open(host);
 	if (r == 0)
 		r = output_open(&host->output, host->rt, &output, err);
 	return r < 0 ? r : child_start(&host->child, argv, output, err);
@@ -230,5 +230,6 @@ void host_deinit(struct host *host)
 	output_close(&host->output);
 	watcher_close(host->rt, &host->listener);
 	watcher_close(host->rt, &host->signals);
+	assist_close(host);
 	socket_folder_close(&host->folder);
 }

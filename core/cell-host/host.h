@@ -4,6 +4,7 @@
 #pragma once
 
 #include "admission.h"
+#include "assist/assist.h"
 #include "child.h"
 #include "folder.h"
 #include "loan.h"
@@ -17,6 +18,7 @@ struct host {
 	struct runtime *rt;
 	struct socket_folder folder;
 	struct child child;
+	struct assist *assist;
 	struct output output;
 	struct users users;
 	struct relays relays;

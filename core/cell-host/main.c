@@ -50,7 +50,7 @@ static int run(char *const *argv)
 	if (r == 0)
 		r = host_register(&host);
 	if (r == 0)
-		r = cell_loop_run(call);
+		r = cell_loop_run(call) ?: assist_describe(&host);
 	status = ending_run(&host, r);
 	host_deinit(&host);
 	cell_close(call);

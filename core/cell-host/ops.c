@@ -45,6 +45,14 @@ int ops_ask_schema(struct host *host, struct ops_schema_report *ret_report)
 	return ask(host, host->call, OPS "Schema", &nothing, ret_report);
 }
 
+bool ops_is_silent(struct host *host, struct cell_call *call)
+{
+	struct ops_ping_message message = { 0 };
+
+	return host->is_registered && host->program &&
+	       ask(host, call, OPS "Ping", &message, &message) == CELL_DEADLINE_EXCEEDED;
+}
+
 /* Any answer, also an error, tells cellcore that the cell is alive. So there is no deadline.
  */
 static int pulse(struct cell_call *call, void *self)

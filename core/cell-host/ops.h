@@ -3,6 +3,9 @@
  */
 #pragma once
 
+#include <stdbool.h>
+
+struct cell_call;
 struct host;
 struct ops_schema_report;
 
@@ -11,3 +14,6 @@ int ops_ask_schema(struct host *host, struct ops_schema_report *ret_report);
 
 /* From now on Ping, Health, SetLogLevel and Pulse ask the program, and a drain tells it. */
 void ops_take_over(struct host *host);
+
+/* Whether the program serves, but answers no ping until CALL's deadline. */
+bool ops_is_silent(struct host *host, struct cell_call *call);

@@ -183,7 +183,7 @@ int connection_new(struct connection **ret_conn, struct runtime *rt, struct carr
 		r = send_hello(conn, err);
 	if (r < 0) {
 		connection_break(conn, r, "no hello could be sent");
-		if (role != CONNECTION_SERVER) /* that one the runtime held, and let go */
+		if (!role_serves(role)) /* that one the runtime held, and let go */
 			connection_unref(conn);
 		return r;
 	}
@@ -331,8 +331,7 @@ static inline bool is_for_client(const struct connection *conn, const struct fra
 	case FRAME_ONE_WAY:
 	case FRAME_CANCEL:
 		return false;
-	default:
-		return conn->role != CONNECTION_SERVER;
+	default: return !role_serves(conn->role);
 	}
 }
 
@@ -350,7 +349,7 @@ static int take_frame(struct connection *conn, const struct frame *frame, const 
 	if (__builtin_expect(!conn->has_hello || frame->kind == FRAME_HELLO, 0))
 		return hello(conn, frame, body, err);
 	for_client = is_for_client(conn, frame);
-	if ((for_client && conn->role == CONNECTION_SERVER) ||
+	if ((for_client && role_serves(conn->role)) ||
 	    (!for_client && conn->role == CONNECTION_CLIENT))
 		return cell_fail(err, -EPROTO, "%s from the wrong side",
 				 frame_kind_name(frame->kind));
@@ -386,7 +385,7 @@ static bool is_choked(const struct connection *conn)
 {
 	if (CELL_LIKELY(!conn->pauses && !conn->n_outgoing))
 		return false;
-	return conn->role == CONNECTION_SERVER &&
+	return role_serves(conn->role) &&
 	       (conn->pauses || conn->n_outgoing >= CONNECTION_OUTGOING_MAX ||
 		conn->outgoing_bytes >= CONNECTION_OUTGOING_BYTES_MAX);
 }

@@ -19,7 +19,22 @@
 #include <cell/internal/list.h>
 #include <cell/message.h>
 
-enum connection_role { CONNECTION_CLIENT, CONNECTION_SERVER, CONNECTION_CONTROL };
+enum connection_role {
+	CONNECTION_CLIENT,
+	CONNECTION_SERVER,
+	CONNECTION_CONTROL,
+	/*
+	 * cell-host serves its own program. That is no client: no drain or tap sees it. It
+	 * gets only the control methods of its channels.
+	 */
+	CONNECTION_INNER
+};
+
+/* Whether only the other side makes calls. The runtime holds such a connection. */
+static inline bool role_serves(enum connection_role role)
+{
+	return role & 1; /* CONNECTION_SERVER and CONNECTION_INNER */
+}
 
 /* Reasons for not reading from a client. */
 enum connection_pause {

@@ -381,7 +381,7 @@ void runtime_connection_closed(struct runtime *rt, struct connection *conn)
 		return;
 	}
 	runtime_say_closed(rt, conn->id);
-	if (conn->role == CONNECTION_SERVER)
+	if (role_serves(conn->role))
 		connection_unref(conn); /* the runtime held it since the introduction */
 	if (conn->is_left)
 		connection_unref(conn);

@@ -613,7 +613,7 @@ static void break_servers(struct runtime *rt)
 		struct connection *conn = list_entry(at, struct connection, all);
 
 		at = at->next;
-		if (conn->role == CONNECTION_SERVER)
+		if (role_serves(conn->role))
 			connection_break(conn, CELL_CANCELLED, "the program closed it");
 	}
 }

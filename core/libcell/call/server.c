@@ -523,7 +523,7 @@ static struct served *begin_request(struct connection *conn, const struct frame 
 	if (!entry || entry->method->hash != frame->code ||
 	    entry->method->channel != frame->channel)
 		entry = conn->last_method = server_find(conn->rt, frame->channel, frame->code);
-	if (entry && entry->is_control != (conn->role == CONNECTION_CONTROL))
+	if (entry && entry->is_control != (conn->role >= CONNECTION_CONTROL))
 		entry = NULL;
 	code = why_refused(conn, frame, entry, &why);
 	served = code ? NULL : served_new(conn, frame);

@@ -11,6 +11,8 @@
  * space, and the encoded table.v1.Table in hex. cellc writes it, and `cell deploy` reads it.
  */
 #define ELF_SECTION_TABLES "cell_tables"
+/* cell-host has the same strings in this field of what `cell-sandbox --describe` writes. */
+#define DESCRIBED_TABLES 1000
 
 /* Bytes of a file, and its byte order. */
 struct elf_view {

@@ -1,0 +1,18 @@
+/*
+ * What the host does for its program: tables, locks, validation, topics, jobs and telemetry.
+ * The program sends the steps of assist.proto, and the host runs them with libcell. So a
+ * language needs only a thin helper.
+ */
+#pragma once
+
+struct assist;
+struct host;
+
+/* Listen in the host's folder, before the program starts. Returns 0 or -errno. */
+int assist_open(struct host *host);
+
+/* Add the program's tables to what describe_write() has written. Returns 0 or -errno. */
+int assist_describe(struct host *host);
+
+/* Stop listening. cell_close() frees the rest. Accepts a host that never listened. */
+void assist_close(struct host *host);

@@ -1,0 +1,178 @@
+/* The steps that tell another cell something: stream, jobs or telemetry. */
+#include "inside.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/raw.h>
+#include <cell/internal/uuid.h>
+#include <cell/outbox.h>
+
+/* As the cell stream has them. A transaction must hear of them before its commit. */
+#define VALUE_MAX ((size_t)1 << 20)
+#define KEY_MAX   1024
+#define USER_MAX  256
+
+/* Telemetry loses records rather than memory. */
+#define RECORD_WITHIN_MS 1000
+#define RECORD_PAUSE_NS  UINT64_C(1000000000)
+
+static struct cell_ref stream = { .cell = "stream" }, jobs = { .cell = "jobs" },
+		       telemetry = { .cell = "telemetry" };
+
+static struct cell_method method_of(const char *name, const struct cell_message_type *in)
+{
+	return (struct cell_method){ .name = strchr(name, '/') + 1,
+				     .full_name = name,
+				     .hash = cell_method_hash(name),
+				     .in = in,
+				     .out = &cell_raw_type };
+}
+
+/* ---- topics and jobs ---- */
+
+/* The cell checks that the type fits the topic. */
+static int topic_declare(const struct step *step)
+{
+	struct cell_method method =
+		method_of("cell.stream.v1.Stream/Declare", &excerpt_topic_type);
+	const struct cell_bytes set = step->type->all->set;
+	const struct excerpt_topic topic = { step->in->name, step->type->name, set.len,
+					     set.at };
+	struct assist *assist = step->assist;
+	struct known_topic *known;
+	const char *name;
+	int r;
+
+	for (size_t i = 0; i < assist->n_topics; i++)
+		if (assist->topics[i].type == step->type &&
+		    strcmp(assist->topics[i].name, topic.name) == 0)
+			return 0;
+	method.flags = CELL_METHOD_IDEMPOTENT;
+	r = cell_invoke(step->call, &stream, &method, &topic, &(struct cell_raw){ 0 });
+	name = r < 0 ? NULL : cell_arena_strdup(&assist->arena, topic.name);
+	known = name ? array_push(&assist->arena, assist->topics, assist->n_topics) : NULL;
+	if (known)
+		*known = (struct known_topic){ name, step->type };
+	return r;
+}
+
+int step_publish(const struct step *step)
+{
+	const struct cell_method method =
+		method_of("cell.stream.v1.Stream/Publish", &excerpt_letters_type);
+	const struct assist_step *in = step->in;
+	char id[2 * UUID_BYTES + 1];
+	uint8_t uuid[UUID_BYTES];
+	struct excerpt_letters_letter letter = {
+		.topic = in->name,
+		.key = in->text,
+		.n_value = in->n_body,
+		.value = in->body,
+		.type = step->type->name,
+		.user = in->n_values && strlen(in->values->text) <= USER_MAX
+				? in->values->text
+				: "",
+		.n_trace = in->n_trace,
+		.trace = in->trace,
+	};
+	const struct excerpt_letters letters = { &letter };
+	int r;
+
+	if (in->n_body > VALUE_MAX || strlen(in->text) > KEY_MAX)
+		return cell_refuse(
+			step->call, CELL_INVALID_ARGUMENT,
+			"topic %s: a message has at most 1 MiB, and its key %d bytes",
+			in->name, KEY_MAX);
+	r = topic_declare(step);
+	if (r < 0)
+		return r;
+	if (!cell_txn_depth(step->call))
+		return cell_invoke(step->call, &stream, &method, &letters,
+				   &(struct cell_raw){ 0 });
+	uuid_make(uuid);
+	letter.id = sodium_bin2hex(id, sizeof id, uuid, sizeof uuid);
+	return cell_after_commit_joined(step->call, &stream, &method, &letters);
+}
+
+int step_start_job(const struct step *step)
+{
+	const struct cell_method method =
+		method_of("cell.jobs.v1.Jobs/Start", &excerpt_order_type);
+	const struct assist_step *in = step->in;
+	struct cell_call *call = step->call;
+	const struct excerpt_order order = {
+		.job = cell_arena_printf(cell_arena(call), "%s/%s", cell_own_name(call),
+					 in->name),
+		.id = in->text,
+		.n_input = in->n_body,
+		.input = in->body,
+		.delay_us = in->number > 0 ? (uint64_t)in->number : 0,
+	};
+
+	if (!order.job)
+		return no_memory(cell_error_slot(call), "the job %s", in->name);
+	return cell_invoke(cell_txn_depth(call) ? cell_after_commit(call) : call, &jobs,
+			   &method, &order, &(struct cell_raw){ 0 });
+}
+
+/* ---- telemetry ---- */
+
+/* The program does not wait for this, so the log tells of the first loss. */
+static int record(const struct step *step, struct excerpt_records records)
+{
+	const struct cell_method method =
+		method_of("cell.telemetry.v1.Telemetry/Record", &excerpt_records_type);
+	struct assist *assist = step->assist;
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	if (cell_now_ns() < assist->quiet_until_ns) {
+		assist->n_dropped++;
+		return 0;
+	}
+	records.dropped = assist->n_dropped;
+	assist->n_dropped = 0;
+	cell_call_set_trace(step->call, NULL);
+	if (cell_post(cell_within_ms(step->call, RECORD_WITHIN_MS), &telemetry, &method,
+		      &records) == 0)
+		return 0;
+	if (!assist->quiet_until_ns)
+		cell_log(CELL_LOG_WARN, "host", "telemetry_lost", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, cell_error(step->call)->text));
+	assist->n_dropped += records.dropped + 1;
+	assist->quiet_until_ns = cell_now_ns() + RECORD_PAUSE_NS;
+	return 0;
+}
+
+int step_span(const struct step *step)
+{
+	const struct assist_step *in = step->in;
+	struct excerpt_records_span span;
+
+	if (in->n_trace != TRACE_BYTES || in->n_values != 1)
+		return cell_refuse(step->call, CELL_INVALID_ARGUMENT,
+				   "the span %s needs a trace and a start", in->name);
+	span = (struct excerpt_records_span){
+		.n_trace_id = 16,
+		.trace_id = in->trace,
+		.n_span_id = 8,
+		.span_id = in->trace + 16,
+		.n_parent_id = in->n_body,
+		.parent_id = in->body,
+		.name = in->name,
+		.start_ns = (uint64_t)in->values->time_us * 1000,
+		.duration_ns = (uint64_t)in->number,
+		.status = in->status,
+	};
+	return record(step, (struct excerpt_records){ .span = &span });
+}
+
+int step_sample(const struct step *step)
+{
+	const struct assist_step *in = step->in;
+	struct excerpt_records_sample sample = { in->name, in->op == ASSIST_OP_OBSERVE, 0 };
+
+	if (in->n_values != 1)
+		return cell_refuse(step->call, CELL_INVALID_ARGUMENT,
+				   "a sample needs one value");
+	sample.value = in->values->real;
+	return record(step, (struct excerpt_records){ .sample = &sample });
+}
