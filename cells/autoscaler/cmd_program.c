@@ -3,6 +3,7 @@
 
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/part.h>
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
@@ -88,6 +89,8 @@ static bool declares_at(const struct cell_manifest *manifest, const char *databa
 	return cell_channels_has(&channels, CELL_CHANNEL_MACRO);
 }
 
+static void hosted_tables_read(struct command *command, struct program *program);
+
 int program_read(struct command *command, const struct registry_bundle *bundle,
 		 struct program *ret_program)
 {
@@ -110,6 +113,8 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 		program.may_have_tables =
 			declares_at(manifest, "celldb") || declares_at(manifest, "postgres");
 		err = sections_read(command, manifest->program, &program);
+	} else if (declares_at(manifest, "celldb") || declares_at(manifest, "postgres")) {
+		hosted_tables_read(command, &program);
 	}
 	if (!err)
 		*ret_program = program;
@@ -217,8 +222,8 @@ static const char *last_line(struct command *command, int fd)
 	return line ? line + 1 : text;
 }
 
-int program_describe(struct command *command, const struct program *program,
-		     struct ops_schema_report *ret_schema, struct cell_error *why)
+static int description_read(struct command *command, const struct program *program,
+			    struct cell_bytes *ret_bytes, struct cell_error *why)
 {
 	cell_cleanup(fd_close) int output = memfd_create("output", MFD_CLOEXEC);
 	cell_cleanup(fd_close) int schema = memfd_create("schema", MFD_CLOEXEC);
@@ -238,6 +243,36 @@ int program_describe(struct command *command, const struct program *program,
 	bytes = command_alloc(command, (size_t)len);
 	if (pread(schema, bytes, (size_t)len, 0) != len)
 		return cell_fail(why, -EIO, "cannot read its schema");
-	return message_decode(cell_arena(command_call(command)), &ops_schema_report_type,
-			      (struct cell_bytes){ (size_t)len, bytes }, ret_schema, why);
+	*ret_bytes = (struct cell_bytes){ (size_t)len, bytes };
+	return 0;
+}
+
+int program_describe(struct command *command, const struct program *program,
+		     struct ops_schema_report *ret_schema, struct cell_error *why)
+{
+	struct cell_bytes bytes = { 0 };
+
+	return description_read(command, program, &bytes, why)
+		       ?: message_decode(cell_arena(command_call(command)),
+					 &ops_schema_report_type, bytes, ret_schema, why);
+}
+
+/* A program in another language has no sections, so its host lists the tables. */
+static void hosted_tables_read(struct command *command, struct program *program)
+{
+	struct cell_bytes bytes = { 0 };
+	struct cell_error why;
+	struct part part;
+	size_t n = 0;
+
+	if (description_read(command, program, &bytes, &why) < 0) {
+		command_note(command, "warning: the program's tables are not known: %s",
+			     why.text);
+		return;
+	}
+	program->tables = command_alloc(command, (bytes.len / 2 + 1) * sizeof(char *));
+	for (const uint8_t *at = bytes.at; part_next(&at, bytes.at + bytes.len, &part);)
+		if (part.field == DESCRIBED_TABLES)
+			program->tables[n++] =
+				text_new(command, "%.*s", (int)part_len(&part), part.at);
 }
