@@ -6,7 +6,7 @@ HOSTED_LANGUAGES := $(filter-out c,$(LANGUAGES))
 
 CONFORMANCE_PROTO := tests/clients/proto/conformance.proto
 AWKWARD_PROTO := tests/clients/proto/awkward/awkward.proto
-LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard proto/*.proto)
+LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) tests/clients/proto/depot.proto $(wildcard proto/*.proto)
 
 GENERATOR := $(O)/bin/cell-generate
 GENERATE := $(GENERATOR) -I proto
@@ -23,7 +23,7 @@ CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) tests
 
 # client_builds,TESTS: the targets that these tests need
 client_builds = $(if $(findstring conformance@,$(1)),clients-c) \
-	$(if $(filter tests/clients/context.bats,$(1)),clients-c clients-go clients-python) \
+	$(if $(filter tests/clients/context.bats tests/clients/hosted/%,$(1)),clients-c clients-go clients-python) \
 	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
 
 check-packages: all

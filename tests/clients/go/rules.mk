@@ -2,7 +2,7 @@
 
 GO := CGO_ENABLED=0 GOWORK=off go
 GO_OUT := $(CLIENTS_OUT)/go
-GO_RUNTIME := $(wildcard clients/go/*.go clients/go/go.*)
+GO_RUNTIME := $(wildcard clients/go/*.go clients/go/host/*.go clients/go/go.*)
 GO_TEST_SOURCES := $(shell find tests/clients/go -name '*.go' -o -name 'go.*' -o -name '*.cell')
 
 # go_module,FROM,TO: copy a module, and link the runtime into it
@@ -10,10 +10,11 @@ go_module = rm -rf $(2) && mkdir -p $(2) && cp -R $(1)/. $(2) && ln -s $(CURDIR)
 
 clients-go: $(GO_OUT)/built
 
-$(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto
+$(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto tests/clients/proto/depot.proto
 	$(call say,GO,$(@D))$(call go_module,tests/clients/go,$(@D)/src)
 	@$(GENERATE) -q proto/greeter.proto --language go --output $(@D)/src/gen/greeter
 	@$(GENERATE) -q $(CONFORMANCE_PROTO) --language go --output $(@D)/src/gen/conformance
+	@$(GENERATE) -q tests/clients/proto/depot.proto --language go --output $(@D)/src/gen/depot
 	@cd $(@D)/src && $(GO) build -buildvcs=false -o .. ./cmd/... && cp *.cell ..
 	@cd $(@D)/src && $(GO) test -c -vet=off -o ../unit cell.internal/cell
 	@touch $@

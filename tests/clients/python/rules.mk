@@ -6,7 +6,7 @@ PY_OUT := $(CLIENTS_OUT)/python
 PY_RUNTIME := $(wildcard clients/python/src/cell/*.py)
 PY_PROGRAMS := $(wildcard $(PY_DIR)/*.py)
 PY_COPIES := $(patsubst $(PY_DIR)/%,$(PY_OUT)/%,$(wildcard $(PY_DIR)/*.cell) $(PY_DIR)/client $(PY_DIR)/client-async)
-PY_PROTOS := proto/greeter.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard clients/python/tests/*.proto)
+PY_PROTOS := proto/greeter.proto tests/clients/proto/depot.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard clients/python/tests/*.proto)
 
 # py_generate,PROTOS,FOLDER: write one module for each schema
 py_generate = for proto in $(1); do \

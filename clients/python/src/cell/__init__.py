@@ -29,6 +29,7 @@ from ._errors import (
     UnknownError,
 )
 from ._handler import ServerInterceptor
+from ._hosted import check_locks, count, leader, mutex, observe, publish, span, start_job, validate
 from ._interceptors import ClientInterceptor, OutgoingCall, StreamListener
 from ._metadata import Caller, Metadata, ReplyMetadata, Trace
 from ._method import Method, Service, Servicer
@@ -36,6 +37,8 @@ from ._ops import set_health
 from ._schema import Schema
 from ._scope import CancelScope
 from ._server import serve, serve_async
+from ._tables import Range, Table, atomic, query
+from ._work import work
 
 __all__ = [
     "AbortedError",
@@ -63,6 +66,7 @@ __all__ = [
     "OutOfRangeError",
     "OutgoingCall",
     "PermissionDeniedError",
+    "Range",
     "RepeatedMessage",
     "RepeatedScalar",
     "ReplyMetadata",
@@ -76,14 +80,27 @@ __all__ = [
     "Stream",
     "StreamListener",
     "Submessage",
+    "Table",
     "Trace",
     "UnauthenticatedError",
     "UnavailableError",
     "UnimplementedError",
     "UnknownError",
+    "atomic",
+    "check_locks",
+    "count",
+    "leader",
+    "mutex",
+    "observe",
+    "publish",
+    "query",
     "serve",
     "serve_async",
     "set_health",
+    "span",
+    "start_job",
+    "validate",
+    "work",
 ]
 
 # Tracebacks and pickles use the public names.

@@ -27,6 +27,7 @@ from ._loop import Timer
 from ._method import Servicer, services_of
 from ._ops import configure_logging, ops_handlers
 from ._server_connection import ServerCall, ServerConnection
+from ._tables import declare, undeclared
 from ._wire import OPS_CHANNEL, Header
 from ._workers import Workers, default_max_threads
 
@@ -64,6 +65,8 @@ async def serve_async(
         raise TypeError("serve() needs at least one servicer")
     if max_threads is not None and max_threads < 1:
         raise ValueError(f"max_threads: expected 1 or more, got {max_threads}")
+    if undeclared:
+        await asyncio.to_thread(declare)
     await _Server(servicers, max_threads or default_max_threads(), interceptors).run()
 
 

@@ -1,0 +1,50 @@
+# The cell of ../proto/depot.proto, in the folder $dir/depot.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/consensus"
+
+export CELL_TELEMETRY_HTTP=off
+
+# depot_write LANGUAGE [ARGUMENT]: its program and its manifest
+depot_write() {
+	local file=depot program=depot
+	[ "$1" = go ] || file=app program='/usr/bin/python3 app/depot_server.py'
+	mkdir -p "$dir/depot"
+	[ -e "$dir/depot/$file" ] || cp -Rp "$CELL_BUILD/tests/clients/$1/$file" "$dir/depot"
+	cat >"$dir/depot/depot.cell" <<-END
+		[cell]
+		language = $1
+		exec = $program ${2:-}
+		ready-timeout = 60s
+		[sandbox]
+		files = $file
+		env = LEASE=${LEASE:-60}
+		[uses]
+		celldb = app macro
+		postgres = app macro
+		coord = app
+		stream = app
+		jobs = app
+		telemetry = app
+	END
+}
+
+depot_run() {
+	depot_write "$@"
+	cell -q run "$dir/depot"
+}
+
+# depot_change SED-SCRIPT: the depot in Python, with that change to its schema
+depot_change() {
+	depot_write python
+	sed "$1" "$CELL_TOP/tests/clients/proto/depot.proto" >"$dir/depot.proto"
+	rm -f "$dir"/depot/app/__pycache__/depot.*
+	cell generate -q "$dir/depot.proto" -l python -o "$dir/depot/app/depot.py"
+}
+
+play() { cell call depot play "{\"text\": \"$1\"}" | jq -r .text; }
+shelves() { cell db scan shelf --json | jq -r .name | xargs; }
+
+# plays SCENE LINE...: it says these lines
+plays() { diff <(printf '%s\n' "${@:2}") <(play "$1"); }
+plays_rows() { plays rows 6 'b ab aa' 'ab aa' 2 'aa ab|b' 2=6 -1=5; }
