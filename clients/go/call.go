@@ -51,6 +51,8 @@ type call struct {
 	handler *Handler // set until the request is complete
 	cancel  context.CancelFunc
 	headed  bool // the headers have left
+
+	streamed atomic.Uint64 // see Streamed; it needs no lock
 }
 
 func (t *transport) newCall(ctx context.Context, channel uint8, shape shape) *call {

@@ -128,6 +128,7 @@ func (s *servedStream[In, Out]) RecvMsg() (proto.Message, error) {
 	body, err := s.next()
 	switch err {
 	case nil:
+		s.call.streamed.Add(1)
 		return decode[In](body, InvalidArgument)
 	case io.EOF:
 		return nil, err
@@ -160,7 +161,17 @@ func (s *servedStream[In, Out]) SendMsg(m proto.Message) error {
 	if err := s.call.sendItem(body); err != nil {
 		return toError(err)
 	}
+	s.call.streamed.Add(1)
 	return nil
+}
+
+// Streamed returns how many messages the handler of ctx has received from its stream or
+// sent to it. Code that repeats a function can tell from it whether that is safe.
+func Streamed(ctx context.Context) uint64 {
+	if c, ok := ctx.Value(servedCall).(*call); ok {
+		return c.streamed.Load()
+	}
+	return 0
 }
 
 type receiver[In proto.Message] struct{ s Stream }

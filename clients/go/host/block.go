@@ -129,9 +129,16 @@ func (b *block) call(ctx context.Context, f func(context.Context) error) (again 
 }
 
 // Atomic makes all that f does with its context one transaction, which commits if f
-// returns nil. It runs f again if that loses a race.
+// returns nil. It runs f again if that loses a race. If the handler has used its stream
+// meanwhile, it fails with Aborted instead.
 func Atomic(ctx context.Context, f func(context.Context) error) error {
+	hasRun, streamed := false, uint64(0)
 	return step{op: opAtomic}.around(ctx, func(ctx context.Context) error {
+		if !hasRun {
+			hasRun, streamed = true, cell.Streamed(ctx)
+		} else if cell.Streamed(ctx) != streamed {
+			return cell.Errorf(cell.Aborted, "the transaction lost a race, and cannot run again: it used a stream")
+		}
 		if err := f(ctx); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ from ._errors import Error, InternalError, InvalidArgumentError
 from ._host import Host
 from ._loop import changed
 from ._method import AnyMethod
-from ._scope import current_scope
+from ._scope import current_scope, requests_taken
 from ._server_connection import ServerCall
 
 # A stream that never waits lets other tasks run after so many items.
@@ -152,6 +152,7 @@ class Invocation:
             self._wait(self._call.is_readable)
             if (item := self._host.take(self._call)) is None:
                 return
+            requests_taken.set(requests_taken.get() + 1)
             yield self._decode(item)
 
     async def _requests_async(self) -> AsyncIterator[object]:

@@ -7,6 +7,9 @@ from contextvars import ContextVar, Token
 from ._errors import CancelledError, Error
 from ._metadata import Trace
 
+# How many requests this thread has taken from its handler's stream.
+requests_taken = ContextVar("cell.requests_taken", default=0)
+
 current_scope: ContextVar["CancelScope | None"] = ContextVar("cell.scope", default=None)
 
 

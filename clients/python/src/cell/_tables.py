@@ -10,7 +10,9 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Generic, ParamSpec, TypeVar
 
 from ._assist import Op, cancellation, enter, run, run_alone, type_of
+from ._errors import AbortedError
 from ._method import MessageT
+from ._scope import requests_taken
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -164,9 +166,14 @@ def atomic(function: Callable[P, T]) -> Callable[P, T]:
 
     @functools.wraps(function)
     def transaction(*args: P.args, **kwargs: P.kwargs) -> T:
+        taken = requests_taken.get()
         with enter(Op.ATOMIC) as block:
             while True:
                 try:
+                    if requests_taken.get() != taken:
+                        raise AbortedError(
+                            "the transaction lost a race, and cannot run again: it used a stream"
+                        )
                     result = function(*args, **kwargs)
                     if reason := cancellation():
                         raise copy.copy(reason)

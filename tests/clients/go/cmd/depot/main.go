@@ -242,6 +242,8 @@ func main() {
 	switch ctx := context.Background(); strings.Join(os.Args[1:], " ") {
 	case "work":
 		err = host.Work(ctx, work)
+	case "mistakes":
+		err = serveMistakes(ctx)
 	case "once":
 		err = host.Work(ctx, closeDown)
 	default:

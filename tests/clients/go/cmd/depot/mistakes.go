@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+
+	"cell.internal/cell"
+	"cell.internal/cell/host"
+
+	"celltest/gen/greeter"
+)
+
+// The cell of hosted/mistakes.bats.
+type mistakes struct {
+	greeter.UnimplementedGreeterServer
+}
+
+func (mistakes) GreetAll(ctx context.Context, in cell.Receiver[*greeter.Hello]) (*greeter.Greeting, error) {
+	return &greeter.Greeting{}, host.Atomic(ctx, func(inner context.Context) error {
+		must(shelves.Get(inner, "race"))
+		for hello, err := in.Recv(); err == nil; hello, err = in.Recv() {
+			check(put(inner, hello.Name, 0))
+			if hello.Name == "lose" {
+				check(shelves.Increment(ctx, "load", 1, "race"))
+			}
+		}
+		return nil
+	})
+}
+
+func serveMistakes(ctx context.Context) error {
+	return host.Serve(ctx, greeter.NewGreeterService(mistakes{}))
+}

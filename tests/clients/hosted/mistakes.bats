@@ -1,0 +1,27 @@
+#!/usr/bin/env bats
+# cell-hosted(7): a mistake gets a clear error. It loses no row, and keeps no lock.
+
+load "$CELL_TOP/tests/clients/hosted/depot"
+
+setup() { node_start; }
+teardown() { node_stop; }
+
+never_repeats_a_stream() {
+	cell -q db put shelf name=race hall=0 load=0
+	cell call depot greet_all <<<'{"name": "win"}'
+	run ! cell call depot greet_all <<<'{"name": "lose"}'
+	[[ $output == *'ABORTED: '*'it used a stream'* ]]
+	[ "$(shelves)" = 'race win' ]
+}
+
+@test "Python refuses mistakes with tables and locks" {
+	depot_write python
+	sed -i s/depot_server/mistakes_server/ "$dir/depot/depot.cell"
+	cell -q run "$dir/depot"
+	never_repeats_a_stream
+}
+
+@test "Go refuses mistakes with tables" {
+	depot_run go mistakes
+	never_repeats_a_stream
+}
