@@ -6,6 +6,8 @@ load "$CELL_TOP/tests/clients/hosted/depot"
 setup() { node_start; }
 teardown() { node_stop; }
 
+passes() { cell call depot greet "{\"name\": \"$1\"}"; }
+
 never_repeats_a_stream() {
 	cell -q db put shelf name=race hall=0 load=0
 	cell call depot greet_all <<<'{"name": "win"}'
@@ -15,10 +17,12 @@ never_repeats_a_stream() {
 }
 
 @test "Python refuses mistakes with tables and locks" {
+	consensus_start_alone
 	depot_write python
 	sed -i s/depot_server/mistakes_server/ "$dir/depot/depot.cell"
 	cell -q run "$dir/depot"
 	never_repeats_a_stream
+	passes wrong_order
 }
 
 @test "Go refuses mistakes with tables" {

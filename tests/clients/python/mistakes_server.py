@@ -1,16 +1,37 @@
 """The cell of ../hosted/mistakes.bats."""
 
 import contextvars
-from collections.abc import Iterator
+import unittest
+from collections.abc import Generator, Iterator
 
 import cell
 from depot import Shelf
 from greeter import Greeting, Hello, UnimplementedGreeterServicer
 
 shelves = cell.Table(Shelf)
+raises = unittest.TestCase().assertRaisesRegex
+
+
+def wrong_order() -> None:
+    def hold() -> Generator[None, None, None]:
+        with cell.mutex("inner"):
+            shelves.put(Shelf(name="undone"))
+            yield
+
+    holder = hold()
+    with raises(cell.FailedPreconditionError, "out of order"):
+        cell.atomic(lambda: next(holder))()
+    raises(cell.FailedPreconditionError, "has ended", shelves.count)
+    holder.close()
+    with cell.mutex("inner"):
+        raises(cell.NotFoundError, "undone", shelves.get, "undone")
 
 
 class Greeter(UnimplementedGreeterServicer):
+    def greet(self, request: Hello, context: cell.Context) -> Greeting:
+        globals()[request.name]()
+        return Greeting()
+
     @cell.atomic
     def greet_all(self, requests: Iterator[Hello], context: cell.Context) -> Greeting:
         shelves.get("race")

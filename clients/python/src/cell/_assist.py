@@ -170,8 +170,10 @@ class Block:
 
     number = 0  # of the result that opened it
 
-    def __init__(self, stream: DuplexStream[Any, Any]) -> None:
+    def __init__(self, stream: DuplexStream[Any, Any], outer: "Block | None") -> None:
         self.stream = stream
+        self.outer = outer
+        self.is_entered = True
         self._lock = threading.Lock()
         self._has_ended = False
 
@@ -196,6 +198,19 @@ class Block:
 
     def leave(self, error: BaseException | None) -> bool:
         """Return whether the block must run again. The caller raises its own `error`."""
+        if self._has_ended and error is not None:
+            return False
+        blocks = open_blocks()
+        if self in blocks[1:]:
+            # The inner block has the turn, and cannot end while this thread waits for it.
+            self.stream.cancel()
+            for block in blocks:
+                block._has_ended = True
+        if self._has_ended:
+            raise FailedPreconditionError(
+                "locks and transactions ended out of order; close a generator that holds a lock "
+                "in the block that started it"
+            )
         with self._lock:
             self._has_ended = True
             try:
@@ -210,6 +225,23 @@ class Block:
         return _checked(self.stream.receive())
 
 
+def open_blocks() -> list[Block]:
+    """Return the blocks around this call. The innermost is the first."""
+    blocks, block = [], _block.get()
+    while block:
+        if block.is_entered:
+            blocks.append(block)
+        block = block.outer
+    return blocks
+
+
+def _forget(block: Block) -> None:
+    """A generator may end its block out of order, or in another context."""
+    block.is_entered = False
+    if _block.get() is block:
+        _block.set(next(iter(open_blocks()), None))
+
+
 @contextlib.contextmanager
 def enter(op: Op, **fields: Any) -> Iterator[Block]:
     """Open a block, and make it the current one. The caller must leave it."""
@@ -217,11 +249,12 @@ def enter(op: Op, **fields: Any) -> Iterator[Block]:
     with contextlib.ExitStack() as stack:
         if outer:
             stack.enter_context(outer.turn())
-        block = Block(outer.stream if outer else stack.enter_context(open_stream("Block")))
+        block = Block(outer.stream if outer else stack.enter_context(open_stream("Block")), outer)
         with contextlib.ExitStack() as waiting:
             if scope and not outer:
                 waiting.callback(scope._unsubscribe, block)
                 scope._subscribe(block, lambda _: block.stream.cancel())
             block.number = block.run(op, **fields).number
-        stack.callback(_block.reset, _block.set(block))
+        _block.set(block)
+        stack.callback(_forget, block)
         yield block
