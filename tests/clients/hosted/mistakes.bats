@@ -23,6 +23,7 @@ never_repeats_a_stream() {
 	cell -q run "$dir/depot"
 	never_repeats_a_stream
 	passes wrong_order
+	passes shared_lock
 }
 
 @test "Go refuses mistakes with tables" {

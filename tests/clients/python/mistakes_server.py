@@ -3,6 +3,7 @@
 import contextvars
 import unittest
 from collections.abc import Generator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import cell
 from depot import Shelf
@@ -25,6 +26,17 @@ def wrong_order() -> None:
     holder.close()
     with cell.mutex("inner"):
         raises(cell.NotFoundError, "undone", shelves.get, "undone")
+
+
+def shared_lock() -> None:
+    door = cell.mutex("door", lease=59.5)
+
+    def enter(_: int) -> int:
+        with door as token, door:
+            return token
+
+    with ThreadPoolExecutor(3) as pool:
+        assert len(set(pool.map(enter, range(4)))) == 4
 
 
 class Greeter(UnimplementedGreeterServicer):

@@ -1,13 +1,15 @@
 """Locks, validation, topics, jobs and telemetry. cell-host does the work."""
 
+import math
 import os
 import re
 import time
+from contextlib import AbstractContextManager
 from typing import Any
 
 from google.protobuf.message import Message
 
-from ._assist import Op, enter, post, run, run_alone, status_of, type_of
+from ._assist import Block, Op, enter, open_blocks, post, run, run_alone, status_of, type_of
 from ._entries import decode_entries
 from ._metadata import Trace
 from ._scope import CancelScope, current_scope
@@ -21,30 +23,43 @@ class _Lock:
     """Not a contextmanager(): that is also a decorator, and would not cover a generator."""
 
     def __init__(self, op: Op, **fields: Any) -> None:
-        self._entering = enter(op, **fields)
+        self._op, self._fields = op, fields
+        self._uses: dict[Block, AbstractContextManager[Block]] = {}
 
     def __enter__(self) -> int:
-        self._block = self._entering.__enter__()
-        return self._block.number
+        use = enter(self._op, **self._fields)
+        block = use.__enter__()
+        self._uses[block] = use
+        return block.number
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        # A generator may be closed in a context that does not have its block.
+        uses = list(self._uses)
+        block = next((each for each in open_blocks() if each in uses), uses[-1])
+        use = self._uses.pop(block)
         try:
-            self._block.leave(error)
+            block.leave(error)
         finally:
-            self._entering.__exit__(None, None, None)
+            use.__exit__(None, None, None)
 
 
-def mutex(name: str, *, lease: int = 10, wait: bool = True) -> _Lock:
+def _seconds(lease: float) -> int:
+    """Round away from 0, which means the default."""
+    return math.ceil(lease) if lease > 0 else math.floor(lease)
+
+
+def mutex(name: str, *, lease: float = 10, wait: bool = True) -> _Lock:
     """Hold a lock of the whole mesh in a `with` block, which gets the fencing token.
 
     `lease` is in seconds. Without `wait`, a lock that is taken raises AlreadyExistsError.
+    Threads may share the result, and use it many times.
     """
-    return _Lock(Op.MUTEX, name=name, number=lease, no_wait=not wait)
+    return _Lock(Op.MUTEX, name=name, number=_seconds(lease), no_wait=not wait)
 
 
-def leader(*, lease: int = 10) -> _Lock:
+def leader(*, lease: float = 10) -> _Lock:
     """Run a `with` block in the leading instance. Others get FailedPreconditionError."""
-    return _Lock(Op.LEADER, number=lease)
+    return _Lock(Op.LEADER, number=_seconds(lease))
 
 
 def check_locks() -> None:
