@@ -140,6 +140,13 @@ func (s step) encode(ctx context.Context) (envelope, error) {
 	if rundir == "" {
 		return nil, errNoHost
 	}
+	// A nil message has the bytes of an empty one, which would be stored.
+	switch s.op {
+	case opPut, opInsert, opUpdate, opValidate, opPublish:
+		if s.message == nil || s.op != opValidate && !s.message.ProtoReflect().IsValid() {
+			return nil, cell.Errorf(cell.InvalidArgument, "the message is nil")
+		}
+	}
 	body, err := proto.MarshalOptions{}.MarshalAppend(s.body, s.message)
 	if err != nil {
 		return nil, cell.Errorf(cell.InvalidArgument, "encoding %s: %w", proto.MessageName(s.message), err)

@@ -24,9 +24,11 @@ never_repeats_a_stream() {
 	never_repeats_a_stream
 	passes wrong_order
 	passes shared_lock
+	passes wrong_arguments
 }
 
 @test "Go refuses mistakes with tables" {
 	depot_run go mistakes
+	passes all
 	never_repeats_a_stream
 }

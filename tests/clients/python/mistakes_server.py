@@ -4,6 +4,8 @@ import contextvars
 import unittest
 from collections.abc import Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+from typing import Any
 
 import cell
 from depot import Shelf
@@ -37,6 +39,15 @@ def shared_lock() -> None:
 
     with ThreadPoolExecutor(3) as pool:
         assert len(set(pool.map(enter, range(4)))) == 4
+
+
+def wrong_arguments() -> None:
+    one: Any = 1
+    raises(TypeError, "an instance of Shelf", cell.Table, Shelf())
+    raises(TypeError, "a message, got dict", cell.validate, {})
+    raises(TypeError, "a cell.Range, got str", shelves.count, "a")
+    raises(TypeError, "a list of columns, got int", shelves.count, cell.Range(start=one))
+    raises(TypeError, "no time zone", shelves.get, datetime.fromisoformat("2020-01-01"))
 
 
 class Greeter(UnimplementedGreeterServicer):

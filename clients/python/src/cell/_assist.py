@@ -147,8 +147,17 @@ def post(op: Op, **fields: Any) -> None:
         _client("Run")._one_way(_method("Run"), None, {"op": op, **fields}, 1.0, None)
 
 
+def check_class(cls: object) -> None:
+    """Raise TypeError unless this is the class of a message."""
+    if not isinstance(cls, type):
+        raise TypeError(f"expected a message class, got an instance of {type(cls).__name__}")
+    if not issubclass(cls, Message):
+        raise TypeError(f"expected a message, got {cls.__name__}")
+
+
 def type_of(cls: type[Message]) -> dict[str, object]:
     """Return how steps name a message. The host gets its file once."""
+    check_class(cls)
     file = cls.DESCRIPTOR.file
     with _schemas_lock:
         if file not in _schemas:

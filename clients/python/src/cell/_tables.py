@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any, Generic, ParamSpec, TypeVar
 
-from ._assist import Op, cancellation, enter, run, run_alone, type_of
+from ._assist import Op, cancellation, check_class, enter, run, run_alone, type_of
 from ._errors import AbortedError
 from ._method import MessageT
 from ._scope import requests_taken
@@ -47,13 +47,15 @@ def _value(value: Value) -> dict[str, object]:
         return {"text": value}
     if isinstance(value, bytes):
         return {"data": value}
-    if isinstance(value, datetime) and value.tzinfo:
+    if isinstance(value, datetime):
+        if not value.tzinfo:
+            raise TypeError("the datetime has no time zone; give it a tzinfo")
         return {"time_us": (value - _EPOCH) // timedelta(microseconds=1)}
     raise TypeError(f"expected a number, str, bytes or aware datetime, got {type(value).__name__}")
 
 
 def _values(values: Sequence[Value]) -> list[dict[str, object]]:
-    if isinstance(values, str | bytes):
+    if isinstance(values, str | bytes) or not hasattr(values, "__iter__"):
         raise TypeError(f"expected a list of columns, got {type(values).__name__}")
     return [_value(value) for value in values]
 
@@ -72,14 +74,17 @@ class Range:
     prefix: bool = False
     backwards: bool = False
 
-    def _fields(self) -> dict[str, Any]:
-        return {
-            "name": self.index,
-            "values": _values(self.start),
-            "to": _values(self.end),
-            "prefix": self.prefix,
-            "backwards": self.backwards,
-        }
+
+def _fields(rows: Range) -> dict[str, Any]:
+    if not isinstance(rows, Range):
+        raise TypeError(f"expected a cell.Range, got {type(rows).__name__}")
+    return {
+        "name": rows.index,
+        "values": _values(rows.start),
+        "to": _values(rows.end),
+        "prefix": rows.prefix,
+        "backwards": rows.backwards,
+    }
 
 
 _ALL = Range()
@@ -92,6 +97,7 @@ class Table(Generic[MessageT]):
     """
 
     def __init__(self, row: type[MessageT]) -> None:
+        check_class(row)
         self._row = row
         undeclared.append(self)
 
@@ -121,13 +127,13 @@ class Table(Generic[MessageT]):
 
     def count(self, rows: Range = _ALL) -> int:
         """Count the rows of a range."""
-        return int(self._run(Op.COUNT, **rows._fields()).number)
+        return int(self._run(Op.COUNT, **_fields(rows)).number)
 
     def page(
         self, rows: Range = _ALL, *, limit: int = 0, token: str = ""
     ) -> tuple[list[MessageT], str]:
         """Return at most `limit` rows, and the next page's token, which is "" at the end."""
-        result = self._run(Op.SCAN, number=limit, text=token, **rows._fields())
+        result = self._run(Op.SCAN, number=limit, text=token, **_fields(rows))
         return [self._row.FromString(row) for row in result.rows], result.text.decode()
 
     def scan(self, rows: Range = _ALL) -> Iterator[MessageT]:

@@ -14,6 +14,15 @@ type mistakes struct {
 	greeter.UnimplementedGreeterServer
 }
 
+func (mistakes) Greet(ctx context.Context, _ *greeter.Hello) (*greeter.Greeting, error) {
+	for _, err := range []error{shelves.Put(ctx, nil), host.Validate(ctx, nil)} {
+		if said := outcome(err); said != "3 the message is nil" {
+			panic(said)
+		}
+	}
+	return &greeter.Greeting{}, nil
+}
+
 func (mistakes) GreetAll(ctx context.Context, in cell.Receiver[*greeter.Hello]) (*greeter.Greeting, error) {
 	return &greeter.Greeting{}, host.Atomic(ctx, func(inner context.Context) error {
 		must(shelves.Get(inner, "race"))
