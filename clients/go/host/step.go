@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
 // The numbers in this file are those of core/cell-host/assist/assist.proto.
@@ -117,6 +118,12 @@ func encodeValue(value any) (f fields, err error) {
 		return f.bytes(5, value), nil
 	case time.Time:
 		return f.number(7, uint64(value.UnixMicro())), nil
+	case *timestamppb.Timestamp:
+		if value.IsValid() {
+			return encodeValue(value.AsTime())
+		} else if value != nil {
+			return nil, cell.Errorf(cell.InvalidArgument, "%w", value.CheckValid())
+		}
 	}
 	switch v := reflect.Indirect(reflect.ValueOf(value)); {
 	case !v.IsValid():

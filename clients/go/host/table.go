@@ -10,7 +10,7 @@ import (
 
 // A Table has the rows of a message with the option (cell.db.table).
 //
-// A column of a key is a number, bool, string, []byte or time.Time, or nil for NULL.
+// A column of a key is a number, bool, string, []byte, time.Time or Timestamp, or nil for NULL.
 type Table[Row proto.Message] struct {
 	types []proto.Message
 }

@@ -25,6 +25,7 @@ never_repeats_a_stream() {
 	passes wrong_order
 	passes shared_lock
 	passes wrong_arguments
+	passes queries
 }
 
 @test "Go refuses mistakes with tables" {

@@ -8,9 +8,10 @@ from datetime import datetime
 from typing import Any
 
 import cell
-from depot import Shelf
+from depot import Crate, Shelf, Text
 from greeter import Greeting, Hello, UnimplementedGreeterServicer
 
+crates = cell.Table(Crate)
 shelves = cell.Table(Shelf)
 raises = unittest.TestCase().assertRaisesRegex
 
@@ -48,6 +49,11 @@ def wrong_arguments() -> None:
     raises(TypeError, "a cell.Range, got str", shelves.count, "a")
     raises(TypeError, "a list of columns, got int", shelves.count, cell.Range(start=one))
     raises(TypeError, "no time zone", shelves.get, datetime.fromisoformat("2020-01-01"))
+
+
+def queries() -> None:
+    packed = crates.insert(Crate()).packed
+    assert cell.query(Text, "SELECT label AS text FROM crate WHERE packed = $1", packed)
 
 
 class Greeter(UnimplementedGreeterServicer):

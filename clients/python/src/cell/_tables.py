@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any, Generic, ParamSpec, TypeVar
 
+from google.protobuf.message import Message
+
 from ._assist import Op, cancellation, check_class, enter, run, run_alone, type_of
 from ._errors import AbortedError
 from ._method import MessageT
@@ -17,8 +19,8 @@ from ._scope import requests_taken
 P = ParamSpec("P")
 T = TypeVar("T")
 
-# A column of a key, or a parameter of a query.
-Value = int | float | str | bytes | datetime | None
+# A column of a key, or a parameter of a query. The message is a Timestamp of any pool.
+Value = int | float | str | bytes | datetime | Message | None
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
@@ -51,6 +53,9 @@ def _value(value: Value) -> dict[str, object]:
         if not value.tzinfo:
             raise TypeError("the datetime has no time zone; give it a tzinfo")
         return {"time_us": (value - _EPOCH) // timedelta(microseconds=1)}
+    if isinstance(value, Message) and value.DESCRIPTOR.full_name == "google.protobuf.Timestamp":
+        stamp: Any = value
+        return {"time_us": stamp.seconds * 1_000_000 + stamp.nanos // 1000}
     raise TypeError(f"expected a number, str, bytes or aware datetime, got {type(value).__name__}")
 
 

@@ -6,6 +6,7 @@ import (
 	"cell.internal/cell"
 	"cell.internal/cell/host"
 
+	"celltest/gen/depot"
 	"celltest/gen/greeter"
 )
 
@@ -20,7 +21,9 @@ func (mistakes) Greet(ctx context.Context, _ *greeter.Hello) (*greeter.Greeting,
 			panic(said)
 		}
 	}
-	return &greeter.Greeting{}, nil
+	packed := must(crates.Insert(ctx, &depot.Crate{})).Packed
+	found := must(host.Query[*depot.Text](ctx, "SELECT label AS text FROM crate WHERE packed = $1", packed))
+	return &greeter.Greeting{Text: found[0].Text}, nil
 }
 
 func (mistakes) GreetAll(ctx context.Context, in cell.Receiver[*greeter.Hello]) (*greeter.Greeting, error) {
