@@ -7,12 +7,20 @@ import (
 	"cell.internal/cell"
 )
 
+// A Server serves with interceptors, as [cell.Server] does.
+type Server cell.Server
+
 // Serve is like [cell.Serve], but first creates or migrates the tables.
 func Serve(ctx context.Context, services ...cell.Service) error {
+	return new(Server).Serve(ctx, services...)
+}
+
+// Serve is like the function [Serve].
+func (s *Server) Serve(ctx context.Context, services ...cell.Service) error {
 	if err := Declare(ctx); err != nil {
 		return err
 	}
-	return cell.Serve(ctx, services...)
+	return (*cell.Server)(s).Serve(ctx, services...)
 }
 
 // Work runs f as a cell, once that is ready. The cell needs no services.
@@ -20,6 +28,11 @@ func Serve(ctx context.Context, services ...cell.Service) error {
 // The context of f is cancelled when the cell drains. The node waits until f returns,
 // and the cell ends with it.
 func Work(ctx context.Context, f func(context.Context) error, services ...cell.Service) error {
+	return new(Server).Work(ctx, f, services...)
+}
+
+// Work is like the function [Work].
+func (s *Server) Work(ctx context.Context, f func(context.Context) error, services ...cell.Service) error {
 	news, err := workMethod.open()
 	if err != nil {
 		return err
@@ -29,7 +42,7 @@ func Work(ctx context.Context, f func(context.Context) error, services ...cell.S
 	defer stop()
 	served := make(chan error, 1)
 	go func() {
-		served <- Serve(serving, services...)
+		served <- s.Serve(serving, services...)
 		news.Close()
 	}()
 	if _, err := news.Recv(); err != nil {

@@ -6,7 +6,7 @@ load "$CELL_TOP/tests/clients/hosted/depot"
 setup() { node_start; }
 teardown() { node_stop; }
 
-passes() { cell call depot greet "{\"name\": \"$1\"}"; }
+passes() { cell call depot greet "{\"name\": \"$1\"}" | grep intercepted; }
 
 never_repeats_a_stream() {
 	cell -q db put shelf name=race hall=0 load=0

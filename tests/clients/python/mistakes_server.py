@@ -1,6 +1,7 @@
 """The cell of ../hosted/mistakes.bats."""
 
 import contextvars
+import math
 import unittest
 from collections.abc import Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -71,4 +72,9 @@ class Greeter(UnimplementedGreeterServicer):
         return Greeting()
 
 
-cell.serve(Greeter())
+def sign(method: object, request: object, context: cell.Context, proceed: Any) -> Greeting:
+    proceed(request, context)
+    return Greeting(text="intercepted")
+
+
+cell.work(lambda context: context.sleep(math.inf), Greeter(), interceptors=[sign])

@@ -63,11 +63,17 @@ async def serve_async(
     """Like serve(), on the running event loop."""
     if not servicers:
         raise TypeError("serve() needs at least one servicer")
-    if max_threads is not None and max_threads < 1:
-        raise ValueError(f"max_threads: expected 1 or more, got {max_threads}")
+    threads = threads_of(max_threads)
     if undeclared:
         await asyncio.to_thread(declare)
-    await _Server(servicers, max_threads or default_max_threads(), interceptors).run()
+    await _Server(servicers, threads, interceptors).run()
+
+
+def threads_of(max_threads: int | None) -> int:
+    """Check the option, and fill in its default."""
+    if max_threads is not None and max_threads < 1:
+        raise ValueError(f"max_threads: expected 1 or more, got {max_threads}")
+    return max_threads or default_max_threads()
 
 
 def _connect_to_host() -> socket.socket:

@@ -4,29 +4,35 @@ import asyncio
 import contextlib
 import inspect
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from ._assist import Op, open_stream, run_alone
 from ._context import Context
 from ._errors import CancelledError, Error
+from ._handler import ServerInterceptor
 from ._method import Servicer
-from ._server import _Server
+from ._server import _Server, threads_of
 from ._tables import declare
-from ._workers import default_max_threads
 
 
-def work(function: Callable[[Context], None], *servicers: Servicer) -> None:
+def work(
+    function: Callable[[Context], None],
+    *servicers: Servicer,
+    max_threads: int | None = None,
+    interceptors: Sequence[ServerInterceptor] = (),
+) -> None:
     """Run a function as a cell, once that is ready. The cell needs no servicers.
 
     When the cell drains, the function's context and its calls are cancelled. The node waits
-    until the function returns, and the cell ends with it.
+    until the function returns, and the cell ends with it. The options are those of serve().
     """
     if inspect.iscoroutinefunction(function):
         raise TypeError(f"{function!r}: a worker cannot be async; call asyncio.run() inside it")
+    threads = threads_of(max_threads)
     context, failures = Context(), []
 
     async def run_server() -> None:
-        await _Server(servicers, default_max_threads(), ()).run()
+        await _Server(servicers, threads, interceptors).run()
 
     def serve() -> None:
         try:

@@ -5,6 +5,7 @@ import (
 
 	"cell.internal/cell"
 	"cell.internal/cell/host"
+	"google.golang.org/protobuf/proto"
 
 	"celltest/gen/depot"
 	"celltest/gen/greeter"
@@ -39,6 +40,16 @@ func (mistakes) GreetAll(ctx context.Context, in cell.Receiver[*greeter.Hello]) 
 	})
 }
 
+func sign(ctx context.Context, _ cell.CallInfo, in proto.Message, next cell.UnaryHandler) (proto.Message, error) {
+	_, err := next(ctx, in)
+	return &greeter.Greeting{Text: "intercepted"}, err
+}
+
 func serveMistakes(ctx context.Context) error {
-	return host.Serve(ctx, greeter.NewGreeterService(mistakes{}))
+	idle := func(ctx context.Context) error {
+		<-ctx.Done()
+		return nil
+	}
+	server := host.Server{UnaryInterceptors: []cell.UnaryInterceptor{sign}}
+	return server.Work(ctx, idle, greeter.NewGreeterService(mistakes{}))
 }
