@@ -211,6 +211,20 @@ static bool has_word(const char *text, const char *word)
 	return false;
 }
 
+/* Inside the outer SELECT, a write would only be called a syntax error. */
+static int verb_check(const struct step *step)
+{
+	static const char *const verbs[] = { "INSERT", "UPDATE", "DELETE" };
+	const char *text = step->in->text + strspn(step->in->text, " \t\r\n");
+
+	for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+		if (strncasecmp(text, verbs[i], strlen(verbs[i])) == 0)
+			return cell_refuse(step->call, CELL_INVALID_ARGUMENT,
+					   "a query cannot %s; use the table's methods",
+					   verbs[i]);
+	return 0;
+}
+
 /* The statement gets the tables whose names are in its text. They decide the database. */
 static int tables_choose(const struct step *step, struct cell_query *query,
 			 struct cell_statement *statement)
@@ -308,7 +322,7 @@ int step_query(const struct step *step)
 	void *parameters = NULL, *row;
 	struct layout layout;
 	size_t bytes = 0;
-	int r = tables_choose(step, &query, &statement);
+	int r = verb_check(step) ?: tables_choose(step, &query, &statement);
 
 	r = r ?: parameters_make(step, &query, &parameters);
 	r = r ?: results_make(step, &query, &layout);

@@ -55,6 +55,7 @@ def wrong_arguments() -> None:
 def queries() -> None:
     packed = crates.insert(Crate()).packed
     assert cell.query(Text, "SELECT label AS text FROM crate WHERE packed = $1", packed)
+    raises(cell.InvalidArgumentError, "cannot DELETE", cell.query, Text, " delete from crate")
 
 
 class Greeter(UnimplementedGreeterServicer):
