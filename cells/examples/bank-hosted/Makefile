@@ -1,17 +1,17 @@
-# make python, make go. The runtimes are those of the `cell` in $PATH.
+# make fraud, make python, make go. The runtimes are those of the `cell` in $PATH.
 
 CLIENTS := $(abspath $(dir $(realpath $(shell command -v cell)))../share/cell/clients)
 GO_RUNTIME := $(CLIENTS)/go
 
-.PHONY: all python go clean
-all: python go
+.PHONY: all fraud python go clean
+all: fraud python go
 
-python:
-	mkdir -p python/build
-	cp -R $(CLIENTS)/python/src/cell python/build
-	cell generate -q bank.proto --language python --output python/build/bank.py
-	cell generate -q fraud.proto --language python --output python/build/fraud.py
-	/usr/bin/python3 -m compileall -q python/build
+fraud python:
+	mkdir -p $@/build
+	cp -R $(CLIENTS)/python/src/cell $@/build
+	cell generate -q bank.proto --language python --output $@/build/bank.py
+	cell generate -q fraud.proto --language python --output $@/build/fraud.py
+	/usr/bin/python3 -m compileall -q $@/build
 
 go: go/go.mod
 	cell generate -q bank.proto --language go --output go/build/bank
@@ -24,4 +24,4 @@ go/go.mod:
 	cat $(GO_RUNTIME)/go.sum >go/go.sum
 
 clean:
-	rm -rf python/build go/build go/go.mod go/go.sum
+	rm -rf fraud/build python/build go/build go/go.mod go/go.sum

@@ -13,7 +13,8 @@ setup_file() {
 	export dir core
 	consensus_start_alone
 	cp -R "$CELL_TOP"/cells/examples/bank{,-hosted} "$dir"
-	sed -i '/^exec/a ready-timeout = 60s' "$dir"/bank-hosted/*/bank.cell
+	sed -i '/^exec/a ready-timeout = 60s' "$dir"/bank-hosted/*/*.cell
+	mv "$dir/bank-hosted/fraud/fraud.cell" "$dir/fraud.hosted"
 	cd "$dir/bank"
 	compile_by_make
 	cell -q build
@@ -23,7 +24,7 @@ setup() { skip_if_sanitized; }
 
 teardown() {
 	touch "$BATS_TEST_TMPDIR/stop"
-	rm -f "${manifest:-}"
+	rm -f "${manifest:-}" "${dir:-}/bank-hosted/fraud/fraud.cell"
 }
 
 teardown_file() { node_stop; }
@@ -35,7 +36,8 @@ is_in_c() { ! is_hosted; }
 
 # takes_over LANGUAGE: the C client has no user, so the guard is off, as it is in the C bank
 takes_over() {
-	cp "$CELL_TOP/cells/examples/bank/bank.cell" "$dir/bank"
+	cp "$CELL_TOP"/cells/examples/bank/*.cell "$dir/bank"
+	cell -q run "$dir/bank/fraud.cell"
 	cell -q run "$dir/bank/bank.cell"
 	until_so 30 is_in_c
 	cell -q db put account id=1 owner=ada balance=0
@@ -88,8 +90,11 @@ survives() {
 is_guarded() {
 	cd "$dir/bank-hosted"
 	cp "$CELL_TOP/cells/examples/bank-hosted/bank.proto" .
+	rm ../bank/fraud.cell
+	cp "$dir/fraud.hosted" fraud/fraud.cell
 	sed -n "s/python/$1/; s/ada/ada-$1/; s/^    //p" README.md | no_proxy='*' sh -e >"$dir/said"
 	[ "$(tail -n 1 "$dir/said" | jq -c .)" = '{"balance":"5","owner":"grace"}' ]
+	[ "$(cell call fraud check '{"amount": 1000000}' | jq .suspicious)" = true ]
 	url=$(cell http address)
 	[ "$(http_code /deposits --json '{"account": 7, "amount": 5}')" = 401 ]
 	run ! client 7 5
