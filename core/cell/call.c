@@ -302,6 +302,9 @@ static int streaming(struct job *job)
 		err = send_all(job, job->call);
 		if (job->bad_request)
 			return err;
+		/* The server may answer before it has read all requests. */
+		if (err == CELL_FAILED_PRECONDITION)
+			err = 0;
 	}
 	if (err == 0 && m->server_streams)
 		err = receive_all(job);

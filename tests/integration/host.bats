@@ -77,6 +77,7 @@ is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 	[ "$(cell top --json -n 50ms script | jq '.instances[0].methods[] | select(.method == "Script/Many").calls')" -eq 1 ]
 	open_gate
 	[[ $(printf '{}\n{}\n' | cell call script Sum) == *'"2"'* ]]
+	[[ $(yes '{"text": "enough"}' | cell call script Sum) == *'"0"'* ]]
 	story duplex
 	run -3 ask dance
 	[[ $output == *"no command 'dance'"* ]]

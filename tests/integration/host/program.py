@@ -154,7 +154,12 @@ async def handle(call: Call, method: str) -> bytes | None:
             return b""
         case "Sum":
             await pass_gate()
-            return text(len([None async for _ in call.items()]))
+            count = 0
+            async for item in call.items():
+                if item == text("enough"):
+                    break
+                count += 1
+            return text(count)
         case "Many":
             count, size = map(int, text_of(call.body).split())
             for number in range(count):
