@@ -219,6 +219,11 @@ static const char *last_line(struct command *command, int fd)
 	while (n > 0 && text[n - 1] == '\n')
 		text[--n] = '\0';
 	line = strrchr(text, '\n');
+	/* With this event, cell-host only repeats the exit status. */
+	if (line && strstr(line, "program_ended")) {
+		*line = '\0';
+		line = strrchr(text, '\n');
+	}
 	return line ? line + 1 : text;
 }
 

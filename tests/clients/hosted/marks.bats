@@ -71,6 +71,9 @@ keeps_every_type() {
 	depot_change "$raft; s/load >= 0/load >= 6/"
 	run -1 cell deploy "$dir/depot"
 	[[ $output == *'celldb refuses the new version: '*'2 rows violate load >= 6'* ]]
+	depot_change "$raft; s/load >= 0/lod >= 0/"
+	run cell deploy --detach "$dir/depot"
+	[[ $output == *"no column 'lod'"* ]]
 }
 
 @test "a wrong mark stops the start, and the error names its place" {
