@@ -117,7 +117,8 @@ int ending_run(struct host *host, int result)
 			     cell_within_ms(host->call, CELL_CLOSE_TIMEOUT_MS));
 	output_close(&host->output);
 	if (verdict.why.code)
-		cell_log(CELL_LOG_ERR, "host", "program_ended", "reason=\"%s\"",
+		cell_log(verdict.status ? CELL_LOG_ERR : CELL_LOG_INFO, "host",
+			 "program_ended", "reason=\"%s\"",
 			 cell_log_quote(quoted, sizeof quoted, verdict.why.text));
 	tell_cellcore(host, &verdict);
 	loans_close(host, why);

@@ -175,10 +175,11 @@ static __attribute__((cold)) int refuse_channel(const struct connection *conn,
 {
 	char name[CELL_CHANNEL_NAME_MAX];
 
-	return cell_fail(
-		err, CELL_PERMISSION_DENIED,
-		"%s: channel %u is not allowed; add \"%s\" to \"%s = \" under [uses]",
-		conn->peer_cell, channel, cell_channel_name(channel, name), conn->peer_cell);
+	return cell_fail(err, CELL_PERMISSION_DENIED,
+			 "%s: channel %u is not allowed; add \"%s\" to \"%s = \" under [uses], "
+			 "or add that line",
+			 conn->peer_cell, channel, cell_channel_name(channel, name),
+			 conn->peer_cell);
 }
 
 /* Whether METHOD may be called on CONN: 0, or why not. */
