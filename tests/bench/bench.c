@@ -22,11 +22,13 @@
 #define STOP_LIMIT_NS  UINT64_C(3000000000) /* for a broker to end when asked */
 #define GRACE_S        20      /* beyond the phases, before alarm() ends a stuck peer */
 #define CHUNK_NS       5000000 /* pipelined calls between two looks at the clock */
+#define PACE_NS        1000000 /* from one paced call to the next */
 #define CHUNK_MAX      ((size_t)BENCH_WINDOW << 14)
 
 struct durations {
 	unsigned warmup_ms;
 	unsigned closed_ms;
+	unsigned paced_ms;
 	unsigned pipelined_ms;
 	unsigned blob_ms;
 };
@@ -403,6 +405,40 @@ static void closed_measure(struct bench_pair *pair, const struct durations *d,
 	bench_result(name, "calls_per_s", calls * 1e9 / (double)meter.wall_ns);
 }
 
+/* Both sides sleep between two calls. A late call is not made up for, as that would be a burst. */
+static void paced_run(struct bench_pair *pair, unsigned ms, uint64_t *number, struct hist *hist)
+{
+	uint64_t now = bench_now_ns();
+	uint64_t end = now + (uint64_t)ms * 1000000;
+
+	while (now < end) {
+		const struct timespec pause = { .tv_nsec = (long)(PACE_NS - now % PACE_NS) };
+		uint64_t start;
+
+		(void)nanosleep(&pause, NULL);
+		start = bench_now_ns();
+		pair->variant->call(pair, (*number)++);
+		now = bench_now_ns();
+		hist_add(hist, now - start);
+	}
+}
+
+static void paced_measure(struct bench_pair *pair, const struct durations *d, uint64_t *number)
+{
+	static struct hist hist;
+	const char *name = pair->variant->name;
+	struct meter meter;
+
+	paced_run(pair, d->warmup_ms, number, &hist);
+	hist_reset(&hist);
+	meter = meter_read(pair);
+	paced_run(pair, d->paced_ms, number, &hist);
+	meter = meter_since(pair, meter);
+	bench_result(name, "paced_p50_us", hist_percentile(&hist, 0.5) / 1e3);
+	bench_result(name, "paced_p99_us", hist_percentile(&hist, 0.99) / 1e3);
+	bench_result(name, "paced_cpu_us", (double)meter.cpu_ns / 1e3 / (double)hist.count);
+}
+
 /* Run chunks until MS have passed; *CHUNK grows until one takes about CHUNK_NS. */
 static size_t pipelined_run(struct bench_pair *pair, unsigned ms, uint64_t *number,
 			    size_t *chunk)
@@ -488,6 +524,8 @@ static void pair_measure(struct bench_pair *pair, const struct durations *d)
 		pipelined_measure(pair, d, &number);
 	if (pair->variant->store && d->blob_ms > 0)
 		blob_measure(pair, d);
+	if (pair->variant->call && d->paced_ms > 0)
+		paced_measure(pair, d, &number);
 }
 
 /* ---- Options --------------------------------------------------------------------- */
@@ -497,6 +535,7 @@ static __attribute__((noreturn)) void usage(const char *program)
 	fprintf(stderr,
 		"usage: %s --variant=NAME [--placement=unpinned|one|two]\n"
 		"       [--warmup-ms=N] [--closed-ms=N] [--pipelined-ms=N] [--blob-ms=N]\n"
+		"       [--paced-ms=N]\n"
 		"       %s --list\n"
 		"A phase of 0 ms is left out.\n",
 		program, program);
@@ -542,10 +581,11 @@ int bench_main(int argc, char **argv, const struct bench_variant *variants, size
 		{ "closed-ms", required_argument, NULL, 'c' },
 		{ "pipelined-ms", required_argument, NULL, 'q' },
 		{ "blob-ms", required_argument, NULL, 'b' },
+		{ "paced-ms", required_argument, NULL, 'r' },
 		{ "list", no_argument, NULL, 'l' },
 		{ 0 },
 	};
-	struct durations d = { 20, 100, 100, 100 };
+	struct durations d = { 20, 100, 100, 100, 100 };
 	struct bench_pair pair = { .ready_fd = -1 };
 
 	for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
@@ -556,6 +596,7 @@ int bench_main(int argc, char **argv, const struct bench_variant *variants, size
 		case 'c': d.closed_ms = parse_ms(argv[0], optarg); break;
 		case 'q': d.pipelined_ms = parse_ms(argv[0], optarg); break;
 		case 'b': d.blob_ms = parse_ms(argv[0], optarg); break;
+		case 'r': d.paced_ms = parse_ms(argv[0], optarg); break;
 		case 'l':
 			for (size_t i = 0; i < n_variants; i++)
 				printf("%s\n", variants[i].name);
@@ -568,7 +609,7 @@ int bench_main(int argc, char **argv, const struct bench_variant *variants, size
 
 	variant_name = pair.variant->name;
 	(void)alarm(GRACE_S +
-		    (4 * d.warmup_ms + d.closed_ms + d.pipelined_ms + d.blob_ms) / 1000);
+		    (4 * d.warmup_ms + d.closed_ms + d.paced_ms + d.pipelined_ms + d.blob_ms) / 1000);
 	pair_start(&pair);
 	pair_measure(&pair, &d);
 	pair_stop(&pair);

@@ -29,6 +29,12 @@ static const struct column main_columns[] = {
 	{ "1 MiB MB/s", STAGE_UNPINNED, METRIC_BLOB_MB_PER_S },
 };
 
+static const struct column paced_columns[] = {
+	{ "p50 us", STAGE_UNPINNED, METRIC_PACED_P50_US },
+	{ "p99 us", STAGE_UNPINNED, METRIC_PACED_P99_US },
+	{ "CPU us/call", STAGE_UNPINNED, METRIC_PACED_CPU_US },
+};
+
 static const struct column placement_columns[] = {
 	{ "unpinned p50", STAGE_UNPINNED, METRIC_P50_US },
 	{ "p99 us", STAGE_UNPINNED, METRIC_P99_US },
@@ -317,6 +323,9 @@ void report_text(FILE *out, const struct run_info *info, const struct results *r
 	table_print(out, results,
 		    "Unpinned: the scheduler places both processes. Median, min-max.",
 		    main_columns, sizeof main_columns / sizeof *main_columns);
+	table_print(out, results,
+		    "Now and then: 1,000 calls a second, unpinned. CPU includes the client's timer.",
+		    paced_columns, sizeof paced_columns / sizeof *paced_columns);
 	table_print(out, results,
 		    "Placement: closed loop, both processes on one CPU, or on one CPU each.",
 		    placement_columns, sizeof placement_columns / sizeof *placement_columns);

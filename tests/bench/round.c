@@ -64,6 +64,7 @@ static void arguments_fill(char text[][ARGUMENT_MAX], const char *argv[], enum p
 	(void)snprintf(text[n++], ARGUMENT_MAX, "--pipelined-ms=%u",
 		       is_whole ? d->pipelined : 0);
 	(void)snprintf(text[n++], ARGUMENT_MAX, "--blob-ms=%u", is_whole ? d->blob : 0);
+	(void)snprintf(text[n++], ARGUMENT_MAX, "--paced-ms=%u", is_whole ? d->paced : 0);
 	for (size_t i = 0; i < n; i++)
 		argv[1 + i] = text[i];
 	argv[1 + n] = NULL;
@@ -190,8 +191,8 @@ static void forget(struct results *results, enum peer_id peer, enum stage stage,
 void round_run(struct results *results, const char *programs, enum peer_id peer,
 	       enum stage stage, unsigned round, const struct durations *d)
 {
-	int limit_ms = GRACE_MS +
-		       (int)(4 * d->warmup + d->closed + d->pipelined + d->blob + d->loaded + d->table);
+	int limit_ms = GRACE_MS + (int)(4 * d->warmup + d->closed + d->paced + d->pipelined +
+					d->blob + d->loaded + d->table);
 	size_t n_runs = stage == STAGE_PAIRS ? CATALOG_PAIRS : 1;
 	struct run runs[CATALOG_PAIRS];
 	char text[8][ARGUMENT_MAX];

@@ -10,6 +10,7 @@
 struct durations {
 	unsigned warmup;
 	unsigned closed;
+	unsigned paced; /* 1,000 calls a second */
 	unsigned pipelined;
 	unsigned blob;
 	unsigned placed; /* the closed loop of the stages that only have that */

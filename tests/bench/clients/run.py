@@ -20,6 +20,8 @@ from statistics import median
 BUILD = Path(os.environ.get("O", "build")).resolve()
 PROGRAMS = BUILD / "tests/bench/clients"
 IN_FLIGHT = 64, 1
+# The load "0 in flight" is one call each millisecond. These clients have it.
+PACED_LANGUAGES = "go", "rust"
 ROLES = "client", "host", "server"
 PATIENCE_SECONDS = 60
 # Rounds that are thrown away, for runtimes that compile as they run. The others get one.
@@ -123,10 +125,12 @@ def start_routes(stack: ExitStack, language: str) -> list[Route]:
     ]
 
 
-def run_rounds(routes: list[Route], warm_up: int, rounds: int, milliseconds: int) -> None:
+def run_rounds(
+    routes: list[Route], loads: list[int], warm_up: int, rounds: int, milliseconds: int
+) -> None:
     for number in range(-warm_up, rounds):
         first = number % len(routes)
-        for in_flight in IN_FLIGHT:
+        for in_flight in loads:
             for route in routes[first:] + routes[:first]:
                 sample = route.measure(in_flight, milliseconds)
                 if number >= 0:
@@ -165,17 +169,15 @@ def main() -> None:
         )
     )
     for language in options.languages:
+        loads = [*IN_FLIGHT, 0] if language in PACED_LANGUAGES else [*IN_FLIGHT]
         with ExitStack() as stack:
             routes = start_routes(stack, language)
             warm_up = 0 if options.check else WARM_UP_ROUNDS.get(language, 1)
-            run_rounds(routes, warm_up, rounds, milliseconds)
-        for n in sorted(IN_FLIGHT):
+            run_rounds(routes, loads, warm_up, rounds, milliseconds)
+        for n in sorted(loads):
             for route in routes:
-                print(
-                    ROW.format(
-                        language, n, route.name, *columns(route.samples[n], routes[0].samples[n])
-                    )
-                )
+                figures = columns(route.samples[n], routes[0].samples[n])
+                print(ROW.format(language, n or "paced", route.name, *figures))
         print(flush=True)
 
 

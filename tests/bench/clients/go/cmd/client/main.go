@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"sort"
+	"syscall"
 	"time"
 
 	"cell.internal/cell"
@@ -35,8 +36,13 @@ func connect(system, target string) echoFunc {
 }
 
 // loop makes calls until end, and returns their latencies.
-func loop(call echoFunc, number uint64, end time.Time) (latencies []time.Duration) {
+func loop(call echoFunc, number uint64, end time.Time, paced bool) (latencies []time.Duration) {
 	for before := time.Now(); len(latencies) == 0 || before.Before(end); number++ {
+		if paced {
+			// time.Sleep would round up to a millisecond.
+			_ = syscall.Nanosleep(&syscall.Timespec{Nsec: 1e6 - before.UnixNano()%1e6}, nil)
+			before = time.Now()
+		}
 		in := &bench.Request{Text: "0123456789abcdef", Number: number}
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		out, err := call(ctx, in)
@@ -51,11 +57,15 @@ func loop(call echoFunc, number uint64, end time.Time) (latencies []time.Duratio
 }
 
 func measure(call echoFunc, inFlight int, duration time.Duration) {
+	paced := inFlight == 0
+	if paced {
+		inFlight = 1
+	}
 	start := time.Now()
 	results := make(chan []time.Duration)
 	for i := 0; i < inFlight; i++ {
 		first := uint64(i) << 24
-		go func() { results <- loop(call, first, start.Add(duration)) }()
+		go func() { results <- loop(call, first, start.Add(duration), paced) }()
 	}
 	var all []time.Duration
 	for i := 0; i < inFlight; i++ {

@@ -31,9 +31,15 @@ impl Client {
 }
 
 /// Makes one call after the other, and returns how long each took.
-async fn call_until(mut client: Client, end: Instant) -> Result<Vec<Duration>> {
+async fn call_until(mut client: Client, end: Instant, paced: bool) -> Result<Vec<Duration>> {
     let mut times = Vec::new();
+    let began = Instant::now();
     loop {
+        if paced {
+            // tokio's timer would round up to a millisecond.
+            let late = began.elapsed().subsec_nanos() % 1_000_000;
+            std::thread::sleep(Duration::new(0, 1_000_000 - late));
+        }
         let request = Request {
             text: "0123456789abcdef".into(),
             number: times.len() as u64,
@@ -50,9 +56,9 @@ async fn call_until(mut client: Client, end: Instant) -> Result<Vec<Duration>> {
 
 async fn measure(client: &Client, in_flight: u32, duration: Duration) -> Result<()> {
     let start = Instant::now();
-    let spawn = |_| tokio::spawn(call_until(client.clone(), start + duration));
+    let spawn = |_| tokio::spawn(call_until(client.clone(), start + duration, in_flight == 0));
     let mut times = Vec::new();
-    for task in Vec::from_iter((0..in_flight).map(spawn)) {
+    for task in Vec::from_iter((0..in_flight.max(1)).map(spawn)) {
         times.extend(task.await??);
     }
     let (calls, elapsed) = (times.len(), start.elapsed());
