@@ -202,8 +202,17 @@ alone() {
 	done
 	until_so 30 troubled 1 'need a consensus cluster'
 	consensus_start 3
-	# The key of the encrypted column reaches no other copy.
-	moving_fails() { mesh_on 1 cell logs celldb | grep -q 'move_undone'; }
+	# If node 1 leads the log, the key of the encrypted column reaches no other copy.
+	# Else the rows do not reach the leader.
+	moving_fails() {
+		local leader
+		leader=$(consensus_on 1 logs --json | jq -r '.logs[] | select(.name == "raft").leader')
+		if [ "$leader" = "${name[1]}" ]; then
+			mesh_on 1 cell logs celldb | grep -q move_undone
+		else
+			troubled 1 "rows into the cluster: ${name[1]} shares no tables with $leader;"
+		fi
+	}
 	until_so 60 moving_fails
 	[[ $(db_on 1 replicas 2>&1) == *"holds database raft: it and this node must list each other"* ]]
 	mesh_replicas 1 2 3

@@ -91,11 +91,18 @@ pg_server() {
 	PG_PID=$(pg_as head -1 "$PG_DIR/data/postmaster.pid")
 }
 
+# pg_is_detached ID: no process has this shared memory
+pg_is_detached() { awk -v id="$1" '$2 == id && $7 > 0 { exit 1 }' /proc/sysvipc/shm; }
+
 # pg_kill SIGNAL: end it, and wait until it has ended
 pg_kill() {
+	local memory
+	memory=$(awk 'NR == 7 { print $2 }' "$PG_DIR/data/postmaster.pid" 2>/dev/null) || true
 	kill "-$1" "$PG_PID" 2>/dev/null || true
 	wait "$PG_JOB" || true
 	PG_PID=
+	# The children of a killed server end later, and no new server starts before that.
+	[ "$1" != KILL ] || until_so 30 pg_is_detached "$memory"
 }
 
 # pg_pooler: PgBouncer before it, which gives each transaction any session; PG_POOLER is its port
