@@ -6,7 +6,8 @@ HOSTED_LANGUAGES := $(filter-out c,$(LANGUAGES))
 
 CONFORMANCE_PROTO := tests/clients/proto/conformance.proto
 AWKWARD_PROTO := tests/clients/proto/awkward/awkward.proto
-LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) tests/clients/proto/depot.proto $(wildcard proto/*.proto)
+DEPOT_PROTO := tests/clients/proto/depot.proto
+LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(DEPOT_PROTO) $(wildcard proto/*.proto)
 
 GENERATOR := $(O)/bin/cell-generate
 GENERATE := $(GENERATOR) -I proto
@@ -24,7 +25,7 @@ CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) tests
 # client_builds,TESTS: the targets that these tests need
 client_builds = $(if $(findstring conformance@,$(1)),clients-c) \
 	$(if $(filter tests/clients/context.bats tests/clients/hosted/%,$(1)),clients-c clients-go clients-python) \
-	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
+	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs %/depot.bats,$(1)),clients-$(l)))
 
 check-packages: all
 	@prefix=$$(mktemp -d) && trap 'rm -rf "$$prefix"' EXIT && chmod 755 "$$prefix" && \

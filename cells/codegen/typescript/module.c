@@ -58,6 +58,14 @@ static bool has_types(const struct model *model)
 	return false;
 }
 
+static bool has_messages(const struct model *model)
+{
+	for (size_t i = 0; i < model->n_messages; i++)
+		if (is_emitted(model->messages[i]->file))
+			return true;
+	return false;
+}
+
 static bool has_methods(const struct model *model)
 {
 	for (size_t i = 0; i < model->n_services; i++)
@@ -94,6 +102,27 @@ static void write_registry(struct code *code)
 		"export const registry: protobuf.FileRegistry = protobuf.createFileRegistry(\n"
 		"  protobuf.fromBinary(wkt.FileDescriptorSetSchema, descriptors),\n"
 		");");
+}
+
+/* This imports nothing, so the module also works with an older runtime, or with none. */
+static void write_message_schema(struct code *code)
+{
+	code_blank(code, 1);
+	code_line(
+		code,
+		"type Schema$<Shape extends protobuf.Message> = codegen.GenMessage<Shape> & {\n"
+		"  /** For \"cell-runtime/host\". */\n"
+		"  readonly cell?: {\n"
+		"    protobuf: object;\n"
+		"    descriptors: Uint8Array;\n"
+		"    types?: (init: protobuf.MessageInitShape<codegen.GenMessage<Shape>>) => Shape;\n"
+		"  };\n"
+		"};\n"
+		"\n"
+		"function messageSchema(name: string): unknown {\n"
+		"  const value = { protobuf, descriptors };\n"
+		"  return Object.defineProperty(registry.getMessage(name), \"cell\", { value });\n"
+		"}");
 }
 
 static void write_codec(struct code *code)
@@ -140,6 +169,8 @@ static int emit(struct job *job)
 			typescript_enum(&ts, model->enums[i]);
 	for (size_t i = 0; i < model->n_services; i++)
 		typescript_service(&ts, model->services[i]);
+	if (has_messages(model))
+		write_message_schema(ts.code);
 	if (has_methods(model))
 		write_codec(ts.code);
 	write_descriptors(ts.code, model);

@@ -139,14 +139,14 @@ static void write_type_doc(struct code *code, const char *doc, bool is_deprecate
 	typescript_doc(code, doc, is_deprecated ? "Deprecated." : "");
 }
 
-/* KIND is "Message" or "Enum". */
+/* The function FIND returns the schema, which has the generic type TYPE. */
 static void write_schema(struct code *code, const struct typescript_name *name,
-			 const char *kind, const char *full_name)
+			 const char *find, const char *type, const char *full_name)
 {
 	code_blank(code, 1);
-	code_open(code, "export const %s = registry.get%s(", name->schema, kind);
+	code_open(code, "export const %s = %s(", name->schema, find);
 	code_line(code, "\"%s\",", full_name);
-	code_close(code, ") as codegen.Gen%s<%s>;", kind, name->type);
+	code_close(code, ") as %s<%s>;", type, name->type);
 }
 
 void typescript_message(struct typescript *ts, const struct model_message *message)
@@ -162,7 +162,7 @@ void typescript_message(struct typescript *ts, const struct model_message *messa
 		write_members(ts, message);
 		code_close(ts->code, "};");
 	}
-	write_schema(ts->code, name, "Message", message->full_name);
+	write_schema(ts->code, name, "messageSchema", "Schema$", message->full_name);
 }
 
 /* An object, because Node's type stripping refuses `enum` and linters refuse its aliases. */
@@ -186,5 +186,6 @@ void typescript_enum(struct typescript *ts, const struct model_enum *enumeration
 	code_line(code, "export type %s = (typeof %s)[keyof typeof %s]%s;", name->type,
 		  name->type, name->type,
 		  enumeration->file->is_proto2 ? "" : " | protobuf.UnknownEnum");
-	write_schema(code, name, "Enum", enumeration->full_name);
+	write_schema(code, name, "registry.getEnum", "codegen.GenEnum",
+		     enumeration->full_name);
 }

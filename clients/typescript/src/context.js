@@ -95,4 +95,10 @@ class CallContext {
   }
 }
 
-module.exports = { CallContext };
+/**
+ * "cell-runtime/host" sets these, so only its users pay for an AsyncLocalStorage.
+ * @type {{ beforeServe?: () => Promise<void>, onCall?: (context: Context) => void }}
+ */
+const hooks = {};
+
+module.exports = { CallContext, hooks };

@@ -175,6 +175,7 @@ module.exports = {
   decodeTrace,
   dropValues,
   encodeMetadata,
+  encodeTrace,
   encodeValues,
   findRecord,
   Tag,

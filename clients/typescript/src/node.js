@@ -1,6 +1,6 @@
 // What the runtime uses of Node's own modules. The other files require it as "#node".
 "use strict";
-const { AsyncResource } = require("node:async_hooks");
+const { AsyncLocalStorage, AsyncResource } = require("node:async_hooks");
 const { isUtf8 } = require("node:buffer");
 const { EventEmitter } = require("node:events");
 const { existsSync, statSync } = require("node:fs");
@@ -11,6 +11,7 @@ const { setImmediate: nextTurn } = require("node:timers/promises");
 const { isUint8Array } = require("node:util/types");
 
 module.exports = {
+  AsyncLocalStorage,
   AsyncResource,
   EventEmitter,
   existsSync,

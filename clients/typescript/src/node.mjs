@@ -1,5 +1,5 @@
 // node.js for bundlers. A bundle that is an ES module cannot require() Node's own modules.
-export { AsyncResource } from "node:async_hooks";
+export { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 export { isUtf8 } from "node:buffer";
 export { EventEmitter } from "node:events";
 export { existsSync, statSync } from "node:fs";

@@ -88,4 +88,4 @@ function opsService(services, options) {
   return { name: NAME, descriptors: EMPTY, methods, handlers };
 }
 
-module.exports = { draining, opsService, setHealth };
+module.exports = { CHANNEL, draining, opsService, RAW, setHealth };

@@ -4,7 +4,7 @@
 /** @import { Frame } from "./frame.js" */
 /** @import { Handler, Server } from "./server.js" */
 const { AsyncResource } = require("#node");
-const { CallContext } = require("./context.js");
+const { CallContext, hooks } = require("./context.js");
 const { encodeDetails, Part } = require("./entries.js");
 const { CellError, encodeText, isError, LIST_MAX_BYTES } = require("./error.js");
 const { Status, tooLarge, wrapError } = require("./error.js");
@@ -56,6 +56,7 @@ class ServerCall {
   /** @param {Handler} handler */
   #run(handler) {
     const context = new CallContext(this, takeMetadata(this.#request));
+    hooks.onCall?.(context);
     try {
       const result = handler(this.#input(), context);
       // A handler that answers at once needs no promise and no timer.

@@ -2,6 +2,7 @@
 "use strict";
 /** @import * as api from "./api.js" */
 const { Assembler } = require("./assembler.js");
+const { hooks } = require("./context.js");
 const { CellError, encodeText, ProtocolError, Status, wrapError } = require("./error.js");
 const { Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } = require("./frame.js");
 const { chain } = require("./intercept.js");
@@ -31,6 +32,7 @@ async function serve(services, options = {}) {
       'CELL_HOST_SOCKET is not set: put "language = typescript" in the manifest, and run: cell run .',
     );
   }
+  if (hooks.beforeServe) await hooks.beforeServe();
   /** @type {NodeJS.ErrnoException | undefined} */
   const error = await new Promise((resolve) => new Server(path, routes, resolve));
   // A reset only means that the host closed the stream before it had read everything.

@@ -53,6 +53,13 @@ class Cursor {
     throw new FieldError("a varint is too long");
   }
 
+  bigVarint() {
+    const start = this.at;
+    this.varint();
+    const bytes = this.bytes.subarray(start, this.at);
+    return bytes.reduceRight((value, byte) => (value << 7n) | BigInt(byte & 0x7f), 0n);
+  }
+
   /** Reads a length-delimited value. */
   delimited() {
     const start = this.#advance(this.varint());

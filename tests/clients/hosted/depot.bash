@@ -7,17 +7,27 @@ export CELL_TELEMETRY_HTTP=off
 
 # depot_write LANGUAGE [ARGUMENT]: its program and its manifest
 depot_write() {
-	local file=depot program=depot
-	[ "$1" = go ] || file=app program='/usr/bin/python3 app/depot_server.py'
+	local file files program
+	case $1 in
+	go) files=depot program=depot ;;
+	python) files=app program='/usr/bin/python3 app/depot_server.py' ;;
+	typescript)
+		files='package.json dist runtime node_modules/cell-runtime node_modules/@bufbuild'
+		program='node dist/depot.js'
+		;;
+	esac
 	mkdir -p "$dir/depot"
-	[ -e "$dir/depot/$file" ] || cp -Rp "$CELL_BUILD/tests/clients/$1/$file" "$dir/depot"
+	for file in $files; do
+		[ -e "$dir/depot/$file" ] ||
+			(cd "$CELL_BUILD/tests/clients/$1" && cp -Rp --parents "$file" "$dir/depot")
+	done
 	cat >"$dir/depot/depot.cell" <<-END
 		[cell]
 		language = $1
 		exec = $program ${2:-}
 		ready-timeout = 60s
 		[sandbox]
-		files = $file
+		files = ${files%%/*}
 		env = LEASE=${LEASE:-60}
 		[uses]
 		celldb = app macro

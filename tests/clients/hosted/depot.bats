@@ -105,6 +105,13 @@ works() {
 	sends
 }
 
+@test "TypeScript has tables, locks, topics, jobs and telemetry" {
+	depot_run typescript
+	has_tables
+	has_locks
+	sends
+}
+
 @test "a worker in Python serves nothing, and a drain waits for it" {
 	# The other tests have Debian's protobuf.
 	depot_write python
@@ -113,6 +120,8 @@ works() {
 }
 
 @test "a worker in Go serves nothing, and a drain waits for it" { works go; }
+
+@test "a worker in TypeScript serves nothing, and a drain waits for it" { works typescript; }
 
 @test "a lock outlasts its lease, but a frozen program loses it" {
 	LEASE=5 depot_run go work
