@@ -107,6 +107,14 @@ void java_rename_fields(message_proto *message)
 	for (size_t i = 0; i < message->n_oneof_decl; i++)
 		message->oneof_decl[i]->name =
 			claim(&scope, message->oneof_decl[i]->name, "oneof");
+	/* Reflection finds an optional field's methods by the name of its hidden oneof. */
+	for (size_t i = 0; i < message->n_field; i++) {
+		const field_proto *field = message->field[i];
+
+		if (field->proto3_optional && field->has_oneof_index)
+			message->oneof_decl[field->oneof_index]->name =
+				gen_printf("_%s", field->name);
+	}
 }
 
 void java_rename_values(enum_proto *enumeration)
