@@ -10,6 +10,7 @@ depot_write() {
 	local file files program
 	case $1 in
 	go) files=depot program=depot ;;
+	java) files='quick.args classes' program='java @quick.args -cp classes:/usr/share/java/protobuf.jar Depot' ;;
 	python) files=app program='/usr/bin/python3 app/depot_server.py' ;;
 	typescript)
 		files='package.json dist runtime node_modules/cell-runtime node_modules/@bufbuild'

@@ -112,6 +112,13 @@ works() {
 	sends
 }
 
+@test "Java has tables, locks, topics, jobs and telemetry" {
+	depot_run java
+	has_tables
+	has_locks
+	sends
+}
+
 @test "a worker in Python serves nothing, and a drain waits for it" {
 	# The other tests have Debian's protobuf.
 	depot_write python
@@ -122,6 +129,8 @@ works() {
 @test "a worker in Go serves nothing, and a drain waits for it" { works go; }
 
 @test "a worker in TypeScript serves nothing, and a drain waits for it" { works typescript; }
+
+@test "a worker in Java serves nothing, and a drain waits for it" { works java; }
 
 @test "a lock outlasts its lease, but a frozen program loses it" {
 	LEASE=5 depot_run go work

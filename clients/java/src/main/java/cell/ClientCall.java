@@ -50,7 +50,7 @@ final class ClientCall extends Exchange {
       CallOptions options,
       ServerCall parent) {
     super(dispatcher.lock, method, deadline(method, options, parent));
-    byte[] trace = options.trace == null && parent != null ? parent.encodedTrace() : options.trace;
+    byte[] trace = options.trace == null ? Scope.inheritedTrace(parent) : options.trace;
     byte[] values = options.encodeValues(parent);
     boolean hasMetadata = trace != null || options.idempotencyKey != null || values != null;
     this.hasValues = values != null;

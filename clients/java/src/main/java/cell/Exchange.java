@@ -25,6 +25,9 @@ abstract class Exchange {
   /** Bytes of items that we may still send. One item may overdraw it. */
   long credit;
 
+  /** Set for a stream that holds locks, because its end would release them. */
+  volatile boolean ignoresInterrupts;
+
   private final Queue<Body> inbox;
   private boolean inboxEnded;
   private long peerCredit;
@@ -107,6 +110,10 @@ abstract class Exchange {
 
   /** Waits for a change. An interrupt cancels the call and stays set. */
   final void await() {
+    if (ignoresInterrupts) {
+      changed.awaitUninterruptibly();
+      return;
+    }
     try {
       changed.await();
     } catch (InterruptedException e) {

@@ -69,7 +69,16 @@ public final class Server {
     }
     ops.setLogLevel(System.getenv().getOrDefault("CELL_LOG", ""));
     TraceFormatter.install();
+    HostTable.declare();
     serve(Path.of(socket), Threads.HANDLERS_MAX);
+  }
+
+  /**
+   * Serves, and runs the action on this thread once the cell is ready. The cell needs no services,
+   * and ends with the action. A drain interrupts the thread, and waits until the action returns.
+   */
+  public <E extends Exception> void work(Host.Action<E> action) throws E {
+    new Work().run(this, action);
   }
 
   void serve(Path socket, int threadsMax) {

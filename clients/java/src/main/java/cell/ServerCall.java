@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * comes before a client's lock. Code under a client's lock never takes the server's.
  */
 final class ServerCall extends Exchange implements Call {
-  private static final ThreadLocal<ServerCall> CURRENT = new ThreadLocal<>();
+  static final ThreadLocal<ServerCall> CURRENT = new ThreadLocal<>();
 
   int requestSize;
 
