@@ -65,6 +65,48 @@ static void schemas(struct rust *rust)
 	}
 }
 
+/* The constant with the descriptors of all files. That of a service often has them. */
+static const char *whole_schema(struct rust *rust)
+{
+	const struct model *model = rust->model;
+	const struct blob all = descriptor_set(model, NULL);
+	const char *name;
+
+	for (size_t i = 0; i < model->n_files; i++)
+		if (rust->schemas[i] &&
+		    descriptor_set(model, &model->files[i]).len == all.len)
+			return rust->schemas[i];
+	name = scope_claim(&rust->values, "ALL_SCHEMAS");
+	code_blank(rust->code, 1);
+	code_line(rust->code, "/// The `FileDescriptorSet` of all files.");
+	rust_blob(rust->code, name, all);
+	return name;
+}
+
+/* The trait is a standard one, so the module also compiles with an older runtime. */
+static void descriptions(struct rust *rust)
+{
+	static const char type[] = "(&'static str, &'static [u8])";
+	struct code *code = rust->code;
+	const char *schema = NULL;
+
+	for (size_t i = 0; i < rust->model->n_messages; i++) {
+		const struct model_message *message = rust->model->messages[i];
+
+		if (!rust_defines(message->file) || message->is_empty)
+			continue;
+		schema = schema ?: whole_schema(rust);
+		code_blank(code, 1);
+		code_line(code, "/// The name and the schema, for `cell_runtime::host`.");
+		code_open(code, "impl %s<%s> for %s {",
+			  rust_path(rust, "std::convert::AsRef"), type, rust->messages[i]);
+		code_open(code, "fn as_ref(&self) -> &%s {", type);
+		code_line(code, "&(\"%s\", %s)", message->full_name, schema);
+		code_close(code, "}");
+		code_close(code, "}");
+	}
+}
+
 static int emit(struct job *job)
 {
 	const struct model *model = job->model;
@@ -84,6 +126,7 @@ static int emit(struct job *job)
 			rust_enum(&rust, model->enums[i]);
 	for (size_t i = 0; i < model->n_services; i++)
 		rust_service(&rust, model->services[i], rust.traits[i]);
+	descriptions(&rust);
 	schemas(&rust);
 	return 0;
 }

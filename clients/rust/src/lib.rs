@@ -9,6 +9,7 @@ mod client;
 mod entries;
 mod error;
 mod exchange;
+pub mod host;
 mod metadata;
 mod method;
 pub mod prost;

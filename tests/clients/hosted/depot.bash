@@ -9,7 +9,7 @@ export CELL_TELEMETRY_HTTP=off
 depot_write() {
 	local file files program
 	case $1 in
-	go) files=depot program=depot ;;
+	go | rust) files=depot program=depot ;;
 	java) files='quick.args classes' program='java @quick.args -cp classes:/usr/share/java/protobuf.jar Depot' ;;
 	python) files=app program='/usr/bin/python3 app/depot_server.py' ;;
 	typescript)

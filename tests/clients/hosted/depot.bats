@@ -119,6 +119,13 @@ works() {
 	sends
 }
 
+@test "Rust has tables, locks, topics, jobs and telemetry" {
+	depot_run rust
+	has_tables
+	has_locks
+	sends
+}
+
 @test "a worker in Python serves nothing, and a drain waits for it" {
 	# The other tests have Debian's protobuf.
 	depot_write python
@@ -131,6 +138,8 @@ works() {
 @test "a worker in TypeScript serves nothing, and a drain waits for it" { works typescript; }
 
 @test "a worker in Java serves nothing, and a drain waits for it" { works java; }
+
+@test "a worker in Rust serves nothing, and a drain waits for it" { works rust; }
 
 @test "a lock outlasts its lease, but a frozen program loses it" {
 	LEASE=5 depot_run go work

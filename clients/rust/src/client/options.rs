@@ -124,8 +124,10 @@ impl Options {
     }
 
     pub(super) fn metadata(&self, parent: Option<&Context>, values: &Entries) -> Result<Vec<u8>> {
+        let span =
+            crate::host::current_span().filter(|_| matches!(self.parent, Parent::CurrentTask));
         metadata::encode(
-            self.trace.or_else(|| parent?.trace()),
+            self.trace.or(span).or_else(|| parent?.trace()),
             self.idempotency_key.as_deref(),
             &values.0,
         )

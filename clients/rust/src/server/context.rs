@@ -41,16 +41,27 @@ impl Context {
         }))
     }
 
+    /// A context with the current one's metadata, but not its deadline or cancellation.
+    pub(crate) fn endless() -> Self {
+        let metadata = Self::current().map(|context| context.0.metadata.clone());
+        Self(Arc::new(Inner {
+            deadline: None,
+            metadata: metadata.unwrap_or_default(),
+            cancellation: Signal::default(),
+            exchange: Weak::new(),
+        }))
+    }
+
     pub(crate) fn current() -> Option<Self> {
         CURRENT.try_with(Self::clone).ok()
     }
 
     /// Makes this the current context while `future` runs.
-    pub(super) fn scope<F: Future>(&self, future: F) -> impl Future<Output = F::Output> {
+    pub(crate) fn scope<F: Future>(&self, future: F) -> impl Future<Output = F::Output> {
         CURRENT.scope(self.clone(), future)
     }
 
-    pub(super) fn cancel(&self, reason: Error) {
+    pub(crate) fn cancel(&self, reason: Error) {
         self.0.cancellation.raise(reason);
     }
 

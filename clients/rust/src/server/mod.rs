@@ -11,11 +11,13 @@ mod session;
 
 use std::collections::HashMap;
 use std::env;
-use std::sync::Arc;
+use std::future::pending;
+use std::sync::{Arc, Mutex};
 
 use tokio::net::UnixStream;
 
-use crate::sync::{new_runtime, or_never, race};
+use crate::host::{self, Described, Table, step};
+use crate::sync::{BoxFuture, lock, new_runtime, or_never, race};
 use crate::{Error, Result, Status};
 use borrow::Borrower;
 pub use context::Context;
@@ -34,6 +36,9 @@ pub struct Server {
     schema: ops::SchemaReport,
     handlers: Vec<Handler>,
     interceptors: Vec<intercept::Interceptor>,
+    tables: Vec<step::Description>,
+    /// The mutex keeps the server `Sync`.
+    worker: Mutex<Option<BoxFuture<Result<()>>>>,
 }
 
 impl Server {
@@ -67,6 +72,23 @@ impl Server {
         self
     }
 
+    /// Creates or migrates a table before the cell is ready.
+    pub fn table<M: Described>(mut self, _: &Table<M>) -> Self {
+        self.tables.push(*M::default().as_ref());
+        self
+    }
+
+    /// Sets the one function that runs when the cell is ready. The cell ends with it.
+    ///
+    /// A drain cancels its context and its calls, and waits until it returns.
+    pub fn worker<F>(self, worker: impl FnOnce(Context) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = Result<()>> + Send + 'static,
+    {
+        *lock(&self.worker) = Some(Box::pin(host::work(worker)));
+        self
+    }
+
     /// Serves on this thread, in a new tokio runtime, until the cell stops.
     pub fn run(self) -> Result<()> {
         let runtime = new_runtime()?;
@@ -87,13 +109,21 @@ impl Server {
                  put `language = rust` in its manifest and start it with `cell run`",
             ));
         };
+        if !self.tables.is_empty() {
+            step::declare(self.tables.clone()).await?;
+        }
         let borrower = Borrower::connect(path.as_ref());
         let socket = UnixStream::connect(&path).await.map_err(|e| {
             let text = format!("cannot connect to cell-host at {path:?}: {e}");
             Error::new(Status::Unavailable, text)
         })?;
         logger::install();
-        self.serve_with(socket, borrower).await
+        let worker = lock(&self.worker).take();
+        let working = async {
+            or_never(worker, |worker| worker).await?;
+            pending().await
+        };
+        race(self.serve_with(socket, borrower), working).await
     }
 
     /// Serves one connection until the peer closes it. This is useful in tests.

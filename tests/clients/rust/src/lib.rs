@@ -1,6 +1,6 @@
 //! What the test programs share.
 
-// Declares the generated modules `conformance` and `greeter`.
+// Declares the generated modules `conformance`, `depot` and `greeter`.
 include!(concat!(env!("CELL_GENERATED"), "/modules.rs"));
 
 pub mod commands;
