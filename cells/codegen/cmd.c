@@ -24,6 +24,8 @@ static struct opts_option options[] = {
 	  .help = "look for imports here; may be repeated", .words = OPTS_FOLDER },
 	{ 0, "cell", OPTS_TEXT, offsetof(struct options, cell), .value = "NAME",
 	  .help = "the cell that clients call (from the source)", .words = OPTS_CELL },
+	{ 0, "reuse", OPTS_LIST, offsetof(struct options, reuse), .value = "FILE[=PATH]",
+	  .help = "with go: use this file's existing .pb.go types" },
 	{ 0, "browser", OPTS_FLAG, offsetof(struct options, browser),
 	  .help = "with typescript: a client for a page, which calls the routes" },
 	{ 0, "check", OPTS_FLAG, offsetof(struct options, check),
@@ -120,6 +122,8 @@ static int round_run(struct round *round)
 		return browser_update(round);
 	for (size_t i = 0; o->cell && i < round->n_schemas; i++)
 		round->schemas[i].cell = o->cell;
+	request.reuse = o->reuse.items;
+	request.n_reuse = o->reuse.n;
 	request.schemas = round->schemas;
 	request.n_schemas = round->n_schemas;
 	r = generate(&request, protoc_stock, &output, &round->error);
@@ -190,6 +194,8 @@ int main(int argc, char **argv)
 	if (o.browser && (strcmp(o.language, "typescript") != 0 || o.cell || *o.package))
 		return command_usage(&command, "--browser needs --language typescript, and "
 					       "takes no --cell or --package");
+	if (o.browser && o.reuse.n)
+		return command_usage(&command, "give either --browser or --reuse");
 	if (!o.watch)
 		return command_end(&command, generate_once(&command, &o, NULL));
 	for (;;)

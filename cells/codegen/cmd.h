@@ -17,6 +17,7 @@ struct options {
 	const char *package;
 	const char *cell;
 	struct opts_list includes;
+	struct opts_list reuse;
 	bool browser;
 	bool check;
 	bool watch;

@@ -20,6 +20,7 @@ struct emitter {
 	const char *indent;   /* one level */
 	bool is_folder;       /* the output is a folder; otherwise exactly one file */
 	bool has_package;     /* it reads job->package; otherwise --package is refused */
+	bool has_reuse;       /* it reads job->reuse; otherwise --reuse is refused */
 	bool has_groups;      /* it handles proto2 groups; otherwise they are refused */
 	/* With well-known types, its library compares our descriptors with protoc's. */
 	bool must_match_protoc;
@@ -49,6 +50,8 @@ struct job {
 	/* NULL if none was given. Has only A-Z a-z 0-9 _ - . /; check your language's rules.
 	 */
 	const char *package;
+	const char *const *reuse; /* the values of --reuse, unchecked */
+	size_t n_reuse;
 	struct job_file *files; /* newest first; you may change paths and text */
 	job_stock_fn *run_stock;
 	struct cell_error error; /* the first failure */

@@ -25,6 +25,11 @@ static int job_configure(struct job *job, const struct codegen_request *request)
 		return job_refuse(job, NULL, "unknown language '%.40s'; choose one of %s",
 				  request->language,
 				  code_replace(language_choices(), "|", ", "));
+	if (request->n_reuse && !job->emitter->has_reuse)
+		return job_refuse(job, NULL, "the language %s takes no --reuse",
+				  request->language);
+	job->reuse = request->reuse;
+	job->n_reuse = request->n_reuse;
 	if (!*request->package)
 		return 0;
 	if (!job->emitter->has_package)

@@ -128,6 +128,10 @@ teardown() {
 	refused 2 cobol bare.proto -l cobol -o out
 	refused 2 'either --check or --watch' bare.proto -l c -o out --check --watch
 	refused 2 'takes no package' bare.proto -l c -o out -p x
+	refused 2 'takes no --reuse' bare.proto -l c -o out --reuse '*'
+	refused 2 "'x.proto' matches no file" bare.proto -l go -o out --reuse x.proto
+	refused 2 'item.proto: it has no go_package' api/shop.proto -l go -o out --reuse shop.proto=a/b
+	refused 2 'not a Go import path' bare.proto -l go -o out --reuse '*=a"b'
 	refused 2 'not a valid cell name' bare.proto -l c -o out --cell 'a"b'
 	refused 2 'more than 64 times' bare.proto -l c -o out -I{0..64}
 	refused 2 "'api/' is not a cell name" api/ -l c -o out

@@ -2,6 +2,7 @@
 
 #include <cell/internal/text.h>
 #include <stdio.h>
+#include <string.h>
 
 #define KEYWORDS                                                                             \
 	"break case chan const continue default defer else fallthrough for func go goto if " \
@@ -23,9 +24,10 @@ static bool file_calls_with(const struct model_file *file, const struct model_fi
 	return false;
 }
 
-static void imports_emit(struct code *code, const struct model *model,
+static void imports_emit(struct code *code, const struct go_package *package,
 			 const struct model_file *file)
 {
+	const struct model *model = package->job->model;
 	const char **paths = gen_take((model->n_files + 1) * sizeof *paths);
 	bool has_methods = false;
 	size_t n = 0;
@@ -35,8 +37,8 @@ static void imports_emit(struct code *code, const struct model *model,
 		if (!file_calls_with(file, &model->files[i]))
 			continue;
 		has_methods = true;
-		if (model->files[i].is_well_known)
-			paths[n++] = go_import_path(&model->files[i]);
+		if (package->homes[i].path)
+			paths[n++] = package->homes[i].path;
 	}
 	strings_sort(paths, n);
 
@@ -45,8 +47,16 @@ static void imports_emit(struct code *code, const struct model *model,
 	if (has_methods)
 		code_line(code, "\"context\"");
 	code_blank(code, 1);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
+		const char *alias = map_get(&package->aliases, paths[i]);
+
+		if (i && strcmp(paths[i], paths[i - 1]) == 0)
+			continue;
+		if (alias && strcmp(paths[i], gen_printf(GO_TYPES "known/%s", alias)) != 0 &&
+		    strcmp(paths[i], gen_printf(GO_TYPES "%s", alias)) != 0)
+			code_put(code, "%s ", alias);
 		code_line(code, "%s", code_quote(paths[i]));
+	}
 	code_close(code, ")");
 }
 
@@ -77,7 +87,7 @@ static void services_emit(struct go_package *package, const struct model_file *f
 					 gen_printf("%sSchema", name_camel(file->flat_name)));
 
 	code_line(code, "// Services of %s.\n\npackage %s", file->name, package->name);
-	imports_emit(code, model, file);
+	imports_emit(code, package, file);
 	for (size_t i = 0; i < file->n_services; i++)
 		go_service_emit(package, code, &file->services[i], schema);
 	code_blank(code, 1);
@@ -127,6 +137,9 @@ static int emit(struct job *job)
 			job, NULL,
 			"'%s' is not a Go package name; give one word, such as '%s'",
 			package.name, default_package(model));
+	r = go_reuse_plan(&package);
+	if (r < 0)
+		return r;
 	go_rename_plan(&package);
 	r = go_messages_emit(&package);
 	if (r < 0)
@@ -144,6 +157,7 @@ const struct emitter go_emitter = {
 	.indent = "\t",
 	.is_folder = true,
 	.has_package = true,
+	.has_reuse = true,
 	.has_groups = true,
 	.emit = emit,
 };

@@ -7,6 +7,13 @@
 #include "../emitter.h"
 
 #define GO_RUNTIME "cell.internal/cell"
+#define GO_TYPES   "google.golang.org/protobuf/types/"
+
+/* Where the types of a file are. */
+struct go_home {
+	const char *path; /* the import path; NULL: in this package */
+	bool is_reused;   /* their code exists already */
+};
 
 struct go_package {
 	struct job *job;
@@ -14,7 +21,14 @@ struct go_package {
 	const char *registry;      /* the variable that holds the package's cell.Registry */
 	struct scope scope;        /* identifiers at package level */
 	struct map renamed;        /* full name of a top-level type → its new name */
+	struct go_home *homes;     /* for each file of the model */
+	struct map aliases;        /* import path → its name in our code */
 };
+
+/* reuse.c */
+
+/* Fill the package's homes and aliases. Returns 0 or the error of the job. */
+int go_reuse_plan(struct go_package *package);
 
 /* names.c */
 

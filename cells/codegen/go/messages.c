@@ -37,11 +37,10 @@ static set_proto *set_prepare(const struct go_package *package)
 	set_proto *set = descriptor_copy(model);
 
 	for (size_t i = 0; i < set->n_file; i++) {
-		const struct model_file *file = &model->files[i];
+		const char *path = package->homes[i].path;
 
 		set->file[i]->options->go_package =
-			file->is_well_known ? gen_printf("%s", go_import_path(file))
-					    : gen_printf("./;%s", package->name);
+			path ? gen_printf("%s", path) : gen_printf("./;%s", package->name);
 		comments_prepare(set->file[i]->source_code_info);
 	}
 	return set;
@@ -162,7 +161,7 @@ static void file_emit(const struct go_package *package, const struct model_file 
 	code_put(code, "// Messages of %s, by protoc-gen-go.\n%s", file->name, text);
 }
 
-/* Fill TEXTS with the code of each file that is not well-known. */
+/* Fill TEXTS with the code of each file of this package. */
 static int texts_make(struct go_package *package, const char **texts)
 {
 	struct job *job = package->job;
@@ -177,7 +176,7 @@ static int texts_make(struct go_package *package, const char **texts)
 	for (size_t i = 0; r == 0 && i < job->model->n_files; i++) {
 		const struct model_file *file = &job->model->files[i];
 
-		if (file->is_well_known)
+		if (package->homes[i].path)
 			continue;
 		texts[i] = text_find(&original, file);
 		if (package->renamed.n)
@@ -203,7 +202,7 @@ int go_messages_emit(struct go_package *package)
 		return r;
 	package->registry = scope_claim(&package->scope, "Registry");
 	for (size_t i = 0; i < model->n_files; i++)
-		if (!model->files[i].is_well_known)
+		if (!package->homes[i].is_reused)
 			file_emit(package, &model->files[i], texts[i]);
 	return 0;
 }

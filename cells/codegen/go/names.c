@@ -3,8 +3,6 @@
 #include <cell/internal/text.h>
 #include <string.h>
 
-#define TYPES_PATH "google.golang.org/protobuf/types/"
-
 static bool is_small(char c)
 {
 	return c >= 'a' && c <= 'z';
@@ -38,7 +36,7 @@ const char *go_import_path(const struct model_file *file)
 {
 	const char *base = code_replace(base_name(file->stem), "_", "");
 
-	return gen_printf(TYPES_PATH "%s%spb",
+	return gen_printf(GO_TYPES "%s%spb",
 			  name_is_in(base, "descriptor plugin") ? "" : "known/", base);
 }
 
@@ -46,9 +44,10 @@ const char *go_type(const struct go_package *package, const struct model_message
 {
 	size_t prefix_len = strlen(message->full_name) - strlen(message->local_name);
 	const char *name = go_name(go_renamed(package, message->full_name) + prefix_len);
+	const char *path = package->homes[message->file->index].path;
 
-	if (message->file->is_well_known)
-		return gen_printf("*%s.%s", base_name(go_import_path(message->file)), name);
+	if (path)
+		return gen_printf("*%s.%s", (char *)map_get(&package->aliases, path), name);
 	return gen_printf("*%s", name);
 }
 

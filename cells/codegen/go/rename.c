@@ -18,17 +18,18 @@ typedef void visit_fn(struct plan *plan, const char *name, const char *full_name
 static void top_level_visit(struct plan *plan, visit_fn *visit)
 {
 	const struct model *model = plan->package->job->model;
+	const struct go_home *homes = plan->package->homes;
 
 	for (size_t i = 0; i < model->n_messages; i++) {
 		const struct model_message *type = model->messages[i];
 
-		if (!type->outer && !type->file->is_well_known)
+		if (!type->outer && !homes[type->file->index].is_reused)
 			visit(plan, go_name(type->name), type->full_name, type->flat_name);
 	}
 	for (size_t i = 0; i < model->n_enums; i++) {
 		const struct model_enum *type = model->enums[i];
 
-		if (!type->outer && !type->file->is_well_known)
+		if (!type->outer && !homes[type->file->index].is_reused)
 			visit(plan, go_name(type->name), type->full_name, type->flat_name);
 	}
 }

@@ -61,6 +61,29 @@ generate() {
 	[ "$(go run .)" = "7 mall.Item *newer.ShopItem *wrapperspb.StringValue" ]
 }
 
+@test "--reuse takes existing types: by go_package, by a path, and from the same folder" {
+	schema coin.proto 'package m; option go_package = "celltest/m/v1;money"; message Coin {}'
+	schema sum.proto 'package m; import "coin.proto"; message Sum { Coin coin = 1; }'
+	schema till.proto 'package t; import "coin.proto"; import "sum.proto"; message Coin { m.Sum sum = 1; }
+		service Till { rpc Pay(m.Sum) returns (m.Coin); }'
+	protoc --go_out=. --go_opt='module=celltest,Msum.proto=celltest/m/v1;money,Mtill.proto=celltest/beside' ./*.proto
+	generate till.proto -o mixed -p mixed --reuse sum.proto=celltest/m/v1
+	generate till.proto -o beside -p beside --reuse sum.proto=celltest/m/v1 --reuse till.proto=. --reuse '*'
+	[ "$(echo mixed/*.pb.go beside/*.pb.go)" = "mixed/till.pb.go beside/till.pb.go" ]
+	[ -z "$(gofmt -l ./*/*.cell.go)" ]
+	cat >main.go <<-'END'
+		package main
+		import ("fmt"; "celltest/beside"; "celltest/m/v1"; "celltest/mixed")
+		func main() {
+			var server mixed.TillServer = beside.UnimplementedTillServer{}
+			coin, _ := server.Pay(nil, mixed.Coin{Sum: &money.Sum{}}.Sum)
+			found, _ := mixed.Registry.FindMessageByName("m.Sum")
+			fmt.Printf("%T %T", coin, found.Zero().Interface())
+		}
+	END
+	[ "$(go run .)" = "*money.Coin *money.Sum" ]
+}
+
 @test "names that Go cannot have are refused, and nothing is written" {
 	schema a.proto 'package a; message A { message B {} } message A_B {}'
 	run generate a.proto --output out
