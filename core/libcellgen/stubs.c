@@ -329,7 +329,7 @@ static void emit_calls(struct gen_text *out, const struct gen_file *file,
 	gen_add(out, "/* The cell that the stubs call, unless cell_to() says another. */\n");
 	gen_put(out,
 		"static struct cell_ref %s_ref __attribute__((unused)) = CELL_REF(\"%s\");\n\n",
-		gen_service_own(service), file->cell);
+		gen_service_own(service), service->cell ?: file->cell);
 	for (size_t i = 0; i < service->n_methods; i++)
 		emit_method(out, service, i);
 }

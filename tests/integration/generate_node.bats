@@ -88,12 +88,20 @@ request() { cell call greeter schema | jq -c --arg l "$1" '{language: $l, schema
 	appears hola said
 	hola greeter
 	appears 'CELL_REF("hola")' out/greeter.cell.h
-	refused 7 "cells 'greeter' and 'hola' both serve greeter.proto" greeter hola -l c -o both
 	sed -i 's,greeter/greeter,pinger/pinger,' "$dir/hola.cell"
 	cell -q retire hola
 	cell -q run "$dir/hola.cell"
 	appears 'removed out/greeter.cell.h' said
 	grep -qF 'CELL_REF("hola")' out/pinger.cell.h
+}
+
+@test "every language: two cells that serve one file share its package" {
+	node_start
+	hola greeter
+	for language in $(languages); do
+		cell generate hola greeter -l "$language" -o "$language"
+		cell generate "$CELL_TOP/proto/greeter.proto" -l "$language" -o "$language" --check
+	done
 }
 
 @test "completion offers cells and files" {

@@ -45,7 +45,7 @@ static void services_address(struct gen_file *file, const struct model_file *neu
 		const struct model_service *from = &neutral->services[i];
 		struct gen_service *service = &file->services[i];
 
-		file->cell = from->cell;
+		service->cell = from->cell;
 		service->full_name = from->full_name;
 		for (size_t k = 0; k < from->n_methods; k++) {
 			service->methods[k].full_name = from->methods[k].full_name;

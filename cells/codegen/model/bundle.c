@@ -8,6 +8,10 @@
 
 #include <stdlib.h>
 
+/* A key and a value of bundle_file.cells. No service or cell has such a name. */
+#define WHOLE_FILE    "*"
+#define SEVERAL_CELLS "*"
+
 /* One schema on its way into the bundle. */
 struct intake {
 	struct bundle *bundle;
@@ -15,6 +19,7 @@ struct intake {
 	const char *origin;
 	set_proto *set;
 	struct bundle_file **merged; /* for each file of the set; NULL: not yet */
+	struct map listed;           /* the services that the schema names */
 	struct cell_error *err;
 };
 
@@ -123,6 +128,30 @@ static int file_add(struct intake *in, size_t index)
 	return r;
 }
 
+static void cell_note(struct bundle_file *file, const char *service, const char *cell)
+{
+	const char *other = map_put(&file->cells, service, cell);
+
+	if (other && strcmp(other, cell) != 0)
+		(void)map_put(&file->cells, service, SEVERAL_CELLS);
+}
+
+const char *bundle_cell(const struct bundle_file *file, const char *service)
+{
+	const char *cell =
+		map_get(&file->cells, service) ?: map_get(&file->cells, WHOLE_FILE);
+
+	return cell && strcmp(cell, SEVERAL_CELLS) != 0 ? cell : NULL;
+}
+
+static bool is_listed(const struct intake *in, const file_proto *file, size_t service)
+{
+	const char *package = canonical_package(file), *name = file->service[service]->name;
+
+	return name &&
+	       map_get(&in->listed, *package ? gen_printf("%s.%s", package, name) : name);
+}
+
 static int source_add(struct intake *in, size_t index)
 {
 	const char *cell = in->schema->cell;
@@ -135,37 +164,27 @@ static int source_add(struct intake *in, size_t index)
 	file->is_source = true;
 	if (!*cell)
 		return 0;
-	if (file->cell && strcmp(file->cell, cell) != 0)
-		return cell_fail(
-			in->err, CELL_ALREADY_EXISTS,
-			"cells '%s' and '%s' both serve %s; generate a package for each",
-			file->cell, cell, file->proto->name);
-	file->cell = cell;
+	cell_note(file, WHOLE_FILE, cell);
+	for (size_t i = 0; i < file->proto->n_service; i++)
+		if (is_listed(in, file->proto, i))
+			cell_note(file, file->proto->service[i]->name, cell);
 	return 0;
 }
 
-/* Whether FILE has one of the SERVED services; or any, if the schema selects nothing. */
-static bool is_served(const struct intake *in, const file_proto *file,
-		      const struct map *served)
+/* Whether FILE has one of the listed services; or any, if the schema selects nothing. */
+static bool is_served(const struct intake *in, const file_proto *file)
 {
-	const char *package = canonical_package(file);
-
-	if (gen_package_channel(package) != CELL_CHANNEL_APP)
+	if (gen_package_channel(canonical_package(file)) != CELL_CHANNEL_APP)
 		return false;
-	for (size_t i = 0; i < file->n_service; i++) {
-		const char *name = file->service[i]->name;
-
-		if (name &&
-		    map_get(served, *package ? gen_printf("%s.%s", package, name) : name))
+	for (size_t i = 0; i < file->n_service; i++)
+		if (is_listed(in, file, i))
 			return true;
-	}
 	return file->n_service && !in->schema->n_services && !in->schema->n_files;
 }
 
 static int sources_add(struct intake *in)
 {
 	const struct codegen_schema *schema = in->schema;
-	struct map served = { 0 };
 	bool has_source = schema->n_files > 0;
 	int r = 0;
 
@@ -179,9 +198,9 @@ static int sources_add(struct intake *in)
 		r = source_add(in, index);
 	}
 	for (size_t i = 0; i < schema->n_services; i++)
-		(void)map_put(&served, schema->services[i], schema);
+		(void)map_put(&in->listed, schema->services[i], schema);
 	for (size_t i = 0; r == 0 && i < in->set->n_file; i++) {
-		if (is_served(in, in->set->file[i], &served)) {
+		if (is_served(in, in->set->file[i])) {
 			has_source = true;
 			r = source_add(in, i);
 		}

@@ -16,7 +16,7 @@ struct codegen_schema;
 struct bundle_file {
 	file_proto *proto;
 	const char *origin; /* the schema that brought it, for messages */
-	const char *cell;   /* the cell that serves it; NULL if no schema says so */
+	struct map cells;   /* see bundle_cell() */
 	bool is_source;
 	enum { BUNDLE_NEW, BUNDLE_OPEN, BUNDLE_PLACED } state; /* while sorting */
 };
@@ -33,6 +33,10 @@ struct bundle {
  */
 int bundle_build(struct bundle *ret_bundle, const struct codegen_schema *schemas, size_t n,
 		 struct cell_error *err);
+
+/* The only cell that serves FILE's SERVICE, or else the only one that serves FILE; or NULL.
+ */
+const char *bundle_cell(const struct bundle_file *file, const char *service);
 
 /* Make `rpc A(B) returns (C) {}` equal to the same method with ';'. */
 void bundle_drop_empty_options(struct bundle *bundle);

@@ -299,7 +299,7 @@ static void file_build(struct model_builder *b, const struct bundle_file *from)
 	b->file->n_services = proto->n_service;
 	b->file->services = gen_take(proto->n_service * sizeof *b->file->services);
 	for (size_t i = 0; i < proto->n_service; i++)
-		service_build(b, i, from->cell);
+		service_build(b, i, bundle_cell(from, proto->service[i]->name));
 }
 
 int model_build(struct model *ret_model, const struct bundle *bundle, struct cell_error *err)

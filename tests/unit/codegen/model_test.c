@@ -101,6 +101,31 @@ GEN_TEST(describes_services)
 	ck_assert(!model.files[1].is_used && model.files[1].is_well_known);
 }
 
+GEN_TEST(gives_each_service_of_a_shared_file_its_cell)
+{
+	static const char *const services[] = { "shop.A", "shop.Both", "shop.B" };
+	const struct blob set =
+		compile(PROTO3 "package shop; service A {} service Both {} service B {}", "");
+	struct codegen_schema schemas[2];
+	const struct codegen_request request = {
+		.language = "c", .package = "", .schemas = schemas, .n_schemas = 2
+	};
+	struct codegen_output output;
+	const char *at;
+
+	for (size_t i = 0; i < 2; i++)
+		schemas[i] = (struct codegen_schema){ .file_descriptor_set = set.bytes,
+						      .n_file_descriptor_set = set.len,
+						      .services = services + i,
+						      .n_services = 2,
+						      .cell = i ? "b" : "a",
+						      .origin = "" };
+	ck_assert_msg(generate(&request, NULL, &output, &err) == 0, "%s", err.text);
+	at = strstr(output.files[1].text, "CELL_REF(\"a\")");
+	at = strstr(at ?: "", "CELL_REF(\"shop\")");
+	ck_assert_ptr_nonnull(strstr(at ?: "", "CELL_REF(\"b\")"));
+}
+
 GEN_TEST(merges_copies_of_a_file_that_end_a_method_differently)
 {
 	const struct blob sets[] = {

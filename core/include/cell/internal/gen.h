@@ -237,6 +237,7 @@ struct gen_service {
 	const char *name;
 	const char *full_name;
 	const char *prefix; /* "greeter" */
+	const char *cell;   /* the cell that its stubs call; NULL: that of the file */
 	bool is_hidden;     /* as in struct gen_message */
 	struct gen_method *methods;
 	size_t n_methods;
