@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "model/bundle.h"
 #include "disk.h"
+#include "edition/edition.h"
 #include "imports.h"
 #include "protoc.h"
 
@@ -26,6 +27,8 @@ struct stage {
 	const char **includes; /* in the order of the search */
 	size_t n_includes;
 	struct map paths; /* for each name, the user's path */
+	struct edition_file *files;
+	size_t n_files;
 };
 
 static int file_copy(struct stage *stage, const char *name, const char *path);
@@ -64,10 +67,26 @@ static int file_copy(struct stage *stage, const char *name, const char *path)
 	r = disk_read_text(path, &text, err);
 	if (r < 0)
 		return r;
-	r = disk_create(gen_printf("%s/" COPIES "/%s", stage->folder, name),
-			(struct blob){ (const uint8_t *)text, strlen(text) }, err);
+	array_add(stage->files, stage->n_files, ((struct edition_file){ name, path, text }));
 	for (const char *at = text, *import; r == 0 && (import = import_next(&at));)
 		r = import_copy(stage, import);
+	return r;
+}
+
+static int copies_write(struct stage *stage)
+{
+	const struct options *o = stage->round->options;
+	struct cell_error *err = &stage->round->error;
+	/* Existing types already have the features of their language. */
+	int r = editions_lower(stage->files, stage->n_files, o->reuse.n ? "" : o->language,
+			       err);
+
+	for (size_t i = 0; r == 0 && i < stage->n_files; i++) {
+		const char *name = stage->files[i].name, *text = stage->files[i].text;
+
+		r = disk_create(gen_printf("%s/" COPIES "/%s", stage->folder, name),
+				(struct blob){ (const uint8_t *)text, strlen(text) }, err);
+	}
 	return r;
 }
 
@@ -138,6 +157,8 @@ static int compile(struct stage *stage, const char *name, const char *path,
 	char *log;
 	int r = file_copy(stage, name, path);
 
+	if (r == 0)
+		r = copies_write(stage);
 	if (r < 0)
 		return r;
 	r = protoc_run(stage->folder, argv, &log, &round->error);

@@ -15,7 +15,7 @@ static const char *space_skip(const char *at)
 		} else if (strncmp(at, "/*", 2) == 0) {
 			const char *end = strstr(at + 2, "*/");
 
-			at = end ? end + 2 : "";
+			at = end ? end + 2 : at + strlen(at);
 		} else {
 			return at;
 		}
@@ -27,16 +27,33 @@ static bool is_quote(char c)
 	return c == '"' || c == '\'';
 }
 
-/* The content of the string at *AT, joined with the strings that follow it. */
-static const char *strings_take(const char **at)
+/* The closing quote of the string at AT, or else the end of the line. */
+static const char *string_end(const char *at)
+{
+	const char *end = at + 1;
+
+	while (*end && *end != *at && *end != '\n')
+		end += *end == '\\' && end[1] ? 2 : 1;
+	return end;
+}
+
+const char *token_next(const char **at)
+{
+	const char *start = space_skip(*at);
+	const char *last = is_quote(*start) ? string_end(start) : start;
+	size_t len = strspn(start, WORD);
+
+	*at = len ? start + len : last + (*last != '\0');
+	return start;
+}
+
+const char *strings_take(const char **at)
 {
 	const char *text = "";
 
 	while (is_quote(**at)) {
-		const char *start = *at + 1, *end = start;
+		const char *start = *at + 1, *end = string_end(*at);
 
-		while (*end && *end != **at && *end != '\n')
-			end += *end == '\\' && end[1] ? 2 : 1;
 		text = gen_printf("%s%.*s", text, (int)(end - start), start);
 		*at = space_skip(*end ? end + 1 : end);
 	}
@@ -57,16 +74,12 @@ const char *import_next(const char **at)
 {
 	for (*at = space_skip(*at); **at; *at = space_skip(*at)) {
 		if (word_take(at, "import")) {
-			if (!word_take(at, "public"))
+			if (!word_take(at, "public") && !word_take(at, "option"))
 				(void)word_take(at, "weak");
 			if (is_quote(**at))
 				return strings_take(at);
-		} else if (is_quote(**at)) {
-			(void)strings_take(at);
 		} else {
-			size_t len = strspn(*at, WORD);
-
-			*at += len ? len : 1;
+			(void)token_next(at);
 		}
 	}
 	return NULL;

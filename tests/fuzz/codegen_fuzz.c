@@ -1,9 +1,10 @@
 /*
  * The inputs of cell generate. As a descriptor set, any bytes are refused with a text, or
  * give UTF-8 in every language; their canonical form is stable. As text, they go through the
- * readers of imports, locks and schema files.
+ * readers of imports, editions, locks and schema files.
  */
 #include "codegen/model/bundle.h"
+#include "codegen/edition/edition.h"
 #include "codegen/generate.h"
 #include "codegen/imports.h"
 #include "codegen/languages.h"
@@ -66,8 +67,13 @@ static void text_try(char *text)
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct ops_schema_report report;
 	struct locked_cell *cells;
+	struct edition_file files[] = {
+		{ "a", "a", text },
+		{ "b", "b", gen_printf("edition = '2024'; import 'a'; %s", text) },
+	};
 	size_t n = 0;
 
+	(void)editions_lower(files, 2, "go", NULL);
 	for (const char *at = text; import_next(&at);)
 		continue;
 	(void)locked_schema_parse(text, &arena, &report);

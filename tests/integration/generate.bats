@@ -51,6 +51,22 @@ teardown() {
 	[ -d one/c ]
 }
 
+@test "an edition gives the code of the proto3 file with the same meaning" {
+	echo 'syntax = "proto3"; package things; import "bare.proto";
+		// A thing.
+		message Item { optional string id = 1; reserved "a", "b"; }' >api/item.proto
+	mv bare.proto api
+	cell generate api/shop.proto -l python -o out.py
+	echo 'edition = "2024"; package things; import option "bare.proto";
+		import option "google/protobuf/go_features.proto";
+		option features.(pb.go).api_level = API_OPAQUE; // Not about Item.
+		// A thing.
+		export message Item { string id = 1; reserved a, b; }' >api/item.proto
+	cell generate api/shop.proto -l python -o out.py --check
+	echo 'option features.message_encoding = DELIMITED;' >>api/item.proto
+	refused 2 'api/item.proto:6:36: features.message_encoding = DELIMITED is not' api/shop.proto -l c -o out
+}
+
 @test "-I names the file and finds its imports" {
 	mkdir lib
 	mv api/item.proto lib
