@@ -54,6 +54,7 @@ struct State {
     /// A server's headers and trailers.
     reply: (Entries, Entries),
     has_sent: bool,
+    streamed: u64,
 }
 
 #[derive(Default)]
@@ -179,6 +180,7 @@ impl Exchange {
         let mut state = lock(&self.0);
         if let Some((item, cost)) = state.incoming.items.pop_front() {
             state.grant(cost);
+            state.streamed += 1;
             return Poll::Ready(Ok(Some(item)));
         }
         if state.incoming.ended {
@@ -202,6 +204,7 @@ impl Exchange {
                     .outgoing
                     .queue
                     .push_back((Kind::Item, std::mem::take(item)));
+                state.streamed += 1;
                 state.transmit();
                 Poll::Ready(Ok(()))
             }
@@ -228,6 +231,11 @@ impl Exchange {
     /// The headers that have not left, and the trailers.
     pub fn take_reply(&self) -> (Entries, Entries) {
         std::mem::take(&mut lock(&self.0).reply)
+    }
+
+    /// How many items the program has taken or sent.
+    pub fn streamed(&self) -> u64 {
+        lock(&self.0).streamed
     }
 
     pub fn has_reply(&self) -> bool {

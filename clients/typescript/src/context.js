@@ -97,7 +97,10 @@ class CallContext {
 
 /**
  * "cell-runtime/host" sets these, so only its users pay for an AsyncLocalStorage.
- * @type {{ beforeServe?: () => Promise<void>, onCall?: (context: Context) => void }}
+ * @type {{
+ *   beforeServe?: () => Promise<void>,
+ *   onCall?: (context: Context, call: ServerCall) => void,
+ * }}
  */
 const hooks = {};
 

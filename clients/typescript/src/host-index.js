@@ -19,8 +19,8 @@ const undeclared = new Set();
 let declaring;
 
 hooks.beforeServe = declare;
-hooks.onCall = (context) => {
-  scopes.enterWith({ context, limit: context });
+hooks.onCall = (context, call) => {
+  scopes.enterWith({ context, call, limit: context });
 };
 
 /** Creates or migrates all new tables together, as they may refer to each other. */
@@ -110,7 +110,15 @@ async function query(schema, text, ...parameters) {
 
 /** @type {typeof api.atomic} */
 function atomic(body) {
-  return around({ op: Op.ATOMIC }, () => body());
+  const { call } = currentScope();
+  /** @type {number | undefined} */
+  let messages;
+  return around({ op: Op.ATOMIC }, () => {
+    messages ??= call?.messages;
+    if (messages === call?.messages) return body();
+    const text = "the transaction lost a race, and cannot run again: it used a stream";
+    throw new CellError(Status.ABORTED, text);
+  });
 }
 
 /** @type {typeof api.mutex} */

@@ -63,6 +63,7 @@ const POST_TIMEOUT_MS = 5000;
 /**
  * @typedef {object} Scope What a step inherits.
  * @property {Context} [context]
+ * @property {{ messages: number }} [call]
  * @property {Pick<Context, "signal" | "remainingMs"> | undefined} [limit]
  * @property {Trace} [span]
  * @property {Block} [block]

@@ -66,7 +66,10 @@ export declare function query<Row>(
   ...parameters: Value[]
 ): Promise<Row[]>;
 
-/** Runs `body` as one transaction, and again if that loses a race. */
+/**
+ * Runs `body` as one transaction, and again if that loses a race.
+ * If the handler has used its stream meanwhile, it fails with ABORTED instead.
+ */
 export declare function atomic<T>(body: () => Awaitable<T>): Promise<T>;
 
 /**

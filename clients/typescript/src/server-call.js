@@ -18,6 +18,8 @@ class ServerCall {
   /** @type {Uint8Array | undefined} An encoded list, until it has left. */
   headers = EMPTY;
   trailers = EMPTY;
+  /** How many messages the handler has taken or given. */
+  messages = 0;
 
   #server;
   #method;
@@ -56,7 +58,7 @@ class ServerCall {
   /** @param {Handler} handler */
   #run(handler) {
     const context = new CallContext(this, takeMetadata(this.#request));
-    hooks.onCall?.(context);
+    hooks.onCall?.(context, this);
     try {
       const result = handler(this.#input(), context);
       // A handler that answers at once needs no promise and no timer.
@@ -149,6 +151,7 @@ class ServerCall {
 
   /** @param {Uint8Array} body */
   #decode(body) {
+    this.messages++;
     try {
       return this.#method.input.decode(body);
     } catch (error) {
@@ -158,6 +161,7 @@ class ServerCall {
 
   /** @param {unknown} message */
   #encode(message) {
+    this.messages++;
     const body = this.#method.output.encode(message);
     const { messageMax } = this.#server.hostLimits;
     if (body.length > messageMax) throw tooLarge(body.length, messageMax);

@@ -59,3 +59,11 @@ shelves() { cell db scan shelf --json | jq -r .name | xargs; }
 # plays SCENE LINE...: it says these lines
 plays() { diff <(printf '%s\n' "${@:2}") <(play "$1"); }
 plays_rows() { plays rows 6 'b ab aa' 'ab aa' 2 'aa ab|b' 2=6 -1=5; }
+
+never_repeats_a_stream() {
+	cell -q db put shelf name=race hall=0 load=0
+	cell call depot greet_all <<<'{"name": "win"}'
+	run ! cell call depot greet_all <<<'{"name": "lose"}'
+	[[ $output == *'ABORTED: '*'it used a stream'* ]]
+	[ "$(shelves)" = 'race win' ]
+}

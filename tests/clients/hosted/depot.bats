@@ -30,6 +30,16 @@ has_tables() {
 	[ "$(cell call depot check '{}' | jq -r .text)" = '3 name: 0 bytes, at least 1 google.rpc.BadRequest' ]
 }
 
+# mistakes.bats has Python and Go.
+guards_streams() {
+	never_repeats_a_stream
+	run ! cell call depot greet_many '{}'
+	[[ $output == *'ABORTED: '*'it used a stream'* ]]
+	cell -q db delete shelf race
+	cell -q db delete shelf win
+	[ -z "$(shelves)" ]
+}
+
 has_locks() {
 	local leader
 	run -1 cell call depot play '{"text": "crash"}'
@@ -107,6 +117,7 @@ works() {
 
 @test "TypeScript has tables, locks, topics, jobs and telemetry" {
 	depot_run typescript
+	guards_streams
 	has_tables
 	has_locks
 	sends
@@ -114,6 +125,7 @@ works() {
 
 @test "Java has tables, locks, topics, jobs and telemetry" {
 	depot_run java
+	guards_streams
 	has_tables
 	has_locks
 	sends
@@ -121,6 +133,7 @@ works() {
 
 @test "Rust has tables, locks, topics, jobs and telemetry" {
 	depot_run rust
+	guards_streams
 	has_tables
 	has_locks
 	sends

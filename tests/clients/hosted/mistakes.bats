@@ -8,14 +8,6 @@ teardown() { node_stop; }
 
 passes() { cell call depot greet "{\"name\": \"$1\"}" | grep intercepted; }
 
-never_repeats_a_stream() {
-	cell -q db put shelf name=race hall=0 load=0
-	cell call depot greet_all <<<'{"name": "win"}'
-	run ! cell call depot greet_all <<<'{"name": "lose"}'
-	[[ $output == *'ABORTED: '*'it used a stream'* ]]
-	[ "$(shelves)" = 'race win' ]
-}
-
 @test "Python refuses mistakes with tables and locks" {
 	consensus_start_alone
 	depot_write python

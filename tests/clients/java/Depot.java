@@ -3,6 +3,8 @@ import cell.CellException;
 import cell.Host;
 import cell.HostTable;
 import cell.HostTable.Range;
+import cell.Receiver;
+import cell.Sender;
 import cell.Server;
 import cell.Status;
 import cells.depot.Crate;
@@ -11,6 +13,10 @@ import cells.depot.Form;
 import cells.depot.Shelf;
 import cells.depot.Sum;
 import cells.depot.Text;
+import cells.greeter.GreeterServer;
+import cells.greeter.Greeting;
+import cells.greeter.Hello;
+import cells.greeter.HelloMany;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,7 +38,10 @@ final class Depot implements DepotServer {
 
   public static void main(String[] args) throws InterruptedException {
     if (args.length == 0) {
-      new Server().add(DepotServer.bind(new Depot())).serve();
+      new Server()
+          .add(DepotServer.bind(new Depot()))
+          .add(GreeterServer.bind(new Streams()))
+          .serve();
     } else if (args[0].equals("work")) {
       Duration lease = Duration.ofSeconds(Long.parseLong(System.getenv("LEASE")));
       new Server().work(() -> Host.mutex("shift").withLease(lease).hold(Depot::shift));
@@ -89,6 +98,44 @@ final class Depot implements DepotServer {
   @Override
   public Text build(Shelf request, Call call) {
     return hear(request, call);
+  }
+
+  private static final class Streams implements GreeterServer {
+    @Override
+    public Greeting greet(Hello request, Call call) {
+      if (request.getName().equals("lose")) {
+        lose(1);
+      } else {
+        put(request.getName(), 0);
+      }
+      return Greeting.getDefaultInstance();
+    }
+
+    @Override
+    public Greeting greetAll(Receiver<Hello> requests, Call call) {
+      Host.shield(() -> Host.atomic(() -> requests.forEach(hello -> greet(hello, call))));
+      return Greeting.getDefaultInstance();
+    }
+
+    @Override
+    public void greetMany(HelloMany request, Sender<Greeting> replies, Call call) {
+      Host.atomic(
+          () -> {
+            replies.send(Greeting.getDefaultInstance());
+            lose(2);
+          });
+    }
+
+    @Override
+    public void greetEach(Receiver<Hello> requests, Sender<Greeting> replies, Call call) {}
+  }
+
+  /** Makes the current transaction lose a race, unless the shelf has this load already. */
+  private static void lose(long mark) {
+    if (load("race") != mark) {
+      apart(() -> outcome(() -> put("race", mark))).join();
+    }
+    put("lose", 0);
   }
 
   private static void rows(List<Object> seen) {

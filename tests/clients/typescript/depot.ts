@@ -1,10 +1,12 @@
 // The cell of depot.proto.
 import { AsyncResource } from "node:async_hooks";
+import { PassThrough } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CellError, serve, Status } from "cell-runtime";
 import * as host from "cell-runtime/host";
 import { CrateSchema, createDepotService, type DepotHandlers, FormSchema } from "./gen/depot.js";
 import { type Shelf, ShelfSchema, SumSchema, TextSchema } from "./gen/depot.js";
+import { createGreeterService } from "./gen/greeter.js";
 
 const crates = host.table(CrateSchema);
 const shelves = host.table(ShelfSchema);
@@ -156,6 +158,37 @@ const handlers: DepotHandlers = {
   build: put,
 };
 
+/** Makes the current transaction lose a race, unless the shelf has this load already. */
+async function lose(load: bigint): Promise<void> {
+  if ((await loadOf("race")) !== load) await host.detach(() => shelves.put({ name: "race", load }));
+  await shelves.put({ name: "lose" });
+}
+
+const streams = createGreeterService({
+  greet: () => ({}),
+  greetEach: () => [],
+  greetAll(requests) {
+    const store = async () => {
+      for await (const { name } of requests)
+        await (name === "lose" ? lose(1n) : shelves.put({ name }));
+      return {};
+    };
+    return host.shield(() => host.atomic(store));
+  },
+  greetMany() {
+    const replies = new PassThrough({ objectMode: true });
+    const send = () => {
+      replies.write({});
+      return lose(2n);
+    };
+    host.atomic(send).then(
+      () => replies.end(),
+      (error: unknown) => replies.destroy(error as Error),
+    );
+    return replies;
+  },
+});
+
 const close = () => host.shield(() => shelves.put({ name: "closed" }));
 
 function work(signal: AbortSignal): Promise<void> {
@@ -167,4 +200,4 @@ function work(signal: AbortSignal): Promise<void> {
 }
 
 if (process.argv[2]) await host.work(process.argv[2] === "work" ? work : close);
-else await serve(createDepotService(handlers));
+else await serve([createDepotService(handlers), streams]);

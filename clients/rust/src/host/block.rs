@@ -149,8 +149,18 @@ async fn around<T, F: Future<Output = Result<T>>>(
 }
 
 /// Runs `body` as one transaction, and again if that loses a race. An error undoes it.
+///
+/// If the handler has used its stream meanwhile, it fails with [`Status::Aborted`] instead.
 pub async fn atomic<T, F: Future<Output = Result<T>>>(mut body: impl FnMut() -> F) -> Result<T> {
-    around(Step::new(Op::Atomic), |_| body()).await
+    let call = Context::current().and_then(|context| context.exchange().ok());
+    let mut at_first_run = None;
+    let guarded = |_| {
+        let streamed = call.as_ref().map(|call| call.streamed());
+        let run = (*at_first_run.get_or_insert(streamed) == streamed).then(&mut body);
+        let text = "the transaction lost a race, and cannot run again: it used a stream";
+        async move { run.ok_or_else(|| Error::new(Status::Aborted, text))?.await }
+    };
+    around(Step::new(Op::Atomic), guarded).await
 }
 
 /// A lock of the whole mesh.

@@ -41,14 +41,15 @@ impl Context {
         }))
     }
 
-    /// A context with the current one's metadata, but not its deadline or cancellation.
+    /// A context with the current one's metadata and stream, but not its deadline or cancellation.
     pub(crate) fn endless() -> Self {
         let metadata = Self::current().map(|context| context.0.metadata.clone());
+        let exchange = Self::current().map(|context| context.0.exchange.clone());
         Self(Arc::new(Inner {
             deadline: None,
             metadata: metadata.unwrap_or_default(),
             cancellation: Signal::default(),
-            exchange: Weak::new(),
+            exchange: exchange.unwrap_or_default(),
         }))
     }
 
@@ -137,7 +138,7 @@ impl Context {
         self.exchange()?.add_trailer(name, value.as_ref())
     }
 
-    fn exchange(&self) -> Result<Arc<Exchange>> {
+    pub(crate) fn exchange(&self) -> Result<Arc<Exchange>> {
         self.0.exchange.upgrade().ok_or_else(Error::cancelled)
     }
 }

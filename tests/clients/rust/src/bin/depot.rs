@@ -10,8 +10,9 @@ use std::task::Poll;
 use std::time::{Duration, UNIX_EPOCH};
 
 use cell_runtime::host::{self, Described, Job, Lock, Range, Table};
-use cell_runtime::{Context, Error, Result, Server, Status, tokio};
+use cell_runtime::{Context, Error, Receiver, Result, Sender, Server, Status, tokio};
 use cell_tests::depot::{Crate, Depot, Form, Shelf, Sum, Text};
+use cell_tests::greeter::{GreeterBase, Greeting, Hello, HelloMany};
 
 static CRATES: Table<Crate> = Table::new();
 static SHELVES: Table<Shelf> = Table::new();
@@ -249,6 +250,41 @@ impl Depot for Handlers {
     }
 }
 
+/// Makes the current transaction lose a race, unless the shelf has this load already.
+async fn lose(mark: i64) -> Result<()> {
+    if load("race").await? != mark {
+        tokio::spawn(put("race", mark)).await.unwrap()?;
+    }
+    put("lose", 0).await
+}
+
+struct Streams;
+
+impl GreeterBase for Streams {
+    async fn greet_all(&self, _: Context, requests: Receiver<Hello>) -> Result<Greeting> {
+        let requests = tokio::sync::Mutex::new(requests);
+        let store = || async {
+            while let Some(hello) = requests.lock().await.recv().await? {
+                match hello.name.as_str() {
+                    "lose" => lose(1).await?,
+                    name => put(name, 0).await?,
+                }
+            }
+            Ok(Greeting::default())
+        };
+        host::shield(host::atomic(store)).await
+    }
+
+    async fn greet_many(&self, _: Context, _: HelloMany, replies: Sender<Greeting>) -> Result<()> {
+        let replies = tokio::sync::Mutex::new(replies);
+        let send = || async {
+            replies.lock().await.send(Greeting::default()).await?;
+            lose(2).await
+        };
+        host::atomic(send).await
+    }
+}
+
 async fn work(context: Context) -> Result<()> {
     let lease = Duration::from_secs(env::var("LEASE").unwrap().parse().unwrap());
     let shift = |_| async {
@@ -262,7 +298,10 @@ async fn work(context: Context) -> Result<()> {
 fn main() -> Result<()> {
     let server = Server::new().table(&CRATES).table(&SHELVES);
     match env::args().nth(1).as_deref() {
-        None => server.service(Handlers.into_service()).run(),
+        None => server
+            .service(Handlers.into_service())
+            .service(Streams.into_service())
+            .run(),
         Some("work") => server.worker(work).run(),
         Some(_) => server.worker(|_| put("closed", 0)).run(),
     }

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
 /**
@@ -77,11 +78,22 @@ public final class Host {
     return new Step(Op.QUERY).type(example).text(sql).values(parameters).run().parse(example);
   }
 
-  /** Runs the task as one transaction, and again if that loses a race. */
+  /**
+   * Runs the task as one transaction, and again if that loses a race. If the handler has used its
+   * stream meanwhile, it fails with ABORTED instead.
+   */
   public static <T, E extends Exception> T atomic(Task<T, E> task) throws E {
+    AtomicLong streamed = Scope.current().streamed();
+    AtomicLong atFirstRun = new AtomicLong(-1);
     return Block.around(
         new Step(Op.ATOMIC),
         () -> {
+          long now = streamed == null ? 0 : streamed.get();
+          if (!atFirstRun.compareAndSet(-1, now) && atFirstRun.get() != now) {
+            throw new CellException(
+                Status.ABORTED,
+                "the transaction lost a race, and cannot run again: it used a stream");
+          }
           T result = task.call();
           Scope.current().throwIfCancelled();
           return result;

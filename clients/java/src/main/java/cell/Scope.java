@@ -1,7 +1,9 @@
 package cell;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /** What a thread's steps inherit. Each part may be null. {@code call} is the one that cancels. */
-record Scope(ServerCall call, Block block, Trace trace, String user) {
+record Scope(ServerCall call, Block block, Trace trace, String user, AtomicLong streamed) {
   private static final ThreadLocal<Scope> ENTERED = new ThreadLocal<>();
 
   static Scope current() {
@@ -11,8 +13,8 @@ record Scope(ServerCall call, Block block, Trace trace, String user) {
     }
     ServerCall call = ServerCall.current();
     return call == null
-        ? new Scope(null, null, null, null)
-        : new Scope(call, null, call.trace().orElse(null), call.user().orElse(null));
+        ? new Scope(null, null, null, null, null)
+        : new Scope(call, null, call.trace().orElse(null), call.user().orElse(null), call.streamed);
   }
 
   /** Returns the trace that a call with this parent inherits, or null. */
@@ -25,15 +27,15 @@ record Scope(ServerCall call, Block block, Trace trace, String user) {
   }
 
   Scope with(Block inner) {
-    return new Scope(call, inner, trace, user);
+    return new Scope(call, inner, trace, user, streamed);
   }
 
   Scope with(Trace span) {
-    return new Scope(call, block, span, user);
+    return new Scope(call, block, span, user, streamed);
   }
 
   Scope shielded() {
-    return new Scope(null, block, trace, user);
+    return new Scope(null, block, trace, user, streamed);
   }
 
   <T, E extends Exception> T run(Host.Task<T, E> task) throws E {

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The server's end of a call. Cancelling it cancels the handler's own calls, so the server's lock
@@ -23,6 +24,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class ServerCall extends Exchange implements Call {
   static final ThreadLocal<ServerCall> CURRENT = new ThreadLocal<>();
+
+  /** How many messages the handler has received from its stream or sent to it. */
+  final AtomicLong streamed = new AtomicLong();
 
   int requestSize;
 
@@ -215,6 +219,7 @@ final class ServerCall extends Exchange implements Call {
       }
       sendHeaders();
       spendCredit(item);
+      streamed.incrementAndGet();
     } finally {
       lock.unlock();
     }

@@ -132,7 +132,12 @@ public final class Service {
 
   private static <Q extends MessageLite> Receiver<Q> requests(
       Method<Q, ?> method, ServerCall call) {
-    return () -> call.receive(method::parseRequest);
+    return () ->
+        call.receive(
+            item -> {
+              call.streamed.incrementAndGet();
+              return method.parseRequest(item);
+            });
   }
 
   private static <I, R extends MessageLite> byte[] stream(
