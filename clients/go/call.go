@@ -90,6 +90,7 @@ func (c *call) errLocked() error {
 
 // waitLocked releases the lock until event happens or the call cannot go on.
 func (c *call) waitLocked(event <-chan struct{}) {
+	c.t.waiters++
 	c.t.mu.Unlock()
 	select {
 	case <-event:
@@ -97,6 +98,7 @@ func (c *call) waitLocked(event <-chan struct{}) {
 	case <-c.ctx.Done():
 	}
 	c.t.mu.Lock()
+	c.t.waiters--
 }
 
 func (c *call) waitForRoomLocked() error {

@@ -31,7 +31,7 @@ func (t *transport) queueInRingLocked(f frame) {
 	switch {
 	case len(t.queue) > 0:
 		t.ring.interrupt() // the reader must wait for room, too
-	case len(t.calls) <= 1 && f.kind != kindItem:
+	case len(t.calls) <= 1 && t.waiters == 0 && f.kind != kindItem:
 		t.ring.wakePeer()
 	case t.ring.owesBell:
 		t.wakeWriter.notify()
@@ -85,8 +85,9 @@ func (cl *client) turnLocked() (n int) {
 }
 
 // isAloneLocked reports whether req will leave at once, as the only call on a ring.
+// Such a caller never blocks, so it would starve those that have yet to take their answers.
 func (cl *client) isAloneLocked(req *request) bool {
-	return cl.usesRingLocked() && len(cl.calls) == 0 && len(cl.queue) == 0 &&
+	return cl.usesRingLocked() && len(cl.calls) == 0 && cl.waiters == 0 && len(cl.queue) == 0 &&
 		req.kind == kindRequest && req.shape == unary && len(req.body) <= fragmentMax
 }
 
@@ -132,7 +133,7 @@ func (cl *client) onBell() (done bool) {
 			yield(&cl.mu)
 		case n > 1, n == 1 && len(cl.calls) > 0, cl.peerIsGone:
 			yield(&cl.mu) // the callers may send more
-		case len(cl.calls) > 0 && cl.ring.poll(&cl.mu, len(cl.queue) > 0):
+		case len(cl.calls) > 0 && cl.waiters <= len(cl.calls) && cl.ring.poll(&cl.mu, len(cl.queue) > 0):
 		case cl.ring.sleep(len(cl.queue) > 0):
 			return false
 		}

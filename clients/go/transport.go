@@ -39,6 +39,7 @@ type transport struct {
 	mu              sync.Mutex
 	calls           map[uint64]*call
 	lastID          uint64
+	waiters         int // goroutines in waitLocked; some may only lack a CPU
 	unfinished      int // bodies that are arriving in fragments
 	unfinishedBytes int
 	closed          bool
