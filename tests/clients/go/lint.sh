@@ -7,6 +7,8 @@ case ${1:--h} in -h) sed -n '2,3s/^# //p' "$0"; exit ;; esac
 module=$(realpath "$1")
 shift
 export CGO_ENABLED=0 GOWORK=off GOFLAGS=-buildvcs=false
+# The compiler and the linters then spend less time on garbage.
+export GOGC=400
 
 # Each release of staticcheck supports only a few releases of Go.
 case $(go env GOVERSION) in
