@@ -9,7 +9,7 @@
 
 /* The enums of the well-known files that are proto3. Only protoc reads these files. */
 #define KNOWN_OPEN "NullValue Syntax Field.Kind Field.Cardinality"
-/* Those of descriptor.proto. */
+/* descriptor.proto defines these closed enums. */
 #define KNOWN_CLOSED                                                                         \
 	"FieldDescriptorProto.Type FieldDescriptorProto.Label FileOptions.OptimizeMode "     \
 	"FieldOptions.CType FieldOptions.JSType MethodOptions.IdempotencyLevel"

@@ -1,4 +1,4 @@
-# What cell-host does for its program.
+# cell-host gives its program tables and locks.
 ASSIST_PROTOS := assist excerpt
 $(foreach p,$(ASSIST_PROTOS),$(eval $(call generate,$(p),core/cell-host/assist)))
 GENERATED_HEADERS += $(ASSIST_PROTOS:%=$(O)/gen/%.cell.h)

@@ -2,7 +2,7 @@ package cell;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a thread's steps inherit. Each part may be null. {@code call} is the one that cancels. */
+/** A thread's steps inherit this, and {@code call} cancels them. Each part may be null. */
 record Scope(ServerCall call, Block block, Trace trace, String user, AtomicLong streamed) {
   private static final ThreadLocal<Scope> ENTERED = new ThreadLocal<>();
 
