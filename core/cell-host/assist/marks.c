@@ -73,6 +73,11 @@ static int column_mark(struct table_column *column, const struct db_column *mark
 
 	if (merge < 0)
 		return merge;
+	if (column->nullable && (mark->key || mark->serial))
+		return REFUSE(err,
+			      "a %s cannot be optional; in an edition, give it "
+			      "features.field_presence = IMPLICIT",
+			      mark->key ? "key" : "serial number");
 	column->native = table_merge_spell((enum table_merge)merge);
 	column->length = mark->length;
 	column->fixed = mark->length && column->type == TABLE_COLUMN_TYPE_BYTES;

@@ -83,6 +83,7 @@ keeps_every_type() {
 		[[ $output == *"$words"* ]] || { echo "$output"; false; }
 	done <<-'END'
 		s/int32 hall/sint32 hall/|depot.v1.Shelf.hall: no column has this type
+		s/^syntax.*/edition = "2023";/; s/optional //|a key cannot be optional; in an edition, give it features.field_presence = IMPLICIT
 		s/"hall", /"hal", /|depot.v1.Shelf: an index: no column 'hal'
 		s/load >= 0/lod >= 0/|no column 'lod'
 	END
