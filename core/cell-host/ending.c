@@ -45,6 +45,8 @@ static struct verdict judge_exit(const struct host *host, bool was_asked)
 		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE,
 				"the program was killed by SIG%s%s",
 				sigabbrev_np(WTERMSIG(status)) ?: "?", when);
+	else if (!host->is_registered && assist_refusal(host))
+		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE, "%s", assist_refusal(host));
 	else if (status != 0 || !was_asked)
 		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE,
 				"the program exited with status %d%s", WEXITSTATUS(status),

@@ -11,6 +11,9 @@ struct host;
 /* Listen in the host's folder, before the program starts. Returns 0 or -errno. */
 int assist_open(struct host *host);
 
+/* Why the program's last declaration of tables failed, or NULL. HOST owns the text. */
+const char *assist_refusal(const struct host *host);
+
 /* Add the program's tables to what describe_write() has written. Returns 0 or -errno. */
 int assist_describe(struct host *host);
 

@@ -198,6 +198,7 @@ int step_declare(const struct step *step)
 	}
 	if (r == 0 && !describe_is_wanted())
 		r = provision_all(step->call, assist->records + n_old, n - n_old);
+	assist->refusal = r < 0 ? *cell_error(step->call) : (struct cell_error){ 0 };
 	while (r < 0 && n > n_old)
 		schema_free(held_at(assist, --n)->schema);
 	assist->is_declaring = false;
@@ -205,6 +206,11 @@ int step_declare(const struct step *step)
 	assist->celldb.linked_end = assist->postgres.linked_end = assist->records + n;
 	/* The outbox goes to the database of these tables. */
 	return r ?: own_provision_linked(step->call, assist->records, assist->records + n);
+}
+
+const char *assist_refusal(const struct host *host)
+{
+	return host->assist && host->assist->refusal.code ? host->assist->refusal.text : NULL;
 }
 
 int assist_describe(struct host *host)

@@ -45,6 +45,7 @@ struct assist {
 	const struct cell_linked *records[ASSIST_TABLES_MAX];
 	size_t n_tables;
 	bool is_declaring;
+	struct cell_error refusal; /* of the last declaration; code 0 = none */
 	struct cell_ref celldb, postgres;
 
 	unsigned n_lockers; /* calls of Block that have taken a lock */

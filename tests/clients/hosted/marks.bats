@@ -52,7 +52,7 @@ keeps_every_type() {
 	plays_rows
 	depot_change 's/load >= 0/load >= 6/'
 	run ! cell run "$dir/depot"
-	[[ $output == *'2 rows violate load >= 6'* ]]
+	[[ $output == *'before it was ready: provisioning '*'2 rows violate load >= 6'* ]]
 	depot_change 's/name: "shelf", index.*/name: "rack", renamed_from: "shelf", dropped: "hall" };/
 		s/ref: "shelf"/ref: "rack"/
 		0,/int32 hall = 2;/s//uint32 floor = 4 [(cell.db.column).default = "9"];/
