@@ -285,6 +285,50 @@ static int parameters_make(const struct step *step, struct cell_query *query, vo
 	return r;
 }
 
+/* The end of the comment or blank at AT. It is AT if there is none. */
+static const char *blank_end(const char *at)
+{
+	const char *end = strncmp(at, "/*", 2) == 0 ? strstr(at + 2, "*/") : NULL;
+
+	if (end)
+		return end + 2;
+	return strncmp(at, "--", 2) == 0 ? strchrnul(at, '\n') : at + strspn(at, " \t\r\n");
+}
+
+/* The end of the quoted text or the one character at AT. NULL if databases may differ. */
+static const char *piece_end(const char *at)
+{
+	const char *end;
+
+	if (*at == '[' || (*at == '$' && !isdigit((unsigned char)at[1])))
+		return NULL;
+	if (!strchr("'\"`", *at))
+		return at + 1;
+	end = strchr(at + 1, *at);
+	return end && end[-1] != '\\' ? end + 1 : NULL;
+}
+
+/* The length of TEXT without its final semicolons, and the comments after them. */
+static size_t statement_length(const char *text)
+{
+	const char *at = text, *semicolon = NULL;
+	size_t len;
+
+	while (at && *at) {
+		const char *next = blank_end(at);
+
+		if (next == at) {
+			semicolon = *at == ';' ? semicolon ?: at : NULL;
+			next = piece_end(at);
+		}
+		at = next;
+	}
+	len = semicolon ? (size_t)(semicolon - text) : strlen(text);
+	while (len && strchr("; \t\r\n", text[len - 1]))
+		len--;
+	return len;
+}
+
 /* A database gives columns by position. An outer SELECT picks them by the fields' names. */
 static int results_make(const struct step *step, struct cell_query *query,
 			struct layout *layout)
@@ -294,7 +338,7 @@ static int results_make(const struct step *step, struct cell_query *query,
 	const size_t n = step->type->message->n_fields;
 	struct strbuf text = strbuf_new(arena);
 	const struct table_column *told = NULL;
-	size_t len = strlen(step->in->text);
+	const size_t len = statement_length(step->in->text);
 	int r = marks_columns(&told, step->type, arena, err);
 
 	r = r ?: layout_init(layout, step->type->name, told, n, arena, err);
@@ -304,8 +348,6 @@ static int results_make(const struct step *step, struct cell_query *query,
 		layout->columns[i].number = (uint32_t)i + 1;
 		strbuf_put(&text, "%s result.\"%s\"", i ? "," : "SELECT", told[i].name);
 	}
-	while (len && strchr("; \t\r\n", step->in->text[len - 1]))
-		len--;
 	strbuf_put(&text, " FROM (%.*s\n) AS result", (int)len, step->in->text);
 	query->text = text.text;
 	query->columns = layout->columns;

@@ -56,6 +56,10 @@ def queries() -> None:
     packed = crates.insert(Crate()).packed
     assert cell.query(Text, "SELECT label AS text FROM crate WHERE packed = $1", packed)
     raises(cell.InvalidArgumentError, "cannot DELETE", cell.query, Text, " delete from crate")
+    for end in "", "; -- it's all", " -- it's;\n; /* a; */ ;":
+        assert cell.query(Text, "SELECT '; --' AS text FROM crate" + end)[0].text == "; --"
+    two = "SELECT label AS text FROM crate; /**/ SELECT 1"
+    raises(cell.InvalidArgumentError, "syntax error", cell.query, Text, two)
 
 
 class Greeter(UnimplementedGreeterServicer):
