@@ -67,7 +67,8 @@ static int file_copy(struct stage *stage, const char *name, const char *path)
 	r = disk_read_text(path, &text, err);
 	if (r < 0)
 		return r;
-	array_add(stage->files, stage->n_files, ((struct edition_file){ name, path, text }));
+	array_add(stage->files, stage->n_files,
+		  ((struct edition_file){ name, path, text, NULL }));
 	for (const char *at = text, *import; r == 0 && (import = import_next(&at));)
 		r = import_copy(stage, import);
 	return r;
@@ -127,6 +128,21 @@ static const char *includes_find(struct stage *stage, const char *path)
 	return name ? name : basename(path);
 }
 
+/* TEXT is protoc's "LINE:COLUMN: …" for the file NAME. Return it with the user's column. */
+static const char *column_translate(const struct stage *stage, const char *name, char *text)
+{
+	char *rest;
+	const size_t line = strtoul(text, &rest, 10);
+	const size_t column = *rest == ':' ? strtoul(rest + 1, &rest, 10) : 0;
+
+	for (size_t i = 0; column && i < stage->n_files; i++)
+		if (strcmp(stage->files[i].name, name) == 0)
+			return gen_printf("%zu:%zu%s", line,
+					  edition_column(&stage->files[i], line, column),
+					  rest);
+	return text;
+}
+
 /* protoc's LOG with the user's paths, so that an editor can jump to each error. */
 static const char *log_translate(const struct stage *stage, char *log)
 {
@@ -138,7 +154,7 @@ static const char *log_translate(const struct stage *stage, char *log)
 		const char *path = map_get(&stage->paths, name);
 
 		code_line(&lines, "%s%s%s", path ? path : name, rest ? ":" : "",
-			  rest ? rest : "");
+			  rest ? column_translate(stage, name, rest) : "");
 	}
 	return code_text(&lines);
 }

@@ -68,8 +68,8 @@ static void text_try(char *text)
 	struct ops_schema_report report;
 	struct locked_cell *cells;
 	struct edition_file files[] = {
-		{ "a", "a", text },
-		{ "b", "b", gen_printf("edition = '2024'; import 'a'; %s", text) },
+		{ "a", "a", text, NULL },
+		{ "b", "b", gen_printf("edition = '2024'; import 'a'; %s", text), NULL },
 	};
 	size_t n = 0;
 

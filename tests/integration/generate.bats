@@ -65,6 +65,10 @@ teardown() {
 	cell generate api/shop.proto -l python -o out.py --check
 	echo 'option features.message_encoding = DELIMITED;' >>api/item.proto
 	refused 2 'api/item.proto:6:36: features.message_encoding = DELIMITED is not' api/shop.proto -l c -o out
+	printf 'edition = "2023";\nmessage A {\tint32 a = 1 [features.field_presence = EXPLICIT]; B b = 2;
+		int32 c = 0; }' >bad.proto
+	run -2 cell generate bad.proto -l c -o out
+	[[ $output == *'bad.proto:2:67: "B"'* && $output == *'bad.proto:3:27: '* ]]
 }
 
 @test "-I names the file and finds its imports" {

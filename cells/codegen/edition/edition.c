@@ -222,6 +222,7 @@ int editions_lower(struct edition_file *files, size_t n, const char *language,
 		return 0;
 	for (size_t i = 0; i < n; i++) {
 		units[i] = (struct unit){ .file = &files[i],
+					  .written = files[i].text,
 					  .language = language,
 					  .types = types };
 		(void)map_put(&by_name, files[i].name, &units[i]);
@@ -232,8 +233,48 @@ int editions_lower(struct edition_file *files, size_t n, const char *language,
 			continue;
 		visible_add(u, u, &by_name);
 		u->file->text = unit_lower(u);
+		u->file->unit = u;
 		if (u->error.code)
 			return cell_fail(err, u->error.code, "%s", u->error.text);
 	}
 	return 0;
+}
+
+struct place {
+	size_t line, column;
+};
+
+/* Move PLACE over LEN bytes of TEXT. protoc has a tab stop every 8 columns. */
+static void place_advance(struct place *place, const char *text, size_t len)
+{
+	for (size_t i = 0; i < len; i++) {
+		if (text[i] == '\n')
+			*place = (struct place){ place->line + 1, 1 };
+		else
+			place->column += text[i] == '\t' ? 8 - (place->column - 1) % 8 : 1;
+	}
+}
+
+size_t edition_column(const struct edition_file *file, size_t line, size_t column)
+{
+	struct place written = { 1, 1 }, lowered = { 1, 1 };
+	size_t found = column;
+	const char *end;
+
+	if (!file->unit)
+		return column;
+	end = file->unit->written;
+	for (const struct token *at = file->unit->tokens; *end; end = at++->end) {
+		const size_t len = (size_t)(at->end - at->start);
+
+		place_advance(&written, end, (size_t)(at->start - end));
+		place_advance(&lowered, end, (size_t)(at->start - end));
+		/* A place inside a changed token becomes that token's start. */
+		if (lowered.line == line && lowered.column <= column)
+			found = written.column +
+				(strlen(at->text) == len ? column - lowered.column : 0);
+		place_advance(&written, at->start, len);
+		place_advance(&lowered, at->text, strlen(at->text));
+	}
+	return found;
 }

@@ -8,10 +8,13 @@
 #include <cell/error.h>
 #include <stddef.h>
 
+struct unit;
+
 struct edition_file {
 	const char *name; /* as in an import */
 	const char *path; /* for messages */
 	const char *text;
+	const struct unit *unit; /* editions_lower() sets it if it replaces the text */
 };
 
 /*
@@ -21,3 +24,6 @@ struct edition_file {
  */
 int editions_lower(struct edition_file *files, size_t n, const char *language,
 		   struct cell_error *err);
+
+/* The user's column for protoc's LINE and COLUMN in FILE's new text. All count from 1. */
+size_t edition_column(const struct edition_file *file, size_t line, size_t column);

@@ -34,6 +34,7 @@ enum syntax { PROTO2, PROTO3 };
 
 struct unit {
 	struct edition_file *file;
+	const char *written; /* the text as the user wrote it */
 	const char *language;
 	struct map *types;         /* of all files: full name → declaration */
 	struct token *tokens, *at; /* three empty tokens end them */

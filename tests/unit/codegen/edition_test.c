@@ -15,10 +15,10 @@
 static const char *lowered(const char *text)
 {
 	struct edition_file files[] = {
-		{ "a", "a", text },
-		{ "b", "b", PROTO3 "import public 'c'; import 'd'; enum Open { O = 0; }" },
-		{ "c", "c", "message Old { enum Closed { C = 1; } } package p;" },
-		{ "d", "d", "package p; message Open {}" },
+		{ "a", "a", text, NULL },
+		{ "b", "b", PROTO3 "import public 'c'; import 'd'; enum Open { O = 0; }", NULL },
+		{ "c", "c", "message Old { enum Closed { C = 1; } } package p;", NULL },
+		{ "d", "d", "package p; message Open {}", NULL },
 	};
 	struct cell_error err;
 	int r = editions_lower(files, 4, "go", &err);
