@@ -8,7 +8,7 @@ PYTHON := /usr/bin/python3
 .PHONY: all test clean
 all: @ID@_cell.py .venv/installed
 
-@ID@_cell.py: @ID@.proto build/runtime
+@ID@_cell.py: @ID@.proto $(wildcard *.proto) build/runtime
 	cell generate $< --cell @NAME@ --language python --output $@
 	@touch $@
 

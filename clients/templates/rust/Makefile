@@ -11,7 +11,7 @@ all: build/runtime src/api.rs
 	cargo build --profile $(PROFILE)
 	install -C $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)/@NAME@-cell build/
 
-src/api.rs: @ID@.proto build/runtime
+src/api.rs: @ID@.proto $(wildcard *.proto) build/runtime
 	cell generate $< --language rust --output $@
 	@touch $@
 

@@ -64,6 +64,9 @@ examples_work() {
 	make
 	make -q
 	make test
+	touch imported.proto
+	make -n | grep 'cell generate my_service.proto'
+	rm imported.proto
 
 	package_example cell-python.7 3 >shout.py
 	.venv/bin/pip install -q --no-compile mypy ruff

@@ -60,6 +60,8 @@ new_project() {
 	cargo clippy -q --all-targets -- -D warnings
 	cell run .
 	cell call my-echo echo '{"text": "ab", "count": 2}' | grep abab
+	touch imported.proto
+	make -n | grep 'cell generate my_echo.proto'
 }
 
 @test "a new project is published, installed and called" {
