@@ -7,7 +7,7 @@ const { hooks } = require("./context.js");
 const { CellError, isError, Status } = require("./error.js");
 const { around, run, StepStream } = require("./host-block.js");
 const { currentScope, decode, encode, encodeReal, encodeValue, Op } = require("./host-step.js");
-const { post, runAlone, scopes, statusOf, traceOf, typeOf } = require("./host-step.js");
+const { originOf, post, runAlone, scopes, statusOf, traceOf, typeOf } = require("./host-step.js");
 const { serve } = require("./server.js");
 
 const SAMPLED = 1;
@@ -98,6 +98,7 @@ function table(schema) {
       } while (token);
     },
   };
+  originOf(schema); // A wrong argument would otherwise fail each use of every table.
   undeclared.add(schema);
   return self;
 }

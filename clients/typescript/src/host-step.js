@@ -206,8 +206,8 @@ async function post(step, scope = {}) {
   }
 }
 
-/** @param {Schema} schema */
-function originOf({ cell, typeName }) {
+/** @param {Schema} [schema] */
+function originOf({ cell, typeName } = { typeName: "undefined" }) {
   if (cell) return cell;
   throw new CellError(
     Status.INVALID_ARGUMENT,
@@ -262,6 +262,7 @@ module.exports = {
   encodeValue,
   methodOf,
   Op,
+  originOf,
   post,
   runAlone,
   scopes,

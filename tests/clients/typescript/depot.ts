@@ -1,4 +1,5 @@
 // The cell of depot.proto.
+import { throws } from "node:assert";
 import { AsyncResource } from "node:async_hooks";
 import { PassThrough } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,6 +8,8 @@ import * as host from "cell-runtime/host";
 import { CrateSchema, createDepotService, type DepotHandlers, FormSchema } from "./gen/depot.js";
 import { type Shelf, ShelfSchema, SumSchema, TextSchema } from "./gen/depot.js";
 import { createGreeterService } from "./gen/greeter.js";
+
+throws(() => host.table(undefined as never), /expected a schema/);
 
 const crates = host.table(CrateSchema);
 const shelves = host.table(ShelfSchema);
