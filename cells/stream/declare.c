@@ -93,7 +93,7 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"topic %s has '%s' as field %u, and this program as field %u; "
-			"put [[cell::field(%u)]] before it",
+			"change its number, in C with [[cell::field(%u)]]",
 			old->name, moved->name, number, moved->number, number);
 	for (size_t i = 0; !may_rename && i < type->n_fields; i++) {
 		const struct schema_field *own = &type->fields[i];
@@ -102,7 +102,7 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 		if (theirs && strcmp(theirs->name, own->name) != 0)
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
 					   "topic %s has '%s' as field %u; give '%s' another "
-					   "number with cell::field",
+					   "number, in C with cell::field",
 					   old->name, theirs->name, own->number, own->name);
 	}
 	return 0;

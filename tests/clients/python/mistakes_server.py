@@ -62,6 +62,11 @@ def queries() -> None:
     raises(cell.InvalidArgumentError, "syntax error", cell.query, Text, two)
 
 
+def topics() -> None:
+    cell.publish("mixed", Shelf())
+    raises(cell.FailedPreconditionError, "another number, in C", cell.publish, "mixed", Text())
+
+
 class Greeter(UnimplementedGreeterServicer):
     def greet(self, request: Hello, context: cell.Context) -> Greeting:
         globals()[request.name]()
