@@ -171,7 +171,8 @@ static void groups_warn(struct stream *self, struct cell_call *call,
 		if (strcmp(group->topic->name, next->name) == 0 &&
 		    !group->declared.is_dropped && next->n_fields &&
 		    strcmp(group->declared.cell, how->by) != 0 &&
-		    fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared), false, &why) < 0)
+		    fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared),
+			      fit_is_version(group->topic->type, group->type), &why) < 0)
 			how->warning =
 				SAY(call, "group %s of %s does not fit topic %s: %s",
 				    group->name, group->declared.cell, next->name, why.text);
@@ -259,12 +260,13 @@ static int subscription_complete(struct cell_call *call, struct stream_subscript
 }
 
 static int group_check(const struct topic *topic, struct cell_call *call,
-		       const struct topics_group *in)
+		       const struct topics_group *in, const struct schema_message *type)
 {
 	struct cell_error why;
 
 	if (topic->declared.n_fields &&
-	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(in), false, &why) < 0)
+	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(in),
+		      fit_is_version(topic->type, type), &why) < 0)
 		return cell_refuse(call, why.code, "the message does not fit topic %s: %s",
 				   topic->name, why.text);
 	return topic_check_reader(topic, call, in->cell);
@@ -300,7 +302,7 @@ static int group_merge(struct stream *self, struct cell_call *call, struct topic
 	const struct topic *topic = topic_find(self, of->topic);
 	const struct group *old = group_find(self, of->topic, of->group);
 	const bool has_run = old && *old->declared.method;
-	int r = topic ? group_check(topic, call, next) : 0;
+	int r = topic ? group_check(topic, call, next, how->type) : 0;
 
 	if (r < 0)
 		return r;

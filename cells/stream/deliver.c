@@ -84,8 +84,8 @@ static int fit_learn(struct group *group, struct cell_call *call)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s does not subscribe to it", group->declared.cell);
 	if (topic->declared.n_fields &&
-	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(&group->declared), false,
-		      cell_error_slot(call)) < 0)
+	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(&group->declared),
+		      fit_is_version(topic->type, group->type), cell_error_slot(call)) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
 				 "%s does not fit the topic", group->declared.cell);
 	if (topic_check_reader(topic, call, group->declared.cell) < 0)

@@ -104,6 +104,31 @@ static const struct schema_field *moved_find(const struct schema_message *a,
 	return moved;
 }
 
+static bool numbers_agree(const struct schema_message *a, const struct schema_message *b,
+			  unsigned depth, unsigned *budget)
+{
+	for (size_t i = 0; i < b->n_fields && *budget; i++) {
+		const struct schema_field *own = &b->fields[i];
+		const struct schema_field *theirs = schema_field(a, own->number);
+
+		--*budget;
+		if (theirs && strcmp(theirs->name, own->name) != 0)
+			return false;
+		if (theirs && theirs->message && own->message && depth < FIT_DEPTH_MAX &&
+		    !numbers_agree(theirs->message, own->message, depth + 1, budget))
+			return false;
+	}
+	return true;
+}
+
+bool fit_is_version(const struct schema_message *topic, const struct schema_message *own)
+{
+	unsigned budget = FIT_FIELDS_MAX;
+
+	return topic && own && strcmp(topic->name, own->name) == 0 &&
+	       numbers_agree(topic, own, 0, &budget);
+}
+
 const struct schema_field *fit_find_moved(const struct schema_message *a,
 					  const struct schema_message *b,
 					  uint32_t *ret_number)

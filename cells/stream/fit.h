@@ -45,6 +45,12 @@ const struct schema_field *fit_find_moved(const struct schema_message *a,
 					  const struct schema_message *b,
 					  uint32_t *ret_number);
 
+/*
+ * Whether OWN is a version of TOPIC: it has the same full name, and gives none of TOPIC's
+ * numbers to another field. Its new fields then read as unset. False if either is NULL.
+ */
+bool fit_is_version(const struct schema_message *topic, const struct schema_message *own);
+
 /* BYTES of a FROM as those of a TO, in ARENA. 0, CELL_INVALID_ARGUMENT or -ENOMEM. */
 int fit_renumber(const struct schema_message *from, const struct schema_message *to,
 		 struct cell_bytes bytes, struct cell_arena *arena,

@@ -200,7 +200,7 @@ static int method_register(struct stream *self, struct cell_call *call,
 			   const struct ops_schema_report *report,
 			   const struct schema_method *method, struct fields *taken)
 {
-	struct declaring how = { .by = cell_call_peer(call)->cell };
+	struct declaring how = { .by = cell_call_peer(call)->cell, .type = method->in };
 	struct stream_subscription mark;
 	struct fields fields = { 0 };
 	char name[GROUP_NAME_MAX + 1];

@@ -154,6 +154,8 @@ struct declaring {
 	bool is_build;
 	bool is_learned; /* from another node */
 	bool only_checks;
+	/* The message of a subscriber that starts, or NULL. */
+	const struct schema_message *type;
 	const char *change, *warning; /* results, for people; or NULL */
 };
 

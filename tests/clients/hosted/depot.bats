@@ -106,6 +106,17 @@ works() {
 	has_tables
 	has_locks
 	sends
+
+	# The cell hears its own topic, so it must start before it can publish a new field.
+	depot_change 's/int64 load = 3.*/& optional string color = 4;/'
+	cell -q run "$dir/depot"
+	cell -q stream publish shelves '{"name": "older"}'
+	until_so 60 cell db get shelf older
+	# A field with another one's number would get that one's values.
+	depot_change 's/int32 hall = 2;/& optional string color = 4;/; s/"load"]/"mass"]/
+		s/int64 load = 3.*/int64 mass = 3 [(cell.db.column).renamed_from = "load"];/'
+	run -8 cell run "$dir/depot"
+	[[ $output == *"have no field"* ]]
 }
 
 @test "Go has tables, locks, topics, jobs and telemetry" {
