@@ -114,6 +114,14 @@ static int health_check(struct command *command, const struct core_instance_info
 	return 0;
 }
 
+static bool has_folder(const char *cell)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/%s.cell", cell, cell);
+	return access(path, F_OK) == 0;
+}
+
 /* The node answers and the cell does not: that is no case for asking again. */
 static int spawn_fail(struct command *command, const char *cell, uint64_t since_ns, int err)
 {
@@ -123,6 +131,9 @@ static int spawn_fail(struct command *command, const char *cell, uint64_t since_
 	struct last_words last = { 0 };
 	const char *words;
 
+	if (err == CELL_NOT_FOUND && has_folder(cell))
+		return command_fail(command, err, "for the folder, type `cell run ./%s`; %s",
+				    cell, error.text);
 	if (err != CELL_NOT_FOUND)
 		missing_note(command, cell);
 	if (err == CELL_UNAVAILABLE && core_status(call, &status) == 0) {

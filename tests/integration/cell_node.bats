@@ -468,6 +468,8 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	[[ $output == *"did you mean 'greeter'?"* ]]
 	mkdir "$dir/bad"
 	printf '[cell]\nexec = /bin/false\n[uses]\nnosuchcell = app\n' >"$dir/bad/bad.cell"
+	run -3 env -C "$dir" cell run bad
+	[[ $output == *'`cell run ./bad`'* ]]
 	run -8 cell run "$dir/bad"
 	[[ $output == *"exited with status 1"* ]]
 	[[ $output == *"bad uses 'nosuchcell', which this node does not know"* ]]
