@@ -56,17 +56,18 @@ func (t *transport) bellLoop() {
 		t.mu.Lock()
 		yield(&t.mu)
 		if open = t.usesRingLocked(); open {
-			t.ring.wakePeer()
+			t.ring.wakePeerUnlocked(&t.mu)
 		}
 		t.mu.Unlock()
 	}
 }
 
 // turnLocked sends what waits for room, handles some frames, and returns their number.
+// It may release the lock before it reads.
 func (cl *client) turnLocked() (n int) {
 	if cl.usesRingLocked() {
 		cl.fillRingLocked()
-		cl.ring.wakePeer()
+		cl.ring.wakePeerUnlocked(&cl.mu)
 	}
 	for ; n < framesPerTurn && cl.usesRingLocked(); n++ {
 		f, ok, err := cl.ring.peek()

@@ -52,6 +52,7 @@ type ring struct {
 	body           []byte // of the last frame
 	owesBell       bool   // frames have left since the last look at the peer's flag
 	polling        bool   // a goroutine reads the memory without the lock
+	ringers        int    // goroutines that use peerBell without the lock
 	waker
 }
 
@@ -93,9 +94,9 @@ func closeAll(fds []int) {
 	}
 }
 
-// close frees the ring after watch has returned. It may release mu until a poll ends.
+// close frees the ring after watch has returned. It may release mu until a poll or a bell ends.
 func (r *ring) close(mu *sync.Mutex) {
-	for r.polling {
+	for r.polling || r.ringers > 0 {
 		yield(mu)
 	}
 	_ = syscall.Munmap(r.memory)
@@ -163,12 +164,36 @@ func (r *ring) wakePeer() {
 	}
 }
 
-func (r *ring) wakeIf(flag *atomic.Uint32) {
-	if flag.Load() != 0 && flag.Swap(0) != 0 {
-		r.hasWokenPeer = true
-		_, _ = syscall.Write(r.peerBell, []byte{1, 0, 0, 0, 0, 0, 0, 0})
+// wakePeerUnlocked is wakePeer, but releases mu for the system call. The woken peer often
+// takes our CPU there, and all other goroutines would wait for mu until it sleeps again.
+func (r *ring) wakePeerUnlocked(mu *sync.Mutex) {
+	owesBell := r.owesBell
+	r.owesBell = false
+	if owesBell && r.takeFlag(&r.peer.sleeping) {
+		r.ringers++
+		mu.Unlock()
+		r.ringBell()
+		mu.Lock()
+		r.ringers--
 	}
 }
+
+func (r *ring) wakeIf(flag *atomic.Uint32) {
+	if r.takeFlag(flag) {
+		r.ringBell()
+	}
+}
+
+// takeFlag clears a flag of the peer, and reports whether ringBell must follow.
+func (r *ring) takeFlag(flag *atomic.Uint32) bool {
+	if flag.Load() == 0 || flag.Swap(0) == 0 {
+		return false
+	}
+	r.hasWokenPeer = true
+	return true
+}
+
+func (r *ring) ringBell() { _, _ = syscall.Write(r.peerBell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) }
 
 func (r *ring) copyOut(to []byte, index uint64) {
 	first := copy(to, r.in[index%ringSize:])

@@ -156,6 +156,30 @@ func TestRingsTheBellOnlyForAServerThatSleeps(t *testing.T) {
 	wantEqual(t, le.Uint64(count[:]), 1)
 }
 
+func TestCallsGoOnWhileTheBellRings(t *testing.T) {
+	m, conn := mockCell(t)
+	startEcho(background, plain, conn, "a")
+	r, _ := m.acceptOnRings()
+	r.expect(kindRequest, 1)
+	cl := must(conn.client(background))
+	until(func() bool {
+		cl.mu.Lock()
+		defer cl.mu.Unlock()
+		return cl.waiters == 1
+	})
+
+	// A full bell that blocks holds the client in its system call.
+	must(r.bell.Write(le.AppendUint64(nil, 1<<64-2)))
+	wantError(t, syscall.SetNonblock(r.fds[2], false), nil)
+	r.own.sleeping.Store(1)
+	startEcho(background, plain, conn, "b")
+	r.expect(kindRequest, 2)
+	until(func() bool { return r.own.sleeping.Load() == 0 })
+	startEcho(background, plain, conn, "c")
+	r.expect(kindRequest, 3)
+	must(r.bell.Read(make([]byte, 8)))
+}
+
 func TestTheUserDoesNotLeaveOnARing(t *testing.T) {
 	m, conn := mockCell(t)
 	ctx := background
