@@ -162,7 +162,7 @@ func (b *borrower) join(ctx context.Context, c *call, request []byte) ([]byte, e
 	case <-lent.done:
 	case <-ctx.Done():
 		if ctx.Err() == context.Canceled { // else the handler has its own deadline
-			lent.cancel()
+			_ = lent.life.end(monotonic())
 		}
 		<-lent.done
 	}

@@ -25,12 +25,13 @@ type call struct {
 	shape   shape
 	oneWay  bool
 
-	done   chan struct{} // closed when result is set
+	done   chan struct{} // closed when result is set; a unary call has none until it waits
 	result error         // nil while the call runs; io.EOF after success
 
 	arriving   assembly
 	inbox      []message
-	inputEnded bool // the peer has sent its last item
+	firstSlot  [1]message // saves the inbox an allocation
+	inputEnded bool       // the peer has sent its last item
 	readable   signal
 	allowance  int64  // credit that the peer has left
 	taken      uint32 // credit that we owe the peer
@@ -56,8 +57,11 @@ type call struct {
 }
 
 func (t *transport) newCall(ctx context.Context, channel uint8, shape shape) *call {
-	c := &call{t: t, ctx: ctx, channel: channel, shape: shape, done: make(chan struct{})}
-	if shape != unary {
+	c := &call{t: t, ctx: ctx, channel: channel, shape: shape}
+	if shape == unary {
+		c.inbox = c.firstSlot[:0]
+	} else {
+		c.done = make(chan struct{})
 		c.readable, c.allowance = newSignal(), int64(t.ours.window)
 		c.writable, c.credit = newSignal(), int64(t.theirs.window)
 	}
@@ -76,8 +80,19 @@ func (c *call) finishLocked(result error) {
 	if c.result == nil {
 		c.result = result
 		c.dropAssemblyLocked()
-		close(c.done)
+		if c.done != nil {
+			close(c.done)
+		}
 	}
+}
+
+func (c *call) doneLocked() <-chan struct{} {
+	if c.done == nil {
+		if c.done = make(chan struct{}); c.result != nil {
+			close(c.done)
+		}
+	}
+	return c.done
 }
 
 // errLocked returns the reason why the call cannot go on, or nil.
@@ -90,11 +105,12 @@ func (c *call) errLocked() error {
 
 // waitLocked releases the lock until event happens or the call cannot go on.
 func (c *call) waitLocked(event <-chan struct{}) {
+	done := c.doneLocked()
 	c.t.waiters++
 	c.t.mu.Unlock()
 	select {
 	case <-event:
-	case <-c.done:
+	case <-done:
 	case <-c.ctx.Done():
 	}
 	c.t.mu.Lock()
@@ -138,12 +154,13 @@ func (c *call) sendLocked(f frame, begin func(frame) (frame, error)) error {
 
 // acquireLocked releases the lock until it has a token or the call cannot go on.
 func (c *call) acquireLocked(tokens chan<- struct{}) bool {
+	done := c.doneLocked()
 	c.t.mu.Unlock()
 	defer c.t.mu.Lock()
 	select {
 	case tokens <- struct{}{}:
 		return true
-	case <-c.done:
+	case <-done:
 	case <-c.ctx.Done():
 	}
 	return false

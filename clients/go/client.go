@@ -45,14 +45,27 @@ func newClient(t *transport) *client {
 	}
 }
 
-// begin waits for a slot and sends the request.
-func (cl *client) begin(ctx context.Context, req *request) (*call, error) {
+func (cl *client) takeSlot(ctx context.Context) error {
+	// The second select locks three channels, and ctx.Done allocates one.
 	select {
 	case cl.slots <- struct{}{}:
+		return nil
+	default:
+	}
+	select {
+	case cl.slots <- struct{}{}:
+		return nil
 	case <-cl.stopped:
-		return nil, cl.reason
+		return cl.reason
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
+	}
+}
+
+// begin waits for a slot and sends the request.
+func (cl *client) begin(ctx context.Context, req *request) (*call, error) {
+	if err := cl.takeSlot(ctx); err != nil {
+		return nil, err
 	}
 	c := cl.newCall(ctx, req.channel, req.shape)
 	c.oneWay = req.kind == kindOneWay

@@ -40,6 +40,7 @@ type lentCall struct {
 	method  *lentMethod
 	request message
 	began   time.Duration
+	life    lentContext
 
 	// The result, if the host must send it.
 	hasEnded bool
@@ -183,10 +184,14 @@ func hasPlainMetadata(body []byte) bool {
 }
 
 func (l *loan) acceptLocked(f frame) *lentCall {
-	c := &lentCall{call: call{t: &l.transport, id: f.id}, loan: l, method: l.methods[f.code], began: monotonic()}
+	now := time.Now()
+	c := &lentCall{call: call{t: &l.transport, id: f.id}, loan: l, method: l.methods[f.code], began: now.Sub(epoch)}
 	c.request, _, _ = parseMessage(append([]byte(nil), f.body...), f.flags)
 	c.request.metadata = append(l.caller[:len(l.caller):len(l.caller)], c.request.metadata...)
-	c.ctx, c.cancel = callContext(l.ctx, f)
+	c.ctx, c.life.parent = &c.life, l.ctx
+	if f.timeout > 0 {
+		c.life.deadline = now.Add(f.timeout)
+	}
 	l.running[f.id], l.lastID = c, f.id
 	l.ring.own.lastID.Store(f.id)
 	l.ring.consume(f)
@@ -197,8 +202,8 @@ func (l *loan) acceptLocked(f frame) *lentCall {
 }
 
 func (c *lentCall) answer(_ *call, reply []byte, failure *Error) {
-	defer c.cancel()
-	if err := c.ctx.Err(); err != nil {
+	now := monotonic()
+	if err := c.life.end(now); err != nil {
 		failure = toError(err)
 	}
 	l := c.loan
@@ -206,7 +211,7 @@ func (c *lentCall) answer(_ *call, reply []byte, failure *Error) {
 	defer l.mu.Unlock()
 	c.reply, c.failure, c.headed = reply, failure, true
 	if f, ok := c.plainAnswerLocked(); ok && l.sendLocked(f) {
-		c.countLocked(f)
+		c.countLocked(f, now-c.began)
 		delete(l.running, c.id)
 		return
 	}
@@ -240,12 +245,12 @@ func (l *loan) sendLocked(f frame) bool {
 	return n > 0
 }
 
-func (c *lentCall) countLocked(answer frame) {
+func (c *lentCall) countLocked(answer frame, took time.Duration) {
 	m := c.method
 	if m.figures == nil {
 		m.figures = new(figures)
 	}
-	m.figures.add(monotonic()-c.began, answer.code)
+	m.figures.add(took, answer.code)
 	m.figures.bytesIn += uint64(len(c.request.data))
 	m.figures.bytesOut += uint64(len(answer.body))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 	"io"
+	"reflect"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -150,9 +151,18 @@ func encode(b []byte, m proto.Message, code Code) ([]byte, error) {
 // decode returns a new message. Its error has the given code.
 func decode[T proto.Message](b []byte, code Code) (T, error) {
 	var none T
-	m := none.ProtoReflect().New().Interface()
+	m := newMessage[T]()
 	if err := (proto.UnmarshalOptions{Merge: true}).Unmarshal(b, m); err != nil {
 		return none, errorf(code, "decoding %s: %w", proto.MessageName(m), err)
 	}
-	return m.(T), nil
+	return m, nil
+}
+
+func newMessage[T proto.Message]() T {
+	var none T
+	// Generated messages are pointers. ProtoReflect would allocate a wrapper for nil.
+	if t := reflect.TypeOf(none); t.Kind() == reflect.Pointer {
+		return reflect.New(t.Elem()).Interface().(T)
+	}
+	return none.ProtoReflect().New().Interface().(T)
 }

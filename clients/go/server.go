@@ -120,6 +120,26 @@ type answerer interface {
 	answer(c *call, reply []byte, failure *Error)
 }
 
+// A handlerContext adds the call and its metadata to a context, in one allocation.
+type handlerContext struct {
+	context.Context
+	call     *call
+	metadata []byte
+}
+
+func (c *handlerContext) Value(key any) any {
+	switch key {
+	case servedCall:
+		return c.call
+	case incomingMetadata:
+		return c.metadata
+	}
+	return c.Context.Value(key)
+}
+
+// String keeps fmt from printing the metadata, which may have secrets.
+func (c *handlerContext) String() string { return "cell.handlerContext" }
+
 // run runs a handler and answers the call, even after a panic or runtime.Goexit.
 func (h *Handler) run(c *call, request message, to answerer) {
 	var reply []byte
@@ -130,8 +150,7 @@ func (h *Handler) run(c *call, request message, to answerer) {
 		}
 		to.answer(c, reply, failure)
 	}()
-	ctx := context.WithValue(c.ctx, incomingMetadata, request.metadata)
-	reply, err := h.serve(context.WithValue(ctx, servedCall, c), c, request.data)
+	reply, err := h.serve(&handlerContext{c.ctx, c, request.metadata}, c, request.data)
 	if err != nil {
 		failure = toError(err) // it runs the program's code, so it may panic too
 	} else {

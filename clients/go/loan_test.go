@@ -1,0 +1,51 @@
+package cell
+
+import (
+	"context"
+	"net"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// lendTo returns a connection whose ring is served by f, after one call with an empty text.
+func lendTo(t *testing.T, f func(context.Context, text) (text, error)) *Conn {
+	m, conn := mockCell(t)
+	first := startEcho(background, plain, conn, "")
+	r, _ := m.acceptOnRings()
+	h := plain.Handle(f)
+	h.serve = h.bind(new(Server))
+	b := &borrower{socket: new(net.UnixConn), handlers: map[methodKey]*Handler{plain.methodKey: &h}}
+	terms := appendWords(nil, 0, 0, 0, 8, fragmentMax, fragmentMax, 1, uint64(plain.hash))
+	dup := func(i int) int { return must(syscall.Dup(r.fds[i])) }
+	wantEqual(t, b.take(background, 1, terms, []int{dup(0), dup(2), dup(1), dup(0)}), true)
+	t.Cleanup(b.find(1).forget)
+	wantError(t, <-first, nil)
+	return conn
+}
+
+var allocationsMax = 13.0 // for client and server together
+
+func TestAllocationsOfACallOnARing(t *testing.T) {
+	t.Setenv("CELL_WAKE", "sleep")
+	conn := lendTo(t, func(_ context.Context, in text) (text, error) { return in, nil })
+	ctx, cancel := context.WithTimeout(background, time.Hour)
+	defer cancel()
+	in := newText("Ada")
+	if n := testing.AllocsPerRun(200, func() { must(plain.Call(ctx, conn, in)) }); n > allocationsMax {
+		t.Fatalf("%v allocations, limit %v", n, allocationsMax)
+	}
+}
+
+func TestTheContextOfALentCallEndsWithItsHandler(t *testing.T) {
+	contexts := make(chan context.Context, 1)
+	lendTo(t, func(ctx context.Context, in text) (text, error) {
+		contexts <- ctx
+		return in, nil
+	})
+	ctx := <-contexts
+	_, hasDeadline := ctx.Deadline()
+	wantEqual(t, hasDeadline, true)
+	wantEqual(t, isClosed(ctx.Done()), true)
+	wantError(t, ctx.Err(), context.Canceled)
+}

@@ -1,0 +1,6 @@
+//go:build race
+
+package cell
+
+// The race detector turns off some optimisations.
+func init() { allocationsMax += 2 }
