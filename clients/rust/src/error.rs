@@ -1,5 +1,6 @@
 //! Why a call failed.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use prost::Message;
@@ -86,7 +87,7 @@ impl fmt::Display for Status {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     status: Status,
-    message: String,
+    message: Cow<'static, str>,
     pub(crate) details: Entries,
 }
 
@@ -95,7 +96,7 @@ impl Error {
     pub fn new(status: Status, message: impl Into<String>) -> Self {
         Self {
             status,
-            message: message.into(),
+            message: Cow::Owned(message.into()),
             details: Entries::default(),
         }
     }
@@ -131,8 +132,13 @@ impl Error {
         &self.message
     }
 
+    /// Each served call ends its context with this, so it allocates nothing.
     pub(crate) fn cancelled() -> Self {
-        Self::new(Status::Cancelled, "the call was cancelled")
+        Self {
+            status: Status::Cancelled,
+            message: Cow::Borrowed("the call was cancelled"),
+            details: Entries::default(),
+        }
     }
 
     pub(crate) fn expired() -> Self {
@@ -155,7 +161,7 @@ impl Error {
     }
 
     pub(crate) fn set_long_text(&mut self, text: &[u8]) {
-        self.message = printable(&String::from_utf8_lossy(text), LIST_MAX);
+        self.message = printable(&String::from_utf8_lossy(text), LIST_MAX).into();
     }
 
     /// The text for a context frame. It is empty if the error frame has room for all of it.

@@ -22,6 +22,8 @@ pub fn wake(waker: &mut Option<Waker>) {
 }
 
 /// Waits for either future. `second` does not start if `first` is ready at once.
+///
+/// The result has room for each future twice. The path of a call passes pinned references.
 pub async fn race<T>(first: impl Future<Output = T>, second: impl Future<Output = T>) -> T {
     let (mut first, mut second) = (pin!(first), pin!(second));
     poll_fn(|cx| match first.as_mut().poll(cx) {

@@ -1,6 +1,7 @@
 //! A client's call, from the first attempt to the last.
 
 use std::hash::{BuildHasher, RandomState};
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -90,11 +91,11 @@ impl Call {
 
     pub async fn unary(self: Arc<Self>) -> Result<Bytes> {
         let handle = Handle::client(&self.exchange);
-        self.limit(async {
+        let work = pin!(async {
             self.start(Kind::Request).await?;
             handle.reply().await
-        })
-        .await
+        });
+        self.limit(work).await
     }
 
     pub async fn one_way(self: Arc<Self>) -> Result<()> {
@@ -118,15 +119,15 @@ impl Call {
         Ok(handle)
     }
 
-    fn limit<T>(&self, work: impl Future<Output = Result<T>>) -> impl Future<Output = Result<T>> {
-        race(work, async { Err(self.interruption().await) })
+    async fn limit<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        race(work, pin!(async { Err(self.interruption().await) })).await
     }
 
     /// Waits until the deadline passes, or the parent or the token is cancelled.
     async fn interruption(&self) -> Error {
-        let orphaned = or_never(self.parent.as_ref(), Context::cancelled);
-        let cancelled = or_never(self.token.as_ref(), |token| token.0.wait());
-        let why = race(expiry(self.deadline), race(orphaned, cancelled)).await;
+        let orphaned = pin!(or_never(self.parent.as_ref(), Context::cancelled));
+        let cancelled = pin!(or_never(self.token.as_ref(), |token| token.0.wait()));
+        let why = race(pin!(expiry(self.deadline)), race(orphaned, cancelled)).await;
         Error::new(
             why.status(),
             format!("{}: {}", self.method.name, why.message()),

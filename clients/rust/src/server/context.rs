@@ -28,10 +28,15 @@ struct Inner {
 }
 
 impl Context {
-    pub(super) fn new(timeout_ns: u64, metadata: Metadata, exchange: &Arc<Exchange>) -> Self {
+    pub(super) fn new(
+        now: Instant,
+        timeout_ns: u64,
+        metadata: Metadata,
+        exchange: &Arc<Exchange>,
+    ) -> Self {
         let deadline = match timeout_ns {
             0 => None,
-            _ => Instant::now().checked_add(Duration::from_nanos(timeout_ns)),
+            _ => now.checked_add(Duration::from_nanos(timeout_ns)),
         };
         Self(Arc::new(Inner {
             deadline,

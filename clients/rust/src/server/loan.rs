@@ -152,9 +152,9 @@ impl Loan {
         state.last_id = request.id;
         ring.set_last_id(request.id);
         ring.consume(body);
-        let exchange = Arc::default();
+        let (exchange, began) = (Arc::default(), Instant::now());
         let call = Call {
-            context: Context::new(request.timeout_ns, metadata, &exchange),
+            context: Context::new(began, request.timeout_ns, metadata, &exchange),
             exchange,
             shape: Shape::Unary,
         };
@@ -163,7 +163,7 @@ impl Loan {
         let lent = LentCall {
             call: call.clone(),
             request,
-            began: Instant::now(),
+            began,
             task: tokio::spawn(async move {
                 let reply = call.context.scope(run(name, &call, work)).await;
                 let mut state = lock(&loan.0);

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::task::Poll;
+use std::time::Instant;
 
 use prost::bytes::Bytes;
 use tokio::net::UnixStream;
@@ -87,7 +89,7 @@ impl Session {
         let (shared, peer, name) = (self.shared.clone(), self.peer, handler.method.name);
         let exchange = Arc::default();
         let call = Call {
-            context: Context::new(request.timeout_ns, metadata, &exchange),
+            context: Context::new(Instant::now(), request.timeout_ns, metadata, &exchange),
             exchange,
             shape: handler.shape,
         };
@@ -256,7 +258,8 @@ fn cancel(call: &Call, reason: Error) {
 pub async fn run(method: &str, call: &Call, mut work: Work) -> Result<Vec<u8>> {
     let context = &call.context;
     let mut handler = poll_fn(|cx| contain(method, || work.as_mut().poll(cx))?);
-    let interruption = async { Err(race(context.cancelled(), expiry(context.deadline())).await) };
+    // The box keeps the task small. A handler that never waits does not allocate it.
+    let interruption = async { Err(Box::pin(interruption(context)).await) };
     match race(async { Ok((&mut handler).await) }, interruption).await {
         // A handler may have ignored the error of its stream. That must not look like success.
         Ok(Ok(_)) if call.exchange.has_ended() => Err(context.cancelled().await),
@@ -269,6 +272,10 @@ pub async fn run(method: &str, call: &Call, mut work: Work) -> Result<Vec<u8>> {
             Err(reason)
         }
     }
+}
+
+async fn interruption(context: &Context) -> Error {
+    race(pin!(context.cancelled()), pin!(expiry(context.deadline()))).await
 }
 
 /// Turns a panic into an error. The panic hook has already logged its message and place.

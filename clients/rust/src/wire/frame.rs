@@ -128,14 +128,17 @@ impl Header {
         out.reserve(body.len() + (body.len() / FRAGMENT_MAX + 1) * HEADER_SIZE);
         loop {
             let (fragment, rest) = body.split_at(body.len().min(FRAGMENT_MAX));
-            out.put_u32_le(fragment.len() as u32);
-            out.put_slice(&[self.channel, self.kind as u8]);
-            out.put_u16_le(self.flags | if rest.is_empty() { 0 } else { MORE });
-            out.put_u64_le(self.id);
-            out.put_u32_le(self.code);
-            out.put_u32_le(self.total);
-            out.put_u64_le(self.timeout_ns);
-            out.put_slice(fragment);
+            let mut header = [0; HEADER_SIZE];
+            let mut fields = &mut header[..];
+            fields.put_u32_le(fragment.len() as u32);
+            fields.put_slice(&[self.channel, self.kind as u8]);
+            fields.put_u16_le(self.flags | if rest.is_empty() { 0 } else { MORE });
+            fields.put_u64_le(self.id);
+            fields.put_u32_le(self.code);
+            fields.put_u32_le(self.total);
+            fields.put_u64_le(self.timeout_ns);
+            out.extend_from_slice(&header);
+            out.extend_from_slice(fragment);
             if rest.is_empty() {
                 return;
             }

@@ -89,7 +89,12 @@ impl Outbox {
             if is_alone {
                 ring.wake_peer();
             }
-            self.on_written(state, Ok(count));
+            if before == 0 {
+                // Nobody waits for an empty queue.
+                state.advance(count);
+            } else {
+                self.on_written(state, Ok(count));
+            }
         } else if flush == Flush::Now {
             let result = socket.write(&state.queue);
             self.on_written(state, result);
@@ -114,15 +119,9 @@ impl Outbox {
 
     fn on_written(&self, state: &mut State, result: io::Result<usize>) {
         match result {
-            Ok(count) => {
-                state.queue.advance(count);
-                state.written += count as u64;
-            }
+            Ok(count) => state.advance(count),
             // The driver reads on, because the peer may have said why it left.
             Err(_) => state.close(),
-        }
-        if state.oversized && state.queue.is_empty() {
-            (state.queue, state.oversized) = (BytesMut::new(), false);
         }
         self.progress.notify_waiters();
     }
@@ -217,6 +216,14 @@ impl Outbox {
 }
 
 impl State {
+    fn advance(&mut self, count: usize) {
+        self.queue.advance(count);
+        self.written += count as u64;
+        if self.oversized && self.queue.is_empty() {
+            (self.queue, self.oversized) = (BytesMut::new(), false);
+        }
+    }
+
     fn close(&mut self) {
         self.socket = None;
         self.ring = None;
