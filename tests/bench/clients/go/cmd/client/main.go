@@ -14,6 +14,7 @@ import (
 	"cell.internal/cell"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/protobuf/proto"
 
 	"cellbench/bench"
 	"cellbench/echo"
@@ -21,7 +22,32 @@ import (
 
 type echoFunc func(context.Context, *bench.Request) (*bench.Reply, error)
 
+// floor does what any transport must do for a call, and has no transport. The API
+// promises the handler no goroutine of its own, and this one never uses its context.
+func floor(ctx context.Context, in *bench.Request) (*bench.Reply, error) {
+	request, out := new(bench.Request), new(bench.Reply)
+	if err := recode(in, request); err != nil {
+		return nil, err
+	}
+	reply, err := echo.Server{}.Echo(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	return out, recode(reply, out)
+}
+
+func recode(from, to proto.Message) error {
+	body, err := proto.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return proto.UnmarshalOptions{Merge: true}.Unmarshal(body, to)
+}
+
 func connect(system, target string) echoFunc {
+	if system == "floor" {
+		return floor
+	}
 	if system == "cell" {
 		return bench.NewBenchClient(cell.Open(target)).Echo
 	}
@@ -77,8 +103,8 @@ func measure(call echoFunc, inFlight int, duration time.Duration) {
 }
 
 func main() {
-	if len(os.Args) != 3 || os.Args[1] != "cell" && os.Args[1] != "grpc" {
-		log.Fatal("usage: client cell NAME | client grpc PATH")
+	if len(os.Args) != 3 || os.Args[1] != "cell" && os.Args[1] != "grpc" && os.Args[1] != "floor" {
+		log.Fatal("usage: client cell NAME | client grpc PATH | client floor -")
 	}
 	call := connect(os.Args[1], os.Args[2])
 	for {

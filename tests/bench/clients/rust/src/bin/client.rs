@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use cell_bench::bench::{BenchClient, Reply, Request};
 use cell_bench::grpc::bench_client::BenchClient as GrpcClient;
 use cell_runtime::Options;
+use prost::Message;
 use tonic::transport::Channel;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
@@ -15,12 +16,24 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 enum Client {
     Cell(BenchClient),
     Grpc(GrpcClient<Channel>),
+    Floor,
+}
+
+/// Does what any transport must do for a call. The API promises each handler a task.
+async fn floor(request: Request) -> Result<Reply> {
+    let body = request.encode_to_vec();
+    let handler = tokio::spawn(async move {
+        Request::decode(&body[..]).map(|request| cell_bench::echo(request).encode_to_vec())
+    });
+    let body = tokio::time::timeout(TIMEOUT, handler).await???;
+    Ok(Reply::decode(&body[..])?)
 }
 
 impl Client {
     async fn echo(&mut self, request: Request) -> Result<Reply> {
         match self {
             Self::Cell(client) => Ok(client.echo(request).await?),
+            Self::Floor => floor(request).await,
             Self::Grpc(client) => {
                 let mut request = tonic::Request::new(request);
                 request.set_timeout(TIMEOUT);
@@ -76,7 +89,8 @@ async fn main() -> Result<()> {
         [kind, path] if kind == "grpc" => {
             Client::Grpc(GrpcClient::connect(format!("unix://{path}")).await?)
         }
-        _ => return Err("usage: client cell NAME | client grpc PATH".into()),
+        [kind, _] if kind == "floor" => Client::Floor,
+        _ => return Err("usage: client cell NAME | client grpc PATH | client floor -".into()),
     };
     for line in std::io::stdin().lines() {
         let line = line?;
