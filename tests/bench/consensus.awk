@@ -68,6 +68,13 @@ function place(at, read_must, read_high) {
 	calls("read, 256 clients: calls/s", "get-256-" at, "per_s", ">=60000", ">=150000")
 }
 
+function of_etcd(what, row, must,    cell, etcd) {
+	cell = figure(row SUBSEP "p50_us" SUBSEP "cell", "median")
+	etcd = figure(row SUBSEP "p50_us" SUBSEP "etcd", "median")
+	if (cell != "" && etcd != "")
+		columns(what, sprintf("%.2f", cell / etcd), "", "", verdict(cell / etcd, must))
+}
+
 function failover(what, row) {
 	line(what, row, "gap_ms", "median", "<=600", "<=400")
 	line("  max", row, "gap_ms", "max", "<=1200")
@@ -76,6 +83,8 @@ function failover(what, row) {
 END {
 	title = "On the leader's node: the call crosses no gateway; Raft's messages do"
 	place("leader", "<=200", "<=150")
+	of_etcd("lone put, of etcd's time", "put-1-leader", "<=0.4")
+	of_etcd("lone read, of etcd's time", "get-1-leader", "<=0.4")
 	title = "On a follower's node: the way to the leader crosses the gateways, too"
 	place("follower")
 

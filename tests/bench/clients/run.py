@@ -11,8 +11,9 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
-from contextlib import ExitStack
+from collections import Counter
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
@@ -20,13 +21,13 @@ from statistics import median
 BUILD = Path(os.environ.get("O", "build")).resolve()
 PROGRAMS = BUILD / "tests/bench/clients"
 IN_FLIGHT = 64, 1
-# The load "0 in flight" is one call each millisecond. These clients have it.
-PACED_LANGUAGES = "go", "rust"
+# The load "0 in flight" is one call each millisecond. These clients have it, and a floor.
+RING_LANGUAGES = "go", "rust"
 ROLES = "client", "host", "server"
 PATIENCE_SECONDS = 60
 # Rounds that are thrown away, for runtimes that compile as they run. The others get one.
 WARM_UP_ROUNDS = {"java": 14, "typescript": 4}
-ROW = "{:<11}{:>6}  {:<13}{:>9}{:>10}{:>8}{:>8}{:>13}{:>8}{:>7}{:>8}"
+ROW = "{:<11}{:>6}  {:<13}{:>9}{:>10}{:>8}{:>8}{:>13}{:>8}{:>7}{:>8}{:>8}"
 
 
 def cpu_ns(pid: int) -> int:
@@ -37,11 +38,23 @@ def cpu_ns(pid: int) -> int:
     return time.clock_gettime_ns(clock.value)
 
 
+def sleeps(pids: Iterable[int]) -> Counter[Path]:
+    """Return how often each thread of these processes has slept."""
+    counts: Counter[Path] = Counter()
+    for pid in pids:
+        for thread in Path(f"/proc/{pid}/task").iterdir():
+            with suppress(FileNotFoundError, ProcessLookupError):  # it has ended
+                status = (thread / "status").read_text()
+                counts[thread] = int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
+    return counts
+
+
 @dataclass
 class Sample:
     calls_per_second: float
     p50_us: float
     cpu_us: dict[str, float]
+    sleeps: float
 
 
 @dataclass
@@ -56,6 +69,7 @@ class Route:
     def measure(self, in_flight: int, milliseconds: int) -> Sample:
         assert self.client.stdin and self.client.stdout
         pids = {"client": self.client.pid} | self.others
+        slept = sleeps(pids.values())
         before = {role: cpu_ns(pid) for role, pid in pids.items()}
         print(in_flight, milliseconds, file=self.client.stdin, flush=True)
         ready, _, _ = select.select(
@@ -66,7 +80,8 @@ class Route:
             sys.exit(f"{self.client.args!r} gave no result")
         calls, elapsed_ns, p50_ns = map(float, line.split())
         cpu_us = {role: (cpu_ns(pid) - before[role]) / 1000 / calls for role, pid in pids.items()}
-        return Sample(calls / elapsed_ns * 1e9, p50_ns / 1000, cpu_us)
+        slept = sleeps(pids.values()) - slept
+        return Sample(calls / elapsed_ns * 1e9, p50_ns / 1000, cpu_us, slept.total() / calls)
 
 
 def start(stack: ExitStack, *command: str | Path) -> subprocess.Popen[str]:
@@ -118,11 +133,14 @@ def start_routes(stack: ExitStack, language: str) -> list[Route]:
     grpc = start(stack, folder / "grpc-server", path)
     wait_until_ready(grpc, lambda: listens(path))
     client = folder / "client"
-    return [
+    routes = [
         Route("gRPC", start(stack, client, "grpc", path), {"server": grpc.pid}),
         Route("Cell", start(stack, client, "cell", name), {"host": host, "server": hosted}),
         Route("Cell, C cell", start(stack, client, "cell", "bench"), {"server": in_c}),
     ]
+    if language in RING_LANGUAGES:
+        routes.append(Route("floor", start(stack, client, "floor", "-"), {}))
+    return routes
 
 
 def run_rounds(
@@ -148,6 +166,7 @@ def columns(samples: list[Sample], grpc: list[Sample]) -> list[str]:
         f"{median(s.calls_per_second for s in samples):,.0f}",
         *(["", "", ""] if samples is grpc else ratios),
         *(cpu.get(role, "-") for role in ROLES),
+        f"{median(s.sleeps for s in samples):.2f}",
     ]
 
 
@@ -163,13 +182,10 @@ def main() -> None:
     cpus = len(os.sched_getaffinity(0))
     print(f"Languages: medians of {rounds} x {milliseconds} ms, {cpus} CPUs, unpinned\n")
     print(f"{'in':>17}{'times better than gRPC':>63}{'CPU us a call':>23}")
-    print(
-        ROW.format(
-            "language", "flight", "route", "p50 us", "calls/s", "p50", "calls/s", "min-max", *ROLES
-        )
-    )
+    titles = "language", "flight", "route", "p50 us", "calls/s", "p50", "calls/s", "min-max"
+    print(ROW.format(*titles, *ROLES, "sleeps"))
     for language in options.languages:
-        loads = [*IN_FLIGHT, 0] if language in PACED_LANGUAGES else [*IN_FLIGHT]
+        loads = [*IN_FLIGHT, 0] if language in RING_LANGUAGES else [*IN_FLIGHT]
         with ExitStack() as stack:
             routes = start_routes(stack, language)
             warm_up = 0 if options.check else WARM_UP_ROUNDS.get(language, 1)
