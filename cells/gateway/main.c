@@ -67,6 +67,7 @@ static int start(struct gateway *gateway)
 	if (r < 0)
 		return r;
 	gateway->loop = cell_loop_ev(call);
+	cell_loop_busy_poll(call);
 	dispatch_start(gateway);
 	membership_start(gateway);
 	gateway->nearby = nearby_new(gateway);

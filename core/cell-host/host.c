@@ -121,6 +121,7 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 		       strtoull(getenv("CELL_MEMORY_MAX") ?: "", NULL, 10));
 	loans_init(&host->loans);
 	cell_on_batch(call, on_batch, NULL);
+	cell_loop_busy_poll(call);
 	/* Polling a ring would take the program's CPU, and miss its answer on the socket. */
 	host->rt->wake_mode = WAKE_MODE_SLEEP;
 	r = watch_signals(host, err);

@@ -342,6 +342,12 @@ static void env_add_language(struct words *words, const struct sandbox_plan *pla
 	}
 }
 
+/* Polling would use up the cell's limit, or look like load to the autoscaler. */
+static bool counts_cpu(const struct cell_manifest *manifest)
+{
+	return manifest->cpu_percent || manifest->deploy.max;
+}
+
 int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *from,
 		    const char *state, struct cell_arena *arena, struct cell_error *err)
 {
@@ -353,6 +359,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_pass(&words, from, "LANG", "C.UTF-8");
 	env_pass(&words, from, "TZ", NULL);
 	/* How libcell behaves is for who runs the node to say. */
+	env_pass(&words, from, "CELL_BUSY_POLL", counts_cpu(manifest) ? "0" : NULL);
 	env_pass(&words, from, "CELL_NUDGE", NULL);
 	env_pass(&words, from, "CELL_RINGS", NULL);
 	env_pass(&words, from, "CELL_WAKE", NULL);

@@ -13,10 +13,10 @@ setup() {
 	export CELL_WAKE=sleep
 }
 
-# system_calls CALLS: how many both processes make
+# system_calls CALLS [LINK FILTER]: how many all processes make
 system_calls() {
 	local counts=$BATS_TEST_TMPDIR/counts
-	strace -f -c -U calls,name -o "$counts" call_loop "$1" 1 >/dev/null || return
+	strace -f -e "trace=${3:-all}" -c -U calls,name -o "$counts" call_loop "$1" 1 "${2:-ring}" >/dev/null || return
 	cat "$counts" >&2
 	awk '$2 == "total" { print $1 }' "$counts"
 }
@@ -27,4 +27,12 @@ system_calls() {
 	[ "$many" -gt "$one" ]
 	# Each side also polls for events after 64 frames without a sleep.
 	[ $((many - one)) -le $((CALLS * 4 + CALLS / 8)) ]
+}
+
+# A slow gateway ends its turn early, so its waits vary. gateway_wakeups.bats counts its sleeps.
+@test "a call to another node sends and receives once for each of its six hops" {
+	one=$(system_calls 1 tls '!/epoll_p?wait')
+	many=$(system_calls $CALLS tls '!/epoll_p?wait')
+	[ "$many" -gt "$one" ]
+	[ $((many - one)) -le $((CALLS * 12 + CALLS / 4)) ]
 }

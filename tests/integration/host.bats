@@ -4,6 +4,7 @@
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/until"
+load "$CELL_TOP/tests/lib/wakeups"
 
 # The schema has every file twice, with and without comments.
 setup_file() {
@@ -36,10 +37,10 @@ setup() {
 
 teardown() { node_stop; }
 
-# start [LINE...]: run $EXEC, or program.py, with more lines after those of [cell]
+# start [LINE...]: run $EXEC, or program.py, with $VARIABLES and more lines after those of [cell]
 start() {
-	printf '%s\n' "[sandbox]" "files = frames.py program.py schema" "[cell]" "name = script" \
-		"language = python" "exec = ${EXEC:-/usr/bin/python3 -S program.py}" "restart = never" \
+	printf '%s\n' "[sandbox]" "files = frames.py program.py schema" "${VARIABLES:+env = $VARIABLES}" \
+		"[cell]" "name = script" "language = python" "exec = ${EXEC:-/usr/bin/python3 -S program.py}" "restart = never" \
 		"ready-timeout = 50s" "$@" >"$dir/script/script.cell"
 	chmod -R a+rX "$dir/script"
 	cell run "$dir/script"
@@ -69,6 +70,19 @@ core_sleeps() {
 }
 is_gone() { [ ! -e "$1" ]; }
 is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
+
+@test "a host that polls does not sleep between calls, and sleeps when they stop" {
+	VARIABLES=CELL_WAKE=spin start
+	[ "$(sleeps_per_100_calls "$(host)" script)" -le 25 ]
+	until_so 30 is_asleep "$(host)"
+}
+
+@test "a host that must not poll sleeps twice a call" {
+	VARIABLES="CELL_WAKE=spin CELL_BUSY_POLL=0" start
+	count=$(sleeps_per_100_calls "$(host)" script)
+	[ "$count" -gt 5 ]
+	[ "$count" -le 250 ]
+}
 
 @test "forwards all four kinds of call and errors, and counts calls" {
 	start

@@ -127,6 +127,18 @@ refused() {
 	done
 }
 
+@test "the host does not poll where CPU time is limited, or decides the number of instances" {
+	manifest '[cell]' 'language = python' 'exec = true'
+	[ "$(inside 'echo ${CELL_BUSY_POLL-unset}')" = unset ]
+	[ "$(CELL_BUSY_POLL=0 inside 'echo $CELL_BUSY_POLL')" = 0 ]
+	manifest '[cell]' 'language = python' 'exec = true' '[limits]' 'cpu = 150%'
+	[ "$(inside 'echo $CELL_BUSY_POLL')" = 0 ]
+	manifest '[cell]' 'language = python' 'exec = true' '[deploy]' 'cpu = 60%'
+	[ "$(inside 'echo $CELL_BUSY_POLL')" = 0 ]
+	manifest '[cell]' 'language = python' 'exec = true' '[deploy]' 'max = 3' '[sandbox]' 'env = CELL_BUSY_POLL=1'
+	[ "$(inside 'echo $CELL_BUSY_POLL')" = 1 ]
+}
+
 @test "Go is told its limits, unless the manifest sets them" {
 	manifest '[cell]' 'language = go' 'exec = true' '[limits]' 'memory = 100M' 'cpu = 50%'
 	[ "$(inside 'echo $GOMEMLIMIT $GOMAXPROCS $CELL_TASKS_MAX')" = "75MiB 1 256" ]

@@ -441,8 +441,10 @@ static void sleep_until_event(struct runtime *rt)
 	if (task_pool_can_trim(rt->tasks))
 		trim_tasks(rt, clock_now_ns());
 	rt->slept_at_ns = rt->wake_mode == WAKE_MODE_ADAPTIVE ? clock_now_ns() : 0;
-	rt->stats.wakeups++;
-	runtime_take_events(rt, true);
+	if (ev_is_active(&rt->poll.check))
+		runtime_poll_or_sleep(rt);
+	else
+		runtime_sleep(rt);
 	rt->slept_at_ns = 0;
 }
 

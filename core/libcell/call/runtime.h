@@ -8,6 +8,7 @@
 #pragma once
 
 #include "../base/task.h"
+#include "../transport/busy_poll.h"
 #include "../transport/wake.h"
 #include "../base/wheel.h"
 
@@ -52,6 +53,14 @@ struct transport;
 struct runtime_hook {
 	void (*fn)(void);
 	void *userdata;
+};
+
+struct runtime_poll {
+	ev_check check; /* active after cell_loop_busy_poll() */
+	struct busy_poll policy;
+	uint64_t began_ns; /* of the current wait; 0 = there is none */
+	bool is_forced;    /* by CELL_WAKE=spin */
+	bool has_events;   /* since polling began */
 };
 
 struct runtime_stats {
@@ -197,6 +206,7 @@ struct runtime {
 	struct condition health_changed; /* or the drain has begun */
 	struct runtime_stats stats;
 	enum wake_mode wake_mode;
+	struct runtime_poll poll;
 	int stop_fd;             /* TERM and INT ring it, while runtime_run() runs */
 	ev_io stop_io;
 	struct wheel_timer drain_timer;
@@ -259,6 +269,15 @@ void runtime_events_close(struct runtime *rt);
 
 /* Call whoever is due, and whom something has happened to; if it has not and MAY_SLEEP, wait. */
 void runtime_take_events(struct runtime *rt, bool may_sleep);
+
+static inline void runtime_sleep(struct runtime *rt)
+{
+	rt->stats.wakeups++;
+	runtime_take_events(rt, true);
+}
+
+/* The same after cell_loop_busy_poll(). It may return without an event, and sleeps next time. */
+void runtime_poll_or_sleep(struct runtime *rt);
 
 /* As ev_io_start() for watchers of the library itself. */
 void runtime_io_start(struct runtime *rt, ev_io *io);

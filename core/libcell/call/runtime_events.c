@@ -30,6 +30,7 @@ static void on_due(struct wheel_timer *timer)
 
 static void advance_wheel(struct runtime *rt, uint64_t now_ns)
 {
+	rt->poll.has_events = true;
 	rt->wheel_timer_at = UINT64_MAX;
 	rt->wheel.soonest_ns = 0; /* so that what is next is looked for */
 	wheel_advance(&rt->wheel, now_ns, on_due);
@@ -131,6 +132,7 @@ static void take_bells(struct runtime *rt, int timeout_ms)
 	int n = epoll_wait(rt->waits, events, EVENTS_AT_ONCE, timeout_ms);
 	bool is_ev = false;
 
+	rt->poll.has_events |= n > 0;
 	for (int i = 0; i < n; i++) {
 		struct connection *conn = events[i].data.ptr;
 

@@ -9,8 +9,7 @@
  * Twice what it takes to wake a sleeper on another CPU of a virtual machine (24 to 35 us
  * where 25 us were not enough: two sleepers always found each other asleep).
  */
-#define SPIN_MAX_NS    60000u
-#define SPIN_ALWAYS_NS 50000000u
+#define SPIN_MAX_NS 60000u
 /* Before anything is known: worth a try. */
 #define FIRST_AVERAGE_NS 5000u
 /* One long pause says nothing about the next wait; so a burst is noticed within a dozen. */
@@ -80,7 +79,7 @@ uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
 	if (wake->mode == WAKE_MODE_SLEEP)
 		return 0;
 	if (wake->mode == WAKE_MODE_SPIN)
-		return SPIN_ALWAYS_NS;
+		return WAKE_SPIN_NS;
 	if (!wake->is_on_one_cpu)
 		wake->quick = 0;
 	if (wake->skip_left) {

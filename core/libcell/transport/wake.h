@@ -17,6 +17,9 @@ enum wake_mode {
 	WAKE_MODE_SPIN /* poll for long (CELL_WAKE=spin): for measuring, with CPUs to spare */
 };
 
+/* How long WAKE_MODE_SPIN polls. */
+#define WAKE_SPIN_NS 50000000u
+
 /* A peer that has not said where it runs. */
 #define WAKE_CPU_UNKNOWN UINT32_MAX
 

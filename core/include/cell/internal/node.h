@@ -47,6 +47,12 @@ void cell_guard_taps(struct cell_call *call, cell_tap_guard_fn *fn, void *userda
 typedef bool cell_batch_fn(void *userdata);
 void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata);
 
+/*
+ * Poll for events before sleeping, while they come quickly. For a process that passes calls on
+ * through sockets. It must have no ev_check watcher, which would count as an event.
+ */
+void cell_loop_busy_poll(struct cell_call *call);
+
 /* Frames that this process has read so far, from all peers. */
 uint64_t cell_frames_read(const struct cell_call *call);
 /* Whether a frame of any peer waits to be read, or to be sent. Takes one system call at most. */
