@@ -36,7 +36,7 @@ example() {
 }
 
 @test "cell new writes a project that builds, passes its test and runs" {
-	output=$(example 5)
+	output=$(example 6)
 	[[ $output == *hihi* ]]
 	cd my-echo
 	go vet ./...
