@@ -149,7 +149,7 @@ endif
 # Stories need only the product and the tools, so they run while the other tests are built.
 # So does a program that mostly waits. Two stories run make on the build folder, and come later.
 WAITING := %/libcell/call_test
-MAKING := %/install.bats %/cell_new_tree.bats
+MAKING := %/install.bats %/new_tree.bats
 early = $(filter $(O)/$(WAITING),$(1)) $(filter-out $(MAKING),$(filter tests/integration/%.bats %@etcd,$(1)))
 # The longest come first, so that all CPUs have work until the end.
 LONGEST := $(WAITING) $(MAKING) $(O)/tests/fault/% $(O)/tests/sim/%
@@ -203,7 +203,8 @@ check-cache: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) WRITES=$(WRITES) LIMIT_MS=100 ORDERS=120 JOBS=1 TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		RESULTS=$(abspath $(O))/check-cache.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
-		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache_*.bats
+		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache/mesh.bats \
+		tests/integration/cache/orders.bats tests/integration/cache/race.bats
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
@@ -219,7 +220,7 @@ check-workflows: all $(TEST_TOOLS)
 	@O=$(O) WORKFLOWS=$(or $(WORKFLOWS),1000) KILLS=$(or $(KILLS),300) \
 		SLEEPERS=$(or $(SLEEPERS),100000) QUIET=$(or $(QUIET),20) \
 		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
-		sh tests/run.sh tests/integration/jobs_load.bats tests/real/workflows.bats
+		sh tests/run.sh tests/integration/jobs/load.bats tests/real/workflows.bats
 
 # MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
 REAL_CHECKS += check-stream-backlog
@@ -264,7 +265,7 @@ check-stream: all $(TEST_TOOLS)
 	@export O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800; \
 	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
 		echo "check-stream: $$log"; \
-		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/brokers.bats; \
+		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats; \
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 
@@ -298,7 +299,7 @@ REAL_CHECKS += check-search
 .PHONY: check-search
 check-search: all $(TEST_TOOLS)
 	@O=$(O) SEARCH_KILLS=$(or $(KILLS),100) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
-		sh tests/run.sh tests/integration/search_kills.bats
+		sh tests/run.sh tests/integration/search/kills.bats
 
 check-patroni: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

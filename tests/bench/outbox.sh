@@ -45,7 +45,7 @@ transfers() {
 }
 
 (
-	begin outbox
+	begin table-client/outbox
 	bank_start local 2>/dev/null
 	transfers "$TRANSFERS" joined
 	transfers $((TRANSFERS / 10))

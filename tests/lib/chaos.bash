@@ -5,7 +5,7 @@
 #	teardown() { chaos_stop; }
 #	teardown_file() { chaos_forget; }
 #
-# Programs are those of tests/integration/chaos; $chaos has their binaries. State is in
+# Programs are those of tests/integration/celldb/chaos; $chaos has their binaries. State is in
 # memory: kills are what is tried, not power. CELL_CHAOS_SEED throws the same dice again; how
 # much is done is CELL_CHAOS_KILLS, _COUNT, _ROUNDS, _MOVES, _STEPS and _SPOILS.
 
@@ -23,7 +23,7 @@ chaos_memory() {
 chaos_compile() {
 	BATS_TEST_NUMBER=0 node_start 8>&-
 	project_enter "$dir/project" counter
-	cp "$CELL_TOP"/tests/integration/chaos/* .
+	cp "$CELL_TOP"/tests/integration/celldb/chaos/* .
 	cell -q run macro
 	cell -q run celldb
 	cellc $flags -o counter counter.c $main $libs

@@ -14,7 +14,7 @@ coord_build() {
 	cd "$project" || return
 	mkdir .cell
 	printf '[project]\nprogram = jobs\n' >.cell/project
-	cp "$CELL_TOP"/tests/integration/coord/* .
+	cp "$CELL_TOP"/tests/integration/coord/*.{c,cell} .
 	(
 		flock 9
 		[ -e "$made" ] || coord_compile "$made"

@@ -1,4 +1,4 @@
-# For stories that count instructions. tests/integration/instructions.bats says why they do.
+# For stories that count instructions. tests/integration/libcell/instructions.bats says why they do.
 
 # skip_unless_release_build: valgrind is there, and the build has the flags of an installed one
 skip_unless_release_build() {

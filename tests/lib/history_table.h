@@ -1,4 +1,4 @@
-/* The operations of a history, on the table `note` of tests/integration/replicas/teller.c. */
+/* The operations of a history, on the table `note` of tests/integration/celldb/replicas/teller.c. */
 #pragma once
 
 #include "tests/linear/history.h"

@@ -1,4 +1,4 @@
-# What the program of integration/hot_rows must do on any kind of table.
+# What the program of integration/celldb/hot_rows must do on any kind of table.
 # INCREMENTS=1000 runs the full size.
 
 # site_at_once HOW N WHERE WHERE WHERE: N likes at once, from three processes

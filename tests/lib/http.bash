@@ -1,7 +1,7 @@
 # Helpers for stories of the cell http. It listens on a free port of the loopback interface.
 #
 #	load "$CELL_TOP/tests/lib/http"
-#	setup_file() { node_start; export dir core; http_app shop "$BATS_TEST_DIRNAME/http/shop.c"; }
+#	setup_file() { node_start; export dir core; http_app shop "$BATS_TEST_DIRNAME/rest/shop.c"; }
 #	teardown_file() { node_stop; }
 #	[ "$(http_code /orders/7 -X DELETE)" = 405 ]
 

@@ -62,9 +62,9 @@ was_asked() { [ "$(asked)" -ge "$1" ]; }
 # tally N [LINE...]: revision N counts its calls in the file marks, and has the label vN
 tally() { bundle "$1" tally_cell "${@:2}" "[sandbox]" "state = yes" "env = LABEL=v$1"; }
 
-# script_bundle N [LINE...]: revision N is the Python program of host.bats; the lines follow [sandbox]
+# script_bundle N [LINE...]: revision N is the Python program of cell-host/host.bats; the lines follow [sandbox]
 script_bundle() {
-	local folder=$CELL_STATEDIR/registry/bundles/ab$1 from=$CELL_TOP/tests/integration/host
+	local folder=$CELL_STATEDIR/registry/bundles/ab$1 from=$CELL_TOP/tests/integration/cell-host
 	bundle "$1" true "language = python" "[sandbox]" "files = frames.py program.py schema" "${@:2}"
 	sed -i 's|^exec = .*|exec = /usr/bin/python3 -S program.py|' "$folder/hello.cell"
 	cp "$from"/{frames,program}.py "$folder"

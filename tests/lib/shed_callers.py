@@ -10,7 +10,7 @@ import sys
 import time
 
 TOP = os.environ["CELL_TOP"]
-sys.path += [f"{TOP}/clients/python/src", f"{TOP}/tests/integration/host"]
+sys.path += [f"{TOP}/clients/python/src", f"{TOP}/tests/integration/cell-host"]
 
 import frames
 from frames import Frame, Peer

@@ -48,7 +48,7 @@ grpcurl() { "$judges/grpcurl" -plaintext "$@"; }
 }
 
 @test "grpcurl lists, describes and calls without a .proto file" {
-	http_app echo "$CELL_TOP/tests/integration/grpc/echo.c"
+	http_app echo "$CELL_TOP/tests/integration/http/grpc/echo.c"
 	[ "$(grpcurl "$address" list | xargs)" = "cell.echo.v1.Echo connectrpc.conformance.v1.ConformanceService grpc.health.v1.Health grpc.testing.TestService" ]
 	run -0 grpcurl "$address" describe
 	[[ $output == *'rpc Chat ( stream .cell.echo.v1.Note )'* && $output != *Conspire* ]]

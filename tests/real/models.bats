@@ -18,7 +18,7 @@ teardown() { node_stop; }
 
 	node_start
 	project_enter "$dir/app"
-	cp "$CELL_TOP"/tests/{real,integration}/models/* "$lint"/{package.json,eslint.config.js} .
+	cp "$CELL_TOP"/tests/{real,integration/codegen}/models/* "$lint"/{package.json,eslint.config.js} .
 	ln -s "$judges/node_modules" .
 	cellc $flags --start -o judge judge.c "$CELL_BUILD/lib/libcell-json.a" $libs -ljansson
 	jq '.include = ["judge.ts"]' "$lint/tsconfig.json" >tsconfig.json

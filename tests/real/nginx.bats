@@ -3,7 +3,7 @@
 
 load "$CELL_TOP/tests/lib/http"
 
-rest=$CELL_TOP/tests/integration/rest
+rest=$CELL_TOP/tests/integration/http/rest
 
 setup() {
 	node_start

@@ -86,7 +86,7 @@ member_as() { ctl list -f json | jq -er --arg role "$1" '.[] | select(.Role == $
 
 # build NAMESPACE
 build() {
-	sed "s/db::/$1::/g" "$CELL_TOP/tests/integration/move/bank.c" >bank.c
+	sed "s/db::/$1::/g" "$CELL_TOP/tests/integration/celldb/move/bank.c" >bank.c
 	# shellcheck disable=SC2086 # lists of words
 	cellc $flags -o bank bank.c $libs
 }

@@ -4,7 +4,7 @@
 load "$CELL_TOP/tests/lib/http"
 
 setup_file() {
-	export sources=$CELL_TOP/tests/integration/openapi judges=$CELL_BUILD/real/web
+	export sources=$CELL_TOP/tests/integration/http/openapi judges=$CELL_BUILD/real/web
 	export no_proxy=127.0.0.1
 	mkdir -p "$judges"
 	python3 -m venv "$judges/python"

@@ -8,7 +8,7 @@ club_build() {
 	(
 		NODE_NAME=build$$ node_start
 		trap node_stop EXIT
-		MANIFEST='[uses]\nauth = issue' http_build club "$BATS_TEST_DIRNAME/auth/club.c" \
+		MANIFEST='[uses]\nauth = issue' http_build club "$CELL_TOP/tests/integration/auth/club.c" \
 			-Wl,-u,cell_issue_hash "$CELL_BUILD/lib/libcell-issue.a"
 		cp -r "$dir/club" "$BATS_FILE_TMPDIR"
 	)

@@ -1,4 +1,4 @@
-/* Works on a table in the way its first argument says: see postgres.bats. */
+/* Works on a table in the way its first argument says: see postgres/postgres.bats. */
 #include <cell/cell.h>
 
 #include <stdio.h>

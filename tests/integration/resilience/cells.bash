@@ -28,7 +28,7 @@ cell_from() {
 # month_build [OPTION]: on a test's node, run the cell sleeper, and build its test ./month
 month_build() {
 	project_enter "$dir/month" sleeper
-	cp "$CELL_TOP/tests/integration/"{mocks/{sleeper,month}.c,resilience/expect.h} .
+	cp "$CELL_TOP/tests/integration/"{test/{sleeper,month}.c,resilience/expect.h} .
 	cellc --start $flags "$@" -o sleeper sleeper.c $main $libs
 	cell_from sleeper sleeper 'celldb = app macro' 'jobs = app'
 	cellc --start $flags -o month month.c $libs

@@ -1,4 +1,4 @@
-/* The pure parts of OpenID Connect. The story auth_oidc.bats has an issuer. */
+/* The pure parts of OpenID Connect. The story auth/oidc.bats has an issuer. */
 #include "auth/oidc/claims.h"
 #include "auth/oidc/flow.h"
 #include "auth/oidc/keyring.h"

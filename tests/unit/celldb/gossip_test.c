@@ -374,7 +374,7 @@ TEST(a_store_of_format_1_goes_on)
 	for (size_t i = 0; i < COUNT(files); i++)
 		BASE_OK(&a->base,
 			path_copy(cell_arena_printf(&a->base.arena,
-						    "%s/tests/unit/celldb/gossip-1/%s",
+						    "%s/tests/formats/gossip-1/%s",
 						    getenv("CELL_TOP") ?: ".", files[i]),
 				  stored_path(&a->base.stored, files[i]), &a->base.err));
 	memset(&a->base.pulse, 0, sizeof a->base.pulse);

@@ -47,7 +47,7 @@ TEST(reads_a_joined_file_with_names)
 {
 	char text[CONF_TEXT_MAX];
 
-	ck_assert_int_gt(file_read("tests/unit/dht/format-2/joined", text, sizeof text), 0);
+	ck_assert_int_gt(file_read("tests/formats/dht-2/joined", text, sizeof text), 0);
 	ck_assert_int_eq(parse(text), 0);
 	ck_assert_uint_eq(conf.bootstrap.addresses.n, 1);
 	ck_assert_str_eq(conf.bootstrap.names[0].host, "one.example.org");

@@ -17,7 +17,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#define SAMPLE "tests/unit/dht/format-1"
+#define SAMPLE "tests/formats/dht-1"
 /* Just after the sample was written. */
 #define SAMPLE_MS UINT64_C(1798228163000)
 

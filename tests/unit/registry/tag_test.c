@@ -10,7 +10,7 @@
 
 static struct tag tag_read(const char *name)
 {
-	const char *path = string_format("%s/tests/integration/registry_format1/%s",
+	const char *path = string_format("%s/tests/formats/index-1/%s",
 					 getenv("CELL_TOP") ?: ".", name);
 	struct tag tag;
 	char *text;

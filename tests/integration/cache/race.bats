@@ -1,0 +1,142 @@
+#!/usr/bin/env bats
+# Crowds and races, without and with Redis. `make check-cache` sets $WRITES and $LIMIT_MS.
+# second tier: takes long
+# shellcheck disable=SC2154 # the helpers set them
+
+load stall
+load "$CELL_TOP/tests/lib/postgres"
+
+setup_file() {
+	! has_sanitizer || return 0
+	node_start
+	stall_build stall
+	stall_build racer
+	node_stop
+}
+teardown_file() { rm -rf "${built:-}"; }
+
+setup() {
+	skip_if_sanitized
+	node_start "log = log"
+}
+
+teardown() {
+	[ -z "${begun:-}" ] || kill "$begun" 2>/dev/null || true
+	redis_stop
+	postgres_stop
+	node_stop
+}
+
+# On a loaded machine, a process may not run for long.
+race() {
+	local line status=0
+	line=$("$built/racer/racer" race "${WRITES:-1600}" "${LIMIT_MS:-5000}") || status=$?
+	echo "$line"
+	echo "${BATS_TEST_DESCRIPTION%%,*}: $line" >>"${RESULTS:-/dev/null}"
+	return $status
+}
+
+@test "1,000 callers on four instances cause one computation, and another takes over from a dead one" {
+	stall_run 4
+	[ "$("$built/racer/racer" crowd 1 300 "${instances[@]}")" = '1000 answered, 0 different' ]
+	until_so 10 prints 1 computed 1
+
+	"$built/racer/racer" crowd 2 2000 "${instances[@]}" >"$dir/crowd" 3>&- &
+	begun=$!
+	until_so 10 prints 1 computed 2
+	leader=$(cell logs stall --json | jq -r 'select(.text | endswith("computes id=2")) | .instance')
+	kill -9 "$(cell ps | awk -v id="$leader" '$1 == id { print $4 }')"
+	wait "$begun"
+	[ "$(<"$dir/crowd")" = '750 answered, 0 different' ]
+	until_so 10 prints 2 computed 2
+}
+
+@test "writers and readers race" {
+	race
+}
+
+@test "writers and readers race with Redis, which is stopped, flushed and restarted" {
+	redis_start
+	cell cache redis "$redis"
+	race >"$dir/race" 2>&1 &
+	begun=$!
+	until_so 30 eval '[ "$(redis_do dbsize)" -gt 10 ]'
+	while kill -0 "$begun" 2>/dev/null; do
+		redis_do flushall
+		sleep 0.2
+		redis_do save
+		redis_stop
+		redis_start
+		# Long enough for the cell to connect again, now and then.
+		until_so 6 eval '! kill -0 "$begun" 2>/dev/null' || true
+	done
+	wait "$begun" || { cat "$dir/race"; false; }
+}
+
+@test "writers and readers race on PostgreSQL" {
+	postgres_start
+	cell -q run cache
+	cell -q run postgres
+	compile_setup
+	project_enter "$dir/racer" racer
+	cp "$BATS_TEST_DIRNAME/stall.h" .
+	sed 's/db::/postgres::/' "$BATS_TEST_DIRNAME/racer.c" >racer.c
+	# shellcheck disable=SC2086 # lists of words
+	cellc $flags -o racer racer.c "$CELL_BUILD/lib/libcell-cache.a" $libs
+	./racer race 160 10000
+}
+
+# from_redis METHOD JSON: the answer, once the cell and the process have evicted it
+from_redis() {
+	for id in {1..12}; do cell call stall plain "{\"id\": $RANDOM, \"bytes\": 100000}" >/dev/null; done
+	run_of "$@"
+}
+
+@test "Redis keeps what the cell evicts, unreadably, and never gives back what was invalidated" {
+	redis_start
+	mkdir "$CELL_RUNDIR/stall.cell.d"
+	printf '[sandbox]\nenv = CELL_CACHE_PROCESS_KIB=0\n' >"$CELL_RUNDIR/stall.cell.d/small.conf"
+	cell cache limit 1M
+	cell cache redis "$redis"
+	stall_run
+	first=$(run_of tagged '{"name": "x"}')
+	[ "$(from_redis tagged '{"name": "x"}')" = "$first" ]
+	[ "$(figure .redis_hits)" -ge 1 ]
+	redis_do config set rdbcompression no
+	redis_do save
+	run -1 grep -c "$first" "$BATS_TEST_TMPDIR/dump.rdb"
+
+	# It comes back with what it had saved, and has missed an invalidation.
+	redis_stop
+	cell call stall touch '{"name": "x"}'
+	run -8 cell health cache
+	[[ $output == *'cell cache redis --off'* ]]
+	redis_start
+	until_so 20 cell health cache
+	differs "$first" tagged '{"name": "x"}'
+
+	kill -STOP "$redis_pid"
+	cell call stall plain '{"id": 1}'
+	run -8 cell health cache
+	cell cache redis --off
+	cell health cache
+}
+
+@test "a server that does not work is refused, and the cell stays as it was" {
+	redis_start --requirepass right
+	run -2 cell cache redis redis://user:MARKER@127.0.0.1:1
+	[[ $output != *MARKER* ]]
+	run -4 cell cache redis "$redis"
+	[[ $output == *NOAUTH* ]]
+	[ "$(figure .redis)" = '' ]
+	run ! cell cache redis "$redis" --password-secret redis
+	cell -q secret set redis <<<right
+	cell cache redis "$redis" --password-secret redis
+	cell health cache
+}
+
+@test "a server that is full is refused" {
+	redis_start --maxmemory 1
+	run -4 cell cache redis "$redis"
+	[[ $output == *OOM* ]]
+}

@@ -1,0 +1,95 @@
+#!/usr/bin/env bats
+# A cluster loses its majority for good.
+# second tier: needs several nodes
+
+load "$CELL_TOP/tests/lib/replicas"
+
+teardown() { replicas_stop; }
+
+# fill I: the tables of vault.c, with rows
+fill() {
+	replicas_build "$BATS_TEST_DIRNAME/vault.c" vault -DALL
+	db_on "$1" -q shards 4
+	mesh_on "$1" ./vault 2>/dev/null
+	db_on "$1" -q put card id=1 pin=opensesame >/dev/null
+	seq 30 | sed 's/.*/{"id": &, "coins": 10, "pin": "box&"}/' | db_on "$1" -q put box
+}
+
+cards_on() { db_on "$1" scan card --json | jq -r .pin | xargs; }
+has_cards() { [ "$(cards_on "$1" 2>/dev/null)" = "$2" ]; }
+has_boxes() { [ "$(db_on "$1" count box 2>/dev/null)" = "$2" ]; }
+has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]; }
+
+@test "one copy makes a new cluster, and an old member that was ahead takes its rows" {
+	replicas_start 3 3
+	fill 1
+	until_so 30 has_copies 1 15
+	mesh_kill 1
+	until_so 30 db_on 2 -q put card id=2 pin=lost
+	mesh_kill 2
+	mesh_kill 3
+	replicas_revive 1 node
+	run -4 db_on 1 get card 1
+
+	until_so 30 consensus_on 1 recover
+	until_so 30 has_cards 1 opensesame
+	until_so 30 has_boxes 1 30
+	db_on 1 -q put card id=3 pin=new
+
+	for i in 2 3; do
+		replicas_revive $i node
+		until_so 30 consensus_on $i reset
+	done
+	consensus_wait 3
+	until_so 60 has_copies 1 15
+	has_cards 2 "opensesame new"
+	until_so 30 compgen -G "${home[2]}/state/celldb/aside/raft.*"
+	mesh_kill 1
+	until_so 30 has_cards 3 "opensesame new"
+	until_so 30 has_boxes 3 30
+}
+
+is_unwell() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
+is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.is_moving | not)'; }
+
+@test "a shard that the survivor lacks is not taken for empty, and a backup brings it back" {
+	replicas_start 4 4
+	fill 1
+	until_so 30 is_placed
+	db_on 1 -q backup all.backup --keys all.keys
+	# Twelve copies are on four nodes, so one of them lacks a shard.
+	for survivor in 1 2 3 4; do
+		consensus_on $survivor logs --json | jq -e '.logs | all(.is_here)' || break
+	done
+	until_so 30 has_cards $survivor opensesame
+	for i in 1 2 3 4; do [ $i = $survivor ] || mesh_kill $i; done
+	until_so 30 consensus_on $survivor recover
+	until_so 30 has_cards $survivor opensesame
+	is_refused() { [[ $(db_on "$survivor" count box 2>&1) == *"were lost when the cluster was recovered"* ]]; }
+	until_so 30 is_refused
+	until_so 30 is_unwell $survivor "were lost when"
+
+	for log in $(consensus_on $survivor logs --json | jq '.logs[] | select(.name | startswith("shard-")).log'); do
+		consensus_on $survivor drop "$log"
+	done
+	mesh_on $survivor cell -q disable celldb
+	db_on $survivor -q restore all.backup --keys all.keys --only sharded
+	mesh_on $survivor cell -q enable celldb
+	until_so 60 has_boxes $survivor 30
+	[ "$(db_on $survivor get box 7 --json | jq -r .pin)" = box7 ]
+}
+
+@test "a backup is restored into a cluster, and reaches all copies" {
+	replicas_start 3 3
+	fill 1
+	db_on 1 -q backup all.backup --keys all.keys
+	db_on 1 -q put card id=2 pin=later
+	db_on 1 -q drop --force card
+	db_on 1 -q drop --force box
+	mesh_on 2 cell -q disable celldb
+	db_on 2 -q restore all.backup --keys all.keys --only raft --only sharded
+	mesh_on 2 cell -q enable celldb
+	until_so 60 has_cards 3 opensesame
+	until_so 60 has_boxes 3 30
+	until_so 30 has_copies 3 15
+}

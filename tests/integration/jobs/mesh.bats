@@ -1,0 +1,60 @@
+#!/usr/bin/env bats
+# Jobs on several nodes.
+# second tier: runs several nodes
+# shellcheck disable=SC2154 # the helpers set them
+
+load shop
+load "$CELL_TOP/tests/lib/replicas"
+
+setup_file() {
+	node_start
+	shop_build local -DTICK
+	SHOP_EDIT='s/db::table/&(replicate = "raft")/' shop_build raft
+	node_stop
+}
+teardown_file() { node_stop; }
+
+teardown() { replicas_stop; }
+
+# shops_run VERSION NODE...
+shops_run() {
+	local node
+	for node in "${@:2}"; do
+		dir=${home[node]} mesh_on "$node" shop_run "$1"
+	done
+}
+
+# The due times that have had a run, on any node, since the time $since.
+started() {
+	local node
+	for node in 1 2; do
+		mesh_on $node cell jobs list --json shop/tick
+	done | jq -r --argjson since "$since" '.runs[].id | select(fromdate > $since)'
+}
+has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
+
+@test "one node starts each due time, and without a cluster health says that all do" {
+	replicas_start 0 2
+	shops_run local 1 2
+	until_so 60 mesh_on 2 health_says "each node of the mesh starts its own runs"
+	consensus_start 2
+	for node in 1 2; do until_so 60 mesh_on $node is_healthy; done
+	since=$((EPOCHSECONDS + 1))
+	until_so 60 has_started 4
+	[ -z "$(started | sort | uniq -d)" ]
+}
+
+@test "nodes that share the tables keep one limit, and run each workflow once" {
+	replicas_start 1 2
+	shops_run raft 1 2
+	for i in 1 2 3 4; do mesh_on $((i % 2 + 1)) start mail $i hold; done
+	until_so 60 prints 2,2 mesh_on 2 counted mail '[.running, .waiting] | @csv'
+	for i in 11 12 13 14; do mesh_on $((i % 2 + 1)) start fulfil $i sleep 50ms; done
+	for i in 11 12 13 14; do
+		mesh_on 1 reaches fulfil $i 'done'
+		[ "$(mesh_on 2 diary $i)" = "charge reserve ship" ]
+	done
+	[ "$(mesh_on 1 counted mail .running)" = 2 ]
+	mesh_on 1 switch open
+	until_so 60 prints 4 mesh_on 1 counted mail .done
+}
