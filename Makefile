@@ -218,10 +218,12 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
-.PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
+.PHONY: all everything clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
 	check-reproducible html dist install uninstall FORCE
 all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients \
 	$(O)/share/cell/telemetry
+
+everything: all
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
 $(O)/include/cell: | core/include/cell
