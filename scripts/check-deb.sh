@@ -70,24 +70,8 @@ in_root() {
 	sh scripts/container.sh run "$work/$root" "$@"
 }
 
-bootstrap() {
-	# shellcheck disable=SC2016 # apt expands it
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-	rm -rf "$work/new"
-	debootstrap --variant=minbase "$release" "$work/new" ${mirror:+"$mirror"} || return
-	# Without recommended packages, a missing dependency shows.
-	{
-		apt-config dump Acquire::http Acquire::https
-		echo 'APT::Install-Recommends "false"; APT::Get::Assume-Yes "true";'
-		echo 'Acquire::Retries "5"; Acquire::Languages "none"; DPkg::Use-Pty "false";'
-	} >"$work/new/etc/apt/apt.conf.d/50check"
-	echo force-unsafe-io >"$work/new/etc/dpkg/dpkg.cfg.d/check"
-	in_root new apt-get update --error-on=any && mv "$work/new" "$work/base"
-}
-
 make_base() {
-	sh scripts/install-deps.sh check-deb && mkdir -p "$work" || return
-	[ -d "$work/base" ] || download bootstrap
+	[ -d "$work/base" ] || download sh scripts/container.sh create "$work/base" "$release"
 }
 
 make_build_root() {

@@ -1,21 +1,48 @@
 #!/bin/sh
-# Run a command, or systemd, in a root that debootstrap made.
+# Make a bare Debian, and run a command or systemd in it.
 set -eu
 
 usage() {
 	cat <<'TXT'
-usage: container.sh run ROOT COMMAND...
+usage: container.sh create ROOT [RELEASE]
+       container.sh run ROOT COMMAND...
        container.sh boot ROOT
        container.sh enter PID COMMAND...
 
-  run    runs COMMAND in ROOT, with its own processes and mounts, in this machine's network
-  boot   runs systemd in ROOT, also with its own network and cgroups. It prints the pid
-         of systemd, and returns when that has ended (kill -s RTMIN+4 PID, or KILL).
-  enter  runs COMMAND beside that systemd
+  create  makes the new folder ROOT a bare Debian of RELEASE (bookworm), with debootstrap and
+          the mirror that apt uses. Its apt asks nothing, and omits recommended packages.
+  run     runs COMMAND in ROOT, with its own processes and mounts, in this machine's network
+  boot    runs systemd in ROOT, also with its own network and cgroups. It prints the pid
+          of systemd, and returns when that has ended (kill -s RTMIN+4 PID, or KILL).
+  enter   runs COMMAND beside that systemd
 
 Needs root. No mount or process stays behind. The container protects the machine from
 mistakes, not from attacks. If CCACHE_DIR is set, `run` mounts it as /var/cache/ccache.
 TXT
+}
+
+# create ROOT RELEASE: ROOT appears only when it is whole
+create() {
+	[ ! -e "$1" ] || { echo "container: $1 exists already" >&2; exit 1; }
+	sh "$(dirname "$0")/install-deps.sh" check-deb
+	umask 022
+	mkdir -p "$(dirname "$1")"
+	new=$(mktemp -d "$1.XXXXXX")
+	trap 'rm -rf --one-file-system "$new"' EXIT
+	trap 'exit 130' INT TERM
+	chmod 755 "$new"
+	# shellcheck disable=SC2016 # apt expands it
+	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+	PATH=$PATH:/usr/sbin:/sbin debootstrap --variant=minbase "$2" "$new" ${mirror:+"$mirror"}
+	# Without recommended packages, a missing dependency shows.
+	{
+		apt-config dump Acquire::http Acquire::https
+		echo 'APT::Install-Recommends "false"; APT::Get::Assume-Yes "true";'
+		echo 'Acquire::Retries "5"; Acquire::Languages "none"; DPkg::Use-Pty "false";'
+	} >"$new/etc/apt/apt.conf.d/50check"
+	echo force-unsafe-io >"$new/etc/dpkg/dpkg.cfg.d/check"
+	sh "$0" run "$new" apt-get update --error-on=any
+	mv "$new" "$1"
 }
 
 # clean COMMAND...: replace this shell with COMMAND, in a small environment
@@ -85,6 +112,7 @@ case ${1:-}:$# in
 	usage >&2
 	exit 2
 	;;
+create:[23]) create "$(realpath -m "$2")" "${3:-bookworm}" ;;
 run:*)
 	shift
 	exec unshare --mount --pid --ipc --uts --kill-child sh "$0" inside-run "$@"
