@@ -4,13 +4,12 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD [ANALYZED=COMMIT] lint.sh [-h] [FILE.c...]
+usage: O=BUILD [ANALYZED=COMMIT] lint.sh [-h] [PATH...]
 
-Runs, and exits 1 if any finds something:
+Checks the given files and folders, or the whole tree. Exits 1 if it finds something:
   - every header compiles alone; the public ones also as C11, C23 and C++ with
     -Wall -Wextra -Wpedantic -Werror
-  - clang-tidy with .clang-tidy, which includes clang's own warnings (every source,
-    or only the given ones)
+  - clang-tidy with .clang-tidy, which includes clang's own warnings
   - shellcheck on every script
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
@@ -33,12 +32,11 @@ note() {
 	printf '  LINT  %s\n' "$*"
 }
 
-sources() {
-	if [ $# -gt 0 ]; then
-		printf '%s\n' "$@"
-	else
-		git ls-files 'core/*.c' 'cells/*.c' 'tests/*.c' 'clients/*.c' ':!tests/bench' ':!tests/integration' ':!tests/real' ':!cells/examples'
-	fi
+git ls-files --cached --others --exclude-standard --error-unmatch -- "${@:-.}" >"$temp/given"
+
+# files PATTERN...: those of the given files that match
+files() {
+	git ls-files --cached --others --exclude-standard -- "$@" | grep -xFf "$temp/given" || true
 }
 
 # The sources that are as they were in ANALYZED: none if the checks have changed since.
@@ -49,7 +47,7 @@ analyzed() {
 		return 0
 	fi
 	git diff --name-only --no-renames "$ANALYZED" >"$temp/changed"
-	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed"
+	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed" || true
 }
 
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq'
@@ -106,7 +104,7 @@ export O CC CXX CLANG TEMP="$temp" FLAGS="$flags" TEST_FLAGS="$test_flags"
 # run_each TOOL WHAT <FILES: one process a file, as many at a time as there are CPUs
 run_each() {
 	note "$2"
-	TOOL=$1 xargs -P "$(nproc)" -n 1 sh "$temp/one.sh" || failed=1
+	TOOL=$1 xargs -r -P "$(nproc)" -n 1 sh "$temp/one.sh" || failed=1
 }
 
 # tidy SETTINGS LIST: clang-tidy is slow to start, so each process gets ten files
@@ -117,23 +115,24 @@ tidy() {
 	done
 }
 
-git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
-sources "$@" >"$temp/sources"
+files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
+files 'core/*.c' 'cells/*.c' 'tests/*.c' 'clients/*.c' ':!tests/bench' ':!tests/formats' \
+	':!tests/integration' ':!tests/real' ':!cells/examples' >"$temp/sources"
 analyzed >"$temp/analyzed"
-printf '%s\n' core/include/cell/*.h >"$temp/public"
+files ':(glob)core/include/cell/*.h' >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"
 run_each header 'headers alone' <"$temp/headers"
 
 note shellcheck
-git ls-files '*.sh' '.ci/run' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/debian/cell.config \
-	scripts/debian/system-node | xargs -r shellcheck || failed=1
+files '*.sh' '.ci/run' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/debian/cell.config \
+	scripts/debian/system-node | xargs -r shellcheck -x || failed=1
 # Stories test by `a && b || c`, hand quoted text to other shells, split words on purpose
 # (SC2046), count rounds (SC2034), share variables with setup (SC2154), stop at a failed cd (SC2164).
-git ls-files '*.bats' 'tests/*.bash' |
-	xargs -r shellcheck -S warning -e SC2034,SC2046,SC2154,SC2164 || failed=1
+files '*.bats' 'tests/*.bash' |
+	xargs -r -P "$(nproc)" -n 20 shellcheck -S warning -e SC2034,SC2046,SC2154,SC2164 || failed=1
 
 note 'checks in stories'
-git ls-files '*.bats' 'tests/*.bash' | xargs -r awk -f scripts/lint-bats.awk || failed=1
+files '*.bats' 'tests/*.bash' | xargs -r awk -f scripts/lint-bats.awk || failed=1
 
 note clang-tidy
 grep -vxFf "$temp/analyzed" "$temp/sources" >"$temp/new" || true
