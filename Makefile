@@ -377,6 +377,7 @@ help:
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
+#: make check-readme  type the first commands of the README in a bare Debian 12
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
 #: make coverage      which lines the tests reach

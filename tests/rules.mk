@@ -117,8 +117,9 @@ $(O)/obj/tests/flags: FORCE
 	@echo '$(TEST_DEBUG) $(TEST_OPTIMIZE)' | cmp -s - $@ || echo '$(TEST_DEBUG) $(TEST_OPTIMIZE)' >$@
 $(filter $(O)/obj/tests/%,$(ALL_OBJECTS)): $(O)/obj/tests/flags
 
-# T=word keeps what has the word in its path.
+# T=word keeps what has the word in its path. TEST_LIST=FILE keeps what the file names.
 chosen = $(if $(T),$(foreach t,$(1),$(if $(findstring $(T),$(t)),$(t))),$(1))
+in_list = $(if $(TEST_LIST),$(filter $(file <$(TEST_LIST)),$(1)),$(1))
 
 include tests/clients/rules.mk
 
@@ -128,18 +129,21 @@ include tests/clients/rules.mk
 variants = $(foreach f,$(shell grep -lE 'bats (file|test)_tags=.*$(1)' $(BATS_FILES) /dev/null),$(2:%=$(f)@%))
 ETCD_TESTS := $(call variants,etcd,etcd)
 LANGUAGE_TESTS := $(call variants,languages,$(HOSTED_LANGUAGES)) $(filter-out %@c,$(CLIENT_TESTS))
-MARKED_FILES := $(shell grep -lE '^(\#|/\*) second tier: ' $(BATS_FILES) $(TEST_SOURCES) /dev/null)
+# The main story of a folder has the folder's name.
+MAIN_STORIES := $(foreach folder,$(wildcard tests/integration/*),$(folder)/$(notdir $(folder)).bats)
+OTHER_STORIES := $(filter-out $(MAIN_STORIES),$(BATS_FILES))
+LONG_PROGRAMS := $(patsubst %.c,$(O)/%,$(shell grep -l '^/\* second tier: ' $(TEST_SOURCES) /dev/null))
 
-SECOND_TIER := $(MARKED_FILES:%.c=$(O)/%) $(ETCD_TESTS) $(LANGUAGE_TESTS)
+SECOND_TIER := $(OTHER_STORIES) $(LONG_PROGRAMS) $(ETCD_TESTS) $(LANGUAGE_TESTS)
 FIRST_TIER := $(filter-out $(SECOND_TIER),$(BATS_FILES) $(CLIENT_TESTS) $(TEST_PROGRAMS) $(FUZZ_PROGRAMS))
 
 # The unit tests and the corpora again, from a build of their own.
 BOTH_SANITIZERS := address-undefined
-SANITIZED := $(if $(SAN),,$(patsubst $(O)/%,$(O)-$(BOTH_SANITIZERS)/%,\
-	$(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))))
+UNIT_PROGRAMS := $(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))
+SANITIZED := $(if $(SAN),,$(call in_list,$(UNIT_PROGRAMS:$(O)/%=$(O)-$(BOTH_SANITIZERS)/%)))
 
 test_RUN := $(call chosen,$(FIRST_TIER) $(if $(T),$(SECOND_TIER)))
-test-all_RUN := $(call chosen,$(SECOND_TIER)) $(SANITIZED)
+test-all_RUN := $(call in_list,$(call chosen,$(SECOND_TIER))) $(SANITIZED)
 
 # A word may choose tests that need more packages.
 ifneq ($(and $(filter test,$(MAKECMDGOALS)),$(filter $(SECOND_TIER),$(test_RUN))),)
@@ -160,11 +164,11 @@ builds = $(call client_builds,$(1)) $(filter $(O)/%,$(1))
 
 # What each target leaves to the other.
 test_NOTE = echo 'Left out; "make test-all" runs them:'; \
-	{ sed -n 's,^[\#/*]* second tier: \([^*]*[^* ]\).*,\1,p' $(MARKED_FILES); \
-	printf 'runs again on etcd%.0s\n' $(ETCD_TESTS); \
-	printf 'runs in another language%.0s\n' $(LANGUAGE_TESTS); \
-	$(if $(SANITIZED),printf 'runs again under sanitizers%.0s\n' $(SANITIZED);) \
-	} | sort | uniq -c | sed 's/[0-9] /&files: /'
+	printf '%5d files: %s\n' $(words $(OTHER_STORIES)) 'further stories' \
+	$(words $(LONG_PROGRAMS)) 'long simulations and fault tests' \
+	$(words $(ETCD_TESTS)) 'stories again, on etcd' \
+	$(words $(LANGUAGE_TESTS)) 'other languages' \
+	$(words $(SANITIZED)) 'unit tests and corpora again, under sanitizers'
 test-all_NOTE = echo 'Left out: the first tier ("make test"), and heavy servers ("make check-real").'
 
 # A recipe that names $(MAKE) itself would run even under `make -n`.
@@ -180,127 +184,26 @@ build-for-test: $(call builds,$(test_RUN))
 build-for-test-all: $(call builds,$(test-all_RUN))
 # Some unit tests start a node or compile a program. None runs the commands.
 build-for-sanitizers: $(LIBRARIES) $(O)/include/cell $(addprefix $(O)/,bin/cellcore bin/cell-sandbox \
-	tests/bin/dummy_cell tests/bin/macro_cell) \
-	$(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))
+	tests/bin/dummy_cell tests/bin/macro_cell) $(call in_list,$(UNIT_PROGRAMS))
 
 test: $(if $(T),build-for-test,$(filter $(O)/$(WAITING),$(test_RUN)))
 test-all: $(filter $(O)/$(WAITING),$(test-all_RUN)) | $(filter test,$(MAKECMDGOALS))
-test test-all: all $(TEST_TOOLS)
-	@O=$(O) sh tests/run.sh $(if $(T),,-m "$$($($@_NOTE))") \
+test test-all: everything $(TEST_TOOLS)
+	@O=$(O) sh tests/run.sh $(if $(T)$(TEST_LIST),,-m "$$($($@_NOTE))") \
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
-# Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-stream check-vault check-web check-dashboard
-REAL_CHECKS += check-cron check-workflows
-REAL_CHECKS += check-cache check-go-race
-.PHONY: check-real $(REAL_CHECKS)
-check-real:
-	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
+include tests/real/rules.mk
 
-# The stories of the second tier, at their full size and with the promised time.
-WRITES ?= 1000000
-check-cache: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) WRITES=$(WRITES) LIMIT_MS=100 ORDERS=120 JOBS=1 TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
-		RESULTS=$(abspath $(O))/check-cache.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
-		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache/mesh.bats \
-		tests/integration/cache/orders.bats tests/integration/cache/race.bats
+.PHONY: list-checks
+# For .ci/run: each check, after its kind. .ci/plan.py describes the kinds.
+list-checks:
+	@printf 'first %s\n' $(FIRST_TIER)
+	@printf 'test %s\n' $(SECOND_TIER) $(SANITIZED)
+	@printf 'make %s\n' $(LANGUAGES:%=lint-%) $(LIGHT_CHECKS) \
+		$(PACKAGE_TESTS:tests/%/package.bats='check-packages T=%') \
+		"check-reproducible T='greeter log'" check-deb check-readme
+	@printf 'heavy %s\n' $(HEAVY_CHECKS)
 
-check-etcd:
-	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
-
-SCHEDULES ?= 10000
-check-cron: $(O)/tests/bin/cron_next
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@[ -e $(O)/croniter/ready ] || { python3 -m venv $(O)/croniter && \
-		$(O)/croniter/bin/pip -q install croniter && : >$(O)/croniter/ready; }
-	@$(O)/croniter/bin/python tests/real/cron.py $< $(SCHEDULES) $(SEED)
-
-check-workflows: all $(TEST_TOOLS)
-	@O=$(O) WORKFLOWS=$(or $(WORKFLOWS),1000) KILLS=$(or $(KILLS),300) \
-		SLEEPERS=$(or $(SLEEPERS),100000) QUIET=$(or $(QUIET),20) \
-		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
-		sh tests/run.sh tests/integration/jobs/load.bats tests/real/workflows.bats
-
-# MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
-REAL_CHECKS += check-stream-backlog
-.PHONY: check-stream-backlog
-check-stream-backlog: all $(TEST_TOOLS)
-	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/stream_backlog.bats
-
-check-h2spec: $(O)/tests/bin/http_echo
-	@O=$(O) sh tests/run.sh tests/real/h2spec.bats
-
-check-grpc: all $(TEST_TOOLS)
-	@O=$(O) sh scripts/check-grpc.sh
-
-check-otlp: all $(TEST_TOOLS)
-	@O=$(O) sh scripts/check-otlp.sh
-
-REAL_CHECKS += check-resilience
-.PHONY: check-resilience
-check-resilience: all $(TEST_TOOLS)
-	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
-
-# MESSAGES and SEED choose the messages.
-REAL_CHECKS += check-models
-.PHONY: check-models
-check-models: all
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/models.bats
-	@cat $(O)/check-models.txt
-
-check-nginx: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) sh tests/run.sh tests/real/nginx.bats
-
-# Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
-check-prometheus: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=400 sh tests/run.sh tests/real/prometheus.bats
-
-# TRANSFERS, KILLS and KAFKA_KILLS change the size. T=kafka-cell: only the stories of that cell.
-check-stream: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@export O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800; \
-	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
-		echo "check-stream: $$log"; \
-		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats; \
-		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
-	done
-
-check-vault: all $(TEST_TOOLS)
-	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
-		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
-		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
-	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
-
-check-dashboard: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
-	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/dashboard.bats
-
-check-web: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/web.bats
-
-# RealWorld's collection is not in the tree, so check-real runs this only with COLLECTION=FILE.
-.PHONY: check-conduit
-REAL_CHECKS += $(if $(COLLECTION),check-conduit)
-check-conduit: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) COLLECTION='$(abspath $(COLLECTION))' TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 \
-		sh tests/run.sh tests/real/conduit.bats
-
-check-oidc: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/oidc.bats
-
-REAL_CHECKS += check-search
-.PHONY: check-search
-check-search: all $(TEST_TOOLS)
-	@O=$(O) SEARCH_KILLS=$(or $(KILLS),100) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
-		sh tests/run.sh tests/integration/search/kills.bats
-
-check-patroni: all $(TEST_TOOLS)
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/patroni.bats
+.PHONY: check-readme
+check-readme:
+	@$(if $(filter 0,$(shell id -u)),,sudo) sh scripts/check-readme.sh $(T)

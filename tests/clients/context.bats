@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A call's context between languages, nodes and meshes, with the conformance servers.
-# second tier: runs several nodes
 
 bats_require_minimum_version 1.5.0
 

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # The cell auth in a mesh.
 
 load club

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # A user's way from the front door of node 1, through front on node 1, to middle and back on node 2.
 
 load club

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # Sessions of the cell auth under other settings, on PostgreSQL, and in a mesh.
 
 load club

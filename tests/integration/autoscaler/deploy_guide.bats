@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell-deployment(7): its commands run as typed.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/story"
 

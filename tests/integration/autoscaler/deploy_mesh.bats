@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Deploying on three nodes: files travel, counts are kept, and rights are checked.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Rollouts and scaling on three nodes, under load. ROUNDS=20 repeats the rollouts so often.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The projects of `cell new`, built and swapped while they are deployed.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

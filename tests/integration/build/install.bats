@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What `make install` puts elsewhere works there, and `make uninstall` takes it away.
-# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 

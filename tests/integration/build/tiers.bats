@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Which tests `make test` and `make test-all` choose, and what the runner gives them.
-# second tier: takes long
 
 setup() {
 	cd "$CELL_TOP" || return
@@ -8,7 +7,7 @@ setup() {
 
 # chosen ARGUMENT...: the tests that make would run, one a line; the build folder is called "b"
 chosen() {
-	make -n -o all INSTALL_DEPS=no O="$BATS_TEST_TMPDIR/b" SAN= T= "$@" | tail -n 1 |
+	make -n -o all -o everything INSTALL_DEPS=no O="$BATS_TEST_TMPDIR/b" SAN= T= "$@" | tail -n 1 |
 		sed "s/-b '[^']*'//; s,$BATS_TEST_TMPDIR/,,g" | tr -s ' \t' '\n' | grep tests/ | sort
 }
 
@@ -20,6 +19,7 @@ chosen() {
 		"$(find tests/integration -name '*.bats' | wc -l)" ]
 	[ "$(grep -e @ -e clients/ <<<"$first")" = tests/clients/conformance@c ]
 	grep -qx tests/integration/libcell/instructions.bats <<<"$second"
+	grep -qx tests/integration/dht/dht.bats <<<"$first"
 	grep -qx b/tests/fault/idle_test <<<"$second"
 	grep -qx b/tests/unit/libcell/ring_test <<<"$first"
 	grep -qx b-address-undefined/tests/unit/libcell/ring_test <<<"$second"

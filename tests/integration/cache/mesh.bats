@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The cache on two nodes: cell-cache(8).
-# second tier: runs several nodes
 # shellcheck disable=SC2154 # the helpers set them
 
 load stall

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Five attributes of five providers on one handler. The code of all 120 orders is compared, and
 # $ORDERS of them are called: `make check-cache` calls all.
-# second tier: takes long
 # shellcheck disable=SC2154,SC2086 # the helpers set them; lists of words
 
 load "$CELL_TOP/tests/lib/compile"

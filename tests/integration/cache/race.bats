@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Crowds and races, without and with Redis. `make check-cache` sets $WRITES and $LIMIT_MS.
-# second tier: takes long
 # shellcheck disable=SC2154 # the helpers set them
 
 load stall

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell-host, between scripted callers and a scripted program: see the folder host.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/until"

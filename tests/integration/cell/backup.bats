@@ -77,8 +77,10 @@ backup_under_load() {
 
 @test "a cell does not start while its folder is copied" {
 	shop_version v1
-	exec {lock}>"$CELL_STATEDIR/shop.paused"
-	flock "$lock"
+	# The holder lives until its input ends. In a container, /proc/locks hides the locks of
+	# ended processes, and their waiters.
+	exec {lock}> >(flock "$CELL_STATEDIR/shop.paused" sh -c ': >held; cat' 3>&-)
+	until_so 30 test -e held
 	cell -q run "$shop" {lock}>&- 3>&- &
 	until_so 30 grep -qE -- "-> FLOCK .*:$(stat -c %i "$CELL_STATEDIR/shop.paused") " /proc/locks
 	[ -z "$(ls "$CELL_STATEDIR/shop")" ]

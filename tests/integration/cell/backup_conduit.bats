@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The example conduit is backed up while people write, and another user restores it.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/compile"

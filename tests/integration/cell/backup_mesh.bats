@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A node of a mesh is lost, and comes back from its backup.
-# second tier: needs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A further cell of this source tree: in a copy of it, which shares what is built.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # cell-tutorial(7), and the examples of cell-macros(7): every command runs as typed, and prints
 # what the page says.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/follow"

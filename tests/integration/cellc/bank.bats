@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # A bank of attributes alone, with every kind of member, method and stream: with each compiler,
 # against running cells, called from C and from Python. Its sources are in bank/.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Building again: what stays as it is, what is noticed, and which numbers fields keep.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 

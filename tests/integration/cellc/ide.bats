@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell ide: what an editor with clangd shows of a project with attributes.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"

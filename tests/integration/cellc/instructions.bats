@@ -14,7 +14,6 @@
 # preprocessed text.
 #
 # Bounds are 15 % above. Who makes it cheaper lowers them, and the table.
-# second tier: counts instructions or system calls
 
 load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/node"

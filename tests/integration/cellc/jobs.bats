@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # make -j with cellc: many files that share a header, and cells that are asked once.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cellc with the real macro cell and real providers, from source to a program that runs.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # .cell in version control: few files, merges, older folders.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 

@@ -2,7 +2,6 @@
 # cellc in the compiler's place. What has no attributes of cells comes out as the compiler
 # alone makes it: files, messages, exit status. What has some, all of a namespace that is
 # switched off, comes out as from the source in which spaces stand for them.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/story"
 

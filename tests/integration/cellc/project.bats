@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # A project with attributes: built with the cells, reviewed, built without them, checked.
 # The macro cell is a scripted one (tests/lib/macro_cell.c).
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Members of messages that change their names or types: running callers know them by their numbers.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 

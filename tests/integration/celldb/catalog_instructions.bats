@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # A table costs celldb no more instructions among many tables than among few.
 # tests/lib/table_crowd.c says what is done with each table.
-# second tier: counts instructions or system calls
 
 FEW=40
 MANY=400

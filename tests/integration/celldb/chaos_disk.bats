@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # celldb without room, without rights, with a file that somebody else wrote into: it says so,
 # goes on reading, and what was acknowledged is there when the cause has gone.
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/chaos"

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # kill -9 of a program with tables, of its database, and of the whole node: nothing that was
 # acknowledged is lost, and nothing that was not sent is there.
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/chaos"

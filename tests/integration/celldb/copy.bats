@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell db copy: rows from celldb to PostgreSQL, and back.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The rule that a write broke is still known behind another node, and in two-phase commits.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 load "$CELL_TOP/tests/lib/postgres"

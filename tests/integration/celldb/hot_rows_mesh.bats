@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Counters and rows that expire, in replicated tables of three nodes.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 load "$CELL_TOP/tests/lib/hot_rows"

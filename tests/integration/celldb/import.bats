@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell db put with rows from stdin: files as people save them, checked whole before any write.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

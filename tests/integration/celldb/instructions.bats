@@ -10,7 +10,6 @@
 #   a commit of two rows               30000    in the engine; no indexed column changes
 #
 # Bounds are 15 % above. If you make one cheaper, lower its bound and its figure.
-# second tier: counts instructions or system calls
 
 # table_work reads so many rows in a part, and makes so many commits.
 ROWS=2000

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # db::query on a cluster. Node 4 has no copy of any table.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 load replicas/hall

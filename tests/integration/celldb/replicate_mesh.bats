@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Rows that move between nodes: by `cell db replicate`, and from a lone node into its cluster.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Tables and columns that are renamed, and older commits that are compiled again: on celldb and
 # on PostgreSQL. And references between the tables of several source files.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

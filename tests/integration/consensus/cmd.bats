@@ -1,6 +1,5 @@
 # cell consensus: its usage, what it says when a change fails, the cluster's commands, and lock.
 # shellcheck disable=SC2016 # scripts for sh -c
-# second tier: runs several nodes
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A consensus cluster whose disks stall, fill up or are damaged, and whose clocks jump.
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/faulty"
 

@@ -1,6 +1,5 @@
 # What only the etcd back end can meet.
 # MIRROR_SEED and MIRROR_COUNT vary the comparison with our own store. HISTORIES=20 records so many.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/json"

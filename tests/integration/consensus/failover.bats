@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What clients see when a leader ends, is silent, or is cut off. `make bench` has the times.
-# second tier: runs several nodes
 bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"

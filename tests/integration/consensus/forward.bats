@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A node that is no member: it finds the leader, and relays calls and watches.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

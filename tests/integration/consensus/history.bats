@@ -3,7 +3,6 @@
 # and delayed. The program linear judges each history.
 #
 # HISTORIES=100 records so many. HISTORIES_DIR=folder keeps them.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

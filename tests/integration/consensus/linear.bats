@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # linear says whether histories are linearizable (tests/linear).
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/story"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Named logs, with the owner of tests/lib/journal_cell.c and by hand.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

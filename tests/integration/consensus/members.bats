@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # How a consensus cluster is founded, and how its members come and go.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Named logs on chosen members, and who leads them. Their owner is tests/lib/journal_cell.c.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -2,7 +2,6 @@
 # Nodes lose power under load: their processes die, and unsynced sectors are lost or torn.
 #
 #	POWER_LOSSES=200 BATS_TEST_TIMEOUT=3000 TEST_TIMEOUT=3000 make test T=consensus/power
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/faulty"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What a consensus cluster says when members are lost, and how it comes back from a survivor.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

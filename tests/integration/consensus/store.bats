@@ -2,7 +2,6 @@
 # The files of one consensus member. To time a restart with a long log:
 #
 #	LOG_ENTRIES=1000000 make test T=consensus/store
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/consensus"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # coord on three nodes. $APPENDS and $STOPS (up to 5) make the first story longer.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/coord"
 load "$CELL_TOP/tests/lib/mesh"

@@ -2,7 +2,6 @@
 # A DHT of 100 processes, each with an address of its own.
 #
 # runs alone: its nodes give each other up after a second without a CPU
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/dht"
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Host names of bootstrap nodes. The nodes have a network, an /etc/hosts and a name server of
 # their own, so no question leaves the test.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/dht"
 

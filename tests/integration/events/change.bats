@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Aggregates in each kind of database, and programs that change.
-# second tier: takes long
 
 load bank
 load "$CELL_TOP/tests/lib/follow"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The example conduit. tests/real/conduit.bats tries it on three nodes and on PostgreSQL.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/story"
 load "$CELL_TOP/tests/lib/compile"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Owners make a mesh of nodes, look at it, and take one out again.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/until"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Calls between meshes that share only a DHT.
-# second tier: runs several nodes
 
 bats_require_minimum_version 1.5.0
 

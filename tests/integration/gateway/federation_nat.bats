@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Two meshes whose nodes are behind NAT.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

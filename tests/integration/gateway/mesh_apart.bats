@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Nodes with a bad network between them: far, silent, parted, stopped, listened to.
 # CELL_MESH_PARTED=30 parts them for so many seconds more.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

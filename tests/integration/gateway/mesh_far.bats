@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The greeter misbehaves on another node: how one looks there, and who may.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What a member of the mesh cannot have others do for it.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A pool has the instances of all nodes, and stays near.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

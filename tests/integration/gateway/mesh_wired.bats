@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Nodes with interfaces of their own, as on several machines.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Nodes behind NAT. Node 1 is on the internet, and is the rendezvous of the others.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Owners set up NAT traversal. The nodes are on loopback, with no NAT between them.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

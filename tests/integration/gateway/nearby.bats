@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Two machines at a switch, strangers to each other, one of which says where it is.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"

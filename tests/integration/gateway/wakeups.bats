@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # How often a call to another node wakes a gateway. CELL_WAKE fixes whether it polls, so the
 # count does not depend on the machine's speed. busy_poll_test.c has the usual choice.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -10,7 +10,6 @@
 #
 # Bounds are 30 % above, as libraries do much of the work.
 # If you make one cheaper, lower its bound and its figure.
-# second tier: counts instructions or system calls
 # shellcheck disable=SC2034,SC2154 # the helpers use $core, and set $url
 
 REQUESTS=500

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # The cell http in a mesh, and during a rollout.
 
 load "$CELL_TOP/tests/lib/http"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Many workflows. `make check-workflows` sets the variables to the full sizes.
-# second tier: takes long
 # shellcheck disable=SC2154 # the helpers set them
 
 load shop

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Jobs on several nodes.
-# second tier: runs several nodes
 # shellcheck disable=SC2154 # the helpers set them
 
 load shop

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Jobs when things go wrong, and new versions of their program.
-# second tier: takes long
 # shellcheck disable=SC2154 # the helpers set them
 
 load shop

@@ -8,7 +8,6 @@
 #   decode          218   1153
 #
 # Ours must stay below a third of the other.
-# second tier: counts instructions or system calls
 
 load "$CELL_TOP/tests/lib/counted"
 

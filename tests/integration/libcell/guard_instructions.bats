@@ -2,7 +2,6 @@
 # How many instructions a ticket and its guard add to a call, among 128 in flight.
 # Measured (gcc 12, x86-64): 360 in the client, and 320 in the server.
 # instructions.bats says why they are counted.
-# second tier: counts instructions or system calls
 
 CALLS=2560
 

@@ -16,7 +16,6 @@
 # One after the other that is when every call sleeps; 1660 and 1630 when every other one finds
 # its answer while it is still on its way there. Most of what a gateway takes alone with a call
 # is GnuTLS. Bounds are 7 to 25 % above. If you make a call cheaper, lower them and the table.
-# second tier: counts instructions or system calls
 
 # runs alone: gateways that valgrind slows down, and others beside them, give each other up.
 

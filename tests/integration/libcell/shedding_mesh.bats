@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Calls follow the instances of a deployed cell to another node.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

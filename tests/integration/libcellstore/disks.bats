@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # celldb and consensus on real file systems that another program has filled.
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/consensus"

@@ -11,7 +11,6 @@
 #   step of a cursor                   465
 #
 # Bounds are 15 % above. Lower them, and the table, when you make one cheaper.
-# second tier: counts instructions or system calls
 
 load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/story"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A singleton runs once in a mesh with a consensus cluster, whatever fails.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

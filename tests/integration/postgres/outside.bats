@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # postgres::outside_writes: watches see what psql does to a table.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

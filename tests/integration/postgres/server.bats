@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Tables when their server is another one than before, or has its own ways.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A server whose synchronous standby does not answer: no commit is acknowledged meanwhile.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # One transaction over celldb and PostgreSQL, and whoever of them is killed.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Builds of packages: what they see, what they may do, and whether they give the same bytes.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/registry"
 

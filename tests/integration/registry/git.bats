@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell registry: the ways in which people set up git and its servers.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"

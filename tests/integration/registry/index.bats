@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell registry: indexes, and what a reader finds in a changed one.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # Bundles and packages on their way between nodes.
 
 load "$CELL_TOP/tests/lib/bundle"

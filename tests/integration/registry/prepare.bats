@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell build and cell up in a project that names packages.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Packages in a project: cell.package, cell.lock and cell.vendor.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/registry"

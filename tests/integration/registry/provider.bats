@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cellc takes answers from a provider of a package only if the user trusts its key.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

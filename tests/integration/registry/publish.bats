@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell registry: the publisher's side.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # cell registry: tags and trees that a user's install refuses.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A sandbox with `files` and `language`.
-# second tier: needs more servers or tools
 
 load "$CELL_TOP/tests/lib/story"
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # After kills during writes, and after a long stop, an index equals a new one.
 # `make check-search` runs this with 100 kills.
-# second tier: takes long
 
 load shop
 

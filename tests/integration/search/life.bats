@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # An index follows its table through changes, renames and restores, and goes with it.
-# second tier: takes long
 
 load shop
 load "$CELL_TOP/tests/lib/follow"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: runs several nodes
 # Copies of secrets on other nodes: cell-secret(8).
 # shellcheck disable=SC2154 # the helpers set them
 

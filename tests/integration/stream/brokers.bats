@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: needs more servers or tools
 # The cell nats against its server. `make check-stream` runs this for Kafka, too: SERVER=kafka.
 
 load "$CELL_TOP/tests/lib/brokers"

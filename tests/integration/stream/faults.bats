@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Topics when things go wrong, and groups over several instances.
-# second tier: takes long
 
 load stream
 

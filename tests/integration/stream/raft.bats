@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Topics with replicate = "raft".
-# second tier: runs several nodes
 
 load stream
 load "$CELL_TOP/tests/lib/mesh"

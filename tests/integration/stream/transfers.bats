@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# second tier: injects many faults
 # A short run. `make check-stream` has the full size, and also Raft and Kafka.
 
 load "$CELL_TOP/tests/integration/stream/transfers/story"

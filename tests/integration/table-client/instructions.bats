@@ -8,7 +8,6 @@
 #   a row of a scan                     880   in items of 100; half of it decodes the row
 #
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
-# second tier: counts instructions or system calls
 
 load "$CELL_TOP/tests/lib/counted"
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # The outbox and the inbox in each kind of database, and when things go wrong.
 # TRANSFERS and KILLS make a longer run.
-# second tier: takes long
 
 load outbox/bank
 load "$CELL_TOP/tests/lib/follow"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # One outbox in a raft table, whose program runs on two nodes.
-# second tier: takes long
 
 load outbox/bank
 load "$CELL_TOP/tests/lib/replicas"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Own tables and grants: see cell_own(3).
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"

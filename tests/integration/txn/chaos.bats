@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # A transfer between celldb and PostgreSQL, brought to each of its steps by who is stopped, and
 # then one of the parties is killed.
-# second tier: injects many faults
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/chaos"

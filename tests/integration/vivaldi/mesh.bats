@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What nodes that are 20, 80 and 5 ms apart think of their distances.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Backups of replicated tables, and the way back.
-# second tier: needs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

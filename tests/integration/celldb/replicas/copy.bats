@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The files of a raft database's copy, and what becomes of them.
-# second tier: needs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What version 1 of replicated tables has stored. The files have the tables of replicas/vault.c.
-# second tier: takes long
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/consensus"

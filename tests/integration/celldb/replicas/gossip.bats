@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Gossip tables on real nodes. tests/sim/spread_test.c tries many more cases.
-# second tier: runs several nodes
 #
 # At full size: GOSSIP_ROWS=10000 GOSSIP_APART_S=30 GOSSIP_MEND_S=5 GOSSIP_MEDIAN_US=5000
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Programs with replicated tables on a cluster: their build, their start, their reads and races.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -3,7 +3,6 @@
 # and record histories, while nodes, celldb and consensus are killed, stopped or cut off in turn.
 #
 #	DEPOSITS=20000 HISTORIES=100 TEST_TIMEOUT=3000 make test T=raft_bank
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/integration/celldb/replicas/teller"
 load "$CELL_TOP/tests/lib/history"

@@ -5,7 +5,6 @@
 # leader's death, and within 5 s if its celldb hangs. A member in a minority refuses within 1 s.
 #
 #	POWER_LOSSES=50 BATS_TEST_TIMEOUT=3000 TEST_TIMEOUT=3000 make test T=raft_failover
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/integration/celldb/replicas/teller"
 

@@ -5,7 +5,6 @@
 #	COMMIT_ROWS=200000 INDEX_ROWS=1000000 BATS_TEST_TIMEOUT=3000 TEST_TIMEOUT=3000 \
 #		make test T=raft_large
 # STRIDE=1 kills after each part; by default it is after 1, 4, 16 and so on.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/integration/celldb/replicas/teller"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # A cluster loses its majority for good.
-# second tier: needs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Sharded tables on a cluster. ROWS sets the size of the first story. With IDLE_S, it also
 # measures for so many seconds what idle nodes cost.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Transactions over raft and sharded tables on three nodes, and fences there.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 load "$CELL_TOP/tests/lib/postgres"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Whom celldb shares its tables with, and what it says where it cannot replicate.
-# second tier: runs several nodes
 
 load "$CELL_TOP/tests/lib/etcd"
 load "$CELL_TOP/tests/lib/replicas"

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Looking after the copies of a raft database: their keys, their hashes, and how they are.
-# second tier: needs several nodes
 
 load "$CELL_TOP/tests/lib/replicas"
 

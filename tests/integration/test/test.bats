@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Mocks, users, faults, the time and recordings: test-macros(7).
-# second tier: takes long
 
 load "$CELL_TOP/tests/integration/resilience/cells"
 load "$CELL_TOP/tests/lib/follow"

@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# How .ci/run divides the checks, and how it ends.
+
+bats_require_minimum_version 1.5.0
+
+setup_file() {
+	cd "$CELL_TOP"
+	make -s list-checks O=build SAN= T= >"$BATS_FILE_TMPDIR/checks"
+}
+
+setup() { cd "$CELL_TOP"; }
+
+# plan PATH...: the plan for a change of these files
+plan() {
+	python3 .ci/plan.py "$BATS_FILE_TMPDIR/checks" .ci/costs <(printf '%s\n' "$@")
+}
+
+# small_tree: enter a repository with the gate, whose make has only the checks a, b and c.
+# Each check fills a shard, notes its name in ../ran, and fails if $BROKEN names it.
+small_tree() {
+	mkdir -p "$BATS_TEST_TMPDIR/tree/scripts"
+	cd "$BATS_TEST_TMPDIR/tree"
+	cp -R "$CELL_TOP/.ci" .
+	printf '9999 %s\n' a b c >.ci/costs
+	printf 'base=HEAD\ncounter=2\n' >.ci/state
+	touch scripts/{install-deps,lint}.sh
+	cat >Makefile <<-'END'
+		list-checks: ; @printf 'make %s\n' a b c
+		everything check-layers check-docs: ; @:
+		test a b c: ; @echo $@ >>../ran; [ $@ != "$$BROKEN" ]
+	END
+	git init -q
+	git add .
+	git -c user.name=Ada -c user.email=ada@example.org commit -qm first
+}
+
+ran() { xargs <../ran; }
+
+@test "each check is in exactly one part" {
+	diff <(plan README.md | grep -vE '^(changed|over-budget) ' | cut -d' ' -f2- | sort) \
+		<(sort -u "$BATS_FILE_TMPDIR/checks")
+}
+
+@test "each story and each target check-NAME is listed" {
+	for name in $(find tests/integration tests/clients -name '*.bats' ! -name package.bats) \
+		$(git grep -hoE '^check-[a-z0-9-]+:' Makefile '*.mk' | tr -d : |
+			grep -vxE 'check-(real|layers|docs)'); do
+		echo "$name"
+		grep -qE " $name( |$)" "$BATS_FILE_TMPDIR/checks"
+	done
+}
+
+@test "a change of a cell gets its lint, its stories and its sanitized tests, and no others" {
+	changed=$(plan cells/dht/dht.c | grep '^changed ')
+	grep -qx 'changed lint cells/dht/dht.c' <<<"$changed"
+	grep -qx 'changed test tests/integration/dht/names.bats' <<<"$changed"
+	grep -qx 'changed test build-address-undefined/tests/unit/dht/store_test' <<<"$changed"
+	run -1 grep -v dht <<<"$changed"
+}
+
+@test "a change of a runtime gets the checks of its language" {
+	changed=$(plan clients/go/client.go | grep '^changed ')
+	grep -qx 'changed make lint-go' <<<"$changed"
+	grep -qx 'changed test tests/clients/go/unit.sh' <<<"$changed"
+	grep -qx 'changed test tests/clients/conformance@go' <<<"$changed"
+}
+
+@test "a wide change is cut at the budget, but keeps its lint and its edited story" {
+	story=tests/integration/consensus/history.bats
+	parts=$(plan cells/*/main.c "$story")
+	grep -q '^over-budget test ' <<<"$parts"
+	grep -qx "changed test $story" <<<"$parts"
+	[ "$(grep -c '^changed lint cells/' <<<"$parts")" -eq "$(ls cells/*/main.c | wc -l)" ]
+}
+
+@test "a second try runs the same shard, until the counter is moved" {
+	small_tree
+	BROKEN=a run -1 .ci/run
+	[ "${lines[-1]}" = 'ci: FAILED: make a' ]
+	BROKEN=a run -1 .ci/run
+	.ci/run --advance
+	BROKEN=a run -0 .ci/run
+	[ "$(ran)" = 'test a test a test b' ]
+}
+
+@test "--all runs each check once, also after a failure" {
+	small_tree
+	BROKEN='test' run -1 .ci/run --all
+	[ "$(ran)" = 'test a b c' ]
+}
+
+@test "--shard runs one shard, and refuses one that does not exist" {
+	small_tree
+	run -0 .ci/run --shard 4
+	run -2 .ci/run --shard 5
+	[[ $output == *'say 1 to 4'* ]]
+	[ "$(ran)" = c ]
+}

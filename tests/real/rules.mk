@@ -1,0 +1,110 @@
+# Outside servers and outside conformance programs. Each check has a target of its own.
+
+# These take a minute or two and judge no times, so they are in the shards of .ci/run.
+LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
+HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
+	check-patroni check-prometheus check-resilience check-search check-stream \
+	check-stream-backlog check-vault check-web check-workflows check-conduit
+# RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=FILE.
+REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
+
+.PHONY: check-real $(LIGHT_CHECKS) $(HEAVY_CHECKS)
+check-real:
+	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
+
+# The stories of the second tier, at their full size and with the promised time.
+WRITES ?= 1000000
+check-cache: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) WRITES=$(WRITES) LIMIT_MS=100 ORDERS=120 JOBS=1 TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		RESULTS=$(abspath $(O))/check-cache.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
+		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache/mesh.bats \
+		tests/integration/cache/orders.bats tests/integration/cache/race.bats
+
+check-etcd:
+	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
+
+SCHEDULES ?= 10000
+check-cron: $(O)/tests/bin/cron_next
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@[ -e $(O)/croniter/ready ] || { python3 -m venv $(O)/croniter && \
+		$(O)/croniter/bin/pip -q install croniter && : >$(O)/croniter/ready; }
+	@$(O)/croniter/bin/python tests/real/cron.py $< $(SCHEDULES) $(SEED)
+
+check-workflows: everything $(TEST_TOOLS)
+	@O=$(O) WORKFLOWS=$(or $(WORKFLOWS),1000) KILLS=$(or $(KILLS),300) \
+		SLEEPERS=$(or $(SLEEPERS),100000) QUIET=$(or $(QUIET),20) \
+		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/jobs/load.bats tests/real/workflows.bats
+
+# MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
+check-stream-backlog: everything $(TEST_TOOLS)
+	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/stream_backlog.bats
+
+check-h2spec: $(O)/tests/bin/http_echo
+	@O=$(O) sh tests/run.sh tests/real/h2spec.bats
+
+check-grpc: everything $(TEST_TOOLS)
+	@O=$(O) sh scripts/check-grpc.sh
+
+check-otlp: everything $(TEST_TOOLS)
+	@O=$(O) sh scripts/check-otlp.sh
+
+check-resilience: everything $(TEST_TOOLS)
+	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
+
+# MESSAGES and SEED choose the messages.
+check-models: everything
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/models.bats
+	@cat $(O)/check-models.txt
+
+check-nginx: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) sh tests/run.sh tests/real/nginx.bats
+
+# Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
+check-prometheus: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=400 sh tests/run.sh tests/real/prometheus.bats
+
+# TRANSFERS, KILLS and KAFKA_KILLS change the size. T=kafka-cell: only the stories of that cell.
+check-stream: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@export O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800; \
+	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
+		echo "check-stream: $$log"; \
+		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats; \
+		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
+	done
+
+check-vault: everything $(TEST_TOOLS)
+	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
+		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
+		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
+	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
+
+check-dashboard: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/dashboard.bats
+
+check-web: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/web.bats
+
+check-conduit: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) COLLECTION='$(abspath $(COLLECTION))' TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 \
+		sh tests/run.sh tests/real/conduit.bats
+
+check-oidc: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/oidc.bats
+
+check-search: everything $(TEST_TOOLS)
+	@O=$(O) SEARCH_KILLS=$(or $(KILLS),100) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/search/kills.bats
+
+check-patroni: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/patroni.bats
