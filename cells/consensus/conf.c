@@ -3,8 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
-#include <cell/internal/guess.h>
-#include <cell/internal/units.h>
+#include <cell/internal/setting.h>
 #include <ctype.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -24,46 +23,6 @@
 #define invalid(err, ...) cell_fail(err, CELL_INVALID_ARGUMENT, __VA_ARGS__)
 
 /* ---- Values ---- */
-
-static int backend_parse(void *member, char *value, struct cell_error *err)
-{
-	bool is_etcd = strcmp(value, "etcd") == 0;
-
-	if (!is_etcd && strcmp(value, "raft") != 0)
-		return invalid(err, "must be raft or etcd");
-	*(enum conf_backend *)member = is_etcd ? CONF_ETCD : CONF_RAFT;
-	return 0;
-}
-
-static int time_parse(void *member, char *value, struct cell_error *err)
-{
-	uint64_t ns;
-	int r = cell_duration_parse(value, &ns);
-
-	if (r == -EINVAL && *value && !value[strspn(value, DIGITS ".")])
-		return invalid(err, "'%.20s' has no unit; did you mean '%.20sms'?", value,
-			       value);
-	if (r < 0 || ns < 1000000 || ns / 1000000 > TIME_MAX_MS)
-		return invalid(err, "must be a time from 1ms to %ds", TIME_MAX_MS / 1000);
-	*(uint64_t *)member = ns / 1000000;
-	return 0;
-}
-
-static int size_parse(void *member, char *value, struct cell_error *err)
-{
-	uint64_t *bytes = member;
-
-	if (cell_size_parse(value, bytes) < 0 || (*bytes && *bytes < SIZE_MIN_BYTES))
-		return invalid(err, "must be a size of 1M or more, or 0 for the default");
-	return 0;
-}
-
-static int text_parse(void *member, char *value, struct cell_error *err)
-{
-	if (snprintf(member, CONF_TEXT_MAX, "%s", value) >= CONF_TEXT_MAX)
-		return invalid(err, "is longer than %d bytes", CONF_TEXT_MAX - 1);
-	return 0;
-}
 
 /* Step over WORD, if *AT begins with it. */
 static bool skip(char **at, const char *word)
@@ -93,28 +52,22 @@ static bool endpoint_parse(struct conf_endpoint *endpoint, char *at)
 	return !*at && port >= 1 && port <= UINT16_MAX;
 }
 
-static int endpoints_parse(void *member, char *value, struct cell_error *err)
+static int endpoint_add(struct setting_reader *reader, char *at)
 {
-	struct conf_etcd *etcd = member;
-	char *rest;
+	struct conf_etcd *etcd = setting_place(reader);
+	bool has_tls = skip(&at, "https://");
 
-	for (char *at = strtok_r(value, ", \t", &rest); at;
-	     at = strtok_r(NULL, ", \t", &rest)) {
-		bool has_tls = skip(&at, "https://");
-
-		if (etcd->n_endpoints == CONF_ENDPOINTS_MAX)
-			return invalid(err, "has more than %d addresses", CONF_ENDPOINTS_MAX);
-		if ((!has_tls && !skip(&at, "http://")) ||
-		    !endpoint_parse(&etcd->endpoints[etcd->n_endpoints], at))
-			return invalid(
-				err,
-				"address %zu must be http://HOST:PORT or https://HOST:PORT",
-				etcd->n_endpoints + 1);
-		if (etcd->n_endpoints++ && has_tls != etcd->has_tls)
-			return invalid(err, "must be all http or all https");
-		etcd->has_tls = has_tls;
-	}
-	return etcd->n_endpoints ? 0 : invalid(err, "has no address");
+	if (etcd->n_endpoints == CONF_ENDPOINTS_MAX)
+		return setting_fail(reader, "at most %d addresses", CONF_ENDPOINTS_MAX);
+	if ((!has_tls && !skip(&at, "http://")) ||
+	    !endpoint_parse(&etcd->endpoints[etcd->n_endpoints], at))
+		return setting_fail(
+			reader, "address %zu must be http://HOST:PORT or https://HOST:PORT",
+			etcd->n_endpoints + 1);
+	if (etcd->n_endpoints++ && has_tls != etcd->has_tls)
+		return setting_fail(reader, "must be all http or all https");
+	etcd->has_tls = has_tls;
+	return 0;
 }
 
 /* ---- Keys ---- */
@@ -138,143 +91,88 @@ enum key {
 	N_KEYS
 };
 
-#define AT(member) offsetof(struct conf, member)
+static const char *const backends[] = { "raft", "etcd", NULL };
 
-static const struct {
-	const char *name;
-	int (*parse)(void *member, char *value, struct cell_error *err);
-	size_t offset;
-} keys[N_KEYS] = {
-	[BACKEND] = { "backend", backend_parse, AT(backend) },
-	[HEARTBEAT] = { "heartbeat", time_parse, AT(heartbeat_ms) },
-	[ELECTION_TIMEOUT] = { "election-timeout", time_parse, AT(election_ms) },
-	[MAX_SIZE] = { "max-size", size_parse, AT(max_bytes) },
-	[ENDPOINTS] = { "endpoints", endpoints_parse, AT(etcd) },
-	[CA_FILE] = { "ca-file", text_parse, AT(etcd.ca_file) },
-	[CERT_FILE] = { "cert-file", text_parse, AT(etcd.cert_file) },
-	[KEY_FILE] = { "key-file", text_parse, AT(etcd.key_file) },
-	[USER] = { "user", text_parse, AT(etcd.user) },
-	[PASSWORD] = { "password", text_parse, AT(etcd.password) },
-	[PASSWORD_SECRET] = { "password-secret", text_parse, AT(etcd.password_secret) },
-	[PREFIX] = { "prefix", text_parse, AT(etcd.prefix) },
-	[TIMEOUT] = { "timeout", time_parse, AT(etcd.timeout_ms) },
+#define AT(member) SETTING_AT(struct conf, member)
+#define MS(member)                                                                           \
+	SETTING_TIME, AT(member), .unit_ns = SETTING_MS, .min = 1, .max = TIME_MAX_MS
+#define SIZE_RULE "a size of at least 1M, or 0 for the default"
+static const struct setting rows[N_KEYS + 1] = {
+	[BACKEND] = { NULL, "backend", SETTING_CHOICE, AT(backend), .choices = backends },
+	[HEARTBEAT] = { NULL, "heartbeat", MS(heartbeat_ms) },
+	[ELECTION_TIMEOUT] = { NULL, "election-timeout", MS(election_ms) },
+	[MAX_SIZE] = { NULL, "max-size", SETTING_SIZE, AT(max_bytes), .rule = SIZE_RULE },
+	[ENDPOINTS] = { NULL, "endpoints", AT(etcd), .take = endpoint_add,
+			.list = SETTING_COMMAS },
+	[CA_FILE] = { NULL, "ca-file", SETTING_BUFFER, AT(etcd.ca_file) },
+	[CERT_FILE] = { NULL, "cert-file", SETTING_BUFFER, AT(etcd.cert_file) },
+	[KEY_FILE] = { NULL, "key-file", SETTING_BUFFER, AT(etcd.key_file) },
+	[USER] = { NULL, "user", SETTING_BUFFER, AT(etcd.user) },
+	[PASSWORD] = { NULL, "password", SETTING_BUFFER, AT(etcd.password), .is_text = true },
+	[PASSWORD_SECRET] = { NULL, "password-secret", SETTING_BUFFER,
+			      AT(etcd.password_secret) },
+	[PREFIX] = { NULL, "prefix", SETTING_BUFFER, AT(etcd.prefix) },
+	[TIMEOUT] = { NULL, "timeout", MS(etcd.timeout_ms) },
 };
 
-struct parser {
-	struct inifile file;
-	struct conf conf;
-	unsigned line;          /* the one that an error of keys_check() is about */
-	unsigned lines[N_KEYS]; /* where each key is set; 0 = nowhere */
-};
-
-static int key_set(struct parser *parser, enum key key, char *value, struct cell_error *err)
+static void needs(struct setting_reader *reader, enum key key, bool is_met, const char *what)
 {
-	int r;
-
-	if (parser->lines[key])
-		return invalid(err, "%s is already set on line %u", keys[key].name,
-			       parser->lines[key]);
-	parser->lines[key] = parser->file.line_number;
-	r = keys[key].parse((char *)&parser->conf + keys[key].offset, value, err);
-	return r < 0 ? cell_wrap(err, r, "%s", keys[key].name) : 0;
-}
-
-static int setting_parse(struct parser *parser, const char *name, char *value,
-			 struct cell_error *err)
-{
-	struct guess guess = { .word = name };
-
-	for (enum key key = 0; key < N_KEYS; key++) {
-		if (strcmp(name, keys[key].name) == 0)
-			return key_set(parser, key, value, err);
-		guess_try(&guess, keys[key].name);
-	}
-	if (guess.best)
-		return invalid(err, "unknown key '%.40s'; did you mean '%s'?", name,
-			       guess.best);
-	return invalid(err, "unknown key '%.40s'; see cell-consensus(5)", name);
-}
-
-static int needs(struct parser *parser, enum key key, bool is_met, const char *what,
-		 struct cell_error *err)
-{
-	if (!parser->lines[key] || is_met)
-		return 0;
-	parser->line = parser->lines[key];
-	return invalid(err, "%s needs %s", keys[key].name, what);
+	if (reader->lines[key] && !is_met)
+		(void)inifile_fail_at(&reader->file, reader->lines[key], 1, "%s needs %s",
+				      rows[key].key, what);
 }
 
 /* A key that would have no effect is a mistake: the owner expects something of it. */
-static int keys_check(struct parser *parser, struct cell_error *err)
+static int keys_check(struct setting_reader *reader)
 {
-	const struct conf *conf = &parser->conf;
-	const unsigned *has = parser->lines;
+	const struct conf *conf = reader->target;
+	const unsigned *has = reader->lines;
 	bool is_etcd = conf->backend == CONF_ETCD;
-	int r = needs(parser, BACKEND, !is_etcd || has[ENDPOINTS], "endpoints for etcd", err);
 
-	for (enum key key = HEARTBEAT; !r && key < ENDPOINTS; key++)
-		r = needs(parser, key, !is_etcd, "backend = raft", err);
-	for (enum key key = ENDPOINTS; !r && key < N_KEYS; key++)
-		r = needs(parser, key, is_etcd, "backend = etcd", err);
-	for (enum key key = CA_FILE; !r && key <= KEY_FILE; key++)
-		r = needs(parser, key, conf->etcd.has_tls, "https endpoints", err);
-	r = r ? r : needs(parser, CERT_FILE, has[KEY_FILE], "key-file", err);
-	r = r ? r : needs(parser, KEY_FILE, has[CERT_FILE], "cert-file", err);
-	r = r ? r
-	      : needs(parser, USER, has[PASSWORD] || has[PASSWORD_SECRET], "password", err);
-	r = r ? r : needs(parser, PASSWORD, has[USER], "user", err);
-	r = r ? r
-	      : needs(parser, PASSWORD_SECRET, has[USER] && !has[PASSWORD],
-		      "user, and no password", err);
-	if (r || conf->election_ms >= HEARTBEATS_MIN * conf->heartbeat_ms)
-		return r;
-	parser->line = has[ELECTION_TIMEOUT] ? has[ELECTION_TIMEOUT] : has[HEARTBEAT];
-	return invalid(err, "election-timeout must be at least %d heartbeats, %" PRIu64 "ms",
-		       HEARTBEATS_MIN, HEARTBEATS_MIN * conf->heartbeat_ms);
-}
-
-/* ---- Lines ---- */
-
-static int on_value(void *userdata, const char *name, size_t column, char *value)
-{
-	struct parser *parser = userdata;
-	struct cell_error why;
-
-	return setting_parse(parser, name, value, &why) < 0
-		       ? inifile_fail(&parser->file, column, "%s", why.text)
-		       : 0;
-}
-
-static bool is_text(void *, const char *name)
-{
-	return strcmp(name, keys[PASSWORD].name) == 0;
+	needs(reader, BACKEND, !is_etcd || conf->etcd.n_endpoints, "endpoints for etcd");
+	for (enum key key = HEARTBEAT; key < ENDPOINTS; key++)
+		needs(reader, key, !is_etcd, "backend = raft");
+	for (enum key key = ENDPOINTS; key < N_KEYS; key++)
+		needs(reader, key, is_etcd, "backend = etcd");
+	for (enum key key = CA_FILE; key <= KEY_FILE; key++)
+		needs(reader, key, conf->etcd.has_tls, "https endpoints");
+	needs(reader, CERT_FILE, has[KEY_FILE], "key-file");
+	needs(reader, KEY_FILE, has[CERT_FILE], "cert-file");
+	needs(reader, USER, has[PASSWORD] || has[PASSWORD_SECRET], "password");
+	needs(reader, PASSWORD, has[USER], "user");
+	needs(reader, PASSWORD_SECRET, has[USER] && !has[PASSWORD], "user, and no password");
+	if (conf->max_bytes && conf->max_bytes < SIZE_MIN_BYTES)
+		return inifile_fail_at(&reader->file, has[MAX_SIZE], 1,
+				       "max-size must be " SIZE_RULE);
+	if (conf->election_ms < HEARTBEATS_MIN * conf->heartbeat_ms)
+		return inifile_fail_at(
+			&reader->file, has[ELECTION_TIMEOUT] ?: has[HEARTBEAT], 1,
+			"election-timeout must be at least %d heartbeats, %" PRIu64 "ms",
+			HEARTBEATS_MIN, HEARTBEATS_MIN * conf->heartbeat_ms);
+	return reader->file.failed;
 }
 
 int conf_parse(struct conf *ret_conf, const char *text, size_t len, struct cell_error *err)
 {
-	struct parser parser = {
-		.file = { .path = CONF_FILE,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_value = on_value,
-			  .is_text = is_text,
-			  .quotes = "'\"" },
-		.conf = { .heartbeat_ms = 50,
-			  .election_ms = 300,
-			  .etcd = { .prefix = "/cell/", .timeout_ms = 2000 } },
+	struct conf conf = { .heartbeat_ms = 50,
+			     .election_ms = 300,
+			     .etcd = { .prefix = "/cell/", .timeout_ms = 2000 } };
+	struct setting_reader reader = {
+		.file = { .path = CONF_FILE, .err = err, .quotes = "'\"" },
+		.rows = rows,
+		.page = "cell-consensus(5)",
+		.target = &conf,
+		.repeat = SETTING_REPEAT_NEVER,
 	};
-	struct cell_error why;
 	int r;
 
 	if (len > CONF_FILE_MAX)
 		return invalid(err, CONF_FILE " is longer than %d bytes", CONF_FILE_MAX);
-	r = inifile_parse(&parser.file, text, len);
-	if (r == 0 && keys_check(&parser, &why) < 0)
-		r = inifile_fail_at(&parser.file, parser.line, 1, "%s", why.text);
-	parser.conf.warning = parser.file.warning;
+	r = setting_parse(&reader, text, len) ?: keys_check(&reader);
+	conf.warning = reader.file.warning;
 	if (r == 0)
-		*ret_conf = parser.conf;
-	explicit_bzero(&parser, sizeof parser);
+		*ret_conf = conf;
+	explicit_bzero(&conf, sizeof conf);
 	return r;
 }
 

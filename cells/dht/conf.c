@@ -1,9 +1,7 @@
 #include "conf.h"
 
 #include <cell/internal/address.h>
-#include <cell/internal/guess.h>
-#include <cell/internal/inifile.h>
-#include <cell/internal/units.h>
+#include <cell/internal/setting.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -12,18 +10,6 @@
 #define RATE_MAX       1000000
 /* A network's daily quota, as a part of the store. */
 #define QUOTA_PARTS 1024
-
-enum key { LISTEN, BOOTSTRAP, PEERS, SERVE, MAX_SIZE, RATE, REFRESH, REPUBLISH, KEYS };
-
-static const char *const names[KEYS] = { "listen",   "bootstrap", "peers",   "serve",
-					 "max-size", "rate",      "refresh", "republish" };
-
-struct parser {
-	struct inifile file;
-	struct conf conf;
-	enum key key;         /* the last one */
-	unsigned lines[KEYS]; /* where each is set; 0: nowhere */
-};
 
 struct conf conf_default(void)
 {
@@ -75,7 +61,8 @@ int conf_seeds_add(struct conf_seeds *seeds, const char *text, struct cell_error
 
 	if (seeds->addresses.n + seeds->n_names == CONF_BOOTSTRAP_MAX)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "bootstrap takes at most %d addresses", CONF_BOOTSTRAP_MAX);
+				 "a node joins through at most %d addresses",
+				 CONF_BOOTSTRAP_MAX);
 	if (name_parse(&seeds->names[seeds->n_names], text)) {
 		seeds->n_names++;
 		return 0;
@@ -98,150 +85,82 @@ int conf_seeds_add(struct conf_seeds *seeds, const char *text, struct cell_error
 
 /* ---- the file ---- */
 
-static int seeds_parse(struct parser *parser, char *value)
+static int seed_add(struct setting_reader *reader, char *word)
 {
-	struct cell_error err;
-	char *at = value, *word;
-	size_t column;
+	struct cell_error why;
 
-	while ((word = inifile_word(&parser->file, value, &at, true, &column)))
-		if (conf_seeds_add(&parser->conf.bootstrap, word, &err) < 0)
-			return inifile_fail(&parser->file, column, "%s", err.text);
-	return parser->file.failed;
-}
-
-static int refuse(struct parser *parser, const char *rule)
-{
-	return inifile_fail(&parser->file, parser->file.value_column, "%s must be %s",
-			    names[parser->key], rule);
-}
-
-static int endpoints_parse(struct parser *parser, struct conf_endpoints *list, unsigned max,
-			   char *value)
-{
-	struct cell_error err;
-	char *at = value, *word;
-	size_t column;
-
-	while ((word = inifile_word(&parser->file, value, &at, true, &column))) {
-		if (list->n == max)
-			return inifile_fail(&parser->file, column,
-					    "%s takes at most %u address%s",
-					    names[parser->key], max, max == 1 ? "" : "es");
-		if ((parser->key == LISTEN
-			     ? endpoint_parse
-			     : endpoint_parse_peer)(&list->items[list->n++], word, &err) < 0)
-			return inifile_fail(&parser->file, column, "%s", err.text);
-	}
-	return parser->file.failed;
-}
-
-static int period_parse(struct parser *parser, uint64_t *ret_us, const char *value)
-{
-	uint64_t ns;
-
-	if (cell_duration_parse(value, &ns) < 0 || ns / 1000 < KAD_SECOND_US ||
-	    ns / 1000 > 24 * 3600 * KAD_SECOND_US)
-		return refuse(parser, "a time from 1s to 24h");
-	*ret_us = ns / 1000;
+	if (conf_seeds_add(setting_place(reader), word, &why) < 0)
+		return setting_fail(reader, "%s", why.text);
 	return 0;
 }
 
-static int value_parse(struct parser *parser, char *value)
+static int listen_add(struct setting_reader *reader, char *word)
 {
-	struct conf *conf = &parser->conf;
-	unsigned long rate;
-	char *end;
+	struct conf_endpoints *list = setting_place(reader);
+	struct cell_error why;
 
-	switch (parser->key) {
-	case LISTEN: return endpoints_parse(parser, &conf->listen, 1, value);
-	case BOOTSTRAP: return seeds_parse(parser, value);
-	case PEERS: return endpoints_parse(parser, &conf->peers, CONF_PEERS_MAX, value);
-	case SERVE:
-		conf->kad.is_client = strcasecmp(value, "no") == 0;
-		return conf->kad.is_client || strcasecmp(value, "yes") == 0
-			       ? 0
-			       : refuse(parser, "yes or no");
-	case MAX_SIZE:
-		if (cell_size_parse(value, &conf->max_bytes) < 0 ||
-		    conf->max_bytes < SIZE_MIN_BYTES)
-			return refuse(parser, "a size of 1M or more");
-		conf->kad.quota_bytes = conf->max_bytes / QUOTA_PARTS;
-		return 0;
-	case RATE:
-		rate = strtoul(value, &end, 10);
-		conf->kad.rate = (uint32_t)rate;
-		return *end || rate < 10 || rate > RATE_MAX
-			       ? refuse(parser, "a number from 10 to 1000000")
-			       : 0;
-	case REFRESH: return period_parse(parser, &conf->kad.refresh_us, value);
-	default: return period_parse(parser, &conf->kad.republish_us, value);
-	}
+	if (list->n)
+		return setting_fail(reader, "at most 1 address");
+	if (endpoint_parse(&list->items[list->n++], word, &why) < 0)
+		return setting_fail(reader, "%s", why.text);
+	return 0;
 }
 
-static int key_find(struct parser *parser, const char *name, size_t column)
+static int peer_add(struct setting_reader *reader, char *word)
 {
-	struct guess guess = { .word = name };
+	struct conf_endpoints *list = setting_place(reader);
+	struct cell_error why;
 
-	for (parser->key = 0; parser->key < KEYS; parser->key++) {
-		if (strcmp(name, names[parser->key]) == 0)
-			return 0;
-		guess_try(&guess, names[parser->key]);
-	}
-	return inifile_fail_key(&parser->file, column, name, guess.best, "cell-dht(8)");
+	if (list->n == CONF_PEERS_MAX)
+		return setting_fail(reader, "at most %d addresses", CONF_PEERS_MAX);
+	if (endpoint_parse_peer(&list->items[list->n++], word, &why) < 0)
+		return setting_fail(reader, "%s", why.text);
+	return 0;
 }
 
-static int on_value(void *userdata, const char *name, size_t column, char *value)
-{
-	struct parser *parser = userdata;
-	int r = name ? key_find(parser, name, column) : 0;
+struct values {
+	struct conf conf;
+	bool serves;
+};
 
-	if (r < 0)
-		return r;
-	/* Lists add up. */
-	if (parser->lines[parser->key] && parser->key != BOOTSTRAP && parser->key != PEERS)
-		return inifile_fail(&parser->file, column, "%s is already set on line %u",
-				    names[parser->key], parser->lines[parser->key]);
-	parser->lines[parser->key] = parser->file.line_number;
-	return value_parse(parser, value);
-}
-
-static int on_section(void *userdata, const char *name, size_t column)
-{
-	struct parser *parser = userdata;
-
-	return strcmp(name, "dht") == 0
-		       ? 0
-		       : inifile_fail(&parser->file, column,
-				      "unknown section [%s]; there is only [dht]",
-				      inifile_show(name).text);
-}
+#define AT(member) SETTING_AT(struct values, conf.member)
+#define PERIOD     .unit_ns = SETTING_US, .min = KAD_SECOND_US, .max = KAD_SECOND_US * 3600 * 24
+static const struct setting rows[] = {
+	{ "dht", "listen", AT(listen), .take = listen_add, .list = SETTING_COMMAS },
+	{ "dht", "bootstrap", AT(bootstrap), .take = seed_add, .list = SETTING_COMMAS },
+	{ "dht", "peers", AT(peers), .take = peer_add, .list = SETTING_COMMAS },
+	{ "dht", "serve", SETTING_BOOL, SETTING_AT(struct values, serves) },
+	{ "dht", "max-size", SETTING_SIZE, AT(max_bytes), .min = SIZE_MIN_BYTES },
+	{ "dht", "rate", SETTING_NUMBER, AT(kad.rate), .min = 10, .max = RATE_MAX },
+	{ "dht", "refresh", SETTING_TIME, AT(kad.refresh_us), PERIOD },
+	{ "dht", "republish", SETTING_TIME, AT(kad.republish_us), PERIOD },
+	{ 0 },
+};
 
 int conf_parse(struct conf *ret_conf, const char *path, const char *text, size_t len,
 	       struct cell_error *err)
 {
-	struct parser parser = {
-		.file = { .path = path,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_section = on_section,
-			  .on_value = on_value },
-		.conf = conf_default(),
-	};
-	int r = inifile_parse(&parser.file, text, len);
+	struct values values = { .conf = conf_default(), .serves = true };
+	struct setting_reader reader = { .file = { .path = path, .err = err },
+					 .rows = rows,
+					 .page = "cell-dht(8)",
+					 .target = &values };
+	int r = setting_parse(&reader, text, len);
 
-	if (r == 0)
-		*ret_conf = parser.conf;
-	return r;
+	if (r < 0)
+		return r;
+	*ret_conf = values.conf;
+	ret_conf->kad.is_client = !values.serves;
+	ret_conf->kad.quota_bytes = ret_conf->max_bytes / QUOTA_PARTS;
+	return 0;
 }
 
-static char *endpoints_print(char *at, enum key key, const struct conf_endpoints *list)
+static char *endpoints_print(char *at, const char *key, const struct conf_endpoints *list)
 {
 	char text[ADDRESS_TEXT_SIZE];
 
 	for (unsigned i = 0; i < list->n; i++)
-		at += sprintf(at, "%s = %s\n", names[key],
-			      endpoint_print(text, &list->items[i]));
+		at += sprintf(at, "%s = %s\n", key, endpoint_print(text, &list->items[i]));
 	return at;
 }
 
@@ -251,10 +170,10 @@ void conf_print(char out[CONF_TEXT_MAX], const struct conf *conf)
 		out,
 		"; The cell dht writes this file. Your settings go into dht.conf.\n[dht]\n");
 
-	at = endpoints_print(at, LISTEN, &conf->listen);
-	at = endpoints_print(at, BOOTSTRAP, &conf->bootstrap.addresses);
+	at = endpoints_print(at, "listen", &conf->listen);
+	at = endpoints_print(at, "bootstrap", &conf->bootstrap.addresses);
 	for (unsigned i = 0; i < conf->bootstrap.n_names; i++)
-		at += sprintf(at, "%s = %s:%u\n", names[BOOTSTRAP],
-			      conf->bootstrap.names[i].host, conf->bootstrap.names[i].port);
-	(void)endpoints_print(at, PEERS, &conf->peers);
+		at += sprintf(at, "bootstrap = %s:%u\n", conf->bootstrap.names[i].host,
+			      conf->bootstrap.names[i].port);
+	(void)endpoints_print(at, "peers", &conf->peers);
 }

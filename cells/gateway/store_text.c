@@ -2,7 +2,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
-#include <cell/internal/inifile.h>
+#include <cell/internal/setting.h>
 #include <cell/internal/strbuf.h>
 #include <ctype.h>
 #include <errno.h>
@@ -83,7 +83,7 @@ char *store_print_roster(const struct roster *roster)
 }
 
 static const char *const transport_names[] = {
-	"auto", [LINK_QUIC] = "quic", [LINK_TLS] = "tls"
+	"auto", [LINK_QUIC] = "quic", [LINK_TLS] = "tls", NULL
 };
 
 char *store_print_settings(const struct store_settings *settings)
@@ -255,7 +255,7 @@ static int member_line(void *into, char *line, struct cell_error *err)
 
 bool store_parse_transport(enum link_transport *ret_transport, const char *text)
 {
-	for (size_t i = 0; i < sizeof transport_names / sizeof *transport_names; i++) {
+	for (size_t i = 0; transport_names[i]; i++) {
 		if (strcmp(text, transport_names[i]) != 0)
 			continue;
 		*ret_transport = (enum link_transport)i;
@@ -264,46 +264,33 @@ bool store_parse_transport(enum link_transport *ret_transport, const char *text)
 	return false;
 }
 
-static int setting_set(struct store_settings *settings, const char *key, char *value,
-		       struct cell_error *err)
+static int rendezvous_add(struct setting_reader *reader, char *value)
 {
-	int r = nat_settings_parse(&settings->nat, key, value, err);
-
-	if (r != NAT_SETTINGS_OTHER)
-		return r;
-	if (strcmp(key, "listen") == 0 && strlen(value) < sizeof settings->listen) {
-		(void)snprintf(settings->listen, sizeof settings->listen, "%s", value);
-		return 0;
-	}
-	if (strcmp(key, "discoverable") == 0 &&
-	    (strcmp(value, "yes") == 0 || strcmp(value, "no") == 0)) {
-		settings->is_discoverable = *value == 'y';
-		return 0;
-	}
-	if (strcmp(key, "transport") == 0 &&
-	    store_parse_transport(&settings->transport, value))
-		return 0;
-	return cell_fail(
-		err, CELL_INVALID_ARGUMENT,
-		"'%.40s = %.80s' is neither 'listen = ADDRESS' nor 'discoverable = "
-		"yes|no' nor 'transport = auto|quic|tls' nor a setting of cell-nat(7)",
-		key, value);
-}
-
-struct settings_parser {
-	struct inifile file;
-	struct store_settings settings;
-};
-
-static int on_setting(void *userdata, const char *key, size_t column, char *value)
-{
-	struct settings_parser *parser = userdata;
 	struct cell_error why;
 
-	return setting_set(&parser->settings, key, value, &why) < 0
-		       ? inifile_fail(&parser->file, column, "%s", why.text)
-		       : 0;
+	if (nat_rendezvous_parse(setting_place(reader), value, &why) < 0)
+		return setting_fail(reader, "expected KEY ADDRESS: %s", why.text);
+	return 0;
 }
+
+#define AT(member) SETTING_AT(struct store_settings, member)
+#define AUDIENCES  .choices = nat_audience_names + NAT_NOBODY, .min = NAT_NOBODY
+static const struct setting rows[] = {
+	{ NULL, "listen", SETTING_BUFFER, AT(listen) },
+	{ NULL, "discoverable", SETTING_BOOL, AT(is_discoverable) },
+	{ NULL, "transport", SETTING_CHOICE, AT(transport), .choices = transport_names },
+	{ NULL, "rendezvous", AT(nat), .take = rendezvous_add },
+	{ NULL, "keep-alive", SETTING_TIME, AT(nat.options.keep_alive_ms),
+	  .unit_ns = SETTING_MS, .min = NAT_KEEP_ALIVE_MIN_MS, .max = NAT_KEEP_ALIVE_MAX_MS },
+	{ NULL, "introduce", SETTING_CHOICE, AT(nat.options.introduce), AUDIENCES },
+	{ NULL, "relay", SETTING_CHOICE, AT(nat.options.relay), AUDIENCES },
+	{ NULL, "relay-rate", SETTING_SIZE, AT(nat.options.relay_rate),
+	  .min = NAT_RELAY_RATE_MIN, .max = NAT_RELAY_RATE_MAX },
+	/* A size, because files may say "1K". */
+	{ NULL, "relay-circuits", SETTING_SIZE, AT(nat.options.relay_circuits), .min = 1,
+	  .max = NAT_RELAY_CIRCUITS_MAX, .rule = "a number from 1 to 1024" },
+	{ 0 },
+};
 
 int store_parse_roster(struct roster *roster, const char *text, struct cell_error *err)
 {
@@ -313,16 +300,17 @@ int store_parse_roster(struct roster *roster, const char *text, struct cell_erro
 int store_parse_settings(struct store_settings *ret_settings, const char *path,
 			 const char *text, struct cell_error *err)
 {
-	struct settings_parser parser = {
-		.file = { .path = path,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_value = on_setting,
-			  .allows_empty = true },
+	struct store_settings settings = { 0 };
+	struct setting_reader reader = {
+		.file = { .path = path, .err = err, .allows_empty = true },
+		.rows = rows,
+		.page = "cell-gateway(8)",
+		.target = &settings,
+		.repeat = SETTING_REPEAT_ALWAYS,
 	};
-	int r = inifile_parse(&parser.file, text, strlen(text));
+	int r = setting_parse(&reader, text, strlen(text));
 
 	if (r == 0)
-		*ret_settings = parser.settings;
+		*ret_settings = settings;
 	return r;
 }

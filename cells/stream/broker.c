@@ -5,9 +5,9 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/condition.h>
-#include <cell/internal/inifile.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/setting.h>
 
 #define BATCH_MAX       4096
 #define BATCH_MAX_BYTES (4 << 20)
@@ -342,36 +342,35 @@ static const struct log_ops ops = {
 
 static struct remote remote = { .log.ops = &ops };
 
-static int on_value(void *userdata, const char *key, size_t column, char *value)
-{
-	struct inifile *file = userdata;
+static const char *const servers[] = { "embedded", "kafka", "nats", NULL };
 
-	if (strcmp(key, "server") != 0)
-		return inifile_fail_key(file, column, key, NULL, "cell-broker(7)");
-	remote.log.kind = strcmp(value, "kafka") == 0  ? "kafka"
-			  : strcmp(value, "nats") == 0 ? "nats"
-						       : NULL;
-	if (!remote.log.kind && strcmp(value, "embedded") != 0)
-		return inifile_fail(file, file->value_column,
-				    "server is embedded, kafka or nats");
-	return 0;
-}
+static const struct setting rows[] = {
+	{ NULL, "server", SETTING_CHOICE, .size = sizeof(unsigned), .choices = servers },
+	{ 0 },
+};
 
 int broker_log_choose(struct cell_call *call, const char *folder, struct log **ret_log)
 {
 	const char *path = cell_arena_printf(cell_arena(call), "%s/stream.conf", folder);
-	struct inifile file = { .path = path,
-				.err = cell_error_slot(call),
-				.userdata = &file,
-				.on_value = on_value };
+	unsigned server = 0;
+	struct setting_reader reader = {
+		.file = { .path = path, .err = cell_error_slot(call) },
+		.rows = rows,
+		.page = "cell-broker(7)",
+		.target = &server,
+		.repeat = SETTING_REPEAT_ALWAYS,
+	};
 	char *text = (char[]){ "" };
 	size_t len = 0;
-	int r = path ? path_read(path, 16384, cell_arena(call), &text, &len, file.err)
+	int r = path ? path_read(path, 16384, cell_arena(call), &text, &len, reader.file.err)
 		     : -ENOMEM;
 
-	r = r && r != -ENOENT ? r : inifile_parse(&file, text, len);
-	inifile_log(&file.warning);
-	if (!r && remote.log.kind)
-		*ret_log = &remote.log;
-	return r;
+	if (r == 0 || r == -ENOENT)
+		r = setting_parse(&reader, text, len);
+	inifile_log(&reader.file.warning);
+	if (r || !server)
+		return r;
+	remote.log.kind = servers[server];
+	*ret_log = &remote.log;
+	return 0;
 }

@@ -2,7 +2,8 @@
 
 #include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
-#include <cell/internal/guess.h>
+#include <cell/internal/label.h>
+#include <cell/internal/setting.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -26,92 +27,107 @@ void conf_init(struct settings *conf)
 }
 
 struct parse {
-	struct inifile file;
 	struct settings *conf;
-	struct cell_error *err; /* why a value is refused */
-	const char *section;
-	const char *key;                   /* the last one */
-	char value[SETTINGS_LIST_MAX + 1]; /* its list so far */
+	char list[SETTINGS_LIST_MAX + 1]; /* the lines of the current list so far */
+	const char *section;              /* as written */
 };
 
-typedef int set_fn(struct parse *parse, void *member, const char *value);
-
-static int set_node(struct parse *parse, void *member, const char *value)
+static int node_check(struct setting_reader *reader, char *name)
 {
-	if (!settings_is_node(value))
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "'%s' is not a valid node name: use letters, digits, '.', '_' and '-', at most %d",
-				 value, SETTINGS_NODE_MAX);
-	(void)snprintf(member, SETTINGS_NODE_MAX + 1, "%s", value);
+	if (settings_is_node(name))
+		return 0;
+	return setting_fail(reader,
+			    "'%s' is not a valid node name: use letters, digits, "
+			    "'.', '_' and '-', at most %d",
+			    inifile_show(name).text, SETTINGS_NODE_MAX);
+}
+
+static int cell_check(struct setting_reader *reader, char *name)
+{
+	if (!*name || cell_name_is_valid(name))
+		return 0;
+	return setting_fail(reader, "'%s' is not a valid cell name", inifile_show(name).text);
+}
+
+static int nodes_check(struct setting_reader *reader, char *list)
+{
+	for (const char *at = list; *(at += strspn(at, SETTINGS_BLANKS));) {
+		int len = (int)strcspn(at, SETTINGS_BLANKS);
+		char word[SETTINGS_NODE_MAX + 2];
+
+		(void)snprintf(word, sizeof word, "%.*s", len, at);
+		if (node_check(reader, word) < 0)
+			break;
+		at += len;
+	}
+	return reader->file.failed;
+}
+
+static int replicas_check(struct setting_reader *reader, char *list)
+{
+	return strcmp(list, "*") == 0 ? 0 : nodes_check(reader, list);
+}
+
+/* Cells get these lists in messages, whose text must be valid. No name has a '?' either. */
+static int names_check(struct setting_reader *reader, char *list)
+{
+	bool is_plain = true;
+
+	for (char *at = list; *at; at++) {
+		if (*at & 0x80 || *at == '"' || *at == '\'') {
+			*at = '?';
+			is_plain = false;
+		}
+	}
+	if (!is_plain)
+		inifile_warn(&reader->file, reader->column,
+			     "%s: a name with a quote, an accent or a no-break space "
+			     "matches nothing",
+			     reader->file.key);
 	return 0;
 }
 
-static int set_cell(struct parse *parse, void *member, const char *value)
+static bool is_label(const char *word)
 {
-	if (value[0] && !cell_name_is_valid(value))
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "'%s' is not a valid cell name", value);
-	(void)snprintf(member, CELL_NAME_MAX + 1, "%s", value);
-	return 0;
+	size_t key_len = strcspn(word, "=");
+
+	return key_len && word[key_len] && word[key_len + 1] &&
+	       label_is_word(word, key_len) &&
+	       label_is_word(word + key_len + 1, strlen(word + key_len + 1));
 }
 
-static int set_list(struct parse *parse, void *member, const char *value)
+/* Rewrite LIST as the resolver takes it: only valid labels, with a space between them. */
+static void labels_clean(struct setting_reader *reader, char *list)
 {
-	if (strlen(value) >= SETTINGS_LIST_MAX)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "more than %d bytes",
-				 SETTINGS_LIST_MAX - 1);
-	(void)snprintf(member, SETTINGS_LIST_MAX, "%s", value);
-	return 0;
+	char copy[SETTINGS_LIST_MAX], *rest = copy, *end = list;
+
+	(void)snprintf(copy, sizeof copy, "%s", list);
+	for (char *at = copy; (at = strstr(at, SETTING_NO_BREAK_SPACE));)
+		memset(at, ' ', strlen(SETTING_NO_BREAK_SPACE));
+	*list = '\0';
+	for (const char *word; (word = strsep(&rest, SETTINGS_BLANKS));) {
+		if (is_label(word))
+			end += sprintf(end, "%s%s", end > list ? " " : "", word);
+		else if (*word)
+			inifile_warn(&reader->file, reader->column,
+				     "labels: '%s' is ignored; use KEY=VALUE, each up to %d "
+				     "letters, digits and . _ - / +",
+				     inifile_show(word).text, LABEL_WORD_MAX);
+	}
 }
 
-static int set_labels(struct parse *parse, void *member, const char *value)
+static int labels_check(struct setting_reader *reader, char *list)
 {
-	for (const char *at = value + strspn(value, " "); *at; at += strspn(at, " ")) {
+	for (const char *at = list + strspn(list, " "); *at; at += strspn(at, " ")) {
 		size_t len = strcspn(at, " "), key = strcspn(at, "=");
 
 		if (key == 0 || key + 1 >= len)
-			return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "'%.*s' is not KEY=VALUE",
-					 (int)len, at);
+			return setting_fail(reader, "'%.*s' is not KEY=VALUE", (int)len, at);
 		at += len;
 	}
-	return set_list(parse, member, value);
-}
-
-static int set_nodes(struct parse *parse, void *member, const char *value)
-{
-	for (const char *at = value; *(at += strspn(at, SETTINGS_BLANKS));) {
-		int len = (int)strcspn(at, SETTINGS_BLANKS);
-		char word[SETTINGS_NODE_MAX + 2], node[SETTINGS_NODE_MAX + 1];
-
-		(void)snprintf(word, sizeof word, "%.*s", len, at);
-		if (set_node(parse, node, word) < 0)
-			return CELL_INVALID_ARGUMENT;
-		at += len;
-	}
-	return set_list(parse, member, value);
-}
-
-static int set_nodes_or_all(struct parse *parse, void *member, const char *value)
-{
-	return (strcmp(value, "*") == 0 ? set_list : set_nodes)(parse, member, value);
-}
-
-static int set_folders(struct parse *parse, void *member, const char *value)
-{
-	if (strlen(value) >= sizeof parse->conf->cells)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "more than %zu bytes",
-				 sizeof parse->conf->cells - 1);
-	(void)snprintf(member, sizeof parse->conf->cells, "%s", value);
-	return 0;
-}
-
-static int set_sandbox(struct parse *parse, void *member, const char *value)
-{
-	bool *is_sandboxed = member;
-
-	if (strcmp(value, "bwrap") != 0 && strcmp(value, "none") != 0)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "'%s' is neither bwrap nor none",
-				 value);
-	*is_sandboxed = value[0] == 'b';
+	/* The table refuses a longer list. */
+	if (strlen(list) < SETTINGS_LIST_MAX)
+		labels_clean(reader, list);
 	return 0;
 }
 
@@ -126,120 +142,57 @@ static bool is_address(const char *text)
 	       strtoul(port, NULL, 10) <= UINT16_MAX;
 }
 
-static int set_metrics(struct parse *parse, void *member, const char *value)
+static int metrics_check(struct setting_reader *reader, char *value)
 {
 	if (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0 && !is_address(value))
-		return cell_fail(
-			parse->err, CELL_INVALID_ARGUMENT,
-			"'%s' is not auto, off, or an address such as 127.0.0.1:9464", value);
-	(void)snprintf(member, SETTINGS_ADDRESS_MAX, "%s", value);
+		return setting_refuse(reader);
 	return 0;
 }
 
-static int set_flag(struct parse *parse, void *member, const char *value)
+static int share_set(struct setting_reader *reader, char *value)
 {
-	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "'%s' is neither yes nor no", value);
-	*(bool *)member = value[0] == 'y';
-	return 0;
-}
-
-static int set_number(struct parse *parse, void *member, const char *value)
-{
-	uint64_t *number = member;
+	double *share = setting_place(reader);
 	char *end;
 
-	errno = 0;
-	*number = strtoull(value, &end, 10);
-	if (!isdigit((unsigned char)value[0]) || *end || errno)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "'%s' is not a number", value);
+	*share = strtod(value, &end);
+	if (!isdigit((unsigned char)value[0]) || *end || *share > 1)
+		return setting_refuse(reader);
 	return 0;
 }
 
-static int set_rate(struct parse *parse, void *member, const char *value)
-{
-	uint32_t *rate = member;
-	uint64_t number;
-	int r = set_number(parse, &number, value);
+static const char *const sandboxes[] = { "none", "bwrap", NULL };
 
-	if (r < 0)
-		return r;
-	if (number > 1000000)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "at most 1000000 a second");
-	*rate = (uint32_t)number;
-	return 0;
-}
-
-static int set_share(struct parse *parse, void *member, const char *value)
-{
-	char *end;
-	double share = strtod(value, &end);
-
-	if (!isdigit((unsigned char)value[0]) || *end || share > 1)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "'%s' is not a number from 0 to 1, such as 0.01", value);
-	*(double *)member = share;
-	return 0;
-}
-
-static int set_size(struct parse *parse, void *member, const char *value)
-{
-	if (cell_size_parse(value, member) < 0)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "'%s' is not a size such as 32M or 1G", value);
-	return 0;
-}
-
-struct key {
-	const char *name;
-	size_t offset;
-	set_fn *set;
+#define AT(member)    SETTING_AT(struct settings, member)
+#define LIST(member)  SETTING_BUFFER, AT(member), .list = SETTING_LINES
+#define QUOTA(member) SETTING_AT(struct quota_limits, member)
+static const struct setting rows[] = {
+	{ "node", "name", SETTING_BUFFER, AT(node), .take = node_check },
+	{ "node", "cells", SETTING_BUFFER, AT(cells), .is_text = true },
+	{ "node", "resolver", SETTING_BUFFER, AT(resolver), .take = cell_check },
+	{ "node", "gateway", SETTING_BUFFER, AT(gateway), .take = cell_check },
+	{ "node", "log", SETTING_BUFFER, AT(log), .take = cell_check },
+	{ "node", "macro", SETTING_BUFFER, AT(macro), .take = cell_check },
+	{ "node", "spawn", LIST(spawn), .take = names_check },
+	{ "node", "trusted", LIST(trusted), .take = names_check },
+	{ "node", "passive", LIST(passive), .take = names_check },
+	{ "node", "observers", LIST(observers), .take = names_check },
+	{ "node", "deployers", LIST(deployers), .take = nodes_check },
+	{ "node", "replicas", LIST(replicas), .take = replicas_check },
+	{ "node", "labels", LIST(labels), .take = labels_check },
+	{ "node", "trace-sample", AT(trace_sample), .take = share_set,
+	  .rule = "a number from 0 to 1, such as 0.01" },
+	{ "node", "metrics", SETTING_BUFFER, AT(metrics), .take = metrics_check,
+	  .rule = "auto, off, or an address such as 127.0.0.1:9464" },
+	{ "node", "sandbox", SETTING_CHOICE, AT(is_sandboxed), .choices = sandboxes },
+	{ "node", "development", SETTING_BOOL, AT(is_development) },
+	{ "node", "test", SETTING_BOOL, AT(is_test) },
+	{ "quota", "connections", SETTING_NUMBER, QUOTA(max[QUOTA_CONNECTIONS]) },
+	{ "quota", "ring-bytes", SETTING_SIZE, QUOTA(max[QUOTA_RING_BYTES]),
+	  .rule = "a size such as 32M or 1G" },
+	{ "quota", "pending", SETTING_NUMBER, QUOTA(max[QUOTA_PENDING]) },
+	{ "quota", "activations", SETTING_NUMBER, QUOTA(activations_per_s), .max = 1000000 },
+	{ 0 },
 };
-
-static const struct key node_keys[] = {
-	{ "name", offsetof(struct settings, node), set_node },
-	{ "cells", offsetof(struct settings, cells), set_folders },
-	{ "resolver", offsetof(struct settings, resolver), set_cell },
-	{ "gateway", offsetof(struct settings, gateway), set_cell },
-	{ "log", offsetof(struct settings, log), set_cell },
-	{ "macro", offsetof(struct settings, macro), set_cell },
-	{ "spawn", offsetof(struct settings, spawn), set_list },
-	{ "trusted", offsetof(struct settings, trusted), set_list },
-	{ "passive", offsetof(struct settings, passive), set_list },
-	{ "observers", offsetof(struct settings, observers), set_list },
-	{ "deployers", offsetof(struct settings, deployers), set_nodes },
-	{ "replicas", offsetof(struct settings, replicas), set_nodes_or_all },
-	{ "labels", offsetof(struct settings, labels), set_labels },
-	{ "trace-sample", offsetof(struct settings, trace_sample), set_share },
-	{ "metrics", offsetof(struct settings, metrics), set_metrics },
-	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
-	{ "development", offsetof(struct settings, is_development), set_flag },
-	{ "test", offsetof(struct settings, is_test), set_flag },
-};
-
-static const struct key quota_keys[] = {
-	{ "connections", offsetof(struct quota_limits, max[QUOTA_CONNECTIONS]), set_number },
-	{ "ring-bytes", offsetof(struct quota_limits, max[QUOTA_RING_BYTES]), set_size },
-	{ "pending", offsetof(struct quota_limits, max[QUOTA_PENDING]), set_number },
-	{ "activations", offsetof(struct quota_limits, activations_per_s), set_rate },
-};
-
-static int key_set(struct parse *parse, const struct key *keys, size_t n_keys, void *base,
-		   const char *name, const char *value)
-{
-	struct guess guess = { .word = name };
-
-	for (size_t i = 0; i < n_keys; i++) {
-		if (strcmp(keys[i].name, name) == 0)
-			return keys[i].set(parse, (char *)base + keys[i].offset, value);
-		guess_try(&guess, keys[i].name);
-	}
-	if (guess.best)
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "unknown key '%s'; did you mean '%s'?", name, guess.best);
-	return cell_fail(parse->err, CELL_INVALID_ARGUMENT, "unknown key '%s'", name);
-}
 
 static bool is_owner_name(const char *owner)
 {
@@ -250,8 +203,9 @@ static bool is_owner_name(const char *owner)
 
 /* [quota], [quota owner], [quota boot], [quota node], [quota greeter], [quota uid:1000],
  * [quota node:node2], [quota node:mesh:acme] */
-static struct quota_limits *quota_section(struct parse *parse, const char *section)
+static struct quota_limits *quota_section(struct setting_reader *reader, const char *section)
 {
+	const struct parse *parse = reader->userdata;
 	struct settings *conf = parse->conf;
 	const char *owner = section + strlen("quota");
 	struct settings_quota *quota;
@@ -270,9 +224,11 @@ static struct quota_limits *quota_section(struct parse *parse, const char *secti
 			return &conf->quotas[i].limits;
 	if (conf->n_quotas == SETTINGS_QUOTAS_MAX || strlen(owner) >= QUOTA_OWNER_MAX ||
 	    !is_owner_name(owner)) {
-		(void)cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				"[quota %s]: neither owner, boot, node, uid:NUMBER, node:NAME nor "
-				"a cell's name, or more than %d of them", owner, SETTINGS_QUOTAS_MAX);
+		(void)inifile_fail(
+			&reader->file, 1,
+			"[quota %s]: neither owner, boot, node, uid:NUMBER, node:NAME nor "
+			"a cell's name, or more than %d of them",
+			owner, SETTINGS_QUOTAS_MAX);
 		return NULL;
 	}
 	quota = &conf->quotas[conf->n_quotas++];
@@ -281,88 +237,67 @@ static struct quota_limits *quota_section(struct parse *parse, const char *secti
 	return &quota->limits;
 }
 
-static int parse_key(struct parse *parse, const char *section, const char *name, const char *value)
-{
-	struct quota_limits *limits;
-
-	if (strcmp(section, "node") == 0)
-		return key_set(parse, node_keys, sizeof node_keys / sizeof node_keys[0],
-			       parse->conf, name, value);
-	if (strncmp(section, "quota", 5) != 0 || !strchr(" \t", section[5]))
-		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 "unknown section [%s]; there are [node] and [quota …]",
-				 section);
-	limits = quota_section(parse, section);
-	if (!limits)
-		return CELL_INVALID_ARGUMENT;
-	return key_set(parse, quota_keys, sizeof quota_keys / sizeof quota_keys[0], limits, name,
-		       value);
-}
-
+/* A section counts from its first key on, so an empty one may have any name. */
 static int on_section(void *userdata, const char *name, size_t)
 {
-	struct parse *parse = userdata;
+	struct setting_reader *reader = userdata;
+	struct parse *parse = reader->userdata;
 
-	parse->section = name;
+	parse->section = reader->section = name;
 	return 0;
 }
 
-static bool is_list(const char *name)
+static int section_enter(struct setting_reader *reader)
 {
-	for (size_t i = 0; i < sizeof node_keys / sizeof node_keys[0]; i++)
-		if (strcmp(node_keys[i].name, name) == 0)
-			return node_keys[i].set == set_list ||
-			       node_keys[i].set == set_labels ||
-			       node_keys[i].set == set_nodes ||
-			       node_keys[i].set == set_nodes_or_all;
-	return false;
+	const struct parse *parse = reader->userdata;
+
+	reader->target = parse->conf;
+	if (strncmp(parse->section, "quota", 5) != 0 || !strchr(" \t", parse->section[5]))
+		return setting_enter(reader, parse->section, 0);
+	reader->target = quota_section(reader, parse->section);
+	return reader->target ? setting_enter(reader, "quota", 0) : reader->file.failed;
 }
 
+/* A list is one text, and a repeated key replaces it. */
 static int on_value(void *userdata, const char *key, size_t column, char *value)
 {
-	struct parse *parse = userdata;
-	size_t len = key ? 0 : strlen(parse->value);
+	struct setting_reader *reader = userdata;
+	struct parse *parse = reader->userdata;
+	size_t len = key ? 0 : strlen(parse->list);
+	int r = section_enter(reader) ?: setting_select(reader, reader->file.key, column);
 
-	if (key)
-		parse->key = key;
-	else if (strchr(value, '=') && strcmp(parse->key, "labels") != 0)
-		inifile_warn(&parse->file, column,
-			     "this line is indented, so it continues '%s'", parse->key);
-	if (is_list(parse->key)) {
-		(void)snprintf(parse->value + len, sizeof parse->value - len, "%s%s",
-			       len ? " " : "", value);
-		value = parse->value;
-	}
-	return parse_key(parse, parse->section, parse->key, value) < 0
-		       ? inifile_fail(&parse->file, column, "%s", parse->err->text)
-		       : 0;
-}
-
-static bool is_text(void *, const char *key)
-{
-	return strcmp(key, "cells") == 0;
+	if (r < 0)
+		return r;
+	if (!key && strchr(value, '=') && reader->row->take != labels_check)
+		inifile_warn(&reader->file, column,
+			     "this line is indented, so it continues '%s'", reader->file.key);
+	if (!reader->row->list)
+		return setting_store(reader, value);
+	(void)snprintf(parse->list + len, sizeof parse->list - len, "%s%s", len ? " " : "",
+		       value);
+	return setting_store(reader, parse->list);
 }
 
 int conf_parse(struct settings *conf, const char *text, const char *path_for_messages,
 	       struct inifile_warning *ret_warning, struct cell_error *err)
 {
-	struct cell_error why = { 0 };
-	struct parse parse = {
+	struct parse parse = { .conf = conf };
+	struct setting_reader reader = {
 		.file = { .path = path_for_messages,
 			  .err = err,
-			  .userdata = &parse,
 			  .on_section = on_section,
 			  .on_value = on_value,
-			  .is_text = is_text,
 			  .allows_empty = true,
 			  .allows_rest = true },
-		.conf = conf,
-		.err = &why,
+		.rows = rows,
+		.page = "cellcore(8)",
+		.userdata = &parse,
+		.repeat = SETTING_REPEAT_ALWAYS,
 	};
-	int r = inifile_parse(&parse.file, text, strlen(text));
+	int r = setting_parse(&reader, text, strlen(text));
 
 	if (r == 0 && ret_warning)
-		*ret_warning = parse.file.warning;
+		*ret_warning = reader.file.warning;
 	return r;
 }
 
@@ -374,8 +309,8 @@ int conf_read(struct settings *conf, const char *path, struct inifile_warning *r
 	int r;
 
 	if (n == -EISDIR || n > CONF_FILE_MAX)
-		r = cell_fail(err, CELL_INVALID_ARGUMENT, "%s: not a file of at most %d bytes", path,
-			      CONF_FILE_MAX);
+		r = cell_fail(err, CELL_INVALID_ARGUMENT,
+			      "%s: not a file of at most %d bytes", path, CONF_FILE_MAX);
 	else if (n < 0)
 		r = cell_fail(err, (int)n, "%s: %s", path, strerror((int)-n));
 	else

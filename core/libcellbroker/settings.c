@@ -6,68 +6,55 @@
 
 #include "secret.cell.h"
 
-#include <cell/internal/guess.h>
-#include <cell/internal/inifile.h>
 #include <cell/internal/path.h>
+#include <cell/internal/setting.h>
 #include <cell/internal/text.h>
 
 #define TEXT_MAX 16384
 
-enum key { SERVERS, TLS, CA_FILE, USER, PASSWORD_SECRET, MECHANISM, REPLICAS, N_KEYS };
-
-static const char *const keys[N_KEYS] = { "servers",         "tls",       "ca-file", "user",
-					  "password-secret", "mechanism", "replicas" };
-
-struct parser {
-	struct inifile file;
-	struct cell_arena *arena;
-	const char *values[N_KEYS];
+struct values {
+	struct broker_settings settings;
+	const char *password_secret;
 };
 
-static int value_keep(struct parser *parser, enum key key, size_t column, const char *value)
+/* An address may be shown, so it must not carry a password. */
+static int servers_check(struct setting_reader *reader, char *value)
 {
-	struct inifile *file = &parser->file;
-
-	if (parser->values[key])
-		return inifile_fail(file, column, "%s is set twice", keys[key]);
-	if (key == TLS && strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
-		return inifile_fail(file, file->value_column, "tls is yes or no");
-	if (key == REPLICAS && (*value < '1' || *value > '9' || value[1]))
-		return inifile_fail(file, file->value_column,
-				    "replicas is a number from 1 to 9");
-	/* An address may be shown, so it must not carry a password. */
-	if (key == SERVERS && strpbrk(value, "@/"))
-		return inifile_fail(file, file->value_column,
-				    "servers is HOST:PORT, or several with commas");
-	parser->values[key] = cell_arena_strdup(parser->arena, value);
-	return parser->values[key] ? 0 : inifile_fail(file, column, "no memory");
+	return strpbrk(value, "@/") ? setting_refuse(reader) : 0;
 }
 
-static int on_value(void *userdata, const char *key, size_t column, char *value)
+static int password_refuse(struct setting_reader *reader, char *)
 {
-	struct parser *parser = userdata;
-	struct guess guess = { .word = key };
-
-	for (enum key i = 0; i < N_KEYS; i++) {
-		if (strcmp(key, keys[i]) == 0)
-			return value_keep(parser, i, column, value);
-		guess_try(&guess, keys[i]);
-	}
-	return inifile_fail_key(&parser->file, column, key,
-				strcmp(key, "password") == 0 ? keys[PASSWORD_SECRET]
-							     : guess.best,
-				"cell-broker(7)");
+	return inifile_fail_key(&reader->file, reader->key_column, reader->file.key,
+				"password-secret", reader->page);
 }
 
-static const char *fault_of(const char *const *values, bool has_tls)
+#define AT(member) SETTING_AT(struct values, settings.member)
+static const struct setting rows[] = {
+	{ NULL, "servers", SETTING_STRING, AT(servers), .take = servers_check,
+	  .rule = "HOST:PORT, or several with commas" },
+	{ NULL, "tls", SETTING_BOOL, AT(has_tls) },
+	{ NULL, "ca-file", SETTING_STRING, AT(ca_file) },
+	{ NULL, "user", SETTING_STRING, AT(user) },
+	{ NULL, "password-secret", SETTING_STRING,
+	  SETTING_AT(struct values, password_secret) },
+	{ NULL, "password*", .take = password_refuse },
+	{ NULL, "mechanism", SETTING_STRING, AT(mechanism) },
+	{ NULL, "replicas", SETTING_NUMBER, AT(replicas), .min = 1, .max = 9 },
+	{ 0 },
+};
+
+static const char *fault_of(const struct values *values)
 {
-	if (!values[SERVERS])
+	const struct broker_settings *settings = &values->settings;
+
+	if (!settings->servers)
 		return "add a line `servers = HOST:PORT`";
-	if (values[CA_FILE] && !has_tls)
+	if (settings->ca_file && !settings->has_tls)
 		return "ca-file needs `tls = yes`";
-	if (!values[USER] != !values[PASSWORD_SECRET])
+	if (!settings->user != !values->password_secret)
 		return "set both user and password-secret";
-	return values[MECHANISM] && !values[USER] ? "mechanism needs a user" : NULL;
+	return settings->mechanism && !settings->user ? "mechanism needs a user" : NULL;
 }
 
 int settings_read(struct cell_call *call, const struct broker *broker,
@@ -77,48 +64,43 @@ int settings_read(struct cell_call *call, const struct broker *broker,
 	struct cell_arena *arena = cell_arena(call);
 	const char *path =
 		cell_arena_printf(arena, "%s/%s.conf", broker->folder, broker->driver->cell);
-	struct parser parser = {
-		{ .path = path, .err = err, .userdata = &parser, .on_value = on_value },
-		arena,
-		{ 0 }
-	};
-	const char **values = parser.values, *password = NULL, *ca_file;
+	struct values values = { 0 };
+	struct broker_settings *settings = &values.settings;
+	struct setting_reader reader = { .file = { .path = path, .err = err },
+					 .rows = rows,
+					 .page = "cell-broker(7)",
+					 .target = &values,
+					 .arena = arena };
 	char *text = (char[]){ "" };
 	size_t len = 0;
-	bool has_tls;
 	int r = path ? path_read(path, TEXT_MAX, arena, &text, &len, err) : -ENOMEM;
 
-	r = r && r != -ENOENT ? r : inifile_parse(&parser.file, text, len);
+	if (r == 0 || r == -ENOENT)
+		r = setting_parse(&reader, text, len);
 	if (r)
 		return r;
-	inifile_log(&parser.file.warning);
-	has_tls = values[TLS] && *values[TLS] == 'y';
-	if (fault_of(values, has_tls))
+	inifile_log(&reader.file.warning);
+	if (fault_of(&values))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: %s", path,
-				 fault_of(values, has_tls));
-	if (values[PASSWORD_SECRET]) {
+				 fault_of(&values));
+	if (values.password_secret) {
 		struct secret_value secret;
 
-		r = secret_get(call, &(struct secret_name){ values[PASSWORD_SECRET] },
+		r = secret_get(call, &(struct secret_name){ values.password_secret },
 			       &secret);
 		if (r)
 			return cell_wrap(err, r, "no password");
-		password =
+		settings->password =
 			cell_arena_strndup(arena, (const char *)secret.value, secret.n_value);
+		if (!settings->password)
+			return setting_no_memory(&reader);
 	}
-	ca_file = values[CA_FILE];
-	if (ca_file && *ca_file != '/')
-		ca_file = cell_arena_printf(arena, "%s/%s", broker->folder, ca_file);
-	if (!password != !values[USER] || !ca_file != !values[CA_FILE])
-		return no_memory(err, "the settings");
-	*ret_settings = (struct broker_settings){
-		.servers = values[SERVERS],
-		.user = values[USER],
-		.password = password,
-		.mechanism = values[MECHANISM],
-		.ca_file = ca_file,
-		.replicas = values[REPLICAS] ? (unsigned)(*values[REPLICAS] - '0') : 0,
-		.has_tls = has_tls,
-	};
+	if (settings->ca_file && *settings->ca_file != '/') {
+		settings->ca_file =
+			cell_arena_printf(arena, "%s/%s", broker->folder, settings->ca_file);
+		if (!settings->ca_file)
+			return setting_no_memory(&reader);
+	}
+	*ret_settings = *settings;
 	return 0;
 }

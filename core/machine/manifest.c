@@ -1,12 +1,9 @@
 /* A manifest's sections, defaults and final checks. manifest_keys.c has the table of keys. */
-#include <cell/internal/array.h>
 #include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 
 #include <cell/cell.h>
 #include <cell/internal/foreign.h>
-#include <cell/internal/guess.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
@@ -20,119 +17,19 @@
 /* Other languages wait with threads where C sets a handler aside. */
 #define HOSTED_TASKS 256
 
-static const char *const sections[MANIFEST_SECTIONS_MAX] = { "cell",   "uses",    "serves",
-							     "limits", "sandbox", "macros",
-							     "log",    "deploy",  NULL };
-
-/* ---- failing ---- */
-
-int manifest_no_memory(struct parser *parser)
-{
-	if (!parser->file.failed)
-		parser->file.failed = no_memory(parser->file.err, "manifest '%s'",
-						inifile_show(parser->file.path).text);
-	return parser->file.failed;
-}
-
-/* ---- words and lists ---- */
-
-/*
- * One more element at the end of *ARRAY, which has *N; zeroed, as is the one beyond it.
- * Room doubles inside the arena: the old copies are freed with everything else.
- */
-void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t size)
-{
-	void *items, *old;
-
-	memcpy(&old, array, sizeof old);
-	if (*n >= CELL_MANIFEST_LIST_MAX) {
-		(void)inifile_fail(&parser->file, parser->file.value_column,
-				   "more than %d entries", CELL_MANIFEST_LIST_MAX);
-		return NULL;
-	}
-	if ((*n & (*n - 1)) == 0) {
-		items = array_copy(&parser->manifest->arena, old, *n, (*n ? *n : 1) + 1,
-				   size);
-		if (!items) {
-			(void)manifest_no_memory(parser);
-			return NULL;
-		}
-		memcpy(array, &items, sizeof items);
-		old = items;
-	}
-	return (char *)old + size * (*n)++;
-}
-
-char *manifest_keep(struct parser *parser, const char *text)
-{
-	char *copy = cell_arena_strdup(&parser->manifest->arena, text);
-
-	if (!copy)
-		(void)manifest_no_memory(parser);
-	return copy;
-}
-
-/* ---- lines ---- */
-
-static int section_unknown(struct parser *parser, const char *name, size_t column)
-{
-	struct guess guess = { .word = name };
-
-	for (size_t i = 0; sections[i]; i++)
-		guess_try(&guess, sections[i]);
-	if (guess.best)
-		return inifile_fail(&parser->file, column,
-				    "unknown section [%s]; did you mean [%s]?",
-				    inifile_show(name).text, guess.best);
-	return inifile_fail(&parser->file, column,
-			    "unknown section [%s]: there are cell, uses, serves, limits, "
-			    "sandbox, macros, log and deploy",
-			    inifile_show(name).text);
-}
-
 static int on_section(void *userdata, const char *name, size_t column)
 {
-	struct parser *parser = userdata;
+	struct setting_reader *reader = userdata;
+	struct parser *parser = reader->userdata;
 
-	for (size_t i = 0; sections[i]; i++) {
-		if (strcmp(name, sections[i]) != 0)
-			continue;
-		if (parser->section_line[i])
-			return inifile_fail(&parser->file, column,
-					    "section [%s] is on line %u already", name,
-					    parser->section_line[i]);
-		if (parser->is_override && strcmp(name, "deploy") == 0)
-			return inifile_fail(&parser->file, column,
-					    "an override is for one node, so it cannot have "
-					    "[deploy]; use `cell scale`");
-		if (parser->is_attribute && strcmp(name, "deploy") != 0)
-			return inifile_fail(&parser->file, column,
-					    "it may only have [deploy]");
-		parser->section_line[i] = parser->file.line_number;
-		parser->section = sections[i];
-		parser->manifest->provides_macros |= strcmp(name, "macros") == 0;
-		parser->key = NULL;
-		parser->uses = NULL;
-		return 0;
-	}
-	return section_unknown(parser, name, column + 1);
-}
-
-static int on_value(void *userdata, const char *key, size_t column, char *value)
-{
-	struct parser *parser = userdata;
-
-	if (key && strcmp(parser->section, "uses") == 0)
-		return manifest_uses_line(parser, key, column, value);
-	if (key)
-		return manifest_key_line(parser, key, column, value);
-	if (parser->uses)
-		return manifest_uses_add(parser, value);
-	if (!parser->key->is_list)
-		return inifile_fail(&parser->file, column,
-				    "'%s' takes one value; this line is indented",
-				    parser->key->name);
-	return parser->key->set(parser, parser->key, value);
+	if (parser->is_override && strcmp(name, "deploy") == 0)
+		return inifile_fail(&reader->file, column,
+				    "an override is for one node, so it cannot have "
+				    "[deploy]; use `cell scale`");
+	if (parser->is_attribute && strcmp(name, "deploy") != 0)
+		return inifile_fail(&reader->file, column, "it may only have [deploy]");
+	parser->manifest->provides_macros |= strcmp(name, "macros") == 0;
+	return setting_enter(reader, name, column);
 }
 
 /* ---- the whole ---- */
@@ -173,14 +70,14 @@ static unsigned blame(struct parser *parser, const char *section, const char *na
 	struct origin origin = manifest_origin(parser, section, name);
 
 	if (origin.path)
-		parser->file.path = origin.path;
+		parser->reader.file.path = origin.path;
 	return origin.line;
 }
 
 /* The name in "folder/NAME.cell"; NULL if PATH does not end in ".cell". */
 static const char *name_from_path(struct parser *parser)
 {
-	const char *base = base_name(parser->file.path);
+	const char *base = base_name(parser->reader.file.path);
 	size_t len = len_before(base, ".cell");
 
 	return len ? cell_arena_strndup(&parser->manifest->arena, base, len) : NULL;
@@ -193,16 +90,16 @@ static int finish_name(struct parser *parser)
 	unsigned line = manifest_origin(parser, "cell", "name").line;
 
 	if (!manifest->name && !from_path)
-		return inifile_fail_at(&parser->file, 1, 1, "[cell] has no name");
+		return inifile_fail_at(&parser->reader.file, 1, 1, "[cell] has no name");
 	if (!manifest->name) {
 		if (!cell_name_is_valid(from_path))
-			return inifile_fail_at(&parser->file, 1, 1,
+			return inifile_fail_at(&parser->reader.file, 1, 1,
 					       "'%s' is not a valid cell name",
 					       inifile_show(from_path).text);
 		manifest->name = from_path;
 	} else if (from_path && strcmp(manifest->name, from_path) != 0) {
 		return inifile_fail_at(
-			&parser->file, line, 1,
+			&parser->reader.file, line, 1,
 			"the file is named for '%s', the cell '%s'; give both one name",
 			inifile_show(from_path).text, inifile_show(manifest->name).text);
 	}
@@ -216,11 +113,11 @@ static int finish_exec(struct parser *parser)
 	const char *program;
 
 	if (manifest->n_exec == 0) {
-		const char **slot = manifest_list_push(parser, &manifest->exec,
-						       &manifest->n_exec, sizeof *slot);
+		const char **slot = setting_push(&parser->reader, &manifest->exec,
+						 &manifest->n_exec, sizeof *slot);
 
 		if (!slot)
-			return parser->file.failed;
+			return parser->reader.file.failed;
 		*slot = manifest->name;
 	}
 	program = manifest->exec[0];
@@ -230,7 +127,7 @@ static int finish_exec(struct parser *parser)
 			cell_arena_printf(&manifest->arena, "%.*s%s",
 					  slash ? (int)(slash + 1 - manifest->path) : 2,
 					  slash ? manifest->path : "./", program);
-	return manifest->program ? 0 : manifest_no_memory(parser);
+	return manifest->program ? 0 : setting_no_memory(&parser->reader);
 }
 
 static int finish_hosted(struct parser *parser)
@@ -238,12 +135,12 @@ static int finish_hosted(struct parser *parser)
 	struct cell_manifest *manifest = parser->manifest;
 
 	if (manifest_path_leaves(manifest->exec[0]))
-		return inifile_fail_at(&parser->file, blame(parser, "cell", "exec"), 1,
+		return inifile_fail_at(&parser->reader.file, blame(parser, "cell", "exec"), 1,
 				       "exec: '%s' is not below the manifest's folder",
 				       inifile_show(manifest->exec[0]).text);
 	if (is_given(parser, "sandbox", "report-denied") && manifest->report_denied)
 		return inifile_fail_at(
-			&parser->file, blame(parser, "sandbox", "report-denied"), 1,
+			&parser->reader.file, blame(parser, "sandbox", "report-denied"), 1,
 			"report-denied would kill a program that is not C; set it to no");
 	if (!is_given(parser, "limits", "tasks"))
 		manifest->tasks = HOSTED_TASKS;
@@ -257,13 +154,15 @@ static int finish_instances(struct parser *parser)
 	if (!is_given(parser, "cell", "max-instances"))
 		manifest->max_instances = manifest->instances > 16 ? manifest->instances : 16;
 	if (manifest->is_singleton && manifest->instances > 1)
-		return inifile_fail_at(&parser->file, blame(parser, "cell", "instances"), 1,
+		return inifile_fail_at(&parser->reader.file,
+				       blame(parser, "cell", "instances"), 1,
 				       "a singleton with %u instances", manifest->instances);
 	if (manifest->is_singleton)
 		manifest->max_instances = 1;
 	if (manifest->instances > manifest->max_instances)
-		return inifile_fail_at(&parser->file, blame(parser, "cell", "max-instances"),
-				       1, "max-instances %u is less than instances %u",
+		return inifile_fail_at(&parser->reader.file,
+				       blame(parser, "cell", "max-instances"), 1,
+				       "max-instances %u is less than instances %u",
 				       manifest->max_instances, manifest->instances);
 	return 0;
 }
@@ -277,11 +176,11 @@ static int finish_macros(struct parser *parser)
 	if (!manifest->provides_macros || manifest->n_namespaces)
 		return 0;
 	/* The cell's own name, as an identifier. */
-	slot = manifest_list_push(parser, &parser->namespaces, &manifest->n_namespaces,
-				  sizeof *slot);
-	name = slot ? manifest_keep(parser, manifest->name) : NULL;
+	slot = setting_push(&parser->reader, &manifest->namespaces, &manifest->n_namespaces,
+			    sizeof *slot);
+	name = slot ? setting_keep(&parser->reader, manifest->name) : NULL;
 	if (!name)
-		return parser->file.failed;
+		return parser->reader.file.failed;
 	*slot = name;
 	for (; *name; name++)
 		if (*name == '-')
@@ -309,37 +208,28 @@ static int finish(struct parser *parser)
 	if (!is_given(parser, "sandbox", "report-denied"))
 		manifest->report_denied =
 			!manifest->init && !cell_manifest_is_hosted(manifest);
-	/* An override may have cleared a list. */
-	manifest->serves_uids = manifest->n_serves_uids ? parser->serves_uids : NULL;
-	manifest->serves_remotes = manifest->n_serves_remotes ? parser->serves_remotes : NULL;
-	manifest->read_only = manifest->n_read_only ? parser->read_only : NULL;
-	manifest->own_files = manifest->n_own_files ? parser->own_files : NULL;
-	manifest->env = manifest->n_env ? parser->env : NULL;
-	manifest->hosts = manifest->n_hosts ? parser->hosts : NULL;
-	manifest->secrets = manifest->n_secrets ? parser->secrets : NULL;
-	manifest->namespaces = manifest->n_namespaces ? parser->namespaces : NULL;
-	manifest->labels = manifest->n_labels ? parser->labels : NULL;
-	manifest->capabilities = manifest->n_capabilities ? parser->capabilities : NULL;
-	manifest->warning = parser->file.warning;
+	manifest->warning = parser->reader.file.warning;
 	return 0;
 }
 
 static int text_parse(struct parser *parser, const char *text, size_t len)
 {
 	if (len > CELL_MANIFEST_MAX)
-		return inifile_fail_at(&parser->file, 1, 1,
+		return inifile_fail_at(&parser->reader.file, 1, 1,
 				       "the manifest has %zu bytes, limit %d", len,
 				       CELL_MANIFEST_MAX);
-	return inifile_parse(&parser->file, text, len);
+	return setting_parse(&parser->reader, text, len);
 }
 
 static int file_parse(struct parser *parser)
 {
 	char *text = malloc(CELL_MANIFEST_MAX + 2);
-	ssize_t n = text ? file_read_text(parser->file.path, text, CELL_MANIFEST_MAX + 2)
-			 : -ENOMEM;
-	int r = n < 0 ? cell_fail(parser->file.err, (int)n, "reading manifest '%s': %s",
-				  parser->file.path, strerror((int)-n))
+	ssize_t n =
+		text ? file_read_text(parser->reader.file.path, text, CELL_MANIFEST_MAX + 2)
+		     : -ENOMEM;
+	int r = n < 0 ? cell_fail(parser->reader.file.err, (int)n,
+				  "reading manifest '%s': %s", parser->reader.file.path,
+				  strerror((int)-n))
 		      : text_parse(parser, text, (size_t)n);
 
 	free(text);
@@ -349,13 +239,12 @@ static int file_parse(struct parser *parser)
 static int override_apply(void *userdata, const char *path)
 {
 	struct parser *parser = userdata;
-	const char *kept = manifest_keep(parser, path);
+	const char *kept = setting_keep(&parser->reader, path);
 
 	if (!kept)
-		return parser->file.failed;
-	parser->file.path = kept;
-	parser->file.allows_empty = parser->is_override = true;
-	memset(parser->section_line, 0, sizeof parser->section_line);
+		return parser->reader.file.failed;
+	parser->reader.file.path = kept;
+	parser->reader.file.allows_empty = parser->is_override = true;
 	return file_parse(parser);
 }
 
@@ -365,10 +254,9 @@ static int attribute_apply(struct parser *parser, const char *attribute)
 	const char *name = cell_arena_strndup(&parser->manifest->arena, attribute, len);
 
 	if (!name)
-		return manifest_no_memory(parser);
-	parser->file.path = name;
+		return setting_no_memory(&parser->reader);
+	parser->reader.file.path = name;
 	parser->is_attribute = true;
-	memset(parser->section_line, 0, sizeof parser->section_line);
 	return text_parse(parser, attribute + len, strlen(attribute + len));
 }
 
@@ -394,23 +282,27 @@ static int manifest_new(struct cell_manifest **ret, const char *path, const char
 		calloc(1, sizeof *manifest);
 	struct parser parser = {
 		.manifest = manifest,
-		.file = { .path = path,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_section = on_section,
-			  .on_value = on_value,
-			  .is_text = manifest_key_is_text,
-			  .is_portable = true },
+		.reader = { .file = { .path = path,
+				      .err = err,
+				      .on_section = on_section,
+				      .on_value = manifest_on_value,
+				      .is_portable = true },
+			    .rows = manifest_rows,
+			    .page = "cell-manifest(5)",
+			    .target = manifest,
+			    .userdata = &parser,
+			    .list_max = CELL_MANIFEST_LIST_MAX },
 	};
 	int r;
 
 	if (!manifest)
-		return manifest_no_memory(&parser);
+		return setting_no_memory(&parser.reader);
 	cell_arena_init(&manifest->arena, ARENA_MAX);
+	parser.reader.arena = &manifest->arena;
 	manifest_defaults(manifest);
-	manifest->path = manifest_keep(&parser, path);
+	manifest->path = setting_keep(&parser.reader, path);
 	if (!manifest->path)
-		return parser.file.failed;
+		return parser.reader.file.failed;
 	r = text ? text_parse(&parser, text, len) : file_parse(&parser);
 	if (r == 0)
 		r = finish_name(&parser);
@@ -420,11 +312,11 @@ static int manifest_new(struct cell_manifest **ret, const char *path, const char
 	for (; r == 0 && attributes && *attributes; attributes++)
 		r = attribute_apply(&parser, *attributes);
 	if (r == 0) {
-		parser.file.path = path;
+		parser.reader.file.path = path;
 		r = finish(&parser);
 	}
-	if (r < 0 && parser.is_attribute && parser.file.path != path)
-		position_drop(err, parser.file.path);
+	if (r < 0 && parser.is_attribute && parser.reader.file.path != path)
+		position_drop(err, parser.reader.file.path);
 	if (r == 0 && !text)
 		r = trust_signer_of(path, &manifest->arena, &manifest->signer, err);
 	if (r == 0)

@@ -9,56 +9,57 @@ static const char *place_of(struct parser *parser, const char *path, unsigned li
 	return cell_arena_printf(&parser->manifest->arena, "%s:%u", path, line) ?: path;
 }
 
-static int disagree(struct parser *parser, size_t column, const char *value,
-		    const char *other, const char *place)
+static int disagree(struct parser *parser, const char *value, const char *other,
+		    const char *place)
 {
-	return inifile_fail(&parser->file, column, "%s: '%s' disagrees with '%s' in %s",
-			    parser->key->name, inifile_show(value).text,
-			    inifile_show(other).text, place);
+	return setting_fail(&parser->reader, "'%s' disagrees with '%s' in %s",
+			    inifile_show(value).text, inifile_show(other).text, place);
 }
 
 int manifest_deploy_line(struct parser *parser, struct origin *before, char *value)
 {
-	const struct key *key = parser->key;
-	const char *member = (const char *)parser->manifest + key->offset;
-	const char *written = manifest_keep(parser, value);
+	const struct setting *row = parser->reader.row;
+	const char *member = setting_place(&parser->reader);
+	const char *written = setting_keep(&parser->reader, value);
 	char was[sizeof(struct policy)];
 
-	memcpy(was, member, key->size);
-	if (!written || key->set(parser, key, value) < 0)
-		return parser->file.failed;
+	memcpy(was, member, row->size);
+	if (!written || setting_store(&parser->reader, value) < 0)
+		return parser->reader.file.failed;
 	if (!before->path)
-		*before = (struct origin){ parser->file.path, parser->file.line_number,
-					   written };
-	else if (!key->is_list && memcmp(was, member, key->size) != 0)
-		return disagree(parser, parser->file.value_column, written, before->value,
+		*before = (struct origin){ parser->reader.file.path,
+					   parser->reader.file.line_number, written };
+	else if (!row->list && memcmp(was, member, row->size) != 0)
+		return disagree(parser, written, before->value,
 				place_of(parser, before->path, before->line));
 	return 0;
 }
 
-int manifest_deploy_require(struct parser *parser, char *word, size_t column)
+int manifest_deploy_require(struct setting_reader *reader, char *word)
 {
+	struct parser *parser = reader->userdata;
 	struct policy *policy = &parser->manifest->deploy;
 	size_t len = strcspn(word, "=");
 	const char **label, **place;
 
 	if (len == 0 || !word[len])
-		return inifile_fail(&parser->file, column, "requires: '%s' is not KEY=VALUE",
-				    inifile_show(word).text);
+		return setting_fail(reader, "'%s' is not KEY=VALUE", inifile_show(word).text);
 	for (size_t i = 0; i < policy->n_labels; i++)
 		if (strncmp(policy->labels[i], word, len + 1) == 0)
 			return strcmp(policy->labels[i], word) == 0
 				       ? 0
-				       : disagree(parser, column, word, policy->labels[i],
+				       : disagree(parser, word, policy->labels[i],
 						  parser->label_places[i]);
-	label = manifest_list_push(parser, &policy->labels, &policy->n_labels, sizeof *label);
-	place = manifest_list_push(parser, &parser->label_places, &parser->n_label_places,
-				   sizeof *place);
+	label = setting_push(&parser->reader, &policy->labels, &policy->n_labels,
+			     sizeof *label);
+	place = setting_push(&parser->reader, &parser->label_places, &parser->n_label_places,
+			     sizeof *place);
 	if (label && place) {
-		*label = manifest_keep(parser, word);
-		*place = place_of(parser, parser->file.path, parser->file.line_number);
+		*label = setting_keep(&parser->reader, word);
+		*place = place_of(parser, parser->reader.file.path,
+				  parser->reader.file.line_number);
 	}
-	return parser->file.failed;
+	return parser->reader.file.failed;
 }
 
 /* The key NAME does not go with the key OTHER of SECTION. */
@@ -68,8 +69,8 @@ static int clash(struct parser *parser, const char *name, const char *section,
 	struct origin mine = manifest_origin(parser, "deploy", name);
 	struct origin theirs = manifest_origin(parser, section, other);
 
-	parser->file.path = mine.path;
-	return inifile_fail_at(&parser->file, mine.line, 1,
+	parser->reader.file.path = mine.path;
+	return inifile_fail_at(&parser->reader.file, mine.line, 1,
 			       "%s: '%s' does not go with '%s = %s' in %s; %s", name,
 			       inifile_show(mine.value).text, other, theirs.value ?: "yes",
 			       place_of(parser, theirs.path, theirs.line), why);

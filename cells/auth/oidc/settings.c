@@ -3,22 +3,11 @@
 #include "../users/rules.h"
 
 #include <cell/internal/manifest.h>
-#include <cell/internal/array.h>
-#include <cell/internal/guess.h>
+#include <cell/internal/setting.h>
 #include <cell/internal/text.h>
-#include <cell/internal/units.h>
 
-#define SECOND_NS ((uint64_t)1000000000)
-#define HOUR_NS   (3600 * SECOND_NS)
-
-struct parser {
-	struct inifile file;
-	struct cell_arena *arena;
-	struct oidc_conf conf;
-};
-
-#define refuse(parser, ...)                                                                  \
-	inifile_fail(&(parser)->file, (parser)->file.value_column, __VA_ARGS__)
+#define HOUR_NS    (3600 * SETTING_S)
+#define SEPARATORS " \t,"
 
 bool oidc_url_is_safe(const char *url)
 {
@@ -38,99 +27,152 @@ bool oidc_url_is_safe(const char *url)
 
 static int on_section(void *userdata, const char *name, size_t column)
 {
-	struct parser *parser = userdata;
-	struct oidc_conf *conf = &parser->conf;
+	struct setting_reader *reader = userdata;
+	struct oidc_conf *conf = reader->userdata;
+	struct oidc_settings *issuer;
 	size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
 
 	if (!len || name[len] || len > OIDC_NAME_MAX)
-		return inifile_fail(&parser->file, column,
+		return inifile_fail(&reader->file, column,
 				    "an issuer's name has up to %d of a-z, 0-9 and '-'",
 				    OIDC_NAME_MAX);
 	for (size_t i = 0; i < conf->n_issuers; i++)
 		if (strcmp(conf->issuers[i].name, name) == 0)
-			return inifile_fail(&parser->file, column, "[%s] is there twice",
-					    name);
-	name = cell_arena_strdup(parser->arena, name);
-	if (!name || !array_push(parser->arena, conf->issuers, conf->n_issuers))
-		return inifile_fail(&parser->file, column, "no memory");
-	conf->issuers[conf->n_issuers - 1] =
-		(struct oidc_settings){ .name = name, .line = parser->file.line_number };
-	return 0;
+			return inifile_fail(&reader->file, column,
+					    "section [%s] is on line %u already", name,
+					    conf->issuers[i].line);
+	issuer = setting_push(reader, &conf->issuers, &conf->n_issuers, sizeof *issuer);
+	if (!issuer)
+		return reader->file.failed;
+	issuer->name = setting_keep(reader, name);
+	issuer->line = reader->file.line_number;
+	reader->target = issuer;
+	memset(reader->lines, 0, sizeof reader->lines);
+	return reader->file.failed;
 }
 
-/* Add the words of VALUE: the values for ROLE, or without one the names of claims. */
-static int words_add(struct parser *parser, struct oidc_settings *to, const char *role,
-		     char *value)
+/* The word at *AT if quotes enclose all of it; *AT then moves behind it. Otherwise NULL. */
+static char *quoted_next(char **at)
 {
-	struct cell_error why;
-	size_t column;
+	static const char *const quotes[][2] = {
+		{ "\"", "\"" }, { "'", "'" }, { "“", "”" }, { "‘", "’" }
+	};
 
-	if (role && grants_check(&role, 1, &why) < 0)
-		return inifile_fail(&parser->file, 1, "%s", why.text);
-	if (role && !(role = cell_arena_strdup(parser->arena, role)))
-		return refuse(parser, "no memory");
-	for (char *at = value, *word;
-	     (word = inifile_word(&parser->file, value, &at, false, &column));) {
-		if (role && array_push(parser->arena, to->mappings, to->n_mappings))
-			to->mappings[to->n_mappings - 1] =
-				(struct oidc_mapping){ role, word };
-		else if (!role && array_push(parser->arena, to->claims, to->n_claims))
-			to->claims[to->n_claims - 1] = word;
-		else
-			return refuse(parser, "no memory");
-	}
-	return parser->file.failed;
-}
+	for (size_t i = 0; i < sizeof quotes / sizeof *quotes; i++) {
+		const char *open = quotes[i][0], *close = quotes[i][1];
+		char *word, *end;
 
-static int life_set(struct parser *parser, struct oidc_settings *to, const char *value)
-{
-	if (cell_duration_parse(value, &to->session_ns) < 0 || to->session_ns < SECOND_NS ||
-	    to->session_ns > 30 * 24 * HOUR_NS)
-		return refuse(parser, "session-life must be from 1s to 30d");
-	return 0;
-}
-
-static int on_value(void *userdata, const char *key, size_t column, char *value)
-{
-	static const char *const keys[] = { "issuer",        "audience", "client-id",
-					    "client-secret", "scopes",   "client-secret-name",
-					    "session-life",  "claims",   NULL };
-	struct parser *parser = userdata;
-	struct oidc_settings *to = &parser->conf.issuers[parser->conf.n_issuers - 1];
-	const char **texts[] = { &to->url,           &to->audience, &to->client_id,
-				 &to->client_secret, &to->scopes,   &to->client_secret_name };
-	const char *name = key ?: parser->file.key;
-	struct guess guess = { .word = name };
-
-	value = cell_arena_strdup(parser->arena, value);
-	if (!value)
-		return refuse(parser, "no memory");
-	if (starts_with(name, "role.") || strcmp(name, "claims") == 0)
-		return words_add(parser, to, text_after(name, "role."), value);
-	if (!key)
-		return refuse(parser, "'%s' takes one line", name);
-	if (strcmp(key, "session-life") == 0)
-		return life_set(parser, to, value);
-	if (strcmp(key, "issuer") == 0 && (!oidc_url_is_safe(value) || strchr(value, '?')))
-		return refuse(parser, "the issuer must be an https:// URL without a query; "
-				      "http:// is only for 127.0.0.1, [::1] and localhost");
-	for (size_t i = 0; keys[i]; i++) {
-		guess_try(&guess, keys[i]);
-		if (strcmp(key, keys[i]) != 0)
+		if (!starts_with(*at, open))
 			continue;
-		if (*texts[i])
-			return inifile_fail(&parser->file, column, "'%s' is there twice",
-					    key);
-		*texts[i] = value;
-		return 0;
+		word = *at + strlen(open);
+		end = strstr(word, close);
+		if (!end || !strchr(SEPARATORS, end[strlen(close)]))
+			return NULL;
+		*end = '\0';
+		*at = end + strlen(close);
+		return word;
 	}
-	return inifile_fail_key(&parser->file, column, key, guess.best, "cell-oidc(7)");
+	return NULL;
 }
 
-static bool is_text(void *, const char *key)
+/*
+ * As inifile_word(), but a comma at the end of a word always separates. Without COMMAS, one
+ * inside a word is data: the parts of the group "cn=ops,dc=org" must not get its role.
+ */
+static char *word_next(struct setting_reader *reader, char *line, char **at, bool commas)
 {
-	return strcmp(key, "client-secret") == 0;
+	char *word;
+
+	*at += strspn(*at, SEPARATORS);
+	word = quoted_next(at);
+	if (word)
+		return word;
+	word = inifile_word(&reader->file, line, at, commas, &reader->column);
+	if (!word)
+		return NULL;
+	if (len_before(word, ","))
+		word[strlen(word) - 1] = '\0';
+	if ((strchr(word, ',') && !strchr(word, '=')) || *word == '[' ||
+	    strstr(word, SETTING_NO_BREAK_SPACE))
+		inifile_warn(&reader->file, reader->column,
+			     "'%s' is one value; put it in quotes, or write a list as: a, b",
+			     inifile_show(word).text);
+	return word;
 }
+
+static int role_add(struct setting_reader *reader, char *line)
+{
+	struct oidc_settings *to = reader->target;
+	const char *role = setting_keep(reader, reader->file.key + strlen("role."));
+	struct cell_error why;
+
+	if (!role)
+		return reader->file.failed;
+	if (grants_check(&role, 1, &why) < 0)
+		return inifile_fail(&reader->file, reader->key_column, "%s", why.text);
+	for (char *at = line, *word; (word = word_next(reader, line, &at, false));) {
+		struct oidc_mapping *mapping =
+			setting_push(reader, &to->mappings, &to->n_mappings, sizeof *mapping);
+
+		if (!mapping)
+			break;
+		mapping->role = role;
+		mapping->value = setting_keep(reader, word);
+	}
+	return reader->file.failed;
+}
+
+static int claims_add(struct setting_reader *reader, char *line)
+{
+	struct oidc_settings *to = reader->target;
+
+	for (char *at = line, *word; (word = word_next(reader, line, &at, true));) {
+		const char **claim =
+			setting_push(reader, &to->claims, &to->n_claims, sizeof *claim);
+
+		if (!claim)
+			break;
+		*claim = setting_keep(reader, word);
+	}
+	return reader->file.failed;
+}
+
+/* The issuer wants only blanks between them. */
+static int scopes_set(struct setting_reader *reader, char *line)
+{
+	struct oidc_settings *to = reader->target;
+
+	to->scopes = "";
+	for (char *at = line, *word; (word = word_next(reader, line, &at, false));) {
+		to->scopes = cell_arena_printf(reader->arena, "%s%s%s", to->scopes,
+					       *to->scopes ? " " : "", word);
+		if (!to->scopes)
+			return setting_no_memory(reader);
+	}
+	return reader->file.failed;
+}
+
+static int url_check(struct setting_reader *reader, char *url)
+{
+	return oidc_url_is_safe(url) && !strchr(url, '?') ? 0 : setting_refuse(reader);
+}
+
+#define AT(member) SETTING_AT(struct oidc_settings, member)
+static const struct setting rows[] = {
+	{ NULL, "issuer", SETTING_STRING, AT(url), .take = url_check,
+	  .rule = "an https:// URL without a query; "
+		  "http:// is only for 127.0.0.1, [::1] and localhost" },
+	{ NULL, "audience", SETTING_STRING, AT(audience) },
+	{ NULL, "client-id", SETTING_STRING, AT(client_id) },
+	{ NULL, "client-secret", SETTING_STRING, AT(client_secret), .is_text = true },
+	{ NULL, "client-secret-name", SETTING_STRING, AT(client_secret_name) },
+	{ NULL, "scopes", .take = scopes_set },
+	{ NULL, "session-life", SETTING_TIME, AT(session_ns), .min = SETTING_S,
+	  .max = HOUR_NS * 24 * 30, .repeat = SETTING_REPEAT_ALWAYS },
+	{ NULL, "claims", .take = claims_add, .list = SETTING_LINES },
+	{ NULL, "role.*", .take = role_add, .list = SETTING_LINES },
+	{ 0 },
+};
 
 /* What the section at INDEX lacks, or NULL. */
 static const char *section_fault(const struct oidc_conf *conf, size_t index)
@@ -160,29 +202,28 @@ static const char *section_fault(const struct oidc_conf *conf, size_t index)
 int oidc_conf_parse(struct oidc_conf *ret_conf, const char *path, const char *text,
 		    size_t len, struct cell_arena *arena, struct cell_error *err)
 {
-	struct parser parser = {
-		.file = { .path = path,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_section = on_section,
-			  .on_value = on_value,
-			  .is_text = is_text },
+	struct oidc_conf conf = { 0 };
+	struct setting_reader reader = {
+		.file = { .path = path, .err = err, .on_section = on_section },
+		.rows = rows,
+		.page = "cell-oidc(7)",
+		.userdata = &conf,
 		.arena = arena,
 	};
-	int r = inifile_parse(&parser.file, text, len);
+	int r = setting_parse(&reader, text, len);
 
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < parser.conf.n_issuers; i++) {
-		struct oidc_settings *at = &parser.conf.issuers[i];
-		const char *fault = section_fault(&parser.conf, i);
+	for (size_t i = 0; i < conf.n_issuers; i++) {
+		struct oidc_settings *at = &conf.issuers[i];
+		const char *fault = section_fault(&conf, i);
 
 		if (fault)
-			return inifile_fail_at(&parser.file, at->line, 1, "[%s] %s", at->name,
+			return inifile_fail_at(&reader.file, at->line, 1, "[%s] %s", at->name,
 					       fault);
 		at->session_ns = at->session_ns ?: 8 * HOUR_NS;
 	}
-	parser.conf.warning = parser.file.warning;
-	*ret_conf = parser.conf;
+	conf.warning = reader.file.warning;
+	*ret_conf = conf;
 	return 0;
 }

@@ -1,15 +1,15 @@
 #include "settings.h"
 
 #include <cell/internal/address.h>
-#include <cell/internal/units.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-static const char *const audience_names[] = {
+const char *const nat_audience_names[] = {
 	[NAT_NOBODY] = "nobody",
 	[NAT_MEMBERS] = "members",
 	[NAT_ANYONE] = "anyone",
+	NULL,
 };
 
 /* ---- options ----------------------------------------------------------------------- */
@@ -157,17 +157,17 @@ void nat_settings_print(char out[NAT_SETTINGS_TEXT_SIZE], const struct nat_setti
 	if (options->keep_alive_ms)
 		APPEND(out, "keep-alive = %" PRIu64 "ms\n", options->keep_alive_ms);
 	if (options->introduce)
-		APPEND(out, "introduce = %s\n", audience_names[options->introduce]);
+		APPEND(out, "introduce = %s\n", nat_audience_names[options->introduce]);
 	if (options->relay)
-		APPEND(out, "relay = %s\n", audience_names[options->relay]);
+		APPEND(out, "relay = %s\n", nat_audience_names[options->relay]);
 	if (options->relay_rate)
 		APPEND(out, "relay-rate = %" PRIu64 "\n", options->relay_rate);
 	if (options->relay_circuits)
 		APPEND(out, "relay-circuits = %" PRIu64 "\n", options->relay_circuits);
 }
 
-static int rendezvous_parse(struct nat_settings *settings, const char *value,
-			    struct cell_error *err)
+int nat_rendezvous_parse(struct nat_settings *settings, const char *value,
+			 struct cell_error *err)
 {
 	size_t len = strcspn(value, " \t");
 	const char *address = value + len + strspn(value + len, " \t");
@@ -177,55 +177,5 @@ static int rendezvous_parse(struct nat_settings *settings, const char *value,
 
 	(void)snprintf(text, sizeof text, "%.*s", (int)len, value);
 	r = identity_parse(key, text, err);
-	r = r < 0 ? r : nat_settings_add(settings, key, address, err);
-	return r < 0 ? cell_wrap(err, r, "rendezvous = KEY ADDRESS") : 0;
-}
-
-/* These three turn a wrong text into a value that options_fault() refuses. */
-
-static enum nat_audience audience_parse(const char *text)
-{
-	enum nat_audience audience = NAT_NOBODY;
-
-	while (audience <= NAT_ANYONE && strcmp(text, audience_names[audience]) != 0)
-		audience++;
-	return audience;
-}
-
-static uint64_t ms_parse(const char *text)
-{
-	uint64_t ns;
-
-	return cell_duration_parse(text, &ns) == 0 && ns >= NAT_MS ? ns / NAT_MS : UINT64_MAX;
-}
-
-static uint64_t size_parse(const char *text)
-{
-	uint64_t size;
-
-	return cell_size_parse(text, &size) == 0 && size > 0 ? size : UINT64_MAX;
-}
-
-int nat_settings_parse(struct nat_settings *settings, const char *name, const char *value,
-		       struct cell_error *err)
-{
-	struct nat_options changes = { 0 };
-	int r;
-
-	if (strcmp(name, "rendezvous") == 0)
-		return rendezvous_parse(settings, value, err);
-	if (strcmp(name, "keep-alive") == 0)
-		changes.keep_alive_ms = ms_parse(value);
-	else if (strcmp(name, "introduce") == 0)
-		changes.introduce = audience_parse(value);
-	else if (strcmp(name, "relay") == 0)
-		changes.relay = audience_parse(value);
-	else if (strcmp(name, "relay-rate") == 0)
-		changes.relay_rate = size_parse(value);
-	else if (strcmp(name, "relay-circuits") == 0)
-		changes.relay_circuits = size_parse(value);
-	else
-		return NAT_SETTINGS_OTHER;
-	r = nat_options_change(&settings->options, &changes, err);
-	return r < 0 ? cell_wrap(err, r, "'%s = %.40s'", name, value) : 0;
+	return r < 0 ? r : nat_settings_add(settings, key, address, err);
 }

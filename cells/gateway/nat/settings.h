@@ -71,12 +71,13 @@ void nat_settings_advertise(const struct nat_settings *settings,
 /* ---- gateway.conf ---- */
 
 #define NAT_SETTINGS_TEXT_SIZE 512
-/* nat_settings_parse() returns this for the name of another setting. */
-#define NAT_SETTINGS_OTHER 1
+
+/* By enum nat_audience, from NAT_NOBODY on. NULL ends them. */
+extern const char *const nat_audience_names[];
 
 /* One line for each thing that is set. */
 void nat_settings_print(char out[NAT_SETTINGS_TEXT_SIZE],
 			const struct nat_settings *settings);
-/* Take the line "NAME = VALUE". 0, NAT_SETTINGS_OTHER, or an error that names it. */
-int nat_settings_parse(struct nat_settings *settings, const char *name, const char *value,
-		       struct cell_error *err);
+/* As nat_settings_add(), for the VALUE "KEY ADDRESS". */
+int nat_rendezvous_parse(struct nat_settings *settings, const char *value,
+			 struct cell_error *err);

@@ -1,5 +1,6 @@
 #include "tags.h"
 
+#include <cell/internal/label.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -7,31 +8,17 @@
 
 /* ---- words ----------------------------------------------------------------- */
 
-static bool is_word_char(char c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-	       (c && strchr("._-/+", c));
-}
-
-static bool is_word(const char *text, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		if (!is_word_char(text[i]))
-			return false;
-	return len <= TAGS_WORD_MAX;
-}
-
 /* Parts with ':' between them, none of them empty. */
 static bool is_capability(const char *text)
 {
 	size_t len = strlen(text);
 
-	if (len > TAGS_WORD_MAX)
+	if (len > LABEL_WORD_MAX)
 		return false;
 	for (;;) {
 		size_t part = strcspn(text, ":");
 
-		if (part == 0 || !is_word(text, part))
+		if (part == 0 || !label_is_word(text, part))
 			return false;
 		if (!text[part])
 			return true;
@@ -65,12 +52,12 @@ static int draft_label(struct draft *draft, const char *key, size_t key_len,
 {
 	int r;
 
-	if (key_len == 0 || !is_word(key, key_len))
+	if (key_len == 0 || !label_is_word(key, key_len))
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"label '%.*s': a key is 1 to %d of letters, digits and . _ - / +",
-			(int)(key_len < 60 ? key_len : 60), key, TAGS_WORD_MAX);
-	if (!is_word(value, strlen(value)))
+			(int)(key_len < 60 ? key_len : 60), key, LABEL_WORD_MAX);
+	if (!label_is_word(value, strlen(value)))
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"label '%.*s': its value is not of letters, digits and . _ - / +",
@@ -255,7 +242,7 @@ static bool text_is_valid(const struct tags *tags)
 		size_t len = at < end ? strlen(at) : 0;
 		bool is_label = i < 2 * (size_t)tags->n_labels;
 
-		if (at >= end || (is_label ? !is_word(at, len) : !is_capability(at)) ||
+		if (at >= end || (is_label ? !label_is_word(at, len) : !is_capability(at)) ||
 		    (is_label && i % 2 == 0 && len == 0))
 			return false;
 		at += len + 1;

@@ -13,8 +13,6 @@
 #define TAGS_MAX 16
 /* A manifest's and those the instance adds. */
 #define TAGS_JOINED_MAX (2 * TAGS_MAX)
-/* One key, value or capability: it goes round the whole mesh. */
-#define TAGS_WORD_MAX 127
 /* All words together, with a NUL each. */
 #define TAGS_TEXT_MAX 2048
 /* Asks for a place that is near, rather than for what an instance is. */

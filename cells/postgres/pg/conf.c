@@ -1,78 +1,60 @@
 #include "conf.h"
 
+#include <cell/internal/setting.h>
 #include <cell/internal/text.h>
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-struct parser {
-	struct inifile file;
-	struct conf *conf;
-	char *unused; /* of conf->text */
-};
-
-static int number(struct inifile *file, unsigned *ret, const char *key, const char *value,
-		  unsigned max)
+static int secret_check(struct setting_reader *reader, char *name)
 {
-	char *end;
-	unsigned long n = strtoul(value, &end, 10);
-
-	if (*end || !isdigit((unsigned char)*value) || n < 1 || n > max)
-		return inifile_fail(file, file->value_column, "%s is a number from 1 to %u",
-				    key, max);
-	*ret = (unsigned)n;
-	return 0;
+	return cell_name_is_valid(name) ? 0 : setting_refuse(reader);
 }
 
-static int secret_name(struct inifile *file, struct conf *conf, const char *value)
+static const char *keep(char **unused, const char *word)
 {
-	if (!cell_name_is_valid(value))
-		return inifile_fail(
-			file, file->value_column,
-			"password-secret is the name of a secret, such as db-password");
-	(void)snprintf(conf->password_secret, sizeof conf->password_secret, "%s", value);
-	return 0;
-}
+	const char *copy = *unused;
 
-static const char *keep(struct parser *parser, const char *word)
-{
-	const char *copy = parser->unused;
-
-	parser->unused = stpcpy(parser->unused, word) + 1;
+	*unused = stpcpy(*unused, word) + 1;
 	return copy;
 }
 
-static int on_value(void *userdata, const char *key, size_t column, char *value)
+/* A setting of libpq. */
+static int word_add(struct setting_reader *reader, char *value)
 {
-	struct parser *parser = userdata;
-	struct inifile *file = &parser->file;
-	struct conf *conf = parser->conf;
+	struct inifile *file = &reader->file;
+	struct conf *conf = reader->target;
+	char **unused = reader->userdata; /* of conf->text */
+	const char *key = file->key;
+	size_t column = reader->key_column;
 
-	if (strcmp(key, "pool") == 0)
-		return number(file, &conf->pool, key, value, CONF_POOL_MAX);
-	if (strcmp(key, "wait") == 0)
-		return number(file, &conf->wait_ms, key, value, CONF_WAIT_MAX);
-	if (strcmp(key, "pause") == 0)
-		return number(file, &conf->pause_s, key, value, CONF_PAUSE_MAX);
-	if (strcmp(key, "password-secret") == 0)
-		return secret_name(file, conf, value);
 	for (size_t i = 0; i < conf->n_words; i++)
 		if (strcmp(conf->words[i].key, key) == 0)
-			return inifile_fail(file, column, "%.40s is on line %u already", key,
-					    conf->words[i].line);
+			return inifile_fail(file, column, "'%.40s' is on line %u already",
+					    key, conf->words[i].line);
 	if (conf->n_words == CONF_WORDS_MAX)
 		return inifile_fail(file, column, "more than %d settings", CONF_WORDS_MAX);
 	if (strlen(key) + strlen(value) + 2 >
-	    (size_t)(conf->text + sizeof conf->text - parser->unused))
+	    (size_t)(conf->text + sizeof conf->text - *unused))
 		return inifile_fail(file, column, "the settings are too long");
 	if (strcmp(key, "password") == 0 || strcmp(key, "sslpassword") == 0)
 		conf->has_password = true;
 	conf->words[conf->n_words++] =
-		(struct conf_word){ keep(parser, key), keep(parser, value),
+		(struct conf_word){ keep(unused, key), keep(unused, value),
 				    file->line_number };
 	return 0;
 }
+
+#define AT(member) SETTING_AT(struct conf, member)
+static const struct setting rows[] = {
+	{ NULL, "pool", SETTING_NUMBER, AT(pool), .min = 1, .max = CONF_POOL_MAX },
+	{ NULL, "wait", SETTING_NUMBER, AT(wait_ms), .min = 1, .max = CONF_WAIT_MAX },
+	{ NULL, "pause", SETTING_NUMBER, AT(pause_s), .min = 1, .max = CONF_PAUSE_MAX },
+	{ NULL, "password-secret", SETTING_BUFFER, AT(password_secret), .take = secret_check,
+	  .rule = "the name of a secret, such as db-password" },
+	{ NULL, "*", .take = word_add },
+	{ 0 },
+};
 
 /* Most of libpq's values may have any character. These cannot. */
 static bool is_text(void *, const char *key)
@@ -90,16 +72,17 @@ static bool is_text(void *, const char *key)
 int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 	       struct cell_error *err)
 {
-	struct parser parser = {
+	char *unused = ret->text;
+	struct setting_reader reader = {
 		.file = { .path = path,
 			  .err = err,
-			  .userdata = &parser,
-			  .on_value = on_value,
 			  .is_text = is_text,
 			  .quotes = "'",
 			  .allows_empty = true },
-		.conf = ret,
-		.unused = ret->text,
+		.rows = rows,
+		.target = ret,
+		.userdata = &unused,
+		.repeat = SETTING_REPEAT_ALWAYS,
 	};
 	int r;
 
@@ -110,12 +93,12 @@ int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 	if (len >= sizeof ret->text)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s is longer than %zu bytes",
 				 path, sizeof ret->text - 1);
-	r = inifile_parse(&parser.file, text, len);
+	r = setting_parse(&reader, text, len);
 	for (size_t i = 0; !r && *ret->password_secret && i < ret->n_words; i++)
 		if (strcmp(ret->words[i].key, "password") == 0)
-			r = inifile_fail_at(&parser.file, ret->words[i].line, 1,
+			r = inifile_fail_at(&reader.file, ret->words[i].line, 1,
 					    "set password or password-secret, not both");
-	ret->warning = parser.file.warning;
+	ret->warning = reader.file.warning;
 	return r;
 }
 

@@ -2,9 +2,8 @@
 #include "project.h"
 
 #include <cell/internal/file.h>
-#include <cell/internal/guess.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/setting.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 #include <stdio.h>
@@ -16,59 +15,15 @@
 /* Words in one list. */
 #define LIST_MAX 256
 
-struct parser;
-struct key;
-
-/* Takes one word or the whole value; may change it. Fails through fail_at(). */
-typedef int key_set_fn(struct parser *parser, const struct key *key, char *value);
-
-struct key {
-	const char *section;
-	const char *name; /* NULL: any name, which is in parser->name */
-	key_set_fn *set;
-	size_t offset; /* in struct project */
-	bool is_list;
-};
-
 struct list {
 	const char **words;
 	size_t n;
 };
 
-struct parser {
-	struct project *project;
-	struct cell_arena *arena;
-	struct inifile file;
-	const char *section;   /* of the table; NULL before the first */
-	const struct key *key; /* the last one, for lines that go on */
-	const char *name;
-	struct list cells, off, on, order;
+struct values {
+	struct project project;
+	struct list cells, off, order;
 };
-
-static key_set_fn set_text, set_bool, set_word, set_feature;
-
-static const struct key keys[] = {
-	{ "project", "program", set_text, offsetof(struct project, program), false },
-	{ "build", "cells", set_word, offsetof(struct parser, cells), true },
-	{ "build", "compiler", set_text, offsetof(struct project, compiler), false },
-	{ "build", "locked", set_bool, offsetof(struct project, locked), false },
-	{ "build", "offline", set_bool, offsetof(struct project, offline), false },
-	{ "build", "strict", set_bool, offsetof(struct project, strict), false },
-	{ "features", NULL, set_feature, 0, false },
-	{ "order", "namespaces", set_word, offsetof(struct parser, order), true },
-};
-#define N_KEYS (sizeof keys / sizeof *keys)
-
-/* ---- failing ---- */
-
-#define fail_at(parser, ...) inifile_fail(&(parser)->file, __VA_ARGS__)
-
-static int parser_no_memory(struct parser *parser)
-{
-	if (!parser->file.failed)
-		parser->file.failed = no_memory(parser->file.err, "'%s'", parser->file.path);
-	return parser->file.failed;
-}
 
 static bool is_name(const char *word)
 {
@@ -80,55 +35,15 @@ static bool is_name(const char *word)
 
 /* ---- values ---- */
 
-static int set_text(struct parser *parser, const struct key *key, char *value)
+static int name_check(struct setting_reader *reader, char *word)
 {
-	const char *copy = cell_arena_strdup(parser->arena, value);
+	const struct list *list = setting_place(reader);
 
-	if (!copy)
-		return parser_no_memory(parser);
-	memcpy((char *)parser->project + key->offset, &copy, sizeof copy);
+	if (!is_name(word))
+		return setting_fail(reader, "'%s' is not a valid name", word);
+	if (strings_have(list->words, list->n, word))
+		return setting_fail(reader, "'%s' is listed twice", word);
 	return 0;
-}
-
-static int set_bool(struct parser *parser, const struct key *key, char *value)
-{
-	bool yes = strcmp(value, "yes") == 0;
-
-	if (!yes && strcmp(value, "no") != 0)
-		return fail_at(parser, parser->file.value_column,
-			       "'%s' must be yes or no, not '%s'", key->name, value);
-	memcpy((char *)parser->project + key->offset, &yes, sizeof yes);
-	return 0;
-}
-
-static int list_add(struct parser *parser, struct list *list, const char *word)
-{
-	if (!list->words)
-		list->words =
-			cell_arena_calloc(parser->arena, LIST_MAX + 1, sizeof *list->words);
-	if (!list->words)
-		return parser_no_memory(parser);
-	if (list->n == LIST_MAX)
-		return fail_at(parser, parser->file.value_column, "more than %d words",
-			       LIST_MAX);
-	word = cell_arena_strdup(parser->arena, word);
-	if (!word)
-		return parser_no_memory(parser);
-	list->words[list->n++] = word;
-	return 0;
-}
-
-static int set_word(struct parser *parser, const struct key *key, char *value)
-{
-	struct list *list = (struct list *)((char *)parser + key->offset);
-
-	if (!is_name(value))
-		return fail_at(parser, parser->file.value_column, "'%s' is not a valid name",
-			       value);
-	if (strings_have(list->words, list->n, value))
-		return fail_at(parser, parser->file.value_column, "'%s' is listed twice",
-			       value);
-	return list_add(parser, list, value);
 }
 
 /* A namespace, or one attribute of it: "telemetry::span". */
@@ -153,9 +68,11 @@ static const char *feature_hint(const char *word)
 }
 
 /* The last word on a feature counts. */
-static int feature_set(struct parser *parser, const char *name, bool is_off)
+static int feature_set(struct setting_reader *reader, const char *name, bool is_off)
 {
-	struct list *list = &parser->off;
+	struct values *values = reader->target;
+	struct list *list = &values->off;
+	const char **slot;
 
 	for (size_t i = 0; i < list->n; i++)
 		if (strcmp(list->words[i], name) == 0) {
@@ -163,115 +80,53 @@ static int feature_set(struct parser *parser, const char *name, bool is_off)
 				list->words[i] = list->words[--list->n];
 			return 0;
 		}
-	return is_off ? list_add(parser, list, name) : 0;
+	if (!is_off)
+		return 0;
+	slot = setting_push(reader, &list->words, &list->n, sizeof *slot);
+	if (slot)
+		*slot = setting_keep(reader, name);
+	return reader->file.failed;
 }
 
-static int set_feature(struct parser *parser, const struct key *, char *value)
+static int feature_take(struct setting_reader *reader, char *value)
 {
-	bool is_off = strcmp(value, "off") == 0;
+	const char *name = reader->file.key;
+	bool is_on;
 
-	if (!is_off && strcmp(value, "on") != 0)
-		return fail_at(parser, parser->file.value_column,
-			       "'%s' must be on or off, not '%s'", parser->name, value);
-	if (!is_feature(parser->name))
-		return fail_at(parser, 1, "'%s' is not a valid namespace%s", parser->name,
-			       feature_hint(parser->name));
-	return feature_set(parser, parser->name, is_off);
+	if (setting_bool(reader, value, &is_on) < 0)
+		return reader->file.failed;
+	if (!is_feature(name))
+		return inifile_fail(&reader->file, reader->key_column,
+				    "'%s' is not a valid namespace%s", name,
+				    feature_hint(name));
+	return feature_set(reader, name, !is_on);
 }
 
-/* Each word of VALUE, or all of it. */
-static int value_set(struct parser *parser, const struct key *key, char *value)
-{
-	size_t first = parser->file.value_column;
-	int r = 0;
-
-	if (!key->is_list)
-		return key->set(parser, key, value);
-	for (char *at = value; r == 0;) {
-		char *word = at + strspn(at, " \t,"), *end = word + strcspn(word, " \t,");
-		char last = *end;
-
-		if (word == end)
-			break;
-		parser->file.value_column = first + (size_t)(word - value);
-		*end = '\0';
-		r = key->set(parser, key, word);
-		at = last ? end + 1 : end;
-	}
-	return r;
-}
-
-/* ---- lines ---- */
-
-static int on_section(void *userdata, const char *name, size_t column)
-{
-	struct parser *parser = userdata;
-	struct guess guess = { .word = name };
-
-	for (size_t i = 0; i < N_KEYS; i++) {
-		if (strcmp(name, keys[i].section) == 0) {
-			parser->section = keys[i].section;
-			return 0;
-		}
-		guess_try(&guess, keys[i].section);
-	}
-	if (guess.best)
-		return fail_at(parser, column + 1,
-			       "unknown section [%.40s]; did you mean [%s]?", name,
-			       guess.best);
-	return fail_at(parser, column + 1,
-		       "unknown section [%.40s]: expected project, build, features or order",
-		       name);
-}
-
-static const struct key *key_find(struct parser *parser, const char *name, size_t column)
-{
-	struct guess guess = { .word = name };
-
-	for (size_t i = 0; i < N_KEYS; i++) {
-		if (strcmp(keys[i].section, parser->section) != 0)
-			continue;
-		if (!keys[i].name || strcmp(keys[i].name, name) == 0)
-			return &keys[i];
-		guess_try(&guess, keys[i].name);
-	}
-	if (guess.best)
-		(void)fail_at(parser, column, "[%s] has no key '%.40s'; did you mean '%s'?",
-			      parser->section, name, guess.best);
-	else
-		(void)fail_at(parser, column, "[%s] has no key '%.40s'", parser->section,
-			      name);
-	return NULL;
-}
-
-static int on_value(void *userdata, const char *name, size_t column, char *value)
-{
-	struct parser *parser = userdata;
-
-	if (name) {
-		parser->key = key_find(parser, name, column);
-		parser->name = name;
-	} else if (!parser->key->is_list) {
-		return fail_at(parser, column, "'%s' takes one value; this line is indented",
-			       parser->name);
-	}
-	return parser->key ? value_set(parser, parser->key, value) : parser->file.failed;
-}
-
-static bool is_text(void *, const char *name)
-{
-	return strcmp(name, "compiler") == 0;
-}
+#define AT(member) SETTING_AT(struct values, project.member)
+#define NAMES(member)                                                                        \
+	SETTING_STRING, SETTING_LIST_AT(struct values, member.words, member.n),              \
+		.list = SETTING_COMMAS, .take = name_check
+static const struct setting rows[] = {
+	{ "project", "program", SETTING_STRING, AT(program) },
+	{ "build", "cells", NAMES(cells) },
+	{ "build", "compiler", SETTING_STRING, AT(compiler), .is_text = true },
+	{ "build", "locked", SETTING_BOOL, AT(locked) },
+	{ "build", "offline", SETTING_BOOL, AT(offline) },
+	{ "build", "strict", SETTING_BOOL, AT(strict) },
+	{ "features", "*", .take = feature_take, .rule = "on or off" },
+	{ "order", "namespaces", NAMES(order) },
+	{ 0 },
+};
 
 /* ---- main ---- */
 
-static int features_parse(struct parser *parser, const char *features)
+static int features_parse(struct setting_reader *reader, const char *features)
 {
-	char *copy = cell_arena_strdup(parser->arena, features), *rest = copy;
+	char *copy = cell_arena_strdup(reader->arena, features), *rest = copy;
 	int r = 0;
 
 	if (!copy)
-		return parser_no_memory(parser);
+		return setting_no_memory(reader);
 	for (char *name; r == 0 && (name = strsep(&rest, ","));) {
 		char *value = strchr(name, '=');
 
@@ -281,63 +136,54 @@ static int features_parse(struct parser *parser, const char *features)
 			*value++ = '\0';
 		if (!value || !is_feature(name) ||
 		    (strcmp(value, "on") != 0 && strcmp(value, "off") != 0))
-			return cell_fail(parser->file.err, CELL_INVALID_ARGUMENT,
+			return cell_fail(reader->file.err, CELL_INVALID_ARGUMENT,
 					 "--features: '%.80s' is not NAME=on or NAME=off%s",
 					 name, feature_hint(name));
-		r = feature_set(parser, name, strcmp(value, "off") == 0);
+		r = feature_set(reader, name, strcmp(value, "off") == 0);
 	}
 	return r;
 }
 
-static int word_compare(const void *a, const void *b)
-{
-	const char *const *x = a, *const *y = b;
-
-	return strcmp(*x, *y);
-}
-
-static const char **list_end(struct parser *parser, struct list *list)
+static const char **list_end(struct setting_reader *reader, struct list *list)
 {
 	if (!list->words)
-		list->words = cell_arena_calloc(parser->arena, 1, sizeof *list->words);
+		list->words = cell_arena_calloc(reader->arena, 1, sizeof *list->words);
 	if (list->words)
 		list->words[list->n] = NULL;
 	else
-		(void)parser_no_memory(parser);
+		(void)setting_no_memory(reader);
 	return list->words;
 }
 
 int project_parse(struct project *ret, const char *text, size_t len, const char *path,
 		  const char *features, struct cell_arena *arena, struct cell_error *err)
 {
-	struct parser parser = {
-		.project = ret,
-		.arena = arena,
-		.file = { .path = path,
-			  .err = err,
-			  .userdata = &parser,
-			  .on_section = on_section,
-			  .on_value = on_value,
-			  .is_text = is_text },
-	};
+	struct values values = { .project = *ret };
+	struct setting_reader reader = { .file = { .path = path, .err = err },
+					 .rows = rows,
+					 .page = "cell-project(5)",
+					 .target = &values,
+					 .arena = arena,
+					 .list_max = LIST_MAX,
+					 .repeat = SETTING_REPEAT_ALWAYS };
 	int r = 0;
 
 	if (len > PROJECT_TEXT_MAX)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: %zu bytes, limit %d", path,
 				 len, PROJECT_TEXT_MAX);
 	if (len)
-		r = inifile_parse(&parser.file, text, len);
+		r = setting_parse(&reader, text, len);
 	if (r == 0 && features)
-		r = features_parse(&parser, features);
+		r = features_parse(&reader, features);
 	if (r < 0)
 		return r;
-	if (parser.off.n)
-		qsort(parser.off.words, parser.off.n, sizeof *parser.off.words, word_compare);
-	ret->warning = parser.file.warning;
-	ret->cells = list_end(&parser, &parser.cells);
-	ret->features_off = list_end(&parser, &parser.off);
-	ret->order = list_end(&parser, &parser.order);
-	return parser.file.failed;
+	strings_sort(values.off.words, values.off.n);
+	*ret = values.project;
+	ret->warning = reader.file.warning;
+	ret->cells = list_end(&reader, &values.cells);
+	ret->features_off = list_end(&reader, &values.off);
+	ret->order = list_end(&reader, &values.order);
+	return reader.file.failed;
 }
 
 /* ---- folders ---- */

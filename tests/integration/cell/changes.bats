@@ -108,3 +108,10 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	grep -qx 'name = node7' "$dir/other/node.conf"
 	run -2 cell init --node-id seven "$dir/other"
 }
+
+@test "a no-break space or a bad label in node.conf does not stop nucleus" {
+	mesh_up 1 $'labels = a=1\xc2\xa0b=2, c=3:4' $'observers = ops\xa0'
+	until_so 10 eval '[[ $(cell nucleus) == *"a=1 b=2"* ]]'
+	run cell doctor
+	[[ $output == *"node.conf:"*"labels: 'c=3:4' is ignored"* ]]
+}

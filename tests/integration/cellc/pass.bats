@@ -422,7 +422,7 @@ text() {
 	[[ "$(PATH=$dir/bin:$PATH CELLC_CC=gcc cellc --version)" == gcc* ]]
 	printf '[build]\ncompilr = clang\n' >.cell/project
 	run -2 cellc -c main.c
-	[[ $output == *"/.cell/project:2:1: [build] has no key 'compilr'; did you mean 'compiler'?" ]]
+	[[ $output == *"/.cell/project:2:1: unknown key 'compilr'; did you mean 'compiler'?" ]]
 }
 
 @test "its own options: from the command line, the environment, and wrong ones" {

@@ -483,7 +483,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	run -2 cell run "$dir/bad"
 	[[ $output == *"holds 2 manifests; which one?"* ]]
 	run -2 cell run "$dir/bad/typo.cell"
-	[[ $output == *"typo.cell:2:1: unknown key 'exce' in [cell]; did you mean 'exec'?"* ]]
+	[[ $output == *"typo.cell:2:1: unknown key 'exce'; did you mean 'exec'?"* ]]
 	run -3 cell run "$dir/nothing"
 	run -2 cell run --load greeter
 }

@@ -41,7 +41,7 @@ instance() { cell ps --json http | jq -r '.instances[0].instance'; }
 	old=$(instance)
 	printf '[http]\nclient-timeout = 30\n' >"$CELL_STATEDIR/http/http.conf"
 	run ! cell restart http
-	[[ $output == *'client-timeout must be a time with a unit'* ]]
+	[[ $output == *'client-timeout must be a time from 1s to 1d'* ]]
 	printf '[http]\nlisten = 127.0.0.1:0 https://127.0.0.1:0\n' >"$CELL_STATEDIR/http/http.conf"
 	run ! cell restart http
 	[[ $output == *'the new instance is unhealthy: https needs '* ]]

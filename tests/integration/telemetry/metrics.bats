@@ -91,7 +91,7 @@ greet() { cell pinger --from-here --json -m greet -s 1 -r "$(($1 * 5))" -d 200ms
 	node_start
 	echo 'metrics = localhost' >>"$CELL_RUNDIR/node.conf"
 	run ! cell doctor
-	[[ $output == *"'localhost' is not auto, off, or an address"* ]]
+	[[ $output == *"metrics must be auto, off, or an address"* ]]
 }
 
 @test "telemetry is unhealthy if the address in node.conf is taken" {

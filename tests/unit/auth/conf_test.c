@@ -1,3 +1,4 @@
+#include "spellings.h"
 #include "test.h"
 
 #include "auth/conf.h"
@@ -49,7 +50,7 @@ static const char *const mistakes[][2] = {
 	{ "[auth]\nhashers = 0\n", "hashers must be" },
 	{ "[auth]\nhashers = -1\n", "hashers must be" },
 	{ "[auth]\ntables = gossip\n", "tables must be auto, local, raft or postgres" },
-	{ "[auth]\ntrust = 1s\ntrust = 2s\n", "already set on line 2" },
+	{ "[auth]\ntrust = 1s\ntrust = 2s\n", "is on line 2 already" },
 	{ "[auth]\ntabels = raft\n", "'tables'" },
 	{ "[users]\n", "unknown section" },
 };
@@ -58,4 +59,10 @@ TEST(names_a_mistake, .times = sizeof mistakes / sizeof *mistakes)
 {
 	ck_assert_int_eq(parse(mistakes[_i][0]), CELL_INVALID_ARGUMENT);
 	ck_assert_msg(strstr(why.text, mistakes[_i][1]), "%s", why.text);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "[auth]\nhashers", SPELLINGS_50, conf.hashers == 50);
+	spellings_check(parse, "[auth]\ntrust", SPELLINGS_6S, conf.trust_ms == 6000);
 }

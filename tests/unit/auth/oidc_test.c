@@ -141,9 +141,9 @@ TEST(names_what_is_wrong_with_the_settings)
 		{ "[a]\nissuer = http://a.example", "must be an https:// URL" },
 		{ "[a]\nissuer = http://localhost.example", "must be an https:// URL" },
 		{ "[a]\nissuer = http://localhost:1@a.example", "must be an https:// URL" },
-		{ GOOD "audience = y", "'audience' is there twice" },
-		{ GOOD "\ty", "'audience' takes one line" },
-		{ GOOD "[a]", "[a] is there twice" },
+		{ GOOD "audience = y", "'audience' is on line 3 already" },
+		{ GOOD "\ty", "'audience' takes one value" },
+		{ GOOD "[a]", "[a] is on line 1 already" },
 		{ GOOD "[b]\nissuer = https://a.example\naudience = y", "the same issuer" },
 		{ GOOD "client-secret = y", "no 'client-id'" },
 		{ GOOD "role.admin = y", "'claims' does not say" },
@@ -155,6 +155,43 @@ TEST(names_what_is_wrong_with_the_settings)
 		ck_assert_int_eq(conf_read(&conf, cases[i][0]), CELL_INVALID_ARGUMENT);
 		ck_assert_has(err.text, cases[i][1]);
 	}
+}
+
+/* A list, its two values, and the warning. */
+static const char *const lists[][4] = {
+	{ "a, b,", "a", "b" },
+	{ "a ,\n b", "a", "b" },
+	{ "\"a b\",\"c,\"", "a b", "c," },
+	{ "'a b', “c d”", "a b", "c d" },
+	{ "O'Neil's 'tis", "O'Neil's", "'tis" },
+	{ "cn=a,dc=b, cn=\"c d\",dc=e", "cn=a,dc=b", "cn=c d,dc=e" },
+	{ "a,b c", "a,b", "c", "oidc.conf:7:10: 'a,b' is one value" },
+};
+
+TEST(lists_may_have_commas_and_quotes, .times = COUNT(lists))
+{
+	const char *head = GOOD "client-id = i\nscopes = \"s\", t\nclaims = g,h\nrole.r = ";
+	struct oidc_conf conf;
+
+	ck_assert_ok(conf_read(&conf, cell_arena_printf(&arena, "%s%s", head, lists[_i][0])),
+		     &err);
+	ck_assert_str_eq(conf.issuers->scopes, "s t");
+	ck_assert_uint_eq(conf.issuers->n_claims, 2);
+	ck_assert_uint_eq(conf.issuers->n_mappings, 2);
+	ck_assert_str_eq(conf.issuers->mappings[0].value, lists[_i][1]);
+	ck_assert_str_eq(conf.issuers->mappings[1].value, lists[_i][2]);
+	if (lists[_i][3])
+		ck_assert_has(conf.warning.text, lists[_i][3]);
+	else
+		ck_assert_str_eq(conf.warning.text, "");
+}
+
+TEST(warns_of_quotes_around_a_single_value)
+{
+	struct oidc_conf conf;
+
+	ck_assert_ok(conf_read(&conf, GOOD "client-id = \"shop\""), &err);
+	ck_assert_has(conf.warning.text, "4:13: the quotes are part of 'client-id'");
 }
 
 TEST(only_a_whole_value_gives_a_role)

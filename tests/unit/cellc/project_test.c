@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "scratch.h"
+#include "spellings.h"
 #include "test.h"
 
 static struct cell_arena arena;
@@ -103,19 +104,17 @@ TEST(says_where_and_what_was_meant)
 {
 	refuses("[projct]\n",
 		"project:1:2: unknown section [projct]; did you mean [project]?");
-	refuses("[xyzzy]\n", "project:1:2: unknown section [xyzzy]: expected project, build, "
-			     "features or order");
+	refuses("[xyzzy]\n", "project:1:2: unknown section [xyzzy]; see cell-project(5)");
 	refuses("[build]\n  cels = x\n",
-		"project:2:3: [build] has no key 'cels'; did you mean 'cells'?");
+		"project:2:3: unknown key 'cels'; did you mean 'cells'?");
 	refuses("program = x\n", "project:1:1: this line comes before the first section");
 	refuses("[build]\ncells\n",
 		"project:2:1: expected 'key = value', but the line has no '='");
-	refuses("[build]\ncells = a, b/c\n", "project:2:12: 'b/c' is not a valid name");
-	refuses("[build]\ncells = a, b a\n", "project:2:14: 'a' is listed twice");
-	refuses("[build]\nlocked = maybe\n",
-		"project:2:10: 'locked' must be yes or no, not 'maybe'");
-	refuses("[features]\ntelemetry = 0\n",
-		"project:2:13: 'telemetry' must be on or off, not '0'");
+	refuses("[build]\ncells = a, b/c\n",
+		"project:2:12: cells: 'b/c' is not a valid name");
+	refuses("[build]\ncells = a, b a\n", "project:2:14: cells: 'a' is listed twice");
+	refuses("[build]\nlocked = maybe\n", "project:2:10: locked must be yes or no");
+	refuses("[features]\ntelemetry = 0\n", "project:2:13: telemetry must be on or off");
 	refuses("[project]\nprogram =\n", "project:2:10: 'program' has no value");
 	refuses("[project]\nprogram = a\n  b\n",
 		"project:3:3: 'program' takes one value; this line is indented");
@@ -207,4 +206,17 @@ TEST(trusts_no_settings_of_somebody_else)
 	ck_assert_int_eq(chown(in_folder("src"), 12345, 12345), 0);
 	ck_assert_int_eq(project_compiler(&compiler, in_folder("src/b.c"), &arena, &err), 0);
 	ck_assert_str_eq(compiler, "evil");
+}
+
+static int parse(const char *text)
+{
+	return parse_with(text, NULL);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "[build]\nlocked", SPELLINGS_YES, project.locked);
+	spellings_check(parse, "[build]\nlocked", SPELLINGS_NO, !project.locked);
+	spellings_check(parse, "[features]\nlog", SPELLINGS_YES, !project.features_off[0]);
+	spellings_check(parse, "[features]\nlog", SPELLINGS_NO, project.features_off[0]);
 }

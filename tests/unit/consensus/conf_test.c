@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "spellings.h"
 #include "test.h"
 
 #define ETCD "backend = etcd\nendpoints = http://a:1\n"
@@ -62,18 +63,17 @@ TEST(names_the_line_of_a_mistake_and_no_value)
 	static const char *const cases[][2] = {
 		{ "\nbackend = etcd", ":2:1: backend needs endpoints" },
 		{ "# old Mac\rbackend = etcd\r", ":2:1: backend needs endpoints" },
-		{ "backend = s3cret", ":1:1: backend: must be" },
+		{ "backend = s3cret", ":1:11: backend must be" },
 		{ "endpoints = http://a:1", ":1:1: endpoints needs backend = etcd" },
 		{ "endpoints = a:1", "address 1" },
 		{ "endpoints = http://a:1 http://a:65536", "address 2" },
 		{ "endpoints = http://u:s3cret@a:1", "address 1" },
 		{ "endpoints = http://a:1 https://b:1", "all http or all https" },
-		{ "heartbeat = 50",
-		  ":1:1: heartbeat: '50' has no unit; did you mean '50ms'?" },
-		{ "heartbeat = 61s", ":1:1: heartbeat: must be a time" },
+		{ "heartbeat = 50", "from 1ms to 1m; did you mean '50ms' or '50s'?" },
+		{ "heartbeat = 61s", ":1:13: heartbeat must be a time" },
 		{ "heartbeat = 200ms", ":1:1: election-timeout must be at least" },
-		{ "max-size = 100", ":1:1: max-size: must be" },
-		{ ETCD "backend = raft", ":3:1: backend is already set on line 1" },
+		{ "max-size = 100", ":1:1: max-size must be" },
+		{ ETCD "backend = raft", ":3:1: 'backend' is on line 1 already" },
 		{ ETCD "max-size = 1G", ":3:1: max-size needs backend = raft" },
 		{ ETCD "ca-file = a", ":3:1: ca-file needs https" },
 		{ ETCD "password = s3cret", ":3:1: password needs user" },
@@ -91,4 +91,17 @@ TEST(names_the_line_of_a_mistake_and_no_value)
 		ck_assert_msg(strstr(err.text, cases[i][1]) && !strstr(err.text, "s3cret"),
 			      "%s", err.text);
 	}
+}
+
+static struct conf spelled;
+
+static int parse(const char *text)
+{
+	return conf_parse(&spelled, text, strlen(text), NULL);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "max-size", SPELLINGS_2M, spelled.max_bytes == 2 << 20);
+	spellings_check(parse, "election-timeout", SPELLINGS_6S, spelled.election_ms == 6000);
 }

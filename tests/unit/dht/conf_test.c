@@ -1,4 +1,5 @@
 #include "help.h"
+#include "spellings.h"
 
 #include "dht/conf.h"
 
@@ -58,17 +59,17 @@ static const char *const mistakes[][2] = {
 	{ "[dht]\nbootstarp = x\n",
 	  "dht.conf:2:1: unknown key 'bootstarp'; did you mean 'bootstrap'?" },
 	{ "[dht]\nbootstrap = 192.0.2.1:1 host:0\n",
-	  "dht.conf:2:25: 'host:0' is not an address" },
+	  "dht.conf:2:25: bootstrap: 'host:0' is not an address" },
 	{ "[dht]\nbootstrap = 192.0.2.300\n", "'192.0.2.300' is not an address" },
 	{ "[dht]\nbootstrap = udp://host\n", "'udp://host' is not an address" },
 	{ "[dht]\nbootstrap = a b c d e f g h i j k l m n o ::1 q\n",
 	  "at most 16 addresses" },
-	{ "[dht]\nbootstrap = 0.0.0.0:1\n", "dht.conf:2:13: 0.0.0.0:1 cannot be a node" },
-	{ "[dht]\nlisten = [::]:1 [::]:2\n",
-	  "dht.conf:2:17: listen takes at most 1 address" },
+	{ "[dht]\nbootstrap = 0.0.0.0:1\n",
+	  "dht.conf:2:13: bootstrap: 0.0.0.0:1 cannot be a node" },
+	{ "[dht]\nlisten = [::]:1 [::]:2\n", "dht.conf:2:17: listen: at most 1 address" },
 	{ "[dht]\nrate = 0\n", "dht.conf:2:8: rate must be" },
 	{ "[dht]\nrefresh = 10\n", "dht.conf:2:11: refresh must be a time" },
-	{ "[dht]\nserve = no\nserve = no\n", "dht.conf:3:1: serve is already set on line 2" },
+	{ "[dht]\nserve = no\nserve = no\n", "dht.conf:3:1: 'serve' is on line 2 already" },
 	{ "[node]\n", "unknown section [node]" },
 	{ "rate = 50\n", "dht.conf:1:1: " },
 };
@@ -95,4 +96,14 @@ TEST(reads_the_longest_text_that_it_prints)
 	ck_assert_int_eq(parse(text), 0);
 	ck_assert_mem_eq(&conf.bootstrap, &full.bootstrap, sizeof conf.bootstrap);
 	ck_assert_mem_eq(&conf.peers, &full.peers, sizeof conf.peers);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "[dht]\nserve", SPELLINGS_YES, !conf.kad.is_client);
+	spellings_check(parse, "[dht]\nserve", SPELLINGS_NO, conf.kad.is_client);
+	spellings_check(parse, "[dht]\nrate", SPELLINGS_50, conf.kad.rate == 50);
+	spellings_check(parse, "[dht]\nmax-size", SPELLINGS_2M, conf.max_bytes == 2 << 20);
+	spellings_check(parse, "[dht]\nrefresh", SPELLINGS_6S,
+			conf.kad.refresh_us == 6000000);
 }

@@ -148,7 +148,7 @@ TEST(what_makes_no_sense_is_refused_by_line)
 	file_put(scratch_path("gateway.conf"),
 		 "listen = 0.0.0.0:1\ndiscoverable = perhaps\n");
 	ck_assert_int_eq(store_read_settings(store, &settings, &err), CELL_INVALID_ARGUMENT);
-	ck_assert_has(err.text, "/gateway.conf:2:1: ");
+	ck_assert_has(err.text, "/gateway.conf:2:16: ");
 	ck_assert_str_eq(settings.listen, "");
 
 	/* As editors of other systems save it. */

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "spellings.h"
 #include "test.h"
 
 static struct settings conf;
@@ -144,4 +145,34 @@ TEST(the_trace_rate_is_a_share)
 	ck_assert_int_eq(parse("[node]\ntrace-sample = 1%\n"), CELL_INVALID_ARGUMENT);
 	ck_assert_int_eq(parse("[node]\ntrace-sample = nan\n"), CELL_INVALID_ARGUMENT);
 	ck_assert_int_eq(parse("[node]\ntrace-sample =\n"), CELL_INVALID_ARGUMENT);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "[node]\ndevelopment", SPELLINGS_YES, conf.is_development);
+	spellings_check(parse, "[node]\ndevelopment", SPELLINGS_NO, !conf.is_development);
+	spellings_check(parse, "[quota]\npending", SPELLINGS_50,
+			conf.limits.max[QUOTA_PENDING] == 50);
+	spellings_check(parse, "[quota]\nring-bytes", SPELLINGS_2M,
+			conf.limits.max[QUOTA_RING_BYTES] == 2 << 20);
+}
+
+TEST(cells_get_only_labels_and_names_that_they_can_read)
+{
+	ck_assert_ok(parse("[node]\nlabels = a=1\u00a0b=2, c=3\td=4\u00a0\n e=5\n"), &err);
+	ck_assert_str_eq(conf.labels, "a=1 b=2 c=3 d=4 e=5");
+	ck_assert_str_eq(warning.text, "");
+	ck_assert_ok(parse("[node]\nlabels = city=Köln a=1\n"), &err);
+	ck_assert_str_eq(conf.labels, "a=1");
+	ck_assert_has(warning.text, "node.conf:2:10: labels: 'city=Köln' is ignored");
+	ck_assert_ok(parse("[node]\nobservers = n1\xa0n2 n3\n"), &err);
+	ck_assert_str_eq(conf.observers, "n1?n2 n3");
+	ck_assert_has(warning.text, "no-break space");
+}
+
+TEST(the_last_value_counts_and_an_empty_section_does_not)
+{
+	ck_assert_ok(parse("[later]\n[node]\nspawn = a\nspawn = b\nlog =\n  c\n"), &err);
+	ck_assert_str_eq(conf.spawn, "b");
+	ck_assert_str_eq(conf.log, "c");
 }

@@ -69,8 +69,9 @@ TEST(names_the_place_of_each_mistake)
 {
 	static const char *const wrong[][3] = {
 		{ "[deploy]\nmax = 0\n", NULL,
-		  "shop.cell:2:7: max: 0 is not between 1 and 100000" },
-		{ "[deploy]\nperiod = 10ms\n", NULL, "shop.cell:2:10: period: 10ms is not" },
+		  "shop.cell:2:7: max must be a number from 1 to 100000" },
+		{ "[deploy]\nperiod = 10ms\n", NULL,
+		  "shop.cell:2:10: period must be a time" },
 		{ "[deploy]\nsteps = 50, 10\n", NULL,
 		  "shop.cell:2:9: steps: '50, 10' must be" },
 		{ "[deploy]\nmetric = a=0\n", NULL, "shop.cell:2:10: metric: 'a=0' is not" },

@@ -331,9 +331,7 @@ static const struct {
 	/* sections and lines */
 	{ "\n[limit]\n", "2:2: unknown section [limit]; did you mean [limits]?" },
 	{ "[sanbdox]\n", "1:2: unknown section [sanbdox]; did you mean [sandbox]?" },
-	{ "  [else where]\n",
-	  "1:4: unknown section [else where]: there are cell, uses, serves, "
-	  "limits, sandbox, macros, log and deploy" },
+	{ "  [else where]\n", "1:4: unknown section [else where]; see cell-manifest(5)" },
 	{ "[cell\n", "1:1: the section has no ']'" },
 	{ "[cell] name = x\n", "1:8: text after the section header" },
 	{ "[cell]\n[log]\n[cell]\n", "3:1: section [cell] is on line 1 already" },
@@ -350,12 +348,10 @@ static const struct {
 	{ "[cell]\nsummary = \xf4\x90\x80\x80\n", "2:11: byte 0xf4 is not text" },
 	{ "[cell]\nsummary = \xe2\x82", "2:11: byte 0xe2 is not text" },
 	/* keys */
-	{ "[limits]\n  memroy = 64M\n",
-	  "2:3: unknown key 'memroy' in [limits]; did you mean 'memory'?" },
-	{ "[cell]\nsumary = x\n",
-	  "2:1: unknown key 'sumary' in [cell]; did you mean 'summary'?" },
+	{ "[limits]\n  memroy = 64M\n", "2:3: unknown key 'memroy'; did you mean 'memory'?" },
+	{ "[cell]\nsumary = x\n", "2:1: unknown key 'sumary'; did you mean 'summary'?" },
 	{ "[cell]\nmemory = 64M\n", "2:1: 'memory' belongs to section [limits]" },
-	{ "[cell]\nresolver = yes\n", "2:1: unknown key 'resolver' in [cell]" },
+	{ "[cell]\nresolver = yes\n", "2:1: unknown key 'resolver'; see cell-manifest(5)" },
 	{ "[cell]\nname = greeter\nname = greeter\n", "3:1: 'name' is on line 2 already" },
 	{ "[cell]\nexec = a\nexec = b\n", "3:1: 'exec' is on line 2 already" },
 	/* [cell] */
@@ -370,44 +366,43 @@ static const struct {
 	{ "[cell]\nexec = bin/\n", "2:8: exec: 'bin/' is not a program" },
 	{ "[cell]\nexec = x \"y\n", "2:10: the quote is never closed" },
 	{ "[cell]\nstart = boto\n",
-	  "2:9: start: 'boto' is not demand, boot or deployed; did you mean 'boot'?" },
+	  "2:9: start must be demand, boot or deployed; did you mean 'boot'?" },
 	{ "[cell]\nrestart = sometimes\n",
-	  "2:11: restart: 'sometimes' is not on-failure, always or never" },
-	{ "[cell]\ninstances = 0\n", "2:13: instances: 0 is not between 1 and 1024" },
-	{ "[cell]\ninstances = two\n", "2:13: instances: 'two' is not a whole number" },
-	{ "[cell]\ninstances = 2%\n", "2:13: instances: '2%' is not a whole number" },
-	{ "[cell]\ninstances = -1\n", "2:13: instances: '-1' is not a whole number" },
+	  "2:11: restart must be on-failure, always or never" },
+	{ "[cell]\ninstances = 0\n", "2:13: instances must be a number from 1 to 1024" },
+	{ "[cell]\ninstances = two\n", "2:13: instances must be a number from 1 to 1024" },
+	{ "[cell]\ninstances = 2%\n", "2:13: instances must be a number from 1 to 1024" },
+	{ "[cell]\ninstances = -1\n", "2:13: instances must be a number from 1 to 1024" },
 	{ "[cell]\ninstances = 99999999999999999999\n",
-	  "2:13: instances: '99999999999999999999' is not a whole number" },
+	  "2:13: instances must be a number from 1 to 1024" },
 	{ "[cell]\ninstances = 4\nmax-instances = 3\n",
 	  "3:1: max-instances 3 is less than instances 4" },
 	{ "[cell]\nuser = root\n", "2:8: user: a cell may not run as root" },
 	{ "[cell]\nuser = 00\n", "2:8: user: a cell may not run as root" },
 	{ "[cell]\nuser = a:b\n", "2:8: user: 'a:b' is not a valid user name" },
-	{ "[cell]\ninit = maybe\n", "2:8: init: 'maybe' is neither yes nor no" },
+	{ "[cell]\ninit = maybe\n", "2:8: init must be yes or no" },
 	{ "[cell]\nready-timeout = 10\n",
-	  "2:17: ready-timeout: '10' has no unit; did you mean '10s'?" },
+	  "2:17: ready-timeout must be a time from 10ms to 1h; did you mean '10ms' or '10s'?" },
 	{ "[cell]\nready-timeout = soon\n",
-	  "2:17: ready-timeout: 'soon' is not a time such as 10s or 250ms" },
-	{ "[cell]\nwatchdog = 0\n", "2:12: watchdog: 0 is not between 3000 ms and 86400 s" },
+	  "2:17: ready-timeout must be a time from 10ms to 1h" },
+	{ "[cell]\nwatchdog = 0\n", "2:12: watchdog must be a time from 3s to 1d, or none" },
 	{ "[cell]\nready-timeout = none\n",
-	  "2:17: ready-timeout: 'none' is not a time such as 10s or 250ms" },
+	  "2:17: ready-timeout must be a time from 10ms to 1h" },
 	{ "[cell]\nready-timeout = 0\n",
-	  "2:17: ready-timeout: 0 is not between 10 ms and 3600 s" },
-	{ "[cell]\nstop-timeout = 2h\n",
-	  "2:16: stop-timeout: 2h is not between 0 ms and 3600 s" },
+	  "2:17: ready-timeout must be a time from 10ms to 1h" },
+	{ "[cell]\nstop-timeout = 2h\n", "2:16: stop-timeout must be a time from 0 to 1h" },
 	/* [uses] */
 	{ "[uses]\nCellDB = app\n", "2:1: [uses] 'CellDB' is not a valid cell name" },
 	{ "[uses]\ncelldb = app marco\n",
-	  "2:14: 'marco' is not a channel; did you mean 'macro'?" },
+	  "2:14: celldb: 'marco' is not a channel; did you mean 'macro'?" },
 	{ "[uses]\ncelldb = app\n   apps\n",
-	  "3:4: 'apps' is not a channel; did you mean 'app'?" },
+	  "3:4: celldb: 'apps' is not a channel; did you mean 'app'?" },
 	{ "[uses]\ncelldb = everything\n",
-	  "2:10: 'everything' is not a channel: app, consensus, ops, macro, ticket, "
+	  "2:10: celldb: 'everything' is not a channel: app, consensus, ops, macro, ticket, "
 	  "issue, 0x80 to 0xff or all" },
-	{ "[uses]\ncelldb = 0x10\n", "2:10: channel 0x10 is reserved" },
+	{ "[uses]\ncelldb = 0x10\n", "2:10: celldb: channel 0x10 is reserved" },
 	{ "[uses]\ncelldb = 0x100\n",
-	  "2:10: '0x100' is not a channel: app, consensus, ops, macro, ticket, "
+	  "2:10: celldb: '0x100' is not a channel: app, consensus, ops, macro, ticket, "
 	  "issue, 0x80 to 0xff or all" },
 	{ "[uses]\na = app\nb = app\na = ops\n", "4:1: [uses] 'a' is on line 2 already" },
 	{ "[uses]\n* = app\n* = ops\n", "3:1: [uses] '*' is listed twice" },
@@ -420,20 +415,20 @@ static const struct {
 	{ "[serves]\nremote = node1/Teller\n",
 	  "2:16: remote: 'Teller' is not a valid cell name" },
 	{ "[serves]\nremote = /teller\n", "2:10: remote: '' is not a node" },
-	{ "[serves]\nspeaks-for = all\n", "2:14: speaks-for: 'all' is not none or remote" },
+	{ "[serves]\nspeaks-for = all\n", "2:14: speaks-for must be none or remote" },
 	/* [limits] */
-	{ "[limits]\nmemory = 64 M\n", "2:10: memory: '64 M' is not a size such as 64M" },
+	{ "[limits]\nmemory = 64 M\n",
+	  "2:10: memory must be a size from 4M to 1024T, or none; did you mean '64M'?" },
 	{ "[limits]\nmemory = 1K\n",
-	  "2:10: memory: 1K is not between 4194304 and 1125899906842624 bytes" },
+	  "2:10: memory must be a size from 4M to 1024T, or none" },
 	{ "[limits]\nmemory = 99999999T\n",
-	  "2:10: memory: 99999999T is not between 4194304 and 1125899906842624 bytes" },
-	{ "[limits]\ncpu = 0\n", "2:7: cpu: 0 is not between 1 and 100000" },
-	{ "[limits]\nfiles = none\n", "2:9: files: 'none' is not a whole number" },
-	{ "[limits]\npayload = 2G\n",
-	  "2:11: payload: 2G is not between 0 and 1073741824 bytes" },
+	  "2:10: memory must be a size from 4M to 1024T, or none" },
+	{ "[limits]\ncpu = 0\n", "2:7: cpu must be a number from 1 to 100000, or none" },
+	{ "[limits]\nfiles = none\n", "2:9: files must be a number from 32 to 1048576" },
+	{ "[limits]\npayload = 2G\n", "2:11: payload must be a size from 0 to 1G" },
 	/* [sandbox] */
 	{ "[sandbox]\nnetwork = hsot\n",
-	  "2:11: network: 'hsot' is not none or host; did you mean 'host'?" },
+	  "2:11: network must be none or host; did you mean 'host'?" },
 	{ "[sandbox]\nread-only = opt\n", "2:13: read-only: 'opt' is not absolute" },
 	{ "[sandbox]\nread-only = /opt /root/x\n",
 	  "2:18: read-only: '/root/x' is closed to cells" },
@@ -450,7 +445,7 @@ static const struct {
 	{ "[log]\nlevel = warn,link=loud\n",
 	  "2:19: level: 'loud' is not err, warn, info or debug" },
 	{ "[log]\nlevel = =warn\n", "2:10: level: 'warn' is not err, warn, info or debug" },
-	{ "[log]\nrate = many\n", "2:8: rate: 'many' is not a whole number" },
+	{ "[log]\nrate = many\n", "2:8: rate must be a number from 1 to 1000000, or none" },
 };
 
 TEST(says_what_is_wrong_and_where, .times = sizeof wrong / sizeof wrong[0])
@@ -462,7 +457,7 @@ TEST(the_first_mistake_is_the_one_reported)
 {
 	refuses("[cell]\nfoo\nbar = 1\n",
 		"2:1: expected 'key = value', but the line has no '='");
-	refuses("[cell]\nxyz = 1\nfoo\n", "2:1: unknown key 'xyz' in [cell]");
+	refuses("[cell]\nxyz = 1\nfoo\n", "2:1: unknown key 'xyz'; see cell-manifest(5)");
 }
 
 TEST(long_lines_are_an_error_not_cut)
@@ -488,7 +483,7 @@ TEST(long_foreign_words_are_cut_in_messages)
 	memset(text + 7, 'q', 150);
 	strcpy(text + 157, " = 1\n");
 	refuses(text,
-		"2:1: unknown key 'qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq...' in [cell]");
+		"2:1: unknown key 'qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq...'; see cell-manifest(5)");
 }
 
 TEST(long_paths_lose_their_front)

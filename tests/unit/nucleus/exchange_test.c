@@ -3,6 +3,7 @@
 #include "nucleus/directory/exchange.h"
 
 #include <cell/cell.h>
+#include <cell/internal/label.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -601,7 +602,7 @@ static void a_second_passes(void)
 static void put_large(unsigned i, unsigned count)
 {
 	struct nucleus_label labels[TAGS_MAX - 1];
-	char keys[TAGS_MAX][3], value[TAGS_WORD_MAX + 1];
+	char keys[TAGS_MAX][3], value[LABEL_WORD_MAX + 1];
 	struct cell_error err;
 	struct tags *tags;
 

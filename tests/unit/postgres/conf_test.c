@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "spellings.h"
 #include "test.h"
 
 static struct conf conf;
@@ -49,12 +50,12 @@ TEST(refuses_by_line_and_tells_no_value)
 		const char *text, *says;
 	} wrong[] = {
 		{ "host", "pg:1:1: expected 'key = value'" },
-		{ "\npool = 0", "pg:2:8: pool is a number from 1 to 200" },
+		{ "\npool = 0", "pg:2:8: pool must be a number from 1 to 200" },
 		{ "pool = 9x", "pg:1:8: pool" },
 		{ "wait = -5", "pg:1:8: wait" },
-		{ "pause = 0", "pg:1:9: pause is a number from 1 to 604800" },
+		{ "pause = 0", "pg:1:9: pause must be a number from 1 to 604800" },
 		{ "password = 'open", "pg:1:12: the quote is never closed" },
-		{ "host = a\nhost = b", "pg:2:1: host is on line 1 already" },
+		{ "host = a\nhost = b", "pg:2:1: 'host' is on line 1 already" },
 	};
 
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -106,4 +107,9 @@ TEST(takes_hosts_apart_as_libpq_has_them)
 	ck_assert_uint_eq(hosts(all, "a,b,c", "", "1,2"), 0);
 	ck_assert_uint_eq(hosts(all, ",,,,,,,,,,,,,,,,", "", ""), 0);
 	ck_assert_uint_eq(hosts(all, "a", "", "123456789"), 0);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "pool", SPELLINGS_50, conf.pool == 50);
 }

@@ -27,20 +27,20 @@ TEST(reads_a_file_from_windows)
 TEST(says_what_is_wrong_and_where)
 {
 	static const char *const cases[][2] = {
-		{ "[package]\nlicence = x",
-		  "p:2:1: unknown key 'licence' in [package]; did you" },
+		{ "[package]\nlicence = x", "p:2:1: unknown key 'licence'; did you" },
 		{ "[dependency]", "p:1:2: unknown section" },
 		{ "[build]\nname = x", "p:2:1: 'name' belongs to section [package]" },
 		{ "[package]\nname = a\nname = b", "p:3:1: 'name' is on line 2" },
 		{ "[package]\nname = --upload-pack=x",
-		  "p:2:8: '--upload-pack=x' is not a name" },
-		{ "[dependencies]\na = ^1.2", "p:2:5: '^1.2' is not a version" },
+		  "p:2:8: name: '--upload-pack=x' is not a name" },
+		{ "[dependencies]\na = ^1.2", "p:2:5: a: '^1.2' is not a version" },
 		{ "[dependencies]\na = 1.0.0 of b", "p:2:5: expected" },
 		{ "[dependencies]\na = 1.0.0\na = 2.0.0", "p:3:1: 'a' is on line 2" },
-		{ "[dependencies]\na = 1.0.0\n b = 2.0.0", "p:3:2: this line is indented" },
+		{ "[dependencies]\na = 1.0.0\n b = 2.0.0", "p:3:2: 'a' takes one value" },
 		{ "[dependencies]\na = 1.0.0\n[package]\nname = a",
 		  "p:2:1: 'a' depends on itself" },
-		{ "[provides]\ncells = ../a.cell", "p:2:9: '../a.cell' is not a path" },
+		{ "[provides]\ncells = ../a.cell",
+		  "p:2:9: cells: '../a.cell' is not a path" },
 		{ "[provides]\ncells = a.cell b/a.cell", "two cells have the name 'a'" },
 	};
 

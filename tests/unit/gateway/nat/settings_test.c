@@ -1,5 +1,6 @@
 #include "gateway/store_text.h"
 
+#include "spellings.h"
 #include "test.h"
 
 #include <stdio.h>
@@ -49,8 +50,7 @@ TEST(a_file_of_version_2_is_read)
 }
 
 static const char *const wrong[][2] = {
-	{ "\nrelay = yes",
-	  "gateway.conf:2:1: 'relay = yes': relay must be nobody, members or anyone" },
+	{ "\nrelay = yes", "gateway.conf:2:9: relay must be nobody, members or anyone" },
 	{ "introduce =", "introduce must be" },
 	{ "keep-alive = 0s", "keep-alive must be" },
 	{ "keep-alive = 1m", "keep-alive must be" },
@@ -58,7 +58,7 @@ static const char *const wrong[][2] = {
 	{ "relay-circuits = 0", "relay-circuits must be" },
 	{ "rendezvous = hub 10.0.0.1:1", "'hub' is not a key" },
 	{ "rendezvous = " KEY "x 10.0.0.1:1", "is not a key" },
-	{ "rendezvous = " KEY, "rendezvous = KEY ADDRESS: '' is not an address" },
+	{ "rendezvous = " KEY, "expected KEY ADDRESS: '' is not an address" },
 	{ "rendezvous = " KEY " 0.0.0.0:7411", "not an address that other nodes can use" },
 	{ "rendezvous = " KEY " [fe80::1%lo]:7411",
 	  "not an address that other nodes can use" },
@@ -91,4 +91,19 @@ TEST(two_rendezvous_take_the_last_places_of_a_valid_address_list)
 	ck_assert(nat_settings_remove(&settings.nat, keys[0]));
 	ck_assert(!nat_settings_remove(&settings.nat, keys[0]));
 	ck_assert_str_eq(settings.nat.rendezvous[0].address, "[2001:db8::5]:2");
+}
+
+static int parse(const char *text)
+{
+	return store_parse_settings(&settings, "gateway.conf", text, &err);
+}
+
+TEST(takes_the_common_spellings)
+{
+	spellings_check(parse, "discoverable", SPELLINGS_YES, settings.is_discoverable);
+	spellings_check(parse, "discoverable", SPELLINGS_NO, !settings.is_discoverable);
+	spellings_check(parse, "relay-rate", SPELLINGS_2M,
+			settings.nat.options.relay_rate == 2 << 20);
+	spellings_check(parse, "keep-alive", SPELLINGS_6S,
+			settings.nat.options.keep_alive_ms == 6000);
 }
