@@ -51,8 +51,9 @@ endif
 
 # ---- What is missing gets installed, before anything else is read -------------
 
-QUIET_GOALS := help clean dist deb check-deb uninstall size stop-mesh
-ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
+GOALS := $(or $(MAKECMDGOALS),all)
+QUIET_GOALS := help clean dist deb check-deb uninstall size stop-mesh list-cells list-checks
+ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
 ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
@@ -71,7 +72,7 @@ endif
 # calls below always see the packages. The sets are asked for one after the other.
 $(O)/deps-test.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: $(O)/deps-run.mk
 $(O)/deps-test-all.mk: $(O)/deps-test.mk
-$(O)/deps-%.mk: scripts/install-deps.sh
+$(O)/deps-%.mk: scripts/install-deps.sh $(wildcard cells/*/rules.mk)
 	@mkdir -p $(@D)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $*)
 	@echo '# everything that scripts/install-deps.sh $* installs was there' >$@
@@ -103,7 +104,7 @@ CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-sem
 CELL_LDFLAGS := -Wl,--as-needed -Wl,-z,relro -Wl,-z,now
 DROP_UNUSED := -Wl,--gc-sections
 # Packed relocations make each program about 6 % smaller. glibc reads them from 2.36 on.
-PACKED_RELOCATIONS := $(shell $$($(CC) -print-prog-name=ld) --help 2>/dev/null | grep -q pack-relative-relocs && \
+PACKED_RELOCATIONS := $(shell exec 2>/dev/null; $$($(CC) -print-prog-name=ld) --help | grep -q pack-relative-relocs && \
 	grep -qs GLIBC_ABI_DT_RELR "$$($(CC) -print-file-name=libc.so.6)" && echo -Wl,-z,pack-relative-relocs)
 
 ifneq ($(SAN),)
@@ -132,11 +133,7 @@ endif
 # A sanitizer's checks cause false warnings, and gcc's manual advises against -Werror with them.
 WERROR := $(if $(SAN),,$(if $(DEV),-Werror))
 
-ifeq ($(V),)
-say = @printf '  %-5s %s\n' $(1) $(2);
-else
-say =
-endif
+include scripts/progress.mk
 
 # Recipes ask the same thousands of times, so each answer is kept in a variable.
 pkg_once = $(if $(filter undefined,$(origin $(2))),$(eval $(2) := $$(shell pkg-config $(1) 2>/dev/null)))$($(2))
@@ -209,21 +206,36 @@ endef
 include proto/rules.mk
 include core/rules.mk
 include cells/rules.mk
+include cells/optional.mk
+
+# The first build of the product compiles a known number of files.
+ifeq ($(wildcard $(O)/obj)$(filter-out all everything install run-mesh $(OPTIONAL),$(GOALS)),)
+COMPILES_TOTAL := $(words $(sort $(filter $(O)/obj/%,$(filter-out $(LEFT_OUT_OBJECTS),$(ALL_OBJECTS)))))
+endif
+
 include tests/rules.mk
 -include tests/bench/rules.mk
 -include man/rules.mk
 include scripts/deb.mk
 
+# The libraries of required cells are installed, too. make then restarts, and looks again.
+ifneq ($(REQUIRED_LACKING),)
+include $(O)/deps-cells.mk
+$(O)/deps-test.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: | $(O)/deps-cells.mk
+$(O)/deps-cells.mk: $(O)/deps-run.mk $(if $(MAKE_RESTARTS),,FORCE)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh run && \
+		sh scripts/install-deps.sh cells $(REQUIRED_LACKING))
+	@touch $@
+endif
+
 $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
-.PHONY: all everything clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
+.PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
 	check-reproducible html dist install uninstall FORCE
-all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients \
-	$(O)/share/cell/telemetry
-
-everything: all
+all: $(LIBRARIES) $(filter-out $(LEFT_OUT_PROGRAMS),$(PROGRAMS)) $(O)/include/cell \
+	$(O)/share/cell/proto $(O)/share/cell/clients $(O)/share/cell/telemetry
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
 $(O)/include/cell: | core/include/cell
@@ -325,7 +337,7 @@ INSTALL_SH = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" LIBDIR="$(LIBDIR)" STRIP="$
 	sh scripts/install.sh $(if $(SYSTEM_LIBDIR),-s)
 
 install: all $(CONFIGURED:%=$(O)/%) $(MAN_LINKS)
-	@$(INSTALL_SH) $(INSTALLED)
+	@$(INSTALL_SH) $(filter-out $(foreach f,$(LEFT_OUT_PROGRAMS),program:$(f):% data:$(f):%),$(INSTALLED))
 	@echo "installed below $(DESTDIR)$(PREFIX)"
 
 uninstall:
@@ -342,7 +354,9 @@ dist:
 help:
 	@sed -n 's/^#: \{0,1\}//p' Makefile
 
-#: make               build everything into build/ (programs in build/bin)
+#: make               build into build/ (programs in build/bin); leaves out a cell that lacks a library
+#: make kafka         install the libraries of that cell, and add it; also nats, postgres and others
+#: make everything    the same for all cells; fails if it cannot build one
 #: make test          the first tier of tests; T=word runs all whose path has the word
 #: make test-all      the second tier, and the unit tests and corpora under sanitizers
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
@@ -376,8 +390,8 @@ help:
 #: make check-models  compare pydantic, zod and ajv with validate::, and try the Avro schema
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots
-#: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-readme  type the first commands of the README in a bare Debian 12
+#: make check-deb     try the packages, and an upgrade from the last release, in Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
 #: make coverage      which lines the tests reach

@@ -5,8 +5,15 @@
 #   client/NAME.h                 its public header, <cell/NAME.h>
 #   cmd.c, and any cmd_*.c        $(O)/bin/cell-NAME
 #   any other file with a main    $(O)/bin/FILE
+#   debian.control                the Debian package cell-NAME; see scripts/packaging.sh
 # A rules.mk in a cell's folder, or in a folder of that, may set, with its name in front:
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
+#   NAME_HEADERS  a header of each library. The cell is left out if a header or a package
+#                is missing; client/ is always built, so it may use neither
+#   NAME_DEBS    the Debian packages with those libraries; NAME_DEBS_12 replaces it on Debian 12
+#   NAME_DRIVER  yes: it drives an outside server, so only `make NAME` installs its libraries.
+#                A script reads this and NAME_DEBS: plain words, in the cell's top rules.mk
+#   NAME_MAX_KIB  the bound on its installed files; see scripts/check-size.sh
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
 #   NAME_GENERATED  objects of generated code that only its daemon needs
@@ -14,6 +21,8 @@
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
 #   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_ARCHIVES, NAME_CMD_SOURCES    of its command:
 #                packages, libraries without one, archives, and files of the cell's own that it shares
+
+DEFAULT_MAX_KIB := 512
 
 CELLS := $(sort $(patsubst cells/%/main.c,%,$(wildcard cells/*/main.c)))
 -include $(wildcard cells/*/rules.mk cells/*/*/rules.mk)

@@ -6,7 +6,7 @@ GOOGLE := google/protobuf/descriptor google/protobuf/compiler/plugin
 GOOGLE_HEADERS := $(GOOGLE:%=$(O)/gen/%.pb-c.h)
 GOOGLE_OBJECTS := $(GOOGLE:%=$(O)/obj/gen/%.pb-c.o)
 
-$(GOOGLE_HEADERS) $(GOOGLE:%=$(O)/gen/%.pb-c.c) &: proto/rules.mk $(O)/deps-run.mk
+$(GOOGLE_HEADERS) $(GOOGLE:%=$(O)/gen/%.pb-c.c) &: proto/rules.mk | $(O)/deps-run.mk
 	@mkdir -p $(O)/gen
 	$(call say,GEN,$(O)/gen/google) protoc --c_out=$(O)/gen -I $(GOOGLE_INCLUDE) \
 		$(GOOGLE:%=$(GOOGLE_INCLUDE)/%.proto)

@@ -4,15 +4,18 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|replicas|deb|check-deb|check-NAME]
+usage: install-deps.sh [-h] [-l] [-n] [SET | cells NAME...]
 
-Installs the missing Debian packages, and says which:
-  run     to build Cell and run a mesh (the default)
-  test    run, and what `make test` uses
+Installs the missing Debian packages of a set, and says which:
+  run     to run a mesh: all but the drivers of outside servers (the default)
+  cells   the libraries of these cells: NAME_DEBS in cells/NAME/rules.mk
+  everything  run, and the libraries of all cells
+  build-depends   only the tools and libraries that compile everything
+  test    everything, and what `make test` uses
   test-all    test, and what `make test-all` and `make lint` use
-  bench   run, and what `make bench` compares with
-  replicas    run, and what `make bench-replicas` compares with
-  search  run, and what `make bench-search` compares with
+  bench   everything, and what `make bench` compares with
+  replicas    everything, and what `make bench-replicas` compares with
+  search  everything, and what `make bench-search` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
@@ -27,37 +30,63 @@ Installs the missing Debian packages, and says which:
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
+  -l      only print the set, one a line
   -n      only print what is missing, one a line; exits 1 if something is
   -h      this help
 TXT
 }
 
-dry=false
-while getopts hn option; do
+dry=false lists=false
+while getopts hln option; do
 	case $option in
 	h) usage; exit 0 ;;
+	l) lists=true ;;
 	n) dry=true ;;
 	*) usage >&2; exit 2 ;;
 	esac
 done
 shift $((OPTIND - 1))
 
+cd "$(dirname "$0")/../cells"
+release=$(sed -n 's/^\([0-9]*\)\..*/\1/p' /etc/debian_version 2>/dev/null) || true
+
+# declared CELL KEY: the words of CELL_KEY in its rules.mk
+declared() {
+	sed -n "s/#.*//; s/^$1_$2 *[:+]\{0,1\}= *//p" "$1/rules.mk"
+}
+
+# libraries CELL...: their Debian packages
+libraries() {
+	for cell; do
+		[ -d "$cell" ] || { echo "install-deps: there is no folder cells/$cell" >&2; exit 2; }
+		[ -e "$cell/rules.mk" ] || continue
+		declared "$cell" "DEBS_$release" | grep . || declared "$cell" DEBS
+	done
+}
+
 # Debian 12 has llhttp only as sources.
 llhttp=libllhttp-dev
-! grep -qs '^12\.' /etc/debian_version || llhttp=node-llhttp
+[ "$release" != 12 ] || llhttp=node-llhttp
 
-# In Debian 13, librdkafka-dev needs the headers of curl for OpenSSL, which exclude those for GnuTLS.
-curl='libcurl4-openssl-dev libcurl3t64-gnutls'
-! grep -qs '^12\.' /etc/debian_version || curl=libcurl4-gnutls-dev
+core="pkgconf chrpath libev-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
+	libprotoc-dev libsodium-dev libjansson-dev libxxhash-dev libseccomp-dev liblmdb-dev
+	libncurses-dev libclang-dev libarchive-dev
+	libgnutls28-dev libnghttp2-dev $llhttp libwslay-dev zlib1g-dev"
+cells='' drivers=''
+# shellcheck disable=SC2013 # the names are words
+for name in $(grep -l _DEBS -- */rules.mk | cut -d/ -f1); do
+	if [ -n "$(declared "$name" DRIVER)" ]; then
+		drivers="$drivers $(libraries "$name")"
+	else
+		cells="$cells $(libraries "$name")"
+	fi
+done
+build_depends="$core $cells $drivers"
 
 # Cell does not link inih. The Makefiles of released projects and packages name it.
-run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
-	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
-	libseccomp-dev liblmdb-dev libncurses-dev libpq-dev libclang-dev libclang1
-	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
-	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
-run="$run $llhttp libwslay-dev zlib1g-dev $curl ca-certificates tzdata"
-run="$run libhiredis-dev librdkafka-dev libnats-dev libstemmer-dev libutf8proc-dev"
+run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db procps git
+	openssh-client ca-certificates tzdata"
+everything="$run $drivers"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
@@ -83,44 +112,48 @@ languages() {
 	toolchain javac default-jdk-headless
 	toolchain mvn maven
 	# Debian 12's plain rustc is too old for prost and tokio.
-	if grep -qs '^12\.' /etc/debian_version; then
+	if [ "$release" = 12 ]; then
 		toolchain cargo cargo-web rustc-web rustfmt-web rust-web-clippy
 	else
 		toolchain cargo cargo rustc rustfmt rust-clippy
 	fi
 }
 
-# build_depends: the real packages among the Build-Depends of debian/control
-build_depends() {
-	sed -n '/^Build-Depends:/,/^[A-Z]/s/^ \([^ ]*\),$/\1/p' "$(dirname "$0")/debian/control" |
-		grep -v '^dh-sequence-'
-}
-
 case ${1:-run} in
 run) wanted=$run ;;
-test) wanted="$run $test" ;;
-test-all) wanted="$run $test $test_all $(languages)" ;;
-bench) wanted="$run $bench $(languages)" ;;
-search) wanted="$run postgresql python3-xapian" ;;
-replicas) wanted="$run postgresql go-dqlite jq" ;;
-deb) wanted="build-essential git debhelper $llhttp $curl $(build_depends)" ;;
+cells) shift; wanted=$(libraries "$@") ;;
+everything) wanted=$everything ;;
+build-depends) wanted=$build_depends ;;
+test) wanted="$everything $test" ;;
+test-all) wanted="$everything $test $test_all $(languages)" ;;
+bench) wanted="$everything $bench $(languages)" ;;
+search) wanted="$everything postgresql python3-xapian" ;;
+replicas) wanted="$everything postgresql go-dqlite jq" ;;
+deb) wanted="build-essential git debhelper po-debconf $build_depends" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
-check-cron) wanted="$run python3-venv" ;;
-check-models) wanted="$run $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
-check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
-check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
-check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
-check-stream) wanted="$run $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
-check-prometheus) wanted="$run $test prometheus" ;;
-check-cache) wanted="$run $test redis-server" ;;
-check-nginx) wanted="$run $test nginx wrk" ;;
-check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
+check-cron) wanted="$everything python3-venv" ;;
+check-models) wanted="$everything $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-web) wanted="$everything $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-conduit) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-prometheus) wanted="$everything $test prometheus" ;;
+check-cache) wanted="$everything $test redis-server" ;;
+check-nginx) wanted="$everything $test nginx wrk" ;;
+check-patroni) wanted="$everything $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
 esac
 
+# shellcheck disable=SC2086 # the list is words
+wanted=$(printf '%s\n' $wanted | sort -u)
+if $lists; then
+	echo "$wanted"
+	exit 0
+fi
+
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
 	echo "install-deps: no apt-get here; please see to it that you have what Debian calls:" >&2
-	printf '%s\n' "$wanted" >&2
+	echo "$wanted" | fmt >&2
 	echo 'install-deps: "man man/cell-install.7" has the names for Fedora and Arch' >&2
 	exit 0
 fi

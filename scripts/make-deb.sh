@@ -7,7 +7,8 @@ usage() {
 usage: make-deb.sh [-h] TARBALL FOLDER
 
 Empties FOLDER, unpacks TARBALL there, and builds the packages for this machine's release
-of Debian. Their version names that release, as in 0.1.0+debian12. Never calls apt.
+of Debian. Their version names that release and the time of the commit, as in
+0.1.0+debian12.20261230061500. Never calls apt.
 With DEB_BUILD_OPTIONS set, even to nothing, it also builds packages of debug symbols.
 TXT
 }
@@ -32,13 +33,15 @@ rm -rf "$folder"
 mkdir -p "$folder"
 tar -xzf "$tarball" -C "$folder" --no-same-owner
 cd "$folder/$name"
-cp -R scripts/debian debian
+sh scripts/packaging.sh debian
 
 # shellcheck source=/dev/null
 . /etc/os-release
-# All files of the tarball have the time of its commit.
+# All files of the tarball have the time of its commit. apt may skip a package whose version is
+# installed already, so each commit gets a higher one.
+version=${name#cell-}+$ID${VERSION_ID:-}.$(date -u -r Makefile +%Y%m%d%H%M%S)
 cat >debian/changelog <<TXT
-cell (${name#cell-}+$ID${VERSION_ID:-}) ${VERSION_CODENAME:-unstable}; urgency=medium
+cell ($version) ${VERSION_CODENAME:-unstable}; urgency=medium
 
   * Cell ${name#cell-}, built for $PRETTY_NAME.
 

@@ -1,1 +1,4 @@
 auth_IMPURE += auth credential issue password revoke signer spread token
+auth_HEADERS := gnutls/gnutls.h
+auth_DEBS := libgnutls28-dev
+auth_MAX_KIB := 800

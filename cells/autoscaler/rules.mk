@@ -2,3 +2,4 @@
 autoscaler_IMPURE := survey turn
 autoscaler_VERBS := deploy scale swap restart rollout drain
 autoscaler_LIBS := -lm
+autoscaler_MAX_KIB := 950

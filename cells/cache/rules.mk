@@ -1,4 +1,7 @@
 cache_PKGS := hiredis
+cache_HEADERS := hiredis/async.h
+cache_DEBS := libhiredis-dev
 # The store and the flights are those of the run-time library.
 cache_ARCHIVES := $(O)/lib/libcell-cache.a
 cache_IMPURE := redis relay scope sessions
+cache_MAX_KIB := 700

@@ -2,6 +2,8 @@
 celldb_VERBS := db
 celldb_CMD_LIBS := $(STORE_LIBS)
 celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c
+celldb_HEADERS := sqlite3ext.h
+celldb_DEBS := libsqlite3-dev
 # These files start threads or read clocks.
 celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
 celldb_IMPURE += peers
@@ -12,3 +14,4 @@ celldb_IMPURE += rpc/turns rpc/look
 celldb_IMPURE += move/depot move/mover move/rows move/transfer
 celldb_IMPURE += storage/reader rpc/read rpc/expiry
 celldb_IMPURE += query/joined query/library query/workers
+celldb_MAX_KIB := 2100

@@ -5,3 +5,4 @@ codegen_CMD_SOURCES := $(GEN_SOURCES) $(filter-out $(addprefix cells/codegen/,cm
 # These files touch the disk or start processes.
 codegen_IMPURE := disk protoc worker
 codegen_LIBS := -lm
+codegen_MAX_KIB := 950

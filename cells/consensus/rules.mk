@@ -8,6 +8,8 @@ consensus_IMPURE += rpc/backup place/mover place/placer
 consensus_IMPURE += member/admit member/contact member/found_file member/leader member/members
 # The etcd back end: its connections, and what reads a clock or draws an id.
 consensus_PKGS += libnghttp2 gnutls
+consensus_HEADERS := nghttp2/nghttp2.h gnutls/gnutls.h
+consensus_DEBS := libnghttp2-dev libgnutls28-dev
 consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lease etcd/watch
 consensus_IMPURE += etcd/restore etcd/witness
 # These rewrite a member's files.
@@ -16,3 +18,4 @@ consensus_IMPURE += repair/order repair/recover
 consensus_CMD_SOURCES += $(addprefix cells/consensus/,member/found.c member/found_file.c repair/judge.c)
 # The command reads the backup that it saves.
 consensus_CMD_SOURCES += $(addprefix cells/consensus/kv/,backup.c buffer.c piece.c record.c)
+consensus_MAX_KIB := 1400

@@ -1,1 +1,2 @@
 coord_IMPURE := admit hold
+coord_MAX_KIB := 400

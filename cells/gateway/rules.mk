@@ -1,4 +1,6 @@
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
+gateway_HEADERS := ngtcp2/ngtcp2.h ngtcp2/ngtcp2_crypto_gnutls.h
+gateway_DEBS := libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev
 # Sockets, TLS and QUIC. mux/ and roster/ are pure.
 gateway_IMPURE := link/link link/listener link/receive link/credential link/tls link/udp
 gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/quic_accept
@@ -7,3 +9,4 @@ gateway_IMPURE += discovery/multicast discovery/reach
 gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membership listen nearby
 # `cell join` is what people type.
 gateway_VERBS := join
+gateway_MAX_KIB := 1150

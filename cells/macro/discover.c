@@ -130,11 +130,10 @@ int providers_find(const struct providers *providers, const char *ns,
 					 ns, found->cell, provider->cell);
 		found = provider;
 	}
-	if (!found && optional_package_of_cell(ns))
+	if (!found && optional_advice_for_namespace(ns))
 		return cell_fail(err, CELL_NOT_FOUND,
-				 "no cell of this node announces the namespace '%s'; "
-				 "install the package %s",
-				 ns, optional_package_of_cell(ns));
+				 "no cell of this node announces the namespace '%s'; %s", ns,
+				 optional_advice_for_namespace(ns));
 	if (!found)
 		return cell_fail(err, CELL_NOT_FOUND,
 				 "no cell of this node announces the namespace '%.60s'", ns);

@@ -1,4 +1,8 @@
 nats_PKGS := libnats
+nats_HEADERS := nats/nats.h
+nats_DEBS := libnats-dev
+nats_DRIVER := yes
 nats_ARCHIVES := $(BROKER_LIB)
 nats_CMD_ARCHIVES := $(BROKER_LIB)
 nats_IMPURE := link streams records
+nats_MAX_KIB := 450

@@ -1,4 +1,8 @@
 # Only pg/ sees libpq. The other files listed here wait for it.
 postgres_PKGS := libpq
+postgres_HEADERS := libpq-fe.h
+postgres_DEBS := libpq-dev
+postgres_DRIVER := yes
 postgres_IMPURE := pg/pg pg/connect pg/error pg/statement catalog upkeep rpc/commit rpc/twophase
 postgres_IMPURE += rpc/expiry
+postgres_MAX_KIB := 1050

@@ -165,19 +165,19 @@ static void plan_check_uses(const struct plan *plan, const char *cell)
 	bool is_new = generation_changes(INSTALLED_CURRENT, plan->generation, cell);
 
 	for (size_t i = 0; i < uses.n; i++) {
-		const char *used = uses.items[i], *debian = optional_package_of_cell(used);
+		const char *used = uses.items[i], *advice = optional_advice_for_cell(used);
 
 		if (strings_has(&plan->cells, used) ||
 		    (!is_new && !generation_manifest(INSTALLED_CURRENT, used)) ||
 		    rollout_has_own(command, used))
 			continue;
+		if (!advice)
+			advice = string_concat("look for it with: cell registry search ",
+					       used);
 		command_note(
 			command,
-			"warning: %s uses the cell %s, which no installed package provides; %s %s",
-			cell, used,
-			debian ? "install the Debian package"
-			       : "look for it with: cell registry search",
-			debian ?: used);
+			"warning: %s uses the cell %s, which no installed package provides; %s",
+			cell, used, advice);
 	}
 }
 

@@ -11,3 +11,4 @@ registry_IMPURE += build/recipe build/sandbox build/sdk build/toolchain
 registry_IMPURE += bundle/elf bundle/incoming bundle/needs bundle/pack bundle/pieces bundle/shelf
 registry_IMPURE += serve/fetch serve/keep serve/packages serve/transfer serve/work
 registry_IMPURE += store/lent
+registry_MAX_KIB := 950

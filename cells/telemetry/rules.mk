@@ -2,5 +2,7 @@
 telemetry_VERBS := trace
 telemetry_ARCHIVES := $(HTTP_LIB)
 telemetry_LIBS := $(HTTP_LIBS)
+telemetry_HEADERS := $(HTTP_HEADERS)
 telemetry_CMD_SOURCES := $(addprefix cells/telemetry/,exposition.c span.c traces.c metrics.c)
 telemetry_IMPURE := http rpc_trace scrape sources targets
+telemetry_MAX_KIB := 1350

@@ -418,14 +418,13 @@ static void check_parts(struct doctor *doctor, const struct core_node_status *st
 	char mend[256];
 
 	for (size_t i = 0; i < n; i++) {
-		const char *package = optional_package_of_cell(parts[i].cell), *trouble;
+		const char *advice = optional_advice_for_cell(parts[i].cell), *trouble;
 		const struct core_list_request in = { .cell = parts[i].cell,
 						      .after_name = "" };
 		struct core_cell_page page;
 
-		if (package && core_list_cells(call, &in, &page) == 0 && !page.n_cells) {
-			(void)snprintf(mend, sizeof mend, "apt-get install %s", package);
-			finding(doctor, WARN, parts[i].key, mend, "not installed");
+		if (advice && core_list_cells(call, &in, &page) == 0 && !page.n_cells) {
+			finding(doctor, WARN, parts[i].key, advice, "not installed");
 			continue;
 		}
 		trouble = part_trouble(call, &parts[i]);

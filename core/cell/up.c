@@ -112,10 +112,9 @@ static void note_part(struct command *command, const struct part *part)
 
 	if (core_list_cells(call, &in, &page) != 0)
 		return;
-	if (!page.n_cells && optional_package_of_cell(part->cell)) {
-		command_note(command,
-			     "this node has no %s; install the package %s to get one",
-			     part->key, optional_package_of_cell(part->cell));
+	if (!page.n_cells && optional_advice_for_cell(part->cell)) {
+		command_note(command, "this node has no %s; %s", part->key,
+			     optional_advice_for_cell(part->cell));
 		return;
 	}
 	if (!page.n_cells) {

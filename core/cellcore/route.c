@@ -218,12 +218,11 @@ void route_local(struct kernel *kernel, struct kernel_request *request,
 
 int route_unknown(const struct kernel *kernel, const char *name, struct cell_error *err)
 {
-	const char *package = optional_package_of_cell(name);
+	const char *advice = optional_advice_for_cell(name);
 	struct guess guess = { .word = name };
 
-	if (package)
-		return cell_fail(err, CELL_NOT_FOUND,
-				 "no cell '%s' here; install the package %s", name, package);
+	if (advice)
+		return cell_fail(err, CELL_NOT_FOUND, "no cell '%s' here; %s", name, advice);
 	for (size_t i = 0; i < kernel->n_cells; i++)
 		if (kernel_cell_is_known(kernel->cells[i]))
 			guess_try(&guess, kernel->cells[i]->name);

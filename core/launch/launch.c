@@ -251,14 +251,13 @@ static void check_parts(struct daemon *daemon)
 
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
 		const struct kernel_cell *cell = kernel_cell_find(&daemon->kernel, parts[i]);
-		const char *package = optional_package_of_cell(parts[i]);
+		const char *advice = optional_advice_for_cell(parts[i]);
 
 		if (parts[i][0] && (!cell || !cell->manifest))
 			cell_log(CELL_LOG_WARN, "daemon", "part_missing",
 				 "cell_name=%s reason=\"node.conf names it, but its manifest "
 				 "was not found%s%s\"",
-				 parts[i], package ? "; install the package " : "",
-				 package ? package : "");
+				 parts[i], advice ? "; " : "", advice ? advice : "");
 	}
 }
 

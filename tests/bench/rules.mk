@@ -15,7 +15,7 @@ BENCH_CPPFLAGS := $(CELL_CPPFLAGS) -Itests/bench -I$(BENCH_GEN)
 BENCH_CXXFLAGS := -std=gnu++17 -O2 -g -Wall -Wextra
 
 # name,pkg-config names: the name, if all of them are there
-bench_if = $(shell pkg-config --exists $(2) && echo $(1))
+bench_if = $(shell pkg-config --exists $(2) 2>/dev/null && echo $(1))
 # name,header
 bench_if_header = $(shell printf '\043include <%s>\n' $(2) | \
 	$(CC) -E - >/dev/null 2>&1 && echo $(1))

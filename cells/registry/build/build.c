@@ -194,7 +194,7 @@ static void warn_of_uses(struct command *command, struct pin *pin, const char *m
 	for (size_t i = 0; i < uses.n; i++) {
 		const char *cell = uses.items[i];
 
-		if (optional_package_of_cell(cell) || is_provided(pin, cell) ||
+		if (optional_advice_for_cell(cell) || is_provided(pin, cell) ||
 		    (!pin->needs && package_dependency(&pin->package, cell)))
 			continue;
 		/* A package without a build has not needed its dependencies so far. */

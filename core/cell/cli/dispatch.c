@@ -14,15 +14,14 @@
 
 static int verb_unknown(const struct command *command, const char *name)
 {
-	const char *package = optional_package_of_verb(name);
+	const char *advice = optional_advice_for_verb(name);
 	struct guess guess = { .word = name };
 	struct verbs verbs;
 	char plain[80];
 
-	if (package) {
-		fprintf(command->err.file,
-			"cell: the verb '%s' is missing; install the package %s\n", name,
-			package);
+	if (advice) {
+		fprintf(command->err.file, "cell: the verb '%s' is missing; %s\n", name,
+			advice);
 		return 2;
 	}
 	verbs_find(&verbs, false);

@@ -57,17 +57,18 @@ static void verb_print(FILE *file, const struct verb *verb)
 
 static void missing_print(FILE *file, const struct verbs *verbs)
 {
-	const struct optional_package *package;
+	const struct optional_part *part;
 	bool has_title = false;
 
-	for (size_t i = 0; (package = optional_package(i)); i++) {
-		if (verbs_get(verbs, package->verbs[0]))
+	for (size_t i = 0; (part = optional_part(i)); i++) {
+		if (!*part->package || !part->verbs[0] || verbs_get(verbs, part->verbs[0]))
 			continue;
 		if (!has_title)
-			fputs("\nInstall these packages for more verbs:\n", file);
+			fputs("\nInstall these packages for more verbs, or run `make everything`:\n",
+			      file);
 		has_title = true;
-		fprintf(file, "  %-14s", package->name);
-		for (const char *const *name = package->verbs; *name; name++)
+		fprintf(file, "  %-14s", part->package);
+		for (const char *const *name = part->verbs; *name; name++)
 			fprintf(file, " %s", *name);
 		fputc('\n', file);
 	}

@@ -136,10 +136,9 @@ int place_check_cell(struct cell_call *call, const char *cell)
 	err = elsewhere_find(call, cell, &elsewhere);
 	if (elsewhere || err == CELL_UNAVAILABLE)
 		return elsewhere ? 0 : err;
-	if (optional_package_of_cell(cell))
-		return cell_refuse(call, CELL_NOT_FOUND,
-				   "no such cell: '%s' (install the package %s)", cell,
-				   optional_package_of_cell(cell));
+	if (optional_advice_for_cell(cell))
+		return cell_refuse(call, CELL_NOT_FOUND, "no such cell: '%s' (%s)", cell,
+				   optional_advice_for_cell(cell));
 	if (verb_exists(cell))
 		return cell_refuse(
 			call, CELL_NOT_FOUND,

@@ -28,10 +28,12 @@ static const char *cell_of(const struct provider *provider, const char *ns)
 	return strcmp(ns, "cell") == 0 || request_is_guard(ns) ? "macro" : NULL;
 }
 
-static void advise_unknown(const struct missing *m, const char *cell)
+static void advise_unknown(const struct missing *m)
 {
-	if (optional_package_of_cell(cell))
-		NOTE(m, "install the package %s", optional_package_of_cell(cell));
+	const char *advice = optional_advice_for_namespace(m->attribute->ns);
+
+	if (advice)
+		NOTE(m, "%s", advice);
 	else
 		NOTE(m, "if the cell is your own, list it under `cells` in .cell/project, or "
 			"start it with `cell run`");
@@ -75,7 +77,7 @@ void missing_say(const struct missing *m, const char *tail, const char *trouble)
 	} else if (is_silent) {
 		NOTE(m, "%s", provider->trouble);
 	} else if (m->providers->is_complete && !(provider && provider->silent)) {
-		advise_unknown(m, cell ? cell : a->ns);
+		advise_unknown(m);
 	} else {
 		if (*trouble)
 			NOTE(m, "%s", trouble);
@@ -91,5 +93,5 @@ void missing_say_unknown(const struct missing *m, const struct signatures *signa
 	if (!is_first(m, m->attribute->ns))
 		return;
 	(void)check_attribute(signatures, m->attribute, place, NULL, m->diag);
-	advise_unknown(m, m->attribute->ns);
+	advise_unknown(m);
 }

@@ -11,7 +11,7 @@ says 'Hello, Ada!' cell greeter Ada
 says node1 cell topology
 says 'cell-postgres  postgres' cell help
 says 'install the package cell-gateway' cell up
-says 'apt-get install cell-gateway' cell doctor
+says 'install the package cell-gateway' cell doctor
 refuses 'install the package cell-gateway' cell join
 refuses 'install the package cellc' cell build
 refuses 'install the package cell-postgres' cell run postgres

@@ -1,54 +1,66 @@
 /*
- * The cells and verbs that have a Debian package of their own, and so may be missing.
- * scripts/debian/NAME.install lists the files of each package.
+ * The cells and verbs that may be missing: they have a Debian package of their own, or a
+ * build leaves them out. cells/optional.mk makes the rows from each cell's folder.
  */
 #pragma once
 
 #include <stddef.h>
 #include <string.h>
 
-struct optional_package {
-	const char *name;
-	const char *cell; /* also the namespace of its macros, if it has some; "" if none */
-	const char *verbs[8];
+/* A name is "" if the part has no such thing. */
+struct optional_part {
+	const char *package; /* of Debian */
+	const char *cell;
+	const char *ns;        /* of its macros */
+	const char *advice;    /* how to get it, as in "install the package cellc" */
+	const char *verbs[12]; /* up to a NULL */
 };
 
-/* The Ith package, from 0; NULL after the last. */
-static inline const struct optional_package *optional_package(size_t i)
+/* The Ith part, from 0; NULL after the last. */
+static inline const struct optional_part *optional_part(size_t i)
 {
-	static const struct optional_package all[] = {
-		{ "cellc",
-		  "",
-		  { "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
-		{ "cell-egress", "egress", { "egress" } },
-		{ "cell-gateway", "gateway", { "join", "gateway", "mesh" } },
-		{ "cell-kafka", "kafka", { "kafka" } },
-		{ "cell-nats", "nats", { "nats" } },
-		{ "cell-postgres", "postgres", { "postgres" } },
+	static const struct optional_part all[] = {
+		{ .package = "cellc",
+		  .cell = "",
+		  .ns = "",
+		  .advice = "install the package cellc",
+		  .verbs = { "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
+#include "optional_rows.h"
 	};
 
 	return i < sizeof all / sizeof all[0] ? &all[i] : NULL;
 }
 
-/* The name of the package that has CELL, or NULL. */
-static inline const char *optional_package_of_cell(const char *cell)
+/* How to get CELL, or NULL if no part has it. */
+static inline const char *optional_advice_for_cell(const char *cell)
 {
-	const struct optional_package *package;
+	const struct optional_part *part;
 
-	for (size_t i = 0; *cell && (package = optional_package(i)); i++)
-		if (strcmp(package->cell, cell) == 0)
-			return package->name;
+	for (size_t i = 0; *cell && (part = optional_part(i)); i++)
+		if (strcmp(part->cell, cell) == 0)
+			return part->advice;
 	return NULL;
 }
 
-/* The name of the package that has VERB, or NULL. */
-static inline const char *optional_package_of_verb(const char *verb)
+/* How to get the macros of NS, or NULL if no part has them. */
+static inline const char *optional_advice_for_namespace(const char *ns)
 {
-	const struct optional_package *package;
+	const struct optional_part *part;
 
-	for (size_t i = 0; (package = optional_package(i)); i++)
-		for (const char *const *name = package->verbs; *name; name++)
+	for (size_t i = 0; *ns && (part = optional_part(i)); i++)
+		if (strcmp(part->ns, ns) == 0)
+			return part->advice;
+	return NULL;
+}
+
+/* How to get VERB, or NULL if no part has it. */
+static inline const char *optional_advice_for_verb(const char *verb)
+{
+	const struct optional_part *part;
+
+	for (size_t i = 0; (part = optional_part(i)); i++)
+		for (const char *const *name = part->verbs; *name; name++)
 			if (strcmp(*name, verb) == 0)
-				return package->name;
+				return part->advice;
 	return NULL;
 }

@@ -1,0 +1,1 @@
+chaos_MAX_KIB := 200

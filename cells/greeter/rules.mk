@@ -1,0 +1,1 @@
+greeter_MAX_KIB := 250

@@ -1,0 +1,1 @@
+resilience_MAX_KIB := 150

@@ -1,0 +1,1 @@
+test_MAX_KIB := 500

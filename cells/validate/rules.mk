@@ -1,0 +1,1 @@
+validate_MAX_KIB := 100
