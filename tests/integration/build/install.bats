@@ -216,8 +216,21 @@ client_write() {
 	sed '/^\[Service\]/q' "$prefix/lib/systemd/system/cellcore.service" | grep -x After=network.target
 }
 
-@test "it is smaller than 40 MB, and no library is executable" {
-	[ "$(du -sk "$prefix" | cut -f 1)" -lt 39000 ]
+@test "the core and each cell are within their bounds on size" {
+	sh "$CELL_TOP/scripts/check-size.sh" "$prefix"
+}
+
+@test "a large file counts against its own part only" {
+	cp -al "$prefix" "$dir/grown"
+	for pair in core:bin/cell-other log:share/man/man7/cell-logs-more.7 jobs:lib/cell/cells/jobs/more; do
+		truncate -s 30M "$dir/grown/${pair#*:}"
+		run -1 sh "$CELL_TOP/scripts/check-size.sh" "$dir/grown"
+		[ "$(awk '/too large/ { print $1 }' <<<"$output")" = "${pair%:*}" ]
+		rm "$dir/grown/${pair#*:}"
+	done
+}
+
+@test "no library is executable" {
 	[ -z "$(find "$libdir" -type f -perm /111)" ]
 }
 

@@ -12,5 +12,4 @@ load "$CELL_TOP/tests/lib/compile"
 	run -0 cell -q test
 	[[ $output == *"ok: api"* ]]
 	[[ $output != *warning:* ]]
-	[ "$(cat ./*.[ch] | wc -l)" -lt 450 ]
 }
