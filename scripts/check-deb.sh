@@ -7,12 +7,13 @@ usage() {
 usage: check-deb.sh [-h] [-k FOLDER] [bookworm|trixie]
 
 Makes two roots of that Debian release (bookworm) with debootstrap. In the first, it builds
-the packages of the last commit and runs lintian. In the second, it boots systemd and runs
-the scripts of tests/integration/deb. Needs root, and the mirror that apt uses.
+the packages of the last commit, runs lintian, and builds those of the last release (`base` in
+.ci/state). In the second, it boots systemd and runs the scripts of tests/integration/deb.
+Needs root, git's history, and the mirror that apt uses.
 
-  -k FOLDER   keep the roots there, and use the build root again next time
+  -k FOLDER   keep the roots there; use the build root and the release's packages again next time
 
-If CCACHE_DIR is set, the build uses that cache.
+Both builds share a compiler cache: CCACHE_DIR if that is set.
 TXT
 }
 
@@ -31,6 +32,15 @@ case $release in bookworm | trixie) ;; *) usage >&2; exit 2 ;; esac
 cd "$(dirname "$0")/.."
 umask 022
 PATH=$PATH:/usr/sbin:/sbin
+
+git() { command git -c safe.directory='*' "$@"; }
+
+base=$(sed -n 's/^base=\([0-9a-f]*\).*/\1/p' .ci/state)
+released=$(git rev-parse -q --verify "$base^{commit}") || {
+	echo "check-deb: this clone lacks the commit \"$base\" of .ci/state; run: git fetch --unshallow" >&2
+	exit 1
+}
+latest=$(git rev-parse HEAD)
 
 # /tmp may be in memory, or forbid devices.
 temp=$(mktemp -d /var/tmp/cell-check-deb.XXXXXX)
@@ -74,18 +84,30 @@ make_base() {
 	[ -d "$work/base" ] || download sh scripts/container.sh create "$work/base" "$release"
 }
 
+# make_build_root COMMIT: all commits are built in /src, so that the cache serves both
 make_build_root() {
 	[ -d "$work/build" ] || cp -a "$work/base" "$work/build" || return
 	rm -rf "$work/build/src"
-	git -c safe.directory='*' clone -q --no-local --depth 1 . "$work/build/src" &&
+	git init -q "$work/build/src" &&
+		git -C "$work/build/src" fetch -q --depth 1 "$PWD" "$1" &&
+		git -C "$work/build/src" checkout -q "$1" &&
 		download in_root build sh /src/scripts/install-deps.sh deb &&
-		download in_root build apt-get install -y lintian ${CCACHE_DIR:+ccache}
+		download in_root build apt-get install -y lintian ccache
 }
 
-# Nobody downloads these packages, so they get the quickest compression.
+# build FOLDER: put the packages there. Nobody downloads them, so they get the quickest compression.
 build() {
 	in_root build env CCACHE_DIR=/var/cache/ccache PATH=/usr/lib/ccache:/usr/bin:/bin \
-		DPKG_DEB_COMPRESSOR_LEVEL=1 make -C /src deb
+		DPKG_DEB_COMPRESSOR_LEVEL=1 make -C /src deb &&
+		mkdir "$1" &&
+		cp "$work"/build/src/build/deb/*.deb "$1"
+}
+
+build_release() {
+	[ ! -d "$work/$released" ] || return 0
+	make_build_root "$released" &&
+		build "$temp/release" &&
+		mv "$temp/release" "$work/$released"
 }
 
 # Errors and warnings fail the check. Lesser remarks are shown.
@@ -100,12 +122,13 @@ make_test_root() {
 	cp -a "$work/base" "$work/test" &&
 		cp -R tests/integration/deb "$work/test/check" &&
 		cp README.md "$work/test/check" &&
-		mkdir "$work/test/check/new" &&
-		cp "$work"/build/src/build/deb/*.deb "$work/test/check/new" &&
+		cp -R "$temp/new" "$work/test/check/new" &&
+		cp -R "$work/$released" "$work/test/check/release" &&
 		echo node1 >"$work/test/etc/hostname" &&
 		echo '127.0.0.1 localhost node1' >"$work/test/etc/hosts" &&
 		download in_root test apt-get install -y systemd sudo jq &&
-		download in_root test sh -c 'apt-get install -y --download-only /check/new/*.deb'
+		download in_root test sh -c 'apt-get install -y --download-only /check/new/*.deb' &&
+		download in_root test sh -c 'apt-get install -y --download-only /check/release/*.deb'
 }
 
 booted() {
@@ -132,10 +155,12 @@ story() {
 }
 
 step "debootstrap $release" make_base
-step 'build dependencies' make_build_root
-step 'make deb' build
+step 'build dependencies' make_build_root "$latest"
+step 'make deb' build "$temp/new"
 step lintian lint
 sed 's/^/          /' "$temp/log"
+# It comes second, or its build dependencies could hide one that the last commit lacks.
+step "the packages of $base" build_release
 step 'a second root' make_test_root
 step systemd boot
 for script in tests/integration/deb/[0-9]-*.sh; do

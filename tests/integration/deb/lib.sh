@@ -1,11 +1,11 @@
 # Helpers for the numbered scripts. scripts/check-deb.sh runs those in order, as root, in a
-# clean Debian with systemd. The packages are in /check/new.
+# clean Debian with systemd. The packages are in /check/new, and the last release in /check/release.
 # shellcheck shell=sh
 set -eu
 cd /
 
 # shellcheck disable=SC2034 # the scripts use it
-packages='cell cell-egress cell-gateway cell-kafka cell-nats cell-postgres cellc libcell-dev libcell0 libcellstore0'
+packages=$(basename -a /check/new/*.deb | cut -d_ -f1 | paste -sd' ')
 
 # seen TEXT: a line for the report
 seen() { echo "seen: $*"; }
