@@ -95,8 +95,8 @@ advises() {
 @test "so does a setting that names it" {
 	mkdir -p "$CELL_RUNDIR/state/stream"
 	echo 'server = kafka' >"$CELL_RUNDIR/state/stream/stream.conf"
-	cell -q retire stream
-	run ! cell call stream declare '{"name": "notes"}'
+	cell call stream declare '{"name": "notes"}'
+	run ! cell stream publish notes '{}'
 	advises kafka
 }
 
