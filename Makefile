@@ -315,8 +315,8 @@ INSTALLED := \
 	$(foreach f,libcell.a libcell-main.a libcell-json.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
 	$(foreach f,$(if $(SYSTEM_LIBDIR),,$(SHARED)),link:LIBDIR/$(f):lib/cell/lib/$(f)) \
 	$(foreach f,$(filter $(O)/bin/%,$(PROGRAMS)),program:$(f):bin/$(notdir $(f))) \
-	$(foreach f,$(filter $(O)/cells/%.cell,$(PROGRAMS)),data:$(f):lib/cell/$(f:$(O)/%=%)) \
-	$(foreach f,$(filter-out %.cell,$(filter $(O)/cells/%,$(PROGRAMS))),program:$(f):lib/cell/$(f:$(O)/%=%)) \
+	$(foreach f,$(filter $(O)/cells/%.cell $(O)/cells/%.facts,$(PROGRAMS)),data:$(f):lib/cell/$(f:$(O)/%=%)) \
+	$(foreach f,$(filter-out %.cell %.facts,$(filter $(O)/cells/%,$(PROGRAMS))),program:$(f):lib/cell/$(f:$(O)/%=%)) \
 	$(foreach f,$(INCLUDES),data:$(f):$(f:core/%=%)) \
 	$(foreach f,$(CLIENT_HEADERS),data:$(f):include/cell/$(notdir $(f))) \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress secret,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \

@@ -52,6 +52,18 @@ endif
 endef
 $(foreach c,$(CELLS),$(eval $(call cell,$(c))))
 
+# Facts lie beside the manifest. libcell has those of all cells, also of those that are left out.
+FACTS := $(wildcard cells/*/*.facts)
+FACTS_NAMES := $(sort $(basename $(notdir $(FACTS) $(wildcard cells/*/*.cell))))
+PROGRAMS += $(addprefix $(O)/,$(filter $(CELLS:%=cells/%/%),$(FACTS)))
+$(O)/cells/%.facts: cells/%.facts
+	@mkdir -p $(@D)
+	@cp $< $@
+$(O)/gen/facts.table.h: scripts/facts.awk $(FACTS) cells/.
+	@mkdir -p $(@D)
+	$(call say,GEN,$@) awk -f $< $(FACTS_NAMES) >$@
+GENERATED_HEADERS += $(O)/gen/facts.table.h
+
 # Run-time libraries. Each has the stubs of its cell, unless libcell has them.
 client_objects = $(call objects,$(wildcard cells/$(1)/client/*.c)) \
 	$(filter $(O)/obj/gen/$(1).cell.o,$(PROTO_OBJECTS)) \

@@ -59,7 +59,11 @@ replica_OPTIONS := cell=celldb
 signer_OPTIONS := cell=auth
 spread_OPTIONS := cell=celldb
 upkeep_OPTIONS := cell=celldb
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(or $($(p)_OPTIONS),$(if $(filter $(p),$(CLIENTS)),symbols=libcell_)))))
+# Stubs reach only shipped cells. A proto that users' cells serve says so in a line of its own.
+USERS_PROTOS := $(basename $(notdir $(shell grep -lx '// The cells of users serve this.' proto/*.proto)))
+comma := ,
+proto_options = $(if $(filter $(1),$(USERS_PROTOS)),,shipped$(comma))$(or $($(1)_OPTIONS),$(if $(filter $(1),$(CLIENTS)),symbols=libcell_))
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(call proto_options,$(p)))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;

@@ -1,6 +1,7 @@
 #include "state.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 
 #define WAIT_MAX_MS 1000
@@ -280,7 +281,7 @@ static int relay(struct cell_call *call, void *self, const struct cache_point *i
 {
 	struct cache *cache = self;
 
-	if (strcmp(cell_call_peer(call)->cell, "cache") != 0)
+	if (!facts_caller_is(call, "cache"))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the cell cache of another node may ask that");
 	return cache_news_send(out, &(struct cache_news){ .position = in->after })

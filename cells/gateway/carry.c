@@ -361,6 +361,10 @@ struct carried *carry_new_client(struct gateway *gateway, const struct cell_carr
 		return NULL;
 	}
 	carried->is_client = true;
+	if (wish->wants_shipped)
+		carried->flags |= MUX_WANTS_SHIPPED;
+	if (wish->is_namesake)
+		carried->flags |= MUX_IS_NAMESAKE;
 	carried->leaves_mesh = foreign_has_prefix(wish->node);
 	carried->since_ns = clock_ns(CLOCK_MONOTONIC);
 	carried->filter.channels = carried->channels;
@@ -372,7 +376,8 @@ void carry_go(struct carried *carried, struct trunk *trunk, const struct cell_er
 {
 	struct mux_request request = { .cell = carried->cell,
 				       .instance = carried->instance,
-				       .as_cell = carried->as_cell };
+				       .as_cell = carried->as_cell,
+				       .flags = carried->flags };
 	struct cell_error err = { 0 };
 
 	carried->next = NULL;
@@ -428,10 +433,14 @@ static void connect_next(struct gateway *gateway);
 static void connect_task(struct cell_call *call, void *userdata)
 {
 	struct carried *carried = userdata;
-	const struct cell_principal as = { carried->node, carried->as_cell,
-					   !carried->as_cell[0] &&
-						   !foreign_has_prefix(carried->node) &&
-						   is_owner(carried->channels) };
+	const struct cell_principal as = {
+		.node = carried->node,
+		.cell = carried->as_cell,
+		.is_owner = !carried->as_cell[0] && !foreign_has_prefix(carried->node) &&
+			    is_owner(carried->channels),
+		.is_namesake = carried->flags & MUX_IS_NAMESAKE,
+		.wants_shipped = carried->flags & MUX_WANTS_SHIPPED,
+	};
 	struct gateway *gateway = carried->gateway;
 	struct peer *peer = carried->peer;
 	uint64_t connection;
@@ -498,6 +507,7 @@ void carry_open(struct trunk *trunk, struct peer *peer, struct mux_session *sess
 	}
 	carried->trunk = trunk;
 	carried->session = session;
+	carried->flags = request->flags;
 	carried->peer = peer;
 	session->owner = carried;
 	carried->state = CARRY_ASKED;

@@ -44,6 +44,7 @@ struct carried {
 	uint8_t *out; /* what the local end has not taken: within the window */
 	size_t out_at, out_end, out_size;
 	char node[ROSTER_NAME_SIZE], cell[64], as_cell[64];
+	uint8_t flags; /* enum mux_request_flag */
 	uint64_t instance;
 	uint64_t channels[4];
 	uint64_t since_ns; /* its client waits */

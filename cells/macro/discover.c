@@ -5,9 +5,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/optional.h>
-#include <cell/internal/shipped.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
@@ -43,6 +43,7 @@ static int split(struct cell_arena *arena, const char *text, struct provider *pr
 int providers_add(struct cell_arena *arena, struct providers *providers,
 		  const struct core_cell_info *info)
 {
+	const struct facts *facts = info->of_user ? NULL : facts_shipped(info->name);
 	struct provider *provider;
 
 	if (!*info->macros)
@@ -56,6 +57,7 @@ int providers_add(struct cell_arena *arena, struct providers *providers,
 		.is_running = info->state == CORE_INSTANCE_STATE_READY ||
 			      info->state == CORE_INSTANCE_STATE_STARTING ||
 			      info->state == CORE_INSTANCE_STATE_BACKOFF,
+		.gives_way = facts && !facts_have(facts, "cell", "reserved", "namespace"),
 	};
 	return provider->cell ? split(arena, info->macros, provider) : -ENOMEM;
 }
@@ -190,16 +192,14 @@ static int add_guards(struct cell_arena *arena, struct providers *providers)
 	return providers_add_builtin(arena, providers, &guard_provider, NULL);
 }
 
-/* The same holds for the namespaces of Cell's later cells. Each has its cell's name. */
+/* The same holds for the namespaces of Cell's later cells. */
 static void remove_latecomers(struct providers *providers)
 {
 	for (size_t i = providers->n; i-- > 0;) {
 		struct provider *it = &providers->items[i];
 		const char *ns;
 
-		if (it->n_namespaces == 1 && announces(it, it->cell) &&
-		    shipped_namespace_gives_way(it->cell) &&
-		    providers_rival(providers, it, &ns))
+		if (it->gives_way && providers_rival(providers, it, &ns))
 			*it = providers->items[--providers->n];
 	}
 }

@@ -17,6 +17,7 @@ struct provider {
 	const char *const *namespaces; /* in the manifest's order */
 	size_t n_namespaces;
 	bool is_running;
+	bool gives_way; /* it is shipped, and another cell may take its namespace */
 	const struct cell_macro_provider *builtin; /* in this process; NULL: a cell of its own */
 	void *self;                                /* of it */
 };

@@ -9,6 +9,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/show.h>
@@ -80,6 +81,9 @@ static int bundle(struct command *command, const char *path, const char *source)
 	if (r < 0)
 		return r;
 	command_warn(command, &manifest->warning);
+	if (facts_declare_roles(manifest))
+		command_note(command, "warning: %s.facts: a deployed cell gets no roles",
+			     manifest->name);
 	r = pack_cell(path, on_progress, &meter, &inventory, &command->error);
 	out_progress_end(&meter.line);
 	if (r == 0)

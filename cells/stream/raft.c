@@ -356,7 +356,7 @@ const struct cell_error *raft_trouble(const struct raft *raft)
 
 static int fellow_check(struct cell_call *call)
 {
-	return strcmp(cell_call_peer(call)->cell, STREAM_CELL) == 0
+	return facts_caller_is(call, STREAM_CELL)
 		       ? 0
 		       : cell_refuse(call, CELL_PERMISSION_DENIED,
 				     "only the cell stream calls this method");

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/replace.h>
@@ -220,6 +221,22 @@ static int spawn(struct command *command, const struct options *o, const char *c
 /* ---- old instances ------------------------------------------------------------------------
  */
 
+/* Show the warnings about MANIFEST's cell that only the node has, such as refused roles. */
+static void warnings_show(struct command *command, const struct cell_manifest *manifest)
+{
+	struct core_mistake_list list;
+
+	if (core_list_mistakes(command_call(command), &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_mistakes; i++) {
+		const struct core_mistake *it = &list.mistakes[i];
+
+		if (it->is_warning && strcmp(it->cell, manifest->name) == 0 &&
+		    strcmp(it->text, manifest->warning.text) != 0)
+			command_note(command, "warning: %s", it->text);
+	}
+}
+
 /*
  * Show the warnings of CELL's manifest, and set *RET_MS to the last change of its files.
  * Returns the manifest's path, or NULL if we cannot read it. The node reports such errors.
@@ -240,6 +257,8 @@ static const char *files_check(struct command *command, const char *cell, uint64
 	    0)
 		return NULL;
 	command_warn(command, &manifest->warning);
+	if (page.cells->of_user && facts_declare_roles(manifest))
+		warnings_show(command, manifest);
 	*ret_ms = changed_last_ms(manifest, setup.conf);
 	return page.cells->manifest;
 }

@@ -31,13 +31,25 @@ static unsigned starting_count(const struct kernel *kernel)
 	return n;
 }
 
+/* The cell that must serve the node's metrics, or "". */
+static const char *collector_name(const struct kernel *kernel)
+{
+	if (!kernel->conf->metrics[0] || strcmp(kernel->conf->metrics, "off") == 0)
+		return "";
+	for (size_t i = 0; i < kernel->n_cells; i++) {
+		const struct kernel_cell *cell = kernel->cells[i];
+
+		if (!cell->origin.is_user && kernel_cell_roles(kernel, cell) & ROLE_COLLECTOR)
+			return cell->name;
+	}
+	return "";
+}
+
 void boot_step(struct kernel *kernel, uint64_t now_ns)
 {
-	const char *const metrics = kernel->conf->metrics;
 	const char *const parts[] = { kernel->conf->log, kernel->conf->resolver,
 				      kernel->conf->gateway,
-				      *metrics && strcmp(metrics, "off") != 0 ? TELEMETRY_CELL
-									      : "" };
+				      kernel->is_booting ? collector_name(kernel) : "" };
 
 	if (!kernel->is_booting)
 		return;

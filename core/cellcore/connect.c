@@ -126,6 +126,17 @@ static bool is_movable(const struct kernel_request *request)
 	return !request->node[0] && !request->instance_id;
 }
 
+/* Whether the client is a user's cell with the name of a shipped one. */
+static bool is_namesake(const struct kernel_request *request)
+{
+	const struct kernel_instance *asker = request->asker->instance;
+
+	if (request->as_node[0])
+		return request->as_namesake;
+	return asker && (asker->revision || asker->cell->origin.is_user) &&
+	       facts_shipped(asker->cell->name);
+}
+
 static int introduce(struct daemon *daemon, struct kernel_request *request, const int *fds,
 		     size_t n_fds, struct cell_error *err)
 {
@@ -140,6 +151,8 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 		.channels = request->channels.bits,
 		.stream = request->link->is_stream,
 		.movable = is_movable(request),
+		.namesake = is_namesake(request),
+		.shipped = request->wants_shipped,
 		.cell = request->remote.is_set ? request->cell_name : "",
 		.remote = request->remote.is_set ? &remote : NULL,
 	};

@@ -204,10 +204,19 @@ const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_ce
 							 : NULL;
 }
 
+unsigned kernel_cell_roles(const struct kernel *kernel, const struct kernel_cell *cell)
+{
+	if (cell->has_deployment)
+		return 0;
+	if (cell->origin.is_user && !settings_list_has(kernel->conf->trusted, cell->name))
+		return 0;
+	return cell->origin.roles;
+}
+
 struct quota *kernel_quota_cell(struct kernel *kernel, const struct kernel_cell *cell)
 {
 	/* It keeps a connection to every instance. */
-	static const struct quota_limits of_telemetry = {
+	static const struct quota_limits of_collector = {
 		.max = { [QUOTA_CONNECTIONS] = CELL_CONNECTIONS_MAX,
 			 [QUOTA_RING_BYTES] = CELL_CONNECTIONS_MAX * CELL_RING_CHARGE_BYTES,
 			 [QUOTA_PENDING] = CELL_QUOTA_PENDING },
@@ -219,8 +228,8 @@ struct quota *kernel_quota_cell(struct kernel *kernel, const struct kernel_cell 
 	const struct quota_limits *usual =
 		is_boot ? &kernel->conf->limits_boot : &kernel->conf->limits;
 
-	if (strcmp(cell->name, TELEMETRY_CELL) == 0)
-		usual = &of_telemetry;
+	if (kernel_cell_roles(kernel, cell) & ROLE_COLLECTOR)
+		usual = &of_collector;
 	return quota_ref(&kernel->quotas, cell->name,
 			 settings_limits(kernel->conf, cell->name, usual));
 }

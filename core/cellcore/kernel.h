@@ -12,6 +12,7 @@
 #include "supervise.h"
 
 #include <cell/error.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/list.h>
 #include <cell/internal/manifest.h>
@@ -70,10 +71,19 @@ struct kernel_revision {
 	bool is_listed; /* else no instance of it starts */
 };
 
+/* What follows from where a cell's manifest lies, and from its facts: cell-facts(5). */
+struct kernel_origin {
+	unsigned roles;       /* as declared; kernel_cell_roles() has those that count */
+	bool is_user;         /* it did not come with Cell */
+	bool gives_way;       /* any other manifest of its name replaces it */
+	bool has_state_apart; /* its folder has SHIPPED_STATE_SUFFIX */
+};
+
 struct kernel_cell {
 	char name[CELL_NAME_MAX + 1];
 	const struct cell_manifest *manifest; /* the last valid one, or NULL */
 	char *path; /* of the manifest, links resolved; NULL: there is no file */
+	struct kernel_origin origin;
 	struct cell_error broken;         /* code < 0: the file is there, but wrong */
 	struct list instances;            /* of struct kernel_instance, oldest first */
 	struct list waiting;              /* of struct kernel_request */
@@ -197,6 +207,7 @@ struct kernel_request {
 	uint64_t instance_id; /* retire, too */
 	bool no_spawn;
 	bool no_rings;
+	bool wants_shipped; /* a user's cell of that name must not get it */
 	bool was_resolved; /* the resolver has said that it runs nowhere else */
 	uint64_t excluded[KERNEL_EXCLUDED_MAX];
 	size_t n_excluded;
@@ -204,6 +215,7 @@ struct kernel_request {
 	char as_node[SETTINGS_NODE_MAX + 1]; /* "": in its own name */
 	char as_cell[CELL_NAME_MAX + 1];     /* "": a program that is not a cell */
 	bool as_owner;                       /* that program is run by its node's owner */
+	bool as_namesake;                    /* that cell is a user's, with a shipped name */
 	bool is_observer;                    /* set by rights_connect() */
 	int stream;                          /* an accepted socket, or -1 */
 	/* spawn */
@@ -229,6 +241,12 @@ struct kernel_request {
 static inline const char *kernel_cell_path(const struct kernel_cell *cell)
 {
 	return cell->path ? cell->path : "";
+}
+
+/* What follows STATEDIR/NAME in the path of CELL's state folder. */
+static inline const char *kernel_cell_state_suffix(const struct kernel_cell *cell)
+{
+	return cell->origin.has_state_apart ? SHIPPED_STATE_SUFFIX : "";
 }
 
 /* The manifest that gives INSTANCE its rights and limits, or NULL. */
@@ -308,6 +326,8 @@ struct kernel_cell *kernel_cell_find(const struct kernel *kernel, const char *na
 struct kernel_cell *kernel_cell_add(struct kernel *kernel, const char *name);
 /* The part that CELL plays for the node: "log", "resolver", "gateway", or NULL. */
 const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_cell *cell);
+/* The roles that CELL holds: enum facts_role. */
+unsigned kernel_cell_roles(const struct kernel *kernel, const struct kernel_cell *cell);
 /* It has a manifest, good or broken, or is deployed, or it still runs. */
 bool kernel_cell_is_known(const struct kernel_cell *cell);
 bool kernel_cell_starts_with_node(const struct kernel_cell *cell);

@@ -1,11 +1,6 @@
 #include "rights.h"
 
 #include <cell/internal/foreign.h>
-#include <cell/internal/deliver.h>
-#include <cell/internal/http_marks.h>
-#include <cell/internal/table/keeper.h>
-#include <cell/internal/text.h>
-#include <cell/internal/ticket.h>
 #include <cell/internal/trace.h>
 #include <cell/message.h>
 #include <inttypes.h>
@@ -63,14 +58,28 @@ bool rights_admit(const struct kernel_instance *instance,
 	((struct cell_channels){ { 1u << CELL_CHANNEL_APP | 1u << CELL_CHANNEL_OPS, 0,       \
 				   UINT64_MAX, UINT64_MAX } })
 
-static bool is_for_observers(const struct kernel *kernel, const char *cell)
+/* Whether the cell that REQUEST wants has ROLE. A shipped cell may be on another node. */
+static bool target_has(const struct kernel *kernel, const struct kernel_request *request,
+		       enum facts_role role)
 {
-	return strcmp(cell, kernel->conf->log) == 0 || strcmp(cell, TELEMETRY_CELL) == 0;
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	if (!cell || !kernel_cell_is_known(cell) ||
+	    (request->wants_shipped && cell->origin.is_user))
+		return facts_have_role(facts_shipped(request->cell_name), role);
+	return kernel_cell_roles(kernel, cell) & role;
+}
+
+static bool is_for_observers(const struct kernel *kernel,
+			     const struct kernel_request *request)
+{
+	return strcmp(request->cell_name, kernel->conf->log) == 0 ||
+	       target_has(kernel, request, ROLE_COLLECTOR);
 }
 
 /*
  * Whether the asker is the owner of a node in `observers`. Observers get the ops channel of
- * every cell, the log and telemetry. Manifests decide what else they may call.
+ * every cell, the log and the collector. Manifests decide what else they may call.
  */
 static bool may_observe(const struct kernel *kernel, struct kernel_request *request)
 {
@@ -79,7 +88,7 @@ static bool may_observe(const struct kernel *kernel, struct kernel_request *requ
 	if (!request->is_observer)
 		return false;
 	cell_channels_set(&request->channels, CELL_CHANNEL_OPS);
-	if (is_for_observers(kernel, request->cell_name))
+	if (is_for_observers(kernel, request))
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
 	return true;
 }
@@ -88,12 +97,13 @@ static int refuse_as(const struct kernel *kernel, struct kernel_request *request
 {
 	const char *as = request->as_cell;
 
-	if (request->as_owner && !*as && is_for_observers(kernel, request->cell_name))
+	if (request->as_owner && !*as && is_for_observers(kernel, request))
 		return cell_fail(
 			&request->err, CELL_PERMISSION_DENIED,
-			"%s does not show %s what its cells %s; add \"observers = %s\" to its node.conf",
+			"%s does not show %s what %s; add \"observers = %s\" to its node.conf",
 			kernel->conf->node, request->as_node,
-			strcmp(request->cell_name, TELEMETRY_CELL) == 0 ? "do" : "log",
+			target_has(kernel, request, ROLE_COLLECTOR) ? "its cells do"
+								    : "its cells log",
 			request->as_node);
 	return cell_fail(
 		&request->err, CELL_PERMISSION_DENIED,
@@ -149,7 +159,8 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 	if (target && !serves(target, request))
 		return may_look ? 0 : refuse_as(kernel, request);
 	request->channels = CHANNELS_FOREIGN;
-	if (is_deliverer(request->as_cell))
+	if (!request->as_namesake &&
+	    facts_have_role(facts_shipped(request->as_cell), ROLE_DELIVERER))
 		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
 	return 0;
 }
@@ -170,11 +181,12 @@ static int may_connect_outside(struct kernel *kernel, struct kernel_request *req
 /*
  * The channels that `* = …` in MANIFEST grants. A trusted cell gets all that it lists. The
  * macro cell must reach any provider and ask any cell for its schema. The resolver checks on
- * cells whose callers got no answer, telemetry reads their figures, and the databases wake
- * outboxes. Others get nothing.
+ * cells whose callers got no answer, a collector reads their figures, and table keepers
+ * wake outboxes. Others get nothing.
  */
 static struct cell_channels wildcard_of(const struct kernel *kernel,
-					const struct cell_manifest *manifest, const char *name)
+					const struct cell_manifest *manifest,
+					const char *name, unsigned roles)
 {
 	struct cell_channels set = CELL_CHANNELS_NONE;
 
@@ -184,16 +196,31 @@ static struct cell_channels wildcard_of(const struct kernel *kernel,
 		cell_channels_set(&set, CELL_CHANNEL_MACRO);
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	}
-	if (strcmp(name, kernel->conf->resolver) == 0 || strcmp(name, TELEMETRY_CELL) == 0 ||
-	    is_table_keeper(name))
+	if (strcmp(name, kernel->conf->resolver) == 0 ||
+	    roles & (ROLE_COLLECTOR | ROLE_TABLE_KEEPER))
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	return cell_channels_intersect(set, manifest->uses_any);
+}
+
+/* Add the channels that need no [uses], as one end has a role. The asker has ROLES. */
+static void roles_grant(const struct kernel *kernel, struct kernel_request *request,
+			unsigned roles)
+{
+	if (roles & ROLE_FRONT_DOOR || target_has(kernel, request, ROLE_FRONT_DOOR))
+		cell_channels_set(&request->channels, CELL_CHANNEL_HTTP);
+	if (roles & ROLE_DELIVERER || target_has(kernel, request, ROLE_DELIVERER))
+		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
+	if (roles & ROLE_FRONT_DOOR || target_has(kernel, request, ROLE_TICKET_ISSUER))
+		cell_channels_set(&request->channels, CELL_CHANNEL_TICKET);
+	if (target_has(kernel, request, ROLE_COLLECTOR))
+		cell_channels_set(&request->channels, INTAKE_CHANNEL);
 }
 
 static int may_connect(struct kernel *kernel, struct kernel_request *request)
 {
 	const struct kernel_instance *asker = request->asker->instance;
 	const struct cell_manifest *manifest;
+	unsigned roles;
 
 	if (request->as_node[0])
 		return may_connect_as(kernel, request);
@@ -201,28 +228,15 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 		return may_connect_outside(kernel, request);
 	kernel_look_up(kernel, asker->cell->name);
 	manifest = kernel_instance_manifest(asker);
+	roles = asker->revision ? 0 : kernel_cell_roles(kernel, asker->cell);
 	if (manifest)
 		request->channels = cell_channels_union(
 			cell_manifest_uses(manifest, request->cell_name, false),
-			wildcard_of(kernel, manifest, asker->cell->name));
+			wildcard_of(kernel, manifest, asker->cell->name, roles));
 	/* Every cell may ask the resolver what runs where, and describe itself to it. */
 	if (strcmp(request->cell_name, kernel->conf->resolver) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
-	/* `http` may call the marked methods of every cell, and each may give it its routes.
-	 */
-	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
-	    strcmp(request->cell_name, HTTP_CELL) == 0)
-		cell_channels_set(&request->channels, CELL_CHANNEL_HTTP);
-	/* The same holds for `stream` and `jobs`, and the methods that they deliver to. */
-	if (is_deliverer(asker->cell->name) || is_deliverer(request->cell_name))
-		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
-	/* `http` passes each user on, and every cell may ask `auth` about a ticket. */
-	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
-	    strcmp(request->cell_name, AUTH_CELL) == 0)
-		cell_channels_set(&request->channels, CELL_CHANNEL_TICKET);
-	/* Every cell may report its own spans. */
-	if (strcmp(request->cell_name, TELEMETRY_CELL) == 0)
-		cell_channels_set(&request->channels, INTAKE_CHANNEL);
+	roles_grant(kernel, request, roles);
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",
@@ -234,7 +248,7 @@ int rights_connect(struct kernel *kernel, struct kernel_request *request)
 {
 	const int r = may_connect(kernel, request);
 
-	if (takes_no_ticket(request->cell_name))
+	if (target_has(kernel, request, ROLE_NO_TICKET))
 		request->channels.bits[0] &= ~(UINT64_C(1) << CELL_CHANNEL_TICKET);
 	return r;
 }

@@ -205,11 +205,28 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			       cell->name, cell->manifest->max_instances);
 }
 
+/* Refuse REQUEST if it is meant for a shipped cell, and a user's cell has that name here. */
+static bool refuse_namesake(struct kernel *kernel, struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	if (!request->wants_shipped || !cell || !cell->origin.is_user ||
+	    !kernel_cell_is_known(cell))
+		return false;
+	request_refuse(kernel, request, CELL_FAILED_PRECONDITION,
+		       "this needs Cell's own %s, but a user's cell has that name on %s; "
+		       "rename that cell to use both",
+		       cell->name, kernel->conf->node);
+	return true;
+}
+
 void route_local(struct kernel *kernel, struct kernel_request *request,
 		 struct kernel_cell *cell, uint64_t now_ns)
 {
 	struct kernel_instance *server = choice_best(cell, request);
 
+	if (refuse_namesake(kernel, request))
+		return;
 	if (server)
 		request_grant(kernel, request, server, now_ns);
 	else
@@ -259,10 +276,15 @@ void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64
 
 void route_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
+	const bool is_elsewhere =
+		request->node[0] && strcmp(request->node, kernel->conf->node) != 0;
+
 	kernel_look_up(kernel, request->cell_name);
+	if (!is_elsewhere && refuse_namesake(kernel, request))
+		return;
 	if (rights_connect(kernel, request) < 0)
 		request_fail(kernel, request);
-	else if (request->node[0] && strcmp(request->node, kernel->conf->node) != 0)
+	else if (is_elsewhere)
 		remote_submit(kernel, request, now_ns);
 	else
 		route_by_name(kernel, request, now_ns);

@@ -225,6 +225,7 @@ static int connect_submit(struct order_call *call, const struct core_connect_req
 	request->instance_id = in->instance;
 	request->no_spawn = in->no_spawn;
 	request->no_rings = in->no_rings;
+	request->wants_shipped = in->shipped;
 	request->n_excluded = in->n_not_instances;
 	if (in->n_not_instances)
 		memcpy(request->excluded, in->not_instances,
@@ -233,6 +234,7 @@ static int connect_submit(struct order_call *call, const struct core_connect_req
 		(void)snprintf(request->as_node, sizeof request->as_node, "%s", as->node);
 		(void)snprintf(request->as_cell, sizeof request->as_cell, "%s", as->cell);
 		request->as_owner = as->owner;
+		request->as_namesake = as->namesake;
 	}
 	return submit(call, request);
 }

@@ -21,9 +21,6 @@
 /* Bytes of an IP address with a port. */
 #define SETTINGS_ADDRESS_MAX 64
 
-/* The cell that reads the figures of all others. */
-#define TELEMETRY_CELL "telemetry"
-
 struct settings_quota {
 	char owner[QUOTA_OWNER_MAX];
 	struct quota_limits limits;

@@ -121,7 +121,8 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	argv[n++] = "--instance";
 	argv[n++] = cell_arena_printf(arena, "%" PRIu64, instance->id);
 	argv[n++] = "--state";
-	argv[n++] = cell_arena_printf(arena, "%s/%s", daemon->statedir, name);
+	argv[n++] = cell_arena_printf(arena, "%s/%s%s", daemon->statedir, name,
+				      kernel_cell_state_suffix(instance->cell));
 	argv[n++] = "--status-fd";
 	argv[n++] = cell_arena_printf(arena, "%d", CHILD_STATUS_FD);
 	for (int i = 0; i < child->n_sockets; i++) {

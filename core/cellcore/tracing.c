@@ -3,34 +3,19 @@
 #include "core.cell.h"
 #include "spawn.h"
 
-#include <cell/internal/http_marks.h>
-#include <cell/internal/text.h>
-#include <string.h>
-
-/*
- * These cells call each other all day, and every command calls them. Their own traces would
- * hide those of requests, so they only continue a trace.
- */
-static bool starts_no_traces(const char *cell)
-{
-	static const char *const cells[] = {
-		"auth",     "autoscaler", "celldb",  "codegen", "consensus", "coord",
-		"dht",      "egress",     "gateway", "log",     "macro",     "nucleus",
-		"postgres", "registry",   "secret",  "txn",     "telemetry", "validate",
-		"vivaldi",  "resilience", "search",  "test",
-	};
-
-	return strings_have(cells, sizeof cells / sizeof *cells, cell);
-}
-
 void tracing_tell(struct daemon *daemon, struct kernel_instance *instance)
 {
+	const unsigned roles = kernel_cell_roles(&daemon->kernel, instance->cell);
 	const struct core_tracing_note note = {
 		.rate = daemon->conf.trace_sample,
-		.not_for_handlers = strcmp(instance->cell->name, HTTP_CELL) == 0,
+		.not_for_handlers = roles & ROLE_FRONT_DOOR,
 	};
 
-	if (!starts_no_traces(instance->cell->name))
+	/*
+	 * Shipped cells call each other all day, and every command calls them. Their own
+	 * traces would hide those of requests, so they only continue a trace.
+	 */
+	if (instance->cell->origin.is_user || roles & (ROLE_FRONT_DOOR | ROLE_APPLICATION))
 		spawn_tell(instance, FRAME_ONE_WAY, "Tracing", &note);
 }
 

@@ -4,6 +4,7 @@
 #include "../cellcore/watch.h"
 #include "activate.h"
 #include "marks.h"
+#include "origin.h"
 #include "revisions.h"
 
 #include <cell/internal/strbuf.h>
@@ -11,7 +12,6 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
-#include <cell/internal/shipped.h>
 #include <cell/log.h>
 #include <dirent.h>
 #include <errno.h>
@@ -84,8 +84,34 @@ static const char *installed_path(const struct launch *launch, const char *name,
 /* Whether PATH is a manifest that came with Cell, and that any other of its name replaces. */
 static bool is_last_choice(const struct launch *launch, const char *name, const char *path)
 {
-	return shipped_gives_way(name) && launch->default_cells && *launch->default_cells &&
-	       cell_path_is_below(path, launch->default_cells);
+	struct kernel_origin origin;
+
+	(void)origin_read(launch, name, path, false, &origin, &(struct cell_error){ 0 });
+	return origin.gives_way;
+}
+
+/* Whether a folder of node.conf's `cells` leads to the manifest at the real PATH. */
+static bool is_in_folder(const struct launch *launch, const char *name, const char *path)
+{
+	const char *folders = launch->daemon.conf.cells;
+	char folder[RUNDIR_PATH_MAX];
+	bool is_there = false;
+
+	while (!is_there && folder_next(&folders, folder)) {
+		char *found = find_in_folder(folder, name);
+
+		is_there = found && strcmp(found, path) == 0;
+		free(found);
+	}
+	return is_there;
+}
+
+/* Instances of a user's cell must not come to count as the shipped cell of their name. */
+static bool runs_for_user(const struct launch *launch, const char *name)
+{
+	const struct kernel_cell *cell = kernel_cell_find(&launch->daemon.kernel, name);
+
+	return cell && cell->origin.is_user && kernel_cell_running(cell) > 0;
 }
 
 static bool has_installed(const struct launch *launch, const char *name)
@@ -110,7 +136,7 @@ static char *find_manifest(const struct launch *launch, const char *name)
 	}
 	if (!found)
 		found = file_at(rundir_path(&launch->rundir, path, "manifests/%s.cell", name));
-	if (!found && last && !has_installed(launch, name))
+	if (!found && last && !has_installed(launch, name) && !runs_for_user(launch, name))
 		return last;
 	free(last);
 	return found;
@@ -132,7 +158,7 @@ static bool known_is_current(const struct launch *launch, const struct kernel_ce
 
 	if (!known || !cell->path)
 		return false;
-	if (is_last_choice(launch, cell->name, cell->path) && kernel_cell_running(cell) == 0 &&
+	if (cell->origin.gives_way && kernel_cell_running(cell) == 0 &&
 	    has_installed(launch, cell->name))
 		return false;
 	/* An update moves a link, and leaves the old file where it is. */
@@ -180,7 +206,7 @@ static void known_take(struct launch *launch, struct kernel_cell *cell, struct k
 	cell->is_gone = false;
 	cell->is_disabled = disabled_has(launch, cell->name);
 	cell->is_deployed =
-		manifest->start == CELL_START_DEPLOYED && deployed_has(launch, cell->name);
+		manifest->start == CELL_START_DEPLOYED && deployed_has(launch, cell);
 	cell->broken.code = 0;
 	cell->manifest = manifest;
 	cell_manifest_free(known->manifest);
@@ -201,12 +227,16 @@ static void known_read(struct launch *launch, struct kernel_cell *cell, struct k
 	const char *overrides = launch->daemon.conf.overrides;
 	struct cell_manifest *manifest = NULL;
 	struct cell_error err = { 0 };
+	struct kernel_origin origin;
 	struct stat st = { 0 };
 	int r;
 
 	(void)stat(path, &st);
 	known->overrides = cell_manifest_overrides_stamp(overrides, cell->name);
-	r = cell_manifest_read_overridden(&manifest, path, overrides, &err);
+	r = origin_read(launch, cell->name, path, is_in_folder(launch, cell->name, path),
+			&origin, &err);
+	if (r == 0)
+		r = cell_manifest_read_overridden(&manifest, path, overrides, &err);
 	if (r == 0 && strcmp(manifest->name, cell->name) != 0) {
 		r = cell_fail(&err, CELL_INVALID_ARGUMENT, "%s: the manifest names another cell, '%s'", path,
 			      manifest->name);
@@ -214,6 +244,7 @@ static void known_read(struct launch *launch, struct kernel_cell *cell, struct k
 	}
 	free(cell->path);
 	cell->path = path;
+	origin_set(launch, cell, &origin);
 	known->mtime = st.st_mtim;
 	known->inode = st.st_ino;
 	known->size = st.st_size;
@@ -367,13 +398,12 @@ static int name_of_path(const char *path, char ret_name[CELL_NAME_MAX + 1], stru
 }
 
 /* A loaded manifest replaces an installed one or a last choice, unless that one runs. */
-static bool known_gives_way(const struct launch *launch, const struct kernel_cell *cell,
-			    const char *real)
+static bool known_gives_way(const struct kernel_cell *cell, const char *real)
 {
 	const struct known *known = cell->userdata;
 
 	return known && cell->path && strcmp(cell->path, real) != 0 &&
-	       (known->is_installed || is_last_choice(launch, cell->name, cell->path)) &&
+	       (known->is_installed || cell->origin.gives_way) &&
 	       kernel_cell_running(cell) == 0;
 }
 
@@ -402,8 +432,12 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell && cell->has_deployment)
 		return refuse_deployed(launch, real, name, err);
-	if (cell && known_gives_way(launch, cell, real))
+	if (cell && known_gives_way(cell, real))
 		known_forget(launch, cell, cell->userdata);
+	if (cell && cell->path && cell->origin.gives_way && strcmp(cell->path, real) != 0)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "Cell's own %s is running; `cell retire %s` frees the name",
+				 name, name);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "%s is already known from %s: move that file away, or use another "
@@ -482,6 +516,21 @@ static bool is_loaded_from(const struct kernel_cell *cell, const char *link, con
 	return is;
 }
 
+/* A shipped cell leaves its name to a deployment, unless it has marked itself as in use. */
+static void shipped_withdraw(struct launch *launch, struct kernel_cell *cell)
+{
+	struct kernel_instance *instance;
+
+	if (!cell->path || !cell->origin.gives_way ||
+	    (kernel_cell_running(cell) > 0 && deployed_has(launch, cell)))
+		return;
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		kernel_instance_retire(&launch->daemon.kernel, instance, 0, false,
+				       "a deployed cell took its name",
+				       clock_ns(CLOCK_MONOTONIC));
+	known_forget(launch, cell, cell->userdata);
+}
+
 int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char *replaces,
 		    struct cell_manifest **ret_manifest, struct cell_error *err)
 {
@@ -492,6 +541,8 @@ int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char 
 	if (!known)
 		return cell_fail(err, -ENOMEM, "deploying %s", cell->name);
 	(void)rundir_path(&launch->rundir, link, "manifests/%s.cell", cell->name);
+	if (!part)
+		shipped_withdraw(launch, cell);
 	if (cell->path && !part && strcmp(cell->path, replaces) != 0 &&
 	    is_loaded_from(cell, link, cell->path))
 		return cell_fail(
@@ -516,6 +567,7 @@ int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char 
 void catalog_deployed(struct launch *launch, struct kernel_cell *cell)
 {
 	const struct kernel_revision *revision, *newest = NULL;
+	struct kernel_origin declared = { 0 };
 	struct known *known = known_ensure(cell);
 
 	list_walk(revision, &cell->revisions, struct kernel_revision, in_cell)
@@ -524,6 +576,11 @@ void catalog_deployed(struct launch *launch, struct kernel_cell *cell)
 	free(cell->path);
 	cell->path = newest ? strdup(newest->path) : NULL;
 	cell->manifest = newest ? newest->manifest : NULL;
+	if (newest)
+		(void)origin_read(launch, cell->name, newest->path, false, &declared,
+				  &(struct cell_error){ 0 });
+	origin_set(launch, cell,
+		   &(struct kernel_origin){ .is_user = true, .roles = declared.roles });
 	cell->broken.code = 0;
 	cell->is_gone = cell->is_deployed = false;
 	cell->is_disabled = disabled_has(launch, cell->name);

@@ -4,7 +4,8 @@
  *
  * NAME is looked for as DIR/NAME.cell and DIR/NAME/NAME.cell in each folder of node.conf's
  * `cells`, then as RUNDIR/manifests/NAME.cell. Load makes that link, so a loaded cell is
- * still known after a restart. The cells of installed packages come last.
+ * still known after a restart. The cells of installed packages come next, and last the
+ * shipped cells that give way: origin.h.
  * A deployed name is not looked for: revisions.h.
  */
 #pragma once

@@ -56,30 +56,31 @@ int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabl
 	cell->is_disabled = is_disabled;
 	/* The cell may have marked itself since its manifest was read. */
 	cell->is_deployed = cell->manifest && cell->manifest->start == CELL_START_DEPLOYED &&
-			    deployed_has(launch, cell->name);
+			    deployed_has(launch, cell);
 	return 0;
 }
 
-static const char *path_in_cell(const struct launch *launch, const char *name,
+static const char *path_in_cell(const struct launch *launch, const struct kernel_cell *cell,
 				const char *file, char out[PATH_SIZE])
 {
-	(void)snprintf(out, PATH_SIZE, "%s/%s/%s", launch->rundir.state, name, file);
+	(void)snprintf(out, PATH_SIZE, "%s/%s%s/%s", launch->rundir.state, cell->name,
+		       kernel_cell_state_suffix(cell), file);
 	return out;
 }
 
-bool deployed_has(const struct launch *launch, const char *name)
+bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)
 {
 	char path[PATH_SIZE];
 	struct stat st;
 
-	return lstat(path_in_cell(launch, name, CELL_DEPLOYED_FILE, path), &st) == 0;
+	return lstat(path_in_cell(launch, cell, CELL_DEPLOYED_FILE, path), &st) == 0;
 }
 
 int deployed_set(struct launch *launch, struct kernel_cell *cell, struct cell_error *err)
 {
 	char folder[PATH_SIZE], path[PATH_SIZE];
-	int r = mark(path_in_cell(launch, cell->name, "", folder),
-		     path_in_cell(launch, cell->name, CELL_DEPLOYED_FILE, path));
+	int r = mark(path_in_cell(launch, cell, "", folder),
+		     path_in_cell(launch, cell, CELL_DEPLOYED_FILE, path));
 
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", path, strerror(-r));

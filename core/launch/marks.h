@@ -17,7 +17,7 @@ bool disabled_has(const struct launch *launch, const char *name);
 int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabled,
 		 struct cell_error *err);
 
-bool deployed_has(const struct launch *launch, const char *name);
+bool deployed_has(const struct launch *launch, const struct kernel_cell *cell);
 
 /* 0, or -errno with the path in ERR. */
 int deployed_set(struct launch *launch, struct kernel_cell *cell, struct cell_error *err);

@@ -6,6 +6,7 @@
 #include "../cellcore/watch.h"
 #include "catalog.h"
 #include "marks.h"
+#include "origin.h"
 #include "revisions.h"
 #include "upgrade.h"
 
@@ -92,6 +93,7 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 						: cell->reason,
 	};
 	info->boot = kernel_cell_starts_with_node(cell);
+	info->of_user = cell->origin.is_user;
 	info->disabled = cell->is_disabled;
 	info->passive = kernel_cell_is_passive(&daemon->kernel, cell);
 	if (cell->manifest)
@@ -171,6 +173,8 @@ static int order_list_mistakes(struct order_call *call)
 
 		if (cell->manifest && !cell->is_gone && cell->broken.code == 0)
 			mistake_add(all, n, cell->name, cell->manifest->warning.text, true);
+		mistake_add(all, n, cell->name, origin_refusal(launch_of(call->daemon), cell),
+			    true);
 	}
 	return 0;
 }
@@ -257,7 +261,7 @@ static struct kernel_cell *cell_to_deploy(struct order_call *call, const char *n
 	cell = kernel_cell_find(kernel, name);
 	if (!cell || !cell->manifest || cell->manifest->start != CELL_START_DEPLOYED ||
 	    cell->is_disabled || cell->has_deployment ||
-	    deployed_has(launch_of(call->daemon), name))
+	    deployed_has(launch_of(call->daemon), cell))
 		return NULL;
 	return cell;
 }

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/facts.h>
 
 #define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
@@ -23,7 +24,7 @@ static int enter(struct cell_call *call, struct broker *broker, const char *topi
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 
-	if (*peer->principal || !(peer->is_owner || strcmp(peer->cell, "stream") == 0))
+	if (*peer->principal || !(peer->is_owner || facts_caller_is(call, "stream")))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "%s serves only the cell stream and the node's owner",
 				   broker->driver->cell);

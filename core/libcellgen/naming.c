@@ -360,6 +360,7 @@ void gen_file_call(struct gen_model *model, struct gen_file *file,
 		file_gather(NULL, file);
 	}
 	file->symbols = options->symbols;
+	file->is_shipped = options->is_shipped;
 	if (!file->symbols && !options->cell && is_like_libcell(file->prefix))
 		file->symbols = gen_printf("%s_", whole_prefix(file, options));
 	if (!file->is_needed)

@@ -25,10 +25,10 @@ static void emit_thunk(struct gen_text *out, const struct gen_service *service,
 	gen_put(out, "\treturn table->%s(call, self%s%s);\n}\n\n", method->verb, in, ret);
 }
 
-static const char *method_flags(const struct gen_method *method)
+static const char *method_flags(const struct gen_file *file, const struct gen_method *method)
 {
 	const char *flags =
-		gen_printf("%s%s%s",
+		gen_printf("%s%s%s%s", file->is_shipped ? " | CELL_METHOD_SHIPPED" : "",
 			   method->client_streams ? " | CELL_METHOD_CLIENT_STREAM" : "",
 			   method->server_streams ? " | CELL_METHOD_SERVER_STREAM" : "",
 			   method->is_idempotent ? " | CELL_METHOD_IDEMPOTENT" : "");
@@ -47,7 +47,7 @@ static void emit_methods(struct gen_text *out, const struct gen_file *file,
 		gen_put(out, "\t{\n\t\t.name = \"%s\",\n", method->name);
 		gen_put(out, "\t\t.full_name = \"%s\",\n", method->full_name);
 		gen_put(out, "\t\t.hash = 0x%08xu,\n", method->hash);
-		gen_put(out, "\t\t.flags = %s,\n", method_flags(method));
+		gen_put(out, "\t\t.flags = %s,\n", method_flags(file, method));
 		gen_put(out, "\t\t.channel = %s,\n", file->channel);
 		gen_put(out, "\t\t.in = &%s_type,\n", gen_message_own(method->in));
 		gen_put(out, "\t\t.out = &%s_type,\n\t},\n", gen_message_own(method->out));

@@ -1,11 +1,11 @@
 /* One table of all keys, and for each what its value must look like and where it goes. */
 #include "manifest_parser.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
-#include <cell/internal/ticket.h>
 #include <cell/message.h>
 #include <ctype.h>
 #include <errno.h>
@@ -338,7 +338,7 @@ static int add_channel(struct setting_reader *reader, char *word)
 		*set = CELL_CHANNELS_ALL;
 		return 0;
 	}
-	if (strcmp(word, "ticket") == 0 && takes_no_ticket(cell))
+	if (strcmp(word, "ticket") == 0 && facts_have_role(facts_shipped(cell), ROLE_NO_TICKET))
 		inifile_warn(&reader->file, reader->column,
 			     "%s never gets a user's ticket; remove 'ticket'", cell);
 	for (size_t i = 0; i < sizeof named_channels; i++) {

@@ -108,6 +108,8 @@ static const char *options_read(struct gen_options *options, char *text)
 			options->symbols = word + 8;
 		else if (!strncmp(word, "cell=", 5) && is_cell_name(word + 5))
 			options->server = word + 5;
+		else if (!strcmp(word, "shipped"))
+			options->is_shipped = true;
 		else
 			wrong = gen_printf(
 				"no such option: '%s'; there are prefix=PACKAGE=NAME, "

@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/extend.h>
+#include <cell/facts.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
 #include <cell/outbox.h>
@@ -211,7 +212,8 @@ static int store(struct cell_call *call, struct cell_ref *ref,
 	struct outbox_row row = { .state = OUTBOX_WAITING,
 				  .cell = call->to_cell ?: ref->cell,
 				  .method = method->full_name,
-				  .channel = method->channel,
+				  .channel = method->channel |
+					     (method->flags & CELL_METHOD_SHIPPED),
 				  .joins = joins };
 	int r;
 

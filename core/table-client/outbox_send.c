@@ -11,6 +11,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/facts.h>
 #include <cell/internal/array.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/memory.h>
@@ -160,14 +161,15 @@ static int invoke(struct round *round, const struct outbox_row *row,
 	const struct cell_method method = { .name = row->method,
 					    .full_name = row->method,
 					    .hash = cell_method_hash(row->method),
+					    .flags = row->channel & CELL_METHOD_SHIPPED,
 					    .channel = (uint8_t)row->channel,
 					    .in = &cell_raw_type,
 					    .out = &cell_raw_type };
 	struct connection *conn;
 	struct cell_future future;
-	int r = outbox_may_be_mocked(rt)
-			? 0
-			: call_connect_unhooked(call, &none, call->deadline_ns, &conn);
+	int r = outbox_may_be_mocked(rt) ? 0
+					 : call_connect_unhooked(call, &none, &method,
+								 call->deadline_ns, &conn);
 
 	/* That is no reply: the cell may come back, or start next time. */
 	if (r < 0)

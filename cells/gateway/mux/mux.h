@@ -66,11 +66,15 @@ struct mux_session {
 };
 
 /* Strings are good during the call. */
+/* See struct cell_principal. */
+enum mux_request_flag { MUX_WANTS_SHIPPED = 1, MUX_IS_NAMESAKE = 2 };
+
 struct mux_request {
 	const char *cell;
 	uint64_t instance;    /* 0 = any */
 	const char *as_cell;  /* who asks; "" = a program that is no cell */
 	uint64_t channels[4]; /* bit N = it may use channel N */
+	uint8_t flags;        /* enum mux_request_flag */
 };
 
 /*

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define OPEN_BODY_MAX  (4 + 8 + 32 + 2 * (1 + MUX_NAME_MAX))
+#define OPEN_BODY_MAX  (4 + 8 + 32 + 2 * (1 + MUX_NAME_MAX) + 1)
 #define CLOSE_BODY_MAX (1 + CELL_ERROR_TEXT_MAX)
 
 static bool is_ours(const struct mux *mux, uint64_t id)
@@ -120,6 +120,8 @@ static void send_open(struct mux *mux, const struct session *session,
 		cell_write_u64(&writer, request->channels[i]);
 	mux_write_text(&writer, request->cell);
 	mux_write_text(&writer, request->as_cell);
+	if (request->flags)
+		cell_write_u8(&writer, request->flags);
 	mux_put(mux, session->lane, RECORD_OPEN, session->public.id, body,
 		(size_t)(writer.at - body));
 }
@@ -179,10 +181,11 @@ static int read_open(const struct record *record, uint32_t *ret_window,
 		request->channels[i] = cell_read_u64(&reader);
 	request->cell = cell;
 	request->as_cell = as_cell;
-	return mux_read_text(&reader, cell) && mux_read_text(&reader, as_cell) && *cell &&
-			       *ret_window >= MUX_WINDOW_MIN && *ret_window <= MUX_WINDOW_MAX
-		       ? 0
-		       : -EPROTO;
+	if (!mux_read_text(&reader, cell) || !mux_read_text(&reader, as_cell) || !*cell ||
+	    *ret_window < MUX_WINDOW_MIN || *ret_window > MUX_WINDOW_MAX)
+		return -EPROTO;
+	request->flags = reader.at < reader.end ? cell_read_u8(&reader) : 0;
+	return 0;
 }
 
 static void send_close(struct mux *mux, unsigned lane, uint64_t id, int code,

@@ -6,10 +6,10 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
-#include <cell/internal/shipped.h>
 #include <cell/internal/replace.h>
 #include <cell/internal/command.h>
 #include <limits.h>
@@ -68,7 +68,7 @@ int rollout_check_name(struct command *command, const struct pin *pin, const cha
 		other = info->manifest;
 	else if (!path_exists(other))
 		return 0;
-	if (shipped_gives_way(cell) && cell_path_is_below(other, program_cells()))
+	if (facts_give_way(facts_shipped(cell)) && cell_path_is_below(other, program_cells()))
 		return 0;
 	return command_fail(command, CELL_ALREADY_EXISTS,
 			    "%s provides the cell %s, but the node has one from %s",

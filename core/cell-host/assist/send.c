@@ -1,6 +1,7 @@
 /* The steps that tell another cell something: stream, jobs or telemetry. */
 #include "inside.h"
 
+#include <cell/facts.h>
 #include <cell/internal/array.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/uuid.h>
@@ -23,6 +24,7 @@ static struct cell_method method_of(const char *name, const struct cell_message_
 	return (struct cell_method){ .name = strchr(name, '/') + 1,
 				     .full_name = name,
 				     .hash = cell_method_hash(name),
+				     .flags = CELL_METHOD_SHIPPED,
 				     .in = in,
 				     .out = &cell_raw_type };
 }
@@ -46,7 +48,7 @@ static int topic_declare(const struct step *step)
 		if (assist->topics[i].type == step->type &&
 		    strcmp(assist->topics[i].name, topic.name) == 0)
 			return 0;
-	method.flags = CELL_METHOD_IDEMPOTENT;
+	method.flags |= CELL_METHOD_IDEMPOTENT;
 	r = cell_invoke(step->call, &stream, &method, &topic, &(struct cell_raw){ 0 });
 	name = r < 0 ? NULL : cell_arena_strdup(&assist->arena, topic.name);
 	known = name ? array_push(&assist->arena, assist->topics, assist->n_topics) : NULL;

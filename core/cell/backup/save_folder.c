@@ -6,11 +6,11 @@
 #include "treatment.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
-#include <cell/internal/shipped.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -200,7 +200,7 @@ static enum treatment_cell treatment_of(struct saving *saving, const char *name)
 	const struct core_list_request request = { .cell = name };
 	struct core_cell_page page;
 
-	if (shipped_gives_way(name) &&
+	if (facts_give_way(facts_shipped(name)) &&
 	    core_list_cells(command_call(saving->command), &request, &page) == 0 &&
 	    page.n_cells && !cell_path_is_below(page.cells->manifest, program_cells()))
 		return TREAT_DRAINED;

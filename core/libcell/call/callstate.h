@@ -94,11 +94,16 @@ void call_root_cancel(struct call_root *root, int status);
 /* No status: the call must go through outgoing_hook. It never leaves libcell. */
 #define CALL_IS_HOOKED (-2000)
 
-/* The connection that REF means in CALL: made if need be. Or CALL_IS_HOOKED. */
-int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+/*
+ * The connection that REF means in CALL: made if need be. Or CALL_IS_HOOKED. All methods that
+ * are called through one REF must agree in CELL_METHOD_SHIPPED.
+ */
+int call_connect(struct cell_call *call, struct cell_ref *ref,
+		 const struct cell_method *method, uint64_t deadline_ns,
 		 struct connection **ret_conn);
 /* The same once the hooks have had their turn. */
-int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref,
+			  const struct cell_method *method, uint64_t deadline_ns,
 			  struct connection **ret_conn);
 /* A connection to one instance (0: any) of CELL. */
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,

@@ -116,6 +116,7 @@ struct connection {
 	char peer_cell[64], peer_node[64];
 	uint64_t channels[4];
 	bool speaks_for;
+	bool is_namesake;       /* from a user's cell with the name of a shipped one */
 	bool is_stand_in;       /* to or from a service of this program */
 	uint32_t message_max;   /* as our hello said */
 

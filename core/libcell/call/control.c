@@ -14,6 +14,8 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/facts.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
@@ -54,6 +56,8 @@ struct target {
 	unsigned n_went_away;
 	unsigned lane; /* see ref_set_lane() */
 	bool is_connecting;
+	bool is_ambiguous;          /* both a shipped cell and a user's may have its name */
+	bool wants_shipped;         /* of those two */
 	char cell[TARGET_NAME_MAX]; /* "greeter", or "greeter@node2" */
 };
 
@@ -262,14 +266,15 @@ int runtime_control(struct runtime *rt, struct cell_call *call, uint64_t deadlin
 /* --- connections --------------------------------------------------------------------- */
 
 static struct target *target_get(struct runtime *rt, const char *cell, uint64_t instance,
-				 unsigned lane)
+				 unsigned lane, bool wants_shipped)
 {
 	struct target *target;
 
 	for (struct list *at = rt->targets.next; at != &rt->targets; at = at->next) {
 		target = list_entry(at, struct target, node);
 		if (target->instance == instance && target->lane == lane &&
-		    strcmp(target->cell, cell) == 0)
+		    strcmp(target->cell, cell) == 0 &&
+		    (!target->is_ambiguous || target->wants_shipped == wants_shipped))
 			return target;
 	}
 	target = calloc(1, sizeof *target);
@@ -278,6 +283,8 @@ static struct target *target_get(struct runtime *rt, const char *cell, uint64_t 
 	copy_text(target->cell, sizeof target->cell, cell);
 	target->instance = instance;
 	target->lane = lane;
+	target->is_ambiguous = facts_give_way(facts_shipped(cell));
+	target->wants_shipped = target->is_ambiguous && wants_shipped;
 	list_init(&target->waiters);
 	list_append(&rt->targets, &target->node);
 	return target;
@@ -285,10 +292,11 @@ static struct target *target_get(struct runtime *rt, const char *cell, uint64_t 
 
 int runtime_set_target(struct runtime *rt, const char *cell, struct connection *conn)
 {
-	struct target *target = target_get(rt, cell, 0, 0);
+	struct target *target = target_get(rt, cell, 0, 0, false);
 
 	if (!target)
 		return -ENOMEM;
+	target->is_ambiguous = false;
 	target->conn = conn;
 	conn->target = target;
 	return 0;
@@ -452,7 +460,9 @@ static int ask_for(struct runtime *rt, struct cell_call *call, struct target *ta
 		   uint64_t deadline_ns, struct connection **ret_conn)
 {
 	char cell[TARGET_NAME_MAX];
-	struct core_connect_request request = { .cell = cell, .instance = target->instance };
+	struct core_connect_request request = { .cell = cell,
+						.instance = target->instance,
+						.shipped = target->wants_shipped };
 	struct connection *control;
 	struct core_connection answer;
 	struct cell_peer peer;
@@ -574,8 +584,9 @@ int runtime_connect_stream(struct cell_call *call, const char *cell, int *ret_fd
 			       ret_passes_ticket);
 }
 
-int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
-		    uint64_t instance, uint64_t deadline_ns, struct connection **ret_conn)
+static int name_connect(struct runtime *rt, struct cell_call *call, const char *cell,
+			uint64_t instance, bool wants_shipped, uint64_t deadline_ns,
+			struct connection **ret_conn)
 {
 	char name[TARGET_NAME_MAX];
 	struct target *target;
@@ -585,14 +596,21 @@ int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell
 		return runtime_control(rt, call, deadline_ns, ret_conn);
 	if (!split_name(cell, name, &node))
 		return refuse_name(call, cell);
-	target = target_get(rt, cell, instance, 0);
+	target = target_get(rt, cell, instance, 0, wants_shipped);
 	if (!target)
 		return call_refuse(call, -ENOMEM, "connecting to %s", cell);
 	return target_connect(rt, call, target, deadline_ns, ret_conn);
 }
 
+int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
+		    uint64_t instance, uint64_t deadline_ns, struct connection **ret_conn)
+{
+	return name_connect(rt, call, cell, instance, false, deadline_ns, ret_conn);
+}
+
 /* The reference's target, by its number; numbered at first use. */
-static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref)
+static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref,
+				    bool wants_shipped)
 {
 	unsigned slot = __atomic_load_n(&ref->slot, __ATOMIC_RELAXED);
 
@@ -615,7 +633,7 @@ static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref)
 		rt->n_quick_slots = rt->is_hooked ? 0 : rt->n_slots;
 	}
 	if (!rt->by_slot[slot] && strcmp(ref->cell, "core") != 0 && cell_name_is_valid(ref->cell))
-		rt->by_slot[slot] = target_get(rt, ref->cell, 0, 0);
+		rt->by_slot[slot] = target_get(rt, ref->cell, 0, 0, wants_shipped);
 	return rt->by_slot[slot];
 }
 
@@ -623,24 +641,27 @@ void ref_set_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane)
 {
 	struct runtime *rt = call->root->rt;
 
-	if (target_of_ref(rt, ref))
-		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane);
+	if (target_of_ref(rt, ref, false))
+		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane, false);
 }
 
-int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref,
+			  const struct cell_method *method, uint64_t deadline_ns,
 			  struct connection **ret_conn)
 {
 	struct runtime *rt = call->root->rt;
+	const bool wants_shipped = method->flags & CELL_METHOD_SHIPPED;
 	struct target *target;
 
 	if (call->pool)
 		return pool_hook.connect(call->pool, call, deadline_ns, ret_conn);
 	if (call->to_cell)
-		return runtime_connect(rt, call, call->to_cell, call->to_instance, deadline_ns,
-				       ret_conn);
-	target = target_of_ref(rt, ref);
+		return name_connect(rt, call, call->to_cell, call->to_instance, wants_shipped,
+				    deadline_ns, ret_conn);
+	target = target_of_ref(rt, ref, wants_shipped);
 	if (!target)
-		return runtime_connect(rt, call, ref->cell, 0, deadline_ns, ret_conn);
+		return name_connect(rt, call, ref->cell, 0, wants_shipped, deadline_ns,
+				    ret_conn);
 	if (target->conn) {
 		*ret_conn = target->conn;
 		return 0;
@@ -649,7 +670,9 @@ int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref, uint64_t
 }
 
 static __attribute__((noinline)) int find_connection(struct cell_call *call,
-						     struct cell_ref *ref, uint64_t deadline_ns,
+						     struct cell_ref *ref,
+						     const struct cell_method *method,
+						     uint64_t deadline_ns,
 						     struct connection **ret_conn)
 {
 	struct runtime *rt = call->root->rt;
@@ -660,12 +683,14 @@ static __attribute__((noinline)) int find_connection(struct cell_call *call,
 		rt->records = ref->linked;
 		rt->records_end = ref->linked_end;
 	}
-	return rt->is_hooked ? CALL_IS_HOOKED
-			     : call_connect_unhooked(call, ref, deadline_ns, ret_conn);
+	return rt->is_hooked
+		       ? CALL_IS_HOOKED
+		       : call_connect_unhooked(call, ref, method, deadline_ns, ret_conn);
 }
 
 /* Nearly every call goes where the last one with its reference went. */
-int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+int call_connect(struct cell_call *call, struct cell_ref *ref,
+		 const struct cell_method *method, uint64_t deadline_ns,
 		 struct connection **ret_conn)
 {
 	const struct runtime *rt = call->root->rt;
@@ -673,7 +698,7 @@ int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline
 	const struct target *target = slot < rt->n_quick_slots ? rt->by_slot[slot] : NULL;
 
 	if (!target || !target->conn || call->pool || call->to_cell)
-		return find_connection(call, ref, deadline_ns, ret_conn);
+		return find_connection(call, ref, method, deadline_ns, ret_conn);
 	*ret_conn = target->conn;
 	return 0;
 }
@@ -689,6 +714,21 @@ static size_t take_fds(struct cell_call *call, int *fds)
 	memcpy(fds, served->fds, sizeof served->fds);
 	served->n_fds = 0;
 	return n;
+}
+
+const struct facts *facts_of_caller(const struct cell_call *call)
+{
+	if (!call->root->is_served ||
+	    list_entry(call->root, struct served, root)->conn->is_namesake)
+		return NULL;
+	return facts_shipped(call->root->peer->cell);
+}
+
+bool facts_caller_is(const struct cell_call *call, const char *name)
+{
+	const struct facts *facts = facts_of_caller(call);
+
+	return facts && strcmp(facts->name, name) == 0;
 }
 
 void cell_confine_fellows(struct cell_call *call)
@@ -722,6 +762,7 @@ static int introduce(struct cell_call *call, void *self, const struct core_intro
 		conn->channels[0] &= 1u << CELL_CHANNEL_CONSENSUS;
 		conn->channels[1] = conn->channels[2] = conn->channels[3] = 0;
 	}
+	conn->is_namesake = in->namesake;
 	conn->is_movable = in->movable;
 	conn->fresh_ns = clock_fast_ns();
 	if (rt->is_draining)

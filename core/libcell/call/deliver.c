@@ -1,8 +1,9 @@
-/* The channel deliver: tells `stream` and `jobs` of the methods that they are to call. */
+/* The channel deliver: tells the deliverers of the methods that they are to call. */
 #include "client.h"
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/facts.h>
 #include <cell/internal/deliver.h>
 #include <ops.cell.h>
 
@@ -29,35 +30,44 @@ static bool is_called_by(const struct runtime *rt, const char *cell)
 	return false;
 }
 
-static int register_at(struct runtime *rt, struct cell_call *call, struct cell_ref *ref)
+static int register_at(struct runtime *rt, struct cell_call *call, const char *cell)
 {
+	static struct cell_ref none = { .cell = "" };
 	static const char name[] = "cell.deliver.v1.Deliverer/Register";
 	const struct cell_arena_mark mark = cell_mark(call);
 	const struct cell_method method = { .name = "Register",
 					    .full_name = name,
 					    .hash = cell_method_hash(name),
-					    .flags = CELL_METHOD_IDEMPOTENT,
+					    .flags = CELL_METHOD_IDEMPOTENT |
+						     CELL_METHOD_SHIPPED,
 					    .channel = CELL_CHANNEL_DELIVER,
 					    .in = &ops_schema_report_type,
 					    .out = &common_empty_type };
 	struct ops_schema_report report;
 	int r;
 
-	if (!is_called_by(rt, ref->cell))
+	if (!is_called_by(rt, cell))
 		return 0;
 	r = ops_handlers.schema(call, rt, &report);
 	if (r == 0)
-		r = cell_invoke(call, ref, &method, &report, &(struct common_empty){ 0 });
+		r = cell_invoke(cell_to(call, cell, 0), &none, &method, &report,
+				&(struct common_empty){ 0 });
 	if (r < 0)
-		return cell_wrap(cell_error_slot(call), r, "registering at cell '%s'",
-				 ref->cell);
+		return cell_wrap(cell_error_slot(call), r, "registering at cell '%s'", cell);
 	cell_rewind(call, mark);
 	return 0;
 }
 
 int server_register_deliveries(struct runtime *rt, struct cell_call *call)
 {
-	static struct cell_ref stream = { .cell = STREAM_CELL }, jobs = { .cell = JOBS_CELL };
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it)) {
+		int r;
 
-	return register_at(rt, call, &stream) ?: register_at(rt, call, &jobs);
+		if (!facts_have_role(it, ROLE_DELIVERER))
+			continue;
+		r = register_at(rt, call, it->name);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }

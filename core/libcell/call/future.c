@@ -73,7 +73,7 @@ static inline __attribute__((always_inline)) int future_send(struct future *futu
 	pending->in_root = in_root;
 	pending->in = &cell_raw_type;
 	pending->deadline_ns = deadline.at_ns;
-	r = call_connect(call, future->ref, deadline.at_ns, &conn);
+	r = call_connect(call, future->ref, pending->method, deadline.at_ns, &conn);
 	if (CELL_UNLIKELY(r < 0) && r == CALL_IS_HOOKED) {
 		r = outgoing_hook.start(pending, call, future->ref,
 					(struct cell_bytes){ .at = future->bytes,
@@ -81,7 +81,8 @@ static inline __attribute__((always_inline)) int future_send(struct future *futu
 		if (r == 0)
 			return 0;
 		if (r == CALL_IS_HOOKED)
-			r = call_connect_unhooked(call, future->ref, deadline.at_ns, &conn);
+			r = call_connect_unhooked(call, future->ref, pending->method,
+						  deadline.at_ns, &conn);
 	}
 	if (r == 0) {
 		r = pending_start(pending, call, conn, &future->request, deadline);

@@ -165,8 +165,9 @@ invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_method *m
 
 	for (struct repeats repeats = { 0 };;) {
 		struct connection *conn;
-		int r = outgoing ? call_connect_unhooked(call, ref, deadline.at_ns, &conn)
-				 : call_connect(call, ref, deadline.at_ns, &conn);
+		int r = outgoing ? call_connect_unhooked(call, ref, method, deadline.at_ns,
+							 &conn)
+				 : call_connect(call, ref, method, deadline.at_ns, &conn);
 
 		if (r < 0)
 			return r;
@@ -228,7 +229,7 @@ int cell_invoke_payload(struct cell_call *call, struct cell_ref *ref,
 		return call_without_runtime(call);
 	r = payload ? payload_check_type(call, method->in, method->full_name) : 0;
 	if (r == 0)
-		r = call_connect(call, ref, call_deadline(call).at_ns, &conn);
+		r = call_connect(call, ref, method, call_deadline(call).at_ns, &conn);
 	if (r == CALL_IS_HOOKED)
 		r = outgoing_hook.run(call, ref, method, CELL_OUTGOING_STREAM, NULL, NULL);
 	return r < 0 ? r : invoke_unhooked(call, &outgoing, payload);
@@ -241,7 +242,7 @@ static inline int post(struct cell_call *call, struct cell_ref *ref,
 	struct deadline deadline =
 		deadline_after(call->deadline_ns, CELL_CONNECT_TIMEOUT_MS * 1000000ull);
 	struct connection *conn;
-	int r = connect(call, ref, deadline.at_ns, &conn);
+	int r = connect(call, ref, method, deadline.at_ns, &conn);
 
 	if (r < 0)
 		return r == CALL_IS_HOOKED ? outgoing_hook.run(call, ref, method,

@@ -122,6 +122,8 @@ bool node_carry(struct runtime *rt, const struct core_introduction *in,
 		.instance = in->remote->instance,
 		.peer = peer,
 		.channels = in->channels,
+		.is_namesake = in->namesake,
+		.wants_shipped = in->shipped,
 	};
 
 	if (!hook->fn || in->n_channels != 4)
@@ -165,9 +167,14 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
 		    const struct cell_principal *as, int *ret_fd, uint64_t *ret_connection)
 {
-	struct core_connect_request target = { .cell = cell, .instance = instance, .node = "" };
-	struct core_connect_as_request request = { .target = &target, .node = as->node,
-						   .cell = as->cell, .owner = as->is_owner };
+	struct core_connect_request target = {
+		.cell = cell, .instance = instance, .shipped = as->wants_shipped, .node = ""
+	};
+	struct core_connect_as_request request = { .target = &target,
+						   .node = as->node,
+						   .cell = as->cell,
+						   .owner = as->is_owner,
+						   .namesake = as->is_namesake };
 
 	return node_ask_stream(call, core_method("ConnectAs"), &request, ret_fd,
 			       ret_connection, NULL);

@@ -9,6 +9,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
 #include <cell/internal/node.h>
@@ -39,7 +40,7 @@ static int ping(struct cell_call *call, void *self, const struct ops_ping_messag
 				   "data: %zu bytes, at most 1 MiB", in->n_data);
 	*out = *in;
 	if (&outbox_hook && in->n_data == strlen(OUTBOX_WAKE) &&
-	    is_table_keeper(cell_call_peer(call)->cell) &&
+	    facts_have_role(facts_of_caller(call), ROLE_TABLE_KEEPER) &&
 	    memcmp(in->data, OUTBOX_WAKE, in->n_data) == 0)
 		return outbox_hook.wake(call);
 	return 0;

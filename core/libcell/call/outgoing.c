@@ -12,9 +12,11 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/facts.h>
 #include <cell/internal/array.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/facts.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -110,11 +112,13 @@ static struct cell_bytes report(struct cell_call *call)
 
 /* --- the last step --------------------------------------------------------------------- */
 
-static void spread_open(struct spread *spread, struct cell_call *call, struct cell_ref *ref)
+static void spread_open(struct spread *spread, struct cell_call *call,
+			const struct cell_outgoing *outgoing)
 {
 	struct connection *conn;
 
-	if (call_connect_unhooked(call, ref, call_deadline(call).at_ns, &conn) < 0)
+	if (call_connect_unhooked(call, outgoing->ref, outgoing->method,
+				  call_deadline(call).at_ns, &conn) < 0)
 		return;
 	spread->is_settled = conn->is_stand_in;
 	if (spread->is_settled)
@@ -129,6 +133,10 @@ static struct cell_pool *pool_of(struct cell_call *call, const struct cell_outgo
 	struct hooks *hooks = hooks_of(call);
 	struct spread *spread = hooks->spreads;
 
+	/* A pool goes by the name alone, which a user's cell may have on another node. */
+	if (outgoing->method->flags & CELL_METHOD_SHIPPED &&
+	    facts_give_way(facts_shipped(outgoing->cell)))
+		return NULL;
 	while (spread && strcmp(spread->cell, outgoing->cell) != 0)
 		spread = spread->next;
 	if (!spread && (spread = calloc(1, sizeof *spread + strlen(outgoing->cell) + 1))) {
@@ -140,7 +148,7 @@ static struct cell_pool *pool_of(struct cell_call *call, const struct cell_outgo
 	if (!spread || task_lock_take(&spread->opening, call) < 0)
 		return NULL;
 	if (!spread->is_settled)
-		spread_open(spread, call, outgoing->ref);
+		spread_open(spread, call, outgoing);
 	task_lock_release(&spread->opening);
 	return spread->pool;
 }
@@ -185,8 +193,8 @@ static int send_out(struct cell_call *call, struct cell_outgoing *outgoing)
 	}
 	r = outgoing->kind == CELL_OUTGOING_POST
 		    ? post_unhooked(call, outgoing->ref, outgoing->method, outgoing->in)
-		    : call_connect_unhooked(call, outgoing->ref, call_deadline(call).at_ns,
-					    &conn);
+		    : call_connect_unhooked(call, outgoing->ref, outgoing->method,
+					    call_deadline(call).at_ns, &conn);
 	outgoing->may_have_arrived = r == 0;
 	return r;
 }

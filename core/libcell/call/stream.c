@@ -223,15 +223,16 @@ static int stream_connect(struct cell_call *call, struct cell_ref *ref,
 	uint64_t deadline_ns =
 		deadline_min(call->deadline_ns,
 			     clock_coarse_ns() + call->root->rt->call_timeout_ns);
-	int r = call_connect(call, ref, deadline_ns, ret_conn);
+	int r = call_connect(call, ref, method, deadline_ns, ret_conn);
 
 	if (r == CALL_IS_HOOKED)
 		r = outgoing_hook.run(call, ref, method, CELL_OUTGOING_STREAM, NULL, NULL)
-			    ?: call_connect_unhooked(call, ref, deadline_ns, ret_conn);
+			    ?: call_connect_unhooked(call, ref, method, deadline_ns,
+						     ret_conn);
 	if (r < 0 || !carrier_is_ready(&(*ret_conn)->carrier))
 		return r;
 	(void)cell_sleep_ms(call, 0);
-	return call_connect_unhooked(call, ref, deadline_ns, ret_conn);
+	return call_connect_unhooked(call, ref, method, deadline_ns, ret_conn);
 }
 
 /* A client's stream, which is closed until stream_start() succeeds. */

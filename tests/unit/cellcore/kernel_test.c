@@ -54,6 +54,9 @@ static struct kernel_cell *cell(const char *name, const char *more)
 	ck_assert_ok(cell_manifest_parse(&manifest, text, (size_t)n, "x", &err), &err);
 	manifests[n_manifests++] = manifest;
 	made = kernel_cell_add(&kernel, name);
+	made->origin.is_user = !facts_shipped(name);
+	if (!made->origin.is_user)
+		made->origin.roles = facts_shipped(name)->roles;
 	made->manifest = manifest;
 	return made;
 }
@@ -632,6 +635,26 @@ TEST(http_has_its_own_channel_of_every_cell_and_no_other)
 			1 << CELL_CHANNEL_HTTP | 1 << CELL_CHANNEL_TICKET, false);
 	expect_channels(connect_to(bank, "http"), 1 << CELL_CHANNEL_HTTP, false);
 	expect_refused(connect_to(bank, "bank"), CELL_PERMISSION_DENIED,
+		       "has no [uses] bank");
+}
+
+TEST(a_users_cell_holds_its_roles_only_if_it_is_trusted_and_not_deployed)
+{
+	struct kernel_cell *mine = cell("jobs", "");
+	struct kernel_asker *jobs, *bank;
+
+	mine->origin.is_user = true;
+	cell("bank", "");
+	jobs = running("jobs")->asker;
+	bank = running("bank")->asker;
+	expect_refused(connect_to(jobs, "bank"), CELL_PERMISSION_DENIED,
+		       "has no [uses] bank");
+	expect_refused(connect_to(bank, "jobs"), CELL_PERMISSION_DENIED,
+		       "has no [uses] jobs");
+	strcpy(conf.trusted, "jobs");
+	expect_channels(connect_to(jobs, "bank"), 1 << CELL_CHANNEL_DELIVER, false);
+	mine->has_deployment = true;
+	expect_refused(connect_to(jobs, "bank"), CELL_PERMISSION_DENIED,
 		       "has no [uses] bank");
 }
 

@@ -1,6 +1,7 @@
-/* libcell, cellcore, cellc and the cells that deliver share these names and numbers. */
+/* Delivered methods, for libcell, cellc and the cells that deliver. */
 #pragma once
 
+#include <cell/internal/facts.h>
 #include <cell/internal/part.h>
 #include <stdbool.h>
 #include <string.h>
@@ -8,28 +9,14 @@
 #define STREAM_CELL "stream"
 #define JOBS_CELL   "jobs"
 
-/* A method with an option of these numbers is delivered: see proto/deliver.proto. */
-enum {
-	MARK_STREAM_FIRST = 211050,
-	MARK_JOBS_FIRST = 211055,
-	MARK_DELIVERED_END = 211060
-};
+/* The first of the `[deliver] marks` of these two. */
+enum { MARK_STREAM_FIRST = 211050, MARK_JOBS_FIRST = 211055 };
 
-static inline bool is_deliverer(const char *cell)
-{
-	return strcmp(cell, STREAM_CELL) == 0 || strcmp(cell, JOBS_CELL) == 0;
-}
-
-/* The cell that calls a method with these OPTIONS. NULL if it is an ordinary method. */
-static inline const char *deliverer_of(struct part options)
-{
-	struct part mark;
-
-	while (part_next(&options.at, options.end, &mark))
-		if (mark.field >= MARK_STREAM_FIRST && mark.field < MARK_DELIVERED_END)
-			return mark.field < MARK_JOBS_FIRST ? STREAM_CELL : JOBS_CELL;
-	return NULL;
-}
+/*
+ * The cell that calls a method with these OPTIONS: see proto/deliver.proto. NULL if it is an
+ * ordinary method.
+ */
+const char *deliverer_of(struct part options);
 
 struct cell_call;
 struct cell_future;
@@ -43,13 +30,5 @@ bool cell_future_was_lost(const struct cell_future *future);
 /* Whether the attribute NS::NAME puts such a mark. It implies cell::handler. */
 static inline bool macro_is_delivered(const char *ns, const char *name)
 {
-	static const char *const all[][2] = {
-		{ "stream", "subscribe" }, { "events", "projection" }, { "jobs", "task" },
-		{ "jobs", "every" },       { "jobs", "cron" },         { "jobs", "workflow" },
-	};
-
-	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-		if (strcmp(ns, all[i][0]) == 0 && strcmp(name, all[i][1]) == 0)
-			return true;
-	return false;
+	return facts_have(facts_shipped(ns), "macros", "delivered", name);
 }

@@ -255,6 +255,7 @@ struct gen_file {
 	bool is_wanted;      /* code for it is asked for */
 	bool is_needed;      /* of a client: by what the cell offers; else as is_wanted */
 	bool is_client;      /* its messages and services are hidden */
+	bool is_shipped;     /* as in the options */
 	const Google__Protobuf__FileDescriptorProto *proto;
 	struct gen_message **messages; /* nested ones before those around them */
 	size_t n_messages;
@@ -298,6 +299,7 @@ struct gen_options {
 	const char *symbols; /* what stands before each name that the linker sees; NULL:
 				nothing */
 	const char *server;  /* the cell that stubs call; NULL: the package names it */
+	bool is_shipped;     /* for Cell's own protos: methods get CELL_METHOD_SHIPPED */
 };
 
 /*

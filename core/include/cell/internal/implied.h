@@ -8,7 +8,7 @@ static inline bool macro_implies(const char *ns, const char *name, const char *i
 {
 	const char *its = macro_is_delivered(ns, name) ? "handler" : NULL;
 
-	if (strcmp(ns, "events") == 0 && strcmp(name, "aggregate") == 0)
+	if (facts_have(facts_shipped(ns), "macros", "messages", name))
 		its = "message";
 	return its && (!implied || strcmp(its, implied) == 0);
 }

@@ -120,6 +120,7 @@ struct cell_carried {
 	uint64_t instance;            /* 0 = any there */
 	const struct cell_peer *peer; /* who it is */
 	const uint64_t *channels;     /* four words: bit N = it may use channel N */
+	bool is_namesake, wants_shipped; /* as in struct cell_principal */
 };
 
 /*
@@ -134,6 +135,8 @@ struct cell_principal {
 	const char *node;
 	const char *cell; /* "" = a program that is no cell */
 	bool is_owner;    /* such a one, of NODE's owner */
+	bool is_namesake; /* CELL is a user's, and has the name of a shipped cell */
+	bool wants_shipped; /* it must not reach a user's cell */
 };
 
 /*

@@ -23,15 +23,6 @@ enum { MARK_GUARD = 211040, MARK_SERVICE_GUARD };
 #define TICKET_LIFE_MAX_MS     300000
 #define TICKET_TRUST_MAX_MS    60000
 
-/* These cells store data or send it away, so they never get a user's ticket. */
-static inline bool takes_no_ticket(const char *cell)
-{
-	static const char *const cells[] = { "celldb",   "consensus", "dht", "egress",
-					     "postgres", "secret",    "txn" };
-
-	return strings_have(cells, sizeof cells / sizeof *cells, cell);
-}
-
 struct cell_ticket;
 
 /*

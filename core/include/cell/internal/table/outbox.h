@@ -34,7 +34,7 @@ struct outbox_row {
 	const char *error;  /* why it has failed; in the lease, why the sender is held up */
 	const char *cell;   /* to call; in the lease, the origin of its holder */
 	const char *method; /* its full name */
-	uint32_t channel;
+	uint32_t channel;   /* and CELL_METHOD_SHIPPED, which older senders cut off */
 	bool joins; /* see cell_after_commit_joined() */
 	size_t n_request;
 	const uint8_t *request;
