@@ -34,7 +34,7 @@ $(eval $(call generate,known,core/libcell-json))
 GENERATED_HEADERS += $(O)/gen/known.cell.h
 JSON_OBJECTS := $(call objects,$(wildcard core/libcell-json/*.c)) $(O)/obj/gen/known.cell.o
 # Users get one object, in which only the listed names can meet those of their programs.
-JSON_PARTS := $(JSON_OBJECTS) $(filter %/guess.o %/rfc3339.o %/strbuf.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
+JSON_PARTS := $(JSON_OBJECTS) $(filter %/descriptor.o %/guess.o %/rfc3339.o %/strbuf.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
 $(JSON_PARTS): private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
 $(SYMBOLS)/libcell-json.o: core/symbols/libcell-json.symbols $(JSON_PARTS)
 	@mkdir -p $(@D)
@@ -77,9 +77,7 @@ $(eval $(call core_program,cellcore))
 $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 
 # ---- cell-host: process 1 of cells that are not written in C ----
-$(eval $(call generate,outline,core/cell-host))
-GENERATED_HEADERS += $(O)/gen/outline.cell.h
-HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cell-host/*.c))) $(O)/obj/gen/outline.cell.o
+HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cell-host/*.c)))
 include core/cell-host/assist/rules.mk
 HOST_LIB := $(O)/lib/libcellhost.a
 $(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))

@@ -2,20 +2,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
-
-/* Field numbers of descriptor.proto. */
-enum {
-	NAME = 1,
-	FILE_PACKAGE = 2,
-	FILE_SERVICE = 6,
-	SERVICE_METHOD = 2,
-	SERVICE_OPTIONS = 3,
-	METHOD_INPUT = 2,
-	METHOD_OUTPUT = 3,
-	METHOD_OPTIONS = 4
-};
 
 struct reader {
 	struct declared *to;
@@ -38,9 +27,9 @@ static const char *checked(struct reader *reader, const char *text)
 	return text ?: "";
 }
 
-static const char *text_of(struct reader *reader, const struct part *outer, uint32_t number)
+static const char *text_of(struct reader *reader, struct part outer, uint32_t number)
 {
-	const struct part part = part_find(outer, number);
+	const struct part part = descriptor_get(outer, number);
 	const char *text =
 		checked(reader, cell_arena_strndup(reader->arena, (const char *)part.at,
 						   part_len(&part)));
@@ -76,19 +65,22 @@ static int job_check(const struct reader *reader, const struct declared_job *job
 	return 0;
 }
 
-static int method_read(struct reader *reader, const char *service, const struct part *method)
+static int method_read(struct reader *reader, const char *service, struct part method)
 {
-	const struct part options = part_find(method, METHOD_OPTIONS);
-	const struct part part = part_find(&options, MARK_JOB);
+	const struct part part =
+		descriptor_mark(descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS),
+				MARK_JOB);
 	struct declared_job job, *added;
 	struct jobs_job mark;
 	int r;
 
 	if (!part.field)
 		return 0;
-	job = (struct declared_job){ .name = text_of(reader, method, NAME),
-				     .input_type = text_of(reader, method, METHOD_INPUT),
-				     .output_type = text_of(reader, method, METHOD_OUTPUT) };
+	job = (struct declared_job){
+		.name = text_of(reader, method, DESCRIPTOR_NAME),
+		.input_type = text_of(reader, method, DESCRIPTOR_METHOD_INPUT),
+		.output_type = text_of(reader, method, DESCRIPTOR_METHOD_OUTPUT)
+	};
 	job.method =
 		checked(reader, cell_arena_printf(reader->arena, "%s/%s", service, job.name));
 	r = mark_read(reader, &part, &jobs_job_type, &mark)
@@ -130,40 +122,39 @@ static int steps_read(struct reader *reader, const struct part *part)
 }
 
 static int service_read(struct reader *reader, const struct ops_schema_report *report,
-			const struct part *file, const struct part *service)
+			struct part file, struct part service)
 {
-	const char *package = text_of(reader, file, FILE_PACKAGE);
-	const char *name = checked(reader, cell_arena_printf(reader->arena, "%s%s%s", package,
-							     *package ? "." : "",
-							     text_of(reader, service, NAME)));
-	struct part options = part_find(service, SERVICE_OPTIONS), part;
+	const char *package = text_of(reader, file, DESCRIPTOR_FILE_PACKAGE);
+	const char *name =
+		checked(reader, cell_arena_printf(reader->arena, "%s%s%s", package,
+						  *package ? "." : "",
+						  text_of(reader, service, DESCRIPTOR_NAME)));
+	struct descriptor_marks marks = descriptor_marks(service, DESCRIPTOR_SERVICE_OPTIONS);
+	struct part part;
 	int r = 0;
 
 	if (!strings_have(report->services, report->n_services, name))
 		return 0;
-	while (r == 0 && part_next(&options.at, options.end, &part))
-		if (part.field == MARK_STEPS)
-			r = steps_read(reader, &part);
-	for (const uint8_t *at = service->at; r == 0 && part_next(&at, service->end, &part);)
-		if (part.field == SERVICE_METHOD)
-			r = method_read(reader, name, &part);
+	while (r == 0 && descriptor_next_mark(&marks, MARK_STEPS, &part))
+		r = steps_read(reader, &part);
+	while (r == 0 && descriptor_next(&service, DESCRIPTOR_SERVICE_METHOD, &part))
+		r = method_read(reader, name, part);
 	return r;
 }
 
 int declared_read(struct declared *ret, const struct ops_schema_report *report,
 		  struct cell_arena *arena, struct cell_error *err)
 {
-	const uint8_t *at = report->file_descriptor_set;
-	const uint8_t *end = at ? at + report->n_file_descriptor_set : at;
+	const struct part set =
+		descriptor_of(report->file_descriptor_set, report->n_file_descriptor_set);
 	struct declared declared = { 0 };
 	struct reader reader = { &declared, arena, .err = err };
-	struct part file, part;
 	int r = 0;
 
-	while (r == 0 && part_next(&at, end, &file))
-		for (const uint8_t *in = file.at; r == 0 && part_next(&in, file.end, &part);)
-			if (part.field == FILE_SERVICE)
-				r = service_read(&reader, report, &file, &part);
+	descriptor_walk(file, set, DESCRIPTOR_SET_FILE)
+		descriptor_walk(service, file, DESCRIPTOR_FILE_SERVICE)
+			if (r == 0)
+				r = service_read(&reader, report, file, service);
 	if (reader.is_short)
 		return no_memory(err, "the jobs of a program");
 	if (r == 0)

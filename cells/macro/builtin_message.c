@@ -1,8 +1,8 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/macrocheck.h>
-#include <cell/internal/part.h>
 #include <string.h>
 
 /*

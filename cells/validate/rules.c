@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/macrocheck.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +10,6 @@
 
 /* Structs within structs within …; a schema does not recurse, so this is far off. */
 #define DEPTH_MAX 16
-
-/* (cell.validate.rules) of proto/validate_marks.proto */
-#define MARK_RULES 211010
 
 /* What one value of a guarded member is. */
 enum what {

@@ -1,80 +1,53 @@
 #include "services.h"
 
-#include <cell/internal/encode.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/text.h>
 #include <string.h>
 
 #include <ops.cell.h>
-#include <outline.cell.h>
 
 struct builder {
 	struct cell_arena *arena;
 	struct cell_error *err;
 	cell_invoke_fn *invoke;
-	struct outline_file *files; /* each once; those of OPS come first */
-	struct cell_bytes *encoded; /* of each file */
-	size_t n_files;
+	struct part files; /* a set that has each once; those of OPS come first */
 };
 
-static int decode(struct builder *b, const struct cell_message_type *type, void *out,
-		  const uint8_t *bytes, size_t len)
+static bool have_same(struct part a, struct part b, uint32_t number)
 {
-	return type->decode(out, bytes, len, CELL_DECODE_BYTES_STAY, b->arena, b->err);
+	a = descriptor_get(a, number);
+	b = descriptor_get(b, number);
+	return part_len(&a) == part_len(&b) && memcmp(a.at, b.at, part_len(&a)) == 0;
 }
 
 /* Copies of a file may differ in comments, so their bytes are not compared. */
-static bool has_file(const struct builder *b, const struct outline_file *file)
+static bool has_file(struct part set, struct part file)
 {
-	for (size_t i = 0; i < b->n_files; i++)
-		if (strcmp(b->files[i].name, file->name) == 0 &&
-		    strcmp(b->files[i].package, file->package) == 0)
+	descriptor_walk(known, set, DESCRIPTOR_SET_FILE)
+		if (have_same(known, file, DESCRIPTOR_NAME) &&
+		    have_same(known, file, DESCRIPTOR_FILE_PACKAGE))
 			return true;
 	return false;
 }
 
-static int add_files(struct builder *b, const struct outline_set *set)
+static int read_files(struct builder *b, struct part set)
 {
-	for (size_t i = 0; i < set->n_files; i++) {
-		struct outline_file *file = &b->files[b->n_files];
-		int r = decode(b, &outline_file_type, file, set->files[i].at,
-			       set->files[i].len);
+	uint8_t *end = cell_arena_alloc(b->arena, ops_service.schema_len + part_len(&set));
 
-		if (r < 0)
-			return cell_wrap(b->err, r, "file %zu", i + 1);
-		if (!has_file(b, file))
-			b->encoded[b->n_files++] = set->files[i];
-	}
+	if (!end)
+		return no_memory(b->err, "%zu bytes of files", part_len(&set));
+	if (!descriptor_is_valid(set))
+		return cell_fail(b->err, CELL_INVALID_ARGUMENT,
+				 "it is no valid FileDescriptorSet");
+	b->files.at = end;
+	b->files.end = end = mempcpy(end, ops_service.schema, ops_service.schema_len);
+	descriptor_walk(file, set, DESCRIPTOR_SET_FILE)
+		if (!has_file(b->files, file))
+			b->files.end = end =
+				mempcpy(end, file.start, (size_t)(file.end - file.start));
 	return 0;
-}
-
-/* *ret_set has the files of REPORT that libcell does not publish already, each once. */
-static int read_files(struct builder *b, const struct ops_schema_report *report,
-		      struct outline_set *ret_set)
-{
-	struct outline_set ours, theirs;
-	int r;
-
-	r = decode(b, &outline_set_type, &ours, ops_service.schema, ops_service.schema_len);
-	if (r == 0)
-		r = decode(b, &outline_set_type, &theirs, report->file_descriptor_set,
-			   report->n_file_descriptor_set);
-	if (r < 0)
-		return r;
-	b->files =
-		cell_arena_calloc(b->arena, ours.n_files + theirs.n_files, sizeof *b->files);
-	b->encoded = cell_arena_calloc(b->arena, ours.n_files + theirs.n_files,
-				       sizeof *b->encoded);
-	if (!b->files || !b->encoded)
-		return no_memory(b->err, "%zu files", theirs.n_files);
-	r = add_files(b, &ours);
-	if (r == 0)
-		r = add_files(b, &theirs);
-	if (r == 0)
-		*ret_set = (struct outline_set){ .n_files = b->n_files - ours.n_files,
-						 .files = b->encoded + ours.n_files };
-	return r;
 }
 
 /* The rule of protoc-gen-cell. */
@@ -104,89 +77,83 @@ static int check_hashes(const struct cell_service *service, struct cell_error *e
 	return 0;
 }
 
-static int add_methods(struct builder *b, struct cell_service *service,
-		       const struct outline_service *outline, uint8_t channel)
+static int read_method(struct builder *b, const char *service, struct part from,
+		       struct cell_method *method)
 {
-	size_t n = outline->n_methods;
-	struct cell_method *methods = cell_arena_calloc(b->arena, n + 1, sizeof *methods);
-	cell_invoke_fn **invoke = cell_arena_calloc(b->arena, n + 1, sizeof *invoke);
+	const char *dot = strrchr(service, '.');
+	const char *package =
+		cell_arena_strndup(b->arena, service, dot ? (size_t)(dot - service) : 0);
+	int r = descriptor_text(from, DESCRIPTOR_NAME, b->arena, &method->name, b->err);
 
-	if (!methods || !invoke)
-		return no_memory(b->err, "%zu methods", n);
-	for (size_t i = 0; i < n; i++) {
-		const struct outline_method *method = &outline->methods[i];
-		char *name =
-			cell_arena_printf(b->arena, "%s/%s", service->name, method->name);
-
-		if (!name)
-			return no_memory(b->err, "%zu methods", n);
-		methods[i] = (struct cell_method){
-			.name = method->name,
-			.full_name = name,
-			.hash = cell_method_hash(name),
-			.flags = (method->client_streams ? CELL_METHOD_CLIENT_STREAM : 0) |
-				 (method->server_streams ? CELL_METHOD_SERVER_STREAM : 0),
-			.channel = channel,
-			.in = &cell_raw_type,
-			.out = &cell_raw_type,
-		};
-		invoke[i] = b->invoke;
-	}
-	service->methods = methods;
-	service->invoke = invoke;
-	service->n_methods = n;
-	return check_hashes(service, b->err);
-}
-
-static bool is_named(const char *full_name, const char *package, const char *name)
-{
-	size_t len = strlen(package);
-
-	if (len == 0)
-		return strcmp(full_name, name) == 0;
-	return strncmp(full_name, package, len) == 0 && full_name[len] == '.' &&
-	       strcmp(full_name + len + 1, name) == 0;
+	if (r < 0)
+		return cell_wrap(b->err, r, "the methods of %s", service);
+	method->full_name = cell_arena_printf(b->arena, "%s/%s", service, method->name);
+	if (!package || !method->full_name)
+		return no_memory(b->err, "the methods of %s", service);
+	method->hash = cell_method_hash(method->full_name);
+	method->channel = channel_of(package);
+	method->in = method->out = &cell_raw_type;
+	if (descriptor_get(from, DESCRIPTOR_METHOD_CLIENT_STREAMS).value)
+		method->flags |= CELL_METHOD_CLIENT_STREAM;
+	if (descriptor_get(from, DESCRIPTOR_METHOD_SERVER_STREAMS).value)
+		method->flags |= CELL_METHOD_SERVER_STREAM;
+	return 0;
 }
 
 static int find_methods(struct builder *b, struct cell_service *service)
 {
-	for (const struct outline_file *file = b->files; file < b->files + b->n_files; file++)
-		for (size_t i = 0; i < file->n_services; i++)
-			if (is_named(service->name, file->package, file->services[i].name))
-				return add_methods(b, service, &file->services[i],
-						   channel_of(file->package));
-	return cell_fail(b->err, CELL_INVALID_ARGUMENT, "no file defines the service '%s'",
-			 service->name);
+	struct cell_method *methods;
+	cell_invoke_fn **invoke;
+	struct part described;
+	size_t n = 0;
+
+	if (!descriptor_lookup(b->files, DESCRIPTOR_FILE_SERVICE, service->name, &described))
+		return cell_fail(b->err, CELL_INVALID_ARGUMENT,
+				 "no file defines the service '%s'", service->name);
+	descriptor_walk(method, described, DESCRIPTOR_SERVICE_METHOD)
+		n++;
+	service->methods = methods = cell_arena_calloc(b->arena, n + 1, sizeof *methods);
+	service->invoke = invoke = cell_arena_calloc(b->arena, n + 1, sizeof *invoke);
+	if (!methods || !invoke)
+		return no_memory(b->err, "%zu methods", n);
+	descriptor_walk(method, described, DESCRIPTOR_SERVICE_METHOD) {
+		int r = read_method(b, service->name, method, &methods[service->n_methods]);
+
+		if (r < 0)
+			return r;
+		invoke[service->n_methods++] = b->invoke;
+	}
+	return check_hashes(service, b->err);
 }
 
 int services_build(struct services *ret_services, const struct ops_schema_report *report,
 		   cell_invoke_fn *invoke, struct cell_arena *arena, struct cell_error *err)
 {
 	struct builder b = { .arena = arena, .err = err, .invoke = invoke };
-	struct outline_set set = { 0 };
 	struct cell_service *all;
-	struct cell_bytes schema;
 	size_t n = 0;
-	int r = read_files(&b, report, &set);
+	int r = read_files(&b, descriptor_of(report->file_descriptor_set,
+					     report->n_file_descriptor_set));
 
 	if (r < 0)
 		return r;
 	all = cell_arena_calloc(arena, report->n_services + 1, sizeof *all);
-	schema = message_encode(arena, &outline_set_type, &set);
-	if (!all || !schema.at)
+	if (!all)
 		return no_memory(err, "%zu services", report->n_services);
 	for (size_t i = 0; i < report->n_services; i++) {
 		if (strcmp(report->services[i], ops_service.name) == 0)
 			continue;
+		/* libcell publishes the files of OPS already. */
 		all[n] = (struct cell_service){ .name = report->services[i],
-						.schema = schema.at };
+						.schema =
+							b.files.at + ops_service.schema_len };
 		r = find_methods(&b, &all[n++]);
 		if (r < 0)
 			return r;
 	}
 	/* libcell joins the schemas of all services, so the first one can carry every file.
 	 */
-	all[0].schema_len = schema.len;
+	all[0].schema_len = part_len(&b.files) - ops_service.schema_len;
 	*ret_services = (struct services){ .all = all, .n = n };
 	return 0;
 }

@@ -220,19 +220,19 @@ static uint64_t integer_of(const struct schema_field *field, uint64_t bits)
 	uint32_t low = (uint32_t)bits;
 
 	switch (field->type) {
-	case SCHEMA_SINT64: return bits >> 1 ^ (0 - (bits & 1));
-	case SCHEMA_INT32:
-	case SCHEMA_SFIXED32: return (uint64_t)(int64_t)(int32_t)low;
-	case SCHEMA_SINT32: return (uint64_t)(int64_t)(int32_t)(low >> 1 ^ (0 - (low & 1)));
-	case SCHEMA_UINT32:
-	case SCHEMA_FIXED32: return low;
+	case FIELD_SINT64: return bits >> 1 ^ (0 - (bits & 1));
+	case FIELD_INT32:
+	case FIELD_SFIXED32: return (uint64_t)(int64_t)(int32_t)low;
+	case FIELD_SINT32: return (uint64_t)(int64_t)(int32_t)(low >> 1 ^ (0 - (low & 1)));
+	case FIELD_UINT32:
+	case FIELD_FIXED32: return low;
 	default: return bits;
 	}
 }
 
 static bool is_signed(const struct schema_field *field)
 {
-	return field->type != SCHEMA_UINT64 && field->type != SCHEMA_FIXED64;
+	return field->type != FIELD_UINT64 && field->type != FIELD_FIXED64;
 }
 
 /* An integer of 64 bits: as text, since JavaScript's numbers do not hold it; or a time. */
@@ -259,27 +259,27 @@ static int scalar_put(struct json_decoder *d, const struct schema_message *type,
 	float single;
 
 	switch (field->type) {
-	case SCHEMA_STRING:
+	case FIELD_STRING:
 		if (!json_out_string(&d->out, (const char *)piece->at, piece->bits))
 			return json_broken(d, type, field, "not UTF-8 text");
 		break;
-	case SCHEMA_BYTES: base64_put(&d->out, piece->at, piece->bits); break;
-	case SCHEMA_DOUBLE:
+	case FIELD_BYTES: base64_put(&d->out, piece->at, piece->bits); break;
+	case FIELD_DOUBLE:
 		memcpy(&number, &piece->bits, sizeof number);
 		real_put(&d->out, number);
 		break;
-	case SCHEMA_FLOAT:
+	case FIELD_FLOAT:
 		memcpy(&single, &low, sizeof single);
 		real_put(&d->out,
 			 isfinite(single) ? text_float_as_double(single) : (double)single);
 		break;
-	case SCHEMA_BOOL: json_out_value(&d->out, json_boolean(piece->bits != 0)); break;
-	case SCHEMA_ENUM: enum_put(&d->out, field->enumeration, (int32_t)low); break;
-	case SCHEMA_INT64:
-	case SCHEMA_SFIXED64:
-	case SCHEMA_SINT64:
-	case SCHEMA_UINT64:
-	case SCHEMA_FIXED64: return wide_put(d, type, field, integer_of(field, piece->bits));
+	case FIELD_BOOL: json_out_value(&d->out, json_boolean(piece->bits != 0)); break;
+	case FIELD_ENUM: enum_put(&d->out, field->enumeration, (int32_t)low); break;
+	case FIELD_INT64:
+	case FIELD_SFIXED64:
+	case FIELD_SINT64:
+	case FIELD_UINT64:
+	case FIELD_FIXED64: return wide_put(d, type, field, integer_of(field, piece->bits));
 	default: json_out_integer(&d->out, integer_of(field, piece->bits), true, false);
 	}
 	return 0;
@@ -340,13 +340,13 @@ static __attribute__((noinline)) int entry_put(struct json_decoder *d,
 
 	if (r < 0)
 		return r;
-	if (key->type == SCHEMA_BOOL)
+	if (key->type == FIELD_BOOL)
 		text = piece.bits ? "true" : "false";
-	else if (key->type != SCHEMA_STRING)
+	else if (key->type != FIELD_STRING)
 		text = text_integer_write(number, integer_of(key, piece.bits),
 					  is_signed(key));
 	if (!json_out_key(&d->out, text,
-			  key->type == SCHEMA_STRING ? piece.bits : strlen(text)))
+			  key->type == FIELD_STRING ? piece.bits : strlen(text)))
 		return json_broken(d, type, key, "not UTF-8 text");
 	return single_put(d, type, value, depth, &slots[value - type->fields], end);
 }
@@ -398,12 +398,12 @@ static int field_put(struct json_decoder *d, const struct schema_message *type,
 
 static bool is_zero(const struct schema_field *field, uint64_t bits)
 {
-	if (field->type == SCHEMA_ENUM)
+	if (field->type == FIELD_ENUM)
 		return (int32_t)bits == field->enumeration->values[0].number &&
 		       (uint32_t)bits == 0;
-	return schema_wire_type(field->type) == 0 && field->type != SCHEMA_INT64 &&
-			       field->type != SCHEMA_UINT64 && field->type != SCHEMA_SINT64 &&
-			       field->type != SCHEMA_BOOL
+	return schema_wire_type(field->type) == 0 && field->type != FIELD_INT64 &&
+			       field->type != FIELD_UINT64 && field->type != FIELD_SINT64 &&
+			       field->type != FIELD_BOOL
 		       ? (uint32_t)bits == 0
 		       : bits == 0;
 }

@@ -308,7 +308,7 @@ static bool is_skipped(const struct json_encoder *e, const struct schema_field *
 	const char *text = json_string_value(value);
 	struct json_integer n;
 
-	if (!(e->style.flags & CELL_JSON_SKIP_UNKNOWN) || field->type != SCHEMA_ENUM ||
+	if (!(e->style.flags & CELL_JSON_SKIP_UNKNOWN) || field->type != FIELD_ENUM ||
 	    !json_is_text(value) || json_integer_parse(text, strlen(text), &n))
 		return false;
 	for (size_t i = 0; i < field->enumeration->n_values; i++)
@@ -360,16 +360,16 @@ static int put_integer(struct json_encoder *e, const struct json_path *path,
 		int64_t min;
 		uint64_t max;
 	} ranges[] = {
-		[SCHEMA_INT64] = { INT64_MIN, INT64_MAX },
-		[SCHEMA_UINT64] = { 0, UINT64_MAX },
-		[SCHEMA_INT32] = { INT32_MIN, INT32_MAX },
-		[SCHEMA_FIXED64] = { 0, UINT64_MAX },
-		[SCHEMA_FIXED32] = { 0, UINT32_MAX },
-		[SCHEMA_UINT32] = { 0, UINT32_MAX },
-		[SCHEMA_SFIXED32] = { INT32_MIN, INT32_MAX },
-		[SCHEMA_SFIXED64] = { INT64_MIN, INT64_MAX },
-		[SCHEMA_SINT32] = { INT32_MIN, INT32_MAX },
-		[SCHEMA_SINT64] = { INT64_MIN, INT64_MAX },
+		[FIELD_INT64] = { INT64_MIN, INT64_MAX },
+		[FIELD_UINT64] = { 0, UINT64_MAX },
+		[FIELD_INT32] = { INT32_MIN, INT32_MAX },
+		[FIELD_FIXED64] = { 0, UINT64_MAX },
+		[FIELD_FIXED32] = { 0, UINT32_MAX },
+		[FIELD_UINT32] = { 0, UINT32_MAX },
+		[FIELD_SFIXED32] = { INT32_MIN, INT32_MAX },
+		[FIELD_SFIXED64] = { INT64_MIN, INT64_MAX },
+		[FIELD_SINT32] = { INT32_MIN, INT32_MAX },
+		[FIELD_SINT64] = { INT64_MIN, INT64_MAX },
 	};
 	unsigned wire = schema_wire_type(field->type);
 	uint64_t n = 0;
@@ -383,7 +383,7 @@ static int put_integer(struct json_encoder *e, const struct json_path *path,
 		return r;
 	if (wire)
 		return put_fixed(e, n, wire == 1 ? 8 : 4);
-	if (field->type == SCHEMA_SINT32 || field->type == SCHEMA_SINT64)
+	if (field->type == FIELD_SINT32 || field->type == FIELD_SINT64)
 		n = zigzag((int64_t)n);
 	return json_put_varint(e, n);
 }
@@ -396,21 +396,21 @@ static int put_scalar(struct json_encoder *e, const struct json_path *path,
 	int r;
 
 	switch (field->type) {
-	case SCHEMA_DOUBLE:
-	case SCHEMA_FLOAT: return put_float(e, path, value, field->type == SCHEMA_DOUBLE);
-	case SCHEMA_BOOL:
+	case FIELD_DOUBLE:
+	case FIELD_FLOAT: return put_float(e, path, value, field->type == FIELD_DOUBLE);
+	case FIELD_BOOL:
 		if (!json_is_boolean(value))
 			return json_kind_fail(e, path, "true or false", value);
 		return json_put_varint(e, json_is_true(value));
-	case SCHEMA_STRING:
+	case FIELD_STRING:
 		if (!json_is_text(value))
 			return json_kind_fail(e, path, "a string", value);
 		return json_put_bytes(e, json_string_value(value), json_string_length(value));
-	case SCHEMA_BYTES:
+	case FIELD_BYTES:
 		if (!json_is_text(value))
 			return json_kind_fail(e, path, "a string of base64", value);
 		return json_put_base64(e, path, value);
-	case SCHEMA_ENUM:
+	case FIELD_ENUM:
 		r = enum_value(e, path, field->enumeration, value, &number);
 		return r ? r : json_put_varint(e, number);
 	default: return put_integer(e, path, field, value);
@@ -424,7 +424,7 @@ int json_put_one(struct json_encoder *e, const struct json_path *path, unsigned 
 	size_t start;
 	int r = json_put_tag(e, field->number, schema_wire_type(field->type));
 
-	if (r < 0 || field->type != SCHEMA_MESSAGE)
+	if (r < 0 || field->type != FIELD_MESSAGE)
 		return r < 0 ? r : put_scalar(e, path, field, value);
 	start = e->len;
 	r = json_put_message(e, path, depth + 1, field->message, value);
@@ -466,12 +466,12 @@ static int put_key(struct json_encoder *e, const struct json_path *path,
 	json_t *value;
 	int r;
 
-	if (key->type == SCHEMA_BOOL && strcmp(text, "true") != 0 &&
+	if (key->type == FIELD_BOOL && strcmp(text, "true") != 0 &&
 	    strcmp(text, "false") != 0)
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
 				      "the key must be true or false");
-	value = key->type == SCHEMA_BOOL ? json_boolean(*text == 't')
-					 : json_stringn(text, len);
+	value = key->type == FIELD_BOOL ? json_boolean(*text == 't')
+					: json_stringn(text, len);
 	if (!value)
 		return no_memory(e->err, "a message of more than %zu bytes", e->len);
 	r = json_put_tag(e, 1, schema_wire_type(key->type));

@@ -30,11 +30,11 @@ int json_add_bytes(struct json_encoder *e, const struct schema_field *field,
 }
 
 /* The JSON value for TEXT. A browser sends "on" for a box that is checked. */
-static json_t *value_of(enum schema_type type, const char *text, size_t len)
+static json_t *value_of(enum field_type type, const char *text, size_t len)
 {
 	static const char *const words[] = { "false", "true", "0", "1", "off", "on" };
 
-	for (size_t i = 0; type == SCHEMA_BOOL && i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; type == FIELD_BOOL && i < sizeof words / sizeof *words; i++)
 		if (strlen(words[i]) == len && strncasecmp(words[i], text, len) == 0)
 			return json_boolean(i & 1);
 	return json_stringn_nocheck(text, len);
@@ -45,17 +45,17 @@ static int text_add(struct json_encoder *e, const struct schema_field *field,
 {
 	const struct schema_message *message = field->message;
 	bool is_wrapped = message && message->special == SCHEMA_WRAPPER;
-	enum schema_type type = is_wrapped ? message->fields[0].type : field->type;
+	enum field_type type = is_wrapped ? message->fields[0].type : field->type;
 	json_t *value;
 	int r;
 
 	if (!cell_text_is_plain((const uint8_t *)text, len) &&
 	    !cell_text_is_valid((const uint8_t *)text, len))
 		return json_add_fault(e, path.name, "not UTF-8 text, or with a NUL in it");
-	if (field->type == SCHEMA_STRING)
+	if (field->type == FIELD_STRING)
 		return json_add_bytes(e, field, text, len);
 	/* A form sends its empty inputs, too. */
-	if (!len && type != SCHEMA_STRING && type != SCHEMA_BYTES)
+	if (!len && type != FIELD_STRING && type != FIELD_BYTES)
 		return 0;
 	path.is_secret |= field->is_secret;
 	value = value_of(type, text, len);

@@ -6,6 +6,7 @@
 #include "json.h"
 
 #include <cell/codec.h>
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/memory.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -15,16 +16,6 @@
 #define PARTS_MAX 1024
 /* Bytes of a tag and a length. */
 #define HEAD_MAX 11
-
-/* Field numbers of descriptor.proto. */
-enum {
-	SET_FILE = 1,
-	FILE_NAME = 1,
-	FILE_DEPENDENCY = 3,
-	FILE_MESSAGE = 4,
-	FILE_ENUM = 5,
-	FILE_SYNTAX = 12
-};
 
 /* A cell_time is a Timestamp, but has no description. This is the file of one. */
 #define TIME_FILE_NAME "google/protobuf/timestamp.proto"
@@ -78,7 +69,7 @@ static int message_add(struct parts *parts, const struct cell_message_type *type
 	if (!own)
 		return undescribed(type, err);
 	return part_add(parts,
-			(struct part){ FILE_MESSAGE, type->name, own->descriptor,
+			(struct part){ DESCRIPTOR_FILE_MESSAGE, type->name, own->descriptor,
 				       own->descriptor_len, own },
 			err);
 }
@@ -98,8 +89,9 @@ static int parts_collect(struct parts *parts, const struct cell_message_type *ty
 			const struct cell_enum_schema *used = own->enums[k];
 
 			r = part_add(parts,
-				     (struct part){ FILE_ENUM, used->name, used->descriptor,
-						    used->descriptor_len, NULL },
+				     (struct part){ DESCRIPTOR_FILE_ENUM, used->name,
+						    used->descriptor, used->descriptor_len,
+						    NULL },
 				     err);
 		}
 	}
@@ -124,13 +116,14 @@ static int parts_parse(const struct parts *parts, struct schema **ret_schema,
 	if (!file)
 		return no_memory(err, "a schema");
 	set = file + room;
-	end = field_put(file, FILE_NAME, name, strlen(name));
-	end = field_put(end, FILE_SYNTAX, syntax, strlen(syntax));
-	end = field_put(end, FILE_DEPENDENCY, TIME_FILE_NAME, strlen(TIME_FILE_NAME));
+	end = field_put(file, DESCRIPTOR_NAME, name, strlen(name));
+	end = field_put(end, DESCRIPTOR_FILE_SYNTAX, syntax, strlen(syntax));
+	end = field_put(end, DESCRIPTOR_FILE_DEPENDENCY, TIME_FILE_NAME,
+			strlen(TIME_FILE_NAME));
 	for (const struct part *it = parts->items; it < parts->items + parts->n; it++)
 		end = field_put(end, it->field, it->bytes, it->len);
-	end = field_put(field_put(set, SET_FILE, time_file, sizeof time_file - 1), SET_FILE,
-			file, (size_t)(end - file));
+	end = field_put(field_put(set, DESCRIPTOR_SET_FILE, time_file, sizeof time_file - 1),
+			DESCRIPTOR_SET_FILE, file, (size_t)(end - file));
 	r = schema_parse(ret_schema, set, (size_t)(end - set), NULL, 0, err);
 	free(file);
 	return r;

@@ -3,9 +3,8 @@
 #include "schema_index.h"
 
 #include <cell/cell.h>
-#include <cell/codec.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/part.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -21,20 +20,6 @@ typedef Google__Protobuf__EnumDescriptorProto EnumProto;
 typedef Google__Protobuf__ServiceDescriptorProto ServiceProto;
 typedef Google__Protobuf__MethodDescriptorProto MethodProto;
 typedef Google__Protobuf__SourceCodeInfo__Location Location;
-
-/* Field numbers of descriptor.proto that paths of comments, and the depth check, go by. */
-enum {
-	SET_FILE = 1,
-	FILE_MESSAGE = 4,
-	FILE_ENUM = 5,
-	FILE_SERVICE = 6,
-	MESSAGE_FIELD = 2,
-	MESSAGE_NESTED = 3,
-	MESSAGE_ENUM = 4,
-	MESSAGE_ONEOF = 8,
-	ENUM_VALUE = 2,
-	SERVICE_METHOD = 2
-};
 
 #define FIELD_NUMBER_MAX 536870911
 
@@ -112,37 +97,6 @@ static bool is_package(const char *text)
 			return false;
 	}
 	return !at_start;
-}
-
-/*
- * Unpacking recurses for messages in messages, and a hostile set could nest them until
- * the stack ends; so their depth is counted first. Whatever is malformed on the way is not
- * shallow, as the two parsers might see different things in it. LEVEL 0 is the set, 1 a file.
- */
-static bool is_shallow(const uint8_t *at, const uint8_t *end, unsigned level)
-{
-	uint32_t wanted = level == 0 ? SET_FILE : level == 1 ? FILE_MESSAGE : MESSAGE_NESTED;
-	struct cell_decoder d;
-
-	if (level > SCHEMA_NESTING_MAX + 2)
-		return false;
-	cell_decode_begin(&d, 0, NULL, NULL);
-	while (at && at < end) {
-		struct cell_varint tag = cell_decode_varint(at, end);
-		const uint8_t *stop = NULL;
-
-		if (!tag.at || tag.value > UINT32_MAX || tag.value >> 3 == 0)
-			return false;
-		if (tag.value != (wanted << 3 | 2)) {
-			at = cell_decode_skip(&d, tag.at, end, (uint32_t)tag.value);
-			continue;
-		}
-		at = cell_decode_length(&d, tag.at, end, &stop);
-		if (!at || !is_shallow(at, stop, level + 1))
-			return false;
-		at = stop;
-	}
-	return at;
 }
 
 /* ---- names --------------------------------------------------------------------------- */
@@ -228,8 +182,7 @@ static int field_make(struct parser *p, const struct schema_message *message,
 	if (proto->number < 1 || proto->number > FIELD_NUMBER_MAX)
 		return cell_fail(p->err, -EPROTO, "schema: %.100s.%.60s: field number %d",
 				 message->name, proto->name, proto->number);
-	if (type < (int)SCHEMA_DOUBLE || type > (int)SCHEMA_SINT64 ||
-	    type == (int)SCHEMA_GROUP)
+	if (type < (int)FIELD_DOUBLE || type > (int)FIELD_SINT64 || type == (int)FIELD_GROUP)
 		return cell_fail(p->err, -EPROTO,
 				 "schema: %.100s.%.60s: fields of type %d are not known",
 				 message->name, proto->name, type);
@@ -244,21 +197,20 @@ static int field_make(struct parser *p, const struct schema_message *message,
 				   : json_name_make(p->arena, proto->name);
 	if (!field->json_name || !options_keep(p, &field->options, proto->options))
 		return schema_no_memory(p);
-	field->is_secret = field->options.len &&
-			   part_says_secret(field->options.bytes,
-					    field->options.bytes + field->options.len);
+	field->is_secret = descriptor_is_secret((struct descriptor_marks){
+		.piece = descriptor_of(field->options.bytes, field->options.len) });
 	field->comment = "";
 	field->number = (uint32_t)proto->number;
-	field->type = (enum schema_type)type;
+	field->type = (enum field_type)type;
 	field->is_repeated = proto->label ==
 			     GOOGLE__PROTOBUF__FIELD_DESCRIPTOR_PROTO__LABEL__LABEL_REPEATED;
 	if (proto->has_oneof_index && !proto->proto3_optional)
 		field->oneof = &message->oneofs[proto->oneof_index];
 	field->has_presence =
 		!field->is_repeated &&
-		(p->is_proto2 || proto->has_oneof_index || field->type == SCHEMA_MESSAGE);
-	is_packable = field->is_repeated && field->type != SCHEMA_STRING &&
-		      field->type != SCHEMA_BYTES && field->type != SCHEMA_MESSAGE;
+		(p->is_proto2 || proto->has_oneof_index || field->type == FIELD_MESSAGE);
+	is_packable = field->is_repeated && field->type != FIELD_STRING &&
+		      field->type != FIELD_BYTES && field->type != FIELD_MESSAGE;
 	field->is_packed = is_packable && (proto->options && proto->options->has_packed
 						   ? proto->options->packed
 						   : !p->is_proto2);
@@ -481,9 +433,9 @@ static const char *reference_name(const char *name)
 
 static bool is_map_key(const struct schema_field *key)
 {
-	return !key->is_repeated && key->type != SCHEMA_DOUBLE && key->type != SCHEMA_FLOAT &&
-	       key->type != SCHEMA_BYTES && key->type != SCHEMA_MESSAGE &&
-	       key->type != SCHEMA_ENUM;
+	return !key->is_repeated && key->type != FIELD_DOUBLE && key->type != FIELD_FLOAT &&
+	       key->type != FIELD_BYTES && key->type != FIELD_MESSAGE &&
+	       key->type != FIELD_ENUM;
 }
 
 static int field_resolve(struct parser *p, struct schema_message *m,
@@ -492,11 +444,11 @@ static int field_resolve(struct parser *p, struct schema_message *m,
 	const char *name = reference_name(proto->type_name);
 	const struct schema_message *entry;
 
-	if (field->type == SCHEMA_ENUM) {
+	if (field->type == FIELD_ENUM) {
 		field->enumeration = schema_index_find(&p->schema->private->enums, name);
 		return field->enumeration ? 0 : reference_fail(p, m->name, proto->type_name);
 	}
-	if (field->type != SCHEMA_MESSAGE)
+	if (field->type != FIELD_MESSAGE)
 		return 0;
 	field->message = entry = schema_index_find(&p->schema->private->messages, name);
 	if (!entry)
@@ -599,7 +551,7 @@ static const char **enum_comment(struct schema_enum *e, const int32_t *path, siz
 	cell_assert(e);
 	if (n == 0)
 		return &e->comment;
-	if (n == 2 && path[0] == ENUM_VALUE && (size_t)path[1] < e->n_values)
+	if (n == 2 && path[0] == DESCRIPTOR_ENUM_VALUE && (size_t)path[1] < e->n_values)
 		return &e->values[path[1]].comment;
 	return NULL;
 }
@@ -615,13 +567,13 @@ static const char **message_comment(struct schema_message *m, const int32_t *pat
 		if (n < 2)
 			return NULL;
 		at = (size_t)path[1];
-		if (path[0] == MESSAGE_FIELD && n == 2 && at < m->n_fields)
+		if (path[0] == DESCRIPTOR_MESSAGE_FIELD && n == 2 && at < m->n_fields)
 			return &m->fields[at].comment;
-		if (path[0] == MESSAGE_ONEOF && n == 2 && at < m->n_oneofs)
+		if (path[0] == DESCRIPTOR_MESSAGE_ONEOF && n == 2 && at < m->n_oneofs)
 			return &m->oneofs[at].comment;
-		if (path[0] == MESSAGE_ENUM && at < m->n_enums)
+		if (path[0] == DESCRIPTOR_MESSAGE_ENUM && at < m->n_enums)
 			return enum_comment(&m->enums[at], path + 2, n - 2);
-		if (path[0] != MESSAGE_NESTED || at >= m->n_nested)
+		if (path[0] != DESCRIPTOR_MESSAGE_NESTED || at >= m->n_nested)
 			return NULL;
 		m = &m->nested[at];
 		path += 2;
@@ -636,16 +588,16 @@ static const char **file_comment(struct schema_file *file, const int32_t *path, 
 	if (n < 2)
 		return NULL;
 	at = (size_t)path[1];
-	if (path[0] == FILE_MESSAGE && at < file->n_messages)
+	if (path[0] == DESCRIPTOR_FILE_MESSAGE && at < file->n_messages)
 		return message_comment(&file->messages[at], path + 2, n - 2);
-	if (path[0] == FILE_ENUM && at < file->n_enums)
+	if (path[0] == DESCRIPTOR_FILE_ENUM && at < file->n_enums)
 		return enum_comment(&file->enums[at], path + 2, n - 2);
-	if (path[0] != FILE_SERVICE || at >= file->n_services)
+	if (path[0] != DESCRIPTOR_FILE_SERVICE || at >= file->n_services)
 		return NULL;
 	cell_assert(file->services);
 	if (n == 2)
 		return &file->services[at].comment;
-	if (n == 4 && path[2] == SERVICE_METHOD &&
+	if (n == 4 && path[2] == DESCRIPTOR_SERVICE_METHOD &&
 	    (size_t)path[3] < file->services[at].n_methods)
 		return &file->services[at].methods[path[3]].comment;
 	return NULL;
@@ -754,11 +706,12 @@ int schema_parse(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 	if (len > SCHEMA_BYTES_MAX)
 		return cell_fail(err, -EMSGSIZE, "schema of %zu bytes, limit %u", len,
 				 SCHEMA_BYTES_MAX);
-	if (len && !is_shallow(bytes, bytes + len, 0))
+	/* protobuf-c recurses without a limit. */
+	if (!descriptor_is_valid(descriptor_of(bytes, len)))
 		return cell_fail(
 			err, -EPROTO,
 			"schema: no FileDescriptorSet, or messages in it nest more than %d deep",
-			SCHEMA_NESTING_MAX);
+			DESCRIPTOR_NESTING_MAX);
 	schema = calloc(1, sizeof *schema + sizeof *schema->private);
 	if (!schema)
 		return cell_fail(err, -ENOMEM, "schema: no memory");

@@ -4,11 +4,12 @@
  *
  * The bytes are somebody else's: whatever they hold, the result is either an error or a
  * model in which every reference is resolved, every name is an identifier and every number
- * is in range. Pure: no I/O.
+ * is in range. No field is a group. Pure: no I/O.
  */
 #pragma once
 
 #include <cell/error.h>
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/message.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,32 +19,8 @@
 #define SCHEMA_BYTES_MAX (8u * 1024 * 1024)
 /* Files of a set, those that occur twice included. */
 #define SCHEMA_FILES_MAX 2048
-/* Messages within messages. */
-#define SCHEMA_NESTING_MAX 32
 /* What a parsed set may hold in memory: a hostile one unpacks to many times its size. */
 #define SCHEMA_MEMORY_MAX (512u * 1024 * 1024)
-
-/* Numbers of FieldDescriptorProto.Type. */
-enum schema_type {
-	SCHEMA_DOUBLE = 1,
-	SCHEMA_FLOAT,
-	SCHEMA_INT64,
-	SCHEMA_UINT64,
-	SCHEMA_INT32,
-	SCHEMA_FIXED64,
-	SCHEMA_FIXED32,
-	SCHEMA_BOOL,
-	SCHEMA_STRING,
-	SCHEMA_GROUP, /* never in a model: refused */
-	SCHEMA_MESSAGE,
-	SCHEMA_BYTES,
-	SCHEMA_UINT32,
-	SCHEMA_ENUM,
-	SCHEMA_SFIXED32,
-	SCHEMA_SFIXED64,
-	SCHEMA_SINT32,
-	SCHEMA_SINT64
-};
 
 /* Messages that the JSON mapping treats in their own way. */
 enum schema_special {
@@ -78,7 +55,7 @@ struct schema_field {
 	const struct schema_enum *enumeration; /* of enums, else NULL */
 	const struct schema_oneof *oneof;      /* NULL: none, or only that of `optional` */
 	uint32_t number;
-	enum schema_type type;
+	enum field_type type;
 	bool is_repeated; /* maps, too */
 	bool is_map;      /* `message` is the entry: fields 1 and 2 */
 	bool is_packed;
@@ -248,7 +225,7 @@ const char *schema_type_name(const struct schema_field *field);
 
 /* The wire type of one value (not packed): 0 varint, 1 eight bytes, 2 length, 5 four bytes.
  */
-unsigned schema_wire_type(enum schema_type type);
+unsigned schema_wire_type(enum field_type type);
 
 /*
  * The spelling commands use: "GreetMany" → "greet_many", in OUT (SIZE bytes, cut to fit).

@@ -297,14 +297,14 @@ const struct schema_field *schema_field_named(const struct schema_message *messa
 const char *schema_type_name(const struct schema_field *field)
 {
 	static const char *const names[] = {
-		[SCHEMA_DOUBLE] = "double",     [SCHEMA_FLOAT] = "float",
-		[SCHEMA_INT64] = "int64",       [SCHEMA_UINT64] = "uint64",
-		[SCHEMA_INT32] = "int32",       [SCHEMA_FIXED64] = "fixed64",
-		[SCHEMA_FIXED32] = "fixed32",   [SCHEMA_BOOL] = "bool",
-		[SCHEMA_STRING] = "string",     [SCHEMA_BYTES] = "bytes",
-		[SCHEMA_UINT32] = "uint32",     [SCHEMA_SFIXED32] = "sfixed32",
-		[SCHEMA_SFIXED64] = "sfixed64", [SCHEMA_SINT32] = "sint32",
-		[SCHEMA_SINT64] = "sint64",
+		[FIELD_DOUBLE] = "double",     [FIELD_FLOAT] = "float",
+		[FIELD_INT64] = "int64",       [FIELD_UINT64] = "uint64",
+		[FIELD_INT32] = "int32",       [FIELD_FIXED64] = "fixed64",
+		[FIELD_FIXED32] = "fixed32",   [FIELD_BOOL] = "bool",
+		[FIELD_STRING] = "string",     [FIELD_BYTES] = "bytes",
+		[FIELD_UINT32] = "uint32",     [FIELD_SFIXED32] = "sfixed32",
+		[FIELD_SFIXED64] = "sfixed64", [FIELD_SINT32] = "sint32",
+		[FIELD_SINT64] = "sint64",
 	};
 
 	if (field->message)
@@ -314,18 +314,18 @@ const char *schema_type_name(const struct schema_field *field)
 	return names[field->type];
 }
 
-unsigned schema_wire_type(enum schema_type type)
+unsigned schema_wire_type(enum field_type type)
 {
 	switch (type) {
-	case SCHEMA_DOUBLE:
-	case SCHEMA_FIXED64:
-	case SCHEMA_SFIXED64: return 1;
-	case SCHEMA_STRING:
-	case SCHEMA_BYTES:
-	case SCHEMA_MESSAGE: return 2;
-	case SCHEMA_FLOAT:
-	case SCHEMA_FIXED32:
-	case SCHEMA_SFIXED32: return 5;
+	case FIELD_DOUBLE:
+	case FIELD_FIXED64:
+	case FIELD_SFIXED64: return 1;
+	case FIELD_STRING:
+	case FIELD_BYTES:
+	case FIELD_MESSAGE: return 2;
+	case FIELD_FLOAT:
+	case FIELD_FIXED32:
+	case FIELD_SFIXED32: return 5;
 	default: return 0;
 	}
 }

@@ -1,35 +1,16 @@
 /* Marks: the custom options of a schema's parts. */
 #include "schema_index.h"
 
-#include <cell/internal/memory.h>
-#include <cell/internal/part.h>
+#include <cell/internal/descriptor.h>
 
 int schema_mark(const struct schema_options *options, uint32_t number,
 		const struct cell_message_type *type, void *ret_message,
 		struct cell_arena *arena, struct cell_error *err)
 {
-	uint8_t *joined = cell_arena_alloc(arena, options->len + 1);
-	const uint8_t *at = options->bytes;
-	bool is_there = false;
-	struct part part;
-	size_t len = 0;
-	int r;
+	const struct descriptor_marks marks = { .piece = descriptor_of(options->bytes,
+								       options->len) };
 
-	if (!joined)
-		return no_memory(err, "option %u", number);
-	/* Messages that stand one behind the other are merged. */
-	while (at && part_next(&at, options->bytes + options->len, &part)) {
-		if (part.field != number)
-			continue;
-		if (part.wire != 2)
-			return cell_fail(err, CELL_INVALID_ARGUMENT, "option %u is not a %s",
-					 number, type->name);
-		memcpy(joined + len, part.at, part_len(&part));
-		len += part_len(&part);
-		is_there = true;
-	}
-	r = type->decode(ret_message, joined, len, CELL_DECODE_IN_PLACE, arena, err);
-	return r < 0 ? cell_wrap(err, r, "option %u", number) : is_there;
+	return descriptor_decode_mark(marks, number, type, ret_message, arena, err);
 }
 
 const struct schema_field *schema_extension(const struct schema *schema, const char *extendee,

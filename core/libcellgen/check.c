@@ -62,9 +62,10 @@ static void message_extensions(struct gen_model *model, const struct gen_file *f
 			       const struct gen_path *path)
 {
 	extensions_check(model, file, proto->extension, proto->n_extension, path,
-			 GEN_MESSAGE_EXTENSION);
+			 DESCRIPTOR_MESSAGE_EXTENSION);
 	for (size_t i = 0; i < proto->n_nested_type; i++) {
-		const struct gen_path down = gen_path_down(path, GEN_MESSAGE_NESTED, i);
+		const struct gen_path down =
+			gen_path_down(path, DESCRIPTOR_MESSAGE_NESTED, i);
 
 		message_extensions(model, file, proto->nested_type[i], &down);
 	}
@@ -81,9 +82,9 @@ static void file_check_form(struct gen_model *model, const struct gen_file *file
 			"needs a package that names the cell, as in: package cell.greeter.v1; "
 			"or --cell_opt=prefix==greeter");
 	extensions_check(model, file, proto->extension, proto->n_extension, &root,
-			 GEN_FILE_EXTENSION);
+			 DESCRIPTOR_FILE_EXTENSION);
 	for (size_t i = 0; i < proto->n_message_type; i++) {
-		const struct gen_path down = gen_path_down(&root, GEN_FILE_MESSAGE, i);
+		const struct gen_path down = gen_path_down(&root, DESCRIPTOR_FILE_MESSAGE, i);
 
 		message_extensions(model, file, proto->message_type[i], &down);
 	}

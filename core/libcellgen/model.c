@@ -108,7 +108,7 @@ static void enum_build(struct gen_file *file, const enum_proto *proto,
 	e->n_values = proto->n_value;
 	e->values = gen_take(e->n_values * sizeof *e->values);
 	for (size_t i = 0; i < e->n_values; i++) {
-		struct gen_path down = gen_path_down(path, GEN_ENUM_VALUE, i);
+		struct gen_path down = gen_path_down(path, DESCRIPTOR_ENUM_VALUE, i);
 
 		e->values[i].number = proto->value[i]->number;
 		e->values[i].origin = gen_origin_find(file->proto, &down);
@@ -135,18 +135,18 @@ static void message_name(struct gen_file *file, const message_proto *proto,
 	m->n_fields = proto->n_field;
 	m->fields = gen_take(m->n_fields * sizeof *m->fields);
 	for (size_t i = 0; i < m->n_fields; i++) {
-		struct gen_path down = gen_path_down(path, GEN_MESSAGE_FIELD, i);
+		struct gen_path down = gen_path_down(path, DESCRIPTOR_MESSAGE_FIELD, i);
 
 		m->fields[i].name = proto->field[i]->name;
 		m->fields[i].origin = gen_origin_find(file->proto, &down);
 	}
 	for (size_t i = 0; i < proto->n_enum_type; i++) {
-		struct gen_path down = gen_path_down(path, GEN_MESSAGE_ENUM, i);
+		struct gen_path down = gen_path_down(path, DESCRIPTOR_MESSAGE_ENUM, i);
 
 		enum_build(file, proto->enum_type[i], m, m->full_name, &down);
 	}
 	for (size_t i = 0; i < proto->n_nested_type; i++) {
-		struct gen_path down = gen_path_down(path, GEN_MESSAGE_NESTED, i);
+		struct gen_path down = gen_path_down(path, DESCRIPTOR_MESSAGE_NESTED, i);
 
 		message_name(file, proto->nested_type[i], m, m->full_name, &down);
 	}
@@ -199,7 +199,7 @@ static void file_name(struct gen_file *file, const file_proto *proto,
 	const char *scope = *package ? gen_printf(".%s", package) : "";
 	const char *noun = gen_name_package_noun(package);
 	size_t len = strlen(proto->name), messages = 0, enums = proto->n_enum_type;
-	const struct gen_path root = { .n = 0 }, syntax = { { GEN_FILE_SYNTAX }, 1 };
+	const struct gen_path root = { .n = 0 }, syntax = { { DESCRIPTOR_FILE_SYNTAX }, 1 };
 	char *cell;
 
 	*file = (struct gen_file){ .name = proto->name, .proto = proto };
@@ -222,12 +222,12 @@ static void file_name(struct gen_file *file, const file_proto *proto,
 	file->messages = gen_take(messages * sizeof(struct gen_message *));
 	file->enums = gen_take(enums * sizeof(struct gen_enumeration *));
 	for (size_t i = 0; i < proto->n_enum_type; i++) {
-		struct gen_path down = gen_path_down(&root, GEN_FILE_ENUM, i);
+		struct gen_path down = gen_path_down(&root, DESCRIPTOR_FILE_ENUM, i);
 
 		enum_build(file, proto->enum_type[i], NULL, scope, &down);
 	}
 	for (size_t i = 0; i < proto->n_message_type; i++) {
-		struct gen_path down = gen_path_down(&root, GEN_FILE_MESSAGE, i);
+		struct gen_path down = gen_path_down(&root, DESCRIPTOR_FILE_MESSAGE, i);
 
 		message_name(file, proto->message_type[i], NULL, scope, &down);
 	}
@@ -388,7 +388,7 @@ static void services_build(struct gen_model *model, struct gen_file *file)
 	file->services = gen_take(file->n_services * sizeof *file->services);
 	for (size_t s = 0; s < file->n_services; s++) {
 		const service_proto *proto = file->proto->service[s];
-		struct gen_path path = gen_path_down(&root, GEN_FILE_SERVICE, s);
+		struct gen_path path = gen_path_down(&root, DESCRIPTOR_FILE_SERVICE, s);
 		struct gen_service *service = &file->services[s];
 
 		service->name = proto->name;
@@ -398,7 +398,8 @@ static void services_build(struct gen_model *model, struct gen_file *file)
 		service->n_methods = proto->n_method;
 		service->methods = gen_take(service->n_methods * sizeof *service->methods);
 		for (size_t i = 0; i < service->n_methods; i++) {
-			struct gen_path down = gen_path_down(&path, GEN_SERVICE_METHOD, i);
+			struct gen_path down =
+				gen_path_down(&path, DESCRIPTOR_SERVICE_METHOD, i);
 
 			service->methods[i].origin = gen_origin_find(file->proto, &down);
 			method_build(model, service, &service->methods[i], proto->method[i]);

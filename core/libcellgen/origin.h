@@ -6,26 +6,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/gen.h>
 
 /* Messages nest at most 32 deep in protoc; two steps each, and a few for what is inside. */
 #define GEN_PATH_MAX_STEPS 80
-
-/* Field numbers of descriptor.proto: the steps of a path. */
-enum {
-	GEN_SET_FILE = 1,
-	GEN_FILE_MESSAGE = 4,
-	GEN_FILE_ENUM = 5,
-	GEN_FILE_SERVICE = 6,
-	GEN_FILE_EXTENSION = 7,
-	GEN_FILE_SYNTAX = 12,
-	GEN_MESSAGE_FIELD = 2,
-	GEN_MESSAGE_NESTED = 3,
-	GEN_MESSAGE_ENUM = 4,
-	GEN_MESSAGE_EXTENSION = 6,
-	GEN_ENUM_VALUE = 2,
-	GEN_SERVICE_METHOD = 2
-};
 
 /* The way from a file to an element: field numbers of descriptor.proto, and indices. */
 struct gen_path {

@@ -7,6 +7,7 @@
 #include "linked_kept.h"
 
 #include <cell/cell.h>
+#include <cell/internal/descriptor.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -237,16 +238,16 @@ static int describe(struct linked *linked, struct linked_service *service, struc
 		.methods = service->methods,
 		.n_methods = service->n_methods,
 	};
-	const uint8_t *common;
-	size_t len = 0;
+	const struct part ops = descriptor_of(ops_service.schema, ops_service.schema_len);
+	struct part common = { 0 };
 	int r = marks_find(linked, service, &described, err);
 
 	if (r < 0)
 		return r;
 	/* One text for a file of one name: whoever reads the schema meets both. */
-	common = fileset_find(ops_service.schema, ops_service.schema_len, "common.proto", &len);
-	return fileset_build(&described, common, len, &linked->arena, &service->service.schema,
-			     &service->service.schema_len, err);
+	(void)descriptor_named(ops, DESCRIPTOR_SET_FILE, "common.proto", &common);
+	return fileset_build(&described, common.at, part_len(&common), &linked->arena,
+			     &service->service.schema, &service->service.schema_len, err);
 }
 
 static int start_service(struct runtime *rt, struct linked *linked,

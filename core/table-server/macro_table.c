@@ -7,7 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/ctext.h>
-#include <cell/internal/part.h>
+#include <cell/internal/descriptor_numbers.h>
 #include <string.h>
 
 /* --- shared -------------------------------------------------------------------------- */

@@ -59,9 +59,9 @@ static void field_init(FieldProto *field, int number, int type, bool is_repeated
 			    : GOOGLE__PROTOBUF__FIELD_DESCRIPTOR_PROTO__LABEL__LABEL_OPTIONAL;
 	field->has_type = true;
 	field->type = (Google__Protobuf__FieldDescriptorProto__Type)type;
-	if (type == SCHEMA_MESSAGE)
+	if (type == FIELD_MESSAGE)
 		field->type_name = text_make(".All");
-	else if (type == SCHEMA_ENUM)
+	else if (type == FIELD_ENUM)
 		field->type_name = text_make(".Kind");
 }
 
@@ -89,19 +89,19 @@ static uint8_t *set_build(size_t *ret_len)
 	uint8_t *bytes;
 	size_t n = 0;
 
-	for (int type = SCHEMA_DOUBLE; type <= SCHEMA_SINT64; type++)
-		for (int repeated = 0; repeated < 2 && type != SCHEMA_GROUP; repeated++, n++)
+	for (int type = FIELD_DOUBLE; type <= FIELD_SINT64; type++)
+		for (int repeated = 0; repeated < 2 && type != FIELD_GROUP; repeated++, n++)
 			field_init(&fields[n], (int)n + 1, type, repeated);
-	field_init(&fields[n], 50, SCHEMA_MESSAGE, true);
+	field_init(&fields[n], 50, FIELD_MESSAGE, true);
 	fields[n++].type_name = text_make(".All.Entry");
 	for (int i = 0; i < 2; i++, n++) {
-		field_init(&fields[n], 60 + i, i ? SCHEMA_MESSAGE : SCHEMA_STRING, false);
+		field_init(&fields[n], 60 + i, i ? FIELD_MESSAGE : FIELD_STRING, false);
 		fields[n].has_oneof_index = true;
 	}
 	for (size_t i = 0; i < n; i++)
 		field_list[i] = &fields[i];
-	field_init(&entry_fields[0], 1, SCHEMA_STRING, false);
-	field_init(&entry_fields[1], 2, SCHEMA_MESSAGE, false);
+	field_init(&entry_fields[0], 1, FIELD_STRING, false);
+	field_init(&entry_fields[1], 2, FIELD_MESSAGE, false);
 	oneof.name = text_make("one");
 	options.has_map_entry = options.map_entry = true;
 	entry.name = text_make("Entry");

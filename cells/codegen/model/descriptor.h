@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/gen.h>
 
 struct model;
@@ -16,21 +17,6 @@ typedef Google__Protobuf__FieldDescriptorProto field_proto;
 typedef Google__Protobuf__EnumDescriptorProto enum_proto;
 typedef Google__Protobuf__ServiceDescriptorProto service_proto;
 typedef Google__Protobuf__MethodDescriptorProto method_proto;
-
-/* Field numbers of descriptor.proto. */
-enum {
-	DESCRIPTOR_FILE_PACKAGE = 2,
-	DESCRIPTOR_FILE_MESSAGE = 4,
-	DESCRIPTOR_FILE_ENUM = 5,
-	DESCRIPTOR_FILE_SERVICE = 6,
-	DESCRIPTOR_FILE_SYNTAX = 12,
-	DESCRIPTOR_MESSAGE_FIELD = 2,
-	DESCRIPTOR_MESSAGE_NESTED = 3,
-	DESCRIPTOR_MESSAGE_ENUM = 4,
-	DESCRIPTOR_MESSAGE_ONEOF = 8,
-	DESCRIPTOR_ENUM_VALUE = 2,
-	DESCRIPTOR_SERVICE_METHOD = 2
-};
 
 struct blob {
 	const uint8_t *bytes;

@@ -48,7 +48,7 @@ static void flat_add(struct document *d, struct flat *flat, const struct schema_
 		return;
 	}
 	schema = types_field(d, field, &is_required);
-	if (flat->has_files && field->type == SCHEMA_BYTES && !depth) {
+	if (flat->has_files && field->type == FIELD_BYTES && !depth) {
 		json_decref(schema);
 		schema = types_binary();
 		if (field->is_repeated)
@@ -195,7 +195,7 @@ static json_t *content_of(struct document *d)
 		return document_put(d, content, "application/octet-stream",
 				    json_pack("{s:o}", "schema", types_binary()));
 	for (size_t i = 0; i < in->body->n_fields; i++) {
-		has_bytes |= in->body->fields[i].type == SCHEMA_BYTES;
+		has_bytes |= in->body->fields[i].type == FIELD_BYTES;
 		is_flat &= rest_is_scalar(&in->body->fields[i]);
 	}
 	/* Setting a key again leaves it in its place. */

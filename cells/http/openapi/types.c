@@ -9,8 +9,6 @@
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 
-#define MARK_RULES 211010
-
 static json_t *type_named(const char *type)
 {
 	return json_pack("{s:s}", "type", type);
@@ -206,15 +204,15 @@ static json_t *value_schema(struct document *d, const struct schema_field *field
 	const struct schema_enum *type = field->enumeration;
 
 	switch (field->type) {
-	case SCHEMA_MESSAGE: return message_schema(d, field->message);
-	case SCHEMA_BOOL: return type_named("boolean");
-	case SCHEMA_STRING: return string_schema(d, field, rules);
-	case SCHEMA_BYTES:
+	case FIELD_MESSAGE: return message_schema(d, field->message);
+	case FIELD_BOOL: return type_named("boolean");
+	case FIELD_STRING: return string_schema(d, field, rules);
+	case FIELD_BYTES:
 		return document_put(d, text_with("format", "byte"), "contentEncoding",
 				    json_string("base64"));
-	case SCHEMA_DOUBLE:
-	case SCHEMA_FLOAT: return real_schema(field, rules);
-	case SCHEMA_ENUM:
+	case FIELD_DOUBLE:
+	case FIELD_FLOAT: return real_schema(field, rules);
+	case FIELD_ENUM:
 		return type->is_null ? type_named("null")
 		       : rules->n_one_of_number
 			       ? names_of(d, type, rules)
@@ -260,7 +258,7 @@ json_t *types_field(struct document *d, const struct schema_field *field,
 		schema = json_pack("{s:s, s:o}", "type", field->is_map ? "object" : "array",
 				   field->is_map ? "additionalProperties" : "items", schema);
 		length_put(d, schema, field->is_map ? "Properties" : "Items", &rules);
-	} else if (field->type == SCHEMA_STRING) {
+	} else if (field->type == FIELD_STRING) {
 		/* These keywords count characters. Bytes stand in where they say more. */
 		struct validate_rules bytes = rules;
 
@@ -268,7 +266,7 @@ json_t *types_field(struct document *d, const struct schema_field *field,
 		bytes.has_max_length &=
 			!rules.has_max_characters || rules.max_length < rules.max_characters;
 		length_put(d, schema, "Length", &bytes);
-	} else if (field->type == SCHEMA_BYTES) {
+	} else if (field->type == FIELD_BYTES) {
 		/* Base64 without its padding, and with it. */
 		rules.min_length = (rules.min_length * 4 + 2) / 3;
 		rules.max_length = (rules.max_length + 2) / 3 * 4;

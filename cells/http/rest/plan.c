@@ -54,15 +54,15 @@ static bool is_pairs(const struct schema_field *field)
 	const struct schema_message *pair = field->message;
 
 	return field->is_repeated && pair && pair->n_fields == 2 &&
-	       pair->fields[0].type == SCHEMA_STRING && !pair->fields[0].is_repeated &&
-	       pair->fields[1].type == SCHEMA_STRING && !pair->fields[1].is_repeated;
+	       pair->fields[0].type == FIELD_STRING && !pair->fields[0].is_repeated &&
+	       pair->fields[1].type == FIELD_STRING && !pair->fields[1].is_repeated;
 }
 
 /* The type that B's member should have, or NULL if it has it. */
 static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 {
 	const struct schema_field *f = b->field;
-	bool is_single = !f->is_repeated, is_text = f->type == SCHEMA_STRING;
+	bool is_single = !f->is_repeated, is_text = f->type == FIELD_STRING;
 
 	switch (b->place) {
 	case REST_PATH: return rest_is_scalar(f) && is_single ? NULL : "one number or text";
@@ -72,7 +72,7 @@ static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 	case REST_FILENAME: return is_text && (is_single || !is_reply) ? NULL : "a string";
 	case REST_STATUS: return is_single && is_integer(f) ? NULL : "an integer";
 	default:
-		return (f->type == SCHEMA_BYTES && is_single) || is_pairs(f)
+		return (f->type == FIELD_BYTES && is_single) || is_pairs(f)
 			       ? NULL
 			       : "bytes, or a map of strings";
 	}

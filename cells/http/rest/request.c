@@ -230,7 +230,7 @@ int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
 		struct cell_bytes piece;
 		enum multipart_event event = multipart_next(m, bytes, &piece);
 		const struct schema_field *field = schema_field_named(plan->in.free, m->name);
-		bool is_bytes = field && field->type == SCHEMA_BYTES;
+		bool is_bytes = field && field->type == FIELD_BYTES;
 		int r = 0;
 
 		if (event == MULTIPART_BROKEN)

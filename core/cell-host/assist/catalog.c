@@ -106,7 +106,7 @@ static const struct cell_table_key *keys_make(struct schema *schema)
 static int held_fill(struct held_table *held, struct assist *assist, struct cell_bytes body,
 		     struct cell_error *err)
 {
-	const bool is_postgres = held->type->message->options->table->postgres;
+	const bool is_postgres = held->type->message->table->postgres;
 	struct schema *schema = held->schema;
 	const struct table_table *told = schema->told;
 	int r = layout_init(&held->layout, told->name, told->columns, told->n_columns,

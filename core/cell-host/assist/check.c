@@ -24,7 +24,7 @@ struct place {
 	struct check *check;
 	const struct place *outer;
 	const struct type *type; /* that has the field */
-	const struct excerpt_field *field;
+	const struct type_field *field;
 	const struct validate_rules *rules; /* never NULL */
 	size_t item;                        /* SIZE_MAX = the whole field */
 	unsigned depth;
@@ -249,7 +249,7 @@ static bool number_take(struct part *part, unsigned wire)
 /* Count the values of the field P in MESSAGE. If CHECKS, check each. */
 static size_t values_walk(struct place p, const struct part *message, bool checks)
 {
-	const bool is_repeated = field_is_repeated(p.field);
+	const bool is_repeated = p.field->is_repeated;
 	const unsigned wire = kind_of(&p).wire;
 	const uint8_t *at = message->at;
 	struct part part;
@@ -287,7 +287,7 @@ static const char *misfit_of(const struct place *p)
 	if ((r->has_min_real || r->has_max_real) && sort != SORT_REAL)
 		return "min_real and max_real are for floats and doubles";
 	if ((r->has_min_length || r->has_max_length) && sort < SORT_TEXT &&
-	    !field_is_repeated(p->field))
+	    !p->field->is_repeated)
 		return "only strings, bytes and lists have a length";
 	if ((r->email || r->n_one_of || r->has_min_characters || r->has_max_characters) &&
 	    sort != SORT_TEXT)
@@ -298,17 +298,17 @@ static const char *misfit_of(const struct place *p)
 static void field_check(const struct place *p, const struct part *message)
 {
 	static const uint8_t nothing[1];
-	const struct excerpt_field *field = p->field;
+	const struct type_field *field = p->field;
 	const char *misfit = misfit_of(p);
 
 	if (misfit) {
 		p->check->misfit = say(p, "%s.%s: %s", p->type->name, field->name, misfit);
 		p->check->is_over = true;
-	} else if (field_is_repeated(field)) {
+	} else if (field->is_repeated) {
 		length_check(p, values_walk(*p, message, false), "items");
 		(void)values_walk(*p, message, true);
 	} else if (!values_walk(*p, message, true) && p->type->is_proto3 &&
-		   !field->has_oneof_index && field->type != FIELD_MESSAGE) {
+		   !field->is_in_oneof && field->type != FIELD_MESSAGE) {
 		value_check(p, &(struct part){ .at = nothing, .end = nothing });
 	}
 }
@@ -319,21 +319,19 @@ static void fields_check(struct check *check, const struct place *outer,
 	static const struct validate_rules none;
 
 	for (size_t i = 0; !check->is_over && i < type->message->n_fields; i++) {
-		const struct excerpt_field *field = &type->message->fields[i];
-		const struct validate_rules *rules =
-			field->options ? field->options->rules : NULL;
+		const struct type_field *field = &type->message->fields[i];
 		const struct place p = {
 			.check = check,
 			.outer = outer,
 			.type = type,
 			.field = field,
-			.rules = rules ?: &none,
+			.rules = field->rules ?: &none,
 			.item = SIZE_MAX,
 			.depth = outer ? outer->depth + 1 : 0,
-			.is_secret = field_is_secret(field) || (outer && outer->is_secret),
+			.is_secret = field->is_secret || (outer && outer->is_secret),
 		};
 
-		if (rules || field->type == FIELD_MESSAGE)
+		if (field->rules || field->type == FIELD_MESSAGE)
 			field_check(&p, message);
 	}
 }

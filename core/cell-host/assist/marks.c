@@ -10,11 +10,6 @@
 
 /* ---- columns ---- */
 
-static const struct db_column *mark_of(const struct excerpt_field *field)
-{
-	return field->options ? field->options->column : NULL;
-}
-
 /* The position of WORD among three WORDS; "" is the first. */
 static int choose(const char *what, const char *word, const char *const words[static 3],
 		  struct cell_error *err)
@@ -26,7 +21,7 @@ static int choose(const char *what, const char *word, const char *const words[st
 		      words[1], words[2]);
 }
 
-static enum table_column_type column_type(const struct excerpt_field *field)
+static enum table_column_type column_type(const struct type_field *field)
 {
 	switch (field->type) {
 	case FIELD_BOOL: return TABLE_COLUMN_TYPE_BOOL;
@@ -50,19 +45,24 @@ static enum table_column_type column_type(const struct excerpt_field *field)
 static int values_read(struct table_column *column, const struct type *type,
 		       struct cell_arena *arena, struct cell_error *err)
 {
-	struct table_enum_value *values;
-	int r = 0;
+	struct table_enum_value *values = NULL;
 
-	if (!type || !type->enumeration)
+	if (!type || type->message)
 		return REFUSE(err, "the schema lacks its enum");
-	column->n_values = type->enumeration->n_values;
-	column->values = values = cell_arena_calloc(arena, column->n_values, sizeof *values);
-	if (!values)
-		return no_memory(err, "an enum");
-	for (size_t i = 0; r == 0 && i < column->n_values; i++)
-		r = message_decode(arena, &table_enum_value_type,
-				   type->enumeration->values[i], &values[i], err);
-	return r;
+	/* Each is encoded like a cell.table.v1.EnumValue. */
+	descriptor_walk(value, type->descriptor, DESCRIPTOR_ENUM_VALUE) {
+		struct table_enum_value *added = array_push(arena, values, column->n_values);
+		int r;
+
+		if (!added)
+			return no_memory(err, "an enum");
+		r = table_enum_value_type.decode(added, value.at, part_len(&value), 0, arena,
+						 err);
+		if (r < 0)
+			return r;
+	}
+	column->values = values;
+	return 0;
 }
 
 static int column_mark(struct table_column *column, const struct db_column *mark,
@@ -90,7 +90,7 @@ static int column_mark(struct table_column *column, const struct db_column *mark
 }
 
 static int column_read(struct table_column *column, const struct types *types,
-		       const struct excerpt_field *field, struct cell_arena *arena,
+		       const struct type_field *field, struct cell_arena *arena,
 		       struct cell_error *err)
 {
 	int r = 0;
@@ -98,13 +98,13 @@ static int column_read(struct table_column *column, const struct types *types,
 	*column = (struct table_column){ .number = field->number,
 					 .name = field->name,
 					 .type = column_type(field),
-					 .nullable = field->proto3_optional,
-					 .repeated = field_is_repeated(field),
-					 .secret = field_is_secret(field) };
+					 .nullable = field->is_optional,
+					 .repeated = field->is_repeated,
+					 .secret = field->is_secret };
 	if (!column->type)
 		return REFUSE(err,
 			      "no column has this type; use int32, int64, uint32 or uint64");
-	if (field->has_oneof_index && !field->proto3_optional)
+	if (field->is_in_oneof && !field->is_optional)
 		return REFUSE(err,
 			      "a column cannot be in a oneof; put the oneof into a message");
 	if (column->repeated && (field->type == FIELD_MESSAGE || field->type == FIELD_BYTES))
@@ -113,13 +113,13 @@ static int column_read(struct table_column *column, const struct types *types,
 			      "put it into a message");
 	if (field->type == FIELD_ENUM)
 		r = values_read(column, types_find(types, field->type_name), arena, err);
-	return r == 0 && mark_of(field) ? column_mark(column, mark_of(field), err) : r;
+	return r == 0 && field->column ? column_mark(column, field->column, err) : r;
 }
 
 int marks_columns(const struct table_column **ret_columns, const struct type *type,
 		  struct cell_arena *arena, struct cell_error *err)
 {
-	const struct excerpt_message *message = type->message;
+	const struct type_message *message = type->message;
 	struct table_column *columns;
 
 	if (!type->is_proto3)
@@ -184,9 +184,9 @@ static int reference_add(struct draft *d, uint32_t number, const struct db_colum
 	return table ? 0 : no_memory(d->err, "a reference");
 }
 
-static int field_add(struct draft *d, const struct excerpt_field *field)
+static int field_add(struct draft *d, const struct type_field *field)
 {
-	const struct db_column *mark = mark_of(field);
+	const struct db_column *mark = field->column;
 	int r = 0;
 
 	if (!mark)
@@ -247,9 +247,9 @@ static int mode_add(struct draft *d, const struct db_table *mark)
 		       : no_memory(d->err, "a table");
 }
 
-static int rules_add(struct draft *d, const struct excerpt_message *message)
+static int rules_add(struct draft *d, const struct type_message *message)
 {
-	const struct db_table *mark = message->options->table;
+	const struct db_table *mark = message->table;
 	const size_t n = message->n_fields;
 	int r = 0;
 
@@ -271,8 +271,8 @@ static int rules_add(struct draft *d, const struct excerpt_message *message)
 	for (size_t i = 0; i < mark->n_check; i++)
 		d->checks[d->table.n_checks++] = (struct table_check){ mark->check[i], "" };
 	/* libcell expects this index behind all others. */
-	for (const struct excerpt_field *at = message->fields; at < message->fields + n; at++)
-		if (mark_of(at) && mark_of(at)->expires)
+	for (const struct type_field *at = message->fields; at < message->fields + n; at++)
+		if (at->column && at->column->expires)
 			d->indexes[d->table.n_indexes++] =
 				(struct table_index){ SCHEMA_EXPIRES, 1, &at->number, false };
 	if (r == 0 && d->key.n_columns == 0)
@@ -284,8 +284,8 @@ static int rules_add(struct draft *d, const struct excerpt_message *message)
 int marks_table(struct cell_bytes *ret_body, const struct type *type, const char *program,
 		struct cell_arena *arena, struct cell_error *err)
 {
-	const struct excerpt_message *message = type->message;
-	const struct db_table *mark = message->options ? message->options->table : NULL;
+	const struct type_message *message = type->message;
+	const struct db_table *mark = message->table;
 	struct draft d = { arena, err, .key.unique = true };
 	int r;
 

@@ -7,6 +7,8 @@
 #include <cell/internal/uuid.h>
 #include <cell/outbox.h>
 
+#include <excerpt.cell.h>
+
 /* As the cell stream has them. A transaction must hear of them before its commit. */
 #define VALUE_MAX ((size_t)1 << 20)
 #define KEY_MAX   1024

@@ -1,73 +1,135 @@
 #include "types.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
 
-static struct type *type_add(struct types *types, const struct type *outer, const char *name,
-			     struct cell_arena *arena)
+/* Options of db_marks.proto. */
+enum { MARK_TABLE = 211060, MARK_COLUMN };
+
+/* After an error the reader goes on with empty values. types_read() returns that error. */
+struct reader {
+	struct types *types;
+	struct cell_arena *arena;
+	struct cell_error *err;
+	int status;
+	bool is_proto3;
+};
+
+static bool has_memory(struct reader *reader, const void *allocated)
 {
-	struct type *type = array_push(arena, types->at, types->n);
-
-	if (!type)
-		return NULL;
-	type->all = types;
-	type->is_proto3 = outer->is_proto3;
-	type->name =
-		*outer->name ? cell_arena_printf(arena, "%s.%s", outer->name, name) : name;
-	return type->name ? type : NULL;
+	if (!allocated)
+		reader->status = no_memory(reader->err, "a type");
+	return allocated;
 }
 
-/* Add the types inside OUTER. The decoder has limited their depth. False: no memory. */
-static bool inner_add(struct types *types, struct type outer, struct cell_arena *arena)
+static const char *text_read(struct reader *reader, struct part element, uint32_t number)
 {
-	const struct excerpt_message *scope = outer.message;
+	const char *text = "";
 
-	for (size_t i = 0; i < scope->n_enums; i++) {
-		struct type *type = type_add(types, &outer, scope->enums[i].name, arena);
+	if (reader->status >= 0)
+		reader->status =
+			descriptor_text(element, number, reader->arena, &text, reader->err);
+	return text;
+}
 
-		if (!type)
-			return false;
-		type->enumeration = &scope->enums[i];
-	}
-	for (size_t i = 0; i < scope->n_messages; i++) {
-		struct type *type = type_add(types, &outer, scope->messages[i].name, arena);
+/* NULL if there is no such mark. */
+static const void *mark_read(struct reader *reader, struct descriptor_marks marks,
+			     uint32_t number, const struct cell_message_type *type)
+{
+	void *mark;
 
-		if (!type)
-			return false;
-		type->message = &scope->messages[i];
-		if (!inner_add(types, *type, arena))
-			return false;
-	}
-	return true;
+	if (reader->status < 0 || !descriptor_mark(marks, number).field)
+		return NULL;
+	mark = cell_arena_calloc(reader->arena, 1, type->size);
+	if (has_memory(reader, mark))
+		reader->status = descriptor_decode_mark(marks, number, type, mark,
+							reader->arena, reader->err);
+	return mark;
+}
+
+static void field_add(struct reader *reader, struct type_message *message, struct part from)
+{
+	const struct descriptor_marks marks =
+		descriptor_marks(from, DESCRIPTOR_FIELD_OPTIONS);
+	struct type_field *to = array_push(reader->arena, message->fields, message->n_fields);
+
+	if (!has_memory(reader, to))
+		return;
+	to->name = text_read(reader, from, DESCRIPTOR_NAME);
+	to->type_name = text_read(reader, from, DESCRIPTOR_FIELD_TYPE_NAME);
+	to->number = (uint32_t)descriptor_get(from, DESCRIPTOR_FIELD_NUMBER).value;
+	to->type = (uint32_t)descriptor_get(from, DESCRIPTOR_FIELD_TYPE).value;
+	to->is_repeated =
+		descriptor_get(from, DESCRIPTOR_FIELD_LABEL).value == DESCRIPTOR_REPEATED;
+	to->is_optional = descriptor_get(from, DESCRIPTOR_FIELD_PROTO3_OPTIONAL).value;
+	to->is_in_oneof = descriptor_get(from, DESCRIPTOR_FIELD_ONEOF).field;
+	to->rules = mark_read(reader, marks, MARK_RULES, &validate_rules_type);
+	to->column = mark_read(reader, marks, MARK_COLUMN, &db_column_type);
+	to->is_secret = descriptor_is_secret(marks) || (to->column && to->column->encrypted);
+}
+
+/* Returns its full name. */
+static const char *type_add(struct reader *reader, const char *scope, struct part from,
+			    const struct type_message *message)
+{
+	struct type *type = array_push(reader->arena, reader->types->at, reader->types->n);
+	const char *name = text_read(reader, from, DESCRIPTOR_NAME);
+
+	if (*scope)
+		name = cell_arena_printf(reader->arena, "%s.%s", scope, name);
+	if (!has_memory(reader, type) || !has_memory(reader, name))
+		return "";
+	*type = (struct type){ .all = reader->types,
+			       .name = name,
+			       .message = message,
+			       .descriptor = from,
+			       .is_proto3 = reader->is_proto3 };
+	return name;
+}
+
+/* descriptor_is_valid() has limited the depth. */
+static void message_add(struct reader *reader, const char *scope, struct part from)
+{
+	struct type_message *message = cell_arena_calloc(reader->arena, 1, sizeof *message);
+	const char *name = type_add(reader, scope, from, message);
+
+	if (!has_memory(reader, message))
+		return;
+	message->table = mark_read(reader, descriptor_marks(from, DESCRIPTOR_MESSAGE_OPTIONS),
+				   MARK_TABLE, &db_table_type);
+	descriptor_walk(field, from, DESCRIPTOR_MESSAGE_FIELD)
+		field_add(reader, message, field);
+	descriptor_walk(enumeration, from, DESCRIPTOR_MESSAGE_ENUM)
+		(void)type_add(reader, name, enumeration, NULL);
+	descriptor_walk(nested, from, DESCRIPTOR_MESSAGE_NESTED)
+		message_add(reader, name, nested);
 }
 
 int types_read(const struct types **ret_types, struct cell_bytes set,
 	       struct cell_arena *arena, struct cell_error *err)
 {
 	struct types *types = cell_arena_calloc(arena, 1, sizeof *types);
-	struct excerpt_set decoded;
-	int r = message_decode(arena, &excerpt_set_type, set, &decoded, err);
+	struct reader reader = { .types = types, .arena = arena, .err = err };
 
-	if (r < 0)
-		return cell_wrap(err, r, "the program's schema");
+	if (!descriptor_is_valid(descriptor_of(set.at, set.len)))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the program's schema: it is no valid FileDescriptorSet");
 	set.at = arena_copy(arena, set.at, set.len);
 	if (!types || !set.at)
 		return no_memory(err, "a schema");
 	types->set = set;
-	for (size_t i = 0; i < decoded.n_files; i++) {
-		const struct excerpt_file *file = &decoded.files[i];
-		const struct excerpt_message scope = { .n_messages = file->n_messages,
-						       .messages = file->messages,
-						       .n_enums = file->n_enums,
-						       .enums = file->enums };
-		const struct type package = { .name = file->package,
-					      .message = &scope,
-					      .is_proto3 =
-						      strcmp(file->syntax, "proto3") == 0 };
+	descriptor_walk(file, descriptor_of(set.at, set.len), DESCRIPTOR_SET_FILE) {
+		const char *package = text_read(&reader, file, DESCRIPTOR_FILE_PACKAGE);
+		const struct part syntax = descriptor_get(file, DESCRIPTOR_FILE_SYNTAX);
 
-		if (!inner_add(types, package, arena))
-			return no_memory(err, "a schema");
+		reader.is_proto3 = part_is(&syntax, "proto3");
+		descriptor_walk(enumeration, file, DESCRIPTOR_FILE_ENUM)
+			(void)type_add(&reader, package, enumeration, NULL);
+		descriptor_walk(message, file, DESCRIPTOR_FILE_MESSAGE)
+			message_add(&reader, package, message);
 	}
+	if (reader.status < 0)
+		return cell_wrap(err, reader.status, "the program's schema");
 	*ret_types = types;
 	return 0;
 }

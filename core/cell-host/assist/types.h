@@ -3,37 +3,32 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/descriptor.h>
 
-#include <excerpt.cell.h>
+#include <db_marks.cell.h>
+#include <validate_marks.cell.h>
 
-/* FieldDescriptorProto.Type */
-enum field_type {
-	FIELD_DOUBLE = 1,
-	FIELD_FLOAT,
-	FIELD_INT64,
-	FIELD_UINT64,
-	FIELD_INT32,
-	FIELD_FIXED64,
-	FIELD_FIXED32,
-	FIELD_BOOL,
-	FIELD_STRING,
-	FIELD_GROUP,
-	FIELD_MESSAGE,
-	FIELD_BYTES,
-	FIELD_UINT32,
-	FIELD_ENUM,
-	FIELD_SFIXED32,
-	FIELD_SFIXED64,
-	FIELD_SINT32,
-	FIELD_SINT64
+struct type_field {
+	const char *name, *type_name;
+	uint32_t number;
+	uint32_t type; /* an enum field_type, unless the schema is wrong */
+	bool is_repeated, is_optional, is_in_oneof, is_secret;
+	const struct validate_rules *rules; /* or NULL */
+	const struct db_column *column;     /* or NULL */
+};
+
+struct type_message {
+	struct type_field *fields;
+	size_t n_fields;
+	const struct db_table *table; /* or NULL */
 };
 
 /* A message or an enum. */
 struct type {
 	const struct types *all;
 	const char *name; /* the full one */
-	const struct excerpt_message *message;
-	const struct excerpt_enum *enumeration;
+	const struct type_message *message; /* NULL for an enum */
+	struct part descriptor;
 	bool is_proto3;
 };
 
@@ -49,16 +44,3 @@ int types_read(const struct types **ret_types, struct cell_bytes set,
 
 /* NULL if there is none. NAME may begin with a dot. */
 const struct type *types_find(const struct types *types, const char *name);
-
-static inline bool field_is_repeated(const struct excerpt_field *field)
-{
-	return field->label == 3;
-}
-
-static inline bool field_is_secret(const struct excerpt_field *field)
-{
-	const struct excerpt_field_options *options = field->options;
-
-	return options && (options->secret || options->debug_redact ||
-			   (options->column && options->column->encrypted));
-}

@@ -100,13 +100,13 @@ static json_t *item_of(const struct schema_field *field, json_t *value, const st
 	if (!json_is_string(value) || key->is_text)
 		return json_incref(value);
 	switch (field->type) {
-	case SCHEMA_INT64:
-	case SCHEMA_UINT64:
-	case SCHEMA_SINT64:
-	case SCHEMA_FIXED64:
-	case SCHEMA_SFIXED64: return number_of(value);
-	case SCHEMA_ENUM: return word_of(field->enumeration, json_string_value(value));
-	case SCHEMA_BYTES: return bytes_of(value, key->is_identity);
+	case FIELD_INT64:
+	case FIELD_UINT64:
+	case FIELD_SINT64:
+	case FIELD_FIXED64:
+	case FIELD_SFIXED64: return number_of(value);
+	case FIELD_ENUM: return word_of(field->enumeration, json_string_value(value));
+	case FIELD_BYTES: return bytes_of(value, key->is_identity);
 	default: return json_incref(value);
 	}
 }

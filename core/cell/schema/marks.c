@@ -2,7 +2,7 @@
 
 #include "../../libcell-json/json.h"
 
-#include <cell/internal/part.h>
+#include <cell/internal/descriptor.h>
 #include <stdlib.h>
 
 /* The schema of all proto/NAME_marks.proto: a schema made from attributes lacks them. */
@@ -12,7 +12,7 @@
 
 static const struct schema_field debug_redact = { .name = "debug_redact",
 						  .number = MARK_DEBUG_REDACT,
-						  .type = SCHEMA_BOOL };
+						  .type = FIELD_BOOL };
 
 /* NULL if nobody defines it. */
 static const struct schema_field *definition(const struct marks *marks, uint32_t number)
@@ -87,12 +87,10 @@ static void value_print(FILE *to, const struct schema_field *field, json_t *valu
 /* Marks by name. One that nobody defines goes by its number, and is null. */
 static json_t *marks_read(const struct marks *marks, json_t *numbers)
 {
-	const uint8_t *at = marks->options.bytes;
 	const bool is_field = strcmp(marks->kind, "google.protobuf.FieldOptions") == 0;
 	json_t *all = json_object();
-	struct part part;
 
-	while (at && part_next(&at, marks->options.bytes + marks->options.len, &part)) {
+	descriptor_walk(part, descriptor_of(marks->options.bytes, marks->options.len), 0) {
 		const struct schema_field *field;
 		char number[16];
 

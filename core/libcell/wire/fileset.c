@@ -2,7 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/part.h>
+#include <cell/internal/descriptor.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,42 +13,6 @@
  * it: here they become absolute. What a message needs is found by walking its fields' types;
  * comments get the paths that say which element they are about.
  */
-
-/* Field numbers of descriptor.proto. */
-enum {
-	SET_FILE = 1,
-	FILE_NAME = 1,
-	FILE_PACKAGE = 2,
-	FILE_DEPENDENCY = 3,
-	FILE_MESSAGE = 4,
-	FILE_ENUM = 5,
-	FILE_SERVICE = 6,
-	FILE_SOURCE_INFO = 9,
-	FILE_SYNTAX = 12,
-	MESSAGE_NAME = 1,
-	MESSAGE_FIELD = 2,
-	MESSAGE_NESTED = 3,
-	MESSAGE_OPTIONS = 7,
-	FIELD_NAME = 1,
-	FIELD_TYPE_NAME = 6,
-	FIELD_OPTIONS = 8,
-	ENUM_VALUE = 2,
-	SERVICE_NAME = 1,
-	SERVICE_METHOD = 2,
-	SERVICE_OPTIONS = 3,
-	METHOD_NAME = 1,
-	METHOD_INPUT = 2,
-	METHOD_OUTPUT = 3,
-	METHOD_OPTIONS = 4,
-	METHOD_CLIENT_STREAMS = 5,
-	METHOD_SERVER_STREAMS = 6,
-	OPTIONS_IDEMPOTENCY = 34,
-	INFO_LOCATION = 1,
-	LOCATION_PATH = 1,
-	LOCATION_SPAN = 2,
-	LOCATION_LEADING = 3
-};
-#define IDEMPOTENT 2
 
 /* --- bytes that grow ------------------------------------------------------------------- */
 
@@ -101,36 +65,15 @@ static void put_part(struct bytes *bytes, uint32_t field, struct bytes *part)
 
 /* --- reading what generated code says --------------------------------------------------- */
 
-const uint8_t *fileset_find(const uint8_t *set, size_t len, const char *name, size_t *ret_len)
-{
-	const uint8_t *at = set, *end = set + len;
-	struct part file, part;
-
-	while (part_next(&at, end, &file)) {
-		const uint8_t *inside = file.at;
-
-		while (part_next(&inside, file.end, &part)) {
-			if (part.field != FILE_NAME || !part_is(&part, name))
-				continue;
-			*ret_len = (size_t)(file.end - file.at);
-			return file.at;
-		}
-	}
-	return NULL;
-}
-
 size_t fileset_append(uint8_t *set, size_t len, const uint8_t *more, size_t more_len)
 {
-	const uint8_t *at = more, *inside;
-	struct part file, known;
-
-	while (part_next(&at, more + more_len, &file)) {
+	descriptor_walk(file, descriptor_of(more, more_len), DESCRIPTOR_SET_FILE) {
 		size_t size = (size_t)(file.end - file.start);
 		bool is_there = false;
 
-		for (inside = set; !is_there && part_next(&inside, set + len, &known); )
-			is_there = (size_t)(known.end - known.start) == size &&
-				   memcmp(known.start, file.start, size) == 0;
+		descriptor_walk(known, descriptor_of(set, len), DESCRIPTOR_SET_FILE)
+			is_there |= (size_t)(known.end - known.start) == size &&
+				    memcmp(known.start, file.start, size) == 0;
 		if (is_there)
 			continue;
 		memcpy(set + len, file.start, size);
@@ -166,8 +109,7 @@ static void put_raw(struct bytes *out, const void *from, size_t len)
 
 static struct part part_of(const char *text)
 {
-	return (struct part){ .at = (const uint8_t *)text,
-			      .end = (const uint8_t *)text + strlen(text) };
+	return descriptor_of(text, strlen(text));
 }
 
 static void define(struct builder *b, const struct cell_message_type *type)
@@ -200,48 +142,46 @@ static void put_options(struct builder *b, struct bytes *out, uint32_t number,
 		put_part(out, number, &options);
 }
 
-static void put_field(struct builder *b, struct bytes *out, const struct part *field,
+static void put_field(struct builder *b, struct bytes *out, struct part field,
 		      struct part message)
 {
-	const uint8_t *at = field->at;
 	struct bytes inside = { .at = NULL };
-	struct part part;
 
-	while (part_next(&at, field->end, &part)) {
+	descriptor_walk(part, field, 0) {
 		char name[512];
 
-		if (part.field != FIELD_TYPE_NAME || *part.at == '.') {
+		if (part.field != DESCRIPTOR_FIELD_TYPE_NAME || *part.at == '.') {
 			put_raw(&inside, part.start, (size_t)(part.end - part.start));
 			continue;
 		}
 		(void)snprintf(name, sizeof name, ".%s.%.*s", b->package,
 			       (int)part_len(&part), (const char *)part.at);
-		put_text(&inside, FIELD_TYPE_NAME, name);
+		put_text(&inside, DESCRIPTOR_FIELD_TYPE_NAME, name);
 	}
-	put_options(b, &inside, FIELD_OPTIONS, (struct bytes){ .at = NULL }, true, message,
-		    part_find(field, FIELD_NAME));
-	put_part(out, MESSAGE_FIELD, &inside);
+	put_options(b, &inside, DESCRIPTOR_FIELD_OPTIONS, (struct bytes){ .at = NULL }, true,
+		    message, descriptor_get(field, DESCRIPTOR_NAME));
+	put_part(out, DESCRIPTOR_MESSAGE_FIELD, &inside);
 }
 
 /* A DescriptorProto with absolute names. Entries of maps are one level deeper, no more is. */
 static void put_message(struct builder *b, struct bytes *out, uint32_t number,
-			const struct part *message)
+			struct part message)
 {
-	const bool is_nested = number == MESSAGE_NESTED;
-	const struct part name = is_nested ? part_of("") : part_find(message, MESSAGE_NAME);
+	const bool is_nested = number == DESCRIPTOR_MESSAGE_NESTED;
+	const struct part name =
+		is_nested ? part_of("") : descriptor_get(message, DESCRIPTOR_NAME);
 	struct bytes inside = { .at = NULL };
-	struct part part;
 
-	for (const uint8_t *at = message->at; part_next(&at, message->end, &part);) {
-		if (part.field == MESSAGE_FIELD)
-			put_field(b, &inside, &part, name);
-		else if (part.field == MESSAGE_NESTED && !is_nested)
-			put_message(b, &inside, MESSAGE_NESTED, &part);
+	descriptor_walk(part, message, 0) {
+		if (part.field == DESCRIPTOR_MESSAGE_FIELD)
+			put_field(b, &inside, part, name);
+		else if (part.field == DESCRIPTOR_MESSAGE_NESTED && !is_nested)
+			put_message(b, &inside, DESCRIPTOR_MESSAGE_NESTED, part);
 		else
 			put_raw(&inside, part.start, (size_t)(part.end - part.start));
 	}
-	put_options(b, &inside, MESSAGE_OPTIONS, (struct bytes){ .at = NULL }, true, name,
-		    part_of(""));
+	put_options(b, &inside, DESCRIPTOR_MESSAGE_OPTIONS, (struct bytes){ .at = NULL },
+		    true, name, part_of(""));
 	put_part(out, number, &inside);
 }
 
@@ -341,8 +281,8 @@ static void put_doc(struct builder *b, const uint32_t *path, size_t n, const cha
 		return;
 	for (size_t i = 0; i < n; i++)
 		end = cell_encode_varint(end, path[i]);
-	put_bytes(&location, LOCATION_PATH, packed, (size_t)(end - packed));
-	put_bytes(&location, LOCATION_SPAN, nowhere, sizeof nowhere);
+	put_bytes(&location, DESCRIPTOR_LOCATION_PATH, packed, (size_t)(end - packed));
+	put_bytes(&location, DESCRIPTOR_LOCATION_SPAN, nowhere, sizeof nowhere);
 	while (*doc) {
 		size_t len = strcspn(doc, "\n");
 		uint8_t *out = bytes_room(&text, len + 2);
@@ -355,8 +295,8 @@ static void put_doc(struct builder *b, const uint32_t *path, size_t n, const cha
 		}
 		doc += len + (doc[len] == '\n');
 	}
-	put_part(&location, LOCATION_LEADING, &text);
-	put_part(&b->info, INFO_LOCATION, &location);
+	put_part(&location, DESCRIPTOR_LOCATION_LEADING, &text);
+	put_part(&b->info, DESCRIPTOR_INFO_LOCATION, &location);
 }
 
 /* The docs of element INDEX of the file's list NUMBER, and of the elements of its list INNER. */
@@ -385,33 +325,34 @@ static void put_type(struct builder *b, struct bytes *out, uint32_t field,
 static void put_service(struct builder *b, struct bytes *file)
 {
 	const struct fileset_service *service = b->service;
-	const uint32_t path[] = { FILE_SERVICE, 0 };
+	const uint32_t path[] = { DESCRIPTOR_FILE_SERVICE, 0 };
 	struct bytes out = { .at = NULL };
 
-	put_text(&out, SERVICE_NAME, strrchr(service->full_name, '.') + 1);
+	put_text(&out, DESCRIPTOR_NAME, strrchr(service->full_name, '.') + 1);
 	put_doc(b, path, 2, service->doc);
 	for (size_t i = 0; i < service->n_methods; i++) {
-		const uint32_t down[] = { FILE_SERVICE, 0, SERVICE_METHOD, (uint32_t)i };
+		const uint32_t down[] = { DESCRIPTOR_FILE_SERVICE, 0,
+					  DESCRIPTOR_SERVICE_METHOD, (uint32_t)i };
 		const struct cell_method *method = &service->methods[i]->method;
 		struct bytes one = { .at = NULL }, options = { .at = NULL };
 
-		put_text(&one, METHOD_NAME, method->name);
-		put_type(b, &one, METHOD_INPUT, method->in);
-		put_type(b, &one, METHOD_OUTPUT, method->out);
+		put_text(&one, DESCRIPTOR_NAME, method->name);
+		put_type(b, &one, DESCRIPTOR_METHOD_INPUT, method->in);
+		put_type(b, &one, DESCRIPTOR_METHOD_OUTPUT, method->out);
 		if (method->flags & CELL_METHOD_IDEMPOTENT)
-			put_number(&options, OPTIONS_IDEMPOTENCY, IDEMPOTENT);
-		put_options(b, &one, METHOD_OPTIONS, options, false, part_of(method->name),
-			    part_of(""));
+			put_number(&options, MARK_IDEMPOTENCY, DESCRIPTOR_IDEMPOTENT);
+		put_options(b, &one, DESCRIPTOR_METHOD_OPTIONS, options, false,
+			    part_of(method->name), part_of(""));
 		if (method->flags & CELL_METHOD_CLIENT_STREAM)
-			put_number(&one, METHOD_CLIENT_STREAMS, 1);
+			put_number(&one, DESCRIPTOR_METHOD_CLIENT_STREAMS, 1);
 		if (method->flags & CELL_METHOD_SERVER_STREAM)
-			put_number(&one, METHOD_SERVER_STREAMS, 1);
-		put_part(&out, SERVICE_METHOD, &one);
+			put_number(&one, DESCRIPTOR_METHOD_SERVER_STREAMS, 1);
+		put_part(&out, DESCRIPTOR_SERVICE_METHOD, &one);
 		put_doc(b, down, 4, service->methods[i]->doc);
 	}
-	put_options(b, &out, SERVICE_OPTIONS, (struct bytes){ .at = NULL }, false,
+	put_options(b, &out, DESCRIPTOR_SERVICE_OPTIONS, (struct bytes){ .at = NULL }, false,
 		    part_of(""), part_of(""));
-	put_part(file, FILE_SERVICE, &out);
+	put_part(file, DESCRIPTOR_FILE_SERVICE, &out);
 }
 
 static void put_file(struct builder *b, struct bytes *set)
@@ -423,34 +364,34 @@ static void put_file(struct builder *b, struct bytes *set)
 	/* "bank.proto" of "cell.bank.v1" */
 	noun = noun ? noun + 1 : b->package;
 	(void)snprintf(name, sizeof name, "%.*s.proto", (int)strcspn(noun, "."), noun);
-	put_text(&file, FILE_NAME, name);
-	put_text(&file, FILE_PACKAGE, b->package);
+	put_text(&file, DESCRIPTOR_NAME, name);
+	put_text(&file, DESCRIPTOR_FILE_PACKAGE, b->package);
 	if (b->uses_common)
-		put_text(&file, FILE_DEPENDENCY, "common.proto");
+		put_text(&file, DESCRIPTOR_FILE_DEPENDENCY, "common.proto");
 	if (b->uses_time)
-		put_text(&file, FILE_DEPENDENCY, "google/protobuf/timestamp.proto");
+		put_text(&file, DESCRIPTOR_FILE_DEPENDENCY,
+			 "google/protobuf/timestamp.proto");
 	for (size_t i = 0; i < b->n_messages; i++) {
 		const struct cell_message_schema *schema = b->messages[i]->schema;
 
-		put_message(b, &file, FILE_MESSAGE,
-			    &(struct part){ .at = schema->descriptor,
-					    .end = schema->descriptor +
-						   schema->descriptor_len });
-		put_docs(b, FILE_MESSAGE, (uint32_t)i, MESSAGE_FIELD, schema->docs,
-			 schema->n_docs);
+		put_message(b, &file, DESCRIPTOR_FILE_MESSAGE,
+			    descriptor_of(schema->descriptor, schema->descriptor_len));
+		put_docs(b, DESCRIPTOR_FILE_MESSAGE, (uint32_t)i, DESCRIPTOR_MESSAGE_FIELD,
+			 schema->docs, schema->n_docs);
 	}
 	for (size_t i = 0; i < b->n_enums; i++) {
-		put_bytes(&file, FILE_ENUM, b->enums[i]->descriptor, b->enums[i]->descriptor_len);
-		put_docs(b, FILE_ENUM, (uint32_t)i, ENUM_VALUE, b->enums[i]->docs,
-			 b->enums[i]->n_docs);
+		put_bytes(&file, DESCRIPTOR_FILE_ENUM, b->enums[i]->descriptor,
+			  b->enums[i]->descriptor_len);
+		put_docs(b, DESCRIPTOR_FILE_ENUM, (uint32_t)i, DESCRIPTOR_ENUM_VALUE,
+			 b->enums[i]->docs, b->enums[i]->n_docs);
 	}
 	put_service(b, &file);
-	put_part(&file, FILE_SOURCE_INFO, &b->info);
-	put_text(&file, FILE_SYNTAX, "proto3");
+	put_part(&file, DESCRIPTOR_FILE_SOURCE_INFO, &b->info);
+	put_text(&file, DESCRIPTOR_FILE_SYNTAX, "proto3");
 	if (b->definitions.len)
 		put_raw(set, b->definitions.at, b->definitions.len);
 	set->failed |= b->definitions.failed;
-	put_part(set, SET_FILE, &file);
+	put_part(set, DESCRIPTOR_SET_FILE, &file);
 }
 
 static int name_clashes(const struct builder *b)
@@ -490,7 +431,7 @@ int fileset_build(const struct fileset_service *service, const uint8_t *common,
 		r = name_clashes(b);
 	if (r == 0) {
 		if (b->uses_common)
-			put_bytes(&set, SET_FILE, common, common_len);
+			put_bytes(&set, DESCRIPTOR_SET_FILE, common, common_len);
 		put_file(b, &set);
 		copy = set.failed ? NULL : cell_arena_alloc(arena, set.len);
 		if (copy) {

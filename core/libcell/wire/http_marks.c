@@ -1,21 +1,13 @@
+#include <cell/internal/descriptor.h>
 #include <cell/internal/http_marks.h>
 
 #include <cell/internal/deliver.h>
-#include <cell/internal/part.h>
 #include <cell/internal/text.h>
 #include <ops.cell.h>
 #include <stdio.h>
 
-/* Field numbers of descriptor.proto. Services and methods have their name as 1. */
-enum {
-	NAME = 1,
-	FILE_PACKAGE = 2,
-	FILE_SERVICE = 6,
-	SERVICE_METHOD = 2,
-	SERVICE_OPTIONS = 3,
-	METHOD_OPTIONS = 4,
-	FOLDER_DIR = 2 /* of http_marks.proto */
-};
+/* A field number of http_marks.proto. */
+enum { FOLDER_DIR = 2 };
 
 #define FULL_NAME_MAX 1024
 #define TEXT(part)    (int)((part).end - (part).at), (const char *)(part).at
@@ -28,18 +20,18 @@ struct scan {
 	void (*on_folder)(void *, const char *, size_t);
 };
 
-static bool has(struct part options, uint32_t mark)
+static bool has(struct descriptor_marks marks, uint32_t mark)
 {
-	return part_find(&options, mark).field != 0;
+	return descriptor_mark(marks, mark).field != 0;
 }
 
-static void scan_folders(struct scan *scan, struct part options)
+static void scan_folders(struct scan *scan, struct descriptor_marks marks)
 {
-	struct part mark, folder;
+	struct part mark;
 
-	while (part_next(&options.at, options.end, &mark))
-		while (mark.field == MARK_FILES && part_next(&mark.at, mark.end, &folder)) {
-			const struct part dir = part_find(&folder, FOLDER_DIR);
+	while (descriptor_next_mark(&marks, MARK_FILES, &mark))
+		descriptor_walk(folder, mark, 0) {
+			const struct part dir = descriptor_get(folder, FOLDER_DIR);
 
 			scan->n++;
 			if (scan->on_folder)
@@ -50,24 +42,22 @@ static void scan_folders(struct scan *scan, struct part options)
 
 static void scan_service(struct scan *scan, struct part package, struct part service)
 {
-	const struct part own = part_find(&service, SERVICE_OPTIONS);
+	const struct descriptor_marks own =
+		descriptor_marks(service, DESCRIPTOR_SERVICE_OPTIONS);
 	char name[FULL_NAME_MAX];
 	int len = snprintf(name, sizeof name, "%.*s%s%.*s", TEXT(package),
 			   package.at == package.end ? "" : ".",
-			   TEXT(part_find(&service, NAME)));
+			   TEXT(descriptor_get(service, DESCRIPTOR_NAME)));
 	bool is_whole = has(own, MARK_SERVICE_RPC) || starts_with(name, "cell.http.v1.");
-	struct part method;
 
 	if (len >= FULL_NAME_MAX ||
 	    !strings_have(scan->report->services, scan->report->n_services, name))
 		return;
 	scan_folders(scan, own);
-	while (part_next(&service.at, service.end, &method)) {
-		struct part options;
+	descriptor_walk(method, service, DESCRIPTOR_SERVICE_METHOD) {
+		const struct descriptor_marks options =
+			descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS);
 
-		if (method.field != SERVICE_METHOD)
-			continue;
-		options = part_find(&method, METHOD_OPTIONS);
 		if (deliverer_of(options))
 			continue;
 		if (!is_whole && !has(options, MARK_ROUTE) && !has(options, MARK_RPC) &&
@@ -76,7 +66,7 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 			continue;
 		}
 		(void)snprintf(name + len, sizeof name - (size_t)len, "/%.*s",
-			       TEXT(part_find(&method, NAME)));
+			       TEXT(descriptor_get(method, DESCRIPTOR_NAME)));
 		scan->n++;
 		if (scan->fn)
 			scan->fn(scan->userdata, name);
@@ -85,14 +75,13 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 
 static void scan_all(struct scan *scan)
 {
-	const uint8_t *at = scan->report->file_descriptor_set;
-	const uint8_t *end = at ? at + scan->report->n_file_descriptor_set : at;
-	struct part file, part;
+	const struct part set = descriptor_of(scan->report->file_descriptor_set,
+					      scan->report->n_file_descriptor_set);
 
-	while (part_next(&at, end, &file))
-		for (const uint8_t *in = file.at; part_next(&in, file.end, &part);)
-			if (part.field == FILE_SERVICE)
-				scan_service(scan, part_find(&file, FILE_PACKAGE), part);
+	descriptor_walk(file, set, DESCRIPTOR_SET_FILE)
+		descriptor_walk(service, file, DESCRIPTOR_FILE_SERVICE)
+			scan_service(scan, descriptor_get(file, DESCRIPTOR_FILE_PACKAGE),
+				     service);
 }
 
 size_t http_marks_scan(const struct ops_schema_report *report,

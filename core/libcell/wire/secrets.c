@@ -1,29 +1,9 @@
 #include "secrets.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/part.h>
+#include <cell/internal/descriptor.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-/* Numbers of descriptor.proto. */
-enum {
-	NAME = 1,
-	FILE_PACKAGE = 2,
-	FILE_MESSAGE = 4,
-	FILE_SERVICE = 6,
-	MESSAGE_FIELD = 2,
-	MESSAGE_NESTED = 3,
-	FIELD_NUMBER = 3,
-	FIELD_TYPE = 5,
-	FIELD_TYPE_NAME = 6,
-	FIELD_OPTIONS = 8,
-	SERVICE_METHOD = 2,
-	METHOD_INPUT = 2,
-	METHOD_OUTPUT = 3,
-	TYPE_STRING = 9,
-	TYPE_MESSAGE = 11,
-	TYPE_BYTES = 12
-};
 
 #define DEPTH_MAX 100
 
@@ -52,9 +32,9 @@ struct secrets {
 /* --- reading schemas -------------------------------------------------------------------- */
 
 static const char *name_of(struct secrets *s, const char *scope, const char *separator,
-			   const struct part *it)
+			   struct part it)
 {
-	const struct part name = part_find(it, NAME);
+	const struct part name = descriptor_get(it, DESCRIPTOR_NAME);
 
 	return cell_arena_printf(s->arena, "%s%s%.*s", scope, *scope ? separator : "",
 				 (int)part_len(&name), (const char *)name.at);
@@ -79,68 +59,72 @@ static bool field_add(struct secrets *s, struct type *to, struct field field)
 	return added;
 }
 
-static struct field field_read(const struct part *field)
+static struct field field_read(struct part field)
 {
-	const struct part options = part_find(field, FIELD_OPTIONS);
-
-	return (struct field){ .number = (uint32_t)part_find(field, FIELD_NUMBER).value,
-			       .type = (uint32_t)part_find(field, FIELD_TYPE).value,
-			       .is_secret = part_says_secret(options.at, options.end),
-			       .type_name = part_find(field, FIELD_TYPE_NAME) };
+	return (struct field){
+		.number = (uint32_t)descriptor_get(field, DESCRIPTOR_FIELD_NUMBER).value,
+		.type = (uint32_t)descriptor_get(field, DESCRIPTOR_FIELD_TYPE).value,
+		.is_secret = descriptor_is_secret(
+			descriptor_marks(field, DESCRIPTOR_FIELD_OPTIONS)),
+		.type_name = descriptor_get(field, DESCRIPTOR_FIELD_TYPE_NAME),
+	};
 }
 
-static bool message_read(struct secrets *s, const char *scope, const struct part *message,
+static bool message_read(struct secrets *s, const char *scope, struct part message,
 			 unsigned depth)
 {
 	struct type type = { .name = name_of(s, scope, ".", message) };
-	bool is_fine = type.name;
-	struct part part;
 
-	for (const uint8_t *at = message->at; is_fine && part_next(&at, message->end, &part);)
-		if (part.field == MESSAGE_FIELD)
-			is_fine = field_add(s, &type, field_read(&part));
-		else if (part.field == MESSAGE_NESTED && depth < DEPTH_MAX)
-			is_fine = message_read(s, type.name, &part, depth + 1);
-	return is_fine && type_add(s, &type);
+	if (!type.name)
+		return false;
+	descriptor_walk(field, message, DESCRIPTOR_MESSAGE_FIELD)
+		if (!field_add(s, &type, field_read(field)))
+			return false;
+	descriptor_walk(nested, message, DESCRIPTOR_MESSAGE_NESTED)
+		if (depth < DEPTH_MAX && !message_read(s, type.name, nested, depth + 1))
+			return false;
+	return type_add(s, &type);
 }
 
-static bool service_read(struct secrets *s, const char *scope, const struct part *service)
+static struct field side_read(struct part method, uint32_t side)
+{
+	return (struct field){ .type = FIELD_MESSAGE,
+			       .type_name = descriptor_get(method, side) };
+}
+
+static bool service_read(struct secrets *s, const char *scope, struct part service)
 {
 	const char *name = name_of(s, scope, ".", service);
-	bool is_fine = name;
-	struct part part;
 
-	for (const uint8_t *at = service->at;
-	     is_fine && part_next(&at, service->end, &part);) {
-		struct type method = { .name = NULL };
+	if (!name)
+		return false;
+	descriptor_walk(method, service, DESCRIPTOR_SERVICE_METHOD) {
+		struct type type = { .name = name_of(s, name, "/", method) };
 
-		if (part.field != SERVICE_METHOD)
-			continue;
-		method.name = name_of(s, name, "/", &part);
-		for (uint32_t side = METHOD_INPUT; is_fine && side <= METHOD_OUTPUT; side++)
-			is_fine = field_add(s, &method,
-					    (struct field){ .type = TYPE_MESSAGE,
-							    .type_name =
-								    part_find(&part, side) });
-		is_fine = is_fine && method.name && type_add(s, &method);
+		if (!type.name ||
+		    !field_add(s, &type, side_read(method, DESCRIPTOR_METHOD_INPUT)) ||
+		    !field_add(s, &type, side_read(method, DESCRIPTOR_METHOD_OUTPUT)) ||
+		    !type_add(s, &type))
+			return false;
 	}
-	return is_fine;
+	return true;
 }
 
-static bool file_read(struct secrets *s, const struct part *file)
+static bool file_read(struct secrets *s, struct part file)
 {
-	const struct part package = part_find(file, FILE_PACKAGE);
+	const struct part package = descriptor_get(file, DESCRIPTOR_FILE_PACKAGE);
 	const char *scope =
 		cell_arena_strndup(s->arena, (const char *)package.at, part_len(&package));
-	bool is_fine = scope;
-	struct part part;
 
-	for (const uint8_t *at = file->at; is_fine && part_next(&at, file->end, &part);)
-		if (part.field == FILE_MESSAGE)
-			is_fine = message_read(s, scope, &part, 0);
-		else if (part.field == FILE_SERVICE)
-			is_fine = service_read(s, scope, &part);
-	return is_fine;
+	if (!scope)
+		return false;
+	descriptor_walk(message, file, DESCRIPTOR_FILE_MESSAGE)
+		if (!message_read(s, scope, message, 0))
+			return false;
+	descriptor_walk(service, file, DESCRIPTOR_FILE_SERVICE)
+		if (!service_read(s, scope, service))
+			return false;
+	return true;
 }
 
 static int by_name(const void *a, const void *b)
@@ -189,16 +173,15 @@ struct secrets *secrets_new(struct cell_arena *arena,
 			    const struct cell_service *const *services, size_t n)
 {
 	struct secrets *s = cell_arena_calloc(arena, 1, sizeof *s);
-	struct part file;
 
 	if (!s)
 		return NULL;
 	s->arena = arena;
 	for (size_t i = 0; i < n; i++)
-		for (const uint8_t *at = services[i]->schema;
-		     at &&
-		     part_next(&at, services[i]->schema + services[i]->schema_len, &file);)
-			if (!file_read(s, &file))
+		descriptor_walk(file,
+				descriptor_of(services[i]->schema, services[i]->schema_len),
+				DESCRIPTOR_SET_FILE)
+			if (!file_read(s, file))
 				return NULL;
 	if (!s->types)
 		return s;
@@ -206,7 +189,7 @@ struct secrets *secrets_new(struct cell_arena *arena,
 	s->any = type_find(s, "google.protobuf.Any");
 	for (struct type *type = s->types; type < s->types + s->n_types; type++)
 		for (size_t i = 0; i < type->n_fields; i++)
-			if (type->fields[i].type == TYPE_MESSAGE)
+			if (type->fields[i].type == FIELD_MESSAGE)
 				type->fields[i].message =
 					type_named(s, &type->fields[i].type_name);
 	while (spread(s))
@@ -259,8 +242,8 @@ static void message_blank(const struct secrets *s, const struct type *type,
 		if (inner && part.wire == 2)
 			message_blank(s, inner, &part, is_secret ? EXTENT_ALL : extent,
 				      depth + 1);
-		else if (is_secret || (extent == EXTENT_BYTES && field->type == TYPE_BYTES))
-			part_blank(&part, field && field->type == TYPE_STRING);
+		else if (is_secret || (extent == EXTENT_BYTES && field->type == FIELD_BYTES))
+			part_blank(&part, field && field->type == FIELD_STRING);
 	}
 	/* The rest is cut short, or makes no sense. */
 	part_blank(&(struct part){ .wire = 2, .at = at, .end = message->end }, false);

@@ -1,8 +1,8 @@
 /* Delivered methods, for libcell, cellc and the cells that deliver. */
 #pragma once
 
+#include <cell/internal/descriptor.h>
 #include <cell/internal/facts.h>
-#include <cell/internal/part.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -13,10 +13,10 @@
 enum { MARK_STREAM_FIRST = 211050, MARK_JOBS_FIRST = 211055 };
 
 /*
- * The cell that calls a method with these OPTIONS: see proto/deliver.proto. NULL if it is an
+ * The cell that calls a method with these MARKS: see proto/deliver.proto. NULL if it is an
  * ordinary method.
  */
-const char *deliverer_of(struct part options);
+const char *deliverer_of(struct descriptor_marks marks);
 
 struct cell_call;
 struct cell_future;

@@ -74,15 +74,3 @@ static inline bool part_is(const struct part *part, const char *text)
 {
 	return part_len(part) == strlen(text) && memcmp(part->at, text, strlen(text)) == 0;
 }
-
-/* Whether the FieldOptions from AT to END have (cell.secret) or debug_redact. */
-#define MARK_SECRET       211000
-#define MARK_DEBUG_REDACT 16
-
-static inline bool part_says_secret(const uint8_t *at, const uint8_t *end)
-{
-	const struct part options = { .at = at, .end = end };
-
-	return part_find(&options, MARK_SECRET).value ||
-	       part_find(&options, MARK_DEBUG_REDACT).value;
-}
