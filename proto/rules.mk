@@ -60,7 +60,8 @@ signer_OPTIONS := cell=auth
 spread_OPTIONS := cell=celldb
 upkeep_OPTIONS := cell=celldb
 # Stubs reach only shipped cells. A proto that users' cells serve says so in a line of its own.
-USERS_PROTOS := $(basename $(notdir $(shell grep -lx '// The cells of users serve this.' proto/*.proto)))
+# Users copy greeter.proto, so it has no such line.
+USERS_PROTOS := $(basename $(notdir $(shell grep -lx '// The cells of users serve this.' proto/*.proto))) greeter
 comma := ,
 proto_options = $(if $(filter $(1),$(USERS_PROTOS)),,shipped$(comma))$(or $($(1)_OPTIONS),$(if $(filter $(1),$(CLIENTS)),symbols=libcell_))
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(call proto_options,$(p)))))

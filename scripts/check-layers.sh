@@ -21,6 +21,7 @@ for each breach; exits 1 if there is one.
   - cells/NAME/client uses only its own files, public headers and stable symbols
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
+  - core/cellcore and core/launch name no cell, apart from the keys and defaults of node.conf
   - the gateway's files call each other in no circle, and use only federation.h of federation
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
   - LMDB is seen by libcellstore and the cells' store.c alone
@@ -75,8 +76,8 @@ fault() {
 # below FOLDER: the other folders whose headers it may include
 below() {
 	case $1 in
-	cells/http | cells/stream) echo core/libcell-json ;;
-	core/libcell | core/libcellstore | cells/*) ;;
+	cells/*) ! grep -qs "^${1#cells/}_ARCHIVES.*COMMAND_LIB" "$1/rules.mk" || echo core/libcell-json ;;
+	core/libcell | core/libcellstore) ;;
 	core/machine | core/provider | core/table-client) echo core/libcell ;;
 	core/cell-host) echo core/libcell core/machine core/table-client ;;
 	core/linked) echo core/libcell core/table-client ;;
@@ -181,14 +182,15 @@ for file in core/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
 done
 
-# A provider with an ordinary word for a name is found only where that word is a name.
-ordinary_words='cache events search secret validate'
+# A provider's name may be an ordinary word, so it is found only where it is used as a name.
+# The facts of the older providers say that the name is reserved: those are found anywhere.
 for manifest in cells/*/*.cell; do
 	name=$(basename "$manifest" .cell)
 	grep -qx '\[macros\]' "$manifest" || continue
-	pattern="(^|[^a-z])$name([^a-z]|\$)"
-	case " $ordinary_words " in
-	*" $name "*) pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell" ;;
+	pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell"
+	case $name in
+	secret | validate) ;;
+	*) ! grep -qs '^reserved' "${manifest%.cell}.facts" || pattern="(^|[^a-z])$name([^a-z]|\$)" ;;
 	esac
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these four.
@@ -220,6 +222,14 @@ for file in core/cellcore/*.c; do
 done
 grep -nE "^[ \t]*#[ \t]*include[ \t]+<($reading_headers)\.h>" core/cellcore/*.[ch] |
 	sed 's,$,    (only core/launch reads files and folders),' >>"$faults" || true
+
+# cellcore knows cells by their roles. A line that says "not a cell" has the word in another sense.
+names=$(printf '%s\n' cells/*/*.cell | cut -d / -f 2 | paste -sd '|')
+macros=$(grep -rhE "^#define +[A-Z_]+[[:space:]]+\"($names)\"" core | awk '{ printf "|%s", $2 }')
+grep -HnE "\"($names)[\"@]|\\b([A-Z]+_CELL$macros)\\b" core/cellcore/*.[ch] core/launch/*.[ch] |
+	grep -vE '^[^ ]*:[[:space:]]*(/\*|\* )|/\* (not a cell|a default of node.conf) \*/$' |
+	grep -vE '^core/launch/conf\.c:[0-9]+:[[:space:]]*\{ "' |
+	sed 's,$,    (cellcore names no cell; give it a role in cell-facts(5)),' >>"$faults" || true
 
 above=$(printf '%s\n' core/cellcore/*.c)
 for stem in $kernel_pure; do

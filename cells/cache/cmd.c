@@ -189,9 +189,19 @@ static int restart_with(struct command *command, const char *path, const char *t
 {
 	struct cell_call *call = command_call(command);
 	struct core_instance_info instance;
-	int err = text ? path_write(path, text, strlen(text), cell_error_slot(call))
-		       : path_remove(path, cell_error_slot(call));
+	struct core_cell_page page;
+	int err =
+		core_list_cells(call, &(struct core_list_request){ .cell = "cache" }, &page);
 
+	if (err)
+		return err;
+	if (page.n_cells && page.cells->of_user)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this needs Cell's own cache, but a user's cell has that name; "
+			"rename that cell to use both");
+	err = text ? path_write(path, text, strlen(text), cell_error_slot(call))
+		   : path_remove(path, cell_error_slot(call));
 	if (err)
 		return err;
 	err = core_retire(call, &(struct core_retire_request){ .cell = "cache" }, &instance);

@@ -198,10 +198,13 @@ const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_ce
 {
 	const struct settings *conf = kernel->conf;
 
-	return strcmp(cell->name, conf->log) == 0        ? "log"
-	       : strcmp(cell->name, conf->resolver) == 0 ? "resolver"
-	       : strcmp(cell->name, conf->gateway) == 0  ? "gateway"
-							 : NULL;
+	if (strcmp(cell->name, conf->log) == 0)
+		return "log"; /* not a cell */
+	if (strcmp(cell->name, conf->resolver) == 0)
+		return "resolver";
+	if (strcmp(cell->name, conf->gateway) == 0)
+		return "gateway"; /* not a cell */
+	return NULL;
 }
 
 unsigned kernel_cell_roles(const struct kernel *kernel, const struct kernel_cell *cell)

@@ -6,7 +6,11 @@
 
 void settings_init(struct settings *conf)
 {
-	*conf = (struct settings){ .node = "node", .macro = "macro", .is_sandboxed = true };
+	*conf = (struct settings){
+		.node = "node",
+		.macro = "macro", /* a default of node.conf */
+		.is_sandboxed = true,
+	};
 	conf->limits = conf->limits_owner = conf->limits_boot = conf->limits_node =
 		quota_defaults;
 	conf->limits_owner.section = "owner";

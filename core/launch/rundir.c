@@ -163,7 +163,7 @@ int rundir_open(struct rundir *rundir, const char *path, const char *state, bool
 	if (r == 0)
 		r = subfolder_ensure(rundir, "manifests", 0700, err);
 	if (r == 0)
-		r = subfolder_ensure(rundir, "log", 0700, err);
+		r = subfolder_ensure(rundir, "log", 0700, err); /* not a cell */
 	return r;
 }
 

@@ -3,6 +3,7 @@
 #include "read.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/table/rename.h>
@@ -429,8 +430,8 @@ static void add_heir(struct read *read)
 /* The cell that AT lets read the table, or NULL. */
 static const char *reader_of(const struct read *read, const struct macro_attribute *at)
 {
-	if (strcmp(at->ns, "search") == 0 && strcmp(at->name, "index") == 0)
-		return "search";
+	if (facts_have(facts_shipped(at->ns), "macros", "readers", at->name))
+		return at->ns;
 	return strcmp(at->ns, read->provider->ns) == 0 && strcmp(at->name, "reader") == 0
 		       ? cell_macro_text(read->work, at, "cell", "")
 		       : NULL;

@@ -2,9 +2,10 @@
 # Users had cells named jobs or search before Cell did.
 
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
 
 setup() { node_start; }
-teardown() { node_stop; }
+teardown() { if [ -n "${cores[1]:-}" ]; then mesh_stop; else node_stop; fi; }
 
 # own_cell NAME: the greeter under another name
 own_cell() {
@@ -49,4 +50,126 @@ own_cell() {
 	own_cell coord
 	run -7 cell run "$dir/coord/coord.cell"
 	[[ $output == *"coord is already known"* ]]
+}
+
+greets() { cell call "$1" greet '{"name": "Ada"}' | grep -q 'Hello, Ada!'; }
+state_of() { tr '\0' '\n' <"/proc/$(node_pids "$1")/environ" | sed -n 's,^CELL_STATE_PATH=.*/,,p'; }
+is_refused() {
+	run ! "${@:2}"
+	[[ $output == *"needs Cell's own $1, but a user's cell has that name"* ]]
+}
+
+# A later release in $dir/later. It ships mail, which is the cache under another name.
+release_with_mail() {
+	local cells=$dir/later/cells
+	mkdir -p "$dir/later/bin" "$cells/mail"
+	cp "$CELL_BUILD"/bin/{cellcore,cell-sandbox} "$dir/later/bin"
+	ln -s "$CELL_BUILD/lib" "$dir/later/lib"
+	cp "$CELL_BUILD/cells/cache/cache" "$cells/mail/mail"
+	printf '[cell]\nexec = mail\n' >"$cells/mail/mail.cell"
+	printf '[cell]\nroles = deliverer postman\nstamps = 2\n' >"$cells/mail/mail.facts"
+}
+
+@test "a user's cell with the name of a newly shipped one works as before, with its own state" {
+	own_cell mail
+	cell -q run "$dir/mail/mail.cell"
+	release_with_mail
+	cell -q upgrade "$dir/later/bin/cellcore"
+	greets mail
+	cell -q retire mail
+	greets mail
+	[ "$(state_of mail)" = mail ]
+
+	cell -q retire mail
+	cell -q forget mail
+	cell -q run mail
+	run ! greets mail
+	[ "$(state_of mail)" = mail.shipped ]
+	run -7 cell run "$dir/mail/mail.cell"
+	[[ $output == *"\`cell retire mail\` frees the name"* ]]
+	cell -q retire mail
+	cell -q run "$dir/mail/mail.cell"
+	greets mail
+}
+
+@test "a user's cell gets nothing that is meant for the shipped one" {
+	for cell in jobs stream; do
+		own_cell "$cell"
+		cell -q run "$dir/$cell/$cell.cell"
+		greets "$cell"
+	done
+	is_refused jobs cell jobs list
+	is_refused stream cell stream topics
+
+	# The run-time library of a program asks for the shipped cell, too.
+	run -0 namesake_caller stream
+	[[ ${lines[0]} == greeted && ${lines[1]} == *"needs Cell's own stream"* ]]
+
+	cell -q retire stream
+	cell -q forget stream
+	cell stream topics
+	[ -d "$CELL_STATEDIR/stream.shipped/local" ]
+	[ ! -e "$CELL_STATEDIR/stream/local" ]
+}
+
+@test "a shipped cell keeps the state that it has under its plain name" {
+	cell -q run stream
+	cell -q retire stream
+	own_cell stream
+	cell -q run "$dir/stream/stream.cell"
+	grep -q event=state_shared "$dir/log"
+	cell -q retire stream
+	cell -q forget stream
+	cell -q run stream
+	[ "$(state_of stream)" = stream ]
+}
+
+@test "a user's cell cannot give itself a role, and is told so" {
+	own_cell jobs
+	printf '[cell]\nroles = deliverer\ncopy = yes\n' >"$dir/jobs/jobs.facts"
+	run -0 cell run "$dir/jobs/jobs.cell"
+	[[ $output == *'only shipped or trusted cells get roles'*'"trusted = jobs"'* ]]
+	is_refused jobs cell jobs list
+
+	echo 'trusted = jobs' >>"$CELL_RUNDIR/node.conf"
+	kill -HUP "$core"
+	until_so 10 grep -q event=reloaded "$dir/log"
+	run -0 cell run jobs
+	[[ $output != *roles* ]]
+	is_refused jobs cell jobs list
+}
+
+@test "the owner's copy of a shipped cell counts as shipped if it says so" {
+	mkdir "$dir/cells"
+	cp "$CELL_BUILD"/cells/stream/stream{,.cell} "$dir/cells"
+	printf '[cell]\ncopy = yes\n' >"$dir/cells/stream.facts"
+	echo "cells = $dir/cells" >>"$CELL_RUNDIR/node.conf"
+	kill -HUP "$core"
+	until_so 10 grep -q event=reloaded "$dir/log"
+	cell stream topics
+}
+
+@test "a user's cell on another node gets nothing that is meant for the shipped one" {
+	node_stop
+	mesh_start 2
+	own_cell stream
+	cell -q run "$dir/stream/stream.cell"
+	run -0 mesh_on 1 namesake_caller "stream@${name[2]}"
+	[[ ${lines[0]} == greeted && ${lines[1]} == *"has that name on ${name[2]}"* ]]
+}
+
+@test "a deployed cell takes a shipped name, but no role, also after a restart" {
+	node_stop
+	mesh_start 1
+	cell -q run cache
+	own_cell cache
+	printf '[cell]\nroles = collector\n' >"$dir/cache/cache.facts"
+	run -0 cell deploy "$dir/cache"
+	[[ $output == *"a deployed cell gets no roles"* ]]
+	greets cache
+	is_refused cache cell cache status
+	is_refused cache cell cache limit 10M
+	mesh_down 1
+	mesh_again 1
+	until_so 30 greets cache
 }

@@ -309,3 +309,11 @@ publish_shop() {
 	cell forget till
 	answers till 1.0.0
 }
+
+@test "an installed cell takes a shipped name, and gets no call for the shipped cell" {
+	AS=jobs tally chores 1.0.0
+	cell -q registry install chores
+	answers jobs 1.0.0
+	run ! cell jobs list
+	[[ $output == *"needs Cell's own jobs"* ]]
+}

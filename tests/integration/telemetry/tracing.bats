@@ -121,6 +121,21 @@ tries() { cell telemetry --json tries_total | jq '[.[].sum] | add'; }
 	[ "$(taken)" -eq "$before" ]
 }
 
+@test "a scrape starts no trace" {
+	node_start 'trace-sample = 1'
+	for cell in telemetry cache jobs stream; do
+		cell -q run "$cell"
+	done
+	run -0 cell telemetry metrics
+	[[ $output == *cell_cache_* ]]
+	cell -q call greeter greet '{"name": "x"}'
+	# An instance reports its spans before it ends.
+	for cell in cache jobs stream greeter; do
+		cell -q retire "$cell"
+	done
+	until_so 10 prints 1 taken
+}
+
 @test "calls go on while telemetry hangs, and the lost spans are counted" {
 	node_start 'trace-sample = 1'
 	cell -q run telemetry
