@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
@@ -132,14 +133,6 @@ static int names_ask(struct cell_call *call, struct core_secret_names *ret_names
 		   : 0;
 }
 
-/* The owner names the secrets of these cells in their own settings. */
-static bool needs_no_line(const char *cell)
-{
-	return strcmp(cell, "postgres") == 0 || strcmp(cell, "consensus") == 0 ||
-	       strcmp(cell, "auth") == 0 || strcmp(cell, "kafka") == 0 ||
-	       strcmp(cell, "nats") == 0;
-}
-
 static int admit(struct cell_call *call, struct secrets *secrets, const char *name)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
@@ -150,7 +143,7 @@ static int admit(struct cell_call *call, struct secrets *secrets, const char *na
 
 	if (err)
 		return err;
-	if (cell && !needs_no_line(cell)) {
+	if (cell && !facts_have(facts_of_caller(call), "secrets", "named-in", "settings")) {
 		err = names_ask(call, &named);
 		if (err)
 			return err;

@@ -4,6 +4,7 @@
 #include "egress.cell.h"
 #include "resilience.cell.h"
 
+#include <cell/facts.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -62,22 +63,19 @@ static bool http_is_safe(const struct egress_request *request)
 
 bool cell_resilience_is_safe(const struct cell_outgoing *outgoing)
 {
-	/* Each attempt may take its own locks and numbers, and has its own spans. */
-	static const char *const harmless[] = { "cache", "coord", "secret", "telemetry",
-						"cell.table.v1.Tables/Next" };
-	/* These are idempotent by an id that the next attempt would make anew. */
-	static const char *const writes[] = { "jobs", "outbox", "stream",
-					      "cell.table.v1.Tables/Commit",
-					      "cell.txn.v1.Txn/Commit" };
 	const struct cell_method *method = outgoing->method;
+	const char *repeat = cell_fact(outgoing->cell, method, "calls", "repeat") ?: "";
 
-	if (is_among(outgoing->cell, harmless, COUNT(harmless)) ||
-	    is_among(method->full_name, harmless, COUNT(harmless)))
+	/* Each attempt may take its own numbers. */
+	if (strcmp(repeat, "always") == 0 ||
+	    strcmp(method->full_name, TABLES "Tables/Next") == 0)
 		return true;
-	if (is_among(outgoing->cell, writes, COUNT(writes)) ||
-	    is_among(method->full_name, writes, COUNT(writes)))
+	/* A commit is idempotent by an id that the next attempt would make anew. */
+	if (strcmp(repeat, "never") == 0 ||
+	    strcmp(method->full_name, TABLES "Tables/Commit") == 0 ||
+	    strcmp(method->full_name, "cell.txn.v1.Txn/Commit") == 0)
 		return false;
-	if (strcmp(outgoing->cell, "egress") == 0)
+	if (strcmp(repeat, "http") == 0)
 		return http_request(outgoing) && http_is_safe(http_request(outgoing));
 	return method->flags & CELL_METHOD_IDEMPOTENT || outgoing->key.len;
 }

@@ -3,6 +3,7 @@
 #include "inside.h"
 #include "tape.h"
 
+#include <cell/facts.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -25,19 +26,11 @@ static int problem(struct cell_error *error)
 /* --- the hook -------------------------------------------------------------------------- */
 
 /* A test's node has these itself, and their calls are full of random ids. */
-static bool is_of_node(const char *cell)
+static bool is_of_node(const struct cell_outgoing *outgoing)
 {
-	static const char *const cells[] = {
-		"auth",   "autoscaler", "cache",     "celldb",   "codegen",  "consensus",
-		"coord",  "dht",        "events",    "gateway",  "http",     "jobs",
-		"log",    "nucleus",    "outbox",    "postgres", "registry", "search",
-		"secret", "stream",     "telemetry", "txn",      "vivaldi",
-	};
+	const char *record = cell_fact(outgoing->cell, outgoing->method, "calls", "record");
 
-	for (size_t i = 0; i < sizeof cells / sizeof *cells; i++)
-		if (strcmp(cell, cells[i]) == 0)
-			return true;
-	return false;
+	return record && strcmp(record, "no") == 0 && !strchr(outgoing->cell, '@');
 }
 
 static bool has_stand_in(const char *cell)
@@ -55,7 +48,7 @@ static bool has_stand_in(const char *cell)
 static bool tape_wants(const struct cell_hook *, struct cell_call *,
 		       const struct cell_outgoing *outgoing)
 {
-	return mode != OFF && !is_of_node(outgoing->cell) && !has_stand_in(outgoing->cell);
+	return mode != OFF && !is_of_node(outgoing) && !has_stand_in(outgoing->cell);
 }
 
 static int record(struct cell_call *call, struct cell_outgoing *outgoing, json_t *entry)
