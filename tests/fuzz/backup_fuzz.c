@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static bool wants_none(const char *name)
+static bool wants_none(void *, const char *name)
 {
 	cell_assert(name[0] != '/' && !strstr(name, "/../"));
 	return false;
@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct cell_error err;
 
 	cell_assert(fd_write_all(fd, data, size) == 0);
-	(void)tar_read(fd, wants_none, NULL, &contents, &err);
+	(void)tar_read(fd, wants_none, NULL, NULL, &contents, &err);
 	json_decref(contents);
 	return 0;
 }

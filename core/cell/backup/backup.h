@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tar.h"
+#include "treatment.h"
 
 #include "core.cell.h"
 
@@ -84,8 +85,16 @@ int backup_save(struct command *command, const struct backup_options *options,
 /* Note in the list that WHAT is not saved. */
 void save_leave_out(struct saving *saving, const char *what, const char *why);
 
-/* Save the state folder NAME as of one moment, and add its size to *BYTES. Sets *HOW. */
-int save_folder(struct saving *saving, const char *name, const char **how, uint64_t *bytes);
+struct state_folder {
+	const char *name; /* in the state directory */
+	struct folder_name owner;
+	const struct facts *facts; /* NULL, unless a shipped cell owns it */
+	bool is_unused;            /* the node's cell of that name has another folder */
+};
+
+/* Save FOLDER as of one moment, and add its size to *BYTES. Sets *HOW. */
+int save_folder(struct saving *saving, const struct state_folder *folder, const char **how,
+		uint64_t *bytes);
 
 /* ---- restore.c ---- */
 

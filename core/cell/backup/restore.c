@@ -28,18 +28,18 @@ struct restoring {
 	int fd;
 };
 
-static int file_read(struct restoring *restoring, const char *verb,
-		     bool (*wants)(const char *name))
+static int file_read(struct restoring *restoring, const char *verb, tar_wants_fn *wants)
 {
 	struct cell_error *err = &restoring->command->error;
+	json_t *contents = NULL;
 	int r;
 
-	json_decref(restoring->contents);
-	restoring->contents = NULL;
 	bar_step(&restoring->bar, verb, restoring->path,
 		 (uint64_t)lseek(restoring->fd, 0, SEEK_END));
-	r = tar_read(restoring->fd, wants, &restoring->bar.watcher, &restoring->contents,
+	r = tar_read(restoring->fd, wants, restoring, &restoring->bar.watcher, &contents,
 		     err);
+	json_decref(restoring->contents);
+	restoring->contents = contents;
 	out_progress_end(&restoring->bar.line);
 	return r < 0 ? cell_wrap(err, r, "'%s'", restoring->path) : 0;
 }
@@ -119,21 +119,54 @@ static int statedir_take(struct restoring *restoring)
 
 /* ---- in the stage, which is the current folder ---- */
 
-static unsigned flags_of(const char *member)
+static bool was_drained(const json_t *contents, const char *cell)
 {
-	return starts_with(member, "state/")
-		       ? treatment_of_file(member + strlen("state/"))->flags
-		       : 0;
+	const json_t *rows = json_object_get(contents, "cells");
+
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+
+		if (strcmp(contents_text(row, "cell"), cell) == 0 &&
+		    strcmp(contents_text(row, "how"), "drained") == 0)
+			return true;
+	}
+	return false;
 }
 
-static bool same_node_wants(const char *member)
+/* Those of the shipped cell that owned FOLDER when it was saved, or NULL. */
+static const struct facts *owner_facts(const json_t *contents,
+				       const struct folder_name *folder)
 {
-	return !(flags_of(member) & TREAT_NEVER);
+	const struct facts *facts = facts_shipped(folder->cell);
+
+	if (folder->is_apart || !facts_give_way(facts))
+		return facts;
+	if (!facts_get(facts, "cell", "plain-state"))
+		return NULL;
+	/* Every release has drained a user's cell, whatever its name. */
+	if (!treatment_drains(facts) && was_drained(contents, folder->cell))
+		return NULL;
+	return facts;
 }
 
-static bool new_node_wants(const char *member)
+static unsigned flags_of(const json_t *contents, const char *member)
 {
-	return !(flags_of(member) & (TREAT_NEVER | TREAT_SAME_NODE));
+	const char *path = text_after(member, "state/");
+	struct folder_name folder;
+
+	if (!path || !folder_name_parse(&folder, path))
+		return 0;
+	return treatment_of_file(owner_facts(contents, &folder), path).flags;
+}
+
+static bool is_wanted(void *userdata, const char *member)
+{
+	const struct restoring *restoring = userdata;
+	const unsigned flags = flags_of(restoring->contents, member);
+
+	if (flags & TREAT_NEVER)
+		return false;
+	return restoring->options->same_node || !(flags & TREAT_SAME_NODE);
 }
 
 static int tables_restore(struct restoring *restoring)
@@ -222,10 +255,9 @@ static int stage_fill(struct restoring *restoring)
 	struct cell_error *err = &restoring->command->error;
 	int r = folder_create("state", err);
 
-	r = r
-		    ?: file_read(restoring, "unpacking",
-				 restoring->options->same_node ? same_node_wants
-							       : new_node_wants);
+	if (r < 0)
+		return r;
+	r = file_read(restoring, "unpacking", is_wanted);
 	r = r ?: tables_restore(restoring) ?: setup_make(&restoring->setup, NULL, err);
 	return r ?: path_walk("conf", conf_place, restoring) ?: programs_link(restoring);
 }
@@ -271,7 +303,7 @@ static void gaps_warn(struct restoring *restoring)
 	for (size_t i = 0; !has_keys && i < json_array_size(rows); i++) {
 		const char *name = contents_text(json_array_get(rows, i), "name");
 
-		if (flags_of(name) == TREAT_KEY)
+		if (flags_of(contents, name) == TREAT_KEY)
 			out_print(&command->err, OUT_WARN,
 				  "%s: warning: put '%s/%s' back before you start the node\n",
 				  command->name, restoring->setup.statedir,

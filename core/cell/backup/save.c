@@ -226,29 +226,90 @@ static int consensus_save(struct saving *saving, uint64_t *bytes)
 
 /* ---- the node ---- */
 
-static int cell_save(struct saving *saving, const char *name)
+/* Whether the node's cell NAME is a user's, though Cell ships one of that name. */
+static bool name_is_taken(struct saving *saving, const char *name)
+{
+	const struct core_list_request request = { .cell = name };
+	struct core_cell_page page;
+	const char *manifest;
+
+	if (!facts_give_way(facts_shipped(name)) ||
+	    core_list_cells(command_call(saving->command), &request, &page) < 0 ||
+	    !page.n_cells)
+		return false;
+	if (page.cells->of_user)
+		return true;
+	/* An older cellcore does not say so. But a shipped cell has its facts beside it. */
+	manifest = page.cells->manifest;
+	return !path_exists(backup_text(saving->command, "%.*s%s.facts",
+					(int)(base_name(manifest) - manifest), manifest,
+					name));
+}
+
+/* Find out who owns NAME in the state directory. False if it is no state folder. */
+static bool folder_identify(struct saving *saving, const char *name, struct state_folder *ret)
+{
+	struct state_folder folder = { .name = name };
+	const struct facts *facts;
+	bool is_taken;
+
+	if (!folder_name_parse(&folder.owner, name) ||
+	    !state_has(saving, backup_text(saving->command, "%s/", name)))
+		return false;
+	facts = facts_shipped(folder.owner.cell);
+	is_taken = name_is_taken(saving, folder.owner.cell);
+	if (strcmp(name, DISABLED_FOLDER) == 0) {
+		folder.is_unused = true;
+	} else if (folder.owner.is_apart) {
+		folder.facts = facts;
+		folder.is_unused = is_taken;
+	} else if (*facts_state_suffix(facts, saving->node.statedir)) {
+		folder.is_unused = !is_taken;
+	} else if (!is_taken) {
+		folder.facts = facts;
+	}
+	*ret = folder;
+	return true;
+}
+
+/* The fact is "NAME TEXT". */
+static void outside_note(struct saving *saving, const struct facts *facts)
+{
+	const char *fact = facts_get(facts, "backup", "outside");
+	size_t len;
+
+	if (!fact)
+		return;
+	len = strcspn(fact, " ");
+	save_leave_out(saving, backup_text(saving->command, "%.*s", (int)len, fact),
+		       fact + len + strspn(fact + len, " "));
+}
+
+static int cell_save(struct saving *saving, const struct state_folder *folder)
 {
 	struct command *command = saving->command;
-	const char *how = NULL;
+	const char *name = folder->owner.cell, *how = NULL;
+	const char *member = backup_text(command, "state/%s", folder->name);
 	uint64_t bytes = 0;
 	int r = 0;
 
 	if (strings_have(saving->options->without.items, saving->options->without.n, name)) {
-		save_leave_out(saving, backup_text(command, "state/%s", name),
-			       "all of it, as --without said");
+		save_leave_out(saving, member, "all of it, as --without said");
 		return 0;
 	}
-	if (strcmp(name, "celldb") == 0 && state_has(saving, "celldb/data.mdb"))
+	if (saving->options->no_keys && folder->owner.is_apart && !folder->facts) {
+		save_leave_out(saving, member,
+			       "all of it: this version does not know which files are keys");
+		return 0;
+	}
+	outside_note(saving, folder->facts);
+	if (strcmp(folder->name, "celldb") == 0 && state_has(saving, "celldb/data.mdb"))
 		r = tables_save(saving, &bytes);
-	else if (strcmp(name, "consensus") == 0 && state_has(saving, "consensus/deployed"))
+	else if (strcmp(folder->name, "consensus") == 0 &&
+		 state_has(saving, "consensus/deployed"))
 		r = consensus_save(saving, &bytes);
-	else if (strcmp(name, "postgres") == 0)
-		save_leave_out(saving, "PostgreSQL",
-			       "all rows on the server; pg_dump saves them");
-	else if (strcmp(name, "kafka") == 0 || strcmp(name, "nats") == 0)
-		save_leave_out(saving, name, "all messages on the server");
 	how = bytes ? "online" : NULL;
-	r = r ?: save_folder(saving, name, &how, &bytes);
+	r = r ?: save_folder(saving, folder, &how, &bytes);
 	if (r < 0) {
 		const struct cell_error why = command->error.code
 						      ? command->error
@@ -265,18 +326,6 @@ static int cell_save(struct saving *saving, const char *name)
 					    json_pack("{s:s, s:s, s:I}", "cell", name, "how",
 						      how, "bytes", (json_int_t)bytes));
 	return 0;
-}
-
-/*
- * txn comes last: a cell that was saved with a prepared transaction finds the decision there.
- * registry comes before it, so it has each bundle that consensus and nucleus name.
- * stream comes first: a group's position must not be ahead of its subscriber's inbox.
- */
-static int rank_of(const char *name)
-{
-	if (strcmp(name, "stream") == 0 || strcmp(name, "kafka") == 0 || strcmp(name, "nats") == 0)
-		return -1;
-	return strcmp(name, "txn") == 0 ? 2 : strcmp(name, "registry") == 0;
 }
 
 /* Secrets do not open without it, so the list must say if the node has none to save. */
@@ -300,27 +349,30 @@ static int master_key_note(struct saving *saving)
 static int cells_save(struct saving *saving)
 {
 	const struct opts_list *without = &saving->options->without;
+	struct state_folder *folders;
 	const char **names;
-	size_t n = 0;
+	size_t n = 0, n_folders = 0;
 	int r = names_list(saving, saving->node.statedir, "*", &names, &n);
 
 	for (size_t i = 0; r == 0 && i < without->n; i++)
-		if (!strings_have(names, n, without->items[i]))
+		if (!strings_have(names, n, without->items[i]) &&
+		    !strings_have(names, n,
+				  backup_text(saving->command, "%s" SHIPPED_STATE_SUFFIX,
+					      without->items[i])))
 			return command_fail(saving->command, CELL_NOT_FOUND,
 					    "--without: no cell '%s' has state here",
 					    without->items[i]);
-	for (int rank = -1; rank <= 2; rank++)
-		for (size_t i = 0; r == 0 && i < n; i++) {
-			const char *path = backup_text(saving->command, "%s/%s",
-						       saving->node.statedir, names[i]);
-			struct stat status;
-
-			if (rank_of(names[i]) == rank &&
-			    (cell_name_is_valid(names[i]) ||
-			     strcmp(names[i], ".disabled") == 0) &&
-			    stat(path, &status) == 0 && S_ISDIR(status.st_mode))
-				r = cell_save(saving, names[i]);
-		}
+	folders = cell_arena_calloc(cell_arena(command_call(saving->command)), n + 1,
+				    sizeof *folders);
+	if (!folders)
+		return command_fail(saving->command, -ENOMEM, "no memory for %zu folders", n);
+	for (size_t i = 0; i < n; i++)
+		if (folder_identify(saving, names[i], &folders[n_folders]))
+			n_folders++;
+	for (enum treatment_order order = TREAT_FIRST; order <= TREAT_LAST; order++)
+		for (size_t i = 0; r == 0 && i < n_folders; i++)
+			if (treatment_order(folders[i].facts) == order)
+				r = cell_save(saving, &folders[i]);
 	return r ?: master_key_note(saving);
 }
 
@@ -343,12 +395,23 @@ static int outboxes_pause(struct saving *saving, const char *database, int *fd)
 	return 0;
 }
 
-static int state_save(struct saving *saving)
+/* Save all cells, while the outboxes are paused in each database from FACTS on. */
+static int state_save(struct saving *saving, const struct facts *facts)
 {
-	cell_cleanup(fd_close) int celldb = -1, postgres = -1;
+	cell_cleanup(fd_close) int fd = -1;
+	const char *folder;
+	int r;
 
-	return outboxes_pause(saving, "celldb", &celldb)
-		       ?: outboxes_pause(saving, "postgres", &postgres) ?: cells_save(saving);
+	while (facts && !facts_have_role(facts, ROLE_TABLE_KEEPER))
+		facts = facts_next(facts);
+	if (!facts)
+		return cells_save(saving);
+	folder = backup_text(saving->command, "%s%s", facts->name,
+			     facts_state_suffix(facts, saving->node.statedir));
+	r = outboxes_pause(saving, folder, &fd);
+	if (r < 0)
+		return r;
+	return state_save(saving, facts_next(facts));
 }
 
 static int node_save(struct saving *saving, const char *path, const json_t *contents)
@@ -361,7 +424,7 @@ static int node_save(struct saving *saving, const char *path, const json_t *cont
 					 cell_arena(command_call(command)), &command->error);
 
 	saving->awaited = json_array();
-	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: state_save(saving);
+	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: state_save(saving, facts_next(NULL));
 	if (r == 0)
 		bar_step(&saving->bar, "syncing", path, 0);
 	r = r ?: tar_finish(&saving->tar, contents, &command->error) ?: publish(saving, fd, &temporary, path);

@@ -6,11 +6,9 @@
 #include "treatment.h"
 
 #include <cell/cell.h>
-#include <cell/internal/facts.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
-#include <cell/internal/program.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -23,6 +21,7 @@
 struct walk {
 	crypto_generichash_state stamp; /* of all that would show a change */
 	struct saving *saving;
+	const struct facts *facts;
 	bool copies;
 	uint64_t n_files, bytes;
 	char name[PATH_MAX]; /* of the member */
@@ -43,16 +42,17 @@ static int walk_fail(struct walk *walk)
 
 static bool is_left_out(struct walk *walk, const struct stat *status)
 {
-	const struct treatment *file = treatment_of_file(walk->name + strlen(PREFIX));
+	const struct treatment file =
+		treatment_of_file(walk->facts, walk->name + strlen(PREFIX));
 	bool is_special = !S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode) &&
 			  !S_ISLNK(status->st_mode);
 
-	if (!is_special && !(file->flags & TREAT_NEVER) &&
-	    !(file->flags & TREAT_KEY && walk->saving->options->no_keys))
+	if (!is_special && !(file.flags & TREAT_NEVER) &&
+	    !(file.flags & TREAT_KEY && walk->saving->options->no_keys))
 		return false;
-	if (walk->copies && (is_special || file->what))
+	if (walk->copies && (is_special || file.what))
 		save_leave_out(walk->saving, walk->name,
-			       is_special ? "a socket, pipe or device" : file->what);
+			       is_special ? "a socket, pipe or device" : file.what);
 	return true;
 }
 
@@ -153,22 +153,27 @@ struct survey {
 	uint64_t n_files, bytes;
 };
 
+static const char *path_of(struct saving *saving, const struct state_folder *folder)
+{
+	return backup_text(saving->command, "%s/%s", saving->node.statedir, folder->name);
+}
+
 /* FOLDER itself may be a link: only the node's owner can make that one. */
-static int walk_run(struct saving *saving, const char *folder, bool copies,
+static int walk_run(struct saving *saving, const struct state_folder *folder, bool copies,
 		    struct survey *ret)
 {
-	struct walk walk = { .saving = saving, .copies = copies };
+	struct walk walk = { .saving = saving, .facts = folder->facts, .copies = copies };
 	int r;
 
-	(void)snprintf(walk.name, sizeof walk.name, PREFIX "%s", strrchr(folder, '/') + 1);
+	(void)snprintf(walk.name, sizeof walk.name, PREFIX "%s", folder->name);
 	(void)crypto_generichash_init(&walk.stamp, NULL, 0, sizeof ret->stamp);
-	r = entry_walk(&walk, AT_FDCWD, folder, true);
+	r = entry_walk(&walk, AT_FDCWD, path_of(saving, folder), true);
 	*ret = (struct survey){ .n_files = walk.n_files, .bytes = walk.bytes };
 	(void)crypto_generichash_final(&walk.stamp, ret->stamp, sizeof ret->stamp);
 	return r;
 }
 
-static int folder_copy(struct saving *saving, const char *name, const char *folder,
+static int folder_copy(struct saving *saving, const struct state_folder *folder,
 		       struct survey *survey)
 {
 	const size_t n_left_out = json_array_size(saving->left_out);
@@ -178,7 +183,7 @@ static int folder_copy(struct saving *saving, const char *name, const char *fold
 	for (int i = 0; i < TRIES; i++) {
 		int r;
 
-		bar_step(&saving->bar, "saving", name, survey->bytes);
+		bar_step(&saving->bar, "saving", folder->name, survey->bytes);
 		r = walk_run(saving, folder, true, survey)
 			    ?: walk_run(saving, folder, false, &after);
 		if (r != -EAGAIN &&
@@ -191,40 +196,28 @@ static int folder_copy(struct saving *saving, const char *name, const char *fold
 			return r;
 	}
 	return command_fail(saving->command, CELL_ABORTED,
-			    "'%s' keeps changing while it is copied", folder);
+			    "'%s' keeps changing while it is copied",
+			    path_of(saving, folder));
 }
 
-/* A user's cell may have the name of one of ours, and is then treated as any other. */
-static enum treatment_cell treatment_of(struct saving *saving, const char *name)
+int save_folder(struct saving *saving, const struct state_folder *folder, const char **how,
+		uint64_t *bytes)
 {
-	const struct core_list_request request = { .cell = name };
-	struct core_cell_page page;
-
-	if (facts_give_way(facts_shipped(name)) &&
-	    core_list_cells(command_call(saving->command), &request, &page) == 0 &&
-	    page.n_cells && !cell_path_is_below(page.cells->manifest, program_cells()))
-		return TREAT_DRAINED;
-	return treatment_of_cell(name);
-}
-
-int save_folder(struct saving *saving, const char *name, const char **how, uint64_t *bytes)
-{
-	const char *folder =
-		backup_text(saving->command, "%s/%s", saving->node.statedir, name);
+	const char *name = folder->owner.cell;
+	const bool must_rest = treatment_drains(folder->facts);
 	struct survey survey;
 	struct pause pause;
 	int r = walk_run(saving, folder, false, &survey);
 	/* Most programs have a folder, and never use it. */
-	bool drains = (survey.n_files || r == -EAGAIN) &&
-		      treatment_of(saving, name) == TREAT_DRAINED;
+	bool drains = (survey.n_files || r == -EAGAIN) && must_rest && !folder->is_unused;
 
 	if (r < 0 && r != -EAGAIN)
 		return r;
 	saving->command->error = (struct cell_error){ 0 };
 	if (drains)
 		bar_step(&saving->bar, "draining", name, 0);
-	r = drains ? pause_begin(&pause, saving->command, name, folder) : 0;
-	r = r ?: folder_copy(saving, name, folder, &survey);
+	r = drains ? pause_begin(&pause, saving->command, name, path_of(saving, folder)) : 0;
+	r = r ?: folder_copy(saving, folder, &survey);
 	out_progress_end(&saving->bar.line);
 	if (drains)
 		pause_end(&pause, saving->command);
@@ -235,6 +228,6 @@ int save_folder(struct saving *saving, const char *name, const char **how, uint6
 	saving->command->error = (struct cell_error){ 0 };
 	*bytes += survey.bytes;
 	if (survey.n_files && !*how)
-		*how = drains ? "drained" : "running";
+		*how = must_rest ? "drained" : "running";
 	return 0;
 }

@@ -71,11 +71,13 @@ void tar_sum_add(struct strbuf *sums, crypto_generichash_state *state, const cha
 
 /* ---- tar_read.c ---- */
 
+typedef bool tar_wants_fn(void *userdata, const char *name);
+
 /*
  * Check all of the regular file FD, and return its contents.json, which is the caller's.
  * With WANTS, also unpack the members that it accepts into the current folder. After an
  * error, the caller removes them. WATCHER may be NULL.
  * CELL_DATA_LOSS: it is no backup, or is damaged. CELL_FAILED_PRECONDITION: a later version.
  */
-int tar_read(int fd, bool (*wants)(const char *name), struct tar_watcher *watcher,
+int tar_read(int fd, tar_wants_fn *wants, void *userdata, struct tar_watcher *watcher,
 	     json_t **ret_contents, struct cell_error *err);

@@ -1,4 +1,5 @@
 #include "tar.h"
+#include "treatment.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -20,7 +21,8 @@
 struct reader {
 	crypto_generichash_state whole;
 	struct archive *archive, *disk;
-	bool (*wants)(const char *name);
+	tar_wants_fn *wants;
+	void *userdata;
 	struct tar_watcher *watcher;
 	struct cell_error *err;
 	struct cell_arena arena;
@@ -106,7 +108,7 @@ static int seal_check(struct reader *reader)
 static bool member_is_in_place(const char *name, bool is_link)
 {
 	const char *state = text_after(name, "state/");
-	char cell[CELL_NAME_MAX + 2];
+	struct folder_name folder;
 
 	if (strstr(name, "//") || strstr(name, "/./") || strstr(name, "/../") ||
 	    len_before(name, "/.") || len_before(name, "/.."))
@@ -115,10 +117,9 @@ static bool member_is_in_place(const char *name, bool is_link)
 		return !is_link &&
 		       (starts_with(name, "conf/") || starts_with(name, "online/") ||
 			starts_with(name, "manifests/"));
-	(void)snprintf(cell, sizeof cell, "%.*s", (int)strcspn(state, "/"), state);
-	if (!cell_name_is_valid(cell) && strcmp(cell, ".disabled") != 0)
+	if (!folder_name_parse(&folder, state))
 		return false;
-	state += strlen(cell);
+	state += strcspn(state, "/");
 	return !is_link || (state[0] && state[1]);
 }
 
@@ -221,7 +222,7 @@ static int member_read(struct reader *reader, struct archive_entry *entry)
 	    !member_is_in_place(name, type == AE_IFLNK))
 		return cell_fail(reader->err, CELL_DATA_LOSS,
 				 "it is changed: '%s' does not belong in a backup", name);
-	is_unpacked = reader->wants && reader->wants(name);
+	is_unpacked = reader->wants && reader->wants(reader->userdata, name);
 	archive_entry_set_perm(entry, archive_entry_perm(entry) & ACCESSPERMS);
 	if (is_unpacked && archive_write_header(reader->disk, entry) != ARCHIVE_OK)
 		return disk_fail(reader, name);
@@ -255,12 +256,13 @@ static int members_read(struct reader *reader)
 		       : r;
 }
 
-int tar_read(int fd, bool (*wants)(const char *name), struct tar_watcher *watcher,
+int tar_read(int fd, tar_wants_fn *wants, void *userdata, struct tar_watcher *watcher,
 	     json_t **ret_contents, struct cell_error *err)
 {
 	struct reader reader = { .archive = archive_read_new(),
 				 .disk = archive_write_disk_new(),
 				 .wants = wants,
+				 .userdata = userdata,
 				 .watcher = watcher,
 				 .err = err,
 				 .fd = fd,

@@ -1,63 +1,86 @@
 #include "treatment.h"
 
-#include <cell/internal/text.h>
 #include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
 
-/* Draining these would close the front door, cut links or long jobs, or stop the node. */
-static const char *const running[] = { ".disabled", "auth",   "egress", "gateway", "http",
-				       "jobs",      "kafka",  "log",    "nats",    "nucleus",
-				       "postgres",  "search", "secret", "vivaldi" };
+#define BLANKS " \t"
 
-enum treatment_cell treatment_of_cell(const char *cell)
+bool folder_name_parse(struct folder_name *ret, const char *path)
 {
-	if (strcmp(cell, "celldb") == 0 || strcmp(cell, "consensus") == 0)
-		return TREAT_ONLINE;
-	return strings_have(running, sizeof running / sizeof *running, cell) ? TREAT_RUNNING
-									     : TREAT_DRAINED;
+	const size_t suffix_len = strlen(SHIPPED_STATE_SUFFIX);
+	size_t len = strcspn(path, "/");
+	struct folder_name name = { 0 };
+
+	name.is_apart = len > suffix_len && memcmp(path + len - suffix_len,
+						   SHIPPED_STATE_SUFFIX, suffix_len) == 0;
+	if (name.is_apart)
+		len -= suffix_len;
+	if (len >= sizeof name.cell)
+		return false;
+	memcpy(name.cell, path, len);
+	if (!cell_name_is_valid(name.cell) &&
+	    (name.is_apart || strcmp(name.cell, DISABLED_FOLDER) != 0))
+		return false;
+	*ret = name;
+	return true;
 }
 
-/* The first match counts. */
-static const struct treatment files[] = {
-	{ "celldb/deployed", 0, NULL },
-	{ "celldb/aside", TREAT_NEVER, "rows that were set aside; see `cell db replicate`" },
-	{ "celldb/*", TREAT_NEVER, NULL },
-	{ "consensus/member", TREAT_NEVER, "the identity and votes of the member" },
-	{ "consensus/log", TREAT_NEVER, "named logs, apart from celldb's tables" },
-	{ "consensus/old-*", TREAT_NEVER, "what a reset has set aside" },
-	{ "consensus/member.*", TREAT_NEVER, NULL },
-	{ "consensus/store", TREAT_NEVER, NULL },
-	{ "consensus/deployed", TREAT_NEVER, NULL },
-	{ "consensus/order*", TREAT_NEVER, NULL },
-	{ "consensus/incoming", TREAT_NEVER, NULL },
-	{ "consensus/etcd.seen*", TREAT_NEVER, NULL },
-	{ "consensus/consensus.conf", 0, NULL },
-	{ "consensus/*", TREAT_KEY, "certificates and keys for etcd" },
-	{ "dht/key*", TREAT_KEY | TREAT_SAME_NODE, "the node's key in the hash table" },
-	{ "gateway/key*", TREAT_KEY | TREAT_SAME_NODE, "the node's own key" },
-	{ "gateway/federation*", TREAT_KEY | TREAT_SAME_NODE,
-	  "the mesh's key, and accepted meshes" },
-	{ "gateway/gateway.conf", TREAT_SAME_NODE, NULL },
-	{ "gateway/members*", TREAT_SAME_NODE, "the members of the mesh" },
-	{ "http/tls", TREAT_KEY, "certificates and their keys" },
-	{ "kafka/reader*", TREAT_SAME_NODE, "the node's claim to its groups on Kafka" },
-	{ "nats/reader*", TREAT_SAME_NODE, "the node's claim to its groups on NATS" },
-	{ "log", TREAT_NEVER, "the logs of cells" },
-	{ "postgres/keys*", TREAT_KEY, "the keys of encrypted columns" },
-	{ "postgres/outbox.pause", TREAT_NEVER, NULL },
-	{ "registry/incoming", TREAT_NEVER, NULL },
-	{ "registry/trash", TREAT_NEVER, NULL },
-	{ "search/cell-index", TREAT_NEVER, "the indexes, which are built again from the tables" },
-	{ "secret/*.sealed", 0, NULL },
-	{ "secret/master.key*", TREAT_KEY, "the master key, which opens all secrets" },
-	{ NULL, 0, NULL },
-};
-
-const struct treatment *treatment_of_file(const char *path)
+bool treatment_drains(const struct facts *facts)
 {
-	const struct treatment *file = files;
+	return !facts_have(facts, "backup", "drain", "no");
+}
 
-	while (file->pattern &&
-	       fnmatch(file->pattern, path, FNM_PATHNAME | FNM_LEADING_DIR) != 0)
-		file++;
-	return file;
+enum treatment_order treatment_order(const struct facts *facts)
+{
+	if (facts_have(facts, "backup", "order", "first"))
+		return TREAT_FIRST;
+	if (facts_have(facts, "backup", "order", "late"))
+		return TREAT_LATE;
+	if (facts_have(facts, "backup", "order", "last"))
+		return TREAT_LAST;
+	return TREAT_NORMAL;
+}
+
+/* Every other word counts as `key`, so that a misspelled rule gives no key away. */
+static unsigned flags_of_rule(const char *rule)
+{
+	if (strcmp(rule, "keep") == 0)
+		return 0;
+	if (strcmp(rule, "never") == 0)
+		return TREAT_NEVER;
+	if (strcmp(rule, "node") == 0)
+		return TREAT_SAME_NODE;
+	if (strcmp(rule, "node-key") == 0)
+		return TREAT_KEY | TREAT_SAME_NODE;
+	return TREAT_KEY;
+}
+
+static bool matches(const char *pattern, const char *path)
+{
+	const char *slash = strchr(path, '/');
+
+	if (strcmp(pattern, ".") == 0)
+		return true;
+	return slash && slash[1] &&
+	       fnmatch(pattern, slash + 1, FNM_PATHNAME | FNM_LEADING_DIR) == 0;
+}
+
+struct treatment treatment_of_file(const struct facts *facts, const char *path)
+{
+	for (size_t i = 0; facts && i < facts->n_items; i++) {
+		const struct fact *rule = &facts->items[i];
+		const size_t len = strcspn(rule->value, BLANKS);
+		const char *what = rule->value + len + strspn(rule->value + len, BLANKS);
+		char pattern[PATH_MAX];
+
+		if (strcmp(rule->section, "backup-files") != 0)
+			continue;
+		(void)snprintf(pattern, sizeof pattern, "%.*s", (int)len, rule->value);
+		if (matches(pattern, path))
+			return (struct treatment){ .flags = flags_of_rule(rule->key),
+						   .what = *what ? what : NULL };
+	}
+	return (struct treatment){ 0 };
 }

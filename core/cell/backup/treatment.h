@@ -1,13 +1,29 @@
-/* How a backup treats each cell, and each file of a state folder. Pure. */
+/*
+ * How a backup treats a state folder and its files, by [backup] of cell-facts(5). Pure.
+ * FACTS are those of the shipped cell that owns the folder, or NULL for a user's cell.
+ */
 #pragma once
 
-enum treatment_cell {
-	TREAT_DRAINED, /* it does not run while its folder is copied */
-	TREAT_RUNNING, /* it replaces its files atomically, so it need not stop */
-	TREAT_ONLINE   /* it gives a backup of its own; only its settings are copied */
+#include <cell/internal/facts.h>
+#include <cell/internal/manifest.h>
+
+/* The node's own folder in the state directory. */
+#define DISABLED_FOLDER ".disabled"
+
+struct folder_name {
+	char cell[CELL_NAME_MAX + 1];
+	bool is_apart; /* the name ends with SHIPPED_STATE_SUFFIX */
 };
 
-enum treatment_cell treatment_of_cell(const char *cell);
+/* Read the first part of PATH, as in "gateway/key". False if a backup has no such folder. */
+bool folder_name_parse(struct folder_name *ret, const char *path);
+
+/* Whether the cell must not run while its folder is copied. */
+bool treatment_drains(const struct facts *facts);
+
+enum treatment_order { TREAT_FIRST, TREAT_NORMAL, TREAT_LATE, TREAT_LAST };
+
+enum treatment_order treatment_order(const struct facts *facts);
 
 /* Without any of these, a file is saved and restored. */
 enum treatment_flags {
@@ -17,10 +33,9 @@ enum treatment_flags {
 };
 
 struct treatment {
-	const char *pattern;
 	unsigned flags;
 	const char *what; /* for the list of what is left out; NULL: nobody misses it */
 };
 
 /* PATH is below the state directory, as in "gateway/key". A folder's content is as it is. */
-const struct treatment *treatment_of_file(const char *path);
+struct treatment treatment_of_file(const struct facts *facts, const char *path);

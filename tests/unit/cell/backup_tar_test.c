@@ -59,15 +59,15 @@ static void finish(void)
 	json_decref(contents);
 }
 
-static bool wants_all(const char *)
+static bool wants_all(void *, const char *)
 {
 	return true;
 }
 
-static int reread(bool (*wants)(const char *))
+static int reread(tar_wants_fn *wants)
 {
 	json_t *contents = NULL;
-	int r = tar_read(fd, wants, NULL, &contents, &err);
+	int r = tar_read(fd, wants, NULL, NULL, &contents, &err);
 
 	json_decref(contents);
 	return r;
