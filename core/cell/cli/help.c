@@ -3,49 +3,37 @@
 
 #include "verbs.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/optional.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* The order in which somebody new meets them; what is in no group comes last. */
-static const struct {
+struct group {
+	const char *name; /* by which cells add their verbs: [verbs] of cell-facts(5) */
 	const char *title;
-	const char *const verbs[12];
-} groups[] = {
-	{ "Start and stop",
+	const char *verbs[12]; /* those that belong to no cell */
+};
+
+/* The order in which somebody new meets them; what is in no group comes last. */
+static const struct group groups[] = {
+	{ "start",
+	  "Start and stop",
 	  { "init", "up", "down", "upgrade", "run", "retire", "disable", "enable",
 	    "forget" } },
-	{ "Look",
-	  { "ps", "top", "dashboard", "health", "logs", "describe", "spy", "trace",
-	    "doctor" } },
-	{ "Use",
-	  { "call", "generate", "registry", "http", "auth", "egress", "secret", "cache" } },
-	{ "Several machines",
-	  { "join", "gateway", "topology", "discover", "mesh", "nucleus", "vivaldi",
-	    "dht" } },
-	{ "Deploy",
-	  { "deploy", "scale", "swap", "restart", "rollout", "drain", "autoscaler" } },
-	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
-	{ "Work later", { "stream", "jobs", "events", "outbox" } },
-	{ "Keep and measure",
-	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres", "kafka",
-	    "nats", "search", "telemetry" } },
+	{ "look",
+	  "Look",
+	  { "ps", "top", "dashboard", "health", "describe", "spy", "doctor" } },
+	{ "use", "Use", { "call" } },
+	{ "machines", "Several machines", { NULL } },
+	{ "deploy", "Deploy", { NULL } },
+	{ "write",
+	  "Write",
+	  { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
+	{ "later", "Work later", { "outbox" } },
+	{ "keep", "Keep and measure", { "backup", "restore" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
-
-/* Itself, or by another name: `cell log` is `cell logs`. */
-static bool is_grouped(const struct verbs *verbs, const struct verb *verb)
-{
-	for (size_t i = 0; i < N_GROUPS; i++)
-		for (const char *const *name = groups[i].verbs; *name; name++) {
-			const struct verb *other = verbs_get(verbs, *name);
-
-			if (other && (other == verb || strcmp(other->summary, verb->summary) == 0))
-				return true;
-		}
-	return false;
-}
 
 static void verb_print(FILE *file, const struct verb *verb)
 {
@@ -74,11 +62,37 @@ static void missing_print(FILE *file, const struct verbs *verbs)
 	}
 }
 
-static bool has_any(const struct verbs *verbs, const char *const *names)
+/* Print the verb NAME, unless it is missing or a user's. *TITLE is printed once, before it.
+ */
+static void member_print(FILE *file, struct verbs *verbs, const char *name,
+			 const char **title)
 {
-	while (*names && !verbs_get(verbs, *names))
-		names++;
-	return *names;
+	const struct verb *verb = verbs_get(verbs, name);
+
+	if (!verb || verb_is_replaced(name))
+		return;
+	if (*title)
+		fprintf(file, "\n%s:\n", *title);
+	*title = NULL;
+	verb_print(file, verb);
+	/* That covers its other names: `cell log` is `cell logs`. */
+	for (struct verb *other = verbs->list; other < verbs->list + verbs->n; other++)
+		if (other == verb ||
+		    (*verb->summary && strcmp(other->summary, verb->summary) == 0))
+			other->is_shown = true;
+}
+
+static void group_print(FILE *file, struct verbs *verbs, const struct group *group)
+{
+	const char *title = group->title;
+
+	for (const char *const *name = group->verbs; *name; name++)
+		member_print(file, verbs, *name, &title);
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		for (size_t i = 0; i < it->n_items; i++)
+			if (strcmp(it->items[i].section, "verbs") == 0 &&
+			    strcmp(it->items[i].value, group->name) == 0)
+				member_print(file, verbs, it->items[i].key, &title);
 }
 
 void help_overview(FILE *file)
@@ -97,15 +111,10 @@ void help_overview(FILE *file)
 	      "Usage:\n"
 	      "  cell [OPTION]... VERB [ARGUMENT]...\n",
 	      file);
-	for (size_t i = 0; i < N_GROUPS; i++) {
-		if (has_any(&verbs, groups[i].verbs))
-			fprintf(file, "\n%s:\n", groups[i].title);
-		for (const char *const *name = groups[i].verbs; *name; name++)
-			if (verbs_get(&verbs, *name))
-				verb_print(file, verbs_get(&verbs, *name));
-	}
+	for (size_t i = 0; i < N_GROUPS; i++)
+		group_print(file, &verbs, &groups[i]);
 	for (size_t i = 0; i < verbs.n; i++) {
-		if (is_grouped(&verbs, &verbs.list[i]))
+		if (verbs.list[i].is_shown)
 			continue;
 		if (!has_more)
 			fputs("\nCells and others:\n", file);
@@ -148,7 +157,7 @@ int help(const struct command *command, const char *verb)
 		return 0;
 	}
 	(void)snprintf(name, sizeof name, "cell-%s", verb);
-	if (command->out.is_terminal)
+	if (command->out.is_terminal && !verb_is_replaced(verb))
 		page_show(name);
 	return dispatch(command, verb, args, 1);
 }

@@ -1,7 +1,9 @@
 #include "verbs.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/program.h>
 #include <dirent.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,8 +60,20 @@ static bool is_verb(const char *name)
 
 struct search {
 	const char *name;
+	bool skips_ours;
 	char *path;
 };
+
+/* Whether the program PATH belongs to this or another installation of Cell. */
+static bool is_ours(const char *path)
+{
+	char real[PATH_MAX], core[PATH_MAX + 16];
+
+	if (!realpath(path, real))
+		return false;
+	(void)snprintf(core, sizeof core, "%s/cellcore", dirname(real));
+	return is_program(core);
+}
 
 static bool on_search(void *userdata, const char *folder)
 {
@@ -69,7 +83,7 @@ static bool on_search(void *userdata, const char *folder)
 		search->path = NULL;
 		return true;
 	}
-	if (is_program(search->path))
+	if (is_program(search->path) && !(search->skips_ours && is_ours(search->path)))
 		return true;
 	free(search->path);
 	search->path = NULL;
@@ -84,6 +98,39 @@ char *program_path(const char *name)
 	return search.path;
 }
 
+/* Whether NAME is a verb of a shipped cell that has not reserved its name. */
+static bool gives_way(const char *name)
+{
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		for (size_t i = 0; i < it->n_items; i++)
+			if (strcmp(it->items[i].section, "verbs") == 0 &&
+			    strcmp(it->items[i].key, name) == 0)
+				return facts_give_way(it);
+	return false;
+}
+
+/* The user's program that takes the place of our verb NAME; the caller's, or NULL. */
+static char *replacement_path(const char *name)
+{
+	char program[NAME_MAX + 1];
+	struct search search = { .name = program, .skips_ours = true };
+
+	if (!gives_way(name))
+		return NULL;
+	(void)snprintf(program, sizeof program, PREFIX "%s", name);
+	(void)places_each(on_search, &search);
+	return search.path;
+}
+
+bool verb_is_replaced(const char *name)
+{
+	char *path = replacement_path(name);
+	bool is_replaced = path != NULL;
+
+	free(path);
+	return is_replaced;
+}
+
 char *verb_path(const char *name)
 {
 	char *program = NULL, *path;
@@ -91,7 +138,7 @@ char *verb_path(const char *name)
 	/* A verb is one word, never a way to somewhere else. */
 	if (strchr(name, '/') || !is_verb(name) || asprintf(&program, PREFIX "%s", name) < 0)
 		return NULL;
-	path = program_path(program);
+	path = replacement_path(name) ?: program_path(program);
 	free(program);
 	return path;
 }
@@ -136,7 +183,7 @@ static char *summary_find(FILE *summaries, const char *verb)
 	char line[NAME_MAX + SUMMARY_MAX];
 	size_t len = strlen(verb);
 
-	if (!summaries || fseek(summaries, 0, SEEK_SET) < 0)
+	if (!summaries || verb_is_replaced(verb) || fseek(summaries, 0, SEEK_SET) < 0)
 		return strdup("");
 	while (fgets(line, sizeof line, summaries))
 		if (strncmp(line, verb, len) == 0 && line[len] == ' ')
@@ -167,20 +214,18 @@ const struct verb *verbs_get(const struct verbs *verbs, const char *name)
 	return NULL;
 }
 
-static void verb_add(struct verbs *verbs, const char *folder, const char *program)
+static void verb_add(struct verbs *verbs, const char *program)
 {
 	const char *name = program + strlen(PREFIX);
 	struct verb verb = { 0 }, *list = NULL;
 
-	if (!is_verb(name) || verbs_get(verbs, name) ||
-	    asprintf(&verb.path, "%s/%s", folder, program) < 0)
+	if (verbs_get(verbs, name) || !verb_exists(name))
 		return;
-	verb.name = is_program(verb.path) ? strdup(name) : NULL;
+	verb.name = strdup(name);
 	if (verb.name)
 		list = realloc(verbs->list, (verbs->n + 1) * sizeof *list);
 	if (!list) {
 		free(verb.name);
-		free(verb.path);
 		return;
 	}
 	verbs->list = list;
@@ -195,7 +240,7 @@ static bool on_list(void *userdata, const char *folder)
 
 	while (dir && (entry = readdir(dir)))
 		if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) == 0)
-			verb_add(verbs, folder, entry->d_name);
+			verb_add(verbs, entry->d_name);
 	if (dir)
 		(void)closedir(dir);
 	return false;
@@ -233,7 +278,6 @@ void verbs_free(struct verbs *verbs)
 {
 	for (size_t i = 0; i < verbs->n; i++) {
 		free(verbs->list[i].name);
-		free(verbs->list[i].path);
 		free(verbs->list[i].summary);
 	}
 	free(verbs->list);

@@ -9,8 +9,8 @@
 
 struct verb {
 	char *name;    /* "ps" */
-	char *path;    /* of its program */
 	char *summary; /* from its manual page; "" if there is none */
+	bool is_shown; /* for `cell help`; false at first */
 };
 
 struct verbs {
@@ -35,6 +35,12 @@ void verbs_offer(FILE *file);
 char *verb_path(const char *name);
 
 bool verb_exists(const char *name);
+
+/*
+ * Whether a user's program takes the place of a shipped cell's verb NAME. It does so from any
+ * of those places, unless the cell has reserved its name: see cell-facts(5).
+ */
+bool verb_is_replaced(const char *name);
 
 /*
  * The page NAME in section 1 to 8: "…/man1/cell-ps.1", or in the tree "man/cell-ps.1". The
