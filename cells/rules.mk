@@ -16,6 +16,7 @@
 #   NAME_MAX_KIB  the bound on its installed files; see scripts/check-size.sh
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
+#   NAME_PROTOS  further files of proto/ that it serves, without .proto: their stubs call it
 #   NAME_GENERATED  objects of generated code that only its daemon needs
 #   NAME_CLIENT_USES  cells whose run-time libraries its own calls, and so contains
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program

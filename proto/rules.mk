@@ -39,7 +39,7 @@ GENERATED_HEADERS := $(PROTOS:%=$(O)/gen/%.cell.h) $(WELL_KNOWN:%=$(O)/gen/%.cel
 # $(eval $(call generate,NAME,FOLDER,OPTIONS))
 define generate
 $(O)/gen/$(1).cell.h $(O)/gen/$(1).cell.c &: $(2)/$(1).proto $(PLUGIN)
-	$$(call say,GEN,$$<) ASAN_OPTIONS=detect_leaks=0 protoc --plugin=protoc-gen-cell=$(PLUGIN) --cell_out=$(3:%=%:)$(O)/gen \
+	$$(call say,GEN,$$<) ASAN_OPTIONS=detect_leaks=0 protoc --plugin=protoc-gen-cell=$(PLUGIN) --cell_out=$$(addsuffix :,$(3))$(O)/gen \
 		--dependency_out=$(O)/gen/$(subst /,-,$(1)).d $(sort -Iproto -I$(2)) $$<
 endef
 # A user's own core.proto has the same names in C, so those of libcell are others for the linker.
@@ -47,24 +47,14 @@ intake_MORE := ,cell=telemetry
 ticket_MORE := ,cell=auth
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_$($(p)_MORE))))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
-deploy_OPTIONS := cell=nucleus
-figures_OPTIONS := cell=telemetry
-issue_OPTIONS := cell=auth,symbols=libcell_
-kv_OPTIONS := cell=consensus
-logs_OPTIONS := cell=consensus
-mesh_OPTIONS := cell=gateway
-move_OPTIONS := cell=celldb
-otlp_OPTIONS := cell=telemetry
-replica_OPTIONS := cell=celldb
-signer_OPTIONS := cell=auth
-spread_OPTIONS := cell=celldb
-upkeep_OPTIONS := cell=celldb
 # Stubs reach only shipped cells. A proto that users' cells serve says so in a line of its own.
 # Users copy greeter.proto, so it has no such line.
 USERS_PROTOS := $(basename $(notdir $(shell grep -lx '// The cells of users serve this.' proto/*.proto))) greeter
 comma := ,
-proto_options = $(if $(filter $(1),$(USERS_PROTOS)),,shipped$(comma))$(or $($(1)_OPTIONS),$(if $(filter $(1),$(CLIENTS)),symbols=libcell_))
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(call proto_options,$(p)))))
+# The recipe expands these, since the cells set NAME_PROTOS later.
+proto_cell = $(strip $(foreach c,$(CELLS),$(if $(filter $(1),$($(c)_PROTOS)),cell=$(c)$(comma))))
+proto_options = $(if $(filter $(1),$(USERS_PROTOS)),,shipped$(comma))$(call proto_cell,$(1))$(if $(filter $(1),$(CLIENTS)),symbols=libcell_)
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$$(call proto_options,$(p)))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;

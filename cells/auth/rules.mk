@@ -1,3 +1,4 @@
+auth_PROTOS := issue signer
 auth_IMPURE += auth credential issue password revoke signer spread token
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev

@@ -1,3 +1,4 @@
+gateway_PROTOS := mesh
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
 gateway_HEADERS := ngtcp2/ngtcp2.h ngtcp2/ngtcp2_crypto_gnutls.h
 gateway_DEBS := libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev

@@ -1,3 +1,4 @@
+telemetry_PROTOS := figures otlp
 # `cell trace` is the command's other name.
 telemetry_VERBS := trace
 telemetry_ARCHIVES := $(HTTP_LIB)
