@@ -1,5 +1,6 @@
 /* cache: the results of functions, shared among instances. See cell-cache(8). */
 #include "state.h"
+#include "metrics.h"
 #include "settings.h"
 
 #include "secret.cell.h"
@@ -89,6 +90,8 @@ static int serve(struct cache *cache)
 	health_on_ask(call, on_health, cache);
 	r = r ?: limit_read(cache) ?: keys_make(cache) ?: redis_start(cache);
 	r = r ?: cell_serve(call, &cache_service, &cache_handlers, cache);
+	if (r == 0)
+		r = cache_metrics_serve(call, cache);
 	r = r ?: cell_provide_kit(call, &cache_kit, cache);
 	r = r ?: cell_spawn_task(call, relay_run, cache);
 	return r ?: cell_loop_run(call);

@@ -10,6 +10,7 @@
 #include "gossip/gossip.h"
 #include "macros.h"
 #include "move.cell.h"
+#include "metrics.h"
 #include "move/mover.h"
 #include "query/query.h"
 #include "raft/replica.h"
@@ -60,6 +61,8 @@ int main(void)
 		err = cell_serve(call, &upkeep_service, &celldb_upkeep_handlers, db);
 	if (!err)
 		err = cell_serve(call, &move_mover_service, &mover_handlers, db->mover);
+	if (!err)
+		err = celldb_metrics_serve(call, db);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

@@ -7,6 +7,7 @@
 #include "gateway.cell.h"
 #include "membership.h"
 #include "mesh.cell.h"
+#include "metrics.h"
 #include "store_text.h"
 #include "listen.h"
 #include "nearby.h"
@@ -64,6 +65,8 @@ static int start(struct gateway *gateway)
 
 	if (r == 0)
 		r = cell_serve(call, &gateway_service, &gateway_handlers, gateway);
+	if (r == 0)
+		r = gateway_metrics_serve(call, gateway);
 	if (r < 0)
 		return r;
 	gateway->loop = cell_loop_ev(call);

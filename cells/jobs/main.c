@@ -1,5 +1,6 @@
 /* jobs: calls the tasks, schedules and workflows of programs when they are due. */
 #include "jobs.h"
+#include "metrics.h"
 
 #include "core.cell.h"
 
@@ -55,6 +56,9 @@ static int start(struct jobs *all, struct cell_call *call)
 	health_on_ask(call, health_check, all);
 	cell_before_drain(call, before_drain, all);
 	cell_on_advance(call, jobs_settle, all);
+	err = jobs_metrics_serve(call, all);
+	if (err)
+		return err;
 	return cell_serve(call, &jobs_service, &jobs_rpc, all)
 		       ?: cell_serve(call, &deliver_deliverer_service, &jobs_deliverer, all)
 		       ?: cell_provide_kit(call, &jobs_kit, NULL) ?: store_open(all, call);

@@ -6,6 +6,7 @@
 #include "agent/rpc.h"
 #include "events.h"
 #include "local.h"
+#include "metrics.h"
 #include "nucleus.h"
 #include "peers.h"
 #include "resolve.h"
@@ -36,6 +37,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 	err = singletons_start(nucleus, call);
 	if (!err)
 		err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
+	if (!err)
+		err = nucleus_metrics_serve(call, nucleus);
 	if (!err)
 		err = agent_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);

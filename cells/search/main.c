@@ -1,5 +1,6 @@
 /* search: full-text indexes of tables. See cell-search(8). */
 #include "index.h"
+#include "metrics.h"
 #include "rpc.h"
 
 #include <cell/cell.h>
@@ -14,6 +15,10 @@ static bool is_plain(void *, const struct cell_method *, struct cell_bytes)
 
 static int serve(struct indexes *indexes, struct cell_call *call)
 {
+	int err = search_metrics_serve(call, indexes);
+
+	if (err)
+		return err;
 	cell_guard_taps(call, is_plain, NULL);
 	health_on_ask(call, health_update, indexes);
 	cell_before_drain(call, indexes_flush, indexes);

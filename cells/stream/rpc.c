@@ -1,6 +1,7 @@
 /* The methods of proto/stream.proto and proto/deliver.proto. */
 #include "deliver.cell.h"
 #include "stream.h"
+#include "metrics.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
@@ -390,7 +391,10 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		.drop = drop,
 	};
 	static const struct deliver_deliverer_handlers deliverer = { .register_ = subscribe };
+	int err = stream_metrics_serve(call, self);
 
+	if (err)
+		return err;
 	return cell_serve(call, &stream_service, &handlers, self)
 		       ?: cell_serve(call, &deliver_deliverer_service, &deliverer, self);
 }

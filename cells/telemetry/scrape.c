@@ -55,6 +55,7 @@ struct scraper {
 	struct watched **all; /* by id */
 	size_t n, room;
 	struct sheet total;
+	struct families families;
 	struct task_lock lock;
 	struct list awaited; /* the oldest first */
 	size_t n_awaited;
@@ -93,6 +94,7 @@ struct scraper *scraper_new(void)
 		return NULL;
 	scraper->total.max = TOTAL_SERIES_MAX;
 	scraper->start_ns = clock_ns(CLOCK_REALTIME);
+	families_init(&scraper->families);
 	list_init(&scraper->awaited);
 	return scraper;
 }
@@ -111,6 +113,7 @@ void scraper_free(struct scraper *scraper)
 	for (size_t i = 0; i < scraper->n; i++)
 		watched_free(scraper->all[i]);
 	sheet_clear(&scraper->total);
+	families_deinit(&scraper->families);
 	free(scraper->all);
 	free(scraper);
 }
@@ -251,7 +254,8 @@ static void ask_task(struct cell_call *call, void *userdata)
 		cell_invoke(to, &none, &method, &(struct common_empty){ 0 }, &stats) < 0;
 	if (!watched->is_silent && !watched->ended_ms) {
 		calls_take(&watched->scraper->total, &gauges, &watched->counted, &stats);
-		sources_ask(to, watched->counted.cell, &gauges);
+		sources_ask(to, watched->counted.cell, &stats, &watched->scraper->families,
+			    &gauges);
 	}
 	cell_idle_end(call);
 	sheet_clear(&watched->gauges);
@@ -376,7 +380,8 @@ static void own_figures(struct telemetry *telemetry, struct sheet *sheet)
 	otlp_figures(telemetry->otlp, sheet);
 	sheet_add(sheet, &dropped, LABELS("unsent"), (double)telemetry->dropped_by_programs);
 	sheet_add(sheet, &dropped, LABELS("refused"),
-		  (double)(telemetry->refused + counts->refused));
+		  (double)(telemetry->refused + counts->refused +
+			   telemetry->scraper->families.refused));
 	sheet_add(sheet, &dropped, LABELS("no_room"),
 		  (double)(counts->no_room + telemetry->scraper->total.no_room));
 }

@@ -1,14 +1,17 @@
-/* The metrics that cellcore and single cells know: the disk, links, nodes, consensus, celldb
- * and its replicas. */
+/* The metrics that cellcore and single cells know. */
 #pragma once
 
+#include "families.h"
 #include "sheet.h"
+
+struct figures_stats;
 
 /* Add what cellcore knows of the node. *RET_NODE, its name, lives in CALL. Waits. */
 int sources_ask_node(struct cell_call *call, struct sheet *sheet, const char **ret_node);
 
 /*
- * If CELL is such a one, ask the instance that CALL goes to, and add its series to SHEET.
- * Waits. What the instance does not tell is left out.
+ * Add to SHEET the own metrics of the instance that CALL goes to, if CELL is a shipped one
+ * and its STATS list Metrics.Collect. Waits. What the instance does not tell is left out.
  */
-void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet);
+void sources_ask(struct cell_call *call, const char *cell, const struct figures_stats *stats,
+		 struct families *families, struct sheet *sheet);

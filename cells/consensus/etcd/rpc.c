@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "../metrics.h"
 #include "../rpc/reserved.h"
 #include "logs.cell.h"
 #include "methods.h"
@@ -204,5 +205,7 @@ int etcd_run(struct cell_call *root, const struct conf *conf)
 	r = r ? r : cell_serve(root, &kv_key_value_service, &key_value, &etcd);
 	r = r ? r : cell_serve(root, &kv_cluster_service, &cluster, &etcd);
 	r = r ? r : cell_serve(root, &logs_service, &logs, NULL);
+	if (r == 0)
+		r = consensus_metrics_serve(root, &cluster, &etcd);
 	return r ? r : cell_loop_run(root);
 }

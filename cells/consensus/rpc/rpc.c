@@ -1,6 +1,7 @@
 /* The list of services, and the service Leader. */
 #include "rpc.h"
 
+#include "../metrics.h"
 #include "route.h"
 
 #include <cell/internal/node.h>
@@ -70,6 +71,8 @@ int rpc_serve(struct consensus *consensus)
 		err = cell_serve(call, &logs_service, &rpc_logs_handlers, consensus);
 	if (!err)
 		err = cell_serve(call, &kv_cluster_service, &rpc_cluster_handlers, consensus);
+	if (!err)
+		err = consensus_metrics_serve(call, &rpc_cluster_handlers, consensus);
 	return err ? err
 		   : cell_serve(call, &consensus_leader_service, &leader_handlers, consensus);
 }

@@ -72,6 +72,8 @@ changes_renames_and_goes() {
 	./shop put 8 'Straw hat'
 	finds 8 straw
 	[ "$(listed .builds)" = 0 ]
+	cell -q run telemetry
+	until_so 60 eval 'cell telemetry metrics | grep -q "^cell_search_ready.*product.* 1$"'
 
 	cell -q backup "$dir/node.tar"
 	tar -tf "$dir/node.tar" >saved

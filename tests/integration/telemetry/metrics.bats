@@ -60,6 +60,23 @@ greet() { cell pinger --from-here --json -m greet -s 1 -r "$(($1 * 5))" -d 200ms
 	until_so 10 prints 0 sum cell_instances_silent
 }
 
+@test "a shipped cell gives its own metrics, and a user's cell is not believed" {
+	node_start "metrics = off"
+	for cell in telemetry celldb cache; do
+		cell -q run $cell
+	done
+	until_so 10 prints 1 sum cell_db_healthy
+	until_so 10 eval 'cell telemetry metrics | grep -q ^cell_cache_limit_bytes'
+
+	cell -q retire cache
+	mkdir "$dir/mine"
+	cp "$CELL_BUILD"/cells/cache/cache{,.cell} "$dir/mine"
+	cell -q run "$dir/mine/cache.cell"
+	cell call cache collect | grep -q cell_cache_limit_bytes
+	until_so 10 eval 'cell telemetry metrics | grep -q "^cell_calls_in_flight.*cell=.cache"'
+	[ "$(sum cell_cache_limit_bytes)" = 0 ]
+}
+
 @test "a cell that ends does not start telemetry" {
 	node_start
 	cell -q call greeter Greet '{"name": "a"}' >/dev/null
