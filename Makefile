@@ -370,6 +370,7 @@ help:
 #: make clean         remove the build folder
 #:
 #: make lint          compiler warnings, clang-tidy, shellcheck, headers alone
+#: make lists         write the lists of cells, attributes and tasks in the documentation
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word

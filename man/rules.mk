@@ -30,3 +30,7 @@ $(O)/share/cell/summaries: $(MAN_PAGES)
 			print substr(pages[i], 6, length(pages[i]) - 7), text[source[pages[i]]] }' \
 		$(sort $^) >$@
 all: $(O)/share/cell/summaries
+
+.PHONY: lists
+lists: all
+	@O=$(O) sh scripts/lists.sh

@@ -4,10 +4,10 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD attributes.sh [-h] >man/cell-attributes.7
+usage: O=BUILD attributes.sh [-h]
 
 Starts a node with every cell of cells/ that provides macros, and prints one line for each macro.
-`make check-docs` compares the result with the page.
+`make lists` writes the result to man/cell-attributes.7.
 TXT
 }
 
@@ -32,7 +32,7 @@ cat <<TXT
 .Dd $(LC_ALL=C date '+%B %-d, %Y')
 .Dt CELL-ATTRIBUTES 7
 .Os
-.\\" scripts/attributes.sh writes this page. Change the macro's text in its provider.
+.\\" "make lists" writes this page. Change the macro's text in its provider.
 .Sh NAME
 .Nm cell-attributes
 .Nd every attribute, in one line each

@@ -13,7 +13,8 @@ Checks the manual, printing one line for each fault; exits 1 if there is one.
     each manifest in cells/ a page cell-NAME(1) or (8)
   - each page that another one refers to by .Xr, among ours, exists
   - each option that a command's --help lists is in its page
-  - cell(1) lists the verbs that there are, and cell-attributes(7) the attributes
+  - cell(1) lists the verbs of core, and none that is not there
+  - the lists that `make lists` writes are up to date
 TXT
 }
 
@@ -100,22 +101,21 @@ verbs=$(sed -n '/^\.Ss Verbs/,/^\.El/s/^\.It .* Ta //p' man/cell.1 | tr -s ', ' 
 for verb in $verbs; do
 	[ -x "$O/bin/cell-$verb" ] || fault "man/cell.1: there is no verb $verb"
 done
-for program in "$O"/bin/cell-*; do
-	verb=${program##*/cell-}
-	# The page says in one sentence that cells have verbs. cellcore runs the other two.
-	case $verb in host | sandbox) continue ;; esac
-	[ -e "cells/$verb/$verb.cell" ] || echo "$verbs" | grep -qx "$verb" ||
+for source in core/cell/*.c core/cellc/verbs/*.c; do
+	verb=$(basename "$source" .c)
+	[ ! -x "$O/bin/cell-$verb" ] || echo "$verbs" | grep -qx "$verb" ||
 		fault "man/cell.1: does not list the verb $verb"
 done
 
-O=$O sh scripts/attributes.sh | diff -I '^\.Dd' man/cell-attributes.7 - >>"$faults" ||
-	fault "man/cell-attributes.7 is out of date: sh scripts/attributes.sh >man/cell-attributes.7"
+O=$O sh scripts/lists.sh -c >>"$faults" 2>&1 || fault 'scripts/lists.sh -c has failed'
 
 for manifest in cells/*/*.cell; do
 	[ -e "$manifest" ] || continue
 	name=$(basename "$manifest" .cell)
 	[ -e "man/cell-$name.1" ] || [ -e "man/cell-$name.8" ] || fault "$manifest: no page man/cell-$name.8"
 	[ -e "$(dirname "$manifest")/README.md" ] || fault "$manifest: no README.md beside it"
+	[ ! -e "cells/$name/cmd.c" ] || grep -qsE '^\[verbs\]|^reserved = name' "cells/$name/$name.facts" ||
+		fault "cells/$name/$name.facts: no [verbs], so its command would hide a user's verb"
 done
 
 if [ -s "$faults" ]; then

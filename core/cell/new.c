@@ -5,7 +5,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
-#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <errno.h>
@@ -17,10 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Where the cells and attributes of Cell's own source tree are listed. */
-#define TREE_CELLS     "cells/README.md"
-#define TREE_ATTRIBUTES "man/cell-attributes.7"
-#define TREE_LIST_MAX   (64 * 1024)
+/* Only Cell's own source tree has this file. */
+#define TREE_CELLS "cells/README.md"
 
 struct options {
 	bool is_app;
@@ -56,7 +53,7 @@ static const struct opts_example examples[] = {
 	{ "cell new --language python hello", "a cell in Python" },
 	{ "cell new --app shop && cd shop && cell build", "attributes instead of a schema" },
 	{ "cell new --provider shapes", "a cell that provides macros, [[shapes::slow]]" },
-	{ "cell new --in-tree hello && make && cell hello",
+	{ "cell new --in-tree hello && make lists && cell hello",
 	  "add a cell to Cell's source tree" },
 	{ 0 },
 };
@@ -163,36 +160,13 @@ static int tree_check(struct command *command, const struct scaffold *scaffold,
 				    TREE_CELLS);
 	err = tree_path_check(command, cell, "cells/@NAME@");
 	err = err ? err : tree_path_check(command, cell, "core/@NAME@");
-	for (size_t i = 0; !err && i < scaffold_tree.n_files; i++)
-		err = tree_path_check(command, cell, scaffold_tree.files[i].path);
-	if (!err && scaffold->attributes)
+	for (size_t i = 0; !err && i < scaffold_tree_base.n_files; i++)
+		err = tree_path_check(command, cell, scaffold_tree_base.files[i].path);
+	if (!err && scaffold == &scaffold_tree_provider)
 		err = tree_path_check(command, cell, "core/include/cell/@NAME@.h");
-	if (!err && scaffold->attributes)
+	if (!err && scaffold == &scaffold_tree_provider)
 		err = tree_path_check(command, cell, "man/@ID@-macros.7");
 	return err;
-}
-
-/* Have ADD put the cell's ENTRY into the list in the file PATH. */
-static int tree_list(struct command *command, const struct scaffold_cell *cell,
-		     const char *path, const char *entry,
-		     char *(*add)(const char *text, const char *entry))
-{
-	static char old[TREE_LIST_MAX];
-	ssize_t n = file_read(path, old, sizeof old);
-	char *filled = scaffold_fill(entry, cell), *text = NULL, fresh[PATH_MAX];
-	int r;
-
-	(void)snprintf(fresh, sizeof fresh, "%s.new", path);
-	if (n > 0 && n < TREE_LIST_MAX - 1 && filled)
-		text = add(old, filled);
-	r = text ? file_write(command, fresh, text, 0644)
-		 : command_fail(command, CELL_FAILED_PRECONDITION,
-				"%s has no list that can be read", path);
-	if (r == 0 && rename(fresh, path) < 0)
-		r = command_fail(command, -errno, "%s: %s", path, strerror(errno));
-	free(filled);
-	free(text);
-	return r;
 }
 
 /* Where lines break depends on how long the name is. */
@@ -215,10 +189,9 @@ static int report(struct command *command, const struct scaffold *scaffold, cons
 	if (command->is_json)
 		return command_json(command, json_pack("{s:s, s:s, s:O}", "cell", name,
 						       "folder", folder, "files", files));
-	if (scaffold == &scaffold_tree)
-		command_note(command, "made %s (next: make && cell %s)", folder, name);
-	else if (scaffold == &scaffold_tree_provider)
-		command_note(command, "made %s (next: make test T=%s)", folder, name);
+	if (scaffold->base == &scaffold_tree_base)
+		command_note(command, "made %s (next: make lists && make test T=%s)", folder,
+			     name);
 	else
 		command_note(command, "made %s (next: cd %s && %s)", folder, folder,
 			     scaffold == &scaffold_app ? "cell build" : "make && cell run .");
@@ -228,7 +201,7 @@ static int report(struct command *command, const struct scaffold *scaffold, cons
 static int make(struct command *command, const struct scaffold *scaffold, const char *name,
 		const char *dir)
 {
-	bool is_in_tree = scaffold->row;
+	bool is_in_tree = scaffold->base == &scaffold_tree_base;
 	time_t now = time(NULL);
 	char today[32];
 	const struct scaffold_cell cell = { .name = name,
@@ -241,14 +214,10 @@ static int make(struct command *command, const struct scaffold *scaffold, const 
 	if (!err)
 		err = is_in_tree ? tree_check(command, scaffold, &cell)
 				 : folder_new(command, name, dir);
-	for (size_t i = 0; !err && i < scaffold->n_files; i++)
-		err = file_make(command, &scaffold->files[i], &cell, is_in_tree ? "" : dir,
-				files);
-	if (!err && is_in_tree)
-		err = tree_list(command, &cell, TREE_CELLS, scaffold->row, scaffold_row_add);
-	if (!err && scaffold->attributes)
-		err = tree_list(command, &cell, TREE_ATTRIBUTES, scaffold->attributes,
-				scaffold_section_add);
+	for (const struct scaffold *part = scaffold; part; part = part->base)
+		for (size_t i = 0; !err && i < part->n_files; i++)
+			err = file_make(command, &part->files[i], &cell,
+					is_in_tree ? "" : dir, files);
 	if (!err && is_in_tree)
 		tree_format(command, name);
 	if (!err)

@@ -47,7 +47,7 @@ const char scaffold_header[] =
 	"/* One function per method of @NAME@.proto; they take a struct @ID@ as `self`. */\n"
 	"extern const struct @ID@_handlers @ID@_handlers;\n";
 
-const char scaffold_main_c[] =
+static const char main_c[] =
 	"/* @NAME@: everything it does for others is in rpc.c. */\n"
 	"#include \"@NAME@.h\"\n"
 	"\n"
@@ -255,7 +255,7 @@ static const char gitignore[] = "/build/\n/.cell/state/\n/@NAME@\n";
 static const struct scaffold_file files[] = {
 	{ "@NAME@.proto", scaffold_proto, 0644 },
 	{ "@NAME@.h", scaffold_header, 0644 },
-	{ "main.c", scaffold_main_c, 0644 },
+	{ "main.c", main_c, 0644 },
 	{ "rpc.c", scaffold_rpc_c, 0644 },
 	{ "@NAME@.cell", scaffold_manifest, 0644 },
 	{ "Makefile", makefile, 0644 },

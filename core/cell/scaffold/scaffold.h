@@ -25,20 +25,43 @@ struct scaffold_file {
 struct scaffold {
 	const struct scaffold_file *files;
 	size_t n_files;
-	/* Of a cell of the tree, else NULL; with marks. */
-	const char *row;        /* its line in the table of cells/README.md */
-	const char *attributes; /* its section of cell-attributes(7) */
+	const struct scaffold *base; /* whose files it has as well, or NULL */
 };
 
 extern const struct scaffold scaffold_service;
+extern const struct scaffold scaffold_tree_base; /* what each cell of the tree has */
 extern const struct scaffold scaffold_tree;
 extern const struct scaffold scaffold_provider;
 extern const struct scaffold scaffold_tree_provider;
 extern const struct scaffold scaffold_app;
 
 /* Texts that a cell of its own and one of the tree have in common. */
-extern const char scaffold_proto[], scaffold_header[], scaffold_main_c[], scaffold_rpc_c[],
-	scaffold_manifest[];
+extern const char scaffold_proto[], scaffold_header[], scaffold_rpc_c[], scaffold_manifest[];
+
+/* The main.c of a cell of the tree. It has INCLUDES, and runs the statements MORE. */
+#define SCAFFOLD_TREE_MAIN(includes, more) \
+	"/* @NAME@: starts, serves and ends. */\n" \
+	"#include \"@NAME@.h\"\n" \
+	"\n" \
+	"#include \"@NAME@.cell.h\"\n" \
+	includes \
+	"#include \"metrics.h\"\n" \
+	"\n" \
+	"#include <cell/cell.h>\n" \
+	"\n" \
+	"int main(void)\n" \
+	"{\n" \
+	"\tstruct @ID@ @ID@ = { 0 };\n" \
+	"\tstruct cell_call *call = cell_open(\"@NAME@\");\n" \
+	"\tint err = cell_serve(call, &@ID@_service, &@ID@_handlers, &@ID@);\n" \
+	"\n" \
+	"\tif (!err)\n" \
+	"\t\terr = @ID@_metrics_serve(call, &@ID@);\n" \
+	more \
+	"\tif (!err)\n" \
+	"\t\terr = cell_loop_run(call);\n" \
+	"\treturn cell_exit(call, err);\n" \
+	"}\n"
 
 /* What follows the first comment of each Makefile: the name, the flags, and where Cell is. */
 #define SCAFFOLD_MAKE_SETTINGS                                                               \
@@ -62,11 +85,3 @@ bool scaffold_is_taken(const char *name);
 
 /* TEXT, or a path, for CELL; the caller's, or NULL for no memory. */
 char *scaffold_fill(const char *text, const struct scaffold_cell *cell);
-
-/*
- * TEXT, which has a table of cells by name, with ROW in its place there; the caller's, or
- * NULL for no table or no memory.
- */
-char *scaffold_row_add(const char *text, const char *row);
-/* The same for a SECTION of a manual page whose sections are sorted. */
-char *scaffold_section_add(const char *text, const char *section);

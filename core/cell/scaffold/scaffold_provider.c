@@ -230,15 +230,14 @@ static const char test_c[] =
 	"\t{ ON(\"@ID@::slow(\\\"soon\\\")\"), .refuses = \"whole milliseconds\" });\n";
 
 static const char page[] = ".Dd @TODAY@\n"
-			   ".Dt CELL-@TITLE@ 8\n"
+			   ".Dt @TITLE@-MACROS 7\n"
 			   ".Os\n"
+			   ".\\\" task: Write a cell: Log slow calls with @NAME@\n"
 			   ".Sh NAME\n"
-			   ".Nm cell-@NAME@\n"
+			   ".Nm @ID@-macros\n"
 			   ".Nd log slow calls\n"
-			   ".Sh SYNOPSIS\n"
-			   ".Nm cell run @NAME@\n"
 			   ".Sh DESCRIPTION\n"
-			   "This cell provides one attribute for functions.\n"
+			   "The cell @NAME@ provides one attribute for functions.\n"
 			   "Programs include\n"
 			   ".In cell/@NAME@.h .\n"
 			   ".Bl -tag -width Ds\n"
@@ -247,42 +246,34 @@ static const char page[] = ".Dd @TODAY@\n"
 			   ".Ar limit ,\n"
 			   "by default 1s.\n"
 			   ".El\n"
-			   ".Sh EXIT STATUS\n"
-			   "0 after it was stopped, else 1.\n"
 			   ".Sh EXAMPLES\n"
 			   ".Bd -literal -offset indent\n"
 			   "[[@ID@::slow(\"50ms\")]]\n"
 			   "static int work(struct cell_call *call) { return 0; }\n"
 			   ".Ed\n"
 			   ".Sh SEE ALSO\n"
-			   ".Xr cell-providers 7\n";
+			   ".Xr cell-providers 7 ,\n"
+			   ".Xr cell-@NAME@ 8\n";
 
-/* As scripts/attributes.sh would write it. */
-static const char attributes[] = ".Ss @ID@\n"
-				 "See\n"
-				 ".Xr cell-@NAME@ 8 .\n"
-				 ".Bl -tag -width Ds -compact\n"
-				 ".It Ic @ID@::slow\n"
-				 "Logs a warning for each slow call.\n"
-				 ".Pq function\n"
-				 ".El\n";
+static const char tree_main_c[] = SCAFFOLD_TREE_MAIN(
+	"#include \"macros.h\"\n",
+	"\tif (!err)\n"
+	"\t\terr = cell_provide_kit(call, &@ID@_kit, NULL);\n");
 
 static const struct scaffold_file tree_files[] = {
 	{ "cells/@NAME@/macros.h", macros_h, 0644 },
 	{ "cells/@NAME@/macros.c", macros_c, 0644 },
-	{ "cells/@NAME@/main.c", main_c, 0644 },
+	{ "cells/@NAME@/main.c", tree_main_c, 0644 },
 	{ "cells/@NAME@/client/@NAME@.h", client_h, 0644 },
 	{ "cells/@NAME@/client/@NAME@.c", client_c, 0644 },
 	{ "cells/@NAME@/@NAME@.cell", manifest, 0644 },
 	{ "cells/@NAME@/README.md", readme, 0644 },
-	{ "man/cell-@NAME@.8", page, 0644 },
+	{ "man/@ID@-macros.7", page, 0644 },
 	{ "tests/unit/@NAME@/macros_test.c", test_c, 0644 },
 };
 
 const struct scaffold scaffold_tree_provider = {
-	tree_files,
-	sizeof tree_files / sizeof *tree_files,
-	.row = "| [@NAME@](@NAME@/) | nothing; provides `@ID@::` | programs do not notice; "
-	       "builds use the answers in `.cell` |\n",
-	.attributes = attributes,
+	.files = tree_files,
+	.n_files = sizeof tree_files / sizeof *tree_files,
+	.base = &scaffold_tree_base,
 };

@@ -1,11 +1,8 @@
 /*
  * The files of a new cell of this source tree: what any new cell has, in their places here,
- * and its command, page and first test.
+ * and its facts, command, metrics, page and first tests.
  */
 #include "scaffold.h"
-
-#include <stdio.h>
-#include <string.h>
 
 static const char cmd_c[] =
 	"/* cell @NAME@: asks the cell @NAME@ to say something back. See cell-@NAME@(8). */\n"
@@ -95,6 +92,7 @@ static const char test_c[] =
 static const char page[] = ".Dd @TODAY@\n"
 			   ".Dt CELL-@TITLE@ 8\n"
 			   ".Os\n"
+			   ".\\\" task: Write a cell: Have @NAME@ say something back\n"
 			   ".Sh NAME\n"
 			   ".Nm cell-@NAME@\n"
 			   ".Nd say back what it is told\n"
@@ -169,55 +167,105 @@ static const char readme[] =
 	"|---|---|\n"
 	"| `../../proto/@NAME@.proto` | its contract: what can be asked, and what is answered |\n"
 	"| `@NAME@.cell` | its manifest: how it is started, whom it may call, its limits |\n"
+	"| `@NAME@.facts` | what the rest of Cell must know of it: cell-facts(5) |\n"
 	"| `main.c` | starts, serves, ends |\n"
 	"| `rpc.c` | the answers, one function per method |\n"
+	"| `metrics.c` | its own metrics |\n"
 	"| `cmd.c` | the command `cell @NAME@` |\n"
 	"\n"
 	"**Knows** how many replies this instance has given. **Speaks** on the app channel; calls nobody.\n"
 	"**Keeps** nothing: when it dies the count begins again at 1.\n";
 
-static const struct scaffold_file files[] = {
+static const char facts[] =
+	"; What the rest of Cell must know of @NAME@: cell-facts(5) has every key.\n"
+	"[verbs]\n"
+	"@NAME@ = use\n"
+	"\n"
+	"; A backup drains the cell, and saves its state folder. Rules for single files:\n"
+	"[backup-files]\n"
+	"key = *.key  the keys of @NAME@\n"
+	"\n"
+	"[calls]\n"
+	"record = no\n";
+
+static const char metrics_h[] =
+	"/* The metrics of @NAME@. */\n"
+	"#pragma once\n"
+	"\n"
+	"struct cell_call;\n"
+	"struct @ID@;\n"
+	"\n"
+	"/* Serve Metrics.Collect. Returns as cell_serve(). */\n"
+	"int @ID@_metrics_serve(struct cell_call *call, struct @ID@ *@ID@);\n";
+
+static const char metrics_c[] =
+	"#include \"metrics.h\"\n"
+	"\n"
+	"#include \"@NAME@.h\"\n"
+	"\n"
+	"#include <cell/internal/samples.h>\n"
+	"\n"
+	"static int collect(struct cell_call *call, void *self, struct ops_sample_list *out)\n"
+	"{\n"
+	"\tconst struct @ID@ *@ID@ = self;\n"
+	"\tstruct samples samples;\n"
+	"\tint err = samples_begin(&samples, call, out);\n"
+	"\n"
+	"\tif (err)\n"
+	"\t\treturn err;\n"
+	"\tSAMPLE(&samples, COUNTER, \"@ID@_replies_total\", \"Replies given.\", @ID@->replies);\n"
+	"\treturn samples.err;\n"
+	"}\n"
+	"\n"
+	"int @ID@_metrics_serve(struct cell_call *call, struct @ID@ *@ID@)\n"
+	"{\n"
+	"\tstatic const struct ops_metrics_handlers handlers = { .collect = collect };\n"
+	"\n"
+	"\treturn cell_serve(call, &ops_metrics_service, &handlers, @ID@);\n"
+	"}\n";
+
+static const char story[] =
+	"#!/usr/bin/env bats\n"
+	"# @NAME@ on a node, as its user sees it.\n"
+	"\n"
+	"load \"$CELL_TOP/tests/lib/node\"\n"
+	"\n"
+	"setup() { node_start; }\n"
+	"teardown() { node_stop; }\n"
+	"\n"
+	"@test \"says back what it is told, and counts its replies\" {\n"
+	"\t[ \"$(cell @NAME@ --json hi | jq -r .text)\" = hi ]\n"
+	"\tcell -q run telemetry\n"
+	"\tuntil_so 60 eval 'cell telemetry metrics --json | grep -q cell_@ID@_replies_total'\n"
+	"}\n";
+
+static const struct scaffold_file base_files[] = {
 	{ "proto/@NAME@.proto", scaffold_proto, 0644 },
-	{ "cells/@NAME@/@NAME@.cell", scaffold_manifest, 0644 },
+	{ "cells/@NAME@/@NAME@.facts", facts, 0644 },
 	{ "cells/@NAME@/@NAME@.h", scaffold_header, 0644 },
-	{ "cells/@NAME@/main.c", scaffold_main_c, 0644 },
 	{ "cells/@NAME@/rpc.c", scaffold_rpc_c, 0644 },
+	{ "cells/@NAME@/metrics.h", metrics_h, 0644 },
+	{ "cells/@NAME@/metrics.c", metrics_c, 0644 },
 	{ "cells/@NAME@/cmd.c", cmd_c, 0644 },
-	{ "cells/@NAME@/README.md", readme, 0644 },
 	{ "man/cell-@NAME@.8", page, 0644 },
 	{ "man/cell-@NAME@.1", page_of_command, 0644 },
 	{ "tests/unit/@NAME@/rpc_test.c", test_c, 0644 },
+	{ "tests/integration/@NAME@/@NAME@.bats", story, 0644 },
+};
+
+const struct scaffold scaffold_tree_base = {
+	.files = base_files,
+	.n_files = sizeof base_files / sizeof *base_files,
+};
+
+static const struct scaffold_file files[] = {
+	{ "cells/@NAME@/@NAME@.cell", scaffold_manifest, 0644 },
+	{ "cells/@NAME@/main.c", SCAFFOLD_TREE_MAIN("", ""), 0644 },
+	{ "cells/@NAME@/README.md", readme, 0644 },
 };
 
 const struct scaffold scaffold_tree = {
-	files,
-	sizeof files / sizeof files[0],
-	.row = "| [@NAME@](@NAME@/) | nothing | calls in flight fail with UNAVAILABLE, idempotent "
-	       "ones go to the next instance; the next call starts one |\n",
+	.files = files,
+	.n_files = sizeof files / sizeof *files,
+	.base = &scaffold_tree_base,
 };
-
-char *scaffold_row_add(const char *text, const char *row)
-{
-	const char *at = strstr(text, "\n| [");
-	char *all;
-
-	if (!at)
-		return NULL;
-	for (at++; strncmp(at, "| [", 3) == 0 && strcmp(at, row) < 0; at += *at == '\n')
-		at += strcspn(at, "\n");
-	return asprintf(&all, "%.*s%s%s", (int)(at - text), text, row, at) < 0 ? NULL : all;
-}
-
-char *scaffold_section_add(const char *text, const char *section)
-{
-	const char *at = strstr(text, "\n.Ss ");
-	char *all;
-
-	while (at && strncmp(at, "\n.Sh ", 5) != 0 &&
-	       (strncmp(at, "\n.Ss ", 5) != 0 || strcmp(at + 1, section) < 0))
-		at = strchr(at + 1, '\n');
-	if (!at++)
-		return NULL;
-	return asprintf(&all, "%.*s%s%s", (int)(at - text), text, section, at) < 0 ? NULL
-										   : all;
-}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A further cell of this source tree: in a copy of it, which shares what is built.
+# A further cell of this source tree: in a copy of it, with what is built.
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
@@ -13,14 +13,27 @@ setup_file() {
 	cp -a .clang-format .clang-tidy Makefile cells clients core man proto scripts tests "$tree"
 	cd "$CELL_BUILD" || return
 	mkdir "$tree/$build"
-	cp -al bin cells deps-*.mk gen include lib obj share "$tree/$build" 2>/dev/null ||
-		cp -a bin cells deps-*.mk gen include lib obj share "$tree/$build"
+	# No hard links: the build writes the table of facts and the summaries again.
+	tar -c --format=posix --exclude='obj/tests/[!l]*' bin cells deps-*.mk gen include lib obj share |
+		tar -xC "$tree/$build"
 	cd "$tree" || return
 	sums >before
 	cell -q new --in-tree newcomer
 	cell -q new --provider --in-tree new-macros
-	made "$build"/{bin/cell-newcomer,cells/newcomer/newcomer,cells/newcomer/newcomer.cell,tests/unit/newcomer/rpc_test} \
-		"$build"/{cells/new-macros/new-macros{,.cell},lib/libcell-new-macros.a,tests/unit/new-macros/macros_test}
+	give_state_and_library
+	sums >unlisted
+	made "$build"/{lib/libcell.so.0,bin/cell,share/cell/summaries} \
+		"$build"/{bin/cell-newcomer,cells/newcomer/newcomer{,.cell,.facts},tests/unit/newcomer/rpc_test} \
+		"$build"/{bin/cell-new-macros,cells/new-macros/new-macros{,.cell,.facts}} \
+		"$build"/{lib/libcell-new-macros.a,tests/unit/new-macros/macros_test}
+	O=$build sh scripts/lists.sh 3>&-
+}
+
+# The provider writes two files when it starts, links zlib, and has its own package.
+give_state_and_library() {
+	cp "$BATS_TEST_DIRNAME"/new_tree/* cells/new-macros
+	sed -i -e '/#include "metrics.h"/a #include "store.h"' \
+		-e '/cell_provide_kit/a \\tif (!err)\n\t\terr = store_write(call);' cells/new-macros/main.c
 }
 
 teardown_file() {
@@ -51,6 +64,53 @@ made() {
 	}
 }
 
+# changed <SUMS: the files of the tree that are not as before
+changed() { grep -vxFf - before | awk '{ print $2 }' | xargs; }
+
+@test "edits no existing file but generated lists" {
+	[ -z "$(changed <unlisted)" ]
+	[ "$(sums | changed)" = 'cells/README.md man/cell-attributes.7 man/cell-manual.7' ]
+	grep -q '^| .new-macros.*new_macros::' cells/README.md
+	grep -qx '.It Ic new_macros::slow' man/cell-attributes.7
+	grep -qx '.Xr new_macros-macros 7' man/cell-manual.7
+}
+
+@test "shows in help, and leaves its verb to a user who has one" {
+	cell help | sed -n '/^Use:/,/^$/p' | grep -q '^  new-macros  *say back'
+	printf '#!/bin/sh\necho mine\n' >"$BATS_TEST_TMPDIR/cell-new-macros"
+	chmod +x "$BATS_TEST_TMPDIR/cell-new-macros"
+	[ "$(PATH=$PATH:$BATS_TEST_TMPDIR cell new-macros)" = mine ]
+}
+
+@test "shows in a backup, which knows its keys" {
+	node_start
+	cd "$dir"
+	cell new-macros
+	[ "$(cell backup --json all.tar | jq -r '.cells[] | select(.cell == "new-macros").how')" = drained ]
+	CELL_RUNDIR=$dir/new cell -q restore --statedir "$dir/restored" all.tar
+	diff -r {state,restored}/new-macros.shipped
+	[ -s restored/new-macros.shipped/own.key ]
+	cell -q backup --no-keys open.tar
+	[ "$(tar -tf open.tar | grep 'new-macros.shipped/.')" = state/new-macros.shipped/version ]
+	cell -q backup --without new-macros rest.tar
+	run ! tar -tf rest.tar state/new-macros.shipped
+}
+
+@test "shows in the metrics, as its own story says" {
+	CELL_TOP=$tree CELL_BUILD=$tree/$build bats tests/integration/new-macros/new-macros.bats 3>&-
+}
+
+@test "shows in the packages, with its library" {
+	local debian=$BATS_TEST_TMPDIR/debian
+	readelf -d "$build/cells/new-macros/new-macros" | grep -q 'NEEDED.*libz\.'
+	sh scripts/packaging.sh "$debian"
+	grep -qx 'Package: cell-new-macros' "$debian/control"
+	# Only the new cell names this package.
+	grep -qE 'zlib1g(,|$)' "$debian/control"
+	grep -qx usr/lib/cell/cells/new-macros "$debian/cell-new-macros.install"
+	grep -qx usr/bin/cell-new-macros "$debian/cell-new-macros.install"
+}
+
 @test "answers, and has a page and a test" {
 	"$build/tests/unit/newcomer/rpc_test"
 	node_start
@@ -75,7 +135,7 @@ made() {
 @test "passes every check as it is made" {
 	O=$build sh scripts/check-docs.sh
 	mkdir few
-	cp -a --parents .clang-* scripts core/include cells/new* tests/lib/{test,expansion}.h tests/unit/new* few
+	cp -a --parents .clang-* scripts core/include cells/new* tests/lib/{test,expansion}.h tests/{unit,integration}/new* few
 	ln -s "../$build" "few/$build"
 	cd few
 	O=$build sh scripts/check-layers.sh -c
@@ -103,9 +163,14 @@ made() {
 }
 
 @test "leaves nothing when it is removed" {
-	rm -r cells/newcomer tests/unit/newcomer proto/newcomer.proto man/cell-newcomer.[18]
-	rm -r cells/new-macros tests/unit/new-macros man/cell-new-macros.8
-	sed -i '/^| \[new\(comer\|-macros\)\]/d' cells/README.md
-	sed -i '/^\.Ss new_macros/,/^\.El/d' man/cell-attributes.7
-	sums | diff before -
+	for name in newcomer new-macros; do
+		rm -r {cells,tests/unit,tests/integration,"$build"/cells}/$name proto/$name.proto man/cell-$name.[18]
+	done
+	rm man/new_macros-macros.7
+	run -1 env O="$build" sh scripts/lists.sh -c 3>&-
+	[ "$(grep -c 'is out of date; run: make lists' <<<"$output")" -eq 3 ]
+	O=$build sh scripts/lists.sh 3>&-
+	# Only its date may differ.
+	diff -I '^\.Dd' {"$CELL_TOP",.}/man/cell-attributes.7
+	sums | diff -I cell-attributes.7 before -
 }

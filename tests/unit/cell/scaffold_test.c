@@ -18,12 +18,12 @@ TEST(spells_the_name_as_each_place_wants)
 	free(text);
 }
 
-TEST(leaves_no_mark_behind, .times = 5)
+TEST(leaves_no_mark_behind, .times = 6)
 {
-	static const struct scaffold *const all[] = { &scaffold_service, &scaffold_tree,
-						      &scaffold_provider,
-						      &scaffold_tree_provider,
-						      &scaffold_app };
+	static const struct scaffold *const all[] = {
+		&scaffold_service,  &scaffold_tree,          &scaffold_tree_base,
+		&scaffold_provider, &scaffold_tree_provider, &scaffold_app
+	};
 	static const char *const marks[] = { "@NAME@",  "@ID@", "@SERVICE@",
 					     "@TITLE@", "@IN@", "@TODAY@" };
 
@@ -38,30 +38,6 @@ TEST(leaves_no_mark_behind, .times = 5)
 		free(path);
 		free(text);
 	}
-}
-
-TEST(lists_a_cell_by_its_name)
-{
-	static const char table[] =
-		"# cells\n\n|---|\n| [b](b/) |\n| [d](d/) |\n\nMore | [a]\n";
-	static const struct {
-		const char *row, *table;
-	} cases[] = {
-		{ "| [a](a/) |\n",
-		  "# cells\n\n|---|\n| [a](a/) |\n| [b](b/) |\n| [d](d/) |\n\nMore | [a]\n" },
-		{ "| [c](c/) |\n",
-		  "# cells\n\n|---|\n| [b](b/) |\n| [c](c/) |\n| [d](d/) |\n\nMore | [a]\n" },
-		{ "| [e](e/) |\n",
-		  "# cells\n\n|---|\n| [b](b/) |\n| [d](d/) |\n| [e](e/) |\n\nMore | [a]\n" },
-	};
-
-	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		char *got = scaffold_row_add(table, cases[i].row);
-
-		ck_assert_str_eq(got, cases[i].table);
-		free(got);
-	}
-	ck_assert_ptr_null(scaffold_row_add("no table\n", "| [a](a/) |\n"));
 }
 
 TEST(knows_names_that_c_has_taken)

@@ -1,0 +1,94 @@
+#!/bin/sh
+# Write the lists in the documentation that name every cell.
+set -eu
+
+usage() {
+	cat <<'TXT'
+usage: O=BUILD lists.sh [-h] [-c]
+
+Rewrites these lists; `make lists` runs it.
+  cells/README.md        the table of cells, from their manifests
+  man/cell-manual.7      the tasks that pages name in a line  .\" task: SUBSECTION: TASK
+  man/cell-attributes.7  all of it, from the built providers
+-c changes nothing. It prints the differences, and exits 1 if there is one.
+TXT
+}
+
+case ${1:-} in
+-h) usage && exit 0 ;;
+-c | '') mode=${1:-} ;;
+*) usage >&2 && exit 2 ;;
+esac
+cd "$(dirname "$0")/.."
+export LC_ALL=C
+temp=$(mktemp -d)
+trap 'rm -rf "$temp"' EXIT
+status=0
+
+cells_readme() {
+	sed '/^| cell |/,$d' cells/README.md
+	printf '| cell | what it is for | attributes |\n|---|---|---|\n'
+	for manifest in cells/*/*.cell; do
+		name=$(basename "$manifest" .cell)
+		summary=$(sed -n 's/^summary *= *//p' "$manifest")
+		namespaces=$(sed -n 's/^namespace *= *//p' "$manifest" | sed -E "s/[^ ]+/\`&::\`/g")
+		echo "| [$name]($name/) | $summary | $namespaces |"
+	done
+	sed '1,/^| cell |/d' cells/README.md | sed -n '/^$/,$p'
+}
+
+# Each subsection ends with its pages' tasks. A page of section 7 is the one to start with.
+manual() {
+	grep '^\.\\" task: ' man/*.7 man/*.[1-68] | sort -s -t : -k 3 >"$temp/tasks"
+	awk -F ': ?' '
+	BEGIN { mark = ".\\\" \"make lists\" writes the rest of this list." }
+	NR == FNR {
+		page = substr($1, length("man/") + 1)
+		sub(/\./, " ", page)
+		if ($3 $4 == last)
+			tasks[$3] = tasks[$3] " ,\n.Xr " page
+		else
+			tasks[$3] = tasks[$3] "\n.It " $4 "\n.Xr " page
+		last = $3 $4
+		source[$3] = $1
+		next
+	}
+	/^\.Ss / { subsection = substr($0, 5) }
+	$0 == mark { is_generated = 1 }
+	$0 == ".El" {
+		if (subsection in tasks)
+			print mark tasks[subsection]
+		delete tasks[subsection]
+		is_generated = 0
+	}
+	!is_generated
+	END {
+		for (subsection in tasks) {
+			print source[subsection] ": cell-manual(7) has no subsection " subsection >"/dev/stderr"
+			exit 1
+		}
+	}' "$temp/tasks" man/cell-manual.7
+}
+
+# update FILE: $temp/new is what it should be
+update() {
+	if diff -I '^\.Dd' "$1" "$temp/new" >"$temp/diff"; then
+		return
+	fi
+	if [ "$mode" = -c ]; then
+		cat "$temp/diff"
+		echo "$1 is out of date; run: make lists"
+		status=1
+		return
+	fi
+	cp "$temp/new" "$1"
+	echo "wrote $1"
+}
+
+cells_readme >"$temp/new"
+update cells/README.md
+manual >"$temp/new"
+update man/cell-manual.7
+sh scripts/attributes.sh >"$temp/new"
+update man/cell-attributes.7
+exit $status

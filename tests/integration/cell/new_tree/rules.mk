@@ -1,0 +1,3 @@
+new-macros_PKGS := zlib
+new-macros_HEADERS := zlib.h
+new-macros_DEBS := zlib1g-dev zlib1g
