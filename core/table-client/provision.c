@@ -2,6 +2,8 @@
 #include "own.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
+#include <core.cell.h>
 #include <string.h>
 
 #include <macro.cell.h>
@@ -11,6 +13,26 @@ static const struct cell_provision *provision_of(const struct cell_linked *recor
 	if (record->kind != CELL_LINKED_PROVISION)
 		return NULL;
 	return cell_container_of(record, const struct cell_provision, linked);
+}
+
+/*
+ * A record names its provider, but does not say whether that is a shipped cell. A user's cell
+ * that provides no macros cannot have made it.
+ */
+static int provider_check(struct cell_call *call, const char *cell)
+{
+	struct core_cell_page page;
+
+	/* Without a node, the call that follows fails, or meets a stand-in. */
+	if (!facts_give_way(facts_shipped(cell)) ||
+	    core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) < 0)
+		return 0;
+	if (!page.n_cells || !page.cells->of_user || *page.cells->macros)
+		return 0;
+	return call_refuse(call, CELL_FAILED_PRECONDITION,
+			   "this needs Cell's own %s, but a user's cell has that name; "
+			   "rename that cell to use both",
+			   cell);
 }
 
 /* Everything that goes to the provider of record FIRST, in one request. */
@@ -41,7 +63,9 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 				.body = record->body,
 			};
 	}
-	r = macro_provider_provision(cell_to(call, cell, 0), &request, &answer);
+	r = provider_check(call, cell);
+	if (r == 0)
+		r = macro_provider_provision(cell_to(call, cell, 0), &request, &answer);
 	if (r == CELL_PERMISSION_DENIED)
 		return cell_wrap(cell_error_slot(call), r,
 				 "'%s' must be provisioned by cell '%s' (the manifest needs "

@@ -166,3 +166,29 @@ teardown() { node_stop; }
 	until_so 60 prints 4 lag .delivered
 	[ "$(sum)" = 11 ]
 }
+
+@test "a user's cell with the name stream gets no message and no subscriber" {
+	cell -q run celldb
+	launch ledger
+	cell call ledger pay '{"cents": 1}'
+	launch shop
+	build billing
+	cell -q retire stream
+	mkdir "$dir/mine"
+	cp "$CELL_BUILD/cells/greeter/greeter" "$dir/mine"
+	printf '[cell]\nexec = greeter\n' >"$dir/mine/stream.cell"
+	cell -q run "$dir/mine/stream.cell"
+	run ! place 1 1 1
+	[[ $output == *"needs Cell's own stream"* ]]
+	run ! cell run "$dir/billing/billing.cell"
+	[[ $output == *"needs Cell's own stream"* ]]
+
+	# An entry of an outbox waits for the shipped cell.
+	cell call ledger pay '{"cents": 2}'
+	is_held_up() { [[ $(cell outbox list ledger 2>&1) == *"needs Cell's own stream"* ]]; }
+	until_so 30 is_held_up
+	cell -q retire stream
+	cell -q forget stream
+	sum() { cell call ledger sum | jq -r .cents; }
+	until_so 60 prints 3 sum
+}
