@@ -90,6 +90,8 @@ struct state_folder {
 	struct folder_name owner;
 	const struct facts *facts; /* NULL, unless a shipped cell owns it */
 	bool is_unused;            /* the node's cell of that name has another folder */
+	/* Of the shipped cell, if an older cellcore may have given it this folder. */
+	const struct facts *former_facts;
 };
 
 /* Save FOLDER as of one moment, and add its size to *BYTES. Sets *HOW. */

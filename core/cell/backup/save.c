@@ -265,6 +265,8 @@ static bool folder_identify(struct saving *saving, const char *name, struct stat
 		folder.is_unused = is_taken;
 	} else if (*facts_state_suffix(facts, saving->node.statedir)) {
 		folder.is_unused = !is_taken;
+		if (!is_taken)
+			folder.former_facts = facts;
 	} else if (!is_taken) {
 		folder.facts = facts;
 	}

@@ -21,7 +21,7 @@
 struct walk {
 	crypto_generichash_state stamp; /* of all that would show a change */
 	struct saving *saving;
-	const struct facts *facts;
+	const struct state_folder *folder;
 	bool copies;
 	uint64_t n_files, bytes;
 	char name[PATH_MAX]; /* of the member */
@@ -40,10 +40,20 @@ static int walk_fail(struct walk *walk)
 			    strerror(-code));
 }
 
+/* Only the rules for keys count where the folder may also be a user's. */
+static struct treatment treatment_of(const struct walk *walk)
+{
+	const char *path = walk->name + strlen(PREFIX);
+	const struct treatment former = treatment_of_file(walk->folder->former_facts, path);
+
+	if (former.flags & TREAT_KEY)
+		return former;
+	return treatment_of_file(walk->folder->facts, path);
+}
+
 static bool is_left_out(struct walk *walk, const struct stat *status)
 {
-	const struct treatment file =
-		treatment_of_file(walk->facts, walk->name + strlen(PREFIX));
+	const struct treatment file = treatment_of(walk);
 	bool is_special = !S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode) &&
 			  !S_ISLNK(status->st_mode);
 
@@ -162,7 +172,7 @@ static const char *path_of(struct saving *saving, const struct state_folder *fol
 static int walk_run(struct saving *saving, const struct state_folder *folder, bool copies,
 		    struct survey *ret)
 {
-	struct walk walk = { .saving = saving, .facts = folder->facts, .copies = copies };
+	struct walk walk = { .saving = saving, .folder = folder, .copies = copies };
 	int r;
 
 	(void)snprintf(walk.name, sizeof walk.name, PREFIX "%s", folder->name);

@@ -90,7 +90,10 @@ changed() { grep -vxFf - before | awk '{ print $2 }' | xargs; }
 	CELL_RUNDIR=$dir/new cell -q restore --statedir "$dir/restored" all.tar
 	diff -r {state,restored}/new-macros.shipped
 	[ -s restored/new-macros.shipped/own.key ]
+	# An older cellcore gives the cell this folder.
+	cp -r state/new-macros{.shipped,}
 	cell -q backup --no-keys open.tar
+	run -1 grep -q opensesame open.tar
 	[ "$(tar -tf open.tar | grep 'new-macros.shipped/.')" = state/new-macros.shipped/version ]
 	cell -q backup --without new-macros rest.tar
 	run ! tar -tf rest.tar state/new-macros.shipped
