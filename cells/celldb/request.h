@@ -7,6 +7,7 @@
 #include "storage/catalog.h"
 
 #include <cell/call.h>
+#include <cell/internal/table/grant.h>
 
 struct database;
 
@@ -95,7 +96,9 @@ static inline struct catalog_peer request_peer(const struct cell_call *call)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 
-	return (struct catalog_peer){ .cell = peer->cell, .is_owner = peer->is_owner };
+	return (struct catalog_peer){ .cell = peer->cell,
+				      .is_owner = peer->is_owner,
+				      .has_no_grants = grants_exclude_caller(call) };
 }
 
 /* For what celldb asks of itself. */

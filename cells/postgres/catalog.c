@@ -511,7 +511,7 @@ static enum grant caller_may(struct cell_call *call, const struct postgres *post
 	if (entry->is_shared || peer == cell_call_peer(postgres->call) || peer->is_outside ||
 	    strcmp(peer->cell, entry->store) == 0 || !*peer->cell)
 		return GRANT_WRITE;
-	return grant_of(entry->views[0]->schema->told, peer->cell);
+	return grant_of_caller(entry->views[0]->schema->told, call);
 }
 
 int catalog_check_write(struct cell_call *call, const struct catalog_table *table)

@@ -10,10 +10,12 @@
 
 /* ---- rights ---- */
 
-static bool may_read(const struct cell_peer *peer, const struct table_table *table)
+static bool may_read(const struct cell_call *call, const struct table_table *table)
 {
+	const struct cell_peer *peer = cell_call_peer(call);
+
 	return peer->is_owner || table->shared || strcmp(peer->cell, table->store) == 0 ||
-	       grant_of(table, peer->cell);
+	       grant_of_caller(table, call);
 }
 
 static int refuse_caller(struct cell_call *call, const char *what)
@@ -26,14 +28,13 @@ static int refuse_caller(struct cell_call *call, const char *what)
 static int table_look(struct cell_call *call, const char *cell,
 		      const struct table_table_ref *ref, const struct table_table **ret)
 {
-	const struct cell_peer *peer = cell_call_peer(call);
 	struct reader_looked looked;
 	int r = reader_readers_look(cell_to(call, cell, 0),
 				    &(struct reader_look_request){ .table = ref,
 								   .only_table = true },
 				    &looked);
 
-	if (r == 0 && looked.table && !may_read(peer, looked.table))
+	if (r == 0 && looked.table && !may_read(call, looked.table))
 		return refuse_caller(call, "read this table, so it may not search it");
 	if (r == CELL_PERMISSION_DENIED ||
 	    (r == 0 && (!looked.table || !grant_of(looked.table, "search"))))

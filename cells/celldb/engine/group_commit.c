@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
 #include <signal.h>
@@ -469,7 +470,9 @@ int job_new(struct job **ret, struct cell_call *call, job_fn *run,
 	job->out_size = out_size;
 	job->size_bytes = size;
 	job->run = run;
-	job_set_peer(job, &(struct catalog_peer){ peer->cell, peer->is_owner });
+	job_set_peer(job, &(struct catalog_peer){ .cell = peer->cell,
+						  .is_owner = peer->is_owner,
+						  .has_no_grants = grants_exclude_caller(call) });
 	*ret = job;
 	return 0;
 }
@@ -480,7 +483,8 @@ void job_set_peer(struct job *job, const struct catalog_peer *peer)
 
 	memcpy(job->peer_cell, peer->cell, len);
 	job->peer_cell[len] = '\0';
-	job->peer = (struct catalog_peer){ job->peer_cell, peer->is_owner };
+	job->peer = *peer;
+	job->peer.cell = job->peer_cell;
 }
 
 /*

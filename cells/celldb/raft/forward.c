@@ -162,6 +162,7 @@ int forward_to(struct replica *replica, struct cell_call *call, const char *node
 			     .operation = operation->name,
 			     .cell = request->peer.cell,
 			     .is_owner = request->peer.is_owner,
+			     .has_no_grants = request->peer.has_no_grants,
 			     .max_age_ms = operation->is_write ? 0 : request->max_age_ms,
 			     .n_body = body.len,
 			     .body = body.at },

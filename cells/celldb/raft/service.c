@@ -31,7 +31,9 @@ static int request_decode(struct cell_call *call, const struct replica_forward *
 	message = cell_arena_alloc(cell_arena(call), operations[op].in->size);
 	*ret = (struct request){
 		.op = op,
-		.peer = { .cell = in->cell, .is_owner = in->is_owner },
+		.peer = { .cell = in->cell,
+			  .is_owner = in->is_owner,
+			  .has_no_grants = in->has_no_grants },
 		.max_age_ms = in->max_age_ms,
 		.in = message,
 		.out = cell_arena_calloc(cell_arena(call), 1, operations[op].out->size),

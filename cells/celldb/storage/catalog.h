@@ -83,6 +83,7 @@ struct catalog_state {
 struct catalog_peer {
 	const char *cell; /* "" for a program that is none */
 	bool is_owner; /* a program of the node's user: it may do anything */
+	bool has_no_grants; /* see grants_exclude_caller() */
 };
 
 /* A pin keeps the tables that the catalog has now or gets later. It must not move. */

@@ -84,17 +84,23 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is
 	return is_shared || peer->is_owner || strcmp(peer->cell, store) == 0;
 }
 
+static enum grant grant_of_peer(const struct catalog_peer *peer,
+				const struct catalog_table *table)
+{
+	return peer->has_no_grants ? GRANT_NONE : grant_of(table->schema->told, peer->cell);
+}
+
 bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table)
 {
 	return catalog_may_use(peer, table->store, table->is_shared) ||
-	       grant_of(table->schema->told, peer->cell) != GRANT_NONE;
+	       grant_of_peer(peer, table) != GRANT_NONE;
 }
 
 int catalog_check_write(const struct catalog_peer *peer, const struct catalog_table *table,
 			struct cell_error *err)
 {
 	if (catalog_may_use(peer, table->store, table->is_shared) ||
-	    grant_of(table->schema->told, peer->cell) == GRANT_WRITE)
+	    grant_of_peer(peer, table) == GRANT_WRITE)
 		return 0;
 	return cell_fail(err, CELL_PERMISSION_DENIED, GRANT_ONLY_READ_TEXT, peer->cell,
 			 table->name, table->store);

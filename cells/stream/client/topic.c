@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/context.h>
 #include <cell/extend.h>
+#include <cell/facts.h>
 #include <cell/outbox.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
@@ -108,7 +109,8 @@ static const char *user_of(struct cell_call *call)
 {
 	const char *user = auth_user(call);
 
-	if (!user && strcmp(cell_call_peer(call)->cell, "stream") == 0)
+	if (!user && strcmp(cell_call_peer(call)->cell, "stream") == 0 &&
+	    !cell_caller_is_namesake(call))
 		user = cell_call_value(call, "cell-user");
 	return user && strlen(user) <= USER_MAX ? user : "";
 }

@@ -1,10 +1,13 @@
-/* For the run-time libraries of Cell: the facts of the cell that a call goes to. */
+/* For the run-time libraries of Cell: tell a shipped cell from a user's cell of its name. */
 #pragma once
+
+#include <stdbool.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
+struct cell_call;
 struct cell_method;
 
 /*
@@ -19,6 +22,9 @@ struct cell_method;
  */
 const char *cell_fact(const char *cell, const struct cell_method *method, const char *section,
 		      const char *key);
+
+/* Whether the caller of the handler CALL is a user's cell with the name of a shipped one. */
+bool cell_caller_is_namesake(const struct cell_call *call);
 
 #ifdef __cplusplus
 }

@@ -716,10 +716,15 @@ static size_t take_fds(struct cell_call *call, int *fds)
 	return n;
 }
 
+bool cell_caller_is_namesake(const struct cell_call *call)
+{
+	return call->root->is_served &&
+	       list_entry(call->root, struct served, root)->conn->is_namesake;
+}
+
 const struct facts *facts_of_caller(const struct cell_call *call)
 {
-	if (!call->root->is_served ||
-	    list_entry(call->root, struct served, root)->conn->is_namesake)
+	if (!call->root->is_served || cell_caller_is_namesake(call))
 		return NULL;
 	return facts_shipped(call->root->peer->cell);
 }

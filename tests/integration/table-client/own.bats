@@ -33,7 +33,7 @@ visitors_run() {
 		cp "$BATS_TEST_DIRNAME"/own/{visitor.c,notes.h} .
 		cellc --start $flags -o "$BATS_FILE_TMPDIR/visitor" visitor.c $main $libs
 	fi
-	for name in clerk auditor; do
+	for name in clerk auditor search cache; do
 		mkdir "$dir/$name"
 		cp "$BATS_FILE_TMPDIR/visitor" "$dir/$name"
 		printf '[cell]\nexec = visitor\n[uses]\n%s = app\n' "$database" >"$dir/$name/$name.cell"
@@ -73,6 +73,11 @@ story() {
 	denied "may not use it" try auditor item 1 false
 	shop_run "$ns::reader(\"auditor\")"
 	try auditor item 1 false
+
+	# These visitors have the names of shipped cells. Only Cell's search uses grants.
+	shop_run "$ns::reader(\"search\"), $ns::reader(\"cache\")"
+	denied "may not use it" try search item 1 false
+	try cache item 1 false
 }
 
 @test "a grant opens one local table to one cell" {

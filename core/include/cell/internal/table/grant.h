@@ -8,6 +8,7 @@
 
 #include "table.cell.h"
 
+#include <cell/call.h>
 #include <cell/internal/text.h>
 
 #define GRANT_READER "reader "
@@ -36,6 +37,12 @@ static inline enum grant grant_of(const struct table_table *table, const char *c
 	}
 	return most;
 }
+
+/* Whether the grants that name the caller of CALL are meant for a shipped cell, and it is not. */
+bool grants_exclude_caller(const struct cell_call *call);
+
+/* What TABLE grants to the caller of the handler CALL. */
+enum grant grant_of_caller(const struct table_table *table, const struct cell_call *call);
 
 /* Whether TABLE grants something that OTHER, which may be NULL, does not. */
 static inline bool grants_exceed(const struct table_table *table,
