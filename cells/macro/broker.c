@@ -36,7 +36,7 @@ static int ask_once(struct cell_call *call, const struct coordination *c,
 			       ? provider->builtin->query(call, provider->self, &query, ret)
 			       : 0;
 	}
-	r = macro_provider_query_other_cell(cell_to(call, provider->cell, 0), &query, ret);
+	r = macro_provider_query_other_cell(provider_call(call, provider), &query, ret);
 	if (r == CELL_DEADLINE_EXCEEDED)
 		ret->outcome = MACRO_QUERY_RESULT_OUTCOME_TIMEOUT;
 	else if (r == CELL_UNAVAILABLE)

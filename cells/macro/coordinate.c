@@ -47,7 +47,7 @@ void coordination_unref(struct coordination *c)
 struct cell_call *coordinate_to(struct cell_call *call, const struct provider *provider,
 				uint64_t ms)
 {
-	return cell_to(cell_within_ms(call, ms), provider->cell, 0);
+	return provider_call(cell_within_ms(call, ms), provider);
 }
 
 const char *coordinate_failure(struct cell_arena *arena, const char *cell, uint64_t ms, int status,
@@ -317,7 +317,7 @@ static bool announces_asm(const struct job *job, uint32_t attribute)
 	struct macro_macro_info info = { 0 };
 	int r = provider->builtin
 			? cell_macro_info(job->call, provider->builtin, &names, &info)
-			: macro_provider_get_macro_info(cell_to(job->call, provider->cell, 0),
+			: macro_provider_get_macro_info(provider_call(job->call, provider),
 							&names, &info);
 
 	return r == 0 && info.n_macros == 1 &&
@@ -385,7 +385,7 @@ static void expand_there(const struct job *job, const struct macro_go *go)
 {
 	const struct provider *provider = job->c->state[job->part].provider;
 	struct macro_provider_coordinate_expansion_stream stream =
-		macro_provider_coordinate_expansion_open(cell_to(job->call, provider->cell, 0));
+		macro_provider_coordinate_expansion_open(provider_call(job->call, provider));
 	const struct macro_from_provider *item = NULL;
 	bool is_done = false;
 	int r;

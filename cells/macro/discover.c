@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
@@ -58,8 +59,20 @@ int providers_add(struct cell_arena *arena, struct providers *providers,
 			      info->state == CORE_INSTANCE_STATE_STARTING ||
 			      info->state == CORE_INSTANCE_STATE_BACKOFF,
 		.gives_way = facts && !facts_have(facts, "cell", "reserved", "namespace"),
+		.yields = namesake_gets_calls(facts),
 	};
 	return provider->cell ? split(arena, info->macros, provider) : -ENOMEM;
+}
+
+struct cell_call *provider_call(struct cell_call *call, const struct provider *provider)
+{
+	struct core_node_status status;
+	const char *here = NULL;
+
+	if (provider->yields && core_status(call, &status) == 0)
+		here = cell_arena_printf(cell_arena(call), "%s@%s", provider->cell,
+					 status.node);
+	return cell_to(call, here ? here : provider->cell, 0);
 }
 
 int providers_add_builtin(struct cell_arena *arena, struct providers *providers,

@@ -18,9 +18,13 @@ struct provider {
 	size_t n_namespaces;
 	bool is_running;
 	bool gives_way; /* it is shipped, and another cell may take its namespace */
+	bool yields;    /* its bare name may lead to a user's cell on another node */
 	const struct cell_macro_provider *builtin; /* in this process; NULL: a cell of its own */
 	void *self;                                /* of it */
 };
+
+/* CALL, directed to the cell of PROVIDER. May wait for cellcore. */
+struct cell_call *provider_call(struct cell_call *call, const struct provider *provider);
 
 struct providers {
 	struct provider *items; /* sorted by cell */

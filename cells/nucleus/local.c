@@ -5,6 +5,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@ struct local {
 	char cell[DIRECTORY_NAME_MAX + 1];
 	enum core_instance_state state;
 	bool is_singleton;
+	bool yields;
 	uint32_t unanswered; /* as cellcore counts */
 	bool is_probed;      /* a task does */
 	uint32_t round;      /* of refills, in which it was there last */
@@ -118,6 +120,8 @@ static int local_tell(struct nucleus *nucleus, const struct local *local,
 
 	if (r)
 		return r;
+	if (local->yields)
+		instance.flags |= DIRECTORY_YIELDS;
 	instance.tags = tags;
 	instance.health = health_of(local, &instance.reason);
 	r = directory_put(nucleus->directory, &instance);
@@ -171,6 +175,9 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 		if (!local)
 			return log_failure("no_memory", &err);
 		local->manifest = manifest_tags(info);
+		/* The name may have passed between the shipped cell and a user's. */
+		if (namesake_gets_calls(facts_shipped(info->cell)))
+			(void)cell_spawn_task(nucleus->call, refill_task, nucleus);
 		(void)snprintf(local->cell, sizeof local->cell, "%s", info->cell);
 		/* Once: the clocks of two readings never agree to the millisecond. */
 		local->started_ms = clock_ms(CLOCK_REALTIME) - info->started_ms_ago;
@@ -180,6 +187,7 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 	local->unanswered = info->unanswered;
 	local->state = info->state;
 	local->is_singleton = info->singleton;
+	local->yields = labels_yield(info->labels, info->n_labels);
 	local->connections = info->connections;
 	(void)snprintf(local->reason, sizeof local->reason, "%s", info->reason);
 	if (local_tell(nucleus, local, &err))
@@ -222,6 +230,7 @@ static int take_cells(struct nucleus *nucleus, struct cell_call *call)
 					.cell = cell->name,
 					.instance = directory_offer_id(cell->name),
 					.flags = DIRECTORY_OFFER |
+						 (cell->of_user ? 0 : DIRECTORY_SHIPPED) |
 						 (cell->singleton ? DIRECTORY_SINGLETON : 0) |
 						 (cell->passive ? DIRECTORY_PASSIVE : 0),
 					.reason = "" });

@@ -4,8 +4,22 @@
 #include "agent/route.h"
 #include "foreign.h"
 
+#include <cell/internal/namesake.h>
 #include <stdio.h>
 #include <string.h>
+
+/* QUESTION is a cell's name, with or without NAMESAKE_SUFFIX. */
+static int look_up(const struct directory *directory, const char *question,
+		   const char **ret_node, struct cell_error *err)
+{
+	const char *suffix = strstr(question, NAMESAKE_SUFFIX);
+	char cell[DIRECTORY_NAME_MAX + 1];
+
+	if (!suffix)
+		return directory_resolve(directory, question, ret_node, err);
+	(void)snprintf(cell, sizeof cell, "%.*s", (int)(suffix - question), question);
+	return directory_resolve_namesake(directory, cell, ret_node, err);
+}
 
 int resolve_cell(struct cell_call *call, void *userdata, const char *cell,
 		 struct cell_place *ret_place)
@@ -22,8 +36,7 @@ int resolve_cell(struct cell_call *call, void *userdata, const char *cell,
 	if (holding && holding->is_told)
 		return route_deployed(call, holding, ret_place);
 	for (;;) {
-		err = directory_resolve(nucleus->directory, cell, &node,
-					cell_error_slot(call));
+		err = look_up(nucleus->directory, cell, &node, cell_error_slot(call));
 		if (err != CELL_UNAVAILABLE || is_late ||
 		    !directory_unheard(nucleus->directory, false))
 			break;

@@ -315,7 +315,6 @@ void broker_resolved(struct kernel *kernel, uint64_t id, const struct kernel_rem
 
 	if (!request)
 		return;
-	request->was_resolved = true;
 	route_by_name(kernel, request, now_ns);
 }
 

@@ -4,10 +4,12 @@
 #include "connect.h"
 #include "info.h"
 #include "pulse.h"
+#include "remote.h"
 #include "request.h"
 #include "rpc.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/namesake.h>
 #include <core.cell.h>
 #include <errno.h>
 #include <stdio.h>
@@ -197,8 +199,11 @@ static void ask_resolver(struct daemon *daemon, struct kernel_request *request)
 	struct core_resolve_request question = { .cell = name };
 	struct cell_error err = { .code = CELL_UNAVAILABLE };
 
-	(void)snprintf(name, sizeof name, "%s%s%s", request->cell_name,
-		       request->node[0] ? "@" : "", request->node);
+	if (remote_seeks_namesake(&daemon->kernel, request))
+		(void)snprintf(name, sizeof name, "%s" NAMESAKE_SUFFIX, request->cell_name);
+	else
+		(void)snprintf(name, sizeof name, "%s%s%s", request->cell_name,
+			       request->node[0] ? "@" : "", request->node);
 	if (resolver && resolver->asker &&
 	    process_order(process_of(resolver->asker), FRAME_REQUEST, "Resolve", &question,
 			  NULL, 0, &request->resolve_id, &err) == 0)

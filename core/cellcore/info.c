@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/namesake.h>
 #include <core.cell.h>
 
 /* Reading a cgroup is slow, so its figures are reused for this long. */
@@ -36,6 +37,24 @@ static struct cell_cgroup_usage usage_read(struct spawn *spawn, uint64_t now_ns)
 	usage->memory_bytes = usage->memory_bytes ? usage->memory_bytes : memory_bytes;
 	usage->cpu_ns = usage->cpu_ns ? usage->cpu_ns : cpu_ns;
 	return *usage;
+}
+
+/* Put YIELDS_LABEL before the labels of INFO. Without memory it is the only one. */
+static void label_yielding(struct cell_arena *arena, struct core_instance_info *info)
+{
+	static const char *const label = YIELDS_LABEL;
+	const char **labels = cell_arena_calloc(arena, info->n_labels + 1, sizeof *labels);
+
+	if (!labels) {
+		info->labels = &label;
+		info->n_labels = 1;
+		return;
+	}
+	labels[0] = label;
+	for (size_t i = 0; i < info->n_labels; i++)
+		labels[i + 1] = info->labels[i];
+	info->labels = labels;
+	info->n_labels++;
 }
 
 void info_of_instance(struct daemon *daemon, const struct kernel_instance *instance,
@@ -80,5 +99,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 	if (revision) {
 		ret->n_labels = revision->n_labels;
 		ret->labels = revision->labels;
+	} else if (instance->cell->origin.yields) {
+		label_yielding(&daemon->arena, ret);
 	}
 }

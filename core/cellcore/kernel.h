@@ -76,6 +76,7 @@ struct kernel_origin {
 	unsigned roles;       /* as declared; kernel_cell_roles() has those that count */
 	bool is_user;         /* it did not come with Cell */
 	bool gives_way;       /* any other manifest of its name replaces it */
+	bool yields;          /* to a user's cell on another node: namesake.h */
 	bool has_state_apart; /* its folder has SHIPPED_STATE_SUFFIX */
 };
 
@@ -209,6 +210,7 @@ struct kernel_request {
 	bool no_rings;
 	bool wants_shipped; /* a user's cell of that name must not get it */
 	bool was_resolved; /* the resolver has said that it runs nowhere else */
+	bool has_no_namesake; /* the resolver knows no user's cell of that name */
 	uint64_t excluded[KERNEL_EXCLUDED_MAX];
 	size_t n_excluded;
 	char node[SETTINGS_NODE_MAX + 1];    /* "": here, or where the resolver says */

@@ -5,6 +5,7 @@
 #include "request.h"
 
 #include <cell/internal/foreign.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/node.h>
 #include <string.h>
 
@@ -32,6 +33,19 @@ bool remote_may_ask(const struct kernel *kernel, const struct kernel_request *re
 	       !request->instance_id && !request->was_resolved;
 }
 
+bool remote_seeks_namesake(const struct kernel *kernel, const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	if (request->wants_shipped || request->has_no_namesake || request->node[0] ||
+	    (cell && cell->has_deployment))
+		return false;
+	if (!cell || !kernel_cell_is_known(cell) || cell->origin.is_user)
+		return namesake_gets_calls(facts_shipped(request->cell_name));
+	/* An accepted socket is the shipped cell's own. */
+	return cell->origin.yields && request->stream < 0;
+}
+
 /* The part that REQUEST waits for; NULL if it waits for the resolver's answer. */
 static const char *awaited_part(const struct kernel *kernel,
 				const struct kernel_request *request)
@@ -53,6 +67,12 @@ static bool part_comes(struct kernel *kernel, const char *part)
 	return kernel->is_booting || kernel_cell_in_state(cell, KERNEL_STARTING) ||
 	       kernel_cell_in_state(cell, KERNEL_BACKOFF) ||
 	       kernel_cell_in_state(cell, KERNEL_DRAINING);
+}
+
+bool remote_resolver_is_up(struct kernel *kernel)
+{
+	return kernel_ready(kernel, kernel->conf->resolver) ||
+	       part_comes(kernel, kernel->conf->resolver);
 }
 
 /* Wait until remote_part_ready(). */
@@ -208,6 +228,20 @@ static void ask_again(struct kernel *kernel, struct kernel_request *request, uin
 	remote_ask(kernel, request, now_ns);
 }
 
+/* If no namesake was found, the resolver may still be asked for the shipped cell. */
+static struct kernel_request *found_nowhere(const struct kernel *kernel,
+					    struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+	const bool is_users = cell && kernel_cell_is_known(cell) && cell->origin.is_user;
+
+	if (!is_users && remote_seeks_namesake(kernel, request))
+		request->has_no_namesake = true;
+	else
+		request->was_resolved = true;
+	return request;
+}
+
 struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 				       const struct kernel_remote *remote,
 				       const struct cell_error *why, uint64_t now_ns)
@@ -224,7 +258,7 @@ struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 	else if (remote && remote->instance & CELL_PLACE_PREFERRED)
 		connect_preferred(kernel, request, remote->instance, now_ns);
 	else if (remote || why->code == CELL_NOT_FOUND)
-		return request;
+		return found_nowhere(kernel, request);
 	else if (why->code == CELL_DEADLINE_EXCEEDED && !request_is_due(request, now_ns))
 		ask_again(kernel, request, now_ns);
 	else if (!choice_stand_in(kernel, request, now_ns))

@@ -253,6 +253,16 @@ int route_unknown(const struct kernel *kernel, const char *name, struct cell_err
 		name, name, name);
 }
 
+/* Whether the resolver chooses where REQUEST goes, though this node knows CELL. */
+static bool resolver_chooses(struct kernel *kernel, const struct kernel_request *request,
+			     const struct kernel_cell *cell)
+{
+	if (cell->has_deployment)
+		return true;
+	return cell->origin.yields && remote_seeks_namesake(kernel, request) &&
+	       remote_resolver_is_up(kernel);
+}
+
 void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
@@ -264,7 +274,8 @@ void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64
 			request_refuse(kernel, request, CELL_UNAVAILABLE,
 				       "no instance of %s on %s takes this connection",
 				       request->cell_name, kernel->conf->node);
-	} else if ((!is_known || cell->has_deployment) && remote_may_ask(kernel, request)) {
+	} else if (remote_may_ask(kernel, request) &&
+		   (!is_known || resolver_chooses(kernel, request, cell))) {
 		remote_ask(kernel, request, now_ns);
 	} else if (is_known) {
 		route_local(kernel, request, cell, now_ns);

@@ -1,6 +1,7 @@
 #include "origin.h"
 
 #include <cell/cell.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/path.h>
 #include <cell/log.h>
 #include <errno.h>
@@ -43,6 +44,7 @@ int origin_read(const struct launch *launch, const char *name, const char *path,
 	*ret = (struct kernel_origin){
 		.roles = shipped->roles,
 		.gives_way = is_beside && facts_give_way(shipped),
+		.yields = namesake_gets_calls(shipped),
 		.has_state_apart = *facts_state_suffix(shipped, launch->rundir.state) != '\0',
 	};
 	return r;

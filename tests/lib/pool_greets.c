@@ -1,4 +1,5 @@
 /*
+ * usage: pool_greets [CELL]
  * Greets through a pool of greeters: for each line of standard input one greeting, and then a
  * line that names the nodes whose instances are members now.
  */
@@ -31,10 +32,11 @@ static int print_members(struct cell_pool *pool, struct cell_call *call)
 	return n < 0 ? n : 0;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+	const char *cell = argc > 1 ? argv[1] : "greeter";
 	struct cell_call *call = cell_open("pool_greets");
-	struct cell_pool *pool = cell_pool_open(call, "greeter", CELL_POOL_ROUND_ROBIN);
+	struct cell_pool *pool = cell_pool_open(call, cell, CELL_POOL_ROUND_ROBIN);
 	int err = pool ? 0 : cell_error(call)->code;
 	char line[64];
 

@@ -74,7 +74,9 @@ enum directory_flag {
 	DIRECTORY_SINGLETON = 1, /* the mesh runs one of it */
 	DIRECTORY_OFFER = 2,     /* no instance: the node knows the cell, and can start it */
 	DIRECTORY_PASSIVE = 4,   /* of an offer: but not for a caller */
-	DIRECTORY_CLUSTER = 8    /* of a node: its consensus cell knows a cluster */
+	DIRECTORY_CLUSTER = 8,   /* of a node: its consensus cell knows a cluster */
+	DIRECTORY_SHIPPED = 16,  /* of an offer: cellcore does not call it a user's cell */
+	DIRECTORY_YIELDS = 32    /* of an instance: see <cell/internal/namesake.h> */
 };
 
 struct directory_instance {
@@ -160,6 +162,9 @@ int directory_nodes(const struct directory *directory, uint64_t now_ms,
  */
 int directory_resolve(const struct directory *directory, const char *cell,
 		      const char **ret_node, struct cell_error *err);
+/* The same without the nodes where CELL is the shipped one. It looks at each of those. */
+int directory_resolve_namesake(const struct directory *directory, const char *cell,
+			       const char **ret_node, struct cell_error *err);
 
 /*
  * Another node that may be there, and has not told what it has; "" if it is not even known

@@ -9,6 +9,9 @@
 /* With a limit the emptiest of so many of one node is good enough. */
 #define LOOKED_AT_MIN 64
 
+/* Older nodes set neither flag, so their cells count as users'. */
+#define NOT_OF_USER (DIRECTORY_SHIPPED | DIRECTORY_YIELDS)
+
 /* ---- where to -------------------------------------------------------------- */
 
 static bool is_singleton(const struct group *group)
@@ -16,8 +19,27 @@ static bool is_singleton(const struct group *group)
 	return group->first->flags & DIRECTORY_SINGLETON;
 }
 
+/* Whether all of its items have one of FLAGS. */
+static bool all_have(const struct group *group, unsigned flags)
+{
+	for (const struct item *item = group->first; item; item = item->next)
+		if (!(item->flags & flags))
+			return false;
+	return true;
+}
+
+/* The first group that counts. One does not if all of its items have a flag of SKIP. */
+static const struct group *first_of(const struct kind *kind, unsigned skip)
+{
+	uint32_t i = 0;
+
+	while (i + 1 < kind->n_groups && all_have(kind->groups[i], skip))
+		i++;
+	return kind->groups[i];
+}
+
 /* Nobody runs it: everybody would start it on the one with the lowest name. */
-static const struct group *home_of(const struct kind *kind)
+static const struct group *home_of(const struct kind *kind, unsigned skip)
 {
 	const struct group *home = NULL;
 
@@ -25,6 +47,7 @@ static const struct group *home_of(const struct kind *kind)
 		const struct group *group = kind->groups[i];
 
 		if (group->node->state == NUCLEUS_NODE_STATE_ALIVE &&
+		    !all_have(group, skip) &&
 		    (!home || strcmp(group->node->name, home->node->name) < 0))
 			home = group;
 	}
@@ -41,10 +64,11 @@ static bool takes_callers(const struct group *group)
 }
 
 /* The first that is not this node. */
-static const struct group *first_elsewhere(const struct kind *kind)
+static const struct group *first_elsewhere(const struct kind *kind, unsigned skip)
 {
 	for (uint32_t i = 0; i < kind->n_groups; i++)
-		if (!kind->groups[i]->node->is_own && takes_callers(kind->groups[i]))
+		if (!kind->groups[i]->node->is_own && takes_callers(kind->groups[i]) &&
+		    !all_have(kind->groups[i], skip))
 			return kind->groups[i];
 	return NULL;
 }
@@ -113,28 +137,41 @@ static int not_found(const struct directory *directory, const char *cell, bool i
 			 cell);
 }
 
-int directory_resolve(const struct directory *directory, const char *cell,
-		      const char **ret_node, struct cell_error *err)
+static int resolve(const struct directory *directory, const char *cell, unsigned skip,
+		   const char **ret_node, struct cell_error *err)
 {
 	const struct kind *kind = cell[0] ? kind_find(directory, cell) : NULL;
-	const struct group *group = kind ? first_elsewhere(kind) : NULL;
+	const struct group *group = kind ? first_elsewhere(kind, skip) : NULL;
+	const struct group *best;
 
 	if (!group)
 		return not_found(directory, cell, kind && kind->n_groups, err);
-	if (is_singleton(kind->groups[0]) && !kind->groups[0]->n_passing &&
-	    directory_unheard(directory, false))
+	best = first_of(kind, skip);
+	if (is_singleton(best) && !best->n_passing && directory_unheard(directory, false))
 		return not_found(directory, cell, kind && kind->n_groups, err);
-	if (is_singleton(kind->groups[0])) {
-		group = kind->groups[0]->n_passing ? kind->groups[0] : home_of(kind);
+	if (is_singleton(best)) {
+		group = best->n_passing ? best : home_of(kind, skip);
 		if (group && group->node->is_own)
 			return cell_fail(err, CELL_NOT_FOUND,
 					 "%s is a singleton, and belongs on this node", cell);
 	}
 	if (!group || node_seen(directory, group->node) >= NUCLEUS_NODE_STATE_DEAD)
 		return cell_fail(err, CELL_UNAVAILABLE, "%s is on %s, which does not answer",
-				 cell, first_elsewhere(kind)->node->name);
+				 cell, first_elsewhere(kind, skip)->node->name);
 	*ret_node = group->node->name;
 	return 0;
+}
+
+int directory_resolve(const struct directory *directory, const char *cell,
+		      const char **ret_node, struct cell_error *err)
+{
+	return resolve(directory, cell, 0, ret_node, err);
+}
+
+int directory_resolve_namesake(const struct directory *directory, const char *cell,
+			       const char **ret_node, struct cell_error *err)
+{
+	return resolve(directory, cell, NOT_OF_USER, ret_node, err);
 }
 
 /* ---- entries --------------------------------------------------------------- */
@@ -429,10 +466,15 @@ int directory_next(const struct directory *directory, const struct nucleus_query
 const char *directory_elsewhere(const struct directory *directory, const char *cell)
 {
 	const struct kind *kind = kind_find(directory, cell);
+	const struct item *offer =
+		item_find(directory, directory->own, directory_offer_id(cell));
+	const bool is_shipped = offer && offer->flags & DIRECTORY_SHIPPED;
 
 	for (uint32_t i = 0; kind && i < kind->n_groups; i++) {
 		const struct group *group = kind->groups[i];
 
+		if (!is_shipped && all_have(group, NOT_OF_USER))
+			continue;
 		if (!group->node->is_own && group->n_passing && !doubt_of(group->node))
 			return group->node->name;
 	}
@@ -470,6 +512,7 @@ uint64_t directory_surplus(const struct directory *directory, const char **ret_c
 				other->node->is_own ? NULL : oldest_of(other);
 
 			if (!item || other->node->state != NUCLEUS_NODE_STATE_ALIVE ||
+			    (item->flags ^ own->flags) & DIRECTORY_YIELDS ||
 			    !is_before(item, own))
 				continue;
 			*ret_cell = group->kind->name;

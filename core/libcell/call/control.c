@@ -16,6 +16,7 @@
 #include <cell/defaults.h>
 #include <cell/facts.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
@@ -797,6 +798,10 @@ static int event(struct cell_call *call, void *self, const struct core_instance_
 	(void)call;
 	node_instance(self, in);
 	if (!&pool_hook)
+		return 0;
+	/* A pool must not mix a user's cell with the shipped one of that name. */
+	if (in->instance && in->instance->state == CORE_INSTANCE_STATE_READY &&
+	    labels_yield(in->instance->labels, in->instance->n_labels))
 		return 0;
 	if (in->instance)
 		pool_hook.event(self, in->instance->cell, in->instance->instance,

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/namesake.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -143,7 +144,8 @@ static int list_once(struct cell_pool *pool, struct cell_call *call)
 			const struct core_instance_info *info = &page.instances[i];
 
 			request.after = info->instance;
-			if (info->state == CORE_INSTANCE_STATE_READY)
+			if (info->state == CORE_INSTANCE_STATE_READY &&
+			    !labels_yield(info->labels, info->n_labels))
 				pool_member_event(pool, NULL, info->instance, true);
 		}
 	} while (page.more && page.n_instances);

@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/namesake.h>
 #include <cell/internal/node.h>
 #include <nucleus.cell.h>
 #include <stdio.h>
@@ -55,6 +56,11 @@ static void forget_doubtful(struct cell_pool *pool)
 	}
 }
 
+static bool yields(const struct nucleus_entry *entry)
+{
+	return entry->n_labels > 0 && strcmp(entry->labels[0].key, YIELDS_KEY) == 0;
+}
+
 static void take(struct cell_pool *pool, const struct nucleus_entry *entry)
 {
 	struct pool_node *node;
@@ -78,7 +84,7 @@ static void take(struct cell_pool *pool, const struct nucleus_entry *entry)
 	if (entry->rtt_us)
 		node->rtt_us = entry->rtt_us;
 	pool_member_event(pool, node, entry->instance,
-			  entry->kind == NUCLEUS_ENTRY_KIND_INSTANCE &&
+			  entry->kind == NUCLEUS_ENTRY_KIND_INSTANCE && !yields(entry) &&
 				  entry->health != NUCLEUS_HEALTH_SUSPECT &&
 				  entry->health != NUCLEUS_HEALTH_CRITICAL);
 	pool_order(pool);

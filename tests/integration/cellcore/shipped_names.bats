@@ -92,6 +92,62 @@ release_with_mail() {
 	greets mail
 }
 
+# mesh_gets_mail I: node I is upgraded to that release
+mesh_gets_mail() {
+	local dir=${home[$1]}
+	release_with_mail
+	cp -r "$CELL_BUILD"/cells/{nucleus,gateway,log} "$dir/later/cells"
+	mesh_on "$1" cell -q upgrade "$dir/later/bin/cellcore"
+}
+is_shipped_mail() { cell describe mail | grep -q 'cell\.cache'; }
+runs_on_all() { [ "$(cell discover mail --json | jq '.instances | length')" -eq 3 ]; }
+
+@test "calls from other nodes reach a user's cell with the name of a newly shipped one" {
+	node_stop
+	mesh_start 3
+	own_cell mail
+	mesh_on 2 cell -q run "$dir/mail/mail.cell"
+	until_so 10 mesh_on 1 greets mail
+	for i in 1 3; do
+		mesh_gets_mail "$i"
+		mesh_on "$i" greets mail
+		mesh_on "$i" cell -q run mail
+	done
+	mesh_gets_mail 2
+	until_so 10 mesh_on 1 runs_on_all
+	mesh_on 1 greets mail
+	run ! mesh_on 1 greets "mail@${name[1]}"
+	run -0 mesh_on 1 pool_greets mail < <(echo)
+	[ "$output" = "Hello, Ada! ${name[2]}" ]
+
+	# A call starts it again, though the shipped one runs.
+	mesh_on 2 cell -q retire mail
+	until_so 10 mesh_finds 1 mail 1 3
+	mesh_on 1 greets mail
+
+	mesh_on 2 cell -q retire mail
+	mesh_on 2 cell -q forget mail
+	until_so 10 mesh_on 1 is_shipped_mail
+}
+
+@test "a newly shipped cell gets the calls if no user's cell is found" {
+	release_with_mail
+	cell -q upgrade "$dir/later/bin/cellcore"
+	is_shipped_mail
+
+	node_stop
+	mesh_start 2
+	mesh_gets_mail 1
+	mesh_gets_mail 2
+	mesh_on 2 cell -q run mail
+	until_so 10 mesh_finds 1 mail 2
+	mesh_on 1 is_shipped_mail
+	until_so 10 mesh_finds 1 mail 1 2
+
+	mesh_on 1 cell -q retire nucleus
+	mesh_on 1 is_shipped_mail
+}
+
 @test "a user's cell gets nothing that is meant for the shipped one" {
 	for cell in jobs stream; do
 		own_cell "$cell"
@@ -156,6 +212,10 @@ release_with_mail() {
 	cell -q run "$dir/stream/stream.cell"
 	run -0 mesh_on 1 namesake_caller "stream@${name[2]}"
 	[[ ${lines[0]} == greeted && ${lines[1]} == *"has that name on ${name[2]}"* ]]
+
+	# Released programs do not say that they mean the shipped one.
+	until_so 10 mesh_finds 1 stream 2
+	mesh_on 1 cell describe stream | grep -q 'cell\.stream'
 }
 
 @test "a deployed cell takes a shipped name, but no role, also after a restart" {

@@ -551,6 +551,31 @@ TEST(a_node_that_says_nothing_is_waited_for_so_long_and_no_longer)
 	ck_assert_int_eq(directory_resolve(nodes[0], "cell0", &node, &err), CELL_NOT_FOUND);
 }
 
+TEST(a_users_singleton_ignores_the_shipped_cell_of_its_name)
+{
+	const uint64_t offer = directory_offer_id("one");
+	const char *node, *cell;
+
+	put_singleton(1, offer, DIRECTORY_OFFER | DIRECTORY_SHIPPED, 0);
+	put_singleton(1, 9, DIRECTORY_YIELDS, 500);
+	compare_all();
+	ck_assert_int_eq(directory_resolve_namesake(nodes[0], "one", &node, NULL),
+			 CELL_NOT_FOUND);
+
+	put_singleton(2, offer, DIRECTORY_OFFER, 0);
+	put_singleton(3, offer, DIRECTORY_OFFER, 0);
+	compare_all();
+	ck_assert_int_eq(directory_resolve_namesake(nodes[0], "one", &node, NULL), 0);
+	ck_assert_str_eq(node, "c");
+	ck_assert_int_eq(directory_resolve_namesake(nodes[2], "one", &node, NULL),
+			 CELL_NOT_FOUND);
+	ck_assert_ptr_null(directory_elsewhere(nodes[2], "one"));
+
+	put_singleton(2, 4, 0, 600);
+	compare_all();
+	ck_assert_uint_eq(directory_surplus(nodes[2], &cell, &node), 0);
+}
+
 TEST(a_singleton_has_one_place_for_all)
 {
 	const char *node, *cell;
