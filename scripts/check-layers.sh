@@ -190,7 +190,7 @@ for manifest in cells/*/*.cell; do
 	pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell"
 	case $name in
 	secret | validate) ;;
-	*) ! grep -qs '^reserved' "${manifest%.cell}.facts" || pattern="(^|[^a-z])$name([^a-z]|\$)" ;;
+	*) ! grep -qs '^reserved.*name' "${manifest%.cell}.facts" || pattern="(^|[^a-z])$name([^a-z]|\$)" ;;
 	esac
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these four.
