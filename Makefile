@@ -52,7 +52,7 @@ endif
 # ---- What is missing gets installed, before anything else is read -------------
 
 GOALS := $(or $(MAKECMDGOALS),all)
-QUIET_GOALS := help clean dist deb check-deb uninstall size stop-mesh list-cells list-checks
+QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh list-cells list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
 ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)

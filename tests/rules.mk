@@ -151,9 +151,9 @@ include $(O)/deps-test-all.mk
 endif
 
 # Stories need only the product and the tools, so they run while the other tests are built.
-# So does a program that mostly waits. Two stories run make on the build folder, and come later.
+# So does a program that mostly waits. Some stories run make on the build folder, and come later.
 WAITING := %/libcell/call_test
-MAKING := %/install.bats %/new_tree.bats
+MAKING := %/install.bats %/new_tree.bats %/optional.bats
 early = $(filter $(O)/$(WAITING),$(1)) $(filter-out $(MAKING),$(filter tests/integration/%.bats %@etcd,$(1)))
 # The longest come first, so that all CPUs have work until the end.
 LONGEST := $(WAITING) $(MAKING) $(O)/tests/fault/% $(O)/tests/sim/%
