@@ -104,7 +104,7 @@ static int asked_run(struct asked *asked, struct cell_call *call,
 {
 	struct table_table_ref *refs = cell_arena_calloc(&base.arena, n + 1, sizeof *refs);
 	const struct request request = { OP_QUERY,
-					 { asked->cell ?: "", !asked->cell },
+					 { .cell = asked->cell ?: "", .is_owner = !asked->cell },
 					 .in = &asked->in,
 					 .sink = &asked->sink };
 
