@@ -1,6 +1,61 @@
 # usage: awk -f facts.awk NAME...
 # Prints cells/NAME/NAME.facts as initializers of struct facts. A missing file has no facts.
-# The compiler refuses an unknown role. A unit test compares the result with facts_read().
+# Refuses what cell-facts(5) does not define. A unit test compares the result with facts_read().
+
+# Each of the keys NAMES takes a value of KIND: "one" or "some" of WORDS, "numbers" or "text".
+function define(section, names, kind, words,    list, i) {
+	if (!(section in keys_of))
+		all_sections = all_sections " " section
+	keys_of[section] = keys_of[section] " " names
+	for (i = split(names, list); i > 0; i--) {
+		kind_of[section, list[i]] = kind
+		words_of[section, list[i]] = words
+	}
+}
+
+function define_all() {
+	define("cell", "roles", "some",
+	       "front-door ticket-issuer deliverer collector table-keeper no-ticket application")
+	define("cell", "reserved", "some", "name namespace grants")
+	define("cell", "plain-state", "text")
+	define("cell", "plain-calls copy", "one", "yes no")
+	define("macros", "delivered messages readers", "text")
+	define("deliver", "marks", "numbers")
+	define("verbs", "*", "one", "start look use machines deploy write later keep other")
+	define("backup", "drain", "one", "yes no")
+	define("backup", "order", "one", "first late last")
+	define("backup", "outside", "text")
+	define("backup-files", "keep never key node node-key", "text")
+	define("calls", "record", "one", "yes no")
+	define("calls", "repeat", "one", "always never http")
+	define("secrets", "named-in", "one", "settings")
+}
+
+function refuse(place, why) {
+	print place ": " why "; see cell-facts(5)" >"/dev/stderr"
+	exit 1
+}
+
+function check_word(place, what, word, known) {
+	if (word ~ /[ \t]/ || word == "" || !index(" " known " ", " " word " "))
+		refuse(place, "unknown " what " '" word "' (known: " trimmed(known) ")")
+}
+
+function check_fact(place, section, key, value,    kind, list, i) {
+	if (value == "")
+		refuse(place, "'" key "' has no value")
+	if ((section, "*") in kind_of)
+		key = "*"
+	check_word(place, "key", key, keys_of[section])
+	kind = kind_of[section, key]
+	if (kind == "one")
+		check_word(place, "value", value, words_of[section, key])
+	if (kind == "some")
+		for (i = split(value, list); i > 0; i--)
+			check_word(place, "value", list[i], words_of[section, key])
+	if (kind == "numbers" && value !~ /^[0-9 \t]+$/)
+		refuse(place, "'" key "' takes numbers")
+}
 
 function trimmed(text) {
 	gsub(/^[ \t]+|[ \t]+$/, "", text)
@@ -12,7 +67,7 @@ function quoted(text) {
 	return "\"" text "\""
 }
 
-# Fills sections, keys and values, and returns their number.
+# Fills places, sections, keys and values, and returns their number.
 function read_facts(path,    line, number, section, n) {
 	while ((getline line <path) > 0) {
 		number++
@@ -21,15 +76,16 @@ function read_facts(path,    line, number, section, n) {
 			continue
 		if (line ~ /^\[.*\]/) {
 			section = substr(line, 2, index(line, "]") - 2)
+			check_word(path ":" number, "section", section, all_sections)
 		} else if (line ~ /^[ \t]/ && n) {
 			values[n] = values[n] " " trimmed(line)
 		} else if (line ~ /=/ && section != "") {
 			sections[++n] = section
+			places[n] = path ":" number
 			keys[n] = trimmed(substr(line, 1, index(line, "=") - 1))
 			values[n] = trimmed(substr(line, index(line, "=") + 1))
 		} else {
-			print path ":" number ": expected [section], or key = value below one" >"/dev/stderr"
-			exit 1
+			refuse(path ":" number, "expected [section], or key = value below one")
 		}
 	}
 	close(path)
@@ -42,6 +98,7 @@ function print_cell(name,    n, i, roles) {
 	if (n)
 		print "  .items = (const struct fact[]){"
 	for (i = 1; i <= n; i++) {
+		check_fact(places[i], sections[i], keys[i], trimmed(values[i]))
 		printf "\t{ %s, %s, %s },\n", quoted(sections[i]), quoted(keys[i]), quoted(values[i])
 		if (sections[i] == "cell" && keys[i] == "roles")
 			roles = toupper(values[i])
@@ -54,6 +111,7 @@ function print_cell(name,    n, i, roles) {
 }
 
 BEGIN {
+	define_all()
 	for (arg = 1; arg < ARGC; arg++)
 		print_cell(ARGV[arg])
 }
