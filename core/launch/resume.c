@@ -505,6 +505,28 @@ static struct kernel_request *request_restore(struct table *table, struct proces
 	return request;
 }
 
+/*
+ * A retire has its drain time here, and a connect has flags. Programs that know no flags
+ * write 0 and ignore them. So the version is the same, and a downgrade works.
+ */
+static void field_drain_or_flags(struct table *table, struct kernel_request *request)
+{
+	bool *const flags[] = { &request->wants_shipped, &request->as_namesake,
+				&request->has_no_namesake };
+	const size_t n = sizeof flags / sizeof flags[0];
+	uint64_t bits = 0;
+
+	if (request->order != KERNEL_CONNECT) {
+		FIELDS(table, F(request->drain_ns));
+		return;
+	}
+	for (size_t i = 0; i < n; i++)
+		bits |= (uint64_t)*flags[i] << i;
+	FIELDS(table, F(bits));
+	for (size_t i = 0; i < n; i++)
+		*flags[i] = (bits >> i) & 1;
+}
+
 /* A request names its control connection, or brings its own stream socket. */
 static void table_request(struct table *table, struct kernel_request *request,
 			  bool is_resolving)
@@ -530,8 +552,9 @@ static void table_request(struct table *table, struct kernel_request *request,
 	       F(request->deadline_ns), F(request->instance_id), F(request->no_spawn),
 	       F(request->deadline_after_ns), F(request->was_resolved), F(request->excluded),
 	       F(request->n_excluded), TEXT(request->node), TEXT(request->as_node),
-	       TEXT(request->as_cell), F(request->is_observer), F(request->only_if_none),
-	       F(request->drain_ns), F(request->kill), F(request->channels));
+	       TEXT(request->as_cell), F(request->is_observer), F(request->only_if_none));
+	field_drain_or_flags(table, request);
+	FIELDS(table, F(request->kill), F(request->channels));
 	if (table->version >= TABLE_VERSION_STREAMS)
 		FIELDS(table, F(request->no_rings));
 	if (table->version >= TABLE_VERSION_REVISIONS)
