@@ -6,6 +6,7 @@
 #include "gateway.cell.h"
 #include "nucleus.cell.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/routes.h>
 #include <cell/internal/strbuf.h>
@@ -151,6 +152,29 @@ static void warn_of_callers(struct command *command, const struct version *versi
 			order->cell);
 }
 
+/* The node knows what follows from a shipped name, once it has the deployment. */
+static void warn_of_name(struct command *command, const char *cell)
+{
+	struct core_mistake_list list;
+	bool has_warned = false;
+
+	if (!facts_give_way(facts_shipped(cell)))
+		return;
+	if (core_list_mistakes(command_call(command), &list) < 0)
+		list.n_mistakes = 0;
+	for (size_t i = 0; i < list.n_mistakes; i++) {
+		if (strcmp(list.mistakes[i].cell, cell) != 0)
+			continue;
+		command_note(command, "warning: %s", list.mistakes[i].text);
+		has_warned = true;
+	}
+	if (!has_warned)
+		command_note(command,
+			     "warning: your %s takes the place of Cell's own; "
+			     "`cell health` tells whether a program needs that",
+			     cell);
+}
+
 int release(struct command *command, const struct options *o, const struct version *version,
 	    bool is_again)
 {
@@ -186,6 +210,8 @@ int release(struct command *command, const struct options *o, const struct versi
 	is_rollout = order.release || revision_wanted(&result)->number != result.stable;
 	err = follow(command, o, &result,
 		     is_rollout ? result.history[0].revision->number : 0);
+	if (!err)
+		warn_of_name(command, order.cell);
 	/* Each instance tells its own node's `http`. This node may have no instance. */
 	if (!err && !o->detach && result.count)
 		routes_announce(command, order.cell, 0);

@@ -231,7 +231,7 @@ static void warnings_show(struct command *command, const struct cell_manifest *m
 	for (size_t i = 0; i < list.n_mistakes; i++) {
 		const struct core_mistake *it = &list.mistakes[i];
 
-		if (it->is_warning && strcmp(it->cell, manifest->name) == 0 &&
+		if (strcmp(it->cell, manifest->name) == 0 &&
 		    strcmp(it->text, manifest->warning.text) != 0)
 			command_note(command, "warning: %s", it->text);
 	}
@@ -257,7 +257,7 @@ static const char *files_check(struct command *command, const char *cell, uint64
 	    0)
 		return NULL;
 	command_warn(command, &manifest->warning);
-	if (page.cells->of_user && facts_declare_roles(manifest))
+	if (page.cells->of_user && (facts_declare_roles(manifest) || facts_shipped(cell)))
 		warnings_show(command, manifest);
 	*ret_ms = changed_last_ms(manifest, setup.conf);
 	return page.cells->manifest;

@@ -116,6 +116,8 @@ struct kernel_permit {
 	uint64_t ticket;
 };
 
+#define KERNEL_WANTED_MAX 16
+
 struct kernel_instance {
 	uint64_t id; /* from 1, never reused */
 	struct kernel_cell *cell;
@@ -147,6 +149,8 @@ struct kernel_instance {
 	bool has_pulse; /* it answers when it is asked for a sign of life */
 	enum kernel_pulse pulse;
 	uint64_t silent_ns; /* since when an answer is expected */
+	/* The names under which it has asked for a shipped cell here. NULL after the last. */
+	const struct kernel_cell *wanted[KERNEL_WANTED_MAX];
 	struct kernel_permit permit;
 	bool gives_permits;         /* it is the resolver, and has said so */
 	struct kernel_asker *asker; /* its control connection; NULL: none */

@@ -285,12 +285,27 @@ void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64
 	}
 }
 
+static void wanted_record(struct kernel *kernel, const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+	struct kernel_instance *client = request->asker->instance;
+
+	for (size_t i = 0; client && i < KERNEL_WANTED_MAX; i++) {
+		if (!client->wanted[i] || client->wanted[i] == cell) {
+			client->wanted[i] = cell;
+			return;
+		}
+	}
+}
+
 void route_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	const bool is_elsewhere =
 		request->node[0] && strcmp(request->node, kernel->conf->node) != 0;
 
 	kernel_look_up(kernel, request->cell_name);
+	if (!is_elsewhere && request->wants_shipped)
+		wanted_record(kernel, request);
 	if (!is_elsewhere && refuse_namesake(kernel, request))
 		return;
 	if (rights_connect(kernel, request) < 0)

@@ -10,6 +10,7 @@
 #include <cell/internal/strbuf.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/log.h>
@@ -22,6 +23,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* How often we look whether the instances of a user's cell have left a shipped name. */
+#define RETURN_POLL_S 0.1
+
 /* The catalog's record of a cell (kernel_cell's userdata). */
 struct known {
 	struct activation *activation;
@@ -31,6 +35,8 @@ struct known {
 	off_t size;
 	uint64_t overrides;             /* their stamp */
 	struct cell_manifest *manifest; /* kernel_cell's, ours to free */
+	struct launch *launch;          /* for ON_RETURN */
+	ev_timer on_return;
 };
 
 /* The real path of a regular file at PATH, or NULL. The caller frees it. */
@@ -170,9 +176,39 @@ static bool known_is_current(const struct launch *launch, const struct kernel_ce
 		       known->overrides;
 }
 
+static void on_return(struct ev_loop *loop, ev_timer *timer, int)
+{
+	struct kernel_cell *cell = timer->data;
+	const struct known *known = cell->userdata;
+	struct daemon *daemon = &known->launch->daemon;
+
+	if (cell->is_gone && kernel_cell_running(cell) > 0)
+		return;
+	catalog_lookup(daemon, cell->name);
+	ev_timer_stop(loop, timer);
+	if (!cell->origin.is_user && kernel_cell_starts_with_node(cell) &&
+	    !cell->is_disabled && !daemon->kernel.is_stopping)
+		kernel_cell_boot(&daemon->kernel, cell, clock_ns(CLOCK_MONOTONIC));
+	daemon_settle(daemon);
+}
+
+/* CELL loses its manifest. If it has displaced a shipped cell, that one resumes its work. */
+static void shipped_return(struct launch *launch, struct kernel_cell *cell,
+			   struct known *known)
+{
+	if (!cell->origin.is_user || !facts_give_way(facts_shipped(cell->name)) ||
+	    ev_is_active(&known->on_return))
+		return;
+	known->launch = launch;
+	ev_timer_init(&known->on_return, on_return, 0, RETURN_POLL_S);
+	known->on_return.data = cell;
+	ev_timer_start(launch->daemon.loop, &known->on_return);
+}
+
 /* The file is gone. Running instances keep the manifest, for their rights and limits. */
 static void known_forget(struct launch *launch, struct kernel_cell *cell, struct known *known)
 {
+	shipped_return(launch, cell, known);
 	if (cell->path)
 		watch_reloaded(&launch->daemon);
 	free(cell->path);
@@ -244,6 +280,8 @@ static void known_read(struct launch *launch, struct kernel_cell *cell, struct k
 	}
 	free(cell->path);
 	cell->path = path;
+	if (!origin.is_user)
+		shipped_return(launch, cell, known);
 	origin_set(launch, cell, &origin);
 	known->mtime = st.st_mtim;
 	known->inode = st.st_ino;
@@ -609,6 +647,7 @@ void catalog_close(struct launch *launch)
 
 		if (!known)
 			continue;
+		ev_timer_stop(launch->daemon.loop, &known->on_return);
 		if (known->activation)
 			activate_close(known->activation);
 		cell->manifest = NULL;

@@ -4,6 +4,7 @@
 #include <cell/internal/namesake.h>
 #include <cell/internal/path.h>
 #include <cell/log.h>
+#include <cell/internal/node.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -116,4 +117,73 @@ const char *origin_refusal(struct launch *launch, const struct kernel_cell *cell
 		"%s.facts: only shipped or trusted cells get roles; remove them, "
 		"or add \"trusted = %s\" to node.conf",
 		cell->name, cell->name);
+}
+
+static bool has_asked_for(const struct kernel_cell *client, const struct kernel_cell *cell)
+{
+	const struct kernel_instance *instance;
+
+	list_walk(instance, &client->instances, struct kernel_instance, in_cell)
+		for (size_t i = 0; instance->has_process && i < KERNEL_WANTED_MAX; i++)
+			if (instance->wanted[i] == cell)
+				return true;
+	return false;
+}
+
+/*
+ * A user's cell that needs the shipped cell which CELL displaces, or NULL. [uses] alone does
+ * not tell which of the two it means. HAS_WORK: the shipped cell has marked itself as in use.
+ */
+static const struct kernel_cell *dependent_find(const struct kernel *kernel,
+						const struct kernel_cell *cell, bool has_work)
+{
+	for (size_t i = 0; i < kernel->n_cells; i++) {
+		const struct kernel_cell *client = kernel->cells[i];
+
+		if (!client->origin.is_user || !client->manifest || client->is_gone ||
+		    client->is_disabled)
+			continue;
+		for (size_t j = 0; j < client->manifest->n_uses; j++)
+			if (strcmp(client->manifest->uses[j].cell, cell->name) == 0 &&
+			    (has_work || has_asked_for(client, cell)))
+				return client;
+	}
+	return NULL;
+}
+
+const char *origin_displacement(struct launch *launch, const struct kernel_cell *cell,
+				bool *ret_is_needed)
+{
+	const struct facts *shipped = facts_shipped(cell->name);
+	struct cell_arena *arena = &launch->daemon.arena;
+	const char *name = cell->name, *suffix, *sharing = "";
+	char mark[3 * RUNDIR_PATH_MAX], link[RUNDIR_PATH_MAX], remedy[PATH_MAX];
+	const struct kernel_cell *dependent;
+
+	*ret_is_needed = false;
+	if (!cell->origin.is_user || !facts_give_way(shipped) ||
+	    (!cell->path && !cell->has_deployment))
+		return NULL;
+	suffix = facts_state_suffix(shipped, launch->rundir.state);
+	if (!*suffix)
+		sharing = ", and shares its state folder";
+	(void)snprintf(mark, sizeof mark, "%s/%s%s/" CELL_DEPLOYED_FILE, launch->rundir.state,
+		       name, suffix);
+	dependent = dependent_find(&launch->daemon.kernel, cell, path_exists(mark));
+	if (!dependent)
+		return cell_arena_printf(
+			arena,
+			"your %s takes the place of Cell's own%s; rename yours to use both",
+			name, sharing);
+	*ret_is_needed = true;
+	if (cell->has_deployment ||
+	    path_exists(rundir_path(&launch->rundir, link, "manifests/%s.cell", name)))
+		(void)snprintf(remedy, sizeof remedy, "run `cell forget %s`", name);
+	else
+		(void)snprintf(remedy, sizeof remedy, "run `cell retire %s`, uninstall %s",
+			       name, cell->path);
+	return cell_arena_printf(arena,
+				 "%s needs Cell's own %s, but yours takes its place%s; "
+				 "%s, and give yours another name",
+				 dependent->name, name, sharing, remedy);
 }

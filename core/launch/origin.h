@@ -18,3 +18,10 @@ void origin_set(struct launch *launch, struct kernel_cell *cell,
 
 /* Why CELL does not get the roles that it declares, in the arena of the turn; or NULL. */
 const char *origin_refusal(struct launch *launch, const struct kernel_cell *cell);
+
+/*
+ * If CELL is a user's and has a shipped name, a text that says so, in the arena of the turn;
+ * else NULL. *RET_IS_NEEDED: a program of this node needs the shipped cell. Reads files.
+ */
+const char *origin_displacement(struct launch *launch, const struct kernel_cell *cell,
+				bool *ret_is_needed);

@@ -162,7 +162,11 @@ static int order_list_mistakes(struct order_call *call)
 	catalog_scan_again(launch_of(call->daemon));
 	for (size_t i = 0; i < kernel->n_cells; i++) {
 		const struct kernel_cell *cell = kernel->cells[i];
+		bool is_needed;
+		const char *displacement =
+			origin_displacement(launch_of(call->daemon), cell, &is_needed);
 
+		mistake_add(all, n, cell->name, displacement, !is_needed);
 		if (cell->broken.code < 0 &&
 		    !disabled_has(launch_of(call->daemon), cell->name))
 			mistake_add(all, n, cell->name, cell->broken.text, false);

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Users had cells named jobs or search before Cell did.
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 
@@ -226,10 +227,83 @@ runs_on_all() { [ "$(cell discover mail --json | jq '.instances | length')" -eq 
 	printf '[cell]\nroles = collector\n' >"$dir/cache/cache.facts"
 	run -0 cell deploy "$dir/cache"
 	[[ $output == *"a deployed cell gets no roles"* ]]
+	[[ $output == *"warning: your cache takes the place of Cell's own; rename"* ]]
+	cell health
 	greets cache
 	is_refused cache cell cache status
 	is_refused cache cell cache limit 10M
 	mesh_down 1
 	mesh_again 1
 	until_so 30 greets cache
+}
+
+# Run the cell till, which needs the shipped jobs and cache.
+client_run() {
+	local flags main libs
+	compile_setup
+	project_enter "$dir/till" till
+	cat >"$dir/till/till.c" <<-END
+		#include <cell/cell.h>
+		#include <cell/jobs.h>
+		struct [[cell::message]] number { int64_t n; };
+		struct [[cell::service("till")]] till { int unused; };
+		[[jobs::task]]
+		static int mail(struct cell_call *, const struct number *) { return 0; }
+		[[cell::handler, cache::memoize(ttl = "1h", until = "sale")]]
+		static int get(struct cell_call *, const struct number *in, struct number *out)
+		{ *out = *in; return 0; }
+	END
+	# shellcheck disable=SC2086 # lists of words
+	cellc --start $flags -L"$CELL_BUILD/lib" -o till till.c $main $libs
+	printf '[cell]\nexec = till\n[uses]\ncelldb = app macro\njobs = app\ncache = app\n' >till.cell
+	cell -q run "$dir/till"
+}
+is_ready() { cell health "$1" >/dev/null; }
+
+@test "health fails while a program needs a displaced cell, which returns by itself" {
+	skip_if_sanitized
+	node_stop
+	mesh_start 1
+	client_run
+	until_so 30 test -e "$CELL_STATEDIR/jobs/till.jobs"
+	own_cell jobs
+	for verb in run deploy; do
+		cell -q retire jobs
+		run -0 cell "$verb" "$dir/jobs"
+		[[ $output == *"warning: till needs Cell's own jobs"*"shares its state folder"* ]]
+		run -8 cell health
+		[[ $output == *"run \`cell forget jobs\`"* ]]
+		cell -q forget jobs
+		until_so 10 is_ready jobs
+		run ! greets jobs
+	done
+
+	cell call till get '{"n": 1}'
+	own_cell cache
+	run -0 cell deploy "$dir/cache"
+	[[ $output == *"warning: till needs Cell's own cache, but yours takes its place; run"* ]]
+	run -8 cell health
+	cell -q forget till
+	until_so 10 is_ready cache
+}
+
+@test "a connect that waits during an upgrade still means the shipped cell" {
+	node_stop
+	mesh_start 1
+	own_cell cache
+	cell -q run cache
+	shipped=$(node_pids cache)
+	kill -STOP "$shipped"
+	cell -q retire cache 3>&- &
+	retire=$!
+	is_draining() { cell ps | grep -q 'cache.*draining'; }
+	until_so 10 is_draining
+	is_refused cache cell cache status 3>&- &
+	caller=$!
+	sleep 0.5 # Nothing shows a connect that waits.
+	cell -q upgrade
+	cell -q deploy --detach "$dir/cache"
+	wait "$caller"
+	kill -CONT "$shipped"
+	wait "$retire"
 }
