@@ -16,7 +16,7 @@ void families_deinit(struct families *families)
 	cell_arena_deinit(&families->arena);
 }
 
-static const struct family *family_define(struct families *families,
+static struct owned_family *family_define(struct families *families, const char *cell,
 					  const struct ops_sample *sample)
 {
 	struct cell_arena *arena = &families->arena;
@@ -28,26 +28,27 @@ static const struct family *family_define(struct families *families,
 		family.kind = TELEMETRY_KIND_COUNTER;
 	family.name = cell_arena_strdup(arena, sample->name);
 	family.help = cell_arena_strdup(arena, sample->help);
-	if (!family.name || !family.help)
+	cell = cell_arena_strdup(arena, cell);
+	if (!cell || !family.name || !family.help)
 		return NULL;
 	for (size_t i = 0; i < sample->n_labels / 2; i++) {
 		family.labels[i] = cell_arena_strdup(arena, sample->labels[2 * i]);
 		if (!family.labels[i])
 			return NULL;
 	}
-	families->all[families->n] = family;
+	families->all[families->n] = (struct owned_family){ .family = family, .cell = cell };
 	return &families->all[families->n++];
 }
 
-static const struct family *family_get(struct families *families,
+static struct owned_family *family_get(struct families *families, const char *cell,
 				       const struct ops_sample *sample)
 {
 	if (sample->n_labels % 2 || sample->n_labels / 2 > FAMILY_LABELS_MAX)
 		return NULL;
 	for (size_t i = 0; i < families->n; i++)
-		if (strcmp(families->all[i].name, sample->name) == 0)
+		if (strcmp(families->all[i].family.name, sample->name) == 0)
 			return &families->all[i];
-	return family_define(families, sample);
+	return family_define(families, cell, sample);
 }
 
 static bool has_same_labels(const struct family *family, const struct ops_sample *sample)
@@ -61,20 +62,28 @@ static bool has_same_labels(const struct family *family, const struct ops_sample
 	return !family->labels[n];
 }
 
-void families_take(struct families *families, const struct ops_sample *sample,
-		   struct sheet *sheet)
+const char *families_take(struct families *families, const char *cell,
+			  const struct ops_sample *sample, struct sheet *sheet)
 {
-	const struct family *family = family_get(families, sample);
+	struct owned_family *owned = family_get(families, cell, sample);
 	const char *values[FAMILY_LABELS_MAX] = { 0 };
 
-	if (!family || !has_same_labels(family, sample)) {
+	if (owned && strcmp(owned->cell, cell) != 0) {
 		families->refused++;
-		return;
+		if (owned->is_contested)
+			return NULL;
+		owned->is_contested = true;
+		return owned->cell;
+	}
+	if (!owned || !has_same_labels(&owned->family, sample)) {
+		families->refused++;
+		return NULL;
 	}
 	for (size_t i = 0; i < sample->n_labels / 2; i++)
 		values[i] = sample->labels[2 * i + 1];
 	if (sample->kind == OPS_SAMPLE_KIND_MAXIMUM)
-		sheet_raise(sheet, family, values, sample->value);
+		sheet_raise(sheet, &owned->family, values, sample->value);
 	else
-		sheet_add(sheet, family, values, sample->value);
+		sheet_add(sheet, &owned->family, values, sample->value);
+	return NULL;
 }

@@ -9,10 +9,16 @@
 
 struct ops_sample;
 
+struct owned_family {
+	struct family family;
+	const char *cell;  /* that has defined it */
+	bool is_contested; /* another cell has sent it, too */
+};
+
 /* It must outlive the sheets that it has added to. */
 struct families {
 	struct cell_arena arena;
-	struct family all[FAMILIES_MAX];
+	struct owned_family all[FAMILIES_MAX];
 	size_t n;
 	uint64_t refused; /* samples */
 };
@@ -21,8 +27,9 @@ void families_init(struct families *families);
 void families_deinit(struct families *families);
 
 /*
- * Add SAMPLE to SHEET. The first sample of a name defines the metric. One with other labels,
- * or beyond a limit, is counted as refused.
+ * Add CELL's SAMPLE to SHEET. The first sample of a name defines the metric. One of another
+ * cell, with other labels, or beyond a limit, is counted as refused.
+ * Returns the metric's cell the first time that another one sends it, else NULL.
  */
-void families_take(struct families *families, const struct ops_sample *sample,
-		   struct sheet *sheet);
+const char *families_take(struct families *families, const char *cell,
+			  const struct ops_sample *sample, struct sheet *sheet);

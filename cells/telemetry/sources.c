@@ -64,6 +64,12 @@ void sources_ask(struct cell_call *call, const char *cell, const struct figures_
 	/* This stub fails if a user's cell has taken the name. */
 	if (ops_metrics_collect(call, &list) < 0)
 		return;
-	for (size_t i = 0; i < list.n_samples; i++)
-		families_take(families, &list.samples[i], sheet);
+	for (size_t i = 0; i < list.n_samples; i++) {
+		const char *owner = families_take(families, cell, &list.samples[i], sheet);
+
+		if (owner)
+			cell_log(CELL_LOG_WARN, "metrics", "metric_name_taken",
+				 "metric=%s refused=%s owner=%s", list.samples[i].name, cell,
+				 owner);
+	}
 }
