@@ -25,8 +25,12 @@ LACKING := $(strip $(foreach c,$(OPTIONAL),$(if $(call has_libraries,$(c)),,$(c)
 endif
 
 # Only these goals may leave out a cell. All others, such as the tests, require every cell.
-PARTIAL_GOALS := all install html run-mesh $(OPTIONAL) $(QUIET_GOALS) $(O)/%
+PARTIAL_GOALS := all install html lists run-mesh $(OPTIONAL) $(QUIET_GOALS) $(O)/%
 REQUIRED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS)),$(OPTIONAL),$(filter $(OPTIONAL),$(GOALS)))
+# The list of attributes comes from the running providers.
+ifneq ($(filter lists,$(GOALS)),)
+REQUIRED += $(basename $(notdir $(shell grep -l '^\[macros\]' cells/*/*.cell)))
+endif
 REQUIRED_LACKING := $(filter $(REQUIRED),$(LACKING))
 
 # A driver that was built before stays up to date, or it would not fit the new libcell.

@@ -65,6 +65,11 @@ advises() {
 	done
 }
 
+@test "make lists requires only the cells that provide macros" {
+	run -2 hidden "${make[@]}" lists
+	[ "$(grep 'cannot build' <<<"$output")" = "cannot build postgres: it needs libpq-dev" ]
+}
+
 @test "make install installs the others" {
 	hidden "${make[@]}" install DESTDIR="$tree/stage" STRIP=true
 	[ -x stage/usr/local/lib/cell/cells/stream/stream ]
