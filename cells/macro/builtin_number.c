@@ -1,8 +1,10 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
+#include <core.cell.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,13 +66,24 @@ live_message(const Google__Protobuf__FileDescriptorSet *set, const char *package
 	return NULL;
 }
 
+/* Such a cell is no earlier version of PROGRAM, and a question would start it. */
+static bool shipped_cell_has_name(struct cell_call *call, const char *program)
+{
+	const struct core_list_request request = { .cell = program, .after_name = "" };
+	struct core_cell_page page;
+
+	return facts_give_way(facts_shipped(program)) &&
+	       core_list_cells(call, &request, &page) == 0 && page.n_cells == 1 &&
+	       !page.cells[0].of_user;
+}
+
 struct live_schema live_schema_ask(struct cell_macro_work *work)
 {
 	const char *program = cell_macro_request(work)->program;
 	struct live_schema live = { .len = 0 };
 
 	if ((!kept_locked(work) || macro_numbers_collide(work, "field", kept_locked(work))) &&
-	    is_cell_name(program) &&
+	    is_cell_name(program) && !shipped_cell_has_name(cell_macro_call(work), program) &&
 	    schema_ask(cell_macro_call(work), program, &live.bytes, &live.len) < 0)
 		live.len = 0;
 	return live;

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <errno.h>
@@ -121,6 +122,18 @@ static int name_check(struct command *command, const char *name)
 	return 0;
 }
 
+/* Only a warning: the new cell may be meant to replace the shipped one. */
+static void name_warn(struct command *command, const char *name)
+{
+	if (!facts_have(facts_shipped(name), "cell", "reserved", "name"))
+		return;
+	command_note(
+		command,
+		"warning: the name '%s' is taken by a cell that comes with Cell, so `cell run` "
+		"will refuse yours; choose another name",
+		name);
+}
+
 static int folder_new(struct command *command, const char *name, const char *dir)
 {
 	if (strlen(dir) > PATH_MAX - 128)
@@ -222,6 +235,8 @@ static int make(struct command *command, const struct scaffold *scaffold, const 
 		tree_format(command, name);
 	if (!err)
 		err = report(command, scaffold, name, dir, files);
+	if (!err)
+		name_warn(command, name);
 	json_decref(files);
 	return err;
 }

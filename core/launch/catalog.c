@@ -476,6 +476,11 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "Cell's own %s is running; `cell retire %s` frees the name",
 				 name, name);
+	if (cell && cell->path && !cell->origin.is_user && strcmp(cell->path, real) != 0)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "%s is already known from %s, which is Cell's own; "
+				 "rename your cell",
+				 name, cell->path);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "%s is already known from %s: move that file away, or use another "

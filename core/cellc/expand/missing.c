@@ -2,6 +2,7 @@
 
 #include "../util/writer.h"
 #include "request.h"
+#include "session.h"
 
 #include <cell/internal/optional.h>
 #include <cell/internal/text.h>
@@ -30,9 +31,15 @@ static const char *cell_of(const struct provider *provider, const char *ns)
 
 static void advise_unknown(const struct missing *m)
 {
-	const char *advice = optional_advice_for_namespace(m->attribute->ns);
+	const char *ns = m->attribute->ns;
+	const char *advice = optional_advice_for_namespace(ns);
 
-	if (advice)
+	if (m->providers->session && session_is_namesake(m->providers->session, ns))
+		NOTE(m,
+		     "your cell '%s' takes the place of Cell's own on this node; to use %s::, "
+		     "rename yours and run `cell forget %s`",
+		     ns, ns, ns);
+	else if (advice)
 		NOTE(m, "%s", advice);
 	else
 		NOTE(m, "if the cell is your own, list it under `cells` in .cell/project, or "

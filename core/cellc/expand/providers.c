@@ -8,7 +8,9 @@
 #include "session.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/implied.h>
+#include <cell/internal/text.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -291,8 +293,18 @@ static const struct macro_macros *catalogs_get(struct session *session,
 	return session_catalogs(session);
 }
 
+/* Whether asking for the state ID would start a shipped cell that has the program's name. */
+static bool starts_shipped_cell(struct session *session, const struct project *project,
+				const char *id)
+{
+	const char *cell = text_after(id, "schema ");
+
+	return cell && !project->offline && strcmp(cell, project->program) == 0 &&
+	       facts_give_way(facts_shipped(cell)) && !session_is_namesake(session, cell);
+}
+
 /* Name the locks' states to the macro cell: it may have restarted and forgotten them. */
-static void states_announce(const struct providers *providers, struct session *session,
+static void states_announce(const struct providers *providers, const struct project *project,
 			    const struct scan *scan, struct cell_arena *arena)
 {
 	const char **ids = NULL;
@@ -301,21 +313,25 @@ static void states_announce(const struct providers *providers, struct session *s
 	for (size_t i = 0; i < providers->n; i++)
 		for (size_t k = 0; is_in(scan, providers->list[i].ns) &&
 				   k < providers->list[i].lock.n_states;
-		     k++)
-			*must_add(arena, ids, n) = providers->list[i].lock.states[k].id;
-	session_set_states(session, ids, n);
+		     k++) {
+			const char *id = providers->list[i].lock.states[k].id;
+
+			if (!starts_shipped_cell(providers->session, project, id))
+				*must_add(arena, ids, n) = id;
+		}
+	session_set_states(providers->session, ids, n);
 }
 
 int providers_load(struct providers *ret, const struct project *project,
 		   const struct lock_about *about, struct session *session,
 		   const struct scan *scan, struct cell_arena *arena, struct diag *diag)
 {
-	struct providers providers = { .n = 0 };
+	struct providers providers = { .session = session };
 	struct cell_error err = { .code = 0 };
 	int r = read_locks(&providers, project, about, arena, diag);
 	const struct macro_macros *macros;
 
-	states_announce(&providers, session, scan, arena);
+	states_announce(&providers, project, scan, arena);
 	macros = catalogs_get(session, project, scan);
 	providers.is_complete = macros != NULL;
 	for (size_t i = 0; i < providers.n; i++)

@@ -66,6 +66,7 @@ struct provider {
 struct providers {
 	struct provider *list;
 	size_t n;
+	struct session *session; /* NULL if only the locks were read */
 	bool is_complete; /* the macro cell answered, so LIST has all */
 	const char **reported; /* cells and namespaces that an error has called missing */
 	size_t n_reported;

@@ -7,6 +7,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,6 +116,18 @@ bool session_is_stopped(struct session *session, const char *cell)
 	return page.cells[0].state != CORE_INSTANCE_STATE_READY &&
 	       page.cells[0].state != CORE_INSTANCE_STATE_STARTING &&
 	       page.cells[0].state != CORE_INSTANCE_STATE_BACKOFF;
+}
+
+bool session_is_namesake(struct session *session, const char *cell)
+{
+	const struct core_list_request request = { .cell = cell, .after_name = "" };
+	struct core_cell_page page;
+
+	if (!facts_shipped(cell))
+		return false;
+	open_call(session);
+	return core_list_cells(session->file, &request, &page) == 0 && page.n_cells == 1 &&
+	       page.cells[0].of_user;
 }
 
 const char *session_start_trouble(const struct session *session, const char *cell)

@@ -38,6 +38,9 @@ const char *session_trouble(const struct session *session);
 /* Whether cellcore knows CELL, and no instance of it runs or is about to. */
 bool session_is_stopped(struct session *session, const char *cell);
 
+/* Whether a user's cell has taken the name CELL from a shipped one on this node. */
+bool session_is_namesake(struct session *session, const char *cell);
+
 /* Start CELL unless it runs, and wait until it is ready. False: it failed, or was tried
  * before. */
 bool session_start(struct session *session, const char *cell);
