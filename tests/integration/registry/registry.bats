@@ -311,7 +311,7 @@ publish_shop() {
 }
 
 @test "an installed cell takes a shipped name, and gets no call for the shipped cell" {
-	AS=jobs tally chores 1.0.0
+	AS='jobs' tally chores 1.0.0
 	cell -q registry install chores
 	answers jobs 1.0.0
 	run ! cell jobs list
