@@ -406,7 +406,7 @@ static void check_settings(struct doctor *doctor)
 
 	for (size_t i = 0; i < list.n_mistakes; i++)
 		finding(doctor, list.mistakes[i].is_warning ? WARN : BAD, "settings",
-			"edit that line; see `man 5 cell-settings`", "%s",
+			"follow the advice, or edit that line; see `man 5 cell-settings`", "%s",
 			list.mistakes[i].text);
 }
 
