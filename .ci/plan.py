@@ -47,6 +47,21 @@ STORY_FOLDERS = {
     "provider": "macro",
     "table-server": "celldb",
 }
+# Simulations and fault tests begin with the name of their folder, or with one of these words.
+TEST_PREFIXES = {
+    "autoscale": "autoscaler",
+    "call": "libcell",
+    "deploy": "autoscaler",
+    "directory": "nucleus",
+    "found": "consensus",
+    "gossip": "nucleus",
+    "raft": "consensus",
+    "roster": "gateway",
+    "spread": "celldb",
+    "store": "libcellstore",
+    "table": "table-client",
+    "thread": "libcell",
+}
 LANGUAGES = {".go": "go", ".java": "java", ".py": "python", ".rs": "rust", ".ts": "typescript"}
 
 
@@ -68,7 +83,7 @@ def folder_of(name: str) -> str:
     )
     for pattern in patterns:
         if match := re.search(pattern, name):
-            return match[1]
+            return TEST_PREFIXES.get(match[1], match[1])
     if re.search(r"^(Makefile|scripts/|\.ci/)|rules\.mk$", name):
         return "build"
     return ""

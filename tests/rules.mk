@@ -132,7 +132,7 @@ LANGUAGE_TESTS := $(call variants,languages,$(HOSTED_LANGUAGES)) $(filter-out %@
 # The main story of a folder has the folder's name.
 MAIN_STORIES := $(foreach folder,$(wildcard tests/integration/*),$(folder)/$(notdir $(folder)).bats)
 OTHER_STORIES := $(filter-out $(MAIN_STORIES),$(BATS_FILES))
-LONG_PROGRAMS := $(patsubst %.c,$(O)/%,$(shell grep -l '^/\* second tier: ' $(TEST_SOURCES) /dev/null))
+LONG_PROGRAMS := $(filter $(O)/tests/sim/% $(O)/tests/fault/%,$(TEST_PROGRAMS))
 
 SECOND_TIER := $(OTHER_STORIES) $(LONG_PROGRAMS) $(ETCD_TESTS) $(LANGUAGE_TESTS)
 FIRST_TIER := $(filter-out $(SECOND_TIER),$(BATS_FILES) $(CLIENT_TESTS) $(TEST_PROGRAMS) $(FUZZ_PROGRAMS))
@@ -165,7 +165,7 @@ builds = $(call client_builds,$(1)) $(filter $(O)/%,$(1))
 # What each target leaves to the other.
 test_NOTE = echo 'Left out; "make test-all" runs them:'; \
 	printf '%5d files: %s\n' $(words $(OTHER_STORIES)) 'further stories' \
-	$(words $(LONG_PROGRAMS)) 'long simulations and fault tests' \
+	$(words $(LONG_PROGRAMS)) 'simulations and fault tests' \
 	$(words $(ETCD_TESTS)) 'stories again, on etcd' \
 	$(words $(LANGUAGE_TESTS)) 'other languages' \
 	$(words $(SANITIZED)) 'unit tests and corpora again, under sanitizers'

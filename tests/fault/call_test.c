@@ -2,7 +2,6 @@
  * Calls through a real node: deadlines that travel on, cells that call each other, many at
  * a time, and large ones beside small ones.
  */
-/* second tier: injects many faults */
 #include "libcell/call/callstate.h"
 #include "scene_fixture.h"
 

@@ -1,7 +1,6 @@
 /*
  * kill -9 of the database, and of everybody else in a transaction, at bad moments.
  */
-/* second tier: injects many faults */
 #include "database.h"
 
 #include <cell/internal/clock.h>

@@ -2,7 +2,6 @@
  * A million rows: what is read streams, memory stays flat, and a snapshot is one moment
  * whatever is written meanwhile.
  */
-/* second tier: injects many faults */
 #include "database.h"
 #include "quick_check.h"
 

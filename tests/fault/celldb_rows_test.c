@@ -2,7 +2,6 @@
  * Many clients with rows of many megabytes: they wait for room, and celldb stays within its
  * memory.
  */
-/* second tier: injects many faults */
 #include "database.h"
 
 #include <poll.h>

@@ -1,7 +1,6 @@
 /*
  * celldb as its clients see it, over real rings.
  */
-/* second tier: injects many faults */
 #include "database.h"
 
 #include <cell/server.h>

@@ -2,7 +2,6 @@
  * A transfer between two databases, brought to each of its steps by who is stopped, and then
  * one of the parties is killed: money is conserved, and nothing stays in doubt.
  */
-/* second tier: injects many faults */
 #include "database.h"
 
 #include <cell/internal/clock.h>

@@ -1,5 +1,4 @@
 /* The key-value store of consensus on a disk that fails, fills up, stalls and loses power. */
-/* second tier: injects many faults */
 #include "consensus/kv/kv.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* The log of consensus on a disk that fails, fills up, stalls and loses power. */
-/* second tier: injects many faults */
 #include "consensus/wal/wal.h"
 
 #include <errno.h>

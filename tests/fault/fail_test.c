@@ -2,7 +2,6 @@
  * Cells that do not come up, or keep ending: what the node does, whom it tells, and that
  * everybody else goes on.
  */
-/* second tier: injects many faults */
 #include "scene_fixture.h"
 
 #include <cell/internal/clock.h>

@@ -1,7 +1,6 @@
 /*
  * What is idle costs nothing, and what is closed leaves nothing.
  */
-/* second tier: takes long */
 #include "libcell/base/task.h"
 #include "core.cell.h"
 #include "scene_fixture.h"

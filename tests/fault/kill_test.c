@@ -2,7 +2,6 @@
  * kill -9 at bad moments: a cell under its clients, a client that reads nothing, a writer
  * between two stores to its ring.
  */
-/* second tier: injects many faults */
 #include "scene_fixture.h"
 
 #include "libcell/call/callstate.h"

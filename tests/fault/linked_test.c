@@ -5,7 +5,6 @@
  *
  * $CELL_TOP and $CELL_BUILD say where the tree and its build folder are.
  */
-/* second tier: takes long */
 #include "bank.cell.h"
 #include "compilers.h"
 #include "macro/builtin.h"

@@ -2,7 +2,6 @@
  * cellcore dies, or is replaced, under load; instances are retired under load; the resolver
  * is down or slow. What goes on must go on.
  */
-/* second tier: injects many faults */
 #include "scene_fixture.h"
 
 #include "libcell/call/callstate.h"

@@ -1,6 +1,5 @@
 /* Cells come back for their callers: after a request that kills them, and after a retirement.
  */
-/* second tier: injects many faults */
 #include "scene_fixture.h"
 #include "test.h"
 

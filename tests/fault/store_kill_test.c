@@ -2,7 +2,6 @@
  * Who writes a store dies at any moment, or the power goes: what was acknowledged is there
  * when it is opened again, what was never sent is not, and no commit is there in half.
  */
-/* second tier: injects many faults */
 #include "disk.h"
 #include "quick_check.h"
 #include "stored_fixture.h"

@@ -2,7 +2,6 @@
  * A store on a disk that fails: no call crashes, every error is typed and names the file,
  * what was acknowledged is there, and what was refused is not.
  */
-/* second tier: injects many faults */
 #include "disk.h"
 #include "quick_check.h"
 #include "stored_fixture.h"

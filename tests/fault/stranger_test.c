@@ -2,7 +2,6 @@
  * Whoever finds a socket of the node: sends garbage, half of something, or nothing at all.
  * It loses its own connection; the node and its cells serve on.
  */
-/* second tier: injects many faults */
 #include "scene.h"
 
 #include "libcell/transport/sock.h"

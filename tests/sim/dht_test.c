@@ -2,7 +2,6 @@
  * The scenes of dht-sim on a small DHT, with the same bounds. Those that measure time or need
  * many values to mean anything are left to that program.
  */
-/* second tier: takes long */
 #include "dht/kad/node.h"
 #include "tests/dht/scenes.h"
 
