@@ -11,6 +11,9 @@
  * make millions of tables. CREATE TABLE … PARTITION OF would wait for readers; ATTACH does
  * not. Arguments: the schema, the table, whether its column is a number, whether it is new,
  * and the source.
+ *
+ * A partition gets its table's row-level security, but no policy: a copy would go stale.
+ * So its rows show only through the table.
  */
 #define MAKE_TEXT                                                                                   \
 	"DO $cell$ DECLARE s text := '%s'; t text := '%s'; is_number boolean := '%d'; "             \
@@ -28,6 +31,10 @@
 	"FROM unnest(ARRAY[m, m + interval '1 month']) AS b ORDER BY b); "                          \
 	"BEGIN EXECUTE format('CREATE TABLE %%s (LIKE %%s INCLUDING CONSTRAINTS "                   \
 	"INCLUDING GENERATED)', part, parent); "                                                    \
+	"IF (SELECT relrowsecurity FROM pg_class WHERE oid = parent::regclass) THEN "               \
+	"EXECUTE format('ALTER TABLE %%s ENABLE ROW LEVEL SECURITY', part); END IF; "               \
+	"IF (SELECT relforcerowsecurity FROM pg_class WHERE oid = parent::regclass) THEN "          \
+	"EXECUTE format('ALTER TABLE %%s FORCE ROW LEVEL SECURITY', part); END IF; "                \
 	"EXECUTE format('ALTER TABLE %%s ATTACH PARTITION %%s FOR VALUES FROM (%%s) TO (%%s)', "    \
 	"parent, part, bounds[1], bounds[2]); "                                                     \
 	"EXCEPTION WHEN invalid_object_definition THEN NULL; /* it is there already */ "            \

@@ -697,11 +697,14 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	months() { sql "SELECT string_agg(p || ':' || n, ' ' ORDER BY p) FROM (SELECT tableoid::regclass::text p, count(*) n FROM $1 GROUP BY 1) c"; }
 	[ "$(months event)" = "event_1899_12:1 event_1969_12:1 event_1970_01:1 event_2030_01:4 event_2030_02:1 event_2200_01:1" ]
 	[ "$(sql 'SELECT count(DISTINCT id) FROM event')" -eq 9 ]
+	# The months that tick gets below have its row-level security.
+	sql 'ALTER TABLE tick ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY own ON tick TO CURRENT_USER USING (true)'
 	# Rows of several partitions have the same place in them. Each keeps its own value.
 	sed -i '9s/const/[[postgres::encrypted]] &/' log.c
 	build log
 	[ "$(./log)" = "$(sql "SELECT string_agg(tag || ' ', '' ORDER BY id) FROM event")" ]
 	[ "$(months tick)" = "tick_2031_01:1 tick_2031_02:28 tick_2031_03:1" ]
+	[ "$(sql "SELECT string_agg(relname, ' ' ORDER BY relname) FROM pg_class WHERE relrowsecurity AND relforcerowsecurity")" = "tick tick_2031_01 tick_2031_02 tick_2031_03" ]
 	sed -i '5s/(partitions.*")//' log.c
 	echo 'struct [[postgres::table]] other { [[postgres::key]] int64_t id; };' >>log.c
 	run ! build log
