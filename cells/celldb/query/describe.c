@@ -178,6 +178,17 @@ static int compared_find(struct describing *d, struct cell_error *err)
 	text = statement->compared ? sqlite3_expanded_sql(statement->stmt) : NULL;
 	if (!text)
 		return no_memory(err, "a query");
+	for (uint32_t i = 0; i < statement->n_parameters; i++) {
+		const struct column_ref *ref = &statement->encoded[i];
+		const struct table_table *told;
+
+		if (!ref->table)
+			continue;
+		told = ref->table->source->declared->told;
+		statement->compared[i] =
+			(struct query_result){ .table = told->name,
+					       .origin = &told->columns[ref->column] };
+	}
 	(void)sqlite3_prepare_v2(statement->db, text, -1, &stmt, NULL);
 	(void)sqlite3_finalize(stmt);
 	sqlite3_free(text);

@@ -54,7 +54,8 @@ static char take(struct plan *plan, const struct vtab *table, sqlite3_index_info
 		char letter = letter_of(info, i);
 
 		if (letter && strchr(letters, letter) && info->aConstraint[i].usable &&
-		    live_of(table, info->aConstraint[i].iColumn) == column) {
+		    live_of(table, info->aConstraint[i].iColumn) == column &&
+		    !table->columns[info->aConstraint[i].iColumn].is_read_as_number) {
 			plan->constraints[plan->n] = i;
 			return plan->letters[plan->n++] = letter;
 		}
@@ -148,24 +149,6 @@ static double with_sort(const struct plan *plan, const sqlite3_index_info *info)
 				     : 0);
 }
 
-/* Times and enums are printed as text, but in SQL all text is above all numbers. */
-static void text_check(struct vtab *table, const struct table_column *column,
-		       sqlite3_value *text)
-{
-	bool is_time = column->type == TABLE_COLUMN_TYPE_TIME;
-	sqlite3_value *copy = sqlite3_value_dup(text);
-
-	if (copy && (is_time || column->type == TABLE_COLUMN_TYPE_ENUM) &&
-	    sqlite3_value_numeric_type(copy) == SQLITE_TEXT)
-		(void)cell_fail(
-			&table->statement->error, CELL_INVALID_ARGUMENT,
-			"%s.%s is %s, and is compared with the text '%.40s': pass it as a parameter",
-			table->source->declared->told->name, column->name,
-			is_time ? "a time in microseconds" : "an enum's number",
-			sqlite3_value_text(copy));
-	sqlite3_value_free(copy);
-}
-
 /* Constraint I may compare a column with the stand-in for a parameter: see describe.c. */
 static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
 {
@@ -175,8 +158,6 @@ static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
 
 	if (sqlite3_vtab_rhs_value(info, i, &value))
 		return;
-	if (sqlite3_value_type(value) == SQLITE_TEXT)
-		text_check(table, &told->columns[info->aConstraint[i].iColumn], value);
 	if (sqlite3_value_type(value) != SQLITE_BLOB ||
 	    sqlite3_value_bytes(value) != sizeof mark)
 		return;
@@ -186,6 +167,22 @@ static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
 			.table = told->name,
 			.origin = &told->columns[info->aConstraint[i].iColumn]
 		};
+}
+
+/* Note the index that would give the wanted order. An index has each column once. */
+static void order_note(struct vtab *table, const sqlite3_index_info *info)
+{
+	struct schema_key key = { .columns = table->order };
+
+	for (int i = 0; i < info->nOrderBy && key.n < PLAN_COLUMNS_MAX; i++) {
+		int column = info->aOrderBy[i].iColumn;
+
+		if (live_of(table, column) < 0)
+			return;
+		if (!is_among(&key, key.n, column))
+			table->order[key.n++] = (uint16_t)column;
+		table->n_order = key.n;
+	}
 }
 
 /* Note what an index could help with. Returns how many of ROWS pass the conditions on those.
@@ -211,10 +208,7 @@ static double wishes_note(struct vtab *table, sqlite3_index_info *info, double r
 		if (!leads && rows > TABLE_ROWS / 1000)
 			rows /= letter_of(info, i) == '=' ? 100 : 4;
 	}
-	for (int i = 0; i < info->nOrderBy && i < PLAN_COLUMNS_MAX &&
-			live_of(table, info->aOrderBy[i].iColumn) >= 0;
-	     table->n_order = (size_t)++i)
-		table->order[i] = (uint16_t)info->aOrderBy[i].iColumn;
+	order_note(table, info);
 	return rows;
 }
 

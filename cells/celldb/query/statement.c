@@ -32,7 +32,7 @@ int statement_fail(struct statement *statement, int code, struct cell_error *err
 			 "%s", text);
 }
 
-static struct vtab *table_named(struct statement *statement, const char *name)
+struct vtab *statement_table(struct statement *statement, const char *name)
 {
 	for (size_t i = 0; name && i < statement->n_tables; i++)
 		if (strcasecmp(statement->tables[i].source->declared->told->name, name) == 0)
@@ -68,7 +68,7 @@ static int on_authorize(void *userdata, int action, const char *first, const cha
 	case SQLITE_SELECT:
 	case SQLITE_RECURSIVE: return SQLITE_OK;
 	case SQLITE_READ:
-		return strncasecmp(first, "pragma_", 7) || table_named(statement, first)
+		return strncasecmp(first, "pragma_", 7) || statement_table(statement, first)
 			       ? SQLITE_OK
 			       : refuse(statement, first);
 	case SQLITE_FUNCTION:
@@ -81,7 +81,7 @@ static int on_authorize(void *userdata, int action, const char *first, const cha
 						      : SQLITE_OK;
 	case SQLITE_INSERT:
 	case SQLITE_DELETE:
-		if (table_named(statement, first))
+		if (statement_table(statement, first))
 			return refuse(statement,
 				      action == SQLITE_INSERT ? "INSERT" : "DELETE");
 	}
@@ -199,8 +199,14 @@ int statement_new(struct statement **ret, const char *text, struct source *const
 		return no_memory(err, "a query");
 	budget_in_use = &statement->budget;
 	code = db_open(statement, sources, n);
-	return code ? statement_fail(statement, code, err)
-		    : prepare(statement, ret_offset, err);
+	if (code)
+		return statement_fail(statement, code, err);
+	r = prepare(statement, ret_offset, err)
+		    ?: statement_typecheck(statement, ret_offset, err);
+	if (r < 0 || !statement->needs_new_plan)
+		return r;
+	(void)sqlite3_finalize(cell_steal(&statement->stmt));
+	return prepare(statement, ret_offset, err);
 }
 
 void statement_reset(struct statement *statement)
@@ -241,7 +247,7 @@ struct query_result *statement_results(struct statement *statement, struct cell_
 
 	for (int i = 0; results && i < n; i++) {
 		struct vtab *table =
-			table_named(statement, sqlite3_column_table_name(stmt, i));
+			statement_table(statement, sqlite3_column_table_name(stmt, i));
 		const struct schema *schema = table ? table->source->declared : NULL;
 		const char *origin = sqlite3_column_origin_name(stmt, i);
 		int column = schema && origin ? schema_column_by_name(schema, origin) : -1;

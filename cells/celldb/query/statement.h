@@ -22,6 +22,8 @@ struct vtab_column {
 	enum value_kind kind;
 	bool is_plain;    /* neither a list nor encrypted */
 	bool is_compared; /* a plan could have used an index of it */
+	/* Text that is compared with a number. '01' equals 1, so no index can find it. */
+	bool is_read_as_number;
 };
 
 /* A table in SQL. Behind its columns it has a hidden one: the row's key, which OR needs. */
@@ -39,6 +41,11 @@ struct vtab {
 	struct seal *seal;         /* the keys, once this run needs them */
 };
 
+struct column_ref {
+	const struct vtab *table; /* NULL = none */
+	size_t column;
+};
+
 struct statement {
 	struct list link; /* in the cache */
 	struct cell_arena arena;
@@ -51,6 +58,9 @@ struct statement {
 	uint32_t n_parameters;
 	int *slots;        /* SQLite's number of $1, $2 …; 0 = it is not in the text */
 	bool is_declaring; /* a table: the authorizer hears of that, too */
+	bool needs_new_plan;
+	/* For each parameter: the enum, time or uuid that it is compared with. */
+	struct column_ref *encoded;
 	uint64_t rows_read;
 	struct query_result
 		*compared;       /* of each parameter, while describe.c looks for those */
@@ -80,6 +90,20 @@ void statement_free(struct statement *statement);
 int statement_fail(struct statement *statement, int code, struct cell_error *err);
 /* Its result columns, in ARENA; NULL without memory. */
 struct query_result *statement_results(struct statement *statement, struct cell_arena *arena);
+/* Its table NAME, or NULL. */
+struct vtab *statement_table(struct statement *statement, const char *name);
+
+/* ---- typecheck.c and term.c ---- */
+
+/*
+ * Refuse a prepared statement that takes an enum, a time or a uuid for text, with
+ * CELL_INVALID_ARGUMENT. It sets `encoded`, and `is_read_as_number` with `needs_new_plan`.
+ */
+int statement_typecheck(struct statement *statement, int32_t *ret_offset,
+			struct cell_error *err);
+/* What an enum, a time or a uuid is in SQL, for a message. */
+const char *column_sql_form(const struct table_column *column);
+bool text_is_sql_number(const char *text);
 
 /* ---- vtab.c ---- */
 

@@ -218,6 +218,8 @@ said() {
 	[ "$(cell db sql --json "SELECT '' AS x")" = '{"x":""}' ]
 	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour = $1' GREEN)" = '{"weight":3}' ]
 	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour != $1' RED)" = '{"weight":3}' ]
+	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour IN ($1, 99)' GREEN)" = '{"weight":3}' ]
+	said 2 "in place of 'GREEN'" sql "SELECT weight FROM thing WHERE colour IN ('GREEN', 99)"
 	said 2 PINK sql 'SELECT weight FROM thing WHERE colour = $1' PINK
 }
 

@@ -8,6 +8,7 @@
 #include "test.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/text.h>
 
 #define N_TABLES 3
 #define N_ROWS   30
@@ -68,8 +69,8 @@ static struct value value_draw(const struct table_column *column, int row)
 		{ .at = (const uint8_t *)"\xff", .len = 1 },
 	};
 	struct value value = { .kind = value_kind_of(column->type) };
-	const char *word = PICK("", "a", "A", "ab", "aB", "a b", "b", "1", "2", "10", "2.5",
-				"é", "я", "\x7f");
+	const char *word = PICK("", "a", "A", "ab", "aB", "a b", "b", "1", "01", "2", "10",
+				"2.5", "é", "я", "\x7f");
 	size_t blob = draw(N_OF(blobs));
 
 	if (column->nullable && draw_percent(20))
@@ -194,6 +195,7 @@ static const char *condition(unsigned first, unsigned n, unsigned depth)
 	case 5:
 		c = column_of(alias);
 		return text("(%s, %s) %s (%s, %s)", column, c, compare(), a, literal(c));
+	case 6: return text("%s = CAST(%s AS %s)", column, a, PICK("INTEGER", "TEXT"));
 	case 10 ... 14:
 		a = condition(first, n, depth - 1);
 		b = condition(first, n, depth - 1);
@@ -203,8 +205,9 @@ static const char *condition(unsigned first, unsigned n, unsigned depth)
 		return text("%s (SELECT 1 FROM %s x%u WHERE %s)",
 			    PICK("EXISTS", "NOT EXISTS"), table, inner, a);
 	case 16:
-		return text("%s IN (SELECT x%u%s FROM %s x%u WHERE %s)", column, inner,
-			    column + 2, table, inner, condition(inner, 1, 0));
+		c = draw_percent(60) ? column : column_of(inner);
+		return text("%s IN (SELECT x%u%s FROM %s x%u WHERE %s)", column, inner, c + 2,
+			    table, inner, condition(inner, 1, 0));
 	case 17:
 		a = link_of(inner, alias);
 		return text("%s %s (SELECT %s(x%u%s) FROM %s x%u WHERE %s)", column,
@@ -348,5 +351,250 @@ TEST(generated_queries_give_the_rows_of_sqlite)
 	/* The queries find rows, and use the indexes. */
 	ck_assert_uint_gt(n_filled, count * 2 / 3);
 	ck_assert_uint_lt(rows_read[1], rows_read[0] * 9 / 10);
+	sqlite3_close(copy);
+}
+
+/* ---- enums, times and uuids: the copy has them as text, as people write them ---- */
+
+#define UUID "0199c3f2-0000-4000-8000-00000000000"
+
+static const struct table_enum_value statuses[] = { { "OPEN", 0 },
+						    { "PAID", 1 },
+						    { "SENT", 5 } };
+static const struct table_column sale_columns[] = {
+	COLUMN(1, "id", INT64),
+	COLUMN(2, "status", ENUM, .n_values = N_OF(statuses), .values = statuses),
+	COLUMN(3, "made", TIME),
+	COLUMN(4, "ref", BYTES, .length = 16, .fixed = true),
+};
+static const struct table_index sale_indexes[] = { { "status", NUMBERS(2) },
+						   { "made", NUMBERS(3) },
+						   { "ref", NUMBERS(4) } };
+static const struct table_table sale = {
+	"shop",       "sale", N_OF(sale_columns),
+	sale_columns, KEY(1), .n_indexes = N_OF(sale_indexes),
+	sale_indexes
+};
+
+static void sales_fill(void)
+{
+	struct cell_bytes body = message_encode(&base.arena, &table_table_type, &sale);
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct base_write writes[N_ROWS];
+
+	BASE_OK(&base, library_load(&base.err));
+	BASE_OK(&base, schema_new(&schema, body.at, body.len, &base.err));
+	BASE_OK(&base, base_alter(&base, &sale, false, NULL));
+	ck_assert(!sqlite3_open(":memory:", &copy));
+	expected_of("CREATE TABLE sale(id INTEGER, status TEXT, made TEXT, ref TEXT)");
+	for (int row = 0; row < N_ROWS; row++) {
+		const uint8_t ref[16] = {
+			0x01, 0x99, 0xc3, 0xf2, [6] = 0x40, [8] = 0x80, [15] = row % 4
+		};
+		long long seconds =
+			1577880000 + (row / 2 - 3) * 9 * 86400; /* around 2020-01-01 */
+		const struct value values[] = {
+			{ VALUE_INT, .integer = row },
+			{ VALUE_INT, .integer = statuses[row % 3].number },
+			{ VALUE_INT, .integer = seconds * 1000000 },
+			{ VALUE_BYTES, .bytes = ref, .len = sizeof ref }
+		};
+		uint8_t *bytes = cell_arena_alloc(&base.arena, 256);
+		size_t len = (size_t)(row_encode(schema, values, bytes) - bytes);
+
+		writes[row] = (struct base_write){ &sale,
+						   TABLE_WRITE_KIND_INSERT,
+						   { .at = bytes, .len = len } };
+		expected_of(text(
+			"INSERT INTO sale VALUES(%d, '%s', datetime(%lld, 'unixepoch'), '" UUID
+			"%d')",
+			row, statuses[row % 3].name, seconds, row % 4));
+	}
+	BASE_OK(&base, base_commit(&base, writes, N_ROWS));
+}
+
+static const char *everyday_value(const char *column)
+{
+	if (strcmp(column, "status") == 0)
+		return PICK("'OPEN'", "'PAID'", "'SENT'");
+	if (strcmp(column, "ref") == 0)
+		return text("'" UUID "%u'", (unsigned)draw(5));
+	return PICK("'2020-01-01 12:00:00'", "'2020-02-01'", "'2020-03'", "'2020'",
+		    "date('now', '-1 year')", "CURRENT_TIMESTAMP",
+		    "datetime('2020-03-01', '-30 days')", "date('2020-01-10') || ' 12:00:00'",
+		    "strftime('%Y-%m-01', '2020-02-20')");
+}
+
+static const char *everyday_condition(void)
+{
+	const char *column = PICK("status", "made", "ref");
+	const char *a = everyday_value(column), *b = everyday_value(column);
+
+	column = PICK(column, column, text("s.%s", column), text("\"%s\"", column),
+		      text("(%s)", column), text("coalesce(%s, NULL)", column),
+		      text("(SELECT max(%s) FROM sale WHERE id <= s.id)", column),
+		      text("CASE WHEN id > 3 THEN %s END", column));
+	switch (draw(9)) {
+	case 0: return text("%s %s (%s, %s)", column, PICK("IN", "NOT IN"), a, b);
+	case 1: return text("%s %s %s AND %s", column, PICK("BETWEEN", "NOT BETWEEN"), a, b);
+	case 2: return text("CASE %s WHEN %s THEN 1 WHEN %s THEN 0 END", column, a, b);
+	case 3: return text("%s%s%s", a, PICK("=", "!=", "<=", " IS DISTINCT FROM "), column);
+	case 4: return text("(%s, id) > (%s, 7)", column, a);
+	case 5:
+		return PICK("date(made) = '2020-01-01'", "strftime('%Y', s.made) = '2020'",
+			    "made LIKE '2020-01%'", "substr(made, 1, 7) = '2020-02'",
+			    "julianday('2020-03-01') - julianday(made) > 30",
+			    "date(made, 'start of month') = '2020-01-01'");
+	default: return text("%s %s /* it's */ %s", column, compare(), a);
+	}
+}
+
+static const char *everyday_query(void)
+{
+	const char *from = PICK(
+		"sale s", "sale AS s", "(SELECT * FROM sale) s",
+		"(WITH t(id, a, b, c) AS (SELECT * FROM sale) SELECT id, a status, b AS made, c ref FROM t) s",
+		"(SELECT * FROM sale UNION ALL SELECT x.* FROM sale x) s");
+	const char *test = everyday_condition();
+
+	if (draw_percent(40))
+		test = text("%s %s %s", test, PICK("AND", "OR", "AND NOT"),
+			    everyday_condition());
+	switch (draw(6)) {
+	case 0: return text("SELECT sum(CASE WHEN %s THEN 1 ELSE 0 END) FROM %s", test, from);
+	case 1: return text("SELECT count(*) FILTER (WHERE %s) FROM %s", test, from);
+	case 2:
+		return text(
+			"SELECT date(made), count(*) FROM %s WHERE %s GROUP BY date(made) ORDER BY 1",
+			from, test);
+	case 3: return text("SELECT count(*) FROM (SELECT 1) LEFT JOIN %s ON %s", from, test);
+	case 4: return text("SELECT id FROM %s ORDER BY %s DESC, id", from, test);
+	default: return text("SELECT id FROM %s WHERE %s ORDER BY id", from, test);
+	}
+}
+
+/* The rows of SQL, once it is changed as each refusal advises. */
+static const char *rows_as_advised(const char *sql)
+{
+	struct cell_bytes body = message_encode(&base.arena, &table_table_type, &sale);
+	struct asked asked = { 0 };
+
+	for (int i = 0; asked_run(&asked, context.call, &sale, 1, sql) < 0; i++) {
+		struct query_description out;
+		const char *right, *wrong;
+
+		ck_assert(!query_describe(&context, context.call,
+					  &(struct query_describe_request){ sql, 1, &body },
+					  &out));
+		right = text_after(strstr(out.error, "write ") ?: "", "write ");
+		wrong = strstr(out.error, " in place of ");
+		ck_assert_msg(right && wrong && i < 10, "%s: %s", sql, out.error);
+		sql = text("%.*s %.*s%s", out.offset, sql, (int)(wrong - right), right,
+			   sql + out.offset + strlen(text_after(wrong, " in place of ")));
+	}
+	return asked.text.text;
+}
+
+TEST(everyday_queries_give_the_right_rows_as_advised)
+{
+	unsigned count = (unsigned)strtoul(getenv("QUERY_COUNT") ?: "400", NULL, 10);
+
+	draw_state = strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10);
+	sales_fill();
+	for (unsigned i = 0; i < count; i++) {
+		struct cell_arena_mark mark = cell_arena_mark(&base.arena);
+		const char *sql = everyday_query(), *rows = rows_as_advised(sql);
+
+		ck_assert_msg(strcmp(rows, expected_of(sql)) == 0, "%s\ngives\n%.600s", sql,
+			      rows);
+		cell_arena_rewind(&base.arena, mark);
+	}
+	sqlite3_close(copy);
+}
+
+TEST(a_time_in_another_unit_is_right_as_advised)
+{
+	static const char *const conditions[] = {
+		"made < unixepoch('2020-01-01')",
+		"made < strftime('%s', '2020-01-02') - 86400",
+		"made < julianday('2020-01-01')",
+		"unixepoch('2020-01-01') - made > 0",
+		"made / 1000000 < strftime('%s', '2020-01-01')",
+		"made / 1000000 < '2020-01-01'",
+		"date(made / 1000000) < '2020-01-01'",
+		"date(made, 'unixepoch') < '2020-01-01'",
+		"CAST(made AS DATE) < '2020-01-01'",
+	};
+
+	sales_fill();
+	for (size_t i = 0; i < N_OF(conditions); i++)
+		ck_assert_msg(strcmp(rows_as_advised(
+					     text("SELECT count(*) FROM sale WHERE %s",
+						  conditions[i])),
+				     "6\n") == 0,
+			      "%s", conditions[i]);
+	sqlite3_close(copy);
+}
+
+TEST(only_wrong_comparisons_are_refused)
+{
+	static const char *const cases[][2] = {
+		{ "status = 'paid'", "0 for OPEN, 1 for PAID, 5 for SENT" },
+		{ "status LIKE 'PA%'", "1 for PAID" },
+		{ "lower(status) = 'paid'", "compare it with a number" },
+		{ "CAST(made AS TEXT) LIKE '2020%'", "compare it with a number" },
+		{ "made > CURRENT_DATE - 7", "'-7 days'" },
+		{ "made > CAST('2020-01-01' AS timestamp)", "unixepoch" },
+		{ "ref = 'abc'", "32 hexadecimal digits" },
+		{ "ref LIKE '0199%'", "hex(ref)" },
+		{ "CAST(ref AS TEXT) = '" UUID "1'", "CAST(x'0199c3f2" },
+		{ "status IN ('1')", NULL },
+		{ "coalesce(made, 'never') <> 'never'", NULL },
+		{ "made < strftime('%s', 'now') || '000000'", NULL },
+		{ "made / 1000000 < unixepoch() - 5", NULL },
+		{ "CASE status WHEN 1 THEN 'PAID' END = 'PAID'", NULL },
+		{ "EXISTS (SELECT 1 FROM (SELECT 'PAID' status) WHERE status = 'PAID')",
+		  NULL },
+		{ "EXISTS (WITH sale(made) AS (VALUES ('2020-01-01')) SELECT date(made) FROM sale)",
+		  NULL },
+		{ "EXISTS (SELECT status AS value FROM json_each('[\"a\"]') WHERE value = 'a')",
+		  NULL },
+	};
+	struct asked asked = { 0 };
+
+	sales_fill();
+	for (size_t i = 0; i < N_OF(cases); i++) {
+		int r = asked_run(&asked, context.call, &sale, 1,
+				  text("SELECT id FROM sale WHERE %s", cases[i][0]));
+
+		if (cases[i][1])
+			ck_assert_msg(r == CELL_INVALID_ARGUMENT &&
+					      strstr(cell_error(context.call)->text,
+						     cases[i][1]),
+				      "%s", cases[i][0]);
+		else
+			ck_assert_msg(r == 0 && asked.n_rows, "%s", cases[i][0]);
+	}
+	sqlite3_close(copy);
+}
+
+TEST(an_enumerator_in_a_text_parameter_is_refused)
+{
+	static const struct table_column type = COLUMN(1, "status", TEXT);
+	struct asked asked = { .in = { .parameter_types = &type,
+				       .n_parameter_types = 1,
+				       .parameters = (const uint8_t *)"\x0a\x04PAID",
+				       .n_parameters = 6 } };
+
+	sales_fill();
+	ck_assert_int_eq(asked_run(&asked, context.call, &sale, 1,
+				   "SELECT id FROM sale WHERE status IN (0, $1)"),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_str_eq(
+		cell_error(context.call)->text,
+		"$1 is text, and is compared with sale.status: pass an enum's number");
+	ck_assert_int_eq(asked_run(&asked, context.call, &sale, 1,
+				   "SELECT id FROM sale WHERE $1 = 'PAID' OR status = $1"),
+			 0);
 	sqlite3_close(copy);
 }

@@ -365,6 +365,22 @@ TEST(results_are_checked_against_their_types)
 	}
 }
 
+TEST(an_index_of_text_does_not_change_a_comparison_with_a_number)
+{
+	struct table_table titled = *article;
+
+	titled.n_indexes++;
+	BASE_OK(&base, base_alter(&base, &titled, false, NULL));
+	ARTICLE("1", "title", "\"1\"");
+	ARTICLE("2", "title", "\"01\"");
+	ck_assert_str_eq(
+		ask("SELECT count(*) FROM article WHERE title IN (SELECT author FROM article)"),
+		"2\n");
+	ck_assert_str_eq(
+		ask("SELECT id FROM article WHERE title = CAST(1 AS INTEGER) ORDER BY id"),
+		"1\n2\n");
+}
+
 /* ---- runaways ---- */
 
 static unsigned n_running;
@@ -472,6 +488,8 @@ TEST(a_whole_read_names_the_index_that_avoids_it)
 		{ "SELECT id FROM article WHERE note = $1", "" },
 		{ "SELECT id FROM article WHERE title = $1 COLLATE NOCASE", "" },
 		{ "SELECT count(*) FROM article", "" },
+		{ "SELECT title FROM article WHERE title = 'a' AND id > 1 UNION ALL SELECT title FROM article ORDER BY title, title",
+		  "" },
 	};
 	struct table_table bare = *article;
 

@@ -1,0 +1,520 @@
+/*
+ * Walk a statement, resolve its names, and apply the rules of term.h to each operation.
+ * SQLite shows no syntax tree. It has accepted the statement, so this parser checks no
+ * syntax.
+ */
+#include "term.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <strings.h>
+
+/* What is nested deeper, and the columns beyond so many, have no known type. */
+#define DEPTH_MAX   100
+#define COLUMNS_MAX 2000
+
+#define SELECT_WORDS "SELECT WITH VALUES"
+#define CLAUSE_WORDS "WHERE GROUP HAVING ORDER LIMIT"
+#define JOIN_WORDS   "JOIN NATURAL LEFT RIGHT FULL INNER CROSS ON USING NOT INDEXED"
+
+enum precedence {
+	NO_OPERATOR,
+	OR,
+	AND,
+	EQUALITY,
+	ORDERING,
+	BITS,
+	SUM,
+	PRODUCT,
+	CONCAT,
+	COLLATE
+};
+
+struct terms {
+	struct term *at;
+	size_t n;
+	bool is_partial; /* there are more, with unknown names */
+};
+
+struct scope {
+	const struct scope *outer;
+	struct terms columns;
+};
+
+/* A table of a WITH. */
+struct common_table {
+	const struct common_table *outer;
+	const char *name;
+	struct terms columns;
+};
+
+struct parser {
+	struct typing typing;
+	const struct sql_token *at;
+	const struct scope *scope;
+	const struct common_table *common;
+	unsigned depth;
+};
+
+static struct term expression(struct parser *p, enum precedence above);
+static struct terms select_read(struct parser *p, const struct sql_token *end);
+
+/* Go past a token, or past all that is in parentheses. */
+static const struct sql_token *take(struct parser *p)
+{
+	const struct sql_token *token = p->at;
+
+	p->at = token->next;
+	return token;
+}
+
+static bool skip(struct parser *p, const char *words)
+{
+	return sql_token_is(p->at, words) && take(p);
+}
+
+static void add(struct parser *p, struct terms *terms, struct term term)
+{
+	if (terms->n == COLUMNS_MAX)
+		terms->is_partial = true;
+	else if (array_push(&p->typing.arena, terms->at, terms->n))
+		terms->at[terms->n - 1] = term;
+	else
+		(void)no_memory(&p->typing.statement->error, "a query");
+}
+
+static bool is_same(const char *name, const char *wanted)
+{
+	return name && strcasecmp(name, wanted) == 0;
+}
+
+/* ---- expressions ---- */
+
+/* The expressions up to END, without the keywords between them. */
+static struct terms list_read(struct parser *p, const struct sql_token *end)
+{
+	struct terms list = { 0 };
+
+	while (p->at < end)
+		if (!skip(p, ", ) BY DISTINCT ALL " CLAUSE_WORDS))
+			add(p, &list, expression(p, NO_OPERATOR));
+	return list;
+}
+
+/* At "(": the items of a list, or the columns of a subquery. */
+static struct terms group_read(struct parser *p)
+{
+	const struct sql_token *open = take(p);
+	struct terms terms = { .is_partial = true };
+
+	if (!sql_token_is(open, "(") || p->depth >= DEPTH_MAX)
+		return terms;
+	p->depth++;
+	p->at = open + 1;
+	if (sql_token_is(p->at, SELECT_WORDS))
+		terms = select_read(p, open->next - 1);
+	else
+		terms = list_read(p, open->next - 1);
+	p->at = open->next;
+	p->depth--;
+	return terms;
+}
+
+static struct term row_of(struct terms terms)
+{
+	if (terms.is_partial)
+		return (struct term){ 0 };
+	if (terms.n == 1)
+		return terms.at[0];
+	return (struct term){ .items = terms.at, .n_items = terms.n };
+}
+
+static struct term column_read(struct parser *p, const char *name)
+{
+	const char *qualifier = NULL;
+
+	while (skip(p, ".")) {
+		qualifier = name;
+		name = take(p)->text;
+	}
+	for (const struct scope *scope = p->scope; scope; scope = scope->outer) {
+		for (size_t i = 0; i < scope->columns.n; i++) {
+			const struct term *column = &scope->columns.at[i];
+
+			if (is_same(column->name, name) &&
+			    (!qualifier || is_same(column->qualifier, qualifier)))
+				return *column;
+		}
+		if (scope->columns.is_partial)
+			break;
+	}
+	return (struct term){ .name = name };
+}
+
+static struct term case_read(struct parser *p)
+{
+	struct term subject = { 0 }, result = { .type = TERM_NULL };
+
+	if (!sql_token_is(p->at, "WHEN"))
+		subject = expression(p, NO_OPERATOR);
+	while (skip(p, "WHEN")) {
+		struct term when = expression(p, NO_OPERATOR);
+
+		term_compare(&p->typing, &subject, &when);
+		while (skip(p, "THEN ELSE"))
+			result = term_merge(result, expression(p, NO_OPERATOR));
+	}
+	skip(p, "END");
+	result.name = NULL;
+	result.is_numeric = false;
+	return result;
+}
+
+static struct term call_read(struct parser *p, const struct sql_token *name)
+{
+	const struct sql_token *open = p->at;
+	struct terms arguments = group_read(p);
+	struct term result;
+
+	if (sql_token_is(name, "CAST") && arguments.n && arguments.at->first == open + 1)
+		result = term_cast(&p->typing, arguments.at,
+				   sql_token_find(open + 1, p->at, "AS")->next);
+	else
+		result = term_call(&p->typing, name, arguments.at, arguments.n);
+	while (skip(p, "FILTER OVER"))
+		group_read(p);
+	result.name = NULL;
+	return result;
+}
+
+static struct term operand_read(struct parser *p)
+{
+	const struct sql_token *token;
+
+	if (sql_token_is(p->at, "("))
+		return row_of(group_read(p));
+	token = take(p);
+	if (token->kind == SQL_STRING)
+		return (struct term){ .type = TERM_TEXT, .literal = token->text };
+	if (sql_token_is(token, "NOT - + ~")) {
+		expression(p, token->kind == SQL_WORD ? AND : COLLATE);
+		return (struct term){ 0 };
+	}
+	if (token->kind != SQL_WORD && token->kind != SQL_QUOTED_NAME)
+		return (struct term){ 0 };
+	if (sql_token_is(token, "NULL"))
+		return (struct term){ .type = TERM_NULL };
+	if (sql_token_is(token, "CURRENT_DATE CURRENT_TIMESTAMP"))
+		return (struct term){ .type = TERM_DATE_TEXT };
+	if (sql_token_is(token, "CASE"))
+		return case_read(p);
+	if (sql_token_is(p->at, "("))
+		return call_read(p, token);
+	return column_read(p, token->text);
+}
+
+static enum precedence precedence_of(const struct sql_token *token)
+{
+	static const char *const operators[] = {
+		[OR] = "OR",
+		[AND] = "AND",
+		[EQUALITY] = "= == != <> IS NOT IN BETWEEN LIKE GLOB ISNULL NOTNULL ESCAPE",
+		[ORDERING] = "< <= > >=",
+		[BITS] = "& | << >>",
+		[SUM] = "+ -",
+		[PRODUCT] = "* / %",
+		[CONCAT] = "|| -> ->>",
+		[COLLATE] = "COLLATE",
+	};
+
+	for (enum precedence i = OR; i <= COLLATE; i++)
+		if (sql_token_is(token, operators[i]))
+			return i;
+	return NO_OPERATOR;
+}
+
+static void in_read(struct parser *p, const struct term *left)
+{
+	bool is_subquery = sql_token_is(p->at, "(") && sql_token_is(p->at + 1, SELECT_WORDS);
+	struct terms items = group_read(p);
+	struct term row = row_of(items);
+
+	if (is_subquery) {
+		term_compare(&p->typing, left, &row);
+		return;
+	}
+	for (size_t i = 0; i < items.n; i++)
+		term_compare(&p->typing, left, &items.at[i]);
+}
+
+static void comparison_read(struct parser *p, const struct term *left, enum precedence level)
+{
+	const struct sql_token *sign;
+	struct term right;
+
+	skip(p, "NOT");
+	sign = take(p);
+	if (sql_token_is(sign, "NULL ISNULL NOTNULL"))
+		return;
+	if (sql_token_is(sign, "IN")) {
+		in_read(p, left);
+		return;
+	}
+	while (sql_token_is(sign, "IS") && sql_token_is(p->at, "NOT DISTINCT FROM"))
+		take(p);
+	right = expression(p, level);
+	if (sql_token_is(sign, "LIKE GLOB"))
+		term_match(&p->typing, left, &right);
+	else
+		term_compare(&p->typing, left, &right);
+	if (sql_token_is(sign, "BETWEEN") && skip(p, "AND")) {
+		right = expression(p, level);
+		term_compare(&p->typing, left, &right);
+	}
+}
+
+static struct term operation_read(struct parser *p, const struct term *left,
+				  enum precedence level)
+{
+	const struct sql_token *sign;
+	struct term right;
+
+	if (level == EQUALITY || level == ORDERING) {
+		comparison_read(p, left, level);
+		return (struct term){ 0 };
+	}
+	sign = take(p);
+	if (level == COLLATE) {
+		take(p);
+		return *left;
+	}
+	right = expression(p, level);
+	return term_compute(&p->typing, left, sign, &right);
+}
+
+/* It ends at an operator that binds no tighter than ABOVE. */
+static struct term expression(struct parser *p, enum precedence above)
+{
+	const struct sql_token *first = p->at;
+	struct term term;
+
+	if (p->depth >= DEPTH_MAX)
+		return (struct term){ .first = first, .last = take(p) };
+	p->depth++;
+	term = operand_read(p);
+	for (;;) {
+		enum precedence level = precedence_of(p->at);
+
+		term.first = first;
+		term.last = p->at - 1;
+		if (level <= above)
+			break;
+		term = operation_read(p, &term, level);
+	}
+	p->depth--;
+	return term;
+}
+
+/* ---- SELECT ---- */
+
+static struct terms table_columns(struct parser *p, const char *name)
+{
+	struct vtab *table = statement_table(p->typing.statement, name);
+	struct terms columns = { .is_partial = !table || !table->is_used };
+
+	for (const struct common_table *common = p->common; common; common = common->outer)
+		if (is_same(common->name, name))
+			return common->columns;
+	for (size_t i = 0; table && i < table->n_columns; i++)
+		add(p, &columns, term_of_column(table, i));
+	return columns;
+}
+
+/* Add the columns of one table or subquery of a FROM to ALL. */
+static void source_read(struct parser *p, const struct sql_token *end, struct terms *all)
+{
+	struct terms columns = { .is_partial = true };
+	const char *name = p->at->text;
+
+	if (!sql_token_is(p->at, "(")) {
+		take(p);
+		if (skip(p, "."))
+			name = take(p)->text;
+		columns = table_columns(p, name);
+	} else if (sql_token_is(p->at + 1, SELECT_WORDS)) {
+		columns = group_read(p);
+	}
+	skip(p, "AS");
+	if (p->at < end && !sql_token_is(p->at, ", " JOIN_WORDS))
+		name = take(p)->text;
+	all->is_partial |= columns.is_partial;
+	for (size_t i = 0; i < columns.n; i++) {
+		struct term column = columns.at[i];
+
+		column.qualifier = name;
+		add(p, all, column);
+	}
+}
+
+/* Add the columns of one result, which ends at END, to RESULTS. */
+static void result_read(struct parser *p, const struct sql_token *end, struct terms *results)
+{
+	const struct terms *columns = &p->scope->columns;
+	struct term result;
+
+	if (sql_token_is(end - 1, "*")) {
+		results->is_partial |= columns->is_partial;
+		for (size_t i = 0; i < columns->n; i++) {
+			result = columns->at[i];
+			result.first = result.last = end - 1;
+			if (p->at + 1 == end || is_same(result.qualifier, p->at->text))
+				add(p, results, result);
+		}
+		return;
+	}
+	result = expression(p, NO_OPERATOR);
+	if (p->at < end)
+		result.name = end[-1].text;
+	result.qualifier = NULL;
+	add(p, results, result);
+}
+
+/* One part of a compound query, behind its SELECT. */
+static struct terms core_read(struct parser *p, const struct sql_token *end)
+{
+	const struct sql_token *first = p->at,
+			       *clauses = sql_token_find(first, end, CLAUSE_WORDS);
+	const struct sql_token *from = sql_token_find(first, clauses, "FROM");
+	struct scope scope = { .outer = p->scope };
+	struct terms results = { 0 };
+
+	while (from < clauses && sql_token_is(from - 1, "DISTINCT"))
+		from = sql_token_find(from + 1, clauses, "FROM");
+	for (p->at = from; p->at < clauses;
+	     p->at = sql_token_find(p->at, clauses, ", JOIN")) {
+		take(p);
+		source_read(p, clauses, &scope.columns);
+	}
+	p->scope = &scope;
+	p->at = first;
+	skip(p, "DISTINCT ALL");
+	while (p->at < from) {
+		const struct sql_token *comma = sql_token_find(p->at, from, ",");
+
+		result_read(p, comma, &results);
+		/* Such a join gives a shared column only once, so the places are not known.
+		 */
+		if (sql_token_is(comma - 1, "*") &&
+		    sql_token_find(from, clauses, "USING NATURAL") < clauses)
+			results.is_partial = true;
+		p->at = comma->next;
+	}
+	/* The clauses see the results' names, unless a table has such a column. */
+	for (size_t i = 0; i < results.n && !scope.columns.is_partial; i++)
+		add(p, &scope.columns, results.at[i]);
+	for (p->at = from; p->at < clauses;)
+		if (sql_token_is(take(p), "ON"))
+			expression(p, NO_OPERATOR);
+	p->at = clauses;
+	list_read(p, end);
+	p->scope = scope.outer;
+	return results;
+}
+
+static void common_table_read(struct parser *p)
+{
+	struct common_table *table = cell_arena_alloc(&p->typing.arena, sizeof *table);
+	struct terms names = { 0 }, columns;
+
+	if (!table) {
+		(void)no_memory(&p->typing.statement->error, "a query");
+		return;
+	}
+	*table = (struct common_table){ .outer = p->common,
+					.name = take(p)->text,
+					.columns.is_partial = true };
+	p->common = table;
+	if (sql_token_is(p->at, "("))
+		names = group_read(p);
+	while (sql_token_is(p->at, "AS NOT MATERIALIZED"))
+		take(p);
+	columns = group_read(p);
+	if (names.n && (columns.is_partial || names.n != columns.n))
+		return;
+	for (size_t i = 0; i < names.n; i++)
+		columns.at[i].name = names.at[i].name;
+	table->columns = columns;
+}
+
+/* ALL gets the rows of one more PART of a compound query. */
+static void compound_add(struct terms *all, struct terms part)
+{
+	if (!all->n && !all->is_partial) {
+		*all = part;
+		return;
+	}
+	if (all->is_partial || part.is_partial || all->n != part.n)
+		*all = (struct terms){ .is_partial = true };
+	for (size_t i = 0; i < all->n; i++) {
+		const char *name = all->at[i].name;
+
+		all->at[i] = term_merge(all->at[i], part.at[i]);
+		all->at[i].name = name;
+	}
+}
+
+static struct terms select_read(struct parser *p, const struct sql_token *end)
+{
+	const struct common_table *outer = p->common;
+	struct terms results = { 0 };
+
+	while (skip(p, "WITH ,")) {
+		skip(p, "RECURSIVE");
+		common_table_read(p);
+	}
+	while (p->at < end) {
+		const struct sql_token *stop =
+			sql_token_find(p->at, end, "UNION INTERSECT EXCEPT");
+
+		skip(p, "ALL");
+		while (skip(p, "VALUES ,"))
+			compound_add(&results, group_read(p));
+		if (skip(p, "SELECT"))
+			compound_add(&results, core_read(p, stop));
+		p->at = stop->next;
+	}
+	p->common = outer;
+	return results;
+}
+
+static void statement_read(struct parser *p)
+{
+	const struct sql_token *end = p->at;
+
+	for (; end->kind != SQL_END; end++) {
+		size_t number =
+			end->kind == SQL_PARAMETER ? strtoul(end->text + 1, NULL, 10) : 0;
+
+		if (number && number <= SCHEMA_COLUMNS_MAX)
+			p->typing.n_uses[number - 1]++;
+	}
+	select_read(p, end);
+}
+
+int statement_typecheck(struct statement *statement, int32_t *ret_offset,
+			struct cell_error *err)
+{
+	struct parser p = { .typing = { .statement = statement, .offset = -1 } };
+
+	cell_arena_init(&p.typing.arena, BUDGET_BYTES);
+	statement->encoded = cell_arena_calloc(&statement->arena, statement->n_parameters + 1,
+					       sizeof *statement->encoded);
+	p.at = sql_tokens(statement->text, &p.typing.arena);
+	if (p.at && statement->encoded)
+		statement_read(&p);
+	else
+		(void)no_memory(&statement->error, "a query");
+	cell_arena_deinit(&p.typing.arena);
+	*ret_offset = p.typing.offset;
+	return statement->error.code ? statement_fail(statement, SQLITE_ERROR, err) : 0;
+}
