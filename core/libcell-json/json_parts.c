@@ -1,5 +1,7 @@
 /* One message from several sources, as a web request has them: JSON, plain texts and bytes.
  */
+#include "json_parts.h"
+
 #include "json_internal.h"
 
 #include <cell/internal/memory.h>
@@ -83,36 +85,100 @@ int json_add_pair(struct json_encoder *e, const struct schema_field *field, cons
 	return r ? r : json_close_at(e, start);
 }
 
-/* REST is the end of PATH's name, and a field of TYPE. */
-static int named_add(struct json_encoder *e, const struct schema_message *type,
-		     struct json_path path, const char *rest, const char *text, size_t len)
+bool json_is_list_suffix(const char *text)
 {
-	size_t n = strcspn(rest, "."), start;
-	const struct schema_field *field;
-	char word[128] = "";
-	int r;
+	return *text == '[' && strcmp(text + 1 + strspn(text + 1, "0123456789"), "]") == 0;
+}
 
-	memcpy(word, rest, n < sizeof word ? n : 0);
-	field = schema_field_named(type, word);
-	if (field && !rest[n])
-		return text_add(e, field, path, text, len);
-	if (field && field->message && !field->is_repeated) {
-		r = json_put_tag(e, field->number, 2);
-		start = e->len;
-		path.is_secret |= field->is_secret;
-		r = r ? r : named_add(e, field->message, path, rest + n + 1, text, len);
-		return r ? r : json_close_at(e, start);
-	}
+/* Why nothing else can follow the name of FIELD. */
+static const char *suffix_fault(const struct schema_field *field)
+{
+	if (field->is_repeated && field->message)
+		return "a map or a list of objects needs a body of JSON";
+	if (field->is_repeated)
+		return "the member is a list: write NAME=1&NAME=2, or NAME[]=1&NAME[]=2";
+	if (field->message && field->message->special == SCHEMA_ORDINARY)
+		return "the member is an object: write NAME.INNER or NAME[INNER]";
+	return "the member takes one value: write its name alone";
+}
+
+/* The field of TYPE whose name is the LEN bytes at NAME; or NULL. */
+static const struct schema_field *field_find(const struct schema_message *type,
+					     const char *name, size_t len)
+{
+	char word[128] = "";
+
+	if (len >= sizeof word)
+		return NULL;
+	memcpy(word, name, len);
+	return schema_field_named(type, word);
+}
+
+static int unknown_add(struct json_encoder *e, const struct schema_message *type,
+		       const char *name)
+{
 	if (e->style.flags & (CELL_JSON_SKIP_UNKNOWN | JSON_SKIP_NAMES))
 		return 0;
-	return json_go_on(e, json_field_absent(e, NULL, type, path.name));
+	return json_go_on(e, json_field_absent(e, NULL, type, name));
+}
+
+/* SUFFIX follows FIELD in PATH's name: "", "[]", ".size" or "[size]", and maybe more. */
+static int named_add(struct json_encoder *e, const struct schema_field *field,
+		     struct json_path path, const char *suffix, const char *text, size_t len)
+{
+	const bool has_bracket = *suffix == '[';
+	const struct schema_field *inner;
+	size_t n, start;
+	int r;
+
+	if (!*suffix || (field->is_repeated && json_is_list_suffix(suffix)))
+		return text_add(e, field, path, text, len);
+	if (!field->message || field->is_repeated || (!has_bracket && *suffix != '.'))
+		return json_add_fault(e, path.name, suffix_fault(field));
+	suffix++;
+	n = strcspn(suffix, ".[]");
+	if (n == strspn(suffix, "0123456789") || has_bracket != (suffix[n] == ']'))
+		return json_add_fault(e, path.name, suffix_fault(field));
+	inner = field_find(field->message, suffix, n);
+	if (!inner && field->message->special != SCHEMA_ORDINARY)
+		return json_add_fault(e, path.name, suffix_fault(field));
+	r = json_put_tag(e, field->number, 2);
+	if (r < 0)
+		return r;
+	start = e->len;
+	path.is_secret |= field->is_secret;
+	if (inner)
+		r = named_add(e, inner, path, suffix + n + has_bracket, text, len);
+	else
+		r = unknown_add(e, field->message, path.name);
+	return r ?: json_close_at(e, start);
+}
+
+const struct schema_field *json_first_field(const struct schema_message *type,
+					    const char *name, const char **ret_suffix)
+{
+	/* A json_name may have brackets of its own. */
+	size_t n = strcspn(name, ".");
+	const struct schema_field *field = field_find(type, name, n);
+
+	if (!field) {
+		n = strcspn(name, ".[");
+		field = field_find(type, name, n);
+	}
+	*ret_suffix = name + n;
+	return field;
 }
 
 int json_add_named(struct json_encoder *e, const struct schema_message *type,
 		   const char *name, const char *text, size_t len)
 {
+	const char *suffix;
+	const struct schema_field *field = json_first_field(type, name, &suffix);
+
 	/* Each level takes two bytes of a name at least. */
 	if (strlen(name) > 2 * JSON_NESTING_MAX)
 		return json_add_fault(e, name, "the name is too long");
-	return named_add(e, type, (struct json_path){ .name = name }, name, text, len);
+	if (!field)
+		return unknown_add(e, type, name);
+	return named_add(e, field, (struct json_path){ .name = name }, suffix, text, len);
 }

@@ -95,7 +95,7 @@ static int parts_read(struct serving *s, const char *type)
 	return r < 0 ? r : 0;
 }
 
-int body_read(struct serving *s)
+static int content_read(struct serving *s)
 {
 	const struct rest_plan *plan = s->plan;
 	const char *type = exchange_header(s->exchange, "content-type") ?: "application/json";
@@ -121,4 +121,32 @@ int body_read(struct serving *s)
 	return serving_refuse(s, CELL_INVALID_ARGUMENT, 415,
 			      "send application/json, application/x-www-form-urlencoded or "
 			      "multipart/form-data");
+}
+
+/*
+ * The route declares no body, but the client sent one. Many do so with DELETE. With GET it
+ * must fill nothing, since caches do not look at it.
+ */
+static int undeclared_read(struct serving *s)
+{
+	const size_t had = s->e.len;
+	int r;
+
+	s->e.style.flags |= JSON_SKIP_NAMES;
+	r = content_read(s);
+	s->e.style.flags = s->plan->style.flags;
+	if (r < 0 || s->e.len == had || strcmp(s->exchange->method, "DELETE") == 0)
+		return r;
+	return json_add_fault(&s->e, "", "this route takes no body: use the query");
+}
+
+int body_read(struct serving *s)
+{
+	const struct rest_side *in = &s->plan->in;
+
+	if (in->body || in->raw)
+		return content_read(s);
+	if (s->exchange->body_len && in->free->n_fields)
+		return undeclared_read(s);
+	return 0;
 }

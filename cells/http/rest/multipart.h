@@ -15,8 +15,9 @@ enum multipart_event {
 };
 
 struct multipart {
-	char name[256], filename[256], type[256]; /* "" if the part has none */
-	bool is_file;                             /* it has a filename, even an empty one */
+	/* "" if the part has none. A file name of 255 characters may take 1,020 bytes. */
+	char name[256], filename[1024], type[256];
+	bool is_file;     /* it has a filename, even an empty one */
 	bool wants_whole; /* the caller sets it to get the part in one piece */
 	bool is_first;    /* the piece is the part's first */
 

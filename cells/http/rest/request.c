@@ -1,5 +1,8 @@
 #include "request.h"
 
+#include "../../../core/libcell-json/json_parts.h"
+
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
@@ -167,6 +170,25 @@ static void path_members_drop(const struct rest_plan *plan, json_t *object)
 	}
 }
 
+/* The route declares no body. As in a query, unknown names are ignored. */
+static int undeclared_add(struct json_encoder *e, const struct rest_plan *plan, json_t *value)
+{
+	const char *name;
+	json_t *member;
+	void *next;
+
+	if (plan->envelope && json_object_get(value, plan->envelope))
+		value = json_object_get(value, plan->envelope);
+	if (json_is_null(value))
+		return 0;
+	json_object_foreach_safe(value, next, name, member)
+	{
+		if (!schema_field_named(plan->in.free, name))
+			(void)json_object_del(value, name);
+	}
+	return json_add_value(e, plan->in.free, false, value);
+}
+
 int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
 		     struct cell_bytes text)
 {
@@ -189,6 +211,11 @@ int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
 		(void)cell_fail(&err, r, "not valid JSON in UTF-8, at line %u, column %u",
 				line, column);
 		return json_add_fault(e, "", err.text);
+	}
+	if (!plan->in.body) {
+		r = undeclared_add(e, plan, whole);
+		json_decref(whole);
+		return r;
 	}
 	value = plan->envelope ? json_object_get(whole, plan->envelope) : whole;
 	if (!plan->in.is_bare)
@@ -223,36 +250,68 @@ static int file_describe(struct json_encoder *e, const struct rest_plan *plan,
 	return r;
 }
 
+/* The members of a message that have a file, and no room for another. */
+struct filled {
+	uint32_t *numbers;
+	size_t n;
+};
+
+/* FIELD gets the file of the part NAME. A second one would replace it, so that is a fault. */
+static int file_count(struct json_encoder *e, struct filled *filled,
+		      const struct schema_field *field, const char *name)
+{
+	if (field->is_repeated)
+		return 0;
+	for (size_t i = 0; i < filled->n; i++)
+		if (filled->numbers[i] == field->number)
+			return json_add_fault(e, name, "takes one file, but got several");
+	if (!array_push(e->arena, filled->numbers, filled->n))
+		return no_memory(e->err, "a form");
+	filled->numbers[filled->n - 1] = field->number;
+	return 0;
+}
+
 int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
 		      struct multipart *m, struct cell_bytes *bytes)
 {
+	struct filled filled = { 0 };
+
 	for (;;) {
 		struct cell_bytes piece;
 		enum multipart_event event = multipart_next(m, bytes, &piece);
-		const struct schema_field *field = schema_field_named(plan->in.free, m->name);
-		bool is_bytes = field && field->type == FIELD_BYTES;
+		const char *suffix;
+		const struct schema_field *field =
+			json_first_field(plan->in.free, m->name, &suffix);
+		bool is_direct = field && (!*suffix || json_is_list_suffix(suffix));
+		bool is_bytes = is_direct && field->type == FIELD_BYTES;
+		bool is_streamed = is_bytes && plan->kind == REST_UPLOAD;
 		int r = 0;
 
 		if (event == MULTIPART_BROKEN)
-			return json_add_fault(e, "", "a part has no name, or broken headers")
+			return json_add_fault(
+				       e, "",
+				       "a part has no name, broken headers, or a file name of over 1,023 bytes")
 				       ?: CELL_INVALID_ARGUMENT;
 		if (event == MULTIPART_MORE || event == MULTIPART_END)
 			return (int)event;
 		if (event == MULTIPART_PART) {
 			/* A part that no member takes need not be held. */
-			m->wants_whole = field ? !is_bytes : strchr(m->name, '.') != NULL;
+			m->wants_whole = field && !is_bytes;
 			continue;
 		}
 		/* A browser sends an empty file without a name when the user chose none. */
 		if (m->is_first ? m->is_file && !m->filename[0] && !piece.len : !is_bytes)
 			continue;
-		if (m->is_file && m->is_first && field)
+		if (m->is_file && m->is_first && is_direct) {
 			r = file_describe(e, plan, m);
+			if (r == 0 && !is_streamed)
+				r = file_count(e, &filled, field, m->name);
+		}
 		if (r == 0)
 			r = is_bytes ? json_add_bytes(e, field, piece.at, piece.len)
 				     : json_add_named(e, plan->in.free, m->name,
 						      (const char *)piece.at, piece.len);
-		if (r < 0 || (is_bytes && plan->kind == REST_UPLOAD))
+		if (r < 0 || is_streamed)
 			return r ?: MULTIPART_PIECE;
 	}
 }

@@ -201,7 +201,7 @@ static int serve(struct serving *s)
 	int r = visitor_admit(s->visitor, s->call);
 
 	r = r ? r : request_add_head(&s->e, plan, s->exchange);
-	if (r == 0 && plan->kind != REST_SOCKET && (plan->in.body || plan->in.raw))
+	if (r == 0 && plan->kind != REST_SOCKET)
 		r = body_read(s);
 	r = r ? r : serving_complete(s);
 	if (r < 0)

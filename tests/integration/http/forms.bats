@@ -1,0 +1,60 @@
+#!/usr/bin/env bats
+# The door drops nothing in silence: input for a known member arrives, or gets 400.
+
+load "$CELL_TOP/tests/lib/http"
+
+setup_file() {
+	! has_sanitizer || return 0
+	node_start
+	export dir core
+	http_app forms "$BATS_TEST_DIRNAME/rest/forms.c"
+}
+setup() {
+	skip_if_sanitized
+	cd "$BATS_TEST_TMPDIR" || return
+}
+teardown_file() { has_sanitizer || node_stop; }
+
+bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(","))"'; }
+
+@test "brackets fill lists and objects, in a query, a form and parts" {
+	local form='ids%5B%5D=1&ids[]=2&page[size]=5&page[tags][0]=a&page.tags[]=b'
+	local all='{"ids":[1,2],"page":{"size":5,"tags":["a","b"]}}'
+	[ "$(http_get "/echo?$form&utm[x]=1" -g)" = "$all" ]
+	[ "$(http_get /echo -d "$form")" = "$all" ]
+	[ "$(http_get /echo -F 'ids[]=1' -F 'page[size]=5')" = '{"ids":[1],"page":{"size":5}}' ]
+}
+
+@test "a known member in a spelling that cannot arrive gets 400" {
+	local name
+	for name in 'text[]' text.x 'ids[x]' 'ids[' 'page[]' 'page[0][size]' 'page[size' \
+		'page[size]x' 'pages[0][size]' pages.size 'since[gte]'; do
+		[ "$(bad_fields "/echo?$name=1")" = "400 $name" ]
+	done
+}
+
+@test "the body of a DELETE arrives, and that of a GET gets 400" {
+	[ "$(http_get '/echo?ids=1' -X DELETE --json '{"other":1,"ids":[2]}')" = '{"ids":[1,2]}' ]
+	[ "$(http_get /echo -X DELETE -d 'other=1&ids=2' -H 'Transfer-Encoding: chunked')" = '{"ids":[2]}' ]
+	[ "$(http_get /echo -X DELETE --json null)" = '{}' ]
+	[ "$(bad_fields /echo -X DELETE --json '{"text":1}')" = '400 text' ]
+	[[ $(http_get /echo -X GET --json '{"ids":[2]}') == *'"status":400'*'takes no body'* ]]
+	[ "$(http_get /echo -X GET --json '{"other":1}')" = '{}' ]
+}
+
+@test "a second file never replaces the first" {
+	printf a >a
+	printf b >b
+	[ "$(bad_fields /echo -F photo=@a -F photo=@b)" = '400 photo' ]
+	[ "$(bad_fields /echo -F text=@a -F text=@b)" = '400 text' ]
+	[ "$(http_get /echo -F text=@a -F 'photo[]=@b')" = '{"text":"a","photo":"Yg=="}' ]
+	[ "$(http_get /names -F 'file[]=@a' -F 'file[]=@b')" = '{"text":"a;b;"}' ]
+}
+
+@test "a file name may have 255 characters of any script" {
+	local name
+	name=$(printf '語%.0s' {1..255})
+	printf a >a
+	[ "$(http_get /names -F "file=@a;filename=$name" | jq -r .text)" = "$name;" ]
+	[[ $(http_get /names -F "file=@a;filename=$name$name") == *'"status":400'*'file name'* ]]
+}
