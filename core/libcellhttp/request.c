@@ -176,6 +176,18 @@ static bool cookies_join(struct request *request, struct exchange_header *header
 	return !all.failed;
 }
 
+/* Make the header Host agree with the exchange. HEADERS has room, as it lacks ":path". */
+static void host_header_set(struct exchange *exchange, struct exchange_header *headers)
+{
+	size_t i = 0;
+
+	while (i < exchange->n_headers && strcmp(headers[i].name, "host") != 0)
+		i++;
+	if (i == exchange->n_headers)
+		exchange->n_headers++;
+	headers[i] = (struct exchange_header){ .name = "host", .value = exchange->host };
+}
+
 #define IS(text) (len == sizeof(text) - 1 && memcmp(name, text, len) == 0)
 
 /* Fill the exchange from the head. Returns what is wrong with it, or NULL. */
@@ -223,6 +235,8 @@ static const char *head_read(struct request *request, struct exchange_header *he
 		return "a request must have one Host header";
 	if (!target || !target_read(request, target))
 		return "the path must start with /";
+	if (*exchange->host)
+		host_header_set(exchange, headers);
 	return n_cookies > 1 && !cookies_join(request, headers) ? "too many cookies" : NULL;
 }
 

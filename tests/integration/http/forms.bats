@@ -58,3 +58,9 @@ bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(
 	[ "$(http_get /names -F "file=@a;filename=$name" | jq -r .text)" = "$name;" ]
 	[[ $(http_get /names -F "file=@a;filename=$name$name") == *'"status":400'*'file name'* ]]
 }
+
+@test "a handler gets Host in each protocol" {
+	[ "$(http_get /site -H 'Host: a.test')" = '{"text":"a.test"}' ]
+	[ "$(http_get /site -H 'Host: a.test' --http2-prior-knowledge)" = '{"text":"a.test"}' ]
+	[ "$(http_get / --request-target http://a.test/site)" = '{"text":"a.test"}' ]
+}

@@ -46,3 +46,15 @@ struct [[cell::message]] upload {
 		out->text = cell_arena_printf(cell_arena(call), "%s%s;", out->text, it->name);
 	return 0;
 }
+
+struct [[cell::message]] visit {
+	[[http::header("Host")]] const char *host;
+};
+
+[[cell::handler, http::get("/site", public = true)]] static int site(struct cell_call *,
+								     const struct visit *in,
+								     struct note *out)
+{
+	out->text = in->host;
+	return 0;
+}

@@ -101,7 +101,7 @@ def pipeline() -> None:
         for at in range(0, len(requests), step):
             sock.sendall(requests[at : at + step])
         bodies = [reply.split(b"\r\n\r\n")[1] for reply in rest(sock).split(b"HTTP/1.1 200")[1:]]
-        last = b"127.0.0.1 GET http y:1 /who ?q\nempty=;\nwide=a b;\n"
+        last = b"127.0.0.1 GET http y:1 /who ?q\nempty=;\nwide=a b;\nhost=y:1;\n"
         assert bodies == [b"hello", b"", b"abc", last], bodies
     sock = connect(POST + b"Expect: 100-continue\r\nContent-Length: 2\r\n\r\n")
     assert head(sock).startswith(b"HTTP/1.1 100 ")
