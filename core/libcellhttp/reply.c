@@ -73,20 +73,12 @@ static bool is_header_value(const char *text)
 /* Put NAME into lower case. False if it is no token, or belongs to the server. */
 static bool name_take(char *name)
 {
-	static const char *const ours[] = { "connection", "content-length",
-					    "date",       "te",
-					    "keep-alive", "proxy-connection",
-					    "upgrade",    "transfer-encoding" };
-
 	if (name[token_len(name)])
 		return false;
 	for (char *at = name; *at; at++)
 		if (*at >= 'A' && *at <= 'Z')
 			*at += 'a' - 'A';
-	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
-		if (*ours[i] == *name && strcmp(ours[i], name) == 0)
-			return false;
-	return *name;
+	return *name && !exchange_owns_header(name);
 }
 
 int exchange_set_header(struct cell_call *call, struct exchange *exchange, const char *name,

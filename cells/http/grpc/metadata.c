@@ -117,6 +117,13 @@ static const char *printable(struct cell_arena *arena, const char *text, size_t 
 	return strbuf_text(&out);
 }
 
+const char *metadata_text(const struct cell_entry *entry, struct cell_arena *arena)
+{
+	if (is_binary(entry->name))
+		return base64(arena, entry->value, entry->len);
+	return printable(arena, entry->value, entry->len, '\0');
+}
+
 void lines_add_entries(struct lines *lines, const char *prefix, struct cell_entries entries)
 {
 	struct cell_arena *arena = lines->arena;
@@ -126,10 +133,7 @@ void lines_add_entries(struct lines *lines, const char *prefix, struct cell_entr
 
 		if (!is_reserved(e->name))
 			lines_add(lines, cell_arena_printf(arena, "%s%s", prefix, e->name),
-				  is_binary(e->name)
-					  ? base64(arena, e->value, e->len)
-					  : printable(arena, e->value, e->len, '\0'),
-				  0);
+				  metadata_text(e, arena), 0);
 	}
 }
 

@@ -13,6 +13,9 @@ struct exchange_header;
 int metadata_read(const struct exchange_header *headers, size_t n, struct cell_arena *arena,
 		  struct cell_entries *ret_values, struct cell_error *err);
 
+/* ENTRY's value as printable ASCII, in ARENA. NULL without memory. */
+const char *metadata_text(const struct cell_entry *entry, struct cell_arena *arena);
+
 /* How a call ended. The lists are as libcell gives them. */
 struct ending {
 	int code;

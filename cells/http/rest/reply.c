@@ -1,8 +1,11 @@
 #include "reply.h"
 
+#include "../grpc/metadata.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/out.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <strings.h>
 
@@ -56,6 +59,7 @@ static void header_add(struct writer *w, const char *name, const char *value)
 {
 	struct reply_head *head = w->head;
 
+	head->has_own_type |= strcasecmp(name, "content-type") == 0;
 	name = cell_arena_strdup(w->arena, name);
 	if (!name || !value)
 		w->has_failed = true;
@@ -169,6 +173,50 @@ int reply_head_make(struct reply_head *head, const struct rest_plan *plan, bool 
 	if (head->status < 200 || head->status > 599)
 		return cell_fail(err, CELL_INTERNAL,
 				 "the reply's status is not from 200 to 599");
+	return w.has_failed ? no_memory(err, "the headers of a reply") : 0;
+}
+
+static bool belongs_to_server(const char *name)
+{
+	return exchange_owns_header(name) || starts_with(name, "access-control-");
+}
+
+static bool describes_body(const char *name)
+{
+	return starts_with(name, "content-") || strstr(name, "cache-control") ||
+	       strcmp(name, "etag") == 0 || strcmp(name, "expires") == 0 ||
+	       strcmp(name, "last-modified") == 0;
+}
+
+/* Whether HEAD has the header NAME, and can take no second one. */
+static bool is_taken(const struct reply_head *head, const char *name)
+{
+	if (strcmp(name, "content-type") == 0)
+		return head->has_own_type;
+	if (strcmp(name, "etag") == 0)
+		return head->etag;
+	if (strcmp(name, "set-cookie") == 0)
+		return false;
+	for (size_t i = 0; i < head->n_headers; i++)
+		if (strcasecmp(head->headers[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+int reply_head_add(struct reply_head *head, struct cell_entries headers, bool is_error,
+		   struct cell_arena *arena, struct cell_error *err)
+{
+	const struct reply_head members = *head;
+	struct writer w = { .head = head, .arena = arena };
+
+	for (size_t i = 0; i < headers.n; i++) {
+		const char *name = headers.items[i].name;
+
+		if (belongs_to_server(name) || is_taken(&members, name) ||
+		    (is_error && describes_body(name)))
+			continue;
+		header_add(&w, name, metadata_text(&headers.items[i], arena));
+	}
 	return w.has_failed ? no_memory(err, "the headers of a reply") : 0;
 }
 

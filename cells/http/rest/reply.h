@@ -4,12 +4,14 @@
  */
 #pragma once
 
+#include <cell/context.h>
 #include <cell/internal/http/exchange.h>
 #include "plan.h"
 
 struct reply_head {
 	unsigned status;
 	const char *type; /* NULL: there is no body */
+	bool has_own_type; /* the handler chose it */
 	uint64_t len;     /* as a member has it; or EXCHANGE_UNKNOWN */
 	const char *etag; /* as a member has it; or NULL */
 	struct exchange_header *headers;
@@ -25,3 +27,11 @@ int reply_head_make(struct reply_head *head, const struct rest_plan *plan, bool 
 int reply_body_make(struct cell_bytes *ret_body, const struct rest_plan *plan,
 		    struct cell_bytes message, struct cell_arena *arena,
 		    struct cell_error *err);
+
+/*
+ * Add the headers that the handler gave to cell_set_header(), but not the server's own. A
+ * member's header wins. With IS_ERROR, those that describe or cache a body are left out.
+ * Returns 0 or -ENOMEM.
+ */
+int reply_head_add(struct reply_head *head, struct cell_entries headers, bool is_error,
+		   struct cell_arena *arena, struct cell_error *err);

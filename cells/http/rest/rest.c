@@ -84,14 +84,19 @@ const char *serving_problem(struct serving *s, int r)
 	return problem_text(problem, s->plan, cell_arena(s->call)) ?: "{}";
 }
 
-/* Give an error the handler's header NAME, or else USUAL, if that is not NULL. */
-static void error_header(struct serving *s, const char *name, const char *usual)
+/* Give an error the handler's headers. Without memory it leaves with fewer. */
+static void error_headers_set(struct serving *s)
 {
-	const struct cell_entry *own = cell_entries_find(s->metadata.headers, name);
+	const char *challenge = visitor_challenge(s->visitor);
+	struct reply_head head = { 0 };
 
-	if (own || usual)
-		(void)exchange_set_header(s->call, s->exchange, name,
-					  own ? own->value : usual);
+	(void)reply_head_add(&head, s->metadata.headers, true, cell_arena(s->call), s->e.err);
+	for (size_t i = 0; i < head.n_headers; i++)
+		(void)exchange_set_header(s->call, s->exchange, head.headers[i].name,
+					  head.headers[i].value);
+	if (s->problem.status == 401 && challenge &&
+	    !cell_entries_find(s->metadata.headers, "www-authenticate"))
+		exchange_add_header(s->exchange, "www-authenticate", challenge);
 }
 
 static void fail(struct serving *s, int r)
@@ -99,9 +104,7 @@ static void fail(struct serving *s, int r)
 	const char *text = serving_problem(s, r);
 
 	exchange_clear_headers(s->exchange);
-	error_header(s, "retry-after", NULL);
-	error_header(s, "www-authenticate",
-		     s->problem.status == 401 ? visitor_challenge(s->visitor) : NULL);
+	error_headers_set(s);
 	if (s->match->route->guard.text)
 		exchange_add_header(s->exchange, "cache-control", "no-store");
 	(void)exchange_reply(s->call, s->exchange, s->problem.status,
@@ -130,6 +133,13 @@ int serving_head(struct serving *s, struct cell_bytes message, struct reply_head
 	int r = reply_head_make(head, plan, strcmp(s->exchange->scheme, "https") == 0,
 				message, cell_arena(call), cell_error_slot(call));
 
+	if (r == 0)
+		r = reply_head_add(head, s->metadata.headers, false, cell_arena(call),
+				   s->e.err);
+	/* The plan could not know of this cookie, which no proxy may give to others. */
+	if (cache_control && cell_entries_find(s->metadata.headers, "set-cookie") &&
+	    may_be_shared(cache_control))
+		cache_control = "private, no-cache";
 	for (size_t i = 0; r == 0 && i < head->n_headers; i++) {
 		if (strcasecmp(head->headers[i].name, "cache-control") == 0) {
 			if (is_guarded && may_be_shared(head->headers[i].value))

@@ -174,6 +174,8 @@ int stream_replies(struct serving *s)
 		r = item_read(s, &first);
 	else if ((r = stream_await(s, any | STREAM_HEADED, EVENTS_HEAD_MS)) > 0)
 		r = stream_poll(s->stream) & any ? item_read(s, &first) : 0;
+	if (r == 0 && s->stream && (first.at || (stream_poll(s->stream) & STREAM_HEADED)))
+		s->metadata.headers = cell_stream_headers(s->stream);
 	r = r ? r : replies_begin(s, first);
 	if (r)
 		return r < 0 ? r : 0;

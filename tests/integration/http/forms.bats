@@ -64,3 +64,14 @@ bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(
 	[ "$(http_get /site -H 'Host: a.test' --http2-prior-knowledge)" = '{"text":"a.test"}' ]
 	[ "$(http_get / --request-target http://a.test/site)" = '{"text":"a.test"}' ]
 }
+
+@test "a handler's headers reach replies, errors, events and downloads" {
+	local show=(-o body -w '%{http_code} %header{x-total} %header{x-kind} %header{content-language}')
+	[ "$(http_get /headers "${show[@]}" -D head)" = '200 7%0D%0A member nb' ]
+	[ "$(grep -c '^x-kind' head)" = 1 ]
+	grep -q '^set-cookie: a=1' head
+	grep -q '^cache-control: private' head
+	[ "$(http_get '/headers?text=x' "${show[@]}")" = '404 7%0D%0A call ' ]
+	[ "$(http_get '/events' "${show[@]}")" = '200 7%0D%0A call nb' ]
+	[ "$(http_get /sheet -w ' %{content_type}')" = 'a,b text/csv' ]
+}

@@ -58,3 +58,59 @@ struct [[cell::message]] visit {
 	out->text = in->host;
 	return 0;
 }
+
+static int headers_set(struct cell_call *call)
+{
+	static const char *const pairs[][2] = {
+		{ "x-total", "7\r\n" },    { "x-kind", "call" },
+		{ "set-cookie", "a=1" },   { "content-language", "nb" },
+		{ "content-length", "1" }, { "connection", "x" },
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < sizeof pairs / sizeof *pairs; i++)
+		r = cell_set_header(call, pairs[i][0], pairs[i][1]);
+	return r;
+}
+
+struct [[cell::message]] tagged {
+	[[http::header("X-Kind")]] const char *kind;
+	const char *text;
+};
+
+[[cell::handler, http::get("/headers", public = true),
+  http::cache(max_age = "5m")]] static int
+headers(struct cell_call *call, const struct note *in, struct tagged *out)
+{
+	int r = headers_set(call);
+
+	out->kind = "member";
+	if (r == 0 && *in->text)
+		return cell_refuse(call, CELL_NOT_FOUND, "no %s", in->text);
+	return r;
+}
+
+/* One event. With a text, the stream then stays open. */
+[[cell::handler, http::get("/events", public = true), http::rpc(public = true)]] static int
+events(struct cell_call *call, const struct note *in, struct note_sink *out)
+{
+	int r = headers_set(call) ?: note_send(out, in);
+
+	if (r == 0 && *in->text)
+		return cell_sleep_ms(call, 600000);
+	return r;
+}
+
+struct [[cell::message]] chunk {
+	size_t n_bytes;
+	[[http::raw]] const uint8_t *bytes;
+};
+
+[[cell::handler, http::get("/sheet", public = true)]] static int sheet(struct cell_call *call,
+								       const struct note *,
+								       struct chunk_sink *out)
+{
+	const struct chunk chunk = { .n_bytes = 3, .bytes = (const uint8_t *)"a,b" };
+
+	return cell_set_header(call, "content-type", "text/csv") ?: chunk_send(out, &chunk);
+}

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cell/call.h>
+#include <string.h>
 
 struct exchange_header {
 	const char *name;  /* in lower case */
@@ -90,6 +91,20 @@ int exchange_read_all(struct cell_call *call, struct exchange *exchange,
 		      const uint8_t **ret_bytes, size_t *ret_len);
 
 /* ---- the reply ---- */
+
+/* Whether only the server may set the header NAME, which is in lower case. */
+static inline bool exchange_owns_header(const char *name)
+{
+	static const char *const ours[] = { "connection", "content-length",
+					    "date",       "te",
+					    "keep-alive", "proxy-connection",
+					    "upgrade",    "transfer-encoding" };
+
+	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
+		if (*ours[i] == *name && strcmp(ours[i], name) == 0)
+			return true;
+	return false;
+}
 
 /*
  * Add a header; once the reply has begun, a trailer. Both strings are copied, and NAME may
