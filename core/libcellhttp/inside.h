@@ -20,6 +20,7 @@
 #define HEADERS_MAX  128
 #define STREAMS_MAX  128         /* of one connection */
 #define REQUESTS_MAX 4000        /* a process may have 4096 tasks that wait */
+#define LASTING_MAX  3500        /* of those, streams that may stay open and idle */
 #define QUEUE_MAX    (64u << 10) /* a queue that is so long stops whoever fills it */
 #define RATE_MIN     256         /* bytes of a body in a second */
 
@@ -46,7 +47,7 @@ struct http_server {
 	int ports_fd;
 	struct tls *tls;
 	struct list conns, dirty;
-	size_t n_conns, n_tasks;
+	size_t n_conns, n_tasks, n_lasting;
 	ev_timer tick; /* each second, while there are connections */
 	bool is_draining, has_warned;
 	struct cell_event is_empty;
@@ -107,7 +108,7 @@ struct request {
 	struct cell_call *call; /* NULL: its task is not running */
 	struct cell_arena arena;
 	struct cell_event can_read, can_write;
-	bool is_started, has_task;
+	bool is_started, has_task, is_lasting;
 	int32_t stream_id;
 	double started_at;
 
@@ -145,6 +146,9 @@ static inline void conn_touch(struct conn *conn)
 	if (list_is_empty(&conn->in_dirty))
 		list_append(&conn->server->dirty, &conn->in_dirty);
 }
+
+/* server.c: log that a limit turns clients away, at most once a second. */
+void http_server_warn_full(struct http_server *server, const char *reason);
 
 /* listen.c: fills the listeners, without starting them, and the URLs. */
 int listeners_open(struct http_server *server, const char *folder, struct cell_error *err);

@@ -125,6 +125,19 @@ void request_refuse(struct request *request, unsigned status, const char *why)
 	request_finish(request);
 }
 
+int exchange_admit_stream(struct cell_call *call, struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	if (request->server->n_lasting >= LASTING_MAX) {
+		http_server_warn_full(request->server, "too many streams");
+		return cell_refuse(call, CELL_UNAVAILABLE, "the server has too many streams");
+	}
+	request->is_lasting = true;
+	request->server->n_lasting++;
+	return 0;
+}
+
 static void request_run(struct cell_call *call, void *userdata)
 {
 	struct request *request = userdata;
@@ -133,6 +146,8 @@ static void request_run(struct cell_call *call, void *userdata)
 	request->call = call;
 	if (request->conn)
 		server->handler(call, &request->exchange, server->userdata);
+	if (request->is_lasting)
+		server->n_lasting--;
 	request_finish(request);
 	if (--server->n_tasks == 0 && !server->n_conns)
 		cell_event_set(&server->is_empty);
@@ -269,6 +284,7 @@ void request_start(struct request *request)
 		request_finish(request);
 	} else if (server->n_tasks >= REQUESTS_MAX || buffers_bytes > BUFFERS_MAX ||
 		   cell_spawn_task(server->call, request_run, request) < 0) {
+		http_server_warn_full(server, "too many requests");
 		request_refuse(request, 503, "the server has too many requests");
 	} else {
 		request->has_task = true;

@@ -18,7 +18,7 @@
 
 /* ---- accepting ---- */
 
-static void warn_full(struct http_server *server, const char *reason)
+void http_server_warn_full(struct http_server *server, const char *reason)
 {
 	if (!server->has_warned)
 		cell_log(CELL_LOG_WARN, "listen", "full", "connections=%zu reason=\"%s\"",
@@ -38,12 +38,12 @@ static bool accept_one(struct http_server *server, struct listener *listener)
 		return errno != EAGAIN;
 	ev_timer_start(server->loop, &server->tick);
 	if (fd < 0) {
-		warn_full(server, strerror(errno));
+		http_server_warn_full(server, strerror(errno));
 		ev_io_stop(server->loop, &listener->io); /* until the next tick */
 		return false;
 	}
 	if (server->n_conns >= server->conf.connections_max) {
-		warn_full(server, "max-connections of http.conf is reached");
+		http_server_warn_full(server, "max-connections of http.conf is reached");
 		(void)close(fd);
 		return true;
 	}
@@ -257,7 +257,23 @@ const char *const *http_server_urls(const struct http_server *server, size_t *re
 	return server->urls;
 }
 
+static int full_fail(struct cell_error *err, size_t n, const char *what)
+{
+	return cell_fail(
+		err, CELL_RESOURCE_EXHAUSTED,
+		"it has %zu %s, and refuses more; add an instance: cell run --new http", n,
+		what);
+}
+
 int http_server_check(struct http_server *server, struct cell_error *err)
 {
+	if (server->n_tasks >= REQUESTS_MAX)
+		return full_fail(err, server->n_tasks, "requests");
+	if (server->n_lasting >= LASTING_MAX)
+		return full_fail(err, server->n_lasting, "streams");
+	if (server->n_conns >= server->conf.connections_max)
+		return full_fail(err, server->n_conns, "connections");
+	if (buffers_bytes > BUFFERS_MAX)
+		return full_fail(err, buffers_bytes, "bytes in buffers");
 	return server->tls ? tls_check(server->tls, err) : 0;
 }

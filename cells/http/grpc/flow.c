@@ -113,6 +113,8 @@ static int flow_open(struct flow *flow)
 	flow->may_gzip = !accepted || strstr(accepted, "gzip");
 	exchange->keeps_encoding = is_bare(flow);
 	exchange->may_idle = flow->method->client_streams;
+	if (flow->method->client_streams || flow->method->server_streams)
+		return exchange_admit_stream(flow->call, exchange);
 	return 0;
 }
 

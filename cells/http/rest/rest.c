@@ -216,6 +216,11 @@ static int serve(struct serving *s)
 	r = r ? r : serving_complete(s);
 	if (r < 0)
 		return r;
+	if (plan->kind == REST_EVENTS || plan->kind == REST_SOCKET) {
+		r = exchange_admit_stream(s->call, s->exchange);
+		if (r < 0)
+			return serving_refuse(s, r, 503, cell_error_text(s->call));
+	}
 	switch (plan->kind) {
 	case REST_UNARY:
 		r = visitor_invoke(s->visitor, s->call,

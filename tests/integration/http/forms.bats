@@ -13,6 +13,7 @@ setup() {
 	skip_if_sanitized
 	cd "$BATS_TEST_TMPDIR" || return
 }
+teardown() { [ -z "${crowd:-}" ] || kill "$crowd"; }
 teardown_file() { has_sanitizer || node_stop; }
 
 bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(","))"'; }
@@ -74,4 +75,25 @@ bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(
 	[ "$(http_get '/headers?text=x' "${show[@]}")" = '404 7%0D%0A call ' ]
 	[ "$(http_get '/events' "${show[@]}")" = '200 7%0D%0A call nb' ]
 	[ "$(http_get /sheet -w ' %{content_type}')" = 'a,b text/csv' ]
+}
+
+@test "idle streams leave room for other requests, and health names their limit" {
+	ulimit -Sn 4096
+	/usr/bin/python3 "$BATS_TEST_DIRNAME/rest/crowd.py" "$url" '/events?text=x' 40 >counts 3>&- &
+	crowd=$!
+	until_so 60 test -s counts
+	[ "$(cat counts)" = '[(200, 3500), (503, 500)]' ]
+	[ "$(http_code /echo)" = 200 ]
+	[ "$(http_code /sheet)" = 200 ]
+	[[ $(http_get /events) == *'"status":503'*'too many streams'* ]]
+	printf '\0\0\0\0\0' >empty
+	http_get /cell.forms.v1.Forms/Events --data-binary @empty -H 'Content-Type: application/grpc-web' -o reply
+	grep -aq 'grpc-status: 14' reply
+	run cell health http
+	[[ $output == *unhealthy*'3500 streams'* ]]
+	until_so 30 grep -rq 'event=full.*too many streams' "$CELL_RUNDIR/log"
+	kill "$crowd"
+	crowd=
+	until_so 30 prints 200 http_code /events
+	until_so 30 cell health http
 }

@@ -56,6 +56,12 @@ typedef void exchange_handler(struct cell_call *call, struct exchange *exchange,
 /* Whether the server waits for this request, to stop; or the client has gone. */
 bool exchange_should_end(const struct exchange *exchange);
 
+/*
+ * Call this once, before serving a stream that may stay open and idle. Such streams get only
+ * a part of the server's tasks. Returns 0, or CELL_UNAVAILABLE: then refuse the request.
+ */
+int exchange_admit_stream(struct cell_call *call, struct exchange *exchange);
+
 /* ---- the request ---- */
 
 /* The first header called NAME, which is in lower case; or NULL. */

@@ -27,5 +27,5 @@ void http_server_close(struct http_server *server);
 /* Where it listens, such as "http://127.0.0.1:24817". There is at least one. */
 const char *const *http_server_urls(const struct http_server *server, size_t *ret_n);
 
-/* 0, or why its clients cannot use HTTPS. */
+/* 0; or the limit that turns clients away now, or why they cannot use HTTPS. */
 int http_server_check(struct http_server *server, struct cell_error *err);
