@@ -5,6 +5,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/text.h>
+#include <string.h>
 
 /* A piece while it grows. */
 struct growing {
@@ -234,12 +235,23 @@ static const char *first_written(const struct piece *piece)
 	return piece->commit.tables[piece->commit.writes[0].table].name;
 }
 
+/* Cell writes some tables in the program's transaction, so the program cannot split that. */
+static const char *advice_for(const char *table)
+{
+	if (strcmp(table, "cell_inbox") == 0 || strcmp(table, "cell_job_steps") == 0)
+		return "remove db::atomic or db::idempotent from the handler, which may then "
+		       "write twice";
+	if (strcmp(table, "cell_events") == 0)
+		return "write it outside of projections and of transactions that emit events";
+	return "use two transactions";
+}
+
 int plan_refuse_gossip(const struct piece *piece, const char *other, struct cell_error *err)
 {
 	return cell_fail(err, CELL_FAILED_PRECONDITION,
 			 "one transaction cannot write the gossip table %s together with %s; "
-			 "use two transactions",
-			 first_written(piece), other);
+			 "give it replicate = \"raft\", or %s",
+			 first_written(piece), other, advice_for(other));
 }
 
 static int gossip_check(struct plan *plan, struct cell_error *err)

@@ -147,6 +147,19 @@ TEST(gossip_is_written_alone)
 	ck_assert_uint_eq(plan.n_pieces, 2);
 }
 
+TEST(advice_fits_a_transaction_that_the_program_cannot_split, .times = 3)
+{
+	static const char *const cases[][2] = { { "cell_inbox", "remove db::atomic" },
+						{ "cell_job_steps", "remove db::atomic" },
+						{ "cell_events", "outside of projections" } };
+
+	BASE_OK(&base, MAKE(WRITES(PUT(GOSSIP, 1))));
+	ck_assert_int_eq(plan_refuse_gossip(plan.pieces, cases[_i][0], &base.err),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_ptr_nonnull(strstr(base.err.text, "replicate = \"raft\""));
+	ck_assert_ptr_nonnull(strstr(base.err.text, cases[_i][1]));
+}
+
 TEST(gossip_is_not_fenced)
 {
 	BASE_OK(&base, MAKE(READS(READ(FENCE)), WRITES(PUT(GOSSIP, 1))));
