@@ -220,7 +220,11 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 		*err = cell_txn_end(call, *err);
 		return false;
 	}
-	is_race = !*err || call_txn(call)->has_lost;
+	if (atomic->runs == 1)
+		call->root->tables->lone_read.hash = 0;
+	is_race = *err != CELL_ABORTED || call_txn(call)->has_lost;
+	if (*err)
+		*err = table_txn_check_refusal(call, *err);
 	*err = table_txn_commit(call, *err);
 	if (prepare_again(atomic, is_race, err))
 		return true;

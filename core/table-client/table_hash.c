@@ -2,6 +2,7 @@
 #include "table_column.h"
 #include "tables.h"
 
+#include <math.h>
 #include <string.h>
 
 #define K0 0xa0761d6478bd642full
@@ -51,9 +52,11 @@ uint64_t table_key_hash(const struct cell_call *call, const struct cell_table *t
 	return hash_end(hash_bytes(hash_begin(call, table), key, len));
 }
 
-/* Minus zero is zero where it is a key. */
+/* Minus zero is zero where it is a key, and all NaNs are equal. */
 static uint64_t real_bits(double real)
 {
+	if (isnan(real))
+		return UINT64_MAX;
 	return real == 0 ? 0 : cell_double_bits(real);
 }
 
@@ -78,15 +81,15 @@ static inline __attribute__((always_inline)) uint64_t hash_column(
 	}
 }
 
-static __attribute__((noinline)) uint64_t hash_any(const struct cell_call *call,
-						   const struct cell_table *table,
-						   const void *row)
+__attribute__((noinline)) uint64_t table_columns_hash(const struct cell_call *call,
+						      const struct cell_table *table,
+						      unsigned key, unsigned n,
+						      const void *row)
 {
-	const struct cell_table_key *key = &table->keys[0];
 	uint64_t hash = hash_begin(call, table);
 
-	for (unsigned i = 0; i < key->n; i++)
-		hash = hash_column(hash, &table->columns[key->columns[i]], row);
+	for (unsigned i = 0; i < n; i++)
+		hash = hash_column(hash, &table->columns[table->keys[key].columns[i]], row);
 	return hash_end(hash);
 }
 
@@ -101,5 +104,5 @@ uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *t
 	if (id && !call->to_cell &&
 	    (id->kind == CELL_COLUMN_INT64 || id->kind == CELL_COLUMN_UINT64))
 		return hash_end(hash_column(hash_begin(call, table), id, row));
-	return hash_any(call, table, row);
+	return table_columns_hash(call, table, 0, key->n, row);
 }

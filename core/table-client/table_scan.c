@@ -97,11 +97,25 @@ static int own_add(struct scan *scan, const struct cell_scan *range,
 	return r;
 }
 
+/* How many leading columns of the key are the same in all rows of RANGE. */
+static unsigned fixed_columns(const struct cell_table *table, const struct cell_scan *range)
+{
+	unsigned n = 0;
+
+	if (range->is_prefix)
+		return range->n_from ? range->n_from - 1 : 0;
+	while (n < range->n_from && n < range->n_to &&
+	       table_key_compare(table, range->key, n + 1, range->from, range->to) == 0)
+		n++;
+	return n;
+}
+
 static int own_collect(struct scan *scan, const struct cell_scan *range, struct txn *txn)
 {
 	struct cell_call *call = &scan->cursor.call;
 	struct txn_table *where = table_txn_table(call, scan->table);
-	int r = 0;
+	struct txn_matches matches;
+	int r;
 
 	if (!where)
 		return CELL_RESOURCE_EXHAUSTED;
@@ -111,14 +125,17 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 	r = table_txn_settle(call, scan->table);
 	if (r < 0)
 		return r;
+	r = table_txn_match(call, where, range->key, fixed_columns(scan->table, range),
+			    range->from, &scan->arena, &matches);
+	if (r < 0)
+		return r;
 	scan->hides = true;
-	scan->own = cell_arena_calloc(&scan->arena, where->n_writes, sizeof *scan->own);
+	scan->own = cell_arena_calloc(&scan->arena, matches.n, sizeof *scan->own);
 	if (!scan->own)
 		return call_refuse(call, -ENOMEM,
 				   "no memory for a cursor over uncommitted writes");
-	for (struct txn_row *row = txn->rows; row && r == 0; row = row->next)
-		if (row->table == where && row->write && table_txn_leaves_row(row->write))
-			r = own_add(scan, range, row->write);
+	for (size_t i = 0; i < matches.n && r == 0; i++)
+		r = own_add(scan, range, matches.writes[i]);
 	qsort_r(scan->own, scan->n_own, sizeof *scan->own, own_order, &scan->order);
 	/* Each of them may stand for one of the cell's rows. */
 	if (scan->request.limit)

@@ -123,6 +123,9 @@ struct txn_table {
 	struct txn_party *party;
 	uint32_t number; /* in its party's request */
 	uint32_t n_writes;
+	struct txn_index *indexes;
+	struct txn_write *unsettled; /* no increment before it needs settling; NULL = none */
+	bool has_increments;
 };
 
 /* What a transaction within another takes back if it fails: writes behind LAST. */
@@ -145,6 +148,7 @@ struct txn {
 	uint64_t n_writes;
 	uint64_t frozen; /* writes up to this number were shown by a cursor, or saved */
 	bool is_repeatable;
+	bool trusts_lone_read; /* a single read of one database is not checked */
 	bool has_lost; /* something read twice was another the second time */
 };
 
@@ -168,6 +172,7 @@ struct call_tables {
 	unsigned n_turns;
 	struct ticket *ticket; /* of its turns at a leader; in the call's arena */
 	uint64_t retry_until_ns; /* of a transaction that has lost a race */
+	struct seen_row lone_read; /* txn_check.c: what an earlier run has read */
 	struct fenced *fenced; /* table_fence.h: innermost first */
 	const struct cell_table *redirected, *redirected_to; /* cell_table_redirect() */
 	bool is_broken; /* there was no memory for one: everything fails */
@@ -235,6 +240,9 @@ uint64_t table_key_hash(const struct cell_call *call, const struct cell_table *t
 /* The same from the primary key in the struct ROW. The two hashes differ from each other. */
 uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *table,
 			const void *row);
+/* Of the first N columns of KEY in ROW. Rows that compare equal have the same hash. */
+uint64_t table_columns_hash(const struct cell_call *call, const struct cell_table *table,
+			    unsigned key, unsigned n, const void *row);
 
 /* --- versions seen, by table_row_hash(): table_seen.c --- */
 
@@ -386,6 +394,28 @@ int table_txn_commit(struct cell_call *call, int err);
 /* End one that is within another. Returns ERR. */
 int table_txn_leave(struct cell_call *call, int err);
 void table_txn_clear(struct call_tables *tables);
+
+/* txn_check.c. Check the reads, and write nothing. CELL_ABORTED: they may be torn. */
+int table_txn_check(struct cell_call *call);
+/*
+ * An atomic function has returned the error ERR. Returns that, or CELL_ABORTED if its reads
+ * may be torn, or why the database did not answer.
+ */
+int table_txn_check_refusal(struct cell_call *call, int err);
+
+/* txn_index.c */
+struct txn_matches {
+	const struct txn_write **writes;
+	size_t n;
+};
+/*
+ * The transaction's own rows of WHERE that may equal ROW in the first N columns of KEY; the
+ * caller compares them. *ret is in ARENA. Call table_txn_settle() first.
+ */
+int table_txn_match(struct cell_call *call, struct txn_table *where, unsigned key, unsigned n,
+		    const void *row, struct cell_arena *arena, struct txn_matches *ret);
+/* The writes behind LAST (NULL: all) were taken back. */
+void table_txn_indexes_rewind(struct txn_table *where, const struct txn_write *last);
 
 /* txn_read.c */
 int table_txn_get(struct cell_call *call, const struct cell_table *table, unsigned key,

@@ -301,9 +301,13 @@ int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 		return table_txn_too_large(call);
 	memcpy(mempcpy(bytes, head, TABLE_INCREMENT_HEAD), named.row->key, named.len);
 	r = write_add(call, named.row, TABLE_WRITE_KIND_INCREMENT, NULL, 0);
-	if (r == 0)
-		named.row->write->increment = bytes;
-	return r;
+	if (r < 0)
+		return r;
+	named.row->write->increment = bytes;
+	named.row->table->has_increments = true;
+	if (!named.row->table->unsettled)
+		named.row->table->unsettled = named.row->write;
+	return 0;
 }
 
 int table_txn_write(struct cell_call *call, const struct cell_table *table,
@@ -347,6 +351,11 @@ static void take_back(struct txn *txn, struct txn_write *last)
 		txn->writes = NULL;
 	txn->writes_end = last ? &last->next : &txn->writes;
 	txn->last_write = last;
+	for (struct txn_table *table = txn->tables; table; table = table->next) {
+		table_txn_indexes_rewind(table, last);
+		if (table->has_increments)
+			table->unsettled = txn->writes;
+	}
 }
 
 /* --- begin and end
@@ -389,23 +398,6 @@ void table_txn_clear(struct call_tables *tables)
 	cell_arena_reset(&tables->arena);
 }
 
-/* One read is true by itself; several may be of different moments. */
-static int validate(struct cell_call *call)
-{
-	const struct txn *txn = call_txn(call);
-	uint32_t n_reads = 0;
-	int r = 0;
-
-	for (const struct txn_party *party = txn->parties; party; party = party->next)
-		n_reads += party->n_reads + party->n_ranges;
-	if (n_reads < 2)
-		return 0;
-	for (const struct txn_party *party = txn->parties; party && r == 0;
-	     party = party->next)
-		r = table_txn_commit_at(call, party);
-	return r;
-}
-
 int table_txn_commit(struct cell_call *call, int err)
 {
 	struct txn *txn = call_txn(call);
@@ -419,7 +411,7 @@ int table_txn_commit(struct cell_call *call, int err)
 		return call_refuse(call, CELL_ABORTED,
 				   "data changed between two reads of the transaction");
 	if (!txn->writes)
-		return validate(call);
+		return table_txn_check(call);
 	return txn->n_parties == 1 ? table_txn_commit_at(call, txn->parties)
 				   : table_txn_commit_over_cells(call);
 }
@@ -452,6 +444,7 @@ int cell_txn_end(struct cell_call *call, int err)
 	}
 	if (tables->txn.level->outer)
 		return table_txn_leave(call, err);
+	tables->txn.trusts_lone_read = true;
 	r = table_txn_commit(call, err);
 	table_txn_clear(tables);
 	table_turns_leave(call->root);

@@ -81,13 +81,26 @@ int table_txn_settle_row(struct cell_call *call, struct txn_row *row)
 	return r;
 }
 
+static int table_settle(struct cell_call *call, struct txn_table *where)
+{
+	for (struct txn_write *at = where->unsettled; at; at = at->next)
+		if (at->increment && at->row->table == where) {
+			int r = table_txn_settle_row(call, at->row);
+
+			if (r < 0)
+				return r;
+		}
+	where->unsettled = NULL;
+	return 0;
+}
+
 int table_txn_settle(struct cell_call *call, const struct cell_table *table)
 {
 	int r = 0;
 
-	for (struct txn_write *at = call_txn(call)->writes; at && r == 0; at = at->next)
-		if (at->increment && (!table || at->row->table->table == table))
-			r = table_txn_settle_row(call, at->row);
+	for (struct txn_table *at = call_txn(call)->tables; at && r == 0; at = at->next)
+		if (!table || at->table == table)
+			r = table_settle(call, at);
 	return r;
 }
 

@@ -89,31 +89,34 @@ static int find_own(struct cell_call *call, const struct cell_table *table, unsi
 {
 	struct txn_table *where = table_txn_table(call, table);
 	struct cell_arena *arena = &call->root->arena;
+	struct cell_arena_mark mark = cell_arena_mark(arena);
+	struct txn_matches matches;
+	void *copy;
+	int r;
 
 	if (!where)
 		return CELL_RESOURCE_EXHAUSTED;
 	if (!where->n_writes)
 		return CELL_NOT_FOUND;
-	for (struct txn_row *own = call_txn(call)->rows; own; own = own->next) {
-		struct cell_arena_mark mark = cell_arena_mark(arena);
-		void *copy = cell_arena_alloc(arena, table->row_size);
-		int r;
+	r = table_txn_match(call, where, key, table->keys[key].n, row, arena, &matches);
+	if (r < 0)
+		return r;
+	copy = cell_arena_alloc(arena, table->row_size);
+	if (!copy)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	for (size_t i = 0; i < matches.n; i++) {
+		struct cell_arena_mark before = cell_arena_mark(arena);
 
-		if (!copy)
-			return call_refuse(call, -ENOMEM, "a row of %s", table->name);
-		if (own->table != where || !own->write || !table_txn_leaves_row(own->write)) {
-			cell_arena_rewind(arena, mark);
-			continue;
-		}
-		r = give_own(call, table, own->write, copy);
+		r = give_own(call, table, matches.writes[i], copy);
 		if (r < 0)
 			return r;
 		if (table_key_compare(table, key, table->keys[key].n, copy, row) == 0) {
 			memcpy(ret_row, copy, table->row_size);
 			return 0;
 		}
-		cell_arena_rewind(arena, mark);
+		cell_arena_rewind(arena, before);
 	}
+	cell_arena_rewind(arena, mark);
 	return CELL_NOT_FOUND;
 }
 

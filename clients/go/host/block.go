@@ -113,7 +113,7 @@ func (s step) around(ctx context.Context, f func(context.Context) error) (err er
 
 // call runs f once and leaves the block, also after a panic.
 func (b *block) call(ctx context.Context, f func(context.Context) error) (again bool, err error) {
-	status := cell.Internal
+	status := cell.Canceled // after a panic, so that the host asks for no further run
 	defer func() {
 		<-b.turn
 		close(b.turn)

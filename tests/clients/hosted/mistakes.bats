@@ -18,6 +18,7 @@ passes() { cell call depot greet "{\"name\": \"$1\"}" | grep intercepted; }
 	passes shared_lock
 	passes wrong_arguments
 	passes queries
+	passes stale_refusal
 	passes topics
 }
 

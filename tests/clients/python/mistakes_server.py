@@ -62,6 +62,18 @@ def queries() -> None:
     raises(cell.InvalidArgumentError, "syntax error", cell.query, Text, two)
 
 
+def stale_refusal() -> None:
+    @cell.atomic
+    def refuse(error: type[BaseException]) -> None:
+        load = shelves.get("stale").load
+        contextvars.Context().run(shelves.put, Shelf(name="stale", load=load + 1))
+        raise error(f"load {load}")
+
+    shelves.put(Shelf(name="stale"))
+    raises(ValueError, "load 1", refuse, ValueError)
+    raises(SystemExit, "load 2", refuse, SystemExit)
+
+
 def topics() -> None:
     cell.publish("mixed", Shelf())
     raises(cell.FailedPreconditionError, "another number, in C", cell.publish, "mixed", Text())

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "test.h"
 
@@ -198,6 +199,81 @@ TEST(own_writes_are_found_by_every_key)
 	ok(account_by_owner(other, "Eve", &account));
 }
 
+/* 0 if there is none. A get and a cursor must agree. */
+static uint64_t id_of(const char *owner)
+{
+	struct account key = { .owner = owner }, found = { 0 };
+	const struct cell_scan range = {
+		.key = ACCOUNT_BY_OWNER, .from = &key, .n_from = 1, .to = &key, .n_to = 1
+	};
+	int r = account_by_owner(call, owner, &found);
+	struct cell_cursor cursor = cell_table_scan(call, &account_table, &range);
+	uint64_t sum = 0;
+
+	ck_assert(r == 0 || r == CELL_NOT_FOUND);
+	for (const struct account *row; (row = cell_cursor_next(&cursor));)
+		sum += row->id;
+	ok(cell_cursor_end(&cursor));
+	ck_assert_uint_eq(sum, found.id);
+	return found.id;
+}
+
+TEST(look_ups_follow_writes_that_are_replaced_or_taken_back)
+{
+	enum { BALANCE = 2 };
+	struct account account;
+
+	ok(cell_txn_begin(call));
+	put(call, 1, "Ann", 1);
+	ok(account_by_owner(call, "Ann", &account));
+	put(call, 1, "Ada", 1);
+	ok(cell_table_increment(call, &account_table, &account, BALANCE, 5));
+	put(call, 2, "Bob", 1);
+	ok(cell_txn_begin(call));
+	put(call, 1, "Eve", 1);
+	put(call, 2, "Ada", 1);
+	ck_assert_uint_eq(id_of("Ada"), 2);
+	ck_assert_uint_eq(id_of("Bob"), 0);
+	ck_assert_int_eq(cell_txn_end(call, CELL_CANCELLED), CELL_CANCELLED);
+	ck_assert_uint_eq(id_of("Ann"), 0);
+	ck_assert_uint_eq(id_of("Eve"), 0);
+	ck_assert_uint_eq(id_of("Bob"), 2);
+	ok(account_by_owner(call, "Ada", &account));
+	ck_assert_int_eq(account.balance, 6);
+	put(call, 3, "Eve", 1);
+	put(call, 4, "Joe", 1);
+	ck_assert_uint_eq(id_of("Eve"), 3);
+	ck_assert_int_eq(cell_txn_end(call, CELL_CANCELLED), CELL_CANCELLED);
+}
+
+/* The CPU time of 200 look-ups and writes in a transaction that has written N rows. */
+static clock_t look_ups_cost(unsigned n)
+{
+	clock_t began = 0, cost;
+	char owner[16];
+
+	ok(cell_txn_begin(call));
+	for (unsigned id = 1; id <= n + 200; id++) {
+		(void)snprintf(owner, sizeof owner, "%u", id);
+		if (id >= n)
+			ck_assert_uint_eq(id_of(owner), 0);
+		if (id == n)
+			began = clock();
+		put(call, id, owner, 0);
+	}
+	cost = clock() - began;
+	ck_assert_uint_eq(id_of("7"), 7);
+	ck_assert_int_eq(cell_txn_end(call, CELL_CANCELLED), CELL_CANCELLED);
+	return cost;
+}
+
+TEST(look_up_costs_no_more_after_many_writes)
+{
+	clock_t few = look_ups_cost(1);
+
+	ck_assert_int_le(look_ups_cost(30000), 4 * few + CLOCKS_PER_SEC / 4);
+}
+
 TEST(presence_that_is_known_is_told_at_once)
 {
 	struct account account = { .id = 1, .owner = "Ada" };
@@ -377,6 +453,58 @@ TEST(refusal_is_no_reason_to_run_again)
 	fails(cell_atomically(call, refuse, &race), CELL_FAILED_PRECONDITION, "no");
 	ck_assert_uint_eq(race.runs, 1);
 	ck_assert_int_eq(balance(call, 1), 1);
+}
+
+/* Accounts 1 and 2 hold 100 together. A transfer comes between the two reads. */
+static int refuse_with_sum(struct cell_call *by, void *userdata)
+{
+	struct race *race = userdata;
+	int64_t first = balance(by, 1);
+
+	if (race->runs++ < race->losses) {
+		put(other, 1, "Ada", first + 1);
+		put(other, 2, "Bob", 99 - first);
+	}
+	put(by, 3, "Eve", 80);
+	return cell_refuse(by, CELL_OUT_OF_RANGE, "you have %d",
+			   (int)(first + balance(by, 2)));
+}
+
+TEST(refusal_on_torn_reads_runs_again)
+{
+	struct race race = { .losses = 6 };
+
+	put(call, 1, "Ada", 0);
+	put(call, 2, "Bob", 100);
+	fails(cell_atomically(call, refuse_with_sum, &race), CELL_OUT_OF_RANGE,
+	      "you have 100");
+	ck_assert_uint_eq(race.runs, 7);
+	ck_assert_int_eq(balance(call, 3), -1);
+}
+
+TEST(refusal_that_cannot_be_checked_is_unavailable)
+{
+	shared->hang_up = MEMDB_COMMIT;
+	ck_assert_int_eq(cell_atomically(call, refuse_with_sum, &(struct race){ 0 }),
+			 CELL_UNAVAILABLE);
+}
+
+static int read_busy_row(struct cell_call *by, void *runs)
+{
+	++*(unsigned *)runs;
+	put(other, 1, "Ada", balance(by, 1) + 1);
+	return 0;
+}
+
+TEST(lone_read_is_checked_and_does_not_starve)
+{
+	unsigned runs = 0;
+
+	put(call, 1, "Ada", 0);
+	ok(cell_atomically(call, read_busy_row, &runs));
+	ck_assert_uint_eq(runs, 2);
+	ok(cell_atomically(call, read_busy_row, &runs));
+	ck_assert_uint_eq(runs, 4);
 }
 
 static int use_memory(struct cell_call *by, void *userdata)

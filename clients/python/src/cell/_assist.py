@@ -220,10 +220,13 @@ class Block:
                 "locks and transactions ended out of order; close a generator that holds a lock "
                 "in the block that started it"
             )
+        status = status_of(error)
+        if error is not None and not isinstance(error, Exception):
+            status = Status.CANCELLED  # Another run would swallow an exit or an interrupt.
         with self._lock:
             self._has_ended = True
             try:
-                self._has_ended = not self._exchange(Op.LEAVE, {"status": status_of(error)}).number
+                self._has_ended = not self._exchange(Op.LEAVE, {"status": status}).number
             except Error:
                 if error is None:
                     raise

@@ -58,6 +58,32 @@ is_refused_for() { [[ $(./mover hurry "${@:2}" 2>&1) == *"is locked by transacti
 	[ "$(./mover show r 1 2 3)" = "101 97 101 101" ]
 }
 
+@test "a single scan of all shards is checked" {
+	[ "$(./mover once purses "[ \$run -gt 2 ] || ./mover charge 1")" = "2400 2399 2398 " ]
+}
+
+@test "a single read does not pass a prepared commit" {
+	for read in r 1 vaults; do
+		./mover open r
+		id=$(TIMEOUT_MS=30000 ./mover prepare)
+		run -0 ./mover once $read "[ \$run != 3 ] || ./mover commit $id"
+		[[ $output == "100 100 100"*" 0 " ]]
+	done
+}
+
+@test "writers do not starve a single read of one database" {
+	[ "$(./mover once r './mover charge r')" = "100 99 " ]
+	[ "$(./mover once vaults './mover charge r')" = "98 97 " ]
+}
+
+@test "a refusal has its reads checked, also those of an open cursor" {
+	for read in r vaults; do
+		./mover open r
+		run ! ./mover refuse $read "[ \$run != 1 ] || ./mover charge r"
+		[[ $output == *"only 99"* ]]
+	done
+}
+
 @test "a plain write waits for a locked row" {
 	TIMEOUT_MS=1500 until_so 30 ./mover prepare
 	./mover open r

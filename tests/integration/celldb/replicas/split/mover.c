@@ -10,13 +10,14 @@
  *	mover copy FROM TO         give TO the balance of FROM
  *	mover moves SEED           move between purses and r until SIGTERM; a line for each
  *	mover sum                  of all purses and r
- *	mover insert ID            insert new rows by a commit with this id; print its answer
- *	mover tip ID               the same for 7 in g, unless those rows are there
- *	mover prepare              prepare 0 in purses 1 to 3 and r, for $TIMEOUT_MS
- *	mover commit TXN           commit the transaction that it has printed
- *	mover locked PLACE [stop [TO]]
- *	                           under a mutex: read it, stop, then add 1, or move 1 to TO
- *	mover peek PLACE           under that mutex: read it
+ *	mover once READ COMMAND    one read in a transaction, of a place, "purses" or
+ *"vaults"; each run prints the sum, then runs COMMAND with $run set mover refuse READ COMMAND
+ *the same, but each run refuses mover insert ID            insert new rows by a commit with
+ *this id; print its answer mover tip ID               the same for 7 in g, unless those rows
+ *are there mover prepare              prepare 0 in purses 1 to 3 and r, for $TIMEOUT_MS mover
+ *commit TXN           commit the transaction that it has printed mover locked PLACE [stop
+ *[TO]] under a mutex: read it, stop, then add 1, or move 1 to TO mover peek PLACE under that
+ *mutex: read it
  */
 #include <cell/cell.h>
 #include <signal.h>
@@ -234,6 +235,48 @@ static int sum(struct cell_call *call, char **)
 	return err;
 }
 
+[[db::atomic]] static int read_once(struct cell_call *call, char **args, int status)
+{
+	static int runs;
+	int64_t all = 0;
+	int err = 0;
+
+	if (strcmp(args[0], "purses") == 0) {
+		struct purse_cursor purses = purse_each(call);
+
+		for (struct purse *row; (row = purse_next(&purses));)
+			all += row->balance;
+		err = purse_end(&purses);
+	} else if (strcmp(args[0], "vaults") == 0) {
+		struct vault_cursor vaults = vault_each(call);
+		const struct vault *only = vault_next(&vaults);
+
+		if (!only)
+			return vault_end(&vaults);
+		all = only->balance;
+	} else {
+		err = get(call, args[0], &all);
+	}
+	if (err)
+		return err;
+	printf("%" PRId64 " ", all);
+	if (system(cell_arena_printf(cell_arena(call), "run=%d; %s", ++runs, args[1])) != 0)
+		return cell_refuse(call, CELL_CANCELLED, "the command failed");
+	if (status)
+		return cell_refuse(call, status, "only %" PRId64, all);
+	return 0;
+}
+
+static int once(struct cell_call *call, char **args)
+{
+	return read_once(call, args, 0);
+}
+
+static int refuse(struct cell_call *call, char **args)
+{
+	return read_once(call, args, CELL_OUT_OF_RANGE);
+}
+
 /* ---- As libcell speaks to celldb ---- */
 
 enum { PURSE, VAULT, TIP };
@@ -372,7 +415,8 @@ int main(int argc, char **argv)
 		{ "copy", copy },     { "moves", moves },     { "sum", sum },
 		{ "insert", insert }, { "prepare", prepare }, { "commit", commit },
 		{ "locked", locked }, { "peek", peek },       { "tip", tip },
-		{ "hurry", hurry },   { "charge", charge },
+		{ "hurry", hurry },   { "charge", charge },   { "once", once },
+		{ "refuse", refuse },
 	};
 	struct cell_call *call = cell_open("mover");
 
