@@ -148,9 +148,14 @@ int json_add_value(struct json_encoder *e, const struct schema_message *type, bo
 /* One value of FIELD as LEN bytes of plain TEXT, as a URL has it. A fault is of NAME. */
 int json_add_text(struct json_encoder *e, const struct schema_field *field, const char *name,
 		  const char *text, size_t len);
-/* The same for the field NAME of TYPE: "count", or "page.size". */
+/* The same for the field NAME of TYPE: "ids", "ids[]", "page.size" or "page[size]". */
 int json_add_named(struct json_encoder *e, const struct schema_message *type,
 		   const char *name, const char *text, size_t len);
+/* The field of TYPE that NAME begins with, or NULL. *ret_suffix is the rest of NAME. */
+const struct schema_field *json_first_field(const struct schema_message *type,
+					    const char *name, const char **ret_suffix);
+/* Whether TEXT is "[]", or an index such as "[0]". */
+bool json_is_list_suffix(const char *text);
 /* LEN BYTES as they are, for a FIELD of bytes. */
 int json_add_bytes(struct json_encoder *e, const struct schema_field *field,
 		   const void *bytes, size_t len);

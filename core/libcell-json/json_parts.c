@@ -1,7 +1,5 @@
 /* One message from several sources, as a web request has them: JSON, plain texts and bytes.
  */
-#include "json_parts.h"
-
 #include "json_internal.h"
 
 #include <cell/internal/memory.h>

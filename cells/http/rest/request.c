@@ -1,7 +1,5 @@
 #include "request.h"
 
-#include "../../../core/libcell-json/json_parts.h"
-
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
