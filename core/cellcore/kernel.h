@@ -71,7 +71,7 @@ struct kernel_revision {
 	bool is_listed; /* else no instance of it starts */
 };
 
-/* What follows from where a cell's manifest lies, and from its facts: cell-facts(5). */
+/* The origin of a cell, from the place of its manifest and its facts: cell-facts(5). */
 struct kernel_origin {
 	unsigned roles;       /* as declared; kernel_cell_roles() has those that count */
 	bool is_user;         /* it did not come with Cell */
@@ -249,7 +249,7 @@ static inline const char *kernel_cell_path(const struct kernel_cell *cell)
 	return cell->path ? cell->path : "";
 }
 
-/* What follows STATEDIR/NAME in the path of CELL's state folder. */
+/* The text after STATEDIR/NAME in the path of CELL's state folder. */
 static inline const char *kernel_cell_state_suffix(const struct kernel_cell *cell)
 {
 	return cell->origin.has_state_apart ? SHIPPED_STATE_SUFFIX : "";

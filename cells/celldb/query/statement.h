@@ -101,7 +101,7 @@ struct vtab *statement_table(struct statement *statement, const char *name);
  */
 int statement_typecheck(struct statement *statement, int32_t *ret_offset,
 			struct cell_error *err);
-/* What an enum, a time or a uuid is in SQL, for a message. */
+/* The SQL form of an enum, a time or a uuid, for a message. */
 const char *column_sql_form(const struct table_column *column);
 bool text_is_sql_number(const char *text);
 

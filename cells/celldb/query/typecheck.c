@@ -9,7 +9,7 @@
 #include <cell/internal/memory.h>
 #include <strings.h>
 
-/* What is nested deeper, and the columns beyond so many, have no known type. */
+/* Deeper expressions, and columns beyond this number, have no known type. */
 #define DEPTH_MAX   100
 #define COLUMNS_MAX 2000
 

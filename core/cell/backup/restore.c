@@ -133,7 +133,7 @@ static bool was_drained(const json_t *contents, const char *cell)
 	return false;
 }
 
-/* Those of the shipped cell that owned FOLDER when it was saved, or NULL. */
+/* The facts of the shipped cell that owned FOLDER when it was saved, or NULL. */
 static const struct facts *owner_facts(const json_t *contents,
 				       const struct folder_name *folder)
 {

@@ -1,5 +1,5 @@
 /*
- * What a cell declares about itself in NAME.facts, beside its manifest: see cell-facts(5).
+ * A cell declares its facts in NAME.facts, beside its manifest: see cell-facts(5).
  *
  * The build puts the facts of all shipped cells into libcell. So commands and sandboxed cells
  * need no file, and also know the cells that are not installed. A new section or key needs no
@@ -91,5 +91,5 @@ bool facts_declare_roles(const struct cell_manifest *manifest);
  */
 #define SHIPPED_STATE_SUFFIX ".shipped"
 
-/* What follows STATEDIR/NAME for the shipped cell with FACTS: that suffix, or "". */
+/* The text after STATEDIR/NAME for the shipped cell with FACTS: that suffix, or "". */
 const char *facts_state_suffix(const struct facts *facts, const char *statedir);
