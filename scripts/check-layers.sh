@@ -195,9 +195,10 @@ for manifest in cells/*/*.cell; do
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these four.
 	case $name in macro | http | stream | jobs) continue ;; esac
-	# A fence needs the namespace of the default database, and own tables choose a database.
+	# One function names the default database, and own tables choose a database.
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
-		core/provider core/table-client | grep -vF '"celldb") == 0 ? "db"' |
+		core/provider core/table-client |
+		grep -vE '^core/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
 		grep -viE '^core/table-client/own[._].*(celldb|postgres)' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done

@@ -8,6 +8,11 @@
 /* --- requests
  * -------------------------------------------------------------------------------- */
 
+bool table_database_is_default(const struct cell_ref *ref)
+{
+	return strcmp(ref->cell, "celldb") == 0;
+}
+
 bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status)
 {
 	int r;

@@ -186,7 +186,7 @@ static int create(struct cell_call *call, const struct cell_ref *ref, const char
 
 	if (!body.at)
 		return no_memory(cell_error_slot(call), "the table of fencing tokens");
-	declared.ns = strcmp(ref->cell, "celldb") == 0 ? "db" : ref->cell;
+	declared.ns = table_database_is_default(ref) ? "db" : ref->cell;
 	(void)crypto_generichash(digest, sizeof digest, body.at, body.len, NULL, 0);
 	r = macro_provider_provision(cell_to(call, cell_of(call, ref), call->to_instance),
 				     &request, &answer);

@@ -257,6 +257,12 @@ void table_seen_free(struct seen *seen);
 
 /* --- requests: table.c --- */
 
+/*
+ * REF is the default database, which has the namespace `db`. Its mark of a scan has a version
+ * for each shard that was read. The marks of other databases are opaque.
+ */
+bool table_database_is_default(const struct cell_ref *ref);
+
 static inline struct table_table_ref table_ref_of(const struct cell_table *table)
 {
 	return (struct table_table_ref){ table->store, table->name, table->version };

@@ -10,9 +10,8 @@
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
-#include <string.h>
 
-/* celldb's mark has a version for each database that the scan has read. */
+/* Each version in a mark of the default database has this size. */
 #define VERSION_BYTES sizeof(uint64_t)
 
 /* RANGE, unless it is NULL, stands for the party's only range. */
@@ -93,8 +92,8 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	const struct txn_range whole = { .table = range->table, .scan.where = "" };
 	int r;
 
-	/* PostgreSQL checks by reading again, which a query with now() would never pass. */
-	if (strcmp(party->ref->cell, "celldb") != 0)
+	/* Others check by reading again, which a query with now() would never pass. */
+	if (!table_database_is_default(party->ref))
 		return 0;
 	if (range->mark_len > VERSION_BYTES)
 		return party_check(call, party, NULL);
