@@ -139,6 +139,13 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 	[ "$(cell call ledger Credit --key one '{"account": 2, "turn": 1, "cents": 7}' | jq -r .cents)" = 7 ]
 }
 
+@test "a stored entry with the flag of a shipped method goes on" {
+	gunzip <"$CELL_TOP/tests/formats/outbox-1-shipped.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	bank_start local
+	until_so 30 prints "5 0" books
+}
+
 rename_story() {
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'
