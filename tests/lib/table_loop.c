@@ -58,6 +58,20 @@ static void scan(struct cell_call *call)
 	check(call, cell_cursor_end(&cursor));
 }
 
+static void insert_if_missing(struct cell_call *call)
+{
+	static unsigned id = 1;
+	struct account account;
+	char owner[16];
+	int r;
+
+	(void)snprintf(owner, sizeof owner, "%u", ++id);
+	r = account_by_owner(call, owner, &account);
+	if (r == CELL_NOT_FOUND)
+		r = account_put(call, &(struct account){ .id = id, .owner = owner });
+	check(call, r);
+}
+
 static void repeat(struct cell_call *call, void (*once)(struct cell_call *call), unsigned n)
 {
 	for (unsigned i = 0; i < n; i++) {
@@ -103,6 +117,9 @@ int main(void)
 	measure(crew.clients[0], get, 500);
 	measure(crew.clients[0], deposit, 500);
 	measure(crew.clients[0], scan, 5);
+	check(crew.clients[0], cell_txn_begin(crew.clients[0]));
+	measure(crew.clients[0], insert_if_missing, 2000);
+	(void)cell_txn_end(crew.clients[0], CELL_CANCELLED);
 	crew_stop(&crew);
 	memdb_shared_free(shared);
 	return 0;

@@ -6,6 +6,7 @@
 #   get of a row of five columns       3130   of which 2300 are the call's
 #   get and put in a transaction       8420   two calls
 #   a row of a scan                     880   in items of 100; half of it decodes the row
+#   a failed look-up and a put        19540   in one transaction, however many rows it wrote
 #
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
 
@@ -30,7 +31,7 @@ takes() {
 	[[ "$each" -gt 100 && "$each" -le "$4" ]]
 }
 
-@test "a get, a transaction and a row of a scan take no more instructions than they did" {
+@test "gets, transactions, scans and look-ups take no more instructions than they did" {
 	# The best of three, for each of them.
 	for _ in 1 2 3; do
 		valgrind --tool=callgrind --callgrind-out-file="$dir/%p" --zero-before=counted \
@@ -38,7 +39,8 @@ takes() {
 		! takes 1 get 500 3600 || get=good
 		! takes 2 transaction 500 9690 || transaction=good
 		! takes 3 "row of a scan" 5000 1010 || scan=good
-		[ "${get:-} ${transaction:-} ${scan:-}" != "good good good" ] || return 0
+		! takes 4 "look-up and put" 2000 22470 || look_up=good
+		[ "${get:-} ${transaction:-} ${scan:-} ${look_up:-}" != "good good good good" ] || return 0
 	done
 	false
 }
