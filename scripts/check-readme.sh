@@ -51,6 +51,6 @@ grep -qx 'Hello, Ada!' "$work/log" || fail 'the greeter did not answer'
 [ "$(wc -l <"$work/log")" -le 100 ] || fail 'make run-mesh prints more than 100 lines'
 
 inside 'make test'
-tail -n 1 "$work/log"
+sed -n '/^  skip /p; $p' "$work/log"
 # This story reads /proc/locks, which shows less in a container.
 inside 'sh tests/run.sh tests/integration/cell/backup.bats'
