@@ -755,6 +755,21 @@ static int upgrade(const char *path, struct core_node_status *status)
 	return control_call(&node.client, "Upgrade", &in, status, NULL, &err);
 }
 
+/*
+ * An instance is listed as starting before its process is forked. cellcore opens the log in
+ * the step that forks, and answers nothing until that step has ended.
+ */
+static void await_fork(const char *cell)
+{
+	char log[256];
+
+	snprintf(log, sizeof log, "%s/log/%s.log", node.rundir, cell);
+	for (int i = 0; i < 1000 && access(log, F_OK) < 0; i++)
+		usleep(10000);
+	ck_assert_int_eq(access(log, F_OK), 0);
+	test_node_await(&node, cell, KERNEL_STARTING, 1);
+}
+
 TEST(an_upgrade_in_place_is_noticed_by_nobody)
 {
 	struct core_watch_request watch = { .cell = "greeter" };
@@ -778,7 +793,7 @@ TEST(an_upgrade_in_place_is_noticed_by_nobody)
 	ck_assert_int_eq(control_call(&node.client, "Watch", &watch, &empty, NULL, &err), 0);
 	ck_assert_int_eq(control_send(&node.client, "Connect", &slow, &waiting, &err), 0);
 	parked = stream_to("slow");
-	test_node_await(&node, "slow", KERNEL_STARTING, 1);
+	await_fork("slow");
 	fds = test_count_fds(node.pid);
 
 	for (uint32_t generation = 1; generation <= 3; generation++) {
