@@ -114,10 +114,13 @@ static void send_now(struct group *group, const struct consensus_message *messag
 	bool is_reply = message->kind == CONSENSUS_MESSAGE_KIND_HEARTBEAT_REPLY;
 
 	if (is_reply && !groups->is_dormant &&
-	    memcmp(&reply, &group->replied, sizeof reply) == 0)
+	    memcmp(&reply, &group->replied, sizeof reply) == 0) {
 		peers_send_later(groups->peers, message);
-	else
+		/* After a start, a follower's timer is set only for its election. */
+		beat_wake_at(groups, groups->beat_ns);
+	} else {
 		peers_send(groups->peers, message);
+	}
 	if (is_reply)
 		group->replied = reply;
 }

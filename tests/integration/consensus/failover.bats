@@ -53,6 +53,14 @@ follows_another() { mesh_on "$1" consensus_says ".leader != \"\" and .leader != 
 	consensus_count_end 1 2
 }
 
+@test "a follower answers heartbeats from its start, also in an idle cluster" {
+	mesh_start 2
+	# No time-out can wake the follower.
+	consensus_set 'election-timeout = 60s'
+	consensus_start 2
+	mesh_on "$(consensus_leader)" timeout 20 cell spy --method exchange --count 50 consensus >/dev/null
+}
+
 @test "the minority refuses changes and reads, and still gives stale reads" {
 	mesh_start_apart 3
 	consensus_start 3
