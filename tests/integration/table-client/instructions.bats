@@ -6,7 +6,7 @@
 #   get of a row of five columns       3130   of which 2300 are the call's
 #   get and put in a transaction       8420   two calls
 #   a row of a scan                     880   in items of 100; half of it decodes the row
-#   a failed look-up and a put        19540   in one transaction, however many rows it wrote
+#   a failed look-up and a put        19540   in one transaction, of 500 to 8,000 rows
 #
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
 

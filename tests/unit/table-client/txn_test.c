@@ -495,6 +495,21 @@ TEST(lone_read_is_checked_and_does_not_starve)
 	ck_assert_uint_eq(runs, 4);
 }
 
+static int count_rows(struct cell_call *by, void *table)
+{
+	uint64_t n;
+
+	return cell_table_count(by, table, &n);
+}
+
+TEST(lone_scan_is_checked_only_by_the_default_database)
+{
+	ok(cell_atomically(call, count_rows, &far_account_table));
+	ck_assert_uint_eq(shared->n_ranges, 0);
+	ok(cell_atomically(call, count_rows, &account_table));
+	ck_assert_uint_eq(shared->n_ranges, 1);
+}
+
 static int use_memory(struct cell_call *by, void *userdata)
 {
 	uint8_t **first = userdata;
