@@ -361,8 +361,6 @@ static int add_channel(struct setting_reader *reader, char *word)
 
 static int uses_begin(struct setting_reader *reader, const char *cell, bool is_cleared)
 {
-	struct cell_manifest *manifest = reader->target;
-	const struct parser *parser = reader->userdata;
 	size_t column = reader->key_column;
 	struct cell_channels *set;
 	bool is_any = strcmp(cell, "*") == 0;
@@ -371,13 +369,6 @@ static int uses_begin(struct setting_reader *reader, const char *cell, bool is_c
 		return inifile_fail(&reader->file, column,
 				    "[uses] '%s' is not a valid cell name",
 				    inifile_show(cell).text);
-	for (size_t i = 0; !parser->is_override && i < manifest->n_uses; i++)
-		if (strcmp(manifest->uses[i].cell, cell) == 0)
-			return inifile_fail(&reader->file, column,
-					    "[uses] '%s' is on line %u already",
-					    inifile_show(cell).text, manifest->uses[i].line);
-	if (!parser->is_override && is_any && !cell_channels_is_empty(&manifest->uses_any))
-		return inifile_fail(&reader->file, column, "[uses] '*' is listed twice");
 	set = uses_find(reader, cell);
 	if (set && is_cleared)
 		*set = CELL_CHANNELS_NONE;

@@ -160,6 +160,14 @@ TEST(program_lies_in_the_folder_of_the_manifest)
 	ck_assert_str_eq(manifest->exec[1], "now");
 }
 
+TEST(lines_for_one_cell_add_up)
+{
+	parses("[uses]\ncelldb = app macro\nlog = ops\ncelldb = app\nlog = app\n");
+	ck_assert_uint_eq(manifest->n_uses, 2);
+	ck_assert(uses("celldb", 0) && uses("celldb", 3) && !uses("celldb", 2));
+	ck_assert(uses("log", 0) && uses("log", 2));
+}
+
 TEST(uses_lists_channels_of_cells)
 {
 	char name[CELL_CHANNEL_NAME_MAX];
@@ -404,8 +412,6 @@ static const struct {
 	{ "[uses]\ncelldb = 0x100\n",
 	  "2:10: celldb: '0x100' is not a channel: app, consensus, ops, macro, ticket, "
 	  "issue, 0x80 to 0xff or all" },
-	{ "[uses]\na = app\nb = app\na = ops\n", "4:1: [uses] 'a' is on line 2 already" },
-	{ "[uses]\n* = app\n* = ops\n", "3:1: [uses] '*' is listed twice" },
 	{ "[uses]\ncelldb =\n", "2:9: 'celldb' has no value" },
 	/* [serves] */
 	{ "[serves]\nuid = 1000 alice\n", "2:12: uid: 'alice' is neither a number nor any" },
