@@ -157,9 +157,7 @@ static const char makefile[] =
 	"# the tree where it was built.\n"
 	"\n" SCAFFOLD_MAKE_SETTINGS "CELL_PROTO := $(CELL)/share/cell/proto\n"
 	"CELL_PLUGIN := $(CELL_BIN)/protoc-gen-cell\n"
-	"# The archive, so that the program does not depend on the libcell of a node.\n"
-	"CELL_LIBS := $(LDLIBS) $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a -Wl,--as-needed \\\n"
-	"\t-lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
+	"# The archive, so that the program does not depend on the libcell of a node.\n" SCAFFOLD_MAKE_LIBS
 	"\n"
 	"# A deployed cell runs from its own copy. Say how to roll out what is built here.\n"
 	"ifeq ($(origin CELL_DEPLOYED)$(filter-out all,$(MAKECMDGOALS)),undefined)\n"

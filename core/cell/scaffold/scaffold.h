@@ -77,6 +77,13 @@ extern const char scaffold_proto[], scaffold_header[], scaffold_rpc_c[], scaffol
 	"CELL := $(abspath $(CELL_BIN)/..)\n"                                                \
 	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
 
+/* What a cell links. LDLIBS may be set anywhere in the Makefile, and may name our archives.
+ */
+#define SCAFFOLD_MAKE_LIBS                                                                                      \
+	"CELL_NEEDS := -lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"       \
+	"CELL_LIBS = $(LDLIBS) -L$(CELL)/lib $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a \\\n" \
+	"\t-Wl,--as-needed $(CELL_NEEDS)\n"
+
 /*
  * Whether NAME cannot be that of structs and functions in C: a keyword, or a prefix of
  * libcell's own.

@@ -163,10 +163,7 @@ static const char project[] =
 
 static const char makefile[] =
 	"# `cell build` starts what is needed and calls this. Cell is that of the `cell` in $PATH.\n"
-	"\n" SCAFFOLD_MAKE_SETTINGS
-	"CELL_LIBS := $(LDLIBS) $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a -Wl,--as-needed \\\n"
-	"\t-lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
-	"\n"
+	"\n" SCAFFOLD_MAKE_SETTINGS SCAFFOLD_MAKE_LIBS "\n"
 	"# A deployed cell runs from its own copy. Say how to roll out what is built here.\n"
 	"ifeq ($(origin CELL_DEPLOYED)$(filter test clean,$(MAKECMDGOALS)),undefined)\n"
 	"export CELL_DEPLOYED := $(shell cell build --deployed 2>/dev/null)\n"

@@ -35,6 +35,15 @@ teardown() {
 	make test LDFLAGS="$sanitizer"
 }
 
+@test "a new cell links libcell-issue as its page says" {
+	cell -q new login
+	cd login
+	printf '#include <cell/issue.h>\n__typeof__(cell_issue_hash) *hash = cell_issue_hash;\n' >hash.c
+	grep -o 'LDLIBS += .*' "$CELL_TOP/man/cell_issue.3" >>Makefile
+	ASAN_OPTIONS=detect_leaks=0 make CFLAGS="$sanitizer" LDFLAGS="$sanitizer"
+	nm login | grep ' T cell_issue_hash$'
+}
+
 @test "a new cell has room for libsodium's standard password hash" {
 	cell -q new plain
 	cell -q new --app app
