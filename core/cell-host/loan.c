@@ -2,6 +2,7 @@
 
 #include "../libcell/call/deployed.h"
 #include "../libcell/call/tally.h"
+#include "../libcell/transport/bell.h"
 #include "forward.h"
 #include "host.h"
 #include "loan_packet.h"
@@ -15,6 +16,8 @@
 
 /* Loans end, so that the host notices a frozen program and can shed connections. */
 #define LOAN_MS 1000
+/* How often the host looks at the doorbell of a recalled loan. */
+#define BELL_CHECK_MS 100
 /* A loan pays after so many calls. A caller gets one after as many plain calls in a row. */
 #define WORTH_CALLS 16u
 /* Each loan that did not pay doubles that row, up to this. */
@@ -34,7 +37,7 @@ struct loan {
 	uint64_t number, n_answered;
 	ev_io lifeline;
 	struct cell_event news;
-	bool is_returned;
+	bool is_returned, has_full_bell;
 	size_t n_calls, n_joined;
 	unsigned refs; /* one for each task */
 	struct loan_call calls[LOAN_CALLS_MAX];
@@ -127,20 +130,29 @@ static void on_lifeline(struct ev_loop *ev, ev_io *io, int)
 	cell_event_set(&list_entry(io, struct loan, lifeline)->news);
 }
 
+/* The program has no time limit on a doorbell, and the client can make one block. */
+static void await_recall(struct loan *loan, struct cell_call *call)
+{
+	for (int ms = 0; !loan->is_returned && ms < LOAN_MS; ms += BELL_CHECK_MS) {
+		struct cell_call *briefly = cell_within_ms(call, BELL_CHECK_MS);
+
+		if (bell_unblock(loan->conn->carrier.peer_bell))
+			loan->has_full_bell = true;
+		while (!loan->is_returned && cell_event_wait(briefly, &loan->news) == 0)
+			continue;
+	}
+}
+
 /* Returns false if the wait fails, as when the host ends. */
 static bool await_return(struct loan *loan, struct cell_call *call)
 {
-	struct cell_call *briefly;
-
 	ev_io_init(&loan->lifeline, on_lifeline, loan->conn->carrier.fd, EV_READ);
 	runtime_io_start(loan->host->rt, &loan->lifeline);
 	(void)cell_event_wait(cell_within_ms(call, LOAN_MS), &loan->news);
 	ev_io_stop(loan->host->rt->ev, &loan->lifeline);
 	if (!loan->is_returned)
 		send_order(loan, call, LOAN_RECALL);
-	briefly = cell_within_ms(call, LOAN_MS);
-	while (!loan->is_returned && cell_event_wait(briefly, &loan->news) == 0)
-		continue;
+	await_recall(loan, call);
 	/* Callers without libcell cannot tell the watchdog. */
 	if (!loan->is_returned)
 		runtime_say_unanswered(loan->host->rt, loan->conn);
@@ -229,6 +241,8 @@ static void lend(struct loan *loan, struct cell_call *call)
 		connection_break(conn, CELL_UNAVAILABLE, "the ring did not come back");
 	loan->host->admission.n_calls -= LOAN_CALLS_MAX;
 	take_back(loan, call);
+	if (loan->has_full_bell)
+		connection_break(conn, CELL_UNAVAILABLE, "the peer made its doorbell block");
 	if (!conn->is_broken)
 		habit_learn(conn->userdata, loan->n_answered);
 	list_unlink(&loan->node);

@@ -1,5 +1,6 @@
 #include "connect.h"
 
+#include "../libcell/transport/bell.h"
 #include "../libcell/transport/ring.h"
 #include "link.h"
 #include "process.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 
 /* The descriptors of a connection; -1: not made. A stream needs only the socket pair. */
 struct ends {
@@ -41,8 +41,8 @@ static int ends_make(struct ends *ends, bool is_stream, struct cell_error *err)
 	r = ring_create(&ends->memfd, err);
 	if (r < 0)
 		return r;
-	ends->bell_client = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	ends->bell_server = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	ends->bell_client = bell_create();
+	ends->bell_server = bell_create();
 	if (ends->bell_client < 0 || ends->bell_server < 0)
 		return cell_fail(err, -errno, "making doorbells: %s", strerror(errno));
 	return sock_pair(ends->life, SOCK_SEQPACKET, err);

@@ -1,13 +1,13 @@
 #include "duo.h"
 #include "must.h"
 
+#include "libcell/transport/bell.h"
 #include "libcell/call/callstate.h"
 #include "libcell/call/loop.h"
 #include "libcell/transport/ring.h"
 #include "libcell/transport/sock.h"
 
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -87,7 +87,7 @@ static void make_ends(struct ends *ends, enum duo_link kind)
 		return;
 	must(ring_create(&ends->memfd, &err) == 0, "ring_create");
 	for (int i = 0; i < 2; i++) {
-		ends->bells[i] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+		ends->bells[i] = bell_create();
 		must(ends->bells[i] >= 0, "eventfd");
 	}
 }

@@ -123,6 +123,7 @@ static int watch(struct connection *conn, struct cell_error *err)
 	conn->lifeline_io.data = conn->write_io.data = conn;
 	if (is_ring)
 		runtime_io_start(rt, &conn->lifeline_io);
+	carrier_prepare_bell(&conn->carrier);
 	return runtime_watch(rt, conn, err);
 }
 

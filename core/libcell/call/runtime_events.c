@@ -219,8 +219,11 @@ static int waits_at(const struct connection *conn)
 int runtime_watch(struct runtime *rt, struct connection *conn, struct cell_error *err)
 {
 	uint32_t events = conn->carrier.kind == CARRIER_RING ? EPOLLIN | EPOLLET : EPOLLIN;
-	int r = wait_for(rt, waits_at(conn), events, conn);
+	int r;
 
+	if (conn->carrier.wakes_by_read)
+		events |= EPOLLOUT;
+	r = wait_for(rt, waits_at(conn), events, conn);
 	return r < 0 ? cell_fail(err, r, "waiting for a peer: %s", strerror(-r)) : 0;
 }
 

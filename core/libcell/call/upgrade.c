@@ -1,8 +1,9 @@
 #include "upgrade.h"
 
+#include "../transport/bell.h"
+
 #include <cell/internal/fd.h>
 #include <string.h>
-#include <sys/eventfd.h>
 
 /* The code of the second hello. */
 enum { STAYS, MOVES };
@@ -22,8 +23,8 @@ static int rings_open(struct carrier *rings)
 		return r;
 	r = carrier_open_ring(rings, memfd, 1, -1, -1, -1, NULL);
 	rings->memfd = memfd;
-	rings->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	rings->peer_bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	rings->bell = bell_create();
+	rings->peer_bell = bell_create();
 	if (r == 0 && (rings->bell < 0 || rings->peer_bell < 0))
 		r = -EMFILE;
 	if (r < 0)
@@ -62,6 +63,7 @@ int upgrade_answer(struct connection *conn, struct cell_error *err)
 		return connection_send_bytes(conn, &stays, NULL, 0, err);
 	if (!conn->rt->keeps_memfds)
 		fd_close(&rings.memfd);
+	carrier_prepare_bell(&rings);
 	runtime_unwatch(conn->rt, conn);
 	rings.fd = stream->fd;
 	stream->fd = -1;

@@ -1,5 +1,9 @@
 #include "carrier.h"
 
+#include "bell.h"
+
+#include <cell/internal/fd.h>
+#include <cell/log.h>
 #include <cell/message.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -165,13 +169,25 @@ int carrier_socket_flush(struct carrier *carrier)
 	return carrier->kind == CARRIER_STREAM ? stream_write(carrier) : packet_write(carrier);
 }
 
-/* An eventfd write fails only when its counter is full: then the peer is awake anyway. */
+void carrier_prepare_bell(struct carrier *carrier)
+{
+	/* A ring that is passed on may go to a program that waits in another way. */
+	if (carrier->kind != CARRIER_RING || carrier->memfd >= 0)
+		return;
+	carrier->wakes_by_read = bell_prepare_for_reads(carrier->bell);
+	atomic_store(&carrier->ring.own->wakes_by_read, carrier->wakes_by_read);
+}
+
 void carrier_ring_bell(struct carrier *carrier)
 {
-	static const uint64_t one = 1;
-
 	carrier->has_rung = true;
-	(void)!write(carrier->peer_bell, &one, sizeof one);
+	if (atomic_load(&carrier->ring.peer->wakes_by_read)) {
+		bell_ring_by_read(carrier->peer_bell);
+	} else if (!bell_ring_by_write(carrier->peer_bell)) {
+		cell_log(CELL_LOG_WARN, "ring", "doorbell_blocked", "action=disconnect");
+		fd_close(&carrier->peer_bell);
+		(void)shutdown(carrier->fd, SHUT_RDWR);
+	}
 }
 
 static int stream_read(struct carrier *carrier)

@@ -31,6 +31,7 @@ struct carrier {
 	int peer_bell; /* ring: we wake the peer with it */
 	int memfd;     /* ring: -1, unless its owner keeps it here to pass it on */
 	bool has_rung; /* ring: we rang that bell; cleared by whoever asks */
+	bool wakes_by_read; /* ring: a read of our bell wakes us too */
 	struct ring ring;
 
 	/* Streams and packets: bytes read and not consumed, bytes committed and not written. */
@@ -57,7 +58,9 @@ uint8_t *carrier_socket_reserve(struct carrier *carrier, size_t length);
 int carrier_socket_peek(struct carrier *carrier, struct frame *ret_header, const uint8_t **ret_body,
 		     struct cell_error *err);
 int carrier_socket_flush(struct carrier *carrier);
-/* Ring the peer's bell. */
+/* Let a ring's peer wake us by a read; see bell.h. Call it once, before the first wait. */
+void carrier_prepare_bell(struct carrier *carrier);
+/* Ring the peer's bell. If the peer makes that block, the lifeline ends. */
 void carrier_ring_bell(struct carrier *carrier);
 
 /*

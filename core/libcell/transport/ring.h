@@ -53,6 +53,7 @@ struct ring_side_shared {
 	_Alignas(RING_LINE) _Atomic uint32_t sleeping;
 	_Atomic uint32_t wants_room;
 	_Atomic uint32_t cpu; /* one more than the CPU; 0 = never told */
+	_Atomic uint32_t wakes_by_read; /* see bell.h */
 };
 static_assert(2 * sizeof(struct ring_side_shared) <= RING_PAGE_SIZE, "both sides in a page");
 

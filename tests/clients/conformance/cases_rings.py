@@ -192,6 +192,17 @@ def a_call_in_a_loan_learns_why_the_program_ended(pair: Pair) -> None:
     assert "killed by SIGKILL" in text, text
 
 
+@case(side="loan")
+def a_doorbell_that_blocks_ends_only_its_connection(pair: Pair) -> None:
+    with closing(connect(pair.server, UNARY)) as ring:
+        lend(pair, ring.call)
+        ring.block_bell()
+        ring.send()
+        equal(ring.lifeline.recv(1), b"")
+    with closing(connect(pair.server, UNARY)) as ring:
+        equal(ring.call()[0], 0)
+
+
 @case(*NONSENSE, side="ring client")
 def nonsense_from_a_server_ends_only_its_connection(pair: Pair, name: str) -> None:
     (mock,) = counters(1)

@@ -14,7 +14,7 @@ OFFERS = 5  # context and rings
 SIZE = 65536
 SEALS = fcntl.F_SEAL_SEAL | fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW
 # The places of one side's indices, in words.
-TAIL, HEAD, SIDE = 0, 16, 48
+TAIL, HEAD, SLEEPING, SIDE = 0, 16, 32, 48
 
 
 def method_hash(name: str) -> int:
@@ -50,6 +50,13 @@ class Ring:
     def publish(self, tail: int) -> None:
         self.own[TAIL] = tail
         os.eventfd_write(self._fds[2 - self._side], 1)
+
+    def block_bell(self) -> None:
+        """Ask to be woken, by a doorbell that blocks. Nobody has rung it yet."""
+        bell = self._fds[1 + self._side]
+        os.eventfd_write(bell, 2**64 - 2)
+        os.set_blocking(bell, True)
+        self.own[SLEEPING] = 1
 
     def send(self, body: bytes = b"", kind: int = 0, flags: int = 0, step: int = 1) -> None:
         self._last_id += step

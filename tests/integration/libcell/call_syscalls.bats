@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The system calls of a call over a ring, when both sides sleep at once. Each side rings the
-# other's bell and waits for its own: four in all. Nobody reads a bell or sets a timer. A side
+# other's bell and waits for its own: four in all. Nobody drains a bell or sets a timer. A side
 # that finds its frame before it sleeps makes fewer. A run with a single call is subtracted.
 
 CALLS=1000
