@@ -1,6 +1,7 @@
 #include "catalog.h"
 
 #include "postgres.h"
+#include "upgrade.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/grant.h>
@@ -102,6 +103,7 @@ static const char *const making[] = {
 	"name text COLLATE \"C\" NOT NULL, before bytea, after bytea, "
 	"made timestamptz NOT NULL DEFAULT now(), PRIMARY KEY (at, n))",
 	"CREATE TABLE IF NOT EXISTS cell.pruned (last bigint NOT NULL)",
+	"ALTER TABLE cell.pruned REPLICA IDENTITY FULL",
 	"CREATE UNIQUE INDEX IF NOT EXISTS pruned_one ON cell.pruned ((true))",
 	"CREATE INDEX IF NOT EXISTS changes_table ON cell.changes (store, name, at, n)",
 	"CREATE INDEX IF NOT EXISTS changes_made ON cell.changes (made)",
@@ -123,38 +125,6 @@ static int make(struct cell_call *call, struct pg_session *session)
 	return r ? cell_wrap(cell_error_slot(call), r, "making the schema 'cell'") : 0;
 }
 
-/*
- * now() of a column of type timestamp is in UTC, as all that the cell writes there. Tables
- * that give the server's local time are changed; where that is not allowed they stay as they
- * are.
- */
-static void defaults_mend(struct cell_call *call, struct pg_session *session)
-{
-	const struct pg_result *result;
-	const char **texts;
-	size_t n;
-	int r = pg_do(
-		call, session,
-		"SELECT format('ALTER TABLE %I.%I ALTER COLUMN %I SET DEFAULT "
-		"(clock_timestamp() AT TIME ZONE ''UTC'')', t.schema, t.name, a.attname) "
-		"FROM cell.tables t JOIN pg_namespace n ON n.nspname = t.schema "
-		"JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = t.name "
-		"JOIN pg_attribute a ON a.attrelid = c.oid AND a.atttypid = 'timestamp'::regtype "
-		"JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum "
-		"WHERE NOT t.is_adopted AND pg_get_expr(d.adbin, d.adrelid) = 'clock_timestamp()' "
-		"AND NOT current_setting('transaction_read_only')::boolean",
-		NULL, 0, &result);
-
-	n = r ? 0 : pg_rows(result);
-	texts = cell_arena_calloc(cell_arena(call), n + 1, sizeof *texts);
-	for (size_t i = 0; texts && i < n; i++)
-		texts[i] = cell_arena_strdup(cell_arena(call), pg_text(result, i, 0));
-	for (size_t i = 0; texts && i < n; i++)
-		if (texts[i] && pg_do(call, session, texts[i], NULL, 0, NULL))
-			cell_log(CELL_LOG_WARN, "catalog", "default_in_local_time",
-				 "statement=\"%s\"", texts[i]);
-}
-
 int catalog_make(struct cell_call *call, struct postgres *postgres,
 		 struct pg_session *session)
 {
@@ -171,7 +141,7 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	r = make(call, session);
 	r = r ? r : restored_find(call, session, &catalog->restored);
 	if (!r && catalog->place != place)
-		defaults_mend(call, session);
+		upgrade_tables(call, session);
 	if (!r) {
 		catalog->place = place;
 		catalog->looks++;

@@ -97,7 +97,9 @@ void watch_prune(struct cell_call *call, struct postgres *postgres)
 	       "INSERT INTO cell.pruned (last) SELECT max(at) FROM gone HAVING count(*) > 0 "
 	       "ON CONFLICT ((true)) DO UPDATE SET last = greatest(cell.pruned.last, EXCLUDED.last)",
 	       NULL, 0);
-	(void)pg_run(call, session, NULL);
+	if (pg_run(call, session, NULL))
+		cell_log(CELL_LOG_WARN, "watch", "not_pruned", "reason=\"%s\"",
+			 cell_error(call)->text);
 	/* A dump may have been restored in its place, which no connection notices. */
 	postgres->catalog.is_made = false;
 	pg_give(session);

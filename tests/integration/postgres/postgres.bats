@@ -705,6 +705,11 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	[ "$(./log)" = "$(sql "SELECT string_agg(tag || ' ', '' ORDER BY id) FROM event")" ]
 	[ "$(months tick)" = "tick_2031_01:1 tick_2031_02:28 tick_2031_03:1" ]
 	[ "$(sql "SELECT string_agg(relname, ' ' ORDER BY relname) FROM pg_class WHERE relrowsecurity AND relforcerowsecurity")" = "tick tick_2031_01 tick_2031_02 tick_2031_03" ]
+	sql 'ALTER TABLE tick_2031_02 DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY'
+	node_kill postgres
+	tick_again() { sql 'DELETE FROM tick' && ./log; }
+	until_so 30 tick_again
+	[ "$(sql 'SELECT count(*) FROM pg_class WHERE relrowsecurity AND relforcerowsecurity')" = 4 ]
 	sed -i '5s/(partitions.*")//' log.c
 	echo 'struct [[postgres::table]] other { [[postgres::key]] int64_t id; };' >>log.c
 	run ! build log
