@@ -17,6 +17,7 @@ struct cutting {
 	struct batch *batch;
 	const struct layout *layout;
 	struct strbuf texts[CLASSES_MAX];
+	struct strbuf extras[CLASSES_MAX]; /* variants and compounds */
 	size_t n_terms, room;
 	bool is_cut;
 };
@@ -47,8 +48,9 @@ static void word_note(struct batch *batch, const char *word)
 	*seen = hash;
 }
 
-static void text_cut(struct cutting *c, struct strbuf *to, const struct value *text)
+static void text_cut(struct cutting *c, size_t class, const struct value *text)
 {
+	struct strbuf *to = &c->texts[class];
 	struct words words = { c->layout->stemmer, (const char *)text->bytes,
 			       .len = text->len };
 	struct token token;
@@ -64,9 +66,31 @@ static void text_cut(struct cutting *c, struct strbuf *to, const struct value *t
 		c->room--;
 		c->n_terms++;
 		spaced_add(to, token.term);
+		if (*token.variant)
+			spaced_add(&c->extras[class], token.variant);
+		if (*token.compound)
+			spaced_add(&c->extras[class], token.compound);
 		if (token.kind == TOKEN_WORD)
 			word_note(c->batch, token.word);
 	}
+}
+
+/* They get the room that the texts have left, and do not make the row longer. */
+static void extras_add(struct cutting *c, size_t class)
+{
+	struct strbuf *to = &c->texts[class];
+	const char *at = strbuf_text(&c->extras[class]);
+
+	to->failed |= !at;
+	while (at && *at && c->room >= 2) {
+		size_t len = strcspn(at, " ") + 1;
+
+		strbuf_add(to, GAP, strlen(GAP));
+		strbuf_add(to, at, len);
+		at += len;
+		c->room -= 2;
+	}
+	c->is_cut |= at && *at;
 }
 
 /* False without memory. */
@@ -77,17 +101,21 @@ static bool document_fill(struct document *document, struct cutting *c,
 	struct cell_arena *arena = &c->batch->arena;
 	bool is_whole = true;
 
-	for (size_t i = 0; i < layout->n_classes; i++)
+	for (size_t i = 0; i < layout->n_classes; i++) {
 		c->texts[i] = strbuf_new(arena);
+		c->extras[i] = strbuf_new(arena);
+	}
 	for (size_t i = 0; i < layout->told.n_fields; i++) {
 		const struct search_field *field = &layout->told.fields[i];
 		struct value value = column_value(field->column, schema, values), text;
 
 		while (field->weight && value_next_text(&value, &text))
-			text_cut(c, &c->texts[layout_class(layout, field)], &text);
+			text_cut(c, layout_class(layout, field), &text);
 	}
-	for (size_t i = 0; i < layout->n_classes; i++)
+	for (size_t i = 0; i < layout->n_classes; i++) {
+		extras_add(c, i);
 		is_whole &= (document->texts[i] = strbuf_text(&c->texts[i])) != NULL;
+	}
 	document->length = length_from(c->n_terms);
 	document->filters = cell_arena_calloc(arena, layout->n_filters + 1, sizeof(char *));
 	for (size_t i = 0; document->filters && i < layout->n_filters; i++) {

@@ -5,10 +5,12 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 
-/* Raise it when tokens or tables change: each index is then built again. */
-#define FORMAT "1"
+/* Raise one, and each index is built again. A copy with other tokens answers meanwhile. */
+#define TABLES_VERSION "1"
+#define TOKENS_VERSION "2"
 
 /* ---- statements ---- */
 
@@ -71,7 +73,8 @@ bool answer_add(struct answer *answer, struct cell_arena *arena, const void *tex
 
 static const char *format_of(struct cell_call *call)
 {
-	return cell_arena_printf(cell_arena(call), FORMAT " %s", words_version());
+	return cell_arena_printf(cell_arena(call), TABLES_VERSION " %s " TOKENS_VERSION,
+				 words_version());
 }
 
 bool error_passes(int r)
@@ -85,7 +88,7 @@ void copy_close(struct copy *copy)
 	layout_free(cell_steal(&copy->layout));
 	batch_deinit(&copy->batch);
 	copy->position = (struct table_reader_position){ 0 };
-	copy->has_moved = false;
+	copy->has_moved = copy->has_other_tokens = false;
 	copy->n_rows = copy->n_terms = copy->n_writes = 0;
 }
 
@@ -99,7 +102,8 @@ static int state_take(struct copy *copy, struct cell_call *call, const char *con
 
 	if (!bytes || !format)
 		return no_memory(cell_error_slot(call), "an index");
-	if (strcmp(state[0], format) != 0 ||
+	copy->has_other_tokens = strcmp(state[0], format) != 0;
+	if (!starts_with(state[0], TABLES_VERSION " ") ||
 	    sodium_hex2bin(bytes, len, state[1], 2 * len, NULL, NULL, NULL) < 0)
 		return 0;
 	r = layout_new(&copy->layout, (struct cell_bytes){ .at = bytes, .len = len },

@@ -4,9 +4,9 @@
  *
  * Both back ends have these tables, and all their values travel as text:
  *
- *	state  one row: the format, the declaration, the reader's position, rows, terms,
- *writes docs   for each row its key, its terms, and its filters as f0, f1, ... words  the
- *words that rows have or had, before stemming
+ * - state: one row with the format, the declaration, the reader's position, and counts.
+ * - docs: for each row its key, its terms, and its filters as f0, f1, ...
+ * - words: the words that rows have or had, before stemming.
  */
 #pragma once
 
@@ -26,6 +26,7 @@ struct copy {
 	struct task_lock lock;
 	void *handle;          /* the engine's */
 	struct layout *layout; /* NULL: there is no such copy */
+	bool has_other_tokens; /* another release has made it */
 	struct batch batch;
 	struct table_reader_position position; /* behind the batch; zero until it is whole */
 	bool has_moved;                        /* that, since the last write */

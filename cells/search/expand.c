@@ -1,8 +1,9 @@
 /*
  * From words to terms. A word stands for its stem. If no row has that, it stands for the
- * nearest words that rows do have. A prefix also stands for all that begin so.
+ * nearest words that rows do have. A prefix also stands for all that begin so. Rows that
+ * fail the filters do not count for that.
  *
- * Tokens have only letters, digits and marks. So none can end its quotes in an expression.
+ * Of ASCII, tokens have only letters and digits. So none can end its quotes in an expression.
  */
 #include "query.h"
 #include "typo.h"
@@ -18,6 +19,8 @@
 /* Words of one text that are looked up for typos, and the guesses for one word. */
 #define TYPO_WORDS_MAX 8
 #define GUESSES_MAX    12
+/* Terms of one statement. Each repeats the filters, and SQLite takes 32,766 values. */
+#define COUNTS_MAX 128
 /* Behind all text in the order of bytes. */
 #define LAST_CHARACTER "\xf4\x8f\xbf\xbf"
 
@@ -34,6 +37,50 @@ static void term_put(struct strbuf *to, const struct engine *engine, const struc
 		   term->is_prefix ? engine->prefix : "");
 }
 
+/* A column with the number of TERM's rows. It is 0 unless one of them passes the filters.
+ */
+static void count_put(struct expanding *e, struct sql *sql, const struct term *term)
+{
+	const struct engine *engine = e->copy->engine;
+	struct strbuf expression = strbuf_new(cell_arena(e->call));
+
+	term_put(&expression, engine, term);
+	sql_put(sql, "coalesce((SELECT (SELECT CAST(count(*) AS text)");
+	engine->put_match(sql, strbuf_text(&expression), false);
+	if (e->query->in->n_filters) {
+		sql_put(sql, ") WHERE EXISTS (SELECT 1");
+		engine->put_match(sql, strbuf_text(&expression), true);
+		query_put_filters(e->query, sql);
+	}
+	sql_put(sql, ")), '0')");
+}
+
+/* Count the rows of the new terms, and drop those that have none. */
+static int terms_count(struct expanding *e)
+{
+	struct query *query = e->query;
+	const size_t first = e->n_counted, n = query->n_terms - first;
+	struct sql sql = sql_new(e->copy, e->call);
+	struct answer counts = { 0 };
+	int r;
+
+	for (size_t i = 0; i < n; i++) {
+		sql_put(&sql, i ? ", " : "SELECT ");
+		count_put(e, &sql, &query->terms[first + i]);
+	}
+	r = n ? sql_ask(&sql, e->copy, e->call, n, &counts) : 0;
+	for (size_t i = 0; r == 0 && i < n && i < counts.n_texts; i++) {
+		struct term *term = &query->terms[first + i];
+
+		term->n_rows = strtoull(counts.texts[i], NULL, 10);
+		if (term->n_rows)
+			query->terms[e->n_counted++] = *term;
+	}
+	query->n_terms = e->n_counted;
+	return r;
+}
+
+/* An empty term is left out. */
 static int term_add(struct expanding *e, struct term term)
 {
 	struct query *query = e->query;
@@ -47,42 +94,33 @@ static int term_add(struct expanding *e, struct term term)
 			return 0;
 		n_own += other->word == term.word;
 	}
-	if (n_own > GUESSES_MAX || query->n_terms == QUERY_TERMS_MAX)
+	if (!*term.text || n_own > GUESSES_MAX || query->n_terms == QUERY_TERMS_MAX)
 		return 0;
 	term.text = cell_arena_strdup(cell_arena(e->call), term.text);
-	query->terms[query->n_terms] = term;
-	query->n_terms += term.text != NULL;
-	return term.text ? 0 : no_memory(cell_error_slot(e->call), "a search");
+	if (!term.text)
+		return no_memory(cell_error_slot(e->call), "a search");
+	query->terms[query->n_terms++] = term;
+	/* Guesses without a row must not take the place of later ones. */
+	if (n_own == GUESSES_MAX || query->n_terms - e->n_counted == COUNTS_MAX)
+		return terms_count(e);
+	return 0;
 }
 
-/* Count the rows of the new terms, and drop those that have none. */
-static int terms_count(struct expanding *e)
+/* "wifi" stands for both words of Wi-Fi. */
+static int extras_add(struct expanding *e, size_t word)
 {
-	struct query *query = e->query;
-	const size_t first = e->n_counted, n = query->n_terms - first;
-	struct sql sql = sql_new(e->copy, e->call);
-	struct answer counts = { 0 };
-	int r;
+	const struct token *token = &e->query->words[word];
+	struct term term = { .text = token->variant, .word = word, .weight = 1 };
+	int r = term_add(e, term);
 
-	for (size_t i = 0; i < n; i++) {
-		struct strbuf one = strbuf_new(cell_arena(e->call));
-
-		term_put(&one, e->copy->engine, &query->terms[first + i]);
-		sql_put(&sql, i ? ", " : "SELECT ");
-		sql_put(&sql, "(SELECT CAST(count(*) AS text)");
-		e->copy->engine->put_match(&sql, strbuf_text(&one), false);
-		sql_put(&sql, ")");
-	}
-	r = n ? sql_ask(&sql, e->copy, e->call, n, &counts) : 0;
-	for (size_t i = 0; r == 0 && i < n && i < counts.n_texts; i++) {
-		struct term *term = &query->terms[first + i];
-
-		term->n_rows = strtoull(counts.texts[i], NULL, 10);
-		if (term->n_rows)
-			query->terms[e->n_counted++] = *term;
-	}
-	query->n_terms = e->n_counted;
-	return r;
+	if (r < 0 || !*token->compound)
+		return r;
+	term.text = token->compound;
+	r = term_add(e, term);
+	if (r < 0 || word == 0 || token[-1].start != token->compound_start)
+		return r;
+	term.word--;
+	return term_add(e, term);
 }
 
 /* Of the most frequent term of WORD; 0 if it has none. */
@@ -206,6 +244,9 @@ int query_expand(struct query *query, struct copy *copy, struct cell_call *call)
 	for (size_t i = 0; r == 0 && i < query->n_words; i++)
 		r = term_add(&e,
 			     (struct term){ query->words[i].term, i, false, .weight = 1 });
+	for (size_t i = 0; r == 0 && in->match != SEARCH_MATCH_PHRASE && i < query->n_words;
+	     i++)
+		r = extras_add(&e, i);
 	if (r == 0 && in->prefix && query->n_words)
 		r = prefix_add(&e, query->n_words - 1);
 	r = r ?: terms_count(&e);

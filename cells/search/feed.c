@@ -141,7 +141,8 @@ static int load(struct index *index, struct cell_call *call)
 		r = locked(copy, call, flush_and_load);
 		if (r == 0 && copy->position.history && !is_current) {
 			best = copy;
-			is_current = layout_equal(copy->layout, index->wanted);
+			is_current = !copy->has_other_tokens &&
+				     layout_equal(copy->layout, index->wanted);
 		}
 	}
 	if (r == 0 && best)

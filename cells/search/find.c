@@ -92,7 +92,10 @@ static int text_mark(struct finding *f, struct search_hit *hit, struct search_ma
 
 	do {
 		has_more = words_next(&words, &token);
-		if (has_more && !query_has(&f->query, token.term))
+		if (has_more && query_has(&f->query, token.compound))
+			token.start = token.compound_start;
+		else if (has_more && !query_has(&f->query, token.term) &&
+			 !query_has(&f->query, token.variant))
 			continue;
 		if (mark.end && (!has_more || token.start >= mark.end)) {
 			r = cell_append(f->call, hit->n_marks, hit->marks, mark);

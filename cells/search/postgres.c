@@ -12,6 +12,9 @@
 
 /* A tsvector has 16,383 positions. A few part the classes. */
 #define TERMS_MAX 16000
+/* Hosted servers keep extensions in a schema that is not on the search path. */
+#define TRGM_SCHEMA                                                                          \
+	"SELECT extnamespace::regnamespace::text FROM pg_extension WHERE extname = 'pg_trgm'"
 /* The weights of a tsvector. */
 static const char classes[CLASSES_MAX + 1] = "ABCD";
 
@@ -117,7 +120,9 @@ static int tables_create(struct copy *copy, struct cell_call *call)
 	/* The lock is that of the cell postgres for all changes of tables. */
 	sql_put(&sql, "DO $$ BEGIN PERFORM pg_advisory_xact_lock(1667591276); "
 		      "CREATE SCHEMA IF NOT EXISTS cell_search; "
-		      "CREATE EXTENSION IF NOT EXISTS pg_trgm; CREATE TABLE @docs "
+		      "CREATE EXTENSION IF NOT EXISTS pg_trgm; "
+		      "PERFORM set_config('search_path', (" TRGM_SCHEMA "), true); "
+		      "CREATE TABLE @docs "
 		      "(key text COLLATE \"C\" PRIMARY KEY, terms tsvector, length integer");
 	for (size_t i = 0; i < copy->layout->n_filters; i++)
 		strbuf_put(&sql.text, ", f%zu text COLLATE \"C\"", i);
@@ -126,7 +131,8 @@ static int tables_create(struct copy *copy, struct cell_call *call)
 		      "CREATE TABLE @words (word text COLLATE \"C\" PRIMARY KEY); "
 		      "CREATE INDEX ON @words USING gist (word gist_trgm_ops); "
 		      "CREATE TABLE @state (format text, declaration text, point text, "
-		      "n_rows bigint, n_terms bigint, n_writes bigint NOT NULL); END $$");
+		      "n_rows bigint, n_terms bigint, n_writes bigint NOT NULL); "
+		      "ALTER TABLE @state REPLICA IDENTITY FULL; END $$");
 	return sql_ask(&sql, copy, call, 0, NULL);
 }
 
@@ -236,11 +242,21 @@ static int near(struct copy *copy, struct cell_call *call, const char *word, uns
 		struct answer *ret)
 {
 	struct sql sql = sql_new(copy, call);
+	struct answer schema;
+	int r;
 
+	sql_put(&sql, TRGM_SCHEMA);
+	r = sql_ask(&sql, copy, call, 1, &schema);
+	if (r < 0)
+		return r;
+	if (!schema.n_texts)
+		return cell_refuse(call, CELL_DATA_LOSS, "the extension pg_trgm is gone");
+	sql = sql_new(copy, call);
 	sql_put(&sql,
-		"SELECT word FROM @words WHERE abs(length(word) - length(?)) <= ?::text::int "
-		"ORDER BY word <-> ? LIMIT 200",
-		word, typos > 1 ? "2" : "1", word);
+		"SELECT word FROM @words WHERE abs(length(word) - length(?)) <= ?::text::int",
+		word, typos > 1 ? "2" : "1");
+	strbuf_put(&sql.text, " ORDER BY word OPERATOR(%s.<->) ", schema.texts[0]);
+	sql_put(&sql, "? LIMIT 200", word);
 	return sql_ask(&sql, copy, call, 1, ret);
 }
 

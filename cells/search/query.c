@@ -147,9 +147,15 @@ static bool stands_for(const struct criterion *a, const struct criterion *b)
 
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters)
 {
+	sql->copy->engine->put_match(sql, query->expression,
+				     has_filters || query->in->n_filters);
+	query_put_filters(query, sql);
+}
+
+void query_put_filters(const struct query *query, struct sql *sql)
+{
 	const struct criterion *all = query->criteria, *end = all + query->in->n_filters;
 
-	sql->copy->engine->put_match(sql, query->expression, has_filters || all < end);
 	for (const struct criterion *a = all; a < end; a++) {
 		const struct criterion *b = all;
 

@@ -46,6 +46,8 @@ int query_expand(struct query *query, struct copy *copy, struct cell_call *call)
 
 /* Add "FROM … WHERE …" for the rows that match the terms and the filters. */
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters);
+/* Add only " AND …" for the filters. */
+void query_put_filters(const struct query *query, struct sql *sql);
 
 /* Whether a row passes the filters. STORED has its value for each filter of the layout. */
 bool query_admits(const struct query *query, const char *const *stored);

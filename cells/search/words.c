@@ -83,7 +83,10 @@ static const char *plain_of(int32_t code)
 	}
 }
 
-static size_t codes_fold(const char *text, size_t len, int32_t codes[static CODES_MAX])
+enum accents { ACCENTS_GO, ACCENTS_STAY };
+
+static size_t codes_fold(const char *text, size_t len, enum accents accents,
+			 int32_t codes[static CODES_MAX])
 {
 	size_t n = 0;
 
@@ -99,14 +102,15 @@ static size_t codes_fold(const char *text, size_t len, int32_t codes[static CODE
 						  &(int){ 0 });
 		for (utf8proc_ssize_t i = 0; i < n_parts && i < 18; i++)
 			if (role_of((uint32_t)parts[i]) != ROLE_SPACE &&
-			    !is_accent(n ? codes[n - 1] : 0, parts[i]))
+			    (accents == ACCENTS_STAY ||
+			     !is_accent(n ? codes[n - 1] : 0, parts[i])))
 				codes[n++] = parts[i];
 	}
 	return (size_t)utf8proc_normalize_utf32(codes, (utf8proc_ssize_t)n, UTF8PROC_COMPOSE);
 }
 
 /* At most ROOM bytes, and a NUL. */
-static void fold(const char *text, size_t len, char *out, size_t room)
+static void fold(const char *text, size_t len, enum accents accents, char *out, size_t room)
 {
 	int32_t codes[CODES_MAX];
 	size_t n = 0, n_codes;
@@ -116,10 +120,10 @@ static void fold(const char *text, size_t len, char *out, size_t room)
 	out[n] = '\0';
 	if (n == len)
 		return;
-	n_codes = codes_fold(text, len, codes);
+	n_codes = codes_fold(text, len, accents, codes);
 	n = 0;
 	for (size_t i = 0; i < n_codes; i++) {
-		const char *plain = plain_of(codes[i]);
+		const char *plain = accents == ACCENTS_GO ? plain_of(codes[i]) : NULL;
 		char bytes[4];
 		size_t size = plain ? strlen(plain) : utf8_put(bytes, (uint32_t)codes[i]);
 
@@ -170,9 +174,86 @@ static bool piece_next(struct words *words, struct token *ret)
 	} while (role == ROLE_MARK ||
 		 (ret->kind != TOKEN_SIGN && role != ROLE_SPACE && role != ROLE_SIGN));
 	ret->end = words->at;
-	fold(words->text + ret->start, ret->end - ret->start, ret->word,
+	fold(words->text + ret->start, ret->end - ret->start, ACCENTS_GO, ret->word,
 	     ret->kind == TOKEN_SIGN ? WORD_MAX / 2 : WORD_MAX);
 	return true;
+}
+
+/* Whether the text has MARK at the offset AT. */
+static bool has_at(const struct words *words, size_t at, const char *mark)
+{
+	return strlen(mark) <= words->len - at &&
+	       memcmp(words->text + at, mark, strlen(mark)) == 0;
+}
+
+/* "Order#" is no name, and neither are "a#b" and "a++b". */
+static void ending_take(struct words *words, struct token *token)
+{
+	static const struct {
+		const char *typed, *stored;
+		size_t word_max;
+	} endings[] = {
+		{ .typed = "++", .stored = "⧺", .word_max = WORD_MAX - 3 },
+		{ .typed = "#", .stored = "♯", .word_max = 1 },
+		{ .typed = "♯", .stored = "♯", .word_max = 1 },
+	};
+	const size_t len = strlen(token->word);
+
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+		if (len > endings[i].word_max || !has_at(words, token->end, endings[i].typed))
+			continue;
+		words->at += strlen(endings[i].typed);
+		if (role_next(words, &(size_t){ 0 }) == ROLE_LETTER) {
+			words->at = token->end;
+			return;
+		}
+		if (len > 1)
+			word_stem(words->stemmer, token->word, token->variant);
+		memcpy(token->word + len, endings[i].stored, strlen(endings[i].stored) + 1);
+		token->end = words->at;
+		token->kind = TOKEN_CODE;
+		return;
+	}
+}
+
+/* Snowball knows endings such as -ación only with their accents. */
+static void accented_stem(const struct words *words, struct token *token)
+{
+	char word[WORD_MAX + 1], stem[WORD_MAX + 1];
+
+	fold(words->text + token->start, token->end - token->start, ACCENTS_STAY, word,
+	     WORD_MAX);
+	if (strcmp(word, token->word) == 0)
+		return;
+	word_stem(words->stemmer, word, stem);
+	fold(stem, strlen(stem), ACCENTS_GO, token->variant, WORD_MAX);
+	if (strcmp(token->variant, token->term) == 0)
+		*token->variant = '\0';
+}
+
+static bool is_hyphen(const struct words *words, size_t start, size_t end)
+{
+	uint32_t code = 0;
+
+	if (start >= end || utf8_read(words->text + start, end - start, &code) != end - start)
+		return false;
+	return code == '-' || code == 0x2010 || code == 0x2011;
+}
+
+/* Two numbers stay apart: 1-2 is not 12. */
+static void compound_make(const struct words *words, struct token *token)
+{
+	const struct token *last = &words->last;
+	const int n_codes = (last->kind == TOKEN_CODE) + (token->kind == TOKEN_CODE);
+	char word[WORD_MAX + 1];
+
+	if (!*last->word || last->kind == TOKEN_SIGN || n_codes == 2 ||
+	    !is_hyphen(words, last->end, token->start))
+		return;
+	if (snprintf(word, sizeof word, "%s%s", last->word, token->word) > WORD_MAX)
+		return;
+	word_stem(n_codes ? NULL : words->stemmer, word, token->compound);
+	token->compound_start = last->start;
 }
 
 bool words_next(struct words *words, struct token *ret)
@@ -181,20 +262,27 @@ bool words_next(struct words *words, struct token *ret)
 		if (!piece_next(words, ret))
 			return false;
 	} while (!*ret->word);
-	if (ret->kind == TOKEN_SIGN && !words->has_paired && *words->sign.word &&
-	    words->sign.end == ret->start) {
-		size_t len = strlen(words->sign.word);
+	*ret->variant = *ret->compound = '\0';
+	if (ret->kind == TOKEN_WORD)
+		ending_take(words, ret);
+	if (ret->kind != TOKEN_SIGN)
+		compound_make(words, ret);
+	if (ret->kind == TOKEN_SIGN && !words->has_paired && words->last.kind == TOKEN_SIGN &&
+	    words->last.end == ret->start) {
+		size_t len = strlen(words->last.word);
 
 		words->at = ret->start; /* the sign comes again, behind its pair */
 		memmove(ret->word + len, ret->word, strlen(ret->word) + 1);
-		memcpy(ret->word, words->sign.word, len);
-		ret->start = words->sign.start;
+		memcpy(ret->word, words->last.word, len);
+		ret->start = words->last.start;
 		ret->kind = TOKEN_PAIR;
 	}
 	words->has_paired = ret->kind == TOKEN_PAIR;
 	word_stem(ret->kind == TOKEN_WORD ? words->stemmer : NULL, ret->word, ret->term);
-	if (ret->kind == TOKEN_SIGN)
-		words->sign = *ret;
+	if (ret->kind == TOKEN_WORD && words->stemmer)
+		accented_stem(words, ret);
+	if (ret->kind != TOKEN_PAIR)
+		words->last = *ret;
 	return true;
 }
 

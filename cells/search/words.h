@@ -4,6 +4,7 @@
  * A word is a run of letters and digits. All else only parts words, also bytes that are not
  * UTF-8. Chinese, Japanese, Korean and Thai show no ends of words. There each sign is a
  * token, and so is each pair of neighbours: ABC gives A, AB, B, BC and C.
+ * Names such as C++ and C# keep their ending, as one character that is not ASCII.
  */
 #pragma once
 
@@ -17,7 +18,7 @@ struct sb_stemmer;
 
 enum token_kind {
 	TOKEN_WORD,
-	TOKEN_CODE, /* a word with a digit: it has no stem and no typos */
+	TOKEN_CODE, /* a word with a digit or such an ending: no stem, no typos */
 	TOKEN_SIGN,
 	TOKEN_PAIR
 };
@@ -28,6 +29,12 @@ struct token {
 	char word[WORD_MAX +
 		  1]; /* without case and accents; only letters, digits and marks */
 	char term[WORD_MAX + 1]; /* what the index has: its stem */
+
+	/* More terms for it, or "". They have no position, so phrases ignore them. */
+	char variant[WORD_MAX +
+		     1]; /* the stem of the accented word; "notepad" of Notepad++ */
+	char compound[WORD_MAX + 1]; /* after a hyphen: "wifi" for the Fi of Wi-Fi */
+	size_t compound_start;
 };
 
 /* Set the first three, and zero the rest. */
@@ -35,7 +42,7 @@ struct words {
 	struct sb_stemmer *stemmer; /* or NULL */
 	const char *text;
 	size_t len, at;
-	struct token sign; /* the last one */
+	struct token last; /* word or sign */
 	bool has_paired;   /* it with the next */
 };
 

@@ -30,6 +30,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			    token.end <= size);
 		term_check(token.word);
 		term_check(token.term);
+		if (*token.variant)
+			term_check(token.variant);
+		if (*token.compound)
+			term_check(token.compound);
 		cell_assert(typos_count(last.word, token.word, 2, &hopeless) ==
 			    typos_count(token.word, last.word, 2, &hopeless));
 	}

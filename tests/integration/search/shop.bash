@@ -30,7 +30,7 @@ ids() { cell search --json --wait "${table:-product}" "$@" | jq -r '[.hits[].row
 # finds IDS ARGUMENT...
 finds() {
 	local found
-	found=$(ids "${@:2}")
+	found=$(set -o pipefail; ids "${@:2}") || return
 	[ "$found" = "$1" ] || { echo "${*:2}: '$found', not '$1'"; false; }
 }
 

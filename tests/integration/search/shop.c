@@ -154,7 +154,9 @@ int main(int argc, char **argv)
 	if (!strcmp(verb, "fill"))
 		err = product_put_all(call, products, sizeof products / sizeof *products);
 	else if (!strcmp(verb, "put"))
-		err = product_put(call, &(struct product){ strtoull(argv[2], NULL, 10), argv[3], "", 1, "New", 0, NULL });
+		err = product_put(call,
+				  &(struct product){ strtoull(argv[2], NULL, 10), argv[3], "",
+						     1, argv[4] ? argv[4] : "New", 0, NULL });
 	else if (!strcmp(verb, "delete"))
 		err = product_delete(call, strtoull(argv[2], NULL, 10));
 	else if (!strcmp(verb, "find"))
