@@ -16,6 +16,7 @@ void audit_look(struct consensus *consensus)
 	struct kv_stat stat;
 
 	kv_get_stat(consensus->store.kv, &stat);
+	groups_set_nearly_full(consensus->groups, stat.is_disk_full);
 	if (stat.trouble)
 		trouble_set(&consensus->trouble, TROUBLE_DAMAGED, "%s; see cell-consensus(8)",
 			    stat.trouble);
@@ -85,6 +86,20 @@ int audit_start(struct consensus *consensus)
 	return cell_spawn_task(consensus->call, audit_task, consensus);
 }
 
+bool audit_hand_over(struct consensus *consensus, struct cell_call *call)
+{
+	struct audit *audit = &consensus->audit;
+	struct group *group = consensus->store.group;
+
+	if (is_sound(consensus) || clock_ms(CLOCK_MONOTONIC) - audit->sound_ms >= VALID_MS ||
+	    !group_has_caught_up(group, audit->sound_member))
+		return false;
+	(void)group_transfer(group, call, audit->sound_member);
+	/* A report is good for one try: that member may be full by now, too. */
+	audit->sound_member = 0;
+	return true;
+}
+
 int audit_judge(struct consensus *consensus, struct cell_call *call,
 		const struct consensus_report *report, struct consensus_verdict *ret_verdict)
 {
@@ -107,10 +122,14 @@ int audit_judge(struct consensus *consensus, struct cell_call *call,
 	} else if (audit->member == report->member) {
 		audit->trouble[0] = '\0';
 	}
-	/* A sound member is the better leader. If this fails, its next report tries again. */
-	if (!is_sound(consensus) && report->sound && !ret_verdict->differs &&
-	    group_has_caught_up(consensus->store.group, report->member))
-		(void)group_transfer(consensus->store.group, call, report->member);
+	if (report->sound && !ret_verdict->differs &&
+	    group_find_member(consensus->store.group, report->member)->votes) {
+		audit->sound_member = report->member;
+		audit->sound_ms = clock_ms(CLOCK_MONOTONIC);
+	} else if (audit->sound_member == report->member) {
+		audit->sound_member = 0;
+	}
+	(void)audit_hand_over(consensus, call);
 	return 0;
 }
 

@@ -10,11 +10,12 @@
 
 struct consensus;
 
-/* On the leader: the last trouble that a member has reported. */
+/* On the leader: the last trouble that a member has reported, and the last sound member. */
 struct audit {
 	uint64_t member;
 	char trouble[CELL_ERROR_TEXT_MAX];
 	uint64_t heard_ms;
+	uint64_t sound_member, sound_ms;
 };
 
 /* Returns what cell_spawn_task() does. */
@@ -24,5 +25,10 @@ void audit_look(struct consensus *consensus);
 /* On the leader: a member's report. */
 int audit_judge(struct consensus *consensus, struct cell_call *call,
 		const struct consensus_report *report, struct consensus_verdict *ret_verdict);
+/*
+ * On the leader: if its store is damaged or its disk is full, give the lead to a sound
+ * member, and wait for that. Returns whether it has tried.
+ */
+bool audit_hand_over(struct consensus *consensus, struct cell_call *call);
 /* On the leader: another member's trouble, with its node's name; "" = none. */
 const char *audit_trouble(const struct audit *audit);

@@ -15,11 +15,8 @@
 #define WRITE_MS     10000
 #define AGAIN_MS     50
 #define RETRY_MAX_MS 5000
-/*
- * A committed entry must find room in the copy, so the leader refuses messages a little
- * early.
- */
-#define ROOM_BYTES ((uint64_t)16 << 20)
+/* A node that delivers looks so often whether its copy is stuck. */
+#define LOOK_MS 2000
 
 struct cell_call *raft_fellow(struct cell_call *call, const char *node)
 {
@@ -43,9 +40,22 @@ static int as_transient(struct cell_call *call, int r)
 
 /* ---- writing ---- */
 
+/* On the leader. CELL_ABORTED: a member with room takes over. */
+static int room_check(struct raft *raft, struct cell_call *call)
+{
+	if (room_report(raft, call)) {
+		raft->term = 0;
+		return cell_refuse(call, CELL_ABORTED, "%s is full, and hands the lead over",
+				   raft->self->node);
+	}
+	if (raft->full.code)
+		return cell_refuse(call, raft->full.code, "%s", raft->full.text);
+	return 0;
+}
+
 /* CELL_ABORTED: it was not appended. *RET_LEADER is set if another node leads. */
 static int append_locked(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
-			 const char **ret_leader)
+			 bool grows, const char **ret_leader)
 {
 	struct logs_leadership lead = { raft->term, raft->last, "" };
 	struct logs_position at;
@@ -55,6 +65,9 @@ static int append_locked(struct raft *raft, struct cell_call *call, struct cell_
 		*ret_leader = r == 0 && *lead.node ? lead.node : NULL;
 		return r ?: cell_refuse(call, CELL_ABORTED, "this node does not lead");
 	}
+	r = grows ? room_check(raft, call) : 0;
+	if (r < 0)
+		return r;
 	raft->awaited.index = lead.last + 1;
 	r = logs_append(call,
 			&(struct logs_proposal){ raft->opened.log, lead.term, lead.last,
@@ -79,11 +92,7 @@ static int append_here(struct raft *raft, struct cell_call *call, struct cell_by
 		return r;
 	raft->awaited.results = results;
 	raft->awaited.n = n;
-	if (grows && raft->copy.store.map &&
-	    cell_store_room(raft->copy.store.map) < ROOM_BYTES)
-		r = cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "the store of %s is full",
-				raft->self->node);
-	r = r ?: append_locked(raft, call, entry, ret_leader);
+	r = append_locked(raft, call, entry, grows, ret_leader);
 	raft->awaited.results = NULL;
 	task_lock_release(&raft->appending);
 	return r;
@@ -95,10 +104,11 @@ static int propose_once(struct raft *raft, struct cell_call *call, struct cell_b
 	const struct topics_encoded encoded = { entry.len, entry.at, grows, n };
 	struct logs_location where = { 0 };
 	struct topics_results out;
-	int r = results ? copy_await(raft, call, 0) : 0;
+	const bool is_stuck = raft->full.code && !raft->is_ready;
+	int r = results && !is_stuck ? copy_await(raft, call, 0) : 0;
 
-	/* A node that is no member may still publish. */
-	if (r == CELL_FAILED_PRECONDITION)
+	/* A node that is no member may still publish, and so may one whose copy is full. */
+	if (r == CELL_FAILED_PRECONDITION || (results && is_stuck))
 		r = logs_locate(call, &(struct logs_name){ .name = RAFT_LOG }, &where);
 	else if (r == 0)
 		r = append_here(raft, call, entry, grows, n, results, &where.leader);
@@ -349,6 +359,8 @@ static int records_read(struct log *log, struct cell_call *call,
 
 const struct cell_error *raft_trouble(const struct raft *raft)
 {
+	if (raft->full.code)
+		return &raft->full;
 	return raft->is_followed && raft->failure.code ? &raft->failure : &raft->trouble;
 }
 
@@ -401,6 +413,22 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	return r;
 }
 
+/* A node whose copy is stuck, as on a full disk, cannot deliver. A standby must take over. */
+static int steering_await(struct raft *raft, struct cell_call *call, struct group *group)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	int r = condition_wait(&group->steered, cell_within_ms(call, LOOK_MS));
+
+	if (r == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call)) {
+		if (copy_is_stuck(raft, call))
+			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
+					   raft->self->node);
+		r = 0;
+	}
+	cell_rewind(call, mark);
+	return r;
+}
+
 static int on_attend(struct cell_call *call, void *userdata, const struct stream_name *in,
 		     struct common_empty_sink *)
 {
@@ -416,7 +444,7 @@ static int on_attend(struct cell_call *call, void *userdata, const struct stream
 		(group->is_supervised &&
 		 holder_read(raft, call, in->topic, in->group, holder) == 0 &&
 		 strcmp(holder, raft->self->node) == 0)))
-		r = condition_wait(&group->steered, call);
+		r = steering_await(raft, call, group);
 	cell_idle_end(call);
 	return r;
 }

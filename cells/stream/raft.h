@@ -29,6 +29,11 @@ struct raft {
 	unsigned n_failures, n_senders;
 	struct cell_error failure; /* why it is not ready */
 
+	/* raft_room.c */
+	struct cell_error full; /* code 0: the copy has room */
+	bool must_report_room;  /* consensus may take the copy for full */
+	bool has_room_task;
+
 	/* raft.c */
 	struct task_lock appending;
 	uint64_t term, last; /* term 0: ask who leads */
@@ -57,6 +62,13 @@ struct cell_call *raft_fellow(struct cell_call *call, const char *node);
 /* For the health; its code is 0 if all is well. */
 const struct cell_error *raft_trouble(const struct raft *raft);
 
+/* ---- raft_room.c ---- */
+
+/* Set `full`, and tell consensus. True: it is full, and another node leads or is about to. */
+bool room_report(struct raft *raft, struct cell_call *call);
+/* Report now, and then every second while the log is followed. */
+void room_watch(struct raft *raft, struct cell_call *call);
+
 /* ---- raft_copy.c ---- */
 
 /* Follow the log, unless it does already. Never waits. */
@@ -66,3 +78,5 @@ void copy_follow(struct raft *raft);
  * member. All other failures are CELL_UNAVAILABLE.
  */
 int copy_await(struct raft *raft, struct cell_call *call, uint64_t index);
+/* The cluster answers, but the copy is behind and takes no entry. Waits for some seconds. */
+bool copy_is_stuck(struct raft *raft, struct cell_call *call);

@@ -21,6 +21,7 @@
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 2000
 #define WAKE_MS      10000
+#define STUCK_MS     5000
 /* The log keeps this much that the copy has, for members that are a little behind. */
 #define RELEASE_BYTES ((size_t)32 << 20)
 #define ENTRY_BYTES   4096
@@ -330,6 +331,7 @@ static int follow_once(struct raft *raft, struct cell_call *call)
 		r = seed_propose(raft, call);
 	if (r < 0)
 		return r;
+	room_watch(raft, call);
 	cursor =
 		logs_follow(call, &(struct logs_position){ raft->opened.log, raft->applied });
 	while (r == 0 && (batch = logs_follow_next(&cursor)))
@@ -393,4 +395,21 @@ int copy_await(struct raft *raft, struct cell_call *call, uint64_t index)
 						  : CELL_UNAVAILABLE,
 					  "%s", raft->failure.text);
 	return r;
+}
+
+bool copy_is_stuck(struct raft *raft, struct cell_call *call)
+{
+	struct logs_position barrier;
+	struct cell_call *limited;
+	uint64_t applied;
+
+	if (logs_barrier(cell_within_ms(call, STUCK_MS), &raft->opened, &barrier) < 0 ||
+	    raft->applied >= barrier.index)
+		return false;
+	applied = raft->applied;
+	limited = cell_within_ms(call, STUCK_MS);
+	while (raft->applied <= applied)
+		if (condition_wait(&raft->copy.changed, limited) < 0)
+			return true;
+	return false;
 }

@@ -164,6 +164,8 @@ static int follow_once(struct replica *replica, struct cell_call *call, bool *re
 		r = check_not_ahead(replica, call);
 	if (r)
 		return r;
+	replica->must_report_room = true;
+	(void)room_report(replica, call);
 	keeper_start(replica);
 	return batches_take(replica, call, ret_is_ours);
 }
@@ -200,8 +202,10 @@ static void follower_task(struct cell_call *call, void *userdata)
 			(void)cell_sleep_ms(call, is_ours ? STUCK_MS : pause_ms);
 		pause_ms = 2 * pause_ms < AGAIN_MAX_MS ? 2 * pause_ms : AGAIN_MAX_MS;
 	}
-	if (r == FOLLOW_NOT_HERE)
+	if (r == FOLLOW_NOT_HERE) {
 		health_clear(&replica->context->health, &replica->trouble);
+		health_clear(&replica->context->health, &replica->room_trouble);
+	}
 	audit_recall(replica);
 	cell_idle_end(call);
 	replica->has_follower = false;

@@ -122,6 +122,9 @@ struct replica {
 	bool must_release;             /* consensus has not heard of it */
 	size_t unreleased_bytes;
 
+	bool must_report_room; /* consensus may take the copy for full */
+	struct trouble room_trouble;
+
 	/* Leading. */
 	uint64_t term;      /* as Follow said last */
 	bool has_candidate; /* a task tries to take the lead */
@@ -198,6 +201,14 @@ void keeper_start(struct replica *replica);
 void keeper_count(struct replica *replica, size_t bytes);
 /* For the follower, at a gap: tell consensus how far the store is. */
 int keeper_release_all(struct replica *replica, struct cell_call *call);
+
+/* ---- room.c ---- */
+
+/*
+ * Tell consensus and the health whether the copy is full. True: it is, and another node leads
+ * or is about to. CALL keeps its error.
+ */
+bool room_report(struct replica *replica, struct cell_call *call);
 
 /* ---- lead.c ---- */
 

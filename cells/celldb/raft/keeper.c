@@ -113,6 +113,7 @@ static void keeper_task(struct cell_call *call, void *userdata)
 
 		if (replica->is_following) {
 			lead_take(replica);
+			(void)room_report(replica, call);
 			release(replica, cell_within_ms(call, ASK_MS));
 			(void)route_catch_up(replica, cell_within_ms(call, ROUND_MS),
 					     now_ns > round_ns ? now_ns - round_ns : 1);

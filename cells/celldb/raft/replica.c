@@ -239,6 +239,7 @@ void replicas_free(struct replicas *all)
 		health_clear(&all->context->health, &replica->keys.trouble);
 		health_clear(&all->context->health, &replica->audit.trouble);
 		health_clear(&all->context->health, &replica->trouble);
+		health_clear(&all->context->health, &replica->room_trouble);
 		lead_deinit(replica);
 		free(replica);
 	}

@@ -47,20 +47,25 @@ static enum celldb_copy_state state_of(const struct replica *replica)
 	return replica->has_follower ? CELLDB_COPY_STATE_COPYING : CELLDB_COPY_STATE_DOWN;
 }
 
+static const char *trouble_of(const struct replica *replica)
+{
+	if (*replica->audit.trouble.text)
+		return replica->audit.trouble.text;
+	if (*replica->keys.trouble.text)
+		return replica->keys.trouble.text;
+	if (replica->copy && *replica->copy->trouble.text)
+		return replica->copy->trouble.text;
+	return *replica->trouble.text ? replica->trouble.text : replica->room_trouble.text;
+}
+
 static int known_fill(const struct replica *replica, struct cell_call *call,
 		      struct upkeep_known *known)
 {
-	const char *trouble = *replica->audit.trouble.text  ? replica->audit.trouble.text
-			      : *replica->keys.trouble.text ? replica->keys.trouble.text
-			      : replica->copy && *replica->copy->trouble.text
-				      ? replica->copy->trouble.text
-				      : replica->trouble.text;
-
 	*known = (struct upkeep_known){
 		.database = replica->name,
 		.state = state_of(replica),
 		.index = replica->copy ? atomic_load(&replica->stored) : 0,
-		.trouble = cell_arena_strdup(cell_arena(call), trouble),
+		.trouble = cell_arena_strdup(cell_arena(call), trouble_of(replica)),
 	};
 	return replica_holders(replica, call, &known->nodes, &known->n_nodes);
 }

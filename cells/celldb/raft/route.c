@@ -113,6 +113,8 @@ static int write_here(struct replica *replica, struct cell_call *call,
 			    ?: database_serve(db, call, request);
 	if (r < 0 && cell_call_is_cancelled(call))
 		return r;
+	if (r == CELL_RESOURCE_EXHAUSTED && room_report(replica, call))
+		return REPLICA_ELSEWHERE;
 	if (r == CELL_UNAVAILABLE)
 		return atomic_load(&replica->lead) == lead ? r : REPLICA_ELSEWHERE;
 	if (replica->confirmed <= n_appends) {

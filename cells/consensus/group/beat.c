@@ -165,7 +165,7 @@ bool group_was_stalled(const struct group *group)
 static void beat_group(struct group *group)
 {
 	compact(group);
-	if (group->owner.attend)
+	if (group->number != GROUP_STORE)
 		lead_beat(group);
 	if (must_hand_over(group))
 		(void)lead_hand_over(group, group_successor(group));

@@ -58,6 +58,8 @@ bool groups_have_placed(const struct groups *groups);
 /* A group that would lose its majority if the member on NODE left now; 0 = none. */
 uint64_t groups_needing(const struct groups *groups, const char *node, bool is_replaced);
 
+/* While its disk is nearly full, this member leaves the lead of logs to those with room. */
+void groups_set_nearly_full(struct groups *groups, bool is_nearly_full);
 /* A dormant member only answers others, once no group counts on it any more. */
 void groups_set_dormant(struct groups *groups, bool is_dormant);
 /* This member stops for good: it leads, votes and sends no more. */
@@ -140,6 +142,10 @@ bool group_has_members(const struct group *group, const struct consensus_members
 void group_steer(struct group *group, const struct consensus_members *members);
 /* On the leader: the best other voter whose owner follows; 0 = there is none. */
 uint64_t group_successor(const struct group *group);
+/* On the leader: the voter that gets the lead, as it can serve better; 0 = the lead stays. */
+uint64_t group_next_leader(const struct group *group);
+/* Whether the owner on this node has no room for more entries. */
+void group_set_owner_full(struct group *group, bool is_full);
 uint64_t group_applied(const struct group *group);
 const struct raft_log *group_log(const struct group *group);
 /* Woken when entries were applied, or the leader has changed. */

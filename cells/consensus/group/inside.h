@@ -42,6 +42,7 @@ struct report {
 	uint64_t index; /* how far its owner has followed */
 	uint32_t leads;
 	enum consensus_owner owner;
+	enum consensus_room room;
 };
 
 /* Who leads a log that this member does not hold; 0 = not known. */
@@ -69,7 +70,7 @@ struct groups {
 	struct held *held;   /* in the order of their writes */
 	size_t n_held, held_room;
 	uint64_t written; /* the last durable write */
-	bool is_disk_full;
+	bool is_disk_full, is_nearly_full;
 	struct cell_arena scratch; /* entries that are being applied */
 
 	struct ev_loop *ev;
@@ -113,7 +114,7 @@ struct group {
 	bool must_announce, is_resigning, is_dropped;
 
 	/* Of a named log: */
-	bool is_placed, is_asleep;
+	bool is_placed, is_asleep, is_owner_full;
 	uint64_t n_beats;
 	uint64_t past[2];      /* COMMIT, up to two election time-outs ago, and up to one */
 	unsigned absent_beats; /* of the owner beside this leader */
@@ -176,7 +177,7 @@ void requests_settle(struct group *group);
 void align_group(struct group *group);
 
 /* lead.c */
-/* Add to MESSAGE, which is about to be sent, how the owner is. */
+/* Add to MESSAGE, which is about to be sent, how the owner and the disk are. */
 void lead_stamp(const struct group *group, struct consensus_message *message);
 /* MESSAGE has come. True: it is nothing for Raft. */
 bool lead_hear(struct group *group, const struct consensus_message *message);
@@ -184,7 +185,7 @@ bool lead_hear(struct group *group, const struct consensus_message *message);
 bool lead_owner_is_ready(const struct group *group, uint64_t member);
 /* Begin a transfer to MEMBER; 0 = to any. As raft_step(). */
 int lead_hand_over(struct group *group, uint64_t member);
-/* A heartbeat of a named log. */
+/* A heartbeat of a named log, or of the catalog. */
 void lead_beat(struct group *group);
 /* Count this member's leads. If it MAY_MOVE one, and has more than others, it does. */
 void lead_even_out(struct groups *groups, bool may_move);

@@ -1,18 +1,39 @@
 /*
- * Who leads a named log. Each reply to the leader says how the owner on that node is. A
- * leader whose own owner is absent hands over, and so does one that leads more logs than
- * others. Members that do not hold the log get a notice of who leads it.
+ * Who leads a named log, or the catalog. Each reply to the leader says how the owner and the
+ * disk on that node are. A leader hands over if its own owner is absent, if it lacks room, or
+ * if it leads more logs than others. Members that do not hold the log get a notice of who
+ * leads it.
  */
+#include "holder.h"
 #include "inside.h"
 
-/* What a member is worth as the next leader. */
-enum fitness { UNFIT, LAGS, RESTS, FIT };
+/* ---- room ---- */
+
+void groups_set_nearly_full(struct groups *groups, bool is_nearly_full)
+{
+	groups->is_nearly_full = is_nearly_full;
+}
+
+void group_set_owner_full(struct group *group, bool is_full)
+{
+	group->is_owner_full = is_full;
+}
+
+static enum consensus_room own_room(const struct group *group)
+{
+	if (group->is_owner_full || group->groups->is_disk_full)
+		return CONSENSUS_ROOM_EXHAUSTED;
+	return group->groups->is_nearly_full ? CONSENSUS_ROOM_SCARCE : CONSENSUS_ROOM_AMPLE;
+}
 
 /* ---- owners ---- */
 
 static enum consensus_owner own_owner(const struct group *group, uint64_t *ret_index)
 {
-	return group->owner.attend(group->owner.self, ret_index);
+	if (group->owner.attend)
+		return group->owner.attend(group->owner.self, ret_index);
+	*ret_index = group->applied;
+	return CONSENSUS_OWNER_FOLLOWS;
 }
 
 static bool is_reply(const struct consensus_message *message)
@@ -23,10 +44,15 @@ static bool is_reply(const struct consensus_message *message)
 
 void lead_stamp(const struct group *group, struct consensus_message *message)
 {
-	if (!group->owner.attend || !is_reply(message))
+	if (group->number == GROUP_STORE || !is_reply(message))
 		return;
 	message->owner = own_owner(group, &message->owner_index);
 	message->leads = group->groups->n_leads;
+	message->room = own_room(group);
+	/* So no leader gives it a lead to even them out, not even an older release. */
+	if (message->room != CONSENSUS_ROOM_AMPLE &&
+	    message->owner == CONSENSUS_OWNER_FOLLOWS)
+		message->owner = CONSENSUS_OWNER_RESTS;
 }
 
 /* MEMBER's, or else the oldest. */
@@ -53,13 +79,13 @@ static const struct report *fresh_report(const struct group *group, uint64_t mem
 		       : NULL;
 }
 
-static enum fitness fitness_of(const struct group *group, const struct report *report)
+static enum holder_fitness fitness_of(const struct group *group, const struct report *report)
 {
 	if (!report || report->owner < CONSENSUS_OWNER_RESTS)
-		return UNFIT;
+		return HOLDER_UNFIT;
 	if (report->index < group->past[0] || !group_has_caught_up(group, report->member))
-		return LAGS;
-	return report->owner == CONSENSUS_OWNER_RESTS ? RESTS : FIT;
+		return HOLDER_LAGS;
+	return report->owner == CONSENSUS_OWNER_RESTS ? HOLDER_RESTS : HOLDER_FIT;
 }
 
 bool lead_owner_is_ready(const struct group *group, uint64_t member)
@@ -69,34 +95,47 @@ bool lead_owner_is_ready(const struct group *group, uint64_t member)
 
 	if (member == group->groups->config.member)
 		return own_owner(group, &index) != CONSENSUS_OWNER_ABSENT;
-	return fitness_of(group, report) >= RESTS ||
+	return fitness_of(group, report) >= HOLDER_RESTS ||
 	       (report && report->owner == CONSENSUS_OWNER_UNTOLD);
 }
 
-/* The fittest voter, if it is at least LEAST; of equals, the one that leads the fewest. */
-static const struct report *best_successor(const struct group *group, enum fitness least)
+/* Of the other voters that have answered just now. */
+static struct holder best_successor(const struct group *group)
 {
 	struct consensus_members members = group_status(group).members;
-	const struct report *best = NULL;
+	struct holder best = { 0 };
 
 	for (size_t i = 0; i < members.n_members; i++) {
 		const struct report *report = fresh_report(group, members.members[i].id);
-		enum fitness fitness = fitness_of(group, report);
+		struct holder holder;
 
-		if (!members.members[i].votes || fitness < least)
+		if (!report || !members.members[i].votes)
 			continue;
-		if (!best || fitness > least || report->leads < best->leads)
-			best = report;
-		least = fitness;
+		holder = (struct holder){ .member = report->member,
+					  .fitness = fitness_of(group, report),
+					  .room = report->room,
+					  .leads = report->leads };
+		if (holder_is_better(&holder, &best))
+			best = holder;
 	}
 	return best;
 }
 
 uint64_t group_successor(const struct group *group)
 {
-	const struct report *best = group->owner.attend ? best_successor(group, LAGS) : NULL;
+	struct holder best = best_successor(group);
 
-	return best ? best->member : 0;
+	return best.fitness == HOLDER_UNFIT ? 0 : best.member;
+}
+
+uint64_t group_next_leader(const struct group *group)
+{
+	struct holder self = { .fitness = HOLDER_FIT, .room = own_room(group) };
+	struct holder best = best_successor(group);
+
+	if (group->absent_beats >= DOUBT_BEATS)
+		self.fitness = HOLDER_UNFIT;
+	return holder_must_yield(&self, &best) ? best.member : 0;
 }
 
 int lead_hand_over(struct group *group, uint64_t member)
@@ -126,13 +165,14 @@ bool lead_hear(struct group *group, const struct consensus_message *message)
 {
 	struct notice *notice = &group->notice;
 
-	if (group->owner.attend && is_reply(message))
+	if (group->number != GROUP_STORE && is_reply(message))
 		group->reports[report_of(group, message->from)] =
 			(struct report){ .member = message->from,
 					 .beat = group->n_beats,
 					 .index = message->owner_index,
 					 .leads = message->leads,
-					 .owner = message->owner };
+					 .owner = message->owner,
+					 .room = message->room };
 	if (message->kind != CONSENSUS_MESSAGE_KIND_NOTICE)
 		return false;
 	if (notice->leader && message->term < notice->term)
@@ -166,7 +206,10 @@ void lead_beat(struct group *group)
 		notify_others(group);
 	if (own_owner(group, &index) != CONSENSUS_OWNER_ABSENT)
 		group->absent_beats = 0;
-	else if (++group->absent_beats >= DOUBT_BEATS && (successor = group_successor(group)))
+	else
+		group->absent_beats++;
+	successor = group_next_leader(group);
+	if (successor)
 		(void)lead_hand_over(group, successor);
 }
 
@@ -176,26 +219,28 @@ void lead_beat(struct group *group)
  */
 void lead_even_out(struct groups *groups, bool may_move)
 {
-	const struct report *taker = NULL;
+	struct holder taker = { 0 };
 	struct group *group, *given = NULL;
 	uint64_t index;
 
 	groups->n_leads = 0;
 	list_walk(group, &groups->all, struct group, in_all) {
-		const struct report *report;
+		struct holder best;
 
 		if (!group->leads || !group->owner.attend ||
 		    own_owner(group, &index) == CONSENSUS_OWNER_ABSENT)
 			continue;
 		groups->n_leads++;
-		report = may_move ? best_successor(group, FIT) : NULL;
-		if (report &&
-		    (!taker || report->leads < taker->leads ||
-		     (report->leads == taker->leads && group->commit == group->past[0]))) {
-			taker = report;
+		if (!may_move)
+			continue;
+		best = best_successor(group);
+		if (best.fitness == HOLDER_FIT &&
+		    (!given || best.leads < taker.leads ||
+		     (best.leads == taker.leads && group->commit == group->past[0]))) {
+			taker = best;
 			given = group;
 		}
 	}
-	if (taker && taker->leads + 1 < groups->n_leads)
-		(void)lead_hand_over(given, taker->member);
+	if (given && taker.leads + 1 < groups->n_leads)
+		(void)lead_hand_over(given, taker.member);
 }

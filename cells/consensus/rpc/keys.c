@@ -9,6 +9,18 @@
 
 #define ROUTE(name, ...) (&(const struct route){ &kv_key_value_service, name, __VA_ARGS__ })
 
+/* After CELL_ABORTED, route.c brings the change to the next leader. */
+static int change(struct consensus *consensus, struct cell_call *call,
+		  struct kv_command command, struct kv_answer *ret_answer)
+{
+	int err = store_change(&consensus->store, call, command, ret_answer);
+
+	if (err == CELL_RESOURCE_EXHAUSTED && audit_hand_over(consensus, call))
+		return cell_refuse(call, CELL_ABORTED, "%s hands the lead over",
+				   consensus->node);
+	return err;
+}
+
 /* ---- keys ---- */
 
 static int lead_range(struct consensus *consensus, struct cell_call *call, const void *in,
@@ -36,8 +48,8 @@ static int lead_commit(struct consensus *consensus, struct cell_call *call, cons
 		       void *out)
 {
 	struct kv_answer answer;
-	int err = store_change(&consensus->store, call,
-			       (struct kv_command){ KV_COMMIT, .commit = in }, &answer);
+	int err = change(consensus, call, (struct kv_command){ KV_COMMIT, .commit = in },
+			 &answer);
 
 	if (!err)
 		*(struct kv_outcome *)out = answer.outcome;
@@ -66,8 +78,8 @@ static int lead_compact(struct consensus *consensus, struct cell_call *call, con
 			void *out)
 {
 	struct kv_answer answer;
-	int err = store_change(&consensus->store, call,
-			       (struct kv_command){ KV_COMPACT, .compact = in }, &answer);
+	int err = change(consensus, call, (struct kv_command){ KV_COMPACT, .compact = in },
+			 &answer);
 
 	if (!err)
 		*(struct kv_compacted *)out = answer.compacted;
@@ -87,7 +99,7 @@ static int change_lease(struct consensus *consensus, struct cell_call *call,
 			struct kv_command command, struct kv_lease *out)
 {
 	struct kv_answer answer;
-	int err = store_change(&consensus->store, call, command, &answer);
+	int err = change(consensus, call, command, &answer);
 
 	if (!err)
 		*out = answer.lease;

@@ -89,6 +89,19 @@ static int hand_over(struct cell_call *call, void *self, const struct logs_log *
 	return group_transfer(log->group, call, successor);
 }
 
+static int report_room(struct cell_call *call, void *self, const struct logs_room *in,
+		       struct logs_outlook *out)
+{
+	struct named_log *log;
+	int err = rpc_find_held_log(self, call, in->log, &log);
+
+	if (err)
+		return err;
+	group_set_owner_full(log->group, in->is_full);
+	out->has_other_leader = !group_leads(log->group) || group_next_leader(log->group);
+	return 0;
+}
+
 static int check_proposal(const struct named_log *log, struct cell_call *call,
 			  const struct logs_proposal *in)
 {
@@ -181,4 +194,5 @@ const struct logs_handlers rpc_logs_handlers = {
 	.place = rpc_place,
 	.list = rpc_list,
 	.drop = rpc_drop,
+	.report_room = report_room,
 };

@@ -87,6 +87,18 @@ fill_log() {
 	run -3 kv 1 get c
 }
 
+@test "no put is refused while the leader's disk fills up" {
+	# The end of this trouble shows that the leader has heard of a sound member.
+	touch "$(state "$follower")/disk.full"
+	status_is "$leader" '.trouble | test("disk")?'
+	rm "$(state "$follower")/disk.full"
+	status_is "$leader" '(.trouble // "") == ""'
+	consensus_count_begin "$third"
+	touch "$(state "$leader")/disk.full"
+	status_is "$third" ".leader and .leader != \"${name[leader]}\""
+	consensus_count_end "$follower" "$third"
+}
+
 @test "a value that differs on one member is reported" {
 	kv 1 put planted 10
 	all_agree
