@@ -6,6 +6,7 @@
 #include "cmd_restore.h"
 
 #include "core.cell.h"
+#include "gossip/restored.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -277,6 +278,20 @@ static int move(struct restoring *r)
 	return err == 0 && folder_flush(r->folder) < 0 ? fail(r, "syncing", r->folder) : err;
 }
 
+/* A node that is restored as a whole must not undo what the others have deleted since. */
+static bool undoes_deletes(const struct restoring *r)
+{
+	return r->options->only.n && r->has & 1u << TABLE_GOSSIP;
+}
+
+static int gossip_mark(const struct restoring *r)
+{
+	const char *path = restore_path(r, r->temporary, "gossip/" RESTORED_FILE);
+	int err = path_put(path, "", 0, 0600, PUT_SYNC | PUT_SYNC_NAME);
+
+	return err < 0 ? path_fail(&r->command->error, err, "write", path) : 0;
+}
+
 static int restore(struct restoring *r, const char *path, const struct options *options)
 {
 	int err = 0;
@@ -292,6 +307,8 @@ static int restore(struct restoring *r, const char *path, const struct options *
 		err = command_fail(r->command, CELL_NOT_FOUND,
 				   "'%s' has no database of that mode: leave out --only",
 				   r->from);
+	if (err == 0 && undoes_deletes(r))
+		err = gossip_mark(r);
 	if (err == 0)
 		err = move(r);
 	(void)path_remove(r->temporary, NULL);
@@ -321,5 +338,16 @@ int db_restore(struct command *command, const struct options *options)
 		command_note(command,
 			     "in a cluster, celldb then moves the raft and sharded rows "
 			     "to all copies; `cell health` says if it cannot");
+	if (undoes_deletes(&r))
+		command_note(command,
+			     "gossip rows that were deleted since the backup then return on "
+			     "all nodes; other changes since then stay");
+	else if (r.has & 1u << TABLE_GOSSIP)
+		command_note(
+			command,
+			"in a mesh, gossip rows that were deleted since the backup are "
+			"deleted again; to get them back, move '%s/gossip' away, and restore "
+			"with --only gossip",
+			r.folder);
 	return 0;
 }

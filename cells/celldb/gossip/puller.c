@@ -4,6 +4,7 @@
 #include "../engine/group_commit.h"
 #include "../peers.h"
 #include "../storage/reader.h"
+#include "restored.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -332,12 +333,27 @@ static int review(struct gossip *gossip, struct cell_call *call)
 	return r;
 }
 
+/* A pull would delete restored rows that have no stamp yet. */
+static void restore_finish(struct gossip *gossip, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+
+	while (restored_stamp(gossip->db, call) < 0 && !cell_call_is_cancelled(call)) {
+		health_set(&gossip->context->health, &gossip->alone,
+			   "the restored gossip tables get no rows from other nodes: %s",
+			   cell_error(call)->text);
+		(void)cell_sleep_ms(call, RETRY_LONG_MS);
+		cell_rewind(call, mark);
+	}
+}
+
 void pullers_keep(struct cell_call *call, void *userdata)
 {
 	struct gossip *gossip = userdata;
 	uint64_t expiry_ms = 0;
 
 	cell_idle_begin(call);
+	restore_finish(gossip, call);
 	while (!cell_call_is_cancelled(call)) {
 		struct cell_arena_mark mark = cell_mark(call);
 		uint64_t pause_ms = RETRY_MAX_MS;

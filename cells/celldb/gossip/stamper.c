@@ -324,8 +324,14 @@ int intake_end(struct intake *intake, int r)
 
 /* ---- changes of a table ---- */
 
-/* Show some rows anew, from the key in FROM on, and move FROM on. 1 if there are more. */
-static int rows_renew(struct intake *intake, struct layout_key *from)
+static int row_renew(struct intake *intake, const struct spread_record *was)
+{
+	return intake_put(intake, was, was->row);
+}
+
+/* VISIT some rows, from the key in FROM on, and move FROM on. 1 if there are more. */
+static int rows_visit(struct intake *intake, struct layout_key *from,
+		      int (*visit)(struct intake *, const struct spread_record *))
 {
 	struct ledger_entry *keys;
 	size_t n;
@@ -337,7 +343,7 @@ static int rows_renew(struct intake *intake, struct layout_key *from)
 
 		r = ledger_get(&intake->ledger, keys[i].key, &was);
 		if (r == 0)
-			r = intake_put(intake, &was, was.row);
+			r = visit(intake, &was);
 	}
 	r = intake_end(intake, r);
 	if (r < 0 || n <= ROWS_PER_STEP)
@@ -368,10 +374,65 @@ static int altered(struct rider *rider, struct engine *engine, uint32_t id,
 		r = intake_begin(&intake, (struct stamper *)rider, engine, table, &arena,
 				 err);
 		if (r == 0)
-			r = rows_renew(&intake, &from);
+			r = rows_visit(&intake, &from, row_renew);
 	} while (r > 0);
 	cell_arena_deinit(&arena);
 	return r;
+}
+
+static int row_restore(struct intake *intake, const struct spread_record *was)
+{
+	const struct ledger *ledger = &intake->ledger;
+	struct spread_stamp restored = { .column = STAMPS_RESTORED,
+					 .writer = ledger->writer };
+	struct spread_row row = *was->row;
+	int r;
+
+	if (!row.born)
+		return 0;
+	r = ledger_last(ledger, &restored.place);
+	if (r < 0)
+		return r;
+	restored.place++;
+	restored.time = hybrid_next(&intake->stamper->clock, ledger->now_us);
+	if (stamps_add(&row, &restored, 1, ledger->arena) < 0)
+		return no_memory(ledger->err, "a row of '%s'", ledger->table->name);
+	row.writer = 0;
+	return intake_put(intake, was, &row);
+}
+
+/* The table with the lowest id from ID on, or NULL. */
+static const struct catalog_table *table_from(const struct engine *engine, uint32_t id)
+{
+	size_t n;
+	const struct catalog_table *const *tables = catalog_tables(engine->view.catalog, &n);
+	const struct catalog_table *first = NULL;
+
+	for (size_t i = 0; i < n; i++)
+		if (tables[i]->id >= id && (!first || tables[i]->id < first->id))
+			first = tables[i];
+	return first;
+}
+
+int stamper_restore(struct stamper *stamper, struct engine *engine,
+		    struct restore_cursor *cursor, struct cell_arena *arena,
+		    struct cell_error *err)
+{
+	const struct catalog_table *table = table_from(engine, cursor->table);
+	struct intake intake;
+	int r;
+
+	cursor->is_done = !table;
+	if (!table)
+		return 0;
+	if (table->id != cursor->table)
+		*cursor = (struct restore_cursor){ .table = table->id };
+	r = intake_begin(&intake, stamper, engine, table, arena, err);
+	if (r == 0)
+		r = rows_visit(&intake, &cursor->from, row_restore);
+	if (r == 0)
+		*cursor = (struct restore_cursor){ .table = table->id + 1 };
+	return r < 0 ? r : 0;
 }
 
 void stamper_init(struct stamper *stamper, struct engine *engine, uint64_t identity)

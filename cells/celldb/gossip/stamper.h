@@ -33,6 +33,21 @@ struct ledger stamper_ledger(const struct stamper *stamper, const struct view *v
 			     const struct catalog_table *table, uint64_t now_us,
 			     struct cell_arena *arena, struct cell_error *err);
 
+/* How far stamper_restore() has come. A zeroed one is at the start. */
+struct restore_cursor {
+	uint32_t table;
+	struct layout_key from;
+	bool is_done;
+};
+
+/*
+ * Stamp the next rows as restored now, within a transaction of ENGINE. No earlier delete
+ * beats such a row, and it is news to all other nodes.
+ */
+int stamper_restore(struct stamper *stamper, struct engine *engine,
+		    struct restore_cursor *cursor, struct cell_arena *arena,
+		    struct cell_error *err);
+
 /* Changes that no program here has made, within a transaction of the engine. */
 struct intake {
 	struct stamper *stamper;

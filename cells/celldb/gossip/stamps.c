@@ -111,8 +111,16 @@ static int marks_add(struct spread_row *row, const struct spread_mark *marks, si
 	return 0;
 }
 
-/* Whether OTHER has a delete that ROW has not seen, and that has not expired before its
- * insert. */
+static bool is_restored_after(const struct spread_row *row, uint64_t time)
+{
+	return row->n_stamps && row->stamps[0].column == STAMPS_RESTORED &&
+	       row->stamps[0].time > time;
+}
+
+/*
+ * Whether OTHER has a delete that ROW has not seen, that has not expired before its insert,
+ * and that no restore has undone.
+ */
 static bool is_beaten(const struct spread_row *row, const struct spread_row *other)
 {
 	size_t i = 0;
@@ -125,7 +133,8 @@ static bool is_beaten(const struct spread_row *row, const struct spread_row *oth
 		if (i < row->n_marks && row->marks[i].writer == mark->writer &&
 		    row->marks[i].time >= mark->time)
 			continue;
-		if (row->born < mark->time + STAMPS_MARK_US)
+		if (row->born < mark->time + STAMPS_MARK_US &&
+		    !is_restored_after(row, mark->time))
 			return true;
 	}
 	return false;

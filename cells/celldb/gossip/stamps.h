@@ -13,6 +13,9 @@
 /* How long the mark of a deleted row is kept. An insert after that need not have seen it. */
 #define STAMPS_MARK_US (30 * STAMPS_DAY_US)
 
+/* No column has this number. Its stamp says when the row was restored from a backup. */
+#define STAMPS_RESTORED 0
+
 /* The hybrid clock: the wall clock, but later than all that this node has written or heard.
  */
 struct hybrid {

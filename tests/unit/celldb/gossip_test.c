@@ -128,6 +128,64 @@ static void days_pass(int64_t n)
 	}
 }
 
+/* ---- restores ---- */
+
+static void restore(struct node *node)
+{
+	struct base *base = &node->base;
+	struct restore_cursor cursor = { 0 };
+
+	while (!cursor.is_done) {
+		base_begin(base);
+		BASE_OK(base, stamper_restore(&node->stamper, base->engine, &cursor,
+					      &base->arena, &base->err));
+		base_end(base);
+	}
+}
+
+/* Node c is the backup. After 40 days, the others have forgotten the delete. */
+TEST(a_restore_undoes_earlier_deletes_and_nothing_else, .times = 4)
+{
+	PUT(a, "1", "10", "0", "1", "0");
+	PUT(a, "2", "10", "0", "1", "0");
+	PUT(a, "3", "10", "0", "1", "0");
+	delete (a, "3");
+	meet(a, c);
+	delete (a, "1");
+	PUT(a, "2", "11", "0", "2", "0");
+	meet(a, b);
+	days_pass(_i < 2 ? 1 : 40);
+	restore(c);
+	if (_i % 2)
+		meet(a, c);
+	meet(c, b);
+	meet(a, b);
+	for (unsigned i = 0; i < COUNT(nodes); i++) {
+		ck_assert_str_eq(get(nodes[i], "1"), "1 10 0 1 0");
+		ck_assert_str_eq(get(nodes[i], "2"), "2 11 0 2 0");
+		ck_assert_str_eq(get(nodes[i], "3"), "none");
+	}
+}
+
+TEST(a_delete_after_a_restore_holds)
+{
+	PUT(a, "1", "0", "0", "0", "0");
+	PUT(a, "2", "0", "0", "0", "0");
+	meet(a, b);
+	meet(a, c);
+	c->base.now_us += HOUR_US;
+	restore(c);
+	/* One has seen the restore, with a slow clock. The other has not seen it. */
+	meet(a, c);
+	delete (a, "1");
+	b->base.now_us += 2 * HOUR_US;
+	delete (b, "2");
+	meet(a, c);
+	meet(b, c);
+	ck_assert_str_eq(get(c, "1"), "none");
+	ck_assert_str_eq(get(c, "2"), "none");
+}
+
 /* ---- merges ---- */
 
 TEST(each_column_merges_by_its_rule_and_only_if_it_was_changed)

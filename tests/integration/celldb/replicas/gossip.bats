@@ -169,6 +169,41 @@ is_mended() {
 }
 has_copied() { mesh_on "$1" cell logs celldb | grep 'event=copied_anew table=tally/item .* removed=1'; }
 
+# restore_on I OPTION...: the tables of all.backup take the place of node I's
+restore_on() {
+	mesh_on "$1" cell -q disable celldb
+	until_so 30 prints "" mesh_on "$1" node_pids celldb
+	rm -r "${home[$1]}/state/celldb"
+	db_on "$1" restore all.backup "${@:2}"
+	mesh_on "$1" cell -q enable celldb
+}
+
+@test "a restore of gossip tables undoes deletes on all nodes, and that of a whole node does not" {
+	local i
+	start 3
+	open_on 1 2 3
+	# More than celldb stamps in one step.
+	seq 1100 | sed 's/.*/{"id": &, "total": 5, "word": "old"}/' | db_on 1 -q put item
+	db_on 1 -q backup all.backup
+	until_so 30 prints 1100 db_on 2 count item
+	db_on 2 delete item 1
+	db_on 2 delete item 1100
+	until_so 30 prints 1098 db_on 3 count item
+
+	run -0 restore_on 1
+	until_so 30 prints 1098 db_on 1 count item
+	restore_on 1 --only gossip
+	for i in 1 2 3; do
+		until_so 30 prints 1100 db_on "$i" count item --where 'total == 5'
+	done
+	[[ $output == *"are deleted again; "*"--only gossip"* ]]
+
+	mesh_down 1
+	db_on 2 delete item 1
+	mesh_again 1
+	until_so 30 prints 1099 db_on 1 count item
+}
+
 @test "a node that is cut off from its cluster declares and writes gossip tables" {
 	mesh_apart=yes replicas_start 2 2
 	replicas_build "$BATS_TEST_DIRNAME/tally.c"
