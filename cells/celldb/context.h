@@ -4,6 +4,7 @@
 #include "health.h"
 
 #include <cell/internal/list.h>
+#include <cell/internal/mesh_clock.h>
 
 struct database;
 struct peers;
@@ -14,6 +15,7 @@ struct context {
 	const char *dir;        /* the state folder */
 	struct health health;
 	struct peers *peers;
+	struct mesh_clock clock; /* of the databases with a replicated log */
 	struct queries *queries; /* NULL until the first one */
 	struct list databases; /* all that are open */
 	uint64_t max_bytes;    /* of each store; 0 = no limit of its own */

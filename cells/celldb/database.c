@@ -89,8 +89,10 @@ static int files_open(void *userdata)
 	const struct database_options *options = opening->options;
 	struct database *db = opening->db;
 	struct cell_error *err = &opening->err;
+	const struct mesh_clock *clock = options->log ? &db->context->clock : NULL;
 	const struct engine_options engine = { .fill_random = fill_random,
 					       .log_max = db->context->log_max,
+					       .clock = clock,
 					       .log = options->log };
 	const struct cell_store_options store = {
 		.max_bytes = db->context->max_bytes,
@@ -106,7 +108,11 @@ static int files_open(void *userdata)
 	if (r == 0)
 		r = engine_open(&db->engine, db->store, db->engine_seal, db->pulse, &engine,
 				err);
-	return r < 0 ? r : reader_open(&db->reader, db->store, db->pulse, db->keys, err);
+	if (r == 0)
+		r = reader_open(&db->reader, db->store, db->pulse, db->keys, err);
+	if (r == 0)
+		db->reader->clock = clock;
+	return r;
 }
 
 static int parts_open(struct database *db, struct cell_call *call,

@@ -86,6 +86,8 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 		federation_take_parcel(trunk, bytes, len);
 	else if (strcmp(topic, TWIN_TOPIC) == 0)
 		twin_take(trunk, bytes, len);
+	else if (strcmp(topic, CLOCKS_TOPIC) == 0)
+		clocks_take(trunk, bytes, len);
 	else if (peer_is_heard(trunk->peer, len, trunk->used_ns))
 		subscriber_parcel(trunk->gateway, topic, trunk->peer->name, bytes, len);
 }
@@ -266,8 +268,10 @@ static void on_down(void *userdata, struct link *, const struct cell_error *why)
 		join_lost(trunk->join, why);
 	if (trunk->is_admitted)
 		join_guest_lost(trunk, why);
-	if (trunk->peer)
+	if (trunk->peer) {
 		peer_down(trunk->peer, trunk, why);
+		clocks_review(trunk->gateway);
+	}
 	trunk_free(trunk);
 }
 
@@ -317,6 +321,7 @@ void dispatch_tick(struct gateway *gateway)
 
 	for (struct trunk *trunk = gateway->trunks; trunk; trunk = trunk->next)
 		trunk_tick(trunk, now_ns);
+	clocks_tick(gateway);
 }
 
 static void on_tick(struct ev_loop *, ev_timer *timer, int)

@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "clocks.h"
 #include "link/link.h"
 #include "discovery/reach.h"
 #include "roster/roster.h"
@@ -67,6 +68,7 @@ struct gateway {
 	struct cell_error unsafe; /* why the roster could not be stored */
 	uint64_t started_ns;      /* wall time; it tells this process from a clone's */
 	struct cell_error cloned; /* a member has refused this node as a clone */
+	struct clocks clocks;
 };
 
 /* Report that the roster may have changed. */
@@ -76,12 +78,18 @@ static inline void gateway_roster_changed(struct gateway *gateway)
 		gateway->on_roster_change(gateway);
 }
 
-/* Report health again, after `cloned`, `unsafe` or `deaf` has changed. */
+/* Report health again, after `cloned`, `unsafe`, `deaf` or `clocks.fault` has changed. */
 static inline void gateway_tell_health(struct gateway *gateway)
 {
-	cell_set_health(gateway->call, gateway->cloned.code   ? gateway->cloned.text
-				       : gateway->unsafe.code ? gateway->unsafe.text
-							      : gateway->deaf.text);
+	const struct cell_error *fault = &gateway->cloned;
+
+	if (!fault->code)
+		fault = &gateway->unsafe;
+	if (!fault->code)
+		fault = &gateway->deaf;
+	if (!fault->code)
+		fault = &gateway->clocks.fault;
+	cell_set_health(gateway->call, fault->text);
 }
 
 extern const struct gateway_handlers gateway_handlers;

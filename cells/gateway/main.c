@@ -2,6 +2,7 @@
  * gateway: links this node to others, and carries connections between their cells
  * (cell-gateway(8)). README.md says which file does what.
  */
+#include "clocks.cell.h"
 #include "dispatch.h"
 #include "federation/federation.h"
 #include "gateway.cell.h"
@@ -65,6 +66,8 @@ static int start(struct gateway *gateway)
 
 	if (r == 0)
 		r = cell_serve(call, &gateway_service, &gateway_handlers, gateway);
+	if (r == 0)
+		r = cell_serve(call, &clocks_service, &gateway_clocks_handlers, gateway);
 	if (r == 0)
 		r = gateway_metrics_serve(call, gateway);
 	if (r < 0)

@@ -81,6 +81,7 @@ static void on_roster_change(struct gateway *gateway)
 		return;
 	gateway->seen_revision = revision;
 	trunks_cut(gateway);
+	clocks_review(gateway);
 	federation_roster_changed(gateway->federation);
 	if (!gateway->is_settling)
 		roster_settle(gateway);

@@ -76,6 +76,7 @@ struct peer {
 	uint64_t work_ns;  /* when it may make so much work */
 	struct peer_parcel parcels[PEER_PARCELS_MAX];
 	size_t n_parcels;
+	struct clock_reading clock;
 };
 
 /* The peer with KEY, member or not; NULL: nobody has wanted it yet. */

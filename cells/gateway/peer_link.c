@@ -230,6 +230,7 @@ void peer_up(struct peer *peer, struct trunk *trunk)
 		subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_UP, peer->name,
 				link_rtt_us(trunk->link), NULL);
 	}
+	clocks_ask(trunk);
 	waiting_go(peer, peer->best, NULL);
 	spare_cut(peer);
 }

@@ -1,4 +1,4 @@
-gateway_PROTOS := mesh
+gateway_PROTOS := clocks mesh
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
 gateway_HEADERS := ngtcp2/ngtcp2.h ngtcp2/ngtcp2_crypto_gnutls.h
 gateway_DEBS := libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev
@@ -8,6 +8,7 @@ gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/qu
 gateway_IMPURE += discovery/multicast discovery/reach
 # The running daemon: its loop, timers and tasks.
 gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membership listen nearby
+gateway_IMPURE += clocks
 # `cell join` is what people type.
 gateway_VERBS := join
 gateway_MAX_KIB := 1150

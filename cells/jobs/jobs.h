@@ -13,6 +13,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/mesh_clock.h>
 #include <cell/kit.h>
 #include <ev.h>
 
@@ -70,6 +71,7 @@ struct program {
 
 struct jobs {
 	struct cell_call *root;
+	struct mesh_clock clock; /* by which finished runs age */
 	const char *state, *node;
 	bool has_gateway, has_cluster, is_draining;
 	struct list programs, books;

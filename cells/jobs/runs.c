@@ -218,9 +218,13 @@ static int sweep_some(struct cell_call *call, void *userdata)
 
 int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next)
 {
-	const int64_t now = cell_time_now(), keep_us = job->policy.keep_us;
+	struct jobs *all = job->book->all;
+	int err = mesh_clock_start(&all->clock, all->root)
+			  ?: mesh_clock_await(&all->clock, call);
+	const int64_t earliest = mesh_clock_earliest(&all->clock), now = cell_time_now();
+	/* A clock that is ahead must not shorten the time. */
+	const int64_t keep_us = job->policy.keep_us + (now - earliest);
 	int64_t next = RUN_NEVER;
-	int err = 0;
 
 	for (uint32_t state = JOBS_STATE_DONE; !err && state <= JOBS_STATE_CANCELLED;
 	     state++) {

@@ -7,6 +7,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
+#include <cell/test_node.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -322,6 +323,8 @@ void raft_sync(struct raft *raft)
 	raft->must_sync =
 		raft->self->log == &raft->self->local.log; /* else a broker has all topics */
 	raft->n_asked++;
+	if (raft->must_sync)
+		(void)mesh_clock_start(&raft->self->clock, raft->self->root);
 	if (raft->must_sync && !raft->is_syncing)
 		raft->is_syncing = cell_spawn_task(raft->self->root, sync_task, raft) == 0;
 }
@@ -346,6 +349,9 @@ static int append(struct log *log, struct cell_call *call, const char *name,
 
 	if (r == 0 && topic && topic->is_news && topic->type && raft->trouble.code)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s", raft->trouble.text);
+	for (size_t i = 0; i < n; i++)
+		records[i].time_ms =
+			(mesh_clock_latest(&raft->self->clock) - cell_time_ahead()) / 1000;
 	return r ?: embedded_ops.append(log, call, name, records, n);
 }
 

@@ -7,32 +7,59 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/test_node.h>
 
 #define RETRY_MIN_MS 1000
 #define HOUR_MS      3600000
 
+/* The time by which the messages of TOPIC age. False: it is not known now. */
+static bool topic_time(const struct stream *self, const struct topic *topic, uint64_t *ret_ms)
+{
+	const struct mesh_clock *clock =
+		topic->declared.settings->is_replicated ? &self->clock : NULL;
+
+	/* A test's clock does not age messages. */
+	*ret_ms = (uint64_t)(mesh_clock_earliest(clock) - cell_time_ahead()) / 1000;
+	return !clock || clock->is_known;
+}
+
+/* A clock may be set meanwhile, so no wait is longer than an hour. */
+static void due_within(uint64_t *due_ms, uint64_t span_ms)
+{
+	const uint64_t at_ms =
+		clock_ms(CLOCK_MONOTONIC) + (span_ms < HOUR_MS ? span_ms : HOUR_MS);
+
+	if (at_ms < *due_ms)
+		*due_ms = at_ms;
+}
+
 /* A message stays a tenth longer, so that one round drops many. Lowers *DUE_MS. */
-static int topic_expire(struct log *log, struct cell_call *call, struct topic *topic,
+static int topic_expire(struct stream *self, struct cell_call *call, struct topic *topic,
 			uint64_t *due_ms)
 {
 	const uint64_t retention_ms = topic->declared.settings->retention_ms;
 	const uint64_t slack_ms = retention_ms / 10 < HOUR_MS ? retention_ms / 10 : HOUR_MS;
-	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+	struct log *log = topic_log(self, topic);
 	const struct log_range oldest = { topic->name, .max = 1 };
 	struct log_batch batch;
-	uint64_t ends_ms;
+	uint64_t now_ms, ends_ms;
 	int r;
 
-	topic->has_expiry = !retention_ms || retention_ms >= now_ms || !log->ops->trim;
+	topic->has_expiry =
+		!retention_ms || retention_ms >= clock_ms(CLOCK_REALTIME) || !log->ops->trim;
 	if (topic->has_expiry)
 		return 0;
 	r = log->ops->read(log, call, &oldest, &batch);
 	topic->has_expiry = r < 0 || batch.n; /* a message that came meanwhile has woken us */
 	if (r < 0 || !batch.n)
 		return r;
+	if (!topic_time(self, topic, &now_ms)) {
+		due_within(due_ms, RETRY_MIN_MS);
+		return 0;
+	}
 	ends_ms = (uint64_t)batch.records->time_ms + retention_ms;
 	if (ends_ms + slack_ms > now_ms) {
-		*due_ms = ends_ms + slack_ms < *due_ms ? ends_ms + slack_ms : *due_ms;
+		due_within(due_ms, ends_ms + slack_ms - now_ms);
 		return 0;
 	}
 	r = log->ops->trim(log, call, topic->name, (int64_t)(now_ms - retention_ms) + 1,
@@ -64,11 +91,10 @@ void retention_task(struct cell_call *call, void *userdata)
 		bool has_failed = false;
 
 		topics_walk(topic, self) {
-			has_failed |= topic_expire(topic_log(self, topic), call, topic,
-						   &due_ms) < 0;
+			has_failed |= topic_expire(self, call, topic, &due_ms) < 0;
 			cell_rewind(call, mark);
 		}
-		now_ms = clock_ms(CLOCK_REALTIME);
+		now_ms = clock_ms(CLOCK_MONOTONIC);
 		pause_ms = has_failed ? backoff_next(pause_ms, RETRY_MIN_MS, HOUR_MS) : 0;
 		if (has_failed && now_ms + pause_ms < due_ms)
 			due_ms = now_ms + pause_ms;

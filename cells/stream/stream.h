@@ -9,6 +9,7 @@
 #include "schedule.h"
 
 #include <cell/cell.h>
+#include <cell/internal/mesh_clock.h>
 #include <cell/kit.h>
 
 #define TOPICS_MAX     4096
@@ -27,6 +28,7 @@ struct stream {
 	struct embedded local; /* it also has the catalog */
 	struct log *log;       /* for topics: `local`, or a broker */
 	struct raft *raft;
+	struct mesh_clock clock;    /* of replicated topics */
 	struct list topics, groups; /* nothing leaves them before the end */
 	size_t n_topics, n_groups;
 	struct task_lock catalog; /* held while one of them changes */

@@ -45,7 +45,8 @@ static int commit_pair(unsigned i)
 						 base_row(&base, account, "id", id[j], "owner",
 							  owner[j], "balance", balance, NULL) };
 	}
-	r = engine_begin(base.engine, ++base.now_us, &base.err);
+	base.now_us++;
+	r = engine_begin(base.engine, base.now_us, base.now_us, &base.err);
 	if (r < 0)
 		return r;
 	r = base_commit_id(&base, (uint8_t)(i + 1), writes, 2, NULL);

@@ -308,7 +308,7 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 	int r = begin(commit, in, peer, err);
 
 	commit->log_from = log_from;
-	commit->draft.now_us = is_mover ? 0 : moment->now_us;
+	commit->draft.now_us = is_mover ? 0 : moment->expiry_us;
 	for (size_t i = 0; r == 0 && i < in->n_reads; i++)
 		r = row_is_unchanged(commit, &in->reads[i], err);
 	for (size_t i = 0; r == 0 && i < in->n_ranges; i++)

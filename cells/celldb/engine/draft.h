@@ -33,6 +33,7 @@ struct draft_row {
 /* What defaults are made of. */
 struct draft_moment {
 	int64_t now_us; /* since 1970 UTC */
+	int64_t expiry_us; /* rows have expired by this time */
 	void (*fill_random)(uint8_t out[static 16]);
 };
 

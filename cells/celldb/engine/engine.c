@@ -208,7 +208,8 @@ static void log_end(struct engine *engine, bool is_committed)
 		engine->options.log->end(engine->options.log, engine, is_committed);
 }
 
-int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err)
+int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
+		 struct cell_error *err)
 {
 	int r = cell_store_write(engine->store, &engine->txn, err);
 
@@ -216,6 +217,7 @@ int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err)
 		return r;
 	if (now_us > engine->now_us)
 		engine->now_us = now_us;
+	engine->expiry_us = expiry_us;
 	engine->view.txn = &engine->txn;
 	engine->view.seal = engine->seal;
 	engine->is_dirty = engine->has_prepared = engine->has_altered = engine->grows = false;
@@ -286,7 +288,7 @@ static int log_trim(struct engine *engine, struct cell_error *err)
 	uint64_t age_us = engine->gives_way && engine->options.log_age_us > LOG_LEAST_US
 				  ? LOG_LEAST_US
 				  : engine->options.log_age_us;
-	uint64_t until = (uint64_t)engine->now_us - age_us;
+	uint64_t until = (uint64_t)engine->expiry_us - age_us;
 	uint64_t most =
 		engine->added * TRIM_TIMES + (engine->gives_way ? TRIM_MAX : TRIM_MORE);
 	struct cell_store_bytes key, value;
@@ -340,7 +342,7 @@ static int answers_trim(struct engine *engine, struct cell_error *err)
 	for (unsigned i = 0; r >= 0 && i < TRIM_MAX; i++) {
 		struct layout_key key;
 
-		version = answers_expire(engine->answers, (uint64_t)engine->now_us);
+		version = answers_expire(engine->answers, (uint64_t)engine->expiry_us);
 		if (!version)
 			break;
 		layout_answer(&key, version);
@@ -419,6 +421,7 @@ int engine_end(struct engine *engine, struct cell_error *err)
 struct draft_moment engine_moment(const struct engine *engine)
 {
 	return (struct draft_moment){ .now_us = engine->now_us,
+				      .expiry_us = engine->expiry_us,
 				      .fill_random = engine->options.fill_random };
 }
 

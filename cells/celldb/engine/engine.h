@@ -37,6 +37,7 @@ struct engine_options {
 	uint64_t log_max;     /* changes that are kept; 0 = 1,000,000 */
 	uint64_t log_age_us;  /* and for how long; 0 = 1 h */
 	void (*fill_random)(uint8_t out[static 16]);
+	const struct mesh_clock *clock; /* for engine_begin(); NULL = this node's */
 };
 
 /* No transaction is prepared until then, since the backup ID is starting. */
@@ -58,7 +59,9 @@ struct engine {
 	struct record_meta durable; /* as it is */
 	struct participants *participants;
 	struct answers *answers;
-	int64_t now_us;
+	int64_t now_us;    /* for what is written; it never goes back */
+	int64_t expiry_us; /* for what is deleted by its age; it follows a clock that is
+			      mended */
 	uint64_t seals; /* of the pulse, when SEAL was read */
 	struct engine_hold hold;
 	bool is_dirty;              /* something was written */
@@ -83,7 +86,8 @@ void engine_close(struct engine *engine);
 /* Somebody else has written to the store: read again all that the engine remembers. */
 int engine_reload(struct engine *engine, struct cell_error *err);
 
-int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err);
+int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
+		 struct cell_error *err);
 /* Have the catalog as the transaction has made it. */
 int engine_look(struct engine *engine, struct cell_error *err);
 /* The transaction makes, changes or drops the table with this id. */

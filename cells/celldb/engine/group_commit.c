@@ -6,6 +6,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/mesh_clock.h>
 #include <cell/internal/node.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/thread.h>
@@ -133,7 +134,8 @@ static int try_batch(struct group *group, struct job *jobs, bool may_grow,
 	struct engine *engine = group->engine;
 	unsigned n = 0;
 	uint64_t began;
-	int r = engine_begin(engine, cell_time_now(), err);
+	int r = engine_begin(engine, cell_time_now(),
+			     mesh_clock_earliest(engine->options.clock), err);
 
 	if (r < 0)
 		return r;

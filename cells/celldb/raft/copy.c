@@ -91,6 +91,10 @@ static int store_open(struct replica *replica, struct cell_call *call)
 
 	options.dir = store_path(replica, replica->generation, dir);
 	if (r == 0)
+		r = mesh_clock_start(&replica->context->clock, replica->context->call);
+	if (r == 0)
+		r = mesh_clock_await(&replica->context->clock, call);
+	if (r == 0)
 		r = database_open(&db, replica->context, call, &options);
 	if (r == 0)
 		r = reader_view(db->reader, &view, cell_error_slot(call));

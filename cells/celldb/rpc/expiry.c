@@ -26,6 +26,8 @@ static int batch_fill(struct cell_call *call, const struct view *view,
 		      const struct catalog_table *table, struct layout_key *from,
 		      struct expiry_batch *batch)
 {
+	const struct database *db = batch->self;
+	const cell_time now = mesh_clock_earliest(db->reader->clock);
 	struct cell_arena *arena = cell_arena(call);
 	struct cell_error *err = cell_error_slot(call);
 	struct value *values = rows_values(table, arena);
@@ -40,7 +42,7 @@ static int batch_fill(struct cell_call *call, const struct view *view,
 						 table->schema->version };
 	if (!values || !batch->table.store || !batch->table.name)
 		return no_memory(err, "expired rows");
-	r = range_of_expired(&range, table, cell_time_now(), arena, err)
+	r = range_of_expired(&range, table, now, arena, err)
 		    ?: walk_open(&walk, view->txn, &range, false, err);
 	if (r < 0)
 		return r;
@@ -110,8 +112,11 @@ static void sweep_task(struct cell_call *call, void *userdata)
 
 void expiry_sweep(struct database *db)
 {
+	const struct mesh_clock *clock = db->reader->clock;
 	const struct view *view;
 
+	if (clock && !clock->is_known)
+		return;
 	if (db->sweep_at_ms > clock_ms(CLOCK_MONOTONIC) ||
 	    !table_next(db, &(size_t){ 0 }, &view) ||
 	    cell_spawn_task(db->context->call, sweep_task, db) < 0)

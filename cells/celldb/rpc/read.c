@@ -38,7 +38,7 @@ static int find(const struct view *view, const struct catalog_table *table, size
 	return rows_split(value, ret, err);
 }
 
-static int get_row(struct cell_call *call, const struct view *view,
+static int get_row(struct database *db, struct cell_call *call, const struct view *view,
 		   const struct catalog_table *table, size_t index,
 		   const struct request *request)
 {
@@ -69,7 +69,7 @@ static int get_row(struct cell_call *call, const struct view *view,
 	if (r)
 		return r < 0 ? r : 0;
 	if (table->schema->expires && !mark_is_mover(&request->peer) &&
-	    rows_is_expired(table, row.bytes, cell_time_now()))
+	    rows_is_expired(table, row.bytes, mesh_clock_earliest(db->reader->clock)))
 		return 0;
 	r = rows_wire(view, table, own, row.bytes, arena, &wire, err);
 	if (r < 0)
@@ -98,7 +98,7 @@ int serve_get(struct database *db, struct cell_call *call, const struct request 
 				 &version, err);
 	if (r == 0)
 		r = range_index(version, in->index, &index, err);
-	return r < 0 ? r : get_row(call, view, version->table, index, request);
+	return r < 0 ? r : get_row(db, call, view, version->table, index, request);
 }
 
 /* ---- counting ----------------------------------------------------------------------------- */

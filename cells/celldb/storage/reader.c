@@ -3,6 +3,7 @@
 #include "record.h"
 
 #include <cell/cell.h>
+#include <cell/internal/mesh_clock.h>
 #include <stdlib.h>
 
 /* For the places of 65,536 rows. */
@@ -172,7 +173,7 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 		return r;
 	ret->view = *view;
 	ret->view.txn = &ret->txn;
-	ret->view.now_us = cell_time_now();
+	ret->view.now_us = mesh_clock_earliest(reader->clock);
 	catalog_pin(view->catalog, &ret->pin);
 	r = snapshot_match(ret, err);
 	if (r < 0)

@@ -12,6 +12,7 @@
 struct reader {
 	struct cell_store *store;
 	struct pulse *pulse;
+	const struct mesh_clock *clock; /* by which rows expire; NULL = this node's */
 	struct cell_store_txn txn;
 	struct view view;
 	uint64_t commits, catalog, seals; /* of the pulse, when they were last looked at */

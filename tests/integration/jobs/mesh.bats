@@ -4,6 +4,7 @@
 
 load shop
 load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/clock"
 
 setup_file() {
 	node_start
@@ -41,6 +42,23 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 	since=$((EPOCHSECONDS + 1))
 	until_so 60 has_started 4
 	[ -z "$(started | sort | uniq -d)" ]
+}
+
+@test "a node whose clock is ahead keeps the finished runs of the others" {
+	replicas_start 1 2
+	clock_fake 2 gateway jobs
+	clock_set +192h
+	shops_run raft 1
+	mesh_on 1 start mail 1 plain
+	mesh_on 1 reaches mail 1 'done'
+	mesh_on 1 cell -q disable jobs
+	shops_run raft 2
+	# Each look at a job ends with its sweep.
+	for i in 2 3; do
+		mesh_on 2 start mail $i plain
+		mesh_on 2 reaches mail $i 'done'
+	done
+	[ "$(mesh_on 2 field mail 1 .state)" = 'done' ]
 }
 
 @test "nodes that share the tables keep one limit, and run each workflow once" {

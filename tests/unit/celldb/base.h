@@ -82,7 +82,8 @@ __attribute__((unused)) static void base_deinit(struct base *base)
 
 __attribute__((unused)) static void base_begin(struct base *base)
 {
-	BASE_OK(base, engine_begin(base->engine, ++base->now_us, &base->err));
+	base->now_us++;
+	BASE_OK(base, engine_begin(base->engine, base->now_us, base->now_us, &base->err));
 }
 
 __attribute__((unused)) static void base_end(struct base *base)

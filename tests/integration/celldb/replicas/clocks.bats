@@ -1,0 +1,99 @@
+#!/usr/bin/env bats
+# One node of three has a wrong clock. It is the only voter, so it leads every log.
+
+bats_require_minimum_version 1.5.0
+load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/clock"
+
+setup() {
+	replicas_start 1 3
+	clock_fake 1 celldb gateway stream
+}
+teardown() { replicas_stop; }
+
+health_has() { [[ $(mesh_on "$1" cell health 2>&1) == *"$2"* ]]; }
+
+# put TABLE FIRST LAST WHEN: rows that expire then
+put() {
+	seq "$2" "$3" | sed "s/.*/{\"id\": &, \"until\": \"$(date -u -d "$4" +%FT%TZ)\"}/" |
+		db_on 1 -q put "$1"
+}
+stored() { db_on 1 tables --json | jq ".[] | select(.name == \"$1\").rows"; }
+
+# keeps TABLE: a sweep takes the expired rows, and leaves the ten others
+keeps() {
+	until_so 30 put "$1" 11 20 '1 minute ago'
+	until_so 30 prints 10 stored "$1"
+	[ "$(db_on 1 count "$1")" = 10 ]
+	db_on 1 get "$1" 1
+	# A commit finds the row, too.
+	db_on 1 delete "$1" 1
+	put "$1" 1 1 '4 hours'
+}
+
+@test "a leader whose clock is ahead deletes no live row, and health names it" {
+	replicas_build "$BATS_TEST_DIRNAME/hotel.c"
+	db_on 1 -q shards 2
+	mesh_on 1 ./hotel
+	put offer 1 10 '4 hours'
+	put booking 1 10 '4 hours'
+	clock_set +8h
+	keeps offer
+	keeps booking
+
+	mesh_down 1
+	mesh_again 1
+	keeps offer
+	keeps booking
+	for i in 1 2 3; do
+		until_so 30 health_has $i "the clock of ${name[1]} is 8h 0m ahead of those of 2 nodes"
+	done
+	clock_set +0
+	for i in 1 2 3; do
+		until_so 30 mesh_on $i cell health gateway
+	done
+}
+
+@test "commits follow a clock that was ahead and is mended" {
+	replicas_build "$BATS_TEST_DIRNAME/hotel.c"
+	db_on 1 -q shards 2
+	clock_set +8h
+	mesh_on 1 ./hotel
+	clock_set +0
+	put visit 1 10 '4 hours'
+	keeps visit
+}
+
+# topic NAME RETENTION-MS: a raft topic, with one more message from node 1
+topic() {
+	mesh_on 1 cell call stream declare \
+		"{\"name\": \"$1\", \"settings\": {\"isReplicated\": true, \"retentionMs\": $2}}"
+	until_so 30 mesh_on 1 cell stream publish "$1" '{}'
+}
+messages() { mesh_on 1 cell stream topics "$1" --json | jq '.topics[0].messages // 0'; }
+
+# retention_runs: a whole round over all topics
+retention_runs() {
+	for _ in 1 2; do
+		topic brief 1000
+		until_so 30 prints 0 messages brief
+	done
+}
+
+@test "a clock that is ahead or behind does not shorten the retention of a raft topic" {
+	retention_runs
+	clock_set -8h
+	topic orders 14400000
+	clock_set +0
+	retention_runs
+	[ "$(messages orders)" = 1 ]
+
+	topic later 3000
+	mesh_down 1
+	clock_set +8h
+	mesh_again 1
+	until_so 30 prints 0 messages later
+	clock_set +0
+	retention_runs
+	[ "$(messages orders)" = 1 ]
+}
