@@ -52,7 +52,7 @@ static void ask(struct kernel *kernel, struct kernel_instance *instance, enum ke
 void pulse_timeout(struct kernel *kernel, struct kernel_instance *instance, uint64_t now_ns)
 {
 	uint64_t last_ns = instance->silent_ns + allowed_ns(instance) - LAST_NS;
-	char reason[96];
+	char reason[CELL_ERROR_TEXT_MAX];
 
 	if (!allowed_ns(instance)) {
 		instance->pulse = PULSE_QUIET;
@@ -63,7 +63,9 @@ void pulse_timeout(struct kernel *kernel, struct kernel_instance *instance, uint
 	} else if (instance->pulse == PULSE_ASKED_LAST) {
 		instance->pulse = PULSE_QUIET;
 		(void)snprintf(reason, sizeof reason,
-			       "hung: gave no sign of life for %" PRIu64 " s ([cell] watchdog)",
+			       "hung: gave no sign of life for %" PRIu64
+			       " s ([cell] watchdog); "
+			       "move long work to a thread: see cell_offload(3)",
 			       (now_ns - instance->silent_ns) / (1000 * MS));
 		kernel_instance_kill(kernel, instance, reason, now_ns);
 	}

@@ -1136,7 +1136,8 @@ TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
 	ended(bank, false);
 	ck_assert_int_eq(bank->state, KERNEL_BACKOFF);
 	ck_assert_str_eq(bank->reason,
-			 "hung: gave no sign of life for 103 s ([cell] watchdog)");
+			 "hung: gave no sign of life for 103 s ([cell] watchdog); "
+			 "move long work to a thread: see cell_offload(3)");
 }
 
 TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
