@@ -88,6 +88,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		.tasks = used.tasks,
 		.unanswered = instance->unanswered,
 		.awaits_permit = instance->permit.is_awaited,
+		.retired = instance->was_asked_to_end && !instance->has_crashed,
 	};
 	if (manifest) {
 		ret->n_labels = manifest->n_labels;

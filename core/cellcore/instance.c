@@ -140,6 +140,7 @@ static void ending_set(struct kernel *kernel, struct kernel_instance *instance,
 		       enum kernel_ending ending, uint64_t now_ns)
 {
 	instance->ending = ending;
+	instance->was_forced = instance->was_asked_to_end && ending >= KERNEL_TERM;
 	switch (ending) {
 	case KERNEL_NOT_ENDING: return;
 	case KERNEL_DRAIN:
@@ -342,6 +343,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 	struct kernel_link *link;
 
 	instance->has_process = false;
+	instance->has_crashed = !end->is_clean && !instance->was_forced;
 	instance->permit.due_ns = 0;
 	instance->ending = KERNEL_NOT_ENDING;
 	kernel_instance_deadline(kernel, instance, 0);

@@ -127,6 +127,8 @@ struct kernel_instance {
 	enum kernel_ending ending;
 	bool has_process; /* spawned (or about to be), and its end not seen */
 	bool was_asked_to_end;
+	bool was_forced;      /* after that, it got TERM or KILL */
+	bool has_crashed;     /* it has ended badly, and was not forced */
 	bool is_replaced;     /* a caller had its successor started before it was gone */
 	bool is_retried; /* its start failed during an upgrade: callers wait for the next */
 	uint64_t changed;     /* number of its last change */

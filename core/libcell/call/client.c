@@ -500,6 +500,16 @@ static void take_goaway(struct connection *conn, uint64_t last)
 		connection_break(conn, CELL_UNAVAILABLE, "the peer said goaway");
 }
 
+/* The higher ids are those of a first goaway, after which the server goes on. */
+static void note_cut(struct connection *conn, const struct frame *goaway)
+{
+	if (goaway->code || goaway->call_id >= UINT64_MAX - 1)
+		return;
+	for (unsigned i = 0; i < conn->pendings_size; i++)
+		if (conn->pendings[i])
+			conn->pendings[i]->was_cut = true;
+}
+
 int client_frame(struct connection *conn, const struct frame *frame, const uint8_t *body,
 		 struct cell_error *err)
 {
@@ -509,6 +519,7 @@ int client_frame(struct connection *conn, const struct frame *frame, const uint8
 		char text[CELL_ERROR_TEXT_MAX];
 		int status = frame->code ? status_of(frame, body, text) : 0;
 
+		note_cut(conn, frame);
 		take_goaway(conn, frame->call_id);
 		/* What was accepted is lost on its way. */
 		if (status)

@@ -32,6 +32,7 @@ struct pending {
 	bool was_lost;           /* it ended because its connection did */
 	bool lends;              /* the request's memory is ours until it ends: see connection_send() */
 	bool must_retry;         /* the server never took it */
+	bool was_cut;            /* it was in flight at the last goaway of a drain */
 	bool is_idempotent;
 	const char *error_text;  /* once done, if status is not 0; in the call's arena */
 	int fds[SOCK_FDS_MAX];   /* control replies */
@@ -54,7 +55,7 @@ static inline void pending_init(struct pending *pending, const struct cell_metho
 	pending->assembly = (struct assembly){ 0 };
 	pending->payload = payload;
 	pending->status = 0;
-	pending->done = pending->was_lost = pending->must_retry = false;
+	pending->done = pending->was_lost = pending->must_retry = pending->was_cut = false;
 	pending->error_text = NULL;
 	pending->parts = NULL;
 	pending->n_fds = 0;

@@ -21,6 +21,23 @@ bool cell_future_was_lost(const struct cell_future *future)
 	return pending && pending->done && pending->was_lost;
 }
 
+bool cell_future_was_cut(const struct cell_future *future)
+{
+	const struct pending *pending = future->pending;
+
+	return cell_future_was_lost(future) && pending->was_cut;
+}
+
+uint64_t cell_future_instance(const struct cell_future *future)
+{
+	const struct pending *pending = future->pending;
+	const struct connection *conn = pending ? pending->conn : NULL;
+
+	if (!conn || strcmp(conn->peer.node, conn->rt->self.node) != 0)
+		return 0;
+	return conn->peer.instance;
+}
+
 static bool is_called_by(const struct runtime *rt, const char *cell)
 {
 	for (unsigned i = 0; i < rt->methods_size; i++)

@@ -124,11 +124,30 @@ void runtime_check_drained(struct runtime *rt)
 	runtime_stop(rt, 0);
 }
 
+/*
+ * A caller on another node cannot ask our cellcore whether we have crashed. Rings are left
+ * out: a host that has lent one does not know its last call.
+ */
+static void say_last_goaway(struct runtime *rt)
+{
+	struct connection *conn;
+
+	list_walk(conn, &rt->connections, struct connection, all) {
+		if (conn->role != CONNECTION_SERVER || conn->refuses_calls ||
+		    conn->carrier.kind == CARRIER_RING)
+			continue;
+		conn->refuses_calls = true;
+		connection_say_goaway(conn, conn->last_request_id);
+	}
+	runtime_flush(rt);
+}
+
 static void on_drain_due(struct wheel_timer *timer)
 {
 	struct runtime *rt = list_entry(timer, struct runtime, drain_timer);
 
 	cell_log(CELL_LOG_WARN, "server", "drain_timeout", "handlers=%u", rt->n_serving);
+	say_last_goaway(rt);
 	runtime_stop(rt, 0);
 }
 

@@ -26,6 +26,10 @@ bool cell_caller_has_channel(const struct cell_call *call, uint8_t channel);
 
 /* Whether FUTURE has ended because its connection did, and not by an answer. */
 bool cell_future_was_lost(const struct cell_future *future);
+/* The same, and the server, on another node, had said that its drain was over. */
+bool cell_future_was_cut(const struct cell_future *future);
+/* The instance that FUTURE waits for. 0 if that is on another node, or FUTURE has ended. */
+uint64_t cell_future_instance(const struct cell_future *future);
 
 /* Whether the attribute NS::NAME puts such a mark. It implies cell::handler. */
 static inline bool macro_is_delivered(const char *ns, const char *name)
