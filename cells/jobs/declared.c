@@ -3,7 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/descriptor.h>
-#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
 struct reader {
@@ -37,14 +37,6 @@ static const char *text_of(struct reader *reader, struct part outer, uint32_t nu
 	return text + (*text == '.');
 }
 
-static int mark_read(struct reader *reader, const struct part *part,
-		     const struct cell_message_type *type, void *mark)
-{
-	return message_decode(reader->arena, type,
-			      (struct cell_bytes){ part_len(part), part->at }, mark,
-			      reader->err);
-}
-
 static int job_check(const struct reader *reader, const struct declared_job *job)
 {
 	const struct declared *all = reader->to;
@@ -67,14 +59,13 @@ static int job_check(const struct reader *reader, const struct declared_job *job
 
 static int method_read(struct reader *reader, const char *service, struct part method)
 {
-	const struct part part =
-		descriptor_mark(descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS),
-				MARK_JOB);
+	const struct descriptor_marks marks =
+		descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS);
 	struct declared_job job, *added;
 	struct jobs_job mark;
 	int r;
 
-	if (!part.field)
+	if (!descriptor_mark(marks, MARK_JOB).field)
 		return 0;
 	job = (struct declared_job){
 		.name = text_of(reader, method, DESCRIPTOR_NAME),
@@ -83,8 +74,10 @@ static int method_read(struct reader *reader, const char *service, struct part m
 	};
 	job.method =
 		checked(reader, cell_arena_printf(reader->arena, "%s/%s", service, job.name));
-	r = mark_read(reader, &part, &jobs_job_type, &mark)
-		    ?: policy_read(&job.policy, &mark, reader->err);
+	r = descriptor_decode_mark(marks, MARK_JOB, &jobs_job_type, &mark, reader->arena,
+				   reader->err);
+	if (r > 0)
+		r = policy_read(&job.policy, &mark, reader->err);
 	if (r == 0) {
 		job.name = *mark.name ? mark.name : job.name;
 		job.unique = mark.unique;
@@ -100,12 +93,15 @@ static int method_read(struct reader *reader, const char *service, struct part m
 	return 0;
 }
 
-static int steps_read(struct reader *reader, const struct part *part)
+static int steps_read(struct reader *reader, struct descriptor_marks marks)
 {
 	struct jobs_passable mark;
-	int r = mark_read(reader, part, &jobs_passable_type, &mark);
+	int r = descriptor_decode_mark(marks, MARK_STEPS, &jobs_passable_type, &mark,
+				       reader->arena, reader->err);
 
-	for (size_t i = 0; r == 0 && i < mark.n_steps; i++) {
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < mark.n_steps; i++) {
 		const char *known = declared_shape(reader->to, mark.steps[i].name);
 		struct jobs_step_shape *added;
 
@@ -118,7 +114,7 @@ static int steps_read(struct reader *reader, const struct part *part)
 			*added = mark.steps[i];
 		reader->is_short |= !added;
 	}
-	return r;
+	return 0;
 }
 
 static int service_read(struct reader *reader, const struct ops_schema_report *report,
@@ -131,12 +127,11 @@ static int service_read(struct reader *reader, const struct ops_schema_report *r
 						  text_of(reader, service, DESCRIPTOR_NAME)));
 	struct descriptor_marks marks = descriptor_marks(service, DESCRIPTOR_SERVICE_OPTIONS);
 	struct part part;
-	int r = 0;
+	int r;
 
 	if (!strings_have(report->services, report->n_services, name))
 		return 0;
-	while (r == 0 && descriptor_next_mark(&marks, MARK_STEPS, &part))
-		r = steps_read(reader, &part);
+	r = steps_read(reader, marks);
 	while (r == 0 && descriptor_next(&service, DESCRIPTOR_SERVICE_METHOD, &part))
 		r = method_read(reader, name, part);
 	return r;
