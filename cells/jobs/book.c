@@ -91,6 +91,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 				kind == KIND_TASK ? "failed" : "paused", job->name,
 				kind == KIND_TASK ? ""
 						  : "; --force skips an undo that fails");
+	else if (job->skew.code)
+		*out = job->skew;
 	else if (policy_is_schedule(&job->policy))
 		*out = job->book->all->mesh_trouble;
 	return out->code ? out->text : NULL;
@@ -235,7 +237,7 @@ static int survey(struct cell_call *call, void *userdata)
 		err = cell_cursor_end(&cursor);
 	}
 	list_walk(job, &book->jobs, struct job, node) {
-		job->look_at = job->sweep_at = 0;
+		job->look_at = job->sweep_at = job->hold_until = 0;
 		job->needs_count = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
@@ -271,11 +273,16 @@ static int64_t job_next(const struct job *job)
 /* Returns the time of the next look. */
 static int64_t book_look(struct book *book, struct cell_call *call)
 {
+	const int64_t now = cell_time_now();
 	int64_t next = RUN_NEVER;
 	struct job *job;
 
 	if (!book->is_watched || book->all->is_draining)
 		return next;
+	/* The clock was set back, so the planned looks are too late. */
+	if (now < book->looked_at)
+		book->needs_survey = true;
+	book->looked_at = now;
 	if (book->needs_survey) {
 		book->needs_survey = false;
 		if (cell_call_apart(call, survey, book) < 0) {
@@ -300,7 +307,7 @@ static void on_timer(struct ev_loop *, ev_io *timer, int)
 	cell_event_set(&cell_container_of(timer, struct book, timer)->wake);
 }
 
-/* An absolute time follows a clock that is set, and a machine that was suspended. */
+/* An absolute time follows a machine that was suspended. A clock that is set wakes us. */
 static void timer_set(struct book *book, int64_t at)
 {
 	struct itimerspec spec = { 0 };
@@ -313,7 +320,11 @@ static void timer_set(struct book *book, int64_t at)
 		spec.it_value =
 			(struct timespec){ cell_time_seconds(at), cell_time_nanos(at) };
 	}
-	(void)timerfd_settime(book->timer.fd, TFD_TIMER_ABSTIME, &spec, NULL);
+	(void)timerfd_settime(book->timer.fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET,
+			      &spec, NULL);
+	/* It was set back during the look. */
+	if (at != RUN_NEVER && cell_time_now() < book->looked_at)
+		cell_event_set(&book->wake);
 }
 
 static void look_task(struct cell_call *call, void *userdata)

@@ -1,8 +1,11 @@
 /* One attempt: a call of the program, the lease while it lasts, and its outcome. */
 #include "jobs.h"
 
+#include "core.cell.h"
+
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
@@ -13,6 +16,8 @@
 #define HOLD_MAX_MS   10000
 #define SETTLE_TRIES  8
 #define DAY_S         86400
+/* From a lost connection to the end of its process. It fits into the lease. */
+#define END_MS 10000
 
 struct flight {
 	struct list node;
@@ -22,6 +27,10 @@ struct flight {
 	int64_t due; /* before its claim */
 	struct cell_event event;
 	bool is_dropped;
+	/* The instance of this node that has the call, and what cellcore says of it. */
+	uint64_t instance;
+	bool is_retired, has_ended;
+	char reason[CELL_ERROR_TEXT_MAX];
 };
 
 static struct flight *flight_find(const struct job *job, uint64_t token)
@@ -58,6 +67,69 @@ void flight_drop(struct job *job, uint64_t token)
 		on_lost(flight);
 }
 
+static void flights_each(struct jobs *all, void (*fn)(struct flight *, const void *),
+			 const void *userdata)
+{
+	struct flight *flight;
+	struct book *book;
+	struct job *job;
+
+	list_walk(book, &all->books, struct book, node)
+		list_walk(job, &book->jobs, struct job, node)
+			list_walk(flight, &job->flights, struct flight, node)
+				fn(flight, userdata);
+}
+
+static void flight_hear(struct flight *flight, const void *userdata)
+{
+	const struct core_instance_info *info = userdata;
+
+	if (info->instance != flight->instance || info->state == CORE_INSTANCE_STATE_READY ||
+	    info->state == CORE_INSTANCE_STATE_STARTING || flight->has_ended)
+		return;
+	flight->has_ended = info->state != CORE_INSTANCE_STATE_DRAINING;
+	/* Its reason is still that of the drain. */
+	if (flight->is_retired && !info->retired)
+		(void)snprintf(flight->reason, sizeof flight->reason,
+			       "it crashed while it drained");
+	else
+		(void)snprintf(flight->reason, sizeof flight->reason, "%s", info->reason);
+	flight->is_retired = info->retired;
+	cell_event_set(&flight->event);
+}
+
+static void on_instance(void *all, const struct core_instance_info *info, const char *)
+{
+	if (info)
+		flights_each(all, flight_hear, info);
+}
+
+static void flight_wake(struct flight *flight, const void *)
+{
+	cell_event_set(&flight->event);
+}
+
+static void before_drain(struct cell_call *, void *userdata)
+{
+	struct jobs *all = userdata;
+
+	all->is_draining = true;
+	flights_each(all, flight_wake, NULL);
+}
+
+int flights_watch(struct jobs *all, struct cell_call *call)
+{
+	cell_before_drain(call, before_drain, all);
+	cell_on_instance(call, on_instance, all);
+	return core_watch(call, &(struct core_watch_request){ .cell = "" });
+}
+
+static bool is_draining(const struct flight *flight)
+{
+	return flight->is_retired || flight->job->book->all->is_draining;
+}
+
+/* A drain is noted at its start: at its end, this cell or the database may be gone. */
 static int renew(struct cell_call *call, void *userdata)
 {
 	struct flight *flight = userdata;
@@ -72,6 +144,8 @@ static int renew(struct cell_call *call, void *userdata)
 	if (err || flight->is_dropped || run.state != JOBS_STATE_RUNNING)
 		return err;
 	run.due = cell_time_now() + LEASE_US;
+	if (is_draining(flight))
+		policy_note_drain(&run);
 	return cell_table_put(cell_within_ms(call, RENEW_MS), table, &run);
 }
 
@@ -96,6 +170,47 @@ static struct cell_call *call_for(struct cell_call *call, const struct flight *f
 			      (uint64_t)job->policy.timeout_us / 1000);
 }
 
+/* Until FUTURE, a call in CALL, is ready or given up. */
+static void answer_wait(struct cell_call *task, struct cell_call *call, struct flight *flight,
+			struct cell_future *future)
+{
+	bool must_renew = is_draining(flight);
+
+	flight->instance = cell_future_instance(future);
+	cell_future_notify(future, on_answer, flight);
+	while (!flight->is_dropped && !cell_future_is_ready(future) &&
+	       !cell_call_is_cancelled(call)) {
+		if (must_renew) {
+			/* A step of the workflow, or a signal, may have changed the row. */
+			must_renew = cell_call_apart(task, renew, flight) == CELL_ABORTED;
+			continue;
+		}
+		must_renew =
+			cell_event_wait(cell_within_ms(call, RENEW_MS), &flight->event) < 0 ||
+			is_draining(flight);
+	}
+}
+
+/* The connection was lost during the attempt. Find out why, and say it in TASK. */
+static int loss_explain(struct cell_call *task, struct flight *flight,
+			struct outcome *outcome)
+{
+	struct cell_call *briefly = cell_within_ms(task, END_MS);
+	const struct cell_error lost = *cell_error(task);
+	const char *program = flight->job->program;
+
+	if (!flight->instance)
+		return cell_refuse(task, outcome->code,
+				   "%s; it ran on another node, see `cell ps --mesh`",
+				   lost.text);
+	while (!flight->has_ended && cell_event_wait(briefly, &flight->event) == 0)
+		continue;
+	outcome->was_interrupted = flight->is_retired;
+	if (!flight->has_ended)
+		return cell_refuse(task, outcome->code, "%s", lost.text);
+	return cell_refuse(task, outcome->code, "%s has ended: %s", program, flight->reason);
+}
+
 static int deliver(struct cell_call *task, struct flight *flight, struct outcome *outcome)
 {
 	static struct cell_ref none = { .cell = "" };
@@ -111,17 +226,11 @@ static int deliver(struct cell_call *task, struct flight *flight, struct outcome
 	struct cell_future future = cell_invoke_start(call, &none, &method, &request);
 	const struct cell_error at_start = *cell_error(call);
 	struct cell_raw reply = { 0 };
-	int err = future.err;
+	bool was_lost;
 
-	if (!err)
-		cell_future_notify(&future, on_answer, flight);
-	while (!err && !flight->is_dropped && !cell_future_is_ready(&future)) {
-		err = cell_event_wait(cell_within_ms(call, RENEW_MS), &flight->event);
-		if (err == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(call)) {
-			(void)cell_call_apart(task, renew, flight);
-			err = 0;
-		}
-	}
+	answer_wait(task, call, flight, &future);
+	was_lost = cell_future_was_lost(&future);
+	outcome->was_interrupted = cell_future_was_cut(&future);
 	outcome->code = cell_future_take(&future, &reply, &outcome->was_sent);
 	outcome->output = reply.bytes;
 	outcome->n_output = reply.len;
@@ -130,6 +239,12 @@ static int deliver(struct cell_call *task, struct flight *flight, struct outcome
 	if (outcome->code && !cell_call_left_ns(call))
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the attempt took longer than its `timeout`");
+	if (was_lost && outcome->was_sent)
+		return loss_explain(task, flight, outcome);
+	/* A runtime may answer for a handler that it cancels. A node that stops loses locks. */
+	if (outcome->code && is_draining(flight) &&
+	    (outcome->code == CELL_CANCELLED || flight->is_dropped))
+		outcome->was_interrupted = true;
 	/* Only the workflow itself ends its run well. */
 	if (!outcome->code && flight->job->policy.kind == KIND_WORKFLOW)
 		return cell_refuse(call, CELL_INTERNAL, "a wrapper has skipped the workflow");

@@ -34,12 +34,15 @@ struct job {
 	uint64_t hold_ms, retry_ms;
 	struct list flights, waiters;
 	uint32_t n_flights;
+	/* The revision of the claim in `skew`, and when we first saw it, by cell_now_ns(). */
+	uint64_t skew_revision, skew_seen_ns;
 
 	bool needs_count;
 	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last look */
 	struct cell_error failure; /* why its program is out of reach */
+	struct cell_error skew;    /* of a schedule: the claim of another node is far ahead */
 	struct cell_error last;    /* of a schedule: why its last run has failed */
 };
 
@@ -54,6 +57,7 @@ struct book {
 	struct cell_call *watcher; /* its task, while the book is open */
 	struct cell_event wake;
 	ev_io timer; /* a timerfd of the wall clock */
+	int64_t looked_at;
 	bool is_open, is_watched, needs_survey, is_looking;
 	struct cell_error trouble;
 };
@@ -124,7 +128,8 @@ int jobs_settle(struct cell_call *call, void *self, cell_time *next);
 
 /* ---- runs.c: the rows of a job ---- */
 
-enum reading { READ_HEADS = 0, READ_BODIES = 1, READ_BACKWARDS = 2 };
+/* READ_PAST leaves out the runs that are due, or have ended, after the present time. */
+enum reading { READ_HEADS = 0, READ_BODIES = 1, READ_BACKWARDS = 2, READ_PAST = 4 };
 
 /* False without memory. */
 bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to);
@@ -152,6 +157,8 @@ void flight_start(struct cell_call *call, struct job *job, const struct run *run
 bool flight_exists(const struct job *job, uint64_t token);
 /* Cancel the call of the attempt TOKEN, if it is ours. */
 void flight_drop(struct job *job, uint64_t token);
+/* From now on, flights hear when their instances, or this one, drain and end. */
+int flights_watch(struct jobs *all, struct cell_call *call);
 
 /* CELL_FAILED_PRECONDITION if unfinished runs have passed a step that NOW lacks. */
 int passed_check(struct cell_call *call, struct book *book, const struct declared *now);
@@ -163,7 +170,6 @@ int passed_check_requests(struct cell_call *call, struct jobs *all, const struct
 int mesh_look(struct jobs *all, struct cell_call *call);
 /*
  * Let only one node start JOB for the time DUE. If another has, FIRING then starts nothing,
- * and names the first time that is still open.
+ * and names the first time that is still open. While JOB has a `skew`, DUE stays undecided.
  */
-int mesh_claim(struct cell_call *call, const struct job *job, int64_t due,
-	       struct firing *firing);
+int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firing *firing);

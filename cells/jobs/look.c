@@ -12,8 +12,9 @@
 
 /* A commit has at most 16 MiB. */
 #define CLAIM_BYTES_MAX (4 << 20)
+#define SKEW_LOOK_US    CELL_TIME_SECOND
 
-/* Take back the runs that nobody calls any more. Their attempts have failed. */
+/* Take back the runs that nobody calls any more. */
 static int orphans_settle(struct cell_call *call, struct job *job, struct run *running,
 			  size_t n, int64_t now)
 {
@@ -23,6 +24,8 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct run *r
 		const bool is_ours = strcmp(run->node, job->book->all->node) == 0;
 		const struct outcome lost = {
 			.was_sent = true,
+			.due = now,
+			.was_interrupted = policy_was_draining(run),
 			.code = CELL_UNAVAILABLE,
 			.text = is_ours ? "the cell jobs has lost the attempt"
 					: "its node has stopped"
@@ -58,9 +61,9 @@ static int ring(struct cell_call *call, void *userdata)
 
 	if (ringing->due != RUN_NEVER) {
 		(void)time_print(id, ringing->due);
-		err = cell_jobs_run_add(call, tables, &run, false);
+		err = cell_jobs_run_add(call, tables, &run, true);
 	}
-	/* After a clock was set back, this time may have had its run. */
+	/* After a clock was set back, an earlier run of this time may be unfinished. */
 	return err && err != CELL_ALREADY_EXISTS
 		       ? err
 		       : cell_table_put(call, tables->runs, ringing->alarm);
@@ -75,12 +78,14 @@ static int alarm_look(struct cell_call *call, struct job *job,
 	struct firing firing;
 	int err = cell_table_get(call, job->book->tables.runs, RUN_BY_ID, &alarm, &alarm);
 
+	if (err || alarm.due > now)
+		job->skew.code = 0;
 	if (!policy_is_schedule(policy))
 		return err == CELL_NOT_FOUND
 			       ? 0
 			       : err ?: cell_table_delete(call, job->book->tables.runs, &alarm);
 	if (err == CELL_NOT_FOUND ||
-	    (!err && strcmp(alarm.waits_for, policy->schedule) != 0)) {
+	    (!err && !policy_keeps_alarm(policy, &alarm, now, zone_offset))) {
 		alarm = (struct run){ job->stored,
 				      "",
 				      RUN_ALARM,
@@ -101,6 +106,10 @@ static int alarm_look(struct cell_call *call, struct job *job,
 		err = firing.starts ? mesh_claim(call, job, alarm.due, &firing) : 0;
 		if (err)
 			return err;
+		if (firing.starts && job->skew.code) {
+			job_wake(job, now + SKEW_LOOK_US);
+			return 0;
+		}
 		ringing.due = firing.starts ? alarm.due : RUN_NEVER;
 		alarm.due = firing.next;
 	}
@@ -124,7 +133,9 @@ static int claim(struct cell_call *call, struct job *job, const struct run *runn
 		return no_memory(cell_error_slot(call), "%zu runs", n);
 	if (n_running)
 		memcpy(all, running, n_running * sizeof *all);
-	for (; i < n && i < room && waiting[i].due <= now && bytes < CLAIM_BYTES_MAX; i++) {
+	for (; i < n && i < room && policy_is_due(&job->policy, &waiting[i], now) &&
+	       bytes < CLAIM_BYTES_MAX;
+	     i++) {
 		uint64_t token;
 
 		randombytes_buf(&token, sizeof token);
@@ -159,7 +170,7 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	if (err || !job->failure.code)
 		return err ?: claim(call, job, running, n_running, waiting, n_waiting, room);
 	/* One run at a time finds out whether the program is back. */
-	if (!n_running && (!n_waiting || waiting->due > now))
+	if (!n_running && (!n_waiting || !policy_is_due(policy, waiting, now)))
 		job->failure.code = 0;
 	if (n_waiting && job->hold_until > now) {
 		job_wake(job, job->hold_until);
@@ -187,12 +198,12 @@ static int last_find(struct cell_call *call, struct job *job)
 {
 	struct run *failed = NULL, *done = NULL;
 	size_t n_failed = 0, n_done = 0;
-	int err = runs_read(call, job, JOBS_STATE_FAILED, 1, READ_BACKWARDS, &failed,
-			    &n_failed);
+	int err = runs_read(call, job, JOBS_STATE_FAILED, 1, READ_BACKWARDS | READ_PAST,
+			    &failed, &n_failed);
 
 	if (!err && n_failed)
-		err = runs_read(call, job, JOBS_STATE_DONE, 1, READ_BACKWARDS, &done,
-				&n_done);
+		err = runs_read(call, job, JOBS_STATE_DONE, 1, READ_BACKWARDS | READ_PAST,
+				&done, &n_done);
 	job->last.code = 0;
 	if (!err && n_failed && (!n_done || done->due < failed->due))
 		(void)cell_fail(&job->last,

@@ -35,11 +35,6 @@ static void health_check(struct cell_call *call, void *all)
 	cell_set_health(call, trouble_find(all, &trouble));
 }
 
-static void before_drain(struct cell_call *, void *all)
-{
-	((struct jobs *)all)->is_draining = true;
-}
-
 static int start(struct jobs *all, struct cell_call *call)
 {
 	struct core_node_status status;
@@ -54,9 +49,8 @@ static int start(struct jobs *all, struct cell_call *call)
 	all->node = status.node;
 	all->has_gateway = *status.gateway;
 	health_on_ask(call, health_check, all);
-	cell_before_drain(call, before_drain, all);
 	cell_on_advance(call, jobs_settle, all);
-	err = jobs_metrics_serve(call, all);
+	err = flights_watch(all, call) ?: jobs_metrics_serve(call, all);
 	if (err)
 		return err;
 	return cell_serve(call, &jobs_service, &jobs_rpc, all)

@@ -9,10 +9,14 @@
 #include "gateway.cell.h"
 #include "kv.cell.h"
 
+#include <cell/extend.h>
+#include <cell/internal/rfc3339.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define ASK_MS 5000
+/* A node may need this long to claim a time that has come. */
+#define CLAIM_US (5 * CELL_TIME_SECOND)
 
 static int others_count(const struct jobs *all, struct cell_call *call, size_t *ret_n)
 {
@@ -75,21 +79,53 @@ static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
 	return outcome.held ? 0 : cell_refuse(call, CELL_ABORTED, "another node was first");
 }
 
-int mesh_claim(struct cell_call *call, const struct job *job, int64_t due,
-	       struct firing *firing)
+/*
+ * NODE has claimed the times up to COVERED, which is far ahead. Our own clock may be the
+ * wrong one. So the claim holds as long as others follow it, as the schedule demands.
+ */
+static bool is_abandoned(struct job *job, const char *node, int64_t covered,
+			 uint64_t revision)
+{
+	const int64_t period_us = policy_next(&job->policy, covered, zone_offset) - covered;
+
+	if (strcmp(node, job->book->all->node) == 0)
+		return true;
+	if (job->skew_revision != revision) {
+		job->skew_revision = revision;
+		job->skew_seen_ns = cell_now_ns();
+	}
+	return (int64_t)(cell_now_ns() - job->skew_seen_ns) / 1000 - CLAIM_US > period_us;
+}
+
+static void skew_note(struct job *job, const char *node, int64_t covered)
+{
+	char time[TEXT_TIME_SIZE];
+
+	(void)time_print(time, covered - covered % CELL_TIME_SECOND);
+	(void)cell_fail(&job->skew, CELL_FAILED_PRECONDITION,
+			"node %s has started %s at %s by its clock, which is ahead of this "
+			"node's; set the clock that is wrong",
+			node, job->name, time);
+}
+
+int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firing *firing)
 {
 	char key[sizeof "jobs/" + JOB_NAME_SIZE], mine[128], stored[128] = "", *rest;
 	struct jobs *all = job->book->all;
 	struct kv_range_reply reply;
-	int64_t covered;
+	char node[sizeof stored] = "";
+	int64_t covered, next;
 	int err = mesh_look(all, call);
 
-	if (err || !all->has_cluster)
+	if (err || !all->has_cluster) {
+		job->skew.code = 0;
 		return err;
+	}
 	(void)snprintf(key, sizeof key, "jobs/%s", job->name);
 	(void)snprintf(mine, sizeof mine, "%" PRId64 " %" PRId64 " %s", firing->covered, due,
 		       all->node);
 	err = key_read(call, key, &reply);
+	job->skew.code = 0;
 	all->has_cluster = err != CELL_FAILED_PRECONDITION;
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
@@ -102,6 +138,14 @@ int mesh_claim(struct cell_call *call, const struct job *job, int64_t due,
 	if (covered < due || !cell_time_is_valid(covered) ||
 	    strcmp(rest, strchr(mine, ' ')) == 0)
 		return key_swap(call, key, reply.n_pairs ? reply.pairs->modified : 0, mine);
-	*firing = (struct firing){ .next = policy_next(&job->policy, covered, zone_offset) };
+	next = policy_next(&job->policy, covered, zone_offset);
+	if (!policy_is_ahead(&job->policy, next, cell_time_now(), zone_offset)) {
+		*firing = (struct firing){ .next = next };
+		return 0;
+	}
+	(void)sscanf(rest, "%*s %127s", node);
+	if (is_abandoned(job, node, covered, reply.pairs->modified))
+		return key_swap(call, key, reply.pairs->modified, mine);
+	skew_note(job, node, covered);
 	return 0;
 }

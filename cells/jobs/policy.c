@@ -126,6 +126,42 @@ int64_t policy_next(const struct job_policy *policy, int64_t after, cron_offset_
 	return at_s == CRON_NEVER ? RUN_NEVER : at_s * CELL_TIME_SECOND;
 }
 
+bool policy_is_ahead(const struct job_policy *policy, int64_t next, int64_t now,
+		     cron_offset_fn *offset)
+{
+	const int64_t first = policy_next(policy, now + SKEW_US, offset);
+
+	return next > first && next > policy_next(policy, first, offset);
+}
+
+bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm, int64_t now,
+			cron_offset_fn *offset)
+{
+	if (strcmp(alarm->waits_for, policy->schedule) != 0)
+		return false;
+	/* It has never rung, so a new one repeats nothing. */
+	if (alarm->created > now && alarm->due == policy_next(policy, alarm->created, offset))
+		return false;
+	return !policy_is_ahead(policy, alarm->due, now, offset);
+}
+
+static uint64_t pause_us(const struct job_policy *policy, const struct run *run)
+{
+	return backoff_nth(run->attempts - 1, (uint64_t)policy->backoff_us, BACKOFF_MAX_US);
+}
+
+bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now)
+{
+	if (run->due <= now)
+		return true;
+	/* It was stored without a delay. */
+	if (!run->attempts)
+		return !*run->waits_for && run->due <= run->created;
+	/* Other runs may be in shared tables, and then our clock may be the wrong one. */
+	return policy_is_schedule(policy) &&
+	       run->due > now + SKEW_US + (int64_t)pause_us(policy, run);
+}
+
 struct firing policy_fire(const struct job_policy *policy, int64_t due, int64_t now,
 			  cron_offset_fn *offset)
 {
@@ -164,14 +200,25 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
 	run->token = token;
 	run->waits_for = "";
 	run->attempts++;
+	if (!run->status)
+		run->error = "";
+}
+
+void policy_note_drain(struct run *run)
+{
+	run->status = 0;
+	run->error = "a drain began during the attempt";
+}
+
+bool policy_was_draining(const struct run *run)
+{
+	return !run->status && *run->error;
 }
 
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
-	uint64_t pause_us;
-
-	if (!outcome->was_sent) {
+	if (!outcome->was_sent || outcome->was_interrupted) {
 		run->attempts -= run->attempts > 0;
 		run_move(run, JOBS_STATE_WAITING, outcome->due);
 		return;
@@ -186,11 +233,9 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	if (outcome->n_steps > run->n_steps || !run->attempts)
 		run->attempts = 1;
 	run->n_steps = outcome->n_steps;
-	pause_us =
-		backoff_nth(run->attempts - 1, (uint64_t)policy->backoff_us, BACKOFF_MAX_US);
 	if (run->attempts <= policy->retries)
 		run_move(run, JOBS_STATE_WAITING,
-			 now + (int64_t)backoff_jitter(pause_us, run->token));
+			 now + (int64_t)backoff_jitter(pause_us(policy, run), run->token));
 	else /* only the workflow itself can undo its steps */
 		run_move(run,
 			 policy->kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED

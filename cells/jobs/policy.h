@@ -15,6 +15,8 @@
 #define RENEW_MS 10000
 /* With `missed = "none"`, a run may still start this late. */
 #define GRACE_US (60 * CELL_TIME_SECOND)
+/* A clock that is set back by less than this repeats no due time. */
+#define SKEW_US (60 * CELL_TIME_SECOND)
 
 enum kind { KIND_GONE, KIND_TASK, KIND_WORKFLOW, KIND_EVERY, KIND_CRON };
 enum missed { MISSED_ONE, MISSED_ALL, MISSED_NONE };
@@ -45,6 +47,18 @@ int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell
 /* The first due time of a schedule after AFTER. */
 int64_t policy_next(const struct job_policy *policy, int64_t after, cron_offset_fn *offset);
 
+/*
+ * Whether only a clock that is far ahead of NOW gives NEXT as the next due time. One due time
+ * may have had its run early: a small correction must not repeat a daily job.
+ */
+bool policy_is_ahead(const struct job_policy *policy, int64_t next, int64_t now,
+		     cron_offset_fn *offset);
+/* False if ALARM is of another schedule, or of a clock that was ahead. */
+bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm, int64_t now,
+			cron_offset_fn *offset);
+/* Whether the waiting RUN may start, also if a clock that was ahead has stored it. */
+bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now);
+
 /* What to do about a schedule whose time DUE has come. */
 struct firing {
 	bool starts;     /* a run for DUE */
@@ -61,10 +75,18 @@ uint32_t policy_free_slot(const struct run *runs, size_t n);
 void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t token,
 		  int64_t now);
 
+/*
+ * Note in a running RUN that a drain has begun. If nobody stores the attempt's end, it then
+ * does not count. The note is an error's text without a status.
+ */
+void policy_note_drain(struct run *run);
+bool policy_was_draining(const struct run *run);
+
 /* How an attempt has ended, if it has left its run RUNNING. */
 struct outcome {
 	bool was_sent; /* else no handler has seen it, and it does not count */
 	int64_t due;   /* that the run then gets back */
+	bool was_interrupted; /* by a drain: the same follows as if it was not sent */
 	int code;
 	const char *text;
 	uint32_t n_steps; /* that a workflow has now */

@@ -9,13 +9,16 @@
 #define SWEEP_REST_US  CELL_TIME_SECOND /* so that runs expire in batches */
 
 static struct cell_cursor runs_scan(struct cell_call *call, const struct job *job,
-				    uint32_t state, uint64_t limit, bool is_backwards)
+				    uint32_t state, uint64_t limit, enum reading how)
 {
-	const struct run bound = { .job = job->stored, .state = state };
+	const struct run bound = { .job = job->stored,
+				   .state = state,
+				   .due = cell_time_now() };
+	const unsigned n_to = how & READ_PAST ? 3 : 2;
 
 	return cell_table_scan(call, job->book->tables.runs,
-			       &(struct cell_scan){ RUN_BY_DUE, &bound, 2, &bound, 2,
-						    .is_backwards = is_backwards,
+			       &(struct cell_scan){ RUN_BY_DUE, &bound, 2, &bound, n_to,
+						    .is_backwards = how & READ_BACKWARDS,
 						    .limit = limit });
 }
 
@@ -38,7 +41,7 @@ bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to)
 int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
 	      enum reading how, struct run **ret_runs, size_t *ret_n)
 {
-	struct cell_cursor cursor = runs_scan(call, job, state, limit, how & READ_BACKWARDS);
+	struct cell_cursor cursor = runs_scan(call, job, state, limit, how);
 	struct run *runs = NULL, *row, *copy;
 	size_t n = 0;
 	int err = 0, end;
@@ -60,7 +63,7 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state, uint64_t *ret_n)
 {
-	struct cell_cursor cursor = runs_scan(call, job, state, 1, false);
+	struct cell_cursor cursor = runs_scan(call, job, state, 1, READ_HEADS);
 
 	return cell_cursor_count(&cursor, ret_n);
 }
@@ -129,6 +132,11 @@ int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_
 
 	if (err || !change.is_made || !outcome->was_sent || !outcome->code)
 		return err;
+	if (outcome->was_interrupted) {
+		cell_log(CELL_LOG_INFO, "runs", "attempt_interrupted", "job=%s id=\"%s\"",
+			 job->name, cell_log_quote(quoted[0], sizeof *quoted, id));
+		return 0;
+	}
 	job->n_failures++;
 	cell_log(CELL_LOG_WARN, "runs", "attempt_failed",
 		 "job=%s id=\"%s\" status=%s reason=\"%s\"", job->name,

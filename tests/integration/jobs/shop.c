@@ -1,6 +1,7 @@
 /* Jobs for the stories. Each notes what it does, and fails as its request or a switch says. */
 #include <cell/cell.h>
 #include <cell/jobs.h>
+#include <cell/offload.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -103,6 +104,40 @@ static int post(struct cell_call *call, const struct order *in)
 		return cell_refuse(call, CELL_INTERNAL, "no printer");
 	return count(call, "report");
 }
+
+#ifdef LONG
+static int block(void *ms)
+{
+	for (int i = 0; i < *(int *)ms / 10 && !cell_offload_is_cancelled(); i++)
+		(void)usleep(10000);
+	return 0;
+}
+
+/* Until the row "open" is there. In the mode "short" it ends by itself. */
+[[jobs::step]] static int grind(struct cell_call *call, const struct order *in)
+{
+	const bool is_open = tally_of(call, "open");
+	int ms = is(in, "short") ? 500 : 3600000;
+	int err = note(call, in->id, "grind");
+
+	if (err || is_open)
+		return err;
+	if (is(in, "crash") && gate(call, "crash") == 0)
+		_exit(1);
+	return is(in, "block") ? block(&ms) : cell_offload(call, block, &ms);
+}
+
+[[jobs::task(retries = 0)]] static int mill(struct cell_call *call, const struct order *in)
+{
+	return grind(call, in);
+}
+
+[[jobs::workflow(retries = 0)]]
+static int bake(struct cell_call *call, const struct order *in)
+{
+	return grind(call, in);
+}
+#endif
 
 #ifdef TICK
 /* It notes its due time, and whether another run was under way. */

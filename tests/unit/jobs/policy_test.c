@@ -139,3 +139,39 @@ TEST(finds_steps_by_name_and_count_and_takes_signals_in_order)
 	ck_assert_ptr_null(cell_jobs_history_take(&history, "go", RUN_NEVER));
 	cell_arena_deinit(&arena);
 }
+
+TEST(repeats_due_times_only_after_a_large_correction_of_the_clock)
+{
+	const int64_t day = 86400 * SECOND, now = 10 * day - 300 * SECOND;
+	struct job_policy policy = policy_of((struct jobs_job){ .every_ms = day / 1000 });
+	struct run alarm = { .waits_for = policy.schedule, .due = 11 * day };
+
+	ck_assert(policy_keeps_alarm(&policy, &alarm, now, NULL));
+	ck_assert(!policy_keeps_alarm(&policy, &alarm, now - day, NULL));
+	alarm.created = 10 * day + SECOND;
+	ck_assert(!policy_keeps_alarm(&policy, &alarm, now, NULL));
+}
+
+TEST(starts_what_a_clock_that_was_ahead_has_stored_without_a_delay)
+{
+	struct job_policy task = policy_of((struct jobs_job){ 0 });
+	struct job_policy schedule = policy_of((struct jobs_job){ .every_ms = 1000 });
+	struct run run = { .waits_for = "", .created = 900 * SECOND, .due = 900 * SECOND };
+
+	ck_assert(policy_is_due(&task, &run, 0));
+	run.due += SECOND;
+	ck_assert(!policy_is_due(&task, &run, 0));
+	run.attempts = 1;
+	ck_assert(policy_is_due(&schedule, &run, 0));
+	ck_assert(!policy_is_due(&schedule, &run, run.due - 1));
+}
+
+TEST(forgets_a_drain_with_the_next_attempt)
+{
+	struct run run = { 0 };
+
+	policy_note_drain(&run);
+	ck_assert(policy_was_draining(&run));
+	policy_claim(&run, 0, "node", 1, 0);
+	ck_assert(!policy_was_draining(&run));
+}
