@@ -19,7 +19,7 @@ function define_all() {
 	define("cell", "reserved", "some", "name namespace grants")
 	define("cell", "plain-state", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
-	define("macros", "delivered messages readers", "text")
+	define("macros", "delivered messages readers table-names", "text")
 	define("deliver", "marks", "numbers")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain", "one", "yes no")

@@ -137,7 +137,13 @@ static int status(struct command *command)
 static size_t names_of(const char *tag, uint64_t ret_names[static MEMO_NAMES_MAX])
 {
 	size_t n = 0;
+	const size_t len = strcspn(tag, ":");
 
+	if (strcmp(tag + len, ":*") == 0)
+		ret_names[n++] =
+			memo_name_add(memo_name_add(MEMO_NAME_EMPTY, tag, len), "", 1);
+	if (*tag == '#')
+		ret_names[n++] = memo_name_add(MEMO_NAME_EMPTY, tag + 1, strlen(tag + 1));
 	for (const char *at = tag; n + 1 < MEMO_NAMES_MAX && (at = strchr(at, ':')); at++)
 		ret_names[n++] = memo_name_add(MEMO_NAME_EMPTY, tag, (size_t)(at - tag));
 	if (!n) /* see memo_watch() */

@@ -1,6 +1,7 @@
 #include "state.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 
@@ -83,18 +84,26 @@ static struct memo_key key_of(const struct session *session, const uint8_t *byte
 	return key;
 }
 
-/* The flight of the result ends here. */
+/* The flight of the result ends here. The value begins with N_INHERITED names. */
 static void keep(struct cache *cache, struct memo_entry *flight,
-		 const struct redis_entry *what)
+		 const struct redis_entry *what, size_t n_inherited)
 {
 	struct memo_entry *entry;
 	struct memo_names names;
 
 	memo_names_of(flight, &names);
+	for (size_t i = 0; i < n_inherited; i++) {
+		uint64_t name;
+
+		memcpy(&name, what->value.at + i * sizeof name, sizeof name);
+		names.items[names.n++] =
+			scope_token(cache, cache->scopes[flight->mark]->id, name).words[0];
+	}
 	entry = memo_add(&cache->entries, &flight->key, &names, what->value.at,
 			 what->value.len);
 	if (entry) {
 		entry->mark = flight->mark;
+		entry->n_inherited = n_inherited;
 		cache->scopes[entry->mark]->usage.entries++;
 		cache->scopes[entry->mark]->usage.bytes += memo_entry_bytes(entry);
 		entry->stale_at_ms = memo_now_ms() + what->fresh_ms;
@@ -119,6 +128,7 @@ static bool find(const struct asking *a, struct cell_call *call)
 {
 	struct memo_entry *entry = memo_find(&a->cache->entries, &a->key);
 	const uint64_t now_ms = memo_now_ms();
+	size_t head;
 	uint8_t *copy;
 
 	if (!entry || now_ms >= (a->in->takes_stale ? entry->gone_at_ms : entry->stale_at_ms))
@@ -126,11 +136,15 @@ static bool find(const struct asking *a, struct cell_call *call)
 	copy = cell_arena_alloc(cell_arena(call), entry->len + 1);
 	if (!copy)
 		return false;
+	memcpy(copy, memo_value(entry), entry->len);
+	head = entry->n_inherited * sizeof *a->out->inherited;
 	memo_touch(entry);
 	(void)answer(a, &(struct redis_entry){
-				{ entry->len, memcpy(copy, memo_value(entry), entry->len) },
+				{ entry->len - head, copy + head },
 				entry->stale_at_ms > now_ms ? entry->stale_at_ms - now_ms : 0,
 				entry->gone_at_ms - now_ms });
+	a->out->n_inherited = entry->n_inherited;
+	a->out->inherited = (const void *)copy;
 	return true;
 }
 
@@ -159,7 +173,7 @@ static int lead(const struct asking *a, struct cell_call *call)
 	}
 	if (entry && found.entry.life_ms && (found.entry.fresh_ms || in->takes_stale)) {
 		cache->redis_hits++;
-		keep(cache, entry, &found.entry);
+		keep(cache, entry, &found.entry, 0);
 		return answer(a, &found.entry);
 	}
 	if (entry) {
@@ -206,6 +220,31 @@ static int get(struct cell_call *call, void *self, const struct cache_question *
 	return 0;
 }
 
+/*
+ * The flight had only the function's own names, so the journal must clear the others. Redis
+ * gets nothing: the stamp does not cover them.
+ */
+static void keep_inheriting(struct cache *cache, struct cell_call *call,
+			    struct memo_entry *flight, const struct cache_result *in)
+{
+	const struct journal *journal = &cache->scopes[flight->mark]->journal;
+	const size_t head = in->n_inherited * sizeof *in->inherited;
+	const struct redis_entry what = {
+		.value = { .len = head + in->n_value,
+			   .at = arena_extend(cell_arena(call), in->inherited, head,
+					      in->value, in->n_value) },
+		.fresh_ms = in->fresh_ms,
+		.life_ms = in->life_ms,
+	};
+
+	if (!what.value.at || cache->n_deaf ||
+	    flight->n_links + in->n_inherited > MEMO_NAMES_MAX ||
+	    journal_concerns(journal, in->position, in->inherited, in->n_inherited))
+		memo_drop(&cache->flights, flight);
+	else
+		keep(cache, flight, &what, in->n_inherited);
+}
+
 static int put(struct cell_call *call, void *self, const struct cache_result *in)
 {
 	struct cache *cache = self;
@@ -229,6 +268,10 @@ static int put(struct cell_call *call, void *self, const struct cache_result *in
 		return 0;
 	flight = memo_value(entry);
 	session->scope->usage.too_large += in->outcome == CACHE_OUTCOME_TOO_LARGE;
+	if (in->outcome == CACHE_OUTCOME_INHERITS) {
+		keep_inheriting(cache, call, entry, in);
+		return 0;
+	}
 	if (in->outcome != CACHE_OUTCOME_DONE) {
 		flight->has_failed = in->outcome != CACHE_OUTCOME_GIVEN_UP;
 		memo_drop(&cache->flights, entry);
@@ -236,7 +279,7 @@ static int put(struct cell_call *call, void *self, const struct cache_result *in
 	}
 	if (flight->has_stamp)
 		redis_store(cache->redis, &key, &flight->stamp, &what);
-	keep(cache, entry, &what);
+	keep(cache, entry, &what, 0);
 	return 0;
 }
 

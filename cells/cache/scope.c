@@ -113,6 +113,8 @@ void scope_invalidate(struct cache *cache, uint64_t cell, uint64_t name)
 		drop_owned(&cache->flights, scope->number);
 	} else {
 		memo_drop_named(&cache->entries, token.words[0]);
+		memo_drop_named(&cache->entries,
+				scope_token(cache, cell, MEMO_NAME_ANY).words[0]);
 		memo_drop_named(&cache->flights, token.words[0]);
 	}
 	scope->usage.invalidations++;
@@ -128,6 +130,17 @@ void journal_add(struct journal *journal, uint64_t cell, uint64_t name)
 	journal->ring[at].cell = cell;
 	journal->ring[at].name = name;
 	condition_wake(&journal->grown);
+}
+
+bool journal_concerns(const struct journal *journal, uint64_t after, const uint64_t *names,
+		      size_t n)
+{
+	if (journal->position - after > JOURNAL_NAMES)
+		return true;
+	for (; after != journal->position; after++)
+		if (memo_is_invalidated(names, n, journal->ring[after % JOURNAL_NAMES].name))
+			return true;
+	return false;
 }
 
 int journal_send(struct journal *journal, struct cell_call *call, uint64_t after,

@@ -88,6 +88,9 @@ void scope_on_drop(struct memo_store *entries, struct memo_entry *entry);
 void scopes_free(struct cache *cache);
 
 void journal_add(struct journal *journal, uint64_t cell, uint64_t name);
+/* Whether one of the N NAMES may have been invalidated behind the position AFTER. */
+bool journal_concerns(const struct journal *journal, uint64_t after, const uint64_t *names,
+		      size_t n);
 /* Send what comes behind AFTER, until the caller goes. HAS_CELLS: with each name's scope. */
 int journal_send(struct journal *journal, struct cell_call *call, uint64_t after,
 		 bool has_cells, struct cache_news_sink *out);

@@ -5,9 +5,10 @@
 #include "reader.cell.h"
 
 #include <cell/cell.h>
+#include <ctype.h>
 
-/* A table's name brings a second one: see memo_watch(). */
-#define NAMES_MAX (MEMO_NAMES_MAX / 2)
+/* A table's name brings a second one: see memo_watch(). Half are left for inherited ones. */
+#define NAMES_MAX (MEMO_NAMES_MAX / 4)
 
 static const char *const databases[] = { "db", "postgres" };
 
@@ -52,6 +53,15 @@ int until_check_tag(struct cell_macro_work *work, const struct macro_attribute *
 	return CELL_INVALID_ARGUMENT;
 }
 
+static bool is_whole_table(const char *name, size_t len)
+{
+	size_t n = 0;
+
+	while (isalnum((unsigned char)name[n]) || name[n] == '_')
+		n++;
+	return n && n + 2 == len && strncmp(name + n, ":*", 2) == 0;
+}
+
 /* The next row in *AT, as "TABLE:KEY"; NULL at the end. */
 static const char *row_next(struct cell_macro_work *work, const char **at)
 {
@@ -60,7 +70,7 @@ static const char *row_next(struct cell_macro_work *work, const char **at)
 		const size_t len = strcspn(name, ",");
 
 		*at += len + (name[len] != '\0');
-		if (memchr(name, ':', len))
+		if (memchr(name, ':', len) && !is_whole_table(name, len))
 			return cell_macro_printf(work, "%.*s", (int)len, name);
 	}
 	return NULL;
@@ -136,7 +146,7 @@ static int key_check(struct cell_macro_work *work, const struct macro_attribute 
 				     column->name);
 			cell_macro_note(work,
 					"use a placeholder of that type, or the whole "
-					"table: until = \"%s\"",
+					"table: until = \"%s:*\"",
 					table->name);
 			return CELL_INVALID_ARGUMENT;
 		}

@@ -1,7 +1,7 @@
 /*
- * The names of `until`, while a program compiles. "TABLE:{key}" is a row. A plain word is the
- * table of that name if the linked program has one. All else is a tag. So a mistyped row is
- * never a tag.
+ * The names of `until`, while a program compiles. "TABLE:{key}" is a row, and "TABLE:*" a
+ * table. A plain word is the table of that name if the linked program has one. All else is a
+ * tag. Only rows are checked here; cellc checks tables and plain words.
  *
  * The functions return 0, -ENOMEM, or CELL_INVALID_ARGUMENT after a refusal.
  */

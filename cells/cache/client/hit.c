@@ -197,6 +197,9 @@ __attribute__((flatten)) bool cell_cache_hit(struct cell_call *call, const void 
 	    !cell_call_is_plain(call) ||
 	    !memo_key_make(memo, call, function, arguments, &key))
 		return false;
+	/* A computation must inherit the names, which cell_cache_miss() sees to. */
+	if (memo->fetching && cell_call_value(call, MEMO_LEADS))
+		return false;
 	now_ms = memo_now_ms();
 	entry = memo_find(&memo->entries, &key);
 	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms ||

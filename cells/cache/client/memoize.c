@@ -21,9 +21,7 @@
 /* So often a caller waits in the process, if the results are invalidated or not kept. */
 #define ROUNDS     3
 #define COMPUTE_MS 60000 /* without a deadline */
-#define REFRESH_MS 30000
-/* This value of a call has the keys of the last computations that it is part of. */
-#define LEADS       "cell-computes"
+#define REFRESH_MS  30000
 #define LEAD_DIGITS 16
 #define LEADS_MAX   8
 
@@ -35,7 +33,7 @@ struct lookup {
 	const struct cell_cache_function *function;
 	const void *const *arguments;
 	struct memo_key key;
-	struct memo_names names;
+	struct memo_needs needs;
 	uint64_t session, ticket;
 	uint64_t losses; /* of the process, when its tables were watched */
 	uint64_t patient_until_ms;
@@ -52,7 +50,7 @@ struct refresh {
 static bool names_make(struct lookup *lookup, struct cell_call *call, const char *format,
 		       va_list *args)
 {
-	struct memo_names *names = &lookup->names;
+	struct memo_names *names = &lookup->needs.names;
 
 	do {
 		if (names->n + 2 > MEMO_NAMES_MAX ||
@@ -60,6 +58,7 @@ static bool names_make(struct lookup *lookup, struct cell_call *call, const char
 			return false;
 		names->items[names->n++] = memo_name_print(&format, args);
 	} while (*format++);
+	lookup->needs.n_own = names->n;
 	return true;
 }
 
@@ -73,7 +72,7 @@ static void lead_print(const struct lookup *lookup, char text[static LEAD_DIGITS
 /* 0 if CALL is part of the computation that it would wait for, also through other cells. */
 static uint64_t patience_ms(const struct lookup *lookup, const struct cell_call *call)
 {
-	const char *leads = cell_call_value(call, LEADS);
+	const char *leads = cell_call_value(call, MEMO_LEADS);
 	const uint64_t half_ms = cell_call_left_ns(call) / 2000000;
 	char mine[LEAD_DIGITS + 1];
 
@@ -91,8 +90,9 @@ static struct cell_call *as_leader(const struct lookup *lookup, struct cell_call
 
 	lead_print(lookup, leads);
 	(void)snprintf(leads + LEAD_DIGITS, sizeof leads - LEAD_DIGITS, "%.*s",
-		       (LEADS_MAX - 1) * LEAD_DIGITS, cell_call_value(call, LEADS) ?: "");
-	return cell_with_value(call, LEADS, leads);
+		       (LEADS_MAX - 1) * LEAD_DIGITS,
+		       cell_call_value(call, MEMO_LEADS) ?: "");
+	return cell_with_value(call, MEMO_LEADS, leads);
 }
 
 static uint64_t patience_left_ms(const struct lookup *lookup)
@@ -109,11 +109,57 @@ static uint32_t compute_ms(const struct cell_call *call)
 	return left_ms < UINT32_MAX ? (uint32_t)left_ms + 1 : COMPUTE_MS;
 }
 
+/* --- inherited names ------------------------------------------------------------------- */
+
+/* The computation that CALL is part of depends on all that LOOKUP needs by now. */
+static void pass_up(const struct lookup *lookup, const struct cell_call *call)
+{
+	const char *leads = cell_call_value(call, MEMO_LEADS);
+	const struct memo_needs *inner = &lookup->needs;
+	char digits[LEAD_DIGITS + 1];
+	uint64_t lead;
+
+	if (!leads || !lookup->memo)
+		return;
+	(void)snprintf(digits, sizeof digits, "%.*s", LEAD_DIGITS, leads);
+	lead = strtoull(digits, NULL, 16);
+	for (struct memo_needs *outer = lookup->memo->fetching; outer; outer = outer->next) {
+		if (outer->lead != lead)
+			continue;
+		for (size_t i = 0; i < inner->names.n; i++)
+			(void)memo_needs_add(outer, inner->names.items[i],
+					     memo_is_table(lookup->memo,
+							   inner->names.items[i]));
+		outer->is_old |= inner->is_old;
+		outer->is_unknown |= inner->is_unknown;
+	}
+}
+
+/*
+ * Whether ANSWER has inherited names that are new to LOOKUP. It then knows them. But this
+ * process may have missed their change, so it must ask again.
+ */
+static bool names_learn(struct lookup *lookup, struct cell_call *call,
+			const struct cache_answer *answer)
+{
+	struct memo *memo = lookup->memo;
+	bool has_new = false;
+
+	for (size_t i = 0; i < answer->n_inherited; i++) {
+		const uint64_t name = answer->inherited[i];
+
+		if (!memo_watch_named(memo, call, name) || memo->losses != lookup->losses)
+			lookup->needs.is_unknown = true;
+		has_new |= memo_needs_add(&lookup->needs, name, memo_is_table(memo, name));
+	}
+	return has_new;
+}
+
 /* --- in the process -------------------------------------------------------------------- */
 
 static void flight_begin(struct lookup *lookup, uint64_t ms)
 {
-	(void)memo_flight_begin(&lookup->memo->flights, &lookup->key, &lookup->names,
+	(void)memo_flight_begin(&lookup->memo->flights, &lookup->key, &lookup->needs.names,
 				lookup->session, lookup->ticket, ms);
 }
 
@@ -144,10 +190,10 @@ static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_
 	struct memo_image image;
 	size_t len;
 
-	if (!entries->limit_bytes || !flight_of(lookup))
+	if (!entries->limit_bytes || !flight_of(lookup) || lookup->needs.is_old)
 		return;
 	len = type ? memo_image_make(type, value, &image) : 0;
-	entry = memo_add(entries, &lookup->key, &lookup->names,
+	entry = memo_add(entries, &lookup->key, &lookup->needs.names,
 			 len ? (const void *)&image : value.at, len ?: value.len);
 	if (entry) {
 		entry->mark = len ? MEMO_IS_IMAGE : 0;
@@ -174,6 +220,7 @@ static int look_here(struct lookup *lookup, struct cell_call *call)
 			if (!memo_result_copy(call, lookup->function, lookup->arguments,
 					      entry))
 				return RUN_ALONE;
+			memo_names_of(entry, &lookup->needs.names);
 			memo_touch(entry);
 			memo->hits++;
 			return now_ms < entry->stale_at_ms ? 0 : IS_STALE;
@@ -206,6 +253,7 @@ static void result_send(struct lookup *lookup, struct cell_call *call,
 			enum cache_outcome outcome, struct cell_bytes value)
 {
 	const struct cell_cache_function *function = lookup->function;
+	const struct memo_needs *needs = &lookup->needs;
 	const struct cell_error before = *cell_error(call);
 	struct cache_result result = { .session = lookup->session,
 				       .n_key = sizeof lookup->key,
@@ -217,6 +265,12 @@ static void result_send(struct lookup *lookup, struct cell_call *call,
 				       .fresh_ms = function->ttl_ms,
 				       .life_ms = function->ttl_ms + function->stale_ms };
 
+	if (outcome == CACHE_OUTCOME_DONE && needs->names.n > needs->n_own) {
+		result.outcome = CACHE_OUTCOME_INHERITS;
+		result.n_inherited = needs->names.n - needs->n_own;
+		result.inherited = needs->names.items + needs->n_own;
+		result.position = lookup->memo->position;
+	}
 	if (lookup->memo->session == lookup->session &&
 	    cell_call_apart(call, result_post, &result) < 0)
 		memo_close(lookup->memo, call);
@@ -230,8 +284,8 @@ static int ask(struct lookup *lookup, struct cell_call *call, struct cache_answe
 		.session = lookup->session,
 		.n_key = sizeof lookup->key,
 		.key = (const uint8_t *)&lookup->key,
-		.n_names = lookup->names.n,
-		.names = lookup->names.items,
+		.n_names = lookup->needs.n_own,
+		.names = lookup->needs.names.items,
 		.ticket = lookup->ticket,
 		.takes_stale = lookup->takes_stale,
 		.wait_ms = wait_ms < QUESTION_MS ? (uint32_t)wait_ms : QUESTION_MS,
@@ -252,6 +306,15 @@ static int ask(struct lookup *lookup, struct cell_call *call, struct cache_answe
 	return r;
 }
 
+/* Whether ANSWER is not yet the last one. */
+static bool must_ask_again(struct lookup *lookup, struct cell_call *call,
+			   const struct cache_answer *answer)
+{
+	if (answer->verdict == CACHE_VERDICT_BUSY)
+		return patience_left_ms(lookup);
+	return names_learn(lookup, call, answer) && !lookup->needs.is_unknown;
+}
+
 /* As look_here(). */
 static int look_there(struct lookup *lookup, struct cell_call *call)
 {
@@ -261,12 +324,12 @@ static int look_there(struct lookup *lookup, struct cell_call *call)
 
 	do
 		r = ask(lookup, call, &answer);
-	while (r == 0 && answer.verdict == CACHE_VERDICT_BUSY && patience_left_ms(lookup));
+	while (r == 0 && must_ask_again(lookup, call, &answer));
 	if (r < 0 && cell_call_is_cancelled(call))
 		return r;
 	if (r < 0)
 		(void)cell_refuse(call, 0, "%s", "");
-	if (r == 0 && answer.verdict == CACHE_VERDICT_HIT &&
+	if (r == 0 && answer.verdict == CACHE_VERDICT_HIT && !lookup->needs.is_unknown &&
 	    memo_decode(&function->parameters[function->n_inputs],
 			(struct cell_bytes){ answer.n_value, answer.value },
 			(void *)(uintptr_t)lookup->arguments[function->n_inputs],
@@ -293,7 +356,7 @@ static enum cache_outcome outcome_of(struct lookup *lookup, struct cell_call *ca
 	/* Its result may be incomplete. */
 	if (cell_call_is_cancelled(call))
 		return CACHE_OUTCOME_GIVEN_UP;
-	if (err)
+	if (err || lookup->needs.is_unknown)
 		return CACHE_OUTCOME_FAILED;
 	value = memo_encode(&function->parameters[function->n_inputs],
 			    lookup->arguments[function->n_inputs], cell_arena(call));
@@ -318,7 +381,8 @@ static int compute(struct lookup *lookup, struct cell_call *call)
 	enum cache_outcome outcome = outcome_of(lookup, call, err, &value);
 
 	/* A function that never waits has kept this process from hearing of changes. */
-	if (outcome == CACHE_OUTCOME_DONE && !memo_settle(lookup->memo, call))
+	if (outcome == CACHE_OUTCOME_DONE &&
+	    (!memo_settle(lookup->memo, call) || lookup->needs.is_old))
 		outcome = CACHE_OUTCOME_GIVEN_UP;
 	if (outcome == CACHE_OUTCOME_DONE)
 		keep(lookup, value, function->ttl_ms, function->ttl_ms + function->stale_ms);
@@ -332,11 +396,20 @@ static int compute(struct lookup *lookup, struct cell_call *call)
 /* The process has no result. Returns as look_here(), but never MUST_COMPUTE. */
 static int fetch(struct lookup *lookup, struct cell_call *call)
 {
-	int r = look_there(lookup, call);
+	struct memo_needs *needs = &lookup->needs, **at = &lookup->memo->fetching;
+	int r;
 
+	needs->lead = lookup->key.words[0];
+	needs->next = *at;
+	*at = needs;
+	r = look_there(lookup, call);
 	if (r == MUST_COMPUTE)
-		return compute(lookup, call);
-	flight_end(lookup, r == RUN_ALONE);
+		r = compute(lookup, call);
+	else
+		flight_end(lookup, r == RUN_ALONE);
+	while (*at != needs)
+		at = &(*at)->next;
+	*at = needs->next;
 	return r;
 }
 
@@ -400,6 +473,9 @@ static void refresh_start(const struct lookup *lookup, struct cell_call *call)
 					&arguments[i], &refresh->arena);
 	}
 	refresh->lookup = *lookup;
+	refresh->lookup.needs = (struct memo_needs){ .names = lookup->needs.names,
+						     .n_own = lookup->needs.n_own };
+	refresh->lookup.needs.names.n = lookup->needs.n_own;
 	refresh->lookup.arguments = arguments;
 	refresh->lookup.takes_stale = false;
 	refresh->lookup.patient_until_ms = memo_now_ms() + REFRESH_MS;
@@ -429,6 +505,8 @@ int cell_cache_miss(struct cell_call *call, const void *described,
 		  memo_settle(lookup.memo, call) &&
 		  (!format || names_make(&lookup, call, format, &args));
 	va_end(args);
+	lookup.needs.is_unknown = format && !is_good;
+	pass_up(&lookup, call);
 	if (!is_good)
 		return function->run(call, arguments);
 	lookup.ticket = ++lookup.memo->tickets;
@@ -436,6 +514,9 @@ int cell_cache_miss(struct cell_call *call, const void *described,
 	r = look_here(&lookup, call);
 	if (r == MUST_COMPUTE)
 		r = fetch(&lookup, call);
+	if (format && r == RUN_ALONE)
+		lookup.needs.is_unknown = true;
+	pass_up(&lookup, call);
 	if (r == IS_STALE)
 		refresh_start(&lookup, call);
 	return r == RUN_ALONE ? function->run(call, arguments) : r == IS_STALE ? 0 : r;

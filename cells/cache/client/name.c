@@ -53,7 +53,14 @@ uint64_t memo_name_print(const char **format, va_list *args)
 {
 	uint64_t name = MEMO_NAME_EMPTY;
 	const char *at = *format;
+	const size_t len = strcspn(at, ":,%");
 
+	if (strncmp(at + len, ":*", 2) == 0 && strcspn(at, ",") == len + 2) {
+		*format = at + len + 2;
+		return memo_name_add(name, at, len);
+	}
+	if (*at == '#')
+		at++;
 	for (; *at && *at != ','; at++)
 		if (*at == '%') {
 			at++;

@@ -9,7 +9,7 @@
 /*
  * The name that *FORMAT prints with ARGS, up to a comma of the format; an argument may have
  * some, too. *FORMAT moves to that comma or to its end. It knows the conversions of the kit's
- * placeholders, and is much faster than printf.
+ * placeholders, and is much faster than printf. "#TAG" is "TAG", and "TABLE:*" is "TABLE".
  */
 uint64_t memo_name_print(const char **format, va_list *args);
 

@@ -6,6 +6,7 @@
 
 #include "function.h"
 #include "flight.h"
+#include "needs.h"
 
 #include "cache.cell.h"
 
@@ -19,6 +20,8 @@
 #define MEMO_SHORT_WORDS 8
 /* The mark of an entry whose value is as in image.h. */
 #define MEMO_IS_IMAGE 1
+/* This value of a call has the keys of the last computations that it is part of. */
+#define MEMO_LEADS "cell-computes"
 
 /* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
 struct memo_feed {
@@ -43,6 +46,7 @@ struct memo {
 	struct memo_waiters changed; /* a feed has opened, moved or ended */
 	struct memo_waiters settling;
 	struct memo_watch *watches;
+	struct memo_needs *fetching;
 	bool has_warned; /* of a large result */
 };
 
@@ -79,6 +83,10 @@ void memo_feed_end(struct memo *memo, struct memo_feed *feed, const char *what);
  */
 bool memo_watch(struct memo *memo, struct cell_call *call, const char *format,
 		struct memo_names *names);
+/* The same for such a NAME, which another process has inherited. True for any other name. */
+bool memo_watch_named(struct memo *memo, struct cell_call *call, uint64_t name);
+/* Whether NAME is one that memo_watch() has added. */
+bool memo_is_table(const struct memo *memo, uint64_t name);
 void memo_watches_stop(struct memo *memo);
 void memo_watches_free(struct memo *memo);
 /* Whether the program has a table whose rows may differ from node to node. */

@@ -52,11 +52,14 @@ struct memo *memo_get(struct cell_call *call)
 
 void memo_forget(struct memo *memo, uint64_t name)
 {
+	for (struct memo_needs *it = memo->fetching; it; it = it->next)
+		memo_needs_forget(it, name);
 	if (name == MEMO_NAME_ALL) {
 		memo_clear(&memo->entries);
 		memo_clear(&memo->flights);
 	} else {
 		memo_drop_named(&memo->entries, name);
+		memo_drop_named(&memo->entries, MEMO_NAME_ANY);
 		memo_drop_named(&memo->flights, name);
 	}
 }

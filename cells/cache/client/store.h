@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define MEMO_NAMES_MAX 16
+#define MEMO_NAMES_MAX 32
 #define MEMO_VALUE_MAX (1 << 20)
 #define MEMO_USES_MAX  15
 
@@ -37,7 +37,8 @@ struct memo_entry {
 	struct memo_entry *next; /* in its bucket */
 	struct memo_key key;
 	uint64_t stale_at_ms, gone_at_ms;
-	uint32_t len;
+	uint32_t len : 24;
+	uint32_t n_inherited : 8; /* for the cell: so many names stand first in the value */
 	uint16_t mark; /* the user's */
 	uint8_t n_links;
 	uint8_t uses : 7, is_main : 1;
@@ -113,6 +114,17 @@ size_t memo_bytes(const struct memo_store *store);
 #define MEMO_NAME_EMPTY UINT64_C(0xcbf29ce484222325)
 /* In messages, it stands for all names. */
 #define MEMO_NAME_ALL 0
+/* Each invalidation drops what depends on it. */
+#define MEMO_NAME_ANY 1
+
+/* Whether the invalidation of NAME concerns one of the N NAMES. */
+static inline bool memo_is_invalidated(const uint64_t *names, size_t n, uint64_t name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (names[i] == name || names[i] == MEMO_NAME_ANY || name == MEMO_NAME_ALL)
+			return true;
+	return false;
+}
 
 static inline uint64_t memo_name_add(uint64_t name, const void *text, size_t len)
 {

@@ -293,12 +293,17 @@ static struct memo_watch *watch_new(struct memo *memo, const char *name, size_t 
 	return watch;
 }
 
+/* No tag has a NUL. */
+static uint64_t watch_name(const char *table, size_t len)
+{
+	return memo_name_add(memo_name_add(MEMO_NAME_EMPTY, table, len), "", 1);
+}
+
 bool memo_watch(struct memo *memo, struct cell_call *call, const char *name,
 		struct memo_names *names)
 {
 	const size_t len = strcspn(name, ":,");
-	/* No tag has a NUL. */
-	const uint64_t all = memo_name_add(memo_name_add(MEMO_NAME_EMPTY, name, len), "", 1);
+	const uint64_t all = watch_name(name, len);
 	struct memo_watch *watch = memo->watches;
 
 	while (watch && watch->name != all)
@@ -311,6 +316,27 @@ bool memo_watch(struct memo *memo, struct cell_call *call, const char *name,
 		return name[len] != ':';
 	names->items[names->n++] = all;
 	return memo_feed_need(memo, &watch->feed, call, watch_run, watch);
+}
+
+bool memo_watch_named(struct memo *memo, struct cell_call *call, uint64_t name)
+{
+	for (const struct cell_linked *const *at = __start_cell_linked;
+	     at != __stop_cell_linked; at++) {
+		const struct cell_provision *record = table_record(*at);
+		const char *table = record ? record->name + strlen(RECORD_PREFIX) : NULL;
+
+		if (table && watch_name(table, strlen(table)) == name)
+			return memo_watch(memo, call, table, &(struct memo_names){ 0 });
+	}
+	return true;
+}
+
+bool memo_is_table(const struct memo *memo, uint64_t name)
+{
+	for (const struct memo_watch *watch = memo->watches; watch; watch = watch->next)
+		if (watch->name == name)
+			return true;
+	return false;
 }
 
 void memo_watches_stop(struct memo *memo)

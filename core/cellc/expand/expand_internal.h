@@ -176,6 +176,11 @@ struct save_file;
 void remote_add_files(const struct work *w, const struct item *item, struct save_file **files,
 		      size_t *n);
 
+/* ---- table_names.c ---- */
+
+/* Report the arguments that name a table which E does not declare. An error sets W's. */
+void table_names_check(struct work *w, const struct expansion *e);
+
 /* ---- report.c: diagnostics ---- */
 
 /*

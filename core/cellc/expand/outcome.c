@@ -263,6 +263,7 @@ void outcome_collect(struct work *w, struct expansion *e)
 	e->declared = declared;
 	e->sites = sites;
 	e->files = files;
+	table_names_check(w, e);
 	collect_depends(w, e);
 	set_origin(w, e);
 }

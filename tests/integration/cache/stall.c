@@ -67,7 +67,7 @@ static int ours(struct cell_call *call, const struct ask *in, struct told *out)
 	return compute(call, in, out);
 }
 
-[[cell::handler, cache::memoize(ttl = "1h", until = "prices, basket/{name}")]]
+[[cell::handler, cache::memoize(ttl = "1h", until = "#prices, basket/{name}")]]
 static int tagged(struct cell_call *call, const struct ask *in, struct told *out)
 {
 	return compute(call, in, out);
@@ -145,6 +145,36 @@ static int labels(struct cell_call *call, uint64_t item, uint64_t *out)
 	for (*out = 0; label_next(&cursor);)
 		++*out;
 	return label_end(&cursor);
+}
+
+/* The sum of `bytes` prices, from `id` on. */
+[[cache::memoize(ttl = "1h", until = "#sale")]]
+static int total(struct cell_call *call, const struct ask *in, struct told *out)
+{
+	for (uint64_t i = 0; i < in->bytes; i++) {
+		struct told one = { 0 };
+		int err = price(call, &(struct ask){ .id = in->id + i }, &one);
+
+		if (err)
+			return err;
+		out->cents += one.cents;
+	}
+	/* The row changes after it was read. */
+	if (in->fails)
+		return item_put(call, &(struct item){ in->id, out->cents + 1 });
+	return compute(call, in, out);
+}
+
+[[cell::handler, cache::memoize(ttl = "1h")]]
+static int bill(struct cell_call *call, const struct ask *in, struct told *out)
+{
+	return total(call, in, out);
+}
+
+[[cell::handler, cache::memoize(ttl = "1h", until = "item:*")]]
+static int any(struct cell_call *call, const struct ask *in, struct told *out)
+{
+	return compute(call, in, out);
 }
 
 [[cache::invalidate("prices")]]

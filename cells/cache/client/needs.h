@@ -1,0 +1,26 @@
+/*
+ * What one result depends on: the names of its function's `until`, and then those that it
+ * inherits from the functions that it calls. A flight guards only the first. Pure.
+ */
+#pragma once
+
+#include "store.h"
+
+struct memo_needs {
+	struct memo_needs *next; /* of the results that the process is fetching */
+	uint64_t lead;           /* the first word of its key */
+	struct memo_names names;
+	size_t n_own;
+	uint32_t tables; /* a bit for each inherited name that stands for a table's watch */
+	bool is_old;     /* an inherited name was invalidated */
+	bool is_unknown; /* it depends on something that nobody watches */
+};
+
+/*
+ * Inherit NAME, and return whether that has changed NEEDS. When the list is full,
+ * MEMO_NAME_ANY replaces the inherited rows and tags.
+ */
+bool memo_needs_add(struct memo_needs *needs, uint64_t name, bool is_table);
+
+/* NAME was invalidated. */
+void memo_needs_forget(struct memo_needs *needs, uint64_t name);
