@@ -164,7 +164,7 @@ static int kept_invoke(const void *handlers, struct cell_call *call, void *, con
 		return atomic.err;
 	do {
 		memset(out, 0, method->record->method.out->size);
-		/* A handler that only looks at its state costs one call, and runs once. */
+		/* A handler that only looks at its state runs once. */
 		call_txn(call)->trusts_lone_read = true;
 		r = kept_once(call, method, in, out);
 	} while (cell_atomic_again(&atomic, &r));

@@ -10,6 +10,7 @@ struct home {
 	const char *store;
 	enum cell_own_place place;  /* in celldb, if IS_TORN */
 	bool is_torn;               /* the program has tables in both databases */
+	bool spans_databases;       /* a commit of its tables may have two phases */
 	const char *const *formers; /* stores that it may have had before */
 	size_t n_formers;
 };
@@ -17,6 +18,8 @@ struct home {
 /* own_home.c. *ret lives in CALL. Never waits. */
 int home_find(struct cell_call *call, const struct cell_linked *const *begin,
 	      const struct cell_linked *const *end, struct home *ret);
+/* That member of the home of REF's program. Never waits. */
+bool home_spans_databases(struct cell_call *call, const struct cell_ref *ref);
 /*
  * The place of the table NAME. Waits. CELL_FAILED_PRECONDITION: it would be new, and a former
  * store has one.

@@ -10,6 +10,7 @@ struct survey {
 	struct cell_call *call;
 	const char *store;
 	bool has[CELL_OWN_POSTGRES + 1];
+	bool has_sharded_or_shared;
 	const char **formers;
 	size_t n_formers;
 };
@@ -44,6 +45,8 @@ static int survey_table(struct survey *survey, const struct cell_provision *reco
 		survey->has[CELL_OWN_RAFT] = true;
 	else
 		survey->has[CELL_OWN_LOCAL] = true;
+	if (told.shared || starts_with(told.schema, "replicate=sharded"))
+		survey->has_sharded_or_shared = true;
 	if (!told.shared)
 		survey->store = told.store;
 	return *former_path(&told) ? former_add(survey, former_path(&told)) : 0;
@@ -77,10 +80,29 @@ int home_find(struct cell_call *call, const struct cell_linked *const *begin,
 									  : CELL_OWN_LOCAL,
 		.is_torn =
 			has[CELL_OWN_POSTGRES] && (has[CELL_OWN_LOCAL] || has[CELL_OWN_RAFT]),
+		.spans_databases =
+			survey.has_sharded_or_shared ||
+			has[CELL_OWN_LOCAL] + has[CELL_OWN_RAFT] + has[CELL_OWN_POSTGRES] > 1,
 		.formers = survey.formers,
 		.n_formers = survey.n_formers,
 	};
 	return r;
+}
+
+bool home_spans_databases(struct cell_call *call, const struct cell_ref *ref)
+{
+	struct tables *all = call->root->rt->tables;
+	struct home home;
+
+	if (all->is_surveyed)
+		return all->spans_databases;
+	if (!ref->linked)
+		return false;
+	if (home_find(call, ref->linked, ref->linked_end, &home) < 0)
+		return true;
+	all->is_surveyed = true;
+	all->spans_databases = home.spans_databases;
+	return home.spans_databases;
 }
 
 /* 1 if the database of PLACE has the table. */

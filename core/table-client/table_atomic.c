@@ -138,6 +138,13 @@ static int turns_take(struct cell_call *call, const struct hot *hot)
 /* --- again and again
  * ---------------------------------------------------------------------------- */
 
+static void run_begin(struct cell_atomic *atomic)
+{
+	atomic->err = cell_txn_begin(atomic->call);
+	if (!atomic->err && atomic->is_outermost)
+		call_txn(atomic->call)->trusts_lone_read = false;
+}
+
 struct cell_atomic cell_atomic_begin(struct cell_call *call)
 {
 	struct cell_atomic atomic = {
@@ -147,7 +154,7 @@ struct cell_atomic cell_atomic_begin(struct cell_call *call)
 		.is_outermost = !call_has_txn(call),
 	};
 
-	atomic.err = cell_txn_begin(call);
+	run_begin(&atomic);
 	return atomic;
 }
 
@@ -194,7 +201,7 @@ static bool prepare_again(struct cell_atomic *atomic, bool is_race, int *err)
 	if (ticket || (tables->ticket && atomic->runs >= 3))
 		table_ticket_take(call, ticket ?: tables->ticket);
 	atomic->runs++;
-	atomic->err = cell_txn_begin(call);
+	run_begin(atomic);
 	if (atomic->err)
 		*err = atomic->err;
 	return atomic->err == 0;
@@ -223,8 +230,6 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 	if (atomic->runs == 1)
 		call->root->tables->lone_read.hash = 0;
 	is_race = *err != CELL_ABORTED || call_txn(call)->has_lost;
-	if (*err)
-		*err = table_txn_check_refusal(call, *err);
 	*err = table_txn_commit(call, *err);
 	if (prepare_again(atomic, is_race, err))
 		return true;

@@ -137,7 +137,7 @@ struct txn_level {
 struct txn {
 	struct txn_level *level; /* innermost; NULL = no transaction */
 	struct txn_level outermost;
-	struct txn_party *parties;
+	struct txn_party *parties; /* the default database is first */
 	uint32_t n_parties;
 	struct txn_table *tables; /* the last one used is first */
 	struct txn_row **buckets;
@@ -148,7 +148,7 @@ struct txn {
 	uint64_t n_writes;
 	uint64_t frozen; /* writes up to this number were shown by a cursor, or saved */
 	bool is_repeatable;
-	bool trusts_lone_read; /* a single read of one database is not checked */
+	bool trusts_lone_read; /* the end does not check a single read of one database */
 	bool has_lost; /* something read twice was another the second time */
 };
 
@@ -199,6 +199,7 @@ struct tables {
 	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
 	unsigned n_ids;
 	cell_commit_fn *on_commit; /* or NULL */
+	bool is_surveyed, spans_databases; /* for home_spans_databases() */
 };
 
 /* The process's; NULL, and the error is kept, if there is no memory. */
@@ -403,8 +404,16 @@ void table_txn_clear(struct call_tables *tables);
 
 /* txn_check.c. Check the reads, and write nothing. CELL_ABORTED: they may be torn. */
 int table_txn_check(struct cell_call *call);
+/* The same for PARTY alone, even if it has a single read. */
+int table_txn_check_at(struct cell_call *call, const struct txn_party *party);
 /*
- * An atomic function has returned the error ERR. Returns that, or CELL_ABORTED if its reads
+ * READ, whose key ROW has, was just FETCHED. If the end may not check it, do so now: wait for
+ * a prepared commit of the row, and fetch it again. CELL_ABORTED: it stays locked.
+ */
+int table_txn_check_first(struct cell_call *call, struct txn_row *read, const void *row,
+			  struct table_fetched *fetched);
+/*
+ * The transaction ends with the error ERR. Returns that, or CELL_ABORTED if its reads
  * may be torn, or why the database did not answer.
  */
 int table_txn_check_refusal(struct cell_call *call, int err);

@@ -35,7 +35,7 @@ struct txn_party *table_txn_party(struct cell_call *call, struct cell_ref *ref)
 {
 	struct call_tables *tables = call->root->tables;
 	const char *cell = call->to_cell ? call->to_cell : ref->cell;
-	struct txn_party *party;
+	struct txn_party *party, **link = &tables->txn.parties;
 
 	for (party = tables->txn.parties; party; party = party->next)
 		if (strcmp(party->cell, cell) == 0)
@@ -44,14 +44,16 @@ struct txn_party *table_txn_party(struct cell_call *call, struct cell_ref *ref)
 	cell = cell_arena_strdup(&tables->arena, cell);
 	if (!party || !cell)
 		return NULL;
+	while (*link && table_database_is_default((*link)->ref))
+		link = &(*link)->next;
 	*party = (struct txn_party){
-		.next = tables->txn.parties,
+		.next = *link,
 		.cell = cell,
 		.ref = ref,
 		.to_cell = call->to_cell ? cell : NULL,
 		.to_instance = call->to_instance,
 	};
-	tables->txn.parties = party;
+	*link = party;
 	tables->txn.n_parties++;
 	return party;
 }
@@ -385,6 +387,7 @@ int cell_txn_begin(struct cell_call *call)
 	} else {
 		txn->writes_end = &txn->writes;
 		txn->is_repeatable = true;
+		txn->trusts_lone_read = true;
 	}
 	*level = (struct txn_level){ .outer = txn->level, .last = txn->last_write };
 	txn->level = level;
@@ -401,8 +404,11 @@ void table_txn_clear(struct call_tables *tables)
 int table_txn_commit(struct cell_call *call, int err)
 {
 	struct txn *txn = call_txn(call);
-	int r = table_cursors_stop(call, err == 0);
+	int r;
 
+	if (err)
+		err = table_txn_check_refusal(call, err);
+	r = table_cursors_stop(call, err == 0);
 	if (err)
 		return err;
 	if (r < 0)
@@ -444,7 +450,6 @@ int cell_txn_end(struct cell_call *call, int err)
 	}
 	if (tables->txn.level->outer)
 		return table_txn_leave(call, err);
-	tables->txn.trusts_lone_read = true;
 	r = table_txn_commit(call, err);
 	table_txn_clear(tables);
 	table_turns_leave(call->root);

@@ -4,15 +4,21 @@
  * Several reads may be of different moments, and so may one scan of several shards. A lone
  * read of one database is of one moment. But it may miss a prepared commit that another
  * database shows already. So it is checked too, until a run proves that no commit from before
- * the transaction is still prepared. Thus busy writers cannot starve it.
+ * the transaction is still prepared. Thus busy writers cannot starve it. A transaction
+ * that must not run again checks its first get at once instead.
  */
-#include "tables.h"
+#include "own.h"
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/table/transient.h>
 
 /* Each version in a mark of the default database has this size. */
 #define VERSION_BYTES sizeof(uint64_t)
+/* How long a first get waits for a locked row. */
+#define LOCKED_MS    2000
+#define PAUSE_MAX_MS 100
 
 /* RANGE, unless it is NULL, stands for the party's only range. */
 static int party_check(struct cell_call *call, const struct txn_party *party,
@@ -50,6 +56,41 @@ static int lone_row_check(struct cell_call *call)
 		return 0;
 	*before = (struct seen_row){ .hash = row->hash, .version = row->version };
 	return party_check(call, row->table->party, NULL);
+}
+
+static uint32_t reads_count(const struct txn *txn)
+{
+	uint32_t n = 0;
+
+	for (const struct txn_party *party = txn->parties; party; party = party->next)
+		n += party->n_reads + party->n_ranges;
+	return n;
+}
+
+int table_txn_check_first(struct cell_call *call, struct txn_row *read, const void *row,
+			  struct table_fetched *fetched)
+{
+	const struct cell_table *table = read->table->table;
+	const struct txn *txn = call_txn(call);
+	uint64_t pause_ms = 0;
+
+	if (may_run_again(txn) || reads_count(txn) > 1 ||
+	    !home_spans_databases(call, table->ref))
+		return 0;
+	for (uint64_t waited_ms = 0; fetched->version == read->version;
+	     waited_ms += pause_ms) {
+		int r = party_check(call, read->table->party, NULL);
+
+		if (r != CELL_ABORTED || waited_ms >= LOCKED_MS)
+			return r;
+		pause_ms = backoff_next(pause_ms, 1, PAUSE_MAX_MS);
+		r = cell_sleep_ms(call, pause_ms)
+			    ?: table_fetch(call, table, 0, row, fetched);
+		if (r < 0)
+			return r;
+	}
+	read->version = fetched->version;
+	return 0;
 }
 
 static uint64_t range_hash(struct cell_call *call, const struct txn_range *range)
@@ -92,7 +133,7 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	const struct txn_range whole = { .table = range->table, .scan.where = "" };
 	int r;
 
-	/* Others check by reading again, which a query with now() would never pass. */
+	/* Others wait for prepared commits before they scan. */
 	if (!table_database_is_default(party->ref))
 		return 0;
 	if (range->mark_len > VERSION_BYTES)
@@ -111,34 +152,27 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	return r;
 }
 
+int table_txn_check_at(struct cell_call *call, const struct txn_party *party)
+{
+	return party->n_reads || party->n_ranges ? party_check(call, party, NULL) : 0;
+}
+
 int table_txn_check(struct cell_call *call)
 {
 	const struct txn *txn = call_txn(call);
-	uint32_t n_reads = 0;
+	const uint32_t n_reads = reads_count(txn);
 
-	for (const struct txn_party *party = txn->parties; party; party = party->next)
-		n_reads += party->n_reads + party->n_ranges;
 	if (n_reads == 1 && txn->ranges)
 		return lone_range_check(call, txn->ranges);
 	if (n_reads == 1)
 		return lone_row_check(call);
 	for (const struct txn_party *party = txn->parties; party; party = party->next) {
-		int r;
+		int r = table_txn_check_at(call, party);
 
-		if (!party->n_reads && !party->n_ranges)
-			continue;
-		r = party_check(call, party, NULL);
 		if (r < 0)
 			return r;
 	}
 	return 0;
-}
-
-/* Such a status claims nothing about the data. */
-static bool is_transient(int status)
-{
-	return status == CELL_ABORTED || status == CELL_UNAVAILABLE ||
-	       status == CELL_DEADLINE_EXCEEDED || status == CELL_CANCELLED;
 }
 
 int table_txn_check_refusal(struct cell_call *call, int err)
@@ -146,12 +180,12 @@ int table_txn_check_refusal(struct cell_call *call, int err)
 	const struct cell_error refusal = call->root->error;
 	int r;
 
-	if (is_transient(err))
+	if (table_status_is_transient(err))
 		return err;
 	r = table_cursors_stop(call, true);
-	if (!is_transient(r))
+	if (!table_status_is_transient(r))
 		r = table_txn_check(call);
-	if (is_transient(r))
+	if (table_status_is_transient(r))
 		return r;
 	call->root->error = refusal;
 	return err;

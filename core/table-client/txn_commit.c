@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/table/increment.h>
+#include <cell/internal/table/transient.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
@@ -196,90 +197,68 @@ int table_txn_commit_at(struct cell_call *call, const struct txn_party *party)
 /* --- several cells
  * --------------------------------------------------------------------------- */
 
-struct prepare {
-	struct cell_call call;
-	const struct txn_party *party;
-	struct table_commit_request commit;
-	struct table_prepare_request request;
-	struct cell_future future;
-	uint8_t id[TABLE_ID_BYTES];
-};
-
-static int prepare_start(struct cell_call *call, struct prepare *prepare,
-			 const struct txn_party *party, const uint8_t *txn)
-{
-	int r = table_txn_request(call, party, &call->root->tables->arena, &prepare->commit);
-
-	if (r == 0)
-		r = table_id_make(call, prepare->id);
-	if (r < 0)
-		return r;
-	prepare->call = table_txn_call_to(call, party);
-	if (call_is_fenced(call))
-		r = fence_add(&prepare->call, party->ref, &prepare->commit);
-	if (r < 0)
-		return r;
-	prepare->party = party;
-	prepare->commit.n_id = sizeof prepare->id;
-	prepare->commit.id = prepare->id;
-	prepare->request = (struct table_prepare_request){ .n_txn = 16,
-							   .txn = txn,
-							   .coordinator = COORDINATOR,
-							   .commit = &prepare->commit };
-	prepare->future =
-		cell_invoke_start(&prepare->call, party->ref,
-				  &table_tables_methods[TABLES_PREPARE], &prepare->request);
-	return 0;
-}
-
-/* A cell that was lost may have prepared or not: asked again it answers the same. */
-static int prepare_wait(struct prepare *prepare)
+static int prepare_at(struct cell_call *call, const struct txn_party *party,
+		      const uint8_t *txn)
 {
 	const struct cell_method *method = &table_tables_methods[TABLES_PREPARE];
-	struct cell_ref *ref = prepare->party->ref;
+	struct cell_call to = table_txn_call_to(call, party);
+	struct table_commit_request commit;
+	const struct table_prepare_request request = {
+		.n_txn = 16, .txn = txn, .coordinator = COORDINATOR, .commit = &commit
+	};
 	struct table_prepared prepared;
-	int r = cell_invoke_wait(&prepare->future, &prepared);
+	uint8_t id[TABLE_ID_BYTES];
+	int r = table_txn_request(call, party, &call->root->tables->arena, &commit);
 
-	if (r == CELL_UNAVAILABLE || should_repeat(&prepare->call, ref, &prepare->commit, &r))
-		r = cell_invoke(&prepare->call, ref, method, &prepare->request, &prepared);
-	if (r < 0 && call_is_fenced(&prepare->call))
-		r = fence_explain(&prepare->call, ref, r);
+	if (r == 0)
+		r = table_id_make(call, id);
+	if (r == 0 && call_is_fenced(call))
+		r = fence_add(&to, party->ref, &commit);
+	if (r < 0)
+		return r;
+	commit.n_id = sizeof id;
+	commit.id = id;
+	r = cell_invoke(&to, party->ref, method, &request, &prepared);
+	/* A cell that was lost may have prepared or not: asked again it answers the same. */
+	if (r == CELL_UNAVAILABLE || should_repeat(&to, party->ref, &commit, &r))
+		r = cell_invoke(&to, party->ref, method, &request, &prepared);
+	if (r < 0 && call_is_fenced(call))
+		r = fence_explain(&to, party->ref, r);
 	return r;
 }
 
-/* Prepare all at once; the first refusal counts. */
+/* A refused write counts only if the reads still hold, also those at the parties from REST
+ * on. */
+static int refusal_check(struct cell_call *call, const struct txn_party *rest, int refusal)
+{
+	const struct cell_error error = call->root->error;
+
+	if (table_status_is_transient(refusal))
+		return refusal;
+	for (; rest; rest = rest->next) {
+		int r = table_txn_check_at(call, rest);
+
+		if (r < 0)
+			return r;
+	}
+	call->root->error = error;
+	return refusal;
+}
+
+/*
+ * One after the other, and the default database first. Only that one locks what was read, so
+ * another must check its reads while those locks are held.
+ */
 static int prepare_all(struct cell_call *call, const uint8_t *txn)
 {
-	const struct txn *what = call_txn(call);
-	struct prepare *prepares = cell_arena_calloc(&call->root->tables->arena,
-						     what->n_parties, sizeof *prepares);
-	struct table_violation broken = { 0 };
-	struct cell_error first = { 0 };
-	size_t n = 0;
-	int r = 0;
+	for (const struct txn_party *party = call_txn(call)->parties; party;
+	     party = party->next) {
+		int r = prepare_at(call, party, txn);
 
-	if (!prepares)
-		return table_txn_too_large(call);
-	for (const struct txn_party *party = what->parties; party && r == 0;
-	     party = party->next)
-		r = prepare_start(call, &prepares[n++], party, txn);
-	if (r < 0)
-		first = call->root->error;
-	for (size_t i = 0; i < n; i++) {
-		int each = prepares[i].party ? prepare_wait(&prepares[i]) : 0;
-
-		if (each < 0 && r == 0) {
-			r = each;
-			first = call->root->error;
-			(void)cell_error_detail(call, &table_violation_type, &broken);
-		}
+		if (r < 0)
+			return refusal_check(call, party->next, r);
 	}
-	if (r < 0)
-		call->root->error = first;
-	/* A later refusal may have replaced the detail. */
-	if (broken.kind && !cell_error_details(call).n)
-		(void)cell_error_add_detail(call, &table_violation_type, &broken);
-	return r;
+	return 0;
 }
 
 static int begin_at_coordinator(struct cell_call *call, uint8_t *ret_txn)

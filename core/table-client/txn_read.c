@@ -60,6 +60,7 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 {
 	struct table_fetched fetched;
 	struct txn_named named;
+	bool is_new;
 	int r = table_txn_name(call, table, row, &named);
 
 	if (r == 0 && !named.row)
@@ -72,9 +73,12 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 		return table_txn_leaves_row(named.row->write)
 			       ? give_own(call, table, named.row->write, ret_row)
 			       : table_not_found(call, table, 0, row);
+	is_new = !named.row || !named.row->was_read;
 	r = table_fetch(call, table, 0, row, &fetched);
 	if (r == 0)
 		r = table_txn_note_read(call, table, &named, row, fetched.version);
+	if (r == 0 && is_new)
+		r = table_txn_check_first(call, named.row, row, &fetched);
 	if (r < 0)
 		return r;
 	if (!fetched.found)

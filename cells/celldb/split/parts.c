@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/transient.h>
 #include <txn.cell.h>
 
 /* The time to prepare. Rows stay locked so long if this node is lost. */
@@ -205,6 +206,31 @@ static int join(struct parts *parts, const uint8_t *txn, struct split_joined *re
 }
 
 /*
+ * Piece I has refused a write. That counts only if the transaction's reads still hold. The
+ * pieces up to I have checked theirs.
+ */
+static int refusal_check(struct parts *parts, size_t i, int refusal)
+{
+	const struct cell_error error = *cell_error(parts->call);
+
+	if (table_status_is_transient(refusal) || refusal == COMMIT_HELD)
+		return refusal;
+	while (++i < parts->plan.n_pieces) {
+		struct table_commit_request reads = parts->plan.pieces[i].commit;
+		int r;
+
+		if (!reads.n_reads && !reads.n_ranges)
+			continue;
+		reads.n_writes = 0;
+		r = serve(parts, i, OP_COMMIT, &reads, &(struct table_committed){ 0 });
+		if (r < 0)
+			return r;
+	}
+	*cell_error_slot(parts->call) = error;
+	return refusal;
+}
+
+/*
  * One after the other, so of two transactions on the same rows one wins. *ret_n are prepared.
  * Returns 0, WAS_SENT, or the first refusal.
  */
@@ -214,7 +240,7 @@ static int prepare_all(struct parts *parts, const struct split_joined *joined, s
 		int r = part_send(parts, *ret_n, SPLIT_PART_STEP_PREPARE, joined);
 
 		if (r < 0)
-			return r;
+			return refusal_check(parts, *ret_n, r);
 		if (parts->promises[*ret_n].state != SPLIT_PROMISE_STATE_PREPARED)
 			return WAS_SENT;
 	}

@@ -470,6 +470,19 @@ TEST(refusal_on_torn_reads_runs_again)
 	ck_assert_int_eq(balance(call, 3), -1);
 }
 
+TEST(error_given_to_the_end_has_its_reads_checked)
+{
+	struct race race = { .losses = 1 };
+
+	put(call, 1, "Ada", 0);
+	put(call, 2, "Bob", 100);
+	ok(cell_txn_begin(call));
+	ck_assert_int_eq(cell_txn_end(call, refuse_with_sum(call, &race)), CELL_ABORTED);
+	ok(cell_txn_begin(call));
+	fails(cell_txn_end(call, refuse_with_sum(call, &race)), CELL_OUT_OF_RANGE,
+	      "you have 100");
+}
+
 TEST(refusal_that_cannot_be_checked_is_unavailable)
 {
 	shared->hang_up = MEMDB_COMMIT;
@@ -658,21 +671,13 @@ static void open_both(void)
 	listen();
 }
 
-/* The two prepare at the same time: in either order. */
-static bool heard_either(const char *a, const char *b)
-{
-	return strcmp(heard(), a) == 0 || strcmp(heard(), b) == 0;
-}
-
 TEST(several_cells_decide_in_two_phases)
 {
 	open_both();
 	ok(transfer(30));
-	ck_assert_msg(
-		heard_either(
-			"get c, get p, begin t, prepare c, prepare p, decide p, decide c, end t",
-			"get c, get p, begin t, prepare p, prepare c, decide p, decide c, end t"),
-		"%s", heard());
+	ck_assert_str_eq(
+		heard(),
+		"get c, get p, begin t, prepare c, prepare p, decide c, decide p, end t");
 	ck_assert_int_eq(balance(call, 1), 70);
 	ck_assert_int_eq(far_balance(), 30);
 }
@@ -703,16 +708,27 @@ TEST(refusal_of_one_is_the_end_of_all)
 	open_both();
 	shared->refuse_prepare = 'p';
 	fails(transfer(30), CELL_FAILED_PRECONDITION, "balance >= 0 does not hold");
-	ck_assert_msg(
-		heard_either(
-			"get c, get p, begin t, prepare c, prepare p, undo p, undo c, abort t",
-			"get c, get p, begin t, prepare p, prepare c, undo p, undo c, abort t") ||
-			strstr(heard(), "abort t, undo p, undo c"),
-		"%s", heard());
+	ck_assert_msg(strstr(heard(), "prepare c, prepare p, undo c, undo p, abort t") ||
+			      strstr(heard(), "abort t, undo c, undo p"),
+		      "%s", heard());
 	shared->refuse_prepare = 0;
 	ck_assert_int_eq(balance(call, 1), 100);
 	ck_assert_int_eq(far_balance(), 0);
 	ok(transfer(10)); /* nothing is locked any more */
+}
+
+TEST(refused_write_with_stale_reads_at_another_cell_is_a_race)
+{
+	struct account far = { .id = 2 };
+
+	open_both();
+	shared->refuse_prepare = 'c';
+	ok(cell_txn_begin(call));
+	ok(cell_table_get(call, &far_account_table, 0, &far, &far));
+	ok(cell_table_put(other, &far_account_table, &far));
+	put(call, 1, "Ada", 5);
+	ck_assert_int_eq(cell_txn_end(call, 0), CELL_ABORTED);
+	fails(transfer(30), CELL_FAILED_PRECONDITION, "balance >= 0 does not hold");
 }
 
 TEST(race_that_one_cell_saw_aborts_both)

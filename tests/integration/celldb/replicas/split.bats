@@ -84,6 +84,23 @@ is_refused_for() { [[ $(./mover hurry "${@:2}" 2>&1) == *"is locked by transacti
 	done
 }
 
+@test "a refused write has the reads of the other databases checked" {
+	for read in 1 l; do
+		run ! ./mover clash $read "[ \$run != 1 ] || ./mover move $read 2"
+		[[ $output == *"100 99 "* ]]
+		[[ $output == *"there is vault with id 1"* ]]
+	done
+}
+
+@test "a single get that cannot run again waits for a prepared commit, and for no other" {
+	[ "$(./mover manual r './mover charge r' && echo passed)" = "100 passed" ]
+	id=$(TIMEOUT_MS=30000 ./mover prepare)
+	run -7 ./mover manual r true
+	[[ $output == *"is locked by transaction ${id:0:16}"* ]]
+	./mover commit "$id"
+	[ "$(./mover manual r true)" = "0 " ]
+}
+
 @test "a plain write waits for a locked row" {
 	TIMEOUT_MS=1500 until_so 30 ./mover prepare
 	./mover open r

@@ -10,14 +10,18 @@
  *	mover copy FROM TO         give TO the balance of FROM
  *	mover moves SEED           move between purses and r until SIGTERM; a line for each
  *	mover sum                  of all purses and r
- *	mover once READ COMMAND    one read in a transaction, of a place, "purses" or
- *"vaults"; each run prints the sum, then runs COMMAND with $run set mover refuse READ COMMAND
- *the same, but each run refuses mover insert ID            insert new rows by a commit with
- *this id; print its answer mover tip ID               the same for 7 in g, unless those rows
- *are there mover prepare              prepare 0 in purses 1 to 3 and r, for $TIMEOUT_MS mover
- *commit TXN           commit the transaction that it has printed mover locked PLACE [stop
- *[TO]] under a mutex: read it, stop, then add 1, or move 1 to TO mover peek PLACE under that
- *mutex: read it
+ *	mover once READ COMMAND    one read in a transaction: a place, purses or vaults;
+ *	                           each run prints the sum, and runs COMMAND with $run
+ *	mover refuse READ COMMAND  the same, but each run refuses
+ *	mover clash READ COMMAND   the same, but each run inserts r, which exists
+ *	mover manual READ COMMAND  the same as once, but it cannot run again
+ *	mover insert ID            insert rows by a commit with this id; print its answer
+ *	mover tip ID               the same for 7 in g, unless those rows are there
+ *	mover prepare              prepare 0 in purses 1 to 3 and r, for $TIMEOUT_MS
+ *	mover commit TXN           commit the transaction that it has printed
+ *	mover locked PLACE [stop [TO]]
+ *	                           under a mutex: read it, stop, add 1 or move 1 to TO
+ *	mover peek PLACE           under that mutex: read it
  */
 #include <cell/cell.h>
 #include <signal.h>
@@ -277,6 +281,16 @@ static int refuse(struct cell_call *call, char **args)
 	return read_once(call, args, CELL_OUT_OF_RANGE);
 }
 
+[[db::atomic]] static int clash(struct cell_call *call, char **args)
+{
+	return once(call, args) ?: vault_insert(call, &(struct vault){ .id = 1 });
+}
+
+static int manual(struct cell_call *call, char **args)
+{
+	return cell_txn_begin(call) ?: cell_txn_end(call, once(call, args));
+}
+
 /* ---- As libcell speaks to celldb ---- */
 
 enum { PURSE, VAULT, TIP };
@@ -416,7 +430,7 @@ int main(int argc, char **argv)
 		{ "insert", insert }, { "prepare", prepare }, { "commit", commit },
 		{ "locked", locked }, { "peek", peek },       { "tip", tip },
 		{ "hurry", hurry },   { "charge", charge },   { "once", once },
-		{ "refuse", refuse },
+		{ "refuse", refuse }, { "clash", clash },     { "manual", manual },
 	};
 	struct cell_call *call = cell_open("mover");
 
