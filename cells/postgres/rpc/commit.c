@@ -10,6 +10,7 @@
 #include "../partition.h"
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "prepared.h"
 #include "violation.h"
 #include "watch.h"
 
@@ -23,12 +24,15 @@
 #include <cell/internal/table/row.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ID_SIZE	    16
 #define TABLES_MAX  64
 #define READS_MAX   65536
 #define WRITES_MAX  65536
+/* More than an entry of PostgreSQL's indexes holds uncompressed. */
+#define KEY_BYTES_MAX 4096
 /*
  * Serialization failures after which it is the client's to run the whole again. Most are
  * false: the other one has written elsewhere in a page that was read here. They last while it
@@ -53,6 +57,8 @@ struct committing {
 	uint64_t lock;           /* the advisory lock that each try of this id holds */
 	struct cell_bytes *rows; /* one for each write, if they are wanted */
 	uint32_t n_changes;
+	struct doubts doubts;
+	uint64_t *written; /* with doubts: the key_hash() of each write, sorted */
 	bool was_altered; /* a table is another than the catalog remembers */
 };
 
@@ -154,6 +160,60 @@ static const char *read_source(const struct committing *c, const struct view *vi
 	return view->relation;
 }
 
+static int key_hash(struct committing *c, uint32_t table, struct cell_bytes row,
+		    uint64_t *ret)
+{
+	const struct view *view = c->tables[table].view;
+	const struct schema_key *key = &view->schema->keys[0];
+	uint8_t bytes[KEY_BYTES_MAX];
+	struct value *values;
+	size_t len = 0;
+	int r = rows_decode(c->call, view, row.at, row.len, &values);
+
+	if (!r)
+		r = row_key(view->schema, key, values, key->n, false, bytes, sizeof bytes,
+			    &len, slot(c));
+	if (!r)
+		*ret = fnv64(fnv64(FNV64_BASIS, &table, sizeof table), bytes, len);
+	return r;
+}
+
+static int hash_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(uint64_t));
+}
+
+static int written_collect(struct committing *c)
+{
+	c->written = cell_arena_calloc(cell_arena(c->call), c->in->n_writes + 1,
+				       sizeof *c->written);
+	if (!c->written)
+		return no_memory(slot(c), "a commit of %zu writes", c->in->n_writes);
+	for (size_t i = 0; i < c->in->n_writes; i++) {
+		const struct table_write *write = &c->in->writes[i];
+
+		/* Deleting a row that is not there takes no lock. A bad row fails later. */
+		if (write->kind != TABLE_WRITE_KIND_DELETE)
+			(void)key_hash(c, write->table, write_key(write), &c->written[i]);
+	}
+	qsort(c->written, c->in->n_writes, sizeof *c->written, hash_compare);
+	return 0;
+}
+
+/* Whether READ may miss a transaction in doubt. It does not if this commit locks the row. */
+static bool is_in_doubt(struct committing *c, const struct table_row_read *read)
+{
+	const struct view *view = c->tables[read->table].view;
+	const struct cell_bytes key = { .at = read->key, .len = read->n_key };
+	uint64_t hash = 0;
+
+	if (!doubts_find(&c->doubts, view->relation) ||
+	    sql_is_fence_table(view->schema->told))
+		return false;
+	return key_hash(c, read->table, key, &hash) < 0 ||
+	       !bsearch(&hash, c->written, c->in->n_writes, sizeof hash, hash_compare);
+}
+
 /*
  * A statement that fails with a division by zero if the row is not the one that was read: so
  * the writes behind it need not wait for its answer.
@@ -195,6 +255,12 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 			   view->columns[key->columns[i]].quoted, i + 1);
 	if (view->expired)
 		strbuf_put(&sql, " AND %s", view->alive);
+	/* A prepared change shows in the row's xmax. A prepared insert shows nowhere. */
+	if (is_in_doubt(c, read)) {
+		if (!read->version)
+			return doubts_check(c->call, &c->doubts, view->relation);
+		strbuf_put(&sql, " AND xmax = '0'");
+	}
 	if (r || !strbuf_text(&sql))
 		return r ? r
 			 : no_memory(cell_error_slot(c->call), "a commit of %zu writes",
@@ -212,6 +278,8 @@ static int check_range(struct committing *c, const struct table_range_read *rang
 	uint64_t n;
 	int r = scan_read(c->call, view, range->scan, &scan);
 
+	if (!r)
+		r = doubts_check(c->call, &c->doubts, view->relation);
 	r = r ? r : scan_mark(c->call, c->session, &scan, mark, &n);
 	if (r)
 		return r;
@@ -435,6 +503,16 @@ static int locked(struct committing *c)
 			   pg_text(result, 0, 0) + strlen("cell_"));
 }
 
+static int explain_read(struct committing *c, const struct table_row_read *read)
+{
+	const struct catalog_table *table = &c->tables[read->table];
+
+	if (is_in_doubt(c, read))
+		return doubts_check(c->call, &c->doubts, table->view->relation);
+	return cell_refuse(c->call, CELL_ABORTED, "%s: a row has changed since it was read",
+			   table->name);
+}
+
 static int explain_write(struct committing *c, int r, size_t index)
 {
 	const struct pg_fault *fault = pg_fault(c->session);
@@ -481,9 +559,7 @@ static int explain(struct committing *c, int r, const struct trip *trip)
 	if (!*fault->sqlstate)
 		return r;
 	if (step->kind == STEP_READ && strcmp(fault->sqlstate, "22012") == 0)
-		return cell_refuse(c->call, CELL_ABORTED,
-				   "%s: a row has changed since it was read",
-				   c->tables[c->in->reads[step->index].table].name);
+		return explain_read(c, &c->in->reads[step->index]);
 	/* A column, a table or a type that is not there: somebody else has changed them. */
 	if (pg_fault_is(c->session, "42703") || pg_fault_is(c->session, "42P01") ||
 	    pg_fault_is(c->session, "42704"))
@@ -507,7 +583,7 @@ static int trip_run(struct committing *c, struct trip *trip, const struct pg_res
 /* Reads, as many as fit into a trip at a time; the last trip is left to be run by the caller. */
 static int add_reads(struct committing *c, struct trip *trip)
 {
-	int r = 0;
+	int r = c->doubts.n ? written_collect(c) : 0;
 
 	for (size_t i = 0; !r && i < c->in->n_reads; i++) {
 		if (trip->n >= TRIP_MAX) {
@@ -607,6 +683,8 @@ static int query_after_writes(struct committing *c, const struct query_request *
 	c->was_altered = inner.was_altered;
 	r = r ? r : pg_run(c->call, c->session, NULL);
 	r = r ? r : query_hold(c->call, c->postgres, c->session, query, held);
+	if (!r)
+		r = doubts_check_session(c->call, &c->doubts, c->session);
 	if (r)
 		return r;
 	pg_add(c->session, "ROLLBACK TO cell_query", NULL, 0);
@@ -932,6 +1010,8 @@ static int commit_once(struct cell_call *call, struct postgres *postgres,
 	struct pg_fault fault = { 0 };
 	int r = check_shape(call, in);
 
+	if (!r && (in->n_reads || in->n_ranges))
+		r = prepared_await(call, postgres->pg, &c.doubts);
 	if (!r && turn)
 		r = task_lock_take(turn, call);
 	if (r)
@@ -966,6 +1046,8 @@ int commit_try(struct cell_call *call, struct postgres *postgres,
 	expiry_sweep(call, postgres, in->text);
 	for (size_t i = 0; !r && i < writes.n_tables; i++)
 		expiry_sweep(call, postgres, writes.tables[i].name);
+	if (!r)
+		r = prepared_await(call, postgres->pg, &c.doubts);
 	r = r ? r : pg_take(call, postgres->pg, true, &c.session);
 	r = r ? r : run(&c, &none, &fault);
 	tables_leave(&c);

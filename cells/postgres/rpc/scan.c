@@ -1,6 +1,7 @@
 /* Reading: one row, ranges, counts. */
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "prepared.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/expression.h>
@@ -402,14 +403,19 @@ static int scan_once(struct scanning *s, const struct table_scan_request *in)
 	struct pg_session *session;
 	struct scan scan;
 	size_t none = 0;
-	int r = pg_take(call, s->postgres->pg, !is_short, &session);
+	struct doubts doubts = { 0 };
+	int r = in->counts ? prepared_await(call, s->postgres->pg, &doubts) : 0;
 
+	if (!r)
+		r = pg_take(call, s->postgres->pg, !is_short, &session);
 	if (r)
 		return r;
 	r = catalog_enter(call, s->postgres, session, in->table, &table);
 	if (!r) {
 		s->view = table.view;
 		r = scan_read(call, table.view, in, &scan);
+		if (!r)
+			r = doubts_check(call, &doubts, table.view->relation);
 		r = r ? r : scanning_begin(s, table.view);
 		r = r          ? r
 		    : is_short ? scan_short(s, session, &scan)
@@ -478,13 +484,18 @@ int tables_count(struct cell_call *call, void *self, const struct table_scan_req
 	struct postgres *postgres = self;
 	struct catalog_table table;
 	struct pg_session *session;
-	int r = pg_take(call, postgres->pg, true, &session);
+	struct doubts doubts = { 0 };
+	int r = in->counts ? prepared_await(call, postgres->pg, &doubts) : 0;
 
+	if (!r)
+		r = pg_take(call, postgres->pg, true, &session);
 	if (r)
 		return r;
 	r = catalog_enter(call, postgres, session, in->table, &table);
 	if (!r) {
-		r = count_in(call, session, table.view, in, out);
+		r = doubts_check(call, &doubts, table.view->relation);
+		if (!r)
+			r = count_in(call, session, table.view, in, out);
 		catalog_leave(&table);
 	}
 	pg_give(session);
