@@ -106,19 +106,21 @@ func (s step) around(ctx context.Context, f func(context.Context) error) (err er
 		ctx = context.WithValue(ctx, tokenKey{}, entered.number)
 	}
 	for again := err == nil; again; {
-		again, err = (&block{outer.stream, make(chan struct{}, 1)}).call(ctx, f)
+		again, err = (&block{outer.stream, make(chan struct{}, 1)}).call(ctx, s.op == opAtomic, f)
 	}
 	return err
 }
 
 // call runs f once and leaves the block, also after a panic.
-func (b *block) call(ctx context.Context, f func(context.Context) error) (again bool, err error) {
+func (b *block) call(ctx context.Context, isAtomic bool, f func(context.Context) error) (again bool, err error) {
 	status := cell.Canceled // after a panic, so that the host asks for no further run
 	defer func() {
 		<-b.turn
 		close(b.turn)
 		left, failure := b.exchange(context.Background(), step{op: opLeave, status: status})
-		if again = left.number != 0; err == nil {
+		again = left.number != 0
+		// Another status means that the error may rest on torn reads.
+		if err == nil || isAtomic && failure != nil && cell.CodeOf(failure) != status {
 			err = failure
 		}
 	}()

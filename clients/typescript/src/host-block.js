@@ -127,7 +127,12 @@ async function around(step, body) {
         result = await scopes.run({ ...scope, block }, async () => await body(number));
         if (step.op === Op.ATOMIC) scope.limit?.signal.throwIfAborted();
       } catch (error) {
-        if (await block.leave(statusOf(error)).catch(() => false)) continue;
+        try {
+          if (await block.leave(statusOf(error))) continue;
+        } catch (failure) {
+          // Another status means that the error may rest on torn reads.
+          if (step.op === Op.ATOMIC && statusOf(failure) !== statusOf(error)) throw failure;
+        }
         throw error;
       }
       if (!(await block.leave(Status.OK))) return result;

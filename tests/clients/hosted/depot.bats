@@ -27,6 +27,9 @@ has_tables() {
 	)
 	plays transactions '0 5 undone' '10 5 undone' 41 'aa ab b t 11 41' \
 		'9 the transaction or lock has ended' '9 shelf: load >= 0 does not hold: load is -1'
+	# Each run refuses on torn reads, until the time is over.
+	run cell call --timeout 1s depot play '{"text": "torn"}'
+	[[ $output =~ \"(10|4)\ |DEADLINE_EXCEEDED ]]
 	[ "$(cell call depot check '{}' | jq -r .text)" = '3 name: 0 bytes, at least 1 google.rpc.BadRequest' ]
 }
 

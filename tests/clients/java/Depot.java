@@ -70,6 +70,7 @@ final class Depot implements DepotServer {
       case "rows" -> rows(seen);
       case "errors" -> errors(seen);
       case "transactions" -> transactions(seen);
+      case "torn" -> seen.add(undone(Depot::readTorn));
       case "crash" -> Host.atomic(() -> DOOR.hold(Depot::crash));
       case "locks" -> locks(seen);
       case "lead" -> seen.add(outcome(() -> Host.leader().hold(Host::checkLocks)));
@@ -202,6 +203,12 @@ final class Depot implements DepotServer {
         names(SHELVES.scan(Range.ALL)) + " " + load("t") + " " + CRATES.scan(Range.ALL).count());
     seen.add(outcome(late::call));
     seen.add(outcome(() -> Host.atomic(() -> put("t", -1))));
+  }
+
+  private static void readTorn() {
+    long load = load("t");
+    apart(() -> outcome(() -> put("t", load + 1))).join();
+    load("b");
   }
 
   private static void crash() {

@@ -68,6 +68,17 @@ def errors() -> Iterator[object]:
     yield outcome(lambda: cell.query(Sum, "SELECT hall FROM shelf"))
 
 
+def torn() -> Iterator[object]:
+    @cell.atomic
+    def refuse() -> None:
+        load = shelves.get("t").load
+        apart(lambda: shelves.put(Shelf(name="t", load=load + 1)))
+        shelves.get("b")
+        raise cell.NotFoundError("undone")
+
+    yield outcome(refuse)
+
+
 def transactions() -> Iterator[object]:
     seen: list[object] = []
 

@@ -73,6 +73,16 @@ const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
     await outcome(host.validate(FormSchema, { name: "a", nope: 1 }));
   },
 
+  async *torn() {
+    const refuse = async () => {
+      const load = (await loadOf("t")) + 1n;
+      await host.detach(() => shelves.put({ name: "t", load }));
+      await loadOf("b");
+      throw undone;
+    };
+    yield await outcome(host.atomic(refuse));
+  },
+
   async *transactions() {
     const seen: string[] = [];
     const inner = async () => {

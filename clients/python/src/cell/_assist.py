@@ -205,7 +205,7 @@ class Block:
         with self.turn():
             return self._exchange(op, fields)
 
-    def leave(self, error: BaseException | None) -> bool:
+    def leave(self, error: BaseException | None, is_atomic: bool = False) -> bool:
         """Return whether the block must run again. The caller raises its own `error`."""
         if self._has_ended and error is not None:
             return False
@@ -227,8 +227,10 @@ class Block:
             self._has_ended = True
             try:
                 self._has_ended = not self._exchange(Op.LEAVE, {"status": status}).number
-            except Error:
-                if error is None:
+            except Error as failure:
+                # Another status means that the error may rest on torn reads.
+                is_unconfirmed = is_atomic and status not in (failure.status, Status.CANCELLED)
+                if error is None or is_unconfirmed:
                     raise
             return not self._has_ended
 

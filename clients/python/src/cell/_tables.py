@@ -189,7 +189,7 @@ def atomic(function: Callable[P, T]) -> Callable[P, T]:
                     if reason := cancellation():
                         raise copy.copy(reason)
                 except BaseException as error:
-                    if not block.leave(error):
+                    if not block.leave(error, is_atomic=True):
                         raise
                 else:
                     if not block.leave(None):

@@ -139,10 +139,13 @@ async fn around<T, F: Future<Output = Result<T>>>(
             result = unless_cancelled(async { result }).await;
         }
         let leave = Step::new(Op::Leave).outcome(&result);
+        let status = result.as_ref().err().map(Error::status);
         let _turn = block.turn.lock().await;
         match block.exchange(leave).await {
             Ok((left, next)) if left.number != 0 => id = next,
             Err(error) if result.is_ok() => return Err(error),
+            // Another status means that the error may rest on torn reads.
+            Err(error) if commits && Some(error.status()) != status => return Err(error),
             _ => return result,
         }
     }

@@ -97,6 +97,22 @@ func failures(ctx context.Context, say func(...any)) {
 	say(outcomeOf(host.Query[*depot.Sum](ctx, "SELECT hall FROM shelf")))
 }
 
+func torn(apart context.Context, say func(...any)) {
+	say(outcome(host.Atomic(apart, func(ctx context.Context) error {
+		shelf, err := shelves.Get(ctx, "t")
+		if err == nil {
+			err = put(apart, "t", shelf.Load+1)
+		}
+		if err == nil {
+			_, err = shelves.Get(ctx, "b")
+		}
+		if err != nil {
+			return err
+		}
+		return errUndone
+	})))
+}
+
 func transactions(apart context.Context, say func(...any)) {
 	var ended context.Context
 	check(put(apart, "t", 0))
@@ -194,7 +210,7 @@ func measure(ctx context.Context, say func(...any)) {
 }
 
 var scenes = map[string]func(context.Context, func(...any)){
-	"rows": rows, "errors": failures, "transactions": transactions, "crash": crash,
+	"rows": rows, "errors": failures, "transactions": transactions, "torn": torn, "crash": crash,
 	"locks": locks, "lead": lead, "send": send, "measure": measure,
 }
 

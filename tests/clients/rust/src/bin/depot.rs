@@ -127,6 +127,12 @@ async fn errors() -> Lines {
     ])
 }
 
+async fn read_torn() -> Result<()> {
+    let next = load("t").await? + 1;
+    tokio::spawn(put("t", next)).await.unwrap()?;
+    load("b").await.map(drop)
+}
+
 async fn transactions() -> Lines {
     let seen = Mutex::new(Vec::new());
     put("t", 0).await?;
@@ -222,6 +228,7 @@ impl Depot for Handlers {
             "rows" => rows().await?,
             "errors" => errors().await?,
             "transactions" => transactions().await?,
+            "torn" => vec![outcome(host::atomic(|| undone(read_torn())).await)],
             "crash" => host::atomic(|| Lock::mutex("door").hold(crash)).await?,
             "locks" => locks().await?,
             "lead" => vec![outcome(Lock::leader().hold(|_| host::check_locks()).await)],

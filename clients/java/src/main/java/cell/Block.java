@@ -21,11 +21,11 @@ final class Block {
   static <T, E extends Exception> T around(Step step, Host.Task<T, E> task) throws E {
     Block outer = Scope.current().block();
     if (outer != null) {
-      return outer.inTurn(() -> outer.repeat(outer.exchange(step), task));
+      return outer.inTurn(() -> outer.repeat(step, outer.exchange(step), task));
     }
     Block none = new Block(Step.open("Block"), 0);
     try {
-      return none.repeat(none.begin(step), task);
+      return none.repeat(step, none.begin(step), task);
     } finally {
       none.stream.cancel();
     }
@@ -58,32 +58,34 @@ final class Block {
     return entered;
   }
 
-  private <T, E extends Exception> T repeat(Step.Result entered, Host.Task<T, E> task) throws E {
+  private <T, E extends Exception> T repeat(Step step, Step.Result entered, Host.Task<T, E> task)
+      throws E {
     while (true) {
       Block inner = new Block(stream, entered.number() == 0 ? token : entered.number());
       T result;
       try {
         result = Scope.current().with(inner).run(task);
       } catch (Throwable thrown) {
-        if (inner.leave(statusOf(thrown))) {
+        if (inner.leave(step, statusOf(thrown))) {
           continue;
         }
         throw thrown;
       }
-      if (!inner.leave(Status.OK)) {
+      if (!inner.leave(step, Status.OK)) {
         return result;
       }
     }
   }
 
-  /** Returns whether the task must run again. The task's own error comes before the host's. */
-  private boolean leave(Status status) {
+  /** Returns whether the task must run again. */
+  private boolean leave(Step step, Status status) {
     turn.lock();
     try {
       hasEnded = true;
       return exchange(new Step(Step.Op.LEAVE).status(status)).number() != 0;
     } catch (CellException e) {
-      if (status == Status.OK) {
+      // Another status means that the task's error may rest on torn reads.
+      if (status == Status.OK || (step.op == Step.Op.ATOMIC && e.status() != status)) {
         throw e;
       }
       return false;

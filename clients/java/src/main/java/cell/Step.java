@@ -97,9 +97,11 @@ final class Step {
 
   private static final Map<FileDescriptor, Long> SCHEMAS = new HashMap<>();
 
+  final Op op;
   private ByteString fields;
 
   Step(Op op) {
+    this.op = op;
     fields = field(1, op.ordinal());
   }
 
