@@ -156,10 +156,17 @@ void tables_check_references(struct work *w, const struct expansion *e);
 /* Say so if a new table takes the place of another in its file. Call it before saving. */
 void tables_note_replaced(struct work *w, const struct expansion *e);
 
+/* ---- gossip.c ---- */
+
+/* Report each function that writes a gossip table, and could never commit that. */
+void gossip_check_writers(struct work *w);
+
 /* ---- queries.c: db::query sees the tables of its translation unit ---- */
 
 /* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */
 bool queries_has(const struct item *item);
+/* The prefix of the names of ITEM's table, and its declaration. NULL if it has none. */
+const char *queries_table_of(const struct item *item, const struct macro_declared **ret);
 /* Add the tables to ITEM's request. They are in no key. */
 void queries_tell_tables(const struct work *w, struct item *item);
 /* Append a state for each table that ITEM's new code reads. */

@@ -25,8 +25,7 @@ bool queries_has(const struct item *item)
 	return attribute_of(item, "query") != NULL;
 }
 
-/* The prefix of the names of ITEM's table, and its declaration. NULL if it has none. */
-static const char *table_of(const struct item *item, const struct macro_declared **ret)
+const char *queries_table_of(const struct item *item, const struct macro_declared **ret)
 {
 	const struct macro_attribute *table = attribute_of(item, "table");
 
@@ -52,7 +51,7 @@ void queries_tell_tables(const struct work *w, struct item *item)
 
 	for (size_t i = 0; i < w->n_items; i++) {
 		const struct macro_declared *table;
-		const char *noun = table_of(&w->items[i], &table);
+		const char *noun = queries_table_of(&w->items[i], &table);
 
 		if (noun)
 			*must_add(w->arena, tables, n) =
@@ -71,7 +70,7 @@ void queries_add_states(const struct work *w, const struct item *item,
 {
 	for (size_t i = 0; queries_has(item) && i < w->n_items; i++) {
 		const struct macro_declared *table;
-		const char *noun = table_of(&w->items[i], &table);
+		const char *noun = queries_table_of(&w->items[i], &table);
 
 		for (size_t k = 0; noun && k < item->code.n_pieces; k++)
 			if (strstr(item->code.pieces[k].text,
@@ -89,7 +88,7 @@ const char *queries_state(const struct work *w, const char *id)
 
 	for (size_t i = 0; wanted && i < w->n_items; i++) {
 		const struct macro_declared *table;
-		const char *noun = table_of(&w->items[i], &table);
+		const char *noun = queries_table_of(&w->items[i], &table);
 
 		if (noun && strcmp(noun, wanted) == 0)
 			return key_hash(table->body, table->n_body, w->arena);
