@@ -4,7 +4,7 @@
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-search check-stream \
-	check-stream-backlog check-vault check-web check-workflows check-conduit
+	check-stream-backlog check-vault check-web check-workflows check-serializable check-conduit
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=FILE.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -52,6 +52,13 @@ check-otlp: everything $(TEST_TOOLS)
 
 check-resilience: everything $(TEST_TOOLS)
 	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
+
+# TRANSACTIONS, FAULTS and SEED choose the history.
+check-serializable: everything $(TEST_TOOLS)
+	@rm -rf $(O)/$@
+	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
+		sh tests/run.sh tests/real/serializable.bats; \
+		status=$$?; cat $(O)/$@/report; exit $$status
 
 # MESSAGES and SEED choose the messages.
 check-models: everything
