@@ -30,7 +30,8 @@ static void object_try(const json_t *object, struct cell_arena *arena)
 		.n_mappings = 1,
 	};
 
-	cell_assert(oidc_roles_add(&(struct grants){ 0 }, &settings, object, arena));
+	cell_assert(oidc_roles_find(&(struct oidc_roles){ 0 }, &settings,
+				    (struct oidc_claims){ .id = object }, arena));
 	if (keyring_fill(&ring, object, 0, NULL) < 0)
 		return;
 	for (size_t i = 0; i < ring.n; i++) {

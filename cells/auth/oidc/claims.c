@@ -56,6 +56,31 @@ static bool words_have(const char *words, const char *word)
 	return false;
 }
 
+/*
+ * Whether CLAIMS say that VALUE is an address or number that the user has only typed in.
+ * Other claims, such as preferred_username, may repeat it. Some issuers write the flags as
+ * texts.
+ */
+static bool is_unverified(const json_t *claims, const char *value)
+{
+	static const struct {
+		const char *claim, *flag;
+	} pairs[] = { { "email", "email_verified" },
+		      { "phone_number", "phone_number_verified" } };
+
+	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
+		const json_t *flag = json_object_get(claims, pairs[i].flag);
+
+		if (!flag || json_is_true(flag) ||
+		    strcasecmp(jose_text(claims, pairs[i].flag), "true") == 0)
+			continue;
+		if (strcasecmp(jose_text(claims, pairs[i].claim), value) == 0 ||
+		    jose_has(json_object_get(claims, pairs[i].claim), value))
+			return true;
+	}
+	return false;
+}
+
 static bool claims_have(const json_t *claims, const char *path, const char *value)
 {
 	const json_t *claim = claim_find(claims, path);
@@ -67,17 +92,56 @@ static bool claims_have(const json_t *claims, const char *path, const char *valu
 	return jose_has(claim, value);
 }
 
-bool oidc_roles_add(struct grants *roles, const struct oidc_settings *settings,
-		    const json_t *claims, struct cell_arena *arena)
+static bool is_claimed(const struct oidc_settings *settings, struct oidc_claims claims,
+		       const char *value)
 {
+	for (size_t i = 0; i < settings->n_claims; i++)
+		if (claims_have(claims.id, settings->claims[i], value) ||
+		    claims_have(claims.access, settings->claims[i], value))
+			return true;
+	return false;
+}
+
+/*
+ * A distributed claim of OpenID Connect Core, 5.6.2: the token only says where to ask. In a
+ * token that goes into a URL, Entra ID writes `hasgroups` instead.
+ */
+static bool is_elsewhere(const json_t *claims, const char *path)
+{
+	return json_object_get(json_object_get(claims, "_claim_names"), path) ||
+	       (strcmp(path, "groups") == 0 && json_object_get(claims, "hasgroups"));
+}
+
+static const char *omitted_find(const struct oidc_settings *settings,
+				struct oidc_claims claims)
+{
+	for (size_t i = 0; i < settings->n_claims; i++) {
+		const char *path = settings->claims[i];
+
+		if (claim_find(claims.id, path) || claim_find(claims.access, path))
+			continue;
+		if (is_elsewhere(claims.id, path) || is_elsewhere(claims.access, path))
+			return path;
+	}
+	return NULL;
+}
+
+bool oidc_roles_find(struct oidc_roles *ret_roles, const struct oidc_settings *settings,
+		     struct oidc_claims claims, struct cell_arena *arena)
+{
+	struct oidc_roles roles = { .omitted_claim = omitted_find(settings, claims) };
+
 	for (size_t i = 0; i < settings->n_mappings; i++) {
 		const struct oidc_mapping *mapping = &settings->mappings[i];
-		bool applies = strcmp(mapping->value, "*") == 0;
+		const char *value = mapping->value;
 
-		for (size_t j = 0; !applies && j < settings->n_claims; j++)
-			applies = claims_have(claims, settings->claims[j], mapping->value);
-		if (applies && !grants_add(roles, &mapping->role, 1, arena))
+		if (strcmp(value, "*") != 0 && !is_claimed(settings, claims, value))
+			continue;
+		if (is_unverified(claims.id, value) || is_unverified(claims.access, value))
+			roles.withheld = mapping->role;
+		else if (!grants_add(&roles.given, &mapping->role, 1, arena))
 			return false;
 	}
+	*ret_roles = roles;
 	return true;
 }

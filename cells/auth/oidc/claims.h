@@ -13,6 +13,17 @@ int oidc_user_name(const char **ret_user, const struct oidc_settings *settings,
 		   const struct jose_token *token, struct cell_arena *arena,
 		   struct cell_error *err);
 
-/* Add the roles that SETTINGS give for CLAIMS. The list is in ARENA. False without memory. */
-bool oidc_roles_add(struct grants *roles, const struct oidc_settings *settings,
-		    const json_t *claims, struct cell_arena *arena);
+/* Those of one user's tokens. Either may be NULL. */
+struct oidc_claims {
+	const json_t *id, *access;
+};
+
+struct oidc_roles {
+	struct grants given;
+	const char *withheld;      /* a role of an address that is not verified; or NULL */
+	const char *omitted_claim; /* gives roles, but the issuer left it out; or NULL */
+};
+
+/* The roles that SETTINGS give for CLAIMS. The list is in ARENA. False without memory. */
+bool oidc_roles_find(struct oidc_roles *ret_roles, const struct oidc_settings *settings,
+		     struct oidc_claims claims, struct cell_arena *arena);

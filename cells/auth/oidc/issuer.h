@@ -17,6 +17,8 @@ struct issuer {
 	struct keyring ring;
 	struct cell_error trouble;        /* of the last fetch; code 0 if that worked */
 	struct cell_error client_trouble; /* the same for our client-id and client-secret */
+	struct cell_error claim_trouble;  /* a token lacked a claim that gives roles */
+	uint64_t claim_trouble_ms;        /* when; monotonic */
 	bool is_fetching;
 	struct list waiters;
 };

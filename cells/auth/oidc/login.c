@@ -216,18 +216,16 @@ static int id_token_check(struct cell_call *call, const struct visit *visit,
  * Keycloak and others put roles only into the access token. That counts if the issuer has
  * signed it for the same user. It may as well be opaque.
  */
-static bool roles_find(struct grants *roles, const struct visit *visit,
-		       const struct jose_token *id, const char *access_text,
-		       struct cell_arena *arena)
+static struct oidc_claims claims_of(const struct visit *visit, const struct jose_token *id,
+				    const char *access_text, struct jose_token *access)
 {
-	cell_cleanup(jose_token_deinit) struct jose_token access = { 0 };
+	struct oidc_claims claims = { .id = id->claims };
 
-	if (!oidc_roles_add(roles, visit->settings, id->claims, arena))
-		return false;
-	return jose_token_parse(&access, access_text, NULL) < 0 ||
-	       strcmp(access.subject, id->subject) != 0 ||
-	       !issuer_has_signed(visit->issuer, &access) ||
-	       oidc_roles_add(roles, visit->settings, access.claims, arena);
+	if (jose_token_parse(access, access_text, NULL) == 0 &&
+	    strcmp(access->subject, id->subject) == 0 &&
+	    issuer_has_signed(visit->issuer, access))
+		claims.access = access->claims;
+	return claims;
 }
 
 /* RFC 9207: an answer that names its issuer cannot be passed off as another's. */
@@ -252,6 +250,7 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 			const struct oidc_arrival *in, const char **ret_cookie)
 {
 	cell_cleanup(jose_token_deinit) struct jose_token id = { 0 };
+	cell_cleanup(jose_token_deinit) struct jose_token access = { 0 };
 	struct cell_arena *arena = cell_arena(call);
 	json_auto_t *reply = NULL;
 	struct grants roles = { 0 };
@@ -266,8 +265,11 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 	err = err
 		      ?: oidc_user_name(&user, visit->settings, &id, arena,
 					cell_error_slot(call));
-	if (!err && !roles_find(&roles, visit, &id, jose_text(reply, "access_token"), arena))
-		err = out_of_memory(call);
+	if (!err)
+		err = oidc_roles_give(auth->oidc, call, visit->issuer, user,
+				      claims_of(visit, &id, jose_text(reply, "access_token"),
+						&access),
+				      &roles);
 	return err
 		       ?: users_cookie_open(auth, call, user, roles,
 					    visit->settings->session_ns / 1000000,

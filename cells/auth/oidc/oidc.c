@@ -16,6 +16,8 @@
 /* Anybody can cause a refusal. The log gets so many at once, and then one a second. */
 #define LOG_COST_NS UINT64_C(1000000000)
 #define LOG_BURST   20
+/* The health tells so long of a token that lacked a claim. */
+#define CLAIM_TROUBLE_MS (10 * 60 * 1000)
 
 static int conf_load(struct oidc_conf *conf, struct cell_arena *arena, struct cell_error *err)
 {
@@ -80,6 +82,9 @@ const char *oidc_trouble(struct auth *auth)
 
 		if (issuer->trouble.code)
 			issuer_refresh(issuer);
+		if (!why->code &&
+		    clock_ms(CLOCK_MONOTONIC) - issuer->claim_trouble_ms < CLAIM_TROUBLE_MS)
+			why = &issuer->claim_trouble;
 		if (text || !why->code)
 			continue;
 		(void)snprintf(oidc->health, sizeof oidc->health, "issuer '%s': %s",
@@ -89,9 +94,9 @@ const char *oidc_trouble(struct auth *auth)
 	return text;
 }
 
-void oidc_refusal_log(struct auth *auth, struct cell_call *call, const char *event)
+static void reason_log(struct oidc *oidc, enum cell_log_level level, const char *event,
+		       const char *reason)
 {
-	struct oidc *oidc = auth->oidc;
 	char shown[2 * CELL_ERROR_TEXT_MAX];
 
 	if (!bucket_take(&oidc->log_full_ns, LOG_COST_NS, LOG_BURST * LOG_COST_NS,
@@ -99,10 +104,42 @@ void oidc_refusal_log(struct auth *auth, struct cell_call *call, const char *eve
 		oidc->n_unlogged++;
 		return;
 	}
-	cell_log(CELL_LOG_INFO, "oidc", event, "reason=\"%s\" skipped=%" PRIu64,
-		 cell_log_quote(shown, sizeof shown, cell_error(call)->text),
-		 oidc->n_unlogged);
+	cell_log(level, "oidc", event, "reason=\"%s\" skipped=%" PRIu64,
+		 cell_log_quote(shown, sizeof shown, reason), oidc->n_unlogged);
 	oidc->n_unlogged = 0;
+}
+
+void oidc_refusal_log(struct auth *auth, struct cell_call *call, const char *event)
+{
+	reason_log(auth->oidc, CELL_LOG_INFO, event, cell_error(call)->text);
+}
+
+int oidc_roles_give(struct oidc *oidc, struct cell_call *call, struct issuer *issuer,
+		    const char *user, struct oidc_claims claims, struct grants *ret_roles)
+{
+	char reason[CELL_ERROR_TEXT_MAX];
+	struct oidc_roles roles;
+
+	if (!oidc_roles_find(&roles, issuer->settings, claims, cell_arena(call)))
+		return no_memory(cell_error_slot(call), "roles");
+	if (roles.withheld) {
+		(void)snprintf(
+			reason, sizeof reason,
+			"the address or number of %.100s is not verified, so it does not give '%.64s'",
+			user, roles.withheld);
+		reason_log(oidc, CELL_LOG_INFO, "role_withheld", reason);
+	}
+	if (roles.omitted_claim) {
+		(void)cell_fail(
+			&issuer->claim_trouble, CELL_FAILED_PRECONDITION,
+			"%.80s lacks roles: the token leaves out '%.30s'; let the issuer send "
+			"fewer, see cell-oidc(7)",
+			user, roles.omitted_claim);
+		issuer->claim_trouble_ms = clock_ms(CLOCK_MONOTONIC);
+		reason_log(oidc, CELL_LOG_WARN, "claim_omitted", issuer->claim_trouble.text);
+	}
+	*ret_roles = roles.given;
+	return 0;
 }
 
 int oidc_refuse_unknown(const struct oidc *oidc, struct cell_call *call, int code,
@@ -153,9 +190,10 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 	err = err
 		      ?: oidc_user_name(&user, issuer->settings, token, cell_arena(call),
 					cell_error_slot(call));
-	if (!err &&
-	    !oidc_roles_add(&grants, issuer->settings, token->claims, cell_arena(call)))
-		err = no_memory(cell_error_slot(call), "roles");
+	if (!err)
+		err = oidc_roles_give(auth->oidc, call, issuer, user,
+				      (struct oidc_claims){ .access = token->claims },
+				      &grants);
 	err = err ?: revocation_check(call, token, user) ?: grants_expand(call, &grants);
 	if (!err)
 		*ret_who = (struct identity){ .user = user,

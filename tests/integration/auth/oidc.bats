@@ -71,6 +71,25 @@ callback() { hop "$(hop "$url/auth/oidc/company/login?${1:-}")"; }
 	cell health auth
 }
 
+@test "an address that is not verified gives no role, and the log says so" {
+	settings 's/^claims = /&email /; s/"Shop Admins"/ada@example.org/'
+	[ "$(bearer "$(mint ed '{"email": "ada@example.org", "email_verified": true}')")" = 'oidc.company:ada admin member' ]
+	[ "$(bearer "$(mint ed '{"email": "ada@example.org", "email_verified": false}')")" = 'oidc.company:ada member' ]
+	until_so 30 is_logged event=role_withheld
+	tell 'id={"email": "ada@example.org", "email_verified": false}'
+	hop "$(callback)"
+	run -0 me -b jar
+	[[ $output == *member* && $output != *admin* ]]
+}
+
+@test "the health and the log name a user whose groups did not fit into the token" {
+	settings
+	[ "$(bearer "$(mint ed '{"_claim_names": {"groups": "src1"}}')")" = 'oidc.company:ada member' ]
+	health_says "oidc.company:ada lacks roles: the token leaves out 'groups'"
+	until_so 30 is_logged event=claim_omitted
+	[ "$(bearer "$(mint ed '{"groups": ["writer"]}')")" = 'oidc.company:ada editor member' ]
+}
+
 @test "bad tokens are refused, and the log has the reason" {
 	settings
 	is_refused "algorithm is 'none'" "$(mint rsa '' '{"alg": "none"}')"

@@ -215,11 +215,63 @@ TEST(only_a_whole_value_gives_a_role)
 		     &err);
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		json_auto_t *claims = object(cases[i].claims);
-		struct grants roles = { 0 };
+		struct oidc_roles roles;
 
-		ck_assert(claims && oidc_roles_add(&roles, conf.issuers, claims, &arena));
-		ck_assert_msg(roles.n == cases[i].n_roles, "%s", cases[i].claims);
+		ck_assert(claims &&
+			  oidc_roles_find(&roles, conf.issuers,
+					  (struct oidc_claims){ .access = claims }, &arena));
+		ck_assert_msg(roles.given.n == cases[i].n_roles, "%s", cases[i].claims);
 	}
+}
+
+static struct oidc_roles roles_of(const char *id_text, const char *access_text)
+{
+	json_auto_t *id = object(id_text);
+	json_auto_t *access = object(access_text);
+	struct oidc_roles roles;
+	struct oidc_conf conf;
+
+	ck_assert_ok(conf_read(&conf, GOOD "claims = email name phone_number groups\n"
+					   "role.admin = a@b +1"),
+		     &err);
+	ck_assert(id && access);
+	ck_assert(oidc_roles_find(&roles, conf.issuers, (struct oidc_claims){ id, access },
+				  &arena));
+	return roles;
+}
+
+TEST(an_address_that_is_not_verified_gives_no_role)
+{
+	static const struct {
+		const char *id, *access;
+		size_t n_roles;
+	} cases[] = {
+		{ "{\"email\":\"a@b\"}", "{}", 1 },
+		{ "{\"email\":\"a@b\",\"email_verified\":true}", "{}", 1 },
+		{ "{\"email\":\"a@b\",\"email_verified\":\"true\"}", "{}", 1 },
+		{ "{\"email\":\"a@b\",\"email_verified\":false}", "{}", 0 },
+		{ "{}", "{\"email\":\"a@b\",\"email_verified\":\"false\"}", 0 },
+		{ "{\"email\":\"A@b\",\"email_verified\":false}", "{\"name\":\"a@b\"}", 0 },
+		{ "{\"email\":\"c@d\",\"email_verified\":false}", "{\"groups\":[\"a@b\"]}",
+		  1 },
+		{ "{\"phone_number\":\"+1\",\"phone_number_verified\":false}", "{}", 0 },
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++)
+		ck_assert_msg(roles_of(cases[i].id, cases[i].access).given.n ==
+				      cases[i].n_roles,
+			      "case %zu", i);
+}
+
+TEST(names_a_claim_for_roles_that_both_tokens_leave_out)
+{
+	static const char overage[] = "{\"_claim_names\":{\"groups\":\"src1\"}}";
+
+	ck_assert_pstr_eq(roles_of(overage, "{}").omitted_claim, "groups");
+	ck_assert_pstr_eq(roles_of("{}", "{\"hasgroups\":true}").omitted_claim, "groups");
+	ck_assert_ptr_null(roles_of(overage, "{\"groups\":[]}").omitted_claim);
+	ck_assert_ptr_null(
+		roles_of("{\"_claim_names\":{\"age\":\"src1\"}}", "{}").omitted_claim);
 }
 
 static int begin(struct flow *flow, const struct browser *browser, const char *next,
