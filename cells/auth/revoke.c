@@ -53,6 +53,7 @@ void revoke_session(struct auth *auth, struct cell_call *call, const char *user,
 		    const char *session)
 {
 	signer_revoke(auth, user, session, 0);
+	signer_flush(call);
 	spread_tell(auth, call, user, session, 0);
 }
 
@@ -64,6 +65,7 @@ int revoke_tokens(struct auth *auth, struct cell_call *call, const char *user)
 
 	/* After an error the commit may have happened, too. */
 	signer_revoke(auth, user, "", 0);
+	signer_flush(call);
 	spread_tell(auth, call, user, "", err ? 0 : change.written);
 	return err ? cell_refuse(call, store_blame(auth, err), "%s", why.text) : 0;
 }
@@ -94,6 +96,7 @@ static int take(struct cell_call *call, void *self, const struct signer_revocati
 		err = err ?: cell_atomically(call, row_advance, &change);
 		signer_revoke(auth, it->user, "", change.written ? 0 : it->age_ms);
 	}
+	signer_flush(call);
 	return err;
 }
 

@@ -218,6 +218,12 @@ void signer_revoke(struct auth *auth, const char *user, const char *session, uin
 		condition_wake(&auth->signer->revoked);
 }
 
+/* The handlers of Watch are woken already, so they run before this sleep ends. */
+void signer_flush(struct cell_call *call)
+{
+	(void)cell_sleep_ms(call, 0);
+}
+
 int signer_open(struct auth *auth, struct cell_call *call)
 {
 	static const struct ticket_tickets_handlers handlers = {

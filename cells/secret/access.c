@@ -13,6 +13,15 @@
 
 /* Of one secret. The oldest is forgotten first. */
 #define READERS_MAX 1024
+/* Less than another node waits for the delivery of a copy. */
+#define FLUSH_MS 2000
+
+struct watch {
+	struct list node;
+	struct cell_call *call;
+	const char *name;
+	uint64_t generation; /* of the value that it has sent; 0: none yet */
+};
 
 int trouble_set(struct trouble *trouble, enum secret_reason reason, int code,
 		const char *format, ...)
@@ -215,15 +224,14 @@ int access_get(struct cell_call *call, void *self, const struct secret_name *in,
 	return value_read(call, self, in->name, out, &(uint64_t){ 0 });
 }
 
-/* Whether a watcher that has the value of GENERATION has nothing to learn. */
-static bool is_current(struct cell_call *call, const struct secrets *secrets,
-		       const char *name, uint64_t generation)
+/* Whether WATCH has nothing to send. */
+static bool is_current(const struct secrets *secrets, const struct watch *watch)
 {
-	const struct cell_peer *peer = cell_call_peer(call);
+	const struct cell_peer *peer = cell_call_peer(watch->call);
 
-	return access_judge(secrets, peer->is_outside ? NULL : peer->cell, name,
+	return access_judge(secrets, peer->is_outside ? NULL : peer->cell, watch->name,
 			    &(struct trouble){ 0 }) == 0 &&
-	       store_find(secrets, name)->generation == generation;
+	       store_find(secrets, watch->name)->generation == watch->generation;
 }
 
 int access_watch(struct cell_call *call, void *self, const struct secret_name *in,
@@ -231,9 +239,11 @@ int access_watch(struct cell_call *call, void *self, const struct secret_name *i
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct secrets *secrets = self;
+	struct watch watch = { .call = call, .name = in->name };
 	struct watcher watcher = { 0 };
 	int err;
 
+	list_append(&secrets->watches, &watch.node);
 	watchers_add(&secrets->watchers, &watcher);
 	cell_idle_begin(call);
 	do {
@@ -243,12 +253,38 @@ int access_watch(struct cell_call *call, void *self, const struct secret_name *i
 		cell_rewind(call, mark);
 		err = value_read(call, secrets, in->name, &value, &generation)
 			      ?: secret_value_send(out, &value);
-		while (!err && is_current(call, secrets, in->name, generation))
+		watch.generation = generation;
+		while (!err && is_current(secrets, &watch)) {
+			condition_wake(&secrets->sent);
 			err = cell_event_wait(call, &watcher.event);
+		}
 	} while (!err);
 	cell_idle_end(call);
 	watchers_remove(&secrets->watchers, &watcher);
+	list_unlink(&watch.node);
+	condition_wake(&secrets->sent);
 	return err;
+}
+
+static bool is_flushed(const struct secrets *secrets, const char *name)
+{
+	const struct watch *watch;
+
+	list_walk(watch, &secrets->watches, struct watch, node)
+		if (watch->generation && strcmp(watch->name, name) == 0 &&
+		    !is_current(secrets, watch))
+			return false;
+	return true;
+}
+
+bool access_flush(struct cell_call *call, struct secrets *secrets, const char *name)
+{
+	struct cell_call *soon = cell_within_ms(call, FLUSH_MS);
+
+	while (!is_flushed(secrets, name))
+		if (condition_wait(&secrets->sent, soon) < 0)
+			return false;
+	return true;
 }
 
 int access_check(struct cell_call *call, void *self)

@@ -345,6 +345,8 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 	copy.n_nodes = copy.n_leaving = 0;
 	err = copy_take(call, secrets, &copy);
 	seal_wipe((struct cell_bytes){ .at = copy.value, .len = copy.n_value });
+	if (!err)
+		(void)access_flush(call, secrets, copy.name);
 	return err;
 }
 

@@ -125,6 +125,7 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 	struct cell_bytes fetched = { 0 };
 	struct secret_record record;
 	const struct entry *entry;
+	bool is_flushed;
 	int err = owner_check(call) ?: record_check_name(in->name, cell_error_slot(call));
 
 	if (!err && in->sets)
@@ -146,12 +147,15 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 		 "name=%s", in->name);
 	if ((entry = store_find(secrets, in->name)))
 		copies_send(secrets, &entry->record);
+	is_flushed = access_flush(call, secrets, in->name);
 	copies_await(call, secrets, in->name);
 	entry = store_find(secrets, in->name);
 	out->name = in->name;
 	err = entry ? info_of(call, secrets, entry, out) : 0;
 	if (!err && entry && !*out->trouble && copies_are_under_way(secrets, in->name))
 		out->trouble = "a node has not answered yet";
+	if (!err && !is_flushed)
+		out->trouble = "a cell of this node has not got the change yet";
 	return err;
 }
 

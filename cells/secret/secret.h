@@ -4,6 +4,7 @@
 #include "record.h"
 #include "seal.h"
 
+#include <cell/internal/condition.h>
 #include <cell/internal/watchers.h>
 #include <cell/macro.h>
 
@@ -49,6 +50,8 @@ struct secrets {
 	size_t n_entries;
 	uint64_t generation;
 	struct watchers watchers; /* of any change */
+	struct list watches;      /* the open calls of Watch */
+	struct condition sent;    /* one of them has sent a value, or has ended */
 
 	struct cell_arena settings_arena;
 	struct secret_settings settings;
@@ -108,6 +111,11 @@ int access_get(struct cell_call *call, void *self, const struct secret_name *in,
 int access_watch(struct cell_call *call, void *self, const struct secret_name *in,
 		 struct secret_value_sink *out);
 int access_check(struct cell_call *call, void *self);
+/*
+ * Wait until each Watch of NAME has sent its last change, but not until that is read. False
+ * if that takes too long.
+ */
+bool access_flush(struct cell_call *call, struct secrets *secrets, const char *name);
 
 /* --- copies.c --- */
 

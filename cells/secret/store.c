@@ -436,6 +436,7 @@ int store_open(struct secrets *secrets, struct cell_call *call)
 	int r;
 
 	list_init(&secrets->entries);
+	list_init(&secrets->watches);
 	list_init(&secrets->couriers);
 	cell_arena_init(&secrets->settings_arena, 0);
 	secrets->folder = cell_state_folder();

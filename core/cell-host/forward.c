@@ -128,8 +128,12 @@ static int move_item(struct cell_stream *from, struct cell_stream *to)
 {
 	size_t len;
 	const uint8_t *item = cell_stream_recv_bytes(from, &len);
-	int r = cell_stream_send_bytes(to, item, len);
+	int r;
 
+	/* The user's ticket has ended. */
+	if (!item)
+		return CELL_CANCELLED;
+	r = cell_stream_send_bytes(to, item, len);
 	/* The program may answer before it has read all items. */
 	return r < 0 && (stream_poll(to) & STREAM_DONE) ? 0 : r;
 }

@@ -147,6 +147,25 @@ static struct pass *pass_get(struct passes *passes, struct credential credential
 
 /* ---- trading ---- */
 
+/* As ticket_verify(). Requests that came after a revocation may wait for this trade, too. */
+static int ticket_take(struct cell_call *call, struct cell_bytes bytes,
+		       struct cell_ticket **ret_ticket)
+{
+	struct cell_ticket *ticket;
+	int r = ticket_verify(call, bytes, &ticket);
+
+	if (r < 0)
+		return r;
+	r = ticket_catch_up(call, ticket);
+	if (r == 0 && !ticket_left_ms(ticket))
+		r = cell_refuse(call, CELL_UNAUTHENTICATED, "the user's ticket has ended");
+	if (r < 0)
+		ticket_unref(ticket);
+	else
+		*ret_ticket = ticket;
+	return r;
+}
+
 /* RENEWS is NULL, or the ticket of open streams. */
 static int trade_ask(struct cell_call *call, struct credential credential,
 		     const struct cell_ticket *renews, struct cell_ticket **ret_ticket)
@@ -165,7 +184,7 @@ static int trade_ask(struct cell_call *call, struct credential credential,
 	sodium_memzero(text, credential.len);
 	if (r < 0)
 		return r;
-	r = ticket_verify(call, (struct cell_bytes){ out.n_signed, out.signed_ }, ret_ticket);
+	r = ticket_take(call, (struct cell_bytes){ out.n_signed, out.signed_ }, ret_ticket);
 	/* The ticket has ended on its way. Only another trade can judge the credential. */
 	return r == CELL_UNAUTHENTICATED ? CELL_ABORTED : r;
 }
@@ -303,6 +322,10 @@ int passes_ticket(struct passes *passes, struct cell_call *call, struct credenti
 
 	if (!pass)
 		return CELL_UNAVAILABLE;
+	if (pass->ticket && ticket_catch_up(call, pass->ticket) < 0) {
+		pass_release(pass);
+		return CELL_UNAVAILABLE;
+	}
 	if (pass_check(pass) && pass->ticket == refused)
 		pass_void(pass);
 	/*

@@ -1,6 +1,7 @@
 /*
  * A process keeps each value that it has read, and a task watches for the next. So a read is
- * a copy, and it still works while the cell `secret` or Vault is away.
+ * a copy, and it still works while the cell `secret` or Vault is away. While the task is
+ * behind, a read asks that cell itself.
  */
 #include "secret.h"
 
@@ -11,12 +12,16 @@
 
 #define PAUSE_FIRST_MS 50
 #define PAUSE_MAX_MS   2000
+/* A read that has a value to fall back on waits so long for a newer answer. */
+#define ASK_MS 1000
 
 struct held {
 	struct held *next;
 	uint8_t *value; /* NULL: ask again */
 	size_t len;
 	bool is_watched;
+	struct cell_stream *news; /* of the watch, from its first value on */
+	bool is_cut_off;          /* the last try to get a value failed */
 	char name[];
 };
 
@@ -63,6 +68,11 @@ static struct held *held_get(struct cell_call *call, const char *name)
 	return *at;
 }
 
+static bool is_refusal(int err)
+{
+	return err == CELL_NOT_FOUND || err == CELL_PERMISSION_DENIED;
+}
+
 static void watch(struct cell_call *call, void *userdata)
 {
 	struct cell_arena_mark mark = cell_mark(call);
@@ -78,10 +88,13 @@ static void watch(struct cell_call *call, void *userdata)
 		for (const struct secret_value *value;
 		     (value = secret_watch_next(&cursor));) {
 			held_set(held, value);
+			held->news = cursor.stream;
 			pause_ms = PAUSE_FIRST_MS;
 		}
+		held->is_cut_off = !held->news;
+		held->news = NULL;
 		err = secret_watch_end(&cursor);
-		if (err == CELL_NOT_FOUND || err == CELL_PERMISSION_DENIED) {
+		if (is_refusal(err)) {
 			held_forget(held);
 			break;
 		}
@@ -101,9 +114,34 @@ static int fetch(struct cell_call *call, struct held *held, struct secret_value 
 
 	if (!err && !held->is_watched && cell_spawn_task(call, watch, held) == 0) {
 		held->is_watched = true;
+		held->is_cut_off = false;
 		held_set(held, ret_value);
 	}
 	return err;
+}
+
+static bool is_behind(const struct held *held)
+{
+	return held->news ? cell_stream_is_readable(held->news) : !held->is_cut_off;
+}
+
+/* *RET_VALUE is good until the next wait. */
+static int held_read(struct cell_call *call, struct held *held,
+		     struct secret_value *ret_value)
+{
+	if (!held->value)
+		return fetch(call, held, ret_value);
+	if (is_behind(held)) {
+		int err = fetch(cell_within_ms(call, ASK_MS), held, ret_value);
+
+		if (is_refusal(err) && !held->news)
+			held_forget(held);
+		if (!err || is_refusal(err) || !held->value)
+			return err;
+		held->is_cut_off = true;
+	}
+	*ret_value = (struct secret_value){ .n_value = held->len, .value = held->value };
+	return 0;
 }
 
 int cell_secret_bytes(struct cell_call *call, const char *name, struct cell_bytes *ret_bytes)
@@ -115,8 +153,7 @@ int cell_secret_bytes(struct cell_call *call, const char *name, struct cell_byte
 
 	if (!held)
 		return cell_refuse(call, -ENOMEM, "no memory for a secret");
-	value = (struct secret_value){ .n_value = held->len, .value = held->value };
-	err = held->value ? 0 : fetch(call, held, &value);
+	err = held_read(call, held, &value);
 	if (err)
 		return err;
 	copy = cell_arena_alloc(cell_arena(call), value.n_value + 1);

@@ -67,6 +67,15 @@ void cell_task_cancel(struct cell_call *task);
 void cell_idle_begin(struct cell_call *call);
 void cell_idle_end(struct cell_call *call);
 
+struct cell_stream;
+
+/*
+ * Whether a client's STREAM has an item that nobody has received yet, or has ended. This
+ * counts all that a server on this node has sent until now. Any handler of the thread may
+ * ask, to learn whether the task that reads STREAM is behind. Never waits.
+ */
+bool cell_stream_is_readable(struct cell_stream *stream);
+
 /* False after cell_set_health() with a reason, and while the program drains. */
 bool cell_is_healthy(const struct cell_call *call);
 /* Wait until that may have changed. Returns as cell_event_wait(). */

@@ -35,6 +35,9 @@ struct guards {
 	unsigned n_guards;
 	struct role *roles;
 	size_t n_roles;
+	/* Some guard does more than require names with the feature `auth` off. */
+	bool has_binding;
+	bool are_waived; /* see guards_settle() */
 };
 
 /* --- guard_read.c -------------------------------------------------------------------- */
@@ -42,6 +45,14 @@ struct guards {
 /* Set the guard of each of SERVICE's ENTRIES. A mark that cannot be kept is an error. */
 int guards_read(struct runtime *rt, const struct cell_service *service,
 		struct method_entry *entries, struct cell_error *err);
+/*
+ * After the last service. The first release dropped the guards of a program with `auth =
+ * off`. Such a source has no routes or roles, and only requires names. Its guards let every
+ * call in.
+ */
+void guards_settle(struct runtime *rt, bool has_routes);
+/* What the health says of that; else "". */
+const char *guards_warning(const struct runtime *rt);
 void guards_free(struct runtime *rt);
 
 /* --- guard.c ------------------------------------------------------------------------- */
@@ -54,6 +65,8 @@ void guard_leave(struct served *served);
 /* --- ticket_hold.c: an open stream ends with its ticket, or gets a renewed one -------- */
 
 int hold_begin(struct served *served);
+/* Before the handler gets an item: 0, or why the ticket ended the stream. May wait. */
+int hold_check(struct served *served);
 /* STATUS, or why the ticket ended the stream. */
 int hold_status(struct served *served, int status);
 void hold_end(struct served *served);

@@ -3,14 +3,17 @@
 #include "client.h"
 #include "../base/clock.h"
 #include "context.h"
+#include "guard.h"
 #include "hooks.h"
 #include "large.h"
 #include "outcome.h"
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/raw.h>
 #include <cell/stream.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -359,6 +362,24 @@ unsigned stream_poll(struct cell_stream *stream)
 	return state;
 }
 
+bool cell_stream_is_readable(struct cell_stream *stream)
+{
+	struct connection *conn = stream->conn;
+
+	if (!conn || conn->is_broken)
+		return true;
+	cell_assert(stream->is_client);
+	/* A client's frames start no handler, so any stack may take them. */
+	if (conn->carrier.kind != CARRIER_RING || carrier_is_ready(&conn->carrier)) {
+		carrier_has_news(&conn->carrier);
+		(void)connection_drain(conn, UINT_MAX);
+	}
+	/* A peer's end is seen only after its last frame. */
+	if (conn->lifeline_is_ready)
+		(void)connection_drain(conn, UINT_MAX);
+	return !fifo_is_empty(stream) || stream->recv_ended;
+}
+
 bool stream_has_sent(const struct cell_stream *stream)
 {
 	return stream && stream->has_sent;
@@ -594,6 +615,15 @@ static uint8_t *recv_raw(struct cell_stream *stream, size_t *ret_len)
 			(void)cell_fail(stream_error(stream), r, "%s: waiting for an item: %s",
 					stream->method->full_name, runtime_why(r));
 			stream->recv_ended = true;
+			return NULL;
+		}
+	}
+	if (CELL_UNLIKELY(stream->root->ticket != NULL) && !stream->is_client) {
+		r = hold_check(list_entry(stream->root, struct served, root));
+		if (r < 0) {
+			stream->status = r;
+			stream->recv_ended = true;
+			stream->fifo_at = stream->fifo_end;
 			return NULL;
 		}
 	}

@@ -25,6 +25,8 @@ struct signer {
 	bool has_task;
 	bool is_test;             /* it has no node and no key, and vouches for every ticket */
 	struct cell_call *task;   /* NULL: it has not begun */
+	struct cell_stream *news; /* of a signer on this node, from its first item on */
+	uint64_t doubted_ns;      /* NEWS broke; calls wait for the next until then */
 	struct cell_error end;    /* code 0: it has not ended */
 	struct condition changed; /* the first news came, or it ended */
 	uint64_t trusted_ns;      /* until then; 0 = no news yet */

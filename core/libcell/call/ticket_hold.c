@@ -124,6 +124,13 @@ int hold_begin(struct served *served)
 	return hold_ticket(hold, root->ticket);
 }
 
+int hold_check(struct served *served)
+{
+	if (!served->hold)
+		return 0;
+	return hold_status(served, ticket_catch_up(&served->root.call, served->root.ticket));
+}
+
 int hold_status(struct served *served, int status)
 {
 	const struct cell_ticket *ticket = served->root.ticket;

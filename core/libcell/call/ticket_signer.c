@@ -25,6 +25,8 @@
 /* Revocations must come within a second, also just after a broken stream. */
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 800
+/* After a broken stream, calls wait at most so long to learn whether auth has restarted. */
+#define DOUBT_MS 1000
 /* Two clocks drift apart by less than one part in so many. */
 #define DRIFT_PARTS 1000
 
@@ -172,13 +174,19 @@ static int listen_once(struct signer *signer, struct cell_call *call, bool *ret_
 	struct ticket_tickets_watch_cursor cursor =
 		ticket_tickets_watch(signer_call(signer, call),
 				     &(struct ticket_watch_request){ .key = signer->key });
+	const bool is_local = strcmp(signer->node, signer->rt->node) == 0;
 	const struct ticket_news *news;
 
 	*ret_has_heard = false;
 	while (!signer->end.code && (news = ticket_tickets_watch_next(&cursor))) {
 		take_news(signer, news);
 		*ret_has_heard = true;
+		if (is_local)
+			signer->news = cursor.stream;
 	}
+	signer->doubted_ns = signer->news ? clock_coarse_ns() + DOUBT_MS * MS : 0;
+	signer->news = NULL;
+	condition_wake(&signer->changed);
 	return ticket_tickets_watch_end(&cursor)
 		       ?: call_refuse(call, CELL_UNAVAILABLE, "it has stopped");
 }
@@ -208,6 +216,30 @@ static void watch(struct cell_call *call, void *userdata)
 	signer->task = NULL;
 	signer->has_task = false;
 	free_if_unused(signer);
+}
+
+static bool is_behind(const struct signer *signer)
+{
+	if (signer->end.code)
+		return false;
+	if (signer->news)
+		return cell_stream_is_readable(signer->news);
+	return signer->doubted_ns && clock_coarse_ns() < signer->doubted_ns;
+}
+
+int ticket_catch_up(struct cell_call *call, const struct cell_ticket *ticket)
+{
+	struct signer *signer = ticket->signer;
+	int r;
+
+	if (!signer || !is_behind(signer))
+		return 0;
+	signer->n_users++;
+	do
+		r = condition_wait_ms(&signer->changed, call, DOUBT_MS / 10);
+	while (r == 0 && is_behind(signer));
+	signer_put(signer);
+	return r;
 }
 
 static int signer_find(struct cell_call *call, const char *node, uint32_t key,

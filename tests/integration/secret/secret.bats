@@ -64,7 +64,7 @@ shop_start() {
 
 	run -3 cell secret revoke stripe-key shpo
 	cell secret revoke stripe-key shop
-	until_so 10 eval '! cell call shop key'
+	run ! cell call shop key
 	run -8 cell health secret
 	advice_follow "$output"
 	cell health secret

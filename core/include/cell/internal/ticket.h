@@ -43,6 +43,12 @@ struct cell_bytes ticket_bytes(const struct cell_ticket *ticket);
 /* How long it still holds: 0 if it has expired or was revoked, or its signer is silent. */
 uint64_t ticket_left_ms(const struct cell_ticket *ticket);
 
+/*
+ * Wait until this thread has taken the revocations that TICKET's signer has sent, if that is
+ * on this node. TICKET may end meanwhile. Returns as cell_event_wait().
+ */
+int ticket_catch_up(struct cell_call *call, const struct cell_ticket *ticket);
+
 /* Somebody who must know when a ticket stops holding. */
 struct ticket_listener {
 	struct list node;
