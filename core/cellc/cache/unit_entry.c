@@ -387,7 +387,7 @@ static void take_messages(struct entry_input *in, struct unit_entry *entry)
 	for (size_t i = 0; i < entry->n_messages; i++) {
 		uint64_t severity = entry_take_number(in);
 
-		in->reader.failed |= severity > SEVERITY_NOTE;
+		in->reader.failed |= severity > SEVERITY_CAUTION;
 		entry->messages[i].severity = (enum severity)severity;
 		entry->messages[i].place = take_place(in);
 		entry->messages[i].ns = entry_take_text(in);

@@ -188,6 +188,11 @@ void remote_add_files(const struct work *w, const struct item *item, struct save
 /* Report the arguments that name a table which E does not declare. An error sets W's. */
 void table_names_check(struct work *w, const struct expansion *e);
 
+/* ---- caution.c ---- */
+
+/* Warn where ITEM has less protection than its attributes suggest. */
+void caution_report(const struct work *w, const struct item *item);
+
 /* ---- report.c: diagnostics ---- */
 
 /*

@@ -114,6 +114,7 @@ void report_warnings(const struct work *w, const struct item *item)
 	for (size_t i = 0; i < item->prepared.request.n_types; i++)
 		for (size_t k = 0; k < types[i].n_members; k++)
 			warn_of_pair(w, item, &types[i].members[k], pair_owner(&types[i], k));
+	caution_report(w, item);
 	for (size_t i = 0; i < plan->n_diagnostics; i++)
 		say(w, item, &plan->diagnostics[i],
 		    (enum severity)plan->diagnostics[i].severity);

@@ -357,7 +357,8 @@ static bool was_said(const struct diag *diag, const struct message *message)
 void diag_say(struct diag *diag, enum severity severity, const struct place *place,
 	      const char *ns, const char *format, ...)
 {
-	struct message message = { .severity = severity };
+	const bool is_caution = severity == SEVERITY_CAUTION;
+	struct message message = { .severity = is_caution ? SEVERITY_WARNING : severity };
 	char *text = NULL;
 	va_list args;
 	int n;
@@ -386,12 +387,12 @@ void diag_say(struct diag *diag, enum severity severity, const struct place *pla
 			return;
 	} else {
 		diag->is_muted =
-			(severity == SEVERITY_WARNING && diag->options.no_warnings) ||
+			(message.severity == SEVERITY_WARNING && diag->options.no_warnings) ||
 			was_said(diag, &message);
 		if (diag->is_muted)
 			return;
-		message.is_error =
-			severity == SEVERITY_ERROR || diag->options.warnings_are_errors;
+		message.is_error = severity == SEVERITY_ERROR ||
+				   (diag->options.warnings_are_errors && !is_caution);
 		diag->errors += message.is_error;
 	}
 	if (severity != SEVERITY_NOTE || diag->options.as_json)

@@ -9,7 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_NOTE };
+/* A caution is a warning that -Werror leaves one. */
+enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_NOTE, SEVERITY_CAUTION };
 
 /* A place as people know it: line markers have been applied. */
 struct place {
