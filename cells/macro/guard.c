@@ -307,6 +307,15 @@ static const struct macro_attribute *first_guard(const struct cell_macro_work *w
 	return it;
 }
 
+/* libcell may waive a GUARD that only requires names. auth::protected then needs its own
+ * mark. */
+static bool hides_protected(const struct cell_macro_work *work,
+			    const struct auth_guard *guard)
+{
+	return guard->off && guard->n_require && !guard->n_roles && !guard->owner &&
+	       cell_macro_has(work, MACRO_GUARDS, "protected");
+}
+
 static int guard_put(struct cell_macro_work *work, const struct macro_attribute *mine,
 		     struct auth_guard *guard)
 {
@@ -314,13 +323,20 @@ static int guard_put(struct cell_macro_work *work, const struct macro_attribute 
 	const struct cell_mark mark = { place == MACRO_PLACE_FUNCTION ? MARK_GUARD
 								      : MARK_SERVICE_GUARD,
 					&auth_guard_type, .value = guard };
+	int r;
 
 	if (place == MACRO_PLACE_STRUCT && (!cell_macro_has(work, "cell", "service") ||
 					    cell_macro_has(work, "cell", "message")))
 		return cell_macro_refuse(work, mine, NULL,
 					 "put it on a handler, on the struct with "
 					 "cell::service, or at file scope");
-	return guard_read(work, guard) ?: cell_macro_mark(work, mine, &mark);
+	r = guard_read(work, guard) ?: cell_macro_mark(work, mine, &mark);
+	if (r < 0 || !hides_protected(work, guard))
+		return r;
+	return cell_macro_mark(work, mine,
+			       &(struct cell_mark){
+				       mark.number, mark.type,
+				       .value = &(struct auth_guard){ .off = true } });
 }
 
 static int guard_plan(struct cell_macro_work *work, const struct macro_attribute *mine)

@@ -2,6 +2,7 @@
  * The channel http. cellcore sees no calls, so it cannot keep the cell `http` to the methods
  * that are marked for it. It gives that cell only this channel, and we serve only them on it.
  */
+#include "guard.h"
 #include "server.h"
 
 #include <cell/cell.h>
@@ -54,11 +55,14 @@ int server_expose(struct runtime *rt, struct cell_call *call)
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct ops_schema_report report;
 	size_t n_private = 0;
-	bool has_folders = false;
+	bool has_folders = false, has_routes;
 	int r = ops_handlers.schema(call, rt, &report);
 
-	if (r == 0 && http_marks_scan(&report, expose, rt, &n_private) &&
-	    strcmp(rt->cell, HTTP_CELL) != 0) {
+	if (r < 0)
+		return r;
+	has_routes = http_marks_scan(&report, expose, rt, &n_private);
+	guards_settle(rt, has_routes || n_private);
+	if (has_routes && strcmp(rt->cell, HTTP_CELL) != 0) {
 		expose_on(rt, CELL_CHANNEL_OPS, "cell.ops.v1.Ops/Schema");
 		r = server_expose_folders(rt, call, &report, &has_folders);
 		/* The door fetches the routes of `auth`, and only if it has guarded ones. */

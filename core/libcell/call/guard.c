@@ -98,14 +98,16 @@ static int enter_without_auth(struct served *served)
 	struct call_root *root = &served->root;
 
 	/* A stand-in's caller is this program, which could call the function itself. */
-	if (!root->rt->is_development && !served->conn->is_stand_in)
-		return cell_refuse(
-			&root->call, CELL_UNAVAILABLE,
-			"%s has a guard, but was built without the feature auth; "
-			"build it with auth, or say \"development = yes\" in node.conf",
-			served->entry->method->name);
-	root->user = developer;
-	return 0;
+	if (root->rt->is_development || served->conn->is_stand_in) {
+		root->user = developer;
+		return 0;
+	}
+	if (root->rt->guards->are_waived)
+		return 0;
+	return cell_refuse(&root->call, CELL_UNAVAILABLE,
+			   "%s has a guard, but was built without the feature auth; "
+			   "build it with auth, or say \"development = yes\" in node.conf",
+			   served->entry->method->name);
 }
 
 static int check(struct served *served)

@@ -1,5 +1,6 @@
 #include "guard.h"
 
+#include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/descriptor.h>
@@ -18,6 +19,8 @@ enum {
 	GUARD_OFF
 };
 enum { ROLE_NAME = 1, ROLE_MAY };
+
+#define WAIVED_ADVICE "declare their roles, and say auth = on in .cell/project"
 
 struct reader {
 	struct runtime *rt;
@@ -134,6 +137,15 @@ static int read_field(struct reader *reader, struct guard *guard, struct owner_r
 	return 0;
 }
 
+static bool is_waivable(struct part mark)
+{
+	descriptor_walk(field, mark, 0)
+		if (field.field != GUARD_REQUIRE && field.field != GUARD_OFF)
+			return false;
+	return descriptor_get(mark, GUARD_REQUIRE).field &&
+	       descriptor_get(mark, GUARD_OFF).value;
+}
+
 /* Add the marks NUMBER of OPTIONS to GUARD. An option may come in several pieces. */
 static int read_marks(struct reader *reader, struct guard *guard, struct owner_rule *owner,
 		      struct descriptor_marks options, uint32_t number)
@@ -143,6 +155,7 @@ static int read_marks(struct reader *reader, struct guard *guard, struct owner_r
 	if (descriptor_mark(options, number).field)
 		guard->is_optional = false;
 	while (descriptor_next_mark(&options, number, &mark)) {
+		reader->rt->guards->has_binding |= !is_waivable(mark);
 		while (mark.wire == 2 && descriptor_next(&mark, 0, &field)) {
 			int r = read_field(reader, guard, owner, field);
 
@@ -255,6 +268,23 @@ int guards_read(struct runtime *rt, const struct cell_service *service,
 			r = read_guard(&reader, &entries[i], options, method);
 	}
 	return r;
+}
+
+void guards_settle(struct runtime *rt, bool has_routes)
+{
+	/* Only a program of attributes has features. */
+	if (!rt->guards || rt->guards->has_binding || has_routes || !rt->linked)
+		return;
+	rt->guards->are_waived = true;
+	cell_log(CELL_LOG_WARN, "auth", "guards_waived", "guards=%u advice=\"%s\"",
+		 rt->guards->n_guards, WAIVED_ADVICE);
+}
+
+const char *guards_warning(const struct runtime *rt)
+{
+	if (rt->guards && rt->guards->are_waived)
+		return "warning: its guards let every call in; " WAIVED_ADVICE;
+	return "";
 }
 
 void guards_free(struct runtime *rt)

@@ -217,6 +217,6 @@ int load_report(struct cell_call *call, void *self, struct ops_load_report *out)
 	out->handler = &own->handler;
 	out->response = &own->response;
 	out->healthy = health.healthy;
-	out->reason = health.reason;
+	out->reason = health.healthy ? "" : health.reason;
 	return 0;
 }

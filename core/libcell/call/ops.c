@@ -2,6 +2,7 @@
 #include "../base/clock.h"
 #include "../wire/fileset.h"
 #include "../wire/secrets.h"
+#include "guard.h"
 #include "hooks.h"
 #include "load.h"
 #include "server.h"
@@ -67,6 +68,8 @@ static int health(struct cell_call *call, void *self, struct ops_health_report *
 		.since_ms = (clock_now_ns() - rt->health_since_ns) / 1000000,
 		.draining = rt->is_draining,
 	};
+	if (out->healthy)
+		out->reason = guards_warning(rt);
 	return 0;
 }
 

@@ -135,9 +135,48 @@ desk_run() {
 	later=$(cell call auth impersonate '{"user": "tom"}' | jq -r .signed)
 	until_so 30 refuses 'has ended' renew "$later"
 	chat
+	# The host finds an item and the revocation together.
+	host=$(node_pids desk)
+	kill -STOP "$host"
+	echo '{"cell": "notes"}' >&"$orders"
 	cell -q auth disable tom
+	kill -CONT "$host"
+	[ -z "$(cat <&"$answers")" ]
 	status=0
 	wait $! || status=$?
 	[ "$status" -ne 0 ]
 	grep -q UNAUTHENTICATED said
+}
+
+# teller_run ATTRIBUTES [MORE-SOURCE]: the guard of the first release's example, with auth = off
+teller_run() {
+	printf '%s\n' '#include <cell/cell.h>' '[[cell::service("teller")]];' \
+		"[[cell::handler, auth::require(role = \"teller\") $1]]" \
+		'static int pay(struct cell_call *) { return 0; }' "${2:-}" >"$BATS_TEST_TMPDIR/teller.c"
+	http_build teller "$BATS_TEST_TMPDIR/teller.c" --features auth=off
+	cell -q run "$dir/teller"
+}
+
+@test "a source of the first release lets calls in as it did, and the build and the health warn" {
+	for _ in fresh cached; do
+		run -0 teller_run ''
+		[[ $output == *'warning: auth::require: '*'lets every call in'* ]]
+	done
+	cell call teller pay
+	run -0 cell health teller
+	[[ $output == *'warning: its guards let every call in'* ]]
+}
+
+@test "with a route, a role or another guard, such a source stays closed" {
+	is_closed() {
+		teller_run "$@"
+		refuses 'built without the feature auth' cell call teller pay
+	}
+	other='static int other(struct cell_call *) { return 0; }'
+	is_closed ', auth::protected'
+	is_closed '' '[[auth::protected]];'
+	is_closed '' '[[auth::role("teller")]];'
+	is_closed '' "[[cell::handler, auth::optional]] $other"
+	is_closed '' "[[cell::handler, http::get(\"/other\", public = true)]] $other"
+	[[ $(cell health teller) != *warning* ]]
 }
