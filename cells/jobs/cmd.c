@@ -12,7 +12,7 @@
 struct options {
 	const char *state, *id;
 	uint64_t limit, delay_ns;
-	bool all, force, wait;
+	bool all, force, wait, shows_secrets;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -21,6 +21,8 @@ struct options {
 #define STATE                                                                                \
 	's', "state", OPTS_TEXT, AT(state), .value = "STATE", .choices = STATES,             \
 					    .help = "only runs in this state"
+#define SECRETS                                                                              \
+	0, "show-secrets", OPTS_FLAG, AT(shows_secrets), .help = "also print secret members"
 
 static const struct opts_argument job_and_id[] = { { JOB }, { ID }, { 0 } };
 static const struct opts_argument job_or_all[] = { { JOB },
@@ -41,9 +43,12 @@ static const struct opts_command list_table = {
 			  .is_optional = true },
 			{ 0 } },
 };
-static const struct opts_command show_verb = { .name = "show",
-					       .summary = "show a run and its steps",
-					       .arguments = job_and_id };
+static const struct opts_command show_verb = {
+	.name = "show",
+	.summary = "show a run and its steps",
+	.options = (const struct opts_option[]){ { SECRETS }, { 0 } },
+	.arguments = job_and_id,
+};
 static const struct opts_command run_table = {
 	.name = "run",
 	.summary = "start a run, and print its id",
@@ -55,6 +60,7 @@ static const struct opts_command run_table = {
 			  .help = "start it so much later" },
 			{ 'w', "wait", OPTS_FLAG, AT(wait),
 			  .help = "wait for its end, and show it" },
+			{ SECRETS },
 			{ 0 } },
 	.arguments = (const struct opts_argument[]){ { JOB },
 						     { "REQUEST", .help = "as JSON ({})",
@@ -208,14 +214,15 @@ static void schema_freep(struct cell_json_schema **schema)
 
 /* JSON's null if the job is gone, or its message has changed too much. */
 static json_t *message_json(struct cell_call *call, const struct jobs_details *details,
-			    const char *type, const uint8_t *bytes, size_t len)
+			    const char *type, const uint8_t *bytes, size_t len,
+			    unsigned flags)
 {
 	cell_cleanup(schema_freep) struct cell_json_schema *schema = NULL;
 	struct cell_error err;
 	const char *text;
 
 	if (cell_json_schema_new(&schema, details->schema, details->n_schema, &err) < 0 ||
-	    cell_json_from_bytes(schema, type, bytes, len, CELL_JSON_PROTO_NAMES,
+	    cell_json_from_bytes(schema, type, bytes, len, CELL_JSON_PROTO_NAMES | flags,
 				 cell_arena(call), &text, &err) < 0)
 		return json_null();
 	return json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) ?: json_null();
@@ -249,8 +256,10 @@ static void run_print(const struct command *command, const json_t *run)
 	show_table(&command->out, json_object_get(run, "steps"), step_columns);
 }
 
-static int show(struct command *command, const struct jobs_query *query)
+static int show(struct command *command, const struct options *options,
+		const struct jobs_query *query)
 {
+	const unsigned flags = options->shows_secrets ? 0 : CELL_JSON_HIDE_SECRETS;
 	struct cell_call *call = command_call(command);
 	struct jobs_details it;
 	json_t *run, *steps;
@@ -263,12 +272,12 @@ static int show(struct command *command, const struct jobs_query *query)
 	run = show_value(&jobs_run_type, it.run, NULL);
 	steps = show_value(&jobs_details_type, &it, "steps");
 	(void)json_object_set_new(run, "input",
-				  message_json(call, &it, it.input_type, it.input,
-					       it.n_input));
+				  message_json(call, &it, it.input_type, it.input, it.n_input,
+					       flags));
 	(void)json_object_set_new(run, "output",
 				  it.run->state == JOBS_STATE_DONE
 					  ? message_json(call, &it, it.output_type, it.output,
-							 it.n_output)
+							 it.n_output, flags)
 					  : json_null());
 	(void)json_object_update_new(run, steps);
 	if (command->is_json)
@@ -296,7 +305,8 @@ static int request_read(struct cell_call *call, const char *text, struct jobs_or
 					     cell_error_slot(call));
 }
 
-static int wait_and_show(struct command *command, const struct jobs_query *query)
+static int wait_and_show(struct command *command, const struct options *options,
+			 const struct jobs_query *query)
 {
 	struct jobs_details ended;
 	int err;
@@ -304,7 +314,7 @@ static int wait_and_show(struct command *command, const struct jobs_query *query
 	do
 		err = jobs_wait(command_call(command), query, &ended);
 	while (err == CELL_DEADLINE_EXCEEDED);
-	err = err ?: show(command, query);
+	err = err ?: show(command, options, query);
 	if (!err && ended.run->state != JOBS_STATE_DONE)
 		return command_fail(command, CELL_UNKNOWN, "the run has not succeeded");
 	return err;
@@ -322,7 +332,7 @@ static int run(struct command *command, const struct options *options)
 	if (err)
 		return err;
 	if (options->wait)
-		return wait_and_show(command,
+		return wait_and_show(command, options,
 				     &(struct jobs_query){ order.job, started.id,
 							   .state = JOBS_STATE_PAUSED });
 	if (command->is_json)
@@ -384,7 +394,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &table || verb == &list_table)
 		return list(command, &query);
 	if (verb == &show_verb)
-		return show(command, &query);
+		return show(command, options, &query);
 	if (verb == &run_table)
 		return run(command, options);
 	if (verb == &retry_table || verb == &cancel_table)

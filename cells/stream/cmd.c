@@ -1,5 +1,6 @@
 /* cell stream: topics, their groups, and dead letters. See cell-stream(1). */
 #include "record.h"
+#include "secrecy.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -15,16 +16,19 @@
 #define PATIENCE_MS    (2 * UINT64_C(3600000))
 #define BATCH_MESSAGES 256
 #define NO_PARTITION   UINT64_MAX
+#define HIDDEN         "(secret)"
 
 struct options {
 	uint64_t last, partition;
-	bool follows, discards;
+	bool follows, discards, shows_secrets;
 	const char *key;
 };
 
 #define AT(member) offsetof(struct options, member)
 #define TOPIC      "TOPIC", .help = "the topic"
 #define GROUP      "GROUP", .help = "a group of that topic"
+#define SECRETS                                                                              \
+	0, "show-secrets", OPTS_FLAG, AT(shows_secrets), .help = "also print secret members"
 
 static const struct opts_argument any_topic[] = { { TOPIC, .is_optional = true }, { 0 } };
 static const struct opts_argument one_topic[] = { { TOPIC }, { 0 } };
@@ -45,6 +49,7 @@ static const struct opts_command verbs[] = {
 				     .help = "so many of each partition (10)" },
 				   { 'f', "follow", OPTS_FLAG, AT(follows),
 				     .help = "go on, and print new ones" },
+				   { SECRETS },
 				   { 0 } },
 		   .arguments = one_topic },
 	[PUBLISH] = { .name = "publish",
@@ -76,6 +81,7 @@ static const struct opts_command verbs[] = {
 				   { 0 } } },
 	[DEAD] = { .name = "dead",
 		   .summary = "print the dead letters of a group",
+		   .options = (const struct opts_option[]){ { SECRETS }, { 0 } },
 		   .arguments = one_group },
 	[REDRIVE] = { .name = "redrive",
 		      .summary = "deliver the dead letters of a group again",
@@ -142,6 +148,7 @@ static const struct show groups = {
 struct typed {
 	const struct stream_topic *topic;
 	struct cell_json_schema *schema; /* NULL until a program has published */
+	bool hides_events, hides_members, hides_key;
 };
 
 static void typed_deinit(struct typed *typed)
@@ -168,6 +175,28 @@ static int typed_init(struct typed *typed, struct cell_call *call, const char *t
 		       : 0;
 }
 
+static int typed_hide_secrets(struct typed *typed, struct cell_error *err)
+{
+	const struct stream_topic *topic = typed->topic;
+	const struct schema_message *type;
+	const struct schema_field *key;
+	struct schema *schema;
+	int r;
+
+	typed->hides_events = true;
+	if (!typed->schema)
+		return 0;
+	r = schema_parse(&schema, topic->schema, topic->n_schema, NULL, 0, err);
+	if (r < 0)
+		return r;
+	type = schema_message(schema, topic->type);
+	key = type ? schema_field_named(type, topic->settings->key) : NULL;
+	typed->hides_members = secrecy_grows(NULL, schema);
+	typed->hides_key = key && key->is_secret;
+	schema_release(schema);
+	return 0;
+}
+
 static json_t *base64_of(struct cell_call *call, struct cell_bytes bytes)
 {
 	const size_t size =
@@ -186,12 +215,43 @@ static json_t *text_of(struct cell_call *call, struct cell_bytes bytes)
 		       ?: base64_of(call, bytes);
 }
 
+/* Only the type tells what is secret, so a value that does not fit it is hidden whole. */
+static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
+			   const struct stream_record *record)
+{
+	struct cell_bytes bytes = { .at = record->value, .len = record->n_value };
+	const char *text;
+
+	if (record_is_json(record) &&
+	    cell_json_to_bytes(typed->schema, typed->topic->type, (const char *)record->value,
+			       record->n_value, CELL_JSON_SKIP_UNKNOWN, cell_arena(call),
+			       &bytes.at, &bytes.len, NULL) < 0)
+		return json_string(HIDDEN);
+	if (cell_json_from_bytes(typed->schema, typed->topic->type, bytes.at, bytes.len,
+				 CELL_JSON_PROTO_NAMES | CELL_JSON_HIDE_SECRETS,
+				 cell_arena(call), &text, NULL) < 0)
+		return json_string(HIDDEN);
+	return json_loads(text, JSON_ALLOW_NUL, NULL);
+}
+
+/* Only its program knows what is secret in an event. */
+static bool is_event(const struct stream_record *record)
+{
+	char type[RECORD_TEXT_MAX + 1];
+
+	return starts_with(record_text(record, HEADER_TYPE, type), "cell.events.");
+}
+
 static json_t *value_of(const struct typed *typed, struct cell_call *call,
 			const struct stream_record *record)
 {
 	const char *text = NULL;
 	json_t *value = NULL;
 
+	if (typed->hides_members)
+		return redacted_of(typed, call, record);
+	if (typed->hides_events && is_event(record))
+		return json_string(HIDDEN);
 	if (record_is_json(record))
 		value = json_loadb((const char *)record->value, record->n_value,
 				   JSON_DECODE_ANY, NULL);
@@ -222,6 +282,8 @@ static json_t *record_json(const struct typed *typed, struct cell_call *call,
 			"from", text_of(call, record_header(record, HEADER_FROM)), "user",
 			text_of(call, record_header(record, HEADER_USER)), "value",
 			value_of(typed, call, record));
+	if (typed->hides_key)
+		(void)json_object_set_new(row, "key", json_string(HIDDEN));
 	if (is_dead) {
 		(void)json_object_set_new(
 			row, "attempts",
@@ -257,7 +319,8 @@ static int row_print(struct command *command, json_t *row)
 		       : r;
 }
 
-static int tail(struct command *command, const struct stream_tailing *request)
+static int tail(struct command *command, const struct stream_tailing *request,
+		bool shows_secrets)
 {
 	cell_cleanup(typed_deinit) struct typed typed = { 0 };
 	struct cell_call *call = command_call(command);
@@ -266,6 +329,8 @@ static int tail(struct command *command, const struct stream_tailing *request)
 	int end, r = typed_init(&typed, call, request->topic);
 	size_t n = 0;
 
+	if (r == 0 && !shows_secrets)
+		r = typed_hide_secrets(&typed, cell_error_slot(call));
 	if (r < 0)
 		return r;
 	cursor = stream_tail(call, request);
@@ -509,7 +574,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 	case DEAD:
 		return tail(command,
 			    &(struct stream_tailing){ name.topic, name.group, options->last,
-						      options->follows });
+						      options->follows },
+			    options->shows_secrets);
 	case PUBLISH: return publish(command, options);
 	case REDRIVE:
 		return redrive(command, call,

@@ -1,5 +1,6 @@
 /* A build, the start of a program, and its first publish declare topics and groups. */
 #include "raft.h"
+#include "secrecy.h"
 #include "stream.h"
 
 #include <cell/internal/encode.h>
@@ -108,7 +109,7 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 	return 0;
 }
 
-/* Keep the publisher's schema, unless the topic has seen all its fields. Adds to *FIELDS. */
+/* Keep the publisher's schema if it has a new field or a new secret. Adds to *FIELDS. */
 static int schema_merge(struct cell_call *call, const struct topic *old,
 			const struct stream_topic *in, const struct declaring *how,
 			struct stream_topic *next, struct fields *fields)
@@ -116,6 +117,7 @@ static int schema_merge(struct cell_call *call, const struct topic *old,
 	const struct schema_message *type;
 	struct fields known = { 0 };
 	struct schema *schema;
+	bool has_new_secret;
 	int r = schema_parse(&schema, in->schema, in->n_schema, NULL, 0,
 			     cell_error_slot(call));
 
@@ -129,8 +131,10 @@ static int schema_merge(struct cell_call *call, const struct topic *old,
 		r = numbers_check(call, old, type,
 				  strcmp(how->by, old->declared.program) == 0)
 			    ?: fields_add_message(call, &known, "", old->type, 0);
+	has_new_secret = old && secrecy_grows(old->schema, schema);
 	schema_release(schema);
-	if (r == 0 && (!known.n || fit_check(known, *fields, false, NULL) < 0)) {
+	if (r == 0 &&
+	    (!known.n || has_new_secret || fit_check(known, *fields, false, NULL) < 0)) {
 		next->type = in->type;
 		next->n_schema = in->n_schema;
 		next->schema = in->schema;

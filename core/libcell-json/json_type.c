@@ -8,6 +8,7 @@
 #include <cell/codec.h>
 #include <cell/internal/descriptor_numbers.h>
 #include <cell/internal/memory.h>
+#include <cell/linked.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -129,6 +130,28 @@ static int parts_parse(const struct parts *parts, struct schema **ret_schema,
 	return r;
 }
 
+/* A message of attributes has its marks apart from its description. */
+static void secrets_mark(const struct schema *schema)
+{
+	for (const struct cell_linked *const *at = __start_cell_linked;
+	     at != __stop_cell_linked; at++) {
+		const struct cell_linked_mark *mark = (const void *)*at;
+		const struct schema_message *message;
+		const uint8_t *option;
+
+		if ((*at)->kind != CELL_LINKED_MARK)
+			continue;
+		option = (const uint8_t *)mark->option;
+		if (cell_decode_varint(option, option + mark->option_len).value >> 3 !=
+		    MARK_SECRET)
+			continue;
+		message = schema_message(schema, mark->name);
+		for (size_t i = 0; message && i < message->n_fields; i++)
+			if (strcmp(message->fields[i].name, mark->field) == 0)
+				message->fields[i].is_secret = true;
+	}
+}
+
 static int attributes_parse(const struct cell_message_type *type, struct schema **ret_schema,
 			    struct cell_error *err)
 {
@@ -140,6 +163,8 @@ static int attributes_parse(const struct cell_message_type *type, struct schema 
 	r = parts_collect(parts, type, err);
 	if (r == 0)
 		r = parts_parse(parts, ret_schema, err);
+	if (r == 0)
+		secrets_mark(*ret_schema);
 	free(parts);
 	return r;
 }

@@ -1,6 +1,7 @@
 /* What the code of stream::topic and stream::publish calls. See stream-macros(7). */
 #include "topic.h"
 
+#include "marks.h"
 #include "stream.cell.h"
 
 #include <cell/auth.h>
@@ -69,6 +70,17 @@ static int parts_collect(struct cell_call *call, struct stream_schema_file *file
 	return r < 0 ? r : 0;
 }
 
+static int file_describe(struct cell_call *call, struct stream_schema_file *file,
+			 const struct cell_message_schema *own, struct cell_bytes *set)
+{
+	int r = parts_collect(call, file, own, set);
+	struct cell_bytes *messages = (struct cell_bytes *)(uintptr_t)file->messages;
+
+	for (size_t i = 0; r == 0 && i < file->n_messages; i++)
+		r = cell_topic_mark_secrets(&messages[i], cell_arena(call));
+	return r;
+}
+
 /* Two encoded sets, one behind the other, are one set. */
 int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
 		      size_t *ret_len, const uint8_t **ret_set)
@@ -76,7 +88,7 @@ int cell_topic_schema(struct cell_call *call, const struct cell_message_type *ty
 	struct stream_schema_file file = { .name = "attributes.proto", .syntax = "proto3" };
 	const struct stream_schema schema = { 1, &file };
 	struct cell_bytes set = { 0, (const uint8_t *)"" };
-	int r = parts_collect(call, &file, type->schema, &set);
+	int r = file_describe(call, &file, type->schema, &set);
 	uint8_t *bytes =
 		r < 0 ? NULL
 		      : cell_arena_alloc(cell_arena(call),

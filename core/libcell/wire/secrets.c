@@ -10,6 +10,7 @@
 struct field {
 	uint32_t number, type;
 	bool is_secret;
+	bool is_data; /* it may hold values of rows */
 	struct part type_name;
 	const struct type *message; /* or NULL */
 };
@@ -59,13 +60,38 @@ static bool field_add(struct secrets *s, struct type *to, struct field field)
 	return added;
 }
 
-static struct field field_read(struct part field)
+/* Rows are bytes. But a condition or a statement has literals, and a result has numbers. */
+static bool is_data(const char *message, struct part field)
+{
+	static const struct {
+		const char *message, *field;
+	} others[] = {
+		{ "cell.table.v1.ScanRequest", "where" },
+		{ "cell.table.v1.QueryRequest", "text" },
+		{ "cell.query.v1.Request", "text" },
+		{ "cell.query.v1.DescribeRequest", "text" },
+		{ "cell.query.v1.Description", "error" },
+		{ "cell.query.v1.Result", "name" },
+		{ "cell.query.v1.Value", "integer" },
+		{ "cell.query.v1.Value", "real" },
+	};
+	const struct part name = descriptor_get(field, DESCRIPTOR_NAME);
+
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+		if (strcmp(message, others[i].message) == 0 &&
+		    part_is(&name, others[i].field))
+			return true;
+	return descriptor_get(field, DESCRIPTOR_FIELD_TYPE).value == FIELD_BYTES;
+}
+
+static struct field field_read(const char *message, struct part field)
 {
 	return (struct field){
 		.number = (uint32_t)descriptor_get(field, DESCRIPTOR_FIELD_NUMBER).value,
 		.type = (uint32_t)descriptor_get(field, DESCRIPTOR_FIELD_TYPE).value,
 		.is_secret = descriptor_is_secret(
 			descriptor_marks(field, DESCRIPTOR_FIELD_OPTIONS)),
+		.is_data = is_data(message, field),
 		.type_name = descriptor_get(field, DESCRIPTOR_FIELD_TYPE_NAME),
 	};
 }
@@ -78,7 +104,7 @@ static bool message_read(struct secrets *s, const char *scope, struct part messa
 	if (!type.name)
 		return false;
 	descriptor_walk(field, message, DESCRIPTOR_MESSAGE_FIELD)
-		if (!field_add(s, &type, field_read(field)))
+		if (!field_add(s, &type, field_read(type.name, field)))
 			return false;
 	descriptor_walk(nested, message, DESCRIPTOR_MESSAGE_NESTED)
 		if (depth < DEPTH_MAX && !message_read(s, type.name, nested, depth + 1))
@@ -242,7 +268,7 @@ static void message_blank(const struct secrets *s, const struct type *type,
 		if (inner && part.wire == 2)
 			message_blank(s, inner, &part, is_secret ? EXTENT_ALL : extent,
 				      depth + 1);
-		else if (is_secret || (extent == EXTENT_BYTES && field->type == FIELD_BYTES))
+		else if (is_secret || (extent == EXTENT_BYTES && field->is_data))
 			part_blank(&part, field && field->type == FIELD_STRING);
 	}
 	/* The rest is cut short, or makes no sense. */

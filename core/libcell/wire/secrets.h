@@ -14,7 +14,7 @@ enum secrets_flag {
 	SECRETS_REPLY = 1, /* it is what the method gives, not what it takes */
 	SECRETS_OPAQUE =
 		2, /* it does not begin with the message: blank all of it, or nothing */
-	SECRETS_BYTES = 4 /* every field of type bytes counts as secret */
+	SECRETS_BYTES = 4 /* all bytes, conditions and SQL count as secret */
 };
 
 /*

@@ -623,6 +623,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	run ! cell call bank create_session '{"id": "MARKER-2", "token": "MARKER"}'
 	[[ $output == *'ALREADY_EXISTS'*'session with id (secret)'* && $output != *MARKER* ]]
 	cell call bank list_session | grep -q MARKER
+	cell call postgres query '{"text": "SELECT WHERE $$MARKER$$ IS NULL"}'
 	cell call bank get_note '{"id": 1}'
 	tap_end postgres 'Get.*note'
 	[ "$(grep -ao 'plain\|MARKER' bodies | sort -u)" = plain ]
