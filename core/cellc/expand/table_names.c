@@ -70,7 +70,7 @@ static void name_check(struct work *w, const struct expansion *e, const struct a
 			 "%s::%s: this file and its headers have no table '%s'", a->ns,
 			 a->name, word);
 	} else if (!is_tag(w, a->ns, word)) {
-		diag_say(w->diag, SEVERITY_WARNING, &a->at, a->ns,
+		diag_say(w->diag, SEVERITY_CAUTION, &a->at, a->ns,
 			 "%s::%s: this file and its headers have no table '%s'; write "
 			 "\"#%s\" for a tag, or \"TABLE:*\" for a table",
 			 a->ns, a->name, word, word);
@@ -120,7 +120,7 @@ static void callers_check(const struct work *w, const struct item *handler,
 		    !calls(w, caller, name))
 			continue;
 		diag_say(
-			w->diag, SEVERITY_WARNING, &caller->at, attribute->ns,
+			w->diag, SEVERITY_CAUTION, &caller->at, attribute->ns,
 			"this does not inherit `%s` from '%s', because a call in C skips a "
 			"handler's attributes; put %s::%s on a plain function that both call",
 			list->name, name, attribute->ns, attribute->name);

@@ -71,7 +71,7 @@ compile() {
 		[[cache::memoize(until = "$2")]] int f(struct cell_call *, int *out) { return *out = 0; }
 		[[cache::invalidate("news")]] int g(struct cell_call *) { return 0; }
 	E
-	cellc ${flags/-Werror/} -c f.c
+	cellc $flags -c f.c
 }
 
 @test "after a rename or a typo, a plain word gets a warning, and TABLE:* an error" {
@@ -93,6 +93,6 @@ compile() {
 	project_enter "$dir/direct" direct
 	cp "$BATS_TEST_DIRNAME/stall.h" .
 	sed 's/return total(/return tagged(/' "$BATS_TEST_DIRNAME/stall.c" >f.c
-	run -0 cellc ${flags/-Werror/} -fsyntax-only f.c
+	run -0 cellc $flags -fsyntax-only f.c
 	[[ $output == *"warning: this does not inherit \`until\` from 'tagged'"* ]]
 }

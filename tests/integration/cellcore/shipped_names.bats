@@ -249,7 +249,7 @@ client_run() {
 		struct [[cell::service("till")]] till { int unused; };
 		[[jobs::task]]
 		static int mail(struct cell_call *, const struct number *) { return 0; }
-		[[cell::handler, cache::memoize(ttl = "1h", until = "#sale")]]
+		[[cell::handler, cache::memoize(ttl = "1h", until = "sale")]]
 		static int get(struct cell_call *, const struct number *in, struct number *out)
 		{ *out = *in; return 0; }
 	END
