@@ -515,7 +515,7 @@ static int where_read(struct command *command, const char *text, struct stream_s
 	to->to = STREAM_SEEKING_TO_TIME;
 	if (cell_duration_parse(text, &age_ns) == 0)
 		to->time_ms = (int64_t)clock_ms(CLOCK_REALTIME) - (int64_t)(age_ns / 1000000);
-	else if (!text_ticks_read(&to->time_ms, text, 3))
+	else if (!text_ticks_read(&to->time_ms, text, 3, TIME_COMMON))
 		return command_fail(
 			command, CELL_INVALID_ARGUMENT,
 			"'%.60s' is not start, end, here, an offset, an age such as 2h, or " TIME_EXAMPLE,

@@ -84,6 +84,9 @@ struct json_time {
 
 /* A further flag: json_add_named() reads past unknown names, but not past unknown values. */
 #define JSON_SKIP_NAMES 0x20000u
+/* Further flags: read times as TIME_STRICT or TIME_IN_QUERY, and not as TIME_COMMON. */
+#define JSON_STRICT_TIMES 0x40000u
+#define JSON_QUERY_TIMES  0x80000u
 
 struct json_style {
 	unsigned flags;   /* of enum cell_json_flag, but for CELL_JSON_PRETTY */

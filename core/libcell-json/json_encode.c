@@ -346,7 +346,8 @@ static int ticks_value(struct json_encoder *e, const struct json_path *path,
 	int64_t ticks;
 
 	if (!json_is_text(value) ||
-	    !text_ticks_read(&ticks, json_string_value(value), digits) || ticks < min)
+	    !text_ticks_read(&ticks, json_string_value(value), digits, json_time_syntax(e)) ||
+	    ticks < min)
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
 				      "expected a time, such as \"2031-05-06T07:08:09Z\"");
 	*ret = (uint64_t)ticks;

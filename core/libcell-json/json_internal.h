@@ -7,6 +7,8 @@
 #include "json.h"
 #include "json_out.h"
 
+#include <cell/internal/rfc3339.h>
+
 /* Where in the request. */
 struct json_path {
 	const struct json_path *up; /* NULL: the request itself */
@@ -115,3 +117,10 @@ int json_take_known(struct json_decoder *d, const struct schema_message *type, u
 
 /* An example of such a TYPE. */
 json_t *json_known_example(const struct schema_message *type);
+
+static inline enum time_syntax json_time_syntax(const struct json_encoder *e)
+{
+	if (e->style.flags & JSON_STRICT_TIMES)
+		return TIME_STRICT;
+	return e->style.flags & JSON_QUERY_TIMES ? TIME_IN_QUERY : TIME_COMMON;
+}

@@ -94,15 +94,8 @@ static int put_time(struct json_encoder *e, const struct json_path *path,
 	if (!text)
 		return json_kind_fail(e, path, "a string", value);
 	is_right = type->special == SCHEMA_TIMESTAMP
-			   ? text_timestamp_read(&seconds, &nanos, text)
+			   ? text_timestamp_read(&seconds, &nanos, text, json_time_syntax(e))
 			   : text_duration_read(&seconds, &nanos, text);
-	/* The query of a URL turns the + of a zone into a blank. */
-	if (!is_right && strchr(text, 'T') && strlen(text) > 6 &&
-	    text[strlen(text) - 6] == ' ')
-		return json_path_fail(
-			e, path, CELL_INVALID_ARGUMENT,
-			"'%.60s' has a blank for the + of its zone: in a URL, write %%2B",
-			text);
 	if (!is_right)
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
 				      "'%.60s' is not a valid %s, such as \"%s\"", text,

@@ -20,6 +20,9 @@ struct multipart {
 	bool is_file;     /* it has a filename, even an empty one */
 	bool wants_whole; /* the caller sets it to get the part in one piece */
 	bool is_first;    /* the piece is the part's first */
+	/* For the caller: the member and the index of the last file that had an index. */
+	uint32_t last_field;
+	uint64_t last_index;
 
 	enum { AT_START, IN_PREAMBLE, AT_HEAD, AT_CONTENT, IN_CONTENT } state;
 	char delimiter[4 + 70 + 1];

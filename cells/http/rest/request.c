@@ -1,5 +1,7 @@
 #include "request.h"
 
+#include "indexed.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
@@ -36,7 +38,10 @@ int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
 	const char *at = (const char *)text.at, *end = at + text.len;
 	char *name = cell_arena_alloc(e->arena, text.len + 2), *value;
 	int r = name ? 0 : no_memory(e->err, "a form");
+	struct indexed indexed;
 
+	indexed_init(&indexed, e, plan->in.free);
+	e->style.flags |= JSON_QUERY_TIMES;
 	while (r == 0 && at < end) {
 		const char *stop = memchr(at, '&', (size_t)(end - at)) ?: end;
 		const char *sign = memchr(at, '=', (size_t)(stop - at)) ?: stop;
@@ -48,12 +53,15 @@ int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
 			value = name + len + 1;
 			sign += sign < stop;
 			len = unescape(value, sign, (size_t)(stop - sign), true);
-			r = len == SIZE_MAX
-				    ? json_add_fault(e, name, "has a bad % escape")
-				    : json_add_named(e, plan->in.free, name, value, len);
+			r = len == SIZE_MAX ? json_add_fault(e, name, "has a bad % escape")
+					    : indexed_add(&indexed, name, value, len);
 		}
 		at = stop + (stop < end);
 	}
+	if (r == 0)
+		r = indexed_finish(&indexed);
+	e->style.flags &= ~JSON_QUERY_TIMES;
+	indexed_deinit(&indexed);
 	return r;
 }
 
@@ -269,8 +277,23 @@ static int file_count(struct json_encoder *e, struct filled *filled,
 	return 0;
 }
 
-int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
-		      struct multipart *m, struct cell_bytes *bytes)
+/* A file may be too large to wait for its turn, so a falling index is a fault. */
+static int file_check_order(struct json_encoder *e, struct multipart *m,
+			    const struct schema_field *field)
+{
+	uint64_t index;
+
+	if (!indexed_parse(m->name, &index))
+		return 0;
+	if (field->number == m->last_field && index < m->last_index)
+		return json_add_fault(e, m->name, "send files in the order of their indexes");
+	m->last_field = field->number;
+	m->last_index = index;
+	return 0;
+}
+
+static int parts_add(struct json_encoder *e, const struct rest_plan *plan,
+		     struct multipart *m, struct cell_bytes *bytes, struct indexed *indexed)
 {
 	struct filled filled = { 0 };
 
@@ -300,16 +323,32 @@ int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
 		/* A browser sends an empty file without a name when the user chose none. */
 		if (m->is_first ? m->is_file && !m->filename[0] && !piece.len : !is_bytes)
 			continue;
-		if (m->is_file && m->is_first && is_direct) {
+		if (m->is_first && is_direct && (m->is_file || is_bytes))
+			r = file_check_order(e, m, field);
+		if (r == 0 && m->is_file && m->is_first && is_direct) {
 			r = file_describe(e, plan, m);
 			if (r == 0 && !is_streamed)
 				r = file_count(e, &filled, field, m->name);
 		}
 		if (r == 0)
 			r = is_bytes ? json_add_bytes(e, field, piece.at, piece.len)
-				     : json_add_named(e, plan->in.free, m->name,
-						      (const char *)piece.at, piece.len);
+				     : indexed_add(indexed, m->name, (const char *)piece.at,
+						   piece.len);
 		if (r < 0 || is_streamed)
 			return r ?: MULTIPART_PIECE;
 	}
+}
+
+int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
+		      struct multipart *m, struct cell_bytes *bytes)
+{
+	struct indexed indexed;
+	int r;
+
+	indexed_init(&indexed, e, plan->in.free);
+	r = parts_add(e, plan, m, bytes, &indexed);
+	if (r > 0)
+		r = indexed_finish(&indexed) ?: r;
+	indexed_deinit(&indexed);
+	return r;
 }

@@ -96,24 +96,67 @@ bool text_timestamp_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nan
 	return true;
 }
 
-/* "Z", or hours and minutes east (+) or west (-) of Greenwich. */
-static bool zone_read(const char **at, int64_t *ret_seconds)
+/* "T07:08:09.5" */
+static bool time_of_day_read(const char **at, enum time_syntax syntax, struct tm *tm,
+			     int32_t *ret_nanos)
 {
-	int sign = **at == '-' ? -1 : 1, hours, minutes;
+	const bool is_strict = syntax == TIME_STRICT;
 
-	*ret_seconds = 0;
-	if (char_read(at, 'Z'))
-		return true;
-	if (!char_read(at, '+') && !char_read(at, '-'))
+	if (!**at || !strchr(is_strict ? "T" : "Tt ", **at))
 		return false;
-	if (!digits_read(at, 2, 0, 23, &hours) || !char_read(at, ':') ||
-	    !digits_read(at, 2, 0, 59, &minutes))
+	(*at)++;
+	if (!digits_read(at, 2, 0, 23, &tm->tm_hour) || !char_read(at, ':') ||
+	    !digits_read(at, 2, 0, 59, &tm->tm_min))
 		return false;
-	*ret_seconds = sign * (hours * 3600 + minutes * 60);
-	return true;
+	*ret_nanos = 0;
+	if (!char_read(at, ':'))
+		return !is_strict;
+	return digits_read(at, 2, 0, 59, &tm->tm_sec) && fraction_read(at, ret_nanos);
 }
 
-bool text_timestamp_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *text)
+/* All of TEXT: "02", "0200" or "02:00". PostgreSQL adds seconds for old local times. */
+static bool offset_read(const char *text, enum time_syntax syntax, int64_t *ret_seconds)
+{
+	int hours, minutes = 0, seconds = 0;
+	bool has_colon;
+
+	if (syntax == TIME_STRICT && strlen(text) != strlen("02:00"))
+		return false;
+	if (!digits_read(&text, 2, 0, 23, &hours))
+		return false;
+	has_colon = char_read(&text, ':');
+	if ((has_colon || *text) && !digits_read(&text, 2, 0, 59, &minutes))
+		return false;
+	if (has_colon && char_read(&text, ':') && !digits_read(&text, 2, 0, 59, &seconds))
+		return false;
+	*ret_seconds = hours * 3600 + minutes * 60 + seconds;
+	return !*text;
+}
+
+/* All of TEXT: "Z", or an offset east (+) or west (-) of Greenwich. */
+static bool zone_read(const char *text, enum time_syntax syntax, int64_t *ret_seconds)
+{
+	const size_t n_blanks = syntax == TIME_STRICT ? 0 : strspn(text, " ");
+
+	text += n_blanks;
+	*ret_seconds = 0;
+	if (strcmp(text, "Z") == 0)
+		return true;
+	if (strcmp(text, "z") == 0 || strcmp(text, "UTC") == 0)
+		return syntax != TIME_STRICT;
+	if (char_read(&text, '-')) {
+		if (!offset_read(text, syntax, ret_seconds))
+			return false;
+		*ret_seconds = -*ret_seconds;
+		return true;
+	}
+	if (char_read(&text, '+') || (syntax == TIME_IN_QUERY && n_blanks))
+		return offset_read(text, syntax, ret_seconds);
+	return false;
+}
+
+bool text_timestamp_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *text,
+			 enum time_syntax syntax)
 {
 	struct tm tm = { 0 }, normal;
 	int64_t seconds, zone;
@@ -123,11 +166,8 @@ bool text_timestamp_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *t
 
 	if (!digits_read(&text, 4, 1, 9999, &year) || !char_read(&text, '-') ||
 	    !digits_read(&text, 2, 1, 12, &month) || !char_read(&text, '-') ||
-	    !digits_read(&text, 2, 1, 31, &tm.tm_mday) || !char_read(&text, 'T') ||
-	    !digits_read(&text, 2, 0, 23, &tm.tm_hour) || !char_read(&text, ':') ||
-	    !digits_read(&text, 2, 0, 59, &tm.tm_min) || !char_read(&text, ':') ||
-	    !digits_read(&text, 2, 0, 59, &tm.tm_sec) || !fraction_read(&text, &nanos) ||
-	    !zone_read(&text, &zone) || *text)
+	    !digits_read(&text, 2, 1, 31, &tm.tm_mday) ||
+	    !time_of_day_read(&text, syntax, &tm, &nanos) || !zone_read(text, syntax, &zone))
 		return false;
 	tm.tm_year = year - 1900;
 	tm.tm_mon = month - 1;
@@ -161,12 +201,13 @@ bool text_ticks_write(char out[TEXT_TIME_SIZE], int64_t ticks, int digits)
 	return true;
 }
 
-bool text_ticks_read(int64_t *ret_ticks, const char *text, int digits)
+bool text_ticks_read(int64_t *ret_ticks, const char *text, int digits,
+		     enum time_syntax syntax)
 {
 	int64_t unit = ticks_a_second[digits], seconds;
 	int32_t nanos;
 
-	return text_timestamp_read(&seconds, &nanos, text) &&
+	return text_timestamp_read(&seconds, &nanos, text, syntax) &&
 	       !__builtin_mul_overflow(seconds, unit, &seconds) &&
 	       !__builtin_add_overflow(seconds, nanos / (SECOND_NS / unit), ret_ticks);
 }

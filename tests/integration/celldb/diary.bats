@@ -89,6 +89,8 @@ rows_postgres() {
 	[[ $output == *'is not a time such as'* ]]
 	microseconds_become_times db
 	[ "$(cell db scan event --csv | xargs)" = 'id,at 1,9999-12-31T23:59:59.999999Z 2,1969-12-31T23:59:59.999999Z' ]
+	rows_db '3,2026-03-04 10:30:00Z' 4,2026-03-04T10:30:00+0000 '5,2026-03-04 11:30:00+01'
+	[ "$(cell db scan event --csv | grep -c ,2026-03-04T10:30:00Z)" = 3 ]
 
 	# Characters are not bytes, and every bad field is named.
 	cell call diary enrol "{\"nick\": \"ivan\", \"city\": \"$(printf 'я%.0s' {1..40})\", \"street\": \"яя\", \"tags\": [\"😀\"]}"

@@ -26,6 +26,26 @@ bad_fields() { http_get "$@" -g | jq -r '"\(.status) \([.errors[].field] | join(
 	[ "$(http_get /echo -F 'ids[]=1' -F 'page[size]=5')" = '{"ids":[1],"page":{"size":5}}' ]
 }
 
+@test "items with an index arrive in its order" {
+	local form='ids[10]=3&page[tags][1]=&ids[2]=2&page.tags[0]=a&ids[0]=1'
+	local all='{"ids":[1,2,3],"page":{"tags":["a",""]}}'
+	[ "$(http_get "/echo?$form" -g)" = "$all" ]
+	[ "$(http_get /echo -d "$form")" = "$all" ]
+	[ "$(http_get /echo -F 'ids[1]=2' -F 'ids[0]=1')" = '{"ids":[1,2]}' ]
+	[ "$(bad_fields '/echo?ids[1]=x')" = '400 ids[1]' ]
+	printf a >a
+	[ "$(http_get /names -F 'file[0]=@a' -F 'file[1]=@a')" = '{"text":"a;a;"}' ]
+	[ "$(bad_fields /names -F 'file[1]=@a' -F 'file[0]=@a')" = '400 file[0]' ]
+}
+
+@test "a time may have a blank for its T, and a zone without a colon or an escape" {
+	local all='{"since":"2026-03-04T10:30:00Z"}'
+	[ "$(http_get '/echo?since=2026-03-04+10:30:00Z')" = "$all" ]
+	[ "$(http_get '/echo?since=2026-03-04T12:30:00+0200')" = "$all" ]
+	[ "$(http_get /echo --json '{"since":"2026-03-04 10:30:00+00"}')" = "$all" ]
+	[ "$(bad_fields '/echo?since=2026-03-04+10:30:00')" = '400 since' ]
+}
+
 @test "a known member in a spelling that cannot arrive gets 400" {
 	local name
 	for name in 'text[]' text.x 'ids[x]' 'ids[' 'page[]' 'page[0][size]' 'page[size' \

@@ -64,6 +64,17 @@ TEST(unknown_enum_names_are_skipped_on_request)
 			 "{\"transactions\":[{\"ageMs\":\"5\"}]}");
 }
 
+TEST(reads_a_time_only_as_protobuf_spells_it)
+{
+	const char *text = "\"2026-03-04 10:30:00Z\"";
+	struct protobuf_timestamp time;
+
+	ck_assert_int_eq(cell_json_read(&protobuf_timestamp_type, text, strlen(text), 0,
+					&arena, &time, &err),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_ptr_nonnull(strstr(err.text, "not a valid time"));
+}
+
 TEST(a_file_without_a_service_has_a_description)
 {
 	const struct protobuf_timestamp time = { .seconds = 86400 };

@@ -307,12 +307,14 @@ TEST(times_go_there_and_back)
 	int32_t nanos;
 
 	for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
-		ck_assert_msg(text_timestamp_read(&seconds, &nanos, good[i]), "%s", good[i]);
+		ck_assert_msg(text_timestamp_read(&seconds, &nanos, good[i], TIME_STRICT),
+			      "%s", good[i]);
 		ck_assert(text_timestamp_write(out, seconds, nanos));
 		ck_assert_str_eq(out, good[i]);
 	}
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-		ck_assert_msg(!text_timestamp_read(&seconds, &nanos, bad[i]), "%s", bad[i]);
+		ck_assert_msg(!text_timestamp_read(&seconds, &nanos, bad[i], TIME_STRICT),
+			      "%s", bad[i]);
 	ck_assert(!text_timestamp_write(out, INT64_MAX, 0));
 	ck_assert(!text_timestamp_write(out, 0, -1));
 	ck_assert(text_duration_read(&seconds, &nanos, "-0.5s") && seconds == 0 &&
