@@ -28,6 +28,8 @@ function define_all() {
 	define("backup-files", "keep never key node node-key", "text")
 	define("calls", "record", "one", "yes no")
 	define("calls", "repeat", "one", "always never http")
+	define("calls", "faults", "some",
+	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
 }
 

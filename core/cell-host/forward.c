@@ -8,6 +8,7 @@
 #include "../libcell/call/stream.h"
 #include "host.h"
 
+#include <cell/internal/error_mark.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
 #include <cell/stream.h>
@@ -77,6 +78,13 @@ static int request_set_metadata(struct request *request, struct call_root *root,
 	return user_tell(users, &request->user, &root->call, &request->metadata);
 }
 
+/* CALL has the program's error. The web may see its text, if the handler wrote that. */
+static void error_claim(struct cell_call *call)
+{
+	if (!error_has_mark(call, MARK_PASSED_ON))
+		outcome_claim(call->root);
+}
+
 static int forward_unary(const struct request *request, struct cell_call *call,
 			 struct cell_raw *reply)
 {
@@ -96,7 +104,7 @@ static int forward_unary(const struct request *request, struct cell_call *call,
 		return pending_decode(call, &pending, reply);
 	r = pending_explain(call, &pending, pending.status);
 	if (!pending.was_lost)
-		outcome_claim(call->root);
+		error_claim(call);
 	return r;
 }
 
@@ -209,7 +217,7 @@ static int forward_stream(const struct request *request, struct served *served,
 	outcome_relay(&served->root, pending);
 	r = cell_stream_end(program, reply);
 	if (is_refused)
-		outcome_claim(&served->root);
+		error_claim(&served->root.call);
 	return r;
 }
 
@@ -232,7 +240,7 @@ static int forward(const struct request *request, struct served *served, void *o
 		r = large_wait(&served->root, reply ? reply->len : served->large);
 	if (r == 0 && reply && reply->len > FRAME_BODY_MAX &&
 	    served->conn->outgoing_bytes > UNREAD_MAX_BYTES)
-		return cell_refuse(
+		return call_refuse(
 			call, CELL_RESOURCE_EXHAUSTED,
 			"%s: the reply was dropped: the caller has not read %u MiB of others",
 			request->method->full_name, UNREAD_MAX_BYTES >> 20);
@@ -288,11 +296,11 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 			"a payload of %zu bytes; %s is not written in C and takes %u", len,
 			host->rt->cell, FRAME_MESSAGE_MAX);
 	r = request_set_metadata(&request, call->root, &host->users);
-	if (r == 0)
-		r = admission_enter(&host->admission, &ticket, served, len,
-				    &call->root->error);
 	if (r < 0)
 		return r;
+	r = admission_enter(&host->admission, &ticket, served, len, &call->root->error);
+	if (r < 0)
+		return error_blame_server(call, r);
 	if (admission_is_crowded(&host->admission, 0))
 		loans_recall(&host->loans);
 	if (served->stream)

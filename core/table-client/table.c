@@ -2,6 +2,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/error_mark.h>
 #include <errno.h>
 #include <string.h>
 
@@ -22,6 +23,10 @@ bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *statu
 	r = provision_again(call, ref);
 	if (r == CELL_UNAVAILABLE || r == CELL_DEADLINE_EXCEEDED || r == CELL_CANCELLED)
 		*status = r;
+	if (r < 0) {
+		call->root->error.code = *status;
+		(void)error_blame_server(call, *status);
+	}
 	return r == 0;
 }
 
@@ -32,7 +37,8 @@ int tables_invoke(struct cell_call *call, struct cell_ref *ref,
 
 	if (CELL_UNLIKELY(r == CELL_FAILED_PRECONDITION) && tables_provisioned(call, ref, &r))
 		r = cell_invoke(call, ref, method, in, out);
-	return r;
+	/* These calls write no row, so they break no rule. */
+	return r == CELL_FAILED_PRECONDITION ? error_blame_server(call, r) : r;
 }
 
 int table_key_bytes(struct cell_call *call, const struct cell_table *table, unsigned key,

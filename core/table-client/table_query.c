@@ -2,6 +2,7 @@
 #include "tables.h"
 #include "txn_query.h"
 
+#include <cell/internal/error_mark.h>
 #include <cell/stream.h>
 #include <errno.h>
 #include <query.cell.h>
@@ -189,6 +190,7 @@ static int item_receive(struct query *query)
 	r = table_cursor_end_stream(&query->cursor, query->stream);
 	query->stream = NULL;
 	if (query->may_provision &&
+	    provision_is_possible(&query->cursor.call, query->told->ref) &&
 	    tables_provisioned(&query->cursor.call, query->told->ref, &r)) {
 		query->may_provision = false;
 		stream_open(query);
@@ -197,6 +199,9 @@ static int item_receive(struct query *query)
 	if (r < 0 && is_replayed(query))
 		return table_replay_explain(&query->cursor.call, query->told->ref,
 					    &query->arena, r);
+	/* Only a statement writes, and so may break a rule. */
+	if (r == CELL_FAILED_PRECONDITION && !query->statement)
+		return error_blame_server(&query->cursor.call, r);
 	if (r < 0 || query->item.done)
 		return r;
 	return call_refuse(&query->cursor.call, CELL_INTERNAL,

@@ -141,6 +141,8 @@ struct known_apply *cell_events_apply(struct cell_call *call, struct known *know
 			return &known->applies[i];
 	(void)cell_refuse(call, CELL_FAILED_PRECONDITION, ROWS_NO_APPLY_TEXT,
 			  known->aggregate->name, type, type);
+	/* A mark of cell-protocol(7): the web gets a 5xx. */
+	(void)cell_error_add_detail_bytes(call, "cell-server-fault", "", 0);
 	return NULL;
 }
 

@@ -1,5 +1,6 @@
 /* A call from outside becomes a call of its route's method. */
 #include "../guard/visitor.h"
+#include "../route/failure.h"
 #include "../route/route.h"
 #include <cell/internal/http/exchange.h>
 #include "flow.h"
@@ -7,7 +8,6 @@
 #include "metadata.h"
 
 #include <cell/cell.h>
-#include <cell/internal/own_error.h>
 #include <cell/internal/stream_poll.h>
 
 /* Pass one item of the request on, if one is there. Returns 0, INBOX_WAIT or a status. */
@@ -60,19 +60,17 @@ static int items_move(struct flow *flow, struct cell_stream *stream)
 static int handler_end(struct flow *flow, struct visitor *visitor, int code,
 		       struct cell_bytes reply)
 {
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	struct failure failure;
 
 	if (code == 0)
 		return flow->method->server_streams ? 0 : flow_send(flow, reply);
 	code = visitor_verdict(visitor, flow->call, code);
-	if (visitor->code || error_is_handlers_own(flow->call))
+	if (visitor->code)
 		return code;
-	cell_log(ending_status(code) >= 500 || code == CELL_PERMISSION_DENIED
-			 ? CELL_LOG_WARN
-			 : CELL_LOG_DEBUG,
-		 "grpc", "call_failed", "method=%s reason=\"%s\"", flow->method->full_name,
-		 cell_log_quote(quoted, sizeof quoted, cell_error(flow->call)->text));
-	return cell_refuse(flow->call, code, "%s", cell_status_name(code));
+	failure = failure_report(flow->call, flow->method->full_name, code);
+	if (failure.is_shown)
+		return code;
+	return cell_refuse(flow->call, failure.code, "%s", cell_status_name(failure.code));
 }
 
 static int forward(struct flow *flow, struct visitor *visitor)

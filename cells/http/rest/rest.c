@@ -1,13 +1,12 @@
 #include "rest.h"
 
+#include "../route/failure.h"
 #include "serving.h"
 
 #include <cell/context.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
-#include <cell/internal/own_error.h>
 #include <cell/internal/text.h>
-#include <cell/log.h>
 #include <google/rpc/error_details.cell.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,15 +21,17 @@ int serving_refuse(struct serving *s, int code, unsigned status, const char *det
 }
 
 /* The client sees only an error's bad fields, or the handler's own words. */
-static void error_show(struct serving *s)
+static void error_show(struct serving *s, int r)
 {
+	const struct failure failure = failure_report(s->call, s->plan->method->full_name, r);
 	struct cell_arena *arena = cell_arena(s->call);
 	struct problem *problem = &s->problem;
 	struct rpc_bad_request bad;
 
-	if (error_is_handlers_own(s->call))
+	problem->code = failure.code;
+	if (failure.is_shown)
 		problem->detail = cell_error_text(s->call);
-	if (!cell_error_detail(s->call, &rpc_bad_request_type, &bad))
+	if (failure.code != r || !cell_error_detail(s->call, &rpc_bad_request_type, &bad))
 		return;
 	for (size_t i = 0; i < bad.n_field_violations; i++) {
 		struct json_fault *fault =
@@ -47,7 +48,6 @@ static void error_show(struct serving *s)
 const char *serving_problem(struct serving *s, int r)
 {
 	struct problem *problem = &s->problem;
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	r = visitor_verdict(s->visitor, s->call, r);
 	if (s->visitor->code)
@@ -60,27 +60,12 @@ const char *serving_problem(struct serving *s, int r)
 	if (!problem->code && s->exchange->read_status)
 		(void)serving_refuse(s, r, s->exchange->read_status,
 				     cell_error(s->call)->text);
-	if (!problem->code) {
-		/* An errno is ours: ENOENT or EINVAL here says nothing of the request. */
-		problem->code = r <= CELL_CANCELLED ? r : CELL_INTERNAL;
-		if (problem->code == r)
-			error_show(s);
-	}
+	if (!problem->code)
+		error_show(s, r);
 	if (!problem->status)
 		problem->status = s->plan->statuses[cell_status_to_wire(problem->code)];
 	problem->title =
 		*reply_title(problem->status) ? reply_title(problem->status) : "Error";
-	/*
-	 * The client does not get the reason, so the log must have it. A refusal that the
-	 * handler passes on often means that its manifest lacks a line.
-	 */
-	if (!problem->detail && !problem->n_faults && r != CELL_CANCELLED)
-		cell_log(problem->status >= 500 || r == CELL_PERMISSION_DENIED
-				 ? CELL_LOG_WARN
-				 : CELL_LOG_DEBUG,
-			 "rest", "call_failed", "method=%s status=%u reason=\"%s\"",
-			 s->plan->method->full_name, problem->status,
-			 cell_log_quote(quoted, sizeof quoted, cell_error(s->call)->text));
 	return problem_text(problem, s->plan, cell_arena(s->call)) ?: "{}";
 }
 

@@ -6,6 +6,8 @@
 
 #include <cell/context.h>
 #include <cell/internal/array.h>
+#include <cell/internal/error_mark.h>
+#include <cell/internal/own_error.h>
 #include <cell/internal/table/schema.h>
 #include <unistd.h>
 
@@ -55,7 +57,7 @@ static int step_stop(const struct step *step)
 
 static int step_without_block(const struct step *step)
 {
-	return cell_refuse(step->call, CELL_FAILED_PRECONDITION, "no lock is held here");
+	return call_refuse(step->call, CELL_FAILED_PRECONDITION, "no lock is held here");
 }
 
 static const struct operation {
@@ -122,10 +124,20 @@ int step_run(struct step *step)
 		return CELL_INVALID_ARGUMENT;
 	step->held = held_find(step->assist, step->type);
 	if (operations[op].needs == NEEDS_TABLE && !step->held)
-		return cell_refuse(step->call, CELL_FAILED_PRECONDITION,
+		return call_refuse(step->call, CELL_FAILED_PRECONDITION,
 				   "the program has not declared the table of %s",
 				   step->type->name);
 	return operations[op].run(step);
+}
+
+/* PAIRS are the rows of OUT, and have room for two more. */
+static void detail_add(struct assist_result *out, struct cell_bytes *pairs,
+		       struct cell_entry detail)
+{
+	pairs[out->n_rows++] =
+		(struct cell_bytes){ strlen(detail.name), (const uint8_t *)detail.name };
+	pairs[out->n_rows++] =
+		(struct cell_bytes){ detail.len, (const uint8_t *)detail.value };
 }
 
 void result_fail(struct assist_result *out, struct cell_call *call, int r)
@@ -141,19 +153,22 @@ void result_fail(struct assist_result *out, struct cell_call *call, int r)
 		text = cell_error_text(call);
 		details = cell_error_details(call);
 	}
-	pairs = cell_arena_calloc(cell_arena(call), 2 * details.n, sizeof *pairs);
+	pairs = cell_arena_calloc(cell_arena(call), 2 * (details.n + 2), sizeof *pairs);
 	*out = (struct assist_result){ .status = cell_status_to_wire(r),
 				       .n_text = strlen(text),
 				       .text = (const uint8_t *)text,
 				       .rows = pairs };
-	for (size_t i = 0; pairs && i < details.n; i++) {
-		const struct cell_entry *it = &details.items[i];
-
-		pairs[out->n_rows++] =
-			(struct cell_bytes){ strlen(it->name), (const uint8_t *)it->name };
-		pairs[out->n_rows++] =
-			(struct cell_bytes){ it->len, (const uint8_t *)it->value };
-	}
+	if (!pairs)
+		return;
+	for (size_t i = 0; i < details.n; i++)
+		detail_add(out, pairs, details.items[i]);
+	/* A check of the request speaks for the handler, as in C. */
+	if (!cell_entries_find(details, "google.rpc.BadRequest"))
+		detail_add(out, pairs,
+			   (struct cell_entry){ .name = MARK_PASSED_ON, .value = "" });
+	if (error_web_status(call, r) != r)
+		detail_add(out, pairs,
+			   (struct cell_entry){ .name = MARK_SERVER_FAULT, .value = "" });
 }
 
 /* ---- methods ---- */

@@ -7,6 +7,7 @@
 
 #include <cell/coord.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/own_error.h>
 #include <cell/stream.h>
 #include <signal.h>
 
@@ -138,7 +139,7 @@ static int block_run(const struct block *outer, const struct step *step)
 	block.outer = outer;
 	block.lock = NULL;
 	if (++block.depth > DEPTH_MAX)
-		return cell_refuse(step->call, CELL_RESOURCE_EXHAUSTED,
+		return call_refuse(step->call, CELL_RESOURCE_EXHAUSTED,
 				   "transactions and locks nest %d deep at most", DEPTH_MAX);
 	return step->in->op == ASSIST_OP_ATOMIC ? atomic_run(&block, step->call)
 						: lock_run(&block, step->call, step->in);

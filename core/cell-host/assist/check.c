@@ -3,6 +3,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/faults.h>
+#include <cell/internal/own_error.h>
 #include <cell/internal/part.h>
 #include <cell/internal/strbuf.h>
 #include <stdarg.h>
@@ -346,6 +347,6 @@ int check_message(struct cell_call *call, const struct type *type, struct cell_b
 	r = check.faults || (check.is_over && !check.misfit)
 		    ? cell_faults_refuse(check.faults, call)
 		    : 0;
-	return check.misfit ? cell_refuse(call, CELL_FAILED_PRECONDITION, "%s", check.misfit)
+	return check.misfit ? call_refuse(call, CELL_FAILED_PRECONDITION, "%s", check.misfit)
 			    : r;
 }

@@ -2,6 +2,7 @@
 #include "inside.h"
 #include "marks.h"
 
+#include <cell/internal/own_error.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/schema.h>
 #include <ctype.h>
@@ -373,7 +374,7 @@ int step_query(const struct step *step)
 		r = row_give(step, &layout, row, &bytes);
 	r = cell_rows_end(&rows) ?: r;
 	if (r == 0 && bytes > QUERY_BYTES)
-		return cell_refuse(step->call, CELL_RESOURCE_EXHAUSTED,
+		return call_refuse(step->call, CELL_RESOURCE_EXHAUSTED,
 				   "the query gives over %u MiB of %s; add a LIMIT",
 				   QUERY_BYTES >> 20, step->type->name);
 	return r;

@@ -11,6 +11,7 @@
 #include <cell/auth.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/error_mark.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -258,6 +259,9 @@ int call_refuse(struct cell_call *call, int code, const char *format, ...)
 	va_start(args, format);
 	(void)outcome_refuse(call->root, code, format, args);
 	va_end(args);
+	/* With these, the library reports its own limits and the program's mistakes. */
+	if (code == CELL_RESOURCE_EXHAUSTED || code == CELL_FAILED_PRECONDITION)
+		return error_blame_server(call, code);
 	return code;
 }
 

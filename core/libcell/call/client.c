@@ -8,6 +8,7 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/error_mark.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/raw.h>
 #include <stdio.h>
@@ -239,11 +240,12 @@ start(struct pending *pending, struct cell_call *call, struct connection *conn, 
 	pending->is_idempotent = method->flags & CELL_METHOD_IDEMPOTENT;
 	pending->sent_end = UINT64_MAX;
 	if (conn->n_pending >= conn->theirs.calls_max)
-		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "%s: %u calls in flight, limit %u",
-				 conn->peer_cell, conn->n_pending, conn->theirs.calls_max);
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "%s: %u calls in flight, limit %u", conn->peer_cell,
+				   conn->n_pending, conn->theirs.calls_max);
 	r = check_method(conn, method, err);
 	if (r < 0)
-		return r;
+		return error_blame_server(call, r);
 	r = pending_insert(conn, pending);
 	if (r < 0)
 		return cell_fail(err, r, "a call");
@@ -319,10 +321,11 @@ static inline int post(struct connection *conn, struct cell_call *call,
 	struct frame frame;
 
 	if (r < 0)
-		return r;
+		return error_blame_server(call, r);
 	if (conn->n_outgoing >= CONNECTION_OUTGOING_MAX)
-		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "%s: %u messages wait already",
-				 conn->peer_cell, conn->n_outgoing);
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "%s: %u messages wait already", conn->peer_cell,
+				   conn->n_outgoing);
 	request_frame(&frame, FRAME_ONE_WAY, conn->next_id++, method, timeout_ns);
 	return connection_send(conn, &frame, method->in, in, metadata, false, err);
 }

@@ -15,6 +15,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/facts.h>
+#include <cell/internal/error_mark.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/namesake.h>
 #include <cell/internal/proxy.h>
@@ -600,7 +601,8 @@ static int name_connect(struct runtime *rt, struct cell_call *call, const char *
 	target = target_get(rt, cell, instance, 0, wants_shipped);
 	if (!target)
 		return call_refuse(call, -ENOMEM, "connecting to %s", cell);
-	return target_connect(rt, call, target, deadline_ns, ret_conn);
+	return error_blame_server(call,
+				  target_connect(rt, call, target, deadline_ns, ret_conn));
 }
 
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
@@ -667,7 +669,8 @@ int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref,
 		*ret_conn = target->conn;
 		return 0;
 	}
-	return target_connect(rt, call, target, deadline_ns, ret_conn);
+	return error_blame_server(call,
+				  target_connect(rt, call, target, deadline_ns, ret_conn));
 }
 
 static __attribute__((noinline)) int find_connection(struct cell_call *call,

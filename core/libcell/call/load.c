@@ -2,6 +2,7 @@
 
 #include "../base/clock.h"
 #include "deployed.h"
+#include "server_fault.h"
 #include "tally.h"
 
 #include <cell/internal/proxy.h>
@@ -27,7 +28,7 @@ static bool has_timed_out(const struct served *served)
 	return now_ns > deadline_ns;
 }
 
-void load_count_trouble(const struct served *served, int status)
+void load_count_trouble(struct served *served, int status)
 {
 	struct method_stats *stats = &served->entry->stats;
 
@@ -36,6 +37,8 @@ void load_count_trouble(const struct served *served, int status)
 		status = CELL_DEADLINE_EXCEEDED;
 	else if (status == 0 && served->root.is_cancelled && !served->is_one_way)
 		status = served->root.cancel_status;
+	else if (status < 0)
+		server_fault_note(served, status);
 	if (status >= 0)
 		return;
 	stats->failed[cell_status_to_wire(status)]++;
@@ -201,6 +204,7 @@ int load_report(struct cell_call *call, void *self, struct ops_load_report *out)
 		if (!method_is_load(rt->methods[i]))
 			continue;
 		add_statuses(own->calls, &rt->methods[i]->stats);
+		server_fault_recount(rt->methods[i], own->calls);
 		out->in_flight += load_in_flight(&rt->methods[i]->stats);
 	}
 	load_add_handler_time(rt, &own->handler_time);

@@ -15,7 +15,7 @@ struct full_stats {
 extern const struct cell_message_type full_stats_type;
 
 /* SERVED's handler has returned STATUS, but has failed, was cancelled, or was late. */
-void load_count_trouble(const struct served *served, int status);
+void load_count_trouble(struct served *served, int status);
 
 uint64_t load_in_flight(const struct method_stats *stats);
 /* Add to SUM the handlers' time of all unary methods that count as load. */

@@ -6,6 +6,7 @@
 #include "hooks.h"
 #include "load.h"
 #include "server.h"
+#include "server_fault.h"
 #include "tally.h"
 
 #include <cell/cell.h>
@@ -70,6 +71,7 @@ static int health(struct cell_call *call, void *self, struct ops_health_report *
 	};
 	if (out->healthy)
 		out->reason = guards_warning(rt);
+	server_fault_report(call, out);
 	return 0;
 }
 

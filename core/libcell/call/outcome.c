@@ -5,6 +5,8 @@
 #include "stream.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/error_mark.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -263,6 +265,11 @@ void outcome_claim(struct call_root *root)
 		root->outcome->is_own = true;
 }
 
+bool outcome_is_claimed(const struct call_root *root)
+{
+	return find_cause(root) && root->outcome->is_own;
+}
+
 bool error_is_handlers_own(const struct cell_call *call)
 {
 	return find_cause(call->root) && call->root->outcome->is_peers_own;
@@ -316,13 +323,34 @@ int cell_error_add_detail(struct cell_call *call, const struct cell_message_type
 			: -ENOMEM;
 }
 
-struct cell_entries cell_error_details(struct cell_call *call)
+static struct cell_entries details_and_marks(struct cell_call *call)
 {
 	struct cell_entries details = { 0 };
 
 	(void)entries_decode(&details, error_part(call->root, FRAME_PART_DETAILS),
 			     &call->root->arena, NULL);
 	return details;
+}
+
+struct cell_entries cell_error_details(struct cell_call *call)
+{
+	const struct cell_entries all = details_and_marks(call);
+	struct cell_entry *details = (struct cell_entry *)all.items; /* our own copy */
+	size_t n = 0;
+
+	for (size_t i = 0; i < all.n; i++)
+		if (!starts_with(all.items[i].name, MARK_PREFIX))
+			details[n++] = all.items[i];
+	return (struct cell_entries){ .items = details, .n = n };
+}
+
+bool error_has_mark(struct cell_call *call, const char *mark)
+{
+	const struct cell_arena_mark before = cell_arena_mark(&call->root->arena);
+	const bool has_mark = cell_entries_find(details_and_marks(call), mark);
+
+	cell_arena_rewind(&call->root->arena, before);
+	return has_mark;
 }
 
 bool cell_error_detail(struct cell_call *call, const struct cell_message_type *type,
@@ -440,6 +468,7 @@ void outcome_send(struct served *served, int status)
 
 	outcome_send_headers(root);
 	send_part(served, FRAME_PART_TRAILERS, root->outcome->parts.of[FRAME_PART_TRAILERS]);
+	part_clear(&root->outcome->parts.of[FRAME_PART_TRAILERS]);
 	if (status == 0 || root->error.code != status || !find_cause(root))
 		return;
 	if (root->outcome->is_own)

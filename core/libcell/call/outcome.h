@@ -53,11 +53,12 @@ int outcome_refuse(struct call_root *root, int code, const char *format, va_list
 
 /* The error that ROOT was just given counts as its handler's own. */
 void outcome_claim(struct call_root *root);
+bool outcome_is_claimed(const struct call_root *root);
 
 /* Send the headers that the handler of ROOT has set, unless they have left. */
 void outcome_send_headers(struct call_root *root);
 /* Give the reply of ROOT the headers and trailers that PENDING has. The headers leave now. */
 void outcome_relay(struct call_root *root, const struct pending *pending);
-/* Send all parts, before the frame that ends the call with STATUS. */
+/* Send all unsent parts, before the frame that ends the call with STATUS. */
 void outcome_send(struct served *served, int status);
 void outcome_free(struct call_root *root);

@@ -12,6 +12,7 @@
 #include "tally.h"
 
 #include <cell/cell.h>
+#include <cell/internal/error_mark.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -186,6 +187,17 @@ static void send_end(struct served *served, int status)
 			       status < 0 ? text : "");
 }
 
+/* The handler has succeeded, but its reply cannot be sent. */
+static __attribute__((cold)) void reply_fail(struct served *served, int status,
+					     const char *why)
+{
+	(void)cell_fail(&served->root.error, status, "%s", why);
+	(void)error_blame_server(&served->root.call, status);
+	if (served->root.outcome)
+		outcome_send(served, status);
+	send_end(served, status);
+}
+
 static void send_reply(struct served *served, const void *out)
 {
 	struct connection *conn = served->conn;
@@ -209,8 +221,7 @@ static void send_reply(struct served *served, const void *out)
 	else
 		r = connection_send(conn, &frame, type, out, NULL, false, &err);
 	if (r < 0 && !conn->is_broken)
-		connection_send_status(conn, FRAME_ERROR, served->channel,
-				       served->id, r, err.text);
+		reply_fail(served, r, err.text);
 }
 
 /* The request's bytes, and what decoding may do to them. */
@@ -254,7 +265,7 @@ static int handle(struct served *served, const void **ret_out)
 	if (client_streams || server_streams) {
 		served->stream = stream_for_served(served);
 		if (!served->stream)
-			return cell_fail(&root->error, CELL_RESOURCE_EXHAUSTED, "no memory for a stream");
+			return cell_fail(&root->error, -ENOMEM, "no memory for a stream");
 		/* It may need to hear more of its caller, whose next request must not wait
 		 * for it. */
 		if (root->rt->large.is_automatic) {
@@ -275,7 +286,7 @@ static int handle(struct served *served, const void **ret_out)
 		in = cell_arena_alloc(&root->arena, method->in->size);
 	out = server_streams ? served->stream : cell_arena_calloc(&root->arena, 1, method->out->size);
 	if (!in || !out)
-		return cell_fail(&root->error, CELL_RESOURCE_EXHAUSTED, "no memory for a call");
+		return cell_fail(&root->error, -ENOMEM, "no memory for a call");
 	if (!client_streams && !(method->flags & CELL_METHOD_UNDECODED))
 		r = request_decode(root, method, in, undecoded(served));
 	if (r < 0)

@@ -29,6 +29,7 @@ struct method_entry {
 	bool is_first;   /* of its service: the array is freed through it */
 	bool is_exposed; /* also served on the channel http: see expose.c */
 	struct method_stats stats;
+	struct method_faults *faults; /* server_fault.c; from malloc(), or NULL */
 };
 
 /* Whether ENTRY, which may be NULL, is part of the cell's own work. */

@@ -141,6 +141,9 @@ int cell_serve(struct cell_call *call, const struct cell_service *service, const
 void server_methods_free(struct runtime *rt)
 {
 	for (unsigned i = 0; i < rt->methods_size; i++)
+		if (rt->methods[i])
+			free(rt->methods[i]->faults);
+	for (unsigned i = 0; i < rt->methods_size; i++)
 		if (rt->methods[i] && !rt->methods[i]->is_first)
 			rt->methods[i] = NULL;
 	for (unsigned i = 0; i < rt->methods_size; i++)

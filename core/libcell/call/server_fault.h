@@ -1,0 +1,16 @@
+/* Calls that fail by the server's own fault: their marks, their counts, and health. */
+#pragma once
+
+#include "server.h"
+
+struct ops_health_report;
+
+/* SERVED's handler has failed with STATUS. Mark and count that, if it is a fault. */
+void server_fault_note(struct served *served, int status);
+
+/* CALLS has ENTRY's calls by status. Move those with a marked error to INTERNAL. */
+void server_fault_recount(const struct method_entry *entry,
+			  uint64_t calls[static WIRE_STATUSES]);
+
+/* Make REPORT unhealthy if a method keeps failing for the web. CALL is the one that asks. */
+void server_fault_report(struct cell_call *call, struct ops_health_report *report);
