@@ -257,7 +257,7 @@ func (c *call) onAnswerLocked(f frame) error {
 
 func (cl *client) onGoawayLocked(f frame) {
 	if f.id == 0 && f.code != 0 {
-		cl.failLocked(f.status())
+		cl.failLocked(f.status().mark(markServerFault))
 		return
 	}
 	retiring := errorf(Unavailable, "the instance is retiring").allow(retryAlways)

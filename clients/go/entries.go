@@ -176,8 +176,14 @@ func WithDetails(err error, details ...proto.Message) error {
 // Details returns the details of err. Each name is the full name of a message
 // type, and each value an encoded message.
 func Details(err error) []Entry {
+	var details []Entry
 	list, _ := decodeEntries([]byte(detailsOf(err)))
-	return list
+	for _, e := range list {
+		if !e.isMark() {
+			details = append(details, e)
+		}
+	}
+	return details
 }
 
 // Detail decodes the first detail of err that has the type of m, and reports

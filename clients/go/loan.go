@@ -225,7 +225,7 @@ func (c *lentCall) answer(_ *call, reply []byte, failure *Error) {
 func (c *lentCall) plainAnswerLocked() (f frame, ok bool) {
 	f = c.frame(kindReply, 0, c.reply)
 	if e := c.failure; e != nil {
-		if e.details != "" || cleanText(e.Message, errorTextMax) != e.Message {
+		if !e.isPlain() || cleanText(e.Message, errorTextMax) != e.Message {
 			return f, false
 		}
 		f = c.frame(kindError, uint32(e.Code.asFailure()), []byte(e.Message))

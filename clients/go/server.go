@@ -153,6 +153,9 @@ func (h *Handler) run(c *call, request message, to answerer) {
 	reply, err := h.serve(&handlerContext{c.ctx, c, request.metadata}, c, request.data)
 	if err != nil {
 		failure = toError(err) // it runs the program's code, so it may panic too
+		if isPassedOn(err) {
+			failure.mark(markPassedOn)
+		}
 	} else {
 		failure = nil
 	}

@@ -24,7 +24,7 @@ func (b *block) take(ctx context.Context) error {
 		select {
 		case _, isOpen := <-b.turn:
 			if !isOpen {
-				return cell.Errorf(cell.FailedPrecondition, "the transaction or lock has ended")
+				return errEnded
 			}
 			return nil
 		case <-ctx.Done():

@@ -62,6 +62,9 @@ var (
 
 	errNoHost = cell.Errorf(cell.FailedPrecondition, `CELL_ASSIST_DIR is not set: start this `+
 		`program with "cell run", on a node that is not older than this runtime`)
+	errEnded = cell.WithEncodedDetails(
+		cell.Errorf(cell.FailedPrecondition, "the transaction or lock has ended"),
+		cell.Entry{Name: "cell-server-fault"})
 )
 
 func newMethod(name string) method {

@@ -9,6 +9,10 @@ use crate::entries::{Entries, LIST_MAX};
 
 const TEXT_MAX: usize = 239;
 
+// Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
+const PASSED_ON: &str = "cell-passed-on";
+const SERVER_FAULT: &str = "cell-server-fault";
+
 /// The result of a call.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -84,11 +88,21 @@ impl fmt::Display for Status {
 }
 
 /// A failed call: a status for programs and a message for people.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 pub struct Error {
     status: Status,
     message: Cow<'static, str>,
-    pub(crate) details: Entries,
+    details: Entries,
+    is_passed_on: bool,
+    is_server_fault: bool,
+}
+
+/// Where an error comes from does not count.
+impl PartialEq for Error {
+    fn eq(&self, other: &Self) -> bool {
+        (self.status, &self.message, &self.details)
+            == (other.status, &other.message, &other.details)
+    }
 }
 
 impl Error {
@@ -98,6 +112,8 @@ impl Error {
             status,
             message: Cow::Owned(message.into()),
             details: Entries::default(),
+            is_passed_on: false,
+            is_server_fault: false,
         }
     }
 
@@ -138,6 +154,8 @@ impl Error {
             status: Status::Cancelled,
             message: Cow::Borrowed("the call was cancelled"),
             details: Entries::default(),
+            is_passed_on: false,
+            is_server_fault: false,
         }
     }
 
@@ -154,10 +172,41 @@ impl Error {
     }
 
     pub(crate) fn from_wire(code: u32, text: &[u8]) -> Self {
-        Self::new(
-            Status::from_code(code),
-            printable(&String::from_utf8_lossy(text), TEXT_MAX),
-        )
+        let message = printable(&String::from_utf8_lossy(text), TEXT_MAX);
+        Self {
+            is_passed_on: true,
+            ..Self::new(Status::from_code(code), message)
+        }
+    }
+
+    pub(crate) fn blame_server(mut self) -> Self {
+        self.is_server_fault = true;
+        self
+    }
+
+    /// Takes a detail or a mark that has arrived.
+    pub(crate) fn take_entry(&mut self, name: &str, value: &[u8]) {
+        self.is_passed_on |= name == PASSED_ON;
+        self.is_server_fault |= name == SERVER_FAULT;
+        if !name.starts_with("cell-") {
+            let _ = self.details.push(name, value, true);
+        }
+    }
+
+    pub(crate) fn details_and_marks(&self) -> Entries {
+        let mut entries = self.details.clone();
+        if self.is_passed_on {
+            let _ = entries.push(PASSED_ON, &[], true);
+        }
+        if self.is_server_fault {
+            let _ = entries.push(SERVER_FAULT, &[], true);
+        }
+        entries
+    }
+
+    /// Whether an error frame says all that a caller other than the front door needs.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.details.0.is_empty() && !self.is_server_fault && self.long_text().is_empty()
     }
 
     pub(crate) fn set_long_text(&mut self, text: &[u8]) {

@@ -11,6 +11,8 @@ const {
   decodeText,
   isError,
   LIST_MAX_BYTES,
+  markedError,
+  PASSED_ON,
   ProtocolError,
   Status,
   tooLarge,
@@ -219,7 +221,7 @@ class ClientCall {
       const text = this.#longText || decodeText(frame.body);
       const named =
         frame.code === Status.UNIMPLEMENTED ? text.replace(hash, this.method.name) : text;
-      this.fail(new CellError(frame.code, named, { details: this.#details ?? [] }));
+      this.fail(markedError(frame.code, named, [...(this.#details ?? []), PASSED_ON]));
     } else if (frame.kind === (this.#inbox ? Kind.END : Kind.REPLY)) {
       this.succeed(frame.body);
     } else {

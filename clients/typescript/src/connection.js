@@ -2,6 +2,7 @@
 "use strict";
 const { Assembler } = require("./assembler.js");
 const { CellError, decodeText, ProtocolError, Status, wrapError } = require("./error.js");
+const { markedError, PASSED_ON, SERVER_FAULT } = require("./error.js");
 const { EMPTY, Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } = require("./frame.js");
 const { Transport } = require("./transport.js");
 
@@ -170,9 +171,9 @@ class Connection {
         );
       }
     } else if (id === 0) {
-      this.#failAll(() => new CellError(code, decodeText(body)));
+      this.#failAll(() => markedError(code, decodeText(body), [PASSED_ON, SERVER_FAULT]));
     } else {
-      this.#loseAll(id, () => new CellError(code, decodeText(body)));
+      this.#loseAll(id, () => markedError(code, decodeText(body), [PASSED_ON, SERVER_FAULT]));
     }
     this.#checkIdle();
   }

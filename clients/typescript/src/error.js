@@ -47,6 +47,31 @@ class CellError extends Error {
   }
 }
 
+// Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
+/** @type {api.Entry} */
+const PASSED_ON = ["cell-passed-on", new Uint8Array()];
+/** @type {api.Entry} */
+const SERVER_FAULT = ["cell-server-fault", new Uint8Array()];
+/** @type {WeakMap<CellError, Map<string, Uint8Array>>} */
+const marks = new WeakMap();
+
+/**
+ * @param {number} status
+ * @param {string} message
+ * @param {api.Entry[]} entries Its details and its marks.
+ */
+function markedError(status, message, entries) {
+  const details = entries.filter(([name]) => !name.startsWith("cell-"));
+  const error = new CellError(status, message, { details });
+  marks.set(error, new Map(entries.filter(([name]) => name.startsWith("cell-"))));
+  return error;
+}
+
+/** @param {CellError} error */
+function detailsAndMarks(error) {
+  return [...error.details, ...(marks.get(error) ?? [])];
+}
+
 /** The peer broke a rule of cell-protocol(7). This ends the connection. */
 class ProtocolError extends Error {}
 
@@ -103,10 +128,14 @@ function decodeText(bytes, limit = TEXT_MAX_BYTES) {
 module.exports = {
   CellError,
   decodeText,
+  detailsAndMarks,
   encodeText,
   isError,
   LIST_MAX_BYTES,
+  markedError,
+  PASSED_ON,
   ProtocolError,
+  SERVER_FAULT,
   Status,
   tooLarge,
   wrapError,

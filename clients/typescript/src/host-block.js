@@ -2,7 +2,7 @@
 "use strict";
 /** @import { Awaitable } from "./api.js" */
 /** @import { Scope, Step } from "./host-step.js" */
-const { CellError, Status } = require("./error.js");
+const { CellError, markedError, SERVER_FAULT, Status } = require("./error.js");
 const { clientOf, currentScope, decodeResult, encodeStep, methodOf } = require("./host-step.js");
 const { Op, runAlone, scopes, statusOf } = require("./host-step.js");
 const { Condition, unwatchSignal, watchSignal } = require("./wait.js");
@@ -77,7 +77,9 @@ class Block {
   /** @type {<T>(scope: Scope, use: (stream: StepStream) => Promise<T>) => Promise<T>} */
   async turn(scope, use) {
     if (this.#hasEnded)
-      throw new CellError(Status.FAILED_PRECONDITION, "the transaction or lock has ended");
+      throw markedError(Status.FAILED_PRECONDITION, "the transaction or lock has ended", [
+        SERVER_FAULT,
+      ]);
     const before = this.#idle;
     const result = unlessCancelled(scope, before).then(() => use(this.#stream));
     this.#idle = result.catch(() => before);

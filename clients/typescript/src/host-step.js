@@ -6,7 +6,7 @@
 const { AsyncLocalStorage, isUint8Array } = require("#node");
 const { Client } = require("./client.js");
 const { messageCodec } = require("./codec.js");
-const { CellError, Status, wrapError } = require("./error.js");
+const { CellError, markedError, Status, wrapError } = require("./error.js");
 const { EMPTY } = require("./frame.js");
 const { encodeTrace } = require("./metadata.js");
 const { defineMethod } = require("./method.js");
@@ -155,7 +155,7 @@ function decodeResult(bytes) {
   const details = rows.flatMap((name, i) =>
     i % 2 ? [] : [[Buffer.from(name).toString(), rows[i + 1] ?? EMPTY]],
   );
-  throw new CellError(status, text, { details });
+  throw markedError(status, text, details);
 }
 
 /** @type {(name: string, streams: boolean) => import("./api.js").Method<Uint8Array, Uint8Array>} */

@@ -7,7 +7,7 @@ const { AsyncResource } = require("#node");
 const { CallContext, hooks } = require("./context.js");
 const { encodeDetails, Part } = require("./entries.js");
 const { CellError, encodeText, isError, LIST_MAX_BYTES } = require("./error.js");
-const { Status, tooLarge, wrapError } = require("./error.js");
+const { detailsAndMarks, Status, tooLarge, wrapError } = require("./error.js");
 const { EMPTY, Kind } = require("./frame.js");
 const { Inbox } = require("./inbox.js");
 const { takeMetadata } = require("./metadata.js");
@@ -95,7 +95,7 @@ class ServerCall {
     const text = encodeText(error.message);
     const longText = encodeText(error.message, LIST_MAX_BYTES);
     this.#sendHeaders();
-    this.#sendPart(Part.DETAILS, encodeDetails(error.details));
+    this.#sendPart(Part.DETAILS, encodeDetails(detailsAndMarks(error)));
     if (longText.length > text.length) this.#sendPart(Part.TEXT, longText);
     this.#end(Kind.ERROR, error.status, text);
     this.#scope.runInAsyncScope(() => {

@@ -34,6 +34,7 @@ depot_write() {
 		celldb = app macro
 		postgres = app macro
 		coord = app
+		depot = app
 		stream = app
 		jobs = app
 		telemetry = app

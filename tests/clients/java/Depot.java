@@ -8,6 +8,7 @@ import cell.Sender;
 import cell.Server;
 import cell.Status;
 import cells.depot.Crate;
+import cells.depot.DepotClient;
 import cells.depot.DepotServer;
 import cells.depot.Form;
 import cells.depot.Shelf;
@@ -82,6 +83,14 @@ final class Depot implements DepotServer {
 
   @Override
   public Crate store(Crate request, Call call) {
+    if (request.getLabel().equals("refuse")) {
+      throw new CellException(Status.RESOURCE_EXHAUSTED, "slow down");
+    }
+    if (request.getLabel().equals("relay")) {
+      try (DepotClient client = new DepotClient(request.getShelf())) {
+        return client.store(Crate.newBuilder().setLabel("refuse").build());
+      }
+    }
     return CRATES.get(CRATES.insert(request).getId());
   }
 

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
 import cell
-from depot import Crate, DepotServicer, Form, Shelf, Sum, Text
+from depot import Crate, DepotClient, DepotServicer, Form, Shelf, Sum, Text
 
 crates = cell.Table(Crate)
 shelves = cell.Table(Shelf)
@@ -184,6 +184,11 @@ class Depot(DepotServicer):
         return Text(text="\n".join(map(str, globals()[request.text]())))
 
     def store(self, request: Crate, context: cell.Context) -> Crate:
+        if request.label == "refuse":
+            raise cell.ResourceExhaustedError("slow down")
+        if request.label == "relay":
+            with DepotClient(request.shelf) as client:
+                return client.store(Crate(label="refuse"))
         return crates.get(crates.insert(request).id)
 
     def check(self, request: Form, context: cell.Context) -> Text:

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CellError, serve, Status } from "cell-runtime";
 import * as host from "cell-runtime/host";
 import { CrateSchema, createDepotService, type DepotHandlers, FormSchema } from "./gen/depot.js";
-import { type Shelf, ShelfSchema, SumSchema, TextSchema } from "./gen/depot.js";
+import { DepotClient, type Shelf, ShelfSchema, SumSchema, TextSchema } from "./gen/depot.js";
 import { createGreeterService } from "./gen/greeter.js";
 
 throws(() => host.table(undefined as never), /expected a schema/);
@@ -165,7 +165,11 @@ const put = (shelf: Shelf) => shelves.put(shelf).then(() => ({}));
 
 const handlers: DepotHandlers = {
   play: async ({ text }) => ({ text: scenes[text] ? (await all(scenes[text]())).join("\n") : "" }),
-  store: async (crate) => crates.get((await crates.insert(crate)).id),
+  async store(crate) {
+    if (crate.label === "refuse") throw new CellError(Status.RESOURCE_EXHAUSTED, "slow down");
+    if (crate.label === "relay") return new DepotClient(crate.shelf).store({ label: "refuse" });
+    return crates.get((await crates.insert(crate)).id);
+  },
   check: async (form) => ({ text: await outcome(host.validate(FormSchema, form)) }),
   hear: put,
   build: put,

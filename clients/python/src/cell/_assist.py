@@ -19,7 +19,14 @@ from google.protobuf.descriptor_pb2 import FileDescriptorProto
 from google.protobuf.message import Message
 
 from ._blocking_client import Client, DuplexStream
-from ._errors import DeadlineExceededError, Error, FailedPreconditionError, InternalError, Status
+from ._errors import (
+    SERVER_FAULT,
+    DeadlineExceededError,
+    Error,
+    FailedPreconditionError,
+    InternalError,
+    Status,
+)
 from ._method import AnyMethod, Method
 from ._ops import _field
 from ._schema import _class_of
@@ -76,7 +83,7 @@ def _client(use: str) -> Client:
     """Each use has a connection, so blocks that wait for a lock cannot hold up other steps."""
     if rundir := os.environ.get("CELL_ASSIST_DIR"):
         return Client("host", rundir=rundir, timeout=math.inf)
-    raise FailedPreconditionError(
+    raise _misuse(
         "$CELL_ASSIST_DIR is not set: start this program with `cell run`, "
         "on a node that is not older than this runtime"
     )
@@ -84,7 +91,7 @@ def _client(use: str) -> Client:
 
 def _step(op: Op, fields: dict[str, Any]) -> Any:
     if asyncio._get_running_loop():
-        raise FailedPreconditionError(
+        raise _misuse(
             f"{op.name.lower()} would block the event loop; call it through asyncio.to_thread()"
         )
     step = _method("Run").request(op=op, **fields)
@@ -105,8 +112,11 @@ def _checked(result: Any) -> Any:
         return result
     error = Error.from_status(result.status, result.text.decode(errors="replace"))
     rows = result.rows
-    error.details = [(rows[i].decode(), rows[i + 1]) for i in range(0, len(rows), 2)]
-    raise error
+    raise error._with_entries(*((rows[i].decode(), rows[i + 1]) for i in range(0, len(rows), 2)))
+
+
+def _misuse(text: str) -> Error:
+    return FailedPreconditionError(text)._with_entries(SERVER_FAULT)
 
 
 def cancellation() -> Error | None:
@@ -195,7 +205,7 @@ class Block:
             raise DeadlineExceededError("another thread uses this transaction or lock")
         try:
             if self._has_ended:
-                raise FailedPreconditionError("the transaction or lock has ended")
+                raise _misuse("the transaction or lock has ended")
             yield
         finally:
             self._lock.release()
@@ -216,7 +226,7 @@ class Block:
             for block in blocks:
                 block._has_ended = True
         if self._has_ended:
-            raise FailedPreconditionError(
+            raise _misuse(
                 "locks and transactions ended out of order; close a generator that holds a lock "
                 "in the block that started it"
             )

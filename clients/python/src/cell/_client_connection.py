@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from . import _wire as wire
 from ._connection import Call, Connection, too_large
 from ._entries import Entry, decode_entries
-from ._errors import Error, UnavailableError
+from ._errors import PASSED_ON, SERVER_FAULT, Error, UnavailableError
 from ._metadata import ReplyMetadata, drop_values
 from ._method import AnyMethod
 from ._scope import CancelScope
@@ -197,7 +197,7 @@ class ClientConnection(Connection[ClientCall]):
             _on_part(call, header.code, body)
         elif header.code or call.method.server_streams:
             if error := _error_of(header, body, call.text):
-                error.details = list(call.details)
+                error._with_entries(*call.details, PASSED_ON)
             self._end(call, error)
         else:
             raise ProtocolError(f"{call.method.name} ended without a reply")
@@ -211,6 +211,8 @@ class ClientConnection(Connection[ClientCall]):
             self.send_items(call)
 
     def _on_goaway(self, last_id: int, error: Error | None) -> None:
+        if error:
+            error._with_entries(PASSED_ON, SERVER_FAULT)
         if error and not last_id:
             self.lose(error, Outcome.REFUSED)
             return

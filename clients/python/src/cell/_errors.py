@@ -10,6 +10,10 @@ from ._entries import Entry
 
 MessageT = TypeVar("MessageT", bound=Message)
 
+# Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
+PASSED_ON: Entry = ("cell-passed-on", b"")
+SERVER_FAULT: Entry = ("cell-server-fault", b"")
+
 
 class Status(enum.IntEnum):
     """How a call ended. The numbers are gRPC's."""
@@ -39,6 +43,7 @@ class Error(Exception):
     status: ClassVar[Status] = Status.UNKNOWN
     # Each has the full name of a message type, and the encoded message.
     details: Sequence[Entry] = ()
+    _marks: Sequence[Entry] = ()
 
     def __init__(self, message: str = "", *, details: Iterable[Message] = ()) -> None:
         super().__init__(message)
@@ -52,6 +57,12 @@ class Error(Exception):
             return None if encoded is None else kind.FromString(encoded)
         except DecodeError:
             return None
+
+    def _with_entries(self, *entries: Entry) -> "Error":
+        """Set the details and the marks, from a list that has both."""
+        self._marks = list(dict(each for each in entries if each[0].startswith("cell-")).items())
+        self.details = [each for each in entries if each not in self._marks]
+        return self
 
     @staticmethod
     def from_status(status: int, message: str = "") -> "Error":

@@ -94,7 +94,7 @@ class ServerConnection(Connection[ServerCall]):
 
     def _send_details(self, call: ServerCall, error: Error) -> None:
         details = b""
-        for detail in error.details:
+        for detail in (*error.details, *error._marks):
             with contextlib.suppress(ValueError):  # it does not fit
                 details = encode_entries([detail], details)
         self._send_part(call, wire.DETAILS, details)

@@ -71,7 +71,9 @@ impl InFlight {
 
     fn error(&self, code: u32, text: &[u8]) -> Error {
         let mut error = Error::from_wire(code, text);
-        error.details = self.details.clone();
+        for (name, value) in self.details.iter() {
+            error.take_entry(name, value);
+        }
         if let Some(text) = &self.long_text {
             error.set_long_text(text);
         }
@@ -214,7 +216,7 @@ impl Connection {
     fn on_goaway(&self, header: Header, text: &[u8]) {
         let error = match header.code {
             0 => self.unavailable("the server is stopping"),
-            code => Error::from_wire(code, text),
+            code => Error::from_wire(code, text).blame_server(),
         };
         if header.code != 0 && header.id == 0 {
             return self.fail_all(error);

@@ -22,7 +22,7 @@ pub fn current() -> Option<Arc<Block>> {
 
 fn ended() -> Error {
     let text = "the transaction or lock has ended";
-    Error::new(Status::FailedPrecondition, text)
+    Error::new(Status::FailedPrecondition, text).blame_server()
 }
 
 struct Stream {

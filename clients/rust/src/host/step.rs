@@ -204,7 +204,7 @@ impl Reply {
         let mut error = Error::new(Status::from_code(self.status), text);
         for pair in self.rows.chunks_exact(2) {
             let name = String::from_utf8_lossy(&pair[0]);
-            let _ = error.details.push(&name, &pair[1], true);
+            error.take_entry(&name, &pair[1]);
         }
         Err(error)
     }

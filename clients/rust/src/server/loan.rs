@@ -195,7 +195,7 @@ impl State {
         let (kind, status, body) = match reply {
             Ok(_) if lent.call.context.deadline().is_some_and(|end| end < now) => return None,
             Ok(body) => (Kind::Reply, 0, &body[..]),
-            Err(error) if error.details.0.is_empty() && error.long_text().is_empty() => {
+            Err(error) if error.is_plain() => {
                 text = error.wire_text();
                 (Kind::Error, error.status() as u32, text.as_bytes())
             }

@@ -242,7 +242,7 @@ fn send_parts(route: &Route, call: &Call, error: Option<&Error>) {
     route.send_part(HEADERS, &headers.0);
     route.send_part(TRAILERS, &trailers.0);
     if let Some(error) = error {
-        route.send_part(DETAILS, &error.details.0);
+        route.send_part(DETAILS, &error.details_and_marks().0);
         route.send_part(TEXT, error.long_text().as_bytes());
     }
 }

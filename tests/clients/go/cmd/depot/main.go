@@ -223,6 +223,16 @@ func (server) Play(ctx context.Context, in *depot.Text) (*depot.Text, error) {
 }
 
 func (server) Store(ctx context.Context, in *depot.Crate) (*depot.Crate, error) {
+	switch in.Label {
+	case "refuse":
+		return nil, cell.Errorf(cell.ResourceExhausted, "slow down")
+	case "untyped":
+		return nil, os.ErrClosed
+	case "relay":
+		conn := cell.Open(in.GetShelf())
+		defer conn.Close()
+		return depot.NewDepotClient(conn).Store(ctx, &depot.Crate{Label: "refuse"})
+	}
 	crate, err := crates.Insert(ctx, in)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use cell_runtime::host::{self, Described, Job, Lock, Range, Table};
 use cell_runtime::{Context, Error, Receiver, Result, Sender, Server, Status, tokio};
-use cell_tests::depot::{Crate, Depot, Form, Shelf, Sum, Text};
+use cell_tests::depot::{Crate, Depot, DepotClient, Form, Shelf, Sum, Text};
 use cell_tests::greeter::{GreeterBase, Greeting, Hello, HelloMany};
 
 static CRATES: Table<Crate> = Table::new();
@@ -240,6 +240,14 @@ impl Depot for Handlers {
     }
 
     async fn store(&self, _: Context, row: Crate) -> Result<Crate> {
+        if row.label == "refuse" {
+            return Err(Error::new(Status::ResourceExhausted, "slow down"));
+        }
+        if row.label == "relay" {
+            let client = DepotClient::named(row.shelf.as_deref().unwrap_or_default());
+            let label = "refuse".into();
+            return client.store(Crate { label, ..row }).await;
+        }
         CRATES.get(CRATES.insert(&row).await?.id).await
     }
 

@@ -108,7 +108,8 @@ final class Block {
     }
     try {
       if (hasEnded) {
-        throw new CellException(Status.FAILED_PRECONDITION, "the transaction or lock has ended");
+        throw new CellException(Status.FAILED_PRECONDITION, "the transaction or lock has ended")
+            .withMark(CellException.SERVER_FAULT);
       }
       Scope.current().throwIfCancelled();
       return task.call();

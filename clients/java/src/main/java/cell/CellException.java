@@ -1,5 +1,6 @@
 package cell;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import java.util.ArrayList;
@@ -9,6 +10,10 @@ import java.util.Optional;
 
 /** A call failed. A handler throws it to send the status and the description to its caller. */
 public final class CellException extends RuntimeException {
+  // Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
+  static final Entry PASSED_ON = new Entry("cell-passed-on", ByteString.EMPTY);
+  static final Entry SERVER_FAULT = new Entry("cell-server-fault", ByteString.EMPTY);
+
   private static final long serialVersionUID = 1L;
 
   private final Status status;
@@ -42,14 +47,12 @@ public final class CellException extends RuntimeException {
 
   /** Returns a copy with one more detail. It is left out if all would take more than 16 KiB. */
   public CellException withDetail(Message detail) {
-    List<Entry> more = new ArrayList<>(details());
-    more.add(new Entry(detail.getDescriptorForType().getFullName(), detail.toByteString()));
-    return withDetails(Entry.size(more) > Entry.LIST_MAX ? details() : List.copyOf(more));
+    return withEntry(new Entry(detail.getDescriptorForType().getFullName(), detail.toByteString()));
   }
 
   /** Returns the details. Each has the full name of a message type, and the encoded message. */
   public List<Entry> details() {
-    return details == null ? List.of() : details;
+    return detailsAndMarks().stream().filter(entry -> !entry.name().startsWith("cell-")).toList();
   }
 
   /** Returns the first detail with the type of {@code example}, if it can be decoded. */
@@ -70,6 +73,20 @@ public final class CellException extends RuntimeException {
   /** Returns an equal failure with the stack trace of the current thread. */
   CellException copy() {
     return withDetails(details);
+  }
+
+  List<Entry> detailsAndMarks() {
+    return details == null ? List.of() : details;
+  }
+
+  CellException withMark(Entry mark) {
+    return detailsAndMarks().contains(mark) ? this : withEntry(mark);
+  }
+
+  private CellException withEntry(Entry entry) {
+    List<Entry> more = new ArrayList<>(detailsAndMarks());
+    more.add(entry);
+    return withDetails(Entry.size(more) > Entry.LIST_MAX ? details : List.copyOf(more));
   }
 
   CellException withDetails(List<Entry> all) {

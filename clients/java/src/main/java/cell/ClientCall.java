@@ -294,7 +294,7 @@ final class ClientCall extends Exchange {
       // A server knows only the hash of a method that it lacks.
       text = text.replace(HexFormat.of().toHexDigits(method.hash), method.toString());
     }
-    finish(new CellException(status, text).withDetails(details));
+    finish(new CellException(status, text).withDetails(details).withMark(CellException.PASSED_ON));
   }
 
   private void succeed(boolean streamed) {

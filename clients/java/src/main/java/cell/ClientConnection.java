@@ -128,7 +128,7 @@ final class ClientConnection extends Connection {
             ? null
             : new CellException(Status.forCode(frame.code()), ErrorText.decode(body));
     if (reason != null && frame.id() == 0) {
-      failAll(reason);
+      failAll(reason.withMark(CellException.PASSED_ON).withMark(CellException.SERVER_FAULT));
       return;
     }
     CellException retiring = dispatcher.failure(Status.UNAVAILABLE, "the instance retires", null);

@@ -73,6 +73,6 @@ final class Scheduler {
   }
 
   private static CellException exhausted(String text) {
-    return new CellException(Status.RESOURCE_EXHAUSTED, text);
+    return new CellException(Status.RESOURCE_EXHAUSTED, text).withMark(CellException.SERVER_FAULT);
   }
 }

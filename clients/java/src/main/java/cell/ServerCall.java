@@ -345,7 +345,7 @@ final class ServerCall extends Exchange implements Call {
       sendHeaders();
       sendList(Frame.TRAILERS, trailers);
       if (error != null) {
-        sendList(Frame.DETAILS, error.details());
+        sendList(Frame.DETAILS, error.detailsAndMarks());
         byte[] text = ErrorText.encode(error.description(), Entry.LIST_MAX);
         if (text.length > body.length && connection.theirs.takesContext()) {
           send(Frame.CONTEXT, Frame.TEXT, text);

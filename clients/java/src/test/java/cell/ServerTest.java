@@ -85,6 +85,7 @@ public class ServerTest {
     for (int id = 1; id <= THREADS; id++) {
       host.send(Frame.REQUEST, id, Peer.BIDI.hash);
     }
+    assertEquals(Frame.DETAILS, host.expect(Frame.CONTEXT, THREADS).code());
     host.expectError(THREADS, Status.RESOURCE_EXHAUSTED);
     assertServes(5);
     host.send(Frame.END, 1, 0);
