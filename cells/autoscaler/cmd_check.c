@@ -1,28 +1,77 @@
 /* Before a rollout: would the new version break the callers, or the old version? */
 #include "cmd_check.h"
 
+#include "../../core/libcell-json/schema.h"
+#include "jobs_marks.cell.h"
+#include "stream_marks.cell.h"
+
+#include <cell/internal/deliver.h>
 #include <cell/internal/losses.h>
 
 #define SCHEMA_MS 3000
 
-/* An instance knows best. But during a rollout the new version might answer. */
+struct naming {
+	struct cell_arena *arena;
+	const char *cell;
+};
+
+/* The job or the group whose work METHOD gets. NULL for an ordinary method. */
+static const char *delivery_name(const struct naming *naming,
+				 const struct schema_method *method)
+{
+	struct cell_arena *arena = naming->arena;
+	struct stream_subscription of;
+	struct jobs_job job;
+	char snake[128];
+
+	if (schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job, arena,
+			NULL) > 0)
+		return cell_arena_printf(arena, "%s %s", job.workflow ? "workflow" : "job",
+					 *job.name ? job.name : method->name);
+	if (schema_mark(&method->options, MARK_STREAM_FIRST, &stream_subscription_type, &of,
+			arena, NULL) <= 0)
+		return NULL;
+	if (*of.group)
+		return cell_arena_printf(arena, "group %s %s", of.topic, of.group);
+	return cell_arena_printf(arena, "group %s %s-%s", of.topic, naming->cell,
+				 schema_snake(snake, sizeof snake, method->name));
+}
+
+static bool gets_same_work(const struct schema_method *was, const struct schema_method *is,
+			   void *naming)
+{
+	const char *before = delivery_name(naming, was);
+	const char *after = before ? delivery_name(naming, is) : NULL;
+
+	return after && strcmp(before, after) == 0;
+}
+
+/*
+ * Both versions are asked in the same way, if possible. An instance also lists the services
+ * that its start has added, and the description of the new version cannot have those.
+ */
 static int stable_schema(struct command *command, const struct deploy_deployment *wanted,
 			 const struct program *stable, struct ops_schema_report *ret_schema,
 			 struct cell_error *why)
 {
-	struct cell_call *call = cell_within_ms(command_call(command), SCHEMA_MS);
+	struct cell_call *call = command_call(command);
+	int err = stable ? program_describe(command, stable, ret_schema, why)
+			 : cell_fail(why, CELL_UNAVAILABLE, "no node has it");
 
-	if (wanted->count && wanted->n_revisions == 1 &&
-	    ops_schema(cell_to(call, wanted->cell, 0), ret_schema) == 0)
-		return 0;
-	return stable ? program_describe(command, stable, ret_schema, why)
-		      : cell_fail(why, CELL_UNAVAILABLE, "no node has it");
+	/* During a rollout the new version might answer. */
+	if (!err || !wanted->count || wanted->n_revisions != 1)
+		return err;
+	call = cell_to(cell_within_ms(call, SCHEMA_MS), wanted->cell, 0);
+	return ops_schema(call, ret_schema) == 0 ? 0 : err;
 }
 
 static void check_methods(struct command *command, const struct deploy_deployment *wanted,
 			  const struct program *stable, const struct program *next,
 			  struct strbuf *harms)
 {
+	struct naming naming = { .arena = harms->arena, .cell = wanted->cell };
+	const struct losses_matcher matcher = { .is_successor = gets_same_work,
+						.userdata = &naming };
 	struct ops_schema_report before, after;
 	struct cell_error why;
 	int err = program_describe(command, next, &after, &why);
@@ -32,7 +81,7 @@ static void check_methods(struct command *command, const struct deploy_deploymen
 	else if ((err = stable_schema(command, wanted, stable, &before, &why)))
 		(void)cell_wrap(&why, err, "the old version");
 	else
-		err = losses_list(&before, &after, harms, &why);
+		err = losses_list(&before, &after, matcher, harms, &why);
 	if (err)
 		command_note(command, "warning: the methods of %s were not checked: %s",
 			     wanted->cell, why.text);

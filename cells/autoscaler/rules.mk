@@ -3,3 +3,5 @@ autoscaler_IMPURE := survey turn
 autoscaler_VERBS := deploy scale swap restart rollout drain
 autoscaler_LIBS := -lm
 autoscaler_MAX_KIB := 950
+# Its command reads the marks in a schema.
+autoscaler_ARCHIVES := $(COMMAND_LIB)

@@ -1,6 +1,7 @@
 /*
- * Methods are the same by their full names. Fields and enum values are the same by their
- * numbers, and messages by the place where they are used: no other name is on the wire.
+ * Methods are the same by the matcher, or else by their full names. Fields and enum values
+ * are the same by their numbers, and messages by the place where they are used: no other name
+ * is on the wire.
  */
 #include <cell/internal/losses.h>
 
@@ -18,6 +19,7 @@ struct pair {
 
 /* Messages may contain themselves, so each pair of types is compared once. */
 struct walk {
+	struct losses_matcher matcher;
 	struct strbuf *losses;
 	struct pair *seen, *waiting;
 };
@@ -92,10 +94,26 @@ static const char *streams_of(const struct schema_method *method)
 	return texts[method->client_streams + 2 * method->server_streams];
 }
 
+static const struct schema_method *successor_find(struct losses_matcher matcher,
+						  const struct schema_method *was,
+						  const struct schema *after)
+{
+	for (size_t f = 0; f < after->n_files; f++)
+		for (size_t s = 0; s < after->files[f].n_services; s++) {
+			const struct schema_service *service = &after->files[f].services[s];
+
+			for (size_t i = 0; service->is_served && i < service->n_methods; i++)
+				if (matcher.is_successor(was, &service->methods[i],
+							 matcher.userdata))
+					return &service->methods[i];
+		}
+	return schema_method(after, was->full_name);
+}
+
 static void method_compare(struct walk *walk, const struct schema_method *was,
 			   const struct schema *after)
 {
-	const struct schema_method *is = schema_method(after, was->full_name);
+	const struct schema_method *is = successor_find(walk->matcher, was, after);
 
 	if (!is || !is->service->is_served) {
 		strbuf_put(walk->losses, "the method %s is gone\n", was->full_name);
@@ -136,10 +154,10 @@ static int parse(const struct ops_schema_report *report, struct schema **ret_sch
 }
 
 int losses_list(const struct ops_schema_report *before, const struct ops_schema_report *after,
-		struct strbuf *losses, struct cell_error *err)
+		struct losses_matcher matcher, struct strbuf *losses, struct cell_error *err)
 {
 	struct schema *was = NULL, *is = NULL;
-	struct walk walk = { .losses = losses };
+	struct walk walk = { .matcher = matcher, .losses = losses };
 	int r = parse(before, &was, err) ?: parse(after, &is, err);
 
 	for (size_t f = 0; r == 0 && f < was->n_files; f++)

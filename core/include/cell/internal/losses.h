@@ -5,9 +5,19 @@
 
 #include <cell/internal/strbuf.h>
 
+struct schema_method;
+
+/* Finds the methods that callers reach by something else than their names. */
+struct losses_matcher {
+	/* Whether the callers of WAS will call IS in its place. */
+	bool (*is_successor)(const struct schema_method *was, const struct schema_method *is,
+			     void *userdata);
+	void *userdata;
+};
+
 /*
  * Add a line to LOSSES for each method, field or enum value of BEFORE that AFTER lacks or
  * sends in another way. Returns 0, or an error if a schema cannot be read.
  */
 int losses_list(const struct ops_schema_report *before, const struct ops_schema_report *after,
-		struct strbuf *losses, struct cell_error *err);
+		struct losses_matcher matcher, struct strbuf *losses, struct cell_error *err);
