@@ -46,8 +46,12 @@ const struct cell_own_table outbox_table = {
 static void outbox_end(void *state)
 {
 	struct outbox *outbox = state;
+	struct outbox_receiver *receiver;
 
+	if (!outbox->root)
+		return;
 	cell_timer_free(outbox->timer);
+	outbox_receivers_walk(receiver, outbox) outbox_receiver_free(receiver);
 	for (struct outbox_target *target; (target = outbox->targets); free(target))
 		outbox->targets = target->next;
 }
@@ -66,6 +70,7 @@ struct outbox *outbox_get(struct cell_call *call)
 	if (table_id_make(call, id) < 0)
 		return NULL;
 	outbox->origin = (int64_t)(cell_load_u64(id) & INT64_MAX);
+	list_init(&outbox->receivers);
 	outbox->root = &call->root->rt->root->call;
 	return outbox;
 }
@@ -89,7 +94,7 @@ static void on_close(struct cell_call *call)
 	struct outbox *outbox = cell_slot_find(call, &outbox_slot);
 
 	/* A cell has waited for its sender while it drained. */
-	if (outbox && !call->root->rt->is_spawned)
+	if (outbox && outbox->root && !call->root->rt->is_spawned)
 		outbox_close(call, outbox);
 }
 

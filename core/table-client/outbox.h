@@ -3,10 +3,12 @@
 
 #include "own.h"
 
+#include <cell/internal/list.h>
 #include <cell/internal/table/outbox.h>
 
 /* Entries that one round reads, sends and deletes. */
 #define OUTBOX_BATCH 1024
+#define OUTBOX_BACKOFF_FIRST_MS 20
 
 struct outbox_id {
 	cell_time at;
@@ -20,6 +22,29 @@ struct outbox_target {
 	char cell[];
 };
 
+/* Why entries wait, and for how long. */
+struct outbox_trouble {
+	uint64_t backoff_ms; /* 0: there is none */
+	char text[CELL_ERROR_TEXT_MAX + 32];
+};
+
+/* A cell whose entries are on their way, or wait for another try. */
+struct outbox_receiver {
+	struct list node;
+	struct outbox *outbox;
+	struct cell_arena arena; /* has the rows */
+	struct outbox_row *rows; /* of one round, until the sender collects them */
+	size_t n_rows;
+	size_t n_done;   /* the first rows, which are sent or have failed */
+	bool is_sending; /* its task runs */
+	bool is_skipped; /* this round reads past its entries */
+	bool has_more;   /* further entries may wait behind its rows */
+	struct outbox_trouble trouble;
+	cell_time held_at; /* the time of the entry that has the trouble */
+	uint64_t retry_at_ns;
+	char cell[];
+};
+
 /* Of a process. */
 struct outbox {
 	int64_t origin, number;
@@ -29,14 +54,15 @@ struct outbox {
 	struct cell_call *root;
 	const struct cell_table *table;
 	struct cell_timer *timer;
-	struct condition stopped;
+	struct list receivers;
+	struct condition changed; /* there is news, or a task has ended */
 	bool is_running;
-	bool has_news;        /* since the last round began */
-	bool is_closing;      /* cell_close() waits for it */
-	uint64_t backoff_ms;  /* not 0: it is held up, and only the timer starts it */
+	bool has_news;                 /* entries may wait that no round has read */
+	bool is_closing;               /* cell_close() waits for it */
+	struct outbox_trouble trouble; /* with the database; only the timer starts it then */
+	uint64_t read_at_ns;           /* the earliest time to read past entries again */
 	uint64_t renew_at_ns; /* 0: it has no lease */
 	size_t n_sent;        /* and not yet deleted */
-	char trouble[CELL_ERROR_TEXT_MAX + 32]; /* the lease tells it, until an entry goes */
 	struct outbox_id sent[OUTBOX_BATCH];
 };
 
@@ -52,6 +78,20 @@ struct outbox *outbox_get(struct cell_call *call);
 void outbox_kick(struct outbox *outbox, const struct cell_table *table);
 /* Wait for a sender that makes progress. */
 void outbox_close(struct cell_call *call, struct outbox *outbox);
+
+/* outbox_receiver.c */
+#define outbox_receivers_walk(it, outbox)                                                    \
+	list_walk(it, &(outbox)->receivers, struct outbox_receiver, node)
+/* The receiver CELL, which may be new. NULL without memory. */
+struct outbox_receiver *outbox_receiver_get(struct outbox *outbox, const char *cell);
+void outbox_receiver_free(struct outbox_receiver *receiver);
+/* Add a copy of ROW. False without memory. */
+bool outbox_receiver_add(struct outbox_receiver *receiver, const struct outbox_row *row);
+/* Send its rows in a task. Never waits. */
+void outbox_receiver_start(struct cell_call *call, struct outbox_receiver *receiver);
+/* Keep STATUS and CALL's error in TROUBLE. Returns the milliseconds until the next try. */
+uint64_t outbox_trouble_note(struct outbox_trouble *trouble, struct cell_call *call,
+			     int status);
 
 /* outbox_lease.c */
 enum { OUTBOX_TAKEN = 1 };

@@ -34,6 +34,20 @@ static int lease_write(struct cell_call *call, const struct cell_table *table,
 	return r == 0 || r == CELL_NOT_FOUND ? cell_table_put(call, table, mine) : r;
 }
 
+/* The lease tells the database what holds up the oldest entry. */
+static const char *trouble_of(const struct outbox *outbox)
+{
+	const struct outbox_receiver *receiver, *oldest = NULL;
+
+	if (outbox->trouble.backoff_ms)
+		return outbox->trouble.text;
+	outbox_receivers_walk(receiver,
+			      outbox) if (receiver->trouble.backoff_ms &&
+					  (!oldest || receiver->held_at < oldest->held_at))
+		oldest = receiver;
+	return oldest ? oldest->trouble.text : "";
+}
+
 int outbox_lease(struct cell_call *call, struct outbox *outbox,
 		 const struct cell_table *table, uint64_t ms, uint64_t *ret_ms)
 {
@@ -44,7 +58,7 @@ int outbox_lease(struct cell_call *call, struct outbox *outbox,
 
 	(void)snprintf(holder, sizeof holder, "%016" PRIx64, outbox->origin);
 	mine.cell = holder;
-	mine.error = outbox->trouble;
+	mine.error = trouble_of(outbox);
 	mine.until = (cell_time)(clock_us(CLOCK_REALTIME) + (ms + LEASE_MS) * 1000);
 	*ret_ms = RACE_MS;
 	r = cell_txn_end(call, r ?: lease_write(call, table, &mine, ret_ms));

@@ -1,34 +1,33 @@
 /*
- * Sends the outbox, in rounds: take the lease, read the oldest entries, send them one call
- * after the other, delete them. The task runs only while there are entries.
+ * Sends the outbox, in rounds: take the lease, read the oldest entries, let a task for each
+ * receiver send them, delete them. A round waits only briefly for those tasks. Later rounds
+ * read past the entries of a receiver that is still busy, or waits for another try.
  *
  * Each round reads from the start. Commits may end in another order than their times, and an
  * entry must not pass one that its transaction has seen.
  */
 #include "outbox.h"
 
-#include "../libcell/wire/entries.h"
-
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/facts.h>
-#include <cell/internal/array.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/raw.h>
-#include <cell/internal/text.h>
-#include <stdio.h>
 
-#define ROUND_BYTES      ((size_t)4 << 20)
-#define JOINED_BYTES     ((size_t)1 << 20)
-#define BACKOFF_FIRST_MS 20
-#define BACKOFF_MAX_MS   2000
+#define MS UINT64_C(1000000)
+
+#define ROUND_BYTES ((size_t)4 << 20)
+/* Each of these receivers may keep the entries of a round in memory. */
+#define BUSY_MAX 16
+/* A round waits so long for its receivers. */
+#define PATIENCE_MS 50
+/* To read past a long backlog is much work. A pause of several times that read follows. */
+#define PAUSE_READS 4
 /*
  * A round writes twice, and the program's own commits may wait for those syncs. So it is
  * followed by a pause of several times its last write.
  */
 #define PAUSE_WRITES 8
 #define PAUSE_MAX_MS 50
+/* While entries wait, a round renews the lease and finds those of other instances. */
 #define LOOK_MS      500
 #define CLOSE_MS     30000
 
@@ -36,13 +35,26 @@ struct round {
 	struct cell_call *call;
 	struct outbox *outbox;
 	const struct cell_table *table;
-	struct outbox_row *rows;
-	size_t n_rows;
 	bool is_full;     /* more entries may wait */
 	uint64_t wait_ms; /* before the next round */
 };
 
 enum { ROUND_EMPTY = OUTBOX_TAKEN + 1 };
+
+static bool is_leaving(const struct outbox *outbox)
+{
+	return outbox->is_closing || outbox->root->root->rt->is_draining;
+}
+
+/* The receivers that have rows. */
+static size_t busy_count(const struct outbox *outbox)
+{
+	const struct outbox_receiver *receiver;
+	size_t n = 0;
+
+	outbox_receivers_walk(receiver, outbox) n += receiver->n_rows > 0;
+	return n;
+}
 
 /* --- reading --------------------------------------------------------------------------- */
 
@@ -67,213 +79,146 @@ static int has_entries(const struct round *round)
 	return cell_cursor_end(&cursor) ?: has;
 }
 
-static bool row_keep(struct cell_arena *arena, struct outbox_row *row)
+/* When a round may read again. */
+static uint64_t read_due_ns(const struct outbox *outbox)
 {
-	return (row->cell = cell_arena_strdup(arena, row->cell)) &&
-	       (row->method = cell_arena_strdup(arena, row->method)) &&
-	       (row->request = arena_copy(arena, row->request, row->n_request)) &&
-	       (row->key = arena_copy(arena, row->key, row->n_key)) &&
-	       (row->context = arena_copy(arena, row->context, row->n_context)) &&
-	       (row->trace = arena_copy(arena, row->trace, row->n_trace));
+	if (busy_count(outbox) >= BUSY_MAX)
+		return UINT64_MAX;
+	if (list_is_empty(&outbox->receivers) || is_leaving(outbox))
+		return 0;
+	return outbox->read_at_ns;
 }
 
-static int rows_read(struct round *round)
+/* Give the oldest entries to their receivers. With SKIPS, some of those take none. */
+static int rows_read(struct round *round, bool skips)
 {
-	struct cell_arena *arena = cell_arena(round->call);
-	struct cell_cursor cursor = waiting_scan(round, OUTBOX_BATCH);
+	struct cell_cursor cursor = waiting_scan(round, skips ? 0 : OUTBOX_BATCH);
+	size_t n = 0, bytes = 0, n_busy = busy_count(round->outbox);
 	const struct outbox_row *row;
-	size_t bytes = 0;
 
 	while (!round->is_full && (row = cell_cursor_next(&cursor))) {
-		struct outbox_row *kept = array_push(arena, round->rows, round->n_rows);
+		struct outbox_receiver *receiver =
+			outbox_receiver_get(round->outbox, row->cell);
 
-		if (kept)
-			*kept = *row;
-		if (!kept || !row_keep(arena, kept)) {
+		if (receiver && receiver->is_skipped)
+			continue;
+		if (!receiver || !outbox_receiver_add(receiver, row)) {
 			(void)cell_cursor_end(&cursor);
 			return no_memory(cell_error_slot(round->call), "the outbox");
 		}
+		n++;
+		n_busy += receiver->n_rows == 1;
 		bytes += row->n_request;
-		round->is_full = round->n_rows == OUTBOX_BATCH || bytes >= ROUND_BYTES;
+		round->is_full =
+			n == OUTBOX_BATCH || bytes >= ROUND_BYTES || n_busy == BUSY_MAX;
 	}
 	return cell_cursor_end(&cursor);
 }
 
-/* --- one call -------------------------------------------------------------------------- */
+/* --- a round --------------------------------------------------------------------------- */
 
-static bool is_transient(int status)
+/* The rows that were read before an error go, too. */
+static int receivers_start(struct round *round)
 {
-	return status == CELL_UNAVAILABLE || status == CELL_DEADLINE_EXCEEDED ||
-	       status == CELL_ABORTED || status == CELL_RESOURCE_EXHAUSTED ||
-	       status == CELL_CANCELLED || status == -ENOMEM;
-}
+	const uint64_t began_ns = cell_now_ns();
+	struct outbox *outbox = round->outbox;
+	struct outbox_receiver *receiver;
+	bool skips = false;
+	int r;
 
-/* CALL with the key, values and trace of ROW. */
-static int context_restore(struct cell_call **call, const struct outbox_row *row)
-{
-	const struct cell_bytes encoded = { .at = row->context, .len = row->n_context };
-	struct cell_error *err = cell_error_slot(*call);
-	struct cell_entries values;
-	char key[33];
-	int r = entries_check(encoded, ENTRIES_VALUES, err)
-			?: entries_decode(&values, encoded, cell_arena(*call), err);
-
-	if (r < 0)
-		return r;
-	if (row->n_trace == sizeof(*call)->root->trace)
-		cell_call_set_trace(*call, row->trace);
-	(void)snprintf(key, sizeof key, "%016" PRIx64 "%016" PRIx64, row->origin,
-		       row->number);
-	*call = cell_with_values(row->n_key ? cell_with_key(*call, row->key, row->n_key)
-					    : cell_with_key(*call, key, strlen(key)),
-				 values);
-	return 0;
-}
-
-static void on_reply(void *event)
-{
-	cell_event_set(event);
-}
-
-/* The lease is kept up while a slow handler works. */
-static int reply_wait(struct round *round, struct cell_call *call, struct cell_future *future)
-{
-	struct cell_event replied = { 0 };
-	struct cell_raw reply;
-	uint64_t ms;
-
-	cell_future_notify(future, on_reply, &replied);
-	while (cell_event_wait(cell_within_ms(call, LOOK_MS), &replied) ==
-		       CELL_DEADLINE_EXCEEDED &&
-	       cell_call_left_ns(call))
-		(void)outbox_lease_keep(round->call, round->outbox, round->table, &ms);
-	return cell_invoke_wait(future, &reply);
-}
-
-/* Call the method of ROW with REQUEST. */
-static int invoke(struct round *round, const struct outbox_row *row,
-		  const struct cell_raw *request)
-{
-	static struct cell_ref none = { .cell = "" };
-	struct runtime *rt = round->call->root->rt;
-	struct cell_call *call = cell_within_ms(cell_to(round->call, row->cell, 0),
-						rt->call_timeout_ns / 1000000);
-	const struct cell_method method = { .name = row->method,
-					    .full_name = row->method,
-					    .hash = cell_method_hash(row->method),
-					    .flags = row->channel & CELL_METHOD_SHIPPED,
-					    .channel = (uint8_t)row->channel,
-					    .in = &cell_raw_type,
-					    .out = &cell_raw_type };
-	struct connection *conn;
-	struct cell_future future;
-	int r = outbox_may_be_mocked(rt) ? 0
-					 : call_connect_unhooked(call, &none, &method,
-								 call->deadline_ns, &conn);
-
-	/* That is no reply: the cell may come back, or start next time. */
-	if (r < 0)
-		return r == CELL_PERMISSION_DENIED ? r : CELL_UNAVAILABLE;
-	if (!row->joins)
-		r = context_restore(&call, row);
-	if (r < 0)
-		return r;
-	future = cell_invoke_start(call, &none, &method, request);
-	r = future.err ?: reply_wait(round, call, &future);
-	call->root->has_trace = false;
+	outbox_receivers_walk(receiver, outbox)
+	{
+		receiver->is_skipped = receiver->n_rows || began_ns < receiver->retry_at_ns;
+		skips |= receiver->is_skipped;
+	}
+	r = rows_read(round, skips);
+	if (skips && !round->is_full)
+		outbox->read_at_ns = cell_now_ns() + PAUSE_READS * (cell_now_ns() - began_ns);
+	outbox->has_news |= round->is_full;
+	outbox_receivers_walk(receiver, outbox)
+	{
+		if (receiver->is_skipped)
+			continue;
+		receiver->has_more = outbox->has_news;
+		if (receiver->n_rows)
+			outbox_receiver_start(round->call, receiver);
+		else if (!round->is_full)
+			outbox_receiver_free(receiver); /* its entries were dropped */
+	}
 	return r;
 }
 
-/* Send ROWS[0], and as many of the next MAX - 1 as can join it. *ret_n is always set. */
-static int rows_send(struct round *round, const struct outbox_row *rows, size_t max,
-		     size_t *ret_n)
+static void receivers_await(const struct round *round)
 {
-	struct cell_raw request = { rows->request, rows->n_request };
-	uint8_t *at;
-	size_t n = 1;
+	struct cell_call *brief = cell_within_ms(round->call, PATIENCE_MS);
+	const struct outbox_receiver *receiver;
 
-	for (; n < max && rows->joins && rows[n].joins &&
-	       request.len + rows[n].n_request <= JOINED_BYTES &&
-	       strcmp(rows[n].method, rows->method) == 0 &&
-	       strcmp(rows[n].cell, rows->cell) == 0;
-	     n++)
-		request.len += rows[n].n_request;
-	*ret_n = n;
-	if (n == 1)
-		return invoke(round, rows, &request);
-	request.bytes = at = cell_arena_alloc(cell_arena(round->call), request.len + 1);
-	if (!at)
-		return no_memory(cell_error_slot(round->call), "the outbox");
-	for (size_t i = 0; i < n; i++)
-		at = mempcpy(at, rows[i].request, rows[i].n_request);
-	return invoke(round, rows, &request);
+	outbox_receivers_walk(receiver, round->outbox) while (
+		receiver->is_sending &&
+		!receiver->is_skipped) if (condition_wait(&round->outbox->changed, brief) <
+					   0) return;
 }
 
-/* --- a round --------------------------------------------------------------------------- */
-
-/* A text column takes only UTF-8, and the cut of an error's text may split a character. */
-static const char *error_of(struct cell_call *call, int status)
+/* Note what RECEIVER has sent. It stays only if it waits for another try. */
+static void receiver_collect(struct outbox *outbox, struct outbox_receiver *receiver)
 {
-	char *text = cell_arena_printf(cell_arena(call), "%s: %s", cell_status_name(status),
-				       cell_error(call)->text);
+	for (size_t i = 0; i < receiver->n_done; i++) {
+		const struct outbox_row *row = &receiver->rows[i];
 
-	for (char *at = text; at && *at; at += utf8_read(at, strlen(at), NULL))
-		if (!utf8_read(at, strlen(at), NULL))
-			*at = '?';
-	return text ?: "";
+		if (row->state == OUTBOX_WAITING)
+			outbox->sent[outbox->n_sent++] = (struct outbox_id){
+				.at = row->at, .origin = row->origin, .number = row->number
+			};
+	}
+	if (!receiver->trouble.backoff_ms) {
+		outbox->has_news |= receiver->has_more;
+		outbox_receiver_free(receiver);
+		return;
+	}
+	cell_arena_reset(&receiver->arena);
+	receiver->rows = NULL;
+	receiver->n_rows = receiver->n_done = 0;
 }
 
-/* ROW stays in the table, out of the way of the others. */
-static int row_fail(struct round *round, const struct outbox_row *row, int status)
-{
-	struct cell_call *call = round->call;
-	struct outbox_row failed = *row;
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
-	int r;
-
-	failed.state = OUTBOX_FAILED;
-	failed.error = error_of(call, status);
-	cell_log(CELL_LOG_ERR, "outbox", "entry_failed", "to=%s method=%s reason=\"%s\"",
-		 row->cell, row->method, cell_log_quote(quoted, sizeof quoted, failed.error));
-	r = cell_txn_begin(call);
-	r = cell_txn_end(call, r ?: cell_table_delete(call, round->table, row)
-					?: cell_table_put(call, round->table, &failed));
-	return r == CELL_NOT_FOUND ? 0 : r;
-}
-
-static int batch_send(struct round *round)
+/* Delete what the tasks that have ended have sent. With MAY_END, the lease may go, too. */
+static int sent_delete(const struct round *round, bool may_end)
 {
 	struct outbox *outbox = round->outbox;
-	const struct cell_arena_mark mark = cell_mark(round->call);
-	size_t max = OUTBOX_BATCH, n;
-	int r = 0;
+	struct outbox_receiver *receiver;
 
-	for (size_t at = 0; r == 0 && at < round->n_rows; at += n) {
-		const struct outbox_row *row = &round->rows[at];
+	outbox_receivers_walk(receiver,
+			      outbox) if (receiver->n_rows && !receiver->is_sending &&
+					  outbox->n_sent + receiver->n_done <= OUTBOX_BATCH)
+		receiver_collect(outbox, receiver);
+	return outbox_delete_sent(round->call, outbox, round->table,
+				  may_end && list_is_empty(&outbox->receivers));
+}
 
-		cell_rewind(round->call, mark);
-		r = outbox_lease_keep(round->call, outbox, round->table, &round->wait_ms);
-		if (r != 0)
-			return r;
-		r = rows_send(round, row, max < round->n_rows - at ? max : round->n_rows - at,
-			      &n);
-		if (r == 0)
-			*outbox->trouble = '\0';
-		for (size_t i = 0; r == 0 && i < n; i++)
-			outbox->sent[outbox->n_sent++] =
-				(struct outbox_id){ row[i].at, row[i].origin, row[i].number };
-		if (r < 0 && n > 1 && (!is_transient(r) || r == CELL_RESOURCE_EXHAUSTED)) {
-			max = n / 2; /* to find the entry that is to blame */
-			n = 0;
-			r = 0;
-		} else if (r < 0 && !is_transient(r)) {
-			max = OUTBOX_BATCH;
-			r = row_fail(round, row, r);
-		} else if (r < 0) {
-			(void)cell_wrap(cell_error_slot(round->call), r, "calling %s",
-					row->cell);
-		}
-	}
+/* No entry waits, so no receiver needs another try. */
+static int round_end_empty(const struct round *round)
+{
+	struct outbox_receiver *receiver;
+
+	outbox_receivers_walk(receiver, round->outbox) if (!receiver->n_rows)
+		outbox_receiver_free(receiver);
+	return outbox_delete_sent(round->call, round->outbox, round->table, true)
+		       ?: ROUND_EMPTY;
+}
+
+static int round_send(struct round *round)
+{
+	uint64_t began_ns;
+	int r = receivers_start(round);
+
+	if (r < 0)
+		return r;
+	receivers_await(round);
+	began_ns = cell_now_ns();
+	r = sent_delete(round, !round->is_full);
+	round->wait_ms =
+		round->is_full ? 0 : 1 + PAUSE_WRITES * (cell_now_ns() - began_ns) / MS;
+	if (round->wait_ms > PAUSE_MAX_MS)
+		round->wait_ms = PAUSE_MAX_MS;
 	return r;
 }
 
@@ -281,49 +226,87 @@ static int batch_send(struct round *round)
 static int round_run(struct round *round)
 {
 	struct outbox *outbox = round->outbox;
-	uint64_t began_ns;
-	int r = outbox_delete_sent(round->call, outbox, round->table, false)
-			?: has_entries(round);
+	int r = sent_delete(round, false);
+	const bool had_news = outbox->has_news;
 
+	if (r < 0)
+		return r;
+	outbox->has_news = false;
+	r = has_entries(round);
 	if (r <= 0)
-		return r ?: outbox_delete_sent(round->call, outbox, round->table, true) ?: ROUND_EMPTY;
-	r = outbox_lease_keep(round->call, outbox, round->table, &round->wait_ms)
-		    ?: rows_read(round) ?: batch_send(round);
+		return r ?: round_end_empty(round);
+	r = outbox_lease_keep(round->call, outbox, round->table, &round->wait_ms);
 	if (r != 0)
 		return r;
-	began_ns = cell_now_ns();
-	r = outbox_delete_sent(round->call, outbox, round->table, !round->is_full);
-	round->wait_ms =
-		round->is_full ? 0 : 1 + PAUSE_WRITES * (cell_now_ns() - began_ns) / 1000000;
-	round->wait_ms = round->wait_ms < PAUSE_MAX_MS ? round->wait_ms : PAUSE_MAX_MS;
-	return r;
+	/* An instance that leaves does not stay for the entries of the others. */
+	if (is_leaving(outbox) && !had_news)
+		return sent_delete(round, true);
+	if (cell_now_ns() >= read_due_ns(outbox))
+		return round_send(round);
+	outbox->has_news |= had_news;
+	return 0;
 }
 
 /* The lease covers the pause, and tells the database why entries wait. */
 static void round_back_off(struct round *round, int status)
 {
 	struct outbox *outbox = round->outbox;
-	const char *trouble = error_of(round->call, status);
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
 	uint64_t ms;
 
-	(void)snprintf(outbox->trouble, sizeof outbox->trouble, "%s", trouble);
-	if (!outbox->backoff_ms)
-		cell_log(CELL_LOG_WARN, "outbox", "held_up", "reason=\"%s\"",
-			 cell_log_quote(quoted, sizeof quoted, trouble));
-	outbox->backoff_ms =
-		backoff_next(outbox->backoff_ms, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
-	round->wait_ms = backoff_jitter(outbox->backoff_ms, cell_now_ns());
-	(void)outbox_delete_sent(round->call, outbox, round->table, false);
+	round->wait_ms = outbox_trouble_note(&outbox->trouble, round->call, status);
 	if (outbox->renew_at_ns)
 		(void)outbox_lease(round->call, outbox, round->table, round->wait_ms, &ms);
 }
 
 /* --- the task -------------------------------------------------------------------------- */
 
-static bool is_leaving(const struct outbox *outbox)
+/* When the receivers need a round; at the latest at LOOK_NS. */
+static uint64_t round_due_ns(const struct outbox *outbox, uint64_t look_ns)
 {
-	return outbox->is_closing || outbox->root->root->rt->is_draining;
+	uint64_t due_ns = outbox->has_news ? 0 : UINT64_MAX;
+	const struct outbox_receiver *receiver;
+
+	outbox_receivers_walk(receiver, outbox)
+	{
+		if (receiver->n_rows && !receiver->is_sending)
+			return 0;
+		if (!receiver->n_rows && !is_leaving(outbox) &&
+		    receiver->retry_at_ns < due_ns)
+			due_ns = receiver->retry_at_ns;
+	}
+	if (due_ns < read_due_ns(outbox))
+		due_ns = read_due_ns(outbox);
+	return due_ns < look_ns ? due_ns : look_ns;
+}
+
+/* Wait for the round after one with this RESULT. False: the timer or a kick will start it. */
+static bool next_await(const struct round *round, int result)
+{
+	const uint64_t look_ns = cell_now_ns() + LOOK_MS * MS;
+	struct outbox *outbox = round->outbox;
+	uint64_t due_ns, now_ns;
+
+	if (result == OUTBOX_TAKEN && (outbox->has_news || busy_count(outbox)))
+		return cell_sleep_ms(round->call, OUTBOX_BACKOFF_FIRST_MS) == 0;
+	if (result == OUTBOX_TAKEN || result < 0) {
+		cell_timer_set(outbox->timer, cell_now_ns() + round->wait_ms * MS);
+		return false;
+	}
+	if (round->wait_ms && (outbox->has_news || !is_leaving(outbox)))
+		(void)cell_sleep_ms(round->call, round->wait_ms);
+	/* After it gives up the lease it looks again: others leave their entries to it. */
+	if (list_is_empty(&outbox->receivers))
+		return outbox->has_news || (result == 0 && !is_leaving(outbox));
+	while ((due_ns = round_due_ns(outbox, look_ns)) > (now_ns = cell_now_ns())) {
+		if (!outbox->has_news && !busy_count(outbox)) {
+			cell_timer_set(outbox->timer, due_ns);
+			return false;
+		}
+		if (condition_wait_ms(&outbox->changed, round->call,
+				      1 + (due_ns - now_ns) / MS) < 0)
+			return false;
+	}
+	return true;
 }
 
 static void sender_task(struct cell_call *call, void *userdata)
@@ -334,29 +317,17 @@ static void sender_task(struct cell_call *call, void *userdata)
 
 	while (goes_on && !cell_call_is_cancelled(call)) {
 		struct round round = { call, outbox, .table = outbox->table };
-		int r;
+		int r = round_run(&round);
 
-		outbox->has_news = false;
-		r = round_run(&round);
 		if (r < 0)
 			round_back_off(&round, r);
 		else
-			outbox->backoff_ms = 0;
+			outbox->trouble.backoff_ms = 0;
+		goes_on = next_await(&round, r);
 		cell_rewind(call, mark);
-		/*
-		 * After it gives up the lease it looks again: others leave their entries to
-		 * it.
-		 */
-		goes_on = r >= 0 && (outbox->has_news ||
-				     (r == 0 && (round.is_full || !is_leaving(outbox))));
-		if (goes_on && r != ROUND_EMPTY && !round.is_full)
-			(void)cell_sleep_ms(call, r == 0 ? round.wait_ms : BACKOFF_FIRST_MS);
-		else if (!goes_on && r != 0 && r != ROUND_EMPTY)
-			cell_timer_set(outbox->timer,
-				       cell_now_ns() + round.wait_ms * 1000000);
 	}
 	outbox->is_running = false;
-	condition_wake(&outbox->stopped);
+	condition_wake(&outbox->changed);
 }
 
 static void sender_start(void *userdata)
@@ -367,27 +338,35 @@ static void sender_start(void *userdata)
 		outbox->is_running = cell_spawn_task(outbox->root, sender_task, outbox) == 0;
 	/* Then the next commit or ping must start it. */
 	if (!outbox->is_running)
-		outbox->backoff_ms = 0;
+		outbox->trouble.backoff_ms = 0;
 }
 
 void outbox_kick(struct outbox *outbox, const struct cell_table *table)
 {
+	struct outbox_receiver *receiver;
+
 	outbox->table = table;
 	outbox->has_news = true;
+	outbox_receivers_walk(receiver, outbox) receiver->has_more = true;
+	condition_wake(&outbox->changed);
 	if (!outbox->timer)
 		outbox->timer = cell_timer_new(outbox->root, sender_start, outbox);
-	if (outbox->timer && !outbox->backoff_ms)
+	if (outbox->timer && !outbox->trouble.backoff_ms)
 		sender_start(outbox);
 }
 
 void outbox_close(struct cell_call *call, struct outbox *outbox)
 {
 	struct cell_call *bounded = cell_within_ms(call, CLOSE_MS);
+	struct outbox_receiver *receiver;
 
 	outbox->is_closing = true;
 	/* One more try, if it is held up. */
-	if (outbox->backoff_ms)
+	outbox_receivers_walk(receiver, outbox) receiver->retry_at_ns = 0;
+	if (outbox->trouble.backoff_ms || !list_is_empty(&outbox->receivers)) {
+		outbox->has_news = true;
 		sender_start(outbox);
-	while (outbox->is_running && condition_wait(&outbox->stopped, bounded) == 0)
+	}
+	while (outbox->is_running && condition_wait(&outbox->changed, bounded) == 0)
 		continue;
 }

@@ -1,0 +1,254 @@
+/* Sends the entries of one receiver, one call after the other. */
+#include "outbox.h"
+
+#include "../libcell/wire/entries.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/facts.h>
+#include <cell/internal/array.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/raw.h>
+#include <cell/internal/text.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define JOINED_BYTES   ((size_t)1 << 20)
+#define BACKOFF_MAX_MS 2000
+
+struct outbox_receiver *outbox_receiver_get(struct outbox *outbox, const char *cell)
+{
+	struct outbox_receiver *receiver;
+
+	outbox_receivers_walk(receiver,
+			      outbox) if (strcmp(receiver->cell, cell) == 0) return receiver;
+	receiver = calloc(1, sizeof *receiver + strlen(cell) + 1);
+	if (!receiver)
+		return NULL;
+	receiver->outbox = outbox;
+	memcpy(receiver->cell, cell, strlen(cell) + 1);
+	list_append(&outbox->receivers, &receiver->node);
+	return receiver;
+}
+
+void outbox_receiver_free(struct outbox_receiver *receiver)
+{
+	list_unlink(&receiver->node);
+	cell_arena_deinit(&receiver->arena);
+	free(receiver);
+}
+
+static bool row_keep(struct cell_arena *arena, struct outbox_row *row)
+{
+	return (row->cell = cell_arena_strdup(arena, row->cell)) &&
+	       (row->method = cell_arena_strdup(arena, row->method)) &&
+	       (row->request = arena_copy(arena, row->request, row->n_request)) &&
+	       (row->key = arena_copy(arena, row->key, row->n_key)) &&
+	       (row->context = arena_copy(arena, row->context, row->n_context)) &&
+	       (row->trace = arena_copy(arena, row->trace, row->n_trace));
+}
+
+bool outbox_receiver_add(struct outbox_receiver *receiver, const struct outbox_row *row)
+{
+	struct outbox_row copy = *row, *kept;
+
+	if (!row_keep(&receiver->arena, &copy))
+		return false;
+	kept = array_push(&receiver->arena, receiver->rows, receiver->n_rows);
+	if (kept)
+		*kept = copy;
+	return kept != NULL;
+}
+
+/* --- one call -------------------------------------------------------------------------- */
+
+static bool is_transient(int status)
+{
+	return status == CELL_UNAVAILABLE || status == CELL_DEADLINE_EXCEEDED ||
+	       status == CELL_ABORTED || status == CELL_RESOURCE_EXHAUSTED ||
+	       status == CELL_CANCELLED || status == -ENOMEM;
+}
+
+/* CALL with the key, values and trace of ROW. */
+static int context_restore(struct cell_call **call, const struct outbox_row *row)
+{
+	const struct cell_bytes encoded = { .at = row->context, .len = row->n_context };
+	struct cell_error *err = cell_error_slot(*call);
+	struct cell_entries values;
+	char key[33];
+	int r = entries_check(encoded, ENTRIES_VALUES, err)
+			?: entries_decode(&values, encoded, cell_arena(*call), err);
+
+	if (r < 0)
+		return r;
+	if (row->n_trace == sizeof(*call)->root->trace)
+		cell_call_set_trace(*call, row->trace);
+	(void)snprintf(key, sizeof key, "%016" PRIx64 "%016" PRIx64, row->origin,
+		       row->number);
+	*call = cell_with_values(row->n_key ? cell_with_key(*call, row->key, row->n_key)
+					    : cell_with_key(*call, key, strlen(key)),
+				 values);
+	return 0;
+}
+
+/* Call the method of ROW with REQUEST. */
+static int invoke(struct cell_call *task, const struct outbox_row *row,
+		  const struct cell_raw *request)
+{
+	static struct cell_ref none = { .cell = "" };
+	struct runtime *rt = task->root->rt;
+	struct cell_call *call =
+		cell_within_ms(cell_to(task, row->cell, 0), rt->call_timeout_ns / 1000000);
+	const struct cell_method method = { .name = row->method,
+					    .full_name = row->method,
+					    .hash = cell_method_hash(row->method),
+					    .flags = row->channel & CELL_METHOD_SHIPPED,
+					    .channel = (uint8_t)row->channel,
+					    .in = &cell_raw_type,
+					    .out = &cell_raw_type };
+	struct connection *conn;
+	struct cell_future future;
+	int r = outbox_may_be_mocked(rt) ? 0
+					 : call_connect_unhooked(call, &none, &method,
+								 call->deadline_ns, &conn);
+
+	/* That is no reply: the cell may come back, or start next time. */
+	if (r < 0)
+		return r == CELL_PERMISSION_DENIED ? r : CELL_UNAVAILABLE;
+	if (!row->joins)
+		r = context_restore(&call, row);
+	if (r < 0)
+		return r;
+	future = cell_invoke_start(call, &none, &method, request);
+	r = future.err ?: cell_invoke_wait(&future, &(struct cell_raw){ 0 });
+	call->root->has_trace = false;
+	return r;
+}
+
+/* Send ROWS[0], and as many of the next MAX - 1 as can join it. *ret_n is always set. */
+static int rows_send(struct cell_call *task, const struct outbox_row *rows, size_t max,
+		     size_t *ret_n)
+{
+	struct cell_raw request = { rows->request, rows->n_request };
+	uint8_t *at;
+	size_t n = 1;
+
+	for (; n < max && rows->joins && rows[n].joins &&
+	       request.len + rows[n].n_request <= JOINED_BYTES &&
+	       strcmp(rows[n].method, rows->method) == 0;
+	     n++)
+		request.len += rows[n].n_request;
+	*ret_n = n;
+	if (n == 1)
+		return invoke(task, rows, &request);
+	request.bytes = at = cell_arena_alloc(cell_arena(task), request.len + 1);
+	if (!at)
+		return no_memory(cell_error_slot(task), "the outbox");
+	for (size_t i = 0; i < n; i++)
+		at = mempcpy(at, rows[i].request, rows[i].n_request);
+	return invoke(task, rows, &request);
+}
+
+/* --- the task -------------------------------------------------------------------------- */
+
+/* A text column takes only UTF-8, and the cut of an error's text may split a character. */
+static const char *error_of(struct cell_call *call, int status)
+{
+	char *text = cell_arena_printf(cell_arena(call), "%s: %s", cell_status_name(status),
+				       cell_error(call)->text);
+
+	for (char *at = text; at && *at; at += utf8_read(at, strlen(at), NULL))
+		if (!utf8_read(at, strlen(at), NULL))
+			*at = '?';
+	return text ?: "";
+}
+
+uint64_t outbox_trouble_note(struct outbox_trouble *trouble, struct cell_call *call,
+			     int status)
+{
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	(void)snprintf(trouble->text, sizeof trouble->text, "%s", error_of(call, status));
+	if (!trouble->backoff_ms)
+		cell_log(CELL_LOG_WARN, "outbox", "held_up", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, trouble->text));
+	trouble->backoff_ms =
+		backoff_next(trouble->backoff_ms, OUTBOX_BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
+	return backoff_jitter(trouble->backoff_ms, cell_now_ns());
+}
+
+/* ROW stays in the table, out of the way of the others. */
+static int row_fail(struct cell_call *call, const struct cell_table *table,
+		    struct outbox_row *row, int status)
+{
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	int r;
+
+	row->error = error_of(call, status);
+	cell_log(CELL_LOG_ERR, "outbox", "entry_failed", "to=%s method=%s reason=\"%s\"",
+		 row->cell, row->method, cell_log_quote(quoted, sizeof quoted, row->error));
+	r = cell_txn_begin(call) ?: cell_table_delete(call, table, row);
+	row->state = OUTBOX_FAILED;
+	r = cell_txn_end(call, r ?: cell_table_put(call, table, row));
+	return r == CELL_NOT_FOUND ? 0 : r;
+}
+
+/* It stops early if the sender loses its lease. */
+static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const struct outbox *outbox = receiver->outbox;
+	size_t max = OUTBOX_BATCH, n;
+
+	while (receiver->n_done < receiver->n_rows && outbox->renew_at_ns) {
+		struct outbox_row *row = &receiver->rows[receiver->n_done];
+		const size_t left = receiver->n_rows - receiver->n_done;
+		int r;
+
+		cell_rewind(call, mark);
+		r = rows_send(call, row, max < left ? max : left, &n);
+		if (r < 0 && n > 1 && (!is_transient(r) || r == CELL_RESOURCE_EXHAUSTED)) {
+			max = n / 2; /* to find the entry that is to blame */
+			continue;
+		}
+		if (is_transient(r))
+			return cell_wrap(cell_error_slot(call), r, "calling %s", row->cell);
+		if (r < 0) {
+			max = OUTBOX_BATCH;
+			r = row_fail(call, outbox->table, row, r);
+		}
+		if (r < 0)
+			return r;
+		receiver->trouble.backoff_ms = 0;
+		receiver->n_done += n;
+	}
+	return 0;
+}
+
+static void sending_end(struct cell_call *call, struct outbox_receiver *receiver, int status)
+{
+	if (status < 0) {
+		const uint64_t pause_ms =
+			outbox_trouble_note(&receiver->trouble, call, status);
+
+		receiver->retry_at_ns = cell_now_ns() + pause_ms * 1000000;
+		receiver->held_at = receiver->rows[receiver->n_done].at;
+	}
+	receiver->is_sending = false;
+	condition_wake(&receiver->outbox->changed);
+}
+
+static void sending_task(struct cell_call *call, void *receiver)
+{
+	sending_end(call, receiver, batch_send(call, receiver));
+}
+
+void outbox_receiver_start(struct cell_call *call, struct outbox_receiver *receiver)
+{
+	int r = cell_spawn_task(call, sending_task, receiver);
+
+	receiver->is_sending = true;
+	if (r < 0)
+		sending_end(call, receiver, r);
+}
