@@ -340,7 +340,13 @@ static const struct log_ops ops = {
 	.claim = claim,
 };
 
-static struct remote remote = { .log.ops = &ops };
+static struct remote kafka = { .log = { .ops = &ops, .kind = "kafka" } };
+static struct remote nats = { .log = { .ops = &ops, .kind = "nats" } };
+
+struct log *broker_log(const char *kind)
+{
+	return strcmp(kind, kafka.log.kind) == 0 ? &kafka.log : &nats.log;
+}
 
 static const char *const servers[] = { "embedded", "kafka", "nats", NULL };
 
@@ -370,7 +376,6 @@ int broker_log_choose(struct cell_call *call, const char *folder, struct log **r
 	inifile_log(&reader.file.warning);
 	if (r || !server)
 		return r;
-	remote.log.kind = servers[server];
-	*ret_log = &remote.log;
+	*ret_log = broker_log(servers[server]);
 	return 0;
 }

@@ -8,3 +8,6 @@
  * embedded one. It does not wait, and the log lasts as long as the process.
  */
 int broker_log_choose(struct cell_call *call, const char *folder, struct log **ret_log);
+
+/* The log of KIND, which is "kafka" or "nats". */
+struct log *broker_log(const char *kind);

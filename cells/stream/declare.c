@@ -3,6 +3,7 @@
 #include "secrecy.h"
 #include "stream.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
 
@@ -50,8 +51,10 @@ static int move_check(struct stream *self, struct cell_call *call, const struct 
 	const bool is_replicated = topic->declared.settings->is_replicated;
 	struct store *store = is_replicated ? &self->raft->copy.store : &self->local.store;
 	struct log_bounds bounds = { 0 };
-	int r = store->map ? store_bounds(store, call, topic->name, &bounds) : 0;
+	int r = is_replicated ? copy_peek(self->raft, call) : 0;
 
+	if (r == 0 && store->map)
+		r = store_bounds(store, call, topic->name, &bounds);
 	if (r < 0 || !bounds.end)
 		return r;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
@@ -109,15 +112,45 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 	return 0;
 }
 
-/* Keep the publisher's schema if it has a new field or a new secret. Adds to *FIELDS. */
+static int publisher_check(struct cell_call *call, const struct topic *old,
+			   const struct schema_message *type, const char *by)
+{
+	const bool is_owner = strcmp(by, old->declared.program) == 0;
+	const bool is_version = !*old->declared.program && fit_is_version(old->type, type);
+	int r = numbers_check(call, old, type, is_owner);
+
+	if (r < 0)
+		return r;
+	r = fit_check_enums(&NAMES_OF(old), type, is_owner || is_version,
+			    cell_error_slot(call));
+	return r < 0 ? cell_wrap(cell_error_slot(call), r, "topic %s", old->name) : 0;
+}
+
+/* NEXT takes the schema of IN, whose message is TYPE. */
+static int schema_replace(struct cell_call *call, const struct topic *old,
+			  const struct stream_topic *in, const struct schema_message *type,
+			  struct stream_topic *next)
+{
+	struct former_names former = { 0 };
+	int r = 0;
+
+	if (old && old->type)
+		r = former_names_inherit(call, &former, &NAMES_OF(old), type, true);
+	next->type = in->type;
+	next->n_schema = in->n_schema;
+	next->schema = in->schema;
+	next->n_former_names = former.n;
+	next->former_names = former.items;
+	return r;
+}
+
+/* Keep the publisher's schema if it has a new name or a new secret. Adds to *FIELDS. */
 static int schema_merge(struct cell_call *call, const struct topic *old,
 			const struct stream_topic *in, const struct declaring *how,
 			struct stream_topic *next, struct fields *fields)
 {
 	const struct schema_message *type;
-	struct fields known = { 0 };
 	struct schema *schema;
-	bool has_new_secret;
 	int r = schema_parse(&schema, in->schema, in->n_schema, NULL, 0,
 			     cell_error_slot(call));
 
@@ -128,17 +161,65 @@ static int schema_merge(struct cell_call *call, const struct topic *old,
 		 : cell_refuse(call, CELL_INVALID_ARGUMENT,
 			       "the schema has no message '%.80s'", in->type);
 	if (r == 0 && old && old->type)
-		r = numbers_check(call, old, type,
-				  strcmp(how->by, old->declared.program) == 0)
-			    ?: fields_add_message(call, &known, "", old->type, 0);
-	has_new_secret = old && secrecy_grows(old->schema, schema);
+		r = publisher_check(call, old, type, how->by);
+	if (r == 0 && (!old || !old->type || !fit_is_subset(old->type, type) ||
+		       secrecy_grows(old->schema, schema)))
+		r = schema_replace(call, old, in, type, next);
 	schema_release(schema);
-	if (r == 0 &&
-	    (!known.n || has_new_secret || fit_check(known, *fields, false, NULL) < 0)) {
-		next->type = in->type;
-		next->n_schema = in->n_schema;
-		next->schema = in->schema;
+	return r;
+}
+
+static int rename_add(struct cell_call *call, struct stream_topic *next,
+		      struct stream_rename rename)
+{
+	struct stream_rename *all;
+
+	for (size_t i = 0; i < next->n_renames; i++) {
+		const struct stream_rename *known = &next->renames[i];
+
+		if (strcmp(known->parent, rename.parent) == 0 &&
+		    strcmp(known->from, rename.from) == 0 &&
+		    strcmp(known->to, rename.to) == 0)
+			return 0;
 	}
+	if (next->n_renames >= FORMER_NAMES_MAX)
+		return 0;
+	all = array_copy(cell_arena(call), next->renames, next->n_renames, 1, sizeof *all);
+	if (!all)
+		return no_memory(cell_error_slot(call), "a rename");
+	all[next->n_renames++] = rename;
+	next->renames = all;
+	return 0;
+}
+
+int topic_note_rename(struct stream *self, struct cell_call *call, const struct topic *topic,
+		      struct stream_rename rename)
+{
+	int r = task_lock_take(&self->catalog, call);
+	struct stream_topic next = topic->declared;
+
+	if (r < 0)
+		return r;
+	r = rename_add(call, &next, rename) ?: topic_store(self, call, &next);
+	task_lock_release(&self->catalog);
+	return r;
+}
+
+/* Another node may have seen versions that this one has not. */
+static int history_learn(struct cell_call *call, const struct stream_topic *in,
+			 struct stream_topic *next)
+{
+	struct former_names all = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < next->n_former_names; i++)
+		r = former_names_add(call, &all, next->former_names[i]);
+	for (size_t i = 0; r == 0 && i < in->n_former_names; i++)
+		r = former_names_add(call, &all, in->former_names[i]);
+	for (size_t i = 0; r == 0 && i < in->n_renames; i++)
+		r = rename_add(call, next, in->renames[i]);
+	next->n_former_names = all.n;
+	next->former_names = all.items;
 	return r;
 }
 
@@ -200,6 +281,8 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 		return in->n_schema ? CELL_PERMISSION_DENIED : 0;
 	r = settings_merge(self, call, old, in, how, &next)
 		    ?: fields_update(call, old, in, how, &next);
+	if (r == 0 && how->is_learned)
+		r = history_learn(call, in, &next);
 	if (r == 0)
 		groups_warn(self, call, &next, how);
 	return r < 0 || how->only_checks ? r : topic_store(self, call, &next);
@@ -299,6 +382,26 @@ static int formers_detach(struct stream *self, struct cell_call *call,
 	return r;
 }
 
+/* A new group learns from one that has the same message. */
+static int group_inherit(struct stream *self, struct cell_call *call, const struct group *old,
+			 const struct schema_message *type, struct topics_group *next)
+{
+	struct former_names former = { 0 };
+	const struct group *other;
+	int r = 0;
+
+	groups_walk(other, self)
+		if ((!old || !old->type) && other->type &&
+		    strcmp(other->declared.cell, next->cell) == 0 &&
+		    strcmp(other->type->name, type->name) == 0)
+			old = other;
+	if (old && old->type)
+		r = former_names_inherit(call, &former, &NAMES_OF(old), type, false);
+	next->n_former_names = former.n;
+	next->former_names = former.items;
+	return r;
+}
+
 static int group_merge(struct stream *self, struct cell_call *call, struct topics_group *next,
 		       struct declaring *how)
 {
@@ -336,6 +439,8 @@ static int group_merge(struct stream *self, struct cell_call *call, struct topic
 	if (!topic)
 		r = topic_merge(self, call, &(struct stream_topic){ .name = of->topic },
 				&(struct declaring){ .by = how->by });
+	if (r == 0 && how->type)
+		r = group_inherit(self, call, old, how->type, next);
 	return r ?: formers_detach(self, call, next) ?: group_store(self, call, next);
 }
 

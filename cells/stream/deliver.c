@@ -1,6 +1,6 @@
 /* Each delivery is a task that makes one attempt, and then tells the schedule. */
-#include "../../core/libcell-json/json.h"
 #include "stream.h"
+#include "translate.h"
 
 #include <cell/context.h>
 #include <cell/internal/backoff.h>
@@ -78,7 +78,6 @@ static struct cell_call *reach(struct group *group, struct cell_call *call)
 static int fit_learn(struct group *group, struct cell_call *call)
 {
 	const struct topic *topic = group->topic;
-	uint32_t number;
 
 	if (!group->type)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
@@ -90,9 +89,8 @@ static int fit_learn(struct group *group, struct cell_call *call)
 				 "%s does not fit the topic", group->declared.cell);
 	if (topic_check_reader(topic, call, group->declared.cell) < 0)
 		return CELL_PERMISSION_DENIED;
-	group->fit = topic->type && fit_find_moved(topic->type, group->type, &number)
-			     ? FIT_RENUMBERED
-			     : FIT_SAME;
+	group->fit = topic->type && !fit_is_subset(topic->type, group->type) ? FIT_RENUMBERED
+									     : FIT_SAME;
 	return 0;
 }
 
@@ -100,23 +98,20 @@ static int request_make(const struct group *group, struct cell_call *call,
 			const struct stream_record *record, struct cell_bytes *ret_request)
 {
 	const struct cell_bytes value = { record->n_value, record->value };
-	const char *name = group->type->short_name;
-	struct cell_error *err = cell_error_slot(call);
-	json_t *json = NULL;
-	int r;
+	const struct topic *topic = group->topic;
+	const struct translation translation = {
+		.topic = &topic->declared,
+		.from = NAMES_OF(topic),
+		.to = NAMES_OF(group),
+		.is_one_program = strcmp(topic->declared.program, group->declared.cell) == 0,
+		.arena = cell_arena(call),
+		.err = cell_error_slot(call),
+	};
 
-	if (record_is_json(record)) {
-		r = json_parse(&json, value.len ? (const char *)value.at : "", value.len,
-			       name, err)
-			    ?: json_to_bytes(group->type, json, CELL_JSON_SKIP_UNKNOWN, name,
-					     cell_arena(call), &ret_request->at,
-					     &ret_request->len, err);
-		json_decref(json);
-		return r;
-	}
+	if (record_is_json(record))
+		return translate_json(&translation, value, ret_request);
 	if (group->fit == FIT_RENUMBERED)
-		return fit_renumber(group->topic->type, group->type, value, cell_arena(call),
-				    ret_request, err);
+		return translate_protobuf(&translation, value, ret_request);
 	*ret_request = value;
 	return 0;
 }
@@ -350,6 +345,15 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	deliver_due(group);
 }
 
+static void lanes_spill(struct group *group)
+{
+	struct lane *lane;
+
+	lanes_walk(lane, group)
+		if (lane->is_open && schedule_spill(&lane->schedule))
+			lane_proceed(lane);
+}
+
 /* Lanes take turns. Lowers *DUE_MS if a message must wait. */
 static bool delivery_start(struct group *group, uint64_t now_ms, uint64_t *due_ms)
 {
@@ -360,6 +364,8 @@ static bool delivery_start(struct group *group, uint64_t now_ms, uint64_t *due_m
 	lanes_walk(lane, group)
 		if (lane->is_open && (slot = schedule_peek(&lane->schedule, now_ms, due_ms)))
 			break;
+	if (!slot)
+		lanes_spill(group);
 	if (!slot || (slot->is_suspect && group->n_running))
 		return false;
 	it = malloc(sizeof *it);

@@ -27,7 +27,7 @@ static int entry_write(void *userdata, struct cell_call *call, struct cell_bytes
 int embedded_open(struct embedded *embedded, const char *folder, uint64_t max_bytes,
 		  struct cell_error *err)
 {
-	embedded->log = (struct log){ &embedded_ops, "embedded" };
+	embedded->log = (struct log){ .ops = &embedded_ops, .kind = "embedded" };
 	queue_init(&embedded->appends, entry_write, embedded);
 	queue_init(&embedded->upkeep, entry_write, embedded);
 	return store_open(&embedded->store, folder, max_bytes, err);
@@ -142,18 +142,24 @@ static char *position_name(char out[static NOTE_NAME_SIZE], const char *topic,
 	return out;
 }
 
-static int position(struct log *log, struct cell_call *call, const char *topic,
-		    const char *group, uint32_t partition, uint64_t *ret_offset)
+int embedded_position(struct store *store, struct cell_call *call, const char *topic,
+		      const char *group, uint32_t partition, uint64_t *ret_offset)
 {
 	char name[NOTE_NAME_SIZE];
 	struct cell_bytes value;
-	int r = catch_up(log, call)
-			?: store_note(&embedded_of(log)->store, call,
-				      position_name(name, topic, group, partition), &value);
+	int r = store_note(store, call, position_name(name, topic, group, partition), &value);
 
 	if (r == 0)
 		*ret_offset = value.len == 8 ? cell_load_u64(value.at) : 0;
 	return r;
+}
+
+static int position(struct log *log, struct cell_call *call, const char *topic,
+		    const char *group, uint32_t partition, uint64_t *ret_offset)
+{
+	return catch_up(log, call)
+		       ?: embedded_position(&embedded_of(log)->store, call, topic, group,
+					    partition, ret_offset);
 }
 
 static int commit(struct log *log, struct cell_call *call, const char *topic,

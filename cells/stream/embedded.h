@@ -25,3 +25,7 @@ int embedded_open(struct embedded *embedded, const char *folder, uint64_t max_by
 /* Store a note durably. An empty VALUE removes it. */
 int embedded_note(struct embedded *embedded, struct cell_call *call, const char *name,
 		  struct cell_bytes value);
+
+/* A group's position, as STORE has it now. Never waits. */
+int embedded_position(struct store *store, struct cell_call *call, const char *topic,
+		      const char *group, uint32_t partition, uint64_t *ret_offset);

@@ -1,7 +1,7 @@
 #include "fit.h"
 
 #include <cell/internal/memory.h>
-#include <cell/internal/part.h>
+#include <string.h>
 
 int fields_add(struct cell_call *call, struct fields *fields, const char *prefix,
 	       const char *name, bool is_repeated, const char *kind)
@@ -136,69 +136,92 @@ const struct schema_field *fit_find_moved(const struct schema_message *a,
 	return moved_find(a, b, 0, &(unsigned){ FIT_FIELDS_MAX }, ret_number);
 }
 
-/* Where the field NUMBER of FROM goes. Only its number can find one that FROM has lost. */
-static const struct schema_field *target_of(const struct schema_message *from,
-					    const struct schema_message *to, uint32_t number)
+static bool enum_has(const struct schema_enum *type, const struct schema_value *value)
 {
-	const struct schema_field *source = schema_field(from, number);
-	const struct schema_field *named =
-		source ? schema_field_named(to, source->name) : NULL;
-	const struct schema_field *same = schema_field(to, number);
-
-	return named ?: same && !schema_field_named(from, same->name) ? same : NULL;
+	for (size_t i = 0; i < type->n_values; i++)
+		if (type->values[i].number == value->number &&
+		    strcmp(type->values[i].name, value->name) == 0)
+			return true;
+	return false;
 }
 
-/*
- * Returns the end of what it wrote at OUT; NULL if the bytes from AT to END are no message.
- */
-static uint8_t *renumber(const struct schema_message *from, const struct schema_message *to,
-			 const uint8_t *at, const uint8_t *end, unsigned depth, uint8_t *out)
+static bool is_subset(const struct schema_message *a, const struct schema_message *b,
+		      unsigned depth, unsigned *budget)
 {
-	for (struct part part; at < end;) {
-		const struct schema_field *source, *target;
-		uint8_t *inner, *inner_end;
+	for (size_t i = 0; i < b->n_fields && *budget; i++) {
+		const struct schema_field *own = &b->fields[i];
+		const struct schema_field *theirs = schema_field(a, own->number);
 
-		if (!part_next(&at, end, &part))
-			return NULL;
-		source = schema_field(from, part.field);
-		target = target_of(from, to, part.field);
-		if (!target)
-			continue;
-		out = cell_encode_varint(out, (uint64_t)target->number << 3 | part.wire);
-		if (part.wire != 2) {
-			out = mempcpy(out, part.at, part_len(&part));
-		} else if (!source || !source->message || !target->message) {
-			out = cell_encode_bytes(out, part.at, part_len(&part));
-		} else {
-			inner = out + 5; /* behind the longest length */
-			inner_end = depth < 100
-					    ? renumber(source->message, target->message,
-						       part.at, part.end, depth + 1, inner)
-					    : NULL;
-			if (!inner_end)
-				return NULL;
-			out = cell_encode_varint(out, (uint64_t)(inner_end - inner));
-			out = (uint8_t *)memmove(out, inner, (size_t)(inner_end - inner)) +
-			      (inner_end - inner);
-		}
+		--*budget;
+		if (!theirs || theirs->type != own->type ||
+		    strcmp(theirs->name, own->name) != 0)
+			return false;
+		for (size_t k = 0; own->enumeration && k < own->enumeration->n_values; k++)
+			if (!enum_has(theirs->enumeration, &own->enumeration->values[k]))
+				return false;
+		if (own->message && depth < FIT_DEPTH_MAX &&
+		    !is_subset(theirs->message, own->message, depth + 1, budget))
+			return false;
 	}
-	return out;
+	return true;
 }
 
-int fit_renumber(const struct schema_message *from, const struct schema_message *to,
-		 struct cell_bytes bytes, struct cell_arena *arena,
-		 struct cell_bytes *ret_bytes, struct cell_error *err)
+bool fit_is_subset(const struct schema_message *topic, const struct schema_message *own)
 {
-	/* A tag and a length take at least 2 bytes before, and at most 10 afterwards. */
-	uint8_t *out = cell_arena_alloc(arena, 5 * bytes.len + 1), *end = out;
+	return is_subset(topic, own, 0, &(unsigned){ FIT_FIELDS_MAX });
+}
 
-	if (!out)
-		return no_memory(err, "a message of %zu bytes", bytes.len);
-	if (bytes.len)
-		end = renumber(from, to, bytes.at, bytes.at + bytes.len, 0, out);
-	if (!end)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "the record is no valid %s",
-				 from->short_name);
-	*ret_bytes = (struct cell_bytes){ (size_t)(end - out), out };
+static int enum_check(const struct names *topic, const struct schema_field *own,
+		      bool may_rename, struct cell_error *err)
+{
+	const struct names names = { .enumeration = own->enumeration };
+
+	for (size_t i = 0; i < own->enumeration->n_values; i++) {
+		const struct schema_value *value = &own->enumeration->values[i];
+		const char *theirs = names_present(topic, value->number);
+		int32_t number;
+		const bool is_known = names_find(topic, value->name, &number) ||
+				      names_match(&names, topic, value->number, &number);
+
+		if (is_known && number != value->number)
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"its field '%s' has %s as %d, and this program as %d; write %s = %d",
+				own->name, value->name, number, value->number, value->name,
+				number);
+		if (!is_known && theirs && !may_rename && !name_is_unspecified(theirs) &&
+		    !name_is_unspecified(value->name))
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"its field '%s' has %s as %d; give %s that name, or another value",
+				own->name, theirs, value->number, value->name);
+	}
 	return 0;
+}
+
+static int enums_check(const struct names *topic, const struct schema_message *type,
+		       bool may_rename, unsigned depth, unsigned *budget,
+		       struct cell_error *err)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < type->n_fields && *budget; i++) {
+		const struct schema_field *own = &type->fields[i];
+		const struct names inner =
+			names_inside(topic, schema_field(topic->message, own->number));
+
+		--*budget;
+		if (inner.enumeration && own->enumeration)
+			r = enum_check(&inner, own, may_rename, err);
+		else if (inner.message && own->message && depth < FIT_DEPTH_MAX)
+			r = enums_check(&inner, own->message, may_rename, depth + 1, budget,
+					err);
+	}
+	return r;
+}
+
+int fit_check_enums(const struct names *topic, const struct schema_message *own,
+		    bool may_rename, struct cell_error *err)
+{
+	return enums_check(topic, own, may_rename, 0, &(unsigned){ FIT_FIELDS_MAX }, err);
 }

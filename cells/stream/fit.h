@@ -6,8 +6,7 @@
  */
 #pragma once
 
-#include "../../core/libcell-json/schema.h"
-#include "stream.cell.h"
+#include "names.h"
 
 #include <cell/codec.h>
 
@@ -51,7 +50,15 @@ const struct schema_field *fit_find_moved(const struct schema_message *a,
  */
 bool fit_is_version(const struct schema_message *topic, const struct schema_message *own);
 
-/* BYTES of a FROM as those of a TO, in ARENA. 0, CELL_INVALID_ARGUMENT or -ENOMEM. */
-int fit_renumber(const struct schema_message *from, const struct schema_message *to,
-		 struct cell_bytes bytes, struct cell_arena *arena,
-		 struct cell_bytes *ret_bytes, struct cell_error *err);
+/*
+ * Whether TOPIC has each field and enumerator of OWN, with its name and number. OWN can then
+ * read the topic's bytes as they are.
+ */
+bool fit_is_subset(const struct schema_message *topic, const struct schema_message *own);
+
+/*
+ * 0 if a publisher's message OWN numbers its enumerators as TOPIC does; else
+ * CELL_FAILED_PRECONDITION. With MAY_RENAME, a number may get a new name.
+ */
+int fit_check_enums(const struct names *topic, const struct schema_message *own,
+		    bool may_rename, struct cell_error *err);

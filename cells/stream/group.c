@@ -56,6 +56,8 @@ static int share_follow(struct group *group, struct cell_call *call, struct log_
 	int r = topic_ensure(group->self, call, group->topic);
 
 	if (r == 0)
+		r = leftovers_note_use(group, call);
+	if (r == 0)
 		r = log->ops->claim ? log->ops->claim(log, call, group->topic->name,
 						      group->name, share)
 				    : claim_all(call, share);
@@ -217,7 +219,7 @@ static int seek_steered(struct group *group, struct cell_call *call,
 	int r = topic_ensure(group->self, call, group->topic) ?: seek_check(group, call, in);
 
 	if (r < 0 || in->to == STREAM_SEEKING_TO_HERE)
-		return r ?: dropped_store(group, call, false);
+		return r ?: leftovers_accept(group, call) ?: dropped_store(group, call, false);
 	lanes_stop(group, call);
 	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
 		if (!in->has_partition || i == in->partition)

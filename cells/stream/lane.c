@@ -5,6 +5,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 
@@ -16,6 +17,12 @@
 #define RETRY_MIN_MS   100
 #define RETRY_MAX_MS   5000
 #define LAST_COMMIT_MS 5000
+/*
+ * A broker may need long to read at a new offset. So for several times such a read, the back
+ * reader does not jump ahead. The keys behind can catch up, and one read then serves all.
+ */
+#define JUMP_PAUSE_READS  8
+#define JUMP_PAUSE_MAX_MS 5000
 
 /* One round of a chore: 0 to go on, CHORE_DONE, or an error after which it is tried again. */
 typedef int chore_fn(struct lane *lane, struct cell_call *call);
@@ -73,7 +80,7 @@ static int position_store(struct lane *lane, struct cell_call *call)
 	struct group *group = lane->group;
 	int r;
 
-	if (position == lane->committed)
+	if (position == lane->committed || group->share.generation != group->log->generation)
 		return 0;
 	r = group->log->ops->commit(group->log, call, group->topic->name, group->name,
 				    lane->partition, position);
@@ -150,9 +157,22 @@ static int lane_open(struct lane *lane, struct cell_call *call)
 
 /* ---- reading ---- */
 
+static void back_read_note(struct lane *lane, uint64_t from, uint64_t next, uint64_t began_ms)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	uint64_t pause_ms = JUMP_PAUSE_READS * (now_ms - began_ms);
+
+	if (pause_ms > JUMP_PAUSE_MAX_MS)
+		pause_ms = JUMP_PAUSE_MAX_MS;
+	if (from > lane->back_next)
+		lane->jump_at_ms = now_ms + pause_ms;
+	lane->back_next = next;
+}
+
 static int batch_read(struct lane *lane, struct cell_call *call, enum schedule_reader reader,
 		      uint64_t from)
 {
+	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
 	struct group *group = lane->group;
 	const struct log_range range = { .topic = group->topic->name,
 					 .partition = lane->partition,
@@ -167,11 +187,16 @@ static int batch_read(struct lane *lane, struct cell_call *call, enum schedule_r
 		r = loss_note(lane, call, from);
 	if (r < 0)
 		return r;
+	if (reader == SCHEDULE_BACK)
+		back_read_note(lane, from, batch.next, began_ms);
 	if (schedule_add(&lane->schedule, reader, from, batch.records, batch.n, batch.next) <
 	    0)
 		r = no_memory(cell_error_slot(call), "%zu messages", batch.n);
 	deliver_due(group);
 	lane_proceed(lane);
+	/* It may pass over many records of other keys, and a local read never waits. */
+	if (r == 0 && lane->schedule.n_skipped)
+		return cell_sleep_ms(call, 1);
 	return r;
 }
 
@@ -195,8 +220,9 @@ static int back_chore(struct lane *lane, struct cell_call *call)
 	lane->reads_back = from != SCHEDULE_NEVER;
 	if (!lane->reads_back)
 		return CHORE_DONE;
-	/* It may pass over many records of other keys, and a local read never waits. */
-	return batch_read(lane, call, SCHEDULE_BACK, from) ?: cell_sleep_ms(call, 1);
+	if (from > lane->back_next && clock_ms(CLOCK_MONOTONIC) < lane->jump_at_ms)
+		return cell_sleep_ms(call, 2);
+	return batch_read(lane, call, SCHEDULE_BACK, from);
 }
 
 void lane_proceed(struct lane *lane)

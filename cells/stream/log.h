@@ -48,6 +48,7 @@ struct log_batch {
 /* The partitions from which this node delivers to a group. */
 struct log_share {
 	uint64_t epoch; /* rises with each change; 0 = none yet */
+	unsigned generation; /* of the log, at that change */
 	bool has[LOG_PARTITIONS_MAX];
 };
 
@@ -107,4 +108,6 @@ struct log_ops {
 struct log {
 	const struct log_ops *ops;
 	const char *kind; /* "embedded", "raft", "kafka" or "nats" */
+	/* It rises when other records have replaced all topics. Earlier offsets are void. */
+	unsigned generation;
 };

@@ -2,6 +2,7 @@
 #include "stream.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/text.h>
 #include <cell/internal/units.h>
 #include <stdio.h>
@@ -86,6 +87,64 @@ static int fields_read(struct cell_macro_work *work, const struct macro_type *ty
 					depth + 1, fields);
 	}
 	return r;
+}
+
+/* The former name that the attribute `renamed` of any namespace gives, or NULL. */
+static const char *renamed_from(const struct macro_member *member)
+{
+	for (size_t i = 0; i < member->n_attributes; i++)
+		if (strcmp(member->attributes[i].name, "renamed") == 0 &&
+		    member->attributes[i].n_values == 1)
+			return member->attributes[i].values->text;
+	return NULL;
+}
+
+static int renames_walk(struct cell_macro_work *work, const struct topic *topic,
+			const struct macro_type *type, const char *parent, unsigned depth,
+			unsigned *budget)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && type && i < type->n_members && *budget;) {
+		struct stream_rename rename = { .parent = parent };
+		struct cell_macro_member member;
+		size_t first = i;
+
+		--*budget;
+		r = cell_macro_member(work, type, &i, &member);
+		if (r < 0)
+			return r;
+		rename.to = member.at->name;
+		for (; !rename.from && first < i; first++)
+			rename.from = renamed_from(&type->members[first]);
+		if (rename.from)
+			r = topic_note_rename(cell_macro_self(work), cell_macro_call(work),
+					      topic, rename);
+		if (r == 0 && depth < FIT_DEPTH_MAX &&
+		    strcmp(kind_of(work, &member), "message") == 0)
+			r = renames_walk(work, topic,
+					 cell_macro_plain_type(work, member.value), rename.to,
+					 depth + 1, budget);
+	}
+	return r;
+}
+
+/*
+ * A topic may have JSON before any program has run. No schema then shows a rename, and a
+ * declaration cannot carry it, as locks keep its bytes. So the expansion tells the topic. A
+ * subscriber speaks only for a topic that no program has declared.
+ */
+static int renames_note(struct cell_macro_work *work, const char *name,
+			const struct macro_type *type, bool is_subscriber)
+{
+	const struct topic *topic;
+
+	if (!facts_caller_is(cell_macro_call(work), "macro"))
+		return 0;
+	topic = topic_find(cell_macro_self(work), name);
+	if (!topic || topic->type || (is_subscriber && topic->declared.n_fields))
+		return 0;
+	return renames_walk(work, topic, type, "", 0, &(unsigned){ FIT_FIELDS_MAX });
 }
 
 static int refuse_argument(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -212,7 +271,9 @@ static int topic_put(struct cell_macro_work *work, const struct macro_attribute 
 	if (!function || !declared || !title)
 		return -ENOMEM;
 	cell_piece_template(piece, publisher, words);
-	return cell_macro_declare(work, mine, title, it->declared.at, it->declared.len);
+	return renames_note(work, it->name, it->type, false)
+		       ?: cell_macro_declare(work, mine, title, it->declared.at,
+					     it->declared.len);
 }
 
 /* A program provisions what it declares when it starts. */
@@ -367,6 +428,8 @@ static int subscribe_expand(struct cell_macro_work *work, const struct macro_att
 
 	if (!body.at || !title)
 		return -ENOMEM;
+	if (renames_note(work, it->topic, message_find(work, false), true) < 0)
+		return cell_error(cell_macro_call(work))->code;
 	return cell_macro_declare(work, mine, title, body.at, body.len)
 		       ?: cell_macro_mark(work, mine,
 					  &(struct cell_mark){ MARK_SUBSCRIBE,

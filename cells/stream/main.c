@@ -16,35 +16,6 @@
 /* For the requests of all publishers together. */
 #define REQUESTS_BYTES ((size_t)64 << 20)
 
-/* Once a server has the topics, nobody would deliver what is left in the embedded log. */
-static int leftovers_check(struct stream *self, struct cell_call *call)
-{
-	struct log *local = &self->local.log;
-	struct group *group;
-
-	groups_walk(group, self) {
-		const char *topic = group->topic->name;
-		struct log_bounds bounds = { 0 };
-		uint64_t at = 0;
-		int r = local->ops->bounds(local, call, topic, 0, &bounds)
-				?: local->ops->position(local, call, topic, group->name, 0,
-							&at);
-
-		if (r < 0 && r != CELL_NOT_FOUND)
-			return r;
-		at = at > bounds.first ? at : bounds.first;
-		if (at < bounds.end && !group->declared.is_dropped)
-			return cell_refuse(
-				call, CELL_FAILED_PRECONDITION,
-				"group %s of %s has %" PRIu64
-				" unread messages in the embedded "
-				"log; keep `server = embedded` in stream.conf until `cell "
-				"stream lag` shows none",
-				group->name, topic, bounds.end - at);
-	}
-	return 0;
-}
-
 static int start(struct stream *self, struct cell_call *call)
 {
 	const char *max = getenv("CELL_STREAM_MAX"), *folder;
@@ -71,8 +42,8 @@ static int start(struct stream *self, struct cell_call *call)
 	r = embedded_open(&self->local, folder, self->max_bytes, cell_error_slot(call))
 		    ?: raft_new(self, call) ?: catalog_load(self, call)
 		    ?: broker_log_choose(call, self->folder, &self->log);
-	if (r == 0 && self->log != &self->local.log)
-		r = leftovers_check(self, call);
+	if (r == 0)
+		r = leftovers_start(self, call);
 	if (r < 0)
 		return r;
 	topics_walk(topic, self)

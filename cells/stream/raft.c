@@ -219,9 +219,10 @@ static int claim(struct log *log, struct cell_call *call, const char *topic,
 		cell_rewind(call, mark);
 		r = share->has[0] ? 0 : catch_up(&raft->copy, call);
 		r = r ?: holder_read(raft, call, topic, group, holder);
-		if (r == 0 &&
-		    (!share->epoch || share->has[0] != !strcmp(holder, raft->self->node))) {
+		if (r == 0 && (!share->epoch || share->generation != log->generation ||
+			       share->has[0] != !strcmp(holder, raft->self->node))) {
 			share->has[0] = !strcmp(holder, raft->self->node);
+			share->generation = log->generation;
 			share->epoch++;
 			return 0;
 		}
@@ -472,7 +473,7 @@ int raft_new(struct stream *self, struct cell_call *call)
 	raft->ops.append = append;
 	raft->ops.read = records_read;
 	raft->ops.claim = claim;
-	raft->copy.log = (struct log){ &raft->ops, "raft" };
+	raft->copy.log = (struct log){ .ops = &raft->ops, .kind = "raft" };
 	raft->copy.catch_up = catch_up;
 	queue_init(&raft->copy.appends, appends_write, raft);
 	queue_init(&raft->copy.upkeep, upkeep_write, raft);

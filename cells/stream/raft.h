@@ -71,6 +71,8 @@ void room_watch(struct raft *raft, struct cell_call *call);
 
 /* ---- raft_copy.c ---- */
 
+/* Open the copy's store as it is, if this node has one. It needs no cluster. */
+int copy_peek(struct raft *raft, struct cell_call *call);
 /* Follow the log, unless it does already. Never waits. */
 void copy_follow(struct raft *raft);
 /*

@@ -57,6 +57,14 @@ static int state_read(struct store *store, struct cell_call *call, uint64_t *ret
 	return r;
 }
 
+int copy_peek(struct raft *raft, struct cell_call *call)
+{
+	if (raft->copy.store.map || !path_exists(raft->folder))
+		return 0;
+	return store_open(&raft->copy.store, raft->folder, raft->self->max_bytes,
+			  cell_error_slot(call));
+}
+
 static int copy_open(struct raft *raft, struct cell_call *call)
 {
 	struct store *store = &raft->copy.store;
@@ -86,6 +94,7 @@ static int copy_replace(struct raft *raft, struct cell_call *call)
 		return r;
 	store_close(&raft->copy.store);
 	if (raft->is_foreign) {
+		raft->copy.log.generation++;
 		cell_log(CELL_LOG_ERR, "raft", "copy_set_aside",
 			 "folder=%s reason=\"the cluster has other topics\"",
 			 raft->old_folder);

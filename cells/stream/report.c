@@ -73,6 +73,9 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 		return cell_fail(out, CELL_ABORTED,
 				 "%" PRIu64 " dead letter%s; see: cell stream dead %s %s",
 				 group->n_dead, group->n_dead == 1 ? "" : "s", topic, name);
+	for (unsigned i = 0; i < LOG_KINDS; i++)
+		if (group->leftovers[i].code)
+			return (*out = group->leftovers[i]).code;
 	return 0;
 }
 

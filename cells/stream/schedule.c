@@ -62,16 +62,24 @@ static void key_free_if_idle(struct schedule *schedule, struct schedule_key *key
 	free(key);
 }
 
-static void key_spill(struct schedule *schedule, struct schedule_key *key)
+/* KEY keeps its first message, and further ones up to these limits. */
+static void key_spill(struct schedule *schedule, struct schedule_key *key, size_t max_slots,
+		      size_t max_bytes)
 {
-	struct slot *slot = key->first->follower;
+	struct slot *last = key->first, *slot = last->follower;
+	size_t bytes = last->len;
 
+	for (size_t n = 1; slot && n < max_slots && bytes + slot->len <= max_bytes; n++) {
+		bytes += slot->len;
+		last = slot;
+		slot = slot->follower;
+	}
 	if (!slot)
 		return;
 	schedule->n_skipped += key->resume == SCHEDULE_NEVER;
 	key->resume = slot->offset;
-	key->last = key->first;
-	key->last->follower = NULL;
+	key->last = last;
+	last->follower = NULL;
 	for (struct slot *follower; slot; slot = follower) {
 		follower = slot->follower;
 		slot_free(schedule, slot);
@@ -85,23 +93,53 @@ static bool is_full(const struct schedule *schedule, enum schedule_reader reader
 	       (reader == SCHEDULE_FORWARD && schedule->n_skipped >= schedule->max_slots);
 }
 
-uint64_t schedule_wanted(struct schedule *schedule, enum schedule_reader reader)
+/* The lowest offset at which a key without messages must resume; or SCHEDULE_NEVER. */
+static uint64_t resume_find(const struct schedule *schedule)
 {
 	uint64_t from = SCHEDULE_NEVER;
 
-	if (schedule->n_held && is_full(schedule, reader))
-		keys_walk(it, schedule)
-			if (key_is_held(key_of(it)))
-				key_spill(schedule, key_of(it));
-	if (is_full(schedule, reader))
-		return SCHEDULE_NEVER;
-	if (reader == SCHEDULE_FORWARD)
-		return schedule->next;
 	if (schedule->n_skipped)
 		keys_walk(it, schedule)
-			if (key_is_behind(key_of(it)) && key_of(it)->resume < from)
+			if (!key_of(it)->first && key_of(it)->resume < from)
 				from = key_of(it)->resume;
 	return from;
+}
+
+uint64_t schedule_wanted(const struct schedule *schedule, enum schedule_reader reader)
+{
+	if (is_full(schedule, reader))
+		return SCHEDULE_NEVER;
+	return reader == SCHEDULE_FORWARD ? schedule->next : resume_find(schedule);
+}
+
+static bool needs_room(const struct schedule *schedule)
+{
+	return is_full(schedule, SCHEDULE_FORWARD) ||
+	       (is_full(schedule, SCHEDULE_BACK) && resume_find(schedule) != SCHEDULE_NEVER);
+}
+
+static size_t slots_count(const struct schedule *schedule)
+{
+	return schedule->used[SCHEDULE_FORWARD].slots + schedule->used[SCHEDULE_BACK].slots;
+}
+
+/* The busy keys share half a window, so that they seldom have to read back. */
+bool schedule_spill(struct schedule *schedule)
+{
+	const size_t before = slots_count(schedule), shares = 2 * schedule->keys.n;
+
+	if (!needs_room(schedule))
+		return false;
+	keys_walk(it, schedule) {
+		struct schedule_key *key = key_of(it);
+
+		if (key_is_held(key))
+			key_spill(schedule, key, 0, 0);
+		else if (key->first)
+			key_spill(schedule, key, schedule->max_slots / shares,
+				  schedule->max_bytes / shares);
+	}
+	return slots_count(schedule) < before;
 }
 
 /* A record without a key waits for no other. */
@@ -109,6 +147,19 @@ static uint64_t hash_of(const struct stream_record *record)
 {
 	return record->n_key ? hash_bytes(0, record->key, record->n_key)
 			     : hash_bytes(1, &record->offset, sizeof record->offset);
+}
+
+/* The oldest message runs first. Else a key that reads back might never catch up. */
+static void slot_link(struct schedule *schedule, struct slot *slot)
+{
+	struct list *const end = &schedule->slots;
+	struct list *next = end;
+
+	if (slot->reader == SCHEDULE_BACK)
+		next = slot->key->first ? &slot->key->last->node : end->next;
+	while (next != end && list_entry(next, struct slot, node)->offset < slot->offset)
+		next = next->next;
+	list_append(next, &slot->node);
 }
 
 static int slot_add(struct schedule *schedule, enum schedule_reader reader,
@@ -123,7 +174,7 @@ static int slot_add(struct schedule *schedule, enum schedule_reader reader,
 			       .time_ms = record->time_ms,
 			       .reader = reader };
 	slot->len = (size_t)(stream_record_type.encode(record, slot->record) - slot->record);
-	list_append(&schedule->slots, &slot->node);
+	slot_link(schedule, slot);
 	*(key->first ? &key->last->follower : &key->first) = slot;
 	key->last = slot;
 	schedule->used[reader].slots++;

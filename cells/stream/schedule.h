@@ -2,10 +2,10 @@
  * Which message of one partition a group may handle next. Pure.
  *
  * A window of messages is in memory. Of each key only the oldest may run. If that one fails,
- * the key is held, and its later messages pile up. When they fill the window, they are
- * dropped from it, and the key notes where it must resume. Reading forward then skips the
- * key. Once the failed message is finished, a second reader goes back for the key until it
- * has caught up.
+ * the key is held. The later messages of a held or busy key pile up. When they fill the
+ * window while a handler is free, most are dropped from it, and the key notes where it must
+ * resume. Reading forward then skips the key. Whenever the key has run out of messages, a
+ * second reader goes back for more, until it has caught up.
  */
 #pragma once
 
@@ -34,7 +34,7 @@ struct slot {
 };
 
 struct schedule {
-	struct list slots; /* in the order of arrival */
+	struct list slots; /* by offset */
 	struct hash keys;
 	uint64_t next;            /* the forward reader's offset */
 	size_t n_held, n_skipped; /* keys */
@@ -50,7 +50,7 @@ void schedule_init(struct schedule *schedule, uint64_t position, size_t max_slot
 void schedule_deinit(struct schedule *schedule);
 
 /* The offset from which READER should read now; SCHEDULE_NEVER if it should wait. */
-uint64_t schedule_wanted(struct schedule *schedule, enum schedule_reader reader);
+uint64_t schedule_wanted(const struct schedule *schedule, enum schedule_reader reader);
 /* READER has read the N RECORDS from FROM up to NEXT. 0, or -ENOMEM: read them again. */
 int schedule_add(struct schedule *schedule, enum schedule_reader reader, uint64_t from,
 		 const struct stream_record *records, size_t n, uint64_t next);
@@ -61,6 +61,11 @@ int schedule_add(struct schedule *schedule, enum schedule_reader reader, uint64_
  */
 struct slot *schedule_peek(const struct schedule *schedule, uint64_t now_ms,
 			   uint64_t *due_ms);
+/*
+ * A handler is free, and no message may run: make room for other keys, if a reader needs it.
+ * Returns whether it has dropped messages from the window.
+ */
+bool schedule_spill(struct schedule *schedule);
 /* SLOT has failed, and holds its key until its next attempt at DUE_MS, which is not 0. */
 void schedule_retry(struct schedule *schedule, struct slot *slot, uint64_t due_ms);
 /* SLOT is handled or a dead letter. It is freed. */

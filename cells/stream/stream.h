@@ -64,6 +64,8 @@ enum group_trouble {
 	TROUBLES
 };
 
+enum log_kind { LOG_EMBEDDED, LOG_RAFT, LOG_KAFKA, LOG_NATS, LOG_KINDS };
+
 struct group {
 	struct list node;
 	struct stream *self;
@@ -102,6 +104,7 @@ struct group {
 	bool is_redriving; /* the same */
 	uint64_t pause_ms, paused_until_ms;
 
+	struct cell_error leftovers[LOG_KINDS]; /* what it has left in other logs */
 	bool has_dead_topic;
 	uint64_t n_dead, n_delivered, n_failed;
 	struct cell_error troubles[TROUBLES];
@@ -115,6 +118,8 @@ struct lane {
 	bool is_open; /* it has its position, and so a schedule */
 	struct schedule schedule;
 	struct cell_event room; /* wakes the forward reader */
+	uint64_t back_next,
+		jump_at_ms; /* where the back reader is, and when it may jump ahead */
 	bool awaits_room, reads_back, commits;
 	uint64_t committed;
 	/* Sorted offsets that are dead letters already: see dead.c. */
@@ -123,6 +128,10 @@ struct lane {
 	bool knows_buried;
 	struct task_lock burying;
 };
+
+/* Of a topic or a group. */
+#define NAMES_OF(it)                                                                         \
+	((struct names){ .message = (it)->type, .former = FORMER_NAMES_OF(&(it)->declared) })
 
 #define topics_walk(it, self) list_walk(it, &(self)->topics, struct topic, node)
 #define groups_walk(it, self) list_walk(it, &(self)->groups, struct group, node)
@@ -165,6 +174,9 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 		  struct declaring *how);
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
 		  struct declaring *how);
+/* A build has shown RENAME. TOPIC keeps it for the JSON that it has. */
+int topic_note_rename(struct stream *self, struct cell_call *call, const struct topic *topic,
+		      struct stream_rename rename);
 /* 0, or CELL_PERMISSION_DENIED. */
 int topic_check_writer(const struct topic *topic, struct cell_call *call, const char *cell);
 int topic_check_reader(const struct topic *topic, struct cell_call *call, const char *cell);
@@ -216,6 +228,15 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *ret_bounds);
 int dead_redrive(struct group *group, struct cell_call *call,
 		 const struct stream_redriving *in, struct stream_redriven *out);
+
+/* ---- leftovers.c: messages that stay in a former log after a change of stream.conf ---- */
+
+/* Look for them. It fails if a server would hide unread messages of the embedded log. */
+int leftovers_start(struct stream *self, struct cell_call *call);
+/* Remember that GROUP uses its present log. */
+int leftovers_note_use(struct group *group, struct cell_call *call);
+/* Stop telling of those that GROUP has now. */
+int leftovers_accept(struct group *group, struct cell_call *call);
 
 /* ---- the others ---- */
 

@@ -40,11 +40,12 @@ static int encode(struct cell_call *call, const struct cell_message_type *type,
 
 /* ---- declaring ---- */
 
+/* Returns 1 if PARTS have it already. Each message has its own copy of an enum. */
 static int part_add(struct cell_call *call, size_t *n, const struct cell_bytes **parts,
 		    const uint8_t *at, size_t len)
 {
 	for (size_t i = 0; i < *n; i++)
-		if ((*parts)[i].at == at)
+		if ((*parts)[i].len == len && memcmp((*parts)[i].at, at, len) == 0)
 			return 1;
 	return cell_append(call, *n, *parts, (struct cell_bytes){ len, at });
 }

@@ -178,3 +178,13 @@ on_copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$new "$@"; }
 	on_copy cell -q run "$dir/billing/billing.cell"
 	until_so 60 prints "1 2 3" on_copy handled
 }
+
+@test "a busy key with a long backlog holds back no other" {
+	launch billing "" 'timeout = "10m"'
+	printf '{"id": %d, "customer": 1, "mood": "HANGS"}\n' $(seq 3000) | cell stream publish -k 1 orders
+	cell stream publish -k 2 orders '{"id": 9000, "customer": 2}'
+	until_so 30 prints 9000 handled
+	touch "$CELL_STATEDIR/billing/released"
+	until_so 60 prints 3001 count_handled
+	in_order
+}

@@ -7,6 +7,7 @@ load "$CELL_TOP/tests/lib/consensus"
 
 setup() { compile_setup; }
 teardown() {
+	[ -z "${frozen:-}" ] || kill -CONT "$frozen"
 	[ -n "$BATS_TEST_COMPLETED" ] || for n in "${!cores[@]}"; do mesh_on "$n" report; done
 	[ -n "$BATS_TEST_COMPLETED" ] || [ -z "${new:-}" ] || on_copy report
 	[ -z "${new:-}" ] || on_copy cell -q down || true
@@ -89,4 +90,36 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	until_so 60 on_copy topic_is "raft 1"
 	on_copy cell stream publish orders '{"id": 2}'
 	[ "$(on_copy cell stream tail orders --json | jq .value.id | xargs)" = "1 2" ]
+}
+
+@test "a group starts over when a new cluster has made its topic again" {
+	mesh_start 2
+	consensus_start 1
+	replicate() { cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'; }
+	publish() { printf '{"id": %d}\n' "$@" | cell stream publish -k 1 orders; }
+	cell -q run stream
+	build billing "" 'timeout = "10m"'
+	mesh_on 1 replicate
+	mesh_on 1 cell -q run "$dir/billing/billing.cell"
+	mesh_on 1 publish 1 2
+	until_so 60 prints "1 2" mesh_on 1 handled
+	# Its position moves on while the log is replaced.
+	mesh_on 1 cell stream publish orders '{"id": 3, "mood": "HANGS"}'
+	until_so 60 prints 1 mesh_on 1 attempts 3
+
+	frozen=$(mesh_on 1 node_pids stream)
+	kill -STOP "$frozen"
+	mesh_on 1 cell -q disable consensus
+	until_so 60 prints "" mesh_on 1 node_pids consensus
+	rm -r "${home[1]}/state/consensus"
+	mesh_on 1 cell -q enable consensus
+	cell -q run consensus
+	until_so 60 cell consensus remove "${name[1]}"
+	consensus_start 2
+	replicate
+	publish 4 5 6 7
+	kill -CONT "$frozen"
+	until_so 60 mesh_on 1 topic_is "raft 4"
+	touch "${home[1]}/state/billing/released"
+	until_so 30 prints "1 2 3 4 5 6 7" mesh_on 1 handled
 }

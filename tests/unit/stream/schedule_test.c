@@ -88,6 +88,8 @@ TEST(each_message_finishes_once_and_in_the_order_of_its_key, .times = 20)
 			*slot = NULL;
 			ck_assert_uint_le(schedule_position(&schedule),
 					  2 * first_unfinished() + 1);
+		} else {
+			(void)schedule_spill(&schedule);
 		}
 		has_skipped |= schedule.n_skipped > 0;
 	}
@@ -116,11 +118,56 @@ TEST(a_key_that_fails_for_ever_holds_back_no_other)
 			else
 				schedule_retry(&schedule, slot, 500);
 		}
+		has_work |= schedule_spill(&schedule);
 	}
 	for (size_t i = 0; i < N; i++)
 		ck_assert_int_eq(is_finished[i], keys[i] != 1);
 	ck_assert_uint_eq(due_ms, 500);
 	ck_assert_uint_eq(schedule_position(&schedule), 2 * first_unfinished() + 1);
 	ck_assert_uint_eq(schedule_wanted(&schedule, SCHEDULE_BACK), SCHEDULE_NEVER);
+	schedule_deinit(&schedule);
+}
+
+/* Read and handle all that can be. A handler of a key below N_BUSY never ends. */
+static void run_beside(unsigned n_busy)
+{
+	uint64_t due_ms = SCHEDULE_NEVER;
+
+	for (size_t steps = 0; steps < 3 * N; steps++) {
+		const uint64_t forward = schedule_wanted(&schedule, SCHEDULE_FORWARD);
+		const uint64_t back = schedule_wanted(&schedule, SCHEDULE_BACK);
+		struct slot *slot = schedule_peek(&schedule, 1, &due_ms);
+
+		if (slot) {
+			check_may_run(slot);
+			slot->is_running = true;
+			is_finished[slot->offset / 2] = keys[slot->offset / 2] >= n_busy;
+			if (is_finished[slot->offset / 2])
+				schedule_finish(&schedule, slot);
+		} else if (forward < 2 * N) {
+			log_read(SCHEDULE_FORWARD, forward);
+		} else if (back != SCHEDULE_NEVER) {
+			log_read(SCHEDULE_BACK, back);
+		} else if (!schedule_spill(&schedule)) {
+			return;
+		}
+	}
+	ck_abort_msg("it reads the same messages again and again");
+}
+
+TEST(busy_keys_hold_back_no_other_even_if_that_reads_back)
+{
+	struct slot *slot;
+
+	log_fill(8);
+	for (size_t i = 0; i < N; i++)
+		records[i].n_key = 1;
+	for (unsigned n_busy = 6; n_busy > 0; n_busy--) {
+		run_beside(n_busy);
+		for (size_t i = 0; i < N; i++)
+			ck_assert_int_eq(is_finished[i], keys[i] >= n_busy);
+		list_walk(slot, &schedule.slots, struct slot, node)
+			slot->is_running = false;
+	}
 	schedule_deinit(&schedule);
 }
