@@ -58,6 +58,11 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 	out->code = 0;
 	if (job->trouble.code)
 		(void)cell_fail(out, code, "%s: %s", job->name, job->trouble.text);
+	else if (job->failure.code == CELL_UNIMPLEMENTED && job->is_renamed)
+		(void)cell_fail(out, code,
+				"%s was renamed, and waits for a version that has its "
+				"function; let the rollout end, or restart %s: %s",
+				job->name, job->program, job->failure.text);
 	else if (job->failure.code)
 		(void)cell_fail(
 			out, code,

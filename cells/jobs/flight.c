@@ -239,6 +239,8 @@ static int deliver(struct cell_call *task, struct flight *flight, struct outcome
 	if (outcome->code && !cell_call_left_ns(call))
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the attempt took longer than its `timeout`");
+	if (outcome->code == CELL_UNIMPLEMENTED && flight->job->is_renamed)
+		outcome->was_sent = false;
 	if (was_lost && outcome->was_sent)
 		return loss_explain(task, flight, outcome);
 	/* A runtime may answer for a handler that it cancels. A node that stops loses locks. */
@@ -285,7 +287,7 @@ static void reach_note(struct job *job, const struct outcome *outcome)
 		job->hold_ms = 0;
 		return;
 	}
-	(void)cell_fail(&job->failure, CELL_UNAVAILABLE, "%s", outcome->text);
+	(void)cell_fail(&job->failure, outcome->code ?: CELL_UNAVAILABLE, "%s", outcome->text);
 	if (job->hold_until > now)
 		return;
 	job->hold_ms = backoff_next(job->hold_ms, HOLD_FIRST_MS, HOLD_MAX_MS);

@@ -27,6 +27,8 @@ struct job {
 	const char *stored;       /* in its rows: that, or only its end in a program's book */
 	char program[CELL_NAME_SIZE];
 	char method[METHOD_NAME_MAX + 1];
+	uint64_t method_hash; /* of the last method that it had; 0 = none yet */
+	bool is_renamed;      /* so an instance of another version may lack its method */
 	struct job_policy policy;
 
 	int64_t look_at, sweep_at; /* or RUN_NEVER */

@@ -56,6 +56,12 @@ static struct program *program_get(struct jobs *all, struct cell_call *call, con
 
 static void job_set(struct job *job, const struct declared_job *from)
 {
+	if (from) {
+		const uint64_t hash = cell_method_hash(from->method);
+
+		job->is_renamed |= job->method_hash && job->method_hash != hash;
+		job->method_hash = hash;
+	}
 	job->policy = from ? from->policy : policy_gone;
 	(void)snprintf(job->method, sizeof job->method, "%s", from ? from->method : "");
 	job->failure.code = job->last.code = 0;

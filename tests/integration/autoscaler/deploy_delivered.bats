@@ -62,3 +62,22 @@ build() {
 	[[ $output == *'the field Paid.cents had the number 1, and now has 5'* ]]
 	[[ $output != *'is gone'* ]]
 }
+
+@test "a run of a renamed job loses no attempt at an instance of the old version" {
+	printf '[cell]\nmax-instances = 2\n' >>bank.cell
+	cat >>bank.c <<-'C'
+		#include <cell/jobs.h>
+		[[jobs::task(retries = 0, name = "mail")]] static int mail(struct cell_call *, const struct paid *) { return 0; }
+	C
+	build
+	cell -q run .
+	old=$(cell ps bank --json | jq -r '.instances[0].instance')
+	cell jobs run --wait bank/mail '{}'
+	build 's/int mail/int notify/'
+	cell -q run --new bank
+	cell jobs run --id 2 bank/mail '{}'
+	is_told() { [[ $(cell health jobs 2>&1) == *"bank/mail was renamed"* ]]; }
+	until_so 30 is_told
+	cell retire bank -i "$old"
+	until_so 30 prints 'done' eval "cell jobs show --json bank/mail 2 | jq -r .state"
+}
