@@ -129,30 +129,6 @@ static int schema_of(struct schema *ret, struct cell_call *call, const char *nam
 	return 0;
 }
 
-/* Text equals no enum, time or uuid. Only C has the parameters' types checked at build time.
- */
-static int text_check(struct run *run, uint32_t number, const struct value *value,
-		      struct cell_error *err)
-{
-	const struct column_ref *ref = &run->statement->encoded[number - 1];
-	const struct table_table *table;
-	const struct table_column *column;
-	const char *text;
-
-	if (!ref->table)
-		return 0;
-	table = ref->table->source->declared->told;
-	column = &table->columns[ref->column];
-	text = cell_arena_strndup(&run->arena, (const char *)value->bytes, value->len);
-	if (!text)
-		return no_memory(err, "a query");
-	if (column->type != TABLE_COLUMN_TYPE_BYTES && text_is_sql_number(text))
-		return 0;
-	return cell_fail(err, CELL_INVALID_ARGUMENT,
-			 "$%u is text, and is compared with %s.%s: pass %s", number,
-			 table->name, column->name, column_sql_form(column));
-}
-
 static int parameter_bind(struct run *run, const struct table_column *told,
 			  const struct value *value, struct cell_error *err)
 {
@@ -167,6 +143,8 @@ static int parameter_bind(struct run *run, const struct table_column *told,
 		return cell_fail(err, CELL_OUT_OF_RANGE, "$%u is %s, which SQL cannot hold",
 				 told->number,
 				 value->kind == VALUE_UINT ? "above 2^63 - 1" : "a NaN");
+	if (late_check_parameter(run->statement, told, value, err) < 0)
+		return err->code;
 	switch (slot ? value->kind : VALUE_NULL) {
 	case VALUE_NULL: break;
 	case VALUE_BOOL: code = sqlite3_bind_int64(stmt, slot, value->boolean); break;
@@ -174,8 +152,6 @@ static int parameter_bind(struct run *run, const struct table_column *told,
 	case VALUE_UINT: code = sqlite3_bind_int64(stmt, slot, value->integer); break;
 	case VALUE_REAL: code = sqlite3_bind_double(stmt, slot, value->real); break;
 	case VALUE_TEXT:
-		if (text_check(run, told->number, value, err) < 0)
-			return err->code;
 		code = sqlite3_bind_text(stmt, slot, (const char *)value->bytes,
 					 (int)value->len, NULL);
 		break;

@@ -24,6 +24,7 @@ struct vtab_column {
 	bool is_compared; /* a plan could have used an index of it */
 	/* Text that is compared with a number. '01' equals 1, so no index can find it. */
 	bool is_read_as_number;
+	struct use *uses; /* for late_check_column(); mostly NULL */
 };
 
 /* A table in SQL. Behind its columns it has a hidden one: the row's key, which OR needs. */
@@ -42,7 +43,7 @@ struct vtab {
 };
 
 struct column_ref {
-	const struct vtab *table; /* NULL = none */
+	struct vtab *table; /* NULL = none */
 	size_t column;
 };
 
@@ -61,6 +62,7 @@ struct statement {
 	bool needs_new_plan;
 	/* For each parameter: the enum, time or uuid that it is compared with. */
 	struct column_ref *encoded;
+	struct use **uses; /* of each parameter, for late_check_parameter() */
 	uint64_t rows_read;
 	struct query_result
 		*compared;       /* of each parameter, while describe.c looks for those */
@@ -97,13 +99,21 @@ struct vtab *statement_table(struct statement *statement, const char *name);
 
 /*
  * Refuse a prepared statement that takes an enum, a time or a uuid for text, with
- * CELL_INVALID_ARGUMENT. It sets `encoded`, and `is_read_as_number` with `needs_new_plan`.
+ * CELL_INVALID_ARGUMENT. It sets `encoded`, all `uses`, and `is_read_as_number` with
+ * `needs_new_plan`.
  */
 int statement_typecheck(struct statement *statement, int32_t *ret_offset,
 			struct cell_error *err);
-/* The SQL form of an enum, a time or a uuid, for a message. */
-const char *column_sql_form(const struct table_column *column);
 bool text_is_sql_number(const char *text);
+
+/* ---- late.c ---- */
+
+/* Each gives CELL_INVALID_ARGUMENT for a VALUE that the statement takes for another type. */
+int late_check_parameter(const struct statement *statement,
+			 const struct table_column *parameter, const struct value *value,
+			 struct cell_error *err);
+int late_check_column(const struct vtab *table, size_t column, const struct value *value,
+		      struct cell_error *err);
 
 /* ---- vtab.c ---- */
 

@@ -8,18 +8,30 @@
 #include "statement.h"
 #include "token.h"
 
+/* The arguments of "%.*s" for a term as it is written. */
+#define SPELLING(term) (int)((term)->last->end - (term)->first->start), (term)->first->start
+
 enum term_type {
 	TERM_UNKNOWN,
 	TERM_NULL,
 	TERM_TEXT,
+	TERM_BOOL,
+	TERM_INTEGER,
+	TERM_DECIMAL, /* an integer, cast to DECIMAL: SQLite leaves it an integer */
+	TERM_NUMBER,
 	TERM_ENUM,
 	TERM_DIGITS, /* an enum or a time, cast to text */
 	TERM_UUID,
 	TERM_UUID_TEXT, /* its 16 bytes, cast to text */
-	TERM_TIME,      /* microseconds */
+	TERM_UPPER_HEX, /* of a uuid */
+	TERM_LOWER_HEX,
+	TERM_TIME,     /* microseconds */
+	TERM_DURATION, /* microseconds */
+	TERM_MILLISECONDS,
 	TERM_SECONDS,
 	TERM_SECONDS_TEXT,
 	TERM_DATE_TEXT,
+	TERM_DATE_PART, /* digits from strftime(), as text */
 	TERM_JULIAN_DAY,
 	TERM_YEAR, /* all that is left of a date's text in a sum or a cast */
 };
@@ -29,28 +41,103 @@ struct term {
 	enum term_type type;
 	const struct sql_token *first, *last;
 	const char *literal; /* its value, if that is a string */
+	double number;       /* its value, if `is_constant` */
+	bool is_constant;
+	uint32_t parameter; /* the number of the one that gives its value; or 0 */
+	size_t width;       /* of a date's text; 0 = unknown */
+	bool has_collation;
+	bool is_json_item;    /* of the array that `parameter` gives */
+	bool is_for_all_rows; /* a branch of a CASE that a parameter picks */
+	bool may_be_duration; /* a time, less a number that may be another time */
 	struct vtab *table;  /* with `column`: where its value comes from; or NULL */
 	size_t column;
 	bool is_numeric; /* its affinity: text that it is compared with becomes a number */
 	const struct term *items; /* of a row value */
 	size_t n_items;
+	const struct term **choices; /* the terms that term_merge() has made it of */
+	size_t n_choices;
+	const struct sql_token *when; /* of a THEN: the last token of its WHEN */
 	const char *qualifier, *name; /* of a column; each may be NULL */
+	const char *group; /* a second qualifier: the alias of its join in parentheses */
 };
 
 struct typing {
 	struct statement *statement;
 	struct cell_arena arena;
 	int32_t offset;                      /* of the refusal */
-	unsigned n_uses[SCHEMA_COLUMNS_MAX]; /* of each parameter */
+	unsigned n_uses;                     /* that late.c has noted */
+	unsigned n_guards; /* each THEN, ELSE or iif around this term: it sees only some rows
+			    */
 };
 
-struct term term_of_column(struct vtab *table, size_t column);
-/* A value that is either A or B. */
-struct term term_merge(struct term a, struct term b);
+/* ---- term.c ---- */
 
-/* Each checks one operation. Some return its result. */
+struct term term_of_column(struct vtab *table, size_t column);
+struct term term_of_constant(const struct sql_token *token);
+/* The number of the parameter TOKEN; 0 for any other token. */
+uint32_t typing_parameter(const struct typing *typing, const struct sql_token *token);
+/* A value that is either A or B. A mix with an enum, a time or a uuid has that type. */
+struct term term_merge(struct typing *typing, struct term a, struct term b);
+
+/* TERM must have a table. */
+const struct table_column *term_column(const struct term *term);
+bool term_is_single(const struct term *term, enum sql_token_kind kind);
+/* Whether SQL has TERM in another form than people write. */
+bool term_is_encoded(const struct term *term);
+/* Whether TERM is an enum, a time or a uuid that may be mixed with text. */
+bool term_has_labels(const struct term *term);
+bool term_is_hex(const struct term *term);
+/* Whether TERM is a number without a unit. */
+bool term_is_number(const struct term *term);
+/* Whether TERM is text that SQLite cannot read as a number. */
+bool term_is_text_only(const struct term *term);
+/* Whether TEXT is how people write a value of the enum, time or uuid TERM. */
+bool term_is_spelled(const struct term *term, const char *text);
+/* The enumerator NAME of the enum TERM, or NULL. */
+const struct table_enum_value *term_enumerator(const struct term *term, const char *name);
+/* Copy the start of the first item of ARRAY. False if that is no string. */
+#define JSON_ITEM_SIZE 100
+bool json_first_text(char out[static JSON_ITEM_SIZE], const char *array);
+/* What TERM is in SQL, such as "a time in microseconds". */
+const char *term_form(const struct term *term);
+
+/* Refuse WRONG for REASON. FORMAT gives what to write in its place. The first refusal stays.
+ */
+__attribute__((format(printf, 4, 5))) void typing_refuse(struct typing *typing,
+							 const char *reason,
+							 const struct term *wrong,
+							 const char *format, ...);
+/* The reason that names VALUE and its form. */
+const char *term_reason(struct typing *typing, const struct term *value);
+#define term_refuse(typing, value, ...)                                                      \
+	typing_refuse(typing, term_reason(typing, value), __VA_ARGS__)
+/* Advise FUNCTION of the seconds of TIME, in place of WRONG. */
+void term_refuse_time(struct typing *typing, const struct term *time,
+		      const struct term *wrong, const char *function);
+
+/* ---- late.c ---- */
+
+/* OTHER is compared with VALUE. If it is a parameter or a text column, check its values. */
+void late_compare(struct typing *typing, const struct term *value, const struct term *other);
+/* VALUE is taken for UNIT, seconds or a Julian day. Check the values that it gets. */
+void late_time(struct typing *typing, const struct term *value, enum term_type unit);
+/* At the end: set the statement's `encoded`. TOKENS are all of the statement's. */
+void late_finish(struct typing *typing, const struct sql_token *tokens);
+
+/* ---- compare.c ---- */
+
 void term_compare(struct typing *typing, const struct term *a, const struct term *b);
-void term_match(struct typing *typing, const struct term *value, const struct term *pattern);
+/* What makes microseconds of NUMBER, if it is a time in seconds or milliseconds; else 1. */
+int time_factor(double number);
+/* SIGN is LIKE or GLOB. */
+void term_match(struct typing *typing, const struct term *value, const struct sql_token *sign,
+		const struct term *pattern);
+/* OTHER is added to TIME, is subtracted from it, or divides it. It needs the same unit. */
+void term_offset_check(struct typing *typing, const struct term *time,
+		       const struct term *other);
+
+/* ---- compute.c: each checks one operation, and returns its result ---- */
+
 struct term term_compute(struct typing *typing, const struct term *a,
 			 const struct sql_token *sign, const struct term *b);
 struct term term_cast(struct typing *typing, const struct term *value,

@@ -95,7 +95,8 @@ const struct sql_token *sql_tokens(const char *text, struct cell_arena *arena)
 		*token = token_read(at);
 		token->start = at;
 		text = token->end;
-		quotes = token->kind == SQL_STRING || token->kind == SQL_QUOTED_NAME;
+		quotes = (token->kind == SQL_STRING || token->kind == SQL_QUOTED_NAME) &&
+			 text - at > 1;
 		token->text = cell_arena_strndup(arena, at + quotes,
 						 (size_t)(text - at) - 2 * quotes);
 		if (!token->text)

@@ -45,19 +45,21 @@ struct scope {
 struct common_table {
 	const struct common_table *outer;
 	const char *name;
-	struct terms columns;
+	const struct sql_token *body; /* the first token of its query */
+	struct terms names, columns;
 };
 
 struct parser {
 	struct typing typing;
 	const struct sql_token *at;
 	const struct scope *scope;
-	const struct common_table *common;
+	struct common_table *common;
 	unsigned depth;
 };
 
 static struct term expression(struct parser *p, enum precedence above);
 static struct terms select_read(struct parser *p, const struct sql_token *end);
+static struct terms sources_read(struct parser *p, const struct sql_token *end);
 
 /* Go past a token, or past all that is in parentheses. */
 static const struct sql_token *take(struct parser *p)
@@ -86,6 +88,11 @@ static void add(struct parser *p, struct terms *terms, struct term term)
 static bool is_same(const char *name, const char *wanted)
 {
 	return name && strcasecmp(name, wanted) == 0;
+}
+
+static bool is_from(const struct term *column, const char *source)
+{
+	return is_same(column->qualifier, source) || is_same(column->group, source);
 }
 
 /* ---- expressions ---- */
@@ -142,7 +149,7 @@ static struct term column_read(struct parser *p, const char *name)
 			const struct term *column = &scope->columns.at[i];
 
 			if (is_same(column->name, name) &&
-			    (!qualifier || is_same(column->qualifier, qualifier)))
+			    (!qualifier || is_from(column, qualifier)))
 				return *column;
 		}
 		if (scope->columns.is_partial)
@@ -160,9 +167,22 @@ static struct term case_read(struct parser *p)
 	while (skip(p, "WHEN")) {
 		struct term when = expression(p, NO_OPERATOR);
 
-		term_compare(&p->typing, &subject, &when);
-		while (skip(p, "THEN ELSE"))
-			result = term_merge(result, expression(p, NO_OPERATOR));
+		if (subject.first)
+			term_compare(&p->typing, &subject, &when);
+		while (sql_token_is(p->at, "THEN ELSE")) {
+			bool is_then = sql_token_is(take(p), "THEN");
+			struct term branch;
+
+			p->typing.n_guards++;
+			branch = expression(p, NO_OPERATOR);
+			p->typing.n_guards--;
+			branch.is_for_all_rows =
+				subject.parameter ||
+				(!subject.first && when.first->kind == SQL_PARAMETER);
+			if (is_then)
+				branch.when = when.last;
+			result = term_merge(&p->typing, result, branch);
+		}
 	}
 	skip(p, "END");
 	result.name = NULL;
@@ -173,9 +193,13 @@ static struct term case_read(struct parser *p)
 static struct term call_read(struct parser *p, const struct sql_token *name)
 {
 	const struct sql_token *open = p->at;
-	struct terms arguments = group_read(p);
+	bool is_guard = sql_token_is(name, "iif if");
+	struct terms arguments;
 	struct term result;
 
+	p->typing.n_guards += is_guard;
+	arguments = group_read(p);
+	p->typing.n_guards -= is_guard;
 	if (sql_token_is(name, "CAST") && arguments.n && arguments.at->first == open + 1)
 		result = term_cast(&p->typing, arguments.at,
 				   sql_token_find(open + 1, p->at, "AS")->next);
@@ -196,7 +220,17 @@ static struct term operand_read(struct parser *p)
 	token = take(p);
 	if (token->kind == SQL_STRING)
 		return (struct term){ .type = TERM_TEXT, .literal = token->text };
-	if (sql_token_is(token, "NOT - + ~")) {
+	if (token->kind == SQL_CONSTANT)
+		return term_of_constant(token);
+	if (token->kind == SQL_PARAMETER)
+		return (struct term){ .parameter = typing_parameter(&p->typing, token) };
+	if (sql_token_is(token, "+")) {
+		struct term term = expression(p, COLLATE);
+
+		term.is_numeric = false;
+		return term;
+	}
+	if (sql_token_is(token, "NOT - ~")) {
 		expression(p, token->kind == SQL_WORD ? AND : COLLATE);
 		return (struct term){ 0 };
 	}
@@ -205,7 +239,7 @@ static struct term operand_read(struct parser *p)
 	if (sql_token_is(token, "NULL"))
 		return (struct term){ .type = TERM_NULL };
 	if (sql_token_is(token, "CURRENT_DATE CURRENT_TIMESTAMP"))
-		return (struct term){ .type = TERM_DATE_TEXT };
+		return term_call(&p->typing, token, NULL, 0);
 	if (sql_token_is(token, "CASE"))
 		return case_read(p);
 	if (sql_token_is(p->at, "("))
@@ -240,6 +274,8 @@ static void in_read(struct parser *p, const struct term *left)
 	struct term row = row_of(items);
 
 	if (is_subquery) {
+		if (!row.first)
+			row.first = row.last = p->at - 1;
 		term_compare(&p->typing, left, &row);
 		return;
 	}
@@ -264,7 +300,7 @@ static void comparison_read(struct parser *p, const struct term *left, enum prec
 		take(p);
 	right = expression(p, level);
 	if (sql_token_is(sign, "LIKE GLOB"))
-		term_match(&p->typing, left, &right);
+		term_match(&p->typing, left, sign, &right);
 	else
 		term_compare(&p->typing, left, &right);
 	if (sql_token_is(sign, "BETWEEN") && skip(p, "AND")) {
@@ -281,12 +317,15 @@ static struct term operation_read(struct parser *p, const struct term *left,
 
 	if (level == EQUALITY || level == ORDERING) {
 		comparison_read(p, left, level);
-		return (struct term){ 0 };
+		return (struct term){ .type = TERM_INTEGER };
 	}
 	sign = take(p);
 	if (level == COLLATE) {
+		struct term result = *left;
+
 		take(p);
-		return *left;
+		result.has_collation = true;
+		return result;
 	}
 	right = expression(p, level);
 	return term_compute(&p->typing, left, sign, &right);
@@ -330,30 +369,147 @@ static struct terms table_columns(struct parser *p, const char *name)
 	return columns;
 }
 
-/* Add the columns of one table or subquery of a FROM to ALL. */
+/* The column "value" of json_each. The first item of an array stands for all. */
+static struct term json_value_of(struct parser *p, const struct sql_token *open)
+{
+	const struct sql_token *array = open + 1;
+	struct term value = { .name = "value", .is_json_item = true };
+	char item[JSON_ITEM_SIZE];
+
+	if (!sql_token_is(array->next, ")"))
+		return value;
+	value.parameter = typing_parameter(&p->typing, array);
+	if (array->kind == SQL_STRING && json_first_text(item, array->text)) {
+		value.type = TERM_TEXT;
+		value.literal = cell_arena_strdup(&p->typing.arena, item);
+	}
+	return value;
+}
+
+static bool is_join_group(const struct sql_token *token)
+{
+	return sql_token_is(token, "(") && !sql_token_is(token + 1, SELECT_WORDS);
+}
+
+/* At "(": the columns of the tables that are joined in it. */
+static struct terms join_group_read(struct parser *p)
+{
+	const struct sql_token *open = p->at;
+	struct terms columns = { .is_partial = true };
+
+	if (p->depth < DEPTH_MAX) {
+		p->depth++;
+		columns = sources_read(p, open->next - 1);
+		p->depth--;
+	}
+	p->at = open->next;
+	return columns;
+}
+
+/* A join compares the column NAME of its two sides. A refusal points at the token AT. */
+static void shared_compare(struct parser *p, const struct terms *left,
+			   const struct terms *right, const char *name,
+			   const struct sql_token *at)
+{
+	const struct terms *sides[] = { left, right };
+	struct term columns[2] = { 0 };
+
+	for (size_t side = 0; side < 2; side++) {
+		for (size_t i = 0; name && i < sides[side]->n && !columns[side].name; i++)
+			if (is_same(sides[side]->at[i].name, name))
+				columns[side] = sides[side]->at[i];
+		if (!columns[side].first)
+			columns[side].first = columns[side].last = at;
+	}
+	term_compare(&p->typing, &columns[0], &columns[1]);
+}
+
+/* Behind the source RIGHT, which begins at FIRST: the columns of a USING or NATURAL. */
+static void shared_read(struct parser *p, const struct sql_token *first,
+			const struct terms *left, const struct terms *right)
+{
+	const struct sql_token *before = first - 1, *open;
+
+	while (sql_token_is(before, "JOIN LEFT RIGHT FULL INNER OUTER CROSS"))
+		before--;
+	for (size_t i = 0; sql_token_is(before, "NATURAL") && i < right->n; i++)
+		shared_compare(p, left, right, right->at[i].name, before);
+	if (!skip(p, "USING"))
+		return;
+	open = take(p);
+	for (const struct sql_token *name = open + 1; name < open->next; name += 2)
+		shared_compare(p, left, right, name->text, name);
+}
+
+/* Add the columns of one table, subquery or join of a FROM to ALL. */
 static void source_read(struct parser *p, const struct sql_token *end, struct terms *all)
 {
 	struct terms columns = { .is_partial = true };
 	const char *name = p->at->text;
+	const struct sql_token *first = p->at;
+	bool is_group = is_join_group(p->at);
 
 	if (!sql_token_is(p->at, "(")) {
 		take(p);
 		if (skip(p, "."))
 			name = take(p)->text;
 		columns = table_columns(p, name);
-	} else if (sql_token_is(p->at + 1, SELECT_WORDS)) {
+		if (sql_token_is(p->at, "("))
+			add(p, &columns, json_value_of(p, take(p)));
+	} else if (is_group) {
+		columns = join_group_read(p);
+		name = NULL;
+	} else {
 		columns = group_read(p);
 	}
 	skip(p, "AS");
 	if (p->at < end && !sql_token_is(p->at, ", " JOIN_WORDS))
 		name = take(p)->text;
+	shared_read(p, first, all, &columns);
 	all->is_partial |= columns.is_partial;
 	for (size_t i = 0; i < columns.n; i++) {
 		struct term column = columns.at[i];
 
-		column.qualifier = name;
+		if (is_group)
+			column.group = name;
+		else
+			column.qualifier = column.group = name;
 		add(p, all, column);
 	}
+}
+
+/* At FROM or "(": the columns of all sources up to END. */
+static struct terms sources_read(struct parser *p, const struct sql_token *end)
+{
+	struct terms columns = { 0 };
+
+	for (; p->at < end; p->at = sql_token_find(p->at, end, ", JOIN")) {
+		p->at++;
+		source_read(p, end, &columns);
+	}
+	return columns;
+}
+
+/* At FROM: each ON up to END, also those of joins in parentheses. */
+static void conditions_read(struct parser *p, const struct sql_token *end)
+{
+	while (p->at < end) {
+		if (is_join_group(p->at))
+			p->at++;
+		else if (sql_token_is(take(p), "ON"))
+			expression(p, NO_OPERATOR);
+	}
+}
+
+/* The first clause behind the FROM. WINDOW may also be a name. */
+static const struct sql_token *clauses_find(const struct sql_token *at,
+					    const struct sql_token *end)
+{
+	end = sql_token_find(at, end, CLAUSE_WORDS);
+	for (; at < end; at = at->next)
+		if (sql_token_is(at, "WINDOW") && sql_token_is(at->next->next, "AS"))
+			return at;
+	return end;
 }
 
 /* Add the columns of one result, which ends at END, to RESULTS. */
@@ -367,7 +523,7 @@ static void result_read(struct parser *p, const struct sql_token *end, struct te
 		for (size_t i = 0; i < columns->n; i++) {
 			result = columns->at[i];
 			result.first = result.last = end - 1;
-			if (p->at + 1 == end || is_same(result.qualifier, p->at->text))
+			if (p->at + 1 == end || is_from(&result, p->at->text))
 				add(p, results, result);
 		}
 		return;
@@ -375,26 +531,29 @@ static void result_read(struct parser *p, const struct sql_token *end, struct te
 	result = expression(p, NO_OPERATOR);
 	if (p->at < end)
 		result.name = end[-1].text;
-	result.qualifier = NULL;
+	result.qualifier = result.group = NULL;
 	add(p, results, result);
+}
+
+static bool has_shared_columns(const struct sql_token *at, const struct sql_token *end)
+{
+	while (at < end && !sql_token_is(at, "USING NATURAL"))
+		at = is_join_group(at) ? at + 1 : at->next;
+	return at < end;
 }
 
 /* One part of a compound query, behind its SELECT. */
 static struct terms core_read(struct parser *p, const struct sql_token *end)
 {
-	const struct sql_token *first = p->at,
-			       *clauses = sql_token_find(first, end, CLAUSE_WORDS);
+	const struct sql_token *first = p->at, *clauses = clauses_find(first, end);
 	const struct sql_token *from = sql_token_find(first, clauses, "FROM");
 	struct scope scope = { .outer = p->scope };
 	struct terms results = { 0 };
 
 	while (from < clauses && sql_token_is(from - 1, "DISTINCT"))
 		from = sql_token_find(from + 1, clauses, "FROM");
-	for (p->at = from; p->at < clauses;
-	     p->at = sql_token_find(p->at, clauses, ", JOIN")) {
-		take(p);
-		source_read(p, clauses, &scope.columns);
-	}
+	p->at = from;
+	scope.columns = sources_read(p, clauses);
 	p->scope = &scope;
 	p->at = first;
 	skip(p, "DISTINCT ALL");
@@ -404,27 +563,35 @@ static struct terms core_read(struct parser *p, const struct sql_token *end)
 		result_read(p, comma, &results);
 		/* Such a join gives a shared column only once, so the places are not known.
 		 */
-		if (sql_token_is(comma - 1, "*") &&
-		    sql_token_find(from, clauses, "USING NATURAL") < clauses)
+		if (sql_token_is(comma - 1, "*") && has_shared_columns(from, clauses))
 			results.is_partial = true;
 		p->at = comma->next;
 	}
 	/* The clauses see the results' names, unless a table has such a column. */
 	for (size_t i = 0; i < results.n && !scope.columns.is_partial; i++)
 		add(p, &scope.columns, results.at[i]);
-	for (p->at = from; p->at < clauses;)
-		if (sql_token_is(take(p), "ON"))
-			expression(p, NO_OPERATOR);
+	p->at = from;
+	conditions_read(p, clauses);
 	p->at = clauses;
 	list_read(p, end);
 	p->scope = scope.outer;
 	return results;
 }
 
+/* RESULTS are those of the parts that are read so far. A recursive part sees their types. */
+static void common_table_set(struct common_table *table, struct terms results)
+{
+	table->columns = (struct terms){ .is_partial = true };
+	if (table->names.n && (results.is_partial || table->names.n != results.n))
+		return;
+	for (size_t i = 0; i < table->names.n; i++)
+		results.at[i].name = table->names.at[i].name;
+	table->columns = results;
+}
+
 static void common_table_read(struct parser *p)
 {
 	struct common_table *table = cell_arena_alloc(&p->typing.arena, sizeof *table);
-	struct terms names = { 0 }, columns;
 
 	if (!table) {
 		(void)no_memory(&p->typing.statement->error, "a query");
@@ -435,19 +602,15 @@ static void common_table_read(struct parser *p)
 					.columns.is_partial = true };
 	p->common = table;
 	if (sql_token_is(p->at, "("))
-		names = group_read(p);
+		table->names = group_read(p);
 	while (sql_token_is(p->at, "AS NOT MATERIALIZED"))
 		take(p);
-	columns = group_read(p);
-	if (names.n && (columns.is_partial || names.n != columns.n))
-		return;
-	for (size_t i = 0; i < names.n; i++)
-		columns.at[i].name = names.at[i].name;
-	table->columns = columns;
+	table->body = p->at + 1;
+	group_read(p);
 }
 
 /* ALL gets the rows of one more PART of a compound query. */
-static void compound_add(struct terms *all, struct terms part)
+static void compound_add(struct parser *p, struct terms *all, struct terms part)
 {
 	if (!all->n && !all->is_partial) {
 		*all = part;
@@ -458,14 +621,25 @@ static void compound_add(struct terms *all, struct terms part)
 	for (size_t i = 0; i < all->n; i++) {
 		const char *name = all->at[i].name;
 
-		all->at[i] = term_merge(all->at[i], part.at[i]);
+		all->at[i] = term_merge(&p->typing, all->at[i], part.at[i]);
 		all->at[i].name = name;
 	}
 }
 
+/* One row of a VALUES. */
+static struct terms values_read(struct parser *p)
+{
+	struct terms row = group_read(p);
+
+	for (size_t i = 0; i < row.n; i++)
+		row.at[i].name = cell_arena_printf(&p->typing.arena, "column%zu", i + 1);
+	return row;
+}
+
 static struct terms select_read(struct parser *p, const struct sql_token *end)
 {
-	const struct common_table *outer = p->common;
+	struct common_table *outer = p->common;
+	bool is_body = outer && outer->body == p->at;
 	struct terms results = { 0 };
 
 	while (skip(p, "WITH ,")) {
@@ -478,9 +652,11 @@ static struct terms select_read(struct parser *p, const struct sql_token *end)
 
 		skip(p, "ALL");
 		while (skip(p, "VALUES ,"))
-			compound_add(&results, group_read(p));
+			compound_add(p, &results, values_read(p));
 		if (skip(p, "SELECT"))
-			compound_add(&results, core_read(p, stop));
+			compound_add(p, &results, core_read(p, stop));
+		if (is_body)
+			common_table_set(outer, results);
 		p->at = stop->next;
 	}
 	p->common = outer;
@@ -489,16 +665,12 @@ static struct terms select_read(struct parser *p, const struct sql_token *end)
 
 static void statement_read(struct parser *p)
 {
-	const struct sql_token *end = p->at;
+	const struct sql_token *first = p->at, *end = first;
 
-	for (; end->kind != SQL_END; end++) {
-		size_t number =
-			end->kind == SQL_PARAMETER ? strtoul(end->text + 1, NULL, 10) : 0;
-
-		if (number && number <= SCHEMA_COLUMNS_MAX)
-			p->typing.n_uses[number - 1]++;
-	}
+	while (end->kind != SQL_END)
+		end++;
 	select_read(p, end);
+	late_finish(&p->typing, first);
 }
 
 int statement_typecheck(struct statement *statement, int32_t *ret_offset,
@@ -509,8 +681,10 @@ int statement_typecheck(struct statement *statement, int32_t *ret_offset,
 	cell_arena_init(&p.typing.arena, BUDGET_BYTES);
 	statement->encoded = cell_arena_calloc(&statement->arena, statement->n_parameters + 1,
 					       sizeof *statement->encoded);
+	statement->uses = cell_arena_calloc(&statement->arena, statement->n_parameters + 1,
+					    sizeof(void *));
 	p.at = sql_tokens(statement->text, &p.typing.arena);
-	if (p.at && statement->encoded)
+	if (p.at && statement->encoded && statement->uses)
 		statement_read(&p);
 	else
 		(void)no_memory(&statement->error, "a query");

@@ -243,6 +243,9 @@ static int give(sqlite3_context *out, const struct vtab *table, int i,
 				 told->columns[i].name,
 				 value->kind == VALUE_UINT ? "a value above 2^63 - 1"
 							   : "a NaN");
+	if (CELL_UNLIKELY((size_t)i < table->n_columns && table->columns[i].uses) &&
+	    late_check_column(table, (size_t)i, value, &table->statement->error) < 0)
+		return table->statement->error.code;
 	switch (value->kind) {
 	case VALUE_NULL: break;
 	case VALUE_BOOL: sqlite3_result_int64(out, value->boolean); break;

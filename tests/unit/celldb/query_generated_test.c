@@ -2,7 +2,7 @@
  * Generated queries give the rows that SQLite gives on a copy of the data, with and without
  * indexes. QUERY_SEED and QUERY_COUNT choose others.
  */
-#include "asked.h"
+#include "query_oracle.h"
 
 #include "chance.h"
 #include "test.h"
@@ -52,9 +52,6 @@ static const char *const names[N_TABLES] = { "p", "q", "r" }, *const orders[N_TA
 };
 
 static struct table_table indexed[N_TABLES], bare[N_TABLES];
-static sqlite3 *copy;
-
-#define text(...) cell_arena_printf(&base.arena, __VA_ARGS__)
 
 /* ---- data ---- */
 
@@ -266,31 +263,6 @@ static const char *query(bool *ret_is_ordered)
 
 /* ---- comparing ---- */
 
-static const char *expected_of(const char *sql)
-{
-	struct strbuf rows = strbuf_new(&base.arena);
-	sqlite3_stmt *stmt;
-	int code;
-
-	ck_assert_msg(!sqlite3_prepare_v2(copy, sql, -1, &stmt, NULL), "%s: %s", sql,
-		      sqlite3_errmsg(copy));
-	while ((code = sqlite3_step(stmt)) == SQLITE_ROW)
-		for (int i = 0, n = sqlite3_column_count(stmt); i < n; i++) {
-			struct query_value value = { .kind = sqlite3_column_type(stmt, i) %
-							     SQLITE_NULL };
-
-			value.integer = sqlite3_column_int64(stmt, i);
-			value.real = sqlite3_column_double(stmt, i);
-			value.bytes = sqlite3_column_blob(stmt, i);
-			value.n_bytes = (size_t)sqlite3_column_bytes(stmt, i);
-			asked_put(&rows, &value);
-			strbuf_put(&rows, i + 1 < n ? "|" : "\n");
-		}
-	ck_assert_int_eq(code, SQLITE_DONE);
-	sqlite3_finalize(stmt);
-	return rows.text;
-}
-
 /* A hash of the lines, in their order or in any. SQLite's own tables do not keep -0.0. */
 static uint64_t hash_of(const char *rows, bool is_ordered)
 {
@@ -473,28 +445,6 @@ static const char *everyday_query(void)
 	}
 }
 
-/* The rows of SQL, once it is changed as each refusal advises. */
-static const char *rows_as_advised(const char *sql)
-{
-	struct cell_bytes body = message_encode(&base.arena, &table_table_type, &sale);
-	struct asked asked = { 0 };
-
-	for (int i = 0; asked_run(&asked, context.call, &sale, 1, sql) < 0; i++) {
-		struct query_description out;
-		const char *right, *wrong;
-
-		ck_assert(!query_describe(&context, context.call,
-					  &(struct query_describe_request){ sql, 1, &body },
-					  &out));
-		right = text_after(strstr(out.error, "write ") ?: "", "write ");
-		wrong = strstr(out.error, " in place of ");
-		ck_assert_msg(right && wrong && i < 10, "%s: %s", sql, out.error);
-		sql = text("%.*s %.*s%s", out.offset, sql, (int)(wrong - right), right,
-			   sql + out.offset + strlen(text_after(wrong, " in place of ")));
-	}
-	return asked.text.text;
-}
-
 TEST(everyday_queries_give_the_right_rows_as_advised)
 {
 	unsigned count = (unsigned)strtoul(getenv("QUERY_COUNT") ?: "400", NULL, 10);
@@ -503,7 +453,7 @@ TEST(everyday_queries_give_the_right_rows_as_advised)
 	sales_fill();
 	for (unsigned i = 0; i < count; i++) {
 		struct cell_arena_mark mark = cell_arena_mark(&base.arena);
-		const char *sql = everyday_query(), *rows = rows_as_advised(sql);
+		const char *sql = everyday_query(), *rows = rows_as_advised(&sale, 1, sql);
 
 		ck_assert_msg(strcmp(rows, expected_of(sql)) == 0, "%s\ngives\n%.600s", sql,
 			      rows);
@@ -528,11 +478,12 @@ TEST(a_time_in_another_unit_is_right_as_advised)
 
 	sales_fill();
 	for (size_t i = 0; i < N_OF(conditions); i++)
-		ck_assert_msg(strcmp(rows_as_advised(
-					     text("SELECT count(*) FROM sale WHERE %s",
-						  conditions[i])),
-				     "6\n") == 0,
-			      "%s", conditions[i]);
+		ck_assert_msg(
+			strcmp(rows_as_advised(&sale, 1,
+					       text("SELECT count(*) FROM sale WHERE %s",
+						    conditions[i])),
+			       "6\n") == 0,
+			"%s", conditions[i]);
 	sqlite3_close(copy);
 }
 
@@ -544,7 +495,7 @@ TEST(only_wrong_comparisons_are_refused)
 		{ "lower(status) = 'paid'", "compare it with a number" },
 		{ "CAST(made AS TEXT) LIKE '2020%'", "compare it with a number" },
 		{ "made > CURRENT_DATE - 7", "'-7 days'" },
-		{ "made > CAST('2020-01-01' AS timestamp)", "unixepoch" },
+		{ "made > CAST('2020-01-01' AS timestamp)", "datetime('2020-01-01')" },
 		{ "ref = 'abc'", "32 hexadecimal digits" },
 		{ "ref LIKE '0199%'", "hex(ref)" },
 		{ "CAST(ref AS TEXT) = '" UUID "1'", "CAST(x'0199c3f2" },

@@ -1,0 +1,384 @@
+/* The rules for comparisons. In each, VALUE has the rule's type, and OTHER must suit it. */
+#include "term.h"
+
+#include <cell/internal/strbuf.h>
+#include <cell/internal/uuid.h>
+#include <ctype.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define DATE_PATTERN "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
+
+static void enum_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	const struct table_column *told = term_column(value);
+	struct strbuf all = strbuf_new(&typing->arena);
+
+	if (!other->literal || text_is_sql_number(other->literal))
+		return;
+	for (size_t i = 0; i < told->n_values; i++) {
+		if (term_is_single(other, SQL_STRING) &&
+		    strcmp(told->values[i].name, other->literal) == 0)
+			term_refuse(typing, value, other, "%d", told->values[i].number);
+		if (all.len < 80)
+			strbuf_put(&all, "%s%d for %s", i ? ", " : "", told->values[i].number,
+				   told->values[i].name);
+	}
+	term_refuse(typing, value, other, "a number, such as %s,", strbuf_text(&all) ?: "0");
+}
+
+static void uuid_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	char digits[2 * UUID_BYTES + 1];
+	size_t n = 0;
+
+	if (other->type == TERM_UPPER_HEX ||
+	    (other->type == TERM_TEXT && other->name && value->type == TERM_UUID))
+		term_refuse(typing, value, value, "hex(%.*s)", SPELLING(value));
+	if (other->type == TERM_LOWER_HEX)
+		term_refuse(typing, value, value, "lower(hex(%.*s))", SPELLING(value));
+	if (other->type != TERM_TEXT)
+		return;
+	for (const char *at = other->literal; at && *at && n < sizeof digits; at++)
+		if (isxdigit((unsigned char)*at))
+			digits[n++] = *at;
+	if (n != sizeof digits - 1 || other->n_choices) {
+		if (value->type == TERM_UUID)
+			term_refuse(typing, value, other,
+				    "a blob, x'...' with 32 hexadecimal digits,");
+	} else if (value->type == TERM_UUID) {
+		term_refuse(typing, value, other, "x'%.32s'", digits);
+	} else {
+		term_refuse(typing, value, other, "CAST(x'%.32s' AS TEXT)", digits);
+	}
+}
+
+static void hex_compare(struct typing *typing, const struct term *value,
+			const struct term *other, bool ignores_case)
+{
+	const char *text = other->literal;
+	bool is_upper = value->type == TERM_UPPER_HEX;
+
+	if (term_is_single(other, SQL_CONSTANT) && other->type == TERM_UNKNOWN)
+		term_refuse(typing, value, other, "%s(hex(%.*s))",
+			    is_upper ? "upper" : "lower", SPELLING(other));
+	if (!text || text[strspn(text, "0123456789abcdefABCDEF-%_*?")])
+		return;
+	if (strchr(text, '-') ||
+	    (!ignores_case && strpbrk(text, is_upper ? "abcdef" : "ABCDEF")))
+		term_refuse(typing, value, other, "%s(replace(%.*s, '-', ''))",
+			    is_upper ? "upper" : "lower", SPELLING(other));
+}
+
+/* The length of TERM if it is a year or a month, as '2031' or '2031-05'; else 0. */
+static size_t period_len(const struct term *term)
+{
+	if (!term->literal || strspn(term->literal, "0123456789") != 4)
+		return 0;
+	if (!term->literal[4] || (term->literal[4] == '-' && strlen(term->literal) == 7))
+		return strlen(term->literal);
+	return 0;
+}
+
+static void time_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	if (period_len(other) && !term_is_single(other, SQL_STRING))
+		term_refuse(typing, value, other, "unixepoch(%.*s || '%s') * 1000000",
+			    SPELLING(other), &"YYYY-01-01"[period_len(other)]);
+	else if (period_len(other))
+		term_refuse(typing, value, other, "unixepoch('%s%s') * 1000000",
+			    other->literal, &"YYYY-01-01"[period_len(other)]);
+	else if (other->type == TERM_SECONDS || other->type == TERM_SECONDS_TEXT)
+		term_refuse(typing, value, other, "(%.*s) * 1000000", SPELLING(other));
+	else if (other->type == TERM_MILLISECONDS)
+		term_refuse(typing, value, other, "(%.*s) * 1000", SPELLING(other));
+	else if (other->type == TERM_YEAR)
+		term_refuse(typing, value, other,
+			    "a time such as unixepoch('2031-05-06', '-7 days') * 1000000");
+	else if (other->literal && !*other->literal)
+		term_refuse(typing, value, other, "a number, or test with IS NULL,");
+	else if (term_is_text_only(other) || other->type == TERM_JULIAN_DAY)
+		term_refuse(typing, value, other, "unixepoch(%.*s) * 1000000",
+			    SPELLING(other));
+}
+
+/* A date without quotes is a number: 20310506, or the difference 2031-05-06. */
+static void bare_date_compare(struct typing *typing, const struct term *value,
+			      const struct term *other)
+{
+	const char *text = other->first->start;
+	char date[sizeof "2031-05-06"];
+	ptrdiff_t len = other->last->end - text;
+
+	if (!other->is_constant || (len != 8 && len != 10))
+		return;
+	if (len == 8)
+		(void)snprintf(date, sizeof date, "%.4s-%.2s-%.2s", text, text + 4, text + 6);
+	else
+		(void)snprintf(date, sizeof date, "%.10s", text);
+	if (fnmatch("[12][09][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0 ||
+	    strstr(date, "-00"))
+		return;
+	if (value->type == TERM_TIME)
+		term_refuse(typing, value, other, "unixepoch('%s') * 1000000", date);
+	else
+		term_refuse(typing, value, other, "'%s'", date);
+}
+
+int time_factor(double number)
+{
+	/* The years 1998 to 2286. As microseconds, all these are in early 1970. */
+	if (number >= 9e8 && number < 1e10)
+		return 1000000;
+	return number >= 9e11 && number < 1e13 ? 1000 : 1;
+}
+
+static void bare_time_compare(struct typing *typing, const struct term *value,
+			      const struct term *other)
+{
+	double number = other->literal ? strtod(other->literal, NULL) : other->number;
+
+	if (value->may_be_duration)
+		return;
+	bare_date_compare(typing, value, other);
+	if (time_factor(number) > 1)
+		term_refuse(typing, value, other, "(%.*s) * %d", SPELLING(other),
+			    time_factor(number));
+}
+
+/* Whether NUMBER is whole hours or days in seconds, and no round number of microseconds. */
+static bool is_span_in_seconds(double number)
+{
+	int64_t n = number > 0 && number < 1e9 ? (int64_t)number : 0;
+
+	return (n % 3600 == 0 && n % 1000 != 0) || (n % 86400 == 0 && n % 100000 != 0);
+}
+
+static void duration_compare(struct typing *typing, const struct term *value,
+			     const struct term *other)
+{
+	if (is_span_in_seconds(other->number))
+		term_refuse(typing, value, other, "((%.*s) * 1000000)", SPELLING(other));
+	else if (other->literal && term_is_text_only(other))
+		term_refuse(typing, value, other,
+			    "microseconds, such as 7 * 86400000000 for 7 days,");
+}
+
+void term_offset_check(struct typing *typing, const struct term *time,
+		       const struct term *other)
+{
+	if (!other->literal || term_is_spelled(time, other->literal))
+		time_compare(typing, time, other);
+	duration_compare(typing, time, other);
+}
+
+static void seconds_compare(struct typing *typing, const struct term *value,
+			    const struct term *other)
+{
+	late_time(typing, other, TERM_SECONDS);
+	if (other->type == TERM_SECONDS_TEXT && !value->is_numeric)
+		term_refuse(typing, value, other, "CAST(%.*s AS INTEGER)", SPELLING(other));
+	else if (term_is_text_only(other))
+		term_refuse(typing, value, other, "unixepoch(%.*s)", SPELLING(other));
+}
+
+static void digits_compare(struct typing *typing, const struct term *value,
+			   const struct term *other)
+{
+	if (term_is_text_only(other))
+		term_refuse(typing, value, value, "%s, and compare it with a number,",
+			    term_column(value)->name);
+}
+
+static void date_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	const char *text = other->literal;
+
+	bare_date_compare(typing, value, other);
+	if (other->type == TERM_YEAR)
+		term_refuse(typing, value, other, "a date such as date('now', '-7 days')");
+	if (!value->width || !text || !term_is_single(other, SQL_STRING))
+		return;
+	if (fnmatch("[0-9]*[-/.]*[-/.]*[0-9]", text, 0) == 0 &&
+	    fnmatch(DATE_PATTERN "*", text, 0) != 0)
+		term_refuse(typing, value, other, "a date such as '2031-05-06'");
+	else if (value->width > 10 && fnmatch(DATE_PATTERN "T*", text, 0) == 0)
+		term_refuse(typing, value, other, "datetime(%.*s)", SPELLING(other));
+	/* As text, a day is less than its midnight. */
+	else if (value->width == 10 && fnmatch(DATE_PATTERN "?00:00:00", text, 0) == 0 &&
+		 sql_token_is(other->first - 1, "= <> != >= < BETWEEN"))
+		term_refuse(typing, value, other, "'%.10s'", text);
+}
+
+static void date_part_compare(struct typing *typing, const struct term *value,
+			      const struct term *other)
+{
+	bool lacks_zero = value->width == 2 && other->literal &&
+			  fnmatch("[0-9]", other->literal, 0) == 0;
+
+	if (lacks_zero || (term_is_number(other) && !other->is_numeric))
+		term_refuse(typing, value, value, "CAST(%.*s AS INTEGER)", SPELLING(value));
+}
+
+static void bool_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	if (!other->literal || !*other->literal || !term_is_single(other, SQL_STRING))
+		return;
+	if (strchr("tTyY", *other->literal))
+		term_refuse(typing, value, other, "true");
+	else if (strchr("fFnN", *other->literal))
+		term_refuse(typing, value, other, "false");
+}
+
+static void integer_compare(struct typing *typing, const struct term *value,
+			    const struct term *other)
+{
+	if (value->table && (other->type == TERM_DATE_TEXT ||
+			     (other->literal && term_is_spelled(value, other->literal))))
+		typing_refuse(
+			typing,
+			"a number is compared with a date's text; if it counts microseconds",
+			other, "unixepoch(%.*s) * 1000000", SPELLING(other));
+}
+
+/* SQLite reads '100' as a number only beside a column or a cast. */
+static void quoted_number_compare(struct typing *typing, const struct term *value,
+				  const struct term *other)
+{
+	if (value->is_numeric || !other->literal || !term_is_single(other, SQL_STRING) ||
+	    !text_is_sql_number(other->literal))
+		return;
+	if (term_is_number(value) || value->type == TERM_ENUM || value->type == TERM_TIME ||
+	    value->type == TERM_SECONDS)
+		term_refuse(typing, value, other, "%s", other->literal);
+}
+
+static void type_compare(struct typing *typing, const struct term *value,
+			 const struct term *other)
+{
+	late_compare(typing, value, other);
+	switch (value->type) {
+	case TERM_BOOL: bool_compare(typing, value, other); break;
+	case TERM_INTEGER: integer_compare(typing, value, other); break;
+	case TERM_ENUM: enum_compare(typing, value, other); break;
+	case TERM_DIGITS: digits_compare(typing, value, other); break;
+	case TERM_UUID:
+	case TERM_UUID_TEXT: uuid_compare(typing, value, other); break;
+	case TERM_UPPER_HEX:
+	case TERM_LOWER_HEX:
+		hex_compare(typing, value, other,
+			    value->has_collation || other->has_collation);
+		break;
+	case TERM_TIME:
+		time_compare(typing, value, other);
+		bare_time_compare(typing, value, other);
+		break;
+	case TERM_DURATION: duration_compare(typing, value, other); break;
+	case TERM_SECONDS: seconds_compare(typing, value, other); break;
+	case TERM_DATE_TEXT: date_compare(typing, value, other); break;
+	case TERM_SECONDS_TEXT:
+	case TERM_DATE_PART: date_part_compare(typing, value, other); break;
+	case TERM_JULIAN_DAY:
+		if (term_is_text_only(other))
+			term_refuse(typing, value, other, "julianday(%.*s)", SPELLING(other));
+		break;
+	case TERM_TEXT:
+		if (value->table && other->is_numeric) {
+			value->table->columns[value->column].is_read_as_number = true;
+			typing->statement->needs_new_plan = true;
+		}
+		break;
+	default: break;
+	}
+	quoted_number_compare(typing, value, other);
+}
+
+/* ---- mixes ---- */
+
+/* Whether the text OTHER is meant for a label of the mix VALUE, such as 'never'. */
+static bool is_for_label(const struct term *value, const struct term *other)
+{
+	if (other->type != TERM_TEXT || !term_has_labels(value))
+		return false;
+	if (!other->literal || !term_is_spelled(value, other->literal))
+		return true;
+	for (size_t i = 0; i < value->n_choices; i++)
+		if (value->choices[i]->literal &&
+		    strcmp(value->choices[i]->literal, other->literal) == 0)
+			return true;
+	return false;
+}
+
+/* Whether no one spelling of TEXT suits both the mix VALUE and its CHOICE. */
+static bool is_conflict(const struct term *value, const struct term *choice, const char *text)
+{
+	const struct table_enum_value *a, *b;
+
+	if (value->type != TERM_ENUM || choice->type != TERM_ENUM)
+		return choice->type == TERM_TEXT && choice->table;
+	a = term_enumerator(value, text);
+	b = term_enumerator(choice, text);
+	return a && (!b || a->number != b->number);
+}
+
+static void mix_compare(struct typing *typing, const struct term *value,
+			const struct term *other)
+{
+	if (!term_is_encoded(value)) {
+		type_compare(typing, value, other);
+		return;
+	}
+	if (is_for_label(value, other))
+		return;
+	for (size_t i = 0; other->type == value->type && i < value->n_choices; i++)
+		if (!value->choices[i]->literal && value->type == TERM_TIME)
+			type_compare(typing, value, value->choices[i]);
+		else
+			late_compare(typing, value, value->choices[i]);
+	for (size_t i = 0; other->literal && i < value->n_choices; i++)
+		if (is_conflict(value, value->choices[i], other->literal))
+			typing_refuse(typing, "the value mixes columns of two types", value,
+				      "a comparison for each column");
+	type_compare(typing, value, other);
+	for (size_t i = 0; !term_is_encoded(other) && i < other->n_choices; i++) {
+		const struct term *choice = other->choices[i];
+
+		if (!choice->literal || term_is_spelled(value, choice->literal))
+			type_compare(typing, value, choice);
+	}
+}
+
+void term_compare(struct typing *typing, const struct term *a, const struct term *b)
+{
+	for (size_t i = 0; i < a->n_items && a->n_items == b->n_items; i++) {
+		mix_compare(typing, &a->items[i], &b->items[i]);
+		mix_compare(typing, &b->items[i], &a->items[i]);
+	}
+	mix_compare(typing, a, b);
+	mix_compare(typing, b, a);
+}
+
+void term_match(struct typing *typing, const struct term *value, const struct sql_token *sign,
+		const struct term *pattern)
+{
+	const char *text = pattern->literal;
+
+	if (term_has_labels(value) && !(text && isdigit((unsigned char)*text)))
+		return;
+	if (term_is_hex(value))
+		hex_compare(typing, value, pattern, sql_token_is(sign, "LIKE"));
+	else if (value->type == TERM_TIME)
+		term_refuse_time(typing, value, value, "datetime");
+	else if (value->type == TERM_UUID)
+		term_refuse(typing, value, value, "hex(%.*s)", SPELLING(value));
+	else if (value->type == TERM_DIGITS)
+		digits_compare(typing, value, pattern);
+	else if (value->type == TERM_ENUM && text && text[strspn(text, "0123456789%_*?[]^-")])
+		enum_compare(typing, value, pattern);
+}
