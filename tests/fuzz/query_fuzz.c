@@ -1,0 +1,96 @@
+/*
+ * The tokens and the type check of a query.
+ *
+ * Input: a statement over the table "t". After a NUL may follow text for its parameters.
+ * The tokenizer gets every input. The type check gets those that SQLite accepts.
+ */
+#include "celldb/query/statement.h"
+#include "celldb/query/token.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static const struct table_enum_value values[] = { { "OPEN", 0 }, { "PAID", 1 } };
+static const struct table_column columns[] = {
+	{ .number = 1, .name = "i", .type = TABLE_COLUMN_TYPE_INT64 },
+	{ .number = 2, .name = "s", .type = TABLE_COLUMN_TYPE_TEXT },
+	{ .number = 3, .name = "b", .type = TABLE_COLUMN_TYPE_BOOL },
+	{ .number = 4, .name = "t", .type = TABLE_COLUMN_TYPE_TIME },
+	{ .number = 5,
+	  .name = "e",
+	  .type = TABLE_COLUMN_TYPE_ENUM,
+	  .n_values = 2,
+	  .values = values },
+	{ .number = 6,
+	  .name = "u",
+	  .type = TABLE_COLUMN_TYPE_BYTES,
+	  .length = 16,
+	  .fixed = true },
+};
+static const struct table_index key = { .n_columns = 1, .columns = &columns[0].number };
+static const struct table_table declared = { .store = "fuzz",
+					     .name = "t",
+					     .n_columns = sizeof columns / sizeof *columns,
+					     .columns = columns,
+					     .key = &key };
+
+static void require(bool holds)
+{
+	if (!holds)
+		abort();
+}
+
+static void tokens_check(const char *text, struct cell_arena *arena)
+{
+	const struct sql_token *token = sql_tokens(text, arena);
+
+	require(token);
+	for (; token->kind != SQL_END; token++)
+		require(token->start < token->end && token->end <= token[1].start &&
+			token->next > token);
+	require(token->end == text + strlen(text));
+}
+
+static void statement_check(const char *text, const struct value *parameter,
+			    struct source *source)
+{
+	struct statement *statement;
+	struct cell_error err;
+	int32_t offset;
+	int r = statement_new(&statement, text, &source, 1, &offset, &err);
+
+	require(r != CELL_FAILED_PRECONDITION); /* SQLite is missing */
+	require(offset >= -1 && offset <= (int32_t)strlen(text));
+	for (uint32_t i = 1; r == 0 && i <= statement->n_parameters; i++)
+		(void)late_check_parameter(statement, &(struct table_column){ .number = i },
+					   parameter, &err);
+	statement_free(statement);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	char *text = strndup((const char *)data, size);
+	size_t skipped = strlen(text) + (strlen(text) < size);
+	const struct value parameter = { .kind = VALUE_TEXT,
+					 .bytes = data + skipped,
+					 .len = size - skipped };
+	uint8_t body[1024];
+	size_t len = (size_t)(table_table_type.encode(&declared, body) - body);
+	struct catalog_index *indexes;
+	struct catalog_table table;
+	struct source source = { .table = &table };
+	struct cell_error err;
+
+	require(schema_new(&schema, body, len, &err) == 0);
+	require(catalog_wants(schema, &arena, &indexes, &source.n_indexes) == 0);
+	table = (struct catalog_table){ .schema = schema, .indexes = indexes };
+	source.declared = schema;
+	tokens_check(text, &arena);
+	statement_check(text, &parameter, &source);
+	free(text);
+	return 0;
+}
