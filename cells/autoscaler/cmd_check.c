@@ -3,45 +3,30 @@
 
 #include "../../core/libcell-json/schema.h"
 #include "jobs_marks.cell.h"
-#include "stream_marks.cell.h"
 
 #include <cell/internal/deliver.h>
 #include <cell/internal/losses.h>
 
 #define SCHEMA_MS 3000
 
-struct naming {
-	struct cell_arena *arena;
-	const char *cell;
-};
-
-/* The job or the group whose work METHOD gets. NULL for an ordinary method. */
-static const char *delivery_name(const struct naming *naming,
-				 const struct schema_method *method)
+/* The job whose runs METHOD gets. NULL for another method. */
+static const char *job_name(const struct schema_method *method, struct cell_arena *arena)
 {
-	struct cell_arena *arena = naming->arena;
-	struct stream_subscription of;
 	struct jobs_job job;
-	char snake[128];
 
 	if (schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job, arena,
-			NULL) > 0)
-		return cell_arena_printf(arena, "%s %s", job.workflow ? "workflow" : "job",
-					 *job.name ? job.name : method->name);
-	if (schema_mark(&method->options, MARK_STREAM_FIRST, &stream_subscription_type, &of,
-			arena, NULL) <= 0)
+			NULL) <= 0)
 		return NULL;
-	if (*of.group)
-		return cell_arena_printf(arena, "group %s %s", of.topic, of.group);
-	return cell_arena_printf(arena, "group %s %s-%s", of.topic, naming->cell,
-				 schema_snake(snake, sizeof snake, method->name));
+	return cell_arena_printf(arena, "%s %s", job.workflow ? "workflow" : "job",
+				 *job.name ? job.name : method->name);
 }
 
-static bool gets_same_work(const struct schema_method *was, const struct schema_method *is,
-			   void *naming)
+/* A renamed subscriber is a loss: its inbox knows messages by the function's name. */
+static bool is_same_job(const struct schema_method *was, const struct schema_method *is,
+			void *arena)
 {
-	const char *before = delivery_name(naming, was);
-	const char *after = before ? delivery_name(naming, is) : NULL;
+	const char *before = job_name(was, arena);
+	const char *after = before ? job_name(is, arena) : NULL;
 
 	return after && strcmp(before, after) == 0;
 }
@@ -69,9 +54,8 @@ static void check_methods(struct command *command, const struct deploy_deploymen
 			  const struct program *stable, const struct program *next,
 			  struct strbuf *harms)
 {
-	struct naming naming = { .arena = harms->arena, .cell = wanted->cell };
-	const struct losses_matcher matcher = { .is_successor = gets_same_work,
-						.userdata = &naming };
+	const struct losses_matcher matcher = { .is_successor = is_same_job,
+						.userdata = harms->arena };
 	struct ops_schema_report before, after;
 	struct cell_error why;
 	int err = program_describe(command, next, &after, &why);

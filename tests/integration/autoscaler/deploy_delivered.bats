@@ -39,7 +39,7 @@ build() {
 	[[ $output != *History* ]]
 }
 
-@test "a job and a subscriber may be renamed if they keep their stored names" {
+@test "a job may be renamed if it keeps its stored name, but a subscriber may not" {
 	cat >>bank.c <<-'C'
 		#include <cell/jobs.h>
 		[[jobs::task(retries = 0)]] static int mail(struct cell_call *, const struct paid *) { return 0; }
@@ -52,12 +52,15 @@ build() {
 	[[ $output == *'Bank/Mail is gone'* ]]
 	[[ $output == *'Bank/Book is gone'* ]]
 	build 's/retries = 0/&, name = "mail"/; s/"paid"/&, group = "bank-book"/'
+	run -1 cell deploy .
+	[[ $output == *'Bank/Book is gone'* ]]
+	build 's/int enter/int book/'
 	cell deploy .
 	cell stream publish paid '{}'
 	until_so 30 prints 1 eval "cell stream lag --json | jq -r '.groups[0].delivered'"
 
 	# The request is still compared.
-	build 's/int notify/int tell/; s/int enter/int note/; s/int64_t cents/[[cell::field(5)]] &/'
+	build 's/int notify/int tell/; s/int64_t cents/[[cell::field(5)]] &/'
 	run -1 cell deploy .
 	[[ $output == *'the field Paid.cents had the number 1, and now has 5'* ]]
 	[[ $output != *'is gone'* ]]
