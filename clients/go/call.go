@@ -129,7 +129,8 @@ func (c *call) waitForRoomLocked() error {
 // queued, and returns the frame to send.
 func (c *call) sendLocked(f frame, begin func(frame) (frame, error)) error {
 	if limit := c.t.theirs.messageMax; int64(len(f.body)) > int64(limit) {
-		return errorf(ResourceExhausted, "a message of %d bytes, limit %d", len(f.body), limit)
+		return errorf(ResourceExhausted, "a message of %d bytes, limit %d", len(f.body), limit).
+			mark(markServerFault)
 	}
 	if len(f.body) > fragmentMax {
 		if !c.acquireLocked(c.t.fragmenting) {

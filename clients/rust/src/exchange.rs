@@ -199,7 +199,7 @@ impl Exchange {
                 "the server has already finished the call",
             ))),
             (None, Some(route)) if state.outgoing.credit > 0 => {
-                route.peer.check_size(item.len())?;
+                route.peer.check_own_size(item.len())?;
                 state
                     .outgoing
                     .queue

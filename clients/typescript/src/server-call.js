@@ -7,7 +7,8 @@ const { AsyncResource } = require("#node");
 const { CallContext, hooks } = require("./context.js");
 const { encodeDetails, Part } = require("./entries.js");
 const { CellError, encodeText, isError, LIST_MAX_BYTES } = require("./error.js");
-const { detailsAndMarks, Status, tooLarge, wrapError } = require("./error.js");
+const { detailsAndMarks, markedError, SERVER_FAULT } = require("./error.js");
+const { Status, tooLarge, wrapError } = require("./error.js");
 const { EMPTY, Kind } = require("./frame.js");
 const { Inbox } = require("./inbox.js");
 const { takeMetadata } = require("./metadata.js");
@@ -164,8 +165,9 @@ class ServerCall {
     this.messages++;
     const body = this.#method.output.encode(message);
     const { messageMax } = this.#server.hostLimits;
-    if (body.length > messageMax) throw tooLarge(body.length, messageMax);
-    return body;
+    if (body.length <= messageMax) return body;
+    const error = tooLarge(body.length, messageMax);
+    throw markedError(error.status, error.message, [SERVER_FAULT]);
   }
 
   /** @param {unknown} error */

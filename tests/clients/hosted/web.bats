@@ -20,6 +20,7 @@ hides_errors() {
 	depot_run "$1"
 	url=$(cell http address)
 	cell call depot store '{"label": "taken"}'
+	answers '503 null' label=huge
 	answers '409 null' label=taken
 	answers '400 null' shelf=missing
 	answers '429 slow down' label=refuse

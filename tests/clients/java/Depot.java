@@ -86,6 +86,9 @@ final class Depot implements DepotServer {
     if (request.getLabel().equals("refuse")) {
       throw new CellException(Status.RESOURCE_EXHAUSTED, "slow down");
     }
+    if (request.getLabel().equals("huge")) {
+      return Crate.newBuilder().setLabel("x".repeat(17 << 20)).build();
+    }
     if (request.getLabel().equals("relay")) {
       try (DepotClient client = new DepotClient(request.getShelf())) {
         return client.store(Crate.newBuilder().setLabel("refuse").build());

@@ -186,6 +186,8 @@ class Depot(DepotServicer):
     def store(self, request: Crate, context: cell.Context) -> Crate:
         if request.label == "refuse":
             raise cell.ResourceExhaustedError("slow down")
+        if request.label == "huge":
+            return Crate(label="x" * (17 << 20))
         if request.label == "relay":
             with DepotClient(request.shelf) as client:
                 return client.store(Crate(label="refuse"))

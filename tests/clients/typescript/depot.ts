@@ -167,6 +167,7 @@ const handlers: DepotHandlers = {
   play: async ({ text }) => ({ text: scenes[text] ? (await all(scenes[text]())).join("\n") : "" }),
   async store(crate) {
     if (crate.label === "refuse") throw new CellError(Status.RESOURCE_EXHAUSTED, "slow down");
+    if (crate.label === "huge") return { label: "x".repeat(17 << 20) };
     if (crate.label === "relay") return new DepotClient(crate.shelf).store({ label: "refuse" });
     return crates.get((await crates.insert(crate)).id);
   },

@@ -11,7 +11,7 @@ from typing import Any
 
 from ._connection import too_large
 from ._context import Context
-from ._errors import Error, InternalError, InvalidArgumentError
+from ._errors import SERVER_FAULT, Error, InternalError, InvalidArgumentError
 from ._host import Host
 from ._loop import changed
 from ._method import AnyMethod
@@ -129,7 +129,7 @@ class Invocation:
     def _encode(self, response: object) -> bytes:
         body = self._method.encode(self._method.response, response)
         if len(body) > (limit := self._host.connection.peer.message_max):
-            raise too_large(len(body), limit)
+            raise too_large(len(body), limit)._with_entries(SERVER_FAULT)
         return body
 
     def _wait(self, is_ready: Callable[[], bool]) -> None:

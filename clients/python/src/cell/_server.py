@@ -13,6 +13,7 @@ from time import monotonic
 from ._context import Context, Drain
 from ._dial import connect
 from ._errors import (
+    SERVER_FAULT,
     CancelledError,
     DeadlineExceededError,
     Error,
@@ -163,7 +164,7 @@ class _Server:
             self._workers.submit(call, job, is_stream=is_stream)
         except RuntimeError:
             text = "cannot start a thread; raise [limits] tasks in the cell's manifest"
-            self._connection.finish(call, ResourceExhaustedError(text))
+            self._connection.finish(call, ResourceExhaustedError(text)._with_entries(SERVER_FAULT))
         if is_stream:
             self._watch_stream(call)
 
@@ -179,7 +180,7 @@ class _Server:
         if not self._has_warned_of_streams:
             self._has_warned_of_streams = True
             _log.warning("%s was refused: %s", call.method.name, text)
-        self._cancel(call, ResourceExhaustedError(text))
+        self._cancel(call, ResourceExhaustedError(text)._with_entries(SERVER_FAULT))
 
     def _on_stream_due(self, call: ServerCall) -> None:
         with self._host.lock:

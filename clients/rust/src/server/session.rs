@@ -104,7 +104,7 @@ impl Session {
         let work = (handler.start)(call.clone(), body);
         tokio::spawn(async move {
             let reply = call.context.scope(run(name, &call, work)).await;
-            let reply = reply.and_then(|body| peer.check_size(body.len()).map(|()| body));
+            let reply = reply.and_then(|body| peer.check_own_size(body.len()).map(|()| body));
             cancel(&call, Error::cancelled());
             if request.kind != Kind::OneWay {
                 send_parts(&route, &call, reply.as_ref().err());

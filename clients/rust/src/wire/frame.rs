@@ -186,6 +186,11 @@ impl Hello {
         body
     }
 
+    /// Checks a reply or an item that this program has made.
+    pub fn check_own_size(&self, size: usize) -> Result<()> {
+        self.check_size(size).map_err(Error::blame_server)
+    }
+
     pub fn check_size(&self, size: usize) -> Result<()> {
         if size > self.message_max as usize {
             let text = format!("a message of {size} bytes, limit {}", self.message_max);

@@ -226,6 +226,8 @@ func (server) Store(ctx context.Context, in *depot.Crate) (*depot.Crate, error) 
 	switch in.Label {
 	case "refuse":
 		return nil, cell.Errorf(cell.ResourceExhausted, "slow down")
+	case "huge":
+		return &depot.Crate{Label: strings.Repeat("x", 17<<20)}, nil
 	case "untyped":
 		return nil, os.ErrClosed
 	case "relay":

@@ -243,6 +243,10 @@ impl Depot for Handlers {
         if row.label == "refuse" {
             return Err(Error::new(Status::ResourceExhausted, "slow down"));
         }
+        if row.label == "huge" {
+            let label = "x".repeat(17 << 20);
+            return Ok(Crate { label, ..row });
+        }
         if row.label == "relay" {
             let client = DepotClient::named(row.shelf.as_deref().unwrap_or_default());
             let label = "refuse".into();

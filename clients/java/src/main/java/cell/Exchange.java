@@ -62,7 +62,7 @@ abstract class Exchange {
   }
 
   final void spendCredit(byte[] item) {
-    connection().theirs.checkSize(item.length);
+    connection().theirs.checkOwnSize(item.length);
     credit -= Frame.HEADER_SIZE + item.length;
     send(Frame.ITEM, 0, item);
   }

@@ -34,8 +34,19 @@ record Limits(long messageMax, long callsMax, long window, boolean takesContext)
 
   void checkSize(long size) {
     if (size > messageMax) {
-      throw new CellException(
-          Status.RESOURCE_EXHAUSTED, "a message of " + size + " bytes, limit " + messageMax);
+      throw tooLarge(size);
     }
+  }
+
+  /** The same for a reply or an item that this program has made. */
+  void checkOwnSize(long size) {
+    if (size > messageMax) {
+      throw tooLarge(size).withMark(CellException.SERVER_FAULT);
+    }
+  }
+
+  private CellException tooLarge(long size) {
+    return new CellException(
+        Status.RESOURCE_EXHAUSTED, "a message of " + size + " bytes, limit " + messageMax);
   }
 }

@@ -234,7 +234,7 @@ final class ServerCall extends Exchange implements Call {
     try {
       throwIfFailed();
       byte[] reply = invoker.invoke(this);
-      connection.theirs.checkSize(reply.length);
+      connection.theirs.checkOwnSize(reply.length);
       body = reply;
       status = Status.OK;
     } catch (Throwable thrown) {
