@@ -300,8 +300,9 @@ static int request_read(struct cell_call *call, const char *text, struct jobs_or
 		return err;
 	return cell_json_schema_new(&schema, types.schema, types.n_schema,
 				    cell_error_slot(call))
-		       ?: cell_json_to_bytes(schema, types.input_type, text, strlen(text), 0,
-					     cell_arena(call), &order->input, &order->n_input,
+		       ?: cell_json_to_bytes(schema, types.input_type, text, strlen(text),
+					     CELL_JSON_COMMON_TIMES, cell_arena(call),
+					     &order->input, &order->n_input,
 					     cell_error_slot(call));
 }
 

@@ -224,8 +224,9 @@ static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
 
 	if (record_is_json(record) &&
 	    cell_json_to_bytes(typed->schema, typed->topic->type, (const char *)record->value,
-			       record->n_value, CELL_JSON_SKIP_UNKNOWN, cell_arena(call),
-			       &bytes.at, &bytes.len, NULL) < 0)
+			       record->n_value,
+			       CELL_JSON_SKIP_UNKNOWN | CELL_JSON_COMMON_TIMES,
+			       cell_arena(call), &bytes.at, &bytes.len, NULL) < 0)
 		return json_string(HIDDEN);
 	if (cell_json_from_bytes(typed->schema, typed->topic->type, bytes.at, bytes.len,
 				 CELL_JSON_PROTO_NAMES | CELL_JSON_HIDE_SECRETS,
@@ -401,9 +402,9 @@ static int message_make(const struct typed *typed, struct cell_call *call, const
 					    .type = typed->topic->type,
 					    .is_json = !typed->schema };
 	if (typed->schema) {
-		r = cell_json_to_bytes(typed->schema, message->type, text, strlen(text), 0,
-				       arena, &message->value, &message->n_value,
-				       cell_error_slot(call))
+		r = cell_json_to_bytes(typed->schema, message->type, text, strlen(text),
+				       CELL_JSON_COMMON_TIMES, arena, &message->value,
+				       &message->n_value, cell_error_slot(call))
 			    ?: cell_json_from_bytes(typed->schema, message->type,
 						    message->value, message->n_value,
 						    CELL_JSON_PROTO_NAMES, arena, &text,

@@ -52,9 +52,11 @@ static int bytes_make(const struct schema_message *type, const char *text, size_
 	json_t *value = NULL;
 	int r = json_parse(&value, len ? text : "", len, type->short_name, err);
 
+	if (!(flags & CELL_JSON_COMMON_TIMES))
+		flags |= JSON_STRICT_TIMES;
 	if (r == 0)
-		r = json_to_bytes(type, value, flags | JSON_STRICT_TIMES, type->short_name,
-				  arena, ret_bytes, ret_len, err);
+		r = json_to_bytes(type, value, flags, type->short_name, arena, ret_bytes,
+				  ret_len, err);
 	json_decref(value);
 	return locale_leave(before, r, err);
 }

@@ -16,11 +16,12 @@ extern "C" {
 #endif
 
 enum cell_json_flag {
-	CELL_JSON_DEFAULTS = 1,    /* write fields that hold their default, too */
-	CELL_JSON_PROTO_NAMES = 2, /* write "user_id", not "userId" */
-	CELL_JSON_PRETTY = 4,      /* write indented lines */
-	CELL_JSON_SKIP_UNKNOWN = 8, /* read past unknown members and enum names */
-	CELL_JSON_HIDE_SECRETS = 0x10000 /* write "(secret)" for each secret field */
+	CELL_JSON_DEFAULTS = 1,           /* write fields that hold their default, too */
+	CELL_JSON_PROTO_NAMES = 2,        /* write "user_id", not "userId" */
+	CELL_JSON_PRETTY = 4,             /* write indented lines */
+	CELL_JSON_SKIP_UNKNOWN = 8,       /* read past unknown members and enum names */
+	CELL_JSON_HIDE_SECRETS = 0x10000, /* write "(secret)" for each secret field */
+	CELL_JSON_COMMON_TIMES = 0x100000 /* read "2026-03-04 10:30:00Z" and the like */
 };
 
 /*
