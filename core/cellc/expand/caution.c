@@ -67,6 +67,12 @@ struct walk {
 	bool *seen; /* for each type */
 };
 
+static bool is_encrypted(const struct macro_member *member)
+{
+	return has_macro(member->attributes, member->n_attributes, "db", "encrypted") ||
+	       has_macro(member->attributes, member->n_attributes, "postgres", "encrypted");
+}
+
 static void type_check(const struct walk *walk, uint32_t index)
 {
 	const struct attribute *a = walk->a;
@@ -83,9 +89,7 @@ static void type_check(const struct walk *walk, uint32_t index)
 		const struct macro_member *member = &type->members[i];
 
 		type_check(walk, member->type);
-		if (!has_macro(member->attributes, member->n_attributes, "db", "encrypted") &&
-		    !has_macro(member->attributes, member->n_attributes, "postgres",
-			       "encrypted"))
+		if (!is_encrypted(member))
 			continue;
 		diag_say(
 			walk->w->diag, SEVERITY_CAUTION, &a->at, a->ns,
@@ -121,6 +125,50 @@ static void keeper_check(const struct work *w, const struct macro_plan_request *
 			type_check(&walk, on->parameters[i].type);
 }
 
+/* ---- encrypted members in names, which commands and logs show ---- */
+
+/* Whether a placeholder of PATTERN ends with NAME, as in "{NAME}" or "{in.NAME}". */
+static bool has_placeholder(const char *pattern, const char *name)
+{
+	const size_t len = strlen(name);
+
+	for (const char *at = pattern; (at = strpbrk(at, "{.")); at++)
+		if (strncmp(at + 1, name, len) == 0 && at[1 + len] == '}')
+			return true;
+	return false;
+}
+
+static void pattern_check(const struct work *w, const struct macro_type *type,
+			  const struct attribute *a, const char *pattern)
+{
+	for (size_t i = 0; i < type->n_members; i++) {
+		const struct macro_member *member = &type->members[i];
+
+		if (!is_encrypted(member) || !has_placeholder(pattern, member->name))
+			continue;
+		diag_say(
+			w->diag, SEVERITY_CAUTION, &a->at, a->ns,
+			"%s::%s: struct %s encrypts '%s', but the name \"%s\" shows it in the clear",
+			a->ns, a->name, type->tag, member->name, pattern);
+		diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns,
+			 "put the row's key into the name instead");
+	}
+}
+
+static void names_check(const struct work *w, const struct macro_plan_request *request,
+			const struct attribute *a, const struct macro_attribute *it)
+{
+	if (strcmp(it->ns, "jobs") != 0 && strcmp(it->ns, "coord") != 0 &&
+	    strcmp(it->ns, "cache") != 0)
+		return;
+	for (size_t i = 0; i < it->n_values; i++) {
+		if (it->values[i].kind != MACRO_VALUE_KIND_STRING)
+			continue;
+		for (size_t k = 0; k < request->n_types; k++)
+			pattern_check(w, &request->types[k], a, it->values[i].text);
+	}
+}
+
 void caution_report(const struct work *w, const struct item *item)
 {
 	const struct macro_plan_request *request = &item->prepared.request;
@@ -133,6 +181,7 @@ void caution_report(const struct work *w, const struct item *item)
 			continue;
 		if (is_macro(it, MACRO_GUARDS, "require"))
 			guard_check(w, request, a);
+		names_check(w, request, a, it);
 		for (size_t k = 0; k < sizeof keepers / sizeof *keepers; k++)
 			if (is_macro(it, keepers[k].ns, keepers[k].name))
 				keeper_check(w, request, a, &keepers[k]);

@@ -41,7 +41,8 @@ hides() {
 	for place in 'the topic' "the job's runs" 'events and snapshots'; do
 		grep -q "warning: .*'iban' of struct payee .* in the clear in $place" "$dir/built"
 	done
-	[ "$(grep -c warning: "$dir/built")" = 3 ]
+	grep -q "warning: .*encrypts 'iban', but the name .pay-{iban}. shows it" "$dir/built"
+	[ "$(grep -c warning: "$dir/built")" = 4 ]
 }
 
 @test "a tail and dead letters hide secrets, also in JSON and in bytes that do not fit" {
@@ -95,4 +96,13 @@ hides() {
 	tap_end celldb '/Run\|"run'
 	run -1 grep -a MARKER bodies spied
 	run -1 grep '"4711"' spied
+}
+
+@test "jobs and topics read a time as people type it, and do not hide its message" {
+	typed='{"since": "2026-03-04 10:30:00Z"}'
+	says 2026-03-04T10:30:00Z cell jobs run payroll/pay --id typed --wait "$typed"
+	cell stream publish payees "$typed"
+	cell call stream publish "{\"messages\": [{\"topic\": \"payees\", \"is_json\": true,
+		\"value\": \"$(base64 -w0 <<<"$typed")\"}]}"
+	[ "$(cell stream tail payees --json | grep -c 2026-03-04T10:30:00Z)" = 2 ]
 }

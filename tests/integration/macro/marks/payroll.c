@@ -3,6 +3,7 @@
 #include <cell/events.h>
 #include <cell/jobs.h>
 #include <cell/json.h>
+#include <cell/time.h>
 
 [[cell::service("payroll")]];
 
@@ -17,6 +18,7 @@ struct [[cell::message, db::table, stream::topic("payees", key = iban)]] payee
 	[[cell::secret]] int64_t pin;
 	const char *name;
 	struct card card;
+	cell_time since;
 };
 
 struct [[cell::message, events::aggregate]] ledger
@@ -33,7 +35,9 @@ struct [[cell::message]] line {
 	ledger->n++;
 }
 
-[[jobs::task]] static int pay(struct cell_call *, const struct payee *in, struct payee *out)
+[[jobs::task(unique = "pay-{iban}")]] static int pay(struct cell_call *,
+						     const struct payee *in,
+						     struct payee *out)
 {
 	*out = *in;
 	return 0;
