@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <cell/internal/thread.h>
+#include <cell/origin.h>
 #include <sched.h>
 #include <sodium.h>
 #include <sys/eventfd.h>
@@ -60,8 +61,8 @@ static int turn_take(struct hashers *hashers, struct cell_call *call)
 		return 0;
 	}
 	if (hashers->n_waiting >= hashers->waiting_max)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				   "too many passwords are being checked; try again");
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+				      "too many passwords are being checked; try again");
 	list_append(&hashers->queue, &waiter.node);
 	hashers->n_waiting++;
 	err = cell_event_wait(call, &waiter.turn);
@@ -109,8 +110,8 @@ static int job_run(struct hashers *hashers, struct cell_call *call, struct job *
 	job->done_fd = eventfd(0, EFD_CLOEXEC);
 	err = job->done_fd < 0 ? -errno : thread_start(&thread, job_work, job);
 	if (err) {
-		err = cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				  "no thread for a password: %s", strerror(-err));
+		err = cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+				     "no thread for a password: %s", strerror(-err));
 	} else {
 		err = thread_wait(call, job->done_fd, &give_up);
 		(void)pthread_join(thread, NULL);

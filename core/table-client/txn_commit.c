@@ -62,14 +62,14 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	struct cell_error refusal;
 	int r;
 
-	if (*status != CELL_FAILED_PRECONDITION || !provision_is_possible(call, ref) ||
-	    table_id_make(call, id) < 0)
+	if (*status != CELL_FAILED_PRECONDITION || table_id_make(call, id) < 0)
 		return false;
 	refusal = call->root->error;
 	r = cell_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], &empty, &committed);
 	call->root->error = refusal;
-	return r == 0 ||
-	       (r == CELL_FAILED_PRECONDITION && tables_provisioned(call, ref, status));
+	if (r == 0)
+		return provision_is_possible(call, ref);
+	return r == CELL_FAILED_PRECONDITION && tables_provisioned(call, ref, status);
 }
 
 int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,

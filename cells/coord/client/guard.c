@@ -6,6 +6,7 @@
  */
 #include "lock.h"
 
+#include <cell/origin.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -314,8 +315,8 @@ static int once_enter(struct cell_call *call, const char *name, uint32_t lease_s
 	int r;
 
 	if (same && !same->is_left)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "'%s' must run only once, but calls itself", name);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				      "'%s' must run only once, but calls itself", name);
 	*is_done = same && same->has_succeeded;
 	r = *is_done ? 0 : mark_get(call, name, reply, is_done);
 	if (r < 0 || *is_done)

@@ -5,6 +5,7 @@
  */
 #include "lock.h"
 
+#include <cell/origin.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -184,9 +185,9 @@ static int start(struct cell_call *call, struct cell_lock *lock, enum coord_kind
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a name of %zu bytes, limit %d", len, CELL_COORD_NAME_MAX);
 	if (lock->shared->n_locks >= LOCKS_MAX)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				   "this process holds or waits for %d locks already",
-				   LOCKS_MAX);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+				      "this process holds or waits for %d locks already",
+				      LOCKS_MAX);
 	if (getrandom(&ticket, sizeof ticket, 0) != sizeof ticket)
 		return cell_refuse(call, -errno, "a random number");
 	memcpy(lock->name, name, len);
@@ -202,7 +203,8 @@ static int start(struct cell_call *call, struct cell_lock *lock, enum coord_kind
 	};
 	r = cell_spawn_task(call, keep, lock);
 	if (r < 0)
-		return cell_refuse(call, r, "no task to keep the lock '%s'", name);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, r,
+				      "no task to keep the lock '%s'", name);
 	lock->has_task = true;
 	lock->shared->n_locks++;
 	lock->renewed_ns = cell_now_ns();
@@ -244,6 +246,15 @@ static struct lock_waiter **place_of(struct cell_lock *lock, const struct lock_w
 	return at;
 }
 
+/* A full coord, a missing cluster and a missing grant are not the request's fault. */
+static enum cell_origin origin_of(int code)
+{
+	if (code == CELL_RESOURCE_EXHAUSTED || code == CELL_FAILED_PRECONDITION ||
+	    code == CELL_PERMISSION_DENIED)
+		return CELL_ORIGIN_SERVER;
+	return CELL_ORIGIN_OTHER;
+}
+
 int coord_lock_wait(struct cell_call *call, struct cell_lock *lock)
 {
 	struct lock_waiter waiter = { 0 };
@@ -258,11 +269,11 @@ int coord_lock_wait(struct cell_call *call, struct cell_lock *lock)
 	if (r == CELL_RESOURCE_EXHAUSTED)
 		return cell_wrap(cell_error_slot(call), r, "the lock '%s'", lock->name);
 	if (r < 0)
-		return cell_refuse(call, r, "waiting for the lock '%s': %s", lock->name,
-				   cell_status_name(r));
-	if (lock->state == COORD_LOCK_ENDED)
-		*cell_error_slot(call) = lock->error;
-	return lock->error.code;
+		return cell_refuse_as(call, CELL_ORIGIN_OTHER, r,
+				      "waiting for the lock '%s': %s", lock->name,
+				      cell_status_name(r));
+	r = lock->error.code;
+	return r ? cell_refuse_as(call, origin_of(r), r, "%s", lock->error.text) : 0;
 }
 
 /* A waiter that lost its place queues again. A coord that died has a successor. */

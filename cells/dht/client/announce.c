@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/origin.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -122,5 +123,5 @@ int cell_announce(struct cell_call *call, const char *name, const void *data, si
 	if (r == 0)
 		return 0;
 	free(announcer);
-	return cell_refuse(call, r, "no task to announce '%s'", name);
+	return cell_refuse_as(call, CELL_ORIGIN_SERVER, r, "no task to announce '%s'", name);
 }

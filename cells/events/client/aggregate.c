@@ -7,6 +7,7 @@
 #include "events.cell.h"
 
 #include <cell/auth.h>
+#include <cell/origin.h>
 #include <stdio.h>
 
 #define ID_MAX 200
@@ -118,8 +119,9 @@ static int replay(struct cell_call *call, const struct subject *it, int64_t afte
 	}
 	ended = cell_cursor_end(&cursor);
 	if (r == 0 && ended == 0 && after != last)
-		return cell_refuse(call, CELL_DATA_LOSS, "%s %s has lost its event %" PRId64,
-				   it->head.name, it->head.id, after + 1);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_DATA_LOSS,
+				      "%s %s has lost its event %" PRId64, it->head.name,
+				      it->head.id, after + 1);
 	return r ?: ended;
 }
 

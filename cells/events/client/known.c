@@ -3,6 +3,7 @@
 
 #include "events.cell.h"
 
+#include <cell/origin.h>
 #include <link.h>
 #include <stdlib.h>
 
@@ -139,10 +140,8 @@ struct known_apply *cell_events_apply(struct cell_call *call, struct known *know
 	for (size_t i = 0; i < known->n; i++)
 		if (strcmp(known->applies[i].apply->name, type) == 0)
 			return &known->applies[i];
-	(void)cell_refuse(call, CELL_FAILED_PRECONDITION, ROWS_NO_APPLY_TEXT,
-			  known->aggregate->name, type, type);
-	/* A mark of cell-protocol(7): the web gets a 5xx. */
-	(void)cell_error_add_detail_bytes(call, "cell-server-fault", "", 0);
+	(void)cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+			     ROWS_NO_APPLY_TEXT, known->aggregate->name, type, type);
 	return NULL;
 }
 
@@ -174,8 +173,8 @@ static int numbers_check(struct cell_call *call, const struct events_row *stored
 		for (const char *now = apply->type->shape; *now;)
 			if (field_next(&now, &other, &other_len) != number &&
 			    other_len == len && memcmp(other, name, len) == 0)
-				return cell_refuse(
-					call, CELL_FAILED_PRECONDITION,
+				return cell_refuse_as(
+					call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
 					"the stored events '%s' have '%.*s' as field %lu; "
 					"give that member cell::field(%lu)",
 					stored->id, (int)len, name, number, number);
@@ -190,8 +189,8 @@ static int stored_check(struct cell_call *call, const struct events_row *stored)
 	struct known_apply *found;
 
 	if (!aggregate)
-		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
+		return cell_refuse_as(
+			call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
 			"events of the aggregate '%s' are stored; after a rename write "
 			"events::aggregate(name = \"%s\"), else [[events::retired(\"%s\")]];",
 			stored->name, stored->name, stored->name);

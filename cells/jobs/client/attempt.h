@@ -9,6 +9,7 @@
 
 #include "history.h"
 #include "jobs.h"
+#include "stored_error.h"
 
 #include <cell/bytes.h>
 #include <cell/codec.h>

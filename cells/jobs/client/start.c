@@ -149,8 +149,8 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 	int err;
 
 	if (cell_txn_depth(call))
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "%s cannot be waited for inside a transaction", job);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				      "%s cannot be waited for inside a transaction", job);
 	call = cell_to_default(call);
 	err = cell_jobs_tables(call, &tables);
 	if (err)
@@ -161,11 +161,11 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 	if (err)
 		return err;
 	if (details.run->state == JOBS_STATE_CANCELLED)
-		return cell_refuse(call, CELL_CANCELLED, "run '%s' of %s was cancelled", id,
-				   job);
+		return cell_refuse_as(call, CELL_ORIGIN_OTHER, CELL_CANCELLED,
+				      "run '%s' of %s was cancelled", id, job);
 	if (details.run->state == JOBS_STATE_FAILED)
-		return cell_refuse(call, cell_status_from_wire(details.status), "%s",
-				   details.run->error);
+		return cell_jobs_error_repeat(call, details.status, details.run->error,
+					      details.output, details.n_output);
 	return type && out ? type->decode(out, details.output, details.n_output, 0,
 					  cell_arena(call), cell_error_slot(call))
 			   : 0;

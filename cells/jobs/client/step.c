@@ -42,7 +42,8 @@ static int visit(struct cell_call *call, struct attempt *attempt, enum step_kind
 		 const char *name, struct step *ret_next, const struct step **ret_stored)
 {
 	if (attempt->halt)
-		return cell_refuse(call, attempt->why.code, "%s", attempt->why.text);
+		return cell_refuse_as(call, CELL_ORIGIN_OTHER, attempt->why.code, "%s",
+				      attempt->why.text);
 	if (cell_txn_depth(call))
 		return cell_jobs_halt(
 			call, attempt, HALT_PAUSE,
@@ -54,12 +55,17 @@ static int visit(struct cell_call *call, struct attempt *attempt, enum step_kind
 	return 0;
 }
 
+static int error_repeat(struct cell_call *call, const struct step *row)
+{
+	return cell_jobs_error_repeat(call, row->status, row->text, row->output,
+				      row->n_output);
+}
+
 /* Whether the run may do something that it has not done before. */
 static int go_on(struct cell_call *call, struct attempt *attempt)
 {
 	if (attempt->failure)
-		return cell_refuse(call, cell_status_from_wire(attempt->failure->status),
-				   "%s", attempt->failure->text);
+		return error_repeat(call, attempt->failure);
 	attempt->was_refused = attempt->run.is_cancelled;
 	if (attempt->was_refused)
 		return cell_refuse(call, CELL_CANCELLED, "the run was cancelled");
@@ -78,10 +84,15 @@ static int outcome_store(struct cell_call *call, struct attempt *attempt, struct
 			 int err)
 {
 	if (err) {
-		row->text =
-			cell_arena_strdup(&attempt->arena, cell_jobs_error(call, err).text);
+		const struct cell_error error = cell_jobs_error(call, err);
+		const struct cell_bytes origin =
+			cell_jobs_origin_encode(&attempt->arena, cell_error_origin(call, err),
+						error.text);
+
+		row->text = cell_arena_strdup(&attempt->arena, error.text);
 		row->status = cell_status_to_wire(err);
-		row->n_output = 0;
+		row->output = origin.at;
+		row->n_output = origin.len;
 	}
 	if (cell_jobs_store(call, row) < 0)
 		return cell_jobs_halt(call, attempt, HALT_RETRY, "storing '%s': %s",
@@ -93,7 +104,7 @@ static int outcome_store(struct cell_call *call, struct attempt *attempt, struct
 static int error_give(struct cell_call *call, struct attempt *attempt, const struct step *row)
 {
 	attempt->given = cell_status_from_wire(row->status);
-	return cell_refuse(call, attempt->given, "%s", row->text);
+	return error_repeat(call, row);
 }
 
 /* ---- steps ---- */
@@ -243,9 +254,9 @@ static int wait_find(struct cell_call *call, enum step_kind kind, const char *na
 	int err;
 
 	if (!attempt || attempt->depth)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "only a workflow can %s, and only outside of its steps",
-				   kind == STEP_SLEEP ? "sleep" : "wait for a signal");
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				      "only a workflow can %s, and only outside of its steps",
+				      kind == STEP_SLEEP ? "sleep" : "wait for a signal");
 	err = cell_jobs_name_check(call, "the name of a wait", name, RUN_NAME_MAX)
 		      ?: visit(call, attempt, kind, name, row, &stored);
 	if (err)

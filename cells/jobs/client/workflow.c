@@ -50,7 +50,8 @@ int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt ha
 				 format, args);
 	}
 	va_end(args);
-	return cell_refuse(call, attempt->why.code, "%s", attempt->why.text);
+	return cell_refuse_as(call, CELL_ORIGIN_OTHER, attempt->why.code, "%s",
+			      attempt->why.text);
 }
 
 /* The cell `jobs` counts in the same way: a stored step begins the count anew. */
@@ -177,13 +178,15 @@ static int undo_one(struct cell_call *call, void *userdata)
 
 /* From the first undo on, the run must not go forward again. So its failure is stored. */
 static void failure_store(struct cell_call *call, struct attempt *attempt,
-			  const struct cell_error *error)
+			  const struct cell_error *error, struct cell_bytes origin)
 {
 	struct step row = { .kind = STEP_FAILURE,
 			    .name = "",
 			    .count = 1,
 			    .status = cell_status_to_wire(error->code),
-			    .text = error->text };
+			    .text = error->text,
+			    .n_output = origin.len,
+			    .output = origin.at };
 
 	if (cell_jobs_store(call, &row) < 0)
 		(void)cell_jobs_halt(call, attempt, HALT_RETRY, "storing its failure: %s",
@@ -192,7 +195,7 @@ static void failure_store(struct cell_call *call, struct attempt *attempt,
 }
 
 static void undo_all(struct cell_call *call, struct attempt *attempt,
-		     const struct cell_error *error)
+		     const struct cell_error *error, struct cell_bytes origin)
 {
 	const struct step *missed = cell_jobs_history_unvisited(&attempt->history);
 
@@ -203,7 +206,7 @@ static void undo_all(struct cell_call *call, struct attempt *attempt,
 			"it came to that step: %s",
 			missed->name, error->text);
 	else if (attempt->to_undo && !attempt->failure)
-		failure_store(call, attempt, error);
+		failure_store(call, attempt, error, origin);
 	/* Steps inside an undo are plain calls. */
 	attempt->depth = 2;
 	for (struct passed *it = attempt->to_undo; it && !attempt->halt; it = it->next) {
@@ -228,7 +231,7 @@ static void undo_all(struct cell_call *call, struct attempt *attempt,
 
 struct ending {
 	struct cell_error error;
-	struct cell_bytes output;
+	struct cell_bytes output; /* the result, or the error's origin */
 };
 
 static int wait_begin(struct cell_call *call, struct attempt *attempt, struct run *run)
@@ -284,10 +287,15 @@ static void ending_find(struct cell_call *call, struct attempt *attempt, const v
 		(void)cell_fail(&ending->error,
 				cell_status_from_wire(attempt->failure->status), "%s",
 				attempt->failure->text);
+		ending->output.at = attempt->failure->output;
+		ending->output.len = attempt->failure->n_output;
 	} else if (attempt->was_refused) {
 		(void)cell_fail(&ending->error, CELL_CANCELLED, "the run was cancelled");
 	} else if (err) {
 		ending->error = cell_jobs_error(call, err);
+		ending->output =
+			cell_jobs_origin_encode(&attempt->arena, cell_error_origin(call, err),
+						ending->error.text);
 		if (ending->error.code != attempt->given &&
 		    cell_jobs_may_retry(call, attempt, err))
 			(void)cell_jobs_halt(call, attempt, HALT_RETRY, "%s",
@@ -308,7 +316,7 @@ int cell_jobs_workflow_end(struct cell_call *call, void *out, int err)
 	if (!attempt->halt)
 		ending_find(call, attempt, out, err, &ending);
 	if (!attempt->halt && ending.error.code)
-		undo_all(call, attempt, &ending.error);
+		undo_all(call, attempt, &ending.error, ending.output);
 	err = attempt->halt == HALT_RETRY ? 0 : cell_atomically(call, ending_store, &ending);
 	if (err)
 		return err;
@@ -320,7 +328,7 @@ int cell_jobs_workflow_end(struct cell_call *call, void *out, int err)
 	}
 	if (attempt->halt)
 		ending.error = attempt->why;
-	return ending.error.code
-		       ? cell_refuse(call, ending.error.code, "%s", ending.error.text)
-		       : 0;
+	return ending.error.code ? cell_refuse_as(call, CELL_ORIGIN_OTHER, ending.error.code,
+						  "%s", ending.error.text)
+				 : 0;
 }

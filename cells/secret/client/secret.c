@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/origin.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,8 +174,8 @@ int cell_secret_text(struct cell_call *call, const char *name, const char **ret_
 	if (err)
 		return err;
 	if (memchr(bytes.at, '\0', bytes.len))
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "secret %s is not text; read it as bytes", name);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				      "secret %s is not text; read it as bytes", name);
 	*ret_text = (const char *)bytes.at;
 	return 0;
 }

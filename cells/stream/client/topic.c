@@ -9,6 +9,7 @@
 #include <cell/context.h>
 #include <cell/extend.h>
 #include <cell/facts.h>
+#include <cell/origin.h>
 #include <cell/outbox.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
@@ -31,8 +32,8 @@ static int encode(struct cell_call *call, const struct cell_message_type *type,
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "this %s cannot be encoded",
 				   type->name);
 	if (!bytes)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for a %s",
-				   type->name);
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+				      "no memory for a %s", type->name);
 	*ret_len = (size_t)(type->encode(message, bytes) - bytes);
 	*ret_bytes = bytes;
 	return 0;
@@ -96,7 +97,8 @@ int cell_topic_schema(struct cell_call *call, const struct cell_message_type *ty
 					 set.len + stream_schema_type.bound(&schema));
 
 	if (!bytes)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for a schema");
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+				      "no memory for a schema");
 	memcpy(bytes, set.at, set.len);
 	*ret_set = bytes;
 	*ret_len = (size_t)(stream_schema_type.encode(&schema, bytes + set.len) - bytes);
@@ -134,7 +136,8 @@ static int id_make(struct cell_call *call, char out[static 32])
 	uint64_t random;
 
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		return cell_refuse(call, CELL_INTERNAL, "no random numbers");
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INTERNAL,
+				      "no random numbers");
 	(void)snprintf(out, 32, "%014" PRIx64 "%016" PRIx64,
 		       (uint64_t)cell_time_now() & 0xffffffffffffff, random);
 	return 0;

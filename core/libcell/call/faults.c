@@ -3,6 +3,7 @@
 #include <cell/faults.h>
 
 #include <cell/cell.h>
+#include <cell/internal/own_error.h>
 #include <cell/internal/part.h>
 #include <cell/internal/text.h>
 #include <stdarg.h>
@@ -135,7 +136,7 @@ bool cell_faults_take(struct cell_faults **faults, struct cell_call *call, bool 
 int cell_faults_refuse(struct cell_faults *faults, struct cell_call *call)
 {
 	if (faults == LOST)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "no memory to name the bad fields");
 	(void)cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", faults->text);
 	(void)cell_error_add_detail_bytes(call, BAD_REQUEST, faults->bytes, faults->len);

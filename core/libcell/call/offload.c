@@ -1,3 +1,4 @@
+#include <cell/internal/own_error.h>
 #include <cell/offload.h>
 
 #include <cell/cell.h>
@@ -86,7 +87,7 @@ static int work_start_in_turn(struct works *works, struct work *work, struct cel
 		} else if (++n_tries < START_TRIES) {
 			r = cell_sleep_ms(call, START_PAUSE_MS);
 		} else {
-			r = cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+			r = call_refuse(call, CELL_RESOURCE_EXHAUSTED,
 					"cannot start a thread: %s; raise `tasks` under "
 					"[limits] in the manifest",
 					strerror(-r));
@@ -117,7 +118,7 @@ int cell_offload(struct cell_call *call, int (*fn)(void *), void *userdata)
 	works->n--;
 	condition_wake(&works->ended);
 	if (r < 0)
-		return cell_refuse(call, r, "waiting for a thread: %s", cell_status_name(r));
+		return call_refuse(call, r, "waiting for a thread: %s", cell_status_name(r));
 	return work.result;
 }
 

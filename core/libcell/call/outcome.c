@@ -257,11 +257,18 @@ int outcome_fail(struct call_root *root, const struct pending *pending)
 	return pending->status;
 }
 
+/* A delivery may store its error for a web request that waits. Others save the memory. */
+static bool may_reach_web(struct call_root *root)
+{
+	if (root->is_branch)
+		return true;
+	return root->is_served && (served_of(root)->channel == CELL_CHANNEL_HTTP ||
+				   served_of(root)->channel == CELL_CHANNEL_DELIVER);
+}
+
 void outcome_claim(struct call_root *root)
 {
-	if ((root->is_branch ||
-	     (root->is_served && served_of(root)->channel == CELL_CHANNEL_HTTP)) &&
-	    outcome_of_error(root))
+	if (may_reach_web(root) && outcome_of_error(root))
 		root->outcome->is_own = true;
 }
 
@@ -471,7 +478,7 @@ void outcome_send(struct served *served, int status)
 	part_clear(&root->outcome->parts.of[FRAME_PART_TRAILERS]);
 	if (status == 0 || root->error.code != status || !find_cause(root))
 		return;
-	if (root->outcome->is_own)
+	if (root->outcome->is_own && served->channel == CELL_CHANNEL_HTTP)
 		send_part(served, FRAME_PART_OWN,
 			  (struct cell_bytes){ .at = (const uint8_t *)"" });
 	send_part(served, FRAME_PART_DETAILS, error_part(root, FRAME_PART_DETAILS));

@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/origin.h>
 #include <sodium.h>
 
 static struct hashers hashers;
@@ -13,6 +14,7 @@ static unsigned n_started, n_ended;
 struct login {
 	struct cell_call *task;
 	int result;
+	enum cell_origin origin;
 	unsigned place;
 };
 
@@ -24,6 +26,7 @@ static void login_task(struct cell_call *call, void *userdata)
 	n_started++;
 	cell_event_set(&started);
 	login->result = password_verify(&hashers, call, "open sesame", "");
+	login->origin = cell_error_origin(call, login->result);
 	login->place = ++n_ended;
 	cell_event_set(&ended);
 }
@@ -49,6 +52,7 @@ TEST(passwords_wait_in_order_and_give_their_turn_back, .times = 2)
 	ck_assert_int_eq(logins[2].result, CELL_UNAUTHENTICATED);
 	ck_assert_uint_eq(logins[2].place, 4);
 	ck_assert_int_eq(logins[3].result, CELL_RESOURCE_EXHAUSTED);
+	ck_assert_int_eq(logins[3].origin, CELL_ORIGIN_SERVER);
 	ck_assert_uint_eq(hashers.n_free, 1);
 	ck_assert_uint_eq(hashers.n_waiting, 0);
 	cell_close(call);

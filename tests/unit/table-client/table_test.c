@@ -7,6 +7,7 @@
 #include "quick_check.h"
 
 #include <cell/linked.h>
+#include <cell/origin.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -695,6 +696,19 @@ TEST(provisioning_without_an_answer_may_be_repeated)
 	ck_assert_int_eq(end, CELL_UNAVAILABLE);
 	shared->provision_status = 0;
 	ok(account_put(call, &account));
+}
+
+TEST(stale_table_is_the_servers_fault_also_without_its_declaration)
+{
+	const int code = CELL_FAILED_PRECONDITION;
+	struct account account = { .id = 1, .owner = "Ada", .balance = -1 };
+
+	account_table.ref->linked_end = account_table.ref->linked;
+	ck_assert_int_eq(account_put(call, &account), code);
+	ck_assert_int_eq(cell_error_origin(call, code), CELL_ORIGIN_OTHER);
+	account_table.version++;
+	ck_assert_int_eq(account_put(call, &account), code);
+	ck_assert_int_eq(cell_error_origin(call, code), CELL_ORIGIN_SERVER);
 }
 
 TEST(broken_rule_causes_no_provisioning)
