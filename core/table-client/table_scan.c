@@ -541,9 +541,8 @@ static int count_own(struct cell_call *call, const struct cell_table *table, int
 	return r;
 }
 
-/* The cell's count of RANGE. A transaction notes that it has read the range. */
-static int count_ask(struct cell_call *call, const struct cell_table *table,
-		     struct table_scan_request range, uint64_t *ret_n)
+int table_count_range(struct cell_call *call, const struct cell_table *table,
+		      struct table_scan_request range, uint64_t *ret_n)
 {
 	struct table_table_ref ref = table_ref_of(table);
 	struct table_counted counted;
@@ -581,7 +580,7 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 	if (call_has_txn(call))
 		r = count_own(call, table, &own);
 	if (r == 0)
-		r = count_ask(call, table, (struct table_scan_request){ 0 }, ret_n);
+		r = table_count_range(call, table, (struct table_scan_request){ 0 }, ret_n);
 	if (r == 0)
 		*ret_n += (uint64_t)own;
 	return r;
@@ -627,7 +626,7 @@ static int count_range(struct scan *scan, uint64_t *ret_n)
 		if (where->n_writes)
 			return count_merged(scan, ret_n);
 	}
-	return count_ask(call, scan->table, scan->request, ret_n);
+	return table_count_range(call, scan->table, scan->request, ret_n);
 }
 
 int cell_cursor_count(struct cell_cursor *cursor, uint64_t *ret_n)

@@ -303,6 +303,10 @@ int tables_invoke(struct cell_call *call, struct cell_ref *ref,
  */
 bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status);
 
+/* The cell's count of RANGE. A transaction notes that it has read the range. */
+int table_count_range(struct cell_call *call, const struct cell_table *table,
+		      struct table_scan_request range, uint64_t *ret_n);
+
 /* One row, from its cell: *ret_version is 0 if it is not there. ROW_ARENA gets what it points
  * to. */
 struct table_fetched {
@@ -404,8 +408,8 @@ void table_txn_clear(struct call_tables *tables);
 
 /* txn_check.c. Check the reads, and write nothing. CELL_ABORTED: they may be torn. */
 int table_txn_check(struct cell_call *call);
-/* The same for PARTY alone, even if it has a single read. */
-int table_txn_check_at(struct cell_call *call, const struct txn_party *party);
+/* The same for PARTY, which may be NULL, and all behind it; even for a single read. */
+int table_txn_check_from(struct cell_call *call, const struct txn_party *party);
 /*
  * READ, whose key ROW has, was just FETCHED. If the end may not check it, do so now: wait for
  * a prepared commit of the row, and fetch it again. CELL_ABORTED: it stays locked.
@@ -417,6 +421,12 @@ int table_txn_check_first(struct cell_call *call, struct txn_row *read, const vo
  * may be torn, or why the database did not answer.
  */
 int table_txn_check_refusal(struct cell_call *call, int err);
+
+/*
+ * txn_mark.c. If the transaction may span databases, add a range for each row that it missed
+ * at PARTY. WITH_WRITES: also for each that it wrote without a read. Each costs a call.
+ */
+int table_txn_mark(struct cell_call *call, const struct txn_party *party, bool with_writes);
 
 /* txn_index.c */
 struct txn_matches {

@@ -152,9 +152,20 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	return r;
 }
 
-int table_txn_check_at(struct cell_call *call, const struct txn_party *party)
+/*
+ * The check of the default database covers the time since its marks. That of another may
+ * cover only its own moment, so it comes in between.
+ */
+int table_txn_check_from(struct cell_call *call, const struct txn_party *party)
 {
-	return party->n_reads || party->n_ranges ? party_check(call, party, NULL) : 0;
+	int r;
+
+	if (!party)
+		return 0;
+	r = table_txn_mark(call, party, false) ?: table_txn_check_from(call, party->next);
+	if (r < 0 || (!party->n_reads && !party->n_ranges))
+		return r;
+	return party_check(call, party, NULL);
 }
 
 int table_txn_check(struct cell_call *call)
@@ -166,13 +177,7 @@ int table_txn_check(struct cell_call *call)
 		return lone_range_check(call, txn->ranges);
 	if (n_reads == 1)
 		return lone_row_check(call);
-	for (const struct txn_party *party = txn->parties; party; party = party->next) {
-		int r = table_txn_check_at(call, party);
-
-		if (r < 0)
-			return r;
-	}
-	return 0;
+	return table_txn_check_from(call, txn->parties);
 }
 
 int table_txn_check_refusal(struct cell_call *call, int err)

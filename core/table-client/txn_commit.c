@@ -83,23 +83,29 @@ int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
 	return r;
 }
 
-int table_txn_send(struct cell_call *call, struct cell_ref *ref,
-		   struct table_commit_request *request, struct table_committed *ret)
+static int send_as(struct cell_call *call, struct cell_ref *ref,
+		   uint8_t id[static TABLE_ID_BYTES], struct table_commit_request *request,
+		   struct table_committed *ret)
 {
-	uint8_t id[TABLE_ID_BYTES];
-	int r = table_id_make(call, id);
+	int r;
 
-	if (r < 0)
-		return r;
 	if (call->root->tables && call->root->tables->ticket)
 		table_ticket_stamp(call->root->tables->ticket, id);
-	request->n_id = sizeof id;
+	request->n_id = TABLE_ID_BYTES;
 	request->id = id;
 	r = call_is_fenced(call) ? fence_commit(call, ref, request, ret)
 				 : table_txn_invoke(call, ref, request, ret);
 	if (CELL_UNLIKELY(call->root->rt->tables->on_commit))
 		table_notice(call, ref, request, r, r == 0 ? ret->version : 0);
 	return r;
+}
+
+int table_txn_send(struct cell_call *call, struct cell_ref *ref,
+		   struct table_commit_request *request, struct table_committed *ret)
+{
+	uint8_t id[TABLE_ID_BYTES];
+
+	return table_id_make(call, id) ?: send_as(call, ref, id, request, ret);
 }
 
 struct cell_call table_txn_call_to(const struct cell_call *call,
@@ -184,21 +190,70 @@ int table_txn_request(struct cell_call *call, const struct txn_party *party,
 	return 0;
 }
 
-int table_txn_commit_at(struct cell_call *call, const struct txn_party *party)
+static bool has_reads_from(const struct txn_party *party)
+{
+	for (; party; party = party->next)
+		if (party->n_reads || party->n_ranges)
+			return true;
+	return false;
+}
+
+/* Send the writes once more. They keep their id, so they cannot be applied twice. */
+#define SEND_AGAIN 1
+
+/*
+ * PARTY has answered the writes with STATUS. A refusal counts only if it was true together
+ * with all reads, also those at the later parties. Returns STATUS, why the check failed, or
+ * SEND_AGAIN if the party has new ranges to check.
+ */
+static int refusal_check(struct cell_call *call, const struct txn_party *party, int status)
+{
+	const uint32_t n_ranges = party->n_ranges;
+	struct cell_error error;
+	int r;
+
+	if (status == 0 || status == CELL_RESOURCE_EXHAUSTED ||
+	    table_status_is_transient(status))
+		return status;
+	error = call->root->error;
+	r = table_txn_mark(call, party, has_reads_from(party->next));
+	if (r == 0)
+		r = table_txn_check_from(call, party->next);
+	if (r < 0)
+		return r;
+	if (party->n_ranges > n_ranges)
+		return SEND_AGAIN;
+	call->root->error = error;
+	return status;
+}
+
+static int commit_as(struct cell_call *call, const struct txn_party *party,
+		     uint8_t id[static TABLE_ID_BYTES])
 {
 	struct cell_call to = table_txn_call_to(call, party);
 	struct table_commit_request request;
 	struct table_committed committed;
 	int r = table_txn_request(call, party, &call->root->tables->arena, &request);
 
-	return r < 0 ? r : table_txn_send(&to, party->ref, &request, &committed);
+	return r < 0 ? r : send_as(&to, party->ref, id, &request, &committed);
+}
+
+int table_txn_commit_at(struct cell_call *call, const struct txn_party *party)
+{
+	uint8_t id[TABLE_ID_BYTES];
+	int r = table_id_make(call, id);
+
+	if (r < 0)
+		return r;
+	r = refusal_check(call, party, commit_as(call, party, id));
+	return r == SEND_AGAIN ? commit_as(call, party, id) : r;
 }
 
 /* --- several cells
  * --------------------------------------------------------------------------- */
 
 static int prepare_at(struct cell_call *call, const struct txn_party *party,
-		      const uint8_t *txn)
+		      const uint8_t *txn, const uint8_t id[static TABLE_ID_BYTES])
 {
 	const struct cell_method *method = &table_tables_methods[TABLES_PREPARE];
 	struct cell_call to = table_txn_call_to(call, party);
@@ -207,16 +262,13 @@ static int prepare_at(struct cell_call *call, const struct txn_party *party,
 		.n_txn = 16, .txn = txn, .coordinator = COORDINATOR, .commit = &commit
 	};
 	struct table_prepared prepared;
-	uint8_t id[TABLE_ID_BYTES];
 	int r = table_txn_request(call, party, &call->root->tables->arena, &commit);
 
-	if (r == 0)
-		r = table_id_make(call, id);
 	if (r == 0 && call_is_fenced(call))
 		r = fence_add(&to, party->ref, &commit);
 	if (r < 0)
 		return r;
-	commit.n_id = sizeof id;
+	commit.n_id = TABLE_ID_BYTES;
 	commit.id = id;
 	r = cell_invoke(&to, party->ref, method, &request, &prepared);
 	/* A cell that was lost may have prepared or not: asked again it answers the same. */
@@ -227,24 +279,6 @@ static int prepare_at(struct cell_call *call, const struct txn_party *party,
 	return r;
 }
 
-/* A refused write counts only if the reads still hold, also those at the parties from REST
- * on. */
-static int refusal_check(struct cell_call *call, const struct txn_party *rest, int refusal)
-{
-	const struct cell_error error = call->root->error;
-
-	if (table_status_is_transient(refusal))
-		return refusal;
-	for (; rest; rest = rest->next) {
-		int r = table_txn_check_at(call, rest);
-
-		if (r < 0)
-			return r;
-	}
-	call->root->error = error;
-	return refusal;
-}
-
 /*
  * One after the other, and the default database first. Only that one locks what was read, so
  * another must check its reads while those locks are held.
@@ -253,10 +287,15 @@ static int prepare_all(struct cell_call *call, const uint8_t *txn)
 {
 	for (const struct txn_party *party = call_txn(call)->parties; party;
 	     party = party->next) {
-		int r = prepare_at(call, party, txn);
+		uint8_t id[TABLE_ID_BYTES];
+		int r = table_id_make(call, id);
 
+		if (r == 0)
+			r = refusal_check(call, party, prepare_at(call, party, txn, id));
+		if (r == SEND_AGAIN)
+			r = prepare_at(call, party, txn, id);
 		if (r < 0)
-			return refusal_check(call, party->next, r);
+			return r;
 	}
 	return 0;
 }
