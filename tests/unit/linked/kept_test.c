@@ -64,7 +64,7 @@ static struct memdb_shared *shared;
 static struct crew crew;
 static struct cell_call *call, *other;
 static unsigned runs, losses;
-static bool must_fail;
+static bool must_fail, must_count;
 
 /* Somebody else writes the state in between. */
 static void lose(void)
@@ -78,6 +78,15 @@ static void lose(void)
 	ck_assert_int_eq(cell_table_put(other, &counter_table, &counter), 0);
 }
 
+/* A second read, so that the two may be torn. */
+static int refuse_with_count(struct cell_call *by, const struct counter *self)
+{
+	uint64_t n;
+
+	ck_assert_int_eq(cell_table_count(by, &counter_table, &n), 0);
+	return cell_refuse(by, CELL_OUT_OF_RANGE, "only %d", (int)self->n);
+}
+
 static int add(struct cell_call *by, struct counter *self, const struct bank_receipt *in,
 	       struct bank_receipt *out)
 {
@@ -85,6 +94,8 @@ static int add(struct cell_call *by, struct counter *self, const struct bank_rec
 	ck_assert_int_eq(out->balance, 0); /* zeroed again */
 	out->balance = -1;
 	lose();
+	if (must_count)
+		return refuse_with_count(by, self);
 	self->n += in->balance;
 	self->last = in->owner;
 	if (must_fail)
@@ -124,8 +135,9 @@ static int run_list(const void *handlers, struct cell_call *by, void *self, cons
 
 	(void)handlers;
 	(void)in;
-	(void)by;
 	lose();
+	if (must_count)
+		return refuse_with_count(by, counter);
 	for (int i = 0; i < 3; i++) {
 		struct bank_receipt item = { .balance = ++counter->n, .owner = "" };
 
@@ -205,7 +217,7 @@ static void setup(void)
 	call = crew.clients[0];
 	other = crew.clients[1];
 	runs = losses = 0;
-	must_fail = false;
+	must_fail = must_count = false;
 }
 
 static void teardown(void)
@@ -335,6 +347,26 @@ TEST(streaming_handler_runs_once)
 	ck_assert_int_eq(list(&last), CELL_ABORTED);
 	ck_assert_uint_eq(runs, 1);
 	ck_assert_int_eq(stored().n, 1003);
+}
+
+TEST(refusal_on_a_stale_state_runs_again)
+{
+	must_count = true;
+	losses = 1;
+	ck_assert_int_eq(add_some(1, &(struct bank_receipt){ 0 }), CELL_OUT_OF_RANGE);
+	ck_assert_str_eq(cell_error(call)->text, "only 1000");
+	ck_assert_uint_eq(runs, 2);
+}
+
+TEST(refusal_of_a_streaming_handler_has_its_reads_checked)
+{
+	int64_t last;
+
+	must_count = true;
+	ck_assert_int_eq(list(&last), CELL_OUT_OF_RANGE);
+	losses = 1;
+	ck_assert_int_eq(list(&last), CELL_ABORTED);
+	ck_assert_uint_eq(runs, 1);
 }
 
 TEST(function_at_the_end_has_the_state_too)
