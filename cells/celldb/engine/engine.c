@@ -22,6 +22,8 @@
 #define TRIM_MORE  8
 /* And where there is no room. */
 #define TRIM_MAX 1024
+/* After a smaller step back the time stands still, so that rows keep their order. */
+#define REWIND_MIN_US (60ll * 1000000)
 
 /* ---- at the start ------------------------------------------------------------------------- */
 
@@ -206,6 +208,16 @@ static void log_end(struct engine *engine, bool is_committed)
 {
 	if (engine->options.log)
 		engine->options.log->end(engine->options.log, engine, is_committed);
+}
+
+void engine_rewind(struct engine *engine, int64_t now_us)
+{
+	const int64_t step_us = engine->now_us - now_us;
+
+	if (step_us <= REWIND_MIN_US)
+		return;
+	engine->now_us = now_us;
+	engine->hold.until_us -= step_us;
 }
 
 int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,

@@ -59,7 +59,7 @@ struct engine {
 	struct record_meta durable; /* as it is */
 	struct participants *participants;
 	struct answers *answers;
-	int64_t now_us;    /* for what is written; it never goes back */
+	int64_t now_us;    /* for what is written; only engine_rewind() sets it back */
 	int64_t expiry_us; /* for what is deleted by its age; it follows a clock that is
 			      mended */
 	uint64_t seals; /* of the pulse, when SEAL was read */
@@ -85,6 +85,9 @@ void engine_close(struct engine *engine);
 
 /* Somebody else has written to the store: read again all that the engine remembers. */
 int engine_reload(struct engine *engine, struct cell_error *err);
+
+/* Go back to NOW_US, if the engine's time is over a minute later: the clock was mended. */
+void engine_rewind(struct engine *engine, int64_t now_us);
 
 int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
 		 struct cell_error *err);

@@ -134,9 +134,13 @@ static int try_batch(struct group *group, struct job *jobs, bool may_grow,
 	struct engine *engine = group->engine;
 	unsigned n = 0;
 	uint64_t began;
-	int r = engine_begin(engine, cell_time_now(),
-			     mesh_clock_earliest(engine->options.clock), err);
+	int r;
 
+	/* Not to a clock that is behind the mesh: new answers would seem old once it is
+	 * mended. */
+	engine_rewind(engine, mesh_clock_latest(engine->options.clock));
+	r = engine_begin(engine, cell_time_now(), mesh_clock_earliest(engine->options.clock),
+			 err);
 	if (r < 0)
 		return r;
 	for (struct job *job = jobs; job; job = job->next) {

@@ -485,6 +485,21 @@ static int decide(const struct catalog_peer *peer, bool commit, uint64_t *ret_ve
 	return r;
 }
 
+TEST(time_follows_only_a_large_step_back_and_a_hold_keeps_its_length)
+{
+	const struct base_write write = PUT("1", "\"Ada\"", "5");
+	const int64_t second_us = 1000000;
+
+	engine_rewind(base.engine, base.now_us - 59 * second_us);
+	ck_assert_int_eq(base.engine->now_us, base.now_us);
+	base.engine->hold.until_us = base.now_us + second_us;
+	base.now_us -= 3600 * second_us;
+	engine_rewind(base.engine, base.now_us);
+	ck_assert_int_eq(prepare(txn_id, &write), CELL_ABORTED);
+	base.now_us += second_us;
+	BASE_OK(&base, prepare(txn_id, &write));
+}
+
 TEST(prepared_rows_are_nobody_elses_until_decided)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "5");

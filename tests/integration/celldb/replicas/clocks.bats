@@ -64,6 +64,26 @@ keeps() {
 	keeps visit
 }
 
+# is_stamped_now TABLE ID: the default of a new row is within an hour of the true time
+is_stamped_now() {
+	local since
+	db_on 1 -q put "$1" id="$2" until=2999-01-01T00:00:00Z
+	since=$(date -d "$(db_on 1 get --json "$1" "$2" | jq -r .since)" +%s)
+	(((since - EPOCHSECONDS) / 3600 == 0))
+}
+
+@test "now() follows a clock that is mended; in raft tables it does not fall behind the mesh" {
+	replicas_build "$BATS_TEST_DIRNAME/hotel.c"
+	db_on 1 -q shards 2
+	clock_set +8h
+	mesh_on 1 ./hotel
+	clock_set +0
+	is_stamped_now visit 1
+	is_stamped_now offer 1
+	clock_set -8h
+	is_stamped_now offer 2
+}
+
 # topic NAME RETENTION-MS: a raft topic, with one more message from node 1
 topic() {
 	mesh_on 1 cell call stream declare \

@@ -4,12 +4,14 @@
 struct [[db::table]] visit {
 	[[db::key]] uint64_t id;
 	[[db::expires]] cell_time until;
+	[[db::default(now())]] cell_time since;
 };
 
 struct [[db::table(replicate = "raft")]] offer
 {
 	[[db::key]] uint64_t id;
 	[[db::expires]] cell_time until;
+	[[db::default(now())]] cell_time since;
 };
 
 struct [[db::table(replicate = "sharded")]] booking
