@@ -9,6 +9,7 @@
 #include <cell/internal/table/row.h>
 #include <math.h>
 #include <sodium.h>
+#include <stdio.h>
 
 /* It stands between two texts, so that no phrase spans them. No query has this term. */
 #define GAP "\xc2\xb7 "
@@ -48,6 +49,18 @@ static void word_note(struct batch *batch, const char *word)
 	*seen = hash;
 }
 
+static void token_note(struct batch *batch, const struct token *token)
+{
+	char entry[2 * WORD_MAX + 3];
+
+	word_note(batch, token->word);
+	if (!*token->variant)
+		return;
+	(void)snprintf(entry, sizeof entry, VARIANT_MARK "%s" VARIANT_MARK "%s", token->word,
+		       token->variant);
+	word_note(batch, entry);
+}
+
 static void text_cut(struct cutting *c, size_t class, const struct value *text)
 {
 	struct strbuf *to = &c->texts[class];
@@ -71,7 +84,7 @@ static void text_cut(struct cutting *c, size_t class, const struct value *text)
 		if (*token.compound)
 			spaced_add(&c->extras[class], token.compound);
 		if (token.kind == TOKEN_WORD)
-			word_note(c->batch, token.word);
+			token_note(c->batch, &token);
 	}
 }
 

@@ -7,6 +7,8 @@
 #include <cell/internal/table/reader.h>
 
 #define BATCH_SEEN 32768
+/* Among the words, "=habitacion=habit" gives a word's variant. */
+#define VARIANT_MARK "="
 
 struct document {
 	const char *key; /* in hexadecimal; NULL: a later document has the same */

@@ -13,6 +13,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <math.h>
+#include <stdio.h>
 
 /* The share of a term that is not what was typed. */
 #define GUESS_WEIGHT 0.8
@@ -134,20 +135,52 @@ static uint64_t word_rows(const struct query *query, size_t word)
 	return most;
 }
 
+/* The first words that begin with START and go on. */
+static int words_list(struct expanding *e, const char *start, struct answer *ret)
+{
+	struct sql sql = sql_new(e->copy, e->call);
+
+	sql_put(&sql,
+		"SELECT word FROM @words WHERE word > ? AND word < ? ORDER BY 1 LIMIT 200",
+		start, cell_arena_printf(cell_arena(e->call), "%s" LAST_CHARACTER, start));
+	return sql_ask(&sql, e->copy, e->call, 1, ret);
+}
+
+/* A word that was typed without its accents gets the variants that it has in rows. */
+static int variants_add(struct expanding *e, size_t word)
+{
+	const struct token *token = &e->query->words[word];
+	char start[WORD_MAX + 3];
+	struct answer entries;
+	int r;
+
+	if (token->kind != TOKEN_WORD || *token->variant || !word_rows(e->query, word))
+		return 0;
+	(void)snprintf(start, sizeof start, VARIANT_MARK "%s" VARIANT_MARK, token->word);
+	r = words_list(e, start, &entries);
+	for (size_t i = 0; r == 0 && i < entries.n_texts; i++)
+		r = term_add(e, (struct term){ .text = entries.texts[i] + strlen(start),
+					       .word = word,
+					       .weight = 1 });
+	return r ?: terms_count(e);
+}
+
+/* No English ending has an accent. */
+static bool has_accented_endings(const struct layout *layout)
+{
+	return layout->stemmer && strcmp(layout->told.language, "english") != 0;
+}
+
 /* "runn" begins no stem. But it begins the word "running", whose stem is "run". */
 static int prefix_add(struct expanding *e, size_t word)
 {
 	const char *typed = e->query->words[word].word;
-	struct sql sql = sql_new(e->copy, e->call);
 	struct answer words = { 0 };
 	char stem[WORD_MAX + 1];
 	int r = term_add(e, (struct term){ typed, word, true, .weight = GUESS_WEIGHT });
 
-	sql_put(&sql,
-		"SELECT word FROM @words WHERE word > ? AND word < ? ORDER BY 1 LIMIT 200",
-		typed, cell_arena_printf(cell_arena(e->call), "%s" LAST_CHARACTER, typed));
 	if (r == 0 && e->copy->layout->stemmer)
-		r = sql_ask(&sql, e->copy, e->call, 1, &words);
+		r = words_list(e, typed, &words);
 	for (size_t i = 0; r == 0 && i < words.n_texts; i++) {
 		word_stem(e->copy->layout->stemmer, words.texts[i], stem);
 		if (!starts_with(stem, typed))
@@ -165,7 +198,8 @@ static int typos_add(struct expanding *e, size_t word, unsigned typos)
 	int r = e->copy->engine->near(e->copy, e->call, typed, typos, &words);
 
 	for (size_t i = 0; r == 0 && i < words.n_texts; i++)
-		if (typos_count(typed, words.texts[i], typos, &(size_t){ 0 }) == typos) {
+		if (!starts_with(words.texts[i], VARIANT_MARK) &&
+		    typos_count(typed, words.texts[i], typos, &(size_t){ 0 }) == typos) {
 			word_stem(e->copy->layout->stemmer, words.texts[i], stem);
 			r = term_add(e, (struct term){ stem, word, false,
 						       .weight = pow(GUESS_WEIGHT, typos) });
@@ -250,6 +284,9 @@ int query_expand(struct query *query, struct copy *copy, struct cell_call *call)
 	if (r == 0 && in->prefix && query->n_words)
 		r = prefix_add(&e, query->n_words - 1);
 	r = r ?: terms_count(&e);
+	if (in->match != SEARCH_MATCH_PHRASE && has_accented_endings(copy->layout))
+		for (size_t i = 0; r == 0 && i < query->n_words; i++)
+			r = variants_add(&e, i);
 	if (r == 0 && !in->no_typos && in->match != SEARCH_MATCH_PHRASE)
 		r = typos_mend(&e);
 	for (size_t i = 0; in->match != SEARCH_MATCH_ANY && i < query->n_words; i++)

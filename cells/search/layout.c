@@ -177,6 +177,15 @@ int filter_encode(const struct value *value, struct cell_arena *arena, const cha
 	return *ret ? 0 : -ENOMEM;
 }
 
+/* A year, or seconds or milliseconds of our days. As microseconds they are early in 1970. */
+static bool has_other_unit(const char *text)
+{
+	const long long number = strtoll(text, NULL, 10);
+
+	return (number >= 1900 && number <= 2200) ||
+	       (number >= 1000000000 && number < 10000000000000);
+}
+
 int filter_parse(const struct table_column *column, const char *text,
 		 struct cell_arena *arena, const char **ret, struct cell_error *err)
 {
@@ -190,8 +199,14 @@ int filter_parse(const struct table_column *column, const char *text,
 	}
 	plain.nullable = false;
 	/* A program has a time as microseconds. */
-	if (column->type == TABLE_COLUMN_TYPE_TIME && !strchr(text, ':'))
+	if (column->type == TABLE_COLUMN_TYPE_TIME && !strchr(text, ':')) {
+		if (has_other_unit(text))
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "the filter on '%s': '%.40s' is no time; write "
+					 "2031-05-06T07:08:09Z, or microseconds since 1970",
+					 column->name, text);
 		plain.type = TABLE_COLUMN_TYPE_INT64;
+	}
 	r = value_parse(&value, text, &plain, arena, err);
 	if (r < 0)
 		return cell_wrap(err, r, "the filter on '%s'", column->name);

@@ -288,17 +288,33 @@ bool words_next(struct words *words, struct token *ret)
 
 /* ---- languages ---- */
 
+/* Without accents. So "una" is missing: it is also uña. */
+static const struct {
+	const char *language, *words;
+} common[] = {
+	{ "dutch", " de een en het in met of op van voor " },
+	{ "english",
+	  " a about an and any are as at be been but by can could do does for from had has"
+	  " have how i if in into is it its of on or s should so such than that the their"
+	  " them then there these they this those to was were what when where which while"
+	  " who why will with would " },
+	{ "french", " a au aux avec d dans de des du en et l la le les ou par pour un une " },
+	{ "german",
+	  " am an das dem den der des die ein eine fur im in mit oder und von zu " },
+	{ "italian", " a al con da del della di e gli i il in l la le lo o per un una " },
+	{ "portuguese", " a ao as com da das de do dos e em na o os ou para um uma " },
+	{ "spanish", " a al con de del el en la las los o para por que un y " },
+};
+
 bool word_is_common(const char *language, const char *word)
 {
-	static const char english[] =
-		" a about an and any are as at be been but by can could do does for from had has"
-		" have how i if in into is it its of on or s should so such than that the their"
-		" them then there these they this those to was were what when where which while"
-		" who why will with would ";
 	char spaced[WORD_MAX + 3];
 
 	(void)snprintf(spaced, sizeof spaced, " %s ", word);
-	return strcmp(language, "english") == 0 && strstr(english, spaced);
+	for (size_t i = 0; i < sizeof common / sizeof *common; i++)
+		if (strcmp(common[i].language, language) == 0)
+			return strstr(common[i].words, spaced);
+	return false;
 }
 
 const char *language_name(size_t i)

@@ -21,6 +21,8 @@ finds_forms_and_names() {
 	put 4 'C# senior'
 	finds '1 2' --no-typos habitación
 	finds '1 2' --no-typos habitaciones
+	finds '1 2' habitacion
+	finds '' piscina con tobogan
 	finds 1 --phrase 'habitacion con wi fi'
 	finds '1 2' --no-typos wifi
 	finds '1 2' --all wi-fi

@@ -43,6 +43,18 @@ TEST(stored_filters_sort_as_their_values_and_print_as_they_came)
 		    (const char *[]){ "1960-01-01T00:00:00Z", "2030-05-06T07:08:09Z", NULL });
 }
 
+TEST(a_year_or_seconds_are_no_time)
+{
+	const struct table_column at = { .name = "at", .type = TABLE_COLUMN_TYPE_TIME };
+	const char *stored;
+
+	ck_assert_int_eq(filter_parse(&at, "2021", &arena, &stored, &err),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(filter_parse(&at, "1772620200", &arena, &stored, &err),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(filter_parse(&at, "1772620200000000", &arena, &stored, &err), 0);
+}
+
 TEST(reads_a_declaration_of_the_first_format)
 {
 	const char *path =
