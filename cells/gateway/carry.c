@@ -425,7 +425,10 @@ static void refuse_session(struct carried *carried, int code, const char *reason
 /* Only a node's owner may use every channel, even those that no manifest can name. */
 static bool is_owner(const uint64_t *channels)
 {
-	return (channels[0] & channels[1] & channels[2] & channels[3]) == UINT64_MAX;
+	/* Nobody gets the ticket channel of a cell with the role no-ticket. */
+	const uint64_t first = channels[0] | UINT64_C(1) << CELL_CHANNEL_TICKET;
+
+	return (first & channels[1] & channels[2] & channels[3]) == UINT64_MAX;
 }
 
 static void connect_next(struct gateway *gateway);
