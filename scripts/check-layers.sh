@@ -39,7 +39,7 @@ undefined=$(mktemp)
 trap 'rm -f "$faults" "$undefined"' EXIT
 
 core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/encode.c
-	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c
+	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c core/cell/node/verdict.c
 	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
 	core/libcell/wire/secrets.c core/libcell/wire/descriptor.c
 	core/provider/macro_check.c core/provider/macro_text.c

@@ -31,6 +31,8 @@ function define_all() {
 	define("calls", "faults", "some",
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
+	define("health", "checks", "text")
+	define("health", "start", "one", "yes no")
 }
 
 function refuse(place, why) {

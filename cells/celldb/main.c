@@ -6,11 +6,12 @@
  */
 #include "celldb.cell.h"
 #include "celldb.h"
+#include "checks.h"
 #include "directory.h"
 #include "gossip/gossip.h"
 #include "macros.h"
-#include "move.cell.h"
 #include "metrics.h"
+#include "move.cell.h"
 #include "move/mover.h"
 #include "query/query.h"
 #include "raft/replica.h"
@@ -63,6 +64,8 @@ int main(void)
 		err = cell_serve(call, &move_mover_service, &mover_handlers, db->mover);
 	if (!err)
 		err = celldb_metrics_serve(call, db);
+	if (!err)
+		err = celldb_checks_serve(call, db);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

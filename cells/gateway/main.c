@@ -2,17 +2,18 @@
  * gateway: links this node to others, and carries connections between their cells
  * (cell-gateway(8)). README.md says which file does what.
  */
+#include "checks.h"
 #include "clocks.cell.h"
 #include "dispatch.h"
 #include "federation/federation.h"
 #include "gateway.cell.h"
+#include "listen.h"
 #include "membership.h"
 #include "mesh.cell.h"
 #include "metrics.h"
-#include "store_text.h"
-#include "listen.h"
 #include "nearby.h"
 #include "peer_link.h"
+#include "store_text.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -70,6 +71,8 @@ static int start(struct gateway *gateway)
 		r = cell_serve(call, &clocks_service, &gateway_clocks_handlers, gateway);
 	if (r == 0)
 		r = gateway_metrics_serve(call, gateway);
+	if (r == 0)
+		r = gateway_checks_serve(call, gateway);
 	if (r < 0)
 		return r;
 	gateway->loop = cell_loop_ev(call);

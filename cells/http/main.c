@@ -1,4 +1,5 @@
 /* http: passes requests from the web to the methods that are marked for it. */
+#include "checks.h"
 #include "door.h"
 #include "macros.h"
 #include "route/dispatch.h"
@@ -38,6 +39,8 @@ int main(void)
 	err = err ?: cell_provide_kit(call, &door_kit, NULL);
 	err = err ?: follow_start(&door, call);
 	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
+	if (!err)
+		err = http_checks_serve(call, &door);
 	if (!err) {
 		health_on_ask(call, health_check, &door);
 		err = cell_loop_run(call);

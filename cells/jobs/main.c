@@ -1,4 +1,5 @@
 /* jobs: calls the tasks, schedules and workflows of programs when they are due. */
+#include "checks.h"
 #include "jobs.h"
 #include "metrics.h"
 
@@ -51,6 +52,8 @@ static int start(struct jobs *all, struct cell_call *call)
 	health_on_ask(call, health_check, all);
 	cell_on_advance(call, jobs_settle, all);
 	err = flights_watch(all, call) ?: jobs_metrics_serve(call, all);
+	if (!err)
+		err = jobs_checks_serve(call, all);
 	if (err)
 		return err;
 	return cell_serve(call, &jobs_service, &jobs_rpc, all)

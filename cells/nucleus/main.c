@@ -4,6 +4,7 @@
  * cellcore reports the instances of this node. Other nuclei report theirs.
  */
 #include "agent/rpc.h"
+#include "checks.h"
 #include "events.h"
 #include "local.h"
 #include "metrics.h"
@@ -39,6 +40,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 		err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
 	if (!err)
 		err = nucleus_metrics_serve(call, nucleus);
+	if (!err)
+		err = nucleus_checks_serve(call, nucleus);
 	if (!err)
 		err = agent_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);

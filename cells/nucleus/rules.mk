@@ -4,3 +4,4 @@ nucleus_IMPURE := local peers distances cluster singleton foreign
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon
 nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 800
+nucleus_IMPURE += checks

@@ -1,4 +1,5 @@
 /* secret: passwords and keys for this node's cells. See cell-secret(8). */
+#include "checks.h"
 #include "secret.h"
 
 #include <cell/cell.h>
@@ -10,6 +11,8 @@ static int serve(struct secrets *secrets, struct cell_call *call)
 	int err = cell_serve(call, &secret_service, &secret_handlers, secrets)
 			  ?: cell_provide_macros(call, &secret_provider, secrets);
 
+	if (!err)
+		err = secret_checks_serve(call, secrets);
 	if (err)
 		return err;
 	health_on_ask(call, health_update, secrets);

@@ -1,7 +1,8 @@
 /* The methods of proto/stream.proto and proto/deliver.proto. */
+#include "checks.h"
 #include "deliver.cell.h"
-#include "stream.h"
 #include "metrics.h"
+#include "stream.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
@@ -393,6 +394,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 	static const struct deliver_deliverer_handlers deliverer = { .register_ = subscribe };
 	int err = stream_metrics_serve(call, self);
 
+	if (!err)
+		err = stream_checks_serve(call, self);
 	if (err)
 		return err;
 	return cell_serve(call, &stream_service, &handlers, self)

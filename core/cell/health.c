@@ -3,6 +3,7 @@
 #include "node/mesh.h"
 #include "node/node.h"
 #include "node/part.h"
+#include "node/redundancy.h"
 
 #include "ops.cell.h"
 
@@ -16,7 +17,7 @@
 
 struct options {
 	uint64_t timeout_ns;
-	bool mesh;
+	bool mesh, redundancy;
 };
 
 static const struct opts_option options[] = {
@@ -25,6 +26,8 @@ static const struct opts_option options[] = {
 	  .help = "count an instance as unhealthy if it takes longer to answer (2s)" },
 	{ 'm', "mesh", OPTS_FLAG, offsetof(struct options, mesh),
 	  .help = "count the healthy instances on each node" },
+	{ 0, "redundancy", OPTS_FLAG, offsetof(struct options, redundancy),
+	  .help = "with --mesh: check whether any one node may be lost now" },
 	{ 0 },
 };
 
@@ -39,6 +42,7 @@ static const struct opts_example examples[] = {
 	{ "cell health greeter && deploy", "continue only if it is healthy" },
 	{ "cell health @node2", "all instances of another node" },
 	{ "cell health --mesh", "count the healthy ones on each node" },
+	{ "cell health --mesh --redundancy", "can I lose any node now?" },
 	{ 0 },
 };
 
@@ -322,9 +326,19 @@ int main(int argc, char **argv)
 	if (o.mesh && place_of(command_arg(&command, 0)).node)
 		return command_usage(&command, "--mesh is for all nodes, '%s' for one",
 				     command_arg(&command, 0));
-	err = o.mesh ? mesh_health(&command, command_arg(&command, 0), o.timeout_ns,
-				   &is_healthy)
-		     : health(&command, &o, command_arg(&command, 0), &is_healthy);
+	if (o.redundancy && (!o.mesh || command_arg(&command, 0)))
+		return command_usage(
+			&command,
+			"--redundancy is for all nodes and cells: cell health --mesh --redundancy");
+	if (o.redundancy && !o.timeout_ns)
+		return command_usage(&command, "--redundancy needs a --timeout above 0");
+	if (o.redundancy)
+		err = redundancy_check(&command, o.timeout_ns, &is_healthy);
+	else if (o.mesh)
+		err = mesh_health(&command, command_arg(&command, 0), o.timeout_ns,
+				  &is_healthy);
+	else
+		err = health(&command, &o, command_arg(&command, 0), &is_healthy);
 	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json) {
 		mesh_note(&command);
 		development_note(&command);

@@ -63,6 +63,10 @@ static int order_check(const struct process *process, const struct order *order,
 	if (order->right == ORDER_RESOLVER && !is_resolver(process))
 		return cell_fail(err, CELL_PERMISSION_DENIED, "%s is for the node's resolver",
 				 method->name);
+	if (order->right == ORDER_OWNER_OR_RESOLVER && !process->asker.is_owner &&
+	    !is_resolver(process))
+		return cell_fail(err, CELL_PERMISSION_DENIED,
+				 "%s is for the node's owner and resolver", method->name);
 	if (order->right == ORDER_OWNER && !process->asker.is_owner)
 		return cell_fail(err, CELL_PERMISSION_DENIED, "%s is for the node's owner",
 				 method->name);

@@ -17,7 +17,8 @@ enum order_right {
 	ORDER_WELCOME,
 	ORDER_SPAWNED,
 	ORDER_RESOLVER,
-	ORDER_OWNER
+	ORDER_OWNER,
+	ORDER_OWNER_OR_RESOLVER
 };
 
 struct order_call {

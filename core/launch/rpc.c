@@ -533,7 +533,7 @@ void rpc_upgraded(struct process *process, uint64_t call_id)
 
 const struct order launch_orders[] = {
 	{ "ListCells", order_list_cells, ORDER_WELCOME },
-	{ "ListMistakes", order_list_mistakes, ORDER_OWNER },
+	{ "ListMistakes", order_list_mistakes, ORDER_OWNER_OR_RESOLVER },
 	{ "GetSigner", order_get_signer, ORDER_WELCOME },
 	{ "GetHosts", order_get_hosts, ORDER_WELCOME },
 	{ "GetSecrets", order_get_secrets, ORDER_WELCOME },

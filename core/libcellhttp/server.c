@@ -265,6 +265,12 @@ static int full_fail(struct cell_error *err, size_t n, const char *what)
 		what);
 }
 
+bool http_server_certificate(struct http_server *server, size_t i,
+			     struct http_certificate *ret)
+{
+	return server->tls && tls_certificate(server->tls, i, ret);
+}
+
 int http_server_check(struct http_server *server, struct cell_error *err)
 {
 	if (server->n_tasks >= REQUESTS_MAX)

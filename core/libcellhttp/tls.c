@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/http/server.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <gnutls/gnutls.h>
@@ -196,6 +197,24 @@ int tls_check(struct tls *tls, struct cell_error *err)
 					 "remove it",
 					 tls->folder, it->name);
 	return 0;
+}
+
+bool tls_certificate(struct tls *tls, size_t i, struct http_certificate *ret)
+{
+	const struct certificate *it;
+
+	if (i == 0)
+		tls_refresh(tls);
+	if (i >= tls->certificates->n)
+		return false;
+	it = &tls->certificates->items[i];
+	*ret = (struct http_certificate){
+		.folder = tls->folder,
+		.name = it->name,
+		.not_before_s = gnutls_x509_crt_get_activation_time(it->chain[0]),
+		.not_after_s = gnutls_x509_crt_get_expiration_time(it->chain[0]),
+	};
+	return true;
 }
 
 int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err)

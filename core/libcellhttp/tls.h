@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+struct http_certificate;
 struct tls;
 struct tls_session;
 
@@ -15,6 +16,9 @@ void tls_close(struct tls *tls);
 
 /* 0, or why the folder does not serve clients now. Reads it again if it has changed. */
 int tls_check(struct tls *tls, struct cell_error *err);
+
+/* As http_server_certificate(). */
+bool tls_certificate(struct tls *tls, size_t i, struct http_certificate *ret);
 
 /* For the socket FD, or NULL. Reads the folder again if it has changed. */
 struct tls_session *tls_session_new(struct tls *tls, int fd);

@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "../checks.h"
 #include "../metrics.h"
 #include "../rpc/reserved.h"
 #include "logs.cell.h"
@@ -193,6 +194,24 @@ static const struct logs_handlers logs = {
 	.drop = on_logs_drop,
 };
 
+static int on_report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	struct kv_cluster_status status = { 0 };
+	struct checks checks;
+	int r = checks_begin(&checks, call, out);
+
+	if (r == 0)
+		r = cluster.status(call, self, &(struct kv_status_request){ 0 }, &status);
+	if (r < 0)
+		return r;
+	return consensus_voters_check(&checks, &status,
+				      (struct ops_resource){
+					      .name = "the etcd cluster",
+					      .remedy = "give etcd three members" });
+}
+
+static const struct ops_checks_handlers checks_handlers = { .report = on_report };
+
 int etcd_run(struct cell_call *root, const struct conf *conf)
 {
 	/* Handlers and tasks use it until the caller closes ROOT. */
@@ -207,5 +226,7 @@ int etcd_run(struct cell_call *root, const struct conf *conf)
 	r = r ? r : cell_serve(root, &logs_service, &logs, NULL);
 	if (r == 0)
 		r = consensus_metrics_serve(root, &cluster, &etcd);
+	if (r == 0)
+		r = cell_serve(root, &ops_checks_service, &checks_handlers, &etcd);
 	return r ? r : cell_loop_run(root);
 }

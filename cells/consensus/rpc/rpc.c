@@ -1,6 +1,7 @@
 /* The list of services, and the service Leader. */
 #include "rpc.h"
 
+#include "../checks.h"
 #include "../metrics.h"
 #include "route.h"
 
@@ -73,6 +74,8 @@ int rpc_serve(struct consensus *consensus)
 		err = cell_serve(call, &kv_cluster_service, &rpc_cluster_handlers, consensus);
 	if (!err)
 		err = consensus_metrics_serve(call, &rpc_cluster_handlers, consensus);
+	if (!err)
+		err = consensus_checks_serve(call, consensus);
 	return err ? err
 		   : cell_serve(call, &consensus_leader_service, &leader_handlers, consensus);
 }

@@ -161,7 +161,7 @@ static const char *trouble_of(const struct holding *holding, struct cell_arena *
 					  : NULL;
 }
 
-static int list(struct cell_call *call, void *self, struct deploy_copies *out)
+int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 {
 	const struct nucleus *nucleus = self;
 	struct cell_arena *arena = cell_arena(call);
@@ -192,7 +192,7 @@ int agent_start(struct nucleus *nucleus, struct cell_call *call)
 {
 	static const struct deploy_agent_handlers handlers = { .sync = sync_,
 							       .submit = submit,
-							       .list = list };
+							       .list = agent_list };
 	struct holding *holding;
 	int err = files_read(nucleus, call);
 

@@ -4,6 +4,7 @@
 #include "../node/node.h"
 
 #include "celldb.cell.h"
+#include "ops_checks.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -449,6 +450,21 @@ static bool folder_is_in_state(const struct saving *saving)
 	       cell_path_is_below(folder, state);
 }
 
+/* For `cell health --mesh --redundancy`. An older nucleus keeps no record. */
+static void backup_record(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	int r;
+
+	if (!node_runs(call, "nucleus"))
+		return;
+	r = ops_host_note_backup(cell_to(call, "nucleus", 0));
+	if (r < 0 && r != CELL_UNIMPLEMENTED)
+		command_note(command,
+			     "the backup is whole, but `cell health` will not know of it: %s",
+			     cell_error(call)->text);
+}
+
 int backup_save(struct command *command, const struct backup_options *options,
 		const char *path)
 {
@@ -485,6 +501,8 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (!contents)
 		return command_fail(command, -ENOMEM, "no memory for the list of contents");
 	r = node_save(&saving, path, contents) ?: contents_print(command, contents);
+	if (r == 0)
+		backup_record(command);
 	if (r == 0)
 		command_note(command, "saved %s in '%s', %s, %s", saving.node.node, path,
 			     out_bytes(size, saving.tar.bytes),

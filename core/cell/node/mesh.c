@@ -3,100 +3,218 @@
 #include "deployed.h"
 #include "node.h"
 
-#include "nucleus.cell.h"
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
 /* A last line must not make anybody wait for long. */
 #define NOTE_MS 1000
 
-/* Instances of one node by health: NUCLEUS_HEALTH_UNKNOWN are starting. */
-struct tally {
-	const struct nucleus_node *node;
-	unsigned by_health[NUCLEUS_HEALTH_CRITICAL + 1];
-};
-
 /* The nucleus knows whether an instance answers, but not what it says of itself. */
 struct questions {
-	struct ops_health_future futures[NODE_ASKED_AT_ONCE];
-	struct tally *tallies[NODE_ASKED_AT_ONCE];
+	struct question {
+		struct ops_health_future future;
+		struct mesh_node *node;
+		const char *cell;
+	} all[NODE_ASKED_AT_ONCE];
 	size_t n;
 };
 
-/* An instance that does not tell us keeps the nucleus's rating. */
-static void questions_end(struct questions *questions)
+struct mesh_gap mesh_gap_of(struct cell_call *call, const char *cell)
 {
-	for (size_t i = 0; i < questions->n; i++) {
-		struct ops_health_report report;
+	const struct cell_error error = *cell_error(call);
+	struct cell_arena *arena = cell_arena(call);
+	struct core_node_status status;
+	struct mesh_gap gap;
 
-		if (ops_health_wait(&questions->futures[i], &report) || report.healthy)
-			continue;
-		questions->tallies[i]->by_health[NUCLEUS_HEALTH_PASSING]--;
-		questions->tallies[i]->by_health[NUCLEUS_HEALTH_CRITICAL]++;
+	if (error.code == CELL_UNIMPLEMENTED) {
+		gap.reason = cell_arena_printf(arena, "its %s is too old to tell", cell);
+		gap.remedy = "upgrade Cell, as cell-install(7) shows";
+	} else if (error.code == CELL_PERMISSION_DENIED && core_status(call, &status) == 0) {
+		gap.reason = "it tells only its owner and the owners of its observers";
+		gap.remedy = cell_arena_printf(
+			arena,
+			"add %s to `observers` in its node.conf, and run: cell upgrade",
+			status.node);
+	} else {
+		gap.reason =
+			cell_arena_printf(arena, "%s does not tell: %s", cell, error.text);
+		gap.remedy =
+			cell_arena_printf(arena, "ask again, or look at: cell logs %s", cell);
 	}
-	questions->n = 0;
+	if (!gap.reason || !gap.remedy)
+		return (struct mesh_gap){ .reason = "no memory", .remedy = "ask again" };
+	return gap;
 }
 
-static void question_begin(struct cell_call *call, struct questions *questions,
-			   const struct nucleus_entry *entry, struct tally *it,
-			   uint64_t timeout_ns)
+/* Copies both texts. */
+static int fault_add(struct cell_call *call, struct mesh_node *node, const char *cell,
+		     const char *reason)
+{
+	const struct ops_fault fault = {
+		.cell = cell_arena_strdup(cell_arena(call), cell),
+		.reason = cell_arena_strdup(cell_arena(call),
+					    *reason ? reason : "it is unhealthy"),
+	};
+
+	if (!fault.cell || !fault.reason)
+		return no_memory(cell_error_slot(call), "a fault of %s", node->name);
+	return cell_append(call, node->n_faults, node->faults, fault);
+}
+
+static int question_end(struct cell_call *call, struct question *question)
+{
+	struct mesh_node *node = question->node;
+	struct ops_health_report report;
+	int err = ops_health_wait(&question->future, &report);
+
+	if (err && err != CELL_DEADLINE_EXCEEDED) {
+		node->n_untold++;
+		if (!node->gap.reason)
+			node->gap = mesh_gap_of(call, question->cell);
+		return 0;
+	}
+	if (!err && report.healthy)
+		return 0;
+	node->by_health[NUCLEUS_HEALTH_PASSING]--;
+	node->by_health[NUCLEUS_HEALTH_CRITICAL]++;
+	return fault_add(call, node, question->cell,
+			 err ? "it does not answer" : report.reason);
+}
+
+static int questions_end(struct cell_call *call, struct questions *questions)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < questions->n; i++)
+		err = question_end(call, &questions->all[i]);
+	questions->n = 0;
+	return err;
+}
+
+static int instance_ask(struct cell_call *call, struct questions *questions,
+			const struct nucleus_entry *entry, struct mesh_node *node,
+			uint64_t timeout_ns)
 {
 	const char *name =
 		cell_arena_printf(cell_arena(call), "%s@%s", entry->cell, entry->node);
+	struct question question = { .node = node, .cell = entry->cell };
 
 	if (!name)
-		return;
-	questions->tallies[questions->n] = it;
-	questions->futures[questions->n++] = ops_health_start(
+		return no_memory(cell_error_slot(call), "a question");
+	if (entry->health == NUCLEUS_HEALTH_UNKNOWN)
+		return 0;
+	if (entry->health != NUCLEUS_HEALTH_PASSING)
+		return fault_add(call, node, entry->cell, entry->reason);
+	question.future = ops_health_start(
 		cell_within_ms(cell_to(call, name, entry->instance), timeout_ns / 1000000));
-	if (questions->n == NODE_ASKED_AT_ONCE)
-		questions_end(questions);
+	/* CALL keeps only its last error. */
+	if (question.future.future.err)
+		return question_end(call, &question);
+	questions->all[questions->n++] = question;
+	return questions->n == NODE_ASKED_AT_ONCE ? questions_end(call, questions) : 0;
 }
 
-/* CELL NULL: all. TIMEOUT_NS 0: ask no instance. *ret_tallies lives in CALL, one for each
- * node. */
-static int tally(struct cell_call *call, const char *cell, uint64_t timeout_ns,
-		 struct tally **ret_tallies, size_t *ret_n)
+static int host_ask(struct cell_call *call, struct mesh_node *node, const char *cell,
+		    uint64_t timeout_ns)
 {
-	struct questions questions = { .n = 0 };
-	struct nucleus_node_list *list = cell_arena_alloc(cell_arena(call), sizeof *list);
-	struct nucleus_discover_cursor found;
+	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node->name);
+	struct ops_host_survey survey;
+	int err = 0;
+
+	if (!name)
+		return no_memory(cell_error_slot(call), "a question");
+	if (ops_host_survey(cell_within_ms(cell_to(call, name, 0), timeout_ns / 1000000),
+			    &survey) < 0) {
+		node->gap = mesh_gap_of(call, "nucleus");
+		return 0;
+	}
+	node->is_surveyed = true;
+	node->reporters = survey.reporters;
+	node->n_reporters = survey.n_reporters;
+	for (size_t i = 0; !err && i < survey.n_faults; i++)
+		if (!cell || strcmp(cell, survey.faults[i].cell) == 0)
+			err = fault_add(call, node, survey.faults[i].cell,
+					survey.faults[i].reason);
+	return err;
+}
+
+struct entries {
+	const struct nucleus_entry *items;
+	size_t n;
+};
+
+static int entries_list(struct cell_call *call, const struct nucleus_query *query,
+			struct entries *entries)
+{
+	struct nucleus_discover_cursor found = nucleus_discover(call, query);
 	const struct nucleus_entry *entry;
-	struct tally *tallies;
-	int err = list ? nucleus_nodes(call, list) : cell_refuse(call, -ENOMEM, "no memory");
+	struct nucleus_entry copy;
+	int err = 0;
+
+	while (!err && (entry = nucleus_discover_next(&found))) {
+		err = message_copy(cell_arena(call), &nucleus_entry_type, entry, &copy,
+				   cell_error_slot(call));
+		if (!err)
+			err = cell_append(call, entries->n, entries->items, copy);
+	}
+	return nucleus_discover_end(&found) ?: err;
+}
+
+static int node_survey(struct cell_call *call, struct mesh_node *node,
+		       const struct entries *entries, const char *cell, uint64_t timeout_ns)
+{
+	const bool asks = timeout_ns && node->state == NUCLEUS_NODE_STATE_ALIVE;
+	struct questions questions = { .n = 0 };
+	int err = 0;
+
+	for (size_t i = 0; !err && i < entries->n; i++) {
+		const struct nucleus_entry *entry = &entries->items[i];
+
+		if (strcmp(entry->node, node->name) != 0 ||
+		    entry->health > NUCLEUS_HEALTH_CRITICAL)
+			continue;
+		node->by_health[entry->health]++;
+		if (asks)
+			err = instance_ask(call, &questions, entry, node, timeout_ns);
+	}
+	if (err || !asks)
+		return err;
+	return questions_end(call, &questions) ?: host_ask(call, node, cell, timeout_ns);
+}
+
+int mesh_survey(struct cell_call *call, const char *cell, uint64_t timeout_ns,
+		struct mesh_node **ret_nodes, size_t *ret_n)
+{
+	const struct nucleus_query query = { .cell = cell ? cell : "", .node = "" };
+	struct entries entries = { 0 };
+	struct nucleus_node_list list;
+	struct mesh_node *nodes;
+	int err = nucleus_nodes(call, &list) ?: entries_list(call, &query, &entries);
 
 	if (err)
 		return err;
-	tallies = cell_arena_calloc(cell_arena(call), list->n_nodes + 1, sizeof *tallies);
-	if (!tallies)
-		return no_memory(cell_error_slot(call), "%zu nodes", list->n_nodes);
-	for (size_t i = 0; i < list->n_nodes; i++)
-		tallies[i].node = &list->nodes[i];
-	found = nucleus_discover(call, &(struct nucleus_query){ .cell = cell ? cell : "",
-								.node = "" });
-	while ((entry = nucleus_discover_next(&found))) {
-		for (size_t i = 0; i < list->n_nodes; i++) {
-			if (strcmp(entry->node, list->nodes[i].name) != 0 ||
-			    entry->health > NUCLEUS_HEALTH_CRITICAL)
-				continue;
-			tallies[i].by_health[entry->health]++;
-			if (timeout_ns && entry->health == NUCLEUS_HEALTH_PASSING)
-				question_begin(call, &questions, entry, &tallies[i],
-					       timeout_ns);
-		}
+	nodes = cell_arena_calloc(cell_arena(call), list.n_nodes + 1, sizeof *nodes);
+	if (!nodes)
+		return no_memory(cell_error_slot(call), "%zu nodes", list.n_nodes);
+	for (size_t i = 0; i < list.n_nodes; i++) {
+		nodes[i].name = list.nodes[i].name;
+		nodes[i].state = list.nodes[i].state;
+		err = node_survey(call, &nodes[i], &entries, cell, timeout_ns);
+		if (err)
+			return err;
 	}
-	questions_end(&questions);
-	*ret_tallies = tallies;
-	*ret_n = list->n_nodes;
-	return nucleus_discover_end(&found);
+	*ret_nodes = nodes;
+	*ret_n = list.n_nodes;
+	return 0;
 }
 
-static bool is_well(const struct tally *it)
+static bool is_well(const struct mesh_node *it)
 {
-	return it->node->state == NUCLEUS_NODE_STATE_ALIVE &&
+	return it->state == NUCLEUS_NODE_STATE_ALIVE && it->n_faults == 0 &&
 	       it->by_health[NUCLEUS_HEALTH_CRITICAL] == 0 &&
 	       it->by_health[NUCLEUS_HEALTH_SUSPECT] == 0;
 }
@@ -108,7 +226,7 @@ static const char *state_name(enum nucleus_node_state state)
 	return (size_t)state < sizeof names / sizeof names[0] ? names[state] : "?";
 }
 
-static void print(const struct command *command, const struct tally *tallies, size_t n)
+static void print(const struct command *command, const struct mesh_node *all, size_t n)
 {
 	static const struct out_column columns[] = {
 		{ .title = "NODE" },
@@ -117,24 +235,24 @@ static void print(const struct command *command, const struct tally *tallies, si
 		{ .title = "STARTING", .is_right = true },
 		{ .title = "SUSPECT", .is_right = true },
 		{ .title = "CRITICAL", .is_right = true },
+		{ .title = "UNKNOWN", .is_right = true },
 		{ 0 },
 	};
-	static const enum nucleus_health order[] = { NUCLEUS_HEALTH_PASSING,
-						     NUCLEUS_HEALTH_UNKNOWN,
-						     NUCLEUS_HEALTH_SUSPECT,
-						     NUCLEUS_HEALTH_CRITICAL };
 	struct out_table *rows = out_table_new(columns);
 
 	for (size_t i = 0; i < n; i++) {
-		const struct tally *it = &tallies[i];
+		const struct mesh_node *it = &all[i];
+		const unsigned n_suspect = it->by_health[NUCLEUS_HEALTH_SUSPECT];
+		const unsigned n_critical = it->by_health[NUCLEUS_HEALTH_CRITICAL];
 
-		out_cell(rows, OUT_BOLD, "%s", it->node->name);
-		out_cell(rows, is_well(it) ? OUT_GOOD : OUT_BAD, "%s",
-			 state_name(it->node->state));
-		for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
-			out_cell(rows,
-				 k >= 2 && it->by_health[order[k]] ? OUT_BAD : OUT_PLAIN,
-				 "%u", it->by_health[order[k]]);
+		out_cell(rows, OUT_BOLD, "%s", it->name);
+		out_cell(rows, is_well(it) ? OUT_GOOD : OUT_BAD, "%s", state_name(it->state));
+		out_cell(rows, OUT_PLAIN, "%u",
+			 it->by_health[NUCLEUS_HEALTH_PASSING] - it->n_untold);
+		out_cell(rows, OUT_PLAIN, "%u", it->by_health[NUCLEUS_HEALTH_UNKNOWN]);
+		out_cell(rows, n_suspect ? OUT_BAD : OUT_PLAIN, "%u", n_suspect);
+		out_cell(rows, n_critical ? OUT_BAD : OUT_PLAIN, "%u", n_critical);
+		out_cell(rows, OUT_PLAIN, "%u", it->n_untold);
 	}
 	out_table_print(rows, &command->out);
 	out_table_free(rows);
@@ -158,18 +276,85 @@ static void troubles_print(const struct command *command,
 	out_table_free(rows);
 }
 
+static void details_print(const struct command *command, const struct mesh_node *all,
+			  size_t n)
+{
+	static const struct out_column columns[] = {
+		{ .title = "WHERE" }, { .title = "HEALTH" }, { .title = "REASON" }, { 0 }
+	};
+	struct out_table *rows = out_table_new(columns);
+
+	for (const struct mesh_node *it = all; it < all + n; it++) {
+		for (size_t i = 0; i < it->n_faults; i++) {
+			out_cell(rows, OUT_BOLD, "%s@%s", it->faults[i].cell, it->name);
+			out_cell(rows, OUT_BAD, "unhealthy");
+			out_cell(rows, OUT_PLAIN, "%s", it->faults[i].reason);
+		}
+		if (!it->gap.reason)
+			continue;
+		out_cell(rows, OUT_BOLD, "%s", it->name);
+		out_cell(rows, OUT_DIM, "unknown");
+		out_cell(rows, OUT_PLAIN, "%s; there, %s", it->gap.reason, it->gap.remedy);
+	}
+	if (out_table_rows(rows)) {
+		(void)fputc('\n', command->out.file);
+		out_table_print(rows, &command->out);
+	}
+	out_table_free(rows);
+}
+
+/* Every node repeats the TROUBLE of a deployment. It is no fault of that node. */
+static int trouble_drop(struct cell_call *call, struct mesh_node *node,
+			const struct deploy_trouble *trouble)
+{
+	const struct ops_fault *faults = node->faults;
+	const size_t n = node->n_faults;
+	int err = 0;
+
+	node->faults = NULL;
+	node->n_faults = 0;
+	for (size_t i = 0; !err && i < n; i++)
+		if (strcmp(faults[i].cell, trouble->cell) != 0 ||
+		    strcmp(faults[i].reason, trouble->text) != 0)
+			err = cell_append(call, node->n_faults, node->faults, faults[i]);
+	return err;
+}
+
+static json_t *node_json(const struct mesh_node *it)
+{
+	json_t *faults = json_array();
+
+	for (size_t i = 0; i < it->n_faults; i++)
+		(void)json_array_append_new(faults, json_pack("{s:s, s:s}", "cell",
+							      it->faults[i].cell, "reason",
+							      it->faults[i].reason));
+	return json_pack("{s:s, s:b, s:s, s:i, s:i, s:i, s:i, s:i, s:s, s:o}", "node",
+			 it->name, "healthy", is_well(it), "state", state_name(it->state),
+			 "passing", (int)it->by_health[NUCLEUS_HEALTH_PASSING], "starting",
+			 (int)it->by_health[NUCLEUS_HEALTH_UNKNOWN], "suspect",
+			 (int)it->by_health[NUCLEUS_HEALTH_SUSPECT], "critical",
+			 (int)it->by_health[NUCLEUS_HEALTH_CRITICAL], "unknown",
+			 (int)it->n_untold, "unknown_reason",
+			 it->gap.reason ? it->gap.reason : "", "faults", faults);
+}
+
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		bool *ret_is_healthy)
 {
-	struct tally *tallies;
+	struct mesh_node *all;
 	const struct deploy_trouble *troubles;
 	json_t *nodes, *troubled;
 	size_t n, n_troubles;
-	int err = tally(command_call(command), cell, timeout_ns, &tallies, &n);
+	int err = mesh_survey(command_call(command), cell, timeout_ns, &all, &n);
 
 	if (err)
 		return err;
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
+	for (size_t i = 0; !err && i < n; i++)
+		for (size_t k = 0; !err && k < n_troubles; k++)
+			err = trouble_drop(command_call(command), &all[i], &troubles[k]);
+	if (err)
+		return err;
 	*ret_is_healthy = n_troubles == 0;
 	troubled = json_array();
 	for (size_t i = 0; i < n_troubles; i++)
@@ -178,27 +363,21 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 						      "reason", troubles[i].text));
 	nodes = json_array();
 	for (size_t i = 0; i < n; i++) {
-		const struct tally *it = &tallies[i];
+		const struct mesh_node *it = &all[i];
 
 		*ret_is_healthy = *ret_is_healthy && is_well(it);
-		(void)json_array_append_new(
-			nodes,
-			json_pack("{s:s, s:b, s:s, s:i, s:i, s:i, s:i}", "node",
-				  it->node->name, "healthy", is_well(it), "state",
-				  state_name(it->node->state), "passing",
-				  (int)it->by_health[NUCLEUS_HEALTH_PASSING], "starting",
-				  (int)it->by_health[NUCLEUS_HEALTH_UNKNOWN], "suspect",
-				  (int)it->by_health[NUCLEUS_HEALTH_SUSPECT], "critical",
-				  (int)it->by_health[NUCLEUS_HEALTH_CRITICAL]));
+		(void)json_array_append_new(nodes, node_json(it));
 	}
 	if (command->is_json)
 		err = command_json(command,
 				   json_pack("{s:b, s:O, s:O}", "healthy", *ret_is_healthy,
 					     "nodes", nodes, "troubles", troubled));
 	else
-		print(command, tallies, n);
+		print(command, all, n);
 	if (n_troubles && !command->is_json)
 		troubles_print(command, troubles, n_troubles);
+	if (!command->is_json)
+		details_print(command, all, n);
 	json_decref(troubled);
 	json_decref(nodes);
 	return err;
@@ -207,18 +386,18 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 void mesh_note(struct command *command)
 {
 	struct cell_call *call = command_call(command);
-	struct tally *tallies;
+	struct mesh_node *all;
 	char ill[256] = "";
 	size_t n, n_ill = 0;
 
 	if (!node_runs(call, "nucleus") ||
-	    tally(cell_within_ms(call, NOTE_MS), NULL, 0, &tallies, &n) || n < 2)
+	    mesh_survey(cell_within_ms(call, NOTE_MS), NULL, 0, &all, &n) || n < 2)
 		return;
 	for (size_t i = 0; i < n; i++) {
-		if (is_well(&tallies[i]))
+		if (is_well(&all[i]))
 			continue;
 		(void)snprintf(ill + strlen(ill), sizeof ill - strlen(ill), "%s%s",
-			       n_ill ? ", " : "", tallies[i].node->name);
+			       n_ill ? ", " : "", all[i].name);
 		n_ill++;
 	}
 	if (n_ill)

@@ -156,6 +156,8 @@ int node_schema(struct cell_call *call, const char *cell, uint64_t instance,
 		return cell_wrap(cell_error_slot(call), err, "%s", cell);
 	schema_set_common(*ret_schema, NODE_OPS_SERVICE);
 	schema_set_common(*ret_schema, "cell.ops.v1.Metrics");
+	schema_set_common(*ret_schema, "cell.ops.v1.Checks");
+	schema_set_common(*ret_schema, "cell.ops.v1.Host");
 	return 0;
 }
 

@@ -29,3 +29,12 @@ const char *const *http_server_urls(const struct http_server *server, size_t *re
 
 /* 0; or the limit that turns clients away now, or why they cannot use HTTPS. */
 int http_server_check(struct http_server *server, struct cell_error *err);
+
+struct http_certificate {
+	const char *folder, *name; /* its files are in FOLDER/NAME */
+	int64_t not_before_s, not_after_s;
+};
+
+/* The certificate number I; false after the last. It lasts until the next call or wait. */
+bool http_server_certificate(struct http_server *server, size_t i,
+			     struct http_certificate *ret);

@@ -1,0 +1,135 @@
+#include "checks.h"
+
+#include "celldb.h"
+#include "gossip/gossip.h"
+#include "raft/replica.h"
+#include "split/plan.h"
+#include "upkeep/upkeep.h"
+
+#include <cell/internal/checks.h>
+#include <string.h>
+
+#define MORE_COPIES                                                                          \
+	"run celldb on more nodes, which list each other under `replicas` in "               \
+	"node.conf; `cell db replicas` shows the copies"
+#define MORE_PEERS                                                                           \
+	"run its program on another node; both must list each other "                        \
+	"under `replicas` in node.conf"
+
+/* consensus checks the majority of their logs. */
+static int raft_check(struct checks *checks, struct celldb *db)
+{
+	struct upkeep_report own;
+	int err = replicas_report(db->replicas, checks->call, &own);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < own.n_databases; i++) {
+		const struct upkeep_known *known = &own.databases[i];
+		const bool serves = known->state == CELLDB_COPY_STATE_LEADER ||
+				    known->state == CELLDB_COPY_STATE_FOLLOWER ||
+				    known->state == CELLDB_COPY_STATE_ALONE;
+
+		checks_add_resource(checks,
+				    (struct ops_resource){
+					    .check = "copies",
+					    .name = checks_text(checks, "the database %s",
+								known->database),
+					    .is_here = serves && !*known->trouble,
+					    .needed = 1,
+					    .remedy = MORE_COPIES,
+				    });
+	}
+	return 0;
+}
+
+static void gossip_table_check(struct checks *checks, const struct celldb_table_info *table)
+{
+	checks_add_resource(checks,
+			    (struct ops_resource){
+				    .check = "copies",
+				    .name = checks_text(checks, "the gossip table %s/%s",
+							table->store, table->name),
+				    .is_here = true,
+				    .needed = 1,
+				    .remedy = MORE_PEERS,
+			    });
+}
+
+static void isolated_table_check(struct checks *checks, const struct celldb_table_info *table)
+{
+	checks_fail(checks, "copies",
+		    checks_text(checks, "no node shares the gossip table %s/%s", table->store,
+				table->name),
+		    MORE_PEERS);
+}
+
+static void local_table_check(struct checks *checks, const struct celldb_table_info *table)
+{
+	/* Fencing tokens only guard the other local tables. */
+	if (!table->rows || strcmp(table->name, FENCE_TABLE) == 0)
+		return;
+	checks_fail(
+		checks, "copies",
+		checks_text(checks, "the local table %s/%s has rows that no other node has",
+			    table->store, table->name),
+		checks_text(
+			checks,
+			"declare the program's tables with replicate = \"raft\", and run: cell db replicate %s/%s --to raft",
+			table->store, table->name));
+}
+
+static int tables_check(struct checks *checks, struct database *database,
+			void (*check)(struct checks *, const struct celldb_table_info *))
+{
+	struct celldb_table_list list = { 0 };
+	int err = site_ask(&(struct site){ .db = database }, checks->call, OP_LIST,
+			   &(struct celldb_tables_query){ .store = "" }, &list);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < list.n_tables; i++)
+		check(checks, &list.tables[i]);
+	return 0;
+}
+
+/* Tables of the same name are copies only if their nodes exchange rows. */
+static int gossip_check(struct checks *checks, struct gossip *gossip)
+{
+	const struct gossip_lag *lags = NULL;
+	size_t n = 0;
+	int err = gossip_lags(gossip, checks->call, &lags, &n);
+
+	if (err < 0)
+		return err;
+	for (size_t i = 0; i < n; i++)
+		if (lags[i].n_tables && !*lags[i].trouble)
+			return tables_check(checks, gossip_database(gossip),
+					    gossip_table_check);
+	return tables_check(checks, gossip_database(gossip), isolated_table_check);
+}
+
+static int report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	struct celldb *db = self;
+	struct checks checks;
+	int err = checks_begin(&checks, call, out);
+
+	if (err)
+		return err;
+	err = raft_check(&checks, db);
+	if (!err)
+		err = tables_check(&checks, db->local, local_table_check);
+	if (!err && gossip_database(db->gossip))
+		err = gossip_check(&checks, db->gossip);
+	if (err)
+		return err;
+	return checks.err;
+}
+
+int celldb_checks_serve(struct cell_call *call, struct celldb *db)
+{
+	static const struct ops_checks_handlers handlers = { .report = report };
+
+	return cell_serve(call, &ops_checks_service, &handlers, db);
+}

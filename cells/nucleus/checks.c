@@ -1,0 +1,274 @@
+#include "checks.h"
+
+#include "agent/rpc.h"
+#include "core.cell.h"
+
+#include <cell/internal/checks.h>
+#include <cell/internal/facts.h>
+#include <cell/internal/file.h>
+#include <cell/internal/state.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+/* It has the time of the last backup, in seconds since 1970. */
+#define BACKUP_FILE "last-backup"
+/* A daily backup may be two hours late. */
+#define BACKUP_MAX_HOURS 26
+/* The alert CellDiskFull has the same bound. */
+#define DISK_MIN_PERCENT 5
+
+/* All pages as one. */
+static int cells_list(struct cell_call *call, struct core_cell_page *all)
+{
+	struct core_list_request in = { .cell = "", .after_name = "" };
+	struct core_cell_page page = { .more = true };
+	int err = 0;
+
+	*all = (struct core_cell_page){ 0 };
+	while (!err && page.more) {
+		err = core_list_cells(call, &in, &page);
+		for (size_t i = 0; !err && i < page.n_cells; i++) {
+			in.after_name = page.cells[i].name;
+			err = cell_append(call, all->n_cells, all->cells, page.cells[i]);
+		}
+	}
+	return err;
+}
+
+/* ---- the survey ---- */
+
+static int reporter_add(struct cell_call *call, const struct core_cell_info *cell,
+			struct ops_host_survey *out)
+{
+	const struct facts *facts = facts_shipped(cell->name);
+	const char *names = facts_get(facts, "health", "checks");
+	const bool may_start = facts_have(facts, "health", "start", "yes") && !cell->passive;
+	const bool is_idle = cell->state == CORE_INSTANCE_STATE_GONE;
+	struct ops_reporter reporter = { .cell = cell->name,
+					 .is_stopped = is_idle && !may_start };
+	char *words, *word;
+
+	if (!names || cell->of_user || cell->disabled || (reporter.is_stopped && !cell->boot))
+		return 0;
+	words = cell_arena_strdup(cell_arena(call), names);
+	if (!words)
+		return no_memory(cell_error_slot(call), "the checks of %s", cell->name);
+	while ((word = strtok_r(words, " \t", &words))) {
+		int err = cell_append(call, reporter.n_checks, reporter.checks, word);
+
+		if (err)
+			return err;
+	}
+	return cell_append(call, out->n_reporters, out->reporters, reporter);
+}
+
+static int fault_add(struct cell_call *call, const char *cell, const char *reason,
+		     struct ops_host_survey *out)
+{
+	return cell_append(call, out->n_faults, out->faults,
+			   (struct ops_fault){ .cell = cell, .reason = reason });
+}
+
+static int mistakes_add(struct cell_call *call, struct ops_host_survey *out)
+{
+	struct core_mistake_list list;
+	int err = core_list_mistakes(call, &list);
+
+	if (err == CELL_PERMISSION_DENIED)
+		return cell_refuse(call, CELL_UNIMPLEMENTED,
+				   "cellcore is older than its cells");
+	for (size_t i = 0; !err && i < list.n_mistakes; i++) {
+		const struct core_mistake *mistake = &list.mistakes[i];
+
+		if (!mistake->is_warning)
+			err = fault_add(call, *mistake->cell ? mistake->cell : "node.conf",
+					mistake->text, out);
+	}
+	return err;
+}
+
+static int troubles_add(struct cell_call *call, struct nucleus *nucleus,
+			struct ops_host_survey *out)
+{
+	struct deploy_copies copies;
+	int err = agent_list(call, nucleus, &copies);
+
+	for (size_t i = 0; !err && i < copies.n_troubles; i++)
+		err = fault_add(call, copies.troubles[i].cell, copies.troubles[i].text, out);
+	return err;
+}
+
+static int part_check(struct cell_call *call, const struct core_cell_page *all,
+		      const char *cell, struct ops_host_survey *out)
+{
+	if (!*cell)
+		return 0;
+	for (size_t i = 0; i < all->n_cells; i++)
+		if (strcmp(all->cells[i].name, cell) == 0 &&
+		    all->cells[i].state != CORE_INSTANCE_STATE_GONE)
+			return 0;
+	return fault_add(call, cell, "does not run, though node.conf names it", out);
+}
+
+static int survey(struct cell_call *call, void *self, struct ops_host_survey *out)
+{
+	struct core_node_status status;
+	struct core_cell_page all;
+	int err = checks_permit(call);
+
+	if (!err)
+		err = cells_list(call, &all);
+	for (size_t i = 0; !err && i < all.n_cells; i++)
+		err = reporter_add(call, &all.cells[i], out);
+	if (!err)
+		err = core_status(call, &status);
+	if (!err)
+		err = part_check(call, &all, status.log, out);
+	if (!err)
+		err = part_check(call, &all, status.gateway, out);
+	if (err)
+		return err;
+	return mistakes_add(call, out) ?: troubles_add(call, self, out);
+}
+
+/* ---- the checks ---- */
+
+static bool is_deployed(const struct deploy_copies *copies, const char *cell)
+{
+	for (size_t i = 0; i < copies->n_deployments; i++)
+		if (strcmp(copies->deployments[i].cell, cell) == 0)
+			return !copies->deployments[i].ended;
+	return false;
+}
+
+static void instance_add(struct checks *checks, const struct core_cell_info *cell,
+			 const struct deploy_copies *copies)
+{
+	struct ops_resource instance = {
+		.check = "instances",
+		.name = checks_text(checks, "the cell %s", cell->name),
+		.is_here = true,
+		.needed = 1,
+		.remedy = "in its project, run: cell deploy . --instances 3",
+	};
+
+	if (is_deployed(copies, cell->name)) {
+		instance.remedy = checks_text(
+			checks,
+			"on its deployer, run `cell scale %s 3`; `cell rollout status %s` names nodes that take none",
+			cell->name, cell->name);
+		/* The autoscaler starts it on another node. */
+		if (cell->singleton)
+			instance.needed = 0;
+	}
+	checks_add_resource(checks, instance);
+}
+
+static int instances_check(struct checks *checks, struct nucleus *nucleus)
+{
+	struct deploy_copies copies;
+	struct core_cell_page all;
+	int err =
+		cells_list(checks->call, &all) ?: agent_list(checks->call, nucleus, &copies);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < all.n_cells; i++)
+		if (all.cells[i].of_user && all.cells[i].state == CORE_INSTANCE_STATE_READY)
+			instance_add(checks, &all.cells[i], &copies);
+	/* No node would report a deployment that runs nowhere. */
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &copies.deployments[i];
+
+		if (!it->ended && it->count)
+			checks_add_resource(
+				checks,
+				(struct ops_resource){
+					.check = "instances",
+					.name = checks_text(checks, "the cell %s", it->cell),
+					.remedy = checks_text(
+						checks,
+						"`cell rollout status %s` shows the cause",
+						it->cell),
+				});
+	}
+	return 0;
+}
+
+static void disk_check(struct checks *checks)
+{
+	struct core_node_metrics disk;
+
+	if (core_get_metrics(checks->call, &disk) < 0 || !disk.disk_bytes)
+		checks_unknown(checks, "disks", "its disk tells no size",
+			       "keep the state directory on a file system with a size");
+	else if (disk.disk_free_bytes < disk.disk_bytes / 100 * DISK_MIN_PERCENT)
+		checks_fail(checks, "disks",
+			    checks_text(checks,
+					"its disk has %" PRIu64 " MiB free, less than %d %%",
+					disk.disk_free_bytes >> 20, DISK_MIN_PERCENT),
+			    "free or add space on the disk with the state directory");
+}
+
+static void backup_check(struct checks *checks)
+{
+	static const char remedy[] =
+		"run `cell backup --force node.tar` daily, and keep the file elsewhere";
+	const char *path = checks_text(checks, "%s/" BACKUP_FILE, cell_state_folder() ?: "");
+	long long saved_s = 0, hours;
+	char text[32];
+
+	if (file_read(path, text, sizeof text) > 0)
+		saved_s = strtoll(text, NULL, 10);
+	if (saved_s <= 0) {
+		checks_fail(checks, "backup", "it has no backup on record", remedy);
+		return;
+	}
+	hours = (time(NULL) - saved_s) / 3600;
+	if (hours < 0)
+		checks_unknown(checks, "backup", "its last backup is dated in the future",
+			       remedy);
+	if (hours >= BACKUP_MAX_HOURS)
+		checks_fail(checks, "backup",
+			    checks_text(checks, "its last backup is %lld hours old", hours),
+			    remedy);
+}
+
+static int note_backup(struct cell_call *call, void *)
+{
+	char text[32];
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may record a backup");
+	(void)snprintf(text, sizeof text, "%lld\n", (long long)time(NULL));
+	return file_replace(cell_state_folder() ?: "", BACKUP_FILE, text,
+			    cell_error_slot(call));
+}
+
+static int report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	struct checks checks;
+	int err = checks_begin(&checks, call, out);
+
+	if (err)
+		return err;
+	err = instances_check(&checks, self);
+	if (err)
+		return err;
+	disk_check(&checks);
+	backup_check(&checks);
+	return checks.err;
+}
+
+int nucleus_checks_serve(struct cell_call *call, struct nucleus *nucleus)
+{
+	static const struct ops_checks_handlers handlers = { .report = report };
+	static const struct ops_host_handlers host = { .survey = survey,
+						       .note_backup = note_backup };
+
+	return cell_serve(call, &ops_checks_service, &handlers, nucleus)
+		       ?: cell_serve(call, &ops_host_service, &host, nucleus);
+}

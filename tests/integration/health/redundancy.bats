@@ -1,0 +1,159 @@
+#!/usr/bin/env bats
+# cell health --mesh, with and without --redundancy. Commands go to the first node.
+
+load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/deploy"
+load "$CELL_TOP/tests/lib/clock"
+load "$CELL_TOP/tests/lib/etcd"
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+
+teardown() {
+	replicas_resume
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cell health --mesh --redundancy || true
+	[ -z "${disk:-}" ] || umount -l "$disk"
+	[ -z "${etcd_dir:-}" ] || etcd_stop
+	mesh_stop
+}
+
+# is CHECK RESULT [TEXT]: now, with a reason that has TEXT. That finding is left in a file.
+is() {
+	cell health --mesh --redundancy --json >verdict || [ $? = 8 ] || return
+	jq -e --arg check "$1" --arg result "$2" --arg text "${3:-}" '.checks[] |
+		select(.check == $check and .result == $result) |
+		if $text == "" then . else first(.findings[] | select(.reason | contains($text))) end' \
+		verdict >finding
+}
+becomes() { until_so 40 is "$@"; }
+
+# obey: run the command in that finding's remedy, on its node
+obey() { mesh_on "$(jq -r '.node[4:5]' finding)" sh -c "$(jq -r .remedy finding | grep -o 'cell [^`]*' | head -1)"; }
+
+@test "the remedies make three nodes redundant, and a lost node ends that" {
+	mesh_start 3 "deployers = node1-$$ node2-$$ node3-$$" "observers = *"
+	consensus_start 2
+	shop_at 1
+	becomes voters failed "is on 2 nodes, and needs 2"
+	obey
+	shop_version one
+	cell deploy "$shop"
+	becomes instances failed "the cell shop is only on"
+	obey
+	echo 1234 | cell secret set pin
+	cell retire secret
+	becomes secrets failed "the secret pin is only on ${name[1]}"
+	obey
+	cp "$CELL_TOP/tests/formats/last-backup-1" "${home[2]}/state/nucleus/last-backup"
+	for text in "hours old" "no backup" "no backup"; do
+		becomes backup failed "$text"
+		obey
+	done
+	until_so 40 cell health --mesh --redundancy
+
+	mesh_kill 3
+	becomes nodes failed "it is down"
+	becomes voters failed "is on 2 nodes"
+	becomes links failed "no link to ${name[3]}"
+	is backup unknown
+	run -8 cell health --mesh --redundancy
+	[[ $output == *"not safe to lose a node"* ]]
+	mesh_again 3
+	until_so 60 cell health --mesh --redundancy
+}
+
+@test "a node is unknown until it lets us observe, and then its faults count" {
+	mesh_start 2
+	shop_at 1
+	run -2 cell health --redundancy
+	run -2 cell health --mesh --redundancy greeter
+	run -0 cell health --mesh -t 30s
+	[[ $output == *unknown*"add ${name[1]} to \`observers\`"* ]]
+	is disks unknown observers
+	jq -e 'all(.checks[]; .result != "passing")' verdict
+	sed -i "/^\[node]/a observers = ${name[1]}" "${home[2]}/run/node.conf"
+	obey
+	becomes nodes passing
+	# The questions have started celldb, but have founded no cluster.
+	becomes voters passing
+	becomes copies passing
+
+	mesh_on 2 cell -q run greeter
+	until_so 20 mesh_finds 1 greeter 2
+	replicas_pause 2 greeter
+	run -8 cell health --mesh greeter
+	[[ $output == *"greeter@${name[2]}"*"does not answer"* ]]
+	replicas_resume
+	echo nonsense >>"${home[2]}/run/node.conf"
+	run -8 cell health --mesh -t 30s --json
+	jq -e '.nodes[] | select(.healthy | not) | any(.faults[]; .cell == "node.conf")' <<<"$output"
+	becomes nodes failed node.conf
+}
+
+@test "state on one node and failed jobs are named" {
+	replicas_start 3 3 "observers = *"
+	shop_at 1
+	for cell in stream jobs; do cell -q run $cell; done
+	project_enter keeper keeper
+	cp "$BATS_TEST_DIRNAME/keeper.c" .
+	# shellcheck disable=SC2086 # lists of words
+	cellc $flags -o keeper keeper.c $main $libs
+	printf '[cell]\nexec = keeper\n[uses]\ncelldb = app macro\nstream = app macro\njobs = app\n' >keeper.cell
+	cell run ./keeper.cell
+	cell call keeper fill '{"id": 1}'
+	becomes instances failed "the cell keeper is only on"
+	becomes copies failed "the gossip table keeper/visit"
+	becomes copies failed "the local table keeper/note"
+	mesh_on 2 cell run ./keeper.cell
+	obey
+	becomes copies passing
+	becomes jobs passing
+
+	cell jobs run keeper/mail '{"id": 1}'
+	becomes jobs failed keeper/mail
+	cell call keeper click '{"id": 1}'
+	becomes copies failed "the topic clicks"
+	cell consensus place "$(cell consensus logs --json | jq -r '.logs[] | select(.name == "raft") | .log')" --copies 2
+	becomes copies failed "(raft) is on 2 nodes"
+	obey
+}
+
+@test "a wrong clock fails, and so does a certificate that is single or ends soon" {
+	mesh_start 2 "observers = *"
+	clock_fake 2 gateway http
+	shop_at 1
+	becomes clocks passing
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -days 1 \
+		-keyout privkey.pem -out fullchain.pem 2>/dev/null
+	door_open() {
+		install -D -m 644 -t "${home[$1]}/state/http/tls/a" ./*.pem
+		printf '[http]\nlisten = https://127.0.0.1:0\n' >"${home[$1]}/state/http/http.conf"
+		mesh_on "$1" cell -q run http
+	}
+	door_open 1
+	becomes certificates failed "only on ${name[1]}"
+	door_open 2
+	becomes certificates passing
+	clock_set +22h
+	becomes certificates failed "expires in"
+	becomes clocks failed "the clock of"
+}
+
+@test "a lone node fails, and so does a disk that is nearly full" {
+	mesh_start 1
+	mesh_down 1
+	mount -t tmpfs -o size=200m,mode=755 tmpfs "${home[1]}/state" 2>/dev/null || skip "no small disk: for root only"
+	disk=${home[1]}/state
+	mesh_again 1
+	becomes nodes failed "the only node"
+	becomes disks passing
+	fallocate -l $(($(df -k --output=avail "$disk" | tr -dc 0-9) - 8000))K "$disk/filler"
+	becomes disks failed "less than 5 %"
+}
+
+@test "the members of etcd are the voters" {
+	mesh_start 1
+	etcd_start 1
+	etcd_conf
+	cell -q run consensus
+	becomes voters failed "the etcd cluster is only on etcd1"
+}
