@@ -121,6 +121,17 @@ static int pairs_store(struct store *store, struct cell_call *call,
 	return r;
 }
 
+/*
+ * A copy notes only the entries that stream has written. A gap may end at a later one, such
+ * as a change of members. An empty entry takes the copies past it, for the next try.
+ */
+static int copies_advance(struct raft *raft, struct cell_call *call)
+{
+	const struct cell_bytes empty = { .at = (const uint8_t *)"" };
+
+	return raft_propose(raft, call, empty, false, 0, NULL);
+}
+
 /* Into `new_folder`. It must have the log up to INDEX. */
 static int fetch_from(struct raft *raft, struct cell_call *call, const char *node,
 		      uint64_t index)
@@ -142,8 +153,12 @@ static int fetch_from(struct raft *raft, struct cell_call *call, const char *nod
 		r = pairs_store(&store, call, pairs);
 	end = topics_fellow_copy_end(&cursor);
 	r = r ?: end ?: state_read(&store, call, &incarnation, &last);
-	if (r == 0 && last < index)
+	if (r == 0 && last < index) {
+		r = copies_advance(raft, call);
+		if (r < 0)
+			return r;
 		return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is behind", node);
+	}
 	return r
 		       ?: store_apply_aside(&store, call,
 					    (struct topics_change[]){

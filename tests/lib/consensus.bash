@@ -87,3 +87,32 @@ consensus_count_end() {
 
 # consensus_holds I KEY VALUE: the store of node I itself has it
 consensus_holds() { [ "$(consensus_on "$1" get --stale "$2" 2>/dev/null)" = "$3" ]; }
+
+# consensus_log I OWNER FILTER: jq's result for the only log of this cell, as node I knows it
+consensus_log() { consensus_on "$1" logs --json | jq -e ".logs[] | select(.owner == \"$2\") | $3"; }
+
+# consensus_place OWNER N: that log moves to N members, and all nodes know it
+consensus_place() {
+	local i
+	until_so 30 consensus_on 1 place "$(consensus_log 1 "$1" .log)" --copies "$2"
+	for i in "${!home[@]}"; do
+		until_so 40 consensus_log "$i" "$1" "(.nodes | length) == $2 and (.is_moving | not)"
+	done
+}
+
+# consensus_leave_and_return OWNER: that log moves from three members to one, and back. Then
+# node $returned has forgotten more than the owner has written: also a change of members.
+# A former holder forgets at its next heartbeat, so a quick round may have to be repeated.
+consensus_leave_and_return() {
+	local copies written
+	for _ in {1..10}; do
+		written=$(consensus_log 1 "$1" .committed)
+		for copies in 2 1 2 3; do
+			consensus_place "$1" "$copies"
+		done
+		for returned in 1 2 3; do
+			if consensus_log "$returned" "$1" ".first > $written + 1"; then return; fi
+		done
+	done
+	return 1
+}

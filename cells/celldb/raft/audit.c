@@ -267,7 +267,7 @@ void audit_acquit(struct replica *replica)
 	audit_recall(replica);
 }
 
-static int audit_begin(struct replica *replica, struct cell_call *call)
+int audit_begin(struct replica *replica, struct cell_call *call)
 {
 	return replica_serve(replica, call,
 			     &(struct request){ OP_AUDIT, REQUEST_OWNER,

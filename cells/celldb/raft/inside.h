@@ -280,6 +280,8 @@ void audit_pin(struct replica *replica, struct engine *engine);
 void audit_look(struct replica *replica);
 /* Before the copy is closed. */
 void audit_unpin(struct replica *replica);
+/* Have the leader commit an audit. It changes no row. Waits for the commit only. */
+int audit_begin(struct replica *replica, struct cell_call *call);
 /* For the keeper: the leader begins an audit if one is due. */
 void audit_keep(struct replica *replica, struct cell_call *call);
 /* The copy differs if its folder has the mark of that. audit_acquit() removes the mark. */

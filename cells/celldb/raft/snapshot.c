@@ -31,12 +31,28 @@ static int piece_send(struct sink *sink, const void *item)
 				  &(struct replica_piece){ bytes->len, bytes->at });
 }
 
+/*
+ * A store's position is that of its last transaction. A gap may end at a later entry, such as
+ * a change of members. Only a new transaction takes the store past it, and an audit is one.
+ */
+static int position_advance(struct replica *replica, struct cell_call *call,
+			    const struct replica_snapshot_request *in)
+{
+	if (replica->is_following && replica->log == in->log &&
+	    replica->followed >= in->index && atomic_load(&replica->stored) < in->index)
+		return audit_begin(replica, call);
+	return 0;
+}
+
 int snapshot_send(struct replica *replica, struct cell_call *call,
 		  const struct replica_snapshot_request *in, struct replica_piece_sink *out)
 {
 	cell_cleanup(database_unrefp) struct database *db = NULL;
 	struct pieces pieces = { { piece_send }, out };
+	int r = position_advance(replica, call, in);
 
+	if (r < 0)
+		return r;
 	if (replica->audit.differs)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "its copy differs from the majority");

@@ -73,6 +73,17 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	topic_is "raft 81"
 }
 
+@test "a copy returns to a former holder while nobody publishes" {
+	mesh_start 3
+	consensus_start 3
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	until_so 60 mesh_on 1 topic_is "raft 0"
+	mesh_on 1 cell stream publish orders '{}'
+	consensus_leave_and_return stream
+	until_so 60 mesh_on "$returned" topic_is "raft 1"
+	until_so 60 mesh_on "$returned" cell health stream
+}
+
 @test "without a cluster health says so, and a restored copy becomes the new log" {
 	node_start "resolver = nucleus" "gateway = gateway" "spawn = nucleus"
 	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
