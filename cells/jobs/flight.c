@@ -146,6 +146,8 @@ static int renew(struct cell_call *call, void *userdata)
 	run.due = cell_time_now() + LEASE_US;
 	if (is_draining(flight))
 		policy_note_drain(&run);
+	else if (policy_is_excused(&run))
+		run.error = "";
 	return cell_table_put(cell_within_ms(call, RENEW_MS), table, &run);
 }
 
@@ -262,7 +264,7 @@ static int lock_take(struct cell_call *call, struct flight *flight,
 	char name[sizeof "jobs/" + JOB_NAME_SIZE];
 	int err;
 
-	if (!policy_is_schedule(&job->policy) || job->policy.parallel > 1)
+	if (!policy_needs_lock(&job->policy))
 		return 0;
 	err = mesh_look(job->book->all, call);
 	if (err || !job->book->all->has_cluster)
@@ -271,10 +273,20 @@ static int lock_take(struct cell_call *call, struct flight *flight,
 	cell_idle_begin(call);
 	err = cell_lock_take(call, name, &options, ret_lock);
 	cell_idle_end(call);
-	return err
-		       ?: flight->is_dropped
-			  ? cell_refuse(call, CELL_CANCELLED, "it was cancelled")
-			  : 0;
+	return err;
+}
+
+/* The wait for the lock is over. From here on the attempt counts. */
+static int attempt_begin(struct cell_call *call, struct flight *flight)
+{
+	int err;
+
+	if (!policy_is_excused(&flight->run))
+		return 0;
+	err = cell_call_apart(call, renew, flight);
+	if (flight->is_dropped)
+		return cell_refuse(call, CELL_CANCELLED, "it was cancelled");
+	return err;
 }
 
 static void reach_note(struct job *job, const struct outcome *outcome)
@@ -313,7 +325,9 @@ static void flight_task(struct cell_call *call, void *userdata)
 	struct cell_lock *lock = NULL;
 	struct cell_error why;
 
-	outcome.code = lock_take(call, flight, &lock) ?: deliver(call, flight, &outcome);
+	outcome.code = lock_take(call, flight, &lock) ?: attempt_begin(call, flight);
+	if (!outcome.code)
+		outcome.code = deliver(call, flight, &outcome);
 	why = *cell_error(call);
 	outcome.text = cell_jobs_error_text(&why);
 	reach_note(flight->job, &outcome);

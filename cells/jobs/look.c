@@ -25,7 +25,7 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct run *r
 		const struct outcome lost = {
 			.was_sent = true,
 			.due = now,
-			.was_interrupted = policy_was_draining(run),
+			.was_interrupted = policy_is_excused(run),
 			.code = CELL_UNAVAILABLE,
 			.text = is_ours ? "the cell jobs has lost the attempt"
 					: "its node has stopped"
@@ -142,6 +142,8 @@ static int claim(struct cell_call *call, struct job *job, const struct run *runn
 		claimed[i] = waiting[i];
 		policy_claim(&claimed[i], policy_free_slot(all, n_running + i),
 			     job->book->all->node, token, now);
+		if (job->book->all->has_gateway && policy_needs_lock(&job->policy))
+			policy_note_lock_wait(&claimed[i]);
 		bytes += waiting[i].n_input;
 	}
 	if (i < n && i < room)

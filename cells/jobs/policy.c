@@ -210,7 +210,18 @@ void policy_note_drain(struct run *run)
 	run->error = "a drain began during the attempt";
 }
 
-bool policy_was_draining(const struct run *run)
+bool policy_needs_lock(const struct job_policy *policy)
+{
+	return policy_is_schedule(policy) && policy->parallel <= 1;
+}
+
+void policy_note_lock_wait(struct run *run)
+{
+	run->status = 0;
+	run->error = "it waits for the runs of other nodes";
+}
+
+bool policy_is_excused(const struct run *run)
 {
 	return !run->status && *run->error;
 }

@@ -80,7 +80,7 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
  * does not count. The note is an error's text without a status.
  */
 void policy_note_drain(struct run *run);
-bool policy_was_draining(const struct run *run);
+bool policy_is_excused(const struct run *run);
 
 /* How an attempt has ended, if it has left its run RUNNING. */
 struct outcome {
@@ -97,3 +97,8 @@ struct outcome {
 /* End RUN, or let it wait for its next attempt. RUN then points into OUTCOME. */
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now);
+
+/* Whether a lock keeps the job's runs on different nodes apart. */
+bool policy_needs_lock(const struct job_policy *policy);
+/* The claimed RUN is not sent yet. As after a drain, its loss costs no attempt. */
+void policy_note_lock_wait(struct run *run);

@@ -44,6 +44,21 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 	[ -z "$(started | sort | uniq -d)" ]
 }
 
+@test "a node that stops fails no run that waits for another node's run" {
+	replicas_start 1 2
+	shops_run local 1
+	mesh_on 1 switch hold
+	until_so 60 prints 1 mesh_on 1 counted tick .running
+	shops_run local 2
+	until_so 60 prints 1 mesh_on 2 counted tick .running
+	id=$(mesh_on 2 cell jobs list --json shop/tick | jq -r '.runs[] | select(.state == "running").id')
+	mesh_down 2
+	mesh_on 1 switch open
+	mesh_again 2
+	shops_run local 2
+	mesh_on 2 reaches tick "$id" 'done'
+}
+
 @test "a node whose clock is ahead keeps the finished runs of the others" {
 	replicas_start 1 2
 	clock_fake 2 gateway jobs
@@ -74,4 +89,23 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 	[ "$(mesh_on 1 counted mail .running)" = 2 ]
 	mesh_on 1 switch open
 	until_so 60 prints 4 mesh_on 1 counted mail .done
+}
+
+@test "nodes that all stop at once fail no run of a schedule" {
+	replicas_start 3 3
+	for node in 1 2 3; do
+		shops_run local $node
+		mesh_on $node switch hold
+		until_so 60 prints 1 mesh_on $node counted tick .running
+	done
+	kill "${cores[@]}"
+	wait "${cores[@]}"
+	for node in 1 2 3; do mesh_again $node; done
+	shops_run local 1 2 3
+	for node in 1 2 3; do mesh_on $node switch open; done
+	since=$EPOCHSECONDS
+	until_so 60 has_started 2
+	for node in 1 2 3; do
+		[ "$(mesh_on $node cell jobs list --json shop/tick | jq 'any(.runs[]; .state == "failed")')" = false ]
+	done
 }

@@ -171,7 +171,7 @@ TEST(forgets_a_drain_with_the_next_attempt)
 	struct run run = { 0 };
 
 	policy_note_drain(&run);
-	ck_assert(policy_was_draining(&run));
+	ck_assert(policy_is_excused(&run));
 	policy_claim(&run, 0, "node", 1, 0);
-	ck_assert(!policy_was_draining(&run));
+	ck_assert(!policy_is_excused(&run));
 }
