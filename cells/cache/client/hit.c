@@ -3,6 +3,7 @@
 #include "process.h"
 
 #include <cell/cell.h>
+#include <cell/memoized.h>
 
 /* The inputs of a key. Each part follows its length, so no two lists give the same bytes. */
 struct material {
@@ -198,7 +199,7 @@ __attribute__((flatten)) bool cell_cache_hit(struct cell_call *call, const void 
 	    !memo_key_make(memo, call, function, arguments, &key))
 		return false;
 	/* A computation must inherit the names, which cell_cache_miss() sees to. */
-	if (memo->fetching && cell_call_value(call, MEMO_LEADS))
+	if (memo->fetching && cell_call_value(call, CELL_MEMOIZED_LEADS))
 		return false;
 	now_ms = memo_now_ms();
 	entry = memo_find(&memo->entries, &key);

@@ -7,6 +7,7 @@
 #include "process.h"
 
 #include <cell/cell.h>
+#include <cell/memoized.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,7 +73,7 @@ static void lead_print(const struct lookup *lookup, char text[static LEAD_DIGITS
 /* 0 if CALL is part of the computation that it would wait for, also through other cells. */
 static uint64_t patience_ms(const struct lookup *lookup, const struct cell_call *call)
 {
-	const char *leads = cell_call_value(call, MEMO_LEADS);
+	const char *leads = cell_call_value(call, CELL_MEMOIZED_LEADS);
 	const uint64_t half_ms = cell_call_left_ns(call) / 2000000;
 	char mine[LEAD_DIGITS + 1];
 
@@ -91,8 +92,8 @@ static struct cell_call *as_leader(const struct lookup *lookup, struct cell_call
 	lead_print(lookup, leads);
 	(void)snprintf(leads + LEAD_DIGITS, sizeof leads - LEAD_DIGITS, "%.*s",
 		       (LEADS_MAX - 1) * LEAD_DIGITS,
-		       cell_call_value(call, MEMO_LEADS) ?: "");
-	return cell_with_value(call, MEMO_LEADS, leads);
+		       cell_call_value(call, CELL_MEMOIZED_LEADS) ?: "");
+	return cell_with_value(call, CELL_MEMOIZED_LEADS, leads);
 }
 
 static uint64_t patience_left_ms(const struct lookup *lookup)
@@ -111,18 +112,37 @@ static uint32_t compute_ms(const struct cell_call *call)
 
 /* --- inherited names ------------------------------------------------------------------- */
 
+/* The innermost of LEADS. */
+static uint64_t lead_read(const char *leads)
+{
+	char digits[LEAD_DIGITS + 1];
+
+	(void)snprintf(digits, sizeof digits, "%.*s", LEAD_DIGITS, leads);
+	return strtoull(digits, NULL, 16);
+}
+
+void cell_memoized_note_lag(struct cell_call *call)
+{
+	const char *leads = cell_call_value(call, CELL_MEMOIZED_LEADS);
+	struct memo *memo = memo_get(call);
+
+	if (!leads || !memo)
+		return;
+	for (struct memo_needs *needs = memo->fetching; needs; needs = needs->next)
+		if (needs->lead == lead_read(leads) && needs->names.n)
+			needs->is_unknown = true;
+}
+
 /* The computation that CALL is part of depends on all that LOOKUP needs by now. */
 static void pass_up(const struct lookup *lookup, const struct cell_call *call)
 {
-	const char *leads = cell_call_value(call, MEMO_LEADS);
+	const char *leads = cell_call_value(call, CELL_MEMOIZED_LEADS);
 	const struct memo_needs *inner = &lookup->needs;
-	char digits[LEAD_DIGITS + 1];
 	uint64_t lead;
 
 	if (!leads || !lookup->memo)
 		return;
-	(void)snprintf(digits, sizeof digits, "%.*s", LEAD_DIGITS, leads);
-	lead = strtoull(digits, NULL, 16);
+	lead = lead_read(leads);
 	for (struct memo_needs *outer = lookup->memo->fetching; outer; outer = outer->next) {
 		if (outer->lead != lead)
 			continue;

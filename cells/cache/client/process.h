@@ -20,8 +20,6 @@
 #define MEMO_SHORT_WORDS 8
 /* The mark of an entry whose value is as in image.h. */
 #define MEMO_IS_IMAGE 1
-/* This value of a call has the keys of the last computations that it is part of. */
-#define MEMO_LEADS "cell-computes"
 
 /* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
 struct memo_feed {

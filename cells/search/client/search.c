@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/memoized.h>
 #include <cell/row.h>
 #include <search.cell.h>
 #include <stdio.h>
@@ -85,6 +86,26 @@ static int ask(struct cell_call *call, const struct cell_table *table,
 		       ?: search_find(cell_to_default(call), in, ret);
 }
 
+/* A change invalidates a memoized result before the index has that change. */
+static int ask_fresh(struct cell_call *call, const struct cell_table *table,
+		     const struct search_request *in, struct search_found *ret)
+{
+	struct search_request waiting = *in;
+	int r;
+
+	if (in->wait || !cell_call_value(call, CELL_MEMOIZED_LEADS))
+		return ask(call, table, in, ret);
+	waiting.wait = true;
+	r = ask(call, table, &waiting, ret);
+	if (r == 0 || cell_call_is_cancelled(call))
+		return r;
+	/* The index of a sharded table, or one on a full disk, still answers at once. */
+	if (cell_memoized_note_lag)
+		cell_memoized_note_lag(call);
+	(void)cell_refuse(call, 0, "%s", "");
+	return ask(call, table, in, ret);
+}
+
 struct cell_search cell_search(struct cell_call *call, const struct cell_table *table,
 			       const char *text, const struct cell_search_options *options)
 {
@@ -112,7 +133,7 @@ struct cell_search cell_search(struct cell_call *call, const struct cell_table *
 						    in.n_text, TEXT_MAX);
 
 	declaration_find(table, &in);
-	r = r ?: filters_add(call, how, &in) ?: ask(call, table, &in, &out);
+	r = r ?: filters_add(call, how, &in) ?: ask_fresh(call, table, &in, &out);
 	for (size_t i = 0; r == 0 && i < out.n_hits; i++)
 		r = hit_take(call, table, &out.hits[i], &found);
 	for (size_t i = 0; r == 0 && i < out.n_facets; i++)
