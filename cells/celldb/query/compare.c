@@ -65,6 +65,9 @@ static void hex_compare(struct typing *typing, const struct term *value,
 	if (term_is_single(other, SQL_CONSTANT) && other->type == TERM_UNKNOWN)
 		term_refuse(typing, value, other, "%s(hex(%.*s))",
 			    is_upper ? "upper" : "lower", SPELLING(other));
+	if (text && strncmp(text, "0x", 2) == 0)
+		term_refuse(typing, value, other, "%s(substr(%.*s, 3))",
+			    is_upper ? "upper" : "lower", SPELLING(other));
 	if (!text || text[strspn(text, "0123456789abcdefABCDEF-%_*?")])
 		return;
 	if (strchr(text, '-') ||

@@ -5,6 +5,7 @@
 #include "term.h"
 
 #include <cell/internal/memory.h>
+#include <fnmatch.h>
 
 /* The years 1973 to 5138. No time in seconds or days is that large. */
 #define MICROSECONDS_MIN 100000000000000
@@ -61,6 +62,7 @@ void late_compare(struct typing *typing, const struct term *value, const struct 
 				      .table = value->table,
 				      .column = value->column,
 				      .literal = value->literal,
+				      .width = value->width,
 				      .may_be_duration = value->may_be_duration },
 			   .offset = -1,
 			   .is_json_item = other->is_json_item,
@@ -175,6 +177,27 @@ static int text_refuse(uint32_t number, const struct term *value, struct cell_er
 			 term_form(value));
 }
 
+/* Dates are compared as text, so TEXT must have the form that USE has. */
+static int date_text_check(const struct use *use, uint32_t number, const char *text,
+			   struct cell_error *err)
+{
+	const struct term *value = &use->value;
+
+	if (use->offset < 0)
+		return 0;
+	if (value->type == TERM_DATE_TEXT && value->width > 10 &&
+	    fnmatch("*-[0-9][0-9]T*", text, 0) == 0)
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"$%u is compared with a date's text: write datetime($%u) in place of $%u",
+			number, number, number);
+	if (value->type == TERM_DATE_PART && value->width == 2 &&
+	    fnmatch("[0-9]", text, 0) == 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "$%u is compared with two digits: pass 0%s", number, text);
+	return 0;
+}
+
 static int text_check(const struct statement *statement, uint32_t number, const char *text,
 		      struct cell_error *err)
 {
@@ -191,9 +214,12 @@ static int text_check(const struct statement *statement, uint32_t number, const 
 	for (const struct use *use = uses; use; use = use->next)
 		if (use->value.literal && strcmp(use->value.literal, text) == 0)
 			return 0;
-	for (const struct use *use = uses; use; use = use->next)
+	for (const struct use *use = uses; use; use = use->next) {
 		if (is_misspelled(use, text))
 			return text_refuse(number, &use->value, err);
+		if (date_text_check(use, number, text, err) < 0)
+			return err->code;
+	}
 	return 0;
 }
 
@@ -234,6 +260,19 @@ int late_check_parameter(const struct statement *statement,
 				err, CELL_INVALID_ARGUMENT,
 				"$%u is compared with a date's text: write CAST($%u AS INTEGER) in place of $%u",
 				number, number, number);
+		if (type == TERM_DATE_TEXT && use->offset >= 0 &&
+		    is_between(value, 1, MICROSECONDS_MIN))
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"$%u is a number, and is compared with a date's text: pass text such as 2031-05-06",
+				number);
+		if (term_is_hex(&use->value) && use->offset >= 0 &&
+		    value->kind == VALUE_BYTES)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"$%u is a blob, and is compared with text: write %s(hex($%u)) in place of $%u",
+				number, type == TERM_UPPER_HEX ? "upper" : "lower", number,
+				number);
 		if (type == TERM_TIME && !use->value.may_be_duration && factor > 1)
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,
