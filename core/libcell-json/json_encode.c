@@ -349,7 +349,7 @@ static int ticks_value(struct json_encoder *e, const struct json_path *path,
 	    !text_ticks_read(&ticks, json_string_value(value), digits, json_time_syntax(e)) ||
 	    ticks < min)
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
-				      "expected a time, such as \"2031-05-06T07:08:09Z\"");
+				      "expected " TIME_EXAMPLE);
 	*ret = (uint64_t)ticks;
 	return 0;
 }

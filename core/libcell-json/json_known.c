@@ -97,12 +97,11 @@ static int put_time(struct json_encoder *e, const struct json_path *path,
 			   ? text_timestamp_read(&seconds, &nanos, text, json_time_syntax(e))
 			   : text_duration_read(&seconds, &nanos, text);
 	if (!is_right)
-		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
-				      "'%.60s' is not a valid %s, such as \"%s\"", text,
-				      type->special == SCHEMA_TIMESTAMP ? "time" : "duration",
-				      type->special == SCHEMA_TIMESTAMP
-					      ? "2031-05-06T07:08:09Z"
-					      : "1.5s");
+		return json_path_fail(
+			e, path, CELL_INVALID_ARGUMENT,
+			"'%.60s' is not a valid %s, such as \"%s\"", text,
+			type->special == SCHEMA_TIMESTAMP ? "time with a zone" : "duration",
+			type->special == SCHEMA_TIMESTAMP ? "2031-05-06T07:08:09Z" : "1.5s");
 	if (seconds)
 		r = json_put_tag(e, 1, 0) ?: json_put_varint(e, (uint64_t)seconds);
 	if (r == 0 && nanos)

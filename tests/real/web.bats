@@ -71,7 +71,7 @@ all_works() {
 		no body: undefined
 		refusal: 404 no order 2
 		rule: 400 lines[0].count
-		style: 422 {"errors":{"placed_at":["expected a time, such as \"2031-05-06T07:08:09Z\""]},"all":["INVALID_ARGUMENT",422],"v":2}
+		style: 422 {"errors":{"placed_at":["expected a time with a zone, such as \"2031-05-06T07:08:09Z\""]},"all":["INVALID_ARGUMENT",422],"v":2}
 		upload: {"text":"t a.bin 3000000"}
 		download: "abcabc"
 		events: [{"text":"a\n\nb"},{"text":"a\n\nb"}]

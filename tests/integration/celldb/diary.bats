@@ -37,6 +37,12 @@ broken_rules_are_named() {
 	fails 'writer.nick has at most 4 bytes' look '{"nick": "adelaide"}'
 }
 
+# sql_advises ADVICE CONDITION PARAMETER
+sql_advises() {
+	run ! cell db sql "SELECT count(*) FROM entry WHERE $2" "$3"
+	[[ $output == *"$1"* ]]
+}
+
 times_are_kept() {
 	run -0 http_get /entries --json '{"nick": "ada", "at": "2031-05-06T09:08:09.1234567+02:00",
 		"until": "9999-12-31T23:59:59.999999Z", "edits": ["0001-01-01T00:00:00Z", "1970-01-01T00:00:00Z"]}'
@@ -86,7 +92,13 @@ rows_postgres() {
 	[ "$(cell db scan entry --where 'at > "2030-01-01T00:00:00Z"' --json | jq -r '.. | .at? // empty')" = \
 		2031-05-06T07:08:09.123456Z ]
 	run -2 cell db get entry 2000-02-30T00:00:00Z
-	[[ $output == *'is not a time such as'* ]]
+	[[ $output == *'is not a time with a zone, such as'* ]]
+	[[ $(http_get '/entries?from=1960-01-01T00:00:00') == *'time with a zone'* ]]
+	run ! cell db put entry --csv <<<$'at,nick\n2000-01-01 10:00,bob'
+	[[ $output == *'time with a zone'* ]]
+	sql_advises 'for its date' "datetime(at / 1000000, 'unixepoch') < \$1" 2027-01-01T00:00:00Z
+	sql_advises 'AS INTEGER' "strftime('%Y', at / 1000000, 'unixepoch') = \$1" 2026
+	sql_advises 'pass 03' "strftime('%m', at / 1000000, 'unixepoch') = \$1" '"3"'
 	microseconds_become_times db
 	[ "$(cell db scan event --csv | xargs)" = 'id,at 1,9999-12-31T23:59:59.999999Z 2,1969-12-31T23:59:59.999999Z' ]
 	rows_db '3,2026-03-04 10:30:00Z' 4,2026-03-04T10:30:00+0000 '5,2026-03-04 11:30:00+01'

@@ -372,9 +372,9 @@ TEST(names_the_path_of_what_is_wrong)
 	REFUSES("{\"is_good\":true,\"isGood\":true}",
 		"request.is_good: given twice, as 'is_good' and 'isGood'");
 	REFUSES("{\"made_at\":\"2031-02-30T00:00:00Z\"}",
-		"request.made_at: '2031-02-30T00:00:00Z' is not a valid time, such as \"2031-05-06T07:08:09Z\"");
+		"request.made_at: '2031-02-30T00:00:00Z' is not a valid time with a zone, such as \"2031-05-06T07:08:09Z\"");
 	REFUSES("{\"made_at\":\"2031-02-03T00:00:00 02:00\"}",
-		"request.made_at: '2031-02-03T00:00:00 02:00' is not a valid time, such as \"2031-05-06T07:08:09Z\"");
+		"request.made_at: '2031-02-03T00:00:00 02:00' is not a valid time with a zone, such as \"2031-05-06T07:08:09Z\"");
 	REFUSES("{\"took\":\"5\"}", "request.took: '5' is not a valid duration, such as \"1.5s\"");
 	REFUSES("[]", "request: expected an object, got a list");
 	REFUSES("\"x\"", "request: expected an object, got a string");

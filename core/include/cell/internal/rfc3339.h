@@ -35,7 +35,7 @@ bool text_ticks_read(int64_t *ret_ticks, const char *text, int digits,
 bool text_duration_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nanos);
 bool text_duration_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *text);
 
-#define TIME_EXAMPLE "a time such as \"2031-05-06T07:08:09Z\""
+#define TIME_EXAMPLE "a time with a zone, such as \"2031-05-06T07:08:09Z\""
 
 /* As text_timestamp_write(), but a time out of range is a number. Returns OUT. */
 const char *time_print(char out[TEXT_TIME_SIZE], cell_time at);
