@@ -28,13 +28,13 @@ struct outbox_trouble {
 	char text[CELL_ERROR_TEXT_MAX + 32];
 };
 
-/* A cell whose entries are on their way, or wait for another try. */
+/* A cell or a topic whose entries are on their way, or wait for another try. */
 struct outbox_receiver {
 	struct list node;
 	struct outbox *outbox;
 	struct cell_arena arena; /* has the rows */
 	struct outbox_row *rows; /* of one round, until the sender collects them */
-	size_t n_rows;
+	size_t n_rows, rows_bytes;
 	size_t n_done;   /* the first rows, which are sent or have failed */
 	bool is_sending; /* its task runs */
 	bool is_skipped; /* this round reads past its entries */
@@ -42,6 +42,7 @@ struct outbox_receiver {
 	struct outbox_trouble trouble;
 	cell_time held_at; /* the time of the entry that has the trouble */
 	uint64_t retry_at_ns;
+	struct cell_bytes topic; /* empty for calls; it lies behind `cell` */
 	char cell[];
 };
 
@@ -82,8 +83,9 @@ void outbox_close(struct cell_call *call, struct outbox *outbox);
 /* outbox_receiver.c */
 #define outbox_receivers_walk(it, outbox)                                                    \
 	list_walk(it, &(outbox)->receivers, struct outbox_receiver, node)
-/* The receiver CELL, which may be new. NULL without memory. */
-struct outbox_receiver *outbox_receiver_get(struct outbox *outbox, const char *cell);
+/* The receiver of ROW, which may be new. NULL without memory. */
+struct outbox_receiver *outbox_receiver_get(struct outbox *outbox,
+					    const struct outbox_row *row);
 void outbox_receiver_free(struct outbox_receiver *receiver);
 /* Add a copy of ROW. False without memory. */
 bool outbox_receiver_add(struct outbox_receiver *receiver, const struct outbox_row *row);

@@ -8,6 +8,7 @@
 #include <cell/facts.h>
 #include <cell/internal/array.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/text.h>
@@ -17,17 +18,39 @@
 #define JOINED_BYTES   ((size_t)1 << 20)
 #define BACKOFF_MAX_MS 2000
 
-struct outbox_receiver *outbox_receiver_get(struct outbox *outbox, const char *cell)
+/* The topic to which ROW publishes; else it is empty. */
+static struct part topic_of(const struct outbox_row *row)
 {
-	struct outbox_receiver *receiver;
+	enum { BATCH_MESSAGES = 1, MESSAGE_TOPIC = 1 };
+	const struct part batch = descriptor_of(row->request, row->n_request);
 
-	outbox_receivers_walk(receiver,
-			      outbox) if (strcmp(receiver->cell, cell) == 0) return receiver;
-	receiver = calloc(1, sizeof *receiver + strlen(cell) + 1);
+	if (!row->joins || strcmp(row->method, "cell.stream.v1.Stream/Publish") != 0)
+		return descriptor_of(NULL, 0);
+	return descriptor_get(descriptor_get(batch, BATCH_MESSAGES), MESSAGE_TOPIC);
+}
+
+struct outbox_receiver *outbox_receiver_get(struct outbox *outbox,
+					    const struct outbox_row *row)
+{
+	const struct part topic = topic_of(row);
+	const size_t len = (size_t)(topic.end - topic.at), cell_size = strlen(row->cell) + 1;
+	struct outbox_receiver *receiver;
+	uint8_t *behind;
+
+	outbox_receivers_walk(receiver, outbox)
+	{
+		if (strcmp(receiver->cell, row->cell) == 0 && receiver->topic.len == len &&
+		    (!len || memcmp(receiver->topic.at, topic.at, len) == 0))
+			return receiver;
+	}
+	receiver = calloc(1, sizeof *receiver + cell_size + len);
 	if (!receiver)
 		return NULL;
 	receiver->outbox = outbox;
-	memcpy(receiver->cell, cell, strlen(cell) + 1);
+	behind = mempcpy(receiver->cell, row->cell, cell_size);
+	if (len)
+		receiver->topic = (struct cell_bytes){ .len = len,
+						       .at = memcpy(behind, topic.at, len) };
 	list_append(&outbox->receivers, &receiver->node);
 	return receiver;
 }
@@ -56,9 +79,11 @@ bool outbox_receiver_add(struct outbox_receiver *receiver, const struct outbox_r
 	if (!row_keep(&receiver->arena, &copy))
 		return false;
 	kept = array_push(&receiver->arena, receiver->rows, receiver->n_rows);
-	if (kept)
-		*kept = copy;
-	return kept != NULL;
+	if (!kept)
+		return false;
+	*kept = copy;
+	receiver->rows_bytes += sizeof copy + copy.n_request;
+	return true;
 }
 
 /* --- one call -------------------------------------------------------------------------- */

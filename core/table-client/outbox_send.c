@@ -46,14 +46,20 @@ static bool is_leaving(const struct outbox *outbox)
 	return outbox->is_closing || outbox->root->root->rt->is_draining;
 }
 
-/* The receivers that have rows. */
+/* The receivers that have rows. Topics may be many, so they count by their bytes. */
 static size_t busy_count(const struct outbox *outbox)
 {
 	const struct outbox_receiver *receiver;
-	size_t n = 0;
+	size_t n = 0, topics_bytes = 0;
 
-	outbox_receivers_walk(receiver, outbox) n += receiver->n_rows > 0;
-	return n;
+	outbox_receivers_walk(receiver, outbox)
+	{
+		if (receiver->topic.len)
+			topics_bytes += receiver->rows_bytes;
+		else
+			n += receiver->n_rows > 0;
+	}
+	return n + (topics_bytes + ROUND_BYTES - 1) / ROUND_BYTES;
 }
 
 /* --- reading --------------------------------------------------------------------------- */
@@ -97,8 +103,7 @@ static int rows_read(struct round *round, bool skips)
 	const struct outbox_row *row;
 
 	while (!round->is_full && (row = cell_cursor_next(&cursor))) {
-		struct outbox_receiver *receiver =
-			outbox_receiver_get(round->outbox, row->cell);
+		struct outbox_receiver *receiver = outbox_receiver_get(round->outbox, row);
 
 		if (receiver && receiver->is_skipped)
 			continue;
@@ -107,7 +112,7 @@ static int rows_read(struct round *round, bool skips)
 			return no_memory(cell_error_slot(round->call), "the outbox");
 		}
 		n++;
-		n_busy += receiver->n_rows == 1;
+		n_busy += receiver->n_rows == 1 && !receiver->topic.len;
 		bytes += row->n_request;
 		round->is_full =
 			n == OUTBOX_BATCH || bytes >= ROUND_BYTES || n_busy == BUSY_MAX;
@@ -177,7 +182,7 @@ static void receiver_collect(struct outbox *outbox, struct outbox_receiver *rece
 	}
 	cell_arena_reset(&receiver->arena);
 	receiver->rows = NULL;
-	receiver->n_rows = receiver->n_done = 0;
+	receiver->n_rows = receiver->rows_bytes = receiver->n_done = 0;
 }
 
 /* Delete what the tasks that have ended have sent. With MAY_END, the lease may go, too. */
