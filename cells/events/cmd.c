@@ -1,5 +1,7 @@
 /* cell events: asks a program for its events and states, and has it rebuild a projection. */
+#include "core.cell.h"
 #include "events.cell.h"
+#include "ops.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/show.h>
@@ -193,19 +195,50 @@ static int rebuild(struct cell_call *call, struct command *command,
 	return r ?: show_reply(command, &events_rebuilt_type, &done, &(struct show){ 0 });
 }
 
+/* The instances of other nodes do not take the caller for their owner. */
+static int target_find(struct command *command, const char *program, const char **ret_target)
+{
+	struct cell_call *call = command_call(command);
+	struct core_node_status status;
+	int r;
+
+	if (strchr(program, '@')) {
+		*ret_target = program;
+		return 0;
+	}
+	r = core_status(call, &status);
+	if (r < 0)
+		return r;
+	*ret_target = cell_arena_printf(cell_arena(call), "%s@%s", program, status.node);
+	if (!*ret_target)
+		return -ENOMEM;
+	r = ops_ping(cell_to(call, *ret_target, 0), &(struct ops_ping_message){ 0 },
+		     &(struct ops_ping_message){ 0 });
+	if (r == CELL_NOT_FOUND)
+		return command_fail(
+			command, r,
+			"this node has no cell '%s'; use a node that runs it (see: cell discover %s)",
+			program, program);
+	return r;
+}
+
 static int run(struct command *command, const struct options *options, struct types *types)
 {
 	const char *path = command_arg(command, 0), *slash = strchr(path, '/');
 	struct cell_call *call = command_call(command);
 	struct events_place place = { slash ? slash + 1 : "", command_arg(command, 1), true,
 				      options->last };
+	const char *target = NULL;
 	int r;
 
 	if (!slash)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "'%s' is not PROGRAM/NAME, such as bank/account", path);
 	path = cell_arena_strndup(cell_arena(call), path, (size_t)(slash - path)) ?: "";
-	call = cell_within_ms(cell_to(call, path, 0), LONG_MS);
+	r = target_find(command, path, &target);
+	if (r < 0)
+		return r;
+	call = cell_within_ms(cell_to(call, target, 0), LONG_MS);
 	r = command->opts.command == &show_command ? show(call, types, &place)
 	    : command->opts.command == &at_command ? at(call, types, &place)
 						   : rebuild(call, command, &place);

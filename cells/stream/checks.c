@@ -6,16 +6,35 @@
 #include <cell/internal/checks.h>
 #include <string.h>
 
+/* The topic of an aggregate has a fixed name, and its projections read the stored events. */
+static const char *remedy_of(struct checks *checks, struct stream *self, const char *topic)
+{
+	const struct group *group;
+
+	groups_walk(group, self) {
+		if (strcmp(group->topic->name, topic) != 0 || !group->type ||
+		    group->declared.is_dropped)
+			continue;
+		if (group->declared.settings->retries == RETRIES_MAX &&
+		    strstr(group->type->name, "EventsEvent"))
+			return checks_text(
+				checks,
+				"if this node is lost, rebuild each projection on another, as in `cell events rebuild %s/%s`",
+				group->declared.cell, group->name);
+	}
+	return "publish to a new topic with replicate = \"raft\"; see stream-macros(7)";
+}
+
 /* An outside broker keeps its own copies. */
-static void topic_check(struct checks *checks, const struct stream_topic_info *topic)
+static void topic_check(struct checks *checks, struct stream *self,
+			const struct stream_topic_info *topic)
 {
 	if (strcmp(topic->log, "embedded") == 0 && (topic->messages || *topic->trouble))
-		checks_fail(
-			checks, "copies",
-			checks_text(checks,
-				    "the topic %s has messages that no other node has",
-				    topic->name),
-			"publish to a new topic with replicate = \"raft\"; see stream-macros(7)");
+		checks_fail(checks, "copies",
+			    checks_text(checks,
+					"the topic %s has messages that no other node has",
+					topic->name),
+			    remedy_of(checks, self, topic->name));
 	if (strcmp(topic->log, "raft") == 0)
 		checks_add_resource(
 			checks,
@@ -42,7 +61,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	if (err)
 		return err;
 	for (size_t i = 0; i < list.n_topics; i++)
-		topic_check(&checks, &list.topics[i]);
+		topic_check(&checks, self, &list.topics[i]);
 	return checks.err;
 }
 

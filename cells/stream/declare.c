@@ -63,6 +63,21 @@ static int move_check(struct stream *self, struct cell_call *call, const struct 
 			   topic->name, is_replicated ? "with" : "without");
 }
 
+/* The topic gets no `program`, so any program may still give it settings. */
+static void raft_prefer(struct stream *self, struct cell_call *call, const struct topic *old,
+			struct declaring *how, struct stream_topic *next)
+{
+	static const struct stream_settings replicated = { .retention_ms = RETENTION_MS,
+							   .is_replicated = true };
+
+	if (*next->program || next->settings->is_replicated)
+		return;
+	if (old && move_check(self, call, old) < 0)
+		return;
+	next->settings = &replicated;
+	how->change = SAY(call, "replicated topic %s", next->name);
+}
+
 /* Programs that share a header declare the same topic. An old one must not undo a change. */
 static int settings_merge(struct stream *self, struct cell_call *call,
 			  const struct topic *old, const struct stream_topic *in,
@@ -279,6 +294,8 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	if (old && !how->is_trusted && topic_check_writer(old, call, how->by) < 0 &&
 	    (in->n_schema || strcmp(next.program, how->by) != 0))
 		return in->n_schema ? CELL_PERMISSION_DENIED : 0;
+	if (how->prefers_raft)
+		raft_prefer(self, call, old, how, &next);
 	r = settings_merge(self, call, old, in, how, &next)
 		    ?: fields_update(call, old, in, how, &next);
 	if (r == 0 && how->is_learned)

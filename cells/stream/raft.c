@@ -25,6 +25,18 @@ struct cell_call *raft_fellow(struct cell_call *call, const char *node)
 		       cell_arena_printf(cell_arena(call), STREAM_CELL "@%s", node) ?: "", 0);
 }
 
+int raft_ask_membership(struct cell_call *call, bool *ret_is_member)
+{
+	int r = logs_list(call, &(struct logs_list_request){ 0 },
+			  &(struct logs_log_list){ 0 });
+
+	if (r < 0 && r != CELL_FAILED_PRECONDITION && r != CELL_NOT_FOUND &&
+	    r != CELL_UNIMPLEMENTED)
+		return r;
+	*ret_is_member = r == 0;
+	return 0;
+}
+
 /* An outbox tries again after this status. */
 static int as_transient(struct cell_call *call, int r)
 {
@@ -265,9 +277,13 @@ static int topic_learn(struct raft *raft, struct cell_call *call, struct cell_by
 	topic = r == 0 ? topic_find(raft->self, in.name) : NULL;
 	if (r < 0 || (topic && topic->is_news && topic->declared.settings->is_replicated))
 		return r;
+	/* No program has asked for raft. A node that has messages of its own keeps them. */
+	if (!*in.program)
+		in.settings = NULL;
 	r = topic_declare(raft->self, call, &in,
 			  &(struct declaring){ in.program, .is_trusted = true,
-					       .is_build = true, .is_learned = true });
+					       .is_build = true, .is_learned = true,
+					       .prefers_raft = !in.settings });
 	topic = topic_find(raft->self, in.name);
 	if (topic)
 		topic->is_news = false;

@@ -57,6 +57,8 @@ void raft_sync(struct raft *raft);
 /* Append an encoded ENTRY on the leader. RESULTS NULL: do not wait until it is applied. */
 int raft_propose(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
 		 bool grows, size_t n, uint64_t *results);
+/* Whether this node is a member of a cluster that has named logs. Waits. */
+int raft_ask_membership(struct cell_call *call, bool *ret_is_member);
 /* CALL, directed to the `stream` of NODE. */
 struct cell_call *raft_fellow(struct cell_call *call, const char *node);
 /* For the health; its code is 0 if all is well. */

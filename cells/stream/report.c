@@ -79,25 +79,40 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 	return 0;
 }
 
-/* A disk stays full. Other causes may pass without a publish that would show it. */
-static const struct cell_error *topic_trouble(struct topic *topic)
+/* The cause of a failed publish may pass without another one that would show it. */
+static bool trouble_has_passed(struct stream *self, const struct topic *topic)
 {
-	if (topic->trouble.code != CELL_RESOURCE_EXHAUSTED &&
-	    clock_ms(CLOCK_MONOTONIC) > topic->troubled_ms + TROUBLE_MS)
+	const bool is_old = clock_ms(CLOCK_MONOTONIC) > topic->troubled_ms + TROUBLE_MS;
+
+	if (topic->trouble.code != CELL_RESOURCE_EXHAUSTED)
+		return is_old;
+	/* Only a publish tells whether a broker has room again. */
+	if (self->log != &self->local.log)
+		return false;
+	/* The full disk may be another member's, which reports it for as long as it lasts. */
+	if (topic->declared.settings->is_replicated && is_old)
+		return true;
+	return cell_store_room(self->local.store.map) >=
+	       topic->troubled_room_bytes + RECORD_VALUE_MAX;
+}
+
+static const struct cell_error *topic_trouble(struct stream *self, struct topic *topic)
+{
+	if (trouble_has_passed(self, topic))
 		topic->trouble.code = 0;
 	return &topic->trouble;
 }
 
 void report_health(struct cell_call *call, void *userdata)
 {
-	const struct stream *self = userdata;
+	struct stream *self = userdata;
 	struct cell_error first = *raft_trouble(self->raft), one;
 	unsigned n = first.code != 0;
 	struct topic *topic;
 	struct group *group;
 
 	topics_walk(topic, self)
-		if (topic_trouble(topic)->code && !n++)
+		if (topic_trouble(self, topic)->code && !n++)
 			(void)cell_fail(&first, topic->trouble.code,
 					"topic %s takes no messages: %s", topic->name,
 					topic->trouble.text);
@@ -132,7 +147,7 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 		info.end += bounds.end;
 	}
 	info.retention_ms = topic->declared.settings->retention_ms;
-	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(topic));
+	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(self, topic));
 	groups_walk(group, self)
 		info.groups += group->topic == topic && !group->declared.is_dropped;
 	return info;

@@ -2,6 +2,7 @@
 #include "checks.h"
 #include "deliver.cell.h"
 #include "metrics.h"
+#include "raft.h"
 #include "stream.h"
 
 #include <cell/internal/clock.h>
@@ -136,6 +137,8 @@ static int records_append(struct stream *self, struct cell_call *call, struct to
 		(void)cell_fail(&topic->trouble, r, "%s", cell_error(call)->text);
 	if (r < 0)
 		topic->troubled_ms = clock_ms(CLOCK_MONOTONIC);
+	if (r == CELL_RESOURCE_EXHAUSTED)
+		topic->troubled_room_bytes = cell_store_room(self->local.store.map);
 	if (!topic->has_expiry)
 		cell_event_set(&self->expiry);
 	return r;
@@ -195,6 +198,8 @@ static int declare(struct cell_call *call, void *self, const struct stream_topic
 
 	if (how.is_trusted)
 		how.by = in->program;
+	if (r == 0 && in->prefers_raft && !in->settings)
+		r = raft_ask_membership(call, &how.prefers_raft);
 	return r ?: declared_log(&how, topic_declare(self, call, in, &how));
 }
 

@@ -52,6 +52,7 @@ struct topic {
 	bool has_expiry;                   /* retention.c will look at it again */
 	struct cell_error trouble;         /* of the last publish */
 	uint64_t troubled_ms;
+	uint64_t troubled_room_bytes; /* that the local store had then */
 };
 
 enum group_trouble {
@@ -164,6 +165,7 @@ struct declaring {
 	bool is_trusted; /* the node's owner, or a build */
 	bool is_build;
 	bool is_learned; /* from another node */
+	bool prefers_raft; /* as in stream.proto; and this node is a member */
 	bool only_checks;
 	/* The message of a subscriber that starts, or NULL. */
 	const struct schema_message *type;

@@ -64,11 +64,15 @@ struct events_rebuilt;
 int cell_events_rebuild(struct cell_call *call, const struct cell_projection *projection,
 			struct events_rebuilt *ret);
 
+/* sweep.c: a task that applies the events whose messages were lost. */
+void cell_events_sweep_task(struct cell_call *call, void *projection);
+
 /* history.c: answer `cell events`. */
 int cell_events_serve(struct cell_call *call);
 
 /* Of libcell-stream.a, which has no public header. */
 int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 		    const struct cell_message_type *type, const void *message);
+int cell_topic_prefer_raft(struct cell_call *call, const char *topic);
 int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
 		      size_t *ret_len, const uint8_t **ret_set);

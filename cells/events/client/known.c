@@ -7,6 +7,8 @@
 #include <link.h>
 #include <stdlib.h>
 
+#define DECLARE_MS 4000
+
 static const struct cell_own_table own = EVENTS_TABLE;
 
 int cell_events_table(struct cell_call *call, const struct cell_table **ret_table)
@@ -252,6 +254,42 @@ static void rebuild_task(struct cell_call *call, void *userdata)
 						projection->name, cell_error(call)->text));
 }
 
+static bool is_replicated(const struct cell_table *table)
+{
+	return table->columns[0].flags & CELL_COLUMN_HAS_LEADER;
+}
+
+static int events_exist(struct cell_call *call, const struct cell_table *table,
+			const char *aggregate, bool *ret_exist)
+{
+	struct cell_cursor types =
+		rows_like(call, table, &(struct events_row){ ROW_TYPE, .name = aggregate },
+			  2);
+
+	*ret_exist = cell_cursor_next(&types);
+	return cell_cursor_end(&types);
+}
+
+/* Before the first event, no node has a message of the topic. So its log may still change. */
+static int topic_start(struct cell_call *call, const struct cell_table *table,
+		       const struct cell_aggregate *aggregate)
+{
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	bool has_events;
+	int r;
+
+	if (!aggregate->type || !is_replicated(table))
+		return 0;
+	r = events_exist(call, table, aggregate->name, &has_events);
+	if (r < 0 || has_events)
+		return r;
+	if (cell_topic_prefer_raft(cell_within_ms(call, DECLARE_MS), aggregate->topic) < 0)
+		cell_log(CELL_LOG_WARN, "events", "topic_not_replicated",
+			 "topic=%s reason=\"%s\"", aggregate->topic,
+			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
+	return 0;
+}
+
 /*
  * A new projection lacks the events that its topic has dropped. A broken swap must end, too.
  */
@@ -259,20 +297,20 @@ static int projection_start(struct cell_call *call, const struct cell_table *tab
 			    const struct cell_projection *projection)
 {
 	struct events_row control = { ROW_CONTROL, projection->name, .id = "" };
-	struct cell_cursor types =
-		rows_like(call, table,
-			  &(struct events_row){ ROW_TYPE, .name = projection->aggregate }, 2);
-	const bool has_events = cell_cursor_next(&types);
-	int r = cell_cursor_end(&types) ?: cell_events_get(call, table, &control);
+	void *userdata = (void *)(uintptr_t)projection; /* NOLINT */
+	bool has_events;
+	int r = events_exist(call, table, projection->aggregate, &has_events)
+			?: cell_events_get(call, table, &control);
 
 	if (r == 0 && !cell_events_known(call, projection->aggregate))
 		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
 				 "the projection %s", projection->name);
+	if (r == 0 && (is_replicated(table) || strcmp(table->ref->cell, "postgres") == 0))
+		r = cell_spawn_task(call, cell_events_sweep_task, userdata);
 	if (r < 0 || (control.number && control.builder >= 0))
 		return r;
 	if (has_events)
-		return cell_spawn_task(call, rebuild_task,
-				       (void *)(uintptr_t)projection); /* NOLINT */
+		return cell_spawn_task(call, rebuild_task, userdata);
 	control.number = 1;
 	r = cell_table_put(call, table, &control);
 	return r == CELL_ABORTED ? 0 : r;
@@ -283,6 +321,7 @@ int cell_events_start(struct cell_call *call, void *self)
 	struct process *process = cell_slot_get(call, &process_slot);
 	const struct cell_linked *const *at = NULL;
 	const struct cell_projection *projection;
+	const struct cell_aggregate *aggregate;
 	const struct cell_table *table;
 	int r;
 
@@ -294,6 +333,9 @@ int cell_events_start(struct cell_call *call, void *self)
 	/* A service that stands in for its cell gets no deliveries. */
 	if (r < 0 || cell_call_peer(call)->is_outside)
 		return r;
+	while (r == 0 && (aggregate = record_next(&at, CELL_LINKED_AGGREGATE)))
+		r = topic_start(call, table, aggregate);
+	at = NULL;
 	while (r == 0 && (projection = record_next(&at, CELL_LINKED_PROJECTION)))
 		r = projection_start(call, table, projection);
 	return r ?: cell_events_serve(call);

@@ -117,6 +117,12 @@ static int declare(struct cell_call *call, const char *declared, size_t len,
 	return r ?: cell_topic_schema(call, type, &topic.n_schema, &topic.schema) ?: stream_declare(cell_to_default(call), &topic);
 }
 
+int cell_topic_prefer_raft(struct cell_call *call, const char *topic)
+{
+	return stream_declare(cell_to_default(call),
+			      &(struct stream_topic){ .name = topic, .prefers_raft = true });
+}
+
 /* ---- publishing ---- */
 
 /* A subscriber passes on the user of its message. Other callers could claim any. */

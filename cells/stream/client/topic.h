@@ -24,3 +24,6 @@ int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 /* A FileDescriptorSet that has TYPE, a message of attributes. It lives in CALL. */
 int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
 		      size_t *ret_len, const uint8_t **ret_set);
+
+/* Declare TOPIC with `prefers_raft` of stream.proto. Waits. */
+int cell_topic_prefer_raft(struct cell_call *call, const char *topic);

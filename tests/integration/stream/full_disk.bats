@@ -80,3 +80,43 @@ all_refuse() {
 	disk_free "$other"
 	until_so 30 publish "$other" 1
 }
+
+@test "a topic on a full disk holds up no other in the outbox" {
+	start stream
+	project_enter "$dir/both" both
+	printf '%s\n' '[cell]' 'exec = both' '[uses]' 'stream = app macro' 'celldb = app macro' >both.cell
+	cat >both.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("both")]];
+		struct [[cell::message, stream::topic("here")]] here { const char *text; };
+		struct [[cell::message, stream::topic("bulk", replicate = "raft")]] bulk { uint64_t id; };
+		[[cell::handler, db::atomic]] static int post(struct cell_call *call, const struct here *in)
+		{
+			return here_publish(call, in) ?: bulk_publish(call, &(struct bulk){ 1 });
+		}
+	C
+	cell -q run celldb
+	compile both
+	cell -q run "$PWD/both.cell"
+	cell call both post '{}'
+	until_so 60 prints 1 end_on 1
+	disk_fill 3
+	until_so 60 refuses_here
+	printf '{"text": "%1000000s"}' '' | cell call both post -
+	until_so 60 prints 2 end_on 1
+	disk_free 3
+	until_so 60 prints 0 cell db count cell_outbox
+}
+
+refuses_here() { ! printf '{"text": "%900000s"}\n' '' | cell stream publish here; }
+
+@test "health is good when the disk has room again, without a further publish" {
+	mesh_start 1
+	disks_mount stream
+	cell call stream declare '{"name": "here"}'
+	disk_fill 1
+	until_so 60 refuses_here
+	health_has "no room on its disk"
+	disk_free 1
+	until_so 10 is_healthy
+}
