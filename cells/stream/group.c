@@ -45,6 +45,11 @@ static int share_take(struct group *group, struct cell_call *call,
 	lanes_stop(group, call);
 	group->share = *share;
 	r = lanes_start(group, call);
+	/* A standby calls nobody, and tries at once when it takes over. */
+	if (list_is_empty(&group->lanes)) {
+		group->troubles[TROUBLE_REACH].code = 0;
+		group->paused_until_ms = 0;
+	}
 	condition_wake(&group->steered);
 	task_lock_release(&group->steering);
 	return r;

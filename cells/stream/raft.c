@@ -436,13 +436,19 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	return r;
 }
 
-/* A node whose copy is stuck, as on a full disk, cannot deliver. A standby must take over. */
+/*
+ * A standby must take over if this node cannot deliver: its copy is stuck, as on a full disk,
+ * or the subscriber has moved away.
+ */
 static int steering_await(struct raft *raft, struct cell_call *call, struct group *group)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	int r = condition_wait(&group->steered, cell_within_ms(call, LOOK_MS));
 
 	if (r == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call)) {
+		if (group->troubles[TROUBLE_REACH].code && !group->n_running)
+			return cell_refuse(call, CELL_UNAVAILABLE, "%s does not reach %s",
+					   raft->self->node, group->declared.cell);
 		if (copy_is_stuck(raft, call))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
 					   raft->self->node);

@@ -55,6 +55,22 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	mesh_on 1 in_order
 }
 
+@test "a node that cannot reach the subscriber hands its group over" {
+	mesh_start 3
+	consensus_start 3
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	for n in 1 2; do until_so 60 mesh_on $n topic_is "raft 0"; done
+	build billing
+	mesh_on 1 cell -q run "$PWD/billing.cell"
+	until_so 60 prints active mesh_on 1 lag .state
+	mesh_on 2 cell -q run "$PWD/billing.cell"
+	mesh_on 1 cell -q disable billing
+	until_so 60 prints "" mesh_on 1 node_pids billing
+	cell stream publish orders '{"id": 7}'
+	until_so 60 prints 7 mesh_on 2 handled
+	until_so 60 mesh_on 1 is_healthy
+}
+
 @test "a member that has lost its copy fetches one" {
 	mesh_start 3
 	consensus_start 3
