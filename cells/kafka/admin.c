@@ -12,16 +12,26 @@ static void event_freep(rd_kafka_event_t **event)
 		rd_kafka_event_destroy(*event);
 }
 
-static int refusal(struct cell_call *call, const char *topic, rd_kafka_resp_err_t code,
-		   const char *text)
+int kafka_refusal(struct cell_call *call, const char *topic, const char *right,
+		  rd_kafka_resp_err_t code, const char *text)
 {
 	int status = CELL_UNAVAILABLE;
 
+	if (!code)
+		return 0;
+	if (code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
+		return cell_refuse(
+			call, status,
+			"kafka: not authorized; the user needs %s on the topic '%s'", right,
+			topic);
+	if (code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED)
+		return cell_refuse(
+			call, status,
+			"kafka: not authorized; the user needs Read on the consumer group");
 	if (code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
 		status = CELL_NOT_FOUND;
-	return code ? cell_refuse(call, status, "kafka: the topic '%s': %s", topic,
-				  text ?: rd_kafka_err2str(code))
-		    : 0;
+	return cell_refuse(call, status, "kafka: the topic '%s': %s", topic,
+			   text ?: rd_kafka_err2str(code));
 }
 
 /* Wait for the one event of QUEUE, and destroy the queue. */
@@ -34,8 +44,8 @@ static int answer_wait(struct cell_call *call, struct broker_link *link, const c
 		err = broker_wait(call, link->broker);
 	rd_kafka_queue_destroy(queue);
 	return err
-		       ?: refusal(call, topic, rd_kafka_event_error(*ret_event),
-				  rd_kafka_event_error_string(*ret_event));
+		       ?: kafka_refusal(call, topic, "Read", rd_kafka_event_error(*ret_event),
+					rd_kafka_event_error_string(*ret_event));
 }
 
 /* ---- what the library can only ask on a thread ---- */
@@ -93,19 +103,28 @@ static rd_kafka_topic_partition_list_t *list_of(const struct broker_place *place
 	return list;
 }
 
-static int time_ask(void *userdata)
+static int offset_ask(struct question *question)
 {
-	struct question *question = userdata;
 	const struct broker_place *place = question->place;
 	rd_kafka_topic_partition_list_t *list =
 		list_of(place, place->time_ms > 0 ? place->time_ms : 0);
-	int r = bounds_ask(question)
-			?: rd_kafka_offsets_for_times(question->kafka, list, BROKER_STEP_MS)
+	int r = rd_kafka_offsets_for_times(question->kafka, list, BROKER_STEP_MS)
 			?: list->elems->err;
 
 	question->offset = list->elems->offset;
 	rd_kafka_topic_partition_list_destroy(list);
 	return r;
+}
+
+static int time_ask(void *userdata)
+{
+	struct question *question = userdata;
+	int r = offset_ask(question);
+
+	if (r || question->offset >= 0)
+		return r;
+	/* The end is the answer only if no such record has come before it. */
+	return bounds_ask(question) ?: offset_ask(question);
 }
 
 static int ask(struct cell_call *call, struct broker_link *link, int (*fn)(void *),
@@ -121,14 +140,15 @@ static int ask(struct cell_call *call, struct broker_link *link, int (*fn)(void 
 	task_lock_release(&link->asking);
 	if (r == RD_KAFKA_RESP_ERR__TIMED_OUT)
 		broker_break(link->broker, "the server does not answer");
-	return err ?: refusal(call, question->place->topic, r, NULL);
+	return err ?: kafka_refusal(call, question->place->topic, "Read or Write", r, NULL);
 }
 
 int kafka_bounds(struct cell_call *call, struct broker_link *link,
 		 const struct broker_place *place, struct broker_bounds *ret_bounds)
 {
 	struct question question = { .place = place };
-	int err = ask(call, link, bounds_ask, &question);
+	const bool only_counts = place->partition == UINT32_MAX;
+	int err = ask(call, link, only_counts ? partitions_ask : bounds_ask, &question);
 
 	if (!err)
 		*ret_bounds = question.bounds;
@@ -175,8 +195,8 @@ static int topic_create(struct cell_call *call, struct broker_link *link,
 	result = *rd_kafka_CreateTopics_result_topics(event, &n);
 	if (rd_kafka_topic_result_error(result) == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS)
 		return 0;
-	return refusal(call, topic->name, rd_kafka_topic_result_error(result),
-		       rd_kafka_topic_result_error_string(result));
+	return kafka_refusal(call, topic->name, "Create", rd_kafka_topic_result_error(result),
+			     rd_kafka_topic_result_error_string(result));
 }
 
 /* Describe the topic, or give it the settings of WISH. *ret_config lives in *ret_event. */
@@ -196,8 +216,11 @@ static int config_send(struct cell_call *call, struct broker_link *link, bool al
 		return err;
 	*ret_config = *(alters ? rd_kafka_AlterConfigs_result_resources
 			       : rd_kafka_DescribeConfigs_result_resources)(*ret_event, &n);
-	return refusal(call, topic, rd_kafka_ConfigResource_error(*ret_config),
-		       rd_kafka_ConfigResource_error_string(*ret_config));
+	return kafka_refusal(call, topic,
+			     alters ? "AlterConfigs, to raise the retention,"
+				    : "DescribeConfigs",
+			     rd_kafka_ConfigResource_error(*ret_config),
+			     rd_kafka_ConfigResource_error_string(*ret_config));
 }
 
 /* A change replaces all of the topic's own settings, so it repeats those that stay. */
@@ -234,7 +257,9 @@ static int topic_adopt(struct cell_call *call, struct broker_link *link,
 			(void)rd_kafka_ConfigResource_set_config(wish, name, value);
 	}
 	(void)rd_kafka_ConfigResource_set_config(wish, RETENTION, retention);
-	return is_short ? config_send(call, link, true, wish, &altered, &config) : 0;
+	if (!is_short || topic->keeps_retention)
+		return 0;
+	return config_send(call, link, true, wish, &altered, &config);
 }
 
 int kafka_ensure(struct cell_call *call, struct broker_link *link,
@@ -247,7 +272,7 @@ int kafka_ensure(struct cell_call *call, struct broker_link *link,
 
 	(void)snprintf(retention, sizeof retention, "%" PRId64,
 		       (int64_t)topic->retention_ms ?: -1);
-	if (!err) {
+	if (!err && !topic->only_reads) {
 		rd_kafka_ConfigResource_t *wish =
 			rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic->name);
 
@@ -262,6 +287,25 @@ int kafka_ensure(struct cell_call *call, struct broker_link *link,
 	if (!err)
 		*ret_partitions = question.bounds.partitions;
 	return err;
+}
+
+int kafka_erase(struct cell_call *call, struct broker_link *link,
+		const struct broker_place *place)
+{
+	cell_cleanup(event_freep) rd_kafka_event_t *event = NULL;
+	rd_kafka_topic_partition_list_t *list = list_of(place, (int64_t)place->offset);
+	rd_kafka_DeleteRecords_t *request = rd_kafka_DeleteRecords_new(list);
+	rd_kafka_queue_t *queue = queue_new(link, link->producer);
+	int err;
+
+	rd_kafka_DeleteRecords(link->producer, &request, 1, NULL, queue);
+	rd_kafka_DeleteRecords_destroy(request);
+	rd_kafka_topic_partition_list_destroy(list);
+	err = answer_wait(call, link, place->topic, queue, &event);
+	if (err)
+		return err;
+	return kafka_refusal(call, place->topic, "Delete",
+			     rd_kafka_DeleteRecords_result_offsets(event)->elems->err, NULL);
 }
 
 /* ---- positions: those of a consumer group that has no members ---- */
@@ -289,7 +333,7 @@ static int group_judge(struct cell_call *call, struct broker_link *link,
 		broker_break(link->broker, "a consumer group has moved to another broker");
 	if (!code && ret_offset)
 		*ret_offset = first && first->offset > 0 ? (uint64_t)first->offset : 0;
-	return refusal(call, place->topic, code, NULL);
+	return kafka_refusal(call, place->topic, "Read", code, NULL);
 }
 
 int kafka_position(struct cell_call *call, struct broker_link *link,
@@ -326,6 +370,14 @@ static int position_remove(struct cell_call *call, struct broker_link *link,
 	rd_kafka_DeleteConsumerGroupOffsets_destroy(wish);
 	rd_kafka_topic_partition_list_destroy(list);
 	err = answer_wait(call, link, place->topic, queue, &event);
+	/* A reader has no right to delete a position. The position 0 means the same. */
+	if (event &&
+	    rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED) {
+		struct broker_place start = *place;
+
+		start.offset = 0;
+		return kafka_commit(call, link, &start);
+	}
 	return event && rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR_GROUP_ID_NOT_FOUND
 		       ? 0
 		       : err;

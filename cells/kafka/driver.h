@@ -25,6 +25,7 @@ struct broker_link {
 	struct list clients;
 	rd_kafka_t *producer; /* the first client; it also asks all questions */
 	int replicas;
+	bool has_old_scram;      /* that newer servers refuse */
 	struct task_lock asking; /* limits the threads */
 	struct list appends;
 	uintptr_t n_produced;
@@ -47,6 +48,9 @@ void kafka_flush(struct broker_link *link);
 rd_kafka_queue_t *queue_new(struct broker_link *link, rd_kafka_t *kafka);
 
 /* admin.c */
+/* CODE as an error of CALL, or 0. RIGHT is what the request needs. TEXT may be NULL. */
+int kafka_refusal(struct cell_call *call, const char *topic, const char *right,
+		  rd_kafka_resp_err_t code, const char *text);
 int kafka_ensure(struct cell_call *call, struct broker_link *link,
 		 const struct broker_topic *topic, uint32_t *ret_partitions);
 int kafka_bounds(struct cell_call *call, struct broker_link *link,
@@ -57,6 +61,8 @@ int kafka_position(struct cell_call *call, struct broker_link *link,
 		   const struct broker_place *place, uint64_t *ret_offset);
 int kafka_commit(struct cell_call *call, struct broker_link *link,
 		 const struct broker_place *place);
+int kafka_erase(struct cell_call *call, struct broker_link *link,
+		const struct broker_place *place);
 
 /* records.c */
 int kafka_append(struct cell_call *call, struct broker_link *link,

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+/* Before 2.6.1, the library sends its SCRAM nonce twice. */
+#define SCRAM_VERSION   0x02060100
 #define LINGER_MS       5
 #define TEXT_OF(number) #number
 #define TEXT(number)    TEXT_OF(number)
@@ -167,6 +169,9 @@ int kafka_connect(struct cell_call *call, struct broker *broker,
 	link->broker = broker;
 	link->conf = rd_kafka_conf_new();
 	link->replicas = settings->replicas ? (int)settings->replicas : -1;
+	link->has_old_scram = settings->mechanism &&
+			      strncmp(settings->mechanism, "SCRAM", 5) == 0 &&
+			      rd_kafka_version() < SCRAM_VERSION;
 	list_init(&link->clients);
 	list_init(&link->appends);
 	worker_init(&link->flusher);
@@ -192,7 +197,13 @@ static void error_note(struct broker_link *link, const struct client *client,
 {
 	bool is_down = rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN;
 
-	if (!is_down || !*link->why)
+	if (link->has_old_scram &&
+	    rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__AUTHENTICATION)
+		(void)snprintf(
+			link->why, sizeof link->why,
+			"Authentication failed; SCRAM on Kafka 4 needs librdkafka 2.6.1, and this is %s; on Kafka 3, check the password",
+			rd_kafka_version_str());
+	else if (!is_down || !*link->why)
 		(void)snprintf(link->why, sizeof link->why, "%s",
 			       rd_kafka_event_error_string(event));
 	if (rd_kafka_event_error_is_fatal(event) ||

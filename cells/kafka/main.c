@@ -3,6 +3,8 @@
 
 static const struct broker_driver driver = {
 	.cell = "kafka",
+	.has_partitions = true,
+	.cursors_outlive_topics = true,
 	.connect = kafka_connect,
 	.poll = kafka_poll,
 	.close = kafka_close,
@@ -12,6 +14,7 @@ static const struct broker_driver driver = {
 	.find = kafka_find,
 	.position = kafka_position,
 	.commit = kafka_commit,
+	.erase = kafka_erase,
 	.open = kafka_open,
 	.take = kafka_take,
 	.drop = kafka_drop,

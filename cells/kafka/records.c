@@ -11,6 +11,16 @@ struct append {
 	uintptr_t first;
 	size_t n, n_waiting;
 	struct broker_receipt *receipts;
+	rd_kafka_resp_err_t *codes;
+};
+
+/* One call of kafka_append(). The arrays have an item for each record. */
+struct writer {
+	struct broker_link *link;
+	rd_kafka_topic_t *topic;
+	const struct stream_record *records;
+	struct broker_receipt *receipts;
+	rd_kafka_resp_err_t *codes;
 };
 
 struct broker_cursor {
@@ -25,14 +35,24 @@ struct broker_cursor {
 /*
  * Only a fault of the record is final. The publisher keeps it while anything else is mended.
  */
-static void receipt_refuse(struct broker_link *link, struct broker_receipt *receipt,
-			   rd_kafka_resp_err_t code)
+static const char *fault_of(rd_kafka_resp_err_t code, const struct stream_record *record)
 {
-	if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD && !record->n_key)
+		return "it is invalid; a compacted topic needs a key";
+	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD ||
+	    code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
 	    code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE)
-		receipt->refusal = rd_kafka_err2str(code);
-	else
-		broker_break(link->broker, rd_kafka_err2str(code));
+		return rd_kafka_err2str(code);
+	return NULL;
+}
+
+/* All records of the topic fail so. None overtakes another, and the link can stay. */
+static bool is_of_topic(rd_kafka_resp_err_t code)
+{
+	return code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ||
+	       code == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP ||
+	       code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
+	       code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC;
 }
 
 void kafka_delivered(struct broker_link *link, const rd_kafka_message_t *message)
@@ -49,8 +69,7 @@ void kafka_delivered(struct broker_link *link, const rd_kafka_message_t *message
 		/* A repeat that the server has dropped gets no offset. */
 		append->receipts[i].offset =
 			message->offset > 0 ? (uint64_t)message->offset : 0;
-		if (message->err)
-			receipt_refuse(link, &append->receipts[i], message->err);
+		append->codes[i] = message->err;
 		return;
 	}
 }
@@ -79,35 +98,105 @@ static rd_kafka_resp_err_t produce(struct broker_link *link, rd_kafka_topic_t *t
 	return code;
 }
 
-int kafka_append(struct cell_call *call, struct broker_link *link,
-		 const struct broker_batch *batch, struct broker_receipt *receipts)
+/* Send N records from FIRST on, and wait for their codes. */
+static int records_send(struct cell_call *call, const struct writer *writer, size_t first,
+			size_t n)
 {
+	struct broker_link *link = writer->link;
 	struct append append = { .first = link->n_produced,
-				 .n = batch->n_records,
-				 .receipts = receipts };
-	rd_kafka_topic_t *topic = rd_kafka_topic_new(link->producer, batch->topic, NULL);
-	int err = 0;
+				 .n = n,
+				 .receipts = writer->receipts + first,
+				 .codes = writer->codes + first };
+	rd_kafka_resp_err_t code = 0;
+	int err = broker_check(call, link->broker);
 
-	if (!topic)
-		return cell_refuse(call, CELL_UNAVAILABLE, "kafka: %s",
-				   rd_kafka_err2str(rd_kafka_last_error()));
-	link->n_produced += append.n;
-	for (size_t i = 0; !err && i < append.n; i++) {
-		rd_kafka_resp_err_t code =
-			produce(link, topic, &batch->records[i], append.first + i);
-
+	link->n_produced += n;
+	for (size_t i = 0; !err && i < n; i++) {
+		/* No record may overtake one that the library has refused. */
+		if (!code)
+			code = produce(link, writer->topic, &writer->records[first + i],
+				       append.first + i);
+		append.codes[i] = code;
 		append.n_waiting += !code;
-		if (code)
-			receipt_refuse(link, &receipts[i], code);
-		err = broker_check(call, link->broker);
 	}
 	kafka_flush(link);
 	list_append(&link->appends, &append.node);
 	while (!err && append.n_waiting)
 		err = broker_wait(call, link->broker);
 	list_unlink(&append.node);
-	rd_kafka_topic_destroy(topic);
-	return err ?: broker_check(call, link->broker);
+	return err;
+}
+
+/* The server refuses a whole batch for one record. So record I has its own try, if it failed.
+ */
+static int record_settle(struct cell_call *call, const struct writer *writer, size_t i,
+			 bool was_alone)
+{
+	const struct broker_place place = { .topic = rd_kafka_topic_name(writer->topic) };
+	struct broker *broker = writer->link->broker;
+	rd_kafka_resp_err_t code;
+	int err = 0;
+
+	if (writer->codes[i] && !was_alone)
+		err = records_send(call, writer, i, 1);
+	code = writer->codes[i];
+	if (err || !code)
+		return err;
+	writer->receipts[i].refusal = fault_of(code, &writer->records[i]);
+	if (writer->receipts[i].refusal)
+		return 0;
+	if (!is_of_topic(code)) {
+		broker_break(broker, rd_kafka_err2str(code));
+		return broker_check(call, broker);
+	}
+	/* The library repeats such an error until it has fresh metadata. */
+	(void)kafka_bounds(call, writer->link, &place, &(struct broker_bounds){ 0 });
+	return kafka_refusal(call, place.topic, "Write", code, NULL);
+}
+
+/*
+ * A compacted topic refuses records without a key. Later records could then overtake the
+ * others of that batch. So the two kinds travel apart, until one without a key is stored.
+ */
+static int runs_send(struct cell_call *call, const struct writer *writer, size_t n)
+{
+	const struct stream_record *records = writer->records;
+	bool may_mix = false;
+
+	for (size_t first = 0, end = 0; first < n; first = end) {
+		int err;
+
+		while (end < n && (may_mix || !records[end].n_key == !records[first].n_key))
+			end++;
+		err = records_send(call, writer, first, end - first);
+		for (size_t i = first; !err && i < end; i++)
+			err = record_settle(call, writer, i, end - first == 1);
+		if (err)
+			return err;
+		may_mix = !records[first].n_key && !writer->codes[first];
+	}
+	return 0;
+}
+
+int kafka_append(struct cell_call *call, struct broker_link *link,
+		 const struct broker_batch *batch, struct broker_receipt *receipts)
+{
+	struct writer writer = { .link = link,
+				 .records = batch->records,
+				 .receipts = receipts };
+	int err;
+
+	writer.codes =
+		cell_arena_calloc(cell_arena(call), batch->n_records, sizeof *writer.codes);
+	if (!writer.codes)
+		return no_memory(cell_error_slot(call), "%zu receipts", batch->n_records);
+	writer.topic = rd_kafka_topic_new(link->producer, batch->topic, NULL);
+	if (!writer.topic)
+		return cell_refuse(call, CELL_UNAVAILABLE, "kafka: %s",
+				   rd_kafka_err2str(rd_kafka_last_error()));
+	err = runs_send(call, &writer, batch->n_records);
+	rd_kafka_topic_destroy(writer.topic);
+	return err;
 }
 
 /* ---- reading ---- */
@@ -194,6 +283,8 @@ static bool record_copy(struct cell_call *call, rd_kafka_message_t *message,
 	     headers && !rd_kafka_header_get_all(headers, i, &name, &value, &len); i++)
 		if (broker_header_add(call, record, name, value, len))
 			return false;
+	if (!message->payload && broker_header_add(call, record, BROKER_TOMBSTONE, "yes", 3))
+		return false;
 	return record->key && record->value;
 }
 

@@ -27,6 +27,7 @@ struct mailbox {
 	struct list node, letters;
 	struct broker_link *link;
 	uint64_t number;
+	bool awaits_large; /* it has asked for one record of any size */
 };
 
 /* The cell stream creates its topics when it starts. */
@@ -60,9 +61,17 @@ void mailbox_close(struct mailbox *mailbox);
 natsStatus mailbox_message(struct mailbox *mailbox, uint64_t index, const char *subject,
 			   const void *value, size_t len, natsMsg **ret_message);
 /* Send such a message. A failure breaks the link. */
-void mailbox_send(struct mailbox *mailbox, const char *subject, const char *text);
+void mailbox_send(struct mailbox *mailbox, uint64_t index, const char *subject,
+		  const char *text);
 /* The oldest reply, which the caller destroys; NULL if there is none. */
 natsMsg *mailbox_take(struct mailbox *mailbox, uint64_t *ret_index);
+/*
+ * Wait for a reply about TOPIC. A cluster drops requests while it elects a leader, so this
+ * gives up with CELL_UNAVAILABLE after BROKER_STEP_MS.
+ */
+int mailbox_wait(struct cell_call *call, struct mailbox *mailbox, const char *topic);
+/* How many large records are on their way. All replies queue behind them. */
+size_t large_count(struct broker_link *link);
 
 /*
  * The JSON of a reply about TOPIC; it destroys MESSAGE. After an error of the server,
@@ -82,9 +91,15 @@ static inline uint64_t number_at(const json_t *json, const char *key)
 	return (uint64_t)json_integer_value(json_object_get(json, key));
 }
 
-/* streams.c: the name lives in CALL. */
-int stream_name_of(struct cell_call *call, struct broker_link *link, const char *topic,
-		   const char **ret_name);
+static inline const char *text_at(const json_t *json, const char *key)
+{
+	return json_string_value(json_object_get(json, key)) ?: "";
+}
+
+/* streams.c: the server's description of the stream that has TOPIC. The caller frees it. */
+int info_get(struct cell_call *call, struct broker_link *link, const char *topic,
+	     json_t **ret_info);
+struct broker_bounds info_bounds(const json_t *info, const char *topic);
 int nats_ensure(struct cell_call *call, struct broker_link *link,
 		const struct broker_topic *topic, uint32_t *ret_partitions);
 int nats_bounds(struct cell_call *call, struct broker_link *link,
@@ -97,6 +112,13 @@ int nats_commit(struct cell_call *call, struct broker_link *link,
 /* records.c */
 int nats_append(struct cell_call *call, struct broker_link *link,
 		const struct broker_batch *batch, struct broker_receipt *receipts);
+/* Copy MESSAGE into CALL. Returns 0 or -ENOMEM. */
+int record_copy(struct cell_call *call, natsMsg *message, const jsMsgMetaData *about,
+		struct stream_record *record);
+
+/* cursor.c */
+int nats_count(struct cell_call *call, struct broker_link *link,
+	       const struct broker_place *place, uint64_t *ret_count);
 int nats_find(struct cell_call *call, struct broker_link *link,
 	      const struct broker_place *place, uint64_t *ret_offset);
 int nats_open(struct cell_call *call, struct broker_link *link,

@@ -8,6 +8,9 @@
 #include <stdio.h>
 
 #define SERVERS_MAX 16
+/* A server that loses power closes no connection. It is gone after so many pings. */
+#define PING_MS   3000
+#define PINGS_MAX 3
 /* Older versions of the library do not find these by themselves. */
 #define MACHINE_CA "/etc/ssl/certs/ca-certificates.crt"
 
@@ -101,6 +104,8 @@ static natsStatus options_fill(natsOptions *options, struct dialing *dialing)
 		?: natsOptions_SetSendAsap(options, true)
 		?: natsOptions_SetTimeout(options, BROKER_STEP_MS)
 		?: natsOptions_SetWriteDeadline(options, BROKER_STEP_MS)
+		?: natsOptions_SetPingInterval(options, PING_MS)
+		?: natsOptions_SetMaxPingsOut(options, PINGS_MAX)
 		?: natsOptions_SetErrorHandler(options, on_error, dialing->link)
 		?: natsOptions_SetClosedCB(options, on_closed, dialing->link)
 		?: natsOptions_SetUserInfo(options, settings->user, settings->password)
@@ -259,11 +264,12 @@ natsStatus mailbox_message(struct mailbox *mailbox, uint64_t index, const char *
 	return natsMsg_Create(ret_message, subject, reply, value, (int)len);
 }
 
-void mailbox_send(struct mailbox *mailbox, const char *subject, const char *text)
+void mailbox_send(struct mailbox *mailbox, uint64_t index, const char *subject,
+		  const char *text)
 {
 	natsMsg *message = NULL;
 	natsStatus status =
-		mailbox_message(mailbox, 0, subject, text, strlen(text), &message)
+		mailbox_message(mailbox, index, subject, text, strlen(text), &message)
 			?: natsConnection_PublishMsg(mailbox->link->connection, message);
 
 	natsMsg_Destroy(message);
@@ -282,6 +288,32 @@ natsMsg *mailbox_take(struct mailbox *mailbox, uint64_t *ret_index)
 		free(letter);
 	}
 	return message;
+}
+
+size_t large_count(struct broker_link *link)
+{
+	struct mailbox *mailbox;
+	size_t n = 0;
+
+	list_walk(mailbox, &link->mailboxes, struct mailbox, node)
+		n += mailbox->awaits_large && list_is_empty(&mailbox->letters);
+	return n;
+}
+
+int mailbox_wait(struct cell_call *call, struct mailbox *mailbox, const char *topic)
+{
+	struct cell_call *step;
+	int err = 0;
+
+	if (!list_is_empty(&mailbox->letters))
+		return 0;
+	step = cell_within_ms(call, BROKER_STEP_MS);
+	while (!err && list_is_empty(&mailbox->letters))
+		err = broker_wait(step, mailbox->link->broker);
+	if (err != CELL_DEADLINE_EXCEEDED || cell_call_is_cancelled(call))
+		return err;
+	return cell_refuse(call, CELL_UNAVAILABLE, "nats: the topic '%s': no answer in %d s",
+			   topic, BROKER_STEP_MS / 1000);
 }
 
 /* ---- JetStream's requests ---- */
@@ -318,7 +350,7 @@ int request(struct cell_call *call, struct broker_link *link, const char *topic,
 	natsMsg *message = NULL;
 	uint64_t index;
 	va_list args;
-	int err = 0;
+	int err;
 
 	json_decref(body);
 	if (!text)
@@ -327,10 +359,11 @@ int request(struct cell_call *call, struct broker_link *link, const char *topic,
 	(void)vsnprintf(subject, sizeof subject, subject_format, args);
 	va_end(args);
 	mailbox_open(&mailbox, link);
-	mailbox_send(&mailbox, subject, text);
+	mailbox_send(&mailbox, 0, subject, text);
 	free(text);
-	while (!err && !(message = mailbox_take(&mailbox, &index)))
-		err = broker_wait(call, link->broker);
+	err = mailbox_wait(call, &mailbox, topic);
+	if (!err)
+		message = mailbox_take(&mailbox, &index);
 	mailbox_close(&mailbox);
 	return err ?: reply_parse(call, topic, message, ret_json);
 }

@@ -12,6 +12,7 @@ static const struct broker_driver driver = {
 	.find = nats_find,
 	.position = nats_position,
 	.commit = nats_commit,
+	.count = nats_count,
 	.open = nats_open,
 	.take = nats_take,
 	.drop = nats_drop,

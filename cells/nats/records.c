@@ -1,31 +1,17 @@
-/* Writing and reading records. NATS has no keys, so the header cell-key carries ours. */
+/* Records as messages. NATS has no keys, so the header cell-key carries ours. */
 #include "driver.h"
 
 #include "escape.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <strings.h>
-#include <time.h>
 
 #define KEY "cell-key"
+/* The server may leave an empty message with this header when it empties a subject. */
+#define DELETE_MARKER "Nats-Marker-Reason"
 /* An error of the server that older versions of the library do not name. */
 #define HEADERS_TOO_LARGE 10097
-/* A cursor asks for this many records, and again when half of them are taken. */
-#define AHEAD 512
-/* The server removes the consumer of a cell that has died. */
-#define UNUSED_NS ((json_int_t)120 * 1000000000)
-
-/* A consumer of the server that needs no acknowledgements. */
-struct broker_cursor {
-	struct mailbox mailbox;
-	char consumer[SUBJECT_MAX / 2 + 64]; /* STREAM.NAME */
-	uint64_t n_asked, n_taken;
-	bool is_empty;    /* it began with nothing to read */
-	uint64_t skip_to; /* in that case, the stream's end; else 0 */
-};
 
 /* ---- writing ---- */
 
@@ -133,76 +119,13 @@ int nats_append(struct cell_call *call, struct broker_link *link,
 		n_waiting -= message != NULL;
 		err = message ? receipt_fill(call, batch->topic, message,
 					     &receipts[i % batch->n_records])
-			      : broker_wait(call, link->broker);
+			      : mailbox_wait(call, &mailbox, batch->topic);
 	}
 	mailbox_close(&mailbox);
 	return err;
 }
 
 /* ---- reading ---- */
-
-void nats_drop(struct broker_cursor *cursor)
-{
-	char subject[SUBJECT_MAX];
-
-	(void)snprintf(subject, sizeof subject, "$JS.API.CONSUMER.DELETE.%s",
-		       cursor->consumer);
-	mailbox_send(&cursor->mailbox, subject, "");
-	mailbox_close(&cursor->mailbox);
-	free(cursor);
-}
-
-/* START, which it frees, has the consumer's settings that say where it begins. */
-static int cursor_open(struct cell_call *call, struct broker_link *link,
-		       const struct broker_place *place, json_t *start,
-		       struct broker_cursor **ret_cursor)
-{
-	json_auto_t *config = start, *reply = NULL;
-	struct broker_bounds bounds = { 0 };
-	struct broker_cursor *cursor;
-	const char *stream = NULL;
-	int err = stream_name_of(call, link, place->topic, &stream)
-			  ?: nats_bounds(call, link, place, &bounds);
-
-	if (err)
-		return err;
-	cursor = calloc(1, sizeof *cursor);
-	if (!cursor)
-		return no_memory(cell_error_slot(call), "a cursor");
-	mailbox_open(&cursor->mailbox, link);
-	(void)snprintf(cursor->consumer, sizeof cursor->consumer, "%.*s.%s-%" PRIu64,
-		       SUBJECT_MAX / 2, stream, link->id, cursor->mailbox.number);
-	if (json_object_update_new(config,
-				   json_pack("{s:s, s:s, s:s, s:I, s:b, s:i}", "name",
-					     strchr(cursor->consumer, '.') + 1,
-					     "filter_subject", place->topic, "ack_policy",
-					     "none", "inactive_threshold", UNUSED_NS,
-					     "mem_storage", true, "num_replicas", 1)))
-		err = no_memory(cell_error_slot(call), "a cursor");
-	err = err
-		      ?: request(call, link, place->topic,
-				 json_pack("{s:s, s:O}", "stream_name", stream, "config",
-					   config),
-				 &reply, "$JS.API.CONSUMER.CREATE.%s.%s", cursor->consumer,
-				 place->topic);
-	if (err) {
-		nats_drop(cursor);
-		return err;
-	}
-	cursor->skip_to = number_at(reply, "num_pending") ? 0 : bounds.end;
-	cursor->is_empty = !number_at(reply, "num_pending");
-	*ret_cursor = cursor;
-	return 0;
-}
-
-int nats_open(struct cell_call *call, struct broker_link *link,
-	      const struct broker_place *place, struct broker_cursor **ret_cursor)
-{
-	return cursor_open(call, link, place,
-			   json_pack("{s:s, s:I}", "deliver_policy", "by_start_sequence",
-				     "opt_start_seq", (json_int_t)place->offset + 1),
-			   ret_cursor);
-}
 
 static int header_copy(struct cell_call *call, natsMsg *message, const char *name,
 		       struct stream_record *record)
@@ -227,8 +150,8 @@ static int header_copy(struct cell_call *call, natsMsg *message, const char *nam
 }
 
 /* Headers that do not parse are left out. The record then fails where it is decoded. */
-static int record_copy(struct cell_call *call, natsMsg *message, const jsMsgMetaData *about,
-		       struct stream_record *record)
+int record_copy(struct cell_call *call, natsMsg *message, const jsMsgMetaData *about,
+		struct stream_record *record)
 {
 	size_t len = (size_t)natsMsg_GetDataLength(message);
 	const char **names = NULL;
@@ -244,69 +167,8 @@ static int record_copy(struct cell_call *call, natsMsg *message, const jsMsgMeta
 	for (int i = 0; !err && i < n; i++)
 		if (strncasecmp(names[i], "Nats-", 5) != 0)
 			err = header_copy(call, message, names[i], record);
+		else if (strcasecmp(names[i], DELETE_MARKER) == 0)
+			err = broker_header_add(call, record, BROKER_TOMBSTONE, "yes", 3);
 	free((void *)names);
-	return err ? no_memory(cell_error_slot(call), "a record") : 1;
-}
-
-int nats_take(struct cell_call *call, struct broker_cursor *cursor,
-	      struct stream_record *ret_record, uint64_t *next)
-{
-	char subject[SUBJECT_MAX], count[24];
-	jsMsgMetaData *about = NULL;
-	natsMsg *message;
-	uint64_t index;
-	int r;
-
-	if (cursor->n_asked - cursor->n_taken <= AHEAD / 2) {
-		(void)snprintf(subject, sizeof subject, "$JS.API.CONSUMER.MSG.NEXT.%s",
-			       cursor->consumer);
-		(void)snprintf(count, sizeof count, "{\"batch\":%d}", AHEAD / 2);
-		mailbox_send(&cursor->mailbox, subject, count);
-		cursor->n_asked += AHEAD / 2;
-	}
-	*next = cursor->skip_to > *next ? cursor->skip_to : *next;
-	message = mailbox_take(&cursor->mailbox, &index);
-	if (!message)
-		return 0;
-	/* Anything but the consumer's next record means that it is gone, or has lost one. */
-	if (natsMsg_GetMetaData(&about, message) ||
-	    about->Sequence.Consumer != ++cursor->n_taken)
-		r = cell_refuse(call, CELL_UNAVAILABLE,
-				"nats: the server has ended the consumer %s",
-				cursor->consumer);
-	else
-		r = record_copy(call, message, about, ret_record);
-	if (r > 0)
-		*next = ret_record->offset + 1;
-	jsMsgMetaData_Destroy(about);
-	natsMsg_Destroy(message);
-	return r;
-}
-
-int nats_find(struct cell_call *call, struct broker_link *link,
-	      const struct broker_place *place, uint64_t *ret_offset)
-{
-	struct broker_cursor *cursor = NULL;
-	struct stream_record record = { 0 };
-	time_t seconds = place->time_ms > 0 ? place->time_ms / 1000 : 0;
-	char time[48];
-	uint64_t next = 0;
-	int r;
-
-	(void)snprintf(time + strftime(time, 32, "%FT%T",
-				       gmtime_r(&seconds, &(struct tm){ 0 })),
-		       16, ".%03dZ", place->time_ms > 0 ? (int)(place->time_ms % 1000) : 0);
-	r = cursor_open(call, link, place,
-			json_pack("{s:s, s:s}", "deliver_policy", "by_start_time",
-				  "opt_start_time", time),
-			&cursor);
-	if (r)
-		return r;
-	while (!r && !cursor->is_empty)
-		r = nats_take(call, cursor, &record, &next)
-			    ?: broker_wait(call, link->broker);
-	if (r >= 0)
-		*ret_offset = r ? record.offset : cursor->skip_to;
-	nats_drop(cursor);
-	return r < 0 ? r : 0;
+	return err ? no_memory(cell_error_slot(call), "a record") : 0;
 }

@@ -4,5 +4,5 @@ nats_DEBS := libnats-dev
 nats_DRIVER := yes
 nats_ARCHIVES := $(BROKER_LIB)
 nats_CMD_ARCHIVES := $(BROKER_LIB)
-nats_IMPURE := link streams records
+nats_IMPURE := cursor link streams records
 nats_MAX_KIB := 450

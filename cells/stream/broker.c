@@ -31,7 +31,6 @@ struct remote_topic {
 	struct remote_topic *next;
 	struct remote *remote;
 	struct list batches; /* the first one is on its way */
-	uint32_t partitions;
 	char name[];
 };
 
@@ -70,21 +69,38 @@ static struct remote_topic *topic_of(struct log *log, const char *name)
 	return *at;
 }
 
+static int partitions_take(struct cell_call *call, const char *topic, uint32_t n,
+			   uint32_t *ret_partitions)
+{
+	if (n > LOG_PARTITIONS_MAX)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the topic '%s' has %u partitions, and the limit is %d",
+				   topic, n, LOG_PARTITIONS_MAX);
+	*ret_partitions = n;
+	return 0;
+}
+
 static int ensure(struct log *log, struct cell_call *call, const struct log_topic *wish,
 		  uint32_t *ret_partitions)
 {
-	struct remote_topic *topic = topic_of(log, wish->name);
-	struct broker_topic made = { wish->name, wish->retention_ms, wish->partitions };
-	int err = topic ? judged(log, call, broker_ensure(to(log, call), &made, &made))
-			: no_memory(cell_error_slot(call), "a topic");
+	struct broker_topic made = { .name = wish->name,
+				     .retention_ms = wish->retention_ms,
+				     .partitions = wish->partitions,
+				     .keeps_retention = wish->keeps_retention,
+				     .only_reads = wish->only_reads };
+	int err = judged(log, call, broker_ensure(to(log, call), &made, &made));
 
-	if (!err && made.partitions > LOG_PARTITIONS_MAX)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "the topic '%s' has %u partitions, and the limit is %d",
-				   wish->name, made.partitions, LOG_PARTITIONS_MAX);
-	if (!err)
-		*ret_partitions = topic->partitions = made.partitions;
-	return err;
+	return err ?: partitions_take(call, wish->name, made.partitions, ret_partitions);
+}
+
+static int partitions(struct log *log, struct cell_call *call, const char *topic,
+		      uint32_t *ret_partitions)
+{
+	const struct broker_place place = { .topic = topic, .partition = UINT32_MAX };
+	struct broker_bounds reply;
+	int err = broker_get_bounds(to(log, call), &place, &reply);
+
+	return err ?: partitions_take(call, topic, reply.partitions, ret_partitions);
 }
 
 /* ---- writing ---- */
@@ -228,7 +244,6 @@ static bool is_patient(struct cell_call *call, int err)
 static int read_range(struct log *log, struct cell_call *call, const struct log_range *range,
 		      struct log_batch *ret_batch)
 {
-	const struct remote_topic *topic = topic_of(log, range->topic);
 	const struct broker_range request = {
 		.topic = range->topic,
 		.partition = range->partition,
@@ -236,7 +251,8 @@ static int read_range(struct log *log, struct cell_call *call, const struct log_
 		.max = range->max < BATCH_MAX ? (uint32_t)range->max : BATCH_MAX,
 		.max_bytes = range->max_bytes,
 		.waits = range->waits,
-		.partitions = topic ? topic->partitions : 0,
+		.partitions = range->partitions,
+		.group = range->group,
 	};
 	struct broker_batch batch;
 	int err;
@@ -248,7 +264,8 @@ static int read_range(struct log *log, struct cell_call *call, const struct log_
 	while (range->waits && is_patient(call, err));
 	if (!err)
 		*ret_batch = (struct log_batch){ (struct stream_record *)batch.records,
-						 batch.n_records, batch.next };
+						 batch.n_records, batch.next,
+						 batch.may_have_lost };
 	return err;
 }
 
@@ -261,7 +278,7 @@ static int bounds(struct log *log, struct cell_call *call, const char *topic,
 				    &reply);
 
 	if (!err)
-		*ret_bounds = (struct log_bounds){ reply.first, reply.end };
+		*ret_bounds = (struct log_bounds){ reply.first, reply.end, reply.is_shared };
 	return err;
 }
 
@@ -276,6 +293,26 @@ static int find(struct log *log, struct cell_call *call, const char *topic,
 	if (!err)
 		*ret_offset = reply.offset;
 	return err;
+}
+
+static int count(struct log *log, struct cell_call *call, const char *topic,
+		 uint32_t partition, uint64_t from, uint64_t *ret_count)
+{
+	const struct broker_place place = { .topic = topic,
+					    .partition = partition,
+					    .offset = from };
+	struct broker_total reply;
+	int err = broker_count(to(log, call), &place, &reply);
+
+	if (!err)
+		*ret_count = reply.records;
+	return err;
+}
+
+static int erase(struct log *log, struct cell_call *call, const char *topic, uint64_t below)
+{
+	return broker_erase(to(log, call),
+			    &(struct broker_place){ .topic = topic, .offset = below });
 }
 
 /* ---- groups ---- */
@@ -334,6 +371,9 @@ static const struct log_ops ops = {
 	.read = read_range,
 	.bounds = bounds,
 	.find = find,
+	.count = count,
+	.partitions = partitions,
+	.erase = erase,
 	.position = position,
 	.commit = commit,
 	.forget = forget,

@@ -36,13 +36,39 @@ struct log *topic_log(struct stream *self, const struct topic *topic)
 		       : self->log;
 }
 
+/* A subscriber may include the topic's header. The default retention there is no request. */
+static bool is_only_read(const struct topic *topic)
+{
+	return !topic->is_written && !topic->type &&
+	       topic->declared.settings->retention_ms == RETENTION_MS;
+}
+
 int topic_ensure(struct stream *self, struct cell_call *call, struct topic *topic)
 {
-	const struct log_topic wish = { topic->name, topic->declared.settings->retention_ms,
-					0 };
+	const struct log_topic wish = { .name = topic->name,
+					.retention_ms =
+						topic->declared.settings->retention_ms,
+					.keeps_retention = !*topic->declared.program,
+					.only_reads = is_only_read(topic) };
+	struct log *log = topic_log(self, topic);
+	int r;
+
+	if (topic->partitions && (wish.only_reads || topic->is_adopted))
+		return 0;
+	r = log->ops->ensure(log, call, &wish, &topic->partitions);
+	if (r == 0)
+		topic->is_adopted = !wish.only_reads;
+	return r;
+}
+
+int topic_refresh(struct stream *self, struct cell_call *call, struct topic *topic)
+{
+	int r = topic_ensure(self, call, topic);
 	struct log *log = topic_log(self, topic);
 
-	return topic->partitions ? 0 : log->ops->ensure(log, call, &wish, &topic->partitions);
+	if (r < 0 || !log->ops->partitions)
+		return r;
+	return log->ops->partitions(log, call, topic->name, &topic->partitions);
 }
 
 /* A message that is decoded, with its schema parsed, before it replaces another. */
@@ -110,6 +136,7 @@ static struct group *group_new(struct stream *self, struct topic *topic,
 	group->topic = topic;
 	group->has_begun = declared->has_begun;
 	group->lost = declared->lost;
+	group->may_have_lost = declared->may_have_lost;
 	(void)snprintf(group->name, sizeof group->name, "%s", declared->settings->group);
 	(void)snprintf(group->dead_topic, sizeof group->dead_topic, "%s.%.*s.dead",
 		       topic->name, GROUP_NAME_MAX, declared->settings->group);
@@ -258,6 +285,7 @@ int group_store(struct stream *self, struct cell_call *call,
 				   GROUPS_MAX);
 	stamped.has_begun = group && group->has_begun;
 	stamped.lost = group ? group->lost : 0;
+	stamped.may_have_lost = group && group->may_have_lost;
 	storing.bytes = message_encode(arena, &topics_group_type, &stamped);
 	return cell_call_apart(call, store_and_take, &storing);
 }

@@ -249,6 +249,8 @@ static json_t *value_of(const struct typed *typed, struct cell_call *call,
 	const char *text = NULL;
 	json_t *value = NULL;
 
+	if (record_header(record, HEADER_TOMBSTONE).at)
+		return json_null();
 	if (typed->hides_members)
 		return redacted_of(typed, call, record);
 	if (typed->hides_events && is_event(record))

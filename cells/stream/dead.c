@@ -9,6 +9,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <sodium.h>
 
 #define PAGE_RECORDS 256
 #define PAGE_BYTES   ((size_t)1 << 20)
@@ -18,6 +19,17 @@
 static struct log *log_of(struct group *group)
 {
 	return topic_log(group->self, group->topic);
+}
+
+/* If this fails, health says so, and the next look at the letters tries again. */
+static void handled_erase(struct group *group, struct cell_call *call, uint64_t position)
+{
+	struct log *log = log_of(group);
+	int r = log->ops->erase ? log->ops->erase(log, call, group->dead_topic, position) : 0;
+
+	if (r < 0)
+		(void)cell_wrap(cell_error_slot(call), r, "old dead letters may return");
+	(void)group_note(group, TROUBLE_ERASE, call, r);
 }
 
 int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *ret_bounds)
@@ -38,11 +50,16 @@ int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *
 		?: log->ops->bounds(log, call, wish.name, 0, &bounds);
 	if (r < 0)
 		return r;
-	if (position > bounds.first && position <= bounds.end)
+	if (position > bounds.first && position <= bounds.end) {
+		handled_erase(group, call, position);
 		bounds.first = position;
-	group->n_dead = bounds.end - bounds.first;
-	*ret_bounds = bounds;
-	return 0;
+	} else {
+		group->troubles[TROUBLE_ERASE].code = 0;
+	}
+	r = log_count(log, call, wish.name, 0, bounds, &group->n_dead);
+	if (r == 0)
+		*ret_bounds = bounds;
+	return r;
 }
 
 /* Moves BOUNDS->first on. */
@@ -123,7 +140,19 @@ static int letter_write(struct group *group, struct cell_call *call,
 	return r;
 }
 
-static int by_offset(const void *a, const void *b)
+/* The offset alone is not enough: a topic that is made again gives it to another record. */
+static uint64_t record_hash(const struct stream_record *record)
+{
+	char id[RECORD_TEXT_MAX + 1];
+	uint64_t hash[2];
+
+	(void)deliver_id(record, id);
+	(void)crypto_generichash((uint8_t *)hash, sizeof hash, (const uint8_t *)id,
+				 strlen(id), NULL, 0);
+	return hash[0] ^ record->offset;
+}
+
+static int by_number(const void *a, const void *b)
 {
 	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -152,11 +181,11 @@ static int buried_load(struct lane *lane, struct cell_call *call)
 					   lane->n_buried + 1))
 				return no_memory(cell_error_slot(call),
 						 "the list of dead letters");
-			lane->buried[lane->n_buried++] = record.offset;
+			lane->buried[lane->n_buried++] = record_hash(&record);
 		}
 	}
 	if (lane->n_buried)
-		qsort(lane->buried, lane->n_buried, sizeof *lane->buried, by_offset);
+		qsort(lane->buried, lane->n_buried, sizeof *lane->buried, by_number);
 	lane->knows_buried = r == 0;
 	return r;
 }
@@ -165,6 +194,7 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 	     uint32_t attempts)
 {
 	const struct cell_error why = *cell_error(call);
+	const uint64_t hash = record_hash(record);
 	struct group *group = lane->group;
 	int r = task_lock_take(&lane->burying, call = cell_within_ms(call, WRITE_MS));
 
@@ -173,8 +203,7 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 		task_lock_release(&lane->burying);
 	}
 	if (r == 0 && lane->n_buried &&
-	    bsearch(&record->offset, lane->buried, lane->n_buried, sizeof *lane->buried,
-		    by_offset))
+	    bsearch(&hash, lane->buried, lane->n_buried, sizeof *lane->buried, by_number))
 		return 0;
 	r = r ?: letter_write(group, call, record, &why, attempts);
 	lane->knows_buried &= r == 0; /* a write that failed may have taken effect */
@@ -250,7 +279,7 @@ static int page_redrive(struct cell_call *call, void *userdata)
 	if (position >= until)
 		return 0;
 	if (it->in->discards) {
-		it->out->done = until - position;
+		it->out->done = until == left.end ? group->n_dead : until - position;
 		return redriven_store(group, call, until);
 	}
 	r = page_read(group, cell_within_ms(call, WRITE_MS), &left, &batch);

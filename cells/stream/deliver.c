@@ -1,4 +1,5 @@
 /* Each delivery is a task that makes one attempt, and then tells the schedule. */
+#include "../../core/libcell-json/json.h"
 #include "stream.h"
 #include "translate.h"
 
@@ -92,6 +93,23 @@ static int fit_learn(struct group *group, struct cell_call *call)
 	group->fit = topic->type && !fit_is_subset(topic->type, group->type) ? FIT_RENUMBERED
 									     : FIT_SAME;
 	return 0;
+}
+
+/* Without its member, a tombstone would look like a message of zeros. */
+static int tombstone_make(const struct schema_message *type, struct cell_call *call,
+			  struct cell_bytes *ret_request)
+{
+	json_auto_t *json = json_pack("{s:b}", MEMBER_TOMBSTONE, true);
+
+	if (!json)
+		return no_memory(cell_error_slot(call), "a tombstone");
+	if (!schema_field_named(type, MEMBER_TOMBSTONE))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"a tombstone deletes this key; to get those, add `bool " MEMBER_TOMBSTONE
+			"` to the subscriber's message");
+	return json_to_bytes(type, json, 0, type->short_name, cell_arena(call),
+			     &ret_request->at, &ret_request->len, cell_error_slot(call));
 }
 
 static int request_make(const struct group *group, struct cell_call *call,
@@ -231,7 +249,10 @@ enum outcome deliver_once(struct group *group, struct cell_call *call,
 
 	if (!to || (group->fit == FIT_UNKNOWN && fit_learn(group, call) < 0))
 		return OUTCOME_UNREACHED;
-	r = request_make(group, call, record, &request);
+	if (record_header(record, HEADER_TOMBSTONE).at)
+		r = tombstone_make(group->type, call, &request);
+	else
+		r = request_make(group, call, record, &request);
 	if (r == -ENOMEM)
 		return OUTCOME_UNREACHED;
 	outcome = r < 0 ? OUTCOME_BROKEN

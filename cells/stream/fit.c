@@ -1,5 +1,7 @@
 #include "fit.h"
 
+#include "record.h"
+
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -70,7 +72,7 @@ int fit_check(struct fields topic, struct fields read, bool may_be_new,
 		const struct stream_field *own = &read.items[i];
 		const struct stream_field *theirs = fields_find(topic, own->path);
 
-		if (!theirs && !may_be_new)
+		if (!theirs && !may_be_new && strcmp(own->path, MEMBER_TOMBSTONE) != 0)
 			return cell_fail(err, CELL_FAILED_PRECONDITION,
 					 "its messages have no field '%s'", own->path);
 		if (theirs && strcmp(theirs->kind, own->kind) != 0)

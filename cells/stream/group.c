@@ -66,6 +66,8 @@ static int share_follow(struct group *group, struct cell_call *call, struct log_
 		r = log->ops->claim ? log->ops->claim(log, call, group->topic->name,
 						      group->name, share)
 				    : claim_all(call, share);
+	if (r == 0 && share->has[0])
+		r = topic_refresh(group->self, call, group->topic);
 	return r ?: share_take(group, call, share);
 }
 
@@ -149,6 +151,7 @@ static int dropped_store(struct group *group, struct cell_call *call, bool is_dr
 	next.is_dropped = is_dropped;
 	next.is_unheard = false;
 	group->lost = 0;
+	group->may_have_lost = false;
 	r = group_store(group->self, call, &next);
 	task_lock_release(&group->self->catalog);
 	return r;

@@ -110,7 +110,7 @@ static int loss_note(struct lane *lane, struct cell_call *call, uint64_t from)
 	int r = group->log->ops->bounds(group->log, call, group->topic->name, lane->partition,
 					&bounds);
 
-	if (r < 0 || bounds.first <= from)
+	if (r < 0 || bounds.is_shared || bounds.first <= from)
 		return r;
 	cell_log(CELL_LOG_ERR, "deliver", "messages_lost", "topic=%s group=%s count=%" PRIu64,
 		 group->topic->name, group->name, bounds.first - from);
@@ -175,6 +175,7 @@ static int batch_read(struct lane *lane, struct cell_call *call, enum schedule_r
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
 	struct group *group = lane->group;
 	const struct log_range range = { .topic = group->topic->name,
+					 .group = group->name,
 					 .partition = lane->partition,
 					 .from = from,
 					 .max = lane->schedule.max_slots / 4,
@@ -183,6 +184,10 @@ static int batch_read(struct lane *lane, struct cell_call *call, enum schedule_r
 	struct log_batch batch;
 	int r = group->log->ops->read(group->log, call, &range, &batch);
 
+	if (r == 0 && batch.may_have_lost) {
+		group->may_have_lost = true;
+		(void)group_save(group, call);
+	}
 	if (r == 0 && (batch.n ? batch.records->offset : batch.next) > from)
 		r = loss_note(lane, call, from);
 	if (r < 0)

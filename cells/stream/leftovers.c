@@ -123,13 +123,16 @@ static int server_count(struct log *log, struct cell_call *call,
 
 	for (uint32_t i = 0; r == 0 && i < partitions; i++) {
 		struct log_bounds bounds;
-		uint64_t position;
+		uint64_t position, unread = 0;
 
 		r = log->ops->bounds(log, call, topic->name, i, &bounds)
 			    ?: log->ops->position(log, call, topic->name, group, i,
 						  &position);
-		if (r == 0)
-			*n += unread_of(bounds, position);
+		if (r < 0)
+			return r;
+		bounds.first = bounds.end - unread_of(bounds, position);
+		r = log_count(log, call, topic->name, i, bounds, &unread);
+		*n += unread;
 	}
 	return r;
 }
@@ -139,6 +142,7 @@ static int left_count(struct group *group, struct cell_call *call, enum log_kind
 {
 	const struct log_topic topic = {
 		.name = group->topic->name,
+		.only_reads = true,
 		.retention_ms = group->topic->declared.settings->retention_ms
 	};
 	const struct log_topic dead = { .name = group->dead_topic, .partitions = 1 };

@@ -23,11 +23,14 @@ struct log_topic {
 	const char *name;      /* 1 to 200 of: letters, digits and . _ - */
 	uint64_t retention_ms; /* 0 = for ever */
 	uint32_t partitions;   /* a wish for a new topic; 0 = the log's default */
+	/* A broker's topic may belong to others. */
+	bool keeps_retention, only_reads;
 };
 
 struct log_bounds {
 	uint64_t first; /* the oldest offset that is kept; `end` if there is none */
 	uint64_t end;   /* above all offsets */
+	bool is_shared; /* other topics take offsets, too */
 };
 
 struct log_range {
@@ -37,12 +40,15 @@ struct log_range {
 	size_t max;       /* records */
 	size_t max_bytes; /* the first record comes even if it is larger */
 	bool waits;       /* for the first record, as long as CALL lasts */
+	const char *group;   /* that gets the records, or NULL */
+	uint32_t partitions; /* if not 0, the read fails when the topic has more */
 };
 
 struct log_batch {
 	struct stream_record *records; /* with partition, offset and time_ms */
 	size_t n;
 	uint64_t next; /* the `from` of the next read */
+	bool may_have_lost; /* the group; nobody can count what is gone */
 };
 
 /* The partitions from which this node delivers to a group. */
@@ -76,6 +82,12 @@ struct log_ops {
 	/* The offset of the first record at or after TIME_MS, or the end. */
 	int (*find)(struct log *, struct cell_call *, const char *topic, uint32_t partition,
 		    int64_t time_ms, uint64_t *ret_offset);
+	/* The number of records from FROM on. NULL if no bounds are shared. */
+	int (*count)(struct log *, struct cell_call *, const char *topic, uint32_t partition,
+		     uint64_t from, uint64_t *ret_count);
+	/* How many the topic has now. NULL if that never changes. */
+	int (*partitions)(struct log *, struct cell_call *, const char *topic,
+			  uint32_t *ret_partitions);
 
 	/* GROUP has handled all records below its position. It is 0 if none is stored. */
 	int (*position)(struct log *, struct cell_call *, const char *topic,
@@ -91,6 +103,8 @@ struct log_ops {
 	 */
 	int (*trim)(struct log *, struct cell_call *, const char *topic, int64_t before_ms,
 		    uint64_t below);
+	/* For a log that may forget a position: remove the records below it. Else NULL. */
+	int (*erase)(struct log *, struct cell_call *, const char *topic, uint64_t below);
 
 	/*
 	 * For logs that several nodes share; NULL gives this node all partitions. Wait until
@@ -111,3 +125,13 @@ struct log {
 	/* It rises when other records have replaced all topics. Earlier offsets are void. */
 	unsigned generation;
 };
+
+/* The number of records in BOUNDS, which reach to the partition's end. */
+static inline int log_count(struct log *log, struct cell_call *call, const char *topic,
+			    uint32_t partition, struct log_bounds bounds, uint64_t *ret_count)
+{
+	if (bounds.is_shared && bounds.first < bounds.end)
+		return log->ops->count(log, call, topic, partition, bounds.first, ret_count);
+	*ret_count = bounds.first < bounds.end ? bounds.end - bounds.first : 0;
+	return 0;
+}

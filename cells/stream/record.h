@@ -11,6 +11,9 @@
 #define HEADER_FROM   "cell-from"
 #define HEADER_USER   "cell-user"
 #define HEADER_TRACE  "traceparent"
+/* A broker's record that has no value, and the member of a message that asks for those. */
+#define HEADER_TOMBSTONE "cell-tombstone"
+#define MEMBER_TOMBSTONE "cell_tombstone"
 /* A dead letter has these, too. */
 #define HEADER_DEAD     "cell-dead-"
 #define HEADER_ERROR    "cell-dead-error"

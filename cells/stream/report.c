@@ -52,6 +52,11 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 				 " unread messages; to accept that, "
 				 "run: cell stream seek %s %s here",
 				 group->lost, topic, name);
+	if (group->may_have_lost)
+		return cell_fail(
+			out, CELL_DATA_LOSS,
+			"the server has removed messages, perhaps unread ones; to accept that, run: cell stream seek %s %s here",
+			topic, name);
 	if (retention_ms && age_ms > retention_ms - retention_ms / 4)
 		return cell_fail(
 			out, CELL_DATA_LOSS,
@@ -135,15 +140,18 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 {
 	struct log *log = topic_log(self, topic);
 	struct stream_topic_info info = { .name = topic->name, .log = log->kind };
-	int r = topic_ensure(self, call, topic);
+	int r = topic_refresh(self, call, topic);
 	struct group *group;
 
 	info.partitions = topic->partitions;
 	for (uint32_t i = 0; r == 0 && i < info.partitions; i++) {
 		struct log_bounds bounds = { 0 };
+		uint64_t n = 0;
 
 		r = log->ops->bounds(log, call, topic->name, i, &bounds);
-		info.messages += bounds.end - bounds.first;
+		if (r == 0)
+			r = log_count(log, call, topic->name, i, bounds, &n);
+		info.messages += n;
 		info.end += bounds.end;
 	}
 	info.retention_ms = topic->declared.settings->retention_ms;
@@ -181,7 +189,7 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 	struct log *log = topic_log(group->self, group->topic);
 	const char *topic = group->topic->name;
 	struct log_bounds bounds;
-	uint64_t position;
+	uint64_t position, n = 0;
 	struct lane *lane;
 	int r = log->ops->position(log, call, topic, group->name, partition, &position)
 			?: log->ops->bounds(log, call, topic, partition, &bounds);
@@ -191,9 +199,11 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 	lanes_walk(lane, group)
 		if (lane->partition == partition && lane->is_open)
 			position = schedule_position(&lane->schedule);
-	position = position > bounds.first ? position : bounds.first;
-	*lag += position < bounds.end ? bounds.end - position : 0;
-	return 0;
+	if (position > bounds.first)
+		bounds.first = position;
+	r = log_count(log, call, topic, partition, bounds, &n);
+	*lag += n;
+	return r;
 }
 
 static struct stream_group_info group_describe(struct group *group, struct cell_call *call)

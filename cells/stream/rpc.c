@@ -127,9 +127,12 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 static int records_append(struct stream *self, struct cell_call *call, struct topic *topic,
 			  struct stream_record *records, size_t n)
 {
-	int r = topic_ensure(self, call, topic);
-	struct log *log = topic_log(self, topic);
+	struct log *log;
+	int r;
 
+	topic->is_written = true;
+	r = topic_ensure(self, call, topic);
+	log = topic_log(self, topic);
 	r = r ?: log->ops->append(log, call, topic->name, records, n);
 	if (r == 0)
 		topic->trouble.code = 0;
@@ -334,6 +337,7 @@ static int tail_run(struct stream *self, struct cell_call *call,
 		r = r ?: tail_send(log, call, range, it, false, out);
 	}
 	range.waits = n == 1;
+	range.partitions = n;
 	while (r == 0 && in->follows) {
 		for (range.partition = 0; r == 0 && range.partition < n; range.partition++)
 			r = tail_send(log, call, range, &left[range.partition], true, out);
@@ -346,7 +350,7 @@ static int tail(struct cell_call *call, void *self, const struct stream_tailing 
 		struct stream_record_sink *out)
 {
 	struct topic *topic = NULL;
-	int r = owner_check(call) ?: rpc_topic(self, call, in->topic, &topic) ?: topic_ensure(self, call, topic);
+	int r = owner_check(call) ?: rpc_topic(self, call, in->topic, &topic) ?: topic_refresh(self, call, topic);
 
 	if (r < 0)
 		return r;

@@ -48,6 +48,8 @@ struct topic {
 	struct schema *schema;
 	const struct schema_message *type; /* NULL until a publisher has told it */
 	uint32_t partitions;               /* 0 until its log has it */
+	bool is_written;                   /* this process has published to it */
+	bool is_adopted;                   /* its log has heard that we do not only read it */
 	bool is_news;                      /* other nodes have not heard of its last change */
 	bool has_expiry;                   /* retention.c will look at it again */
 	struct cell_error trouble;         /* of the last publish */
@@ -62,6 +64,7 @@ enum group_trouble {
 	TROUBLE_DEAD,
 	TROUBLE_COMMIT,
 	TROUBLE_STUCK,
+	TROUBLE_ERASE,
 	TROUBLES
 };
 
@@ -77,8 +80,9 @@ struct group {
 	struct topics_group declared;
 	struct schema *schema;
 	const struct schema_message *type; /* NULL until its cell has run */
-	bool has_begun;                    /* these two are newer than those in `declared` */
+	bool has_begun; /* these three are newer than those in `declared` */
 	uint64_t lost;
+	bool may_have_lost;
 
 	/* group.c and lane.c */
 	struct task_lock control;  /* held to start, stop, seek and redrive */
@@ -123,7 +127,7 @@ struct lane {
 		jump_at_ms; /* where the back reader is, and when it may jump ahead */
 	bool awaits_room, reads_back, commits;
 	uint64_t committed;
-	/* Sorted offsets that are dead letters already: see dead.c. */
+	/* Sorted hashes of records that are dead letters already: see dead.c. */
 	uint64_t *buried;
 	size_t n_buried, buried_room;
 	bool knows_buried;
@@ -152,11 +156,13 @@ int topic_store(struct stream *self, struct cell_call *call,
 		const struct stream_topic *declared);
 int group_store(struct stream *self, struct cell_call *call,
 		const struct topics_group *declared);
-/* Store `lost` and `has_begun`. It takes the lock. */
+/* Store `lost`, `may_have_lost` and `has_begun`. It takes the lock. */
 int group_save(struct group *group, struct cell_call *call);
 struct log *topic_log(struct stream *self, const struct topic *topic);
 /* Make sure that its log has it, and set `partitions`. */
 int topic_ensure(struct stream *self, struct cell_call *call, struct topic *topic);
+/* The same, but it also learns of partitions that were added since. */
+int topic_refresh(struct stream *self, struct cell_call *call, struct topic *topic);
 
 /* ---- declare.c: who may declare what, and which changes are safe ---- */
 

@@ -11,8 +11,7 @@
 
 #define CLAIMS "cell-claims"
 
-static struct claim *claim_find(const struct claims *claims, const char *topic,
-				const char *group)
+struct claim *claim_find(const struct claims *claims, const char *topic, const char *group)
 {
 	for (size_t i = 0; i < claims->n; i++)
 		if (strcmp(claims->items[i].group.topic, topic) == 0 &&
@@ -69,7 +68,12 @@ static int claim_apply(struct broker *broker, const struct stream_record *record
 static int claims_read(struct cell_call *call, struct broker *broker)
 {
 	struct claims *claims = &broker->claims;
-	const struct broker_range range = { CLAIMS, 0, claims->next, 1024, 1 << 20, true, 0 };
+	const struct broker_range range = { .topic = CLAIMS,
+					    .from = claims->next,
+					    .max = 1024,
+					    .max_bytes = 1 << 20,
+					    .waits = true,
+					    .group = "" };
 	struct cell_arena_mark mark = cell_mark(call);
 	struct broker_batch batch = { 0 };
 	int err = records_read(call, broker, &range, &batch);
@@ -122,7 +126,8 @@ int claims_update(struct cell_call *call, struct broker *broker)
 	int err = 0;
 
 	if (!claims->is_followed)
-		err = link_ask(call, broker, ensure, &(struct broker_topic){ CLAIMS, 0, 1 },
+		err = link_ask(call, broker, ensure,
+			       &(struct broker_topic){ .name = CLAIMS, .partitions = 1 },
 			       &partitions);
 	err = err
 		      ?: link_ask(call, broker, bounds,
@@ -160,7 +165,9 @@ int claims_move(struct cell_call *call, struct broker *broker,
 		return no_memory(cell_error_slot(call), "a claim");
 	record.n_key = strlen(key);
 	record.n_value = strlen(value);
-	err = link_ask(call, broker, append, &(struct broker_batch){ CLAIMS, 1, &record, 0 },
+	err = link_ask(call, broker, append,
+		       &(struct broker_batch){
+			       .topic = CLAIMS, .n_records = 1, .records = &record },
 		       &receipt);
 	if (!err && receipt.refusal)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, CLAIMS ": %s",

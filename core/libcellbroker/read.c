@@ -14,10 +14,13 @@
 #define IDLE_S 10.
 /* Each idle cursor holds what it has read ahead. */
 #define IDLE_MAX_PER_PARTITION 4
-/*
- * A server says nothing when a topic grows, or when it has lost a cursor. So ask this often.
- */
-#define CHECK_MS        60000
+/* A server may say nothing when a topic changes. So ask this often. */
+#define CHECK_MS 60000
+#define TAKE_MS  2000
+/* Less than the pause of librdkafka after a fetch has found no topic. */
+#define VERIFY_MS 400
+/* Kafka forgets a position some days after its last commit. */
+#define RENEW_MS        3600000
 #define BATCH_MAX       4096
 #define BATCH_MAX_BYTES (4 << 20)
 
@@ -26,8 +29,10 @@ struct cursor {
 	struct broker_cursor *own; /* the driver's; NULL until it is needed */
 	char topic[BROKER_TOPIC_MAX + 1];
 	uint32_t partition;
-	uint64_t next, end; /* END as of the last check */
-	uint64_t check_at_ms;
+	struct progress *progress; /* NULL if it reads for no group */
+	uint64_t next;
+	struct broker_bounds bounds; /* as of the last check */
+	uint64_t check_at_ms, verify_at_ms;
 	bool is_old; /* it was idle at the last sweep */
 };
 
@@ -73,7 +78,8 @@ void cursors_drop(struct broker *broker)
 		cursor_free(broker, cursor);
 }
 
-static struct cursor *cursor_get(struct broker *broker, const struct broker_range *range)
+static struct cursor *cursor_get(struct broker *broker, const struct broker_range *range,
+				 struct progress *progress)
 {
 	struct cursor *cursor, *oldest = NULL;
 	size_t n = 0;
@@ -82,7 +88,7 @@ static struct cursor *cursor_get(struct broker *broker, const struct broker_rang
 		if (cursor->partition != range->partition ||
 		    strcmp(cursor->topic, range->topic) != 0)
 			continue;
-		if (cursor->next == range->from) {
+		if (cursor->next == range->from && cursor->progress == progress) {
 			list_unlink(&cursor->node);
 			return cursor;
 		}
@@ -92,11 +98,47 @@ static struct cursor *cursor_get(struct broker *broker, const struct broker_rang
 		cursor_free(broker, oldest);
 	cursor = malloc(sizeof *cursor);
 	if (cursor) {
-		*cursor =
-			(struct cursor){ .partition = range->partition, .next = range->from };
+		*cursor = (struct cursor){ .partition = range->partition,
+					   .progress = progress,
+					   .next = range->from };
 		(void)snprintf(cursor->topic, sizeof cursor->topic, "%s", range->topic);
 	}
 	return cursor;
+}
+
+/* After a failure the next check tries again. Reading need not wait for that. */
+static void position_renew(struct cell_call *call, struct broker *broker,
+			   struct progress *progress)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	struct broker_place place = progress->place;
+
+	if (progress->renewed_ms && now_ms < progress->renewed_ms + RENEW_MS)
+		return;
+	if (strcmp(claims_reader(broker, &place), broker->reader) != 0)
+		return;
+	if (state_get(call, broker, &place, &place.offset) || !place.offset)
+		return;
+	if (link_ask(call, broker, commit, &place) == 0)
+		progress->renewed_ms = now_ms;
+}
+
+static int progress_check(struct cell_call *call, struct broker *broker,
+			  const struct cursor *cursor, const struct broker_bounds *bounds)
+{
+	struct progress *progress = cursor->progress;
+	int err = landmark_check(call, broker, progress, bounds, cursor->next);
+
+	if (err)
+		return err;
+	if (!cursor->own && bounds->is_shared && cursor->next < bounds->first) {
+		cell_log(CELL_LOG_WARN, "broker", "retention_passed",
+			 "topic=%s group=%s position=%" PRIu64 " first=%" PRIu64,
+			 progress->topic, progress->group, cursor->next, bounds->first);
+		progress->may_have_lost = true;
+	}
+	position_renew(call, broker, progress);
+	return 0;
 }
 
 static int cursor_check(struct cell_call *call, struct broker *broker, struct cursor *cursor,
@@ -106,26 +148,27 @@ static int cursor_check(struct cell_call *call, struct broker *broker, struct cu
 	struct broker_bounds bounds;
 	int err = link_ask(call, broker, bounds, &place, &bounds);
 
+	if (!err && cursor->progress)
+		err = progress_check(call, broker, cursor, &bounds);
 	if (err)
 		return err;
 	if (range->partitions && bounds.partitions > range->partitions)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "the topic '%s' has grown to %u partitions; run "
-				   "`cell retire stream` to read them",
+				   "the topic '%s' has grown to %u partitions; read it again",
 				   range->topic, bounds.partitions);
 	if (cursor->next > bounds.end)
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
 				   "the topic '%s' ends at %" PRIu64
 				   ", before the position %" PRIu64
-				   ": the server has lost records; see `cell stream seek`",
+				   ": the server has lost records",
 				   range->topic, bounds.end, cursor->next);
-	cursor->end = bounds.end;
+	cursor->bounds = bounds;
 	cursor->check_at_ms = clock_ms(CLOCK_MONOTONIC) + CHECK_MS;
 	if (cursor->own)
 		return 0;
 	place.offset = cursor->next =
 		cursor->next > bounds.first ? cursor->next : bounds.first;
-	return range->waits || cursor->next < cursor->end
+	return range->waits || cursor->next < cursor->bounds.end
 		       ? link_ask(call, broker, open, &place, &cursor->own)
 		       : 0;
 }
@@ -154,7 +197,7 @@ static size_t record_size(const struct stream_record *record)
 	return size;
 }
 
-/* Take what has come. Returns 1 if the batch is full, 0, or an error. */
+/* Take what has come. Returns 1 if the batch is full, else what `take` does. */
 static int cursor_drain(struct cell_call *call, struct broker *broker, struct cursor *cursor,
 			const struct broker_range *range, struct broker_batch *batch,
 			size_t *bytes)
@@ -162,7 +205,7 @@ static int cursor_drain(struct cell_call *call, struct broker *broker, struct cu
 	struct stream_record record;
 	int r;
 
-	while ((r = broker->driver->take(call, cursor->own, &record, &cursor->next)) > 0) {
+	while ((r = broker->driver->take(call, cursor->own, &record, &cursor->next)) == 1) {
 		record.partition = range->partition;
 		if (cell_append(call, batch->n_records, batch->records, record))
 			return no_memory(cell_error_slot(call), "records");
@@ -174,47 +217,90 @@ static int cursor_drain(struct cell_call *call, struct broker *broker, struct cu
 	return r;
 }
 
-/* CELL_DEADLINE_EXCEEDED after CHECK_MS. */
+static bool is_answered(const struct cursor *cursor, const struct broker_range *range)
+{
+	if (cursor->progress && cursor->progress->may_have_lost)
+		return true;
+	return range->waits ? cursor->next > range->from : cursor->next >= cursor->bounds.end;
+}
+
+/* Returns 0, an error, or BROKER_REOPEN if the cursor has ended without a record. */
 static int cursor_read(struct cell_call *call, struct broker *broker, struct cursor *cursor,
 		       const struct broker_range *range, struct broker_batch *batch)
 {
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + CHECK_MS;
 	size_t bytes = 0;
 	int r = 0;
 
 	if (!cursor->own || !range->waits || clock_ms(CLOCK_MONOTONIC) >= cursor->check_at_ms)
 		r = cursor_check(call, broker, cursor, range);
-	call = cell_within_ms(call, CHECK_MS);
 	while (!r && cursor->own) {
 		r = cursor_drain(call, broker, cursor, range, batch, &bytes);
-		if (r ||
-		    (range->waits ? cursor->next > range->from : cursor->next >= cursor->end))
+		if (r || is_answered(cursor, range))
 			break;
-		r = broker_wait(call, broker);
+		if (clock_ms(CLOCK_MONOTONIC) >= until_ms)
+			r = BROKER_REOPEN;
+		else
+			r = broker_check(call, broker)
+				    ?: condition_wait_ms(&broker->news, call, TAKE_MS);
 	}
-	return r > 0 || (r == CELL_DEADLINE_EXCEEDED && batch->n_records) ? 0 : r;
+	if (r != BROKER_REOPEN)
+		return r < 0 ? r : 0;
+	cursor_close(broker, cursor);
+	return batch->n_records ? 0 : r;
+}
+
+/* Make sure that the records just taken are from the topic that the group knows. */
+static int cursor_verify(struct cell_call *call, struct broker *broker, struct cursor *cursor)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	if (!broker->driver->cursors_outlive_topics || now_ms < cursor->verify_at_ms)
+		return 0;
+	cursor->verify_at_ms = now_ms + VERIFY_MS;
+	return landmark_check(call, broker, cursor->progress, &cursor->bounds, 0);
+}
+
+static void progress_note(struct progress *progress, struct broker_batch *batch)
+{
+	if (batch->n_records) {
+		const struct stream_record *last = &batch->records[batch->n_records - 1];
+
+		progress->record_ms = last->time_ms;
+		progress->record_end = last->offset + 1;
+	}
+	batch->may_have_lost = progress->may_have_lost;
+	progress->may_have_lost = false;
 }
 
 int records_read(struct cell_call *call, struct broker *broker,
 		 const struct broker_range *range, struct broker_batch *ret_batch)
 {
-	struct cursor *cursor = cursor_get(broker, range);
+	const struct broker_place place = { .topic = range->topic,
+					    .group = range->group,
+					    .partition = range->partition };
+	struct progress *progress = *range->group ? progress_of(broker, &place) : NULL;
 	struct cell_arena_mark mark = cell_mark(call);
 	struct broker_batch batch = { .topic = "" };
+	struct cursor *cursor;
 	int err;
 
+	if (*range->group && !progress)
+		return no_memory(cell_error_slot(call), "a group");
+	cursor = cursor_get(broker, range, progress);
 	if (!cursor)
 		return no_memory(cell_error_slot(call), "a cursor");
 	if (range->waits)
 		cell_idle_begin(call);
-	while ((err = cursor_read(call, broker, cursor, range, &batch)) ==
-		       CELL_DEADLINE_EXCEEDED &&
-	       !cell_call_is_cancelled(call)) {
-		cursor_close(broker, cursor);
+	while ((err = cursor_read(call, broker, cursor, range, &batch)) == BROKER_REOPEN)
 		cell_rewind(call, mark);
-	}
 	if (range->waits)
 		cell_idle_end(call);
 	batch.next = cursor->next;
+	if (!err && progress)
+		err = cursor_verify(call, broker, cursor);
+	if (!err && progress)
+		progress_note(progress, &batch);
 	if (!err)
 		*ret_batch = batch;
 	if (err || !cursor->own) {

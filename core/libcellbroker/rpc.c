@@ -2,9 +2,12 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/facts.h>
 
 #define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+/* A server says nothing when a topic gets more partitions. So ask this often. */
+#define PARTITIONS_MS 5000
 
 /* Names become paths and subjects. */
 static int name_check(struct cell_call *call, const char *name, const char *allowed,
@@ -63,7 +66,7 @@ static int append(struct cell_call *call, void *self, const struct broker_batch 
 static int read_range(struct cell_call *call, void *self, const struct broker_range *in,
 		      struct broker_batch *out)
 {
-	return enter(call, self, in->topic, NULL)
+	return enter(call, self, in->topic, *in->group ? in->group : NULL)
 		       ?: link_leave(self, records_read(call, self, in, out));
 }
 
@@ -83,6 +86,32 @@ static int find(struct cell_call *call, void *self, const struct broker_place *i
 
 	return enter(call, broker, in->topic, NULL)
 		       ?: link_leave(broker, link_ask(call, broker, find, in, &out->offset));
+}
+
+static int count(struct cell_call *call, void *self, const struct broker_place *in,
+		 struct broker_total *out)
+{
+	struct broker *broker = self;
+
+	if (!broker->driver->count)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s shares no bounds; call GetBounds",
+				   broker->driver->cell);
+	return enter(call, broker, in->topic, NULL)
+		       ?: link_leave(broker,
+				     link_ask(call, broker, count, in, &out->records));
+}
+
+static int erase(struct cell_call *call, void *self, const struct broker_place *in)
+{
+	struct broker *broker = self;
+	int err = enter(call, broker, in->topic, NULL);
+
+	if (err)
+		return err;
+	if (broker->driver->erase)
+		err = link_ask(call, broker, erase, in);
+	return link_leave(broker, err);
 }
 
 /* ---- groups ---- */
@@ -135,13 +164,31 @@ static int get_position(struct cell_call *call, void *self, const struct broker_
 					     ?: position_get(call, self, in, &out->offset));
 }
 
+static int own_position_put(struct cell_call *call, struct broker *broker,
+			    const struct broker_place *place)
+{
+	struct progress *progress = progress_of(broker, place);
+	struct broker_bounds bounds;
+	int err;
+
+	if (!progress)
+		return no_memory(cell_error_slot(call), "a group");
+	err = state_put(call, broker, place, place->offset);
+	if (err)
+		return err;
+	if (!progress->is_stale && clock_ms(CLOCK_MONOTONIC) < progress->mark_at_ms)
+		return 0;
+	return link_ask(call, broker, bounds, place, &bounds)
+		       ?: landmark_check(call, broker, progress, &bounds, place->offset);
+}
+
 static int position_put(struct cell_call *call, struct broker *broker,
 			const struct broker_place *place)
 {
 	int err = others_refuse(call, broker, place);
 
 	if (!err && is_ours(broker, place))
-		err = state_put(call, broker, place, place->offset);
+		err = own_position_put(call, broker, place);
 	return err ?: link_ask(call, broker, commit, place);
 }
 
@@ -176,9 +223,22 @@ static int forget(struct cell_call *call, void *self, const struct broker_place 
 						   ?: group_forget(call, self, *in));
 }
 
+/* 0 if the server does not tell. The group's reads then show why. */
+static uint32_t partitions_count(struct cell_call *call, struct broker *broker,
+				 const char *topic)
+{
+	const struct broker_place place = { .topic = topic, .partition = UINT32_MAX };
+	struct broker_bounds bounds;
+
+	if (!broker->driver->has_partitions)
+		return 1;
+	return link_ask(call, broker, bounds, &place, &bounds) ? 0 : bounds.partitions;
+}
+
 static int group_claim(struct cell_call *call, struct broker *broker,
 		       const struct broker_place *place)
 {
+	const uint32_t partitions = partitions_count(call, broker, place->topic);
 	int err = claims_update(call, broker);
 
 	/*
@@ -188,13 +248,41 @@ static int group_claim(struct cell_call *call, struct broker *broker,
 	while (!err && !*claims_reader(broker, place))
 		err = (claims_was_here(broker, place) ? state_forget(call, broker, place) : 0)
 			      ?: claims_move(call, broker, place, "", broker->reader);
-	return err ?: others_refuse(call, broker, place);
+	if (!err)
+		err = others_refuse(call, broker, place);
+	if (err)
+		return err;
+	claim_find(&broker->claims, place->topic, place->group)->partitions = partitions;
+	return group_rewind(call, broker, place);
 }
 
 static int claim(struct cell_call *call, void *self, const struct broker_place *in)
 {
 	return enter(call, self, in->topic, in->group)
 		       ?: link_leave(self, group_claim(call, self, in));
+}
+
+static int loss_wait(struct cell_call *call, struct broker *broker,
+		     const struct broker_place *place)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	uint32_t partitions = 0;
+
+	while (is_ours(broker, place) && !group_is_stale(broker, place)) {
+		const struct claim *claim =
+			claim_find(&broker->claims, place->topic, place->group);
+		int err;
+
+		if (partitions && partitions != claim->partitions)
+			break;
+		err = claims_wait(cell_within_ms(call, PARTITIONS_MS), broker);
+		if (err == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call))
+			partitions = partitions_count(call, broker, place->topic);
+		else if (err)
+			return err;
+		cell_rewind(call, mark);
+	}
+	return 0;
 }
 
 static int await_loss(struct cell_call *call, void *self, const struct broker_place *in)
@@ -205,8 +293,8 @@ static int await_loss(struct cell_call *call, void *self, const struct broker_pl
 		return err;
 	err = claims_load(call, self);
 	cell_idle_begin(call);
-	while (!err && is_ours(self, in))
-		err = claims_wait(call, self);
+	if (!err)
+		err = loss_wait(call, self, in);
 	cell_idle_end(call);
 	return link_leave(self, err);
 }
@@ -273,6 +361,8 @@ static const struct broker_handlers handlers = {
 	.read = read_range,
 	.get_bounds = get_bounds,
 	.find = find,
+	.count = count,
+	.erase = erase,
 	.get_position = get_position,
 	.commit = commit,
 	.forget = forget,

@@ -20,7 +20,7 @@ server_start() {
 }
 
 nats_prepare() {
-	printf '%s\n' "listen: $server_address" "jetstream { store_dir: \"$server_home\" }" "$@" \
+	printf '%s\n' "listen: $server_address" "jetstream { store_dir: \"$server_home\", ${NATS_JETSTREAM:-} }" "$@" \
 		>"$server_home/server.conf"
 }
 

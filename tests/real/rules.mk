@@ -81,7 +81,8 @@ check-stream: everything $(TEST_TOOLS)
 	@export O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800; \
 	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
 		echo "check-stream: $$log"; \
-		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats; \
+		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats \
+			tests/real/kafka.bats; \
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 

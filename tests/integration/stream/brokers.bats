@@ -1,9 +1,8 @@
 #!/usr/bin/env bats
 # The cell nats against its server. `make check-stream` runs this for Kafka, too: SERVER=kafka.
 
-load "$CELL_TOP/tests/lib/brokers"
+load brokers/story
 load "$CELL_TOP/tests/lib/follow"
-load "$CELL_TOP/tests/lib/http"
 
 kind=${SERVER:-nats}
 
@@ -16,8 +15,8 @@ setup_file() {
 			-addext subjectAltName=DNS:localhost -keyout $name.key -out $name.pem 2>/dev/null
 	done
 	cat ours.key ours.pem >both.pem
+	client_build
 	if [ "$kind" = nats ]; then
-		cc -std=gnu2x -o nats_client "$BATS_TEST_DIRNAME/brokers/nats_client.c" -lnats
 		server_start nats "$PWD/server"
 	else
 		KAFKA_LISTENERS=,SASL_SSL://$safe_address server_start kafka "$PWD/server" \
@@ -38,13 +37,6 @@ teardown() {
 	server_home=$dir/safe server_stop
 	node_stop
 }
-
-# ask METHOD [MEMBERS]: about $topic
-ask() { cell call "$kind" "$1" "{\"topic\": \"$topic\"${2:+, $2}}"; }
-ensure() { cell call "$kind" ensure "{\"name\": \"$topic\", \"partitions\": 1${1:+, $1}}"; }
-put() { ask append "\"records\": [{\"value\": \"$(printf %s "$1" | base64 -w0)\"}]"; }
-values() { ask read "\"max\": 100, \"max_bytes\": 100000, $1" | jq -r '[.records[]?.value | @base64d] | join(" ")'; }
-health_says() { [[ $(cell health "$kind" 2>&1) == *"$1"* ]]; }
 
 @test "records come back as they were, from any offset" {
 	ensure
@@ -86,7 +78,6 @@ settings_are() {
 		grep -q ' retention.bytes=5000000 ' configs
 	fi
 }
-nats() { ./nats_client "$server_address" "$@"; }
 
 @test "a topic is adopted, and never shrinks" {
 	if [ "$kind" = nats ]; then
@@ -249,6 +240,80 @@ theirs_get() {
 	ensure
 	put new
 	[ "$(ask get_position '"group": "g"' | jq -r '.offset // 0')" = 0 ]
+}
+
+# Another team's topic, which keeps its messages for an hour.
+theirs_create() {
+	if [ "$kind" = nats ]; then
+		jetstream "STREAM.CREATE.${topic/./}" "{\"name\": \"${topic/./}\", \"subjects\": [\"$topic\"], \"max_age\": 3600000000000}"
+	else
+		kafka create "$topic" retention.ms 3600000
+	fi
+}
+theirs_replace() {
+	if [ "$kind" = nats ]; then
+		jetstream "STREAM.DELETE.${topic/./}"
+	else
+		kafka delete "$topic"
+	fi
+	theirs_create
+	orders_put "$@"
+}
+
+@test "a topic that others make again is read from its start" {
+	theirs_create
+	orders_put 1 -2
+	reader_start
+	await_got '1 -2'
+	until_so 50 prints 2 position
+
+	# While the group is away. The second dead letter has the offset of the first.
+	stream_stop
+	cell -q retire "$kind"
+	theirs_replace 3 -4 5
+	stream_resume
+	await_got '1 -2 3 -4 5'
+	[ "$(lag .dead)" = 2 ]
+	cell stream redrive --discard "$topic" billing
+	loss_accept
+	cell health stream
+
+	# While it reads: with more messages than before, and with fewer.
+	theirs_replace 6 7 8 9
+	await_got '1 -2 3 -4 5 6 7 8 9'
+	loss_accept
+	theirs_replace 10
+	await_got '1 -2 3 -4 5 6 7 8 9 10'
+}
+
+@test "the server's position does not outlast its topic" {
+	theirs_create
+	orders_put 1
+	until_so 60 ask commit '"group": "billing", "offset": 1'
+	[ "$(position)" = 1 ]
+	theirs_replace 2 3
+	until_so 20 prints 0 position
+}
+
+@test "a landmark of format 2 is checked" {
+	topic=marked
+	cp -r "$CELL_TOP/tests/formats/broker-2/landmarks" "$CELL_STATEDIR/$kind"
+	ensure
+	orders_put 1 2 3
+	run -4 ask read '"group": "billing", "from": 2'
+	[[ $output == *'was made again'* ]]
+}
+
+@test "a subscriber leaves a topic's retention alone, and so does a publish by hand" {
+	theirs_create
+	reader_start
+	cell -q stream publish "$topic" '{"id": 1}'
+	await_got 1
+	if [ "$kind" = nats ]; then
+		[ "$(jetstream "STREAM.INFO.${topic/./}" | jq .config.max_age)" = 3600000000000 ]
+	else
+		kafka_configs "$topic" --describe | grep ' retention.ms=3600000 '
+	fi
 }
 
 @test "the page's example works" {

@@ -16,6 +16,10 @@
 #define BROKER_STEP_MS 5000
 /* As the offset of a commit: remove the position. */
 #define BROKER_NO_POSITION UINT64_MAX
+/* From `take`: this cursor is of no more use, but a new one may work. */
+#define BROKER_REOPEN 2
+/* The header of a record that has no value, and so deletes its key. */
+#define BROKER_TOMBSTONE "cell-tombstone"
 
 struct broker;
 /* One connection. Each driver defines it. */
@@ -34,6 +38,8 @@ struct broker_settings {
 /* Only those that take a call may wait. All but `close` run on the loop's thread. */
 struct broker_driver {
 	const char *cell;
+	bool has_partitions;         /* a topic may get more of them */
+	bool cursors_outlive_topics; /* they go on in a new topic of the same name */
 	/* Sets *ret_link even if it fails later. It is then closed. */
 	int (*connect)(struct cell_call *, struct broker *, const struct broker_settings *,
 		       struct broker_link **ret_link);
@@ -54,13 +60,19 @@ struct broker_driver {
 	int (*position)(struct cell_call *, struct broker_link *, const struct broker_place *,
 			uint64_t *ret_offset);
 	int (*commit)(struct cell_call *, struct broker_link *, const struct broker_place *);
+	/* NULL if no bounds are shared. */
+	int (*count)(struct cell_call *, struct broker_link *, const struct broker_place *,
+		     uint64_t *ret_count);
+	/* NULL if the server keeps positions for ever. */
+	int (*erase)(struct cell_call *, struct broker_link *, const struct broker_place *);
 
 	/* Read from the place's offset on. */
 	int (*open)(struct cell_call *, struct broker_link *, const struct broker_place *,
 		    struct broker_cursor **ret_cursor);
 	/*
-	 * Copy the next record into CALL, without a wait. Returns 1, 0 if none has come, or
-	 * an error. *NEXT moves behind the record, and over offsets that have none.
+	 * Copy the next record into CALL, without a wait. Returns 1, 0 if none has come,
+	 * BROKER_REOPEN, or an error. *NEXT moves behind the record, and over offsets that
+	 * have none. A reader that waits calls it at least every two seconds.
 	 */
 	int (*take)(struct cell_call *, struct broker_cursor *,
 		    struct stream_record *ret_record, uint64_t *next);
