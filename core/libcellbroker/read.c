@@ -261,16 +261,29 @@ static int cursor_verify(struct cell_call *call, struct broker *broker, struct c
 	return landmark_check(call, broker, cursor->progress, &cursor->bounds, 0);
 }
 
-static void progress_note(struct progress *progress, struct broker_batch *batch)
+/* A group gets no record before it has a landmark. Its first commit could come too late. */
+static int progress_note(struct cell_call *call, struct broker *broker,
+			 struct progress *progress, struct broker_batch *batch)
 {
+	struct broker_bounds bounds;
+
 	if (batch->n_records) {
 		const struct stream_record *last = &batch->records[batch->n_records - 1];
 
 		progress->record_ms = last->time_ms;
 		progress->record_end = last->offset + 1;
 	}
+	if (batch->n_records && !progress->mark_at_ms) {
+		int err = link_ask(call, broker, bounds, &progress->place, &bounds);
+
+		if (!err)
+			err = landmark_check(call, broker, progress, &bounds, batch->next);
+		if (err)
+			return err;
+	}
 	batch->may_have_lost = progress->may_have_lost;
 	progress->may_have_lost = false;
+	return 0;
 }
 
 int records_read(struct cell_call *call, struct broker *broker,
@@ -300,7 +313,7 @@ int records_read(struct cell_call *call, struct broker *broker,
 	if (!err && progress)
 		err = cursor_verify(call, broker, cursor);
 	if (!err && progress)
-		progress_note(progress, &batch);
+		err = progress_note(call, broker, progress, &batch);
 	if (!err)
 		*ret_batch = batch;
 	if (err || !cursor->own) {
