@@ -26,6 +26,8 @@ use() {
 	cell stream topics
 }
 
+stored_position() { cell call nats get_position '{"topic": "orders", "group": "billing"}' | jq -r .offset; }
+
 leave_dead() {
 	cell stream publish orders '{"id": 1, "mood": "FAILS"}'
 	until_so 60 prints "0 1" lag '"\(.lag) \(.dead)"'
@@ -64,6 +66,7 @@ leave_unread() {
 	use nats
 	until_so 30 prints "2 3" handled
 	cell stream redrive orders billing
+	until_so 30 prints 3 stored_position
 
 	server_stop
 	use embedded
