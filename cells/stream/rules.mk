@@ -2,4 +2,4 @@
 stream_ARCHIVES := $(COMMAND_LIB)
 stream_CMD_SOURCES := cells/stream/record.c cells/stream/secrecy.c
 stream_IMPURE := broker catalog dead declare deliver embedded group lane leftovers queue raft raft_copy report retention writer
-stream_MAX_KIB := 1000
+stream_MAX_KIB := 1050
