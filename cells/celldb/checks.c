@@ -75,7 +75,7 @@ static void local_table_check(struct checks *checks, const struct celldb_table_i
 			    table->store, table->name),
 		checks_text(
 			checks,
-			"declare the program's tables with replicate = \"raft\", and run: cell db replicate %s/%s --to raft",
+			"declare the program's tables with replicate = \"raft\", run `cell db replicate %s/%s --to raft`, then build and deploy it; the old build cannot use the moved table",
 			table->store, table->name));
 }
 

@@ -135,17 +135,23 @@ static int survey(struct cell_call *call, void *self, struct ops_host_survey *ou
 
 /* ---- the checks ---- */
 
-static bool is_deployed(const struct deploy_copies *copies, const char *cell)
+/* NULL if CELL is not deployed. */
+static const struct deploy_deployment *deployment_of(const struct deploy_copies *copies,
+						     const char *cell)
 {
-	for (size_t i = 0; i < copies->n_deployments; i++)
-		if (strcmp(copies->deployments[i].cell, cell) == 0)
-			return !copies->deployments[i].ended;
-	return false;
+	for (size_t i = 0; i < copies->n_deployments; i++) {
+		const struct deploy_deployment *deployment = &copies->deployments[i];
+
+		if (strcmp(deployment->cell, cell) == 0 && !deployment->ended)
+			return deployment;
+	}
+	return NULL;
 }
 
 static void instance_add(struct checks *checks, const struct core_cell_info *cell,
 			 const struct deploy_copies *copies)
 {
+	const struct deploy_deployment *deployment = deployment_of(copies, cell->name);
 	struct ops_resource instance = {
 		.check = "instances",
 		.name = checks_text(checks, "the cell %s", cell->name),
@@ -154,7 +160,10 @@ static void instance_add(struct checks *checks, const struct core_cell_info *cel
 		.remedy = "in its project, run: cell deploy . --instances 3",
 	};
 
-	if (is_deployed(copies, cell->name)) {
+	if (deployment && deployment->placement && *deployment->placement->node) {
+		instance.remedy =
+			"it is tied to its node; in its project, run: cell deploy . --node '' --instances 3";
+	} else if (deployment) {
 		instance.remedy = checks_text(
 			checks,
 			"on its deployer, run `cell scale %s 3`; `cell rollout status %s` names nodes that take none",

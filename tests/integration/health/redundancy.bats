@@ -26,8 +26,13 @@ is() {
 }
 becomes() { until_so 40 is "$@"; }
 
-# obey: run the command in that finding's remedy, on its node
-obey() { mesh_on "$(jq -r '.node[4:5]' finding)" sh -c "$(jq -r .remedy finding | grep -o 'cell [^`]*' | head -1)"; }
+# obey [FOLDER]: run the command in that finding's remedy, on its node
+obey() {
+	local number remedy
+	number=$(jq -r '.node[4:5]' finding)
+	remedy=$(jq -r .remedy finding | grep -o 'cell [^`]*' | head -1)
+	(cd "${1:-.}" && mesh_on "$number" sh -c "$remedy")
+}
 
 @test "the remedies make three nodes redundant, and a lost node ends that" {
 	mesh_start 3 "deployers = node1-$$ node2-$$ node3-$$" "observers = *"
@@ -36,7 +41,11 @@ obey() { mesh_on "$(jq -r '.node[4:5]' finding)" sh -c "$(jq -r .remedy finding 
 	becomes voters failed "is on 2 nodes, and needs 2"
 	obey
 	shop_version one
-	cell deploy "$shop"
+	cell deploy "$shop" --node "${name[1]}"
+	becomes instances failed "the cell shop is only on"
+	obey "$shop"
+	becomes instances passing
+	cell scale shop 1
 	becomes instances failed "the cell shop is only on"
 	obey
 	echo 1234 | cell secret set pin
@@ -106,15 +115,16 @@ obey() { mesh_on "$(jq -r '.node[4:5]' finding)" sh -c "$(jq -r .remedy finding 
 	mesh_on 2 cell run ./keeper.cell
 	obey
 	becomes copies passing
+	cell consensus place "$(cell consensus logs --json | jq -r '.logs[] | select(.name == "raft") | .log')" --copies 2
+	becomes copies failed "(raft) is on 2 nodes"
+	obey
+	becomes copies passing
 	becomes jobs passing
 
 	cell jobs run keeper/mail '{"id": 1}'
 	becomes jobs failed keeper/mail
 	cell call keeper click '{"id": 1}'
 	becomes copies failed "the topic clicks"
-	cell consensus place "$(cell consensus logs --json | jq -r '.logs[] | select(.name == "raft") | .log')" --copies 2
-	becomes copies failed "(raft) is on 2 nodes"
-	obey
 }
 
 @test "a wrong clock fails, and so does a certificate that is single or ends soon" {
