@@ -17,6 +17,7 @@ fill() {
 cards_on() { db_on "$1" scan card --json | jq -r .pin | xargs; }
 has_cards() { [ "$(cards_on "$1" 2>/dev/null)" = "$2" ]; }
 has_boxes() { [ "$(db_on "$1" count box 2>/dev/null)" = "$2" ]; }
+is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.is_moving | not)'; }
 has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]; }
 
 @test "one copy makes a new cluster, and an old member that was ahead takes its rows" {
@@ -43,13 +44,14 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 	until_so 60 has_copies 1 15
 	has_cards 2 "opensesame new"
 	until_so 30 compgen -G "${home[2]}/state/celldb/aside/raft.*"
+	# A new copy has its rows before it has its vote.
+	until_so 30 is_placed
 	mesh_kill 1
 	until_so 30 has_cards 3 "opensesame new"
 	until_so 30 has_boxes 3 30
 }
 
 is_unwell() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
-is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.is_moving | not)'; }
 
 @test "a shard that the survivor lacks is not taken for empty, and a backup brings it back" {
 	replicas_start 4 4
