@@ -15,7 +15,8 @@
 struct options {
 	uint64_t instances; /* or UNSET */
 	const char *node, *near, *label, *region, *package, *package_cell;
-	bool separate_tables;
+	const char *manifest; /* no option: a file that is packed in place of the manifest */
+	bool separate_tables, plans, removes_data;
 
 	const char *strategy, *steps;
 	uint64_t wait_ns;
@@ -144,6 +145,15 @@ int version_fetch(struct command *command, const struct deploy_revision *revisio
  */
 int release(struct command *command, const struct options *o, const struct version *version,
 	    bool is_again);
+
+/* The first half of release(): all checks, and the order. It changes nothing. */
+int release_prepare(struct command *command, const struct options *o,
+		    const struct version *version, bool is_again,
+		    struct deploy_order *ret_order);
+
+/* The second half: submit ORDER, and follow the result. */
+int release_submit(struct command *command, const struct options *o,
+		   const struct version *version, const struct deploy_order *order);
 
 /* The steps that TEXT names, in the call. */
 int steps_parse(struct command *command, const char *text, struct deploy_pace *pace);

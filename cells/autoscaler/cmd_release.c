@@ -144,7 +144,8 @@ static void warn_of_callers(struct command *command, const struct version *versi
 	struct nucleus_node_list mesh = { 0 };
 
 	(void)nucleus_nodes(command_call(command), &mesh);
-	if (!version->policy.serves_mesh && mesh.n_nodes > 1 && order->release)
+	if (!version->policy.serves_mesh && !version->policy.application &&
+	    mesh.n_nodes > 1 && order->release)
 		command_note(
 			command,
 			"warning: %s does not serve all nodes, so callers on a node without an "
@@ -175,8 +176,9 @@ static void warn_of_name(struct command *command, const char *cell)
 			     cell);
 }
 
-int release(struct command *command, const struct options *o, const struct version *version,
-	    bool is_again)
+int release_prepare(struct command *command, const struct options *o,
+		    const struct version *version, bool is_again,
+		    struct deploy_order *ret_order)
 {
 	struct deploy_order order = { .cell = version->bundle.cell,
 				      .has_count = o->instances != UNSET,
@@ -184,8 +186,6 @@ int release(struct command *command, const struct options *o, const struct versi
 								     : 0 };
 	struct autoscaler_status status = { 0 };
 	const struct deploy_deployment *wanted;
-	struct deploy_deployment result;
-	bool is_rollout;
 	int err = status_get(command, order.cell, &status);
 
 	if (err && err != CELL_NOT_FOUND)
@@ -198,22 +198,46 @@ int release(struct command *command, const struct options *o, const struct versi
 		err = release_add(command, o, status.deployment, version, &order);
 	if (!err && order.release && wanted)
 		err = check_version(command, wanted, version, o->force);
-	err = err ? err : order_submit(command, &order, &result);
+	if (!err)
+		*ret_order = order;
+	return err;
+}
+
+int release_submit(struct command *command, const struct options *o,
+		   const struct version *version, const struct deploy_order *order)
+{
+	struct autoscaler_status before = { 0 };
+	struct deploy_deployment result;
+	bool is_rollout, was_scaled;
+	int err;
+
+	was_scaled = order->has_count && status_get(command, order->cell, &before) == 0 &&
+		     !before.deployment->ended && before.deployment->scaling;
+	err = order_submit(command, order, &result);
 	if (err)
 		return err;
-	warn_of_callers(command, version, &order);
-	if (order.has_count && (version->policy.scaling || (wanted && wanted->scaling)))
+	warn_of_callers(command, version, order);
+	if (order->has_count && (version->policy.scaling || was_scaled))
 		command_note(command,
 			     "%s has a fixed count now; `cell scale %s auto` autoscales it",
-			     order.cell, order.cell);
+			     order->cell, order->cell);
 	/* The same deploy again joins the rollout that runs. */
-	is_rollout = order.release || revision_wanted(&result)->number != result.stable;
+	is_rollout = order->release || revision_wanted(&result)->number != result.stable;
 	err = follow(command, o, &result,
 		     is_rollout ? result.history[0].revision->number : 0);
 	if (!err)
-		warn_of_name(command, order.cell);
+		warn_of_name(command, order->cell);
 	/* Each instance tells its own node's `http`. This node may have no instance. */
 	if (!err && !o->detach && result.count)
-		routes_announce(command, order.cell, 0);
+		routes_announce(command, order->cell, 0);
 	return err;
+}
+
+int release(struct command *command, const struct options *o, const struct version *version,
+	    bool is_again)
+{
+	struct deploy_order order;
+	int err = release_prepare(command, o, version, is_again, &order);
+
+	return err ? err : release_submit(command, o, version, &order);
 }

@@ -8,6 +8,7 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -101,18 +102,21 @@ static int version_read(struct command *command, const char *hash, struct versio
 static int pack(struct command *command, const char *path, const struct options *o, int out)
 {
 	char *program = program_beside("cell-registry");
-	const char *argv[] = { "cell-registry",
-			       "bundle",
-			       "--json",
-			       command->opts.common.quiet ? "--quiet" : "--color=auto",
-			       path ? "--" : "--package",
-			       path ? path : o->package,
-			       !path && o->package_cell ? "--cell" : NULL,
-			       o->package_cell,
-			       NULL };
+	const char *argv[] = {
+		"cell-registry", "bundle", "--json",
+		command->opts.common.quiet ? "--quiet" : "--color=auto", [8] = NULL
+	};
 	struct subprocess child = SUBPROCESS(program, argv);
+	const char *value = path ? o->manifest : o->package_cell;
+	size_t n = strings_count(argv);
 	int status, r;
 
+	if (value) {
+		argv[n++] = path ? "--manifest" : "--cell";
+		argv[n++] = value;
+	}
+	argv[n++] = path ? "--" : "--package";
+	argv[n] = path ? path : o->package;
 	child.out = out;
 	r = subprocess_run(&child, &status);
 	free(program);
@@ -149,8 +153,8 @@ int version_pack(struct command *command, const char *path, const struct options
 	return version_read(command, hash, ret_version);
 }
 
-int version_fetch(struct command *command, const struct deploy_revision *revision,
-		  struct version *ret_version)
+static int bundle_fetch(struct command *command, const struct deploy_revision *revision,
+			struct version *ret_version)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), FETCH_MS);
 	const char *nodes[SOURCES_MAX] = { revision->deployer };
@@ -178,4 +182,14 @@ int version_fetch(struct command *command, const struct deploy_revision *revisio
 		;
 	err = registry_fetch_end(&cursor);
 	return err ? err : version_read(command, revision->bundle, ret_version);
+}
+
+int version_fetch(struct command *command, const struct deploy_revision *revision,
+		  struct version *ret_version)
+{
+	int err = bundle_fetch(command, revision, ret_version);
+
+	if (!err && revision->policy)
+		ret_version->policy.application = revision->policy->application;
+	return err;
 }

@@ -19,6 +19,8 @@ struct options {
 	const char *push_address;
 	const char *reason;
 	const char *expires;
+	const char *manifest;
+	bool lists_files;
 	bool is_dry_run;
 	bool rebuilds;
 	bool refreshes;

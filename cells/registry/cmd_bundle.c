@@ -70,8 +70,17 @@ static int upload(struct command *command, const char *folder,
 	return r ?: ended;
 }
 
+static int files_list(struct command *command, const struct registry_inventory *content)
+{
+	out_print(&command->out, OUT_PLAIN, "%s.cell\n", content->cell);
+	for (size_t i = 0; i < content->n_entries; i++)
+		out_print(&command->out, OUT_PLAIN, "%s\n", content->entries[i].path);
+	return 0;
+}
+
 /* SOURCE is what --json says of where it came from. */
-static int bundle(struct command *command, const char *path, const char *source)
+static int bundle(struct command *command, const struct options *options, const char *path,
+		  const char *source)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct meter meter = meter_start(command, "packing");
@@ -84,8 +93,11 @@ static int bundle(struct command *command, const char *path, const char *source)
 	if (facts_declare_roles(manifest))
 		command_note(command, "warning: %s.facts: a deployed cell gets no roles",
 			     manifest->name);
-	r = pack_cell(path, on_progress, &meter, &inventory, &command->error);
+	r = pack_cell(path, options->manifest, on_progress, &meter, &inventory,
+		      &command->error);
 	out_progress_end(&meter.line);
+	if (r == 0 && options->lists_files)
+		return files_list(command, &inventory.content);
 	if (r == 0)
 		r = upload(command, path_parent(path), &inventory);
 	if (r < 0)
@@ -139,8 +151,8 @@ static int bundle_package(struct command *command, const struct options *options
 		r = build_pin(command, pin, &products);
 	if (r != 0)
 		return r;
-	return bundle(command, string_format("%s/cells/%s/%s.cell", products, cell, cell),
-		      "");
+	return bundle(command, options,
+		      string_format("%s/cells/%s/%s.cell", products, cell, cell), "");
 }
 
 static int run_bundle(struct command *command, const struct options *options)
@@ -154,11 +166,14 @@ static int run_bundle(struct command *command, const struct options *options)
 	if (what && (options->name || options->index || options->node || options->is_offline))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--cell, --index, --node and --offline need --package");
+	if (options->lists_files && command->is_json)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "--files has no --json");
 	if (sodium_init() < 0)
 		return command_fail(command, CELL_INTERNAL, "libsodium does not start");
 	if (options->package)
 		return bundle_package(command, options);
-	return manifest_path_find(command, what, path) ?: bundle(command, path, path);
+	return manifest_path_find(command, what, path)
+		       ?: bundle(command, options, path, path);
 }
 
 static const struct opts_option bundle_options[] = {
@@ -166,6 +181,10 @@ static const struct opts_option bundle_options[] = {
 	  .help = "build a published package, and do not install it" },
 	{ 0, "cell", OPTS_TEXT, offsetof(struct options, name), "NAME",
 	  .help = "which of its cells, if it has several" },
+	{ 0, "manifest", OPTS_TEXT, offsetof(struct options, manifest), "FILE",
+	  .help = "pack this text in place of the manifest's", .words = OPTS_FILE },
+	{ 0, "files", OPTS_FLAG, offsetof(struct options, lists_files),
+	  .help = "only list the files; this needs no node" },
 	OPTION_ONLY_INDEX,
 	OPTION_OFFLINE,
 	OPTION_NODE,

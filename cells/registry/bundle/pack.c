@@ -217,8 +217,8 @@ static int by_path(const void *a, const void *b)
 	return strcmp(left->path, right->path);
 }
 
-int pack_cell(const char *path, pack_progress_fn *on_progress, void *userdata,
-	      struct inventory *ret_inventory, struct cell_error *err)
+int pack_cell(const char *path, const char *substitute, pack_progress_fn *on_progress,
+	      void *userdata, struct inventory *ret_inventory, struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct packer packer = { .folder = path_parent(path),
@@ -230,8 +230,8 @@ int pack_cell(const char *path, pack_progress_fn *on_progress, void *userdata,
 	const char *program, *real;
 	struct cell_bytes bytes;
 	char *text;
-	int r = path_read(path, CELL_MANIFEST_MAX, memory_arena(), &text, &content.n_manifest,
-			  err);
+	int r = path_read(substitute ? substitute : path, CELL_MANIFEST_MAX, memory_arena(),
+			  &text, &content.n_manifest, err);
 
 	if (r == 0)
 		r = cell_manifest_parse(&manifest, text, content.n_manifest, path, err);

@@ -108,11 +108,13 @@ struct opts_command {
 	/* What completion offers for OPTS_OWN, of this command and its commands; or NULL. */
 	opts_offer_fn *offer;
 	bool in_order; /* options end at the first word: what follows is for somebody else */
+	bool handles_env; /* with --env it still runs here, and sends itself to the server */
 };
 
 /* What every command takes. */
 struct opts_common {
 	const char *rundir; /* NULL: not given */
+	const char *env;    /* NULL: not given */
 	const char *color;  /* "auto", "always", "never" */
 	bool json;
 	unsigned quiet;

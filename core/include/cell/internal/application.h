@@ -1,0 +1,30 @@
+/*
+ * What a deployed cell knows of its application; see cell-app(5). Pure.
+ *
+ * `cell deploy` adds these variables to [sandbox] env of the manifest in each bundle. So they
+ * are signed, they go back with a rollback, and nodes of every release accept them. A
+ * program finds them in its environment. The message Application of proto/deploy.proto
+ * repeats them for readers that have no bundle.
+ */
+#pragma once
+
+#include <cell/internal/manifest.h>
+
+/* The application's name. A cell that is deployed alone has none. */
+#define APP_NAME_VARIABLE "CELL_APP"
+/* The `host` of its environment, in lower case, if it has one. */
+#define APP_HOST_VARIABLE "CELL_APP_HOST"
+/* One for each setting: CELL_CONFIG_PAGE_SIZE has the value of `config.page-size`. */
+#define APP_CONFIG_PREFIX "CELL_CONFIG_"
+
+/* The value that MANIFEST gives the variable NAME; NULL if it gives none. */
+static inline const char *manifest_variable(const struct cell_manifest *manifest,
+					    const char *name)
+{
+	size_t len = strlen(name);
+
+	for (size_t i = manifest->n_env; i-- > 0;)
+		if (strncmp(manifest->env[i], name, len) == 0 && manifest->env[i][len] == '=')
+			return manifest->env[i] + len + 1;
+	return NULL;
+}
