@@ -178,3 +178,18 @@ tables() {
 	run -1 cellc $flags -c a.c
 	says "a.c:2:62: error: db::query: no such column: later.n"
 }
+
+@test "the build refuses a statement that would give wrong rows, and its advice works" {
+	cell -q run celldb
+	cat >blog.c <<-'C'
+		#include <cell/cell.h>
+		enum status { OPEN, PAID };
+		struct [[db::table]] invoice { [[db::key]] uint64_t id; enum status status; };
+		[[db::query("SELECT count(*) FROM invoice WHERE status IN ('PAID')")]]
+		int paid(struct cell_call *call, int64_t *ret_n);
+	C
+	run -1 cellc $flags -c blog.c
+	says "blog.c:4:60: error: db::query: invoice.status is an enum's number: write 1 in place of 'PAID'"
+	sed -i "s/'PAID'/1/" blog.c
+	cellc $flags -c blog.c
+}
