@@ -164,3 +164,10 @@ replay() { cell stream seek orders billing start; }
 	reads "5,1,"
 	until_so 30 health_has "its former log nats"
 }
+
+# A NATS server had removed messages while the group was away.
+@test "a stored catalog keeps a loss that nobody has accepted" {
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-may-have-lost.tar.gz"
+	run -8 cell run stream
+	until_so 30 health_has "perhaps unread ones; to accept that, run: cell stream seek orders.placed billing here"
+}
