@@ -184,7 +184,7 @@ tables() {
 	cat >blog.c <<-'C'
 		#include <cell/cell.h>
 		enum status { OPEN, PAID };
-		struct [[db::table]] invoice { [[db::key]] uint64_t id; enum status status; };
+		struct [[db::table]] invoice { [[db::key]] uint64_t id; [[db::index]] enum status status; };
 		[[db::query("SELECT count(*) FROM invoice WHERE status IN ('PAID')")]]
 		int paid(struct cell_call *call, int64_t *ret_n);
 	C
