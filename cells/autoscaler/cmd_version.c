@@ -64,7 +64,12 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 	const struct deploy_pace pace = { (enum deploy_strategy)said->strategy, said->steps.n,
 					  said->steps.percents,
 					  time_in(1000000, said->wait_ns) };
+	const struct deploy_site site = { .n_hosts = said->site.n_hosts,
+					  .hosts = said->site.hosts,
+					  .acme = said->site.acme,
+					  .acme_root = said->site.acme_root };
 	const struct deploy_policy policy = { .scaling = said->max ? &scaling : NULL,
+					      .site = site.n_hosts ? &site : NULL,
 					      .pace = &pace,
 					      .n_labels = said->n_labels,
 					      .labels = said->labels,

@@ -7,6 +7,7 @@
 #include "catalog.h"
 #include "marks.h"
 #include "origin.h"
+#include "ports.h"
 #include "revisions.h"
 #include "upgrade.h"
 
@@ -547,6 +548,7 @@ const struct order launch_orders[] = {
 	{ "GetDeployers", order_get_deployers, ORDER_WELCOME },
 	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
 	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
+	{ "BindPort", order_bind_port, ORDER_SPAWNED },
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "MoveClock", order_move_clock, ORDER_WELCOME },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },

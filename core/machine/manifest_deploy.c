@@ -1,6 +1,12 @@
 /* The section [deploy], which a manifest shares with the attributes of its program. */
 #include "manifest_parser.h"
 
+#include <cell/internal/text.h>
+#include <ctype.h>
+
+#define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
+#define PEM_END   "-----END CERTIFICATE-----"
+
 /* "shop.cell:12", or "deploy::autoscale". */
 static const char *place_of(struct parser *parser, const char *path, unsigned line)
 {
@@ -62,6 +68,58 @@ int manifest_deploy_require(struct setting_reader *reader, char *word)
 	return parser->reader.file.failed;
 }
 
+static struct policy_site *site_of(struct setting_reader *reader)
+{
+	struct cell_manifest *manifest = reader->target;
+
+	return &manifest->deploy.site;
+}
+
+int manifest_deploy_host(struct setting_reader *reader, char *word)
+{
+	struct policy_site *site = site_of(reader);
+	struct cell_error why;
+	const char **host;
+
+	for (char *at = word; *at; at++)
+		*at = (char)tolower((unsigned char)*at);
+	if (policy_host_check(word, &why) < 0)
+		return setting_fail(reader, "%s", why.text);
+	if (strings_have(site->hosts, site->n_hosts, word))
+		return 0;
+	if (site->n_hosts == POLICY_HOSTS_MAX)
+		return setting_fail(reader, "more than %d names", POLICY_HOSTS_MAX);
+	host = setting_push(reader, &site->hosts, &site->n_hosts, sizeof *host);
+	if (host)
+		*host = setting_keep(reader, word);
+	return reader->file.failed;
+}
+
+int manifest_deploy_acme(struct setting_reader *reader, char *value)
+{
+	struct cell_error why;
+
+	if (policy_acme_check(value, &why) < 0)
+		return setting_fail(reader, "%s", why.text);
+	return 0;
+}
+
+int manifest_deploy_root(struct setting_reader *reader, char *line)
+{
+	struct policy_site *site = site_of(reader);
+	const char *before = site->acme_root ?: "";
+
+	if (!*before && !*line)
+		return 0;
+	if (!*before && strcmp(line, PEM_BEGIN) != 0)
+		return setting_fail(reader, "paste the certificate itself, from " PEM_BEGIN
+					    " on, and indent its further lines");
+	if (strlen(before) + strlen(line) >= POLICY_ROOT_MAX)
+		return setting_fail(reader, "more than %d bytes", POLICY_ROOT_MAX);
+	site->acme_root = cell_arena_printf(reader->arena, "%s%s\n", before, line);
+	return site->acme_root ? 0 : setting_no_memory(reader);
+}
+
 /* The key NAME does not go with the key OTHER of SECTION. */
 static int clash(struct parser *parser, const char *name, const char *section,
 		 const char *other, const char *why)
@@ -81,6 +139,28 @@ static bool has(const struct parser *parser, const char *name)
 	return manifest_origin(parser, "deploy", name).path != NULL;
 }
 
+static int key_fail(struct parser *parser, const char *name, const char *why)
+{
+	struct origin origin = manifest_origin(parser, "deploy", name);
+
+	parser->reader.file.path = origin.path;
+	return inifile_fail_at(&parser->reader.file, origin.line, 1, "%s: %s", name, why);
+}
+
+static int site_check(struct parser *parser)
+{
+	const struct policy_site *site = &parser->manifest->deploy.site;
+	bool has_url = site->acme && strcmp(site->acme, POLICY_ACME_OFF) != 0;
+
+	if (site->acme && !site->n_hosts)
+		return key_fail(parser, "acme", "it needs the key 'host'");
+	if (site->acme_root && !has_url)
+		return key_fail(parser, "acme-root", "it needs a URL under the key 'acme'");
+	if (site->acme_root && !len_before(site->acme_root, PEM_END "\n"))
+		return key_fail(parser, "acme-root", "its last line must be " PEM_END);
+	return 0;
+}
+
 int manifest_deploy_finish(struct parser *parser)
 {
 	struct policy *policy = &parser->manifest->deploy;
@@ -88,6 +168,8 @@ int manifest_deploy_finish(struct parser *parser)
 	bool has_target = policy->cpu_percent || policy->memory_bytes || policy->p99_ns ||
 			  policy->calls || policy->metric.rate > 0;
 
+	if (site_check(parser) < 0)
+		return parser->reader.file.failed;
 	if (policy->steps.n && policy->strategy == POLICY_BLUE_GREEN)
 		return clash(parser, "steps", "deploy", "strategy",
 			     "it switches all calls at once");

@@ -476,6 +476,10 @@ const struct setting manifest_rows[] = {
 	{ "deploy", "steps", AT(deploy.steps), .take = set_steps },
 	{ "deploy", "wait", SETTING_TIME, AT(deploy.wait_ns), .max = YEAR },
 	{ "deploy", "requires", .take = manifest_deploy_require, .list = SETTING_COMMAS },
+	{ "deploy", "host", .take = manifest_deploy_host, .list = SETTING_COMMAS },
+	{ "deploy", "acme", SETTING_STRING, AT(deploy.site.acme),
+	  .take = manifest_deploy_acme },
+	{ "deploy", "acme-root", .take = manifest_deploy_root, .list = SETTING_LINES },
 	{ 0 },
 };
 

@@ -35,6 +35,11 @@ int manifest_deploy_line(struct parser *parser, struct origin *before, char *val
 /* One word of `requires`. */
 int manifest_deploy_require(struct setting_reader *reader, char *word);
 
+/* One word of `host`, the value of `acme`, and one line of `acme-root`. */
+int manifest_deploy_host(struct setting_reader *reader, char *word);
+int manifest_deploy_acme(struct setting_reader *reader, char *value);
+int manifest_deploy_root(struct setting_reader *reader, char *line);
+
 /* Fill in the defaults, and check the keys against each other. */
 int manifest_deploy_finish(struct parser *parser);
 

@@ -173,6 +173,7 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 		all && troubles ? 0 : no_memory(cell_error_slot(call), "%zu deployments", n);
 
 	*out = (struct deploy_copies){ .deployments = all, .troubles = troubles };
+	out->drained = nucleus->agent.is_drained;
 	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
 		const struct cell_bytes bytes = { holding->kept.n_deployment,
 						  holding->kept.deployment };

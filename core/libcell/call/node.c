@@ -132,13 +132,12 @@ bool node_carry(struct runtime *rt, const struct core_introduction *in,
 	return true;
 }
 
-int node_ask_stream(struct cell_call *call, const struct cell_method *method,
-		    const void *request, int *ret_fd, uint64_t *ret_connection,
-		    bool *ret_passes_ticket)
+/* Ask cellcore for an ANSWER that carries one descriptor. */
+static int descriptor_ask(struct cell_call *call, const struct cell_method *method,
+			  const void *request, void *answer, int *ret_fd)
 {
 	uint64_t deadline_ns = deadline_min(call->deadline_ns, clock_coarse_ns() +
 						CELL_CONNECT_TIMEOUT_MS * UINT64_C(1000000));
-	struct core_connection answer;
 	struct connection *control;
 	int fds[SOCK_FDS_MAX];
 	size_t n_fds = 0;
@@ -146,7 +145,7 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 
 	r = runtime_control(call->root->rt, call, deadline_ns, &control);
 	if (r == 0)
-		r = connection_invoke(control, call, method, request, &answer, deadline_ns, fds,
+		r = connection_invoke(control, call, method, request, answer, deadline_ns, fds,
 				      &n_fds);
 	if (r < 0)
 		return r;
@@ -157,6 +156,25 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 				   n_fds);
 	}
 	*ret_fd = fds[0];
+	return 0;
+}
+
+int cell_bind_port(struct cell_call *call, const struct core_bind_request *request,
+		   int *ret_fd)
+{
+	return descriptor_ask(call, core_method("BindPort"), request,
+			      &(struct common_empty){ 0 }, ret_fd);
+}
+
+int node_ask_stream(struct cell_call *call, const struct cell_method *method,
+		    const void *request, int *ret_fd, uint64_t *ret_connection,
+		    bool *ret_passes_ticket)
+{
+	struct core_connection answer;
+	int r = descriptor_ask(call, method, request, &answer, ret_fd);
+
+	if (r < 0)
+		return r;
 	*ret_connection = answer.connection;
 	if (ret_passes_ticket)
 		*ret_passes_ticket =

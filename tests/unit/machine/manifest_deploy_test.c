@@ -65,6 +65,25 @@ TEST(attributes_add_to_the_manifest_and_may_repeat_it)
 	ck_assert(it->min == 2 && it->max == 5 && it->n_labels == 2);
 }
 
+TEST(reads_a_site)
+{
+	const struct policy_site *site;
+
+	ck_assert_int_eq(
+		parse("[deploy]\nhost = Shop.Example.org, www.example.org\n"
+		      "host = shop.example.org\nacme = https://[::1]:14000/dir\n"
+		      "acme-root = -----BEGIN CERTIFICATE-----\r\n  TUlJ\r\n  Qg==\r\n"
+		      "  -----END CERTIFICATE-----\r\n",
+		      NULL),
+		0);
+	site = &manifest->deploy.site;
+	ck_assert_uint_eq(site->n_hosts, 2);
+	ck_assert_str_eq(site->hosts[0], "shop.example.org");
+	ck_assert_str_eq(site->acme, "https://[::1]:14000/dir");
+	ck_assert_str_eq(site->acme_root, "-----BEGIN CERTIFICATE-----\nTUlJ\nQg==\n"
+					  "-----END CERTIFICATE-----\n");
+}
+
 TEST(names_the_place_of_each_mistake)
 {
 	static const char *const wrong[][3] = {
@@ -77,6 +96,17 @@ TEST(names_the_place_of_each_mistake)
 		{ "[deploy]\nmetric = a=0\n", NULL, "shop.cell:2:10: metric: 'a=0' is not" },
 		{ "[deploy]\nrequires = a=b gpu\n", NULL,
 		  "shop.cell:2:16: requires: 'gpu' is" },
+		{ "[deploy]\nhost = https://a.org\n", NULL, "shop.cell:2:8: host: 'https:" },
+		{ "[deploy]\nhost = a.org *.a.org\n", NULL, "shop.cell:2:14: host: '*.a" },
+		{ "[deploy]\nhost = 10.0.0.1\n", NULL, "shop.cell:2:8: host: '10.0" },
+		{ "[deploy]\nhost = a..org\n", NULL, "shop.cell:2:8: host: 'a..org'" },
+		{ "[deploy]\nacme = http://ca/dir\n", NULL, "shop.cell:2:8: acme: 'http:" },
+		{ "[deploy]\nacme = off\n", NULL, "shop.cell:2:1: acme: it needs the key" },
+		{ "[deploy]\nacme-root = ca.pem\n", NULL,
+		  "shop.cell:2:13: acme-root: paste" },
+		{ "[deploy]\nhost = a.org\nacme = https://ca/dir\n"
+		  "acme-root = -----BEGIN CERTIFICATE-----\n",
+		  NULL, "shop.cell:4:1: acme-root: its last line" },
 		{ "[deploy]\nmin = 1\nmin = 1\n", NULL, "shop.cell:3:1: 'min' is on line 2" },
 		{ "[deploy]\nmax = 2\nmin = 3\n", NULL,
 		  "shop.cell:3:1: min: '3' does not go with 'max = 2' in shop.cell:2;" },

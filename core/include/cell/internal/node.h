@@ -111,6 +111,13 @@ typedef void cell_instance_fn(void *userdata, const struct core_instance_info *i
 /* Register FN; core_watch(call, &(struct core_watch_request){ .cell = "" }) starts it. */
 void cell_on_instance(struct cell_call *call, cell_instance_fn *fn, void *userdata);
 
+/* ---- the front door ---------------------------------------------------------------------- */
+
+/* Core.BindPort. The caller closes *ret_fd. Waits. */
+struct core_bind_request;
+int cell_bind_port(struct cell_call *call, const struct core_bind_request *request,
+		   int *ret_fd);
+
 /* ---- the gateway ------------------------------------------------------------------------- */
 
 /* A client of this node that wants a cell of another one. The strings are good during the call. */

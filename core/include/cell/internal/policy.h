@@ -14,6 +14,9 @@
 #define POLICY_STEPS_MAX     16
 #define POLICY_PERIOD_MIN_MS 1000
 #define POLICY_METRIC_SIZE   160
+#define POLICY_HOSTS_MAX     16
+#define POLICY_ROOT_MAX      8192
+#define POLICY_ACME_OFF      "off"
 /* Of autoscaling, if nothing else is said. */
 #define POLICY_MAX_DEFAULT 10
 #define POLICY_CPU_DEFAULT 70
@@ -43,6 +46,14 @@ struct policy_metric {
 	double rate;
 };
 
+/* NULL: not given. See cell-site(7). */
+struct policy_site {
+	const char **hosts;
+	size_t n_hosts;
+	const char *acme;      /* a URL, or POLICY_ACME_OFF */
+	const char *acme_root; /* PEM */
+};
+
 /* A target or a time of 0 was not given. */
 struct policy {
 	uint32_t min, max; /* max 0: no autoscaling */
@@ -56,8 +67,14 @@ struct policy {
 
 	const char **labels; /* KEY=VALUE: a node must have all */
 	size_t n_labels;
+
+	struct policy_site site;
 };
 
 /* "10%, 50%, 100%" and "orders_total=50". 0, or CELL_INVALID_ARGUMENT that quotes TEXT. */
 int policy_steps_parse(const char *text, struct policy_steps *ret, struct cell_error *err);
 int policy_metric_parse(const char *text, struct policy_metric *ret, struct cell_error *err);
+
+/* The same for a site's host name, which is in lower case, and for the value of `acme`. */
+int policy_host_check(const char *text, struct cell_error *err);
+int policy_acme_check(const char *text, struct cell_error *err);
