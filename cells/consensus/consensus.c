@@ -5,6 +5,7 @@
 #include "place/mover.h"
 #include "repair/order.h"
 #include "rpc/rpc.h"
+#include "staffing.h"
 #include "wal/wal.h"
 
 #include <cell/internal/node.h>
@@ -92,6 +93,8 @@ static int on_member(void *userdata, const struct found_record *record,
 		r = mover_start(consensus);
 	if (r == 0)
 		r = audit_start(consensus);
+	if (r == 0)
+		r = staffing_start(consensus);
 	if (r == 0)
 		*ret_groups = consensus->groups;
 	return r;

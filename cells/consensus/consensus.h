@@ -26,6 +26,8 @@ struct consensus {
 	struct catalog catalog;
 	struct placer placer;
 	struct audit audit;
+	char spared[FOUND_NODE_MAX]; /* see staffing_spare() */
+	uint64_t spared_until_ms;
 };
 
 /* Serve until the cell is told to stop. CALL and CONF are set, and the rest is zero. */

@@ -4,7 +4,7 @@ consensus_IMPURE := wal/wal wal/files wal/tail wal/replay kv/kv kv/map kv/folder
 # The settings file.
 consensus_IMPURE += conf
 # What carries out the decisions of raft/, kv/ and member/found.c.
-consensus_IMPURE += consensus audit group/beat group/group group/turn rpc/keys rpc/route rpc/watch
+consensus_IMPURE += consensus audit staffing group/beat group/group group/turn rpc/keys rpc/route rpc/watch
 consensus_IMPURE += rpc/backup place/mover place/placer
 consensus_IMPURE += member/admit member/contact member/found_file member/leader member/members
 # The etcd back end: its connections, and what reads a clock or draws an id.

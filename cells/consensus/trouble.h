@@ -13,6 +13,7 @@ enum trouble_kind {
 	TROUBLE_FULL,     /* the store takes only deletes */
 	TROUBLE_FOUNDING, /* no cluster can be founded */
 	TROUBLE_FOREIGN,  /* the mesh has a second cluster */
+	TROUBLE_VOTERS,   /* a server gets no vote, or a removed node keeps one */
 	TROUBLE_LOGS,     /* a named log cannot reach all members */
 	TROUBLE_REGION,   /* a named log wants a copy in a region that has no member */
 	TROUBLE_KINDS

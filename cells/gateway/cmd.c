@@ -62,6 +62,8 @@ static const struct opts_command listen_table = {
 static const struct opts_option invite_options[] = {
 	{ 't', "valid", OPTS_DURATION, offsetof(struct options, valid_ns), .value = "TIME",
 	  .help = "how long the invitation is valid (1h), at most 7 days" },
+	{ 0, "server", OPTS_FLAG, offsetof(struct options, is_server),
+	  .help = "the node becomes a server; only a server may say so" },
 	{ 0 },
 };
 static const struct opts_command invite_table = {
@@ -131,11 +133,17 @@ static const struct opts_example examples[] = {
 	{ "cell gateway", "this node, and its links to others" },
 	{ "cell gateway listen 0.0.0.0:7411", "let other machines connect" },
 	{ "cell gateway invite | ssh node2 sh", "node2 joins" },
+	{ "cell gateway invite --server | ssh node2 sh", "node2 becomes a server" },
 	{ "cell gateway trust remove node2", "vote to remove it; a majority must agree" },
 	{ "cell gateway rendezvous add node1", "be reached behind NAT, with node1's help" },
 	{ 0 },
 };
 
+static const struct opts_option join_options[] = {
+	{ 0, "server", OPTS_FLAG, offsetof(struct options, is_server),
+	  .help = "become a server, with a token of `cell gateway invite --server`" },
+	{ 0 },
+};
 static const struct opts_argument join_arguments[] = {
 	{ "ADDRESS", .help = "where a node of the mesh listens: HOST[:PORT]" },
 	{ "TOKEN", .help = "from `cell gateway invite` there (read from standard input)",
@@ -153,6 +161,7 @@ static const struct opts_command join_table = {
 	.name = "cell join",
 	.summary = "make this node a member of another node's mesh",
 	.examples = join_examples,
+	.options = join_options,
 	.arguments = join_arguments,
 	.has_json = true,
 };
@@ -183,19 +192,24 @@ static bool is_local(const char *address)
 	return strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]", 5) == 0;
 }
 
+bool cmd_are_local(const char *const *addresses, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!is_local(addresses[i]))
+			return false;
+	return n > 0;
+}
+
 void cmd_note_reach(const struct command *command, const char *const *addresses, size_t n)
 {
 	const char *port = n ? strrchr(addresses[0], ':') : NULL;
 
-	for (size_t i = 0; i < n; i++)
-		if (!is_local(addresses[i]))
-			return;
-	if (n)
+	if (cmd_are_local(addresses, n))
 		command_note(command,
 			     "only programs on this machine reach %s; `cell gateway listen "
 			     "0.0.0.0%s` opens it",
 			     addresses[0], port ? port : "");
-	else
+	else if (!n)
 		command_note(command, "no other machine reaches it: this one has no address");
 }
 
@@ -205,7 +219,7 @@ static json_t *status_json(const struct gateway_gateway_status *status)
 {
 	json_t *value = show_value(
 		&gateway_gateway_status_type, status,
-		"node key:key addresses not_listening discoverable members invitations "
+		"node key:key server addresses not_listening discoverable members invitations "
 		"refused ignored links(node transport address outgoing since_ms rtt_us "
 		"sessions bytes_in bytes_out frames_in frames_out path) unreached(node reason)");
 
@@ -256,9 +270,10 @@ static int show_status(struct command *command)
 					: cmd_addresses(addresses, sizeof addresses,
 							status.addresses, status.n_addresses);
 	out_print(&command->out, OUT_PLAIN,
-		  "node       %s\nkey        %s\nlistens    %s%s%s\nmesh       %" PRIu32
+		  "node       %s%s\nkey        %s\nlistens    %s%s%s\nmesh       %" PRIu32
 		  " other %s, %" PRIu32 " open %s\n",
-		  status.node, cmd_key(key, status.key, status.n_key),
+		  status.node, status.server ? ", a server" : "",
+		  cmd_key(key, status.key, status.n_key),
 		  *status.not_listening ? "not yet: " : "", listens,
 		  status.discoverable ? ", and announces it nearby" : "", status.members,
 		  status.members == 1 ? "node" : "nodes", status.invitations,
@@ -311,7 +326,7 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, table, argc, argv, &options))
 		return command.exit_code;
 	if (command.opts.command == &join_table)
-		return command_end(&command, cmd_join(&command));
+		return command_end(&command, cmd_join(&command, &options));
 	if (command.opts.command == &trust_table)
 		return command_end(&command, cmd_trust(&command, &options));
 	if (command.opts.command == &listen_table)

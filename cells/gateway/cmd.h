@@ -5,9 +5,6 @@
 
 #include <cell/internal/show.h>
 
-/* Who does not say a port means this one. */
-#define CMD_PORT "7411"
-
 /* In place of a time or a size, for which people may type 0. */
 #define CMD_NOT_GIVEN UINT64_MAX
 
@@ -16,6 +13,7 @@ struct options {
 	bool is_discoverable;
 	bool shows_removed;
 	bool is_forced;
+	bool is_server;
 	uint64_t keep_alive_ns;
 	const char *introduce, *relay;
 	uint64_t relay_rate, relay_circuits;
@@ -25,7 +23,7 @@ int cmd_trust(struct command *command, const struct options *options);
 int cmd_listen(struct command *command, const struct options *options);
 int cmd_discover(struct command *command);
 int cmd_invite(struct command *command, const struct options *options);
-int cmd_join(struct command *command);
+int cmd_join(struct command *command, const struct options *options);
 int cmd_leave(struct command *command, const struct options *options);
 int cmd_nat(struct command *command, const struct options *options);
 int cmd_rendezvous(struct command *command);
@@ -51,5 +49,7 @@ int cmd_resolve(struct command *command, const char *text,
 char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t n);
 /* "ed25519:…", or "" if it is no key. */
 char *cmd_key(char out[static 52], const uint8_t *key, size_t n_key);
+/* Whether there are addresses, and all are on loopback. */
+bool cmd_are_local(const char *const *addresses, size_t n);
 /* Tells people if nobody but this machine gets through to ADDRESSES. */
 void cmd_note_reach(const struct command *command, const char *const *addresses, size_t n);

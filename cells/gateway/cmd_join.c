@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/address.h>
+#include <cell/internal/host.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -16,34 +17,6 @@
 #define ADDRESSES_MAX 4
 
 /* ---- addresses ------------------------------------------------------------------ */
-
-/*
- * "node1", "node1:7411", "10.0.0.5", "::1", "[::1]:7411" as HOST and PORT, which may be "".
- * False: it is too long, or has no closing bracket.
- */
-static bool address_split(const char *text, char host[static 256], char port[static 8])
-{
-	const char *colon = strrchr(text, ':'), *end = text + strlen(text);
-	bool is_bare = colon && strchr(text, ':') != colon && text[0] != '[';
-
-	if (text[0] == '[') {
-		end = strchr(++text, ']');
-		colon = end && end[1] == ':' ? end + 1 : NULL;
-		if (!end || (end[1] && !colon))
-			return false;
-	} else if (colon && !is_bare) {
-		end = colon;
-	} else {
-		colon = NULL;
-	}
-	/* getaddrinfo() would take the last 16 bits of any number. */
-	if (end - text >= 256 ||
-	    (colon && (strlen(colon + 1) >= 8 || strtoul(colon + 1, NULL, 10) > UINT16_MAX)))
-		return false;
-	(void)snprintf(host, 256, "%.*s", (int)(end - text), text);
-	(void)snprintf(port, 8, "%s", colon ? colon + 1 : "");
-	return true;
-}
 
 /* As a gateway takes them: numbers only, as looking up a name can take long. */
 struct addresses {
@@ -75,21 +48,11 @@ static int address_add(struct addresses *addresses, const char *prefix,
 static int addresses_find(struct command *command, const char *prefix, const char *text,
 			  struct addresses *addresses)
 {
-	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG },
-			*found;
-	char host[256], port[8];
-	int r;
+	struct addrinfo *found;
+	int r = host_find(command, text, &found);
 
-	if (!address_split(text, host, port) || !*host)
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"'%.80s' is not an address: HOST[:PORT], or [ADDRESS]:PORT for IPv6",
-			text);
-	r = getaddrinfo(host, *port ? port : CMD_PORT, &hints, &found);
-	if (r != 0)
-		return command_fail(command,
-				    r == EAI_AGAIN ? CELL_UNAVAILABLE : CELL_INVALID_ARGUMENT,
-				    "'%.80s': %s", text, gai_strerror(r));
+	if (r)
+		return r;
 	for (const struct addrinfo *at = found; r == 0 && at; at = at->ai_next)
 		r = address_add(addresses, prefix, at);
 	freeaddrinfo(found);
@@ -144,7 +107,8 @@ static void print_address(const char *address)
 
 int cmd_invite(struct command *command, const struct options *options)
 {
-	struct gateway_invite_request in = { .valid_ms = options->valid_ns / 1000000 };
+	struct gateway_invite_request in = { .valid_ms = options->valid_ns / 1000000,
+					     .server = options->is_server };
 	struct gateway_invitation invitation;
 	char valid[OUT_NUMBER_SIZE];
 	int err;
@@ -163,7 +127,7 @@ int cmd_invite(struct command *command, const struct options *options)
 			command, CELL_FAILED_PRECONDITION,
 			"no other node can connect to this one: `cell gateway` shows why");
 	/* Nothing else on stdout: the line is for a shell. */
-	printf("cell join");
+	printf("%s", in.server ? "cell up -q && cell join --server" : "cell join");
 	for (size_t i = 0; i < invitation.n_addresses; i++) {
 		print_address(invitation.addresses[i]);
 		if (i == 0)
@@ -216,14 +180,49 @@ static int join_addresses(struct command *command, struct addresses *ret_address
 	return ret_addresses->n ? 0 : err;
 }
 
-int cmd_join(struct command *command)
+/*
+ * A node on loopback that has joined one at INVITER, on another machine. A server listens for
+ * the others from now on. A plain member opens no port unasked, so it only warns.
+ */
+static int leave_loopback(struct command *command, const char *inviter, bool is_server)
+{
+	struct gateway_listen_request in = { .address = *inviter == '['
+								? "[::]:" HOST_PORT
+								: "0.0.0.0:" HOST_PORT };
+	struct gateway_gateway_status status;
+	int err = gateway_status(command_call(command), &status);
+
+	if (err || cmd_are_local(&inviter, 1) ||
+	    !cmd_are_local(status.addresses, status.n_addresses))
+		return err;
+	if (!is_server) {
+		command_note(
+			command,
+			"warning: %s listens at %s only, so other machines cannot connect "
+			"to it; run: cell gateway listen '%s'",
+			status.node, status.addresses[0], in.address);
+		return 0;
+	}
+	in.discoverable = status.discoverable;
+	err = gateway_listen(command_call(command), &in, &status);
+	if (err)
+		return command_fail(
+			command, err,
+			"joined, but other machines cannot connect: %s; run `cell "
+			"gateway listen` with another address",
+			cell_error(command_call(command))->text);
+	return 0;
+}
+
+int cmd_join(struct command *command, const struct options *options)
 {
 	struct addresses addresses = { 0 };
 	const char *others[ADDRESSES_MAX];
 	char line[TOKEN_LINE];
 	struct gateway_join_request in = { .address = addresses.at[0],
 					   .token = command_arg(command, 1),
-					   .others = others };
+					   .others = others,
+					   .server = options->is_server };
 	struct gateway_joined joined;
 	int err = join_addresses(command, &addresses);
 
@@ -234,13 +233,14 @@ int cmd_join(struct command *command)
 		in.token = line;
 	}
 	err = err ? err : gateway_join(command_call(command), &in, &joined);
+	err = err ? err : leave_loopback(command, in.address, in.server);
 	if (err)
 		return err;
 	if (command->is_json)
 		return command_json(command,
 				    json_pack("{s:s, s:I}", "node", joined.node, "members",
 					      (json_int_t)joined.members));
-	command_note(command, "joined the mesh of %s: %" PRIu32 " nodes", joined.node,
-		     joined.members);
+	command_note(command, "joined the mesh of %s%s: %" PRIu32 " nodes", joined.node,
+		     in.server ? " as a server" : "", joined.members);
 	return 0;
 }

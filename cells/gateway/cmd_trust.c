@@ -22,7 +22,7 @@ static json_t *member_json(const struct gateway_member *member)
 {
 	json_t *value = show_value(&gateway_member_type, member,
 				   "node state=removed key:key addresses by=added_by "
-				   "changed_ms signers missing");
+				   "changed_ms signers missing server");
 
 	(void)json_object_set_new(value, "state", json_string(state_name(member)));
 	return value;
@@ -45,6 +45,7 @@ static void print_member(struct out_table *rows, const struct gateway_member *me
 
 	out_cell(rows, style, "%s", member->node);
 	out_cell(rows, member->linked ? OUT_GOOD : style, "%s", state_name(member));
+	out_cell(rows, style, "%s", member->server ? "server" : "-");
 	out_cell(rows, style, "%s", day_text(day, member->changed_ms));
 	out_cell(rows, style, "%s", *member->added_by ? member->added_by : "-");
 	out_cell(rows, style, "%s",
@@ -67,13 +68,10 @@ static int list_json(struct command *command, const struct gateway_member_list *
 static int list(struct command *command, bool is_all)
 {
 	static const struct out_column columns[] = {
-		{ .title = "NODE" },
-		{ .title = "STATE" },
-		{ .title = "SINCE" },
-		{ "BY", .may_shrink = true },
-		{ "ADDRESSES", .may_shrink = true },
-		{ "KEY", .may_shrink = true },
-		{ 0 },
+		{ .title = "NODE" },           { .title = "STATE" },
+		{ .title = "ROLE" },           { .title = "SINCE" },
+		{ "BY", .may_shrink = true },  { "ADDRESSES", .may_shrink = true },
+		{ "KEY", .may_shrink = true }, { 0 },
 	};
 	struct gateway_member_list members;
 	int err = gateway_list_members(command_call(command), &members);

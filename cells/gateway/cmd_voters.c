@@ -118,6 +118,10 @@ int cmd_check_voters(struct command *command, const struct options *options, con
 			     "the consensus cluster goes with this node, its only member");
 	else if (count.staying <= count.voters / 2)
 		return refuse(command, &count, node ? node : own.node, own.node);
+	else if (own.server)
+		command_note(command,
+			     "once %s is out of the mesh, the servers take its vote away",
+			     node ? node : own.node);
 	else
 		command_note(command,
 			     "%s stays a consensus member; on a node of the mesh, run: cell "

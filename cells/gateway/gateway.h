@@ -27,6 +27,15 @@ struct peer;
 struct trunk;
 struct gateway_handlers;
 
+/* Of server.c. */
+struct server {
+	bool is_wanted; /* by node.conf */
+	bool has_task;
+	struct cell_event changed;
+	uint64_t told_revision;  /* of the roster, when cellcore was told last */
+	struct cell_error fault; /* why it could not be told */
+};
+
 struct gateway {
 	struct cell_call *call;
 	struct ev_loop *loop;
@@ -69,7 +78,14 @@ struct gateway {
 	uint64_t started_ns;      /* wall time; it tells this process from a clone's */
 	struct cell_error cloned; /* a member has refused this node as a clone */
 	struct clocks clocks;
+	struct server server;
+	struct cell_error misplaced; /* what health.c has found */
 };
+
+static inline bool gateway_is_server(const struct gateway *gateway)
+{
+	return roster_is_server(gateway->roster, gateway->identity.key);
+}
 
 /* Report that the roster may have changed. */
 static inline void gateway_roster_changed(struct gateway *gateway)
@@ -78,7 +94,7 @@ static inline void gateway_roster_changed(struct gateway *gateway)
 		gateway->on_roster_change(gateway);
 }
 
-/* Report health again, after `cloned`, `unsafe`, `deaf` or `clocks.fault` has changed. */
+/* Report health again, after one of these faults has changed. */
 static inline void gateway_tell_health(struct gateway *gateway)
 {
 	const struct cell_error *fault = &gateway->cloned;
@@ -89,6 +105,10 @@ static inline void gateway_tell_health(struct gateway *gateway)
 		fault = &gateway->deaf;
 	if (!fault->code)
 		fault = &gateway->clocks.fault;
+	if (!fault->code)
+		fault = &gateway->server.fault;
+	if (!fault->code)
+		fault = &gateway->misplaced;
 	cell_set_health(gateway->call, fault->text);
 }
 

@@ -3,6 +3,7 @@
 #include "dial.h"
 #include "federation/federation.h"
 #include "peer_link.h"
+#include "server.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -20,6 +21,7 @@ struct join {
 	struct dial *dial;       /* NULL: it is over */
 	struct trunk *trunk;     /* NULL: not yet, or lost */
 	struct cell_event event; /* something of this has happened */
+	bool as_server;
 	bool is_in;              /* the inviter let us in, and tells who else is there */
 	bool is_over;            /* it has told, or never will */
 	struct cell_error why;   /* code 0: we are in */
@@ -84,6 +86,18 @@ void join_heard(struct join *join)
 		over(join, 0, NULL);
 }
 
+static int welcome_take(const struct join *join, const struct token_answer *answer,
+			struct cell_error *err)
+{
+	struct roster *roster = join->gateway->roster;
+
+	if (join->as_server)
+		return roster_join_as_server(roster, join->token.inviter, answer->welcome,
+					     answer->welcome_len, err);
+	return roster_join(roster, join->token.inviter, answer->welcome, answer->welcome_len,
+			   err);
+}
+
 void join_answer(struct trunk *trunk, const uint8_t *bytes, size_t len)
 {
 	struct gateway *gateway = trunk->gateway;
@@ -95,8 +109,7 @@ void join_answer(struct trunk *trunk, const uint8_t *bytes, size_t len)
 		over(join, CELL_INTERNAL, err.text);
 	else if (answer.status)
 		over(join, answer.status, answer.text);
-	else if (roster_join(gateway->roster, trunk->key, answer.welcome, answer.welcome_len,
-			     &err) < 0)
+	else if (welcome_take(join, &answer, &err) < 0)
 		over(join, err.code, err.text);
 	else
 		join->is_in = true;
@@ -108,13 +121,16 @@ void join_answer(struct trunk *trunk, const uint8_t *bytes, size_t len)
 	trunks_cut(gateway);
 	join_link_member(trunk);
 	gateway_roster_changed(gateway);
+	/* A member that has become a server has nothing to wait for. */
+	join_heard(join);
 }
 
 static void ask(struct join *join)
 {
 	struct gateway *gateway = join->gateway;
 	struct token_join message = { .addresses =
-					      roster_self(gateway->roster)->card.addresses };
+					      roster_self(gateway->roster)->card.addresses,
+				      .as_server = join->as_server };
 	uint8_t bytes[TOKEN_MESSAGE_MAX];
 
 	memcpy(message.secret, join->token.secret, sizeof message.secret);
@@ -165,10 +181,29 @@ static int read_addresses(struct roster_addresses *ret_addresses,
 	return r;
 }
 
+/* A server has a consensus cluster, which must not come along into another mesh. */
+static int check_role(struct cell_call *call, const struct join *join)
+{
+	const struct gateway *gateway = join->gateway;
+
+	if (gateway_is_server(gateway) && !roster_find(gateway->roster, join->token.inviter))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this node is a server of another mesh; to give up that mesh "
+			"and its data, first run: cell gateway leave && cell "
+			"consensus reset --force");
+	if (gateway_is_server(gateway) && !join->as_server)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this node is a server: use the line of `cell gateway invite "
+			"--server`, or first run: cell gateway leave");
+	return join->as_server ? server_check_consent(call) : 0;
+}
+
 int join_mesh(struct cell_call *call, struct gateway *gateway,
 	      const struct gateway_join_request *in, struct gateway_joined *out)
 {
-	struct join join = { .gateway = gateway };
+	struct join join = { .gateway = gateway, .as_server = in->server };
 	const struct roster_member *inviter;
 	int err = token_parse(&join.token, in->token, cell_error_slot(call));
 
@@ -180,6 +215,9 @@ int join_mesh(struct cell_call *call, struct gateway *gateway,
 			call, CELL_INVALID_ARGUMENT,
 			"this node made the token: run the command on the node that should "
 			"join");
+	err = check_role(call, &join);
+	if (err)
+		return err;
 	join.dial = dial_start(gateway, &join.addresses, join.token.inviter, false,
 			       on_dialled, &join);
 	if (!join.dial)
@@ -205,6 +243,9 @@ int join_mesh(struct cell_call *call, struct gateway *gateway,
 				 cell_error_slot(call));
 	if (err)
 		return cell_wrap(cell_error_slot(call), err, "joined, but not stored");
+	err = in->server ? server_tell(gateway, call) : 0;
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "joined, but without rights");
 	inviter = roster_find(gateway->roster, join.token.inviter);
 	if (!inviter)
 		return cell_refuse(call, CELL_ABORTED,
@@ -217,6 +258,17 @@ int join_mesh(struct cell_call *call, struct gateway *gateway,
 }
 
 /* ---- the inviter's side ---------------------------------------------------- */
+
+static int check_server_token(struct gateway *gateway, const struct token_join *join,
+			      uint64_t now_ms, struct cell_error *err)
+{
+	if (!tokens_has_for_server(&gateway->tokens, join->secret, now_ms))
+		return cell_fail(
+			err, CELL_PERMISSION_DENIED,
+			"this token is for a plain member; on a server, `cell gateway "
+			"invite --server` makes one for a server");
+	return roster_may_appoint(gateway->roster, err);
+}
 
 static int admit(struct trunk *trunk, const struct token_join *join, struct cell_error *err)
 {
@@ -237,6 +289,9 @@ static int admit(struct trunk *trunk, const struct token_join *join, struct cell
 			"node %s does not take this token: it was used, has expired, or is "
 			"another node's; `cell gateway invite` there makes a new one",
 			gateway->node);
+	r = join->as_server ? check_server_token(gateway, join, now_ms, err) : 0;
+	if (r < 0)
+		return r;
 	/* A name that is taken does not cost the token. Machines made of one image have one. */
 	other = roster_find_name(gateway->roster, join->name);
 	if (other && memcmp(other->key, trunk->key, sizeof other->key) != 0)
@@ -246,6 +301,8 @@ static int admit(struct trunk *trunk, const struct token_join *join, struct cell
 				 join->name);
 	r = roster_add(gateway->roster, trunk->key, join->name, &join->addresses,
 		       clock_ms(CLOCK_REALTIME), NULL, err);
+	if (r == 0 && join->as_server)
+		r = roster_appoint(gateway->roster, trunk->key, err);
 	if (r == 0)
 		(void)tokens_use(&gateway->tokens, join->secret, now_ms);
 	return r;

@@ -7,12 +7,14 @@
 #include "dispatch.h"
 #include "federation/federation.h"
 #include "gateway.cell.h"
+#include "health.h"
 #include "listen.h"
 #include "membership.h"
 #include "mesh.cell.h"
 #include "metrics.h"
 #include "nearby.h"
 #include "peer_link.h"
+#include "server.h"
 #include "store_text.h"
 #include "trunk.h"
 
@@ -83,7 +85,10 @@ static int start(struct gateway *gateway)
 	if (!gateway->nearby)
 		return cell_fail(err, -ENOMEM, "the nodes nearby");
 	cell_on_carry(call, dispatch_client, gateway);
+	health_start(gateway);
 	r = choose_transport(gateway, err);
+	if (r == 0)
+		r = server_start(gateway);
 	if (r == 0)
 		r = listen_start(gateway, err);
 	if (r == 0)

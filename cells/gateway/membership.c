@@ -3,6 +3,7 @@
 #include "federation/federation.h"
 #include "join.h"
 #include "peer.h"
+#include "server.h"
 #include "subscriber.h"
 #include "trunk.h"
 
@@ -81,6 +82,7 @@ static void on_roster_change(struct gateway *gateway)
 		return;
 	gateway->seen_revision = revision;
 	trunks_cut(gateway);
+	server_review(gateway);
 	clocks_review(gateway);
 	federation_roster_changed(gateway->federation);
 	if (!gateway->is_settling)

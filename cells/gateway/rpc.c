@@ -5,6 +5,7 @@
 #include "nat/rpc.h"
 #include "nearby.h"
 #include "peer_link.h"
+#include "server.h"
 #include "signature.h"
 #include "trunk.h"
 
@@ -179,6 +180,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 		.ignored = nearby_ignored(gateway->nearby),
 		.not_listening = gateway->deaf.text,
 		.nat = nat,
+		.server = gateway_is_server(gateway),
 	};
 	for (const struct trunk *trunk = gateway->trunks; trunk && !err;
 	     trunk = trunk->next) {
@@ -259,6 +261,19 @@ static int discover(struct cell_call *call, void *self, struct gateway_neighbour
 
 /* ---- members --------------------------------------------------------------- */
 
+static int invitation_open(struct gateway *gateway, const struct gateway_invite_request *in,
+			   const struct token *token, struct cell_error *err)
+{
+	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	if (!in->server)
+		return tokens_open(&gateway->tokens, token->secret, in->valid_ms, now_ms,
+				   err);
+	return roster_may_appoint(gateway->roster, err)
+		       ?: tokens_open_for_server(&gateway->tokens, token->secret,
+						 in->valid_ms, now_ms, err);
+}
+
 static int invite(struct cell_call *call, void *self, const struct gateway_invite_request *in,
 		  struct gateway_invitation *out)
 {
@@ -273,8 +288,7 @@ static int invite(struct cell_call *call, void *self, const struct gateway_invit
 		return cell_refuse(call, -ENOMEM, "an invitation");
 	memcpy(token.inviter, gateway->identity.key, sizeof token.inviter);
 	randombytes_buf(token.secret, sizeof token.secret);
-	err = tokens_open(&gateway->tokens, token.secret, in->valid_ms,
-			  clock_ms(CLOCK_MONOTONIC), cell_error_slot(call));
+	err = invitation_open(gateway, in, &token, cell_error_slot(call));
 	if (err)
 		return err;
 	token_print(text, &token);
@@ -319,6 +333,8 @@ static int member_of(struct cell_call *call, const struct gateway *gateway,
 		     const struct roster_member *from, struct gateway_member *out)
 {
 	const struct roster_member *by = roster_find(gateway->roster, from->statement.by);
+	const struct roster_appointment *appointment =
+		roster_appointment(gateway->roster, from->key);
 	struct roster_member *copy = cell_arena_alloc(cell_arena(call), sizeof *copy);
 	int err;
 
@@ -333,6 +349,8 @@ static int member_of(struct cell_call *call, const struct gateway *gateway,
 		.removed = from->statement.is_removed,
 		.blocked = from->is_blocked,
 		.changed_ms = from->statement.changed_ms,
+		.server = roster_is_server(gateway->roster, from->key),
+		.was_server = appointment && appointment->has_ended,
 	};
 	for (const struct peer *peer = gateway->peers; peer; peer = peer->next)
 		out->linked |=
@@ -517,6 +535,32 @@ static int verify(struct cell_call *call, void *self, const struct gateway_signe
 	return signature_check(call, self, in, &out->node);
 }
 
+static int become_server(struct cell_call *call, void *self,
+			 const struct gateway_listen_request *in,
+			 struct gateway_gateway_status *out)
+{
+	struct gateway *gateway = self;
+	const struct gateway_listen_request where = {
+		.address = in->address,
+		.discoverable = gateway->settings.is_discoverable,
+	};
+	int err = owner_only(call, "becoming a server");
+
+	if (!err)
+		err = server_check_consent(call);
+	if (!err)
+		err = roster_may_be_first(gateway->roster, cell_error_slot(call));
+	if (!err)
+		err = listen_at(call, self, &where, out);
+	if (!err)
+		err = roster_be_first(gateway->roster, cell_error_slot(call));
+	if (err)
+		return err;
+	out->server = true;
+	gateway_roster_changed(gateway);
+	return keep_roster(call, gateway) ?: server_tell(gateway, call);
+}
+
 const struct gateway_handlers gateway_handlers = {
 	.attend = attend,
 	.send = send_parcel,
@@ -536,4 +580,5 @@ const struct gateway_handlers gateway_handlers = {
 	.set_nat_options = set_nat_options,
 	.sign = sign,
 	.verify = verify,
+	.become_server = become_server,
 };

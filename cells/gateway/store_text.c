@@ -17,11 +17,21 @@
 
 static_assert(SIGNATURE_TEXT_SIZE == sodium_base64_ENCODED_LEN(64, VARIANT));
 
-/* The second word of a line. The last two are votes. */
-enum state { STATE_MEMBER, STATE_BLOCKED, STATE_REMOVED, STATE_PENDING, STATE_PROOF, STATES };
+/* The second word of a line: three states of a member, two of a vote, two of an appointment.
+ */
+enum state {
+	STATE_MEMBER,
+	STATE_BLOCKED,
+	STATE_REMOVED,
+	STATE_PENDING,
+	STATE_PROOF,
+	STATE_SERVER,
+	STATE_EX_SERVER,
+	STATES
+};
 
-static const char *const state_names[STATES] = { "member", "blocked", "removed", "pending",
-						 "proof" };
+static const char *const state_names[STATES] = { "member", "blocked", "removed",  "pending",
+						 "proof",  "server",  "ex-server" };
 
 /* ---- writing -------------------------------------------------------------------- */
 
@@ -66,6 +76,22 @@ static void put_member(struct strbuf *text, const struct roster_member *member)
 	}
 }
 
+/* The name is for people. */
+static void put_appointment(struct strbuf *text, const struct roster *roster,
+			    const struct roster_appointment *appointment)
+{
+	const struct roster_member *member = roster_find(roster, appointment->key);
+	enum state state = appointment->has_ended ? STATE_EX_SERVER : STATE_SERVER;
+	char key[IDENTITY_TEXT_SIZE], by[IDENTITY_TEXT_SIZE];
+
+	identity_print(key, appointment->key);
+	identity_print(by, appointment->by);
+	strbuf_put(text, "%s %s %s %" PRIu32 " %s", member ? member->name : "-",
+		   state_names[state], key, appointment->version, by);
+	put_signature(text, appointment->signature);
+	strbuf_put(text, "\n");
+}
+
 char *store_print_roster(const struct roster *roster)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -79,6 +105,8 @@ char *store_print_roster(const struct roster *roster)
 		roster_is_joining(roster) ? "joining\n" : "");
 	for (size_t i = 0; i < roster_count(roster); i++)
 		put_member(&text, roster_at(roster, i));
+	for (size_t i = 0; i < roster_count_appointments(roster); i++)
+		put_appointment(&text, roster, roster_appointment_at(roster, i));
 	return text.failed ? NULL : strdup(text.text);
 }
 
@@ -214,6 +242,28 @@ static int each_line(const char *text, line_fn *fn, void *into, struct cell_erro
 	return 0;
 }
 
+static int words_end(struct words *words, struct cell_error *err)
+{
+	if (!words->wrong && *words->at)
+		words->wrong = "the end of the line";
+	if (words->wrong)
+		return cell_fail(err, CELL_DATA_LOSS, "%s is missing or invalid",
+				 words->wrong);
+	return 0;
+}
+
+static int appointment_line(struct roster *roster, struct words *words, enum state state,
+			    struct cell_error *err)
+{
+	struct roster_appointment stored = { .has_ended = state == STATE_EX_SERVER };
+
+	word_key(words, "the key", stored.key);
+	stored.version = (uint32_t)word_number(words, "the version", INT32_MAX);
+	word_key(words, "the signer's key", stored.by);
+	word_signature(words, "the signature", stored.signature);
+	return words_end(words, err) ?: roster_restore_appointment(roster, &stored, err);
+}
+
 static int member_line(void *into, char *line, struct cell_error *err)
 {
 	struct roster_member member = { 0 };
@@ -231,6 +281,8 @@ static int member_line(void *into, char *line, struct cell_error *err)
 		words.wrong = "the name";
 	(void)snprintf(member.name, sizeof member.name, "%.63s", name);
 	state = word_state(&words);
+	if (state >= STATE_SERVER)
+		return appointment_line(into, &words, state, err);
 	statement->is_removed = state >= STATE_REMOVED;
 	member.is_blocked = state == STATE_BLOCKED;
 	word_key(&words, "the key", member.key);
@@ -243,11 +295,8 @@ static int member_line(void *into, char *line, struct cell_error *err)
 	if (member.card.version)
 		word_signature(&words, "the signature of the addresses",
 			       member.card.signature);
-	if (!words.wrong && *words.at)
-		words.wrong = "the end of the line";
-	if (words.wrong)
-		return cell_fail(err, CELL_DATA_LOSS, "%s is missing or invalid",
-				 words.wrong);
+	if (words_end(&words, err) < 0)
+		return CELL_DATA_LOSS;
 	if (state >= STATE_PENDING)
 		return roster_restore_vote(into, &member, state == STATE_PROOF, err);
 	return roster_restore(into, &member, err);

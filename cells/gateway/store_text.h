@@ -3,7 +3,8 @@
  *
  * `members` has a line for each node, as ssh's known_hosts has for hosts:
  *	node2 member ed25519:… 10.0.0.2:7411 1 1735689600000 ed25519:… SIGNATURE …
- * Signatures for its removal follow it, in lines of the same form.
+ * Signatures for its removal follow it, in lines of the same form. The servers come last:
+ *	node2 server ed25519:… 1 ed25519:… SIGNATURE
  * `gateway.conf` has lines `key = value`: listen, discoverable, transport, and those of
  * nat/settings.h.
  */

@@ -91,6 +91,8 @@ static void push_state(struct gateway *gateway, struct subscriber *subscriber)
 		if (peer->best)
 			push(subscriber, GATEWAY_NOTICE_KIND_UP, peer->name,
 			     (uint32_t)(mux_rtt_ns(peer->best->mux) / 1000), NULL, NULL, 0);
+	if (gateway_is_server(gateway))
+		push(subscriber, GATEWAY_NOTICE_KIND_SERVERS, "", 0, NULL, NULL, 0);
 	push(subscriber, GATEWAY_NOTICE_KIND_TOLD, "", 0, NULL, NULL, 0);
 }
 

@@ -35,4 +35,5 @@ static void on_ready(struct nucleus *nucleus, const char *cell)
 		cluster_ready(nucleus);
 }
 
-const struct nucleus_events nucleus_events = { on_change, on_instance, on_ready };
+const struct nucleus_events nucleus_events = { on_change, on_instance, on_ready,
+					       server_review };

@@ -4,6 +4,7 @@
  * cellcore reports the instances of this node. Other nuclei report theirs.
  */
 #include "agent/rpc.h"
+#include "agent/witness.h"
 #include "checks.h"
 #include "events.h"
 #include "local.h"
@@ -44,6 +45,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 		err = nucleus_checks_serve(call, nucleus);
 	if (!err)
 		err = agent_start(nucleus, call);
+	if (!err)
+		err = witness_serve(call, &nucleus->agent);
 	cell_on_resolve(call, resolve_cell, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);

@@ -9,6 +9,7 @@
 #include "agent/agent.h"
 #include "cluster.h"
 #include "directory/directory.h"
+#include "server.h"
 #include "singleton.h"
 
 #include <cell/cell.h>
@@ -38,6 +39,8 @@ struct nucleus_events {
 	void (*on_instance)(struct nucleus *nucleus, const struct core_instance_info *info);
 	/* A local instance of CELL is ready. */
 	void (*on_ready)(struct nucleus *nucleus, const char *cell);
+	/* The servers of the mesh may have changed. */
+	void (*on_servers)(struct nucleus *nucleus);
 };
 
 struct nucleus {
@@ -57,6 +60,7 @@ struct nucleus {
 
 	struct agent agent;
 	struct cluster cluster;
+	struct server server;
 	struct singletons singletons;
 	struct peers *peers;
 	bool is_retiring;       /* an instance of a singleton that is one too many */

@@ -347,6 +347,7 @@ static void take_notice(struct nucleus *nucleus, const struct gateway_notice *no
 			directory_node_measured(nucleus->directory, notice->node,
 						notice->rtt_us);
 		break;
+	case GATEWAY_NOTICE_KIND_SERVERS: nucleus->events->on_servers(nucleus); break;
 	case GATEWAY_NOTICE_KIND_TOLD:
 		directory_partial(nucleus->directory, false);
 		watchers_wake(&nucleus->watchers);

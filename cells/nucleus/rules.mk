@@ -1,7 +1,7 @@
-nucleus_PROTOS := deploy
+nucleus_PROTOS := deploy witness
 # The places where the loop, the clock and other cells are.
-nucleus_IMPURE := local peers distances cluster singleton foreign
-nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon
+nucleus_IMPURE := local peers distances cluster server singleton foreign
+nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
 nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 800
 nucleus_IMPURE += checks

@@ -1,5 +1,6 @@
 /* cell init: the place for a node. */
 #include "node/member.h"
+#include "node/server.h"
 #include "node/setup.h"
 
 #include <cell/cell.h>
@@ -10,6 +11,7 @@
 struct options {
 	const char *name;
 	const char *id;
+	const char *server;
 };
 
 static const struct opts_option options[] = {
@@ -17,6 +19,8 @@ static const struct opts_option options[] = {
 	  .help = "the node's name (the host's name)" },
 	{ 0, "node-id", OPTS_TEXT, offsetof(struct options, id), .value = "N",
 	  .help = "short for --name nodeN" },
+	{ 0, "server", OPTS_TEXT, offsetof(struct options, server), .value = "ADDRESS",
+	  .help = "be the first server of a mesh, at this address of the machine" },
 	{ 0 },
 };
 
@@ -30,6 +34,7 @@ static const struct opts_argument arguments[] = {
 static const struct opts_example examples[] = {
 	{ "cell init", "a node for this user" },
 	{ "cell init ./rundir --name here", "one in this folder" },
+	{ "cell init --server 203.0.113.1 && cell up", "the first server" },
 	{ 0 },
 };
 
@@ -37,7 +42,7 @@ static const struct opts_command table = {
 	.name = "cell init",
 	.summary = "make the run directory of a node",
 	.text = "Creates the directory and its node.conf. Existing files are kept; only the "
-		"name can change.",
+		"name and the role can change.",
 	.examples = examples,
 	.options = options,
 	.arguments = arguments,
@@ -59,6 +64,8 @@ static bool name_is_valid(const char *name)
 
 static int init(struct command *command, const struct options *o, const char *dir)
 {
+	char address[ADDRESS_TEXT_SIZE];
+	bool is_running = false;
 	struct setup setup;
 	int err;
 
@@ -71,12 +78,16 @@ static int init(struct command *command, const struct options *o, const char *di
 	if (dir && setenv("CELL_RUNDIR", dir, 1) < 0)
 		return command_fail(command, -errno, "%s", dir);
 	err = setup_find(&setup, NULL, &command->error);
+	if (err == 0 && o->server)
+		err = server_address(command, o->server, address);
 	if (err == 0 && setup.is_made && o->name)
 		err = member_check_name(&setup, o->name, &command->error);
 	if (err == 0)
 		err = setup_make(&setup, o->name, &command->error);
 	if (err == 0 && setup.is_made && o->name)
-		err = setup_rename(&setup, o->name, &command->error);
+		err = setup_set(&setup, "name", o->name, &command->error);
+	if (err == 0 && o->server)
+		err = server_make(command, &setup, address, &is_running);
 	if (err)
 		return err;
 	if (command->is_json)
@@ -84,12 +95,15 @@ static int init(struct command *command, const struct options *o, const char *di
 				    json_pack("{s:s, s:s, s:b}", "rundir", setup.rundir,
 					      "statedir", setup.statedir, "made",
 					      !setup.is_made));
+	if (o->server)
+		command_note(command, "this node is a server at %s%s", address,
+			     is_running ? "" : " from its next start on");
 	if (setup.is_made && o->name)
 		command_note(command, "%s is called %s from its next start on%s", setup.rundir,
 			     o->name, setup.has_node ? " (cell down && cell up)" : "");
-	else if (setup.is_made)
+	else if (setup.is_made && !o->server)
 		command_note(command, "%s is a run directory already", setup.rundir);
-	else
+	else if (!setup.is_made)
 		command_note(command, "made %s (next: cell up%s%s)", setup.rundir,
 			     dir ? " --rundir " : "", dir ? dir : "");
 	return 0;

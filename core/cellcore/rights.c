@@ -78,13 +78,14 @@ static bool is_for_observers(const struct kernel *kernel,
 }
 
 /*
- * Whether the asker is the owner of a node in `observers`. Observers get the ops channel of
- * every cell, the log and the collector. Manifests decide what else they may call.
+ * Whether the asker is the owner of a server, or of a node in `observers`. They get the ops
+ * channel of every cell, the log and the collector. Manifests decide what else they may call.
  */
 static bool may_observe(const struct kernel *kernel, struct kernel_request *request)
 {
-	request->is_observer = request->as_owner && !request->as_cell[0] &&
-			       settings_list_has(kernel->conf->observers, request->as_node);
+	request->is_observer =
+		request->as_owner && !request->as_cell[0] &&
+		settings_grant(kernel->conf, kernel->conf->observers, request->as_node);
 	if (!request->is_observer)
 		return false;
 	cell_channels_set(&request->channels, CELL_CHANNEL_OPS);

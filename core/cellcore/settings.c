@@ -50,6 +50,11 @@ bool settings_list_has(const char *list, const char *word)
 	}
 }
 
+bool settings_grant(const struct settings *conf, const char *list, const char *node)
+{
+	return settings_list_has(list, node) || settings_list_has(conf->servers, node);
+}
+
 const struct quota_limits *settings_limits(const struct settings *conf, const char *owner,
 					   const struct quota_limits *of_kind)
 {

@@ -20,6 +20,8 @@
 #define SETTINGS_NODE_MAX 63
 /* Bytes of an IP address with a port. */
 #define SETTINGS_ADDRESS_MAX 64
+/* Servers of a mesh. Their names fit in one packet. */
+#define SETTINGS_SERVERS_MAX 32
 
 struct settings_quota {
 	char owner[QUOTA_OWNER_MAX];
@@ -38,6 +40,9 @@ struct settings {
 	char observers[SETTINGS_LIST_MAX]; /* nodes that may read logs and watch calls */
 	char deployers[SETTINGS_LIST_MAX]; /* nodes whose bundles run here; "" = this one */
 	char replicas[SETTINGS_LIST_MAX];  /* nodes that share its replicated tables */
+	char server[SETTINGS_ADDRESS_MAX]; /* "", "no", or where the first server listens */
+	/* Nodes that count as part of all three lists. The gateway names them. */
+	char servers[SETTINGS_SERVERS_MAX * (SETTINGS_NODE_MAX + 1)];
 	char labels[SETTINGS_LIST_MAX];    /* KEY=VALUE words, for placing cells */
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */
@@ -60,6 +65,10 @@ void settings_init(struct settings *conf);
 
 /* Whether LIST (words between blanks) has WORD, or "*". */
 bool settings_list_has(const char *list, const char *word);
+
+/* Whether NODE has the right that LIST gives, which is `observers`, `deployers` or
+ * `replicas`. */
+bool settings_grant(const struct settings *conf, const char *list, const char *node);
 
 /* Whether NAME can be a node's name. */
 bool settings_is_node(const char *name);

@@ -149,6 +149,13 @@ static int metrics_check(struct setting_reader *reader, char *value)
 	return 0;
 }
 
+static int server_check(struct setting_reader *reader, char *value)
+{
+	if (strcmp(value, "no") != 0 && !is_address(value))
+		return setting_refuse(reader);
+	return 0;
+}
+
 static int share_set(struct setting_reader *reader, char *value)
 {
 	double *share = setting_place(reader);
@@ -178,6 +185,8 @@ static const struct setting rows[] = {
 	{ "node", "observers", LIST(observers), .take = names_check },
 	{ "node", "deployers", LIST(deployers), .take = nodes_check },
 	{ "node", "replicas", LIST(replicas), .take = replicas_check },
+	{ "node", "server", SETTING_BUFFER, AT(server), .take = server_check,
+	  .rule = "no, or an address such as 10.0.0.1:7411" },
 	{ "node", "labels", LIST(labels), .take = labels_check },
 	{ "node", "trace-sample", AT(trace_sample), .take = share_set,
 	  .rule = "a number from 0 to 1, such as 0.01" },

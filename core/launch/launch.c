@@ -13,6 +13,7 @@
 #include "resume.h"
 #include "revisions.h"
 #include "rpc.h"
+#include "servers.h"
 #include "upgrade.h"
 
 #include <cell/internal/clock.h>
@@ -92,6 +93,7 @@ static int configure(struct launch *launch, struct cell_error *err)
 	/* The name is part of cgroups and introductions, so a reload keeps it. */
 	if (launch->daemon.conf.node[0])
 		(void)snprintf(conf.node, sizeof conf.node, "%s", launch->daemon.conf.node);
+	servers_load(launch, &conf);
 	launch->daemon.conf = conf;
 	launch->daemon.checked_user[0] = 0; /* the machine's users may have changed, too */
 	return 0;

@@ -9,10 +9,12 @@
 #include "origin.h"
 #include "ports.h"
 #include "revisions.h"
+#include "servers.h"
 #include "upgrade.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/file.h>
+#include <cell/internal/text.h>
 #include <core.cell.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -390,7 +392,8 @@ static uint64_t memory_free_bytes(void)
 	return at ? strtoull(at + strlen(key), NULL, 10) * 1024 : 0;
 }
 
-/* A list of node.conf as the file is now, so that a new line needs no reload. */
+/* A list of node.conf, and the servers. The file is read anew, so a new line needs no reload.
+ */
 struct node_list {
 	const char **nodes; /* with room for one, if it is empty */
 	size_t n;
@@ -402,20 +405,25 @@ static int node_list_read(struct order_call *call, size_t offset, struct node_li
 {
 	struct cell_arena *arena = &call->daemon->arena;
 	struct launch *launch = launch_of(call->daemon);
-	const char **nodes = cell_arena_calloc(arena, SETTINGS_LIST_MAX / 2, sizeof *nodes);
+	const char **nodes = cell_arena_calloc(arena,
+					       SETTINGS_LIST_MAX / 2 +
+						       sizeof call->daemon->conf.servers / 2,
+					       sizeof *nodes);
 	struct inifile_warning warning;
 	struct cell_error why;
 	struct settings fresh;
 	bool is_read = launch_conf_read(launch, &fresh, &warning, &why) == 0;
 	const struct settings *conf = is_read ? &fresh : &call->daemon->conf;
-	char *rest = cell_arena_strdup(arena, (const char *)conf + offset), *word;
+	char *rest = cell_arena_printf(arena, "%s %s", (const char *)conf + offset,
+				       call->daemon->conf.servers),
+	     *word;
 	char *usual = cell_arena_alloc(arena, RUNDIR_PATH_MAX);
 	size_t n = 0;
 
 	if (!nodes || !rest || !usual)
 		return cell_fail(call->err, -ENOMEM, "listing nodes");
 	while ((word = strsep(&rest, SETTINGS_BLANKS)))
-		if (*word)
+		if (*word && !strings_have(nodes, n, word))
 			nodes[n++] = word;
 	*ret = (struct node_list){ nodes, n, launch_conf_path(launch, usual) };
 	return 0;
@@ -547,6 +555,8 @@ const struct order launch_orders[] = {
 	{ "GetDeployment", order_get_deployment, ORDER_WELCOME },
 	{ "GetDeployers", order_get_deployers, ORDER_WELCOME },
 	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
+	{ "GetServers", order_get_servers, ORDER_WELCOME },
+	{ "SetServers", order_set_servers, ORDER_SPAWNED },
 	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
 	{ "BindPort", order_bind_port, ORDER_SPAWNED },
 	{ "Status", order_status, ORDER_WELCOME },

@@ -1,6 +1,7 @@
 /* The service Cluster: its status, and the owner's changes to it. */
 #include "../group/peers.h"
 #include "../place/mover.h"
+#include "../staffing.h"
 #include "route.h"
 #include "rpc.h"
 
@@ -167,7 +168,10 @@ static int lead_remove(struct consensus *consensus, struct cell_call *call, cons
 	const struct kv_member_request *request = in;
 	int err = mover_free_member(consensus, call, request->node, false);
 
-	return err ? err : members_remove(consensus->members, call, request->node);
+	if (err)
+		return err;
+	staffing_spare(consensus, request->node);
+	return members_remove(consensus->members, call, request->node);
 }
 
 static int lead_transfer(struct consensus *consensus, struct cell_call *call, const void *in,

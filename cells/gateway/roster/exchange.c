@@ -11,9 +11,12 @@ enum record { RECORD_DIGEST = 1, RECORD_ANSWER = 2, RECORD_WELCOME = 3 };
  * for the last record of an answer even if there is nothing in it. */
 #define FLAG_IS_REPLY   1
 #define FLAG_IS_JOINING 2
-/* Its sender takes votes (older gateways do not); it has pending ones, and wants a digest. */
-#define FLAG_TAKES_VOTES 4
-#define FLAG_HAS_VOTES   8
+/* Its sender takes votes, or appointments; older gateways do not. */
+#define FLAG_TAKES_VOTES        4
+#define FLAG_TAKES_APPOINTMENTS 16
+/* It has pending votes or appointments. A digest does not show these, so it wants one back.
+ */
+#define FLAG_HAS_MORE 8
 /* Of an answer: it ends with this record; all of it is in this record. */
 #define FLAG_IS_LAST  1
 #define FLAG_IS_WHOLE 2
@@ -61,10 +64,12 @@ static size_t digest_write(const struct roster *roster, uint8_t flags,
 {
 	struct cell_writer writer = cell_writer(out, ROSTER_RECORD_MAX);
 
-	flags |= FLAG_TAKES_VOTES;
+	flags |= FLAG_TAKES_VOTES | FLAG_TAKES_APPOINTMENTS;
+	if (roster->n_appointments)
+		flags |= FLAG_HAS_MORE;
 	for (size_t i = 0; i < roster->n; i++)
 		if (roster_signed(roster->members[i]))
-			flags |= FLAG_HAS_VOTES;
+			flags |= FLAG_HAS_MORE;
 	cell_write_u8(&writer, RECORD_DIGEST);
 	cell_write_u8(&writer, flags | (roster->is_joining ? FLAG_IS_JOINING : 0));
 	for (size_t i = 0; i < roster->n; i++) {
@@ -161,14 +166,20 @@ static void answer_send(struct answer *answer, uint8_t flags)
 	answer->n_sent++;
 }
 
-static void answer_add(struct answer *answer, enum item item,
-		       const struct roster_member *member)
+/* Where the next item fits. */
+static struct cell_writer *answer_room(struct answer *answer)
 {
 	if ((size_t)(answer->writer.end - answer->writer.at) < ITEM_SIZE_MAX) {
 		answer_send(answer, 0);
 		answer_begin(answer);
 	}
-	item_write(&answer->writer, item, member);
+	return &answer->writer;
+}
+
+static void answer_add(struct answer *answer, enum item item,
+		       const struct roster_member *member)
+{
+	item_write(answer_room(answer), item, member);
 }
 
 static void answer_end(struct answer *answer, bool is_awaited)
@@ -233,6 +244,8 @@ static void answer(const struct roster *roster, const struct lack *lack, uint8_t
 	for (size_t i = 0; flags & FLAG_TAKES_VOTES && i < roster->n; i++)
 		answer_votes(answer, roster, roster->members[i],
 			     lack->of[i] & ~LACKS_CARD && !(flags & FLAG_IS_JOINING));
+	for (size_t i = 0; flags & FLAG_TAKES_APPOINTMENTS && i < roster->n_appointments; i++)
+		appointment_write(answer_room(answer), &roster->appointments[i]);
 	answer_end(answer, flags & FLAG_IS_JOINING);
 }
 
@@ -250,7 +263,7 @@ static int take_digest(struct roster *roster, uint8_t flags, struct cell_reader 
 				 .now_ms = now_ms,
 				 .send = send,
 				 .userdata = userdata });
-	if ((lack.is_ours || flags & FLAG_HAS_VOTES) && !(flags & FLAG_IS_REPLY))
+	if ((lack.is_ours || flags & FLAG_HAS_MORE) && !(flags & FLAG_IS_REPLY))
 		send(userdata, roster->record,
 		     digest_write(roster, FLAG_IS_REPLY, roster->record));
 	return 0;
@@ -266,6 +279,32 @@ struct heap {
 	bool is_heard[ITEMS_MAX];
 };
 
+/* Any item of an answer. */
+struct said {
+	enum item item;
+	struct roster_member member;
+	struct roster_appointment appointment;
+};
+
+static int said_read(struct cell_reader *reader, struct said *ret_said,
+		     struct cell_error *err)
+{
+	*ret_said = (struct said){ .item = ITEM_APPOINTMENT };
+	if (appointment_is_next(*reader))
+		return appointment_read(reader, &ret_said->appointment, err);
+	return item_read(reader, &ret_said->item, &ret_said->member, err);
+}
+
+static int said_hear(struct roster *roster, const struct said *said, enum turn turn,
+		     uint64_t now_ms, struct cell_error *err)
+{
+	if (said->item == ITEM_APPOINTMENT)
+		return servers_hear(roster, &said->appointment, turn, err);
+	if (said->item == ITEM_VOTE)
+		return roster_hear_vote(roster, &said->member, turn, err);
+	return roster_hear(roster, &said->member, turn, now_ms, err);
+}
+
 /* One look at all statements that were not heard. */
 static int take_statements(struct roster *roster, struct heap *heap, enum turn turn,
 			   bool *ret_has_news, struct cell_error *err)
@@ -275,14 +314,12 @@ static int take_statements(struct roster *roster, struct heap *heap, enum turn t
 
 	*ret_has_news = false;
 	for (size_t i = 0; r >= 0 && reader.at < reader.end; i++) {
-		struct roster_member said = { 0 };
-		enum item item;
+		struct said said;
 
-		r = item_read(&reader, &item, &said, err);
-		if (r < 0 || heap->is_heard[i] || item == ITEM_CARD)
+		r = said_read(&reader, &said, err);
+		if (r < 0 || heap->is_heard[i] || said.item == ITEM_CARD)
 			continue;
-		r = item == ITEM_VOTE ? roster_hear_vote(roster, &said, turn, err)
-				      : roster_hear(roster, &said, turn, heap->now_ms, err);
+		r = said_hear(roster, &said, turn, heap->now_ms, err);
 		heap->is_heard[i] = r == HEARD;
 		*ret_has_news = *ret_has_news || r == HEARD;
 	}
@@ -297,12 +334,11 @@ static int take_cards(struct roster *roster, struct cell_reader reader,
 	int r = 0;
 
 	while (r == 0 && reader.at < reader.end) {
-		struct roster_member said = { 0 };
-		enum item item;
+		struct said said;
 
-		r = item_read(&reader, &item, &said, err);
-		if (r == 0 && item == ITEM_CARD)
-			r = roster_hear_card(roster, &said, err);
+		r = said_read(&reader, &said, err);
+		if (r == 0 && said.item == ITEM_CARD)
+			r = roster_hear_card(roster, &said.member, err);
 	}
 	return r;
 }
@@ -360,12 +396,21 @@ size_t roster_welcome(const struct roster *roster, const uint8_t key[IDENTITY_KE
 	item_write(&writer, ITEM_STATEMENT, &other);
 	if (self.card.version)
 		item_write(&writer, ITEM_CARD, &self);
+	for (size_t i = 0; roster_is_server(roster, key) && i < roster->n_appointments; i++)
+		if (roster_is_server(roster, roster->appointments[i].key))
+			appointment_write(&writer, &roster->appointments[i]);
 	return (size_t)(writer.at - out);
 }
 
-/* The two statements, in order, and the inviter's card. */
-static int welcome_read(struct roster_member *ret_inviter, struct roster_member *ret_self,
-			const uint8_t *bytes, size_t len, struct cell_error *err)
+struct welcome {
+	struct roster_member inviter, self;
+	struct roster_appointment servers[ROSTER_SERVERS_MAX];
+	size_t n_servers;
+};
+
+/* The two statements, in order; the inviter's card; the servers. RET begins as zeros. */
+static int welcome_read(struct welcome *ret, const uint8_t *bytes, size_t len,
+			struct cell_error *err)
 {
 	struct cell_reader reader = cell_reader(bytes, len);
 	uint8_t record = cell_read_u8(&reader);
@@ -373,10 +418,13 @@ static int welcome_read(struct roster_member *ret_inviter, struct roster_member 
 	int r;
 
 	(void)cell_read_u8(&reader);
-	r = record == RECORD_WELCOME ? item_read(&reader, &first, ret_inviter, err) : -EPROTO;
-	r = r ? r : item_read(&reader, &second, ret_self, err);
-	if (r == 0 && reader.at < reader.end)
-		r = item_read(&reader, &third, ret_inviter, err);
+	r = record == RECORD_WELCOME ? item_read(&reader, &first, &ret->inviter, err)
+				     : -EPROTO;
+	r = r ? r : item_read(&reader, &second, &ret->self, err);
+	if (r == 0 && reader.at < reader.end && !appointment_is_next(reader))
+		r = item_read(&reader, &third, &ret->inviter, err);
+	while (r == 0 && reader.at < reader.end && ret->n_servers < ROSTER_SERVERS_MAX)
+		r = appointment_read(&reader, &ret->servers[ret->n_servers++], err);
 	if (r == 0 && (first != ITEM_STATEMENT || second != ITEM_STATEMENT ||
 		       third != ITEM_CARD || !cell_reader_is_done(&reader)))
 		r = -EPROTO;
@@ -396,16 +444,69 @@ static bool is_welcome(const struct roster *roster, const struct roster_member *
 	       (!inviter->card.version || card_verify(inviter));
 }
 
+static int welcome_take(const struct roster *roster, const uint8_t *inviter,
+			const uint8_t *bytes, size_t len, struct welcome *ret_welcome,
+			struct cell_error *err)
+{
+	*ret_welcome = (struct welcome){ 0 };
+	if (welcome_read(ret_welcome, bytes, len, err) < 0 ||
+	    !is_welcome(roster, &ret_welcome->inviter, &ret_welcome->self, inviter))
+		return cell_fail(err, CELL_UNAUTHENTICATED,
+				 "the inviting node did not answer with a welcome");
+	return 0;
+}
+
 int roster_join(struct roster *roster, const uint8_t inviter[IDENTITY_KEY_SIZE],
 		const uint8_t *bytes, size_t len, struct cell_error *err)
 {
-	struct roster_member host = { 0 }, self = { 0 };
+	struct welcome welcome;
+	int r = welcome_take(roster, inviter, bytes, len, &welcome, err);
 
-	if (welcome_read(&host, &self, bytes, len, err) < 0 ||
-	    !is_welcome(roster, &host, &self, inviter))
+	return r ?: roster_begin_anew(roster, &welcome.inviter, &welcome.self, err);
+}
+
+static bool welcome_appoints(const struct welcome *welcome)
+{
+	bool has_inviter = false, has_self = false;
+
+	for (size_t i = 0; i < welcome->n_servers; i++) {
+		const struct roster_appointment *server = &welcome->servers[i];
+
+		if (server->has_ended || !appointment_verify(server))
+			return false;
+		has_inviter |= keys_are_equal(server->key, welcome->inviter.key);
+		has_self |= keys_are_equal(server->key, welcome->self.key);
+	}
+	return has_inviter && has_self;
+}
+
+/* A node that was removed may not know it. It has then just joined at another time. */
+static bool is_member_already(const struct roster *roster, const struct welcome *welcome)
+{
+	const struct roster_member *self = roster_self(roster);
+
+	return roster_trusts(roster, welcome->inviter.key) && member_is_active(self) &&
+	       self->statement.changed_ms == welcome->self.statement.changed_ms;
+}
+
+int roster_join_as_server(struct roster *roster, const uint8_t inviter[IDENTITY_KEY_SIZE],
+			  const uint8_t *bytes, size_t len, struct cell_error *err)
+{
+	struct welcome welcome;
+	int r = welcome_take(roster, inviter, bytes, len, &welcome, err);
+
+	if (r < 0)
+		return r;
+	if (!welcome_appoints(&welcome))
 		return cell_fail(err, CELL_UNAUTHENTICATED,
-				 "the inviting node did not answer with a welcome");
-	return roster_begin_anew(roster, &host, &self, err);
+				 "the inviting node did not make this one a server");
+	if (!is_member_already(roster, &welcome))
+		r = roster_begin_anew(roster, &welcome.inviter, &welcome.self, err);
+	/* As a plain member, it may have believed anybody. */
+	roster->n_appointments = 0;
+	for (size_t i = 0; r == 0 && i < welcome.n_servers; i++)
+		r = servers_put(roster, &welcome.servers[i], err);
+	return r;
 }
 
 size_t roster_leave(struct roster *roster, uint64_t now_ms, uint8_t out[ROSTER_RECORD_MAX])

@@ -16,6 +16,8 @@ struct roster {
 	struct roster_member **members; /* by key */
 	size_t n, capacity;
 	size_t n_votes;
+	struct roster_appointment *appointments;
+	size_t n_appointments, appointments_capacity;
 	uint64_t revision;
 	bool is_joining;
 	bool has_stored_self; /* by roster_restore() */
@@ -105,20 +107,43 @@ int roster_hear_vote(struct roster *roster, const struct roster_member *said, en
 int roster_hear_card(struct roster *roster, const struct roster_member *said,
 		     struct cell_error *err);
 
+/* ---- servers.c ------------------------------------------------------------- */
+
+/* Keep APPOINTMENT in place of the last one of its key. 0 or -ENOMEM. */
+int servers_put(struct roster *roster, const struct roster_appointment *appointment,
+		struct cell_error *err);
+/* KEY is no server from now on, if it was one. */
+void servers_end(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE]);
+/* The signature of REMOVED counts no more, so we sign for the servers that it appointed. */
+void servers_vouch_instead(struct roster *roster, const struct roster_member *removed);
+/* As roster_hear(). */
+int servers_hear(struct roster *roster, const struct roster_appointment *said, enum turn turn,
+		 struct cell_error *err);
+
 /* ---- record.c -------------------------------------------------------------- */
 
 /* Items of a record. A statement or vote has key, name and statement, a card key and card. */
-enum item { ITEM_STATEMENT = 1, ITEM_CARD = 2, ITEM_VOTE = 3 };
+enum item { ITEM_STATEMENT = 1, ITEM_CARD = 2, ITEM_VOTE = 3, ITEM_APPOINTMENT = 4 };
 /* Bytes of the longest item. */
 #define ITEM_SIZE_MAX                                                                        \
 	(2 + IDENTITY_KEY_SIZE + 8 + 64 + ROSTER_ADDRESSES_MAX * ROSTER_ADDRESS_SIZE)
 
 void item_write(struct cell_writer *writer, enum item item,
 		const struct roster_member *member);
-/* 0 or -EPROTO; what the item has not stays as it is. */
+/* 0 or -EPROTO; what the item has not stays as it is. It takes no appointment. */
 int item_read(struct cell_reader *reader, enum item *ret_item,
 	      struct roster_member *ret_member, struct cell_error *err);
 
+/* The same for an appointment. */
+bool appointment_is_next(struct cell_reader reader);
+void appointment_write(struct cell_writer *writer,
+		       const struct roster_appointment *appointment);
+int appointment_read(struct cell_reader *reader, struct roster_appointment *ret_appointment,
+		     struct cell_error *err);
+
+void appointment_sign(struct roster_appointment *appointment,
+		      const struct identity *identity);
+bool appointment_verify(const struct roster_appointment *appointment);
 void statement_sign(struct roster_member *member, const struct identity *identity);
 bool statement_verify(const struct roster_member *member);
 void card_sign(struct roster_member *member, const struct identity *identity);

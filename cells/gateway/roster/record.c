@@ -8,6 +8,7 @@
 /* What is signed begins with what it is, so that no signature serves for anything else. */
 #define STATEMENT_CONTEXT "cell mesh member 1"
 #define CARD_CONTEXT      "cell mesh address 1"
+#define SERVER_CONTEXT    "cell mesh server 1"
 
 /* ---- fields --------------------------------------------------------------------- */
 
@@ -61,6 +62,15 @@ static void read_card(struct cell_reader *reader, struct roster_member *member)
 			 !roster_addresses_are_valid(addresses);
 }
 
+static void write_appointed(struct cell_writer *writer,
+			    const struct roster_appointment *appointment)
+{
+	field_write_raw(writer, appointment->key, sizeof appointment->key);
+	field_write_raw(writer, appointment->by, sizeof appointment->by);
+	cell_write_u32(writer, appointment->version);
+	cell_write_u8(writer, appointment->has_ended);
+}
+
 /* ---- items ---------------------------------------------------------------------- */
 
 void item_write(struct cell_writer *writer, enum item item,
@@ -102,6 +112,38 @@ int item_read(struct cell_reader *reader, enum item *ret_item,
 	return 0;
 }
 
+bool appointment_is_next(struct cell_reader reader)
+{
+	return cell_read_u8(&reader) == ITEM_APPOINTMENT;
+}
+
+void appointment_write(struct cell_writer *writer,
+		       const struct roster_appointment *appointment)
+{
+	cell_write_u8(writer, ITEM_APPOINTMENT);
+	write_appointed(writer, appointment);
+	field_write_raw(writer, appointment->signature, sizeof appointment->signature);
+}
+
+int appointment_read(struct cell_reader *reader, struct roster_appointment *ret_appointment,
+		     struct cell_error *err)
+{
+	struct roster_appointment read = { 0 };
+	uint8_t item = cell_read_u8(reader), ended;
+
+	field_read_raw(reader, read.key, sizeof read.key);
+	field_read_raw(reader, read.by, sizeof read.by);
+	read.version = cell_read_u32(reader);
+	ended = cell_read_u8(reader);
+	read.has_ended = ended;
+	field_read_raw(reader, read.signature, sizeof read.signature);
+	if (reader->failed || item != ITEM_APPOINTMENT || ended > 1 || !read.version ||
+	    read.version > ROSTER_VERSION_MAX)
+		return cell_fail(err, -EPROTO, "it sent a malformed list of servers");
+	*ret_appointment = read;
+	return 0;
+}
+
 /* ---- signatures ----------------------------------------------------------------- */
 
 struct signed_bytes {
@@ -123,6 +165,33 @@ static struct signed_bytes signed_bytes(enum item item, const struct roster_memb
 	}
 	bytes.len = (size_t)(writer.at - bytes.at);
 	return bytes;
+}
+
+static struct signed_bytes appointment_bytes(const struct roster_appointment *appointment)
+{
+	struct signed_bytes bytes;
+	struct cell_writer writer = cell_writer(bytes.at, sizeof bytes.at);
+
+	field_write_raw(&writer, SERVER_CONTEXT, sizeof SERVER_CONTEXT);
+	write_appointed(&writer, appointment);
+	bytes.len = (size_t)(writer.at - bytes.at);
+	return bytes;
+}
+
+void appointment_sign(struct roster_appointment *appointment, const struct identity *identity)
+{
+	struct signed_bytes bytes;
+
+	memcpy(appointment->by, identity->key, sizeof appointment->by);
+	bytes = appointment_bytes(appointment);
+	identity_sign(appointment->signature, identity, bytes.at, bytes.len);
+}
+
+bool appointment_verify(const struct roster_appointment *appointment)
+{
+	struct signed_bytes bytes = appointment_bytes(appointment);
+
+	return identity_verify(appointment->signature, appointment->by, bytes.at, bytes.len);
 }
 
 void statement_sign(struct roster_member *member, const struct identity *identity)

@@ -97,6 +97,8 @@ void roster_changed(struct roster *roster, enum roster_change change,
 		    const struct roster_member *member)
 {
 	roster->revision++;
+	if (change == ROSTER_REMOVED)
+		servers_end(roster, member->key);
 	if (roster->on_change)
 		roster->on_change(roster->userdata, change, member);
 }
@@ -154,6 +156,7 @@ void roster_free(struct roster *roster)
 		free(roster->members[i]);
 	}
 	free(roster->members);
+	free(roster->appointments);
 	free(roster);
 }
 
@@ -316,6 +319,7 @@ void roster_forget_others(struct roster *roster)
 {
 	struct roster_member *self = roster_entry(roster, roster->identity->key);
 
+	roster->n_appointments = 0;
 	for (size_t i = 0; i < roster->n; i++)
 		if (roster->members[i] != self && member_is_active(roster->members[i])) {
 			roster->members[i]->statement.is_removed = true;

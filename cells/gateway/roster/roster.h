@@ -9,6 +9,8 @@
  * of a majority (vote.c). Until then it keeps its name, and no other key gets that
  * name.
  *
+ * Some members are servers. That is another server's signed word (an appointment; servers.c).
+ *
  * Two members meet by digests: each tells what it has, and is sent what it lacks. All
  * messages may come in any order, and more than once.
  */
@@ -28,6 +30,8 @@
 #define ROSTER_ADDRESSES_MAX 4
 /* Signatures for removals, pending or done. */
 #define ROSTER_VOTES_MAX 4096
+/* Servers at a time. */
+#define ROSTER_SERVERS_MAX 32
 /* Bytes of one message. */
 #define ROSTER_RECORD_MAX (32 * 1024)
 
@@ -71,6 +75,15 @@ struct roster_member {
 	struct roster_card card;
 	struct roster_vote *votes; /* the roster's; valid until it changes */
 	bool is_blocked;           /* a member that our owner has cut off from this node */
+};
+
+/* That a node is a server, or is one no more. */
+struct roster_appointment {
+	uint8_t key[IDENTITY_KEY_SIZE];
+	uint32_t version; /* from 1; it rises when a former server is appointed again */
+	bool has_ended;
+	uint8_t by[IDENTITY_KEY_SIZE];
+	uint8_t signature[64];
 };
 
 enum roster_change {
@@ -153,11 +166,40 @@ int roster_keep(struct roster *roster, const char *name,
 int roster_move(struct roster *roster, const struct roster_addresses *addresses,
 		uint64_t now_ms, struct cell_error *err);
 
+/* ---- servers -------------------------------------------------------------------- */
+
+/* Whether KEY is a member that is appointed, and not blocked. It may be our own. */
+bool roster_is_server(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE]);
+/* A server, blocked or not; NULL if the mesh has none. */
+const struct roster_member *roster_any_server(const struct roster *roster);
+
+/* Ended ones included. They are valid until the roster changes. NULL: KEY never had one. */
+size_t roster_count_appointments(const struct roster *roster);
+const struct roster_appointment *roster_appointment_at(const struct roster *roster, size_t i);
+const struct roster_appointment *roster_appointment(const struct roster *roster,
+						    const uint8_t key[IDENTITY_KEY_SIZE]);
+
+/* 0 if this node is a server and there is room for one more; else the error of the next. */
+int roster_may_appoint(const struct roster *roster, struct cell_error *err);
+/*
+ * The member KEY is a server, by our owner's word. CELL_PERMISSION_DENIED: this node is none;
+ * CELL_RESOURCE_EXHAUSTED; -ENOMEM.
+ */
+int roster_appoint(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE],
+		   struct cell_error *err);
+/* 0 if this node is a server, or the mesh has none; else CELL_FAILED_PRECONDITION. */
+int roster_may_be_first(const struct roster *roster, struct cell_error *err);
+/* Be the first server. Errors as the last two. */
+int roster_be_first(struct roster *roster, struct cell_error *err);
+/* Be no server any more, but stay a member. */
+void roster_resign(struct roster *roster);
+
 /* ---- joining -------------------------------------------------------------------- */
 
 /*
- * For a node that was just added: that it belongs, and who lets it in. Returns bytes written,
- * well below ROSTER_RECORD_MAX; 0 if KEY is no member.
+ * For a node that was just added: that it belongs, and who lets it in; for a server also who
+ * the servers are. Returns bytes written, well below ROSTER_RECORD_MAX; 0 if KEY is no
+ * member.
  */
 size_t roster_welcome(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE],
 		      uint8_t out[ROSTER_RECORD_MAX]);
@@ -169,6 +211,13 @@ size_t roster_welcome(const struct roster *roster, const uint8_t key[IDENTITY_KE
  */
 int roster_join(struct roster *roster, const uint8_t inviter[IDENTITY_KEY_SIZE],
 		const uint8_t *bytes, size_t len, struct cell_error *err);
+
+/*
+ * The same for a node whose owner wants it to be a server. It takes the inviter's servers for
+ * its own. If it is a member of that mesh already, nothing else changes.
+ */
+int roster_join_as_server(struct roster *roster, const uint8_t inviter[IDENTITY_KEY_SIZE],
+			  const uint8_t *bytes, size_t len, struct cell_error *err);
 
 /*
  * Be a mesh of one node again, as at first, and remember nobody, removed ones included: so a
@@ -214,3 +263,6 @@ int roster_restore(struct roster *roster, const struct roster_member *member,
 /* The same for a vote, as roster_vote_said() gave it, after the node that it is about. */
 int roster_restore_vote(struct roster *roster, const struct roster_member *said,
 			bool is_proof, struct cell_error *err);
+/* The same for an appointment. */
+int roster_restore_appointment(struct roster *roster, const struct roster_appointment *stored,
+			       struct cell_error *err);

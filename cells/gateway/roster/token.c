@@ -90,8 +90,19 @@ int tokens_open(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 	hash(tokens->open[tokens->n].hash, secret);
 	tokens->open[tokens->n].ends_ms =
 		now_ms + (valid_ms ? valid_ms : TOKEN_VALID_DEFAULT_MS);
+	tokens->open[tokens->n].is_for_server = false;
 	tokens->n++;
 	return 0;
+}
+
+int tokens_open_for_server(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
+			   uint64_t valid_ms, uint64_t now_ms, struct cell_error *err)
+{
+	int r = tokens_open(tokens, secret, valid_ms, now_ms, err);
+
+	if (r == 0)
+		tokens->open[tokens->n - 1].is_for_server = true;
+	return r;
 }
 
 /* Looks at all of them, and as long at each: time says nothing about how near a guess was. */
@@ -114,6 +125,14 @@ bool tokens_has(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 	return find(tokens, secret, now_ms) != TOKENS_MAX;
 }
 
+bool tokens_has_for_server(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
+			   uint64_t now_ms)
+{
+	size_t i = find(tokens, secret, now_ms);
+
+	return i != TOKENS_MAX && tokens->open[i].is_for_server;
+}
+
 bool tokens_use(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 		uint64_t now_ms)
 {
@@ -127,6 +146,9 @@ bool tokens_use(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 
 /* ---- messages ------------------------------------------------------------------- */
 
+/* The last byte of a join request, if it has one after the addresses. */
+#define AS_SERVER 1
+
 size_t token_join_encode(const struct token_join *join, uint8_t out[TOKEN_MESSAGE_MAX])
 {
 	struct cell_writer writer = cell_writer(out, TOKEN_MESSAGE_MAX);
@@ -135,6 +157,8 @@ size_t token_join_encode(const struct token_join *join, uint8_t out[TOKEN_MESSAG
 	field_write_raw(&writer, join->secret, sizeof join->secret);
 	field_write_text(&writer, join->name);
 	field_write_addresses(&writer, &join->addresses);
+	if (join->as_server)
+		cell_write_u8(&writer, AS_SERVER);
 	return (size_t)(writer.at - out);
 }
 
@@ -148,6 +172,9 @@ int token_join_decode(struct token_join *ret_join, const uint8_t *bytes, size_t 
 	field_read_raw(&reader, join.secret, sizeof join.secret);
 	field_read_text(&reader, join.name, sizeof join.name);
 	field_read_addresses(&reader, &join.addresses);
+	join.as_server = reader.at < reader.end;
+	if (join.as_server && cell_read_u8(&reader) != AS_SERVER)
+		reader.failed = true;
 	if (!is_join || !cell_reader_is_done(&reader))
 		return cell_fail(err, -EPROTO, "a malformed join request");
 	*ret_join = join;

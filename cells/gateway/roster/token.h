@@ -43,6 +43,7 @@ struct tokens {
 	struct {
 		uint8_t hash[32];
 		uint64_t ends_ms;
+		bool is_for_server;
 	} open[TOKENS_MAX];
 };
 
@@ -52,12 +53,18 @@ struct tokens {
  */
 int tokens_open(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 		uint64_t valid_ms, uint64_t now_ms, struct cell_error *err);
+/* The same for a node that may become a server. */
+int tokens_open_for_server(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
+			   uint64_t valid_ms, uint64_t now_ms, struct cell_error *err);
 /* How many are open. */
 size_t tokens_count(struct tokens *tokens, uint64_t now_ms);
 /* Whether SECRET is open. */
 bool tokens_has(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 		uint64_t now_ms);
-/* The same, and it is used up. */
+/* The same, and it is for a server. */
+bool tokens_has_for_server(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
+			   uint64_t now_ms);
+/* As tokens_has(), and it is used up. */
 bool tokens_use(struct tokens *tokens, const uint8_t secret[TOKEN_SECRET_SIZE],
 		uint64_t now_ms);
 
@@ -71,6 +78,7 @@ struct token_join {
 	uint8_t secret[TOKEN_SECRET_SIZE];
 	char name[ROSTER_NAME_SIZE];
 	struct roster_addresses addresses;
+	bool as_server; /* older gateways refuse such a message */
 };
 
 /* The answer: status 0 and what roster_welcome() wrote, or why not. */

@@ -298,6 +298,7 @@ static void vouch_instead(struct roster *roster, const struct roster_member *rem
 			roster_state(roster, member, version_next(member), false,
 				     member->statement.changed_ms);
 	}
+	servers_vouch_instead(roster, removed);
 }
 
 int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,

@@ -2,6 +2,7 @@
 
 #include "files.h"
 #include "holding.h"
+#include "witness.h"
 
 #include "core.cell.h"
 #include "gateway.cell.h"
@@ -9,6 +10,7 @@
 
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 
 #define ASK_MS 1000
@@ -85,6 +87,16 @@ static int check_signer(const struct holding *holding, struct cell_call *call,
 		signer.node, signer.node, deployers->conf);
 }
 
+static bool is_authorized(const struct holding *holding, struct cell_call *call,
+			  const struct core_deployers *deployers, struct cell_error *why)
+{
+	if (check_signer(holding, call, deployers, why) < 0 &&
+	    !witness_find(call, holding->cell, holding->wanted.release))
+		return false;
+	why->code = 0;
+	return true;
+}
+
 /* Without memory nothing changes, and the next turn tries again. */
 static void set_accepted(struct holding *holding, const struct deploy_release *release,
 			 const char *settled)
@@ -106,7 +118,7 @@ void admit_release(struct holding *holding, struct cell_call *call,
 	/* A node that cannot store a serial would take an old one again after a restart. */
 	if (!holding_is_accepted(holding) && !holding->wanted.ended &&
 	    !holding_check_release(holding, cell_arena(call), why) &&
-	    !check_signer(holding, call, deployers, why)) {
+	    is_authorized(holding, call, deployers, why)) {
 		if (files_write(holding, call))
 			*why = holding->unstored;
 		else
@@ -194,9 +206,13 @@ static int load(struct holding *holding, struct cell_call *call, struct slot *sl
 	return err;
 }
 
-/* The deployer first, then the nodes that follow this one, so that they share the work. */
+/*
+ * The deployer first, then the nodes that follow this one, so that they share the work. The
+ * servers come last: each has a copy, also if the others are lost.
+ */
 static int request_make(const struct holding *holding, const struct deploy_revision *revision,
-			struct cell_arena *arena, struct registry_fetch_request *ret_request)
+			const struct core_servers *servers, struct cell_arena *arena,
+			struct registry_fetch_request *ret_request)
 {
 	const char *own = holding->nucleus->node;
 	const struct deploy_share *share = deployment_find_share(revision, own);
@@ -211,6 +227,10 @@ static int request_make(const struct holding *holding, const struct deploy_revis
 		if (strcmp(node, own) != 0 && strcmp(node, revision->deployer) != 0)
 			nodes[n++] = cell_arena_strdup(arena, node) ?: "";
 	}
+	for (size_t i = 0; nodes && i < servers->n_nodes && n < SOURCES_MAX; i++)
+		if (strcmp(servers->nodes[i], own) != 0 &&
+		    !strings_have(nodes, n, servers->nodes[i]))
+			nodes[n++] = servers->nodes[i];
 	*ret_request =
 		(struct registry_fetch_request){ .hash = cell_arena_strdup(arena,
 									   revision->bundle),
@@ -246,12 +266,14 @@ static int download(struct holding *holding, struct cell_call *call, uint64_t nu
 					 ret_bundle);
 }
 
-static void note_failure(struct slot *slot, const struct cell_error *why, int err)
+/* A server that only keeps a copy has no share to give up, so it goes on trying. */
+static void note_failure(struct slot *slot, bool has_share, const struct cell_error *why,
+			 int err)
 {
 	bool may_pass = err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED;
 
 	(void)snprintf(slot->reason, sizeof slot->reason, "%s", why->text);
-	if (!may_pass || slot->pause_ms == PAUSE_MAX_MS)
+	if (!may_pass || (has_share && slot->pause_ms == PAUSE_MAX_MS))
 		(void)snprintf(slot->refusal, sizeof slot->refusal, "%s", why->text);
 	slot->pause_ms = backoff_next(slot->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
 	slot->retry_ms = clock_ms(CLOCK_MONOTONIC) + slot->pause_ms;
@@ -259,16 +281,22 @@ static void note_failure(struct slot *slot, const struct cell_error *why, int er
 
 void admit_fetch(struct holding *holding, struct cell_call *call, uint64_t number)
 {
-	const struct deploy_revision *revision =
-		deployment_revision(&holding->wanted, number);
+	const struct deploy_revision *revision;
+	struct core_servers servers;
+	bool has_share;
 	struct task_lock *lock = &holding->nucleus->agent.lock;
 	struct registry_fetch_request request = { 0 };
 	struct registry_bundle bundle;
 	struct slot *slot;
 	int err;
 
-	if (!revision || request_make(holding, revision, cell_arena(call), &request))
+	if (core_get_servers(cell_within_ms(call, ASK_MS), &servers) < 0)
+		servers.n_nodes = 0;
+	revision = deployment_revision(&holding->wanted, number);
+	if (!revision ||
+	    request_make(holding, revision, &servers, cell_arena(call), &request))
 		return;
+	has_share = deployment_find_share(revision, holding->nucleus->node);
 	err = download(holding, call, number, &request, &bundle);
 	if (task_lock_take(lock, call))
 		return;
@@ -276,7 +304,7 @@ void admit_fetch(struct holding *holding, struct cell_call *call, uint64_t numbe
 	if (slot && strcmp(slot->bundle, request.hash) == 0) {
 		err = err ? err : load(holding, call, slot, &bundle);
 		if (err)
-			note_failure(slot, cell_error(call), err);
+			note_failure(slot, has_share, cell_error(call), err);
 		else if (!slot->must_check)
 			slot->reason[0] = '\0';
 		holding->must_keep = true;

@@ -188,7 +188,8 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 	}
 	for (size_t i = 0; i < sizeof least_missed / sizeof *least_missed; i++)
 		retire_surplus(turn, slot->number, least_missed[i], &n, wanted);
-	if (!share || holding_refusal(holding, slot))
+	/* A server keeps a copy of each bundle, so that it outlives its deployer. */
+	if ((!share && !holding->nucleus->server.is_server) || holding_refusal(holding, slot))
 		return;
 	if ((!slot->manifest[0] || slot->must_check) && !slot->is_fetching &&
 	    is_due(turn, slot))

@@ -39,6 +39,8 @@ static const char conf_text[] =
 	"spawn = nucleus\n"
 	"; cells that run here only when told to: calls go to other nodes meanwhile\n"
 	"; passive = greeter\n"
+	"; no: never be a server; an address: be the first one, and listen there (cell-servers(7))\n"
+	"; server = no\n"
 	"; nodes of the mesh whose owners may read what cells log here, and watch their calls\n"
 	"; observers = node2\n"
 	"; nodes whose `cell deploy` may put programs on this node; without it, only this one\n"
@@ -259,21 +261,22 @@ static int conf_make(const char *path, const char *name, struct cell_error *err)
 	return conf_write(path, text, false, err);
 }
 
-/* The line of TEXT that says the name, else the one that would if it were no comment. */
-static char *name_line(char *text)
+/* The line of TEXT that sets KEY, else the one that would if it were no comment. */
+static char *key_line(char *text, const char *key)
 {
+	size_t len = strlen(key);
 	char *comment = NULL;
 
 	for (char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
 		char *word = line + strspn(line, " \t;#");
-		bool is_name = strncmp(word, "name", 4) == 0 &&
-			       word[4 + strspn(word + 4, " \t")] == '=';
+		bool is_key = strncmp(word, key, len) == 0 &&
+			      word[len + strspn(word + len, " \t")] == '=';
 		bool is_comment = line[strspn(line, " \t")] == ';' ||
 				  line[strspn(line, " \t")] == '#';
 
-		if (is_name && !is_comment)
+		if (is_key && !is_comment)
 			return line;
-		if (is_name && !comment)
+		if (is_key && !comment)
 			comment = line;
 	}
 	return comment;
@@ -295,8 +298,9 @@ void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 {
 	char text[CONF_TEXT_MAX + 1];
 	struct cell_error ignored;
-	const char *line =
-		conf_text_read(setup->conf, text, &ignored) == 0 ? name_line(text) : NULL;
+	const char *line = conf_text_read(setup->conf, text, &ignored) == 0
+				   ? key_line(text, "name")
+				   : NULL;
 
 	if (line && sscanf(line, " name = %63s", out) == 1)
 		return;
@@ -306,16 +310,17 @@ void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 	out[strcspn(out, ".")] = '\0';
 }
 
-int setup_rename(const struct setup *setup, const char *name, struct cell_error *err)
+int setup_set(const struct setup *setup, const char *key, const char *value,
+	      struct cell_error *err)
 {
-	char text[CONF_TEXT_MAX + 1], changed[sizeof text + CONF_NAME_MAX + 16];
+	char text[CONF_TEXT_MAX + 1], changed[sizeof text + 256];
 	const char *path = setup->conf, *end = "";
 	char *line, *rest;
 	int r = conf_text_read(path, text, err);
 
 	if (r < 0)
 		return r;
-	line = name_line(text);
+	line = key_line(text, key);
 	rest = line ? line + strcspn(line, "\n") : NULL;
 	if (!line && (line = strstr(text, "[node]\n"))) {
 		rest = line += strlen("[node]\n");
@@ -323,8 +328,8 @@ int setup_rename(const struct setup *setup, const char *name, struct cell_error 
 	}
 	if (!line)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "%s has no [node]", path);
-	(void)snprintf(changed, sizeof changed, "%.*sname = %s%s%s", (int)(line - text), text,
-		       name, end, rest);
+	(void)snprintf(changed, sizeof changed, "%.*s%s = %s%s%s", (int)(line - text), text,
+		       key, value, end, rest);
 	return conf_write(path, changed, true, err);
 }
 

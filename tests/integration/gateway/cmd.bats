@@ -210,6 +210,13 @@ node_of_format() {
 	node_up 3
 }
 
+@test "a member list of format 3 opens whole, with its servers" {
+	node_of_format 3
+	[ "$(members 3)" = "n3 member, n4 member, n5 member" ]
+	[ "$(on 3 cell gateway trust --json | jq -j '.[] | select(.server) | .node')" = n3n4 ]
+	[ "$(on 3 cell call gateway list-members | jq -j '.members[] | select(.wasServer) | .node')" = n5 ]
+}
+
 @test "a member list of format 2 opens whole, with its signatures" {
 	node_of_format 2
 	[ "$(members 3)" = "n3 member, n4 blocked, n5 removed, n6 blocked, n7 member" ]

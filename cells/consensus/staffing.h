@@ -1,0 +1,10 @@
+/* On the leader: carries out what member/voters.h decides. */
+#pragma once
+
+struct consensus;
+
+/* This node has become a member. 0 or -ENOMEM. */
+int staffing_start(struct consensus *consensus);
+
+/* The owner has taken NODE's vote. It gets no new one for ten minutes. */
+void staffing_spare(struct consensus *consensus, const char *node);

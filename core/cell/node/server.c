@@ -1,0 +1,78 @@
+#include "server.h"
+
+#include "core.cell.h"
+#include "gateway.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/host.h>
+#include <netdb.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ASK_MS 2000
+
+static bool is_of_this_machine(union address address)
+{
+	int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_bound;
+
+	if (fd < 0)
+		return false;
+	address_set_port(&address, 0);
+	is_bound = bind(fd, &address.any, address_size(&address)) == 0;
+	(void)close(fd);
+	return is_bound;
+}
+
+int server_address(struct command *command, const char *text,
+		   char ret_address[ADDRESS_TEXT_SIZE])
+{
+	struct addrinfo *found;
+	int err = host_find(command, text, &found);
+
+	if (err)
+		return err;
+	ret_address[0] = '\0';
+	for (const struct addrinfo *at = found; at && !*ret_address; at = at->ai_next) {
+		union address address = { 0 };
+
+		if (at->ai_addrlen > sizeof address)
+			continue;
+		memcpy(&address, at->ai_addr, at->ai_addrlen);
+		if (is_of_this_machine(address))
+			address_print(ret_address, &address);
+	}
+	freeaddrinfo(found);
+	if (*ret_address)
+		return 0;
+	return command_fail(
+		command, CELL_INVALID_ARGUMENT,
+		"--server: '%.80s' is not an address of this machine; `ip address` "
+		"lists them, and 0.0.0.0 means all",
+		text);
+}
+
+int server_make(struct command *command, const struct setup *setup, const char *address,
+		bool *ret_is_running)
+{
+	const struct gateway_listen_request in = { .address = address };
+	struct gateway_gateway_status gateway;
+	struct core_node_status node;
+	int err;
+
+	*ret_is_running =
+		setup->has_node &&
+		core_status(cell_within_ms(command_call(command), ASK_MS), &node) == 0;
+	if (!*ret_is_running)
+		return setup_set(setup, "server", address, &command->error);
+	if (!*node.gateway)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "a server needs \"gateway = gateway\" in %s",
+				    setup->conf);
+	err = gateway_become_server(command_call(command), &in, &gateway);
+	if (err == CELL_UNIMPLEMENTED)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "the node runs an older release; run `cell down`, this "
+				    "command, and `cell up`");
+	return err;
+}
