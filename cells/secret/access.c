@@ -142,6 +142,16 @@ static int names_ask(struct cell_call *call, struct core_secret_names *ret_names
 		   : 0;
 }
 
+bool access_may_keep(struct cell_call *call, const char *name)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	size_t len = strlen(peer->cell);
+
+	return !peer->is_outside && !*peer->principal &&
+	       facts_have_role(facts_of_caller(call), ROLE_FRONT_DOOR) &&
+	       strncmp(name, peer->cell, len) == 0 && name[len] == '-';
+}
+
 static int admit(struct cell_call *call, struct secrets *secrets, const char *name)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
@@ -152,6 +162,11 @@ static int admit(struct cell_call *call, struct secrets *secrets, const char *na
 
 	if (err)
 		return err;
+	/* That the front door has not kept one yet is no fault. */
+	if (access_may_keep(call, name))
+		return access_judge(secrets, cell, name, &trouble)
+			       ? trouble_return(call, &trouble)
+			       : 0;
 	if (cell && !facts_have(facts_of_caller(call), "secrets", "named-in", "settings")) {
 		err = names_ask(call, &named);
 		if (err)

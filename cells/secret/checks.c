@@ -4,7 +4,7 @@
 
 #include <cell/internal/checks.h>
 
-static void secret_add(struct checks *checks, const struct entry *entry)
+static void secret_add(struct checks *checks, const struct entry *entry, bool is_server)
 {
 	const struct secret_record *record = &entry->record;
 	struct ops_resource secret = {
@@ -18,6 +18,10 @@ static void secret_add(struct checks *checks, const struct entry *entry)
 		secret.remedy =
 			checks_text(checks, "this is a copy; bring back %s, which owns it",
 				    record->place);
+	} else if (record->is_shared) {
+		secret.remedy = "add a server: cell gateway invite --server";
+	} else if (is_server && record->source == SECRET_SOURCE_FILE) {
+		secret.remedy = checks_text(checks, "cell secret share %s", record->name);
 	} else {
 		secret.remedy =
 			checks_text(checks, "cell secret grant %s --node", record->name);
@@ -37,7 +41,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 		return err;
 	list_walk(entry, &secrets->entries, struct entry, node)
 		if (!entry->record.is_removed)
-			secret_add(&checks, entry);
+			secret_add(&checks, entry, secrets->is_server);
 	return checks.err;
 }
 

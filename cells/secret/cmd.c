@@ -42,6 +42,8 @@ static const struct opts_command set_table = {
 		(const struct opts_option[]){
 			CELL_OPTION("also grant it to this cell"),
 			NODE("also copy it to this node"),
+			{ 0, "local", OPTS_FLAG, AT(is_local),
+			  .help = "on a server: do not share a new secret with the others" },
 			{ 0, "raw", OPTS_FLAG, AT(is_raw),
 			  .help = "keep the line end of a single line" },
 			{ 0, "vault", OPTS_TEXT, AT(vault), .value = "PLACE",
@@ -67,6 +69,11 @@ static const struct opts_command revoke_table = {
 						 FORCE,
 						 { 0 } },
 	.arguments = (const struct opts_argument[]){ NAME, CELLS, { 0 } },
+};
+static const struct opts_command share_table = {
+	.name = "share",
+	.summary = "give a secret of this server to all servers",
+	.arguments = (const struct opts_argument[]){ NAME, { 0 } },
 };
 static const struct opts_command remove_table = {
 	.name = "remove",
@@ -114,10 +121,10 @@ static const struct opts_command table = {
 			{ "cell secret grant stripe-key --node node2",
 			  "copy it to another node" },
 			{ 0 } },
-	.commands =
-		(const struct opts_command *const[]){ &list_table, &set_table, &grant_table,
-						      &revoke_table, &remove_table,
-						      &accept_table, &vault_table, NULL },
+	.commands = (const struct opts_command *const[]){ &list_table, &set_table,
+							  &grant_table, &revoke_table,
+							  &share_table, &remove_table,
+							  &accept_table, &vault_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -129,7 +136,8 @@ static const struct show listing = {
 		     { .key = "place", .title = "FROM" },
 		     { "changed_ms", .as = SHOW_AGE, .none = "-" },
 		     { .key = "cells" },
-		     { .key = "nodes" } },
+		     { .key = "nodes" },
+		     { .key = "shared" } },
 	.none = "there is no secret; `cell secret set NAME` stores one",
 };
 
@@ -232,6 +240,9 @@ static int change_report(struct command *command, const struct secret_edit *edit
 			command,
 			"%s is saved; no cell may read it until: cell secret grant %s CELL",
 			info->name, info->name);
+	else if (info->shared)
+		command_note(command, "%s is saved for %zu cell%s on all servers", info->name,
+			     info->n_cells, info->n_cells == 1 ? "" : "s");
 	else
 		command_note(command, "%s is saved for %zu cell%s on %zu node%s", info->name,
 			     info->n_cells, info->n_cells == 1 ? "" : "s", info->n_nodes + 1,
@@ -251,6 +262,8 @@ static int change(struct command *command, const struct options *options)
 		.revokes = opts->command == &revoke_table,
 		.removes = opts->command == &remove_table,
 		.forces = options->forces,
+		.shares = opts->command == &share_table,
+		.is_local = options->is_local,
 	};
 	struct secret_info info;
 	int err = record_check_name(edit.name, &command->error);
@@ -261,7 +274,7 @@ static int change(struct command *command, const struct options *options)
 	for (size_t i = 1; !err && i < opts->n_args; i++)
 		err = cell_append(command_call(command), edit.n_cells, edit.cells,
 				  opts->args[i]);
-	if (!err && !sets && !edit.removes && !edit.n_cells && !edit.n_nodes)
+	if (!err && !sets && !edit.removes && !edit.shares && !edit.n_cells && !edit.n_nodes)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "name a cell, or a node with --node");
 	for (size_t i = 0; !err && !edit.revokes && i < edit.n_nodes; i++)

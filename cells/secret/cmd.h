@@ -9,7 +9,7 @@ struct options {
 	struct opts_list cells, nodes;
 	const char *vault, *systemd, *space;
 	uint64_t every_ns;
-	bool is_raw, forces, is_off;
+	bool is_raw, forces, is_off, is_local;
 };
 
 /*

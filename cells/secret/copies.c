@@ -1,6 +1,7 @@
 /*
  * Copies for other nodes. A secret belongs to the node where it was set, and only that node
- * changes its copies. So nobody has to agree on anything.
+ * changes its copies. So nobody has to agree on anything. Secrets that the servers share are
+ * the exception (shared.c); they travel the same way.
  *
  * Each node that is behind has a courier: a task with the names that it has yet to deliver.
  * It always sends what the record says now, so the last change wins.
@@ -49,10 +50,25 @@ static struct parcel *parcel_find(const struct courier *courier, const char *nam
 	return NULL;
 }
 
-static bool is_concerned(const struct entry *entry, const char *node)
+static bool is_shared(const struct secrets *secrets, const struct entry *entry,
+		      const char *node)
 {
-	return entry && (strings_have(entry->record.nodes, entry->record.n_nodes, node) ||
+	return entry->record.is_shared && shared_with(secrets, node);
+}
+
+static bool is_concerned(const struct secrets *secrets, const struct entry *entry,
+			 const char *node)
+{
+	return entry && (is_shared(secrets, entry, node) ||
+			 strings_have(entry->record.nodes, entry->record.n_nodes, node) ||
 			 strings_have(entry->record.leaving, entry->record.n_leaving, node));
+}
+
+struct cell_call *copies_call(struct cell_call *call, const char *node)
+{
+	const char *place = cell_arena_printf(cell_arena(call), "secret@%s", node);
+
+	return cell_within_ms(cell_to(call, place ?: "@", 0), DELIVERY_MS);
 }
 
 static int box_close(struct cell_call *call, const struct secret_record *copy,
@@ -84,22 +100,36 @@ static int leaving_end(struct cell_call *call, struct secrets *secrets, const ch
 	return store_put(secrets, call, &record);
 }
 
+static int share(struct cell_call *there, const struct entry *entry,
+		 const struct secret_key *key)
+{
+	struct secret_record copy = entry->record;
+	struct secret_sealed sealed;
+
+	copy.value = entry->value;
+	copy.n_value = entry->len;
+	copy.n_nodes = copy.n_leaving = 0;
+	return box_close(there, &copy, key, &sealed) ?: secret_share(there, &sealed);
+}
+
 static int deliver(struct cell_call *call, struct courier *courier, struct parcel *parcel)
 {
-	const char *place = cell_arena_printf(cell_arena(call), "secret@%s", courier->to);
-	struct cell_call *there = cell_within_ms(cell_to(call, place ?: "@", 0), DELIVERY_MS);
+	struct cell_call *there = copies_call(call, courier->to);
 	struct secret_record copy = { .name = parcel->name };
 	struct secret_sealed sealed;
 	const struct entry *entry;
 	struct secret_key key;
 	int err;
 
-	if (!is_concerned(store_find(courier->secrets, parcel->name), courier->to))
+	if (!is_concerned(courier->secrets, store_find(courier->secrets, parcel->name),
+			  courier->to))
 		return 0;
 	err = secret_get_key(there, &key);
 	entry = store_find(courier->secrets, parcel->name);
-	if (err || !is_concerned(entry, courier->to))
+	if (err || !is_concerned(courier->secrets, entry, courier->to))
 		return err;
+	if (is_shared(courier->secrets, entry, courier->to))
+		return share(there, entry, &key);
 	copy.is_removed =
 		!strings_have(entry->record.nodes, entry->record.n_nodes, courier->to);
 	if (!copy.is_removed) {
@@ -201,8 +231,19 @@ static void parcel_add(struct secrets *secrets, const char *node, const char *na
 	cell_event_set(&courier->news);
 }
 
+void copies_send_all(struct secrets *secrets, const char *node)
+{
+	const struct entry *entry;
+
+	list_walk(entry, &secrets->entries, struct entry, node)
+		if (is_concerned(secrets, entry, node))
+			parcel_add(secrets, node, entry->record.name);
+}
+
 void copies_send(struct secrets *secrets, const struct secret_record *record)
 {
+	for (size_t i = 0; record->is_shared && i < secrets->n_servers; i++)
+		parcel_add(secrets, secrets->servers[i].name, record->name);
 	for (size_t i = 0; i < record->n_nodes; i++)
 		parcel_add(secrets, record->nodes[i], record->name);
 	for (size_t i = 0; i < record->n_leaving; i++)
@@ -229,9 +270,11 @@ const char *copies_trouble(const struct secrets *secrets, const char *name,
 	list_walk(courier, &secrets->couriers, struct courier, node) {
 		const struct parcel *parcel = parcel_find(courier, name);
 
-		if (!parcel || !parcel->failure.code || !is_concerned(entry, courier->to))
+		if (!parcel || !parcel->failure.code ||
+		    !is_concerned(secrets, entry, courier->to))
 			continue;
-		if (strings_have(entry->record.nodes, entry->record.n_nodes, courier->to))
+		if (is_shared(secrets, entry, courier->to) ||
+		    strings_have(entry->record.nodes, entry->record.n_nodes, courier->to))
 			return cell_arena_printf(arena, "%s has not reached node %s: %s",
 						 name, courier->to, parcel->failure.text);
 		return cell_arena_printf(arena,
@@ -301,6 +344,12 @@ static int box_open(struct cell_call *call, const struct keys *keys,
 	return err;
 }
 
+int copies_open(struct cell_call *call, const struct secrets *secrets,
+		const struct secret_sealed *in, struct secret_record *ret_copy)
+{
+	return fellow_check(call) ?: box_open(call, &secrets->keys, in, ret_copy);
+}
+
 static int copy_take(struct cell_call *call, struct secrets *secrets,
 		     const struct secret_record *copy)
 {
@@ -314,6 +363,8 @@ static int copy_take(struct cell_call *call, struct secrets *secrets,
 	if (err)
 		return err;
 	old = store_find(secrets, copy->name);
+	if (old && old->record.is_removed && !old->record.n_leaving)
+		old = NULL;
 	is_theirs = old && old->record.source == SECRET_SOURCE_NODE &&
 		    strcmp(old->record.place, copy->place) == 0;
 	if (copy->is_removed && !is_theirs)
@@ -335,7 +386,7 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 {
 	struct secrets *secrets = self;
 	struct secret_record copy = { 0 };
-	int err = fellow_check(call) ?: box_open(call, &secrets->keys, in, &copy);
+	int err = copies_open(call, secrets, in, &copy);
 
 	if (err)
 		return err;
@@ -343,6 +394,7 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 	copy.source = SECRET_SOURCE_NODE;
 	copy.place = cell_call_peer(call)->node;
 	copy.n_nodes = copy.n_leaving = 0;
+	copy.is_shared = copy.is_kept = false;
 	err = copy_take(call, secrets, &copy);
 	seal_wipe((struct cell_bytes){ .at = copy.value, .len = copy.n_value });
 	if (!err)
@@ -354,17 +406,11 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 
 int copies_resend(struct cell_call *call, void *self)
 {
-	const char *node = cell_call_peer(call)->node;
-	struct secrets *secrets = self;
-	const struct entry *entry;
-	int err = fellow_check(call);
+	int err = fellow_check(call) ?: shared_refresh(self, call);
 
-	if (err)
-		return err;
-	list_walk(entry, &secrets->entries, struct entry, node)
-		if (is_concerned(entry, node))
-			parcel_add(secrets, node, entry->record.name);
-	return 0;
+	if (!err)
+		copies_send_all(self, cell_call_peer(call)->node);
+	return err;
 }
 
 /* The first sender after AFTER that we have yet to ask, in CALL; or NULL. */
@@ -383,10 +429,7 @@ static const char *sender_after(struct cell_call *call, const struct secrets *se
 
 static void sender_ask(struct cell_call *call, struct secrets *secrets, const char *node)
 {
-	const char *place = cell_arena_printf(cell_arena(call), "secret@%s", node);
-	int err = sender_check(call, secrets, node)
-			  ?: secret_resend(cell_within_ms(cell_to(call, place ?: "@", 0),
-							  DELIVERY_MS));
+	int err = sender_check(call, secrets, node) ?: secret_resend(copies_call(call, node));
 	struct entry *entry;
 
 	if (err && err != CELL_PERMISSION_DENIED && err != CELL_UNIMPLEMENTED)

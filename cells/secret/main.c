@@ -13,6 +13,8 @@ static int serve(struct secrets *secrets, struct cell_call *call)
 
 	if (!err)
 		err = secret_checks_serve(call, secrets);
+	if (!err)
+		err = shared_refresh(secrets, call);
 	if (err)
 		return err;
 	health_on_ask(call, health_update, secrets);

@@ -146,7 +146,9 @@ static int remove_all(struct secret_record *record, bool forces, struct cell_are
 					  .changed_ms = record->changed_ms,
 					  .n_leaving = forces ? 0 : record->n_leaving,
 					  .leaving = record->leaving,
-					  .is_removed = true };
+					  .is_removed = true,
+					  .is_shared = record->is_shared,
+					  .granted_ms = record->granted_ms };
 	return 0;
 }
 
@@ -162,9 +164,22 @@ int record_edit(struct secret_record *record, const struct secret_edit *edit,
 				 record->name, record->place, record->name);
 	if (edit->sets && edit->source == SECRET_SOURCE_NODE)
 		return invalid(err, "only another node makes a copy");
+	if (record->is_shared && edit->sets &&
+	    (edit->source != SECRET_SOURCE_FILE || edit->is_local))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "all servers share %s; to keep it on this node only, first "
+				 "run: cell secret remove %s",
+				 record->name, record->name);
+	if (edit->shares && record->source != SECRET_SOURCE_FILE)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "%s comes from Vault or systemd; set it so on each server",
+				 record->name);
+	record->is_shared |= edit->shares;
 	if (edit->sets) {
 		bool is_file = edit->source == SECRET_SOURCE_FILE;
 
+		if (record->is_removed)
+			record->n_cells = 0;
 		record->is_removed = false;
 		record->source = edit->source;
 		record->place = is_file ? "" : edit->place;
@@ -172,6 +187,72 @@ int record_edit(struct secret_record *record, const struct secret_edit *edit,
 		record->n_value = is_file ? edit->n_value : 0;
 	}
 	return grants_edit(record, edit, arena, err) ?: record_check(record, err);
+}
+
+static uint64_t time_after(uint64_t before_ms, uint64_t now_ms)
+{
+	return now_ms > before_ms ? now_ms : before_ms + 1;
+}
+
+void record_stamp(struct secret_record *record, const struct secret_record *before,
+		  const struct secret_edit *edit, uint64_t now_ms)
+{
+	bool is_fresh =
+		edit->removes || before->is_removed || (edit->shares && !before->is_shared);
+
+	if (is_fresh || edit->sets)
+		record->changed_ms = time_after(before->changed_ms, now_ms);
+	if (is_fresh || edit->n_cells)
+		record->granted_ms = time_after(before->granted_ms, now_ms);
+}
+
+/* At the same time, the removal wins, or else the greater value. */
+static bool has_newer_value(const struct secret_record *a, const struct secret_record *b)
+{
+	if (a->changed_ms != b->changed_ms)
+		return a->changed_ms > b->changed_ms;
+	if (a->is_removed || b->is_removed)
+		return !b->is_removed;
+	if (a->n_value != b->n_value)
+		return a->n_value > b->n_value;
+	return a->n_value && memcmp(a->value, b->value, a->n_value) > 0;
+}
+
+/* At the same time, the shorter list wins. */
+static bool has_newer_cells(const struct secret_record *a, const struct secret_record *b)
+{
+	if (a->granted_ms != b->granted_ms)
+		return a->granted_ms > b->granted_ms;
+	if (a->n_cells != b->n_cells)
+		return a->n_cells < b->n_cells;
+	for (size_t i = 0; i < a->n_cells; i++)
+		if (strcmp(a->cells[i], b->cells[i]) != 0)
+			return strcmp(a->cells[i], b->cells[i]) < 0;
+	return false;
+}
+
+int record_merge(struct secret_record *record, const struct secret_record *theirs,
+		 struct cell_arena *arena, struct cell_error *err)
+{
+	bool takes_value = has_newer_value(theirs, record);
+	bool takes_cells = has_newer_cells(theirs, record);
+
+	if (takes_value) {
+		record->changed_ms = theirs->changed_ms;
+		record->is_removed = theirs->is_removed;
+		record->is_kept = theirs->is_kept;
+		record->value = theirs->value;
+		record->n_value = theirs->is_removed ? 0 : theirs->n_value;
+	}
+	if (takes_cells) {
+		record->granted_ms = theirs->granted_ms;
+		record->cells = theirs->cells;
+		record->n_cells = theirs->n_cells;
+	}
+	while (record->is_removed && record->n_nodes)
+		if (!node_change(record, record->nodes[0], false, false, arena))
+			return no_memory(err, "grants");
+	return takes_value || takes_cells;
 }
 
 size_t value_trimmed_len(const uint8_t *value, size_t len)

@@ -27,6 +27,21 @@ int record_check(const struct secret_record *record, struct cell_error *err);
 int record_edit(struct secret_record *record, const struct secret_edit *edit,
 		struct cell_arena *arena, struct cell_error *err);
 
+/*
+ * RECORD is a shared one, and EDIT has made it of BEFORE. Give it times that are later than
+ * BEFORE's, also if the clock is behind.
+ */
+void record_stamp(struct secret_record *record, const struct secret_record *before,
+		  const struct secret_edit *edit, uint64_t now_ms);
+
+/*
+ * Take into the shared RECORD what is newer in THEIRS: the value or the removal, and the
+ * cells. These count apart, so a grant on a server that is behind brings back no old value.
+ * The order of merges does not matter. Returns 1 if RECORD has changed, 0, or -ENOMEM.
+ */
+int record_merge(struct secret_record *record, const struct secret_record *theirs,
+		 struct cell_arena *arena, struct cell_error *err);
+
 /* Add NAME to a list of N, or take it out. The result is in ARENA. False without memory. */
 bool names_change(const char *const **list, size_t *n, const char *name, bool adds,
 		  struct cell_arena *arena);

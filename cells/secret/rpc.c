@@ -1,4 +1,4 @@
-/* The owner's methods of proto/secret.proto. access.c and copies.c have the others. */
+/* The owner's methods of proto/secret.proto. and Keep. Other files have the rest. */
 #include "secret.h"
 
 #include <cell/cell.h>
@@ -33,6 +33,7 @@ static int info_of(struct cell_call *call, const struct secrets *secrets,
 		.cells = record->cells,
 		.n_nodes = record->n_nodes,
 		.nodes = record->nodes,
+		.shared = record->is_shared,
 		.trouble = health_of(secrets, entry, cell_arena(call)),
 	};
 
@@ -63,6 +64,47 @@ static int list(struct cell_call *call, void *self, struct secret_listing *out)
 	return err ?: health_list(call, secrets, out);
 }
 
+/* A server needs no copy of a shared secret. */
+static int servers_leave_out(struct cell_call *call, const struct secrets *secrets,
+			     struct secret_record *record)
+{
+	for (size_t i = 0; i < secrets->n_servers; i++) {
+		const char *node = secrets->servers[i].name;
+
+		if (!names_change(&record->nodes, &record->n_nodes, node, false,
+				  cell_arena(call)) ||
+		    !names_change(&record->leaving, &record->n_leaving, node, false,
+				  cell_arena(call)))
+			return no_memory(cell_error_slot(call), "grants");
+	}
+	return 0;
+}
+
+/* A new secret is shared if it is set on a server. Others are only when the owner says so. */
+static int edit_apply(struct cell_call *call, const struct secrets *secrets,
+		      const struct secret_edit *edit, bool is_new,
+		      struct secret_record *record)
+{
+	const struct secret_record before = *record;
+	uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+	int err;
+
+	if (edit->shares && !secrets->is_server)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "only servers share secrets, and this node is none; see "
+				   "cell-servers(7)");
+	if (edit->sets && is_new)
+		record->is_shared = secrets->is_server && !edit->is_local &&
+				    edit->source == SECRET_SOURCE_FILE;
+	if (edit->sets)
+		record->changed_ms = now_ms;
+	err = record_edit(record, edit, cell_arena(call), cell_error_slot(call));
+	if (err || !record->is_shared)
+		return err;
+	record_stamp(record, &before, edit, now_ms);
+	return servers_leave_out(call, secrets, record);
+}
+
 /* The record that EDIT makes, as things are now. */
 static int edited(struct cell_call *call, const struct secrets *secrets,
 		  const struct secret_edit *edit, struct secret_record *ret_record)
@@ -82,9 +124,8 @@ static int edited(struct cell_call *call, const struct secrets *secrets,
 		ret_record->value = entry->value;
 		ret_record->n_value = entry->len;
 	}
-	if (edit->sets)
-		ret_record->changed_ms = clock_ms(CLOCK_REALTIME);
-	return record_edit(ret_record, edit, cell_arena(call), cell_error_slot(call));
+	return edit_apply(call, secrets, edit, !entry || entry->record.is_removed,
+			  ret_record);
 }
 
 /* A wrong place in Vault or systemd must not replace a secret that works. */
@@ -128,6 +169,7 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 	bool is_flushed;
 	int err = owner_check(call) ?: record_check_name(in->name, cell_error_slot(call));
 
+	err = err ?: shared_refresh(secrets, call);
 	if (!err && in->sets)
 		err = edited(call, secrets, in, &record)
 			      ?: source_try(call, secrets, in, &fetched);
@@ -142,6 +184,7 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 	cell_log(CELL_LOG_INFO, "secret",
 		 in->removes   ? "removed"
 		 : in->sets    ? "set"
+		 : in->shares  ? "shared"
 		 : in->revokes ? "revoked"
 			       : "granted",
 		 "name=%s", in->name);
@@ -157,6 +200,49 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 	if (!err && !is_flushed)
 		out->trouble = "a cell of this node has not got the change yet";
 	return err;
+}
+
+static int keep(struct cell_call *call, void *self, const struct secret_kept *in)
+{
+	struct secrets *secrets = self;
+	const char *cell = cell_call_peer(call)->cell;
+	struct secret_edit edit = { .name = in->name,
+				    .sets = in->n_value > 0,
+				    .removes = in->n_value == 0,
+				    .value = in->value,
+				    .n_value = in->n_value,
+				    .cells = &cell,
+				    .n_cells = 1 };
+	struct secret_record record;
+	const struct entry *entry;
+	int err;
+
+	if (!access_may_keep(call, in->name))
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only the cell http keeps secrets, and their names begin with http-");
+	err = record_check_name(in->name, cell_error_slot(call))
+		      ?: shared_refresh(secrets, call);
+	entry = store_find_live(secrets, in->name);
+	if (err || (!entry && edit.removes))
+		return err;
+	if (entry && !entry->record.is_kept)
+		return cell_refuse(call, CELL_ALREADY_EXISTS,
+				   "the owner has a secret %s; run: cell secret remove %s",
+				   in->name, in->name);
+	edit.shares = secrets->is_server;
+	err = edited(call, secrets, &edit, &record);
+	if (err)
+		return err;
+	record.is_kept = true;
+	err = store_put(secrets, call, &record);
+	if (err)
+		return err;
+	cell_log(CELL_LOG_INFO, "secret", "kept", "name=%s", in->name);
+	if ((entry = store_find(secrets, in->name)))
+		copies_send(secrets, &entry->record);
+	copies_await(call, secrets, in->name);
+	return 0;
 }
 
 static int vault_drop_check(struct cell_call *call, const struct secrets *secrets)
@@ -231,4 +317,6 @@ const struct secret_handlers secret_handlers = {
 	.get_key = copies_get_key,
 	.put = copies_put,
 	.resend = copies_resend,
+	.share = shared_put,
+	.keep = keep,
 };

@@ -9,6 +9,7 @@
 #include <cell/macro.h>
 
 #define SECRETS_MAX 1024
+#define SERVERS_MAX 32
 /* Refused reads that `cell health` remembers, and for how long after the last try. */
 #define REFUSALS_MAX    16
 #define REFUSAL_KEPT_MS (10 * 60 * 1000)
@@ -40,6 +41,12 @@ struct refusal {
 	uint64_t at_ms;  /* 0: the slot is free */
 };
 
+/* Another server, while this node is one. */
+struct server {
+	char name[CELL_NAME_MAX + 1];
+	bool is_asked; /* to send us all that is shared */
+};
+
 struct secrets {
 	struct cell_call *root;
 	const char *folder;
@@ -57,6 +64,10 @@ struct secrets {
 	struct secret_settings settings;
 	struct refusal refusals[REFUSALS_MAX];
 	struct list couriers;
+	bool is_server;
+	bool follows_servers; /* a task does */
+	struct server servers[SERVERS_MAX];
+	size_t n_servers;
 	struct vault_state {
 		struct cell_event news;
 		bool has_task;
@@ -104,6 +115,8 @@ int trouble_set(struct trouble *trouble, enum secret_reason reason, int code,
 /* 0 if the owner lets CELL read NAME; else why not. CELL NULL is the owner. */
 int access_judge(const struct secrets *secrets, const char *cell, const char *name,
 		 struct trouble *ret_trouble);
+/* Whether the caller is the front door, and NAME is one that it may keep. */
+bool access_may_keep(struct cell_call *call, const char *name);
 /* What to say if the manifest of CELL does not name NAME. */
 int access_unnamed(const char *cell, const char *name, struct trouble *ret_trouble);
 int access_get(struct cell_call *call, void *self, const struct secret_name *in,
@@ -119,7 +132,14 @@ bool access_flush(struct cell_call *call, struct secrets *secrets, const char *n
 
 /* --- copies.c --- */
 
-/* Bring the nodes of RECORD up to date, in the background. */
+/* The cell secret of NODE, with the time for one delivery. */
+struct cell_call *copies_call(struct cell_call *call, const char *node);
+/* 0 if the caller is the cell secret of another member. Then open what it has sealed. */
+int copies_open(struct cell_call *call, const struct secrets *secrets,
+		const struct secret_sealed *in, struct secret_record *ret_copy);
+/* Bring NODE up to date with all that it may have, in the background. */
+void copies_send_all(struct secrets *secrets, const char *node);
+/* The same for one secret and all its nodes. */
 void copies_send(struct secrets *secrets, const struct secret_record *record);
 /* Whether a node has not been tried since NAME changed. */
 bool copies_are_under_way(const struct secrets *secrets, const char *name);
@@ -131,6 +151,14 @@ void copies_ask(struct secrets *secrets);
 int copies_resend(struct cell_call *call, void *self);
 int copies_get_key(struct cell_call *call, void *self, struct secret_key *out);
 int copies_put(struct cell_call *call, void *self, const struct secret_sealed *in);
+
+/* --- shared.c --- */
+
+/* Ask cellcore who the servers are. From then on, a server looks again each second. */
+int shared_refresh(struct secrets *secrets, struct cell_call *call);
+/* Whether this node and NODE are two servers. */
+bool shared_with(const struct secrets *secrets, const char *node);
+int shared_put(struct cell_call *call, void *self, const struct secret_sealed *in);
 
 /* --- vault.c: all but the first wait --- */
 

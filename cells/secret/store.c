@@ -235,7 +235,8 @@ int store_put(struct secrets *secrets, struct cell_call *call,
 	struct secret_record stored = *record;
 	int r;
 
-	if (record->is_removed && !record->n_leaving)
+	/* A shared one stays, or a server that was away would bring it back. */
+	if (record->is_removed && !record->n_leaving && !record->is_shared)
 		return old ? entry_delete(secrets, call, old) : 0;
 	if (!old && secrets->n_entries >= SECRETS_MAX)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
@@ -251,7 +252,7 @@ int store_put(struct secrets *secrets, struct cell_call *call,
 	entry = entry_new(secrets, call, record);
 	if (!entry)
 		return no_memory(cell_error_slot(call), "a secret");
-	r = record->n_nodes ? boot_mark(secrets, call) : 0;
+	r = record->n_nodes || record->is_shared ? boot_mark(secrets, call) : 0;
 	r = r ?: sealed_write(secrets, call, record->name, &secret_record_type, &stored);
 	if (r < 0) {
 		entry_free(secrets, entry);

@@ -67,3 +67,52 @@ TEST(opens_a_file_only_unchanged_and_under_its_name)
 	}
 	cell_arena_deinit(&arena);
 }
+
+static struct secret_record shared(const char *value, uint64_t changed_ms,
+				   const char *const *cell, uint64_t granted_ms)
+{
+	return (struct secret_record){ .name = "a",
+				       .is_shared = true,
+				       .is_removed = !*value,
+				       .value = (const uint8_t *)value,
+				       .n_value = strlen(value),
+				       .changed_ms = changed_ms,
+				       .cells = cell,
+				       .n_cells = cell != NULL,
+				       .granted_ms = granted_ms };
+}
+
+TEST(servers_agree_in_any_order)
+{
+	static const char *const shop = "shop", *const till = "till";
+	const struct secret_record all[] = { shared("old", 1, &till, 9),
+					     shared("new", 5, &shop, 1),
+					     shared("now", 5, &shop, 9),
+					     shared("", 4, NULL, 4) };
+
+	for (size_t first = 0; first < 4; first++) {
+		for (size_t step = 1; step <= 3; step += 2) {
+			struct secret_record record = all[first];
+
+			for (size_t i = 1; i < 4; i++)
+				ck_assert_int_ge(record_merge(&record,
+							      &all[(first + i * step) % 4],
+							      NULL, NULL),
+						 0);
+			ck_assert_mem_eq(record.value, "now", 3);
+			ck_assert_str_eq(record.cells[0], "shop");
+			ck_assert_int_eq(record_merge(&record, &all[first], NULL, NULL), 0);
+		}
+	}
+}
+
+TEST(a_change_wins_also_if_the_clock_is_behind)
+{
+	struct secret_record before = shared("old", 900, NULL, 900),
+			     after = shared("", 900, NULL, 900);
+
+	record_stamp(&after, &before, &(struct secret_edit){ .removes = true }, 100);
+	ck_assert_uint_eq(after.changed_ms, 901);
+	ck_assert_int_eq(record_merge(&before, &after, NULL, NULL), 1);
+	ck_assert(before.is_removed);
+}
