@@ -17,7 +17,27 @@ int order_check_sender(const struct node *node, const char *sender, struct cell_
 		node->name, sender, sender);
 }
 
-/* Every node that runs the cell must agree. If none does, any one that would run it. */
+/* Whether the sender is DEPLOYER. What a server has deployed belongs to the servers of today.
+ */
+static bool speaks_for(const struct order_scene *scene, const char *deployer)
+{
+	bool has_servers = false, is_of_server = false, is_server = false;
+
+	for (size_t i = 0; i < scene->members.n_members; i++) {
+		const struct gateway_member *member = &scene->members.members[i];
+
+		has_servers |= member->server;
+		if (strcmp(member->node, deployer) == 0)
+			is_of_server |= member->server || member->was_server;
+		if (strcmp(member->node, scene->sender) == 0)
+			is_server |= member->server;
+	}
+	if (has_servers && is_of_server)
+		return is_server;
+	return strcmp(deployer, scene->sender) == 0;
+}
+
+/* Every node that runs the cell must agree. If none does, its deployer decides. */
 static int check_sender(const struct record *record, const struct order_scene *scene,
 			struct cell_error *err)
 {
@@ -26,7 +46,7 @@ static int check_sender(const struct record *record, const struct order_scene *s
 	for (size_t r = 0; r < record->wanted.n_revisions; r++) {
 		const struct deploy_revision *revision = &record->revisions[r];
 
-		is_agreed |= strcmp(revision->deployer, scene->sender) == 0;
+		is_agreed |= speaks_for(scene, revision->deployer);
 		for (size_t i = 0; i < revision->n_shares; i++) {
 			const struct node *node =
 				mesh_find(scene->mesh, revision->shares[i].node);
@@ -43,7 +63,7 @@ static int check_sender(const struct record *record, const struct order_scene *s
 		       : cell_fail(
 				 err, CELL_PERMISSION_DENIED,
 				 "no node that runs %s answers; only %s, which deployed it, "
-				 "may change it now",
+				 "may change it now, or a server if that was one",
 				 record->wanted.cell, record->revisions[0].deployer);
 }
 

@@ -3,6 +3,8 @@
 
 #include "decide.h"
 
+#include "gateway.cell.h"
+
 /* The circumstances of an order. */
 struct order_scene {
 	const char *sender; /* the node whose owner gives it */
@@ -10,6 +12,7 @@ struct order_scene {
 	const struct tracker *tracker;
 	uint64_t wall_ms;
 	struct cell_arena *arena;
+	struct gateway_member_list members; /* empty if this node has no gateway */
 };
 
 /*

@@ -5,10 +5,15 @@
 #include "survey.h"
 #include "turn.h"
 
+#include "core.cell.h"
+
 #include <cell/internal/clock.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/node.h>
 #include <string.h>
+
+#define MEMBERS_MS 1000
 
 static int nuclei_only(struct cell_call *call)
 {
@@ -57,9 +62,22 @@ static int change(struct autoscaler *autoscaler, struct cell_call *call, const c
 							    : err;
 }
 
+/* Without the list, a server has only the rights of other nodes. */
+static struct gateway_member_list members_ask(struct cell_call *call)
+{
+	struct gateway_member_list members;
+	struct core_node_status node;
+
+	if (core_status(call, &node) < 0 || !*node.gateway ||
+	    gateway_list_members(cell_within_ms(call, MEMBERS_MS), &members) < 0)
+		return (struct gateway_member_list){ 0 };
+	return members;
+}
+
 static int apply_order(struct autoscaler *autoscaler, struct cell_call *call,
 		       struct record *record, const void *order)
 {
+	const struct gateway_member_list members = members_ask(call);
 	const struct deployment *deployment =
 		store_find(&autoscaler->store, record->wanted.cell);
 	const struct order_scene scene = { .sender = cell_call_peer(call)->node,
@@ -67,7 +85,8 @@ static int apply_order(struct autoscaler *autoscaler, struct cell_call *call,
 					   .tracker =
 						   deployment ? &deployment->tracker : NULL,
 					   .wall_ms = clock_ms(CLOCK_REALTIME),
-					   .arena = cell_arena(call) };
+					   .arena = cell_arena(call),
+					   .members = members };
 
 	return order_apply(record, order, &scene, cell_error_slot(call));
 }

@@ -323,8 +323,11 @@ static struct cell_error order_error;
 
 static inline int order_from(const char *sender, struct deploy_order order)
 {
-	struct order_scene scene = { sender, &world.mesh, &world.tracker, world.now,
-				     &world.scratch };
+	struct order_scene scene = { .sender = sender,
+				     .mesh = &world.mesh,
+				     .tracker = &world.tracker,
+				     .wall_ms = world.now,
+				     .arena = &world.scratch };
 	struct record record;
 	int err;
 
