@@ -5,6 +5,7 @@
 #include "password.h"
 
 #include <cell/call.h>
+#include <cell/internal/condition.h>
 #include <cell/time.h>
 
 struct auth {
@@ -15,6 +16,8 @@ struct auth {
 	struct hashers hashers;
 	struct cell_error store_trouble; /* of the last probe of the tables */
 	bool is_probing;
+	struct task_lock restoring; /* these two are restored.c's */
+	bool has_restore_task;
 
 	/* Each part's own state. */
 	struct signer *signer;

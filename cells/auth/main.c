@@ -2,6 +2,7 @@
 #include "auth.h"
 #include "issue.h"
 #include "oidc/oidc.h"
+#include "restored.h"
 #include "revoke.h"
 #include "signer.h"
 #include "spread.h"
@@ -42,6 +43,7 @@ static void on_health(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
 
+	restored_start(auth);
 	cell_set_health(call, store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth));
 }
 
@@ -66,9 +68,11 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: users_open(auth, call);
 	err = err ?: issue_serve(auth, call);
 	err = err ?: oidc_open(auth, call);
-	if (!err)
-		health_on_ask(call, on_health, auth);
-	return err;
+	if (err)
+		return err;
+	health_on_ask(call, on_health, auth);
+	restored_start(auth);
+	return 0;
 }
 
 int main(void)

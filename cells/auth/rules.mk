@@ -1,5 +1,5 @@
 auth_PROTOS := issue signer
-auth_IMPURE += auth credential issue password revoke signer spread token
+auth_IMPURE += auth credential issue password restored revoke signer spread token
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev
 auth_MAX_KIB := 800

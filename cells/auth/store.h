@@ -50,7 +50,7 @@ struct key_row {
 	cell_time expires;
 };
 
-/* The last time when all tokens of a user were revoked. */
+/* The last time when all tokens of a user were revoked; or a cutoff of restored.h. */
 struct revoked_row {
 	const char *user;
 	cell_time at, expires;

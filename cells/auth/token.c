@@ -1,6 +1,7 @@
 #include "token.h"
 
 #include "jose/jose.h"
+#include "restored.h"
 #include "revoke.h"
 #include "store.h"
 
@@ -52,6 +53,25 @@ static int key_publish(struct auth *auth, struct cell_call *call, int64_t until_
 	return err;
 }
 
+/* A restore on another node may have given our key a cutoff. */
+static int key_renew(struct auth *auth, struct cell_call *call)
+{
+	struct tokens *tokens = auth->tokens;
+	const struct jose_key key = tokens->key;
+	cell_time cutoff;
+	int err = restored_cutoff(call, key.id, &cutoff);
+
+	if (err || !cutoff)
+		return err;
+	err = task_lock_take(&tokens->publishing, call);
+	if (err)
+		return err;
+	if (strcmp(key.id, tokens->key.id) == 0)
+		key_make(tokens);
+	task_lock_release(&tokens->publishing);
+	return 0;
+}
+
 /* Our own key is looked up like any other: who deletes its row ends its tokens. */
 static int key_find(struct auth *auth, struct cell_call *call, const char *id,
 		    struct jose_key *ret_key)
@@ -74,12 +94,14 @@ static int key_find(struct auth *auth, struct cell_call *call, const char *id,
 				     "see cell-auth(8)");
 }
 
-static json_t *claims_new(const struct auth *auth, const struct identity *who, int64_t now_s,
+static json_t *claims_new(const struct auth *auth, const struct identity *who, cell_time now,
 			  int64_t expires_s, cell_time revoked)
 {
-	json_t *claims = json_pack("{ss ss ss sI sI}", "iss", auth->conf.issuer, "aud",
-				   auth->conf.audience, "sub", who->user, "iat",
-				   (json_int_t)now_s, "exp", (json_int_t)expires_s);
+	json_t *claims =
+		json_pack("{ss ss ss sI sI sI}", "iss", auth->conf.issuer, "aud",
+			  auth->conf.audience, "sub", who->user, "iat",
+			  (json_int_t)cell_time_seconds(now), "ms",
+			  (json_int_t)(now / 1000 % 1000), "exp", (json_int_t)expires_s);
 	int failed = revoked ? json_object_set_new(claims, "rev", json_integer(revoked)) : 0;
 
 	if (who->session && *who->session) {
@@ -106,10 +128,12 @@ int token_sign(struct auth *auth, struct cell_call *call, const struct identity 
 	cell_time revoked;
 	int err = revoke_time(call, who->user, &revoked);
 
+	err = err ?: restored_apply(auth, call);
+	err = err ?: key_renew(auth, call);
 	err = err ?: key_publish(auth, call, expires_s);
 	if (err)
 		return store_blame(auth, err);
-	claims = claims_new(auth, who, cell_time_seconds(now), expires_s, revoked);
+	claims = claims_new(auth, who, now, expires_s, revoked);
 	token = jose_sign(cell_arena(call), auth->tokens->secret_key, claims);
 	if (!token)
 		return no_memory(cell_error_slot(call), "a token");
@@ -141,6 +165,22 @@ static int identity_read(struct cell_call *call, const struct jose_token *token,
 	return 0;
 }
 
+/* The claim `ms` has the milliseconds of `iat`. Older releases did not write it. */
+static int cutoff_check(struct cell_call *call, const struct jose_token *token)
+{
+	const json_t *ms = json_object_get(token->claims, "ms");
+	const int64_t issued_ms =
+		json_integer_value(json_object_get(token->claims, "iat")) * 1000 +
+		(ms ? json_integer_value(ms) : 999);
+	cell_time cutoff;
+	int err = restored_cutoff(call, token->key_id, &cutoff);
+
+	if (!err && cutoff && issued_ms >= cutoff / 1000)
+		return cell_refuse(call, CELL_UNAUTHENTICATED,
+				   "a restore has ended the token");
+	return err;
+}
+
 int token_check(struct auth *auth, struct cell_call *call, const struct jose_token *token,
 		struct identity *ret_who)
 {
@@ -149,9 +189,11 @@ int token_check(struct auth *auth, struct cell_call *call, const struct jose_tok
 					      .now_s = cell_time_seconds(cell_time_now()) };
 	struct jose_key key;
 	cell_time revoked;
-	int err = key_find(auth, call, token->key_id, &key);
+	int err = restored_apply(auth, call);
 
+	err = err ?: key_find(auth, call, token->key_id, &key);
 	err = err ?: jose_token_verify(token, &key, &demands, cell_error_slot(call));
+	err = err ?: cutoff_check(call, token);
 	err = err ?: revoke_time(call, token->subject, &revoked);
 	if (!err && json_integer_value(json_object_get(token->claims, "rev")) < revoked)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "the token was revoked");

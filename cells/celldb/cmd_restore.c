@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <cell/internal/restored.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
 #include <cell/store.h>
@@ -74,6 +75,7 @@ static int folder_find(struct restoring *r, const char *into)
 		return command_fail(r->command, CELL_FAILED_PRECONDITION,
 				    "no node is running, so the state folder is unknown: "
 				    "give --into DIR, or CELL_STATEDIR");
+	r->statedir = statedir;
 	if (snprintf(r->folder, sizeof r->folder, "%s%s", into ? into : statedir,
 		     into ? "" : "/celldb") >= (int)sizeof r->folder)
 		return command_fail(r->command, -ENAMETOOLONG, "the name of the folder is too long");
@@ -292,6 +294,12 @@ static int gossip_mark(const struct restoring *r)
 	return err < 0 ? path_fail(&r->command->error, err, "write", path) : 0;
 }
 
+/* The file does not say when it was written, so all tokens must end. */
+static int tokens_end(const struct restoring *r)
+{
+	return restored_end_tokens(r->statedir, 0, &r->command->error);
+}
+
 static int restore(struct restoring *r, const char *path, const struct options *options)
 {
 	int err = 0;
@@ -311,6 +319,8 @@ static int restore(struct restoring *r, const char *path, const struct options *
 		err = gossip_mark(r);
 	if (err == 0)
 		err = move(r);
+	if (err == 0 && !options->into)
+		err = tokens_end(r);
 	(void)path_remove(r->temporary, NULL);
 	return err;
 }

@@ -61,6 +61,13 @@ int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret
 const struct move_order *mover_wish(const struct mover *mover, const char *store,
 				    const char *name);
 
+/* ---- restored.c: each needs the lock, and does nothing unless the node was restored ---- */
+
+/* Before alone/ is emptied: claim the cluster for its tables, or set them all aside. */
+int restored_claim(struct errand *errand);
+/* Afterwards: let the other restored nodes go on. */
+int restored_finish(struct errand *errand);
+
 /* ---- order.c: each needs the lock ---- */
 
 /* MOVE, ADD and DROP. */

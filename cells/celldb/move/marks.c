@@ -78,6 +78,7 @@ static bool is_due(const struct move_mark *old, const struct move_mark *mark, bo
 	case MOVE_MARK_STATE_LEAVING:
 	case MOVE_MARK_STATE_ARRIVING: return !is_ours;
 	case MOVE_MARK_STATE_GONE: return is_ours;
+	case MOVE_MARK_STATE_RESTORING: return !old;
 	default: return is_ours && old->state == MOVE_MARK_STATE_ARRIVING;
 	}
 }

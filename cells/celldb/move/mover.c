@@ -11,6 +11,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/restored.h>
 #include <cell/internal/timer.h>
 #include <celldb.cell.h>
 #include <limits.h>
@@ -64,6 +65,10 @@ static bool has_alone(const struct mover *mover)
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof path, "%s/" DEPOT_ALONE, mover->celldb->context.dir);
+	if (path_exists(path))
+		return true;
+	/* A crash may have come before restored_finish(). */
+	(void)snprintf(path, sizeof path, "%s/" RESTORED_ID_FILE, mover->celldb->context.dir);
 	return path_exists(path);
 }
 
@@ -106,8 +111,10 @@ static int alone_leave(struct errand *errand)
 
 	if (has_alone(mover)) {
 		replicas_leave_alone(mover->celldb->replicas);
-		r = alone_empty(errand, DEPOT_ALONE "/" REPLICA_RAFT, "raft");
+		r = restored_claim(errand);
+		r = r ? r : alone_empty(errand, DEPOT_ALONE "/" REPLICA_RAFT, "raft");
 		r = r ? r : alone_empty(errand, DEPOT_ALONE, "sharded");
+		r = r ? r : restored_finish(errand);
 		r = r ? r : mover_settle(mover, errand->call, false);
 	}
 	if (r == 0) {

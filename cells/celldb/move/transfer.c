@@ -160,7 +160,9 @@ int transfer_settle(const struct depot *depot, bool force, bool *ret_is_open)
 	for (size_t i = 0; r == 0 && i < all.n_marks; i++) {
 		const struct move_mark *mark = &all.marks[i];
 
-		if (mark->state == MOVE_MARK_STATE_GONE || mark_of(&all, mark->id) != mark ||
+		if (mark->state == MOVE_MARK_STATE_GONE ||
+		    mark->state == MOVE_MARK_STATE_RESTORING ||
+		    mark_of(&all, mark->id) != mark ||
 		    (!force && strcmp(mark->node, self) != 0))
 			continue;
 		*ret_is_open = true;

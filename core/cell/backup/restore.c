@@ -11,6 +11,8 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <cell/internal/rfc3339.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -250,6 +252,16 @@ static int programs_link(struct restoring *restoring)
 	return 0;
 }
 
+/* When the backup began. Older releases noted only the second. */
+static int64_t time_ms_of(const json_t *contents)
+{
+	int64_t ms = json_integer_value(json_object_get(contents, "time_ms"));
+
+	if (!ms)
+		(void)text_ticks_read(&ms, contents_text(contents, "time"), 3, TIME_STRICT);
+	return ms;
+}
+
 static int stage_fill(struct restoring *restoring)
 {
 	struct cell_error *err = &restoring->command->error;
@@ -258,7 +270,10 @@ static int stage_fill(struct restoring *restoring)
 	if (r < 0)
 		return r;
 	r = file_read(restoring, "unpacking", is_wanted);
-	r = r ?: tables_restore(restoring) ?: setup_make(&restoring->setup, NULL, err);
+	r = r ?: tables_restore(restoring);
+	r = r ?: restored_bind_tables("state/celldb", err);
+	r = r ?: restored_end_tokens("state", time_ms_of(restoring->contents), err);
+	r = r ?: setup_make(&restoring->setup, NULL, err);
 	return r ?: path_walk("conf", conf_place, restoring) ?: programs_link(restoring);
 }
 

@@ -7,6 +7,7 @@
 #include "ops_checks.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
@@ -470,6 +471,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 {
 	struct saving saving = { .command = command, .options = options };
 	char now[TEXT_TIME_SIZE], size[OUT_NUMBER_SIZE];
+	const int64_t now_ms = (int64_t)clock_ms(CLOCK_REALTIME);
 	struct stat old;
 	json_t *contents;
 	int r;
@@ -492,9 +494,9 @@ int backup_save(struct command *command, const struct backup_options *options,
 			command, CELL_INVALID_ARGUMENT,
 			"'%s' is in the node's state directory: choose another folder", path);
 	bar_init(&saving.bar, command);
-	(void)text_timestamp_write(now, time(NULL), 0);
-	contents = json_pack("{s:s, s:s, s:s, s:b, s:o, s:o, s:o}", "node", saving.node.node,
-			     "version", saving.node.version, "time", now, "keys",
+	(void)text_timestamp_write(now, now_ms / 1000, 0);
+	contents = json_pack("{s:s, s:s, s:s, s:I, s:b, s:o, s:o, s:o}", "node", saving.node.node,
+			     "version", saving.node.version, "time", now, "time_ms", (json_int_t)now_ms, "keys",
 			     !options->no_keys, "cells", saving.cells = json_array(),
 			     "programs", saving.programs = json_array(), "left_out",
 			     saving.left_out = json_array());

@@ -1,0 +1,139 @@
+#include "restored.h"
+
+#include "store.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/file.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <cell/internal/state.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* No user's name begins with a colon. */
+#define KEY_PREFIX   ":key:"
+#define RETRY_MIN_MS 100
+#define RETRY_MAX_MS 2000
+
+static const char *file_path(char out[static PATH_MAX])
+{
+	(void)snprintf(out, PATH_MAX, "%s/" RESTORED_TIME_FILE, cell_state_folder() ?: ".");
+	return out;
+}
+
+static int row_read(struct cell_call *call, const char *key_id, struct revoked_row *ret_row)
+{
+	struct revoked_row row = { .user = cell_arena_printf(cell_arena(call),
+							     KEY_PREFIX "%s", key_id) };
+	int err;
+
+	if (!row.user)
+		return no_memory(cell_error_slot(call), "a key's name");
+	err = cell_table_get(call, &revoked_table, 0, &row, &row);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	*ret_row = row;
+	return 0;
+}
+
+int restored_cutoff(struct cell_call *call, const char *key_id, cell_time *ret_at)
+{
+	struct revoked_row row;
+	int err = row_read(call, key_id, &row);
+
+	if (!err)
+		*ret_at = row.at;
+	return err;
+}
+
+/* Of two restores, the earlier cutoff holds. */
+static int key_cut(struct cell_call *call, const struct key_row *key, cell_time at)
+{
+	struct revoked_row row;
+	int err = row_read(call, key->id, &row);
+
+	if (err || (row.at && row.at <= at))
+		return err;
+	row.at = at;
+	row.expires = key->expires;
+	return cell_table_put(call, &revoked_table, &row);
+}
+
+static int keys_cut(struct cell_call *call, void *userdata)
+{
+	struct cell_cursor rows = cell_table_scan(call, &key_table, &(struct cell_scan){ 0 });
+	const cell_time *at = userdata;
+	const struct key_row *key;
+	int err = 0, end;
+
+	while (!err && (key = cell_cursor_next(&rows)))
+		err = key_cut(call, key, *at);
+	end = cell_cursor_end(&rows);
+	return err ?: end;
+}
+
+/* A time that cannot be read ends all tokens. */
+static cell_time time_read(const char *path)
+{
+	char text[RESTORED_TEXT_SIZE];
+	long long ms = 0;
+
+	if (file_read(path, text, sizeof text) > 0)
+		ms = strtoll(text, NULL, 10);
+	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : 1;
+}
+
+static int apply_locked(struct cell_call *call, const char *path)
+{
+	cell_time at = time_read(path);
+	int err = cell_atomically(call, keys_cut, &at);
+
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "ending the tokens that are newer than the restored backup");
+	cell_log(CELL_LOG_INFO, "token", "tokens_ended", "since_ms=%" PRId64, at / 1000);
+	return path_remove(path, cell_error_slot(call));
+}
+
+int restored_apply(struct auth *auth, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	int err;
+
+	if (!path_exists(file_path(path)))
+		return 0;
+	err = task_lock_take(&auth->restoring, call);
+	if (err)
+		return err;
+	if (path_exists(path))
+		err = apply_locked(call, path);
+	task_lock_release(&auth->restoring);
+	return err;
+}
+
+static void apply_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct auth *auth = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms) == 0 && restored_apply(auth, call) < 0) {
+		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	auth->has_restore_task = false;
+}
+
+void restored_start(struct auth *auth)
+{
+	char path[PATH_MAX];
+
+	if (!auth->has_restore_task && path_exists(file_path(path)))
+		auth->has_restore_task = cell_spawn_task(auth->root, apply_task, auth) == 0;
+}

@@ -1,0 +1,62 @@
+#include <cell/internal/restored.h>
+
+#include <cell/internal/facts.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+static int text_put(const char *folder, const char *name, const char *text,
+		    struct cell_error *err)
+{
+	char path[2 * PATH_MAX];
+	int r;
+
+	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
+	/* The cell may run as another user. */
+	r = path_put(path, text, strlen(text), 0644,
+		     PUT_SYNC | PUT_SYNC_NAME | PUT_EXACT_MODE);
+	return r < 0 ? path_fail(err, r, "write", path) : 0;
+}
+
+static int issuer_tell(const char *folder, const char *text, struct cell_error *err)
+{
+	const bool has_run = mkdir(folder, 0700) < 0 && errno == EEXIST;
+	int r = text_put(folder, RESTORED_TIME_FILE, text, err);
+
+	return r == 0 && has_run ? text_put(folder, CELL_DEPLOYED_FILE, "", err) : r;
+}
+
+int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_error *err)
+{
+	char folder[PATH_MAX], text[RESTORED_TEXT_SIZE];
+	int r = 0;
+
+	(void)snprintf(text, sizeof text, "%" PRId64 "\n", since_ms);
+	for (const struct facts *it = facts_next(NULL); r == 0 && it; it = facts_next(it)) {
+		if (!facts_have_role(it, ROLE_TICKET_ISSUER))
+			continue;
+		(void)snprintf(folder, sizeof folder, "%s/%s%s", statedir, it->name,
+			       facts_state_suffix(it, statedir));
+		r = issuer_tell(folder, text, err);
+	}
+	return r;
+}
+
+int restored_bind_tables(const char *folder, struct cell_error *err)
+{
+	char path[PATH_MAX], text[RESTORED_TEXT_SIZE];
+	uint64_t id;
+
+	(void)snprintf(path, sizeof path, "%s/alone", folder);
+	if (!path_exists(path))
+		return 0;
+	if (getrandom(&id, sizeof id, 0) < 0)
+		return cell_fail(err, -errno, "no random numbers: %s", strerror(errno));
+	(void)snprintf(text, sizeof text, "%" PRIu64 "\n", id | 1);
+	return text_put(folder, RESTORED_ID_FILE, text, err);
+}

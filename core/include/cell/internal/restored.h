@@ -1,0 +1,31 @@
+/* The files by which a restore tells a cell of itself. The cell acts, and removes the file. */
+#pragma once
+
+#include <cell/error.h>
+#include <stdint.h>
+
+/*
+ * In the state folder of a ticket-issuer: when the backup began, in milliseconds since 1970.
+ * The tokens that were issued since then must end. 0 if the time is not known.
+ */
+#define RESTORED_TIME_FILE "restored-time"
+
+/*
+ * In that of celldb: a random number. The raft and sharded tables of the folder must go into
+ * a cluster all together, or not at all.
+ */
+#define RESTORED_ID_FILE "restored-id"
+
+/* Room for the text of either, which is a decimal number and a line end. */
+#define RESTORED_TEXT_SIZE 32
+
+/* ---- for the commands; these block ---- */
+
+/*
+ * Make the node in STATEDIR end the tokens that were issued from SINCE_MS on; with 0, all of
+ * them. An issuer that has run there does so at the node's start, any other at its own.
+ */
+int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_error *err);
+
+/* Keep the raft and sharded tables in celldb's FOLDER together, if it has any. */
+int restored_bind_tables(const char *folder, struct cell_error *err);
