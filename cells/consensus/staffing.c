@@ -9,6 +9,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
+#include <string.h>
 
 /* Between two looks at the mesh: with servers, and without. */
 #define LOOK_MS      500
@@ -23,10 +24,12 @@ void staffing_spare(struct consensus *consensus, const char *node)
 	consensus->spared_until_ms = clock_ms(CLOCK_MONOTONIC) + SPARED_MS;
 }
 
-static bool has_servers(const struct gateway_member_list *mesh)
+/* NODE may be NULL, for any. */
+static bool has_server(const struct gateway_member_list *mesh, const char *node)
 {
 	for (size_t i = 0; i < mesh->n_members; i++)
-		if (mesh->members[i].server)
+		if (mesh->members[i].server &&
+		    (!node || strcmp(mesh->members[i].node, node) == 0))
 			return true;
 	return false;
 }
@@ -89,13 +92,16 @@ static uint64_t look(struct consensus *consensus, struct cell_call *call, unsign
 		err = gateway_list_members(call, &mesh);
 	if (err)
 		return LOOK_MS;
+	/* The next server of that name is another machine. */
+	if (!has_server(&mesh, consensus->spared))
+		consensus->spared_until_ms = 0;
 	change = plan(consensus, call, &mesh, *n_failed);
 	if (change.add || change.remove)
 		err = carry_out(consensus, cell_within_ms(call, CHANGE_MS), change);
 	if (!err || change.is_check) {
 		*n_failed = 0;
 		trouble_clear(&consensus->trouble, TROUBLE_VOTERS);
-		return has_servers(&mesh) ? LOOK_MS : LOOK_IDLE_MS;
+		return has_server(&mesh, NULL) ? LOOK_MS : LOOK_IDLE_MS;
 	}
 	if (++*n_failed > 1)
 		report(consensus, change, cell_error(call)->text);

@@ -95,9 +95,6 @@ static int init(struct command *command, const struct options *o, const char *di
 				    json_pack("{s:s, s:s, s:b}", "rundir", setup.rundir,
 					      "statedir", setup.statedir, "made",
 					      !setup.is_made));
-	if (o->server)
-		command_note(command, "this node is a server at %s%s", address,
-			     is_running ? "" : " from its next start on");
 	if (setup.is_made && o->name)
 		command_note(command, "%s is called %s from its next start on%s", setup.rundir,
 			     o->name, setup.has_node ? " (cell down && cell up)" : "");
@@ -106,6 +103,9 @@ static int init(struct command *command, const struct options *o, const char *di
 	else if (!setup.is_made)
 		command_note(command, "made %s (next: cell up%s%s)", setup.rundir,
 			     dir ? " --rundir " : "", dir ? dir : "");
+	if (o->server)
+		command_note(command, "this node is a server at %s%s", address,
+			     is_running ? "" : " from its next start on");
 	return 0;
 }
 

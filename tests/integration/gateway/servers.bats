@@ -5,6 +5,7 @@ bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
+load "$CELL_TOP/tests/lib/deploy"
 
 teardown() { mesh_stop; }
 
@@ -64,10 +65,33 @@ observes() { mesh_on "$1" cell logs "gateway@${name[$2]}"; }
 	run -5 observes 2 1
 }
 
-@test "a removed server that comes back is a plain member" {
+@test "a former server changes no deployment, and the servers run none of its new programs" {
 	servers_start 3
+	servers_at 3
+	shop_version one
+	cell deploy "$shop"
+	cell drain "${name[3]}"
+	echo "server = no" >>"${home[3]}/run/node.conf"
+	until_so 10 servers_are 1 2
+	until_so 10 servers_are 2 2
+
+	run -5 cell scale shop 2
+	until_so 10 mesh_on 1 cell scale shop 2
+
+	mv "$shop/shop.cell" "$shop/other.cell"
+	run ! cell deploy "$shop/other.cell" --node "${name[1]}"
+	[[ $output == *"it runs no bundles of ${name[3]}"* ]]
+}
+
+@test "the others take over from a removed server, which comes back as a plain member" {
+	servers_start 3
+	shop_version one
+	mesh_on 3 cell deploy "$shop" --node "${name[3]}"
+	cell consensus remove "${name[3]}"
 	servers_remove 3 1 2
-	until_so 20 servers_vote 1 2
+	servers_vote 1 2
+	until_so 30 cell deploy "$shop" --node "${name[1]}"
+	[ "$(shop_on 1)" = 1 ]
 	mesh_on 3 cell -q gateway leave --force
 	mesh_join 3
 	mesh_wait 3
@@ -91,12 +115,17 @@ observes() { mesh_on "$1" cell logs "gateway@${name[$2]}"; }
 	[ "$(mesh_on 3 cell consensus get kept)" = yes ]
 }
 
-@test "a server joins no other mesh, and init takes only an address of this machine" {
+@test "a server joins another mesh only after it has left, and init takes only an address of this machine" {
 	servers_start 1
 	mesh_up 2
 	cell -q init --server "${ip[2]}"
+	until_so 30 servers_vote 2 1
 	run ! servers_join 2
 	[[ $output == *"a server of another mesh"* ]]
+	cell gateway leave
+	servers_join 2
+	cell consensus reset --force
+	until_so 30 servers_vote 2 2
 	run -2 cell init --server 203.0.113.1
 	[[ $output == *"not an address of this machine"* ]]
 	run -2 cell init --server 127.0.0.1:99999
