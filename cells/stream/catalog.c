@@ -31,9 +31,7 @@ struct group *group_find(const struct stream *self, const char *topic, const cha
 
 struct log *topic_log(struct stream *self, const struct topic *topic)
 {
-	return self->log == &self->local.log && topic->declared.settings->is_replicated
-		       ? &self->raft->copy.log
-		       : self->log;
+	return topic_is_in_raft(self, topic) ? &self->raft->copy.log : self->log;
 }
 
 /* A subscriber may include the topic's header. The default retention there is no request. */

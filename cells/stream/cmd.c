@@ -1,4 +1,5 @@
 /* cell stream: topics, their groups, and dead letters. See cell-stream(1). */
+#include "cmd_replicate.h"
 #include "record.h"
 #include "secrecy.h"
 
@@ -12,7 +13,7 @@
 #include <sodium.h>
 #include <unistd.h>
 
-/* Seek, redrive and drop wait for handlers, which may take an hour. */
+/* Seek, redrive, drop and replicate wait for handlers, which may take an hour. */
 #define PATIENCE_MS    (2 * UINT64_C(3600000))
 #define BATCH_MESSAGES 256
 #define NO_PARTITION   UINT64_MAX
@@ -34,7 +35,7 @@ static const struct opts_argument any_topic[] = { { TOPIC, .is_optional = true }
 static const struct opts_argument one_topic[] = { { TOPIC }, { 0 } };
 static const struct opts_argument one_group[] = { { TOPIC }, { GROUP }, { 0 } };
 
-enum verb { TOPICS, LAG, TAIL, PUBLISH, SEEK, DEAD, REDRIVE, DROP };
+enum verb { TOPICS, LAG, TAIL, PUBLISH, SEEK, DEAD, REDRIVE, DROP, REPLICATE };
 
 static const struct opts_command verbs[] = {
 	[TOPICS] = { .name = "topics", .summary = "list the topics", .arguments = any_topic },
@@ -94,6 +95,9 @@ static const struct opts_command verbs[] = {
 	[DROP] = { .name = "drop",
 		   .summary = "stop delivering to a group",
 		   .arguments = one_group },
+	[REPLICATE] = { .name = "replicate",
+			.summary = "move a topic and its groups to the consensus cluster",
+			.arguments = one_topic },
 };
 
 static const struct opts_command table = {
@@ -107,10 +111,11 @@ static const struct opts_command table = {
 			{ "cell stream redrive orders billing",
 			  "try the dead letters again" },
 			{ 0 } },
-	.commands =
-		(const struct opts_command *const[]){
-			&verbs[TOPICS], &verbs[LAG], &verbs[TAIL], &verbs[PUBLISH],
-			&verbs[SEEK], &verbs[DEAD], &verbs[REDRIVE], &verbs[DROP], NULL },
+	.commands = (const struct opts_command *const[]){ &verbs[TOPICS], &verbs[LAG],
+							  &verbs[TAIL], &verbs[PUBLISH],
+							  &verbs[SEEK], &verbs[DEAD],
+							  &verbs[REDRIVE], &verbs[DROP],
+							  &verbs[REPLICATE], NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -579,6 +584,7 @@ static int run(struct command *command, enum verb verb, const struct options *op
 			    &(struct stream_tailing){ name.topic, name.group, options->last,
 						      options->follows },
 			    options->shows_secrets);
+	case REPLICATE: return replicate(command, call, &name);
 	case PUBLISH: return publish(command, options);
 	case REDRIVE:
 		return redrive(command, call,

@@ -16,9 +16,10 @@
 #define WRITE_MS     30000
 #define REDRIVE_MS   500 /* then the group's other messages get a turn */
 
+/* A topic may change its log during a redrive, but the group follows only afterwards. */
 static struct log *log_of(struct group *group)
 {
-	return topic_log(group->self, group->topic);
+	return group->is_supervised ? group->log : topic_log(group->self, group->topic);
 }
 
 /* If this fails, health says so, and the next look at the letters tries again. */

@@ -45,58 +45,29 @@ static bool settings_differ(struct cell_call *call, const struct stream_settings
 	return !x.at || !y.at || x.len != y.len || memcmp(x.at, y.at, x.len) != 0;
 }
 
-/* Messages stay in the log that took them. */
-static int move_check(struct stream *self, struct cell_call *call, const struct topic *topic)
-{
-	const bool is_replicated = topic->declared.settings->is_replicated;
-	struct store *store = is_replicated ? &self->raft->copy.store : &self->local.store;
-	struct log_bounds bounds = { 0 };
-	int r = is_replicated ? copy_peek(self->raft, call) : 0;
-
-	if (r == 0 && store->map)
-		r = store_bounds(store, call, topic->name, &bounds);
-	if (r < 0 || !bounds.end)
-		return r;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "topic %s has had messages %s replicate = \"raft\", and cannot "
-			   "change that; use another topic name",
-			   topic->name, is_replicated ? "with" : "without");
-}
-
-/* The topic gets no `program`, so any program may still give it settings. */
-static void raft_prefer(struct stream *self, struct cell_call *call, const struct topic *old,
-			struct declaring *how, struct stream_topic *next)
-{
-	static const struct stream_settings replicated = { .retention_ms = RETENTION_MS,
-							   .is_replicated = true };
-
-	if (*next->program || next->settings->is_replicated)
-		return;
-	if (old && move_check(self, call, old) < 0)
-		return;
-	next->settings = &replicated;
-	how->change = SAY(call, "replicated topic %s", next->name);
-}
-
 /* Programs that share a header declare the same topic. An old one must not undo a change. */
 static int settings_merge(struct stream *self, struct cell_call *call,
 			  const struct topic *old, const struct stream_topic *in,
 			  struct declaring *how, struct stream_topic *next)
 {
-	if (!in->settings ||
-	    (*next->program && !settings_differ(call, in->settings, next->settings)))
+	const struct stream_settings *settings;
+	int r;
+
+	if (!in->settings)
 		return 0;
+	r = mode_keep(self, call, old, in->settings, how, &settings);
+	if (r < 0 || (*next->program && !settings_differ(call, settings, next->settings)))
+		return r;
 	if (!how->is_build && *next->program && strcmp(next->program, how->by) != 0) {
 		how->warning = SAY(call, "topic %s keeps the settings that %s gave it",
 				   in->name, next->program);
 		return 0;
 	}
-	if (old && in->settings->is_replicated != next->settings->is_replicated &&
-	    move_check(self, call, old) < 0)
+	if (old && !how->replicates && mode_check(self, call, old, settings) < 0)
 		return cell_error(call)->code;
-	if (old && settings_differ(call, in->settings, next->settings))
+	if (old && settings_differ(call, settings, next->settings))
 		how->change = SAY(call, "changed the settings of topic %s", in->name);
-	next->settings = in->settings;
+	next->settings = settings;
 	next->program = *how->by ? how->by : "a program";
 	return 0;
 }
@@ -294,10 +265,10 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	if (old && !how->is_trusted && topic_check_writer(old, call, how->by) < 0 &&
 	    (in->n_schema || strcmp(next.program, how->by) != 0))
 		return in->n_schema ? CELL_PERMISSION_DENIED : 0;
-	if (how->prefers_raft)
-		raft_prefer(self, call, old, how, &next);
 	r = settings_merge(self, call, old, in, how, &next)
 		    ?: fields_update(call, old, in, how, &next);
+	if (r == 0 && how->replicates)
+		r = mode_set_raft(call, how, &next);
 	if (r == 0 && how->is_learned)
 		r = history_learn(call, in, &next);
 	if (r == 0)
@@ -305,8 +276,7 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	return r < 0 || how->only_checks ? r : topic_store(self, call, &next);
 }
 
-/* Its log must hear of new settings, and its groups may have to read from another log. */
-static void topic_renew(struct stream *self, struct cell_call *call, struct topic *topic)
+void topic_renew(struct stream *self, struct cell_call *call, struct topic *topic)
 {
 	struct group *group;
 
@@ -327,15 +297,22 @@ static void topic_renew(struct stream *self, struct cell_call *call, struct topi
 int topic_declare(struct stream *self, struct cell_call *call, const struct stream_topic *in,
 		  struct declaring *how)
 {
-	int r = topic_name_check(in->name, cell_error_slot(call))
-			?: task_lock_take(&self->catalog, call);
+	int r = topic_name_check(in->name, cell_error_slot(call));
 	struct topic *topic;
 
+	if (r < 0)
+		return r;
+	mode_prepare(self, call, in, how);
+	r = task_lock_take(&self->catalog, call);
 	if (r < 0)
 		return r;
 	r = topic_merge(self, call, in, how);
 	task_lock_release(&self->catalog);
 	topic = r == 0 && !how->only_checks ? topic_find(self, in->name) : NULL;
+	if (topic) {
+		move_start(self, call, topic);
+		survey_ask(self, SURVEY_NOW);
+	}
 	if (topic && how->change)
 		topic_renew(self, call, topic);
 	if (topic && topic->declared.settings->is_replicated && !how->is_learned)
@@ -482,6 +459,7 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 	task_lock_release(&self->catalog);
 	group = r == 0 ? group_find(self, settings.topic, settings.group) : NULL;
 	if (group && !how->only_checks) {
+		survey_ask(self, SURVEY_NOW);
 		group->pause_ms = group->paused_until_ms = 0;
 		if (!group->control.is_held)
 			group_start(group);

@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #define embedded_of(it) cell_container_of(it, struct embedded, log)
-#define NOTE_NAME_SIZE  320
 
 static int entry_write(void *userdata, struct cell_call *call, struct cell_bytes bytes,
 		       size_t, uint64_t *results)
@@ -73,7 +72,7 @@ static int append(struct log *log, struct cell_call *call, const char *topic,
 
 		changes[i] = (struct topics_change){
 			.topic = topic,
-			.name = id.at && memchr(id.at, '/', id.len)
+			.name = record_may_repeat(&records[i])
 					? cell_arena_strndup(arena, (const char *)id.at,
 							     id.len)
 					: "",
@@ -135,8 +134,8 @@ static int find(struct log *log, struct cell_call *call, const char *topic, uint
 	return r;
 }
 
-static char *position_name(char out[static NOTE_NAME_SIZE], const char *topic,
-			   const char *group, uint32_t partition)
+char *position_name(char out[static NOTE_NAME_SIZE], const char *topic, const char *group,
+		    uint32_t partition)
 {
 	(void)snprintf(out, NOTE_NAME_SIZE, "position %s %s %u", topic, group, partition);
 	return out;
@@ -150,7 +149,7 @@ int embedded_position(struct store *store, struct cell_call *call, const char *t
 	int r = store_note(store, call, position_name(name, topic, group, partition), &value);
 
 	if (r == 0)
-		*ret_offset = value.len == 8 ? cell_load_u64(value.at) : 0;
+		*ret_offset = note_number(value);
 	return r;
 }
 

@@ -191,6 +191,8 @@ static int partition_seek(struct group *group, struct cell_call *call,
 		r = cell_refuse(call, CELL_OUT_OF_RANGE,
 				"topic %s has the offsets from %" PRIu64 " to %" PRIu64,
 				topic, bounds.first, bounds.end);
+	if (r == 0)
+		r = move_note_seek(group, call, bounds.end);
 	return r ?: log->ops->commit(log, call, topic, group->name, partition, offset);
 }
 

@@ -12,7 +12,6 @@
 #include <cell/internal/backoff.h>
 #include <stdio.h>
 
-#define NOTE_NAME_SIZE (TOPIC_NAME_MAX + GROUP_NAME_MAX + 32)
 #define ASK_MS         5000
 #define RETRY_MIN_MS   500
 #define RETRY_MAX_MS   60000
@@ -172,6 +171,9 @@ static int log_look(struct group *group, struct cell_call *call, enum log_kind k
 
 	if (group->declared.is_dropped || is_present(group, kind) ||
 	    !is_used(group, call, kind))
+		return 0;
+	/* move.c sees to those. */
+	if (kind == LOG_EMBEDDED && topic_is_in_raft(group->self, group->topic))
 		return 0;
 	r = left_count(group, call, kind, &left);
 	if (!is_used(group, call, kind))

@@ -285,6 +285,11 @@ static int use_plan(struct cell_macro_work *work, const struct macro_attribute *
 
 /* ---- stream::topic ---- */
 
+static bool is_mode(const struct topic_arguments *it, const char *mode)
+{
+	return it->replicate && strcmp(it->replicate, mode) == 0;
+}
+
 static int topic_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       void *arguments, struct cell_wrapper *)
 {
@@ -305,7 +310,8 @@ static int topic_check(struct cell_macro_work *work, const struct macro_attribut
 	return topic_read(work, mine, it,
 			  &(struct stream_settings){ .key = it->key,
 						     .retention_ms = ns / 1000000,
-						     .is_replicated = it->replicate,
+						     .is_replicated = is_mode(it, "raft"),
+						     .is_local = is_mode(it, "local"),
 						     .n_writers = strings_count(it->writers),
 						     .writers = it->writers,
 						     .n_readers = strings_count(it->readers),
@@ -533,8 +539,8 @@ static const struct cell_kit_argument topic_arguments[] = {
 	{ "retention", CELL_KIT_TEXT, TOPIC(retention), .fallback = "7d",
 	  .doc = "how long messages are kept, or \"forever\"" },
 	{ "replicate", CELL_KIT_TEXT, TOPIC(replicate),
-	  .choices = (const char *const[]){ "raft", NULL },
-	  .doc = "all members of the consensus cluster keep it" },
+	  .choices = (const char *const[]){ "raft", "local", NULL },
+	  .doc = "whether the cluster keeps it, or each node its own; default: raft if the program has a replicated table" },
 	{ "writers", CELL_KIT_TEXTS, TOPIC(writers),
 	  .doc = "the cells that may publish; default: each that uses stream" },
 	{ "readers", CELL_KIT_TEXTS, TOPIC(readers),

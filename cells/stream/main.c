@@ -20,7 +20,6 @@ static int start(struct stream *self, struct cell_call *call)
 {
 	const char *max = getenv("CELL_STREAM_MAX"), *folder;
 	struct core_node_status status;
-	struct topic *topic;
 	struct group *group;
 	int r;
 
@@ -38,17 +37,18 @@ static int start(struct stream *self, struct cell_call *call)
 	if (r < 0)
 		return r;
 	self->node = status.node;
+	self->has_mesh_cells = *status.gateway && *status.resolver;
 	self->log = &self->local.log;
 	r = embedded_open(&self->local, folder, self->max_bytes, cell_error_slot(call))
 		    ?: raft_new(self, call) ?: catalog_load(self, call)
 		    ?: broker_log_choose(call, self->folder, &self->log);
-	if (r == 0)
-		r = leftovers_start(self, call);
 	if (r < 0)
 		return r;
-	topics_walk(topic, self)
-		if (topic->declared.settings->is_replicated)
-			raft_sync(self->raft);
+	mode_start(self, call);
+	r = leftovers_start(self, call);
+	if (r < 0)
+		return r;
+	survey_ask(self, SURVEY_NOW);
 	groups_walk(group, self)
 		group_start(group);
 	return cell_spawn_task(call, retention_task, self);

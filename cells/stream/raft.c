@@ -18,6 +18,7 @@
 #define RETRY_MAX_MS 5000
 /* A node that delivers looks so often whether its copy is stuck. */
 #define LOOK_MS 2000
+#define GUEST_LOOK_MS 500
 
 struct cell_call *raft_fellow(struct cell_call *call, const char *node)
 {
@@ -25,26 +26,13 @@ struct cell_call *raft_fellow(struct cell_call *call, const char *node)
 		       cell_arena_printf(cell_arena(call), STREAM_CELL "@%s", node) ?: "", 0);
 }
 
-int raft_ask_membership(struct cell_call *call, bool *ret_is_member)
-{
-	int r = logs_list(call, &(struct logs_list_request){ 0 },
-			  &(struct logs_log_list){ 0 });
-
-	if (r < 0 && r != CELL_FAILED_PRECONDITION && r != CELL_NOT_FOUND &&
-	    r != CELL_UNIMPLEMENTED)
-		return r;
-	*ret_is_member = r == 0;
-	return 0;
-}
-
 /* An outbox tries again after this status. */
-static int as_transient(struct cell_call *call, int r)
+int raft_as_transient(struct cell_call *call, int r)
 {
 	if (r == CELL_FAILED_PRECONDITION)
 		return cell_refuse(
 			call, CELL_UNAVAILABLE,
-			"replicate = \"raft\" needs this node in a consensus cluster; "
-			"run: cell deploy consensus");
+			"replicated topics need a consensus cluster; run: cell deploy consensus");
 	return r == 0 || r == CELL_RESOURCE_EXHAUSTED || r == CELL_CANCELLED
 		       ? r
 		       : cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
@@ -147,7 +135,7 @@ int raft_propose(struct raft *raft, struct cell_call *call, struct cell_bytes en
 	       cell_call_left_ns(brief) > 2 * AGAIN_MS * UINT64_C(1000000) &&
 	       cell_sleep_ms(call, AGAIN_MS) == 0)
 		cell_rewind(call, mark);
-	return as_transient(call, r);
+	return raft_as_transient(call, r);
 }
 
 static int appends_write(void *raft, struct cell_call *call, struct cell_bytes entry,
@@ -168,8 +156,10 @@ static int catch_up(struct embedded *copy, struct cell_call *call)
 	struct raft *raft = raft_of(&copy->log);
 	struct logs_position barrier;
 
+	if (guest_check(raft, call))
+		return 0;
 	call = cell_within_ms(call, WRITE_MS);
-	return as_transient(call, copy_await(raft, call, 0)
+	return raft_as_transient(call, copy_await(raft, call, 0)
 					  ?: logs_barrier(call, &raft->opened, &barrier)
 					  ?: copy_await(raft, call, barrier.index));
 }
@@ -182,7 +172,7 @@ static int holder_read(struct raft *raft, struct cell_call *call, const char *to
 	const struct cell_arena_mark mark = cell_mark(call);
 	const char *name = cell_arena_printf(cell_arena(call), "claim %s %s", topic, group);
 	struct cell_bytes value;
-	int r = store_note(&raft->copy.store, call, name ?: "", &value);
+	int r = raft_note(raft, call, name ?: "", &value);
 
 	if (r == 0)
 		(void)snprintf(holder, RAFT_NODE_SIZE, "%.*s", (int)value.len,
@@ -219,6 +209,14 @@ static int holder_succeed(struct raft *raft, struct cell_call *call, const char 
 	return r ?: queue_submit(&raft->copy.upkeep, call, &swap, 1, NULL);
 }
 
+/* A guest hears of no change, so it looks now and then. */
+static int change_await(struct raft *raft, struct cell_call *call)
+{
+	if (raft->is_guest)
+		return cell_sleep_ms(call, GUEST_LOOK_MS) ?: catch_up(&raft->copy, call);
+	return condition_wait(&raft->copy.changed, call);
+}
+
 static int claim(struct log *log, struct cell_call *call, const char *topic,
 		 const char *group, struct log_share *share)
 {
@@ -239,7 +237,7 @@ static int claim(struct log *log, struct cell_call *call, const char *topic,
 			return 0;
 		}
 		if (r == 0)
-			r = share->has[0] ? condition_wait(&raft->copy.changed, call)
+			r = share->has[0] ? change_await(raft, call)
 					  : holder_succeed(raft, call, topic, group, holder);
 	}
 	return r;
@@ -247,12 +245,22 @@ static int claim(struct log *log, struct cell_call *call, const char *topic,
 
 /* ---- the catalog: the note "topic NAME" has what some node has declared ---- */
 
-static int topic_announce(struct raft *raft, struct cell_call *call, struct topic *topic)
+/* The leader of an earlier release tells a guest nothing. */
+static bool can_read(struct raft *raft, struct cell_call *call)
+{
+	if (!raft->is_guest)
+		return raft->is_ready;
+	return guest_ask(raft, call, &(struct topics_question){ 0 },
+			 &(struct topics_answer){ 0 }) != CELL_UNIMPLEMENTED;
+}
+
+static int topic_announce(struct raft *raft, struct cell_call *call, struct topic *topic,
+			  bool reads)
 {
 	const char *name = cell_arena_printf(cell_arena(call), "topic %s", topic->name) ?: "";
 	struct cell_bytes value = { 0 };
 	struct stream_topic known = { 0 };
-	int r = raft->is_ready ? store_note(&raft->copy.store, call, name, &value) : 0;
+	int r = reads ? raft_note(raft, call, name, &value) : 0;
 
 	if (r == 0 && value.len)
 		r = message_decode(cell_arena(call), &stream_topic_type, value, &known,
@@ -277,13 +285,17 @@ static int topic_learn(struct raft *raft, struct cell_call *call, struct cell_by
 	topic = r == 0 ? topic_find(raft->self, in.name) : NULL;
 	if (r < 0 || (topic && topic->is_news && topic->declared.settings->is_replicated))
 		return r;
-	/* No program has asked for raft. A node that has messages of its own keeps them. */
+	if (topic && !mode_may_follow(raft->self, call, topic)) {
+		survey_ask(raft->self, SURVEY_NOW);
+		return 0;
+	}
+	/* No program has given it settings. */
 	if (!*in.program)
 		in.settings = NULL;
 	r = topic_declare(raft->self, call, &in,
 			  &(struct declaring){ in.program, .is_trusted = true,
 					       .is_build = true, .is_learned = true,
-					       .prefers_raft = !in.settings });
+					       .replicates = true });
 	topic = topic_find(raft->self, in.name);
 	if (topic)
 		topic->is_news = false;
@@ -296,15 +308,16 @@ static int sync_once(struct raft *raft, struct cell_call *call)
 {
 	struct topics_entry notes = { 0 };
 	struct topic *topic;
+	bool reads;
 	int r = 0;
 
-	(void)catch_up(&raft->copy, call); /* a node that is no member only announces */
+	(void)catch_up(&raft->copy, call); /* a node that cannot read only announces */
+	reads = can_read(raft, call);
 	topics_walk(topic, raft->self)
 		if (r == 0 && topic->declared.settings->is_replicated)
-			r = topic_announce(raft, call, topic);
-	if (r == 0 && raft->is_ready)
-		r = catch_up(&raft->copy, call)
-			    ?: store_notes(&raft->copy.store, call, "topic ", &notes);
+			r = topic_announce(raft, call, topic, reads);
+	if (r == 0 && can_read(raft, call))
+		r = catch_up(&raft->copy, call) ?: raft_notes(raft, call, "topic ", &notes);
 	for (size_t i = 0; i < notes.n_changes; i++)
 		r = topic_learn(raft, call, NOTE_VALUE(&notes.changes[i])) ?: r;
 	return r;
@@ -337,8 +350,10 @@ static void sync_task(struct cell_call *call, void *userdata)
 
 void raft_sync(struct raft *raft)
 {
-	raft->must_sync =
-		raft->self->log == &raft->self->local.log; /* else a broker has all topics */
+	const struct stream *self = raft->self;
+
+	/* A broker has all topics. */
+	raft->must_sync = self->log == &self->local.log && !self->is_alone;
 	raft->n_asked++;
 	if (raft->must_sync)
 		(void)mesh_clock_start(&raft->self->clock, raft->self->root);
@@ -353,6 +368,15 @@ static int sync_await(struct raft *raft, struct cell_call *call)
 
 	while (r == 0 && raft->is_syncing && raft->n_synced < n_asked)
 		r = condition_wait(&raft->copy.changed, call);
+	return r;
+}
+
+int raft_sync_await(struct raft *raft, struct cell_call *call)
+{
+	int r = sync_await(raft, call);
+
+	if (r == 0 && raft->trouble.code)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", raft->trouble.text);
 	return r;
 }
 
@@ -376,14 +400,71 @@ static int append(struct log *log, struct cell_call *call, const char *name,
 static int records_read(struct log *log, struct cell_call *call,
 			const struct log_range *range, struct log_batch *ret_batch)
 {
-	return embedded_ops.read(log, call, range, ret_batch)
-		       ?: sync_await(raft_of(log), call);
+	struct raft *raft = raft_of(log);
+	int r;
+
+	if (guest_check(raft, call))
+		return guest_read(raft, call, range, ret_batch) ?: sync_await(raft, call);
+	r = embedded_ops.read(log, call, range, ret_batch);
+	if (r == 0 && range->group)
+		r = move_skip_handled(raft->self, call, range, ret_batch);
+	return r ?: sync_await(raft, call);
+}
+
+static int bounds(struct log *log, struct cell_call *call, const char *topic,
+		  uint32_t partition, struct log_bounds *ret_bounds)
+{
+	struct topics_answer answer;
+	int r;
+
+	if (!guest_check(raft_of(log), call))
+		return embedded_ops.bounds(log, call, topic, partition, ret_bounds);
+	r = guest_ask(raft_of(log), call, &(struct topics_question){ .topic = topic },
+		      &answer);
+	if (r == 0)
+		*ret_bounds =
+			(struct log_bounds){ .first = answer.first, .end = answer.next };
+	return r;
+}
+
+static int find(struct log *log, struct cell_call *call, const char *topic,
+		uint32_t partition, int64_t time_ms, uint64_t *ret_offset)
+{
+	const struct topics_question question = { .topic = topic,
+						  .has_time_ms = true,
+						  .time_ms = time_ms };
+	struct topics_answer answer;
+	int r;
+
+	if (!guest_check(raft_of(log), call))
+		return embedded_ops.find(log, call, topic, partition, time_ms, ret_offset);
+	r = guest_ask(raft_of(log), call, &question, &answer);
+	if (r == 0)
+		*ret_offset = answer.next;
+	return r;
+}
+
+static int position(struct log *log, struct cell_call *call, const char *topic,
+		    const char *group, uint32_t partition, uint64_t *ret_offset)
+{
+	char name[NOTE_NAME_SIZE];
+	struct cell_bytes value;
+	int r = catch_up(&raft_of(log)->copy, call);
+
+	if (r == 0)
+		r = raft_note(raft_of(log), call,
+			      position_name(name, topic, group, partition), &value);
+	if (r == 0)
+		*ret_offset = note_number(value);
+	return r;
 }
 
 const struct cell_error *raft_trouble(const struct raft *raft)
 {
 	if (raft->full.code)
 		return &raft->full;
+	if (raft->is_guest)
+		return &raft->trouble;
 	return raft->is_followed && raft->failure.code ? &raft->failure : &raft->trouble;
 }
 
@@ -449,7 +530,7 @@ static int steering_await(struct raft *raft, struct cell_call *call, struct grou
 		if (group->troubles[TROUBLE_REACH].code && !group->n_running)
 			return cell_refuse(call, CELL_UNAVAILABLE, "%s does not reach %s",
 					   raft->self->node, group->declared.cell);
-		if (copy_is_stuck(raft, call))
+		if (!raft->is_guest && copy_is_stuck(raft, call))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
 					   raft->self->node);
 		r = 0;
@@ -478,10 +559,29 @@ static int on_attend(struct cell_call *call, void *userdata, const struct stream
 	return r;
 }
 
+static int on_ask(struct cell_call *call, void *raft, const struct topics_question *in,
+		  struct topics_answer *out)
+{
+	return fellow_check(call) ?: guest_answer(raft, call, in, out);
+}
+
+static int on_replicate(struct cell_call *call, void *userdata, const struct stream_name *in,
+			struct stream_move *out)
+{
+	struct raft *raft = userdata;
+
+	return fellow_check(call) ?: mode_obey(raft->self, call, in->topic, out);
+}
+
 int raft_new(struct stream *self, struct cell_call *call)
 {
 	static const struct topics_fellow_handlers handlers = {
-		.wake = on_wake, .propose = on_propose, .copy = on_copy, .attend = on_attend
+		.wake = on_wake,
+		.propose = on_propose,
+		.copy = on_copy,
+		.attend = on_attend,
+		.ask = on_ask,
+		.replicate = on_replicate,
 	};
 	struct raft *raft = self->raft = calloc(1, sizeof *raft);
 	struct cell_arena *arena = cell_arena(call);
@@ -494,6 +594,9 @@ int raft_new(struct stream *self, struct cell_call *call)
 	raft->ops = embedded_ops;
 	raft->ops.append = append;
 	raft->ops.read = records_read;
+	raft->ops.bounds = bounds;
+	raft->ops.find = find;
+	raft->ops.position = position;
 	raft->ops.claim = claim;
 	raft->copy.log = (struct log){ .ops = &raft->ops, .kind = "raft" };
 	raft->copy.catch_up = catch_up;

@@ -34,6 +34,10 @@ struct raft {
 	bool must_report_room;  /* consensus may take the copy for full */
 	bool has_room_task;
 
+	/* raft_guest.c */
+	bool is_guest; /* at the last guest_check() */
+	uint64_t guest_incarnation;
+
 	/* raft.c */
 	struct task_lock appending;
 	uint64_t term, last; /* term 0: ask who leads */
@@ -57,12 +61,32 @@ void raft_sync(struct raft *raft);
 /* Append an encoded ENTRY on the leader. RESULTS NULL: do not wait until it is applied. */
 int raft_propose(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
 		 bool grows, size_t n, uint64_t *results);
-/* Whether this node is a member of a cluster that has named logs. Waits. */
-int raft_ask_membership(struct cell_call *call, bool *ret_is_member);
+/* Wait until the other members can learn of our replicated topics. */
+int raft_sync_await(struct raft *raft, struct cell_call *call);
 /* CALL, directed to the `stream` of NODE. */
 struct cell_call *raft_fellow(struct cell_call *call, const char *node);
 /* For the health; its code is 0 if all is well. */
 const struct cell_error *raft_trouble(const struct raft *raft);
+
+/* R, but CELL_UNAVAILABLE with advice if a later try may work. */
+int raft_as_transient(struct cell_call *call, int r);
+
+/* ---- raft_guest.c ---- */
+
+/* Whether this node is no member, and so has no copy. It sets `is_guest`. Waits. */
+bool guest_check(struct raft *raft, struct cell_call *call);
+/* Ask the leader, and answer such a question. Results live in CALL. */
+int guest_ask(struct raft *raft, struct cell_call *call,
+	      const struct topics_question *question, struct topics_answer *ret_answer);
+int guest_answer(struct raft *raft, struct cell_call *call, const struct topics_question *in,
+		 struct topics_answer *out);
+int guest_read(struct raft *raft, struct cell_call *call, const struct log_range *range,
+	       struct log_batch *ret_batch);
+/* As those of a store: from the copy, or as a guest from the leader. */
+int raft_note(struct raft *raft, struct cell_call *call, const char *name,
+	      struct cell_bytes *ret_value);
+int raft_notes(struct raft *raft, struct cell_call *call, const char *prefix,
+	       struct topics_entry *ret_notes);
 
 /* ---- raft_room.c ---- */
 

@@ -76,6 +76,7 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 	r = r ?: state_read(store, call, &incarnation, &index) ?: catalog_deploy(raft->self, call);
 	if (r < 0)
 		return r;
+	mode_end_alone(raft->self, call);
 	raft->is_foreign = incarnation && incarnation != raft->opened.incarnation;
 	raft->applied = raft->stored = raft->is_foreign ? 0 : index;
 	return 0;
@@ -319,6 +320,7 @@ static int batch_take(struct following *it, struct cell_call *call,
 		return r;
 	raft->applied = batch->index > raft->stored ? batch->index : raft->stored;
 	raft->is_ready = !raft->is_foreign;
+	raft->is_guest = false;
 	raft->failure.code = 0;
 	condition_wake(&raft->copy.changed);
 	if (raft->unreleased_bytes >= RELEASE_BYTES) {

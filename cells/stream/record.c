@@ -43,6 +43,30 @@ int record_add(struct cell_call *call, struct stream_record *record, const char 
 						   .value = (const uint8_t *)text });
 }
 
+bool record_may_repeat(const struct stream_record *record)
+{
+	const struct cell_bytes id = record_header(record, HEADER_ID);
+
+	if (!id.at)
+		return false;
+	return memchr(id.at, '/', id.len) || record_header(record, HEADER_MOVED).at;
+}
+
+bool record_is_handled(const struct stream_record *record, const char *group)
+{
+	const struct cell_bytes names = record_header(record, HEADER_HANDLED);
+	const size_t len = strlen(group);
+
+	for (size_t start = 0, end; start < names.len; start = end + 1) {
+		const uint8_t *space = memchr(names.at + start, ' ', names.len - start);
+
+		end = space ? (size_t)(space - names.at) : names.len;
+		if (end - start == len && memcmp(names.at + start, group, len) == 0)
+			return true;
+	}
+	return false;
+}
+
 bool record_is_json(const struct stream_record *record)
 {
 	char format[RECORD_TEXT_MAX + 1];

@@ -14,6 +14,10 @@
 /* A broker's record that has no value, and the member of a message that asks for those. */
 #define HEADER_TOMBSTONE "cell-tombstone"
 #define MEMBER_TOMBSTONE "cell_tombstone"
+/* A record that has moved to the replicated log: its node, and the groups that had it there.
+ */
+#define HEADER_MOVED   "cell-moved-from"
+#define HEADER_HANDLED "cell-handled-by" /* with a space between two */
 /* A dead letter has these, too. */
 #define HEADER_DEAD     "cell-dead-"
 #define HEADER_ERROR    "cell-dead-error"
@@ -41,6 +45,12 @@ char *record_text(const struct stream_record *record, const char *name,
 /* Add a header, unless TEXT is empty. TEXT is not copied, and NULL means no memory. */
 int record_add(struct cell_call *call, struct stream_record *record, const char *name,
 	       const char *text);
+
+/* Whether a log may get RECORD again, and must then know it by its id. */
+bool record_may_repeat(const struct stream_record *record);
+
+/* Whether HEADER_HANDLED names GROUP. */
+bool record_is_handled(const struct stream_record *record, const char *group);
 
 /* By its header; without one, by its first byte, which no protobuf of ours has. */
 bool record_is_json(const struct stream_record *record);

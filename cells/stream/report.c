@@ -95,7 +95,7 @@ static bool trouble_has_passed(struct stream *self, const struct topic *topic)
 	if (self->log != &self->local.log)
 		return false;
 	/* The full disk may be another member's, which reports it for as long as it lasts. */
-	if (topic->declared.settings->is_replicated && is_old)
+	if (topic_is_in_raft(self, topic) && is_old)
 		return true;
 	return cell_store_room(self->local.store.map) >=
 	       topic->troubled_room_bytes + RECORD_VALUE_MAX;
@@ -106,6 +106,16 @@ static const struct cell_error *topic_trouble(struct stream *self, struct topic 
 	if (trouble_has_passed(self, topic))
 		topic->trouble.code = 0;
 	return &topic->trouble;
+}
+
+/* Why messages of TOPIC stay on one node. Its code is 0 if none do by accident. */
+static const struct cell_error *topic_stranding(const struct topic *topic)
+{
+	const struct stream_settings *settings = topic->declared.settings;
+
+	if (settings->is_replicated || settings->is_local)
+		return &topic->move.trouble;
+	return &topic->stranded;
 }
 
 void report_health(struct cell_call *call, void *userdata)
@@ -121,6 +131,10 @@ void report_health(struct cell_call *call, void *userdata)
 			(void)cell_fail(&first, topic->trouble.code,
 					"topic %s takes no messages: %s", topic->name,
 					topic->trouble.text);
+	topics_walk(topic, self)
+		if (topic_stranding(topic)->code && !n++)
+			(void)cell_fail(&first, CELL_FAILED_PRECONDITION, "topic %s: %s",
+					topic->name, topic_stranding(topic)->text);
 	groups_walk(group, self)
 		if (group_trouble(group, &one) < 0 && !n++)
 			(void)cell_fail(&first, one.code, "group %s of %s: %s", group->name,
@@ -128,6 +142,7 @@ void report_health(struct cell_call *call, void *userdata)
 	if (n > 1)
 		(void)cell_wrap(&first, first.code, "%u troubles; the first", n);
 	cell_set_health(call, n ? first.text : NULL);
+	survey_ask(self, SURVEY_SOON);
 }
 
 static const char *text_copy(struct cell_call *call, const struct cell_error *error)
@@ -143,6 +158,8 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 	int r = topic_refresh(self, call, topic);
 	struct group *group;
 
+	if (log == &self->local.log && topic->declared.settings->is_replicated)
+		info.log = self->raft->copy.log.kind;
 	info.partitions = topic->partitions;
 	for (uint32_t i = 0; r == 0 && i < info.partitions; i++) {
 		struct log_bounds bounds = { 0 };
@@ -156,6 +173,10 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 	}
 	info.retention_ms = topic->declared.settings->retention_ms;
 	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(self, topic));
+	if (info.trouble && !*info.trouble)
+		info.trouble = text_copy(call, topic_stranding(topic));
+	info.program = cell_arena_strdup(cell_arena(call), topic->declared.program);
+	info.is_local = topic->declared.settings->is_local;
 	groups_walk(group, self)
 		info.groups += group->topic == topic && !group->declared.is_dropped;
 	return info;
@@ -168,6 +189,7 @@ int report_topics(struct cell_call *call, void *self, const struct stream_name *
 	int r = *in->topic ? rpc_topic(self, call, in->topic, &named) : 0;
 
 	call = cell_within_ms(call, ASK_MS);
+	out->can_move = true;
 	topics_walk(topic, (struct stream *)self) {
 		struct stream_topic_info info;
 
@@ -223,6 +245,7 @@ static struct stream_group_info group_describe(struct group *group, struct cell_
 	info.state = group->declared.is_dropped     ? "dropped"
 		     : list_is_empty(&group->lanes) ? "standby"
 						    : "active";
+	info.is_only_built = !group->type;
 	info.oldest_ms = oldest_age_ms(group);
 	info.running = group->n_running;
 	info.dead = group->n_dead;

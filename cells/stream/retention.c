@@ -2,6 +2,7 @@
  * Drops old messages from the logs that do not see to it themselves. It sleeps until one is
  * due.
  */
+#include "raft.h"
 #include "stream.h"
 
 #include <cell/extend.h>
@@ -15,8 +16,7 @@
 /* The time by which the messages of TOPIC age. False: it is not known now. */
 static bool topic_time(const struct stream *self, const struct topic *topic, uint64_t *ret_ms)
 {
-	const struct mesh_clock *clock =
-		topic->declared.settings->is_replicated ? &self->clock : NULL;
+	const struct mesh_clock *clock = topic_is_in_raft(self, topic) ? &self->clock : NULL;
 
 	/* A test's clock does not age messages. */
 	*ret_ms = (uint64_t)(mesh_clock_earliest(clock) - cell_time_ahead()) / 1000;
@@ -53,6 +53,11 @@ static int topic_expire(struct stream *self, struct cell_call *call, struct topi
 	topic->has_expiry = r < 0 || batch.n; /* a message that came meanwhile has woken us */
 	if (r < 0 || !batch.n)
 		return r;
+	/* The members see to it. This node may become one. */
+	if (topic_is_in_raft(self, topic) && self->raft->is_guest) {
+		due_within(due_ms, HOUR_MS);
+		return 0;
+	}
 	if (!topic_time(self, topic, &now_ms)) {
 		due_within(due_ms, RETRY_MIN_MS);
 		return 0;

@@ -127,13 +127,10 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 static int records_append(struct stream *self, struct cell_call *call, struct topic *topic,
 			  struct stream_record *records, size_t n)
 {
-	struct log *log;
-	int r;
+	int r = survey_before_publish(self, call, topic);
 
 	topic->is_written = true;
-	r = topic_ensure(self, call, topic);
-	log = topic_log(self, topic);
-	r = r ?: log->ops->append(log, call, topic->name, records, n);
+	r = r ?: topic_ensure(self, call, topic) ?: move_append(self, call, topic, records, n);
 	if (r == 0)
 		topic->trouble.code = 0;
 	else if (r != CELL_INVALID_ARGUMENT && r != CELL_CANCELLED)
@@ -202,7 +199,7 @@ static int declare(struct cell_call *call, void *self, const struct stream_topic
 	if (how.is_trusted)
 		how.by = in->program;
 	if (r == 0 && in->prefers_raft && !in->settings)
-		r = raft_ask_membership(call, &how.prefers_raft);
+		return mode_prefer_raft(self, call, in->name, &how) ?: declared_log(&how, 0);
 	return r ?: declared_log(&how, topic_declare(self, call, in, &how));
 }
 
@@ -388,6 +385,18 @@ static int drop(struct cell_call *call, void *self, const struct stream_name *in
 		       ?: group_drop(group, call);
 }
 
+static int replicate(struct cell_call *call, void *self, const struct stream_name *in,
+		     struct stream_move_list *out)
+{
+	return owner_check(call) ?: mode_replicate(self, call, in->topic, out);
+}
+
+static int survey(struct cell_call *call, void *self, struct stream_overview *out)
+{
+	return owner_check(call) ?: survey_take(self, call, out)
+		?: mode_find_obstacle(self, call, out);
+}
+
 int rpc_serve(struct stream *self, struct cell_call *call)
 {
 	static const struct stream_handlers handlers = {
@@ -399,6 +408,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		.seek = seek,
 		.redrive = redrive,
 		.drop = drop,
+		.replicate = replicate,
+		.survey = survey,
 	};
 	static const struct deliver_deliverer_handlers deliverer = { .register_ = subscribe };
 	int err = stream_metrics_serve(call, self);

@@ -197,7 +197,7 @@ static int trim(struct cell_store_txn *txn, const struct topics_change *change, 
 		if (record->time_ms >= change->time_ms || record->offset >= change->offset)
 			break;
 		r = cell_store_delete(txn, BYTES(key), err);
-		if (r < 0 || !id.at || !memchr(id.at, '/', id.len))
+		if (r < 0 || !record_may_repeat(record))
 			continue;
 		key = key_of('i', change->topic, id.at, id.len);
 		r = cell_store_delete(txn, BYTES(key), err);

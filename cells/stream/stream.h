@@ -5,8 +5,11 @@
 
 #include "embedded.h"
 #include "fit.h"
+#include "mode.h"
+#include "move.h"
 #include "record.h"
 #include "schedule.h"
+#include "survey.h"
 
 #include <cell/cell.h>
 #include <cell/internal/mesh_clock.h>
@@ -33,7 +36,11 @@ struct stream {
 	size_t n_topics, n_groups;
 	struct task_lock catalog; /* held while one of them changes */
 	struct cell_event expiry; /* wakes retention.c */
+	struct survey survey;
 	uint64_t id_base, n_ids;
+	bool has_mesh_cells; /* a gateway and a resolver */
+	bool is_alone; /* no mesh and no cluster: `local` has the replicated topics, too */
+	bool awaits_cluster;
 	bool is_ending;
 };
 
@@ -55,6 +62,10 @@ struct topic {
 	struct cell_error trouble;         /* of the last publish */
 	uint64_t troubled_ms;
 	uint64_t troubled_room_bytes; /* that the local store had then */
+	struct move move;
+	uint64_t heard_digest;      /* of its declaration in the cluster, as a guest */
+	uint64_t awaited_round;     /* of the survey, before its first message */
+	struct cell_error stranded; /* as the last survey found it */
 };
 
 enum group_trouble {
@@ -171,7 +182,7 @@ struct declaring {
 	bool is_trusted; /* the node's owner, or a build */
 	bool is_build;
 	bool is_learned; /* from another node */
-	bool prefers_raft; /* as in stream.proto; and this node is a member */
+	bool replicates; /* whatever the settings say, and with the messages that it has */
 	bool only_checks;
 	/* The message of a subscriber that starts, or NULL. */
 	const struct schema_message *type;
@@ -182,6 +193,8 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 		  struct declaring *how);
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
 		  struct declaring *how);
+/* Its log must hear of new settings, and its groups may have to read from another log. */
+void topic_renew(struct stream *self, struct cell_call *call, struct topic *topic);
 /* A build has shown RENAME. TOPIC keeps it for the JSON that it has. */
 int topic_note_rename(struct stream *self, struct cell_call *call, const struct topic *topic,
 		      struct stream_rename rename);

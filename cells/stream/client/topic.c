@@ -3,12 +3,14 @@
 
 #include "marks.h"
 #include "stream.cell.h"
+#include "table.cell.h"
 
 #include <cell/auth.h>
 #include <cell/cell.h>
 #include <cell/context.h>
 #include <cell/extend.h>
 #include <cell/facts.h>
+#include <cell/linked.h>
 #include <cell/origin.h>
 #include <cell/outbox.h>
 #include <google/protobuf/timestamp.cell.h>
@@ -105,6 +107,28 @@ int cell_topic_schema(struct cell_call *call, const struct cell_message_type *ty
 	return 0;
 }
 
+static bool is_replicated_table(struct cell_call *call, const struct cell_linked *record)
+{
+	const struct cell_provision *provision = (const void *)record;
+	struct table_table table;
+
+	if (record->kind != CELL_LINKED_PROVISION || strcmp(provision->cell, "celldb") != 0)
+		return false;
+	if (table_table_type.decode(&table, provision->body, provision->body_len, 0,
+				    cell_arena(call), &(struct cell_error){ 0 }) < 0)
+		return false;
+	return strncmp(table.schema, "replicate=", strlen("replicate=")) == 0;
+}
+
+bool cell_topic_has_replicated_table(struct cell_call *call)
+{
+	for (const struct cell_linked *const *at = __start_cell_linked;
+	     at != __stop_cell_linked; at++)
+		if (is_replicated_table(call, *at))
+			return true;
+	return false;
+}
+
 /* Only the program knows the numbers of its fields. */
 static int declare(struct cell_call *call, const char *declared, size_t len,
 		   const struct cell_message_type *type)
@@ -114,7 +138,13 @@ static int declare(struct cell_call *call, const char *declared, size_t len,
 					 cell_arena(call), cell_error_slot(call));
 
 	topic.type = type->name;
-	return r ?: cell_topic_schema(call, type, &topic.n_schema, &topic.schema) ?: stream_declare(cell_to_default(call), &topic);
+	if (r == 0)
+		r = cell_topic_schema(call, type, &topic.n_schema, &topic.schema);
+	if (r == 0)
+		r = stream_declare(cell_to_default(call), &topic);
+	if (r == 0 && cell_topic_has_replicated_table(call))
+		r = cell_topic_prefer_raft(call, topic.name);
+	return r;
 }
 
 int cell_topic_prefer_raft(struct cell_call *call, const char *topic)

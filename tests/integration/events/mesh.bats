@@ -55,21 +55,23 @@ survives_loss_of() {
 	banks_run
 	[ "$(topic_on 2)" = "embedded 0" ]
 	run ! mesh_on 1 cell health --mesh --redundancy
-	[[ $output == *"cell events rebuild bank/keep_branches"* ]]
+	[[ $output == *"cell stream replicate bank.account"* ]]
 	survives_loss_of 1
 }
 
-@test "a member keeps its own messages when the others replicate the topic" {
+@test "a topic that one node has used stays on each node, until it is replicated" {
 	mesh_on 1 topic_use
+	until_so 60 mesh_finds 3 stream 1
 	cell -q run "$PWD/bank.cell"
 	cell db put gate id=1
 	emit 3
-	until_so 60 prints "raft 1" topic_on 2
+	until_so 60 prints "embedded 1" topic_on 3
 	run ! mesh_on 1 cell events at bank/account 1
 	[[ $output == *"use a node that runs it"* ]]
+	cell stream replicate bank.account
 	mesh_on 1 cell -q run "$PWD/bank.cell"
 	emit 1
 	until_so 60 prints 10 branch 1
-	[[ $(topic_on 1) == embedded* ]]
+	until_so 60 prints "raft 3" topic_on 2
 	until_so 60 mesh_on 1 cell health stream
 }

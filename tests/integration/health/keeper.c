@@ -20,7 +20,8 @@ struct [[cell::message, stream::topic("orders", replicate = "raft")]] placed {
 	uint64_t id;
 };
 
-struct [[cell::message, stream::topic("clicks")]] clicked {
+struct [[cell::message, stream::topic("clicks", replicate = "local")]] clicked
+{
 	uint64_t id;
 };
 

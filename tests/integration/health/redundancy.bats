@@ -125,6 +125,8 @@ obey() {
 	becomes jobs failed keeper/mail
 	cell call keeper click '{"id": 1}'
 	becomes copies failed "the topic clicks"
+	obey
+	becomes copies passing
 }
 
 @test "a wrong clock fails, and so does a certificate that is single or ends soon" {

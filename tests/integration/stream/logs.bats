@@ -82,6 +82,7 @@ leave_unread() {
 	leave_unread
 	use nats
 	until_so 30 health_has "the raft log still has 2 unread and 1 dead"
-	run ! cell call stream declare '{"name": "orders", "program": "shop", "settings": {}}'
-	[[ $output == *'has had messages with replicate = "raft"'* ]]
+	cell call stream declare '{"name": "orders", "program": "shop", "settings": {}}'
+	use embedded
+	[ "$(cell stream topics orders --json | jq -r '.topics[0].log')" = raft ]
 }

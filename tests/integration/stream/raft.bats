@@ -100,12 +100,10 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	until_so 60 mesh_on "$returned" cell health stream
 }
 
-@test "without a cluster health says so, and a restored copy becomes the new log" {
+@test "a restored copy needs a cluster, and becomes its log" {
 	node_start "resolver = nucleus" "gateway = gateway" "spawn = nucleus"
-	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
-	run -4 cell stream publish orders '{"id": 1}'
-	until_so 60 health_has "run: cell deploy consensus"
 	cell -q deploy consensus
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
 	until_so 60 cell stream publish orders '{"id": 1}'
 	until_so 60 is_healthy
 	cell -q backup "$dir/node.tar"
@@ -113,6 +111,8 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	on_copy cell -q restore "$dir/node.tar"
 	on_copy cell -q init --name "copy$$"
 	on_copy cell -q up
+	run -4 on_copy cell stream publish orders '{"id": 2}'
+	until_so 60 on_copy health_has "run: cell deploy consensus"
 	on_copy cell -q deploy consensus
 	until_so 60 on_copy topic_is "raft 1"
 	on_copy cell stream publish orders '{"id": 2}'

@@ -1,0 +1,78 @@
+#include "cmd_replicate.h"
+
+#include "nucleus.cell.h"
+#include "record.h"
+
+#include <cell/cell.h>
+#include <string.h>
+
+static bool has_node(const struct stream_move_list *list, const char *node)
+{
+	for (size_t i = 0; i < list->n_moves; i++)
+		if (strcmp(list->moves[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+/* A node that is down may have messages, too. */
+static void warn_of_absent(struct command *command, const struct stream_move_list *list)
+{
+	struct nucleus_node_list mesh = { 0 };
+
+	(void)nucleus_nodes(command_call(command), &mesh);
+	for (size_t i = 0; i < mesh.n_nodes; i++)
+		if (mesh.nodes[i].state != NUCLEUS_NODE_STATE_ALIVE &&
+		    !has_node(list, mesh.nodes[i].name))
+			command_note(command,
+				     "warning: %s is down; when it returns, it moves its "
+				     "messages, or its health says why not",
+				     mesh.nodes[i].name);
+}
+
+static json_t *moves_json(const struct stream_move_list *list)
+{
+	json_t *moves = json_array();
+
+	for (const struct stream_move *it = list->moves; it < list->moves + list->n_moves;
+	     it++)
+		(void)json_array_append_new(moves, json_pack("{s:s, s:I, s:I, s:s}", "node",
+							     it->node, "messages",
+							     (json_int_t)it->messages, "dead",
+							     (json_int_t)it->dead, "trouble",
+							     it->trouble));
+	return json_pack("{s:o}", "moves", moves);
+}
+
+int replicate(struct command *command, struct cell_call *call, const struct stream_name *name)
+{
+	const struct stream_move *failed = NULL;
+	struct stream_move_list list;
+	int r = topic_name_check(name->topic, cell_error_slot(call));
+
+	if (r == 0)
+		r = stream_replicate(call, name, &list);
+	if (r == 0 && command->is_json)
+		r = command_json(command, moves_json(&list));
+	if (r < 0)
+		return r;
+	for (const struct stream_move *it = list.moves; it < list.moves + list.n_moves;
+	     it++) {
+		if (*it->trouble && failed)
+			command_note(command, "warning: %s keeps its messages: %s", it->node,
+				     it->trouble);
+		else if (*it->trouble)
+			failed = it;
+		else if (it->messages || it->dead)
+			command_note(command,
+				     "%s has moved %" PRIu64 " messages and %" PRIu64
+				     " dead letters",
+				     it->node, it->messages, it->dead);
+	}
+	warn_of_absent(command, &list);
+	if (failed)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "%s keeps its messages: %s", failed->node,
+				    failed->trouble);
+	command_note(command, "topic %s is replicated", name->topic);
+	return 0;
+}

@@ -1,0 +1,34 @@
+/*
+ * A node with topics of its own asks the other nodes what they have. So it follows when the
+ * mesh replicates a topic, and health tells of messages that a group does not get.
+ */
+#pragma once
+
+#include "overview.h"
+
+#include <cell/internal/condition.h>
+
+struct stream;
+struct topic;
+
+enum survey_urgency {
+	SURVEY_NEVER,
+	SURVEY_SOON, /* some seconds after the last round */
+	SURVEY_NOW,
+};
+
+struct survey {
+	bool is_running;
+	enum survey_urgency wanted;
+	uint64_t n_begun, n_ended; /* rounds */
+	struct condition changed;
+};
+
+/* Ask each node where `stream` runs. *RET_MESH lives in CALL, and has no `obstacle`. Waits.
+ */
+int survey_take(struct stream *self, struct cell_call *call,
+		struct stream_overview *ret_mesh);
+/* Have a task make a round. Never waits. */
+void survey_ask(struct stream *self, enum survey_urgency urgency);
+/* The first message of TOPIC waits for a round: the mesh may have replicated it. */
+int survey_before_publish(struct stream *self, struct cell_call *call, struct topic *topic);

@@ -1,0 +1,151 @@
+#!/usr/bin/env bats
+# Topics that become replicated, and those that stay on their nodes.
+
+load stream
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+
+setup() { compile_setup; }
+teardown() {
+	[ -n "$BATS_TEST_COMPLETED" ] || for n in "${!cores[@]}"; do mesh_on "$n" report; done
+	mesh_stop
+}
+
+report() { cell health || true; cell stream lag || true; cell logs -n 8 stream || true; }
+topic() { cell stream topics orders --json 2>/dev/null | jq -r '.topics[0] | "\(.log) \(.end)"'; }
+ids() { cell stream tail -n 100000 orders --json | jq .value.id; }
+count_streams() { cell call stream survey | jq ".nodes | length"; }
+# obey: run the command that the health of stream names
+obey() { sh -c "$(cell health stream --json | jq -r '.. | strings' | grep -o 'cell stream replicate.*')"; }
+# cluster_start MEMBERS NODES [CONF-LINE]
+cluster_start() {
+	mesh_start "$2" "${@:3}"
+	consensus_set 'election-timeout = 1s'
+	consensus_start "$1"
+	cell -q run stream
+}
+
+@test "a lone node needs no cluster, and its topics move when it gets one" {
+	mesh_start 1
+	cell -q run stream
+	launch shop 'replicate = "raft"'
+	launch billing 'replicate = "raft"' 'retries = 0'
+	place 1 5 1
+	place 6 1 1 FAILS
+	until_so 60 prints "0 1" lag '"\(.lag) \(.dead)"'
+	[ "$(topic)" = "raft 6" ]
+	[ ! -e "$CELL_STATEDIR/stream/raft" ]
+
+	cell -q deploy consensus
+	until_so 60 eval 'cell logs stream | grep "topic_moved.*messages=6 dead=1"'
+	place 7 1 1
+	until_so 60 prints "1 2 3 4 5 7" handled
+	mend
+	cell stream redrive orders billing
+	[ "$(handled)" = "1 2 3 4 5 7 6" ]
+	until_so 60 is_healthy
+}
+
+@test "health names stranded messages, and its advice moves backlogs, letters and positions" {
+	cluster_start 3 3 'replicas = *'
+	build shop
+	build billing '' 'retries = 0'
+	for n in 1 2; do mesh_on $n cell -q run "$dir/shop/shop.cell"; done
+	mesh_on 1 cell -q run "$dir/billing/billing.cell"
+	mesh_on 1 place 1 5 1
+	mesh_on 1 place 6 1 1 FAILS
+	until_so 60 prints "0 1" mesh_on 1 lag '"\(.lag) \(.dead)"'
+	mesh_on 2 place 11 3 1
+	until_so 60 mesh_on 2 health_has "group billing on ${name[1]} does not get the 3 messages"
+	until_so 60 mesh_on 1 health_has "the 3 messages on ${name[2]}"
+	run -3 cell stream replicate order
+
+	run -0 mesh_on 2 obey
+	[[ $output == *"${name[1]} has moved 6 messages and 1 dead letters"* ]]
+	until_so 60 prints "1 2 3 4 5 11 12 13" mesh_on 1 handled
+	for n in 1 2 3; do until_so 60 prints "raft 9" mesh_on $n topic; done
+	mesh_on 1 mend
+	mesh_on 1 cell stream redrive orders billing
+	for n in 1 2 3; do until_so 60 mesh_on $n is_healthy; done
+
+	# The programs still name no mode.
+	mesh_on 2 cell -q retire shop
+	mesh_on 2 cell -q run "$dir/shop/shop.cell"
+	mesh_on 2 place 14 1 1
+	until_so 60 prints "1 2 3 4 5 11 12 13 6 14" mesh_on 1 handled
+	mesh_on 1 cell stream seek orders billing start
+	until_so 60 prints 20 mesh_on 1 count_handled
+}
+
+@test "a move that is killed goes on, and no message overtakes it" {
+	cluster_start 3 3 'replicas = *'
+	cell call stream declare '{"name": "orders"}'
+	seq 400 | awk '{ printf "{\"id\": %d, \"text\": \"%50000s\"}\n", $1, "" }' |
+		cell stream publish orders
+	mesh_begin 3 cell stream replicate orders
+	has_begun() { [[ $(mesh_on 1 topic) == "raft "[1-9]* ]]; }
+	mesh_on 1 cell -q run stream || true
+	for _ in $(seq 6000); do ! has_begun || break; done
+	node_kill stream
+	(($(mesh_on 1 topic | cut -d' ' -f2) < 400))
+	until_so 60 cell stream publish orders '{"id": 401}'
+	cell stream replicate orders
+	[ "$(mesh_on 1 ids)" = "$(seq 401)" ]
+}
+
+@test "a node gives its messages only to nodes that it trusts, and a local topic stays" {
+	mesh_start 2
+	for n in 1 2; do
+		mesh_on $n cell call stream declare '{"name": "orders"}'
+		mesh_on $n cell stream publish orders "{\"id\": $n}"
+	done
+	run -1 cell stream replicate orders
+	[[ $output == *"run: cell deploy consensus"* ]]
+	consensus_start 2
+	run -1 cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	[[ $output == *"run: cell stream replicate orders"* ]]
+	run -1 cell stream replicate orders
+	[[ $output == *"${name[1]} keeps its messages"*"run there: cell stream replicate orders"* ]]
+	[ "$(ids)" = 2 ]
+	until_so 60 mesh_on 1 health_has "${name[1]} keeps its own"
+	mesh_on 1 obey
+	[ "$(ids | xargs)" = "2 1" ]
+	mesh_on 1 is_healthy
+
+	cell call stream declare '{"name": "clicks", "settings": {"isLocal": true}}'
+	cell call stream declare '{"name": "clicks", "prefersRaft": true}'
+	[ "$(cell stream topics clicks --json | jq -r '.topics[0].log')" = embedded ]
+}
+
+@test "a program with a replicated table has replicated topics, unless the mesh has used them" {
+	cluster_start 2 3 'replicas = *'
+	cell -q run celldb
+	build billing
+	project_enter "$dir/shop" shop
+	cp ../billing/orders.h .
+	printf '%s\n' '[cell]' 'exec = shop' '[uses]' 'stream = app macro' 'celldb = app macro' >shop.cell
+	cat >shop.c <<-'C'
+		#include "orders.h"
+		[[cell::service("shop")]];
+		struct [[db::table(replicate = "raft")]] sale { [[db::key]] uint64_t id; };
+		struct [[cell::message, stream::topic("clicks", replicate = "local")]] click { uint64_t id; };
+		struct [[cell::message, stream::topic("old")]] old { uint64_t id; };
+		[[cell::handler, db::atomic]] static int post(struct cell_call *call, const struct placed *in)
+		{
+			return placed_publish(call, in) ?: click_publish(call, &(struct click){ 1 })
+				?: old_publish(call, &(struct old){ 1 });
+		}
+	C
+	compile shop
+	mesh_on 1 cell call stream declare '{"name": "old"}'
+	mesh_on 1 cell stream publish old '{}'
+	# The third node is no member.
+	cell -q run "$dir/billing/billing.cell"
+	mesh_on 2 cell -q run "$dir/shop/shop.cell"
+	until_so 60 prints 3 mesh_on 2 count_streams
+	mesh_on 2 cell call shop post '{"id": 7}'
+	logs() { cell stream topics --json | jq -r '.topics | sort_by(.name)[].log' | xargs; }
+	[ "$(mesh_on 2 logs)" = "embedded embedded raft" ]
+	until_so 60 prints 7 handled
+	until_so 60 is_healthy
+}
