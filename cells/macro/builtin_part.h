@@ -18,6 +18,8 @@ int builtin_handler_plan(struct cell_macro_work *work, const struct macro_attrib
 int builtin_handler_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_hook_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_hook_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+int builtin_config_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
+int builtin_config_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_remote_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_remote_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
