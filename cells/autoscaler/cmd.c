@@ -1,16 +1,19 @@
 /*
- * cell autoscaler, and the verbs of deploying: cell deploy, swap, restart, scale, rollout and
- * drain. One program under seven names; see their pages.
+ * cell autoscaler, and the verbs of deploying: cell deploy, swap, restart, scale, rollout,
+ * drain and app. One program under eight names; see their pages.
  */
-#include "cmd.h"
+#include "cmd_app.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/entries.h>
 #include <cell/internal/show.h>
+#include <cell/internal/strbuf.h>
 #include <stdlib.h>
 
 #define ASK_MS   (DEPLOYMENT_HANDOVER_MS + 8000)
 #define RETRY_MS 200
+/* Of a bundle's hash, for people. */
+#define HASH_SHOWN 12
 
 /* ---- what all of them need ---- */
 
@@ -26,6 +29,26 @@ void *command_alloc(struct command *command, size_t size)
 	if (!memory)
 		exit(command_end(command, command_fail(command, -ENOMEM, "out of memory")));
 	return memory;
+}
+
+char *command_text(struct command *command, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
+	va_end(args);
+	if (!text)
+		exit(command_end(command, no_memory(&command->error, "a text")));
+	return text;
+}
+
+const char *bundle_text(struct command *command, const char *hash)
+{
+	const char *digits = strchr(hash, ':');
+
+	return command_text(command, "%.*s", HASH_SHOWN, digits ? digits + 1 : hash);
 }
 
 int status_get(struct command *command, const char *cell,
@@ -245,12 +268,14 @@ int main(int argc, char **argv)
 {
 	static const struct verb own = { &table, run };
 	const struct verb *const verbs[] = { &deploy_verb, &swap_verb,    &restart_verb,
-					     &scale_verb,  &rollout_verb, &drain_verb };
+					     &scale_verb,  &rollout_verb, &drain_verb,
+					     &app_verb };
 	struct options o = { .instances = UNSET,
 			     .min = UNSET,
 			     .max = UNSET,
 			     .period_ns = UNSET,
-			     .cooldown_ns = UNSET };
+			     .cooldown_ns = UNSET,
+			     .argv = argv };
 	const char *name = strrchr(argv[0], '-');
 	const struct verb *verb = &own;
 	struct command command;
@@ -261,6 +286,8 @@ int main(int argc, char **argv)
 			verb = verbs[i];
 	if (!command_begin(&command, verb->table, argc, argv, &o))
 		return command.exit_code;
+	/* A plan lists the new rights. */
+	o.grant |= o.plans;
 	err = verb->run(&command, &o);
 	/* A usage error has been printed. */
 	return err > 0 ? err : command_end(&command, err);

@@ -14,7 +14,7 @@
 /* The options of all verbs. Texts are NULL, and other values 0, if they were not given. */
 struct options {
 	uint64_t instances; /* or UNSET */
-	const char *node, *near, *label, *region, *package, *package_cell;
+	const char *node, *near, *label, *region, *package, *package_cell, *acme_root;
 	const char *manifest; /* no option: a file that is packed in place of the manifest */
 	bool separate_tables, plans, removes_data;
 
@@ -26,6 +26,8 @@ struct options {
 	uint64_t min, max, period_ns, cooldown_ns; /* or UNSET */
 	uint64_t cpu, memory_bytes, p99_ns, calls;
 	const char *metric;
+
+	char **argv; /* the whole command line; its arguments stand last */
 };
 
 #define OPTION(member) offsetof(struct options, member)
@@ -102,6 +104,13 @@ int order_submit(struct command *command, const struct deploy_order *order,
 /* SIZE zeroed bytes in the command's call. Without memory the command ends. */
 void *command_alloc(struct command *command, size_t size);
 
+/* The same for a formatted text. */
+char *command_text(struct command *command, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* The start of a bundle's HASH, for people. */
+const char *bundle_text(struct command *command, const char *hash);
+
 /* ---- cmd_add.c ---- */
 
 int add_instances(struct command *command, const struct options *o, const char *cell);
@@ -166,6 +175,14 @@ int steps_parse(struct command *command, const char *text, struct deploy_pace *p
  */
 int follow(struct command *command, const struct options *o,
 	   const struct deploy_deployment *wanted, uint64_t number);
+
+/*
+ * For a command that has more to do than to wait. After the first, SIGINT, SIGTERM and SIGHUP
+ * only make follow() fail with CELL_CANCELLED. After the second, they do not even that. A
+ * second SIGINT still ends the command.
+ */
+void follow_defer_signals(void);
+void follow_ignore_signals(void);
 
 /* STATUS for --json, and for a row of a listing. */
 json_t *status_json(const struct autoscaler_status *status);

@@ -15,6 +15,7 @@ struct program {
 	const char *manifest;    /* its path */
 	const char **attributes; /* the strings of POLICY_SECTION, and a NULL */
 	const char **tables;     /* those of ELF_SECTION_TABLES */
+	const char **settings;   /* those of CELL_CONFIG_SECTION */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	uint64_t ready_timeout_ms;
 };
@@ -23,6 +24,9 @@ struct program {
 
 int program_read(struct command *command, const struct registry_bundle *bundle,
 		 struct program *ret_program);
+
+/* Only the lists of strings, from the program's file at PATH. */
+int program_read_sections(struct command *command, const char *path, struct program *program);
 
 /*
  * Start PROGRAM in a sandbox without a node, a network or its state, and take its schema.

@@ -1,13 +1,22 @@
 /* cell deploy, cell swap and cell restart: the verbs that bring a version. */
-#include "cmd.h"
+#include "cmd_app.h"
 
 #include "core.cell.h"
 
 #include <cell/internal/http_marks.h>
 #include <cell/internal/path.h>
 #include <cell/internal/place.h>
+#include <cell/internal/remote.h>
 #include <cell/internal/routes.h>
-#include <string.h>
+#include <cell/internal/text.h>
+
+static int release_or_plan(struct command *command, const struct options *o,
+			   const struct version *version)
+{
+	if (o->plans)
+		return plan_version(command, o, version);
+	return release(command, o, version, false);
+}
 
 static int deploy_files(struct command *command, const struct options *o, const char *path)
 {
@@ -18,7 +27,9 @@ static int deploy_files(struct command *command, const struct options *o, const 
 		return command_fail(command, CELL_NOT_FOUND,
 				    "there is no file or folder '%s'", path);
 	err = version_pack(command, path, o, &version);
-	return err ? err : release(command, o, &version, false);
+	if (!err)
+		err = app_check_alone(command, o, version.bundle.cell);
+	return err ? err : release_or_plan(command, o, &version);
 }
 
 /* ---- cell deploy ---- */
@@ -41,6 +52,10 @@ static const struct opts_option deploy_options[] = {
 	  .help = "which cell of a package that has several" },
 	{ 0, "separate-tables", OPTS_FLAG, OPTION(separate_tables),
 	  .help = "accept that each node has its own rows of the program's tables" },
+	{ 0, "acme-root", OPTS_TEXT, OPTION(acme_root), .value = "PEM",
+	  .help = "this text in place of the file that NAME.app names" },
+	{ 0, "plan", OPTS_FLAG, OPTION(plans),
+	  .help = "only check it, and show what would change" },
 	OPTIONS_PACE,
 	OPTIONS_CONSENT,
 	{ 0 },
@@ -48,14 +63,15 @@ static const struct opts_option deploy_options[] = {
 
 static const struct opts_argument deploy_arguments[] = {
 	{ "PATH|CELL",
-	  .help = "a folder or a manifest (it has a '/', or is '.'), or a cell that the nodes "
-		  "know; CELL@NODE: on that node",
+	  .help = "a folder, a manifest or NAME.app (it has a '/', or is '.'), or a cell that "
+		  "the nodes know; CELL@NODE: on that node (the nearest NAME.app)",
 	  .words = OPTS_CELL, .may_be_path = true, .may_have_node = true,
 	  .is_optional = true },
 	{ 0 },
 };
 
 static const struct opts_example deploy_examples[] = {
+	{ "cell deploy --env production", "all cells of NAME.app, to those servers" },
 	{ "cell deploy ./shop --instances 3",
 	  "copy it to the nodes, and keep three running" },
 	{ "cell deploy ./shop --strategy canary",
@@ -73,6 +89,7 @@ static const struct opts_command deploy_table = {
 	.options = deploy_options,
 	.arguments = deploy_arguments,
 	.has_json = true,
+	.handles_env = true,
 };
 
 /* A deployed cell gets more instances by a higher count. */
@@ -94,7 +111,7 @@ static int add_to_count(struct command *command, const struct options *given,
 	if (err)
 		return err;
 	o.instances = wanted->count + (o.instances == UNSET ? 1 : o.instances);
-	return release(command, &o, &version, false);
+	return release_or_plan(command, &o, &version);
 }
 
 static int deploy_name(struct command *command, const struct options *o, const char *cell)
@@ -110,6 +127,8 @@ static int deploy_name(struct command *command, const struct options *o, const c
 		return command_usage(command, "a rollout needs a path: cell deploy ./FOLDER");
 	if (has_file && place_check_cell(command_call(command), cell) == CELL_NOT_FOUND)
 		return deploy_files(command, o, manifest);
+	if (o->plans)
+		return command_usage(command, "--plan needs a path, or a deployed cell");
 	err = add_instances(command, o, cell);
 	if (!err && has_file)
 		command_note(
@@ -119,18 +138,21 @@ static int deploy_name(struct command *command, const struct options *o, const c
 	return err;
 }
 
+static bool is_path_word(const char *word)
+{
+	return strchr(word, '/') || word[0] == '.' || strstr(word, ".cell") ||
+	       (len_before(word, APP_SUFFIX) && !strchr(word, '@'));
+}
+
 static int deploy(struct command *command, const struct options *given)
 {
 	const char *word = command_arg(command, 0);
-	bool is_path = word && (strchr(word, '/') || word[0] == '.' || strstr(word, ".cell"));
+	bool is_path = word && is_path_word(word);
 	struct place place = place_of(is_path ? NULL : word);
 	struct options o = *given;
 
-	if (!word == !o.package)
-		return command_usage(command,
-				     word ? "'%s' or --package: which?"
-					  : "missing PATH or CELL",
-				     word);
+	if (word && o.package)
+		return command_usage(command, "'%s' or --package: which?", word);
 	if (place.node && o.node)
 		return command_usage(command, "'%s' and --node: which node?", word);
 	o.node = place.node ? place.node : o.node;
@@ -141,6 +163,14 @@ static int deploy(struct command *command, const struct options *given)
 			command,
 			"--instances must be 1 or more; `cell scale %s 0` stops a deployed cell",
 			place.cell);
+	if (word ? is_path && app_path_is_meant(word) : !o.package)
+		return app_deploy(command, &o, word);
+	if (is_path && command->opts.common.env)
+		return command_usage(
+			command, "--env deploys an application as a whole; leave '%s' out",
+			word);
+	if (remote_is_wanted(command))
+		return app_ship(command, &o, NULL);
 	return is_path || !word ? deploy_files(command, &o, word)
 				: deploy_name(command, &o, place.cell);
 }
@@ -165,9 +195,9 @@ static int swap(struct command *command, const struct options *o)
 	const struct deploy_deployment *wanted;
 	const struct deploy_revision *last;
 	struct core_node_status own;
-	struct version version;
 	int err = wanted_get(command, command_arg(command, 0), &wanted);
 
+	err = err ? err : app_check_alone(command, o, wanted->cell);
 	err = err ? err : core_status(command_call(command), &own);
 	if (err)
 		return err;
@@ -187,8 +217,7 @@ static int swap(struct command *command, const struct options *o)
 		return command_fail(command, CELL_NOT_FOUND,
 				    "%s is gone; if it has moved, use `cell deploy PATH`",
 				    last->source);
-	err = version_pack(command, last->source, o, &version);
-	return err ? err : release(command, o, &version, false);
+	return deploy_files(command, o, last->source);
 }
 
 const struct verb swap_verb = { &swap_table, swap };

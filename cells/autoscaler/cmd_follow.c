@@ -172,6 +172,33 @@ static void on_interrupt(int)
 	_exit(128 + SIGINT);
 }
 
+static enum { SIGNALS_END, SIGNALS_DEFERRED, SIGNALS_IGNORED } signals;
+static volatile sig_atomic_t has_signal;
+
+static void on_deferred(int number)
+{
+	has_signal = true;
+	if (number == SIGINT)
+		(void)signal(SIGINT, SIG_DFL);
+}
+
+void follow_defer_signals(void)
+{
+	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
+
+	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+		if (signal(numbers[i], on_deferred) == SIG_IGN)
+			(void)signal(numbers[i], SIG_IGN);
+	/* The reader may be gone with its ssh. */
+	(void)signal(SIGPIPE, SIG_IGN);
+	signals = SIGNALS_DEFERRED;
+}
+
+void follow_ignore_signals(void)
+{
+	signals = SIGNALS_IGNORED;
+}
+
 static int await(struct command *command, const char *cell, uint64_t number,
 		 struct autoscaler_status *status)
 {
@@ -182,12 +209,16 @@ static int await(struct command *command, const char *cell, uint64_t number,
 	char step[TEXT_SIZE], said[TEXT_SIZE] = "";
 	int err;
 
-	if (signal(SIGINT, on_interrupt) == SIG_IGN)
+	if (signals == SIGNALS_END && signal(SIGINT, on_interrupt) == SIG_IGN)
 		(void)signal(SIGINT, SIG_IGN);
 	while ((err = status_get(command, cell, status)) || !is_over(status, number)) {
 		const struct deploy_rollout *rollout =
 			err ? NULL : status->deployment->rollout;
 
+		if (has_signal && signals == SIGNALS_DEFERRED) {
+			out_progress_end(&progress);
+			return command_fail(command, CELL_CANCELLED, "interrupted");
+		}
 		if (err && (clock_ms(CLOCK_MONOTONIC) - heard_ms > PATIENCE_MS ||
 			    (err != CELL_UNAVAILABLE && err != CELL_DEADLINE_EXCEEDED)))
 			break;
@@ -258,6 +289,9 @@ static int judge(struct command *command, const struct autoscaler_status *status
 	}
 	if (wanted->ended)
 		return 0;
+	if (wanted->rollout && wanted->rollout->to == number && signals != SIGNALS_END)
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s: %s", wanted->cell,
+				    state_text(status, state, sizeof state));
 	if (wanted->rollout && wanted->rollout->to == number)
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,

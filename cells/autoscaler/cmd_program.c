@@ -1,6 +1,7 @@
 /* Looks into the program of a bundle: its ELF sections, and its schema. */
 #include "cmd_check.h"
 
+#include <cell/config.h>
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/part.h>
@@ -63,7 +64,7 @@ static int strings_read(struct command *command, const uint8_t *file, size_t len
 	return 0;
 }
 
-static int sections_read(struct command *command, const char *path, struct program *program)
+int program_read_sections(struct command *command, const char *path, struct program *program)
 {
 	size_t len = 0;
 	cell_cleanup(fd_close) int fd = path_open(path, SIZE_MAX, &len, &command->error);
@@ -78,6 +79,8 @@ static int sections_read(struct command *command, const char *path, struct progr
 	r = strings_read(command, file, len, POLICY_SECTION, &program->attributes);
 	if (r == 0)
 		r = strings_read(command, file, len, ELF_SECTION_TABLES, &program->tables);
+	if (r == 0)
+		r = strings_read(command, file, len, CELL_CONFIG_SECTION, &program->settings);
 	(void)munmap(file, len);
 	return r;
 }
@@ -112,7 +115,7 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	if (!cell_manifest_is_hosted(manifest)) {
 		program.may_have_tables =
 			declares_at(manifest, "celldb") || declares_at(manifest, "postgres");
-		err = sections_read(command, manifest->program, &program);
+		err = program_read_sections(command, manifest->program, &program);
 	} else if (declares_at(manifest, "celldb") || declares_at(manifest, "postgres")) {
 		hosted_tables_read(command, &program);
 	}

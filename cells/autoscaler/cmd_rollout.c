@@ -1,10 +1,15 @@
 /* cell rollout: watch a rollout, steer it, and go back. */
-#include "cmd.h"
+#include "cmd_app.h"
 
 #include <cell/internal/show.h>
 
 /* Of a bundle's hash, for people. */
 #define HASH_SHOWN 12
+
+static const struct opts_argument cell_or_app[] = {
+	{ "CELL|APP", .help = "a deployed cell, or an application", .words = OPTS_CELL },
+	{ 0 },
+};
 
 static const struct opts_command status_table = {
 	.name = "status",
@@ -12,7 +17,7 @@ static const struct opts_command status_table = {
 	.options = (const struct opts_option[]){ { 'w', "wait", OPTS_FLAG, OPTION(follows),
 						   .help = "follow it to its end" },
 						 { 0 } },
-	.arguments = deployed_cell,
+	.arguments = cell_or_app,
 };
 static const struct opts_command pause_table = {
 	.name = "pause",
@@ -31,16 +36,17 @@ static const struct opts_command undo_table = {
 	.options =
 		(const struct opts_option[]){
 			{ 't', "to", OPTS_NUMBER, OPTION(to), .value = "REVISION",
-			  .help = "return to this one of the history", .min = 1 },
+			  .help = "return to this one of the history; of an APP, to this release",
+			  .min = 1 },
 			OPTIONS_PACE,
 			OPTIONS_CONSENT,
 			{ 0 } },
-	.arguments = deployed_cell,
+	.arguments = cell_or_app,
 };
 static const struct opts_command history_table = {
 	.name = "history",
 	.summary = "list the last ten revisions, and how their rollouts ended",
-	.arguments = deployed_cell,
+	.arguments = cell_or_app,
 };
 
 static const struct opts_command table = {
@@ -169,19 +175,54 @@ static int undo(struct command *command, const struct options *o,
 	return err ? err : release(command, o, &version, false);
 }
 
+/*
+ * Whether VERB is for the application NAME. The name may also be a cell's, whose STATUS (or
+ * NULL) that is. Then the cell is meant, but for `undo` and `history` if it is a part of
+ * NAME.
+ */
+static bool is_for_app(const struct opts_command *verb, const char *name,
+		       const struct autoscaler_status *status)
+{
+	const struct deploy_application *application;
+
+	if (!status || status->deployment->ended)
+		return true;
+	application = application_of(status->deployment);
+	return verb != &status_table && application && strcmp(application->name, name) == 0;
+}
+
+static int run_for_app(struct command *command, const struct options *o,
+		       const struct app *app)
+{
+	const struct opts_command *verb = command->opts.command;
+
+	if (verb == &undo_table)
+		return app_undo(command, o, app);
+	if (o->follows)
+		return command_usage(command, "--wait needs a cell, and %s is an application",
+				     app->name);
+	return verb == &history_table ? app_history(command, app) : app_show(command, app);
+}
+
 static int run(struct command *command, const struct options *o)
 {
 	const struct opts_command *verb = command->opts.command;
 	const char *cell = command_arg(command, 0);
 	struct autoscaler_status status;
+	struct app app;
 	int err;
 
 	if (verb == &pause_table || verb == &resume_table)
 		return steer(command, o, cell,
 			     verb == &pause_table ? DEPLOY_VERB_PAUSE : DEPLOY_VERB_RESUME);
 	err = status_get(command, cell, &status);
-	if (err)
+	if (err && err != CELL_NOT_FOUND)
 		return err;
+	if (is_for_app(verb, cell, err ? NULL : &status) &&
+	    app_get(command, cell, &app) == 0 && app.current)
+		return run_for_app(command, o, &app);
+	if (err)
+		return deployment_unknown(cell, &command->error);
 	if (verb == &undo_table)
 		return undo(command, o, status.deployment);
 	return verb == &history_table ? history(command, status.deployment)

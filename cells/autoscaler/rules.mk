@@ -1,6 +1,6 @@
 # The places where the loop, the clock and other cells are.
 autoscaler_IMPURE := survey turn
-autoscaler_VERBS := deploy scale swap restart rollout drain
+autoscaler_VERBS := deploy scale swap restart rollout drain app
 autoscaler_LIBS := -lm
 autoscaler_MAX_KIB := 950
 # Its command reads the marks in a schema.

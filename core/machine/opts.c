@@ -2,6 +2,7 @@
 #include <cell/internal/opts.h>
 
 #include <cell/internal/guess.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -19,6 +20,8 @@ static const struct opts_option common_options[] = {
 	  .help = "print one JSON document" },
 	{ 0, "rundir", OPTS_TEXT, offsetof(struct opts_common, rundir), .value = "DIR",
 	  .help = "the node's run directory", .words = OPTS_FOLDER },
+	{ 0, "env", OPTS_TEXT, offsetof(struct opts_common, env), .value = "NAME",
+	  .help = "run it on a server of this environment of NAME.app" },
 	{ 0, "color", OPTS_TEXT, offsetof(struct opts_common, color), .value = "WHEN",
 	  .help = "auto, always or never", .choices = "auto|always|never" },
 	{ 'q', "quiet", OPTS_COUNT, offsetof(struct opts_common, quiet), .help = "say less" },
@@ -49,6 +52,18 @@ static void table_add(struct table *table, const struct opts_command *command)
 		table->known[table->n++] = (struct known){ o, false };
 }
 
+/* Whether the command TOP, or its command COMMAND, takes the common OPTION. */
+static bool takes_common(const struct opts_command *top, const struct opts_command *command,
+			 const struct opts_option *option)
+{
+	if (strcmp(option->name, "json") == 0)
+		return top->has_json || command->has_json;
+	/* Other programs, such as cellcore, are no verbs. */
+	if (strcmp(option->name, "env") == 0)
+		return strcmp(top->name, "cell") == 0 || starts_with(top->name, "cell ");
+	return true;
+}
+
 static struct table table_make(const struct opts_command *parent,
 			       const struct opts_command *command)
 {
@@ -58,8 +73,7 @@ static struct table table_make(const struct opts_command *parent,
 	if (parent)
 		table_add(&table, parent);
 	for (const struct opts_option *o = common_options; o->name && table.n < OPTS_MAX; o++)
-		if (command->has_json || (parent && parent->has_json) ||
-		    strcmp(o->name, "json") != 0)
+		if (takes_common(parent ? parent : command, command, o))
 			table.known[table.n++] = (struct known){ o, true };
 	return table;
 }
@@ -476,8 +490,9 @@ void opts_help(FILE *file, const struct opts_command *parent,
 	if (has_json)
 		help_row(file, "    --json", common_options[0].help);
 	fputs("\nEverywhere: -h, --help; --version; --rundir DIR; --color WHEN; -q, --quiet; -v,\n"
-	      "--verbose. ",
+	      "--verbose",
 	      file);
+	fputs(starts_with(page, "cell ") ? "; --env NAME. " : ". ", file);
 	/* "cell ps" is described in cell-ps(1). */
 	fputs("Manual: man ", file);
 	for (; *page; page++)

@@ -4,10 +4,14 @@
  */
 #include <cell/internal/command.h>
 
+#include <cell/internal/program.h>
+#include <cell/internal/remote.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static void name_make(struct command *command)
 {
@@ -34,6 +38,35 @@ static bool done(struct command *command, int exit_code)
 	return false;
 }
 
+bool remote_is_wanted(const struct command *command)
+{
+	const char *env = command->opts.common.env, *here = getenv(REMOTE_VARIABLE);
+
+	return env && !(here && strcmp(here, env) == 0);
+}
+
+/* Become `cell --env NAME VERB ARGUMENT...`, which goes to the server. Returns if it cannot.
+ */
+static int remote_become(struct command *command, const struct opts_command *table, int argc,
+			 char **argv)
+{
+	const char *first[] = { "cell", "--env", command->opts.common.env,
+				table->name + strlen("cell ") };
+	const size_t n_first = sizeof first / sizeof *first;
+	char **words = calloc(n_first + (size_t)argc, sizeof *words);
+	char path[PATH_MAX + sizeof "/cell"];
+
+	(void)snprintf(path, sizeof path, "%s/cell", program_folder());
+	if (words) {
+		memcpy(words, first, sizeof first);
+		memcpy(words + n_first, argv + 1, ((size_t)argc - 1) * sizeof *words);
+		(void)execv(path, words);
+	}
+	fprintf(command->err.file, "%s: %s: %s\n", command->name, path, strerror(errno));
+	free(words);
+	return 1;
+}
+
 bool command_read_args(struct command *command, const struct opts_command *table, int argc,
 		       char **argv, void *options)
 {
@@ -57,6 +90,8 @@ bool command_read_args(struct command *command, const struct opts_command *table
 		printf("%s %s\n", command->name, CELL_VERSION);
 		return done(command, 0);
 	}
+	if (remote_is_wanted(command) && !table->handles_env)
+		return done(command, remote_become(command, table, argc, argv));
 	if (common->rundir && setenv("CELL_RUNDIR", common->rundir, 1) < 0)
 		return done(command, usage_fail(command, strerror(errno)));
 	return true;

@@ -66,6 +66,14 @@ int dispatch(const struct command *command, const char *verb, char **args, size_
 	(void)snprintf(name, sizeof name, "cell-%s", verb);
 	(void)snprintf(color, sizeof color, "--color=%s", common->color);
 	first[k++] = name;
+	if (common->env && strcmp(verb, "deploy") == 0) {
+		first[k++] = (char *)"--env";
+		first[k++] = (char *)common->env;
+		if (common->rundir) {
+			first[k++] = (char *)"--rundir";
+			first[k++] = (char *)common->rundir;
+		}
+	}
 	if (common->json)
 		first[k++] = (char *)"--json";
 	if (strcmp(common->color, "auto") != 0)
@@ -88,20 +96,23 @@ int dispatch_complete(char **words, size_t n)
 	size_t i = 0;
 	char *path;
 
-	/* Options before the verb, two of which have a value. */
+	/* Options before the verb, three of which have a value. */
 	while (i + 1 < n && words[i][0] == '-') {
 		bool is_rundir = strcmp(words[i], "--rundir") == 0;
-		bool has_value = is_rundir || strcmp(words[i], "--color") == 0;
+		bool is_color = strcmp(words[i], "--color") == 0;
+		bool has_value = is_rundir || is_color || strcmp(words[i], "--env") == 0;
 
 		if (has_value && i + 2 == n) {
-			fputs(is_rundir ? ":folders\n" : "auto\nalways\nnever\n", stdout);
+			if (is_rundir || is_color)
+				fputs(is_rundir ? ":folders\n" : "auto\nalways\nnever\n",
+				      stdout);
 			return 0;
 		}
 		i += has_value ? 2 : 1;
 	}
 	if (i + 1 >= n || strcmp(words[i], "help") == 0) {
 		if (n && words[n - 1][0] == '-')
-			fputs("--json\n--rundir\n--color\n--quiet\n--verbose\n--help\n--version\n",
+			fputs("--json\n--rundir\n--env\n--color\n--quiet\n--verbose\n--help\n--version\n",
 			      stdout);
 		else
 			verbs_offer(stdout);

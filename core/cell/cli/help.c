@@ -125,6 +125,7 @@ void help_overview(FILE *file)
 	fputs("\n"
 	      "Options:\n"
 	      "      --rundir DIR       the node's run directory\n"
+	      "      --env NAME         run it on a server of this environment of NAME.app\n"
 	      "      --json             print one JSON document\n"
 	      "      --color WHEN       auto, always or never\n"
 	      "  -q, --quiet            say less\n"

@@ -98,9 +98,14 @@ char *program_path(const char *name)
 	return search.path;
 }
 
-/* Whether NAME is a verb of a shipped cell that has not reserved its name. */
+/*
+ * Whether NAME is a verb of a shipped cell that has not reserved its name. `app` is younger
+ * than the reservation of its cell.
+ */
 static bool gives_way(const char *name)
 {
+	if (strcmp(name, "app") == 0)
+		return true;
 	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
 		for (size_t i = 0; i < it->n_items; i++)
 			if (strcmp(it->items[i].section, "verbs") == 0 &&

@@ -12,7 +12,7 @@
 
 /* The application's name. A cell that is deployed alone has none. */
 #define APP_NAME_VARIABLE "CELL_APP"
-/* The `host` of its environment, in lower case, if it has one. */
+/* The first `host` of its environment, if it has one. The front door reads [deploy] host. */
 #define APP_HOST_VARIABLE "CELL_APP_HOST"
 /* One for each setting: CELL_CONFIG_PAGE_SIZE has the value of `config.page-size`. */
 #define APP_CONFIG_PREFIX "CELL_CONFIG_"

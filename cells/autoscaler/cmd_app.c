@@ -1,0 +1,281 @@
+/* cell app: list, show and remove applications. */
+#include "cmd_app.h"
+
+#include <cell/internal/show.h>
+
+#define STATE_SIZE     512
+#define RELEASES_SHOWN 10
+
+static const struct opts_argument app_argument[] = {
+	{ "APP", .help = "an application (that of NAME.app, or the only one)",
+	  .is_optional = true },
+	{ 0 },
+};
+
+static const struct opts_command list_table = {
+	.name = "list",
+	.summary = "list the applications of the mesh",
+};
+static const struct opts_command detail_table = {
+	.name = "show",
+	.summary = "show an application's cells, settings and declarations",
+	.arguments = app_argument,
+};
+static const struct opts_command remove_table = {
+	.name = "remove",
+	.summary = "end all cells of an application; its data stays",
+	.arguments =
+		(const struct opts_argument[]){ { "APP", .help = "an application" }, { 0 } },
+};
+
+static const struct opts_command table = {
+	.name = "cell app",
+	.summary = "list, show and remove deployed applications",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell app list", "what is deployed here?" },
+			{ "cell app show shop --env production",
+			  "its cells and settings there" },
+			{ "cell app remove shop", "end it, and keep its data" },
+			{ 0 } },
+	.commands = (const struct opts_command *const[]){ &list_table, &detail_table,
+							  &remove_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+/* ---- list and show ---- */
+
+static bool is_as_wanted(const struct autoscaler_status *status)
+{
+	return status->settled && status->ready >= status->deployment->count &&
+	       !status->deployment->trouble[0];
+}
+
+static const char *app_state(struct command *command, const struct app *app)
+{
+	const char *stray = app_stray_cell(app);
+	char state[STATE_SIZE];
+
+	for (size_t i = 0; i < app->n_cells; i++) {
+		const struct autoscaler_status *status = &app->cells[i];
+
+		if (app_has(app, status->deployment) && !is_as_wanted(status))
+			return command_text(command, "%s: %s", status->deployment->cell,
+					    state_text(status, state, sizeof state));
+	}
+	if (!stray)
+		return "as wanted";
+	return command_text(command,
+			    "%s does not run release %" PRIu64 "; deploy %s.app again", stray,
+			    app->current->release, app->name);
+}
+
+static json_t *summary_json(struct command *command, const struct app *app)
+{
+	json_t *summary = show_value(&deploy_application_type, app->current,
+				     "app=name release env host");
+	json_t *cells = json_array();
+
+	for (size_t i = 0; i < app->n_cells; i++)
+		if (app_has(app, app->cells[i].deployment))
+			(void)json_array_append_new(cells,
+						    json_string(
+							    app->cells[i].deployment->cell));
+	(void)json_object_set_new(summary, "cells", cells);
+	(void)json_object_set_new(summary, "state", json_string(app_state(command, app)));
+	return summary;
+}
+
+static int list(struct command *command)
+{
+	static const struct show listing = {
+		.rows = "apps",
+		.columns = { { "app", .style = OUT_BOLD },
+			     { .key = "release" },
+			     { .key = "env" },
+			     { .key = "host" },
+			     { .key = "cells" },
+			     { "state", .may_shrink = true } },
+		.none = "no application is deployed; see cell-app(5)",
+	};
+	json_auto_t *rows = json_array();
+	const char **names;
+	size_t n;
+	int err = app_names(command, &names, &n);
+
+	for (size_t i = 0; !err && i < n; i++) {
+		struct app app;
+
+		err = app_get(command, names[i], &app);
+		if (!err && app.current)
+			(void)json_array_append_new(rows, summary_json(command, &app));
+	}
+	return err ? err : show_json(command, json_pack("{s:O}", "apps", rows), &listing);
+}
+
+static void settings_add(json_t *rows, const struct deploy_deployment *wanted)
+{
+	const struct deploy_application *application = application_of(wanted);
+
+	for (size_t i = 0; i < application->n_settings; i++) {
+		const char *line = application->settings[i];
+		size_t len = strcspn(line, "=");
+
+		(void)json_array_append_new(rows,
+					    json_pack("{s:s, s:s%, s:s}", "cell",
+						      wanted->cell, "setting", line, len,
+						      "value", line + len + !!line[len]));
+	}
+}
+
+static void rows_print(struct command *command, const json_t *rows,
+		       const struct show_column *columns)
+{
+	if (json_array_size(rows) == 0)
+		return;
+	out_print(&command->out, OUT_PLAIN, "\n");
+	show_table(&command->out, rows, columns);
+}
+
+int app_show(struct command *command, const struct app *app)
+{
+	static const struct show_column cell_columns[] = {
+		{ "cell", .style = OUT_BOLD },
+		{ .key = "revision" },
+		{ .key = "ready" },
+		{ .key = "count" },
+		{ "state", .may_shrink = true },
+		{ 0 },
+	};
+	static const struct show_column setting_columns[] = {
+		{ "cell", .style = OUT_BOLD }, { .key = "setting" }, { .key = "value" }, { 0 }
+	};
+	const struct deploy_application *current = app->current;
+	json_auto_t *all = summary_json(command, app);
+	json_t *cells = json_array(), *settings = json_array();
+
+	for (size_t i = 0; i < app->n_cells; i++) {
+		const struct deploy_deployment *wanted = app->cells[i].deployment;
+
+		if (!app_has(app, wanted))
+			continue;
+		(void)json_array_append_new(cells, status_json(&app->cells[i]));
+		settings_add(settings, wanted);
+	}
+	(void)json_object_set_new(all, "deployments", cells);
+	(void)json_object_set_new(all, "settings", settings);
+	if (command->is_json)
+		return command_json(command, json_incref(all));
+	out_print(&command->out, OUT_PLAIN, "%s, release %" PRIu64 "%s%s%s%s: %s\n",
+		  app->name, current->release, current->env[0] ? ", in " : "", current->env,
+		  current->host[0] ? ", at " : "", current->host, show_text(all, "state"));
+	rows_print(command, json_object_get(all, "deployments"), cell_columns);
+	rows_print(command, json_object_get(all, "settings"), setting_columns);
+	return 0;
+}
+
+/* The row of the release NUMBER; NULL if no history has it. */
+static json_t *release_json(const struct app *app, uint64_t number)
+{
+	json_auto_t *cells = json_array();
+	uint64_t at_ms = UINT64_MAX;
+	const char *outcome = app_earlier(app, number) ? "done" : "not whole";
+
+	for (size_t c = 0; c < app->n_cells; c++) {
+		const struct deploy_deployment *wanted = app->cells[c].deployment;
+		const struct deploy_past *past = app_first_past(app, wanted, number);
+
+		if (!past)
+			continue;
+		(void)json_array_append_new(cells, json_string(wanted->cell));
+		if (past->at_ms < at_ms)
+			at_ms = past->at_ms;
+	}
+	if (json_array_size(cells) == 0)
+		return NULL;
+	return json_pack("{s:I, s:I, s:O, s:s}", "release", (json_int_t)number, "at_ms",
+			 (json_int_t)at_ms, "changed", cells, "outcome", outcome);
+}
+
+int app_history(struct command *command, const struct app *app)
+{
+	static const struct show listing = {
+		.rows = "history",
+		.columns = { { .key = "release" },
+			     { "at_ms", "WHEN", .as = SHOW_DAY },
+			     { .key = "changed" },
+			     { .key = "outcome" } },
+	};
+	json_t *rows = json_array();
+
+	for (uint64_t i = 0; i < app->last_release && i < RELEASES_SHOWN; i++)
+		(void)json_array_append_new(rows, release_json(app, app->last_release - i));
+	return show_json(command, json_pack("{s:o}", "history", rows), &listing);
+}
+
+/* ---- remove ---- */
+
+static int remove_app(struct command *command, const struct app *app)
+{
+	struct change change = change_new(command, app, 0);
+	json_auto_t *cells = json_array();
+	int err;
+
+	change_add_ends(&change, app);
+	err = change_apply(command, &change);
+	if (err)
+		return err;
+	command_note(command, "%s is removed; its data stays", app->name);
+	for (size_t i = 0; i < change.n_steps; i++)
+		(void)json_array_append_new(cells, json_string(change.steps[i].cell));
+	if (!command->is_json)
+		return 0;
+	return command_json(command,
+			    json_pack("{s:s, s:O}", "app", app->name, "cells", cells));
+}
+
+/* ---- which ---- */
+
+/* That of the nearest NAME.app. A server has none, so else the only one of the mesh. */
+static int name_choose(struct command *command, const char **ret_name)
+{
+	struct app_file file;
+	const char **names;
+	size_t n;
+	int err = app_names(command, &names, &n);
+
+	if (err)
+		return err;
+	if (app_file_read(NULL, cell_arena(command_call(command)), &file, NULL) == 0)
+		*ret_name = file.name;
+	else if (n == 1)
+		*ret_name = names[0];
+	else
+		return command_usage(command,
+				     "which application? `cell app list` lists them");
+	return 0;
+}
+
+static int run(struct command *command, const struct options *o)
+{
+	const struct opts_command *verb = command->opts.command;
+	const char *name = command_arg(command, 0);
+	struct app app;
+	int err = 0;
+
+	(void)o;
+	if (verb == &table || verb == &list_table)
+		return list(command);
+	if (!name)
+		err = name_choose(command, &name);
+	if (!err)
+		err = app_get(command, name, &app);
+	if (err)
+		return err;
+	if (!app.current)
+		return app_unknown(command, name);
+	return verb == &remove_table ? remove_app(command, &app) : app_show(command, &app);
+}
+
+const struct verb app_verb = { &table, run };

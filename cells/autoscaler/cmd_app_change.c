@@ -1,0 +1,239 @@
+/* Changes the cells of an application one after another, and all of them or none. */
+#include "cmd_app.h"
+
+#include <signal.h>
+
+struct change change_new(struct command *command, const struct app *app, size_t n)
+{
+	return (struct change){
+		.name = app->name,
+		.steps = command_alloc(command, (n + app->n_cells) * sizeof(struct step)),
+	};
+}
+
+static void end_add(struct change *change, const struct app *app, const char *cell)
+{
+	for (size_t i = 0; i < change->n_steps; i++)
+		if (strcmp(change->steps[i].cell, cell) == 0)
+			return;
+	for (size_t i = 0; i < app->n_cells; i++) {
+		const struct deploy_deployment *wanted = app->cells[i].deployment;
+
+		if (strcmp(wanted->cell, cell) == 0 && app_has(app, wanted))
+			change->steps[change->n_steps++] =
+				(struct step){ .cell = cell, .ends = true };
+	}
+}
+
+void change_add_ends(struct change *change, const struct app *app)
+{
+	for (size_t i = app->current ? app->current->n_members : 0; i-- > 0;)
+		end_add(change, app, app->current->members[i].cell);
+	for (size_t i = 0; i < app->n_cells; i++)
+		end_add(change, app, app->cells[i].deployment->cell);
+}
+
+/* ---- checks ---- */
+
+/* *ret_wanted is NULL if CELL is not deployed. */
+static int deployment_get(struct command *command, const char *cell,
+			  const struct deploy_deployment **ret_wanted)
+{
+	struct autoscaler_status status;
+	int err = status_get(command, cell, &status);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	*ret_wanted = err || status.deployment->ended ? NULL : status.deployment;
+	return 0;
+}
+
+static int step_prepare(struct command *command, struct step *step)
+{
+	const struct deploy_application *now, *next = step->version.policy.application;
+	bool moves;
+	int err = deployment_get(command, step->cell, &step->before);
+
+	if (err || step->ends)
+		return err;
+	now = step->before ? application_of(step->before) : NULL;
+	if (now && next && strcmp(now->name, next->name) != 0 && !step->o.force)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"the cell %s belongs to the application %s, so nothing was "
+			"changed; --force moves it to %s",
+			step->cell, now->name, next->name);
+	/* The bundle does not name the environment. */
+	moves = next && (!now || strcmp(now->env, next->env) != 0);
+	return release_prepare(command, &step->o, &step->version, moves, &step->order);
+}
+
+int change_prepare(struct command *command, struct change *change)
+{
+	for (size_t i = 0; i < change->n_steps; i++) {
+		int err = step_prepare(command, &change->steps[i]);
+
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+/* ---- forward ---- */
+
+static const struct options waiting = { .instances = UNSET };
+
+static int order_follow(struct command *command, const struct deploy_order *order)
+{
+	struct deploy_deployment result;
+	int err = order_submit(command, order, &result);
+
+	return err ? err : follow(command, &waiting, &result, 0);
+}
+
+int cell_end(struct command *command, const char *cell)
+{
+	int err = order_follow(command, &(struct deploy_order){ .verb = DEPLOY_VERB_FORGET,
+								.cell = cell });
+
+	if (!err)
+		command_note(command, "%s has ended", cell);
+	return err;
+}
+
+static bool changes_count(const struct step *step)
+{
+	return step->order.has_count &&
+	       (step->before->scaling || step->order.count != step->before->count);
+}
+
+static int step_apply(struct command *command, const struct step *step)
+{
+	int err;
+
+	if (step->ends)
+		return cell_end(command, step->cell);
+	if (step->order.release || step->before->rollout || changes_count(step))
+		return release_submit(command, &step->o, &step->version, &step->order);
+	/* Its troubles are not this deploy's, which may be their cure. So nothing is awaited.
+	 */
+	err = order_submit(command, &step->order, &(struct deploy_deployment){ 0 });
+	if (!err)
+		command_note(command, "%s is unchanged", step->cell);
+	return err;
+}
+
+/* ---- back ---- */
+
+/* The old version has passed all checks once, and it lacks what the new one has added. */
+static int version_restore(struct command *command, const struct step *step)
+{
+	const struct deploy_deployment *before = step->before;
+	const struct deploy_revision *old = deployment_revision(before, before->stable);
+	const struct options o = { .instances = UNSET,
+				   .separate_tables = before->placement->separate_tables,
+				   .strategy = "rolling",
+				   .wait_ns = step->o.wait_ns,
+				   .grant = true,
+				   .force = true };
+	struct version version;
+	int err = version_fetch(command, old, &version);
+
+	return err ? err : release(command, &o, &version, false);
+}
+
+static int count_restore(struct command *command, const struct deploy_deployment *before)
+{
+	return order_submit(command,
+			    &(struct deploy_order){ .cell = before->cell,
+						    .has_count = !before->scaling,
+						    .count = before->count,
+						    .scaling = before->scaling,
+						    .placement = before->placement },
+			    &(struct deploy_deployment){ 0 });
+}
+
+static int step_revert(struct command *command, const struct step *step)
+{
+	const struct deploy_deployment *before = step->before, *now;
+	bool is_ours;
+	int err = deployment_get(command, step->cell, &now);
+
+	if (err || !now)
+		return err;
+	/* If not, the gate has rolled it back, or somebody else has deployed since. */
+	is_ours = strcmp(revision_wanted(now)->bundle, step->version.bundle.hash) == 0;
+	if (!before || !before->stable)
+		return is_ours ? cell_end(command, step->cell) : 0;
+	err = count_restore(command, before);
+	if (err || !is_ours)
+		return err;
+	if (now->rollout && now->rollout->phase <= DEPLOY_PHASE_WATCHING) {
+		err = order_follow(command, &(struct deploy_order){ .verb = DEPLOY_VERB_ABORT,
+								    .cell = step->cell });
+		if (err != CELL_FAILED_PRECONDITION)
+			return err;
+		/* It has passed its last gate just now. */
+	} else if (now->stable == before->stable) {
+		return 0;
+	}
+	return version_restore(command, step);
+}
+
+static void error_print(struct command *command, int err)
+{
+	const struct cell_error *error = &command->error;
+
+	if (error->code != err)
+		error = cell_error(command_call(command));
+	out_print(&command->err, OUT_PLAIN, "%s: %s\n", command->name, error->text);
+	command->error = (struct cell_error){ .code = 0 };
+}
+
+/* Take back the first N steps, the last of which has failed with CAUSE. */
+static int change_revert(struct command *command, const struct change *change, size_t n,
+			 int cause)
+{
+	const int exit_code = cause == CELL_CANCELLED ? 128 + SIGINT : command->exit_on_error;
+	const char *stuck = NULL;
+
+	error_print(command, cause);
+	command_note(command, "%s goes back to what ran before", change->name);
+	while (n-- > 0) {
+		int err = step_revert(command, &change->steps[n]);
+
+		if (!err)
+			continue;
+		error_print(command, err);
+		stuck = change->steps[n].cell;
+	}
+	command->exit_on_error = exit_code;
+	if (stuck)
+		return command_fail(command, cause,
+				    "%s may be half new, because %s did not go back cleanly; "
+				    "see `cell app show %s`",
+				    change->name, stuck, change->name);
+	return command_fail(command, cause, "%s is as it was before", change->name);
+}
+
+int change_apply(struct command *command, const struct change *change)
+{
+	const bool is_json = command->is_json;
+	int err = 0;
+
+	command->is_json = false;
+	follow_defer_signals();
+	for (size_t i = 0; !err && i < change->n_steps; i++) {
+		command->exit_on_error = 0;
+		/* Only ends are left, so the new release runs whole, and stays. */
+		if (change->steps[i].ends)
+			follow_ignore_signals();
+		err = step_apply(command, &change->steps[i]);
+		if (!err || change->steps[i].ends)
+			continue;
+		follow_ignore_signals();
+		err = change_revert(command, change, i + 1, err);
+	}
+	command->is_json = is_json;
+	return err;
+}

@@ -1,0 +1,165 @@
+/* cell deploy and cell rollout undo, for an application. */
+#include "cmd_app.h"
+
+#include <cell/internal/remote.h>
+
+static int refuse_detach(struct command *command)
+{
+	return command_usage(command,
+			     "an application has no --detach: the command must stay, to take "
+			     "all cells back if one fails");
+}
+
+static int result_show(struct command *command, const char *name)
+{
+	struct app app;
+	int err = app_get(command, name, &app);
+
+	if (err)
+		return err;
+	if (!app.current || app_stray_cell(&app))
+		return command_fail(
+			command, CELL_ABORTED,
+			"the cells run, but the mesh does not list them as one release of %s. "
+			"Another deploy came between, or the autoscaler's node needs an upgrade; "
+			"then deploy again",
+			name);
+	if (command->is_json)
+		return app_show(command, &app);
+	command_note(command, "%s runs release %" PRIu64, name, app.current->release);
+	return 0;
+}
+
+static int change_run(struct command *command, const struct options *o, struct change *change)
+{
+	int err = change_prepare(command, change);
+
+	if (err)
+		return err;
+	if (o->plans)
+		return plan_show(command, change);
+	return change_apply(command, change) ?: result_show(command, change->name);
+}
+
+/* A deploy without its --env would take the host and the settings away. */
+static int env_check(struct command *command, const struct options *o, const struct app *app,
+		     const struct app_env *env)
+{
+	if (!app->current || !app->current->env[0] || o->force ||
+	    strcmp(app->current->env, env->name) == 0)
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"this mesh is the environment %s of %s, so nothing was changed; use "
+		"--env %s, or --force to change that",
+		app->current->env, app->name, app->current->env);
+}
+
+int app_deploy(struct command *command, const struct options *o, const char *path)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	struct app_file file;
+	struct app_env env;
+	struct change change;
+	struct app app;
+	int err;
+
+	if (o->detach)
+		return refuse_detach(command);
+	err = app_file_read(path, arena, &file, &command->error);
+	if (err == CELL_NOT_FOUND && !path)
+		return command_usage(command,
+				     "missing PATH or CELL; there is no file NAME.app here");
+	if (err)
+		return err;
+	if (remote_is_wanted(command))
+		return app_ship(command, o, &file);
+	command_warn(command, &file.warning);
+	err = app_file_env(&file, command->opts.common.env, arena, &env, &command->error);
+	if (!err)
+		err = app_get(command, file.name, &app);
+	if (!err)
+		err = env_check(command, o, &app, &env);
+	if (!err)
+		err = app_pack(command, o, &file, &env, &app, &change);
+	return err ? err : change_run(command, o, &change);
+}
+
+int app_check_alone(struct command *command, const struct options *o, const char *cell)
+{
+	const struct deploy_application *application = NULL;
+	struct autoscaler_status status;
+
+	if (!o->force && status_get(command, cell, &status) == 0)
+		application = application_of(status.deployment);
+	if (!application)
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"%s belongs to the application %s, so deploy %s.app; --force takes "
+		"it out, without its settings",
+		cell, application->name, application->name);
+}
+
+/* ---- undo ---- */
+
+/* The step that brings MEMBER of TARGET back, as a part of a new release. */
+static int step_make(struct command *command, const struct app *app,
+		     const struct deploy_application *target,
+		     const struct deploy_member *member, struct step *step)
+{
+	struct deploy_application *application = command_alloc(command, sizeof *application);
+	int err = version_fetch(command, app_revision(app, member), &step->version);
+
+	if (err)
+		return err;
+	*application = *step->version.policy.application;
+	application->release = app->last_release + 1;
+	application->n_members = target->n_members;
+	application->members = target->members;
+	step->version.policy.application = application;
+	step->cell = member->cell;
+	return 0;
+}
+
+static bool runs(const struct app *app, const char *cell)
+{
+	for (size_t i = 0; i < app->n_cells; i++)
+		if (strcmp(app->cells[i].deployment->cell, cell) == 0)
+			return !app->cells[i].deployment->ended;
+	return false;
+}
+
+int app_undo(struct command *command, const struct options *o, const struct app *app)
+{
+	const struct deploy_application *target = app_earlier(app, o->to);
+	struct change change;
+	size_t n, back;
+
+	if (o->detach)
+		return refuse_detach(command);
+	if (!target)
+		return command_fail(
+			command, CELL_NOT_FOUND,
+			"%s has no %s release that ran whole; `cell rollout history "
+			"%s` lists what it has",
+			app->name, o->to ? "such" : "earlier", app->name);
+	n = back = target->n_members;
+	change = change_new(command, app, n);
+	/* Cells that had ended come first. Then callers go back, before the cells they call.
+	 */
+	for (size_t i = 0; i < n; i++) {
+		const struct deploy_member *member = &target->members[i];
+		size_t place = runs(app, member->cell) ? --back : change.n_steps++;
+		int err = step_make(command, app, target, member, &change.steps[place]);
+
+		if (err)
+			return err;
+		change.steps[place].o = *o;
+	}
+	change.n_steps = n;
+	change_add_ends(&change, app);
+	command_note(command, "%s returns to what release %" PRIu64 " had", app->name,
+		     target->release);
+	return change_run(command, o, &change);
+}

@@ -1,0 +1,347 @@
+/* From NAME.app to a version of each cell, with what the application says in its manifest. */
+#include "cmd_app.h"
+#include "cmd_check.h"
+
+#include <cell/internal/application.h>
+#include <cell/internal/facts.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/guess.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <sys/mman.h>
+
+/* A cell's folder. */
+struct source {
+	const char *path; /* of the manifest */
+	char *text;
+	struct cell_manifest *manifest;
+	struct app_setting *settings;
+	size_t n_settings;
+};
+
+struct packing {
+	struct command *command;
+	struct cell_arena *arena;
+	const struct app_file *file;
+	const struct app_env *env;
+	const char *root;                     /* the text of `acme-root`; or NULL */
+	struct source sources[APP_CELLS_MAX]; /* one for each cell of FILE */
+};
+
+static void packing_deinit(struct packing *packing)
+{
+	for (size_t i = 0; i < packing->file->n_cells; i++)
+		cell_manifest_free(packing->sources[i].manifest);
+}
+
+static int source_read(struct packing *packing, size_t i)
+{
+	struct command *command = packing->command;
+	struct source *source = &packing->sources[i];
+	struct program program = { .settings = (const char *[]){ NULL } };
+	const char *path;
+	size_t len;
+	int err = app_file_manifest(packing->file, i, packing->arena, &path, &command->error);
+
+	if (err)
+		return err;
+	source->path = command_text(command, "%s/%s", packing->file->folder, path);
+	err = path_read_text(source->path, CELL_MANIFEST_MAX, packing->arena, &source->text,
+			     &len, &command->error);
+	if (!err)
+		err = cell_manifest_parse(&source->manifest, source->text, len, source->path,
+					  &command->error);
+	if (err)
+		return err;
+	if (!cell_manifest_is_hosted(source->manifest)) {
+		if (!path_exists(source->manifest->program))
+			return command_fail(command, CELL_NOT_FOUND,
+					    "there is no program %s; build the cell first",
+					    source->manifest->program);
+		err = program_read_sections(command, source->manifest->program, &program);
+	}
+	if (!err)
+		err = app_settings_read(program.settings, source->manifest, packing->arena,
+					&source->settings, &source->n_settings,
+					&command->error);
+	return err ? cell_wrap(&command->error, err, "%s", source->manifest->name) : 0;
+}
+
+/* Give VALUE to each cell that declares it. */
+static int setting_apply(struct packing *packing, const struct app_value *value)
+{
+	const char *path = packing->file->path;
+	struct guess guess = { .word = value->name };
+	bool is_known = false;
+
+	for (size_t c = 0; c < packing->file->n_cells; c++) {
+		struct source *source = &packing->sources[c];
+
+		for (size_t i = 0; i < source->n_settings; i++) {
+			struct app_setting *setting = &source->settings[i];
+			const char *rule;
+
+			guess_try(&guess, setting->name);
+			if (strcmp(setting->name, value->name) != 0)
+				continue;
+			is_known = true;
+			rule = app_setting_set(setting, value->value);
+			if (rule)
+				return command_fail(
+					packing->command, CELL_INVALID_ARGUMENT,
+					"%s:%u: config.%s must be %s, not '%s'; the default in "
+					"%s is %s",
+					path, value->line, value->name, rule,
+					inifile_show(value->value).text,
+					source->manifest->name, setting->value);
+		}
+	}
+	if (is_known)
+		return 0;
+	if (guess.best)
+		return command_fail(packing->command, CELL_INVALID_ARGUMENT,
+				    "%s:%u: no cell has the setting '%s'; did you mean '%s'?",
+				    path, value->line, inifile_show(value->name).text,
+				    guess.best);
+	return command_fail(packing->command, CELL_INVALID_ARGUMENT,
+			    "%s:%u: no cell has the setting '%s'; cell-app(5) tells how to "
+			    "declare one",
+			    path, value->line, inifile_show(value->name).text);
+}
+
+/* ---- the manifest ---- */
+
+/* The application's cells, and those of Cell that bring it requests, messages and jobs. */
+static void callers_put(struct strbuf *lines, const struct packing *packing)
+{
+	const struct app_file *file = packing->file;
+	const char *names[APP_CELLS_MAX];
+
+	for (size_t i = 0; i < file->n_cells; i++)
+		names[i] = base_name(file->cells[i]);
+	strings_sort(names, file->n_cells);
+	for (size_t i = 0; i < file->n_cells; i++)
+		strbuf_put(lines, "remote = */%s\n", names[i]);
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		if (it->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER))
+			strbuf_put(lines, "remote = */%s\n", it->name);
+}
+
+static void variables_put(struct strbuf *lines, const struct packing *packing,
+			  const struct source *source)
+{
+	strbuf_put(lines, "env = " APP_NAME_VARIABLE "=%s\n", packing->file->name);
+	if (packing->env->n_hosts)
+		strbuf_put(lines, "env = " APP_HOST_VARIABLE "=%s\n", packing->env->hosts[0]);
+	for (size_t i = 0; i < source->n_settings; i++) {
+		const struct app_setting *setting = &source->settings[i];
+		const char *variable = app_setting_variable(setting->name, packing->arena);
+
+		if (!variable)
+			lines->failed = true;
+		else if (setting->is_set)
+			strbuf_put(lines, "env = \"%s=%s\"\n", variable, setting->value);
+	}
+}
+
+static void site_put(struct strbuf *lines, const struct packing *packing)
+{
+	const struct app_env *env = packing->env;
+	const char *lead = "acme-root = ";
+
+	for (size_t i = 0; i < env->n_hosts; i++)
+		strbuf_put(lines, "host = %s\n", env->hosts[i]);
+	if (!env->n_hosts)
+		return;
+	if (env->acme)
+		strbuf_put(lines, "acme = %s\n", env->acme);
+	for (const char *at = packing->root; at && *at; lead = "\t") {
+		size_t len = strcspn(at, "\n");
+
+		strbuf_put(lines, "%s%.*s\n", lead, (int)len, at);
+		at += len + strspn(at + len, "\n");
+	}
+}
+
+static int section_extend(struct packing *packing, const char **text, const char *section,
+			  const struct strbuf *lines)
+{
+	struct cell_error *err = &packing->command->error;
+
+	if (lines->failed)
+		return no_memory(err, "a manifest");
+	return lines->len ? app_manifest_add(text, section, lines->text, packing->arena, err)
+			  : 0;
+}
+
+/* The manifest of SOURCE, with what the application says. */
+static int manifest_make(struct packing *packing, const struct source *source,
+			 const char **ret_text)
+{
+	struct strbuf serves = strbuf_new(packing->arena),
+		      sandbox = strbuf_new(packing->arena),
+		      deploy = strbuf_new(packing->arena);
+
+	callers_put(&serves, packing);
+	variables_put(&sandbox, packing, source);
+	site_put(&deploy, packing);
+	*ret_text = source->text;
+	return section_extend(packing, ret_text, "serves", &serves)
+		       ?: section_extend(packing, ret_text, "sandbox", &sandbox)
+		       ?: section_extend(packing, ret_text, "deploy", &deploy);
+}
+
+static int source_pack(struct packing *packing, const struct source *source,
+		       struct version *ret_version)
+{
+	/* cell-registry inherits it. */
+	cell_cleanup(fd_close) int fd = memfd_create("manifest", 0);
+	struct command *command = packing->command;
+	struct options o = { 0 };
+	const char *text;
+	int err;
+
+	if (fd < 0)
+		return command_fail(command, -errno, "memfd_create: %s", strerror(errno));
+	err = manifest_make(packing, source, &text);
+	if (err)
+		return err;
+	if (dprintf(fd, "%s", text) < 0)
+		return no_memory(&command->error, "a manifest");
+	o.manifest = command_text(command, "/proc/self/fd/%d", fd);
+	return version_pack(command, source->path, &o, ret_version);
+}
+
+/* ---- the steps ---- */
+
+static bool calls(const struct source *caller, const struct source *callee)
+{
+	struct cell_channels channels =
+		cell_manifest_uses(caller->manifest, callee->manifest->name, false);
+
+	return caller != callee && !cell_channels_is_empty(&channels);
+}
+
+/*
+ * A new caller may need a method that only the new version of another cell has. So the next
+ * cell is the first that calls none of those that are left; in a circle, the first of all.
+ */
+static size_t next_choose(const struct packing *packing, const bool *is_taken)
+{
+	size_t n = packing->file->n_cells, first = n;
+
+	for (size_t i = 0; i < n; i++) {
+		bool waits = false;
+
+		if (is_taken[i])
+			continue;
+		for (size_t j = 0; j < n; j++)
+			waits |= !is_taken[j] &&
+				 calls(&packing->sources[i], &packing->sources[j]);
+		if (!waits)
+			return i;
+		if (first == n)
+			first = i;
+	}
+	return first;
+}
+
+static uint64_t count_choose(const struct app_env *env, const struct options *o,
+			     const struct version *version)
+{
+	const struct app_value *own =
+		app_value_find(env->counts, env->n_counts, version->bundle.cell);
+
+	if (own)
+		return strtoull(own->value, NULL, 10);
+	if (version->policy.singleton || version->policy.scaling)
+		return UNSET;
+	if (o->instances != UNSET)
+		return o->instances;
+	return env->instances ? env->instances : UNSET;
+}
+
+static const struct deploy_application *application_make(struct packing *packing,
+							 const struct source *source,
+							 struct deploy_application release)
+{
+	struct command *command = packing->command;
+	struct deploy_application *application = command_alloc(command, sizeof *application);
+	const char **settings = command_alloc(command, source->n_settings * sizeof *settings);
+
+	for (size_t i = 0; i < source->n_settings; i++)
+		settings[i] = command_text(command, "%s=%s", source->settings[i].name,
+					   source->settings[i].value);
+	strings_sort(settings, source->n_settings);
+	*application = release;
+	application->n_settings = source->n_settings;
+	application->settings = settings;
+	return application;
+}
+
+static int steps_make(struct packing *packing, const struct options *o, const struct app *app,
+		      struct change *change)
+{
+	const size_t n = packing->file->n_cells;
+	struct deploy_member *members = command_alloc(packing->command, n * sizeof *members);
+	const struct deploy_application release = { .name = app->name,
+						    .release = app->last_release + 1,
+						    .n_members = n,
+						    .members = members,
+						    .env = packing->env->name,
+						    .host = packing->env->n_hosts
+								    ? packing->env->hosts[0]
+								    : "" };
+	bool is_taken[APP_CELLS_MAX] = { false };
+
+	for (size_t i = 0; i < n; i++) {
+		size_t next = next_choose(packing, is_taken);
+		const struct source *source = &packing->sources[next];
+		struct step *step = &change->steps[change->n_steps++];
+		int err = source_pack(packing, source, &step->version);
+
+		if (err)
+			return err;
+		is_taken[next] = true;
+		step->cell = step->version.bundle.cell;
+		step->version.policy.application = application_make(packing, source, release);
+		step->o = *o;
+		step->o.instances = count_choose(packing->env, o, &step->version);
+		if (step->version.policy.singleton && step->o.instances != UNSET &&
+		    step->o.instances > 1)
+			return command_fail(packing->command, CELL_INVALID_ARGUMENT,
+					    "%s: %s is a singleton, so it has one instance",
+					    packing->file->path, step->cell);
+		members[i] = (struct deploy_member){ .cell = step->cell,
+						     .bundle = step->version.bundle.hash };
+	}
+	return 0;
+}
+
+int app_pack(struct command *command, const struct options *o, const struct app_file *file,
+	     const struct app_env *env, const struct app *app, struct change *ret_change)
+{
+	cell_cleanup(packing_deinit) struct packing packing = {
+		.command = command,
+		.arena = cell_arena(command_call(command)),
+		.file = file,
+		.env = env,
+		.root = o->acme_root,
+	};
+	struct change change = change_new(command, app, file->n_cells);
+	int err = 0;
+
+	if (!packing.root)
+		err = app_file_root(file, env, packing.arena, &packing.root, &command->error);
+	for (size_t i = 0; !err && i < file->n_cells; i++)
+		err = source_read(&packing, i);
+	for (size_t i = 0; !err && i < env->n_settings; i++)
+		err = setting_apply(&packing, &env->settings[i]);
+	if (!err)
+		err = steps_make(&packing, o, app, &change);
+	if (err)
+		return err;
+	change_add_ends(&change, app);
+	*ret_change = change;
+	return 0;
+}

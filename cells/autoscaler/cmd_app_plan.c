@@ -1,0 +1,167 @@
+/* cell deploy --plan: what a prepared change would do. */
+#include "cmd_app.h"
+
+#include <cell/internal/show.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+
+struct plan {
+	struct command *command;
+	json_t *rows;
+	const char *cell;
+};
+
+/* NOW or NEXT is NULL if there is none. Adds nothing if they are equal. */
+static void plan_add(struct plan *plan, const char *what, const char *now, const char *next)
+{
+	if (now == next || (now && next && strcmp(now, next) == 0))
+		return;
+	(void)json_array_append_new(plan->rows,
+				    json_pack("{s:s, s:s, s:s?, s:s?}", "cell", plan->cell,
+					      "what", what, "now", now, "next", next));
+}
+
+static const char *or_null(const char *text)
+{
+	return text && *text ? text : NULL;
+}
+
+static void count_add(struct plan *plan, const struct step *step)
+{
+	const struct deploy_deployment *before = step->before;
+	const char *now = NULL, *next;
+
+	if (before)
+		now = before->scaling ? "auto"
+				      : command_text(plan->command, "%u", before->count);
+	if (step->order.has_count)
+		next = command_text(plan->command, "%u", step->order.count);
+	else if (before)
+		return;
+	else
+		next = step->version.policy.scaling ? "auto" : "1";
+	plan_add(plan, "instances", now, next);
+}
+
+static const char *labels_text(struct plan *plan, const struct deploy_placement *placement)
+{
+	struct strbuf text = strbuf_new(cell_arena(command_call(plan->command)));
+
+	for (size_t i = 0; i < placement->n_labels; i++)
+		strbuf_put(&text, "%s%s", i ? "," : "", placement->labels[i]);
+	return or_null(strbuf_text(&text));
+}
+
+static void placement_add(struct plan *plan, const struct step *step)
+{
+	static const struct deploy_placement anywhere = { .node = "" };
+	const struct deploy_placement *now =
+		step->before ? step->before->placement : &anywhere;
+	const struct deploy_placement *next = step->order.placement;
+
+	plan_add(plan, "node", or_null(now->node), or_null(next->node));
+	plan_add(plan, "labels", labels_text(plan, now), labels_text(plan, next));
+}
+
+/* The value in APPLICATION of the setting that LINE, "NAME=VALUE", is about; or NULL. */
+static const char *setting_find(const struct deploy_application *application,
+				const char *line)
+{
+	size_t len = strcspn(line, "=") + 1;
+
+	for (size_t i = 0; i < application->n_settings; i++)
+		if (strncmp(application->settings[i], line, len) == 0)
+			return application->settings[i] + len;
+	return NULL;
+}
+
+static const char *setting_key(struct plan *plan, const char *line)
+{
+	return command_text(plan->command, "config.%.*s", (int)strcspn(line, "="), line);
+}
+
+static void application_add(struct plan *plan, const struct step *step)
+{
+	static const struct deploy_application none = { 0 };
+	const struct deploy_application *now =
+		step->before ? application_of(step->before) : NULL;
+	const struct deploy_application *next = step->version.policy.application;
+
+	now = now ? now : &none;
+	next = next ? next : &none;
+	plan_add(plan, "application", now->name, next->name);
+	plan_add(plan, "env", or_null(now->env), or_null(next->env));
+	plan_add(plan, "host", or_null(now->host), or_null(next->host));
+	for (size_t i = 0; i < next->n_settings; i++)
+		plan_add(plan, setting_key(plan, next->settings[i]),
+			 setting_find(now, next->settings[i]),
+			 setting_find(next, next->settings[i]));
+	for (size_t i = 0; i < now->n_settings; i++)
+		if (!setting_find(next, now->settings[i]))
+			plan_add(plan, setting_key(plan, now->settings[i]),
+				 setting_find(now, now->settings[i]), NULL);
+}
+
+/* A first deploy has nothing to compare its rights with. */
+static void rights_add(struct plan *plan, const struct step *step)
+{
+	const struct registry_bundle *next = &step->version.bundle;
+
+	for (size_t p = 0; step->before && p < step->before->n_history; p++) {
+		const struct deploy_past *now = &step->before->history[p];
+
+		if (now->revision->number != step->before->stable)
+			continue;
+		for (size_t i = 0; i < next->n_rights; i++)
+			if (!strings_have(now->rights, now->n_rights, next->rights[i]))
+				plan_add(plan, "right (needs --grant)", NULL,
+					 next->rights[i]);
+		for (size_t i = 0; i < now->n_rights; i++)
+			if (!strings_have(next->rights, next->n_rights, now->rights[i]))
+				plan_add(plan, "right", now->rights[i], NULL);
+	}
+}
+
+static void step_add(struct plan *plan, const struct step *step)
+{
+	const char *now = NULL;
+
+	plan->cell = step->cell;
+	if (step->before)
+		now = bundle_text(plan->command, revision_wanted(step->before)->bundle);
+	if (step->ends) {
+		plan_add(plan, "bundle", now, NULL);
+		return;
+	}
+	plan_add(plan, "bundle", now, bundle_text(plan->command, step->version.bundle.hash));
+	count_add(plan, step);
+	placement_add(plan, step);
+	application_add(plan, step);
+	rights_add(plan, step);
+}
+
+int plan_show(struct command *command, const struct change *change)
+{
+	static const struct show listing = {
+		.rows = "changes",
+		.columns = { { "cell", .style = OUT_BOLD },
+			     { .key = "what" },
+			     { "now", .may_shrink = true },
+			     { "next", .may_shrink = true } },
+		.none = "nothing would change",
+	};
+	struct plan plan = { .command = command, .rows = json_array() };
+
+	for (size_t i = 0; i < change->n_steps; i++)
+		step_add(&plan, &change->steps[i]);
+	return show_json(command, json_pack("{s:o}", "changes", plan.rows), &listing);
+}
+
+int plan_version(struct command *command, const struct options *o,
+		 const struct version *version)
+{
+	struct step step = { .cell = version->bundle.cell, .version = *version, .o = *o };
+	struct change change = { .name = step.cell, .steps = &step, .n_steps = 1 };
+
+	return change_prepare(command, &change) ?: plan_show(command, &change);
+}

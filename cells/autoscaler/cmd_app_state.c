@@ -1,0 +1,254 @@
+/* What the deployments and their histories say of an application. */
+#include "cmd_app.h"
+
+#include <cell/internal/guess.h>
+#include <cell/internal/text.h>
+
+#define ASK_MS 10000
+
+static const struct deploy_application *application_in(const struct deploy_revision *revision)
+{
+	return revision && revision->policy ? revision->policy->application : NULL;
+}
+
+const struct deploy_application *application_of(const struct deploy_deployment *wanted)
+{
+	return wanted->ended ? NULL : application_in(revision_wanted(wanted));
+}
+
+bool app_has(const struct app *app, const struct deploy_deployment *wanted)
+{
+	const struct deploy_application *application = application_of(wanted);
+
+	return application && strcmp(application->name, app->name) == 0;
+}
+
+/* The release of APP that brought PAST; NULL if something else did. */
+static const struct deploy_application *release_of(const struct app *app,
+						   const struct deploy_past *past)
+{
+	const struct deploy_application *application = application_in(past->revision);
+
+	return application && strcmp(application->name, app->name) == 0 ? application : NULL;
+}
+
+/* The number of the last release of APP that changed WANTED; 0 if none did. */
+static uint64_t last_release(const struct app *app, const struct deploy_deployment *wanted)
+{
+	uint64_t last = 0;
+
+	for (size_t i = 0; i < wanted->n_history; i++) {
+		const struct deploy_application *release =
+			release_of(app, &wanted->history[i]);
+
+		if (release && release->release > last)
+			last = release->release;
+	}
+	return last;
+}
+
+/* ---- asking ---- */
+
+/* All deployments, also those that have ended. */
+static int copies_get(struct command *command, struct deploy_copies *ret_copies)
+{
+	/* The autoscaler answers after a round, in which this node gets what it lacked. */
+	int err = status_get(command, "autoscaler", &(struct autoscaler_status){ 0 });
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	return deploy_agent_list(cell_within_ms(command_call(command), ASK_MS), ret_copies);
+}
+
+int app_names(struct command *command, const char ***ret_names, size_t *ret_n)
+{
+	struct deploy_copies copies;
+	const char **names;
+	size_t n = 0;
+	int err = copies_get(command, &copies);
+
+	if (err)
+		return err;
+	names = command_alloc(command, copies.n_deployments * sizeof *names);
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_application *it = application_of(&copies.deployments[i]);
+
+		if (it && !strings_have(names, n, it->name))
+			names[n++] = it->name;
+	}
+	strings_sort(names, n);
+	*ret_names = names;
+	*ret_n = n;
+	return 0;
+}
+
+int app_get(struct command *command, const char *name, struct app *ret_app)
+{
+	struct app app = { .name = name };
+	struct deploy_copies copies;
+	int err = copies_get(command, &copies);
+
+	if (err)
+		return err;
+	app.cells = command_alloc(command, copies.n_deployments * sizeof *app.cells);
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *wanted = &copies.deployments[i];
+
+		if (!last_release(&app, wanted) && !app_has(&app, wanted))
+			continue;
+		err = status_get(command, wanted->cell, &app.cells[app.n_cells]);
+		if (err)
+			return err;
+		wanted = app.cells[app.n_cells++].deployment;
+		if (last_release(&app, wanted) > app.last_release)
+			app.last_release = last_release(&app, wanted);
+		if (app_has(&app, wanted) &&
+		    (!app.current || application_of(wanted)->release > app.current->release))
+			app.current = application_of(wanted);
+	}
+	*ret_app = app;
+	return 0;
+}
+
+int app_unknown(struct command *command, const char *name)
+{
+	struct guess guess = { .word = name };
+	const char **names;
+	size_t n = 0;
+
+	(void)app_names(command, &names, &n);
+	for (size_t i = 0; i < n; i++)
+		guess_try(&guess, names[i]);
+	if (guess.best)
+		return command_fail(command, CELL_NOT_FOUND,
+				    "no application '%.63s' is deployed; did you mean '%s'?",
+				    name, guess.best);
+	return command_fail(command, CELL_NOT_FOUND,
+			    "no application '%.63s' is deployed; `cell app list` lists them",
+			    name);
+}
+
+/* ---- releases ---- */
+
+static const struct deploy_deployment *deployment_of(const struct app *app, const char *cell)
+{
+	for (size_t i = 0; i < app->n_cells; i++)
+		if (strcmp(app->cells[i].deployment->cell, cell) == 0)
+			return app->cells[i].deployment;
+	return NULL;
+}
+
+const struct deploy_revision *app_revision(const struct app *app,
+					   const struct deploy_member *member)
+{
+	const struct deploy_deployment *wanted = deployment_of(app, member->cell);
+	const struct deploy_revision *stable;
+
+	if (!wanted)
+		return NULL;
+	stable = deployment_revision(wanted, wanted->stable);
+	if (application_in(stable) && strcmp(stable->bundle, member->bundle) == 0)
+		return stable;
+	for (size_t i = 0; i < wanted->n_history; i++) {
+		const struct deploy_past *past = &wanted->history[i];
+
+		if (past->outcome == DEPLOY_OUTCOME_DONE && release_of(app, past) &&
+		    strcmp(past->revision->bundle, member->bundle) == 0)
+			return past->revision;
+	}
+	return NULL;
+}
+
+/* A cell that is not as RELEASE says; NULL if there is none. */
+static const char *differing_cell(const struct app *app,
+				  const struct deploy_application *release)
+{
+	for (size_t i = 0; i < release->n_members; i++) {
+		const struct deploy_member *member = &release->members[i];
+		const struct deploy_deployment *wanted = deployment_of(app, member->cell);
+
+		if (!wanted || !app_has(app, wanted) ||
+		    strcmp(revision_wanted(wanted)->bundle, member->bundle) != 0)
+			return member->cell;
+	}
+	for (size_t c = 0; c < app->n_cells; c++) {
+		const struct deploy_deployment *wanted = app->cells[c].deployment;
+		bool is_member = false;
+
+		for (size_t i = 0; i < release->n_members; i++)
+			is_member |= strcmp(release->members[i].cell, wanted->cell) == 0;
+		if (!is_member && app_has(app, wanted))
+			return wanted->cell;
+	}
+	return NULL;
+}
+
+const char *app_stray_cell(const struct app *app)
+{
+	return differing_cell(app, app->current);
+}
+
+const struct deploy_past *app_first_past(const struct app *app,
+					 const struct deploy_deployment *wanted,
+					 uint64_t number)
+{
+	/* Later entries of the same release are restarts, or took a failed release back. */
+	for (size_t i = wanted->n_history; i-- > 0;) {
+		const struct deploy_application *release =
+			release_of(app, &wanted->history[i]);
+
+		if (release && release->release == number)
+			return &wanted->history[i];
+	}
+	return NULL;
+}
+
+/*
+ * Whether the release NUMBER failed in WANTED, or was taken back there. That brings a
+ * revision of an older release, while an undo is a new release.
+ */
+static bool was_taken_back(const struct app *app, const struct deploy_deployment *wanted,
+			   uint64_t number)
+{
+	const struct deploy_past *past = app_first_past(app, wanted, number);
+	const struct deploy_application *next;
+
+	if (!past)
+		return false;
+	next = past > wanted->history ? release_of(app, past - 1) : NULL;
+	return past->outcome != DEPLOY_OUTCOME_DONE || (next && next->release < number);
+}
+
+static bool ran_whole(const struct app *app, const struct deploy_application *release)
+{
+	for (size_t i = 0; i < app->n_cells; i++)
+		if (was_taken_back(app, app->cells[i].deployment, release->release))
+			return false;
+	for (size_t i = 0; i < release->n_members; i++)
+		if (!app_revision(app, &release->members[i]))
+			return false;
+	return true;
+}
+
+const struct deploy_application *app_earlier(const struct app *app, uint64_t number)
+{
+	const struct deploy_application *best = NULL;
+
+	for (size_t c = 0; c < app->n_cells; c++) {
+		const struct deploy_deployment *wanted = app->cells[c].deployment;
+
+		for (size_t i = 0; i < wanted->n_history; i++) {
+			const struct deploy_application *it =
+				release_of(app, &wanted->history[i]);
+
+			if (!it || !ran_whole(app, it))
+				continue;
+			if (it->release == number)
+				return it;
+			if (!number && it->release < app->current->release &&
+			    differing_cell(app, it) && (!best || it->release > best->release))
+				best = it;
+		}
+	}
+	return best;
+}

@@ -1,0 +1,233 @@
+/*
+ * The user's side of --env. It asks each server a harmless question first, and then sends the
+ * command to one of them, once. So a command that may have run is never repeated.
+ */
+#include <cell/internal/remote.h>
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Exit codes: of cell(1), of shells, and of ssh(1) for its own failures. */
+#define EXIT_USAGE       2
+#define EXIT_UNREACHABLE 4
+#define EXIT_NO_COMMAND  127
+#define EXIT_SSH         255
+
+#define SSH_WORDS_MAX 24
+
+static const int ending_signals[] = { SIGINT, SIGTERM, SIGHUP };
+
+struct session {
+	struct command *command;
+	const struct app_env *env;
+	struct cell_arena arena;
+	int signal; /* that has ended it; or 0 */
+};
+
+__attribute__((format(printf, 2, 3))) static void say(const struct session *session,
+						      const char *format, ...)
+{
+	const struct command *command = session->command;
+	va_list args;
+
+	fprintf(command->err.file, "%s: ", command->name);
+	va_start(args, format);
+	out_printv(&command->err, OUT_PLAIN, format, args);
+	va_end(args);
+	fputc('\n', command->err.file);
+}
+
+/* The line for the server's shell. NULL without memory. */
+static const char *line_make(struct session *session, const char *mode, char *const *words)
+{
+	struct strbuf line = strbuf_new(&session->arena);
+
+	strbuf_put(&line, "cell " REMOTE_OPTION " %s :%s", mode, session->env->name);
+	for (; *words; words++) {
+		const char *word = remote_word_encode(&session->arena, *words);
+
+		if (!word)
+			return NULL;
+		strbuf_put(&line, " %s", word);
+	}
+	return strbuf_text(&line);
+}
+
+/* As with git, $CELL_SSH is a line for the shell, to which ssh's arguments are added. */
+static void argv_make(const struct app_server *server, bool wants_terminal, const char *line,
+		      const char *argv[static SSH_WORDS_MAX])
+{
+	const char *own = getenv("CELL_SSH");
+	size_t n = 0;
+
+	if (own && *own) {
+		argv[n++] = "sh";
+		argv[n++] = "-c";
+		argv[n++] = "eval \"exec $CELL_SSH\" '\"$@\"'";
+	}
+	argv[n++] = "ssh";
+	argv[n++] = wants_terminal ? "-t" : "-T";
+	argv[n++] = "-oConnectTimeout=10";
+	argv[n++] = "-oServerAliveInterval=15";
+	argv[n++] = "-oLogLevel=ERROR";
+	if (server->user) {
+		argv[n++] = "-l";
+		argv[n++] = server->user;
+	}
+	if (server->port) {
+		argv[n++] = "-p";
+		argv[n++] = server->port;
+	}
+	argv[n++] = "--";
+	argv[n++] = server->host;
+	argv[n++] = line;
+	argv[n] = NULL;
+}
+
+/* Run SSH, and pass on the signals that would end us. Returns its exit code, or -errno. */
+static int ssh_wait(struct session *session, struct subprocess ssh)
+{
+	sigset_t awaited, before;
+	int status = 0, r;
+	pid_t pid;
+
+	(void)sigemptyset(&awaited);
+	(void)sigaddset(&awaited, SIGCHLD);
+	for (size_t i = 0; i < sizeof ending_signals / sizeof *ending_signals; i++) {
+		struct sigaction action;
+
+		/* Under nohup(1), SIGHUP stays ignored. */
+		if (sigaction(ending_signals[i], NULL, &action) == 0 &&
+		    action.sa_handler != SIG_IGN)
+			(void)sigaddset(&awaited, ending_signals[i]);
+	}
+	(void)signal(SIGCHLD, SIG_DFL);
+	(void)sigprocmask(SIG_BLOCK, &awaited, &before);
+	ssh.blocked = &before;
+	r = subprocess_start(&ssh, &pid);
+	while (r == 0) {
+		int number = sigwaitinfo(&awaited, NULL);
+
+		if (number > 0 && number != SIGCHLD) {
+			session->signal = number;
+			(void)kill(pid, SIGTERM);
+		}
+		if (waitpid(pid, &status, WNOHANG) == pid)
+			break;
+	}
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	if (session->signal)
+		return 128 + session->signal;
+	return r < 0 ? r : subprocess_code(status);
+}
+
+/* IN and OUT are as in struct subprocess. Returns the exit code, or -errno. */
+static int ssh_run(struct session *session, const struct app_server *server, const char *line,
+		   int in, int out)
+{
+	bool wants_terminal = in < 0 && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) &&
+			      isatty(STDERR_FILENO);
+	const char *argv[SSH_WORDS_MAX];
+	struct subprocess ssh = SUBPROCESS(NULL, argv);
+
+	if (!line)
+		return -ENOMEM;
+	argv_make(server, wants_terminal, line, argv);
+	ssh.in = in;
+	ssh.out = out;
+	return ssh_wait(session, ssh);
+}
+
+/* ---- which server ---- */
+
+/* Whether `cell ps` has run at all, by its exit CODE. */
+static bool has_run(int code)
+{
+	return code != EXIT_USAGE && code <= EXIT_UNHEALTHY;
+}
+
+static const char *failure_text(int code)
+{
+	if (code == EXIT_NO_COMMAND)
+		return "has no `cell` in its PATH";
+	if (code == EXIT_USAGE)
+		return "has a release of Cell without --env; upgrade it";
+	return has_run(code) ? "has no node that answers" : "does not answer";
+}
+
+/*
+ * The first server whose node answers. If none does, the first that has Cell: the command may
+ * be `cell up`. *ret_server is NULL if there is none. Returns 0 or -errno.
+ */
+static int server_choose(struct session *session, const struct app_server **ret_server)
+{
+	static char verb[] = "ps";
+	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	const struct app_env *env = session->env;
+	const char *line = line_make(session, REMOTE_RUN, (char *const[]){ verb, NULL });
+	const struct app_server *fallback = NULL;
+
+	if (null < 0)
+		return -errno;
+	for (size_t i = 0; i < env->n_servers && !session->signal; i++) {
+		const struct app_server *server = &env->servers[i];
+		int code = ssh_run(session, server, line, null, null);
+
+		if (code <= 0) {
+			*ret_server = server;
+			return code;
+		}
+		if (!fallback && has_run(code))
+			fallback = server;
+		if (!session->signal)
+			say(session, "%s %s", server->url, failure_text(code));
+	}
+	*ret_server = fallback;
+	return 0;
+}
+
+static int session_run(struct session *session, char *const *words, int files)
+{
+	const char *line =
+		line_make(session, files < 0 ? REMOTE_RUN : REMOTE_WITH_FILES, words);
+	const struct app_server *server = NULL;
+	int code = server_choose(session, &server);
+
+	if (session->signal)
+		return 128 + session->signal;
+	if (code < 0)
+		return code;
+	if (!server) {
+		say(session, "no server of %s answers, so nothing was done",
+		    session->env->name);
+		return EXIT_UNREACHABLE;
+	}
+	if (server != session->env->servers || session->command->opts.common.verbose)
+		say(session, "the command runs on %s", server->url);
+	code = ssh_run(session, server, line, files, -1);
+	if (code == EXIT_SSH)
+		say(session,
+		    "the connection to %s has failed; the command may have run, so it was "
+		    "not repeated",
+		    server->url);
+	return code;
+}
+
+int remote_run(struct command *command, const struct app_env *env, char *const *words,
+	       int files)
+{
+	struct session session = { .command = command, .env = env };
+	int code = session_run(&session, words, files);
+
+	if (code < 0)
+		say(&session, "cannot run ssh: %s%s", strerror(-code),
+		    code == -ENOENT ? "; install the package openssh-client" : "");
+	cell_arena_deinit(&session.arena);
+	return code < 0 ? 1 : code;
+}

@@ -1,0 +1,108 @@
+#!/usr/bin/env bats
+# An application on one node: its cells change as one, and its settings with them.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/compile"
+load app/app
+
+setup_file() { app_build; }
+teardown_file() { node_stop; }
+setup() {
+	app_enter
+	mesh_up 1
+}
+teardown() { mesh_stop; }
+
+revisions() { cell autoscaler --json | jq -r '[.deployments[] | "\(.cell):\(.revision)"] | sort | join(" ")'; }
+plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.now) \(.next)"'; }
+
+@test "one deploy brings all cells and their settings, and one undo takes the last deploy back" {
+	run -0 cell deploy
+	[[ $output == *'billing, revision 1'*'front, revision 1'*'shop runs release 1' ]]
+	[ "$(app_page)" = '20 EUR' ]
+	[ "$(cell call front show '{}' | jq .offset)" = -1 ]
+	[ -z "$(plan)" ]
+
+	app_write 'config.page-size = 50' 'config.currency = "a # $b"' 'instances.front = 2'
+	run -0 plan
+	[[ $output == *'billing config.currency EUR a # $b'* ]]
+	[[ $output == *'front instances 1 2'*'front config.page-size 20 50'* ]]
+	[ "$(revisions)" = 'billing:1 front:1' ]
+	cell deploy shop.app
+	[ "$(app_page)" = '50 a # $b' ]
+
+	sed -i 's/= 50/= 60/' shop.app
+	(cd front && cell deploy)
+	[ "$(revisions)" = 'billing:2 front:3' ]
+	[ "$(cell app show --json | jq -r '.settings[] | select(.setting == "page-size") | .value')" = 60 ]
+
+	cell rollout undo shop
+	[ "$(app_page)" = '50 a # $b' ]
+	[ "$(revisions)" = 'billing:2 front:4' ]
+	cell rollout undo shop --to 1
+	[ "$(app_page)" = '20 EUR' ]
+	[ "$(cell app list --json | jq -c '.apps[] | [.app, .release, .state]')" = '["shop",5,"as wanted"]' ]
+
+	run -3 cell app remove shpo
+	[[ $output == *"did you mean 'shop'?"* ]]
+	cell app remove shop
+	[ "$(revisions)" = '' ]
+	[ "$(cell app list --json | jq '.apps | length')" = 0 ]
+}
+
+@test "no cell changes unless all pass their checks" {
+	cell deploy .
+	app_write 'config.currency = NOK' 'config.page-sise = 50'
+	run -2 cell deploy
+	[[ $output == *"shop.app:4: no cell has the setting 'page-sise'; did you mean 'page-size'?" ]]
+	app_write 'config.currency = NOK' 'config.page-size = many'
+	run -2 cell deploy
+	[[ $output == *"shop.app:4: config.page-size must be a whole number, not 'many'"* ]]
+	CELLS='front biling' app_write
+	run -3 cell deploy
+	[[ $output == *"did you mean 'billing'?" ]]
+
+	app_write 'config.currency = NOK'
+	echo 'greeter = app' >>front/front.cell
+	[[ $(plan) == *'front right (needs --grant) null uses greeter app'* ]]
+	run -5 cell deploy
+	[[ $output == *'front asks for more: uses greeter app'* ]]
+
+	run ! cell deploy ./front
+	[[ $output == *'front belongs to the application shop, so deploy shop.app'* ]]
+	run ! cell swap front
+	[[ $output == *'front belongs to the application shop'* ]]
+	[ "$(revisions)" = 'billing:1 front:1' ]
+}
+
+@test "if one cell fails, those before it go back, and an undo skips that release" {
+	app_write 'config.broken = yes'
+	run -8 cell deploy
+	[[ $output == *'shop is as it was before' ]]
+	[ "$(revisions)" = '' ]
+
+	app_write
+	cell deploy
+	app_write 'config.currency = NOK' 'config.broken = yes' 'instances = 2'
+	run -8 cell deploy
+	[[ $output == *'billing, revision 3, has 2 instances'*'shop is as it was before' ]]
+	[ "$(app_page)" = '20 EUR' ]
+	[ "$(cell app show --json | jq -c '[.release, .state, .deployments[].count]')" = '[2,"as wanted",1,1]' ]
+
+	app_write 'config.currency = SEK'
+	cell deploy
+	[ "$(cell rollout history shop --json | jq -c '[.history[].outcome]')" = '["done","not whole","done","not whole"]' ]
+	cell rollout undo shop
+	[ "$(app_page)" = '20 EUR' ]
+}
+
+@test "a cell that the file drops ends, and an undo brings it back" {
+	cell deploy
+	CELLS=billing app_write
+	[[ $(plan) == *'front bundle '*' null' ]]
+	cell deploy
+	[ "$(revisions)" = 'billing:2' ]
+	cell rollout undo shop --grant
+	[ "$(app_page)" = '20 EUR' ]
+}

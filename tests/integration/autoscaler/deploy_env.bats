@@ -1,0 +1,121 @@
+#!/usr/bin/env bats
+# --env: commands from a machine that runs no node, through a real sshd.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/sshd"
+load app/app
+
+setup_file() { app_build; }
+teardown_file() { node_stop; }
+setup() { app_enter; }
+teardown() {
+	sshd_stop
+	mesh_stop
+}
+
+# laptop [LINE...]: an sshd for each node; from now on, commands here find no node
+laptop() {
+	local i
+	for i in "${!home[@]}"; do
+		sshd_start "$i"
+	done
+	production "$@"
+	export CELL_RUNDIR=$BATS_TEST_TMPDIR/none CELL_STATEDIR=$BATS_TEST_TMPDIR/none
+}
+production() { app_write '[env production]' "servers = ${sshd_url[*]}" "$@"; }
+there() { cell --env production "$@"; }
+# A command of the server's, under a lock.
+on_server() { there consensus lock story -- "$@"; }
+is_gone() { ! kill -0 "$1" 2>/dev/null; }
+
+@test "a deploy ships the built files, and the cells call each other across nodes" {
+	mesh_start 3 "deployers = node1-$$ node2-$$"
+	consensus_start 3
+	laptop 'host = Shop.example.org' 'acme = off' 'instances = 3' 'config.page-size = 50' 'instances.billing = 1'
+	[[ $(cell deploy --env production --plan) == *'config.page-size'*50* ]]
+	cell deploy --env production
+	[ "$(app_page --env production)" = '50 EUR' ]
+	for i in 1 2 3; do
+		mesh_on "$i" cell call front show '{}'
+	done >pages
+	[ "$(jq -sc '[length, (map(.billedOn) | unique | length), .[0].host]' pages)" = '[3,1,"shop.example.org"]' ]
+	[ ! -e "$CELL_RUNDIR" ]
+	[ -z "$(find "$BATS_TEST_TMPDIR/ssh" -name 'cell-files-*')" ]
+
+	run ! mesh_on 1 cell deploy
+	[[ $output == *'this mesh is the environment production of shop'* ]]
+
+	sshd_stop 1
+	sed -i 's/= 50/= 60/' shop.app
+	run -0 there deploy "$PWD/shop.app"
+	[[ $output == *"${sshd_url[1]} does not answer"*"the command runs on ${sshd_url[2]}"* ]]
+	[ "$(mesh_on 1 app_page)" = '60 EUR' ]
+	cell rollout undo shop --env production
+	[ "$(mesh_on 1 app_page)" = '50 EUR' ]
+	cell app remove shop --env production
+	[ "$(mesh_on 3 cell autoscaler --json | jq '.deployments | length')" = 0 ]
+}
+
+@test "arguments stay text; input, exit codes and Ctrl-C pass; nothing is repeated" {
+	mesh_up 1
+	consensus_start 1
+	mesh_up 2
+	laptop
+	words=('' 'a b' "it's" '$(touch made) `id`; *' $'two\nlines' '\' '%41' '!x' 'é' --env)
+	[ "$(on_server printf '<%s>' "${words[@]}")" = "$(printf '<%s>' "${words[@]}")" ]
+	head -c 300000 /dev/urandom >data
+	on_server cat <data | cmp - data
+	run -42 on_server sh -c 'exit 42'
+	run -3 cell call nobody greet --env production
+	run -3 cell ps --env prodution
+	[[ $output == *"shop.app has no [env prodution]; did you mean 'production'?" ]]
+
+	env --default-signal=INT cell --env production consensus lock story -- \
+		sh -c "echo \$\$ >$PWD/pid; exec sleep 100" 3>&- &
+	until_so 30 test -s pid
+	kill -INT $!
+	wait $! || [ $? -eq 130 ]
+	until_so 30 is_gone "$(<pid)"
+
+	# A terminal passes Ctrl-C as a byte.
+	rm pid
+	{ until_so 30 test -s pid && printf '\003' && until_so 30 is_gone "$(<pid)"; } |
+		env --default-signal=INT script -qec "cell --env production consensus lock story -- sh -c 'tty >$PWD/tty; echo \$\$ >$PWD/pid; exec sleep 100'" /dev/null || [ $? -eq 130 ]
+	is_gone "$(<pid)"
+	grep -q /dev/pts tty
+
+	# The connection breaks while the command runs.
+	rm pid
+	cell --env production consensus lock story -- sh -c "echo \$\$ >>$PWD/pid; exec sleep 100" 2>said 3>&- &
+	until_so 30 test -s pid
+	kill "$(pgrep -P $! -x ssh)"
+	wait $! || [ $? -eq 255 ]
+	grep -q 'the command may have run, so it was not repeated' said
+	[ "$(grep -c Accepted "$BATS_TEST_TMPDIR/ssh/sshd2.log")" = 0 ]
+
+	mesh_down 1
+	run -0 cell ps --env production
+	[[ $output == *"${sshd_url[1]} has no node that answers"* ]]
+	sshd_stop
+	run -4 cell ps --env production
+	[[ $output == *'no server of production answers, so nothing was done' ]]
+}
+
+@test "Ctrl-C takes a deploy back on the server" {
+	mesh_up 1
+	laptop
+	cell deploy --env production
+	production 'config.currency = NOK' 'config.page-size = 50'
+	sed -i 's/10ms/10m/' front/front.cell
+	env --default-signal=INT cell deploy --env production 2>said 3>&- &
+	until_so 60 grep -q 'front: revision 2' said
+	kill -INT $!
+	wait $! || [ $? -eq 130 ]
+	grep -q 'the server takes back what it has begun' said
+	state() { mesh_on 1 cell app list --json | jq -c '.apps[] | [.release, .state]'; }
+	until_so 60 prints '[1,"as wanted"]' state
+	[ "$(mesh_on 1 app_page)" = '20 EUR' ]
+}
