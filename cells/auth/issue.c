@@ -6,6 +6,7 @@
 
 #include "issue.cell.h"
 
+#include <cell/origin.h>
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -72,8 +73,8 @@ static int order_check(const struct auth *auth, struct cell_call *call,
 					   "a token's grants have at most %d bytes",
 					   GRANTS_MAX_BYTES);
 		if (!conf_lets_grant(&auth->conf, cell, order->grants[i]))
-			return cell_refuse(
-				call, CELL_PERMISSION_DENIED,
+			return cell_refuse_as(
+				call, CELL_ORIGIN_SERVER, CELL_PERMISSION_DENIED,
 				"%s may not give this grant; add \"%s = %s\" under [issue] "
 				"in auth.conf, see cell-auth(8)",
 				cell, cell, order->grants[i]);

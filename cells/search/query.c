@@ -3,6 +3,7 @@
 
 #include "words.h"
 
+#include <cell/origin.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -75,10 +76,11 @@ static int filter_find(const struct layout *layout, const char *member,
 {
 	int i = layout_filter(layout, member);
 
-	return i >= 0 ? i
-		      : cell_refuse(call, CELL_INVALID_ARGUMENT,
-				    "table '%s' has no member '%.63s' with search::filter",
-				    layout->told.table, member);
+	if (i >= 0)
+		return i;
+	return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INVALID_ARGUMENT,
+			      "table '%s' has no member '%.63s' with search::filter",
+			      layout->told.table, member);
 }
 
 static int criteria_read(struct query *query, const struct layout *layout,

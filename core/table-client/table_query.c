@@ -360,9 +360,11 @@ static int take_one(struct cell_call *call, const struct cell_query *told,
 		return r;
 	if (!is_there)
 		return call_refuse(call, CELL_NOT_FOUND, "the query found no row");
-	if (is_another)
-		return call_refuse(call, CELL_FAILED_PRECONDITION,
-				   "the query found several rows");
+	if (is_another) {
+		r = call_refuse(call, CELL_FAILED_PRECONDITION,
+				"the query found several rows");
+		return error_blame_server(call, r);
+	}
 	memcpy(ret_row, row, told->row_size);
 	return 0;
 }

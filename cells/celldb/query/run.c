@@ -7,6 +7,7 @@
 
 #include "../request.h"
 
+#include <cell/internal/error_mark.h>
 #include <cell/defaults.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -27,6 +28,7 @@ struct run {
 	struct schema parameters, columns;
 	struct value *values; /* room for either */
 	bool has_begun;
+	bool blames_server; /* the parameters were good, so an error is not the request's */
 	uint64_t n_rows;
 	struct cell_arena arena; /* of the item */
 	struct query_item item;
@@ -322,6 +324,8 @@ static int step(struct run *run, struct cell_error *err)
 	int r, code = sqlite3_step(run->statement->stmt);
 
 	run->item.done = code == SQLITE_DONE;
+	/* A LIMIT that is no number comes from a parameter. */
+	run->blames_server = code != SQLITE_MISMATCH;
 	if (code != SQLITE_ROW)
 		return run->item.done ? 0 : statement_fail(run->statement, code, err);
 	if (run->in->limit && run->n_rows++ == run->in->limit)
@@ -388,6 +392,8 @@ int query_run(struct context *context, struct cell_call *call, const struct requ
 	cell_arena_deinit(&run.arena);
 	if (r < 0 || run.statement->budget.bytes > CACHED_BYTES) {
 		statement_free(run.statement);
+		if (run.blames_server && r != CELL_ABORTED)
+			return error_blame_server(call, r);
 		return r;
 	}
 	list_append(&queries->cache, &run.statement->link);

@@ -10,6 +10,8 @@
 #include "../postgres.h"
 #include "../sql/statement.h"
 
+#include <cell/origin.h>
+#include <cell/internal/error_mark.h>
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/array.h>
@@ -310,11 +312,12 @@ static int rows_send(struct querying *q, const struct pg_result *result)
 			return cell_refuse(q->call, -ENOMEM, "rows");
 		for (; !r && at < pg_rows(result) && n < ITEM_ROWS && bytes < ITEM_BYTES; at++) {
 			if (q->in->limit && q->sent == q->in->limit)
-				return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
-						   "the statement gives more than %llu row%s",
-						   (unsigned long long)q->in->limit,
-						   q->in->limit == 1 ? "" : "s");
-			r = row_take(q, result, at, &rows[n]);
+				return cell_refuse_as(
+					q->call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+					"the statement gives more than %llu row%s",
+					(unsigned long long)q->in->limit,
+					q->in->limit == 1 ? "" : "s");
+			r = error_blame_server(q->call, row_take(q, result, at, &rows[n]));
 			bytes += r ? 0 : rows[n++].len;
 			q->sent++;
 		}

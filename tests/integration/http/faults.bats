@@ -50,6 +50,14 @@ is_logged() { until_so 30 grep -rq "level=warn.*call_failed.*$1" "$CELL_RUNDIR/l
 	[ "$(http_code '/try/well?via=pinger')" = 500 ]
 }
 
+@test "a query that fails is the server's fault, unless a parameter is bad" {
+	answers 500 null
+	is_logged 'does not fit'
+	answers 500 rows
+	answers 500 json
+	answers 400 parameter
+}
+
 @test "health names a method that keeps failing, until it works" {
 	http_get /try/well
 	http_get '/try/disk#[1-2]'

@@ -13,6 +13,18 @@ struct [[cell::message, db::table]] note
 	[[db::check(stars >= 0)]] int32_t stars;
 };
 
+[[db::query("SELECT sum(stars) FROM note WHERE id > 9")]]
+int sum_of_none(struct cell_call *call, int64_t *ret);
+
+[[db::query("SELECT 1 UNION ALL SELECT 2")]]
+int one_of_two(struct cell_call *call, int64_t *ret);
+
+[[db::query("SELECT json_extract('{', '$.a')")]]
+int bad_json(struct cell_call *call, int64_t *ret);
+
+[[db::query("SELECT stars FROM note WHERE id = $1")]]
+int stars_of(struct cell_call *call, uint64_t id, int64_t *ret);
+
 struct [[cell::message]] way {
 	const char *name;
 	const char *via; /* a cell that gets the request in our place */
@@ -35,6 +47,7 @@ static int relay(struct cell_call *call, const struct way *in)
 {
 	const char *name = getenv("WAY") ?: in->name, *secret;
 	struct note note = { .id = 1 };
+	int64_t number;
 
 	if (*in->via)
 		return relay(call, in);
@@ -52,5 +65,13 @@ static int relay(struct cell_call *call, const struct way *in)
 		return note_put(call, &note);
 	if (strcmp(name, "get") == 0)
 		return note_get(call, 1, &note);
+	if (strcmp(name, "null") == 0)
+		return sum_of_none(call, &number);
+	if (strcmp(name, "rows") == 0)
+		return one_of_two(call, &number);
+	if (strcmp(name, "json") == 0)
+		return bad_json(call, &number);
+	if (strcmp(name, "parameter") == 0)
+		return stars_of(call, UINT64_MAX, &number);
 	return 0;
 }
