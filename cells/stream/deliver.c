@@ -3,6 +3,8 @@
 #include "stream.h"
 #include "translate.h"
 
+#include "core.cell.h"
+
 #include <cell/context.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
@@ -199,6 +201,24 @@ static bool refuses_all(struct cell_call *to, struct cell_ref *ref)
 	return r == CELL_PERMISSION_DENIED;
 }
 
+/* A call of a subscriber that waits for its answer. */
+struct attempt {
+	struct list node;
+	uint64_t instance; /* 0: on another node */
+	bool is_retired;   /* its instance was told to drain, and has not crashed */
+};
+
+/* The groups' pools watch the subscribers. */
+void deliver_on_instance(void *userdata, const struct core_instance_info *info, const char *)
+{
+	struct stream *self = userdata;
+	struct attempt *attempt;
+
+	list_walk(attempt, &self->attempts, struct attempt, node)
+		if (info && info->instance == attempt->instance)
+			attempt->is_retired = info->retired;
+}
+
 /* libcell must not repeat the call: we count the attempts. */
 static enum outcome send_once(struct group *group, struct cell_call *to,
 			      struct cell_bytes request)
@@ -214,15 +234,20 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 					    .out = &cell_raw_type };
 	struct cell_raw in = { request.at, request.len }, out;
 	struct cell_event replied = { 0 };
+	struct attempt attempt = { 0 };
 	struct cell_future future;
-	bool was_lost, was_sent;
+	bool was_lost, was_cut, was_sent;
 	int waited, r;
 
 	to = cell_within_ms(to, timeout_ms);
 	future = cell_invoke_start(to, &ref, &method, &in);
 	cell_future_notify(&future, on_reply, &replied);
+	attempt.instance = cell_future_instance(&future);
+	list_append(&group->self->attempts, &attempt.node);
 	waited = cell_event_wait(to, &replied);
+	list_unlink(&attempt.node);
 	was_lost = cell_future_was_lost(&future);
+	was_cut = cell_future_was_cut(&future);
 	r = cell_future_take(&future, &out, &was_sent);
 	group->skips_pool = r == CELL_PERMISSION_DENIED && refuses_all(to, &ref);
 	if (r == 0)
@@ -230,6 +255,9 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	/* An old or a new version of the cell may lack the method. */
 	if (!was_sent || group->skips_pool || r == CELL_UNIMPLEMENTED ||
 	    waited == CELL_CANCELLED)
+		return OUTCOME_UNREACHED;
+	/* A drain has ended the call. A runtime may answer for a handler that it cancels. */
+	if (was_cut || (attempt.is_retired && (was_lost || r == CELL_CANCELLED)))
 		return OUTCOME_UNREACHED;
 	if (waited < 0)
 		(void)cell_refuse(to, waited, "no answer within %u ms", timeout_ms);

@@ -93,6 +93,8 @@ int main(void)
 
 	list_init(&self.topics);
 	list_init(&self.groups);
+	list_init(&self.attempts);
+	cell_on_instance(call, deliver_on_instance, &self);
 	err = start(&self, call) ?: rpc_serve(&self, call) ?: cell_provide_kit(call, &stream_kit, &self);
 	if (!err) {
 		cell_limit_large(call, REQUESTS_BYTES);

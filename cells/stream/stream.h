@@ -33,6 +33,7 @@ struct stream {
 	struct raft *raft;
 	struct mesh_clock clock;    /* of replicated topics */
 	struct list topics, groups; /* nothing leaves them before the end */
+	struct list attempts;       /* of deliver.c */
 	size_t n_topics, n_groups;
 	struct task_lock catalog; /* held while one of them changes */
 	struct cell_event expiry; /* wakes retention.c */
@@ -234,6 +235,9 @@ enum outcome {
 
 /* Start all deliveries that may run now. Never waits. USERDATA is the group. */
 void deliver_due(void *userdata);
+/* For cell_on_instance(), with the struct stream. */
+struct core_instance_info;
+void deliver_on_instance(void *userdata, const struct core_instance_info *info, const char *);
 /* One attempt, counted from 1. Unless it is done, CALL has the error. */
 enum outcome deliver_once(struct group *group, struct cell_call *call,
 			  const struct stream_record *record, uint32_t attempt);

@@ -44,6 +44,20 @@ has_handled() { [ "$(count_handled)" -ge "$1" ]; }
 	[ "$(lag .failed)" = 0 ]
 }
 
+@test "a drain costs a message no attempt" {
+	launch shop
+	build billing "" "retries = 0"
+	sed -i 's/^exec.*/&\ndrain-timeout = 100ms/' billing.cell
+	cell -q run billing.cell
+	place 1 1 1 HANGS
+	until_so 60 prints 1 attempts 1
+	cell -q retire billing
+	until_so 60 prints 2 attempts 1
+	touch "$CELL_STATEDIR/billing/released"
+	until_so 60 prints 0 lag .lag
+	[ "$(lag '[.dead, .failed] | @text')" = '[0,0]' ]
+}
+
 @test "a message that crashes its handler dies, and those beside it do not" {
 	launch shop
 	launch billing "" "retries = 1"
