@@ -180,26 +180,22 @@ static int typed_init(struct typed *typed, struct cell_call *call, const char *t
 		       : 0;
 }
 
-static int typed_hide_secrets(struct typed *typed, struct cell_error *err)
+static void typed_hide_secrets(struct typed *typed)
 {
+	struct schema *schema = (struct schema *)typed->schema;
 	const struct stream_topic *topic = typed->topic;
 	const struct schema_message *type;
 	const struct schema_field *key;
-	struct schema *schema;
-	int r;
 
 	typed->hides_events = true;
-	if (!typed->schema)
-		return 0;
-	r = schema_parse(&schema, topic->schema, topic->n_schema, NULL, 0, err);
-	if (r < 0)
-		return r;
+	if (!schema)
+		return;
+	secrecy_restore(schema, topic);
 	type = schema_message(schema, topic->type);
 	key = type ? schema_field_named(type, topic->settings->key) : NULL;
-	typed->hides_members = secrecy_grows(NULL, schema);
+	/* The schema may lack a field that was secret. */
+	typed->hides_members = topic->n_former_secrets || secrecy_grows(NULL, schema);
 	typed->hides_key = key && key->is_secret;
-	schema_release(schema);
-	return 0;
 }
 
 static json_t *base64_of(struct cell_call *call, struct cell_bytes bytes)
@@ -338,7 +334,7 @@ static int tail(struct command *command, const struct stream_tailing *request,
 	size_t n = 0;
 
 	if (r == 0 && !shows_secrets)
-		r = typed_hide_secrets(&typed, cell_error_slot(call));
+		typed_hide_secrets(&typed);
 	if (r < 0)
 		return r;
 	cursor = stream_tail(call, request);

@@ -120,6 +120,8 @@ static int schema_replace(struct cell_call *call, const struct topic *old,
 	struct former_names former = { 0 };
 	int r = 0;
 
+	if (old && old->schema && secrecy_remember(cell_arena(call), next, old->schema) < 0)
+		return no_memory(cell_error_slot(call), "a topic's secrets");
 	if (old && old->type)
 		r = former_names_inherit(call, &former, &NAMES_OF(old), type, true);
 	next->type = in->type;
@@ -204,6 +206,9 @@ static int history_learn(struct cell_call *call, const struct stream_topic *in,
 		r = former_names_add(call, &all, in->former_names[i]);
 	for (size_t i = 0; r == 0 && i < in->n_renames; i++)
 		r = rename_add(call, next, in->renames[i]);
+	for (size_t i = 0; r == 0 && i < in->n_former_secrets; i++)
+		if (secrecy_add(cell_arena(call), next, in->former_secrets[i]) < 0)
+			r = no_memory(cell_error_slot(call), "a topic's secrets");
 	next->n_former_names = all.n;
 	next->former_names = all.items;
 	return r;

@@ -1,5 +1,9 @@
 #include "secrecy.h"
 
+#include <cell/internal/array.h>
+#include <errno.h>
+#include <string.h>
+
 static bool was_secret(const struct schema *old, const char *message, uint32_t number)
 {
 	const struct schema_message *type = old ? schema_message(old, message) : NULL;
@@ -29,4 +33,67 @@ bool secrecy_grows(const struct schema *old, const struct schema *schema)
 		if (grows_in(old, schema->files[i].messages, schema->files[i].n_messages))
 			return true;
 	return false;
+}
+
+int secrecy_add(struct cell_arena *arena, struct stream_topic *topic,
+		struct stream_former_secret secret)
+{
+	const size_t n = topic->n_former_secrets;
+	struct stream_former_secret *all;
+
+	for (size_t i = 0; i < n; i++)
+		if (topic->former_secrets[i].number == secret.number &&
+		    strcmp(topic->former_secrets[i].message, secret.message) == 0)
+			return 0;
+	all = array_copy(arena, topic->former_secrets, n, 1, sizeof *all);
+	if (!all)
+		return -ENOMEM;
+	all[n] = secret;
+	topic->former_secrets = all;
+	topic->n_former_secrets = n + 1;
+	return 0;
+}
+
+static int remember_in(struct cell_arena *arena, struct stream_topic *topic,
+		       const struct schema_message *type)
+{
+	struct stream_former_secret secret = { .message = type->name };
+	int r = 0;
+
+	/* The topic's struct may get another name. */
+	if (strcmp(type->name, topic->type) == 0)
+		secret.message = "";
+	for (size_t i = 0; r == 0 && i < type->n_fields; i++) {
+		secret.number = type->fields[i].number;
+		if (type->fields[i].is_secret)
+			r = secrecy_add(arena, topic, secret);
+	}
+	for (size_t i = 0; r == 0 && i < type->n_nested; i++)
+		r = remember_in(arena, topic, &type->nested[i]);
+	return r;
+}
+
+int secrecy_remember(struct cell_arena *arena, struct stream_topic *topic,
+		     const struct schema *schema)
+{
+	int r = 0;
+
+	for (size_t i = 0; i < schema->n_files; i++)
+		for (size_t k = 0; r == 0 && k < schema->files[i].n_messages; k++)
+			r = remember_in(arena, topic, &schema->files[i].messages[k]);
+	return r;
+}
+
+void secrecy_restore(struct schema *schema, const struct stream_topic *topic)
+{
+	for (size_t i = 0; i < topic->n_former_secrets; i++) {
+		const struct stream_former_secret *secret = &topic->former_secrets[i];
+		const struct schema_message *type =
+			schema_message(schema,
+				       *secret->message ? secret->message : topic->type);
+
+		for (size_t k = 0; type && k < type->n_fields; k++)
+			if (type->fields[k].number == secret->number)
+				type->fields[k].is_secret = true;
+	}
 }

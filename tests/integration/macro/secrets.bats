@@ -69,6 +69,23 @@ hides() {
 	hides cell stream tail words
 }
 
+@test "a member stays hidden when a version without its mark returns" {
+	for members in 'const char *a; [[cell::secret]] const char *b;' 'const char *a, *b, *c;'; do
+		cat >again.c <<-C
+			#include <cell/cell.h>
+			[[cell::service("again")]];
+			struct [[cell::message, stream::topic("notes")]] note { $members };
+			[[cell::handler]] static int say(struct cell_call *call, const struct note *in)
+			{ return note_publish(call, in); }
+		C
+		build again "$PWD/again.c"
+		cell call again say '{"a": "plain", "b": "MARKER"}'
+	done
+	cell stream publish notes '{"c": "new"}'
+	hides cell stream tail notes
+	[[ $output == *'"c":"new"'* ]]
+}
+
 @test "a run hides its secrets, also from a spy" {
 	tap_begin jobs
 	run -0 cell jobs run payroll/pay --id one --wait "$payee"

@@ -171,3 +171,9 @@ replay() { cell stream seek orders billing start; }
 	run -8 cell run stream
 	until_so 30 health_has "perhaps unread ones; to accept that, run: cell stream seek orders.placed billing here"
 }
+
+# The member b was secret in the first version of the topic notes.
+@test "a stored catalog keeps its former secrets" {
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-former-secrets.tar.gz"
+	[ "$(cell stream tail --json notes | jq -r '.value.b // empty' | xargs)" = '(secret) (secret)' ]
+}
