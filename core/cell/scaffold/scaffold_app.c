@@ -141,7 +141,6 @@ static const char manifest[] =
 	"\n"
 	"[limits]\n"
 	"memory = 512M\n"
-	"tasks = 4\n"
 	"\n"
 	"; how `cell deploy .` runs it:\n"
 	"; [deploy]\n"
