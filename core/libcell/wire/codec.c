@@ -423,7 +423,7 @@ const uint8_t *cell_decode_block(struct cell_decoder *d, const uint8_t *at, cons
 	if (!at)
 		return NULL;
 	if (stop != at && (size_t)(stop - at) != size) {
-		d->why = "not as long as the array it goes to";
+		d->why = "not as long as the array it goes to; JSON has bytes in base64";
 		return NULL;
 	}
 	if (stop == at)
