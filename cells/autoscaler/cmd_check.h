@@ -35,6 +35,37 @@ int program_read_sections(struct command *command, const char *path, struct prog
 int program_describe(struct command *command, const struct program *program,
 		     struct ops_schema_report *ret_schema, struct cell_error *why);
 
+/* The same for the rest of what it tells. */
+int program_list(struct command *command, const struct program *program,
+		 struct ops_description *ret_description, struct cell_error *why);
+
+/* ---- cmd_declarations.c ---- */
+
+/*
+ * What VERSION declares, as its release would hold it. Blocks. After a failure, which WHY
+ * explains, the program has to register itself. CELL_UNIMPLEMENTED: it is too old to tell.
+ */
+int declarations_read(struct command *command, const struct version *version,
+		      const struct ops_declarations **ret_declarations,
+		      struct cell_error *why);
+
+/*
+ * What DEPLOYMENT's release holds for REVISION, which is its stable one or the one that it
+ * rolls out. NULL if REVISION is NULL, or registers itself. It needs no bundle.
+ */
+const struct ops_declarations *declarations_of(struct command *command,
+					       const struct deploy_deployment *deployment,
+					       const struct deploy_revision *revision);
+
+/* Warn of each topic that AFTER keeps for a shorter time than BEFORE. */
+void declarations_name_losses(struct command *command, const struct ops_declarations *before,
+			      const struct ops_declarations *after);
+
+/* Add to MORE, with "; " between them, the uses of topics and tables that only AFTER allows.
+ */
+void declarations_list_grants(const struct ops_declarations *before,
+			      const struct ops_declarations *after, struct strbuf *more);
+
 /* ---- cmd_check.c ---- */
 
 /*

@@ -4,7 +4,6 @@
 #include <cell/config.h>
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
-#include <cell/internal/part.h>
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
@@ -230,8 +229,9 @@ static const char *last_line(struct command *command, int fd)
 	return line ? line + 1 : text;
 }
 
-static int description_read(struct command *command, const struct program *program,
-			    struct cell_bytes *ret_bytes, struct cell_error *why)
+static int description_make(struct command *command, const struct program *program,
+			    struct cell_arena *arena, struct cell_bytes *ret_bytes,
+			    struct cell_error *why)
 {
 	cell_cleanup(fd_close) int output = memfd_create("output", MFD_CLOEXEC);
 	cell_cleanup(fd_close) int schema = memfd_create("schema", MFD_CLOEXEC);
@@ -248,39 +248,75 @@ static int description_read(struct command *command, const struct program *progr
 		return cell_fail(why, CELL_UNAVAILABLE,
 				 "it tells no schema without its node (its last line: '%s')",
 				 last_line(command, output));
-	bytes = command_alloc(command, (size_t)len);
-	if (pread(schema, bytes, (size_t)len, 0) != len)
+	bytes = cell_arena_alloc(arena, (size_t)len);
+	if (!bytes || pread(schema, bytes, (size_t)len, 0) != len)
 		return cell_fail(why, -EIO, "cannot read its schema");
 	*ret_bytes = (struct cell_bytes){ (size_t)len, bytes };
 	return 0;
 }
 
+/* A bundle never changes, so a command starts each program only once. */
+static int description_read(struct command *command, const struct program *program,
+			    const struct cell_message_type *type, void *ret_message,
+			    struct cell_error *why)
+{
+	static struct cell_arena arena;
+	static struct described {
+		struct described *next;
+		const char *manifest;
+		struct cell_bytes bytes;
+		struct cell_error why;
+	} * all;
+	struct described *it = all;
+
+	while (it && strcmp(it->manifest, program->manifest) != 0)
+		it = it->next;
+	if (!it) {
+		it = cell_arena_calloc(&arena, 1, sizeof *it);
+		if (!it || !(it->manifest = cell_arena_strdup(&arena, program->manifest)))
+			return no_memory(why, "a schema");
+		(void)description_make(command, program, &arena, &it->bytes, &it->why);
+		it->next = all;
+		all = it;
+	}
+	if (it->why.code)
+		return (*why = it->why).code;
+	return message_decode(cell_arena(command_call(command)), type, it->bytes, ret_message,
+			      why);
+}
+
 int program_describe(struct command *command, const struct program *program,
 		     struct ops_schema_report *ret_schema, struct cell_error *why)
 {
-	struct cell_bytes bytes = { 0 };
+	int err =
+		description_read(command, program, &ops_schema_report_type, ret_schema, why);
 
-	return description_read(command, program, &bytes, why)
-		       ?: message_decode(cell_arena(command_call(command)),
-					 &ops_schema_report_type, bytes, ret_schema, why);
+	/* It has failed after it listed its items. */
+	if (!err && !ret_schema->n_services)
+		return cell_fail(why, CELL_UNAVAILABLE,
+				 "it tells no schema without its node");
+	return err;
+}
+
+int program_list(struct command *command, const struct program *program,
+		 struct ops_description *ret_description, struct cell_error *why)
+{
+	return description_read(command, program, &ops_description_type, ret_description,
+				why);
 }
 
 /* A program in another language has no sections, so its host lists the tables. */
 static void hosted_tables_read(struct command *command, struct program *program)
 {
-	struct cell_bytes bytes = { 0 };
+	struct ops_description description;
 	struct cell_error why;
-	struct part part;
-	size_t n = 0;
 
-	if (description_read(command, program, &bytes, &why) < 0) {
+	if (program_list(command, program, &description, &why) < 0) {
 		command_note(command, "warning: the program's tables are not known: %s",
 			     why.text);
 		return;
 	}
-	program->tables = command_alloc(command, (bytes.len / 2 + 1) * sizeof(char *));
-	for (const uint8_t *at = bytes.at; part_next(&at, bytes.at + bytes.len, &part);)
-		if (part.field == DESCRIBED_TABLES)
-			program->tables[n++] =
-				text_new(command, "%.*s", (int)part_len(&part), part.at);
+	program->tables = command_alloc(command, (description.n_tables + 1) * sizeof(char *));
+	for (size_t i = 0; i < description.n_tables; i++)
+		program->tables[i] = description.tables[i];
 }

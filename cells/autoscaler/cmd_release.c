@@ -51,30 +51,62 @@ static int pace_choose(struct command *command, const struct options *o,
 
 /* ---- the release ---- */
 
-/* What GRANT allows the stable revision of WANTED; NULL if there is none. */
-static const struct deploy_allowed *stable_allowed(const struct deploy_deployment *wanted,
-						   const struct deploy_grant *grant)
+/* What the release allows the new VERSION. */
+static struct deploy_allowed allowed_new(struct command *command,
+					 const struct version *version)
 {
-	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
+	const struct registry_bundle *bundle = &version->bundle;
+	struct deploy_allowed allowed = { .bundle = bundle->hash,
+					  .n_rights = bundle->n_rights,
+					  .rights = bundle->rights };
+	struct cell_error why;
+	int err = declarations_read(command, version, &allowed.declarations, &why);
 
-	for (size_t i = 0; stable && i < grant->n_bundles; i++)
-		if (strcmp(grant->bundles[i].bundle, stable->bundle) == 0)
-			return &grant->bundles[i];
-	return NULL;
+	if (err && err != CELL_UNIMPLEMENTED)
+		command_note(command,
+			     "warning: %s registers its routes, jobs and topics itself, so a "
+			     "rollback may leave them: %s",
+			     bundle->cell, why.text);
+	return allowed;
 }
 
-static int check_rights(struct command *command, const struct registry_bundle *bundle,
-			const struct deploy_allowed *before)
+/* What the last release BEFORE has allowed the stable revision of LAST; false if it has none.
+ */
+static bool allowed_stable(struct command *command, const struct deploy_deployment *last,
+			   const struct deploy_grant *before, struct deploy_allowed *ret)
+{
+	const struct deploy_revision *stable = deployment_revision(last, last->stable);
+	const struct deploy_allowed *allowed =
+		stable ? deployment_allowed(before, stable->bundle) : NULL;
+	struct cell_error why;
+	struct version version;
+
+	if (!allowed)
+		return false;
+	*ret = *allowed;
+	/* An earlier `cell deploy` has not asked it. */
+	if (!ret->declarations && version_fetch(command, stable, &version) == 0)
+		(void)declarations_read(command, &version, &ret->declarations, &why);
+	command->error = (struct cell_error){ .code = 0 };
+	return true;
+}
+
+/* A way back must not bring back what a later version has taken from other cells, either. */
+static int check_rights(struct command *command, const struct deploy_deployment *last,
+			const struct deploy_allowed *next,
+			const struct deploy_allowed *stable)
 {
 	struct strbuf more = strbuf_new(cell_arena(command_call(command)));
 
-	for (size_t i = 0; i < bundle->n_rights; i++)
-		if (!deployment_has_right(before, bundle->rights[i]))
-			strbuf_put(&more, "%s%s", more.len ? "; " : "", bundle->rights[i]);
+	for (size_t i = 0; i < next->n_rights; i++)
+		if (!deployment_has_right(stable, next->rights[i]))
+			strbuf_put(&more, "%s%s", more.len ? "; " : "", next->rights[i]);
+	if (next->declarations && stable->declarations &&
+	    deployment_has_passed(last, next->bundle))
+		declarations_list_grants(stable->declarations, next->declarations, &more);
 	if (more.len == 0 && !more.failed)
 		return 0;
-	out_print(&command->err, OUT_WARN, "  %s asks for more: %s\n", bundle->cell,
-		  more.text);
+	out_print(&command->err, OUT_WARN, "  %s asks for more: %s\n", last->cell, more.text);
 	return command_fail(command, CELL_PERMISSION_DENIED,
 			    "nothing was changed; to allow the new rights, add --grant");
 }
@@ -105,12 +137,11 @@ static int release_add(struct command *command, const struct options *o,
 	struct deploy_revision *revision = command_alloc(command, sizeof *revision);
 	struct deploy_release *release = command_alloc(command, sizeof *release);
 	const struct registry_bundle *bundle = &version->bundle;
-	struct deploy_allowed bundles[2] = { { bundle->hash, bundle->n_rights,
-					       bundle->rights } };
+	struct deploy_allowed bundles[2] = { allowed_new(command, version) };
 	struct deploy_grant grant = { bundle->cell, clock_ms(CLOCK_REALTIME), 1, bundles,
 				      version->source };
 	struct cell_call *call = command_call(command);
-	const struct deploy_allowed *stable = NULL;
+	struct deploy_allowed *next = &bundles[0], *stable = &bundles[1];
 	struct deploy_grant before = { 0 };
 	struct core_node_status own;
 	int err = core_status(call, &own);
@@ -118,12 +149,14 @@ static int release_add(struct command *command, const struct options *o,
 	if (!err && last)
 		err = deployment_grant(last->release, cell_arena(call), &before,
 				       &command->error);
-	if (!err && last && (stable = stable_allowed(last, &before)) && !o->grant)
-		err = check_rights(command, bundle, stable);
+	if (!err && last && allowed_stable(command, last, &before, stable))
+		grant.n_bundles++;
+	if (!err && stable->bundle && !o->grant)
+		err = check_rights(command, last, next, stable);
 	if (err)
 		return err;
-	if (stable)
-		bundles[grant.n_bundles++] = *stable;
+	if (next->declarations && stable->declarations)
+		declarations_name_losses(command, stable->declarations, next->declarations);
 	if (grant.serial <= before.serial)
 		grant.serial = before.serial + 1;
 	*revision = (struct deploy_revision){ .bundle = bundle->hash,
@@ -227,7 +260,7 @@ int release_submit(struct command *command, const struct options *o,
 		     is_rollout ? result.history[0].revision->number : 0);
 	if (!err)
 		warn_of_name(command, order->cell);
-	/* Each instance tells its own node's `http`. This node may have no instance. */
+	/* Without a release, only nodes with an instance have the routes. */
 	if (!err && !o->detach && result.count)
 		routes_announce(command, order->cell, 0);
 	return err;

@@ -60,7 +60,8 @@ static bool node_is_settled(const struct record *record, const struct node *node
 
 	if (!cell)
 		return record->wanted.ended;
-	if (cell->generation != record->wanted.generation || cell->others)
+	if (cell->generation != record->wanted.generation || cell->others ||
+	    cell->is_declaring)
 		return false;
 	for (size_t r = 0; r < record->wanted.n_revisions; r++) {
 		const struct deploy_revision *revision = &record->revisions[r];

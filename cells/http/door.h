@@ -45,7 +45,14 @@ int store_load(struct door *door, struct cell_error *err);
 int store_put(struct door *door, const char *cell, const struct http_version *versions,
 	      size_t n, bool keeps_old, struct cell_error *err);
 
-/* ---- follow.c: keeps the routes in step with what runs ---- */
+/* ---- release.c: the routes of deployed cells ---- */
+
+int release_serve(struct door *door, struct cell_call *call);
+
+/* Whether a release gives CELL its routes. Never waits. */
+bool release_has_routes(struct door *door, const char *cell);
+
+/* ---- follow.c: keeps the other routes in step with what runs ---- */
 
 int follow_start(struct door *door, struct cell_call *call);
 

@@ -1,7 +1,8 @@
 /*
- * An instance brings its routes when it starts, but nobody says when they end. So we watch
- * the instances of each cell that has routes, and ask them. The versions that run are the
- * ones that count. While none runs, the newest one stays, until the cell itself is gone.
+ * Without a release, an instance brings its routes when it starts, but nobody says when they
+ * end. So we watch the instances of each cell that has routes, and ask them. The versions
+ * that run are the ones that count. While none runs, the newest one stays, until the cell
+ * itself is gone.
  */
 #include "door.h"
 
@@ -182,7 +183,7 @@ static int look_at(struct door *door, struct cell_call *call, struct route_cell 
 	int err = survey_take(door, call, &survey);
 
 	newest->n_instances = survey.n_instances;
-	if (err || survey.is_starting ||
+	if (err || stored->is_released || survey.is_starting ||
 	    (survey.n_witnesses && newest->asked == survey_hash(&survey)))
 		return err;
 	versions =
@@ -290,7 +291,9 @@ int follow_add(struct door *door, struct cell_call *call, const char *cell)
 	err = err ?: survey_take(door, call, &survey);
 	version.is_added =
 		(!survey.is_known && !survey.is_deployed) || strcmp(cell, AUTH_CELL) == 0;
-	return err ?: store_put(door, cell, &version, 1, true, cell_error_slot(call));
+	if (err || release_has_routes(door, cell))
+		return err;
+	return store_put(door, cell, &version, 1, true, cell_error_slot(call));
 }
 
 /* ---- when to look ---- */

@@ -41,6 +41,8 @@ int main(void)
 	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
 	if (!err)
 		err = http_checks_serve(call, &door);
+	if (!err)
+		err = release_serve(&door, call);
 	if (!err) {
 		health_on_ask(call, health_check, &door);
 		err = cell_loop_run(call);

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/release.h>
 #include <stdlib.h>
 
 static int routes_register(struct cell_call *call, void *self,
@@ -21,6 +22,8 @@ static int routes_register(struct cell_call *call, void *self,
 		return cell_refuse(
 			call, CELL_PERMISSION_DENIED,
 			"only a cell of this node registers routes, and only its own");
+	if (release_has_routes(door, peer->cell) && release_is_in_force(call, peer->cell))
+		return 0;
 	err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
 	if (err == CELL_ALREADY_EXISTS) {
 		/* The other cell may have gone without a word. */

@@ -101,7 +101,8 @@ static bool is_among(const struct http_version *one, const struct http_version *
 {
 	for (size_t i = 0; i < n; i++)
 		if (all[i].schema->fingerprint == one->schema->fingerprint &&
-		    all[i].is_added == one->is_added)
+		    all[i].is_added == one->is_added &&
+		    all[i].is_released == one->is_released)
 			return true;
 	return false;
 }

@@ -63,6 +63,9 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 				"%s was renamed, and waits for a version that has its "
 				"function; let the rollout end, or restart %s: %s",
 				job->name, job->program, job->failure.text);
+	else if (job->failure.code == CELL_UNIMPLEMENTED && job->is_partial)
+		return NULL; /* it waits for an instance of its version, or the rollout's end
+			      */
 	else if (job->failure.code)
 		(void)cell_fail(
 			out, code,
@@ -80,6 +83,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 				"the last run of %s has failed; `cell jobs run %s` "
 				"starts another: %s",
 				job->name, job->name, job->last.text);
+	else if (kind == KIND_GONE && !store_has(job->book->all, job->program))
+		return NULL; /* it was forgotten, and its runs wait for its return */
 	else if (job->n_stuck && kind == KIND_GONE)
 		(void)cell_fail(
 			out, code,

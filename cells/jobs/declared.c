@@ -173,11 +173,63 @@ const char *declared_shape(const struct declared *declared, const char *name)
 	return NULL;
 }
 
+bool declared_has_step(const struct declared *declared, const char *name, const char *shape)
+{
+	for (size_t i = 0; i < declared->n_steps; i++)
+		if (strcmp(declared->steps[i].name, name) == 0 &&
+		    strcmp(declared->steps[i].shape, shape) == 0)
+			return true;
+	return false;
+}
+
 bool declared_keeps_steps(const struct declared *old, const struct declared *now)
 {
 	for (size_t i = 0; i < old->n_steps; i++)
-		if (strcmp(declared_shape(now, old->steps[i].name) ?: "",
-			   old->steps[i].shape) != 0)
+		if (!declared_has_step(now, old->steps[i].name, old->steps[i].shape))
 			return false;
 	return true;
+}
+
+static bool has_job(const struct declared *declared, const char *name)
+{
+	for (size_t i = 0; i < declared->n_jobs; i++)
+		if (strcmp(declared->jobs[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* A schedule's run must not wait for a version: that may never come again. */
+static struct declared_job job_beside(struct declared_job job, const struct declared *other)
+{
+	job.is_partial =
+		!policy_is_schedule(&job.policy) && !declared_find(other, job.method);
+	return job;
+}
+
+int declared_merge(struct declared *newer, const struct declared *older,
+		   struct cell_arena *arena, struct cell_error *err)
+{
+	const struct declared own = *newer;
+
+	newer->jobs =
+		array_copy(arena, own.jobs, own.n_jobs, older->n_jobs + 1, sizeof *own.jobs);
+	if (!newer->jobs)
+		return no_memory(err, "the jobs of a program");
+	newer->n_jobs = 0;
+	for (size_t i = 0; i < own.n_jobs; i++)
+		if (!policy_is_schedule(&own.jobs[i].policy) ||
+		    has_job(older, own.jobs[i].name))
+			newer->jobs[newer->n_jobs++] = job_beside(own.jobs[i], older);
+	for (size_t i = 0; i < older->n_jobs; i++)
+		if (!has_job(&own, older->jobs[i].name))
+			newer->jobs[newer->n_jobs++] = job_beside(older->jobs[i], &own);
+	for (size_t i = 0; i < older->n_steps; i++) {
+		struct jobs_step_shape *added =
+			array_push(arena, newer->steps, newer->n_steps);
+
+		if (!added)
+			return no_memory(err, "the steps of a program");
+		*added = older->steps[i];
+	}
+	return 0;
 }

@@ -17,6 +17,7 @@ struct declared_job {
 	const char *method, *input_type, *output_type; /* full names */
 	const char *unique;                            /* or "" */
 	bool has_own_tables;
+	bool is_partial; /* another version that runs lacks its method */
 	struct job_policy policy;
 };
 
@@ -36,11 +37,20 @@ bool declared_is_name(const char *text);
 int declared_read(struct declared *ret, const struct ops_schema_report *report,
 		  struct cell_arena *arena, struct cell_error *err);
 
+/*
+ * What counts while NEWER is rolled out: it gets the jobs and steps that only OLDER has, and
+ * its new schedules wait. Returns 0 or -ENOMEM.
+ */
+int declared_merge(struct declared *newer, const struct declared *older,
+		   struct cell_arena *arena, struct cell_error *err);
+
 /* The job with this METHOD, or NULL. */
 const struct declared_job *declared_find(const struct declared *declared, const char *method);
 
 /* The shape of the step NAME, or NULL. */
 const char *declared_shape(const struct declared *declared, const char *name);
+
+bool declared_has_step(const struct declared *declared, const char *name, const char *shape);
 
 /* Whether NOW has every step of OLD, with the same shape. */
 bool declared_keeps_steps(const struct declared *old, const struct declared *now);

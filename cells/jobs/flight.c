@@ -27,6 +27,7 @@ struct flight {
 	int64_t due; /* before its claim */
 	struct cell_event event;
 	bool is_dropped;
+	bool is_unfit; /* only another version can continue the run */
 	/* The instance of this node that has the call, and what cellcore says of it. */
 	uint64_t instance;
 	bool is_retired, has_ended;
@@ -241,7 +242,8 @@ static int deliver(struct cell_call *task, struct flight *flight, struct outcome
 	if (outcome->code && !cell_call_left_ns(call))
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the attempt took longer than its `timeout`");
-	if (outcome->code == CELL_UNIMPLEMENTED && flight->job->is_renamed)
+	if (outcome->code == CELL_UNIMPLEMENTED &&
+	    (flight->job->is_renamed || flight->job->is_partial))
 		outcome->was_sent = false;
 	if (was_lost && outcome->was_sent)
 		return loss_explain(task, flight, outcome);
@@ -289,6 +291,13 @@ static int attempt_begin(struct cell_call *call, struct flight *flight)
 	return err;
 }
 
+static int steps_check(struct cell_call *call, void *userdata)
+{
+	struct flight *flight = userdata;
+
+	return passed_check_run(call, flight->job, &flight->run, &flight->is_unfit);
+}
+
 static void reach_note(struct job *job, const struct outcome *outcome)
 {
 	const int64_t now = cell_time_now();
@@ -326,11 +335,16 @@ static void flight_task(struct cell_call *call, void *userdata)
 	struct cell_error why;
 
 	outcome.code = lock_take(call, flight, &lock) ?: attempt_begin(call, flight);
+	if (!outcome.code) {
+		outcome.code = cell_call_apart(call, steps_check, flight);
+		outcome.pauses = flight->is_unfit;
+	}
 	if (!outcome.code)
 		outcome.code = deliver(call, flight, &outcome);
 	why = *cell_error(call);
 	outcome.text = cell_jobs_error_text(&why);
-	reach_note(flight->job, &outcome);
+	if (!outcome.pauses)
+		reach_note(flight->job, &outcome);
 	/* If this fails for good, the next look finds the run without a flight. */
 	for (unsigned n = 0; n < SETTLE_TRIES; n++)
 		if (runs_settle(call, flight->job, flight->run.id, flight->run.token,

@@ -14,6 +14,7 @@
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/mesh_clock.h>
+#include <cell/internal/release.h>
 #include <cell/kit.h>
 #include <ev.h>
 
@@ -29,6 +30,7 @@ struct job {
 	char method[METHOD_NAME_MAX + 1];
 	uint64_t method_hash; /* of the last method that it had; 0 = none yet */
 	bool is_renamed;      /* so an instance of another version may lack its method */
+	bool is_partial;      /* as in struct declared_job */
 	struct job_policy policy;
 
 	int64_t look_at, sweep_at; /* or RUN_NEVER */
@@ -64,14 +66,14 @@ struct book {
 	struct cell_error trouble;
 };
 
-/* A program that has registered. */
+/* A program that has a release, or has registered. */
 struct program {
 	struct list node;
 	char name[CELL_NAME_SIZE];
 	char placed[CELL_NAME_SIZE]; /* by Jobs.Place, for the next Register */
 	struct cell_arena arena;     /* of the next two */
 	struct jobs_stored stored;
-	struct declared declared;
+	struct declared declared;  /* of both its versions */
 	struct cell_error trouble; /* its file is damaged */
 };
 
@@ -96,6 +98,7 @@ struct waiter {
 
 extern const struct jobs_handlers jobs_rpc;
 extern const struct deliver_deliverer_handlers jobs_deliverer;
+extern const struct ops_releases_handlers jobs_releases;
 extern const struct cell_kit jobs_kit;
 
 /* ---- store.c: the programs ---- */
@@ -103,10 +106,13 @@ extern const struct cell_kit jobs_kit;
 int store_open(struct jobs *all, struct cell_call *call);
 void store_close(struct jobs *all);
 struct program *store_find(const struct jobs *all, const char *name);
+/* False for a program that was forgotten, too. */
+bool store_has(const struct jobs *all, const char *name);
 int store_place(struct jobs *all, struct cell_call *call, const char *name,
 		const char *database);
 int store_register(struct jobs *all, struct cell_call *call, const char *name,
 		   const struct ops_schema_report *report);
+int store_match(struct jobs *all, struct cell_call *call, const struct ops_release *release);
 int store_forget(struct jobs *all, struct cell_call *call, const char *name);
 
 /* ---- book.c ---- */
@@ -145,6 +151,8 @@ int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome);
 int runs_retry(struct cell_call *call, struct job *job, const char *id);
+/* Pause all that wait. A task has no such state, so it fails. WHY becomes their error. */
+int runs_pause(struct cell_call *call, struct job *job, const struct cell_error *why);
 /* Delete some runs that have expired. *RET_NEXT is when to do that again. */
 int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next);
 
@@ -167,6 +175,13 @@ int passed_check(struct cell_call *call, struct book *book, const struct declare
 /* The same if a job of OLD has unfinished runs, and takes another message in NOW. */
 int passed_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
+/* After a rollback no check has come first. Pause the runs whose request NOW does not take.
+ */
+int passed_pause_requests(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct declared *now);
+/* It fails, and sets *IS_UNFIT, if RUN has passed a step that JOB's release lacks. */
+int passed_check_run(struct cell_call *call, const struct job *job, const struct run *run,
+		     bool *is_unfit);
 
 /* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
 int mesh_look(struct jobs *all, struct cell_call *call);

@@ -54,6 +54,8 @@ static int start(struct jobs *all, struct cell_call *call)
 	err = flights_watch(all, call) ?: jobs_metrics_serve(call, all);
 	if (!err)
 		err = jobs_checks_serve(call, all);
+	if (!err)
+		err = cell_serve(call, &ops_releases_service, &jobs_releases, all);
 	if (err)
 		return err;
 	return cell_serve(call, &jobs_service, &jobs_rpc, all)

@@ -23,7 +23,7 @@ static int suspect_add(struct cell_call *call, struct search *search, const stru
 	struct suspect *added;
 
 	if (step->kind != STEP_CALL || strcmp(last.key, step->run) == 0 ||
-	    strcmp(declared_shape(search->now, step->name) ?: "", step->shape) == 0)
+	    declared_has_step(search->now, step->name, step->shape))
 		return 0;
 	added = array_push(arena, search->suspects, search->n);
 	if (added)
@@ -99,6 +99,31 @@ int passed_check(struct cell_call *call, struct book *book, const struct declare
 	return runs_check(call, book, &search);
 }
 
+int passed_check_run(struct cell_call *call, const struct job *job, const struct run *run,
+		     bool *is_unfit)
+{
+	const struct program *program = store_find(job->book->all, job->program);
+	struct step *steps = NULL;
+	size_t n = 0;
+	int err;
+
+	if (job->policy.kind != KIND_WORKFLOW || !program || !program->stored.is_released)
+		return 0;
+	err = cell_jobs_steps_load(call, &job->book->tables, run->key, &steps, &n);
+	for (size_t i = 0; !err && i < n; i++) {
+		if (steps[i].kind != STEP_CALL ||
+		    declared_has_step(&program->declared, steps[i].name, steps[i].shape))
+			continue;
+		*is_unfit = true;
+		err = cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"it has passed step '%s' (%s), which this version of %s lacks; "
+			"deploy one that has it, and retry the run",
+			steps[i].name, steps[i].shape, job->program);
+	}
+	return err;
+}
+
 /* Without its package, which a program may rename. */
 static const char *request_of(const struct declared_job *job)
 {
@@ -107,43 +132,75 @@ static const char *request_of(const struct declared_job *job)
 	return dot ? dot + 1 : job->input_type;
 }
 
-static int request_check(struct cell_call *call, const struct job *job,
-			 const struct declared_job *old, const struct declared *now)
-{
-	for (size_t i = 0; i < now->n_jobs; i++) {
-		const struct declared_job *next = &now->jobs[i];
-		uint64_t n = 0;
-		int err;
+/* What to do about JOB, whose unfinished runs have the request OLD, but which takes NEXT. */
+typedef int misfit_fn(struct cell_call *call, struct job *job, const char *old,
+		      const char *next);
 
-		if (strcmp(next->name, old->name) != 0 ||
-		    next->has_own_tables != old->has_own_tables ||
-		    strcmp(request_of(next), request_of(old)) == 0)
-			continue;
-		err = runs_count_unfinished(call, job, &n);
-		if (err || !n)
-			return err;
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "%s has %" PRIu64
-				   " unfinished %s with the request %s, and now "
-				   "takes %s; keep it, and give the new job another name",
-				   job->name, n, n == 1 ? "run" : "runs", request_of(old),
-				   request_of(next));
-	}
-	return 0;
-}
-
-int passed_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
-			  const struct declared *now)
+static int misfits_visit(struct cell_call *call, struct jobs *all, const struct program *old,
+			 const struct declared *now, misfit_fn *fn)
 {
-	const struct declared_job *it;
 	struct book *book;
 	struct job *job;
 	int err = 0;
 
 	list_walk(book, &all->books, struct book, node)
-		list_walk(job, &book->jobs, struct job, node)
-			if (!err && strcmp(job->program, old->name) == 0 &&
-			    (it = declared_find(&old->declared, job->method)))
-				err = request_check(call, job, it, now);
+		list_walk(job, &book->jobs, struct job, node) {
+			const struct declared_job *was =
+				strcmp(job->program, old->name) == 0
+					? declared_find(&old->declared, job->method)
+					: NULL;
+
+			for (size_t i = 0; !err && was && i < now->n_jobs; i++) {
+				const struct declared_job *is = &now->jobs[i];
+
+				if (strcmp(is->name, was->name) == 0 &&
+				    is->has_own_tables == was->has_own_tables &&
+				    strcmp(request_of(is), request_of(was)) != 0)
+					err = fn(call, job, request_of(was), request_of(is));
+			}
+		}
 	return err;
+}
+
+static int misfit_refuse(struct cell_call *call, struct job *job, const char *old,
+			 const char *next)
+{
+	const struct program *program = store_find(job->book->all, job->program);
+	uint64_t n = 0, n_paused = 0;
+	int err = runs_count_unfinished(call, job, &n);
+
+	/* A rollback may have paused them, for the version that now returns. */
+	if (!err && program->stored.is_released)
+		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
+	n -= n_paused < n ? n_paused : n;
+	if (err || !n)
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "%s has %" PRIu64 " unfinished %s with the request %s, and now "
+			   "takes %s; keep it, and give the new job another name",
+			   job->name, n, n == 1 ? "run" : "runs", old, next);
+}
+
+int passed_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct declared *now)
+{
+	return misfits_visit(call, all, old, now, misfit_refuse);
+}
+
+static int misfit_pause(struct cell_call *call, struct job *job, const char *old,
+			const char *next)
+{
+	struct cell_error why;
+
+	(void)cell_fail(&why, CELL_FAILED_PRECONDITION,
+			"its request is %s, and this version of %s takes %s; deploy one that "
+			"takes it, and retry the run",
+			old, job->program, next);
+	return runs_pause(call, job, &why);
+}
+
+int passed_pause_requests(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct declared *now)
+{
+	return misfits_visit(call, all, old, now, misfit_pause);
 }

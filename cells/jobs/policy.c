@@ -229,6 +229,11 @@ bool policy_is_excused(const struct run *run)
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
+	if (outcome->pauses) {
+		run_move(run, JOBS_STATE_PAUSED, now);
+		run_blame(run, outcome->code, outcome->text);
+		return;
+	}
 	if (!outcome->was_sent || outcome->was_interrupted) {
 		run->attempts -= run->attempts > 0;
 		run_move(run, JOBS_STATE_WAITING, outcome->due);

@@ -1,4 +1,4 @@
-/* The methods of proto/jobs.proto and proto/deliver.proto. */
+/* The methods of proto/jobs.proto, proto/deliver.proto and proto/ops_release.proto. */
 #include "jobs.h"
 
 #include <cell/extend.h>
@@ -478,6 +478,13 @@ static int program_register(struct cell_call *call, void *self,
 				 "only a cell of this node registers jobs, and only its own");
 }
 
+static int program_match(struct cell_call *call, void *self, const struct ops_release *in)
+{
+	struct jobs *all = self;
+
+	return release_check(call, all->node, in) ?: store_match(all, call, in);
+}
+
 const struct jobs_handlers jobs_rpc = {
 	.list = list,
 	.list_runs = list_runs,
@@ -492,3 +499,4 @@ const struct jobs_handlers jobs_rpc = {
 };
 
 const struct deliver_deliverer_handlers jobs_deliverer = { .register_ = program_register };
+const struct ops_releases_handlers jobs_releases = { .match = program_match };

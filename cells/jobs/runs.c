@@ -1,9 +1,12 @@
 /* Reading and changing the runs of one job. */
 #include "jobs.h"
 
+#include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
+/* In one commit, with their requests. */
+#define PAUSE_RUNS     8
 #define SWEEP_RUNS     64 /* of each state, in one transaction */
 #define SWEEP_ROWS_MAX 10000
 #define SWEEP_REST_US  CELL_TIME_SECOND /* so that runs expire in batches */
@@ -193,6 +196,46 @@ static int retry(struct cell_call *call, void *userdata)
 int runs_retry(struct cell_call *call, struct job *job, const char *id)
 {
 	return cell_atomically(call, retry, &(struct change){ job, .id = id });
+}
+
+struct pausing {
+	struct job *job;
+	const struct cell_error *why;
+	size_t n; /* in the last commit */
+};
+
+static int pause_some(struct cell_call *call, void *userdata)
+{
+	struct pausing *pausing = userdata;
+	const struct job *job = pausing->job;
+	const uint32_t state =
+		job->policy.kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED : JOBS_STATE_FAILED;
+	struct run *runs = NULL;
+	int err = runs_read(call, job, JOBS_STATE_WAITING, PAUSE_RUNS, READ_BODIES, &runs,
+			    &pausing->n);
+
+	for (size_t i = 0; !err && i < pausing->n; i++) {
+		run_move(&runs[i], state, cell_time_now());
+		runs[i].waits_for = "";
+		run_blame(&runs[i], pausing->why->code, pausing->why->text);
+		err = cell_table_put(call, job->book->tables.runs, &runs[i]);
+	}
+	return err;
+}
+
+static int pause_commit(struct cell_call *call, void *pausing)
+{
+	return cell_atomically(call, pause_some, pausing);
+}
+
+int runs_pause(struct cell_call *call, struct job *job, const struct cell_error *why)
+{
+	struct pausing pausing = { .job = job, .why = why, .n = PAUSE_RUNS };
+	int err = book_tables(job->book, call);
+
+	while (!err && pausing.n == PAUSE_RUNS)
+		err = cell_call_apart(call, pause_commit, &pausing);
+	return err;
 }
 
 struct sweep {

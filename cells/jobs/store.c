@@ -1,5 +1,6 @@
 /*
- * The programs that have registered. Each has a file, so its jobs run before it starts again.
+ * The programs, as their releases or their starts declare them. Each has a file, so its jobs
+ * run before it starts again.
  */
 #include "jobs.h"
 #include "zone.h"
@@ -36,6 +37,13 @@ struct program *store_find(const struct jobs *all, const char *name)
 	return NULL;
 }
 
+bool store_has(const struct jobs *all, const char *name)
+{
+	const struct program *program = store_find(all, name);
+
+	return program && (program->stored.schema || program->trouble.code);
+}
+
 static struct program *program_get(struct jobs *all, struct cell_call *call, const char *name)
 {
 	struct program *program = store_find(all, name);
@@ -62,6 +70,7 @@ static void job_set(struct job *job, const struct declared_job *from)
 		job->is_renamed |= job->method_hash && job->method_hash != hash;
 		job->method_hash = hash;
 	}
+	job->is_partial = from && from->is_partial;
 	job->policy = from ? from->policy : policy_gone;
 	(void)snprintf(job->method, sizeof job->method, "%s", from ? from->method : "");
 	job->failure.code = job->last.code = 0;
@@ -99,7 +108,10 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 		const struct declared_job *from = &program->declared.jobs[i];
 		struct job *job;
 
-		book = from->has_own_tables && own ? own : book_open(all, call, "", "");
+		/* No instance on this node has said where they are. */
+		if (from->has_own_tables && !own)
+			continue;
+		book = from->has_own_tables ? own : book_open(all, call, "", "");
 		if (!book)
 			return cell_error(call)->code;
 		(void)snprintf(name, sizeof name, "%s/%s", program->name, from->name);
@@ -116,6 +128,7 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 static int program_decode(struct program *program, struct cell_bytes body,
 			  struct cell_error *err)
 {
+	struct declared stable;
 	int r = message_decode(&program->arena, &jobs_stored_type, body, &program->stored,
 			       err);
 
@@ -126,7 +139,10 @@ static int program_decode(struct program *program, struct cell_bytes body,
 				     &program->arena, err);
 	for (size_t i = 0; r == 0 && i < program->declared.n_jobs; i++)
 		r = zone_check(program->declared.jobs[i].policy.zone, err);
-	return r;
+	if (r < 0 || !program->stored.stable)
+		return r;
+	return declared_read(&stable, program->stored.stable, &program->arena, err)
+		       ?: declared_merge(&program->declared, &stable, &program->arena, err);
 }
 
 /* ---- the start ---- */
@@ -194,16 +210,6 @@ void store_close(struct jobs *all)
 
 /* ---- registering ---- */
 
-int store_place(struct jobs *all, struct cell_call *call, const char *name,
-		const char *database)
-{
-	struct program *program = program_get(all, call, name);
-
-	if (program)
-		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
-	return program ? 0 : -ENOMEM;
-}
-
 static int file_write(const struct jobs *all, struct cell_call *call, const char *name,
 		      struct cell_bytes body)
 {
@@ -222,52 +228,61 @@ static int file_write(const struct jobs *all, struct cell_call *call, const char
 	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
 }
 
-/* What PROGRAM's file has once it registers with REPORT. */
+/* What PROGRAM's file has once it is WANTED, which names no databases. */
 static struct cell_bytes body_make(struct cell_call *call, const struct program *program,
-				   const struct ops_schema_report *report)
+				   struct jobs_stored wanted)
 {
 	const char *databases[2];
-	struct jobs_stored stored = { report, .databases = databases };
 
+	wanted.databases = databases;
+	wanted.n_databases = 0;
 	for (size_t i = 0; i < program->stored.n_databases; i++)
 		if (strcmp(program->stored.databases[i], program->placed) != 0 &&
-		    stored.n_databases < 2u - (*program->placed != '\0'))
-			databases[stored.n_databases++] = program->stored.databases[i];
+		    wanted.n_databases < 2u - (*program->placed != '\0'))
+			databases[wanted.n_databases++] = program->stored.databases[i];
 	if (*program->placed)
-		databases[stored.n_databases++] = program->placed;
-	return message_encode(cell_arena(call), &jobs_stored_type, &stored);
+		databases[wanted.n_databases++] = program->placed;
+	return message_encode(cell_arena(call), &jobs_stored_type, &wanted);
 }
 
+/* Refuse the newest version of NEXT if it does not fit the runs of OLD. */
 static int next_check(struct jobs *all, struct cell_call *call, const struct program *old,
 		      const struct program *next)
 {
 	const size_t n = next->stored.n_databases;
+	struct declared newest;
 	struct book *book;
+	int err = declared_read(&newest, next->stored.schema, cell_arena(call),
+				cell_error_slot(call));
 
-	for (size_t i = 0; !n && i < next->declared.n_jobs; i++)
-		if (next->declared.jobs[i].has_own_tables)
+	for (size_t i = 0; !err && !n && !next->stored.is_released && i < newest.n_jobs; i++)
+		if (newest.jobs[i].has_own_tables)
 			return cell_refuse(
 				call, CELL_UNAVAILABLE,
 				"it has not said where its tables are; start it again");
-	if (!n ||
-	    (old->stored.schema && declared_keeps_steps(&old->declared, &next->declared)))
-		return 0;
-	book = book_open(all, call, old->name, next->stored.databases[n - 1]);
-	return book ? passed_check(call, book, &next->declared) : cell_error(call)->code;
+	if (!err && n &&
+	    !(old->stored.schema && declared_keeps_steps(&old->declared, &newest))) {
+		book = book_open(all, call, old->name, next->stored.databases[n - 1]);
+		err = book ? passed_check(call, book, &newest) : cell_error(call)->code;
+	}
+	return err ?: passed_check_requests(call, all, old, &newest);
 }
 
+/* With the lock `registering`. Unless IS_CHECKED, the runs that do not fit pause. */
 static int program_renew(struct jobs *all, struct cell_call *call, struct program *program,
-			 const struct ops_schema_report *report)
+			 const struct jobs_stored *wanted, bool is_checked)
 {
-	const struct cell_bytes body = body_make(call, program, report);
+	const struct cell_bytes body = body_make(call, program, *wanted);
 	const struct cell_bytes old =
 		message_encode(cell_arena(call), &jobs_stored_type, &program->stored);
 	struct program next = { 0 };
 	int err = body.at && old.at ? program_decode(&next, body, cell_error_slot(call))
 				    : no_memory(cell_error_slot(call), "a schema");
 
-	err = err ?: next_check(all, call, program, &next)
-		  ?: passed_check_requests(call, all, program, &next.declared);
+	if (!err && is_checked)
+		err = next_check(all, call, program, &next);
+	else if (!err)
+		err = passed_pause_requests(call, all, program, &next.declared);
 	if (!err && (body.len != old.len || memcmp(body.at, old.at, old.len) != 0))
 		err = file_write(all, call, program->name, body);
 	cell_arena_deinit(err ? &next.arena : &program->arena);
@@ -280,6 +295,16 @@ static int program_renew(struct jobs *all, struct cell_call *call, struct progra
 	return program_apply(all, call, program);
 }
 
+int store_place(struct jobs *all, struct cell_call *call, const char *name,
+		const char *database)
+{
+	struct program *program = program_get(all, call, name);
+
+	if (program)
+		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
+	return program ? 0 : -ENOMEM;
+}
+
 int store_register(struct jobs *all, struct cell_call *call, const char *name,
 		   const struct ops_schema_report *report)
 {
@@ -288,7 +313,11 @@ int store_register(struct jobs *all, struct cell_call *call, const char *name,
 
 	if (err)
 		return err;
-	err = program_renew(all, call, program, report);
+	if (program->stored.is_released && release_is_in_force(call, name))
+		err = program_renew(all, call, program, &program->stored, false);
+	else
+		err = program_renew(all, call, program,
+				    &(struct jobs_stored){ .schema = report }, true);
 	task_lock_release(&all->registering);
 	return err;
 }
@@ -310,7 +339,7 @@ static int forget(struct jobs *all, struct cell_call *call, struct program *prog
 		if (strcmp(book->program, program->name) == 0)
 			book_shut(book);
 	list_walk(program, &all->programs, struct program, node)
-		is_needed |= program->stored.schema || program->trouble.code;
+		is_needed |= store_has(all, program->name);
 	if (!is_needed)
 		(void)unlink(path_of(all, CELL_DEPLOYED_FILE, "", path));
 	return 0;
@@ -328,6 +357,60 @@ int store_forget(struct jobs *all, struct cell_call *call, const char *name)
 	if (err)
 		return err;
 	err = forget(all, call, program);
+	task_lock_release(&all->registering);
+	return err;
+}
+
+/* ---- releases ---- */
+
+static int release_end(struct jobs *all, struct cell_call *call, struct program *program,
+		       const struct ops_release *release)
+{
+	struct jobs_stored wanted = program->stored;
+
+	if (release_withdraws(release, wanted.is_released))
+		return forget(all, call, program);
+	if (!wanted.is_released)
+		return 0;
+	wanted.is_released = false;
+	wanted.stable = NULL;
+	return program_renew(all, call, program, &wanted, false);
+}
+
+static int release_take(struct jobs *all, struct cell_call *call, struct program *program,
+			const struct ops_release *release)
+{
+	static const struct ops_schema_report none = { 0 };
+	const struct ops_schema_report *was = program->stored.schema;
+	struct jobs_stored wanted = { .schema = release->versions[0].schema ?: &none,
+				      .is_released = true };
+
+	if (release->state == OPS_RELEASE_STATE_ROLLING_OUT)
+		wanted.stable = &none;
+	if (release->n_versions > 1 && release->versions[1].schema)
+		wanted.stable = release->versions[1].schema;
+	/* Once it runs beside the stable version, that may add runs that do not fit it. */
+	return program_renew(all, call, program, &wanted,
+			     release->is_new && (!was || was->fingerprint !=
+								 wanted.schema->fingerprint));
+}
+
+int store_match(struct jobs *all, struct cell_call *call, const struct ops_release *release)
+{
+	struct program *program;
+	int err;
+
+	if (!store_has(all, release->program) &&
+	    (release->only_updates || !release_needs(release, JOBS_CELL)))
+		return 0;
+	program = program_get(all, call, release->program);
+	err = program ? task_lock_take(&all->registering, call) : -ENOMEM;
+	if (err)
+		return err;
+	if (release->n_versions)
+		err = release_take(all, call, program, release);
+	else
+		err = release_end(all, call, program, release);
 	task_lock_release(&all->registering);
 	return err;
 }

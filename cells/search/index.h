@@ -31,6 +31,7 @@ struct index {
 	struct table_reader reader;
 	struct cell_call *task; /* NULL unless it runs */
 	bool has_task, runs_again, wants_build;
+	bool is_released; /* a release declares it, so no build or start changes it */
 	bool has_turn; /* it holds `building` */
 	bool is_cold;  /* it was loaded, and no search has waited for it to catch up */
 	uint64_t expected_until_ms; /* its table may not exist yet */

@@ -1,6 +1,7 @@
 /* search: full-text indexes of tables. See cell-search(8). */
 #include "index.h"
 #include "metrics.h"
+#include "release.h"
 #include "rpc.h"
 
 #include <cell/cell.h>
@@ -17,6 +18,8 @@ static int serve(struct indexes *indexes, struct cell_call *call)
 {
 	int err = search_metrics_serve(call, indexes);
 
+	if (!err)
+		err = release_serve(indexes, call);
 	if (err)
 		return err;
 	cell_guard_taps(call, is_plain, NULL);

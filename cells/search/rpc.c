@@ -139,6 +139,7 @@ int index_provision(struct cell_macro_work *work, const struct macro_declared *d
 	struct cell_call *call = cell_macro_call(work);
 	const struct cell_peer *peer = cell_call_peer(call);
 	cell_cleanup(layout_freep) struct layout *layout = NULL;
+	const struct index *index;
 	const char *name;
 	int r = layout_new(&layout,
 			   (struct cell_bytes){ .at = declared->body,
@@ -150,6 +151,10 @@ int index_provision(struct cell_macro_work *work, const struct macro_declared *d
 	/* Others, such as those who share the table, declare it when they first search. */
 	if (only_check || (!peer->is_owner && strcmp(peer->cell, "macro") != 0 &&
 			   strcmp(peer->cell, layout->told.store) != 0))
+		return 0;
+	index = index_find(cell_macro_self(work), layout->told.cell, layout->told.store,
+			   layout->told.table);
+	if (index && index->is_released)
 		return 0;
 	name = cell_macro_printf(work, "%s", layout->told.table);
 	r = index_declare(cell_macro_self(work), cell_steal(&layout), cell_error_slot(call));

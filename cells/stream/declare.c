@@ -1,4 +1,6 @@
-/* A build, the start of a program, and its first publish declare topics and groups. */
+/* A release, a build, the start of a program and its first publish declare topics and groups.
+ */
+#include "holders.h"
 #include "raft.h"
 #include "secrecy.h"
 #include "stream.h"
@@ -6,8 +8,19 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
+#include <ops_release.cell.h>
 
 #define SAY(call, ...) cell_arena_printf(cell_arena(call), __VA_ARGS__)
+
+int declared_log(const struct declaring *how, int r)
+{
+	if (r == 0 && how->change)
+		cell_log(CELL_LOG_INFO, "catalog", "declared", "change=\"%s\"", how->change);
+	if (r == 0 && how->warning)
+		cell_log(CELL_LOG_WARN, "catalog", "declared", "warning=\"%s\"",
+			 how->warning);
+	return r;
+}
 
 static int check_listed(const struct topic *topic, struct cell_call *call, const char *cell,
 			const char *const *cells, size_t n, const char *list)
@@ -45,6 +58,38 @@ static bool settings_differ(struct cell_call *call, const struct stream_settings
 	return !x.at || !y.at || x.len != y.len || memcmp(x.at, y.at, x.len) != 0;
 }
 
+/*
+ * A release changes NEXT's holders, and IN then has the settings that all of them need.
+ * While there are holders, the settings of others do not count.
+ */
+static int holders_merge(struct cell_call *call, const struct topic *old,
+			 struct stream_topic *in, struct declaring *how,
+			 struct stream_topic *next)
+{
+	struct stream_settings *merged;
+
+	if (!how->release && next->n_holders && in->settings) {
+		if (!how->is_build && !holders_have(next, how->by) &&
+		    settings_differ(call, in->settings, next->settings))
+			how->warning =
+				SAY(call, "topic %s keeps the settings that %s gave it",
+				    in->name, next->holders[0].cell);
+		in->settings = NULL;
+	}
+	if (!how->release)
+		return 0;
+	if (!holders_put(next, how->by, in->settings, cell_arena(call), &merged))
+		return no_memory(cell_error_slot(call), "the topic %s", in->name);
+	in->settings = merged;
+	if (merged && !holders_have(next, how->by))
+		how->by = next->holders[0].cell;
+	/* A rollback cannot bring messages back. */
+	if (merged && old && how->release->state != OPS_RELEASE_STATE_STABLE)
+		merged->retention_ms =
+			retention_longer(merged->retention_ms, next->settings->retention_ms);
+	return 0;
+}
+
 /* Programs that share a header declare the same topic. An old one must not undo a change. */
 static int settings_merge(struct stream *self, struct cell_call *call,
 			  const struct topic *old, const struct stream_topic *in,
@@ -58,7 +103,8 @@ static int settings_merge(struct stream *self, struct cell_call *call,
 	r = mode_keep(self, call, old, in->settings, how, &settings);
 	if (r < 0 || (*next->program && !settings_differ(call, settings, next->settings)))
 		return r;
-	if (!how->is_build && *next->program && strcmp(next->program, how->by) != 0) {
+	if (!how->is_build && !how->release && *next->program &&
+	    strcmp(next->program, how->by) != 0) {
 		how->warning = SAY(call, "topic %s keeps the settings that %s gave it",
 				   in->name, next->program);
 		return 0;
@@ -245,8 +291,8 @@ static void groups_warn(struct stream *self, struct cell_call *call,
 
 	groups_walk(group, self)
 		if (strcmp(group->topic->name, next->name) == 0 &&
-		    !group->declared.is_dropped && next->n_fields &&
-		    strcmp(group->declared.cell, how->by) != 0 &&
+		    !group->declared.is_dropped && !group->declared.is_withdrawn &&
+		    next->n_fields && strcmp(group->declared.cell, how->by) != 0 &&
 		    fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared),
 			      fit_is_version(group->topic->type, group->type), &why) < 0)
 			how->warning =
@@ -260,6 +306,7 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	static const struct stream_settings usual = { .retention_ms = RETENTION_MS };
 	const struct topic *old = topic_find(self, in->name);
 	struct stream_topic next = { .name = in->name, .settings = &usual, .program = "" };
+	struct stream_topic wanted = *in;
 	int r;
 
 	if (old)
@@ -270,8 +317,11 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	if (old && !how->is_trusted && topic_check_writer(old, call, how->by) < 0 &&
 	    (in->n_schema || strcmp(next.program, how->by) != 0))
 		return in->n_schema ? CELL_PERMISSION_DENIED : 0;
-	r = settings_merge(self, call, old, in, how, &next)
-		    ?: fields_update(call, old, in, how, &next);
+	r = holders_merge(call, old, &wanted, how, &next);
+	if (r == 0)
+		r = settings_merge(self, call, old, &wanted, how, &next);
+	if (r == 0)
+		r = fields_update(call, old, in, how, &next);
 	if (r == 0 && how->replicates)
 		r = mode_set_raft(call, how, &next);
 	if (r == 0 && how->is_learned)
@@ -453,7 +503,8 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 				     .fields = in->fields,
 				     .method = how->is_build ? "" : in->method,
 				     .n_schema = how->is_build ? 0 : in->n_schema,
-				     .schema = in->schema };
+				     .schema = in->schema,
+				     .is_released = in->is_released && how->type };
 	int r = subscription_complete(call, &settings)
 			?: task_lock_take(&self->catalog, call);
 	struct group *group;
@@ -465,10 +516,7 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 	group = r == 0 ? group_find(self, settings.topic, settings.group) : NULL;
 	if (group && !how->only_checks) {
 		survey_ask(self, SURVEY_NOW);
-		group->pause_ms = group->paused_until_ms = 0;
-		if (!group->control.is_held)
-			group_start(group);
-		deliver_due(group);
+		group_resume(group);
 	}
 	return r;
 }

@@ -106,6 +106,8 @@ void group_start(struct group *group)
 	if (group->is_supervised || group->declared.is_dropped || self->is_ending)
 		return;
 	group->log = topic_log(self, group->topic);
+	if (group->declared.is_withdrawn)
+		return;
 	/*
 	 * A node that has only built the program must not take the group from one that runs
 	 * it.
@@ -117,6 +119,14 @@ void group_start(struct group *group)
 	if (!group->is_supervised)
 		(void)cell_fail(&group->troubles[TROUBLE_CLAIM], -ENOMEM,
 				"no memory to start it; run: cell retire stream");
+}
+
+void group_resume(struct group *group)
+{
+	group->pause_ms = group->paused_until_ms = 0;
+	if (!group->control.is_held)
+		group_start(group);
+	deliver_due(group);
 }
 
 static int stop_run(struct cell_call *call, void *userdata)
@@ -172,6 +182,32 @@ int group_drop(struct group *group, struct cell_call *call)
 	group_start(group);
 	task_lock_release(&group->control);
 	return r;
+}
+
+int group_withdraw(struct group *group, struct cell_call *call, bool is_withdrawn,
+		   bool is_released)
+{
+	int r = task_lock_take(&group->self->catalog, call);
+	struct topics_group next = group->declared;
+
+	if (r < 0)
+		return r;
+	next.is_withdrawn = is_withdrawn;
+	next.is_released = is_released;
+	r = group_store(group->self, call, &next);
+	task_lock_release(&group->self->catalog);
+	if (r < 0 || !is_withdrawn || !group->is_supervised)
+		return r;
+	r = task_lock_take(&group->control, call);
+	if (r < 0)
+		return r;
+	cell_log(CELL_LOG_INFO, "catalog", "group_withdrawn", "topic=%s group=%s",
+		 group->topic->name, group->name);
+	group_stop(group, call);
+	/* It may have come back meanwhile. */
+	group_start(group);
+	task_lock_release(&group->control);
+	return 0;
 }
 
 static int partition_seek(struct group *group, struct cell_call *call,

@@ -38,6 +38,8 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 	char age[OUT_NUMBER_SIZE], limit[OUT_NUMBER_SIZE];
 
 	*out = (struct cell_error){ 0 };
+	if (group->declared.is_withdrawn)
+		return 0;
 	if (group->declared.is_dropped && group->declared.is_unheard)
 		return cell_fail(
 			out, CELL_FAILED_PRECONDITION,
@@ -228,6 +230,15 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 	return r;
 }
 
+static const char *group_state(const struct group *group)
+{
+	if (group->declared.is_dropped)
+		return "dropped";
+	if (group->declared.is_withdrawn)
+		return "withdrawn";
+	return list_is_empty(&group->lanes) ? "standby" : "active";
+}
+
 static struct stream_group_info group_describe(struct group *group, struct cell_call *call)
 {
 	struct stream_group_info info = { .topic = group->topic->name, .group = group->name };
@@ -242,9 +253,7 @@ static struct stream_group_info group_describe(struct group *group, struct cell_
 	lanes_walk(lane, group)
 		info.held += (uint32_t)lane->schedule.n_held;
 	info.cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
-	info.state = group->declared.is_dropped     ? "dropped"
-		     : list_is_empty(&group->lanes) ? "standby"
-						    : "active";
+	info.state = group_state(group);
 	info.is_only_built = !group->type;
 	info.oldest_ms = oldest_age_ms(group);
 	info.running = group->n_running;

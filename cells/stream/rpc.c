@@ -4,11 +4,13 @@
 #include "metrics.h"
 #include "raft.h"
 #include "stream.h"
+#include "subscribe.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/release.h>
 
 #define TAIL_RECORDS 256
 #define TAIL_BYTES   ((size_t)1 << 20)
@@ -181,16 +183,6 @@ static int publish(struct cell_call *call, void *self, const struct stream_batch
 
 /* ---- declaring ---- */
 
-static int declared_log(const struct declaring *how, int r)
-{
-	if (r == 0 && how->change)
-		cell_log(CELL_LOG_INFO, "catalog", "declared", "change=\"%s\"", how->change);
-	if (r == 0 && how->warning)
-		cell_log(CELL_LOG_WARN, "catalog", "declared", "warning=\"%s\"",
-			 how->warning);
-	return r;
-}
-
 static int declare(struct cell_call *call, void *self, const struct stream_topic *in)
 {
 	struct declaring how = { .is_trusted = cell_call_peer(call)->is_owner };
@@ -201,47 +193,6 @@ static int declare(struct cell_call *call, void *self, const struct stream_topic
 	if (r == 0 && in->prefers_raft && !in->settings)
 		return mode_prefer_raft(self, call, in->name, &how) ?: declared_log(&how, 0);
 	return r ?: declared_log(&how, topic_declare(self, call, in, &how));
-}
-
-static int method_register(struct stream *self, struct cell_call *call,
-			   const struct ops_schema_report *report,
-			   const struct schema_method *method, struct fields *taken)
-{
-	struct declaring how = { .by = cell_call_peer(call)->cell, .type = method->in };
-	struct stream_subscription mark;
-	struct fields fields = { 0 };
-	char name[GROUP_NAME_MAX + 1];
-	int r = schema_mark(&method->options, MARK_SUBSCRIBE, &stream_subscription_type,
-			    &mark, cell_arena(call), cell_error_slot(call));
-
-	if (r <= 0)
-		return r;
-	if (!*mark.group)
-		mark.group = cell_arena_printf(cell_arena(call), "%s-%s", how.by,
-					       schema_snake(name, sizeof name, method->name))
-				     ?: "";
-	for (size_t i = 0; i < taken->n; i++)
-		if (strcmp(taken->items[i].path, mark.topic) == 0 &&
-		    strcmp(taken->items[i].kind, mark.group) == 0)
-			return cell_refuse(
-				call, CELL_ALREADY_EXISTS,
-				"%s: another method has the group %s; give each its own",
-				method->name, mark.group);
-	r = fields_add(call, taken, "", mark.topic, false, mark.group)
-		    ?: fields_add_message(call, &fields, "", method->in, 0);
-	r = r
-		    ?: group_declare(self, call,
-				     &(struct topics_group){
-					     .settings = &mark,
-					     .cell = how.by,
-					     .n_fields = fields.n,
-					     .fields = fields.items,
-					     .method = method->full_name,
-					     .n_schema = report->n_file_descriptor_set,
-					     .schema = report->file_descriptor_set },
-				     &how);
-	return r < 0 ? cell_wrap(cell_error_slot(call), r, "%s", method->name)
-		     : declared_log(&how, 0);
 }
 
 /*
@@ -265,23 +216,22 @@ static int subscriber_check(struct stream *self, struct cell_call *call)
 
 static int subscribe(struct cell_call *call, void *self, const struct ops_schema_report *in)
 {
-	struct schema *schema = NULL;
-	struct fields taken = { 0 };
-	int r = subscriber_check(self, call)
-			?: schema_parse(&schema, in->file_descriptor_set,
-					in->n_file_descriptor_set, in->services,
-					in->n_services, cell_error_slot(call));
+	cell_cleanup(subscriptions_deinit) struct subscriptions all = { 0 };
+	const char *cell = cell_call_peer(call)->cell;
+	struct group *group;
+	int r = subscriber_check(self, call);
 
-	for (size_t i = 0; r == 0 && i < schema->n_files; i++)
-		for (size_t k = 0; k < schema->files[i].n_services; k++) {
-			const struct schema_service *service = &schema->files[i].services[k];
-
-			for (size_t m = 0;
-			     r == 0 && service->is_served && m < service->n_methods; m++)
-				r = method_register(self, call, in, &service->methods[m],
-						    &taken);
-		}
-	schema_release(schema);
+	if (r < 0)
+		return r;
+	if (release_has_groups(self, cell) && release_is_in_force(call, cell)) {
+		groups_walk(group, (struct stream *)self)
+			if (strcmp(group->declared.cell, cell) == 0)
+				group_resume(group);
+		return 0;
+	}
+	r = subscriptions_read(&all, call, cell, in);
+	for (size_t i = 0; r == 0 && i < all.n; i++)
+		r = subscription_declare(self, call, &all.items[i]);
 	return r;
 }
 
@@ -416,6 +366,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 
 	if (!err)
 		err = stream_checks_serve(call, self);
+	if (!err)
+		err = release_serve(self, call);
 	if (err)
 		return err;
 	return cell_serve(call, &stream_service, &handlers, self)

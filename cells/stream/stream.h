@@ -185,11 +185,14 @@ struct declaring {
 	bool is_learned; /* from another node */
 	bool replicates; /* whatever the settings say, and with the messages that it has */
 	bool only_checks;
+	const struct ops_release *release; /* that declares it; or NULL */
 	/* The message of a subscriber that starts, or NULL. */
 	const struct schema_message *type;
 	const char *change, *warning; /* results, for people; or NULL */
 };
 
+/* If R is 0, log the results of HOW. Returns R. */
+int declared_log(const struct declaring *how, int r);
 int topic_declare(struct stream *self, struct cell_call *call, const struct stream_topic *in,
 		  struct declaring *how);
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
@@ -205,12 +208,17 @@ int topic_check_reader(const struct topic *topic, struct cell_call *call, const 
 
 /* ---- group.c: a group's life ---- */
 
-/* Deliver, unless it does already or is dropped. Never waits. */
+/* Deliver, unless it does already, is dropped or is withdrawn. Never waits. */
 void group_start(struct group *group);
+/* Its cell or its settings are new: start it, and try again now. Never waits. */
+void group_resume(struct group *group);
 /* With the lock `control`: let its handlers end, and store its positions. */
 void group_stop(struct group *group, struct cell_call *call);
 int group_seek(struct group *group, struct cell_call *call, const struct stream_seeking *in);
 int group_drop(struct group *group, struct cell_call *call);
+/* Store these two flags of `declared`, and stop a group that is withdrawn. */
+int group_withdraw(struct group *group, struct cell_call *call, bool is_withdrawn,
+		   bool is_released);
 /* Keep CALL's error as a trouble if R is negative; else clear the trouble. Returns R. */
 int group_note(struct group *group, enum group_trouble trouble, struct cell_call *call,
 	       int r);
@@ -269,6 +277,11 @@ int leftovers_accept(struct group *group, struct cell_call *call);
 void retention_task(struct cell_call *call, void *userdata);
 /* The topic NAME has a new message. */
 void retention_note(struct stream *self, const char *name);
+
+/* release.c */
+int release_serve(struct stream *self, struct cell_call *call);
+/* Whether a release decides about the groups of CELL. */
+bool release_has_groups(struct stream *self, const char *cell);
 
 /* report.c */
 int report_topics(struct cell_call *call, void *self, const struct stream_name *in,

@@ -13,6 +13,23 @@
 /* A program that uses a name of this file gets lasting state from libcell.a, too. */
 static typeof(kept_load) *const needs_kept __attribute__((used)) = kept_load;
 
+static int provisions_describe(struct cell_call *call, const struct linked *linked)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < linked->n; i++) {
+		const struct cell_linked *record = linked->begin[i];
+
+		if (record->kind == CELL_LINKED_PROVISION &&
+		    !record_is_repeated(linked->begin, i))
+			r = describe_provision(call,
+					       cell_container_of(record,
+								 const struct cell_provision,
+								 linked));
+	}
+	return r;
+}
+
 int cell_serve_records(struct cell_call *call, const struct cell_linked *const *begin,
 		       const struct cell_linked *const *end)
 {
@@ -34,7 +51,9 @@ int cell_serve_records(struct cell_call *call, const struct cell_linked *const *
 	if (n_methods == 0)
 		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no handlers linked in; an archive needs --whole-archive");
-	if (!describe_is_wanted())
+	if (describe_is_wanted())
+		r = provisions_describe(call, rt->linked);
+	else
 		r = provision_all(call, rt->linked->begin, rt->linked->n)
 			    ?: own_provision_linked(call, begin, end);
 	return r < 0 ? r : linked_start(rt, call);

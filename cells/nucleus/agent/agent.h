@@ -5,6 +5,7 @@
 #pragma once
 
 #include "pick.h"
+#include "plan.h"
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
@@ -32,6 +33,16 @@ struct slot {
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */
 	char reason[CELL_ERROR_TEXT_MAX];  /* of the last failure */
 	char refusal[CELL_ERROR_TEXT_MAX]; /* it lasts until the next order */
+};
+
+/* How far http, jobs, stream and search have followed a deployment. See declare.h. */
+struct declaring {
+	struct plan tried; /* last */
+	struct cell_error trouble;
+	uint64_t held_back;          /* the revision that must not start for that; or 0 */
+	uint64_t pause_ms, retry_ms; /* after a trouble: how long, and until when */
+	bool is_running, must_repeat;
+	bool lacks_instance; /* a version had none here to ask for its schema */
 };
 
 /* This node's part in one deployment. It is never freed while the nucleus runs. */
@@ -62,6 +73,7 @@ struct holding {
 	bool has_metric;
 	double metric;
 	struct picker picker;
+	struct declaring declaring;
 };
 
 struct agent {

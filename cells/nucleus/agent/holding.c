@@ -216,10 +216,7 @@ const struct deploy_allowed *holding_allowed(const struct holding *holding,
 {
 	if (holding->kept.settled[0] && strcmp(holding->kept.settled, bundle) != 0)
 		return NULL;
-	for (size_t i = 0; i < holding->grant.n_bundles; i++)
-		if (strcmp(holding->grant.bundles[i].bundle, bundle) == 0)
-			return &holding->grant.bundles[i];
-	return NULL;
+	return deployment_allowed(&holding->grant, bundle);
 }
 
 bool holding_is_active(const struct holding *holding)

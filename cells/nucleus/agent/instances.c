@@ -40,3 +40,11 @@ uint64_t instance_revision(const struct core_instance_info *info)
 		return 0;
 	return strtoull(info->labels[0] + sizeof key - 1, NULL, 10);
 }
+
+bool instances_have_strays(const struct instances *instances)
+{
+	for (size_t i = 0; i < instances->n; i++)
+		if (!instance_revision(&instances->all[i]))
+			return true;
+	return false;
+}

@@ -15,3 +15,6 @@ int instances_list(struct cell_call *call, const char *cell, struct instances *r
 
 /* 0 if it has none. */
 uint64_t instance_revision(const struct core_instance_info *info);
+
+/* Whether one of them is of no revision: `cell run` has started it. */
+bool instances_have_strays(const struct instances *instances);

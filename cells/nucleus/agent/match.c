@@ -1,6 +1,7 @@
 #include "match.h"
 
 #include "admit.h"
+#include "declare.h"
 #include "holding.h"
 #include "instances.h"
 
@@ -141,6 +142,13 @@ static void keep(struct holding *holding, struct cell_call *call, uint64_t unuse
 	(void)registry_keep(call, &request);
 }
 
+static void declare(struct holding *holding, struct cell_call *call, uint64_t unused)
+{
+	(void)unused;
+	declare_run(holding, call);
+	holding->declaring.is_running = false;
+}
+
 /* ---- one turn ---- */
 
 struct turn {
@@ -162,11 +170,31 @@ static void retire_surplus(struct turn *turn, uint64_t number, enum core_instanc
 	}
 }
 
-static bool is_due(struct turn *turn, const struct slot *slot)
+static bool is_due(struct turn *turn, uint64_t retry_ms)
 {
-	if (slot->retry_ms > turn->now_ms && slot->retry_ms < turn->due_ms)
-		turn->due_ms = slot->retry_ms;
-	return slot->retry_ms <= turn->now_ms;
+	if (retry_ms > turn->now_ms && retry_ms < turn->due_ms)
+		turn->due_ms = retry_ms;
+	return retry_ms <= turn->now_ms;
+}
+
+/*
+ * False until the node's cells have heard of the last change. So routes and schedules come
+ * before their instances, and go before them.
+ */
+static bool match_declarations(struct turn *turn)
+{
+	struct holding *holding = turn->holding;
+	struct declaring *declaring = &holding->declaring;
+	const struct plan plan = plan_make(holding, holding->nucleus->node,
+					   instances_have_strays(&turn->instances));
+	const bool is_tried = plan_equal(&plan, &declaring->tried);
+
+	if (declaring->is_running)
+		return is_tried;
+	if (!is_tried || declaring->must_repeat ||
+	    (declaring->trouble.code && is_due(turn, declaring->retry_ms)))
+		declaring->is_running = job_start((struct job){ holding, 0, declare });
+	return is_tried;
 }
 
 static void match_slot(struct turn *turn, struct slot *slot, const struct deploy_share *share)
@@ -192,12 +220,18 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 	if ((!share && !holding->nucleus->server.is_server) || holding_refusal(holding, slot))
 		return;
 	if ((!slot->manifest[0] || slot->must_check) && !slot->is_fetching &&
-	    is_due(turn, slot))
+	    is_due(turn, slot->retry_ms))
 		slot->is_fetching = job_start((struct job){ holding, slot->number, fetch });
 	/* An instance that is being spawned may or may not be in the list. */
 	if (!slot->manifest[0] || slot->n_spawning || n >= wanted + n_failed ||
-	    !is_due(turn, slot))
+	    !is_due(turn, slot->retry_ms))
 		return;
+	if (holding->declaring.held_back == slot->number) {
+		(void)snprintf(slot->reason, sizeof slot->reason, "%s",
+			       holding->declaring.trouble.text);
+		slot->failures++;
+		return;
+	}
 	while (n + slot->n_spawning < wanted + n_failed &&
 	       slot->n_spawning < SPAWNS_AT_ONCE &&
 	       job_start((struct job){ holding, slot->number, spawn }))
@@ -230,6 +264,8 @@ static void match(struct turn *turn, struct cell_call *call)
 		turn->due_ms = turn->now_ms + PAUSE_MIN_MS;
 		return;
 	}
+	if (!match_declarations(turn))
+		return;
 	for (size_t i = 0; i < holding->wanted.n_revisions; i++)
 		/* A spawn that ended meanwhile makes another turn, with a list that has it.
 		 */
@@ -319,6 +355,10 @@ void match_instance(struct nucleus *nucleus, const struct core_instance_info *in
 	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
 		struct slot *slot;
 
+		if (declare_depends_on(holding, info)) {
+			holding->declaring.must_repeat = true;
+			match_wake(holding);
+		}
 		if (info && strcmp(info->cell, holding->cell) != 0)
 			continue;
 		slot = info ? holding_slot(holding, instance_revision(info)) : NULL;

@@ -248,6 +248,8 @@ int meter_end(struct reading *reading, struct cell_call *call,
 {
 	struct holding *holding = reading->holding;
 	size_t n = holding->wanted.n_revisions;
+	const struct plan plan = plan_make(holding, holding->nucleus->node,
+					   instances_have_strays(&reading->instances));
 	struct deploy_revision_report *reports =
 		cell_arena_calloc(cell_arena(call), n + 1, sizeof *reports);
 	int err = reports ? 0 : no_memory(cell_error_slot(call), "a report");
@@ -256,6 +258,7 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .generation = holding->wanted.generation,
 						   .n_revisions = n,
 						   .revisions = reports };
+	ret_report->is_declaring = !plan_equal(&plan, &holding->declaring.tried);
 	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
 		ret_report->former_node =
 			cell_arena_strdup(cell_arena(call), holding->kept.node);

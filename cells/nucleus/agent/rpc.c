@@ -153,6 +153,8 @@ static const char *trouble_of(const struct holding *holding, struct cell_arena *
 		return cell_arena_printf(arena,
 					 "this node would forget its share in a restart: %s",
 					 holding->unstored.text);
+	if (holding->declaring.trouble.code)
+		return cell_arena_strdup(arena, holding->declaring.trouble.text);
 	if (holding->is_told && headless->code)
 		return cell_arena_printf(arena,
 					 "it runs on, but no autoscaler keeps its count: %s",

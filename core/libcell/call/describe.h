@@ -16,5 +16,11 @@ static inline bool describe_is_wanted(void)
 	return getenv(DESCRIBE_VARIABLE) != NULL;
 }
 
-/* Write the reply of Ops.Schema there. Blocks. Returns 0 or an error in CALL. */
+struct cell_provision;
+
+/*
+ * Both write there, and block. They return 0 or an error in CALL. The first writes an item of
+ * Description in proto/ops_release.proto. The second ends with the reply of Ops.Schema.
+ */
+int describe_provision(struct cell_call *call, const struct cell_provision *provision);
 int describe_write(struct cell_call *call);

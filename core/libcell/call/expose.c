@@ -7,12 +7,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/http_marks.h>
-#include <cell/internal/ticket.h>
 #include <ops.cell.h>
 #include <string.h>
-
-/* Less than the default ready-timeout: a cell starts even if `http` hangs. */
-#define REGISTER_MS 8000
 
 static void expose_on(struct runtime *rt, uint8_t channel, const char *method)
 {
@@ -27,30 +23,7 @@ static void expose(void *rt, const char *method)
 	expose_on(rt, CELL_CHANNEL_APP, method);
 }
 
-static int routes_register(struct runtime *rt, struct cell_call *call,
-			   const struct ops_schema_report *report)
-{
-	static const char name[] = "cell.http.v1.Http/Register";
-	static struct cell_ref http = { .cell = HTTP_CELL };
-	const struct cell_method method = { .name = "Register",
-					    .full_name = name,
-					    .hash = cell_method_hash(name),
-					    .flags = CELL_METHOD_IDEMPOTENT,
-					    .channel = CELL_CHANNEL_HTTP,
-					    .in = &ops_schema_report_type,
-					    .out = &common_empty_type };
-	int r = cell_invoke(cell_to(cell_within_ms(call, REGISTER_MS), HTTP_CELL, 0), &http,
-			    &method, report, &(struct common_empty){ 0 });
-
-	if (r == 0 || r == CELL_ALREADY_EXISTS || r == CELL_INVALID_ARGUMENT)
-		return r;
-	cell_log(CELL_LOG_WARN, "server", "routes_not_registered",
-		 "reason=\"%s\" advice=\"cell http add %s\"", cell_error(call)->text,
-		 rt->cell);
-	return 0;
-}
-
-int server_expose(struct runtime *rt, struct cell_call *call)
+int server_expose(struct runtime *rt, struct cell_call *call, bool *ret_has_routes)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct ops_schema_report report;
@@ -62,12 +35,10 @@ int server_expose(struct runtime *rt, struct cell_call *call)
 		return r;
 	has_routes = http_marks_scan(&report, expose, rt, &n_private);
 	guards_settle(rt, has_routes || n_private);
-	if (has_routes && strcmp(rt->cell, HTTP_CELL) != 0) {
+	*ret_has_routes = has_routes && strcmp(rt->cell, HTTP_CELL) != 0;
+	if (*ret_has_routes) {
 		expose_on(rt, CELL_CHANNEL_OPS, "cell.ops.v1.Ops/Schema");
 		r = server_expose_folders(rt, call, &report, &has_folders);
-		/* The door fetches the routes of `auth`, and only if it has guarded ones. */
-		if (r == 0 && strcmp(rt->cell, AUTH_CELL) != 0)
-			r = routes_register(rt, call, &report);
 	}
 	if (n_private)
 		cell_log(CELL_LOG_WARN, "server", "routes_not_public",

@@ -111,6 +111,7 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 	struct core_ready_note note = { .schema = rt->schema, .services = names, .streams = true,
 					.pulse = true };
 	struct connection *control;
+	bool has_routes = false;
 	int r;
 
 	r = runtime_control(rt, call, deadline_ns, &control);
@@ -122,7 +123,9 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 				   rt->program);
 	for (unsigned i = 0; i < rt->n_services; i++)
 		names[note.n_services++] = rt->services[i]->name;
-	r = server_expose(rt, call) ?: server_register_deliveries(rt, call);
+	r = server_expose(rt, call, &has_routes);
+	if (r == 0)
+		r = server_register_marks(rt, call, has_routes);
 	if (r == 0)
 		r = core_ready(call, &note);
 	if (r == 0 && rt->control)

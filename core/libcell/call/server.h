@@ -81,14 +81,14 @@ int ops_may_read_figures(struct cell_call *call);
 extern const struct core_instance_handlers control_handlers;
 void server_methods_free(struct runtime *rt);
 
-/*
- * Serve the marked methods on the channel http, and tell the cell `http` of them. Waits.
- * It fails only if that cell refuses a route.
- */
-int server_expose(struct runtime *rt, struct cell_call *call);
+/* Serve the marked methods on the channel http. */
+int server_expose(struct runtime *rt, struct cell_call *call, bool *ret_has_routes);
 
-/* Tell `stream` and `jobs` of the methods that have their marks, if there are any. Waits. */
-int server_register_deliveries(struct runtime *rt, struct cell_call *call);
+/*
+ * Tell `http`, `stream` and `jobs` of the methods that have their marks, if there are any.
+ * `http` fails it only by refusing a route. Waits.
+ */
+int server_register_marks(struct runtime *rt, struct cell_call *call, bool has_routes);
 
 /* Serve the folders that REPORT marks. If there are any, the memory of CALL must stay. */
 struct ops_schema_report;

@@ -9,11 +9,14 @@
 static struct agent agent;
 static struct holding *holding;
 static struct cell_error err;
+static const struct ops_declarations *declared_by_old;
+static const struct ops_declarations nothing;
 
 static void setup(void)
 {
 	arena_setup();
 	list_init(&agent.holdings);
+	declared_by_old = &nothing;
 }
 
 static void teardown(void)
@@ -28,7 +31,10 @@ TEST_DEFAULTS(.before = setup, .after = teardown);
 static int send(const char *cell, uint64_t serial, const char *from, const char *to,
 		enum deploy_phase phase)
 {
-	const struct deploy_allowed bundles[] = { { .bundle = to }, { .bundle = from } };
+	const struct deploy_allowed bundles[] = {
+		{ .bundle = to, .declarations = &nothing },
+		{ .bundle = from, .declarations = declared_by_old },
+	};
 	struct cell_bytes grant =
 		message_encode(&arena, &deploy_grant_type,
 			       &(struct deploy_grant){ cell, serial, 2, bundles, "" });
@@ -96,6 +102,55 @@ TEST(a_revision_with_another_bundle_is_not_loaded_any_more)
 	ck_assert_int_eq(send("shop", 6, "new", "new", DEPLOY_PHASE_WATCHING), 0);
 	ck_assert_str_eq(holding_slot(holding, 1)->manifest, "");
 	ck_assert_str_eq(holding_slot(holding, 2)->manifest, "new/shop.cell");
+}
+
+TEST(both_versions_have_a_say_until_the_gate_has_decided)
+{
+	struct plan plan;
+
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
+	plan = plan_make(holding, "n1", false);
+	ck_assert(plan.state == OPS_RELEASE_STATE_ROLLING_OUT && plan.is_new);
+	ck_assert(plan.revisions[0] == 2 && plan.revisions[1] == 1 && !plan.runs_here);
+
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_ROLLING_BACK), 0);
+	plan = plan_make(holding, "n1", false);
+	ck_assert(plan.state == OPS_RELEASE_STATE_STABLE && !plan.is_new);
+	ck_assert(plan.revisions[0] == 1 && plan.revisions[1] == 0);
+}
+
+TEST(a_version_without_declarations_registers_itself_while_it_has_a_say)
+{
+	declared_by_old = NULL;
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
+	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_UNMANAGED);
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_FINISHING), 0);
+	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_STABLE);
+}
+
+TEST(a_release_that_the_node_has_not_accepted_has_no_say)
+{
+	ck_assert_int_ne(send("bank", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
+	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_UNMANAGED);
+}
+
+TEST(reads_a_file_with_declarations)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/release-1.deployment",
+					     getenv("CELL_TOP") ?: ".");
+	const struct ops_declarations *declared;
+	struct cell_bytes file;
+	char *bytes;
+
+	ck_assert_int_eq(path_read(path, 1 << 20, &arena, &bytes, &file.len, &err), 0);
+	file.at = (const uint8_t *)bytes;
+	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
+	declared = holding_allowed(holding, holding->slots[0].bundle)->declarations;
+	ck_assert(schema_has_marks_of(declared->schema, "http"));
+	ck_assert(schema_has_marks_of(declared->schema, "jobs"));
+	ck_assert(
+		release_needs(&(struct ops_release){ .n_versions = 1, .versions = declared },
+			      "search"));
 }
 
 /* The record inside the file is also what consensus has. */

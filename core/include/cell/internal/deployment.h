@@ -114,6 +114,27 @@ static inline int deployment_grant(const struct deploy_release *release,
 	return r;
 }
 
+/* What GRANT allows BUNDLE, or NULL. */
+static inline const struct deploy_allowed *deployment_allowed(
+	const struct deploy_grant *grant, const char *bundle)
+{
+	for (size_t i = 0; i < grant->n_bundles; i++)
+		if (strcmp(grant->bundles[i].bundle, bundle) == 0)
+			return &grant->bundles[i];
+	return NULL;
+}
+
+/* Whether BUNDLE has passed a rollout of DEPLOYMENT, as far as its history goes back. */
+static inline bool deployment_has_passed(const struct deploy_deployment *deployment,
+					 const char *bundle)
+{
+	for (size_t i = 0; i < deployment->n_history; i++)
+		if (deployment->history[i].outcome == DEPLOY_OUTCOME_DONE &&
+		    strcmp(deployment->history[i].revision->bundle, bundle) == 0)
+			return true;
+	return false;
+}
+
 static inline bool deployment_has_right(const struct deploy_allowed *allowed,
 					const char *right)
 {

@@ -1,0 +1,213 @@
+#include "declare.h"
+
+#include "holding.h"
+#include "instances.h"
+
+#include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
+
+/* For an instance's schema, and for a cell that only has to withdraw something. */
+#define ASK_MS 2000
+/* Pauses after a failure. */
+#define PAUSE_MIN_MS 250
+#define PAUSE_MAX_MS 30000
+
+static const struct provider {
+	const char *cell;
+	uint64_t timeout_ms;
+	bool is_optional; /* a program starts although it does not answer */
+	bool is_local;    /* it is of use only to the instances of its own node */
+} providers[] = {
+	{ STREAM_CELL, .timeout_ms = 30000 },
+	{ JOBS_CELL, .timeout_ms = 30000 },
+	{ "search", .timeout_ms = 30000, .is_local = true },
+	{ HTTP_CELL, .timeout_ms = 8000, .is_optional = true },
+};
+
+#define N_PROVIDERS (sizeof providers / sizeof *providers)
+
+struct round {
+	struct holding *holding;
+	struct instances instances;
+	struct plan plan;
+	struct ops_declarations versions[RELEASE_VERSIONS_MAX];
+	struct ops_release release;
+	struct cell_error trouble; /* the first */
+	bool holds_back, lacks_instance;
+};
+
+bool declare_depends_on(const struct holding *holding, const struct core_instance_info *info)
+{
+	if (!holding->kept.accepted)
+		return false;
+	if (!info)
+		return true;
+	if (info->state != CORE_INSTANCE_STATE_READY)
+		return false;
+	for (size_t i = 0; i < N_PROVIDERS; i++)
+		if (strcmp(providers[i].cell, info->cell) == 0)
+			return true;
+	return holding->declaring.lacks_instance && strcmp(holding->cell, info->cell) == 0;
+}
+
+/* ---- the request ---- */
+
+/* The holding may change during a later wait, so the request has copies. */
+static int versions_copy(struct round *round, struct cell_call *call)
+{
+	struct holding *holding = round->holding;
+	struct ops_release *release = &round->release;
+	int err = 0;
+
+	round->plan = plan_make(holding, holding->nucleus->node,
+				instances_have_strays(&round->instances));
+	*release = (struct ops_release){ .program = holding->cell,
+					 .state = round->plan.state,
+					 .versions = round->versions,
+					 .is_new = round->plan.is_new };
+	for (size_t i = 0; !err && i < RELEASE_VERSIONS_MAX && round->plan.revisions[i];
+	     i++) {
+		const struct slot *slot = holding_slot(holding, round->plan.revisions[i]);
+
+		err = message_copy(cell_arena(call), &ops_declarations_type,
+				   holding_allowed(holding, slot->bundle)->declarations,
+				   &round->versions[release->n_versions++],
+				   cell_error_slot(call));
+	}
+	return err;
+}
+
+/* A start function may serve further services, which the deploy could not see. */
+static void version_complete(struct round *round, struct cell_call *call, size_t at)
+{
+	struct ops_schema_report *told = cell_arena_alloc(cell_arena(call), sizeof *told);
+	struct ops_declarations *version = &round->versions[at];
+
+	for (size_t i = 0; told && i < round->instances.n; i++) {
+		const struct core_instance_info *info = &round->instances.all[i];
+
+		if (instance_revision(info) != round->plan.revisions[at] ||
+		    info->state != CORE_INSTANCE_STATE_READY)
+			continue;
+		if (ops_schema(cell_within_ms(cell_to(call, info->cell, info->instance),
+					      ASK_MS),
+			       told))
+			break;
+		if (schema_has_marks(told) &&
+		    (!version->schema || told->n_services > version->schema->n_services))
+			version->schema = told;
+		return;
+	}
+	round->lacks_instance = true;
+}
+
+/* Returns 0 or an error. Without such a cell, *RET_INFO has no name. */
+static int cell_look_up(struct cell_call *call, const char *cell,
+			struct core_cell_info *ret_info)
+{
+	struct core_cell_page page;
+	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+
+	if (!err)
+		*ret_info = page.n_cells ? page.cells[0] : (struct core_cell_info){ 0 };
+	return err;
+}
+
+static int request_make(struct round *round, struct cell_call *call)
+{
+	struct holding *holding = round->holding;
+	struct task_lock *lock = &holding->nucleus->agent.lock;
+	struct core_cell_info own;
+	int err = task_lock_take(lock, call);
+
+	if (err)
+		return err;
+	err = instances_list(call, holding->cell, &round->instances);
+	if (!err)
+		err = versions_copy(round, call);
+	task_lock_release(lock);
+	for (size_t i = 0; !err && i < round->release.n_versions; i++)
+		version_complete(round, call, i);
+	if (err || round->plan.state != OPS_RELEASE_STATE_ENDED)
+		return err;
+	err = cell_look_up(call, holding->cell, &own);
+	if (!err &&
+	    ((own.name && own.manifest[0]) || instances_have_strays(&round->instances)))
+		round->release.state = OPS_RELEASE_STATE_SUPERSEDED;
+	return err;
+}
+
+/* ---- the calls ---- */
+
+/*
+ * A cell that has anything of a program runs, or hears of it once it does. So only a need
+ * starts one. A cell of an earlier release takes what instances register.
+ */
+static int provider_tell(struct round *round, struct cell_call *call,
+			 const struct provider *provider, bool is_needed)
+{
+	struct core_cell_info info;
+	int err = cell_look_up(call, provider->cell, &info);
+
+	if (err || !info.name || info.of_user)
+		return err;
+	if (info.state != CORE_INSTANCE_STATE_READY &&
+	    (!is_needed || info.disabled || info.passive))
+		return 0;
+	err = ops_releases_match(cell_within_ms(cell_to(call, provider->cell, 0),
+						is_needed ? provider->timeout_ms : ASK_MS),
+				 &round->release);
+	return err == CELL_UNIMPLEMENTED ? 0 : err;
+}
+
+static void provider_match(struct round *round, struct cell_call *call,
+			   const struct provider *provider)
+{
+	const struct plan *plan = &round->plan;
+	const bool is_of_use = plan->runs_here || (plan->serves_mesh && !provider->is_local);
+	const bool is_needed = is_of_use && release_needs(&round->release, provider->cell);
+	bool holds_back;
+	int err;
+
+	round->release.only_updates = !is_of_use;
+	err = provider_tell(round, call, provider, is_needed);
+	if (!err)
+		return;
+	holds_back = is_needed && plan->state == OPS_RELEASE_STATE_ROLLING_OUT &&
+		     (!provider->is_optional || err == CELL_ALREADY_EXISTS ||
+		      err == CELL_INVALID_ARGUMENT);
+	if (!round->trouble.code || holds_back)
+		(void)cell_fail(&round->trouble, err, "%s does not take its release: %s",
+				provider->cell, cell_error(call)->text);
+	round->holds_back |= holds_back;
+}
+
+void declare_run(struct holding *holding, struct cell_call *call)
+{
+	struct declaring *declaring = &holding->declaring;
+	struct round round = { .holding = holding, .plan = declaring->tried };
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	int err;
+
+	declaring->must_repeat = false;
+	/* An instance may get ready meanwhile. */
+	declaring->lacks_instance = true;
+	err = request_make(&round, call);
+	if (err)
+		(void)cell_fail(&round.trouble, err, "%s", cell_error(call)->text);
+	for (size_t i = 0; !err && !round.holds_back && i < N_PROVIDERS; i++)
+		provider_match(&round, call, &providers[i]);
+	if (round.trouble.code && round.trouble.code != declaring->trouble.code &&
+	    !cell_call_is_cancelled(call))
+		cell_log(CELL_LOG_WARN, "agent", "release_unmatched", "of=%s reason=\"%s\"",
+			 holding->cell,
+			 cell_log_quote(quoted, sizeof quoted, round.trouble.text));
+	declaring->tried = round.plan;
+	declaring->lacks_instance = round.lacks_instance;
+	declaring->trouble = round.trouble;
+	declaring->held_back = round.holds_back ? round.plan.revisions[0] : 0;
+	declaring->pause_ms = round.trouble.code ? backoff_next(declaring->pause_ms,
+								PAUSE_MIN_MS, PAUSE_MAX_MS)
+						 : 0;
+	declaring->retry_ms = clock_ms(CLOCK_MONOTONIC) + declaring->pause_ms;
+}

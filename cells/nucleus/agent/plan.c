@@ -1,0 +1,55 @@
+#include "plan.h"
+
+#include "holding.h"
+
+/* Those that retire have no say: a rollback and a passed gate count at once. */
+static bool is_live(const struct holding *holding, const struct deploy_revision *revision)
+{
+	const struct deploy_rollout *rollout = holding->wanted.rollout;
+
+	if (!holding_allowed(holding, revision->bundle))
+		return false;
+	if (revision->number == holding->wanted.stable)
+		return true;
+	return rollout && rollout->to == revision->number &&
+	       rollout->phase <= DEPLOY_PHASE_WATCHING;
+}
+
+struct plan plan_make(const struct holding *holding, const char *node, bool has_strays)
+{
+	const struct deploy_deployment *wanted = &holding->wanted;
+	const struct plan unmanaged = { .serial = holding->grant.serial };
+	struct plan plan = { .serial = holding->grant.serial,
+			     .state = OPS_RELEASE_STATE_ENDED };
+	size_t n = 0;
+
+	if (!holding->kept.accepted)
+		return unmanaged;
+	for (size_t i = 0; i < wanted->n_revisions && n < RELEASE_VERSIONS_MAX; i++) {
+		const struct deploy_revision *revision = &wanted->revisions[i];
+
+		if (!is_live(holding, revision))
+			continue;
+		/* What strays have registered must outlast a first rollout that fails. */
+		if (!holding_allowed(holding, revision->bundle)->declarations ||
+		    (has_strays && !wanted->stable))
+			return unmanaged;
+		if (n == 0 && revision->number == wanted->stable) {
+			plan.state = OPS_RELEASE_STATE_STABLE;
+		} else if (n == 0) {
+			plan.state = OPS_RELEASE_STATE_ROLLING_OUT;
+			plan.is_new = !deployment_has_passed(wanted, revision->bundle);
+		}
+		plan.revisions[n++] = revision->number;
+		plan.runs_here |= deployment_find_share(revision, node) != NULL;
+		plan.serves_mesh |= revision->policy->serves_mesh;
+	}
+	return plan;
+}
+
+bool plan_equal(const struct plan *a, const struct plan *b)
+{
+	return a->serial == b->serial && a->state == b->state && a->is_new == b->is_new &&
+	       memcmp(a->revisions, b->revisions, sizeof a->revisions) == 0 &&
+	       a->runs_here == b->runs_here && a->serves_mesh == b->serves_mesh;
+}

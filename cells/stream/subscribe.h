@@ -1,0 +1,28 @@
+/* The groups that the marks of a program's schema ask for. */
+#pragma once
+
+#include "stream.h"
+
+struct ops_schema_report;
+
+struct subscription {
+	struct topics_group group;
+	const struct schema_method *method;
+};
+
+struct subscriptions {
+	struct schema *schema;
+	struct subscription *items; /* in the call, and they point into the report */
+	size_t n;
+};
+
+/* Fill the zeroed ALL from REPORT, the schema of CELL. Never waits. */
+int subscriptions_read(struct subscriptions *all, struct cell_call *call, const char *cell,
+		       const struct ops_schema_report *report);
+void subscriptions_deinit(struct subscriptions *all);
+
+/* Whether one of ALL is the group NAME of TOPIC. */
+bool subscriptions_have(const struct subscriptions *all, const char *topic, const char *name);
+
+int subscription_declare(struct stream *self, struct cell_call *call,
+			 const struct subscription *it);
