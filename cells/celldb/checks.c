@@ -13,8 +13,7 @@
 	"run celldb on more nodes, which list each other under `replicas` in "               \
 	"node.conf; `cell db replicas` shows the copies"
 #define MORE_PEERS                                                                           \
-	"run its program on another node; both must list each other "                        \
-	"under `replicas` in node.conf"
+	"list two more nodes under `replicas` in node.conf, and this one in theirs"
 
 /* consensus checks the majority of their logs. */
 static int raft_check(struct checks *checks, struct celldb *db)

@@ -57,7 +57,7 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &split_databases_service, &split_handlers, db);
 	if (!err)
-		err = cell_serve(call, &spread_service, &gossip_handlers, db->gossip);
+		err = cell_serve(call, &spread_service, &gossip_handlers, db);
 	if (!err)
 		err = cell_serve(call, &upkeep_service, &celldb_upkeep_handlers, db);
 	if (!err)

@@ -1,5 +1,6 @@
 #include "inside.h"
 
+#include "../celldb.h"
 #include "../peers.h"
 #include "../storage/reader.h"
 
@@ -76,6 +77,7 @@ void gossip_close(struct gossip *gossip)
 		return;
 	health_clear(&gossip->context->health, &gossip->alone);
 	database_unref(gossip->db);
+	free(gossip->declared);
 	free(gossip->stamper);
 	free(gossip);
 }
@@ -148,7 +150,7 @@ static int news_wait(struct gossip *gossip, struct cell_call *call,
 static int pull(struct cell_call *call, void *self, const struct spread_wish *in,
 		struct spread_page *out)
 {
-	struct gossip *gossip = self;
+	struct gossip *gossip = ((struct celldb *)self)->gossip;
 	struct ledger ledger;
 	int r = peers_check(gossip->context->peers, call);
 
@@ -165,4 +167,4 @@ static int pull(struct cell_call *call, void *self, const struct spread_wish *in
 	return r == 0 && ledger.table ? exchange_answer(&ledger, in, out) : r;
 }
 
-const struct spread_handlers gossip_handlers = { .pull = pull };
+const struct spread_handlers gossip_handlers = { .pull = pull, .keep = copies_keep };

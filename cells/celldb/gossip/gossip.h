@@ -7,6 +7,7 @@
 #include "../database.h"
 
 struct gossip;
+struct macro_declared;
 struct spread_handlers;
 
 /* Opens the database if its folder exists; else the first declaration makes it. */
@@ -24,7 +25,10 @@ struct database *gossip_database(const struct gossip *gossip);
 int gossip_serve(struct gossip *gossip, struct cell_call *call,
 		 const struct request *request);
 
-/* cell.replica.spread.v1.Spread; SELF is a struct gossip. */
+/* A program of this node has declared this table. Its copies elsewhere then follow. */
+void gossip_note_declared(struct gossip *gossip, const struct macro_declared *declared);
+
+/* cell.replica.spread.v1.Spread; SELF is a struct celldb. */
 extern const struct spread_handlers gossip_handlers;
 
 /* How far this node is behind another, over all its gossip tables. */

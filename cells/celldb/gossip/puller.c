@@ -22,36 +22,11 @@
 #define RETRY_MIN_MS  50
 #define RETRY_MAX_MS  1000
 #define RETRY_LONG_MS 15000
-#define LONG_GONE_MS  300000
 /* How often the list of nodes is looked at: while there is none to pull from, and otherwise.
  */
 #define REVIEW_ALONE_MS 5000
 #define REVIEW_MS       30000
 #define EXPIRY_MS       3600000
-
-/* What a table's pullers share. */
-struct pulled {
-	uint32_t id;
-	unsigned n_pullers;
-	struct session *copier;
-};
-
-struct puller {
-	struct list link;
-	struct gossip *gossip;
-	struct pulled *table;
-	char node[SCHEMA_NAME_MAX + 1];
-	char name[2 * SCHEMA_NAME_MAX + 2]; /* STORE/TABLE */
-	bool is_wanted;
-	struct session session;
-	struct cell_arena arena;
-	uint64_t version;   /* of the declaration that it last asked with */
-	uint64_t n_removed; /* by the copy that is under way */
-	uint64_t failed_ms; /* since when pulls fail; 0 = they do not */
-	struct cell_error failure;
-	int64_t ahead_us;
-	struct trouble refusal, unfit, clock;
-};
 
 static struct health *health_of(const struct puller *puller)
 {
@@ -171,6 +146,7 @@ static int pull_once(struct puller *puller, struct cell_call *call)
 				&wish, &page);
 	if (r < 0 || session_must_wait(session))
 		return r;
+	copies_note_page(puller, &wish, &page);
 	if (!session_receive(session, puller->table->id, &page, &taking))
 		return session_advance(session, &page, NULL, cell_error_slot(call));
 	r = take(gossip, call, &taking, &taken);
@@ -180,8 +156,7 @@ static int pull_once(struct puller *puller, struct cell_call *call)
 	return session_advance(session, &page, &taken, cell_error_slot(call));
 }
 
-/* A node that is down, or has no celldb, is no trouble of this one. */
-static bool is_absence(int status)
+bool gossip_is_absence(int status)
 {
 	return status == CELL_UNAVAILABLE || status == CELL_DEADLINE_EXCEEDED ||
 	       status == CELL_CANCELLED || status == CELL_NOT_FOUND;
@@ -194,12 +169,14 @@ static void failure_bear(struct puller *puller, struct cell_call *call, int stat
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
 	session_break(&puller->session);
+	if (!puller->failed_ms)
+		cell_event_set(&puller->gossip->review);
 	puller->failed_ms = puller->failed_ms ?: now_ms;
 	puller->failure = *cell_error(call);
 	puller->failure.code = status;
-	if (now_ms - puller->failed_ms > LONG_GONE_MS)
+	if (now_ms - puller->failed_ms > GOSSIP_GONE_MS)
 		pause_ms = RETRY_LONG_MS;
-	if (!is_absence(status)) {
+	if (!gossip_is_absence(status)) {
 		health_set(health_of(puller), &puller->refusal,
 			   "gossip table %s gets no rows from %s: %s", puller->name,
 			   puller->node, puller->failure.text);
@@ -215,6 +192,9 @@ static void puller_free(struct puller *puller)
 	health_clear(health_of(puller), &puller->refusal);
 	health_clear(health_of(puller), &puller->unfit);
 	health_clear(health_of(puller), &puller->clock);
+	health_clear(health_of(puller), &puller->declined);
+	if (puller->gossip->offering == puller)
+		puller->gossip->offering = NULL;
 	if (--puller->table->n_pullers == 0)
 		free(puller->table);
 	list_unlink(&puller->link);
@@ -367,6 +347,7 @@ void pullers_keep(struct cell_call *call, void *userdata)
 		if (review(gossip, call) == 0)
 			pause_ms =
 				list_is_empty(&gossip->pullers) ? REVIEW_ALONE_MS : REVIEW_MS;
+		copies_offer(gossip, call);
 		(void)cell_event_wait(cell_within_ms(call, pause_ms), &gossip->review);
 		cell_rewind(call, mark);
 	}

@@ -1,1 +1,1 @@
-celldb_IMPURE += gossip/gossip gossip/puller
+celldb_IMPURE += gossip/copies gossip/gossip gossip/puller

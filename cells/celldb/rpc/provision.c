@@ -2,6 +2,7 @@
  */
 #include "../directory.h"
 #include "../engine/alter.h"
+#include "../gossip/gossip.h"
 #include "../peers.h"
 #include "provision_mode.h"
 
@@ -79,6 +80,8 @@ static int share_alter(const struct provisioning *p, struct share *share, bool o
 		return cell_refuse(p->call, altered->status, "%s", altered->text);
 	for (size_t i = 0; !only_check && share->mode != TABLE_LOCAL && i < n; i++)
 		directory_note(p->celldb, share->items[i]->declared, share->mode);
+	for (size_t i = 0; !only_check && share->mode == TABLE_GOSSIP && i < n; i++)
+		gossip_note_declared(p->celldb->gossip, share->items[i]->declared);
 	return 0;
 }
 

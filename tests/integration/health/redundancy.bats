@@ -110,9 +110,7 @@ obey() {
 	cell run ./keeper.cell
 	cell call keeper fill '{"id": 1}'
 	becomes instances failed "the cell keeper is only on"
-	becomes copies failed "the gossip table keeper/visit"
 	becomes copies failed "the local table keeper/note"
-	mesh_on 2 cell run ./keeper.cell
 	obey
 	becomes copies passing
 	cell consensus place "$(cell consensus logs --json | jq -r '.logs[] | select(.name == "raft") | .log')" --copies 2

@@ -63,6 +63,33 @@ with_clock() {
 	[ "$(db_on 3 count item -i word --from first --to first)" = 1 ]
 }
 
+holders() {
+	local i
+	for i in "${!home[@]}"; do
+		[ "$(value_on "$i" 1 total 2>/dev/null)" != 2 ] || echo "$i"
+	done | xargs
+}
+
+@test "a table of one node gets three copies, which follow its migration and outlast that node" {
+	start 4
+	build_newer
+	mesh_on 4 ./tally add 1 2
+	until_so 30 prints "1 2 4" holders
+	mesh_on 4 ./newer open
+	db_on 4 put item id=2 secret=swordfish
+	until_so 30 prints swordfish value_on 1 2 secret
+	[ "$(holders)" = "1 2 4" ]
+
+	mesh_on 4 cell -q gateway leave
+	mesh_kill 4
+	until_so 60 prints "1 2 3" holders
+
+	# A dropped copy does not return while its owner drops the others.
+	for i in 1 2 3; do db_on "$i" drop tally/item --force; done
+	[ "$(holders)" = "" ]
+	for i in 1 2 3; do mesh_on "$i" cell health celldb; done
+}
+
 @test "a write reaches the watch of another node at once" {
 	local median
 	start 3
@@ -131,10 +158,10 @@ is_mended() {
 	build_newer
 	mesh_replicas 1 2
 	mesh_replicas 3 2
+	open_on 2
 	mesh_on 1 ./newer open
 	mesh_on 3 ./newer open
 	db_on 1 put item id=1 word=open secret=swordfish
-	open_on 2
 	until_so 30 prints swordfish value_on 3 1 secret
 	mesh_on 2 ./tally add 1 1
 	until_so 30 prints 1 value_on 1 1 total
