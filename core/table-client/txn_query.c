@@ -19,6 +19,8 @@ int txn_query_writes(struct cell_call *call, const struct cell_statement *statem
 
 		if (r < 0)
 			return r;
+		if (!where->n_writes)
+			continue;
 		for (const struct txn_row *row = call_txn(call)->rows; row; row = row->next) {
 			const struct txn_write *last = row->write;
 

@@ -15,6 +15,7 @@
 
 #define ROWS      1000
 #define TRANSFERS 100
+#define LOOK_UPS  100
 
 static void must(struct cell_call *call, int err)
 {
@@ -99,27 +100,41 @@ static void scan_all(struct cell_call *call)
 	expect(n == ROWS, "a scan returned another number of rows");
 }
 
+/* The number that the statement TEXT gives. */
+static int64_t query_number(struct cell_call *call, const char *text)
+{
+	static const struct cell_column column = { "number",
+						   1,
+						   CELL_COLUMN_INT64,
+						   .has_offset = UINT32_MAX,
+						   .count_offset = UINT32_MAX,
+						   .size = sizeof(int64_t) };
+	const struct cell_query query = { account_table.ref, text, .columns = &column,
+					  .n_columns = 1, .row_size = sizeof(int64_t) };
+	const struct cell_table *tables[] = { &account_table };
+	int64_t number;
+
+	must(call, cell_statement_one(call, &(struct cell_statement){ &query, tables, 1 },
+				      NULL, &number));
+	return number;
+}
+
 /* Each row is found through an index, and then once more through a unique one. */
 static void query_all(struct cell_call *call)
 {
-	static const struct cell_column sum = { "sum",
-						1,
-						CELL_COLUMN_INT64,
-						.has_offset = UINT32_MAX,
-						.count_offset = UINT32_MAX,
-						.size = sizeof(int64_t) };
-	const struct cell_query query = {
-		account_table.ref,
+	int64_t total = query_number(
+		call,
 		"SELECT sum(b.balance) FROM account a CROSS JOIN account b ON b.owner = a.owner "
-		"WHERE a.city > ''",
-		.columns = &sum, .n_columns = 1, .row_size = sizeof(int64_t)
-	};
-	const struct cell_table *tables[] = { &account_table };
-	int64_t total;
+		"WHERE a.city > ''");
 
-	must(call, cell_statement_one(call, &(struct cell_statement){ &query, tables, 1 },
-				      NULL, &total));
 	expect(total == ROWS * (ROWS - 1) / 2, "a query returned another sum");
+}
+
+static void look_up_all(struct cell_call *call)
+{
+	for (unsigned i = 0; i < LOOK_UPS; i++)
+		expect(query_number(call, "SELECT id FROM account WHERE id = 7") == 7,
+		       "a query returned another row");
 }
 
 static void transfer_all(struct cell_call *call)
@@ -169,6 +184,12 @@ static void use(struct cell_call *call)
 	split(call);
 	run(call, transfer_all);
 	split(call);
+	/* The rows that a transaction has read must not slow its queries. */
+	must(call, cell_txn_begin(call));
+	for (unsigned i = 0; i < ROWS; i++)
+		must(call, account_get(call, i, &(struct account){ 0 }));
+	run(call, look_up_all);
+	must(call, cell_txn_end(call, 0));
 }
 
 int main(int argc, char **argv)

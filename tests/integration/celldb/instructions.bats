@@ -8,12 +8,14 @@
 #   a row of an index scan       880     890
 #   a row of a join in SQL              5750    through two indexes
 #   a commit of two rows               30000    in the engine; no indexed column changes
+#   a query in a transaction    8630            it has read 1,000 rows, and written none
 #
 # Bounds are 15 % above. If you make one cheaper, lower its bound and its figure.
 
-# table_work reads so many rows in a part, and makes so many commits.
+# table_work reads so many rows in a part, and makes so many commits and small queries.
 ROWS=2000
 COMMITS=200
+LOOK_UPS=200
 
 load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/counted_celldb"
@@ -45,6 +47,9 @@ is_within() {
 # takes PART MOST: whether a row of that part took at most MOST instructions
 takes() { is_within "a row of $1" $(($(sed -n 's/^totals: //p' "$dir/out/$1") / ROWS)) "$2"; }
 
+# query_takes PART MOST: the same for a small query
+query_takes() { is_within "a query of $1" $(($(sed -n 's/^totals: //p' "$dir/out/$1") / LOOK_UPS)) "$2"; }
+
 # engine_takes PART MOST: the same for a commit. Only the engine counts, because the clock
 # decides which thread writes, and when the store moves rows to its file.
 engine_takes() {
@@ -67,7 +72,9 @@ engine_takes() {
 		if takes client.2 1020 && takes celldb.3 1030; then scan=good; fi
 		if takes celldb.4 6600; then query=good; fi
 		if engine_takes celldb.5 34500; then commit=good; fi
-		[ "${get:-} ${scan:-} ${query:-} ${commit:-}" != "good good good good" ] || return 0
+		if query_takes client.5 9920; then look_up=good; fi
+		[ "${get:-} ${scan:-} ${query:-} ${commit:-} ${look_up:-}" != "good good good good good" ] ||
+			return 0
 	done
 	false
 }
