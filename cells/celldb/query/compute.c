@@ -1,6 +1,7 @@
 /* The rules for operators, casts and functions. */
 #include "term.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
@@ -25,6 +26,16 @@ static bool is_whole(const struct term *term)
 	return term->type == TERM_INTEGER || term->type == TERM_DECIMAL;
 }
 
+static double factor_of(const struct term *term)
+{
+	if (term->is_constant)
+		return term->number;
+	/* It has a unit already. */
+	if (term->type == TERM_DURATION || term_per_second(term))
+		return 0;
+	return term->factor ?: 1;
+}
+
 static struct term number_compute(struct typing *typing, const struct term *a, char sign,
 				  const struct term *b)
 {
@@ -37,6 +48,8 @@ static struct term number_compute(struct typing *typing, const struct term *a, c
 		typing_refuse(typing,
 			      "SQLite has no decimals, so this division drops the fraction",
 			      decimal, "CAST(%.*s AS REAL)", SPELLING(decimal));
+	if (sign == '*' && a->is_constant != b->is_constant)
+		result.factor = factor_of(a) * factor_of(b);
 	if (!a->is_constant || !b->is_constant)
 		return result;
 	switch (sign) {
@@ -82,7 +95,7 @@ static struct term date_add(struct typing *typing, const struct term *a, char si
 {
 	static const char reason[] = "SQLite computes with a date's year only";
 	const struct term whole = { .first = a->first, .last = b->last };
-	const char *function = a->width > 10 ? "datetime" : "date";
+	const char *function = a->width > DAY_WIDTH ? "datetime" : "date";
 
 	if (is_date(b) && sign == '-')
 		typing_refuse(typing, reason, a, "julianday(%.*s)", SPELLING(a));
@@ -113,8 +126,7 @@ static struct term sum_compute(struct typing *typing, const struct term *a, char
 		return (struct term){ .type = TERM_DURATION };
 	if (b->type != TERM_UNKNOWN && !term_is_number(b))
 		return number_compute(typing, a, sign, b);
-	if (result.type != TERM_TIME && result.type != TERM_SECONDS &&
-	    result.type != TERM_JULIAN_DAY)
+	if (!term_per_second(&result) && result.type != TERM_JULIAN_DAY)
 		return number_compute(typing, a, sign, b);
 	result.may_be_duration |= sign == '-' || b->type == TERM_UNKNOWN;
 	return result;
@@ -123,14 +135,27 @@ static struct term sum_compute(struct typing *typing, const struct term *a, char
 static struct term concat_compute(struct typing *typing, const struct term *a,
 				  const struct sql_token *sign, const struct term *b)
 {
+	const struct term *inner;
+
 	/* As MySQL has it: a = 1 || b = 2 */
 	if (a->first == a->last && sql_token_is(a->first - 1, COMPARISONS) && b->name &&
 	    sql_token_is(b->last + 1, COMPARISONS))
 		typing_refuse(typing, "|| joins text",
 			      &(struct term){ .first = sign, .last = sign }, "OR");
+	if ((a->width == DAY_WIDTH || a->parameter) && b->literal &&
+	    strcmp(b->literal, " 00:00:00") == 0)
+		return (struct term){ .type = TERM_DATE_TEXT,
+				      .width = DATETIME_WIDTH,
+				      .precision = DAY_WIDTH };
 	if (is_date(a) || (b->literal && starts_with(b->literal, "-01")))
 		return (struct term){ .type = TERM_DATE_TEXT };
-	return (struct term){ 0 };
+	if (!a->literal == !b->literal)
+		return (struct term){ 0 };
+	inner = a->literal ? b : a;
+	inner = inner->inner ?: array_copy(&typing->arena, inner, 1, 0, sizeof *inner);
+	if (!inner)
+		(void)no_memory(&typing->statement->error, "a query");
+	return (struct term){ .inner = inner };
 }
 
 /* Whether a division from AT on may change the unit, as in "t / 86400 / 1000000". */
@@ -158,6 +183,8 @@ struct term term_compute(struct typing *typing, const struct term *a,
 		return (struct term){ 0 };
 	if (scaled != TERM_UNKNOWN)
 		return derived(a, scaled);
+	if (sql_token_is(sign, "*") && scaled_type(b, '*', a->number) != TERM_UNKNOWN)
+		return derived(b, scaled_type(b, '*', a->number));
 	if ((a->type == TERM_TIME || a->type == TERM_DURATION) && sql_token_is(sign, "/") &&
 	    b->is_constant && !is_scaled_later(b->last))
 		term_offset_check(typing, a, b);
@@ -169,6 +196,14 @@ struct term term_compute(struct typing *typing, const struct term *a,
 /* VALUE as SQLite turns it into text. */
 static struct term text_of(const struct term *value)
 {
+	struct term text = { .type = TERM_TEXT,
+			     .literal = value->literal,
+			     .parameter = value->parameter,
+			     .has_collation = value->has_collation,
+			     .is_json_item = value->is_json_item,
+			     .edit = value->edit,
+			     .edited = value->edited };
+
 	if (term_has_labels(value))
 		return (struct term){ .type = TERM_TEXT };
 	if (value->type == TERM_UUID)
@@ -177,9 +212,10 @@ static struct term text_of(const struct term *value)
 		return derived(value, TERM_DIGITS);
 	if (value->type == TERM_DATE_TEXT || term_is_hex(value))
 		return derived(value, value->type);
-	return (struct term){ .type = TERM_TEXT,
-			      .literal = value->literal,
-			      .parameter = value->parameter };
+	if (value->type == TERM_TEXT && value->table && !value->n_choices)
+		text.edited =
+			(struct column_ref){ .table = value->table, .column = value->column };
+	return text;
 }
 
 struct term term_cast(struct typing *typing, const struct term *value,
@@ -209,6 +245,8 @@ struct term term_cast(struct typing *typing, const struct term *value,
 		result = *value;
 	else if (value->type == TERM_SECONDS || value->type == TERM_SECONDS_TEXT)
 		result.type = TERM_SECONDS;
+	else if (value->type == TERM_MILLISECONDS)
+		result = derived(value, value->type);
 	else if (term_is_text_only(value))
 		result.type = TERM_YEAR;
 	result.is_numeric = true;
@@ -299,13 +337,11 @@ static struct term strftime_call(struct typing *typing, const struct term *argum
 		typing_refuse(typing, "this format has no field", arguments, "%s", advice);
 	if (strcmp(format, "%s") == 0)
 		return (struct term){ .type = TERM_SECONDS_TEXT };
-	if (starts_with(format, "%Y-"))
-		return (struct term){ .type = TERM_DATE_TEXT };
 	if (fnmatch("%[mdHMSW]", format, 0) == 0)
 		return (struct term){ .type = TERM_DATE_PART, .width = 2 };
 	if (!format[strspn(format, "%YmdHMSWwj")])
 		return (struct term){ .type = TERM_DATE_PART };
-	return (struct term){ 0 };
+	return date_text_format(format);
 }
 
 /* ---- functions ---- */
@@ -317,6 +353,8 @@ static struct term case_change(struct typing *typing, const struct term *value, 
 
 	if (term_is_hex(&result))
 		result.type = to_upper ? TERM_UPPER_HEX : TERM_LOWER_HEX;
+	result.edit.is_upper = to_upper;
+	result.edit.is_lower = !to_upper;
 	if (!result.literal)
 		return result;
 	text = cell_arena_strdup(&typing->arena, result.literal);
@@ -329,11 +367,34 @@ static struct term case_change(struct typing *typing, const struct term *value, 
 	return result;
 }
 
+/* Only replace(x, '-', '') has a known result. */
+static struct term replace_call(struct typing *typing, const struct term *arguments)
+{
+	struct term result = text_of(arguments);
+	char *text, *end;
+
+	if (!arguments[1].literal || strcmp(arguments[1].literal, "-") != 0 ||
+	    !arguments[2].literal || *arguments[2].literal ||
+	    (result.type != TERM_TEXT && !term_is_hex(&result)))
+		return (struct term){ 0 };
+	result.edit.lacks_hyphens = true;
+	if (!result.literal)
+		return result;
+	text = end = cell_arena_calloc(&typing->arena, strlen(result.literal) + 1, 1);
+	if (!text)
+		(void)no_memory(&typing->statement->error, "a query");
+	for (const char *at = result.literal; text && *at; at++)
+		if (*at != '-')
+			*end++ = *at;
+	result.literal = text;
+	return result;
+}
+
 static struct term substring_call(struct typing *typing, const struct term *value)
 {
 	if (value->type == TERM_TIME)
 		term_refuse_time(typing, value, value, "datetime");
-	if (value->type == TERM_DATE_TEXT)
+	if (value->type == TERM_DATE_TEXT || value->type == TERM_CLOCK_TEXT)
 		return (struct term){ .type = TERM_DATE_PART };
 	if (term_is_hex(value) || value->type == TERM_UUID)
 		return derived(value, value->type);
@@ -371,10 +432,9 @@ struct term term_call(struct typing *typing, const struct sql_token *name,
 {
 	if (n && sql_token_is(name, "date datetime time unixepoch julianday"))
 		time_argument_check(typing, arguments, n - 1);
-	if (sql_token_is(name, "date CURRENT_DATE"))
-		return (struct term){ .type = TERM_DATE_TEXT, .width = 10 };
-	if (sql_token_is(name, "datetime CURRENT_TIMESTAMP"))
-		return (struct term){ .type = TERM_DATE_TEXT, .width = 19 };
+	if (sql_token_is(name,
+			 "date time datetime CURRENT_DATE CURRENT_TIME CURRENT_TIMESTAMP"))
+		return date_text_call(name, arguments, n);
 	if (sql_token_is(name, "unixepoch"))
 		return (struct term){ .type = TERM_SECONDS };
 	if (sql_token_is(name, "julianday"))
@@ -396,6 +456,10 @@ struct term term_call(struct typing *typing, const struct sql_token *name,
 	if (sql_token_is(name, "replace group_concat") && arguments->type == TERM_UUID)
 		term_refuse(typing, arguments, arguments, "lower(hex(%.*s))",
 			    SPELLING(arguments));
+	if (sql_token_is(name, "replace") && n == 3)
+		return replace_call(typing, arguments);
+	if (sql_token_is(name, "instr like glob") && n > 1)
+		term_search(typing, &arguments[0], &arguments[1], sql_token_is(name, "like"));
 	if (sql_token_is(name, "avg abs round") &&
 	    (arguments->type == TERM_TIME || arguments->type == TERM_DURATION))
 		return derived(arguments, arguments->type);

@@ -23,8 +23,11 @@ struct use {
 	struct use *next;
 	struct term value; /* without its tokens and choices */
 	int32_t offset;    /* of a parameter that stands alone beside a value; else -1 */
-	bool is_bound;     /* of a range; with "=", a search may try any text on a number */
-	bool ignores_case, is_json_item;
+	bool is_json_item;
+	bool is_searched;       /* as by instr() or LIKE */
+	bool is_in_datetime;    /* a parameter, as in datetime($1) */
+	bool has_other_purpose; /* its parameter, as in "date(t) = $1 OR name = $1" */
+	struct text_edit edit;
 };
 
 /* ---- notes ---- */
@@ -38,7 +41,12 @@ static void use_add(struct typing *typing, struct use **list, struct use use)
 	for (const struct use *at = *list; at && !literal; at = at->next)
 		if (at->value.type == use.value.type && at->value.table == use.value.table &&
 		    at->value.column == use.value.column && at->offset == use.offset &&
-		    at->ignores_case == use.ignores_case)
+		    at->value.has_collation == use.value.has_collation &&
+		    at->value.width == use.value.width &&
+		    at->value.relation == use.value.relation &&
+		    at->is_searched == use.is_searched &&
+		    at->is_in_datetime == use.is_in_datetime &&
+		    memcmp(&at->edit, &use.edit, sizeof use.edit) == 0)
 			return;
 	if (typing->n_uses == USES_MAX)
 		return;
@@ -56,28 +64,63 @@ static void use_add(struct typing *typing, struct use **list, struct use use)
 	*list = copy;
 }
 
+static struct use use_of(const struct term *value, const struct term *other)
+{
+	return (struct use){ .value = { .type = value->type,
+					.table = value->table,
+					.column = value->column,
+					.literal = value->literal,
+					.width = value->width,
+					.precision = value->precision,
+					.relation = value->relation,
+					.has_collation =
+						value->has_collation || other->has_collation,
+					.may_be_duration = value->may_be_duration },
+			     .offset = -1,
+			     .is_json_item = other->is_json_item,
+			     .edit = other->edit };
+}
+
+/* Note USE for the text column that OTHER comes from, if there is one. */
+static void column_use_add(struct typing *typing, const struct term *other, struct use use)
+{
+	struct column_ref ref = other->edited;
+
+	if (other->table)
+		ref = (struct column_ref){ .table = other->table, .column = other->column };
+	if (other->type == TERM_TEXT && ref.table && !typing->n_guards)
+		use_add(typing, &ref.table->columns[ref.column].uses, use);
+}
+
 void late_compare(struct typing *typing, const struct term *value, const struct term *other)
 {
-	struct use use = { .value = { .type = value->type,
-				      .table = value->table,
-				      .column = value->column,
-				      .literal = value->literal,
-				      .width = value->width,
-				      .may_be_duration = value->may_be_duration },
-			   .offset = -1,
-			   .is_json_item = other->is_json_item,
-			   .ignores_case = other->has_collation || value->has_collation };
+	struct use use = use_of(value, other);
 
-	if (other->type == TERM_TEXT && other->table &&
-	    (term_is_encoded(value) || term_is_hex(value)) && !typing->n_guards)
-		use_add(typing, &other->table->columns[other->column].uses, use);
+	if (term_is_encoded(value) || term_is_hex(value))
+		column_use_add(typing, other, use);
 	if (!other->parameter)
 		return;
 	if (term_is_single(other, SQL_PARAMETER) && !term_has_labels(value))
 		use.offset = (int32_t)(other->first->start - typing->statement->text);
-	use.is_bound = sql_token_is(other->first - 1, "< <= > >= BETWEEN");
-	use.ignores_case |= other->type == TERM_TEXT; /* as from upper() */
 	use_add(typing, &typing->statement->uses[other->parameter - 1], use);
+}
+
+void late_search(struct typing *typing, const struct term *value, const struct term *other)
+{
+	struct use use = use_of(value, other);
+
+	use.is_searched = true;
+	column_use_add(typing, other, use);
+	if (other->parameter)
+		use_add(typing, &typing->statement->uses[other->parameter - 1], use);
+}
+
+void late_date(struct typing *typing, const struct term *value, uint32_t parameter)
+{
+	struct use use = use_of(value, &(struct term){ 0 });
+
+	use.is_in_datetime = true;
+	use_add(typing, &typing->statement->uses[parameter - 1], use);
 }
 
 void late_time(struct typing *typing, const struct term *value, enum term_type unit)
@@ -122,6 +165,23 @@ static struct column_ref encoded_find(const struct use *uses, size_t n_places)
 	return (struct column_ref){ .table = found->table, .column = found->column };
 }
 
+/* Mark the USES of a parameter, unless it is a date in all its N_PLACES. */
+static void other_purpose_mark(struct use *uses, size_t n_places)
+{
+	size_t n = 0;
+
+	for (const struct use *use = uses; use; use = use->next) {
+		const struct term *value = &use->value;
+
+		if (use->offset >= 0 &&
+		    (value->literal || value->type == TERM_NULL ||
+		     value->type == TERM_DATE_TEXT || value->type == TERM_CLOCK_TEXT))
+			n++;
+	}
+	for (struct use *use = uses; use; use = use->next)
+		use->has_other_purpose = n < n_places;
+}
+
 void late_finish(struct typing *typing, const struct sql_token *tokens)
 {
 	struct statement *statement = typing->statement;
@@ -129,8 +189,10 @@ void late_finish(struct typing *typing, const struct sql_token *tokens)
 
 	for (; tokens->kind != SQL_END; tokens++)
 		n_places[typing_parameter(typing, tokens)]++;
-	for (size_t i = 0; i < statement->n_parameters; i++)
+	for (size_t i = 0; i < statement->n_parameters; i++) {
 		statement->encoded[i] = encoded_find(statement->uses[i], n_places[i + 1]);
+		other_purpose_mark(statement->uses[i], n_places[i + 1]);
+	}
 }
 
 /* ---- checks ---- */
@@ -152,21 +214,27 @@ static bool is_misspelled(const struct use *use, const char *text)
 
 	if (use->is_json_item && json_first_text(item, text))
 		text = item;
-	if (term_is_hex(value)) {
-		const char *wrong = value->type == TERM_UPPER_HEX ? "-abcdef" : "-ABCDEF";
-
-		return term_is_spelled(&(struct term){ .type = TERM_UUID }, text) &&
-		       strpbrk(text, use->ignores_case ? "-" : wrong);
-	}
-	if (value->type == TERM_INTEGER && !use->is_bound)
+	if (use->is_searched)
+		return term_is_listed(value, text, use->edit);
+	if (term_is_hex(value))
+		return term_is_other_hex(value, text, use->edit);
+	/* With "=", a search may try any text on a number. */
+	if (term_is_number(value) && value->relation == RELATION_EQUAL)
 		return false;
-	if (value->type == TERM_INTEGER || value->type == TERM_SECONDS)
+	if (term_is_number(value) || value->type == TERM_SECONDS ||
+	    value->type == TERM_MILLISECONDS)
 		return use->offset >= 0 && term_is_spelled(value, text);
 	return term_is_encoded(value) && term_is_spelled(value, text);
 }
 
 static int text_refuse(uint32_t number, const struct term *value, struct cell_error *err)
 {
+	if (term_is_hex(value))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"$%u is compared with hex(): pass %s, or write %s(replace($%u, '-', '')) in place of $%u",
+			number, term_form(value),
+			value->type == TERM_UPPER_HEX ? "upper" : "lower", number, number);
 	if (!value->table)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "$%u is text, and is compared with another form: pass %s",
@@ -177,20 +245,43 @@ static int text_refuse(uint32_t number, const struct term *value, struct cell_er
 			 term_form(value));
 }
 
+/* Whether one of USES suits TEXT, as in "date(t) = $1 OR strftime('%Y-%m', t) = $1". */
+static bool has_suitable_use(const struct use *uses, const char *text)
+{
+	for (const struct use *use = uses; use; use = use->next)
+		if (use->has_other_purpose || (use->value.width == strlen(text) &&
+					       date_text_fit(&use->value, text) == DATE_FITS))
+			return true;
+	return false;
+}
+
 /* Dates are compared as text, so TEXT must have the form that USE has. */
-static int date_text_check(const struct use *use, uint32_t number, const char *text,
-			   struct cell_error *err)
+static int date_text_check(const struct use *uses, const struct use *use, uint32_t number,
+			   const char *text, struct cell_error *err)
 {
 	const struct term *value = &use->value;
+	enum date_fit fit = DATE_FITS;
 
+	if (use->is_in_datetime && date_text_misses(value, text))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"dates are compared as text, and these two differ in length: write %s$%u) in place of the longer one",
+			value->width == DAY_WIDTH ? "date(" : "strftime('%Y-%m', ", number);
 	if (use->offset < 0)
 		return 0;
-	if (value->type == TERM_DATE_TEXT && value->width > 10 &&
-	    fnmatch("*-[0-9][0-9]T*", text, 0) == 0)
+	if (value->type == TERM_DATE_TEXT || value->type == TERM_CLOCK_TEXT)
+		fit = date_text_fit(value, text);
+	if (fit == DATE_HAS_T)
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"$%u is compared with a date's text: write datetime($%u) in place of $%u",
 			number, number, number);
+	if (fit != DATE_FITS && !has_suitable_use(uses, text))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"$%u is compared with %s of %zu characters: pass text such as %.*s",
+			number, term_form(value), value->width, (int)value->width,
+			date_text_example(value));
 	if (value->type == TERM_DATE_PART && value->width == 2 &&
 	    fnmatch("[0-9]", text, 0) == 0)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
@@ -217,7 +308,7 @@ static int text_check(const struct statement *statement, uint32_t number, const 
 	for (const struct use *use = uses; use; use = use->next) {
 		if (is_misspelled(use, text))
 			return text_refuse(number, &use->value, err);
-		if (date_text_check(use, number, text, err) < 0)
+		if (date_text_check(uses, use, number, text, err) < 0)
 			return err->code;
 	}
 	return 0;
@@ -240,6 +331,22 @@ static int parameter_factor(const struct table_column *parameter, const struct v
 	return time_factor((double)value->integer);
 }
 
+/* The parameter NUMBER has VALUE, and is compared with TIME in seconds or milliseconds. */
+static int unit_check(const struct term *time, uint32_t number, const struct value *value,
+		      struct cell_error *err)
+{
+	int unit = term_per_second(time), given = 0;
+
+	if (is_between(value, 0, INT64_MAX))
+		given = number_per_second((double)value->integer);
+	if (!given || given == unit || time->may_be_duration)
+		return 0;
+	return cell_fail(err, CELL_INVALID_ARGUMENT,
+			 "$%u is compared with %s: write $%u %c %d in place of $%u", number,
+			 term_form(time), number, given < unit ? '*' : '/',
+			 given < unit ? unit / given : given / unit, number);
+}
+
 int late_check_parameter(const struct statement *statement,
 			 const struct table_column *parameter, const struct value *value,
 			 struct cell_error *err)
@@ -255,17 +362,23 @@ int late_check_parameter(const struct statement *statement,
 	for (const struct use *use = statement->uses[number - 1]; use; use = use->next) {
 		enum term_type type = use->value.type;
 
+		if (use->is_searched)
+			continue;
+		if ((type == TERM_MILLISECONDS || type == TERM_SECONDS) && use->offset >= 0 &&
+		    unit_check(&use->value, number, value, err) < 0)
+			return err->code;
 		if (type == TERM_DATE_PART && value->kind != VALUE_NULL && use->offset >= 0)
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,
 				"$%u is compared with a date's text: write CAST($%u AS INTEGER) in place of $%u",
 				number, number, number);
-		if (type == TERM_DATE_TEXT && use->offset >= 0 &&
+		if ((type == TERM_DATE_TEXT || type == TERM_CLOCK_TEXT) && use->offset >= 0 &&
 		    is_between(value, 1, MICROSECONDS_MIN))
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,
-				"$%u is a number, and is compared with a date's text: pass text such as 2031-05-06",
-				number);
+				"$%u is a number, and is compared with %s: pass text such as %s",
+				number, term_form(&use->value),
+				date_text_example(&use->value));
 		if (term_is_hex(&use->value) && use->offset >= 0 &&
 		    value->kind == VALUE_BYTES)
 			return cell_fail(
@@ -316,8 +429,14 @@ int late_check_column(const struct vtab *table, size_t column, const struct valu
 				err, CELL_INVALID_ARGUMENT,
 				"%s.%s has a time in seconds: write %s%s in place of %s",
 				told->name, name, name, unit, name);
-		if (use->value.type == TERM_UUID || !is_misspelled(use, text))
+		if ((use->value.type == TERM_UUID && !use->is_searched) ||
+		    !is_misspelled(use, text))
 			continue;
+		if (use->value.type == TERM_UUID)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"%s.%s has a uuid as text: look for hex() of the blob in it",
+				told->name, name);
 		if (term_is_hex(&use->value))
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,

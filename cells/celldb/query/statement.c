@@ -1,5 +1,7 @@
 #include "statement.h"
 
+#include "token.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
@@ -149,6 +151,29 @@ static int parameters_find(struct statement *statement, int32_t *ret_offset,
 	return statement->slots ? 0 : no_memory(err, "a query");
 }
 
+/* Cell prints bytes as 0x0f10. SQLite takes that for a number, and refuses a long one. */
+static void long_hex_explain(struct statement *statement, int32_t *ret_offset)
+{
+	struct cell_arena arena;
+	const struct sql_token *at;
+
+	cell_arena_init(&arena, BUDGET_BYTES);
+	for (at = sql_tokens(statement->text, &arena); at && at->kind != SQL_END; at++) {
+		const char *digits = text_after(at->text, "0x");
+
+		if (at->kind != SQL_CONSTANT || !digits ||
+		    strlen(digits) <= 2 * sizeof(int64_t))
+			continue;
+		*ret_offset = (int32_t)(at->start - statement->text);
+		(void)cell_fail(
+			&statement->error, CELL_INVALID_ARGUMENT,
+			"SQL has another spelling for bytes: write x'%s' in place of %s",
+			digits, at->text);
+		break;
+	}
+	cell_arena_deinit(&arena);
+}
+
 static int prepare(struct statement *statement, int32_t *ret_offset, struct cell_error *err)
 {
 	sqlite3_stmt *second = NULL;
@@ -158,6 +183,8 @@ static int prepare(struct statement *statement, int32_t *ret_offset, struct cell
 
 	if (code) {
 		*ret_offset = sqlite3_error_offset(statement->db);
+		if (code == SQLITE_ERROR && !statement->error.code)
+			long_hex_explain(statement, ret_offset);
 		return statement_fail(statement, code, err);
 	}
 	if (!statement->stmt)

@@ -13,6 +13,8 @@
 #define CHOICES_MAX 32
 /* A date from this year on stands for "never". As text it sorts behind all times, too. */
 #define NEVER_YEAR 2099
+/* A list is judged by the items that begin in so many bytes. */
+#define LIST_CHECKED_MAX 64
 
 const struct table_column *term_column(const struct term *term)
 {
@@ -84,6 +86,17 @@ bool term_is_hex(const struct term *term)
 	return term->type == TERM_UPPER_HEX || term->type == TERM_LOWER_HEX;
 }
 
+int term_per_second(const struct term *term)
+{
+	switch (term->type) {
+	case TERM_TIME: return 1000000;
+	case TERM_MILLISECONDS: return 1000;
+	case TERM_SECONDS:
+	case TERM_SECONDS_TEXT: return 1;
+	default: return 0;
+	}
+}
+
 bool term_is_number(const struct term *term)
 {
 	return term->type == TERM_INTEGER || term->type == TERM_DECIMAL ||
@@ -119,6 +132,36 @@ bool term_is_spelled(const struct term *term, const char *text)
 	return false;
 }
 
+bool term_is_other_hex(const struct term *term, const char *text, struct text_edit edit)
+{
+	if (!term_is_spelled(&(struct term){ .type = TERM_UUID }, text))
+		return false;
+	if (!edit.lacks_hyphens && strchr(text, '-'))
+		return true;
+	return !term->has_collation && !edit.is_upper && !edit.is_lower &&
+	       strpbrk(text, term->type == TERM_UPPER_HEX ? "abcdef" : "ABCDEF");
+}
+
+bool term_is_listed(const struct term *term, const char *text, struct text_edit edit)
+{
+	static const char separators[] = " ,;|%*\"'()[]{}";
+	const char *at = text + strspn(text, separators);
+	bool is_listed = false;
+
+	while (*at && at - text < LIST_CHECKED_MAX) {
+		size_t len = strcspn(at, separators);
+		char word[LIST_CHECKED_MAX];
+
+		(void)snprintf(word, sizeof word, "%.*s", (int)len, at);
+		is_listed = term_is_hex(term) ? term_is_other_hex(term, word, edit)
+					      : term_is_spelled(term, word);
+		if (!is_listed)
+			break;
+		at += len + strspn(at + len, separators);
+	}
+	return is_listed;
+}
+
 const struct table_enum_value *term_enumerator(const struct term *term, const char *name)
 {
 	const struct table_column *told = term_column(term);
@@ -127,6 +170,13 @@ const struct table_enum_value *term_enumerator(const struct term *term, const ch
 		if (strcmp(told->values[i].name, name) == 0)
 			return &told->values[i];
 	return NULL;
+}
+
+enum relation relation_mirror(enum relation relation)
+{
+	if (relation == RELATION_EQUAL)
+		return relation;
+	return relation == RELATION_LESS ? RELATION_GREATER : RELATION_LESS;
 }
 
 bool json_first_text(char out[static JSON_ITEM_SIZE], const char *array)
@@ -217,6 +267,8 @@ struct term term_merge(struct typing *typing, struct term a, struct term b)
 		mix.table = typed->table;
 		mix.column = typed->column;
 	}
+	if (a.type == b.type && a.width == b.width)
+		mix.width = a.width;
 	if (a.type == b.type && b.literal && !text_is_sql_number(b.literal))
 		mix.literal = a.literal;
 	mix.choices = cell_arena_calloc(&typing->arena, CHOICES_MAX, sizeof(void *));
@@ -248,6 +300,7 @@ const char *term_form(const struct term *term)
 	case TERM_SECONDS: return "a time in seconds";
 	case TERM_JULIAN_DAY: return "a Julian day";
 	case TERM_DATE_TEXT: return "a date as text";
+	case TERM_CLOCK_TEXT: return "a time of day as text";
 	case TERM_SECONDS_TEXT:
 	case TERM_DATE_PART: return "text";
 	default: return "a number";

@@ -238,7 +238,7 @@ static struct term operand_read(struct parser *p)
 		return (struct term){ 0 };
 	if (sql_token_is(token, "NULL"))
 		return (struct term){ .type = TERM_NULL };
-	if (sql_token_is(token, "CURRENT_DATE CURRENT_TIMESTAMP"))
+	if (sql_token_is(token, "CURRENT_DATE CURRENT_TIME CURRENT_TIMESTAMP"))
 		return term_call(&p->typing, token, NULL, 0);
 	if (sql_token_is(token, "CASE"))
 		return case_read(p);
@@ -283,6 +283,21 @@ static void in_read(struct parser *p, const struct term *left)
 		term_compare(&p->typing, left, &items.at[i]);
 }
 
+static enum relation relation_of(const struct sql_token *sign)
+{
+	if (sql_token_is(sign, "< >= BETWEEN"))
+		return RELATION_LESS;
+	return sql_token_is(sign, "> <=") ? RELATION_GREATER : RELATION_EQUAL;
+}
+
+static void sides_compare(struct parser *p, struct term left, enum relation relation,
+			  struct term right)
+{
+	left.relation = relation;
+	right.relation = relation_mirror(relation);
+	term_compare(&p->typing, &left, &right);
+}
+
 static void comparison_read(struct parser *p, const struct term *left, enum precedence level)
 {
 	const struct sql_token *sign;
@@ -302,10 +317,10 @@ static void comparison_read(struct parser *p, const struct term *left, enum prec
 	if (sql_token_is(sign, "LIKE GLOB"))
 		term_match(&p->typing, left, sign, &right);
 	else
-		term_compare(&p->typing, left, &right);
+		sides_compare(p, *left, relation_of(sign), right);
 	if (sql_token_is(sign, "BETWEEN") && skip(p, "AND")) {
 		right = expression(p, level);
-		term_compare(&p->typing, left, &right);
+		sides_compare(p, *left, RELATION_GREATER, right);
 	}
 }
 
@@ -636,6 +651,15 @@ static struct terms values_read(struct parser *p)
 	return row;
 }
 
+/* A recursive part may give dates of another form than the parts before it. */
+static void date_forms_forget(struct terms results)
+{
+	for (size_t i = 0; i < results.n; i++) {
+		results.at[i].width = 0;
+		results.at[i].precision = 0;
+	}
+}
+
 static struct terms select_read(struct parser *p, const struct sql_token *end)
 {
 	struct common_table *outer = p->common;
@@ -655,6 +679,8 @@ static struct terms select_read(struct parser *p, const struct sql_token *end)
 			compound_add(p, &results, values_read(p));
 		if (skip(p, "SELECT"))
 			compound_add(p, &results, core_read(p, stop));
+		if (is_body && stop < end)
+			date_forms_forget(results);
 		if (is_body)
 			common_table_set(outer, results);
 		p->at = stop->next;

@@ -32,7 +32,7 @@ static const struct table_column sale_columns[] = {
 };
 static const struct table_column person_columns[] = {
 	COLUMN(1, "buyer", INT64), COLUMN(2, "name", TEXT),     COLUMN(3, "since", TEXT),
-	COLUMN(4, "stage", TEXT),  COLUMN(5, "last_ref", TEXT),
+	COLUMN(4, "stage", TEXT),  COLUMN(5, "last_ref", TEXT), COLUMN(6, "badge", BYTES),
 };
 static const struct table_index indexes[] = { { "made", NUMBERS(8) },
 					      { SCHEMA_EXPIRES, NUMBERS(11) } };
@@ -85,7 +85,8 @@ static struct base_write person_make(int id, const char *name)
 				    base_row(&base, &tables[1], "buyer", text("%d", id),
 					     "name", text("\"%s\"", name), "since",
 					     text("\"2020-0%d-01\"", id), "stage", "\"PAID\"",
-					     "last_ref", "\"" UUID "1\"", NULL) };
+					     "last_ref", "\"" UUID "1\"", "badge",
+					     text("0x0f0%d", id), NULL) };
 }
 
 static void setup(void)
@@ -285,6 +286,101 @@ TEST(bare_numbers_are_right_as_advised)
 	advised_check(cases, N_OF(cases));
 }
 
+TEST(other_units_are_right_as_advised)
+{
+	static const char *const cases[][2] = {
+		{ "made / 1000 > '2020-02-01'", "made > '2020-02-01'" },
+		{ "date('2020-02-01') < made / 1000 + 1", "made > '2020-02-01'" },
+		{ "CAST(made / 1000 AS INTEGER) > '2020-02'", "made > '2020-02-01'" },
+		{ "made / 1000 > unixepoch('2020-02-01')", "made > '2020-02-01'" },
+		{ "made / 1000 > 1580515200", "made > '2020-02-01'" },
+		{ "made / 1000 > 1580515200000000", "made > '2020-02-01'" },
+		{ "made / 1000000 > 1580515200000", "made > '2020-02-01'" },
+		{ "made / 1000000 > 20200201", "made > '2020-02-01'" },
+		{ "made / 1000000 > '2020-02'", "made > '2020-02-01'" },
+		{ "made / 1000000 > julianday('2020-02-01')", "made > '2020-02-01'" },
+		{ "made > 1000 * unixepoch('2020-02-02') - 86400000", "made > '2020-02-01'" },
+		{ "sent - made < 2 * 86400 * 1000", "sent < datetime(made, '+2 days')" },
+		{ "sent - made < 1000 * 60 * 60 * 24 * 5",
+		  "sent < datetime(made, '+5 days')" },
+		{ "sent < made + 172800000", "sent < datetime(made, '+2 days')" },
+		{ "(sent - made) / 3600000 < 48", "sent < datetime(made, '+2 days')" },
+		{ "sent < made + buyer * 86400", "sent < datetime(made, buyer || ' days')" },
+		{ "sent - made < 24 * buyer * 3600 * 1000",
+		  "sent < datetime(made, buyer || ' days')" },
+	};
+
+	advised_check(cases, N_OF(cases));
+}
+
+#define MADE "made / 1000000, 'unixepoch'"
+#define SENT "sent / 1000000, 'unixepoch'"
+
+TEST(dates_of_two_widths_are_right_as_advised)
+{
+	static const char *const cases[][2] = {
+		{ "datetime(" MADE ") = '2020-01-01'", "date(made) = '2020-01-01'" },
+		{ "datetime(" MADE ") NOT IN ('2020-01-01')", "date(made) <> '2020-01-01'" },
+		{ "datetime(" MADE ") = date('2020-01-01')", "date(made) = '2020-01-01'" },
+		{ "datetime(" MADE ") = '2020-01-01 12:00'", "date(made) = '2020-01-01'" },
+		{ "date(" MADE ") = '2020-02'", "made LIKE '2020-02%'" },
+		{ "date(" MADE ") = '2020'", "made LIKE '2020%'" },
+		{ "date(" MADE ") = '2020-01-01 12:00:00'", "date(made) = '2020-01-01'" },
+		{ "date(" MADE ") >= datetime('2020-01-01')", "made > '2020'" },
+		{ "datetime('2020-01-01') > date(" MADE ")", "made < '2020'" },
+		{ "'2020-01-01T00:00:00.000Z' <= date(" MADE ")", "made > '2020'" },
+		{ "date(" MADE ") >= datetime('2020-01-08 09:00', 'start of day', '-7 days')",
+		  "made > '2020'" },
+		{ "date(" MADE ") BETWEEN datetime(date('2020-01-01 09:00')) AND '2021'",
+		  "made > '2020'" },
+		{ "date(" MADE ") >= date('2020-01-01') || ' 00:00:00'", "made > '2020'" },
+		{ "(date(" MADE "), id) >= (datetime('2020-01-01'), 0)", "made > '2020'" },
+		{ "datetime(" MADE ", 'start of day') <= '2020-01-01'",
+		  "made < '2020-01-02'" },
+		{ "strftime('%Y-%m-%d', " MADE ") >= '2020-01-01 00:00'", "made > '2020'" },
+		{ "strftime('%Y-%m', " MADE ") = '2020-02-01'", "made LIKE '2020-02%'" },
+		{ "strftime('%Y-%m', " MADE ") >= '2020-02-01'", "made > '2020-02'" },
+		{ "strftime('%Y-%m', " MADE
+		  ") >= date('2020-03-09', 'start of month', '-1 month')",
+		  "made > '2020-02'" },
+	};
+
+	advised_check(cases, N_OF(cases));
+}
+
+TEST(times_of_day_are_right_as_advised)
+{
+	static const char *const cases[][2] = {
+		{ "time(" SENT ") > '9:00'", "time(sent) > '09:00'" },
+		{ "time(" SENT ") BETWEEN '8:30:00' AND '17:00:00'",
+		  "time(sent) BETWEEN '08:30' AND '17:00:00'" },
+		{ "strftime('%H:%M', " SENT ") < '9:30'", "time(sent) < '09:30'" },
+		{ "time(" MADE ") = '12:00'", "true" },
+		{ "strftime('%H:%M', " MADE ") >= '12:00:00'", "true" },
+		{ "strftime('%H:%M', " MADE ") = time('12:00')", "true" },
+		{ "time(" SENT ") > datetime('2020-01-01 09:00')", "time(sent) > '09:00'" },
+		{ "sent > '09:00'", "time(sent) > '09:00'" },
+		{ "sent / 1000 > time('09:00')", "time(sent) > '09:00'" },
+		{ "substr(time(" SENT "), 1, 2) >= 9", "time(sent) > '09:00'" },
+	};
+
+	advised_check(cases, N_OF(cases));
+}
+
+TEST(bytes_as_cell_prints_them_are_right_as_advised)
+{
+	static const char *const cases[][2] = {
+		{ "ref = 0x0199c3f2000040008000000000000001", "ref = '" UUID "1'" },
+		{ "ref IN ('0x0199c3f2000040008000000000000001')", "ref = '" UUID "1'" },
+		{ "hex(ref) = 0x0199c3f2000040008000000000000001", "ref = '" UUID "1'" },
+		{ "substr(ref, 16) = 0x01", "ref = '" UUID "1'" },
+		{ "SELECT name FROM person WHERE badge = 0x0f02", "SELECT 'Bob'" },
+		{ "SELECT name FROM person WHERE badge = '0x0f02'", "SELECT 'Bob'" },
+	};
+
+	advised_check(cases, N_OF(cases));
+}
+
 TEST(the_digits_of_a_uuid_are_right_as_advised)
 {
 	static const char *const cases[][2] = {
@@ -298,6 +394,11 @@ TEST(the_digits_of_a_uuid_are_right_as_advised)
 		{ "SELECT count(*) FROM sale JOIN person ON ref = last_ref" },
 		{ "ref IN (SELECT value FROM json_each('[\"" UUID "1\", \"" UUID "2\"]'))" },
 		{ "ref LIKE '0199c3f2-%1'" },
+		{ "hex(ref) = replace('" UUID "1', '-', '')", "ref = '" UUID "1'" },
+		{ "instr('[" UUID "1]', ref) > 0" },
+		{ "instr(made, '2020-02') > 0" },
+		{ "SELECT count(*) FROM sale, person WHERE hex(ref) = lower(replace(last_ref, '-', ''))",
+		  "SELECT count(*) FROM sale JOIN person ON ref = last_ref" },
 		{ "replace(ref, '-', '') = '0199c3f2000040008000000000000001'" },
 	};
 
@@ -395,6 +496,42 @@ TEST(right_statements_need_no_change)
 		{ "hex(ref) = '0199c3f2000040008000000000000001' COLLATE NOCASE",
 		  "ref = '" UUID "1'" },
 		{ "hex(ref) LIKE '0199c3f2%1'", "ref = '" UUID "1'" },
+		{ "hex(ref) LIKE lower('0199C3F2%1')", "ref = '" UUID "1'" },
+		{ "SELECT count(*) FROM sale, person WHERE hex(ref) = replace(upper(last_ref), '-', '')",
+		  "SELECT count(*) FROM sale JOIN person ON ref = last_ref" },
+		{ "SELECT count(*) FROM sale, person WHERE status = CAST(replace(stage, 'PAID', '1') AS INT)",
+		  "SELECT count(*) FROM sale JOIN person ON status = stage" },
+		{ "instr('1,5', status) > 0", "status <> 'OPEN'" },
+		{ "',1,5,' LIKE '%,' || status || ',%'", "status <> 'OPEN'" },
+		{ "made < made + 1 AND made > made - 7 AND sent - made > 50",
+		  "sent NOTNULL" },
+		{ "sent - made > 432 * 1000 * 1000 AND sent > made + 36 * 60000000",
+		  "sent NOTNULL" },
+		{ "sent < made + CAST(buyer * 1e6 AS INTEGER) * 86400",
+		  "sent < datetime(made, buyer || ' days')" },
+		{ "sent < made + buyer * 86400 * 1000 * 1000",
+		  "sent < datetime(made, buyer || ' days')" },
+		{ "made / 1000 BETWEEN 1580515200000 AND 9999999999999",
+		  "made > '2020-02-01'" },
+		{ "made / 1000000 < 1e12 AND made / 1000 > 1000000000", "true" },
+		{ "made > 1000 * unixepoch('2020-02-01') * 1000", "made > '2020-02-01'" },
+		{ "datetime(" MADE ") >= '2020-01-01' AND datetime(" MADE
+		  ") < date('2020-02-01')",
+		  "made LIKE '2020-01%'" },
+		{ "date(" MADE ") >= datetime('2020-01-01', '-1 hour')", "made > '2020'" },
+		{ "date(" MADE ") > datetime('2019-12-31')", "made > '2020'" },
+		{ "date(" MADE ") BETWEEN '2019' AND '2020-01-01 00:00:00'",
+		  "made < '2020-01-02'" },
+		{ "date(" MADE ") < datetime('now', '-7 days') AND date(" MADE ") <> ''",
+		  "true" },
+		{ "strftime('%Y-%m', " MADE ") <= '2020-01-31'", "made < '2020-02'" },
+		{ "strftime('%Y-%m-%dT%H', " MADE ") = '2020-01-01T12'",
+		  "date(made) = '2020-01-01'" },
+		{ "time(" SENT ") >= '09' AND time(" SENT ") < '24:00'",
+		  "time(sent) > '09'" },
+		{ "made / 1000000 < 999999999999 AND made / 1000 > 2147483647", "true" },
+		{ "WITH RECURSIVE h(t) AS (SELECT date('2020-01-01') UNION ALL SELECT datetime(t, '+6 hours') FROM h WHERE t < datetime('2020-01-02')) SELECT t FROM h" },
+		{ "date(" MADE ") < '2020-01-01Z'", "made < '2020-01-02'" },
 		{ "cents > '500' AND buyer IN ('1', '2') AND gift = '0'" },
 		{ "CAST(cents AS numeric) / 100.0 > 5" },
 		{ "buyer = strftime('%m', '2020-02-01')" },
@@ -424,6 +561,21 @@ TEST(the_rest_is_refused)
 		{ "date('now') > '2020/1/5'", "'2031-05-06'" },
 		{ "SELECT strftime('%b %Y', since) FROM person", "'%Y-%m-%d" },
 		{ "SELECT strftime('YYYY-MM', since) FROM person", "'%Y-%m-%d" },
+		{ "strftime('%Y-%m', 'now') = '2020-2'", "'2031-05'" },
+		{ "date('now') > '20200201'", "'2031-05-06'" },
+		{ "datetime('now') > '2020-02-01 9:00'", "'2031-05-06 07:08:09'" },
+		{ "time('now') > '09:00 PM'", "'07:08:09'" },
+		{ "CURRENT_TIME > 9", "'07:08:09'" },
+		{ "made / 60000000 > '2020-02-01'", "scaled from seconds" },
+		{ "edited / 1000 > date('now')", "scaled from seconds" },
+		{ "instr('PAID,OPEN', status) > 0", "1 for PAID" },
+		{ "instr(lower(status), 'paid')", "1 for PAID" },
+		{ "',PAID,' LIKE '%,' || status || ',%'", "1 for PAID" },
+		{ "SELECT 1 FROM sale, person WHERE instr(stage, status)",
+		  "CASE stage WHEN" },
+		{ "SELECT 1 FROM sale, person WHERE instr(last_ref, ref)", "hex()" },
+		{ "SELECT 1 FROM sale, person WHERE hex(ref) = replace(last_ref, '-', '')",
+		  "upper(replace(last_ref, '-', ''))" },
 		{ "sent - made > '2 days'", "7 * 86400000000" },
 		{ "sent > made + '2 days'", "7 * 86400000000" },
 		{ "substr(ref, 1, 8) = '0199c3f2'", "a blob" },
@@ -517,6 +669,51 @@ TEST(each_use_of_a_parameter_is_checked)
 		  "'rows'|6" },
 		{ "$1 = '' OR ref = $1", UUID "1", "pass a blob of 16 bytes" },
 		{ "hex(ref) = $1", UUID "1", "pass upper-case digits without hyphens" },
+		{ "hex(ref) = replace($1, '-', '')", UUID "1",
+		  "upper(replace($1, '-', ''))" },
+		{ "hex(ref) = trim(upper($1))", UUID "1", "upper(replace($1, '-', ''))" },
+		{ "hex(ref) = lower($1)", "", "upper(lower($1))" },
+		{ "hex(ref) LIKE $1 || '%'", UUID "1", "upper(replace($1, '-', ''))" },
+		{ "instr($1, hex(ref))", UUID "1," UUID "2", "upper(replace($1, '-', ''))" },
+		{ "instr(upper(replace($1, '-', '')), hex(ref))", UUID "1," UUID "2",
+		  "'rows'|9" },
+		{ "hex(ref) = replace(upper(replace($1, '-', '')), '-', '')", UUID "1",
+		  "'rows'|5" },
+		{ "hex(ref) LIKE replace($1, '-', '')", UUID "1", "'rows'|5" },
+		{ "lower(hex(ref)) = replace($1, '-', '')", UUID "1", "'rows'|5" },
+		{ "instr($1, ref)", UUID "1", "pass a blob of 16 bytes" },
+		{ "instr($1, status) > 0", "PAID,OPEN", "pass an enum's number" },
+		{ "instr($1, status) > 0", "1,0", "'rows'|20" },
+		{ "instr(',' || $1 || ',', ',' || status || ',')", "PAID",
+		  "an enum's number" },
+		{ "$1 LIKE '%' || status || '%'", "[\"PAID\", \"OPEN\"]",
+		  "an enum's number" },
+		{ "status LIKE '%' || $1 || '%'", "paid", "an enum's number" },
+		{ "status LIKE '%' || $1 || '%'", "open door", "'rows'|0" },
+		{ "status LIKE $1", "%", "'rows'|30" },
+		{ "$1 = 'PAID' OR instr($1, status)", "PAID", "'rows'|30" },
+		{ "made / 1000 < $1", "2020-01-01", "pass a time in milliseconds" },
+		{ "made / 1000 < $1", "1577836800", "$1 * 1000 in" },
+		{ "made / 1000 < $1", "1577836800000000", "$1 / 1000 in" },
+		{ "made / 1000 < $1", "1577836800000", "'rows'|6" },
+		{ "made / 1000000 < $1", "1577836800000", "$1 / 1000 in" },
+		{ "$1 > made / 60000000", "2020-01-01", "pass a number" },
+		{ "sent - made < $1 * 86400", "2", "* 1000000" },
+		{ "datetime(" MADE ") = $1", "2020-01-01", "such as 2031-05-06 07:08:09" },
+		{ "datetime(" MADE ") < $1", "2020-01-01", "'rows'|6" },
+		{ "date(" MADE ") < $1", "2020-01-01 00:00:00", "such as 2031-05-06" },
+		{ "date(" MADE ") < $1", "01/01/2020", "such as 2031-05-06" },
+		{ "date(" MADE ") < $1 || ' 00:00:00'", "2020-01-01", "write date(" },
+		{ "date(" MADE ") < datetime($1)", "2020-01-01", "write date($1)" },
+		{ "date(" MADE ") < datetime($1)", "2019-12-31 09:00", "'rows'|6" },
+		{ "date(" MADE ") = $1 OR strftime('%Y-%m', " MADE ") = $1", "2019-12",
+		  "'rows'|6" },
+		{ "date(" MADE ") = $1 OR 'due 2020-02' LIKE '%' || $1", "2020-02",
+		  "'rows'|30" },
+		{ "$1 IS NULL OR date(" MADE ") = $1", "2020-02", "such as 2031-05-06" },
+		{ "time(" MADE ") > $1", "9:00", "such as 07:08:09" },
+		{ "time(" MADE ") > $1", "9", "such as 07:08:09" },
+		{ "time(" MADE ") > $1", "09:00", "'rows'|30" },
 		{ "hex(ref) = upper(replace($1, '-', ''))", UUID "1", "'rows'|5" },
 	};
 	unsigned n_failed = 0;
