@@ -18,7 +18,7 @@ struct cutting {
 	struct batch *batch;
 	const struct layout *layout;
 	struct strbuf texts[CLASSES_MAX];
-	struct strbuf extras[CLASSES_MAX]; /* variants and compounds */
+	struct strbuf extras[CLASSES_MAX]; /* variants, compounds and chains */
 	size_t n_terms, room;
 	bool is_cut;
 };
@@ -64,7 +64,7 @@ static void token_note(struct batch *batch, const struct token *token)
 static void text_cut(struct cutting *c, size_t class, const struct value *text)
 {
 	struct strbuf *to = &c->texts[class];
-	struct words words = { c->layout->stemmer, (const char *)text->bytes,
+	struct words words = { c->layout->stemmer, c->layout->told.language, (const char *)text->bytes,
 			       .len = text->len };
 	struct token token;
 
@@ -83,6 +83,9 @@ static void text_cut(struct cutting *c, size_t class, const struct value *text)
 			spaced_add(&c->extras[class], token.variant);
 		if (*token.compound)
 			spaced_add(&c->extras[class], token.compound);
+		if (*token.chain.term && token.end == token.chain.end &&
+		    strcmp(token.chain.term, token.compound) != 0)
+			spaced_add(&c->extras[class], token.chain.term);
 		if (token.kind == TOKEN_WORD)
 			token_note(c->batch, &token);
 	}

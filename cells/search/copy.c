@@ -10,7 +10,7 @@
 
 /* Raise one, and each index is built again. A copy with other tokens answers meanwhile. */
 #define TABLES_VERSION "1"
-#define TOKENS_VERSION "2"
+#define TOKENS_VERSION "3"
 
 /* ---- statements ---- */
 

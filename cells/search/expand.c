@@ -107,13 +107,17 @@ static int term_add(struct expanding *e, struct term term)
 	return 0;
 }
 
-/* "wifi" stands for both words of Wi-Fi. */
+/* "wifi" stands for both words of Wi-Fi, and "usa" for each letter of U.S.A. */
 static int extras_add(struct expanding *e, size_t word)
 {
 	const struct token *token = &e->query->words[word];
 	struct term term = { .text = token->variant, .word = word, .weight = 1 };
 	int r = term_add(e, term);
 
+	if (r < 0)
+		return r;
+	term.text = token->chain.term;
+	r = term_add(e, term);
 	if (r < 0 || !*token->compound)
 		return r;
 	term.text = token->compound;

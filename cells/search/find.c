@@ -83,7 +83,7 @@ static int rank(struct finding *f, struct copy *copy)
 static int text_mark(struct finding *f, struct search_hit *hit, struct search_mark mark,
 		     const struct value *text)
 {
-	struct words words = { f->layout->stemmer, (const char *)text->bytes,
+	struct words words = { f->layout->stemmer, f->layout->told.language, (const char *)text->bytes,
 			       .len = text->len < MARKED_BYTES_MAX ? text->len
 								   : MARKED_BYTES_MAX };
 	struct token token;
@@ -92,7 +92,9 @@ static int text_mark(struct finding *f, struct search_hit *hit, struct search_ma
 
 	do {
 		has_more = words_next(&words, &token);
-		if (has_more && query_has(&f->query, token.compound))
+		if (has_more && query_has(&f->query, token.chain.term))
+			token.start = token.chain.start;
+		else if (has_more && query_has(&f->query, token.compound))
 			token.start = token.compound_start;
 		else if (has_more && !query_has(&f->query, token.term) &&
 			 !query_has(&f->query, token.variant))

@@ -30,7 +30,7 @@ static int words_read(struct query *query, const struct layout *layout,
 		      struct cell_call *call)
 {
 	const struct search_request *in = query->in;
-	struct words words = { layout->stemmer, (const char *)in->text, .len = in->n_text };
+	struct words words = { layout->stemmer, layout->told.language, (const char *)in->text, .len = in->n_text };
 	bool is_phrase = in->match == SEARCH_MATCH_PHRASE;
 	struct token token, *to;
 

@@ -216,47 +216,8 @@ static void ending_take(struct words *words, struct token *token)
 	}
 }
 
-/* Snowball knows endings such as -ación only with their accents. */
-static void accented_stem(const struct words *words, struct token *token)
-{
-	char word[WORD_MAX + 1], stem[WORD_MAX + 1];
-
-	fold(words->text + token->start, token->end - token->start, ACCENTS_STAY, word,
-	     WORD_MAX);
-	if (strcmp(word, token->word) == 0)
-		return;
-	word_stem(words->stemmer, word, stem);
-	fold(stem, strlen(stem), ACCENTS_GO, token->variant, WORD_MAX);
-	if (strcmp(token->variant, token->term) == 0)
-		*token->variant = '\0';
-}
-
-static bool is_hyphen(const struct words *words, size_t start, size_t end)
-{
-	uint32_t code = 0;
-
-	if (start >= end || utf8_read(words->text + start, end - start, &code) != end - start)
-		return false;
-	return code == '-' || code == 0x2010 || code == 0x2011;
-}
-
-/* Two numbers stay apart: 1-2 is not 12. */
-static void compound_make(const struct words *words, struct token *token)
-{
-	const struct token *last = &words->last;
-	const int n_codes = (last->kind == TOKEN_CODE) + (token->kind == TOKEN_CODE);
-	char word[WORD_MAX + 1];
-
-	if (!*last->word || last->kind == TOKEN_SIGN || n_codes == 2 ||
-	    !is_hyphen(words, last->end, token->start))
-		return;
-	if (snprintf(word, sizeof word, "%s%s", last->word, token->word) > WORD_MAX)
-		return;
-	word_stem(n_codes ? NULL : words->stemmer, word, token->compound);
-	token->compound_start = last->start;
-}
-
-bool words_next(struct words *words, struct token *ret)
+/* The next piece that has a word, with its ending. */
+static bool word_next(struct words *words, struct token *ret)
 {
 	do {
 		if (!piece_next(words, ret))
@@ -265,8 +226,189 @@ bool words_next(struct words *words, struct token *ret)
 	*ret->variant = *ret->compound = '\0';
 	if (ret->kind == TOKEN_WORD)
 		ending_take(words, ret);
-	if (ret->kind != TOKEN_SIGN)
-		compound_make(words, ret);
+	return true;
+}
+
+/* ---- accents ---- */
+
+/*
+ * WORD has no accents. Give its ending those that the stemmer needs. Portuguese plurals in
+ * -ões and -ães become singulars, since Snowball often leaves them apart.
+ */
+static bool ending_restore(const char *language, const char *word,
+			   char ret[static WORD_MAX + 1])
+{
+	static const struct {
+		const char *language, *plain, *accented;
+	} endings[] = {
+		{ "french", "ee", "ée" },         { "french", "ees", "ées" },
+		{ "portuguese", "cao", "ção" },   { "portuguese", "coes", "ção" },
+		{ "portuguese", "oes", "ão" },    { "portuguese", "aes", "ão" },
+		{ "spanish", "acion", "ación" },  { "spanish", "ucion", "ución" },
+	};
+
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
+		if (ends_with(word, endings[i].plain) &&
+		    strcmp(language, endings[i].language) == 0)
+			return snprintf(ret, WORD_MAX + 1, "%.*s%s",
+					(int)(strlen(word) - strlen(endings[i].plain)), word,
+					endings[i].accented) <= WORD_MAX;
+	return false;
+}
+
+/* Snowball knows endings such as -ación only with their accents. */
+static void accented_stem(const struct words *words, struct token *token)
+{
+	char word[WORD_MAX + 1], stem[WORD_MAX + 1];
+
+	if (!ending_restore(words->language, token->word, word))
+		fold(words->text + token->start, token->end - token->start, ACCENTS_STAY,
+		     word, WORD_MAX);
+	if (strcmp(word, token->word) == 0)
+		return;
+	word_stem(words->stemmer, word, stem);
+	fold(stem, strlen(stem), ACCENTS_GO, token->variant, WORD_MAX);
+	if (strcmp(token->variant, token->term) == 0)
+		*token->variant = '\0';
+}
+
+/* ---- joined words ---- */
+
+/* Numbers with hyphens count as one from this length on: 555-1234 does, and 10-20 does not. */
+#define SERIAL_MIN 7
+
+static bool is_hyphen(uint32_t code)
+{
+	return code == '-' || code == 0x2010 || code == 0x2011;
+}
+
+/* Whether CODE stands between thousands. In German, 1,000 is a fraction. */
+static bool is_separator(const char *language, uint32_t code)
+{
+	static const char with_comma[] = " arabic english hindi irish nepali none porter tamil ";
+	static const char with_point[] = " basque catalan danish dutch german greek indonesian"
+					 " italian portuguese romanian serbian spanish turkish ";
+
+	if (code == ',')
+		return strstr(with_comma, language);
+	if (code == '.')
+		return strstr(with_point, language);
+	return code == '\'' || code == 0x2019 || code == 0xa0 || code == 0x202f;
+}
+
+/* The character between LAST and NEXT, or 0 unless there is just one. */
+static uint32_t joint_of(const struct words *words, const struct token *last,
+			 const struct token *next)
+{
+	const size_t len = next->start - last->end;
+	uint32_t code = 0;
+
+	if (!*last->word || last->kind == TOKEN_SIGN || next->kind == TOKEN_SIGN || !len ||
+	    utf8_read(words->text + last->end, len, &code) != len)
+		return 0;
+	return code;
+}
+
+static bool are_codes(const struct token *a, const struct token *b)
+{
+	return a->kind == TOKEN_CODE && b->kind == TOKEN_CODE;
+}
+
+/* The number of TOKEN's digits, or 0 if it has anything else. */
+static size_t digits_count(const struct token *token)
+{
+	const size_t n = strspn(token->word, "0123456789");
+
+	return token->word[n] ? 0 : n;
+}
+
+/* 3.14 is not 314. */
+static bool is_joined(const struct words *words, const struct token *last,
+		      const struct token *next, bool is_number)
+{
+	const uint32_t joint = joint_of(words, last, next);
+
+	if (is_number)
+		return digits_count(next) == 3 && is_separator(words->language, joint);
+	return is_hyphen(joint) || (joint == '.' && !are_codes(last, next));
+}
+
+/* 1-2 is not 12, and U.S.A. has no "sa". */
+static void compound_make(const struct words *words, struct token *token)
+{
+	const struct token *last = &words->last;
+	const bool has_code = last->kind == TOKEN_CODE || token->kind == TOKEN_CODE;
+	char word[WORD_MAX + 1];
+
+	if (!is_joined(words, last, token, false) || are_codes(last, token))
+		return;
+	if (words->text[last->end] == '.' && !last->word[1] && !token->word[1])
+		return;
+	if (snprintf(word, sizeof word, "%s%s", last->word, token->word) > WORD_MAX)
+		return;
+	word_stem(has_code ? NULL : words->stemmer, word, token->compound);
+	token->compound_start = last->start;
+}
+
+/* Whether it is worth reading ahead. Most words are followed by a space. */
+static bool may_be_joined(const struct words *words)
+{
+	return words->len - words->at >= 2 && words->text[words->at] != ' ' &&
+	       words->text[words->at + 1] != ' ';
+}
+
+/* Give FIRST the chain that begins with it, if there is one. WORDS is just behind FIRST. */
+static bool chain_read(const struct words *words, struct token *first, bool is_number)
+{
+	struct words ahead = *words;
+	struct token last = *first, next;
+	bool has_code = first->kind == TOKEN_CODE, is_serial = false;
+	char word[WORD_MAX + 1];
+	size_t len = strlen(first->word);
+
+	memcpy(word, first->word, len + 1);
+	while (word_next(&ahead, &next) && is_joined(words, &last, &next, is_number)) {
+		if (len + strlen(next.word) <= WORD_MAX)
+			memcpy(word + len, next.word, strlen(next.word) + 1);
+		len += strlen(next.word);
+		has_code |= next.kind == TOKEN_CODE;
+		is_serial |= !is_number && are_codes(&last, &next);
+		last = next;
+	}
+	if (last.end == first->end)
+		return false;
+	first->chain = (struct chain){ .start = first->start,
+				       .end = last.end,
+				       .is_number = is_number };
+	if (len <= WORD_MAX && (!is_serial || len >= SERIAL_MIN))
+		word_stem(has_code ? NULL : words->stemmer, word, first->chain.term);
+	return true;
+}
+
+/* A number such as 1,000 ends the chain before it, as in 500-1,000. */
+static void chain_find(const struct words *words, struct token *token)
+{
+	const bool goes_on = token->start < words->last.chain.end;
+	const size_t n_digits = digits_count(token);
+
+	token->chain = goes_on ? words->last.chain : (struct chain){ 0 };
+	if (token->kind == TOKEN_SIGN || token->chain.is_number || !may_be_joined(words))
+		return;
+	if (n_digits >= 1 && n_digits <= 3 && *token->word != '0' &&
+	    chain_read(words, token, true))
+		return;
+	if (!goes_on)
+		(void)chain_read(words, token, false);
+}
+
+/* ---- tokens ---- */
+
+bool words_next(struct words *words, struct token *ret)
+{
+	if (!word_next(words, ret))
+		return false;
+	compound_make(words, ret);
+	chain_find(words, ret);
 	if (ret->kind == TOKEN_SIGN && !words->has_paired && words->last.kind == TOKEN_SIGN &&
 	    words->last.end == ret->start) {
 		size_t len = strlen(words->last.word);

@@ -33,13 +33,21 @@ struct token {
 	/* More terms for it, or "". They have no position, so phrases ignore them. */
 	char variant[WORD_MAX +
 		     1]; /* the stem of the accented word; "notepad" of Notepad++ */
-	char compound[WORD_MAX + 1]; /* after a hyphen: "wifi" for the Fi of Wi-Fi */
+	char compound[WORD_MAX + 1]; /* with the word before it: "wifi" for Fi of Wi-Fi */
 	size_t compound_start;
+
+	/* All the words that are joined with it. Each of U.S.A. has "usa". */
+	struct chain {
+		char term[WORD_MAX + 1];
+		size_t start, end;
+		bool is_number; /* such as 1,000 */
+	} chain;
 };
 
-/* Set the first three, and zero the rest. */
+/* Set the first four, and zero the rest. */
 struct words {
 	struct sb_stemmer *stemmer; /* or NULL */
+	const char *language;
 	const char *text;
 	size_t len, at;
 	struct token last; /* word or sign */

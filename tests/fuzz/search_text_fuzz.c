@@ -19,7 +19,7 @@ static void term_check(const char *term)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct words words = { stemmer_new("english"), (const char *)data, .len = size };
+	struct words words = { stemmer_new("english"), "english", (const char *)data, .len = size };
 	struct token token, last = { 0 };
 	struct layout *layout;
 
@@ -34,6 +34,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			term_check(token.variant);
 		if (*token.compound)
 			term_check(token.compound);
+		if (*token.chain.term)
+			term_check(token.chain.term);
 		cell_assert(typos_count(last.word, token.word, 2, &hopeless) ==
 			    typos_count(token.word, last.word, 2, &hopeless));
 	}

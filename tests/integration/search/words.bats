@@ -30,6 +30,17 @@ finds_forms_and_names() {
 	[[ $(./shop find wifi) == 'Habitación con Wi-Fi name[0]:16-21;'* ]]
 	finds 3 c++
 	finds 4 --phrase 'c# senior'
+	finds_chains
+}
+
+finds_chains() {
+	put 8 'Made in U.S.A. 1.000 Jack-o-lantern'
+	put 9 'Made in USA 1000 jackolantern'
+	for text in usa U.S.A. 1000 1.000 jackolantern; do
+		finds '9 8' --no-typos --all "$text" made
+	done
+	finds 8 --phrase 'jack o lantern'
+	[[ $(./shop find usa) == *'Jack-o-lantern name[0]:8-13;'* ]]
 }
 
 ignores_rows_outside_the_filter() {
