@@ -296,6 +296,12 @@ static int flush(struct cell_call *call, void *copy)
 	return copy_flush(copy, call);
 }
 
+/* Whether COPY lacks changes that it has failed to store, as on a full disk. */
+static bool is_unwritten(const struct copy *copy)
+{
+	return copy && copy->write_error.code;
+}
+
 static int refuse_unready(const struct index *index, struct cell_call *call)
 {
 	if (index->n_failures)
@@ -335,9 +341,12 @@ int index_enter(struct index *index, struct cell_call *call, bool waits, bool is
 
 	while (r == 0 && !index->serving)
 		r = condition_wait(&index->changed, patient);
+	/* A stalled index may lack any number of changes. */
+	while (r == 0 && index->n_failures >= INDEX_FAILURES_TOLD && !index->reader.is_following)
+		r = condition_wait(&index->reader.progress, patient);
 	if (r == 0 && waits)
 		r = catch_up(index, patient);
-	else if (r == 0 && index->is_cold)
+	else if (r == 0 && (index->is_cold || is_unwritten(index->serving)))
 		(void)catch_up(index, cell_within_ms(call, WARM_MS));
 	index->is_cold = false;
 	r = r ?: copy_lock(index, patient, is_declared, ret);
@@ -345,11 +354,15 @@ int index_enter(struct index *index, struct cell_call *call, bool waits, bool is
 		return r == CELL_DEADLINE_EXCEEDED ? refuse_unready(index, call) : r;
 	/* A caller that gives up must not cut the write short. */
 	r = cell_call_apart(call, flush, *ret);
-	if (r == 0)
+	if (r < 0)
+		index_restart(index, r == CELL_DATA_LOSS);
+	else if (!is_unwritten(*ret))
 		return 0;
-	/* The rows that are stored still answer, as on a full disk. */
-	index_restart(index, r == CELL_DATA_LOSS);
-	return waits ? index_leave(index, *ret, r) : 0;
+	task_lock_release(&(*ret)->lock);
+	if (r == CELL_DATA_LOSS || !is_unwritten(*ret))
+		return r;
+	return cell_refuse(call, CELL_UNAVAILABLE, "the index of '%s' cannot be written: %s",
+			   index->table, (*ret)->write_error.text);
 }
 
 int index_await_build(struct index *index, struct cell_call *call)

@@ -99,7 +99,7 @@ static int ask_fresh(struct cell_call *call, const struct cell_table *table,
 	r = ask(call, table, &waiting, ret);
 	if (r == 0 || cell_call_is_cancelled(call))
 		return r;
-	/* The index of a sharded table, or one on a full disk, still answers at once. */
+	/* The index of a sharded table still answers at once. */
 	if (cell_memoized_note_lag)
 		cell_memoized_note_lag(call);
 	(void)cell_refuse(call, 0, "%s", "");

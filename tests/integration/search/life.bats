@@ -53,6 +53,8 @@ changes_renames_and_goes() {
 		FROM pg_tables WHERE tablename LIKE '%docs'); END \$\$"
 	./shop put 31 'Purple coat'
 	run ! cell search --wait product coat
+	run -4 cell search product coat
+	[[ $output == *"the index of 'product' cannot be written"* ]]
 	run -8 cell health search
 	[[ $output == *"the index of shop/product cannot be written"* ]]
 	./shop delete 31
