@@ -1,6 +1,6 @@
 #include "until.h"
 
-#include "client/store.h"
+#include "client/name.h"
 
 #include "reader.cell.h"
 
@@ -120,22 +120,13 @@ static bool part_fits(const char *part, size_t len, const struct table_column *c
 	       (len == 1 || part[sign] != '0');
 }
 
-static const struct table_column *key_column(const struct table_table *table, size_t i)
-{
-	for (size_t k = 0; table->key && i < table->key->n_columns && k < table->n_columns;
-	     k++)
-		if (table->columns[k].number == table->key->columns[i])
-			return &table->columns[k];
-	return NULL;
-}
-
 static int key_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		     const struct table_table *table, const char *row)
 {
 	const char *part = strchr(row, ':');
 
 	for (size_t i = 0; part; i++, part = strchr(part, ':')) {
-		const struct table_column *column = key_column(table, i);
+		const struct table_column *column = memo_key_column(table, i);
 
 		part++;
 		if (!column)

@@ -64,8 +64,8 @@ static void token_note(struct batch *batch, const struct token *token)
 static void text_cut(struct cutting *c, size_t class, const struct value *text)
 {
 	struct strbuf *to = &c->texts[class];
-	struct words words = { c->layout->stemmer, c->layout->told.language, (const char *)text->bytes,
-			       .len = text->len };
+	struct words words = { c->layout->stemmer, c->layout->told.language,
+			       (const char *)text->bytes, .len = text->len };
 	struct token token;
 
 	if (to->len && c->room) {
@@ -110,6 +110,18 @@ static void extras_add(struct cutting *c, size_t class)
 }
 
 /* False without memory. */
+static bool expiry_fill(const char **to, const struct schema *schema,
+			const struct value *values, struct cell_arena *arena)
+{
+	const struct value *time = &values[schema->keys[schema->expires].columns[0]];
+
+	if (time->kind == VALUE_NULL)
+		return true;
+	*to = expiry_encode(schema, time->integer, arena);
+	return *to != NULL;
+}
+
+/* False without memory. */
 static bool document_fill(struct document *document, struct cutting *c,
 			  const struct schema *schema, const struct value *values)
 {
@@ -139,6 +151,9 @@ static bool document_fill(struct document *document, struct cutting *c,
 
 		is_whole &= filter_encode(&value, arena, &document->filters[i]) == 0;
 	}
+	if (document->filters && schema->expires)
+		is_whole &= expiry_fill(&document->filters[layout->n_filters], schema, values,
+					arena);
 	return is_whole && document->filters && !c->batch->words.failed;
 }
 

@@ -15,7 +15,7 @@ struct document {
 	bool is_gone;
 	uint8_t length;                 /* in terms: see length_of() */
 	const char *texts[CLASSES_MAX]; /* terms, each with a space behind it */
-	const char **filters;           /* in their stored form */
+	const char **filters;           /* in their stored form, and then its expiry */
 };
 
 /* A zeroed one is empty. */

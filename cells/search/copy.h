@@ -5,7 +5,8 @@
  * Both back ends have these tables, and all their values travel as text:
  *
  * - state: one row with the format, the declaration, the reader's position, and counts.
- * - docs: for each row its key, its terms, and its filters as f0, f1, ...
+ * - docs: for each row its key, its terms, and its filters as f0, f1, ... One more such
+ *   column says when the row expires. A copy with other tokens may lack that.
  * - words: the words that rows have or had, before stemming.
  */
 #pragma once

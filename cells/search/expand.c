@@ -48,7 +48,7 @@ static void count_put(struct expanding *e, struct sql *sql, const struct term *t
 	term_put(&expression, engine, term);
 	sql_put(sql, "coalesce((SELECT (SELECT CAST(count(*) AS text)");
 	engine->put_match(sql, strbuf_text(&expression), false);
-	if (e->query->in->n_filters) {
+	if (query_has_filters(e->query)) {
 		sql_put(sql, ") WHERE EXISTS (SELECT 1");
 		engine->put_match(sql, strbuf_text(&expression), true);
 		query_put_filters(e->query, sql);

@@ -190,6 +190,8 @@ bool index_feed(struct index *index, struct cell_call *call)
 
 		turn_end(index);
 		now_ms = cell_now_ns() / 1000000;
+		if (now_ms - began_ms > PAUSE_LONGEST_MS && index->filling == index->serving)
+			pause_ms = index->n_failures = 0;
 		if (cell_call_is_cancelled(call))
 			return false;
 		/* The table was there. If it is gone now, nobody waits for it. */
@@ -200,8 +202,6 @@ bool index_feed(struct index *index, struct cell_call *call)
 			if (r == 0)
 				return true;
 		}
-		if (now_ms - began_ms > PAUSE_LONGEST_MS && index->filling == index->serving)
-			pause_ms = index->n_failures = 0;
 		if (r < 0)
 			failure_note(index, call, r);
 		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_LONGEST_MS);

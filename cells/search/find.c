@@ -67,8 +67,13 @@ static int facets_count(struct finding *f, struct copy *copy, const char *member
 static int rank(struct finding *f, struct copy *copy)
 {
 	const struct search_request *in = f->query.in;
-	int r = query_expand(&f->query, copy, f->call);
+	int r;
 
+	if (f->schema->expires && !copy->has_other_tokens) {
+		f->query.expiring = f->schema;
+		f->query.now_us = cell_time_now();
+	}
+	r = query_expand(&f->query, copy, f->call);
 	if (r < 0 || !f->query.n_terms)
 		return r;
 	r = copy->engine->rank(copy, f->call, &f->query, &f->ranked, &f->out->total);
@@ -83,7 +88,8 @@ static int rank(struct finding *f, struct copy *copy)
 static int text_mark(struct finding *f, struct search_hit *hit, struct search_mark mark,
 		     const struct value *text)
 {
-	struct words words = { f->layout->stemmer, f->layout->told.language, (const char *)text->bytes,
+	struct words words = { f->layout->stemmer, f->layout->told.language,
+			       (const char *)text->bytes,
 			       .len = text->len < MARKED_BYTES_MAX ? text->len
 								   : MARKED_BYTES_MAX };
 	struct token token;
@@ -204,10 +210,11 @@ int find_rows(struct index *index, struct cell_call *call, const struct search_r
 	if (r < 0)
 		return r;
 	r = layout_new(&f.layout, copy->layout->bytes, err)
-		    ?: query_read(&f.query, in, f.layout, call);
+		    ?: query_read(&f.query, in, f.layout, call)
+		    ?: schema_new(&f.schema, body.at, body.len, err);
 	r = index_leave(index, copy, r < 0 ? 0 : rank(&f, copy)) ?: r;
 	if (r == 0 && f.ranked.n_texts)
-		r = schema_new(&f.schema, body.at, body.len, err) ?: hits_get(&f);
+		r = hits_get(&f);
 	index->n_searches++;
 	schema_free(f.schema);
 	layout_free(f.layout);

@@ -342,7 +342,8 @@ int index_enter(struct index *index, struct cell_call *call, bool waits, bool is
 	while (r == 0 && !index->serving)
 		r = condition_wait(&index->changed, patient);
 	/* A stalled index may lack any number of changes. */
-	while (r == 0 && index->n_failures >= INDEX_FAILURES_TOLD && !index->reader.is_following)
+	while (r == 0 && index->n_failures >= INDEX_FAILURES_TOLD &&
+	       !index->reader.is_following)
 		r = condition_wait(&index->reader.progress, patient);
 	if (r == 0 && waits)
 		r = catch_up(index, patient);

@@ -229,3 +229,12 @@ const char *filter_print(const struct table_column *column, const char *stored,
 		value.natural = bits ^ (value.kind == VALUE_INT ? SIGN_BIT : 0);
 	return value_print(&value, column, arena);
 }
+
+/* With the column's number, since a later declaration may choose another column. */
+const char *expiry_encode(const struct schema *schema, int64_t time_us,
+			  struct cell_arena *arena)
+{
+	return cell_arena_printf(arena, "%" PRIu32 " %016" PRIx64,
+				 schema->told->indexes[schema->expires - 1].columns[0],
+				 (uint64_t)time_us);
+}

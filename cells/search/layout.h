@@ -53,3 +53,7 @@ int filter_parse(const struct table_column *column, const char *text,
 /* The other way. */
 const char *filter_print(const struct table_column *column, const char *stored,
 			 struct cell_arena *arena);
+
+/* The stored form of a time at which a row of SCHEMA expires. NULL without memory. */
+const char *expiry_encode(const struct schema *schema, int64_t time_us,
+			  struct cell_arena *arena);

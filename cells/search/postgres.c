@@ -124,7 +124,7 @@ static int tables_create(struct copy *copy, struct cell_call *call)
 		      "PERFORM set_config('search_path', (" TRGM_SCHEMA "), true); "
 		      "CREATE TABLE @docs "
 		      "(key text COLLATE \"C\" PRIMARY KEY, terms tsvector, length integer");
-	for (size_t i = 0; i < copy->layout->n_filters; i++)
+	for (size_t i = 0; i <= copy->layout->n_filters; i++)
 		strbuf_put(&sql.text, ", f%zu text COLLATE \"C\"", i);
 	sql_put(&sql, "); CREATE INDEX ON @docs USING gin (terms) "
 		      "WITH (gin_pending_list_limit = 256); "
@@ -176,7 +176,7 @@ static void document_put(struct strbuf *to, const struct document *document,
 					   ++position, classes[i]);
 		strbuf_put(to, "\"");
 	}
-	for (size_t i = 0; !document->is_gone && i < layout->n_filters; i++)
+	for (size_t i = 0; !document->is_gone && i <= layout->n_filters; i++)
 		if (document->filters[i]) {
 			strbuf_put(to, ",\"f%zu\":", i);
 			json_text_put(to, document->filters[i]);
@@ -217,7 +217,7 @@ static int batch_write(struct copy *copy, struct cell_call *call, const char *po
 		"put AS (INSERT INTO @docs SELECT * FROM new WHERE terms IS NOT NULL "
 		"ON CONFLICT (key) DO UPDATE SET terms = excluded.terms, length = excluded.length",
 		batch_json(copy, cell_arena(call)));
-	for (size_t i = 0; i < copy->layout->n_filters; i++)
+	for (size_t i = 0; i <= copy->layout->n_filters; i++)
 		strbuf_put(&sql.text, ", f%zu = excluded.f%zu", i, i);
 	sql_put(&sql,
 		"), seen AS (INSERT INTO @words SELECT unnest(string_to_array(rtrim(?), ' ')) "

@@ -30,7 +30,8 @@ static int words_read(struct query *query, const struct layout *layout,
 		      struct cell_call *call)
 {
 	const struct search_request *in = query->in;
-	struct words words = { layout->stemmer, layout->told.language, (const char *)in->text, .len = in->n_text };
+	struct words words = { layout->stemmer, layout->told.language, (const char *)in->text,
+			       .len = in->n_text };
 	bool is_phrase = in->match == SEARCH_MATCH_PHRASE;
 	struct token token, *to;
 
@@ -150,14 +151,25 @@ static bool stands_for(const struct criterion *a, const struct criterion *b)
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters)
 {
 	sql->copy->engine->put_match(sql, query->expression,
-				     has_filters || query->in->n_filters);
+				     has_filters || query_has_filters(query));
 	query_put_filters(query, sql);
+}
+
+/* An expired row stays in the index until it is deleted, and a reference may prevent that. */
+static void expiry_put(const struct query *query, struct sql *sql)
+{
+	strbuf_put(&sql->text, " AND coalesce(f%zu, '')", sql->copy->layout->n_filters);
+	sql_put(sql, " NOT BETWEEN ? AND ?",
+		expiry_encode(query->expiring, 1, sql->text.arena),
+		expiry_encode(query->expiring, query->now_us, sql->text.arena));
 }
 
 void query_put_filters(const struct query *query, struct sql *sql)
 {
 	const struct criterion *all = query->criteria, *end = all + query->in->n_filters;
 
+	if (query->expiring)
+		expiry_put(query, sql);
 	for (const struct criterion *a = all; a < end; a++) {
 		const struct criterion *b = all;
 

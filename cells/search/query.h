@@ -31,8 +31,10 @@ struct query {
 	size_t n_words;
 	struct term *terms;
 	size_t n_terms;
-	const char *expression;     /* of the terms, in the engine's language */
-	struct criterion *criteria; /* one for each filter of the request */
+	const char *expression;        /* of the terms, in the engine's language */
+	struct criterion *criteria;    /* one for each filter of the request */
+	const struct schema *expiring; /* the table's, if expired rows must be left out */
+	int64_t now_us;
 	uint32_t limit;
 	double mean_terms; /* of a row */
 };
@@ -43,6 +45,12 @@ int query_read(struct query *ret, const struct search_request *in,
 
 /* Give QUERY its terms, from what COPY has. Without any, no row matches. */
 int query_expand(struct query *query, struct copy *copy, struct cell_call *call);
+
+/* Whether a row may match the terms, and yet be no hit. */
+static inline bool query_has_filters(const struct query *query)
+{
+	return query->in->n_filters || query->expiring;
+}
 
 /* Add "FROM … WHERE …" for the rows that match the terms and the filters. */
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters);

@@ -18,8 +18,8 @@
 
 static const char *path_of(const struct copy *copy, struct cell_call *call, const char *end)
 {
-	return cell_arena_printf(cell_arena(call), "%s/cell-index/%s.db%s", cell_state_folder(),
-				 copy->name, end)
+	return cell_arena_printf(cell_arena(call), "%s/cell-index/%s.db%s",
+				 cell_state_folder(), copy->name, end)
 		       ?: "";
 }
 
@@ -165,7 +165,7 @@ static int file_create(struct copy *copy, struct cell_call *call)
 
 	strbuf_put(&script,
 		   "BEGIN; CREATE TABLE docs (id INTEGER PRIMARY KEY, key TEXT UNIQUE");
-	for (size_t i = 0; i < copy->layout->n_filters; i++)
+	for (size_t i = 0; i <= copy->layout->n_filters; i++)
 		strbuf_put(&script, ", f%zu TEXT", i);
 	strbuf_put(
 		&script,

@@ -25,7 +25,7 @@ static int steps_prepare(struct job *job)
 	int code = SQLITE_OK;
 
 	strbuf_put(&put, "INSERT OR REPLACE INTO docs VALUES (?1, ?2");
-	for (size_t i = 0; i < job->copy->layout->n_filters; i++)
+	for (size_t i = 0; i <= job->copy->layout->n_filters; i++)
 		strbuf_put(&put, ", ?%zu", 3 + CLASSES_MAX + i);
 	strbuf_put(&put, ")");
 	for (size_t i = 0; !code && i < STEPS; i++)

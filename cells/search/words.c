@@ -241,18 +241,22 @@ static bool ending_restore(const char *language, const char *word,
 	static const struct {
 		const char *language, *plain, *accented;
 	} endings[] = {
-		{ "french", "ee", "ée" },         { "french", "ees", "ées" },
-		{ "portuguese", "cao", "ção" },   { "portuguese", "coes", "ção" },
-		{ "portuguese", "oes", "ão" },    { "portuguese", "aes", "ão" },
-		{ "spanish", "acion", "ación" },  { "spanish", "ucion", "ución" },
+		{ "french", "ee", "ée" },        { "french", "ees", "ées" },
+		{ "portuguese", "cao", "ção" },  { "portuguese", "coes", "ção" },
+		{ "portuguese", "oes", "ão" },   { "portuguese", "aes", "ão" },
+		{ "spanish", "acion", "ación" }, { "spanish", "ucion", "ución" },
 	};
 
-	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
-		if (ends_with(word, endings[i].plain) &&
-		    strcmp(language, endings[i].language) == 0)
-			return snprintf(ret, WORD_MAX + 1, "%.*s%s",
-					(int)(strlen(word) - strlen(endings[i].plain)), word,
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+		int kept;
+
+		if (strcmp(language, endings[i].language) != 0)
+			continue;
+		kept = (int)strlen(word) - (int)strlen(endings[i].plain);
+		if (kept >= 0 && strcmp(word + kept, endings[i].plain) == 0)
+			return snprintf(ret, WORD_MAX + 1, "%.*s%s", kept, word,
 					endings[i].accented) <= WORD_MAX;
+	}
 	return false;
 }
 
@@ -274,7 +278,8 @@ static void accented_stem(const struct words *words, struct token *token)
 
 /* ---- joined words ---- */
 
-/* Numbers with hyphens count as one from this length on: 555-1234 does, and 10-20 does not. */
+/* Numbers with hyphens count as one from this length on: 555-1234 does, and 10-20 does not.
+ */
 #define SERIAL_MIN 7
 
 static bool is_hyphen(uint32_t code)
@@ -285,9 +290,11 @@ static bool is_hyphen(uint32_t code)
 /* Whether CODE stands between thousands. In German, 1,000 is a fraction. */
 static bool is_separator(const char *language, uint32_t code)
 {
-	static const char with_comma[] = " arabic english hindi irish nepali none porter tamil ";
-	static const char with_point[] = " basque catalan danish dutch german greek indonesian"
-					 " italian portuguese romanian serbian spanish turkish ";
+	static const char with_comma[] =
+		" arabic english hindi irish nepali none porter tamil ";
+	static const char with_point[] =
+		" basque catalan danish dutch german greek indonesian"
+		" italian portuguese romanian serbian spanish turkish ";
 
 	if (code == ',')
 		return strstr(with_comma, language);

@@ -19,7 +19,8 @@ static void term_check(const char *term)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct words words = { stemmer_new("english"), "english", (const char *)data, .len = size };
+	struct words words = { stemmer_new("english"), "english", (const char *)data,
+			       .len = size };
 	struct token token, last = { 0 };
 	struct layout *layout;
 

@@ -2,6 +2,7 @@
  * One call of a function with cache::memoize. It looks in the process, then waits for a
  * computation there, then asks the cell, and then computes.
  */
+#include "expiry.h"
 #include "image.h"
 #include "name.h"
 #include "process.h"
@@ -35,6 +36,7 @@ struct lookup {
 	const void *const *arguments;
 	struct memo_key key;
 	struct memo_needs needs;
+	struct memo_rows *expiring; /* of its own names */
 	uint64_t session, ticket;
 	uint64_t losses; /* of the process, when its tables were watched */
 	uint64_t patient_until_ms;
@@ -54,8 +56,14 @@ static bool names_make(struct lookup *lookup, struct cell_call *call, const char
 	struct memo_names *names = &lookup->needs.names;
 
 	do {
+		const size_t n = names->n;
+
 		if (names->n + 2 > MEMO_NAMES_MAX ||
 		    !memo_watch(lookup->memo, call, format, names))
+			return false;
+		if (names->n > n &&
+		    !memo_rows_add(&lookup->expiring, memo_watch_find(lookup->memo, names->items[n]),
+				   format, args, cell_arena(call)))
 			return false;
 		names->items[names->n++] = memo_name_print(&format, args);
 	} while (*format++);
@@ -148,8 +156,9 @@ static void pass_up(const struct lookup *lookup, const struct cell_call *call)
 			continue;
 		for (size_t i = 0; i < inner->names.n; i++)
 			(void)memo_needs_add(outer, inner->names.items[i],
-					     memo_is_table(lookup->memo,
+					     memo_watch_find(lookup->memo,
 							   inner->names.items[i]));
+		memo_needs_end_by(outer, inner->ends_at_ms);
 		outer->is_old |= inner->is_old;
 		outer->is_unknown |= inner->is_unknown;
 	}
@@ -170,9 +179,26 @@ static bool names_learn(struct lookup *lookup, struct cell_call *call,
 
 		if (!memo_watch_named(memo, call, name) || memo->losses != lookup->losses)
 			lookup->needs.is_unknown = true;
-		has_new |= memo_needs_add(&lookup->needs, name, memo_is_table(memo, name));
+		has_new |= memo_needs_add(&lookup->needs, name, memo_watch_find(memo, name));
 	}
 	return has_new;
+}
+
+/* A hit does not say whether a row's expiry has set its end, at GONE_AT_MS. */
+static void hit_note(struct lookup *lookup, uint64_t gone_at_ms)
+{
+	if (memo_names_expire(lookup->memo, &lookup->needs.names))
+		memo_needs_end_by(&lookup->needs, gone_at_ms);
+}
+
+/* MS, or less if a row of the result expires before. */
+static uint64_t span_ms(const struct lookup *lookup, uint64_t ms)
+{
+	const uint64_t now_ms = memo_now_ms(), ends_at_ms = lookup->needs.ends_at_ms;
+
+	if (!ends_at_ms || now_ms + ms <= ends_at_ms)
+		return ms;
+	return ends_at_ms > now_ms ? ends_at_ms - now_ms : 0;
 }
 
 /* --- in the process -------------------------------------------------------------------- */
@@ -241,6 +267,7 @@ static int look_here(struct lookup *lookup, struct cell_call *call)
 					      entry))
 				return RUN_ALONE;
 			memo_names_of(entry, &lookup->needs.names);
+			hit_note(lookup, entry->gone_at_ms);
 			memo_touch(entry);
 			memo->hits++;
 			return now_ms < entry->stale_at_ms ? 0 : IS_STALE;
@@ -275,6 +302,7 @@ static void result_send(struct lookup *lookup, struct cell_call *call,
 	const struct cell_cache_function *function = lookup->function;
 	const struct memo_needs *needs = &lookup->needs;
 	const struct cell_error before = *cell_error(call);
+	const uint64_t life_ms = span_ms(lookup, function->ttl_ms + function->stale_ms);
 	struct cache_result result = { .session = lookup->session,
 				       .n_key = sizeof lookup->key,
 				       .key = (const uint8_t *)&lookup->key,
@@ -282,8 +310,8 @@ static void result_send(struct lookup *lookup, struct cell_call *call,
 				       .outcome = outcome,
 				       .n_value = value.len,
 				       .value = value.at,
-				       .fresh_ms = function->ttl_ms,
-				       .life_ms = function->ttl_ms + function->stale_ms };
+				       .life_ms = life_ms,
+				       .fresh_ms = function->ttl_ms < life_ms ? function->ttl_ms : life_ms };
 
 	if (outcome == CACHE_OUTCOME_DONE && needs->names.n > needs->n_own) {
 		result.outcome = CACHE_OUTCOME_INHERITS;
@@ -356,6 +384,7 @@ static int look_there(struct lookup *lookup, struct cell_call *call)
 			cell_arena(call))) {
 		keep(lookup, (struct cell_bytes){ answer.n_value, answer.value },
 		     answer.fresh_ms, answer.life_ms);
+		hit_note(lookup, memo_now_ms() + answer.life_ms);
 		return answer.fresh_ms ? 0 : IS_STALE;
 	}
 	if (r < 0 || answer.verdict != CACHE_VERDICT_COMPUTE)
@@ -405,7 +434,8 @@ static int compute(struct lookup *lookup, struct cell_call *call)
 	    (!memo_settle(lookup->memo, call) || lookup->needs.is_old))
 		outcome = CACHE_OUTCOME_GIVEN_UP;
 	if (outcome == CACHE_OUTCOME_DONE)
-		keep(lookup, value, function->ttl_ms, function->ttl_ms + function->stale_ms);
+		keep(lookup, value, span_ms(lookup, function->ttl_ms),
+		     span_ms(lookup, function->ttl_ms + function->stale_ms));
 	result_send(lookup, call, outcome, value);
 	flight_end(lookup,
 		   outcome == CACHE_OUTCOME_FAILED || outcome == CACHE_OUTCOME_TOO_LARGE);
@@ -423,10 +453,13 @@ static int fetch(struct lookup *lookup, struct cell_call *call)
 	needs->next = *at;
 	*at = needs;
 	r = look_there(lookup, call);
-	if (r == MUST_COMPUTE)
+	if (r == MUST_COMPUTE) {
+		/* First: afterwards, the scan could miss a row that the function still saw. */
+		memo_rows_ask(lookup->expiring, call, needs);
 		r = compute(lookup, call);
-	else
+	} else {
 		flight_end(lookup, r == RUN_ALONE);
+	}
 	while (*at != needs)
 		at = &(*at)->next;
 	*at = needs->next;
@@ -497,6 +530,7 @@ static void refresh_start(const struct lookup *lookup, struct cell_call *call)
 						     .n_own = lookup->needs.n_own };
 	refresh->lookup.needs.names.n = lookup->needs.n_own;
 	refresh->lookup.arguments = arguments;
+	is_good = is_good && memo_rows_copy(&refresh->lookup.expiring, &refresh->arena);
 	refresh->lookup.takes_stale = false;
 	refresh->lookup.patient_until_ms = memo_now_ms() + REFRESH_MS;
 	flight_begin(&refresh->lookup, REFRESH_MS);

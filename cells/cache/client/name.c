@@ -1,6 +1,8 @@
 #include "name.h"
 
 #include <cell/codec.h>
+#include <cell/internal/text.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* With at least DIGITS digits, as printf has it: a 0 with none is empty. */
@@ -114,6 +116,14 @@ static uint64_t value_add(uint64_t name, enum table_column_type type, struct fie
 		       : signed_add(name, (int64_t)field.value, 1);
 }
 
+const struct table_column *memo_key_column(const struct table_table *table, size_t i)
+{
+	for (size_t k = 0; table->key && i < table->key->n_columns && k < table->n_columns; k++)
+		if (table->columns[k].number == table->key->columns[i])
+			return &table->columns[k];
+	return NULL;
+}
+
 bool memo_row_names(const struct table_table *table, const uint8_t *row, size_t len,
 		    struct memo_names *ret_names)
 {
@@ -122,17 +132,93 @@ bool memo_row_names(const struct table_table *table, const uint8_t *row, size_t 
 	*ret_names = (struct memo_names){ 1, { name } };
 	for (size_t i = 0; table->key && i < table->key->n_columns && i + 1 < MEMO_NAMES_MAX;
 	     i++) {
-		const struct table_column *column = table->columns;
+		const struct table_column *column = memo_key_column(table, i);
 		struct field field;
 
-		while (column < table->columns + table->n_columns &&
-		       column->number != table->key->columns[i])
-			column++;
-		if (column == table->columns + table->n_columns ||
-		    !field_find(row, row + len, column->number, &field))
+		if (!column || !field_find(row, row + len, column->number, &field))
 			return false;
 		name = value_add(memo_name_add(name, ":", 1), column->type, field);
 		ret_names->items[ret_names->n++] = name;
 	}
+	return true;
+}
+
+int64_t memo_row_number(struct cell_bytes row, uint32_t number)
+{
+	struct field field;
+
+	if (!field_find(row.at, row.at + row.len, number, &field) || field.bytes)
+		return 0;
+	return (int64_t)field.value;
+}
+
+/* --- keys ------------------------------------------------------------------------------ */
+
+/* What FORMAT prints, in ARENA. ARGS move on. */
+static char *part_print(const char *format, va_list *args, struct cell_arena *arena)
+{
+	va_list own;
+	char *text;
+	int len;
+
+	va_copy(own, *args);
+	len = vsnprintf(NULL, 0, format, own);
+	va_end(own);
+	text = len < 0 ? NULL : cell_arena_alloc(arena, (size_t)len + 1);
+	if (!text)
+		return NULL;
+	va_copy(own, *args);
+	(void)vsnprintf(text, (size_t)len + 1, format, own);
+	va_end(own);
+	(void)memo_name_print(&format, args);
+	return text;
+}
+
+/* TEXT is as value_add() has it. OUT has room for that, and for two varints. */
+static uint8_t *column_encode(uint8_t *out, const struct table_column *column,
+			      const char *text)
+{
+	const size_t len = strlen(text);
+
+	switch (column->type) {
+	case TABLE_COLUMN_TYPE_TEXT:
+		out = cell_encode_varint(out, column->number << 3 | 2);
+		return cell_encode_bytes(out, (const uint8_t *)text, len);
+	case TABLE_COLUMN_TYPE_BYTES:
+		out = cell_encode_varint(out, column->number << 3 | 2);
+		out = cell_encode_varint(out, len / 2);
+		for (size_t i = 0; i + 1 < len; i += 2)
+			*out++ = (uint8_t)(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
+		return out;
+	default:
+		out = cell_encode_varint(out, column->number << 3);
+		return cell_encode_varint(out, strtoull(text, NULL, 10));
+	}
+}
+
+bool memo_name_key(const struct table_table *table, const char *format, va_list *args,
+		   struct cell_arena *arena, struct cell_bytes *ret_key)
+{
+	const char *at = format + strcspn(format, ":,");
+	struct cell_bytes key = { 0 };
+
+	if (starts_with(at, ":*") && strcspn(at, ",") == 2)
+		at += 2;
+	for (size_t i = 0; *at == ':'; i++) {
+		const struct table_column *column = memo_key_column(table, i);
+		const size_t len = strcspn(++at, ":,");
+		const char *part = cell_arena_strndup(arena, at, len);
+		const char *text = part ? part_print(part, args, arena) : NULL;
+		uint8_t *longer = text ? cell_arena_alloc(arena, key.len + strlen(text) + 20) : NULL;
+
+		if (!column || !longer)
+			return false;
+		if (key.len)
+			memcpy(longer, key.at, key.len);
+		key.len = (size_t)(column_encode(longer + key.len, column, text) - longer);
+		key.at = longer;
+		at += len;
+	}
+	*ret_key = key;
 	return true;
 }

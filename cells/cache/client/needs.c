@@ -46,6 +46,12 @@ bool memo_needs_add(struct memo_needs *needs, uint64_t name, bool is_table)
 	return true;
 }
 
+void memo_needs_end_by(struct memo_needs *needs, uint64_t at_ms)
+{
+	if (at_ms && (!needs->ends_at_ms || at_ms < needs->ends_at_ms))
+		needs->ends_at_ms = at_ms;
+}
+
 void memo_needs_forget(struct memo_needs *needs, uint64_t name)
 {
 	if (memo_is_invalidated(needs->names.items + needs->n_own,

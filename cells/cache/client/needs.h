@@ -11,6 +11,7 @@ struct memo_needs {
 	uint64_t lead;           /* the first word of its key */
 	struct memo_names names;
 	size_t n_own;
+	uint64_t ends_at_ms; /* when one of its rows expires; 0 = never */
 	uint32_t tables; /* a bit for each inherited name that stands for a table's watch */
 	bool is_old;     /* an inherited name was invalidated */
 	bool is_unknown; /* it depends on something that nobody watches */
@@ -21,6 +22,9 @@ struct memo_needs {
  * MEMO_NAME_ANY replaces the inherited rows and tags.
  */
 bool memo_needs_add(struct memo_needs *needs, uint64_t name, bool is_table);
+
+/* The result must be gone by AT_MS, unless that is 0. */
+void memo_needs_end_by(struct memo_needs *needs, uint64_t at_ms);
 
 /* NAME was invalidated. */
 void memo_needs_forget(struct memo_needs *needs, uint64_t name);

@@ -12,6 +12,7 @@
 
 #include <cell/extend.h>
 #include <cell/memo.h>
+#include <table.cell.h>
 
 /* A cell that needs longer for an answer counts as down. */
 #define MEMO_ANSWER_MS 3000
@@ -27,6 +28,18 @@ struct memo_feed {
 	struct cell_call *task;         /* NULL: it has not begun */
 	uint64_t wait_until_ms;         /* for it to open */
 	uint64_t pause_ms, retry_at_ms; /* after failures */
+};
+
+struct memo_watch {
+	struct memo_watch *next;
+	struct memo *memo;
+	struct memo_feed feed;
+	uint64_t name; /* all entries of the table depend on it */
+	uint64_t session;
+	const struct cell_provision *record; /* NULL: the name is a tag */
+	struct table_table table;
+	struct cell_arena arena; /* of `table` */
+	bool has_warned; /* that it cannot tell when rows expire */
 };
 
 struct memo {
@@ -83,8 +96,9 @@ bool memo_watch(struct memo *memo, struct cell_call *call, const char *format,
 		struct memo_names *names);
 /* The same for such a NAME, which another process has inherited. True for any other name. */
 bool memo_watch_named(struct memo *memo, struct cell_call *call, uint64_t name);
-/* Whether NAME is one that memo_watch() has added. */
-bool memo_is_table(const struct memo *memo, uint64_t name);
+/* The watch of a NAME that memo_watch() has added; NULL for any other name. */
+struct memo_watch *memo_watch_find(const struct memo *memo, uint64_t name);
+struct table_table_ref memo_watch_ref(const struct memo_watch *watch);
 void memo_watches_stop(struct memo *memo);
 void memo_watches_free(struct memo *memo);
 /* Whether the program has a table whose rows may differ from node to node. */

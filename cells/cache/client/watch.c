@@ -14,17 +14,6 @@
 /* A commit with more names in one table invalidates the whole table. */
 #define REPORT_NAMES_MAX 1024
 
-struct memo_watch {
-	struct memo_watch *next;
-	struct memo *memo;
-	struct memo_feed feed;
-	uint64_t name; /* all entries of the table depend on it */
-	uint64_t session;
-	const struct cell_provision *record; /* NULL: the name is a tag */
-	struct table_table table;
-	struct cell_arena arena; /* of `table` */
-};
-
 struct report {
 	struct cache_changes changes;
 	uint64_t names[REPORT_NAMES_MAX];
@@ -185,12 +174,17 @@ static void on_commit(struct cell_call *call, const char *cell,
 
 /* --- the writes of all ----------------------------------------------------------------- */
 
+struct table_table_ref memo_watch_ref(const struct memo_watch *watch)
+{
+	return (struct table_table_ref){ .store = watch->table.store, .name = watch->table.name,
+					 .version = cell_load_u64(watch->record->digest) };
+}
+
 static struct table_tables_watch_cursor watch_open(const struct memo_watch *watch,
 						   struct cell_call *call,
 						   const uint64_t *after)
 {
-	const struct table_table_ref ref = { watch->table.store, watch->table.name,
-					     cell_load_u64(watch->record->digest) };
+	const struct table_table_ref ref = memo_watch_ref(watch);
 	const struct table_watch_request request = { .table = &ref,
 						     .has_after = after != NULL,
 						     .after = after ? *after : 0 };
@@ -304,11 +298,8 @@ bool memo_watch(struct memo *memo, struct cell_call *call, const char *name,
 {
 	const size_t len = strcspn(name, ":,");
 	const uint64_t all = watch_name(name, len);
-	struct memo_watch *watch = memo->watches;
+	struct memo_watch *watch = memo_watch_find(memo, all) ?: watch_new(memo, name, len);
 
-	while (watch && watch->name != all)
-		watch = watch->next;
-	watch = watch ?: watch_new(memo, name, len);
 	if (!watch)
 		return false;
 	watch->name = all;
@@ -331,12 +322,12 @@ bool memo_watch_named(struct memo *memo, struct cell_call *call, uint64_t name)
 	return true;
 }
 
-bool memo_is_table(const struct memo *memo, uint64_t name)
+struct memo_watch *memo_watch_find(const struct memo *memo, uint64_t name)
 {
-	for (const struct memo_watch *watch = memo->watches; watch; watch = watch->next)
+	for (struct memo_watch *watch = memo->watches; watch; watch = watch->next)
 		if (watch->name == name)
-			return true;
-	return false;
+			return watch;
+	return NULL;
 }
 
 void memo_watches_stop(struct memo *memo)

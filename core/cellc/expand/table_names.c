@@ -30,12 +30,39 @@ static bool is_table(const struct work *w, const struct expansion *e, const char
 	return false;
 }
 
+/* The length of the placeholder at TEXT, or else of a value that one may print. */
+static size_t value_len(const char *text)
+{
+	const char *end = *text == '{' ? strchr(text, '}') : NULL;
+
+	return end ? (size_t)(end + 1 - text) : strspn(text, WORD "-");
+}
+
+/* Whether A and B differ only in what stands for a placeholder. */
+static bool tags_match(const char *a, const char *b)
+{
+	while (*a && *b) {
+		const bool is_value = *a == '{' || *b == '{';
+		const size_t len_a = is_value ? value_len(a) : 1;
+		const size_t len_b = is_value ? value_len(b) : 1;
+
+		if (!len_a || !len_b || (!is_value && *a != *b))
+			return false;
+		a += len_a;
+		b += len_b;
+	}
+	return *a == *b;
+}
+
 static bool has_tag(const struct macro_attribute *attribute, const char *word)
 {
-	for (size_t i = 0; i < attribute->n_values; i++)
+	for (size_t i = 0; i < attribute->n_values; i++) {
+		const char *tag = attribute->values[i].text;
+
 		if (!lists_tables(attribute, &attribute->values[i]) &&
-		    strcmp(attribute->values[i].text, word) == 0)
+		    tags_match(tag + (*tag == '#'), word))
 			return true;
+	}
 	return false;
 }
 
@@ -52,29 +79,105 @@ static bool is_tag(const struct work *w, const char *ns, const char *word)
 	return false;
 }
 
-/* NAME ends at a comma, or with the list. */
-static void name_check(struct work *w, const struct expansion *e, const struct attribute *a,
-		       const char *name)
+/* Whether WORD could stand in a placeholder of the function in REQUEST. */
+static bool is_input(const struct macro_plan_request *request, const char *word)
 {
-	const size_t len = strspn(name, WORD);
-	const char *word = must_printf(w->arena, "%.*s", (int)len, name);
-	const bool needs_table = starts_with(name + len, ":*");
-	const char *rest = name + len + (needs_table ? 2 : 0);
+	const struct macro_declaration *function = request->declaration;
 
-	rest += strspn(rest, " ");
-	if (!len || (*rest && *rest != ',') || is_table(w, e, word))
-		return;
-	if (needs_table) {
-		w->err = -EINVAL;
-		diag_say(w->diag, SEVERITY_ERROR, &a->at, a->ns,
-			 "%s::%s: this file and its headers have no table '%s'", a->ns,
-			 a->name, word);
-	} else if (!is_tag(w, a->ns, word)) {
+	/* The first parameter is the call, and the last is the result. */
+	for (size_t i = 1; i + 1 < function->n_parameters; i++) {
+		const struct macro_type *type = &request->types[function->parameters[i].type];
+
+		if (strcmp(function->parameters[i].name, word) == 0)
+			return true;
+		while (type->kind == MACRO_TYPE_KIND_POINTER ||
+		       type->kind == MACRO_TYPE_KIND_TYPEDEF)
+			type = &request->types[type->element];
+		for (size_t k = 0; k < type->n_members; k++)
+			if (strcmp(type->members[k].name, word) == 0)
+				return true;
+	}
+	return strcmp(word, "user") == 0;
+}
+
+/* Any text may be a key. But "sku", "$sku", " {sku}" and "%s" were hardly meant as one. */
+static bool is_mistyped(const struct work *w, const struct item *item, const char *part)
+{
+	const char *word = part + strcspn(part, WORD);
+
+	if (*part == ' ' || strpbrk(part, "$%*"))
+		return true;
+	return !strchr(part, '{') &&
+	       is_input(&item->prepared.request,
+			must_printf(w->arena, "%.*s", (int)strspn(word, WORD), word));
+}
+
+/* KEY has a colon before each of its parts. The provider checks its table and its types. */
+static void key_check(const struct work *w, const struct item *item,
+		      const struct attribute *a, const char *key)
+{
+	for (; *key; key += strcspn(key, ":")) {
+		const char *part;
+
+		key++;
+		part = must_printf(w->arena, "%.*s", (int)strcspn(key, ":"), key);
+		if (is_mistyped(w, item, part))
+			diag_say(w->diag, SEVERITY_CAUTION, &a->at, a->ns,
+				 "%s::%s: the key '%s' is taken as text; a placeholder is "
+				 "written as in \"TABLE:{NAME}\"",
+				 a->ns, a->name, part);
+	}
+}
+
+static void tag_warn(const struct work *w, const struct expansion *e,
+		     const struct attribute *a, const char *name)
+{
+	const char *word = must_printf(w->arena, "%.*s", (int)strspn(name, WORD), name);
+
+	if (strcmp(word, name) == 0)
 		diag_say(w->diag, SEVERITY_CAUTION, &a->at, a->ns,
 			 "%s::%s: this file and its headers have no table '%s'; write "
 			 "\"#%s\" for a tag, or \"TABLE:*\" for a table",
-			 a->ns, a->name, word, word);
+			 a->ns, a->name, name, name);
+	else
+		diag_say(w->diag, SEVERITY_CAUTION, &a->at, a->ns,
+			 "%s::%s: nothing in this file invalidates '%s'; write \"#%s\" for a "
+			 "tag that others invalidate, or \"%s:{KEY}\" for a row",
+			 a->ns, a->name, name, name, is_table(w, e, word) ? word : "TABLE");
+}
+
+static void name_check(struct work *w, const struct expansion *e, const struct item *item,
+		       const struct attribute *a, const char *name)
+{
+	const char *key = name + strcspn(name, ":");
+	const char *table = must_printf(w->arena, "%.*s", (int)(key - name), name);
+
+	if (!*name || *name == '#')
+		return;
+	if (*key && strcmp(key, ":*") != 0) {
+		key_check(w, item, a, key);
+		return;
 	}
+	if (is_table(w, e, table))
+		return;
+	if (*key) {
+		w->err = -EINVAL;
+		diag_say(w->diag, SEVERITY_ERROR, &a->at, a->ns,
+			 "%s::%s: this file and its headers have no table '%s'", a->ns,
+			 a->name, table);
+	} else if (!is_tag(w, a->ns, name)) {
+		tag_warn(w, e, a, name);
+	}
+}
+
+/* The name at TEXT ends at a comma, or with the list. */
+static const char *name_take(const struct work *w, const char *text)
+{
+	size_t len = strcspn(text, ",");
+
+	while (len && text[len - 1] == ' ')
+		len--;
+	return must_printf(w->arena, "%.*s", (int)len, text);
 }
 
 static const struct macro_attribute *attribute_find(const struct item *item, const char *ns,
@@ -140,7 +243,7 @@ static void attribute_check(struct work *w, const struct expansion *e,
 		for (const char *at = attribute->values[i].text; *at;
 		     at += strcspn(at, ",")) {
 			at += strspn(at, ", ");
-			name_check(w, e, a, at);
+			name_check(w, e, item, a, name_take(w, at));
 		}
 	}
 }

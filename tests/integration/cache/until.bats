@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The names of `until`: how they are spelled, and how a function inherits them.
-# shellcheck disable=SC2154,SC2086 # the helpers set them; lists of words
+# shellcheck disable=SC2016,SC2154,SC2086 # the helpers set them; lists of words
 
 load stall
 
@@ -86,6 +86,30 @@ compile() {
 	compile article 'article:*'
 	run -1 compile product 'article:*'
 	[[ $output == *"error: "*"no table 'article'"* ]]
+}
+
+@test "a mistyped tag or key gets a warning, and still builds" {
+	local wrong=('product/{sku}' 'product{sku}' 'basket/{sku}' 'baskets{sku}' 'baskets/{sku}/all'
+		product:sku 'product:in->sku' 'product: {sku}' 'product:${sku}' 'product:a*')
+	local right=('product:{sku}' product:main 'baskets/{in.sku}' baskets/7 '#basket/{sku}' sale)
+	local n=0 name
+	compile_setup
+	project_enter "$dir/typos" typos
+	cat >f.c <<-E
+		#include <cell/cell.h>
+		struct [[cell::message, db::table]] product { [[db::key]] const char *sku; };
+		[[cache::invalidate("baskets/{id}"), cache::invalidate("#sale")]]
+		int g(struct cell_call *, int id) { return id; }
+	E
+	for name in "${wrong[@]}" "${right[@]}"; do
+		echo "[[cache::memoize(until = \"$name\")]] int f$((++n))(struct cell_call *," \
+			'const struct product *in, int *out) { return *out = !in; }'
+	done >>f.c
+	run -0 cellc $flags -Werror -c f.c
+	echo "$output"
+	[ "$(sed -n 's/^f.c:\([0-9]*\):.*warning.*/\1/p' <<<"$output" | xargs)" = "$(seq 5 14 | xargs)" ]
+	[[ $output == *"invalidates 'product/{sku}'; "*'"product:{KEY}" for a row'* ]]
+	[[ $output == *"the key 'sku' is taken as text"* ]]
 }
 
 @test "the compiler warns of a call from which nothing can be inherited" {

@@ -66,6 +66,22 @@ changes_renames_and_goes() {
 	changes_renames_and_goes
 }
 
+@test "the old copy stops answering when the new one cannot be built" {
+	on_postgres
+	shop_build
+	./shop put 1 apple
+	finds 1 apple
+	sql "CREATE FUNCTION deny() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+		CREATE EVENT TRIGGER deny ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION deny()"
+	cell -q search --rebuild product
+	./shop put 2 whale
+	until_so 30 eval '! cell health search'
+	run -4 cell search product whale
+	[[ $output == *"the index of 'product' is stalled"* ]]
+	sql 'DROP EVENT TRIGGER deny'
+	[ "$(cell search --json product whale | jq .total)" = 1 ]
+}
+
 @test "an index outlasts a restart, damage and a restore, and ends with its declaration" {
 	shop_build
 	./shop fill

@@ -8,6 +8,23 @@ static uint64_t of_text(const char *text)
 	return memo_name_add(MEMO_NAME_EMPTY, text, strlen(text));
 }
 
+/* Whether FORMAT gives the key of the LEN bytes at ROW. */
+static bool gives(const struct table_table *table, const uint8_t *row, size_t len,
+		  const char *format, ...)
+{
+	struct cell_arena arena = { 0 };
+	struct cell_bytes key;
+	va_list args;
+	bool is_equal;
+
+	va_start(args, format);
+	is_equal = memo_name_key(table, format, &args, &arena, &key) && key.len == len &&
+		   (!len || memcmp(key.at, row, len) == 0);
+	va_end(args);
+	cell_arena_deinit(&arena);
+	return is_equal;
+}
+
 static uint64_t printed(const char *format, ...)
 {
 	uint64_t name;
@@ -47,8 +64,15 @@ TEST(a_row_has_a_name_for_each_column_of_its_key)
 				     "\x11________"
 				     "\x18\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01"
 				     "\x22\x02\x0a\xff";
+	static const uint8_t key[] = "\x18\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01"
+				     "\x0a\x03h:i"
+				     "\x22\x02\x0a\xff";
 	struct memo_names names;
 
+	ck_assert(gives(&table, key, sizeof key - 1, "t:%lld:h%s:%02x%02x,u:%s", -2ll, ":i", 10, 255));
+	ck_assert(gives(&table, key, 11, "t:-2"));
+	ck_assert(gives(&table, key, 0, "t:*,u:1"));
+	ck_assert(gives(&table, key, 0, "t"));
 	ck_assert(memo_row_names(&table, row, sizeof row - 1, &names));
 	ck_assert_uint_eq(names.n, 4);
 	ck_assert(names.items[0] == of_text("t"));

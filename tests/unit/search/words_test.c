@@ -9,7 +9,7 @@ static bool has_term(const struct token *token, const char *term)
 	return *term &&
 	       (strcmp(token->term, term) == 0 || strcmp(token->variant, term) == 0 ||
 		strcmp(token->compound, term) == 0 ||
-(token->end == token->chain.end && strcmp(token->chain.term, term) == 0));
+		(token->end == token->chain.end && strcmp(token->chain.term, term) == 0));
 }
 
 /* Whether the word TYPED shares a term with TEXT. */
@@ -23,7 +23,8 @@ static bool finds(const char *language, const char *typed, const char *text)
 
 	ck_assert(words_next(&query, &word));
 	while (words_next(&row, &token))
-		is_found |= has_term(&token, word.term) || has_term(&token, word.variant) || has_term(&token, word.chain.term);
+		is_found |= has_term(&token, word.term) || has_term(&token, word.variant) ||
+			    has_term(&token, word.chain.term);
 	stemmer_free(stemmer);
 	return is_found;
 }
