@@ -24,7 +24,7 @@ static struct cell_call *root;
 static redisContext *redis;
 static unsigned computations;
 
-[[cache::memoize(ttl = "1h", until = "product/{id}")]]
+[[cache::memoize(ttl = "1h", until = "#product/{id}")]]
 static int show(struct cell_call *, const struct product_id *in, struct product *out)
 {
 	computations++;
