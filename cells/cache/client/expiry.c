@@ -4,9 +4,8 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
-#include <cell/internal/array.h>
-#include <cell/internal/table/schema.h>
 
+#define EXPIRES_INDEX "(expires)" /* see table.proto */
 /* The entries' clock is coarse, and a result takes a moment on its way to others. */
 #define EARLY_MS 20
 
@@ -15,7 +14,7 @@ static const struct table_index *index_of(const struct table_table *table)
 {
 	const size_t n = table->n_indexes;
 
-	if (!n || strcmp(table->indexes[n - 1].name, SCHEMA_EXPIRES) != 0)
+	if (!n || strcmp(table->indexes[n - 1].name, EXPIRES_INDEX) != 0)
 		return NULL;
 	return &table->indexes[n - 1];
 }
@@ -61,11 +60,13 @@ bool memo_rows_add(struct memo_rows **list, struct memo_watch *watch, const char
 bool memo_rows_copy(struct memo_rows **list, struct cell_arena *arena)
 {
 	for (const struct memo_rows *rows = cell_steal(list); rows; rows = rows->next) {
-		struct cell_bytes key = rows->key;
+		uint8_t *copy = cell_arena_alloc(arena, rows->key.len + 1);
+		const struct cell_bytes key = { .len = rows->key.len, .at = copy };
 
-		key.at = arena_copy(arena, key.at, key.len);
-		if (!key.at || !rows_push(list, rows->watch, key, arena))
+		if (!copy || !rows_push(list, rows->watch, key, arena))
 			return false;
+		if (key.len)
+			memcpy(copy, rows->key.at, key.len);
 	}
 	return true;
 }

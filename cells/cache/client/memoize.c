@@ -21,8 +21,8 @@
 /* One question waits no longer, so that a cell that hangs is told from a slow function. */
 #define QUESTION_MS 500
 /* So often a caller waits in the process, if the results are invalidated or not kept. */
-#define ROUNDS     3
-#define COMPUTE_MS 60000 /* without a deadline */
+#define ROUNDS      3
+#define COMPUTE_MS  60000 /* without a deadline */
 #define REFRESH_MS  30000
 #define LEAD_DIGITS 16
 #define LEADS_MAX   8
@@ -62,8 +62,9 @@ static bool names_make(struct lookup *lookup, struct cell_call *call, const char
 		    !memo_watch(lookup->memo, call, format, names))
 			return false;
 		if (names->n > n &&
-		    !memo_rows_add(&lookup->expiring, memo_watch_find(lookup->memo, names->items[n]),
-				   format, args, cell_arena(call)))
+		    !memo_rows_add(&lookup->expiring,
+				   memo_watch_find(lookup->memo, names->items[n]), format,
+				   args, cell_arena(call)))
 			return false;
 		names->items[names->n++] = memo_name_print(&format, args);
 	} while (*format++);
@@ -157,7 +158,7 @@ static void pass_up(const struct lookup *lookup, const struct cell_call *call)
 		for (size_t i = 0; i < inner->names.n; i++)
 			(void)memo_needs_add(outer, inner->names.items[i],
 					     memo_watch_find(lookup->memo,
-							   inner->names.items[i]));
+							     inner->names.items[i]));
 		memo_needs_end_by(outer, inner->ends_at_ms);
 		outer->is_old |= inner->is_old;
 		outer->is_unknown |= inner->is_unknown;
@@ -311,7 +312,9 @@ static void result_send(struct lookup *lookup, struct cell_call *call,
 				       .n_value = value.len,
 				       .value = value.at,
 				       .life_ms = life_ms,
-				       .fresh_ms = function->ttl_ms < life_ms ? function->ttl_ms : life_ms };
+				       .fresh_ms = function->ttl_ms < life_ms
+							   ? function->ttl_ms
+							   : life_ms };
 
 	if (outcome == CACHE_OUTCOME_DONE && needs->names.n > needs->n_own) {
 		result.outcome = CACHE_OUTCOME_INHERITS;
@@ -454,7 +457,8 @@ static int fetch(struct lookup *lookup, struct cell_call *call)
 	*at = needs;
 	r = look_there(lookup, call);
 	if (r == MUST_COMPUTE) {
-		/* First: afterwards, the scan could miss a row that the function still saw. */
+		/* First: afterwards, the scan could miss a row that the function still saw.
+		 */
 		memo_rows_ask(lookup->expiring, call, needs);
 		r = compute(lookup, call);
 	} else {

@@ -1,7 +1,6 @@
 #include "name.h"
 
 #include <cell/codec.h>
-#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -118,7 +117,8 @@ static uint64_t value_add(uint64_t name, enum table_column_type type, struct fie
 
 const struct table_column *memo_key_column(const struct table_table *table, size_t i)
 {
-	for (size_t k = 0; table->key && i < table->key->n_columns && k < table->n_columns; k++)
+	for (size_t k = 0; table->key && i < table->key->n_columns && k < table->n_columns;
+	     k++)
 		if (table->columns[k].number == table->key->columns[i])
 			return &table->columns[k];
 	return NULL;
@@ -188,7 +188,8 @@ static uint8_t *column_encode(uint8_t *out, const struct table_column *column,
 		out = cell_encode_varint(out, column->number << 3 | 2);
 		out = cell_encode_varint(out, len / 2);
 		for (size_t i = 0; i + 1 < len; i += 2)
-			*out++ = (uint8_t)(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
+			*out++ = (uint8_t)strtoul((char[]){ text[i], text[i + 1], 0 }, NULL,
+						  16);
 		return out;
 	default:
 		out = cell_encode_varint(out, column->number << 3);
@@ -202,14 +203,15 @@ bool memo_name_key(const struct table_table *table, const char *format, va_list 
 	const char *at = format + strcspn(format, ":,");
 	struct cell_bytes key = { 0 };
 
-	if (starts_with(at, ":*") && strcspn(at, ",") == 2)
+	if (strncmp(at, ":*", 2) == 0 && strcspn(at, ",") == 2)
 		at += 2;
 	for (size_t i = 0; *at == ':'; i++) {
 		const struct table_column *column = memo_key_column(table, i);
 		const size_t len = strcspn(++at, ":,");
 		const char *part = cell_arena_strndup(arena, at, len);
 		const char *text = part ? part_print(part, args, arena) : NULL;
-		uint8_t *longer = text ? cell_arena_alloc(arena, key.len + strlen(text) + 20) : NULL;
+		uint8_t *longer =
+			text ? cell_arena_alloc(arena, key.len + strlen(text) + 20) : NULL;
 
 		if (!column || !longer)
 			return false;

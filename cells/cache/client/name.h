@@ -25,7 +25,8 @@ bool memo_row_names(const struct table_table *table, const uint8_t *row, size_t 
 
 /*
  * The other way: the columns of TABLE's key that the first name in FORMAT gives with ARGS, as
- * a row in ARENA. It is empty for the whole table. False if they do not fit, or without memory.
+ * a row in ARENA. It is empty for the whole table. False if they do not fit, or without
+ * memory.
  */
 bool memo_name_key(const struct table_table *table, const char *format, va_list *args,
 		   struct cell_arena *arena, struct cell_bytes *ret_key);

@@ -1,6 +1,6 @@
 /*
- * The state of one loop of a program: its entries, its computations, and the streams that tell
- * it of changes. It has entries only while those streams are open.
+ * The state of one loop of a program: its entries, its computations, and the streams that
+ * tell it of changes. It has entries only while those streams are open.
  */
 #pragma once
 
@@ -39,7 +39,7 @@ struct memo_watch {
 	const struct cell_provision *record; /* NULL: the name is a tag */
 	struct table_table table;
 	struct cell_arena arena; /* of `table` */
-	bool has_warned; /* that it cannot tell when rows expire */
+	bool has_warned;         /* that it cannot tell when rows expire */
 };
 
 struct memo {

@@ -176,7 +176,8 @@ static void on_commit(struct cell_call *call, const char *cell,
 
 struct table_table_ref memo_watch_ref(const struct memo_watch *watch)
 {
-	return (struct table_table_ref){ .store = watch->table.store, .name = watch->table.name,
+	return (struct table_table_ref){ .store = watch->table.store,
+					 .name = watch->table.name,
 					 .version = cell_load_u64(watch->record->digest) };
 }
 

@@ -44,6 +44,14 @@ static int all(struct cell_call *call, uint64_t *out)
 	return link_count(call, out);
 }
 
+/* A task computes it again. */
+[[cache::memoize(ttl = "1ms", stale = "1h", until = "link:ann:2")]]
+static int aging(struct cell_call *call, uint64_t *out)
+{
+	*out = link_get(call, "ann", 2, &(struct link){ 0 }) == 0;
+	return 0;
+}
+
 [[cache::memoize(ttl = "1h")]]
 static int outer(struct cell_call *call, int64_t id, uint64_t *out)
 {
@@ -57,14 +65,14 @@ static int check(struct cell_call *call, uint64_t is_alive, unsigned want_runs)
 	struct link_hit_cursor hits =
 		link_search(call, "door", &(struct cell_search_options){ .wait = true, .limit = 1 });
 	const uint64_t want[] = { is_alive, is_alive, is_alive, 1, 1 + 2 * is_alive,
-				  2 + 2 * is_alive, 2 + 2 * is_alive, 1 };
-	uint64_t got[8] = { [6] = hits.found.total, [7] = link_hit_next(&hits) != NULL };
+				  2 + 2 * is_alive, 2 + 2 * is_alive, 1, is_alive };
+	uint64_t got[9] = { [6] = hits.found.total, [7] = link_hit_next(&hits) != NULL };
 	int err = link_hit_end(&hits) ?: has(call, "ann", -1, &got[0])
 		?: outer(call, -1, &got[1]) ?: outer(call, 2, &got[2])
 		?: has(call, "bob", 4, &got[3]) ?: of_owner(call, "ann", &got[4])
-		?: all(call, &got[5]);
+		?: all(call, &got[5]) ?: aging(call, &got[8]);
 
-	for (size_t i = 0; !err && i < 8; i++)
+	for (size_t i = 0; !err && i < 9; i++)
 		if (got[i] != want[i])
 			err = cell_refuse(call, CELL_INTERNAL, "result %zu is %" PRIu64, i, got[i]);
 	if (!err && n_runs != want_runs)
@@ -89,7 +97,7 @@ int main(void)
 
 	err = err ?: add(call, (struct link){ "ann", -1, 1, "door", until })
 		?: add(call, (struct link){ "ann", 2, 2, "door", until });
-	err = err ?: check(call, 1, 7) ?: check(call, 1, 7);
+	err = err ?: check(call, 1, 7) ?: cell_sleep_ms(call, 20) ?: check(call, 1, 7);
 	while (!err && cell_time_now() <= until)
 		err = cell_sleep_ms(call, 10);
 	err = err ?: check(call, 0, 13) ?: check(call, 0, 13);

@@ -69,7 +69,8 @@ TEST(a_row_has_a_name_for_each_column_of_its_key)
 				     "\x22\x02\x0a\xff";
 	struct memo_names names;
 
-	ck_assert(gives(&table, key, sizeof key - 1, "t:%lld:h%s:%02x%02x,u:%s", -2ll, ":i", 10, 255));
+	ck_assert(gives(&table, key, sizeof key - 1, "t:%lld:h%s:%02x%02x,u:%s", -2ll, ":i",
+			10, 255));
 	ck_assert(gives(&table, key, 11, "t:-2"));
 	ck_assert(gives(&table, key, 0, "t:*,u:1"));
 	ck_assert(gives(&table, key, 0, "t"));
