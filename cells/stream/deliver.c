@@ -440,6 +440,7 @@ void deliver_due(void *userdata)
 
 	while (now_ms >= group->paused_until_ms && !group->is_stopping &&
 	       !group->is_exclusive && !group->is_redriving &&
+	       !group->self->holds_deliveries &&
 	       group->n_running < group->declared.settings->parallel &&
 	       delivery_start(group, now_ms, &due_ms))
 		continue;

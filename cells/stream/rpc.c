@@ -1,4 +1,5 @@
 /* The methods of proto/stream.proto and proto/deliver.proto. */
+#include "backup.h"
 #include "checks.h"
 #include "deliver.cell.h"
 #include "metrics.h"
@@ -178,7 +179,7 @@ static int publish(struct cell_call *call, void *self, const struct stream_batch
 			*out = (struct stream_receipt){ records[n - 1].partition,
 							records[n - 1].offset };
 	}
-	return r;
+	return r ?: backup_await_release(self, call);
 }
 
 /* ---- declaring ---- */
@@ -368,6 +369,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		err = stream_checks_serve(call, self);
 	if (!err)
 		err = release_serve(self, call);
+	if (!err)
+		err = backup_serve(self, call);
 	if (err)
 		return err;
 	return cell_serve(call, &stream_service, &handlers, self)

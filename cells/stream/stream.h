@@ -43,6 +43,11 @@ struct stream {
 	bool is_alone; /* no mesh and no cluster: `local` has the replicated topics, too */
 	bool awaits_cluster;
 	bool is_ending;
+
+	/* backup.c */
+	struct task_lock holding;
+	bool holds_deliveries, holds_publishers;
+	struct condition released;
 };
 
 /*

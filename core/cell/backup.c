@@ -1,18 +1,28 @@
-/* cell backup and cell restore: a node as one tar file. One program has both names. */
+/* cell backup and cell restore: a node or a mesh as one tar file. One program has both names.
+ */
 #include "backup/backup.h"
 
 #include <cell/internal/text.h>
 
 #define AT(member) offsetof(struct backup_options, member)
 
+#define UNSET UINT64_MAX
+/* Backups that a schedule keeps. */
+#define KEEP_DEFAULT 7
+
 static const struct opts_command backup_table = {
 	.name = "cell backup",
-	.summary = "save a running node in one file",
+	.summary = "save a running node or mesh in one file",
 	.text = "The file has node.conf, manifests, bundles, keys and the state of each cell. "
 		"It appears only when it is whole, and only its owner can read it.",
 	.examples =
 		(const struct opts_example[]){
 			{ "cell backup node.tar", "save this node" },
+			{ "cell backup --mesh mesh.tar", "save all servers" },
+			{ "cell backup --mesh --every 1d /mnt/backups",
+			  "each day, and keep seven" },
+			{ "cell backup --pipe 'restic backup --stdin'",
+			  "give it to a command" },
 			{ "cell backup --verify node.tar",
 			  "check the file, and list what it has" },
 			{ 0 },
@@ -21,18 +31,30 @@ static const struct opts_command backup_table = {
 		(const struct opts_option[]){
 			{ 'f', "force", OPTS_FLAG, AT(force),
 			  .help = "replace a file that exists" },
+			{ 0, "mesh", OPTS_FLAG, AT(mesh),
+			  .help = "save all servers, and what they replicate as of one moment" },
 			{ 0, "no-keys", OPTS_FLAG, AT(no_keys),
 			  .help = "leave out private keys" },
 			{ 0, "without", OPTS_LIST, AT(without), .value = "CELL",
-			  .help = "leave out this cell's state; may be repeated",
+			  .help = "leave out this cell's state, or that of @NODE; may be repeated",
 			  .words = OPTS_CELL },
+			{ 0, "keep", OPTS_NUMBER, AT(keep), .value = "N", .min = 1,
+			  .help = "FILE is a folder, which keeps the last N backups" },
+			{ 0, "pipe", OPTS_TEXT, AT(pipe), .value = "COMMAND",
+			  .help = "instead of FILE, write to this shell command's stdin" },
+			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
+			  .help = "let the node make such a backup so often; 0 ends that" },
+			{ 0, "schedule", OPTS_FLAG, AT(schedule),
+			  .help = "show the schedule, and how its last backup went" },
+			{ 0, "part", OPTS_FLAG, AT(part), .help = "for the cell backup" },
 			{ 0, "verify", OPTS_FLAG, AT(verify),
 			  .help = "check FILE, and save nothing" },
 			{ 0 },
 		},
 	.arguments =
 		(const struct opts_argument[]){
-			{ "FILE", .help = "the backup", .words = OPTS_FILE },
+			{ "FILE", .help = "the backup", .words = OPTS_FILE,
+			  .is_optional = true },
 			{ 0 },
 		},
 	.has_json = true,
@@ -40,13 +62,15 @@ static const struct opts_command backup_table = {
 
 static const struct opts_command restore_table = {
 	.name = "cell restore",
-	.summary = "make a node from a backup",
-	.text = "It checks the whole file first. The node must not run, and must have no state.",
+	.summary = "bring back a node or a mesh from a backup",
+	.text = "It checks the whole file first. A node must not run, and must have no state. "
+		"A mesh needs new servers that run.",
 	.examples =
 		(const struct opts_example[]){
 			{ "cell restore node.tar", "a new node with the same data" },
 			{ "cell restore --same-node node.tar",
 			  "in place of a node that is lost" },
+			{ "cell restore mesh.tar", "on one of the new servers, for all" },
 			{ 0 },
 		},
 	.options =
@@ -59,6 +83,8 @@ static const struct opts_command restore_table = {
 			{ 0, "db-keys", OPTS_TEXT, AT(db_keys), .value = "FILE",
 			  .help = "the keys of encrypted columns, if the backup has none",
 			  .words = OPTS_FILE },
+			{ 0, "without", OPTS_LIST, AT(without), .value = "@NODE",
+			  .help = "of a mesh, leave out this node's local state" },
 			{ 0 },
 		},
 	.arguments =
@@ -69,22 +95,71 @@ static const struct opts_command restore_table = {
 	.has_json = true,
 };
 
+/* Whether an option is given that only a backup takes. */
+static bool has_saving_option(const struct backup_options *options)
+{
+	return options->force || options->no_keys || options->without.n || options->mesh ||
+	       options->pipe || options->keep != UNSET;
+}
+
+/* What is wrong with the options, or NULL. */
+static const char *mistake_find(const struct backup_options *options, const char *path)
+{
+	const bool has_every = options->every_ns != UNSET;
+
+	if (options->verify && (has_saving_option(options) || has_every || options->schedule))
+		return "--verify only reads: leave out the other options";
+	if (options->schedule && (has_saving_option(options) || has_every || path))
+		return "--schedule only shows it; --every sets it";
+	if (!options->every_ns && (has_saving_option(options) || path))
+		return "--every 0 ends the schedule: leave out the rest";
+	if (options->schedule || options->part || !options->every_ns)
+		return NULL;
+	if (options->pipe && (path || options->keep != UNSET || options->force))
+		return "--pipe writes no file: leave out FILE, --keep and --force";
+	if (options->pipe && !options->pipe[strspn(options->pipe, " \t")])
+		return "--pipe needs a command";
+	if (options->mesh && options->no_keys)
+		return "the restore of a mesh needs its keys; to encrypt the file, use --pipe";
+	if (!options->pipe && !path)
+		return "FILE is missing";
+	if (options->force && (has_every || options->keep != UNSET))
+		return "each backup in a folder has a new name: leave out --force";
+	return NULL;
+}
+
+static int backup(struct command *command, struct backup_options *options, const char *path)
+{
+	const bool has_every = options->every_ns != UNSET;
+
+	if (options->keep == UNSET)
+		options->keep = has_every ? KEEP_DEFAULT : 0;
+	if (options->part)
+		return backup_part(command);
+	if (options->verify)
+		return backup_verify(command, path);
+	if (options->schedule)
+		return schedule_show(command);
+	if (has_every)
+		return schedule_set(command, options, path);
+	return backup_save(command, options, path);
+}
+
 int main(int argc, char **argv)
 {
 	bool restores = argc > 0 && strstr(base_name(argv[0]), "restore");
-	struct backup_options options = { 0 };
+	struct backup_options options = { .keep = UNSET, .every_ns = UNSET };
 	struct command command;
-	const char *path;
+	const char *path, *mistake;
 
 	if (!command_begin(&command, restores ? &restore_table : &backup_table, argc, argv,
 			   &options))
 		return command.exit_code;
 	path = command_arg(&command, 0);
-	if (options.verify && (options.force || options.no_keys || options.without.n))
-		return command_usage(&command,
-				     "--verify only reads: leave out the other options");
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));
-	return command_end(&command, options.verify ? backup_verify(&command, path)
-						    : backup_save(&command, &options, path));
+	mistake = mistake_find(&options, path);
+	if (mistake)
+		return command_usage(&command, "%s", mistake);
+	return command_end(&command, backup(&command, &options, path));
 }

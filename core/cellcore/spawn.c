@@ -129,7 +129,9 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 		argv[n++] = "--keep-fd";
 		argv[n++] = cell_arena_printf(arena, "%d", CHILD_SOCKET_FD + i);
 	}
-	if (!daemon->conf.is_sandboxed)
+	if (instance->cell->origin.runs_as_owner && !instance->revision)
+		argv[n++] = "--as-owner";
+	else if (!daemon->conf.is_sandboxed)
 		argv[n++] = "--no-sandbox";
 	argv[n++] = kernel_instance_path(instance);
 	for (size_t i = 0; i < n; i++)

@@ -65,6 +65,7 @@ struct options {
 	bool reports_check;       /* on status_fd */
 	bool is_metered; /* cellcore measures the cell's memory, and holds its limit */
 	bool no_sandbox;
+	bool as_owner;
 	struct build_options build;
 	char build_cgroup[24];
 	struct fds fds;
@@ -117,6 +118,7 @@ static void help(FILE *out)
 	      "  --status-fd FD     let bwrap report the child's pid on FD, as JSON; or why not\n"
 	      "  --describe FD      let the program only write its schema to FD\n"
 	      "  --no-sandbox       limits and user only: no protection\n"
+	      "  --as-owner         the same, and keep our own user, even root\n"
 	      "  --print            show the command instead of executing it\n"
 	      "  --check            say whether sandboxes work here\n"
 	      "  --cleanup          remove the cgroup of an instance that has ended; without a\n"
@@ -174,6 +176,7 @@ enum {
 	OPTION_STATUS_FD,
 	OPTION_DESCRIBE,
 	OPTION_NO_SANDBOX,
+	OPTION_AS_OWNER,
 	OPTION_PRINT,
 	OPTION_CHECK,
 	OPTION_CLEANUP,
@@ -197,6 +200,7 @@ static const struct option long_options[] = {
 	{ "status-fd", required_argument, NULL, OPTION_STATUS_FD },
 	{ "describe", required_argument, NULL, OPTION_DESCRIBE },
 	{ "no-sandbox", no_argument, NULL, OPTION_NO_SANDBOX },
+	{ "as-owner", no_argument, NULL, OPTION_AS_OWNER },
 	{ "print", no_argument, NULL, OPTION_PRINT },
 	{ "check", no_argument, NULL, OPTION_CHECK },
 	{ "cleanup", no_argument, NULL, OPTION_CLEANUP },
@@ -224,6 +228,7 @@ static int option_take(struct options *options, int option, char *value,
 	case OPTION_CGROUP: options->cgroup = value; break;
 	case OPTION_CGROUP_ROOT: options->cgroup_root = value; break;
 	case OPTION_NO_SANDBOX: options->no_sandbox = true; break;
+	case OPTION_AS_OWNER: options->no_sandbox = options->as_owner = true; break;
 	case OPTION_PRINT: options->action = ACTION_PRINT; break;
 	case OPTION_CHECK: options->action = ACTION_CHECK; break;
 	case OPTION_CLEANUP: options->action = ACTION_CLEANUP; break;
@@ -379,9 +384,12 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 {
 	const struct options *options = sandbox->options;
 	struct cell_manifest *manifest = sandbox->manifest;
-	int r;
+	int r = 0;
 
-	r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
+	if (options->as_owner)
+		user_own(&sandbox->user);
+	else
+		r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
 	if (r == 0 && !options->no_sandbox)
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
@@ -682,7 +690,7 @@ static int run_outside(struct sandbox *sandbox, struct cell_error *err)
 	const char *state = files->state;
 	int r;
 
-	cell_log(CELL_LOG_WARN, "sandbox", "no_sandbox",
+	cell_log(sandbox->options->as_owner ? CELL_LOG_INFO : CELL_LOG_WARN, "sandbox", "no_sandbox",
 		 "reason=\"--no-sandbox: the cell can do all that user %s can\"",
 		 sandbox->user.name);
 	r = plan_make(sandbox, &plan, err);

@@ -87,15 +87,21 @@ static void find_default(struct user *user, const char *known)
 			 user->name);
 }
 
+void user_own(struct user *ret)
+{
+	const struct passwd *entry = getpwuid(getuid());
+
+	*ret = (struct user){ 0 };
+	user_set(ret, entry ? entry->pw_name : DEFAULT_USER, getuid(), getgid());
+}
+
 int user_find(struct user *ret, const char *name, const char *known, struct cell_error *err)
 {
 	struct user user = { .is_change = geteuid() == 0 };
 	int r = 0;
 
 	if (!user.is_change) {
-		const struct passwd *entry = getpwuid(getuid());
-
-		user_set(&user, entry ? entry->pw_name : DEFAULT_USER, getuid(), getgid());
+		user_own(&user);
 	} else if (name) {
 		r = find_named(&user, name, err);
 	} else {

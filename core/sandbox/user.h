@@ -13,6 +13,9 @@ struct user {
 	bool is_change; /* we are root and will become this user */
 };
 
+/* Who we are, even if that is root. */
+void user_own(struct user *ret);
+
 /*
  * Started by root: the user NAME (or number); never uid 0. Without NAME, the first that
  * exists of: a system user "cell", "_cell", any user "cell", and, with a log line, "nobody".

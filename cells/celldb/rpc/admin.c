@@ -229,12 +229,17 @@ static int rotate_key(struct cell_call *call, void *self, struct celldb_rotated 
 
 static int backup(struct cell_call *call, void *self, struct celldb_chunk_sink *out)
 {
-	return only_owner(call) ?: export_all(self, call, false, out);
+	return only_owner(call) ?: export_all(self, call, EXPORT_TABLES, out);
 }
 
 static int backup_with_keys(struct cell_call *call, void *self, struct celldb_chunk_sink *out)
 {
-	return only_owner(call) ?: export_all(self, call, true, out);
+	return only_owner(call) ?: export_all(self, call, EXPORT_WITH_KEYS, out);
+}
+
+static int backup_own(struct cell_call *call, void *self, struct celldb_chunk_sink *out)
+{
+	return only_owner(call) ?: export_all(self, call, EXPORT_OWN, out);
 }
 
 static int choose_shards(struct cell_call *call, void *self,
@@ -254,6 +259,7 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.replicas = replicas,
 	.backup = backup,
 	.backup_with_keys = backup_with_keys,
+	.backup_own = backup_own,
 	.verify = verify,
 	.rotate_key = rotate_key,
 	.choose_shards = choose_shards,

@@ -252,12 +252,17 @@ static int store_send(struct export *export)
 		   ?: site_ask(export->sites, export->call, OP_DUMP, &export->request, &head.sink);
 }
 
-int export_all(struct celldb *celldb, struct cell_call *call, bool with_keys,
+int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out)
 {
-	struct export export = { .call = call, .out = out, .request.keys = with_keys };
+	struct export export = { .call = call, .out = out, .request.keys = kind != EXPORT_TABLES };
 	int r = sites_list(celldb, call, &export.sites, &export.n_sites);
 
+	/* The replicated databases come first in the list. */
+	while (r == 0 && kind == EXPORT_OWN && export.sites->replica) {
+		export.sites++;
+		export.n_sites--;
+	}
 	if (r == 0)
 		r = export.n_sites == 1 ? store_send(&export) : archive_send(&export);
 	return r ?: file_end(&export, true);

@@ -28,8 +28,10 @@ int sites_rotate(struct celldb *celldb, struct cell_call *call, struct celldb_ro
 
 /* ---- export.c ---- */
 
-/* Admin.Backup, or Admin.BackupWithKeys. */
-int export_all(struct celldb *celldb, struct cell_call *call, bool with_keys,
+/* Admin.Backup, BackupWithKeys and BackupOwn. */
+enum export_kind { EXPORT_TABLES, EXPORT_WITH_KEYS, EXPORT_OWN };
+
+int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out);
 
 /* ---- survey.c ---- */

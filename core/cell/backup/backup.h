@@ -14,10 +14,16 @@
 #define ONLINE_KEYS      "online/celldb.keys"
 #define ONLINE_CONSENSUS "online/consensus"
 
+/* In the state directory: a restore's work in progress, and what it leaves for the owner. */
+#define RESTORE_STAGE ".restoring"
+#define RESTORE_KEPT  ".restored"
+
 struct backup_options {
-	bool verify, force, no_keys, same_node;
+	bool verify, force, no_keys, same_node, mesh, schedule, part;
 	struct opts_list without;
-	const char *statedir, *db_keys;
+	const char *statedir, *db_keys, *pipe;
+	uint64_t keep;     /* backups in a folder; 0: the path names a file */
+	uint64_t every_ns; /* 0 ends the schedule */
 };
 
 /* ---- report.c ---- */
@@ -65,6 +71,39 @@ void pause_end(struct pause *pause, struct command *command);
 /* Wait until each of CELLS, an array of names, has a ready instance. Warns if one has not. */
 void pause_await(struct command *command, const json_t *cells);
 
+/* ---- target.c ---- */
+
+struct target {
+	struct command *command;
+	const struct backup_options *options;
+	const char *path;   /* NULL for a command */
+	const char *folder; /* of that file; or for temporary ones */
+	const char *stem;   /* of the names in a folder of backups */
+	const char *temporary;
+	int fd;
+};
+
+/* Whether the file at PATH may be written. */
+int target_check_file(struct command *command, const struct backup_options *options,
+		      const char *path);
+/* Make the folder PATH for backups, unless it is there. */
+int target_make_folder(struct command *command, const char *path);
+
+/* Make an empty file without a name. *RET is for target_close(), also after an error. */
+int target_open(struct target *ret, struct command *command,
+		const struct backup_options *options, const struct core_node_status *node,
+		const char *path);
+/* The file is whole: give it its name, and remove old ones; or pipe it to the command. */
+int target_finish(struct target *target);
+/* Say where WHAT has gone. */
+void target_note(const struct target *target, const char *what, uint64_t bytes);
+void target_close(struct target *target);
+
+/* A tar header has the size, so a stream waits in a file of FOLDER until it has ended. */
+int spool_open(struct command *command, const char *folder);
+/* Where such files go if the backup has no folder. */
+const char *spool_folder(void);
+
 /* ---- save.c, save_folder.c ---- */
 
 struct saving {
@@ -73,14 +112,35 @@ struct saving {
 	struct command *command;
 	const struct backup_options *options;
 	struct core_node_status node;
-	const char *folder; /* of the backup */
+	struct part *part;  /* NULL unless this is a part of a mesh's backup */
+	const char *folder; /* for spool_open() */
+	json_t *contents;   /* it has the next three */
 	json_t *cells, *programs, *left_out;
-	json_t *awaited; /* for pause_await() */
+	json_t *awaited;                  /* for pause_await() */
+	struct cell_stream *tables;       /* from celldb, once it has begun */
+	const struct celldb_chunk *chunk; /* its next item */
 };
 
-/* Write a backup of the running node to PATH. */
+/* Write a backup of the running node, or of its mesh. PATH is NULL with --pipe. */
 int backup_save(struct command *command, const struct backup_options *options,
 		const char *path);
+
+/* *RET is for saving_deinit(), also after an error. */
+int saving_init(struct saving *ret, struct command *command,
+		const struct backup_options *options);
+void saving_deinit(struct saving *saving);
+
+/* Write this node's backup into the empty file FD. */
+int save_node(struct saving *saving, int fd);
+/* Add the file FD as the member NAME, and its size to *BYTES. */
+int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
+/* Tell the nucleus that the backup is whole. */
+void save_record(struct command *command);
+
+bool save_is_without(const struct saving *saving, const char *cell);
+bool save_has_tables(struct saving *saving);
+/* Make celldb take its snapshot now. An error shows when the tables are saved. */
+void save_tables_begin(struct saving *saving);
 
 /* Note in the list that WHAT is not saved. */
 void save_leave_out(struct saving *saving, const char *what, const char *why);
@@ -103,3 +163,24 @@ int save_folder(struct saving *saving, const struct state_folder *folder, const 
 int backup_verify(struct command *command, const char *path);
 int backup_restore(struct command *command, const struct backup_options *options,
 		   const char *path);
+/* Unpack the backup FD into the current folder, and give the running NODE its settings. */
+int restore_stage(struct command *command, const struct core_node_status *node, int fd);
+
+/* ---- schedule.c ---- */
+
+/* PATH is the folder; NULL with --pipe, and to end the schedule. */
+int schedule_set(struct command *command, const struct backup_options *options,
+		 const char *path);
+int schedule_show(struct command *command);
+
+/* ---- the files of mesh.h ---- */
+
+/* 0 if this node is a server. */
+int servers_check(struct command *command);
+/* Save all servers, and finish TARGET. */
+int mesh_save(struct saving *saving, struct target *target);
+/* FD is the backup of a mesh, which is checked and has these CONTENTS. */
+int mesh_restore(struct command *command, const struct backup_options *options, int fd,
+		 json_t *contents, struct bar *bar);
+/* cell backup --part */
+int backup_part(struct command *command);

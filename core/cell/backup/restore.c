@@ -1,6 +1,7 @@
 /*
- * A restore builds everything in the folder STAGE of an empty state directory, and then moves
- * the cells' folders up. What is left in it, the owner may still need: it becomes KEPT.
+ * A restore builds everything in the folder RESTORE_STAGE of an empty state directory, and
+ * then moves the cells' folders up. What is left in it, the owner may still need: it becomes
+ * RESTORE_KEPT.
  */
 #include "backup.h"
 #include "treatment.h"
@@ -17,9 +18,6 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-#define STAGE ".restoring"
-#define KEPT  ".restored"
-
 struct restoring {
 	struct command *command;
 	const struct backup_options *options;
@@ -28,6 +26,7 @@ struct restoring {
 	struct bar bar;
 	json_t *contents;
 	int fd;
+	bool is_part; /* of the restore of a mesh */
 };
 
 static int file_read(struct restoring *restoring, const char *verb, tar_wants_fn *wants)
@@ -67,7 +66,9 @@ int backup_verify(struct command *command, const char *path)
 	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
 
 	if (r == 0)
-		command_note(command, "'%s' is whole: %s at %s", path,
+		command_note(command, "'%s' is whole: %s%s at %s", path,
+			     json_object_get(restoring.contents, "nodes") ? "the mesh of "
+									  : "",
 			     contents_text(restoring.contents, "node"),
 			     contents_text(restoring.contents, "time"));
 	return file_close(&restoring, r);
@@ -106,12 +107,15 @@ static int statedir_take(struct restoring *restoring)
 				    "a node or another restore uses '%s'", path);
 	r = names_list(restoring, path, &names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		if (strcmp(names[i], STAGE) != 0 && strcmp(names[i], "lost+found") != 0)
+		if (strcmp(names[i], RESTORE_STAGE) != 0 &&
+		    strcmp(names[i], "lost+found") != 0)
 			return command_fail(
 				command, CELL_ALREADY_EXISTS,
 				"'%s' has state already, such as '%s': move it away, or give --statedir",
 				path, names[i]);
-	r = r ?: path_remove(backup_text(command, "%s/" STAGE, path), &command->error);
+	r = r
+		    ?: path_remove(backup_text(command, "%s/" RESTORE_STAGE, path),
+				   &command->error);
 	if (r < 0)
 		return r;
 	r = fd;
@@ -199,6 +203,9 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 
 	if (!status || S_ISDIR(status->st_mode))
 		return 0;
+	/* A new server always has its own. */
+	if (restoring->is_part && strcmp(path, "conf/node.conf") == 0)
+		return 0;
 	if (strcmp(path, "conf/node.conf") != 0)
 		to = backup_text(command, "%.*s%s", (int)(base_name(conf) - conf), conf,
 				 path + strlen("conf/"));
@@ -211,7 +218,7 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 		    strcmp(saved, present) != 0)
 			out_print(
 				&command->err, OUT_WARN,
-				"%s: warning: '%s' stays as it is; the saved one is '%s/" KEPT
+				"%s: warning: '%s' stays as it is; the saved one is '%s/" RESTORE_KEPT
 				"/%s'\n",
 				command->name, to, restoring->setup.statedir, path);
 		return 0;
@@ -262,19 +269,28 @@ static int64_t time_ms_of(const json_t *contents)
 	return ms;
 }
 
+static int stage_unpack(struct restoring *restoring)
+{
+	int r = folder_create("state", &restoring->command->error);
+
+	r = r ?: file_read(restoring, "unpacking", is_wanted);
+	return r ?: tables_restore(restoring);
+}
+
+static int settings_place(struct restoring *restoring)
+{
+	return path_walk("conf", conf_place, restoring) ?: programs_link(restoring);
+}
+
 static int stage_fill(struct restoring *restoring)
 {
 	struct cell_error *err = &restoring->command->error;
-	int r = folder_create("state", err);
+	int r = stage_unpack(restoring);
 
-	if (r < 0)
-		return r;
-	r = file_read(restoring, "unpacking", is_wanted);
-	r = r ?: tables_restore(restoring);
 	r = r ?: restored_bind_tables("state/celldb", err);
 	r = r ?: restored_end_tokens("state", time_ms_of(restoring->contents), err);
 	r = r ?: setup_make(&restoring->setup, NULL, err);
-	return r ?: path_walk("conf", conf_place, restoring) ?: programs_link(restoring);
+	return r ?: settings_place(restoring);
 }
 
 static int stage_move(struct restoring *restoring, int statedir)
@@ -290,7 +306,8 @@ static int stage_move(struct restoring *restoring, int statedir)
 		if (renameat(AT_FDCWD, backup_text(restoring->command, "state/%s", names[i]),
 			     statedir, names[i]) < 0)
 			return path_fail(err, -errno, "move the state of", names[i]);
-	if (r == 0 && (rmdir("state") < 0 || renameat(statedir, STAGE, statedir, KEPT) < 0 ||
+	if (r == 0 && (rmdir("state") < 0 ||
+		       renameat(statedir, RESTORE_STAGE, statedir, RESTORE_KEPT) < 0 ||
 		       fsync(statedir) < 0))
 		return path_fail(err, -errno, "finish", restoring->setup.statedir);
 	return r;
@@ -329,6 +346,11 @@ static void gaps_warn(struct restoring *restoring)
 			&command->err, OUT_WARN,
 			"%s: warning: no encrypted column can be read; if there is one, restore again with --db-keys\n",
 			command->name);
+	if (json_object_get(contents, "is_part") && !restoring->is_part)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: this is one node of a mesh's backup; only the whole file brings back replicated topics and tables\n",
+			command->name);
 	if (has_left_out(contents, "state/registry"))
 		out_print(&command->err, OUT_WARN,
 			  "%s: warning: the backup has no bundles: deploy each cell again\n",
@@ -342,7 +364,8 @@ static int report(struct restoring *restoring)
 	struct cell_arena *arena = cell_arena(command_call(command));
 	const char *keys =
 		path_exists(ONLINE_CONSENSUS)
-			? backup_text(command, "%s/" KEPT "/" ONLINE_CONSENSUS, statedir)
+			? backup_text(command, "%s/" RESTORE_KEPT "/" ONLINE_CONSENSUS,
+				      statedir)
 			: NULL;
 	int r;
 
@@ -376,7 +399,8 @@ static int restore(struct restoring *restoring)
 {
 	struct command *command = restoring->command;
 	cell_cleanup(fd_close) int statedir = statedir_take(restoring);
-	const char *stage = backup_text(command, "%s/" STAGE, restoring->setup.statedir);
+	const char *stage =
+		backup_text(command, "%s/" RESTORE_STAGE, restoring->setup.statedir);
 	int r;
 
 	if (statedir < 0)
@@ -387,6 +411,33 @@ static int restore(struct restoring *restoring)
 	if (r < 0)
 		(void)path_remove(stage, NULL);
 	return r ?: report(restoring);
+}
+
+int restore_stage(struct command *command, const struct core_node_status *node, int fd)
+{
+	struct restoring restoring = { .command = command,
+				       .options = &(struct backup_options){ 0 },
+				       .path = "this node's backup",
+				       .setup.is_made = true,
+				       .fd = fd,
+				       .is_part = true };
+	struct setup *setup = &restoring.setup;
+	struct core_deployers settings; /* it has the path of node.conf */
+	int r = core_get_deployers(command_call(command), &settings);
+
+	if (r < 0)
+		return r;
+	(void)snprintf(setup->rundir, sizeof setup->rundir, "%s", node->rundir);
+	(void)snprintf(setup->statedir, sizeof setup->statedir, "%s", node->statedir);
+	if (!realpath(settings.conf, setup->conf))
+		(void)snprintf(setup->conf, sizeof setup->conf, "%s", settings.conf);
+	bar_init(&restoring.bar, command);
+	r = file_read(&restoring, "checking", NULL) ?: stage_unpack(&restoring);
+	r = r ?: settings_place(&restoring);
+	if (r == 0)
+		gaps_warn(&restoring);
+	json_decref(restoring.contents);
+	return r;
 }
 
 int backup_restore(struct command *command, const struct backup_options *options,
@@ -402,6 +453,14 @@ int backup_restore(struct command *command, const struct backup_options *options
 		return path_fail(&command->error, -errno, "read", options->db_keys);
 	r = setup_find(&restoring.setup, options->statedir, &command->error)
 		    ?: file_check(&restoring);
+	if (r == 0 && json_object_get(restoring.contents, "nodes"))
+		return file_close(&restoring,
+				  mesh_restore(command, options, restoring.fd,
+					       restoring.contents, &restoring.bar));
+	if (r == 0 && options->without.n)
+		r = command_fail(command, CELL_INVALID_ARGUMENT,
+				 "'%s' is the backup of one node, so leave out --without",
+				 path);
 	if (r == 0 && options->same_node &&
 	    !json_is_true(json_object_get(restoring.contents, "keys")))
 		r = command_fail(

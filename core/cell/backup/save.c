@@ -1,4 +1,4 @@
-#include "backup.h"
+#include "mesh.h"
 #include "treatment.h"
 
 #include "../node/node.h"
@@ -18,10 +18,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/file.h>
-#include <time.h>
-
-/* For celldb to send all of its tables. */
-#define TABLES_MS (24 * UINT64_C(3600000))
 
 void save_leave_out(struct saving *saving, const char *what, const char *why)
 {
@@ -46,54 +42,14 @@ static bool state_has(struct saving *saving, const char *path)
 		backup_text(saving->command, "%s/%s", saving->node.statedir, path));
 }
 
-/* ---- files without a name, which vanish if we are killed ---- */
-
-/* Where the file system has none, *RET_NAME is a name that the caller must remove. */
-static int unnamed_open(struct saving *saving, const char **ret_name)
+bool save_is_without(const struct saving *saving, const char *cell)
 {
-	int fd = open(saving->folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-	char name[PATH_MAX];
-
-	if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
-		(void)snprintf(name, sizeof name, "%s/.cell-backup-XXXXXX", saving->folder);
-		fd = mkostemp(name, O_CLOEXEC);
-		if (fd >= 0)
-			*ret_name = backup_text(saving->command, "%s", name);
-	}
-	return fd < 0 ? path_fail(&saving->command->error, -errno, "write in", saving->folder)
-		      : fd;
-}
-
-/* A tar header has the size, so a stream waits in such a file until it has ended. */
-static int spool_open(struct saving *saving)
-{
-	cell_cleanup(path_removep) const char *name = NULL;
-
-	return unnamed_open(saving, &name);
-}
-
-static int publish(struct saving *saving, int fd, const char **temporary, const char *path)
-{
-	const char *own = backup_text(saving->command, "/proc/self/fd/%d", fd);
-	/* A link cannot replace a file. */
-	const char *first = saving->options->force ? backup_text(saving->command, "%s.%d",
-								 path, (int)getpid())
-						   : path;
-	int r = fsync(fd);
-
-	if (r == 0 && !*temporary) {
-		r = linkat(AT_FDCWD, own, AT_FDCWD, first, AT_SYMLINK_FOLLOW);
-		*temporary = r == 0 && first != path ? first : NULL;
-	}
-	if (r < 0 || (*temporary && rename(*temporary, path) < 0))
-		return path_fail(&saving->command->error, -errno, "write", path);
-	*temporary = NULL;
-	return folder_sync(saving->folder, &saving->command->error);
+	return strings_have(saving->options->without.items, saving->options->without.n, cell);
 }
 
 /* ---- settings and manifests ---- */
 
-static int fd_save(struct saving *saving, const char *name, int fd, uint64_t *bytes)
+int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes)
 {
 	struct stat status;
 
@@ -109,7 +65,7 @@ static int file_save(struct saving *saving, const char *name, const char *path)
 	cell_cleanup(fd_close) int fd =
 		path_open(path, SIZE_MAX, &(size_t){ 0 }, &saving->command->error);
 
-	return fd < 0 ? fd : fd_save(saving, name, fd, &(uint64_t){ 0 });
+	return fd < 0 ? fd : save_fd(saving, name, fd, &(uint64_t){ 0 });
 }
 
 /* The files in FOLDER/BELOW that match PATTERN. BELOW is empty, or ends with a slash. */
@@ -179,51 +135,96 @@ static int manifests_save(struct saving *saving)
 
 /* ---- online backups ---- */
 
-static int tables_receive(struct saving *saving, int tables, int keys)
+/* Of the parts of a mesh's backup, only one saves what is replicated. */
+static bool saves_replicated(const struct saving *saving)
+{
+	return !saving->part || saving->part->is_main;
+}
+
+bool save_has_tables(struct saving *saving)
+{
+	return state_has(saving, "celldb/data.mdb") && !save_is_without(saving, "celldb");
+}
+
+void save_tables_begin(struct saving *saving)
 {
 	struct cell_call *call =
 		cell_within_ms(cell_to(command_call(saving->command), "celldb", 0),
-			       TABLES_MS);
-	struct cell_stream *stream = keys >= 0 ? celldb_admin_backup_with_keys(call).stream
-					       : celldb_admin_backup(call).stream;
+			       MESH_LONG_MS);
+
+	if (!saves_replicated(saving))
+		saving->tables = celldb_admin_backup_own(call).stream;
+	else if (saving->options->no_keys)
+		saving->tables = celldb_admin_backup(call).stream;
+	else
+		saving->tables = celldb_admin_backup_with_keys(call).stream;
+	saving->chunk = cell_stream_recv(saving->tables);
+}
+
+static int tables_receive(struct saving *saving, int tables, int keys)
+{
 	struct cell_error *err = &saving->command->error;
 	const struct celldb_chunk *chunk;
 	int r = 0, end;
 
-	while (r == 0 && (chunk = cell_stream_recv(stream))) {
+	if (!saving->tables)
+		save_tables_begin(saving);
+	for (chunk = saving->chunk; chunk; chunk = cell_stream_recv(saving->tables)) {
 		r = fd_write_all(tables, chunk->data, chunk->n_data);
 		if (r == 0 && keys >= 0)
 			r = fd_write_all(keys, chunk->keys, chunk->n_keys);
 		r = r < 0 ? path_fail(err, r, "write in", saving->folder)
 			  : saving->bar.watcher.on_bytes(&saving->bar.watcher, chunk->n_data,
 							 err);
+		if (r < 0)
+			break;
 	}
-	end = cell_stream_end(stream, NULL);
+	end = cell_stream_end(saving->tables, NULL);
 	return r ?: end;
 }
 
 static int tables_save(struct saving *saving, uint64_t *bytes)
 {
-	cell_cleanup(fd_close) int tables = spool_open(saving), keys = -1;
+	cell_cleanup(fd_close) int tables = spool_open(saving->command, saving->folder),
+				   keys = -1;
 	int r = tables < 0 ? tables : 0;
 
 	if (saving->options->no_keys)
 		save_leave_out(saving, ONLINE_KEYS, "the keys of encrypted columns");
-	else if (r == 0 && (keys = spool_open(saving)) < 0)
+	else if (r == 0 && (keys = spool_open(saving->command, saving->folder)) < 0)
 		r = keys;
 	bar_step(&saving->bar, "reading", "celldb", 0);
-	r = r ?: tables_receive(saving, tables, keys) ?: fd_save(saving, ONLINE_TABLES, tables, bytes);
-	return r == 0 && keys >= 0 ? fd_save(saving, ONLINE_KEYS, keys, bytes) : r;
+	r = r ?: tables_receive(saving, tables, keys) ?: save_fd(saving, ONLINE_TABLES, tables, bytes);
+	return r == 0 && keys >= 0 ? save_fd(saving, ONLINE_KEYS, keys, bytes) : r;
 }
 
 /* Its command waits for a leader, and checks what it gets. */
 static int consensus_save(struct saving *saving, uint64_t *bytes)
 {
 	static const char *const argv[] = { "cell", "consensus", "backup", "-q", "-", NULL };
-	cell_cleanup(fd_close) int fd = spool_open(saving);
+	cell_cleanup(fd_close) int fd = spool_open(saving->command, saving->folder);
 
 	out_progress_end(&saving->bar.line);
-	return fd < 0 ? fd : backup_run(saving->command, argv, fd) ?: fd_save(saving, ONLINE_CONSENSUS, fd, bytes);
+	return fd < 0 ? fd : backup_run(saving->command, argv, fd) ?: save_fd(saving, ONLINE_CONSENSUS, fd, bytes);
+}
+
+/* The part has begun to read them, at the moment of the tables. */
+static int topics_save(struct saving *saving)
+{
+	struct part *part = saving->part;
+	uint64_t bytes = 0;
+	int r;
+
+	if (!part || part->topics_file < 0)
+		return 0;
+	r = part_topics_finish(part)
+		    ?: save_fd(saving, ONLINE_TOPICS, part->topics_file, &bytes);
+	if (r == 0 && bytes)
+		(void)json_array_append_new(saving->cells,
+					    json_pack("{s:s, s:s, s:I}", "cell", "stream",
+						      "how", "online", "bytes",
+						      (json_int_t)bytes));
+	return r;
 }
 
 /* ---- the node ---- */
@@ -297,7 +298,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	uint64_t bytes = 0;
 	int r = 0;
 
-	if (strings_have(saving->options->without.items, saving->options->without.n, name)) {
+	if (save_is_without(saving, name)) {
 		save_leave_out(saving, member, "all of it, as --without said");
 		return 0;
 	}
@@ -307,9 +308,9 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 		return 0;
 	}
 	outside_note(saving, folder->facts);
-	if (strcmp(folder->name, "celldb") == 0 && state_has(saving, "celldb/data.mdb"))
+	if (strcmp(folder->name, "celldb") == 0 && save_has_tables(saving))
 		r = tables_save(saving, &bytes);
-	else if (strcmp(folder->name, "consensus") == 0 &&
+	else if (strcmp(folder->name, "consensus") == 0 && saves_replicated(saving) &&
 		 state_has(saving, "consensus/deployed"))
 		r = consensus_save(saving, &bytes);
 	how = bytes ? "online" : NULL;
@@ -350,6 +351,18 @@ static int master_key_note(struct saving *saving)
 	return r;
 }
 
+/* Those of the N FOLDERS that have this ORDER. */
+static int order_save(struct saving *saving, const struct state_folder *folders, size_t n,
+		      enum treatment_order order)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (treatment_order(folders[i].facts) == order)
+			r = cell_save(saving, &folders[i]);
+	return r ?: part_meet(saving, backup_text(saving->command, "order %d", order));
+}
+
 static int cells_save(struct saving *saving)
 {
 	const struct opts_list *without = &saving->options->without;
@@ -358,7 +371,8 @@ static int cells_save(struct saving *saving)
 	size_t n = 0, n_folders = 0;
 	int r = names_list(saving, saving->node.statedir, "*", &names, &n);
 
-	for (size_t i = 0; r == 0 && i < without->n; i++)
+	/* In a mesh, the cell may be on another node. */
+	for (size_t i = 0; r == 0 && !saving->part && i < without->n; i++)
 		if (!strings_have(names, n, without->items[i]) &&
 		    !strings_have(names, n,
 				  backup_text(saving->command, "%s" SHIPPED_STATE_SUFFIX,
@@ -373,10 +387,13 @@ static int cells_save(struct saving *saving)
 	for (size_t i = 0; i < n; i++)
 		if (folder_identify(saving, names[i], &folders[n_folders]))
 			n_folders++;
-	for (enum treatment_order order = TREAT_FIRST; order <= TREAT_LAST; order++)
-		for (size_t i = 0; r == 0 && i < n_folders; i++)
-			if (treatment_order(folders[i].facts) == order)
-				r = cell_save(saving, &folders[i]);
+	r = r ?: part_meet(saving, "outboxes");
+	r = r ?: order_save(saving, folders, n_folders, TREAT_FIRST);
+	r = r ?: part_snapshots_take(saving);
+	r = r ?: topics_save(saving);
+	for (enum treatment_order order = TREAT_NORMAL; r == 0 && order <= TREAT_LAST;
+	     order++)
+		r = order_save(saving, folders, n_folders, order);
 	return r ?: master_key_note(saving);
 }
 
@@ -418,41 +435,23 @@ static int state_save(struct saving *saving, const struct facts *facts)
 	return state_save(saving, facts_next(facts));
 }
 
-static int node_save(struct saving *saving, const char *path, const json_t *contents)
+int save_node(struct saving *saving, int fd)
 {
 	struct command *command = saving->command;
-	cell_cleanup(path_removep) const char *temporary = NULL;
-	cell_cleanup(fd_close) int fd = unnamed_open(saving, &temporary);
-	int r = fd < 0 ? fd
-		       : tar_writer_init(&saving->tar, fd, &saving->bar.watcher,
-					 cell_arena(command_call(command)), &command->error);
+	int r = tar_writer_init(&saving->tar, TAR_FORMAT, fd, &saving->bar.watcher,
+				cell_arena(command_call(command)), &command->error);
 
-	saving->awaited = json_array();
 	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: state_save(saving, facts_next(NULL));
 	if (r == 0)
-		bar_step(&saving->bar, "syncing", path, 0);
-	r = r ?: tar_finish(&saving->tar, contents, &command->error) ?: publish(saving, fd, &temporary, path);
+		bar_step(&saving->bar, "finishing", "the file", 0);
+	r = r ?: tar_finish(&saving->tar, saving->contents, &command->error);
 	tar_writer_deinit(&saving->tar);
-	/* Only now, so that the cells are saved close together in time. */
-	if (json_array_size(saving->awaited))
-		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
-	pause_await(command, saving->awaited);
-	json_decref(saving->awaited);
 	out_progress_end(&saving->bar.line);
 	return r;
 }
 
-/* There a cell could read the node's keys, and each backup would hold the one before. */
-static bool folder_is_in_state(const struct saving *saving)
-{
-	char folder[PATH_MAX], state[PATH_MAX];
-
-	return realpath(saving->folder, folder) && realpath(saving->node.statedir, state) &&
-	       cell_path_is_below(folder, state);
-}
-
 /* For `cell health --mesh --redundancy`. An older nucleus keeps no record. */
-static void backup_record(struct command *command)
+void save_record(struct command *command)
 {
 	struct cell_call *call = command_call(command);
 	int r;
@@ -466,50 +465,67 @@ static void backup_record(struct command *command)
 			     cell_error(call)->text);
 }
 
+int saving_init(struct saving *ret, struct command *command,
+		const struct backup_options *options)
+{
+	const int64_t now_ms = (int64_t)clock_ms(CLOCK_REALTIME);
+	char now[TEXT_TIME_SIZE];
+	int r;
+
+	*ret = (struct saving){ .command = command, .options = options };
+	r = core_status(command_call(command), &ret->node);
+	if (r < 0)
+		return r;
+	bar_init(&ret->bar, command);
+	(void)text_timestamp_write(now, now_ms / 1000, 0);
+	ret->awaited = json_array();
+	ret->contents =
+		json_pack("{s:s, s:s, s:s, s:I, s:b, s:o, s:o, s:o}", "node", ret->node.node,
+			  "version", ret->node.version, "time", now, "time_ms",
+			  (json_int_t)now_ms, "keys", !options->no_keys, "cells",
+			  ret->cells = json_array(), "programs", ret->programs = json_array(),
+			  "left_out", ret->left_out = json_array());
+	if (!ret->contents)
+		return command_fail(command, -ENOMEM, "no memory for the list of contents");
+	return 0;
+}
+
+void saving_deinit(struct saving *saving)
+{
+	json_decref(saving->contents);
+	json_decref(saving->awaited);
+}
+
+static int node_save(struct saving *saving, struct target *target)
+{
+	int r = save_node(saving, target->fd) ?: target_finish(target);
+
+	/* Only now, so that the cells are saved close together in time. */
+	if (json_array_size(saving->awaited))
+		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
+	pause_await(saving->command, saving->awaited);
+	out_progress_end(&saving->bar.line);
+	if (r == 0)
+		save_record(saving->command);
+	return r;
+}
+
 int backup_save(struct command *command, const struct backup_options *options,
 		const char *path)
 {
-	struct saving saving = { .command = command, .options = options };
-	char now[TEXT_TIME_SIZE], size[OUT_NUMBER_SIZE];
-	const int64_t now_ms = (int64_t)clock_ms(CLOCK_REALTIME);
-	struct stat old;
-	json_t *contents;
-	int r;
+	cell_cleanup(target_close) struct target target = { .fd = -1 };
+	cell_cleanup(saving_deinit) struct saving saving = { 0 };
+	int r = path && !options->keep ? target_check_file(command, options, path) : 0;
 
-	if (strcmp(path, "-") == 0 || (lstat(path, &old) == 0 && !S_ISREG(old.st_mode)))
-		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "'%s' is not a regular file: name one", path);
-	if (!options->force && path_exists(path))
-		return command_fail(command, CELL_ALREADY_EXISTS,
-				    "'%s' exists already: give another name, or --force",
-				    path);
-	r = core_status(command_call(command), &saving.node);
+	r = r ?: saving_init(&saving, command, options);
+	r = r ?: target_open(&target, command, options, &saving.node, path);
 	if (r < 0)
 		return r;
-	saving.folder = strchr(path, '/') ? backup_text(command, "%.*s",
-							(int)(base_name(path) - path), path)
-					  : ".";
-	if (folder_is_in_state(&saving))
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"'%s' is in the node's state directory: choose another folder", path);
-	bar_init(&saving.bar, command);
-	(void)text_timestamp_write(now, now_ms / 1000, 0);
-	contents = json_pack("{s:s, s:s, s:s, s:I, s:b, s:o, s:o, s:o}", "node", saving.node.node,
-			     "version", saving.node.version, "time", now, "time_ms", (json_int_t)now_ms, "keys",
-			     !options->no_keys, "cells", saving.cells = json_array(),
-			     "programs", saving.programs = json_array(), "left_out",
-			     saving.left_out = json_array());
-	if (!contents)
-		return command_fail(command, -ENOMEM, "no memory for the list of contents");
-	r = node_save(&saving, path, contents) ?: contents_print(command, contents);
+	saving.folder = target.folder;
+	r = options->mesh ? mesh_save(&saving, &target) : node_save(&saving, &target);
+	r = r ?: contents_print(command, saving.contents);
 	if (r == 0)
-		backup_record(command);
-	if (r == 0)
-		command_note(command, "saved %s in '%s', %s, %s", saving.node.node, path,
-			     out_bytes(size, saving.tar.bytes),
-			     options->no_keys ? "without its keys"
-					      : "with its keys: keep the file secret");
-	json_decref(contents);
+		target_note(&target, options->mesh ? "the mesh" : saving.node.node,
+			    saving.tar.bytes);
 	return r;
 }

@@ -57,6 +57,8 @@ static bool is_left_out(struct walk *walk, const struct stat *status)
 	bool is_special = !S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode) &&
 			  !S_ISLNK(status->st_mode);
 
+	if (file.flags & TREAT_REPLICATED && walk->saving->part)
+		return true;
 	if (!is_special && !(file.flags & TREAT_NEVER) &&
 	    !(file.flags & TREAT_KEY && walk->saving->options->no_keys))
 		return false;

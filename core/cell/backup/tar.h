@@ -1,8 +1,9 @@
 /*
  * The file of a node's backup: a GNU tar file with these members, in this order.
  *
- *	format          TAR_FORMAT
+ *	format          TAR_FORMAT, or TAR_FORMAT_MESH
  *	conf/, manifests/, online/, state/CELL/        see cell-backup(1)
+ *	nodes/NODE.tar  instead of these, for a mesh: such a file for each node
  *	contents.json   what is saved, and what is left out
  *	B2SUMS          a line for each regular file before it, as b2sum(1) writes them
  *	seal            BLAKE2b of the whole file, with zeros in place of these 64 digits
@@ -20,6 +21,7 @@
 
 #define TAR_FORMAT_NAME "cell node backup "
 #define TAR_FORMAT      TAR_FORMAT_NAME "1\n"
+#define TAR_FORMAT_MESH TAR_FORMAT_NAME "1 of a mesh\n"
 #define TAR_CONTENTS    "contents.json"
 #define TAR_SUMS        "B2SUMS"
 #define TAR_SEAL        "seal"
@@ -47,8 +49,9 @@ struct tar_writer {
 };
 
 /* FD is an empty regular file, and stays the caller's. */
-int tar_writer_init(struct tar_writer *tar, int fd, struct tar_watcher *watcher,
-		    struct cell_arena *arena, struct cell_error *err);
+int tar_writer_init(struct tar_writer *tar, const char *format, int fd,
+		    struct tar_watcher *watcher, struct cell_arena *arena,
+		    struct cell_error *err);
 void tar_writer_deinit(struct tar_writer *tar);
 
 /*

@@ -116,7 +116,7 @@ static bool member_is_in_place(const char *name, bool is_link)
 	if (!state)
 		return !is_link &&
 		       (starts_with(name, "conf/") || starts_with(name, "online/") ||
-			starts_with(name, "manifests/"));
+			starts_with(name, "manifests/") || starts_with(name, "nodes/"));
 	if (!folder_name_parse(&folder, state))
 		return false;
 	state += strcspn(state, "/");
@@ -165,7 +165,7 @@ static int format_check(struct reader *reader, const char *text)
 	reader->has_format = starts_with(text, TAR_FORMAT_NAME);
 	if (!reader->has_format)
 		return damaged(reader, NULL);
-	return strcmp(text, TAR_FORMAT) == 0
+	return strcmp(text, TAR_FORMAT) == 0 || strcmp(text, TAR_FORMAT_MESH) == 0
 		       ? 0
 		       : cell_fail(
 				 reader->err, CELL_FAILED_PRECONDITION,

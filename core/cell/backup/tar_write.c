@@ -34,8 +34,9 @@ static la_ssize_t on_write(struct archive *archive, void *userdata, const void *
 	return (la_ssize_t)len;
 }
 
-int tar_writer_init(struct tar_writer *tar, int fd, struct tar_watcher *watcher,
-		    struct cell_arena *arena, struct cell_error *err)
+int tar_writer_init(struct tar_writer *tar, const char *format, int fd,
+		    struct tar_watcher *watcher, struct cell_arena *arena,
+		    struct cell_error *err)
 {
 	*tar = (struct tar_writer){ .archive = archive_write_new(),
 				    .watcher = watcher,
@@ -49,7 +50,7 @@ int tar_writer_init(struct tar_writer *tar, int fd, struct tar_watcher *watcher,
 	    archive_write_set_bytes_per_block(tar->archive, 0) != ARCHIVE_OK ||
 	    archive_write_open(tar->archive, tar, NULL, on_write, NULL) != ARCHIVE_OK)
 		return archive_fail(tar, err);
-	return tar_add_bytes(tar, "format", TAR_FORMAT, strlen(TAR_FORMAT), err);
+	return tar_add_bytes(tar, "format", format, strlen(format), err);
 }
 
 void tar_writer_deinit(struct tar_writer *tar)

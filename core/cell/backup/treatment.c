@@ -32,6 +32,11 @@ bool treatment_drains(const struct facts *facts)
 	return !facts_have(facts, "backup", "drain", "no");
 }
 
+bool treatment_stays(const struct facts *facts)
+{
+	return facts_have(facts, "backup", "mesh", "no");
+}
+
 enum treatment_order treatment_order(const struct facts *facts)
 {
 	if (facts_have(facts, "backup", "order", "first"))
@@ -50,6 +55,8 @@ static unsigned flags_of_rule(const char *rule)
 		return 0;
 	if (strcmp(rule, "never") == 0)
 		return TREAT_NEVER;
+	if (strcmp(rule, "replicated") == 0)
+		return TREAT_REPLICATED;
 	if (strcmp(rule, "node") == 0)
 		return TREAT_SAME_NODE;
 	if (strcmp(rule, "node-key") == 0)

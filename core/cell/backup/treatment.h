@@ -21,6 +21,9 @@ bool folder_name_parse(struct folder_name *ret, const char *path);
 /* Whether the cell must not run while its folder is copied. */
 bool treatment_drains(const struct facts *facts);
 
+/* Whether the cell goes on with its own state when a mesh is restored. */
+bool treatment_stays(const struct facts *facts);
+
 enum treatment_order { TREAT_FIRST, TREAT_NORMAL, TREAT_LATE, TREAT_LAST };
 
 enum treatment_order treatment_order(const struct facts *facts);
@@ -29,7 +32,8 @@ enum treatment_order treatment_order(const struct facts *facts);
 enum treatment_flags {
 	TREAT_KEY = 1 << 0,       /* --no-keys leaves it out */
 	TREAT_SAME_NODE = 1 << 1, /* only --same-node restores it */
-	TREAT_NEVER = 1 << 2      /* neither saved nor restored */
+	TREAT_NEVER = 1 << 2,     /* neither saved nor restored */
+	TREAT_REPLICATED = 1 << 3 /* --mesh saves its content in another way */
 };
 
 struct treatment {

@@ -47,6 +47,21 @@ int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_erro
 	return r;
 }
 
+bool restored_issuer_has(const char *statedir, const char *name)
+{
+	char path[PATH_MAX];
+
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it)) {
+		if (!facts_have_role(it, ROLE_TICKET_ISSUER))
+			continue;
+		(void)snprintf(path, sizeof path, "%s/%s%s/%s", statedir, it->name,
+			       facts_state_suffix(it, statedir), name);
+		if (path_exists(path))
+			return true;
+	}
+	return false;
+}
+
 int restored_bind_tables(const char *folder, struct cell_error *err)
 {
 	char path[PATH_MAX], text[RESTORED_TEXT_SIZE];

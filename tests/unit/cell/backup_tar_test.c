@@ -26,7 +26,7 @@ static void setup(void)
 
 	scratch_enter();
 	fd = memfd_create("backup", MFD_CLOEXEC);
-	ck_assert_int_eq(tar_writer_init(&tar, fd, &watcher, &arena, &err), 0);
+	ck_assert_int_eq(tar_writer_init(&tar, TAR_FORMAT, fd, &watcher, &arena, &err), 0);
 }
 
 static void teardown(void)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cell/error.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /*
@@ -16,7 +17,10 @@
  */
 #define RESTORED_ID_FILE "restored-id"
 
-/* Room for the text of either, which is a decimal number and a line end. */
+/* In that of the cell `backup`, while a mesh is restored. The restore removes it. */
+#define RESTORING_FILE "restoring"
+
+/* Room for the text of the first two, which is a decimal number and a line end. */
 #define RESTORED_TEXT_SIZE 32
 
 /* ---- for the commands; these block ---- */
@@ -26,6 +30,9 @@
  * them. An issuer that has run there does so at the node's start, any other at its own.
  */
 int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_error *err);
+
+/* Whether the folder of an issuer in STATEDIR has the file NAME; "." is the folder itself. */
+bool restored_issuer_has(const char *statedir, const char *name);
 
 /* Keep the raft and sharded tables in celldb's FOLDER together, if it has any. */
 int restored_bind_tables(const char *folder, struct cell_error *err);

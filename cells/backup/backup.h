@@ -1,0 +1,65 @@
+/* The state of the cell `backup`, and what its files share. Functions with a call may wait.
+ */
+#pragma once
+
+#include "backup.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/condition.h>
+#include <sys/types.h>
+
+struct backups {
+	struct cell_call *root;
+	const char *folder;
+	const char *program; /* the path of cell-backup */
+
+	/* schedule.c */
+	struct cell_arena arena; /* has SCHEDULE */
+	struct backup_schedule schedule;
+	struct condition changed;
+	uint64_t n_changes;
+	bool is_running;
+	uint64_t began_ms; /* of the last backup, since 1970 */
+	struct cell_error unstored;
+};
+
+/* ---- program.c ---- */
+
+struct program {
+	pid_t pid;   /* 0: it does not run */
+	int ended;   /* readable then */
+	int printed; /* its stderr: a file in memory */
+	off_t n_read;
+};
+
+/* Find the command, and set the variables that it needs. */
+int program_find(struct backups *self, struct cell_call *call);
+
+/* Start `cell backup -q WORDS...` with IN and OUT; -1 is /dev/null. Then call program_end().
+ */
+int program_start(struct program *ret, const struct backups *self, struct cell_call *call,
+		  const char *const *words, size_t n_words, int in, int out);
+
+/* Wait for its end. *RET_STATUS is that of waitpid(2). */
+int program_wait(struct program *program, struct cell_call *call, int *ret_status);
+
+/* The end of what it has printed since the last time, as plain text in CALL. Never NULL. */
+const char *program_printed(struct program *program, struct cell_call *call);
+
+/* Stop it and its children, unless it has ended. Waits also if CALL is cancelled. */
+void program_end(struct program *program, struct cell_call *call);
+
+/* ---- session.c ---- */
+
+int session_serve(struct cell_call *call, void *self, struct backup_step_source *in,
+		  struct backup_answer_sink *out);
+
+/* ---- schedule.c ---- */
+
+/* Read the schedule, and start the task that follows it. */
+int schedule_start(struct backups *self, struct cell_call *call);
+int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in);
+int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out);
+
+/* What the health is to say, in CALL; or NULL. Never waits. */
+const char *schedule_trouble(const struct backups *self, struct cell_call *call);

@@ -1,0 +1,1 @@
+backup_IMPURE := program schedule session

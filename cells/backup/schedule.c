@@ -1,0 +1,260 @@
+#include "backup.h"
+
+#include <cell/extend.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FILE_NAME      "schedule"
+#define FILE_MAX_BYTES (1024 * 1024)
+#define EVERY_MIN_MS   1000
+/* A failed backup is tried again so soon, unless the schedule is quicker. */
+#define RETRY_MS (10 * 60 * 1000)
+/* The wall clock may be set meanwhile, or the machine may sleep. */
+#define SLEEP_MAX_MS (10 * 60 * 1000)
+/* Health shows a backup that takes longer than this, and than its period. */
+#define SLOW_MS (60 * 60 * 1000)
+
+static const char *path_of(const struct backups *self, struct cell_call *call,
+			   const char *name)
+{
+	return cell_arena_printf(cell_arena(call), "%s/%s", self->folder, name) ?: "";
+}
+
+/* Make BYTES the schedule in memory. */
+static int schedule_take(struct backups *self, struct cell_call *call,
+			 struct cell_bytes bytes)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct cell_arena old = self->arena;
+	struct backup_schedule schedule;
+	int err = message_decode(&arena, &backup_schedule_type, bytes, &schedule,
+				 cell_error_slot(call));
+
+	if (err)
+		return err;
+	self->schedule = schedule;
+	self->arena = arena;
+	arena = old;
+	return 0;
+}
+
+static int file_put(const struct backups *self, struct cell_call *call, const char *name,
+		    struct cell_bytes bytes)
+{
+	const char *path = path_of(self, call, name);
+	int r = path_put(path, bytes.at, bytes.len, 0600, PUT_SYNC | PUT_SYNC_NAME);
+
+	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
+}
+
+static int owner_check(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only the node's owner may see or change its schedule");
+}
+
+int schedule_set(struct cell_call *call, void *userdata, const struct backup_schedule *in)
+{
+	const struct backup_schedule schedule = {
+		.every_ms = in->every_ms,
+		.words = in->words,
+		.n_words = in->n_words,
+	};
+	const struct cell_bytes bytes =
+		message_encode(cell_arena(call), &backup_schedule_type, &schedule);
+	struct backups *self = userdata;
+	int err = owner_check(call);
+
+	if (err)
+		return err;
+	if (in->every_ms && in->every_ms < EVERY_MIN_MS)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the time between backups must be 1s or more");
+	if (!bytes.at)
+		return no_memory(cell_error_slot(call), "a schedule");
+	err = file_put(self, call, CELL_DEPLOYED_FILE, (struct cell_bytes){ 0, bytes.at });
+	err = err ?: file_put(self, call, FILE_NAME, bytes);
+	err = err ?: schedule_take(self, call, bytes);
+	if (err)
+		return err;
+	self->unstored.code = 0;
+	self->n_changes++;
+	condition_wake(&self->changed);
+	return 0;
+}
+
+int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule *out)
+{
+	const struct backups *self = userdata;
+
+	return owner_check(call)
+		       ?: message_copy(cell_arena(call), &backup_schedule_type,
+				       &self->schedule, out, cell_error_slot(call));
+}
+
+/* ---- following it ---- */
+
+/* 0 if a backup is due. One that is dated in the future does not count. */
+static uint64_t wait_ms(const struct backup_schedule *schedule, uint64_t now_ms)
+{
+	uint64_t pause_ms = schedule->every_ms;
+
+	if (*schedule->failure && pause_ms > RETRY_MS)
+		pause_ms = RETRY_MS;
+	if (now_ms < schedule->tried_ms || now_ms - schedule->tried_ms >= pause_ms)
+		return 0;
+	return pause_ms - (now_ms - schedule->tried_ms);
+}
+
+/* The last line of PRINTED, which is ours, without the command's name. */
+static const char *failure_of(struct cell_call *call, const char *printed, int status)
+{
+	size_t len = strlen(printed);
+	const char *line;
+
+	while (len && printed[len - 1] == '\n')
+		len--;
+	line = memrchr(printed, '\n', len);
+	line = line ? line + 1 : printed;
+	line = text_after(line, "cell backup: ") ?: line;
+	if (line == printed + len)
+		return cell_arena_printf(cell_arena(call), "it has ended with status %d",
+					 subprocess_code(status));
+	return cell_arena_printf(cell_arena(call), "%.*s", (int)(printed + len - line), line);
+}
+
+static void printed_log(const char *printed)
+{
+	char line[CELL_ERROR_TEXT_MAX], quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	while (*printed) {
+		const size_t len = strcspn(printed, "\n");
+
+		(void)snprintf(line, sizeof line, "%.*s", (int)len, printed);
+		cell_log(CELL_LOG_INFO, "schedule", "printed", "text=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, line));
+		printed += len + (printed[len] == '\n');
+	}
+}
+
+/* Returns why the backup has failed, or "". */
+static const char *backup_make(struct backups *self, struct cell_call *call)
+{
+	const char *printed, *failure = "";
+	struct program program;
+	int status = 0;
+	int err = program_start(&program, self, call, self->schedule.words,
+				self->schedule.n_words, -1, -1);
+
+	err = err ?: program_wait(&program, call, &status);
+	printed = program_printed(&program, call);
+	printed_log(printed);
+	if (err)
+		failure = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+	else if (status)
+		failure = failure_of(call, printed, status);
+	program_end(&program, call);
+	return failure ?: "no memory";
+}
+
+/* The result counts even if the disk is full. */
+static int result_keep(struct backups *self, struct cell_call *call, const char *failure)
+{
+	struct backup_schedule schedule = self->schedule;
+	struct cell_bytes bytes;
+
+	schedule.tried_ms = self->began_ms;
+	schedule.failure = failure;
+	bytes = message_encode(cell_arena(call), &backup_schedule_type, &schedule);
+	self->schedule.tried_ms = self->began_ms;
+	if (!bytes.at)
+		return no_memory(cell_error_slot(call), "a schedule");
+	return schedule_take(self, call, bytes) ?: file_put(self, call, FILE_NAME, bytes);
+}
+
+static void backup_run(struct backups *self, struct cell_call *call)
+{
+	const uint64_t n_changes = self->n_changes;
+	const char *failure;
+
+	self->began_ms = clock_ms(CLOCK_REALTIME);
+	self->is_running = true;
+	failure = backup_make(self, call);
+	self->is_running = false;
+	if (cell_call_is_cancelled(call) || self->n_changes != n_changes)
+		return;
+	cell_log(*failure ? CELL_LOG_ERR : CELL_LOG_INFO, "schedule",
+		 *failure ? "backup_failed" : "backup_done", "took_ms=%" PRIu64,
+		 clock_ms(CLOCK_REALTIME) - self->began_ms);
+	self->unstored.code = 0;
+	if (result_keep(self, call, failure) < 0)
+		self->unstored = *cell_error(call);
+}
+
+static void schedule_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct backups *self = userdata;
+
+	cell_idle_begin(call);
+	while (!cell_call_is_cancelled(call)) {
+		const uint64_t ms = wait_ms(&self->schedule, clock_ms(CLOCK_REALTIME));
+
+		if (!self->schedule.every_ms)
+			(void)condition_wait(&self->changed, call);
+		else if (ms)
+			(void)condition_wait_ms(&self->changed, call,
+						ms < SLEEP_MAX_MS ? ms : SLEEP_MAX_MS);
+		else
+			backup_run(self, call);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
+static int file_load(struct backups *self, struct cell_call *call, const char *path)
+{
+	char *bytes;
+	size_t len;
+	int err = path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
+			    cell_error_slot(call));
+
+	return err ?: schedule_take(self, call, (struct cell_bytes){ len, (uint8_t *)bytes });
+}
+
+int schedule_start(struct backups *self, struct cell_call *call)
+{
+	const char *path = path_of(self, call, FILE_NAME);
+
+	self->schedule.failure = "";
+	if (path_exists(path) && file_load(self, call, path) < 0)
+		(void)cell_fail(&self->unstored, CELL_DATA_LOSS,
+				"'%s' is damaged; set the schedule again: %s", path,
+				cell_error(call)->text);
+	return cell_spawn_task(call, schedule_task, self);
+}
+
+const char *schedule_trouble(const struct backups *self, struct cell_call *call)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+
+	if (*self->schedule.failure)
+		return cell_arena_printf(
+			       cell_arena(call),
+			       "the last backup has failed (see `cell logs backup`): %s",
+			       self->schedule.failure)
+			       ?: "the last backup has failed";
+	if (self->is_running && now_ms > self->began_ms + SLOW_MS &&
+	    now_ms > self->began_ms + self->schedule.every_ms)
+		return "a backup runs for longer than its period; `cell retire backup` begins a new one";
+	return self->unstored.code ? self->unstored.text : NULL;
+}

@@ -1,0 +1,109 @@
+/*
+ * The backup and the restore of a mesh. One command leads. It has a session with the cell
+ * `backup` of each server, which runs `cell backup --part` there. The leader sends a step,
+ * and the part answers when it has taken it. Both are one line of JSON. All functions block.
+ */
+#pragma once
+
+#include "backup.h"
+
+/* A member of the mesh's file for each server: NAME.tar, which is a backup of that node. */
+#define MESH_NODES "nodes/"
+/* In one of those: the items of TopicsBackup.Save, each after its length in 4 bytes. */
+#define ONLINE_TOPICS "online/topics"
+
+/* For the session of a node, and for other calls that move all its data. */
+#define MESH_LONG_MS (24 * UINT64_C(3600000))
+
+/* ---- servers.c: the leader's side of the sessions ---- */
+
+struct server {
+	const char *name;
+	struct cell_stream *stream;
+	json_t *answer; /* the last one */
+};
+
+struct servers {
+	struct command *command;
+	struct server *all; /* by name */
+	size_t n;
+	const char *lost; /* whose session has broken, or NULL */
+};
+
+/*
+ * Open a session with each server, apart from those that WITHOUT names as @NODE. Their first
+ * step is STEP. *RET is for servers_close(), also after an error.
+ */
+int servers_open(struct servers *ret, struct command *command,
+		 const struct opts_list *without, json_t *step);
+void servers_close(struct servers *servers);
+
+/* Whether WITHOUT has "@NODE". */
+bool without_has_node(const struct opts_list *without, const char *node);
+
+/* Send STEP, which it takes. Wait for the answer; an error names the server. */
+int server_send(struct servers *servers, struct server *server, json_t *step);
+int server_receive(struct servers *servers, struct server *server);
+/* Both, with all servers at once. */
+int servers_ask(struct servers *servers, json_t *step);
+
+/* Copy the session's file to FD; or BYTES of FD, from AT on, to that file. */
+int server_download(struct servers *servers, struct server *server, int fd, struct bar *bar);
+int server_upload(struct servers *servers, struct server *server, int fd, off_t at,
+		  uint64_t bytes, struct bar *bar);
+
+/* ---- part.c: the other side ---- */
+
+struct part {
+	struct command *command;
+	struct core_node_status node;
+	const char *folder; /* of the cell `backup` */
+	FILE *steps;
+	int file;     /* of the session */
+	json_t *step; /* the last one */
+
+	/* part_save.c */
+	bool is_main; /* it also saves what is replicated */
+	struct cell_stream *topics;
+	int topics_file;
+};
+
+/* Send ANSWER, which it takes, and wait for the next step. CELL_CANCELLED: none comes. */
+int part_answer(struct part *part, json_t *answer);
+
+/* Whether this node is a member of the consensus cluster. */
+bool part_is_member(const struct part *part);
+
+/* The path of NAME in the state directory. */
+const char *part_path(const struct part *part, const char *name);
+
+/* ---- part_save.c ---- */
+
+int part_save(struct part *part);
+
+/* Wait until all parts have come to POINT. Without a part, these two do nothing. */
+int part_meet(struct saving *saving, const char *point);
+
+/* Begin to read the topics and the tables of all nodes, as of one moment. */
+int part_snapshots_take(struct saving *saving);
+
+/* Read the rest of the topics. Then `topics_file` has them all. */
+int part_topics_finish(struct part *part);
+
+/* ---- part_restore.c ---- */
+
+int part_restore(struct part *part);
+
+/* ---- part_cluster.c: for the part that restores what is replicated ---- */
+
+/* Remove the replicated tables and topics. Their cells must not run. */
+int cluster_drop_logs(struct command *command);
+
+/* Sign each deployment of the store as NODE. NAMES has the new name of each saved node. */
+int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names);
+
+/* Put the topics of the file at PATH into the new replicated log. */
+int cluster_load_topics(struct command *command, const char *path);
+
+/* *RET_WAITING says which deployment lacks instances, or is NULL. */
+int cluster_check_deployments(struct command *command, const char **ret_waiting);

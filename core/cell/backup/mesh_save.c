@@ -1,0 +1,238 @@
+/* cell backup --mesh: it leads the parts of all servers, and puts their files into one. */
+#include "mesh.h"
+
+#include "gateway.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+
+#define TAR_BLOCK_BYTES 512
+
+struct mesh_saving {
+	struct servers servers;
+	struct server *main;
+	struct saving *saving; /* of the mesh's file */
+	json_t *nodes;
+};
+
+static bool array_has(const json_t *array, const json_t *value)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (json_equal(json_array_get(array, i), value))
+			return true;
+	return false;
+}
+
+static json_t *first_step(const struct backup_options *options)
+{
+	json_t *without = json_array();
+
+	for (size_t i = 0; i < options->without.n; i++)
+		if (options->without.items[i][0] != '@')
+			(void)json_array_append_new(without,
+						    json_string(options->without.items[i]));
+	return json_pack("{s:s, s:o}", "step", "save", "without", without);
+}
+
+static bool has_session(const struct servers *servers, const char *node)
+{
+	for (size_t i = 0; i < servers->n; i++)
+		if (strcmp(servers->all[i].name, node) == 0)
+			return true;
+	return false;
+}
+
+/* Name the members that the backup lacks. */
+static int absent_note(struct mesh_saving *mesh)
+{
+	struct command *command = mesh->saving->command;
+	struct gateway_member_list list;
+	int r = gateway_list_members(command_call(command), &list);
+
+	for (size_t i = 0; r == 0 && i < list.n_members; i++) {
+		const char *node = list.members[i].node;
+		const char *name = backup_text(command, "@%s", node);
+
+		if (list.members[i].removed || has_session(&mesh->servers, node))
+			continue;
+		if (without_has_node(&mesh->saving->options->without, node)) {
+			save_leave_out(mesh->saving, name,
+				       "its local state, as --without said");
+			continue;
+		}
+		save_leave_out(mesh->saving, name, "its local state: it is no server");
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: %s is no server; save its state with `cell backup` there\n",
+			command->name, node);
+	}
+	return r;
+}
+
+/* A misspelled name would put into the file what was meant to stay out. */
+static int without_check(const struct mesh_saving *mesh)
+{
+	const struct opts_list *without = &mesh->saving->options->without;
+
+	for (size_t i = 0; i < without->n; i++) {
+		json_auto_t *name = json_string(without->items[i]);
+		bool is_known = false;
+		const json_t *row;
+		size_t k;
+
+		json_array_foreach(mesh->saving->left_out, k, row) is_known |=
+			json_equal(json_object_get(row, "name"), name);
+		for (k = 0; k < mesh->servers.n; k++)
+			is_known |= array_has(json_object_get(mesh->servers.all[k].answer,
+							      "cells"),
+					      name);
+		if (!is_known)
+			return command_fail(
+				mesh->saving->command, CELL_NOT_FOUND,
+				"--without: '%s' is no node, and no cell with state",
+				without->items[i]);
+	}
+	return 0;
+}
+
+/* A member has copies of what is replicated. This node's need not travel. */
+static int main_choose(struct mesh_saving *mesh)
+{
+	for (size_t i = 0; i < mesh->servers.n; i++) {
+		struct server *server = &mesh->servers.all[i];
+
+		if (json_is_true(json_object_get(server->answer, "is_member")) &&
+		    (!mesh->main || strcmp(server->name, mesh->saving->node.node) == 0))
+			mesh->main = server;
+	}
+	if (mesh->main)
+		return 0;
+	return command_fail(
+		mesh->saving->command, CELL_FAILED_PRECONDITION,
+		"none of these servers is a member of a consensus cluster; see `cell consensus status`");
+}
+
+/* Each part stops at the same points, and goes on when all are there. */
+static int parts_lead(struct mesh_saving *mesh)
+{
+	struct servers *servers = &mesh->servers;
+	const char *point = "";
+
+	while (strcmp(point, "done") != 0) {
+		int r = servers_ask(servers, json_pack("{s:s}", "main", mesh->main->name));
+
+		if (r < 0)
+			return r;
+		point = contents_text(mesh->main->answer, "point");
+		for (size_t i = 0; i < servers->n; i++)
+			if (strcmp(point, contents_text(servers->all[i].answer, "point")) !=
+			    0)
+				return command_fail(
+					servers->command, CELL_FAILED_PRECONDITION,
+					"%s and %s save in different ways; upgrade both to one release",
+					mesh->main->name, servers->all[i].name);
+	}
+	return 0;
+}
+
+static void contents_add(struct mesh_saving *mesh, const struct server *server)
+{
+	const json_t *contents = json_object_get(server->answer, "contents");
+	struct saving *saving = mesh->saving;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "cells"), i, row)
+	{
+		const char *name = backup_text(saving->command, "%s@%s",
+					       contents_text(row, "cell"), server->name);
+
+		(void)json_object_set_new(row, "cell", json_string(name));
+		(void)json_array_append(saving->cells, row);
+	}
+	json_array_foreach(json_object_get(contents, "left_out"), i,
+			   row) if (!array_has(saving->left_out, row))(void)
+		json_array_append(saving->left_out, row);
+	(void)json_array_extend(saving->programs, json_object_get(contents, "programs"));
+}
+
+/* The list has the place of each node's file, so a restore need not unpack this one. */
+static int part_add(struct mesh_saving *mesh, struct server *server)
+{
+	struct saving *saving = mesh->saving;
+	struct command *command = saving->command;
+	cell_cleanup(fd_close) int fd = spool_open(command, saving->folder);
+	uint64_t bytes = 0, padding;
+	int r;
+
+	if (fd < 0)
+		return fd;
+	bar_step(&saving->bar, "fetching", server->name, 0);
+	r = server_download(&mesh->servers, server, fd, &saving->bar);
+	r = r
+		    ?: save_fd(saving,
+			       backup_text(command, MESH_NODES "%s.tar", server->name), fd,
+			       &bytes);
+	if (r < 0)
+		return r;
+	padding = -bytes % TAR_BLOCK_BYTES;
+	(void)json_array_append_new(
+		mesh->nodes, json_pack("{s:s, s:b, s:I, s:I}", "node", server->name,
+				       "is_main", server == mesh->main, "offset",
+				       (json_int_t)(saving->tar.bytes - padding - bytes),
+				       "bytes", (json_int_t)bytes));
+	contents_add(mesh, server);
+	return 0;
+}
+
+static int file_write(struct mesh_saving *mesh, int fd)
+{
+	struct saving *saving = mesh->saving;
+	struct command *command = saving->command;
+	int r = tar_writer_init(&saving->tar, TAR_FORMAT_MESH, fd, &saving->bar.watcher,
+				cell_arena(command_call(command)), &command->error);
+
+	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
+		r = part_add(mesh, &mesh->servers.all[i]);
+	r = r ?: tar_finish(&saving->tar, saving->contents, &command->error);
+	tar_writer_deinit(&saving->tar);
+	out_progress_end(&saving->bar.line);
+	return r;
+}
+
+static int sessions_open(struct mesh_saving *mesh)
+{
+	struct command *command = mesh->saving->command;
+	const struct backup_options *options = mesh->saving->options;
+	int r = servers_open(&mesh->servers, command, &options->without, first_step(options));
+
+	if (mesh->servers.lost)
+		return command_fail(command, r, "%s (`--without @%s` saves the rest)",
+				    backup_text(command, "%s", command->error.text),
+				    mesh->servers.lost);
+	return r;
+}
+
+int mesh_save(struct saving *saving, struct target *target)
+{
+	struct mesh_saving mesh = { .saving = saving, .nodes = json_array() };
+	int r;
+
+	(void)json_object_set_new(saving->contents, "nodes", mesh.nodes);
+	r = sessions_open(&mesh);
+	r = r ?: absent_note(&mesh);
+	r = r ?: without_check(&mesh);
+	r = r ?: main_choose(&mesh);
+	r = r ?: parts_lead(&mesh);
+	r = r ?: file_write(&mesh, target->fd);
+	r = r ?: target_finish(target);
+	/* The backup is whole, also if a node does not learn that. */
+	if (r == 0 && servers_ask(&mesh.servers, json_object()) < 0) {
+		command_note(saving->command, "warning: %s", saving->command->error.text);
+		saving->command->error.code = 0;
+	}
+	servers_close(&mesh.servers);
+	return r;
+}

@@ -1,0 +1,273 @@
+/* The steps of a mesh's restore that concern the cluster, and not one node. */
+#include "mesh.h"
+
+#include "autoscaler.cell.h"
+#include "gateway.cell.h"
+#include "kv.cell.h"
+#include "logs.cell.h"
+#include "topics_backup.cell.h"
+
+#include <cell/bytes.h>
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/deployment.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+
+/* Of one item in ONLINE_TOPICS. */
+#define ENTRY_MAX_BYTES ((size_t)64 << 20)
+
+int cluster_drop_logs(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	struct logs_log_list list;
+	int r = logs_list(call, &(struct logs_list_request){ 0 }, &list);
+
+	if (r == CELL_UNIMPLEMENTED)
+		return 0;
+	for (size_t i = 0; r == 0 && i < list.n_logs; i++) {
+		const struct logs_log_status *log = &list.logs[i];
+		struct logs_done done;
+
+		if (strcmp(log->owner, "celldb") == 0 || strcmp(log->owner, "stream") == 0)
+			r = logs_drop(call, &(struct logs_log){ .log = log->log }, &done);
+	}
+	return r;
+}
+
+/* ---- deployments: the new nodes know neither the keys nor the names of the old ones ---- */
+
+struct adoption {
+	struct cell_call *call;
+	const char *node;
+	const json_t *names;
+	uint64_t now_ms;
+};
+
+/* NULL if the node is not restored. */
+static const char *name_now(const struct adoption *it, const char *node)
+{
+	return json_string_value(json_object_get(it->names, node));
+}
+
+static void *copy_of(const struct adoption *it, const void *items, size_t n, size_t size)
+{
+	void *copy = cell_arena_calloc(cell_arena(it->call), n + 1, size);
+
+	if (!copy)
+		abort();
+	return n ? memcpy(copy, items, n * size) : copy;
+}
+
+static int share_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct deploy_share *)a)->node,
+		      ((const struct deploy_share *)b)->node);
+}
+
+/* Instances start where their local state has gone. */
+static void revision_rename(const struct adoption *it, struct deploy_revision *revision)
+{
+	struct deploy_share *shares =
+		copy_of(it, revision->shares, revision->n_shares, sizeof *shares);
+	size_t n = 0;
+
+	for (size_t i = 0; i < revision->n_shares; i++) {
+		shares[n] = revision->shares[i];
+		shares[n].node = name_now(it, shares[n].node);
+		n += shares[n].node != NULL;
+	}
+	qsort(shares, n, sizeof *shares, share_compare);
+	revision->shares = shares;
+	revision->n_shares = n;
+	revision->deployer = name_now(it, revision->deployer) ?: it->node;
+}
+
+static void nodes_rename(const struct adoption *it, struct deploy_deployment *deployment)
+{
+	struct deploy_revision *revisions =
+		copy_of(it, deployment->revisions, deployment->n_revisions,
+			sizeof *revisions);
+	struct deploy_placement *placement =
+		copy_of(it, deployment->placement, 1, sizeof *placement);
+	const char **nearest =
+		copy_of(it, placement->nearest, placement->n_nearest, sizeof *nearest);
+
+	for (size_t i = 0; i < deployment->n_revisions; i++)
+		revision_rename(it, &revisions[i]);
+	for (size_t i = 0; i < placement->n_nearest; i++)
+		nearest[i] = name_now(it, nearest[i]) ?: nearest[i];
+	placement->nearest = nearest;
+	placement->node = name_now(it, placement->node) ?: placement->node;
+	deployment->revisions = revisions;
+	deployment->placement = placement;
+}
+
+static int release_sign(const struct adoption *it, struct deploy_release *release)
+{
+	struct cell_arena *arena = cell_arena(it->call);
+	struct gateway_signed in = { .purpose = DEPLOYMENT_PURPOSE }, out;
+	struct deploy_grant grant;
+	struct cell_bytes bytes;
+	int r = deployment_grant(release, arena, &grant, cell_error_slot(it->call));
+
+	if (r < 0)
+		return r;
+	/* A new node may have run, and forgotten, a cell of this name. */
+	if (grant.serial < it->now_ms)
+		grant.serial = it->now_ms;
+	bytes = message_encode(arena, &deploy_grant_type, &grant);
+	if (!bytes.at)
+		return no_memory(cell_error_slot(it->call), "a release");
+	in.data = release->grant = bytes.at;
+	in.n_data = release->n_grant = bytes.len;
+	r = gateway_sign(it->call, &in, &out);
+	if (r < 0)
+		return r;
+	release->key = out.key;
+	release->n_key = out.n_key;
+	release->signature = out.signature;
+	release->n_signature = out.n_signature;
+	return 0;
+}
+
+static int value_put(struct cell_call *call, const struct kv_pair *pair,
+		     struct cell_bytes value)
+{
+	const struct kv_operation put = { .action = KV_ACTION_PUT,
+					  .key = pair->key,
+					  .n_key = pair->n_key,
+					  .value = value.at,
+					  .n_value = value.len };
+	struct kv_outcome outcome;
+
+	if (!value.at)
+		return no_memory(cell_error_slot(call), "a deployment");
+	return kv_key_value_commit(call,
+				   &(struct kv_transaction){ .then = &put, .n_then = 1 },
+				   &outcome);
+}
+
+static int deployment_adopt(const struct adoption *it, const struct kv_pair *pair)
+{
+	struct cell_arena *arena = cell_arena(it->call);
+	struct deploy_deployment deployment;
+	struct deploy_release release;
+	int r = deployment_decode(arena, (struct cell_bytes){ pair->n_value, pair->value },
+				  &deployment, cell_error_slot(it->call));
+
+	if (r < 0)
+		return r;
+	release = *deployment.release;
+	r = release_sign(it, &release);
+	if (r < 0)
+		return r;
+	deployment.release = &release;
+	if (deployment.generation < it->now_ms)
+		deployment.generation = it->now_ms;
+	nodes_rename(it, &deployment);
+	return value_put(it->call, pair,
+			 message_encode(arena, &deploy_deployment_type, &deployment));
+}
+
+int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names)
+{
+	const struct adoption it = { .call = command_call(command),
+				     .node = node,
+				     .names = names,
+				     .now_ms = clock_ms(CLOCK_REALTIME) };
+	char end[] = DEPLOYMENT_PREFIX;
+	struct kv_range_request request = { .key = (const uint8_t *)DEPLOYMENT_PREFIX,
+					    .n_key = sizeof end - 1,
+					    .end = (const uint8_t *)end,
+					    .n_end = sizeof end - 1,
+					    .limit = 1 };
+
+	end[sizeof end - 2]++;
+	for (;;) {
+		struct kv_range_reply reply;
+		int r = kv_key_value_range(it.call, &request, &reply);
+
+		if (r < 0 || !reply.n_pairs)
+			return r;
+		r = deployment_adopt(&it, reply.pairs);
+		if (r < 0)
+			return r;
+		/* With a zero byte after it, a key is the next one. */
+		request.key = copy_of(&it, reply.pairs->key, reply.pairs->n_key, 1);
+		request.n_key = reply.pairs->n_key + 1;
+	}
+}
+
+static const char *status_text(struct command *command,
+			       const struct autoscaler_status *status)
+{
+	const char *cell = status->deployment->cell;
+
+	return backup_text(command,
+			   "%s has %" PRIu32 " of %" PRIu32
+			   " instances; see `cell rollout status %s`",
+			   cell, status->ready, status->deployment->count, cell);
+}
+
+int cluster_check_deployments(struct command *command, const char **ret_waiting)
+{
+	struct autoscaler_list_cursor all = autoscaler_list(command_call(command));
+	const struct autoscaler_status *status;
+	char waiting[CELL_ERROR_TEXT_MAX] = "";
+
+	while ((status = autoscaler_list_next(&all)))
+		if (status->ready < status->deployment->count)
+			(void)snprintf(waiting, sizeof waiting, "%s",
+				       status_text(command, status));
+	if (autoscaler_list_end(&all) < 0)
+		*ret_waiting = backup_text(command, "the autoscaler: %s",
+					   cell_error(command_call(command))->text);
+	else
+		*ret_waiting = *waiting ? backup_text(command, "%s", waiting) : NULL;
+	return 0;
+}
+
+/* ---- topics ---- */
+
+/* Returns 1 at the end of the file. */
+static int entry_send(struct command *command, int fd, struct cell_stream *stream)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct topics_entry entry;
+	uint8_t head[4], *bytes = NULL;
+	const ssize_t n = fd_read_all(fd, head, sizeof head);
+	size_t len = 0;
+	int r;
+
+	if (n == 0)
+		return 1;
+	if (n == sizeof head)
+		len = cell_load_u32(head);
+	if (len && len <= ENTRY_MAX_BYTES)
+		bytes = cell_arena_alloc(&arena, len);
+	if (!bytes || fd_read_all(fd, bytes, len) != (ssize_t)len)
+		return command_fail(command, CELL_DATA_LOSS, "cannot read the saved topics");
+	r = message_decode(&arena, &topics_entry_type, (struct cell_bytes){ len, bytes },
+			   &entry, &command->error);
+	return r ?: cell_stream_send(stream, &entry);
+}
+
+int cluster_load_topics(struct command *command, const char *path)
+{
+	cell_cleanup(fd_close) int fd =
+		path_open(path, SIZE_MAX, &(size_t){ 0 }, &command->error);
+	struct cell_stream *stream;
+	int end, r = 0;
+
+	if (fd < 0)
+		return fd;
+	stream = topics_backup_load_open(cell_within_ms(command_call(command), MESH_LONG_MS))
+			 .stream;
+	while (r == 0)
+		r = entry_send(command, fd, stream);
+	(void)cell_stream_close_send(stream);
+	end = cell_stream_end(stream, &(struct common_empty){ 0 });
+	return r < 0 ? r : end;
+}

@@ -1,0 +1,498 @@
+/*
+ * A server's part in the restore of a mesh: the steps, in their order. The node runs, and
+ * keeps the cells that make it a member. All others are disabled, and get the saved state.
+ *
+ * RESTORING_FILE is a JSON object. It outlasts a crash, as the marks of disabled cells do.
+ *
+ *	id         names the backup
+ *	disabled   the cells that the restore has disabled, and will enable
+ *	is_whole   all data of all nodes is in place
+ */
+#include "mesh.h"
+
+#include "../node/known.h"
+#include "../node/node.h"
+
+#include "celldb.cell.h"
+#include "deploy.cell.h"
+#include "ops.cell.h"
+#include "stream.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <fcntl.h>
+
+/* In the state directory: what the node had before. */
+#define REPLACED ".replaced"
+
+struct restoring {
+	struct part *part;
+	struct command *command;
+	json_t *mark;   /* RESTORING_FILE */
+	json_t *answer; /* to the step */
+};
+
+static bool is_main(const struct restoring *it)
+{
+	return strcmp(contents_text(it->part->step, "main"), it->part->node.node) == 0;
+}
+
+static const char *stage_path(const struct restoring *it, const char *name)
+{
+	return part_path(it->part, backup_text(it->command, RESTORE_STAGE "/%s", name));
+}
+
+static int names_list(struct restoring *it, const char *folder, const char *pattern,
+		      const char ***ret_names, size_t *ret_n)
+{
+	return folder_list(folder, pattern, cell_arena(command_call(it->command)), ret_names,
+			   ret_n, &it->command->error);
+}
+
+static int answer_set(struct restoring *it, const char *key, const char *text)
+{
+	char plain[CELL_ERROR_TEXT_MAX];
+
+	if (text)
+		(void)json_object_set_new(it->answer, key,
+					  json_string(out_plain(plain, sizeof plain, text)));
+	return 0;
+}
+
+/* ---- the mark ---- */
+
+static const char *mark_path(const struct restoring *it, const char *name)
+{
+	return backup_text(it->command, "%s/%s", it->part->folder, name);
+}
+
+static int mark_read(struct restoring *it)
+{
+	const char *path = mark_path(it, RESTORING_FILE);
+
+	it->mark = path_exists(path) ? json_load_file(path, 0, NULL)
+				     : json_pack("{s:{}}", "disabled");
+	if (json_is_object(json_object_get(it->mark, "disabled")))
+		return 0;
+	return command_fail(it->command, CELL_DATA_LOSS, "'%s' is damaged: remove it", path);
+}
+
+/* The cell `backup` starts with the node from now on, so that health shows the mark. */
+static int mark_write(struct restoring *it)
+{
+	const unsigned flags = PUT_SYNC | PUT_SYNC_NAME;
+	const char *path = mark_path(it, RESTORING_FILE);
+	char *text = json_dumps(it->mark, 0);
+	int r = text ? path_put(mark_path(it, CELL_DEPLOYED_FILE), "", 0, 0600, flags)
+		     : -ENOMEM;
+
+	r = r ?: path_put(path, text, strlen(text), 0600, flags);
+	free(text);
+	return r < 0 ? path_fail(&it->command->error, r, "write", path) : 0;
+}
+
+/* ---- cells and their folders ---- */
+
+static int cell_switch(struct restoring *it, const char *cell, bool is_enabled)
+{
+	const struct core_disable_request request = { .cell = cell, .enable = is_enabled };
+	struct core_cell_info info;
+	int r = core_disable(command_call(it->command), &request, &info);
+
+	if (r == CELL_NOT_FOUND)
+		return 0;
+	return r < 0 || is_enabled ? r : known_stop(it->command, cell);
+}
+
+/* Enable the cells that we have disabled, if they have one of ROLES; with 0, all but doors.
+ */
+static int cells_enable(struct restoring *it, unsigned roles)
+{
+	const char *cell;
+	json_t *value;
+
+	json_object_foreach(json_object_get(it->mark, "disabled"), cell, value)
+	{
+		const struct facts *facts = facts_shipped(cell);
+		const bool is_due = roles ? facts && facts->roles & roles
+					  : !facts_have_role(facts, ROLE_FRONT_DOOR);
+		const char *saved_mark =
+			backup_text(it->command, "state/" DISABLED_FOLDER "/%s", cell);
+		int r = 0;
+
+		if (is_due && !path_exists(stage_path(it, saved_mark)))
+			r = cell_switch(it, cell, true);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+/* Whether NAME is the state folder of a cell that the restore replaces. */
+static bool folder_is_replaced(const char *name, const struct facts **ret_facts)
+{
+	struct folder_name folder;
+
+	if (!folder_name_parse(&folder, name) || strcmp(name, DISABLED_FOLDER) == 0)
+		return false;
+	*ret_facts = facts_shipped(folder.cell);
+	/* A user's cell may have the name. */
+	if (!folder.is_apart && facts_give_way(*ret_facts) &&
+	    !facts_get(*ret_facts, "cell", "plain-state"))
+		*ret_facts = NULL;
+	return !treatment_stays(*ret_facts);
+}
+
+/* What the first run has found stays in REPLACED. What a later one finds is of the backup. */
+static int folder_clear(struct restoring *it, const char *name)
+{
+	struct cell_error *err = &it->command->error;
+	const char *path = part_path(it->part, name);
+	const char *aside =
+		part_path(it->part, backup_text(it->command, REPLACED "/%s", name));
+
+	if (!path_exists(path))
+		return 0;
+	if (path_exists(aside))
+		return path_remove(path, err);
+	if (mkdir(part_path(it->part, REPLACED), 0700) < 0 && errno != EEXIST)
+		return path_fail(err, -errno, "make", part_path(it->part, REPLACED));
+	return path_rename(path, aside, err);
+}
+
+/* ---- look: whether a restore has begun, or the node is in use ---- */
+
+static const char *deployment_find(struct restoring *it)
+{
+	struct deploy_copies copies;
+
+	if (deploy_agent_list(command_call(it->command), &copies) < 0)
+		return "a nucleus that does not answer";
+	for (size_t i = 0; i < copies.n_deployments; i++)
+		if (!copies.deployments[i].ended)
+			return backup_text(it->command, "the deployment %s",
+					   copies.deployments[i].cell);
+	return NULL;
+}
+
+static const char *table_find(struct restoring *it)
+{
+	const struct celldb_tables_query all = { .store = "" };
+	struct celldb_table_list list;
+
+	if (!path_exists(part_path(it->part, "celldb/data.mdb")))
+		return NULL;
+	if (celldb_admin_list_tables(command_call(it->command), &all, &list) < 0)
+		return "a database that does not list its tables";
+	for (size_t i = 0; i < list.n_tables; i++)
+		if (list.tables[i].rows)
+			return backup_text(it->command, "rows in %s/%s", list.tables[i].store,
+					   list.tables[i].name);
+	return NULL;
+}
+
+static const char *topic_find(struct restoring *it)
+{
+	struct stream_topic_list list;
+
+	if (!node_runs(command_call(it->command), "stream"))
+		return NULL;
+	if (stream_topics(command_call(it->command), &(struct stream_name){ "", "" }, &list) <
+		    0 ||
+	    list.n_topics)
+		return "topics";
+	return NULL;
+}
+
+static int look(struct restoring *it)
+{
+	if (json_object_get(it->mark, "id")) {
+		(void)json_object_update(it->answer, it->mark);
+		return 0;
+	}
+	return answer_set(it, "has", deployment_find(it) ?: table_find(it) ?: topic_find(it));
+}
+
+/* ---- the data ---- */
+
+static int cells_disable(struct restoring *it)
+{
+	json_t *disabled = json_object_get(it->mark, "disabled");
+	const struct core_cell_info *cells;
+	const char *cell;
+	json_t *value;
+	size_t n = 0;
+	int r = node_cells(command_call(it->command), &cells, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (!cells[i].disabled &&
+		    (cells[i].of_user || !treatment_stays(facts_shipped(cells[i].name))))
+			(void)json_object_set_new(disabled, cells[i].name, json_true());
+	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
+	r = r ?: mark_write(it);
+	json_object_foreach(disabled, cell, value) r = r ?: cell_switch(it, cell, false);
+	return r;
+}
+
+/* Stop the cells, the front door among them, and take their state away. */
+static int shut(struct restoring *it)
+{
+	const struct facts *facts;
+	const char **names;
+	size_t n = 0;
+	int r = cells_disable(it) ?: names_list(it, it->part->node.statedir, "*", &names, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (folder_is_replaced(names[i], &facts) && facts)
+			r = folder_clear(it, names[i]);
+	return r;
+}
+
+/* A server that gets no saved node has no file. */
+static int unpack(struct restoring *it)
+{
+	const char *stage = part_path(it->part, RESTORE_STAGE);
+	int r = path_remove(stage, &it->command->error);
+
+	if (r < 0)
+		return r;
+	if (mkdir(stage, 0700) < 0 || chdir(stage) < 0)
+		return path_fail(&it->command->error, -errno, "make", stage);
+	if (lseek(it->part->file, 0, SEEK_END) == 0)
+		return 0;
+	return restore_stage(it->command, &it->part->node, it->part->file);
+}
+
+static int cluster(struct restoring *it)
+{
+	const char *keys = stage_path(it, ONLINE_CONSENSUS);
+	const char *const argv[] = { "cell",      "consensus", "restore", "-q",
+				     "--replace", keys,        NULL };
+	int r;
+
+	if (!is_main(it))
+		return 0;
+	r = cluster_drop_logs(it->command);
+	if (r < 0 || !path_exists(keys))
+		return r;
+	return backup_run(it->command, argv, -1)
+		       ?: cluster_adopt_deployments(it->command, it->part->node.node,
+						    json_object_get(it->part->step, "names"));
+}
+
+/* It has no groups yet, so it only keeps its copy of the log. */
+static int stream_enable(struct restoring *it)
+{
+	return cell_switch(it, "stream", true);
+}
+
+static int topics(struct restoring *it)
+{
+	const char *path = stage_path(it, ONLINE_TOPICS);
+
+	return path_exists(path) ? cluster_load_topics(it->command, path) : 0;
+}
+
+/* Files that the backup lacks stay, as the new copy of the replicated topics does. */
+static int folder_place(struct restoring *it, const char *name)
+{
+	struct cell_error *err = &it->command->error;
+	const char *from = stage_path(it, backup_text(it->command, "state/%s", name));
+	const char *to = part_path(it->part, name), **entries;
+	size_t n = 0;
+	int r;
+
+	if (!path_exists(to))
+		return path_rename(from, to, err);
+	r = names_list(it, from, "*", &entries, &n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *path = backup_text(it->command, "%s/%s", to, entries[i]);
+
+		r = path_remove(path, err);
+		r = r
+			    ?: path_rename(backup_text(it->command, "%s/%s", from,
+						       entries[i]),
+					   path, err);
+	}
+	return r;
+}
+
+static int state_sync(struct restoring *it)
+{
+	const char *statedir = it->part->node.statedir;
+	cell_cleanup(fd_close) int fd = open(statedir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || syncfs(fd) < 0)
+		return path_fail(&it->command->error, -errno, "sync", statedir);
+	return 0;
+}
+
+static int place(struct restoring *it)
+{
+	const char *statedir = it->part->node.statedir, **names;
+	const json_t *time_ms = json_object_get(it->part->step, "time_ms");
+	const struct facts *facts;
+	size_t n = 0;
+	int r = cell_switch(it, "stream", false);
+
+	r = r ?: names_list(it, stage_path(it, "state"), "*", &names, &n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (!folder_is_replaced(names[i], &facts))
+			continue;
+		r = facts ? 0 : folder_clear(it, names[i]);
+		r = r ?: folder_place(it, names[i]);
+	}
+	/* An issuer that first starts much later would end the tokens of the new mesh. */
+	if (r == 0 && restored_issuer_has(statedir, "."))
+		r = restored_end_tokens(statedir, json_integer_value(time_ms),
+					&it->command->error);
+	return r ?: state_sync(it);
+}
+
+static int databases(struct restoring *it)
+{
+	return cells_enable(it, ROLE_TABLE_KEEPER);
+}
+
+/* celldb moves the replicated tables into the cluster by itself. */
+static int tables(struct restoring *it)
+{
+	struct cell_call *celldb = cell_to(command_call(it->command), "celldb", 0);
+	struct ops_health_report health;
+	const char **aside;
+	size_t n = 0;
+	int r;
+
+	if (path_exists(part_path(it->part, "celldb/alone"))) {
+		r = ops_health(celldb, &health);
+		return r
+			       ?: answer_set(
+					  it, "waits",
+					  backup_text(
+						  it->command,
+						  "celldb moves the tables into the cluster%s%s",
+						  health.healthy ? "" : "; it says: ",
+						  health.reason));
+	}
+	r = names_list(it, part_path(it->part, "celldb/aside"), "*", &aside, &n);
+	if (r == 0 && n)
+		return command_fail(
+			it->command, CELL_ABORTED,
+			"the cluster has not taken all tables; `cell logs celldb` says why");
+	return r;
+}
+
+/* ---- the programs ---- */
+
+static int whole(struct restoring *it)
+{
+	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
+	(void)json_object_set_new(it->mark, "is_whole", json_true());
+	return mark_write(it);
+}
+
+static int start(struct restoring *it)
+{
+	return cells_enable(it, 0);
+}
+
+static int tokens(struct restoring *it)
+{
+	if (!restored_issuer_has(it->part->node.statedir, RESTORED_TIME_FILE))
+		return 0;
+	return answer_set(
+		it, "waits",
+		backup_text(it->command,
+			    "auth of %s ends the newer tokens; if it is disabled, enable it",
+			    it->part->node.node));
+}
+
+static int programs(struct restoring *it)
+{
+	const char *waiting = NULL;
+	int r = is_main(it) ? cluster_check_deployments(it->command, &waiting) : 0;
+
+	return r ?: answer_set(it, "waits", waiting);
+}
+
+/* A door that has not run on the saved node learns the deployments' routes once it runs. */
+static int doors_open(struct restoring *it)
+{
+	struct cell_call *call = command_call(it->command);
+	struct ops_health_report health;
+	int r = cells_enable(it, ROLE_FRONT_DOOR);
+
+	if (r < 0 || !deployment_find(it))
+		return r;
+	/* It may be disabled, or not installed. Health shows one that fails. */
+	for (const struct facts *door = facts_next(NULL); door; door = facts_next(door))
+		if (facts_have_role(door, ROLE_FRONT_DOOR))
+			(void)ops_health(cell_to(call, door->name, 0), &health);
+	return 0;
+}
+
+/* The saved settings and manifests stay for the owner, as after the restore of one node. */
+static int end(struct restoring *it)
+{
+	struct cell_error *err = &it->command->error;
+	const char *stage = part_path(it->part, RESTORE_STAGE);
+	const char *kept = part_path(it->part, RESTORE_KEPT);
+	int r = path_remove(mark_path(it, RESTORING_FILE), err);
+
+	if (r < 0 || !path_exists(stage))
+		return r;
+	r = path_remove(stage_path(it, "state"), err);
+	r = r ?: path_remove(stage_path(it, "online"), err);
+	r = r ?: path_remove(kept, err);
+	return r ?: path_rename(stage, kept, err);
+}
+
+static const struct step {
+	const char *name;
+	int (*take)(struct restoring *it);
+} steps[] = {
+	{ "look", look },
+	{ "shut", shut },
+	{ "unpack", unpack },
+	{ "cluster", cluster },
+	{ "stream", stream_enable },
+	{ "topics", topics },
+	{ "place", place },
+	{ "databases", databases },
+	{ "tables", tables },
+	{ "whole", whole },
+	{ "start", start },
+	{ "tokens", tokens },
+	{ "programs", programs },
+	{ "open", doors_open },
+	{ "end", end },
+};
+
+static int step_take(struct restoring *it)
+{
+	const char *name = contents_text(it->part->step, "step");
+
+	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+		if (strcmp(steps[i].name, name) == 0)
+			return steps[i].take(it);
+	return command_fail(it->command, CELL_UNIMPLEMENTED,
+			    "it does not know the step '%.40s'; upgrade it", name);
+}
+
+int part_restore(struct part *part)
+{
+	struct restoring it = { .part = part, .command = part->command };
+	int r = mark_read(&it);
+
+	while (r == 0) {
+		it.answer = json_object();
+		r = step_take(&it);
+		r = r ?: part_answer(part, json_incref(it.answer));
+		json_decref(it.answer);
+	}
+	json_decref(it.mark);
+	return r;
+}

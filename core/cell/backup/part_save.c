@@ -1,0 +1,227 @@
+/*
+ * A server's part in the backup of a mesh. It saves its node as `cell backup` does, but all
+ * parts keep that order together:
+ *
+ *	1. All outboxes are paused, until every cell of every node is saved.
+ *	2. The nodes' own topics are saved. So their positions are not ahead of any table.
+ *	3. Deliveries stop, and then publishers wait: see cells/stream/backup.c.
+ *	4. The main part takes a snapshot of the replicated topics.
+ *	5. Each part takes one of its tables, the main part also of the replicated ones.
+ *	6. Deliveries and publishers go on, while the snapshots and the other cells are saved.
+ */
+#include "mesh.h"
+
+#include "ops.cell.h"
+#include "topics_backup.cell.h"
+
+#include <cell/bytes.h>
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <cell/internal/text.h>
+
+/* The hold of steps 3 to 5 ends by itself after this time, and the backup fails. */
+#define HOLD_MS 20000
+
+int part_meet(struct saving *saving, const char *point)
+{
+	if (!saving->part)
+		return 0;
+	return part_answer(saving->part, json_pack("{s:s}", "point", point));
+}
+
+static int call_blame(struct saving *saving, int code, const char *cell)
+{
+	return command_fail(saving->command, code, "%s: %s (`--without %s` saves the rest)",
+			    cell, cell_error(command_call(saving->command))->text, cell);
+}
+
+/* ---- the replicated topics ---- */
+
+static int entry_write(struct part *part, const struct topics_entry *entry)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct cell_bytes bytes = message_encode(&arena, &topics_entry_type, entry);
+	uint8_t len[4];
+	int r;
+
+	if (!bytes.at)
+		return no_memory(&part->command->error, "topics");
+	cell_store_u32(len, (uint32_t)bytes.len);
+	r = fd_write_all(part->topics_file, len, sizeof len);
+	r = r ?: fd_write_all(part->topics_file, bytes.at, bytes.len);
+	return r < 0 ? path_fail(&part->command->error, r, "write in", spool_folder()) : 0;
+}
+
+/* Read one item. After the last, `topics` is NULL. */
+static int topics_read(struct part *part)
+{
+	const struct topics_entry *entry = cell_stream_recv(part->topics);
+
+	if (entry)
+		return entry_write(part, entry);
+	return cell_stream_end(cell_steal(&part->topics), NULL);
+}
+
+static int topics_begin(struct saving *saving)
+{
+	struct cell_call *call = cell_within_ms(command_call(saving->command), MESH_LONG_MS);
+	struct part *part = saving->part;
+	int r;
+
+	part->topics_file = spool_open(saving->command, saving->folder);
+	if (part->topics_file < 0)
+		return part->topics_file;
+	part->topics = topics_backup_save(call).stream;
+	r = topics_read(part);
+	return r < 0 && !saving->command->error.code ? call_blame(saving, r, "stream") : r;
+}
+
+int part_topics_finish(struct part *part)
+{
+	int r = 0;
+
+	while (r == 0 && part->topics)
+		r = topics_read(part);
+	return r;
+}
+
+/* ---- one moment ---- */
+
+/* *STREAM is NULL after an error, and if nothing is to be held. */
+static int hold(struct saving *saving, struct cell_stream **stream,
+		enum topics_backup_holding_what what)
+{
+	if (!*stream)
+		return 0;
+	if (cell_stream_send(*stream, &(struct topics_backup_holding){ .what = what }) == 0 &&
+	    cell_stream_recv(*stream))
+		return 0;
+	return call_blame(saving, cell_stream_end(cell_steal(stream), NULL) ?: CELL_ABORTED,
+			  "stream");
+}
+
+static int snapshots_take(struct saving *saving, struct cell_stream **holding)
+{
+	int r = hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES);
+
+	r = r ?: part_meet(saving, "deliveries");
+	r = r ?: hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
+	r = r ?: part_meet(saving, "publishers");
+	if (r == 0 && *holding && saving->part->is_main)
+		r = topics_begin(saving);
+	r = r ?: part_meet(saving, "topics");
+	if (r == 0 && save_has_tables(saving))
+		save_tables_begin(saving);
+	r = r ?: part_meet(saving, "tables");
+	/* Its answer shows that the hold has lasted. */
+	return r ?: hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
+}
+
+int part_snapshots_take(struct saving *saving)
+{
+	struct cell_call *call = command_call(saving->command);
+	struct cell_stream *holding = NULL;
+	struct cell_error before;
+	int r;
+
+	if (!saving->part)
+		return 0;
+	if (!save_is_without(saving, "stream"))
+		holding = topics_backup_hold_open(cell_within_ms(call, HOLD_MS)).stream;
+	r = snapshots_take(saving, &holding);
+	before = *cell_error(call);
+	/* Only a call sends the end, so wait for the cell's own. */
+	if (holding && cell_stream_close_send(holding) == 0)
+		(void)cell_stream_recv(holding);
+	if (holding)
+		(void)cell_stream_end(holding, NULL);
+	*cell_error_slot(call) = before;
+	return r;
+}
+
+/* ---- the steps ---- */
+
+/* A cell that has not run here has no folder yet, but may have a share in the cluster. */
+static int cell_start(struct saving *saving, const char *cell)
+{
+	struct cell_call *to = cell_to(command_call(saving->command), cell, 0);
+	struct ops_health_report health;
+	int r = save_is_without(saving, cell) ? 0 : ops_health(to, &health);
+
+	return r < 0 ? call_blame(saving, r, cell) : 0;
+}
+
+static int greeting_send(struct part *part)
+{
+	struct cell_arena *arena = cell_arena(command_call(part->command));
+	const char **names;
+	struct folder_name folder;
+	json_t *cells;
+	size_t n = 0;
+	int r = folder_list(part->node.statedir, "*", arena, &names, &n,
+			    &part->command->error);
+
+	if (r < 0)
+		return r;
+	if (path_exists(backup_text(part->command, "%s/" RESTORING_FILE, part->folder)))
+		return command_fail(part->command, CELL_FAILED_PRECONDITION,
+				    "a restore is not finished; run it again first");
+	cells = json_array();
+	for (size_t i = 0; i < n; i++)
+		if (folder_name_parse(&folder, names[i]))
+			(void)json_array_append_new(cells, json_string(folder.cell));
+	return part_answer(part, json_pack("{s:b, s:o}", "is_member", part_is_member(part),
+					   "cells", cells));
+}
+
+static void options_read(struct part *part, struct backup_options *ret)
+{
+	const json_t *without = json_object_get(part->step, "without");
+
+	*ret = (struct backup_options){ 0 };
+	for (size_t i = 0; i < json_array_size(without) && i < OPTS_LIST_MAX; i++)
+		ret->without.items[ret->without.n++] =
+			backup_text(part->command, "%s",
+				    json_string_value(json_array_get(without, i)) ?: "");
+}
+
+static int node_write(struct saving *saving)
+{
+	struct part *part = saving->part;
+	int r = greeting_send(part);
+
+	if (r < 0)
+		return r;
+	part->is_main = strcmp(contents_text(part->step, "main"), part->node.node) == 0;
+	r = part->is_main ? cell_start(saving, "celldb") : 0;
+	r = r ?: cell_start(saving, "stream");
+	r = r ?: save_node(saving, part->file);
+	return r;
+}
+
+int part_save(struct part *part)
+{
+	struct backup_options options;
+	struct saving saving;
+	int r;
+
+	options_read(part, &options);
+	r = saving_init(&saving, part->command, &options);
+	saving.part = part;
+	saving.folder = spool_folder();
+	if (r == 0)
+		(void)json_object_set_new(saving.contents, "is_part", json_true());
+	r = r ?: node_write(&saving);
+	pause_await(part->command, saving.awaited);
+	r = r
+		    ?: part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
+						   saving.contents));
+	if (r == 0)
+		save_record(part->command);
+	saving_deinit(&saving);
+	return r ?: part_answer(part, json_object());
+}

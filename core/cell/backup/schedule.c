@@ -1,0 +1,127 @@
+/* cell backup --every and --schedule. The cell `backup` keeps the schedule, and follows it.
+ */
+#include "backup.h"
+
+#include "backup.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/path.h>
+#include <cell/internal/rfc3339.h>
+#include <limits.h>
+
+/* The options that are flags or have one value, and a word for the folder. */
+#define WORDS_MAX (8 + OPTS_LIST_MAX)
+
+static size_t words_make(struct command *command, const struct backup_options *options,
+			 const char *folder, const char *words[static WORDS_MAX])
+{
+	size_t n = 0;
+
+	if (options->mesh)
+		words[n++] = "--mesh";
+	if (options->no_keys)
+		words[n++] = "--no-keys";
+	for (size_t i = 0; i < options->without.n; i++)
+		words[n++] = backup_text(command, "--without=%s", options->without.items[i]);
+	if (options->pipe) {
+		words[n++] = backup_text(command, "--pipe=%s", options->pipe);
+	} else {
+		words[n++] = backup_text(command, "--keep=%" PRIu64, options->keep);
+		words[n++] = folder;
+	}
+	return n;
+}
+
+int schedule_set(struct command *command, const struct backup_options *options,
+		 const char *path)
+{
+	const char *words[WORDS_MAX];
+	struct backup_schedule schedule = { .words = words };
+	char folder[PATH_MAX];
+	int r = path ? target_make_folder(command, path) : 0;
+
+	if (r == 0 && path && !realpath(path, folder))
+		r = path_fail(&command->error, -errno, "read", path);
+	if (r == 0 && options->mesh)
+		r = servers_check(command);
+	if (r < 0)
+		return r;
+	if (options->every_ns) {
+		schedule.every_ms = options->every_ns / 1000000 ?: 1;
+		schedule.n_words = words_make(command, options, folder, words);
+	}
+	r = backup_set_schedule(command_call(command), &schedule);
+	if (r < 0)
+		return r;
+	if (command->is_json)
+		return schedule_show(command);
+	if (options->every_ns)
+		command_note(
+			command,
+			"the first backup begins now; `cell backup --schedule` shows the "
+			"last one, and `cell health` fails if that has failed");
+	else
+		command_note(command, "this node makes no more backups by itself");
+	return 0;
+}
+
+static const char *line_of(struct command *command, const struct backup_schedule *schedule)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *line = "cell backup";
+
+	for (size_t i = 0; i < schedule->n_words; i++)
+		line = backup_text(command, "%s %s", line,
+				   shell_word(arena, schedule->words[i]));
+	return line;
+}
+
+/* In the largest unit that is exact. */
+static const char *period_of(struct command *command, uint64_t ms)
+{
+	static const struct {
+		const char *name;
+		uint64_t ms;
+	} units[] = { { "d", 86400000 },
+		      { "h", 3600000 },
+		      { "m", 60000 },
+		      { "s", 1000 },
+		      { "ms", 1 } };
+	size_t i = 0;
+
+	while (ms % units[i].ms)
+		i++;
+	return backup_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+}
+
+int schedule_show(struct command *command)
+{
+	struct backup_schedule schedule;
+	char tried[TEXT_TIME_SIZE] = "";
+	int r = backup_get_schedule(command_call(command), &schedule);
+
+	if (r < 0)
+		return r;
+	if (schedule.tried_ms)
+		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
+	if (command->is_json)
+		return command_json(command,
+				    json_pack("{s:I, s:s?, s:s?, s:s?}", "every_ms",
+					      (json_int_t)schedule.every_ms, "command",
+					      schedule.every_ms ? line_of(command, &schedule)
+								: NULL,
+					      "last", *tried ? tried : NULL, "failure",
+					      *schedule.failure ? schedule.failure : NULL));
+	if (!schedule.every_ms) {
+		command_note(command, "this node has no schedule; --every sets one");
+		return 0;
+	}
+	out_print(&command->out, OUT_PLAIN, "every %s: %s\n",
+		  period_of(command, schedule.every_ms), line_of(command, &schedule));
+	if (*schedule.failure)
+		out_print(&command->out, OUT_BAD, "the backup of %s has failed: %s\n", tried,
+			  schedule.failure);
+	else if (*tried)
+		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n", tried);
+	return 0;
+}

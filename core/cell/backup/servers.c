@@ -1,0 +1,202 @@
+#include "mesh.h"
+
+#include "backup.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+
+bool without_has_node(const struct opts_list *without, const char *node)
+{
+	for (size_t i = 0; i < without->n; i++)
+		if (without->items[i][0] == '@' && strcmp(without->items[i] + 1, node) == 0)
+			return true;
+	return false;
+}
+
+static int names_get(struct command *command, struct core_servers *ret)
+{
+	int r = core_get_servers(command_call(command), ret);
+
+	if (r == 0 && !ret->n_nodes)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"this node is no server, and only servers back up and restore a mesh; see cell-servers(7)");
+	return r;
+}
+
+int servers_check(struct command *command)
+{
+	return names_get(command, &(struct core_servers){ 0 });
+}
+
+/* The session has broken. */
+static int server_lose(struct servers *servers, struct server *server)
+{
+	struct command *command = servers->command;
+	int r = cell_stream_end(cell_steal(&server->stream), NULL);
+
+	servers->lost = server->name;
+	if (r == 0)
+		return command_fail(command, CELL_ABORTED, "%s has ended its part",
+				    server->name);
+	return command_fail(command, r, "%s: %s", server->name,
+			    cell_error(command_call(command))->text);
+}
+
+int server_send(struct servers *servers, struct server *server, json_t *step)
+{
+	char *line = json_dumps(step, JSON_COMPACT);
+	int r = line ? 0 : no_memory(&servers->command->error, "a step");
+
+	if (line &&
+	    cell_stream_send(server->stream, &(struct backup_step){ .line = line }) < 0)
+		r = server_lose(servers, server);
+	free(line);
+	json_decref(step);
+	return r;
+}
+
+static void warnings_print(struct command *command, const char *node, const char *text)
+{
+	char plain[1024];
+
+	while (*text) {
+		const size_t len = strcspn(text, "\n");
+
+		out_print(&command->err, OUT_WARN, "%s: %s\n", node,
+			  out_plain(plain, sizeof plain,
+				    backup_text(command, "%.*s", (int)len, text)));
+		text += len + (text[len] == '\n');
+	}
+}
+
+int server_receive(struct servers *servers, struct server *server)
+{
+	const struct backup_answer *answer = cell_stream_recv(server->stream);
+	struct command *command = servers->command;
+	json_int_t code;
+
+	if (!answer)
+		return server_lose(servers, server);
+	warnings_print(command, server->name, answer->warnings);
+	json_decref(server->answer);
+	server->answer = json_loads(answer->line, 0, NULL);
+	if (!json_is_object(server->answer))
+		return command_fail(command, CELL_INTERNAL, "the answer of %s makes no sense",
+				    server->name);
+	code = json_integer_value(json_object_get(server->answer, "code"));
+	if (code < 0)
+		return command_fail(command, (int)code, "%s: %s", server->name,
+				    contents_text(server->answer, "error"));
+	return 0;
+}
+
+int servers_ask(struct servers *servers, json_t *step)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < servers->n; i++)
+		r = server_send(servers, &servers->all[i], json_incref(step));
+	for (size_t i = 0; r == 0 && i < servers->n; i++)
+		r = server_receive(servers, &servers->all[i]);
+	json_decref(step);
+	return r;
+}
+
+static int name_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct server *)a)->name, ((const struct server *)b)->name);
+}
+
+static int server_open(struct servers *servers, struct server *server, json_t *step)
+{
+	struct command *command = servers->command;
+	struct cell_call *to = cell_to(command_call(command),
+				       backup_text(command, "backup@%s", server->name), 0);
+
+	server->stream = backup_session_open(cell_within_ms(to, MESH_LONG_MS)).stream;
+	return server_send(servers, server, json_incref(step))
+		       ?: server_receive(servers, server);
+}
+
+int servers_open(struct servers *ret, struct command *command,
+		 const struct opts_list *without, json_t *step)
+{
+	json_auto_t *first = step;
+	struct core_servers names;
+	int r = names_get(command, &names);
+
+	*ret = (struct servers){ .command = command };
+	if (r < 0)
+		return r;
+	ret->all = cell_arena_calloc(cell_arena(command_call(command)), names.n_nodes,
+				     sizeof *ret->all);
+	if (!ret->all)
+		return no_memory(&command->error, "%zu servers", names.n_nodes);
+	for (size_t i = 0; i < names.n_nodes; i++)
+		if (!without_has_node(without, names.nodes[i]))
+			ret->all[ret->n++].name = names.nodes[i];
+	/* Each part locks its node. In this order, two leaders never wait for each other. */
+	qsort(ret->all, ret->n, sizeof *ret->all, name_compare);
+	for (size_t i = 0; r == 0 && i < ret->n; i++)
+		r = server_open(ret, &ret->all[i], first);
+	return r;
+}
+
+void servers_close(struct servers *servers)
+{
+	struct cell_call *call = command_call(servers->command);
+	const struct cell_error before = *cell_error(call);
+
+	for (size_t i = 0; i < servers->n; i++) {
+		if (servers->all[i].stream)
+			(void)cell_stream_end(servers->all[i].stream, NULL);
+		json_decref(servers->all[i].answer);
+	}
+	*cell_error_slot(call) = before;
+}
+
+int server_download(struct servers *servers, struct server *server, int fd, struct bar *bar)
+{
+	struct cell_error *err = &servers->command->error;
+	const struct backup_answer *piece;
+
+	if (cell_stream_send(server->stream, &(struct backup_step){ .wants_file = true }) < 0)
+		return server_lose(servers, server);
+	while ((piece = cell_stream_recv(server->stream))) {
+		int r = fd_write_all(fd, piece->data, piece->n_data);
+
+		if (r < 0)
+			return path_fail(err, r, "write the backup of", server->name);
+		r = bar->watcher.on_bytes(&bar->watcher, piece->n_data, err);
+		if (r < 0 || !piece->n_data)
+			return r;
+	}
+	return server_lose(servers, server);
+}
+
+int server_upload(struct servers *servers, struct server *server, int fd, off_t at,
+		  uint64_t bytes, struct bar *bar)
+{
+	static uint8_t piece[TAR_CHUNK_BYTES];
+	struct cell_error *err = &servers->command->error;
+	int r = 0;
+
+	while (r == 0 && bytes) {
+		const ssize_t n =
+			pread(fd, piece, bytes < sizeof piece ? bytes : sizeof piece, at);
+		const struct backup_step step = { .data = piece, .n_data = (size_t)n };
+
+		if (n <= 0)
+			return path_fail(err, n < 0 ? -errno : -EIO, "read the backup for",
+					 server->name);
+		if (cell_stream_send(server->stream, &step) < 0)
+			return server_lose(servers, server);
+		r = bar->watcher.on_bytes(&bar->watcher, step.n_data, err);
+		at += n;
+		bytes -= step.n_data;
+	}
+	return r;
+}

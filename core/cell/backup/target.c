@@ -1,0 +1,276 @@
+/* Where a backup goes: to a file, into a folder that keeps the last few, or to a command. */
+#include "backup.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/ioctl.h>
+#include <time.h>
+
+/* The end of a name in such a folder: the time in UTC, as 20261230-223500.123. */
+#define DIGITS_2     "[0-9][0-9]"
+#define DIGITS_3     DIGITS_2 "[0-9]"
+#define TIME_PATTERN DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
+
+/* ---- files without a name, which vanish if we are killed ---- */
+
+/* Where the file system has none, *RET_NAME is a name that the caller must remove. */
+static int unnamed_open(struct command *command, const char *folder, const char **ret_name)
+{
+	int fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	char name[PATH_MAX];
+
+	if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
+		(void)snprintf(name, sizeof name, "%s/.cell-backup-XXXXXX", folder);
+		fd = mkostemp(name, O_CLOEXEC);
+		if (fd >= 0)
+			*ret_name = backup_text(command, "%s", name);
+	}
+	return fd < 0 ? path_fail(&command->error, -errno, "write in", folder) : fd;
+}
+
+int spool_open(struct command *command, const char *folder)
+{
+	cell_cleanup(path_removep) const char *name = NULL;
+
+	return unnamed_open(command, folder, &name);
+}
+
+const char *spool_folder(void)
+{
+	return getenv("TMPDIR") ?: "/var/tmp";
+}
+
+/* ---- opening ---- */
+
+/* There a cell could read the node's keys, and each backup would hold the one before. */
+static bool folder_is_in_state(const char *path, const char *statedir)
+{
+	char folder[PATH_MAX], state[PATH_MAX];
+
+	return realpath(path, folder) && realpath(statedir, state) &&
+	       cell_path_is_below(folder, state);
+}
+
+int target_check_file(struct command *command, const struct backup_options *options,
+		      const char *path)
+{
+	struct stat old;
+
+	if (strcmp(path, "-") == 0 || (lstat(path, &old) == 0 && !S_ISREG(old.st_mode)))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is not a regular file: name one", path);
+	if (!options->force && path_exists(path))
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' exists already: give another name, or --force",
+				    path);
+	return 0;
+}
+
+int target_make_folder(struct command *command, const char *path)
+{
+	char *above = cell_arena_strdup(cell_arena(command_call(command)), path);
+	struct stat status;
+	int r = above ? folder_create_above(above, 0755) : -ENOMEM;
+
+	if (r == 0 && mkdir(path, 0700) < 0 && errno != EEXIST)
+		r = -errno;
+	if (r < 0)
+		return path_fail(&command->error, r, "make", path);
+	if (stat(path, &status) < 0 || !S_ISDIR(status.st_mode))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is not a folder: name one for the backups", path);
+	return 0;
+}
+
+static void name_choose(struct target *target, const char *node)
+{
+	char text[sizeof "20261230-223500"];
+	struct timespec now;
+	struct tm utc;
+
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
+	target->stem = backup_text(target->command, "%s%s", node,
+				   target->options->mesh ? ".mesh" : "");
+	target->path = backup_text(target->command, "%s/%s-%s.%03ld.tar", target->folder,
+				   target->stem, text, now.tv_nsec / 1000000);
+}
+
+int target_open(struct target *ret, struct command *command,
+		const struct backup_options *options, const struct core_node_status *node,
+		const char *path)
+{
+	*ret = (struct target){ .command = command, .options = options, .fd = -1 };
+	if (options->pipe) {
+		ret->folder = spool_folder();
+	} else if (options->keep) {
+		int r = target_make_folder(command, path);
+
+		if (r < 0)
+			return r;
+		ret->folder = path;
+		name_choose(ret, node->node);
+	} else {
+		ret->path = path;
+		ret->folder = ".";
+		if (strchr(path, '/'))
+			ret->folder = backup_text(command, "%.*s",
+						  (int)(base_name(path) - path), path);
+	}
+	if (ret->path && folder_is_in_state(ret->folder, node->statedir))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"'%s' is in the node's state directory: choose another folder", path);
+	ret->fd = unnamed_open(command, ret->folder, &ret->temporary);
+	return ret->fd < 0 ? ret->fd : 0;
+}
+
+void target_close(struct target *target)
+{
+	fd_close(&target->fd);
+	path_removep(&target->temporary);
+}
+
+/* ---- finishing ---- */
+
+static int publish(struct target *target)
+{
+	struct command *command = target->command;
+	const char *own = backup_text(command, "/proc/self/fd/%d", target->fd);
+	const char *path = target->path, *first = path;
+	int r = fsync(target->fd);
+
+	/* A link cannot replace a file. */
+	if (target->options->force)
+		first = backup_text(command, "%s.%d", path, (int)getpid());
+	if (r == 0 && !target->temporary) {
+		r = linkat(AT_FDCWD, own, AT_FDCWD, first, AT_SYMLINK_FOLLOW);
+		target->temporary = r == 0 && first != path ? first : NULL;
+	}
+	if (r < 0 || (target->temporary && rename(target->temporary, path) < 0))
+		return path_fail(&command->error, -errno, "write", path);
+	target->temporary = NULL;
+	return folder_sync(target->folder, &command->error);
+}
+
+/* The new backup stays, also if the clock was set back. */
+static int old_ones_remove(const struct target *target)
+{
+	struct command *command = target->command;
+	const char **names;
+	size_t n = 0;
+	int r = folder_list(target->folder,
+			    backup_text(command, "%s-" TIME_PATTERN ".tar", target->stem),
+			    cell_arena(command_call(command)), &names, &n, &command->error);
+
+	for (size_t i = 0, n_left = n; r == 0 && i < n && n_left > target->options->keep;
+	     i++) {
+		const char *path = backup_text(command, "%s/%s", target->folder, names[i]);
+
+		if (strcmp(path, target->path) == 0)
+			continue;
+		if (unlink(path) < 0 && errno != ENOENT)
+			r = path_fail(&command->error, -errno, "remove", path);
+		n_left--;
+	}
+	return r;
+}
+
+static int pipe_fill(int from, int to)
+{
+	static uint8_t chunk[TAR_CHUNK_BYTES];
+	ssize_t n = 1;
+	int r = 0;
+
+	for (off_t at = 0; r == 0 && n; at += n) {
+		n = TEMP_FAILURE_RETRY(pread(from, chunk, sizeof chunk, at));
+		r = n < 0 ? -errno : fd_write_all(to, chunk, (size_t)n);
+	}
+	return r;
+}
+
+/* Its output goes to stderr, since stdout has the list of contents. */
+static int shell_start(const char *line, int in, pid_t *ret_pid)
+{
+	const char *const argv[] = { "sh", "-c", line, NULL };
+	struct subprocess shell = SUBPROCESS("/bin/sh", argv);
+
+	shell.in = in;
+	shell.out = STDERR_FILENO;
+	shell.closes_others = true;
+	return subprocess_start(&shell, ret_pid);
+}
+
+/* -EPIPE: LINE has ended, and has not read all. */
+static int shell_feed(const char *line, int from, int *ret_status)
+{
+	cell_cleanup(fd_close) int rest = -1;
+	int ends[2], n_unread = 0, waited, r;
+	char path[64];
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -errno;
+	r = shell_start(line, ends[0], &pid);
+	(void)close(ends[0]);
+	if (r < 0) {
+		(void)close(ends[1]);
+		return r;
+	}
+	(void)signal(SIGPIPE, SIG_IGN);
+	r = pipe_fill(from, ends[1]);
+	/* The pipe holds the last bytes, also if nobody takes them. */
+	(void)snprintf(path, sizeof path, "/proc/self/fd/%d", ends[1]);
+	rest = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	(void)close(ends[1]);
+	waited = subprocess_wait(pid, ret_status);
+	if (r == 0 && ioctl(rest, FIONREAD, &n_unread) == 0 && n_unread)
+		r = -EPIPE;
+	return r ?: waited;
+}
+
+static int pipe_run(const struct target *target)
+{
+	int status = 0, r = shell_feed(target->options->pipe, target->fd, &status);
+
+	if (status)
+		return command_fail(target->command, CELL_FAILED_PRECONDITION,
+				    "the command of --pipe has ended with status %d",
+				    subprocess_code(status));
+	if (r == -EPIPE)
+		return command_fail(target->command, CELL_FAILED_PRECONDITION,
+				    "the command of --pipe has not read the whole backup");
+	if (r < 0)
+		return command_fail(target->command, r,
+				    "cannot run the command of --pipe: %s", strerror(-r));
+	return 0;
+}
+
+int target_finish(struct target *target)
+{
+	int r;
+
+	if (target->options->pipe)
+		return pipe_run(target);
+	r = publish(target);
+	return r == 0 && target->options->keep ? old_ones_remove(target) : r;
+}
+
+void target_note(const struct target *target, const char *what, uint64_t bytes)
+{
+	struct command *command = target->command;
+	char size[OUT_NUMBER_SIZE];
+
+	command_note(command, "saved %s %s, %s, %s", what,
+		     target->path ? backup_text(command, "in '%s'", target->path)
+				  : "through the command",
+		     out_bytes(size, bytes),
+		     target->options->no_keys ? "without its keys"
+					      : "with its keys: keep the file secret");
+}

@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# Backups into a folder, to a command, and on a schedule. cell/backup.bats has the file itself.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/follow"
+
+setup() {
+	node_start "log = log"
+	mkdir "$dir/files"
+	cd "$dir/files"
+}
+teardown() { node_stop; }
+
+schedule_says() { [ "$(cell backup --schedule --json | jq "$1")" = true ]; }
+is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
+
+@test "a folder keeps the last few backups of this node, and all other files" {
+	cell -q backup --keep 2 'my saves'
+	first=$(echo 'my saves'/*)
+	others=('my saves/notes.tar' "my saves/other-20200101-000000.000.tar" "${first%.tar}.tar.gpg")
+	touch "${others[@]}"
+	cell -q backup --keep 2 'my saves'
+	cell -q backup --verify "$first"
+	cell -q backup --keep 2 'my saves'
+	[ ! -e "$first" ]
+	rm "${others[@]}"
+	[ "$(find 'my saves' -type f | wc -l)" = 2 ]
+	run -2 cell backup --keep 0 'my saves'
+	run -2 cell backup --keep 2 "$CELL_STATEDIR/saves"
+}
+
+@test "a command gets the backup, and fails it unless it reads all and succeeds" {
+	cell -q backup --pipe 'gzip >node.tar.gz'
+	gunzip node.tar.gz
+	cell -q backup --verify node.tar
+	run -1 cell backup --pipe 'cat >/dev/null; echo no room >&2; exit 3'
+	[[ $output == *"no room"*"has ended with status 3" ]]
+	run -1 cell backup --pipe 'head -c 1 >/dev/null'
+	[[ $output == *"has not read the whole backup" ]]
+	run -2 cell backup --pipe cat node.tar
+}
+
+@test "a schedule outlasts its cell, and health shows a failure until a backup works" {
+	cell -q backup --every 1s --pipe "cat >'$PWD/disk/node.tar'"
+	until_so 30 is_unhealthy "the last backup has failed"
+	until_so 10 sh -c "cell logs backup | grep -q disk/node.tar"
+	node_kill backup
+	mkdir disk
+	until_so 30 schedule_says '.failure == null and .last != null'
+	cell -q health backup
+
+	cell -q backup --every 1h --keep 1 saves
+	until_so 30 schedule_says '.every_ms == 3600000 and .last != null and .failure == null'
+	cell -q backup --verify saves/*
+	cell -q backup --every 0
+	schedule_says '.command == null'
+}
