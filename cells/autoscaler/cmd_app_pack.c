@@ -111,7 +111,7 @@ static int setting_apply(struct packing *packing, const struct app_value *value)
 
 /* ---- the manifest ---- */
 
-/* The application's cells, and those of Cell that bring it requests, messages and jobs. */
+/* Its own cells, and those that bring it requests, messages and jobs, or wake its outbox. */
 static void callers_put(struct strbuf *lines, const struct packing *packing)
 {
 	const struct app_file *file = packing->file;
@@ -123,7 +123,7 @@ static void callers_put(struct strbuf *lines, const struct packing *packing)
 	for (size_t i = 0; i < file->n_cells; i++)
 		strbuf_put(lines, "remote = */%s\n", names[i]);
 	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
-		if (it->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER))
+		if (it->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER | ROLE_TABLE_KEEPER))
 			strbuf_put(lines, "remote = */%s\n", it->name);
 }
 
