@@ -63,6 +63,30 @@ run_field() { cell jobs show --json shop/fulfil "$1" | jq -r "$2"; }
 	until_so 60 prints 'done' run_field new .state
 }
 
+@test "a waiting run with the newer version's request waits for that version" {
+	version_build ticket -DSECOND -DREQUEST=ticket
+	deploy first
+	deploy ticket --force
+	cell jobs run shop/fulfil --id new --delay 1h '{"id": 1}'
+	cell rollout undo shop --grant --force
+	[ "$(run_field new .state)" = paused ]
+	[[ $(run_field new .error) == *"its request is Ticket"* ]]
+	deploy ticket --force
+	cell jobs retry shop/fulfil new
+	until_so 60 prints "signal paid" run_field new .waits_for
+}
+
+@test "a service that only a start function serves keeps its routes" {
+	mkdir "$dir/late"
+	cd "$dir/late"
+	cp "$BATS_TEST_DIRNAME"/release/late.* .
+	protoc --plugin="$CELL_BUILD/bin/protoc-gen-cell" --cell_out=. -I. -I"$CELL_TOP/proto" late.proto
+	http_build late "$BATS_TEST_DIRNAME/release/late.c" late.cell.c
+	cell deploy .
+	cell restart late
+	until_so 60 prints "/early /late" routes
+}
+
 @test "a rollback brings back no grant and no secret" {
 	mkdir "$BATS_FILE_TMPDIR/keyed"
 	cp -r "$BATS_FILE_TMPDIR/first/shop" "$BATS_FILE_TMPDIR/keyed"

@@ -78,7 +78,15 @@ struct [[db::table, search::index(language = LANGUAGE)]] product {
 }
 
 #ifndef STATELESS
-[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct order *)
+#ifndef REQUEST
+#define REQUEST order
+#endif
+
+struct [[cell::message]] ticket {
+	uint64_t id;
+};
+
+[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct REQUEST *)
 {
 #ifdef SECOND
 	int err = audit(call);
