@@ -42,7 +42,8 @@ struct plan plan_make(const struct holding *holding, const char *node, bool has_
 		}
 		plan.revisions[n++] = revision->number;
 		plan.runs_here |= deployment_find_share(revision, node) != NULL;
-		plan.serves_mesh |= revision->policy->serves_mesh;
+		plan.serves_mesh |=
+			revision->policy->serves_mesh || revision->policy->application;
 	}
 	return plan;
 }

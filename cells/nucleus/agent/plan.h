@@ -12,7 +12,7 @@ struct plan {
 	uint64_t revisions[RELEASE_VERSIONS_MAX]; /* the newest first; then 0 */
 	bool is_new;                              /* as in struct ops_release */
 	bool runs_here;                           /* NODE has a share */
-	bool serves_mesh;
+	bool serves_mesh; /* the http, jobs and stream of every node may call it */
 };
 
 /* HAS_STRAYS: NODE has instances of the cell that `cell run` has started. */

@@ -39,6 +39,20 @@ everywhere() { mesh_on 1 "$@" && mesh_on 2 "$@" && mesh_on 3 "$@"; }
 	until_so 60 cell health --mesh
 }
 
+@test "only a cell that other nodes may call gets there, as one of an application does" {
+	cp -r "$BATS_FILE_TMPDIR/first/shop" "$BATS_TEST_TMPDIR"
+	cd "$BATS_TEST_TMPDIR"
+	sed -i '/^remote/d' shop/shop.cell
+	cell deploy ./shop --node "${name[1]}"
+	has_first
+	[ "$(mesh_on 3 routes)" = "" ]
+	cell forget shop
+
+	printf '[app]\ncells = shop\n' >store.app
+	cell deploy store.app
+	everywhere has_first
+}
+
 @test "a cell that has lost what it knew gets it again when it starts" {
 	deploy first --node "${name[1]}"
 	mesh_on 3 cell -q retire jobs
