@@ -232,8 +232,10 @@ void http_ip_print(char out[HTTP_IP_SIZE], const struct endpoint *at)
 			HTTP_IP_SIZE);
 }
 
-void conn_open(struct http_server *server, int fd, const struct endpoint *peer, bool is_tls)
+void conn_open(struct http_server *server, int fd, const struct endpoint *peer,
+	       const struct listener *listener)
 {
+	const bool is_tls = listener->is_tls;
 	struct conn *conn = malloc(sizeof *conn);
 	struct tls_session *tls = conn && is_tls ? tls_session_new(server->tls, fd) : NULL;
 
@@ -246,6 +248,7 @@ void conn_open(struct http_server *server, int fd, const struct endpoint *peer, 
 			       .protocol = &http1_protocol,
 			       .tls = tls,
 			       .is_shaking = is_tls,
+			       .is_on_site_port = listener->is_for_sites,
 			       .is_proxy = http_conf_is_proxy(&server->conf, peer) };
 	http_ip_print(conn->client, peer);
 	list_init(&conn->requests);

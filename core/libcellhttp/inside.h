@@ -26,12 +26,18 @@
 
 #define HTTP_IP_SIZE 46
 
+/* Ports 80 and 443, for IPv4 and IPv6. */
+#define SITE_SOCKETS 4
+/* Those of systemd and of the settings. Those for sites come last. */
+#define LISTENERS_MAX (2 * CONF_LISTEN_MAX + SITE_SOCKETS)
+
 struct conn;
 struct request;
 
 struct listener {
 	ev_io io;
-	bool is_tls, is_inherited;
+	bool is_tls, is_inherited, is_for_sites;
+	uint16_t port;
 };
 
 struct http_server {
@@ -41,10 +47,12 @@ struct http_server {
 	struct http_conf conf;
 	exchange_handler *handler;
 	void *userdata;
-	struct listener listeners[2 * CONF_LISTEN_MAX]; /* the settings', and systemd's */
-	const char *urls[2 * CONF_LISTEN_MAX];
+	const char *folder; /* NULL if it has none */
+	struct listener listeners[LISTENERS_MAX];
+	const char *urls[LISTENERS_MAX];
 	size_t n_listeners;
-	int ports_fd;
+	int ports_fd, site_ports_fd;
+	unsigned site_sockets; /* a bit for each that is open, or that the machine lacks */
 	struct tls *tls;
 	struct list conns, dirty;
 	size_t n_conns, n_tasks, n_lasting;
@@ -91,7 +99,7 @@ struct conn {
 	uint64_t file_offset, file_left;
 	char client[HTTP_IP_SIZE];
 	unsigned idle_s, stalled_s;
-	bool has_served, is_proxy, is_shaking, is_http2, is_dismissed;
+	bool has_served, is_proxy, is_shaking, is_http2, is_dismissed, is_on_site_port;
 	bool is_blocked;   /* the socket is full */
 	bool has_writers;  /* tasks wait for room */
 	bool is_closing;   /* once all is sent */
@@ -154,11 +162,14 @@ void http_server_warn_full(struct http_server *server, const char *reason);
 int listeners_open(struct http_server *server, const char *folder, struct cell_error *err);
 int listeners_open_at(struct http_server *server, const struct endpoint *at,
 		      struct cell_error *err);
+/* Add the sockets for sites that are missing. Waits. Returns the first error. */
+int listeners_open_for_sites(struct http_server *server, struct cell_call *call);
 /* Let no new connection begin on LISTENER, which must not be inherited. */
 void listener_seal(const struct listener *listener);
 
 /* conn.c. conn_open() takes FD. */
-void conn_open(struct http_server *server, int fd, const struct endpoint *peer, bool is_tls);
+void conn_open(struct http_server *server, int fd, const struct endpoint *peer,
+	       const struct listener *listener);
 void http_ip_print(char out[HTTP_IP_SIZE], const struct endpoint *at);
 void conn_send(struct conn *conn);
 void conn_flush(struct conn *conn);

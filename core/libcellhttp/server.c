@@ -48,7 +48,7 @@ static bool accept_one(struct http_server *server, struct listener *listener)
 		return true;
 	}
 	peer = endpoint_of_address(&address);
-	conn_open(server, fd, &peer, listener->is_tls);
+	conn_open(server, fd, &peer, listener);
 	return true;
 }
 
@@ -68,13 +68,18 @@ static void listeners_start(struct http_server *server)
 	}
 }
 
+static void listener_close(struct http_server *server, struct listener *listener)
+{
+	ev_io_stop(server->loop, &listener->io);
+	fd_close(&listener->io.fd);
+}
+
 static void listeners_close(struct http_server *server)
 {
-	for (size_t i = 0; i < server->n_listeners; i++) {
-		ev_io_stop(server->loop, &server->listeners[i].io);
-		fd_close(&server->listeners[i].io.fd);
-	}
+	for (size_t i = 0; i < server->n_listeners; i++)
+		listener_close(server, &server->listeners[i]);
 	fd_close(&server->ports_fd);
+	fd_close(&server->site_ports_fd);
 }
 
 /* ---- the loop ---- */
@@ -122,12 +127,8 @@ static void dismiss_all(struct http_server *server, bool is_final)
 	}
 }
 
-/* cellcore ends the wait after the manifest's drain-timeout. */
-static void drain(struct cell_call *call, void *userdata)
+static void listeners_drain(struct http_server *server)
 {
-	struct http_server *server = userdata;
-
-	server->is_draining = true;
 	for (size_t i = 0; i < server->n_listeners; i++) {
 		if (server->listeners[i].is_inherited)
 			continue; /* its queue waits for the next instance */
@@ -136,12 +137,73 @@ static void drain(struct cell_call *call, void *userdata)
 			;
 	}
 	listeners_close(server);
+}
+
+void http_server_drain(struct http_server *server, struct cell_call *call)
+{
+	if (!server->is_draining) {
+		server->is_draining = true;
+		listeners_drain(server);
+	}
 	for (bool is_final = false; server->n_conns && !cell_call_is_cancelled(call);
 	     is_final = true) {
 		dismiss_all(server, is_final);
 		server->is_empty.has_happened = false;
 		(void)cell_event_wait(cell_within_ms(call, GRACE_MS), &server->is_empty);
 	}
+}
+
+/* cellcore ends the wait after the manifest's drain-timeout. */
+static void drain(struct cell_call *call, void *userdata)
+{
+	http_server_drain(userdata, call);
+}
+
+/* ---- sites ---- */
+
+/* The files of certificates count only if the settings have an address for them. */
+static int tls_begin(struct http_server *server, struct cell_error *err)
+{
+	return server->tls ? 0 : tls_open(&server->tls, NULL, err);
+}
+
+int http_server_open_site_ports(struct http_server *server, struct cell_call *call)
+{
+	int r;
+
+	if (server->is_draining)
+		return 0;
+	r = tls_begin(server, cell_error_slot(call));
+	if (r < 0)
+		return r;
+	r = listeners_open_for_sites(server, call);
+	/* That has waited. */
+	if (server->is_draining)
+		listeners_close(server);
+	listeners_start(server);
+	return r;
+}
+
+void http_server_close_site_ports(struct http_server *server)
+{
+	while (server->listeners[server->n_listeners - 1].is_for_sites)
+		listener_close(server, &server->listeners[--server->n_listeners]);
+	fd_close(&server->site_ports_fd);
+	server->site_sockets = 0;
+}
+
+int http_server_set_certificates(struct http_server *server, const struct http_pem *all,
+				 size_t n, struct cell_error *err)
+{
+	return tls_begin(server, err) ?: tls_set(server->tls, all, n, err);
+}
+
+uint16_t http_server_tls_port(const struct http_server *server)
+{
+	for (size_t i = 0; i < server->n_listeners; i++)
+		if (server->listeners[i].is_tls)
+			return server->listeners[i].port;
+	return 0;
 }
 
 /* ---- life ---- */
@@ -196,7 +258,9 @@ static int server_open(struct http_server **ret_server, struct cell_call *call,
 					.loop = loop,
 					.handler = handler,
 					.userdata = userdata,
-					.ports_fd = -1 };
+					.folder = folder,
+					.ports_fd = -1,
+					.site_ports_fd = -1 };
 	cell_arena_init(&server->arena, 0);
 	list_init(&server->conns);
 	list_init(&server->dirty);

@@ -22,7 +22,7 @@
 
 static const char *const file_names[] = { "fullchain.pem", "privkey.pem" };
 
-/* The folder's certificates at one time. Sessions keep the set with which they began. */
+/* Certificates at one time. Sessions keep the sets with which they began. */
 struct certificates {
 	unsigned n_users;
 	size_t n;
@@ -36,7 +36,7 @@ struct certificates {
 
 struct tls {
 	const char *folder;
-	struct certificates *certificates;
+	struct certificates *certificates, *given; /* of the folder, and of tls_set() */
 	uint64_t stamp, looked_ms;
 	struct cell_error fault; /* of the files, if older certificates stay */
 	gnutls_priority_t priorities;
@@ -45,11 +45,20 @@ struct tls {
 
 struct tls_session {
 	gnutls_session_t gnutls;
-	struct certificates *certificates;
+	struct certificates *certificates, *given;
 	bool has_begun;
 };
 
 /* ---- certificates ---- */
+
+static struct certificates *certificates_new(size_t n)
+{
+	struct certificates *set = calloc(1, sizeof *set + n * sizeof *set->items);
+
+	if (set)
+		*set = (struct certificates){ .n_users = 1, .n = n };
+	return set;
+}
 
 static void certificates_unref(struct certificates *set)
 {
@@ -65,30 +74,104 @@ static void certificates_unref(struct certificates *set)
 	free(set);
 }
 
+/* Returns an error of GnuTLS. */
+static int certificate_parse(struct certificate *item, const struct http_pem *pem)
+{
+	const gnutls_datum_t chain = { (uint8_t *)(uintptr_t)pem->chain,
+				       (unsigned)strlen(pem->chain) };
+	const gnutls_datum_t key = { (uint8_t *)(uintptr_t)pem->key,
+				     (unsigned)strlen(pem->key) };
+	int r = gnutls_certificate_allocate_credentials(&item->credentials);
+
+	if (r >= 0)
+		r = gnutls_certificate_set_x509_key_mem(item->credentials, &chain, &key,
+							GNUTLS_X509_FMT_PEM);
+	if (r >= 0)
+		r = gnutls_certificate_get_x509_crt(item->credentials, 0, &item->chain,
+						    &item->n_chain);
+	return r;
+}
+
+static int certificates_parse(struct certificates **ret_set, const struct http_pem *all,
+			      size_t n, struct cell_error *err)
+{
+	struct certificates *set = certificates_new(n);
+
+	if (!set)
+		return no_memory(err, "%zu certificates", n);
+	for (size_t i = 0; i < n; i++) {
+		int r = certificate_parse(&set->items[i], &all[i]);
+
+		if (r < 0) {
+			certificates_unref(set);
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "cannot use the certificate and its key: %s",
+					 gnutls_strerror(r));
+		}
+	}
+	*ret_set = set;
+	return 0;
+}
+
+/* GnuTLS could choose by itself, but it does not match wildcards. */
+static const struct certificate *certificate_find(const struct certificates *set,
+						  const char *host)
+{
+	for (size_t i = 0; i < set->n; i++)
+		if (gnutls_x509_crt_check_hostname(set->items[i].chain[0], host))
+			return &set->items[i];
+	return NULL;
+}
+
+int http_pem_check(const struct http_pem *pem, const char *host, int64_t *ret_not_before_s,
+		   int64_t *ret_not_after_s, struct cell_error *err)
+{
+	struct certificates *set = NULL;
+	const struct certificate *item;
+	int r = certificates_parse(&set, pem, 1, err);
+
+	if (r < 0)
+		return r;
+	item = certificate_find(set, host);
+	if (item) {
+		*ret_not_before_s = gnutls_x509_crt_get_activation_time(item->chain[0]);
+		*ret_not_after_s = gnutls_x509_crt_get_expiration_time(item->chain[0]);
+	} else {
+		r = cell_fail(err, CELL_INVALID_ARGUMENT,
+			      "the certificate is for another name");
+	}
+	certificates_unref(set);
+	return r;
+}
+
+int tls_set(struct tls *tls, const struct http_pem *all, size_t n, struct cell_error *err)
+{
+	struct certificates *set = NULL;
+	int r = certificates_parse(&set, all, n, err);
+
+	if (r < 0)
+		return r;
+	certificates_unref(tls->given);
+	tls->given = set;
+	return 0;
+}
+
 static int certificate_load(struct certificate *item, const char *folder, const char *name,
 			    struct cell_arena *arena, struct cell_error *err)
 {
-	gnutls_datum_t pem[2];
-	char path[PATH_MAX], *bytes;
+	char path[PATH_MAX], *texts[2];
 	size_t len;
 	int r;
 
 	for (size_t i = 0; i < 2; i++) {
 		(void)snprintf(path, sizeof path, "%s/%s/%s", folder, name, file_names[i]);
-		r = path_read(path, PEM_MAX, arena, &bytes, &len, err);
+		r = path_read(path, PEM_MAX, arena, &texts[i], &len, err);
 		if (r < 0)
 			return r;
-		pem[i] = (gnutls_datum_t){ (uint8_t *)bytes, (unsigned)len };
 	}
 	(void)snprintf(item->name, sizeof item->name, "%s", name);
-	r = gnutls_certificate_allocate_credentials(&item->credentials);
-	if (r >= 0)
-		r = gnutls_certificate_set_x509_key_mem(item->credentials, &pem[0], &pem[1],
-							GNUTLS_X509_FMT_PEM);
-	if (r >= 0)
-		r = gnutls_certificate_get_x509_crt(item->credentials, 0, &item->chain,
-						    &item->n_chain);
-	explicit_bzero(bytes, len);
+	r = certificate_parse(item, &(struct http_pem){ .chain = texts[0], .key = texts[1] });
+	explicit_bzero(texts[1], len);
 	return r < 0 ? cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "cannot use the certificate and key in '%s/%s': %s", folder,
 				 name, gnutls_strerror(r))
@@ -144,15 +227,16 @@ static int tls_load(struct tls *tls, struct cell_error *err)
 
 	cell_arena_init(&arena, 0);
 	tls->looked_ms = clock_ms(CLOCK_MONOTONIC);
+	if (!tls->folder)
+		return 0;
 	r = folder_list(tls->folder, "[!.]*", &arena, &names, &n, err);
 	n = r < 0 ? 0 : names_sift(tls->folder, names, n);
 	tls->stamp = r < 0 ? 0 : stamp_of(tls->folder, names, n);
 	if (r < 0 || tls->stamp == before)
 		return r;
-	set = calloc(1, sizeof *set + n * sizeof *set->items);
+	set = certificates_new(n);
 	if (!set)
 		return no_memory(err, "%zu certificates", n);
-	*set = (struct certificates){ .n_users = 1, .n = n };
 	for (size_t i = 0; i < n && r == 0; i++)
 		r = certificate_load(&set->items[i], tls->folder, names[i], &arena, err);
 	certificates_unref(r < 0 ? set : tls->certificates);
@@ -186,7 +270,7 @@ int tls_check(struct tls *tls, struct cell_error *err)
 	set = tls->certificates;
 	if (tls->fault.code)
 		return cell_fail(err, tls->fault.code, "%s", tls->fault.text);
-	if (!set->n)
+	if (tls->folder && !set->n && !tls->given->n)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "https needs %s/NAME/fullchain.pem and privkey.pem",
 				 tls->folder);
@@ -225,6 +309,12 @@ int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err)
 	if (!tls)
 		return no_memory(err, "TLS");
 	tls->folder = folder;
+	tls->certificates = certificates_new(0);
+	tls->given = certificates_new(0);
+	if (!tls->certificates || !tls->given) {
+		tls_close(tls);
+		return no_memory(err, "TLS");
+	}
 	r = gnutls_priority_init(&tls->priorities, PRIORITIES, NULL)
 		    ?: gnutls_session_ticket_key_generate(&tls->ticket_key);
 	r = r < 0 ? cell_fail(err, CELL_INTERNAL, "cannot set up TLS: %s", gnutls_strerror(r))
@@ -241,6 +331,7 @@ void tls_close(struct tls *tls)
 	if (!tls)
 		return;
 	certificates_unref(tls->certificates);
+	certificates_unref(tls->given);
 	gnutls_priority_deinit(tls->priorities);
 	gnutls_free(tls->ticket_key.data);
 	free(tls);
@@ -248,19 +339,26 @@ void tls_close(struct tls *tls)
 
 /* ---- sessions ---- */
 
-/* GnuTLS could choose by itself, but it does not match wildcards. */
+/* For a client that asks for no name that we have. */
+static const struct certificate *certificate_default(const struct tls_session *session)
+{
+	return session->certificates->n ? session->certificates->items
+					: session->given->items;
+}
+
 static int on_hello(gnutls_session_t gnutls)
 {
-	const struct certificates *set = gnutls_session_get_ptr(gnutls);
-	const struct certificate *chosen = set->items;
+	const struct tls_session *session = gnutls_session_get_ptr(gnutls);
+	const struct certificate *chosen = NULL;
 	char name[256];
 	size_t size = sizeof name;
 	unsigned type;
 
 	if (gnutls_server_name_get(gnutls, name, &size, &type, 0) == 0)
-		for (size_t i = set->n; i-- > 0;)
-			if (gnutls_x509_crt_check_hostname(set->items[i].chain[0], name))
-				chosen = &set->items[i];
+		chosen = certificate_find(session->given, name)
+				 ?: certificate_find(session->certificates, name);
+	if (!chosen)
+		chosen = certificate_default(session);
 	return gnutls_credentials_set(gnutls, GNUTLS_CRD_CERTIFICATE, chosen->credentials);
 }
 
@@ -272,23 +370,27 @@ struct tls_session *tls_session_new(struct tls *tls, int fd)
 
 	if (clock_ms(CLOCK_MONOTONIC) - tls->looked_ms >= 1000)
 		tls_refresh(tls);
-	session = tls->certificates->n ? calloc(1, sizeof *session) : NULL;
+	if (!tls->certificates->n && !tls->given->n)
+		return NULL;
+	session = calloc(1, sizeof *session);
 	if (!session)
 		return NULL;
 	session->certificates = tls->certificates;
 	session->certificates->n_users++;
+	session->given = tls->given;
+	session->given->n_users++;
 	if (gnutls_init(&session->gnutls,
 			GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) ||
 	    gnutls_priority_set(session->gnutls, tls->priorities) ||
 	    gnutls_credentials_set(session->gnutls, GNUTLS_CRD_CERTIFICATE,
-				   tls->certificates->items[0].credentials) ||
+				   certificate_default(session)->credentials) ||
 	    gnutls_session_ticket_enable_server(session->gnutls, &tls->ticket_key) ||
 	    gnutls_alpn_set_protocols(session->gnutls, protocols, 2,
 				      GNUTLS_ALPN_SERVER_PRECEDENCE)) {
 		tls_session_free(session);
 		return NULL;
 	}
-	gnutls_session_set_ptr(session->gnutls, session->certificates);
+	gnutls_session_set_ptr(session->gnutls, session);
 	gnutls_handshake_set_post_client_hello_function(session->gnutls, on_hello);
 	gnutls_transport_set_int(session->gnutls, fd);
 	return session;
@@ -300,6 +402,7 @@ void tls_session_free(struct tls_session *session)
 		return;
 	gnutls_deinit(session->gnutls);
 	certificates_unref(session->certificates);
+	certificates_unref(session->given);
 	free(session);
 }
 

@@ -7,12 +7,16 @@
 #include <sys/types.h>
 
 struct http_certificate;
+struct http_pem;
 struct tls;
 struct tls_session;
 
-/* FOLDER must last. It may be missing or empty. */
+/* FOLDER must last. It may be missing, empty or NULL. */
 int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err);
 void tls_close(struct tls *tls);
+
+/* As http_server_set_certificates(). */
+int tls_set(struct tls *tls, const struct http_pem *all, size_t n, struct cell_error *err);
 
 /* 0, or why the folder does not serve clients now. Reads it again if it has changed. */
 int tls_check(struct tls *tls, struct cell_error *err);

@@ -35,6 +35,7 @@ struct exchange {
 	bool is_head;      /* the server drops the reply's body */
 	bool is_http2;
 	bool wants_websocket;
+	bool is_on_site_port; /* one of http_server_open_site_ports() */
 
 	/* The handler may set these before it reads. */
 	bool keeps_encoding; /* give the body as it was sent, even if that is gzip */
