@@ -135,6 +135,7 @@ struct version {
 	struct registry_bundle bundle;
 	const char *source; /* as in struct deploy_revision */
 	struct deploy_policy policy;
+	struct ops_site site; /* it may have no host */
 	bool has_tables; /* in its node's own celldb */
 };
 

@@ -91,6 +91,9 @@ int declarations_read(struct command *command, const struct version *version,
 		return cell_fail(why, CELL_UNIMPLEMENTED, "an earlier release has built it");
 	if (schema_has_marks(schema))
 		all->schema = schema;
+	if (version->site.n_hosts && schema_has_marks_of(schema, HTTP_CELL))
+		all->site = memcpy(command_alloc(command, sizeof version->site),
+				   &version->site, sizeof version->site);
 	for (size_t i = 0; !err && i < description.n_items; i++)
 		err = cell_append(call, all->n_items, all->items, description.items[i]);
 	if (!err && rights_check(&program, version, all, why))

@@ -52,8 +52,8 @@ static int pace_choose(struct command *command, const struct options *o,
 /* ---- the release ---- */
 
 /* What the release allows the new VERSION. */
-static struct deploy_allowed allowed_new(struct command *command,
-					 const struct version *version)
+static int allowed_new(struct command *command, const struct version *version,
+		       struct deploy_allowed *ret_allowed)
 {
 	const struct registry_bundle *bundle = &version->bundle;
 	struct deploy_allowed allowed = { .bundle = bundle->hash,
@@ -62,12 +62,17 @@ static struct deploy_allowed allowed_new(struct command *command,
 	struct cell_error why;
 	int err = declarations_read(command, version, &allowed.declarations, &why);
 
+	if (err && version->site.n_hosts)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "%s cannot have a host: %s%s", bundle->cell, why.text,
+				    err == CELL_UNIMPLEMENTED ? "; build it again" : "");
 	if (err && err != CELL_UNIMPLEMENTED)
 		command_note(command,
 			     "warning: %s registers its routes, jobs and topics itself, so a "
 			     "rollback may leave them: %s",
 			     bundle->cell, why.text);
-	return allowed;
+	*ret_allowed = allowed;
+	return 0;
 }
 
 /* What the last release BEFORE has allowed the stable revision of LAST; false if it has none.
@@ -137,14 +142,14 @@ static int release_add(struct command *command, const struct options *o,
 	struct deploy_revision *revision = command_alloc(command, sizeof *revision);
 	struct deploy_release *release = command_alloc(command, sizeof *release);
 	const struct registry_bundle *bundle = &version->bundle;
-	struct deploy_allowed bundles[2] = { allowed_new(command, version) };
+	struct deploy_allowed bundles[2] = { 0 };
 	struct deploy_grant grant = { bundle->cell, clock_ms(CLOCK_REALTIME), 1, bundles,
 				      version->source };
 	struct cell_call *call = command_call(command);
 	struct deploy_allowed *next = &bundles[0], *stable = &bundles[1];
 	struct deploy_grant before = { 0 };
 	struct core_node_status own;
-	int err = core_status(call, &own);
+	int err = allowed_new(command, version, next) ?: core_status(call, &own);
 
 	if (!err && last)
 		err = deployment_grant(last->release, cell_arena(call), &before,

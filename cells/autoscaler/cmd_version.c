@@ -64,12 +64,7 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 	const struct deploy_pace pace = { (enum deploy_strategy)said->strategy, said->steps.n,
 					  said->steps.percents,
 					  time_in(1000000, said->wait_ns) };
-	const struct deploy_site site = { .n_hosts = said->site.n_hosts,
-					  .hosts = said->site.hosts,
-					  .acme = said->site.acme,
-					  .acme_root = said->site.acme_root };
 	const struct deploy_policy policy = { .scaling = said->max ? &scaling : NULL,
-					      .site = site.n_hosts ? &site : NULL,
 					      .pace = &pace,
 					      .n_labels = said->n_labels,
 					      .labels = said->labels,
@@ -79,6 +74,18 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 
 	return message_copy(cell_arena(command_call(command)), &deploy_policy_type, &policy,
 			    ret_policy, &command->error);
+}
+
+static int site_of(struct command *command, const struct policy_site *said,
+		   struct ops_site *ret_site)
+{
+	const struct ops_site site = { .n_hosts = said->n_hosts,
+				       .hosts = said->hosts,
+				       .acme = said->acme,
+				       .acme_root = said->acme_root };
+
+	return message_copy(cell_arena(command_call(command)), &ops_site_type, &site,
+			    ret_site, &command->error);
 }
 
 static int version_read(struct command *command, const char *hash, struct version *version)
@@ -99,7 +106,8 @@ static int version_read(struct command *command, const char *hash, struct versio
 		return err;
 	version->has_tables =
 		has_tables(call, manifest) && !tables_are_replicated(command, &program);
-	return policy_of(command, manifest, &version->policy);
+	return site_of(command, &manifest->deploy.site, &version->site)
+		       ?: policy_of(command, manifest, &version->policy);
 }
 
 /* Run `cell registry bundle`. It reports its own errors, and this command then ends as it

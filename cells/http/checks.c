@@ -39,6 +39,20 @@ static void certificate_check(struct checks *checks, const struct http_certifica
 		});
 }
 
+/* The check of secrets counts the copies of its certificate. */
+static void site_check(struct checks *checks, const struct sites *sites,
+		       const struct site *site)
+{
+	const char *trouble = site_trouble(sites, site, cell_arena(checks->call));
+	const char *host = site->spec.host;
+
+	if (trouble)
+		checks_fail(checks, "certificates",
+			    checks_text(checks, "%s: %s", host, trouble),
+			    checks_text(checks, "mend the cause, and run: cell http renew %s",
+					host));
+}
+
 static int report(struct cell_call *call, void *self, struct ops_check_report *out)
 {
 	const struct door *door = self;
@@ -50,6 +64,12 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 		return err;
 	for (size_t i = 0; http_server_certificate(door->server, i, &certificate); i++)
 		certificate_check(&checks, &certificate);
+	if (door->sites.trouble.code)
+		checks_fail(&checks, "certificates",
+			    checks_text(&checks, "%s", door->sites.trouble.text),
+			    "see: cell http sites");
+	for (size_t i = 0; i < door->sites.n; i++)
+		site_check(&checks, &door->sites, &door->sites.items[i]);
 	return checks.err;
 }
 

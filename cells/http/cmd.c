@@ -4,6 +4,9 @@
 #include <cell/cell.h>
 #include <cell/internal/show.h>
 
+/* Longer than an order may take. */
+#define RENEW_MS 150000
+
 static const struct opts_argument one_cell[] = {
 	{ "CELL", .help = "its name", .words = OPTS_CELL },
 	{ 0 },
@@ -44,6 +47,17 @@ static const struct opts_command remove_table = {
 	.arguments = one_cell,
 };
 
+static const struct opts_command sites_table = {
+	.name = "sites",
+	.summary = "list the host names, and their certificates",
+};
+
+static const struct opts_command renew_table = {
+	.name = "renew",
+	.summary = "order a host's certificate now",
+	.arguments = (const struct opts_argument[]){ { "HOST", .help = "its name" }, { 0 } },
+};
+
 static const struct opts_command table = {
 	.name = "cell http",
 	.summary = "show the routes and the address of the node's front door",
@@ -55,7 +69,8 @@ static const struct opts_command table = {
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &address_table, &routes_table,
 							  &openapi_table, &add_table,
-							  &remove_table, NULL },
+							  &remove_table, &sites_table,
+							  &renew_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -69,6 +84,51 @@ static const struct show listing = {
 		     { "guard", .may_shrink = true } },
 	.none = "there is no route; http-macros(7) says how a handler gets one",
 };
+
+static const struct show site_listing = {
+	.rows = "sites",
+	.columns = { { "host", .style = OUT_BOLD },
+		     { "expires_ms", .as = SHOW_DAY, .none = "-" },
+		     { "next_order_ms", "NEXT ORDER", .as = SHOW_DAY, .none = "-" },
+		     { .key = "state" } },
+	.none = "no route has a host; cell-site(7) says how it gets one",
+};
+
+/* The column of hosts shows only if a route has one. */
+static int routes(struct command *command, const struct http_cell_name *name, bool adds)
+{
+	struct cell_call *call = command_call(command);
+	struct http_route_list list;
+	struct show shown = listing;
+	size_t last = 0;
+	int err = adds ? http_add(call, name, &list) : http_routes(call, name, &list);
+
+	if (err)
+		return err;
+	if (name->cell && *name->cell)
+		shown.none = "that cell has no route here; `cell http routes` lists all";
+	while (shown.columns[last].key)
+		last++;
+	for (size_t i = 0; i < list.n_routes; i++)
+		if (list.routes[i].n_hosts)
+			shown.columns[last] = (struct show_column){ .key = "hosts" };
+	return show_reply(command, &http_route_list_type, &list, &shown);
+}
+
+static int renew(struct command *command)
+{
+	const struct http_host_name name = { command_arg(command, 0) };
+	int err = http_renew(cell_within_ms(command_call(command), RENEW_MS), &name);
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command, json_pack("{s:s}", "host", name.host));
+	command_note(command,
+		     "%s has a new certificate; other servers use it within a minute",
+		     name.host);
+	return 0;
+}
 
 /* People get the first address alone, so that a shell can put it into a URL. */
 static int address(struct command *command)
@@ -103,19 +163,19 @@ static int run(struct command *command)
 {
 	const struct opts_command *verb = command->opts.command;
 	const struct http_cell_name name = { command_arg(command, 0) };
-	struct show shown = listing;
 	int err;
-
-	if (name.cell && *name.cell)
-		shown.none = "that cell has no route here; `cell http routes` lists all";
 
 	if (verb == &address_table)
 		return address(command);
 	if (verb == &openapi_table)
 		return openapi(command);
+	if (verb == &sites_table)
+		return show_method(command, &http_ref, &http_service, "Sites", NULL,
+				   &site_listing);
+	if (verb == &renew_table)
+		return renew(command);
 	if (verb != &remove_table)
-		return show_method(command, &http_ref, &http_service,
-				   verb == &add_table ? "Add" : "Routes", &name, &shown);
+		return routes(command, &name, verb == &add_table);
 	err = http_remove(command_call(command), &name);
 	if (!err && command->is_json)
 		return command_json(command, json_pack("{s:s}", "cell", name.cell));

@@ -4,6 +4,8 @@
 #include "files/copies.h"
 #include "guard/passes.h"
 #include "route/route.h"
+#include "site/ready.h"
+#include "site/sites.h"
 
 #include <cell/internal/condition.h>
 #include <ev.h>
@@ -28,6 +30,8 @@ struct door {
 				   */
 	struct copies copies;
 	struct passes passes;
+	struct sites sites;
+	struct readiness ready;
 	const char *node, *resolver; /* the latter is "" if there is none */
 };
 

@@ -14,8 +14,10 @@ static void health_check(struct cell_call *call, void *userdata)
 {
 	struct door *door = userdata;
 	struct cell_error err;
-	int r = store_load(door, &err) ?: http_server_check(door->server, &err);
+	int r = store_load(door, &err);
 
+	if (r == 0)
+		r = sites_check(&door->sites, &err) ?: http_server_check(door->server, &err);
 	cell_set_health(call, r                    ? err.text
 			      : door->refused.code ? door->refused.text
 						   : passes_trouble(&door->passes));
@@ -40,6 +42,8 @@ int main(void)
 	err = err ?: follow_start(&door, call);
 	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
 	if (!err)
+		err = sites_start(&door, call);
+	if (!err)
 		err = http_checks_serve(call, &door);
 	if (!err)
 		err = release_serve(&door, call);
@@ -53,5 +57,6 @@ int main(void)
 	exit_code = cell_exit(call, err);
 	route_table_unref(door.table);
 	copies_deinit(&door.copies);
+	sites_deinit(&door.sites);
 	return exit_code;
 }

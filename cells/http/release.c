@@ -57,6 +57,7 @@ static int routes_put(struct door *door, const struct ops_release *in, struct ce
 			versions[n++] =
 				(struct http_version){ .cell = in->program,
 						       .schema = in->versions[i].schema,
+						       .site = in->versions[i].site,
 						       .is_released = true };
 	return store_put(door, in->program, versions, n, false, err);
 }

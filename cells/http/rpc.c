@@ -1,6 +1,7 @@
 /* The methods of proto/http.proto. */
 #include "door.h"
 #include "openapi/openapi.h"
+#include "site/list.h"
 #include <cell/internal/http/server.h>
 
 #include <cell/cell.h>
@@ -37,7 +38,7 @@ static int by_path(const void *a, const void *b)
 {
 	const struct http_route_info *x = a, *y = b;
 
-	return strcmp(x->path, y->path) ?: strcmp(x->method, y->method);
+	return strcmp(x->path, y->path) ?: strcmp(x->method, y->method) ?: strcmp(x->cell, y->cell);
 }
 
 static int list(struct cell_call *call, const struct door *door, const char *cell,
@@ -56,9 +57,14 @@ static int list(struct cell_call *call, const struct door *door, const char *cel
 
 		if (!*cell || strcmp(it->cell->ref.cell, cell) == 0)
 			all[out->n_routes++] = (struct http_route_info){
-				it->verb, it->path, it->cell->ref.cell,
-				it->method ? it->method->full_name : it->folder.dir,
-				it->guard.text
+				.method = it->verb,
+				.path = it->path,
+				.cell = it->cell->ref.cell,
+				.handler =
+					it->method ? it->method->full_name : it->folder.dir,
+				.guard = it->guard.text,
+				.n_hosts = it->cell->site->n_hosts,
+				.hosts = it->cell->site->hosts,
 			};
 	}
 	qsort(all, out->n_routes, sizeof *all, by_path);
@@ -142,6 +148,35 @@ static int address(struct cell_call *, void *self, struct http_addresses *out)
 	return 0;
 }
 
+static int sites(struct cell_call *call, void *self, struct http_site_list *out)
+{
+	int err = owner_check(call, NULL);
+
+	if (err)
+		return err;
+	sites_look(self, call);
+	return sites_list(self, call, out);
+}
+
+static int renew(struct cell_call *call, void *self, const struct http_host_name *in)
+{
+	return owner_check(call, NULL) ?: sites_renew(self, call, in->host);
+}
+
+static int leave(struct cell_call *call, void *self, struct http_leaving *out)
+{
+	int err = owner_check(call, NULL);
+
+	if (!err)
+		ready_leave(self, out);
+	return err;
+}
+
+static int close_(struct cell_call *call, void *self, const struct http_closing *in)
+{
+	return owner_check(call, NULL) ?: ready_close(self, call, in->drain_ms);
+}
+
 const struct http_handlers door_handlers = {
 	.register_ = routes_register,
 	.add = add,
@@ -149,4 +184,8 @@ const struct http_handlers door_handlers = {
 	.routes = routes,
 	.describe = describe,
 	.address = address,
+	.sites = sites,
+	.renew = renew,
+	.leave = leave,
+	.close = close_,
 };

@@ -3,5 +3,5 @@ http_ARCHIVES := $(COMMAND_LIB) $(HTTP_LIB)
 http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
-http_MAX_KIB := 1000
+http_MAX_KIB := 1250
 http_IMPURE += checks

@@ -28,6 +28,7 @@ static void table_take(struct door *door, struct route_table *table, const struc
 	door->loaded = *file;
 	door->n_tables++;
 	cell_event_set(&door->wake);
+	cell_event_set(&door->sites.wake);
 }
 
 static int file_decode(const char *path, struct cell_arena *arena, struct http_stored *stored,
@@ -97,12 +98,25 @@ static int file_write(struct door *door, const struct http_stored *stored,
 	return r < 0 ? path_fail(err, r, "write", path) : 0;
 }
 
+static bool is_same_site(const struct ops_site *a, const struct ops_site *b)
+{
+	if (!a || !b)
+		return a == b;
+	if (a->n_hosts != b->n_hosts)
+		return false;
+	for (size_t i = 0; i < a->n_hosts; i++)
+		if (strcmp(a->hosts[i], b->hosts[i]) != 0)
+			return false;
+	return strcmp(a->acme, b->acme) == 0 && strcmp(a->acme_root, b->acme_root) == 0;
+}
+
 static bool is_among(const struct http_version *one, const struct http_version *all, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (all[i].schema->fingerprint == one->schema->fingerprint &&
 		    all[i].is_added == one->is_added &&
-		    all[i].is_released == one->is_released)
+		    all[i].is_released == one->is_released &&
+		    is_same_site(all[i].site, one->site))
 			return true;
 	return false;
 }

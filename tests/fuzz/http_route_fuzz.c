@@ -23,9 +23,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (*path)
 		*path++ = '\0';
 	if (pattern_parse(&route.pattern, text, &table.arena, NULL) == 0)
-		cell_assert(tree_add(&table, &route, &other) == 0);
+		cell_assert(tree_add(&table.root, &table.arena, &route, &other) == 0);
 	cell_assert(route.pattern.at <= strlen(text));
-	if (route_match(&table, "GET", path, &table.arena, &match) == 0)
+	if (route_match(table.root, "GET", path, &table.arena, &match) == 0)
 		for (size_t i = 0; i < route.pattern.n_names; i++)
 			cell_assert(strlen(match.values[i]) < strlen(path));
 	cell_arena_deinit(&table.arena);

@@ -13,7 +13,7 @@ servers_start() {
 	local i n=$1
 	shift
 	mesh_up 1 "$@"
-	cell -q init --server "${ip[1]}"
+	${wired[1]:-} cell -q init --server "${ip[1]}"
 	for ((i = 2; i <= n; i++)); do
 		mesh_up "$i" "$@"
 		servers_join "$i"
@@ -30,7 +30,7 @@ servers_start() {
 servers_join() {
 	local line
 	line=$(mesh_on "${2:-1}" cell -q gateway invite --server)
-	mesh_on "$1" sh -c "${line/cell join/cell -q join}"
+	mesh_on "$1" ${wired[$1]:-} sh -c "${line/cell join/cell -q join}"
 }
 
 # servers_remove I J...: nodes J... sign the removal of node I

@@ -1,6 +1,6 @@
 /* The services that every gRPC server has: health and reflection. */
 #include "../../../core/libcell-json/json.h"
-#include "../route/route.h"
+#include "../route/dispatch.h"
 #include <cell/internal/http/exchange.h>
 #include "flow.h"
 #include "grpc.h"
@@ -53,6 +53,7 @@ static int health_of(struct flow *flow, struct route_table *table, const char *s
 	struct cell_call *call = flow->call;
 	const struct cell_arena_mark mark = cell_mark(call);
 	const struct route *route = table->routes, *end = route + table->n_routes;
+	const struct reach reach = reach_of(table, flow->exchange);
 	struct cell_bytes out;
 	int r;
 
@@ -60,7 +61,7 @@ static int health_of(struct flow *flow, struct route_table *table, const char *s
 		return NOT_SERVING;
 	if (!*service)
 		return cell_is_healthy(call) ? SERVING : NOT_SERVING;
-	while (route != end && (route->kind != ROUTE_RPC ||
+	while (route != end && (route->kind != ROUTE_RPC || !reach_has(&reach, route) ||
 				strcmp(route->method->service->name, service) != 0))
 		route++;
 	if (route == end)
@@ -115,12 +116,14 @@ static int health(struct flow *flow, const void *userdata)
 static int reflect(struct flow *flow, const void *userdata)
 {
 	struct route_table *table = *(struct route_table *const *)userdata;
+	const struct reach reach = reach_of(table, flow->exchange);
 	struct reflection shown = { .arena = cell_arena(flow->call) };
 	int r = 0;
 
 	table->n_refs++;
 	for (size_t i = 0; i < table->n_routes; i++)
-		if (table->routes[i].kind == ROUTE_RPC)
+		if (table->routes[i].kind == ROUTE_RPC &&
+		    reach_has(&reach, &table->routes[i]))
 			reflection_add(&shown, table->routes[i].method);
 	for (size_t i = 0; i < health_service.n_methods; i++)
 		if (own_method(&health_service, i))

@@ -1,6 +1,7 @@
 /* The document as a whole, and its paths. */
 #include "openapi.h"
 
+#include "../route/tree.h"
 #include "document.h"
 
 #include <cell/internal/fnv.h>
@@ -153,12 +154,33 @@ static json_t *document_make(struct document *d, const struct route **routes, si
 			 "securitySchemes", d->security);
 }
 
+/* Add ROUTE to the N ROUTES, which the tree at *ROOT has, too. Hosts may share a path. */
+static int route_choose(const struct route **routes, size_t *n, struct route_node **root,
+			const struct route *route, struct cell_arena *arena,
+			struct cell_error *err)
+{
+	const struct route *other;
+
+	if (tree_add(root, arena, route, &other) < 0)
+		return no_memory(err, "the OpenAPI document");
+	if (!other)
+		routes[(*n)++] = route;
+	else if (strcmp(other->cell->ref.cell, route->cell->ref.cell) != 0)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "%s and %s both have %s %s, for different hosts; name one: "
+				 "cell http openapi %s",
+				 other->cell->ref.cell, route->cell->ref.cell, route->verb,
+				 route->path, route->cell->ref.cell);
+	return 0;
+}
+
 int openapi_write(const char **ret_text, const struct route_table *table, const char *cell,
 		  struct cell_arena *arena, struct cell_error *err)
 {
 	const struct route **routes =
 		cell_arena_calloc(arena, table->n_routes + 1, sizeof(struct route *));
 	struct document d = { .arena = arena };
+	struct route_node *root = NULL;
 	const char *kept;
 	json_t *whole;
 	size_t n = 0;
@@ -166,10 +188,15 @@ int openapi_write(const char **ret_text, const struct route_table *table, const 
 
 	if (!routes)
 		return no_memory(err, "the OpenAPI document");
-	for (size_t i = 0; i < table->n_routes; i++)
-		if (table->routes[i].kind == ROUTE_REST &&
-		    (!*cell || strcmp(table->routes[i].cell->ref.cell, cell) == 0))
-			routes[n++] = &table->routes[i];
+	for (size_t i = 0; i < table->n_routes; i++) {
+		const struct route *it = &table->routes[i];
+
+		if (it->kind != ROUTE_REST ||
+		    (*cell && strcmp(it->cell->ref.cell, cell) != 0))
+			continue;
+		if (route_choose(routes, &n, &root, it, arena, err) < 0)
+			return err->code;
+	}
 	if (!n)
 		return cell_fail(err, CELL_NOT_FOUND,
 				 "%.63s has no route to describe; http-macros(7) says how a "

@@ -5,6 +5,8 @@
 #include "../grpc/grpc.h"
 #include "../guard/visitor.h"
 #include "../rest/rest.h"
+#include "../site/front.h"
+#include "host.h"
 #include <cell/internal/http/exchange.h>
 
 #include <cell/cell.h>
@@ -154,11 +156,33 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	route_table_unref(table);
 }
 
+struct reach reach_of(const struct route_table *table, const struct exchange *exchange)
+{
+	return (struct reach){ .table = table,
+			       .host = route_host_find(table, exchange->host),
+			       .is_on_site_port = exchange->is_on_site_port };
+}
+
 static int find(const struct door *door, struct cell_call *call,
 		const struct exchange *exchange, struct match *match)
 {
-	return route_match(door->table, exchange->method, exchange->path, cell_arena(call),
-			   match);
+	const struct route_table *table = door->table;
+	struct reach reach;
+
+	if (!table->n_hosts && !exchange->is_on_site_port)
+		return route_match(table->root, exchange->method, exchange->path,
+				   cell_arena(call), match);
+	reach = reach_of(table, exchange);
+	return reach_match(&reach, exchange->method, exchange->path, cell_arena(call), match);
+}
+
+static void absent_refuse(struct cell_call *call, struct exchange *exchange,
+			  const struct route_table *table)
+{
+	if (table->n_hosts && !route_host_find(table, exchange->host))
+		exchange_refuse(call, exchange, 404, "no route has this host and path");
+	else
+		exchange_refuse(call, exchange, 404, "no route has this path");
 }
 
 void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
@@ -169,7 +193,9 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 	struct match match;
 	int r;
 
-	if (files_serve_challenge(call, exchange, door->state)) {
+	/* The second byte spares most requests the comparison. */
+	if ((exchange->path[1] == '.' && front_serve(call, exchange, door)) ||
+	    (door->table->n_hosts && front_redirect(call, exchange, door))) {
 		figures_end(door->figures, began_ns, 0);
 		return;
 	}
@@ -192,7 +218,7 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 			"none is '.' or '..'",
 			ROUTE_SEGMENTS_MAX);
 	else if (r == ROUTE_ABSENT)
-		exchange_refuse(call, exchange, 404, "no route has this path");
+		absent_refuse(call, exchange, door->table);
 	else if (r == ROUTE_WRONG_VERB &&
 		 exchange_set_header(call, exchange, "allow", match.allow) == 0)
 		exchange_refuse(call, exchange, 405, "this path allows only %s", match.allow);

@@ -1,7 +1,7 @@
 /* From a request to its route, and from a route to its cell. */
 #pragma once
 
-#include "route.h"
+#include "host.h"
 
 #include <cell/stream.h>
 
@@ -12,6 +12,9 @@ struct exchange;
  * it passes on has the request's `traceparent` and `Idempotency-Key`.
  */
 void dispatch(struct cell_call *call, struct exchange *exchange, void *door);
+
+/* What the request can reach of TABLE. */
+struct reach reach_of(const struct route_table *table, const struct exchange *exchange);
 
 /* Call ROUTE's method, as cell_invoke_bytes() does. */
 int route_invoke(struct cell_call *call, const struct route *route, const uint8_t *in,

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "../../../core/libcell-json/schema.h"
+#include "../site/plan.h"
 #include "http.cell.h"
 #include "http_marks.cell.h"
 #include "pattern.h"
@@ -14,6 +15,7 @@
 #include <cell/internal/proxy.h>
 
 struct rest_plan;
+struct route_node;
 
 /*
  * Connections to one cell. Each goes to one instance, so unary calls get one for each.
@@ -28,6 +30,7 @@ struct route_cell {
 	struct cell_ref ref;
 	struct schema *schema;
 	const struct ops_schema_report *report; /* has the schema's bytes */
+	const struct ops_site *site;            /* never NULL; it may have no host */
 	struct cell_ref lanes[LANES_UNARY + LANES_STREAM];
 	unsigned n_instances, turn;
 	uint64_t asked; /* for follow.c: which instances it has asked last */
@@ -64,6 +67,14 @@ struct route {
 	struct http_folder folder; /* only for ROUTE_FILES */
 };
 
+/* The routes for one host name. */
+struct route_host {
+	struct site_spec spec; /* of the first cell by name, so that all doors agree */
+	const char *cell;      /* that one */
+	bool needs_auth;
+	struct route_node *root;
+};
+
 struct route_table {
 	struct route *routes;
 	size_t n_routes;
@@ -72,7 +83,9 @@ struct route_table {
 	size_t n_cells;
 	bool needs_auth;                 /* a route of another cell has a guard */
 	const struct http_version *auth; /* that cell's newest version; or NULL */
-	struct route_node *root;
+	struct route_node *root;         /* of the routes without a host */
+	struct route_host *hosts;
+	size_t n_hosts;
 	struct cell_arena arena;
 	unsigned n_refs;
 };
@@ -86,7 +99,7 @@ struct match {
 
 /*
  * Make a table of STORED, which it copies. Of a cell's versions, the first that has a route
- * answers it. Returns 0; CELL_ALREADY_EXISTS if two cells have one route;
+ * answers it. Returns 0; CELL_ALREADY_EXISTS if two cells have one route for a host;
  * CELL_INVALID_ARGUMENT for a wrong mark; -ENOMEM.
  */
 int route_table_new(struct route_table **ret_table, const struct http_stored *stored,
@@ -98,8 +111,8 @@ void route_table_unref(struct route_table *table);
 enum { ROUTE_ABSENT = 1, ROUTE_WRONG_VERB, ROUTE_BAD_PATH };
 
 /*
- * Find the route for VERB and the raw PATH, which has no query. Texts of *MATCH are in ARENA.
- * Returns 0, one of the outcomes above, or -ENOMEM.
+ * Find the route for VERB and the raw PATH, which has no query, below the ROOT of a table or
+ * a host. Texts of *MATCH are in ARENA. Returns 0, one of the outcomes above, or -ENOMEM.
  */
-int route_match(const struct route_table *table, const char *verb, const char *path,
+int route_match(const struct route_node *root, const char *verb, const char *path,
 		struct cell_arena *arena, struct match *match);

@@ -1,11 +1,13 @@
 /* Reads the marks of schemas, and makes routes of them. */
 #include "../rest/plan.h"
 #include "auth_marks.cell.h"
+#include "host.h"
 #include "tree.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/ticket.h>
 #include <google/api/http.cell.h>
@@ -245,13 +247,28 @@ static int service_read(struct reader *reader, const struct schema_service *serv
 	return r;
 }
 
+/* These texts become arguments of the ACME client, and headers. */
+static int site_check(const struct ops_site *site, struct cell_error *err)
+{
+	int r = *site->acme ? policy_acme_check(site->acme, err) : 0;
+
+	for (size_t i = 0; r == 0 && i < site->n_hosts; i++)
+		r = policy_host_check(site->hosts[i], err);
+	return r;
+}
+
 static int cell_read(struct reader *reader, const struct http_version *version)
 {
+	static const struct ops_site no_site = { .acme = "", .acme_root = "" };
 	const struct ops_schema_report *report = version->schema;
 	struct route_cell *cell = reader->cell;
 	int r;
 
 	*cell = (struct route_cell){ .ref = { .cell = version->cell }, .report = report };
+	cell->site = version->site ? version->site : &no_site;
+	r = site_check(cell->site, reader->err);
+	if (r < 0)
+		return r;
 	if (!report || !report->n_services)
 		return wrong(reader, "%s has no schema", version->cell);
 	r = schema_parse(&cell->schema, report->file_descriptor_set,
@@ -271,15 +288,18 @@ static int cell_read(struct reader *reader, const struct http_version *version)
 	return r;
 }
 
-/* Enter the route behind TABLE's last one. A newer version of its cell may have it already.
- */
-static int route_enter(struct route_table *table, struct cell_error *err)
+static bool needs_auth(const struct route *route)
 {
-	struct route *route = &table->routes[table->n_routes];
-	const struct route *other;
-	int r = 0;
+	return route->guard.text && !route->guard.is_off && !route->is_of_auth;
+}
 
-	if (tree_add(table, route, &other) < 0)
+/* Returns 1; 0 if a newer version of its cell has the route there already; or an error. */
+static int tree_enter(struct route_table *table, struct route_node **root,
+		      const struct route *route, struct cell_error *err)
+{
+	const struct route *other;
+
+	if (tree_add(root, &table->arena, route, &other) < 0)
 		return no_memory(err, "a route");
 	if (other && other->cell == route->cell)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
@@ -295,10 +315,43 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 			"run `cell forget %s`",
 			other->cell->ref.cell, other->verb, other->path,
 			other->cell->ref.cell);
-	if (other)
-		return 0;
+	return !other;
+}
+
+/* The same for the trees of all its hosts: 1 if one has taken it. */
+static int trees_enter(struct route_table *table, const struct route *route,
+		       struct cell_error *err)
+{
+	const struct ops_site *site = route->cell->site;
+	bool is_taken = false;
+
+	if (!site->n_hosts)
+		return tree_enter(table, &table->root, route, err);
+	for (size_t i = 0; i < site->n_hosts; i++) {
+		struct route_host *host = route_host_add(table, route->cell, site->hosts[i]);
+		int r;
+
+		if (!host)
+			return no_memory(err, "a host");
+		r = tree_enter(table, &host->root, route, err);
+		if (r < 0)
+			return cell_wrap(err, r, "%s", site->hosts[i]);
+		host->needs_auth |= r && needs_auth(route);
+		is_taken |= r;
+	}
+	return is_taken;
+}
+
+/* Enter the route behind TABLE's last one. */
+static int route_enter(struct route_table *table, struct cell_error *err)
+{
+	struct route *route = &table->routes[table->n_routes];
+	int r = trees_enter(table, route, err);
+
+	if (r <= 0)
+		return r;
 	table->n_routes++;
-	table->needs_auth |= route->guard.text && !route->guard.is_off && !route->is_of_auth;
+	table->needs_auth |= needs_auth(route);
 	route->names = route->pattern.names;
 	route->n_names = route->pattern.n_names;
 	if (route->kind == ROUTE_REST)

@@ -39,10 +39,10 @@ static bool clash(const struct route *a, const struct route *b)
 	       (a->kind == ROUTE_RPC || b->kind == ROUTE_RPC || is_same(a->verb, b->verb));
 }
 
-int tree_add(struct route_table *table, const struct route *route,
+int tree_add(struct route_node **root, struct cell_arena *arena, const struct route *route,
 	     const struct route **ret_other)
 {
-	struct route_node **link = &table->root, *node = NULL;
+	struct route_node **link = root, *node = NULL;
 	size_t n = route->pattern.n_segments;
 	const struct route **added;
 
@@ -51,7 +51,7 @@ int tree_add(struct route_table *table, const struct route *route,
 	for (size_t i = 0; i <= n; i++) {
 		if (i)
 			link = link_of(node, route->pattern.segments[i - 1]);
-		node = *link = *link ?: cell_arena_calloc(&table->arena, 1, sizeof *node);
+		node = *link = *link ?: cell_arena_calloc(arena, 1, sizeof *node);
 		if (!node)
 			return -ENOMEM;
 		node->segment = i ? route->pattern.segments[i - 1] : "";
@@ -60,7 +60,7 @@ int tree_add(struct route_table *table, const struct route *route,
 		if (clash(*ret_other = node->routes[i], route))
 			return 0;
 	*ret_other = NULL;
-	added = array_push(&table->arena, node->routes, node->n_routes);
+	added = array_push(arena, node->routes, node->n_routes);
 	if (added)
 		*added = route;
 	return added ? 0 : -ENOMEM;
@@ -242,7 +242,7 @@ static int values_take(const struct search *search, struct cell_arena *arena,
 	return 0;
 }
 
-int route_match(const struct route_table *table, const char *verb, const char *path,
+int route_match(const struct route_node *root, const char *verb, const char *path,
 		struct cell_arena *arena, struct match *match)
 {
 	char *room = cell_arena_alloc(arena, strlen(path) + 1);
@@ -256,11 +256,11 @@ int route_match(const struct route_table *table, const char *verb, const char *p
 		return -ENOMEM;
 	if (!split(&search, path, room))
 		return ROUTE_BAD_PATH;
-	match->route = find_with_suffix(&search, table->root);
+	match->route = find_with_suffix(&search, root);
 	if (match->route)
 		return values_take(&search, arena, match);
 	match->allow = search.allow.len ? search.allow.text : NULL;
-	if (is_same(verb, "GET") && find_files(&search, table->root, match)) {
+	if (is_same(verb, "GET") && find_files(&search, root, match)) {
 		(void)decode(room, match->rest, strchr(match->rest, '\0'), "/");
 		match->rest = room;
 		return 0;

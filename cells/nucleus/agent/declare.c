@@ -160,11 +160,22 @@ static int provider_tell(struct round *round, struct cell_call *call,
 	return err == CELL_UNIMPLEMENTED ? 0 : err;
 }
 
+/* Every door serves a host: any of them may be the one that the name leads to. */
+static bool has_site(const struct ops_release *release, const struct provider *provider)
+{
+	for (size_t i = 0; i < release->n_versions; i++)
+		if (release->versions[i].site)
+			return strcmp(provider->cell, HTTP_CELL) == 0;
+	return false;
+}
+
 static void provider_match(struct round *round, struct cell_call *call,
 			   const struct provider *provider)
 {
 	const struct plan *plan = &round->plan;
-	const bool is_of_use = plan->runs_here || (plan->serves_mesh && !provider->is_local);
+	const bool is_of_use = plan->runs_here ||
+			       (plan->serves_mesh && !provider->is_local) ||
+			       has_site(&round->release, provider);
 	const bool is_needed = is_of_use && release_needs(&round->release, provider->cell);
 	bool holds_back;
 	int err;

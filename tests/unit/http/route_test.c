@@ -18,7 +18,7 @@ static const struct route *add(const char *verb, const char *path)
 							  : ROUTE_REST,
 				 verb, .path = path };
 	ck_assert_int_eq(pattern_parse(&route->pattern, path, &table.arena, NULL), 0);
-	ck_assert_int_eq(tree_add(&table, route, &other), 0);
+	ck_assert_int_eq(tree_add(&table.root, &table.arena, route, &other), 0);
 	return other;
 }
 
@@ -27,7 +27,7 @@ static const char *find(const char *verb, const char *path)
 {
 	struct strbuf text = strbuf_new(&table.arena);
 	struct match match;
-	int r = route_match(&table, verb, path, &table.arena, &match);
+	int r = route_match(table.root, verb, path, &table.arena, &match);
 
 	if (r == ROUTE_WRONG_VERB)
 		return match.allow;

@@ -1,0 +1,1 @@
+http_IMPURE += site/acme site/front site/list site/order site/problem site/ready site/sites
