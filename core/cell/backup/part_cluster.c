@@ -231,23 +231,20 @@ int cluster_check_deployments(struct command *command, const char **ret_waiting)
 
 /* ---- topics ---- */
 
-/* Returns 1 at the end of the file. */
+/* Returns 1 at the end of the file. An item may be empty. */
 static int entry_send(struct command *command, int fd, struct cell_stream *stream)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct topics_entry entry;
-	uint8_t head[4], *bytes = NULL;
+	uint8_t head[4] = { 0 }, *bytes;
 	const ssize_t n = fd_read_all(fd, head, sizeof head);
-	size_t len = 0;
+	const size_t len = cell_load_u32(head);
 	int r;
 
 	if (n == 0)
 		return 1;
-	if (n == sizeof head)
-		len = cell_load_u32(head);
-	if (len && len <= ENTRY_MAX_BYTES)
-		bytes = cell_arena_alloc(&arena, len);
-	if (!bytes || fd_read_all(fd, bytes, len) != (ssize_t)len)
+	bytes = len <= ENTRY_MAX_BYTES ? cell_arena_alloc(&arena, len + 1) : NULL;
+	if (n != sizeof head || !bytes || fd_read_all(fd, bytes, len) != (ssize_t)len)
 		return command_fail(command, CELL_DATA_LOSS, "cannot read the saved topics");
 	r = message_decode(&arena, &topics_entry_type, (struct cell_bytes){ len, bytes },
 			   &entry, &command->error);
