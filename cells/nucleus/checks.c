@@ -221,10 +221,12 @@ static void disk_check(struct checks *checks)
 			    "free or add space on the disk with the state directory");
 }
 
-static void backup_check(struct checks *checks)
+static void backup_check(struct checks *checks, bool is_server)
 {
-	static const char remedy[] =
-		"run `cell backup --force node.tar` daily, and keep the file elsewhere";
+	const char *remedy =
+		is_server
+			? "run `cell backup --mesh --every 1d backups`, and keep copies elsewhere"
+			: "run `cell backup --force node.tar` daily, and keep the file elsewhere";
 	const char *path = checks_text(checks, "%s/" BACKUP_FILE, cell_state_folder() ?: "");
 	long long saved_s = 0, hours;
 	char text[32];
@@ -259,16 +261,17 @@ static int note_backup(struct cell_call *call, void *)
 
 static int report(struct cell_call *call, void *self, struct ops_check_report *out)
 {
+	struct nucleus *nucleus = self;
 	struct checks checks;
 	int err = checks_begin(&checks, call, out);
 
 	if (err)
 		return err;
-	err = instances_check(&checks, self);
+	err = instances_check(&checks, nucleus);
 	if (err)
 		return err;
 	disk_check(&checks);
-	backup_check(&checks);
+	backup_check(&checks, nucleus->server.is_server);
 	return checks.err;
 }
 
