@@ -290,7 +290,11 @@ static int stage_fill(struct restoring *restoring)
 	r = r ?: restored_bind_tables("state/celldb", err);
 	r = r ?: restored_end_tokens("state", time_ms_of(restoring->contents), err);
 	r = r ?: setup_make(&restoring->setup, NULL, err);
-	return r ?: settings_place(restoring);
+	r = r ?: settings_place(restoring);
+	/* A new node must not found a mesh at the address of the old one. */
+	if (r == 0 && !restoring->setup.is_made && !restoring->options->same_node)
+		r = setup_drop_server(&restoring->setup, err);
+	return r;
 }
 
 static int stage_move(struct restoring *restoring, int statedir)
