@@ -2,7 +2,6 @@
 # Backups into a folder, to a command, and on a schedule. cell/backup.bats has the file itself.
 
 load "$CELL_TOP/tests/lib/node"
-load "$CELL_TOP/tests/lib/follow"
 
 setup() {
 	node_start "log = log"
@@ -54,4 +53,12 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	cell -q backup --verify saves/*
 	cell -q backup --every 0
 	schedule_says '.command == null'
+}
+
+@test "a schedule and the mark of a restore, in format 1, are read" {
+	install -D -t "$CELL_STATEDIR/backup.shipped" "$CELL_TOP"/tests/formats/backup-mesh-1/{schedule,restoring}
+	schedule_says '.every_ms == 86400000 and (.command | contains("cat >/dev/null"))'
+	is_unhealthy "a restore is not finished"
+	run -0 cell call backup Session <<<'{"line": "{\"step\": \"look\"}"}'
+	[[ $output == *is_whole*true* ]]
 }

@@ -67,7 +67,6 @@ name_at() { web "$1" /me -H "Authorization: Bearer $2" | jq -er .text; }
 	web 5 /orders --json '{"id": 1}'
 	until_so 60 books_agree
 	until_so 60 all_healthy
-	cell -q restart shop
 	run -7 cell restore mesh.tar
 	[[ $output == *"has the deployment shop already"* ]]
 }
