@@ -52,6 +52,7 @@ int main(void)
 		err = cell_loop_run(call);
 		health_on_ask(call, NULL, NULL);
 	}
+	sites_stop(&door.sites, call);
 	http_server_close(door.server);
 	passes_deinit(&door.passes);
 	exit_code = cell_exit(call, err);

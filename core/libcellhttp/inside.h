@@ -11,6 +11,7 @@
 #include "conf.h"
 #include <cell/internal/http/server.h>
 
+#include <cell/internal/condition.h>
 #include <cell/internal/list.h>
 #include <cell/server.h>
 #include <ev.h>
@@ -59,6 +60,7 @@ struct http_server {
 	ev_timer tick; /* each second, while there are connections */
 	bool is_draining, has_warned;
 	struct cell_event is_empty;
+	struct task_lock emptying; /* only one may wait for that event */
 };
 
 struct protocol {

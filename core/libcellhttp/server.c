@@ -145,12 +145,15 @@ void http_server_drain(struct http_server *server, struct cell_call *call)
 		server->is_draining = true;
 		listeners_drain(server);
 	}
+	if (task_lock_take(&server->emptying, call) < 0)
+		return;
 	for (bool is_final = false; server->n_conns && !cell_call_is_cancelled(call);
 	     is_final = true) {
 		dismiss_all(server, is_final);
 		server->is_empty.has_happened = false;
 		(void)cell_event_wait(cell_within_ms(call, GRACE_MS), &server->is_empty);
 	}
+	task_lock_release(&server->emptying);
 }
 
 /* cellcore ends the wait after the manifest's drain-timeout. */

@@ -452,6 +452,11 @@ int sites_start(struct door *door, struct cell_call *call)
 	return cell_spawn_task(call, look_task, door);
 }
 
+void sites_stop(struct sites *sites, struct cell_call *call)
+{
+	(void)task_lock_take(&sites->looking, call);
+}
+
 void sites_deinit(struct sites *sites)
 {
 	cell_arena_deinit(&sites->arena);

@@ -37,6 +37,9 @@ struct sites {
 
 /* Open the ports and load the certificates, and go on doing so in a task. Waits. */
 int sites_start(struct door *door, struct cell_call *call);
+
+/* Before the server closes: wait for the look that may use it, and allow no other. */
+void sites_stop(struct sites *sites, struct cell_call *call);
 void sites_deinit(struct sites *sites);
 
 /* Bring the sites up to date now. Waits. */

@@ -52,3 +52,16 @@ who() { at_door 1 "$1" /page | jq -r '.cell // .status'; }
 	run -0 cell http sites
 	[[ $output == *"shop.test "*"acme is off"* ]]
 }
+
+@test "the door finishes a request although the node is told twice to stop" {
+	page_deploy shop "host = shop.test"
+	url=$(cell http address)
+	mesh_begin 1 at_door 1 shop.test '/page?ms=3000' >"$BATS_TEST_TMPDIR/answer"
+	request=$begun
+	until_so 10 eval "${wired[1]} ss -Htn state established | grep -q ${url##*:}"
+	mesh_begin 1 cell -q call http Close '{"drain_ms": 20000}'
+	until_so 10 eval "! ${wired[1]} ss -Hltn | grep -q ${url##*:}"
+	cell -q down --drain 20s
+	mesh_await "$request"
+	[ "$(jq -r .cell "$BATS_TEST_TMPDIR/answer")" = shop ]
+}
