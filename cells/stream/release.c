@@ -73,6 +73,9 @@ static void topics_match(struct matching *it)
 {
 	struct topic *topic;
 
+	/* Other nodes would hear that nobody holds them. */
+	if (it->release->is_behind)
+		return;
 	for (size_t i = 0; i < it->n_topics; i++)
 		if (!it->release->only_updates || topic_find(it->self, it->topics[i].name))
 			topic_match(it, &it->topics[i]);

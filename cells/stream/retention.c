@@ -3,14 +3,17 @@
  * due.
  */
 #include "raft.h"
+#include "holders.h"
 #include "stream.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/test_node.h>
 
 #define RETRY_MIN_MS 1000
+#define OUTDATED_MS  5000
 #define HOUR_MS      3600000
 
 /* The time by which the messages of TOPIC age. False: it is not known now. */
@@ -31,6 +34,38 @@ static void due_within(uint64_t *due_ms, uint64_t span_ms)
 
 	if (at_ms < *due_ms)
 		*due_ms = at_ms;
+}
+
+/*
+ * Set TOPIC's `is_outdated`. A node that was away follows an old release for a while, and
+ * must not trim the log of all nodes by its RETENTION_MS.
+ */
+static int outdated_check(struct stream *self, struct cell_call *call, struct topic *topic,
+			  uint64_t retention_ms)
+{
+	const char *name = cell_arena_printf(cell_arena(call), "topic %s", topic->name) ?: "";
+	struct embedded *copy = &self->raft->copy;
+	const bool was_outdated = topic->is_outdated;
+	struct stream_topic known = { 0 };
+	struct cell_bytes note = { 0 };
+	int r;
+
+	topic->is_outdated = false;
+	if (!topic_is_in_raft(self, topic))
+		return 0;
+	r = copy->catch_up(copy, call) ?: raft_note(self->raft, call, name, &note);
+	if (r == 0 && note.len)
+		r = message_decode(cell_arena(call), &stream_topic_type, note, &known,
+				   cell_error_slot(call));
+	if (r < 0 || !known.n_holders || !known.settings)
+		return r;
+	topic->is_outdated =
+		retention_longer(known.settings->retention_ms, retention_ms) != retention_ms;
+	if (topic->is_outdated && !was_outdated)
+		cell_log(CELL_LOG_INFO, "catalog", "retention_waits",
+			 "topic=%s reason=\"another node's release keeps it longer\"",
+			 topic->name);
+	return 0;
 }
 
 /* A message stays a tenth longer, so that one round drops many. Lowers *DUE_MS. */
@@ -65,6 +100,13 @@ static int topic_expire(struct stream *self, struct cell_call *call, struct topi
 	ends_ms = (uint64_t)batch.records->time_ms + retention_ms;
 	if (ends_ms + slack_ms > now_ms) {
 		due_within(due_ms, ends_ms + slack_ms - now_ms);
+		return 0;
+	}
+	r = outdated_check(self, call, topic, retention_ms);
+	if (r < 0)
+		return r;
+	if (topic->is_outdated) {
+		due_within(due_ms, OUTDATED_MS);
 		return 0;
 	}
 	r = log->ops->trim(log, call, topic->name, (int64_t)(now_ms - retention_ms) + 1,

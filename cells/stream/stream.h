@@ -64,6 +64,7 @@ struct topic {
 	bool is_written;                   /* this process has published to it */
 	bool is_adopted;                   /* its log has heard that we do not only read it */
 	bool is_news;                      /* other nodes have not heard of its last change */
+	bool is_outdated;                  /* a release on other nodes keeps it longer */
 	bool has_expiry;                   /* retention.c will look at it again */
 	struct cell_error trouble;         /* of the last publish */
 	uint64_t troubled_ms;

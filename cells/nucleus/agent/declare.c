@@ -64,7 +64,8 @@ static int versions_copy(struct round *round, struct cell_call *call)
 	*release = (struct ops_release){ .program = holding->cell,
 					 .state = round->plan.state,
 					 .versions = round->versions,
-					 .is_new = round->plan.is_new };
+					 .is_new = round->plan.is_new,
+					 .is_behind = round->plan.is_behind };
 	for (size_t i = 0; !err && i < RELEASE_VERSIONS_MAX && round->plan.revisions[i];
 	     i++) {
 		const struct slot *slot = holding_slot(holding, round->plan.revisions[i]);

@@ -45,12 +45,14 @@ struct plan plan_make(const struct holding *holding, const char *node, bool has_
 		plan.serves_mesh |=
 			revision->policy->serves_mesh || revision->policy->application;
 	}
+	plan.is_behind = n == 0 && !wanted->ended;
 	return plan;
 }
 
 bool plan_equal(const struct plan *a, const struct plan *b)
 {
 	return a->serial == b->serial && a->state == b->state && a->is_new == b->is_new &&
+	       a->is_behind == b->is_behind &&
 	       memcmp(a->revisions, b->revisions, sizeof a->revisions) == 0 &&
 	       a->runs_here == b->runs_here && a->serves_mesh == b->serves_mesh;
 }

@@ -10,7 +10,7 @@ struct plan {
 	uint64_t serial; /* of the accepted release; 0 = the node has accepted none */
 	enum ops_release_state state;
 	uint64_t revisions[RELEASE_VERSIONS_MAX]; /* the newest first; then 0 */
-	bool is_new;                              /* as in struct ops_release */
+	bool is_new, is_behind;                   /* as in struct ops_release */
 	bool runs_here;                           /* NODE has a share */
 	bool serves_mesh; /* the http, jobs and stream of every node may call it */
 };

@@ -53,6 +53,20 @@ everywhere() { mesh_on 1 "$@" && mesh_on 2 "$@" && mesh_on 3 "$@"; }
 	everywhere has_first
 }
 
+@test "a node with an old release does not trim a replicated topic by it" {
+	deploy second --node "${name[1]}"
+	cell stream replicate orders
+	sed -i '/^deployers/d' "${home[3]}/run/node.conf"
+	deploy first
+	until_so 60 prints withdrawn mesh_on 3 group .state
+	cell stream publish orders '{"id": 1}'
+	until_so 60 eval 'mesh_on 3 cell logs stream | grep -q retention_waits'
+	[ "$(topic .messages)" = 1 ]
+
+	deploy second
+	until_so 60 prints 0 topic .messages
+}
+
 @test "a cell that has lost what it knew gets it again when it starts" {
 	deploy first --node "${name[1]}"
 	mesh_on 3 cell -q retire jobs
