@@ -198,7 +198,7 @@ static inline const struct deploy_report *report_make(const struct machine *mach
 
 	*cell = (struct deploy_cell_report){
 		"shop",  machine->generation,  world.wanted.n_revisions,
-		reports, (uint32_t)machine->n, ""
+		reports, (uint32_t)machine->n, .former_node = ""
 	};
 	for (size_t r = 0; r < world.wanted.n_revisions; r++) {
 		struct deploy_load *load = scratch(1, sizeof *load);
