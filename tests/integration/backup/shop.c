@@ -45,11 +45,17 @@ static int charge(struct cell_call *call, const struct placed *in)
 	return bill_insert(call, &(struct bill){ .purchase = in->id });
 }
 
-/* No inbox guards this one: only an exact position keeps a message from coming twice. */
+/*
+ * No inbox guards this one: only an exact position keeps a message from coming twice. It is slow
+ * for the orders around the backup, so that one of them has its mail and is not done.
+ */
 [[stream::subscribe("orders", group = "mailing", parallel = 1)]]
 static int greet(struct cell_call *call, const struct placed *in)
 {
-	return mail_insert(call, &(struct mail){ .purchase = in->id });
+	const bool is_slow = in->id > 100000 && in->id % 100000 >= 8 && in->id % 100000 <= 20;
+	int err = mail_insert(call, &(struct mail){ .purchase = in->id });
+
+	return err || !is_slow ? err : cell_sleep_ms(call, 250);
 }
 
 [[events::projection("till", table = total)]]
