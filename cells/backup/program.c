@@ -103,7 +103,7 @@ int program_start(struct program *ret, const struct backups *self, struct cell_c
 	if (!self->program)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"the cell backup does not find its command; if cellcore is older than its cells, run `cell upgrade && cell retire backup`");
+			"the cell backup does not find its command; if cellcore is older than its cells, run `cell upgrade && cell retire backup && cell run backup`");
 	if (!argv)
 		return no_memory(cell_error_slot(call), "a command");
 	argv[0] = "cell-backup";

@@ -95,10 +95,12 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule *out)
 {
 	const struct backups *self = userdata;
+	int err = owner_check(call);
 
-	return owner_check(call)
-		       ?: message_copy(cell_arena(call), &backup_schedule_type,
-				       &self->schedule, out, cell_error_slot(call));
+	if (err)
+		return err;
+	return message_copy(cell_arena(call), &backup_schedule_type, &self->schedule, out,
+			    cell_error_slot(call));
 }
 
 /* ---- following it ---- */
@@ -255,6 +257,7 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 			       ?: "the last backup has failed";
 	if (self->is_running && now_ms > self->began_ms + SLOW_MS &&
 	    now_ms > self->began_ms + self->schedule.every_ms)
-		return "a backup runs for longer than its period; `cell retire backup` begins a new one";
+		return "a backup runs for longer than its period; to begin anew, run: "
+		       "cell retire backup && cell run backup";
 	return self->unstored.code ? self->unstored.text : NULL;
 }

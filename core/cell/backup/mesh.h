@@ -41,11 +41,11 @@ void servers_close(struct servers *servers);
 /* Whether WITHOUT has "@NODE". */
 bool without_has_node(const struct opts_list *without, const char *node);
 
-/* Send STEP, which it takes. Wait for the answer; an error names the server. */
-int server_send(struct servers *servers, struct server *server, json_t *step);
-int server_receive(struct servers *servers, struct server *server);
-/* Both, with all servers at once. */
+/* Send STEP, which it takes, to all servers, and wait for the answers. Errors name the
+ * server. */
 int servers_ask(struct servers *servers, json_t *step);
+/* The same, but each server begins when the one before has answered. */
+int servers_ask_in_turn(struct servers *servers, json_t *step);
 
 /* Copy the session's file to FD; or BYTES of FD, from AT on, to that file. */
 int server_download(struct servers *servers, struct server *server, int fd, struct bar *bar);
@@ -81,8 +81,13 @@ const char *part_path(const struct part *part, const char *name);
 
 int part_save(struct part *part);
 
-/* Wait until all parts have come to POINT. Without a part, these two do nothing. */
-int part_meet(struct saving *saving, const char *point);
+/* Without a part, the next three do nothing. */
+
+/* Wait until it is this node's turn to save the cells of ORDER, which it may have to drain.
+ */
+int part_turn_begin(struct saving *saving, enum treatment_order order);
+/* Wait until the drained cells run again, and then until all nodes have had their turn. */
+int part_turn_end(struct saving *saving);
 
 /* Begin to read the topics and the tables of all nodes, as of one moment. */
 int part_snapshots_take(struct saving *saving);

@@ -121,7 +121,10 @@ static int parts_lead(struct mesh_saving *mesh)
 	const char *point = "";
 
 	while (strcmp(point, "done") != 0) {
-		int r = servers_ask(servers, json_pack("{s:s}", "main", mesh->main->name));
+		json_t *step = json_pack("{s:s}", "main", mesh->main->name);
+		int r = json_is_true(json_object_get(mesh->main->answer, "in_turn"))
+				? servers_ask_in_turn(servers, step)
+				: servers_ask(servers, step);
 
 		if (r < 0)
 			return r;
@@ -163,6 +166,7 @@ static int part_add(struct mesh_saving *mesh, struct server *server)
 {
 	struct saving *saving = mesh->saving;
 	struct command *command = saving->command;
+	const char *member = backup_text(command, MESH_NODES "%s.tar", server->name);
 	cell_cleanup(fd_close) int fd = spool_open(command, saving->folder);
 	uint64_t bytes = 0, padding;
 	int r;
@@ -171,10 +175,7 @@ static int part_add(struct mesh_saving *mesh, struct server *server)
 		return fd;
 	bar_step(&saving->bar, "fetching", server->name, 0);
 	r = server_download(&mesh->servers, server, fd, &saving->bar);
-	r = r
-		    ?: save_fd(saving,
-			       backup_text(command, MESH_NODES "%s.tar", server->name), fd,
-			       &bytes);
+	r = r ?: save_fd(saving, member, fd, &bytes);
 	if (r < 0)
 		return r;
 	padding = -bytes % TAR_BLOCK_BYTES;

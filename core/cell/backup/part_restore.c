@@ -278,9 +278,11 @@ static int cluster(struct restoring *it)
 	r = cluster_drop_logs(it->command);
 	if (r < 0 || !path_exists(keys))
 		return r;
-	return backup_run(it->command, argv, -1)
-		       ?: cluster_adopt_deployments(it->command, it->part->node.node,
-						    json_object_get(it->part->step, "names"));
+	r = backup_run(it->command, argv, -1);
+	if (r < 0)
+		return r;
+	return cluster_adopt_deployments(it->command, it->part->node.node,
+					 json_object_get(it->part->step, "names"));
 }
 
 /* It has no groups yet, so it only keeps its copy of the log. */
@@ -309,13 +311,10 @@ static int folder_place(struct restoring *it, const char *name)
 		return path_rename(from, to, err);
 	r = names_list(it, from, "*", &entries, &n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *saved = backup_text(it->command, "%s/%s", from, entries[i]);
 		const char *path = backup_text(it->command, "%s/%s", to, entries[i]);
 
-		r = path_remove(path, err);
-		r = r
-			    ?: path_rename(backup_text(it->command, "%s/%s", from,
-						       entries[i]),
-					   path, err);
+		r = path_remove(path, err) ?: path_rename(saved, path, err);
 	}
 	return r;
 }
@@ -358,25 +357,28 @@ static int databases(struct restoring *it)
 }
 
 /* celldb moves the replicated tables into the cluster by itself. */
-static int tables(struct restoring *it)
+static int move_look(struct restoring *it)
 {
 	struct cell_call *celldb = cell_to(command_call(it->command), "celldb", 0);
+	const char *text = "celldb moves the tables into the cluster";
 	struct ops_health_report health;
+	int r = ops_health(celldb, &health);
+
+	if (r < 0)
+		return r;
+	if (!health.healthy)
+		text = backup_text(it->command, "%s; it says: %s", text, health.reason);
+	return answer_set(it, "waits", text);
+}
+
+static int tables(struct restoring *it)
+{
 	const char **aside;
 	size_t n = 0;
 	int r;
 
-	if (path_exists(part_path(it->part, "celldb/alone"))) {
-		r = ops_health(celldb, &health);
-		return r
-			       ?: answer_set(
-					  it, "waits",
-					  backup_text(
-						  it->command,
-						  "celldb moves the tables into the cluster%s%s",
-						  health.healthy ? "" : "; it says: ",
-						  health.reason));
-	}
+	if (path_exists(part_path(it->part, "celldb/alone")))
+		return move_look(it);
 	r = names_list(it, part_path(it->part, "celldb/aside"), "*", &aside, &n);
 	if (r == 0 && n)
 		return command_fail(

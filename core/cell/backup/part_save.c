@@ -3,11 +3,12 @@
  * parts keep that order together:
  *
  *	1. All outboxes are paused, until every cell of every node is saved.
- *	2. The nodes' own topics are saved. So their positions are not ahead of any table.
+ *	2. The nodes' own topics are saved, in turn. So their positions are not ahead of any
+ *table.
  *	3. Deliveries stop, and then publishers wait: see cells/stream/backup.c.
  *	4. The main part takes a snapshot of the replicated topics.
  *	5. Each part takes one of its tables, the main part also of the replicated ones.
- *	6. Deliveries and publishers go on, while the snapshots and the other cells are saved.
+ *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
  */
 #include "mesh.h"
 
@@ -25,11 +26,12 @@
 
 /* The hold of steps 3 to 5 ends by itself after this time, and the backup fails. */
 #define HOLD_MS 20000
+/* A cell may have to open large stores. */
+#define START_MS (5 * 60 * 1000)
 
-int part_meet(struct saving *saving, const char *point)
+/* Wait until all parts have come to POINT. */
+static int part_meet(struct saving *saving, const char *point)
 {
-	if (!saving->part)
-		return 0;
 	return part_answer(saving->part, json_pack("{s:s}", "point", point));
 }
 
@@ -37,6 +39,39 @@ static int call_blame(struct saving *saving, int code, const char *cell)
 {
 	return command_fail(saving->command, code, "%s: %s (`--without %s` saves the rest)",
 			    cell, cell_error(command_call(saving->command))->text, cell);
+}
+
+static int cell_start(struct saving *saving, const char *cell)
+{
+	struct cell_call *to = cell_to(command_call(saving->command), cell, 0);
+	struct ops_health_report health;
+	int r;
+
+	if (save_is_without(saving, cell))
+		return 0;
+	r = ops_health(cell_within_ms(to, START_MS), &health);
+	return r < 0 ? call_blame(saving, r, cell) : 0;
+}
+
+/* ---- turns: while a cell is drained here, it serves on the other nodes ---- */
+
+int part_turn_begin(struct saving *saving, enum treatment_order order)
+{
+	const char *point = backup_text(saving->command, "order %d", order);
+
+	if (!saving->part)
+		return 0;
+	return part_answer(saving->part,
+			   json_pack("{s:s, s:b}", "point", point, "in_turn", true));
+}
+
+int part_turn_end(struct saving *saving)
+{
+	if (!saving->part)
+		return 0;
+	pause_await(saving->command, saving->awaited);
+	(void)json_array_clear(saving->awaited);
+	return cell_start(saving, "stream") ?: part_meet(saving, "turn");
 }
 
 /* ---- the replicated topics ---- */
@@ -145,16 +180,6 @@ int part_snapshots_take(struct saving *saving)
 
 /* ---- the steps ---- */
 
-/* A cell that has not run here has no folder yet, but may have a share in the cluster. */
-static int cell_start(struct saving *saving, const char *cell)
-{
-	struct cell_call *to = cell_to(command_call(saving->command), cell, 0);
-	struct ops_health_report health;
-	int r = save_is_without(saving, cell) ? 0 : ops_health(to, &health);
-
-	return r < 0 ? call_blame(saving, r, cell) : 0;
-}
-
 static int greeting_send(struct part *part)
 {
 	struct cell_arena *arena = cell_arena(command_call(part->command));
@@ -197,10 +222,11 @@ static int node_write(struct saving *saving)
 	if (r < 0)
 		return r;
 	part->is_main = strcmp(contents_text(part->step, "main"), part->node.node) == 0;
+	/* A cell that has not run here has no folder yet, but may have a share in the
+	 * cluster. */
 	r = part->is_main ? cell_start(saving, "celldb") : 0;
 	r = r ?: cell_start(saving, "stream");
-	r = r ?: save_node(saving, part->file);
-	return r;
+	return r ?: save_node(saving, part->file);
 }
 
 int part_save(struct part *part)
@@ -216,10 +242,9 @@ int part_save(struct part *part)
 	if (r == 0)
 		(void)json_object_set_new(saving.contents, "is_part", json_true());
 	r = r ?: node_write(&saving);
-	pause_await(part->command, saving.awaited);
-	r = r
-		    ?: part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
-						   saving.contents));
+	if (r == 0)
+		r = part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
+						saving.contents));
 	if (r == 0)
 		save_record(part->command);
 	saving_deinit(&saving);

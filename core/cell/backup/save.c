@@ -194,7 +194,8 @@ static int tables_save(struct saving *saving, uint64_t *bytes)
 	else if (r == 0 && (keys = spool_open(saving->command, saving->folder)) < 0)
 		r = keys;
 	bar_step(&saving->bar, "reading", "celldb", 0);
-	r = r ?: tables_receive(saving, tables, keys) ?: save_fd(saving, ONLINE_TABLES, tables, bytes);
+	r = r ?: tables_receive(saving, tables, keys);
+	r = r ?: save_fd(saving, ONLINE_TABLES, tables, bytes);
 	return r == 0 && keys >= 0 ? save_fd(saving, ONLINE_KEYS, keys, bytes) : r;
 }
 
@@ -203,9 +204,13 @@ static int consensus_save(struct saving *saving, uint64_t *bytes)
 {
 	static const char *const argv[] = { "cell", "consensus", "backup", "-q", "-", NULL };
 	cell_cleanup(fd_close) int fd = spool_open(saving->command, saving->folder);
+	int r;
 
 	out_progress_end(&saving->bar.line);
-	return fd < 0 ? fd : backup_run(saving->command, argv, fd) ?: save_fd(saving, ONLINE_CONSENSUS, fd, bytes);
+	if (fd < 0)
+		return fd;
+	r = backup_run(saving->command, argv, fd);
+	return r ?: save_fd(saving, ONLINE_CONSENSUS, fd, bytes);
 }
 
 /* The part has begun to read them, at the moment of the tables. */
@@ -355,12 +360,12 @@ static int master_key_note(struct saving *saving)
 static int order_save(struct saving *saving, const struct state_folder *folders, size_t n,
 		      enum treatment_order order)
 {
-	int r = 0;
+	int r = part_turn_begin(saving, order);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (treatment_order(folders[i].facts) == order)
 			r = cell_save(saving, &folders[i]);
-	return r ?: part_meet(saving, backup_text(saving->command, "order %d", order));
+	return r ?: part_turn_end(saving);
 }
 
 static int cells_save(struct saving *saving)
@@ -387,7 +392,6 @@ static int cells_save(struct saving *saving)
 	for (size_t i = 0; i < n; i++)
 		if (folder_identify(saving, names[i], &folders[n_folders]))
 			n_folders++;
-	r = r ?: part_meet(saving, "outboxes");
 	r = r ?: order_save(saving, folders, n_folders, TREAT_FIRST);
 	r = r ?: part_snapshots_take(saving);
 	r = r ?: topics_save(saving);
@@ -441,7 +445,9 @@ int save_node(struct saving *saving, int fd)
 	int r = tar_writer_init(&saving->tar, TAR_FORMAT, fd, &saving->bar.watcher,
 				cell_arena(command_call(command)), &command->error);
 
-	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: state_save(saving, facts_next(NULL));
+	r = r ?: conf_save(saving);
+	r = r ?: manifests_save(saving);
+	r = r ?: state_save(saving, facts_next(NULL));
 	if (r == 0)
 		bar_step(&saving->bar, "finishing", "the file", 0);
 	r = r ?: tar_finish(&saving->tar, saving->contents, &command->error);

@@ -45,7 +45,7 @@ static int server_lose(struct servers *servers, struct server *server)
 			    cell_error(command_call(command))->text);
 }
 
-int server_send(struct servers *servers, struct server *server, json_t *step)
+static int server_send(struct servers *servers, struct server *server, const json_t *step)
 {
 	char *line = json_dumps(step, JSON_COMPACT);
 	int r = line ? 0 : no_memory(&servers->command->error, "a step");
@@ -54,7 +54,6 @@ int server_send(struct servers *servers, struct server *server, json_t *step)
 	    cell_stream_send(server->stream, &(struct backup_step){ .line = line }) < 0)
 		r = server_lose(servers, server);
 	free(line);
-	json_decref(step);
 	return r;
 }
 
@@ -72,7 +71,7 @@ static void warnings_print(struct command *command, const char *node, const char
 	}
 }
 
-int server_receive(struct servers *servers, struct server *server)
+static int server_receive(struct servers *servers, struct server *server)
 {
 	const struct backup_answer *answer = cell_stream_recv(server->stream);
 	struct command *command = servers->command;
@@ -98,9 +97,26 @@ int servers_ask(struct servers *servers, json_t *step)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < servers->n; i++)
-		r = server_send(servers, &servers->all[i], json_incref(step));
+		r = server_send(servers, &servers->all[i], step);
 	for (size_t i = 0; r == 0 && i < servers->n; i++)
 		r = server_receive(servers, &servers->all[i]);
+	json_decref(step);
+	return r;
+}
+
+static int server_ask(struct servers *servers, struct server *server, json_t *step)
+{
+	int r = server_send(servers, server, step);
+
+	return r ?: server_receive(servers, server);
+}
+
+int servers_ask_in_turn(struct servers *servers, json_t *step)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < servers->n; i++)
+		r = server_ask(servers, &servers->all[i], step);
 	json_decref(step);
 	return r;
 }
@@ -117,8 +133,7 @@ static int server_open(struct servers *servers, struct server *server, json_t *s
 				       backup_text(command, "backup@%s", server->name), 0);
 
 	server->stream = backup_session_open(cell_within_ms(to, MESH_LONG_MS)).stream;
-	return server_send(servers, server, json_incref(step))
-		       ?: server_receive(servers, server);
+	return server_ask(servers, server, step);
 }
 
 int servers_open(struct servers *ret, struct command *command,
