@@ -12,8 +12,6 @@
 
 #define ASK_MS   (DEPLOYMENT_HANDOVER_MS + 8000)
 #define RETRY_MS 200
-/* Of a bundle's hash, for people. */
-#define HASH_SHOWN 12
 
 /* ---- what all of them need ---- */
 
@@ -77,16 +75,6 @@ int wanted_get(struct command *command, const char *cell,
 	if (!err)
 		*ret_wanted = status.deployment;
 	return err;
-}
-
-const struct deploy_revision *revision_wanted(const struct deploy_deployment *wanted)
-{
-	const struct deploy_rollout *rollout = wanted->rollout;
-
-	return deployment_revision(wanted,
-				   rollout && rollout->phase != DEPLOY_PHASE_ROLLING_BACK
-					   ? rollout->to
-					   : wanted->stable);
 }
 
 bool is_deployed(struct command *command, const char *cell)

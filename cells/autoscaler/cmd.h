@@ -5,11 +5,14 @@
 #include "registry.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/app_release.h>
 #include <cell/internal/command.h>
 #include <cell/internal/deployment.h>
 
 /* Of a number that was not given. */
 #define UNSET UINT64_MAX
+/* Of a bundle's hash, for people. */
+#define HASH_SHOWN 12
 
 /* The options of all verbs. Texts are NULL, and other values 0, if they were not given. */
 struct options {
@@ -91,9 +94,6 @@ int status_get(struct command *command, const char *cell,
 /* The deployment of CELL, which has not ended. */
 int wanted_get(struct command *command, const char *cell,
 	       const struct deploy_deployment **ret_wanted);
-
-/* The revision that WANTED, which has not ended, runs or is on its way to. */
-const struct deploy_revision *revision_wanted(const struct deploy_deployment *wanted);
 
 /* Whether this node has heard of a deployment of CELL. It starts no autoscaler. */
 bool is_deployed(struct command *command, const char *cell);

@@ -23,7 +23,12 @@ static const struct opts_command detail_table = {
 };
 static const struct opts_command remove_table = {
 	.name = "remove",
-	.summary = "end all cells of an application; its data stays",
+	.summary = "end all cells of an application",
+	.options =
+		(const struct opts_option[]){
+			{ 0, "data", OPTS_FLAG, OPTION(removes_data),
+			  .help = "also delete its tables, topics and groups on all nodes" },
+			{ 0 } },
 	.arguments =
 		(const struct opts_argument[]){ { "APP", .help = "an application" }, { 0 } },
 };
@@ -66,9 +71,8 @@ static const char *app_state(struct command *command, const struct app *app)
 	}
 	if (!stray)
 		return "as wanted";
-	return command_text(command,
-			    "%s does not run release %" PRIu64 "; deploy %s.app again", stray,
-			    app->current->release, app->name);
+	return command_text(command, APPLICATION_STRAY_TEXT, stray, app->current->release,
+			    app->name, app->name);
 }
 
 static json_t *summary_json(struct command *command, const struct app *app)
@@ -129,6 +133,25 @@ static void settings_add(json_t *rows, const struct deploy_deployment *wanted)
 	}
 }
 
+static void declarations_add(struct command *command, json_t *rows,
+			     const struct deploy_deployment *wanted)
+{
+	const struct declared_list all =
+		declared_list(command, wanted->release, revision_wanted(wanted)->bundle);
+
+	if (!all.is_known)
+		command_note(command, "%s does not tell what it declares", wanted->cell);
+	for (const struct declared *it = all.items; it < all.items + all.n; it++) {
+		size_t len = strcspn(it->name, " ");
+
+		(void)json_array_append_new(rows, json_pack("{s:s, s:s%, s:s, s:s}", "cell",
+							    wanted->cell, "kind", it->name,
+							    len, "name",
+							    it->name + len + !!it->name[len],
+							    "detail", it->detail));
+	}
+}
+
 static void rows_print(struct command *command, const json_t *rows,
 		       const struct show_column *columns)
 {
@@ -151,9 +174,16 @@ int app_show(struct command *command, const struct app *app)
 	static const struct show_column setting_columns[] = {
 		{ "cell", .style = OUT_BOLD }, { .key = "setting" }, { .key = "value" }, { 0 }
 	};
+	static const struct show_column declaration_columns[] = {
+		{ "cell", .style = OUT_BOLD },
+		{ .key = "kind" },
+		{ .key = "name" },
+		{ "detail", .none = "", .may_shrink = true },
+		{ 0 }
+	};
 	const struct deploy_application *current = app->current;
 	json_auto_t *all = summary_json(command, app);
-	json_t *cells = json_array(), *settings = json_array();
+	json_t *cells = json_array(), *settings = json_array(), *declarations = json_array();
 
 	for (size_t i = 0; i < app->n_cells; i++) {
 		const struct deploy_deployment *wanted = app->cells[i].deployment;
@@ -162,9 +192,11 @@ int app_show(struct command *command, const struct app *app)
 			continue;
 		(void)json_array_append_new(cells, status_json(&app->cells[i]));
 		settings_add(settings, wanted);
+		declarations_add(command, declarations, wanted);
 	}
 	(void)json_object_set_new(all, "deployments", cells);
 	(void)json_object_set_new(all, "settings", settings);
+	(void)json_object_set_new(all, "declarations", declarations);
 	if (command->is_json)
 		return command_json(command, json_incref(all));
 	out_print(&command->out, OUT_PLAIN, "%s, release %" PRIu64 "%s%s%s%s: %s\n",
@@ -172,6 +204,7 @@ int app_show(struct command *command, const struct app *app)
 		  current->host[0] ? ", at " : "", current->host, show_text(all, "state"));
 	rows_print(command, json_object_get(all, "deployments"), cell_columns);
 	rows_print(command, json_object_get(all, "settings"), setting_columns);
+	rows_print(command, json_object_get(all, "declarations"), declaration_columns);
 	return 0;
 }
 
@@ -216,23 +249,58 @@ int app_history(struct command *command, const struct app *app)
 
 /* ---- remove ---- */
 
-static int remove_app(struct command *command, const struct app *app)
+static void removal_tell(struct command *command, const struct erasing *erasing)
 {
+	const char *item;
+	json_t *value;
+
+	json_object_foreach(erasing->deleted, item, value)
+		command_note(command, "deleted the %s", item);
+	json_object_foreach(erasing->kept, item, value)
+		command_note(command, "warning: kept %s: %s", item, json_string_value(value));
+}
+
+static json_t *removal_json(const struct change *change, const struct erasing *erasing)
+{
+	json_t *cells = json_array(), *deleted = json_array(), *kept = json_array(), *value;
+	const char *item;
+
+	for (size_t i = 0; i < change->n_steps; i++)
+		(void)json_array_append_new(cells, json_string(change->steps[i].cell));
+	json_object_foreach(erasing->deleted, item, value)(void)
+		json_array_append_new(deleted, json_string(item));
+	json_object_foreach(erasing->kept, item, value)(void)
+		json_array_append_new(kept,
+				      json_pack("{s:s, s:O}", "item", item, "reason", value));
+	return json_pack("{s:s, s:o, s:o, s:o}", "app", change->name, "cells", cells,
+			 "deleted", deleted, "kept", kept);
+}
+
+static int remove_app(struct command *command, const struct options *o, const struct app *app)
+{
+	cell_cleanup(erasing_deinit) struct erasing erasing = { 0 };
 	struct change change = change_new(command, app, 0);
-	json_auto_t *cells = json_array();
-	int err;
+	int err = o->removes_data ? erasing_begin(command, app, &erasing) : 0;
 
 	change_add_ends(&change, app);
-	err = change_apply(command, &change);
+	if (!err)
+		err = change_apply(command, &change);
+	if (!err && o->removes_data)
+		err = erasing_run(command, app, &erasing);
 	if (err)
 		return err;
-	command_note(command, "%s is removed; its data stays", app->name);
-	for (size_t i = 0; i < change.n_steps; i++)
-		(void)json_array_append_new(cells, json_string(change.steps[i].cell));
-	if (!command->is_json)
-		return 0;
-	return command_json(command,
-			    json_pack("{s:s, s:O}", "app", app->name, "cells", cells));
+	if (command->is_json)
+		return command_json(command, removal_json(&change, &erasing));
+	removal_tell(command, &erasing);
+	if (o->removes_data)
+		command_note(command,
+			     "%s is removed; its state folders, logs and secrets stay",
+			     app->name);
+	else
+		command_note(command,
+			     "%s is removed; `cell app remove %s --data` deletes its data",
+			     app->name, app->name);
+	return 0;
 }
 
 /* ---- which ---- */
@@ -264,7 +332,6 @@ static int run(struct command *command, const struct options *o)
 	struct app app;
 	int err = 0;
 
-	(void)o;
 	if (verb == &table || verb == &list_table)
 		return list(command);
 	if (!name)
@@ -273,9 +340,9 @@ static int run(struct command *command, const struct options *o)
 		err = app_get(command, name, &app);
 	if (err)
 		return err;
-	if (!app.current)
+	if (!app.current && !o->removes_data)
 		return app_unknown(command, name);
-	return verb == &remove_table ? remove_app(command, &app) : app_show(command, &app);
+	return verb == &remove_table ? remove_app(command, o, &app) : app_show(command, &app);
 }
 
 const struct verb app_verb = { &table, run };

@@ -21,14 +21,11 @@ struct app {
 	const char *name;
 	/* Of each cell that belongs or belonged to it. Its deployment may have ended. */
 	struct autoscaler_status *cells;
+	struct deploy_deployment *deployments; /* the same, without their states */
 	size_t n_cells;
 	const struct deploy_application *current; /* NULL: none of its cells is deployed */
 	uint64_t last_release;                    /* also if it failed; 0: none */
 };
-
-/* The application of the revision that WANTED runs or goes to; NULL if none, or if it ended.
- */
-const struct deploy_application *application_of(const struct deploy_deployment *wanted);
 
 /* The names of the applications that have deployed cells, sorted. */
 int app_names(struct command *command, const char ***ret_names, size_t *ret_n);
@@ -41,6 +38,9 @@ int app_unknown(struct command *command, const char *name);
 
 /* Whether WANTED is deployed now, as a cell of APP. */
 bool app_has(const struct app *app, const struct deploy_deployment *wanted);
+
+/* The same, or its deployment has ended, and was a part of APP until then. */
+bool app_had_last(const struct app *app, const struct deploy_deployment *wanted);
 
 /* A revision of MEMBER's bundle that once passed all gates; NULL if the history has none. */
 const struct deploy_revision *app_revision(const struct app *app,
@@ -97,6 +97,44 @@ int cell_end(struct command *command, const char *cell);
 /* The steps that make the cells of FILE run as ENV says, with the options O. */
 int app_pack(struct command *command, const struct options *o, const struct app_file *file,
 	     const struct app_env *env, const struct app *app, struct change *ret_change);
+
+/* ---- cmd_app_declared.c ---- */
+
+struct declared {
+	const char *name;   /* "table item", "route GET /items" */
+	const char *detail; /* for people; or "" */
+	uint64_t digest;    /* it changes with the declaration */
+};
+
+struct declared_list {
+	struct declared *items; /* sorted by name */
+	size_t n;
+	bool is_known; /* not if the program registers itself */
+};
+
+/* What RELEASE holds for BUNDLE. */
+struct declared_list declared_list(struct command *command,
+				   const struct deploy_release *release, const char *bundle);
+
+/* NULL if LIST has none of that NAME. */
+struct declared *declared_find(const struct declared_list *list, const char *name);
+
+/* ---- cmd_app_erase.c ---- */
+
+struct erasing {
+	const char **nodes;
+	size_t n_nodes;
+	struct ops_erasure erasure;
+	json_t *deleted, *kept; /* objects by item; the second has the reasons */
+};
+
+/* Make sure that all members would delete the data of APP. ERASING starts zeroed. */
+int erasing_begin(struct command *command, const struct app *app, struct erasing *erasing);
+
+/* Delete it, once the cells have ended. */
+int erasing_run(struct command *command, const struct app *app, struct erasing *erasing);
+
+void erasing_deinit(struct erasing *erasing);
 
 /* ---- cmd_app_plan.c ---- */
 

@@ -142,8 +142,26 @@ static int version_restore(struct command *command, const struct step *step)
 	return err ? err : release(command, &o, &version, false);
 }
 
-static int count_restore(struct command *command, const struct deploy_deployment *before)
+static bool is_same_placement(struct command *command, const struct deploy_placement *a,
+			      const struct deploy_placement *b)
 {
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const struct cell_bytes x = message_encode(arena, &deploy_placement_type, a);
+	const struct cell_bytes y = message_encode(arena, &deploy_placement_type, b);
+
+	return x.at && y.at && x.len == y.len && memcmp(x.at, y.at, x.len) == 0;
+}
+
+/* An order that was refused has changed nothing, and this one would be refused, too. */
+static int count_restore(struct command *command, const struct deploy_deployment *before,
+			 const struct deploy_deployment *now)
+{
+	const bool is_same_count = before->scaling
+					   ? now->scaling != NULL
+					   : !now->scaling && now->count == before->count;
+
+	if (is_same_count && is_same_placement(command, before->placement, now->placement))
+		return 0;
 	return order_submit(command,
 			    &(struct deploy_order){ .cell = before->cell,
 						    .has_count = !before->scaling,
@@ -165,7 +183,7 @@ static int step_revert(struct command *command, const struct step *step)
 	is_ours = strcmp(revision_wanted(now)->bundle, step->version.bundle.hash) == 0;
 	if (!before || !before->stable)
 		return is_ours ? cell_end(command, step->cell) : 0;
-	err = count_restore(command, before);
+	err = count_restore(command, before, now);
 	if (err || !is_ours)
 		return err;
 	if (now->rollout && now->rollout->phase <= DEPLOY_PHASE_WATCHING) {
@@ -235,5 +253,7 @@ int change_apply(struct command *command, const struct change *change)
 		err = change_revert(command, change, i + 1, err);
 	}
 	command->is_json = is_json;
+	if (!err)
+		command->exit_on_error = 0;
 	return err;
 }

@@ -43,12 +43,12 @@ static void count_add(struct plan *plan, const struct step *step)
 	plan_add(plan, "instances", now, next);
 }
 
-static const char *labels_text(struct plan *plan, const struct deploy_placement *placement)
+static const char *list_text(struct plan *plan, const char *const *words, size_t n)
 {
 	struct strbuf text = strbuf_new(cell_arena(command_call(plan->command)));
 
-	for (size_t i = 0; i < placement->n_labels; i++)
-		strbuf_put(&text, "%s%s", i ? "," : "", placement->labels[i]);
+	for (size_t i = 0; i < n; i++)
+		strbuf_put(&text, "%s%s", i ? "," : "", words[i]);
 	return or_null(strbuf_text(&text));
 }
 
@@ -60,7 +60,8 @@ static void placement_add(struct plan *plan, const struct step *step)
 	const struct deploy_placement *next = step->order.placement;
 
 	plan_add(plan, "node", or_null(now->node), or_null(next->node));
-	plan_add(plan, "labels", labels_text(plan, now), labels_text(plan, next));
+	plan_add(plan, "labels", list_text(plan, now->labels, now->n_labels),
+		 list_text(plan, next->labels, next->n_labels));
 }
 
 /* The value in APPLICATION of the setting that LINE, "NAME=VALUE", is about; or NULL. */
@@ -122,6 +123,46 @@ static void rights_add(struct plan *plan, const struct step *step)
 	}
 }
 
+static const char *detail_of(const struct declared *item)
+{
+	if (!item)
+		return NULL;
+	return *item->detail ? item->detail : "declared";
+}
+
+static void declarations_add(struct plan *plan, const struct step *step)
+{
+	struct declared_list now = { .is_known = true }, next = { .is_known = true };
+
+	if (!step->ends && !step->order.release)
+		return;
+	if (step->before)
+		now = declared_list(plan->command, step->before->release,
+				    revision_wanted(step->before)->bundle);
+	if (!step->ends)
+		next = declared_list(plan->command, step->order.release,
+				     step->version.bundle.hash);
+	if (!now.is_known || !next.is_known) {
+		command_note(
+			plan->command,
+			"warning: a version of %s does not tell what it declares, so the plan "
+			"lacks that",
+			step->cell);
+		return;
+	}
+	for (const struct declared *is = next.items; is < next.items + next.n; is++) {
+		const struct declared *was = declared_find(&now, is->name);
+		const char *detail = detail_of(is);
+
+		if (was && was->digest != is->digest && strcmp(was->detail, is->detail) == 0)
+			detail = "changed";
+		plan_add(plan, is->name, detail_of(was), detail);
+	}
+	for (const struct declared *was = now.items; was < now.items + now.n; was++)
+		if (!declared_find(&next, was->name))
+			plan_add(plan, was->name, detail_of(was), NULL);
+}
+
 static void step_add(struct plan *plan, const struct step *step)
 {
 	const char *now = NULL;
@@ -131,12 +172,14 @@ static void step_add(struct plan *plan, const struct step *step)
 		now = bundle_text(plan->command, revision_wanted(step->before)->bundle);
 	if (step->ends) {
 		plan_add(plan, "bundle", now, NULL);
+		declarations_add(plan, step);
 		return;
 	}
 	plan_add(plan, "bundle", now, bundle_text(plan->command, step->version.bundle.hash));
 	count_add(plan, step);
 	placement_add(plan, step);
 	application_add(plan, step);
+	declarations_add(plan, step);
 	rights_add(plan, step);
 }
 

@@ -11,16 +11,9 @@ static const struct deploy_application *application_in(const struct deploy_revis
 	return revision && revision->policy ? revision->policy->application : NULL;
 }
 
-const struct deploy_application *application_of(const struct deploy_deployment *wanted)
-{
-	return wanted->ended ? NULL : application_in(revision_wanted(wanted));
-}
-
 bool app_has(const struct app *app, const struct deploy_deployment *wanted)
 {
-	const struct deploy_application *application = application_of(wanted);
-
-	return application && strcmp(application->name, app->name) == 0;
+	return application_has(app->name, wanted);
 }
 
 /* The release of APP that brought PAST; NULL if something else did. */
@@ -30,6 +23,12 @@ static const struct deploy_application *release_of(const struct app *app,
 	const struct deploy_application *application = application_in(past->revision);
 
 	return application && strcmp(application->name, app->name) == 0 ? application : NULL;
+}
+
+bool app_had_last(const struct app *app, const struct deploy_deployment *wanted)
+{
+	return wanted->ended ? release_of(app, &wanted->history[0]) != NULL
+			     : app_has(app, wanted);
 }
 
 /* The number of the last release of APP that changed WANTED; 0 if none did. */
@@ -91,6 +90,8 @@ int app_get(struct command *command, const char *name, struct app *ret_app)
 	if (err)
 		return err;
 	app.cells = command_alloc(command, copies.n_deployments * sizeof *app.cells);
+	app.deployments =
+		command_alloc(command, copies.n_deployments * sizeof *app.deployments);
 	for (size_t i = 0; i < copies.n_deployments; i++) {
 		const struct deploy_deployment *wanted = &copies.deployments[i];
 
@@ -99,13 +100,12 @@ int app_get(struct command *command, const char *name, struct app *ret_app)
 		err = status_get(command, wanted->cell, &app.cells[app.n_cells]);
 		if (err)
 			return err;
-		wanted = app.cells[app.n_cells++].deployment;
+		wanted = app.cells[app.n_cells].deployment;
+		app.deployments[app.n_cells++] = *wanted;
 		if (last_release(&app, wanted) > app.last_release)
 			app.last_release = last_release(&app, wanted);
-		if (app_has(&app, wanted) &&
-		    (!app.current || application_of(wanted)->release > app.current->release))
-			app.current = application_of(wanted);
 	}
+	app.current = application_current(name, app.deployments, app.n_cells);
 	*ret_app = app;
 	return 0;
 }
@@ -159,33 +159,9 @@ const struct deploy_revision *app_revision(const struct app *app,
 	return NULL;
 }
 
-/* A cell that is not as RELEASE says; NULL if there is none. */
-static const char *differing_cell(const struct app *app,
-				  const struct deploy_application *release)
-{
-	for (size_t i = 0; i < release->n_members; i++) {
-		const struct deploy_member *member = &release->members[i];
-		const struct deploy_deployment *wanted = deployment_of(app, member->cell);
-
-		if (!wanted || !app_has(app, wanted) ||
-		    strcmp(revision_wanted(wanted)->bundle, member->bundle) != 0)
-			return member->cell;
-	}
-	for (size_t c = 0; c < app->n_cells; c++) {
-		const struct deploy_deployment *wanted = app->cells[c].deployment;
-		bool is_member = false;
-
-		for (size_t i = 0; i < release->n_members; i++)
-			is_member |= strcmp(release->members[i].cell, wanted->cell) == 0;
-		if (!is_member && app_has(app, wanted))
-			return wanted->cell;
-	}
-	return NULL;
-}
-
 const char *app_stray_cell(const struct app *app)
 {
-	return differing_cell(app, app->current);
+	return application_stray(app->current, app->deployments, app->n_cells);
 }
 
 const struct deploy_past *app_first_past(const struct app *app,
@@ -246,7 +222,8 @@ const struct deploy_application *app_earlier(const struct app *app, uint64_t num
 			if (it->release == number)
 				return it;
 			if (!number && it->release < app->current->release &&
-			    differing_cell(app, it) && (!best || it->release > best->release))
+			    application_stray(it, app->deployments, app->n_cells) &&
+			    (!best || it->release > best->release))
 				best = it;
 		}
 	}

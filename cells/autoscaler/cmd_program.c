@@ -18,20 +18,6 @@
 /* Of a program's output, to find its last line. */
 #define TAIL_BYTES 1024
 
-__attribute__((format(printf, 2, 3))) static char *text_new(struct command *command,
-							    const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	va_start(args, format);
-	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
-	va_end(args);
-	if (!text)
-		exit(command_end(command, no_memory(&command->error, "a text")));
-	return text;
-}
-
 /* ---- sections ---- */
 
 /* The different strings of the section NAME. A header puts its own into several objects. */
@@ -57,7 +43,7 @@ static int strings_read(struct command *command, const uint8_t *file, size_t len
 			is_new = strlen(strings[i]) != size ||
 				 memcmp(strings[i], text, size) != 0;
 		if (is_new)
-			strings[n++] = text_new(command, "%.*s", (int)size, text);
+			strings[n++] = command_text(command, "%.*s", (int)size, text);
 	}
 	*ret_strings = strings;
 	return 0;
@@ -104,7 +90,7 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	if (err)
 		return err;
 	program.manifest =
-		text_new(command, "%s/%s", program.node.statedir, bundle->manifest);
+		command_text(command, "%s/%s", program.node.statedir, bundle->manifest);
 	err = cell_manifest_parse(&manifest, bundle->manifest_text,
 				  strlen(bundle->manifest_text), program.manifest,
 				  &command->error);
@@ -138,12 +124,12 @@ static char **environment_make(struct command *command, const struct program *pr
 	while (environ[n])
 		n++;
 	all = command_alloc(command, (n + 6) * sizeof *all);
-	all[0] = text_new(command, "CELL_CONTROL_FD=0");
-	all[1] = text_new(command, "CELL_METERED=1");
-	all[2] = text_new(command, "CELL_RUNDIR=%s", program->node.rundir);
-	all[3] = text_new(command, "CELL_STATEDIR=%s", program->node.statedir);
-	all[4] = text_new(command, "CELL_OVERRIDES=%.*s",
-			  slash ? (int)(slash - node.conf) : 0, node.conf);
+	all[0] = command_text(command, "CELL_CONTROL_FD=0");
+	all[1] = command_text(command, "CELL_METERED=1");
+	all[2] = command_text(command, "CELL_RUNDIR=%s", program->node.rundir);
+	all[3] = command_text(command, "CELL_STATEDIR=%s", program->node.statedir);
+	all[4] = command_text(command, "CELL_OVERRIDES=%.*s",
+			      slash ? (int)(slash - node.conf) : 0, node.conf);
 	n = 5;
 	for (char **at = environ; *at; at++)
 		if (strncmp(*at, "CELL_", strlen("CELL_")) != 0)
@@ -174,8 +160,8 @@ static int run_within(const struct subprocess *child, uint64_t timeout_ms)
 static int sandbox_run(struct command *command, const struct program *program, int schema,
 		       int output)
 {
-	const char *group = text_new(command, "describe-%08x", arc4random());
-	char *state = text_new(command, "%s/%s", program->node.rundir, group);
+	const char *group = command_text(command, "describe-%08x", arc4random());
+	char *state = command_text(command, "%s/%s", program->node.rundir, group);
 	const char *argv[] = { "cell-sandbox",
 			       "--cgroup",
 			       group,
@@ -183,7 +169,7 @@ static int sandbox_run(struct command *command, const struct program *program, i
 			       state,
 			       "--keep-fd=0",
 			       "--describe",
-			       text_new(command, "%d", schema),
+			       command_text(command, "%d", schema),
 			       "--no-sandbox",
 			       program->manifest,
 			       NULL };

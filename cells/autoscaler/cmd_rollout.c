@@ -3,9 +3,6 @@
 
 #include <cell/internal/show.h>
 
-/* Of a bundle's hash, for people. */
-#define HASH_SHOWN 12
-
 static const struct opts_argument cell_or_app[] = {
 	{ "CELL|APP", .help = "a deployed cell, or an application", .words = OPTS_CELL },
 	{ 0 },

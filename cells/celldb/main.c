@@ -6,6 +6,7 @@
  */
 #include "celldb.cell.h"
 #include "celldb.h"
+#include "rpc/erase.h"
 #include "checks.h"
 #include "directory.h"
 #include "gossip/gossip.h"
@@ -62,6 +63,8 @@ int main(void)
 		err = cell_serve(call, &upkeep_service, &celldb_upkeep_handlers, db);
 	if (!err)
 		err = cell_serve(call, &move_mover_service, &mover_handlers, db->mover);
+	if (!err)
+		err = celldb_erase_serve(call, db);
 	if (!err)
 		err = celldb_metrics_serve(call, db);
 	if (!err)

@@ -190,3 +190,7 @@ int mesh_look(struct jobs *all, struct cell_call *call);
  * and names the first time that is still open. While JOB has a `skew`, DUE stays undecided.
  */
 int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firing *firing);
+
+/* ---- erase.c ---- */
+
+int jobs_erase_serve(struct cell_call *call, struct jobs *all);

@@ -55,6 +55,8 @@ static int start(struct jobs *all, struct cell_call *call)
 	if (!err)
 		err = jobs_checks_serve(call, all);
 	if (!err)
+		err = jobs_erase_serve(call, all);
+	if (!err)
 		err = cell_serve(call, &ops_releases_service, &jobs_releases, all);
 	if (err)
 		return err;

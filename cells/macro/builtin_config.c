@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/application.h>
+#include <cell/internal/manifest.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
@@ -54,6 +55,8 @@ static int setting_plan(struct cell_macro_work *work, const struct macro_attribu
 		return cell_macro_refuse(
 			work, mine, value,
 			"a setting's name has small letters, digits and '_'");
+	if (cell_macro_argument(work, mine, value->name) != value)
+		return cell_macro_refuse(work, mine, value, "%s is given twice", value->name);
 	if (!type_of(value))
 		return cell_macro_refuse(
 			work, mine, value,

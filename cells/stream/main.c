@@ -103,6 +103,7 @@ int main(void)
 		err = cell_loop_run(call);
 		health_on_ask(call, NULL, NULL);
 	}
+	erase_deinit(&self);
 	groups_release(&self);
 	exit_code = cell_exit(call, err);
 	raft_free(self.raft);

@@ -285,6 +285,8 @@ static int topic_learn(struct raft *raft, struct cell_call *call, struct cell_by
 	topic = r == 0 ? topic_find(raft->self, in.name) : NULL;
 	if (r < 0 || (topic && topic->is_news && topic->declared.settings->is_replicated))
 		return r;
+	if (!topic && !in.n_holders && erase_is_recent(raft->self, in.name))
+		return 0;
 	if (topic && !mode_may_follow(raft->self, call, topic)) {
 		survey_ask(raft->self, SURVEY_NOW);
 		return 0;

@@ -371,6 +371,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		err = release_serve(self, call);
 	if (!err)
 		err = backup_serve(self, call);
+	if (!err)
+		err = erase_serve(self, call);
 	if (err)
 		return err;
 	return cell_serve(call, &stream_service, &handlers, self)

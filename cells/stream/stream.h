@@ -4,6 +4,7 @@
 #pragma once
 
 #include "embedded.h"
+#include "erase.h"
 #include "fit.h"
 #include "mode.h"
 #include "move.h"
@@ -32,8 +33,9 @@ struct stream {
 	struct log *log;       /* for topics: `local`, or a broker */
 	struct raft *raft;
 	struct mesh_clock clock;    /* of replicated topics */
-	struct list topics, groups; /* nothing leaves them before the end */
 	struct list attempts;       /* of deliver.c */
+	struct list topics, groups; /* only erase.c takes any out, and it frees none */
+	struct erased *erased;
 	size_t n_topics, n_groups;
 	struct task_lock catalog; /* held while one of them changes */
 	struct cell_event expiry; /* wakes retention.c */

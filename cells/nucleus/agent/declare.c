@@ -102,18 +102,6 @@ static void version_complete(struct round *round, struct cell_call *call, size_t
 	round->lacks_instance = true;
 }
 
-/* Returns 0 or an error. Without such a cell, *RET_INFO has no name. */
-static int cell_look_up(struct cell_call *call, const char *cell,
-			struct core_cell_info *ret_info)
-{
-	struct core_cell_page page;
-	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
-
-	if (!err)
-		*ret_info = page.n_cells ? page.cells[0] : (struct core_cell_info){ 0 };
-	return err;
-}
-
 static int request_make(struct round *round, struct cell_call *call)
 {
 	struct holding *holding = round->holding;

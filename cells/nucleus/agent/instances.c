@@ -48,3 +48,13 @@ bool instances_have_strays(const struct instances *instances)
 			return true;
 	return false;
 }
+
+int cell_look_up(struct cell_call *call, const char *cell, struct core_cell_info *ret_info)
+{
+	struct core_cell_page page;
+	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+
+	if (!err)
+		*ret_info = page.n_cells ? page.cells[0] : (struct core_cell_info){ 0 };
+	return err;
+}

@@ -18,3 +18,6 @@ uint64_t instance_revision(const struct core_instance_info *info);
 
 /* Whether one of them is of no revision: `cell run` has started it. */
 bool instances_have_strays(const struct instances *instances);
+
+/* What cellcore knows of CELL. Without such a cell, *RET_INFO has no name. */
+int cell_look_up(struct cell_call *call, const char *cell, struct core_cell_info *ret_info);

@@ -1,6 +1,8 @@
 #include "rpc.h"
 
 #include "admit.h"
+#include "application.h"
+#include "erase.h"
 #include "files.h"
 #include "holding.h"
 #include "match.h"
@@ -9,6 +11,7 @@
 
 #include "autoscaler.cell.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
 static size_t count_holdings(const struct agent *agent)
@@ -169,7 +172,8 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 	struct cell_arena *arena = cell_arena(call);
 	size_t n = count_holdings(&nucleus->agent);
 	struct deploy_deployment *all = cell_arena_calloc(arena, n + 1, sizeof *all);
-	struct deploy_trouble *troubles = cell_arena_calloc(arena, n + 1, sizeof *troubles);
+	struct deploy_trouble *troubles =
+		cell_arena_calloc(arena, 2 * n + 1, sizeof *troubles);
 	const struct holding *holding;
 	int err =
 		all && troubles ? 0 : no_memory(cell_error_slot(call), "%zu deployments", n);
@@ -188,14 +192,22 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 			troubles[out->n_troubles++] =
 				(struct deploy_trouble){ holding->cell, trouble };
 	}
+	for (size_t i = 0; !err && i < n; i++) {
+		const char *trouble =
+			application_trouble(out, &all[i], clock_ms(CLOCK_REALTIME), arena);
+
+		if (trouble)
+			troubles[out->n_troubles++] =
+				(struct deploy_trouble){ all[i].cell, trouble };
+	}
 	return err;
 }
 
 int agent_start(struct nucleus *nucleus, struct cell_call *call)
 {
-	static const struct deploy_agent_handlers handlers = { .sync = sync_,
-							       .submit = submit,
-							       .list = agent_list };
+	static const struct deploy_agent_handlers handlers = {
+		.sync = sync_, .submit = submit, .list = agent_list, .erase = agent_erase
+	};
 	struct holding *holding;
 	int err = files_read(nucleus, call);
 

@@ -6,6 +6,7 @@
 #include "deploy.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/app_release.h>
 #include <cell/internal/strbuf.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,26 +20,49 @@ bool deployed_is(struct cell_call *call, const char *program)
 				   &(struct core_deployment){ 0 }) == 0;
 }
 
-/* Whether `cell swap` would take PROGRAM from FOLDER. */
-static bool is_last_folder(struct cell_call *call, const char *program, const char *folder)
+/* This node's copy of PROGRAM's deployment; NULL if it does not tell. */
+static const struct deploy_deployment *deployment_find(struct cell_call *call,
+						       const char *program)
 {
 	struct deploy_copies copies;
+
+	if (deploy_agent_list(call, &copies) < 0)
+		return NULL;
+	for (size_t i = 0; i < copies.n_deployments; i++)
+		if (strcmp(copies.deployments[i].cell, program) == 0)
+			return &copies.deployments[i];
+	return NULL;
+}
+
+/* Whether `cell swap` would take WANTED from FOLDER. */
+static bool is_last_folder(struct cell_call *call, const struct deploy_deployment *wanted,
+			   const char *folder)
+{
+	const struct deploy_revision *last =
+		wanted->n_history ? wanted->history->revision : NULL;
 	struct core_node_status own;
 
-	if (core_status(call, &own) < 0 || deploy_agent_list(call, &copies) < 0)
-		return false;
-	for (size_t i = 0; i < copies.n_deployments; i++) {
-		const struct deploy_deployment *it = &copies.deployments[i];
-		const struct deploy_revision *last =
-			it->n_history ? it->history->revision : NULL;
+	return last && core_status(call, &own) == 0 &&
+	       strcmp(last->deployer, own.node) == 0 &&
+	       strcmp(last->source,
+		      must_printf(cell_arena(call), "%s/%s.cell", folder, wanted->cell)) == 0;
+}
 
-		if (last && strcmp(it->cell, program) == 0)
-			return strcmp(last->deployer, own.node) == 0 &&
-			       strcmp(last->source,
-				      must_printf(cell_arena(call), "%s/%s.cell", folder,
-						  program)) == 0;
-	}
-	return false;
+/* The command that rolls PROGRAM out, in CALL. */
+static const char *command_choose(struct cell_call *call, const char *program,
+				  const char *folder)
+{
+	const struct deploy_deployment *wanted = deployment_find(call, program);
+	const struct deploy_application *application = wanted ? application_of(wanted) : NULL;
+	struct cell_arena *arena = cell_arena(call);
+
+	if (application && *application->env)
+		return must_printf(arena, "cell deploy --env %s", application->env);
+	if (application)
+		return "cell deploy";
+	if (wanted && is_last_folder(call, wanted, folder))
+		return must_printf(arena, "cell swap %s", program);
+	return must_printf(arena, "cell deploy %s", shell_word(arena, folder) ?: "PATH");
 }
 
 const char *deployed_advice(const char *program, const char *folder, struct cell_arena *arena)
@@ -50,15 +74,11 @@ const char *deployed_advice(const char *program, const char *folder, struct cell
 		(void)cell_log_set("err");
 	root = cell_open("cellc");
 	call = cell_within_ms(root, ASK_MS);
-	if (deployed_is(call, program)) {
-		bool is_last = is_last_folder(call, program, folder);
-
+	if (deployed_is(call, program))
 		advice = must_printf(arena,
 				     "%s is deployed, so a build changes nothing that runs; "
-				     "`cell %s %s` rolls it out",
-				     program, is_last ? "swap" : "deploy",
-				     is_last ? program : shell_word(arena, folder) ?: "PATH");
-	}
+				     "`%s` rolls it out",
+				     program, command_choose(call, program, folder));
 	cell_close(root);
 	return advice;
 }

@@ -71,6 +71,7 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 
 	run ! cell deploy ./front
 	[[ $output == *'front belongs to the application shop, so deploy shop.app'* ]]
+	[[ $(cell build --deployed -C front) == *'`cell deploy` rolls it out' ]]
 	run ! cell swap front
 	[[ $output == *'front belongs to the application shop'* ]]
 	[ "$(revisions)" = 'billing:1 front:1' ]
@@ -105,4 +106,35 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[ "$(revisions)" = 'billing:2' ]
 	cell rollout undo shop --grant
 	[ "$(app_page)" = '20 EUR' ]
+}
+
+@test "the health tells of an application that a killed deploy has left half new" {
+	cell deploy
+	app_write 'config.currency = NOK' 'config.page-size = 50'
+	cell deploy --wait 1m 2>said 3>&- &
+	until_so 60 grep -q 'billing: revision 2' said
+	kill -9 $!
+	wait $! || true
+	cell restart billing
+	is_told() { [[ $(cell health 2>&1) == *'front is not as release 2 of shop says; deploy shop.app again'* ]]; }
+	until_so 60 is_told
+	cell deploy
+	[ "$(app_page)" = '50 NOK' ]
+	cell health
+}
+
+@test "a Python cell declares a setting in its manifest, and reads it" {
+	cell new --language python notes
+	# The system's protobuf, so that pip fetches nothing.
+	sed -i 's,^exec = .*,exec = /usr/bin/python3 main.py,; s,\.venv ,cell ,' notes/notes.cell
+	sed -i '/^\[sandbox\]/a env = CELL_CONFIG_TIMES=1' notes/notes.cell
+	sed -i 's/^import threading/import os\n&/; s/(request.count or 1))$/int(os.environ["CELL_CONFIG_TIMES"]))/' notes/main.py
+	make -C notes notes_cell.py
+	cp -R notes/build/runtime/src/cell notes
+	CELLS=notes app_write 'config.times = twice'
+	run -2 cell deploy
+	[[ $output == *'config.times must be a whole number'* ]]
+	CELLS=notes app_write 'config.times = 2'
+	cell deploy
+	[ "$(cell call notes echo '{"text": "a"}' | jq -r .text)" = aa ]
 }

@@ -5,6 +5,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/servers"
 load "$CELL_TOP/tests/lib/sshd"
 load app/app
 
@@ -32,8 +33,7 @@ on_server() { there consensus lock story -- "$@"; }
 is_gone() { ! kill -0 "$1" 2>/dev/null; }
 
 @test "a deploy ships the built files, and the cells call each other across nodes" {
-	mesh_start 3 "deployers = node1-$$ node2-$$"
-	consensus_start 3
+	servers_start 3
 	laptop 'host = Shop.example.org' 'acme = off' 'instances = 3' 'config.page-size = 50' 'instances.billing = 1'
 	[[ $(cell deploy --env production --plan) == *'config.page-size'*50* ]]
 	cell deploy --env production
@@ -55,7 +55,7 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[ "$(mesh_on 1 app_page)" = '60 EUR' ]
 	cell rollout undo shop --env production
 	[ "$(mesh_on 1 app_page)" = '50 EUR' ]
-	cell app remove shop --env production
+	cell app remove shop --data --env production
 	[ "$(mesh_on 3 cell autoscaler --json | jq '.deployments | length')" = 0 ]
 }
 
@@ -104,9 +104,12 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[[ $output == *'no server of production answers, so nothing was done' ]]
 }
 
-@test "Ctrl-C takes a deploy back on the server" {
+@test "a root certificate travels along; Ctrl-C takes a deploy back on the server" {
 	mesh_up 1
-	laptop
+	laptop 'host = shop.example.org' 'acme = https://ca.invalid/directory' 'acme-root = ../root.pem'
+	printf '%s\r\n' '-----BEGIN CERTIFICATE-----' AAAA '-----END CERTIFICATE-----' >../root.pem
+	[[ $(cell deploy --env production --plan) == *'host shop.example.org'*'with its own root'* ]]
+	production
 	cell deploy --env production
 	production 'config.currency = NOK' 'config.page-size = 50'
 	sed -i 's/10ms/10m/' front/front.cell

@@ -44,6 +44,17 @@ TEST(an_environment_adds_to_the_application)
 	ck_assert_str_eq(err.text, "shop.app has no [env staging]; it has production, test");
 }
 
+TEST(reads_version_1)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.app",
+					     getenv("CELL_TOP") ?: ".");
+	struct app_file file;
+
+	ck_assert_int_eq(app_file_read(path, &arena, &file, &err), 0);
+	ck_assert_uint_eq(file.n_cells, 2);
+	ck_assert_uint_eq(file.envs[0].n_servers, 2);
+}
+
 TEST(a_mistake_has_its_line_and_a_guess)
 {
 	static const char *const cases[][2] = {

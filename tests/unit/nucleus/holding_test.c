@@ -1,8 +1,10 @@
+#include "nucleus/agent/application.h"
 #include "nucleus/agent/holding.h"
 
 #include "arena_fixture.h"
 #include "test.h"
 
+#include <cell/internal/app_release.h>
 #include <cell/internal/path.h>
 #include <stdlib.h>
 
@@ -151,6 +153,34 @@ TEST(reads_a_file_with_declarations)
 	ck_assert(
 		release_needs(&(struct ops_release){ .n_versions = 1, .versions = declared },
 			      "search"));
+}
+
+TEST(reads_a_file_with_an_application)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.deployment",
+					     getenv("CELL_TOP") ?: ".");
+	const struct deploy_application *release;
+	struct deploy_copies copies = { .n_deployments = 1 };
+	struct cell_bytes file;
+	uint64_t changed_ms;
+	char *bytes;
+
+	ck_assert_int_eq(path_read(path, 1 << 20, &arena, &bytes, &file.len, &err), 0);
+	file.at = (const uint8_t *)bytes;
+	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
+	release = application_of(&holding->wanted);
+	ck_assert_str_eq(release->name, "shop");
+	ck_assert_str_eq(release->members[0].cell, "billing");
+	ck_assert_str_eq(release->settings[2], "page-size=50");
+
+	/* Without the deployment of billing, the application is not whole. */
+	copies.deployments = &holding->wanted;
+	changed_ms = holding->wanted.generation;
+	ck_assert_ptr_null(
+		application_trouble(&copies, &holding->wanted, changed_ms, &arena));
+	ck_assert_str_eq(application_trouble(&copies, &holding->wanted,
+					     changed_ms + APPLICATION_PAUSE_MS, &arena),
+			 "billing is not as release 1 of shop says; deploy shop.app again");
 }
 
 /* The record inside the file is also what consensus has. */

@@ -8,23 +8,9 @@
  */
 #pragma once
 
-#include <cell/internal/manifest.h>
-
 /* The application's name. A cell that is deployed alone has none. */
 #define APP_NAME_VARIABLE "CELL_APP"
 /* The first `host` of its environment, if it has one. The front door reads [deploy] host. */
 #define APP_HOST_VARIABLE "CELL_APP_HOST"
 /* One for each setting: CELL_CONFIG_PAGE_SIZE has the value of `config.page-size`. */
 #define APP_CONFIG_PREFIX "CELL_CONFIG_"
-
-/* The value that MANIFEST gives the variable NAME; NULL if it gives none. */
-static inline const char *manifest_variable(const struct cell_manifest *manifest,
-					    const char *name)
-{
-	size_t len = strlen(name);
-
-	for (size_t i = manifest->n_env; i-- > 0;)
-		if (strncmp(manifest->env[i], name, len) == 0 && manifest->env[i][len] == '=')
-			return manifest->env[i] + len + 1;
-	return NULL;
-}

@@ -20,7 +20,9 @@ struct [[cell::message]] page {
 	return broken(call) ? cell_refuse(call, CELL_INTERNAL, "it is broken") : 0;
 }
 
-[[cell::handler]] static int show(struct cell_call *call, struct front *, struct page *out)
+[[cell::handler, http::get("/page", public = true)]] static int show(struct cell_call *call,
+								     struct front *,
+								     struct page *out)
 {
 	struct billing_quote quote;
 	int err = billing_ask(call, &quote);

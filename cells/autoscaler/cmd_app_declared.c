@@ -1,0 +1,220 @@
+/* What a version declares, as a list for people: tables, topics, groups, jobs and routes. */
+#include "cmd_app.h"
+
+#include "../../core/libcell-json/schema.h"
+#include "http_marks.cell.h"
+#include "jobs_marks.cell.h"
+#include "ops_release.cell.h"
+#include "stream.cell.h"
+#include "stream_marks.cell.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/deliver.h>
+#include <cell/internal/fnv.h>
+#include <cell/internal/http_marks.h>
+#include <cell/internal/text.h>
+
+#define NS_IN_MS UINT64_C(1000000)
+
+struct lister {
+	struct command *command;
+	struct cell_arena *arena;
+	struct declared_list list;
+};
+
+struct declared *declared_find(const struct declared_list *list, const char *name)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (strcmp(list->items[i].name, name) == 0)
+			return &list->items[i];
+	return NULL;
+}
+
+/* A topic may be declared twice: with its settings, and by a function that publishes. */
+static void declared_add(struct lister *lister, const char *name, const char *detail,
+			 struct cell_bytes body)
+{
+	struct declared *item = declared_find(&lister->list, name);
+
+	if (!item) {
+		item = array_push(lister->arena, lister->list.items, lister->list.n);
+		if (!item)
+			exit(command_end(lister->command,
+					 no_memory(&lister->command->error, "a list")));
+		*item = (struct declared){ .name = name, .detail = "" };
+	}
+	if (*detail)
+		item->detail = command_text(lister->command, "%s", detail);
+	item->digest += fnv64(FNV64_BASIS, body.at, body.len);
+}
+
+static const char *duration_text(struct lister *lister, const char *lead, uint64_t ms)
+{
+	char text[OUT_NUMBER_SIZE];
+
+	return command_text(lister->command, "%s %s", lead,
+			    out_duration(text, ms * NS_IN_MS));
+}
+
+static void item_add(struct lister *lister, const struct ops_declaration *item)
+{
+	const struct cell_bytes body = { .at = item->body, .len = item->n_body };
+	const char *detail = "";
+	struct stream_topic topic;
+
+	/* The schema has the subscribers. */
+	if (starts_with(item->name, "group "))
+		return;
+	if (strcmp(item->cell, "postgres") == 0)
+		detail = "in PostgreSQL";
+	if (strcmp(item->cell, STREAM_CELL) == 0 && starts_with(item->name, "topic ") &&
+	    message_decode(lister->arena, &stream_topic_type, body, &topic, NULL) == 0 &&
+	    topic.settings)
+		detail = topic.settings->retention_ms
+				 ? duration_text(lister, "kept", topic.settings->retention_ms)
+				 : "kept forever";
+	declared_add(lister, item->name, detail, body);
+}
+
+static void site_add(struct lister *lister, const struct ops_site *site)
+{
+	const struct cell_bytes root = { .at = (const uint8_t *)site->acme_root,
+					 .len = strlen(site->acme_root) };
+	const char *detail = "";
+
+	if (*site->acme)
+		detail = command_text(lister->command, "acme %s%s", site->acme,
+				      root.len ? ", with its own root" : "");
+	for (size_t i = 0; i < site->n_hosts; i++)
+		declared_add(lister, command_text(lister->command, "host %s", site->hosts[i]),
+			     detail, root);
+}
+
+/* ---- the marks of methods ---- */
+
+static bool mark_read(struct lister *lister, const struct schema_options *options,
+		      uint32_t number, const struct cell_message_type *type, void *ret_mark)
+{
+	return schema_mark(options, number, type, ret_mark, lister->arena, NULL) > 0;
+}
+
+static void job_add(struct lister *lister, const struct schema_method *method)
+{
+	const char *detail;
+	struct jobs_job job;
+
+	if (!mark_read(lister, &method->options, MARK_JOBS_FIRST, &jobs_job_type, &job))
+		return;
+	if (*job.cron)
+		detail = command_text(lister->command, "cron %s%s%s", job.cron,
+				      *job.zone ? " in " : "", job.zone);
+	else if (job.every_ms)
+		detail = duration_text(lister, "every", (uint64_t)job.every_ms);
+	else
+		detail = job.workflow ? "workflow" : "task";
+	declared_add(lister,
+		     command_text(lister->command, "job %s",
+				  *job.name ? job.name : method->name),
+		     detail, message_encode(lister->arena, &jobs_job_type, &job));
+}
+
+static void group_add(struct lister *lister, const struct schema_method *method)
+{
+	struct stream_subscription of;
+
+	if (mark_read(lister, &method->options, MARK_STREAM_FIRST, &stream_subscription_type,
+		      &of))
+		declared_add(lister,
+			     command_text(lister->command, "group %s/%s", of.topic,
+					  *of.group ? of.group : method->name),
+			     method->name,
+			     message_encode(lister->arena, &stream_subscription_type, &of));
+}
+
+static void route_add(struct lister *lister, const struct schema_method *method,
+		      const struct http_route *route)
+{
+	const char *const paths[][2] = { { "GET", route->get },
+					 { "PUT", route->put },
+					 { "POST", route->post },
+					 { "DELETE", route->delete_ },
+					 { "PATCH", route->patch } };
+	struct http_style style;
+
+	if (!mark_read(lister, &method->service->options, MARK_STYLE, &http_style_type,
+		       &style))
+		style.prefix = "";
+	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+		if (*paths[i][1])
+			declared_add(lister,
+				     command_text(lister->command, "route %s %s%s",
+						  paths[i][0], style.prefix, paths[i][1]),
+				     method->name,
+				     message_encode(lister->arena, &http_route_type, route));
+}
+
+static void routes_add(struct lister *lister, const struct schema_method *method)
+{
+	struct http_route route;
+
+	if (!mark_read(lister, &method->options, MARK_ROUTE, &http_route_type, &route))
+		return;
+	route_add(lister, method, &route);
+	for (size_t i = 0; i < route.n_also; i++)
+		route_add(lister, method, &route.also[i]);
+}
+
+static void service_add(struct lister *lister, const struct schema_service *service)
+{
+	for (size_t i = 0; service->is_served && i < service->n_methods; i++) {
+		job_add(lister, &service->methods[i]);
+		group_add(lister, &service->methods[i]);
+		routes_add(lister, &service->methods[i]);
+	}
+}
+
+static void schema_add(struct lister *lister, const struct ops_schema_report *report)
+{
+	struct schema *schema;
+
+	if (schema_parse(&schema, report->file_descriptor_set, report->n_file_descriptor_set,
+			 report->services, report->n_services, NULL) < 0)
+		return;
+	for (size_t f = 0; f < schema->n_files; f++)
+		for (size_t s = 0; s < schema->files[f].n_services; s++)
+			service_add(lister, &schema->files[f].services[s]);
+	schema_release(schema);
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct declared *left = a, *right = b;
+
+	return strcmp(left->name, right->name);
+}
+
+struct declared_list declared_list(struct command *command,
+				   const struct deploy_release *release, const char *bundle)
+{
+	struct lister lister = { .command = command,
+				 .arena = cell_arena(command_call(command)) };
+	const struct deploy_allowed *allowed = NULL;
+	const struct ops_declarations *all;
+	struct deploy_grant grant;
+
+	if (deployment_grant(release, lister.arena, &grant, &(struct cell_error){ 0 }) == 0)
+		allowed = deployment_allowed(&grant, bundle);
+	all = allowed ? allowed->declarations : NULL;
+	if (!all)
+		return lister.list;
+	lister.list.is_known = true;
+	if (all->site)
+		site_add(&lister, all->site);
+	if (all->schema)
+		schema_add(&lister, all->schema);
+	for (size_t i = 0; i < all->n_items; i++)
+		item_add(&lister, &all->items[i]);
+	if (lister.list.n)
+		qsort(lister.list.items, lister.list.n, sizeof *lister.list.items, by_name);
+	return lister.list;
+}

@@ -1,0 +1,276 @@
+#include "erase.h"
+
+#include "raft.h"
+#include "stream.h"
+
+#include <cell/extend.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/erase.h>
+#include <stdlib.h>
+
+/* All nodes have had their turn within this time. */
+#define RECENT_MS 60000
+
+/* Tasks may wait with a topic or group in hand, so its memory stays until the end. */
+struct erased {
+	struct erased *next;
+	struct topic *topic; /* or NULL */
+	struct group *group;
+	uint64_t at_ms;
+};
+
+/* The name of each note is one of these, its topic, and perhaps its group and more. */
+static const char *const note_kinds[] = {
+	"position", "claim", "seek", "log", "group", "topic"
+};
+
+bool erase_is_recent(const struct stream *self, const char *name)
+{
+	for (const struct erased *it = self->erased; it; it = it->next)
+		if (it->topic && strcmp(it->topic->name, name) == 0)
+			return clock_ms(CLOCK_MONOTONIC) < it->at_ms + RECENT_MS;
+	return false;
+}
+
+void erase_deinit(struct stream *self)
+{
+	for (struct erased *it; (it = self->erased); free(it)) {
+		self->erased = it->next;
+		if (it->topic)
+			list_append(&self->topics, &it->topic->node);
+		else
+			list_append(&self->groups, &it->group->node);
+	}
+}
+
+/* Take TOPIC, or else GROUP, out of the catalog in memory. */
+static int catalog_remove(struct stream *self, struct cell_call *call, struct topic *topic,
+			  struct group *group)
+{
+	struct list *node = topic ? &topic->node : &group->node;
+	struct erased *erased = malloc(sizeof *erased);
+
+	if (!erased)
+		return no_memory(cell_error_slot(call), "a name");
+	*erased = (struct erased){ .next = self->erased,
+				   .topic = topic,
+				   .group = group,
+				   .at_ms = clock_ms(CLOCK_MONOTONIC) };
+	self->erased = erased;
+	/* Its own links stay, for a walk that waits there. */
+	node->prev->next = node->next;
+	node->next->prev = node->prev;
+	if (topic)
+		self->n_topics--;
+	else
+		self->n_groups--;
+	return 0;
+}
+
+/* ---- the stores ---- */
+
+/* Remove the notes of one KIND about OF: "TOPIC", or "TOPIC GROUP". */
+static int notes_erase(struct stream *self, struct cell_call *call, struct embedded *store,
+		       const char *kind, const char *of)
+{
+	const char *prefix = cell_arena_printf(cell_arena(call), "%s %s", kind, of);
+	struct topics_entry notes = { 0 };
+	int r;
+
+	if (!prefix)
+		return no_memory(cell_error_slot(call), "a name");
+	if (store == &self->local)
+		r = store_notes(&store->store, call, prefix, &notes);
+	else
+		r = store->catch_up(store, call)
+			    ?: raft_notes(self->raft, call, prefix, &notes);
+	for (size_t i = 0; r == 0 && i < notes.n_changes; i++) {
+		const char next = notes.changes[i].name[strlen(prefix)];
+
+		if (next == '\0' || next == ' ')
+			r = embedded_note(store, call, notes.changes[i].name,
+					  (struct cell_bytes){ 0 });
+	}
+	return r;
+}
+
+/* Remove the messages of NAME, a topic or that of dead letters, and the notes about OF. */
+static int store_erase(struct stream *self, struct cell_call *call, struct embedded *store,
+		       const char *name, const char *of)
+{
+	int r = store->log.ops->trim(&store->log, call, name, INT64_MAX, UINT64_MAX);
+
+	if (r == 0)
+		r = notes_erase(self, call, store, "position", name);
+	for (size_t i = 0; r == 0 && i < sizeof note_kinds / sizeof *note_kinds; i++)
+		r = notes_erase(self, call, store, note_kinds[i], of);
+	return r;
+}
+
+/* The catalog's own note goes last, so that a crash leaves something to erase again. */
+static int stores_erase(struct stream *self, struct cell_call *call,
+			const struct topic *topic, const char *name, const char *of)
+{
+	int r = 0;
+
+	if (topic_is_in_raft(self, topic))
+		r = store_erase(self, call, &self->raft->copy, name, of);
+	return r < 0 ? r : store_erase(self, call, &self->local, name, of);
+}
+
+static int group_erase(struct cell_call *call, void *userdata)
+{
+	struct group *group = userdata;
+	struct stream *self = group->self;
+	const char *of =
+		cell_arena_printf(cell_arena(call), "%s %s", group->topic->name, group->name);
+	int r = of ? task_lock_take(&group->control, call) : -ENOMEM;
+
+	if (r < 0)
+		return r;
+	group->declared.is_withdrawn = true;
+	group_stop(group, call);
+	if (self->log != &self->local.log)
+		r = self->log->ops->forget(self->log, call, group->topic->name, group->name);
+	if (r == 0)
+		r = stores_erase(self, call, group->topic, group->dead_topic, of);
+	if (r == 0 && group_find(self, group->topic->name, group->name) == group)
+		r = catalog_remove(self, call, NULL, group);
+	task_lock_release(&group->control);
+	return r;
+}
+
+struct topic_erasing {
+	struct stream *self;
+	struct topic *topic;
+};
+
+/* It leaves the memory first. Else the loss of its note would make this node announce it. */
+static int topic_erase(struct cell_call *call, void *userdata)
+{
+	const struct topic_erasing *it = userdata;
+	struct stream *self = it->self;
+	struct topic *topic = it->topic;
+	int r = 0;
+
+	if (topic_is_in_raft(self, topic))
+		r = topic_log(self, topic)
+			    ->ops->trim(topic_log(self, topic), call, topic->name, INT64_MAX,
+					UINT64_MAX);
+	if (r == 0)
+		r = task_lock_take(&self->catalog, call);
+	if (r < 0)
+		return r;
+	if (topic_find(self, topic->name) == topic)
+		r = catalog_remove(self, call, topic, NULL);
+	if (r == 0)
+		r = stores_erase(self, call, topic, topic->name, topic->name);
+	task_lock_release(&self->catalog);
+	return r;
+}
+
+/* ---- what belongs to the programs ---- */
+
+/* Another cell that needs TOPIC; NULL if there is none. */
+static const char *other_user(struct stream *self, const struct topic *topic,
+			      const struct ops_erasure *in)
+{
+	struct group *group;
+
+	for (size_t i = 0; i < topic->declared.n_holders; i++)
+		if (!erasure_has(in, topic->declared.holders[i].cell))
+			return topic->declared.holders[i].cell;
+	groups_walk(group, self)
+		if (group->topic == topic && !group->declared.is_dropped &&
+		    !erasure_has(in, group->declared.cell))
+			return group->declared.cell;
+	return NULL;
+}
+
+/* *RET_REASON says why TOPIC, whose item is ITEM, must stay; NULL if it need not. */
+static int topic_judge(struct stream *self, struct cell_call *call, const struct topic *topic,
+		       const char *item, const struct ops_erasure *in,
+		       const char **ret_reason)
+{
+	const char *user = other_user(self, topic, in);
+
+	*ret_reason = NULL;
+	if (strings_have(in->spared, in->n_spared, item))
+		*ret_reason = "another node needs it";
+	if (!user)
+		return 0;
+	*ret_reason = cell_arena_printf(cell_arena(call), "%s uses it", user);
+	return *ret_reason ? 0 : no_memory(cell_error_slot(call), "a reason");
+}
+
+static int groups_visit(struct stream *self, struct cell_call *call,
+			const struct topic *topic, bool takes_all,
+			const struct ops_erasure *in, struct ops_erased *out)
+{
+	struct group *group;
+
+	groups_walk(group, self) {
+		int r;
+
+		if (group->topic != topic ||
+		    !(takes_all || erasure_has(in, group->declared.cell)))
+			continue;
+		r = erased_add(call, out,
+			       cell_arena_printf(cell_arena(call), "group %s/%s", topic->name,
+						 group->name),
+			       NULL);
+		if (r == 0 && !in->only_lists)
+			r = cell_call_apart(call, group_erase, group);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+static int topic_visit(struct stream *self, struct cell_call *call, struct topic *topic,
+		       const struct ops_erasure *in, struct ops_erased *out)
+{
+	const char *item = cell_arena_printf(cell_arena(call), "topic %s", topic->name);
+	const bool is_theirs = erasure_has(in, topic->declared.program);
+	const char *reason = NULL;
+	int r = item ? topic_judge(self, call, topic, item, in, &reason)
+		     : no_memory(cell_error_slot(call), "a name");
+
+	if (r == 0)
+		r = groups_visit(self, call, topic, is_theirs && !reason, in, out);
+	if (r < 0 || !is_theirs)
+		return r;
+	r = erased_add(call, out, item, reason);
+	if (r < 0 || reason)
+		return r;
+	if (self->log != &self->local.log)
+		r = erased_add(call, out,
+			       cell_arena_printf(cell_arena(call), "the messages of %s",
+						 item),
+			       "a broker has them");
+	if (r < 0 || in->only_lists)
+		return r;
+	return cell_call_apart(call, topic_erase, &(struct topic_erasing){ self, topic });
+}
+
+static int erase(struct cell_call *call, void *userdata, const struct ops_erasure *in,
+		 struct ops_erased *out)
+{
+	struct stream *self = userdata;
+	struct topic *topic;
+	int r = erasure_check(call);
+
+	topics_walk(topic, self)
+		if (r == 0)
+			r = topic_visit(self, call, topic, in, out);
+	if (!in->only_lists)
+		survey_ask(self, SURVEY_NOW);
+	return r;
+}
+
+int erase_serve(struct stream *self, struct cell_call *call)
+{
+	static const struct ops_eraser_handlers handlers = { .erase = erase };
+
+	return cell_serve(call, &ops_eraser_service, &handlers, self);
+}
