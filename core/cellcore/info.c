@@ -60,6 +60,8 @@ static void label_yielding(struct cell_arena *arena, struct core_instance_info *
 void info_of_instance(struct daemon *daemon, const struct kernel_instance *instance,
 		      bool usage, struct core_instance_info *ret)
 {
+	const bool is_sandboxed =
+		daemon->conf.is_sandboxed && !kernel_instance_is_owners(instance);
 	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	const struct kernel_revision *revision = instance->revision;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
@@ -80,7 +82,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		.connections = instance->n_links,
 		.restarts = revision ? revision->restarts : instance->cell->restarts,
 		.reason = kernel_instance_reason(instance),
-		.sandbox = !daemon->conf.is_sandboxed   ? "none"
+		.sandbox = !is_sandboxed                ? "none"
 			   : usage && !used.controllers ? "bwrap, rlimits only"
 							: "bwrap",
 		.memory_bytes = used.memory_bytes,

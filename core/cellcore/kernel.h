@@ -271,6 +271,12 @@ static inline const char *kernel_instance_path(const struct kernel_instance *ins
 	return instance->revision ? instance->revision->path : instance->cell->path;
 }
 
+/* Whether INSTANCE runs as the node's owner, without a sandbox. No deployed one does. */
+static inline bool kernel_instance_is_owners(const struct kernel_instance *instance)
+{
+	return instance->cell->origin.runs_as_owner && !instance->revision;
+}
+
 /* Whether REQUEST connects cells of different nodes. They get a stream, not rings. */
 static inline bool kernel_request_crosses(const struct kernel_request *request)
 {

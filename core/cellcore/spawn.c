@@ -129,7 +129,7 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 		argv[n++] = "--keep-fd";
 		argv[n++] = cell_arena_printf(arena, "%d", CHILD_SOCKET_FD + i);
 	}
-	if (instance->cell->origin.runs_as_owner && !instance->revision)
+	if (kernel_instance_is_owners(instance))
 		argv[n++] = "--as-owner";
 	else if (!daemon->conf.is_sandboxed)
 		argv[n++] = "--no-sandbox";

@@ -86,6 +86,8 @@ struct target {
 /* Whether the file at PATH may be written. */
 int target_check_file(struct command *command, const struct backup_options *options,
 		      const char *path);
+/* Whether backups may lie in FOLDER. */
+int target_check_place(struct command *command, const char *folder, const char *statedir);
 /* Make the folder PATH for backups, unless it is there. */
 int target_make_folder(struct command *command, const char *path);
 

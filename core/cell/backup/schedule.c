@@ -32,18 +32,31 @@ static size_t words_make(struct command *command, const struct backup_options *o
 	return n;
 }
 
+/* The cell has another current folder, so it needs the whole path. */
+static int folder_prepare(struct command *command, const char *path,
+			  char out[static PATH_MAX])
+{
+	struct core_node_status node;
+	int r = core_status(command_call(command), &node);
+
+	r = r ?: target_make_folder(command, path);
+	if (r < 0)
+		return r;
+	if (!realpath(path, out))
+		return path_fail(&command->error, -errno, "read", path);
+	return target_check_place(command, out, node.statedir);
+}
+
 int schedule_set(struct command *command, const struct backup_options *options,
 		 const char *path)
 {
 	const char *words[WORDS_MAX];
 	struct backup_schedule schedule = { .words = words };
 	char folder[PATH_MAX];
-	int r = path ? target_make_folder(command, path) : 0;
+	int r = options->mesh ? servers_check(command) : 0;
 
-	if (r == 0 && path && !realpath(path, folder))
-		r = path_fail(&command->error, -errno, "read", path);
-	if (r == 0 && options->mesh)
-		r = servers_check(command);
+	if (r == 0 && path)
+		r = folder_prepare(command, path, folder);
 	if (r < 0)
 		return r;
 	if (options->every_ns) {

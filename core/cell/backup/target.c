@@ -49,12 +49,16 @@ const char *spool_folder(void)
 /* ---- opening ---- */
 
 /* There a cell could read the node's keys, and each backup would hold the one before. */
-static bool folder_is_in_state(const char *path, const char *statedir)
+int target_check_place(struct command *command, const char *folder, const char *statedir)
 {
-	char folder[PATH_MAX], state[PATH_MAX];
+	char path[PATH_MAX], state[PATH_MAX];
 
-	return realpath(path, folder) && realpath(statedir, state) &&
-	       cell_path_is_below(folder, state);
+	if (realpath(folder, path) && realpath(statedir, state) &&
+	    cell_path_is_below(path, state))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"'%s' is in the node's state directory: choose another folder", path);
+	return 0;
 }
 
 int target_check_file(struct command *command, const struct backup_options *options,
@@ -123,10 +127,8 @@ int target_open(struct target *ret, struct command *command,
 			ret->folder = backup_text(command, "%.*s",
 						  (int)(base_name(path) - path), path);
 	}
-	if (ret->path && folder_is_in_state(ret->folder, node->statedir))
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"'%s' is in the node's state directory: choose another folder", path);
+	if (ret->path && target_check_place(command, ret->folder, node->statedir) < 0)
+		return command->error.code;
 	ret->fd = unnamed_open(command, ret->folder, &ret->temporary);
 	return ret->fd < 0 ? ret->fd : 0;
 }

@@ -47,7 +47,9 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	mkdir disk
 	until_so 30 schedule_says '.failure == null and .last != null'
 	cell -q health backup
+	[ "$(cell ps backup --json | jq -r '.instances[].sandbox')" = none ]
 
+	run -2 cell backup --every 1h "$CELL_STATEDIR/saves"
 	cell -q backup --every 1h --keep 1 saves
 	until_so 30 schedule_says '.every_ms == 3600000 and .last != null and .failure == null'
 	cell -q backup --verify saves/*
