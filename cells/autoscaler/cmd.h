@@ -19,6 +19,7 @@ struct options {
 	uint64_t instances; /* or UNSET */
 	const char *node, *near, *label, *region, *package, *package_cell, *acme_root;
 	const char *manifest; /* no option: a file that is packed in place of the manifest */
+	bool has_replicated_table; /* no option: some cell of the application has one */
 	bool separate_tables, plans, removes_data;
 
 	const char *strategy, *steps;

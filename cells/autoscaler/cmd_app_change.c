@@ -1,5 +1,6 @@
 /* Changes the cells of an application one after another, and all of them or none. */
 #include "cmd_app.h"
+#include "cmd_check.h"
 
 #include <signal.h>
 
@@ -70,13 +71,27 @@ static int step_prepare(struct command *command, struct step *step)
 
 int change_prepare(struct command *command, struct change *change)
 {
-	for (size_t i = 0; i < change->n_steps; i++) {
-		int err = step_prepare(command, &change->steps[i]);
+	struct planned *cells = command_alloc(command, change->n_steps * sizeof *cells);
+	struct step *const end = change->steps + change->n_steps;
+	bool has_replicated = false;
+	size_t n = 0;
 
+	for (const struct step *step = change->steps; step < end; step++)
+		has_replicated |=
+			!step->ends && has_replicated_table(command, &step->version);
+	for (struct step *step = change->steps; step < end; step++) {
+		int err;
+
+		step->o.has_replicated_table = has_replicated;
+		err = step_prepare(command, step);
 		if (err)
 			return err;
+		if (!step->ends)
+			cells[n++] = (struct planned){ .wanted = step->before,
+						       .version = &step->version,
+						       .order = &step->order };
 	}
-	return 0;
+	return check_topics_between(command, cells, n, has_replicated);
 }
 
 /* ---- forward ---- */

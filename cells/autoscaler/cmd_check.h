@@ -16,6 +16,7 @@ struct program {
 	const char **attributes; /* the strings of POLICY_SECTION, and a NULL */
 	const char **tables;     /* those of ELF_SECTION_TABLES */
 	const char **settings;   /* those of CELL_CONFIG_SECTION */
+	const char **declared;   /* those of ELF_SECTION_DECLARED */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	uint64_t ready_timeout_ms;
 };
@@ -61,7 +62,9 @@ const struct ops_declarations *declarations_of(struct command *command,
 void declarations_name_losses(struct command *command, const struct ops_declarations *before,
 			      const struct ops_declarations *after);
 
-/* Add to MORE, with "; " between them, the uses of topics and tables that only AFTER allows.
+/*
+ * Add to MORE, with "; " between them, the uses of topics and tables that only AFTER
+ * allows.
  */
 void declarations_list_grants(const struct ops_declarations *before,
 			      const struct ops_declarations *after, struct strbuf *more);
@@ -87,3 +90,44 @@ bool tables_are_replicated(struct command *command, const struct program *progra
 void check_tables(struct command *command, const struct deploy_deployment *wanted,
 		  const struct version *version, const struct program *stable,
 		  const struct program *next, struct strbuf *harms);
+
+/* Whether VERSION has a raft, sharded or gossip table. */
+bool has_replicated_table(struct command *command, const struct version *version);
+
+/* The `has_tables` of placement_choose(): that of VERSION, but its own tables count, too. */
+bool has_local_rows(struct command *command, const struct deploy_deployment *wanted,
+		    const struct version *version);
+
+bool declares_aggregate(const struct ops_declaration *item);
+
+/* ---- cmd_check_topics.c ---- */
+
+/* A cell, with the order that is prepared for it. */
+struct planned {
+	const struct deploy_deployment *wanted; /* NULL: it is new */
+	const struct version *version;
+	const struct deploy_order *order;
+};
+
+/*
+ * Refuse CELL if it would newly split a topic, or keep messages from their groups. Only warn
+ * if that is so already, if its owner accepts it, or if the program does not list its topics.
+ * Changes nothing.
+ */
+int check_topics(struct command *command, const struct options *o,
+		 const struct planned *cell);
+
+/* The same for topics between the N CELLS of an application. */
+int check_topics_between(struct command *command, const struct planned *cells, size_t n,
+			 bool has_replicated_table);
+
+/* The same for an ORDER that only scales. It only warns. */
+void check_topics_of_scaling(struct command *command, const struct deploy_deployment *wanted,
+			     const struct deploy_order *order);
+
+/*
+ * If the application has a replicated table, replicate VERSION's new topics that name no
+ * mode.
+ */
+int topics_prefer_raft(struct command *command, const struct options *o,
+		       const struct version *version);

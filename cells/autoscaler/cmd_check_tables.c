@@ -7,6 +7,8 @@
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/text.h>
+#include <cell/own.h>
 #include <sodium.h>
 
 #define ASK_MS 60000
@@ -104,6 +106,61 @@ static enum table_mode mode_of(const struct table *table)
 {
 	return strcmp(table->declared.ns, "db") == 0 ? table_mode_of(table->schema->told)
 						     : TABLE_LOCAL;
+}
+
+/* What is known of VERSION. A program that does not tell has no items, and no `own_place`. */
+static bool description_read(struct command *command, const struct version *version,
+			     struct program *program, struct ops_description *description)
+{
+	*description = (struct ops_description){ 0 };
+	if (program_read(command, &version->bundle, program)) {
+		command->error = (struct cell_error){ .code = 0 };
+		return false;
+	}
+	if (program->may_have_tables &&
+	    program_list(command, program, description, &(struct cell_error){ 0 }))
+		*description = (struct ops_description){ 0 };
+	return true;
+}
+
+bool has_replicated_table(struct command *command, const struct version *version)
+{
+	cell_cleanup(tables_deinit) struct tables tables = { 0 };
+	struct ops_description description;
+	struct program program;
+
+	if (!description_read(command, version, &program, &description) ||
+	    tables_parse(command, &program, &tables, &(struct cell_error){ 0 }) < 0)
+		return false;
+	for (size_t i = 0; i < tables.n; i++)
+		if (mode_of(&tables.at[i]) != TABLE_LOCAL)
+			return true;
+	return description.own_place == CELL_OWN_RAFT;
+}
+
+bool declares_aggregate(const struct ops_declaration *item)
+{
+	return strcmp(item->cell, "events") == 0 && starts_with(item->name, "aggregate ");
+}
+
+bool has_local_rows(struct command *command, const struct deploy_deployment *wanted,
+		    const struct version *version)
+{
+	struct ops_description description;
+	struct program program;
+
+	if (!description_read(command, version, &program, &description))
+		return version->has_tables;
+	if (version->has_tables)
+		return program.tables[0] || description.own_place != CELL_OWN_RAFT;
+	/* Beside gossip tables alone, events are local. An untied deployment stays so. */
+	if (description.own_place != CELL_OWN_LOCAL || !program.declared[0] ||
+	    (wanted && !wanted->placement->node[0]))
+		return false;
+	for (size_t i = 0; i < description.n_items; i++)
+		if (declares_aggregate(&description.items[i]))
+			return true;
+	return false;
 }
 
 /* Whether the old version's table A is the new one's B. */

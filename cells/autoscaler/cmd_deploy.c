@@ -51,7 +51,7 @@ static const struct opts_option deploy_options[] = {
 	{ 0, "cell", OPTS_TEXT, OPTION(package_cell), .value = "CELL",
 	  .help = "which cell of a package that has several" },
 	{ 0, "separate-tables", OPTS_FLAG, OPTION(separate_tables),
-	  .help = "accept that each node has its own rows of the program's tables" },
+	  .help = "accept that each node has its own tables and topics" },
 	{ 0, "acme-root", OPTS_TEXT, OPTION(acme_root), .value = "PEM",
 	  .help = "this text in place of the file that NAME.app names" },
 	{ 0, "plan", OPTS_FLAG, OPTION(plans),

@@ -101,13 +101,16 @@ static int tie(struct command *command, const struct options *o,
 			order->cell, tied);
 	if (placement->node[0])
 		return 0;
-	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0]))
+	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0])) {
+		command_note(command, "nodes share a table with replicate = \"raft\", and an "
+				      "aggregate with database = \"raft\"");
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"%s keeps its tables in its node's celldb, so each node would have "
 			"its own rows; --node %s runs all instances on one node, and "
 			"--separate-tables accepts several",
 			order->cell, mesh->nodes[0].name);
+	}
 	placement->node = home[0] ? home : mesh->nodes[0].name;
 	if (mesh->n_nodes > 1)
 		command_note(command,
@@ -138,5 +141,9 @@ int placement_choose(struct command *command, const struct options *o,
 		err = nearest_set(command, &mesh, o->near, placement);
 	if (!err && has_tables && !placement->separate_tables)
 		err = tie(command, o, wanted, &mesh, order, placement);
+	if (!err && has_tables && placement->separate_tables && mesh.n_nodes > 1)
+		command_note(command,
+			     "warning: each node has its own rows of the local tables of %s",
+			     order->cell);
 	return err;
 }

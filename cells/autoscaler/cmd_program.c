@@ -66,6 +66,9 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, ELF_SECTION_TABLES, &program->tables);
 	if (r == 0)
 		r = strings_read(command, file, len, CELL_CONFIG_SECTION, &program->settings);
+	if (r == 0)
+		r = strings_read(command, file, len, ELF_SECTION_DECLARED,
+				 &program->declared);
 	(void)munmap(file, len);
 	return r;
 }
@@ -84,7 +87,7 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	const char **none = command_alloc(command, sizeof *none);
-	struct program program = { .attributes = none, .tables = none };
+	struct program program = { .attributes = none, .tables = none, .declared = none };
 	int err = core_status(command_call(command), &program.node);
 
 	if (err)

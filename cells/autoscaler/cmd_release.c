@@ -230,7 +230,14 @@ int release_prepare(struct command *command, const struct options *o,
 		return err;
 	wanted = err || status.deployment->ended ? NULL : status.deployment;
 	err = pace_choose(command, o, version, &order);
-	err = err ? err : placement_choose(command, o, wanted, version->has_tables, &order);
+	if (!err)
+		err = placement_choose(command, o, wanted,
+				       has_local_rows(command, wanted, version), &order);
+	if (!err)
+		err = check_topics(command, o,
+				   &(struct planned){ .wanted = wanted,
+						      .version = version,
+						      .order = &order });
 	if (!err && (is_again || !wanted ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
@@ -251,7 +258,9 @@ int release_submit(struct command *command, const struct options *o,
 
 	was_scaled = order->has_count && status_get(command, order->cell, &before) == 0 &&
 		     !before.deployment->ended && before.deployment->scaling;
-	err = order_submit(command, order, &result);
+	err = topics_prefer_raft(command, o, version);
+	if (!err)
+		err = order_submit(command, order, &result);
 	if (err)
 		return err;
 	warn_of_callers(command, version, order);

@@ -1,5 +1,6 @@
 /* cell scale and cell drain: the verbs that change only how many instances run where. */
 #include "cmd.h"
+#include "cmd_check.h"
 
 #include "core.cell.h"
 
@@ -139,7 +140,7 @@ static int scale(struct command *command, const struct options *o)
 {
 	struct deploy_order order = { .cell = command_arg(command, 0) };
 	const char *word = command_arg(command, 1);
-	const struct deploy_deployment *wanted;
+	const struct deploy_deployment *wanted = NULL;
 	struct deploy_deployment result;
 	struct deploy_scaling scaling;
 	int err = 0;
@@ -159,11 +160,14 @@ static int scale(struct command *command, const struct options *o)
 	if (err < 0 || (err == ADOPTED && order.has_count))
 		return err < 0 ? err : 0;
 	err = 0;
-	if (!order.has_count) {
+	if (!order.has_count || order.count > 1)
 		err = wanted_get(command, order.cell, &wanted);
-		err = err ? err : scaling_choose(command, o, wanted, &scaling);
+	if (!err && !order.has_count) {
+		err = scaling_choose(command, o, wanted, &scaling);
 		order.scaling = &scaling;
 	}
+	if (!err && wanted)
+		check_topics_of_scaling(command, wanted, &order);
 	err = err ? err : order_submit(command, &order, &result);
 	if (!err && result.scaling)
 		command_note(

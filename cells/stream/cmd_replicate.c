@@ -6,27 +6,23 @@
 #include <cell/cell.h>
 #include <string.h>
 
-static bool has_node(const struct stream_move_list *list, const char *node)
+static bool is_down(const struct nucleus_node_list *mesh, const char *node)
 {
-	for (size_t i = 0; i < list->n_moves; i++)
-		if (strcmp(list->moves[i].node, node) == 0)
-			return true;
+	for (size_t i = 0; i < mesh->n_nodes; i++)
+		if (strcmp(mesh->nodes[i].name, node) == 0)
+			return mesh->nodes[i].state != NUCLEUS_NODE_STATE_ALIVE;
 	return false;
 }
 
 /* A node that is down may have messages, too. */
-static void warn_of_absent(struct command *command, const struct stream_move_list *list)
+static void warn_of_absent(struct command *command, const struct nucleus_node_list *mesh)
 {
-	struct nucleus_node_list mesh = { 0 };
-
-	(void)nucleus_nodes(command_call(command), &mesh);
-	for (size_t i = 0; i < mesh.n_nodes; i++)
-		if (mesh.nodes[i].state != NUCLEUS_NODE_STATE_ALIVE &&
-		    !has_node(list, mesh.nodes[i].name))
+	for (size_t i = 0; i < mesh->n_nodes; i++)
+		if (mesh->nodes[i].state != NUCLEUS_NODE_STATE_ALIVE)
 			command_note(command,
 				     "warning: %s is down; when it returns, it moves its "
 				     "messages, or its health says why not",
-				     mesh.nodes[i].name);
+				     mesh->nodes[i].name);
 }
 
 static json_t *moves_json(const struct stream_move_list *list)
@@ -46,6 +42,7 @@ static json_t *moves_json(const struct stream_move_list *list)
 int replicate(struct command *command, struct cell_call *call, const struct stream_name *name)
 {
 	const struct stream_move *failed = NULL;
+	struct nucleus_node_list mesh = { 0 };
 	struct stream_move_list list;
 	int r = topic_name_check(name->topic, cell_error_slot(call));
 
@@ -55,8 +52,11 @@ int replicate(struct command *command, struct cell_call *call, const struct stre
 		r = command_json(command, moves_json(&list));
 	if (r < 0)
 		return r;
+	(void)nucleus_nodes(call, &mesh);
 	for (const struct stream_move *it = list.moves; it < list.moves + list.n_moves;
 	     it++) {
+		if (is_down(&mesh, it->node))
+			continue;
 		if (*it->trouble && failed)
 			command_note(command, "warning: %s keeps its messages: %s", it->node,
 				     it->trouble);
@@ -64,11 +64,12 @@ int replicate(struct command *command, struct cell_call *call, const struct stre
 			failed = it;
 		else if (it->messages || it->dead)
 			command_note(command,
-				     "%s has moved %" PRIu64 " messages and %" PRIu64
-				     " dead letters",
-				     it->node, it->messages, it->dead);
+				     "%s has moved %" PRIu64 " message%s and %" PRIu64
+				     " dead letter%s",
+				     it->node, it->messages, it->messages == 1 ? "" : "s",
+				     it->dead, it->dead == 1 ? "" : "s");
 	}
-	warn_of_absent(command, &list);
+	warn_of_absent(command, &mesh);
 	if (failed)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "%s keeps its messages: %s", failed->node,

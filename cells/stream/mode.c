@@ -47,6 +47,14 @@ static int members_list(struct stream *self, struct cell_call *call, const char 
 	return r;
 }
 
+bool mode_has_mesh(struct stream *self, struct cell_call *call)
+{
+	const char **nodes;
+	size_t n;
+
+	return members_list(self, cell_within_ms(call, ASK_MS), &nodes, &n) < 0 || n;
+}
+
 void mode_end_alone(struct stream *self, struct cell_call *call)
 {
 	struct topic *topic;
@@ -188,7 +196,9 @@ static bool trusts_all(struct cell_call *call, const char *const *nodes, size_t 
 	return true;
 }
 
-/* It cannot tell who began. So it moves messages by itself only if it trusts the whole mesh.
+/*
+ * It cannot tell who began. So it moves messages by itself only if it trusts the whole
+ * mesh.
  */
 bool mode_may_follow(struct stream *self, struct cell_call *call, const struct topic *topic)
 {
@@ -207,8 +217,9 @@ bool mode_may_follow(struct stream *self, struct cell_call *call, const struct t
 static int replicate_here(struct stream *self, struct cell_call *call, const char *name)
 {
 	struct declaring how = { .by = "", .is_trusted = true, .replicates = true };
+	int r = topic_declare(self, call, &(struct stream_topic){ .name = name }, &how);
 
-	return topic_declare(self, call, &(struct stream_topic){ .name = name }, &how);
+	return declared_log(&how, r);
 }
 
 int mode_follow(struct stream *self, struct cell_call *call, const char *name)
@@ -313,25 +324,25 @@ static int fellows_ask(struct cell_call *call, const struct stream_overview *mes
 	return r;
 }
 
-int mode_prefer_raft(struct stream *self, struct cell_call *call, const char *name,
-		     struct declaring *how)
+int mode_prefer_raft(struct stream *self, struct cell_call *call, const char *name)
 {
 	const struct topic *topic = topic_find(self, name);
-	const struct stream_topic in = { .name = name };
+	const struct stream_settings *settings = topic->declared.settings;
 	struct stream_overview mesh;
 	int r;
 
-	if (topic && (topic->declared.settings->is_replicated ||
-		      topic_had_own_messages(self, call, topic)))
+	if (settings->is_replicated || settings->is_local ||
+	    topic_had_own_messages(self, call, topic))
 		return 0;
 	r = survey_take(self, call, &mesh) ?: mode_find_obstacle(self, call, &mesh);
+	if (r < 0 || *mesh.obstacle || !overview_is_new(&mesh, name))
+		return r;
+	r = replicate_here(self, call, name);
 	if (r < 0)
 		return r;
-	how->replicates = !*mesh.obstacle && overview_is_new(&mesh, name);
-	r = topic_declare(self, call, &in, how);
-	if (r < 0 || !how->replicates || !how->change)
-		return r;
-	/* Only members read of it in the log. A node that misses this finds it by its survey.
+	/*
+	 * Only members read of it in the log. A node that misses this finds it by its
+	 * survey.
 	 */
 	return fellows_ask(cell_within_ms(call, ASK_MS), &mesh, name,
 			   &(struct stream_move_list){ 0 });

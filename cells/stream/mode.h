@@ -20,6 +20,8 @@ bool topic_had_own_messages(struct stream *self, struct cell_call *call,
 
 /* Find out whether this node is alone, if a topic needs that. Then resume the moves. */
 void mode_start(struct stream *self, struct cell_call *call);
+/* Whether the mesh has other members. Without an answer it may. */
+bool mode_has_mesh(struct stream *self, struct cell_call *call);
 /* This node has a mesh or a cluster. Never waits. */
 void mode_end_alone(struct stream *self, struct cell_call *call);
 
@@ -43,9 +45,8 @@ int mode_set_raft(struct cell_call *call, struct declaring *how, struct stream_t
 /* Set the `obstacle` of MESH, which survey_take() has made. */
 int mode_find_obstacle(struct stream *self, struct cell_call *call,
 		       struct stream_overview *mesh);
-/* Declare the topic NAME, with `prefers_raft` of stream.proto. */
-int mode_prefer_raft(struct stream *self, struct cell_call *call, const char *name,
-		     struct declaring *how);
+/* `prefers_raft` of stream.proto, for the topic NAME, which exists. */
+int mode_prefer_raft(struct stream *self, struct cell_call *call, const char *name);
 /* Replicate of stream.proto, and that of topics.proto. */
 int mode_replicate(struct stream *self, struct cell_call *call, const char *name,
 		   struct stream_move_list *out);

@@ -28,7 +28,9 @@ void move_start(struct stream *self, struct cell_call *call, struct topic *topic
 /* Wait for the end. CELL_UNAVAILABLE: it has failed for a while, and goes on trying. */
 int move_await(struct topic *topic, struct cell_call *call);
 
-/* Append to the log of any TOPIC, as in log.h. No record overtakes one that has yet to move.
+/*
+ * Append to the log of any TOPIC, as in log.h. No record overtakes one that has yet to
+ * move.
  */
 int move_append(struct stream *self, struct cell_call *call, struct topic *topic,
 		struct stream_record *records, size_t n);

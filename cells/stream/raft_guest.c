@@ -1,4 +1,6 @@
-/* A guest is a node that is no member of the cluster. It has no copy, so it asks the leader.
+/*
+ * A guest is a node that is no member of the cluster. It has no copy, so it asks the
+ * leader.
  */
 #include "raft.h"
 

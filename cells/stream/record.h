@@ -14,7 +14,9 @@
 /* A broker's record that has no value, and the member of a message that asks for those. */
 #define HEADER_TOMBSTONE "cell-tombstone"
 #define MEMBER_TOMBSTONE "cell_tombstone"
-/* A record that has moved to the replicated log: its node, and the groups that had it there.
+/*
+ * A record that has moved to the replicated log: its node, and the groups that had it
+ * there.
  */
 #define HEADER_MOVED   "cell-moved-from"
 #define HEADER_HANDLED "cell-handled-by" /* with a space between two */

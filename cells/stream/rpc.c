@@ -191,9 +191,11 @@ static int declare(struct cell_call *call, void *self, const struct stream_topic
 
 	if (how.is_trusted)
 		how.by = in->program;
-	if (r == 0 && in->prefers_raft && !in->settings)
-		return mode_prefer_raft(self, call, in->name, &how) ?: declared_log(&how, 0);
-	return r ?: declared_log(&how, topic_declare(self, call, in, &how));
+	if (r == 0)
+		r = declared_log(&how, topic_declare(self, call, in, &how));
+	if (r == 0 && in->prefers_raft)
+		r = mode_prefer_raft(self, call, in->name);
+	return r;
 }
 
 /*

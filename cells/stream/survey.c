@@ -9,6 +9,8 @@
 
 #define ASK_MS   2000
 #define PAUSE_MS 3000
+/* A node that has just started does not see the others yet, so it asks so often. */
+#define FIRST_ROUNDS 10
 
 /* ---- asking ---- */
 
@@ -117,7 +119,7 @@ static void topic_judge(struct stream *self, struct cell_call *call,
 					"the mesh replicates it, but %s keeps its own; run "
 					"there: cell stream replicate %s",
 					self->node, topic->name);
-	} else if (overview_find_stranding(mesh, topic->name, &it)) {
+	} else if (stranding_find(mesh, topic->name, &it)) {
 		(void)cell_fail(&topic->stranded, CELL_FAILED_PRECONDITION,
 				"group %s on %s does not get the %" PRIu64
 				" messages on %s; run: cell stream replicate %s",
@@ -174,6 +176,8 @@ static void survey_task(struct cell_call *call, void *userdata)
 		round_run(self, call);
 		survey->n_ended++;
 		condition_wake(&survey->changed);
+		if (survey->n_ended < FIRST_ROUNDS && mode_has_mesh(self, call))
+			survey_ask(self, SURVEY_SOON);
 	} while (pause_wait(survey, call) == 0 && survey->wanted != SURVEY_NEVER);
 	cell_idle_end(call);
 	survey->is_running = false;

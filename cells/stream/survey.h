@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "overview.h"
+#include "stranding.h"
 
 #include <cell/internal/condition.h>
 
@@ -24,7 +24,9 @@ struct survey {
 	struct condition changed;
 };
 
-/* Ask each node where `stream` runs. *RET_MESH lives in CALL, and has no `obstacle`. Waits.
+/*
+ * Ask each node where `stream` runs. *RET_MESH lives in CALL, and has no `obstacle`.
+ * Waits.
  */
 int survey_take(struct stream *self, struct cell_call *call,
 		struct stream_overview *ret_mesh);

@@ -15,8 +15,12 @@ static typeof(kept_load) *const needs_kept __attribute__((used)) = kept_load;
 
 static int provisions_describe(struct cell_call *call, const struct linked *linked)
 {
-	int r = 0;
+	struct home home;
+	int r = home_find(call, linked->begin, linked->begin + linked->n, &home);
 
+	/* With tables in both databases, the place depends on what exists. */
+	if (r == 0 && !home.is_torn)
+		r = describe_own_place(call, home.place);
 	for (size_t i = 0; r == 0 && i < linked->n; i++) {
 		const struct cell_linked *record = linked->begin[i];
 

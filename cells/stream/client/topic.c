@@ -120,7 +120,7 @@ static bool is_replicated_table(struct cell_call *call, const struct cell_linked
 	return strncmp(table.schema, "replicate=", strlen("replicate=")) == 0;
 }
 
-bool cell_topic_has_replicated_table(struct cell_call *call)
+static bool has_replicated_table(struct cell_call *call)
 {
 	for (const struct cell_linked *const *at = __start_cell_linked;
 	     at != __stop_cell_linked; at++)
@@ -140,11 +140,8 @@ static int declare(struct cell_call *call, const char *declared, size_t len,
 	topic.type = type->name;
 	if (r == 0)
 		r = cell_topic_schema(call, type, &topic.n_schema, &topic.schema);
-	if (r == 0)
-		r = stream_declare(cell_to_default(call), &topic);
-	if (r == 0 && cell_topic_has_replicated_table(call))
-		r = cell_topic_prefer_raft(call, topic.name);
-	return r;
+	topic.prefers_raft = has_replicated_table(call);
+	return r ?: stream_declare(cell_to_default(call), &topic);
 }
 
 int cell_topic_prefer_raft(struct cell_call *call, const char *topic)

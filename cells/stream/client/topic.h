@@ -25,8 +25,5 @@ int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 int cell_topic_schema(struct cell_call *call, const struct cell_message_type *type,
 		      size_t *ret_len, const uint8_t **ret_set);
 
-/* Whether this program declares a raft, sharded or gossip table. Never waits. */
-bool cell_topic_has_replicated_table(struct cell_call *call);
-
 /* Declare TOPIC with `prefers_raft` of stream.proto. Waits. */
 int cell_topic_prefer_raft(struct cell_call *call, const char *topic);

@@ -4,6 +4,8 @@
 #include <cell/facts.h>
 #include <cell/internal/array.h>
 #include <cell/internal/raw.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/table/schema.h>
 #include <cell/internal/uuid.h>
 #include <cell/outbox.h>
 
@@ -33,14 +35,26 @@ static struct cell_method method_of(const char *name, const struct cell_message_
 
 /* ---- topics and jobs ---- */
 
+static bool has_replicated_table(const struct assist *assist)
+{
+	for (size_t i = 0; i < assist->n_tables; i++)
+		if (table_mode_of(held_at(assist, i)->schema->told) != TABLE_LOCAL)
+			return true;
+	return false;
+}
+
 /* The cell checks that the type fits the topic. */
 static int topic_declare(const struct step *step)
 {
 	struct cell_method method =
 		method_of("cell.stream.v1.Stream/Declare", &excerpt_topic_type);
 	const struct cell_bytes set = step->type->all->set;
-	const struct excerpt_topic topic = { step->in->name, step->type->name, set.len,
-					     set.at };
+	const struct excerpt_topic topic = { .name = step->in->name,
+					     .type = step->type->name,
+					     .n_schema = set.len,
+					     .schema = set.at,
+					     .prefers_raft =
+						     has_replicated_table(step->assist) };
 	struct assist *assist = step->assist;
 	struct known_topic *known;
 	const char *name;

@@ -135,7 +135,17 @@ static size_t table_notes(struct elf_note *notes, const struct expansion *expans
 	return (size_t)(note - notes);
 }
 
-/* NOTES, and the declarations of tables for `cell deploy`. */
+static void section_add(struct strbuf *out, const char *section, size_t i, const char *ns,
+			const char *hex)
+{
+	strbuf_put(out,
+		   "\n# 1 \"<cell notes>\" 3\n"
+		   "static const char cell_table_text_%zu[] __attribute__((used, "
+		   "retain, section(\"%s\"))) = \"%s %s\";\n",
+		   i, section, ns, hex);
+}
+
+/* NOTES, and the declarations for `cell deploy`. */
 static const char *tables_add(const char *notes, const struct expansion *expansion,
 			      struct cell_arena *arena)
 {
@@ -146,14 +156,10 @@ static const char *tables_add(const char *notes, const struct expansion *expansi
 		const struct macro_declared *declared = &expansion->declared[i];
 
 		if (references_table(declared, arena))
-			strbuf_put(
-				&out,
-				"\n# 1 \"<cell notes>\" 3\n"
-				"static const char cell_table_text_%zu[] __attribute__((used, "
-				"retain, section(\"" ELF_SECTION_TABLES
-				"\"))) = \"%s %s\";\n",
-				i, declared->ns,
-				hex_of(arena, declared->body, declared->n_body));
+			section_add(&out, ELF_SECTION_TABLES, i, declared->ns,
+				    hex_of(arena, declared->body, declared->n_body));
+		else
+			section_add(&out, ELF_SECTION_DECLARED, i, declared->ns, "");
 	}
 	return out.text;
 }

@@ -11,7 +11,7 @@
 
 /* Fields of proto/ops_release.proto, which libcell does not carry. */
 enum { ITEM_CELL = 1, ITEM_NS, ITEM_NAME, ITEM_BODY };
-enum { DESCRIPTION_ITEMS = 1001, DESCRIPTION_LISTS_ITEMS };
+enum { DESCRIPTION_ITEMS = 1001, DESCRIPTION_LISTS_ITEMS, DESCRIPTION_OWN_PLACE };
 
 /* A field's tag and length. */
 #define HEAD_MAX ((size_t)16)
@@ -47,17 +47,28 @@ int describe_provision(struct cell_call *call, const struct cell_provision *it)
 	return bytes_write(call, field, (size_t)(end - field));
 }
 
+static int number_write(struct cell_call *call, uint32_t field, uint32_t value)
+{
+	uint8_t bytes[HEAD_MAX];
+	uint8_t *end = cell_encode_varint(cell_encode_varint(bytes, field << 3), value);
+
+	return bytes_write(call, bytes, (size_t)(end - bytes));
+}
+
+int describe_own_place(struct cell_call *call, uint32_t place)
+{
+	return number_write(call, DESCRIPTION_OWN_PLACE, place);
+}
+
 int describe_write(struct cell_call *call)
 {
 	struct ops_schema_report report;
 	struct cell_bytes bytes;
-	uint8_t flag[HEAD_MAX], *end = cell_encode_varint(flag, DESCRIPTION_LISTS_ITEMS << 3);
 	int r = ops_handlers.schema(call, call->root->rt, &report);
 
 	if (r < 0)
 		return r;
-	*end++ = true;
 	bytes = message_encode(cell_arena(call), &ops_schema_report_type, &report);
-	return bytes_write(call, flag, (size_t)(end - flag))
+	return number_write(call, DESCRIPTION_LISTS_ITEMS, true)
 		       ?: bytes_write(call, bytes.at, bytes.len);
 }

@@ -19,8 +19,9 @@ static inline bool describe_is_wanted(void)
 struct cell_provision;
 
 /*
- * Both write there, and block. They return 0 or an error in CALL. The first writes an item of
- * Description in proto/ops_release.proto. The second ends with the reply of Ops.Schema.
+ * All write there, and block. They return 0 or an error in CALL. The first two write fields
+ * of Description in proto/ops_release.proto. The last ends with the reply of Ops.Schema.
  */
+int describe_own_place(struct cell_call *call, uint32_t place);
 int describe_provision(struct cell_call *call, const struct cell_provision *provision);
 int describe_write(struct cell_call *call);

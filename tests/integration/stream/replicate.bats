@@ -61,7 +61,7 @@ cluster_start() {
 	run -3 cell stream replicate order
 
 	run -0 mesh_on 2 obey
-	[[ $output == *"${name[1]} has moved 6 messages and 1 dead letters"* ]]
+	[[ $output == *"${name[1]} has moved 6 messages and 1 dead letter"* ]]
 	until_so 60 prints "1 2 3 4 5 11 12 13" mesh_on 1 handled
 	for n in 1 2 3; do until_so 60 prints "raft 9" mesh_on $n topic; done
 	mesh_on 1 mend
@@ -93,6 +93,42 @@ cluster_start() {
 	[ "$(mesh_on 1 ids)" = "$(seq 401)" ]
 }
 
+@test "a node that was down follows, and a group outlasts a node that is no member" {
+	cluster_start 1 3 'replicas = *'
+	build billing
+	for n in 2 3; do mesh_on $n cell -q run "$dir/billing/billing.cell"; done
+	mesh_on 2 cell stream publish orders '{"id": 1}'
+	until_so 60 prints "0 1" mesh_on 2 lag '"\(.lag) \(.delivered)"'
+	mesh_down 2
+	until_so 60 mesh_sees 3 2
+	run -0 cell stream replicate orders
+	[[ $output == *"warning: ${name[2]} is down"* ]]
+	until_so 60 prints active lag .state
+	mesh_again 2
+	until_so 60 prints "raft 1" mesh_on 3 topic
+	mesh_on 2 cell -q run "$PWD/billing.cell"
+	cell stream publish orders '{"id": 2}'
+	until_so 60 prints 2 mesh_on 3 handled
+
+	until_so 60 prints "standby 0" mesh_on 2 lag '"\(.state) \(.lag)"'
+	mesh_kill 3
+	mesh_on 1 cell stream publish orders '{"id": 3}'
+	until_so 60 prints "1 3" mesh_on 2 handled
+}
+
+# billing has handled 1 and 2 before they moved, and 3 is a dead letter. clicks is local.
+@test "a stored copy has its moved messages, and a stored topic stays local" {
+	mesh_start 1
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-moved.tar.gz"
+	cell -q deploy consensus
+	until_so 60 prints "raft 3" topic
+	[ "$(ids | xargs)" = "1 2 3" ]
+	[ "$(cell stream dead orders billing --json | jq .value.id)" = 3 ]
+	cell call stream tail '{"topic": "orders", "last": 3}' | grep cell-handled-by
+	cell call stream declare '{"name": "clicks", "prefersRaft": true}'
+	[ "$(cell stream topics clicks --json | jq -r '.topics[0].log')" = embedded ]
+}
+
 @test "a node gives its messages only to nodes that it trusts, and a local topic stays" {
 	mesh_start 2
 	for n in 1 2; do
@@ -122,7 +158,7 @@ cluster_start() {
 	cell -q run celldb
 	build billing
 	project_enter "$dir/shop" shop
-	cp ../billing/orders.h .
+	sed 's/ ORDERS)/)/' "$sources/orders.h" >orders.h
 	printf '%s\n' '[cell]' 'exec = shop' '[uses]' 'stream = app macro' 'celldb = app macro' >shop.cell
 	cat >shop.c <<-'C'
 		#include "orders.h"

@@ -14,6 +14,12 @@
 /* cell-host has the same strings in this field of what `cell-sandbox --describe` writes. */
 #define DESCRIBED_TABLES 1000
 
+/*
+ * A section with the namespace of each other declaration, such as a topic. Earlier releases
+ * wrote none, so `cell deploy` knows their programs by it.
+ */
+#define ELF_SECTION_DECLARED "cell_declared"
+
 /* Bytes of a file, and its byte order. */
 struct elf_view {
 	const uint8_t *bytes;

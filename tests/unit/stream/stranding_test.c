@@ -1,4 +1,4 @@
-#include "stream/overview.h"
+#include "stream/stranding.h"
 #include "stream/record.h"
 
 #include "test.h"
@@ -31,7 +31,7 @@ static void mesh_make(void)
 
 static bool is_stranded(void)
 {
-	return overview_find_stranding(&mesh, "orders", &(struct stranding){ 0 });
+	return stranding_find(&mesh, "orders", &(struct stranding){ 0 });
 }
 
 TEST(finds_messages_that_a_group_elsewhere_misses)
@@ -39,7 +39,7 @@ TEST(finds_messages_that_a_group_elsewhere_misses)
 	struct stranding it;
 
 	mesh_make();
-	ck_assert(overview_find_stranding(&mesh, "orders", &it));
+	ck_assert(stranding_find(&mesh, "orders", &it));
 	ck_assert_str_eq(it.holder, "one");
 	ck_assert_str_eq(it.group_node, "two");
 	ck_assert_uint_eq(it.messages, 3);

@@ -1,0 +1,566 @@
+/* Before a deploy: would the messages of a topic stay on one node, away from their groups? */
+#include "cmd_check.h"
+
+#include "../../core/libcell-json/schema.h"
+#include "events.cell.h"
+#include "nucleus.cell.h"
+#include "stream_marks.cell.h"
+
+#include <cell/internal/deliver.h>
+#include <cell/internal/stream_overview.h>
+#include <cell/internal/text.h>
+
+struct use {
+	const char *topic;
+	bool publishes, subscribes;
+	bool has_mode; /* the program names it, or the topic follows an aggregate's events */
+};
+
+struct uses {
+	struct use *at;
+	size_t n;
+};
+
+/* ---- what a version uses ---- */
+
+static struct use *use_find(const struct uses *uses, const char *topic)
+{
+	for (size_t i = 0; i < uses->n; i++)
+		if (strcmp(uses->at[i].topic, topic) == 0)
+			return &uses->at[i];
+	return NULL;
+}
+
+static int use_add(struct cell_call *call, struct uses *uses, struct use use)
+{
+	struct use *known = use.topic ? use_find(uses, use.topic) : NULL;
+
+	if (!use.topic)
+		return no_memory(cell_error_slot(call), "a topic's name");
+	if (!known)
+		return cell_append(call, uses->n, uses->at, use);
+	known->publishes |= use.publishes;
+	known->subscribes |= use.subscribes;
+	known->has_mode |= use.has_mode;
+	return 0;
+}
+
+static int item_read(struct cell_call *call, const struct ops_declaration *item,
+		     struct uses *uses)
+{
+	const struct cell_bytes body = { .at = item->body, .len = item->n_body };
+	struct cell_arena *arena = cell_arena(call);
+	struct events_declared aggregate;
+	struct stream_topic topic;
+	struct use use = { .publishes = true };
+	int err;
+
+	if (declares_aggregate(item)) {
+		err = message_decode(arena, &events_declared_type, body, &aggregate,
+				     cell_error_slot(call));
+		if (err)
+			return err;
+		use.topic = cell_arena_printf(arena, "%s.%s", aggregate.store,
+					      aggregate.aggregate);
+		use.has_mode = true;
+		return use_add(call, uses, use);
+	}
+	if (strcmp(item->cell, STREAM_CELL) != 0 || !starts_with(item->name, "topic "))
+		return 0;
+	err = message_decode(arena, &stream_topic_type, body, &topic, cell_error_slot(call));
+	if (err)
+		return err;
+	use.topic = topic.name;
+	use.has_mode =
+		topic.settings && (topic.settings->is_replicated || topic.settings->is_local);
+	return use_add(call, uses, use);
+}
+
+static int service_read(struct cell_call *call, const struct schema_service *service,
+			struct uses *uses)
+{
+	for (size_t i = 0; service->is_served && i < service->n_methods; i++) {
+		struct stream_subscription mark;
+		int r = schema_mark(&service->methods[i].options, MARK_STREAM_FIRST,
+				    &stream_subscription_type, &mark, cell_arena(call),
+				    cell_error_slot(call));
+
+		if (r > 0)
+			r = use_add(call, uses,
+				    (struct use){ .topic = mark.topic, .subscribes = true });
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+static int schema_read(struct cell_call *call, const struct ops_schema_report *report,
+		       struct uses *uses)
+{
+	struct schema *schema;
+	int err = schema_parse(&schema, report->file_descriptor_set,
+			       report->n_file_descriptor_set, report->services,
+			       report->n_services, cell_error_slot(call));
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < schema->n_files; i++)
+		for (size_t k = 0; !err && k < schema->files[i].n_services; k++)
+			err = service_read(call, &schema->files[i].services[k], uses);
+	schema_release(schema);
+	return err;
+}
+
+static int uses_read(struct cell_call *call, const struct ops_declarations *all,
+		     struct uses *uses)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < all->n_items; i++)
+		err = item_read(call, &all->items[i], uses);
+	if (!err && all->schema)
+		err = schema_read(call, all->schema, uses);
+	return err;
+}
+
+/* What a version says of its topics. */
+struct listing {
+	bool may_call_stream;
+	bool is_whole; /* false for other languages, and for programs of earlier releases */
+	struct uses uses;
+};
+
+static int listing_read(struct command *command, const struct version *version,
+			struct listing *listing)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const char *text = version->bundle.manifest_text;
+	const struct ops_declarations *all;
+	struct program program;
+	int err = cell_manifest_parse(&manifest, text, strlen(text), version->bundle.manifest,
+				      &command->error);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		listing->may_call_stream |= strcmp(manifest->uses[i].cell, STREAM_CELL) == 0;
+	if (!listing->may_call_stream ||
+	    declarations_read(command, version, &all, &(struct cell_error){ 0 }))
+		return 0;
+	err = program_read(command, &version->bundle, &program);
+	if (!err)
+		err = uses_read(command_call(command), all, &listing->uses);
+	if (!err && !cell_manifest_is_hosted(manifest))
+		listing->is_whole = program.declared[0] || !listing->uses.n;
+	return err;
+}
+
+/* Add the topics to which CELL has given settings. A build does that, too. */
+static int topics_guess(struct cell_call *call, const struct stream_overview *mesh,
+			const char *cell, struct uses *uses)
+{
+	int err = 0;
+
+	for (size_t i = 0; i < mesh->n_nodes; i++) {
+		const struct stream_topic_list *list = mesh->nodes[i].topics;
+
+		for (size_t k = 0; !err && list && k < list->n_topics; k++)
+			if (strcmp(list->topics[k].program, cell) == 0)
+				err = use_add(call, uses,
+					      (struct use){ .topic = list->topics[k].name,
+							    .publishes = true });
+	}
+	return err;
+}
+
+static int groups_guess(struct cell_call *call, const struct stream_overview *mesh,
+			const char *cell, struct uses *uses)
+{
+	int err = 0;
+
+	for (size_t i = 0; i < mesh->n_nodes; i++) {
+		const struct stream_group_list *list = mesh->nodes[i].groups;
+
+		for (size_t k = 0; !err && list && k < list->n_groups; k++)
+			if (strcmp(list->groups[k].cell, cell) == 0)
+				err = use_add(call, uses,
+					      (struct use){ .topic = list->groups[k].topic,
+							    .subscribes = true });
+	}
+	return err;
+}
+
+/* ---- where a deployment runs ---- */
+
+struct check {
+	struct command *command;
+	const char *cell;
+	const struct deploy_deployment *wanted; /* NULL: it is new */
+	const char *home;                       /* its only node; "" = any */
+	bool is_spread;                         /* it may have instances on several */
+	bool is_moved;                          /* this deploy changes one of those two */
+	bool serves_mesh; /* then each node delivers its own messages to the cell */
+	bool prefers_raft;
+	size_t n_alive;
+	struct stream_overview mesh;
+};
+
+static bool has_several(uint32_t count, const struct deploy_scaling *scaling)
+{
+	return scaling ? scaling->max > 1 : count > 1;
+}
+
+static struct check check_new(struct command *command, const struct deploy_deployment *wanted,
+			      const struct deploy_policy *policy,
+			      const struct deploy_order *order)
+{
+	const struct deploy_placement *placement = order->placement ?: wanted->placement;
+	const struct deploy_scaling *scaling = wanted ? wanted->scaling : NULL;
+	const bool had_several = wanted && has_several(wanted->count, scaling);
+	struct check check = { .command = command,
+			       .cell = order->cell,
+			       .wanted = wanted,
+			       .home = placement->node };
+	bool is_several = had_several;
+
+	if (order->has_count || order->scaling)
+		is_several = has_several(order->count, order->scaling);
+	else if (!scaling && policy->scaling)
+		is_several = has_several(0, policy->scaling);
+	check.serves_mesh = policy->serves_mesh;
+	check.is_spread = is_several && !check.home[0];
+	check.is_moved = !wanted || strcmp(wanted->placement->node, check.home) != 0 ||
+			 (check.is_spread && !had_several);
+	return check;
+}
+
+/* False if there is nothing to check: on a lone node, or after a warning. */
+static bool mesh_read(struct check *check)
+{
+	struct cell_call *call = command_call(check->command);
+	struct nucleus_node_list nodes = { 0 };
+
+	if (nucleus_nodes(call, &nodes) == 0 && nodes.n_nodes < 2)
+		return false;
+	for (size_t i = 0; i < nodes.n_nodes; i++)
+		check->n_alive += nodes.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE;
+	if (stream_survey(call, &check->mesh) == 0)
+		return true;
+	command_note(check->command, "warning: the topics of %s were not checked: %s",
+		     check->cell, cell_error(call)->text);
+	return false;
+}
+
+/* A node other than the home on which another cell, CELL, runs. NULL if there is none. */
+static const char *node_of(const struct check *check, const char *cell)
+{
+	struct cell_call *call = command_call(check->command);
+	struct nucleus_discover_cursor cursor;
+	const struct nucleus_entry *entry;
+	const char *node = NULL;
+
+	if (!cell[0] || strcmp(cell, check->cell) == 0)
+		return NULL;
+	cursor = nucleus_discover(call, &(struct nucleus_query){ .cell = cell });
+	while ((entry = nucleus_discover_next(&cursor)))
+		if (!node && strcmp(entry->node, check->home) != 0)
+			node = cell_arena_strdup(cell_arena(call), entry->node);
+	(void)nucleus_discover_end(&cursor);
+	return node;
+}
+
+/* ---- judging ---- */
+
+/* Whether each node on which the cell may run delivers to GROUP. */
+static bool is_at_home(const struct check *check, const struct stream_group_info *group)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < check->mesh.n_nodes; i++) {
+		const struct stream_node_view *view = &check->mesh.nodes[i];
+
+		if (!view_has_group(view, group->topic, group->group))
+			continue;
+		if (strcmp(view->node, check->home) == 0)
+			return true;
+		n++;
+	}
+	return n >= check->n_alive;
+}
+
+static const char *group_harm(const struct check *check, const struct stream_node_view *view,
+			      const struct stream_group_info *group, const struct use *use)
+{
+	struct cell_arena *arena = cell_arena(command_call(check->command));
+	const bool is_own = strcmp(group->cell, check->cell) == 0;
+
+	if (strcmp(group->topic, use->topic) != 0 || !group_subscribes(group) ||
+	    strcmp(view->node, check->home) == 0)
+		return NULL;
+	if (!is_own && use->publishes && !is_at_home(check, group))
+		return cell_arena_printf(arena, "%s subscribes on %s", group->cell,
+					 view->node);
+	if (is_own && !check->serves_mesh && check->home[0] && (group->lag || group->dead))
+		return cell_arena_printf(arena, "its group %s has messages left on %s",
+					 group->group, view->node);
+	return NULL;
+}
+
+/* How the deployment would part USE from the rest of its topic; NULL if it would not. */
+static const char *harm_find(const struct check *check, const struct use *use)
+{
+	struct cell_arena *arena = cell_arena(command_call(check->command));
+
+	if (use->publishes && check->is_spread)
+		return "the instances would not share it";
+	for (size_t i = 0; i < check->mesh.n_nodes; i++) {
+		const struct stream_node_view *view = &check->mesh.nodes[i];
+		const struct stream_topic_info *topic = view_topic(view, use->topic);
+		const char *node = NULL;
+
+		if (topic && use->subscribes && !check->serves_mesh)
+			node = node_of(check, topic->program);
+		if (node)
+			return cell_arena_printf(arena, "%s publishes on %s", topic->program,
+						 node);
+		for (size_t k = 0; view->groups && k < view->groups->n_groups; k++) {
+			const char *harm =
+				group_harm(check, view, &view->groups->groups[k], use);
+
+			if (harm)
+				return harm;
+		}
+	}
+	return NULL;
+}
+
+static bool stays_on_nodes(const struct check *check, const struct use *use)
+{
+	const struct stream_overview *mesh = &check->mesh;
+
+	if (use->has_mode || overview_is_local(mesh, use->topic) ||
+	    overview_is_shared(mesh, use->topic))
+		return false;
+	return !check->prefers_raft || mesh->obstacle[0] ||
+	       !overview_is_new(mesh, use->topic);
+}
+
+static const char *advice_for(const struct check *check, const char *topic)
+{
+	struct cell_arena *arena = cell_arena(command_call(check->command));
+
+	if (check->mesh.obstacle[0])
+		return check->mesh.obstacle;
+	if (overview_has(&check->mesh, topic))
+		return cell_arena_printf(arena, "to share it, run: cell stream replicate %s",
+					 topic);
+	return "to share it, give its stream::topic replicate = \"raft\"";
+}
+
+/* Say that TOPIC comes to HARM, which may be NULL. Returns whether the deploy must stop. */
+static bool harm_tell(const struct check *check, const char *topic, const char *harm,
+		      bool only_warns)
+{
+	const char *advice = harm ? advice_for(check, topic) : NULL;
+
+	if (!advice)
+		return false;
+	if (only_warns)
+		command_note(check->command,
+			     "warning: each node has its own topic %s, and %s; %s", topic,
+			     harm, advice);
+	else
+		out_print(&check->command->err, OUT_WARN,
+			  "  each node has its own topic %s, and %s; %s\n", topic, harm,
+			  advice);
+	return !only_warns;
+}
+
+static bool use_judge(const struct check *check, const struct use *use, bool only_warns)
+{
+	return stays_on_nodes(check, use) &&
+	       harm_tell(check, use->topic, harm_find(check, use), only_warns);
+}
+
+static int refuse(const struct check *check)
+{
+	return command_fail(
+		check->command, CELL_FAILED_PRECONDITION,
+		"messages of %s would stay on single nodes, so nothing was changed; "
+		"--separate-tables accepts that",
+		check->cell);
+}
+
+/* Whether TOPIC comes with the deploy of CELL, and was in no version before. */
+static bool is_news(struct command *command, const struct planned *cell, const char *topic)
+{
+	const struct deploy_deployment *wanted = cell->wanted;
+	const struct ops_declarations *stable;
+	struct uses before = { 0 };
+
+	if (!wanted)
+		return true;
+	if (deployment_has_passed(wanted, cell->version->bundle.hash))
+		return false;
+	stable =
+		declarations_of(command, wanted, deployment_revision(wanted, wanted->stable));
+	if (!stable || uses_read(command_call(command), stable, &before))
+		return false;
+	return !use_find(&before, topic);
+}
+
+static int guesses_judge(const struct check *check, struct uses *uses)
+{
+	struct cell_call *call = command_call(check->command);
+	int err = topics_guess(call, &check->mesh, check->cell, uses)
+			  ?: groups_guess(call, &check->mesh, check->cell, uses);
+
+	for (size_t i = 0; !err && i < uses->n; i++)
+		(void)use_judge(check, &uses->at[i], true);
+	if (!err && !uses->n && check->is_spread)
+		command_note(
+			check->command,
+			"warning: the topics of %s are not known, and each node may have its "
+			"own; `cell health --mesh` tells of messages that stay behind",
+			check->cell);
+	return err;
+}
+
+static bool prefers_raft(struct command *command, const struct options *o,
+			 const struct version *version)
+{
+	return o->has_replicated_table || has_replicated_table(command, version);
+}
+
+int check_topics(struct command *command, const struct options *o, const struct planned *cell)
+{
+	const struct version *version = cell->version;
+	struct check check = check_new(command, cell->wanted, &version->policy, cell->order);
+	struct listing listing = { 0 };
+	struct uses *uses = &listing.uses;
+	bool is_refused = false;
+	int err = listing_read(command, version, &listing);
+
+	if (err || !listing.may_call_stream || (listing.is_whole && !uses->n) ||
+	    !mesh_read(&check))
+		return err;
+	check.prefers_raft = prefers_raft(command, o, version);
+	if (!listing.is_whole)
+		return guesses_judge(&check, uses);
+	for (const struct use *use = uses->at; use < uses->at + uses->n; use++) {
+		const bool is_new = check.is_moved || is_news(command, cell, use->topic);
+
+		is_refused |= use_judge(&check, use,
+					!is_new || cell->order->placement->separate_tables);
+	}
+	return is_refused ? refuse(&check) : 0;
+}
+
+static bool may_part(const struct planned *publisher, const struct planned *subscriber)
+{
+	const char *home = publisher->order->placement->node;
+
+	if (publisher == subscriber || subscriber->version->policy.serves_mesh)
+		return false;
+	return !home[0] || strcmp(home, subscriber->order->placement->node) != 0;
+}
+
+struct party {
+	const struct planned *cell;
+	struct listing listing;
+};
+
+/*
+ * check_topics() sees only what runs already. So this is for topics that are new to a
+ * cell.
+ */
+static bool pair_judge(const struct check *check, const struct party *publisher,
+		       const struct party *subscriber)
+{
+	struct command *command = check->command;
+	const struct deploy_order *order = subscriber->cell->order;
+	const char *harm =
+		cell_arena_printf(cell_arena(command_call(command)),
+				  "%s and %s may run apart", check->cell, order->cell);
+	const bool only_warns = order->placement->separate_tables ||
+				!subscriber->listing.is_whole || !publisher->listing.is_whole;
+	bool is_refused = false;
+
+	for (size_t i = 0; i < publisher->listing.uses.n; i++) {
+		const struct use *use = &publisher->listing.uses.at[i];
+		const struct use *other = use_find(&subscriber->listing.uses, use->topic);
+
+		if (!use->publishes || !other || !other->subscribes || other->has_mode ||
+		    !stays_on_nodes(check, use))
+			continue;
+		if (is_news(command, publisher->cell, use->topic) ||
+		    is_news(command, subscriber->cell, use->topic))
+			is_refused |= harm_tell(check, use->topic, harm, only_warns);
+	}
+	return is_refused;
+}
+
+int check_topics_between(struct command *command, const struct planned *cells, size_t n,
+			 bool has_replicated_table)
+{
+	struct party *parties = command_alloc(command, n * sizeof *parties);
+	struct check check = { .command = command, .prefers_raft = has_replicated_table };
+	size_t n_users = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		int err = listing_read(command, cells[i].version, &parties[i].listing);
+
+		if (err)
+			return err;
+		parties[i].cell = &cells[i];
+		if (parties[i].listing.uses.n && !n_users++)
+			check.cell = cells[i].order->cell;
+	}
+	if (n_users < 2 || !mesh_read(&check))
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		check.cell = cells[i].order->cell;
+		for (size_t k = 0; k < n; k++)
+			if (may_part(&cells[i], &cells[k]) &&
+			    pair_judge(&check, &parties[i], &parties[k]))
+				return refuse(&check);
+	}
+	return 0;
+}
+
+void check_topics_of_scaling(struct command *command, const struct deploy_deployment *wanted,
+			     const struct deploy_order *order)
+{
+	const struct ops_declarations *all =
+		declarations_of(command, wanted, revision_wanted(wanted));
+	struct check check =
+		check_new(command, wanted, revision_wanted(wanted)->policy, order);
+	struct uses uses = { 0 };
+
+	if (!all || !check.is_moved || uses_read(command_call(command), all, &uses) ||
+	    !uses.n || !mesh_read(&check))
+		return;
+	for (size_t i = 0; i < uses.n; i++)
+		(void)use_judge(&check, &uses.at[i], true);
+}
+
+int topics_prefer_raft(struct command *command, const struct options *o,
+		       const struct version *version)
+{
+	struct cell_call *call = command_call(command);
+	struct listing listing = { 0 };
+	struct uses *uses = &listing.uses;
+	struct stream_overview mesh;
+	int err = listing_read(command, version, &listing);
+
+	if (err || !listing.may_call_stream || !prefers_raft(command, o, version))
+		return err;
+	if (!listing.is_whole && stream_survey(call, &mesh) == 0)
+		err = topics_guess(call, &mesh, version->bundle.cell, uses);
+	for (const struct use *use = uses->at; !err && use < uses->at + uses->n; use++)
+		if (!use->has_mode)
+			err = stream_declare(call,
+					     &(struct stream_topic){ .name = use->topic,
+								     .prefers_raft = true });
+	return err ? cell_wrap(cell_error_slot(call), err, "replicating its topics") : 0;
+}
