@@ -1,0 +1,161 @@
+# The application in shop/ on three servers: its versions, its visitors, and what must hold.
+# ${live[@]} are the servers of now, as numbers of tests/lib/mesh. $version is deployed.
+# shellcheck disable=SC2154 # the helpers set $home, $name and $flags
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
+
+work=$BATS_TEST_TMPDIR
+
+# shop_build: both versions, in $work/v1 and $work/v2, on a developer's own node
+shop_build() (
+	local version cell
+	NODE_NAME=developer$$ node_start
+	trap node_stop EXIT
+	cell -q secret set motto <<<unused
+	cp -r "$CELL_TOP/tests/integration/site/shop" "$work/v1"
+	for version in 1 2; do
+		[ $version = 1 ] || cp -r "$work/v1" "$work/v2"
+		sed -i "s/^config.page-size.*/config.page-size = ${version}00/" "$work/v$version/shop.app"
+		for cell in front billing; do
+			project_enter "$work/v$version/$cell" $cell
+			# shellcheck disable=SC2086 # lists of words
+			cellc --start $flags -DVERSION=$version -o $cell $cell.c $main \
+				-L"$CELL_BUILD/lib" -lcell-issue $libs
+		done
+	done
+)
+
+# shop_change VERSION WORD...: `cell WORD...` brings that version. On a busy machine the gate may
+# take it for slower than the old one. The old one must then be whole again, before another try.
+shop_change() {
+	local try status
+	for try in 1 2 3; do
+		status=0
+		env -C "$work/v$1" cell "${@:2}" || status=$?
+		[[ $status == 8 && $try != 3 && ${version:-} ]] || break
+		shop_check
+	done
+	[ $status = 0 ]
+	version=$1
+}
+
+# ---- Visitors ----
+
+# doors_list: tell the visitors where the servers are, as a load balancer would
+doors_list() {
+	local i
+	for i in "${live[@]}"; do
+		door[i]=$(mesh_on "$i" cell http address)
+		echo "${door[i]}"
+	done >"$work/doors.new"
+	mv "$work/doors.new" "$work/doors"
+}
+
+# visit I PATH [CURL-OPTION...]: at the door of server I
+visit() { curl -sSf --noproxy '*' --max-time 10 "${door[$1]}$2" "${@:3}"; }
+
+# orders_begin: place orders at all doors, until orders_end. $work/acknowledged gets their ids.
+orders_begin() {
+	rm -f "$work/enough"
+	orders_place 3>&- &
+	visitor=$!
+}
+orders_place() {
+	local first
+	until [ -e "$work/enough" ]; do
+		first=$(<"$work/next")
+		echo $((first + 5)) >"$work/next"
+		curl -s --noproxy '*' --max-time 5 --rate 20/s -X POST -o /dev/null -w '%{http_code} %{url}\n' \
+			"$(shuf -n 1 "$work/doors")/orders/[$first-$((first + 4))]" |
+			sed -n 's,^204 .*/,,p' >>"$work/acknowledged"
+	done
+}
+orders_end() {
+	touch "$work/enough"
+	[ -z "${visitor:-}" ] || wait "$visitor"
+	visitor=
+}
+orders_count() { wc -l <"$work/acknowledged"; }
+orders_pass() { until_so 60 has_lines "$work/acknowledged" $(($(orders_count) + 10)); }
+
+# catalog_change: give product 1 and page 1 a new $word, at one door
+catalog_change() {
+	word=word$((++n_words))
+	visit "${live[0]}" /products/1 -X PUT --json "{\"name\": \"$word\"}"
+	visit "${live[1]}" /pages/1 -X PUT --json "{\"title\": \"$word\"}"
+}
+
+# ---- What must hold ----
+
+# sql STORE STATEMENT: its rows, without a header
+sql() { cell db sql --csv --store "$1" "$2" | tr -d '\r' | sed 1d; }
+
+# same WHAT EXPECTED ACTUAL: note the difference in $work/difference
+same() { diff <(echo "$2") <(echo "$3") >"$work/diff" || { { echo "$1:"; head "$work/diff"; } >"$work/difference" && false; }; }
+
+orders_are_billed_once() {
+	local ids
+	ids=$(sql front 'SELECT id FROM purchase ORDER BY id') || return
+	same 'acknowledged orders that are lost' '' "$(grep -vxFf <(echo "$ids") "$work/acknowledged")" || return
+	same 'invoices' "${ids//$'\n'/,1$'\n'},1" "$(sql billing 'SELECT id, times FROM invoice ORDER BY id')" || return
+	same 'tasks' "${ids//$'\n'/,1$'\n'},1" "$(sql front 'SELECT id, times FROM confirmation ORDER BY id')"
+}
+
+projections_equal_events() {
+	local sums
+	sums=$(sql front 'SELECT sum(cents) FROM purchase GROUP BY customer ORDER BY customer') || return
+	same 'events' "$sums" "$(visit "${live[0]}" '/accounts/[1-8]' | jq -r .cents)" || return
+	same 'projection' "$sums" "$(sql front 'SELECT cents FROM balance ORDER BY id')" || return
+	same 'sharded table' "$sums" "$(sql front 'SELECT cents FROM customer ORDER BY id')"
+}
+
+doors_agree() {
+	local i
+	for i in "${live[@]}"; do
+		same "version, setting, user and secret at door $i" "$version ${version}00 ada $motto" \
+			"$(visit "$i" /about -H "Authorization: Bearer $token" |
+				jq -r '"\(.version) \(.pageSize) \(.user) \(.motto)"')" || return
+		same "cache at door $i" "$word" "$(visit "$i" /products/1 | jq -r .name)" || return
+		same "search at door $i" 1 "$(visit "$i" "/search?text=$word" | jq -r .id)" || return
+		same "gossip table at door $i" "$word" "$(visit "$i" /pages/1 | jq -r .title)" || return
+	done
+}
+
+firings() { sql billing "SELECT count(*) FROM firing WHERE job = 'tick$1'"; }
+has_fired() { (($(firings "$1") >= $2)); }
+
+only_current_schedule_fires() {
+	local other=$((3 - version)) before
+	# A run that was stored before the step may still be made up.
+	until_so 60 has_fired "$version" $(($(firings "$version") + 1))
+	before=$(firings $other)
+	until_so 60 has_fired "$version" $(($(firings "$version") + 2))
+	[ "$(firings $other)" = "$before" ]
+	[ "$(sql billing 'SELECT max(times) FROM firing')" = 1 ]
+}
+
+is_green() { cell health --mesh >"$work/difference" 2>&1; }
+is_red() {
+	local status=0
+	cell health --mesh >"$work/difference" 2>&1 || status=$?
+	[ $status = 8 ]
+}
+
+# settles SECONDS COMMAND...: as until_so, and say what differed last
+settles() { until_so "$@" 2>"$work/errors" || { cat "$work/difference" && tail -n 3 "$work/errors" && false; }; }
+
+# shop_check: after a step. The visitors pause while the books are compared.
+shop_check() {
+	settles 90 is_green
+	orders_pass
+	orders_end
+	catalog_change
+	settles 60 orders_are_billed_once
+	settles 60 projections_equal_events
+	settles 30 doors_agree
+	orders_begin
+	only_current_schedule_fires
+}

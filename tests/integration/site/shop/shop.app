@@ -1,0 +1,4 @@
+[app]
+cells = front billing
+instances = 3
+config.page-size = 50
