@@ -4,7 +4,8 @@
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-search check-stream \
-	check-stream-backlog check-vault check-web check-workflows check-serializable check-conduit
+	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
+	check-conduit
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=FILE.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -59,6 +60,13 @@ check-serializable: everything $(TEST_TOOLS)
 	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
 		sh tests/run.sh tests/real/serializable.bats; \
 		status=$$?; cat $(O)/$@/report; exit $$status
+
+# The long story of an application. STEPS and SEEDS choose it.
+check-site: everything $(TEST_TOOLS)
+	@for seed in $(or $(SEEDS),1 2 3); do \
+		O=$(O) SEED=$$seed STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 \
+			sh tests/run.sh tests/integration/site/long.bats || exit; \
+	done
 
 # MESSAGES and SEED choose the messages.
 check-models: everything

@@ -1,0 +1,152 @@
+# What the owners of the shop do, and what happens to them. A function step_NAME is one step.
+# shellcheck disable=SC2154 # the helpers set $home and $name
+
+load "$CELL_TOP/tests/integration/site/shop"
+load "$CELL_TOP/tests/lib/disks"
+
+# machine_new: a node with a small disk of its own, as number $newest
+machine_new() {
+	local disk=$work/$((++newest))
+	mkdir "$disk"
+	mount -t tmpfs -o size=2G,mode=755 tmpfs "$disk" 2>/dev/null || skip "no small disk: for root only"
+	mounted+=("$disk")
+	TMPDIR=$disk mesh_up "$newest"
+}
+
+# machine_discard I: it is lost for good
+machine_discard() {
+	mesh_kill "$1"
+	umount -l "$work/$1"
+	unset "cores[$1]"
+}
+
+# site_new: three empty machines become the servers
+site_new() {
+	local first=$((newest + 1)) i
+	live=("$first" $((first + 1)) $((first + 2)))
+	for i in "${live[@]}"; do
+		machine_new
+		if [ "$i" = "$first" ]; then cell -q init --server "${ip[i]}"; else servers_join "$i" "$first"; fi
+	done
+	servers_at "$first"
+	until_so 60 servers_vote "$first" 3
+}
+
+site_open() {
+	compile_setup
+	shop_build
+	site_new
+	motto=motto0
+	cell secret set motto --cell front <<<$motto
+	shop_change 1 deploy
+	doors_list
+	token=$(visit "${live[0]}" /users --json '{"text": "ada"}' | jq -r .text)
+	echo 1 >"$work/next"
+	: >"$work/acknowledged"
+	orders_begin
+}
+
+site_close() {
+	local i
+	orders_end
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || for i in "${live[@]}"; do
+		echo "--- server $i"
+		mesh_on "$i" timeout 10 cell health | grep -v ' healthy ' || true
+		mesh_on "$i" timeout 10 cell logs --level warn -n 60 | grep -v event=no_user || true
+	done
+	mesh_stop
+	for i in "${mounted[@]}"; do
+		! mountpoint -q "$i" || umount -l "$i"
+	done
+}
+
+# victim_choose: one server as $victim, the others as $others. Commands go to one of those.
+victim_choose() {
+	local at=$((RANDOM % 3))
+	victim=${live[at]}
+	others=("${live[(at + 1) % 3]}" "${live[(at + 2) % 3]}")
+	servers_at "${others[0]}"
+}
+
+step_deploy() {
+	shop_change $((3 - version)) deploy
+	can_undo=yes
+}
+
+step_rollback() {
+	[ -n "${can_undo:-}" ] || step_deploy
+	shop_change $((3 - version)) rollout undo shop
+}
+
+step_scale() {
+	local count
+	for count in 1 3 $((RANDOM % 3 + 1)); do
+		cell scale front $count
+		cell scale billing $count
+		orders_pass
+	done
+}
+
+step_drain() {
+	cell drain "${name[victim]}"
+	orders_pass
+	cell drain --undo "${name[victim]}"
+}
+
+step_kill() {
+	mesh_kill "$victim"
+	settles 60 is_red
+	orders_pass
+	mesh_again "$victim"
+	servers_at "${others[0]}"
+}
+
+step_replace() {
+	machine_discard "$victim"
+	live=("${others[@]}")
+	settles 60 is_red
+	doors_list
+	orders_pass
+	servers_remove "$victim" "${others[@]}"
+	machine_new
+	servers_join "$newest" "${others[0]}"
+	live+=("$newest")
+	servers_at "$newest"
+	until_so 90 servers_vote "$newest" 3
+	motto=motto$newest
+	cell secret set motto <<<$motto
+	doors_list
+}
+
+step_fill() {
+	until_so 20 disk_shrink "$work/$victim"
+	settles 60 is_red
+	orders_pass
+	mount -o remount,size=2G "$work/$victim"
+}
+
+step_restore() {
+	local n i
+	n=$(orders_count)
+	cell backup --mesh "$work/backup.tar"
+	orders_pass
+	orders_end
+	sed -i "$((n + 1)),\$d" "$work/acknowledged"
+	for i in "${live[@]}"; do
+		machine_discard "$i"
+	done
+	site_new
+	settles 60 is_green
+	cell restore "$work/backup.tar"
+	rm "$work/backup.tar"
+	doors_list
+	orders_begin
+}
+
+# step_take NAME
+step_take() {
+	victim_choose
+	echo "step $((++n_steps)): $1, with server $victim of ${live[*]}"
+	"step_$1"
+	shop_check
+}
