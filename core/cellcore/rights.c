@@ -77,6 +77,26 @@ static bool is_for_observers(const struct kernel *kernel,
 	       target_has(kernel, request, ROLE_COLLECTOR);
 }
 
+static bool target_runs_as_owner(const struct kernel *kernel,
+				 const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	return cell && cell->origin.runs_as_owner;
+}
+
+/* Such a cell has no sandbox, so no manifest opens it to other nodes. */
+static int may_reach_unconfined(const struct kernel *kernel, struct kernel_request *request)
+{
+	if (!request->is_observer)
+		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
+				 "%s serves only the node's owner, and the owners of servers",
+				 request->cell_name);
+	if (settings_list_has(kernel->conf->servers, request->as_node))
+		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
+	return 0;
+}
+
 /*
  * Whether the asker is the owner of a server, or of a node in `observers`. They get the ops
  * channel of every cell, the log and the collector. Manifests decide what else they may call.
@@ -157,6 +177,8 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 	if (foreign_has_prefix(request->as_node))
 		return may_connect_as_mesh(kernel, request);
 	may_look = may_observe(kernel, request);
+	if (target_runs_as_owner(kernel, request))
+		return may_reach_unconfined(kernel, request);
 	if (target && !serves(target, request))
 		return may_look ? 0 : refuse_as(kernel, request);
 	request->channels = CHANNELS_FOREIGN;

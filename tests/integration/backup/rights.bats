@@ -23,8 +23,10 @@ nodes_of() { cell -q backup --verify --json "$1" | jq -r '[.nodes[].node] | join
 	for pair in "3 1" "3 2" "1 3"; do
 		# shellcheck disable=SC2086 # two numbers
 		run ! ask $pair
-		[[ $output == *"gives its state only to its owner"* ]]
+		[[ $output == *PERMISSION_DENIED* ]]
 	done
+	# Its connection alone would have started a process without a sandbox.
+	[ -z "$(mesh_on 2 node_pids backup)" ]
 	for call in GetSchedule SetSchedule; do
 		run ! mesh_on 2 cell call "backup@${name[1]}" $call '{}'
 		[[ $output == *"only the node's owner"* ]]
