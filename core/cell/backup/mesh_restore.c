@@ -96,17 +96,17 @@ static int nodes_assign(struct mesh_restoring *mesh)
 					mesh->servers.n, sizeof(json_t *));
 	if (!mesh->saved)
 		return command_fail(mesh->command, -ENOMEM, "no memory for the servers");
-	json_array_foreach(rows, i, row) if (!without_has_node(without,
-							       contents_text(row, "node")))(
-		void) row_assign(mesh, row, true);
-	json_array_foreach(rows, i, row) if (
-		!without_has_node(without, contents_text(row, "node")) &&
-		!row_assign(
-			mesh, row,
-			false)) return command_fail(mesh->command, CELL_FAILED_PRECONDITION,
-						    "the backup has %zu nodes, and this mesh %zu server%s: add servers, or leave out the local state of a node with --without @NODE",
-						    json_array_size(rows), mesh->servers.n,
-						    mesh->servers.n == 1 ? "" : "s");
+	json_array_foreach(rows, i, row)
+		if (!without_has_node(without, contents_text(row, "node")))
+			(void)row_assign(mesh, row, true);
+	json_array_foreach(rows, i, row)
+		if (!without_has_node(without, contents_text(row, "node")) &&
+		    !row_assign(mesh, row, false))
+			return command_fail(
+				mesh->command, CELL_FAILED_PRECONDITION,
+				"the backup has %zu nodes, and this mesh %zu server%s: add servers, or leave out the local state of a node with --without @NODE",
+				json_array_size(rows), mesh->servers.n,
+				mesh->servers.n == 1 ? "" : "s");
 	if (!mesh->main)
 		return command_fail(mesh->command, CELL_DATA_LOSS,
 				    "the backup has no node with the replicated tables");

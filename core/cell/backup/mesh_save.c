@@ -82,8 +82,8 @@ static int without_check(const struct mesh_saving *mesh)
 		const json_t *row;
 		size_t k;
 
-		json_array_foreach(mesh->saving->left_out, k, row) is_known |=
-			json_equal(json_object_get(row, "name"), name);
+		json_array_foreach(mesh->saving->left_out, k, row)
+			is_known |= json_equal(json_object_get(row, "name"), name);
 		for (k = 0; k < mesh->servers.n; k++)
 			is_known |= array_has(json_object_get(mesh->servers.all[k].answer,
 							      "cells"),
@@ -147,17 +147,16 @@ static void contents_add(struct mesh_saving *mesh, const struct server *server)
 	json_t *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(contents, "cells"), i, row)
-	{
+	json_array_foreach(json_object_get(contents, "cells"), i, row) {
 		const char *name = backup_text(saving->command, "%s@%s",
 					       contents_text(row, "cell"), server->name);
 
 		(void)json_object_set_new(row, "cell", json_string(name));
 		(void)json_array_append(saving->cells, row);
 	}
-	json_array_foreach(json_object_get(contents, "left_out"), i,
-			   row) if (!array_has(saving->left_out, row))(void)
-		json_array_append(saving->left_out, row);
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (!array_has(saving->left_out, row))
+			(void)json_array_append(saving->left_out, row);
 	(void)json_array_extend(saving->programs, json_object_get(contents, "programs"));
 }
 

@@ -114,8 +114,7 @@ static int cells_enable(struct restoring *it, unsigned roles)
 	const char *cell;
 	json_t *value;
 
-	json_object_foreach(json_object_get(it->mark, "disabled"), cell, value)
-	{
+	json_object_foreach(json_object_get(it->mark, "disabled"), cell, value) {
 		const struct facts *facts = facts_shipped(cell);
 		const bool is_due = roles ? facts && facts->roles & roles
 					  : !facts_have_role(facts, ROLE_FRONT_DOOR);
@@ -233,7 +232,8 @@ static int cells_disable(struct restoring *it)
 			(void)json_object_set_new(disabled, cells[i].name, json_true());
 	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
 	r = r ?: mark_write(it);
-	json_object_foreach(disabled, cell, value) r = r ?: cell_switch(it, cell, false);
+	json_object_foreach(disabled, cell, value)
+		r = r ?: cell_switch(it, cell, false);
 	return r;
 }
 
