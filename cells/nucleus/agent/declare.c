@@ -42,6 +42,10 @@ bool declare_depends_on(const struct holding *holding, const struct core_instanc
 		return false;
 	if (!info)
 		return true;
+	/* An instance that was still starting may have registered itself after the end. */
+	if (holding->wanted.ended && instance_revision(info) &&
+	    strcmp(holding->cell, info->cell) == 0)
+		return true;
 	if (info->state != CORE_INSTANCE_STATE_READY)
 		return false;
 	for (size_t i = 0; i < N_PROVIDERS; i++)
