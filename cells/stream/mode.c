@@ -1,5 +1,6 @@
 #include "core.cell.h"
 #include "gateway.cell.h"
+#include "kv.cell.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -70,6 +71,19 @@ void mode_end_alone(struct stream *self, struct cell_call *call)
 	cell_event_set(&self->expiry);
 }
 
+static bool has_cluster(struct cell_call *call)
+{
+	static const struct kv_range_request any = { .n_key = 1,
+						     .key = (const uint8_t *)"a" };
+	int r = logs_list(call, &(struct logs_list_request){ 0 },
+			  &(struct logs_log_list){ 0 });
+
+	/* A read waits for a cluster that is being founded. */
+	if (r == CELL_FAILED_PRECONDITION)
+		r = kv_key_value_range(call, &any, &(struct kv_range_reply){ 0 });
+	return r == 0 || r == CELL_ABORTED;
+}
+
 /* Without an answer it stays alone. That loses nothing: the messages move later. */
 static void alone_ask(struct stream *self, struct cell_call *call)
 {
@@ -81,8 +95,7 @@ static void alone_ask(struct stream *self, struct cell_call *call)
 	call = cell_within_ms(call, ASK_MS);
 	if (members_list(self, call, &nodes, &n) < 0)
 		return;
-	if (n || logs_list(call, &(struct logs_list_request){ 0 },
-			   &(struct logs_log_list){ 0 }) == 0)
+	if (n || has_cluster(call))
 		mode_end_alone(self, call);
 }
 

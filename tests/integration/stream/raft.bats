@@ -105,6 +105,7 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	cell -q deploy consensus
 	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
 	until_so 60 cell stream publish orders '{"id": 1}'
+	[ -d "$CELL_STATEDIR/stream/raft" ]
 	until_so 60 is_healthy
 	cell -q backup "$dir/node.tar"
 	new=$dir/new/state

@@ -82,12 +82,19 @@ cluster_start() {
 	cell call stream declare '{"name": "orders"}'
 	seq 400 | awk '{ printf "{\"id\": %d, \"text\": \"%50000s\"}\n", $1, "" }' |
 		cell stream publish orders
+	pid=$(node_pids stream)
 	mesh_begin 3 cell stream replicate orders
-	has_begun() { [[ $(mesh_on 1 topic) == "raft "[1-9]* ]]; }
-	mesh_on 1 cell -q run stream || true
-	for _ in $(seq 6000); do ! has_begun || break; done
-	node_kill stream
-	(($(mesh_on 1 topic | cut -d' ' -f2) < 400))
+	# The mover runs in short steps, until the cluster has a part.
+	has_begun() {
+		kill -CONT "$pid"
+		sleep 0.02
+		kill -STOP "$pid"
+		[[ $(mesh_on 1 topic) == "raft "[1-9]* ]]
+	}
+	until_so 100 has_begun || true
+	moved=$(mesh_on 1 topic)
+	kill -9 "$pid"
+	((${moved#raft } > 0 && ${moved#raft } < 400))
 	until_so 60 cell stream publish orders '{"id": 401}'
 	cell stream replicate orders
 	[ "$(mesh_on 1 ids)" = "$(seq 401)" ]
