@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* Buffered per cell: a burst of lines becomes one write. */
@@ -211,6 +212,13 @@ int files_flush(struct files *files, struct cell_error *err)
 			first = cell_fail(err, r, "%s.log: %s", file->cell, strerror(-r));
 	}
 	return first;
+}
+
+bool files_have_room(const struct files *files)
+{
+	struct statvfs disk;
+
+	return fstatvfs(files->dir, &disk) == 0 && disk.f_bavail * disk.f_frsize >= BUFFER_SIZE;
 }
 
 /* ---- what was written before ------------------------------------------------------------

@@ -23,6 +23,9 @@ int files_append(struct files *files, const struct recent_line *line, uint64_t t
 /* Write what is buffered. 0, or the first error. */
 int files_flush(struct files *files, struct cell_error *err);
 
+/* Whether their disk has room for a full buffer. */
+bool files_have_room(const struct files *files);
+
 /* Hand the last lines of all files to ON_LINE, the oldest first. */
 void files_reload(struct files *files, void (*on_line)(void *, const struct recent_line *),
 		  void *userdata);

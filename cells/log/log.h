@@ -24,7 +24,7 @@ struct log {
 	struct files *files;
 	struct intake_counts counts;
 	uint64_t write_errors;
-	bool is_broken; /* the last write failed, and health says so */
+	int fault; /* of the last write, or 0; health tells it */
 	struct source *sources;
 	unsigned n_sources;
 	ev_timer tick;                    /* runs while a source holds something back */

@@ -1,6 +1,7 @@
 #include "sources.h"
 
 #include <cell/cell.h>
+#include <cell/internal/health.h>
 #include <cell/internal/timer.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -31,10 +32,19 @@ static void write_result(struct log *log, int err, const struct cell_error *erro
 {
 	if (err < 0)
 		log->write_errors++;
-	if ((err < 0) == log->is_broken)
+	if (err == log->fault)
 		return;
-	log->is_broken = err < 0;
+	log->fault = err;
 	cell_set_health(log->call, err < 0 ? error->text : NULL);
+}
+
+/* The next line may be hours away, so it cannot be the only proof of room. */
+static void on_health(struct cell_call *, void *userdata)
+{
+	struct log *log = userdata;
+
+	if (log->fault == -ENOSPC && files_have_room(log->files))
+		write_result(log, 0, NULL);
 }
 
 static void on_line(void *userdata, const char *text, size_t len)
@@ -163,6 +173,7 @@ static void on_source(void *userdata, const char *cell, uint64_t instance, uint3
 
 void sources_start(struct log *log)
 {
+	health_on_ask(log->call, on_health, log);
 	log->loop = cell_loop_ev(log->call);
 	ev_timer_init(&log->tick, on_tick, 0, 0);
 	files_reload(log->files, on_old_line, log);
