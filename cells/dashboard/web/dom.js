@@ -4,7 +4,7 @@
 /** @typedef {Part | string | false | undefined | Kids} Kid */
 /** @typedef {Kid[]} Kids */
 
-const SVG = new Set(["svg", "g", "path", "rect", "text", "circle"]);
+const SVG = new Set(["svg", "g", "path", "rect", "text", "tspan", "circle"]);
 /** @type {WeakMap<Node, Part>} */
 const drawn = new WeakMap();
 

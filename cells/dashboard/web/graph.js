@@ -142,13 +142,14 @@ export function graph() {
   );
 }
 
-/** Five plots of CELL, or of the mesh for "". A line has gaps where nothing is known. @param {string} cell */
-export function plots(cell) {
-  const [samples, now] = [history.get(cell) ?? [], Date.now()];
+/** Five plots of a NAME in the history. A line has gaps where nothing is known.
+ * @param {string} name @param {string} [calls] the title of the first */
+export function plots(name, calls = "Calls") {
+  const [samples, now] = [history.get(name) ?? [], Date.now()];
   const span = Math.min(HISTORY_MS, Math.max(5000, now - (samples[0]?.at ?? now)));
   const last = samples.at(-1);
   const kinds = /** @type {const} */ ([
-    ["calls", "Calls", rate],
+    ["calls", calls, rate],
     ["errors", "Errors", rate],
     ["p99", "p99", time],
     ["cpu", "CPU", percent],

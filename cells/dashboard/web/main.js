@@ -1,10 +1,12 @@
 // The pages. Each is a function of the address and of the last answers, and is drawn anew often.
+import { picture } from "./app.js";
 import { badge, card, h, patch, percent, rate, size, table, text, time, to } from "./dom.js";
 import { ask, poll, run } from "./feed.js";
 import { age, graph, plots } from "./graph.js";
-import { UNKNOWN, nodes, update } from "./mesh.js";
+import { UNKNOWN, applications, nodes, runs, update } from "./mesh.js";
 
 /** @import { Kid } from "./dom.js" */
+/** @import { Release } from "./app.js" */
 /** @import { Answer, Values } from "./feed.js" */
 /** @typedef {Record<string, unknown>} Row */
 /** @typedef {{ page?: string, title: string, rows: string, columns: string, needs?: string, anywhere?: boolean, every?: number }} View */
@@ -24,9 +26,6 @@ const link = (/** @type {string} */ label, /** @type {string[]} */ ...parts) =>
 const trouble = (/** @type {string} */ error) =>
   error && h("pre.trouble", { role: "alert" }, error);
 const clock = (/** @type {unknown} */ ns) => new Date(Number(ns) / 1e6).toLocaleTimeString("en-GB");
-// A command would start the cell that it asks, so the page asks only cells that run.
-const runs = (/** @type {string} */ cell, anywhere = false) =>
-  [...nodes.values()].some((node) => (anywhere || node.here) && node.cells[cell]);
 
 /** @param {string} name @param {Values} values @param {string} id */
 async function submit(name, values, id) {
@@ -138,6 +137,27 @@ function cellTable(isWanted) {
     table("cell node figures version calls errors p99 CPU memory".split(" "), rows),
     all.length > ROWS_MAX &&
       h("p.dim", {}, `${ROWS_MAX} of ${all.length} rows. The filter finds the others.`),
+  ];
+}
+
+/** @param {string} app */
+function appPage(app) {
+  const { docs, error } = runs("autoscaler", true)
+    ? ask("app", { app }, 2)
+    : { docs: [], error: "No autoscaler runs." };
+  const [release] = /** @type {(Release & Row)[]} */ (docs);
+  if (!release) return trouble(error);
+  const place = [release.env && ` in ${release.env}`, release.host && ` at ${release.host}`];
+  return [
+    plots(`app/${app}`, "Requests"),
+    card(
+      `Release ${release.release}${place.join("")}`,
+      h("span.corner", {}, badge(release.state)),
+      trouble(error),
+      // A phone has no room for the picture.
+      innerWidth < 700 ? list(release.declarations, "cell kind name") : picture(release),
+    ),
+    release.settings.length > 0 && card("Settings", list(release.settings, "cell setting value")),
   ];
 }
 
@@ -346,8 +366,11 @@ function decoded(part) {
 }
 
 function draw() {
-  const [page = "", ...args] = location.hash.slice(2).split("/").map(decoded);
   const error = setup.error || update();
+  const apps = applications().map(({ app }) => app);
+  const home = apps[0] ? to("app", apps[0]) : to("mesh");
+  const address = location.hash.length > "#/".length ? location.hash : home;
+  const [page = "", ...args] = address.slice("#/".length).split("/").map(decoded);
   const extra = new Set(
     Object.values(views).flatMap(({ page: its }) =>
       its && its !== "cell" && its !== "tables" ? [its] : [],
@@ -355,7 +378,8 @@ function draw() {
   );
   const own = new Map(
     Object.entries({
-      "": meshPage,
+      app: () => appPage(args[0] ?? ""),
+      mesh: meshPage,
       cell: () => cellPage(args[0] ?? ""),
       traces: () => tracePage(args[0]),
       logs: () => logs({}),
@@ -363,7 +387,7 @@ function draw() {
     }),
   );
   const pages = [
-    ["", "Mesh"],
+    ["mesh", "Mesh"],
     ["traces", "Traces"],
     ["logs", "Logs"],
     ["tables", "Tables"],
@@ -379,6 +403,13 @@ function draw() {
       h(
         "nav",
         {},
+        apps.map((app) =>
+          h(
+            "a",
+            { href: to("app", app), "aria-current": address === to("app", app) && "page" },
+            app,
+          ),
+        ),
         pages.map(([name = "", label]) =>
           h("a", { href: to(name), "aria-current": name === page && "page" }, label),
         ),
@@ -387,7 +418,7 @@ function draw() {
     ),
     h(
       "main",
-      { id: location.hash, tabindex: -1 },
+      { id: address, tabindex: -1 },
       h("h1", {}, title),
       h("div", {}, trouble(error)),
       !setup.error && (own.get(page)?.() ?? declared(page)),

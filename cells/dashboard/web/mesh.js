@@ -7,7 +7,9 @@ import { ask } from "./feed.js";
 /** @typedef {{ calls: number, errors: number }} Flow */
 /** @typedef {Figures & { callers: Map<string, Flow>, buckets: number[], version: string }} Load */
 /** @typedef {{ node: string, state: string, here: boolean, cells: Record<string, number> }} Member */
-/** @typedef {Member & { loads: Map<string, Load>, past: Snapshot[], at: number, old: string }} MeshNode */
+/** @typedef {{ name: string, labels: Point["labels"], value: number, rise: number, buckets: number[] }} Change */
+/** @typedef {{ app: string, cells: string[] }} App */
+/** @typedef {Member & { loads: Map<string, Load>, routes: Map<string, Load>, changes: Change[], past: Snapshot[], at: number, old: string }} MeshNode */
 
 export const HISTORY_MS = 300_000;
 // Rates are taken over so many snapshots.
@@ -16,11 +18,13 @@ const WINDOW = 5;
 export const UNKNOWN = { calls: NaN, errors: NaN, p99: NaN, cpu: NaN, memory: NaN };
 /** @type {Map<string, MeshNode>} */
 export const nodes = new Map();
-/** @type {Map<string, (Figures & { at: number })[]>} By cell; "" is the whole mesh. */
+/** @type {Map<string, (Figures & { at: number })[]>} By cell or "app/NAME"; "" is the whole mesh. */
 export const history = new Map();
 /** @type {number[]} */
 let bounds = [];
 let recordedAt = 0;
+/** @type {App[]} */
+let knownApps = [];
 
 /** @param {number[]} buckets */
 function p99(buckets) {
@@ -33,49 +37,88 @@ function p99(buckets) {
   return NaN;
 }
 
-/** @param {Snapshot} then @param {Snapshot} now */
-function loadsBetween(then, now) {
+/** Each point of NOW, with its rise in a second, and that of its buckets since THEN.
+ * @param {Snapshot} then @param {Snapshot} now @returns {Change[]} */
+function changesBetween(then, now) {
   const seconds = (Number(now.time_ns) - Number(then.time_ns)) / 1e9;
-  /** @type {Map<string, Load>} */
-  const loads = new Map();
-  for (const { name, points, bounds: edges } of now.metrics) {
+  return now.metrics.flatMap(({ name, points, bounds: edges }) => {
     const earlier = then.metrics.find((family) => family.name === name)?.points ?? [];
     const before = new Map(earlier.map((point) => [JSON.stringify(point.labels), point]));
-    for (const { labels, value, buckets = [] } of points) {
-      const { cell, caller = "", status, version } = labels;
-      if (!cell) continue;
+    if (name === "cell_call_duration_seconds") bounds = edges ?? [];
+    return points.map(({ labels, value, buckets = [] }) => {
       const old = before.get(JSON.stringify(labels));
-      const rise = Math.max(0, value - (old?.value ?? 0)) / seconds;
-      /** @type {Load} */
-      const load = loads.get(cell) ?? {
-        calls: 0,
-        errors: 0,
-        p99: NaN,
-        cpu: 0,
-        memory: 0,
-        callers: new Map(),
-        buckets: [],
-        version: "",
+      return {
+        name,
+        labels,
+        value,
+        rise: Math.max(0, value - (old?.value ?? 0)) / seconds,
+        buckets: buckets.map((n, i) => Math.max(0, n - (old?.buckets?.[i] ?? 0))),
       };
-      loads.set(cell, load);
-      if (name === "cell_cpu_seconds_total") load.cpu += rise;
-      if (name === "cell_memory_bytes") load.memory += value;
-      if (name === "cell_instances" && value && version) load.version = version;
-      if (name === "cell_calls_total" && rise) {
-        const flow = load.callers.get(caller) ?? { calls: 0, errors: 0 };
-        load.callers.set(caller, flow);
-        for (const sum of [flow, load]) {
-          sum.calls += rise;
-          if (status !== "OK") sum.errors += rise;
-        }
+    });
+  });
+}
+
+/** The load of that NAME, which is new if LOADS has none.
+ * @param {Map<string, Load>} loads @param {string} name @returns {Load} */
+function loadOf(loads, name) {
+  /** @type {Load} */
+  const load = loads.get(name) ?? {
+    calls: 0,
+    errors: 0,
+    p99: NaN,
+    cpu: 0,
+    memory: 0,
+    callers: new Map(),
+    buckets: [],
+    version: "",
+  };
+  loads.set(name, load);
+  return load;
+}
+
+/** @param {Load} load @param {number[]} buckets */
+function bucketsAdd(load, buckets) {
+  load.buckets = buckets.map((n, i) => (load.buckets[i] ?? 0) + n);
+  load.p99 = p99(load.buckets);
+}
+
+/** By cell. @param {Change[]} changes */
+function cellLoads(changes) {
+  /** @type {Map<string, Load>} */
+  const loads = new Map();
+  for (const { name, labels, value, rise, buckets } of changes) {
+    const { cell, caller = "", status, version, route } = labels;
+    if (!cell || route) continue;
+    const load = loadOf(loads, cell);
+    if (name === "cell_cpu_seconds_total") load.cpu += rise;
+    if (name === "cell_memory_bytes") load.memory += value;
+    if (name === "cell_instances" && value && version) load.version = version;
+    if (name === "cell_call_duration_seconds") bucketsAdd(load, buckets);
+    if (name === "cell_calls_total" && rise) {
+      const flow = load.callers.get(caller) ?? { calls: 0, errors: 0 };
+      load.callers.set(caller, flow);
+      for (const sum of [flow, load]) {
+        sum.calls += rise;
+        if (status !== "OK") sum.errors += rise;
       }
-      if (name === "cell_call_duration_seconds") {
-        bounds = edges ?? [];
-        load.buckets = buckets.map(
-          (n, i) => (load.buckets[i] ?? 0) + Math.max(0, n - (old?.buckets?.[i] ?? 0)),
-        );
-        load.p99 = p99(load.buckets);
-      }
+    }
+  }
+  return loads;
+}
+
+/** The requests at a node's front door, by "CELL ROUTE". Only a 5xx is an error.
+ * @param {Change[]} changes */
+function routeLoads(changes) {
+  /** @type {Map<string, Load>} */
+  const loads = new Map();
+  for (const { name, labels, rise, buckets } of changes) {
+    const { cell, route, status } = labels;
+    if (!cell || !route) continue;
+    const load = loadOf(loads, `${cell} ${route}`);
+    if (name === "cell_http_request_duration_seconds") bucketsAdd(load, buckets);
+    if (name === "cell_http_requests_total") {
+      load.calls += rise;
+      if (status === "5xx") load.errors += rise;
     }
   }
   return loads;
@@ -95,21 +138,63 @@ export function total(loads) {
   };
 }
 
-function record() {
-  const at = (recordedAt = Date.now());
+/** The nodes whose figures are fresh. */
+export const current = () => [...nodes.values()].filter((node) => !node.old && node.loads.size);
+
+/** The requests of the routes that IS_WANTED picks, at all doors.
+ * @param {(cell: string, route: string) => boolean} isWanted @returns {Figures} */
+export function requests(isWanted) {
+  const loads = current().flatMap((node) =>
+    [...node.routes].flatMap(([name, load]) => {
+      const blank = name.indexOf(" ");
+      return isWanted(name.slice(0, blank), name.slice(blank + 1)) ? [load] : [];
+    }),
+  );
+  // A door counts a route only from its first request on.
+  if (!loads.length && current().length) return { ...UNKNOWN, calls: 0, errors: 0 };
+  return total(loads);
+}
+
+/** The loads of these CELLS on all nodes. @param {string[]} cells */
+export const loadsOf = (cells) =>
+  current().flatMap((node) => cells.flatMap((cell) => node.loads.get(cell) ?? []));
+
+/** @param {string} name @param {Figures} figures */
+function historyAdd(name, figures) {
+  const kept = history.get(name)?.filter((sample) => sample.at > recordedAt - HISTORY_MS) ?? [];
+  history.set(name, [...kept, { ...figures, at: recordedAt }]);
+}
+
+/** @param {App[]} apps */
+function record(apps) {
+  recordedAt = Date.now();
   /** @type {Map<string, Load[]>} */
   const byCell = new Map();
-  for (const node of nodes.values())
-    for (const [cell, load] of node.old ? [] : node.loads)
+  for (const node of current())
+    for (const [cell, load] of node.loads)
       for (const name of [cell, ""])
         byCell
           .set(name, byCell.get(name) ?? [])
           .get(name)
           ?.push(load);
-  for (const [cell, loads] of byCell) {
-    const kept = history.get(cell)?.filter((sample) => sample.at > at - HISTORY_MS) ?? [];
-    history.set(cell, [...kept, { ...total(loads), at }]);
+  for (const [cell, loads] of byCell) historyAdd(cell, total(loads));
+  for (const { app, cells } of apps) {
+    const { cpu, memory } = total(loadsOf(cells));
+    historyAdd(`app/${app}`, { ...requests((cell) => cells.includes(cell)), cpu, memory });
   }
+}
+
+// A command would start the cell that it asks, so the page asks only cells that run.
+export const runs = (/** @type {string} */ cell, anywhere = false) =>
+  [...nodes.values()].some((node) => (anywhere || node.here) && node.cells[cell]);
+
+/** The applications of the mesh. They stay while an autoscaler starts anew. @returns {App[]} */
+export function applications() {
+  if (runs("autoscaler", true)) {
+    const [answer] = /** @type {{ apps: App[] }[]} */ (ask("apps", {}, 5).docs);
+    knownApps = answer?.apps ?? knownApps;
+  }
+  return knownApps;
 }
 
 /** Take in what has arrived. Returns why the topology is old, or "". */
@@ -122,6 +207,8 @@ export function update() {
     const node = nodes.get(member.node) ?? {
       ...member,
       loads: new Map(),
+      routes: new Map(),
+      changes: [],
       past: [],
       at: 0,
       old: "",
@@ -135,9 +222,13 @@ export function update() {
     const now = /** @type {Snapshot | undefined} */ (docs[0]);
     node.old = error || (at && Date.now() - at > 4000 * every ? `${member.node} is late.` : "");
     if (!now || at === node.at) continue;
-    if (node.past[0]) node.loads = loadsBetween(node.past[0], now);
+    if (node.past[0]) {
+      node.changes = changesBetween(node.past[0], now);
+      node.loads = cellLoads(node.changes);
+      node.routes = routeLoads(node.changes);
+    }
     Object.assign(node, { at, past: [...node.past.slice(1 - WINDOW), now] });
   }
-  if (Date.now() - recordedAt >= 1000) record();
+  if (Date.now() - recordedAt >= 1000) record(applications());
   return topology.error;
 }

@@ -7,11 +7,11 @@ const texts = (/** @type {string} */ selector) => page.locator(selector).allText
 await page.goto(link);
 await judge("app", "main:has(h1:text-is('shop')) .back text:text-matches('^[1-9]')");
 assert.deepEqual(await texts(".box .name"), ["front", "billing"]);
-assert.deepEqual(await texts(".topic .name"), ["orders"]);
+assert.deepEqual(await texts(".topic .name"), ["front.account", "orders"]);
 assert.ok((await texts(".route text")).includes("/orders/{id}"));
 assert.ok((await texts(".chip")).includes("table invoice"));
-// The door to front, front to its topic, and the topic to billing.
-assert.equal(await page.locator(".arrow").count(), 3);
+// The door to front, front to billing by way of a topic, and the events to their projection.
+assert.equal(await page.locator(".arrow").count(), 4);
 
 // The visitor sends at most 20 a second. Cell's own calls are many times that.
 await page.waitForTimeout(10_000);
