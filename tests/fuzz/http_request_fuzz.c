@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 					    &server.arena, NULL) == 0);
 	}
 	conn_open(&server, open("/dev/null", O_RDONLY | O_CLOEXEC), &(struct endpoint){ 0 },
-		  false);
+		  &(struct listener){ 0 });
 	conn = list_first(&server.conns, struct conn, in_server);
 	for (size_t at = 1; at < size && !conn->is_closing && !conn->is_broken;) {
 		size_t len = data[0] && data[0] < size - at ? data[0] : size - at;
