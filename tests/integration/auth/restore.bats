@@ -51,3 +51,10 @@ key_of() { cell -q auth key "$1"; }
 	until_so 30 trade "$(until_so 30 token_of carol)"
 	refuses "a restore has ended the token" trade "$new"
 }
+
+@test "the time that a restore has left ends newer tokens" {
+	token=$(token_of ada)
+	trade "$token"
+	install -m 644 "$CELL_TOP/tests/formats/restored-time-1" "$CELL_STATEDIR/auth/restored-time"
+	refuses "a restore has ended the token" trade "$token"
+}
