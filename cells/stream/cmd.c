@@ -236,14 +236,6 @@ static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
 	return json_loads(text, JSON_ALLOW_NUL, NULL);
 }
 
-/* Only its program knows what is secret in an event. */
-static bool is_event(const struct stream_record *record)
-{
-	char type[RECORD_TEXT_MAX + 1];
-
-	return starts_with(record_text(record, HEADER_TYPE, type), "cell.events.");
-}
-
 static json_t *value_of(const struct typed *typed, struct cell_call *call,
 			const struct stream_record *record)
 {
@@ -254,7 +246,8 @@ static json_t *value_of(const struct typed *typed, struct cell_call *call,
 		return json_null();
 	if (typed->hides_members)
 		return redacted_of(typed, call, record);
-	if (typed->hides_events && is_event(record))
+	/* Only its program knows what is secret in an event. */
+	if (typed->hides_events && record_is_event(record))
 		return json_string(HIDDEN);
 	if (record_is_json(record))
 		value = json_loadb((const char *)record->value, record->n_value,

@@ -6,6 +6,7 @@
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/erase.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 
 /* All nodes have had their turn within this time. */
@@ -171,6 +172,38 @@ static int topic_erase(struct cell_call *call, void *userdata)
 
 /* ---- what belongs to the programs ---- */
 
+static bool is_named_after(const struct topic *topic, const struct ops_erasure *in)
+{
+	for (size_t i = 0; i < in->n_programs; i++) {
+		const char *rest = text_after(topic->name, in->programs[i]);
+
+		if (rest && *rest == '.')
+			return true;
+	}
+	return false;
+}
+
+/* No program declares the topic PROGRAM.AGGREGATE. So its name and its first record decide. */
+static int topic_is_theirs(struct stream *self, struct cell_call *call, struct topic *topic,
+			   const struct ops_erasure *in, bool *ret_is_theirs)
+{
+	const struct log_range range = { .topic = topic->name, .max = 1, .max_bytes = 1 };
+	struct log_batch first;
+	struct log *log;
+	int r;
+
+	if (*topic->declared.program || !is_named_after(topic, in)) {
+		*ret_is_theirs = erasure_has(in, topic->declared.program);
+		return 0;
+	}
+	log = topic_log(self, topic);
+	r = log->ops->read(log, call, &range, &first);
+	if (r < 0)
+		return r;
+	*ret_is_theirs = first.n == 0 || record_is_event(first.records);
+	return 0;
+}
+
 /* Another cell that needs TOPIC; NULL if there is none. */
 static const char *other_user(struct stream *self, const struct topic *topic,
 			      const struct ops_erasure *in)
@@ -231,11 +264,13 @@ static int topic_visit(struct stream *self, struct cell_call *call, struct topic
 		       const struct ops_erasure *in, struct ops_erased *out)
 {
 	const char *item = cell_arena_printf(cell_arena(call), "topic %s", topic->name);
-	const bool is_theirs = erasure_has(in, topic->declared.program);
+	bool is_theirs = false;
 	const char *reason = NULL;
 	int r = item ? topic_judge(self, call, topic, item, in, &reason)
 		     : no_memory(cell_error_slot(call), "a name");
 
+	if (r == 0)
+		r = topic_is_theirs(self, call, topic, in, &is_theirs);
 	if (r == 0)
 		r = groups_visit(self, call, topic, is_theirs && !reason, in, out);
 	if (r < 0 || !is_theirs)

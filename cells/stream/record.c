@@ -134,3 +134,10 @@ int group_name_check(const char *name, struct cell_error *err)
 				 name, GROUP_NAME_MAX);
 	return 0;
 }
+
+bool record_is_event(const struct stream_record *record)
+{
+	char type[RECORD_TEXT_MAX + 1];
+
+	return starts_with(record_text(record, HEADER_TYPE, type), "cell.events.");
+}

@@ -51,6 +51,9 @@ int record_add(struct cell_call *call, struct stream_record *record, const char 
 /* Whether a log may get RECORD again, and must then know it by its id. */
 bool record_may_repeat(const struct stream_record *record);
 
+/* Whether an aggregate of events-macros(7) has published it. */
+bool record_is_event(const struct stream_record *record);
+
 /* Whether HEADER_HANDLED names GROUP. */
 bool record_is_handled(const struct stream_record *record, const char *group);
 

@@ -23,4 +23,8 @@ teardown() { site_close; }
 	for ((n = ${#kinds[@]}; n < STEPS; n++)); do
 		step_take "${kinds[RANDOM % ${#kinds[@]}]}"
 	done
+	orders_end
+	cell app remove --data shop
+	settles 60 is_green
+	settles 30 nothing_is_listed
 }

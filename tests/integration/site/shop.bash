@@ -137,6 +137,17 @@ only_current_schedule_fires() {
 	[ "$(sql billing 'SELECT max(times) FROM firing')" = 1 ]
 }
 
+nothing_is_listed() {
+	local i verb listed
+	for i in "${live[@]}"; do
+		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search 'http routes'; do
+			# shellcheck disable=SC2086 # words
+			listed=$(mesh_on "$i" cell $verb --json) || return
+			same "cell $verb on server $i" '' "$(grep -oE '"(shop|front|billing|orders)\b[^"]*"' <<<"$listed")" || return
+		done
+	done
+}
+
 is_green() { cell health --mesh >"$work/difference" 2>&1; }
 is_red() {
 	local status=0
