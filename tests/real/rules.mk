@@ -64,8 +64,8 @@ check-serializable: everything $(TEST_TOOLS)
 # The long story of an application. STEPS and SEEDS choose it.
 check-site: everything $(TEST_TOOLS)
 	@for seed in $(or $(SEEDS),1 2 3); do \
-		O=$(O) SEED=$$seed STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 \
-			sh tests/run.sh tests/integration/site/long.bats || exit; \
+		O=$(O) SEED=$$seed STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
+			sh tests/run.sh tests/real/site.bats || exit; \
 	done
 
 # MESSAGES and SEED choose the messages.

@@ -150,3 +150,22 @@ step_take() {
 	"step_$1"
 	shop_check
 }
+
+# story_tell STEPS KIND...: each kind of step once, and then more by $SEED, up to STEPS.
+# At last the application is removed.
+story_tell() {
+	local kinds=("${@:2}") kind n
+	RANDOM=${SEED:-1}
+	site_open
+	shop_check
+	for kind in "${kinds[@]}"; do
+		step_take "$kind"
+	done
+	for ((n = ${#kinds[@]}; n < $1; n++)); do
+		step_take "${kinds[RANDOM % ${#kinds[@]}]}"
+	done
+	orders_end
+	cell app remove --data shop
+	settles 60 is_green
+	settles 30 nothing_is_listed
+}

@@ -1,0 +1,12 @@
+#!/usr/bin/env bats
+# A short run of the story in steps.bash. `make check-site` has the long one.
+
+# shellcheck disable=SC2034 # for bats
+BATS_TEST_TIMEOUT=280
+load steps
+
+teardown() { site_close; }
+
+@test "a shop under load outlasts a deploy, a rollback, scaling and a drain" {
+	story_tell 0 deploy rollback scale drain
+}
