@@ -37,7 +37,20 @@ int consensus_voters_check(struct checks *checks, const struct kv_cluster_status
 	return checks->err;
 }
 
-/* A log on all members is as safe as the cluster. */
+/* A log on all members is as safe as the cluster, once it has followed a change of members.
+ */
+static void alignment_check(struct checks *checks, const struct named_log *log)
+{
+	if (!log->group || log->is_dropped || group_is_aligned(log->group))
+		return;
+	checks_fail(checks, "copies",
+		    checks_text(checks,
+				"the log %" PRIu64 " (%s) lags behind the cluster's members",
+				log->number, log->listing.name),
+		    checks_text(checks, "wait; if it lasts, `cell run %s` on every member",
+				log->listing.owner));
+}
+
 static void log_check(struct checks *checks, const struct consensus *consensus,
 		      const struct named_log *log)
 {
@@ -85,8 +98,10 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 							    .remedy_takes_node = true });
 	if (err || !members_is_active(consensus->members))
 		return err;
-	list_walk(log, &consensus->catalog.logs, struct named_log, node)
+	list_walk(log, &consensus->catalog.logs, struct named_log, node) {
+		alignment_check(&checks, log);
 		log_check(&checks, consensus, log);
+	}
 	return checks.err;
 }
 
