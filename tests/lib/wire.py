@@ -10,6 +10,7 @@ announce NODE KEY ADDRESS  tell gateways on this machine that a node is there, s
 """
 
 import base64
+import errno
 import os
 import socket
 import struct
@@ -33,10 +34,22 @@ def echo_stream(client):
     client.close()
 
 
-def echo():
-    stream = socket.create_server(("127.0.0.1", 0))
+def bind_both():
+    """A TCP and a UDP socket with one port. A port that is free for TCP may be taken for UDP."""
     datagrams = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    datagrams.bind(stream.getsockname())
+    while True:
+        stream = socket.create_server(("127.0.0.1", 0))
+        try:
+            datagrams.bind(stream.getsockname())
+            return stream, datagrams
+        except OSError as error:
+            stream.close()
+            if error.errno != errno.EADDRINUSE:
+                raise
+
+
+def echo():
+    stream, datagrams = bind_both()
     print("%s:%d" % stream.getsockname(), flush=True)
 
     def accept():
