@@ -134,21 +134,28 @@ static int read_node(struct walk *walk, uint64_t page, const unsigned char *byte
 	return 0;
 }
 
-/* A value on pages of its own, of which PAGE names the first. */
+/*
+ * A value on pages of its own, of which PAGE names the first. It may have more than it needs:
+ * LMDB keeps them all when a value shrinks in the transaction that wrote it.
+ */
 static int read_long(struct walk *walk, uint64_t page, uint64_t first, size_t len,
 		     struct cell_store_bytes *ret_value, struct cell_error *err)
 {
-	uint64_t n = (FORMAT_PAGE_HEADER - 1 + (uint64_t)len) / page_bytes(walk) + 1;
-	const unsigned char *bytes = NULL;
+	uint64_t needed = (FORMAT_PAGE_HEADER - 1 + (uint64_t)len) / page_bytes(walk) + 1;
+	const unsigned char *bytes = NULL, *rest;
 	struct format_page header;
-	int r = take(walk, page, first, n, &bytes, err);
+	int r = take(walk, page, first, 1, &bytes, err);
 
 	if (r)
 		return r;
 	memcpy(&header, bytes, sizeof header);
-	if (header.number != first || header.flags != FORMAT_OVERFLOW || header.pages != n)
+	if (header.number != first || header.flags != FORMAT_OVERFLOW ||
+	    header.pages < needed)
 		return damaged(walk, first, "it should begin a long value, and does not",
 			       err);
+	r = take(walk, first, first + 1, header.pages - 1, &rest, err);
+	if (r)
+		return r;
 	*ret_value = (struct cell_store_bytes){ bytes + FORMAT_PAGE_HEADER, len };
 	return 0;
 }

@@ -464,6 +464,26 @@ static void check_commits(unsigned acknowledged)
 	}
 }
 
+/* The replay puts both values in one transaction, so the shorter one keeps all pages. */
+TEST(a_value_that_shrank_before_a_kill_is_no_damage)
+{
+	pid_t child;
+
+	stored_close(&s);
+	child = fork();
+	if (child == 0) {
+		stored_open(&s, 0);
+		ck_ok(stored_fill(&s, 'a', 1, 70000));
+		ck_ok(stored_fill(&s, 'a', 1, 10));
+		(void)raise(SIGKILL);
+	}
+	ck_assert_int_eq(waitpid(child, NULL, 0), child);
+	stored_open(&s, 0);
+	stored_close(&s);
+	stored_open(&s, 0);
+	ck_assert_str_eq(stored_get(&s, "a00000000"), "aaaaaaaaaa");
+}
+
 /* Few, and so many that both files were written more than once. */
 TEST(nothing_acknowledged_is_lost_by_a_kill, .times = 4)
 {

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static void setup(void)
@@ -524,6 +525,37 @@ TEST(verifying_counts_what_is_good)
 	ck_ok(cell_store_verify(s.dir, &entries, &s.err));
 	ck_assert_uint_eq(entries, 2330);
 	ck_assert_int_eq(cell_store_verify(s.root, &entries, &s.err), -ENOENT);
+}
+
+/* Put or delete one of N_KEYS keys. Keys and values have any length. */
+static void change_any(struct cell_store_txn *txn, unsigned n_keys)
+{
+	static const char zeros[1 << 17];
+	char name[CELL_STORE_KEY_MAX] = "";
+	const unsigned number = (unsigned)draw(n_keys);
+	const struct cell_store_bytes key = { name, 8 + number * 37 % (sizeof name - 8) };
+	const struct cell_store_bytes value = { zeros, draw(sizeof zeros >> draw(16)) };
+
+	snprintf(name, sizeof name, "%08u", number);
+	if (draw(3) == 0)
+		ck_assert_int_ge(cell_store_delete(txn, key, &s.err), 0);
+	else
+		ck_ok(cell_store_put(txn, key, value, &s.err));
+}
+
+/* The walk has its own idea of a sound file. Whatever LMDB writes must fit it. */
+TEST(no_changes_look_like_damage, .times = 4)
+{
+	for (unsigned commit = 0; commit < 30; commit++) {
+		struct cell_store_txn txn;
+		uint64_t entries;
+
+		ck_ok(cell_store_write(s.store, &txn, &s.err));
+		for (uint64_t n = draw(400); n > 0; n--)
+			change_any(&txn, 2u << 3 * _i);
+		ck_ok(cell_store_commit(&txn, &s.err));
+		ck_ok(cell_store_verify(s.dir, &entries, &s.err));
+	}
 }
 
 TEST(what_cannot_be_opened_says_why)
