@@ -94,7 +94,16 @@ catalog_change() {
 sql() { cell db sql --csv --store "$1" "$2" | tr -d '\r' | sed 1d; }
 
 # same WHAT EXPECTED ACTUAL: note the difference in $work/difference
-same() { diff <(echo "$2") <(echo "$3") >"$work/diff" || { { echo "$1:"; head "$work/diff"; } >"$work/difference" && false; }; }
+# No <(...) here: bash 5.2 may remember its pid, and then hangs on a later command with that pid.
+same() {
+	[ "$2" != "$3" ] || return 0
+	echo "$2" >"$work/expected"
+	{
+		echo "$1:"
+		diff "$work/expected" - <<<"$3" | head
+	} >"$work/difference"
+	return 1
+}
 
 orders_are_billed_once() {
 	local ids
