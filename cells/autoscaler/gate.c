@@ -17,11 +17,15 @@
 #define SLOW_FACTOR   2
 #define SLOW_FLOOR_NS 100000
 #define SLOW_FOR_MS   3000
+/* A difference that may be chance must last so long. */
+#define MAYBE_SLOW_FOR_MS 30000
 
-/* The share of faults must be higher by so much, and by so many standard errors. */
+/* Two shares that are so many standard errors apart do not differ by chance. */
+#define STANDARD_ERRORS 4
+
+/* The share of faults must be higher by so much. */
 #define FAULTS_MIN       3
 #define FAULT_SHARE_MORE 0.02
-#define FAULT_ERRORS     4
 /* An old version of which nothing is known counts as so many good calls. */
 #define ASSUMED_CALLS 100
 
@@ -36,20 +40,51 @@ void gate_open(struct gate *gate, uint64_t now_ms)
 	gate->slow_since_ms = 0;
 }
 
-/* A test of two proportions. */
+/* So many of a version's calls. */
+struct share {
+	double some, all;
+};
+
+/* A test of two proportions: is NEW above OLD by more than MARGIN, and not by chance? */
+static bool is_higher(struct share new, struct share old, double margin)
+{
+	const double pooled = (new.some + old.some) / (new.all + old.all);
+	const double variance = pooled * (1 - pooled) * (1 / new.all + 1 / old.all);
+	const double more = new.some / new.all - old.some / old.all;
+
+	return more > margin && more * more > STANDARD_ERRORS * STANDARD_ERRORS * variance;
+}
+
 static bool has_more_faults(const struct load *new, const struct load *old)
 {
-	double n_new = (double)new->calls;
-	double n_old = old->calls ? (double)old->calls : ASSUMED_CALLS;
-	double pooled, more;
+	const struct share of_new = { .some = (double)new->faults,
+				      .all = (double)new->calls };
+	struct share of_old = { .some = (double)old->faults, .all = (double)old->calls };
 
 	if (new->faults < FAULTS_MIN)
 		return false;
-	pooled = (double)(new->faults + old->faults) / (n_new + n_old);
-	more = (double)new->faults / n_new - (double)old->faults / n_old;
-	return more > FAULT_SHARE_MORE && more * more > FAULT_ERRORS * FAULT_ERRORS * pooled *
-								(1 - pooled) *
-								(1 / n_new + 1 / n_old);
+	if (!old->calls)
+		of_old.all = ASSUMED_CALLS;
+	return is_higher(of_new, of_old, FAULT_SHARE_MORE);
+}
+
+static struct share share_above(const struct latency *latency, uint64_t ns)
+{
+	struct share share = { 0 };
+
+	for (unsigned i = 0; i < LATENCY_BUCKETS; i++) {
+		share.all += (double)latency->counts[i];
+		if (i > latency_bucket(ns))
+			share.some += (double)latency->counts[i];
+	}
+	return share;
+}
+
+/* OLD_NS is the old version's quartile, which is the upper edge of a bucket. */
+static bool is_surely_slower(const struct load *new, const struct load *old, uint64_t old_ns)
+{
+	return is_higher(share_above(&new->handler, SLOW_FACTOR * (old_ns - 1)),
+			 share_above(&old->handler, old_ns - 1), 0);
 }
 
 /* Long calls may be the cell's nature, so the old version's count against them. */
@@ -67,6 +102,7 @@ static enum gate_verdict judge_latency(struct gate *gate, const struct load *old
 {
 	uint64_t new_ns = latency_quantile(&gate->new.handler, SLOW_QUANTILE);
 	uint64_t old_ns = latency_quantile(&old->handler, SLOW_QUANTILE);
+	uint64_t for_ms = MAYBE_SLOW_FOR_MS;
 
 	if (gate->new.calls < GATE_CALLS_MIN || old->calls < GATE_CALLS_MIN ||
 	    new_ns <= SLOW_FACTOR * old_ns || new_ns < old_ns + SLOW_FLOOR_NS) {
@@ -75,8 +111,10 @@ static enum gate_verdict judge_latency(struct gate *gate, const struct load *old
 	}
 	if (!gate->slow_since_ms)
 		gate->slow_since_ms = now_ms;
+	if (is_surely_slower(&gate->new, old, old_ns))
+		for_ms = SLOW_FOR_MS;
 	return SAY(
-		now_ms - gate->slow_since_ms < SLOW_FOR_MS ? GATE_WAITS : GATE_FAILS,
+		now_ms - gate->slow_since_ms < for_ms ? GATE_WAITS : GATE_FAILS,
 		"it is slower: a quarter of its calls take %.3g ms or more, against %.3g ms",
 		(double)new_ns / 1e6, (double)old_ns / 1e6);
 }

@@ -1,0 +1,56 @@
+#include "autoscaler/gate.h"
+#include "test.h"
+
+#define MS UINT64_C(1000000)
+
+static const struct gate_rule rule = { .wait_ms = 2000 };
+static char why[CELL_ERROR_TEXT_MAX];
+
+static void calls_add(struct load *load, unsigned n, uint64_t ms)
+{
+	load->calls += n;
+	for (unsigned i = 0; i < n; i++)
+		latency_add(&load->handler, ms * MS);
+}
+
+/* Few calls, whose times vary much. The new version has had three more of the long ones. */
+static struct gate gate_of_unlucky_version(void)
+{
+	struct gate gate = { 0 };
+
+	calls_add(&gate.old, 46, 10);
+	calls_add(&gate.old, 14, 30);
+	calls_add(&gate.new, 43, 10);
+	calls_add(&gate.new, 17, 30);
+	ck_assert_int_eq(gate_judge(&gate, rule, 1000, why), GATE_WAITS);
+	ck_assert_ptr_nonnull(strstr(why, "it is slower"));
+	return gate;
+}
+
+TEST(a_version_that_is_surely_slower_fails_after_3_s)
+{
+	struct gate gate = { 0 };
+
+	calls_add(&gate.old, GATE_CALLS_MIN, 10);
+	calls_add(&gate.new, GATE_CALLS_MIN, 30);
+	ck_assert_int_eq(gate_judge(&gate, rule, 1000, why), GATE_WAITS);
+	ck_assert_int_eq(gate_judge(&gate, rule, 3999, why), GATE_WAITS);
+	ck_assert_int_eq(gate_judge(&gate, rule, 4000, why), GATE_FAILS);
+}
+
+TEST(a_version_that_was_unlucky_passes_with_more_calls)
+{
+	struct gate gate = gate_of_unlucky_version();
+
+	ck_assert_int_eq(gate_judge(&gate, rule, 10000, why), GATE_WAITS);
+	calls_add(&gate.new, 20, 10);
+	ck_assert_int_eq(gate_judge(&gate, rule, 11000, why), GATE_PASSES);
+}
+
+TEST(a_version_that_may_be_slower_fails_after_30_s)
+{
+	struct gate gate = gate_of_unlucky_version();
+
+	ck_assert_int_eq(gate_judge(&gate, rule, 30999, why), GATE_WAITS);
+	ck_assert_int_eq(gate_judge(&gate, rule, 31000, why), GATE_FAILS);
+}
