@@ -172,27 +172,41 @@ static int topic_erase(struct cell_call *call, void *userdata)
 
 /* ---- what belongs to the programs ---- */
 
-static bool is_named_after(const struct topic *topic, const struct ops_erasure *in)
+/* The program whose aggregate would have this topic; NULL if it is none of IN's. */
+static const char *program_of_name(const struct topic *topic, const struct ops_erasure *in)
 {
 	for (size_t i = 0; i < in->n_programs; i++) {
 		const char *rest = text_after(topic->name, in->programs[i]);
 
 		if (rest && *rest == '.')
-			return true;
+			return in->programs[i];
 	}
-	return false;
+	return NULL;
 }
 
-/* No program declares the topic PROGRAM.AGGREGATE. So its name and its first record decide. */
+static bool is_event_of(const struct stream_record *record, const char *program)
+{
+	char from[RECORD_TEXT_MAX + 1];
+	const char *rest = text_after(record_text(record, HEADER_FROM, from), program);
+
+	return rest && (*rest == '\0' || *rest == '@') && record_is_event(record);
+}
+
+/*
+ * No program declares the topic PROGRAM.AGGREGATE. So its name and its first record decide,
+ * or without records its type, which it has from the first publisher.
+ */
 static int topic_is_theirs(struct stream *self, struct cell_call *call, struct topic *topic,
 			   const struct ops_erasure *in, bool *ret_is_theirs)
 {
 	const struct log_range range = { .topic = topic->name, .max = 1, .max_bytes = 1 };
+	const char *program = program_of_name(topic, in);
+	const char *type = topic->declared.type;
 	struct log_batch first;
 	struct log *log;
 	int r;
 
-	if (*topic->declared.program || !is_named_after(topic, in)) {
+	if (*topic->declared.program || !program) {
 		*ret_is_theirs = erasure_has(in, topic->declared.program);
 		return 0;
 	}
@@ -200,7 +214,10 @@ static int topic_is_theirs(struct stream *self, struct cell_call *call, struct t
 	r = log->ops->read(log, call, &range, &first);
 	if (r < 0)
 		return r;
-	*ret_is_theirs = first.n == 0 || record_is_event(first.records);
+	if (first.n)
+		*ret_is_theirs = is_event_of(first.records, program);
+	else
+		*ret_is_theirs = !*type || starts_with(type, EVENT_TYPE_PREFIX);
 	return 0;
 }
 

@@ -139,5 +139,5 @@ bool record_is_event(const struct stream_record *record)
 {
 	char type[RECORD_TEXT_MAX + 1];
 
-	return starts_with(record_text(record, HEADER_TYPE, type), "cell.events.");
+	return starts_with(record_text(record, HEADER_TYPE, type), EVENT_TYPE_PREFIX);
 }

@@ -27,6 +27,9 @@
 #define HEADER_ORIGIN   "cell-dead-origin" /* "PARTITION:OFFSET" */
 #define HEADER_FIRST_ID "cell-dead-id"
 
+/* Of the messages that an aggregate of events-macros(7) publishes. */
+#define EVENT_TYPE_PREFIX "cell.events."
+
 #define FORMAT_JSON     "application/json"
 #define FORMAT_PROTOBUF "application/x-protobuf"
 

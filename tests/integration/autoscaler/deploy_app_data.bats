@@ -102,4 +102,10 @@ all_list() { lists 1 && lists 2 && lists 3; }
 	run -0 cell app remove shop --data
 	[[ $output == *'deleted the topic notes'*'kept topic orders: audit uses it'* ]]
 	[ "$(cell stream topics --json | jq -c '[.topics[] | [.name, .messages]]')" = '[["orders",2]]' ]
+
+	# A stranger's topic stays, although its name and its record are like an aggregate's.
+	deploy
+	cell call stream Stream.Publish '{"messages": [{"topic": "store.copy", "type": "cell.events.v1.Envelope"}]}'
+	cell app remove shop --data
+	[ "$(cell stream topics --json | jq '.topics[] | select(.name == "store.copy").messages')" = 1 ]
 }
