@@ -13,6 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define WARN_EVERY_MS 60000
+
 /* Scratch space for one turn. */
 static uint8_t buffer[FRAME_HEADER_SIZE + MUX_CHUNK_MAX];
 
@@ -200,8 +202,24 @@ static bool may_go_elsewhere(const struct carried *carried, int code)
 		code == CELL_NOT_FOUND);
 }
 
+/* Clients ask for a node that is down many times a second. One warning stands for them. */
+static bool is_warned_of(const struct carried *carried)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	struct cell_error ignored;
+	struct peer *peer = peer_named(carried->gateway, carried->node, &ignored);
+
+	if (!peer || peer->best)
+		return false;
+	if (now_ms < peer->warn_at_ms)
+		return true;
+	peer->warn_at_ms = now_ms + WARN_EVERY_MS;
+	return false;
+}
+
 static void refuse(struct carried *carried, const struct cell_error *why)
 {
+	enum cell_log_level level = CELL_LOG_WARN;
 	char text[CELL_ERROR_TEXT_MAX];
 
 	carried->why = *why;
@@ -209,9 +227,10 @@ static void refuse(struct carried *carried, const struct cell_error *why)
 		carried->why.code = CELL_UNAVAILABLE;
 	carried->state = CARRY_REFUSED;
 	carried->refusal.sends_elsewhere = may_go_elsewhere(carried, carried->why.code);
-	cell_log(carried->refusal.sends_elsewhere ? CELL_LOG_DEBUG : CELL_LOG_WARN, "carry",
-		 "refused", "node=%s cell=%s client=%s reason=\"%s\"", carried->node,
-		 carried->cell, carried->as_cell,
+	if (carried->refusal.sends_elsewhere || is_warned_of(carried))
+		level = CELL_LOG_DEBUG;
+	cell_log(level, "carry", "refused", "node=%s cell=%s client=%s reason=\"%s\"",
+		 carried->node, carried->cell, carried->as_cell,
 		 cell_log_quote(text, sizeof text, carried->why.text));
 	ev_io_start(carried->gateway->loop, &carried->readable);
 }

@@ -66,6 +66,7 @@ struct peer {
 	uint64_t retry_ns;       /* the last wait */
 	uint64_t retry_at_ns;    /* until then clients are told WHY */
 	uint64_t dialled_ns;     /* when it was dialled last */
+	uint64_t warn_at_ms;     /* until then the log has told why there is no link */
 	bool is_silent;          /* the last link or attempt ended for want of an answer */
 	ev_timer patience;       /* until it ends, clients wait for a silent node */
 	struct cell_error why;   /* there is no link; code 0: there is, or nobody has tried */
