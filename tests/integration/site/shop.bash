@@ -15,9 +15,9 @@ shop_build() (
 	NODE_NAME=developer$$ node_start
 	trap node_stop EXIT
 	cell -q secret set motto <<<unused
-	cp -r "$CELL_TOP/tests/integration/site/shop" "$work/v1"
+	cp -rT "$CELL_TOP/tests/integration/site/shop" "$work/v1"
 	for version in 1 2; do
-		[ $version = 1 ] || cp -r "$work/v1" "$work/v2"
+		[ $version = 1 ] || cp -rT "$work/v1" "$work/v2"
 		sed -i "s/^config.page-size.*/config.page-size = ${version}00/" "$work/v$version/shop.app"
 		for cell in front billing; do
 			project_enter "$work/v$version/$cell" $cell

@@ -39,6 +39,10 @@ site_open() {
 	motto=motto0
 	cell secret set motto --cell front <<<$motto
 	shop_change 1 deploy
+	visitors_begin
+}
+
+visitors_begin() {
 	doors_list
 	token=$(visit "${live[0]}" /users --json '{"text": "ada"}' | jq -r .text)
 	echo 1 >"$work/next"
@@ -60,9 +64,9 @@ site_close() {
 	done
 }
 
-# victim_choose: one server as $victim, the others as $others. Commands go to one of those.
+# victim_choose [INDEX]: one of $live as $victim, the others as $others. Commands go to one of those.
 victim_choose() {
-	local at=$((RANDOM % 3))
+	local at=${1:-$((RANDOM % 3))}
 	victim=${live[at]}
 	others=("${live[(at + 1) % 3]}" "${live[(at + 2) % 3]}")
 	servers_at "${others[0]}"
@@ -143,12 +147,19 @@ step_restore() {
 	orders_begin
 }
 
-# step_take NAME
+# step_take NAME [INDEX]
 step_take() {
-	victim_choose
+	victim_choose "${2:-}"
 	echo "step $((++n_steps)): $1, with server $victim of ${live[*]}"
 	"step_$1"
 	shop_check
+}
+
+shop_remove() {
+	orders_end
+	cell app remove --data shop
+	settles 60 is_green
+	settles 30 nothing_is_listed
 }
 
 # story_tell STEPS KIND...: each kind of step once, and then more by $SEED, up to STEPS.
@@ -164,8 +175,5 @@ story_tell() {
 	for ((n = ${#kinds[@]}; n < $1; n++)); do
 		step_take "${kinds[RANDOM % ${#kinds[@]}]}"
 	done
-	orders_end
-	cell app remove --data shop
-	settles 60 is_green
-	settles 30 nothing_is_listed
+	shop_remove
 }

@@ -10,7 +10,12 @@
 
 [[cell::service("front")]];
 [[secret::value(motto = "motto")]];
+
+#ifdef RELEASED /* by a release that has no settings */
+#define page_size(call) (VERSION * 100)
+#else
 [[cell::config(page_size = 20)]];
+#endif
 
 /* ---- Orders: raft and sharded tables, a topic, events and a task in one transaction ---- */
 
