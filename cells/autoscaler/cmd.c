@@ -20,28 +20,6 @@ const struct opts_argument deployed_cell[] = {
 	{ 0 },
 };
 
-void *command_alloc(struct command *command, size_t size)
-{
-	void *memory = cell_arena_calloc(cell_arena(command_call(command)), 1, size + 1);
-
-	if (!memory)
-		exit(command_end(command, command_fail(command, -ENOMEM, "out of memory")));
-	return memory;
-}
-
-char *command_text(struct command *command, const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	va_start(args, format);
-	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
-	va_end(args);
-	if (!text)
-		exit(command_end(command, no_memory(&command->error, "a text")));
-	return text;
-}
-
 const char *bundle_text(struct command *command, const char *hash)
 {
 	const char *digits = strchr(hash, ':');

@@ -6,7 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/app_release.h>
-#include <cell/internal/command.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/deployment.h>
 
 /* Of a number that was not given. */
@@ -102,13 +102,6 @@ bool is_deployed(struct command *command, const char *cell);
 int order_submit(struct command *command, const struct deploy_order *order,
 		 struct deploy_deployment *ret_wanted);
 
-/* SIZE zeroed bytes in the command's call. Without memory the command ends. */
-void *command_alloc(struct command *command, size_t size);
-
-/* The same for a formatted text. */
-char *command_text(struct command *command, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
 /* The start of a bundle's HASH, for people. */
 const char *bundle_text(struct command *command, const char *hash);
 
@@ -137,7 +130,7 @@ struct version {
 	const char *source; /* as in struct deploy_revision */
 	struct deploy_policy policy;
 	struct ops_site site; /* it may have no host */
-	bool has_tables; /* in its node's own celldb */
+	bool has_tables;      /* in its node's own celldb */
 };
 
 /* Pack the manifest or folder PATH, or else O's package. */

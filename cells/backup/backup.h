@@ -1,5 +1,4 @@
-/* The state of the cell `backup`, and what its files share. Functions with a call may wait.
- */
+/* What the files of the cell `backup` share. Functions with a call may wait. */
 #pragma once
 
 #include "backup.cell.h"
@@ -19,8 +18,8 @@ struct backups {
 	struct condition changed;
 	uint64_t n_changes;
 	bool is_running;
-	uint64_t began_ms; /* of the last backup, since 1970 */
-	struct cell_error unstored;
+	uint64_t began_ms;            /* of the last backup, since 1970 */
+	struct cell_error file_error; /* of reading or writing the schedule */
 };
 
 /* ---- program.c ---- */
@@ -35,8 +34,7 @@ struct program {
 /* Find the command, and set the variables that it needs. */
 int program_find(struct backups *self, struct cell_call *call);
 
-/* Start `cell backup -q WORDS...` with IN and OUT; -1 is /dev/null. Then call program_end().
- */
+/* Start `cell backup -q WORDS...`. IN or OUT -1 is /dev/null. Always call program_end(). */
 int program_start(struct program *ret, const struct backups *self, struct cell_call *call,
 		  const char *const *words, size_t n_words, int in, int out);
 

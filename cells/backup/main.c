@@ -42,8 +42,12 @@ static int serve(struct backups *self, struct cell_call *call)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "it has no state folder; start it with: cell run backup");
 	err = program_find(self, call);
-	err = err ?: schedule_start(self, call);
-	err = err ?: cell_serve(call, &backup_service, &handlers, self);
+	if (err)
+		return err;
+	err = schedule_start(self, call);
+	if (err)
+		return err;
+	err = cell_serve(call, &backup_service, &handlers, self);
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);

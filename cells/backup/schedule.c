@@ -82,11 +82,15 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a schedule");
 	err = file_put(self, call, CELL_DEPLOYED_FILE, (struct cell_bytes){ 0, bytes.at });
-	err = err ?: file_put(self, call, FILE_NAME, bytes);
-	err = err ?: schedule_take(self, call, bytes);
 	if (err)
 		return err;
-	self->unstored.code = 0;
+	err = file_put(self, call, FILE_NAME, bytes);
+	if (err)
+		return err;
+	err = schedule_take(self, call, bytes);
+	if (err)
+		return err;
+	self->file_error.code = 0;
 	self->n_changes++;
 	condition_wake(&self->changed);
 	return 0;
@@ -157,7 +161,8 @@ static const char *backup_make(struct backups *self, struct cell_call *call)
 	int err = program_start(&program, self, call, self->schedule.words,
 				self->schedule.n_words, -1, -1);
 
-	err = err ?: program_wait(&program, call, &status);
+	if (!err)
+		err = program_wait(&program, call, &status);
 	printed = program_printed(&program, call);
 	printed_log(printed);
 	if (err)
@@ -197,9 +202,9 @@ static void backup_run(struct backups *self, struct cell_call *call)
 	cell_log(*failure ? CELL_LOG_ERR : CELL_LOG_INFO, "schedule",
 		 *failure ? "backup_failed" : "backup_done", "took_ms=%" PRIu64,
 		 clock_ms(CLOCK_REALTIME) - self->began_ms);
-	self->unstored.code = 0;
+	self->file_error.code = 0;
 	if (result_keep(self, call, failure) < 0)
-		self->unstored = *cell_error(call);
+		self->file_error = *cell_error(call);
 }
 
 static void schedule_task(struct cell_call *call, void *userdata)
@@ -230,7 +235,9 @@ static int file_load(struct backups *self, struct cell_call *call, const char *p
 	int err = path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
 			    cell_error_slot(call));
 
-	return err ?: schedule_take(self, call, (struct cell_bytes){ len, (uint8_t *)bytes });
+	if (err)
+		return err;
+	return schedule_take(self, call, (struct cell_bytes){ len, (uint8_t *)bytes });
 }
 
 int schedule_start(struct backups *self, struct cell_call *call)
@@ -239,7 +246,7 @@ int schedule_start(struct backups *self, struct cell_call *call)
 
 	self->schedule.failure = "";
 	if (path_exists(path) && file_load(self, call, path) < 0)
-		(void)cell_fail(&self->unstored, CELL_DATA_LOSS,
+		(void)cell_fail(&self->file_error, CELL_DATA_LOSS,
 				"'%s' is damaged; set the schedule again: %s", path,
 				cell_error(call)->text);
 	return cell_spawn_task(call, schedule_task, self);
@@ -249,15 +256,17 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 {
 	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
 
-	if (*self->schedule.failure)
-		return cell_arena_printf(
-			       cell_arena(call),
-			       "the last backup has failed (see `cell logs backup`): %s",
-			       self->schedule.failure)
-			       ?: "the last backup has failed";
+	if (*self->schedule.failure) {
+		const char *text = cell_arena_printf(
+			cell_arena(call),
+			"the last backup has failed (see `cell logs backup`): %s",
+			self->schedule.failure);
+
+		return text ?: "the last backup has failed";
+	}
 	if (self->is_running && now_ms > self->began_ms + SLOW_MS &&
 	    now_ms > self->began_ms + self->schedule.every_ms)
 		return "a backup runs for longer than its period; to begin anew, run: "
 		       "cell retire backup && cell run backup";
-	return self->unstored.code ? self->unstored.text : NULL;
+	return self->file_error.code ? self->file_error.text : NULL;
 }

@@ -20,8 +20,9 @@ struct session {
 	struct cell_call *call;
 	struct backup_answer_sink *out;
 	struct program program;
-	int socket; /* to the program's stdin */
-	int file;   /* its stdout */
+	int socket;         /* to the program's stdin */
+	int file;           /* its stdout */
+	const char *folder; /* of that file */
 };
 
 /* Of the callers from other nodes, only owners can be observers. */
@@ -45,13 +46,13 @@ static int caller_check(struct cell_call *call)
 
 static int file_make(struct session *session)
 {
-	const char *folder = getenv("TMPDIR") ?: "/var/tmp";
 	char path[PATH_MAX];
 
-	(void)snprintf(path, sizeof path, "%s/.cell-backup-XXXXXX", folder);
+	(void)snprintf(path, sizeof path, "%s/.cell-backup-XXXXXX", session->folder);
 	session->file = mkostemp(path, O_CLOEXEC);
 	if (session->file < 0 || unlink(path) < 0)
-		return path_fail(cell_error_slot(session->call), -errno, "write in", folder);
+		return path_fail(cell_error_slot(session->call), -errno, "write in",
+				 session->folder);
 	return 0;
 }
 
@@ -61,7 +62,7 @@ static int file_append(struct session *session, const struct backup_step *step)
 
 	if (r < 0)
 		return path_fail(cell_error_slot(session->call), r, "write in",
-				 getenv("TMPDIR") ?: "/var/tmp");
+				 session->folder);
 	return 0;
 }
 
@@ -154,7 +155,8 @@ static int session_run(struct session *session, const struct backups *self,
 	err = program_start(&session->program, self, session->call, words, 1, ends[1],
 			    session->file);
 	(void)close(ends[1]);
-	err = err ?: steps_take(session, in);
+	if (!err)
+		err = steps_take(session, in);
 	fd_close(&session->socket);
 	program_end(&session->program, session->call);
 	return err;
@@ -163,7 +165,11 @@ static int session_run(struct session *session, const struct backups *self,
 int session_serve(struct cell_call *call, void *self, struct backup_step_source *in,
 		  struct backup_answer_sink *out)
 {
-	struct session session = { .call = call, .out = out, .socket = -1, .file = -1 };
+	struct session session = { .call = call,
+				   .out = out,
+				   .socket = -1,
+				   .file = -1,
+				   .folder = getenv("TMPDIR") ?: "/var/tmp" };
 	int err = caller_check(call);
 
 	if (err)

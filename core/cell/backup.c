@@ -1,5 +1,4 @@
-/* cell backup and cell restore: a node or a mesh as one tar file. One program has both names.
- */
+/* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
 #include "backup/backup.h"
 
 #include <cell/internal/text.h>

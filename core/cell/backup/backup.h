@@ -1,12 +1,14 @@
 /* What the files of `cell backup` and `cell restore` share. All functions block. */
 #pragma once
 
+#include "plan.h"
 #include "tar.h"
 #include "treatment.h"
 
 #include "core.cell.h"
 
-#include <cell/internal/command.h>
+#include <cell/internal/command_arena.h>
+#include <cell/internal/show.h>
 #include <signal.h>
 
 /* Members that celldb and consensus wrote. Their own commands can restore them. */
@@ -41,14 +43,19 @@ void bar_init(struct bar *bar, struct command *command);
 /* Begin a step, such as "saving" "celldb". TOTAL_BYTES 0: not known. */
 void bar_step(struct bar *bar, const char *verb, const char *what, uint64_t total_bytes);
 
-/* The text under KEY of OBJECT, or "". */
-const char *contents_text(const json_t *object, const char *key);
 /* Print the list of a backup's CONTENTS, as a table or as JSON. */
 int contents_print(struct command *command, json_t *contents);
 
-/* A text that lasts as long as the command. Aborts without memory. */
-const char *backup_text(struct command *command, const char *format, ...)
+/* One line on stderr, also with -q. */
+void backup_warn(struct command *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+
+/* The last error: the command's own, or else that of its call. */
+const struct cell_error *backup_error(struct command *command);
+
+/* folder_list() in the command's memory. */
+int backup_list(struct command *command, const char *folder, const char *pattern,
+		const char ***ret_names, size_t *ret_n);
 
 /* Run `cell ARGV...` with OUT as its stdout. It prints its own errors. */
 int backup_run(struct command *command, const char *const *argv, int out);
@@ -143,6 +150,9 @@ bool save_is_without(const struct saving *saving, const char *cell);
 bool save_has_tables(struct saving *saving);
 /* Make celldb take its snapshot now. An error shows when the tables are saved. */
 void save_tables_begin(struct saving *saving);
+
+/* Fail with CODE and the last error, and advise to leave CELL out. */
+int save_blame(struct saving *saving, int code, const char *cell);
 
 /* Note in the list that WHAT is not saved. */
 void save_leave_out(struct saving *saving, const char *what, const char *why);

@@ -17,12 +17,6 @@
 
 /* ---- servers.c: the leader's side of the sessions ---- */
 
-struct server {
-	const char *name;
-	struct cell_stream *stream;
-	json_t *answer; /* the last one */
-};
-
 struct servers {
 	struct command *command;
 	struct server *all; /* by name */
@@ -37,9 +31,6 @@ struct servers {
 int servers_open(struct servers *ret, struct command *command,
 		 const struct opts_list *without, json_t *step);
 void servers_close(struct servers *servers);
-
-/* Whether WITHOUT has "@NODE". */
-bool without_has_node(const struct opts_list *without, const char *node);
 
 /* Send STEP, which it takes, to all servers, and wait for the answers. Errors name the
  * server. */
@@ -71,9 +62,6 @@ struct part {
 /* Send ANSWER, which it takes, and wait for the next step. CELL_CANCELLED: none comes. */
 int part_answer(struct part *part, json_t *answer);
 
-/* Whether this node is a member of the consensus cluster. */
-bool part_is_member(const struct part *part);
-
 /* The path of NAME in the state directory. */
 const char *part_path(const struct part *part, const char *name);
 
@@ -83,8 +71,7 @@ int part_save(struct part *part);
 
 /* Without a part, the next three do nothing. */
 
-/* Wait until it is this node's turn to save the cells of ORDER, which it may have to drain.
- */
+/* Wait for this node's turn to save the cells of ORDER, which it may have to drain. */
 int part_turn_begin(struct saving *saving, enum treatment_order order);
 /* Wait until the drained cells run again, and then until all nodes have had their turn. */
 int part_turn_end(struct saving *saving);
@@ -110,5 +97,5 @@ int cluster_adopt_deployments(struct command *command, const char *node, const j
 /* Put the topics of the file at PATH into the new replicated log. */
 int cluster_load_topics(struct command *command, const char *path);
 
-/* *RET_WAITING says which deployment lacks instances, or is NULL. */
-int cluster_check_deployments(struct command *command, const char **ret_waiting);
+/* A text that says which deployment lacks instances; or NULL. */
+const char *cluster_find_unready(struct command *command);

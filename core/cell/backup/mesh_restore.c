@@ -9,11 +9,14 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/manifest.h>
 
-#define LOOK_MS 100
+#define POLL_MS 100
 /* A step that takes longer says what it waits for. */
-#define TELL_MS 30000
+#define NOTE_MS 30000
 /* The doors open after this time, also if a program does not start. */
 #define PROGRAMS_MS 120000
+
+/* A step still waits for something at the end of its time. */
+enum { STEP_IS_LATE = 1 };
 
 struct mesh_restoring {
 	struct servers servers;
@@ -21,123 +24,28 @@ struct mesh_restoring {
 	const struct backup_options *options;
 	const json_t *contents;
 	const char *id; /* of the backup */
-	json_t **saved; /* for each server: its row of `nodes`, or NULL */
 	json_t *names;  /* of each saved node: the server that gets its state */
 	struct server *main;
 	struct bar *bar;
 	int fd;
+	bool lacks_programs; /* the doors have opened without them */
 };
 
-static bool answer_is(const struct server *server, const char *key)
-{
-	return json_is_true(json_object_get(server->answer, key));
-}
-
-/* ---- before anything is changed ---- */
-
-static bool row_assign(struct mesh_restoring *mesh, json_t *row, bool by_name)
-{
-	const char *node = contents_text(row, "node");
-
-	if (json_object_get(mesh->names, node))
-		return true;
-	for (size_t i = 0; i < mesh->servers.n; i++) {
-		struct server *server = &mesh->servers.all[i];
-
-		if (mesh->saved[i] || (by_name && strcmp(server->name, node) != 0))
-			continue;
-		mesh->saved[i] = row;
-		(void)json_object_set_new(mesh->names, node, json_string(server->name));
-		if (json_is_true(json_object_get(row, "is_main")))
-			mesh->main = server;
-		return true;
-	}
-	return false;
-}
-
-static int without_check(const struct mesh_restoring *mesh, const json_t *rows)
-{
-	const struct opts_list *without = &mesh->options->without;
-
-	for (size_t i = 0; i < without->n; i++) {
-		const json_t *row = NULL;
-
-		for (size_t k = 0; k < json_array_size(rows); k++)
-			if (without->items[i][0] == '@' &&
-			    strcmp(contents_text(json_array_get(rows, k), "node"),
-				   without->items[i] + 1) == 0)
-				row = json_array_get(rows, k);
-		if (!row)
-			return command_fail(mesh->command, CELL_NOT_FOUND,
-					    "--without takes @NODE of a saved node, not '%s'",
-					    without->items[i]);
-		if (json_is_true(json_object_get(row, "is_main")))
-			return command_fail(
-				mesh->command, CELL_INVALID_ARGUMENT,
-				"%s has the replicated tables: leave out another node",
-				without->items[i]);
-	}
-	return 0;
-}
-
-/* A server gets the saved node of its name. The others pair up in the order of their names.
- */
 static int nodes_assign(struct mesh_restoring *mesh)
 {
-	const json_t *rows = json_object_get(mesh->contents, "nodes");
-	const struct opts_list *without = &mesh->options->without;
-	json_t *row;
-	size_t i;
-	int r = without_check(mesh, rows);
+	struct servers *servers = &mesh->servers;
+	int r = plan_assign(servers->all, servers->n,
+			    json_object_get(mesh->contents, "nodes"), &mesh->options->without,
+			    &mesh->main, &mesh->command->error);
 
 	if (r < 0)
 		return r;
-	mesh->saved = cell_arena_calloc(cell_arena(command_call(mesh->command)),
-					mesh->servers.n, sizeof(json_t *));
-	if (!mesh->saved)
-		return command_fail(mesh->command, -ENOMEM, "no memory for the servers");
-	json_array_foreach(rows, i, row)
-		if (!without_has_node(without, contents_text(row, "node")))
-			(void)row_assign(mesh, row, true);
-	json_array_foreach(rows, i, row)
-		if (!without_has_node(without, contents_text(row, "node")) &&
-		    !row_assign(mesh, row, false))
-			return command_fail(
-				mesh->command, CELL_FAILED_PRECONDITION,
-				"the backup has %zu nodes, and this mesh %zu server%s: add servers, or leave out the local state of a node with --without @NODE",
-				json_array_size(rows), mesh->servers.n,
-				mesh->servers.n == 1 ? "" : "s");
-	if (!mesh->main)
-		return command_fail(mesh->command, CELL_DATA_LOSS,
-				    "the backup has no node with the replicated tables");
+	for (size_t i = 0; i < servers->n; i++)
+		if (servers->all[i].saved)
+			(void)json_object_set_new(mesh->names,
+						  show_text(servers->all[i].saved, "node"),
+						  json_string(servers->all[i].name));
 	return 0;
-}
-
-/* Returns 1 if an earlier run has made the data whole, else 0. */
-static int progress_find(const struct mesh_restoring *mesh)
-{
-	const struct server *occupied = NULL;
-	bool has_begun = false;
-
-	for (size_t i = 0; i < mesh->servers.n; i++) {
-		const struct server *server = &mesh->servers.all[i];
-		const char *id = contents_text(server->answer, "id");
-
-		if (answer_is(server, "is_whole") && strcmp(id, mesh->id) != 0)
-			return command_fail(mesh->command, CELL_FAILED_PRECONDITION,
-					    "the restore of %s is not finished: run it again",
-					    id);
-		if (answer_is(server, "is_whole"))
-			return 1;
-		has_begun |= *id != '\0';
-		if (!occupied && json_object_get(server->answer, "has"))
-			occupied = server;
-	}
-	if (has_begun || !occupied)
-		return 0;
-	return command_fail(mesh->command, CELL_ALREADY_EXISTS,
-			    "%s has %s already; a mesh is restored only on new servers",
-			    occupied->name, contents_text(occupied->answer, "has"));
 }
 
 /* ---- the steps ---- */
@@ -158,51 +66,44 @@ static const char *waiting_find(const struct mesh_restoring *mesh)
 {
 	for (size_t i = 0; i < mesh->servers.n; i++)
 		if (json_object_get(mesh->servers.all[i].answer, "waits"))
-			return contents_text(mesh->servers.all[i].answer, "waits");
+			return show_text(mesh->servers.all[i].answer, "waits");
 	return NULL;
 }
 
-/* Repeat a step while a part waits for something. After LIMIT_MS, unless it is 0, returns 1.
- */
+/* Repeat a step while a part waits. STEP_IS_LATE after LIMIT_MS, unless that is 0. */
 static int step_await(struct mesh_restoring *mesh, const char *name, uint64_t limit_ms)
 {
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
-	uint64_t told_ms = began_ms;
+	uint64_t noted_ms = began_ms;
 	int r;
 
 	while ((r = step_take(mesh, name)) == 0 && waiting_find(mesh)) {
 		const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
 		if (limit_ms && now_ms - began_ms >= limit_ms)
-			return 1;
-		if (now_ms - told_ms >= TELL_MS) {
+			return STEP_IS_LATE;
+		if (now_ms - noted_ms >= NOTE_MS) {
 			command_note(mesh->command, "waiting: %s", waiting_find(mesh));
-			told_ms = now_ms;
+			noted_ms = now_ms;
 		}
-		(void)cell_sleep_ms(command_call(mesh->command), LOOK_MS);
+		(void)cell_sleep_ms(command_call(mesh->command), POLL_MS);
 	}
 	return r;
 }
 
-static int files_upload(struct mesh_restoring *mesh)
+static int file_upload(struct mesh_restoring *mesh, struct server *server)
 {
-	int r = 0;
+	const uint64_t bytes = show_number(server->saved, "bytes");
+	int r;
 
-	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++) {
-		const json_t *row = mesh->saved[i];
-		const uint64_t bytes =
-			(uint64_t)json_integer_value(json_object_get(row, "bytes"));
-
-		if (!row)
-			continue;
-		command_note(mesh->command, "%s gets the state of %s",
-			     mesh->servers.all[i].name, contents_text(row, "node"));
-		bar_step(mesh->bar, "sending to", mesh->servers.all[i].name, bytes);
-		r = server_upload(&mesh->servers, &mesh->servers.all[i], mesh->fd,
-				  json_integer_value(json_object_get(row, "offset")), bytes,
-				  mesh->bar);
-		out_progress_end(&mesh->bar->line);
-	}
+	if (!server->saved)
+		return 0;
+	command_note(mesh->command, "%s gets the state of %s", server->name,
+		     show_text(server->saved, "node"));
+	bar_step(mesh->bar, "sending to", server->name, bytes);
+	r = server_upload(&mesh->servers, server, mesh->fd,
+			  (off_t)show_number(server->saved, "offset"), bytes, mesh->bar);
+	out_progress_end(&mesh->bar->line);
 	return r;
 }
 
@@ -210,29 +111,52 @@ static int data_restore(struct mesh_restoring *mesh)
 {
 	static const char *const steps[] = { "unpack", "cluster", "stream",
 					     "topics", "place",   "databases" };
-	int r = step_take(mesh, "shut") ?: files_upload(mesh);
+	int r = step_take(mesh, "shut");
 
+	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
+		r = file_upload(mesh, &mesh->servers.all[i]);
 	for (size_t i = 0; r == 0 && i < sizeof steps / sizeof *steps; i++)
 		r = step_take(mesh, steps[i]);
-	return r ?: step_await(mesh, "tables", 0);
+	if (r < 0)
+		return r;
+	return step_await(mesh, "tables", 0);
 }
 
-/* Returns 1 if the doors are open, though a program lacks instances. */
+/* STEP_IS_LATE: a program lacks instances. */
 static int programs_start(struct mesh_restoring *mesh)
 {
-	int is_late, r = step_take(mesh, "whole");
+	int r = step_take(mesh, "whole");
 
-	r = r ?: step_take(mesh, "start");
-	r = r ?: step_await(mesh, "tokens", 0);
-	is_late = r ?: step_await(mesh, "programs", PROGRAMS_MS);
-	if (is_late < 0)
-		return is_late;
-	if (is_late)
-		out_print(&mesh->command->err, OUT_WARN, "%s: warning: %s\n",
-			  mesh->command->name, waiting_find(mesh));
+	if (r < 0)
+		return r;
+	r = step_take(mesh, "start");
+	if (r < 0)
+		return r;
+	r = step_await(mesh, "tokens", 0);
+	if (r < 0)
+		return r;
+	return step_await(mesh, "programs", PROGRAMS_MS);
+}
+
+static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
+{
+	int r;
+
+	if (!is_data_whole) {
+		r = data_restore(mesh);
+		if (r < 0)
+			return r;
+	}
+	r = programs_start(mesh);
+	if (r < 0)
+		return r;
+	mesh->lacks_programs = r == STEP_IS_LATE;
+	if (mesh->lacks_programs)
+		backup_warn(mesh->command, "%s", waiting_find(mesh));
 	r = step_take(mesh, "open");
-	r = r ?: step_take(mesh, "end");
-	return r ?: is_late;
+	if (r < 0)
+		return r;
+	return step_take(mesh, "end");
 }
 
 static int restore(struct mesh_restoring *mesh)
@@ -241,14 +165,15 @@ static int restore(struct mesh_restoring *mesh)
 	int r = servers_open(&mesh->servers, command, &(struct opts_list){ 0 },
 			     json_pack("{s:s}", "step", "look"));
 
-	r = r ?: nodes_assign(mesh);
-	r = r ?: progress_find(mesh);
 	if (r < 0)
 		return r;
-	if (r == 0)
-		r = data_restore(mesh);
-	if (r >= 0)
-		r = programs_start(mesh);
+	r = nodes_assign(mesh);
+	if (r < 0)
+		return r;
+	r = plan_progress(mesh->servers.all, mesh->servers.n, mesh->id, &command->error);
+	if (r < 0)
+		return r;
+	r = steps_take(mesh, r == PLAN_DATA_IS_WHOLE);
 	if (r < 0)
 		command_note(
 			command,
@@ -278,9 +203,8 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		.command = command,
 		.options = options,
 		.contents = contents,
-		.id = backup_text(command, "the backup that %s made at %s",
-				  contents_text(contents, "node"),
-				  contents_text(contents, "time")),
+		.id = command_text(command, "the backup that %s made at %s",
+				   show_text(contents, "node"), show_text(contents, "time")),
 		.bar = bar,
 		.fd = fd,
 	};
@@ -296,9 +220,9 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		return r;
 	if (command->is_json)
 		(void)contents_print(command, contents);
-	if (r == 0) {
+	if (!mesh.lacks_programs) {
 		command_note(command, "restored the mesh as of %s; its doors are open",
-			     contents_text(contents, "time"));
+			     show_text(contents, "time"));
 		return 0;
 	}
 	command->exit_on_error = EXIT_UNHEALTHY;

@@ -8,22 +8,11 @@
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
-#define TAR_BLOCK_BYTES 512
-
 struct mesh_saving {
 	struct servers servers;
 	struct server *main;
 	struct saving *saving; /* of the mesh's file */
-	json_t *nodes;
 };
-
-static bool array_has(const json_t *array, const json_t *value)
-{
-	for (size_t i = 0; i < json_array_size(array); i++)
-		if (json_equal(json_array_get(array, i), value))
-			return true;
-	return false;
-}
 
 static json_t *first_step(const struct backup_options *options)
 {
@@ -53,7 +42,7 @@ static int absent_note(struct mesh_saving *mesh)
 
 	for (size_t i = 0; r == 0 && i < list.n_members; i++) {
 		const char *node = list.members[i].node;
-		const char *name = backup_text(command, "@%s", node);
+		const char *name = command_text(command, "@%s", node);
 
 		if (list.members[i].removed || has_session(&mesh->servers, node))
 			continue;
@@ -63,10 +52,8 @@ static int absent_note(struct mesh_saving *mesh)
 			continue;
 		}
 		save_leave_out(mesh->saving, name, "its local state: it is no server");
-		out_print(
-			&command->err, OUT_WARN,
-			"%s: warning: %s is no server; save its state with `cell backup` there\n",
-			command->name, node);
+		backup_warn(command,
+			    "%s is no server; save its state with `cell backup` there", node);
 	}
 	return r;
 }
@@ -85,9 +72,8 @@ static int without_check(const struct mesh_saving *mesh)
 		json_array_foreach(mesh->saving->left_out, k, row)
 			is_known |= json_equal(json_object_get(row, "name"), name);
 		for (k = 0; k < mesh->servers.n; k++)
-			is_known |= array_has(json_object_get(mesh->servers.all[k].answer,
-							      "cells"),
-					      name);
+			is_known |= json_array_has(
+				json_object_get(mesh->servers.all[k].answer, "cells"), name);
 		if (!is_known)
 			return command_fail(
 				mesh->saving->command, CELL_NOT_FOUND,
@@ -97,21 +83,13 @@ static int without_check(const struct mesh_saving *mesh)
 	return 0;
 }
 
-/* A member has copies of what is replicated. This node's need not travel. */
-static int main_choose(struct mesh_saving *mesh)
+static int parts_advance(struct mesh_saving *mesh)
 {
-	for (size_t i = 0; i < mesh->servers.n; i++) {
-		struct server *server = &mesh->servers.all[i];
+	json_t *step = json_pack("{s:s}", "main", mesh->main->name);
 
-		if (json_is_true(json_object_get(server->answer, "is_member")) &&
-		    (!mesh->main || strcmp(server->name, mesh->saving->node.node) == 0))
-			mesh->main = server;
-	}
-	if (mesh->main)
-		return 0;
-	return command_fail(
-		mesh->saving->command, CELL_FAILED_PRECONDITION,
-		"none of these servers is a member of a consensus cluster; see `cell consensus status`");
+	if (json_flag(mesh->main->answer, "in_turn"))
+		return servers_ask_in_turn(&mesh->servers, step);
+	return servers_ask(&mesh->servers, step);
 }
 
 /* Each part stops at the same points, and goes on when all are there. */
@@ -121,17 +99,13 @@ static int parts_lead(struct mesh_saving *mesh)
 	const char *point = "";
 
 	while (strcmp(point, "done") != 0) {
-		json_t *step = json_pack("{s:s}", "main", mesh->main->name);
-		int r = json_is_true(json_object_get(mesh->main->answer, "in_turn"))
-				? servers_ask_in_turn(servers, step)
-				: servers_ask(servers, step);
+		int r = parts_advance(mesh);
 
 		if (r < 0)
 			return r;
-		point = contents_text(mesh->main->answer, "point");
+		point = show_text(mesh->main->answer, "point");
 		for (size_t i = 0; i < servers->n; i++)
-			if (strcmp(point, contents_text(servers->all[i].answer, "point")) !=
-			    0)
+			if (strcmp(point, show_text(servers->all[i].answer, "point")) != 0)
 				return command_fail(
 					servers->command, CELL_FAILED_PRECONDITION,
 					"%s and %s save in different ways; upgrade both to one release",
@@ -140,50 +114,26 @@ static int parts_lead(struct mesh_saving *mesh)
 	return 0;
 }
 
-static void contents_add(struct mesh_saving *mesh, const struct server *server)
-{
-	const json_t *contents = json_object_get(server->answer, "contents");
-	struct saving *saving = mesh->saving;
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(contents, "cells"), i, row) {
-		const char *name = backup_text(saving->command, "%s@%s",
-					       contents_text(row, "cell"), server->name);
-
-		(void)json_object_set_new(row, "cell", json_string(name));
-		(void)json_array_append(saving->cells, row);
-	}
-	json_array_foreach(json_object_get(contents, "left_out"), i, row)
-		if (!array_has(saving->left_out, row))
-			(void)json_array_append(saving->left_out, row);
-	(void)json_array_extend(saving->programs, json_object_get(contents, "programs"));
-}
-
-/* The list has the place of each node's file, so a restore need not unpack this one. */
 static int part_add(struct mesh_saving *mesh, struct server *server)
 {
 	struct saving *saving = mesh->saving;
 	struct command *command = saving->command;
-	const char *member = backup_text(command, MESH_NODES "%s.tar", server->name);
+	const char *member = command_text(command, MESH_NODES "%s.tar", server->name);
 	cell_cleanup(fd_close) int fd = spool_open(command, saving->folder);
-	uint64_t bytes = 0, padding;
+	uint64_t bytes = 0;
 	int r;
 
 	if (fd < 0)
 		return fd;
 	bar_step(&saving->bar, "fetching", server->name, 0);
 	r = server_download(&mesh->servers, server, fd, &saving->bar);
-	r = r ?: save_fd(saving, member, fd, &bytes);
 	if (r < 0)
 		return r;
-	padding = -bytes % TAR_BLOCK_BYTES;
-	(void)json_array_append_new(
-		mesh->nodes, json_pack("{s:s, s:b, s:I, s:I}", "node", server->name,
-				       "is_main", server == mesh->main, "offset",
-				       (json_int_t)(saving->tar.bytes - padding - bytes),
-				       "bytes", (json_int_t)bytes));
-	contents_add(mesh, server);
+	r = save_fd(saving, member, fd, &bytes);
+	if (r < 0)
+		return r;
+	plan_add_node(saving->contents, server->name, server == mesh->main,
+		      json_object_get(server->answer, "contents"), bytes, saving->tar.bytes);
 	return 0;
 }
 
@@ -196,7 +146,8 @@ static int file_write(struct mesh_saving *mesh, int fd)
 
 	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
 		r = part_add(mesh, &mesh->servers.all[i]);
-	r = r ?: tar_finish(&saving->tar, saving->contents, &command->error);
+	if (r == 0)
+		r = tar_finish(&saving->tar, saving->contents, &command->error);
 	tar_writer_deinit(&saving->tar);
 	out_progress_end(&saving->bar.line);
 	return r;
@@ -210,24 +161,44 @@ static int sessions_open(struct mesh_saving *mesh)
 
 	if (mesh->servers.lost)
 		return command_fail(command, r, "%s (`--without @%s` saves the rest)",
-				    backup_text(command, "%s", command->error.text),
+				    command_text(command, "%s", command->error.text),
 				    mesh->servers.lost);
 	return r;
 }
 
+static int servers_save(struct mesh_saving *mesh, struct target *target)
+{
+	int r = sessions_open(mesh);
+
+	if (r < 0)
+		return r;
+	r = absent_note(mesh);
+	if (r < 0)
+		return r;
+	r = without_check(mesh);
+	if (r < 0)
+		return r;
+	mesh->main = plan_main(mesh->servers.all, mesh->servers.n, mesh->saving->node.node);
+	if (!mesh->main)
+		return command_fail(
+			mesh->saving->command, CELL_FAILED_PRECONDITION,
+			"none of these servers is a member of a consensus cluster; see `cell consensus status`");
+	r = parts_lead(mesh);
+	if (r < 0)
+		return r;
+	r = file_write(mesh, target->fd);
+	if (r < 0)
+		return r;
+	return target_finish(target);
+}
+
 int mesh_save(struct saving *saving, struct target *target)
 {
-	struct mesh_saving mesh = { .saving = saving, .nodes = json_array() };
+	struct mesh_saving mesh = { .saving = saving };
 	int r;
 
-	(void)json_object_set_new(saving->contents, "nodes", mesh.nodes);
-	r = sessions_open(&mesh);
-	r = r ?: absent_note(&mesh);
-	r = r ?: without_check(&mesh);
-	r = r ?: main_choose(&mesh);
-	r = r ?: parts_lead(&mesh);
-	r = r ?: file_write(&mesh, target->fd);
-	r = r ?: target_finish(target);
+	(void)json_object_set_new(saving->contents, "nodes", json_array());
+	r = servers_save(&mesh, target);
 	/* The backup is whole, also if a node does not learn that. */
 	if (r == 0 && servers_ask(&mesh.servers, json_object()) < 0) {
 		command_note(saving->command, "warning: %s", saving->command->error.text);

@@ -1,11 +1,9 @@
-/* cell backup --part: stdin is a socket for steps and answers, and stdout the session's file.
- */
+/* cell backup --part. Stdin carries steps and answers. Stdout is the session's file. */
 #include "mesh.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
-#include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -18,12 +16,7 @@
 
 const char *part_path(const struct part *part, const char *name)
 {
-	return backup_text(part->command, "%s/%s", part->node.statedir, name);
-}
-
-bool part_is_member(const struct part *part)
-{
-	return path_exists(part_path(part, "consensus/" CELL_DEPLOYED_FILE));
+	return command_text(part->command, "%s/%s", part->node.statedir, name);
 }
 
 static int step_read(struct part *part)
@@ -103,7 +96,7 @@ static int part_run(struct part *part)
 	lock = node_lock(part);
 	if (lock < 0)
 		return lock;
-	if (strcmp(contents_text(part->step, "step"), "save") == 0)
+	if (strcmp(show_text(part->step, "step"), "save") == 0)
 		return part_save(part);
 	return part_restore(part);
 }
@@ -118,12 +111,9 @@ int backup_part(struct command *command)
 		return r;
 	r = part_run(&part);
 	if (r < 0) {
-		const struct cell_error *why = command->error.code
-						       ? &command->error
-						       : cell_error(command_call(command));
+		const char *why = out_plain(text, sizeof text, backup_error(command)->text);
 
-		(void)part_answer(&part, json_pack("{s:i, s:s}", "code", r, "error",
-						   out_plain(text, sizeof text, why->text)));
+		(void)part_answer(&part, json_pack("{s:i, s:s}", "code", r, "error", why));
 	}
 	json_decref(part.step);
 	(void)fclose(part.steps);

@@ -39,6 +39,7 @@ int cluster_drop_logs(struct command *command)
 /* ---- deployments: the new nodes know neither the keys nor the names of the old ones ---- */
 
 struct adoption {
+	struct command *command;
 	struct cell_call *call;
 	const char *node;
 	const json_t *names;
@@ -51,12 +52,11 @@ static const char *name_now(const struct adoption *it, const char *node)
 	return json_string_value(json_object_get(it->names, node));
 }
 
+/* A copy of N ITEMS, with a zero byte behind it. */
 static void *copy_of(const struct adoption *it, const void *items, size_t n, size_t size)
 {
-	void *copy = cell_arena_calloc(cell_arena(it->call), n + 1, size);
+	void *copy = command_alloc(it->command, n * size);
 
-	if (!copy)
-		abort();
 	return n ? memcpy(copy, items, n * size) : copy;
 }
 
@@ -173,7 +173,8 @@ static int deployment_adopt(const struct adoption *it, const struct kv_pair *pai
 
 int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names)
 {
-	const struct adoption it = { .call = command_call(command),
+	const struct adoption it = { .command = command,
+				     .call = command_call(command),
 				     .node = node,
 				     .names = names,
 				     .now_ms = clock_ms(CLOCK_REALTIME) };
@@ -200,33 +201,26 @@ int cluster_adopt_deployments(struct command *command, const char *node, const j
 	}
 }
 
-static const char *status_text(struct command *command,
-			       const struct autoscaler_status *status)
-{
-	const char *cell = status->deployment->cell;
-
-	return backup_text(command,
-			   "%s has %" PRIu32 " of %" PRIu32
-			   " instances; see `cell rollout status %s`",
-			   cell, status->ready, status->deployment->count, cell);
-}
-
-int cluster_check_deployments(struct command *command, const char **ret_waiting)
+const char *cluster_find_unready(struct command *command)
 {
 	struct autoscaler_list_cursor all = autoscaler_list(command_call(command));
 	const struct autoscaler_status *status;
-	char waiting[CELL_ERROR_TEXT_MAX] = "";
+	char text[CELL_ERROR_TEXT_MAX] = "";
 
-	while ((status = autoscaler_list_next(&all)))
-		if (status->ready < status->deployment->count)
-			(void)snprintf(waiting, sizeof waiting, "%s",
-				       status_text(command, status));
+	while ((status = autoscaler_list_next(&all))) {
+		const struct deploy_deployment *wanted = status->deployment;
+
+		if (status->ready < wanted->count)
+			(void)snprintf(text, sizeof text,
+				       "%s has %" PRIu32 " of %" PRIu32
+				       " instances; see `cell rollout status %s`",
+				       wanted->cell, status->ready, wanted->count,
+				       wanted->cell);
+	}
 	if (autoscaler_list_end(&all) < 0)
-		*ret_waiting = backup_text(command, "the autoscaler: %s",
-					   cell_error(command_call(command))->text);
-	else
-		*ret_waiting = *waiting ? backup_text(command, "%s", waiting) : NULL;
-	return 0;
+		return command_text(command, "the autoscaler: %s",
+				    cell_error(command_call(command))->text);
+	return *text ? command_text(command, "%s", text) : NULL;
 }
 
 /* ---- topics ---- */
@@ -248,7 +242,9 @@ static int entry_send(struct command *command, int fd, struct cell_stream *strea
 		return command_fail(command, CELL_DATA_LOSS, "cannot read the saved topics");
 	r = message_decode(&arena, &topics_entry_type, (struct cell_bytes){ len, bytes },
 			   &entry, &command->error);
-	return r ?: cell_stream_send(stream, &entry);
+	if (r < 0)
+		return r;
+	return cell_stream_send(stream, &entry);
 }
 
 int cluster_load_topics(struct command *command, const char *path)

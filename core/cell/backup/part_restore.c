@@ -37,19 +37,12 @@ struct restoring {
 
 static bool is_main(const struct restoring *it)
 {
-	return strcmp(contents_text(it->part->step, "main"), it->part->node.node) == 0;
+	return strcmp(show_text(it->part->step, "main"), it->part->node.node) == 0;
 }
 
 static const char *stage_path(const struct restoring *it, const char *name)
 {
-	return part_path(it->part, backup_text(it->command, RESTORE_STAGE "/%s", name));
-}
-
-static int names_list(struct restoring *it, const char *folder, const char *pattern,
-		      const char ***ret_names, size_t *ret_n)
-{
-	return folder_list(folder, pattern, cell_arena(command_call(it->command)), ret_names,
-			   ret_n, &it->command->error);
+	return part_path(it->part, command_text(it->command, RESTORE_STAGE "/%s", name));
 }
 
 static int answer_set(struct restoring *it, const char *key, const char *text)
@@ -66,15 +59,17 @@ static int answer_set(struct restoring *it, const char *key, const char *text)
 
 static const char *mark_path(const struct restoring *it, const char *name)
 {
-	return backup_text(it->command, "%s/%s", it->part->folder, name);
+	return command_text(it->command, "%s/%s", it->part->folder, name);
 }
 
 static int mark_read(struct restoring *it)
 {
 	const char *path = mark_path(it, RESTORING_FILE);
 
-	it->mark = path_exists(path) ? json_load_file(path, 0, NULL)
-				     : json_pack("{s:{}}", "disabled");
+	if (path_exists(path))
+		it->mark = json_load_file(path, 0, NULL);
+	else
+		it->mark = json_pack("{s:{}}", "disabled");
 	if (json_is_object(json_object_get(it->mark, "disabled")))
 		return 0;
 	return command_fail(it->command, CELL_DATA_LOSS, "'%s' is damaged: remove it", path);
@@ -86,10 +81,13 @@ static int mark_write(struct restoring *it)
 	const unsigned flags = PUT_SYNC | PUT_SYNC_NAME;
 	const char *path = mark_path(it, RESTORING_FILE);
 	char *text = json_dumps(it->mark, 0);
-	int r = text ? path_put(mark_path(it, CELL_DEPLOYED_FILE), "", 0, 0600, flags)
-		     : -ENOMEM;
+	int r;
 
-	r = r ?: path_put(path, text, strlen(text), 0600, flags);
+	if (!text)
+		return path_fail(&it->command->error, -ENOMEM, "write", path);
+	r = path_put(mark_path(it, CELL_DEPLOYED_FILE), "", 0, 0600, flags);
+	if (r == 0)
+		r = path_put(path, text, strlen(text), 0600, flags);
 	free(text);
 	return r < 0 ? path_fail(&it->command->error, r, "write", path) : 0;
 }
@@ -104,11 +102,12 @@ static int cell_switch(struct restoring *it, const char *cell, bool is_enabled)
 
 	if (r == CELL_NOT_FOUND)
 		return 0;
-	return r < 0 || is_enabled ? r : known_stop(it->command, cell);
+	if (r < 0 || is_enabled)
+		return r;
+	return known_stop(it->command, cell);
 }
 
-/* Enable the cells that we have disabled, if they have one of ROLES; with 0, all but doors.
- */
+/* Enable the disabled cells that have one of ROLES. With 0: all but front doors. */
 static int cells_enable(struct restoring *it, unsigned roles)
 {
 	const char *cell;
@@ -119,7 +118,7 @@ static int cells_enable(struct restoring *it, unsigned roles)
 		const bool is_due = roles ? facts && facts->roles & roles
 					  : !facts_have_role(facts, ROLE_FRONT_DOOR);
 		const char *saved_mark =
-			backup_text(it->command, "state/" DISABLED_FOLDER "/%s", cell);
+			command_text(it->command, "state/" DISABLED_FOLDER "/%s", cell);
 		int r = 0;
 
 		if (is_due && !path_exists(stage_path(it, saved_mark)))
@@ -151,7 +150,7 @@ static int folder_clear(struct restoring *it, const char *name)
 	struct cell_error *err = &it->command->error;
 	const char *path = part_path(it->part, name);
 	const char *aside =
-		part_path(it->part, backup_text(it->command, REPLACED "/%s", name));
+		part_path(it->part, command_text(it->command, REPLACED "/%s", name));
 
 	if (!path_exists(path))
 		return 0;
@@ -172,8 +171,8 @@ static const char *deployment_find(struct restoring *it)
 		return "a nucleus that does not answer";
 	for (size_t i = 0; i < copies.n_deployments; i++)
 		if (!copies.deployments[i].ended)
-			return backup_text(it->command, "the deployment %s",
-					   copies.deployments[i].cell);
+			return command_text(it->command, "the deployment %s",
+					    copies.deployments[i].cell);
 	return NULL;
 }
 
@@ -188,25 +187,24 @@ static const char *table_find(struct restoring *it)
 		return "a database that does not list its tables";
 	for (size_t i = 0; i < list.n_tables; i++)
 		if (list.tables[i].rows)
-			return backup_text(it->command, "rows in %s/%s", list.tables[i].store,
-					   list.tables[i].name);
+			return command_text(it->command, "rows in %s/%s",
+					    list.tables[i].store, list.tables[i].name);
 	return NULL;
 }
 
 static const char *topic_find(struct restoring *it)
 {
+	const struct stream_name all = { "", "" };
 	struct stream_topic_list list;
 
 	if (!node_runs(command_call(it->command), "stream"))
 		return NULL;
-	if (stream_topics(command_call(it->command), &(struct stream_name){ "", "" }, &list) <
-		    0 ||
-	    list.n_topics)
+	if (stream_topics(command_call(it->command), &all, &list) < 0 || list.n_topics)
 		return "topics";
 	return NULL;
 }
 
-static int look(struct restoring *it)
+static int step_look(struct restoring *it)
 {
 	if (json_object_get(it->mark, "id")) {
 		(void)json_object_update(it->answer, it->mark);
@@ -226,25 +224,35 @@ static int cells_disable(struct restoring *it)
 	size_t n = 0;
 	int r = node_cells(command_call(it->command), &cells, &n);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < n; i++)
 		if (!cells[i].disabled &&
 		    (cells[i].of_user || !treatment_stays(facts_shipped(cells[i].name))))
 			(void)json_object_set_new(disabled, cells[i].name, json_true());
 	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
-	r = r ?: mark_write(it);
-	json_object_foreach(disabled, cell, value)
-		r = r ?: cell_switch(it, cell, false);
-	return r;
+	r = mark_write(it);
+	if (r < 0)
+		return r;
+	json_object_foreach(disabled, cell, value) {
+		r = cell_switch(it, cell, false);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 /* Stop the cells, the front door among them, and take their state away. */
-static int shut(struct restoring *it)
+static int step_shut(struct restoring *it)
 {
 	const struct facts *facts;
 	const char **names;
 	size_t n = 0;
-	int r = cells_disable(it) ?: names_list(it, it->part->node.statedir, "*", &names, &n);
+	int r = cells_disable(it);
 
+	if (r < 0)
+		return r;
+	r = backup_list(it->command, it->part->node.statedir, "*", &names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (folder_is_replaced(names[i], &facts) && facts)
 			r = folder_clear(it, names[i]);
@@ -252,7 +260,7 @@ static int shut(struct restoring *it)
 }
 
 /* A server that gets no saved node has no file. */
-static int unpack(struct restoring *it)
+static int step_unpack(struct restoring *it)
 {
 	const char *stage = part_path(it->part, RESTORE_STAGE);
 	int r = path_remove(stage, &it->command->error);
@@ -266,7 +274,7 @@ static int unpack(struct restoring *it)
 	return restore_stage(it->command, &it->part->node, it->part->file);
 }
 
-static int cluster(struct restoring *it)
+static int step_cluster(struct restoring *it)
 {
 	const char *keys = stage_path(it, ONLINE_CONSENSUS);
 	const char *const argv[] = { "cell",      "consensus", "restore", "-q",
@@ -286,12 +294,12 @@ static int cluster(struct restoring *it)
 }
 
 /* It has no groups yet, so it only keeps its copy of the log. */
-static int stream_enable(struct restoring *it)
+static int step_stream(struct restoring *it)
 {
 	return cell_switch(it, "stream", true);
 }
 
-static int topics(struct restoring *it)
+static int step_topics(struct restoring *it)
 {
 	const char *path = stage_path(it, ONLINE_TOPICS);
 
@@ -302,17 +310,17 @@ static int topics(struct restoring *it)
 static int folder_place(struct restoring *it, const char *name)
 {
 	struct cell_error *err = &it->command->error;
-	const char *from = stage_path(it, backup_text(it->command, "state/%s", name));
+	const char *from = stage_path(it, command_text(it->command, "state/%s", name));
 	const char *to = part_path(it->part, name), **entries;
 	size_t n = 0;
 	int r;
 
 	if (!path_exists(to))
 		return path_rename(from, to, err);
-	r = names_list(it, from, "*", &entries, &n);
+	r = backup_list(it->command, from, "*", &entries, &n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		const char *saved = backup_text(it->command, "%s/%s", from, entries[i]);
-		const char *path = backup_text(it->command, "%s/%s", to, entries[i]);
+		const char *saved = command_text(it->command, "%s/%s", from, entries[i]);
+		const char *path = command_text(it->command, "%s/%s", to, entries[i]);
 
 		r = path_remove(path, err) ?: path_rename(saved, path, err);
 	}
@@ -329,7 +337,7 @@ static int state_sync(struct restoring *it)
 	return 0;
 }
 
-static int place(struct restoring *it)
+static int step_place(struct restoring *it)
 {
 	const char *statedir = it->part->node.statedir, **names;
 	const json_t *time_ms = json_object_get(it->part->step, "time_ms");
@@ -337,27 +345,34 @@ static int place(struct restoring *it)
 	size_t n = 0;
 	int r = cell_switch(it, "stream", false);
 
-	r = r ?: names_list(it, stage_path(it, "state"), "*", &names, &n);
+	if (r < 0)
+		return r;
+	r = backup_list(it->command, stage_path(it, "state"), "*", &names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		if (!folder_is_replaced(names[i], &facts))
 			continue;
-		r = facts ? 0 : folder_clear(it, names[i]);
-		r = r ?: folder_place(it, names[i]);
+		/* The step "shut" has cleared the folders of shipped cells. */
+		if (!facts)
+			r = folder_clear(it, names[i]);
+		if (r == 0)
+			r = folder_place(it, names[i]);
 	}
 	/* An issuer that first starts much later would end the tokens of the new mesh. */
 	if (r == 0 && restored_issuer_has(statedir, "."))
 		r = restored_end_tokens(statedir, json_integer_value(time_ms),
 					&it->command->error);
-	return r ?: state_sync(it);
+	if (r < 0)
+		return r;
+	return state_sync(it);
 }
 
-static int databases(struct restoring *it)
+static int step_databases(struct restoring *it)
 {
 	return cells_enable(it, ROLE_TABLE_KEEPER);
 }
 
 /* celldb moves the replicated tables into the cluster by itself. */
-static int move_look(struct restoring *it)
+static int move_report(struct restoring *it)
 {
 	struct cell_call *celldb = cell_to(command_call(it->command), "celldb", 0);
 	const char *text = "celldb moves the tables into the cluster";
@@ -367,19 +382,19 @@ static int move_look(struct restoring *it)
 	if (r < 0)
 		return r;
 	if (!health.healthy)
-		text = backup_text(it->command, "%s; it says: %s", text, health.reason);
+		text = command_text(it->command, "%s; it says: %s", text, health.reason);
 	return answer_set(it, "waits", text);
 }
 
-static int tables(struct restoring *it)
+static int step_tables(struct restoring *it)
 {
 	const char **aside;
 	size_t n = 0;
 	int r;
 
 	if (path_exists(part_path(it->part, "celldb/alone")))
-		return move_look(it);
-	r = names_list(it, part_path(it->part, "celldb/aside"), "*", &aside, &n);
+		return move_report(it);
+	r = backup_list(it->command, part_path(it->part, "celldb/aside"), "*", &aside, &n);
 	if (r == 0 && n)
 		return command_fail(
 			it->command, CELL_ABORTED,
@@ -389,39 +404,38 @@ static int tables(struct restoring *it)
 
 /* ---- the programs ---- */
 
-static int whole(struct restoring *it)
+static int step_whole(struct restoring *it)
 {
 	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
 	(void)json_object_set_new(it->mark, "is_whole", json_true());
 	return mark_write(it);
 }
 
-static int start(struct restoring *it)
+static int step_start(struct restoring *it)
 {
 	return cells_enable(it, 0);
 }
 
-static int tokens(struct restoring *it)
+static int step_tokens(struct restoring *it)
 {
 	if (!restored_issuer_has(it->part->node.statedir, RESTORED_TIME_FILE))
 		return 0;
 	return answer_set(
 		it, "waits",
-		backup_text(it->command,
-			    "auth of %s ends the newer tokens; if it is disabled, enable it",
-			    it->part->node.node));
+		command_text(it->command,
+			     "auth of %s ends the newer tokens; if it is disabled, enable it",
+			     it->part->node.node));
 }
 
-static int programs(struct restoring *it)
+static int step_programs(struct restoring *it)
 {
-	const char *waiting = NULL;
-	int r = is_main(it) ? cluster_check_deployments(it->command, &waiting) : 0;
-
-	return r ?: answer_set(it, "waits", waiting);
+	if (!is_main(it))
+		return 0;
+	return answer_set(it, "waits", cluster_find_unready(it->command));
 }
 
 /* A door that has not run on the saved node learns the deployments' routes once it runs. */
-static int doors_open(struct restoring *it)
+static int step_open(struct restoring *it)
 {
 	struct cell_call *call = command_call(it->command);
 	struct ops_health_report health;
@@ -437,7 +451,7 @@ static int doors_open(struct restoring *it)
 }
 
 /* The saved settings and manifests stay for the owner, as after the restore of one node. */
-static int end(struct restoring *it)
+static int step_end(struct restoring *it)
 {
 	struct cell_error *err = &it->command->error;
 	const char *stage = part_path(it->part, RESTORE_STAGE);
@@ -447,35 +461,34 @@ static int end(struct restoring *it)
 	if (r < 0 || !path_exists(stage))
 		return r;
 	r = path_remove(stage_path(it, "state"), err);
-	r = r ?: path_remove(stage_path(it, "online"), err);
-	r = r ?: path_remove(kept, err);
-	return r ?: path_rename(stage, kept, err);
+	if (r < 0)
+		return r;
+	r = path_remove(stage_path(it, "online"), err);
+	if (r < 0)
+		return r;
+	r = path_remove(kept, err);
+	if (r < 0)
+		return r;
+	return path_rename(stage, kept, err);
 }
 
 static const struct step {
 	const char *name;
 	int (*take)(struct restoring *it);
 } steps[] = {
-	{ "look", look },
-	{ "shut", shut },
-	{ "unpack", unpack },
-	{ "cluster", cluster },
-	{ "stream", stream_enable },
-	{ "topics", topics },
-	{ "place", place },
-	{ "databases", databases },
-	{ "tables", tables },
-	{ "whole", whole },
-	{ "start", start },
-	{ "tokens", tokens },
-	{ "programs", programs },
-	{ "open", doors_open },
-	{ "end", end },
+	{ "look", step_look },         { "shut", step_shut },
+	{ "unpack", step_unpack },     { "cluster", step_cluster },
+	{ "stream", step_stream },     { "topics", step_topics },
+	{ "place", step_place },       { "databases", step_databases },
+	{ "tables", step_tables },     { "whole", step_whole },
+	{ "start", step_start },       { "tokens", step_tokens },
+	{ "programs", step_programs }, { "open", step_open },
+	{ "end", step_end },
 };
 
 static int step_take(struct restoring *it)
 {
-	const char *name = contents_text(it->part->step, "step");
+	const char *name = show_text(it->part->step, "step");
 
 	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
 		if (strcmp(steps[i].name, name) == 0)
@@ -492,7 +505,8 @@ int part_restore(struct part *part)
 	while (r == 0) {
 		it.answer = json_object();
 		r = step_take(&it);
-		r = r ?: part_answer(part, json_incref(it.answer));
+		if (r == 0)
+			r = part_answer(part, json_incref(it.answer));
 		json_decref(it.answer);
 	}
 	json_decref(it.mark);

@@ -3,8 +3,7 @@
  * parts keep that order together:
  *
  *	1. All outboxes are paused, until every cell of every node is saved.
- *	2. The nodes' own topics are saved, in turn. So their positions are not ahead of any
- *table.
+ *	2. The nodes save their own topics, in turn. So no position is ahead of a table.
  *	3. Deliveries stop, and then publishers wait: see cells/stream/backup.c.
  *	4. The main part takes a snapshot of the replicated topics.
  *	5. Each part takes one of its tables, the main part also of the replicated ones.
@@ -20,6 +19,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/text.h>
@@ -30,15 +30,9 @@
 #define START_MS (5 * 60 * 1000)
 
 /* Wait until all parts have come to POINT. */
-static int part_meet(struct saving *saving, const char *point)
+static int barrier_wait(struct saving *saving, const char *point)
 {
 	return part_answer(saving->part, json_pack("{s:s}", "point", point));
-}
-
-static int call_blame(struct saving *saving, int code, const char *cell)
-{
-	return command_fail(saving->command, code, "%s: %s (`--without %s` saves the rest)",
-			    cell, cell_error(command_call(saving->command))->text, cell);
 }
 
 static int cell_start(struct saving *saving, const char *cell)
@@ -50,14 +44,14 @@ static int cell_start(struct saving *saving, const char *cell)
 	if (save_is_without(saving, cell))
 		return 0;
 	r = ops_health(cell_within_ms(to, START_MS), &health);
-	return r < 0 ? call_blame(saving, r, cell) : 0;
+	return r < 0 ? save_blame(saving, r, cell) : 0;
 }
 
 /* ---- turns: while a cell is drained here, it serves on the other nodes ---- */
 
 int part_turn_begin(struct saving *saving, enum treatment_order order)
 {
-	const char *point = backup_text(saving->command, "order %d", order);
+	const char *point = command_text(saving->command, "order %d", order);
 
 	if (!saving->part)
 		return 0;
@@ -71,7 +65,7 @@ int part_turn_end(struct saving *saving)
 		return 0;
 	pause_await(saving->command, saving->awaited);
 	(void)json_array_clear(saving->awaited);
-	return cell_start(saving, "stream") ?: part_meet(saving, "turn");
+	return cell_start(saving, "stream") ?: barrier_wait(saving, "turn");
 }
 
 /* ---- the replicated topics ---- */
@@ -87,7 +81,8 @@ static int entry_write(struct part *part, const struct topics_entry *entry)
 		return no_memory(&part->command->error, "topics");
 	cell_store_u32(len, (uint32_t)bytes.len);
 	r = fd_write_all(part->topics_file, len, sizeof len);
-	r = r ?: fd_write_all(part->topics_file, bytes.at, bytes.len);
+	if (r == 0)
+		r = fd_write_all(part->topics_file, bytes.at, bytes.len);
 	return r < 0 ? path_fail(&part->command->error, r, "write in", spool_folder()) : 0;
 }
 
@@ -112,7 +107,9 @@ static int topics_begin(struct saving *saving)
 		return part->topics_file;
 	part->topics = topics_backup_save(call).stream;
 	r = topics_read(part);
-	return r < 0 && !saving->command->error.code ? call_blame(saving, r, "stream") : r;
+	if (r < 0 && !saving->command->error.code)
+		return save_blame(saving, r, "stream");
+	return r;
 }
 
 int part_topics_finish(struct part *part)
@@ -135,25 +132,42 @@ static int hold(struct saving *saving, struct cell_stream **stream,
 	if (cell_stream_send(*stream, &(struct topics_backup_holding){ .what = what }) == 0 &&
 	    cell_stream_recv(*stream))
 		return 0;
-	return call_blame(saving, cell_stream_end(cell_steal(stream), NULL) ?: CELL_ABORTED,
+	return save_blame(saving, cell_stream_end(cell_steal(stream), NULL) ?: CELL_ABORTED,
 			  "stream");
+}
+
+/* Hold WHAT on this node, and wait until all nodes hold it. */
+static int hold_all(struct saving *saving, struct cell_stream **holding,
+		    enum topics_backup_holding_what what, const char *point)
+{
+	return hold(saving, holding, what) ?: barrier_wait(saving, point);
 }
 
 static int snapshots_take(struct saving *saving, struct cell_stream **holding)
 {
-	int r = hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES);
+	int r = hold_all(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES,
+			 "deliveries");
 
-	r = r ?: part_meet(saving, "deliveries");
-	r = r ?: hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
-	r = r ?: part_meet(saving, "publishers");
-	if (r == 0 && *holding && saving->part->is_main)
+	if (r < 0)
+		return r;
+	r = hold_all(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS, "publishers");
+	if (r < 0)
+		return r;
+	if (*holding && saving->part->is_main) {
 		r = topics_begin(saving);
-	r = r ?: part_meet(saving, "topics");
-	if (r == 0 && save_has_tables(saving))
+		if (r < 0)
+			return r;
+	}
+	r = barrier_wait(saving, "topics");
+	if (r < 0)
+		return r;
+	if (save_has_tables(saving))
 		save_tables_begin(saving);
-	r = r ?: part_meet(saving, "tables");
+	r = barrier_wait(saving, "tables");
+	if (r < 0)
+		return r;
 	/* Its answer shows that the hold has lasted. */
-	return r ?: hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
+	return hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
 }
 
 int part_snapshots_take(struct saving *saving)
@@ -180,27 +194,26 @@ int part_snapshots_take(struct saving *saving)
 
 /* ---- the steps ---- */
 
-static int greeting_send(struct part *part)
+static int first_answer_send(struct part *part)
 {
-	struct cell_arena *arena = cell_arena(command_call(part->command));
+	const bool is_member = path_exists(part_path(part, "consensus/" CELL_DEPLOYED_FILE));
 	const char **names;
 	struct folder_name folder;
 	json_t *cells;
 	size_t n = 0;
-	int r = folder_list(part->node.statedir, "*", arena, &names, &n,
-			    &part->command->error);
+	int r = backup_list(part->command, part->node.statedir, "*", &names, &n);
 
 	if (r < 0)
 		return r;
-	if (path_exists(backup_text(part->command, "%s/" RESTORING_FILE, part->folder)))
+	if (path_exists(command_text(part->command, "%s/" RESTORING_FILE, part->folder)))
 		return command_fail(part->command, CELL_FAILED_PRECONDITION,
 				    "a restore is not finished; run it again first");
 	cells = json_array();
 	for (size_t i = 0; i < n; i++)
 		if (folder_name_parse(&folder, names[i]))
 			(void)json_array_append_new(cells, json_string(folder.cell));
-	return part_answer(part, json_pack("{s:b, s:o}", "is_member", part_is_member(part),
-					   "cells", cells));
+	return part_answer(part,
+			   json_pack("{s:b, s:o}", "is_member", is_member, "cells", cells));
 }
 
 static void options_read(struct part *part, struct backup_options *ret)
@@ -210,43 +223,49 @@ static void options_read(struct part *part, struct backup_options *ret)
 	*ret = (struct backup_options){ 0 };
 	for (size_t i = 0; i < json_array_size(without) && i < OPTS_LIST_MAX; i++)
 		ret->without.items[ret->without.n++] =
-			backup_text(part->command, "%s",
-				    json_string_value(json_array_get(without, i)) ?: "");
+			command_text(part->command, "%s",
+				     json_string_value(json_array_get(without, i)) ?: "");
 }
 
 static int node_write(struct saving *saving)
 {
 	struct part *part = saving->part;
-	int r = greeting_send(part);
+	int r = first_answer_send(part);
 
 	if (r < 0)
 		return r;
-	part->is_main = strcmp(contents_text(part->step, "main"), part->node.node) == 0;
-	/* A cell that has not run here has no folder yet, but may have a share in the
-	 * cluster. */
-	r = part->is_main ? cell_start(saving, "celldb") : 0;
-	r = r ?: cell_start(saving, "stream");
-	return r ?: save_node(saving, part->file);
+	part->is_main = strcmp(show_text(part->step, "main"), part->node.node) == 0;
+	/* A cell that has not run here has no folder yet, but may have replicated data. */
+	if (part->is_main)
+		r = cell_start(saving, "celldb");
+	if (r < 0)
+		return r;
+	r = cell_start(saving, "stream");
+	if (r < 0)
+		return r;
+	return save_node(saving, part->file);
 }
 
 int part_save(struct part *part)
 {
+	cell_cleanup(saving_deinit) struct saving saving = { 0 };
 	struct backup_options options;
-	struct saving saving;
 	int r;
 
 	options_read(part, &options);
 	r = saving_init(&saving, part->command, &options);
+	if (r < 0)
+		return r;
 	saving.part = part;
 	saving.folder = spool_folder();
-	if (r == 0)
-		(void)json_object_set_new(saving.contents, "is_part", json_true());
-	r = r ?: node_write(&saving);
-	if (r == 0)
-		r = part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
-						saving.contents));
-	if (r == 0)
-		save_record(part->command);
-	saving_deinit(&saving);
-	return r ?: part_answer(part, json_object());
+	(void)json_object_set_new(saving.contents, "is_part", json_true());
+	r = node_write(&saving);
+	if (r < 0)
+		return r;
+	r = part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
+					saving.contents));
+	if (r < 0)
+		return r;
+	save_record(part->command);
+	return part_answer(part, json_object());
 }

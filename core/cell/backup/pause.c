@@ -62,7 +62,7 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 	int r;
 
 	*pause = (struct pause){ .cell = cell,
-				 .path = backup_text(command, "%s" PAUSE_SUFFIX, folder),
+				 .path = command_text(command, "%s" PAUSE_SUFFIX, folder),
 				 .fd = -1 };
 	r = lock_take(pause, &command->error);
 	/* These must wait until the cell runs again. */
@@ -109,9 +109,8 @@ void pause_end(struct pause *pause, struct command *command)
 		(void)unlink(pause->path);
 	fd_close(&pause->fd);
 	if (pause->n_stopped && restart(pause, cell_within_ms(call, KNOWN_STOP_MS)) < 0)
-		out_print(&command->err, OUT_WARN,
-			  "%s: warning: %s did not start again: %s\n", command->name,
-			  pause->cell, cell_error(call)->text);
+		backup_warn(command, "%s did not start again: %s", pause->cell,
+			    cell_error(call)->text);
 	*cell_error_slot(call) = before;
 	(void)sigprocmask(SIG_SETMASK, &pause->signals, NULL);
 }
@@ -129,10 +128,10 @@ void pause_await(struct command *command, const json_t *cells)
 		while (!node_runs(call, cell) && deployed_has(call, cell)) {
 			if (clock_ms(CLOCK_MONOTONIC) >= end_ms ||
 			    cell_sleep_ms(call, LOOK_MS) < 0) {
-				out_print(
-					&command->err, OUT_WARN,
-					"%s: warning: %s did not start again: see `cell rollout status %s`\n",
-					command->name, cell, cell);
+				backup_warn(
+					command,
+					"%s did not start again: see `cell rollout status %s`",
+					cell, cell);
 				break;
 			}
 			cell_rewind(call, mark);

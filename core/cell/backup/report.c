@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <string.h>
 
@@ -61,11 +62,6 @@ void bar_step(struct bar *bar, const char *verb, const char *what, uint64_t tota
 	bar_draw(bar);
 }
 
-const char *contents_text(const json_t *object, const char *key)
-{
-	return json_string_value(json_object_get(object, key)) ?: "";
-}
-
 int contents_print(struct command *command, json_t *contents)
 {
 	static const struct out_column saved[] = { { .title = "CELL" },
@@ -85,21 +81,19 @@ int contents_print(struct command *command, json_t *contents)
 	if (command->opts.common.quiet)
 		return 0;
 	table = out_table_new(saved);
-	json_array_foreach(json_object_get(contents, "cells"), i, row)
-	{
-		out_cell(table, OUT_BOLD, "%s", contents_text(row, "cell"));
+	json_array_foreach(json_object_get(contents, "cells"), i, row) {
+		out_cell(table, OUT_BOLD, "%s", show_text(row, "cell"));
 		out_cell(table, OUT_PLAIN, "%s",
 			 out_bytes(size, (uint64_t)json_integer_value(
 						 json_object_get(row, "bytes"))));
-		out_cell(table, OUT_PLAIN, "%s", contents_text(row, "how"));
+		out_cell(table, OUT_PLAIN, "%s", show_text(row, "how"));
 	}
 	out_table_print(table, &command->out);
 	out_table_free(table);
 	table = out_table_new(missing);
-	json_array_foreach(json_object_get(contents, "left_out"), i, row)
-	{
-		out_cell(table, OUT_WARN, "%s", contents_text(row, "name"));
-		out_cell(table, OUT_PLAIN, "%s", contents_text(row, "what"));
+	json_array_foreach(json_object_get(contents, "left_out"), i, row) {
+		out_cell(table, OUT_WARN, "%s", show_text(row, "name"));
+		out_cell(table, OUT_PLAIN, "%s", show_text(row, "what"));
 	}
 	if (out_table_rows(table))
 		out_print(&command->out, OUT_PLAIN, "\n");
@@ -109,17 +103,27 @@ int contents_print(struct command *command, json_t *contents)
 	return 0;
 }
 
-const char *backup_text(struct command *command, const char *format, ...)
+void backup_warn(struct command *command, const char *format, ...)
 {
-	const char *text;
 	va_list args;
 
+	out_print(&command->err, OUT_WARN, "%s: warning: ", command->name);
 	va_start(args, format);
-	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
+	out_printv(&command->err, OUT_WARN, format, args);
 	va_end(args);
-	if (!text)
-		abort();
-	return text;
+	fputc('\n', command->err.file);
+}
+
+const struct cell_error *backup_error(struct command *command)
+{
+	return command->error.code ? &command->error : cell_error(command_call(command));
+}
+
+int backup_list(struct command *command, const char *folder, const char *pattern,
+		const char ***ret_names, size_t *ret_n)
+{
+	return folder_list(folder, pattern, cell_arena(command_call(command)), ret_names,
+			   ret_n, &command->error);
 }
 
 int backup_run(struct command *command, const char *const *argv, int out)

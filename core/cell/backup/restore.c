@@ -4,7 +4,6 @@
  * RESTORE_KEPT.
  */
 #include "backup.h"
-#include "treatment.h"
 
 #include "../node/setup.h"
 
@@ -50,35 +49,35 @@ static int file_check(struct restoring *restoring)
 	bar_init(&restoring->bar, restoring->command);
 	restoring->fd = path_open(restoring->path, SIZE_MAX, &(size_t){ 0 },
 				  &restoring->command->error);
-	return restoring->fd < 0 ? restoring->fd : file_read(restoring, "checking", NULL);
+	if (restoring->fd < 0)
+		return restoring->fd;
+	return file_read(restoring, "checking", NULL);
 }
 
-static int file_close(struct restoring *restoring, int r)
+static void restoring_deinit(struct restoring *restoring)
 {
 	fd_close(&restoring->fd);
 	json_decref(restoring->contents);
-	return r;
+}
+
+static bool is_of_mesh(const json_t *contents)
+{
+	return json_object_get(contents, "nodes") != NULL;
 }
 
 int backup_verify(struct command *command, const char *path)
 {
-	struct restoring restoring = { .command = command, .path = path };
+	cell_cleanup(restoring_deinit) struct restoring restoring = { .command = command,
+								      .path = path };
 	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
 
-	if (r == 0)
-		command_note(command, "'%s' is whole: %s%s at %s", path,
-			     json_object_get(restoring.contents, "nodes") ? "the mesh of "
-									  : "",
-			     contents_text(restoring.contents, "node"),
-			     contents_text(restoring.contents, "time"));
-	return file_close(&restoring, r);
-}
-
-static int names_list(struct restoring *restoring, const char *folder,
-		      const char ***ret_names, size_t *ret_n)
-{
-	return folder_list(folder, "*", cell_arena(command_call(restoring->command)),
-			   ret_names, ret_n, &restoring->command->error);
+	if (r < 0)
+		return r;
+	command_note(command, "'%s' is whole: %s%s at %s", path,
+		     is_of_mesh(restoring.contents) ? "the mesh of " : "",
+		     show_text(restoring.contents, "node"),
+		     show_text(restoring.contents, "time"));
+	return 0;
 }
 
 /* Returns the state directory, open and locked. A running cellcore has that lock. */
@@ -87,7 +86,6 @@ static int statedir_take(struct restoring *restoring)
 	struct command *command = restoring->command;
 	const char *path = restoring->setup.statedir, **names;
 	cell_cleanup(fd_close) int fd = -1;
-	char above[PATH_MAX];
 	size_t n = 0;
 	int r;
 
@@ -97,25 +95,24 @@ static int statedir_take(struct restoring *restoring)
 			command, CELL_FAILED_PRECONDITION,
 			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir",
 			restoring->setup.rundir);
-	(void)snprintf(above, sizeof above, "%s", path);
-	if (folder_create_above(above, 0755) < 0 ||
+	if (folder_create_above(command_text(command, "%s", path), 0755) < 0 ||
 	    (mkdir(path, 0700) < 0 && errno != EEXIST) ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
 		return path_fail(&command->error, -errno, "make", path);
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "a node or another restore uses '%s'", path);
-	r = names_list(restoring, path, &names, &n);
-	for (size_t i = 0; r == 0 && i < n; i++)
+	r = backup_list(restoring->command, path, "*", &names, &n);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++)
 		if (strcmp(names[i], RESTORE_STAGE) != 0 &&
 		    strcmp(names[i], "lost+found") != 0)
 			return command_fail(
 				command, CELL_ALREADY_EXISTS,
 				"'%s' has state already, such as '%s': move it away, or give --statedir",
 				path, names[i]);
-	r = r
-		    ?: path_remove(backup_text(command, "%s/" RESTORE_STAGE, path),
-				   &command->error);
+	r = path_remove(command_text(command, "%s/" RESTORE_STAGE, path), &command->error);
 	if (r < 0)
 		return r;
 	r = fd;
@@ -132,8 +129,8 @@ static bool was_drained(const json_t *contents, const char *cell)
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
 
-		if (strcmp(contents_text(row, "cell"), cell) == 0 &&
-		    strcmp(contents_text(row, "how"), "drained") == 0)
+		if (strcmp(show_text(row, "cell"), cell) == 0 &&
+		    strcmp(show_text(row, "how"), "drained") == 0)
 			return true;
 	}
 	return false;
@@ -184,10 +181,15 @@ static int tables_restore(struct restoring *restoring)
 				     "--into",      "state/celldb",
 				     ONLINE_TABLES, keys ? "--keys" : "--force",
 				     keys,          NULL };
+	int r;
 
 	if (!path_exists(ONLINE_TABLES))
 		return 0;
-	return backup_run(command, argv, -1) ?: path_remove(ONLINE_TABLES, &command->error) ?: path_remove(ONLINE_KEYS, &command->error);
+	r = backup_run(command, argv, -1);
+	if (r < 0)
+		return r;
+	return path_remove(ONLINE_TABLES, &command->error)
+		       ?: path_remove(ONLINE_KEYS, &command->error);
 }
 
 /* A file that the node has already stays. */
@@ -197,7 +199,7 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 	struct command *command = restoring->command;
 	struct cell_arena *arena = cell_arena(command_call(command));
 	const char *conf = restoring->setup.conf, *to = conf;
-	char *saved, *present, above[PATH_MAX];
+	char *saved, *present;
 	size_t len, present_len;
 	int r;
 
@@ -207,8 +209,8 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 	if (restoring->is_part && strcmp(path, "conf/node.conf") == 0)
 		return 0;
 	if (strcmp(path, "conf/node.conf") != 0)
-		to = backup_text(command, "%.*s%s", (int)(base_name(conf) - conf), conf,
-				 path + strlen("conf/"));
+		to = command_text(command, "%.*s%s", (int)(base_name(conf) - conf), conf,
+				  path + strlen("conf/"));
 	r = path_read(path, CELL_MANIFEST_MAX, arena, &saved, &len, &command->error);
 	if (r < 0)
 		return r;
@@ -216,17 +218,16 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 	if (path_exists(to) && (to != conf || restoring->setup.is_made)) {
 		if (path_read(to, len, arena, &present, &present_len, NULL) < 0 ||
 		    strcmp(saved, present) != 0)
-			out_print(
-				&command->err, OUT_WARN,
-				"%s: warning: '%s' stays as it is; the saved one is '%s/" RESTORE_KEPT
-				"/%s'\n",
-				command->name, to, restoring->setup.statedir, path);
+			backup_warn(command,
+				    "'%s' stays as it is; the saved one is '%s/" RESTORE_KEPT
+				    "/%s'",
+				    to, restoring->setup.statedir, path);
 		return 0;
 	}
-	(void)snprintf(above, sizeof above, "%s", to);
-	r = folder_create_above(above, 0755)
-		    ?: path_put(to, saved, len, status->st_mode & 0644,
-				PUT_SYNC | PUT_SYNC_NAME);
+	r = folder_create_above(command_text(command, "%s", to), 0755);
+	if (r == 0)
+		r = path_put(to, saved, len, status->st_mode & 0644,
+			     PUT_SYNC | PUT_SYNC_NAME);
 	return r < 0 ? path_fail(&command->error, r, "write", to) : 0;
 }
 
@@ -234,15 +235,14 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 static int programs_link(struct restoring *restoring)
 {
 	struct command *command = restoring->command;
-	const char *folder = backup_text(command, "%s/manifests", restoring->setup.rundir);
+	const char *folder = command_text(command, "%s/manifests", restoring->setup.rundir);
 	json_t *program;
 	size_t i;
 
-	json_array_foreach(json_object_get(restoring->contents, "programs"), i, program)
-	{
-		const char *cell = contents_text(program, "cell"),
-			   *path = contents_text(program, "manifest");
-		const char *link = backup_text(command, "%s/%s.cell", folder, cell);
+	json_array_foreach(json_object_get(restoring->contents, "programs"), i, program) {
+		const char *cell = show_text(program, "cell"),
+			   *path = show_text(program, "manifest");
+		const char *link = command_text(command, "%s/%s.cell", folder, cell);
 
 		if (!cell_name_is_valid(cell) || path[0] != '/')
 			continue;
@@ -251,7 +251,7 @@ static int programs_link(struct restoring *restoring)
 				command,
 				"%s ran from '%s', which is not here: build or install it again",
 				cell, path);
-		else if (json_is_true(json_object_get(program, "by_path")) &&
+		else if (json_flag(program, "by_path") &&
 			 ((mkdir(folder, 0700) < 0 && errno != EEXIST) ||
 			  (symlink(path, link) < 0 && errno != EEXIST)))
 			return path_fail(&command->error, -errno, "make", link);
@@ -265,7 +265,7 @@ static int64_t time_ms_of(const json_t *contents)
 	int64_t ms = json_integer_value(json_object_get(contents, "time_ms"));
 
 	if (!ms)
-		(void)text_ticks_read(&ms, contents_text(contents, "time"), 3, TIME_STRICT);
+		(void)text_ticks_read(&ms, show_text(contents, "time"), 3, TIME_STRICT);
 	return ms;
 }
 
@@ -273,8 +273,12 @@ static int stage_unpack(struct restoring *restoring)
 {
 	int r = folder_create("state", &restoring->command->error);
 
-	r = r ?: file_read(restoring, "unpacking", is_wanted);
-	return r ?: tables_restore(restoring);
+	if (r < 0)
+		return r;
+	r = file_read(restoring, "unpacking", is_wanted);
+	if (r < 0)
+		return r;
+	return tables_restore(restoring);
 }
 
 static int settings_place(struct restoring *restoring)
@@ -287,14 +291,22 @@ static int stage_fill(struct restoring *restoring)
 	struct cell_error *err = &restoring->command->error;
 	int r = stage_unpack(restoring);
 
-	r = r ?: restored_bind_tables("state/celldb", err);
-	r = r ?: restored_end_tokens("state", time_ms_of(restoring->contents), err);
-	r = r ?: setup_make(&restoring->setup, NULL, err);
-	r = r ?: settings_place(restoring);
+	if (r < 0)
+		return r;
+	r = restored_bind_tables("state/celldb", err);
+	if (r < 0)
+		return r;
+	r = restored_end_tokens("state", time_ms_of(restoring->contents), err);
+	if (r < 0)
+		return r;
+	r = setup_make(&restoring->setup, NULL, err);
+	if (r < 0)
+		return r;
+	r = settings_place(restoring);
+	if (r < 0 || restoring->setup.is_made || restoring->options->same_node)
+		return r;
 	/* A new node must not found a mesh at the address of the old one. */
-	if (r == 0 && !restoring->setup.is_made && !restoring->options->same_node)
-		r = setup_drop_server(&restoring->setup, err);
-	return r;
+	return setup_drop_server(&restoring->setup, err);
 }
 
 static int stage_move(struct restoring *restoring, int statedir)
@@ -302,19 +314,21 @@ static int stage_move(struct restoring *restoring, int statedir)
 	struct cell_error *err = &restoring->command->error;
 	const char **names;
 	size_t n = 0;
-	int r = names_list(restoring, "state", &names, &n);
+	int r = backup_list(restoring->command, "state", "*", &names, &n);
 
-	if (r == 0 && syncfs(statedir) < 0)
+	if (r < 0)
+		return r;
+	if (syncfs(statedir) < 0)
 		return path_fail(err, -errno, "sync", restoring->setup.statedir);
-	for (size_t i = 0; r == 0 && i < n; i++)
-		if (renameat(AT_FDCWD, backup_text(restoring->command, "state/%s", names[i]),
+	for (size_t i = 0; i < n; i++)
+		if (renameat(AT_FDCWD, command_text(restoring->command, "state/%s", names[i]),
 			     statedir, names[i]) < 0)
 			return path_fail(err, -errno, "move the state of", names[i]);
-	if (r == 0 && (rmdir("state") < 0 ||
-		       renameat(statedir, RESTORE_STAGE, statedir, RESTORE_KEPT) < 0 ||
-		       fsync(statedir) < 0))
+	if (rmdir("state") < 0 ||
+	    renameat(statedir, RESTORE_STAGE, statedir, RESTORE_KEPT) < 0 ||
+	    fsync(statedir) < 0)
 		return path_fail(err, -errno, "finish", restoring->setup.statedir);
-	return r;
+	return 0;
 }
 
 static bool has_left_out(const json_t *contents, const char *name)
@@ -322,7 +336,7 @@ static bool has_left_out(const json_t *contents, const char *name)
 	const json_t *rows = json_object_get(contents, "left_out");
 
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		if (strcmp(contents_text(json_array_get(rows, i), "name"), name) == 0)
+		if (strcmp(show_text(json_array_get(rows, i), "name"), name) == 0)
 			return true;
 	return false;
 }
@@ -332,33 +346,28 @@ static void gaps_warn(struct restoring *restoring)
 {
 	const json_t *contents = restoring->contents,
 		     *rows = json_object_get(contents, "left_out");
-	const bool has_keys = json_is_true(json_object_get(contents, "keys"));
+	const bool has_keys = json_flag(contents, "keys");
 	struct command *command = restoring->command;
 	char path[PATH_MAX];
 
 	for (size_t i = 0; !has_keys && i < json_array_size(rows); i++) {
-		const char *name = contents_text(json_array_get(rows, i), "name");
+		const char *name = show_text(json_array_get(rows, i), "name");
 
 		if (flags_of(contents, name) == TREAT_KEY)
-			out_print(&command->err, OUT_WARN,
-				  "%s: warning: put '%s/%s' back before you start the node\n",
-				  command->name, restoring->setup.statedir,
-				  out_plain(path, sizeof path, name + strlen("state/")));
+			backup_warn(command, "put '%s/%s' back before you start the node",
+				    restoring->setup.statedir,
+				    out_plain(path, sizeof path, name + strlen("state/")));
 	}
 	if (has_left_out(contents, ONLINE_KEYS) && !restoring->db_keys)
-		out_print(
-			&command->err, OUT_WARN,
-			"%s: warning: no encrypted column can be read; if there is one, restore again with --db-keys\n",
-			command->name);
+		backup_warn(
+			command,
+			"no encrypted column can be read; if there is one, restore again with --db-keys");
 	if (json_object_get(contents, "is_part") && !restoring->is_part)
-		out_print(
-			&command->err, OUT_WARN,
-			"%s: warning: this is one node of a mesh's backup; only the whole file brings back replicated topics and tables\n",
-			command->name);
+		backup_warn(
+			command,
+			"this is one node of a mesh's backup; only the whole file brings back replicated topics and tables");
 	if (has_left_out(contents, "state/registry"))
-		out_print(&command->err, OUT_WARN,
-			  "%s: warning: the backup has no bundles: deploy each cell again\n",
-			  command->name);
+		backup_warn(command, "the backup has no bundles: deploy each cell again");
 }
 
 static int report(struct restoring *restoring)
@@ -368,8 +377,8 @@ static int report(struct restoring *restoring)
 	struct cell_arena *arena = cell_arena(command_call(command));
 	const char *keys =
 		path_exists(ONLINE_CONSENSUS)
-			? backup_text(command, "%s/" RESTORE_KEPT "/" ONLINE_CONSENSUS,
-				      statedir)
+			? command_text(command, "%s/" RESTORE_KEPT "/" ONLINE_CONSENSUS,
+				       statedir)
 			: NULL;
 	int r;
 
@@ -378,14 +387,14 @@ static int report(struct restoring *restoring)
 				  keys ? json_string(keys) : json_null());
 	r = contents_print(command, restoring->contents);
 	command_note(command, "restored %s as of %s, %s",
-		     contents_text(restoring->contents, "node"),
-		     contents_text(restoring->contents, "time"),
+		     show_text(restoring->contents, "node"),
+		     show_text(restoring->contents, "time"),
 		     restoring->options->same_node ? "with its own key"
 						   : "as a new node, in no mesh");
 	gaps_warn(restoring);
 	command_note(command, "start it: cell up%s",
-		     restoring->options->statedir ? backup_text(command, " --statedir %s",
-								shell_word(arena, statedir))
+		     restoring->options->statedir ? command_text(command, " --statedir %s",
+								 shell_word(arena, statedir))
 						  : "");
 	if (keys) {
 		command_note(
@@ -404,7 +413,7 @@ static int restore(struct restoring *restoring)
 	struct command *command = restoring->command;
 	cell_cleanup(fd_close) int statedir = statedir_take(restoring);
 	const char *stage =
-		backup_text(command, "%s/" RESTORE_STAGE, restoring->setup.statedir);
+		command_text(command, "%s/" RESTORE_STAGE, restoring->setup.statedir);
 	int r;
 
 	if (statedir < 0)
@@ -412,9 +421,11 @@ static int restore(struct restoring *restoring)
 	if (mkdir(stage, 0700) < 0 || chdir(stage) < 0)
 		return path_fail(&command->error, -errno, "make", stage);
 	r = stage_fill(restoring) ?: stage_move(restoring, statedir);
-	if (r < 0)
+	if (r < 0) {
 		(void)path_remove(stage, NULL);
-	return r ?: report(restoring);
+		return r;
+	}
+	return report(restoring);
 }
 
 int restore_stage(struct command *command, const struct core_node_status *node, int fd)
@@ -436,18 +447,44 @@ int restore_stage(struct command *command, const struct core_node_status *node, 
 	if (!realpath(settings.conf, setup->conf))
 		(void)snprintf(setup->conf, sizeof setup->conf, "%s", settings.conf);
 	bar_init(&restoring.bar, command);
-	r = file_read(&restoring, "checking", NULL) ?: stage_unpack(&restoring);
-	r = r ?: settings_place(&restoring);
+	r = file_read(&restoring, "checking", NULL);
+	if (r == 0)
+		r = stage_unpack(&restoring);
+	if (r == 0)
+		r = settings_place(&restoring);
 	if (r == 0)
 		gaps_warn(&restoring);
 	json_decref(restoring.contents);
 	return r;
 }
 
+/* Whether the options fit the backup of one node. */
+static int options_check(const struct restoring *restoring)
+{
+	const struct backup_options *options = restoring->options;
+	struct command *command = restoring->command;
+
+	if (options->without.n)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is the backup of one node, so leave out --without",
+				    restoring->path);
+	if (options->same_node && !json_flag(restoring->contents, "keys"))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"'%s' was made with --no-keys, so --same-node finds no key in it",
+			restoring->path);
+	if (options->same_node && has_left_out(restoring->contents, "state/gateway"))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"'%s' was made with --without gateway, so --same-node finds no key in it",
+			restoring->path);
+	return 0;
+}
+
 int backup_restore(struct command *command, const struct backup_options *options,
 		   const char *path)
 {
-	struct restoring restoring = {
+	cell_cleanup(restoring_deinit) struct restoring restoring = {
 		.command = command, .options = options, .path = path, .fd = -1
 	};
 	char db_keys[PATH_MAX];
@@ -455,26 +492,14 @@ int backup_restore(struct command *command, const struct backup_options *options
 
 	if (options->db_keys && !(restoring.db_keys = realpath(options->db_keys, db_keys)))
 		return path_fail(&command->error, -errno, "read", options->db_keys);
-	r = setup_find(&restoring.setup, options->statedir, &command->error)
-		    ?: file_check(&restoring);
-	if (r == 0 && json_object_get(restoring.contents, "nodes"))
-		return file_close(&restoring,
-				  mesh_restore(command, options, restoring.fd,
-					       restoring.contents, &restoring.bar));
-	if (r == 0 && options->without.n)
-		r = command_fail(command, CELL_INVALID_ARGUMENT,
-				 "'%s' is the backup of one node, so leave out --without",
-				 path);
-	if (r == 0 && options->same_node &&
-	    !json_is_true(json_object_get(restoring.contents, "keys")))
-		r = command_fail(
-			command, CELL_FAILED_PRECONDITION,
-			"'%s' was made with --no-keys, so --same-node finds no key in it",
-			path);
-	if (r == 0 && options->same_node && has_left_out(restoring.contents, "state/gateway"))
-		r = command_fail(
-			command, CELL_FAILED_PRECONDITION,
-			"'%s' was made with --without gateway, so --same-node finds no key in it",
-			path);
-	return file_close(&restoring, r ?: restore(&restoring));
+	r = setup_find(&restoring.setup, options->statedir, &command->error);
+	if (r < 0)
+		return r;
+	r = file_check(&restoring);
+	if (r < 0)
+		return r;
+	if (is_of_mesh(restoring.contents))
+		return mesh_restore(command, options, restoring.fd, restoring.contents,
+				    &restoring.bar);
+	return options_check(&restoring) ?: restore(&restoring);
 }

@@ -1,5 +1,4 @@
 #include "mesh.h"
-#include "treatment.h"
 
 #include "../node/node.h"
 
@@ -29,17 +28,30 @@ void save_leave_out(struct saving *saving, const char *what, const char *why)
 					      out_plain(text, sizeof text, why)));
 }
 
-static int names_list(struct saving *saving, const char *folder, const char *pattern,
-		      const char ***ret_names, size_t *ret_n)
+int save_blame(struct saving *saving, int code, const char *cell)
 {
-	return folder_list(folder, pattern, cell_arena(command_call(saving->command)),
-			   ret_names, ret_n, &saving->command->error);
+	const struct cell_error why = *backup_error(saving->command);
+
+	/* The cell is not to blame for these. */
+	if (code == -ENOSPC || code == -EDQUOT || code == CELL_CANCELLED)
+		return command_fail(saving->command, code, "%s", why.text);
+	return command_fail(saving->command, code, "%s: %s (`--without %s` saves the rest)",
+			    cell, why.text, cell);
+}
+
+/* Note in the list that CELL is saved. */
+static void cell_note(struct saving *saving, const char *cell, const char *how,
+		      uint64_t bytes)
+{
+	(void)json_array_append_new(saving->cells,
+				    json_pack("{s:s, s:s, s:I}", "cell", cell, "how", how,
+					      "bytes", (json_int_t)bytes));
 }
 
 static bool state_has(struct saving *saving, const char *path)
 {
 	return path_exists(
-		backup_text(saving->command, "%s/%s", saving->node.statedir, path));
+		command_text(saving->command, "%s/%s", saving->node.statedir, path));
 }
 
 bool save_is_without(const struct saving *saving, const char *cell)
@@ -75,12 +87,12 @@ static int conf_files_save(struct saving *saving, const char *folder, const char
 	struct command *command = saving->command;
 	const char **names;
 	size_t n = 0;
-	int r = names_list(saving, backup_text(command, "%s/%s", folder, below), pattern,
-			   &names, &n);
+	int r = backup_list(saving->command, command_text(command, "%s/%s", folder, below),
+			    pattern, &names, &n);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = file_save(saving, backup_text(command, "conf/%s%s", below, names[i]),
-			      backup_text(command, "%s/%s%s", folder, below, names[i]));
+		r = file_save(saving, command_text(command, "conf/%s%s", below, names[i]),
+			      command_text(command, "%s/%s%s", folder, below, names[i]));
 	return r;
 }
 
@@ -98,11 +110,13 @@ static int conf_save(struct saving *saving)
 	if (!realpath(settings.conf, path))
 		return path_fail(&saving->command->error, -errno, "read", settings.conf);
 	r = file_save(saving, "conf/node.conf", path);
+	if (r < 0)
+		return r;
 	*strrchr(path, '/') = '\0';
-	r = r ?: names_list(saving, path, "*.cell.d", &names, &n);
+	r = backup_list(saving->command, path, "*.cell.d", &names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = conf_files_save(saving, path,
-				    backup_text(saving->command, "%s/", names[i]), "*.conf");
+				    command_text(saving->command, "%s/", names[i]), "*.conf");
 	return r;
 }
 
@@ -116,7 +130,7 @@ static int manifests_save(struct saving *saving)
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		const char *name = cells[i].name, *path = cells[i].manifest;
-		const char *member = backup_text(command, "manifests/%s.cell", name);
+		const char *member = command_text(command, "manifests/%s.cell", name);
 
 		if (!path[0] || cell_path_is_below(path, saving->node.statedir) ||
 		    (program_cells()[0] && cell_path_is_below(path, program_cells())))
@@ -126,9 +140,10 @@ static int manifests_save(struct saving *saving)
 			saving->programs,
 			json_pack("{s:s, s:s, s:b}", "cell", name, "manifest", path,
 				  "by_path",
-				  path_exists(backup_text(command, "%s/%s",
-							  saving->node.rundir, member))));
-		save_leave_out(saving, name, backup_text(command, "the program of %s", path));
+				  path_exists(command_text(command, "%s/%s",
+							   saving->node.rundir, member))));
+		save_leave_out(saving, name,
+			       command_text(command, "the program of %s", path));
 	}
 	return r;
 }
@@ -161,42 +176,59 @@ void save_tables_begin(struct saving *saving)
 	saving->chunk = cell_stream_recv(saving->tables);
 }
 
-static int tables_receive(struct saving *saving, int tables, int keys)
+/* KEYS is -1 if they are left out. */
+static int chunk_write(struct saving *saving, const struct celldb_chunk *chunk, int tables,
+		       int keys)
 {
 	struct cell_error *err = &saving->command->error;
+	int r = fd_write_all(tables, chunk->data, chunk->n_data);
+
+	if (r == 0 && keys >= 0)
+		r = fd_write_all(keys, chunk->keys, chunk->n_keys);
+	if (r < 0)
+		return path_fail(err, r, "write in", saving->folder);
+	return saving->bar.watcher.on_bytes(&saving->bar.watcher, chunk->n_data, err);
+}
+
+static int tables_receive(struct saving *saving, int tables, int keys)
+{
 	const struct celldb_chunk *chunk;
 	int r = 0, end;
 
 	if (!saving->tables)
 		save_tables_begin(saving);
 	for (chunk = saving->chunk; chunk; chunk = cell_stream_recv(saving->tables)) {
-		r = fd_write_all(tables, chunk->data, chunk->n_data);
-		if (r == 0 && keys >= 0)
-			r = fd_write_all(keys, chunk->keys, chunk->n_keys);
-		r = r < 0 ? path_fail(err, r, "write in", saving->folder)
-			  : saving->bar.watcher.on_bytes(&saving->bar.watcher, chunk->n_data,
-							 err);
+		r = chunk_write(saving, chunk, tables, keys);
 		if (r < 0)
 			break;
 	}
 	end = cell_stream_end(saving->tables, NULL);
-	return r ?: end;
+	return r < 0 ? r : end;
 }
 
 static int tables_save(struct saving *saving, uint64_t *bytes)
 {
-	cell_cleanup(fd_close) int tables = spool_open(saving->command, saving->folder),
-				   keys = -1;
-	int r = tables < 0 ? tables : 0;
+	cell_cleanup(fd_close) int tables = spool_open(saving->command, saving->folder);
+	cell_cleanup(fd_close) int keys = -1;
+	int r;
 
-	if (saving->options->no_keys)
+	if (tables < 0)
+		return tables;
+	if (saving->options->no_keys) {
 		save_leave_out(saving, ONLINE_KEYS, "the keys of encrypted columns");
-	else if (r == 0 && (keys = spool_open(saving->command, saving->folder)) < 0)
-		r = keys;
+	} else {
+		keys = spool_open(saving->command, saving->folder);
+		if (keys < 0)
+			return keys;
+	}
 	bar_step(&saving->bar, "reading", "celldb", 0);
-	r = r ?: tables_receive(saving, tables, keys);
-	r = r ?: save_fd(saving, ONLINE_TABLES, tables, bytes);
-	return r == 0 && keys >= 0 ? save_fd(saving, ONLINE_KEYS, keys, bytes) : r;
+	r = tables_receive(saving, tables, keys);
+	if (r < 0)
+		return r;
+	r = save_fd(saving, ONLINE_TABLES, tables, bytes);
+	if (r < 0 || keys < 0)
+		return r;
+	return save_fd(saving, ONLINE_KEYS, keys, bytes);
 }
 
 /* Its command waits for a leader, and checks what it gets. */
@@ -210,7 +242,9 @@ static int consensus_save(struct saving *saving, uint64_t *bytes)
 	if (fd < 0)
 		return fd;
 	r = backup_run(saving->command, argv, fd);
-	return r ?: save_fd(saving, ONLINE_CONSENSUS, fd, bytes);
+	if (r < 0)
+		return r;
+	return save_fd(saving, ONLINE_CONSENSUS, fd, bytes);
 }
 
 /* The part has begun to read them, at the moment of the tables. */
@@ -222,13 +256,12 @@ static int topics_save(struct saving *saving)
 
 	if (!part || part->topics_file < 0)
 		return 0;
-	r = part_topics_finish(part)
-		    ?: save_fd(saving, ONLINE_TOPICS, part->topics_file, &bytes);
+	r = part_topics_finish(part);
+	if (r < 0)
+		return r;
+	r = save_fd(saving, ONLINE_TOPICS, part->topics_file, &bytes);
 	if (r == 0 && bytes)
-		(void)json_array_append_new(saving->cells,
-					    json_pack("{s:s, s:s, s:I}", "cell", "stream",
-						      "how", "online", "bytes",
-						      (json_int_t)bytes));
+		cell_note(saving, "stream", "online", bytes);
 	return r;
 }
 
@@ -249,9 +282,9 @@ static bool name_is_taken(struct saving *saving, const char *name)
 		return true;
 	/* An older cellcore does not say so. But a shipped cell has its facts beside it. */
 	manifest = page.cells->manifest;
-	return !path_exists(backup_text(saving->command, "%.*s%s.facts",
-					(int)(base_name(manifest) - manifest), manifest,
-					name));
+	return !path_exists(command_text(saving->command, "%.*s%s.facts",
+					 (int)(base_name(manifest) - manifest), manifest,
+					 name));
 }
 
 /* Find out who owns NAME in the state directory. False if it is no state folder. */
@@ -262,7 +295,7 @@ static bool folder_identify(struct saving *saving, const char *name, struct stat
 	bool is_taken;
 
 	if (!folder_name_parse(&folder.owner, name) ||
-	    !state_has(saving, backup_text(saving->command, "%s/", name)))
+	    !state_has(saving, command_text(saving->command, "%s/", name)))
 		return false;
 	facts = facts_shipped(folder.owner.cell);
 	is_taken = name_is_taken(saving, folder.owner.cell);
@@ -291,7 +324,7 @@ static void outside_note(struct saving *saving, const struct facts *facts)
 	if (!fact)
 		return;
 	len = strcspn(fact, " ");
-	save_leave_out(saving, backup_text(saving->command, "%.*s", (int)len, fact),
+	save_leave_out(saving, command_text(saving->command, "%.*s", (int)len, fact),
 		       fact + len + strspn(fact + len, " "));
 }
 
@@ -299,7 +332,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 {
 	struct command *command = saving->command;
 	const char *name = folder->owner.cell, *how = NULL;
-	const char *member = backup_text(command, "state/%s", folder->name);
+	const char *member = command_text(command, "state/%s", folder->name);
 	uint64_t bytes = 0;
 	int r = 0;
 
@@ -318,23 +351,15 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	else if (strcmp(folder->name, "consensus") == 0 && saves_replicated(saving) &&
 		 state_has(saving, "consensus/deployed"))
 		r = consensus_save(saving, &bytes);
-	how = bytes ? "online" : NULL;
-	r = r ?: save_folder(saving, folder, &how, &bytes);
-	if (r < 0) {
-		const struct cell_error why = command->error.code
-						      ? command->error
-						      : *cell_error(command_call(command));
-
-		/* The cell is not to blame for these. */
-		if (r == -ENOSPC || r == -EDQUOT || r == CELL_CANCELLED)
-			return command_fail(command, r, "%s", why.text);
-		return command_fail(command, r, "%s: %s (`--without %s` saves the rest)",
-				    name, why.text, name);
-	}
+	if (r < 0)
+		return save_blame(saving, r, name);
+	if (bytes)
+		how = "online";
+	r = save_folder(saving, folder, &how, &bytes);
+	if (r < 0)
+		return save_blame(saving, r, name);
 	if (how && cell_name_is_valid(name))
-		(void)json_array_append_new(saving->cells,
-					    json_pack("{s:s, s:s, s:I}", "cell", name, "how",
-						      how, "bytes", (json_int_t)bytes));
+		cell_note(saving, name, how, bytes);
 	return 0;
 }
 
@@ -347,9 +372,9 @@ static int master_key_note(struct saving *saving)
 
 	if (!state_has(saving, "secret") || state_has(saving, "secret/master.key"))
 		return 0;
-	r = names_list(saving,
-		       backup_text(saving->command, "%s/secret", saving->node.statedir),
-		       "*.sealed", &names, &n);
+	r = backup_list(saving->command,
+			command_text(saving->command, "%s/secret", saving->node.statedir),
+			"*.sealed", &names, &n);
 	if (r == 0 && n)
 		save_leave_out(saving, "cell-secret-key",
 			       "the master key: systemd keeps it, or it is lost");
@@ -365,40 +390,64 @@ static int order_save(struct saving *saving, const struct state_folder *folders,
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (treatment_order(folders[i].facts) == order)
 			r = cell_save(saving, &folders[i]);
-	return r ?: part_turn_end(saving);
+	if (r < 0)
+		return r;
+	return part_turn_end(saving);
+}
+
+/* A misspelled name would put into the file what was meant to stay out. */
+static int without_check(struct saving *saving, const char *const *folders, size_t n)
+{
+	const struct opts_list *without = &saving->options->without;
+
+	/* In a mesh, the cell may be on another node. */
+	if (saving->part)
+		return 0;
+	for (size_t i = 0; i < without->n; i++) {
+		const char *cell = without->items[i];
+		const char *apart =
+			command_text(saving->command, "%s" SHIPPED_STATE_SUFFIX, cell);
+
+		if (!strings_have(folders, n, cell) && !strings_have(folders, n, apart))
+			return command_fail(saving->command, CELL_NOT_FOUND,
+					    "--without: no cell '%s' has state here", cell);
+	}
+	return 0;
+}
+
+static int folders_save(struct saving *saving, const struct state_folder *folders, size_t n)
+{
+	int r = order_save(saving, folders, n, TREAT_FIRST);
+
+	if (r < 0)
+		return r;
+	r = part_snapshots_take(saving);
+	if (r < 0)
+		return r;
+	r = topics_save(saving);
+	for (enum treatment_order order = TREAT_NORMAL; r == 0 && order <= TREAT_LAST;
+	     order++)
+		r = order_save(saving, folders, n, order);
+	return r;
 }
 
 static int cells_save(struct saving *saving)
 {
-	const struct opts_list *without = &saving->options->without;
 	struct state_folder *folders;
 	const char **names;
-	size_t n = 0, n_folders = 0;
-	int r = names_list(saving, saving->node.statedir, "*", &names, &n);
+	size_t n, n_folders = 0;
+	int r = backup_list(saving->command, saving->node.statedir, "*", &names, &n);
 
-	/* In a mesh, the cell may be on another node. */
-	for (size_t i = 0; r == 0 && !saving->part && i < without->n; i++)
-		if (!strings_have(names, n, without->items[i]) &&
-		    !strings_have(names, n,
-				  backup_text(saving->command, "%s" SHIPPED_STATE_SUFFIX,
-					      without->items[i])))
-			return command_fail(saving->command, CELL_NOT_FOUND,
-					    "--without: no cell '%s' has state here",
-					    without->items[i]);
-	folders = cell_arena_calloc(cell_arena(command_call(saving->command)), n + 1,
-				    sizeof *folders);
-	if (!folders)
-		return command_fail(saving->command, -ENOMEM, "no memory for %zu folders", n);
+	if (r < 0)
+		return r;
+	r = without_check(saving, names, n);
+	if (r < 0)
+		return r;
+	folders = command_alloc(saving->command, n * sizeof *folders);
 	for (size_t i = 0; i < n; i++)
 		if (folder_identify(saving, names[i], &folders[n_folders]))
 			n_folders++;
-	r = r ?: order_save(saving, folders, n_folders, TREAT_FIRST);
-	r = r ?: part_snapshots_take(saving);
-	r = r ?: topics_save(saving);
-	for (enum treatment_order order = TREAT_NORMAL; r == 0 && order <= TREAT_LAST;
-	     order++)
-		r = order_save(saving, folders, n_folders, order);
-	return r ?: master_key_note(saving);
+	return folders_save(saving, folders, n_folders) ?: master_key_note(saving);
 }
 
 /*
@@ -407,8 +456,8 @@ static int cells_save(struct saving *saving)
  */
 static int outboxes_pause(struct saving *saving, const char *database, int *fd)
 {
-	const char *path = backup_text(saving->command, "%s/%s/" OUTBOX_PAUSE_FILE,
-				       saving->node.statedir, database);
+	const char *path = command_text(saving->command, "%s/%s/" OUTBOX_PAUSE_FILE,
+					saving->node.statedir, database);
 
 	if (!state_has(saving, database))
 		return 0;
@@ -431,12 +480,28 @@ static int state_save(struct saving *saving, const struct facts *facts)
 		facts = facts_next(facts);
 	if (!facts)
 		return cells_save(saving);
-	folder = backup_text(saving->command, "%s%s", facts->name,
-			     facts_state_suffix(facts, saving->node.statedir));
+	folder = command_text(saving->command, "%s%s", facts->name,
+			      facts_state_suffix(facts, saving->node.statedir));
 	r = outboxes_pause(saving, folder, &fd);
 	if (r < 0)
 		return r;
 	return state_save(saving, facts_next(facts));
+}
+
+static int members_write(struct saving *saving)
+{
+	int r = conf_save(saving);
+
+	if (r < 0)
+		return r;
+	r = manifests_save(saving);
+	if (r < 0)
+		return r;
+	r = state_save(saving, facts_next(NULL));
+	if (r < 0)
+		return r;
+	bar_step(&saving->bar, "finishing", "the file", 0);
+	return tar_finish(&saving->tar, saving->contents, &saving->command->error);
 }
 
 int save_node(struct saving *saving, int fd)
@@ -445,12 +510,8 @@ int save_node(struct saving *saving, int fd)
 	int r = tar_writer_init(&saving->tar, TAR_FORMAT, fd, &saving->bar.watcher,
 				cell_arena(command_call(command)), &command->error);
 
-	r = r ?: conf_save(saving);
-	r = r ?: manifests_save(saving);
-	r = r ?: state_save(saving, facts_next(NULL));
 	if (r == 0)
-		bar_step(&saving->bar, "finishing", "the file", 0);
-	r = r ?: tar_finish(&saving->tar, saving->contents, &command->error);
+		r = members_write(saving);
 	tar_writer_deinit(&saving->tar);
 	out_progress_end(&saving->bar.line);
 	return r;
@@ -521,15 +582,23 @@ int backup_save(struct command *command, const struct backup_options *options,
 {
 	cell_cleanup(target_close) struct target target = { .fd = -1 };
 	cell_cleanup(saving_deinit) struct saving saving = { 0 };
-	int r = path && !options->keep ? target_check_file(command, options, path) : 0;
+	int r = 0;
 
-	r = r ?: saving_init(&saving, command, options);
-	r = r ?: target_open(&target, command, options, &saving.node, path);
+	if (path && !options->keep)
+		r = target_check_file(command, options, path);
+	if (r < 0)
+		return r;
+	r = saving_init(&saving, command, options);
+	if (r < 0)
+		return r;
+	r = target_open(&target, command, options, &saving.node, path);
 	if (r < 0)
 		return r;
 	saving.folder = target.folder;
 	r = options->mesh ? mesh_save(&saving, &target) : node_save(&saving, &target);
-	r = r ?: contents_print(command, saving.contents);
+	if (r < 0)
+		return r;
+	r = contents_print(command, saving.contents);
 	if (r == 0)
 		target_note(&target, options->mesh ? "the mesh" : saving.node.node,
 			    saving.tar.bytes);

@@ -129,8 +129,8 @@ static int link_copy(struct walk *walk, int parent, const char *name,
 		return walk_fail(walk);
 	if (target[0] == '/' && target_is_outside(walk, target))
 		save_leave_out(walk->saving, target,
-			       backup_text(walk->saving->command, "the target of the link %s",
-					   walk->name));
+			       command_text(walk->saving->command,
+					    "the target of the link %s", walk->name));
 	return tar_add(&walk->saving->tar, walk->name, status, -1, target,
 		       &walk->saving->command->error);
 }
@@ -167,7 +167,7 @@ struct survey {
 
 static const char *path_of(struct saving *saving, const struct state_folder *folder)
 {
-	return backup_text(saving->command, "%s/%s", saving->node.statedir, folder->name);
+	return command_text(saving->command, "%s/%s", saving->node.statedir, folder->name);
 }
 
 /* FOLDER itself may be a link: only the node's owner can make that one. */
@@ -201,6 +201,7 @@ static int folder_copy(struct saving *saving, const struct state_folder *folder,
 		if (r != -EAGAIN &&
 		    (r < 0 || memcmp(survey->stamp, after.stamp, sizeof after.stamp) == 0))
 			return r;
+		saving->command->error.code = 0;
 		while (json_array_remove(saving->left_out, n_left_out) == 0)
 			continue;
 		r = tar_rewind(&saving->tar, &mark, &saving->command->error);

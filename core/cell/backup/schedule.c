@@ -1,5 +1,4 @@
-/* cell backup --every and --schedule. The cell `backup` keeps the schedule, and follows it.
- */
+/* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
 #include "backup.h"
 
 #include "backup.cell.h"
@@ -22,11 +21,11 @@ static size_t words_make(struct command *command, const struct backup_options *o
 	if (options->no_keys)
 		words[n++] = "--no-keys";
 	for (size_t i = 0; i < options->without.n; i++)
-		words[n++] = backup_text(command, "--without=%s", options->without.items[i]);
+		words[n++] = command_text(command, "--without=%s", options->without.items[i]);
 	if (options->pipe) {
-		words[n++] = backup_text(command, "--pipe=%s", options->pipe);
+		words[n++] = command_text(command, "--pipe=%s", options->pipe);
 	} else {
-		words[n++] = backup_text(command, "--keep=%" PRIu64, options->keep);
+		words[n++] = command_text(command, "--keep=%" PRIu64, options->keep);
 		words[n++] = folder;
 	}
 	return n;
@@ -39,7 +38,9 @@ static int folder_prepare(struct command *command, const char *path,
 	struct core_node_status node;
 	int r = core_status(command_call(command), &node);
 
-	r = r ?: target_make_folder(command, path);
+	if (r < 0)
+		return r;
+	r = target_make_folder(command, path);
 	if (r < 0)
 		return r;
 	if (!realpath(path, out))
@@ -84,8 +85,8 @@ static const char *line_of(struct command *command, const struct backup_schedule
 	const char *line = "cell backup";
 
 	for (size_t i = 0; i < schedule->n_words; i++)
-		line = backup_text(command, "%s %s", line,
-				   shell_word(arena, schedule->words[i]));
+		line = command_text(command, "%s %s", line,
+				    shell_word(arena, schedule->words[i]));
 	return line;
 }
 
@@ -104,7 +105,7 @@ static const char *period_of(struct command *command, uint64_t ms)
 
 	while (ms % units[i].ms)
 		i++;
-	return backup_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+	return command_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
 }
 
 int schedule_show(struct command *command)

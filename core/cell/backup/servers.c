@@ -7,14 +7,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 
-bool without_has_node(const struct opts_list *without, const char *node)
-{
-	for (size_t i = 0; i < without->n; i++)
-		if (without->items[i][0] == '@' && strcmp(without->items[i] + 1, node) == 0)
-			return true;
-	return false;
-}
-
 static int names_get(struct command *command, struct core_servers *ret)
 {
 	int r = core_get_servers(command_call(command), ret);
@@ -48,13 +40,13 @@ static int server_lose(struct servers *servers, struct server *server)
 static int server_send(struct servers *servers, struct server *server, const json_t *step)
 {
 	char *line = json_dumps(step, JSON_COMPACT);
-	int r = line ? 0 : no_memory(&servers->command->error, "a step");
+	int r;
 
-	if (line &&
-	    cell_stream_send(server->stream, &(struct backup_step){ .line = line }) < 0)
-		r = server_lose(servers, server);
+	if (!line)
+		return no_memory(&servers->command->error, "a step");
+	r = cell_stream_send(server->stream, &(struct backup_step){ .line = line });
 	free(line);
-	return r;
+	return r < 0 ? server_lose(servers, server) : 0;
 }
 
 static void warnings_print(struct command *command, const char *node, const char *text)
@@ -66,7 +58,7 @@ static void warnings_print(struct command *command, const char *node, const char
 
 		out_print(&command->err, OUT_WARN, "%s: %s\n", node,
 			  out_plain(plain, sizeof plain,
-				    backup_text(command, "%.*s", (int)len, text)));
+				    command_text(command, "%.*s", (int)len, text)));
 		text += len + (text[len] == '\n');
 	}
 }
@@ -88,7 +80,7 @@ static int server_receive(struct servers *servers, struct server *server)
 	code = json_integer_value(json_object_get(server->answer, "code"));
 	if (code < 0)
 		return command_fail(command, (int)code, "%s: %s", server->name,
-				    contents_text(server->answer, "error"));
+				    show_text(server->answer, "error"));
 	return 0;
 }
 
@@ -108,7 +100,9 @@ static int server_ask(struct servers *servers, struct server *server, json_t *st
 {
 	int r = server_send(servers, server, step);
 
-	return r ?: server_receive(servers, server);
+	if (r < 0)
+		return r;
+	return server_receive(servers, server);
 }
 
 int servers_ask_in_turn(struct servers *servers, json_t *step)
@@ -130,7 +124,7 @@ static int server_open(struct servers *servers, struct server *server, json_t *s
 {
 	struct command *command = servers->command;
 	struct cell_call *to = cell_to(command_call(command),
-				       backup_text(command, "backup@%s", server->name), 0);
+				       command_text(command, "backup@%s", server->name), 0);
 
 	server->stream = backup_session_open(cell_within_ms(to, MESH_LONG_MS)).stream;
 	return server_ask(servers, server, step);
@@ -146,10 +140,7 @@ int servers_open(struct servers *ret, struct command *command,
 	*ret = (struct servers){ .command = command };
 	if (r < 0)
 		return r;
-	ret->all = cell_arena_calloc(cell_arena(command_call(command)), names.n_nodes,
-				     sizeof *ret->all);
-	if (!ret->all)
-		return no_memory(&command->error, "%zu servers", names.n_nodes);
+	ret->all = command_alloc(command, names.n_nodes * sizeof *ret->all);
 	for (size_t i = 0; i < names.n_nodes; i++)
 		if (!without_has_node(without, names.nodes[i]))
 			ret->all[ret->n++].name = names.nodes[i];

@@ -12,11 +12,6 @@
 #include <sys/ioctl.h>
 #include <time.h>
 
-/* The end of a name in such a folder: the time in UTC, as 20261230-223500.123. */
-#define DIGITS_2     "[0-9][0-9]"
-#define DIGITS_3     DIGITS_2 "[0-9]"
-#define TIME_PATTERN DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
-
 /* ---- files without a name, which vanish if we are killed ---- */
 
 /* Where the file system has none, *RET_NAME is a name that the caller must remove. */
@@ -29,7 +24,7 @@ static int unnamed_open(struct command *command, const char *folder, const char 
 		(void)snprintf(name, sizeof name, "%s/.cell-backup-XXXXXX", folder);
 		fd = mkostemp(name, O_CLOEXEC);
 		if (fd >= 0)
-			*ret_name = backup_text(command, "%s", name);
+			*ret_name = command_text(command, "%s", name);
 	}
 	return fd < 0 ? path_fail(&command->error, -errno, "write in", folder) : fd;
 }
@@ -78,9 +73,8 @@ int target_check_file(struct command *command, const struct backup_options *opti
 
 int target_make_folder(struct command *command, const char *path)
 {
-	char *above = cell_arena_strdup(cell_arena(command_call(command)), path);
 	struct stat status;
-	int r = above ? folder_create_above(above, 0755) : -ENOMEM;
+	int r = folder_create_above(command_text(command, "%s", path), 0755);
 
 	if (r == 0 && mkdir(path, 0700) < 0 && errno != EEXIST)
 		r = -errno;
@@ -100,10 +94,10 @@ static void name_choose(struct target *target, const char *node)
 
 	(void)clock_gettime(CLOCK_REALTIME, &now);
 	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
-	target->stem = backup_text(target->command, "%s%s", node,
-				   target->options->mesh ? ".mesh" : "");
-	target->path = backup_text(target->command, "%s/%s-%s.%03ld.tar", target->folder,
-				   target->stem, text, now.tv_nsec / 1000000);
+	target->stem = command_text(target->command, "%s%s", node,
+				    target->options->mesh ? ".mesh" : "");
+	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", target->folder,
+				    target->stem, text, now.tv_nsec / 1000000);
 }
 
 int target_open(struct target *ret, struct command *command,
@@ -124,8 +118,8 @@ int target_open(struct target *ret, struct command *command,
 		ret->path = path;
 		ret->folder = ".";
 		if (strchr(path, '/'))
-			ret->folder = backup_text(command, "%.*s",
-						  (int)(base_name(path) - path), path);
+			ret->folder = command_text(command, "%.*s",
+						   (int)(base_name(path) - path), path);
 	}
 	if (ret->path && target_check_place(command, ret->folder, node->statedir) < 0)
 		return command->error.code;
@@ -144,13 +138,13 @@ void target_close(struct target *target)
 static int publish(struct target *target)
 {
 	struct command *command = target->command;
-	const char *own = backup_text(command, "/proc/self/fd/%d", target->fd);
+	const char *own = command_text(command, "/proc/self/fd/%d", target->fd);
 	const char *path = target->path, *first = path;
 	int r = fsync(target->fd);
 
 	/* A link cannot replace a file. */
 	if (target->options->force)
-		first = backup_text(command, "%s.%d", path, (int)getpid());
+		first = command_text(command, "%s.%d", path, (int)getpid());
 	if (r == 0 && !target->temporary) {
 		r = linkat(AT_FDCWD, own, AT_FDCWD, first, AT_SYMLINK_FOLLOW);
 		target->temporary = r == 0 && first != path ? first : NULL;
@@ -161,27 +155,24 @@ static int publish(struct target *target)
 	return folder_sync(target->folder, &command->error);
 }
 
-/* The new backup stays, also if the clock was set back. */
-static int old_ones_remove(const struct target *target)
+static int expired_remove(const struct target *target)
 {
 	struct command *command = target->command;
 	const char **names;
-	size_t n = 0;
-	int r = folder_list(target->folder,
-			    backup_text(command, "%s-" TIME_PATTERN ".tar", target->stem),
-			    cell_arena(command_call(command)), &names, &n, &command->error);
+	size_t n;
+	int r = backup_list(command, target->folder, "*", &names, &n);
 
-	for (size_t i = 0, n_left = n; r == 0 && i < n && n_left > target->options->keep;
-	     i++) {
-		const char *path = backup_text(command, "%s/%s", target->folder, names[i]);
+	if (r < 0)
+		return r;
+	n = plan_expired(names, n, target->stem, base_name(target->path),
+			 target->options->keep);
+	for (size_t i = 0; i < n; i++) {
+		const char *path = command_text(command, "%s/%s", target->folder, names[i]);
 
-		if (strcmp(path, target->path) == 0)
-			continue;
 		if (unlink(path) < 0 && errno != ENOENT)
-			r = path_fail(&command->error, -errno, "remove", path);
-		n_left--;
+			return path_fail(&command->error, -errno, "remove", path);
 	}
-	return r;
+	return 0;
 }
 
 static int pipe_fill(int from, int to)
@@ -261,7 +252,9 @@ int target_finish(struct target *target)
 	if (target->options->pipe)
 		return pipe_run(target);
 	r = publish(target);
-	return r == 0 && target->options->keep ? old_ones_remove(target) : r;
+	if (r < 0 || !target->options->keep)
+		return r;
+	return expired_remove(target);
 }
 
 void target_note(const struct target *target, const char *what, uint64_t bytes)
@@ -270,7 +263,7 @@ void target_note(const struct target *target, const char *what, uint64_t bytes)
 	char size[OUT_NUMBER_SIZE];
 
 	command_note(command, "saved %s %s, %s, %s", what,
-		     target->path ? backup_text(command, "in '%s'", target->path)
+		     target->path ? command_text(command, "in '%s'", target->path)
 				  : "through the command",
 		     out_bytes(size, bytes),
 		     target->options->no_keys ? "without its keys"

@@ -1,0 +1,198 @@
+#include "plan.h"
+
+#include <cell/internal/show.h>
+#include <cell/internal/text.h>
+#include <fnmatch.h>
+
+#define TAR_BLOCK_BYTES 512
+
+/* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
+ */
+#define DIGITS_2 "[0-9][0-9]"
+#define DIGITS_3 DIGITS_2 "[0-9]"
+#define NAME_END "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3 ".tar"
+
+bool json_array_has(const json_t *array, const json_t *value)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (json_equal(json_array_get(array, i), value))
+			return true;
+	return false;
+}
+
+static bool names_node(const char *word, const char *node)
+{
+	return word[0] == '@' && strcmp(word + 1, node) == 0;
+}
+
+bool without_has_node(const struct opts_list *without, const char *node)
+{
+	for (size_t i = 0; i < without->n; i++)
+		if (names_node(without->items[i], node))
+			return true;
+	return false;
+}
+
+/* ---- saving ---- */
+
+/* Each member has copies of what is replicated. This node's copies need not travel. */
+struct server *plan_main(struct server *servers, size_t n, const char *own)
+{
+	struct server *chosen = NULL;
+
+	for (size_t i = 0; i < n; i++)
+		if (json_flag(servers[i].answer, "is_member") &&
+		    (!chosen || strcmp(servers[i].name, own) == 0))
+			chosen = &servers[i];
+	return chosen;
+}
+
+/* The list has the place of each node's backup, so a restore need not unpack the file. */
+void plan_add_node(json_t *contents, const char *node, bool is_main, const json_t *part,
+		   uint64_t bytes, uint64_t end)
+{
+	const uint64_t padding = -bytes % TAR_BLOCK_BYTES;
+	json_t *left_out = json_object_get(contents, "left_out");
+	json_t *row =
+		json_pack("{s:s, s:b, s:I, s:I}", "node", node, "is_main", is_main, "offset",
+			  (json_int_t)(end - padding - bytes), "bytes", (json_int_t)bytes);
+	size_t i;
+
+	(void)json_array_append_new(json_object_get(contents, "nodes"), row);
+	json_array_foreach(json_object_get(part, "cells"), i, row) {
+		json_t *copy = json_copy(row);
+
+		(void)json_object_set_new(copy, "cell",
+					  json_sprintf("%s@%s", show_text(row, "cell"),
+						       node));
+		(void)json_array_append_new(json_object_get(contents, "cells"), copy);
+	}
+	json_array_foreach(json_object_get(part, "left_out"), i, row)
+		if (!json_array_has(left_out, row))
+			(void)json_array_append(left_out, row);
+	(void)json_array_extend(json_object_get(contents, "programs"),
+				json_object_get(part, "programs"));
+}
+
+/* NEWEST is not the last name if the clock was set back. */
+size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
+		    uint64_t keep)
+{
+	size_t n_older = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const char *end = text_after(names[i], stem);
+
+		if (end && fnmatch(NAME_END, end, 0) == 0 && strcmp(names[i], newest) != 0)
+			names[n_older++] = names[i];
+	}
+	return n_older < keep ? 0 : n_older + 1 - keep;
+}
+
+/* ---- restoring ---- */
+
+/* WORD is a value of --without. */
+static int without_check(const json_t *nodes, const char *word, struct cell_error *err)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(nodes, i, row) {
+		if (!names_node(word, show_text(row, "node")))
+			continue;
+		if (!json_flag(row, "is_main"))
+			return 0;
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s has the replicated tables: leave out another node",
+				 word);
+	}
+	return cell_fail(err, CELL_NOT_FOUND,
+			 "--without takes @NODE of a saved node, not '%s'", word);
+}
+
+static struct server *server_named(struct server *servers, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(servers[i].name, name) == 0)
+			return &servers[i];
+	return NULL;
+}
+
+/* The first server that has no saved node yet. */
+static struct server *server_vacant(struct server *servers, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!servers[i].saved)
+			return &servers[i];
+	return NULL;
+}
+
+int plan_assign(struct server *servers, size_t n, const json_t *nodes,
+		const struct opts_list *without, struct server **ret_main,
+		struct cell_error *err)
+{
+	const json_t *row;
+	size_t i;
+
+	for (i = 0; i < without->n; i++) {
+		int r = without_check(nodes, without->items[i], err);
+
+		if (r < 0)
+			return r;
+	}
+	json_array_foreach(nodes, i, row) {
+		struct server *namesake = server_named(servers, n, show_text(row, "node"));
+
+		if (namesake && !without_has_node(without, namesake->name))
+			namesake->saved = row;
+	}
+	json_array_foreach(nodes, i, row) {
+		const char *node = show_text(row, "node");
+		struct server *server = server_vacant(servers, n);
+
+		if (without_has_node(without, node) || server_named(servers, n, node))
+			continue;
+		if (!server)
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"the backup has %zu nodes, and this mesh %zu server%s: add "
+				"servers, or leave out the local state of a node with "
+				"--without @NODE",
+				json_array_size(nodes), n, n == 1 ? "" : "s");
+		server->saved = row;
+	}
+	for (i = 0; i < n; i++)
+		if (json_flag(servers[i].saved, "is_main")) {
+			*ret_main = &servers[i];
+			return 0;
+		}
+	return cell_fail(err, CELL_DATA_LOSS,
+			 "the backup has no node with the replicated tables");
+}
+
+int plan_progress(const struct server *servers, size_t n, const char *id,
+		  struct cell_error *err)
+{
+	const struct server *occupied = NULL;
+	bool has_begun = false;
+
+	for (size_t i = 0; i < n; i++) {
+		const json_t *answer = servers[i].answer;
+		const char *begun = show_text(answer, "id");
+
+		if (json_flag(answer, "is_whole") && strcmp(begun, id) == 0)
+			return PLAN_DATA_IS_WHOLE;
+		if (json_flag(answer, "is_whole"))
+			return cell_fail(err, CELL_FAILED_PRECONDITION,
+					 "the restore of %s is not finished: run it again",
+					 begun);
+		has_begun |= *begun != '\0';
+		if (!occupied && json_object_get(answer, "has"))
+			occupied = &servers[i];
+	}
+	if (has_begun || !occupied)
+		return 0;
+	return cell_fail(err, CELL_ALREADY_EXISTS,
+			 "%s has %s already; a mesh is restored only on new servers",
+			 occupied->name, show_text(occupied->answer, "has"));
+}

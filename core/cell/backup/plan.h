@@ -1,0 +1,68 @@
+/*
+ * The decisions of backups and restores: what a mesh's file lists, which server gets which
+ * saved node, and which old backups go. Pure. Errors have their text in ERR.
+ */
+#pragma once
+
+#include <cell/error.h>
+#include <cell/internal/opts.h>
+#include <jansson.h>
+
+struct server {
+	const char *name;
+	struct cell_stream *stream; /* its session */
+	json_t *answer;             /* to the last step */
+	const json_t *saved;        /* in a restore: its row of `nodes`, or NULL */
+};
+
+/* Whether KEY of OBJECT is true. */
+static inline bool json_flag(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+bool json_array_has(const json_t *array, const json_t *value);
+
+/* Whether WITHOUT has "@NODE". */
+bool without_has_node(const struct opts_list *without, const char *node);
+
+/* ---- saving ---- */
+
+/*
+ * The one of the N SERVERS that saves what is replicated. It is a member of the consensus
+ * cluster, and OWN if possible. NULL if none is a member.
+ */
+struct server *plan_main(struct server *servers, size_t n, const char *own);
+
+/*
+ * Add the backup of NODE, with its list PART, to CONTENTS, the list of a mesh's file. That
+ * backup has BYTES, and is the last member in the first END bytes of the file.
+ */
+void plan_add_node(json_t *contents, const char *node, bool is_main, const json_t *part,
+		   uint64_t bytes, uint64_t end);
+
+/*
+ * Of the N sorted NAMES of a folder, find the backups that are named STEM-TIME.tar and are
+ * not among the last KEEP. They move to the front; returns their number. NEWEST always stays.
+ */
+size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
+		    uint64_t keep);
+
+/* ---- restoring ---- */
+
+/*
+ * Give each row of NODES, unless WITHOUT names it, to one of the N SERVERS: to that of its
+ * name, or else to the first that is free. *RET_MAIN gets the replicated tables.
+ */
+int plan_assign(struct server *servers, size_t n, const json_t *nodes,
+		const struct opts_list *without, struct server **ret_main,
+		struct cell_error *err);
+
+enum { PLAN_DATA_IS_WHOLE = 1 };
+
+/*
+ * Whether the backup ID may be restored, by the answers of the N SERVERS to the step "look".
+ * 0: from the start. PLAN_DATA_IS_WHOLE: an earlier run has restored the data. Or an error.
+ */
+int plan_progress(const struct server *servers, size_t n, const char *id,
+		  struct cell_error *err);
