@@ -81,11 +81,12 @@ static json_t *summary_json(struct command *command, const struct app *app)
 				     "app=name release env host");
 	json_t *cells = json_array();
 
-	for (size_t i = 0; i < app->n_cells; i++)
-		if (app_has(app, app->cells[i].deployment))
-			(void)json_array_append_new(cells,
-						    json_string(
-							    app->cells[i].deployment->cell));
+	for (size_t i = 0; i < app->n_cells; i++) {
+		const struct deploy_deployment *wanted = app->cells[i].deployment;
+
+		if (app_has(app, wanted))
+			(void)json_array_append_new(cells, json_string(wanted->cell));
+	}
 	(void)json_object_set_new(summary, "cells", cells);
 	(void)json_object_set_new(summary, "state", json_string(app_state(command, app)));
 	return summary;
@@ -115,7 +116,9 @@ static int list(struct command *command)
 		if (!err && app.current)
 			(void)json_array_append_new(rows, summary_json(command, &app));
 	}
-	return err ? err : show_json(command, json_pack("{s:O}", "apps", rows), &listing);
+	if (err)
+		return err;
+	return show_json(command, json_pack("{s:O}", "apps", rows), &listing);
 }
 
 static void settings_add(json_t *rows, const struct deploy_deployment *wanted)
@@ -249,7 +252,7 @@ int app_history(struct command *command, const struct app *app)
 
 /* ---- remove ---- */
 
-static void removal_tell(struct command *command, const struct erasing *erasing)
+static void removal_print(struct command *command, const struct erasing *erasing)
 {
 	const char *item;
 	json_t *value;
@@ -267,11 +270,14 @@ static json_t *removal_json(const struct change *change, const struct erasing *e
 
 	for (size_t i = 0; i < change->n_steps; i++)
 		(void)json_array_append_new(cells, json_string(change->steps[i].cell));
-	json_object_foreach(erasing->deleted, item, value)(void)
-		json_array_append_new(deleted, json_string(item));
-	json_object_foreach(erasing->kept, item, value)(void)
-		json_array_append_new(kept,
-				      json_pack("{s:s, s:O}", "item", item, "reason", value));
+	json_object_foreach(erasing->deleted, item, value) {
+		(void)json_array_append_new(deleted, json_string(item));
+	}
+	json_object_foreach(erasing->kept, item, value) {
+		json_t *row = json_pack("{s:s, s:O}", "item", item, "reason", value);
+
+		(void)json_array_append_new(kept, row);
+	}
 	return json_pack("{s:s, s:o, s:o, s:o}", "app", change->name, "cells", cells,
 			 "deleted", deleted, "kept", kept);
 }
@@ -291,7 +297,7 @@ static int remove_app(struct command *command, const struct options *o, const st
 		return err;
 	if (command->is_json)
 		return command_json(command, removal_json(&change, &erasing));
-	removal_tell(command, &erasing);
+	removal_print(command, &erasing);
 	if (o->removes_data)
 		command_note(command,
 			     "%s is removed; its state folders, logs and secrets stay",
@@ -303,9 +309,9 @@ static int remove_app(struct command *command, const struct options *o, const st
 	return 0;
 }
 
-/* ---- which ---- */
+/* ---- choosing the application ---- */
 
-/* That of the nearest NAME.app. A server has none, so else the only one of the mesh. */
+/* The nearest NAME.app names the application. Without one, the mesh must have just one. */
 static int name_choose(struct command *command, const char **ret_name)
 {
 	struct app_file file;

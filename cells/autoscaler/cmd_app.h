@@ -2,8 +2,8 @@
  * Applications: several deployments that change as one. See cell-app(5).
  *
  * An application has no record of its own. Each revision that one of its deploys makes names
- * it, with the number of that release and the bundles of all its cells. So the deployments
- * and their histories tell all, and there is nothing that could disagree with them.
+ * it, with the number of that release and the bundles of all its cells. So all is read from
+ * the deployments and their histories, and no second record can disagree with them.
  *
  * All results live in the command's call. Errors are as in cmd.h.
  */
@@ -19,27 +19,30 @@ extern const struct verb app_verb;
 
 struct app {
 	const char *name;
-	/* Of each cell that belongs or belonged to it. Its deployment may have ended. */
+	/* The status of each cell that belongs or belonged to it. Some may have ended. */
 	struct autoscaler_status *cells;
-	struct deploy_deployment *deployments; /* the same, without their states */
+	struct deploy_deployment *deployments; /* of those cells */
 	size_t n_cells;
 	const struct deploy_application *current; /* NULL: none of its cells is deployed */
-	uint64_t last_release;                    /* also if it failed; 0: none */
+	uint64_t last_release;                    /* it may have failed; 0: none */
 };
 
 /* The names of the applications that have deployed cells, sorted. */
 int app_names(struct command *command, const char ***ret_names, size_t *ret_n);
 
-/* It is no error if the mesh has never heard of NAME. */
+/* Read the application NAME. An unknown name is no error: the result has no cells. */
 int app_get(struct command *command, const char *name, struct app *ret_app);
 
-/* CELL_NOT_FOUND, with a text that says what else is there. */
+/* Fail with CELL_NOT_FOUND for NAME, and suggest a similar name. */
 int app_unknown(struct command *command, const char *name);
+
+/* The deployment of CELL if it belongs or belonged to APP; else NULL. */
+const struct deploy_deployment *app_deployment(const struct app *app, const char *cell);
 
 /* Whether WANTED is deployed now, as a cell of APP. */
 bool app_has(const struct app *app, const struct deploy_deployment *wanted);
 
-/* The same, or its deployment has ended, and was a part of APP until then. */
+/* Whether WANTED is a cell of APP, or was one when its deployment ended. */
 bool app_had_last(const struct app *app, const struct deploy_deployment *wanted);
 
 /* A revision of MEMBER's bundle that once passed all gates; NULL if the history has none. */
@@ -54,21 +57,23 @@ const struct deploy_past *app_first_past(const struct app *app,
 /* A cell that is not as the current release says; NULL if APP is whole. */
 const char *app_stray_cell(const struct app *app);
 
-/* The release NUMBER, or (0) the last one before the current; NULL unless it once ran whole.
+/*
+ * Find the release NUMBER; with 0, the last one before the current one. Only releases that
+ * once ran on all their cells count. NULL if there is none.
  */
 const struct deploy_application *app_earlier(const struct app *app, uint64_t number);
 
-/* ---- cmd_app_change.c: from what runs to something else ---- */
+/* ---- cmd_app_change.c: changing what runs ---- */
 
-/* One cell's part. */
+/* What a change does to one cell. */
 struct step {
 	const char *cell;
-	bool ends;              /* else VERSION comes */
+	bool ends;              /* the cell is removed, and VERSION is not used */
 	struct version version; /* its policy names the application */
 	struct options o;
-	const struct deploy_deployment
-		*before;           /* set by change_prepare(); NULL: not deployed */
-	struct deploy_order order; /* the same */
+	/* change_prepare() sets these. */
+	const struct deploy_deployment *before; /* NULL: the cell is not deployed */
+	struct deploy_order order;
 };
 
 struct change {
@@ -83,18 +88,15 @@ struct change change_new(struct command *command, const struct app *app, size_t 
 /* Add a step that ends each cell of APP for which CHANGE has none. Callers end first. */
 void change_add_ends(struct change *change, const struct app *app);
 
-/* All checks of all steps. Changes nothing. */
+/* Check all steps, and prepare their orders. It changes nothing in the mesh. */
 int change_prepare(struct command *command, struct change *change);
 
 /* Take the steps. If one fails, or on Ctrl-C, take back those before it. */
 int change_apply(struct command *command, const struct change *change);
 
-/* End the deployment of CELL, and wait for its instances to end. */
-int cell_end(struct command *command, const char *cell);
-
 /* ---- cmd_app_pack.c ---- */
 
-/* The steps that make the cells of FILE run as ENV says, with the options O. */
+/* Pack the cells of FILE, and make the steps that run them as ENV and O say. */
 int app_pack(struct command *command, const struct options *o, const struct app_file *file,
 	     const struct app_env *env, const struct app *app, struct change *ret_change);
 
@@ -109,14 +111,14 @@ struct declared {
 struct declared_list {
 	struct declared *items; /* sorted by name */
 	size_t n;
-	bool is_known; /* not if the program registers itself */
+	bool is_known; /* false if the program registers itself */
 };
 
-/* What RELEASE holds for BUNDLE. */
+/* List what BUNDLE declares, by its RELEASE. */
 struct declared_list declared_list(struct command *command,
 				   const struct deploy_release *release, const char *bundle);
 
-/* NULL if LIST has none of that NAME. */
+/* The item NAME of LIST, or NULL. */
 struct declared *declared_find(const struct declared_list *list, const char *name);
 
 /* ---- cmd_app_erase.c ---- */
@@ -131,7 +133,7 @@ struct erasing {
 /* Make sure that all members would delete the data of APP. ERASING starts zeroed. */
 int erasing_begin(struct command *command, const struct app *app, struct erasing *erasing);
 
-/* Delete it, once the cells have ended. */
+/* Delete the data. The cells must have ended. */
 int erasing_run(struct command *command, const struct app *app, struct erasing *erasing);
 
 void erasing_deinit(struct erasing *erasing);
@@ -149,15 +151,16 @@ int plan_version(struct command *command, const struct options *o,
 
 /*
  * Run this command on a server of its --env. With a FILE, send that and the files of its
- * cells along. Returns only if that has not begun.
+ * cells along. It returns only after an error before the remote command began.
  */
 int app_ship(struct command *command, const struct options *o, const struct app_file *file);
 
 /* ---- cmd_app_deploy.c ---- */
 
-/* PATH is as for app_file_read(). */
+/* Deploy the application at PATH, which is as for app_file_read(). */
 int app_deploy(struct command *command, const struct options *o, const char *path);
 
+/* Deploy the cells of an earlier release again, as a new release. */
 int app_undo(struct command *command, const struct options *o, const struct app *app);
 
 /* Refuse to deploy CELL alone if it belongs to an application, unless O forces it. */
@@ -165,6 +168,7 @@ int app_check_alone(struct command *command, const struct options *o, const char
 
 /* ---- cmd_app.c ---- */
 
+/* Print the cells, settings and declarations of APP. */
 int app_show(struct command *command, const struct app *app);
 
 /* List the releases that the histories of its cells still have. */

@@ -14,16 +14,14 @@ struct change change_new(struct command *command, const struct app *app, size_t 
 
 static void end_add(struct change *change, const struct app *app, const char *cell)
 {
+	const struct deploy_deployment *wanted = app_deployment(app, cell);
+
 	for (size_t i = 0; i < change->n_steps; i++)
 		if (strcmp(change->steps[i].cell, cell) == 0)
 			return;
-	for (size_t i = 0; i < app->n_cells; i++) {
-		const struct deploy_deployment *wanted = app->cells[i].deployment;
-
-		if (strcmp(wanted->cell, cell) == 0 && app_has(app, wanted))
-			change->steps[change->n_steps++] =
-				(struct step){ .cell = cell, .ends = true };
-	}
+	if (wanted && app_has(app, wanted))
+		change->steps[change->n_steps++] =
+			(struct step){ .cell = cell, .ends = true };
 }
 
 void change_add_ends(struct change *change, const struct app *app)
@@ -94,7 +92,7 @@ int change_prepare(struct command *command, struct change *change)
 	return check_topics_between(command, cells, n, has_replicated);
 }
 
-/* ---- forward ---- */
+/* ---- applying ---- */
 
 static const struct options waiting = { .instances = UNSET };
 
@@ -103,10 +101,13 @@ static int order_follow(struct command *command, const struct deploy_order *orde
 	struct deploy_deployment result;
 	int err = order_submit(command, order, &result);
 
-	return err ? err : follow(command, &waiting, &result, 0);
+	if (err)
+		return err;
+	return follow(command, &waiting, &result, 0);
 }
 
-int cell_end(struct command *command, const char *cell)
+/* It waits for the instances to end. */
+static int deployment_end(struct command *command, const char *cell)
 {
 	int err = order_follow(command, &(struct deploy_order){ .verb = DEPLOY_VERB_FORGET,
 								.cell = cell });
@@ -127,20 +128,19 @@ static int step_apply(struct command *command, const struct step *step)
 	int err;
 
 	if (step->ends)
-		return cell_end(command, step->cell);
+		return deployment_end(command, step->cell);
 	if (step->order.release || step->before->rollout || changes_count(step))
 		return release_submit(command, &step->o, &step->version, &step->order);
-	/* Its troubles are not this deploy's, which may be their cure. So nothing is awaited.
-	 */
+	/* Do not wait for an unchanged cell: it may be unhealthy until a later step. */
 	err = order_submit(command, &step->order, &(struct deploy_deployment){ 0 });
 	if (!err)
 		command_note(command, "%s is unchanged", step->cell);
 	return err;
 }
 
-/* ---- back ---- */
+/* ---- reverting ---- */
 
-/* The old version has passed all checks once, and it lacks what the new one has added. */
+/* Force it: the checks would refuse a version that lacks what the new one has added. */
 static int version_restore(struct command *command, const struct step *step)
 {
 	const struct deploy_deployment *before = step->before;
@@ -154,7 +154,9 @@ static int version_restore(struct command *command, const struct step *step)
 	struct version version;
 	int err = version_fetch(command, old, &version);
 
-	return err ? err : release(command, &o, &version, false);
+	if (err)
+		return err;
+	return release(command, &o, &version, false);
 }
 
 static bool is_same_placement(struct command *command, const struct deploy_placement *a,
@@ -167,7 +169,7 @@ static bool is_same_placement(struct command *command, const struct deploy_place
 	return x.at && y.at && x.len == y.len && memcmp(x.at, y.at, x.len) == 0;
 }
 
-/* An order that was refused has changed nothing, and this one would be refused, too. */
+/* It sends no needless order: if the deploy's order was refused, so would this one be. */
 static int count_restore(struct command *command, const struct deploy_deployment *before,
 			 const struct deploy_deployment *now)
 {
@@ -194,10 +196,11 @@ static int step_revert(struct command *command, const struct step *step)
 
 	if (err || !now)
 		return err;
-	/* If not, the gate has rolled it back, or somebody else has deployed since. */
+	/* Another bundle means that the gate has rolled back, or somebody else has deployed.
+	 */
 	is_ours = strcmp(revision_wanted(now)->bundle, step->version.bundle.hash) == 0;
 	if (!before || !before->stable)
-		return is_ours ? cell_end(command, step->cell) : 0;
+		return is_ours ? deployment_end(command, step->cell) : 0;
 	err = count_restore(command, before, now);
 	if (err || !is_ours)
 		return err;
@@ -206,7 +209,7 @@ static int step_revert(struct command *command, const struct step *step)
 								    .cell = step->cell });
 		if (err != CELL_FAILED_PRECONDITION)
 			return err;
-		/* It has passed its last gate just now. */
+		/* The rollout has just passed its last gate, so it cannot be aborted. */
 	} else if (now->stable == before->stable) {
 		return 0;
 	}

@@ -1,5 +1,6 @@
-/* What a version declares, as a list for people: tables, topics, groups, jobs and routes. */
+/* Lists for people what a version declares: tables, topics, groups, jobs and routes. */
 #include "cmd_app.h"
+#include "cmd_check.h"
 
 #include "../../core/libcell-json/schema.h"
 #include "http_marks.cell.h"
@@ -56,23 +57,26 @@ static const char *duration_text(struct lister *lister, const char *lead, uint64
 			    out_duration(text, ms * NS_IN_MS));
 }
 
+static const char *retention_text(struct lister *lister, uint64_t ms)
+{
+	return ms ? duration_text(lister, "kept", ms) : "kept forever";
+}
+
 static void item_add(struct lister *lister, const struct ops_declaration *item)
 {
 	const struct cell_bytes body = { .at = item->body, .len = item->n_body };
 	const char *detail = "";
 	struct stream_topic topic;
 
-	/* The schema has the subscribers. */
+	/* group_add() lists the groups, from the schema. */
 	if (starts_with(item->name, "group "))
 		return;
 	if (strcmp(item->cell, "postgres") == 0)
 		detail = "in PostgreSQL";
-	if (strcmp(item->cell, STREAM_CELL) == 0 && starts_with(item->name, "topic ") &&
-	    message_decode(lister->arena, &stream_topic_type, body, &topic, NULL) == 0 &&
+	if (declares_topic(item) &&
+	    declaration_decode(lister->arena, item, &stream_topic_type, &topic, NULL) == 0 &&
 	    topic.settings)
-		detail = topic.settings->retention_ms
-				 ? duration_text(lister, "kept", topic.settings->retention_ms)
-				 : "kept forever";
+		detail = retention_text(lister, topic.settings->retention_ms);
 	declared_add(lister, item->name, detail, body);
 }
 
@@ -198,13 +202,8 @@ struct declared_list declared_list(struct command *command,
 {
 	struct lister lister = { .command = command,
 				 .arena = cell_arena(command_call(command)) };
-	const struct deploy_allowed *allowed = NULL;
-	const struct ops_declarations *all;
-	struct deploy_grant grant;
+	const struct ops_declarations *all = declarations_in(command, release, bundle);
 
-	if (deployment_grant(release, lister.arena, &grant, &(struct cell_error){ 0 }) == 0)
-		allowed = deployment_allowed(&grant, bundle);
-	all = allowed ? allowed->declarations : NULL;
 	if (!all)
 		return lister.list;
 	lister.list.is_known = true;

@@ -82,7 +82,9 @@ int app_deploy(struct command *command, const struct options *o, const char *pat
 		err = env_check(command, o, &app, &env);
 	if (!err)
 		err = app_pack(command, o, &file, &env, &app, &change);
-	return err ? err : change_run(command, o, &change);
+	if (err)
+		return err;
+	return change_run(command, o, &change);
 }
 
 int app_check_alone(struct command *command, const struct options *o, const char *cell)
@@ -103,7 +105,7 @@ int app_check_alone(struct command *command, const struct options *o, const char
 
 /* ---- undo ---- */
 
-/* The step that brings MEMBER of TARGET back, as a part of a new release. */
+/* Make the step that brings MEMBER of TARGET back, as a part of a new release. */
 static int step_make(struct command *command, const struct app *app,
 		     const struct deploy_application *target,
 		     const struct deploy_member *member, struct step *step)
@@ -122,19 +124,11 @@ static int step_make(struct command *command, const struct app *app,
 	return 0;
 }
 
-static bool runs(const struct app *app, const char *cell)
-{
-	for (size_t i = 0; i < app->n_cells; i++)
-		if (strcmp(app->cells[i].deployment->cell, cell) == 0)
-			return !app->cells[i].deployment->ended;
-	return false;
-}
-
 int app_undo(struct command *command, const struct options *o, const struct app *app)
 {
 	const struct deploy_application *target = app_earlier(app, o->to);
 	struct change change;
-	size_t n, back;
+	size_t n, back, front = 0;
 
 	if (o->detach)
 		return refuse_detach(command);
@@ -146,11 +140,10 @@ int app_undo(struct command *command, const struct options *o, const struct app 
 			app->name, o->to ? "such" : "earlier", app->name);
 	n = back = target->n_members;
 	change = change_new(command, app, n);
-	/* Cells that had ended come first. Then callers go back, before the cells they call.
-	 */
+	/* Cells that had ended come first. Then callers go back before their callees. */
 	for (size_t i = 0; i < n; i++) {
 		const struct deploy_member *member = &target->members[i];
-		size_t place = runs(app, member->cell) ? --back : change.n_steps++;
+		size_t place = app_deployment(app, member->cell)->ended ? front++ : --back;
 		int err = step_make(command, app, target, member, &change.steps[place]);
 
 		if (err)

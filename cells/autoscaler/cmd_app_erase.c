@@ -19,10 +19,10 @@
  * A node may not have heard of the end yet, or may get something from another one after its
  * own turn. So further rounds follow for this long.
  */
-#define PATIENCE_MS 30000
-#define PAUSE_MS    200
+#define RETRY_FOR_MS 30000
+#define PAUSE_MS     200
 
-/* Those that APP runs, and those that were last deployed as a part of it. */
+/* Choose the cells that APP runs, and those that were last deployed as a part of it. */
 static void programs_choose(struct command *command, const struct app *app,
 			    struct erasing *erasing)
 {
@@ -68,7 +68,9 @@ static int node_ask(struct command *command, const char *node,
 	if (err == CELL_UNIMPLEMENTED)
 		return command_fail(command, err, "%s cannot delete data; upgrade Cell there",
 				    node);
-	return err ? command_fail(command, err, "%s: %s", node, cell_error(call)->text) : 0;
+	if (err)
+		return command_fail(command, err, "%s: %s", node, cell_error(call)->text);
+	return 0;
 }
 
 static int spared_add(struct command *command, struct erasing *erasing,
@@ -135,10 +137,10 @@ int erasing_begin(struct command *command, const struct app *app, struct erasing
 	erasing->deleted = json_object();
 	erasing->kept = json_object();
 	programs_choose(command, app, erasing);
-	if (!err && !erasing->erasure.n_programs)
-		return app_unknown(command, app->name);
 	if (err)
 		return err;
+	if (!erasing->erasure.n_programs)
+		return app_unknown(command, app->name);
 	err = nodes_list(command, erasing, &left);
 	if (!err)
 		return 0;
@@ -146,21 +148,27 @@ int erasing_begin(struct command *command, const struct app *app, struct erasing
 			 "nothing was changed, as --data needs all members");
 }
 
-/* CELL_ABORTED if something is left. */
+/* Erase once on each node. CELL_ABORTED: something is left afterwards. */
 static int round_run(struct command *command, struct erasing *erasing)
 {
 	const char *left;
 	int err = nodes_list(command, erasing, &left);
 
-	if (!err && left)
-		err = nodes_erase(command, erasing) ?: nodes_list(command, erasing, &left);
-	return !err && left ? command_fail(command, CELL_ABORTED, "%s", left) : err;
+	if (err || !left)
+		return err;
+	err = nodes_erase(command, erasing);
+	if (err)
+		return err;
+	err = nodes_list(command, erasing, &left);
+	if (err || !left)
+		return err;
+	return command_fail(command, CELL_ABORTED, "%s", left);
 }
 
 int erasing_run(struct command *command, const struct app *app, struct erasing *erasing)
 {
 	int err = round_run(command, erasing);
-	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + RETRY_FOR_MS;
 
 	while ((err == CELL_ABORTED || err == CELL_UNAVAILABLE) &&
 	       clock_ms(CLOCK_MONOTONIC) < end_ms) {

@@ -1,4 +1,4 @@
-/* From NAME.app to a version of each cell, with what the application says in its manifest. */
+/* Packs each cell of NAME.app, and adds the application's settings to its manifest. */
 #include "cmd_app.h"
 #include "cmd_check.h"
 
@@ -111,7 +111,7 @@ static int setting_apply(struct packing *packing, const struct app_value *value)
 
 /* ---- the manifest ---- */
 
-/* Its own cells, and those that bring it requests, messages and jobs, or wake its outbox. */
+/* Admit the application's cells, front doors, deliverers and databases, from any node. */
 static void callers_put(struct strbuf *lines, const struct packing *packing)
 {
 	const struct app_file *file = packing->file;
@@ -170,25 +170,30 @@ static int section_extend(struct packing *packing, const char **text, const char
 
 	if (lines->failed)
 		return no_memory(err, "a manifest");
-	return lines->len ? app_manifest_add(text, section, lines->text, packing->arena, err)
-			  : 0;
+	if (!lines->len)
+		return 0;
+	return app_manifest_add(text, section, lines->text, packing->arena, err);
 }
 
-/* The manifest of SOURCE, with what the application says. */
+/* Extend the manifest of SOURCE by the application's callers, settings and hosts. */
 static int manifest_make(struct packing *packing, const struct source *source,
 			 const char **ret_text)
 {
 	struct strbuf serves = strbuf_new(packing->arena),
 		      sandbox = strbuf_new(packing->arena),
 		      deploy = strbuf_new(packing->arena);
+	int err;
 
 	callers_put(&serves, packing);
 	variables_put(&sandbox, packing, source);
 	site_put(&deploy, packing);
 	*ret_text = source->text;
-	return section_extend(packing, ret_text, "serves", &serves)
-		       ?: section_extend(packing, ret_text, "sandbox", &sandbox)
-		       ?: section_extend(packing, ret_text, "deploy", &deploy);
+	err = section_extend(packing, ret_text, "serves", &serves);
+	if (!err)
+		err = section_extend(packing, ret_text, "sandbox", &sandbox);
+	if (!err)
+		err = section_extend(packing, ret_text, "deploy", &deploy);
+	return err;
 }
 
 static int source_pack(struct packing *packing, const struct source *source,
@@ -224,7 +229,7 @@ static bool calls(const struct source *caller, const struct source *callee)
 
 /*
  * A new caller may need a method that only the new version of another cell has. So the next
- * cell is the first that calls none of those that are left; in a circle, the first of all.
+ * cell is the first that calls none of those that are left; in a cycle, the first of all.
  */
 static size_t next_choose(const struct packing *packing, const bool *is_taken)
 {
@@ -283,15 +288,14 @@ static int steps_make(struct packing *packing, const struct options *o, const st
 		      struct change *change)
 {
 	const size_t n = packing->file->n_cells;
+	const char *host = packing->env->n_hosts ? packing->env->hosts[0] : "";
 	struct deploy_member *members = command_alloc(packing->command, n * sizeof *members);
 	const struct deploy_application release = { .name = app->name,
 						    .release = app->last_release + 1,
 						    .n_members = n,
 						    .members = members,
 						    .env = packing->env->name,
-						    .host = packing->env->n_hosts
-								    ? packing->env->hosts[0]
-								    : "" };
+						    .host = host };
 	bool is_taken[APP_CELLS_MAX] = { false };
 
 	for (size_t i = 0; i < n; i++) {

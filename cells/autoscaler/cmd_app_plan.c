@@ -11,7 +11,7 @@ struct plan {
 	const char *cell;
 };
 
-/* NOW or NEXT is NULL if there is none. Adds nothing if they are equal. */
+/* Add a row if WHAT changes from NOW to NEXT. NULL means that it is absent. */
 static void plan_add(struct plan *plan, const char *what, const char *now, const char *next)
 {
 	if (now == next || (now && next && strcmp(now, next) == 0))
@@ -29,17 +29,18 @@ static const char *or_null(const char *text)
 static void count_add(struct plan *plan, const struct step *step)
 {
 	const struct deploy_deployment *before = step->before;
-	const char *now = NULL, *next;
+	const char *now = NULL, *next = "1";
 
-	if (before)
-		now = before->scaling ? "auto"
-				      : command_text(plan->command, "%u", before->count);
+	if (before && !step->order.has_count)
+		return;
+	if (before && before->scaling)
+		now = "auto";
+	else if (before)
+		now = command_text(plan->command, "%u", before->count);
 	if (step->order.has_count)
 		next = command_text(plan->command, "%u", step->order.count);
-	else if (before)
-		return;
-	else
-		next = step->version.policy.scaling ? "auto" : "1";
+	else if (step->version.policy.scaling)
+		next = "auto";
 	plan_add(plan, "instances", now, next);
 }
 
@@ -55,10 +56,10 @@ static const char *list_text(struct plan *plan, const char *const *words, size_t
 static void placement_add(struct plan *plan, const struct step *step)
 {
 	static const struct deploy_placement anywhere = { .node = "" };
-	const struct deploy_placement *now =
-		step->before ? step->before->placement : &anywhere;
-	const struct deploy_placement *next = step->order.placement;
+	const struct deploy_placement *now = &anywhere, *next = step->order.placement;
 
+	if (step->before)
+		now = step->before->placement;
 	plan_add(plan, "node", or_null(now->node), or_null(next->node));
 	plan_add(plan, "labels", list_text(plan, now->labels, now->n_labels),
 		 list_text(plan, next->labels, next->n_labels));
@@ -84,12 +85,12 @@ static const char *setting_key(struct plan *plan, const char *line)
 static void application_add(struct plan *plan, const struct step *step)
 {
 	static const struct deploy_application none = { 0 };
-	const struct deploy_application *now =
-		step->before ? application_of(step->before) : NULL;
-	const struct deploy_application *next = step->version.policy.application;
+	const struct deploy_application *now = &none, *next = &none;
 
-	now = now ? now : &none;
-	next = next ? next : &none;
+	if (step->before && application_of(step->before))
+		now = application_of(step->before);
+	if (step->version.policy.application)
+		next = step->version.policy.application;
 	plan_add(plan, "application", now->name, next->name);
 	plan_add(plan, "env", or_null(now->env), or_null(next->env));
 	plan_add(plan, "host", or_null(now->host), or_null(next->host));

@@ -57,7 +57,7 @@ static int cell_list(struct command *command, const struct app_file *file, size_
 	return 0;
 }
 
-/* It is whole before the first byte is sent, so a server never deploys a part. */
+/* The archive is whole before it is sent, so a server never deploys a part. */
 static int archive_write(struct command *command, const struct app_file *file, int archive)
 {
 	static const char *const argv[] = { "tar",    "-czf", "-", "--no-recursion",
@@ -82,8 +82,8 @@ static int archive_write(struct command *command, const struct app_file *file, i
 }
 
 /*
- * This command's words. The server finds FILE, if there is one, in its current folder. ROOT,
- * the text of `acme-root` or NULL, may come from outside that folder.
+ * Make the arguments for the server. It finds FILE, if there is one, in its current folder.
+ * ROOT, the text of `acme-root` or NULL, may come from outside that folder.
  */
 static char **words_make(struct command *command, char **argv, const struct app_file *file,
 			 const char *root)

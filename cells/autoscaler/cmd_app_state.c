@@ -27,8 +27,9 @@ static const struct deploy_application *release_of(const struct app *app,
 
 bool app_had_last(const struct app *app, const struct deploy_deployment *wanted)
 {
-	return wanted->ended ? release_of(app, &wanted->history[0]) != NULL
-			     : app_has(app, wanted);
+	if (wanted->ended)
+		return release_of(app, &wanted->history[0]) != NULL;
+	return app_has(app, wanted);
 }
 
 /* The number of the last release of APP that changed WANTED; 0 if none did. */
@@ -48,7 +49,7 @@ static uint64_t last_release(const struct app *app, const struct deploy_deployme
 
 /* ---- asking ---- */
 
-/* All deployments, also those that have ended. */
+/* Get all deployments, also those that have ended. */
 static int copies_get(struct command *command, struct deploy_copies *ret_copies)
 {
 	/* The autoscaler answers after a round, in which this node gets what it lacked. */
@@ -130,7 +131,7 @@ int app_unknown(struct command *command, const char *name)
 
 /* ---- releases ---- */
 
-static const struct deploy_deployment *deployment_of(const struct app *app, const char *cell)
+const struct deploy_deployment *app_deployment(const struct app *app, const char *cell)
 {
 	for (size_t i = 0; i < app->n_cells; i++)
 		if (strcmp(app->cells[i].deployment->cell, cell) == 0)
@@ -141,7 +142,7 @@ static const struct deploy_deployment *deployment_of(const struct app *app, cons
 const struct deploy_revision *app_revision(const struct app *app,
 					   const struct deploy_member *member)
 {
-	const struct deploy_deployment *wanted = deployment_of(app, member->cell);
+	const struct deploy_deployment *wanted = app_deployment(app, member->cell);
 	const struct deploy_revision *stable;
 
 	if (!wanted)

@@ -42,6 +42,13 @@ int program_list(struct command *command, const struct program *program,
 
 /* ---- cmd_declarations.c ---- */
 
+/* Decode the body of ITEM, as message_decode() does. */
+int declaration_decode(struct cell_arena *arena, const struct ops_declaration *item,
+		       const struct cell_message_type *type, void *ret_message,
+		       struct cell_error *err);
+
+bool declares_topic(const struct ops_declaration *item);
+
 /*
  * What VERSION declares, as its release would hold it. Blocks. After a failure, which WHY
  * explains, the program has to register itself. CELL_UNIMPLEMENTED: it is too old to tell.
@@ -50,10 +57,12 @@ int declarations_read(struct command *command, const struct version *version,
 		      const struct ops_declarations **ret_declarations,
 		      struct cell_error *why);
 
-/*
- * What DEPLOYMENT's release holds for REVISION, which is its stable one or the one that it
- * rolls out. NULL if REVISION is NULL, or registers itself. It needs no bundle.
- */
+/* What BUNDLE declares, by its RELEASE. NULL if its program registers itself. */
+const struct ops_declarations *declarations_in(struct command *command,
+					       const struct deploy_release *release,
+					       const char *bundle);
+
+/* The same for REVISION: DEPLOYMENT's stable one, the one that it rolls out, or NULL. */
 const struct ops_declarations *declarations_of(struct command *command,
 					       const struct deploy_deployment *deployment,
 					       const struct deploy_revision *revision);

@@ -48,7 +48,6 @@ static int use_add(struct cell_call *call, struct uses *uses, struct use use)
 static int item_read(struct cell_call *call, const struct ops_declaration *item,
 		     struct uses *uses)
 {
-	const struct cell_bytes body = { .at = item->body, .len = item->n_body };
 	struct cell_arena *arena = cell_arena(call);
 	struct events_declared aggregate;
 	struct stream_topic topic;
@@ -56,8 +55,8 @@ static int item_read(struct cell_call *call, const struct ops_declaration *item,
 	int err;
 
 	if (declares_aggregate(item)) {
-		err = message_decode(arena, &events_declared_type, body, &aggregate,
-				     cell_error_slot(call));
+		err = declaration_decode(arena, item, &events_declared_type, &aggregate,
+					 cell_error_slot(call));
 		if (err)
 			return err;
 		use.topic = cell_arena_printf(arena, "%s.%s", aggregate.store,
@@ -65,9 +64,10 @@ static int item_read(struct cell_call *call, const struct ops_declaration *item,
 		use.has_mode = true;
 		return use_add(call, uses, use);
 	}
-	if (strcmp(item->cell, STREAM_CELL) != 0 || !starts_with(item->name, "topic "))
+	if (!declares_topic(item))
 		return 0;
-	err = message_decode(arena, &stream_topic_type, body, &topic, cell_error_slot(call));
+	err = declaration_decode(arena, item, &stream_topic_type, &topic,
+				 cell_error_slot(call));
 	if (err)
 		return err;
 	use.topic = topic.name;
@@ -155,37 +155,34 @@ static int listing_read(struct command *command, const struct version *version,
 	return err;
 }
 
-/* Add the topics to which CELL has given settings. A build does that, too. */
-static int topics_guess(struct cell_call *call, const struct stream_overview *mesh,
-			const char *cell, struct uses *uses)
+/*
+ * For a program that does not list its topics, add those to which CELL has given settings on
+ * some node (a build does that, too). WITH_GROUPS adds those to which it subscribes.
+ */
+static int uses_guess(struct cell_call *call, const struct stream_overview *mesh,
+		      const char *cell, bool with_groups, struct uses *uses)
 {
 	int err = 0;
 
 	for (size_t i = 0; i < mesh->n_nodes; i++) {
-		const struct stream_topic_list *list = mesh->nodes[i].topics;
+		const struct stream_topic_list *topics = mesh->nodes[i].topics;
+		const struct stream_group_list *groups =
+			with_groups ? mesh->nodes[i].groups : NULL;
 
-		for (size_t k = 0; !err && list && k < list->n_topics; k++)
-			if (strcmp(list->topics[k].program, cell) == 0)
-				err = use_add(call, uses,
-					      (struct use){ .topic = list->topics[k].name,
-							    .publishes = true });
-	}
-	return err;
-}
+		for (size_t k = 0; !err && topics && k < topics->n_topics; k++) {
+			const struct use use = { .topic = topics->topics[k].name,
+						 .publishes = true };
 
-static int groups_guess(struct cell_call *call, const struct stream_overview *mesh,
-			const char *cell, struct uses *uses)
-{
-	int err = 0;
+			if (strcmp(topics->topics[k].program, cell) == 0)
+				err = use_add(call, uses, use);
+		}
+		for (size_t k = 0; !err && groups && k < groups->n_groups; k++) {
+			const struct use use = { .topic = groups->groups[k].topic,
+						 .subscribes = true };
 
-	for (size_t i = 0; i < mesh->n_nodes; i++) {
-		const struct stream_group_list *list = mesh->nodes[i].groups;
-
-		for (size_t k = 0; !err && list && k < list->n_groups; k++)
-			if (strcmp(list->groups[k].cell, cell) == 0)
-				err = use_add(call, uses,
-					      (struct use){ .topic = list->groups[k].topic,
-							    .subscribes = true });
+			if (strcmp(groups->groups[k].cell, cell) == 0)
+				err = use_add(call, uses, use);
+		}
 	}
 	return err;
 }
@@ -196,7 +193,7 @@ struct check {
 	struct command *command;
 	const char *cell;
 	const struct deploy_deployment *wanted; /* NULL: it is new */
-	const char *home;                       /* its only node; "" = any */
+	const char *pinned;                     /* its only node; "" = any */
 	bool is_spread;                         /* it may have instances on several */
 	bool is_moved;                          /* this deploy changes one of those two */
 	bool serves_mesh; /* then each node delivers its own messages to the cell */
@@ -220,7 +217,7 @@ static struct check check_new(struct command *command, const struct deploy_deplo
 	struct check check = { .command = command,
 			       .cell = order->cell,
 			       .wanted = wanted,
-			       .home = placement->node };
+			       .pinned = placement->node };
 	bool is_several = had_several;
 
 	if (order->has_count || order->scaling)
@@ -228,8 +225,8 @@ static struct check check_new(struct command *command, const struct deploy_deplo
 	else if (!scaling && policy->scaling)
 		is_several = has_several(0, policy->scaling);
 	check.serves_mesh = policy->serves_mesh;
-	check.is_spread = is_several && !check.home[0];
-	check.is_moved = !wanted || strcmp(wanted->placement->node, check.home) != 0 ||
+	check.is_spread = is_several && !check.pinned[0];
+	check.is_moved = !wanted || strcmp(wanted->placement->node, check.pinned) != 0 ||
 			 (check.is_spread && !had_several);
 	return check;
 }
@@ -251,7 +248,8 @@ static bool mesh_read(struct check *check)
 	return false;
 }
 
-/* A node other than the home on which another cell, CELL, runs. NULL if there is none. */
+/* A node other than the pinned one on which another cell, CELL, runs. NULL if there is none.
+ */
 static const char *node_of(const struct check *check, const char *cell)
 {
 	struct cell_call *call = command_call(check->command);
@@ -263,16 +261,17 @@ static const char *node_of(const struct check *check, const char *cell)
 		return NULL;
 	cursor = nucleus_discover(call, &(struct nucleus_query){ .cell = cell });
 	while ((entry = nucleus_discover_next(&cursor)))
-		if (!node && strcmp(entry->node, check->home) != 0)
+		if (!node && strcmp(entry->node, check->pinned) != 0)
 			node = cell_arena_strdup(cell_arena(call), entry->node);
 	(void)nucleus_discover_end(&cursor);
 	return node;
 }
 
-/* ---- judging ---- */
+/* ---- checking ---- */
 
 /* Whether each node on which the cell may run delivers to GROUP. */
-static bool is_at_home(const struct check *check, const struct stream_group_info *group)
+static bool is_delivered_everywhere(const struct check *check,
+				    const struct stream_group_info *group)
 {
 	size_t n = 0;
 
@@ -281,33 +280,34 @@ static bool is_at_home(const struct check *check, const struct stream_group_info
 
 		if (!view_has_group(view, group->topic, group->group))
 			continue;
-		if (strcmp(view->node, check->home) == 0)
+		if (strcmp(view->node, check->pinned) == 0)
 			return true;
 		n++;
 	}
 	return n >= check->n_alive;
 }
 
-static const char *group_harm(const struct check *check, const struct stream_node_view *view,
-			      const struct stream_group_info *group, const struct use *use)
+static const char *group_problem(const struct check *check,
+				 const struct stream_node_view *view,
+				 const struct stream_group_info *group, const struct use *use)
 {
 	struct cell_arena *arena = cell_arena(command_call(check->command));
 	const bool is_own = strcmp(group->cell, check->cell) == 0;
 
 	if (strcmp(group->topic, use->topic) != 0 || !group_subscribes(group) ||
-	    strcmp(view->node, check->home) == 0)
+	    strcmp(view->node, check->pinned) == 0)
 		return NULL;
-	if (!is_own && use->publishes && !is_at_home(check, group))
+	if (!is_own && use->publishes && !is_delivered_everywhere(check, group))
 		return cell_arena_printf(arena, "%s subscribes on %s", group->cell,
 					 view->node);
-	if (is_own && !check->serves_mesh && check->home[0] && (group->lag || group->dead))
+	if (is_own && !check->serves_mesh && check->pinned[0] && (group->lag || group->dead))
 		return cell_arena_printf(arena, "its group %s has messages left on %s",
 					 group->group, view->node);
 	return NULL;
 }
 
-/* How the deployment would part USE from the rest of its topic; NULL if it would not. */
-static const char *harm_find(const struct check *check, const struct use *use)
+/* Why the messages of USE would not reach their groups; NULL if they would. */
+static const char *problem_find(const struct check *check, const struct use *use)
 {
 	struct cell_arena *arena = cell_arena(command_call(check->command));
 
@@ -324,11 +324,11 @@ static const char *harm_find(const struct check *check, const struct use *use)
 			return cell_arena_printf(arena, "%s publishes on %s", topic->program,
 						 node);
 		for (size_t k = 0; view->groups && k < view->groups->n_groups; k++) {
-			const char *harm =
-				group_harm(check, view, &view->groups->groups[k], use);
+			const char *problem =
+				group_problem(check, view, &view->groups->groups[k], use);
 
-			if (harm)
-				return harm;
+			if (problem)
+				return problem;
 		}
 	}
 	return NULL;
@@ -357,29 +357,29 @@ static const char *advice_for(const struct check *check, const char *topic)
 	return "to share it, give its stream::topic replicate = \"raft\"";
 }
 
-/* Say that TOPIC comes to HARM, which may be NULL. Returns whether the deploy must stop. */
-static bool harm_tell(const struct check *check, const char *topic, const char *harm,
-		      bool only_warns)
+/* Print the PROBLEM of TOPIC, unless it is NULL. Returns whether the deploy must stop. */
+static bool problem_print(const struct check *check, const char *topic, const char *problem,
+			  bool only_warns)
 {
-	const char *advice = harm ? advice_for(check, topic) : NULL;
+	const char *advice = problem ? advice_for(check, topic) : NULL;
 
 	if (!advice)
 		return false;
 	if (only_warns)
 		command_note(check->command,
 			     "warning: each node has its own topic %s, and %s; %s", topic,
-			     harm, advice);
+			     problem, advice);
 	else
 		out_print(&check->command->err, OUT_WARN,
-			  "  each node has its own topic %s, and %s; %s\n", topic, harm,
+			  "  each node has its own topic %s, and %s; %s\n", topic, problem,
 			  advice);
 	return !only_warns;
 }
 
-static bool use_judge(const struct check *check, const struct use *use, bool only_warns)
+static bool use_check(const struct check *check, const struct use *use, bool only_warns)
 {
 	return stays_on_nodes(check, use) &&
-	       harm_tell(check, use->topic, harm_find(check, use), only_warns);
+	       problem_print(check, use->topic, problem_find(check, use), only_warns);
 }
 
 static int refuse(const struct check *check)
@@ -392,7 +392,8 @@ static int refuse(const struct check *check)
 }
 
 /* Whether TOPIC comes with the deploy of CELL, and was in no version before. */
-static bool is_news(struct command *command, const struct planned *cell, const char *topic)
+static bool is_new_topic(struct command *command, const struct planned *cell,
+			 const char *topic)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
 	const struct ops_declarations *stable;
@@ -409,14 +410,13 @@ static bool is_news(struct command *command, const struct planned *cell, const c
 	return !use_find(&before, topic);
 }
 
-static int guesses_judge(const struct check *check, struct uses *uses)
+static int guesses_check(const struct check *check, struct uses *uses)
 {
 	struct cell_call *call = command_call(check->command);
-	int err = topics_guess(call, &check->mesh, check->cell, uses)
-			  ?: groups_guess(call, &check->mesh, check->cell, uses);
+	int err = uses_guess(call, &check->mesh, check->cell, true, uses);
 
 	for (size_t i = 0; !err && i < uses->n; i++)
-		(void)use_judge(check, &uses->at[i], true);
+		(void)use_check(check, &uses->at[i], true);
 	if (!err && !uses->n && check->is_spread)
 		command_note(
 			check->command,
@@ -446,40 +446,37 @@ int check_topics(struct command *command, const struct options *o, const struct 
 		return err;
 	check.prefers_raft = prefers_raft(command, o, version);
 	if (!listing.is_whole)
-		return guesses_judge(&check, uses);
+		return guesses_check(&check, uses);
 	for (const struct use *use = uses->at; use < uses->at + uses->n; use++) {
-		const bool is_new = check.is_moved || is_news(command, cell, use->topic);
+		const bool is_new = check.is_moved || is_new_topic(command, cell, use->topic);
 
-		is_refused |= use_judge(&check, use,
+		is_refused |= use_check(&check, use,
 					!is_new || cell->order->placement->separate_tables);
 	}
 	return is_refused ? refuse(&check) : 0;
 }
 
-static bool may_part(const struct planned *publisher, const struct planned *subscriber)
+static bool may_run_apart(const struct planned *publisher, const struct planned *subscriber)
 {
-	const char *home = publisher->order->placement->node;
+	const char *pinned = publisher->order->placement->node;
 
 	if (publisher == subscriber || subscriber->version->policy.serves_mesh)
 		return false;
-	return !home[0] || strcmp(home, subscriber->order->placement->node) != 0;
+	return !pinned[0] || strcmp(pinned, subscriber->order->placement->node) != 0;
 }
 
-struct party {
+struct participant {
 	const struct planned *cell;
 	struct listing listing;
 };
 
-/*
- * check_topics() sees only what runs already. So this is for topics that are new to a
- * cell.
- */
-static bool pair_judge(const struct check *check, const struct party *publisher,
-		       const struct party *subscriber)
+/* check_topics() sees only what runs already. This checks the topics that are new. */
+static bool pair_check(const struct check *check, const struct participant *publisher,
+		       const struct participant *subscriber)
 {
 	struct command *command = check->command;
 	const struct deploy_order *order = subscriber->cell->order;
-	const char *harm =
+	const char *problem =
 		cell_arena_printf(cell_arena(command_call(command)),
 				  "%s and %s may run apart", check->cell, order->cell);
 	const bool only_warns = order->placement->separate_tables ||
@@ -493,9 +490,9 @@ static bool pair_judge(const struct check *check, const struct party *publisher,
 		if (!use->publishes || !other || !other->subscribes || other->has_mode ||
 		    !stays_on_nodes(check, use))
 			continue;
-		if (is_news(command, publisher->cell, use->topic) ||
-		    is_news(command, subscriber->cell, use->topic))
-			is_refused |= harm_tell(check, use->topic, harm, only_warns);
+		if (is_new_topic(command, publisher->cell, use->topic) ||
+		    is_new_topic(command, subscriber->cell, use->topic))
+			is_refused |= problem_print(check, use->topic, problem, only_warns);
 	}
 	return is_refused;
 }
@@ -503,17 +500,17 @@ static bool pair_judge(const struct check *check, const struct party *publisher,
 int check_topics_between(struct command *command, const struct planned *cells, size_t n,
 			 bool has_replicated_table)
 {
-	struct party *parties = command_alloc(command, n * sizeof *parties);
+	struct participant *participants = command_alloc(command, n * sizeof *participants);
 	struct check check = { .command = command, .prefers_raft = has_replicated_table };
 	size_t n_users = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		int err = listing_read(command, cells[i].version, &parties[i].listing);
+		int err = listing_read(command, cells[i].version, &participants[i].listing);
 
 		if (err)
 			return err;
-		parties[i].cell = &cells[i];
-		if (parties[i].listing.uses.n && !n_users++)
+		participants[i].cell = &cells[i];
+		if (participants[i].listing.uses.n && !n_users++)
 			check.cell = cells[i].order->cell;
 	}
 	if (n_users < 2 || !mesh_read(&check))
@@ -521,8 +518,8 @@ int check_topics_between(struct command *command, const struct planned *cells, s
 	for (size_t i = 0; i < n; i++) {
 		check.cell = cells[i].order->cell;
 		for (size_t k = 0; k < n; k++)
-			if (may_part(&cells[i], &cells[k]) &&
-			    pair_judge(&check, &parties[i], &parties[k]))
+			if (may_run_apart(&cells[i], &cells[k]) &&
+			    pair_check(&check, &participants[i], &participants[k]))
 				return refuse(&check);
 	}
 	return 0;
@@ -541,7 +538,7 @@ void check_topics_of_scaling(struct command *command, const struct deploy_deploy
 	    !uses.n || !mesh_read(&check))
 		return;
 	for (size_t i = 0; i < uses.n; i++)
-		(void)use_judge(&check, &uses.at[i], true);
+		(void)use_check(&check, &uses.at[i], true);
 }
 
 int topics_prefer_raft(struct command *command, const struct options *o,
@@ -556,11 +553,14 @@ int topics_prefer_raft(struct command *command, const struct options *o,
 	if (err || !listing.may_call_stream || !prefers_raft(command, o, version))
 		return err;
 	if (!listing.is_whole && stream_survey(call, &mesh) == 0)
-		err = topics_guess(call, &mesh, version->bundle.cell, uses);
-	for (const struct use *use = uses->at; !err && use < uses->at + uses->n; use++)
+		err = uses_guess(call, &mesh, version->bundle.cell, false, uses);
+	for (size_t i = 0; !err && i < uses->n; i++) {
+		const struct use *use = &uses->at[i];
+		const struct stream_topic topic = { .name = use->topic,
+						    .prefers_raft = true };
+
 		if (!use->has_mode)
-			err = stream_declare(call,
-					     &(struct stream_topic){ .name = use->topic,
-								     .prefers_raft = true });
+			err = stream_declare(call, &topic);
+	}
 	return err ? cell_wrap(cell_error_slot(call), err, "replicating its topics") : 0;
 }

@@ -1,4 +1,4 @@
-/* What a version declares: it goes into the release, and the deploy says what it changes. */
+/* Reads a version's declarations for its release, and compares them with the last ones. */
 #include "cmd_check.h"
 
 #include "stream.cell.h"
@@ -9,6 +9,18 @@
 #include <sodium.h>
 
 /* ---- reading ---- */
+
+int declaration_decode(struct cell_arena *arena, const struct ops_declaration *item,
+		       const struct cell_message_type *type, void *ret_message,
+		       struct cell_error *err)
+{
+	return type->decode(ret_message, item->body, item->n_body, 0, arena, err);
+}
+
+bool declares_topic(const struct ops_declaration *item)
+{
+	return strcmp(item->cell, STREAM_CELL) == 0 && starts_with(item->name, "topic ");
+}
 
 static bool has_body(const struct ops_declarations *all, const uint8_t *body, size_t len)
 {
@@ -30,7 +42,7 @@ static int table_add(struct command *command, const char *text, struct ops_decla
 
 	if (sodium_hex2bin(body, strlen(hex) / 2, hex, strlen(hex), NULL, &item.n_body,
 			   NULL) < 0 ||
-	    table_table_type.decode(&table, body, item.n_body, 0, cell_arena(call), NULL) < 0)
+	    declaration_decode(cell_arena(call), &item, &table_table_type, &table, NULL) < 0)
 		return cell_refuse(call, CELL_DATA_LOSS, "the program has a damaged table");
 	if (has_body(all, body, item.n_body))
 		return 0;
@@ -110,26 +122,34 @@ int declarations_read(struct command *command, const struct version *version,
 	return 0;
 }
 
-const struct ops_declarations *declarations_of(struct command *command,
-					       const struct deploy_deployment *deployment,
-					       const struct deploy_revision *revision)
+const struct ops_declarations *declarations_in(struct command *command,
+					       const struct deploy_release *release,
+					       const char *bundle)
 {
 	const struct deploy_allowed *allowed;
 	struct deploy_grant grant;
 
-	if (!revision ||
-	    deployment_grant(deployment->release, cell_arena(command_call(command)), &grant,
+	if (deployment_grant(release, cell_arena(command_call(command)), &grant,
 			     &(struct cell_error){ 0 }))
 		return NULL;
-	allowed = deployment_allowed(&grant, revision->bundle);
+	allowed = deployment_allowed(&grant, bundle);
 	return allowed ? allowed->declarations : NULL;
+}
+
+const struct ops_declarations *declarations_of(struct command *command,
+					       const struct deploy_deployment *deployment,
+					       const struct deploy_revision *revision)
+{
+	if (!revision)
+		return NULL;
+	return declarations_in(command, deployment->release, revision->bundle);
 }
 
 /* ---- comparing ---- */
 
-/* What ALL declares under the name of ITEM; or NULL. */
-static const struct ops_declaration *namesake_find(const struct ops_declarations *all,
-						   const struct ops_declaration *item)
+/* The first item of ALL that has the name of ITEM; or NULL. */
+static const struct ops_declaration *item_find(const struct ops_declarations *all,
+					       const struct ops_declaration *item)
 {
 	for (size_t i = 0; i < all->n_items; i++)
 		if (strcmp(all->items[i].cell, item->cell) == 0 &&
@@ -145,13 +165,12 @@ static const struct stream_settings *settings_find(struct cell_arena *arena,
 {
 	struct stream_topic topic;
 
-	if (strcmp(item->cell, STREAM_CELL) != 0 || !starts_with(item->name, "topic "))
+	if (!declares_topic(item))
 		return NULL;
 	for (const struct ops_declaration *it = all->items; it < all->items + all->n_items;
 	     it++)
-		if (strcmp(it->cell, STREAM_CELL) == 0 && strcmp(it->name, item->name) == 0 &&
-		    stream_topic_type.decode(&topic, it->body, it->n_body, 0, arena, NULL) ==
-			    0 &&
+		if (declares_topic(it) && strcmp(it->name, item->name) == 0 &&
+		    declaration_decode(arena, it, &stream_topic_type, &topic, NULL) == 0 &&
 		    topic.settings)
 			return topic.settings;
 	return NULL;
@@ -168,7 +187,7 @@ void declarations_name_losses(struct command *command, const struct ops_declarat
 		const struct stream_settings *was = settings_find(arena, before, item);
 		const struct stream_settings *is = settings_find(arena, after, item);
 
-		if (!was || !is || namesake_find(after, item) != item || !is->retention_ms ||
+		if (!was || !is || item_find(after, item) != item || !is->retention_ms ||
 		    (was->retention_ms && was->retention_ms <= is->retention_ms))
 			continue;
 		command_note(
@@ -201,16 +220,15 @@ static void cells_compare(struct strbuf *more, const char *const *was, size_t n_
 			right_put(more, is[i], verb, what);
 }
 
-/* Attributes such as search::index name a shipped cell. Nobody has chosen those grants. */
+/* Grants to shipped cells do not count: attributes such as search::index add them. */
 static void table_compare(struct strbuf *more, const struct ops_declaration *before,
 			  const struct ops_declaration *after)
 {
 	struct table_table was, is;
 
 	if (!before || !starts_with(after->name, "table ") ||
-	    table_table_type.decode(&was, before->body, before->n_body, 0, more->arena,
-				    NULL) ||
-	    table_table_type.decode(&is, after->body, after->n_body, 0, more->arena, NULL))
+	    declaration_decode(more->arena, before, &table_table_type, &was, NULL) ||
+	    declaration_decode(more->arena, after, &table_table_type, &is, NULL))
 		return;
 	for (size_t i = 0; i < is.n_dropped; i++) {
 		const char *cell;
@@ -230,9 +248,9 @@ void declarations_list_grants(const struct ops_declarations *before,
 		const struct stream_settings *was = settings_find(more->arena, before, item);
 		const struct stream_settings *is = settings_find(more->arena, after, item);
 
-		if (namesake_find(after, item) != item)
+		if (item_find(after, item) != item)
 			continue;
-		table_compare(more, namesake_find(before, item), item);
+		table_compare(more, item_find(before, item), item);
 		if (!was || !is)
 			continue;
 		cells_compare(more, was->writers, was->n_writers, is->writers, is->n_writers,

@@ -65,8 +65,9 @@ static int record_write(struct cell_call *call, const char *name,
 	err = secret_keep(cell_within_ms(call, WRITE_MS),
 			  &(struct secret_kept){
 				  .name = name, .n_value = bytes.len, .value = bytes.at });
-	return err ? cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "storing a secret")
-		   : 0;
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "storing a secret");
+	return 0;
 }
 
 int order_read_issued(struct cell_call *call, const struct site_spec *spec,
@@ -134,11 +135,13 @@ static int attempt_fail(struct cell_call *call, struct attempt *attempt,
 	record.is_limited = problem->kind == PROBLEM_LIMIT;
 	record.retry_ms = clock_ms(CLOCK_REALTIME) + pause_ms;
 	err = record_write(call, attempt->name, &http_attempt_type, &record);
-	return err ?: cell_refuse(call, CELL_ABORTED, "%s", problem->reason);
+	if (err)
+		return err;
+	return cell_refuse(call, CELL_ABORTED, "%s", problem->reason);
 }
 
 /* A certificate that is due at once would be ordered again and again. */
-static int pem_judge(const struct http_pem *pem, const char *host, struct cell_error *err)
+static int pem_check(const struct http_pem *pem, const char *host, struct cell_error *err)
 {
 	int64_t not_before_s, not_after_s;
 	int r = http_pem_check(pem, host, &not_before_s, &not_after_s, err);
@@ -162,8 +165,7 @@ static int attempt_run(struct cell_call *call, struct attempt *attempt)
 				   .userdata = attempt };
 	char name[ORDER_NAME_SIZE];
 	struct cell_error why;
-	/* First, so that the pause also follows a crash, and the secrets are known to work.
-	 */
+	/* Write the record first: then a crash also pauses, and the secrets work. */
 	int err = record_write(call, attempt->name, &http_attempt_type, &attempt->record);
 
 	if (err)
@@ -172,7 +174,7 @@ static int attempt_run(struct cell_call *call, struct attempt *attempt)
 		 spec->directory);
 	if (!acme_run(cell_within_ms(call, ORDER_MS), &acme))
 		return attempt_fail(call, attempt, &acme.problem);
-	if (pem_judge(&acme.pem, spec->host, &why) < 0) {
+	if (pem_check(&acme.pem, spec->host, &why) < 0) {
 		acme.problem = problem_read("", "", why.text, 0);
 		return attempt_fail(call, attempt, &acme.problem);
 	}

@@ -33,8 +33,7 @@ struct order {
 	struct site_spec spec;
 	const char *state, *node;
 	bool is_shared; /* there are other servers */
-	bool is_forced; /* also if it is not due, or is paused; but not past a limit of the CA
-			 */
+	bool is_forced; /* order now, unless the CA's rate limit forbids it */
 };
 
 /*
