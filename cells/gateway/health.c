@@ -47,7 +47,7 @@ static int check_loopback(const struct gateway *gateway, struct cell_error *err)
 			 self->name, unlinked->name);
 }
 
-static int check_wish(const struct gateway *gateway, struct cell_error *err)
+static int check_server_key(const struct gateway *gateway, struct cell_error *err)
 {
 	if (!gateway->server.is_wanted || gateway_is_server(gateway) ||
 	    roster_appointment(gateway->roster, gateway->identity.key) ||
@@ -62,7 +62,7 @@ static void on_ask(struct cell_call *, void *userdata)
 	struct gateway *gateway = userdata;
 
 	gateway->misplaced = (struct cell_error){ 0 };
-	if (check_wish(gateway, &gateway->misplaced) == 0)
+	if (check_server_key(gateway, &gateway->misplaced) == 0)
 		(void)check_loopback(gateway, &gateway->misplaced);
 	gateway_tell_health(gateway);
 }

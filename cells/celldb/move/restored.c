@@ -105,7 +105,9 @@ static int marks_exchange(struct errand *errand, const struct move_mark *marks, 
 	const struct move_marking marking = { .marks = marks, .n_marks = n };
 	int r = depot_open(&raft, errand->mover->celldb, errand->call, REPLICA_RAFT);
 
-	return r ?: depot_ask(&raft, 0, OP_MARKING, &marking, ret_all);
+	if (r < 0)
+		return r;
+	return depot_ask(&raft, 0, OP_MARKING, &marking, ret_all);
 }
 
 /* Returns 1 if the tables may move, and 0 if they must not. */
@@ -117,7 +119,9 @@ static int claim_make(const struct claim *claim)
 	struct move_marks all = { 0 };
 	int r = marks_exchange(claim->errand, claim->marks, n_written, &all);
 
-	for (size_t i = 0; r == 0 && i < claim->n_marks; i++) {
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < claim->n_marks; i++) {
 		const struct move_mark *first =
 			claim_find(all.marks, all.n_marks, claim->marks[i].store);
 
@@ -132,7 +136,7 @@ static int claim_make(const struct claim *claim)
 		is_ours |= first->id == claim->id;
 		is_lost |= first->id != claim->id;
 	}
-	return r < 0 ? r : !is_lost && (is_ours || !claim->finds_rows);
+	return !is_lost && (is_ours || !claim->finds_rows);
 }
 
 static int folder_set_aside(struct errand *errand, const struct folder *folder)
@@ -177,5 +181,7 @@ int restored_finish(struct errand *errand)
 		mark.state = MOVE_MARK_STATE_GONE;
 		r = marks_exchange(errand, &mark, 1, &(struct move_marks){ 0 });
 	}
-	return r ?: path_remove(id_path(errand), cell_error_slot(errand->call));
+	if (r < 0)
+		return r;
+	return path_remove(id_path(errand), cell_error_slot(errand->call));
 }

@@ -34,11 +34,14 @@ static bool ends_at(const char *text, size_t width, const char *start)
 	return !rest[strspn(rest, ".0Z")];
 }
 
+/* The width of the largest unit at whose start TEXT lies; 0 if there is none. */
 static size_t text_precision(const char *text)
 {
 	static const size_t widths[] = { YEAR_WIDTH, MONTH_WIDTH, DAY_WIDTH };
 
-	for (size_t i = 0; i < sizeof widths / sizeof *widths && matches(DAY "*", text); i++)
+	if (!matches(DAY "*", text))
+		return 0;
+	for (size_t i = 0; i < sizeof widths / sizeof *widths; i++)
 		if (ends_at(text, widths[i], least))
 			return widths[i];
 	return 0;
@@ -87,7 +90,8 @@ struct term date_text_call(const struct sql_token *name, const struct term *argu
 	}
 	if (sql_token_is(name, "date CURRENT_DATE")) {
 		result.width = DAY_WIDTH;
-		result.precision = result.precision ?: DAY_WIDTH;
+		if (!result.precision)
+			result.precision = DAY_WIDTH;
 	}
 	return result;
 }
@@ -113,8 +117,9 @@ struct term date_text_format(const char *format)
 			return (struct term){ .type = forms[i].type,
 					      .width = forms[i].width,
 					      .precision = forms[i].precision };
-	return (struct term){ .type = matches("%Y-*", format) ? TERM_DATE_TEXT
-							      : TERM_UNKNOWN };
+	if (matches("%Y-*", format))
+		return (struct term){ .type = TERM_DATE_TEXT };
+	return (struct term){ .type = TERM_UNKNOWN };
 }
 
 /* ---- comparisons ---- */
@@ -139,6 +144,14 @@ static bool misses_start(size_t width, enum relation relation, size_t precision)
 	return relation == RELATION_LESS && precision && precision <= width;
 }
 
+/* Whether TEXT begins as a date does, or as a time of day if VALUE is one. */
+static bool begins_like(const struct term *value, const char *text)
+{
+	if (value->type == TERM_CLOCK_TEXT)
+		return matches(DD "*", text);
+	return matches(DD DD, text) || matches(MONTH "*", text);
+}
+
 enum date_fit date_text_fit(const struct term *value, const char *text)
 {
 	bool is_clock = value->type == TERM_CLOCK_TEXT;
@@ -151,10 +164,7 @@ enum date_fit date_text_fit(const struct term *value, const char *text)
 		return DATE_MALFORMED;
 	if (value->width > DAY_WIDTH && matches(DAY "T*", text))
 		return DATE_HAS_T;
-	if (is_clock ? !matches(DD "*", text)
-		     : !matches(DD DD, text) && !matches(MONTH "*", text))
-		return DATE_FITS;
-	if (len == value->width)
+	if (!begins_like(value, text) || len == value->width)
 		return DATE_FITS;
 	if (value->relation == RELATION_EQUAL)
 		return len < value->width ? DATE_TOO_SHORT : DATE_TOO_LONG;

@@ -51,7 +51,7 @@ static bool spec_copy(struct site_spec *ret_spec, const struct site_spec *spec,
 	return ret_spec->host && ret_spec->directory && ret_spec->root;
 }
 
-/* ---- this node's part ---- */
+/* ---- this node's role ---- */
 
 /* A node that is in no mesh does what a server does. */
 static int members_ask(struct door *door, struct cell_call *call, const char *host)
@@ -84,7 +84,7 @@ static int members_ask(struct door *door, struct cell_call *call, const char *ho
 }
 
 /* HOST is one that has a CA. */
-static int part_ask(struct door *door, struct cell_call *call, const char *host)
+static int role_ask(struct door *door, struct cell_call *call, const char *host)
 {
 	struct core_servers servers;
 	int err = core_get_servers(call, &servers);
@@ -115,11 +115,12 @@ static void site_read(struct cell_call *call, struct site *site, const struct si
 		site->issued = old->issued;
 	if (site->is_due && (!err || err == CELL_NOT_FOUND))
 		err = order_read_attempt(call, plan_id(&site->spec), &site->attempt);
-	if (err)
-		site->trouble =
-			cell_arena_printf(cell_arena(call), "cannot read its secret: %s",
-					  cell_error(call)->text)
-				?: "no memory";
+	if (!err)
+		return;
+	site->trouble = cell_arena_printf(cell_arena(call), "cannot read its secret: %s",
+					  cell_error(call)->text);
+	if (!site->trouble)
+		site->trouble = "no memory";
 }
 
 static bool site_copy(struct site *copy, const struct site *site, struct cell_arena *arena)
@@ -352,7 +353,7 @@ static int look(struct door *door, struct cell_call *call, const struct route_ta
 {
 	struct sites *sites = &door->sites;
 	const char *host = first_with_ca(table);
-	int err = host ? part_ask(door, cell_within_ms(call, ASK_MS), host) : 0;
+	int err = host ? role_ask(door, cell_within_ms(call, ASK_MS), host) : 0;
 
 	if (err && !sites->is_plain_member)
 		return err;

@@ -47,8 +47,7 @@ static int folder_search(const char *folder, struct cell_arena *arena, const cha
 	return 0;
 }
 
-/* The file says where commands go. So one that a stranger has put into /tmp must not count.
- */
+/* The file says where commands go. So another user's file in /tmp must not count. */
 static int owner_check(const char *path, struct cell_error *err)
 {
 	struct stat status;
@@ -166,20 +165,24 @@ int app_file_root(const struct app_file *file, const struct app_env *env,
 		  struct cell_arena *arena, const char **ret_text, struct cell_error *err)
 {
 	const char *path = env->acme_root;
-	char *text = NULL;
+	char *text;
 	size_t len;
 	int r;
 
-	if (path && *path != '/' &&
-	    !(path = cell_arena_printf(arena, "%s/%s", file->folder, path)))
+	if (!path) {
+		*ret_text = NULL;
+		return 0;
+	}
+	if (*path != '/')
+		path = cell_arena_printf(arena, "%s/%s", file->folder, path);
+	if (!path)
 		return no_memory(err, "a path");
-	r = path ? path_read_text(path, POLICY_ROOT_MAX - 1, arena, &text, &len, err) : 0;
+	r = path_read_text(path, POLICY_ROOT_MAX - 1, arena, &text, &len, err);
 	if (r < 0)
 		return cell_wrap(err, r, "%s: acme-root", file->path);
-	/* Nodes and members can read a bundle, so a key beside the certificate must stay
-	 * here. */
-	if (text && (!starts_with(text, "-----BEGIN CERTIFICATE-----\n") ||
-		     strstr(text, "PRIVATE KEY")))
+	/* Every member can read a bundle, so it must not get a key. */
+	if (!starts_with(text, "-----BEGIN CERTIFICATE-----\n") ||
+	    strstr(text, "PRIVATE KEY"))
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"%s: acme-root: %.100s must have a certificate as PEM, and nothing else",
