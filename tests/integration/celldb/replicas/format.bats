@@ -37,3 +37,21 @@ has_rows() {
 	cell -q run celldb
 	has_rows
 }
+
+awaits_other() { [[ $(cell health celldb) == *"stored is moving the tables of its own backup"* ]]; }
+
+# The node "stored" was restored from that backup. It has claimed the store, and moved no table.
+@test "the claim of a restored node holds others back, and lets that node go on" {
+	tar -xzf "$CELL_TOP/tests/formats/move-2/state.tar.gz" -C "$CELL_STATEDIR"
+	id=$CELL_STATEDIR/celldb/restored-id
+	own=$(<"$id")
+	echo 1 >"$id"
+	consensus_start_alone
+	cell -q run celldb
+	until_so 30 awaits_other
+	echo "$own" >"$id"
+	until_so 30 cell db count card
+	has_rows
+	[ ! -e "$id" ]
+	[ ! -e "$CELL_STATEDIR/celldb/aside" ]
+}
