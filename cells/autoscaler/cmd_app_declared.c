@@ -3,6 +3,7 @@
 #include "cmd_check.h"
 
 #include "../../core/libcell-json/schema.h"
+#include "auth_marks.cell.h"
 #include "http_marks.cell.h"
 #include "jobs_marks.cell.h"
 #include "ops_release.cell.h"
@@ -14,6 +15,8 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
+#include <google/api/http.cell.h>
 
 #define NS_IN_MS UINT64_C(1000000)
 
@@ -135,8 +138,18 @@ static void group_add(struct lister *lister, const struct schema_method *method)
 			     message_encode(lister->arena, &stream_subscription_type, &of));
 }
 
-static void route_add(struct lister *lister, const struct schema_method *method,
-		      const struct http_route *route)
+/* ---- routes: the same as the cell http makes of these marks ---- */
+
+static void route_add(struct lister *lister, const char *verb, const char *path,
+		      const char *detail, struct cell_bytes mark)
+{
+	declared_add(lister, command_text(lister->command, "route %s %s", verb, path), detail,
+		     mark);
+}
+
+/* Returns false if ROUTE has no path. */
+static bool rest_add(struct lister *lister, const struct schema_method *method,
+		     const struct http_route *route)
 {
 	const char *const paths[][2] = { { "GET", route->get },
 					 { "PUT", route->put },
@@ -148,32 +161,105 @@ static void route_add(struct lister *lister, const struct schema_method *method,
 	if (!mark_read(lister, &method->service->options, MARK_STYLE, &http_style_type,
 		       &style))
 		style.prefix = "";
-	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
-		if (*paths[i][1])
-			declared_add(lister,
-				     command_text(lister->command, "route %s %s%s",
-						  paths[i][0], style.prefix, paths[i][1]),
-				     method->name,
-				     message_encode(lister->arena, &http_route_type, route));
+	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+		if (!*paths[i][1])
+			continue;
+		route_add(lister, paths[i][0],
+			  command_text(lister->command, "%s%s", style.prefix, paths[i][1]),
+			  method->name,
+			  message_encode(lister->arena, &http_route_type, route));
+		return true;
+	}
+	return false;
 }
 
-static void routes_add(struct lister *lister, const struct schema_method *method)
+/* ROUTE has what google.api.http cannot say. */
+static void rule_add(struct lister *lister, const struct schema_method *method,
+		     const struct api_http_rule *rule, struct http_route route)
 {
-	struct http_route route;
-
-	if (!mark_read(lister, &method->options, MARK_ROUTE, &http_route_type, &route))
-		return;
-	route_add(lister, method, &route);
-	for (size_t i = 0; i < route.n_also; i++)
-		route_add(lister, method, &route.also[i]);
+	route.get = rule->has_get ? rule->get : "";
+	route.put = rule->has_put ? rule->put : "";
+	route.post = rule->has_post ? rule->post : "";
+	route.delete_ = rule->has_delete ? rule->delete_ : "";
+	route.patch = rule->has_patch ? rule->patch : "";
+	route.body = rule->body;
+	route.response_body = rule->response_body;
+	(void)rest_add(lister, method, &route);
 }
+
+/* Whether the service of METHOD makes a route of its google.api.http. */
+static bool service_admits(struct lister *lister, const struct schema_method *method)
+{
+	const struct schema_options *common = &method->service->options;
+	struct http_access access;
+	struct auth_guard guard;
+
+	if (!mark_read(lister, common, MARK_SERVICE_ROUTES, &http_access_type, &access))
+		return false;
+	return access.public_ ||
+	       mark_read(lister, &method->options, MARK_GUARD, &auth_guard_type, &guard) ||
+	       mark_read(lister, common, MARK_SERVICE_GUARD, &auth_guard_type, &guard);
+}
+
+static void rests_add(struct lister *lister, const struct schema_method *method)
+{
+	struct api_http_rule rule;
+	struct http_route route = { 0 };
+	const bool has_mark =
+		mark_read(lister, &method->options, MARK_ROUTE, &http_route_type, &route);
+
+	for (size_t i = 0; i < route.n_also; i++)
+		(void)rest_add(lister, method, &route.also[i]);
+	if (has_mark && rest_add(lister, method, &route))
+		return;
+	if (!has_mark && !service_admits(lister, method))
+		return;
+	if (!mark_read(lister, &method->options, MARK_GOOGLE, &api_http_rule_type, &rule))
+		return;
+	rule_add(lister, method, &rule, route);
+	for (size_t i = 0; i < rule.n_additional_bindings; i++)
+		rule_add(lister, method, &rule.additional_bindings[i], route);
+}
+
+static void rpc_add(struct lister *lister, const struct schema_method *method)
+{
+	struct http_access access;
+
+	if (mark_read(lister, &method->options, MARK_RPC, &http_access_type, &access) ||
+	    mark_read(lister, &method->service->options, MARK_SERVICE_RPC, &http_access_type,
+		      &access))
+		route_add(lister, "RPC",
+			  command_text(lister->command, "/%s", method->full_name),
+			  method->name,
+			  message_encode(lister->arena, &http_access_type, &access));
+}
+
+static void folders_add(struct lister *lister, const struct schema_service *service)
+{
+	struct http_files files;
+
+	if (!mark_read(lister, &service->options, MARK_FILES, &http_files_type, &files))
+		return;
+	for (size_t i = 0; i < files.n_folders; i++) {
+		const struct http_folder *folder = &files.folders[i];
+
+		route_add(lister, "FILES", folder->path, folder->dir,
+			  message_encode(lister->arena, &http_folder_type, folder));
+	}
+}
+
+/* ---- the list ---- */
 
 static void service_add(struct lister *lister, const struct schema_service *service)
 {
-	for (size_t i = 0; service->is_served && i < service->n_methods; i++) {
+	if (!service->is_served)
+		return;
+	folders_add(lister, service);
+	for (size_t i = 0; i < service->n_methods; i++) {
 		job_add(lister, &service->methods[i]);
 		group_add(lister, &service->methods[i]);
-		routes_add(lister, &service->methods[i]);
+		rests_add(lister, &service->methods[i]);
+		rpc_add(lister, &service->methods[i]);
 	}
 }
 
