@@ -27,7 +27,7 @@ static const struct opts_command remove_table = {
 	.options =
 		(const struct opts_option[]){
 			{ 0, "data", OPTS_FLAG, OPTION(removes_data),
-			  .help = "also delete its tables, topics and groups on all nodes" },
+			  .help = "also delete its tables, topics, groups and certificates" },
 			{ 0 } },
 	.arguments =
 		(const struct opts_argument[]){ { "APP", .help = "an application" }, { 0 } },

@@ -27,6 +27,9 @@ struct app {
 	uint64_t last_release;                    /* it may have failed; 0: none */
 };
 
+/* Get all deployments of the mesh, also those that have ended. */
+int deployments_get(struct command *command, struct deploy_copies *ret_copies);
+
 /* The names of the applications that have deployed cells, sorted. */
 int app_names(struct command *command, const char ***ret_names, size_t *ret_n);
 
@@ -126,6 +129,7 @@ struct declared *declared_find(const struct declared_list *list, const char *nam
 struct erasing {
 	const char **nodes;
 	size_t n_nodes;
+	bool is_plain_member; /* the mesh has servers, and this node is none of them */
 	struct ops_erasure erasure;
 	json_t *deleted, *kept; /* objects by item; the second has the reasons */
 };
@@ -137,6 +141,11 @@ int erasing_begin(struct command *command, const struct app *app, struct erasing
 int erasing_run(struct command *command, const struct app *app, struct erasing *erasing);
 
 void erasing_deinit(struct erasing *erasing);
+
+/* ---- cmd_app_certificates.c ---- */
+
+/* Delete the certificates that only the ended cells of ERASING have used. */
+int certificates_erase(struct command *command, struct erasing *erasing);
 
 /* ---- cmd_app_plan.c ---- */
 

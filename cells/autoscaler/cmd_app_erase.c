@@ -40,6 +40,7 @@ static int nodes_choose(struct command *command, struct erasing *erasing)
 	struct cell_call *call = command_call(command);
 	struct gateway_member_list mesh = { 0 };
 	struct core_node_status own;
+	bool has_servers = false, is_server = false;
 	int err = core_status(call, &own);
 
 	if (!err && own.gateway[0])
@@ -50,9 +51,18 @@ static int nodes_choose(struct command *command, struct erasing *erasing)
 	erasing->nodes =
 		command_alloc(command, (mesh.n_members + 1) * sizeof *erasing->nodes);
 	erasing->nodes[erasing->n_nodes++] = own.node;
-	for (size_t i = 0; i < mesh.n_members; i++)
-		if (!mesh.members[i].removed && strcmp(mesh.members[i].node, own.node) != 0)
-			erasing->nodes[erasing->n_nodes++] = mesh.members[i].node;
+	for (size_t i = 0; i < mesh.n_members; i++) {
+		const struct gateway_member *member = &mesh.members[i];
+
+		if (member->removed)
+			continue;
+		has_servers |= member->server;
+		if (strcmp(member->node, own.node) == 0)
+			is_server = member->server;
+		else
+			erasing->nodes[erasing->n_nodes++] = member->node;
+	}
+	erasing->is_plain_member = has_servers && !is_server;
 	return 0;
 }
 
@@ -175,6 +185,8 @@ int erasing_run(struct command *command, const struct app *app, struct erasing *
 		(void)cell_sleep_ms(command_call(command), PAUSE_MS);
 		err = round_run(command, erasing);
 	}
+	if (!err)
+		err = certificates_erase(command, erasing);
 	if (!err)
 		return 0;
 	return cell_wrap(&command->error, err,

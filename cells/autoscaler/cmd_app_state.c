@@ -49,8 +49,7 @@ static uint64_t last_release(const struct app *app, const struct deploy_deployme
 
 /* ---- asking ---- */
 
-/* Get all deployments, also those that have ended. */
-static int copies_get(struct command *command, struct deploy_copies *ret_copies)
+int deployments_get(struct command *command, struct deploy_copies *ret_copies)
 {
 	/* The autoscaler answers after a round, in which this node gets what it lacked. */
 	int err = status_get(command, "autoscaler", &(struct autoscaler_status){ 0 });
@@ -65,7 +64,7 @@ int app_names(struct command *command, const char ***ret_names, size_t *ret_n)
 	struct deploy_copies copies;
 	const char **names;
 	size_t n = 0;
-	int err = copies_get(command, &copies);
+	int err = deployments_get(command, &copies);
 
 	if (err)
 		return err;
@@ -86,7 +85,7 @@ int app_get(struct command *command, const char *name, struct app *ret_app)
 {
 	struct app app = { .name = name };
 	struct deploy_copies copies;
-	int err = copies_get(command, &copies);
+	int err = deployments_get(command, &copies);
 
 	if (err)
 		return err;

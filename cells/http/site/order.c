@@ -26,13 +26,13 @@
 
 const char *order_secret_name(char out[ORDER_NAME_SIZE], uint64_t id)
 {
-	(void)snprintf(out, ORDER_NAME_SIZE, "http-certificate-%016" PRIx64, id);
+	(void)snprintf(out, ORDER_NAME_SIZE, SITE_CERTIFICATE_SECRET, id);
 	return out;
 }
 
 static const char *attempt_name(char out[ORDER_NAME_SIZE], uint64_t id)
 {
-	(void)snprintf(out, ORDER_NAME_SIZE, "http-order-%016" PRIx64, id);
+	(void)snprintf(out, ORDER_NAME_SIZE, SITE_ORDER_SECRET, id);
 	return out;
 }
 

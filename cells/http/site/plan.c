@@ -50,9 +50,7 @@ struct site_spec plan_spec(const struct ops_site *site, const char *host)
 
 uint64_t plan_id(const struct site_spec *spec)
 {
-	uint64_t hash = fnv64(FNV64_BASIS, spec->host, strlen(spec->host) + 1);
-
-	return fnv64(hash, spec->directory, strlen(spec->directory));
+	return site_id(spec->host, spec->directory);
 }
 
 int64_t plan_renewal_s(int64_t not_before_s, int64_t not_after_s)

@@ -3,7 +3,7 @@
 
 #include "http.cell.h"
 
-#define ACME_DEFAULT "https://acme-v02.api.letsencrypt.org/directory"
+#include <cell/internal/site.h>
 
 /* What is ordered, and where. */
 struct site_spec {
