@@ -264,6 +264,9 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 
 		return text ?: "the last backup has failed";
 	}
+	if (!self->schedule.every_ms && self->schedule.n_words)
+		return "a restore has paused the backup schedule; `cell backup --schedule` shows "
+		       "how to resume it, and `cell backup --every 0` drops it";
 	if (self->is_running && now_ms > self->began_ms + SLOW_MS &&
 	    now_ms > self->began_ms + self->schedule.every_ms)
 		return "a backup runs for longer than its period; to begin anew, run: "

@@ -185,6 +185,15 @@ int schedule_set(struct command *command, const struct backup_options *options,
 		 const char *path);
 int schedule_show(struct command *command);
 
+/* The member of a node's backup that has its schedule. */
+#define SCHEDULE_MEMBER "state/backup" SHIPPED_STATE_SUFFIX "/schedule"
+
+/*
+ * Give this node the saved schedule at PATH, but paused. *RET_LINE is the command that
+ * resumes it. That is NULL if the file has no schedule, or if the node has one of its own.
+ */
+int schedule_restore(struct command *command, const char *path, const char **ret_line);
+
 /* ---- the files of mesh.h ---- */
 
 /* 0 if this node is a server. */

@@ -138,6 +138,21 @@ static int programs_start(struct mesh_restoring *mesh)
 	return step_await(mesh, "programs", PROGRAMS_MS);
 }
 
+/* A copy of the mesh must not replace the original's backups, so its owner has to decide. */
+static void schedules_warn(const struct mesh_restoring *mesh)
+{
+	for (size_t i = 0; i < mesh->servers.n; i++) {
+		const struct server *server = &mesh->servers.all[i];
+		const char *line = show_text(server->answer, "resume");
+
+		if (*line)
+			backup_warn(
+				mesh->command,
+				"the backup schedule is paused; to resume it, run on %s: %s",
+				server->name, line);
+	}
+}
+
 static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 {
 	int r;
@@ -156,7 +171,10 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 	r = step_take(mesh, "open");
 	if (r < 0)
 		return r;
-	return step_take(mesh, "end");
+	r = step_take(mesh, "end");
+	if (r == 0)
+		schedules_warn(mesh);
+	return r;
 }
 
 static int restore(struct mesh_restoring *mesh)

@@ -450,14 +450,32 @@ static int step_open(struct restoring *it)
 	return 0;
 }
 
+/* A damaged schedule must not keep the restore from ending. */
+static void schedule_place(struct restoring *it)
+{
+	const char *path = stage_path(it, SCHEDULE_MEMBER), *line;
+
+	if (!path_exists(path))
+		return;
+	if (schedule_restore(it->command, path, &line) < 0) {
+		backup_warn(it->command, "the backup schedule is lost, so set it again: %s",
+			    backup_error(it->command)->text);
+		it->command->error.code = 0;
+	} else if (line) {
+		(void)json_object_set_new(it->answer, "resume", json_string(line));
+	}
+}
+
 /* The saved settings and manifests stay for the owner, as after the restore of one node. */
 static int step_end(struct restoring *it)
 {
 	struct cell_error *err = &it->command->error;
 	const char *stage = part_path(it->part, RESTORE_STAGE);
 	const char *kept = part_path(it->part, RESTORE_KEPT);
-	int r = path_remove(mark_path(it, RESTORING_FILE), err);
+	int r;
 
+	schedule_place(it);
+	r = path_remove(mark_path(it, RESTORING_FILE), err);
 	if (r < 0 || !path_exists(stage))
 		return r;
 	r = path_remove(stage_path(it, "state"), err);

@@ -169,6 +169,9 @@ static bool is_wanted(void *userdata, const char *member)
 
 	if (flags & TREAT_NEVER)
 		return false;
+	/* It goes to schedule_restore(), not into the node's folder. */
+	if (restoring->is_part && strcmp(member, SCHEDULE_MEMBER) == 0)
+		return true;
 	return restoring->options->same_node || !(flags & TREAT_SAME_NODE);
 }
 

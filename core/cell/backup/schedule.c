@@ -4,12 +4,14 @@
 #include "backup.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <cell/internal/rfc3339.h>
 #include <limits.h>
 
 /* The options that are flags or have one value, and a word for the folder. */
-#define WORDS_MAX (8 + OPTS_LIST_MAX)
+#define WORDS_MAX      (8 + OPTS_LIST_MAX)
+#define FILE_MAX_BYTES (1024 * 1024)
 
 static size_t words_make(struct command *command, const struct backup_options *options,
 			 const char *folder, const char *words[static WORDS_MAX])
@@ -112,30 +114,86 @@ int schedule_show(struct command *command)
 {
 	struct backup_schedule schedule;
 	char tried[TEXT_TIME_SIZE] = "";
+	const char *line;
+	bool is_paused;
 	int r = backup_get_schedule(command_call(command), &schedule);
 
 	if (r < 0)
 		return r;
+	line = line_of(command, &schedule);
+	is_paused = !schedule.every_ms && schedule.n_words;
 	if (schedule.tried_ms)
 		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
 	if (command->is_json)
 		return command_json(command,
-				    json_pack("{s:I, s:s?, s:s?, s:s?}", "every_ms",
+				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?}", "every_ms",
 					      (json_int_t)schedule.every_ms, "command",
-					      schedule.every_ms ? line_of(command, &schedule)
-								: NULL,
-					      "last", *tried ? tried : NULL, "failure",
+					      schedule.every_ms ? line : NULL, "resume",
+					      is_paused ? line : NULL, "last",
+					      *tried ? tried : NULL, "failure",
 					      *schedule.failure ? schedule.failure : NULL));
+	if (is_paused) {
+		out_print(&command->out, OUT_WARN,
+			  "paused by a restore; to resume it, run: %s\n", line);
+		return 0;
+	}
 	if (!schedule.every_ms) {
 		command_note(command, "this node has no schedule; --every sets one");
 		return 0;
 	}
 	out_print(&command->out, OUT_PLAIN, "every %s: %s\n",
-		  period_of(command, schedule.every_ms), line_of(command, &schedule));
+		  period_of(command, schedule.every_ms), line);
 	if (*schedule.failure)
 		out_print(&command->out, OUT_BAD, "the backup of %s has failed: %s\n", tried,
 			  schedule.failure);
 	else if (*tried)
 		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n", tried);
 	return 0;
+}
+
+/* A paused schedule has no period. Its words are those of the command that sets it. */
+static struct backup_schedule schedule_pause(struct command *command,
+					     const struct backup_schedule *schedule)
+{
+	const char **words = command_alloc(command, (schedule->n_words + 1) * sizeof *words);
+	size_t n = 0;
+
+	if (schedule->every_ms)
+		words[n++] = command_text(command, "--every=%s",
+					  period_of(command, schedule->every_ms));
+	for (size_t i = 0; i < schedule->n_words; i++)
+		words[n++] = schedule->words[i];
+	return (struct backup_schedule){ .words = words, .n_words = n };
+}
+
+static int file_read(struct command *command, const char *path, struct backup_schedule *ret)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	char *bytes;
+	size_t len;
+	int r = path_read(path, FILE_MAX_BYTES, arena, &bytes, &len, &command->error);
+
+	if (r < 0)
+		return r;
+	return message_decode(arena, &backup_schedule_type,
+			      (struct cell_bytes){ .len = len, .at = (uint8_t *)bytes }, ret,
+			      &command->error);
+}
+
+int schedule_restore(struct command *command, const char *path, const char **ret_line)
+{
+	struct backup_schedule saved, own;
+	int r = file_read(command, path, &saved);
+
+	*ret_line = NULL;
+	if (r < 0 || !saved.n_words)
+		return r;
+	r = backup_get_schedule(command_call(command), &own);
+	if (r < 0 || own.every_ms)
+		return r;
+	saved = schedule_pause(command, &saved);
+	r = backup_set_schedule(command_call(command), &saved);
+	if (r == 0)
+		*ret_line = line_of(command, &saved);
+	return r;
 }

@@ -64,3 +64,11 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	run -0 cell call backup Session <<<'{"line": "{\"step\": \"look\"}"}'
 	[[ $output == *is_whole*true* ]]
 }
+
+@test "a paused schedule, in format 2, is read, and can be dropped" {
+	install -D "$CELL_TOP/tests/formats/backup-schedule-2" "$CELL_STATEDIR/backup.shipped/schedule"
+	schedule_says '.command == null and (.resume | test("every=1d.*mesh.*keep=7.* /mnt/backups$"))'
+	is_unhealthy "a restore has paused the backup schedule"
+	cell -q backup --every 0
+	cell -q health backup
+}
