@@ -84,7 +84,8 @@ static int holders_merge(struct cell_call *call, const struct topic *old,
 	if (merged && !holders_have(next, how->by))
 		how->by = next->holders[0].cell;
 	/* A rollback cannot bring messages back. */
-	if (merged && old && how->release->state != OPS_RELEASE_STATE_STABLE)
+	if (merged && old &&
+	    (how->release->state != OPS_RELEASE_STATE_STABLE || how->release->may_go_back))
 		merged->retention_ms =
 			retention_longer(merged->retention_ms, next->settings->retention_ms);
 	return 0;

@@ -63,13 +63,14 @@ static int versions_copy(struct round *round, struct cell_call *call)
 	struct ops_release *release = &round->release;
 	int err = 0;
 
-	round->plan = plan_make(holding, holding->nucleus->node,
+	round->plan = plan_make(&holding->nucleus->agent, holding, holding->nucleus->node,
 				instances_have_strays(&round->instances));
 	*release = (struct ops_release){ .program = holding->cell,
 					 .state = round->plan.state,
 					 .versions = round->versions,
 					 .is_new = round->plan.is_new,
-					 .is_behind = round->plan.is_behind };
+					 .is_behind = round->plan.is_behind,
+					 .may_go_back = round->plan.may_go_back };
 	for (size_t i = 0; !err && i < RELEASE_VERSIONS_MAX && round->plan.revisions[i];
 	     i++) {
 		const struct slot *slot = holding_slot(holding, round->plan.revisions[i]);

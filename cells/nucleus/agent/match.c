@@ -19,9 +19,9 @@
 #define PAUSE_MIN_MS 250
 #define PAUSE_MAX_MS 30000
 /* A start or an end takes as long as the manifest allows: an hour at most, twice. */
-#define ORDER_MS (3 * 3600 * 1000)
+#define ORDER_MS      (3 * 3600 * 1000)
 #define HUNG_DRAIN_MS 1000
-#define NEVER    UINT64_MAX
+#define NEVER         UINT64_MAX
 
 /* ---- work that takes long runs in tasks of its own ---- */
 
@@ -185,8 +185,9 @@ static bool match_declarations(struct turn *turn)
 {
 	struct holding *holding = turn->holding;
 	struct declaring *declaring = &holding->declaring;
-	const struct plan plan = plan_make(holding, holding->nucleus->node,
-					   instances_have_strays(&turn->instances));
+	const struct plan plan =
+		plan_make(&holding->nucleus->agent, holding, holding->nucleus->node,
+			  instances_have_strays(&turn->instances));
 	const bool is_tried = plan_equal(&plan, &declaring->tried);
 
 	if (declaring->is_running)
@@ -321,8 +322,8 @@ void match_wake(struct holding *holding)
 }
 
 /*
- * A crash is the version's failure. An end after a drain was ordered, by a backup for example.
- * Any other end counts only if it happens to the successor, too.
+ * A crash is the version's failure. An end after a drain was ordered, by a backup for
+ * example. Any other end counts only if it happens to the successor, too.
  */
 static void note_end(const struct holding *holding, struct slot *slot,
 		     const struct core_instance_info *info)
@@ -332,7 +333,8 @@ static void note_end(const struct holding *holding, struct slot *slot,
 
 	if (info->instance > slot->last_seen)
 		slot->last_seen = info->instance;
-	if (info->state == CORE_INSTANCE_STATE_DRAINING && info->instance > slot->last_drained)
+	if (info->state == CORE_INSTANCE_STATE_DRAINING &&
+	    info->instance > slot->last_drained)
 		slot->last_drained = info->instance;
 	if ((!has_crashed && info->state != CORE_INSTANCE_STATE_GONE) ||
 	    info->instance <= slot->last_failed || was_retired(holding, info->instance))

@@ -248,8 +248,9 @@ int meter_end(struct reading *reading, struct cell_call *call,
 {
 	struct holding *holding = reading->holding;
 	size_t n = holding->wanted.n_revisions;
-	const struct plan plan = plan_make(holding, holding->nucleus->node,
-					   instances_have_strays(&reading->instances));
+	const struct plan plan =
+		plan_make(&holding->nucleus->agent, holding, holding->nucleus->node,
+			  instances_have_strays(&reading->instances));
 	struct deploy_revision_report *reports =
 		cell_arena_calloc(cell_arena(call), n + 1, sizeof *reports);
 	int err = reports ? 0 : no_memory(cell_error_slot(call), "a report");

@@ -2,6 +2,8 @@
 
 #include "holding.h"
 
+#include <cell/internal/app_release.h>
+
 /* Those that retire have no say: a rollback and a passed gate count at once. */
 static bool is_live(const struct holding *holding, const struct deploy_revision *revision)
 {
@@ -15,7 +17,37 @@ static bool is_live(const struct holding *holding, const struct deploy_revision 
 	       rollout->phase <= DEPLOY_PHASE_WATCHING;
 }
 
-struct plan plan_make(const struct holding *holding, const char *node, bool has_strays)
+static bool has_passed(const struct agent *agent, const struct deploy_member *member)
+{
+	const struct holding *holding = holding_find(agent, member->cell);
+	const struct deploy_revision *stable;
+
+	if (!holding || holding->wanted.ended)
+		return false;
+	stable = deployment_revision(&holding->wanted, holding->wanted.stable);
+	return stable && strcmp(stable->bundle, member->bundle) == 0;
+}
+
+/* Whether all cells have passed that are in the newest release of RELEASE's application. */
+static bool is_whole(const struct agent *agent, const struct deploy_application *release)
+{
+	const struct holding *holding;
+
+	list_walk(holding, &agent->holdings, struct holding, in_agent) {
+		const struct deploy_application *its = application_of(&holding->wanted);
+
+		if (application_has(release->name, &holding->wanted) &&
+		    its->release > release->release)
+			release = its;
+	}
+	for (size_t i = 0; i < release->n_members; i++)
+		if (!has_passed(agent, &release->members[i]))
+			return false;
+	return true;
+}
+
+struct plan plan_make(const struct agent *agent, const struct holding *holding,
+		      const char *node, bool has_strays)
 {
 	const struct deploy_deployment *wanted = &holding->wanted;
 	const struct plan unmanaged = { .serial = holding->grant.serial };
@@ -35,7 +67,11 @@ struct plan plan_make(const struct holding *holding, const char *node, bool has_
 		    (has_strays && !wanted->stable))
 			return unmanaged;
 		if (n == 0 && revision->number == wanted->stable) {
+			const struct deploy_application *release =
+				revision->policy->application;
+
 			plan.state = OPS_RELEASE_STATE_STABLE;
+			plan.may_go_back = release && !is_whole(agent, release);
 		} else if (n == 0) {
 			plan.state = OPS_RELEASE_STATE_ROLLING_OUT;
 			plan.is_new = !deployment_has_passed(wanted, revision->bundle);
@@ -52,7 +88,7 @@ struct plan plan_make(const struct holding *holding, const char *node, bool has_
 bool plan_equal(const struct plan *a, const struct plan *b)
 {
 	return a->serial == b->serial && a->state == b->state && a->is_new == b->is_new &&
-	       a->is_behind == b->is_behind &&
+	       a->is_behind == b->is_behind && a->may_go_back == b->may_go_back &&
 	       memcmp(a->revisions, b->revisions, sizeof a->revisions) == 0 &&
 	       a->runs_here == b->runs_here && a->serves_mesh == b->serves_mesh;
 }

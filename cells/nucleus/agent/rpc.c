@@ -11,6 +11,7 @@
 
 #include "autoscaler.cell.h"
 
+#include <cell/internal/app_release.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
@@ -38,6 +39,9 @@ static int take(struct nucleus *nucleus, struct cell_call *call,
 	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
 		admit_release(holding, call, deployers);
 		if (holding->must_tell || holding->untold.code)
+			match_wake(holding);
+		/* Its plan depends on the other cells of its application. */
+		if (in->n_deployments && application_of(&holding->wanted))
 			match_wake(holding);
 		admit_tell(holding, call);
 	}

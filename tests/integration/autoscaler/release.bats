@@ -3,7 +3,14 @@
 
 load release/shop
 
-setup_file() { versions_build; }
+setup_file() {
+	versions_build
+	! has_sanitizer || return 0
+	node_start
+	MANIFEST='[deploy]\nwait = 10ms' dir=$BATS_FILE_TMPDIR/first \
+		http_build billing "$BATS_TEST_DIRNAME/app/billing.c"
+	node_stop
+}
 setup() {
 	skip_if_sanitized
 	mesh_up 1
@@ -38,6 +45,29 @@ run_field() { cell jobs show --json shop/fulfil "$1" | jq -r "$2"; }
 	until_so 60 prints 0 topic .messages
 	cell rollout undo shop --grant
 	has_first
+}
+
+@test "in an application, a shorter retention waits until all cells have passed" {
+	cd "$BATS_TEST_TMPDIR"
+	printf '[app]\ncells = shop billing\n' >store.app
+	cp -r "$BATS_FILE_TMPDIR/first/shop" "$BATS_FILE_TMPDIR/first/billing" .
+	cell deploy
+	cell call shop place '{"id": 1}'
+
+	# This billing never gets ready, and takes longer to fail than the new retention lasts.
+	cp -r "$BATS_FILE_TMPDIR/second/shop" .
+	cp billing/billing.cell good.cell
+	printf '#!/bin/sh\nexec sleep 60\n' >billing/hang
+	chmod +x billing/hang
+	printf '[cell]\nname = billing\nexec = hang\nready-timeout = 3s\n' >billing/billing.cell
+	run -8 cell deploy --force
+	[[ $output == *'shop, revision 2'*'store is as it was before' ]]
+	[ "$(topic .retention_ms) $(topic .messages)" = "$WEEK_MS 1" ]
+
+	# Only billing changes last, and yet the retention of shop follows.
+	sed 's/^wait = .*/wait = 20ms/' good.cell >billing/billing.cell
+	cell deploy --grant
+	until_so 60 has_second
 }
 
 @test "a run that only the newer version can continue pauses, and the older one starts" {

@@ -111,12 +111,12 @@ TEST(both_versions_have_a_say_until_the_gate_has_decided)
 	struct plan plan;
 
 	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
-	plan = plan_make(holding, "n1", false);
+	plan = plan_make(&agent, holding, "n1", false);
 	ck_assert(plan.state == OPS_RELEASE_STATE_ROLLING_OUT && plan.is_new);
 	ck_assert(plan.revisions[0] == 2 && plan.revisions[1] == 1 && !plan.runs_here);
 
 	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_ROLLING_BACK), 0);
-	plan = plan_make(holding, "n1", false);
+	plan = plan_make(&agent, holding, "n1", false);
 	ck_assert(plan.state == OPS_RELEASE_STATE_STABLE && !plan.is_new);
 	ck_assert(plan.revisions[0] == 1 && plan.revisions[1] == 0);
 }
@@ -125,15 +125,18 @@ TEST(a_version_without_declarations_registers_itself_while_it_has_a_say)
 {
 	declared_by_old = NULL;
 	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
-	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_UNMANAGED);
+	ck_assert_int_eq(plan_make(&agent, holding, "n1", false).state,
+			 OPS_RELEASE_STATE_UNMANAGED);
 	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_FINISHING), 0);
-	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_STABLE);
+	ck_assert_int_eq(plan_make(&agent, holding, "n1", false).state,
+			 OPS_RELEASE_STATE_STABLE);
 }
 
 TEST(a_release_that_the_node_has_not_accepted_has_no_say)
 {
 	ck_assert_int_ne(send("bank", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
-	ck_assert_int_eq(plan_make(holding, "n1", false).state, OPS_RELEASE_STATE_UNMANAGED);
+	ck_assert_int_eq(plan_make(&agent, holding, "n1", false).state,
+			 OPS_RELEASE_STATE_UNMANAGED);
 }
 
 TEST(reads_a_file_with_declarations)
