@@ -7,13 +7,15 @@
 #include "upkeep/upkeep.h"
 
 #include <cell/internal/checks.h>
+#include <cell/internal/facts.h>
+#include <cell/internal/text.h>
+#include <core.cell.h>
 #include <string.h>
 
 #define MORE_COPIES                                                                          \
 	"run celldb on more nodes, which list each other under `replicas` in "               \
 	"node.conf; `cell db replicas` shows the copies"
-#define MORE_PEERS                                                                           \
-	"list two more nodes under `replicas` in node.conf, and this one in theirs"
+#define MORE_PEERS "list two more nodes under `replicas` in node.conf, and this one in theirs"
 
 /* consensus checks the majority of their logs. */
 static int raft_check(struct checks *checks, struct celldb *db)
@@ -63,10 +65,24 @@ static void isolated_table_check(struct checks *checks, const struct celldb_tabl
 		    MORE_PEERS);
 }
 
+/* A shipped cell keeps what is of this node alone, such as the runs of its schedules. */
+static bool is_of_shipped_cell(struct cell_call *call, const struct celldb_table_info *table)
+{
+	const struct core_list_request request = { .cell = table->store };
+	struct core_cell_page page;
+
+	if (!starts_with(table->name, "cell_") || !facts_shipped(table->store))
+		return false;
+	return core_list_cells(call, &request, &page) == 0 && page.n_cells &&
+	       !page.cells->of_user;
+}
+
 static void local_table_check(struct checks *checks, const struct celldb_table_info *table)
 {
 	/* Fencing tokens only guard the other local tables. */
 	if (!table->rows || strcmp(table->name, FENCE_TABLE) == 0)
+		return;
+	if (is_of_shipped_cell(checks->call, table))
 		return;
 	checks_fail(
 		checks, "copies",

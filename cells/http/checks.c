@@ -45,12 +45,15 @@ static void site_check(struct checks *checks, const struct sites *sites,
 {
 	const char *trouble = site_trouble(sites, site, cell_arena(checks->call));
 	const char *host = site->spec.host;
+	const char *remedy = "wait; `cell http sites` shows how the order ends";
 
-	if (trouble)
-		checks_fail(checks, "certificates",
-			    checks_text(checks, "%s: %s", host, trouble),
-			    checks_text(checks, "mend the cause, and run: cell http renew %s",
-					host));
+	if (!trouble)
+		return;
+	if (site->trouble || sites->unrecorded.code || *site->attempt.reason)
+		remedy = checks_text(checks, "mend the cause, and run: cell http renew %s",
+				     host);
+	checks_fail(checks, "certificates", checks_text(checks, "%s: %s", host, trouble),
+		    remedy);
 }
 
 static int report(struct cell_call *call, void *self, struct ops_check_report *out)

@@ -162,7 +162,7 @@ static void instance_add(struct checks *checks, const struct core_cell_info *cel
 
 	if (deployment && deployment->placement && *deployment->placement->node) {
 		instance.remedy =
-			"it is tied to its node; in its project, run: cell deploy . --node '' --instances 3";
+			"it is tied to its node; replicate its local tables, and deploy it with --node '' --instances 3";
 	} else if (deployment) {
 		instance.remedy = checks_text(
 			checks,

@@ -109,11 +109,13 @@ static void trouble_find(struct judging *j, const struct celldb_copy *copies, si
 				    "database %s has no leader: see `cell consensus status`",
 				    name));
 	else if (down)
-		trouble_add(j, cell_arena_printf(
-				       j->arena,
-				       "the copy of database %s on %s is down: start that "
-				       "node, or `cell consensus remove %s`",
-				       name, down->node, down->node));
+		trouble_add(
+			j,
+			cell_arena_printf(
+				j->arena,
+				"the copy of database %s on %s is down: start that node; if it is lost, "
+				"see cell-servers(7), or run `cell consensus remove %s`",
+				name, down->node, down->node));
 	else if (behind)
 		trouble_add(j, cell_arena_printf(
 				       j->arena,

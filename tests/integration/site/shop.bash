@@ -158,6 +158,7 @@ nothing_is_listed() {
 }
 
 is_green() { cell health --mesh >"$work/difference" 2>&1; }
+is_redundant() { cell health --mesh --redundancy >"$work/difference" 2>&1; }
 is_red() {
 	local status=0
 	cell health --mesh >"$work/difference" 2>&1 || status=$?
