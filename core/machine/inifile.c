@@ -192,6 +192,11 @@ static void comment_cut(struct inifile *file, const char *line, char *value)
 	bool is_text = file->is_text && file->is_text(file->userdata, file->key);
 	char *mark = comment_find(line, value, !is_text ? "#;" : file->on_section ? ";" : "");
 
+	if (mark && file->doubts_comments && mark[1] && !is_blank(mark[1]))
+		inifile_warn(
+			file, (size_t)(mark - line) + 1,
+			"this '%c' starts a comment; put a space after it, or quote a value that has a '#'",
+			*mark);
 	if (mark)
 		cut_at(value, mark);
 	mark = comment_find(line, value, "#;");

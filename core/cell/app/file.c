@@ -317,6 +317,7 @@ int app_file_parse(const char *path, const char *bytes, size_t len, struct cell_
 	const char *base = base_name(path);
 	struct app_file file = { .base.name = "" };
 	struct setting_reader reader = { .file = { .path = path,
+						   .doubts_comments = true,
 						   .err = err,
 						   .on_section = on_section,
 						   .on_value = on_value,

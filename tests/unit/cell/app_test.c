@@ -44,6 +44,16 @@ TEST(an_environment_adds_to_the_application)
 	ck_assert_str_eq(err.text, "shop.app has no [env staging]; it has production, test");
 }
 
+TEST(warns_of_a_comment_that_may_be_meant_as_text)
+{
+	struct app_file file;
+
+	ck_assert_int_eq(parse(CELLS "config.a = 1 # one\nconfig.b = \"No #1\"\n", &file), 0);
+	ck_assert_str_eq(file.warning.text, "");
+	ck_assert_int_eq(parse(CELLS "config.title = Town #1\n", &file), 0);
+	ck_assert_ptr_nonnull(strstr(file.warning.text, "this '#' starts a comment"));
+}
+
 TEST(reads_version_1)
 {
 	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.app",

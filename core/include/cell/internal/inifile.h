@@ -34,10 +34,11 @@ struct inifile {
 	int (*on_line)(void *userdata, size_t column, char *line);
 	/* Whether KEY takes free text, in which " #" starts no comment. NULL: no key does. */
 	bool (*is_text)(void *userdata, const char *key);
-	const char *quotes; /* of a flat file: characters that may enclose a whole value */
-	bool allows_empty;  /* a key may have no value */
-	bool allows_rest;   /* text after a section header is only a warning */
-	bool is_portable;   /* every release must read it: only UTF-8, and short lines */
+	const char *quotes;   /* of a flat file: characters that may enclose a whole value */
+	bool allows_empty;    /* a key may have no value */
+	bool allows_rest;     /* text after a section header is only a warning */
+	bool doubts_comments; /* warn of one like " #1" after a value */
+	bool is_portable;     /* every release must read it: only UTF-8, and short lines */
 
 	/* Callbacks may read these. Lines and columns count from 1. */
 	int failed; /* the first failure */
@@ -58,8 +59,8 @@ struct inifile {
 int inifile_parse(struct inifile *file, const char *bytes, size_t len);
 
 /* Fail at LINE and COLUMN. Only the first failure counts; it is returned again. */
-int inifile_fail_at(struct inifile *file, unsigned line, size_t column, const char *format, ...)
-	__attribute__((format(printf, 4, 5)));
+int inifile_fail_at(struct inifile *file, unsigned line, size_t column, const char *format,
+		    ...) __attribute__((format(printf, 4, 5)));
 
 /* The same in the current line. */
 #define inifile_fail(file, ...) inifile_fail_at(file, (file)->line_number, __VA_ARGS__)
@@ -82,8 +83,8 @@ struct inifile_shown {
 struct inifile_shown inifile_show(const char *word);
 
 /*
- * The next word of VALUE at *AT, which moves behind it; NULL at the end or on failure. Spaces,
- * and with COMMAS also commas, separate words; "double quotes" keep them together.
+ * The next word of VALUE at *AT, which moves behind it; NULL at the end or on failure.
+ * Spaces, and with COMMAS also commas, separate words; "double quotes" keep them together.
  */
 char *inifile_word(struct inifile *file, char *value, char **at, bool commas,
 		   size_t *ret_column);
