@@ -19,6 +19,8 @@ struct options {
 	uint64_t instances; /* or UNSET */
 	const char *node, *near, *label, *region, *package, *package_cell, *acme_root;
 	const char *manifest; /* no option: a file that is packed in place of the manifest */
+	bool resumes; /* no option: an ended deployment gets its last count and placement */
+	bool is_of_application;    /* no option */
 	bool has_replicated_table; /* no option: some cell of the application has one */
 	bool separate_tables, plans, removes_data;
 
@@ -115,11 +117,11 @@ int add_instances(struct command *command, const struct options *o, const char *
 const char *labels_given(struct command *command, const struct options *o);
 
 /*
- * The placement of ORDER: that of WANTED (NULL: there is none yet), changed by O. Refuses to
- * spread the tables of a version that HAS_TABLES.
+ * The placement of ORDER: that of LAST, changed by O. LAST may have ended, or be NULL.
+ * Refuses to spread the tables of a version that HAS_TABLES.
  */
 int placement_choose(struct command *command, const struct options *o,
-		     const struct deploy_deployment *wanted, bool has_tables,
+		     const struct deploy_deployment *last, bool has_tables,
 		     struct deploy_order *order);
 
 /* ---- cmd_version.c ---- */

@@ -334,6 +334,7 @@ static int name_choose(struct command *command, const char **ret_name)
 static int run(struct command *command, const struct options *o)
 {
 	const struct opts_command *verb = command->opts.command;
+	cell_cleanup(app_lock_release) struct app_lock lock = { .fd = -1 };
 	const char *name = command_arg(command, 0);
 	struct app app;
 	int err = 0;
@@ -342,6 +343,8 @@ static int run(struct command *command, const struct options *o)
 		return list(command);
 	if (!name)
 		err = name_choose(command, &name);
+	if (!err && verb == &remove_table && cell_name_is_valid(name))
+		err = app_lock_take(command, name, &lock);
 	if (!err)
 		err = app_get(command, name, &app);
 	if (err)

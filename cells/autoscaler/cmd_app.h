@@ -66,6 +66,19 @@ const char *app_stray_cell(const struct app *app);
  */
 const struct deploy_application *app_earlier(const struct app *app, uint64_t number);
 
+/* ---- cmd_app_lock.c ---- */
+
+/* It begins as { .fd = -1 }. */
+struct app_lock {
+	int fd;
+	struct cell_lock *mutex;
+	struct cell_call *call;
+};
+
+/* Take it before reading what runs. CELL_ABORTED: another command changes NAME. */
+int app_lock_take(struct command *command, const char *name, struct app_lock *lock);
+void app_lock_release(struct app_lock *lock);
+
 /* ---- cmd_app_change.c: changing what runs ---- */
 
 /* What a change does to one cell. */
@@ -170,7 +183,7 @@ int app_ship(struct command *command, const struct options *o, const struct app_
 int app_deploy(struct command *command, const struct options *o, const char *path);
 
 /* Deploy the cells of an earlier release again, as a new release. */
-int app_undo(struct command *command, const struct options *o, const struct app *app);
+int app_undo(struct command *command, const struct options *o, const char *name);
 
 /* Refuse to deploy CELL alone if it belongs to an application, unless O forces it. */
 int app_check_alone(struct command *command, const struct options *o, const char *cell);

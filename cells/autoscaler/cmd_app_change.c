@@ -80,14 +80,21 @@ int change_prepare(struct command *command, struct change *change)
 	for (struct step *step = change->steps; step < end; step++) {
 		int err;
 
+		step->o.is_of_application = true;
 		step->o.has_replicated_table = has_replicated;
 		err = step_prepare(command, step);
 		if (err)
 			return err;
-		if (!step->ends)
-			cells[n++] = (struct planned){ .wanted = step->before,
-						       .version = &step->version,
-						       .order = &step->order };
+		if (step->ends)
+			continue;
+		cells[n] = (struct planned){ .wanted = step->before,
+					     .version = &step->version,
+					     .order = &step->order };
+		if (step->order.release && !step->o.force)
+			err = check_secrets(command, &cells[n]);
+		if (err)
+			return err;
+		n++;
 	}
 	return check_topics_between(command, cells, n, has_replicated);
 }

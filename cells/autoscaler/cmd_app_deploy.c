@@ -1,7 +1,10 @@
 /* cell deploy and cell rollout undo, for an application. */
 #include "cmd_app.h"
 
+#include "http.cell.h"
+
 #include <cell/internal/remote.h>
+#include <cell/internal/text.h>
 
 static int refuse_detach(struct command *command)
 {
@@ -10,8 +13,56 @@ static int refuse_detach(struct command *command)
 			     "all cells back if one fails");
 }
 
-static int result_show(struct command *command, const char *name)
+static bool has_host(const struct change *change, const char *host)
 {
+	for (size_t i = 0; i < change->n_steps; i++) {
+		const struct ops_site *site = &change->steps[i].version.site;
+
+		if (strings_have(site->hosts, site->n_hosts, host))
+			return true;
+	}
+	return false;
+}
+
+/* A certificate takes a while, and may wait for a change in the DNS. So it is not awaited. */
+static void sites_announce(struct command *command, const struct change *change)
+{
+	struct http_site_list list;
+
+	if (http_sites(command_call(command), &list)) {
+		command_note(command, "warning: this node's front door does not answer: %s",
+			     cell_error(command_call(command))->text);
+		return;
+	}
+	for (size_t i = 0; i < list.n_sites; i++) {
+		const struct http_site_info *site = &list.sites[i];
+
+		if (!has_host(change, site->host))
+			continue;
+		if (!site->directory[0])
+			command_note(command, "%s has the host %s", change->name, site->host);
+		else if (site->expires_ms)
+			command_note(command, "%s is at https://%s", change->name,
+				     site->host);
+		else
+			command_note(command,
+				     "%s will be at https://%s when that has a certificate; "
+				     "see `cell http sites`",
+				     change->name, site->host);
+	}
+}
+
+static bool is_site(const struct change *change)
+{
+	for (size_t i = 0; i < change->n_steps; i++)
+		if (change->steps[i].version.site.n_hosts)
+			return true;
+	return false;
+}
+
+static int result_show(struct command *command, const struct change *change)
+{
+	const char *name = change->name;
 	struct app app;
 	int err = app_get(command, name, &app);
 
@@ -27,6 +78,8 @@ static int result_show(struct command *command, const char *name)
 	if (command->is_json)
 		return app_show(command, &app);
 	command_note(command, "%s runs release %" PRIu64, name, app.current->release);
+	if (is_site(change))
+		sites_announce(command, change);
 	return 0;
 }
 
@@ -38,7 +91,10 @@ static int change_run(struct command *command, const struct options *o, struct c
 		return err;
 	if (o->plans)
 		return plan_show(command, change);
-	return change_apply(command, change) ?: result_show(command, change->name);
+	err = change_apply(command, change);
+	if (err)
+		return err;
+	return result_show(command, change);
 }
 
 /* A deploy without its --env would take the host and the settings away. */
@@ -58,6 +114,7 @@ static int env_check(struct command *command, const struct options *o, const str
 int app_deploy(struct command *command, const struct options *o, const char *path)
 {
 	struct cell_arena *arena = cell_arena(command_call(command));
+	cell_cleanup(app_lock_release) struct app_lock lock = { .fd = -1 };
 	struct app_file file;
 	struct app_env env;
 	struct change change;
@@ -76,6 +133,8 @@ int app_deploy(struct command *command, const struct options *o, const char *pat
 		return app_ship(command, o, &file);
 	command_warn(command, &file.warning);
 	err = app_file_env(&file, command->opts.common.env, arena, &env, &command->error);
+	if (!err && !o->plans)
+		err = app_lock_take(command, file.name, &lock);
 	if (!err)
 		err = app_get(command, file.name, &app);
 	if (!err)
@@ -124,14 +183,12 @@ static int step_make(struct command *command, const struct app *app,
 	return 0;
 }
 
-int app_undo(struct command *command, const struct options *o, const struct app *app)
+static int undo(struct command *command, const struct options *o, const struct app *app)
 {
 	const struct deploy_application *target = app_earlier(app, o->to);
 	struct change change;
 	size_t n, back, front = 0;
 
-	if (o->detach)
-		return refuse_detach(command);
 	if (!target)
 		return command_fail(
 			command, CELL_NOT_FOUND,
@@ -149,10 +206,29 @@ int app_undo(struct command *command, const struct options *o, const struct app 
 		if (err)
 			return err;
 		change.steps[place].o = *o;
+		change.steps[place].o.resumes = true;
 	}
 	change.n_steps = n;
 	change_add_ends(&change, app);
 	command_note(command, "%s returns to what release %" PRIu64 " had", app->name,
 		     target->release);
 	return change_run(command, o, &change);
+}
+
+int app_undo(struct command *command, const struct options *o, const char *name)
+{
+	cell_cleanup(app_lock_release) struct app_lock lock = { .fd = -1 };
+	struct app app;
+	int err;
+
+	if (o->detach)
+		return refuse_detach(command);
+	err = app_lock_take(command, name, &lock);
+	if (!err)
+		err = app_get(command, name, &app);
+	if (err)
+		return err;
+	if (!app.current)
+		return app_unknown(command, name);
+	return undo(command, o, &app);
 }

@@ -140,3 +140,9 @@ void check_topics_of_scaling(struct command *command, const struct deploy_deploy
  */
 int topics_prefer_raft(struct command *command, const struct options *o,
 		       const struct version *version);
+
+/* ---- cmd_check_secrets.c ---- */
+
+/* Refuse CELL if it may run on this node, which does not give it a secret that it declares.
+ */
+int check_secrets(struct command *command, const struct planned *cell);

@@ -83,13 +83,53 @@ static const char *only_node(const struct deploy_deployment *wanted)
 	return node;
 }
 
-/* Tables stay on one node, so the deployment is tied to it. */
+static int separation_refuse(struct command *command, const struct options *o,
+			     const char *cell, const char *node)
+{
+	command_note(command,
+		     "%s keeps its tables in its node's celldb, unless they say replicate = "
+		     "\"raft\" (an aggregate: database = \"raft\")",
+		     cell);
+	if (o->is_of_application)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"each node would have its own rows of %s; \"instances.%s = "
+			"1\" in the environment keeps it on one node, and "
+			"--separate-tables accepts several",
+			cell, cell);
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "each node would have its own rows of %s; --node %s runs all "
+			    "instances on one node, and --separate-tables accepts several",
+			    cell, node);
+}
+
+static bool mesh_has(const struct nucleus_node_list *mesh, const char *node)
+{
+	for (size_t i = 0; i < mesh->n_nodes; i++)
+		if (strcmp(mesh->nodes[i].name, node) == 0)
+			return true;
+	return false;
+}
+
+/* That of LAST before its end. NULL if it has not ended, or if its node has left. */
+static const struct deploy_placement *placement_before_end(
+	const struct deploy_deployment *last, const struct nucleus_node_list *mesh)
+{
+	const struct deploy_placement *placement = last ? last->last_placement : NULL;
+
+	if (placement && placement->node[0] && !mesh_has(mesh, placement->node))
+		return NULL;
+	return placement;
+}
+
+/* Tables stay on one node, so the deployment is tied to it. FORMER has its earlier rows. */
 static int tie(struct command *command, const struct options *o,
-	       const struct deploy_deployment *wanted, const struct nucleus_node_list *mesh,
-	       struct deploy_order *order, struct deploy_placement *placement)
+	       const struct deploy_deployment *wanted, const char *former,
+	       const struct nucleus_node_list *mesh, struct deploy_order *order,
+	       struct deploy_placement *placement)
 {
 	const char *tied = wanted ? wanted->placement->node : "";
-	const char *home = tied[0] ? tied : only_node(wanted);
+	const char *home = former[0] ? former : only_node(wanted);
 	bool asks_for_several =
 		mesh->n_nodes > 1 && (placement->n_labels || order->count > 1);
 
@@ -99,18 +139,13 @@ static int tie(struct command *command, const struct options *o,
 			"the rows of %s are in the celldb of %s, and would stay there; "
 			"--separate-tables accepts that",
 			order->cell, tied);
+	if (placement->node[0] && former[0] && strcmp(former, placement->node) != 0)
+		command_note(command, "warning: the earlier rows of %s stay on %s",
+			     order->cell, former);
 	if (placement->node[0])
 		return 0;
-	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0])) {
-		command_note(command, "nodes share a table with replicate = \"raft\", and an "
-				      "aggregate with database = \"raft\"");
-		return command_fail(
-			command, CELL_FAILED_PRECONDITION,
-			"%s keeps its tables in its node's celldb, so each node would have "
-			"its own rows; --node %s runs all instances on one node, and "
-			"--separate-tables accepts several",
-			order->cell, mesh->nodes[0].name);
-	}
+	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0]))
+		return separation_refuse(command, o, order->cell, mesh->nodes[0].name);
 	placement->node = home[0] ? home : mesh->nodes[0].name;
 	if (mesh->n_nodes > 1)
 		command_note(command,
@@ -120,27 +155,41 @@ static int tie(struct command *command, const struct options *o,
 }
 
 int placement_choose(struct command *command, const struct options *o,
-		     const struct deploy_deployment *wanted, bool has_tables,
+		     const struct deploy_deployment *last, bool has_tables,
 		     struct deploy_order *order)
 {
+	const struct deploy_deployment *wanted = last && !last->ended ? last : NULL;
+	const struct deploy_placement *former;
 	struct deploy_placement *placement = command_alloc(command, sizeof *placement);
 	const char *labels = labels_given(command, o);
 	struct nucleus_node_list mesh;
 	int err = explain(command, nucleus_nodes(command_call(command), &mesh));
 
-	*placement = wanted ? *wanted->placement : (struct deploy_placement){ .node = "" };
+	if (err)
+		return err;
+	former = wanted ? wanted->placement : placement_before_end(last, &mesh);
+	*placement = (struct deploy_placement){ .node = "" };
+	if (former && (wanted || o->resumes))
+		*placement = *former;
 	order->placement = placement;
 	if (o->separate_tables && !placement->separate_tables && has_tables)
 		placement->node = "";
 	placement->separate_tables |= o->separate_tables;
 	if (o->node)
 		placement->node = o->node;
-	if (!err && labels)
+	if (!o->node && placement->node[0] && !mesh_has(&mesh, placement->node))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s runs only on %s, which has left the mesh; after `cell forget %s` "
+			"it starts elsewhere, without its local rows (see cell-restore(1))",
+			order->cell, placement->node, order->cell);
+	if (labels)
 		err = labels_set(command, labels, placement);
 	if (!err && (!wanted || o->near))
 		err = nearest_set(command, &mesh, o->near, placement);
 	if (!err && has_tables && !placement->separate_tables)
-		err = tie(command, o, wanted, &mesh, order, placement);
+		err = tie(command, o, wanted, former ? former->node : "", &mesh, order,
+			  placement);
 	if (!err && has_tables && placement->separate_tables && mesh.n_nodes > 1)
 		command_note(command,
 			     "warning: each node has its own rows of the local tables of %s",

@@ -230,7 +230,10 @@ static int description_make(struct command *command, const struct program *progr
 	uint8_t *bytes;
 
 	if (len <= 0 && r == -ETIMEDOUT)
-		return cell_fail(why, r, "it did not get ready without its node");
+		return cell_fail(why, r,
+				 "it told no schema within its ready-timeout of %" PRIu64
+				 " s",
+				 program->ready_timeout_ms / 1000);
 	if (len <= 0 && r < 0)
 		return cell_fail(why, r, "cannot run cell-sandbox: %s", strerror(-r));
 	if (len <= 0 || len > SCHEMA_MAX)

@@ -63,9 +63,11 @@ static int allowed_new(struct command *command, const struct version *version,
 	int err = declarations_read(command, version, &allowed.declarations, &why);
 
 	if (err && version->site.n_hosts)
-		return command_fail(command, CELL_FAILED_PRECONDITION,
-				    "%s cannot have a host: %s%s", bundle->cell, why.text,
-				    err == CELL_UNIMPLEMENTED ? "; build it again" : "");
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"a host needs the routes of %s, which are not known: %s%s",
+			bundle->cell, why.text,
+			err == CELL_UNIMPLEMENTED ? "; build it again" : "");
 	if (err && err != CELL_UNIMPLEMENTED)
 		command_note(command,
 			     "warning: %s registers its routes, jobs and topics itself, so a "
@@ -229,9 +231,13 @@ int release_prepare(struct command *command, const struct options *o,
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 	wanted = err || status.deployment->ended ? NULL : status.deployment;
+	if (!wanted && o->resumes && !err && status.deployment->last_count) {
+		order.has_count = true;
+		order.count = status.deployment->last_count;
+	}
 	err = pace_choose(command, o, version, &order);
 	if (!err)
-		err = placement_choose(command, o, wanted,
+		err = placement_choose(command, o, status.deployment,
 				       has_local_rows(command, wanted, version), &order);
 	if (!err)
 		err = check_topics(command, o,
@@ -274,8 +280,8 @@ int release_submit(struct command *command, const struct options *o,
 		     is_rollout ? result.history[0].revision->number : 0);
 	if (!err)
 		warn_of_name(command, order->cell);
-	/* Without a release, only nodes with an instance have the routes. */
-	if (!err && !o->detach && result.count)
+	/* Without a release, only nodes with an instance have the routes. A site has one. */
+	if (!err && !o->detach && result.count && !version->site.n_hosts)
 		routes_announce(command, order->cell, 0);
 	return err;
 }

@@ -194,7 +194,7 @@ static int run_for_app(struct command *command, const struct options *o,
 	const struct opts_command *verb = command->opts.command;
 
 	if (verb == &undo_table)
-		return app_undo(command, o, app);
+		return app_undo(command, o, app->name);
 	if (o->follows)
 		return command_usage(command, "--wait needs a cell, and %s is an application",
 				     app->name);

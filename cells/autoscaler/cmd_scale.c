@@ -1,5 +1,5 @@
 /* cell scale and cell drain: the verbs that change only how many instances run where. */
-#include "cmd.h"
+#include "cmd_app.h"
 #include "cmd_check.h"
 
 #include "core.cell.h"
@@ -114,11 +114,17 @@ static int adopt(struct command *command, const struct options *given,
 	struct options o = *given;
 	struct version version;
 	const char *link;
+	struct app app;
 	int err = core_status(call, &own);
 
 	err = err ? err
 		  : core_list_cells(call, &(struct core_list_request){ .cell = order->cell },
 				    &page);
+	if (!err && !page.n_cells && app_get(command, order->cell, &app) == 0 && app.current)
+		return command_fail(
+			command, CELL_NOT_FOUND,
+			"%s is an application; scale one of its cells, or change `instances` in %s.app",
+			app.name, app.name);
 	if (err || !page.n_cells)
 		return err;
 	link = cell_arena_printf(cell_arena(call), "%s/manifests/%s.cell", own.rundir,

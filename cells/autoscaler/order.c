@@ -167,6 +167,8 @@ static int roll_out(struct record *record, const struct deploy_order *order,
 	if (wanted->ended) {
 		wanted->ended = false;
 		wanted->count = 1;
+		wanted->last_count = 0;
+		wanted->last_placement = NULL;
 		record_set_scaling(record, policy->scaling);
 	}
 	return order_check_scaling(record, policy->scaling, err);

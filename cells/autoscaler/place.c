@@ -33,6 +33,12 @@ struct row {
 
 const char *remark_text(struct remark remark, struct cell_arena *arena)
 {
+	if (remark.tied)
+		return cell_arena_printf(
+			       arena,
+			       "the deployment runs only on %s; if that is lost, see cell-servers(7)",
+			       remark.tied)
+			       ?: remark.text;
 	if (!remark.label)
 		return remark.text;
 	return cell_arena_printf(
@@ -55,9 +61,13 @@ struct remark place_refusal(const struct record *record,
 	struct remark refusal = { .node = node->name };
 
 	if (placement->node[0] && strcmp(placement->node, node->name) != 0)
-		refusal.text = "the deployment is tied to another node";
+		refusal = (struct remark){ .node = node->name,
+					   .text = "the deployment is tied to another node",
+					   .tied = placement->node };
 	else if (label)
-		refusal = (struct remark){ node->name, "it lacks a label", label };
+		refusal = (struct remark){ .node = node->name,
+					   .text = "it lacks a label",
+					   .label = label };
 	else if (node->report->drained)
 		refusal.text = "it is drained (`cell drain --undo` ends that)";
 	else if (!report)

@@ -22,6 +22,7 @@ struct remark {
 	const char *node; /* NULL: there is none */
 	const char *text;
 	const char *label; /* that it lacks, or NULL */
+	const char *tied;  /* the only node of the deployment, if that is another; or NULL */
 };
 
 /* REMARK in words, without its node. Without memory, the label is left out. */

@@ -130,6 +130,8 @@ void record_end(struct record *record)
 		.release = was.release,
 		.ended = true,
 		.placement = &anywhere,
+		.last_count = was.scaling ? 0 : was.count,
+		.last_placement = was.placement,
 		.revisions = was.revisions,
 		.n_history = was.n_history,
 		.history = was.history,

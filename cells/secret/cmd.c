@@ -213,9 +213,10 @@ static void unknown_cells_note(struct command *command, const struct secret_edit
 		struct core_cell_page page;
 
 		if (core_list_cells(command_call(command), &in, &page) == 0 && !page.n_cells)
-			command_note(command,
-				     "this node knows no cell %s yet; check its name",
-				     in.cell);
+			command_note(
+				command,
+				"this node knows no cell %s yet; the grant waits for one of that name",
+				in.cell);
 	}
 }
 

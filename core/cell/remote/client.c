@@ -216,6 +216,8 @@ static int session_run(struct session *session, char *const *words, int files)
 		    "the connection to %s has failed; the command may have run, so it was "
 		    "not repeated",
 		    server->url);
+	else if (code > 0 && has_run(code))
+		say(session, "to follow any advice above, add --env %s", session->env->name);
 	return code;
 }
 

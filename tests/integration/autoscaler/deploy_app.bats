@@ -44,6 +44,8 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[ "$(app_page)" = '20 EUR' ]
 	[ "$(cell app list --json | jq -c '.apps[] | [.app, .release, .state]')" = '["shop",5,"as wanted"]' ]
 
+	run -3 cell scale shop 2
+	[[ $output == *'shop is an application; scale one of its cells'* ]]
 	run -3 cell app remove shpo
 	[[ $output == *"did you mean 'shop'?"* ]]
 	cell app remove shop
@@ -99,6 +101,7 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 }
 
 @test "a cell that the file drops ends, and an undo brings it back" {
+	app_write 'instances.front = 2'
 	cell deploy
 	CELLS=billing app_write
 	[[ $(plan) == *'front bundle '*' null' ]]
@@ -106,6 +109,7 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[ "$(revisions)" = 'billing:2' ]
 	cell rollout undo shop --grant
 	[ "$(app_page)" = '20 EUR' ]
+	[ "$(cell rollout status front --json | jq .count)" = 2 ]
 }
 
 @test "the health tells of an application that a killed deploy has left half new" {
@@ -121,6 +125,22 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	cell deploy
 	[ "$(app_page)" = '50 NOK' ]
 	cell health
+}
+
+@test "one command changes an application at a time" {
+	cell deploy
+	app_write 'config.currency = NOK' 'config.page-size = 50'
+	cell deploy --wait 1m 2>said 3>&- &
+	until_so 60 grep -q 'billing: revision 2' said
+	kill -STOP $!
+	for verb in deploy 'rollout undo shop' 'app remove shop'; do
+		# shellcheck disable=SC2086 # words
+		cell $verb 2>>refused || true
+	done
+	kill -CONT $!
+	wait $!
+	[ "$(grep -c 'another command is changing shop, so nothing was changed' refused)" = 3 ]
+	[ "$(app_page)" = '50 NOK' ]
 }
 
 @test "a Python cell declares a setting in its manifest, and reads it" {

@@ -53,7 +53,16 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	run -0 there deploy "$PWD/shop.app"
 	[[ $output == *"${sshd_url[1]} does not answer"*"the command runs on ${sshd_url[2]}"* ]]
 	[ "$(mesh_on 1 app_page)" = '60 EUR' ]
-	cell rollout undo shop --env production
+	# The undo runs on the second server, and keeps the third from a change.
+	cell rollout undo shop --env production --wait 2s 3>&- &
+	is_locked() { mesh_on 3 cell coord --json | grep -q app/shop; }
+	until_so 60 is_locked
+	undoing=$(mesh_on 3 cell coord --json | jq -r '.. | objects | select(.name? == "app/shop").pid')
+	kill -STOP "$undoing"
+	run mesh_on 3 cell app remove shop
+	kill -CONT "$undoing"
+	wait $!
+	[[ $output == *'another command is changing shop'*"${name[2]}"* ]]
 	[ "$(mesh_on 1 app_page)" = '50 EUR' ]
 	cell app remove shop --data --env production
 	[ "$(mesh_on 3 cell autoscaler --json | jq '.deployments | length')" = 0 ]

@@ -147,6 +147,24 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 	shop_spread 1 1 1
 }
 
+@test "a program with tables finds its node again after its end, unless that has left" {
+	shop_mesh
+	MANIFEST='[uses]\ncelldb = app' shop_version one
+	cell deploy "$shop" --node "${name[3]}"
+	cell forget shop
+	cell deploy "$shop"
+	shop_spread 0 0 1
+
+	mesh_kill 3
+	mesh_on 2 cell gateway trust remove "${name[3]}"
+	cell gateway trust remove "${name[3]}"
+	is_refused() { [[ $(cell deploy "$shop" --plan 2>&1) == *"${name[3]}, which has left the mesh"* ]]; }
+	until_so 60 is_refused
+	cell forget shop
+	run -0 cell deploy "$shop"
+	[[ "$output" = *"shop runs only on ${name[1]}"* ]]
+}
+
 @test "a lone node's deployment runs on in a mesh, whose cluster then imports it" {
 	mesh_up 2
 	cell deploy "$shop" --instances 2

@@ -66,8 +66,12 @@ sign_up() { token=$(site_get 1 https://shop.example.org/users --json '{"text": "
 
 	cd "$work/v1"
 	printf tea >motto.txt
-	typed 'SETTING UP'
-	[ "$(grep -o 'cell [a-z]' "$work/typed" | wc -l)" -le 7 ]
+	typed 'SETTING UP' 1,3
+	run ! typed 'EVERY DAY' 1
+	[[ $output == *'run: cell secret set motto --cell front'*'add --env production'* ]]
+	run -0 typed 'SETTING UP' '4,$'
+	[[ $output == *' at https://shop.example.org'* && $output != *127.0.0.1* ]]
+	[ "$(blocks cell-production.7 'SETTING UP' | grep -o 'cell [a-z]' | wc -l)" -le 7 ]
 	until_so 60 sign_up
 	until_so 60 all_say '1 50 tea'
 	[ "$(site_get 3 http://shop.example.org/about -o /dev/null -w '%{redirect_url}')" = https://shop.example.org/about ]
