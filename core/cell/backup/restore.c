@@ -399,7 +399,11 @@ static int report(struct restoring *restoring)
 		     restoring->options->statedir ? command_text(command, " --statedir %s",
 								 shell_word(arena, statedir))
 						  : "");
-	if (keys) {
+	if (json_object_get(restoring->contents, "is_part") &&
+	    !restoring->options->same_node) {
+		command_note(command,
+			     "then invite it from a server: cell gateway invite --server");
+	} else if (keys) {
 		command_note(
 			command,
 			"if its consensus cluster lives, run `cell consensus add` with this node's name on a member");

@@ -71,6 +71,9 @@ int schedule_set(struct command *command, const struct backup_options *options,
 		return r;
 	if (command->is_json)
 		return schedule_show(command);
+	if (options->every_ns && path)
+		command_note(command, "the files go to %s; that should be on another machine",
+			     folder);
 	if (options->every_ns)
 		command_note(
 			command,
