@@ -68,6 +68,12 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 			out_duration(limit, retention_ms * 1000000),
 			troubles[TROUBLE_REACH].code ? "; " : "",
 			troubles[TROUBLE_REACH].code ? troubles[TROUBLE_REACH].text : "");
+	if (troubles[TROUBLE_REACH].code == CELL_PERMISSION_DENIED &&
+	    topic_may_be_stranded(group->self, group->topic))
+		return cell_fail(out, CELL_UNAVAILABLE,
+				 "%s runs on another node, and does not serve this one; run: "
+				 "cell stream replicate %s",
+				 group->declared.cell, topic);
 	if (troubles[TROUBLE_REACH].code)
 		return cell_fail(out, CELL_UNAVAILABLE,
 				 "%.110s; mend %s, or run: cell stream drop %s %s",

@@ -88,7 +88,7 @@ int survey_take(struct stream *self, struct cell_call *call, struct stream_overv
 
 /* ---- rounds ---- */
 
-static bool may_be_stranded(const struct stream *self, const struct topic *topic)
+bool topic_may_be_stranded(const struct stream *self, const struct topic *topic)
 {
 	const struct stream_settings *settings = topic->declared.settings;
 
@@ -134,7 +134,7 @@ static bool has_work(struct stream *self)
 	struct topic *topic;
 
 	topics_walk(topic, self)
-		if (may_be_stranded(self, topic))
+		if (topic_may_be_stranded(self, topic))
 			return true;
 	return false;
 }
@@ -149,7 +149,7 @@ static void round_run(struct stream *self, struct cell_call *call)
 	if (mesh.n_nodes > 1 && views_fill(self, call, &mesh) < 0)
 		return;
 	topics_walk(topic, self)
-		if (may_be_stranded(self, topic))
+		if (topic_may_be_stranded(self, topic))
 			topic_judge(self, call, &mesh, topic);
 }
 
@@ -203,7 +203,7 @@ int survey_before_publish(struct stream *self, struct cell_call *call, struct to
 	struct survey *survey = &self->survey;
 	int r = 0;
 
-	if (!may_be_stranded(self, topic))
+	if (!topic_may_be_stranded(self, topic))
 		return 0;
 	if (!topic->awaited_round && !topic->is_written &&
 	    !topic_had_own_messages(self, call, topic)) {

@@ -30,6 +30,8 @@ struct survey {
  */
 int survey_take(struct stream *self, struct cell_call *call,
 		struct stream_overview *ret_mesh);
+/* Whether each node has its own TOPIC, and no program has asked for that. */
+bool topic_may_be_stranded(const struct stream *self, const struct topic *topic);
 /* Have a task make a round. Never waits. */
 void survey_ask(struct stream *self, enum survey_urgency urgency);
 /* The first message of TOPIC waits for a round: the mesh may have replicated it. */

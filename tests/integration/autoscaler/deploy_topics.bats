@@ -127,6 +127,20 @@ obey() { sh -c "$(grep -o -m1 'cell stream replicate.*' <<<"$output")"; }
 	until_so 60 prints 1 cell db count billed
 }
 
+@test "health tells how to reach a subscriber that has left a node" {
+	shop_build
+	billing_build
+	cell deploy ./billing --instances 2 --separate-tables
+	cell deploy ./shop --instances 2 --separate-tables
+	place 1 2
+	cell deploy ./billing --instances 1 --node "${name[1]}" --separate-tables
+	place 3 6
+	is_told() { output=$(mesh_on 2 cell health stream --json | jq -r '.. | strings'); [[ $output == *"stream replicate"* ]]; }
+	until_so 60 is_told
+	obey
+	until_so 60 cell -q db get billed 5
+}
+
 @test "a program of an earlier release deploys with a warning" {
 	shop_build
 	objcopy --rename-section cell_declared=unknown shop/shop
