@@ -26,6 +26,24 @@
 #include <cell/cell.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
+#include <pthread.h>
+
+#define STACK_BYTES (2 << 20)
+
+/*
+ * The memory limit counts each stack in full, and each database has two threads. A move of
+ * sharded tables into a cluster has all shards open twice.
+ */
+static void stacks_limit(void)
+{
+	pthread_attr_t attr;
+
+	if (pthread_attr_init(&attr) != 0)
+		return;
+	if (pthread_attr_setstacksize(&attr, STACK_BYTES) == 0)
+		(void)pthread_setattr_default_np(&attr);
+	(void)pthread_attr_destroy(&attr);
+}
 
 int main(void)
 {
@@ -34,6 +52,7 @@ int main(void)
 	struct celldb *db = NULL;
 	int err;
 
+	stacks_limit();
 	if (dir)
 		err = celldb_open(&db, call, dir);
 	else
