@@ -188,6 +188,14 @@ int app_undo(struct command *command, const struct options *o, const char *name)
 /* Refuse to deploy CELL alone if it belongs to an application, unless O forces it. */
 int app_check_alone(struct command *command, const struct options *o, const char *cell);
 
+/* ---- cmd_app_leave.c ---- */
+
+/* Whether APP has no earlier release, and each of its cells was deployed alone before. */
+bool app_was_single_cells(const struct app *app);
+
+/* Take all cells of such an APP back to those versions. */
+int app_leave(struct command *command, const struct options *o, const struct app *app);
+
 /* ---- cmd_app.c ---- */
 
 /* Print the cells, settings and declarations of APP. */

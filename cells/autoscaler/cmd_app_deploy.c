@@ -230,5 +230,7 @@ int app_undo(struct command *command, const struct options *o, const char *name)
 		return err;
 	if (!app.current)
 		return app_unknown(command, name);
+	if (!o->to && app_was_single_cells(&app))
+		return app_leave(command, o, &app);
 	return undo(command, o, &app);
 }

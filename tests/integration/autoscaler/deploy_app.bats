@@ -53,6 +53,20 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[ "$(cell app list --json | jq '.apps | length')" = 0 ]
 }
 
+@test "an undo of the first release brings back the cells that were deployed alone" {
+	cell deploy ./billing
+	cell deploy ./front
+	app_write 'config.page-size = 50'
+	cell deploy --grant
+	[ "$(app_page)" = '50 EUR' ]
+	cell rollout undo shop
+	[ "$(app_page)" = '20 EUR' ]
+	[ "$(revisions)" = 'billing:3 front:3' ]
+	[ "$(cell app list --json | jq '.apps | length')" = 0 ]
+	cell deploy --grant
+	[ "$(app_page)" = '50 EUR' ]
+}
+
 @test "no cell changes unless all pass their checks" {
 	cell deploy .
 	app_write 'config.currency = NOK' 'config.page-sise = 50'
