@@ -5,7 +5,7 @@ LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
-	check-conduit
+	check-upgrade check-conduit
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=FILE.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -67,6 +67,13 @@ check-site: everything $(TEST_TOOLS)
 		O=$(O) SEED=$$seed STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
 			sh tests/run.sh tests/real/site.bats || exit; \
 	done
+
+# The same story, from nodes and programs of the last release without servers on.
+RELEASED := d30578d4
+check-upgrade: everything $(TEST_TOOLS)
+	@MAKE='$(MAKE)' sh scripts/build-release.sh $(RELEASED) $(O)/released/$(RELEASED)
+	@O=$(O) RELEASED=$(abspath $(O))/released/$(RELEASED)/build VERBOSE=1 \
+		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/upgrade.bats
 
 # MESSAGES and SEED choose the messages.
 check-models: everything
