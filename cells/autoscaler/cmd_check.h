@@ -107,6 +107,13 @@ bool has_replicated_table(struct command *command, const struct version *version
 bool has_local_rows(struct command *command, const struct deploy_deployment *wanted,
 		    const struct version *version);
 
+/*
+ * Create the sharded tables of VERSION, before its first start. The first one founds all
+ * shards, which may take longer than a start may. The start does it again, and reports any
+ * failure.
+ */
+void shards_prepare(struct command *command, const struct version *version);
+
 bool declares_aggregate(const struct ops_declaration *item);
 
 /* ---- cmd_check_topics.c ---- */

@@ -312,3 +312,25 @@ void check_tables(struct command *command, const struct deploy_deployment *wante
 			     wanted->cell, why.text);
 	tables_deinit(&check.next);
 }
+
+void shards_prepare(struct command *command, const struct version *version)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	struct macro_provision_request request = { .program = version->bundle.cell };
+	cell_cleanup(tables_deinit) struct tables tables = { 0 };
+	struct ops_description description;
+	struct macro_declared *sharded;
+	struct program program;
+
+	if (!description_read(command, version, &program, &description) ||
+	    tables_parse(command, &program, &tables, &(struct cell_error){ 0 }) < 0)
+		return;
+	sharded = command_alloc(command, tables.n * sizeof *sharded);
+	for (size_t i = 0; i < tables.n; i++)
+		if (mode_of(&tables.at[i]) == TABLE_SHARDED)
+			sharded[request.n_declared++] = tables.at[i].declared;
+	request.declared = sharded;
+	if (request.n_declared)
+		(void)macro_provider_provision(cell_to(call, "celldb", 0), &request,
+					       &(struct macro_provisioned){ 0 });
+}

@@ -264,6 +264,8 @@ int release_submit(struct command *command, const struct options *o,
 
 	was_scaled = order->has_count && status_get(command, order->cell, &before) == 0 &&
 		     !before.deployment->ended && before.deployment->scaling;
+	if (order->release && !order->stable)
+		shards_prepare(command, version);
 	err = topics_prefer_raft(command, o, version);
 	if (!err)
 		err = order_submit(command, order, &result);
