@@ -9,4 +9,9 @@ teardown() { site_close; }
 
 @test "a shop under load outlasts a deploy, a rollback, scaling and a drain" {
 	story_tell 0 deploy rollback scale drain
+
+	# After its removal, the shop begins anew.
+	shop_change 1 deploy
+	visitors_begin
+	shop_check
 }
