@@ -130,15 +130,21 @@ static bool changes_count(const struct step *step)
 	       (step->before->scaling || step->order.count != step->before->count);
 }
 
+static bool is_unchanged(const struct step *step)
+{
+	return !step->ends && !step->order.release && !step->before->rollout &&
+	       !changes_count(step);
+}
+
 static int step_apply(struct command *command, const struct step *step)
 {
 	int err;
 
 	if (step->ends)
 		return deployment_end(command, step->cell);
-	if (step->order.release || step->before->rollout || changes_count(step))
+	if (!is_unchanged(step))
 		return release_submit(command, &step->o, &step->version, &step->order);
-	/* Do not wait for an unchanged cell: it may be unhealthy until a later step. */
+	/* Do not wait for it yet: it may be unhealthy until a later step. */
 	err = order_submit(command, &step->order, &(struct deploy_deployment){ 0 });
 	if (!err)
 		command_note(command, "%s is unchanged", step->cell);
@@ -277,6 +283,9 @@ int change_apply(struct command *command, const struct change *change)
 		follow_ignore_signals();
 		err = change_revert(command, change, i + 1, err);
 	}
+	for (size_t i = 0; !err && i < change->n_steps; i++)
+		if (is_unchanged(&change->steps[i]))
+			err = follow(command, &waiting, change->steps[i].before, 0);
 	command->is_json = is_json;
 	if (!err)
 		command->exit_on_error = 0;

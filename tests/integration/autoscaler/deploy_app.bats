@@ -141,6 +141,13 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	cell health
 }
 
+@test "a deploy that changes nothing still fails if a cell is not as wanted" {
+	cell deploy
+	cell drain --detach "${name[1]}"
+	run -8 cell deploy
+	[[ $output == *'billing is unchanged'*'it is drained'* ]]
+}
+
 @test "one command changes an application at a time" {
 	cell deploy
 	app_write 'config.currency = NOK' 'config.page-size = 50'
