@@ -129,6 +129,15 @@ void group_resume(struct group *group)
 	deliver_due(group);
 }
 
+/* Whether it leaves a log that has never had a message, for the replicated one. */
+static bool leaves_empty_log(const struct group *group, struct cell_call *call)
+{
+	struct stream *self = group->self;
+
+	return group->log == &self->local.log && topic_is_in_raft(self, group->topic) &&
+	       !topic_had_own_messages(self, call, group->topic);
+}
+
 static int stop_run(struct cell_call *call, void *userdata)
 {
 	struct group *group = userdata;
@@ -142,6 +151,9 @@ static int stop_run(struct cell_call *call, void *userdata)
 	r = r ?: share_take(group, call, &(struct log_share){ 0 });
 	if (group->log && group->log->ops->leave)
 		group->log->ops->leave(group->log, group->topic->name, group->name);
+	/* An erased topic of this name may have used the first offsets there. */
+	if (leaves_empty_log(group, call))
+		group->has_begun = false;
 	memset(group->troubles, 0, sizeof group->troubles);
 	return r;
 }

@@ -159,10 +159,6 @@ static int group_switch(struct group *group, struct cell_call *call)
 		return r;
 	if (group->log == &group->self->local.log) {
 		group_stop(group, call);
-		/* It has missed nothing, even if an erased topic has had this name and
-		 * offsets. */
-		if (!topic_had_own_messages(group->self, call, group->topic))
-			group->has_begun = false;
 		group_start(group);
 	}
 	task_lock_release(&group->control);
