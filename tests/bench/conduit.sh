@@ -76,20 +76,6 @@ measure() {
 	echo "$1 $part $peer $n $took $cpu $p99"
 }
 
-# memory WHEN: of all processes of each peer. A page that several share counts once.
-memory() {
-	local peer pid
-	for peer in cell go; do
-		for pid in $(family "${pids[$peer]}"); do
-			echo "$(<"/proc/$pid/comm") $(awk '/^Pss(_Anon)?:/ { printf "%s ", $2 }' "/proc/$pid/smaps_rollup")"
-		done | sort -k 2nr | awk -v who="$1, $peer" '
-			{ all += $2; anon += $3 }
-			NR <= 4 { most = most sprintf(", %s %.1f", $1, $2 / 1024) }
-			END { printf "memory %-22s %6.1f MiB, %5.1f without files; %d processes%s\n",
-				who ":", all / 1024, anon / 1024, NR, most }'
-	done
-}
-
 cleanup() {
 	set +e
 	[ -z "${pids[go]:-}" ] || { kill "${pids[go]}"; wait "${pids[go]}"; } 2>/dev/null
@@ -108,7 +94,7 @@ echo "conduit: $people people, $((people * 25)) articles on $(stat -f -c %T .); 
 	"$(go version | cut -d ' ' -f 3); $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 cell_start
 peer_start go go_run
-memory 'at the start' >memories
+memory 'at the start' cell go >memories
 peers=(cell go)
 for peer in "${peers[@]}"; do
 	api fill "$peer" "$people"
@@ -121,7 +107,7 @@ for part in feed article favorite; do
 		measure "$round" "$part" "${peers[round % 2]}"
 		measure "$round" "$part" "${peers[1 - round % 2]}"
 	done
-	memory "after $part" >>memories
+	memory "after $part" cell go >>memories
 done >results
 awk -v rounds="$rounds" -f "$CELL_TOP/tests/bench/rounds.awk" -f "$here/report.awk" results
 cat memories

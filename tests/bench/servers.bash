@@ -1,4 +1,4 @@
-# Starts and measures the servers of http.sh and conduit.sh.
+# Starts and measures the servers of http.sh, conduit.sh and app.sh.
 # shellcheck disable=SC2034 # they use the variables
 
 declare -gA pids=() urls=()
@@ -24,4 +24,18 @@ family() {
 cpu_ns() {
 	local pid
 	for pid; do cat "/proc/$pid"/task/*/schedstat; done | awk '{ ns += $1 } END { printf "%.0f\n", ns }'
+}
+
+# memory WHEN PEER...: of all processes of each peer. A page that several share counts once.
+memory() {
+	local peer pid
+	for peer in "${@:2}"; do
+		for pid in $(family "${pids[$peer]}"); do
+			echo "$(<"/proc/$pid/comm") $(awk '/^Pss(_Anon)?:/ { printf "%s ", $2 }' "/proc/$pid/smaps_rollup")"
+		done | sort -k 2nr | awk -v who="$1, $peer" '
+			{ all += $2; anon += $3 }
+			NR <= 4 { most = most sprintf(", %s %.1f", $1, $2 / 1024) }
+			END { printf "memory %-22s %6.1f MiB, %5.1f without files; %d processes%s\n",
+				who ":", all / 1024, anon / 1024, NR, most }'
+	done
 }
