@@ -1,7 +1,7 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
 # `make bench-replicas`, `make bench-http`, `make bench-conduit`, `make bench-scale`,
-# `make bench-streams`, `make bench-check`. Nothing else builds them.
+# `make bench-streams`, `make bench-app`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -259,6 +259,7 @@ BENCH_SCALE := $(BENCH_OUT)/scale $(BENCH_OUT)/bench_cell $(BENCH_NODE) $(BENCH_
 	$(O)/bin/cell $(O)/bin/cell-db
 
 include tests/bench/clients/rules.mk
+include tests/bench/app/rules.mk
 
 # Not among bench-programs: cargo fetches its crates, and compiles for minutes.
 .PHONY: bench-rust-peers
@@ -266,7 +267,7 @@ bench-rust-peers: $(BENCH_RUST:%=$(BENCH_OUT)/peer_%)
 bench bench-check: bench-rust-peers
 
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT) $(BENCH_HTTP) $(BENCH_CONDUIT)
+		$(BENCH_DHT) $(BENCH_HTTP) $(BENCH_CONDUIT) $(BENCH_APP)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
@@ -282,6 +283,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/attributes.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_APP_RUN))
 
 bench-conduit: $(BENCH_CONDUIT)
 	$(BENCH_CONDUIT_RUN)
@@ -330,7 +332,7 @@ bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
 bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP) $(BENCH_CONDUIT)
+		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP) $(BENCH_CONDUIT) $(BENCH_APP)
 	$(BENCH_OUT)/bench --check
 	$(BENCH_OUT)/scale --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
@@ -347,6 +349,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/cache.sh -q
 	O=$(O) tests/bench/attributes.sh -q
 	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60
+	O=$(O) tests/bench/app.sh -n 1 -t 1
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
 	bench-replicas bench-queries bench-http bench-logins bench-guards bench-conduit
