@@ -11,6 +11,7 @@
 #include <cell/extend.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/mode.h>
+#include <cell/memoized.h>
 #include <string.h>
 
 /* Changes of one item: a commit with more of them takes several. */
@@ -25,7 +26,8 @@ struct watch {
 	struct sink *out;
 	uint64_t after;       /* what was sent */
 	bool is_look;
-	uint64_t declared; /* for a named reader: the table's version at the start */
+	uint64_t declared; /* for a named reader or a cache: the table's version at the start
+			    */
 	struct watcher watcher;
 	/* the item that is being filled */
 	struct cell_arena arena;
@@ -180,7 +182,8 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 		return r;
 	watch->table_id = version->table->id;
 	watch->is_look = !in->has_after && in->after;
-	if (grant_of(version->table->schema->told, peer->cell))
+	if (grant_of(version->table->schema->told, peer->cell) ||
+	    cell_call_value(watch->call, CELL_MEMOIZED_WATCH))
 		watch->declared = version->table->schema->version;
 	watch->after = in->has_after    ? in->after
 		       : watch->is_look ? in->after - 1
@@ -198,7 +201,7 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 	return watch->out->send(watch->out, &(struct table_changes){ .at = head.version });
 }
 
-/* A named reader never leaves, and goes on at the next instance. So no drain waits for it. */
+/* Named readers and caches never leave, and go on at the next instance. So no drain waits. */
 static int news_wait(struct watch *watch)
 {
 	int r;

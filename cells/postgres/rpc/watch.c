@@ -21,6 +21,7 @@
 #include <cell/internal/node.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/grant.h>
+#include <cell/memoized.h>
 #include <inttypes.h>
 #include <reader.cell.h>
 #include <string.h>
@@ -114,7 +115,8 @@ struct watching {
 	struct table_changes_sink *out;
 	uint64_t after;
 	uint64_t looks; /* of the catalog, when that was found good */
-	bool is_reader; /* a named one: it must hear when the table changes */
+	bool is_reader; /* a named one, or a cache: it must hear when the table changes */
+	bool is_cache;  /* its program may know the table by a former name */
 };
 
 /* The newest transaction below which all are decided. */
@@ -162,12 +164,13 @@ static int check_place(struct watching *w, struct pg_session *session)
 /* Another node may have changed or renamed the table, so ask the server. */
 static int check_declared(struct watching *w, struct pg_session *session)
 {
+	const char *name = w->is_cache ? w->table->now->schema->told->name : w->table->name;
 	struct catalog_now now;
-	int r = catalog_now(w->call, session, w->table->store, w->table->name, &now);
+	int r = catalog_now(w->call, session, w->table->store, name, &now);
 
 	if (r || memcmp(now.digest, w->table->now->schema->digest, 32) == 0)
 		return r;
-	catalog_forget(w->postgres, w->table->store, w->table->name);
+	catalog_forget(w->postgres, w->table->store, name);
 	return cell_refuse(w->call, CELL_ABORTED, "the table has changed");
 }
 
@@ -384,7 +387,9 @@ int tables_watch(struct cell_call *call, void *self, const struct table_watch_re
 		return r;
 	r = catalog_enter(call, postgres, session, in->table, &table);
 	if (!r) {
-		w.is_reader = grant_of(table.now->schema->told, cell_call_peer(call)->cell);
+		w.is_cache = cell_call_value(call, CELL_MEMOIZED_WATCH) != NULL;
+		w.is_reader = w.is_cache ||
+			      grant_of(table.now->schema->told, cell_call_peer(call)->cell);
 		r = watch_from(&w, in, session);
 		pg_give(session);
 		session = NULL;

@@ -9,6 +9,8 @@ struct cell_call;
 
 /* This value of a call has the keys of the last computations that it is part of. */
 #define CELL_MEMOIZED_LEADS "cell-computes"
+/* With this value, a watch ends with CELL_ABORTED when its table is migrated. */
+#define CELL_MEMOIZED_WATCH "cell-keeps-rows"
 
 /*
  * CALL has read data that may lack a change which was already announced. If a change would
