@@ -185,6 +185,8 @@ static int item_receive(struct query *query)
 		return statement_take(query, item);
 	if (item) {
 		query->item = *(const struct table_query_rows *)item;
+		if (query->item.changed)
+			table_notice(&query->cursor.call, query->told->ref, NULL, 0, 0);
 		return 1;
 	}
 	r = table_cursor_end_stream(&query->cursor, query->stream);
@@ -305,7 +307,7 @@ int cell_query_run(struct cell_call *call, const struct cell_query *told,
 	if (query)
 		changed = query->item.changed;
 	r = cell_cursor_end(&cursor);
-	if (r < 0 || changed)
+	if (r < 0)
 		table_notice(call, told->ref, NULL, r, 0);
 	if (r == 0 && ret_n)
 		*ret_n = changed;
