@@ -1,5 +1,6 @@
 /* cache::memoize and cache::invalidate. client/function.h has what their code calls. */
 #include "client/function.h"
+#include "macro_table.h"
 #include "state.h"
 #include "until.h"
 
@@ -311,6 +312,12 @@ static const struct cell_kit_argument invalidate_arguments[] = {
 	{ 0 },
 };
 
+static const struct cell_kit_argument table_arguments[] = {
+	{ "ttl", CELL_KIT_MILLISECONDS, .is_positional = true, .fallback = "1m", .min = 1,
+	  .max = YEAR_MS, .doc = "how long a row is kept, unless it changes" },
+	{ 0 },
+};
+
 static const struct cell_kit_macro macros[] = {
 	{ .name = "memoize",
 	  .doc = "Keeps the function's results, by its arguments and its user.\n"
@@ -328,6 +335,14 @@ static const struct cell_kit_macro macros[] = {
 	  .wrapper = { CELL_ORDER_CACHE + 10,
 		       .after = "cell_cache_invalidate($CALL$, $RESULT$, $tag$)" },
 	  .check = invalidate_check },
+	{ .name = "table",
+	  .doc = "Answers the table's get from the process, until the row changes.\n"
+		 "A transaction reads from the database.",
+	  .arguments = table_arguments,
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .check = table_check,
+	  .plan = table_plan,
+	  .expand = table_expand },
 	{ 0 },
 };
 

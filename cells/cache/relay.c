@@ -41,7 +41,7 @@ static void peer_follow(struct peer *peer, struct cell_call *call)
 {
 	struct cache_relay_cursor cursor =
 		cache_relay(cell_to(call, peer->name, peer->instance),
-			    &(struct cache_point){ peer->position });
+			    &(struct cache_point){ .after = peer->position });
 
 	for (const struct cache_news *news; (news = cache_relay_next(&cursor));) {
 		for (size_t i = 0; i < news->n_names && i < news->n_cells; i++)

@@ -118,6 +118,7 @@ int session_join(struct cell_call *call, struct cache *cache, struct session *se
 		scope_invalidate(cache, session->scope->id, table->name);
 	}
 	out->after = table->after < in->now ? table->after : in->now;
+	out->position = session->scope->journal.position;
 	return 0;
 }
 

@@ -1,4 +1,5 @@
 #include "table_fence.h"
+#include "table_getter.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -259,15 +260,33 @@ int table_version_note(struct cell_call *call, const struct cell_table *table,
 	return 0;
 }
 
+/* The version counts as read, so a write of a row that was old is refused. */
+static int get_through(struct cell_call *call, const struct cell_table_getter *getter,
+		       const void *row, void *ret_row)
+{
+	uint64_t version;
+	int r = getter->get(call, getter, row, ret_row, &version);
+
+	if (r == 0)
+		r = table_version_note(call, getter->table, row, version);
+	if (r == 0 && !version)
+		return table_not_found(call, getter->table, 0, row);
+	return r;
+}
+
 int cell_table_get(struct cell_call *call, const struct cell_table *table, unsigned key,
 		   const void *row, void *ret_row)
 {
+	const struct cell_table_getter *getter;
 	struct table_fetched fetched;
 	int r;
 
 	table = table_meant(call, table);
 	if (call_has_txn(call))
 		return table_txn_get(call, table, key, row, ret_row);
+	getter = key == 0 ? table_getter_of(call, table) : NULL;
+	if (getter && call_is_plain(call) && !call_is_fenced(call))
+		return get_through(call, getter, row, ret_row);
 	r = table_fetch(call, table, key, row, &fetched);
 	if (r < 0)
 		return r;
@@ -355,6 +374,10 @@ static int batch_send(struct cell_call *call, struct batch *batch,
 	};
 	int r = table_txn_send(call, table->ref, &request, ret);
 
+	/* The getter may have given an old row. The caller's next try must not get it. */
+	if ((r == CELL_ABORTED || r == CELL_ALREADY_EXISTS || r == CELL_NOT_FOUND) &&
+	    table_getter_of(call, table))
+		table_notice(call, table->ref, &request, 0, 0);
 	if (r < 0 || !tables || tables->is_broken)
 		return r;
 	for (size_t i = 0; i < batch->n; i++)

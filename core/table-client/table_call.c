@@ -1,4 +1,5 @@
 #include "table_fence.h"
+#include "table_getter.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -103,6 +104,7 @@ static void tables_free(struct runtime *rt)
 		all->serials = serial->next;
 		free(serial);
 	}
+	table_getters_free(all);
 	free(all);
 	rt->tables = NULL;
 }

@@ -5,8 +5,7 @@
 
 bool cell_call_is_plain(const struct cell_call *call)
 {
-	return !call_has_txn(call) && !call->to_cell && !call->pool && !call->page &&
-	       !call->max_age_ms;
+	return call_is_plain(call);
 }
 
 int cell_on_commit(struct cell_call *call, cell_commit_fn *fn)

@@ -199,6 +199,7 @@ struct tables {
 	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
 	unsigned n_ids;
 	cell_commit_fn *on_commit; /* or NULL */
+	struct getters *getters;   /* table_getter.h */
 	bool is_surveyed, spans_databases; /* for home_spans_databases() */
 };
 
@@ -221,6 +222,13 @@ static inline bool call_has_txn(const struct cell_call *call)
 	const struct call_tables *tables = call->root->tables;
 
 	return tables && tables->txn.level;
+}
+
+/* As cell_call_is_plain(). */
+static inline bool call_is_plain(const struct cell_call *call)
+{
+	return !call_has_txn(call) && !call->to_cell && !call->pool && !call->page &&
+	       !call->max_age_ms;
 }
 
 /* The table that CALL uses in place of TABLE. */

@@ -19,15 +19,14 @@ static const struct table_index *index_of(const struct table_table *table)
 	return &table->indexes[n - 1];
 }
 
-bool memo_names_expire(const struct memo *memo, const struct memo_names *names)
+void memo_hit_note(const struct memo *memo, struct memo_needs *needs, uint64_t gone_at_ms)
 {
-	for (size_t i = 0; i < names->n; i++) {
-		const struct memo_watch *watch = memo_watch_find(memo, names->items[i]);
+	for (size_t i = 0; i < needs->names.n; i++) {
+		const struct memo_watch *watch = memo_watch_find(memo, needs->names.items[i]);
 
 		if (watch && index_of(&watch->table))
-			return true;
+			memo_needs_end_by(needs, gone_at_ms);
 	}
-	return false;
 }
 
 static bool rows_push(struct memo_rows **list, struct memo_watch *watch,
@@ -71,10 +70,16 @@ bool memo_rows_copy(struct memo_rows **list, struct cell_arena *arena)
 	return true;
 }
 
-static void time_note(struct memo_needs *needs, int64_t time_us)
+void memo_row_note_end(const struct memo_watch *watch, struct cell_bytes row,
+		       struct memo_needs *needs)
 {
-	const int64_t left_ms = (time_us - cell_time_now()) / 1000 - EARLY_MS;
+	const struct table_index *index = index_of(&watch->table);
+	const int64_t time_us = index ? memo_row_number(row, index->columns[0]) : 0;
+	int64_t left_ms;
 
+	if (time_us <= 0)
+		return;
+	left_ms = (time_us - cell_time_now()) / 1000 - EARLY_MS;
 	memo_needs_end_by(needs, memo_now_ms() + (left_ms > 0 ? (uint64_t)left_ms : 0));
 }
 
@@ -104,12 +109,8 @@ static int rows_scan(const struct memo_rows *rows, struct cell_call *call,
 	}
 	cursor = table_tables_scan(cell_to(call, watch->record->cell, 0), &request);
 	while ((item = table_tables_scan_next(&cursor)))
-		for (size_t i = 0; i < item->n_rows; i++) {
-			const int64_t time_us = memo_row_number(item->rows[i], column);
-
-			if (time_us > 0)
-				time_note(needs, time_us);
-		}
+		for (size_t i = 0; i < item->n_rows; i++)
+			memo_row_note_end(watch, item->rows[i], needs);
 	return table_tables_scan_end(&cursor);
 }
 

@@ -15,8 +15,12 @@ struct memo_rows {
 	struct cell_bytes key; /* its first columns; empty for the whole table */
 };
 
-/* Whether one of NAMES stands for a table whose rows expire. */
-bool memo_names_expire(const struct memo *memo, const struct memo_names *names);
+/* A hit does not say whether a row's expiry has set its end. So NEEDS may end at that time.
+ */
+void memo_hit_note(const struct memo *memo, struct memo_needs *needs, uint64_t gone_at_ms);
+/* NEEDS ends when ROW of WATCH's table expires. */
+void memo_row_note_end(const struct memo_watch *watch, struct cell_bytes row,
+		       struct memo_needs *needs);
 
 /*
  * If WATCH's rows expire, add those of the first name in FORMAT to *LIST. They live in ARENA,

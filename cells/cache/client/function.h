@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cell/call.h>
+#include <cell/row.h>
 
 /* How a parameter stands in the list ARGUMENTS. */
 enum cell_cache_kind {
@@ -49,3 +50,13 @@ int cell_cache_miss(struct cell_call *call, const void *function,
  */
 int cell_cache_invalidate(struct cell_call *call, int err, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/* A table with cache::table. */
+struct cell_cache_table {
+	struct cell_table_getter getter;
+	uint64_t ttl_ms;
+};
+
+/* The `get` of that getter. */
+int cell_cache_get(struct cell_call *call, const void *record, const void *row, void *ret_row,
+		   uint64_t *ret_version);

@@ -111,6 +111,19 @@ static inline void hash_short(const struct memo *memo, const uint8_t *padded,
 #endif
 }
 
+/* M began in the 256 BYTES, with 8 of them for its owner. */
+static inline void hash(const struct memo *memo, const struct material *m, uint8_t *bytes,
+			struct memo_key *ret_key)
+{
+	if (m->start == bytes && m->at <= bytes + sizeof memo->short_key) {
+		memset(m->at, 0, sizeof memo->short_key);
+		hash_short(memo, bytes, ret_key);
+	} else {
+		cell_digest(memo->key, m->start, (size_t)(m->at - m->start),
+			    (uint8_t *)ret_key);
+	}
+}
+
 /*
  * Two files may each have a static function of one name. So the function counts by its place
  * in the program. The session's key stands for the cell and its version.
@@ -130,12 +143,8 @@ bool memo_key_make(const struct memo *memo, struct cell_call *call,
 		fits = put_input(&m, &function->parameters[i], arguments[i]);
 	if (fits && user)
 		fits = put_user(&m, user, grants);
-	if (fits && m.start == bytes && m.at <= bytes + sizeof memo->short_key) {
-		memset(m.at, 0, sizeof memo->short_key);
-		hash_short(memo, bytes, ret_key);
-	} else if (fits) {
-		cell_digest(memo->key, m.start, (size_t)(m.at - m.start), (uint8_t *)ret_key);
-	}
+	if (fits)
+		hash(memo, &m, bytes, ret_key);
 	if (m.start != bytes)
 		cell_arena_rewind(m.arena, mark);
 	return fits;
@@ -185,6 +194,20 @@ bool memo_result_copy(struct cell_call *call, const struct cell_cache_function *
 			   result, cell_arena(call));
 }
 
+/* KEY's entry, if it may answer without a look for invalidations. */
+static inline struct memo_entry *entry_at_hand(const struct memo *memo,
+					       struct cell_call *call,
+					       const struct memo_key *key)
+{
+	const uint64_t now_ms = memo_now_ms();
+	struct memo_entry *entry = memo_find(&memo->entries, key);
+
+	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms)
+		return NULL;
+	/* A computation must inherit the names, which a miss sees to. */
+	return memo->fetching && cell_call_value(call, CELL_MEMOIZED_LEADS) ? NULL : entry;
+}
+
 __attribute__((flatten)) bool cell_cache_hit(struct cell_call *call, const void *described,
 					     const void *const *arguments)
 {
@@ -192,21 +215,102 @@ __attribute__((flatten)) bool cell_cache_hit(struct cell_call *call, const void 
 	struct memo *memo = cell_slot_find(call, &memo_slot);
 	struct memo_entry *entry;
 	struct memo_key key;
-	uint64_t now_ms;
 
 	if (!memo || !memo->entries.n || !arguments[function->n_inputs] ||
 	    !cell_call_is_plain(call) ||
 	    !memo_key_make(memo, call, function, arguments, &key))
 		return false;
-	/* A computation must inherit the names, which cell_cache_miss() sees to. */
-	if (memo->fetching && cell_call_value(call, CELL_MEMOIZED_LEADS))
-		return false;
-	now_ms = memo_now_ms();
-	entry = memo_find(&memo->entries, &key);
-	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms ||
-	    !memo_result_copy(call, function, arguments, entry))
+	entry = entry_at_hand(memo, call, &key);
+	if (!entry || !memo_result_copy(call, function, arguments, entry))
 		return false;
 	memo_touch(entry);
 	memo->hits++;
 	return true;
+}
+
+/* --- rows ------------------------------------------------------------------------------ */
+
+static bool put_column(struct material *m, const struct cell_column *column, const char *row)
+{
+	const void *member = row + column->offset;
+
+	if (column->kind == CELL_COLUMN_TEXT)
+		return put_text(m, *(const char *const *)member);
+	if (column->kind == CELL_COLUMN_CHARS)
+		return put_bytes(m, member, strnlen(member, column->size));
+	if (column->kind == CELL_COLUMN_BYTES)
+		return put_bytes(m, *(const void *const *)member,
+				 *(const size_t *)(row + column->count_offset));
+	return put_bytes(m, member, column->size);
+}
+
+static __attribute__((noinline)) bool columns_hash(const struct memo *memo,
+						   struct cell_call *call,
+						   const struct cell_table *table,
+						   const void *row, struct memo_key *ret_key)
+{
+	uint8_t bytes[256];
+	struct material m = { bytes, bytes + 8, bytes + sizeof bytes, cell_arena(call) };
+	const struct cell_table_key *key = &table->keys[0];
+
+	(void)cell_encode_fixed64(bytes, (uintptr_t)table - (uintptr_t)&memo_slot);
+	for (size_t i = 0; i < key->n; i++)
+		if (!put_column(&m, &table->columns[key->columns[i]], row))
+			return false;
+	hash(memo, &m, bytes, ret_key);
+	return true;
+}
+
+/* A database gives each caller in a program the same row, so the user is no part of it. */
+bool memo_row_key_make(const struct memo *memo, struct cell_call *call,
+		       const struct cell_table *table, const void *row,
+		       struct memo_key *ret_key)
+{
+	const struct cell_column *id = &table->columns[table->keys[0].columns[0]];
+	uint64_t words[MEMO_SHORT_WORDS] = { (uintptr_t)table - (uintptr_t)&memo_slot };
+
+	if (table->keys[0].n != 1 ||
+	    (id->kind != CELL_COLUMN_UINT64 && id->kind != CELL_COLUMN_INT64))
+		return columns_hash(memo, call, table, row, ret_key);
+	/* The usual key is one number, and stays in registers. */
+	memcpy(&words[1], (const char *)row + id->offset, sizeof words[1]);
+	hash_short(memo, (const uint8_t *)words, ret_key);
+	return true;
+}
+
+int memo_row_copy(struct memo *memo, struct cell_call *call, const struct cell_table *table,
+		  struct memo_entry *entry, void *ret_row, uint64_t *ret_version)
+{
+	const struct memo_row *row = memo_value(entry);
+	const struct cell_bytes bytes = { .len = entry->len - sizeof *row,
+					  .at = (const uint8_t *)row->words };
+
+	memo_touch(entry);
+	memo->hits++;
+	*ret_version = row->version;
+	if (!row->version)
+		return 0;
+	if (entry->mark != MEMO_IS_IMAGE)
+		return memo_row_decode(call, table, bytes, ret_row);
+	if (memo_image_copy(row->words, bytes.len, ret_row, table->row_size,
+			    cell_arena(call)))
+		return 0;
+	return cell_fail(cell_error_slot(call), -ENOMEM, "a row of %s", table->name);
+}
+
+__attribute__((flatten)) int cell_cache_get(struct cell_call *call, const void *record,
+					    const void *row, void *ret_row,
+					    uint64_t *ret_version)
+{
+	const struct cell_cache_table *cached = record;
+	const struct cell_table *table = cached->getter.table;
+	struct memo *memo = cell_slot_find(call, &memo_slot);
+	struct memo_entry *entry = NULL;
+	struct memo_key key;
+
+	if (memo && memo_row_key_make(memo, call, table, row, &key))
+		entry = entry_at_hand(memo, call, &key);
+	if (!entry)
+		return memo_row_miss(call, cached, row, ret_row, ret_version);
+	return memo_row_copy(memo, call, table, entry, ret_row, ret_version);
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cell/codec.h>
+#include <cell/table.h>
 
 /* Of the struct and what it points to. */
 #define MEMO_IMAGE_WORDS 32
@@ -19,6 +20,10 @@ struct memo_image {
 /* The image of the encoded message BYTES. Returns its size, or 0 if it is too large. */
 size_t memo_image_make(const struct cell_message_type *type, struct cell_bytes bytes,
 		       struct memo_image *ret_image);
+
+/* The same for a row of TABLE. */
+size_t memo_image_of_row(const struct cell_table *table, struct cell_bytes bytes,
+			 struct memo_image *ret_image);
 
 /* The words that a struct of SIZE bytes takes. What follows is aligned as in an arena. */
 static inline size_t memo_image_head(size_t size)

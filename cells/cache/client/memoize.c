@@ -142,23 +142,21 @@ void cell_memoized_note_lag(struct cell_call *call)
 			needs->is_unknown = true;
 }
 
-/* The computation that CALL is part of depends on all that LOOKUP needs by now. */
-static void pass_up(const struct lookup *lookup, const struct cell_call *call)
+void memo_pass_up(struct memo *memo, const struct cell_call *call,
+		  const struct memo_needs *inner)
 {
 	const char *leads = cell_call_value(call, CELL_MEMOIZED_LEADS);
-	const struct memo_needs *inner = &lookup->needs;
 	uint64_t lead;
 
-	if (!leads || !lookup->memo)
+	if (!leads || !memo)
 		return;
 	lead = lead_read(leads);
-	for (struct memo_needs *outer = lookup->memo->fetching; outer; outer = outer->next) {
+	for (struct memo_needs *outer = memo->fetching; outer; outer = outer->next) {
 		if (outer->lead != lead)
 			continue;
 		for (size_t i = 0; i < inner->names.n; i++)
 			(void)memo_needs_add(outer, inner->names.items[i],
-					     memo_watch_find(lookup->memo,
-							     inner->names.items[i]));
+					     memo_watch_find(memo, inner->names.items[i]));
 		memo_needs_end_by(outer, inner->ends_at_ms);
 		outer->is_old |= inner->is_old;
 		outer->is_unknown |= inner->is_unknown;
@@ -183,13 +181,6 @@ static bool names_learn(struct lookup *lookup, struct cell_call *call,
 		has_new |= memo_needs_add(&lookup->needs, name, memo_watch_find(memo, name));
 	}
 	return has_new;
-}
-
-/* A hit does not say whether a row's expiry has set its end, at GONE_AT_MS. */
-static void hit_note(struct lookup *lookup, uint64_t gone_at_ms)
-{
-	if (memo_names_expire(lookup->memo, &lookup->needs.names))
-		memo_needs_end_by(&lookup->needs, gone_at_ms);
 }
 
 /* MS, or less if a row of the result expires before. */
@@ -268,7 +259,7 @@ static int look_here(struct lookup *lookup, struct cell_call *call)
 					      entry))
 				return RUN_ALONE;
 			memo_names_of(entry, &lookup->needs.names);
-			hit_note(lookup, entry->gone_at_ms);
+			memo_hit_note(lookup->memo, &lookup->needs, entry->gone_at_ms);
 			memo_touch(entry);
 			memo->hits++;
 			return now_ms < entry->stale_at_ms ? 0 : IS_STALE;
@@ -387,7 +378,7 @@ static int look_there(struct lookup *lookup, struct cell_call *call)
 			cell_arena(call))) {
 		keep(lookup, (struct cell_bytes){ answer.n_value, answer.value },
 		     answer.fresh_ms, answer.life_ms);
-		hit_note(lookup, memo_now_ms() + answer.life_ms);
+		memo_hit_note(lookup->memo, &lookup->needs, memo_now_ms() + answer.life_ms);
 		return answer.fresh_ms ? 0 : IS_STALE;
 	}
 	if (r < 0 || answer.verdict != CACHE_VERDICT_COMPUTE)
@@ -564,7 +555,7 @@ int cell_cache_miss(struct cell_call *call, const void *described,
 		  (!format || names_make(&lookup, call, format, &args));
 	va_end(args);
 	lookup.needs.is_unknown = format && !is_good;
-	pass_up(&lookup, call);
+	memo_pass_up(lookup.memo, call, &lookup.needs);
 	if (!is_good)
 		return function->run(call, arguments);
 	lookup.ticket = ++lookup.memo->tickets;
@@ -574,7 +565,7 @@ int cell_cache_miss(struct cell_call *call, const void *described,
 		r = fetch(&lookup, call);
 	if (format && r == RUN_ALONE)
 		lookup.needs.is_unknown = true;
-	pass_up(&lookup, call);
+	memo_pass_up(lookup.memo, call, &lookup.needs);
 	if (r == IS_STALE)
 		refresh_start(&lookup, call);
 	return r == RUN_ALONE ? function->run(call, arguments) : r == IS_STALE ? 0 : r;

@@ -49,7 +49,8 @@ struct memo {
 	uint64_t session;                     /* 0 = none */
 	uint64_t losses;                      /* of the session or of a watch */
 	uint64_t settled_until_ms;
-	uint64_t hits;     /* that the cell has not heard of */
+	uint64_t hits,
+		misses;    /* that the cell has not heard of; it sees those of functions */
 	uint64_t position; /* in the session's news */
 	uint64_t heard_bytes;
 	uint64_t tickets;
@@ -59,6 +60,12 @@ struct memo {
 	struct memo_watch *watches;
 	struct memo_needs *fetching;
 	bool has_warned; /* of a large result */
+};
+
+/* The value of an entry that is a row. */
+struct memo_row {
+	uint64_t version;  /* 0: the table has no such row */
+	uintptr_t words[]; /* its image, or its bytes */
 };
 
 extern const struct cell_slot memo_slot;
@@ -104,6 +111,21 @@ void memo_watches_free(struct memo *memo);
 /* Whether the program has a table whose rows may differ from node to node. */
 bool memo_has_local_table(struct cell_call *call);
 
+/* --- memoize.c --- */
+
+/* The computation that CALL is part of, if any, depends on all of INNER. MEMO may be NULL. */
+void memo_pass_up(struct memo *memo, const struct cell_call *call,
+		  const struct memo_needs *inner);
+
+/* --- table.c --- */
+
+/* As cell_cache_get(). */
+int memo_row_miss(struct cell_call *call, const struct cell_cache_table *cached,
+		  const void *row, void *ret_row, uint64_t *ret_version);
+/* As cell_table_decode(), but *RET_ROW is written only on success. */
+int memo_row_decode(struct cell_call *call, const struct cell_table *table,
+		    struct cell_bytes bytes, void *ret_row);
+
 /* --- hit.c --- */
 
 /* From now on, keys are made with the session's KEY. */
@@ -121,3 +143,10 @@ struct cell_bytes memo_encode(const struct cell_cache_parameter *parameter, cons
 /* The way back, for a number or a message. What VALUE points to lives in ARENA. */
 bool memo_decode(const struct cell_cache_parameter *parameter, struct cell_bytes bytes,
 		 void *value, struct cell_arena *arena);
+/* The key of the entry for ROW of TABLE. False if ROW's key is too long. */
+bool memo_row_key_make(const struct memo *memo, struct cell_call *call,
+		       const struct cell_table *table, const void *row,
+		       struct memo_key *ret_key);
+/* Answer a get with ENTRY, and count the hit. Returns as cell_cache_get(). */
+int memo_row_copy(struct memo *memo, struct cell_call *call, const struct cell_table *table,
+		  struct memo_entry *entry, void *ret_row, uint64_t *ret_version);

@@ -7,6 +7,7 @@
 #include "name.h"
 
 #include <cell/cell.h>
+#include <cell/memoized.h>
 #include <stdlib.h>
 
 #define RECORD_PREFIX  "table "
@@ -190,6 +191,7 @@ static struct table_tables_watch_cursor watch_open(const struct memo_watch *watc
 						     .has_after = after != NULL,
 						     .after = after ? *after : 0 };
 
+	call = cell_with_value(call, CELL_MEMOIZED_WATCH, "1");
 	return table_tables_watch(cell_to(call, watch->record->cell, 0), &request);
 }
 
@@ -262,8 +264,10 @@ static void watch_run(struct cell_call *call, void *userdata)
 
 	memo_feed_begin(&watch->feed, call);
 	watch->session = watcher.session;
+	/* The first to join invalidates the table. That must not drop the first new entry. */
 	if (cell_on_commit(call, on_commit) == 0 && point_get(watch, call, &watcher.now) &&
-	    cache_join(cell_within_ms(call, MEMO_ANSWER_MS), &watcher, &point) == 0)
+	    cache_join(cell_within_ms(call, MEMO_ANSWER_MS), &watcher, &point) == 0 &&
+	    memo_reach(watch->memo, call, point.position))
 		watch_from(watch, call, point.after, watcher.now);
 	memo_feed_end(watch->memo, &watch->feed, watch->record->name);
 }

@@ -45,3 +45,47 @@ TEST(a_message_that_takes_much_memory_has_none)
 				   &image));
 	cell_arena_deinit(&arena);
 }
+
+struct person {
+	uint64_t id;
+	const char *name, *city;
+};
+
+#define COLUMN(member, n, of_kind)                                                           \
+	{                                                                                    \
+		.name = #member, .number = (n), .kind = (of_kind),                           \
+		.offset = offsetof(struct person, member), .has_offset = UINT32_MAX,         \
+		.count_offset = UINT32_MAX                                                   \
+	}
+
+static const struct cell_table people = {
+	.name = "person",
+	.row_size = sizeof(struct person),
+	.columns = (const struct cell_column[]){ COLUMN(id, 1, CELL_COLUMN_UINT64),
+						 COLUMN(name, 2, CELL_COLUMN_TEXT),
+						 COLUMN(city, 3, CELL_COLUMN_TEXT) },
+	.n_columns = 3,
+};
+
+TEST(copies_a_row_and_refuses_a_damaged_one)
+{
+	static const uint8_t row[] = { 1 << 3, 7, 2 << 3 | 2, 3, 'A', 'd', 'a' };
+	struct cell_arena arena = { 0 };
+	struct memo_image image;
+	struct person copy;
+	const size_t len =
+		memo_image_of_row(&people,
+				  (struct cell_bytes){ .len = sizeof row, .at = row },
+				  &image);
+
+	ck_assert_uint_gt(len, 0);
+	ck_assert(memo_image_copy(&image.pointers, len, &copy, sizeof copy, &arena));
+	explicit_bzero(&image, sizeof image);
+	ck_assert_uint_eq(copy.id, 7);
+	ck_assert_str_eq(copy.name, "Ada");
+	ck_assert_str_eq(copy.city, "");
+	ck_assert(!memo_image_of_row(&people,
+				     (struct cell_bytes){ .len = sizeof row - 1, .at = row },
+				     &image));
+	cell_arena_deinit(&arena);
+}

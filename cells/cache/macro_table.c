@@ -1,0 +1,107 @@
+/* It adds a linked record, which libcell finds. So the database's text stays as it is. */
+#include "macro_table.h"
+
+#include "client/name.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/row.h>
+
+/* The layout is struct cell_cache_table. */
+static const char record[] =
+	"int cell_cache_get(struct cell_call *, const void *, const void *, void *, uint64_t *);\n"
+	"static const struct {\n"
+	"\tstruct cell_linked linked;\n"
+	"\tconst struct cell_table *table;\n"
+	"\tint (*get)(struct cell_call *, const void *, const void *, void *, uint64_t *);\n"
+	"\tuint64_t ttl_ms;\n"
+	"} cell_cache_table_$NOUN$ = {\n";
+
+static const char link[] =
+	"cell_cache_get, $ttl$u\n};\n"
+	"static const struct cell_linked *const cell_cache_table_$NOUN$_link\n"
+	"\t__attribute__((used, retain, section(\"cell_linked\"))) =\n"
+	"\t\t&cell_cache_table_$NOUN$.linked;\n";
+
+static const char *database_of(const struct cell_macro_work *work)
+{
+	return cell_macro_has(work, "postgres", "table") ? "postgres" : "db";
+}
+
+int table_check(struct cell_macro_work *work, const struct macro_attribute *mine, void *,
+		struct cell_wrapper *)
+{
+	const char *tag = cell_macro_declaration(work)->name;
+
+	if (!cell_macro_has(work, database_of(work), "table")) {
+		(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);
+		cell_macro_note(work, "write: struct [[db::table, cache::table]] %s {", tag);
+		return CELL_INVALID_ARGUMENT;
+	}
+	if (!cell_macro_has(work, "postgres", "table") ||
+	    cell_macro_has(work, "postgres", "outside_writes"))
+		return 0;
+	(void)cell_macro_refuse(work, mine, NULL,
+				"the cache would miss what SQL and cascades do to '%s'", tag);
+	if (cell_macro_has(work, "postgres", "encrypted"))
+		cell_macro_note(work,
+				"postgres::outside_writes would tell it, but a table with "
+				"encrypted columns cannot have that");
+	else
+		cell_macro_note(work, "add postgres::outside_writes beside postgres::table");
+	return CELL_INVALID_ARGUMENT;
+}
+
+int table_plan(struct cell_macro_work *work, const struct macro_attribute *mine, const void *)
+{
+	return cell_plan_header(work, "<cell/linked.h>")
+		       ?: cell_plan_wants(work, mine, database_of(work), "table", false);
+}
+
+int table_facts(struct cell_macro_work *work, const struct macro_attribute *mine,
+		struct reader_facts *ret_facts)
+{
+	struct cell_bytes fact;
+	int r = cell_macro_query(work, database_of(work), "table", &fact.at, &fact.len, NULL);
+
+	if (r == 0)
+		r = message_decode(cell_arena(cell_macro_call(work)), &reader_facts_type,
+				   fact, ret_facts, NULL);
+	if (r < 0 || !ret_facts->table)
+		return cell_macro_refuse(work, mine, NULL, "%s:: has not described the table",
+					 database_of(work));
+	return 0;
+}
+
+/* Equal keys must have equal names, and 0.0 equals -0.0. */
+static int key_check(struct cell_macro_work *work, const struct table_table *table)
+{
+	const struct table_column *column;
+
+	for (size_t i = 0; (column = memo_key_column(table, i)); i++)
+		if (column->type == TABLE_COLUMN_TYPE_FLOAT ||
+		    column->type == TABLE_COLUMN_TYPE_DOUBLE)
+			return cell_macro_refuse_member(
+				work, column->name,
+				"'%s' is a floating-point number, so it cannot be the key of "
+				"a cached table",
+				column->name);
+	return 0;
+}
+
+int table_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+		 const void *)
+{
+	struct reader_facts facts;
+	struct cell_piece *piece;
+	int r = table_facts(work, mine, &facts) ?: key_check(work, facts.table);
+
+	if (r < 0)
+		return r;
+	piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_ONCE);
+	cell_kit_put(piece, record);
+	cell_piece_put(piece, "\t{ %d, sizeof cell_cache_table_%s }, &cell_%s_table, ",
+		       CELL_LINKED_GETTER, cell_macro_declaration(work)->name, facts.prefix);
+	cell_kit_put(piece, link);
+	return 0;
+}
