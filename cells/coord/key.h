@@ -4,6 +4,7 @@
  *	coord/lock/KIND/NAME \0 TICKET	a Holder, under the lease TICKET (16 hex digits)
  *	coord/mark/NAME \0		a Mark
  *	coord/limit/NAME \0		a Window, under its lease
+ *	coord/limit/NAME \0 TICKET	a Window whose TAKEN is one node's carry; see limit.h
  *	coord/base			what tokens count from, as 20 decimal digits
  *
  * No name has a NUL, so the keys of one name stand together.

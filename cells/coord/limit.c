@@ -1,63 +1,211 @@
 #include "limit.h"
 
-#include <sys/param.h>
-
-/* A node draws at most this part of what is left, so that others get some. */
+/* A node draws ahead at most this part of what is left, so that others get some. */
 #define SHARE 4
+/* But this part of the limit is not too much: the last permits would need many draws. */
+#define SHARE_OF_LIMIT 16
+/* A batch is refilled early if it has so many permits, and the window so many batches. */
+#define REFILL_MIN 16
+/* Permits go back so long after their draw. */
+#define KEPT_NS (2 * LIMIT_AHEAD_NS)
 /* A used-up window is read again this often: others may give back, or open the next one. */
-#define RECHECK_MS 25
+#define RECHECK_NS (25 * MS_NS)
 
-static void see(struct limit *limit, uint64_t window, uint64_t now_ms)
+static uint64_t end_ns(const struct limit *limit)
 {
-	if (window != limit->window)
-		limit->seen_ms = now_ms;
-	limit->window = window;
+	return limit->seen_ns + limit->period_ms * MS_NS;
 }
 
-uint64_t limit_left_ms(const struct limit *limit, uint64_t now_ms)
+uint64_t limit_left_ns(const struct limit *limit, uint64_t now_ns)
 {
-	uint64_t end_ms = limit->seen_ms + limit->period_ms;
-
-	return limit->window && now_ms < end_ms ? end_ms - now_ms : 0;
+	return limit->window && now_ns < end_ns(limit) ? end_ns(limit) - now_ns : 0;
 }
 
-enum limit_verdict limit_take(struct limit *limit, uint64_t now_ms)
+/* --- calls ----------------------------------------------------------------------------- */
+
+static struct coord_drawn admit(struct limit *limit, uint32_t wanted, uint64_t arrived_ns,
+				uint64_t now_ns)
 {
-	if (!limit_left_ms(limit, now_ms)) {
-		limit->permits = 0;
-		return LIMIT_DRAW;
+	uint64_t until_ns = MIN(limit->until_ns, now_ns + LIMIT_AHEAD_NS);
+	uint32_t n = until_ns > now_ns ? MIN(wanted, limit->permits) : 1;
+
+	limit->permits -= n;
+	limit->used += n;
+	if (n == 1)
+		return (struct coord_drawn){ .admitted = true };
+	limit->lent += n - 1;
+	limit->lent_until_ns = MAX(limit->lent_until_ns, until_ns);
+	return (struct coord_drawn){
+		.admitted = true,
+		.loan = limit->loan,
+		.lent = n - 1,
+		.valid_ns = until_ns - arrived_ns,
+	};
+}
+
+bool limit_take(struct limit *limit, uint32_t wanted, uint64_t arrived_ns, uint64_t now_ns,
+		struct coord_drawn *ret_drawn)
+{
+	uint64_t recheck_ns =
+		MIN(limit->drawn_ns + RECHECK_NS, now_ns + limit_left_ns(limit, now_ns));
+
+	if (limit->permits && arrived_ns <= limit->until_ns) {
+		*ret_drawn = admit(limit, wanted, arrived_ns, now_ns);
+		return true;
 	}
-	if (limit->permits) {
-		limit->permits--;
-		return LIMIT_ADMIT;
+	if (!limit->is_used_up || limit->permits || limit->unused || now_ns >= recheck_ns)
+		return false;
+	*ret_drawn = (struct coord_drawn){ .valid_ns = recheck_ns - arrived_ns };
+	return true;
+}
+
+void limit_end_loan(struct limit *limit, const struct coord_draw_request *request)
+{
+	if (request->loan != limit->loan || request->lent > limit->lent)
+		return;
+	limit->lent -= request->lent;
+	limit->unused += MIN(request->unused, request->lent);
+}
+
+/* --- draws ----------------------------------------------------------------------------- */
+
+static bool wants_refill(const struct limit *limit, uint64_t now_ns)
+{
+	return limit->permits < limit->refill_below && now_ns <= limit->until_ns;
+}
+
+bool limit_is_in_use(const struct limit *limit)
+{
+	return limit->permits || limit->unused || limit->has_carry;
+}
+
+bool limit_wants_draw(const struct limit *limit, uint64_t now_ns)
+{
+	if (now_ns <= MAX(limit->until_ns, limit->lent_until_ns))
+		return wants_refill(limit, now_ns);
+	return limit_is_in_use(limit);
+}
+
+static void see(struct limit *limit, uint64_t window, uint64_t now_ns)
+{
+	if (window == limit->window)
+		return;
+	*limit = (struct limit){
+		.count = limit->count,
+		.period_ms = limit->period_ms,
+		.loan = limit->loan + 1,
+		.window = window,
+		.seen_ns = now_ns,
+		.used = limit->used,
+		.drawn_ns = limit->drawn_ns,
+	};
+}
+
+static void expire(struct limit *limit, uint64_t now_ns)
+{
+	if (now_ns <= limit->until_ns)
+		return;
+	limit->unused += limit->permits;
+	limit->permits = 0;
+}
+
+/* A node's own permits end with the window as it knows it, unless the lease ends first. */
+static void plan_opening(const struct limit *limit, struct limit_draw *draw)
+{
+	uint64_t carried = draw->other_carries + (draw->window.id ? 0 : draw->own_carry);
+
+	draw->opens = true;
+	draw->window = (struct coord_window){ .taken = (uint32_t)MIN(carried, limit->count) };
+}
+
+static uint32_t left_of(const struct limit *limit, const struct coord_window *window)
+{
+	return limit->count - MIN(window->taken, limit->count);
+}
+
+static uint32_t plan_batch(const struct limit *limit, const struct limit_draw *draw,
+			   uint64_t now_ns)
+{
+	uint64_t left = left_of(limit, &draw->window);
+	uint64_t share = MIN(left, MAX(left / SHARE, limit->count / SHARE_OF_LIMIT));
+	uint64_t needed = MIN(draw->waiting, left);
+	uint64_t wanted =
+		batch_size(0, limit->used, now_ns - limit->drawn_ns, LIMIT_AHEAD_NS);
+
+	if (limit->count <= LIMIT_EXACT_MAX ||
+	    !(draw->waiting || wants_refill(limit, now_ns)))
+		return (uint32_t)needed;
+	wanted = MIN(MAX(wanted, draw->wanted), share);
+	return (uint32_t)MAX(needed, wanted);
+}
+
+static uint32_t plan_carry(const struct limit *limit, const struct limit_draw *draw,
+			   uint64_t now_ns)
+{
+	uint32_t lent = now_ns <= limit->lent_until_ns ? limit->lent : 0;
+
+	if (draw->opens || limit->is_opener)
+		return 0;
+	return lent + limit->permits + (draw->is_ahead ? draw->drawn : 0);
+}
+
+void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
+{
+	struct coord_window *window = &draw->window;
+
+	see(limit, window->id, now_ns);
+	expire(limit, now_ns);
+	draw->planned_ns = now_ns;
+	if (draw->waiting && !limit_left_ns(limit, now_ns)) {
+		plan_opening(limit, draw);
+	} else {
+		draw->returned = limit->unused;
+		window->taken -= MIN(limit->unused, window->taken);
 	}
-	return !limit->batch && now_ms - limit->drawn_ms < RECHECK_MS ? LIMIT_REFUSE
-								      : LIMIT_DRAW;
+	draw->drawn = plan_batch(limit, draw, now_ns);
+	window->taken += draw->drawn;
+	if (draw->opens || draw->drawn) {
+		window->limit = limit->count;
+		window->period_ms = limit->period_ms;
+	}
+	draw->is_ahead = draw->drawn > draw->waiting;
+	draw->carry = plan_carry(limit, draw, now_ns);
+	draw->writes = draw->opens || draw->drawn || draw->returned ||
+		       (window->id && draw->carry < draw->own_carry);
 }
 
-uint32_t limit_plan(struct limit *limit, struct coord_window *window, uint64_t now_ms)
+/* Permits for calls that waited need no carry: the window was current while they did. */
+static uint64_t usable_until_ns(const struct limit *limit, const struct limit_draw *draw,
+				uint64_t now_ns)
 {
-	/* What the last batch's pace would use in LIMIT_IDLE_MS, and at most twice that
-	 * batch. */
-	uint64_t lasted_ms = MAX(now_ms - limit->drawn_ms, LIMIT_IDLE_MS / 2);
-	uint64_t wanted = MAX((uint64_t)limit->batch * LIMIT_IDLE_MS / lasted_ms, 1);
-	uint64_t left;
-	uint32_t n;
+	uint64_t until_ns = MIN(draw->planned_ns + LIMIT_LIFE_NS, now_ns + KEPT_NS);
 
-	see(limit, window->id, now_ms);
-	if (!limit_left_ms(limit, now_ms))
-		*window = (struct coord_window){ 0 };
-	window->limit = limit->count;
-	window->period_ms = limit->period_ms;
-	left = limit->count - MIN(window->taken, limit->count);
-	n = (uint32_t)MIN(wanted, (left + SHARE - 1) / SHARE);
-	window->taken += n;
-	return n;
+	if (!draw->is_ahead)
+		return draw->planned_ns;
+	return MIN(until_ns, end_ns(limit) - 1);
 }
 
-void limit_drawn(struct limit *limit, uint64_t window, uint32_t n, uint64_t now_ms)
+void limit_drawn(struct limit *limit, const struct limit_draw *draw, uint64_t now_ns)
 {
-	see(limit, window, now_ms);
-	limit->permits = limit->batch = n;
-	limit->drawn_ms = now_ms;
+	uint32_t left = left_of(limit, &draw->window);
+	bool refills = draw->drawn >= REFILL_MIN && left / REFILL_MIN >= draw->drawn;
+
+	see(limit, draw->window.id, draw->planned_ns);
+	limit->is_opener |= draw->opens;
+	limit->is_used_up = !left;
+	limit->has_carry = draw->carry > 0;
+	limit->unused -= draw->returned;
+	limit->permits += draw->drawn;
+	if (draw->drawn)
+		limit->until_ns = usable_until_ns(limit, draw, now_ns);
+	limit->refill_below = refills ? draw->drawn / 2 : 0;
+	limit->used = 0;
+	limit->drawn_ns = now_ns;
+}
+
+void limit_failed(struct limit *limit, uint64_t now_ns)
+{
+	expire(limit, now_ns);
+	limit->unused = limit->refill_below = 0;
+	limit->has_carry = false;
 }

@@ -2,38 +2,83 @@
  * One node's share of a rate limit.
  *
  * The store has the current window and how many of its permits are taken. A node draws
- * permits in batches that grow with its demand. It may open the next window when it has known
- * the current one for a whole period, so no two clocks are ever compared.
+ * permits in batches that grow with its demand, and lends them to its processes. It may open
+ * the next window when it has known the current one for a whole period, so no two clocks are
+ * ever compared.
+ *
+ * Only the node that opened a window knows when it ends. Any other may still use permits
+ * after that. So it stores how many it has, as its carry, and the next window begins with
+ * all carries taken.
  */
 #pragma once
 
-#include "coord.cell.h"
+#include "client/stock.h"
 
-/* A node without calls for this long gives its permits back. */
-#define LIMIT_IDLE_MS 100
+/* A node draws the permits of so much time, and lends them for so long. */
+#define LIMIT_AHEAD_NS (100 * MS_NS)
+/* No permit is used later than this after its draw was planned. A carry must last as long. */
+#define LIMIT_LIFE_NS (800 * MS_NS)
+/* Limits up to this get permits only for calls that wait, so none is ever unused. */
+#define LIMIT_EXACT_MAX 20
 
-/* Set the first two, zero the rest. Times are of one monotonic clock. */
+/* Set the first three, zero the rest. Times are of one monotonic clock. */
 struct limit {
 	uint32_t count, period_ms;
+	uint64_t loan; /* random at first; then another for each window */
+
 	uint64_t window;  /* the id of the last one seen */
-	uint64_t seen_ms; /* when that was first seen */
-	uint32_t permits; /* drawn from it, and not used */
-	uint32_t batch;   /* of the last draw; 0 = the window was used up */
-	uint64_t drawn_ms;
+	uint64_t seen_ns; /* when that was first seen */
+	bool is_opener, is_used_up, has_carry;
+
+	uint32_t permits;  /* drawn, and neither used nor lent */
+	uint64_t until_ns; /* they are for calls that arrive by then */
+	uint32_t lent;     /* in loans that have not been ended */
+	uint64_t lent_until_ns;
+	uint32_t unused; /* to give back to the window */
+
+	uint32_t refill_below; /* with fewer permits, draw before a call has to wait */
+	uint32_t used;         /* or lent, since DRAWN_NS */
+	uint64_t drawn_ns;
 };
 
-enum limit_verdict { LIMIT_ADMIT, LIMIT_REFUSE, LIMIT_DRAW };
-
-/* Decide on one call. After LIMIT_DRAW: plan, store, say drawn, and ask again. */
-enum limit_verdict limit_take(struct limit *limit, uint64_t now_ms);
-
 /*
- * Change WINDOW, as the store has it (zeroed if it has none), to what it should have. An id
- * of 0 asks for a new one. Returns the permits that this draws; with 0, nothing is to be
- * stored.
+ * Answer a call that wants WANTED permits with its own: all of *RET_DRAWN but the text.
+ * False: draw, and ask again.
  */
-uint32_t limit_plan(struct limit *limit, struct coord_window *window, uint64_t now_ms);
-void limit_drawn(struct limit *limit, uint64_t window, uint32_t n, uint64_t now_ms);
+bool limit_take(struct limit *limit, uint32_t wanted, uint64_t arrived_ns, uint64_t now_ns,
+		struct coord_drawn *ret_drawn);
+/* End the loan that REQUEST names, unless it is of another window or another coord. */
+void limit_end_loan(struct limit *limit, const struct coord_draw_request *request);
+
+/* Whether to draw although no call waits: to refill, or to give back. */
+bool limit_wants_draw(const struct limit *limit, uint64_t now_ns);
+/* False if only a call can make it want to. */
+bool limit_is_in_use(const struct limit *limit);
+
+/* One draw: read the store, plan, write if the plan says so, and tell how it went. */
+struct limit_draw {
+	/* As the store has them; zero if it has none. */
+	struct coord_window window;
+	uint32_t own_carry;
+	uint64_t other_carries;
+	/* The calls that wait, and the permits that they want together. */
+	uint32_t waiting;
+	uint64_t wanted;
+
+	/* The plan. It also changes WINDOW. */
+	bool writes; /* WINDOW and CARRY, unless the window has changed since it was read */
+	bool opens;  /* WINDOW needs a new id, and a lease */
+	uint32_t carry;
+	uint32_t drawn, returned;
+	bool is_ahead; /* of the calls that wait */
+	uint64_t planned_ns;
+};
+
+void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns);
+/* After a lost race, call neither of these, and begin again. */
+void limit_drawn(struct limit *limit, const struct limit_draw *draw, uint64_t now_ns);
+/* The store did not answer. Unused permits are lost, which is on the safe side. */
+void limit_failed(struct limit *limit, uint64_t now_ns);
 
 /* Until the window ends, at most. */
-uint64_t limit_left_ms(const struct limit *limit, uint64_t now_ms);
+uint64_t limit_left_ns(const struct limit *limit, uint64_t now_ns);

@@ -67,6 +67,9 @@ static int visit(struct cell_call *call, const struct kv_pair *pair, void *userd
 
 	if (r < 0 || !name)
 		return r;
+	/* A carry has its ticket behind the name. */
+	if (listing->kind == COORD_KIND_LIMIT && pair->key[pair->n_key - 1])
+		return 0;
 	if (listing->n_keys++ && pair->created > listing->oldest)
 		return 0;
 	listing->oldest = pair->created;

@@ -14,6 +14,8 @@ int main(void)
 	int exit_code;
 
 	err = err ? err : cell_serve(call, &coord_service, &coord_handlers, &coord);
+	err = err ? err
+		  : cell_serve(call, &coord_permits_service, &coord_permits_handlers, &coord);
 	err = err ? err : cell_provide_kit(call, &coord_kit, &coord);
 	exit_code = cell_exit(call, err ? err : cell_loop_run(call));
 	admit_deinit(&coord);

@@ -1,4 +1,4 @@
-/* The methods of coord.proto, in its order. */
+/* The methods of coord.proto. */
 #include "coord.h"
 #include "store.h"
 
@@ -62,8 +62,8 @@ static int release(struct cell_call *call, void *self, const struct coord_ticket
 	return r ? r : hold_release(call, self, in->ticket);
 }
 
-static int admit(struct cell_call *call, void *self, const struct coord_admit_request *in,
-		 struct coord_done *)
+static int draw(struct cell_call *call, void *self, const struct coord_draw_request *in,
+		struct coord_drawn *out)
 {
 	int r = check_name(call, in->name);
 
@@ -71,7 +71,21 @@ static int admit(struct cell_call *call, void *self, const struct coord_admit_re
 	r = r ? r
 	      : check(call, "period_ms", in->period_ms, PERIOD_MIN_MS,
 		      DURATION_MAX_S * 1000ull);
-	return r ? r : admit_serve(call, self, in);
+	return r ? r : admit_serve(call, self, in, out);
+}
+
+static int admit(struct cell_call *call, void *self, const struct coord_admit_request *in,
+		 struct coord_done *)
+{
+	const struct coord_draw_request one = {
+		.name = in->name, .limit = in->limit, .period_ms = in->period_ms, .wanted = 1
+	};
+	struct coord_drawn drawn = { 0 };
+	int r = draw(call, self, &one, &drawn);
+
+	if (r < 0 || drawn.admitted)
+		return r;
+	return cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
 }
 
 static int get_mark(struct cell_call *call, void *, const struct coord_mark_name *in,
@@ -174,3 +188,5 @@ const struct coord_handlers coord_handlers = {
 	.reset_mark = reset_mark,
 	.list = list,
 };
+
+const struct coord_permits_handlers coord_permits_handlers = { .draw = draw };

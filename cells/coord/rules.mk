@@ -1,2 +1,2 @@
-coord_IMPURE := admit hold
+coord_IMPURE := admit hold window
 coord_MAX_KIB := 400

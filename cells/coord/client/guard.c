@@ -1,18 +1,17 @@
 /*
- * What the wrappers of coord:: attributes call.
+ * What the wrappers of coord::mutex, ::leader_only and ::once call.
  *
  * A function that returns inside a transaction has written nothing yet. So its guard stays
  * until the transaction ends: the commit is fenced, and a once mark follows the commit.
  */
 #include "lock.h"
+#include "name.h"
 
 #include <cell/origin.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_SIZE     (CELL_COORD_NAME_MAX + 1)
 #define MARK_RETRY_MS 50
 
 /* One attribute around a function that runs, or that has run in the open transaction. */
@@ -54,34 +53,6 @@ static const struct cell_table_fence_kind fence_kinds[] = {
 	[COORD_KIND_LEADER] = FENCE_KIND("leader"),
 	[COORD_KIND_ONCE] = FENCE_KIND("once"),
 };
-
-/* --- names ----------------------------------------------------------------------------- */
-
-const char *cell_coord_program(struct cell_call *call)
-{
-	return cell_own_name(call);
-}
-
-const char *cell_coord_hex(char *out, const uint8_t *bytes, size_t n)
-{
-	for (size_t i = 0; i < 2 * n; i++)
-		out[i] = "0123456789abcdef"[i % 2 ? bytes[i / 2] & 15 : bytes[i / 2] >> 4];
-	out[2 * n] = '\0';
-	return out;
-}
-
-__attribute__((format(printf, 3, 0))) static int name_print(struct cell_call *call,
-							    char name[static NAME_SIZE],
-							    const char *format, va_list args)
-{
-	int len = vsnprintf(name, NAME_SIZE, format, args);
-
-	if (len < 0 || len > CELL_COORD_NAME_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "a coord:: attribute makes a name of %d bytes, limit %d",
-				   len, CELL_COORD_NAME_MAX);
-	return 0;
-}
 
 /* --- entering -------------------------------------------------------------------------- */
 
@@ -156,14 +127,14 @@ int cell_guard_mutex(struct cell_call *call, uint32_t lease_s, bool no_wait,
 {
 	const struct cell_lock_options options = { .lease_s = lease_s, .no_wait = no_wait };
 	struct cell_lock *lock = NULL;
-	char name[NAME_SIZE];
+	struct coord_name name;
 	va_list args;
 	int r;
 
 	va_start(args, format);
-	r = name_print(call, name, format, args);
+	r = coord_name_print(call, &name, format, args);
 	va_end(args);
-	r = r ? r : guard_take(call, COORD_KIND_MUTEX, name, &options, &lock);
+	r = r ? r : guard_take(call, COORD_KIND_MUTEX, name.text, &options, &lock);
 	return r ? r : guard_push(call, lock, NULL);
 }
 
@@ -333,14 +304,14 @@ static int once_enter(struct cell_call *call, const char *name, uint32_t lease_s
 int cell_guard_once(struct cell_call *call, uint32_t lease_s, void *reply, bool *ret_is_done,
 		    const char *format, ...)
 {
-	char name[NAME_SIZE];
+	struct coord_name name;
 	va_list args;
 	int r;
 
 	va_start(args, format);
-	r = name_print(call, name, format, args);
+	r = coord_name_print(call, &name, format, args);
 	va_end(args);
-	return r ? r : once_enter(call, name, lease_s, reply, ret_is_done);
+	return r ? r : once_enter(call, name.text, lease_s, reply, ret_is_done);
 }
 
 /* --- leaving --------------------------------------------------------------------------- */
@@ -399,29 +370,4 @@ static void on_end(void *state)
 		guards->first = guard->next;
 		coord_lock_unref(guard->lock);
 	}
-}
-
-/* --- rate limits ----------------------------------------------------------------------- */
-
-int cell_coord_admit(struct cell_call *call, uint32_t limit, uint32_t period_ms,
-		     const char *format, ...)
-{
-	char name[NAME_SIZE];
-	struct coord_admit_request request = { .name = name,
-					       .limit = limit,
-					       .period_ms = period_ms };
-	bool was_repeatable = cell_txn_is_repeatable(call);
-	struct cell_arena_mark mark = cell_mark(call);
-	va_list args;
-	int r;
-
-	va_start(args, format);
-	r = name_print(call, name, format, args);
-	va_end(args);
-	r = r ? r : coord_admit(cell_to_default(call), &request, &(struct coord_done){ 0 });
-	cell_rewind(call, mark);
-	/* A transaction may still run again: that run counts, too. */
-	if (was_repeatable)
-		cell_txn_allow_repeat(call);
-	return r;
 }
