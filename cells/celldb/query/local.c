@@ -12,6 +12,7 @@
 
 struct local {
 	struct source source;
+	struct snapshot *snapshot;
 	struct view view; /* without the loop's cache and keys */
 };
 
@@ -35,10 +36,12 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 		struct cell_error *err)
 {
 	struct local_cursor *cursor = (struct local_cursor *)base;
+	struct local *local = local_of(base);
 	const struct catalog_table *table = base->source->table;
 	const struct schema_key *key = &table->indexes[range->index].key;
 	struct cell_store_bytes from = range->backwards ? range->high : range->low;
 
+	local->view.cache = snapshot_take_cache(local->snapshot);
 	if (range->index)
 		layout_index(&cursor->first, table->id, table->indexes[range->index].id);
 	else
@@ -53,7 +56,7 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 		layout_fill(&cursor->first);
 	if (cursor->store.handle || cursor->is_single)
 		return 0;
-	return cell_store_cursor_open(local_of(base)->view.txn, &cursor->store, err);
+	return cell_store_cursor_open(local->view.txn, &cursor->store, err);
 }
 
 static bool is_past(const struct local_cursor *cursor, struct cell_store_bytes key)
@@ -130,6 +133,7 @@ static int next(struct source_cursor *cursor, struct source_row *ret, struct cel
 
 static void close_cursor(struct source_cursor *base)
 {
+	snapshot_release_cache(local_of(base)->snapshot);
 	cell_store_cursor_close(&((struct local_cursor *)base)->store);
 }
 
@@ -158,9 +162,8 @@ int source_local(struct source **ret, struct snapshot *snapshot, const char *key
 		return r;
 	*local = (struct local){ { &ops, version->table, version->table->n_indexes,
 				   version->former ?: version->table->schema, keys, true },
-				 { .txn = &snapshot->txn,
-				   .cache = snapshot_own_cache(snapshot),
-				   .now_us = snapshot->view.now_us } };
+				 snapshot,
+				 { .txn = &snapshot->txn, .now_us = snapshot->view.now_us } };
 	*ret = &local->source;
 	return 0;
 }

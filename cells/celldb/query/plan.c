@@ -1,12 +1,14 @@
 /*
- * Which index SQLite should read, and which part of it. SQLite checks every condition again,
- * so a range may be too wide, but never too narrow.
+ * Which index SQLite should read, and which part of it. A range is exact in its leading
+ * columns of whole numbers. SQLite checks all other conditions again, so there a range may be
+ * too wide, but never too narrow.
  *
  * Costs do not depend on the rows: the build sees the plan that will run.
  */
 #include "statement.h"
 
 #include <cell/internal/table/mode.h>
+#include <math.h>
 #include <string.h>
 
 #define TABLE_ROWS 1e6
@@ -63,6 +65,17 @@ static char take(struct plan *plan, const struct vtab *table, sqlite3_index_info
 	return 0;
 }
 
+/*
+ * Whether its bounds are exact. How text compares with a number depends on that number's
+ * affinity, which SQLite does not tell. A uint64 or a real may be one that SQL cannot hold,
+ * and must be read to fail.
+ */
+static bool is_exact(const struct table_column *column)
+{
+	return value_kind_of(column->type) < VALUE_REAL &&
+	       column->type != TABLE_COLUMN_TYPE_UINT64;
+}
+
 static bool is_among(const struct schema_key *key, size_t n, int column)
 {
 	while (n && key->columns[n - 1] != column)
@@ -76,12 +89,18 @@ static int order_of(const struct vtab *table, const sqlite3_index_info *info,
 		    size_t n_equal)
 {
 	int backwards = -1;
-	size_t at = n_equal;
+	size_t at = n_equal, end = key->n + own->n;
 
-	for (int i = 0; i < info->nOrderBy && at < key->n + own->n; i++) {
+	for (int i = 0; i < info->nOrderBy; i++) {
 		int column = live_of(table, info->aOrderBy[i].iColumn);
 
-		if (is_among(key, n_equal, column))
+		/* A column of OWN that KEY has too says nothing new. */
+		while (at >= key->n && at < end &&
+		       is_among(key, key->n, own->columns[at - key->n]))
+			at++;
+		if (at == end)
+			break;
+		if (is_among(key, at < key->n ? at : key->n, column))
 			continue;
 		if (column != (at < key->n ? key->columns[at] : own->columns[at - key->n]) ||
 		    backwards == !info->aOrderBy[i].desc)
@@ -234,6 +253,23 @@ static void shard_take(struct plan *plan, const struct vtab *table, sqlite3_inde
 		}
 }
 
+/* A column that bounds nothing ends a range, so only those before it are sure to count. */
+static void arguments_ask(const struct plan *plan, const struct vtab *table,
+			  sqlite3_index_info *info)
+{
+	const struct schema *schema = table->source->table->schema;
+	bool is_sure = true;
+
+	for (size_t i = 0; i < plan->n; i++) {
+		int constraint = plan->constraints[i];
+		int column = live_of(table, info->aConstraint[constraint].iColumn);
+
+		is_sure &= is_exact(schema->columns[column].told);
+		info->aConstraintUsage[constraint].argvIndex = (int)i + 1;
+		info->aConstraintUsage[constraint].omit = is_sure;
+	}
+}
+
 int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 {
 	struct vtab *table = (struct vtab *)base;
@@ -245,8 +281,7 @@ int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 		if (with_sort(&plan, info) < with_sort(&best, info))
 			best = plan;
 	}
-	for (size_t i = 0; i < best.n; i++)
-		info->aConstraintUsage[best.constraints[i]].argvIndex = (int)i + 1;
+	arguments_ask(&best, table, info);
 	shard_take(&best, table, info);
 	info->estimatedCost = best.cost;
 	info->estimatedRows = (sqlite3_int64)(wishes_note(table, info, best.rows) + 0.99);
@@ -260,57 +295,109 @@ int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 
 /* ---- ranges ---- */
 
-/* A real is cut towards zero: as a bound of whole numbers, that loses none of them. */
-static bool whole_bound(struct value *ret, sqlite3_value *argument, int type, char letter)
-{
-	int64_t n = sqlite3_value_int64(argument);
+/* What a condition makes of a range. */
+enum bound { BOUND_SET, BOUND_NONE, BOUND_EMPTY };
 
-	if (type == SQLITE_INTEGER)
-		n += (letter == '>' && n < INT64_MAX) - (letter == '<' && n > INT64_MIN);
-	if (ret->kind == VALUE_BOOL)
-		ret->boolean = n > 0;
-	else
-		ret->integer = ret->kind == VALUE_UINT && n < 0 ? 0 : n;
-	/* An unsigned column can hold more than a real is cut to. */
-	return type == SQLITE_INTEGER || n < INT64_MAX;
+static bool is_equality(char letter)
+{
+	return letter == '=' || letter == 'i';
+}
+
+static int64_t least_of(enum value_kind kind)
+{
+	return kind == VALUE_INT ? INT64_MIN : 0;
+}
+
+static struct value whole_value(enum value_kind kind, int64_t n)
+{
+	if (kind == VALUE_BOOL)
+		return (struct value){ kind, .boolean = n };
+	return (struct value){ kind, .integer = n };
 }
 
 /*
- * ARGUMENT as a value of the kind that *ret has. False if it bounds nothing: SQLite may
- * compare different types in ways that the index does not follow. Text is copied to *TEXTS.
+ * The whole number that is nearest to ARGUMENT, of TYPE, towards zero. *ret_side says whether
+ * the argument is below it (-1), equal to it (0), or above it (1).
  */
-static bool bound(struct value *ret, sqlite3_value *argument, char letter, uint8_t **texts,
-		  const uint8_t *texts_end)
+static int64_t whole_near(sqlite3_value *argument, int type, int *ret_side)
 {
+	double real;
+	int64_t n;
+
+	*ret_side = 0;
+	if (type == SQLITE_INTEGER)
+		return sqlite3_value_int64(argument);
+	/* Text and blobs sort behind all numbers. */
+	real = type == SQLITE_FLOAT ? sqlite3_value_double(argument) : INFINITY;
+	if (real >= 0x1p63) {
+		*ret_side = 1;
+		return INT64_MAX;
+	}
+	n = real < -0x1p63 ? INT64_MIN : (int64_t)real;
+	*ret_side = (real > (double)n) - (real < (double)n);
+	return n;
+}
+
+/* The first or last value of COLUMN for which the condition holds. */
+static enum bound whole_bound(struct value *ret, const struct table_column *column,
+			      sqlite3_value *argument, int type, char letter)
+{
+	int64_t least = least_of(ret->kind), most = ret->kind == VALUE_BOOL ? 1 : INT64_MAX;
+	int side, step = 0;
+	int64_t n = whole_near(argument, type, &side);
+
+	if (n < least || n > most) {
+		side = n < least ? -1 : 1;
+		n = n < least ? least : most;
+	}
+	switch (letter) {
+	case '>': step = side >= 0; break;
+	case '[': step = side > 0; break;
+	case '<': step = -(side <= 0); break;
+	case ']': step = -(side < 0); break;
+	}
+	if (!is_exact(column) && n == most && (side || step > 0))
+		return BOUND_NONE;
+	if ((side && is_equality(letter)) || (step > 0 && n == most) ||
+	    (step < 0 && n == least))
+		return BOUND_EMPTY;
+	*ret = whole_value(ret->kind, n + step);
+	return BOUND_SET;
+}
+
+/*
+ * ARGUMENT as a value of COLUMN. It may bound nothing: SQLite can compare different types in
+ * ways that the index does not follow. Text is copied to *TEXTS.
+ */
+static enum bound bound(struct value *ret, const struct table_column *column,
+			sqlite3_value *argument, char letter, uint8_t **texts,
+			const uint8_t *texts_end)
+{
+	enum value_kind kind = value_kind_of(column->type);
 	int type = sqlite3_value_type(argument);
 	const void *bytes;
 
-	if (type == SQLITE_NULL) {
-		ret->kind = VALUE_NULL;
-		return true;
-	}
-	if (ret->kind < VALUE_TEXT && type == SQLITE_TEXT) {
-		sqlite3_value *copy = sqlite3_value_dup(argument);
-		bool is_bound = copy && sqlite3_value_numeric_type(copy) != SQLITE_TEXT &&
-				bound(ret, copy, letter, texts, texts_end);
-
-		sqlite3_value_free(copy);
-		return is_bound;
-	}
-	if (ret->kind == VALUE_REAL)
+	ret->kind = type == SQLITE_NULL ? VALUE_NULL : kind;
+	if (type == SQLITE_NULL)
+		return letter == 'i' ? BOUND_SET : BOUND_EMPTY;
+	/* A column of numbers gives its affinity to the other side, whatever that has. */
+	if (kind < VALUE_TEXT && type == SQLITE_TEXT)
+		type = sqlite3_value_numeric_type(argument);
+	if (kind < VALUE_REAL)
+		return whole_bound(ret, column, argument, type, letter);
+	if (kind == VALUE_REAL) {
 		ret->real = sqlite3_value_double(argument);
-	if (ret->kind < VALUE_TEXT)
-		return type != SQLITE_BLOB &&
-		       (ret->kind == VALUE_REAL || whole_bound(ret, argument, type, letter));
-	if (type != (ret->kind == VALUE_TEXT ? SQLITE_TEXT : SQLITE_BLOB))
-		return false;
+		return type == SQLITE_TEXT || type == SQLITE_BLOB ? BOUND_NONE : BOUND_SET;
+	}
+	if (type != (kind == VALUE_TEXT ? SQLITE_TEXT : SQLITE_BLOB))
+		return BOUND_NONE;
 	bytes = sqlite3_value_blob(argument);
 	ret->len = (size_t)sqlite3_value_bytes(argument);
 	if (ret->len > (size_t)(texts_end - *texts))
-		return false;
+		return BOUND_NONE;
 	ret->bytes = memcpy(*texts, bytes ?: "", ret->len);
 	*texts += ret->len;
-	return true;
+	return BOUND_SET;
 }
 
 /* Columns that make the key too long are left out. */
@@ -330,40 +417,46 @@ bool plan_range(struct plan_range *ret, const struct catalog_table *table, int n
 {
 	struct source_range *range = &ret->range;
 	size_t index = (size_t)number / PLAN_INDEX, n_equal = 0;
-	uint8_t *texts = ret->texts;
+	uint8_t *texts = ret->texts, *texts_end = texts + sizeof ret->texts;
 
 	*range = (struct source_range){ .index = index,
 					.backwards = number & PLAN_BACKWARDS,
 					.from = ret->from,
 					.to = ret->to };
 	if (number & PLAN_SHARD) {
-		ret->shard.kind = value_kind_of(
-			table->schema->columns[shard_column_of(table)].told->type);
-		if (bound(&ret->shard, arguments[strcspn(text + 1, " ")], '=', &texts,
-			  ret->texts + sizeof ret->texts))
-			range->shard = &ret->shard;
-		if (ret->shard.kind == VALUE_NULL)
+		enum bound made =
+			bound(&ret->shard,
+			      table->schema->columns[shard_column_of(table)].told,
+			      arguments[strcspn(text + 1, " ")], '=', &texts, texts_end);
+
+		if (made == BOUND_EMPTY)
 			return false;
+		if (made == BOUND_SET)
+			range->shard = &ret->shard;
 	}
 	for (const char *letter = text + 1; *letter != ' '; letter++, arguments++) {
 		uint16_t column = table->indexes[index].key.columns[n_equal];
-		struct value value = { .kind = value_kind_of(
-					       table->schema->columns[column].told->type) };
+		const struct table_column *told = table->schema->columns[column].told;
+		struct value value = { 0 };
+		enum bound made = bound(&value, told, *arguments, *letter, &texts, texts_end);
 
-		if (!bound(&value, *arguments, *letter, &texts,
-			   ret->texts + sizeof ret->texts))
-			break;
-		if (value.kind == VALUE_NULL && *letter != 'i')
+		if (made == BOUND_EMPTY)
 			return false;
+		if (made == BOUND_NONE)
+			break;
 		if (*letter != '<' && *letter != ']') {
 			ret->from[column] = value;
+			range->n_from++;
+		} else if (range->n_from == n_equal && is_exact(told)) {
+			/* NULL comes first in an index, but it meets no comparison. */
+			ret->from[column] = whole_value(value.kind, least_of(value.kind));
 			range->n_from++;
 		}
 		if (*letter != '>' && *letter != '[') {
 			ret->to[column] = value;
 			range->n_to++;
 		}
-		n_equal += *letter == '=' || *letter == 'i';
+		n_equal += is_equality(*letter);
 	}
 	range->high = range->low =
 		bound_key(table, index, ret->from, &range->n_from, ret->low);

@@ -40,6 +40,7 @@ struct routed {
 struct cursor {
 	struct source_cursor cursor;
 	struct scan *scan;
+	const struct source_range *range;
 	uint8_t key[CELL_STORE_KEY_MAX];
 };
 
@@ -149,6 +150,7 @@ static void close_cursor(struct source_cursor *base)
 static int seek(struct source_cursor *base, const struct source_range *range,
 		struct cell_error *err)
 {
+	struct cursor *cursor = cell_container_of(base, struct cursor, cursor);
 	struct routed *routed = routed_of(base->source);
 	struct scan *scan = malloc(sizeof *scan);
 	int r;
@@ -159,16 +161,32 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 	*scan = (struct scan){ routed->scans, routed, .has_shard = range->shard,
 			       .hash = range->shard ? shard_hash(range->shard) : 0 };
 	cell_arena_init(&scan->arena, 0);
-	cell_container_of(base, struct cursor, cursor)->scan = routed->scans = scan;
+	cursor->scan = routed->scans = scan;
+	cursor->range = range;
 	r = wire_scan(base->source, range, &scan->arena, &scan->in, err);
 	scan->in.table = &routed->ref;
 	return r < 0 ? r : source_on_loop(item_next, scan, err);
 }
 
-static int next(struct source_cursor *base, struct source_row *ret, struct cell_error *err)
+/* A scan can be wider than its range: see wire_bound(). */
+static bool is_within(const struct source_range *range, const struct catalog_table *table,
+		      const struct value *values)
 {
-	struct cursor *cursor = cell_container_of(base, struct cursor, cursor);
-	const struct schema *schema = base->source->declared;
+	const uint16_t *columns = table->indexes[range->index].key.columns;
+	int from = 0, to = 0;
+
+	for (size_t i = 0; !from && i < range->n_from; i++)
+		from = value_compare(&values[columns[i]], &range->from[columns[i]]);
+	for (size_t i = 0; !to && i < range->n_to; i++)
+		to = value_compare(&values[columns[i]], &range->to[columns[i]]);
+	return from >= 0 && to <= 0;
+}
+
+static int scan_next(struct cursor *cursor, struct source_row *ret, bool *ret_is_within,
+		     struct cell_error *err)
+{
+	const struct source *source = cursor->cursor.source;
+	const struct schema *schema = source->declared;
 	struct scan *scan = cursor->scan;
 	struct cell_arena_mark mark = cell_arena_mark(&scan->arena);
 	struct value *values;
@@ -187,14 +205,26 @@ static int next(struct source_cursor *base, struct source_row *ret, struct cell_
 			   scan->item->rows[scan->at].len },
 	};
 	scan->at++;
-	values = rows_values(base->source->table, &scan->arena);
+	values = rows_values(source->table, &scan->arena);
 	r = values ? row_decode(schema, ret->bytes.at, ret->bytes.len, values, &scan->arena,
 				err)
 		   : no_memory(err, "a row");
 	if (r == 0)
 		r = row_key(schema, &schema->keys[0], values, schema->keys[0].n, false,
 			    cursor->key, sizeof cursor->key, &ret->key.len, err);
+	*ret_is_within = r == 0 && is_within(cursor->range, source->table, values);
 	cell_arena_rewind(&scan->arena, mark);
+	return r;
+}
+
+static int next(struct source_cursor *base, struct source_row *ret, struct cell_error *err)
+{
+	struct cursor *cursor = cell_container_of(base, struct cursor, cursor);
+	bool is_found = false;
+	int r = 0;
+
+	while (r == 0 && !is_found)
+		r = scan_next(cursor, ret, &is_found, err);
 	return r;
 }
 

@@ -208,45 +208,72 @@ static bool fits(enum table_column_type type, int64_t n)
 	}
 }
 
-/* IN as a value of TOLD. Returns 0, or the code of what is wrong with it. */
-static int value_take(struct value *ret, sqlite3_value *in, const struct table_column *told)
+/* Column I of the current row. Its bytes are good until the next step. False: no memory. */
+static bool result_read(const struct statement *statement, int i, struct query_value *ret)
 {
+	sqlite3_value *in = sqlite3_column_value(statement->stmt, i);
 	int type = sqlite3_value_type(in);
-	struct value rest, item;
-	double real;
+	const struct value *deferred;
 
-	ret->kind = type == SQLITE_NULL ? VALUE_NULL
-		    : told->repeated    ? VALUE_LIST
-					: value_kind_of(told->type);
-	if (type == SQLITE_NULL)
+	*ret = (struct query_value){ .kind = (enum query_value_kind)type };
+	switch (type) {
+	case SQLITE_NULL: ret->kind = QUERY_VALUE_KIND_NONE; return true;
+	case SQLITE_FLOAT: ret->real = sqlite3_value_double(in); return true;
+	case SQLITE_INTEGER:
+		ret->integer = sqlite3_value_int64(in);
+		deferred = deferred_get(&statement->deferred, i, ret->integer);
+		if (deferred)
+			*ret = (struct query_value){ .kind = deferred->kind == VALUE_TEXT
+								     ? QUERY_VALUE_KIND_TEXT
+								     : QUERY_VALUE_KIND_BLOB,
+						     .n_bytes = deferred->len,
+						     .bytes = deferred->bytes };
+		return true;
+	default:
+		ret->n_bytes = (size_t)sqlite3_value_bytes(in);
+		ret->bytes = ret->n_bytes ? sqlite3_value_blob(in) : "";
+		return ret->bytes;
+	}
+}
+
+/* IN as a value of TOLD. Returns 0, or the code of what is wrong with it. */
+static int value_take(struct value *ret, const struct query_value *in,
+		      const struct table_column *told)
+{
+	bool is_real = in->kind == QUERY_VALUE_KIND_REAL;
+	struct value rest, item;
+
+	if (in->kind == QUERY_VALUE_KIND_NONE) {
+		ret->kind = VALUE_NULL;
 		return told->nullable || told->repeated ? 0 : CELL_FAILED_PRECONDITION;
+	}
+	ret->kind = told->repeated ? VALUE_LIST : value_kind_of(told->type);
 	if (ret->kind >= VALUE_TEXT) {
-		if (type != (ret->kind == VALUE_TEXT ? SQLITE_TEXT : SQLITE_BLOB))
+		if (in->kind !=
+		    (ret->kind == VALUE_TEXT ? QUERY_VALUE_KIND_TEXT : QUERY_VALUE_KIND_BLOB))
 			return CELL_FAILED_PRECONDITION;
-		ret->len = (size_t)sqlite3_value_bytes(in);
-		ret->bytes = ret->len ? sqlite3_value_blob(in) : "";
-		if (!ret->bytes)
-			return CELL_RESOURCE_EXHAUSTED;
+		ret->len = in->n_bytes;
+		ret->bytes = in->bytes;
 		for (rest = *ret; ret->kind == VALUE_LIST && rest.len;)
 			if (!value_next(&rest, told->type, &item))
 				return CELL_FAILED_PRECONDITION;
 		return 0;
 	}
-	if (type != SQLITE_INTEGER && type != SQLITE_FLOAT)
+	if (in->kind != QUERY_VALUE_KIND_INTEGER && !is_real)
 		return CELL_FAILED_PRECONDITION;
 	if (ret->kind == VALUE_REAL) {
-		ret->real = sqlite3_value_double(in);
+		ret->real = is_real ? in->real : (double)in->integer;
 		return told->type == TABLE_COLUMN_TYPE_FLOAT && isinf((float)ret->real) &&
 				       !isinf(ret->real)
 			       ? CELL_OUT_OF_RANGE
 			       : 0;
 	}
-	ret->integer = sqlite3_value_int64(in);
 	/* SQLite turns a sum that overflows into a real, which has lost digits. */
-	real = type == SQLITE_FLOAT ? sqlite3_value_double(in) : 0;
-	if (!fits(told->type, ret->integer) ||
-	    (type == SQLITE_FLOAT &&
-	     (fabs(real) > EXACT_REAL_MAX || real != (double)ret->integer)))
+	if (is_real &&
+	    (fabs(in->real) > EXACT_REAL_MAX || in->real != (double)(int64_t)in->real))
+		return CELL_OUT_OF_RANGE;
+	ret->integer = is_real ? (int64_t)in->real : in->integer;
+	if (!fits(told->type, ret->integer))
 		return CELL_OUT_OF_RANGE;
 	if (ret->kind == VALUE_BOOL)
 		ret->boolean = ret->integer;
@@ -255,26 +282,27 @@ static int value_take(struct value *ret, sqlite3_value *in, const struct table_c
 
 static int row_add(struct run *run, struct cell_error *err)
 {
-	static const char *const types[] = { [SQLITE_INTEGER] = "an integer",
-					     [SQLITE_FLOAT] = "a real",
-					     [SQLITE_TEXT] = "text",
-					     [SQLITE_BLOB] = "a blob",
-					     [SQLITE_NULL] = "NULL" };
+	static const char *const types[] = { [QUERY_VALUE_KIND_INTEGER] = "an integer",
+					     [QUERY_VALUE_KIND_REAL] = "a real",
+					     [QUERY_VALUE_KIND_TEXT] = "text",
+					     [QUERY_VALUE_KIND_BLOB] = "a blob",
+					     [QUERY_VALUE_KIND_NONE] = "NULL" };
 	struct cell_bytes *row = array_push(&run->arena, run->item_rows, run->item.n_rows);
 	sqlite3_stmt *stmt = run->statement->stmt;
 	uint8_t *bytes;
 
 	for (size_t i = 0; i < run->columns.n_columns; i++) {
 		const struct table_column *told = &run->in->column_types[i];
-		sqlite3_value *in = sqlite3_column_value(stmt, (int)told->number - 1);
-		int r = value_take(&run->values[i], in, told);
+		struct query_value in;
+		int r;
 
-		if (r == CELL_RESOURCE_EXHAUSTED)
+		if (!result_read(run->statement, (int)told->number - 1, &in))
 			return statement_fail(run->statement, SQLITE_NOMEM, err);
+		r = value_take(&run->values[i], &in, told);
 		if (r < 0)
 			return cell_fail(err, r, "column '%s' is %s, which does not fit %s",
 					 sqlite3_column_name(stmt, (int)told->number - 1),
-					 types[sqlite3_value_type(in)],
+					 types[in.kind],
 					 schema_type_print(told, &run->arena));
 	}
 	bytes = row ? cell_arena_alloc(&run->arena, row_bound(&run->columns, run->values))
@@ -290,27 +318,15 @@ static int row_add(struct run *run, struct cell_error *err)
 /* For a caller that names no types. */
 static int values_add(struct run *run)
 {
-	sqlite3_stmt *stmt = run->statement->stmt;
-
-	for (int i = 0; i < sqlite3_column_count(stmt); i++) {
+	for (int i = 0; i < sqlite3_column_count(run->statement->stmt); i++) {
 		struct query_value *value =
 			array_push(&run->arena, run->item_values, run->item.n_values);
-		int type = sqlite3_column_type(stmt, i);
 
-		if (!value)
+		if (!value || !result_read(run->statement, i, value))
 			return -ENOMEM;
-		value->kind = type == SQLITE_NULL ? QUERY_VALUE_KIND_NONE
-						  : (enum query_value_kind)type;
-		if (type == SQLITE_INTEGER) {
-			value->integer = sqlite3_column_int64(stmt, i);
-		} else if (type == SQLITE_FLOAT) {
-			value->real = sqlite3_column_double(stmt, i);
-		} else if ((value->n_bytes = (size_t)sqlite3_column_bytes(stmt, i))) {
-			const void *bytes = sqlite3_column_blob(stmt, i);
-
+		if (value->n_bytes) {
 			value->bytes =
-				bytes ? array_copy(&run->arena, bytes, value->n_bytes, 0, 1)
-				      : NULL;
+				array_copy(&run->arena, value->bytes, value->n_bytes, 0, 1);
 			if (!value->bytes)
 				return -ENOMEM;
 		}
@@ -380,6 +396,10 @@ int query_run(struct context *context, struct cell_call *call, const struct requ
 				       sizeof *run.values);
 	if (!queries || !run.values)
 		return no_memory(cell_error_slot(call), "a query");
+	/* Else each query that waits would need a statement of its own. */
+	r = workers_await(&queries->workers, call);
+	if (r < 0)
+		return r;
 	run.statement = cache_take(queries, &run);
 	cell_arena_init(&run.arena, ROW_BYTES_MAX + 4 * ITEM_BYTES);
 	while (r == 0 && !run.item.done) {

@@ -12,8 +12,8 @@ struct source;
 struct source_cursor;
 
 /*
- * A part of an index. Both ends are included. A source may give more rows than that: SQLite
- * checks each row again. The order must hold: by the index, then by the primary key.
+ * A part of an index. Both ends are included. A source gives exactly these rows, since SQLite
+ * does not check all conditions again. Their order is by the index, then by the primary key.
  */
 struct source_range {
 	size_t index; /* of table->indexes */
@@ -26,7 +26,7 @@ struct source_range {
 	size_t n_from, n_to;
 	/* FROM and TO as row_key() has them. */
 	struct cell_store_bytes low, high;
-	const struct value *shard; /* only rows with this shard key are wanted; or NULL */
+	const struct value *shard; /* rows with other shard keys may be left out; or NULL */
 };
 
 /* Valid until the cursor moves. */
@@ -48,7 +48,7 @@ struct source_ops {
 	int (*next)(struct source_cursor *cursor, struct source_row *ret, struct cell_error *err);
 	/* Fill row->bytes. Not needed if next() always does. */
 	int (*fetch)(struct source_cursor *cursor, struct source_row *row, struct cell_error *err);
-	/* Also without a seek. It may be called on the loop. */
+	/* When the query ends, also without a seek. It may be called on the loop. */
 	void (*close)(struct source_cursor *cursor);
 	/* A mark for READ, in ARENA, that is not newer than the rows of any later seek. */
 	int (*mark)(struct source *source, struct table_range_read *read,

@@ -42,6 +42,16 @@ struct vtab *statement_table(struct statement *statement, const char *name)
 	return NULL;
 }
 
+struct vtab_column *statement_column(struct statement *statement, const char *table,
+				     const char *name)
+{
+	struct vtab *found = statement_table(statement, table);
+	int i = found && found->columns ? schema_column_by_name(found->source->declared, name)
+					: -1;
+
+	return i < 0 ? NULL : &found->columns[i];
+}
+
 /* WHAT is NULL for the statement's first word. */
 static int refuse(struct statement *statement, const char *what)
 {
@@ -63,6 +73,7 @@ static int on_authorize(void *userdata, int action, const char *first, const cha
 			const char *, const char *)
 {
 	struct statement *statement = userdata;
+	struct vtab_column *column;
 
 	if (statement->is_declaring)
 		return SQLITE_OK;
@@ -70,6 +81,9 @@ static int on_authorize(void *userdata, int action, const char *first, const cha
 	case SQLITE_SELECT:
 	case SQLITE_RECURSIVE: return SQLITE_OK;
 	case SQLITE_READ:
+		column = second ? statement_column(statement, first, second) : NULL;
+		if (column)
+			column->n_used++;
 		return strncasecmp(first, "pragma_", 7) || statement_table(statement, first)
 			       ? SQLITE_OK
 			       : refuse(statement, first);
@@ -228,8 +242,11 @@ int statement_new(struct statement **ret, const char *text, struct source *const
 	code = db_open(statement, sources, n);
 	if (code)
 		return statement_fail(statement, code, err);
-	r = prepare(statement, ret_offset, err)
-		    ?: statement_typecheck(statement, ret_offset, err);
+	r = prepare(statement, ret_offset, err);
+	if (r == 0)
+		r = deferred_choose(statement, err);
+	if (r == 0)
+		r = statement_typecheck(statement, ret_offset, err);
 	if (r < 0 || !statement->needs_new_plan)
 		return r;
 	(void)sqlite3_finalize(cell_steal(&statement->stmt));
@@ -250,6 +267,7 @@ void statement_reset(struct statement *statement)
 	budget_settle(&statement->budget);
 	statement->error.code = 0;
 	statement->rows_read = 0;
+	statement->deferred.n = 0;
 	budget_in_use = NULL;
 }
 

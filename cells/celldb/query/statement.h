@@ -25,6 +25,9 @@ struct vtab_column {
 	/* Text that is compared with a number. '01' equals 1, so no index can find it. */
 	bool is_read_as_number;
 	struct use *uses; /* for late_check_column(); mostly NULL */
+	/* For deferred.c: how often the statement uses it, and how many results show it. */
+	unsigned n_used, n_shown;
+	bool is_deferred;
 };
 
 /* A table in SQL. Behind its columns it has a hidden one: the row's key, which OR needs. */
@@ -47,6 +50,12 @@ struct column_ref {
 	size_t column;
 };
 
+struct deferred {
+	uint64_t results;     /* a bit for each result column that may have numbers */
+	struct value *values; /* of this run */
+	size_t n;
+};
+
 struct statement {
 	struct list link; /* in the cache */
 	struct cell_arena arena;
@@ -63,6 +72,7 @@ struct statement {
 	/* For each parameter: the enum, time or uuid that it is compared with. */
 	struct column_ref *encoded;
 	struct use **uses; /* of each parameter, for late_check_parameter() */
+	struct deferred deferred;
 	uint64_t rows_read;
 	struct query_result
 		*compared;       /* of each parameter, while describe.c looks for those */
@@ -94,6 +104,18 @@ int statement_fail(struct statement *statement, int code, struct cell_error *err
 struct query_result *statement_results(struct statement *statement, struct cell_arena *arena);
 /* Its table NAME, or NULL. */
 struct vtab *statement_table(struct statement *statement, const char *name);
+/* The column NAME of its table TABLE, or NULL. */
+struct vtab_column *statement_column(struct statement *statement, const char *table,
+				     const char *name);
+
+/* ---- deferred.c ---- */
+
+/* Right after the statement is first prepared: set `is_deferred` and `deferred`. */
+int deferred_choose(struct statement *statement, struct cell_error *err);
+/* Give OUT a number for VALUE, whose bytes stay until the run ends. False if it did not. */
+bool deferred_put(struct deferred *deferred, sqlite3_context *out, const struct value *value);
+/* The value that NUMBER in the column RESULT stands for; NULL if it is just a number. */
+const struct value *deferred_get(const struct deferred *deferred, int result, int64_t number);
 
 /* ---- typecheck.c and term.c ---- */
 

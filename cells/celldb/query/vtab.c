@@ -175,8 +175,11 @@ static bool from_key(const struct schema *schema, const struct schema_key *key,
 		     struct cell_store_bytes bytes, int column, struct value *ret)
 {
 	const uint8_t *at = bytes.at, *end = at + bytes.len, *stop;
+	size_t place = 0;
 
-	for (size_t i = 0; i < key->n && at < end; i++, at = stop) {
+	while (place < key->n && key->columns[place] != column)
+		place++;
+	for (size_t i = 0; place < key->n && at < end; i++, at = stop) {
 		ret->kind = *at++ ? value_kind_of(schema->columns[key->columns[i]].told->type)
 				  : VALUE_NULL;
 		stop = ret->kind == VALUE_NULL   ? at
@@ -186,7 +189,7 @@ static bool from_key(const struct schema *schema, const struct schema_key *key,
 			       : at + 8;
 		if (ret->kind == VALUE_BYTES || stop > end)
 			return false;
-		if (key->columns[i] != column)
+		if (i < place)
 			continue;
 		if (ret->kind == VALUE_BOOL)
 			ret->boolean = *at;
@@ -246,6 +249,10 @@ static int give(sqlite3_context *out, const struct vtab *table, int i,
 	if (CELL_UNLIKELY((size_t)i < table->n_columns && table->columns[i].uses) &&
 	    late_check_column(table, (size_t)i, value, &table->statement->error) < 0)
 		return table->statement->error.code;
+	/* The hidden column is not lasting. */
+	if (value->kind >= VALUE_TEXT && is_lasting && table->columns[i].is_deferred &&
+	    deferred_put(&table->statement->deferred, out, value))
+		return 0;
 	switch (value->kind) {
 	case VALUE_NULL: break;
 	case VALUE_BOOL: sqlite3_result_int64(out, value->boolean); break;
@@ -263,13 +270,32 @@ static int give(sqlite3_context *out, const struct vtab *table, int i,
 	return 0;
 }
 
-/* Lists and encrypted columns. The loop's keys may change under us, so a run reads its own.
+/* The fields NUMBER of ROW. A list of texts has several, which stand together. */
+static struct cell_store_bytes fields_of(struct cell_store_bytes row, uint32_t number)
+{
+	const uint8_t *at = row.at, *end = at + row.len, *first = at, *last = at;
+	struct part field;
+
+	while (part_next(&at, end, &field) && field.field <= number) {
+		if (field.field < number)
+			first = field.end;
+		last = field.end;
+	}
+	return (struct cell_store_bytes){ first, (size_t)(last - first) };
+}
+
+/*
+ * Lists and encrypted columns. The loop's keys may change under us, so a run reads its own.
+ * It is not inlined, to keep the path of plain columns short.
  */
-static int give_decoded(sqlite3_context *out, struct vtab_cursor *cursor, int i)
+__attribute__((noinline)) static int give_decoded(sqlite3_context *out,
+						  struct vtab_cursor *cursor, int i)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct vtab *table = cursor->table;
 	const struct catalog_table *live = table->source->table;
+	struct cell_store_bytes bytes =
+		fields_of(cursor->row.bytes, table->columns[i].number);
 	struct cell_error *err = &table->statement->error;
 	struct value *values = rows_values(live, &arena);
 	int r = values ? 0 : no_memory(err, "a row");
@@ -277,11 +303,10 @@ static int give_decoded(sqlite3_context *out, struct vtab_cursor *cursor, int i)
 	if (r == 0 && live->has_sealed && !table->seal)
 		r = seal_open(&table->seal, table->source->keys, err);
 	if (r == 0 && cursor->row.is_plain)
-		r = row_decode(live->schema, cursor->row.bytes.at, cursor->row.bytes.len,
-			       values, &arena, err);
+		r = row_decode(live->schema, bytes.at, bytes.len, values, &arena, err);
 	else if (r == 0)
 		r = rows_decode(&(struct view){ .seal = table->seal }, live, cursor->row.key,
-				cursor->row.bytes, values, &arena, err);
+				bytes, values, &arena, err);
 	return r < 0 ? r : give(out, table, i, &values[table->columns[i].live], false);
 }
 

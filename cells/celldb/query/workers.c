@@ -111,16 +111,23 @@ static int worker_add(struct workers *workers, struct cell_call *call)
 			   strerror(-r));
 }
 
-int workers_run(struct workers *workers, struct cell_call *call,
-		int (*fn)(void *, struct cell_error *), void *userdata)
+int workers_await(struct workers *workers, struct cell_call *call)
 {
-	struct cell_call *bounded = call;
-	struct query_worker *worker;
 	int r = 0;
 
 	while (r == 0 && !workers->n_idle)
 		r = workers->n < WORKERS_MAX ? worker_add(workers, call)
 					     : condition_wait(&workers->freed, call);
+	return r;
+}
+
+int workers_run(struct workers *workers, struct cell_call *call,
+		int (*fn)(void *, struct cell_error *), void *userdata)
+{
+	struct cell_call *bounded = call;
+	struct query_worker *worker;
+	int r = workers_await(workers, call);
+
 	if (r < 0)
 		return r;
 	/* A runaway must not keep its thread. Scans outlive a job, so they get CALL. */

@@ -13,6 +13,8 @@ struct workers {
 	struct condition freed;
 };
 
+/* Wait until a worker is idle. It stays so until the caller waits again. */
+int workers_await(struct workers *workers, struct cell_call *call);
 /*
  * Run FN on a worker, and return its result; the text of an error is in CALL. FN may use the
  * arena of CALL. If CALL is cancelled, this waits for FN all the same, but the loop goes on.

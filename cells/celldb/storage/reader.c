@@ -45,8 +45,8 @@ void reader_close(struct reader *reader)
 	catalog_free(reader->view.catalog);
 	seal_close(reader->view.seal);
 	cell_store_cache_free(reader->view.cache);
-	while (reader->n_spares)
-		cell_store_cache_free(reader->spare_caches[--reader->n_spares]);
+	for (size_t i = 0; i < READER_SPARES_MAX; i++)
+		cell_store_cache_free(reader->spares[i].cache);
 	free(reader);
 }
 
@@ -181,25 +181,32 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 	return r;
 }
 
-struct cell_store_cache *snapshot_own_cache(struct snapshot *snapshot)
+struct cell_store_cache *snapshot_take_cache(struct snapshot *snapshot)
 {
-	struct reader *reader = snapshot->reader;
 	struct cell_error err;
 
-	if (!snapshot->own_cache && reader->n_spares)
-		snapshot->own_cache = reader->spare_caches[--reader->n_spares];
-	else if (!snapshot->own_cache && reader->n_made < READER_SPARES_MAX)
-		reader->n_made +=
-			!cell_store_cache_new(&snapshot->own_cache, CACHE_BYTES, &err);
-	return snapshot->own_cache;
+	for (size_t i = 0; !snapshot->spare && i < READER_SPARES_MAX; i++) {
+		struct reader_spare *spare = &snapshot->reader->spares[i];
+
+		if (spare->is_taken || atomic_exchange(&spare->is_taken, true))
+			continue;
+		snapshot->spare = spare;
+		if (!spare->cache)
+			(void)cell_store_cache_new(&spare->cache, CACHE_BYTES, &err);
+	}
+	return snapshot->spare ? snapshot->spare->cache : NULL;
+}
+
+void snapshot_release_cache(struct snapshot *snapshot)
+{
+	if (snapshot->spare)
+		snapshot->spare->is_taken = false;
+	snapshot->spare = NULL;
 }
 
 void snapshot_close(struct snapshot *snapshot)
 {
-	if (snapshot->own_cache)
-		snapshot->reader->spare_caches[snapshot->reader->n_spares++] =
-			snapshot->own_cache;
-	snapshot->own_cache = NULL;
+	snapshot_release_cache(snapshot);
 	cell_store_abort(&snapshot->txn);
 	if (snapshot->view.catalog)
 		catalog_unpin(snapshot->view.catalog, &snapshot->pin);

@@ -9,6 +9,12 @@
 
 #define READER_SPARES_MAX 4
 
+/* A cache for other threads. The first that takes it makes it. */
+struct reader_spare {
+	atomic_bool is_taken;
+	struct cell_store_cache *cache;
+};
+
 struct reader {
 	struct cell_store *store;
 	struct pulse *pulse;
@@ -17,8 +23,7 @@ struct reader {
 	struct view view;
 	uint64_t commits, catalog, seals; /* of the pulse, when they were last looked at */
 	uint64_t gets, scans;
-	struct cell_store_cache *spare_caches[READER_SPARES_MAX]; /* for other threads */
-	size_t n_spares, n_made;
+	struct reader_spare spares[READER_SPARES_MAX];
 };
 
 /* A moment that is kept while a handler waits. Look its tables up before the first wait. */
@@ -27,7 +32,7 @@ struct snapshot {
 	struct cell_store_txn txn;
 	struct view view;
 	struct catalog_pin pin;
-	struct cell_store_cache *own_cache;
+	struct reader_spare *spare;
 };
 
 /* SEAL_PATH is the file of keys. */
@@ -46,7 +51,11 @@ void reader_refresh(struct reader *reader);
 
 int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error *err);
 void snapshot_close(struct snapshot *snapshot);
-/* A cache for another thread, until the snapshot is closed. NULL if none is free. */
-struct cell_store_cache *snapshot_own_cache(struct snapshot *snapshot);
+/*
+ * From any thread: a cache for the one that reads the snapshot now. NULL if none is free.
+ * There are few, so take it late and release it early. Closing the snapshot releases it too.
+ */
+struct cell_store_cache *snapshot_take_cache(struct snapshot *snapshot);
+void snapshot_release_cache(struct snapshot *snapshot);
 /* To be called after a wait: keys may be others. */
 const struct view *snapshot_view(struct snapshot *snapshot);

@@ -45,3 +45,8 @@ teardown() { node_stop; }
 	hall_limit ./hall local
 	hall_limit ./hall sharded
 }
+
+@test "random queries of three shards give the rows of plain SQLite" {
+	./hall sharded count 1
+	python3 "$BATS_TEST_DIRNAME/query/as_sqlite.py" sharded 1 150
+}

@@ -1,6 +1,6 @@
 /*
- * Generated queries give the rows that SQLite gives on a copy of the data, with and without
- * indexes. QUERY_SEED and QUERY_COUNT choose others.
+ * Generated queries give the rows that SQLite gives on a copy of the data: with and without
+ * indexes, and inside a transaction. QUERY_SEED and QUERY_COUNT choose others.
  */
 #include "query_oracle.h"
 
@@ -51,7 +51,12 @@ static const char *const names[N_TABLES] = { "p", "q", "r" }, *const orders[N_TA
 	"", "s", "u"
 };
 
-static struct table_table indexed[N_TABLES], bare[N_TABLES];
+/* CHANGING has the indexes too. It has the same rows only after the writes of `changes`. */
+enum { BARE, INDEXED, CHANGING, N_STORES };
+static const char *const stores[N_STORES] = { "bare", "indexed", "changing" };
+static struct table_table tables_of[N_STORES][N_TABLES];
+static struct table_write changed_rows[2 * N_TABLES * N_ROWS];
+static struct table_commit_request changes = { .writes = changed_rows };
 
 /* ---- data ---- */
 
@@ -64,10 +69,12 @@ static struct value value_draw(const struct table_column *column, int row)
 		{ .at = (const uint8_t *)"\0\1", .len = 2 },
 		{ .at = (const uint8_t *)"a", .len = 1 },
 		{ .at = (const uint8_t *)"\xff", .len = 1 },
+		{ .at = (const uint8_t *)"long enough\0to be deferred", .len = 26 },
 	};
 	struct value value = { .kind = value_kind_of(column->type) };
 	const char *word = PICK("", "a", "A", "ab", "aB", "a b", "b", "1", "01", "2", "10",
-				"2.5", "é", "я", "\x7f");
+				"2.5", "é", "я", "\x7f", "a text that is deferred",
+				"A text that is deferred", "1.00000000000000000");
 	size_t blob = draw(N_OF(blobs));
 
 	if (column->nullable && draw_percent(20))
@@ -76,6 +83,8 @@ static struct value value_draw(const struct table_column *column, int row)
 	case VALUE_BOOL: value.boolean = draw(2); break;
 	case VALUE_INT:
 		value.integer = column->number == 1 ? row - 8 : (int)draw(9) - 3;
+		if (column->number == 1 && row < 2)
+			value.integer = row ? INT64_MAX : INT64_MIN;
 		break;
 	case VALUE_UINT:
 		value.natural = draw_percent(5) ? INT64_MAX - draw(2) : draw(6);
@@ -102,37 +111,77 @@ static void value_bind(sqlite3_stmt *insert, int i, const struct value *value)
 							     : value->integer);
 }
 
+static struct cell_bytes row_draw(const struct schema *schema, int row, struct value *values)
+{
+	uint8_t *bytes = cell_arena_alloc(&base.arena, 256);
+
+	for (size_t i = 0; i < N_OF(columns); i++)
+		values[i] = value_draw(&columns[i], row);
+	return (struct cell_bytes){
+		.at = bytes, .len = (size_t)(row_encode(schema, values, bytes) - bytes)
+	};
+}
+
+static void change_add(size_t t, enum table_write_kind kind, struct cell_bytes row)
+{
+	changed_rows[changes.n_writes++] = (struct table_write){
+		.table = (uint32_t)t, .kind = kind, .n_row = row.len, .row = row.at
+	};
+}
+
 static void table_fill(size_t t)
 {
-	struct cell_bytes body = message_encode(&base.arena, &table_table_type, &bare[t]);
+	struct cell_bytes body =
+		message_encode(&base.arena, &table_table_type, &tables_of[BARE][t]);
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
-	struct base_write writes[2 * N_ROWS];
+	struct base_write writes[N_STORES * N_ROWS];
 
 	BASE_OK(&base, schema_new(&schema, body.at, body.len, &base.err));
 	ck_assert(!sqlite3_exec(copy, text("CREATE TABLE %s(" DECLARED ")", names[t]), NULL,
 				NULL, NULL));
 	for (int row = 0; row < N_ROWS; row++) {
 		struct value values[N_OF(columns)];
-		uint8_t *bytes = cell_arena_alloc(&base.arena, 256);
-		struct cell_bytes encoded = { .at = bytes };
+		struct cell_bytes encoded = row_draw(schema, row, values);
+		struct base_write *write = &writes[N_STORES * (size_t)row];
 		sqlite3_stmt *insert;
 
 		sqlite3_prepare_v2(copy,
 				   text("INSERT INTO %s VALUES(?,?,?,?,?,?,?,?,?)", names[t]),
 				   -1, &insert, NULL);
-		for (size_t i = 0; i < N_OF(columns); i++) {
-			values[i] = value_draw(&columns[i], row);
+		for (size_t i = 0; i < N_OF(columns); i++)
 			value_bind(insert, (int)i + 1, &values[i]);
-		}
 		ck_assert_int_eq(sqlite3_step(insert), SQLITE_DONE);
 		sqlite3_finalize(insert);
-		encoded.len = (size_t)(row_encode(schema, values, bytes) - bytes);
-		writes[row] =
-			(struct base_write){ &indexed[t], TABLE_WRITE_KIND_INSERT, encoded };
-		writes[N_ROWS + row] =
-			(struct base_write){ &bare[t], TABLE_WRITE_KIND_INSERT, encoded };
+		for (int store = 0; store < N_STORES; store++)
+			write[store] =
+				(struct base_write){ &tables_of[store][t],
+						     TABLE_WRITE_KIND_INSERT, encoded };
+		if (draw(2))
+			continue;
+		write[CHANGING].row = row_draw(schema, row, values);
+		change_add(t, TABLE_WRITE_KIND_DELETE, write[CHANGING].row);
+		change_add(t, TABLE_WRITE_KIND_PUT, encoded);
 	}
 	BASE_OK(&base, base_commit(&base, writes, N_OF(writes)));
+}
+
+static void tables_fill(void)
+{
+	draw_state = strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10);
+	BASE_OK(&base, library_load(&base.err));
+	ck_assert(!sqlite3_open(":memory:", &copy));
+	for (size_t t = 0; t < N_TABLES; t++) {
+		for (int store = 0; store < N_STORES; store++) {
+			struct table_table *table = &tables_of[store][t];
+
+			*table = (struct table_table){ stores[store], names[t], N_OF(columns),
+						       columns, .key = &keys[t] };
+			table->indexes = indexes[t];
+			table->n_indexes = store == BARE ? 0 : N_OF(indexes[t]);
+			BASE_OK(&base, base_alter(&base, table, false, NULL));
+		}
+		table_fill(t);
+	}
 }
 
 /* ---- queries: the tables of one are called x0, x1 and so on ---- */
@@ -151,12 +200,14 @@ static const char *literal(const char *column)
 		return "NULL";
 	if (kind == 's' || kind == 't')
 		return PICK("''", "'a'", "'A'", "'ab'", "'b'", "'1'", "'2'", "' 2'", "'2.5'",
-			    "'é'", "'z'", "'a' || char(0)", "printf('%.600c', 'a')");
+			    "'-1e0'", "'1x'", "'a text that is deferred'", "'é'", "'z'",
+			    "'a' || char(0)", "printf('%.600c', 'a')");
 	if (kind == 'y')
 		return PICK("x''", "x'00'", "x'0001'", "x'61'", "x'ff'", "x'ffff'");
 	return PICK("0", "1", "2", "3", "-1", "-3", "5", "12", "0.5", "2.5", "-2.5", "-0.0",
 		    "2.0", "1e30", "-1e30", "9223372036854775807", "9223372036854775806",
-		    "9223372036854775807.0", "-9223372036854775807 - 1", "4294967296");
+		    "9223372036854775807.0", "-9223372036854775807 - 1", "4294967296",
+		    "-9223372036854775808.0", "-0.5", "true");
 }
 
 static const char *compare(void)
@@ -232,7 +283,7 @@ static const char *query(bool *ret_is_ordered)
 	a = column_of(0);
 	b = column_of((unsigned)draw(n));
 	*ret_is_ordered = true;
-	switch (draw(7)) {
+	switch (draw(9)) {
 	case 0:
 		return text(
 			"SELECT %s, count(*), min(%s), total(x0.i) FROM %s GROUP BY 1 ORDER BY 1%s",
@@ -256,6 +307,14 @@ static const char *query(bool *ret_is_ordered)
 					 draw_percent(5) ? " DESC NULLS FIRST" : way);
 		return text("SELECT %s FROM %s ORDER BY %s LIMIT 12 OFFSET %u", a, from, b,
 			    (unsigned)draw(3));
+	case 5:
+	case 6:
+		/* Whole rows are sorted. The ids break all ties. */
+		a = draw(2) ? text("%s%s, ", PICK(a, b, "other", "length(other)"), way) : "";
+		for (unsigned i = 0; i < n; i++)
+			a = text("%s%sx%u.id%s", a, i ? ", " : "", i, way);
+		return text("SELECT x0.*, %s AS other FROM %s ORDER BY %s %s", b, from, a,
+			    PICK("", "LIMIT 7"));
 	}
 	*ret_is_ordered = false;
 	return text("SELECT %s, %s FROM %s", draw(2) ? "x0.*" : a, b, from);
@@ -279,50 +338,80 @@ static uint64_t hash_of(const char *rows, bool is_ordered)
 
 TEST_DEFAULTS(.before = asked_setup, .after = asked_teardown, .timeout_s = 240);
 
+/* Returns whether SQL finds rows. Adds to ROWS_READ, which has a count for each store. */
+static bool assert_as_sqlite(const char *sql, bool is_ordered, uint64_t *rows_read)
+{
+	const char *expected = expected_of(sql);
+
+	for (int store = 0; store < N_STORES; store++) {
+		struct asked asked = { .in.joined = store == CHANGING ? &changes : NULL };
+
+		ck_assert_msg(!asked_run(&asked, context.call, tables_of[store], N_TABLES,
+					 sql),
+			      "%s: %s", sql, cell_error(context.call)->text);
+		ck_assert_msg(hash_of(asked.text.text, is_ordered) ==
+				      hash_of(expected, is_ordered),
+			      "%s: %s\ngives\n%.600sand not\n%.600s", stores[store], sql,
+			      asked.text.text, expected);
+		rows_read[store] += asked.rows_read;
+	}
+	return *expected;
+}
+
 TEST(generated_queries_give_the_rows_of_sqlite)
 {
 	unsigned count = (unsigned)strtoul(getenv("QUERY_COUNT") ?: "2000", NULL, 10),
 		 n_filled = 0;
-	uint64_t rows_read[2] = { 0, 0 };
+	uint64_t rows_read[N_STORES] = { 0 };
 
-	draw_state = strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10);
-	BASE_OK(&base, library_load(&base.err));
-	ck_assert(!sqlite3_open(":memory:", &copy));
-	for (size_t t = 0; t < N_TABLES; t++) {
-		indexed[t] = bare[t] = (struct table_table){ "bare", names[t], N_OF(columns),
-							     columns, .key = &keys[t] };
-		indexed[t].store = "indexed";
-		indexed[t].indexes = indexes[t];
-		indexed[t].n_indexes = N_OF(indexes[t]);
-		BASE_OK(&base, base_alter(&base, &indexed[t], false, NULL));
-		BASE_OK(&base, base_alter(&base, &bare[t], false, NULL));
-		table_fill(t);
-	}
+	tables_fill();
 	for (unsigned i = 0; i < count; i++) {
 		struct cell_arena_mark mark = cell_arena_mark(&base.arena);
 		bool is_ordered;
-		const char *sql = query(&is_ordered), *expected = expected_of(sql);
+		const char *sql = query(&is_ordered);
 
-		n_filled += *expected != '\0';
-		for (int has_indexes = 0; has_indexes < 2; has_indexes++) {
-			struct asked asked = { 0 };
-
-			ck_assert_msg(!asked_run(&asked, context.call,
-						 has_indexes ? indexed : bare, N_TABLES, sql),
-				      "%s: %s", sql, cell_error(context.call)->text);
-			ck_assert_msg(
-				hash_of(asked.text.text, is_ordered) ==
-					hash_of(expected, is_ordered),
-				"query %u, %s indexes: %s\ngives\n%.600sand not\n%.600s", i,
-				has_indexes ? "with" : "without", sql, asked.text.text,
-				expected);
-			rows_read[has_indexes] += asked.rows_read;
-		}
+		n_filled += assert_as_sqlite(sql, is_ordered, rows_read);
 		cell_arena_rewind(&base.arena, mark);
 	}
 	/* The queries find rows, and use the indexes. */
 	ck_assert_uint_gt(n_filled, count * 2 / 3);
-	ck_assert_uint_lt(rows_read[1], rows_read[0] * 9 / 10);
+	ck_assert_uint_lt(rows_read[INDEXED], rows_read[BARE] * 9 / 10);
+	sqlite3_close(copy);
+}
+
+/* Most of them use a column in a way that SQLite's authorizer does not hear of. */
+TEST(a_value_that_is_used_is_not_deferred)
+{
+	static const char *const statements[] = {
+		"SELECT s, id FROM p ORDER BY s, id",
+		"SELECT * FROM p ORDER BY \"S\", id",
+		"SELECT s, id FROM p ORDER BY 1, id",
+		"SELECT s, id FROM p ORDER BY (+1) COLLATE NOCASE, id",
+		"SELECT s AS a, s AS b FROM p ORDER BY b, id",
+		"SELECT s AS \"a\"\"b\" FROM p ORDER BY [a\"b], id",
+		"SELECT s AS a FROM p WHERE a > 'B' ORDER BY id",
+		"SELECT s AS a FROM p WHERE EXISTS (SELECT 1 FROM q WHERE t = a) ORDER BY id",
+		"SELECT s, length(s) FROM p ORDER BY id",
+		"SELECT DISTINCT s, id < 0 AS low FROM p WHERE id >= 0 ORDER BY low",
+		"SELECT s, 0 AS z FROM p UNION SELECT t, 0 FROM q ORDER BY z",
+		"SELECT s, count(*) AS n FROM p GROUP BY 1 ORDER BY n, min(id)",
+		"SELECT s, rank() OVER (ORDER BY i) FROM p ORDER BY id",
+		"SELECT p.s AS a FROM p JOIN q USING (s) ORDER BY p.id, q.id",
+		"SELECT s FROM p NATURAL JOIN (SELECT 'a text that is deferred' [s]) ORDER BY id",
+		"SELECT s, length(s) FROM (SELECT * FROM p) ORDER BY id",
+		"SELECT p.s, length(p.s) FROM r JOIN (p JOIN q USING (id)) USING (id) ORDER BY id",
+		"WITH w AS (SELECT * FROM p) SELECT s, length(s) FROM w ORDER BY id",
+		"SELECT (SELECT s AS a FROM q ORDER BY a DESC) FROM p ORDER BY id",
+		"SELECT s, (SELECT count(*) FROM q WHERE i = p.i) FROM p ORDER BY i, id",
+		/* More values than can be deferred. */
+		"SELECT a.s, b.y FROM p a, q b, r c ORDER BY c.id, b.id, a.id",
+	};
+	uint64_t rows_read[N_STORES] = { 0 };
+
+	tables_fill();
+	for (size_t i = 0; i < N_OF(statements); i++)
+		ck_assert(assert_as_sqlite(statements[i], !strstr(statements[i], "DISTINCT"),
+					   rows_read));
 	sqlite3_close(copy);
 }
 
