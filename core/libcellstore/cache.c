@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Longer values may have pages of their own, apart from their keys. */
-#define STORED_MAX 1024
+/* Of a key with its value. Beyond half a page, LMDB puts a value on pages of its own. */
+#define ENTRY_MAX 2000
 
 static_assert(sizeof(struct cache_set) == CACHE_LINE, "a lookup reads one cache line");
 
@@ -49,7 +49,8 @@ void cache_add(const struct cache_view *view, struct cell_store_bytes key, uint6
 	struct cache_set *set = &view->sets[hash & view->mask];
 
 	/* A reader that stays behind must not push out the entries of newer ones. */
-	if (view->map < set->map || stored.len > STORED_MAX || !cache_is_of_key(stored, key))
+	if (view->map < set->map || key.len + stored.len > ENTRY_MAX ||
+	    !cache_is_of_key(stored, key))
 		return;
 	if (view->map > set->map)
 		*set = (struct cache_set){ .map = view->map };

@@ -24,6 +24,7 @@ struct cell_store {
 	unsigned readers_max;
 	void *map; /* NULL until cell_store_trim() has found it */
 	size_t map_bytes;
+	uint64_t untrimmed_bytes;     /* that were settled since the last trim: `settling` */
 	size_t page_bytes;            /* of the map */
 	atomic_uint_fast64_t kept_to; /* the disk has given the file so many bytes */
 
@@ -90,6 +91,10 @@ int store_commit_fail(struct cell_error *err, struct cell_store *store, int rc);
 
 /* The store is broken from here on, by RC; the code. */
 int store_break(struct cell_error *err, struct cell_store *store, int rc);
+
+/* BYTES went from memory to the map: trim now and then. With `settling`, and no other lock.
+ */
+void store_trim_after(struct cell_store *store, size_t bytes);
 
 /* Why it is broken, as ERR; the code, 0 if it is not. */
 int store_broken(struct cell_error *err, struct cell_store *store);

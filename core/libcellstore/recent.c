@@ -87,6 +87,11 @@ bool recent_is_shared(const struct recent *recent)
 	return recent->refs > 1;
 }
 
+size_t recent_bytes(const struct recent *recent)
+{
+	return recent->bytes;
+}
+
 size_t recent_count(const struct recent *recent)
 {
 	return recent->n;

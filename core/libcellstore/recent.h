@@ -24,6 +24,8 @@ bool recent_is_empty(const struct recent *recent);
 bool recent_is_shared(const struct recent *recent);
 /* Changes that were added; by the one that adds. */
 size_t recent_count(const struct recent *recent);
+/* The memory that it takes; by the one that adds, or once nobody adds. */
+size_t recent_bytes(const struct recent *recent);
 
 /*
  * Add that COMMIT put VALUE, or (IS_GONE) deleted KEY; EARLIER is the change that the same

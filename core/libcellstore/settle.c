@@ -132,6 +132,8 @@ static int frozen_settle(struct cell_store *store, struct cell_error *err)
 	rc = r < 0 ? EIO : table_settle(store, frozen, ALL_COMMITS);
 	if (rc && r == 0)
 		r = store_commit_fail(err, store, rc);
+	if (rc == 0)
+		store_trim_after(store, recent_bytes(frozen));
 	pthread_mutex_lock(&store->lock);
 	if (rc == 0) {
 		store->frozen = NULL;

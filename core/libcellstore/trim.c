@@ -4,6 +4,11 @@
 
 #include "inside.h"
 
+/* Written between two trims. It grows with the store, as readers must map their pages again.
+ */
+#define TRIM_BYTES (UINT64_C(16) << 20)
+#define TRIM_SHARE 8
+
 /* LMDB does not say where its map is: ask the kernel for the mapping that has a key. */
 static void map_find(struct cell_store *store)
 {
@@ -36,8 +41,27 @@ static void map_find(struct cell_store *store)
 
 void cell_store_trim(struct cell_store *store)
 {
+	static pthread_mutex_t finding = PTHREAD_MUTEX_INITIALIZER;
+	bool is_found;
+
+	pthread_mutex_lock(&finding);
 	if (!store->map)
 		map_find(store);
-	if (store->map)
+	is_found = store->map;
+	pthread_mutex_unlock(&finding);
+	if (is_found)
 		(void)madvise(store->map, store->map_bytes, MADV_DONTNEED);
+}
+
+/*
+ * The kernel maps the neighbours of each page that is read. So all that is written becomes
+ * resident, also what nobody reads again, such as a log of changes.
+ */
+void store_trim_after(struct cell_store *store, size_t bytes)
+{
+	store->untrimmed_bytes += bytes;
+	if (store->untrimmed_bytes < TRIM_BYTES + cell_store_size(store) / TRIM_SHARE)
+		return;
+	store->untrimmed_bytes = 0;
+	cell_store_trim(store);
 }

@@ -59,7 +59,7 @@ static void compare(struct cell_store_txn *txn)
 /* Delete some keys, and give others values that are empty, short, or longer than a page. */
 static void change(struct cell_store_txn *txn, unsigned round)
 {
-	static const size_t sizes[] = { 0, 10, 60, 1000, 5000 };
+	static const size_t sizes[] = { 0, 10, 60, 1980, 2040, 5000 };
 	char value[5000];
 
 	memset(value, 'a' + (int)round, sizeof value);
@@ -69,7 +69,7 @@ static void change(struct cell_store_txn *txn, unsigned round)
 		else
 			(void)cell_store_put(txn, keys[i],
 					     (struct cell_store_bytes){
-						     value, sizes[(i + round) % 5] },
+						     value, sizes[(i / 2 + round) % 6] },
 					     &s.err);
 }
 
