@@ -3,6 +3,7 @@
 #include "http.h"
 #include "intake.cell.h"
 #include "scrape.h"
+#include "shared.h"
 #include "otlp/export.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
@@ -56,12 +57,15 @@ int main(void)
 		err = cell_provide_kit(call, &telemetry_kit, &telemetry);
 	if (!err)
 		err = otlp_open(&telemetry, call);
+	if (!err)
+		err = shared_open(&telemetry, call);
 	if (!err) {
 		http = http_start(call, &telemetry);
 		err = cell_loop_run(call);
 	}
 	http_server_close(http);
 	err = cell_exit(call, err);
+	shared_free(telemetry.shared);
 	scraper_free(telemetry.scraper);
 	free(telemetry.targets.all);
 	metrics_free(telemetry.metrics);

@@ -230,9 +230,23 @@ static void labels_sort(char *out, const char *labels)
 void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		  enum metric_kind kind, double value, bool failed)
 {
+	const struct metric_samples one = { .name = name,
+					    .kind = kind,
+					    .failed = failed,
+					    .bucket = bucket_of(value),
+					    .count = 1,
+					    .sum = value };
+
+	metrics_add(metrics, cell, &one);
+}
+
+void metrics_add(struct metrics *metrics, const char *cell,
+		 const struct metric_samples *samples)
+{
+	const char *name = samples->name;
 	const size_t len = strcspn(name, "\n");
 	char labels[METRIC_LABELS_MAX * (1 + METRIC_LABEL_MAX) + 1];
-	struct series_key key = { .cell = cell, .labels = labels, .failed = failed };
+	struct series_key key = { .cell = cell, .labels = labels, .failed = samples->failed };
 	char bare[METRIC_NAME_MAX + 1] = "";
 	struct series *series;
 	int r;
@@ -240,26 +254,26 @@ void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 	/* An empty name is refused. */
 	if (len < sizeof bare && !metric_labels_mistake(name + len))
 		memcpy(bare, name, len);
-	r = metrics_declare(metrics, bare, kind, "", NULL);
+	r = metrics_declare(metrics, bare, samples->kind, "", NULL);
 
 	/* A counter never falls: what would make it fall is somebody's mistake. */
-	if ((r && r != CELL_RESOURCE_EXHAUSTED) || !isfinite(value) || value < 0 ||
-	    strlen(cell) > METRIC_CELL_MAX) {
-		metrics->counts.refused++;
+	if ((r && r != CELL_RESOURCE_EXHAUSTED) || !isfinite(samples->sum) ||
+	    samples->sum < 0 || strlen(cell) > METRIC_CELL_MAX) {
+		metrics->counts.refused += samples->count;
 		return;
 	}
 	labels_sort(labels, name + len);
 	key.metric = metric_find(metrics, bare);
 	series = r ? NULL : series_get(metrics, &key);
 	if (!series) {
-		metrics->counts.no_room++;
+		metrics->counts.no_room += samples->count;
 		return;
 	}
-	metrics->counts.samples++;
-	series->sum += value;
-	series->count++;
-	if (kind == METRIC_HISTOGRAM)
-		series->buckets[bucket_of(value)]++;
+	metrics->counts.samples += samples->count;
+	series->sum += samples->sum;
+	series->count += samples->count;
+	if (samples->kind == METRIC_HISTOGRAM)
+		series->buckets[samples->bucket] += samples->count;
 }
 
 size_t metrics_series(struct metrics *metrics, const struct series *const **ret)

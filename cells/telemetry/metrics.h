@@ -76,6 +76,20 @@ int metrics_may_declare(const struct metrics *metrics, const char *name, enum me
 void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		  enum metric_kind kind, double value, bool failed);
 
+/* The same for COUNT samples whose values add up to SUM. A histogram has them in one BUCKET.
+ */
+struct metric_samples {
+	const char *name;
+	enum metric_kind kind;
+	bool failed;
+	size_t bucket;
+	uint64_t count;
+	double sum;
+};
+
+void metrics_add(struct metrics *metrics, const char *cell,
+		 const struct metric_samples *samples);
+
 /* Sorted by name, cell, labels, failed. *RET points into METRICS, until it changes. */
 size_t metrics_series(struct metrics *metrics, const struct series *const **ret);
 

@@ -1,6 +1,7 @@
 /* The methods of telemetry: proto/telemetry.proto says what each promises. */
 #include "rpc_trace.h"
 #include "scrape.h"
+#include "shared.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
@@ -67,10 +68,12 @@ static int metrics(struct cell_call *call, void *self, const struct telemetry_me
 {
 	struct telemetry *telemetry = self;
 	const struct series *const *all;
-	size_t n = metrics_series(telemetry->metrics, &all);
-	struct telemetry_series *items =
-		cell_arena_calloc(cell_arena(call), n + 1, sizeof *items);
+	struct telemetry_series *items;
+	size_t n;
 
+	shared_read(telemetry->shared);
+	n = metrics_series(telemetry->metrics, &all);
+	items = cell_arena_calloc(cell_arena(call), n + 1, sizeof *items);
 	if (!items)
 		return cell_refuse(call, -ENOMEM, "%zu series", n);
 	*out = (struct telemetry_metrics_report){ .series = items };
@@ -124,6 +127,7 @@ static int counts(struct cell_call *, void *self, struct telemetry_counts_report
 	const struct metrics_counts *counts = metrics_counts(telemetry->metrics);
 	const struct series *const *all;
 
+	shared_read(telemetry->shared);
 	*out = (struct telemetry_counts_report){
 		.spans = telemetry->spans,
 		.samples = counts->samples,

@@ -1,12 +1,20 @@
 #include "rpc_trace.h"
 
 #include "otlp/export.h"
+#include "shared.h"
 #include "span.h"
 
 #include <cell/cell.h>
 
 #define TRACES_DEFAULT 20
 #define TRACES_LIMIT   1000
+
+void spans_keep(struct telemetry *telemetry, const struct span *span)
+{
+	telemetry->spans++;
+	traces_take(telemetry->traces, span);
+	otlp_take_span(telemetry->otlp, span);
+}
 
 /* The connection says who sent IN. */
 static void trace_keep(struct telemetry *telemetry, struct telemetry_span in,
@@ -16,18 +24,17 @@ static void trace_keep(struct telemetry *telemetry, struct telemetry_span in,
 
 	in.cell = peer->cell;
 	in.instance = peer->instance;
-	if (!span_read(&span, &in)) {
+	if (span_read(&span, &in))
+		spans_keep(telemetry, &span);
+	else
 		telemetry->refused++;
-		return;
-	}
-	telemetry->spans++;
-	traces_take(telemetry->traces, &span);
-	otlp_take_span(telemetry->otlp, &span);
 }
 
 void rpc_spans_take(struct telemetry *telemetry, const struct telemetry_batch *in,
 		    const struct cell_peer *peer)
 {
+	if (in->n_spans)
+		shared_read_spans(telemetry->shared);
 	for (size_t i = 0; i < in->n_spans; i++)
 		trace_keep(telemetry, in->spans[i], peer);
 }
@@ -36,6 +43,7 @@ int rpc_intake_keep(struct cell_call *call, void *self, const struct intake_span
 {
 	struct telemetry *telemetry = self;
 
+	shared_read_spans(telemetry->shared);
 	telemetry->dropped_by_programs += in->dropped;
 	for (size_t i = 0; i < in->n_spans; i++) {
 		const struct intake_span *s = &in->spans[i];
@@ -87,6 +95,7 @@ int rpc_traces(struct cell_call *call, void *self, const struct telemetry_traces
 	items = cell_arena_calloc(cell_arena(call), max, sizeof *items);
 	if (!found || !items)
 		return cell_refuse(call, -ENOMEM, "%zu traces", max);
+	shared_read_spans(telemetry->shared);
 	out->n_traces =
 		n_ids ? traces_pick(telemetry->traces, in->ids, n_ids, found)
 		      : traces_list(telemetry->traces, in->cell, in->failed, found, max);
@@ -121,6 +130,7 @@ int rpc_trace(struct cell_call *call, void *self, const struct telemetry_trace_q
 
 	if (!id || !placed)
 		return cell_refuse(call, -ENOMEM, "a trace");
+	shared_read_spans(telemetry->shared);
 	if (traces_resolve(telemetry->traces, in->id, id, cell_error_slot(call)) < 0)
 		return cell_error(call)->code;
 	n = traces_tree(telemetry->traces, id, placed);

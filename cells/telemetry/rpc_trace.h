@@ -5,6 +5,9 @@
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
+/* Keep a copy of SPAN, which is checked, and export it. */
+void spans_keep(struct telemetry *telemetry, const struct span *span);
+
 /* Keep the spans of IN, which PEER sent. Counts those that it refuses. */
 void rpc_spans_take(struct telemetry *telemetry, const struct telemetry_batch *in,
 		    const struct cell_peer *peer);

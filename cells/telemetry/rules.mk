@@ -5,5 +5,5 @@ telemetry_ARCHIVES := $(HTTP_LIB)
 telemetry_LIBS := $(HTTP_LIBS)
 telemetry_HEADERS := $(HTTP_HEADERS)
 telemetry_CMD_SOURCES := $(addprefix cells/telemetry/,exposition.c span.c traces.c metrics.c)
-telemetry_IMPURE := http rpc_trace scrape sources targets
+telemetry_IMPURE := http rpc_trace scrape shared sources targets
 telemetry_MAX_KIB := 1350

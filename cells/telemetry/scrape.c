@@ -11,6 +11,7 @@
 #include "calls.h"
 #include "exposition.h"
 #include "otlp/export.h"
+#include "shared.h"
 #include "sources.h"
 #include "telemetry.h"
 
@@ -409,6 +410,7 @@ int scrape_take(struct cell_call *call, struct telemetry *telemetry,
 	if (r < 0)
 		return r;
 	take_answers(scraper, &now);
+	shared_read(telemetry->shared);
 	own_figures(telemetry, &now);
 	forget_ended(scraper);
 	out->time_ns = clock_ns(CLOCK_REALTIME);

@@ -1,5 +1,6 @@
 #include "span.h"
 
+#include <cell/internal/records.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,6 +31,24 @@ bool span_read(struct span *ret_span, const struct telemetry_span *in)
 		memcpy(ret_span->parent_id, in->parent_id, SPAN_ID_SIZE);
 	(void)snprintf(ret_span->name, sizeof ret_span->name, "%s", in->name);
 	(void)snprintf(ret_span->cell, sizeof ret_span->cell, "%s", in->cell);
+	return true;
+}
+
+bool span_copy(struct span *span, const struct records_span *in, const char *name)
+{
+	const size_t len = strlen(name);
+
+	if (len == 0 || len > SPAN_NAME_MAX || in->start_ns > INT64_MAX ||
+	    in->duration_ns > INT64_MAX)
+		return false;
+	memcpy(span->trace_id, in->trace_id, TRACE_ID_SIZE);
+	memcpy(span->span_id, in->span_id, SPAN_ID_SIZE);
+	memcpy(span->parent_id, in->parent_id, SPAN_ID_SIZE);
+	span->has_parent = in->has_parent != 0;
+	span->status = in->status;
+	span->start_ns = in->start_ns;
+	span->duration_ns = in->duration_ns;
+	memcpy(span->name, name, len + 1);
 	return true;
 }
 

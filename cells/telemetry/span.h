@@ -4,8 +4,13 @@
 #include "telemetry.cell.h"
 #include "traces.h"
 
+struct records_span;
+
 /* False if IN makes no sense. */
 bool span_read(struct span *ret_span, const struct telemetry_span *in);
+
+/* The same for a span from shared memory. SPAN keeps its cell and instance. */
+bool span_copy(struct span *span, const struct records_span *in, const char *name);
 
 /* traces_find() for people: 0, CELL_NOT_FOUND or CELL_INVALID_ARGUMENT. */
 int traces_resolve(const struct traces *traces, const char *digits,

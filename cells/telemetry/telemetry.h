@@ -14,6 +14,7 @@ struct telemetry {
 	struct metrics *metrics;
 	struct traces *traces;
 	struct scraper *scraper;
+	struct shared *shared;
 	struct targets targets;
 	struct otlp *otlp; /* NULL: nothing is exported */
 	uint64_t spans, refused, dropped_by_programs;

@@ -34,7 +34,8 @@ void traces_free(struct traces *traces)
 void traces_take(struct traces *traces, const struct span *span)
 {
 	traces->spans[traces->next] = *span;
-	traces->next = (traces->next + 1) % traces->max;
+	if (++traces->next == traces->max)
+		traces->next = 0;
 	if (traces->n < traces->max)
 		traces->n++;
 }

@@ -19,11 +19,11 @@ extern "C" {
  */
 #define CELL_TELEMETRY_SAMPLE_WORD 9
 
-/* Start a span, and make it CALL's trace. SCOPE has CELL_TELEMETRY_SCOPE_WORDS words. */
+/* Begin to measure a call. SCOPE has CELL_TELEMETRY_SCOPE_WORDS words. */
 void cell_telemetry_begin(struct cell_call *call, uint64_t *scope);
 
 /*
- * End it, and post it as SPAN, unless that is NULL, with a sample for each name in the two
+ * End it, and record it as SPAN, unless that is NULL, with a sample for each name in the two
  * NULL-terminated lists. Waits only to connect, for 20 ms at most. Keeps CALL's error.
  * Labels follow a name, each as a newline and "name:value". Returns ERR.
  */

@@ -52,7 +52,8 @@ struct task_pool {
 };
 
 /* The pool that this thread gave a trace last. A switch of stacks then costs nothing more. */
-static _Thread_local const struct task_pool *traced_pool;
+static _Thread_local __attribute__((tls_model("initial-exec")))
+const struct task_pool *traced_pool;
 
 /* ---- All tasks of the process: for the overflow handler and scripts/gdb-tasks.py ------ */
 

@@ -106,6 +106,8 @@ void cell_close(struct cell_call *call)
 		outbox_hook.close(&root->call);
 	if (rt->linked)
 		linked_hook.close(rt, call);
+	if (rt->recorder)
+		recorder_hook.close(rt);
 	call_root_end_children(root);
 	runtime_close(rt);
 	call_root_deinit(root);

@@ -260,28 +260,35 @@ void connection_break(struct connection *conn, int code, const char *text)
 
 /* --- receiving ----------------------------------------------------------------------- */
 
-struct cell_payload *connection_take_payload(struct connection *conn, const struct frame *frame,
-					     uint64_t max, struct cell_error *err)
+int connection_take_descriptor(struct connection *conn, const struct frame *frame,
+			       struct waiting_payload *ret_taken, struct cell_error *err)
 {
-	if (frame->length || frame->flags & FRAME_FLAG_MORE) {
-		(void)cell_fail(err, -EPROTO, "a body both in a memfd and in frames");
-		return NULL;
-	}
+	if (frame->length || frame->flags & FRAME_FLAG_MORE)
+		return cell_fail(err, -EPROTO, "a body both in a memfd and in frames");
 	for (int pass = 0; pass < 2; pass++) {
 		for (unsigned i = 0; i < conn->n_payloads; i++) {
-			struct waiting_payload taken = conn->payloads[i];
-
-			if (taken.call_id != frame->call_id)
+			if (conn->payloads[i].call_id != frame->call_id)
 				continue;
+			*ret_taken = conn->payloads[i];
 			conn->payloads[i] = conn->payloads[--conn->n_payloads];
-			return payload_map(taken.fd, taken.size, max, err);
+			return 0;
 		}
 		/* It was sent before its frame was published: it must be there now. */
 		if (conn->carrier.kind == CARRIER_RING && !conn->is_broken)
 			lifeline_read(conn, true);
 	}
-	(void)cell_fail(err, -EPROTO, "a frame without the payload it announces");
-	return NULL;
+	return cell_fail(err, -EPROTO, "a frame without the payload it announces");
+}
+
+struct cell_payload *connection_take_payload(struct connection *conn,
+					     const struct frame *frame, uint64_t max,
+					     struct cell_error *err)
+{
+	struct waiting_payload taken = { .fd = -1 };
+
+	if (connection_take_descriptor(conn, frame, &taken, err) < 0)
+		return NULL;
+	return payload_map(taken.fd, taken.size, max, err);
 }
 
 static int hello(struct connection *conn, const struct frame *frame, const uint8_t *body,

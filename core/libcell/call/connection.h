@@ -266,6 +266,9 @@ static inline void connection_consume(struct connection *conn, const struct fram
  */
 struct cell_payload *connection_take_payload(struct connection *conn, const struct frame *frame,
 					     uint64_t max, struct cell_error *err);
+/* The same, neither checked nor mapped: the caller closes it. Returns 0 or -EPROTO. */
+int connection_take_descriptor(struct connection *conn, const struct frame *frame,
+			       struct waiting_payload *ret_taken, struct cell_error *err);
 
 /* --- what leaves: connection_send.c -------------------------------------------------- */
 

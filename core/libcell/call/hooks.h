@@ -38,6 +38,14 @@ struct outbox_hook {
 };
 extern const struct outbox_hook outbox_hook __attribute__((weak));
 
+/* Present in every program that has set runtime.recorder. */
+struct recorder_hook {
+	/* The runtime is about to end: hand over what the collector cannot read yet. */
+	void (*close)(struct runtime *rt);
+	void (*free)(struct runtime *rt);
+};
+extern const struct recorder_hook recorder_hook __attribute__((weak));
+
 enum { LINKED_NONE = 1 };
 
 /* Present in every program: the records of an older CELL_LINK() ask the linker for nothing.

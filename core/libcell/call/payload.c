@@ -46,6 +46,18 @@ static struct cell_payload *payload_new(int fd, size_t size)
 	return payload;
 }
 
+struct cell_payload *payload_of_descriptor(int fd, size_t size)
+{
+	int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	struct cell_payload *payload = copy < 0 ? NULL : payload_new(copy, size);
+
+	if (payload)
+		payload->is_sealed = true;
+	else
+		fd_close(&copy);
+	return payload;
+}
+
 /* The length as a varint of five bytes. */
 static void prefix_write(uint8_t *at, size_t size)
 {

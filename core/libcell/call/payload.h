@@ -18,6 +18,9 @@ void payload_unlist(struct list *node);
 int payload_check_type(struct cell_call *call, const struct cell_message_type *type,
 		       const char *what);
 
+/* Only to be sent on a ring: a copy of the descriptor FD, as it is. NULL, with errno set. */
+struct cell_payload *payload_of_descriptor(int fd, size_t size);
+
 /* Send it as the body of FRAME. */
 int payload_send(struct connection *conn, struct cell_payload *payload, struct frame *frame,
 		 struct cell_error *err);

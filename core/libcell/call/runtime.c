@@ -667,6 +667,8 @@ void runtime_free(struct runtime *rt)
 	if (rt->linked)
 		linked_hook.free(rt);
 	slots_end(&rt->slots);
+	if (rt->recorder)
+		recorder_hook.free(rt);
 	tickets_free(rt);
 	if (rt->tables)
 		tables_hook.free(rt);

@@ -128,6 +128,7 @@ struct runtime {
 	struct tables *tables; /* what calls share that use tables; NULL: none did */
 	struct transport *transports;
 	struct slot *slots; /* the shared ones */
+	struct recorder *recorder; /* recorder.h; NULL: it has measured nothing */
 	struct tickets *tickets; /* ticket.h; NULL: it has seen none */
 
 	/* server side */

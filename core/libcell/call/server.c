@@ -9,6 +9,7 @@
 #include "payload.h"
 #include "stream.h"
 #include "tracer.h"
+#include "share.h"
 #include "tally.h"
 
 #include <cell/cell.h>
@@ -447,12 +448,32 @@ static int why_refused(const struct connection *conn, const struct frame *frame,
 	return 0;
 }
 
+/* The memfd that FRAME announces: a payload, or memory to share. It may break the connection.
+ */
+static __attribute__((noinline)) int take_memfd(struct served *served,
+						const struct frame *frame,
+						struct cell_error *err)
+{
+	struct connection *conn = served->conn;
+	struct waiting_payload taken;
+	int r = connection_take_descriptor(conn, frame, &taken, err);
+
+	if (r < 0)
+		return r;
+	if (served->entry->method->flags & METHOD_SHARES_MEMORY) {
+		served->fds[0] = taken.fd;
+		served->n_fds = 1;
+		return 0;
+	}
+	served->payload = payload_map(taken.fd, taken.size, conn->rt->payload_max, err);
+	return served->payload ? 0 : err->code;
+}
+
 /* Take one more frame of a request; the last one runs its handler. */
 static inline int take_request(struct served *served, const struct frame *frame,
 			       const uint8_t *body, struct cell_error *err)
 {
 	struct connection *conn = served->conn;
-	struct cell_payload *payload;
 	int r;
 
 	if (connection_is_payload(conn, &served->assembly, frame)) {
@@ -461,11 +482,9 @@ static inline int take_request(struct served *served, const struct frame *frame,
 		connection_consume(conn, frame);
 	} else if (frame->flags & FRAME_FLAG_MEMFD && served->assembly.total == 0) {
 		connection_consume(conn, frame);
-		payload = connection_take_payload(conn, frame, conn->rt->payload_max, err);
+		r = take_memfd(served, frame, err);
 		if (conn->is_broken)
 			return 0; /* the lifeline broke it, and this call ended with it */
-		served->payload = payload;
-		r = payload ? 0 : err->code;
 	} else {
 		r = connection_take_body(conn, &served->assembly, frame, body,
 					 conn->rt->message_max, &served->root.arena, err);
