@@ -24,6 +24,10 @@ bench_if_header = $(shell printf '\043include <%s>\n' $(2) | \
 bench_if_cargo = $(shell have=$$(cargo --version 2>/dev/null) && \
 	{ sed -n 's/^rust-version = "\(.*\)"/cargo \1/p' $(2); echo "$$have"; } | sort -CV && echo $(1))
 
+# name,go.mod: the same for go
+bench_if_go = $(shell have=$$(go env GOVERSION 2>/dev/null) && \
+	{ sed -n 's/^go /go/p' $(2); echo "$$have"; } | sort -CV && echo $(1))
+
 # With a table: they share table.c as well.
 BENCH_TABLES := celldb disk $(call bench_if,sqlite,sqlite3) $(call bench_if,redis,hiredis) \
 	$(call bench_if,postgres,libpq)
@@ -223,6 +227,17 @@ $(BENCH_OUT)/conduit-go: $(wildcard tests/bench/conduit/*.go tests/bench/conduit
 BENCH_CONDUIT := all $(BENCH_OUT)/conduit-go $(O)/tests/bin/guard_loop
 BENCH_CONDUIT_RUN := O=$(O) tests/bench/conduit.sh $(if $(filter --full,$(BENCH)),-n 9 -t 3 -p 1000)
 
+$(BENCH_OUT)/attributes-go: $(wildcard tests/bench/attributes_go/*)
+	@mkdir -p $(@D)
+	$(call say,GO,$@) cd tests/bench/attributes_go && GOWORK=off go build -buildvcs=false -o $(abspath $@)
+$(BENCH_OUT)/attributes-rust: $(addprefix tests/bench/attributes_rust/,Cargo.toml Cargo.lock src/main.rs)
+	$(call say,CARGO,$(<D)) env -u MAKEFLAGS -u MFLAGS cargo build -q --locked --release \
+		--target-dir $(BENCH_OUT)/fastrace --manifest-path $<
+	@cp $(BENCH_OUT)/fastrace/release/$(@F) $@
+BENCH_ATTRIBUTES_PEERS := $(addprefix $(BENCH_OUT)/attributes-, \
+	$(call bench_if_go,go,tests/bench/attributes_go/go.mod) \
+	$(call bench_if_cargo,rust,tests/bench/attributes_rust/Cargo.toml))
+
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
 BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
 
@@ -295,6 +310,7 @@ bench-guards: $(BENCH_CONDUIT)
 	O=$(O) tests/bench/guards.sh
 
 .PHONY: bench-cache bench-attributes
+bench bench-check bench-attributes: $(BENCH_ATTRIBUTES_PEERS)
 bench-cache bench-attributes: bench-%: all
 	O=$(O) tests/bench/$*.sh
 
