@@ -293,6 +293,13 @@ static inline bool hot_is_ready(struct runtime *rt, struct connection **ret_conn
 	return false;
 }
 
+/* Whether something is due on CONN that polling would see. A server speaks only when asked. */
+static bool is_worth_polling(const struct connection *conn)
+{
+	return conn->carrier.kind == CARRIER_RING &&
+	       (conn->n_pending > 0 || conn->role != CONNECTION_CLIENT || conn->wants_room);
+}
+
 /* Whether every peer we poll for runs on our own CPU by now, and so cannot while we poll. */
 static bool peers_moved_here(struct runtime *rt)
 {
@@ -301,7 +308,7 @@ static bool peers_moved_here(struct runtime *rt)
 	if (rt->wake_mode == WAKE_MODE_SPIN)
 		return false;
 	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next)
-		if (hot_entry(at)->carrier.kind == CARRIER_RING &&
+		if (is_worth_polling(hot_entry(at)) &&
 		    ring_peer_cpu(&hot_entry(at)->carrier.ring) != cpu)
 			return false;
 	return true;
@@ -355,8 +362,10 @@ static bool spin(struct runtime *rt)
 		conn = hot_entry(at);
 		if (conn->carrier.kind != CARRIER_RING)
 			continue;
-		wake = connection_wake(conn);
 		ring_set_cpu(&conn->carrier.ring, cpu);
+		if (!is_worth_polling(conn))
+			continue;
+		wake = connection_wake(conn);
 		ns = wake_spin_ns(wake, cpu, ring_peer_cpu(&conn->carrier.ring),
 				  conn->carrier.has_rung);
 		conn->carrier.has_rung = false;
@@ -383,7 +392,7 @@ static bool spin(struct runtime *rt)
 	} while (now - started < longest && !peers_moved_here(rt));
 	rt->stats.vain_polls++;
 	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next)
-		if (hot_entry(at)->carrier.kind == CARRIER_RING)
+		if (is_worth_polling(hot_entry(at)))
 			wake_miss(hot_entry(at)->waits_with);
 	return false;
 }

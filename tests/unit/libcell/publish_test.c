@@ -1,6 +1,7 @@
 /*
  * When the peer of a ring sees a frame. The test is that peer. Unless the test waits, no loop
- * runs: so a frame that it sees was published before the end of a turn.
+ * runs: so a frame that it sees was published before the end of a turn. Also, when the other
+ * side polls for the peer's frames.
  */
 #include "libcell/call/callstate.h"
 #include "libcell/transport/ring.h"
@@ -10,6 +11,7 @@
 
 #include <cell/internal/node.h>
 #include <sched.h>
+#include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -53,6 +55,7 @@ static void connect_as(enum connection_role role)
 	struct carrier carrier;
 	int memfd, lifeline[2];
 
+	(void)unsetenv("CELL_WAKE");
 	call = cell_open("trial");
 	ck_assert_int_eq(ring_create(&memfd, NULL), 0);
 	ck_assert_int_eq(ring_map(&peer, memfd, 1, NULL), 0);
@@ -128,6 +131,26 @@ TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
 	ck_assert(conn->carrier.has_rung);
 }
 
+/* Wait for a moment, in which the peer says nothing. Returns whether we polled for it. */
+static bool wait_polls(void)
+{
+	uint64_t before = conn->rt->stats.vain_polls;
+
+	ck_assert_int_eq(cell_sleep_ms(call, 1), 0);
+	return conn->rt->stats.vain_polls > before;
+}
+
+TEST(by_default_a_client_polls_for_a_reply)
+{
+	(void)trial_echo_start(call, &empty);
+	ck_assert(wait_polls());
+}
+
+TEST(a_client_without_calls_does_not_poll)
+{
+	ck_assert(!wait_polls());
+}
+
 #define LARGE_ITEM 2048 /* bytes */
 
 static struct trial_sum_stream stream_open(void)
@@ -177,6 +200,13 @@ TEST(a_large_item_wakes_only_a_peer_on_another_cpu)
 }
 
 TEST_DEFAULTS(.before = setup_server, .after = teardown, .timeout_s = 60);
+
+TEST(by_default_a_server_polls_for_the_next_request)
+{
+	peer_ask(1);
+	ck_assert(wait_polls());
+	ck_assert_uint_eq(n_served, 1);
+}
 
 TEST(replies_leave_at_once_when_no_request_is_left)
 {
