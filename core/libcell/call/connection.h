@@ -133,6 +133,7 @@ struct connection {
 	struct pending **pendings; /* by id modulo size */
 	unsigned pendings_size, n_pending;
 	uint64_t next_id;
+	uint64_t woken_at_ns; /* when requests of handlers last woke the server */
 	bool is_going_away; /* ends with its last call in flight */
 	bool is_left;       /* nobody but its calls in flight refers to it */
 	uint64_t goaway_id;

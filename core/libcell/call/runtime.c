@@ -35,9 +35,12 @@
 /* What a poll takes, until it is known; longer ones were interrupted. */
 #define POLL_NS     25u
 #define POLL_NS_MAX 200u
+/* While we have other work, a server is woken at most once in this time. */
+#define WAKE_AGAIN_NS 50000u
 /* Large buffers are kept so long for reuse. */
 #define TRIM_AFTER_NS 1000000000u
 
+static void flush_or_gather(struct runtime *rt);
 static void loop_main(void *userdata);
 static void loop_here(struct runtime *rt, struct waiter *waiter, uint64_t deadline_ns);
 
@@ -81,7 +84,10 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 	root->waiter = &waiter;
 	rt->epoch++;
 	if (!rt->batch.fn) {
-		runtime_flush(rt);
+		if (root->is_served)
+			flush_or_gather(rt);
+		else
+			runtime_flush(rt);
 		loop_here(rt, &waiter, deadline_ns);
 	}
 	waiter_arm(&waiter, deadline_ns);
@@ -293,7 +299,53 @@ static inline bool hot_is_ready(struct runtime *rt, struct connection **ret_conn
 	return false;
 }
 
-/* Whether something is due on CONN that polling would see. A server speaks only when asked. */
+static bool has_calls_for_sleeper(const struct connection *conn)
+{
+	return conn->n_pending > 0 && conn->carrier.kind == CARRIER_RING &&
+	       !ring_peer_is_awake(&conn->carrier.ring);
+}
+
+/* Whether the loop will flush again before it polls or sleeps. */
+static bool has_more_work(struct runtime *rt)
+{
+	struct connection *conn;
+
+	return task_has_ready(rt->tasks) || hot_is_ready(rt, &conn);
+}
+
+static void wake_or_gather(struct runtime *rt, struct connection *conn)
+{
+	if (has_more_work(rt) && clock_fast_ns() - conn->woken_at_ns < WAKE_AGAIN_NS)
+		return;
+	flush_one(rt, conn);
+	conn->woken_at_ns = clock_fast_ns(); /* only now: the server may have had our CPU */
+}
+
+/*
+ * As runtime_flush(), but requests may gather for a server that we have just woken, and that
+ * sleeps again. Else many handlers that each make a short call would each wake it.
+ */
+static __attribute__((noinline)) void flush_or_gather(struct runtime *rt)
+{
+	struct list *at = rt->dirty.next;
+
+	/* In a drain, flush_one() may also unlink the others. */
+	if (rt->is_draining) {
+		runtime_flush(rt);
+		return;
+	}
+	while (at != &rt->dirty) {
+		struct connection *conn = list_entry(at, struct connection, dirty);
+
+		at = at->next;
+		if (has_calls_for_sleeper(conn))
+			wake_or_gather(rt, conn);
+		else
+			flush_one(rt, conn);
+	}
+}
+
+/* Whether polling could see something on CONN. A server speaks only when it is asked. */
 static bool is_worth_polling(const struct connection *conn)
 {
 	return conn->carrier.kind == CARRIER_RING &&
@@ -475,7 +527,9 @@ static void loop_main(void *userdata)
 	for (;;) {
 		bool worked = turn(rt);
 
-		if (!rt->batch.fn)
+		if (!rt->batch.fn && rt->n_serving > 0)
+			flush_or_gather(rt);
+		else if (!rt->batch.fn)
 			runtime_flush(rt);
 		else if (!worked || rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN)
 			end_batch(rt);

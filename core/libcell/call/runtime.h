@@ -233,8 +233,9 @@ void runtime_cancel_tasks(struct runtime *rt);
 /*
  * Wait in the name of ROOT (whose cancellation ends it) until somebody calls
  * runtime_wake(*SLOT), at most until DEADLINE_NS. *SLOT points to the waiter meanwhile.
- * Publishes what was sent first. Returns 0, CELL_CANCELLED, CELL_DEADLINE_EXCEEDED,
- * -EDEADLK, -ENOMEM or CELL_RESOURCE_EXHAUSTED.
+ * Publishes what was sent first; a handler's requests may wait for those of the next
+ * handlers. Returns 0, CELL_CANCELLED, CELL_DEADLINE_EXCEEDED, -EDEADLK, -ENOMEM or
+ * CELL_RESOURCE_EXHAUSTED.
  */
 int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slot,
 		 uint64_t deadline_ns);

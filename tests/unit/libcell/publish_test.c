@@ -3,6 +3,7 @@
  * runs: so a frame that it sees was published before the end of a turn. Also, when the other
  * side polls for the peer's frames.
  */
+#include "libcell/base/clock.h"
 #include "libcell/call/callstate.h"
 #include "libcell/transport/ring.h"
 #include "libcell/transport/sock.h"
@@ -24,15 +25,20 @@ static struct ring peer;
 static int peer_lifeline;
 
 /* How many frames were published since the last look. */
-static unsigned peer_take(void)
+static unsigned ring_take(struct ring *ring)
 {
 	struct frame frame;
 	const uint8_t *body;
 	unsigned n = 0;
 
-	for (; ring_peek(&peer, &frame, &body, NULL) == 0; n++)
-		ring_consume(&peer, &frame);
+	for (; ring_peek(ring, &frame, &body, NULL) == 0; n++)
+		ring_consume(ring, &frame);
 	return n;
+}
+
+static unsigned peer_take(void)
+{
+	return ring_take(&peer);
 }
 
 /* A request of Echo, without a body. */
@@ -56,7 +62,8 @@ static void connect_as(enum connection_role role)
 	int memfd, lifeline[2];
 
 	(void)unsetenv("CELL_WAKE");
-	call = cell_open("trial");
+	if (!call)
+		call = cell_open("trial");
 	ck_assert_int_eq(ring_create(&memfd, NULL), 0);
 	ck_assert_int_eq(ring_map(&peer, memfd, 1, NULL), 0);
 	ck_assert_int_eq(sock_pair(lifeline, SOCK_SEQPACKET, NULL), 0);
@@ -102,6 +109,7 @@ static void setup_server(void)
 static void teardown(void)
 {
 	cell_close(call);
+	call = NULL;
 	ring_unmap(&peer);
 	(void)close(peer_lifeline);
 }
@@ -245,4 +253,75 @@ TEST(a_cell_that_works_in_batches_keeps_a_lone_reply_back)
 	ck_assert_uint_eq(peer_take(), 0);
 	runtime_flush(conn->rt);
 	ck_assert_uint_eq(peer_take(), 1);
+}
+
+/* The test is now two peers: a client, and the server that our handlers call. */
+#define HANDLERS 5
+
+static struct ring callee;
+static int callee_lifeline;
+static unsigned n_wake_ups, n_requests;
+static uint64_t handler_ns;
+
+/* It takes its requests and sleeps again at once, as it would on our CPU. */
+static void callee_run(void)
+{
+	unsigned n = ring_take(&callee);
+
+	n_wake_ups += n > 0;
+	n_requests += n;
+	ck_assert(ring_sleep(&callee, false));
+}
+
+static int forward_echo(struct cell_call *served, void *, const struct trial_blob *in,
+			struct trial_blob *out)
+{
+	callee_run();
+	/* After the last handler the clock must run again, or no poll would end. */
+	clock_fake(++n_served < HANDLERS ? clock_now_ns() + handler_ns : 0);
+	return trial_echo(served, in, out);
+}
+
+static void setup_between(void)
+{
+	static const struct trial_handlers handlers = { .echo = forward_echo };
+
+	setup_client();
+	callee = peer;
+	callee_lifeline = peer_lifeline;
+	connect_as(CONNECTION_SERVER);
+	ck_assert_int_eq(cell_serve(call, &trial_service, &handlers, NULL), 0);
+	n_served = n_wake_ups = n_requests = 0;
+}
+
+static void teardown_between(void)
+{
+	teardown();
+	ring_unmap(&callee);
+	(void)close(callee_lifeline);
+}
+
+/* Serve requests that came together, each for TAKES_NS. Returns how often the callee woke. */
+static unsigned wake_ups_of_callee(uint64_t takes_ns)
+{
+	handler_ns = takes_ns;
+	for (unsigned id = 1; id <= HANDLERS; id++)
+		peer_ask(id);
+	while (n_served < HANDLERS)
+		ck_assert_int_eq(cell_sleep_ms(call, 1), 0);
+	callee_run();
+	ck_assert_uint_eq(n_requests, HANDLERS);
+	return n_wake_ups;
+}
+
+TEST_DEFAULTS(.before = setup_between, .after = teardown_between, .timeout_s = 60);
+
+TEST(quick_handlers_wake_their_server_for_the_first_call_and_the_last)
+{
+	ck_assert_uint_eq(wake_ups_of_callee(1000), 2);
+}
+
+TEST(slow_handlers_wake_their_server_for_each_call)
+{
+	ck_assert_uint_eq(wake_ups_of_callee(100000), HANDLERS);
 }
