@@ -18,7 +18,7 @@ BENCH_APP := all $(BENCH_OUT)/app-go $(BENCH_OUT)/app-floor
 BENCH_APP_RUN := O=$(O) tests/bench/app.sh $(if $(filter --full,$(BENCH)),-n 9 -t 5) \
 	$(if $(filter --check,$(BENCH)),-n 1 -t 1)
 
-.PHONY: bench-app bench-app-programs
-bench-app-programs: $(filter-out all,$(BENCH_APP))
+.PHONY: bench-app
+bench-programs: $(BENCH_OUT)/app-floor
 bench-app: $(BENCH_APP)
 	$(BENCH_APP_RUN)

@@ -69,9 +69,13 @@ func start[In, Out any](ctx context.Context, calls group, call method[In, Out], 
 	})
 }
 
-func (f *front) page(ctx context.Context, calls group, visit *pb.Visit, currency string) (*page, error) {
+func newSerial() group   { return new(serial) }
+func newParallel() group { return new(errgroup.Group) }
+
+func (f *front) page(ctx context.Context, newGroup func() group, visit *pb.Visit, currency string) (*page, error) {
 	var cart *pb.Cart
 	var suggested *pb.ProductIds
+	calls := newGroup()
 	start(ctx, calls, f.cart, &pb.User{Id: visit.User}, &cart)
 	start(ctx, calls, f.suggest, visit, &suggested)
 	if err := calls.Wait(); err != nil {
@@ -91,6 +95,7 @@ func (f *front) page(ctx context.Context, calls group, visit *pb.Visit, currency
 
 	products := make([]*pb.Product, len(offers))
 	var postage *pb.Money
+	calls = newGroup()
 	for i := range offers {
 		start(ctx, calls, f.product, &pb.ProductId{Id: offers[i].ID}, &products[i])
 	}
@@ -100,6 +105,7 @@ func (f *front) page(ctx context.Context, calls group, visit *pb.Visit, currency
 	}
 
 	prices := make([]*pb.Money, len(offers))
+	calls = newGroup()
 	for i, product := range products {
 		start(ctx, calls, f.convert, &pb.Conversion{Cents: product.Cents, To: currency}, &prices[i])
 	}
@@ -129,7 +135,7 @@ func httpStatus(err error) int {
 	return http.StatusInternalServerError
 }
 
-func (f *front) serve(w http.ResponseWriter, r *http.Request, calls group, id string) {
+func (f *front) serve(w http.ResponseWriter, r *http.Request, newGroup func() group, id string) {
 	query := r.URL.Query()
 	product, productErr := strconv.ParseUint(id, 10, 32)
 	user, userErr := strconv.ParseUint(query.Get("user"), 10, 32)
@@ -143,7 +149,7 @@ func (f *front) serve(w http.ResponseWriter, r *http.Request, calls group, id st
 		ctx, cancel = context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()
 	}
-	out, err := f.page(ctx, calls, &pb.Visit{User: uint32(user), Product: uint32(product)}, query.Get("currency"))
+	out, err := f.page(ctx, newGroup, &pb.Visit{User: uint32(user), Product: uint32(product)}, query.Get("currency"))
 	var body []byte
 	if err == nil {
 		body, err = json.Marshal(out)
@@ -158,16 +164,17 @@ func (f *front) serve(w http.ResponseWriter, r *http.Request, calls group, id st
 
 func (f *front) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("/serial/", func(w http.ResponseWriter, r *http.Request) {
-		f.serve(w, r, new(serial), strings.TrimPrefix(r.URL.Path, "/serial/"))
-	})
-	mux.HandleFunc("/parallel/", func(w http.ResponseWriter, r *http.Request) {
+	route := func(prefix string, newGroup func() group) {
+		mux.HandleFunc(prefix, func(w http.ResponseWriter, r *http.Request) {
+			f.serve(w, r, newGroup, strings.TrimPrefix(r.URL.Path, prefix))
+		})
+	}
+	route("/serial/", newSerial)
+	if f.isRemote {
+		route("/parallel/", newParallel)
+	} else {
 		// A goroutine costs more than a call within the process.
-		var calls group = new(serial)
-		if f.isRemote {
-			calls = new(errgroup.Group)
-		}
-		f.serve(w, r, calls, strings.TrimPrefix(r.URL.Path, "/parallel/"))
-	})
+		route("/parallel/", newSerial)
+	}
 	return mux
 }
