@@ -1,4 +1,5 @@
 /* telemetry::span, ::counter and ::histogram. All on one function share one wrapper. */
+#include "shared.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
@@ -135,7 +136,8 @@ static int metric_check(struct cell_macro_work *work, const struct macro_attribu
 static int provision(struct cell_macro_work *work, const struct macro_declared *declared,
 		     bool only_check)
 {
-	struct metrics *metrics = ((struct telemetry *)cell_macro_self(work))->metrics;
+	struct telemetry *telemetry = cell_macro_self(work);
+	struct metrics *metrics = telemetry->metrics;
 	struct cell_error error = { .code = 0 };
 	struct telemetry_metric it = { 0 };
 	int err = telemetry_metric_type.decode(&it, declared->body, declared->n_body, 0,
@@ -143,6 +145,8 @@ static int provision(struct cell_macro_work *work, const struct macro_declared *
 	enum metric_kind kind =
 		it.kind == TELEMETRY_KIND_HISTOGRAM ? METRIC_HISTOGRAM : METRIC_COUNTER;
 
+	/* After a restart, only the records of programs tell which kind a metric has. */
+	shared_read(telemetry->shared);
 	if (!err)
 		err = only_check ? metrics_may_declare(metrics, it.name, kind, &error)
 				 : metrics_declare(metrics, it.name, kind, it.help, &error);

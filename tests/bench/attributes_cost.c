@@ -7,7 +7,7 @@
 /* A function alone is called in bursts, so that no recorder's buffer runs over. */
 #define BURST    2000
 #define PAUSE_MS 2
-#define WINDOW   200
+#define WINDOW   8
 
 [[cell::service("cost")]];
 [[auth::role("editor")]];

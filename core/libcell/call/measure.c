@@ -35,25 +35,25 @@ enum flag {
 	HAS_SPAN = 16    /* it is sampled, and has a new span */
 };
 
+/* A vector is stored at once. A copy of two words that were just stored would stall. */
+typedef uint64_t trace_id __attribute__((vector_size(16)));
+
 /* The layout of call_root.trace. */
 struct __attribute__((packed, may_alias)) trace {
-	uint64_t id[2], span;
+	trace_id id;
+	uint64_t span;
 	uint8_t flags;
 };
 
 struct __attribute__((may_alias)) scope {
-	const void *site;
+	struct known *site; /* NULL if there is no room for it */
 	unsigned flags;
 	uint64_t began_ns; /* with HAS_SPAN or NEEDS_TIME */
 	/* With HAS_SPAN: */
 	uint64_t wall_ns, span;
 	struct trace outer; /* with HAS_STARTED it has no span */
-	uint64_t sample_word;
 };
-static_assert(sizeof(struct scope) == CELL_MEASURE_WORDS * sizeof(uint64_t), "");
-static_assert(offsetof(struct scope, sample_word) ==
-		      CELL_MEASURE_SAMPLE_WORD * sizeof(uint64_t),
-	      "");
+static_assert(sizeof(struct scope) <= CELL_MEASURE_SAMPLE_WORD * sizeof(uint64_t), "");
 
 INLINE struct trace *trace_of(struct call_root *root)
 {
@@ -62,30 +62,32 @@ INLINE struct trace *trace_of(struct call_root *root)
 
 /* ---- what is known of an address ---- */
 
-INLINE size_t place_of(const void *key)
+/* Where ADDRESS is, unless another was there first. */
+INLINE struct known *first_place(struct addresses *table, const void *address)
 {
-	return (uintptr_t)key % ADDRESSES_SIZE;
+	return &table->places[(uintptr_t)address % ADDRESSES_SIZE];
 }
 
-/* The place of KEY, or the free one where it belongs. */
-static size_t addresses_find(const struct addresses *table, const void *key)
+/* The place of ADDRESS, or the free one where it belongs. */
+static struct known *addresses_find(struct addresses *table, const void *address)
 {
-	size_t i = place_of(key);
+	struct known *place = first_place(table, address);
 
-	while (table->keys[i] && table->keys[i] != key)
-		i = (i + 1) % ADDRESSES_SIZE;
-	return i;
+	while (place->address && place->address != address)
+		if (++place == table->places + ADDRESSES_SIZE)
+			place = table->places;
+	return place;
 }
 
-static void addresses_put(struct addresses *table, const void *key, union known value)
+/* Fill the free PLACE. NULL if the table is full. */
+static struct known *addresses_add(struct addresses *table, struct known *place,
+				   struct known known)
 {
-	const size_t i = addresses_find(table, key);
-
-	if (!table->keys[i] && table->n == ADDRESSES_SIZE / 4 * 3)
-		return;
-	table->n += !table->keys[i];
-	table->keys[i] = key;
-	table->values[i] = value;
+	if (table->n == ADDRESSES_SIZE / 4 * 3)
+		return NULL;
+	table->n++;
+	*place = known;
+	return place;
 }
 
 static int holds_constant(struct dl_phdr_info *object, size_t, void *address)
@@ -104,15 +106,16 @@ static NOINLINE struct records_entry *entry_find(struct recorder *recorder,
 						 enum records_kind kind, const char *name)
 {
 	struct addresses *table = &recorder->names[kind];
-	const size_t i = addresses_find(table, name);
+	struct known *place = addresses_find(table, name);
 	struct records_entry *entry;
 
-	if (table->keys[i])
-		return table->values[i].entry;
+	if (place->address)
+		return place->entry;
 	entry = records_entry_get(recorder->records, kind, name);
 	/* A name in a buffer may be another one next time. */
 	if (dl_iterate_phdr(holds_constant, (void *)name))
-		addresses_put(table, name, (union known){ .entry = entry });
+		(void)addresses_add(table, place,
+				    (struct known){ .address = name, .entry = entry });
 	return entry;
 }
 
@@ -120,10 +123,10 @@ static NOINLINE struct records_entry *entry_find(struct recorder *recorder,
 INLINE struct records_entry *entry_of(struct recorder *recorder, enum records_kind kind,
 				      const char *name)
 {
-	const struct addresses *table = &recorder->names[kind];
-	struct records_entry *entry = table->values[place_of(name)].entry;
+	const struct known *place = first_place(&recorder->names[kind], name);
+	struct records_entry *entry = place->entry;
 
-	if (CELL_UNLIKELY(table->keys[place_of(name)] != name))
+	if (CELL_UNLIKELY(place->address != name))
 		entry = entry_find(recorder, kind, name);
 	if (CELL_UNLIKELY(!entry))
 		records_add(&recorder->records->dropped, 1);
@@ -154,18 +157,18 @@ static NOINLINE void begin_span(struct call_root *root, struct scope *scope,
 	struct trace *trace = trace_of(root);
 
 	if (!root->has_trace) {
-		const struct trace started = { .id = { draw_id(&recorder->random[0]),
-						       random_next(&recorder->random[1]) },
-					       .flags = TRACE_SAMPLED };
-
-		scope->outer = *trace = started;
+		trace->id = (trace_id){ draw_id(&recorder->random[0]),
+					random_next(&recorder->random[1]) };
+		trace->span = 0;
+		trace->flags = TRACE_SAMPLED;
 		root->has_trace = true;
 		task_set_trace(root->rt->tasks, root->trace);
 		flags |= HAS_STARTED;
-	} else {
-		scope->outer = *trace;
 	}
 	scope->flags = flags | HAS_SPAN;
+	scope->outer.id = trace->id;
+	scope->outer.span = trace->span;
+	scope->outer.flags = trace->flags;
 	scope->span = trace->span = draw_id(&recorder->random[0]);
 	scope->began_ns = clock_fast_ns();
 	if (scope->began_ns >= recorder->wall_until_ns)
@@ -194,13 +197,13 @@ INLINE void begin_trace(struct call_root *root, struct scope *scope,
 
 	recorder->choice = choice;
 	/* A word of 0 wraps around, and samples all. */
-	if (billionths < scope->sample_word - 1) {
+	if (billionths < ((const uint64_t *)scope)[CELL_MEASURE_SAMPLE_WORD] - 1) {
 		begin_span(root, scope, recorder, flags);
 		return;
 	}
 	scope->flags = flags | HAS_STARTED;
-	trace->id[0] = choice;
-	trace->id[1] = trace->span = recorder->salt;
+	trace->id = (trace_id){ choice, recorder->salt };
+	trace->span = recorder->salt;
 	trace->flags = 0;
 	root->has_trace = true;
 	if (flags & NEEDS_TIME)
@@ -229,19 +232,22 @@ INLINE void begin(struct call_root *root, struct scope *scope, struct recorder *
 }
 
 static NOINLINE void begin_slowly(struct call_root *root, struct scope *scope,
-				  const void *site, const struct cell_method *record)
+				  const void *address, const struct cell_method *record)
 {
+	const struct known unknown = { .address = address,
+				       .needs = IS_UNKNOWN | NEEDS_SPAN | NEEDS_TIME };
 	struct recorder *recorder = root->rt ? recorder_of(root->rt, record) : NULL;
-	size_t i;
+	struct known *site;
 
 	if (!recorder) {
-		scope->flags = IS_UNKNOWN;
+		*scope = (struct scope){ .flags = IS_UNKNOWN };
 		return;
 	}
-	i = addresses_find(&recorder->sites, site);
-	begin(root, scope, recorder,
-	      recorder->sites.keys[i] ? recorder->sites.values[i].needs
-				      : IS_UNKNOWN | NEEDS_SPAN | NEEDS_TIME);
+	site = addresses_find(&recorder->sites, address);
+	if (!site->address)
+		site = addresses_add(&recorder->sites, site, unknown);
+	scope->site = site;
+	begin(root, scope, recorder, site ? site->needs : unknown.needs);
 }
 
 void cell_measure_begin(struct cell_call *call, uint64_t *words, const void *site,
@@ -250,24 +256,33 @@ void cell_measure_begin(struct cell_call *call, uint64_t *words, const void *sit
 	struct scope *scope = (struct scope *)words;
 	struct call_root *root = call->root;
 	struct recorder *recorder = root->rt ? root->rt->recorder : NULL;
+	struct known *place = recorder ? first_place(&recorder->sites, site) : NULL;
 
-	scope->site = site;
-	if (CELL_UNLIKELY(!recorder || recorder->sites.keys[place_of(site)] != site))
+	if (CELL_UNLIKELY(!recorder || place->address != site)) {
 		begin_slowly(root, scope, site, record);
+		return;
+	}
+	scope->site = place;
+	/* The two cheap cases get code of their own. */
+	if (place->needs == 0)
+		begin(root, scope, recorder, 0);
+	else if (place->needs == NEEDS_SPAN)
+		begin(root, scope, recorder, NEEDS_SPAN);
 	else
-		begin(root, scope, recorder, recorder->sites.values[place_of(site)].needs);
+		begin(root, scope, recorder, place->needs);
 }
 
 /* ---- the end ---- */
 
+static const char *const none[] = { NULL };
+
 /* A compiler may merge the beginnings of two functions. Their site then needs what both do.
  */
-static NOINLINE void site_learn(struct recorder *recorder, const void *site, unsigned needs)
+INLINE void site_learn(struct known *site, unsigned needs)
 {
-	const size_t i = addresses_find(&recorder->sites, site);
-
-	needs |= recorder->sites.values[i].needs;
-	addresses_put(&recorder->sites, site, (union known){ .needs = needs });
+	if (site->needs & IS_UNKNOWN)
+		site->needs = 0;
+	site->needs |= needs;
 }
 
 /* A function with only metrics is a span too, where all other steps are. */
@@ -336,8 +351,8 @@ INLINE int end(struct cell_call *call, const struct scope *scope, int err, const
 	if (!recorder)
 		return err;
 	trace_restore(root, scope);
-	if (CELL_UNLIKELY(scope->flags & IS_UNKNOWN || needs & ~scope->flags))
-		site_learn(recorder, scope->site, needs);
+	if (CELL_UNLIKELY(scope->flags & IS_UNKNOWN || needs & ~scope->flags) && scope->site)
+		site_learn(scope->site, needs);
 	if (scope->flags & HAS_SPAN)
 		name = span_entry(recorder, scope, span, counters, histograms);
 	if (name)
@@ -371,8 +386,6 @@ static NOINLINE int end_fully(struct cell_call *call, const struct scope *scope,
 static NOINLINE int end_span(struct cell_call *call, const struct scope *scope, int err,
 			     const char *span)
 {
-	static const char *const none[] = { NULL };
-
 	return end(call, scope, err, span, none, none);
 }
 
@@ -383,16 +396,19 @@ static NOINLINE int end_unsampled(struct call_root *root, int err)
 	return err;
 }
 
-/* Whether it has counted a function's one counter, which needs nothing else. */
-INLINE bool count_quickly(struct recorder *recorder, const char *name, int err)
+/* The same as end_fully(), but the site's later calls will count without a search. */
+static NOINLINE int end_counted(struct cell_call *call, const struct scope *scope, int err,
+				const char *const *counters)
 {
-	const struct addresses *table = &recorder->names[RECORDS_COUNTER];
-	struct records_entry *entry = table->values[place_of(name)].entry;
+	struct recorder *recorder = call->root->rt->recorder;
+	const struct known *name =
+		addresses_find(&recorder->names[RECORDS_COUNTER], *counters);
 
-	if (table->keys[place_of(name)] != name || !entry || !recorder->is_shared)
-		return false;
-	records_add(&entry->buckets[0][err != 0].count, 1);
-	return true;
+	if (recorder->is_shared && name->entry) {
+		scope->site->counter = *counters;
+		scope->site->entry = name->entry;
+	}
+	return end_fully(call, scope, err, NULL, counters, none);
 }
 
 /* The cheap cases have their own ways, so that they save no registers for the others. */
@@ -404,14 +420,17 @@ int cell_measure_end(struct cell_call *call, const uint64_t *words, int err, con
 	if (*histograms)
 		return end_fully(call, scope, err, span, counters, histograms);
 	if (!*counters) {
-		if (scope->flags == NEEDS_SPAN)
-			return err;
 		if (scope->flags == (NEEDS_SPAN | HAS_STARTED))
 			return end_unsampled(call->root, err);
-		return end_span(call, scope, err, span);
+		return scope->flags == NEEDS_SPAN ? err : end_span(call, scope, err, span);
 	}
-	if (scope->flags == 0 && !span && !counters[1] &&
-	    count_quickly(call->root->rt->recorder, *counters, err))
-		return err;
-	return end_fully(call, scope, err, span, counters, histograms);
+	if (scope->flags | (uintptr_t)span | (uintptr_t)counters[1])
+		return end_fully(call, scope, err, span, counters, histograms);
+	if (CELL_UNLIKELY(scope->site->counter != *counters))
+		return end_counted(call, scope, err, counters);
+	if (CELL_UNLIKELY(err))
+		records_add(&scope->site->entry->buckets[0][true].count, 1);
+	else
+		records_add(&scope->site->entry->buckets[0][false].count, 1);
+	return err;
 }

@@ -158,6 +158,10 @@ static void on_broken(void *userdata, const char *)
 
 	recorder->conn = NULL;
 	recorder->is_shared = false;
+	for (struct known *site = recorder->sites.places;
+	     site < recorder->sites.places + ADDRESSES_SIZE; site++)
+		if (site->counter)
+			site->counter = NULL;
 }
 
 static void say(enum cell_log_level level, const char *event, struct cell_call *call)
@@ -234,10 +238,14 @@ static void connect_within(struct recorder *recorder, uint64_t ms)
 
 void recorder_deliver(struct recorder *recorder)
 {
-	if (recorder->conn)
+	if (!recorder->conn) {
+		if (clock_coarse_ns() >= recorder->next_try_ns)
+			connect_within(recorder, CALL_WAIT_MS);
+		return;
+	}
+	/* If the collector is behind, the records go with a later one. */
+	if (recorder->conn->n_outgoing < CONNECTION_OUTGOING_MAX / 2)
 		post_records(recorder);
-	else if (clock_coarse_ns() >= recorder->next_try_ns)
-		connect_within(recorder, CALL_WAIT_MS);
 }
 
 /* ---- life ---- */
@@ -291,8 +299,14 @@ struct recorder *recorder_of(struct runtime *rt, const struct cell_method *recor
 
 static void hook_close(struct runtime *rt)
 {
-	if (!rt->recorder->conn && records_have_news(rt->recorder->records))
-		connect_within(rt->recorder, CLOSE_WAIT_MS);
+	struct recorder *recorder = rt->recorder;
+
+	if (recorder->is_shared || !records_have_news(recorder->records))
+		return;
+	if (recorder->conn)
+		post_records(recorder);
+	else
+		connect_within(recorder, CLOSE_WAIT_MS);
 }
 
 static void hook_free(struct runtime *rt)

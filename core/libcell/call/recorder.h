@@ -11,17 +11,24 @@
 /* A table remembers three quarters of so many addresses. Further ones take the slow way. */
 #define ADDRESSES_SIZE 1024
 
-/* What is known of an address. Open addressing; nothing is ever removed. */
+/* What is known of the address of a site or a name. */
+struct known {
+	const void *address;
+	unsigned needs; /* of a site: enum flag of measure.c */
+	/* Of a site whose only work is to count: the counter's name, while IS_SHARED. */
+	const char *counter;
+	struct records_entry *entry; /* of that counter, or of a name */
+};
+
+/* Open addressing; nothing is ever removed. */
 struct addresses {
-	const void *keys[ADDRESSES_SIZE];
-	union known {
-		unsigned needs;              /* of a site: enum flag of measure.c */
-		struct records_entry *entry; /* of a name */
-	} values[ADDRESSES_SIZE];
+	struct known places[ADDRESSES_SIZE];
 	size_t n;
 };
 
 struct recorder {
+	struct addresses sites, names[RECORDS_KINDS];
+
 	struct records *records;
 	int fd;           /* of RECORDS; negative if they cannot be shared */
 	bool is_shared;   /* the collector reads RECORDS */
@@ -40,8 +47,6 @@ struct recorder {
 	bool is_connecting, has_failed;
 	struct condition connected; /* or has failed to */
 	uint64_t next_try_ns;
-
-	struct addresses sites, names[RECORDS_KINDS];
 };
 
 /* The recorder of RT, made if need be. NULL without memory. */

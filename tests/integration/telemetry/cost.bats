@@ -3,13 +3,14 @@
 # why they are counted. The cells are those of `make bench-attributes`.
 #
 #   instructions, with the wrapper          measured (gcc 12, x86-64)
-#   a span                                  495
+#   a span                                  510
 #   a span that is not sampled              118
-#   a counter                                92
-#   a histogram                             275
+#   a counter                                78
+#   a histogram                             285
 #
-# The wrapper's own share is 30. Under valgrind a look at the clock takes about 55, and else 12.
+# The wrapper's own share is 28. Under valgrind a look at the clock takes about 55, and else 12.
 #
+# All five cannot be counted: coord and cache do work by the time that valgrind takes.
 # Bounds are about 10 % above. If you make one cheaper, lower its bound and its figure.
 # shellcheck disable=SC2034,SC2086,SC2154 # the helpers use $core; lists of words
 
@@ -44,8 +45,8 @@ cell_start() {
 	project_enter "$dir/$1" "$1"
 	sed "s/service(\"cost\")/service(\"$1\")/" "$CELL_TOP/tests/bench/attributes_cost.c" >"$1.c"
 	printf '[uses]\ncost = app ticket\nauth = ticket\ncache = app\ncoord = app\ntelemetry = app macro\n' >"$1.cell"
-	cellc $flags --features coord=off -Wno-missing-field-initializers -O2 -o "$1" "$1.c" "-L$CELL_BUILD/lib" -lcell-main -lcell
-	printf '#!/bin/sh\nCELL_WAKE=sleep exec %s "%s"\n' "$2" "$PWD/$1" >run.sh
+	cellc $flags -Wno-missing-field-initializers -O2 -o "$1" "$1.c" "-L$CELL_BUILD/lib" -lcell-main -lcell
+	printf '#!/bin/sh\ncd "%s"\nCELL_WAKE=sleep exec %s ./%s\n' "$PWD" "$2" "$1" >run.sh
 	printf '[cell]\nexec = run.sh\nready-timeout = 1m\n' >>"$1.cell"
 	chmod -R a+rx .
 	cell -q run "$1.cell"
@@ -64,20 +65,20 @@ calls() {
 	cell call --as ada --timeout 2m "$1" "$2" "{\"row\": $row, \"calls\": $4}" >/dev/null
 }
 
-# count CELL METHOD ROW: set $count to the instructions of the cell cost for one call
+# count ROW: set $count to the instructions of one call of the row's function
 count() {
-	calls "$@" 10
+	calls cost measure_alone "$1" 10
 	cell call cost list >"$dir/listed"
 	rm -f "$dir"/out/cost.*
-	calls "$@" $CALLS
+	calls cost measure_alone "$1" $CALLS
 	cell call cost list >"$dir/listed"
 	count=$(($(sed -n 's/^totals: //p' "$dir"/out/cost.*) / CALLS))
 }
 
-# adds MOST CELL METHOD ROW: the row takes at most MOST instructions more than $plain
+# adds MOST ROW: the row takes at most MOST instructions more than $plain
 adds() {
-	count "${@:2}"
-	echo "$4: $((count - plain)) instructions (at most $1)"
+	count "$2"
+	echo "$2: $((count - plain)) instructions (at most $1)"
 	# Less would mean that the attribute did not run.
 	[[ $((count - plain)) -gt 20 && $((count - plain)) -le $1 ]]
 }
@@ -86,20 +87,20 @@ adds() {
 	skip_unless_countable
 	[ "$(gcc -dumpversion)" = 12 ] || skip "NOTHING IS COUNTED: the bounds are those of gcc 12"
 	cells_start "valgrind -q --tool=callgrind --vgdb=no --dump-before=cell_run_cost_list \
-		--callgrind-out-file=\$(dirname \$0)/../out/cost"
-	count cost measure_alone 'no attribute'
+		--callgrind-out-file=../out/cost"
+	count 'no attribute'
 	plain=$count
-	adds 545 cost measure_alone 'telemetry::span'
-	adds 130 cost measure_alone 'the same, not sampled'
-	adds 102 cost measure_alone 'telemetry::counter'
-	adds 305 cost measure_alone 'telemetry::histogram'
+	adds 560 'telemetry::span'
+	adds 130 'the same, not sampled'
+	adds 86 'telemetry::counter'
+	adds 310 'telemetry::histogram'
 }
 
-# trace CELL FILTER: count its system calls in a file of its name, until the tracer ends
+# trace CELL: note its system calls in a file of its name, until the tracer ends
 trace() {
 	local pid
 	pid=$(node_pids "$1")
-	strace -f -qq -e "trace=$2" -o "$dir/out/$1" -p "$pid" 3>&- &
+	strace -f -qq -o "$dir/out/$1" -p "$pid" 3>&- &
 	tracers+=" $!"
 	until_so 20 grep -q '^TracerPid:[[:space:]]*[1-9]' "/proc/$pid/status"
 }
@@ -108,17 +109,19 @@ trace() {
 # Each time that it wakes another cell, that one makes system calls.
 @test "a busy caller of all five attributes causes under one system call in 100 calls" {
 	strace -o /dev/null true || skip "NOTHING IS COUNTED: strace is missing or not permitted"
-	cells_start ''
+	cells_start "strace -f -qq --seccomp-bpf -e 'trace=!/^(epoll_p?wait|write|preadv2)$' -o ../out/cost"
 	cell_start caller ''
 	calls caller flood 'all five, a hit' 1000
-	trace cost '!/^(epoll_p?wait|write|preadv2)$'
-	for cell in cache coord telemetry; do trace $cell all; done
-	calls caller flood 'all five, a hit' 100000
+	for cell in cache coord telemetry; do trace $cell; done
+	before=$(wc -l <"$dir/out/cost")
+	calls caller flood 'all five, a hit' 400000
 	kill $tracers
 	wait $tracers || true
 	tracers=
-	(cd "$dir/out" && grep -o '[a-z][a-z0-9_]*(' -- * | sort | uniq -c)
+	(cd "$dir/out" && wc -l -- *)
+	[ "$before" -gt 0 ]
+	[ -s "$dir/out/coord" ]
 	[ -s "$dir/out/telemetry" ]
-	[ "$(cat "$dir"/out/* | wc -l)" -lt 1000 ]
-	[ "$(cell telemetry --counts --json | jq '.spans + .dropped_by_programs')" = 101000 ]
+	[ $(($(cat "$dir"/out/* | wc -l) - before)) -lt 4000 ]
+	[ "$(cell telemetry --counts --json | jq '.spans + .dropped_by_programs')" = 401000 ]
 }
