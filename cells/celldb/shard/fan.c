@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
+#include <cell/memoized.h>
 #include <stdlib.h>
 
 /* A lane that has queued so much waits until its queue is empty. */
@@ -70,6 +71,8 @@ static int lane_serve(struct lane *lane, struct cell_call *call)
 
 	if (left_ns != UINT64_MAX)
 		call = cell_within_ms(call, left_ns / 1000000 + 1);
+	if (cell_call_value(lane->fan->call, CELL_MEMOIZED_WATCH))
+		call = cell_with_value(call, CELL_MEMOIZED_WATCH, "1");
 	lane->request.sink = &lane->sink;
 	lane->request.out = cell_arena_calloc(cell_arena(call), 1, operation->out->size);
 	if (!lane->request.out)

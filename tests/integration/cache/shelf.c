@@ -10,7 +10,7 @@ struct [[cell::message, db::table, cache::table("1h")]] book {
 	int64_t cents;
 #ifdef MIGRATED
 	[[db::computed(cents * 3)]] int64_t gross;
-#elif !defined(ONLY_BOOKS)
+#else
 	[[db::computed(cents * 2)]] int64_t gross;
 #endif
 };
