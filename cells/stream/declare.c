@@ -1,5 +1,6 @@
 /* A release, a build, the start of a program and its first publish declare topics and groups.
  */
+#include "follow.h"
 #include "holders.h"
 #include "raft.h"
 #include "secrecy.h"
@@ -366,6 +367,7 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 	task_lock_release(&self->catalog);
 	topic = r == 0 && !how->only_checks ? topic_find(self, in->name) : NULL;
 	if (topic) {
+		follows_review(self);
 		move_start(self, call, topic);
 		survey_ask(self, SURVEY_NOW);
 	}

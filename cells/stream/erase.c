@@ -1,5 +1,6 @@
 #include "erase.h"
 
+#include "follow.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -164,6 +165,7 @@ static int topic_erase(struct cell_call *call, void *userdata)
 		return r;
 	if (topic_find(self, topic->name) == topic)
 		r = catalog_remove(self, call, topic, NULL);
+	follows_review(self);
 	if (r == 0)
 		r = stores_erase(self, call, topic, topic->name, topic->name);
 	task_lock_release(&self->catalog);

@@ -1,4 +1,5 @@
 /* stream::topic, ::subscribe and ::publish. The generated code calls client/topic.c. */
+#include "answer.h"
 #include "stream.h"
 
 #include <cell/internal/encode.h>
@@ -319,9 +320,11 @@ static int topic_check(struct cell_macro_work *work, const struct macro_attribut
 }
 
 static int topic_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
-		      const void *)
+		      const void *arguments)
 {
-	return use_plan(work, mine, NULL)
+	const struct topic_arguments *it = arguments;
+
+	return use_plan(work, mine, NULL) ?: answer_remember(it->name, it->declared)
 		       ?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_publish",
 					   cell_macro_declaration(work)->name);
 }
@@ -366,6 +369,14 @@ static int publish_check(struct cell_macro_work *work, const struct macro_attrib
 		return refuse_argument(work, mine, "key",
 				       "the stream::topic of the reply names the key");
 	return topic_read(work, mine, it, NULL);
+}
+
+static int publish_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const void *arguments)
+{
+	const struct topic_arguments *it = arguments;
+
+	return use_plan(work, mine, NULL) ?: answer_remember(it->name, it->declared);
 }
 
 static int publish_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -590,7 +601,7 @@ static const struct cell_kit_macro macros[] = {
 	  .wrapper = { CELL_ORDER_TRANSACTION + 900,
 		       .after = "cell_topic_after_$NOUN$($CALL$, $RESULT$, $REPLY$)" },
 	  .check = publish_check,
-	  .plan = use_plan,
+	  .plan = publish_plan,
 	  .expand = publish_expand },
 	{ 0 },
 };
@@ -601,5 +612,7 @@ const struct cell_kit stream_kit = {
 	.prototypes = prototypes,
 	.link = "-lcell-stream",
 	.calls = "stream",
-	.provider = { .provision = provision, .comes_before = comes_before },
+	.provider = { .query = answer_query,
+		      .provision = provision,
+		      .comes_before = comes_before },
 };

@@ -1,4 +1,5 @@
 #include "core.cell.h"
+#include "follow.h"
 #include "gateway.cell.h"
 #include "kv.cell.h"
 #include "raft.h"
@@ -63,6 +64,7 @@ void mode_end_alone(struct stream *self, struct cell_call *call)
 	if (!self->is_alone)
 		return;
 	self->is_alone = false;
+	follows_review(self);
 	topics_walk(topic, self)
 		if (topic->declared.settings->is_replicated) {
 			raft_sync(self->raft);

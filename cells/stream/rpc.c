@@ -2,6 +2,7 @@
 #include "backup.h"
 #include "checks.h"
 #include "deliver.cell.h"
+#include "follow.h"
 #include "metrics.h"
 #include "raft.h"
 #include "stream.h"
@@ -357,6 +358,7 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		.declare = declare,
 		.topics = report_topics,
 		.lag = report_lag,
+		.follow = follow_serve,
 		.tail = tail,
 		.seek = seek,
 		.redrive = redrive,
