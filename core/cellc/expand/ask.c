@@ -295,6 +295,36 @@ static void ask_plans(struct work *w, struct asked *asked)
 	asked->n = left;
 }
 
+static bool is_wanted(const struct asked *asked, const struct macro_declared *declared)
+{
+	for (const struct macro_plan *plan = asked->plans; plan < asked->plans + asked->n;
+	     plan++)
+		for (size_t i = 0; i < plan->n_wants; i++)
+			if (strcmp(plan->wants[i].ns, declared->ns) == 0 &&
+			    strcmp(plan->wants[i].key, declared->name) == 0)
+				return true;
+	return false;
+}
+
+/*
+ * A provider knows what is not yet provisioned only from its plans. So a declaration whose
+ * answer is in the lock is planned again if another one will ask for it.
+ */
+static void plan_wanted(struct work *w, const struct asked *asked)
+{
+	for (const struct item *item = w->items; item < w->items + w->n_items; item++) {
+		const struct macro_plan_request *request = &item->prepared.request;
+		struct cell_error ignored;
+		struct macro_plan plan;
+
+		if (!item->is_there || lookup_unreachable(item))
+			continue;
+		for (size_t i = 0; i < item->answer.code.n_declared; i++)
+			if (is_wanted(asked, &item->answer.code.declared[i]))
+				session_plan(w->session, &request, 1, &plan, &ignored);
+	}
+}
+
 /* Those whose plan or request has changed stay in ASKED, to be planned again. */
 static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 {
@@ -356,8 +386,10 @@ static void ask_some(struct work *w, bool is_query)
 	}
 	for (int attempt = 1; asked.n > 0 && w->err == 0; attempt++) {
 		ask_plans(w, &asked);
-		if (w->err == 0)
-			ask_texts(w, &asked, attempt >= ATTEMPTS);
+		if (w->err < 0)
+			return;
+		plan_wanted(w, &asked);
+		ask_texts(w, &asked, attempt >= ATTEMPTS);
 	}
 }
 
