@@ -13,6 +13,7 @@
 struct use {
 	const char *topic;
 	bool publishes, subscribes;
+	bool preloads; /* each instance follows the topic on its own node */
 	bool has_mode; /* the program names it, or the topic follows an aggregate's events */
 };
 
@@ -41,8 +42,24 @@ static int use_add(struct cell_call *call, struct uses *uses, struct use use)
 		return cell_append(call, uses->n, uses->at, use);
 	known->publishes |= use.publishes;
 	known->subscribes |= use.subscribes;
+	known->preloads |= use.preloads;
 	known->has_mode |= use.has_mode;
 	return 0;
+}
+
+static int preload_read(struct cell_call *call, const struct ops_declaration *item,
+			struct uses *uses)
+{
+	struct stream_following following;
+	int err = declaration_decode(cell_arena(call), item, &stream_following_type, &following,
+				     cell_error_slot(call));
+
+	if (err)
+		return err;
+	return use_add(call, uses,
+		       (struct use){ .topic = following.topic,
+				     .subscribes = true,
+				     .preloads = true });
 }
 
 static int item_read(struct cell_call *call, const struct ops_declaration *item,
@@ -64,6 +81,8 @@ static int item_read(struct cell_call *call, const struct ops_declaration *item,
 		use.has_mode = true;
 		return use_add(call, uses, use);
 	}
+	if (strcmp(item->cell, "cache") == 0 && starts_with(item->name, "preload "))
+		return preload_read(call, item, uses);
 	if (!declares_topic(item))
 		return 0;
 	err = declaration_decode(arena, item, &stream_topic_type, &topic,
@@ -313,12 +332,14 @@ static const char *problem_find(const struct check *check, const struct use *use
 
 	if (use->publishes && check->is_spread)
 		return "the instances would not share it";
+	if (use->preloads && check->is_spread)
+		return "not all instances would preload from it";
 	for (size_t i = 0; i < check->mesh.n_nodes; i++) {
 		const struct stream_node_view *view = &check->mesh.nodes[i];
 		const struct stream_topic_info *topic = view_topic(view, use->topic);
 		const char *node = NULL;
 
-		if (topic && use->subscribes && !check->serves_mesh)
+		if (topic && use->subscribes && (use->preloads || !check->serves_mesh))
 			node = node_of(check, topic->program);
 		if (node)
 			return cell_arena_printf(arena, "%s publishes on %s", topic->program,
