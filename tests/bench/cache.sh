@@ -8,7 +8,8 @@ usage() {
 usage: O=BUILD tests/bench/cache.sh [-h] [-q]
 
 Prints the median time of a hit in the process, of one in the cell and of a Redis GET, for a
-caller that does nothing else. Then the hit rates of the cell's store and of Redis in equal memory.
+caller that does nothing else. The same for a table's get, with and without cache::table.
+Then the hit rates of the cell's store and of Redis in equal memory.
 
   -q   a few calls: do the programs work?
 TXT
@@ -35,6 +36,7 @@ command -v redis-server >/dev/null || { echo "cache.sh: install redis-server" >&
 trap 'set +e; [ -z "${redis:-}" ] || { kill "$redis"; wait "$redis"; }; node_stop' EXIT
 node_start
 cell -q run cache
+cell -q run celldb
 cd "$dir"
 redis-server --port 0 --unixsocket "$dir/redis" --save '' --maxmemory-policy allkeys-lfu >/dev/null &
 redis=$!
@@ -46,6 +48,7 @@ cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o hits cache_hits.c "$O"/lib/lib
 	-lev -lm -lpthread $(pkg-config --cflags --libs libprotobuf-c libsodium hiredis)
 echo "cache: $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 ./hits process redis "${size[0]}"
+./hits table redis "${size[1]}"
 cell -q cache flush
 CELL_CACHE_PROCESS_KIB=0 ./hits cell redis "${size[1]}"
 ./hits zipf redis "${size[2]}"

@@ -1,5 +1,5 @@
 /*
- * cache_hits process|cell SOCKET CALLS, and cache_hits zipf SOCKET REQUESTS: see cache.sh.
+ * cache_hits process|cell|table SOCKET CALLS, and cache_hits zipf SOCKET REQUESTS: see cache.sh.
  * SOCKET is that of an empty Redis.
  */
 #include "store.h"
@@ -19,6 +19,13 @@
 
 struct [[cell::message]] product_id { uint64_t id; };
 struct [[cell::message]] product { uint64_t id; const char *name; int64_t cents; };
+
+struct [[db::table]] plain { [[db::key]] uint64_t id; const char *name; int64_t cents; };
+struct [[db::table, cache::table("1h")]] cached {
+	[[db::key]] uint64_t id;
+	const char *name;
+	int64_t cents;
+};
 
 static struct cell_call *root;
 static redisContext *redis;
@@ -51,15 +58,37 @@ static int reply_type(void *reply)
 
 /* --- the time of a hit --- */
 
-static void call_cache(unsigned i)
+static inline void memory_reuse(unsigned i)
 {
 	static struct cell_arena_mark mark;
-	struct product product;
 
 	if (i == 0)
 		mark = cell_mark(root);
 	else if (i % 16 == 0)
 		cell_rewind(root, mark);
+}
+
+static void call_plain_get(unsigned i)
+{
+	struct plain row;
+
+	memory_reuse(i);
+	must(plain_get(root, i % 128, &row) == 0, "a get has failed");
+}
+
+static void call_cached_get(unsigned i)
+{
+	struct cached row;
+
+	memory_reuse(i);
+	must(cached_get(root, i % 128, &row) == 0, "a get has failed");
+}
+
+static void call_cache(unsigned i)
+{
+	struct product product;
+
+	memory_reuse(i);
 	must(show(root, &(struct product_id){ i % 128 }, &product) == 0, "a call has failed");
 }
 
@@ -103,6 +132,25 @@ static void hits(bool is_in_process, unsigned n)
 	printf("a hit in the cell               %8.0f ns\n", ns);
 	printf("a Redis GET on a Unix socket    %8.0f ns, %.1f times as long (target: 10)\n",
 	       redis_ns, redis_ns / ns);
+}
+
+static void table_gets(unsigned n)
+{
+	struct plain plain[128];
+	struct cached cached[128];
+	double plain_ns, cached_ns;
+
+	for (unsigned i = 0; i < 128; i++) {
+		plain[i] = (struct plain){ .id = i, .name = "green tea", .cents = 450 };
+		cached[i] = (struct cached){ .id = i, .name = "green tea", .cents = 450 };
+	}
+	must(plain_put_all(root, plain, 128) == 0 && cached_put_all(root, cached, 128) == 0,
+	     "a put has failed");
+	plain_ns = median_ns(call_plain_get, n);
+	cached_ns = median_ns(call_cached_get, n);
+	printf("a get with cache::table         %8.0f ns\n", cached_ns);
+	printf("a get without it                %8.0f ns, %.1f times as long (target: 10)\n",
+	       plain_ns, plain_ns / cached_ns);
 }
 
 /* --- hit rates --- */
@@ -218,6 +266,8 @@ int main(int argc, char **argv)
 	must(redis && !redis->err, "no Redis");
 	if (strcmp(argv[1], "zipf") == 0)
 		zipf((unsigned)atoi(argv[3]));
+	else if (strcmp(argv[1], "table") == 0)
+		table_gets((unsigned)atoi(argv[3]));
 	else
 		hits(strcmp(argv[1], "process") == 0, (unsigned)atoi(argv[3]));
 	redisFree(redis);
