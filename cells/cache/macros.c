@@ -1,5 +1,7 @@
-/* cache::memoize and cache::invalidate. client/function.h has what their code calls. */
+/* The kit, with cache::memoize and ::invalidate. client/function.h has what the code calls.
+ */
 #include "client/function.h"
+#include "macro_preload.h"
 #include "macro_table.h"
 #include "state.h"
 #include "until.h"
@@ -318,6 +320,13 @@ static const struct cell_kit_argument table_arguments[] = {
 	{ 0 },
 };
 
+static const struct cell_kit_argument preload_arguments[] = {
+	{ "when", CELL_KIT_TEXT, CELL_KIT_INTO(struct preload_arguments, topic),
+	  .is_positional = true, .is_required = true, .min = 1, .max = 128,
+	  .doc = "the topic; its messages have the inputs or the key, by name" },
+	{ 0 },
+};
+
 static const struct cell_kit_macro macros[] = {
 	{ .name = "memoize",
 	  .doc = "Keeps the function's results, by its arguments and its user.\n"
@@ -343,6 +352,15 @@ static const struct cell_kit_macro macros[] = {
 	  .check = table_check,
 	  .plan = table_plan,
 	  .expand = table_expand },
+	{ .name = "preload",
+	  .doc = "Fills an entry in each process, when a topic has a message.\n"
+		 "It stands beside cache::memoize or cache::table.",
+	  .arguments = preload_arguments,
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION) | CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .is_repeatable = true,
+	  .check = preload_check,
+	  .plan = preload_plan,
+	  .expand = preload_expand },
 	{ 0 },
 };
 
@@ -356,4 +374,5 @@ const struct cell_kit cache_kit = {
 		"int cell_cache_invalidate(struct cell_call *, int, const char *, ...);\n",
 	.link = "-lcell-cache",
 	.calls = "cache",
+	.provider = { .provision = preload_provision },
 };

@@ -65,6 +65,7 @@ static void on_health(struct cell_call *call, void *userdata)
 	struct cache *cache = userdata;
 	const char *reason = redis_trouble(cache->redis);
 	const char *peer = reason ? NULL : relay_trouble(cache, &reason);
+	const struct session *session = sessions_trouble(cache);
 	char text[CELL_ERROR_TEXT_MAX] = "";
 
 	if (peer)
@@ -77,6 +78,11 @@ static void on_health(struct cell_call *call, void *userdata)
 			       "Redis at %.60s is not used: %.100s; repair it, or run "
 			       "`cell cache redis --off`",
 			       getenv(SETTING_REDIS), reason);
+	else if (session)
+		(void)snprintf(text, sizeof text,
+			       "%.30s cannot preload %.50s: %.90s; run `cell logs %.30s`",
+			       session->scope->name, session->preload, session->trouble,
+			       session->scope->name);
 	cell_set_health(call, text);
 }
 

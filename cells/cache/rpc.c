@@ -303,6 +303,16 @@ static int report(struct cell_call *call, void *self, const struct cache_changes
 	return 0;
 }
 
+static int tell(struct cell_call *call, void *self, const struct cache_tally *in)
+{
+	struct session *session = session_find(self, in->session);
+
+	if (!session)
+		return no_session(call);
+	session_tell(session, in);
+	return 0;
+}
+
 static int invalidate(struct cell_call *call, void *self, const struct cache_tags *in)
 {
 	struct cache *cache = self;
@@ -361,6 +371,7 @@ const struct cache_handlers cache_handlers = {
 	.put = put,
 	.join = join,
 	.report = report,
+	.tell = tell,
 	.invalidate = invalidate,
 	.relay = relay,
 	.describe = describe,

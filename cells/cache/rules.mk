@@ -3,5 +3,7 @@ cache_HEADERS := hiredis/async.h
 cache_DEBS := libhiredis-dev
 # The store and the flights are those of the run-time library.
 cache_ARCHIVES := $(O)/lib/libcell-cache.a
+# A preload follows its topic.
+cache_CLIENT_USES := stream
 cache_IMPURE := redis relay scope sessions
-cache_MAX_KIB := 700
+cache_MAX_KIB := 1020

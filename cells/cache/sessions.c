@@ -4,7 +4,11 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
+
+/* Health shows a failed preload for so long, unless a later one works. */
+#define TROUBLE_MS 60000
 
 /* The first half goes to the process, and the second stays here. */
 static void keys_derive(const struct cache *cache, const struct scope *scope,
@@ -154,4 +158,30 @@ void session_report(struct cache *cache, struct session *session,
 		table->era = 0;
 		table_leave(session, i);
 	}
+}
+
+void session_tell(struct session *session, const struct cache_tally *in)
+{
+	session->scope->usage.process_hits += in->hits;
+	session->scope->usage.misses += in->misses;
+	if (*in->trouble) {
+		(void)snprintf(session->preload, sizeof session->preload, "%s", in->preload);
+		(void)snprintf(session->trouble, sizeof session->trouble, "%s", in->trouble);
+		session->troubled_until_ms = memo_now_ms() + TROUBLE_MS;
+	} else if (strcmp(in->preload, session->preload) == 0) {
+		session->troubled_until_ms = 0;
+	}
+}
+
+const struct session *sessions_trouble(const struct cache *cache)
+{
+	for (const struct hash_link *link = NULL;
+	     (link = hash_each(&cache->sessions, link));) {
+		const struct session *session =
+			cell_container_of(link, const struct session, link);
+
+		if (memo_now_ms() < session->troubled_until_ms)
+			return session;
+	}
+	return NULL;
 }

@@ -51,6 +51,9 @@ struct session {
 	uint8_t key[CELL_DIGEST_BYTES]; /* makes a process's keys the cell's */
 	struct watched *tables[64];
 	size_t n_tables;
+	/* Its last preload that has failed. */
+	char preload[160], trouble[CELL_ERROR_TEXT_MAX];
+	uint64_t troubled_until_ms;
 };
 
 struct cache {
@@ -103,6 +106,9 @@ int session_join(struct cell_call *call, struct cache *cache, struct session *se
 		 const struct cache_watcher *in, struct cache_point *out);
 void session_report(struct cache *cache, struct session *session,
 		    const struct cache_changes *in);
+void session_tell(struct session *session, const struct cache_tally *in);
+/* A session whose preload fails, or NULL. */
+const struct session *sessions_trouble(const struct cache *cache);
 
 /* --- relay.c --- */
 

@@ -60,3 +60,30 @@ struct cell_cache_table {
 /* The `get` of that getter. */
 int cell_cache_get(struct cell_call *call, const void *record, const void *row, void *ret_row,
 		   uint64_t *ret_version);
+
+#define CELL_CACHE_INPUTS_MAX 64
+
+/* One cache::preload. */
+struct cell_cache_preload {
+	const char *topic, *name;
+	/* The cached table; or with `run`, only the size and the columns of its INPUTS. */
+	const struct cell_table *inputs;
+	int (*run)(struct cell_call *call, void *self, const void *inputs);
+};
+
+/* Follow the topic of RECORD, as long as CALL's loop runs. SELF is for its `run`. Waits. */
+int cell_cache_preload_start(struct cell_call *call, const void *record, void *self);
+
+/* What proto/stream.proto calls the KIND of an input. */
+static inline const char *cell_cache_input_kind(enum cell_column_kind kind)
+{
+	static const char *const names[CELL_COLUMN_MESSAGE + 1] = {
+		[CELL_COLUMN_BOOL] = "bool",     [CELL_COLUMN_INT32] = "int32",
+		[CELL_COLUMN_UINT32] = "uint32", [CELL_COLUMN_INT64] = "int64",
+		[CELL_COLUMN_UINT64] = "uint64", [CELL_COLUMN_TEXT] = "string",
+		[CELL_COLUMN_CHARS] = "string",  [CELL_COLUMN_BYTES] = "bytes",
+		[CELL_COLUMN_BLOCK] = "bytes",
+	};
+
+	return names[kind];
+}

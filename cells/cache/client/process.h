@@ -52,6 +52,7 @@ struct memo {
 	uint64_t hits,
 		misses;    /* that the cell has not heard of; it sees those of functions */
 	uint64_t position; /* in the session's news */
+	uint64_t told_at_ms; /* of the last tally */
 	uint64_t heard_bytes;
 	uint64_t tickets;
 	struct memo_feed news;
@@ -82,6 +83,8 @@ void memo_close(struct memo *memo, struct cell_call *call);
 bool memo_settle(struct memo *memo, struct cell_call *call);
 /* Wait until the session's news have reached POSITION. */
 bool memo_reach(struct memo *memo, struct cell_call *call, uint64_t position);
+/* Send TALLY to the cell, with the hits and misses so far. Keeps CALL's error. */
+void memo_tell(struct memo *memo, struct cell_call *call, struct cache_tally *tally);
 /* Drop the entries and computations of this process that depend on NAME. */
 void memo_forget(struct memo *memo, uint64_t name);
 

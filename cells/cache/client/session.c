@@ -200,6 +200,22 @@ bool memo_reach(struct memo *memo, struct cell_call *call, uint64_t position)
 	return memo->session == session;
 }
 
+static int tally_post(struct cell_call *call, void *tally)
+{
+	(void)cache_tell_post(cell_within_ms(call, MEMO_ANSWER_MS), tally);
+	return 0;
+}
+
+void memo_tell(struct memo *memo, struct cell_call *call, struct cache_tally *tally)
+{
+	tally->session = memo->session;
+	tally->hits = memo->hits;
+	tally->misses = memo->misses;
+	memo->hits = memo->misses = 0;
+	memo->told_at_ms = memo_now_ms();
+	(void)cell_call_apart(call, tally_post, tally);
+}
+
 /* --- hearing in time ------------------------------------------------------------------- */
 
 static void settled(struct cell_call *, void *userdata)

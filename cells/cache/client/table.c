@@ -11,6 +11,8 @@
 
 /* So often a caller waits for another's read, if the row keeps changing. */
 #define ROUNDS 3
+/* The cell hears of hits and misses at most so often. */
+#define TELL_MS 1000
 
 struct read {
 	struct memo *memo;
@@ -59,6 +61,8 @@ static bool read_begin(struct read *read, struct cell_call *call, const void *ro
 	if (!memo || !memo_open(memo, call))
 		return false;
 	read->losses = memo->losses;
+	if ((memo->hits || memo->misses) && memo_now_ms() >= memo->told_at_ms + TELL_MS)
+		memo_tell(memo, call, &(struct cache_tally){ 0 });
 	if (!memo_watch(memo, call, read->table->name, names) || !names->n)
 		return false;
 	read->watch = memo_watch_find(memo, names->items[0]);

@@ -29,6 +29,7 @@ note() { member_of text "$a" --timeout=2s shelf read_note "{\"id\": $1, \"word\"
 	until_so 20 holds none "$a" 1
 	run -3 cell call "$a" shelf get '{"id": 1}'
 	[[ $output == *"no book with id 1"* ]]
+	until_so 20 eval 'cents $a 1 && cell cache --json | jq -e ".cells[0] | .process_hits > 0 and .misses > 0"'
 }
 
 @test "a transaction asks the database" {
@@ -125,4 +126,17 @@ refused() {
 		'struct [[db::table, cache::table]] x { [[db::key]] double id; };'
 	refused ttl 'struct [[db::table, cache::table("soon")]] x { [[db::key]] int32_t id; };'
 	refused cache::table '[[cache::table]] int f(struct cell_call *) { return 0; }'
+}
+
+@test "rows follow a test's clock, an error is not kept, and a lock asks the database" {
+	compile_setup
+	node_start 'test = yes'
+	project_enter "$dir/tested" tested
+	cp "$BATS_TEST_DIRNAME/tested.c" "$CELL_TOP/tests/integration/resilience/expect.h" .
+	status=0
+	cellc --start $flags -DCELL_TEST -o tested tested.c $libs || status=$?
+	cell -q run consensus
+	./tested || status=$?
+	node_stop
+	return $status
 }
