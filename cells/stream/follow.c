@@ -24,7 +24,7 @@ struct follow {
 	struct log *log;
 	unsigned generation; /* of the log */
 	const struct schema_message *type;
-	bool has_waited; /* for the topic's schema */
+	unsigned waited_ms; /* for the topic's schema */
 };
 
 static struct list follows = { &follows, &follows };
@@ -56,11 +56,10 @@ static int schema_await(struct follow *follow)
 {
 	int r = 0;
 
-	for (unsigned ms = 0; !follow->has_waited && ms < SCHEMA_WAIT_MS;
-	     ms += SCHEMA_POLL_MS)
-		if (r == 0 && !follow->topic->type)
-			r = cell_sleep_ms(follow->call, SCHEMA_POLL_MS);
-	follow->has_waited = true;
+	while (r == 0 && !follow->topic->type && follow->waited_ms < SCHEMA_WAIT_MS) {
+		r = cell_sleep_ms(follow->call, SCHEMA_POLL_MS);
+		follow->waited_ms += SCHEMA_POLL_MS;
+	}
 	if (r < 0 || follow->topic->type)
 		return r;
 	return cell_refuse(follow->call, CELL_FAILED_PRECONDITION,

@@ -12,10 +12,13 @@
 #include <stdlib.h>
 
 #define RUN_MS         30000
-#define LOG_MS         10000 /* between two lines about failures */
+#define LOG_MS         10000
 #define RUNNING_MAX    8
 #define PAUSE_FIRST_MS 100
 #define PAUSE_MAX_MS   2000
+
+/* What has failed. The log has one line for each in LOG_MS, so none hides another. */
+enum stage { STAGE_TOPIC, STAGE_MESSAGE, STAGE_RUN, STAGES };
 
 struct preload {
 	struct preload *next;
@@ -24,7 +27,7 @@ struct preload {
 	void *self;
 	struct memo_waiters changed; /* the first attempt is over, or a run has ended */
 	unsigned n_running;
-	uint64_t quiet_until_ms; /* in the log */
+	uint64_t quiet_until_ms[STAGES]; /* in the log */
 	bool has_tried, has_trouble;
 	struct cell_table inputs; /* numbered as the stream's values have them */
 	struct cell_column columns[];
@@ -51,33 +54,46 @@ static const struct cell_slot slot = { sizeof(struct preload *), .is_shared = tr
 
 /* --- failures -------------------------------------------------------------------------- */
 
-/* REASON is "" when it works again. */
-static void trouble_set(struct preload *preload, struct cell_call *call, const char *reason)
+/* For the cell's health. REASON is "" when it works again. */
+static void trouble_tell(struct preload *preload, struct cell_call *call, const char *reason)
 {
-	const struct cell_cache_preload *declared = preload->declared;
-	char what[CELL_ERROR_TEXT_MAX], quoted[CELL_ERROR_TEXT_MAX];
+	char what[CELL_ERROR_TEXT_MAX];
 	struct cache_tally tally = { .preload = what, .trouble = reason };
 
 	if (!*reason && !preload->has_trouble)
 		return;
-	if (*reason && memo_now_ms() >= preload->quiet_until_ms) {
-		preload->quiet_until_ms = memo_now_ms() + LOG_MS;
-		cell_log(CELL_LOG_WARN, "cache", "preload_failed",
-			 "name=%s topic=%s reason=\"%s\"", declared->name, declared->topic,
-			 cell_log_quote(quoted, sizeof quoted, reason));
-	}
 	preload->has_trouble = *reason;
-	(void)snprintf(what, sizeof what, "%s on %s", declared->name, declared->topic);
+	(void)snprintf(what, sizeof what, "%s on %s", preload->declared->name,
+		       preload->declared->topic);
 	if (memo_open(preload->memo, call))
 		memo_tell(preload->memo, call, &tally);
 }
 
-static void error_note(struct preload *preload, struct cell_call *call, int err)
+static void trouble_note(struct preload *preload, struct cell_call *call, enum stage stage,
+			 const char *reason)
+{
+	char quoted[CELL_ERROR_TEXT_MAX];
+
+	if (memo_now_ms() >= preload->quiet_until_ms[stage]) {
+		preload->quiet_until_ms[stage] = memo_now_ms() + LOG_MS;
+		cell_log(CELL_LOG_WARN, "cache", "preload_failed",
+			 "name=%s topic=%s reason=\"%s\"", preload->declared->name,
+			 preload->declared->topic,
+			 cell_log_quote(quoted, sizeof quoted, reason));
+	}
+	trouble_tell(preload, call, reason);
+}
+
+/* A task that is cancelled has not failed. */
+static void error_note(struct preload *preload, struct cell_call *call, enum stage stage,
+		       int err)
 {
 	const struct cell_error error = *cell_error(call);
 	const bool has_text = error.code == err && error.text[0];
 
-	trouble_set(preload, call, has_text ? error.text : cell_status_name(err));
+	if (!cell_call_is_cancelled(call))
+		trouble_note(preload, call, stage,
+			     has_text ? error.text : cell_status_name(err));
 }
 
 /* --- one message ----------------------------------------------------------------------- */
@@ -110,9 +126,9 @@ static void run_task(struct cell_call *call, void *userdata)
 	if (memo_open(preload->memo, call))
 		r = fill(run, cell_within_ms(call, RUN_MS));
 	if (r == 0 || r == CELL_NOT_FOUND)
-		trouble_set(preload, call, "");
-	else if (!cell_call_is_cancelled(call))
-		error_note(preload, call, r);
+		trouble_tell(preload, call, "");
+	else
+		error_note(preload, call, STAGE_RUN, r);
 	cell_idle_end(call);
 	preload->n_running--;
 	memo_wake(&preload->changed, 0);
@@ -151,7 +167,7 @@ static void tried(struct preload *preload)
 	memo_wake(&preload->changed, 0);
 }
 
-/* Returns why it has ended. If it was open, *PAUSE_MS begins anew. */
+/* Returns why it has ended. If it was open for a while, *PAUSE_MS begins anew. */
 static int follow(struct preload *preload, struct cell_call *call, uint64_t *pause_ms)
 {
 	struct stream_field fields[CELL_CACHE_INPUTS_MAX];
@@ -160,6 +176,7 @@ static int follow(struct preload *preload, struct cell_call *call, uint64_t *pau
 						  .fields = fields };
 	struct stream_follow_cursor cursor;
 	const struct stream_followed *item;
+	uint64_t steady_at_ms = UINT64_MAX;
 
 	for (size_t i = 0; i < request.n_fields; i++)
 		fields[i] = (struct stream_field){ .path = preload->columns[i].name,
@@ -167,18 +184,20 @@ static int follow(struct preload *preload, struct cell_call *call, uint64_t *pau
 							   preload->columns[i].kind) };
 	cursor = stream_follow(call, &request);
 	if (stream_follow_next(&cursor)) {
-		*pause_ms = PAUSE_FIRST_MS;
-		trouble_set(preload, call, "");
+		steady_at_ms = memo_now_ms() + PAUSE_MAX_MS;
+		trouble_tell(preload, call, "");
 		tried(preload);
 	}
 	while ((item = stream_follow_next(&cursor))) {
 		const int r = *item->trouble ? 0 : run_start(preload, call, item);
 
 		if (*item->trouble)
-			trouble_set(preload, call, item->trouble);
-		else if (r < 0 && !cell_call_is_cancelled(call))
-			error_note(preload, call, r);
+			trouble_note(preload, call, STAGE_MESSAGE, item->trouble);
+		else if (r < 0)
+			error_note(preload, call, STAGE_RUN, r);
 	}
+	if (memo_now_ms() >= steady_at_ms)
+		*pause_ms = PAUSE_FIRST_MS;
 	return stream_follow_end(&cursor) ?: CELL_UNAVAILABLE;
 }
 
@@ -194,8 +213,8 @@ static void follow_task(struct cell_call *call, void *userdata)
 		const int r = follow(preload, call, &pause_ms);
 
 		tried(preload);
-		if (pause_ms == PAUSE_MAX_MS && !cell_call_is_cancelled(call))
-			error_note(preload, call, r);
+		if (pause_ms == PAUSE_MAX_MS)
+			error_note(preload, call, STAGE_TOPIC, r);
 		cell_rewind(call, mark);
 		if (cell_sleep_ms(call, pause_ms) < 0)
 			break;

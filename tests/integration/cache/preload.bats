@@ -27,7 +27,7 @@ health_has() { [[ $(cell health cache 2>&1) == *"$1"* ]]; }
 		until_so 20 is_warm 10 "$at" 1
 		run ! is_warm 20 "$at" 2
 		# With the cell stopped, only the process can have it.
-		stopped cache cell call "$at" --timeout=2s lobby profile '{"id": 1}'
+		until_so 20 stopped cache cell call "$at" --timeout=500ms lobby profile '{"id": 1}'
 	done
 	[ "$(logged 'event=computes id=1')" = 1 ]
 	[ "$(logged 'event=greets name=ada id=1')" = 1 ]
@@ -54,6 +54,13 @@ health_has() { [[ $(cell health cache 2>&1) == *"$1"* ]]; }
 	cell enable stream
 	until_so 30 cell health cache
 	until_so 20 eval 'log_in 3 eve && is_warm 30 $a 3 && is_warm 30 $b 3'
+}
+
+@test "a process that falls far behind skips to the end, and says so" {
+	flood() { yes '{"id": 1, "name": "ada"}' | head -n 30000 | cell stream publish logins; }
+	stopped lobby flood
+	until_so 60 eval 'cell logs -n 0 lobby | grep -q "event=preload_failed.*has skipped"'
+	until_so 60 eval 'log_in 2 ada && is_warm 20 $a 2'
 }
 
 @test "a cell that is no reader of the topic gets no message" {

@@ -65,8 +65,11 @@ note() { member_of text "$a" --timeout=2s shelf read_note "{\"id\": $1, \"word\"
 
 @test "a row ends at its time, also if no watch tells of that" {
 	book 6 1
-	cell db put note book=6 reader=ada text=soon until="$(date -u -d '4 seconds' +%FT%TZ)"
-	[ "$(note 6 ada)" = soon ]
+	put_and_get() {
+		cell db put note book=6 reader=ada text=soon until="$(date -u -d '3 seconds' +%FT%TZ)"
+		prints soon note 6 ada && stopped celldb prints soon note 6 ada
+	}
+	until_so 30 put_and_get
 	stopped celldb until_so 20 eval '[[ $(note 6 ada) == *DEADLINE_EXCEEDED* ]]'
 	until_so 20 prints none note 6 ada
 }

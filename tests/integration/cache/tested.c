@@ -43,6 +43,13 @@ int main(void)
 	gets_fail(false);
 	EXPECT(get(call, "other") == CELL_NOT_FOUND);
 
+	/* A write that is refused may have been based on an old row. */
+	test_fail("celldb", "commit", CELL_ABORTED, 1);
+	EXPECT(ticket_put(call, &(struct ticket){ .code = "other" }) == CELL_ABORTED);
+	gets_fail(true);
+	EXPECT(get(call, "other") == CELL_DATA_LOSS);
+	gets_fail(false);
+
 	EXPECT(test_advance("11m") == 0);
 	EXPECT(get(call, "soon") == CELL_NOT_FOUND);
 	gets_fail(true);
