@@ -3,6 +3,7 @@
 #include "tls.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/sendfile.h>
@@ -40,6 +41,8 @@ static size_t offer(struct conn *conn, const uint8_t *bytes, size_t len)
 	}
 	return conn->is_closing ? len : taken;
 }
+
+static_assert(QUEUE_MAX >= 4 * TLS_RECORD_MAX, "tls_recv() keeps nothing back");
 
 static void receive(struct conn *conn)
 {

@@ -362,6 +362,27 @@ static int on_hello(gnutls_session_t gnutls)
 	return gnutls_credentials_set(gnutls, GNUTLS_CRD_CERTIFICATE, chosen->credentials);
 }
 
+/*
+ * What tls_recv() has read, and GnuTLS has not taken yet; `at` is NULL outside of it. By
+ * itself GnuTLS would make two system calls for each record.
+ */
+static struct cell_bytes received;
+
+static ssize_t on_pull(gnutls_transport_ptr_t fd, void *bytes, size_t size)
+{
+	if (!received.at)
+		return recv((int)(intptr_t)fd, bytes, size, 0);
+	if (!received.len) {
+		errno = EAGAIN;
+		return -1;
+	}
+	size = size < received.len ? size : received.len;
+	memcpy(bytes, received.at, size);
+	received.at += size;
+	received.len -= size;
+	return (ssize_t)size;
+}
+
 struct tls_session *tls_session_new(struct tls *tls, int fd)
 {
 	static uint8_t http2[] = "h2", http1[] = "http/1.1";
@@ -393,6 +414,7 @@ struct tls_session *tls_session_new(struct tls *tls, int fd)
 	gnutls_session_set_ptr(session->gnutls, session);
 	gnutls_handshake_set_post_client_hello_function(session->gnutls, on_hello);
 	gnutls_transport_set_int(session->gnutls, fd);
+	gnutls_transport_set_pull_function(session->gnutls, on_pull);
 	return session;
 }
 
@@ -455,7 +477,26 @@ static ssize_t as_system_call(ssize_t r)
 
 ssize_t tls_recv(struct tls_session *session, void *bytes, size_t size)
 {
-	return as_system_call(gnutls_record_recv(session->gnutls, bytes, size));
+	static uint8_t sealed[2 * TLS_RECORD_MAX];
+	const int fd = gnutls_transport_get_int(session->gnutls);
+	ssize_t r = recv(fd, sealed, sizeof sealed, 0);
+	size_t len = 0, before;
+
+	if (r <= 0)
+		return r;
+	received = (struct cell_bytes){ .at = sealed, .len = (size_t)r };
+	do {
+		before = received.len;
+		r = as_system_call(gnutls_record_recv(session->gnutls, (uint8_t *)bytes + len,
+						      size - len));
+		len += r > 0 ? (size_t)r : 0;
+	} while (received.len &&
+		 (r > 0 || (r < 0 && errno == EAGAIN && received.len < before)));
+	received.at = NULL;
+	/* The session has ended. What came before counts, and the next turn finds the end. */
+	if (received.len || r == 0 || (r < 0 && errno != EAGAIN))
+		(void)shutdown(fd, SHUT_RD);
+	return len ? (ssize_t)len : r;
 }
 
 ssize_t tls_send(struct tls_session *session, const void *bytes, size_t len)

@@ -33,7 +33,10 @@ enum { TLS_IS_HTTP1, TLS_IS_HTTP2, TLS_WANTS_READ, TLS_WANTS_WRITE };
 /* Go on with the handshake. Returns one of those, or -EPROTO. */
 int tls_shake(struct tls_session *session);
 
-/* As recv(2) and send(2), for one record. After EAGAIN, send the same bytes again. */
+#define TLS_RECORD_MAX (16u << 10)
+
+/* As recv(2), for all records that have come. SIZE is at least 4 * TLS_RECORD_MAX. */
 ssize_t tls_recv(struct tls_session *session, void *bytes, size_t size);
+/* As send(2), for one record. After EAGAIN, send the same bytes again. */
 ssize_t tls_send(struct tls_session *session, const void *bytes, size_t len);
 void tls_say_bye(struct tls_session *session);

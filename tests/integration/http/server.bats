@@ -189,6 +189,13 @@ secure() {
 	until_so 30 prints 5 cat counted
 }
 
+@test "TLS takes records however they are cut, and ends at a goodbye or a bad one" {
+	certificate a a.test
+	settings 'listen = https://127.0.0.1:0' 'idle-timeout = 10m'
+	serve
+	client records
+}
+
 @test "the port lasts, another node cannot share it, and bad settings name their line" {
 	serve
 	local first=$url

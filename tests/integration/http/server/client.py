@@ -9,6 +9,7 @@ import resource
 import select
 import signal
 import socket
+import ssl
 import struct
 import sys
 
@@ -241,6 +242,54 @@ def drain() -> None:
     assert rest(events) == b"0\r\n\r\n"
     upload.sendall(b"late")
     assert rest(upload).endswith(b"late")
+
+
+class Sealed:
+    """A client of TLS that chooses how its records are cut into segments."""
+
+    def __init__(self) -> None:
+        self.sock, self.incoming, self.outgoing = connect(), ssl.MemoryBIO(), ssl.MemoryBIO()
+        context = ssl.create_default_context(cafile="tls/a/fullchain.pem")
+        self.tls = context.wrap_bio(self.incoming, self.outgoing, server_hostname="a.test")
+        self.complete(self.tls.do_handshake)
+
+    def complete(self, step):
+        while True:
+            with contextlib.suppress(ssl.SSLWantReadError):
+                return step()
+            self.sock.sendall(self.outgoing.read())
+            self.incoming.write(more := self.sock.recv(65536))
+            assert more
+
+    def records(self, *texts: bytes) -> bytes:
+        for text in texts:
+            self.tls.write(text)
+        return self.outgoing.read()
+
+    def expect(self, text: bytes, count: int) -> None:
+        got = b""
+        while got.count(text) < count:
+            got += self.complete(lambda: self.tls.read(65536))
+
+
+def records() -> None:
+    client = Sealed()
+    # The end of the handshake and many records come together, and then nothing more.
+    client.sock.sendall(client.records(*[GET, b"\r\n"] * 20))
+    client.expect(b"hello", 20)
+    both = client.records(GET + b"\r\n", GET + b"\r\n")
+    for part in both[:-3], both[-3:]:
+        client.sock.sendall(part)
+        client.expect(b"hello", 1)
+    # The client says goodbye, or sends rubbish, and keeps its socket open.
+    client.tls.write(GET + b"\r\n")
+    with contextlib.suppress(ssl.SSLWantReadError):
+        client.tls.unwrap()
+    client.sock.sendall(client.outgoing.read())
+    rest(client.sock)
+    client = Sealed()
+    client.sock.sendall(client.records(GET + b"\r\n") + b"\x17\x03\x03\x00\x20" + bytes(32))
+    rest(client.sock)
 
 
 globals()[sys.argv[1]]()
