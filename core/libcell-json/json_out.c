@@ -18,20 +18,28 @@ static inline void add(struct strbuf *text, const char *bytes, size_t len)
 	text->text[text->len] = '\0';
 }
 
-/* How many of the LEN bytes at TEXT are ASCII that needs no escape. */
-static inline size_t plain_len(const char *text, size_t len)
+/* Whether the eight bytes at TEXT are ASCII that needs no escape. */
+static inline bool word_is_plain(const char *text)
 {
 	const uint64_t ones = 0x0101010101010101u;
+	uint64_t word;
+
+	memcpy(&word, text, 8);
+	/* A byte that is too small borrows into its highest bit. */
+	return !((word | (word - ' ' * ones) | ((word ^ '"' * ones) - ones) |
+		  ((word ^ '\\' * ones) - ones)) &
+		 ones << 7);
+}
+
+/* How many of the LEN bytes at TEXT are such. */
+static inline size_t plain_len(const char *text, size_t len)
+{
 	size_t i = 0;
 
-	/* A byte that is too small borrows into its highest bit. */
-	for (uint64_t word; len - i >= 8; i += 8) {
-		memcpy(&word, text + i, 8);
-		if ((word | (word - ' ' * ones) | ((word ^ '"' * ones) - ones) |
-		     ((word ^ '\\' * ones) - ones)) &
-		    ones << 7)
-			break;
-	}
+	while (len - i >= 8 && word_is_plain(text + i))
+		i += 8;
+	if (i && len - i < 8 && word_is_plain(text + len - 8))
+		return len;
 	while (i < len && (signed char)text[i] >= ' ' && text[i] != '"' && text[i] != '\\')
 		i++;
 	return i;

@@ -195,9 +195,12 @@ bool text_ticks_write(char out[TEXT_TIME_SIZE], int64_t ticks, int digits)
 	if (!text_timestamp_write(out, ticks / unit - (part < 0), 0))
 		return false;
 	/* Always all digits, so that times sort as texts. */
-	if (digits)
-		(void)snprintf(out + strlen(out) - 1, 16, ".%0*dZ", digits,
-			       (int)(part < 0 ? part + unit : part));
+	if (digits) {
+		out += strlen(out) - 1;
+		*out++ = '.';
+		out = digits_write(out, digits, (int)(part < 0 ? part + unit : part), 'Z');
+		*out = '\0';
+	}
 	return true;
 }
 

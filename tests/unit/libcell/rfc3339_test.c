@@ -56,3 +56,15 @@ TEST(guesses_no_zone)
 	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
 		ck_assert_msg(!reads(texts[i], TIME_IN_QUERY), "%s", texts[i]);
 }
+
+TEST(ticks_are_written_with_all_digits)
+{
+	char text[TEXT_TIME_SIZE];
+
+	ck_assert(text_ticks_write(text, MARCH_4_AT_10_30, 0));
+	ck_assert_str_eq(text, "2026-03-04T10:30:00Z");
+	ck_assert(text_ticks_write(text, MARCH_4_AT_10_30 * INT64_C(1000000) + 120, 6));
+	ck_assert_str_eq(text, "2026-03-04T10:30:00.000120Z");
+	ck_assert(text_ticks_write(text, -1, 9));
+	ck_assert_str_eq(text, "1969-12-31T23:59:59.999999999Z");
+}
