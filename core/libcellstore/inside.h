@@ -24,7 +24,8 @@ struct cell_store {
 	unsigned readers_max;
 	void *map; /* NULL until cell_store_trim() has found it */
 	size_t map_bytes;
-	uint64_t untrimmed_bytes;     /* that were settled since the last trim: `settling` */
+	/* `settling`: what the last trim unmapped, and what was settled since. */
+	uint64_t trimmed_bytes, untrimmed_bytes;
 	size_t page_bytes;            /* of the map */
 	atomic_uint_fast64_t kept_to; /* the disk has given the file so many bytes */
 

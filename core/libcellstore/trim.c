@@ -1,13 +1,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "inside.h"
 
-/* Written between two trims. It grows with the store, as readers must map their pages again.
+/*
+ * Written between two trims: so much, and a share of what the last one unmapped. Readers must
+ * map their pages again, and that must stay cheap beside the writing.
  */
-#define TRIM_BYTES (UINT64_C(16) << 20)
-#define TRIM_SHARE 8
+#define TRIM_BYTES (UINT64_C(8) << 20)
+#define TRIM_SHARE 4
 
 /* LMDB does not say where its map is: ask the kernel for the mapping that has a key. */
 static void map_find(struct cell_store *store)
@@ -53,15 +56,34 @@ void cell_store_trim(struct cell_store *store)
 		(void)madvise(store->map, store->map_bytes, MADV_DONTNEED);
 }
 
+/* Of all files that the process maps; 0 if the kernel does not say. */
+static uint64_t mapped_bytes(void)
+{
+	FILE *statm = fopen("/proc/self/statm", "re");
+	uint64_t pages = 0;
+
+	if (!statm)
+		return 0;
+	if (fscanf(statm, "%*s %*s %" SCNu64, &pages) != 1)
+		pages = 0;
+	(void)fclose(statm);
+	return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
 /*
  * The kernel maps the neighbours of each page that is read. So all that is written becomes
  * resident, also what nobody reads again, such as a log of changes.
  */
 void store_trim_after(struct cell_store *store, size_t bytes)
 {
+	uint64_t before, after;
+
 	store->untrimmed_bytes += bytes;
-	if (store->untrimmed_bytes < TRIM_BYTES + cell_store_size(store) / TRIM_SHARE)
+	if (store->untrimmed_bytes < TRIM_BYTES + store->trimmed_bytes / TRIM_SHARE)
 		return;
-	store->untrimmed_bytes = 0;
+	before = mapped_bytes();
 	cell_store_trim(store);
+	after = mapped_bytes();
+	store->trimmed_bytes = before > after ? before - after : 0;
+	store->untrimmed_bytes = 0;
 }

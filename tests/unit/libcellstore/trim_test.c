@@ -44,6 +44,6 @@ TEST(pages_that_were_read_once_are_unmapped)
 			(void)snprintf(key, sizeof key, "%c%08d", base, i);
 			ck_assert_ptr_nonnull(stored_get(&s, key));
 		}
-		ck_assert_int_lt(mapped_mib() - before, ROUNDS / 2);
+		ck_assert_int_lt(mapped_mib() - before, ROUNDS / 3);
 	}
 }
