@@ -11,6 +11,7 @@
 
 const sqlite3_api_routines *sqlite3_api;
 _Thread_local struct budget *budget_in_use;
+/* What all budgets have beyond their safe bytes. So small queries share no cache line. */
 static atomic_size_t all_bytes;
 static char overflow[64];
 
@@ -24,12 +25,21 @@ static bool budget_allows(size_t more)
 	       (bytes <= BUDGET_BYTES && all_bytes + more <= BUDGET_ALL_BYTES);
 }
 
+static size_t unsafe_bytes(const struct budget *budget)
+{
+	return budget->bytes > BUDGET_SAFE_BYTES ? budget->bytes - BUDGET_SAFE_BYTES : 0;
+}
+
 static void budget_count(struct budget *budget, size_t more, size_t less)
 {
+	size_t before;
+
 	if (!budget)
 		return;
+	before = unsafe_bytes(budget);
 	budget->bytes += more - less;
-	all_bytes += more - less;
+	if (unsafe_bytes(budget) != before)
+		all_bytes += unsafe_bytes(budget) - before;
 	if (budget->bytes > budget->peak_bytes)
 		budget->peak_bytes = budget->bytes;
 }
@@ -64,7 +74,11 @@ static void *on_realloc(void *old, int size)
 
 static void *on_malloc(int size)
 {
-	return on_realloc(NULL, size);
+	void *bytes = budget_allows((size_t)size) ? malloc((size_t)size) : NULL;
+
+	if (bytes)
+		budget_count(budget_in_use, malloc_usable_size(bytes), 0);
+	return bytes;
 }
 
 static void on_free(void *bytes)
@@ -117,7 +131,9 @@ static int load(struct cell_error *err)
 	config = dlsym(library, "sqlite3_config");
 	extend = dlsym(library, "sqlite3_auto_extension");
 	open = dlsym(library, "sqlite3_open");
+	/* By default each sort and subquery would begin with a cache of 20 pages. */
 	if (version() < 3040000 || config(SQLITE_CONFIG_MALLOC, &memory) ||
+	    config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0) ||
 	    config(SQLITE_CONFIG_MEMSTATUS, 0) || config(SQLITE_CONFIG_MULTITHREAD) ||
 	    extend(on_first_open) || open(":memory:", &db))
 		return cell_fail(err, CELL_FAILED_PRECONDITION,

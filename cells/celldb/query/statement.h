@@ -42,6 +42,7 @@ struct vtab {
 	uint16_t order[PLAN_COLUMNS_MAX]; /* the columns of its ORDER BY */
 	size_t n_order;
 	struct vtab_cursor *spare; /* closed cursors of this run */
+	struct cell_arena scratch; /* of the value that is being decoded */
 	struct seal *seal;         /* the keys, once this run needs them */
 };
 

@@ -129,6 +129,7 @@ void vtab_reset(struct vtab *table)
 		table->source->ops->close(cursor->source);
 	}
 	seal_close(cell_steal(&table->seal));
+	cell_arena_deinit(&table->scratch);
 }
 
 static int on_next(sqlite3_vtab_cursor *base)
@@ -291,23 +292,26 @@ static struct cell_store_bytes fields_of(struct cell_store_bytes row, uint32_t n
 __attribute__((noinline)) static int give_decoded(sqlite3_context *out,
 						  struct vtab_cursor *cursor, int i)
 {
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct vtab *table = cursor->table;
+	struct cell_arena *arena = &table->scratch;
 	const struct catalog_table *live = table->source->table;
 	struct cell_store_bytes bytes =
 		fields_of(cursor->row.bytes, table->columns[i].number);
 	struct cell_error *err = &table->statement->error;
-	struct value *values = rows_values(live, &arena);
+	struct value *values = rows_values(live, arena);
 	int r = values ? 0 : no_memory(err, "a row");
 
 	if (r == 0 && live->has_sealed && !table->seal)
 		r = seal_open(&table->seal, table->source->keys, err);
 	if (r == 0 && cursor->row.is_plain)
-		r = row_decode(live->schema, bytes.at, bytes.len, values, &arena, err);
+		r = row_decode(live->schema, bytes.at, bytes.len, values, arena, err);
 	else if (r == 0)
 		r = rows_decode(&(struct view){ .seal = table->seal }, live, cursor->row.key,
-				bytes, values, &arena, err);
-	return r < 0 ? r : give(out, table, i, &values[table->columns[i].live], false);
+				bytes, values, arena, err);
+	if (r >= 0)
+		r = give(out, table, i, &values[table->columns[i].live], false);
+	cell_arena_reset(arena);
+	return r;
 }
 
 static int column_give(struct vtab_cursor *cursor, sqlite3_context *out, int i)

@@ -32,6 +32,7 @@ teardown() {
 # with_node CELLDB COMMAND...: run COMMAND beside a node whose celldb is that program
 with_node() {
 	counted_start "$1"
+	cell -q run celldb
 	shift
 	"$@" || { cat "$dir/log" "$dir/state/celldb/log"; return 1; }
 	counted_stop

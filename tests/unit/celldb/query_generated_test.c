@@ -40,7 +40,7 @@ static const struct table_index indexes[N_TABLES][4] = {
 	  { "id", NUMBERS(1), true },
 	  { "f", NUMBERS(7, 9) } },
 	{ { "i", NUMBERS(9, 1), true },
-	  { "s", NUMBERS(3) },
+	  { "s", NUMBERS(3, 2) },
 	  { "t", NUMBERS(5) },
 	  { "y", NUMBERS(4) } },
 };
@@ -376,6 +376,17 @@ TEST(generated_queries_give_the_rows_of_sqlite)
 	/* The queries find rows, and use the indexes. */
 	ck_assert_uint_gt(n_filled, count * 2 / 3);
 	ck_assert_uint_lt(rows_read[INDEXED], rows_read[BARE] * 9 / 10);
+	sqlite3_close(copy);
+}
+
+TEST(an_index_that_has_a_part_of_the_key_needs_no_sort)
+{
+	uint64_t rows_read[N_STORES] = { 0 };
+
+	tables_fill();
+	ck_assert(assert_as_sqlite("SELECT * FROM r ORDER BY s, u, id LIMIT 3", true,
+				   rows_read));
+	ck_assert_uint_eq(rows_read[INDEXED], 3);
 	sqlite3_close(copy);
 }
 
