@@ -95,6 +95,8 @@ bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-de
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
 	nginx wrk nghttp2-client curl openssl'
+# Not every release has h2o. The bench says when it is missing.
+[ "$release" != 12 ] || bench="$bench h2o"
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {

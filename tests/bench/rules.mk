@@ -215,8 +215,14 @@ BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
 BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
 BENCH_REPLICAS_RUN := O=$(O) tests/bench/replicas.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3s)
 
-# PARTS chooses among what http.sh -h lists.
-BENCH_HTTP := all bench-clients-go
+BENCH_ACTIX := $(BENCH_OUT)/actix/release/bench-actix
+$(BENCH_ACTIX): $(addprefix tests/bench/actix/,Cargo.toml Cargo.lock src/main.rs)
+	$(call say,CARGO,$(<D)) env -u MAKEFLAGS -u MFLAGS cargo build -q --locked --release \
+		--target-dir $(BENCH_OUT)/actix --manifest-path $<
+	@touch $@
+
+# PARTS chooses among what http.sh -h lists. It names the peers that are missing.
+BENCH_HTTP := all bench-clients-go $(call bench_if_cargo,$(BENCH_ACTIX),tests/bench/actix/Cargo.toml)
 BENCH_HTTP_RUN := O=$(O) tests/bench/http.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3)
 
 # Go links the system's SQLite, which celldb uses too.
