@@ -4,10 +4,14 @@
 #define SHARE 4
 /* But this part of the limit is not too much: the last permits would need many draws. */
 #define SHARE_OF_LIMIT 16
-/* A batch is refilled early if it has so many permits, and the window so many batches. */
-#define REFILL_MIN 16
-/* Permits go back so long after their draw. */
-#define KEPT_NS (2 * LIMIT_AHEAD_NS)
+/*
+ * If the window has so many batches left, nobody will miss one. Batches and loans are then
+ * STRETCH times as large and as long. One of REFILL_MIN permits is refilled before it runs
+ * out.
+ */
+#define AMPLE_BATCHES 64
+#define STRETCH       4
+#define REFILL_MIN    16
 /* A used-up window is read again this often: others may give back, or open the next one. */
 #define RECHECK_NS (25 * MS_NS)
 
@@ -26,9 +30,11 @@ uint64_t limit_left_ns(const struct limit *limit, uint64_t now_ns)
 static struct coord_drawn admit(struct limit *limit, uint32_t wanted, uint64_t arrived_ns,
 				uint64_t now_ns)
 {
-	uint64_t until_ns = MIN(limit->until_ns, now_ns + LIMIT_AHEAD_NS);
-	uint32_t n = until_ns > now_ns ? MIN(wanted, limit->permits) : 1;
+	uint64_t until_ns = MIN(limit->until_ns, now_ns + limit->stretch * LIMIT_AHEAD_NS);
+	uint32_t n = 1;
 
+	if (wanted > 1 && until_ns > now_ns)
+		n = (uint32_t)MIN((uint64_t)wanted * limit->stretch, limit->permits);
 	limit->permits -= n;
 	limit->used += n;
 	if (n == 1)
@@ -123,20 +129,21 @@ static uint32_t left_of(const struct limit *limit, const struct coord_window *wi
 	return limit->count - MIN(window->taken, limit->count);
 }
 
-static uint32_t plan_batch(const struct limit *limit, const struct limit_draw *draw,
-			   uint64_t now_ns)
+static void plan_batch(const struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
 {
 	uint64_t left = left_of(limit, &draw->window);
 	uint64_t share = MIN(left, MAX(left / SHARE, limit->count / SHARE_OF_LIMIT));
-	uint64_t needed = MIN(draw->waiting, left);
 	uint64_t wanted =
 		batch_size(0, limit->used, now_ns - limit->drawn_ns, LIMIT_AHEAD_NS);
 
+	/* The loans of the calls that wait, and the next ones. */
+	wanted = MAX(wanted, 2 * draw->wanted - draw->waiting);
 	if (limit->count <= LIMIT_EXACT_MAX ||
 	    !(draw->waiting || wants_refill(limit, now_ns)))
-		return (uint32_t)needed;
-	wanted = MIN(MAX(wanted, draw->wanted), share);
-	return (uint32_t)MAX(needed, wanted);
+		wanted = 0;
+	draw->stretch = wanted > 1 && wanted <= left / AMPLE_BATCHES ? STRETCH : 1;
+	wanted = MIN(wanted * draw->stretch, share);
+	draw->drawn = (uint32_t)MAX(wanted, MIN(draw->waiting, left));
 }
 
 static uint32_t plan_carry(const struct limit *limit, const struct limit_draw *draw,
@@ -162,7 +169,7 @@ void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
 		draw->returned = limit->unused;
 		window->taken -= MIN(limit->unused, window->taken);
 	}
-	draw->drawn = plan_batch(limit, draw, now_ns);
+	plan_batch(limit, draw, now_ns);
 	window->taken += draw->drawn;
 	if (draw->opens || draw->drawn) {
 		window->limit = limit->count;
@@ -178,27 +185,29 @@ void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
 static uint64_t usable_until_ns(const struct limit *limit, const struct limit_draw *draw,
 				uint64_t now_ns)
 {
-	uint64_t until_ns = MIN(draw->planned_ns + LIMIT_LIFE_NS, now_ns + KEPT_NS);
+	uint64_t kept_ns = 2 * LIMIT_AHEAD_NS * draw->stretch;
+	uint64_t until_ns = MIN(draw->planned_ns + LIMIT_LIFE_NS, now_ns + kept_ns);
 
 	if (!draw->is_ahead)
 		return draw->planned_ns;
-	return MIN(until_ns, end_ns(limit) - 1);
+	return MIN(until_ns, end_ns(limit)) - 1;
 }
 
 void limit_drawn(struct limit *limit, const struct limit_draw *draw, uint64_t now_ns)
 {
-	uint32_t left = left_of(limit, &draw->window);
-	bool refills = draw->drawn >= REFILL_MIN && left / REFILL_MIN >= draw->drawn;
+	bool refills = draw->stretch > 1 && draw->drawn >= REFILL_MIN;
 
 	see(limit, draw->window.id, draw->planned_ns);
 	limit->is_opener |= draw->opens;
-	limit->is_used_up = !left;
+	limit->is_used_up = !left_of(limit, &draw->window);
 	limit->has_carry = draw->carry > 0;
 	limit->unused -= draw->returned;
 	limit->permits += draw->drawn;
-	if (draw->drawn)
+	if (draw->drawn) {
 		limit->until_ns = usable_until_ns(limit, draw, now_ns);
-	limit->refill_below = refills ? draw->drawn / 2 : 0;
+		limit->stretch = draw->stretch;
+	}
+	limit->refill_below = refills ? draw->drawn / 3 : 0;
 	limit->used = 0;
 	limit->drawn_ns = now_ns;
 }

@@ -14,7 +14,7 @@
 
 #include "client/stock.h"
 
-/* A node draws the permits of so much time, and lends them for so long. */
+/* A node draws the permits of so much time, and lends them for so long, unless stretched. */
 #define LIMIT_AHEAD_NS (100 * MS_NS)
 /* No permit is used later than this after its draw was planned. A carry must last as long. */
 #define LIMIT_LIFE_NS (800 * MS_NS)
@@ -36,6 +36,7 @@ struct limit {
 	uint64_t lent_until_ns;
 	uint32_t unused; /* to give back to the window */
 
+	uint32_t stretch;      /* of the last batch: a factor on its size and time */
 	uint32_t refill_below; /* with fewer permits, draw before a call has to wait */
 	uint32_t used;         /* or lent, since DRAWN_NS */
 	uint64_t drawn_ns;
@@ -69,7 +70,7 @@ struct limit_draw {
 	bool writes; /* WINDOW and CARRY, unless the window has changed since it was read */
 	bool opens;  /* WINDOW needs a new id, and a lease */
 	uint32_t carry;
-	uint32_t drawn, returned;
+	uint32_t drawn, returned, stretch;
 	bool is_ahead; /* of the calls that wait */
 	uint64_t planned_ns;
 };

@@ -113,7 +113,7 @@ static void rest(struct world *world, unsigned node)
 
 	stock_end_loan(&world->stocks[node], &request);
 	limit_end_loan(&world->nodes[node], &request);
-	world->now_ms += 250;
+	world->now_ms += 850;
 	tend(world, node);
 }
 
@@ -143,7 +143,7 @@ TEST(a_busy_process_seldom_asks_and_waits_for_the_store_once_a_period)
 
 	for (; world.now_ms < 10000; world.now_ms++)
 		ck_assert_uint_eq(burst(&world, 0, 100), 100);
-	ck_assert_uint_lt(world.requests, 300);
+	ck_assert_uint_lt(world.requests, 80);
 	ck_assert_uint_lt(world.waits, 25);
 }
 
