@@ -10,6 +10,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/origin.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -157,19 +158,23 @@ static void sweeper(struct cell_call *task, void *userdata)
 
 /* --- asking coord ---------------------------------------------------------------------- */
 
-static int refuse(struct cell_call *call, const struct entry *entry)
-{
-	*cell_error_slot(call) = entry->refusal;
-	return CELL_RESOURCE_EXHAUSTED;
-}
+/* One call that has found no permit. */
+struct question {
+	struct permits *permits;
+	struct entry *entry; /* or NULL */
+	struct coord_admit_request request;
+	uint64_t left_ns;
+	struct cell_error error;
+	enum cell_origin origin;
+};
 
 static int draw(struct cell_call *call, struct permits *permits, struct entry *entry)
 {
 	struct coord_draw_request request = { .name = entry->name.text,
 					      .limit = entry->limit,
 					      .period_ms = entry->period_ms };
-	struct coord_drawn drawn = { .refusal = "" };
 	uint64_t sent_ns = cell_now_ns();
+	struct coord_drawn drawn;
 	int r;
 
 	stock_ask(&entry->stock, &request, sent_ns);
@@ -183,39 +188,51 @@ static int draw(struct cell_call *call, struct permits *permits, struct entry *e
 		permits->has_sweeper = cell_spawn_task(call, sweeper, permits) == 0;
 	if (drawn.admitted)
 		return 0;
-	(void)cell_fail(&entry->refusal, CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
-	return refuse(call, entry);
+	r = cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
+	entry->refusal = *cell_error(call);
+	return r;
 }
 
-/* One call draws for ENTRY, which may be NULL. Meanwhile others ask only for themselves. */
-static int ask(struct cell_call *call, struct permits *permits, struct entry *entry,
-	       const struct coord_admit_request *request)
+/* One call draws for an entry. Meanwhile others ask only for themselves. */
+static int draw_or_admit(struct cell_call *call, const struct question *question)
 {
+	struct permits *permits = question->permits;
+	struct entry *entry = question->entry;
+
 	if (entry && !entry->is_drawing && cell_now_ns() >= permits->draws_from_ns) {
-		const struct cell_error before = *cell_error(call);
 		int r = draw(call, permits, entry);
 
 		if (r != CELL_UNIMPLEMENTED)
 			return r;
-		*cell_error_slot(call) = before;
 		permits->draws_from_ns = cell_now_ns() + OLD_COORD_NS;
 	}
-	return coord_admit(call, request, &(struct coord_done){ 0 });
+	return coord_admit(call, &question->request, &(struct coord_done){ 0 });
 }
 
-static __attribute__((noinline)) int admit_by_coord(struct cell_call *call,
-						    struct permits *permits,
-						    struct entry *entry,
-						    const struct coord_admit_request *request)
+/* cell_call_apart() would lose the origin of an error, and blame the server for a refusal. */
+static int ask_apart(struct cell_call *call, void *userdata)
 {
-	bool was_repeatable = cell_txn_is_repeatable(call);
-	struct cell_arena_mark mark = cell_mark(call);
-	int r = ask(cell_to_default(call), permits, entry, request);
+	struct question *question = userdata;
+	int r = draw_or_admit(cell_within_ms(call, question->left_ns / MS_NS + 1), question);
 
-	cell_rewind(call, mark);
-	/* A transaction may still run again: that run counts, too. */
-	if (was_repeatable)
-		cell_txn_allow_repeat(call);
+	if (r < 0) {
+		question->error = *cell_error(call);
+		question->error.code = r;
+		question->origin = cell_error_origin(call, r);
+	}
+	return 0;
+}
+
+/* Apart from CALL, so that its transaction may run again, and no outbox gets the request. */
+static int ask(struct cell_call *call, struct question *question)
+{
+	const struct cell_error *error = &question->error;
+	int r;
+
+	question->left_ns = cell_call_left_ns(call);
+	r = cell_call_apart(call, ask_apart, question);
+	if (error->code)
+		return cell_refuse_as(call, question->origin, error->code, "%s", error->text);
 	return r;
 }
 
@@ -241,11 +258,14 @@ int cell_coord_admit(struct cell_call *call, uint32_t limit, uint32_t period_ms,
 		entry = entry_add(places, &name, limit, period_ms);
 	switch (entry ? stock_take(&entry->stock, cell_now_ns()) : STOCK_DRAW) {
 	case STOCK_ADMIT: return 0;
-	case STOCK_REFUSE: return refuse(call, entry);
+	case STOCK_REFUSE:
+		*cell_error_slot(call) = entry->refusal;
+		return CELL_RESOURCE_EXHAUSTED;
 	case STOCK_DRAW: break;
 	}
-	return admit_by_coord(call, permits, entry,
-			      &(struct coord_admit_request){ .name = name.text,
-							     .limit = limit,
-							     .period_ms = period_ms });
+	return ask(call, &(struct question){ .permits = permits,
+					     .entry = entry,
+					     .request = { .name = name.text,
+							  .limit = limit,
+							  .period_ms = period_ms } });
 }

@@ -7,6 +7,7 @@
 #   a call that is refused   385
 
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/counted"
 
@@ -92,10 +93,10 @@ instructions() { echo $(((-$(counted "$@" 1) + $(counted "$@" 200001)) / 200000)
 }
 
 @test "beside a coord that lends no permits, a program asks for each call" {
+	compile_setup
 	project_enter old
 	cp "$BATS_TEST_DIRNAME/older/coord.c" .
-	# shellcheck disable=SC2046 # several flags
-	cellc -std=gnu2x -I"$CELL_BUILD/include" -I"$CELL_BUILD/gen" -o old coord.c "$CELL_BUILD/lib/libcell.a" \
-		-lev $(pkg-config --libs libprotobuf-c libsodium) -lm -lpthread
+	# shellcheck disable=SC2086,SC2154 # compile_setup sets these lists of words
+	cellc $flags -o old coord.c $libs
 	[ "$(./old)" = "100 passed, 150 asked: no more" ]
 }
