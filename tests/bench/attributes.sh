@@ -16,6 +16,9 @@ and one has all five. Prints medians, in ns for a call:
   peer     the time of a function that does the same with another library, called likewise
   threads  the CPU time of that library's other threads
 
+Then 100,000 users each make a call under a rate limit of their own, 64 at once, and a second
+call that is refused. Prints the CPU time of each process for a call, and its peak of memory.
+
 `make bench-attributes` builds the peers, if go and cargo are new enough for them.
 
   -q   a few calls: do the programs work?
@@ -24,10 +27,11 @@ TXT
 
 rounds=9
 calls=20000 # in each round
+users=100000
 while getopts hq option; do
 	case $option in
 	h) usage; exit 0 ;;
-	q) rounds=1 calls=100 ;;
+	q) rounds=1 calls=100 users=100 ;;
 	*) usage >&2; exit 2 ;;
 	esac
 done
@@ -61,10 +65,10 @@ echo "attributes: $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 
 mapfile -t helpers < <(node_pids telemetry; node_pids coord)
 
-# helpers_ns: their CPU time so far
-helpers_ns() {
+# cpu_ns PID...: their CPU time so far
+cpu_ns() {
 	local pid file ns sum=0
-	for pid in "${helpers[@]}"; do
+	for pid; do
 		for file in /proc/"$pid"/task/*/schedstat; do
 			read -r ns _ <"$file"
 			sum=$((sum + ns))
@@ -82,9 +86,9 @@ cell call cost list | jq -j .text >"$dir/rows"
 n_rows=$(wc -l <"$dir/rows")
 for ((round = 0; round < rounds; round++)); do
 	for ((row = 0; row < n_rows; row++)); do
-		before=$(helpers_ns)
+		before=$(cpu_ns "${helpers[@]}")
 		ns=$(timed caller measure $row)
-		printf 'call %d\t%s\t%d\n' $row "$ns" $((($(helpers_ns) - before) / calls))
+		printf 'call %d\t%s\t%d\n' $row "$ns" $((($(cpu_ns "${helpers[@]}") - before) / calls))
 		ns=$(timed cost measure_alone $row)
 		printf 'alone %d\t%s\t0\n' $row "$ns"
 	done
@@ -94,3 +98,25 @@ for ((round = 0; round < rounds; round++)); do
 done >"$dir/rounds"
 awk -f "$CELL_TOP/tests/bench/rounds.awk" -f "$CELL_TOP/tests/bench/attributes.awk" "$dir/rounds" "$dir/rows"
 echo "Spans and samples that were dropped: $(cell telemetry --counts --json | jq '.dropped_by_programs // 0')"
+
+# each_user TITLE PASSES: one call of each user, of which so many must pass
+each_user() {
+	local i passed start=$EPOCHREALTIME names=(program coord consensus) pids before
+	pids=(0 "$(node_pids coord)" "$(node_pids consensus)")
+	before=(0 "$(cpu_ns "${pids[1]}")" "$(cpu_ns "${pids[2]}")")
+	coproc STAY=1 exec "$O/tests/bin/limit_load" user 1 3600000 $users $users
+	pids[0]=$COPROC_PID
+	read -r passed <&"${COPROC[0]}"
+	[ "$passed" -eq "$2" ]
+	printf '%-24s %7d calls/s' "$1" $((users * 1000000 / (${EPOCHREALTIME/[.,]/} - ${start/[.,]/})))
+	for i in 0 1 2; do
+		printf '; %s %d ns, %s MiB' "${names[i]}" $((($(cpu_ns "${pids[i]}") - before[i]) / users)) \
+			"$(awk '/^VmHWM/ { printf "%.1f", $2 / 1024 }' "/proc/${pids[i]}/status")"
+	done
+	echo
+	echo >&"${COPROC[1]}"
+	wait "${pids[0]}"
+}
+
+each_user "$users users, passed" $users
+each_user "$users users, refused" 0

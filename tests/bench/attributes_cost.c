@@ -43,6 +43,9 @@ static int observed(struct cell_call *, const struct order *, struct note *out) 
 [[cell::handler, coord::rate_limit(1000000000)]]
 static int limited(struct cell_call *, const struct order *, struct note *out) { return work(out); }
 
+[[cell::handler, coord::rate_limit(1, per = "24h")]]
+static int refused(struct cell_call *, const struct order *, struct note *out) { return work(out); }
+
 [[cell::handler, cache::memoize(ttl = "1h")]]
 static int cached(struct cell_call *, const struct order *, struct note *out) { return work(out); }
 
@@ -71,6 +74,9 @@ static int observed_alone(struct cell_call *, struct note *out) { return work(ou
 [[coord::rate_limit(1000000000)]]
 static int limited_alone(struct cell_call *, struct note *out) { return work(out); }
 
+[[coord::rate_limit(1, per = "24h")]]
+static int refused_alone(struct cell_call *, struct note *out) { return work(out); }
+
 [[resilience::timeout("2s")]]
 static int timed_alone(struct cell_call *, struct note *out) { return work(out); }
 
@@ -78,6 +84,7 @@ static const struct row {
 	const char *name, *method;
 	int (*alone)(struct cell_call *, struct note *); /* or NULL */
 	const char *peer; /* as attributes_go or attributes_rust prints it; or NULL */
+	int refusal;      /* a status that is no failure here */
 } rows[] = {
 	{ "no attribute", "Plain", plain_alone },
 	{ "auth::require", "Guarded" },
@@ -86,6 +93,7 @@ static const struct row {
 	{ "telemetry::counter", "Counted", counted_alone, "Prometheus' counter" },
 	{ "telemetry::histogram", "Observed", observed_alone, "Prometheus' histogram" },
 	{ "coord::rate_limit", "Limited", limited_alone, "x/time/rate" },
+	{ "the same, refused", "Refused", refused_alone, "x/time/rate, refused", CELL_RESOURCE_EXHAUSTED },
 	{ "cache::memoize, a hit", "Cached" },
 	{ "resilience::timeout", "Timed", timed_alone },
 	{ "all five, a hit", "All" },
@@ -120,6 +128,8 @@ static int time_calls(struct cell_call *call, const struct row *row, uint32_t n,
 
 	for (uint32_t i = 0; !err && i < n; i++) {
 		err = cell_invoke_bytes(call, &ref, CELL_CHANNEL_APP, method, NULL, 0, &reply, &len);
+		if (err == row->refusal)
+			err = 0;
 		cell_rewind(call, mark);
 	}
 	*ret_ns = (double)(cell_now_ns() - start_ns) / n;
@@ -171,8 +181,11 @@ static int measure_alone(struct cell_call *call, const struct order *in, struct 
 		const uint32_t end = in->calls - done < BURST ? in->calls : done + BURST;
 		const uint64_t start_ns = cell_now_ns();
 
-		for (; !err && done < end; done++)
+		for (; !err && done < end; done++) {
 			err = row->alone(call, &note);
+			if (err == row->refusal)
+				err = 0;
+		}
 		out->ns += (double)(cell_now_ns() - start_ns) / in->calls;
 		cell_rewind(call, mark);
 		if (!err)

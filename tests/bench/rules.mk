@@ -316,7 +316,7 @@ bench-guards: $(BENCH_CONDUIT)
 	O=$(O) tests/bench/guards.sh
 
 .PHONY: bench-cache bench-attributes
-bench bench-check bench-attributes: $(BENCH_ATTRIBUTES_PEERS)
+bench bench-check bench-attributes: $(BENCH_ATTRIBUTES_PEERS) $(O)/tests/bin/limit_load
 bench-cache bench-attributes: bench-%: all
 	O=$(O) tests/bench/$*.sh
 

@@ -46,6 +46,17 @@ func limited(limiter *rate.Limiter) func(*string) error {
 	}
 }
 
+// Its limiter allows nothing more, and that is no failure here.
+func refused(limiter *rate.Limiter) func(*string) error {
+	limiter.Allow()
+	return func(*string) error {
+		if limiter.Allow() {
+			return errors.New("not refused")
+		}
+		return nil
+	}
+}
+
 // The series are looked up once, which is the client's fastest way.
 func counted() func(*string) error {
 	all := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "calls_total"}, []string{"outcome"})
@@ -95,6 +106,7 @@ func main() {
 		log.Fatal("usage: attributes-go CALLS")
 	}
 	measure("x/time/rate", calls, limited(rate.NewLimiter(1e9, 1e9)))
+	measure("x/time/rate, refused", calls, refused(rate.NewLimiter(rate.Every(24*time.Hour), 1)))
 	measure("Prometheus' counter", calls, counted())
 	measure("Prometheus' histogram", calls, observed())
 }
