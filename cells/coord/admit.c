@@ -35,7 +35,7 @@ struct gate {
 
 struct caller {
 	struct list node;
-	uint32_t wanted;
+	const struct coord_draw_request *request;
 	uint64_t arrived_ns;
 	struct cell_event answered;
 	struct coord_drawn *drawn;
@@ -67,8 +67,8 @@ static int gate_draw(struct cell_call *call, struct gate *gate)
 	if (r < 0)
 		return r;
 	list_walk(caller, &gate->callers, struct caller, node) {
-		draw.waiting++;
-		draw.wanted += caller->wanted;
+		draw.waiting += !caller->request->renews;
+		draw.wanted += caller->request->wanted;
 	}
 	limit_plan(&gate->limit, &draw, now_ns());
 	if (draw.writes)
@@ -83,7 +83,7 @@ static bool gate_take(struct gate *gate, struct caller *caller)
 	uint64_t at_ns = now_ns();
 
 	caller->left_ns = limit_left_ns(&gate->limit, at_ns);
-	return limit_take(&gate->limit, caller->wanted, caller->arrived_ns, at_ns,
+	return limit_take(&gate->limit, caller->request, caller->arrived_ns, at_ns,
 			  caller->drawn);
 }
 
@@ -215,7 +215,7 @@ static int explain(struct cell_call *call, const struct coord_draw_request *in,
 int admit_serve(struct cell_call *call, struct coord *coord,
 		const struct coord_draw_request *in, struct coord_drawn *out)
 {
-	struct caller caller = { .wanted = in->wanted, .arrived_ns = now_ns(), .drawn = out };
+	struct caller caller = { .request = in, .arrived_ns = now_ns(), .drawn = out };
 	struct gate *gate = gate_get(coord, in);
 	bool is_answered;
 	int r;
@@ -223,11 +223,10 @@ int admit_serve(struct cell_call *call, struct coord *coord,
 	if (!gate)
 		return no_memory(cell_error_slot(call), "the rate limit '%s'", in->name);
 	limit_end_loan(&gate->limit, in);
-	is_answered =
-		!in->wanted || (list_is_empty(&gate->callers) && gate_take(gate, &caller));
+	is_answered = !in->wanted || gate_take(gate, &caller);
 	gate_tend(gate);
 	r = is_answered ? 0 : wait_in_line(call, gate, &caller);
-	if (r < 0 || out->admitted || !in->wanted)
+	if (r < 0 || out->admitted || !in->wanted || in->renews)
 		return r;
 	return explain(call, in, caller.left_ns, out);
 }

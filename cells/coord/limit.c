@@ -4,14 +4,9 @@
 #define SHARE 4
 /* But this part of the limit is not too much: the last permits would need many draws. */
 #define SHARE_OF_LIMIT 16
-/*
- * If the window has so many batches left, nobody will miss one. Batches and loans are then
- * STRETCH times as large and as long. One of REFILL_MIN permits is refilled before it runs
- * out.
- */
-#define AMPLE_BATCHES 64
-#define STRETCH       4
-#define REFILL_MIN    16
+/* A window is ample if it has so many batches left, also after they have been stretched. */
+#define AMPLE_BATCHES 16
+#define STRETCH_MAX   8
 /* A used-up window is read again this often: others may give back, or open the next one. */
 #define RECHECK_NS (25 * MS_NS)
 
@@ -27,36 +22,43 @@ uint64_t limit_left_ns(const struct limit *limit, uint64_t now_ns)
 
 /* --- calls ----------------------------------------------------------------------------- */
 
-static struct coord_drawn admit(struct limit *limit, uint32_t wanted, uint64_t arrived_ns,
-				uint64_t now_ns)
+static struct coord_drawn lend(struct limit *limit, uint64_t wanted, uint64_t arrived_ns,
+			       uint64_t now_ns)
 {
 	uint64_t until_ns = MIN(limit->until_ns, now_ns + limit->stretch * LIMIT_AHEAD_NS);
-	uint32_t n = 1;
+	uint32_t n = (uint32_t)MIN(wanted * limit->stretch, limit->permits);
 
-	if (wanted > 1 && until_ns > now_ns)
-		n = (uint32_t)MIN((uint64_t)wanted * limit->stretch, limit->permits);
+	if (!n || until_ns <= now_ns)
+		return (struct coord_drawn){ 0 };
 	limit->permits -= n;
-	limit->used += n;
-	if (n == 1)
-		return (struct coord_drawn){ .admitted = true };
-	limit->lent += n - 1;
+	limit->lent += n;
 	limit->lent_until_ns = MAX(limit->lent_until_ns, until_ns);
 	return (struct coord_drawn){
-		.admitted = true,
 		.loan = limit->loan,
-		.lent = n - 1,
+		.lent = n,
 		.valid_ns = until_ns - arrived_ns,
+		.renewable = limit->is_ample,
 	};
 }
 
-bool limit_take(struct limit *limit, uint32_t wanted, uint64_t arrived_ns, uint64_t now_ns,
-		struct coord_drawn *ret_drawn)
+bool limit_take(struct limit *limit, const struct coord_draw_request *request,
+		uint64_t arrived_ns, uint64_t now_ns, struct coord_drawn *ret_drawn)
 {
 	uint64_t recheck_ns =
 		MIN(limit->drawn_ns + RECHECK_NS, now_ns + limit_left_ns(limit, now_ns));
 
+	/* A renewal can wait for a draw, whose permits last longest. */
+	if (request->renews) {
+		if (limit->planned_ns < arrived_ns)
+			return false;
+		*ret_drawn = lend(limit, request->wanted, arrived_ns, now_ns);
+		return true;
+	}
 	if (limit->permits && arrived_ns <= limit->until_ns) {
-		*ret_drawn = admit(limit, wanted, arrived_ns, now_ns);
+		limit->permits--;
+		*ret_drawn = lend(limit, request->wanted - 1, arrived_ns, now_ns);
+		ret_drawn->admitted = true;
+		limit->used += 1 + ret_drawn->lent;
 		return true;
 	}
 	if (!limit->is_used_up || limit->permits || limit->unused || now_ns >= recheck_ns)
@@ -75,9 +77,10 @@ void limit_end_loan(struct limit *limit, const struct coord_draw_request *reques
 
 /* --- draws ----------------------------------------------------------------------------- */
 
-static bool wants_refill(const struct limit *limit, uint64_t now_ns)
+/* Until when any permit that was drawn may be used. */
+static uint64_t last_use_ns(const struct limit *limit)
 {
-	return limit->permits < limit->refill_below && now_ns <= limit->until_ns;
+	return MAX(limit->until_ns, limit->lent_until_ns);
 }
 
 bool limit_is_in_use(const struct limit *limit)
@@ -87,9 +90,7 @@ bool limit_is_in_use(const struct limit *limit)
 
 bool limit_wants_draw(const struct limit *limit, uint64_t now_ns)
 {
-	if (now_ns <= MAX(limit->until_ns, limit->lent_until_ns))
-		return wants_refill(limit, now_ns);
-	return limit_is_in_use(limit);
+	return limit_is_in_use(limit) && now_ns > last_use_ns(limit);
 }
 
 static void see(struct limit *limit, uint64_t window, uint64_t now_ns)
@@ -115,11 +116,13 @@ static void expire(struct limit *limit, uint64_t now_ns)
 	limit->permits = 0;
 }
 
-/* A node's own permits end with the window as it knows it, unless the lease ends first. */
+/* A node that has lost the window has also forgotten its loans. */
 static void plan_opening(const struct limit *limit, struct limit_draw *draw)
 {
-	uint64_t carried = draw->other_carries + (draw->window.id ? 0 : draw->own_carry);
+	uint64_t carried = draw->other_carries;
 
+	if (!limit->window || draw->planned_ns <= last_use_ns(limit))
+		carried += draw->own_carry;
 	draw->opens = true;
 	draw->window = (struct coord_window){ .taken = (uint32_t)MIN(carried, limit->count) };
 }
@@ -129,29 +132,55 @@ static uint32_t left_of(const struct limit *limit, const struct coord_window *wi
 	return limit->count - MIN(window->taken, limit->count);
 }
 
-static void plan_batch(const struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
+static uint64_t demand(const struct limit *limit, const struct limit_draw *draw)
+{
+	uint64_t lasted_ns = draw->planned_ns - limit->drawn_ns;
+	uint64_t at_pace = batch_size(0, limit->used, lasted_ns, LIMIT_AHEAD_NS);
+
+	if (!draw->wanted || limit->count <= LIMIT_EXACT_MAX)
+		return 0;
+	/* At least the loans that are asked for, and the next ones. */
+	return MAX(at_pace, 2 * draw->wanted - draw->waiting);
+}
+
+static void plan_batch(const struct limit *limit, struct limit_draw *draw)
 {
 	uint64_t left = left_of(limit, &draw->window);
 	uint64_t share = MIN(left, MAX(left / SHARE, limit->count / SHARE_OF_LIMIT));
-	uint64_t wanted =
-		batch_size(0, limit->used, now_ns - limit->drawn_ns, LIMIT_AHEAD_NS);
+	uint64_t wanted = demand(limit, draw);
+	uint64_t stretch = wanted > 1 ? left / wanted / AMPLE_BATCHES : 0;
 
-	/* The loans of the calls that wait, and the next ones. */
-	wanted = MAX(wanted, 2 * draw->wanted - draw->waiting);
-	if (limit->count <= LIMIT_EXACT_MAX ||
-	    !(draw->waiting || wants_refill(limit, now_ns)))
-		wanted = 0;
-	draw->stretch = wanted > 1 && wanted <= left / AMPLE_BATCHES ? STRETCH : 1;
-	wanted = MIN(wanted * draw->stretch, share);
-	draw->drawn = (uint32_t)MAX(wanted, MIN(draw->waiting, left));
+	draw->is_ample = stretch > 0;
+	draw->stretch = (uint32_t)MIN(MAX(stretch, 1), STRETCH_MAX);
+	wanted *= draw->stretch;
+	/* It adds to what the node has, but at least one permit, which renews them all. */
+	if (wanted && !draw->opens)
+		wanted -= MIN(limit->permits, wanted - 1);
+	draw->drawn = (uint32_t)MAX(MIN(wanted, share), MIN(draw->waiting, left));
+	draw->is_ahead = draw->drawn > draw->waiting;
 }
 
-static uint32_t plan_carry(const struct limit *limit, const struct limit_draw *draw,
-			   uint64_t now_ns)
+/*
+ * Permits for calls that waited need no carry: the window was current while they did. Others
+ * last at most a period, so only one more window has to count them.
+ */
+static uint64_t plan_until_ns(const struct limit *limit, const struct limit_draw *draw)
 {
-	uint32_t lent = now_ns <= limit->lent_until_ns ? limit->lent : 0;
+	uint64_t until_ns = draw->planned_ns + MIN(LIMIT_LIFE_NS, limit->period_ms * MS_NS);
 
-	if (draw->opens || limit->is_opener)
+	if (!draw->is_ahead)
+		return draw->planned_ns;
+	if (!draw->is_ample && !draw->opens)
+		until_ns = MIN(until_ns, end_ns(limit));
+	return until_ns - 1;
+}
+
+static uint32_t plan_carry(const struct limit *limit, const struct limit_draw *draw)
+{
+	uint32_t lent = draw->planned_ns <= limit->lent_until_ns ? limit->lent : 0;
+	bool ends_in_time = MAX(last_use_ns(limit), draw->until_ns) < end_ns(limit);
+
+	if (draw->opens || (limit->is_opener && ends_in_time))
 		return 0;
 	return lent + limit->permits + (draw->is_ahead ? draw->drawn : 0);
 }
@@ -163,39 +192,27 @@ void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns)
 	see(limit, window->id, now_ns);
 	expire(limit, now_ns);
 	draw->planned_ns = now_ns;
-	if (draw->waiting && !limit_left_ns(limit, now_ns)) {
+	if (draw->wanted && !limit_left_ns(limit, now_ns)) {
 		plan_opening(limit, draw);
 	} else {
 		draw->returned = limit->unused;
 		window->taken -= MIN(limit->unused, window->taken);
 	}
-	plan_batch(limit, draw, now_ns);
+	plan_batch(limit, draw);
 	window->taken += draw->drawn;
 	if (draw->opens || draw->drawn) {
 		window->limit = limit->count;
 		window->period_ms = limit->period_ms;
 	}
-	draw->is_ahead = draw->drawn > draw->waiting;
-	draw->carry = plan_carry(limit, draw, now_ns);
+	draw->until_ns = plan_until_ns(limit, draw);
+	draw->carry = plan_carry(limit, draw);
 	draw->writes = draw->opens || draw->drawn || draw->returned ||
 		       (window->id && draw->carry < draw->own_carry);
 }
 
-/* Permits for calls that waited need no carry: the window was current while they did. */
-static uint64_t usable_until_ns(const struct limit *limit, const struct limit_draw *draw,
-				uint64_t now_ns)
-{
-	uint64_t kept_ns = 2 * LIMIT_AHEAD_NS * draw->stretch;
-	uint64_t until_ns = MIN(draw->planned_ns + LIMIT_LIFE_NS, now_ns + kept_ns);
-
-	if (!draw->is_ahead)
-		return draw->planned_ns;
-	return MIN(until_ns, end_ns(limit)) - 1;
-}
-
 void limit_drawn(struct limit *limit, const struct limit_draw *draw, uint64_t now_ns)
 {
-	bool refills = draw->stretch > 1 && draw->drawn >= REFILL_MIN;
+	uint64_t kept_ns = 2 * LIMIT_AHEAD_NS * draw->stretch;
 
 	see(limit, draw->window.id, draw->planned_ns);
 	limit->is_opener |= draw->opens;
@@ -203,18 +220,18 @@ void limit_drawn(struct limit *limit, const struct limit_draw *draw, uint64_t no
 	limit->has_carry = draw->carry > 0;
 	limit->unused -= draw->returned;
 	limit->permits += draw->drawn;
-	if (draw->drawn) {
-		limit->until_ns = usable_until_ns(limit, draw, now_ns);
-		limit->stretch = draw->stretch;
-	}
-	limit->refill_below = refills ? draw->drawn / 3 : 0;
-	limit->used = 0;
+	if (draw->drawn)
+		limit->until_ns = MIN(draw->until_ns, now_ns + kept_ns - 1);
+	limit->is_ample = draw->is_ample;
+	limit->stretch = draw->stretch;
+	limit->planned_ns = draw->planned_ns;
 	limit->drawn_ns = now_ns;
+	limit->used = 0;
 }
 
 void limit_failed(struct limit *limit, uint64_t now_ns)
 {
 	expire(limit, now_ns);
-	limit->unused = limit->refill_below = 0;
+	limit->unused = 0;
 	limit->has_carry = false;
 }

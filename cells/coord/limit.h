@@ -7,8 +7,9 @@
  * ever compared.
  *
  * Only the node that opened a window knows when it ends. Any other may still use permits
- * after that. So it stores how many it has, as its carry, and the next window begins with
- * all carries taken.
+ * after that. So may the opener while the limit is far, so that no call has to wait for the
+ * next window. Such a node stores how many permits it has, as its carry, and the next window
+ * begins with all carries taken.
  */
 #pragma once
 
@@ -36,22 +37,20 @@ struct limit {
 	uint64_t lent_until_ns;
 	uint32_t unused; /* to give back to the window */
 
-	uint32_t stretch;      /* of the last batch: a factor on its size and time */
-	uint32_t refill_below; /* with fewer permits, draw before a call has to wait */
-	uint32_t used;         /* or lent, since DRAWN_NS */
-	uint64_t drawn_ns;
+	/* Of the last draw: */
+	bool is_ample;
+	uint32_t stretch;
+	uint64_t planned_ns, drawn_ns;
+	uint32_t used; /* since then, without renewals */
 };
 
-/*
- * Answer a call that wants WANTED permits with its own: all of *RET_DRAWN but the text.
- * False: draw, and ask again.
- */
-bool limit_take(struct limit *limit, uint32_t wanted, uint64_t arrived_ns, uint64_t now_ns,
-		struct coord_drawn *ret_drawn);
+/* Answer REQUEST, which wants permits: all of *RET_DRAWN but the text. False: draw first. */
+bool limit_take(struct limit *limit, const struct coord_draw_request *request,
+		uint64_t arrived_ns, uint64_t now_ns, struct coord_drawn *ret_drawn);
 /* End the loan that REQUEST names, unless it is of another window or another coord. */
 void limit_end_loan(struct limit *limit, const struct coord_draw_request *request);
 
-/* Whether to draw although no call waits: to refill, or to give back. */
+/* Whether to draw although nobody waits, in order to give back. */
 bool limit_wants_draw(const struct limit *limit, uint64_t now_ns);
 /* False if only a call can make it want to. */
 bool limit_is_in_use(const struct limit *limit);
@@ -62,7 +61,7 @@ struct limit_draw {
 	struct coord_window window;
 	uint32_t own_carry;
 	uint64_t other_carries;
-	/* The calls that wait, and the permits that they want together. */
+	/* The calls that wait, and the permits that they and renewals want together. */
 	uint32_t waiting;
 	uint64_t wanted;
 
@@ -70,9 +69,11 @@ struct limit_draw {
 	bool writes; /* WINDOW and CARRY, unless the window has changed since it was read */
 	bool opens;  /* WINDOW needs a new id, and a lease */
 	uint32_t carry;
-	uint32_t drawn, returned, stretch;
-	bool is_ahead; /* of the calls that wait */
-	uint64_t planned_ns;
+	uint32_t drawn, returned;
+	bool is_ample;    /* the window has so many permits left that nobody misses these */
+	uint32_t stretch; /* then a factor on the size and time of the batch and its loans */
+	bool is_ahead;    /* of the calls that wait */
+	uint64_t planned_ns, until_ns;
 };
 
 void limit_plan(struct limit *limit, struct limit_draw *draw, uint64_t now_ns);

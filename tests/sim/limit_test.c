@@ -1,11 +1,11 @@
 /*
- * Four processes on three nodes share a rate limit. Their loads leap, messages take time, and
- * no two clocks agree. Processes are killed and stopped, coord restarts, and nodes are cut
- *off.
+ * Four processes on three nodes share a rate limit. Their loads leap, messages take time,
+ * and no two clocks agree. Processes are killed and stopped, coord restarts, and nodes are
+ * cut off.
  *
  * By the true time, windows begin at least a period apart, and none passes more calls than
  * the limit. Without faults, enough load passes 90 % of it, and a load below it is not
- *refused.
+ * refused. Far below it, only the first calls wait for coord.
  *
  *	SIM_SEEDS=N    how many runs (default 300)
  *	SIM_SEED=N     only this one
@@ -62,7 +62,7 @@ struct process {
 	unsigned life;
 	struct stock stock;
 	double per_ms, due; /* calls */
-	bool is_waiting;
+	bool is_drawing;
 	uint64_t sent_at, sent_step, stopped_until;
 };
 
@@ -95,10 +95,10 @@ static struct world {
 	uint64_t step_at[RUN_MS];
 	struct span spans[RUN_MS * PROCESSES];
 	size_t n_spans;
-	uint64_t admitted, refused;
+	uint64_t admitted, refused, waits;
 } world;
 
-static uint64_t n_carried, n_races, n_failures;
+static uint64_t n_carried, n_races, n_failures, n_renewals;
 
 static uint64_t clock_of(unsigned node)
 {
@@ -179,8 +179,8 @@ static void store_write(struct gate *gate, unsigned own)
 
 static bool gate_answer(struct gate *gate, struct message call)
 {
-	if (!limit_take(&gate->limit, call.request.wanted, call.arrived_ns,
-			clock_of(gate->node), &call.drawn))
+	if (!limit_take(&gate->limit, &call.request, call.arrived_ns, clock_of(gate->node),
+			&call.drawn))
 		return false;
 	call.kind = REPLY;
 	post(draw(2), call);
@@ -213,7 +213,7 @@ static void gate_request(struct gate *gate, struct message call)
 {
 	call.arrived_ns = clock_of(gate->node);
 	limit_end_loan(&gate->limit, &call.request);
-	if (!call.request.wanted || (!gate->n_line && gate_answer(gate, call)))
+	if (!call.request.wanted || gate_answer(gate, call))
 		return;
 	claim(gate->n_line < sizeof gate->line / sizeof *gate->line);
 	gate->line[gate->n_line++] = call;
@@ -227,9 +227,10 @@ static void gate_drawn(struct gate *gate)
 
 static void gate_plan(struct gate *gate)
 {
-	gate->draw.waiting = gate->n_line;
-	for (unsigned i = 0; i < gate->n_line; i++)
+	for (unsigned i = 0; i < gate->n_line; i++) {
+		gate->draw.waiting += !gate->line[i].request.renews;
 		gate->draw.wanted += gate->line[i].request.wanted;
+	}
 	gate->planned_at = sim.now;
 	gate->planned_step = sim.step;
 	limit_plan(&gate->limit, &gate->draw, clock_of(gate->node));
@@ -268,57 +269,92 @@ static void coord_start(unsigned node)
 
 /* --- processes ------------------------------------------------------------------------- */
 
-static void process_call(struct process *it, struct message *request)
+static void process_send(unsigned i, struct coord_draw_request request)
 {
+	post(draw(2), (struct message){ .kind = REQUEST,
+					.process = i,
+					.life = world.processes[i].life,
+					.request = request });
+}
+
+static void process_give_back(unsigned i)
+{
+	struct coord_draw_request request = { 0 };
+
+	stock_end_loan(&world.processes[i].stock, &request);
+	process_send(i, request);
+}
+
+static void process_draw(unsigned i, bool renews)
+{
+	struct process *it = &world.processes[i];
+	struct coord_draw_request request = { .renews = renews };
+
+	if (!renews)
+		stock_end_loan(&it->stock, &request);
+	stock_ask(&it->stock, &request, process_ns(sim.now));
+	it->is_drawing = true;
+	it->sent_at = sim.now;
+	it->sent_step = sim.step;
+	process_send(i, request);
+	n_renewals += renews;
+}
+
+/* False: the call has to wait for a draw. */
+static bool process_call(unsigned i)
+{
+	struct process *it = &world.processes[i];
 	enum stock_verdict verdict = stock_take(&it->stock, process_ns(sim.now));
 
 	world.hits_at[sim.now] += verdict == STOCK_ADMIT;
 	world.admitted += verdict == STOCK_ADMIT;
 	world.refused += verdict == STOCK_REFUSE;
-	if (verdict != STOCK_DRAW)
-		return;
-	stock_ask(&it->stock, &request->request, process_ns(sim.now));
-	it->is_waiting = true;
-	it->sent_at = sim.now;
-	it->sent_step = sim.step;
-	post(draw(2), *request);
+	if (it->is_drawing)
+		return verdict != STOCK_DRAW;
+	if (verdict == STOCK_DRAW)
+		process_draw(i, false);
+	else if (verdict == STOCK_ADMIT &&
+		 stock_wants_renewal(&it->stock, process_ns(sim.now)))
+		process_draw(i, true);
+	return true;
 }
 
-/* Calls that come while it waits for coord are made afterwards. */
 static void process_tick(unsigned i)
 {
 	struct process *it = &world.processes[i];
-	struct message request = { .kind = REQUEST, .process = i, .life = it->life };
 
 	if (sim.now < it->stopped_until)
 		return;
 	if (it->due < world.count)
 		it->due += it->per_ms;
-	for (; it->due >= 1 && !it->is_waiting; it->due--)
-		process_call(it, &request);
-	if (sim.now % 50 == 0 && it->stock.lent &&
-	    it->stock.until_ns <= process_ns(sim.now)) {
-		stock_end_loan(&it->stock, &request.request);
-		post(draw(2), request);
-	}
+	while (it->due >= 1 && process_call(i))
+		it->due--;
+	if (sim.now % 50 == 0 && it->stock.lent && it->stock.until_ns <= process_ns(sim.now))
+		process_give_back(i);
 }
 
 static void process_receive(struct process *it, const struct message *message)
 {
+	const struct coord_drawn *drawn = &message->drawn;
+	bool renews = message->request.renews;
+
 	if (message->life != it->life)
 		return;
 	if (sim.now < it->stopped_until) {
 		post(it->stopped_until - sim.now, *message);
 		return;
 	}
-	it->is_waiting = false;
-	if (message->kind == FAILURE)
+	it->is_drawing = false;
+	if (message->kind == FAILURE || (renews && !drawn->lent))
 		return;
-	stock_fill(&it->stock, &message->drawn, process_ns(it->sent_at), process_ns(sim.now));
-	if (message->drawn.admitted)
+	if (renews)
+		process_give_back(message->process);
+	stock_fill(&it->stock, drawn, process_ns(it->sent_at), process_ns(sim.now));
+	if (drawn->admitted)
 		world.spans[world.n_spans++] = (struct span){ it->sent_step, sim.step };
-	world.admitted += message->drawn.admitted;
-	world.refused += !message->drawn.admitted;
+	world.admitted += drawn->admitted;
+	world.refused += !drawn->admitted && !renews;
+	world.waits += !renews;
 }
 
 /* --- the world ------------------------------------------------------------------------- */
@@ -371,7 +407,7 @@ static double load_of(double times)
 
 static void leap(void)
 {
-	static const double loads[] = { 0, 0, 0.05, 0.5, 1, 3, 100 };
+	static const double loads[] = { 0, 0.05, 0.2, 0.5, 1, 3, 100 };
 
 	world.processes[draw(PROCESSES)].per_ms = load_of(loads[draw(7)]);
 }
@@ -474,6 +510,8 @@ static void pass_enough(uint64_t seed)
 		printf("%u a second at a load of %g: %.3f passed\n", count, load, passed);
 	(void)offer(seed, count, 0.7);
 	claim(!world.refused, "%" PRIu64 " refused", world.refused);
+	(void)offer(seed, 1000000, 0.01);
+	claim(world.waits < 10ull * PROCESSES, "%" PRIu64 " calls waited", world.waits);
 }
 
 int main(void)
@@ -485,6 +523,6 @@ int main(void)
 			pass_enough(seed);
 	}
 	/* The dice were good for something. */
-	claim(getenv("SIM_SEED") || (n_carried && n_races && n_failures));
+	claim(getenv("SIM_SEED") || (n_carried && n_races && n_failures && n_renewals));
 	return 0;
 }

@@ -2,8 +2,8 @@
  * What the wrapper of coord::rate_limit calls: does the I/O for stock.h.
  *
  * The stocks of a cell_open() are a cache of fixed size. coord has the counts, so a limit
- * without an entry is only slower. While there are loans, a task ends those that have
- * expired.
+ * without an entry is only slower. A task renews a loan before it runs out, and another
+ * ends those that have expired.
  */
 #include "name.h"
 #include "stock.h"
@@ -16,17 +16,28 @@
 
 #define HASH_BITS 10
 /* A limit may be in so many places, from that of its hash on. */
-#define PLACES               4
-#define ENTRIES              ((1u << HASH_BITS) + PLACES - 1)
-#define SWEEP_MS             50
-#define GIVE_BACK_TIMEOUT_MS 1000
+#define PLACES   4
+#define ENTRIES  ((1u << HASH_BITS) + PLACES - 1)
+#define SWEEP_MS 50
+/* Of requests that no call waits for. */
+#define TIMEOUT_MS 1000
+/* A call waits for so many draws of others. Then it asks for itself: the limit is near. */
+#define WAITS_MAX 2
 /* A coord without Permits is asked again after this time: it may have been upgraded. */
 #define OLD_COORD_NS (10000 * MS_NS)
+
+/* A call that waits for the draw of another. */
+struct waiter {
+	struct waiter *next;
+	struct cell_event drawn;
+	struct cell_error error; /* if the cluster is unavailable */
+};
 
 struct entry {
 	struct stock stock;
 	uint32_t limit, period_ms;
 	bool is_drawing;
+	struct waiter *waiters;
 	struct coord_name name;
 	struct cell_error refusal;
 };
@@ -91,7 +102,7 @@ static struct entry *entry_to_fill(struct entry **places)
 			places[i] = calloc(1, sizeof *entry);
 			return places[i];
 		}
-		if (!entry->is_drawing && !entry->stock.lent &&
+		if (!entry->is_drawing && !entry->waiters && !entry->stock.lent &&
 		    (!oldest || entry->stock.filled_ns < oldest->stock.filled_ns))
 			oldest = entry;
 	}
@@ -110,20 +121,32 @@ static struct entry *entry_add(struct entry **places, const struct coord_name *n
 	return entry;
 }
 
+/* Its name is ENTRY's. */
+static struct coord_draw_request request_of(const struct entry *entry)
+{
+	return (struct coord_draw_request){ .name = entry->name.text,
+					    .limit = entry->limit,
+					    .period_ms = entry->period_ms };
+}
+
 /* --- giving back ----------------------------------------------------------------------- */
+
+static int post(struct cell_call *call, const struct coord_draw_request *request)
+{
+	return cell_post(cell_within_ms(call, TIMEOUT_MS), &coord_permits_ref,
+			 &coord_permits_methods[0], request);
+}
 
 static int give_back(struct cell_call *call, void *userdata)
 {
 	struct entry *entry = userdata;
+	struct coord_draw_request request = request_of(entry);
 	/* The entry may get another limit while this waits for a connection. */
 	const struct coord_name name = entry->name;
-	struct coord_draw_request request = { .name = name.text,
-					      .limit = entry->limit,
-					      .period_ms = entry->period_ms };
 
+	request.name = name.text;
 	stock_end_loan(&entry->stock, &request);
-	return cell_post(cell_within_ms(call, GIVE_BACK_TIMEOUT_MS), &coord_permits_ref,
-			 &coord_permits_methods[0], &request);
+	return post(call, &request);
 }
 
 /* End the loans that expire BY_NS, also if TASK is cancelled. False: there was no loan. */
@@ -156,7 +179,110 @@ static void sweeper(struct cell_call *task, void *userdata)
 	permits->has_sweeper = false;
 }
 
-/* --- asking coord ---------------------------------------------------------------------- */
+/* --- drawing --------------------------------------------------------------------------- */
+
+static void fill(struct cell_call *call, struct entry *entry, const struct coord_drawn *drawn,
+		 uint64_t sent_ns)
+{
+	struct permits *permits = cell_slot_find(call, &slot);
+
+	stock_fill(&entry->stock, drawn, sent_ns, cell_now_ns());
+	if (drawn->lent && !permits->has_sweeper)
+		permits->has_sweeper = cell_spawn_task(call, sweeper, permits) == 0;
+}
+
+/* CALL's draw has ended with ERR. */
+static void draw_end(struct cell_call *call, struct entry *entry, int err)
+{
+	entry->is_drawing = false;
+	for (struct waiter *waiter = entry->waiters; waiter; waiter = waiter->next) {
+		if (err == CELL_UNAVAILABLE)
+			waiter->error = *cell_error(call);
+		cell_event_set(&waiter->drawn);
+	}
+}
+
+/* What points to WAITER in ENTRY's line; for NULL, its end. */
+static struct waiter **link_to(struct entry *entry, const struct waiter *waiter)
+{
+	struct waiter **at = &entry->waiters;
+
+	while (*at != waiter)
+		at = &(*at)->next;
+	return at;
+}
+
+static int draw_wait(struct cell_call *call, struct entry *entry)
+{
+	struct waiter waiter = { 0 };
+	int r;
+
+	*link_to(entry, NULL) = &waiter;
+	r = cell_event_wait(call, &waiter.drawn);
+	*link_to(entry, &waiter) = waiter.next;
+	if (waiter.error.code)
+		return cell_refuse_as(call, CELL_ORIGIN_OTHER, waiter.error.code, "%s",
+				      waiter.error.text);
+	return r;
+}
+
+static int draw(struct cell_call *call, struct entry *entry)
+{
+	struct coord_draw_request request = request_of(entry);
+	uint64_t sent_ns = cell_now_ns();
+	struct coord_drawn drawn;
+	uint32_t n_calls = 1;
+	int r;
+
+	stock_end_loan(&entry->stock, &request);
+	stock_ask(&entry->stock, &request, sent_ns);
+	for (const struct waiter *waiter = entry->waiters; waiter; waiter = waiter->next)
+		n_calls++;
+	request.wanted = MAX(request.wanted, n_calls);
+	entry->is_drawing = true;
+	r = coord_permits_draw(call, &request, &drawn);
+	draw_end(call, entry, r);
+	if (r < 0)
+		return r;
+	fill(call, entry, &drawn, sent_ns);
+	if (drawn.admitted)
+		return 0;
+	r = cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
+	entry->refusal = *cell_error(call);
+	return r;
+}
+
+static int renew(struct cell_call *call, void *userdata)
+{
+	struct entry *entry = userdata;
+	struct coord_draw_request request = request_of(entry), ending = request;
+	uint64_t sent_ns = cell_now_ns();
+	struct coord_drawn drawn;
+	int r;
+
+	request.renews = true;
+	stock_ask(&entry->stock, &request, sent_ns);
+	r = coord_permits_draw(cell_within_ms(call, TIMEOUT_MS), &request, &drawn);
+	if (r < 0 || !drawn.lent)
+		return r;
+	stock_end_loan(&entry->stock, &ending);
+	fill(call, entry, &drawn, sent_ns);
+	return post(call, &ending);
+}
+
+/* If the program closes meanwhile, this waits for the new loan, and gives it back. */
+static void renewer(struct cell_call *task, void *userdata)
+{
+	struct entry *entry = userdata;
+
+	if (!cell_call_is_cancelled(task))
+		(void)cell_call_apart(task, renew, entry);
+	if (cell_call_is_cancelled(task) && entry->stock.lent)
+		(void)cell_call_apart(task, give_back, entry);
+	draw_end(task, entry, 0);
+}
+
+/* --- calls ----------------------------------------------------------------------------- */
 
 /* One call that has found no permit. */
 struct question {
@@ -168,39 +294,13 @@ struct question {
 	enum cell_origin origin;
 };
 
-static int draw(struct cell_call *call, struct permits *permits, struct entry *entry)
-{
-	struct coord_draw_request request = { .name = entry->name.text,
-					      .limit = entry->limit,
-					      .period_ms = entry->period_ms };
-	uint64_t sent_ns = cell_now_ns();
-	struct coord_drawn drawn;
-	int r;
-
-	stock_ask(&entry->stock, &request, sent_ns);
-	entry->is_drawing = true;
-	r = coord_permits_draw(call, &request, &drawn);
-	entry->is_drawing = false;
-	if (r < 0)
-		return r;
-	stock_fill(&entry->stock, &drawn, sent_ns, cell_now_ns());
-	if (drawn.lent && !permits->has_sweeper)
-		permits->has_sweeper = cell_spawn_task(call, sweeper, permits) == 0;
-	if (drawn.admitted)
-		return 0;
-	r = cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
-	entry->refusal = *cell_error(call);
-	return r;
-}
-
-/* One call draws for an entry. Meanwhile others ask only for themselves. */
 static int draw_or_admit(struct cell_call *call, const struct question *question)
 {
 	struct permits *permits = question->permits;
 	struct entry *entry = question->entry;
 
 	if (entry && !entry->is_drawing && cell_now_ns() >= permits->draws_from_ns) {
-		int r = draw(call, permits, entry);
+		int r = draw(call, entry);
 
 		if (r != CELL_UNIMPLEMENTED)
 			return r;
@@ -236,6 +336,41 @@ static int ask(struct cell_call *call, struct question *question)
 	return r;
 }
 
+enum { NO_PERMIT = 1 };
+
+/* Returns 0, CELL_RESOURCE_EXHAUSTED or NO_PERMIT. */
+static inline int take(struct cell_call *call, struct entry *entry)
+{
+	uint64_t now_ns = cell_now_ns();
+	enum stock_verdict verdict = stock_take(&entry->stock, now_ns);
+
+	if (verdict == STOCK_DRAW)
+		return NO_PERMIT;
+	if (verdict == STOCK_REFUSE) {
+		*cell_error_slot(call) = entry->refusal;
+		return CELL_RESOURCE_EXHAUSTED;
+	}
+	if (!entry->is_drawing && stock_wants_renewal(&entry->stock, now_ns))
+		entry->is_drawing = cell_spawn_task(call, renewer, entry) == 0;
+	return 0;
+}
+
+/* One call draws for an entry, and the others wait for its loan. */
+static int wait_or_ask(struct cell_call *call, struct question *question)
+{
+	struct entry *entry = question->entry;
+
+	for (unsigned i = 0; i < WAITS_MAX && entry && entry->is_drawing; i++) {
+		int r = draw_wait(call, entry);
+
+		if (r == 0)
+			r = take(call, entry);
+		if (r != NO_PERMIT)
+			return r;
+	}
+	return ask(call, question);
+}
+
 int cell_coord_admit(struct cell_call *call, uint32_t limit, uint32_t period_ms,
 		     const char *format, ...)
 {
@@ -256,16 +391,12 @@ int cell_coord_admit(struct cell_call *call, uint32_t limit, uint32_t period_ms,
 	entry = entry_find(places, &name, limit, period_ms);
 	if (!entry)
 		entry = entry_add(places, &name, limit, period_ms);
-	switch (entry ? stock_take(&entry->stock, cell_now_ns()) : STOCK_DRAW) {
-	case STOCK_ADMIT: return 0;
-	case STOCK_REFUSE:
-		*cell_error_slot(call) = entry->refusal;
-		return CELL_RESOURCE_EXHAUSTED;
-	case STOCK_DRAW: break;
-	}
-	return ask(call, &(struct question){ .permits = permits,
-					     .entry = entry,
-					     .request = { .name = name.text,
-							  .limit = limit,
-							  .period_ms = period_ms } });
+	r = entry ? take(call, entry) : NO_PERMIT;
+	if (r != NO_PERMIT)
+		return r;
+	return wait_or_ask(call, &(struct question){ .permits = permits,
+						     .entry = entry,
+						     .request = { .name = name.text,
+								  .limit = limit,
+								  .period_ms = period_ms } });
 }

@@ -33,14 +33,16 @@ struct stock {
 	bool is_refused;
 	uint64_t loan; /* this and LENT: of the loan, until it is ended */
 	uint32_t lent;
-	uint32_t wanted; /* in the last request */
-	uint32_t calls;  /* since FILLED_NS, also refused ones */
+	uint32_t renew_below; /* permits; 0 = do not renew */
+	uint64_t renew_ns;    /* or from then on */
+	uint32_t wanted;      /* in the last request */
+	uint32_t calls;       /* since FILLED_NS, also refused ones */
 	uint64_t filled_ns;
 };
 
 enum stock_verdict { STOCK_ADMIT, STOCK_REFUSE, STOCK_DRAW };
 
-/* Decide on one call. After STOCK_DRAW, coord decides: ask, send, and fill. */
+/* Decide on one call. After STOCK_DRAW coord decides: end the loan, ask, send, and fill. */
 static inline enum stock_verdict stock_take(struct stock *stock, uint64_t now_ns)
 {
 	if (now_ns >= stock->until_ns || !(stock->permits || stock->is_refused))
@@ -50,6 +52,19 @@ static inline enum stock_verdict stock_take(struct stock *stock, uint64_t now_ns
 		return STOCK_REFUSE;
 	stock->permits--;
 	return STOCK_ADMIT;
+}
+
+/*
+ * After STOCK_ADMIT. True once, when half of the loan or of its time is gone: ask and send.
+ * If the reply has a loan, end this one and fill.
+ */
+static inline bool stock_wants_renewal(struct stock *stock, uint64_t now_ns)
+{
+	if (!stock->renew_below ||
+	    (stock->permits >= stock->renew_below && now_ns < stock->renew_ns))
+		return false;
+	stock->renew_below = 0;
+	return true;
 }
 
 /* Move the loan into REQUEST. If that is lost, so are the unused permits. */
@@ -62,12 +77,15 @@ static inline void stock_end_loan(struct stock *stock, struct coord_draw_request
 	stock->lent = stock->permits = 0;
 }
 
+/* Set what REQUEST wants. Renewals shrink slowly, because load comes in bursts. */
 static inline void stock_ask(struct stock *stock, struct coord_draw_request *request,
 			     uint64_t now_ns)
 {
-	stock_end_loan(stock, request);
-	stock->wanted = batch_size(stock->wanted, stock->calls, now_ns - stock->filled_ns,
-				   STOCK_AHEAD_NS);
+	uint32_t least = request->renews ? stock->wanted / 8 * 7 : 0;
+	uint32_t at_pace = batch_size(stock->wanted, stock->calls, now_ns - stock->filled_ns,
+				      STOCK_AHEAD_NS);
+
+	stock->wanted = MAX(at_pace, least);
 	request->wanted = stock->wanted;
 }
 
@@ -78,9 +96,11 @@ static inline void stock_fill(struct stock *stock, const struct coord_drawn *dra
 	*stock = (struct stock){
 		.until_ns = sent_ns + drawn->valid_ns,
 		.permits = drawn->lent,
-		.is_refused = !drawn->admitted,
+		.is_refused = !drawn->admitted && !drawn->lent,
 		.loan = drawn->loan,
 		.lent = drawn->lent,
+		.renew_below = drawn->renewable ? drawn->lent / 2 : 0,
+		.renew_ns = sent_ns + drawn->valid_ns / 2,
 		.wanted = stock->wanted,
 		.calls = 1,
 		.filled_ns = now_ns,

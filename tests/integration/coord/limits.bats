@@ -3,23 +3,31 @@
 # that they come back.
 #
 #                            instructions, measured (gcc 12, x86-64), without the clock's
-#   a call that passes       310
+#   a call that passes       315
 #   a call that is refused   385
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/counted"
+load "$CELL_TOP/tests/lib/etcd"
 
 HOUR=3600000
 
 setup_file() {
 	node_start
+	if [ "${TEST_VARIANT:-}" = etcd ]; then
+		etcd_start 1
+		etcd_conf
+	fi
 	consensus_start_alone
 	cell -q run coord
 }
 
-teardown_file() { node_stop; }
+teardown_file() {
+	etcd_stop
+	node_stop
+}
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 
@@ -82,6 +90,7 @@ instructions() { echo $(((-$(counted "$@" 1) + $(counted "$@" 200001)) / 200000)
 	until_so 20 prints 5000 taken crowd-0
 }
 
+# bats test_tags=etcd
 @test "a changed limit, and a program that asks for each call, count in the same window" {
 	[ "$(passes deployed 100 $HOUR 60)" -eq 60 ]
 	until_so 20 prints 60 taken deployed

@@ -23,12 +23,12 @@ static uint64_t clock_of(const struct world *world, unsigned node)
 	return (world->now_ms + (node + 1) * 3600000ull) * MS_NS;
 }
 
-static void draw(struct world *world, unsigned node, uint32_t wanted)
+static void draw(struct world *world, unsigned node, struct coord_draw_request request)
 {
 	struct limit_draw it = { .window = world->stored,
 				 .own_carry = world->carries[node],
-				 .waiting = wanted > 0,
-				 .wanted = wanted };
+				 .waiting = request.wanted && !request.renews,
+				 .wanted = request.wanted };
 
 	for (unsigned i = 0; i < NODES; i++)
 		it.other_carries += i == node ? 0 : world->carries[i];
@@ -50,11 +50,12 @@ static void draw(struct world *world, unsigned node, uint32_t wanted)
 static void tend(struct world *world, unsigned node)
 {
 	if (limit_wants_draw(&world->nodes[node], clock_of(world, node)))
-		draw(world, node, 0);
+		draw(world, node, (struct coord_draw_request){ 0 });
 }
 
 /* What coord answers. */
-static struct coord_drawn ask(struct world *world, unsigned node, uint32_t wanted)
+static struct coord_drawn ask(struct world *world, unsigned node,
+			      struct coord_draw_request request)
 {
 	uint64_t now_ns = clock_of(world, node);
 	struct limit *limit = &world->nodes[node];
@@ -63,10 +64,27 @@ static struct coord_drawn ask(struct world *world, unsigned node, uint32_t wante
 	limit->count = limit->count ?: world->count;
 	limit->period_ms = 1000;
 	world->requests++;
-	for (; !limit_take(limit, wanted, now_ns, now_ns, &drawn); world->waits++)
-		draw(world, node, wanted);
+	world->waits += !request.renews;
+	limit_end_loan(limit, &request);
+	while (!limit_take(limit, &request, now_ns, now_ns, &drawn))
+		draw(world, node, request);
 	tend(world, node);
 	return drawn;
+}
+
+static void renew(struct world *world, unsigned node, uint64_t now_ns)
+{
+	struct stock *stock = &world->stocks[node];
+	struct coord_draw_request request = { .renews = true };
+	struct coord_drawn drawn;
+
+	stock_ask(stock, &request, now_ns);
+	drawn = ask(world, node, request);
+	if (!drawn.lent)
+		return;
+	stock_end_loan(stock, &request);
+	limit_end_loan(&world->nodes[node], &request);
+	stock_fill(stock, &drawn, now_ns, now_ns);
 }
 
 static bool call(struct world *world, unsigned node)
@@ -74,14 +92,16 @@ static bool call(struct world *world, unsigned node)
 	uint64_t now_ns = clock_of(world, node);
 	struct stock *stock = &world->stocks[node];
 	enum stock_verdict verdict = stock_take(stock, now_ns);
-	struct coord_draw_request request;
+	struct coord_draw_request request = { 0 };
 	struct coord_drawn drawn;
 
+	if (verdict == STOCK_ADMIT && stock_wants_renewal(stock, now_ns))
+		renew(world, node, now_ns);
 	if (verdict != STOCK_DRAW)
 		return verdict == STOCK_ADMIT;
+	stock_end_loan(stock, &request);
 	stock_ask(stock, &request, now_ns);
-	limit_end_loan(&world->nodes[node], &request);
-	drawn = ask(world, node, request.wanted);
+	drawn = ask(world, node, request);
 	stock_fill(stock, &drawn, now_ns, now_ns);
 	return drawn.admitted;
 }
@@ -137,14 +157,23 @@ TEST(writes_less_than_once_in_500_calls_at_a_high_rate)
 	ck_assert_uint_lt(world.reads, 3000);
 }
 
-TEST(a_busy_process_seldom_asks_and_waits_for_the_store_once_a_period)
+TEST(a_busy_process_seldom_asks_and_only_its_first_calls_wait)
 {
 	struct world world = { .count = 1000000000 };
 
 	for (; world.now_ms < 10000; world.now_ms++)
 		ck_assert_uint_eq(burst(&world, 0, 100), 100);
 	ck_assert_uint_lt(world.requests, 80);
-	ck_assert_uint_lt(world.waits, 25);
+	ck_assert_uint_lt(world.waits, 6);
+}
+
+TEST(bursts_do_not_make_calls_wait)
+{
+	struct world world = { .count = 1000000000 };
+
+	for (; world.now_ms < 10000; world.now_ms++)
+		(void)burst(&world, 0, world.now_ms % 1500 < 500 ? 200 : 10);
+	ck_assert_uint_lt(world.waits, 6);
 }
 
 TEST(a_refused_process_asks_each_25_ms_and_when_the_window_ends)
@@ -215,7 +244,7 @@ TEST(a_loan_ends_with_its_window_and_does_not_return_to_the_next)
 	ck_assert_uint_eq(burst(&world, 0, 100), 100);
 	ck_assert_uint_gt(world.stocks[0].permits, 0);
 	world.now_ms = 1000;
-	while (ask(&world, 0, 1).admitted)
+	while (ask(&world, 0, (struct coord_draw_request){ .wanted = 1 }).admitted)
 		;
 	ck_assert_uint_eq(burst(&world, 0, 100), 0);
 }
@@ -252,7 +281,7 @@ TEST(a_restarted_coord_takes_no_loan_back)
 
 	ck_assert_uint_eq(burst(&world, 0, 100), 100);
 	world.nodes[0] = (struct limit){ .loan = 1234 };
-	lent = ask(&world, 0, 2000).lent;
+	lent = ask(&world, 0, (struct coord_draw_request){ .wanted = 20000 }).lent;
 	ck_assert_uint_ge(lent, world.stocks[0].lent);
 	rest(&world, 0);
 	ck_assert_uint_eq(world.nodes[0].lent, lent);
