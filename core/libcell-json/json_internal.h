@@ -18,6 +18,11 @@ struct json_path {
 	bool is_secret;             /* errors in and below it show nothing of the value */
 };
 
+/* ---- json_simple.c ---- */
+
+/* The value that json_parse() gives for TEXT; or NULL, if it is wrong or not simple. */
+json_t *json_parse_simple(const char *text, size_t len);
+
 /* ---- json_parse.c ---- */
 
 /* An integer of either sign, before its type's range is known. */

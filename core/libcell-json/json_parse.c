@@ -168,6 +168,11 @@ int json_parse(json_t **ret_value, const char *text, size_t len, const char *nam
 		text += 3;
 		len -= 3;
 	}
+	value = len ? json_parse_simple(text, len) : NULL;
+	if (value) {
+		*ret_value = value;
+		return 0;
+	}
 	value = json_loadb(text, len, flags, &error);
 	has_overflow = !value && json_error_code(&error) == json_error_numeric_overflow;
 	if (has_overflow || (value && bigs_quote(NULL, text, len, false) != 0)) {

@@ -5,10 +5,11 @@
 #
 #                          measured (gcc 12, x86-64, Debian 12)
 #   a GET of JSON          14100
+#   a POST of JSON         19700
 #   a unary gRPC call      27000
 #   a file of 4 KiB        10800
 #
-# Bounds are 30 % above, as libraries do much of the work.
+# Bounds are up to 30 % above, as libraries do much of the work.
 # If you make one cheaper, lower its bound and its figure.
 # shellcheck disable=SC2034,SC2154 # the helpers use $core, and set $url
 
@@ -67,6 +68,8 @@ takes() {
 @test "a JSON route, a gRPC call and a small file take no more instructions than they did" {
 	printf '\0\0\0\0\x14\x0a\x100123456789abcdef\x10\x07' >"$dir/request"
 	takes 18300 '/echo/7?text=0123456789abcdef' 35 --h1
+	printf '{"text":"0123456789abcdef","number":7}' >"$dir/json"
+	takes 24000 /echo 35 --h1 -d "$dir/json" -H 'content-type: application/json'
 	takes 35000 /cell.bench.v1.Bench/Echo 31 -d "$dir/request" -H 'content-type: application/grpc'
 	takes 14000 /small 4096 --h1
 }
