@@ -165,9 +165,9 @@ static void table_fill(size_t t)
 	BASE_OK(&base, base_commit(&base, writes, N_OF(writes)));
 }
 
-static void tables_fill(void)
+static void tables_fill(uint64_t seed)
 {
-	draw_state = strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10);
+	draw_state = seed;
 	BASE_OK(&base, library_load(&base.err));
 	ck_assert(!sqlite3_open(":memory:", &copy));
 	for (size_t t = 0; t < N_TABLES; t++) {
@@ -364,7 +364,7 @@ TEST(generated_queries_give_the_rows_of_sqlite)
 		 n_filled = 0;
 	uint64_t rows_read[N_STORES] = { 0 };
 
-	tables_fill();
+	tables_fill(strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10));
 	for (unsigned i = 0; i < count; i++) {
 		struct cell_arena_mark mark = cell_arena_mark(&base.arena);
 		bool is_ordered;
@@ -383,7 +383,7 @@ TEST(an_index_that_has_a_part_of_the_key_needs_no_sort)
 {
 	uint64_t rows_read[N_STORES] = { 0 };
 
-	tables_fill();
+	tables_fill(1);
 	ck_assert(assert_as_sqlite("SELECT * FROM r ORDER BY s, u, id LIMIT 3", true,
 				   rows_read));
 	ck_assert_uint_eq(rows_read[INDEXED], 3);
@@ -419,7 +419,7 @@ TEST(a_value_that_is_used_is_not_deferred)
 	};
 	uint64_t rows_read[N_STORES] = { 0 };
 
-	tables_fill();
+	tables_fill(1);
 	for (size_t i = 0; i < N_OF(statements); i++)
 		ck_assert(assert_as_sqlite(statements[i], !strstr(statements[i], "DISTINCT"),
 					   rows_read));
