@@ -86,9 +86,12 @@ cell call cost list | jq -j .text >"$dir/rows"
 n_rows=$(wc -l <"$dir/rows")
 for ((round = 0; round < rounds; round++)); do
 	for ((row = 0; row < n_rows; row++)); do
+		# After a pause, the first calls under a rate limit wait for the cluster.
+		timed caller measure $row >/dev/null
 		before=$(cpu_ns "${helpers[@]}")
 		ns=$(timed caller measure $row)
 		printf 'call %d\t%s\t%d\n' $row "$ns" $((($(cpu_ns "${helpers[@]}") - before) / calls))
+		timed cost measure_alone $row >/dev/null
 		ns=$(timed cost measure_alone $row)
 		printf 'alone %d\t%s\t0\n' $row "$ns"
 	done
