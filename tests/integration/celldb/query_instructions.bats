@@ -3,9 +3,9 @@
 # libcell/instructions.bats says why they are counted.
 #
 #                                                    measured (gcc 12, x86-64, SQLite 3.40)
-#   the newest 20 of 500 articles of 1,000 bytes     720000 SQLite sorts no long values
+#   the newest 20 of 500 articles of 1,000 bytes     690000 SQLite sorts no long values
 #   a count of 500 rows, through a join              455000 SQLite checks no condition again
-#   the lists of 25 articles                         166000 no other column is decoded
+#   the lists of 25 articles                         155000 no other column is decoded
 #
 # Bounds are up to 25 % above, as SQLite does much of the work.
 # If you make one cheaper, lower its bound and its figure.
@@ -44,7 +44,7 @@ takes() {
 	cell -q run celldb
 	./pages use
 	counted_stop
-	takes 2 900000
-	takes 4 570000
-	takes 6 195000
+	takes 2 860000
+	takes 4 565000
+	takes 6 190000
 }
