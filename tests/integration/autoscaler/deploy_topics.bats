@@ -173,7 +173,7 @@ obey() { sh -c "$(grep -o -m1 'cell stream replicate.*' <<<"$output")"; }
 	}
 	bank_build 'struct [[db::table(replicate = "gossip")]] visit { [[db::key]] uint64_t id; };' ''
 	run -1 cell deploy ./bank --instances 2
-	[[ $output == *'an aggregate with database = "raft"'* ]]
+	[[ $output == *'an aggregate: database = "raft"'* ]]
 	bank_build '' '(database = "raft")'
 	cell deploy ./bank --instances 2
 	for n in 1 2; do cell call "bank@${name[n]}" pay '{"cents": 5}'; done
