@@ -139,17 +139,31 @@ TEST(a_release_that_the_node_has_not_accepted_has_no_say)
 			 OPS_RELEASE_STATE_UNMANAGED);
 }
 
-TEST(reads_a_file_with_declarations)
+static void format_read(const char *name)
 {
-	const char *path = cell_arena_printf(&arena, "%s/tests/formats/release-1.deployment",
-					     getenv("CELL_TOP") ?: ".");
-	const struct ops_declarations *declared;
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/%s",
+					     getenv("CELL_TOP") ?: ".", name);
 	struct cell_bytes file;
 	char *bytes;
 
 	ck_assert_int_eq(path_read(path, 1 << 20, &arena, &bytes, &file.len, &err), 0);
 	file.at = (const uint8_t *)bytes;
 	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
+}
+
+TEST(reads_a_file_of_an_ended_deployment)
+{
+	format_read("ended-1.deployment");
+	ck_assert(holding->wanted.ended);
+	ck_assert_uint_eq(holding->wanted.last_count, 2);
+	ck_assert_str_eq(holding->wanted.last_placement->node, "node1-12346");
+}
+
+TEST(reads_a_file_with_declarations)
+{
+	const struct ops_declarations *declared;
+
+	format_read("release-1.deployment");
 	declared = holding_allowed(holding, holding->slots[0].bundle)->declarations;
 	ck_assert(schema_has_marks_of(declared->schema, "http"));
 	ck_assert(schema_has_marks_of(declared->schema, "jobs"));
@@ -160,17 +174,11 @@ TEST(reads_a_file_with_declarations)
 
 TEST(reads_a_file_with_an_application)
 {
-	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.deployment",
-					     getenv("CELL_TOP") ?: ".");
 	const struct deploy_application *release;
 	struct deploy_copies copies = { .n_deployments = 1 };
-	struct cell_bytes file;
 	uint64_t changed_ms;
-	char *bytes;
 
-	ck_assert_int_eq(path_read(path, 1 << 20, &arena, &bytes, &file.len, &err), 0);
-	file.at = (const uint8_t *)bytes;
-	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
+	format_read("app-1.deployment");
 	release = application_of(&holding->wanted);
 	ck_assert_str_eq(release->name, "shop");
 	ck_assert_str_eq(release->members[0].cell, "billing");
