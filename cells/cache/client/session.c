@@ -3,6 +3,8 @@
 
 #include <cell/cell.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #define LIMIT_KIB      4096
 #define PAUSE_FIRST_MS 100
@@ -155,6 +157,22 @@ static void news_take(struct memo *memo, const struct cache_news *news)
 	memo_wake(&memo->changed, 0);
 }
 
+/* Results depend on the program, and on its settings. */
+static void version_make(uint8_t out[static CELL_DIGEST_BYTES])
+{
+	static const char prefix[] = "CELL_CONFIG_";
+
+	cell_program_id(out);
+	for (char **variable = environ; *variable; variable++) {
+		uint8_t before[CELL_DIGEST_BYTES];
+
+		if (strncmp(*variable, prefix, strlen(prefix)) != 0)
+			continue;
+		memcpy(before, out, sizeof before);
+		cell_digest(before, *variable, strlen(*variable), out);
+	}
+}
+
 static void follow(struct cell_call *call, void *userdata)
 {
 	struct memo *memo = userdata;
@@ -166,7 +184,7 @@ static void follow(struct cell_call *call, void *userdata)
 	struct cache_follow_cursor cursor;
 
 	memo_feed_begin(&memo->news, call);
-	cell_program_id(version);
+	version_make(version);
 	cursor = cache_follow(call, &hello);
 	for (const struct cache_news *news; (news = cache_follow_next(&cursor));)
 		news_take(memo, news);

@@ -34,6 +34,16 @@ setup() { skip_if_sanitized; }
 	[ "$(cents_of rabbits '{"id": 90}')" = 2880067194370816120 ]
 }
 
+@test "an instance with another setting has results of its own" {
+	first=$(run_of "$a" plain '{"id": 8}')
+	cp "$built/stall/stall.cell" "$BATS_TEST_TMPDIR"
+	printf '[sandbox]\nenv = CELL_CONFIG_TAX=25\n' >>"$built/stall/stall.cell"
+	other=$(cell run --new --json stall | jq -er .instance)
+	cp "$BATS_TEST_TMPDIR/stall.cell" "$built/stall"
+	differs "$first" --instance="$other" plain '{"id": 8}'
+	cell -q retire stall --instance="$other"
+}
+
 @test "errors and results over 1 MiB are not kept" {
 	run -3 cell call stall plain '{"fails": true}'
 	first=$output
