@@ -10,15 +10,17 @@
 /* The layout is struct cell_cache_table. */
 static const char record[] =
 	"int cell_cache_get(struct cell_call *, const void *, const void *, void *, uint64_t *);\n"
+	"void cell_cache_skip(struct cell_call *);\n"
 	"static const struct {\n"
 	"\tstruct cell_linked linked;\n"
 	"\tconst struct cell_table *table;\n"
 	"\tint (*get)(struct cell_call *, const void *, const void *, void *, uint64_t *);\n"
+	"\tvoid (*skip)(struct cell_call *);\n"
 	"\tuint64_t ttl_ms;\n"
 	"} cell_cache_table_$NOUN$ = {\n";
 
 static const char link[] =
-	"cell_cache_get, $ttl$u\n};\n"
+	"cell_cache_get, cell_cache_skip, $ttl$u\n};\n"
 	"static const struct cell_linked *const cell_cache_table_$NOUN$_link\n"
 	"\t__attribute__((used, retain, section(\"cell_linked\"))) =\n"
 	"\t\t&cell_cache_table_$NOUN$.linked;\n";

@@ -282,11 +282,13 @@ int cell_table_get(struct cell_call *call, const struct cell_table *table, unsig
 	int r;
 
 	table = table_meant(call, table);
+	getter = key == 0 ? table_getter_of(call, table) : NULL;
+	if (getter && !call_has_txn(call) && call_is_plain(call) && !call_is_fenced(call))
+		return get_through(call, getter, row, ret_row);
+	if (getter)
+		getter->skip(call);
 	if (call_has_txn(call))
 		return table_txn_get(call, table, key, row, ret_row);
-	getter = key == 0 ? table_getter_of(call, table) : NULL;
-	if (getter && call_is_plain(call) && !call_is_fenced(call))
-		return get_through(call, getter, row, ret_row);
 	r = table_fetch(call, table, key, row, &fetched);
 	if (r < 0)
 		return r;

@@ -60,6 +60,8 @@ struct cell_cache_table {
 /* The `get` of that getter. */
 int cell_cache_get(struct cell_call *call, const void *record, const void *row, void *ret_row,
 		   uint64_t *ret_version);
+/* Its `skip`. A memoized function that makes such a get would miss a change of the row. */
+void cell_cache_skip(struct cell_call *call);
 
 #define CELL_CACHE_INPUTS_MAX 64
 

@@ -205,3 +205,10 @@ int memo_row_miss(struct cell_call *call, const struct cell_cache_table *cached,
 		*ret_version = version;
 	return r;
 }
+
+void cell_cache_skip(struct cell_call *call)
+{
+	static const struct memo_needs unknown = { .is_unknown = true };
+
+	memo_pass_up(cell_slot_find(call, &memo_slot), call, &unknown);
+}

@@ -47,6 +47,8 @@ struct cell_table_getter {
 	 */
 	int (*get)(struct cell_call *call, const void *record, const void *row, void *ret_row,
 		   uint64_t *ret_version);
+	/* Called instead, when such a get goes to the database. Must not wait. */
+	void (*skip)(struct cell_call *call);
 };
 
 #ifdef __cplusplus

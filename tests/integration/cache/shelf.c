@@ -146,4 +146,20 @@ static int label(struct cell_call *call, const struct which *in, struct said *ou
 		out->text = cell_arena_printf(cell_arena(call), "%s!", book.title);
 	return err;
 }
+
+[[db::atomic]] static int title_read(struct cell_call *call, uint64_t id, struct said *out)
+{
+	struct book book;
+	int err = book_get(call, id, &book);
+
+	if (!err)
+		out->text = book.title;
+	return err;
+}
+
+[[cell::handler, cache::memoize("1h")]]
+static int fresh_label(struct cell_call *call, const struct which *in, struct said *out)
+{
+	return title_read(call, in->id, out);
+}
 #endif

@@ -80,6 +80,7 @@ note() { member_of text "$a" --timeout=2s shelf read_note "{\"id\": $1, \"word\"
 		cents "$a" 7
 		for at in "$a" "$b"; do
 			until_so 20 prints "$title!" member_of text "$at" shelf label '{"id": 7}'
+			prints "$title" member_of text "$at" shelf fresh_label '{"id": 7}'
 		done
 	done
 }
