@@ -21,7 +21,7 @@
 /* A lease may outlast its window. Meanwhile only the gate knows that the window is over. */
 #define LINGER_NS (5000 * MS_NS)
 
-/* During a deploy, a name may have two limits. Their gates share the window, as nodes do. */
+/* A name may have several limits. The gates of one period share its window, as nodes do. */
 struct gate {
 	struct hash_link link;
 	struct coord *coord;
@@ -59,7 +59,9 @@ static void idle_in(struct gate *gate, uint64_t ns)
 /* Also 0 if it lost a race: the limit then asks for another draw. */
 static int gate_draw(struct cell_call *call, struct gate *gate)
 {
-	struct window_place place = { .name = gate->name, .ticket = gate->ticket };
+	struct window_place place = { .name = gate->name,
+				      .period_ms = gate->limit.period_ms,
+				      .ticket = gate->ticket };
 	struct limit_draw draw = { 0 };
 	struct caller *caller;
 	int r = window_read(call, &place, &draw);

@@ -44,6 +44,21 @@ struct key key_of_place(enum coord_kind kind, const char *name, uint64_t ticket)
 	return key;
 }
 
+struct key key_of_period(const char *name, uint32_t period_ms)
+{
+	struct key key = key_of_name(COORD_KIND_LIMIT, name);
+	char digits[11];
+
+	(void)snprintf(digits, sizeof digits, "%" PRIu32, period_ms);
+	append(&key, digits, strlen(digits) + 1);
+	return key;
+}
+
+bool key_is_carry(const uint8_t *bytes, size_t len)
+{
+	return len && bytes[len - 1];
+}
+
 const char *key_name(enum coord_kind kind, const uint8_t *bytes, size_t len)
 {
 	size_t at = strlen(prefixes[kind]), name_len;

@@ -4,6 +4,7 @@
  *	coord/lock/KIND/NAME \0 TICKET	a Holder, under the lease TICKET (16 hex digits)
  *	coord/mark/NAME \0		a Mark
  *	coord/limit/NAME \0		a Window, under its lease
+ *	coord/limit/NAME \0 PERIOD \0	the same, if another period had that key; see window.h
  *	coord/limit/NAME \0 TICKET	a Window whose TAKEN is one node's carry; see limit.h
  *	coord/base			what tokens count from, as 20 decimal digits
  *
@@ -32,6 +33,9 @@ struct key {
 struct key key_of_kind(enum coord_kind kind);
 struct key key_of_name(enum coord_kind kind, const char *name);
 struct key key_of_place(enum coord_kind kind, const char *name, uint64_t ticket);
+struct key key_of_period(const char *name, uint32_t period_ms);
+/* Whether LEN BYTES, a key of a rate limit, are that of a carry and not of a window. */
+bool key_is_carry(const uint8_t *bytes, size_t len);
 
 /* The name within any LEN BYTES, or NULL if they are no key of KIND. */
 const char *key_name(enum coord_kind kind, const uint8_t *bytes, size_t len);

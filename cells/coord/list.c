@@ -1,4 +1,4 @@
-/* Listings: the keys of one name make one entry. */
+/* Listings: the keys of one name make one entry, but each window of a limit has its own. */
 #include "coord.h"
 #include "store.h"
 
@@ -63,13 +63,15 @@ static int visit(struct cell_call *call, const struct kv_pair *pair, void *userd
 {
 	struct listing *listing = userdata;
 	const char *name = key_name(listing->kind, pair->key, pair->n_key);
-	int r = name && strcmp(name, listing->name) != 0 ? flush(listing) : 0;
+	bool is_limit = listing->kind == COORD_KIND_LIMIT;
+	int r = 0;
 
-	if (r < 0 || !name)
-		return r;
-	/* A carry has its ticket behind the name. */
-	if (listing->kind == COORD_KIND_LIMIT && pair->key[pair->n_key - 1])
+	if (!name || (is_limit && key_is_carry(pair->key, pair->n_key)))
 		return 0;
+	if (is_limit || strcmp(name, listing->name) != 0)
+		r = flush(listing);
+	if (r < 0)
+		return r;
 	if (listing->n_keys++ && pair->created > listing->oldest)
 		return 0;
 	listing->oldest = pair->created;

@@ -21,26 +21,44 @@ uint64_t window_new_id(void)
 	return id >> 1 | 1;
 }
 
+/* A key that may have the window. All but KEY is zero if the store does not have it. */
+struct stored {
+	struct key key;
+	uint64_t created, modified;
+	struct coord_window window;
+};
+
 struct reading {
-	struct key window_key, carry_key;
-	struct window_place *place;
+	struct stored of_name, of_period;
+	struct key carry_key;
+	uint32_t period_ms;
 	struct limit_draw *draw;
 };
 
+static void stored_take(struct stored *stored, const struct kv_pair *pair,
+			const struct coord_window *window)
+{
+	if (!key_is(&stored->key, pair->key, pair->n_key))
+		return;
+	stored->created = pair->created;
+	stored->modified = pair->modified;
+	stored->window = *window;
+}
+
 static int read_pair(struct cell_call *call, const struct kv_pair *pair, void *userdata)
 {
-	const struct reading *reading = userdata;
+	struct reading *reading = userdata;
 	struct coord_window value;
 	int r = store_decode(call, pair, &coord_window_type, &value);
 
 	if (r < 0)
 		return r;
-	if (key_is(&reading->window_key, pair->key, pair->n_key)) {
-		reading->draw->window = value;
-		reading->place->modified = pair->modified;
+	if (!key_is_carry(pair->key, pair->n_key)) {
+		stored_take(&reading->of_name, pair, &value);
+		stored_take(&reading->of_period, pair, &value);
 	} else if (key_is(&reading->carry_key, pair->key, pair->n_key)) {
 		reading->draw->own_carry = value.taken;
-	} else {
+	} else if (value.period_ms == reading->period_ms) {
 		reading->draw->other_carries += value.taken;
 	}
 	return 0;
@@ -49,13 +67,27 @@ static int read_pair(struct cell_call *call, const struct kv_pair *pair, void *u
 int window_read(struct cell_call *call, struct window_place *place, struct limit_draw *draw)
 {
 	struct reading reading = {
-		.window_key = key_of_name(COORD_KIND_LIMIT, place->name),
+		.of_name.key = key_of_name(COORD_KIND_LIMIT, place->name),
+		.of_period.key = key_of_period(place->name, place->period_ms),
 		.carry_key = key_of_place(COORD_KIND_LIMIT, place->name, place->ticket),
-		.place = place,
+		.period_ms = place->period_ms,
 		.draw = draw,
 	};
+	const struct stored *own = &reading.of_name, *other = &reading.of_period;
+	int r = store_each(call, &reading.of_name.key, false, read_pair, &reading);
 
-	return store_each(call, &reading.window_key, false, read_pair, &reading);
+	if (r < 0)
+		return r;
+	if (other->created || (own->created && own->window.period_ms != place->period_ms)) {
+		own = &reading.of_period;
+		other = &reading.of_name;
+	}
+	draw->window = own->window;
+	place->key = own->key;
+	place->modified = own->modified;
+	place->other_key = other->key;
+	place->other_created = other->created;
+	return 0;
 }
 
 static int carry_put(struct cell_call *call, const struct key *key,
@@ -100,24 +132,25 @@ static int window_put(struct cell_call *call, const struct key *key, struct limi
 int window_write(struct cell_call *call, const struct window_place *place,
 		 struct limit_draw *draw, struct carry_lease *lease)
 {
-	const struct key key = key_of_name(COORD_KIND_LIMIT, place->name);
 	const struct key carry_key =
 		key_of_place(COORD_KIND_LIMIT, place->name, place->ticket);
-	const struct kv_comparison is_same =
-		store_if(&key, KV_FIELD_MODIFIED, place->modified);
+	const struct kv_comparison are_same[] = {
+		store_if(&place->key, KV_FIELD_MODIFIED, place->modified),
+		store_if(&place->other_key, KV_FIELD_CREATED, place->other_created),
+	};
 	struct kv_operation then[2] = {
 		[1] = { .action = KV_ACTION_DELETE,
 			.n_key = carry_key.len,
 			.key = carry_key.bytes },
 	};
 	const struct kv_transaction transaction = {
-		.n_comparisons = 1,
-		.comparisons = &is_same,
+		.n_comparisons = 2,
+		.comparisons = are_same,
 		.n_then = draw->carry || draw->own_carry ? 2 : 1,
 		.then = then,
 	};
 	struct kv_outcome outcome = { 0 };
-	int r = window_put(call, &key, draw, &then[0]);
+	int r = window_put(call, &place->key, draw, &then[0]);
 
 	if (r == 0 && draw->carry)
 		r = carry_put(call, &carry_key, draw, lease, &then[1]);

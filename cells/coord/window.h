@@ -1,5 +1,14 @@
-/* A rate limit in the store: its window, and the carries of nodes. Both functions wait. */
+/*
+ * A rate limit in the store: its window, and the carries of nodes. Both functions wait.
+ *
+ * Each period of a name has its own window. That is under the key of the name, where older
+ * releases look for it. Only if another period has that key, it is under the key of its
+ * period. Each write checks that the other key is still the one it read, so no period gets
+ * both.
+ */
 #pragma once
+
+#include "key.h"
 
 #include <cell/call.h>
 
@@ -8,8 +17,13 @@ struct limit_draw;
 /* Where one draw reads and writes. */
 struct window_place {
 	const char *name;
-	uint64_t ticket;   /* of the own carry */
-	uint64_t modified; /* the window's revision, as it was read */
+	uint32_t period_ms;
+	uint64_t ticket; /* of the own carry */
+
+	/* As it was read: */
+	struct key key, other_key;
+	uint64_t modified;      /* the revision of KEY, which has the window */
+	uint64_t other_created; /* that of OTHER_KEY's creation */
 };
 
 /* All carries that a coord writes within a short time share a lease. Zero it to begin. */

@@ -34,6 +34,7 @@ setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() { [ -z "${load:-}" ] || { echo >in && wait "$load"; }; }
 
 taken() { cell coord limits "$1" --json | jq '.limits[0].taken'; }
+windows() { cell coord limits "$1" --json | jq -c '[.limits[] | [.period_ms, .taken]] | sort'; }
 passes() { limit_load "$@" | sed -n 1p; }
 wakeups() { cat "/proc/$1"/task/*/status | grep ctxt_switches; }
 sleeps() { local before; before=$(wakeups "$1") && sleep 0.5 && [ "$(wakeups "$1")" = "$before" ]; }
@@ -99,6 +100,19 @@ instructions() { echo $(((-$(counted "$@" 1) + $(counted "$@" 200001)) / 200000)
 	run cell call coord admit "{\"name\": \"deployed\", \"limit\": 61, \"period_ms\": $HOUR}"
 	[[ $output == *RESOURCE_EXHAUSTED*"try again in"* ]]
 	[ "$(passes deployed 200 $HOUR 1000)" -eq 139 ]
+}
+
+# bats test_tags=etcd
+@test "each period of a name has its own window, whichever came first" {
+	[ "$(passes short-first 1 100 1)" -eq 1 ]
+	for name in short-first long-first; do
+		[ "$(passes $name 3 $HOUR 2)" -eq 2 ]
+		for _ in 1 2 3; do until_so 20 prints 1 passes $name 1 100 1; done
+		until_so 20 prints "[[$HOUR,2]]" windows $name
+		[ "$(passes $name 3 $HOUR 5)" -eq 1 ]
+		[ "$(passes $name 10 $((2 * HOUR)) 20)" -eq 10 ]
+		prints "[[$HOUR,3],[$((2 * HOUR)),10]]" windows $name
+	done
 }
 
 @test "beside a coord that lends no permits, a program asks for each call" {

@@ -80,3 +80,16 @@ now_ms() { python3 -c 'import time; print(time.monotonic_ns() // 1000000)'; }
 	run ! has_passed long 30001
 	cell coord limits long --json | jq -e '.limits | length == 1'
 }
+
+@test "two periods of one name each keep to their limit on all nodes" {
+	start=$(now_ms)
+	for i in 0 1 2 3; do
+		mesh_begin $((i % 3 + 1)) limit_load both 100 $((1000 + i % 2 * 1000)) >>"period$((i % 2))"
+		loads[i]=$begun
+	done
+	until_so 60 has_passed period0 401
+	until_so 60 has_passed period1 201
+	end 0 1 2 3
+	keeps_to period0 100 1000 "$start"
+	keeps_to period1 100 2000 "$start"
+}
