@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define S_NS (1000 * MS_NS)
 /* Beyond this, idle gates are forgotten early. Their windows end with their leases. */
 #define GATES_KEPT 50000
 /* By then the loans of a gate without calls have come back. */
@@ -205,6 +206,7 @@ static int wait_in_line(struct cell_call *call, struct gate *gate, struct caller
 static int explain(struct cell_call *call, const struct coord_draw_request *in,
 		   uint64_t left_ns, struct coord_drawn *out)
 {
+	out->retry_s = (uint32_t)MAX((left_ns + S_NS - 1) / S_NS, 1);
 	out->refusal = cell_arena_printf(
 		cell_arena(call),
 		"the rate limit '%s' of %u per %g s is reached; try again in %" PRIu64 " ms",

@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/origin.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +41,7 @@ struct entry {
 	struct waiter *waiters;
 	struct coord_name name;
 	struct cell_error refusal;
+	uint32_t retry_s; /* of the refusal */
 };
 
 /* An entry may get another limit, but stays until the end. */
@@ -226,11 +228,18 @@ static int draw_wait(struct cell_call *call, struct entry *entry)
 	return r;
 }
 
-static int draw(struct cell_call *call, struct entry *entry)
+static int verdict_of(struct cell_call *call, const struct coord_drawn *drawn)
+{
+	if (drawn->admitted)
+		return 0;
+	return cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s",
+			 drawn->refusal);
+}
+
+static int draw(struct cell_call *call, struct entry *entry, struct coord_drawn *ret_drawn)
 {
 	struct coord_draw_request request = request_of(entry);
 	uint64_t sent_ns = cell_now_ns();
-	struct coord_drawn drawn;
 	uint32_t n_calls = 1;
 	int r;
 
@@ -240,16 +249,29 @@ static int draw(struct cell_call *call, struct entry *entry)
 		n_calls++;
 	request.wanted = MAX(request.wanted, n_calls);
 	entry->is_drawing = true;
-	r = coord_permits_draw(call, &request, &drawn);
+	r = coord_permits_draw(call, &request, ret_drawn);
 	draw_end(call, entry, r);
 	if (r < 0)
 		return r;
-	fill(call, entry, &drawn, sent_ns);
-	if (drawn.admitted)
-		return 0;
-	r = cell_fail(cell_error_slot(call), CELL_RESOURCE_EXHAUSTED, "%s", drawn.refusal);
-	entry->refusal = *cell_error(call);
+	fill(call, entry, ret_drawn, sent_ns);
+	r = verdict_of(call, ret_drawn);
+	if (r < 0) {
+		entry->refusal = *cell_error(call);
+		entry->retry_s = ret_drawn->retry_s;
+	}
 	return r;
+}
+
+/* For a call that has no entry to draw for. It borrows nothing. */
+static int draw_one(struct cell_call *call, const struct coord_admit_request *of,
+		    struct coord_drawn *ret_drawn)
+{
+	const struct coord_draw_request request = {
+		.name = of->name, .limit = of->limit, .period_ms = of->period_ms, .wanted = 1
+	};
+	int r = coord_permits_draw(call, &request, ret_drawn);
+
+	return r < 0 ? r : verdict_of(call, ret_drawn);
 }
 
 static int renew(struct cell_call *call, void *userdata)
@@ -292,16 +314,21 @@ struct question {
 	uint64_t left_ns;
 	struct cell_error error;
 	enum cell_origin origin;
+	uint32_t retry_s;
 };
 
-static int draw_or_admit(struct cell_call *call, const struct question *question)
+static int draw_or_admit(struct cell_call *call, struct question *question)
 {
 	struct permits *permits = question->permits;
 	struct entry *entry = question->entry;
 
-	if (entry && !entry->is_drawing && cell_now_ns() >= permits->draws_from_ns) {
-		int r = draw(call, entry);
+	if (cell_now_ns() >= permits->draws_from_ns) {
+		struct coord_drawn drawn = { 0 };
+		int r = entry && !entry->is_drawing
+				? draw(call, entry, &drawn)
+				: draw_one(call, &question->request, &drawn);
 
+		question->retry_s = drawn.retry_s;
 		if (r != CELL_UNIMPLEMENTED)
 			return r;
 		permits->draws_from_ns = cell_now_ns() + OLD_COORD_NS;
@@ -323,6 +350,17 @@ static int ask_apart(struct cell_call *call, void *userdata)
 	return 0;
 }
 
+/* Before the refusal becomes CALL's error, because this may fail. */
+static void tell_web(struct cell_call *call, uint32_t retry_s)
+{
+	char text[11];
+
+	if (!retry_s || !cell_call_is_web_request(call))
+		return;
+	(void)snprintf(text, sizeof text, "%" PRIu32, retry_s);
+	(void)cell_set_header(call, "retry-after", text);
+}
+
 /* Apart from CALL, so that its transaction may run again, and no outbox gets the request. */
 static int ask(struct cell_call *call, struct question *question)
 {
@@ -331,6 +369,7 @@ static int ask(struct cell_call *call, struct question *question)
 
 	question->left_ns = cell_call_left_ns(call);
 	r = cell_call_apart(call, ask_apart, question);
+	tell_web(call, question->retry_s);
 	if (error->code)
 		return cell_refuse_as(call, question->origin, error->code, "%s", error->text);
 	return r;
@@ -347,6 +386,7 @@ static inline int take(struct cell_call *call, struct entry *entry)
 	if (verdict == STOCK_DRAW)
 		return NO_PERMIT;
 	if (verdict == STOCK_REFUSE) {
+		tell_web(call, entry->retry_s);
 		*cell_error_slot(call) = entry->refusal;
 		return CELL_RESOURCE_EXHAUSTED;
 	}

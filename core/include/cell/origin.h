@@ -24,6 +24,9 @@ int cell_refuse_as(struct cell_call *call, enum cell_origin origin, int code,
  */
 enum cell_origin cell_error_origin(struct cell_call *call, int code);
 
+/* Whether CALL is a handler's, and the request came from the cell http. */
+bool cell_call_is_web_request(struct cell_call *call);
+
 #ifdef __cplusplus
 }
 #endif

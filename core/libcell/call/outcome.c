@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/text.h>
+#include <cell/origin.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -255,6 +256,11 @@ int outcome_fail(struct call_root *root, const struct pending *pending)
 	if (parts->of[FRAME_PART_OWN].at && outcome_of_error(root))
 		root->outcome->is_peers_own = true;
 	return pending->status;
+}
+
+bool cell_call_is_web_request(struct cell_call *call)
+{
+	return call->root->is_served && served_of(call->root)->channel == CELL_CHANNEL_HTTP;
 }
 
 /* A delivery may store its error for a web request that waits. Others save the memory. */

@@ -37,5 +37,8 @@ answers() { http_get "$2" | jq -r '"\(.status) \(.detail)"' | diff - <(echo "$1"
 @test "too many locks are the server's fault, and a rate limit is not" {
 	consensus_start_alone
 	until_so 30 prints 429 http_code /limited
+	# The process remembers a refusal, so some of these do not reach coord.
+	run -0 http_get '/limited?[1-20]' -o /dev/null -w '%{http_code} %header{retry-after}\n'
+	[ "$(grep -cEx '429 (3[45][0-9][0-9]|3600)' <<<"$output")" -eq 20 ]
 	answers '503 null' /hoard
 }
