@@ -370,7 +370,8 @@ int check_attribute(const struct signatures *signatures, const struct attribute 
 }
 
 int check_repeated(const struct signatures *signatures,
-		   const struct attribute *const *attributes, size_t n, struct diag *diag)
+		   const struct attribute *const *attributes, size_t n,
+		   enum macro_place place, struct diag *diag)
 {
 	int err = 0;
 
@@ -389,6 +390,10 @@ int check_repeated(const struct signatures *signatures,
 				 "%s::%s appears twice", a->ns, a->name);
 			diag_say(diag, SEVERITY_NOTE, &attributes[k]->name_at, a->ns,
 				 "the first one is here");
+			if (place == MACRO_PLACE_FUNCTION && macro->n_arguments)
+				diag_say(diag, SEVERITY_NOTE, &a->name_at, a->ns,
+					 "keep one; if you need both, put this one on "
+					 "another function, and call that");
 			err = -EINVAL;
 			break;
 		}

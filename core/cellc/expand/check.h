@@ -37,4 +37,5 @@ int check_attribute(const struct signatures *signatures, const struct attribute 
  * it. Returns 0 or -EINVAL.
  */
 int check_repeated(const struct signatures *signatures,
-		   const struct attribute *const *attributes, size_t n, struct diag *diag);
+		   const struct attribute *const *attributes, size_t n,
+		   enum macro_place place, struct diag *diag);

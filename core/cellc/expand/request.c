@@ -227,7 +227,7 @@ static void check_list(struct preparing *p, const struct macro_attribute *list, 
 		check_one(p, &list[i], place);
 		sources[n_sources++] = source_of(p, list[i].id);
 	}
-	if (check_repeated(&p->check, sources, n_sources, p->diag) < 0)
+	if (check_repeated(&p->check, sources, n_sources, place, p->diag) < 0)
 		p->err = -EINVAL;
 }
 

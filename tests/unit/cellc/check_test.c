@@ -200,7 +200,11 @@ TEST(once_means_once)
 	struct attribute c = { .ns = "db", .name = "index" };
 	const struct attribute *list[] = { &a, &c, &c, &b };
 
-	ck_assert_int_eq(check_repeated(&signatures, list, 3, diag), 0);
-	ck_assert_int_lt(check_repeated(&signatures, list, 4, diag), 0);
+	ck_assert_int_eq(check_repeated(&signatures, list, 3, MACRO_PLACE_STRUCT, diag), 0);
+	ck_assert_int_lt(check_repeated(&signatures, list, 4, MACRO_PLACE_STRUCT, diag), 0);
 	says("a.c:2:1: error: db::table appears twice\na.c:1:1: note: the first one is here\n");
+	diag = said_new();
+	ck_assert_int_lt(check_repeated(&signatures, list, 4, MACRO_PLACE_FUNCTION, diag), 0);
+	says("a.c:2:1: error: db::table appears twice\na.c:1:1: note: the first one is here\n"
+	     "a.c:2:1: note: keep one; if you need both, put this one on another function, and call that\n");
 }
