@@ -182,6 +182,9 @@ void caution_report(const struct work *w, const struct item *item)
 		if (is_macro(it, MACRO_GUARDS, "require"))
 			guard_check(w, request, a);
 		names_check(w, request, a, it);
+		if (is_macro(it, "telemetry", "counter") ||
+		    is_macro(it, "telemetry", "histogram"))
+			caution_metric(w, request, a, it);
 		for (size_t k = 0; k < sizeof keepers / sizeof *keepers; k++)
 			if (is_macro(it, keepers[k].ns, keepers[k].name))
 				keeper_check(w, request, a, &keepers[k]);

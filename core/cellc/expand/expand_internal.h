@@ -193,6 +193,12 @@ void table_names_check(struct work *w, const struct expansion *e);
 /* Warn where ITEM has less protection than its attributes suggest. */
 void caution_report(const struct work *w, const struct item *item);
 
+/* ---- caution_metric.c ---- */
+
+/* METRIC is among the attributes of REQUEST, and A is its source. */
+void caution_metric(const struct work *w, const struct macro_plan_request *request,
+		    const struct attribute *a, const struct macro_attribute *metric);
+
 /* ---- report.c: diagnostics ---- */
 
 /*
