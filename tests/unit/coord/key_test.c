@@ -3,6 +3,10 @@
 
 #include "test.h"
 
+#include <cell/cell.h>
+#include <cell/internal/path.h>
+#include <stdlib.h>
+
 TEST(keeps_a_name_apart_from_longer_ones)
 {
 	struct key a = key_of_name(COORD_KIND_MUTEX, "a");
@@ -22,6 +26,28 @@ TEST(finds_no_name_in_foreign_keys)
 	ck_assert_ptr_null(key_name(COORD_KIND_LIMIT, key.bytes, key.len));
 	for (size_t len = 0; len < key.len; len++)
 		ck_assert_ptr_null(key_name(COORD_KIND_MARK, key.bytes, len));
+}
+
+/* The file has a key on each line: a window, that of a further period, and a carry. */
+TEST(makes_the_keys_of_a_limit_as_version_1)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct key keys[] = { key_of_name(COORD_KIND_LIMIT, "api"),
+				    key_of_period("api", 60000),
+				    key_of_place(COORD_KIND_LIMIT, "api", 0xab) };
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/coord-limit-1.keys",
+					     getenv("CELL_TOP") ?: ".");
+	size_t len, at = 0;
+	char *file;
+
+	ck_assert_int_eq(path_read(path, 4096, &arena, &file, &len, NULL), 0);
+	for (size_t i = 0; i < 3; i++) {
+		ck_assert_uint_lt(at + keys[i].len, len);
+		ck_assert_mem_eq(file + at, keys[i].bytes, keys[i].len);
+		ck_assert_int_eq(file[at + keys[i].len], '\n');
+		ck_assert_int_eq(key_is_carry(keys[i].bytes, keys[i].len), i == 2);
+		at += keys[i].len + 1;
+	}
 }
 
 static struct queue seen_from(uint64_t created)
