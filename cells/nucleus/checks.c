@@ -3,6 +3,7 @@
 #include "agent/rpc.h"
 #include "core.cell.h"
 
+#include <cell/internal/app_release.h>
 #include <cell/internal/checks.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/file.h>
@@ -162,7 +163,10 @@ static void instance_add(struct checks *checks, const struct core_cell_info *cel
 
 	if (deployment && deployment->placement && *deployment->placement->node) {
 		instance.remedy =
-			"it is tied to its node; replicate its local tables, and deploy it with --node '' --instances 3";
+			"it is tied to its node; in its project, run: cell deploy . --node '' --instances 3";
+		if (application_of(deployment))
+			instance.remedy =
+				"it is tied to its node; replicate its local tables, and deploy its application with --node ''";
 	} else if (deployment) {
 		instance.remedy = checks_text(
 			checks,
