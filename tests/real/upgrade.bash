@@ -116,7 +116,7 @@ typed() {
 
 step_upgrade() {
 	local machines=(- one two three)
-	typed 1,5 "s/^two/${machines[victim]}/; s/two$/${name[victim]}/"
+	typed 1,5 "s/^two/${machines[victim]}/; s/ two\\b/ ${name[victim]}/"
 }
 
 # secret_is I NAME JSON: whether node I shares it; null if it has no such secret
