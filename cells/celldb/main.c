@@ -26,6 +26,7 @@
 #include <cell/cell.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
+#include <malloc.h>
 #include <pthread.h>
 
 #define STACK_BYTES (2 << 20)
@@ -45,6 +46,16 @@ static void stacks_limit(void)
 	(void)pthread_attr_destroy(&attr);
 }
 
+/*
+ * Once a store has closed, malloc would take the next store's large tables from its threads'
+ * heaps. Those never shrink for the memory limit, and calloc() touches all their pages.
+ */
+static void heaps_limit(void)
+{
+	(void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
+	(void)mallopt(M_TRIM_THRESHOLD, 4 << 20);
+}
+
 int main(void)
 {
 	struct cell_call *call = cell_open("celldb");
@@ -53,6 +64,7 @@ int main(void)
 	int err;
 
 	stacks_limit();
+	heaps_limit();
 	if (dir)
 		err = celldb_open(&db, call, dir);
 	else
