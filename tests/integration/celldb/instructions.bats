@@ -4,7 +4,7 @@
 # in the store's file, and celldb has read each of them before.
 #
 #                             client  celldb    measured (gcc 12, x86-64)
-#   a row by its key            3290    3530
+#   a row by its key            3170    3260
 #   a row of an index scan       880     890
 #   a row of a join in SQL              5750    through two indexes
 #   a commit of two rows               30000    in the engine; no indexed column changes
@@ -23,6 +23,8 @@ load "$CELL_TOP/tests/lib/counted_celldb"
 setup() {
 	skip_unless_countable
 	counted_setup
+	# Both sides share a CPU. On two, celldb may sleep after each get, and that adds 900.
+	taskset -pc "$(awk '/^Cpus_allowed_list/ { print $2 + 0 }' /proc/self/status)" $BASHPID >/dev/null
 }
 
 teardown() {
@@ -69,7 +71,7 @@ engine_takes() {
 		rm -f "$dir"/out/*
 		with_node "$dir/celldb.sh" valgrind -q --tool=callgrind --zero-before=counted \
 			--dump-after=counted --callgrind-out-file="$dir/out/client" table_work use
-		if takes client.1 3790 && takes celldb.2 4060; then get=good; fi
+		if takes client.1 3650 && takes celldb.2 3750; then get=good; fi
 		if takes client.2 1020 && takes celldb.3 1030; then scan=good; fi
 		if takes celldb.4 6600; then query=good; fi
 		if engine_takes celldb.5 34500; then commit=good; fi
