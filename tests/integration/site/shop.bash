@@ -158,7 +158,13 @@ nothing_is_listed() {
 }
 
 is_green() { cell health --mesh >"$work/difference" 2>&1; }
-is_redundant() { cell health --mesh --redundancy >"$work/difference" 2>&1; }
+# Any node may be lost, unless a cell was scaled to 1.
+redundancy_is_told() {
+	local fewest status=0
+	fewest=$(cell autoscaler --json | jq -e '[.deployments[].count] | min') || return
+	cell health --mesh --redundancy >"$work/difference" 2>&1 || status=$?
+	((status == (fewest == 1 ? 8 : 0)))
+}
 is_red() {
 	local status=0
 	cell health --mesh >"$work/difference" 2>&1 || status=$?

@@ -133,7 +133,7 @@ step_restore() {
 	local n i
 	n=$(orders_count)
 	cell backup --mesh "$work/backup.tar"
-	settles 60 is_redundant
+	settles 60 redundancy_is_told
 	orders_pass
 	orders_end
 	sed -i "$((n + 1)),\$d" "$work/acknowledged"
