@@ -19,6 +19,10 @@ static const struct cell_kit_argument route[] = {
 	  .doc = "the member of the reply that is its whole body" },
 	{ "envelope", CELL_KIT_TEXT, .min = 1, ROUTE(envelope),
 	  .doc = "with \"user\", both bodies are {\"user\": ...}" },
+	{ "form", CELL_KIT_FLAG, ROUTE(is_form),
+	  .doc = "read queries and forms as a browser's; empty inputs are absent" },
+	{ "protocols", CELL_KIT_TEXT, .min = 1, ROUTE(protocols),
+	  .doc = "a WebSocket's subprotocols, the best first: \"chat.v2, chat.v1\"" },
 	{ 0 },
 };
 
@@ -48,6 +52,10 @@ static const struct cell_kit_argument style[] = {
 	{ "skip_unknown", CELL_KIT_FLAG, STYLE(skip_unknown),
 	  .doc = "ignore unknown members of a body" },
 	{ "errors", CELL_KIT_TEXT, STYLE(errors), .doc = "a JSON template of error bodies" },
+	{ "zone", CELL_KIT_TEXT, STYLE(zone),
+	  .doc = "of a form's times: \"Europe/Oslo\" (UTC)" },
+	{ "credential", CELL_KIT_TEXT, STYLE(credential),
+	  .doc = "the field that the error for a bad credential names: \"token\"" },
 	{ 0 },
 };
 
@@ -86,6 +94,12 @@ static const struct cell_kit_argument time_unit[] = {
 	{ 0 },
 };
 
+static const struct cell_kit_argument sent[] = {
+	{ "member", CELL_KIT_TEXT, NEEDED, .min = 1, INTO(text),
+	  .doc = "of the same request: \"note\", or \"task.note\"" },
+	{ 0 },
+};
+
 #define AT(place)  CELL_MACRO_BIT(MACRO_PLACE_##place)
 #define BY(fn)     .plan = (fn), .expand = (fn)
 #define ON_ROUTE   route, .is_repeatable = true, BY(route_expand)
@@ -115,6 +129,17 @@ static const struct cell_kit_macro macros[] = {
 	{ "filename", "Makes the member the name of an upload or a download.", NULL,
 	  ON_MEMBER },
 	{ "time", "Writes the integer as a time of RFC 3339 in JSON.", time_unit, ON_MEMBER },
+	{ "address", "Gives the member the client's IP address.", NULL, ON_MEMBER },
+	{ "sent", "Sets the bool if the client sent a member, even as null.", sent,
+	  ON_MEMBER },
+	{ "sent_null", "Sets the bool if the client sent a member as null.", sent,
+	  ON_MEMBER },
+	{ "button", "Sets the bool if a form has its name, with any value.", NULL,
+	  ON_MEMBER },
+	{ "event_id", "Makes the member an event's id, or Last-Event-ID.", NULL, ON_MEMBER },
+	{ "protocol", "Gives the member the subprotocol of a WebSocket.", NULL, ON_MEMBER },
+	{ "text_frame", "Makes the bool say that a WebSocket's message is text.", NULL,
+	  ON_MEMBER },
 	{ 0 },
 };
 

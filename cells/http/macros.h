@@ -10,8 +10,8 @@ extern const struct cell_kit door_kit;
 
 /* The arguments of get, post, put, patch and delete. */
 struct route_arguments {
-	const char *path, *body, *response_body, *envelope;
-	bool is_public;
+	const char *path, *body, *response_body, *envelope, *protocols;
+	bool is_public, is_form;
 	int64_t status;
 };
 

@@ -9,7 +9,21 @@
 #define INTEGERS   (KIND(INT32) | KIND(UINT32) | KIND(INT64) | KIND(UINT64))
 #define SCALARS    (TEXTS | INTEGERS | KIND(BOOL) | KIND(FLOAT) | KIND(DOUBLE) | KIND(ENUM))
 
-enum binding { HEADER, COOKIE, STATUS, RAW, FILENAME, TIME };
+enum binding {
+	HEADER,
+	COOKIE,
+	STATUS,
+	RAW,
+	FILENAME,
+	TIME,
+	ADDRESS,
+	SENT,
+	SENT_NULL,
+	BUTTON,
+	EVENT_ID,
+	PROTOCOL,
+	TEXT_FRAME
+};
 
 static const struct {
 	const char *macro;
@@ -23,6 +37,13 @@ static const struct {
 	[RAW] = { "raw", KIND(BYTES), KIND(STRUCT), "bytes, or a list of names and values" },
 	[FILENAME] = { "filename", TEXTS, 0, "a text" },
 	[TIME] = { "time", KIND(INT64), KIND(INT64), "an int64_t" },
+	[ADDRESS] = { "address", TEXTS, 0, "a text" },
+	[SENT] = { "sent", KIND(BOOL), 0, "a bool" },
+	[SENT_NULL] = { "sent_null", KIND(BOOL), 0, "a bool" },
+	[BUTTON] = { "button", KIND(BOOL), 0, "a bool" },
+	[EVENT_ID] = { "event_id", TEXTS | INTEGERS, 0, "a text or an integer" },
+	[PROTOCOL] = { "protocol", TEXTS, 0, "a text" },
+	[TEXT_FRAME] = { "text_frame", KIND(BOOL), 0, "a bool" },
 };
 
 static int type_check(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -54,6 +75,21 @@ static int type_check(struct cell_macro_work *work, const struct macro_attribute
 	return 0;
 }
 
+/* Whether PATH begins with a member of the struct. The registration checks the rest. */
+static bool names_member(struct cell_macro_work *work, const char *path)
+{
+	const struct macro_type *type =
+		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
+
+	for (size_t i = 0; i < type->n_members; i++) {
+		const char *rest = text_after(path, type->members[i].name);
+
+		if (rest && (!*rest || *rest == '.'))
+			return true;
+	}
+	return false;
+}
+
 int member_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		  const void *arguments)
 {
@@ -69,6 +105,10 @@ int member_expand(struct cell_macro_work *work, const struct macro_attribute *mi
 					    token_len(in->text),
 					    "the name of a %s cannot have this character",
 					    mine->name);
+	if ((binding == SENT || binding == SENT_NULL) && !names_member(work, in->text))
+		return cell_macro_refuse(work, mine,
+					 cell_macro_argument(work, mine, "member"),
+					 "the struct has no member '%s'", in->text);
 	switch (binding) {
 	case HEADER: mark.header = in->text; break;
 	case COOKIE:
@@ -79,6 +119,17 @@ int member_expand(struct cell_macro_work *work, const struct macro_attribute *mi
 	case RAW: mark.raw = true; break;
 	case FILENAME: mark.filename = true; break;
 	case TIME: mark.time = in->text; break;
+	case ADDRESS:
+		/* An older door knows only the header, and so lets no client fill the member.
+		 */
+		mark = (struct http_member){ .address = true, .header = "x-forwarded-for" };
+		break;
+	case SENT: mark.sent = in->text; break;
+	case SENT_NULL: mark.sent_null = in->text; break;
+	case BUTTON: mark.button = true; break;
+	case EVENT_ID: mark.event_id = true; break;
+	case PROTOCOL: mark.protocol = true; break;
+	case TEXT_FRAME: mark.text_frame = true; break;
 	}
 	return type_check(work, mine, binding)
 		       ?: mark_put(work, mine, MARK_MEMBER, &http_member_type, &mark);

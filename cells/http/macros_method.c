@@ -151,7 +151,9 @@ int route_expand(struct cell_macro_work *work, const struct macro_attribute *min
 				    .status = (uint32_t)in->status,
 				    .body = in->body,
 				    .response_body = in->response_body,
-				    .envelope = in->envelope };
+				    .envelope = in->envelope,
+				    .form = in->is_form,
+				    .protocols = in->protocols };
 	const char **paths[N_VERBS] = { &route.get, &route.put, &route.post, &route.delete_,
 					&route.patch };
 	struct pattern pattern;

@@ -3,6 +3,7 @@
 
 #include <cell/internal/guess.h>
 #include <cell/internal/text.h>
+#include <cell/internal/zone.h>
 #include <jansson.h>
 
 int service_check(struct cell_macro_work *work, const struct macro_attribute *mine)
@@ -19,6 +20,7 @@ int style_expand(struct cell_macro_work *work, const struct macro_attribute *min
 {
 	const struct http_style *style = arguments;
 	int r = service_check(work, mine);
+	struct cell_error err;
 	json_error_t why;
 	json_t *errors;
 
@@ -27,6 +29,9 @@ int style_expand(struct cell_macro_work *work, const struct macro_attribute *min
 	if (r == 0 && style->prefix && !*base_name(style->prefix))
 		r = cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "prefix"),
 				      "a prefix does not end in '/'");
+	if (r == 0 && style->zone && zone_check(style->zone, &err) < 0)
+		r = cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "zone"),
+				      "%s", err.text);
 	if (r == 0 && style->errors) {
 		errors = json_loads(style->errors, 0, &why);
 		if (!errors)

@@ -4,4 +4,4 @@ http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
 http_MAX_KIB := 1250
-http_IMPURE += checks feed
+http_IMPURE += checks feed gzip

@@ -3,9 +3,10 @@
  * calls.
  */
 #include "jobs.h"
-#include "zone.h"
+#include "cron.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/zone.h>
 
 /* A replayed step passes no other wrapper. A workflow stands inside those that observe it. */
 #define ORDER_STEP     (CELL_ORDER_AUDIT - 1000)

@@ -4,13 +4,13 @@
  * claim.
  */
 #include "jobs.h"
-#include "zone.h"
 
 #include "gateway.cell.h"
 #include "kv.cell.h"
 
 #include <cell/extend.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/zone.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -4,13 +4,13 @@
  */
 #include "jobs.h"
 #include "stand_in.h"
-#include "zone.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
+#include <cell/internal/zone.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>

@@ -3,9 +3,9 @@
  * row has the next due time.
  */
 #include "jobs.h"
-#include "zone.h"
 
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/zone.h>
 
 #define SKEW_RETRY_US CELL_TIME_SECOND
 

@@ -1,10 +1,9 @@
 #include "stand_in.h"
 
-#include "zone.h"
-
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/test_node.h>
+#include <cell/internal/zone.h>
 
 /* It lives on the stack of stand_in_deliver(). */
 struct attempt {

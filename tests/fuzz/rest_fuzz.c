@@ -32,7 +32,8 @@ static int request_add(struct json_encoder *e, const struct rest_plan *plan, uin
 	}
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void route_try(const char *method, struct http_route mark, const uint8_t *data,
+		      size_t size)
 {
 	struct cell_arena arena = { 0 };
 	struct cell_error err;
@@ -41,10 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct reply_head head;
 	struct cell_bytes body;
 
-	if (size == 0)
-		return 0;
-	cell_assert(routed_plan(&plan, "Put", (struct http_route){ 0 }, NULL, &arena, &err) ==
-		    0);
+	cell_assert(routed_plan(&plan, method, mark, NULL, &arena, &err) == 0);
 	e.style = plan->style;
 	if (request_add(&e, plan, data[0], (struct cell_bytes){ size - 1, data + 1 }) < 0 ||
 	    e.n_faults) {
@@ -63,5 +61,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	free(e.bytes);
 	cell_arena_deinit(&arena);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	if (size == 0)
+		return 0;
+	route_try("Put", (struct http_route){ 0 }, data, size);
+	route_try("Edit", (struct http_route){ .patch = "/", .body = "book", .form = true },
+		  data, size);
 	return 0;
 }

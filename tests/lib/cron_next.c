@@ -1,5 +1,7 @@
 /* For each line "ZONE|CRON|SECONDS|N" of its input, it prints the next N due times. */
-#include "jobs/zone.h"
+#include "jobs/cron.h"
+
+#include <cell/internal/zone.h>
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 
 #include <cell/cell.h>
 
-/* Plan METHOD with MARK, whose `get` makes it a GET, and one PLACEHOLDER or NULL. */
+/* Plan METHOD with MARK, whose `get` or `patch` is its verb, and one PLACEHOLDER or NULL. */
 static inline int routed_plan(struct rest_plan **ret_plan, const char *method,
 			      struct http_route mark, const char *placeholder,
 			      struct cell_arena *arena, struct cell_error *err)
@@ -17,6 +17,8 @@ static inline int routed_plan(struct rest_plan **ret_plan, const char *method,
 			       .n_names = placeholder != NULL };
 	const struct schema *schema;
 
+	if (mark.patch)
+		route.verb = "PATCH";
 	mark.body = mark.body ?: mark.get ? "-" : "*";
 	mark.response_body = mark.response_body ?: "";
 	mark.envelope = mark.envelope ?: "";

@@ -202,6 +202,8 @@ static const json_t *content_first(const json_t *holder, const char **ret_type)
 /* The type of SCHEMA, or RAW if that is bytes. */
 static const char *type_or(struct browser *b, const json_t *schema, const char *raw)
 {
+	if (json_object_get(schema, "x-cell-text"))
+		return either(raw, "string");
 	return has_text(schema, "format", "binary") ? raw : type_of(b, schema);
 }
 
@@ -234,6 +236,23 @@ static void members_write(struct code *code, const char *name, const char *membe
 	code_close(code, "},");
 }
 
+static void socket_write(struct code *code, const json_t *operation)
+{
+	const json_t *protocols = json_object_get(operation, "x-cell-protocols");
+	const char *list = "";
+
+	for (size_t i = 0; i < json_array_size(protocols); i++)
+		list = gen_printf("%s%s%s", list, i ? ", " : "",
+				  code_quote(json_string_value(json_array_get(protocols, i))
+						     ?: ""));
+	if (*list)
+		code_line(code, "protocols: [%s],", list);
+	if (json_object_get(json_object_get(operation, "x-cell-sends"), "x-cell-text"))
+		code_line(code, "sendsText: true,");
+	if (json_object_get(json_object_get(operation, "x-cell-receives"), "x-cell-text"))
+		code_line(code, "receivesText: true,");
+}
+
 static void call_write(struct browser *b, const char *name, const char *path,
 		       const char *verb, const json_t *operation)
 {
@@ -253,6 +272,7 @@ static void call_write(struct browser *b, const char *name, const char *path,
 		  code_replace(call.path, ") + \"\"", ")"));
 	members_write(code, "query", call.query);
 	members_write(code, "headers", call.headers);
+	socket_write(code, operation);
 	if (body)
 		code_line(code, "%s: body,",
 			  name_is_in(type, "application/json")      ? "json"

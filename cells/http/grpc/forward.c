@@ -1,4 +1,5 @@
 /* A call from outside becomes a call of its route's method. */
+#include "../../../core/libcell-json/json.h"
 #include "../guard/visitor.h"
 #include "../route/failure.h"
 #include "../route/route.h"
@@ -8,13 +9,47 @@
 #include "metadata.h"
 
 #include <cell/cell.h>
+#include <cell/internal/memory.h>
 #include <cell/internal/stream_poll.h>
 
-/* Pass one item of the request on, if one is there. Returns 0, INBOX_WAIT or a status. */
-static int item_forward(struct flow *flow, struct cell_stream *stream)
+/* Bytes of a tag and a length. */
+#define FIELD_HEAD_MAX 20
+
+/* As flow_take(). If the method wants the client's address, the message is a copy in ARENA.
+ */
+static int request_take(struct flow *flow, const struct route *route, bool may_wait,
+			struct cell_arena *arena, struct cell_bytes *message)
 {
+	const char *client = flow->exchange->client;
+	struct cell_bytes ignored;
+	uint8_t *copy, *end;
+	int r = flow_take(flow, may_wait, message);
+
+	if (r != 0 || !route->address)
+		return r;
+	/* The last value of a field wins. But a field that is cut short would swallow ours.
+	 */
+	if (!json_bytes_of(route->address, message->at, message->len, &ignored))
+		return cell_refuse(flow->call, CELL_INVALID_ARGUMENT,
+				   "the request is cut short");
+	copy = cell_arena_alloc(arena, message->len + FIELD_HEAD_MAX + strlen(client));
+	if (!copy)
+		return no_memory(cell_error_slot(flow->call), "a request");
+	if (message->len)
+		memcpy(copy, message->at, message->len);
+	end = cell_encode_varint(copy + message->len, route->address->number << 3 | 2);
+	end = cell_encode_bytes(end, client, strlen(client));
+	*message = (struct cell_bytes){ .at = copy, .len = (size_t)(end - copy) };
+	return 0;
+}
+
+/* Pass one item of the request on, if one is there. Returns 0, INBOX_WAIT or a status. */
+static int item_forward(struct flow *flow, const struct route *route,
+			struct cell_stream *stream)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	struct cell_bytes item;
-	int r = flow_take(flow, false, &item);
+	int r = request_take(flow, route, false, &scratch, &item);
 
 	if (r == INBOX_END)
 		r = cell_stream_close_send(stream);
@@ -28,7 +63,8 @@ static int item_forward(struct flow *flow, struct cell_stream *stream)
  * Move items both ways, until the handler has ended the call and the client has all replies.
  * Each side is read only while the other has room, so the slower one sets the pace.
  */
-static int items_move(struct flow *flow, struct cell_stream *stream)
+static int items_move(struct flow *flow, const struct route *route,
+		      struct cell_stream *stream)
 {
 	struct cell_event never = { 0 };
 	int r = 0;
@@ -49,7 +85,7 @@ static int items_move(struct flow *flow, struct cell_stream *stream)
 		} else if (!(state & STREAM_WRITABLE)) {
 			r = cell_event_wait(flow->call,
 					    &never); /* the stream's news end it */
-		} else if ((r = item_forward(flow, stream)) == INBOX_WAIT) {
+		} else if ((r = item_forward(flow, route, stream)) == INBOX_WAIT) {
 			r = exchange_wait(flow->call, flow->exchange);
 		}
 	}
@@ -84,7 +120,7 @@ static int forward(struct flow *flow, struct visitor *visitor)
 			      cell_arena(call), &values, cell_error_slot(call));
 
 	if (r == 0 && !method->client_streams)
-		r = flow_take(flow, true, &request);
+		r = request_take(flow, visitor->route, true, cell_arena(call), &request);
 	if (r < 0)
 		return r;
 	if (values.n)
@@ -94,7 +130,7 @@ static int forward(struct flow *flow, struct visitor *visitor)
 		return handler_end(flow, visitor, r, reply);
 	}
 	stream = visitor_stream(visitor, call, request);
-	r = items_move(flow, stream);
+	r = items_move(flow, visitor->route, stream);
 	/*
 	 * The end of our task cancels the stream. cell_stream_end() would tell the handler
 	 * that a broken request is complete.

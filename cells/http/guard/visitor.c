@@ -86,7 +86,8 @@ int visitor_admit(struct visitor *visitor, struct cell_call *call)
 	 */
 	if (route->guard.text && !route->guard.is_off && ticket_get(visitor, call) < 0)
 		return visitor->code;
-	if (route->guard.text && credential_protocol_is_offered(exchange))
+	if (route->guard.text && !visitor->protocol &&
+	    credential_protocol_is_offered(exchange))
 		exchange_add_header(exchange, "sec-websocket-protocol", BEARER_PROTOCOL);
 	if (credential_hide(exchange,
 			    route->is_of_auth   ? FOR_AUTH

@@ -16,6 +16,7 @@ struct visitor {
 	struct exchange *exchange;
 	const struct route *route;
 	struct cell_metadata *metadata; /* gets that of the reply */
+	const char *protocol;           /* the subprotocol of its WebSocket; or NULL */
 
 	struct credential credential;
 	struct cell_ticket *ticket; /* or NULL */

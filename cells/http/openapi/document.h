@@ -55,6 +55,9 @@ void types_finish(struct document *d);
 /* Of bytes that are not JSON. */
 json_t *types_binary(void);
 
+/* The same for the raw member of SIDE, which a WebSocket may also carry as text. */
+json_t *types_raw(struct document *d, const struct rest_side *side);
+
 /* ---- request.c and responses.c: the two sides of the route's OPERATION ---- */
 
 /* NAMES has a name for each segment of the route's path that is not literal. */

@@ -209,7 +209,25 @@ static json_t *content_of(struct document *d)
 	if (is_flat && !has_bytes && !in->body->special)
 		document_put(d, content, "application/x-www-form-urlencoded",
 			     json_pack("{s:o}", "schema", types_body(d)));
+	else if (plan->forms == REST_FORMS_DECLARED && !has_bytes)
+		document_put(d, content, "application/x-www-form-urlencoded",
+			     json_pack("{s:o}", "schema", flat_schema(d, NULL, false)));
 	return content;
+}
+
+static void socket_describe(struct document *d, json_t *operation)
+{
+	const struct rest_plan *plan = d->plan;
+	json_t *protocols;
+
+	document_put(d, operation, "x-cell-sends",
+		     plan->in.raw ? types_raw(d, &plan->in) : types_body(d));
+	if (!plan->n_protocols)
+		return;
+	protocols = json_array();
+	for (size_t i = 0; i < plan->n_protocols; i++)
+		document_push(d, protocols, json_string(plan->protocols[i]));
+	document_put(d, operation, "x-cell-protocols", protocols);
 }
 
 void request_describe(struct document *d, json_t *operation, const struct route *route,
@@ -230,12 +248,14 @@ void request_describe(struct document *d, json_t *operation, const struct route 
 		    binding_named(in, b->place, b->name) == b)
 			header_add(d, operation, list, b);
 	}
+	if (in->event_id && !binding_named(in, REST_HEADER, "last-event-id"))
+		parameter_add(d, list, "last-event-id", "header", false,
+			      json_pack("{s:s}", "type", "string"));
 	document_put(d, operation, "parameters", list);
 	if (route->guard.text)
 		guard_describe(d, operation, &route->guard);
 	if (d->plan->kind == REST_SOCKET)
-		document_put(d, operation, "x-cell-sends",
-			     in->raw ? types_binary() : types_body(d));
+		socket_describe(d, operation);
 	else if (in->raw || (in->body && in->body->n_fields))
 		document_put(d, operation, "requestBody",
 			     json_pack("{s:b, s:o}", "required", true, "content",

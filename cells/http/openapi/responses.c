@@ -199,13 +199,16 @@ static json_t *reply_of(struct document *d, json_t *operation)
 	    (out->raw && has_place(out, REST_ALL_HEADERS)))
 		type = "*/*";
 	if (out->raw || out->body)
-		schema = out->raw ? types_binary() : types_body(d);
+		schema = out->raw ? types_raw(d, out) : types_body(d);
 	if (d->plan->kind == REST_SOCKET) {
 		document_put(d, operation, "x-cell-receives", schema ?: json_object());
 		schema = NULL;
 		text = "A WebSocket. After an error its close code is 4000 plus the status.";
 	} else if (d->plan->kind == REST_EVENTS) {
 		document_put(d, operation, "x-cell-receives", schema ?: json_object());
+		if (out->event_id)
+			document_put(d, operation, "x-cell-event-id",
+				     json_string(rest_name(d->plan, out->event_id)));
 		/* Tools take this for the schema of the whole text, or of one event. */
 		schema = json_object();
 		type = "text/event-stream";

@@ -24,6 +24,13 @@ json_t *types_binary(void)
 	return text_with("format", "binary");
 }
 
+json_t *types_raw(struct document *d, const struct rest_side *side)
+{
+	if (d->plan->kind == REST_SOCKET && side->text_frame)
+		return document_put(d, types_binary(), "x-cell-text", json_true());
+	return types_binary();
+}
+
 /* ---- components ---- */
 
 /* The parts of PLAN's style that change the schemas of one side. */
@@ -31,7 +38,8 @@ static unsigned style_of(const struct rest_plan *plan, bool is_request)
 {
 	const unsigned ignored = is_request ? CELL_JSON_DEFAULTS : CELL_JSON_SKIP_UNKNOWN;
 
-	return (plan->style.flags & ~ignored) << 2 | (plan->style.has_nulls ? 2 : 0) |
+	return (plan->style.flags & ~ignored) << 3 |
+	       (plan->tracks_sent && is_request ? 4 : 0) | (plan->style.has_nulls ? 2 : 0) |
 	       (plan->style.has_numbers && !is_request);
 }
 
@@ -294,7 +302,8 @@ static json_t *object_schema(struct document *d, const struct schema_message *ty
 				document_printf(d, "%s%sOnly one member of `%s` is set.",
 						field->comment, *field->comment ? "\n\n" : "",
 						field->oneof->name));
-		} else if (field->has_presence && style->has_nulls) {
+		} else if ((field->has_presence && style->has_nulls) ||
+			   (d->is_request && d->plan->tracks_sent && !is_required)) {
 			(void)json_object_del(schema, "description");
 			schema = json_pack("{s:[o, o]}", "anyOf", schema, type_named("null"));
 			document_describe(d, schema, field->comment);

@@ -1,6 +1,7 @@
 #include "plan.h"
 
 #include "../route/route.h"
+#include "fields.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -33,6 +34,8 @@ static int member_read(struct planner *p, const struct schema_message *type,
 		member->header = field->number == 1 ? "content-type" : "";
 		member->raw = field->number == 2;
 	}
+	if (member->address)
+		member->header = "";
 	return r;
 }
 
@@ -68,6 +71,11 @@ static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 	case REST_PATH: return rest_is_scalar(f) && is_single ? NULL : "one number or text";
 	case REST_HEADER:
 		return rest_is_scalar(f) ? NULL : "a number or a text, or a list of them";
+	case REST_SENT:
+	case REST_SENT_NULL:
+	case REST_TEXT_FRAME: return f->type == FIELD_BOOL && is_single ? NULL : "a bool";
+	case REST_ADDRESS:
+	case REST_PROTOCOL:
 	case REST_COOKIE: return is_text && is_single ? NULL : "a string";
 	case REST_FILENAME: return is_text && (is_single || !is_reply) ? NULL : "a string";
 	case REST_STATUS: return is_single && is_integer(f) ? NULL : "an integer";
@@ -78,12 +86,22 @@ static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 	}
 }
 
+/* Where SIDE keeps its only member of PLACE. NULL if it may have several. */
+static const struct schema_field **only_member(struct rest_side *side, enum rest_place place)
+{
+	switch (place) {
+	case REST_RAW: return &side->raw;
+	case REST_FILENAME: return &side->filename;
+	case REST_PROTOCOL: return &side->protocol;
+	case REST_TEXT_FRAME: return &side->text_frame;
+	default: return NULL;
+	}
+}
+
 static int binding_add(struct planner *p, struct rest_side *side, struct rest_binding binding)
 {
 	const char *wanted = binding_wants(&binding, side == &p->plan->out);
-	const struct schema_field **only = binding.place == REST_RAW        ? &side->raw
-					   : binding.place == REST_FILENAME ? &side->filename
-									    : NULL;
+	const struct schema_field **only = only_member(side, binding.place);
 
 	if (wanted)
 		return refuse(p, "the member '%s' must be %s", binding.field->name, wanted);
@@ -117,12 +135,81 @@ static int placeholder_bind(struct planner *p, const char *name)
 	return binding_add(p, &p->plan->in, binding);
 }
 
-static bool is_bound(const struct rest_side *side, const struct schema_field *field)
+static const struct rest_binding *binding_of(const struct rest_side *side,
+					     const struct schema_field *field)
 {
 	for (size_t i = 0; i < side->n_bindings; i++)
 		if (side->bindings[i].field == field && !side->bindings[i].is_nested)
-			return true;
-	return false;
+			return &side->bindings[i];
+	return NULL;
+}
+
+static bool is_bound(const struct rest_side *side, const struct schema_field *field)
+{
+	return binding_of(side, field);
+}
+
+static bool is_in_head(const struct rest_side *side, const struct schema_field *field)
+{
+	const struct rest_binding *b = binding_of(side, field);
+
+	return b && b->place != REST_RAW && b->place != REST_TEXT_FRAME &&
+	       b->place != REST_SENT && b->place != REST_SENT_NULL;
+}
+
+/* How many places M gives its member. BINDING gets the last of them. */
+static int places_count(const struct http_member *m, bool is_request,
+			struct rest_binding *binding)
+{
+	const struct {
+		bool is_marked;
+		enum rest_place place;
+		const char *name;
+	} places[] = {
+		{ *m->header, REST_HEADER, m->header },
+		{ *m->cookie, REST_COOKIE, m->cookie },
+		{ m->status, REST_STATUS, "" },
+		{ m->filename, REST_FILENAME, "" },
+		{ m->raw, is_pairs(binding->field) ? REST_ALL_HEADERS : REST_RAW, "" },
+		{ m->text_frame, REST_TEXT_FRAME, "" },
+		{ is_request && m->address, REST_ADDRESS, "" },
+		{ is_request && m->protocol, REST_PROTOCOL, "" },
+		{ is_request && *m->sent, REST_SENT, m->sent },
+		{ is_request && *m->sent_null, REST_SENT_NULL, m->sent_null },
+	};
+	int n = 0;
+
+	for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+		if (!places[i].is_marked)
+			continue;
+		binding->place = places[i].place;
+		binding->name = places[i].name;
+		n++;
+	}
+	return n;
+}
+
+static int button_add(struct planner *p, const struct schema_field *field)
+{
+	struct rest_plan *plan = p->plan;
+
+	if (field->type != FIELD_BOOL || field->is_repeated)
+		return refuse(p, "the button '%s' must be a bool", field->name);
+	if (!array_push(p->arena, plan->buttons, plan->n_buttons))
+		return plan_no_memory(p);
+	plan->buttons[plan->n_buttons - 1] = field->number;
+	return 0;
+}
+
+static int event_id_add(struct planner *p, struct rest_side *side,
+			const struct schema_field *field, bool is_time)
+{
+	if (side->event_id || is_time || field->is_repeated ||
+	    (field->type != FIELD_STRING && !is_integer(field)))
+		return refuse(p, "'%s' must be the only event id, and a string or an integer",
+			      field->name);
+	side->event_id = field;
+	return 0;
 }
 
 /* Bind FIELD as its mark says. */
@@ -136,28 +223,26 @@ static int member_bind(struct planner *p, struct rest_side *side,
 
 	if (r < 0)
 		return r;
-	n_places = !!*m.header + !!*m.cookie + m.status + m.raw + m.filename;
-	if (n_places + is_bound(side, field) > 1)
+	n_places = places_count(&m, side == &p->plan->in, &binding);
+	if (n_places + m.button + m.event_id + is_bound(side, field) > 1)
 		return refuse(p, "the member '%s' is marked for two places", field->name);
 	if (m.header[token_len(m.header)] || m.cookie[token_len(m.cookie)] ||
 	    !is_printable(m.cookie_attributes))
 		return refuse(
 			p, "the header or cookie of '%s' has a character that HTTP forbids",
 			field->name);
+	if (m.button && side == &p->plan->in)
+		return button_add(p, field);
+	if (m.event_id)
+		return event_id_add(p, side, field, *m.time);
 	if (!n_places)
 		return 0;
-	binding.name = name = cell_arena_strdup(p->arena, *m.header ? m.header : m.cookie);
+	binding.name = name = cell_arena_strdup(p->arena, binding.name);
 	if (!name)
 		return plan_no_memory(p);
 	for (; *m.header && *name; name++)
 		*name = (char)tolower((unsigned char)*name);
 	binding.attributes = m.cookie_attributes;
-	binding.place = *m.header         ? REST_HEADER
-			: *m.cookie       ? REST_COOKIE
-			: m.status        ? REST_STATUS
-			: m.filename      ? REST_FILENAME
-			: is_pairs(field) ? REST_ALL_HEADERS
-					  : REST_RAW;
 	return binding_add(p, side, binding);
 }
 
@@ -181,10 +266,11 @@ static const struct schema_message *view_make(struct planner *p, const struct re
 		return NULL;
 	for (size_t i = 0; i < type->n_fields; i++) {
 		const struct schema_field *field = &type->fields[i];
+		const bool is_wanted =
+			wants_bound ? is_in_head(side, field) : !is_bound(side, field);
 		size_t at = n;
 
-		if (only ? field != only
-			 : is_bound(side, field) != wants_bound || field == side->raw)
+		if (only ? field != only : !is_wanted)
 			continue;
 		fields[n] = *field;
 		for (; at && by_number[at - 1]->number > field->number; at--)
@@ -247,46 +333,14 @@ static int time_add(struct planner *p, const struct schema_field *field, const c
 	return 0;
 }
 
-static int time_read(struct planner *p, const struct schema_message *type,
+static int time_read(void *userdata, const struct schema_message *type,
 		     const struct schema_field *field)
 {
+	struct planner *p = userdata;
 	struct http_member member;
 	int r = member_read(p, type, field, &member);
 
 	return r < 0 ? r : *member.time ? time_add(p, field, member.time) : 0;
-}
-
-static int secret_find(struct planner *, const struct schema_message *,
-		       const struct schema_field *field)
-{
-	return field->is_secret;
-}
-
-/* VISIT the fields of the reply, maybe of the request, and all below, until it is not 0. */
-static int fields_walk(struct planner *p, bool with_request, typeof(time_read) *visit)
-{
-	const struct schema_message *first[4] = { p->plan->method->out, p->plan->method->in };
-	const struct schema_message **types = first;
-	size_t n = with_request ? 2 : 1;
-
-	for (size_t t = 0; t < n; t++) {
-		for (size_t i = 0; i < types[t]->n_fields; i++) {
-			const struct schema_field *field = &types[t]->fields[i];
-			int r = visit(p, types[t], field);
-			size_t seen = 0;
-
-			if (r)
-				return r;
-			while (field->message && seen < n && types[seen] != field->message)
-				seen++;
-			if (seen < n)
-				continue;
-			if (!array_push(p->arena, types, n))
-				return plan_no_memory(p);
-			types[n - 1] = field->message;
-		}
-	}
-	return 0;
 }
 
 static int status_set(struct planner *p, const char *name, uint32_t status)
@@ -321,6 +375,8 @@ static int style_plan(struct planner *p)
 	plan->style.flags = (mark.names_as_written ? CELL_JSON_PROTO_NAMES : 0u) |
 			    (mark.defaults ? CELL_JSON_DEFAULTS : 0u) |
 			    (mark.skip_unknown ? CELL_JSON_SKIP_UNKNOWN : 0u);
+	plan->zone = mark.zone;
+	plan->credential = *mark.credential ? mark.credential : NULL;
 	plan->style.has_nulls = mark.nulls;
 	plan->style.has_numbers = mark.numbers;
 	plan->errors = *mark.errors ? mark.errors : NULL;
@@ -331,7 +387,32 @@ static int style_plan(struct planner *p)
 	memcpy(plan->statuses, statuses, sizeof statuses);
 	for (size_t i = 0; r == 0 && i < mark.n_statuses; i++)
 		r = status_set(p, mark.statuses[i].key, mark.statuses[i].value);
-	return r ? r : fields_walk(p, true, time_read);
+	if (r < 0)
+		return r;
+	return fields_walk(plan->method->out, time_read, p, p->arena, p->err)
+		       ?: fields_walk(plan->method->in, time_read, p, p->arena, p->err);
+}
+
+static int privacy_plan(struct planner *p)
+{
+	struct rest_plan *plan = p->plan;
+	int r = fields_have_secret(plan->method->in, p->arena, p->err)
+			?: fields_have_secret(plan->method->out, p->arena, p->err);
+
+	if (r < 0)
+		return r;
+	plan->has_secrets = r > 0 || p->route->is_of_auth;
+	plan->is_personal = p->route->guard.text;
+	for (size_t i = 0; i < plan->in.n_bindings; i++) {
+		const struct rest_binding *b = &plan->in.bindings[i];
+
+		if (b->place == REST_HEADER)
+			plan->is_personal |= strcmp(b->name, "cookie") == 0 ||
+					     strcmp(b->name, "authorization") == 0;
+		plan->is_personal |= b->place == REST_COOKIE ||
+				     b->place == REST_ALL_HEADERS || b->place == REST_ADDRESS;
+	}
+	return 0;
 }
 
 static int cache_plan(struct planner *p)
@@ -356,19 +437,16 @@ static int cache_plan(struct planner *p)
 
 		if (name)
 			strbuf_put(&vary, "%s%s", vary.len ? ", " : "", name);
-		/* Several CDNs ignore Vary, and would give one user's reply to the next. */
-		mark.private_ |=
-			name &&
-			strings_have((const char *[]){ "cookie", "authorization", "*" }, 3,
-				     name);
 	}
+	/* Several CDNs ignore Vary, and would give one user's reply to the next. */
+	mark.private_ |= plan->is_personal;
 	if (p->route->guard.text) {
 		strbuf_put(&vary, "%sauthorization, x-api-key, cookie", vary.len ? ", " : "");
 		mark.private_ = true;
 	}
 	for (size_t i = 0; i < plan->out.n_bindings; i++)
 		mark.private_ |= plan->out.bindings[i].place == REST_COOKIE;
-	r = fields_walk(p, false, secret_find);
+	r = fields_have_secret(plan->method->out, p->arena, p->err);
 	if (r < 0)
 		return r;
 	mark.private_ |= r > 0;
@@ -405,9 +483,91 @@ static int kind_plan(struct planner *p)
 	return 0;
 }
 
+/* A member of each reply may go into the event or message that carries it. */
+static int frame_plan(struct planner *p)
+{
+	struct rest_side *in = &p->plan->in, *out = &p->plan->out;
+	const struct schema_field *field;
+
+	if ((in->text_frame && !in->raw) || (out->text_frame && !out->raw))
+		return refuse(p,
+			      "text_frame needs a raw member beside it; JSON is always text");
+	if (p->plan->kind != REST_EVENTS)
+		in->event_id = out->event_id = NULL;
+	field = p->plan->kind == REST_SOCKET ? out->text_frame : out->event_id;
+	if (!field)
+		return 0;
+	out->frame = view_make(p, out, p->plan->method->out, field, false);
+	return out->frame ? 0 : plan_no_memory(p);
+}
+
+static int protocols_plan(struct planner *p)
+{
+	struct rest_plan *plan = p->plan;
+	char *words = cell_arena_strdup(p->arena, p->route->mark.protocols ?: ""), *word;
+
+	if (!words)
+		return plan_no_memory(p);
+	if (*words && plan->kind != REST_SOCKET)
+		return refuse(
+			p,
+			"it has protocols, but only a method that streams both ways is a WebSocket");
+	while ((word = strsep(&words, ", "))) {
+		if (!*word)
+			continue;
+		if (word[token_len(word)])
+			return refuse(
+				p, "the protocol '%.40s' has a character that HTTP forbids",
+				word);
+		if (!array_push(p->arena, plan->protocols, plan->n_protocols))
+			return plan_no_memory(p);
+		plan->protocols[plan->n_protocols - 1] = word;
+	}
+	return 0;
+}
+
+/* An update in the style of Google's APIs has its resource as the body, and an update_mask.
+ */
+static const struct schema_field *mask_find(const struct rest_side *in)
+{
+	const struct schema_field *mask = schema_field_named(in->free, "update_mask");
+
+	if (!mask || !in->is_bare || !field_object(in->body->fields))
+		return NULL;
+	if (mask->is_repeated || !mask->message ||
+	    mask->message->special != SCHEMA_FIELD_MASK)
+		return NULL;
+	return mask;
+}
+
+static int sent_plan(struct planner *p)
+{
+	struct rest_plan *plan = p->plan;
+
+	if (plan->kind == REST_UNARY && strcmp(p->route->verb, "PATCH") == 0)
+		plan->mask = mask_find(&plan->in);
+	plan->tracks_sent = plan->mask;
+	for (size_t i = 0; i < plan->in.n_bindings; i++) {
+		const struct rest_binding *b = &plan->in.bindings[i];
+
+		if (b->place != REST_SENT && b->place != REST_SENT_NULL)
+			continue;
+		if (!fields_find(plan->in.free, b->name))
+			return refuse(
+				p,
+				"'%s' asks about '%s', which is no member of the query or body",
+				b->field->name, b->name);
+		plan->tracks_sent = true;
+	}
+	return 0;
+}
+
 int rest_plan_make(struct rest_plan **ret_plan, const struct route *route,
 		   struct cell_arena *arena, struct cell_error *err)
 {
+	static int (*const steps[])(
+		struct planner *) = { kind_plan,  frame_plan,   protocols_plan, sent_plan,
+				      style_plan, privacy_plan, cache_plan };
 	struct rest_plan *plan = cell_arena_calloc(arena, 1, sizeof *plan);
 	struct planner p = { route, plan, arena, err };
 	const struct schema_method *method = route->method;
@@ -418,6 +578,7 @@ int rest_plan_make(struct rest_plan **ret_plan, const struct route *route,
 	if (!plan)
 		return plan_no_memory(&p);
 	plan->method = method;
+	plan->forms = mark->form ? REST_FORMS_DECLARED : REST_FORMS_STRICT;
 	plan->envelope = *mark->envelope ? mark->envelope : NULL;
 	if (!is_printable(mark->envelope) || strpbrk(mark->envelope, "\"\\"))
 		r = refuse(&p, "its envelope must be a plain name");
@@ -429,7 +590,8 @@ int rest_plan_make(struct rest_plan **ret_plan, const struct route *route,
 	r = r ? r
 	      : side_plan(&p, &plan->out, method->out,
 			  *mark->response_body ? mark->response_body : "*");
-	r = r ? r : kind_plan(&p) ?: style_plan(&p) ?: cache_plan(&p);
+	for (size_t i = 0; r == 0 && i < sizeof steps / sizeof *steps; i++)
+		r = steps[i](&p);
 	if (r == 0)
 		*ret_plan = plan;
 	return r;

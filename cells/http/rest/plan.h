@@ -23,7 +23,19 @@ enum rest_place {
 	REST_ALL_HEADERS, /* a map of strings, or a list of pairs */
 	REST_STATUS,
 	REST_FILENAME,
-	REST_RAW
+	REST_RAW,
+	REST_ADDRESS,
+	REST_PROTOCOL,
+	REST_SENT, /* its name is the path of another member */
+	REST_SENT_NULL,
+	REST_TEXT_FRAME
+};
+
+/* How a query or form is read. */
+enum rest_forms {
+	REST_FORMS_STRICT,
+	REST_FORMS_BROWSER, /* it may have unknown names, and times without a zone */
+	REST_FORMS_DECLARED /* the same, and an empty input is absent */
 };
 
 /* A member with a place of its own. */
@@ -41,8 +53,12 @@ struct rest_side {
 	size_t n_bindings;
 	const struct schema_field *raw;      /* has the exact body; or NULL */
 	const struct schema_field *filename; /* or NULL */
+	const struct schema_field *protocol; /* or NULL */
+	const struct schema_field *text_frame; /* or NULL */
+	const struct schema_field *event_id; /* has no binding, so JSON has it too; or NULL */
+	const struct schema_message *frame;  /* only the event_id or text_frame; or NULL */
 	const struct schema_message *free; /* has no binding; a query or a form may fill it */
-	const struct schema_message *bound; /* has a binding, and is not the body */
+	const struct schema_message *bound; /* is bound to the head of HTTP */
 	const struct schema_message *body;  /* what JSON has; NULL if the body is no JSON */
 	bool is_bare;                       /* JSON has the value of its only field */
 };
@@ -58,6 +74,22 @@ struct rest_plan {
 	const char *errors;        /* the JSON template of error bodies; NULL for RFC 9457 */
 	const char *cache_control; /* NULL without http::cache */
 	const char *vary;          /* the headers that a cached reply depends on; or NULL */
+	const char *credential;    /* the field that a 401 of the door names; or NULL */
+	bool has_secrets;          /* in its request or reply */
+	bool is_personal;          /* the reply may depend on who asks */
+
+	bool tracks_sent; /* it has a mask, or a member with REST_SENT or REST_SENT_NULL */
+	const struct schema_field *mask; /* the FieldMask that a PATCH fills; or NULL */
+
+	enum rest_forms forms;
+	uint32_t *buttons; /* numbers of the request's fields */
+	size_t n_buttons;
+	const char *zone; /* of a form's times; "" is UTC */
+	int32_t (*zone_offset)(const char *zone,
+			       int64_t at_s); /* rest.c sets it, or it is UTC */
+
+	const char **protocols; /* of a WebSocket, the best first */
+	size_t n_protocols;
 };
 
 /*
@@ -72,6 +104,12 @@ static inline const char *rest_name(const struct rest_plan *plan,
 				    const struct schema_field *field)
 {
 	return plan->style.flags & CELL_JSON_PROTO_NAMES ? field->name : field->json_name;
+}
+
+/* Set the bool FIELD of E's message. Returns as json_add_text() does. */
+static inline int rest_flag_set(struct json_encoder *e, const struct schema_field *field)
+{
+	return json_add_text(e, field, field->name, "1", 1);
 }
 
 /* Whether one value of FIELD can be spelled as plain text. */

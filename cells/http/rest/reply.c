@@ -31,6 +31,11 @@ static bool fits_cookie(int c)
 	return c > ' ' && c < 0x7f && !strchr("\",;\\%", c);
 }
 
+static bool fits_event_id(int c)
+{
+	return fits_url(c) && c != '%';
+}
+
 static bool fits_filename(int c)
 {
 	return c < 0x7f && (isalnum(c) || c == '.' || c == '-' || c == '_');
@@ -218,6 +223,58 @@ int reply_head_add(struct reply_head *head, struct cell_entries headers, bool is
 		header_add(&w, name, metadata_text(&headers.items[i], arena));
 	}
 	return w.has_failed ? no_memory(err, "the headers of a reply") : 0;
+}
+
+int reply_frame_make(struct reply_frame *frame, const struct rest_plan *plan,
+		     struct cell_bytes message, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	const struct schema_message *type = plan->out.frame;
+	struct writer w = { .arena = arena };
+	json_t *members, *value;
+	int r;
+
+	*frame = (struct reply_frame){ .is_text = !plan->out.raw };
+	if (!type)
+		return 0;
+	r = json_from_bytes(type, message.at, message.len, 0, "the reply", &members, err);
+	if (r < 0)
+		return r;
+	value = json_object_get(members, type->fields->json_name);
+	if (plan->kind == REST_SOCKET)
+		frame->is_text = json_is_true(value);
+	else if (value)
+		frame->id = escaped(&w, value, fits_event_id);
+	json_decref(members);
+	return w.has_failed ? no_memory(err, "the id of an event") : 0;
+}
+
+bool reply_may_compress(const struct reply_head *head)
+{
+	/* A cookie may be a secret that the body repeats. The others count on the exact
+	 * bytes. */
+	static const char *const names[] = { "set-cookie",     "content-encoding",
+					     "content-range",  "accept-ranges",
+					     "content-digest", "repr-digest",
+					     "digest",         "content-md5" };
+
+	if (!head->type || head->len != EXCHANGE_UNKNOWN ||
+	    (head->status >= 204 && head->status <= 206))
+		return false;
+	/* So does a strong ETag. Its client must be able to send it back in If-Match. */
+	if (head->etag && !starts_with(head->etag, "W/"))
+		return false;
+	for (size_t i = 0; i < head->n_headers; i++) {
+		const struct exchange_header *header = &head->headers[i];
+
+		if (strcasecmp(header->name, "cache-control") == 0 &&
+		    strcasestr(header->value, "no-transform"))
+			return false;
+		for (size_t k = 0; k < sizeof names / sizeof *names; k++)
+			if (strcasecmp(header->name, names[k]) == 0)
+				return false;
+	}
+	return true;
 }
 
 int reply_body_make(struct cell_bytes *ret_body, const struct rest_plan *plan,

@@ -23,6 +23,19 @@ int reply_head_make(struct reply_head *head, const struct rest_plan *plan, bool 
 		    struct cell_bytes message, struct cell_arena *arena,
 		    struct cell_error *err);
 
+/* The event or WebSocket message that carries one reply. */
+struct reply_frame {
+	const char *id; /* of an event, with percent escapes; or NULL */
+	bool is_text;
+};
+
+int reply_frame_make(struct reply_frame *frame, const struct rest_plan *plan,
+		     struct cell_bytes message, struct cell_arena *arena,
+		     struct cell_error *err);
+
+/* Whether the status and headers of HEAD allow the door to compress its body. */
+bool reply_may_compress(const struct reply_head *head);
+
 /* The raw member, or one line of JSON, or nothing. */
 int reply_body_make(struct cell_bytes *ret_body, const struct rest_plan *plan,
 		    struct cell_bytes message, struct cell_arena *arena,

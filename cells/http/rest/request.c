@@ -1,6 +1,7 @@
 #include "request.h"
 
-#include "indexed.h"
+#include "form.h"
+#include "sent.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -32,15 +33,15 @@ static size_t unescape(char *out, const char *text, size_t len, bool is_form)
 	return n;
 }
 
-int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
-		     struct cell_bytes text)
+static int inputs_add(struct json_encoder *e, const struct rest_plan *plan,
+		      struct cell_bytes text, bool is_body)
 {
 	const char *at = (const char *)text.at, *end = at + text.len;
 	char *name = cell_arena_alloc(e->arena, text.len + 2), *value;
 	int r = name ? 0 : no_memory(e->err, "a form");
-	struct indexed indexed;
+	struct form form;
 
-	indexed_init(&indexed, e, plan->in.free);
+	form_init(&form, e, plan);
 	e->style.flags |= JSON_QUERY_TIMES;
 	while (r == 0 && at < end) {
 		const char *stop = memchr(at, '&', (size_t)(end - at)) ?: end;
@@ -54,25 +55,41 @@ int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
 			sign += sign < stop;
 			len = unescape(value, sign, (size_t)(stop - sign), true);
 			r = len == SIZE_MAX ? json_add_fault(e, name, "has a bad % escape")
-					    : indexed_add(&indexed, name, value, len);
+					    : form_add(&form, name, value, len);
 		}
 		at = stop + (stop < end);
 	}
 	if (r == 0)
-		r = indexed_finish(&indexed);
+		r = form_finish(&form, is_body);
 	e->style.flags &= ~JSON_QUERY_TIMES;
-	indexed_deinit(&indexed);
+	form_deinit(&form);
 	return r;
 }
 
+int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
+		     struct cell_bytes text)
+{
+	return inputs_add(e, plan, text, true);
+}
+
 /* ---- headers and the path ---- */
+
+/* As json_add_text(), for a text that a reply has given percent escapes. */
+static int escaped_add(struct json_encoder *e, const struct schema_field *field,
+		       const char *name, const char *text, size_t len)
+{
+	char *plain = cell_arena_alloc(e->arena, len + 1);
+
+	if (!plain)
+		return no_memory(e->err, "a header");
+	return json_add_text(e, field, name, plain, unescape(plain, text, len, false));
+}
 
 /* The first cookie of B's name: browsers send the one with the longest path first. */
 static int cookie_add(struct json_encoder *e, const struct rest_binding *b, const char *at)
 {
 	for (size_t len; *(at += strspn(at, "; \t")); at += len) {
 		const char *value = text_after(at, b->name);
-		char *plain;
 
 		len = strcspn(at, ";");
 		if (!value || *value++ != '=')
@@ -82,11 +99,7 @@ static int cookie_add(struct json_encoder *e, const struct rest_binding *b, cons
 			value++;
 			len -= 2;
 		}
-		plain = cell_arena_alloc(e->arena, len + 1);
-		if (!plain)
-			return no_memory(e->err, "a cookie");
-		return json_add_text(e, b->field, b->name, plain,
-				     unescape(plain, value, len, false));
+		return escaped_add(e, b->field, b->name, value, len);
 	}
 	return 0;
 }
@@ -104,6 +117,16 @@ static int header_add(struct json_encoder *e, const struct rest_binding *b,
 	return 0;
 }
 
+int request_add_event_id(struct json_encoder *e, const struct rest_plan *plan,
+			 const struct exchange *exchange)
+{
+	const char *id = exchange_header(exchange, "last-event-id");
+
+	if (!id || !*id)
+		return 0;
+	return escaped_add(e, plan->in.event_id, "last-event-id", id, strlen(id));
+}
+
 int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
 		     const struct exchange *exchange)
 {
@@ -112,9 +135,10 @@ int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
 	if (*exchange->query) {
 		/* Links and caches add parameters of their own. */
 		e->style.flags |= JSON_SKIP_NAMES;
-		r = request_add_form(e, plan,
-				     (struct cell_bytes){ strlen(exchange->query),
-							  (const uint8_t *)exchange->query });
+		r = inputs_add(e, plan,
+			       (struct cell_bytes){ strlen(exchange->query),
+						    (const uint8_t *)exchange->query },
+			       false);
 		e->style.flags = plan->style.flags;
 	}
 	for (size_t i = 0; i < plan->in.n_bindings; i++) {
@@ -123,8 +147,35 @@ int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
 		for (size_t k = 0; r == 0 && b->place != REST_PATH && k < exchange->n_headers;
 		     k++)
 			r = header_add(e, b, &exchange->headers[k]);
+		if (r == 0 && b->place == REST_ADDRESS)
+			r = json_add_bytes(e, b->field, exchange->client,
+					   strlen(exchange->client));
 	}
 	return r;
+}
+
+static bool list_has(const char *list, const char *word)
+{
+	for (size_t len; *(list += strspn(list, ", \t")); list += len) {
+		len = strcspn(list, ", \t");
+		if (len == strlen(word) && starts_with(list, word))
+			return true;
+	}
+	return false;
+}
+
+const char *request_protocol(const struct rest_plan *plan, const struct exchange *exchange)
+{
+	for (size_t i = 0; i < plan->n_protocols; i++) {
+		for (size_t k = 0; k < exchange->n_headers; k++) {
+			const struct exchange_header *header = &exchange->headers[k];
+
+			if (strcmp(header->name, "sec-websocket-protocol") == 0 &&
+			    list_has(header->value, plan->protocols[i]))
+				return plan->protocols[i];
+		}
+	}
+	return NULL;
 }
 
 int request_add_path(struct json_encoder *e, const struct rest_plan *plan,
@@ -176,6 +227,24 @@ static void path_members_drop(const struct rest_plan *plan, json_t *object)
 	}
 }
 
+/* As json_add_value(), and tell the handler which members VALUE has. */
+static int value_add(struct json_encoder *e, const struct rest_plan *plan,
+		     const struct schema_message *type, json_t *value)
+{
+	json_t *sent;
+	int r = json_add_value(e, type, plan->in.is_bare, value);
+
+	if (r < 0 || !plan->tracks_sent)
+		return r;
+	sent = plan->in.is_bare ? json_pack("{s:O}", type->fields->name, value)
+				: json_incref(value);
+	if (!sent)
+		return no_memory(e->err, "a body of JSON");
+	r = sent_add_flags(e, plan, sent) ?: sent_add_mask(e, plan, sent);
+	json_decref(sent);
+	return r;
+}
+
 /* The route declares no body. As in a query, unknown names are ignored. */
 static int undeclared_add(struct json_encoder *e, const struct rest_plan *plan, json_t *value)
 {
@@ -192,7 +261,7 @@ static int undeclared_add(struct json_encoder *e, const struct rest_plan *plan, 
 		if (!schema_field_named(plan->in.free, name))
 			(void)json_object_del(value, name);
 	}
-	return json_add_value(e, plan->in.free, false, value);
+	return value_add(e, plan, plan->in.free, value);
 }
 
 int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
@@ -226,7 +295,7 @@ int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
 	value = plan->envelope ? json_object_get(whole, plan->envelope) : whole;
 	if (!plan->in.is_bare)
 		path_members_drop(plan, value);
-	r = value ? json_add_value(e, plan->in.body, plan->in.is_bare, value)
+	r = value ? value_add(e, plan, plan->in.body, value)
 		  : json_add_fault(e, plan->envelope, "is missing: the members go inside it");
 	json_decref(whole);
 	return r;
@@ -293,7 +362,7 @@ static int file_check_order(struct json_encoder *e, struct multipart *m,
 }
 
 static int parts_add(struct json_encoder *e, const struct rest_plan *plan,
-		     struct multipart *m, struct cell_bytes *bytes, struct indexed *indexed)
+		     struct multipart *m, struct cell_bytes *bytes, struct form *form)
 {
 	struct filled filled = { 0 };
 
@@ -330,10 +399,12 @@ static int parts_add(struct json_encoder *e, const struct rest_plan *plan,
 			if (r == 0 && !is_streamed)
 				r = file_count(e, &filled, field, m->name);
 		}
+		if (r == 0 && is_bytes && m->is_first)
+			r = form_note(form, m->name, false);
 		if (r == 0)
 			r = is_bytes ? json_add_bytes(e, field, piece.at, piece.len)
-				     : indexed_add(indexed, m->name, (const char *)piece.at,
-						   piece.len);
+				     : form_add(form, m->name, (const char *)piece.at,
+						piece.len);
 		if (r < 0 || is_streamed)
 			return r ?: MULTIPART_PIECE;
 	}
@@ -342,13 +413,13 @@ static int parts_add(struct json_encoder *e, const struct rest_plan *plan,
 int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
 		      struct multipart *m, struct cell_bytes *bytes)
 {
-	struct indexed indexed;
+	struct form form;
 	int r;
 
-	indexed_init(&indexed, e, plan->in.free);
-	r = parts_add(e, plan, m, bytes, &indexed);
+	form_init(&form, e, plan);
+	r = parts_add(e, plan, m, bytes, &form);
 	if (r > 0)
-		r = indexed_finish(&indexed) ?: r;
-	indexed_deinit(&indexed);
+		r = form_finish(&form, true) ?: r;
+	form_deinit(&form);
 	return r;
 }

@@ -10,9 +10,19 @@
 #include "multipart.h"
 #include "plan.h"
 
-/* The query, the headers and the cookies. */
+/* The query, the headers, the cookies and the client's address. */
 int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
 		     const struct exchange *exchange);
+
+/*
+ * Last-Event-ID, if the plan has a member for it. A client connects again with its first
+ * query and body, so add this after them.
+ */
+int request_add_event_id(struct json_encoder *e, const struct rest_plan *plan,
+			 const struct exchange *exchange);
+
+/* The best of the plan's subprotocols that EXCHANGE offers; or NULL. */
+const char *request_protocol(const struct rest_plan *plan, const struct exchange *exchange);
 
 /* The VALUES of the placeholders. They go last, so that nothing replaces them. */
 int request_add_path(struct json_encoder *e, const struct rest_plan *plan,

@@ -1,12 +1,15 @@
 #include "rest.h"
 
+#include "../files/answer.h"
 #include "../route/failure.h"
 #include "serving.h"
 
 #include <cell/context.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <cell/internal/zone.h>
 #include <google/rpc/error_details.cell.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,6 +48,18 @@ static void error_show(struct serving *s, int r)
 	}
 }
 
+/* Some APIs report a bad credential as a bad field. */
+static void credential_blame(struct serving *s)
+{
+	struct json_fault *fault =
+		array_push(cell_arena(s->call), s->problem.faults, s->problem.n_faults);
+
+	if (!fault)
+		return;
+	fault->field = s->plan->credential;
+	fault->why = s->visitor->credential.kind ? "is invalid" : "is missing";
+}
+
 const char *serving_problem(struct serving *s, int r)
 {
 	struct problem *problem = &s->problem;
@@ -53,6 +68,8 @@ const char *serving_problem(struct serving *s, int r)
 	if (s->visitor->code)
 		(void)serving_refuse(s, r, s->plan->statuses[cell_status_to_wire(r)],
 				     s->visitor->why);
+	if (s->visitor->code == CELL_UNAUTHENTICATED && s->plan->credential)
+		credential_blame(s);
 	if (!problem->status && s->e.n_faults)
 		*problem = (struct problem){ .code = CELL_INVALID_ARGUMENT,
 					     .faults = s->e.faults,
@@ -143,6 +160,34 @@ int serving_head(struct serving *s, struct cell_bytes message, struct reply_head
 	return r < 0 ? -EPROTO : 0;
 }
 
+void serving_choose_coding(struct serving *s, const struct reply_head *head, size_t len)
+{
+	if (len < GZIP_MIN_BYTES || s->plan->has_secrets || !reply_may_compress(head) ||
+	    !gzip_suits(head->type))
+		return;
+	exchange_add_header(s->exchange, "vary", "accept-encoding");
+	/*
+	 * Another site's page can send guesses in a user's name. The compressed size would
+	 * show which of them the reply contains (BREACH).
+	 */
+	if (s->plan->is_personal && exchange_page(s->exchange) != PAGE_TRUSTED)
+		return;
+	s->is_compressed =
+		answer_accepts(exchange_header(s->exchange, "accept-encoding") ?: "", "gzip");
+}
+
+int serving_compress(struct serving *s, struct cell_bytes *piece, bool is_last,
+		     struct cell_arena *arena)
+{
+	struct strbuf out = { .arena = arena };
+	int r = gzip_add(&s->gzip, s->call, &out, *piece, is_last);
+
+	if (r == 0)
+		*piece = (struct cell_bytes){ .at = (const uint8_t *)out.text,
+					      .len = out.len };
+	return r;
+}
+
 int serving_tag(struct serving *s, struct reply_head *head)
 {
 	const char *known = exchange_header(s->exchange, "if-none-match");
@@ -166,14 +211,20 @@ static int reply_send(struct serving *s, struct cell_bytes message)
 	if (r < 0 || reply_body_make(&body, s->plan, message, cell_arena(call),
 				     cell_error_slot(call)) < 0)
 		return -EPROTO;
+	serving_choose_coding(s, &head, body.len);
 	if (!head.etag && s->plan->cache_control && head.status == 200) {
-		(void)snprintf(etag, sizeof etag, "\"%zx-%016" PRIx64 "\"", body.len,
+		(void)snprintf(etag, sizeof etag, "%s\"%zx-%016" PRIx64 "\"",
+			       s->is_compressed ? "W/" : "", body.len,
 			       fnv64(FNV64_BASIS, body.at, body.len));
 		head.etag = etag;
 	}
 	r = head.etag ? serving_tag(s, &head) : 0;
 	if (head.status == 204 || head.status == 205 || head.status == 304)
 		head.type = NULL;
+	if (r == 0 && head.type && s->is_compressed) {
+		exchange_add_header(s->exchange, "content-encoding", "gzip");
+		r = serving_compress(s, &body, true, cell_arena(call));
+	}
 	return r
 		       ?: exchange_reply(call, s->exchange, head.status, head.type, body.at,
 					 head.type ? body.len : 0);
@@ -189,15 +240,52 @@ int serving_complete(struct serving *s)
 	return r == 0 && s->e.n_faults ? CELL_INVALID_ARGUMENT : r;
 }
 
+/* A browser that submits a form asks for a page. Programs do not, and get stricter checks. */
+static bool wants_page(const struct exchange *exchange)
+{
+	return starts_with(exchange_header(exchange, "accept") ?: "", "text/html");
+}
+
+/* Prepare S's plan for the query or form of this request. */
+static int forms_choose(struct serving *s)
+{
+	struct rest_plan *plan = s->match->route->plan;
+
+	if (plan->forms == REST_FORMS_STRICT && !wants_page(s->exchange))
+		return 0;
+	if (*plan->zone && !plan->zone_offset) {
+		if (zone_check(plan->zone, s->e.err) < 0)
+			return CELL_INTERNAL;
+		plan->zone_offset = zone_offset;
+	}
+	if (plan->forms != REST_FORMS_STRICT)
+		return 0;
+	plan = arena_copy(cell_arena(s->call), plan, sizeof *plan);
+	if (!plan)
+		return no_memory(s->e.err, "a form");
+	plan->forms = REST_FORMS_BROWSER;
+	s->plan = plan;
+	return 0;
+}
+
 static int serve(struct serving *s)
 {
 	const struct rest_plan *plan = s->plan;
 	struct cell_bytes reply;
-	int r = visitor_admit(s->visitor, s->call);
+	int r;
 
-	r = r ? r : request_add_head(&s->e, plan, s->exchange);
+	/* The admission hides this header if it has a token. */
+	if (plan->n_protocols)
+		s->visitor->protocol = request_protocol(plan, s->exchange);
+	r = visitor_admit(s->visitor, s->call);
+	if (r == 0 && (*s->exchange->query || s->exchange->body_len))
+		r = forms_choose(s);
+	if (r == 0)
+		r = request_add_head(&s->e, s->plan, s->exchange);
 	if (r == 0 && plan->kind != REST_SOCKET)
 		r = body_read(s);
+	if (r == 0 && plan->in.event_id)
+		r = request_add_event_id(&s->e, plan, s->exchange);
 	r = r ? r : serving_complete(s);
 	if (r < 0)
 		return r;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../guard/visitor.h"
+#include "../gzip.h"
 #include "../route/route.h"
 #include "problem.h"
 #include "reply.h"
@@ -22,6 +23,8 @@ struct serving {
 	struct problem problem;     /* its status is 0 until `http` itself refuses */
 	uint64_t leaves_ms;         /* when a stream to a draining cell ends; or 0 */
 	bool has_path;              /* the first item has got the path's values */
+	bool is_compressed;         /* the body of the reply */
+	struct gzip gzip;
 };
 
 /* Functions that fail leave the reason in the call, in the faults, or in the problem. */
@@ -34,6 +37,13 @@ const char *serving_problem(struct serving *s, int r);
 
 /* Set the headers of the reply MESSAGE, and fill *HEAD. */
 int serving_head(struct serving *s, struct cell_bytes message, struct reply_head *head);
+
+/* Set is_compressed and Vary, for a body or a first piece of LEN bytes. */
+void serving_choose_coding(struct serving *s, const struct reply_head *head, size_t len);
+
+/* Replace *PIECE of the body with its compressed form, in ARENA. May wait. */
+int serving_compress(struct serving *s, struct cell_bytes *piece, bool is_last,
+		     struct cell_arena *arena);
 
 /* Set HEAD's ETag, which it must have. Its status becomes 304 if the client has that one. */
 int serving_tag(struct serving *s, struct reply_head *head);

@@ -2,7 +2,9 @@
 #include "serving.h"
 
 #include <cell/extend.h>
+#include <cell/internal/memory.h>
 #include <cell/internal/stream_poll.h>
+#include <cell/internal/text.h>
 
 /* A refusal within this time is the status of the reply. A later one is an event. */
 #define EVENTS_HEAD_MS 1000
@@ -84,25 +86,57 @@ static int event_write(struct serving *s, const char *head, const void *data, si
 				  ?: exchange_write(s->call, s->exchange, "\n\n", 2);
 }
 
+static int piece_write(struct serving *s, struct cell_bytes piece, bool is_last,
+		       struct cell_arena *arena)
+{
+	int r = s->is_compressed ? serving_compress(s, &piece, is_last, arena) : 0;
+
+	return r ?: exchange_write(s->call, s->exchange, piece.at, piece.len);
+}
+
+static bool is_utf8(struct cell_bytes text)
+{
+	for (size_t at = 0, n; at < text.len; at += n) {
+		n = utf8_read((const char *)text.at + at, text.len - at, NULL);
+		if (!n)
+			return false;
+	}
+	return true;
+}
+
+static int message_write(struct serving *s, struct cell_bytes body, bool is_text)
+{
+	const struct websocket_message message = { .bytes = body.at,
+						   .len = body.len,
+						   .is_text = is_text };
+
+	/* A browser would drop the connection, and nobody would learn why. */
+	if (is_text && s->plan->out.raw && !is_utf8(body))
+		return cell_fail(s->e.err, -EPROTO,
+				 "a text frame of the handler is not UTF-8");
+	return websocket_write(s->call, s->exchange, &message);
+}
+
 /* Pass one reply on to the client. */
 static int item_write(struct serving *s, struct cell_bytes item)
 {
-	struct cell_arena scratch = { 0 };
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const char *head = "data: ";
+	struct reply_frame frame;
 	struct cell_bytes body;
-	int r = reply_body_make(&body, s->plan, item, &scratch, s->e.err);
 
-	if (r < 0)
-		r = -EPROTO;
-	else if (s->plan->kind == REST_EVENTS)
-		r = event_write(s, "data: ", body.at, body.len);
-	else if (s->plan->kind == REST_DOWNLOAD)
-		r = exchange_write(s->call, s->exchange, body.at, body.len);
-	else
-		r = websocket_write(s->call, s->exchange,
-				    &(struct websocket_message){ body.at, body.len,
-								 !s->plan->out.raw });
-	cell_arena_deinit(&scratch);
-	return r;
+	if (reply_body_make(&body, s->plan, item, &scratch, s->e.err) < 0 ||
+	    reply_frame_make(&frame, s->plan, item, &scratch, s->e.err) < 0)
+		return -EPROTO;
+	if (s->plan->kind == REST_DOWNLOAD)
+		return piece_write(s, body, false, &scratch);
+	if (s->plan->kind == REST_SOCKET)
+		return message_write(s, body, frame.is_text);
+	if (frame.id)
+		head = cell_arena_printf(&scratch, "id: %s\ndata: ", frame.id);
+	if (!head)
+		return no_memory(s->e.err, "an event");
+	return event_write(s, head, body.at, body.len);
 }
 
 /* The next item. After the last one its bytes are NULL, and this returns the stream's status.
@@ -120,6 +154,7 @@ static int item_read(struct serving *s, struct cell_bytes *item)
 static int replies_begin(struct serving *s, struct cell_bytes first)
 {
 	struct reply_head head;
+	struct cell_bytes piece;
 	int r = serving_head(
 		s, (struct cell_bytes){ first.len, first.at ?: (const uint8_t *)"" }, &head);
 
@@ -132,11 +167,16 @@ static int replies_begin(struct serving *s, struct cell_bytes first)
 			    ?: exchange_set_header(s->call, s->exchange, "x-accel-buffering",
 						   "no");
 	}
+	if (r == 0 && s->plan->out.raw &&
+	    json_bytes_of(s->plan->out.raw, first.at, first.len, &piece))
+		serving_choose_coding(s, &head, piece.len);
 	if (r == 0 && head.etag)
 		r = serving_tag(s, &head);
 	if (r == 0 && (head.status == 204 || head.status == 205 || head.status == 304))
 		return exchange_reply(s->call, s->exchange, head.status, NULL, NULL, 0)
 			       ?: STREAM_OVER;
+	if (s->is_compressed)
+		exchange_add_header(s->exchange, "content-encoding", "gzip");
 	r = r ? r : exchange_begin(s->call, s->exchange, head.status, head.type, head.len);
 	if (r < 0 || !s->exchange->is_head)
 		return r;
@@ -156,6 +196,8 @@ static int replies_write(struct serving *s, struct cell_bytes item)
 		else if (r > 0 && (r = item_read(s, &item)) == 0 && item.at)
 			r = item_write(s, item);
 	}
+	if (r == 0 && s->is_compressed)
+		r = piece_write(s, (struct cell_bytes){ 0 }, true, cell_arena(s->call));
 	return r;
 }
 
@@ -215,6 +257,8 @@ static int message_pass(struct serving *s)
 		    ? json_add_bytes(&s->e, s->plan->in.raw, message.bytes, message.len)
 		    : request_add_json(&s->e, s->plan,
 				       (struct cell_bytes){ message.len, message.bytes });
+	if (r == 0 && message.is_text && s->plan->in.text_frame)
+		r = rest_flag_set(&s->e, s->plan->in.text_frame);
 	r = r ? r : stream_item_send(s);
 	return r < 0 ? r : 0;
 }
@@ -256,6 +300,25 @@ static void socket_finish(struct serving *s)
 		continue;
 }
 
+/* Tell the client and the handler which subprotocol the route has chosen. */
+static int protocol_answer(struct serving *s)
+{
+	const char *protocol = s->visitor->protocol;
+
+	if (!protocol && s->plan->n_protocols &&
+	    exchange_header(s->exchange, "sec-websocket-protocol"))
+		return serving_refuse(s, CELL_INVALID_ARGUMENT, 400,
+				      cell_arena_printf(cell_arena(s->call),
+							"offer one of these subprotocols: %s",
+							s->match->route->mark.protocols));
+	if (!protocol)
+		return 0;
+	exchange_add_header(s->exchange, "sec-websocket-protocol", protocol);
+	if (!s->plan->in.protocol)
+		return 0;
+	return json_add_bytes(&s->e, s->plan->in.protocol, protocol, strlen(protocol));
+}
+
 int stream_socket(struct serving *s)
 {
 	int r;
@@ -263,6 +326,9 @@ int stream_socket(struct serving *s)
 	if (!s->exchange->wants_websocket)
 		return serving_refuse(s, CELL_FAILED_PRECONDITION, 426,
 				      "this is a WebSocket: connect with ws:// or wss://");
+	r = protocol_answer(s);
+	if (r < 0)
+		return r;
 	if (websocket_accept(s->call, s->exchange) < 0)
 		return 0;
 	s->stream = visitor_stream(s->visitor, s->call, (struct cell_bytes){ 0 });

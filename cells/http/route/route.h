@@ -55,6 +55,7 @@ struct route {
 	bool has_siblings;                  /* its method has other routes of this kind */
 	struct cell_method raw; /* the method by bytes, on the channel http */
 	struct route_guard guard;
+	const struct schema_field *address; /* the member for http::address; or NULL */
 	struct route_tally tally; /* the one part that changes: dispatch.c fills it */
 	bool is_of_auth; /* its cell is `auth` */
 

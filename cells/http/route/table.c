@@ -1,5 +1,5 @@
 /* Reads the marks of schemas, and makes routes of them. */
-#include "../rest/plan.h"
+#include "../rest/fields.h"
 #include "auth_marks.cell.h"
 #include "host.h"
 #include "tree.h"
@@ -63,7 +63,9 @@ static int route_add(struct reader *reader, struct route route)
 			.out = &cell_raw_type,
 		};
 	*added = route;
-	return 0;
+	if (!method)
+		return 0;
+	return fields_find_address(&added->address, method->in, reader->arena, reader->err);
 }
 
 /* How many paths MARK has. ROUTE gets the last one, and its verb. */
@@ -150,7 +152,8 @@ static int rpc_members_check(struct reader *reader, const struct schema_message 
 
 		if (mark_of(reader, field, MARK_MEMBER, &http_member_type, &m) < 0)
 			return CELL_INVALID_ARGUMENT;
-		if (*m.header || *m.cookie || (m.raw && field->is_repeated))
+		if ((*m.header && !m.address) || m.protocol || *m.cookie ||
+		    (m.raw && field->is_repeated))
 			return wrong(
 				reader,
 				"'%s' is bound to a header or cookie, but rpc would fill it "

@@ -1,7 +1,4 @@
-/*
- * For the code of validate::, which gathers the bad fields of a message for one refusal. That
- * code declares these functions itself. *FAULTS is NULL at first.
- */
+/* Errors that name the bad fields of a request. See cell_context(3). */
 #pragma once
 
 #include <cell/call.h>
@@ -10,6 +7,18 @@
 extern "C" {
 #endif
 
+/*
+ * Refuse CALL with CODE and the text "FIELD: WHY". The error has a google.rpc.BadRequest that
+ * names FIELD, which has no colon. Returns CODE.
+ */
+int cell_refuse_field(struct cell_call *call, int code, const char *field, const char *why);
+
+/* --- what generated code calls --- */
+
+/*
+ * The code of validate:: gathers the bad fields of a message for one refusal. It declares
+ * these functions itself. *FAULTS is NULL at first.
+ */
 struct cell_faults;
 
 /* Add "field: description". After false, no more may be added. */

@@ -133,13 +133,29 @@ bool cell_faults_take(struct cell_faults **faults, struct cell_call *call, bool 
 	return has_room;
 }
 
+/* Frees FAULTS. */
+static int faults_refuse(struct cell_faults *faults, struct cell_call *call, int code)
+{
+	(void)cell_refuse(call, code, "%s", faults->text);
+	(void)cell_error_add_detail_bytes(call, BAD_REQUEST, faults->bytes, faults->len);
+	free(faults);
+	return code;
+}
+
 int cell_faults_refuse(struct cell_faults *faults, struct cell_call *call)
 {
 	if (faults == LOST)
 		return call_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "no memory to name the bad fields");
-	(void)cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", faults->text);
-	(void)cell_error_add_detail_bytes(call, BAD_REQUEST, faults->bytes, faults->len);
-	free(faults);
-	return CELL_INVALID_ARGUMENT;
+	return faults_refuse(faults, call, CELL_INVALID_ARGUMENT);
+}
+
+int cell_refuse_field(struct cell_call *call, int code, const char *field, const char *why)
+{
+	struct cell_faults *faults = NULL;
+
+	(void)cell_faults_add(&faults, "%s: %s", field, why);
+	if (faults == LOST)
+		return cell_refuse(call, code, "%s: %s", field, why);
+	return faults_refuse(faults, call, code);
 }

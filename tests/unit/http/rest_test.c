@@ -1,3 +1,4 @@
+#include "http/rest/fields.h"
 #include "http/rest/problem.h"
 #include "http/rest/reply.h"
 #include "http/rest/request.h"
@@ -62,9 +63,48 @@ TEST(refuses_marks_that_it_cannot_follow)
 	refuses("Twice", post, NULL, "'token' is marked for two places");
 	refuses("Typed", post, NULL, "'n' must be a string");
 	refuses("Timed", post, NULL, "the time 'at' must be an integer");
+	refuses("Asks", post, NULL, "'sent' asks about 'nope'");
+	refuses("Put", (struct http_route){ .protocols = "chat" }, NULL, "streams both ways");
 	refuses("Upload", get, NULL, "needs a body");
 	refuses("Talk", post, NULL, "needs GET");
 	refuses("Talk", get, NULL, "no place for the reply's member 'sizes'");
+}
+
+TEST(an_inner_message_has_no_member_that_the_door_fills)
+{
+	const struct schema_field *field;
+
+	plans("Inner", (struct http_route){ 0 }, NULL);
+	ck_assert_int_eq(fields_find_address(&field, plan->method->in, &arena, &err),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_ptr_nonnull(strstr(err.text, "from Change to Changes"));
+}
+
+/* The request for QUERY and a BODY of JSON or a form ends in WANTED. */
+static void patches(const char *query, const char *body, const char *wanted)
+{
+	const struct cell_bytes bytes = { strlen(body), (const uint8_t *)body };
+
+	e.len = 0;
+	ck_assert_int_eq(request_add_head(&e, plan, &(struct exchange){ .query = query }), 0);
+	if (*body == '{')
+		ck_assert_int_eq(request_add_json(&e, plan, bytes), 0);
+	else
+		ck_assert_int_eq(request_add_form(&e, plan, bytes), 0);
+	ck_assert_msg(strstr(request(), wanted), "%s", request());
+}
+
+TEST(a_patch_says_which_members_it_has)
+{
+	plans("Edit", (struct http_route){ .patch = "/", .body = "book" }, NULL);
+	patches("", "{}", "{\"book\":{}}");
+	patches("", "{\"id\":0,\"sequel\":{}}", "\"update_mask\":\"id\"}");
+	patches("", "{\"sequel\":{\"fullTitle\":\"\",\"id\":null}}",
+		":\"sequel.id,sequel.fullTitle\",\"sent\":true}");
+	patches("", "{\"sequel\":null}", ":\"sequel\",\"sent\":true,\"cleared\":true}");
+	patches("update_mask=madeAt", "{\"id\":1}", "\"update_mask\":\"madeAt\"}");
+	patches("", "book.id=1&book.id=2&book[sequel][full_title]=",
+		":\"id,sequel.fullTitle\",\"sent\":true,\"cleared\":true}");
 }
 
 TEST(one_member_may_be_the_body_and_the_path_wins)

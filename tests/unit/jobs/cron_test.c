@@ -1,5 +1,7 @@
 /* Cron lines, and their due times when the clocks change. `make check-cron` has many more. */
-#include "jobs/zone.h"
+#include "jobs/cron.h"
+
+#include <cell/internal/zone.h>
 
 #include "test.h"
 

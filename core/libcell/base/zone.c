@@ -1,4 +1,4 @@
-#include "zone.h"
+#include <cell/internal/zone.h>
 
 #include <cell/cell.h>
 #include <cell/internal/path.h>
