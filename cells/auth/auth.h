@@ -3,6 +3,7 @@
 
 #include "conf.h"
 #include "password.h"
+#include "profile.h"
 
 #include <cell/call.h>
 #include <cell/internal/condition.h>
@@ -34,6 +35,7 @@ struct identity {
 	size_t n_grants;
 	const char *const *grants;
 	cell_time ends; /* of the credential; 0 = never. No ticket lasts longer. */
+	struct profile profile;
 };
 
 /*

@@ -71,6 +71,8 @@ static int sign(struct auth *auth, struct cell_call *call, const struct identity
 					      .serial = ++signer->serial,
 					      .expires_ms = now + life_ms,
 					      .user = who->user,
+					      .name = who->profile.name,
+					      .email = who->profile.email,
 					      .n_grants = who->n_grants,
 					      .grants = who->grants };
 	struct cell_bytes body =
@@ -112,6 +114,8 @@ static int grant(struct auth *auth, struct cell_call *call,
 
 		if (err)
 			return store_blame(auth, err);
+		if (!profile_clean(&who.profile, cell_arena(call)))
+			return no_memory(cell_error_slot(call), "a ticket");
 		err = sign(auth, call, &who, &entry, out);
 		if (err != CELL_ABORTED)
 			return err;

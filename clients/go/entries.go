@@ -65,9 +65,23 @@ func ValueFrom(ctx context.Context, name string) (value string, ok bool) {
 
 // UserFrom returns the user whom the guard of a handler's method let in.
 func UserFrom(ctx context.Context) (user string, ok bool) {
+	return incomingValue(ctx, "cell-user")
+}
+
+// UserName returns that user's name to show.
+func UserName(ctx context.Context) (name string, ok bool) {
+	return incomingValue(ctx, "cell-user-name")
+}
+
+// UserEmail returns that user's mail address, if it is verified.
+func UserEmail(ctx context.Context) (email string, ok bool) {
+	return incomingValue(ctx, "cell-user-email")
+}
+
+func incomingValue(ctx context.Context, name string) (value string, ok bool) {
 	list, _ := decodeEntries(incoming(ctx, tagValues))
 	for _, e := range list {
-		if e.Name == "cell-user" {
+		if e.Name == name {
 			return e.Value, true
 		}
 	}

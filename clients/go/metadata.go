@@ -151,7 +151,9 @@ func dropValues(body []byte, size int) []byte {
 func dropUser(req *request) []byte {
 	var values []byte
 	for _, e := range req.values {
-		if e.Name != "cell-user" && e.Name != "cell-grant" && e.Name != "cell-ticket" {
+		switch e.Name {
+		case "cell-user", "cell-user-name", "cell-user-email", "cell-grant", "cell-ticket":
+		default:
 			values = appendEntry(values, e)
 		}
 	}

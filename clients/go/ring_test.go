@@ -183,7 +183,7 @@ func TestCallsGoOnWhileTheBellRings(t *testing.T) {
 func TestTheUserDoesNotLeaveOnARing(t *testing.T) {
 	m, conn := mockCell(t)
 	ctx := background
-	for _, name := range []string{"cell-user", "a", "cell-grant", "cell-ticket"} {
+	for _, name := range []string{"cell-user", "cell-user-name", "cell-user-email", "a", "cell-grant", "cell-ticket"} {
 		ctx = WithValue(ctx, name, "b")
 	}
 	startEcho(ctx, plain, conn, "Ada")

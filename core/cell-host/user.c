@@ -11,6 +11,8 @@
 #include <sodium.h>
 
 #define VALUE_USER   "cell-user"
+#define VALUE_NAME   "cell-user-name"
+#define VALUE_EMAIL  "cell-user-email"
 #define VALUE_GRANT  "cell-grant"
 #define VALUE_TICKET "cell-ticket"
 
@@ -29,6 +31,7 @@ int users_init(struct users *users, struct cell_error *err)
 static bool is_ours(const char *name)
 {
 	return strcmp(name, VALUE_USER) == 0 || strcmp(name, VALUE_GRANT) == 0 ||
+	       strcmp(name, VALUE_NAME) == 0 || strcmp(name, VALUE_EMAIL) == 0 ||
 	       strcmp(name, VALUE_TICKET) == 0;
 }
 
@@ -67,6 +70,7 @@ int user_tell(struct users *users, struct user_call *ret_user, struct cell_call 
 {
 	const struct cell_entries values = cell_call_values(call);
 	const char *user = auth_user(call), *const * grants;
+	const char *name = auth_name(call), *email = auth_email(call);
 	struct cell_error *err = cell_error_slot(call);
 	struct cell_bytes encoded;
 	struct cell_entry *all;
@@ -77,13 +81,17 @@ int user_tell(struct users *users, struct user_call *ret_user, struct cell_call 
 	if (!user && !call->ticket && !values.n)
 		return 0;
 	grants = call_grants(call);
-	all = cell_arena_calloc(cell_arena(call), values.n + strings_count(grants) + 2,
+	all = cell_arena_calloc(cell_arena(call), values.n + strings_count(grants) + 4,
 				sizeof *all);
 	if (!all)
 		return no_memory(err, "a call's values");
 	n = others_copy(values, all);
 	if (user)
 		all[n++] = (struct cell_entry){ VALUE_USER, user, strlen(user) };
+	if (name)
+		all[n++] = (struct cell_entry){ VALUE_NAME, name, strlen(name) };
+	if (email)
+		all[n++] = (struct cell_entry){ VALUE_EMAIL, email, strlen(email) };
 	for (; *grants; grants++)
 		all[n++] = (struct cell_entry){ VALUE_GRANT, *grants, strlen(*grants) };
 	if (call->ticket) {

@@ -35,6 +35,26 @@ int oidc_user_name(const char **ret_user, const struct oidc_settings *settings,
 	return 0;
 }
 
+/* Some issuers write flags as texts. */
+static bool is_true(const json_t *claims, const char *name)
+{
+	return json_is_true(json_object_get(claims, name)) ||
+	       strcasecmp(jose_text(claims, name), "true") == 0;
+}
+
+int oidc_profile_read(struct profile *ret_profile, const json_t *claims,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	struct profile profile = { .name = jose_text(claims, "name") };
+
+	if (is_true(claims, "email_verified"))
+		profile.email = jose_text(claims, "email");
+	if (!profile_clean(&profile, arena))
+		return no_memory(err, "a name");
+	*ret_profile = profile;
+	return 0;
+}
+
 /* The claim at PATH, such as realm_access.roles. A name may have dots, too. */
 static const json_t *claim_find(const json_t *object, const char *path)
 {
@@ -58,8 +78,7 @@ static bool words_have(const char *words, const char *word)
 
 /*
  * Whether CLAIMS say that VALUE is an address or number that the user has only typed in.
- * Other claims, such as preferred_username, may repeat it. Some issuers write the flags as
- * texts.
+ * Other claims, such as preferred_username, may repeat it.
  */
 static bool is_unverified(const json_t *claims, const char *value)
 {
@@ -71,8 +90,7 @@ static bool is_unverified(const json_t *claims, const char *value)
 	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
 		const json_t *flag = json_object_get(claims, pairs[i].flag);
 
-		if (!flag || json_is_true(flag) ||
-		    strcasecmp(jose_text(claims, pairs[i].flag), "true") == 0)
+		if (!flag || is_true(claims, pairs[i].flag))
 			continue;
 		if (strcasecmp(jose_text(claims, pairs[i].claim), value) == 0 ||
 		    jose_has(json_object_get(claims, pairs[i].claim), value))

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../jose/jose.h"
+#include "../profile.h"
 #include "../users/rules.h"
 #include "settings.h"
 
@@ -12,6 +13,10 @@
 int oidc_user_name(const char **ret_user, const struct oidc_settings *settings,
 		   const struct jose_token *token, struct cell_arena *arena,
 		   struct cell_error *err);
+
+/* The name and the verified address in CLAIMS, copied to ARENA. Returns 0 or -ENOMEM. */
+int oidc_profile_read(struct profile *ret_profile, const json_t *claims,
+		      struct cell_arena *arena, struct cell_error *err);
 
 /* Those of one user's tokens. Either may be NULL. */
 struct oidc_claims {

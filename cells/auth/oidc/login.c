@@ -254,6 +254,7 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 	struct cell_arena *arena = cell_arena(call);
 	json_auto_t *reply = NULL;
 	struct grants roles = { 0 };
+	struct profile profile = { 0 };
 	const char *user = NULL;
 	int status = code_trade(call, visit, in->code, &reply);
 	int err = trade_judge(call, visit->issuer, status, reply);
@@ -270,8 +271,10 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 				      claims_of(visit, &id, jose_text(reply, "access_token"),
 						&access),
 				      &roles);
+	if (!err)
+		err = oidc_profile_read(&profile, id.claims, arena, cell_error_slot(call));
 	return err
-		       ?: users_cookie_open(auth, call, user, roles,
+		       ?: users_cookie_open(auth, call, user, roles, profile,
 					    visit->settings->session_ns / 1000000,
 					    in->address, in->scheme, ret_cookie);
 }

@@ -195,11 +195,13 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 				      (struct oidc_claims){ .access = token->claims },
 				      &grants);
 	err = err ?: revocation_check(call, token, user) ?: grants_expand(call, &grants);
-	if (!err)
-		*ret_who = (struct identity){ .user = user,
-					      .session = "",
-					      .n_grants = grants.n,
-					      .grants = grants.items,
-					      .ends = token->expires_s * CELL_TIME_SECOND };
-	return err;
+	if (err)
+		return err;
+	*ret_who = (struct identity){ .user = user,
+				      .session = "",
+				      .n_grants = grants.n,
+				      .grants = grants.items,
+				      .ends = token->expires_s * CELL_TIME_SECOND };
+	return oidc_profile_read(&ret_who->profile, token->claims, cell_arena(call),
+				 cell_error_slot(call));
 }

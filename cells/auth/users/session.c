@@ -201,8 +201,8 @@ const char *cookie_header(struct cell_call *call, const char *value, uint64_t li
 }
 
 int users_cookie_open(struct auth *auth, struct cell_call *call, const char *user,
-		      struct grants roles, uint64_t life_ms, const char *address,
-		      const char *scheme, const char **ret_header)
+		      struct grants roles, struct profile, uint64_t life_ms,
+		      const char *address, const char *scheme, const char **ret_header)
 {
 	const struct secret cookie = secret_draw(SECRET_COOKIE, NULL);
 	struct session_row session = session_row_of(&cookie, SESSION_LOGIN, user, life_ms);

@@ -189,7 +189,10 @@ pub(crate) fn drop_user(mut body: &[u8], size: usize) -> Result<Vec<u8>> {
     let len = usize::from(body.get_u16_le());
     let (mut records, mut kept) = (body[..len - size - 3].to_vec(), Entries::default());
     for (name, value) in Entries(body[len - size..len].to_vec()).iter() {
-        if !matches!(name, "cell-user" | "cell-grant" | "cell-ticket") {
+        if !matches!(
+            name,
+            "cell-user" | "cell-user-name" | "cell-user-email" | "cell-grant" | "cell-ticket"
+        ) {
             kept.push(name, value, false)?;
         }
     }

@@ -127,6 +127,10 @@ export interface Context {
   value(name: string): string | undefined;
   /** The user whom the method's guard let in. */
   readonly user: string | undefined;
+  /** That user's name to show. */
+  readonly userName: string | undefined;
+  /** That user's mail address, if it is verified. */
+  readonly userEmail: string | undefined;
   /** Whether that user has this role or permission. */
   may(grant: string): boolean;
   /** As console.error(), and adds the trace id, by which `cell logs --trace` finds the line. */

@@ -61,6 +61,14 @@ class CallContext {
     return this.value("cell-user");
   }
 
+  get userName() {
+    return this.value("cell-user-name");
+  }
+
+  get userEmail() {
+    return this.value("cell-user-email");
+  }
+
   /** @param {string} grant */
   may(grant) {
     return this.values.some(

@@ -15,6 +15,13 @@ extern "C" {
  */
 const char *auth_user(const struct cell_call *call) __asm__("cell_auth_user");
 
+/*
+ * That user's name to show, and verified mail address. NULL without a user, or if there is
+ * none. Two users may have the same. The texts live as long as the call. These never wait.
+ */
+const char *auth_name(const struct cell_call *call) __asm__("cell_auth_name");
+const char *auth_email(const struct cell_call *call) __asm__("cell_auth_email");
+
 /* Whether that user has this role or permission now. False without a user. Never waits. */
 bool auth_may(const struct cell_call *call, const char *grant) __asm__("cell_auth_may");
 

@@ -10,7 +10,7 @@
 #include <cell/internal/text.h>
 
 /* The user of each guarded call on a development node, if the feature `auth` is off. */
-static const char developer[] = "developer";
+static const char developer[] = "developer\0\0"; /* no name, and no address */
 
 static bool has_grant(const struct cell_ticket *ticket, const char *name)
 {
@@ -175,6 +175,20 @@ void guard_leave(struct served *served)
 const char *auth_user(const struct cell_call *call)
 {
 	return call->root->user;
+}
+
+const char *auth_name(const struct cell_call *call)
+{
+	const char *user = call->root->user;
+
+	return user && *user_name(user) ? user_name(user) : NULL;
+}
+
+const char *auth_email(const struct cell_call *call)
+{
+	const char *user = call->root->user;
+
+	return user && *user_email(user) ? user_email(user) : NULL;
 }
 
 struct cell_ticket *call_ticket(const struct cell_call *call)

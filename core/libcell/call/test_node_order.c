@@ -164,6 +164,8 @@ int cell_node_set_user(struct cell_call *call, const char *user, const char *con
 	struct ticket_claims claims = { .serial = clock_now_ns(),
 					.expires_ms = clock_now_ns() / 1000000 + USER_LIFE_MS,
 					.user = user,
+					.name = user,
+					.email = user && strchr(user, '@') ? user : "",
 					.n_grants = n,
 					.grants = grants };
 	struct call_root *root = call->root, **state;

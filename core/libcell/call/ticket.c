@@ -115,6 +115,8 @@ static struct cell_ticket *ticket_new(struct cell_bytes bytes,
 					     .len = bytes.len };
 	ticket->user = at += bytes.len;
 	at = stpcpy(at, claims->user) + 1;
+	at = stpcpy(at, claims->name) + 1;
+	at = stpcpy(at, claims->email) + 1;
 	for (size_t i = 0; i < claims->n_grants; i++) {
 		grants[i] = at;
 		at = stpcpy(at, claims->grants[i]) + 1;

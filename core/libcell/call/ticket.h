@@ -44,7 +44,7 @@ struct cell_ticket {
 	struct signer *signer; /* NULL: it has ended */
 	uint64_t expires_ns;
 	unsigned refs; /* one is the runtime's, until it ends */
-	const char *user;
+	const char *user; /* the name and the address follow it: see user_name() */
 	uint64_t passed[TICKET_GUARDS_KEPT / 64];
 	const char *const *grants;
 	struct hash_link by_serial;
@@ -62,6 +62,22 @@ struct tickets {
 	struct list signers;
 	unsigned n_signers;
 };
+
+/*
+ * The texts behind the USER of a ticket or a call; "" if unknown. So they last as long as it
+ * does, also when a renewal replaces the call's ticket.
+ */
+static inline const char *user_name(const char *user)
+{
+	return user + strlen(user) + 1;
+}
+
+static inline const char *user_email(const char *user)
+{
+	const char *name = user_name(user);
+
+	return name + strlen(name) + 1;
+}
 
 /* A signature looks random, and only good ones get into the table. */
 static inline uint64_t ticket_hash(struct cell_bytes bytes)

@@ -49,7 +49,9 @@ static bool says_the_same(const struct cell_ticket *a, const struct cell_ticket 
 
 	while (a->grants[i] && b->grants[i] && strcmp(a->grants[i], b->grants[i]) == 0)
 		i++;
-	return !a->grants[i] && !b->grants[i] && strcmp(a->user, b->user) == 0;
+	return !a->grants[i] && !b->grants[i] && strcmp(a->user, b->user) == 0 &&
+	       strcmp(user_name(a->user), user_name(b->user)) == 0 &&
+	       strcmp(user_email(a->user), user_email(b->user)) == 0;
 }
 
 static void renew(struct cell_call *call, void *userdata);

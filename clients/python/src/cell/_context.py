@@ -87,6 +87,16 @@ class Context:
         """The user whom the method's guard let in."""
         return self.value("cell-user")
 
+    @property
+    def user_name(self) -> str | None:
+        """That user's name to show."""
+        return self.value("cell-user-name")
+
+    @property
+    def user_email(self) -> str | None:
+        """That user's mail address, if it is verified."""
+        return self.value("cell-user-email")
+
     def may(self, grant: str) -> bool:
         """Return whether that user has this role or permission."""
         return ("cell-grant", grant.encode()) in self.values

@@ -123,8 +123,22 @@ impl Context {
 
     /// The user whom the method's guard let in.
     pub fn user(&self) -> Option<String> {
+        self.text("cell-user")
+    }
+
+    /// That user's name to show.
+    pub fn user_name(&self) -> Option<String> {
+        self.text("cell-user-name")
+    }
+
+    /// That user's mail address, if it is verified.
+    pub fn user_email(&self) -> Option<String> {
+        self.text("cell-user-email")
+    }
+
+    fn text(&self, name: &str) -> Option<String> {
         let values = self.values();
-        String::from_utf8(values.get("cell-user")?.to_vec()).ok()
+        String::from_utf8(values.get(name)?.to_vec()).ok()
     }
 
     /// Whether that user has this role or permission.

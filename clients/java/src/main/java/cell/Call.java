@@ -44,6 +44,16 @@ public interface Call {
     return value("cell-user");
   }
 
+  /** Returns that user's name to show. */
+  default Optional<String> userName() {
+    return value("cell-user-name");
+  }
+
+  /** Returns that user's mail address, if it is verified. */
+  default Optional<String> userEmail() {
+    return value("cell-user-email");
+  }
+
   /** Returns whether that user has this role or permission. */
   default boolean may(String grant) {
     return values().contains(new Entry("cell-grant", ByteString.copyFromUtf8(grant)));
