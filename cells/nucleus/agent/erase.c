@@ -6,8 +6,11 @@
 
 #include <cell/internal/erase.h>
 
-/* The tables go first, because an outbox is a table, and may still publish. */
-static const char *const erasers[] = { "celldb", "stream", "jobs" };
+/*
+ * blob needs the tables to find its files. They go next, because an outbox is a table, and
+ * may still publish.
+ */
+static const char *const erasers[] = { "blob", "celldb", "stream", "jobs" };
 
 /* Deleting needs the same trust as deploying. The gateway vouches for the caller's node. */
 static int caller_check(struct nucleus *nucleus, struct cell_call *call)

@@ -1,0 +1,227 @@
+/* Buckets: their rows, and who may use them. */
+#include "names.h"
+#include "object.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/text.h>
+#include <sodium.h>
+
+#define SECRET_BYTES 32
+
+static int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
+			 struct blob_bucket *ret_bucket, struct cell_error *err)
+{
+	const struct cell_bytes details = { .at = row->details, .len = row->n_details };
+
+	return message_decode(arena, &blob_bucket_type, details, ret_bucket, err);
+}
+
+int bucket_read(struct cell_call *call, const struct rows *rows, const char *name,
+		struct blob_bucket *ret_bucket)
+{
+	struct blob_row row = row_at(rows, ROW_BUCKET, name, "");
+
+	return cell_table_get(call, rows->table, 0, &row, &row)
+		       ?: bucket_decode(cell_arena(call), &row, ret_bucket,
+					cell_error_slot(call));
+}
+
+/* ---- rights ---- */
+
+static bool bucket_grants(const struct blob_bucket *bucket, const char *cell,
+			  enum access access)
+{
+	if (access == ACCESS_READ && strings_have(bucket->readers, bucket->n_readers, cell))
+		return true;
+	return strings_have(bucket->writers, bucket->n_writers, cell);
+}
+
+int access_check(struct blob *blob, struct cell_call *call, const struct blob_key *key,
+		 enum access access, struct blob_key *ret_key)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct blob_bucket bucket = { 0 };
+	int err;
+
+	if (!peer->is_owner && (!*peer->cell || strcmp(peer->node, blob->node) != 0))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's cells and its owner may use buckets");
+	if (!key || (!*key->program && !*peer->cell))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "name a program and its bucket");
+	*ret_key = *key;
+	if (!*key->program)
+		ret_key->program = peer->cell;
+	if (peer->is_owner || strcmp(ret_key->program, peer->cell) == 0)
+		return 0;
+	if (access == ACCESS_OWN)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only %.63s may do that with its buckets", key->program);
+	err = bucket_find(blob, call, key, &bucket);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	if (bucket_grants(&bucket, peer->cell, access))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "%.63s has no bucket %s with %s = [\"%s\"]", key->program,
+			   key->bucket, access == ACCESS_READ ? "readers" : "writers",
+			   peer->cell);
+}
+
+/* ---- declaring ---- */
+
+struct declaring {
+	struct rows rows;
+	const struct blob_bucket *bucket;
+};
+
+static int bucket_write(struct cell_call *call, void *userdata)
+{
+	const struct declaring *it = userdata;
+	struct blob_row row = row_at(&it->rows, ROW_BUCKET, it->bucket->name, "");
+	struct blob_bucket bucket = *it->bucket, old = { 0 };
+	uint8_t secret[SECRET_BYTES];
+	struct cell_bytes now, before;
+	int err = bucket_read(call, &it->rows, bucket.name, &old);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	randombytes_buf(secret, sizeof secret);
+	bucket.secret = old.n_secret == SECRET_BYTES ? old.secret : secret;
+	bucket.n_secret = SECRET_BYTES;
+	bucket.objects = bucket.size_bytes = 0;
+	now = message_encode(cell_arena(call), &blob_bucket_type, &bucket);
+	before = message_encode(cell_arena(call), &blob_bucket_type, &old);
+	if (!now.at || !before.at)
+		return no_memory(cell_error_slot(call), "a bucket");
+	/* So a program starts also on a full disk. */
+	if (now.len == before.len && memcmp(now.at, before.at, now.len) == 0)
+		return 0;
+	row.details = now.at;
+	row.n_details = now.len;
+	row.at = cell_time_now();
+	return cell_table_put(call, it->rows.table, &row);
+}
+
+/* The program had its names in another table before. They must not vanish unnoticed. */
+static int former_remove(struct cell_call *call, struct blob_program former, const char *name)
+{
+	const struct blob_key all = { .bucket = name, .name = "" };
+	const struct blob_query query = { .prefix = &all, .after = "", .limit = 1 };
+	struct blob_object_list list;
+	struct blob_row row;
+	struct rows rows;
+	int err = program_rows(call, former, &rows)
+			  ?: cell_blob_rows_list(call, &rows, &query, &list);
+
+	if (err)
+		return err;
+	if (list.n_objects)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the bucket %s/%s has objects whose names are in %s; use another bucket, or "
+			"save them and run `cell blob delete --prefix %s/%s ''`",
+			former.name, name,
+			*former.database ? former.database : "blob's table", former.name,
+			name);
+	row = row_at(&rows, ROW_BUCKET, name, "");
+	return cell_table_delete(call, rows.table, &row);
+}
+
+int bucket_declare(struct blob *blob, struct cell_call *call,
+		   const struct blob_bucket *bucket)
+{
+	const struct blob_program program = { .name = bucket->program,
+					      .database = bucket->database };
+	struct declaring declaring = { .bucket = bucket };
+	int err = cell_blob_bucket_check(bucket->name, cell_error_slot(call));
+
+	if (err)
+		return err;
+	if (!cell_name_is_valid(program.name))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "'%.63s' is no name of a cell", program.name);
+	for (size_t i = 0; i < blob->n_programs; i++) {
+		const struct blob_program known = blob->programs[i];
+
+		if (strcmp(known.name, program.name) != 0 ||
+		    strcmp(known.database, program.database) == 0)
+			continue;
+		err = former_remove(call, known, bucket->name);
+		if (err && err != CELL_NOT_FOUND)
+			return err;
+	}
+	err = program_rows(call, program, &declaring.rows);
+	if (err)
+		return err;
+	return cell_atomically(call, bucket_write, &declaring)
+		       ?: programs_add(blob, call, &program, 1);
+}
+
+/* ---- listing ---- */
+
+struct listing {
+	struct cell_arena *arena;
+	struct blob_bucket *buckets;
+	size_t n;
+};
+
+static int buckets_add(struct cell_call *call, const struct page *page, void *userdata)
+{
+	struct listing *listing = userdata;
+
+	for (size_t i = 0; i < page->n; i++) {
+		struct blob_bucket *bucket =
+			array_push(listing->arena, listing->buckets, listing->n);
+		int err;
+
+		if (!bucket)
+			return no_memory(cell_error_slot(call), "a bucket");
+		err = bucket_decode(listing->arena, &page->at[i], bucket,
+				    cell_error_slot(call));
+		if (err)
+			return err;
+		bucket->program = page->program.name;
+		bucket->n_secret = 0;
+	}
+	return 0;
+}
+
+static int objects_count(struct cell_call *, const struct page *page, void *userdata)
+{
+	const struct listing *listing = userdata;
+
+	for (size_t i = 0; i < listing->n; i++) {
+		struct blob_bucket *bucket = &listing->buckets[i];
+
+		if (strcmp(bucket->program, page->program.name) != 0)
+			continue;
+		for (size_t k = 0; k < page->n; k++) {
+			if (strcmp(page->at[k].bucket, bucket->name) != 0)
+				continue;
+			bucket->objects++;
+			bucket->size_bytes += page->at[k].size;
+		}
+	}
+	return 0;
+}
+
+int buckets_list(struct blob *blob, struct cell_call *call, struct blob_bucket_list *list)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct listing listing = { .arena = &arena };
+	struct blob_bucket_list found;
+	int err = names_walk_all(blob, call, ROW_BUCKET, buckets_add, &listing);
+
+	if (err)
+		return err;
+	err = names_walk_all(blob, call, ROW_OBJECT, objects_count, &listing);
+	if (err)
+		return err;
+	found = (struct blob_bucket_list){ .n_buckets = listing.n,
+					   .buckets = listing.buckets };
+	return message_copy(cell_arena(call), &blob_bucket_list_type, &found, list,
+			    cell_error_slot(call));
+}

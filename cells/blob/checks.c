@@ -1,0 +1,92 @@
+/* The cell's health, and its part of `cell health --mesh --redundancy`. */
+#include "disk.h"
+#include "repair.h"
+
+#include <cell/internal/checks.h>
+#include <cell/internal/health.h>
+
+/* With more objects, a check takes the last round's count. */
+#define COUNT_MAX 20000
+
+#define LOST_TEXT   "objects without a whole copy: %" PRIu64
+#define SINGLE_TEXT "objects with only one copy: %" PRIu64
+
+static const char *lost_remedy(const struct blob *blob)
+{
+	if (blob->absence.code)
+		return "bring back the servers that do not answer";
+	return "`cell blob repair` lists them; put them again, or delete them";
+}
+
+static const char *single_remedy(const struct blob *blob)
+{
+	if (!blob->has_peers)
+		return "add a server: cell gateway invite --server";
+	if (blob->copy_failure.code)
+		return blob->copy_failure.text;
+	if (blob->absence.code)
+		return "bring back the server that does not answer, or run: cell blob repair";
+	return "run: cell blob repair";
+}
+
+static void health_check(struct cell_call *call, void *userdata)
+{
+	struct blob *blob = userdata;
+	struct cell_error why = { 0 };
+
+	if (blob->n_lost)
+		(void)cell_fail(&why, CELL_DATA_LOSS, LOST_TEXT "; %s", blob->n_lost,
+				lost_remedy(blob));
+	else if (blob->trouble.code)
+		why = blob->trouble;
+	else if (blob->has_peers && blob->n_single)
+		(void)cell_fail(&why, CELL_UNAVAILABLE, SINGLE_TEXT "; %s", blob->n_single,
+				single_remedy(blob));
+	else if (blob->n_programs)
+		(void)disk_check_room(blob, BLOCK_BYTES, &why);
+	cell_set_health(call, why.text);
+}
+
+static int count_again(struct blob *blob, struct cell_call *call)
+{
+	struct blob_repaired counted = { 0 };
+	struct peers peers;
+	int err;
+
+	if (!blob->n_programs || blob->n_objects > COUNT_MAX)
+		return 0;
+	err = peers_list(blob, call, &peers) ?: repair(blob, call, &peers, true, &counted);
+	if (counted.lost || (peers.n && counted.single))
+		cell_event_set(&blob->has_work);
+	return err;
+}
+
+static int report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	struct blob *blob = self;
+	struct checks checks;
+	int err = checks_begin(&checks, call, out);
+
+	if (err)
+		return err;
+	if (count_again(blob, call) < 0)
+		checks_unknown(&checks, "objects",
+			       checks_text(&checks, "%s", cell_error(call)->text),
+			       "run: cell blob repair");
+	if (blob->n_lost)
+		checks_fail(&checks, "objects", checks_text(&checks, LOST_TEXT, blob->n_lost),
+			    lost_remedy(blob));
+	if (blob->n_single)
+		checks_fail(&checks, "objects",
+			    checks_text(&checks, SINGLE_TEXT, blob->n_single),
+			    checks_text(&checks, "%s", single_remedy(blob)));
+	return checks.err;
+}
+
+int blob_checks_serve(struct cell_call *call, struct blob *blob)
+{
+	static const struct ops_checks_handlers handlers = { .report = report };
+
+	health_on_ask(call, health_check, blob);
+	return cell_serve(call, &ops_checks_service, &handlers, blob);
+}

@@ -1,0 +1,168 @@
+/* Declares buckets, and has the functions that need only names. */
+#include "target.h"
+
+#include <cell/extend.h>
+#include <stdlib.h>
+
+/* The buckets that this process has declared. */
+struct declared {
+	const struct cell_blob_bucket **buckets;
+	size_t n;
+};
+
+static void declared_end(void *state)
+{
+	free(((struct declared *)state)->buckets);
+}
+
+static const struct cell_slot declared_slot = { .size = sizeof(struct declared),
+						.is_shared = true,
+						.on_end = declared_end };
+
+static size_t names_count(const char *const *names)
+{
+	size_t n = 0;
+
+	while (names && names[n])
+		n++;
+	return n;
+}
+
+static int declare_once(struct cell_call *call, const struct cell_blob_bucket *bucket,
+			const struct cell_table *table)
+{
+	struct declared *declared = cell_slot_get(call, &declared_slot);
+	const struct cell_blob_bucket **grown;
+	int err;
+
+	if (!declared)
+		return -ENOMEM;
+	for (size_t i = 0; i < declared->n; i++)
+		if (declared->buckets[i] == bucket)
+			return 0;
+	err = blob_declare(call, &(struct blob_bucket){
+					 .program = table->store,
+					 .name = bucket->name,
+					 .max_bytes = bucket->max_bytes,
+					 .n_readers = names_count(bucket->readers),
+					 .readers = bucket->readers,
+					 .n_writers = names_count(bucket->writers),
+					 .writers = bucket->writers,
+					 .database = table->ref->cell,
+				 });
+	if (err)
+		return err;
+	grown = reallocarray(declared->buckets, declared->n + 1, sizeof *grown);
+	if (!grown)
+		return cell_refuse(call, -ENOMEM, "no memory for a bucket");
+	grown[declared->n++] = bucket;
+	declared->buckets = grown;
+	return 0;
+}
+
+static int target_init(struct target *target, struct cell_call *call,
+		       const struct cell_blob_bucket *bucket, const char *name)
+{
+	int err;
+
+	*target = (struct target){
+		.call = cell_to_default(call),
+		.key = { .program = bucket->of, .bucket = bucket->name, .name = name },
+		.rows.owner = "",
+	};
+	if (bucket->of)
+		return 0;
+	err = cell_own_table(target->call, &cell_blob_table, &target->rows.table);
+	if (err)
+		return err;
+	target->key.program = target->rows.table->store;
+	return declare_once(target->call, bucket, target->rows.table);
+}
+
+int cell_blob_attach(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		     const char **ret_program)
+{
+	struct target target;
+	int err = target_init(&target, call, bucket, "");
+
+	if (!err && ret_program)
+		*ret_program = target.key.program;
+	return err;
+}
+
+int cell_blob_target(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		     const char *name, struct target *ret_target)
+{
+	const struct blob_key key = { .bucket = bucket->name, .name = name };
+	struct cell_error why;
+
+	if (cell_blob_key_check(&key, &why) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
+	name = cell_arena_strdup(cell_arena(call), name);
+	if (!name)
+		return cell_refuse(call, -ENOMEM, "no memory for a name");
+	return target_init(ret_target, call, bucket, name);
+}
+
+int cell_blob_target_find(const struct target *target, struct blob_object *ret_object)
+{
+	if (!target->rows.table)
+		return blob_stat(target->call, &target->key, ret_object);
+	return cell_blob_rows_find(target->call, &target->rows, &target->key, ret_object);
+}
+
+int cell_blob_stat(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		   const char *name, struct cell_blob *ret_object)
+{
+	struct blob_object object;
+	struct target target;
+	int err = cell_blob_target(call, bucket, name, &target);
+
+	if (err)
+		return err;
+	err = cell_blob_target_find(&target, &object);
+	if (!err)
+		*ret_object = object_export(&object);
+	return err;
+}
+
+int cell_blob_list(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		   const char *prefix, const char *after, struct cell_blob_page *ret_page)
+{
+	struct target target;
+	const struct blob_query query = { .prefix = &target.key, .after = after ?: "" };
+	struct blob_object_list list;
+	struct cell_blob *objects;
+	int err = target_init(&target, call, bucket, prefix ?: "");
+
+	if (err)
+		return err;
+	if (target.rows.table)
+		err = cell_blob_rows_list(target.call, &target.rows, &query, &list);
+	else
+		err = blob_list(target.call, &query, &list);
+	if (err)
+		return err;
+	objects = cell_arena_calloc(cell_arena(call), list.n_objects + 1, sizeof *objects);
+	if (!objects)
+		return cell_refuse(call, -ENOMEM, "no memory for a list of objects");
+	for (size_t i = 0; i < list.n_objects; i++)
+		objects[i] = object_export(&list.objects[i]);
+	*ret_page = (struct cell_blob_page){ .n_objects = list.n_objects,
+					     .objects = objects,
+					     .next = list.next };
+	return 0;
+}
+
+int cell_blob_delete(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		     const char *name)
+{
+	struct target target;
+	int err = cell_blob_target(call, bucket, name, &target);
+
+	if (err)
+		return err;
+	if (!target.rows.table)
+		return blob_delete(target.call, &target.key);
+	return cell_blob_rows_bind(target.call, &target.rows, &target.key, NULL);
+}

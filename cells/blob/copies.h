@@ -1,0 +1,19 @@
+/*
+ * The copies of a content on the servers' disks. Nothing records where they are: a reader
+ * asks each server. The functions wait.
+ */
+#pragma once
+
+#include "peers.h"
+
+/* Make NODE, which may be this one, have a whole copy. */
+int copy_make(struct blob *blob, struct cell_call *call, const struct blob_content *content,
+	      const char *node);
+
+/* Make this node have one. It asks the node SOURCE first, unless that is NULL. */
+int copy_fetch(struct blob *blob, struct cell_call *call, const struct blob_content *content,
+	       const char *source);
+
+/* Remove it from each server that answers. Fails if one does not. */
+int copies_remove(struct blob *blob, struct cell_call *call,
+		  const struct blob_content *content);

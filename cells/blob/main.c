@@ -1,0 +1,65 @@
+/* blob: keeps files of any size in buckets. */
+#include "disk.h"
+#include "program.h"
+
+#include "core.cell.h"
+
+#include <cell/internal/health.h>
+#include <cell/internal/state.h>
+
+static int services_serve(struct blob *blob, struct cell_call *call)
+{
+	int err = blob_metrics_serve(call, blob);
+
+	if (err)
+		return err;
+	err = blob_checks_serve(call, blob);
+	if (err)
+		return err;
+	err = blob_erase_serve(call, blob);
+	if (err)
+		return err;
+	err = cell_serve(call, &blob_service, &blob_rpc, blob);
+	if (err)
+		return err;
+	err = cell_serve(call, &blob_peer_service, &blob_peer_rpc, blob);
+	if (err)
+		return err;
+	return cell_provide_kit(call, &blob_kit, NULL);
+}
+
+static int start(struct blob *blob, struct cell_call *call)
+{
+	struct core_node_status status;
+	int err;
+
+	if (!blob->state)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "it has no state folder; start it with: cell run blob");
+	err = core_status(call, &status);
+	if (err)
+		return err;
+	blob->node = status.node;
+	blob->has_gateway = *status.gateway;
+	err = disk_drop_unfinished(blob, call);
+	if (err)
+		return err;
+	err = programs_load(blob, call);
+	if (err)
+		return err;
+	return services_serve(blob, call) ?: upkeep_start(blob, call);
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open(BLOB_CELL);
+	struct blob blob = { .root = call, .state = cell_state_folder() };
+	int err, exit_code;
+
+	list_init(&blob.fetches);
+	err = start(&blob, call) ?: cell_loop_run(call);
+	health_on_ask(call, NULL, NULL);
+	exit_code = cell_exit(call, err);
+	cell_arena_deinit(&blob.arena);
+	return exit_code;
+}

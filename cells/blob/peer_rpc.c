@@ -1,0 +1,77 @@
+/* The handlers of proto/blob_peer.proto. */
+#include "copies.h"
+#include "disk.h"
+#include "names.h"
+
+#include <cell/internal/memory.h>
+
+static int on_greet(struct cell_call *call, void *self, const struct blob_greeting *in,
+		    struct blob_greeting *out)
+{
+	struct blob *blob = self;
+	int err = peer_check(call) ?: programs_add(blob, call, in->programs, in->n_programs);
+
+	if (err)
+		return err;
+	if (in->may_lack_copies)
+		cell_event_set(&blob->has_work);
+	out->programs = blob->programs;
+	out->n_programs = blob->n_programs;
+	return 0;
+}
+
+static int on_names(struct cell_call *call, void *self, const struct blob_name_request *in,
+		    struct blob_name_reply *out)
+{
+	return peer_check(call) ?: names_serve(self, call, in, out);
+}
+
+static int on_has(struct cell_call *call, void *self, const struct blob_content_list *in,
+		  struct blob_presence *out)
+{
+	return peer_check(call) ?: disk_has_each(self, call, in, out);
+}
+
+static int on_read(struct cell_call *call, void *self, const struct blob_block *in,
+		   struct blob_chunk *out)
+{
+	uint8_t *buffer;
+	int err = peer_check(call);
+
+	if (err)
+		return err;
+	if (in->content)
+		out->n_data = layout_block_len(in->content->size_bytes, in->number);
+	if (!out->n_data)
+		return cell_refuse(call, CELL_OUT_OF_RANGE, "there is no such block");
+	buffer = cell_arena_alloc(cell_arena(call), out->n_data);
+	if (!buffer)
+		return no_memory(cell_error_slot(call), "a block");
+	out->data = buffer;
+	return disk_read(self, call, in->content, in->number, buffer);
+}
+
+static int on_fetch(struct cell_call *call, void *self, const struct blob_content *in)
+{
+	return peer_check(call) ?: copy_fetch(self, call, in, cell_call_peer(call)->node);
+}
+
+static int on_remove(struct cell_call *call, void *self, const struct blob_content *in)
+{
+	return peer_check(call) ?: disk_remove(self, call, in->id);
+}
+
+static int on_verify(struct cell_call *call, void *self)
+{
+	return peer_check(call) ?: disk_verify(self, call);
+}
+
+const struct blob_peer_handlers blob_peer_rpc = {
+	.greet = on_greet,
+	.names = on_names,
+	.has = on_has,
+	.read = on_read,
+	.fetch = on_fetch,
+	.remove = on_remove,
+	.verify = on_verify,
+};

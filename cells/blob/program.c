@@ -1,0 +1,119 @@
+/* Each program is an empty file, programs/NAME@DATABASE. */
+#include "program.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <limits.h>
+#include <stdio.h>
+
+CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
+
+static bool is_valid(const struct blob_program *program)
+{
+	static const char *const databases[] = { "", "celldb", "postgres" };
+
+	return cell_name_is_valid(program->name) &&
+	       strings_have(databases, sizeof databases / sizeof *databases,
+			    program->database);
+}
+
+static bool is_known(const struct blob *blob, const struct blob_program *program)
+{
+	for (size_t i = 0; i < blob->n_programs; i++)
+		if (strcmp(blob->programs[i].name, program->name) == 0 &&
+		    strcmp(blob->programs[i].database, program->database) == 0)
+			return true;
+	return false;
+}
+
+static int remember(struct blob *blob, struct cell_call *call,
+		    const struct blob_program *program)
+{
+	const struct blob_program copy = {
+		.name = cell_arena_strdup(&blob->arena, program->name),
+		.database = cell_arena_strdup(&blob->arena, program->database),
+	};
+
+	if (!copy.name || !copy.database ||
+	    !array_push(&blob->arena, blob->programs, blob->n_programs))
+		return no_memory(cell_error_slot(call), "a program");
+	blob->programs[blob->n_programs - 1] = copy;
+	return 0;
+}
+
+int programs_load(struct blob *blob, struct cell_call *call)
+{
+	const char **files = NULL;
+	char path[PATH_MAX];
+	size_t n = 0;
+	int err;
+
+	(void)snprintf(path, sizeof path, "%s/programs", blob->state);
+	err = folder_list(path, "*@*", cell_arena(call), &files, &n, cell_error_slot(call));
+	for (size_t i = 0; !err && i < n; i++) {
+		const int len = (int)strcspn(files[i], "@");
+		char name[CELL_NAME_MAX + 1];
+		const struct blob_program program = { .name = name,
+						      .database = files[i] + len + 1 };
+
+		(void)snprintf(name, sizeof name, "%.*s", len, files[i]);
+		if (is_valid(&program) && !is_known(blob, &program))
+			err = remember(blob, call, &program);
+	}
+	return err;
+}
+
+static int file_create(struct cell_call *call, char *path)
+{
+	int r = folder_create_above(path, 0700) ?: path_put(path, "", 0, 0600, PUT_SYNC_NAME);
+
+	if (r < 0)
+		return path_fail(cell_error_slot(call), r, "write", path);
+	return 0;
+}
+
+static int program_add(struct blob *blob, struct cell_call *call,
+		       const struct blob_program *program)
+{
+	char path[PATH_MAX], deployed[PATH_MAX];
+
+	if (!is_valid(program))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "'%.63s' is no program, or '%.63s' is no database",
+				   program->name, program->database);
+	(void)snprintf(path, sizeof path, "%s/programs/%s@%s", blob->state, program->name,
+		       program->database);
+	(void)snprintf(deployed, sizeof deployed, "%s/" CELL_DEPLOYED_FILE, blob->state);
+	cell_event_set(&blob->has_work);
+	return file_create(call, path) ?: file_create(call, deployed) ?: remember(blob, call, program);
+}
+
+int programs_add(struct blob *blob, struct cell_call *call,
+		 const struct blob_program *programs, size_t n)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < n; i++)
+		if (!is_known(blob, &programs[i]))
+			err = program_add(blob, call, &programs[i]);
+	return err;
+}
+
+int shared_rows(struct cell_call *call, const char *owner, struct rows *ret_rows)
+{
+	ret_rows->owner = owner;
+	return cell_own_table(call, &cell_blob_table, &ret_rows->table);
+}
+
+int program_rows(struct cell_call *call, struct blob_program program, struct rows *ret_rows)
+{
+	if (!*program.database)
+		return shared_rows(call, program.name, ret_rows);
+	ret_rows->owner = "";
+	return cell_own_table_of(call, &cell_blob_table, program.database, program.name,
+				 &ret_rows->table);
+}

@@ -1,0 +1,11 @@
+/* Counts the copies of each object whose name this node has, and makes the missing ones. */
+#pragma once
+
+#include "peers.h"
+
+/*
+ * PEERS are from peers_greet(). Fills the zeroed REPORT, and the counts in BLOB. A copy that
+ * cannot be made is no error: the last reason is in `copy_failure` of BLOB. Waits.
+ */
+int repair(struct blob *blob, struct cell_call *call, const struct peers *peers,
+	   bool only_counts, struct blob_repaired *report);

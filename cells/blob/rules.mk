@@ -1,0 +1,8 @@
+blob_PKGS := nettle libxxhash
+blob_HEADERS := nettle/sha2.h
+blob_DEBS := nettle-dev
+blob_PROTOS := blob_peer
+blob_ARCHIVES := $(O)/lib/libcell-blob.a
+blob_IMPURE := bucket collect content copies disk disk_write erase names peers peer_rpc
+blob_IMPURE += program repair upkeep upload
+blob_MAX_KIB := 900

@@ -1,0 +1,56 @@
+/* The state of the cell, and the parts that main.c starts. */
+#pragma once
+
+#include "blob_peer.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/condition.h>
+#include <cell/kit.h>
+
+#define BLOB_CELL "blob"
+/* For a call that visits all objects. */
+#define WALK_TIMEOUT_MS (24 * 3600 * 1000)
+
+struct blob {
+	struct cell_call *root;
+	const char *state, *node;
+	bool has_gateway;
+
+	/* The list only grows. So an index stays good across a wait, but a pointer does not.
+	 */
+	struct blob_program *programs;
+	size_t n_programs;
+	struct cell_arena arena;
+
+	unsigned n_uploads;
+	struct list fetches;
+	struct condition fetched;
+
+	/* upkeep.c */
+	struct cell_event has_work;
+	uint64_t gateway; /* the instance that it attends */
+	bool is_verifying;
+	bool may_lack_copies;      /* the other servers have not been told */
+	struct cell_error trouble; /* of the last round */
+	struct cell_error absence; /* of a server, at the last greeting */
+	uint64_t absent_since_ns;
+
+	/* The last count of copies. */
+	uint64_t n_objects, n_single, n_lost;
+	bool has_peers;
+	struct cell_error copy_failure;
+
+	/* Since the start. */
+	uint64_t written_bytes, read_bytes, n_fetched, n_damaged, n_collected;
+};
+
+extern const struct cell_kit blob_kit;
+extern const struct blob_handlers blob_rpc;
+extern const struct blob_peer_handlers blob_peer_rpc;
+
+int blob_checks_serve(struct cell_call *call, struct blob *blob);
+int blob_erase_serve(struct cell_call *call, struct blob *blob);
+int blob_metrics_serve(struct cell_call *call, struct blob *blob);
+
+/* Repair and collect from now on: each hour, and whenever `has_work` is set. */
+int upkeep_start(struct blob *blob, struct cell_call *call);

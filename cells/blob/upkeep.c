@@ -1,0 +1,150 @@
+/* Decides when to repair, collect and verify. Without a program, the cell never wakes. */
+#include "collect.h"
+#include "disk.h"
+#include "repair.h"
+
+#include "core.cell.h"
+#include "gateway.cell.h"
+
+#include <cell/internal/backoff.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define ROUND_MS       (3600 * 1000)
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS   (60 * 1000)
+/* News comes in bursts. */
+#define SETTLE_MS 200
+/* A server that only restarts is back by then, with its copies. */
+#define ABSENCE_NS (UINT64_C(60) * 1000000000)
+#define VERIFY_S   (7 * 24 * 3600)
+
+/* ---- verifying: it may take hours, so repairs do not wait for it ---- */
+
+static void verify_if_due(struct cell_call *call, void *userdata)
+{
+	struct blob *blob = userdata;
+	char path[PATH_MAX], why[CELL_ERROR_TEXT_MAX + 8];
+	struct stat stamp;
+
+	(void)snprintf(path, sizeof path, "%s/verified", blob->state);
+	if (blob->is_verifying ||
+	    (stat(path, &stamp) == 0 && llabs(time(NULL) - stamp.st_mtime) < VERIFY_S))
+		return;
+	blob->is_verifying = true;
+	cell_idle_begin(call);
+	if (disk_verify(blob, call) == 0)
+		(void)path_put(path, "", 0, 0600, 0);
+	else if (!cell_call_is_cancelled(call))
+		cell_log(CELL_LOG_WARN, "disk", "verify_failed", "reason=\"%s\"",
+			 cell_log_quote(why, sizeof why, cell_error(call)->text));
+	cell_idle_end(call);
+	blob->is_verifying = false;
+}
+
+/* ---- rounds ---- */
+
+static int round_run(struct blob *blob, struct cell_call *call)
+{
+	struct blob_collected collected = { 0 };
+	struct blob_repaired repaired = { 0 };
+	struct cell_error failure = { 0 };
+	struct peers peers;
+	bool only_counts;
+	int err = peers_greet(blob, call, &peers);
+
+	if (err)
+		return err;
+	only_counts =
+		blob->absence.code && cell_now_ns() - blob->absent_since_ns < ABSENCE_NS;
+	if (repair(blob, call, &peers, only_counts, &repaired) < 0)
+		failure = *cell_error(call);
+	(void)cell_spawn_task(blob->root, verify_if_due, blob);
+	err = collect(blob, call, COLLECT_DUE, &collected);
+	if (failure.code)
+		return cell_refuse(call, failure.code, "%s", failure.text);
+	/* A backup or an absent server only puts the collection off. */
+	if (err == CELL_ABORTED || (err == CELL_UNAVAILABLE && blob->absence.code))
+		return 0;
+	return err;
+}
+
+static bool needs_retry(const struct blob *blob)
+{
+	return blob->trouble.code || blob->absence.code ||
+	       (blob->has_peers && blob->n_single);
+}
+
+static void rounds_run(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct blob *blob = userdata;
+	uint64_t retry_ms = 0;
+
+	cell_idle_begin(call);
+	while (!blob->n_programs && !cell_call_is_cancelled(call))
+		(void)cell_event_wait(call, &blob->has_work);
+	while (cell_sleep_ms(call, SETTLE_MS) == 0) {
+		blob->has_work.has_happened = false;
+		if (round_run(blob, call) < 0)
+			blob->trouble = *cell_error(call);
+		else
+			blob->trouble.code = 0;
+		cell_rewind(call, mark);
+		retry_ms = needs_retry(blob)
+				   ? backoff_next(retry_ms, RETRY_FIRST_MS, RETRY_MAX_MS)
+				   : 0;
+		if (cell_event_wait(cell_within_ms(call, retry_ms ?: ROUND_MS),
+				    &blob->has_work) == 0)
+			retry_ms = 0;
+	}
+	cell_idle_end(call);
+}
+
+/* ---- news of the mesh ---- */
+
+static bool is_news(const struct blob *blob, enum gateway_notice_kind kind)
+{
+	switch (kind) {
+	case GATEWAY_NOTICE_KIND_MESSAGE:
+	case GATEWAY_NOTICE_KIND_ROUND_TRIP: return false;
+	/* Each greeting of an absent server brings one more. */
+	case GATEWAY_NOTICE_KIND_DOWN: return blob->has_peers && !blob->absence.code;
+	case GATEWAY_NOTICE_KIND_UP: return blob->absence.code;
+	default: return true;
+	}
+}
+
+static void attend(struct cell_call *call, void *userdata)
+{
+	struct gateway_attend_cursor notices = gateway_attend(call);
+	const struct gateway_notice *notice;
+	struct blob *blob = userdata;
+
+	cell_idle_begin(call);
+	while ((notice = gateway_attend_next(&notices)))
+		if (is_news(blob, notice->kind))
+			cell_event_set(&blob->has_work);
+	(void)gateway_attend_end(&notices);
+	cell_idle_end(call);
+}
+
+static void on_gateway(void *userdata, const struct core_instance_info *info, const char *)
+{
+	struct blob *blob = userdata;
+
+	if (info && info->state == CORE_INSTANCE_STATE_READY &&
+	    info->instance != blob->gateway && cell_spawn_task(blob->root, attend, blob) == 0)
+		blob->gateway = info->instance;
+}
+
+int upkeep_start(struct blob *blob, struct cell_call *call)
+{
+	blob->may_lack_copies = true;
+	cell_on_instance(call, on_gateway, blob);
+	return core_watch(call, &(struct core_watch_request){ .cell = "gateway" })
+		       ?: cell_spawn_task(call, rounds_run, blob);
+}
