@@ -8,12 +8,14 @@
 #include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/internal/address.h>
+#include <cell/internal/lookup.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/state.h>
 #include <cell/internal/text.h>
 #include <cell/internal/timer.h>
 #include <ctype.h>
 #include <curl/curl.h>
+#include <locale.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -26,6 +28,7 @@ struct web {
 	struct ev_loop *loop;
 	ev_timer timer;
 	const char *trusted, *authorities; /* the machine's file, and our folder */
+	struct cell_error proxy_error;
 };
 
 struct transfer {
@@ -36,11 +39,14 @@ struct transfer {
 	uint8_t *piece; /* of the reply: PIECE_BYTES */
 	bool has_left;  /* a redirect has led to another server */
 	struct cell_event news;
+	bool is_proxied;
+	const char *proxy_password;
 	struct hop {
 		CURL *easy;
-		struct curl_slist *headers;
+		struct curl_slist *headers, *connect_to;
 		char denied[INET6_ADDRSTRLEN]; /* an address */
 		bool has_socket, is_sent, has_head, wants_body, is_body_whole, is_done;
+		bool is_proxy_broken;
 		uint64_t sent_bytes, head_bytes, body_bytes;
 		size_t piece_len;
 		CURLcode result;
@@ -117,6 +123,8 @@ int web_open(struct web **ret_web, struct cell_call *call)
 	if (!web || curl_global_init(CURL_GLOBAL_DEFAULT) ||
 	    !(web->multi = curl_multi_init()))
 		return cell_refuse(call, CELL_INTERNAL, "libcurl does not start");
+	/* libcurl reads international host names in this encoding. */
+	(void)setlocale(LC_CTYPE, "C.UTF-8");
 	web->loop = cell_loop_ev(call);
 	/* Debian 12's libcurl knows only a folder, which ours would replace. */
 	web->trusted = curl_version_info(CURLVERSION_NOW)->cainfo
@@ -141,6 +149,11 @@ void web_close(struct web *web)
 	ev_timer_stop(web->loop, &web->timer);
 }
 
+const char *web_proxy_trouble(const struct web *web)
+{
+	return web->proxy_error.code ? web->proxy_error.text : NULL;
+}
+
 /* ---- the callbacks of a transfer ---- */
 
 static bool may_connect(struct transfer *transfer, const char *ip)
@@ -148,7 +161,7 @@ static bool may_connect(struct transfer *transfer, const char *ip)
 	uint8_t address[16];
 
 	if (host_address_parse(address, ip) &&
-	    rules_allow_address(&transfer->exchange->rules, address, transfer->server.port))
+	    rules_allow_address(&transfer->exchange->rules, &transfer->server, address))
 		return true;
 	/* The error names one address, and IPv4 if there is a choice. */
 	if (!strchr(transfer->hop.denied, '.'))
@@ -166,7 +179,7 @@ static curl_socket_t on_socket(void *userdata, curlsocktype, struct curl_sockadd
 			to->family == AF_INET ? (const void *)&address->v4.sin_addr
 					      : (const void *)&address->v6.sin6_addr,
 			ip, sizeof ip);
-	if (!may_connect(transfer, ip))
+	if (!transfer->is_proxied && !may_connect(transfer, ip))
 		return CURL_SOCKET_BAD;
 	transfer->hop.has_socket = true;
 	return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
@@ -182,7 +195,7 @@ static int on_connected(void *userdata, char *ip, char *, int, int)
 	struct transfer *transfer = userdata;
 	struct hop *hop = &transfer->hop;
 
-	hop->has_socket = may_connect(transfer, ip);
+	hop->has_socket = transfer->is_proxied || may_connect(transfer, ip);
 	if (!hop->has_socket ||
 	    (hop->is_sent &&
 	     !strings_have(repeatable, 5, transfer->exchange->request.method)))
@@ -272,7 +285,7 @@ static int aim(struct transfer *transfer, const char *url)
 	port = url_part(transfer, CURLUPART_PORT, CURLU_NO_DEFAULT_PORT);
 	transfer->host = cell_arena_printf(cell_arena(exchange->call), "%s%s%s%s%s",
 					   is_tls ? "" : scheme, is_tls ? "" : "://",
-					   url_part(transfer, CURLUPART_HOST, 0),
+					   url_part(transfer, CURLUPART_HOST, CURLU_PUNYCODE),
 					   *port ? ":" : "", port);
 	if (!transfer->host)
 		return no_memory(cell_error_slot(exchange->call), "a URL");
@@ -287,7 +300,7 @@ static int aim(struct transfer *transfer, const char *url)
 				   "the URL must look like https://example.org/a%%20b: %s",
 				   wrong);
 	transfer->has_left |= before && strcmp(before, transfer->host) != 0;
-	if (rules_allow_server(&exchange->rules, &transfer->server))
+	if (rules_access(&exchange->rules, &transfer->server) != ACCESS_DENIED)
 		return 0;
 	return because(
 		transfer, before ? EGRESS_REASON_REDIRECT : EGRESS_REASON_HOST,
@@ -329,7 +342,35 @@ static bool headers_add(struct transfer *transfer)
 
 #define SET(option, value) (curl_easy_setopt(easy, CURLOPT_##option, value) == CURLE_OK)
 
-static bool hop_start(struct web *web, struct transfer *transfer)
+static const char *if_present(const char *path)
+{
+	return access(path, F_OK) ? NULL : path;
+}
+
+/* With an IP, the proxy gets that and not the name. The pool keeps such tunnels apart. */
+static bool tunnel_set(struct web *web, struct transfer *transfer, const char *ip)
+{
+	const struct proxy *proxy = &transfer->exchange->proxy;
+	struct hop *hop = &transfer->hop;
+	CURL *easy = hop->easy;
+
+	if (ip) {
+		char line[ADDRESS_MAX + sizeof "::[]:"];
+
+		(void)snprintf(line, sizeof line, strchr(ip, ':') ? "::[%s]:" : "::%s:", ip);
+		hop->connect_to = curl_slist_append(NULL, line);
+		if (!hop->connect_to)
+			return false;
+	}
+	return SET(PROXY, proxy->url) && SET(NOPROXY, "") && SET(HTTPPROXYTUNNEL, 1L) &&
+	       SET(SUPPRESS_CONNECT_HEADERS, 1L) && SET(CONNECT_TO, hop->connect_to) &&
+	       SET(PROXYUSERNAME, proxy->user) &&
+	       SET(PROXYPASSWORD, transfer->proxy_password) &&
+	       SET(PROXY_CAINFO, if_present(web->trusted)) &&
+	       SET(PROXY_CAPATH, if_present(web->authorities));
+}
+
+static bool hop_start(struct web *web, struct transfer *transfer, const char *ip)
 {
 	const struct egress_request *request = &transfer->exchange->request;
 	CURL *easy = transfer->hop.easy = curl_easy_init();
@@ -339,10 +380,9 @@ static bool hop_start(struct web *web, struct transfer *transfer)
 		  SET(PROTOCOLS_STR, "http,https") && SET(PROXY, "") && SET(NOSIGNAL, 1L) &&
 		  SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(TCP_KEEPALIVE, 1L) &&
 		  SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-		  SET(USERAGENT, "cell-egress") &&
-		  SET(CAINFO, access(web->trusted, F_OK) ? NULL : web->trusted) &&
-		  SET(CAPATH, access(web->authorities, F_OK) ? NULL : web->authorities) &&
-		  SET(CONNECTTIMEOUT, 30L) && SET(ERRORBUFFER, transfer->hop.why) &&
+		  SET(USERAGENT, "cell-egress") && SET(CAINFO, if_present(web->trusted)) &&
+		  SET(CAPATH, if_present(web->authorities)) && SET(CONNECTTIMEOUT, 30L) &&
+		  SET(ERRORBUFFER, transfer->hop.why) &&
 		  SET(QUICK_EXIT, 1L) && /* else giving up waits for the lookup's thread */
 		  SET(PRIVATE, transfer) && SET(OPENSOCKETFUNCTION, on_socket) &&
 		  SET(OPENSOCKETDATA, transfer) && SET(PREREQFUNCTION, on_connected) &&
@@ -350,6 +390,8 @@ static bool hop_start(struct web *web, struct transfer *transfer)
 		  SET(HEADERDATA, transfer) && SET(WRITEFUNCTION, on_body) &&
 		  SET(WRITEDATA, transfer);
 
+	if (transfer->is_proxied)
+		ok = ok && tunnel_set(web, transfer, ip);
 	if (strcmp(request->method, "HEAD") == 0)
 		ok = ok && SET(NOBODY, 1L);
 	else if (transfer->exchange->source)
@@ -362,6 +404,50 @@ static bool hop_start(struct web *web, struct transfer *transfer)
 	return ok && curl_multi_add_handle(web->multi, easy) == CURLM_OK;
 }
 
+static int address_fail(struct transfer *transfer)
+{
+	const struct exchange *exchange = transfer->exchange;
+	const char *ip = transfer->hop.denied;
+
+	/* A visitor may have chosen the name, and must not learn its address. */
+	if (rules_access(&exchange->rules, &transfer->server) == ACCESS_IF_PUBLIC)
+		(void)cell_refuse(exchange->call, CELL_PERMISSION_DENIED,
+				  "the address of %s is not public", transfer->host);
+	else
+		(void)cell_refuse(
+			exchange->call, CELL_PERMISSION_DENIED,
+			"the address of %s is not public; add \"hosts = %s/%d\" under [sandbox] of %s.cell",
+			transfer->host, ip, strchr(ip, ':') ? 128 : 32, exchange->cell);
+	return because(transfer, EGRESS_REASON_ADDRESS, CELL_PERMISSION_DENIED);
+}
+
+/* The proxy's answer to CONNECT, or 0. */
+static long tunnel_status(const struct hop *hop)
+{
+	long status = 0;
+
+	(void)curl_easy_getinfo(hop->easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	return status;
+}
+
+static int tunnel_fail(struct transfer *transfer, const char *why)
+{
+	struct cell_call *call = transfer->exchange->call;
+	const char *url = transfer->exchange->proxy.url;
+	const long status = tunnel_status(&transfer->hop);
+
+	/* These may be the host's fault, so they do not count for the health. */
+	if ((status && status != 407) || transfer->hop.result == CURLE_OPERATION_TIMEDOUT)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the proxy %s opens no tunnel to %s: %s", url,
+				   transfer->host, why);
+	transfer->hop.is_proxy_broken = true;
+	if (status)
+		why = "it wants another user or password-secret";
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "the proxy %s of STATEDIR/egress/egress.conf: %s", url, why);
+}
+
 /* The error for a hop that has ended badly. */
 static int hop_fail(struct transfer *transfer)
 {
@@ -370,14 +456,9 @@ static int hop_fail(struct transfer *transfer)
 	const char *why = *hop->why ? hop->why : curl_easy_strerror(hop->result);
 
 	if (*hop->denied && !hop->has_socket)
-		return because(
-			transfer, EGRESS_REASON_ADDRESS,
-			cell_refuse(
-				call, CELL_PERMISSION_DENIED,
-				"the address of %s is not public; add \"hosts = %s/%d\" under [sandbox] of %s.cell",
-				transfer->host, hop->denied,
-				strchr(hop->denied, ':') ? 128 : 32,
-				transfer->exchange->cell));
+		return address_fail(transfer);
+	if (transfer->is_proxied && !hop->is_sent && tunnel_status(hop) / 100 != 2)
+		return because(transfer, EGRESS_REASON_NOT_SENT, tunnel_fail(transfer, why));
 	if (hop->head_bytes > HEADERS_BYTES)
 		return because(transfer, EGRESS_REASON_TOO_LARGE,
 			       cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
@@ -527,6 +608,77 @@ static int hop_run(struct transfer *transfer, const char **ret_location)
 	return err;
 }
 
+/* Send the request once. IP is for the proxy, or NULL. */
+static int hop_try(struct web *web, struct transfer *transfer, const char *ip,
+		   const char **ret_location)
+{
+	struct cell_call *call = transfer->exchange->call;
+	struct hop *hop = &transfer->hop;
+	int err;
+
+	*hop = (struct hop){ 0 };
+	if (hop_start(web, transfer, ip))
+		err = hop_run(transfer, ret_location);
+	else
+		err = cell_refuse(call, CELL_INTERNAL, "libcurl refuses the request");
+	if (hop->is_proxy_broken)
+		web->proxy_error = *cell_error(call);
+	else if (transfer->is_proxied && hop->is_sent)
+		web->proxy_error.code = 0;
+	(void)curl_multi_remove_handle(web->multi, hop->easy);
+	curl_easy_cleanup(hop->easy);
+	curl_slist_free_all(hop->headers);
+	curl_slist_free_all(hop->connect_to);
+	return err;
+}
+
+/* The proxy's own look-up could give another address, so it gets those that we have checked.
+ */
+static int hop_try_addresses(struct web *web, struct transfer *transfer,
+			     const char **ret_location)
+{
+	struct cell_call *call = transfer->exchange->call;
+	const char *name = transfer->server.name;
+	struct addresses found = { .n = 1 };
+	int err = 0;
+
+	if (transfer->server.kind == HOST_RULE_ADDRESS)
+		(void)snprintf(found.text[0], ADDRESS_MAX, "%.63s",
+			       text_after(name, "[") ?: name);
+	else
+		err = lookup(call, name, &found);
+	if (err)
+		return because(transfer, EGRESS_REASON_NOT_SENT, err);
+	for (size_t i = 0; i < found.n; i++) {
+		if (!may_connect(transfer, found.text[i]))
+			continue;
+		*cell_error_slot(call) = (struct cell_error){ 0 };
+		err = hop_try(web, transfer, found.text[i], ret_location);
+		if (err != CELL_UNAVAILABLE || transfer->hop.is_sent)
+			return err;
+	}
+	return err ?: address_fail(transfer);
+}
+
+static int hop_send(struct web *web, struct transfer *transfer, const char **ret_location)
+{
+	const struct exchange *exchange = transfer->exchange;
+	const struct proxy *proxy = &exchange->proxy;
+	int err;
+
+	transfer->is_proxied =
+		proxy->url &&
+		!server_is_direct(&transfer->server, proxy->direct, proxy->n_direct);
+	if (!transfer->is_proxied)
+		return hop_try(web, transfer, NULL, ret_location);
+	err = proxy_password(exchange->call, proxy, &transfer->proxy_password);
+	if (err)
+		return err;
+	if (rules_access(&exchange->rules, &transfer->server) == ACCESS_LISTED)
+		return hop_try(web, transfer, NULL, ret_location);
+	return hop_try_addresses(web, transfer, ret_location);
+}
+
 int web_run(struct web *web, struct exchange *exchange)
 {
 	struct egress_request *request = &exchange->request;
@@ -545,14 +697,7 @@ int web_run(struct web *web, struct exchange *exchange)
 						  "more than %d redirects, the last from %s",
 						  REDIRECTS_MAX, transfer.host));
 		err = err ?: aim(&transfer, cell_steal(&url));
-		if (!err && !hop_start(web, &transfer))
-			err = cell_refuse(exchange->call, CELL_INTERNAL,
-					  "libcurl refuses the request");
-		err = err ?: hop_run(&transfer, &url);
-		(void)curl_multi_remove_handle(web->multi, transfer.hop.easy);
-		curl_easy_cleanup(transfer.hop.easy);
-		curl_slist_free_all(transfer.hop.headers);
-		transfer.hop = (struct hop){ 0 };
+		err = err ?: hop_send(web, &transfer, &url);
 		if (redirect_drops_body(exchange->reply.status, request->method)) {
 			request->method = "GET";
 			request->n_body = 0;

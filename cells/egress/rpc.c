@@ -106,6 +106,7 @@ static int job_run(struct egress *egress, struct job *job)
 	struct egress_request *request = &exchange->request;
 	struct cell_call *call = exchange->call;
 	const char *method = request->n_body || exchange->source ? "POST" : "GET";
+	int err;
 
 	if (job->counts->running > RUNNING_MAX)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
@@ -119,8 +120,13 @@ static int job_run(struct egress *egress, struct job *job)
 					    *request->method ? request->method : method);
 	if (!request->method)
 		return no_memory(cell_error_slot(call), "a request");
-	return request_check(request, cell_error_slot(call))
-		       ?: rules_ask(call, &exchange->rules) ?: web_run(egress->web, exchange);
+	err = request_check(request, cell_error_slot(call));
+	if (err)
+		return err;
+	err = rules_ask(call, &exchange->rules);
+	if (err)
+		return err;
+	return proxy_read(call, &exchange->proxy) ?: web_run(egress->web, exchange);
 }
 
 /* Run JOB for the request IN. OUT is NULL if it has a sink. */

@@ -23,7 +23,8 @@ static bool is_within(const uint8_t address[16], const char *const *ranges)
 	return false;
 }
 
-/* By IANA's registries of special addresses. */
+/* By IANA's registries of special addresses. At 168.63.129.16, Azure's host serves its guest.
+ */
 static bool is_public(const uint8_t address[16])
 {
 	uint8_t v4[16] = { [10] = 0xff, 0xff };
@@ -38,40 +39,81 @@ static bool is_public(const uint8_t address[16])
 				    "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24",
 				    "192.0.2.0/24", "192.88.99.0/24", "192.168.0.0/16",
 				    "198.18.0.0/15", "198.51.100.0/24", "203.0.113.0/24",
-				    "224.0.0.0/3"));
+				    "224.0.0.0/3", "168.63.129.16/32"));
 }
 
-static bool rule_names(const struct host_rule *rule, const struct host_rule *server)
+static bool rule_has_port(const struct host_rule *rule, const struct host_rule *server)
 {
-	if (rule->port != server->port || rule->is_plain != server->is_plain)
+	if (rule->kind == HOST_RULE_ANY && !rule->port)
+		return true;
+	return rule->port == server->port && rule->is_plain == server->is_plain;
+}
+
+static bool rule_has_host(const struct host_rule *rule, const struct host_rule *server)
+{
+	if (rule->kind == HOST_RULE_ADDRESS || rule->kind == HOST_RULE_RANGE)
+		return server->kind == HOST_RULE_ADDRESS && rule_has(rule, server->address);
+	if (server->kind != HOST_RULE_NAME)
 		return false;
-	if (server->kind == HOST_RULE_ADDRESS)
-		return rule->kind == HOST_RULE_ADDRESS && rule_has(rule, server->address);
 	if (rule->kind == HOST_RULE_DOMAIN)
-		return server->kind == HOST_RULE_NAME && len_before(server->name, rule->name);
-	return rule->kind == HOST_RULE_NAME && strcmp(rule->name, server->name) == 0;
+		return len_before(server->name, rule->name);
+	return strcmp(rule->name, server->name) == 0;
 }
 
-bool rules_allow_server(const struct rules *rules, const struct host_rule *server)
+enum access rules_access(const struct rules *rules, const struct host_rule *server)
+{
+	enum access access = ACCESS_DENIED;
+	struct host_rule rule;
+
+	if (server->kind != HOST_RULE_NAME && server->kind != HOST_RULE_ADDRESS)
+		return ACCESS_DENIED;
+	if (rules->allow_all)
+		return ACCESS_LISTED;
+	for (size_t i = 0; i < rules->n; i++) {
+		if (host_rule_parse(&rule, rules->words[i]) || !rule_has_port(&rule, server))
+			continue;
+		if (rule.kind == HOST_RULE_ANY)
+			access = ACCESS_IF_PUBLIC;
+		else if (rule_has_host(&rule, server))
+			return ACCESS_LISTED;
+	}
+	return access;
+}
+
+bool rules_allow_address(const struct rules *rules, const struct host_rule *server,
+			 const uint8_t address[16])
 {
 	struct host_rule rule;
 
-	for (size_t i = 0; i < rules->n; i++)
-		if (!host_rule_parse(&rule, rules->words[i]) && rule_names(&rule, server))
-			return true;
-	return rules->allow_all;
-}
-
-bool rules_allow_address(const struct rules *rules, const uint8_t address[16], uint16_t port)
-{
-	struct host_rule rule;
-
+	if (rules->allow_all || is_public(address))
+		return true;
+	if (rules_access(rules, server) != ACCESS_LISTED)
+		return false;
 	for (size_t i = 0; i < rules->n; i++)
 		if (!host_rule_parse(&rule, rules->words[i]) && rule_has(&rule, address) &&
 		    (rule.kind == HOST_RULE_RANGE ||
-		     (rule.kind == HOST_RULE_ADDRESS && rule.port == port)))
+		     (rule.kind == HOST_RULE_ADDRESS && rule.port == server->port)))
 			return true;
-	return rules->allow_all || is_public(address);
+	return false;
+}
+
+static bool words_have_host(const char *const *words, size_t n,
+			    const struct host_rule *server)
+{
+	struct host_rule rule;
+
+	for (size_t i = 0; i < n; i++)
+		if (!host_rule_parse(&rule, words[i]) && rule_has_host(&rule, server))
+			return true;
+	return false;
+}
+
+bool server_is_direct(const struct host_rule *server, const char *const *words, size_t n)
+{
+	const char *const *own = WORDS("localhost", "*.localhost", "127.0.0.0/8", "[::1]");
+
+	return words_have_host(own, strings_count(own), server) ||
+	       words_have_host(words, n, server);
 }
 
 static bool is_among(const char *name, const char *const *names)

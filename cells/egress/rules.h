@@ -11,11 +11,24 @@ struct rules {
 	size_t n;
 };
 
-/* Whether a word names SERVER, which is a name or an address, with its scheme and port. */
-bool rules_allow_server(const struct rules *rules, const struct host_rule *server);
+enum access {
+	ACCESS_DENIED,
+	ACCESS_IF_PUBLIC, /* only a star allows it */
+	ACCESS_LISTED
+};
 
-/* Whether a connection may go to ADDRESS and PORT: it is public, or a word has it. */
-bool rules_allow_address(const struct rules *rules, const uint8_t address[16], uint16_t port);
+/* SERVER is a name or an address, with its scheme and port. */
+enum access rules_access(const struct rules *rules, const struct host_rule *server);
+
+/*
+ * Whether a connection for SERVER may go to ADDRESS. That must be public, unless the server
+ * is listed and a word has the address.
+ */
+bool rules_allow_address(const struct rules *rules, const struct host_rule *server,
+			 const uint8_t address[16]);
+
+/* Whether SERVER needs no proxy: it is this machine, or one of the N WORDS has its host. */
+bool server_is_direct(const struct host_rule *server, const char *const *words, size_t n);
 
 /* Check the method, the path and the headers. 0 or CELL_INVALID_ARGUMENT. */
 int request_check(const struct egress_request *request, struct cell_error *err);

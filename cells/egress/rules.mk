@@ -7,5 +7,5 @@ egress_HEADERS := curl/curl.h
 # In Debian 13, librdkafka-dev needs the headers of curl for OpenSSL, which exclude those for GnuTLS.
 egress_DEBS := libcurl4-openssl-dev libcurl3t64-gnutls
 egress_DEBS_12 := libcurl4-gnutls-dev
-egress_IMPURE := curl
+egress_IMPURE := curl proxy
 egress_MAX_KIB := 500

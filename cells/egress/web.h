@@ -1,7 +1,7 @@
 /* HTTP requests over a pool of connections. curl.c has the code. */
 #pragma once
 
-#include "rules.h"
+#include "proxy.h"
 
 struct web;
 
@@ -10,6 +10,7 @@ struct exchange {
 	struct cell_call *call;
 	const char *cell; /* who asks, for messages */
 	struct rules rules;
+	struct proxy proxy;
 	struct egress_request request;        /* checked; its limit is set */
 	struct egress_request_source *source; /* more of its body, or NULL */
 	struct egress_reply reply;            /* without the body */
@@ -20,6 +21,9 @@ struct exchange {
 int web_open(struct web **ret_web, struct cell_call *call);
 /* Accepts NULL. No exchange may run. */
 void web_close(struct web *web);
+
+/* Why the last request could not use the proxy, or NULL. */
+const char *web_proxy_trouble(const struct web *web);
 
 /* Waits until the reply has ended. Returns 0, or an error of egress.proto in the call. */
 int web_run(struct web *web, struct exchange *exchange);

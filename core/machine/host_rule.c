@@ -76,6 +76,10 @@ static const char *name_parse(struct host_rule *rule)
 	char *name = rule->name;
 	const char *dot;
 
+	if (strcmp(name, "*") == 0) {
+		rule->kind = HOST_RULE_ANY;
+		return NULL;
+	}
 	if (starts_with(name, "*.")) {
 		rule->kind = HOST_RULE_DOMAIN;
 		memmove(name, name + 1, strlen(name));
@@ -113,7 +117,8 @@ const char *host_rule_parse(struct host_rule *rule, const char *text)
 	port = colon ? number_of(colon + 1, UINT16_MAX) : rule->is_plain ? 80 : 443;
 	if (port < 1)
 		return "a port is a number from 1 to 65535, and IPv6 needs brackets";
-	rule->port = (uint16_t)port;
+	if (strcmp(text, "*") != 0)
+		rule->port = (uint16_t)port;
 	if (colon)
 		*colon = '\0';
 	len = *name == '[' ? len_before(name, "]") : 0;

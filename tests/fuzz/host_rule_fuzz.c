@@ -22,10 +22,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	else
 		cell_assert(!host_address_parse(ours, word));
 	if (!host_rule_parse(&rule, word)) {
-		cell_assert(rules_allow_server(&rules, &rule) ==
+		cell_assert((rules_access(&rules, &rule) == ACCESS_LISTED) ==
 			    (rule.kind == HOST_RULE_NAME || rule.kind == HOST_RULE_ADDRESS));
-		cell_assert(rule.kind < HOST_RULE_ADDRESS ||
-			    rules_allow_address(&rules, rule.address, rule.port));
+		cell_assert(rule.kind != HOST_RULE_ADDRESS ||
+			    rules_allow_address(&rules, &rule, rule.address));
 	}
 	free(word);
 	return 0;

@@ -3,26 +3,15 @@
 # of servers.py, also where a refusal is expected. libcurl knows the name localhost by itself.
 # shellcheck disable=SC2154 # setup_file exports the ports
 
-load "$CELL_TOP/tests/lib/node"
-load "$CELL_TOP/tests/lib/compile"
-
-# certificate NAME ADDRESS [OPTION...]
-certificate() {
-	openssl req -x509 -key key.pem -subj "/CN=$1" -addext "subjectAltName=IP:$2" -out "$1.pem" "${@:3}"
-}
+load caller
 
 setup_file() {
-	local flags main libs
 	! has_sanitizer || return 0
 	compile_setup
 	node_start
 	export dir servers web second unlisted right other own closed
 	project_enter "$dir/project" caller
-	openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out key.pem
-	certificate authority 127.0.0.3
-	certificate right 127.0.0.1 -CA authority.pem -CAkey key.pem
-	certificate other 127.0.0.2 -CA authority.pem -CAkey key.pem
-	certificate own 127.0.0.1
+	certificates_make
 	python3 "$BATS_TEST_DIRNAME/servers.py" 2>servers.log 3>&- &
 	servers=$!
 	until_so 30 test -e ports
@@ -32,19 +21,8 @@ setup_file() {
 	mkdir "$CELL_RUNDIR/egress.cell.d"
 	printf '[sandbox]\nenv = no_proxy=\n' >"$CELL_RUNDIR/egress.cell.d/proxy.conf"
 	printf "env = %s=http://127.0.0.1:$unlisted\n" {http,https,all}_proxy >>"$CELL_RUNDIR/egress.cell.d/proxy.conf"
-	cell -q run macro
-	cell -q run egress
-	mkdir -m 755 "$CELL_STATEDIR/egress/authorities"
-	install -m 644 authority.pem "$CELL_STATEDIR/egress/authorities"
-
-	sed -n '/^static int report/,/^}/p' "$CELL_TOP/man/egress-macros.7" >example
-	sed -e "s/PORT/$web/" -e '/^EXAMPLE$/{r example' -e 'd}' "$BATS_TEST_DIRNAME/caller.c" >caller.c
-	printf '[uses]\negress = app\n[sandbox]\n' >caller.cell
-	printf 'hosts = %s\n' http://127.0.0.1:{"$web","$second","$closed"} 127.0.0.1:{"$right","$other","$own"} \
-		"http://localhost:$unlisted" >>caller.cell
-	# shellcheck disable=SC2086 # lists of words
-	cellc $flags -L"$CELL_BUILD/lib" -o caller caller.c $main $libs
-	cell -q run ./caller.cell
+	caller_start http://127.0.0.1:{"$web","$second","$closed"} 127.0.0.1:{"$right","$other","$own"} \
+		"http://localhost:$unlisted"
 }
 
 teardown_file() {
@@ -57,18 +35,6 @@ setup() {
 	cd "$dir/project" || return
 	: >seen
 }
-
-# says PATTERN METHOD JSON: what the caller makes of the reply; "STATUS REASON TEXT" of an error
-says() {
-	local text
-	text=$(cell call caller "$2" "$3" | jq -r .text)
-	echo "$text"
-	# shellcheck disable=SC2053 # a pattern
-	[[ $text == $1 ]]
-}
-
-# gets PATTERN URL [BODY]
-gets() { says "$1" fetch "{\"url\": \"$2\", \"body\": \"${3:-}\"}"; }
 
 @test "the functions of egress::client reach a listed host, over one connection and no proxy" {
 	says '200 GET /a?q=a%20b%26%C3%A9 None None ' verbs '{"body": "a b&é"}'

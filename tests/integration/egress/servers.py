@@ -71,7 +71,7 @@ class Server(ThreadingHTTPServer):
 
 
 def start(certificate: str = "") -> int:
-    server = Server(("127.0.0.1", 0), Handler)
+    server = Server((os.environ.get("SERVERS_ADDRESS", "127.0.0.1"), 0), Handler)
     port = server.socket.getsockname()[1]
     # The name localhost also leads to ::1, so that port must be ours, too.
     with contextlib.suppress(OSError):

@@ -13,20 +13,25 @@
 	(&(struct rules){ .words = (const char *const[]){ __VA_ARGS__ },                     \
 			  .n = sizeof(const char *[]){ __VA_ARGS__ } / sizeof(char *) })
 
-static bool has_server(const struct rules *rules, const char *text)
+static const struct host_rule *server_of(const char *text)
 {
-	struct host_rule server;
+	static struct host_rule server;
 
 	ck_assert_msg(!host_rule_parse(&server, text), "%s", text);
-	return rules_allow_server(rules, &server);
+	return &server;
 }
 
-static bool has_address(const struct rules *rules, const char *text, uint16_t port)
+static bool has_server(const struct rules *rules, const char *text)
+{
+	return rules_access(rules, server_of(text)) != ACCESS_DENIED;
+}
+
+static bool has_address(const struct rules *rules, const char *text, const char *server)
 {
 	uint8_t address[16];
 
 	ck_assert_msg(host_address_parse(address, text), "%s", text);
-	return rules_allow_address(rules, address, port);
+	return rules_allow_address(rules, server_of(server), address);
 }
 
 TEST(a_word_names_one_scheme_host_and_port)
@@ -45,36 +50,67 @@ TEST(a_word_names_one_scheme_host_and_port)
 
 TEST(special_addresses_are_not_public)
 {
-	const struct rules *rules = RULES("api.example.org");
+	const struct rules *rules = RULES("*");
 
 	EACH(text, "0.0.0.0", "10.255.255.255", "100.64.0.0", "127.0.0.1", "169.254.0.1",
 	     "172.16.0.0", "172.31.255.255", "192.168.1.1", "198.19.0.1", "224.0.0.1",
 	     "255.255.255.255", "::", "::1", "::ffff:127.0.0.1", "::10.0.0.1", "fe80::1",
 	     "fd00::1", "ff02::1", "64:ff9b::10.0.0.1", "2002:a00:1::", "2001::1")
-	ck_assert_msg(!has_address(rules, text, 443), "%s", text);
+	ck_assert_msg(!has_address(rules, text, "a.org"), "%s", text);
 	EACH(text, "11.0.0.0", "100.128.0.0", "172.15.255.255", "172.32.0.0",
 	     "223.255.255.255", "64:ff9b::11.0.0.1", "2001:200::1", "2a00::1")
-	ck_assert_msg(has_address(rules, text, 443), "%s", text);
+	ck_assert_msg(has_address(rules, text, "a.org"), "%s", text);
 }
 
 TEST(a_range_or_a_listed_address_opens_only_itself)
 {
-	const struct rules *rules =
-		RULES("10.1.0.0/17", "http://192.168.0.5:8080", "fd00::/8");
+	const struct rules *rules = RULES("10.1.0.0/17", "http://192.168.0.5:8080",
+					  "fd00::/8", "a.org", "a.org:8080");
 
-	ck_assert(has_address(rules, "10.1.127.255", 1));
-	ck_assert(!has_address(rules, "10.1.128.0", 1));
-	ck_assert(has_address(rules, "fdff::1", 1));
-	ck_assert(has_address(rules, "::ffff:192.168.0.5", 8080));
-	ck_assert(!has_address(rules, "192.168.0.5", 8081));
-	ck_assert(!has_address(rules, "::", 443));
+	ck_assert(has_address(rules, "10.1.127.255", "a.org"));
+	ck_assert(!has_address(rules, "10.1.128.0", "a.org"));
+	ck_assert(has_address(rules, "fdff::1", "a.org"));
+	ck_assert(has_address(rules, "::ffff:192.168.0.5", "a.org:8080"));
+	ck_assert(!has_address(rules, "192.168.0.5", "a.org"));
+	ck_assert(!has_address(rules, "::", "a.org"));
+}
+
+TEST(a_star_alone_has_all_ports_and_both_schemes)
+{
+	EACH(text, "http://a.org", "a.org:8443", "http://[2a00::1]:81")
+	{
+		ck_assert_int_eq(rules_access(RULES("*"), server_of(text)), ACCESS_IF_PUBLIC);
+		ck_assert(!has_server(RULES("https://*"), text));
+	}
+	ck_assert(has_server(RULES("https://*"), "a.org"));
+	ck_assert(!has_server(RULES("*"), "*.org"));
+}
+
+TEST(listed_addresses_do_not_count_for_a_star)
+{
+	const struct rules *rules = RULES("*", "inner.org", "10.0.0.0/8", "192.168.0.5");
+
+	ck_assert(has_address(rules, "10.0.0.1", "inner.org"));
+	EACH(text, "a.org", "inner.org:22", "10.0.0.1")
+	ck_assert_msg(!has_address(rules, "10.0.0.1", text), "%s", text);
+	ck_assert(!has_address(rules, "192.168.0.5", "a.org"));
+}
+
+TEST(this_machine_and_direct_hosts_need_no_proxy)
+{
+	const char *const words[] = { "*.inner.org", "10.0.0.0/8" };
+
+	EACH(text, "localhost:1", "127.0.0.2", "[::1]", "http://a.inner.org:81", "10.0.0.1")
+	ck_assert_msg(server_is_direct(server_of(text), words, 2), "%s", text);
+	EACH(text, "inner.org", "localhost.org", "11.0.0.1")
+	ck_assert_msg(!server_is_direct(server_of(text), words, 2), "%s", text);
 }
 
 TEST(a_manifest_refuses_a_wrong_word)
 {
-	EACH(text, "*", "*.", "a..org", ".org", "a.org.", "a.org/v1", "https://a.org/",
-	     "ftp://a.org", "a.org:0", "a.org:65536", "a.org:", "::1", "[::1", "127.1",
-	     "10.0.0.0/33", "http://10.0.0.0/8", "me@a.org", "a.*.org")
+	EACH(text, "**", "*:0", "*/8", "*.", "a..org", ".org", "a.org.", "a.org/v1",
+	     "https://a.org/", "ftp://a.org", "a.org:0", "a.org:65536", "a.org:", "::1",
+	     "[::1", "127.1", "10.0.0.0/33", "http://10.0.0.0/8", "me@a.org", "a.*.org")
 	{
 		struct cell_manifest *manifest;
 		struct cell_error err;

@@ -13,13 +13,14 @@ enum host_rule_kind {
 	HOST_RULE_NAME,    /* api.example.org */
 	HOST_RULE_DOMAIN,  /* *.example.org */
 	HOST_RULE_ADDRESS, /* 10.0.0.5, [fd00::5] */
-	HOST_RULE_RANGE    /* 10.0.0.0/8, fd00::/8; it has no scheme and no port */
+	HOST_RULE_RANGE,   /* 10.0.0.0/8, fd00::/8; it has no scheme and no port */
+	HOST_RULE_ANY      /* a star: every host with a public address */
 };
 
 struct host_rule {
 	enum host_rule_kind kind;
 	bool is_plain; /* http, not https */
-	uint16_t port;
+	uint16_t port; /* 0 for a star alone, which has all ports and both schemes */
 	char name[254];      /* in lower case; that of a domain begins with its dot */
 	uint8_t address[16]; /* IPv4 is mapped: ::ffff:10.0.0.5 */
 	unsigned bits;       /* of the address that count, up to 128 */
