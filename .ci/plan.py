@@ -38,6 +38,7 @@ STORY_FOLDERS = {
     "libcell-json": "libcell",
     "libcell-main": "libcell",
     "libcellbroker": "stream",
+    "libcells3": "s3",
     "libcellgen": "codegen",
     "libcellhttp": "http",
     "libcellnet": "gateway",

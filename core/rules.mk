@@ -70,6 +70,11 @@ include core/libcellhttp/rules.mk
 BROKER_LIB := $(O)/lib/libcellbroker.a
 $(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/libcellbroker/*.c))))
 
+# ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
+S3_LIB := $(O)/lib/libcells3.a
+S3_LIBS := $(call pkg_libs,expat)
+$(eval $(call archive,$(S3_LIB),$(call objects,$(wildcard core/libcells3/*.c))))
+
 # folder,name: an archive of all but main.c for the tests, and the program
 # $(1) folder under core, $(2) program, $(3) archives, $(4) libraries
 define core_program
@@ -112,12 +117,12 @@ $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS): private CELL_CFLAGS += -f
 COLD_SOURCES := $(wildcard core/cell/*.c core/cell/cli/*.c core/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 $(call objects,$(filter-out core/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
-COMMAND_ARCHIVES := $(COMMAND_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
+COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
 
 VERBS := $(patsubst core/cell/%.c,%,$(filter-out core/cell/main.c,$(filter core/cell/%,$(MAIN_FILES))))
 COMMANDS := $(if $(filter core/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
-backup_VERB_LIBS := $(call pkg_libs,libarchive)
+backup_VERB_LIBS := $(call pkg_libs,libarchive) $(S3_LIBS)
 $(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cell/$(v).o,$(COMMAND_ARCHIVES),$($(v)_VERB_LIBS) $(COMMAND_LIBS))))
 $(O)/bin/cell-restore: $(O)/bin/cell-backup
 	@ln -sf cell-backup $@

@@ -47,6 +47,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcell/call/crash_text.c
 	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c
 	core/cell-host/services.c core/libcellnet/endpoint.c
+	core/libcells3/location.c core/libcells3/reply.c core/libcells3/sign.c core/libcells3/xml.c
 	core/libcellhttp/body.c core/libcellhttp/buffer.c core/libcellhttp/conf.c
 	core/libcellhttp/http1.c core/libcellhttp/http2.c core/libcellhttp/origin.c
 	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c

@@ -26,7 +26,7 @@ function define_all() {
 	define("backup", "drain mesh", "one", "yes no")
 	define("backup", "order", "one", "first late last")
 	define("backup", "outside", "text")
-	define("backup-files", "keep never key node node-key replicated", "text")
+	define("backup-files", "keep never key node node-key replicated immutable outside", "text")
 	define("calls", "record", "one", "yes no")
 	define("calls", "repeat", "one", "always never http")
 	define("calls", "faults", "some",

@@ -70,7 +70,7 @@ llhttp=libllhttp-dev
 
 core="pkgconf chrpath libev-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
 	libprotoc-dev libsodium-dev libjansson-dev libxxhash-dev libseccomp-dev liblmdb-dev
-	libncurses-dev libclang-dev libarchive-dev
+	libncurses-dev libclang-dev libarchive-dev libexpat1-dev
 	libgnutls28-dev libnghttp2-dev $llhttp libwslay-dev zlib1g-dev"
 cells='' drivers=''
 # shellcheck disable=SC2013 # the names are words

@@ -55,7 +55,7 @@ $(eval $(call archive,$(O)/lib/libtestlib.a,$(TESTLIB_OBJECTS)))
 DISK_USERS := $(shell grep -lxE '\#include "disk.h"' $(TEST_SOURCES) /dev/null)
 disk_object = $(if $(filter $(1),$(DISK_USERS)),$(O)/obj/tests/lib/disk.o)
 
-TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
+TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
 TEST_LIBS = $(TEST_LDFLAGS) $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
@@ -103,6 +103,7 @@ $(O)/tests/faulty/%.cell: cells/%.cell
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
 $(O)/tests/unit/cell/backup_tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_VERB_LIBS)
+$(O)/tests/unit/s3/protocol_test $(O)/tests/fuzz/s3_fuzz: private TEST_LIBS += $(S3_LIBS)
 $(O)/tests/unit/celldb/catalog_test: private TEST_LIBS += -Wl,--wrap=cell_store_renew
 $(foreach s,$(TEST_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$(s)) $(call disk_object,$(s)),$(call test_archives,$(s)) $(TEST_ARCHIVES),$$(TEST_LIBS) $(call test_libs,$(s)))))
 

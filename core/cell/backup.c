@@ -1,5 +1,5 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
-#include "backup/backup.h"
+#include "backup/remote.h"
 
 #include <cell/internal/text.h>
 
@@ -20,6 +20,8 @@ static const struct opts_command backup_table = {
 			{ "cell backup --mesh mesh.tar", "save all servers" },
 			{ "cell backup --mesh --every 1d /mnt/backups",
 			  "each day, and keep seven" },
+			{ "cell backup --secret s3 https://HOST/BUCKET/node.tar",
+			  "save it on S3" },
 			{ "cell backup --pipe 'restic backup --stdin'",
 			  "give it to a command" },
 			{ "cell backup --verify node.tar",
@@ -41,6 +43,8 @@ static const struct opts_command backup_table = {
 			  .help = "FILE is a folder, which keeps the last N backups" },
 			{ 0, "pipe", OPTS_TEXT, AT(pipe), .value = "COMMAND",
 			  .help = "instead of FILE, write to this shell command's stdin" },
+			{ 0, "secret", OPTS_TEXT, AT(secret), .value = "NAME",
+			  .help = "the secret with the key for S3" },
 			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
 			  .help = "let the node make such a backup so often; 0 ends that" },
 			{ 0, "schedule", OPTS_FLAG, AT(schedule),
@@ -52,8 +56,8 @@ static const struct opts_command backup_table = {
 		},
 	.arguments =
 		(const struct opts_argument[]){
-			{ "FILE", .help = "the backup", .words = OPTS_FILE,
-			  .is_optional = true },
+			{ "FILE", .help = "the backup: a path, or a URL of S3",
+			  .words = OPTS_FILE, .is_optional = true },
 			{ 0 },
 		},
 	.has_json = true,
@@ -79,6 +83,8 @@ static const struct opts_command restore_table = {
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
 			  .help = "the folder for the state (as for cell up)",
 			  .words = OPTS_FOLDER },
+			{ 0, "secret", OPTS_TEXT, AT(secret), .value = "NAME",
+			  .help = "the secret with the key for S3" },
 			{ 0, "db-keys", OPTS_TEXT, AT(db_keys), .value = "FILE",
 			  .help = "the keys of encrypted columns, if the backup has none",
 			  .words = OPTS_FILE },
@@ -88,7 +94,8 @@ static const struct opts_command restore_table = {
 		},
 	.arguments =
 		(const struct opts_argument[]){
-			{ "FILE", .help = "a file of cell backup", .words = OPTS_FILE },
+			{ "FILE", .help = "a file of cell backup, or a URL of S3",
+			  .words = OPTS_FILE },
 			{ 0 },
 		},
 	.has_json = true,
@@ -122,6 +129,10 @@ static const char *mistake_find(const struct backup_options *options, const char
 		return "the restore of a mesh needs its keys; to encrypt the file, use --pipe";
 	if (!options->pipe && !path)
 		return "FILE is missing";
+	if (options->secret && !remote_is_url(path))
+		return "--secret is for S3: give a URL such as https://HOST/BUCKET/PATH";
+	if (has_every && remote_is_url(path) && !options->secret)
+		return "a schedule takes the key for S3 from a secret: add --secret NAME";
 	if (options->force && (has_every || options->keep != UNSET))
 		return "each backup in a folder has a new name: leave out --force";
 	return NULL;
@@ -136,7 +147,7 @@ static int backup(struct command *command, struct backup_options *options, const
 	if (options->part)
 		return backup_part(command);
 	if (options->verify)
-		return backup_verify(command, path);
+		return backup_verify(command, options, path);
 	if (options->schedule)
 		return schedule_show(command);
 	if (has_every)

@@ -23,7 +23,7 @@
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part;
 	struct opts_list without;
-	const char *statedir, *db_keys, *pipe;
+	const char *statedir, *db_keys, *pipe, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
 	uint64_t every_ns; /* 0 ends the schedule */
 };
@@ -87,6 +87,7 @@ struct target {
 	const char *folder; /* of that file; or for temporary ones */
 	const char *stem;   /* of the names in a folder of backups */
 	const char *temporary;
+	struct remote *remote; /* NULL unless it goes to S3 */
 	int fd;
 };
 
@@ -154,6 +155,8 @@ void save_tables_begin(struct saving *saving);
 /* Fail with CODE and the last error, and advise to leave CELL out. */
 int save_blame(struct saving *saving, int code, const char *cell);
 
+/* Note in the list that CELL is saved. */
+void save_note(struct saving *saving, const char *cell, const char *how, uint64_t bytes);
 /* Note in the list that WHAT is not saved. */
 void save_leave_out(struct saving *saving, const char *what, const char *why);
 
@@ -170,13 +173,22 @@ struct state_folder {
 int save_folder(struct saving *saving, const struct state_folder *folder, const char **how,
 		uint64_t *bytes);
 
+/* ---- save_immutable.c: these do nothing for a cell that has no such folder ---- */
+
+/* The cell removes none of its immutable files until *FD, which is -1 at first, is closed. */
+int immutable_lock(struct saving *saving, const struct facts *facts, int *fd);
+int immutable_save(struct saving *saving, const struct facts *facts, int *fd);
+
 /* ---- restore.c ---- */
 
-int backup_verify(struct command *command, const char *path);
+int backup_verify(struct command *command, const struct backup_options *options,
+		  const char *path);
 int backup_restore(struct command *command, const struct backup_options *options,
 		   const char *path);
 /* Unpack the backup FD into the current folder, and give the running NODE its settings. */
 int restore_stage(struct command *command, const struct core_node_status *node, int fd);
+/* Unpack only its immutable files. */
+int restore_immutable(struct command *command, int fd);
 
 /* ---- schedule.c ---- */
 

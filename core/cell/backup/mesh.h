@@ -22,6 +22,7 @@ struct servers {
 	struct server *all; /* by name */
 	size_t n;
 	const char *lost; /* whose session has broken, or NULL */
+	json_t *offered;  /* for plan_wanted() */
 };
 
 /*
@@ -37,6 +38,9 @@ void servers_close(struct servers *servers);
 int servers_ask(struct servers *servers, json_t *step);
 /* The same, but each server begins when the one before has answered. */
 int servers_ask_in_turn(struct servers *servers, json_t *step);
+
+/* The same for one SERVER, but STEP stays the caller's. */
+int server_ask(struct servers *servers, struct server *server, json_t *step);
 
 /* Copy the session's file to FD; or BYTES of FD, from AT on, to that file. */
 int server_download(struct servers *servers, struct server *server, int fd, struct bar *bar);
@@ -54,7 +58,8 @@ struct part {
 	json_t *step; /* the last one */
 
 	/* part_save.c */
-	bool is_main; /* it also saves what is replicated */
+	bool is_main;   /* it also saves what is replicated */
+	bool may_offer; /* the leader says which immutable files it wants */
 	struct cell_stream *topics;
 	int topics_file;
 };

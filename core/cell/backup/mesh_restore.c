@@ -107,14 +107,44 @@ static int file_upload(struct mesh_restoring *mesh, struct server *server)
 	return r;
 }
 
+/* Each object is in one part only. The main server gets those of the nodes that are left out.
+ */
+static int objects_move(struct mesh_restoring *mesh)
+{
+	json_auto_t *step = step_new(mesh, "objects");
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(mesh->contents, "nodes"), i, row) {
+		const char *node = show_text(row, "node");
+		const uint64_t bytes = show_number(row, "bytes");
+		int r;
+
+		if (!without_has_node(&mesh->options->without, node))
+			continue;
+		bar_step(mesh->bar, "sending the objects of", node, bytes);
+		r = server_upload(&mesh->servers, mesh->main, mesh->fd,
+				  (off_t)show_number(row, "offset"), bytes, mesh->bar);
+		out_progress_end(&mesh->bar->line);
+		if (r == 0)
+			r = server_ask(&mesh->servers, mesh->main, step);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
 static int data_restore(struct mesh_restoring *mesh)
 {
-	static const char *const steps[] = { "unpack", "cluster", "stream",
-					     "topics", "place",   "databases" };
+	static const char *const steps[] = { "cluster", "stream", "topics", "place",
+					     "databases" };
 	int r = step_take(mesh, "shut");
 
 	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
 		r = file_upload(mesh, &mesh->servers.all[i]);
+	if (r < 0)
+		return r;
+	r = step_take(mesh, "unpack") ?: objects_move(mesh);
 	for (size_t i = 0; r == 0 && i < sizeof steps / sizeof *steps; i++)
 		r = step_take(mesh, steps[i]);
 	if (r < 0)

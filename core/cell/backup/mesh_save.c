@@ -22,7 +22,8 @@ static json_t *first_step(const struct backup_options *options)
 		if (options->without.items[i][0] != '@')
 			(void)json_array_append_new(without,
 						    json_string(options->without.items[i]));
-	return json_pack("{s:s, s:o}", "step", "save", "without", without);
+	return json_pack("{s:s, s:o, s:b}", "step", "save", "without", without, "may_offer",
+			 true);
 }
 
 static bool has_session(const struct servers *servers, const char *node)

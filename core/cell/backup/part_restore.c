@@ -259,6 +259,14 @@ static int step_shut(struct restoring *it)
 	return r;
 }
 
+/* The leader may send another file then. */
+static int file_empty(struct restoring *it)
+{
+	if (ftruncate(it->part->file, 0) < 0 || lseek(it->part->file, 0, SEEK_SET) < 0)
+		return path_fail(&it->command->error, -errno, "write in", spool_folder());
+	return 0;
+}
+
 /* A server that gets no saved node has no file. */
 static int step_unpack(struct restoring *it)
 {
@@ -271,7 +279,12 @@ static int step_unpack(struct restoring *it)
 		return path_fail(&it->command->error, -errno, "make", stage);
 	if (lseek(it->part->file, 0, SEEK_END) == 0)
 		return 0;
-	return restore_stage(it->command, &it->part->node, it->part->file);
+	return restore_stage(it->command, &it->part->node, it->part->file) ?: file_empty(it);
+}
+
+static int step_objects(struct restoring *it)
+{
+	return restore_immutable(it->command, it->part->file) ?: file_empty(it);
 }
 
 static int step_cluster(struct restoring *it)
@@ -494,14 +507,14 @@ static const struct step {
 	const char *name;
 	int (*take)(struct restoring *it);
 } steps[] = {
-	{ "look", step_look },         { "shut", step_shut },
-	{ "unpack", step_unpack },     { "cluster", step_cluster },
-	{ "stream", step_stream },     { "topics", step_topics },
-	{ "place", step_place },       { "databases", step_databases },
-	{ "tables", step_tables },     { "whole", step_whole },
-	{ "start", step_start },       { "tokens", step_tokens },
-	{ "programs", step_programs }, { "open", step_open },
-	{ "end", step_end },
+	{ "look", step_look },           { "shut", step_shut },
+	{ "unpack", step_unpack },       { "objects", step_objects },
+	{ "cluster", step_cluster },     { "stream", step_stream },
+	{ "topics", step_topics },       { "place", step_place },
+	{ "databases", step_databases }, { "tables", step_tables },
+	{ "whole", step_whole },         { "start", step_start },
+	{ "tokens", step_tokens },       { "programs", step_programs },
+	{ "open", step_open },           { "end", step_end },
 };
 
 static int step_take(struct restoring *it)

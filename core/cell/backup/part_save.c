@@ -253,6 +253,7 @@ int part_save(struct part *part)
 	int r;
 
 	options_read(part, &options);
+	part->may_offer = json_flag(part->step, "may_offer");
 	r = saving_init(&saving, part->command, &options);
 	if (r < 0)
 		return r;

@@ -89,7 +89,55 @@ size_t plan_expired(const char **names, size_t n, const char *stem, const char *
 	return n_older < keep ? 0 : n_older + 1 - keep;
 }
 
+json_t *plan_wanted(json_t *offered, const json_t *offer)
+{
+	char *letters = calloc(json_array_size(offer) + 1, 1);
+	json_t *wanted;
+
+	if (!letters)
+		return NULL;
+	for (size_t i = 0; i < json_array_size(offer); i++) {
+		const char *hash = json_string_value(json_array_get(offer, i));
+
+		letters[i] = hash && json_object_get(offered, hash) ? 'n' : 'y';
+		if (hash)
+			(void)json_object_set_new(offered, hash, json_true());
+	}
+	wanted = json_string(letters);
+	free(letters);
+	return wanted;
+}
+
 /* ---- restoring ---- */
+
+static bool has_same_stem(const char *a, const char *b)
+{
+	return strlen(a) == strlen(b) &&
+	       memcmp(a, b, strlen(a) - strlen("20310506-070809.010.tar")) == 0;
+}
+
+int plan_newest(const char *const *names, size_t n, const char **ret_name,
+		struct cell_error *err)
+{
+	const char *newest = NULL;
+
+	while (n--) {
+		if (names[n][token_len(names[n])] || fnmatch("*" NAME_END, names[n], 0) != 0)
+			continue;
+		if (!newest)
+			newest = names[n];
+		if (!has_same_stem(newest, names[n]))
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"the folder has backups of several nodes; add a name, such as %s or %s",
+				names[n], newest);
+	}
+	if (!newest)
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "the URL names no backup, and no folder of --keep");
+	*ret_name = newest;
+	return 0;
+}
 
 /* WORD is a value of --without. */
 static int without_check(const json_t *nodes, const char *word, struct cell_error *err)

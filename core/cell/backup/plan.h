@@ -48,7 +48,17 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
 		    uint64_t keep);
 
+/*
+ * A string with a letter for each hash of OFFER: 'n' if the object OFFERED has it, or else
+ * 'y'. OFFERED gets the new ones. NULL without memory.
+ */
+json_t *plan_wanted(json_t *offered, const json_t *offer);
+
 /* ---- restoring ---- */
+
+/* The newest backup among the N sorted NAMES of a folder. All must be of one node or mesh. */
+int plan_newest(const char *const *names, size_t n, const char **ret_name,
+		struct cell_error *err);
 
 /*
  * Give each row of NODES, unless WITHOUT names it, to one of the N SERVERS: to that of its

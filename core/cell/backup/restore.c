@@ -3,7 +3,7 @@
  * then moves the cells' folders up. What is left in it, the owner may still need: it becomes
  * RESTORE_KEPT.
  */
-#include "backup.h"
+#include "remote.h"
 
 #include "../node/setup.h"
 
@@ -47,8 +47,12 @@ static int file_read(struct restoring *restoring, const char *verb, tar_wants_fn
 static int file_check(struct restoring *restoring)
 {
 	bar_init(&restoring->bar, restoring->command);
-	restoring->fd = path_open(restoring->path, SIZE_MAX, &(size_t){ 0 },
-				  &restoring->command->error);
+	if (remote_is_url(restoring->path))
+		restoring->fd = remote_download(restoring->command, restoring->options,
+						restoring->path, &restoring->bar);
+	else
+		restoring->fd = path_open(restoring->path, SIZE_MAX, &(size_t){ 0 },
+					  &restoring->command->error);
 	if (restoring->fd < 0)
 		return restoring->fd;
 	return file_read(restoring, "checking", NULL);
@@ -65,9 +69,11 @@ static bool is_of_mesh(const json_t *contents)
 	return json_object_get(contents, "nodes") != NULL;
 }
 
-int backup_verify(struct command *command, const char *path)
+int backup_verify(struct command *command, const struct backup_options *options,
+		  const char *path)
 {
 	cell_cleanup(restoring_deinit) struct restoring restoring = { .command = command,
+								      .options = options,
 								      .path = path };
 	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
 
@@ -353,10 +359,14 @@ static void gaps_warn(struct restoring *restoring)
 	struct command *command = restoring->command;
 	char path[PATH_MAX];
 
-	for (size_t i = 0; !has_keys && i < json_array_size(rows); i++) {
+	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const char *name = show_text(json_array_get(rows, i), "name");
 
-		if (flags_of(contents, name) == TREAT_KEY)
+		if (flags_of(contents, name) & (TREAT_OUTSIDE | TREAT_IMMUTABLE))
+			backup_warn(command, "the backup lacks %s",
+				    out_plain(path, sizeof path,
+					      show_text(json_array_get(rows, i), "what")));
+		if (!has_keys && flags_of(contents, name) == TREAT_KEY)
 			backup_warn(command, "put '%s/%s' back before you start the node",
 				    restoring->setup.statedir,
 				    out_plain(path, sizeof path, name + strlen("state/")));
@@ -368,7 +378,7 @@ static void gaps_warn(struct restoring *restoring)
 	if (json_object_get(contents, "is_part") && !restoring->is_part)
 		backup_warn(
 			command,
-			"this is one node of a mesh's backup; only the whole file brings back replicated topics and tables");
+			"this is one node of a mesh's backup; only the whole file brings back replicated topics and tables, and all objects");
 	if (has_left_out(contents, "state/registry"))
 		backup_warn(command, "the backup has no bundles: deploy each cell again");
 }
@@ -463,6 +473,18 @@ int restore_stage(struct command *command, const struct core_node_status *node, 
 		gaps_warn(&restoring);
 	json_decref(restoring.contents);
 	return r;
+}
+
+static bool is_immutable(void *, const char *member)
+{
+	return flags_of(NULL, member) & TREAT_IMMUTABLE;
+}
+
+int restore_immutable(struct command *command, int fd)
+{
+	json_auto_t *contents = NULL;
+
+	return tar_read(fd, is_immutable, NULL, NULL, &contents, &command->error);
 }
 
 /* Whether the options fit the backup of one node. */

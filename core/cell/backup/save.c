@@ -39,9 +39,7 @@ int save_blame(struct saving *saving, int code, const char *cell)
 			    cell, why.text, cell);
 }
 
-/* Note in the list that CELL is saved. */
-static void cell_note(struct saving *saving, const char *cell, const char *how,
-		      uint64_t bytes)
+void save_note(struct saving *saving, const char *cell, const char *how, uint64_t bytes)
 {
 	(void)json_array_append_new(saving->cells,
 				    json_pack("{s:s, s:s, s:I}", "cell", cell, "how", how,
@@ -261,7 +259,7 @@ static int topics_save(struct saving *saving)
 		return r;
 	r = save_fd(saving, ONLINE_TOPICS, part->topics_file, &bytes);
 	if (r == 0 && bytes)
-		cell_note(saving, "stream", "online", bytes);
+		save_note(saving, "stream", "online", bytes);
 	return r;
 }
 
@@ -359,7 +357,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	if (r < 0)
 		return save_blame(saving, r, name);
 	if (how && cell_name_is_valid(name))
-		cell_note(saving, name, how, bytes);
+		save_note(saving, name, how, bytes);
 	return 0;
 }
 
@@ -488,6 +486,20 @@ static int state_save(struct saving *saving, const struct facts *facts)
 	return state_save(saving, facts_next(facts));
 }
 
+/* Save all state, while the immutable folders of the cells from FACTS on are locked. */
+static int locked_save(struct saving *saving, const struct facts *facts)
+{
+	cell_cleanup(fd_close) int fd = -1;
+	int r;
+
+	if (!facts)
+		return state_save(saving, facts_next(NULL));
+	r = immutable_lock(saving, facts, &fd);
+	if (r < 0)
+		return r;
+	return locked_save(saving, facts_next(facts)) ?: immutable_save(saving, facts, &fd);
+}
+
 static int members_write(struct saving *saving)
 {
 	int r = conf_save(saving);
@@ -497,7 +509,7 @@ static int members_write(struct saving *saving)
 	r = manifests_save(saving);
 	if (r < 0)
 		return r;
-	r = state_save(saving, facts_next(NULL));
+	r = locked_save(saving, facts_next(NULL));
 	if (r < 0)
 		return r;
 	bar_step(&saving->bar, "finishing", "the file", 0);

@@ -59,6 +59,10 @@ static bool is_left_out(struct walk *walk, const struct stat *status)
 
 	if (file.flags & TREAT_REPLICATED && walk->saving->part)
 		return true;
+	if (file.flags & TREAT_IMMUTABLE)
+		return true;
+	if (file.flags & TREAT_OUTSIDE && file.what && walk->copies)
+		save_leave_out(walk->saving, walk->name, file.what);
 	if (!is_special && !(file.flags & TREAT_NEVER) &&
 	    !(file.flags & TREAT_KEY && walk->saving->options->no_keys))
 		return false;

@@ -1,5 +1,5 @@
 /* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
-#include "backup.h"
+#include "remote.h"
 
 #include "backup.cell.h"
 
@@ -24,6 +24,8 @@ static size_t words_make(struct command *command, const struct backup_options *o
 		words[n++] = "--no-keys";
 	for (size_t i = 0; i < options->without.n; i++)
 		words[n++] = command_text(command, "--without=%s", options->without.items[i]);
+	if (options->secret)
+		words[n++] = command_text(command, "--secret=%s", options->secret);
 	if (options->pipe) {
 		words[n++] = command_text(command, "--pipe=%s", options->pipe);
 	} else {
@@ -58,20 +60,24 @@ int schedule_set(struct command *command, const struct backup_options *options,
 	char folder[PATH_MAX];
 	int r = options->mesh ? servers_check(command) : 0;
 
-	if (r == 0 && path)
+	if (r == 0 && remote_is_url(path)) {
+		r = remote_open(&(struct remote){ 0 }, command, options, path);
+	} else if (r == 0 && path) {
 		r = folder_prepare(command, path, folder);
+		path = folder;
+	}
 	if (r < 0)
 		return r;
 	if (options->every_ns) {
 		schedule.every_ms = options->every_ns / 1000000 ?: 1;
-		schedule.n_words = words_make(command, options, folder, words);
+		schedule.n_words = words_make(command, options, path, words);
 	}
 	r = backup_set_schedule(command_call(command), &schedule);
 	if (r < 0)
 		return r;
 	if (command->is_json)
 		return schedule_show(command);
-	if (options->every_ns && path)
+	if (options->every_ns && path == folder)
 		command_note(command, "the files go to %s; that should be on another machine",
 			     folder);
 	if (options->every_ns)

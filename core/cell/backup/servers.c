@@ -63,7 +63,7 @@ static void warnings_print(struct command *command, const char *node, const char
 	}
 }
 
-static int server_receive(struct servers *servers, struct server *server)
+static int answer_receive(struct servers *servers, struct server *server)
 {
 	const struct backup_answer *answer = cell_stream_recv(server->stream);
 	struct command *command = servers->command;
@@ -84,6 +84,21 @@ static int server_receive(struct servers *servers, struct server *server)
 	return 0;
 }
 
+/* Before its answer, a part may offer files: see save_immutable.c. */
+static int server_receive(struct servers *servers, struct server *server)
+{
+	const json_t *offer;
+	int r = answer_receive(servers, server);
+
+	while (r == 0 && (offer = json_object_get(server->answer, "offer"))) {
+		json_auto_t *step =
+			json_pack("{s:o}", "wanted", plan_wanted(servers->offered, offer));
+
+		r = server_send(servers, server, step) ?: answer_receive(servers, server);
+	}
+	return r;
+}
+
 int servers_ask(struct servers *servers, json_t *step)
 {
 	int r = 0;
@@ -96,7 +111,7 @@ int servers_ask(struct servers *servers, json_t *step)
 	return r;
 }
 
-static int server_ask(struct servers *servers, struct server *server, json_t *step)
+int server_ask(struct servers *servers, struct server *server, json_t *step)
 {
 	int r = server_send(servers, server, step);
 
@@ -137,7 +152,7 @@ int servers_open(struct servers *ret, struct command *command,
 	struct core_servers names;
 	int r = names_get(command, &names);
 
-	*ret = (struct servers){ .command = command };
+	*ret = (struct servers){ .command = command, .offered = json_object() };
 	if (r < 0)
 		return r;
 	ret->all = command_alloc(command, names.n_nodes * sizeof *ret->all);
@@ -161,6 +176,7 @@ void servers_close(struct servers *servers)
 			(void)cell_stream_end(servers->all[i].stream, NULL);
 		json_decref(servers->all[i].answer);
 	}
+	json_decref(servers->offered);
 	*cell_error_slot(call) = before;
 }
 

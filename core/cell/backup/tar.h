@@ -31,6 +31,8 @@
 /* The seal's block is followed only by the two empty blocks that end a tar file. */
 #define TAR_SEAL_FROM_END (3 * 512)
 #define TAR_CHUNK_BYTES   (256 * 1024)
+/* Of a member that is read into memory. B2SUMS has room for two million objects. */
+#define TAR_TEXT_MAX_BYTES ((size_t)256 << 20)
 
 /* Hears of each N_BYTES that were copied. A result below 0 ends the work. */
 struct tar_watcher {

@@ -10,9 +10,6 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* Of a member that is read into memory. B2SUMS has room for a million files. */
-#define TEXT_MAX_BYTES ((size_t)256 << 20)
-
 #define UNPACK_FLAGS                                                                         \
 	(ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SPARSE |              \
 	 ARCHIVE_EXTRACT_SECURE_SYMLINKS | ARCHIVE_EXTRACT_SECURE_NODOTDOT |                 \
@@ -144,7 +141,7 @@ static int data_read(struct reader *reader, const char *name, struct strbuf *tex
 	while ((r = archive_read_data_block(reader->archive, &bytes, &len, &at)) ==
 	       ARCHIVE_OK) {
 		(void)crypto_generichash_update(&sum, bytes, len);
-		if (text && text->len + len > TEXT_MAX_BYTES)
+		if (text && text->len + len > TAR_TEXT_MAX_BYTES)
 			return damaged(reader, "a list is too long");
 		if (text)
 			strbuf_add(text, bytes, len);

@@ -178,6 +178,10 @@ int tar_finish(struct tar_writer *tar, const json_t *contents, struct cell_error
 	free(text);
 	if (r == 0 && tar->sums.failed)
 		r = no_memory(err, "the checksums");
+	if (r == 0 && tar->sums.len > TAR_TEXT_MAX_BYTES)
+		r = cell_fail(
+			err, CELL_RESOURCE_EXHAUSTED,
+			"the node has too many files for one backup; --without leaves out a cell");
 	r = r ?: tar_add_bytes(tar, TAR_SUMS, tar->sums.text, tar->sums.len, err);
 	r = r ?: tar_add_bytes(tar, TAR_SEAL, digits, TAR_SUM_DIGITS, err);
 	if (r < 0)

@@ -1,5 +1,5 @@
-/* Where a backup goes: to a file, into a folder that keeps the last few, or to a command. */
-#include "backup.h"
+/* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
+#include "remote.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -86,7 +86,7 @@ int target_make_folder(struct command *command, const char *path)
 	return 0;
 }
 
-static void name_choose(struct target *target, const char *node)
+static void name_choose(struct target *target, const char *folder, const char *node)
 {
 	char text[sizeof "20261230-223500"];
 	struct timespec now;
@@ -96,8 +96,26 @@ static void name_choose(struct target *target, const char *node)
 	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
 	target->stem = command_text(target->command, "%s%s", node,
 				    target->options->mesh ? ".mesh" : "");
-	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", target->folder,
+	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", folder,
 				    target->stem, text, now.tv_nsec / 1000000);
+}
+
+static int url_open(struct target *target, const char *url, const char *node)
+{
+	struct command *command = target->command;
+	int len = (int)strcspn(url, "?");
+
+	target->folder = spool_folder();
+	target->path = url;
+	target->remote = command_alloc(command, sizeof *target->remote);
+	if (target->options->keep) {
+		name_choose(target,
+			    command_text(command, "%.*s", len - (url[len - 1] == '/'), url),
+			    node);
+		target->remote->name = base_name(target->path);
+		target->path = command_text(command, "%s%s", target->path, url + len);
+	}
+	return remote_open(target->remote, command, target->options, url);
 }
 
 int target_open(struct target *ret, struct command *command,
@@ -107,13 +125,18 @@ int target_open(struct target *ret, struct command *command,
 	*ret = (struct target){ .command = command, .options = options, .fd = -1 };
 	if (options->pipe) {
 		ret->folder = spool_folder();
+	} else if (remote_is_url(path)) {
+		int r = url_open(ret, path, node->node);
+
+		if (r < 0)
+			return r;
 	} else if (options->keep) {
 		int r = target_make_folder(command, path);
 
 		if (r < 0)
 			return r;
 		ret->folder = path;
-		name_choose(ret, node->node);
+		name_choose(ret, path, node->node);
 	} else {
 		ret->path = path;
 		ret->folder = ".";
@@ -251,6 +274,8 @@ int target_finish(struct target *target)
 
 	if (target->options->pipe)
 		return pipe_run(target);
+	if (target->remote)
+		return remote_finish(target);
 	r = publish(target);
 	if (r < 0 || !target->options->keep)
 		return r;

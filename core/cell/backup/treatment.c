@@ -57,6 +57,10 @@ static unsigned flags_of_rule(const char *rule)
 		return TREAT_NEVER;
 	if (strcmp(rule, "replicated") == 0)
 		return TREAT_REPLICATED;
+	if (strcmp(rule, "immutable") == 0)
+		return TREAT_IMMUTABLE;
+	if (strcmp(rule, "outside") == 0)
+		return TREAT_OUTSIDE;
 	if (strcmp(rule, "node") == 0)
 		return TREAT_SAME_NODE;
 	if (strcmp(rule, "node-key") == 0)

@@ -30,10 +30,12 @@ enum treatment_order treatment_order(const struct facts *facts);
 
 /* Without any of these, a file is saved and restored. */
 enum treatment_flags {
-	TREAT_KEY = 1 << 0,       /* --no-keys leaves it out */
-	TREAT_SAME_NODE = 1 << 1, /* only --same-node restores it */
-	TREAT_NEVER = 1 << 2,     /* neither saved nor restored */
-	TREAT_REPLICATED = 1 << 3 /* --mesh saves its content in another way */
+	TREAT_KEY = 1 << 0,        /* --no-keys leaves it out */
+	TREAT_SAME_NODE = 1 << 1,  /* only --same-node restores it */
+	TREAT_NEVER = 1 << 2,      /* neither saved nor restored */
+	TREAT_REPLICATED = 1 << 3, /* --mesh saves its content in another way */
+	TREAT_IMMUTABLE = 1 << 4,  /* see save_immutable.c */
+	TREAT_OUTSIDE = 1 << 5     /* it names a server whose data is not saved */
 };
 
 struct treatment {

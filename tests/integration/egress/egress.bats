@@ -6,6 +6,7 @@
 load caller
 
 setup_file() {
+	local flags main libs
 	! has_sanitizer || return 0
 	compile_setup
 	node_start

@@ -6,6 +6,7 @@
 load caller
 
 setup_file() {
+	local flags main libs
 	! has_sanitizer && unshare --net --mount true || return 0
 	export dir pids web right closed NODE_IN
 	cd "$BATS_FILE_TMPDIR" || return

@@ -1,0 +1,35 @@
+/* Backups on S3. All functions block. */
+#pragma once
+
+#include "backup.h"
+
+#include <cell/internal/s3.h>
+
+/* ---- remote.c ---- */
+
+struct remote {
+	struct s3 s3;     /* its path is the folder */
+	const char *name; /* of the backup in that folder */
+};
+
+/* Whether PATH is meant as a URL. */
+bool remote_is_url(const char *path);
+
+/* Check that a backup can go to URL. With --keep that is a folder; the caller sets the name.
+ */
+int remote_open(struct remote *ret, struct command *command,
+		const struct backup_options *options, const char *url);
+
+/* Upload TARGET's file, and remove the backups that have expired. */
+int remote_finish(const struct target *target);
+
+/* Returns a file without a name that has the backup at URL, or the newest in that folder. */
+int remote_download(struct command *command, const struct backup_options *options,
+		    const char *url, struct bar *bar);
+
+/* ---- scratch_node.c ---- */
+
+/* Run FN with a call to a new, empty node, which has the cell egress. Then remove the node.
+ */
+int scratch_node_run(struct command *command, int (*fn)(struct cell_call *, void *),
+		     void *userdata);
