@@ -63,6 +63,7 @@ static const char *const kinds[] = {
 	[MACRO_VALUE_KIND_IDENTIFIER] = "name",    [MACRO_VALUE_KIND_LIST] = "list",
 	[MACRO_VALUE_KIND_RECORD] = "record",      [MACRO_VALUE_KIND_FLOAT] = "number",
 	[MACRO_VALUE_KIND_NULL] = "null",          [MACRO_VALUE_KIND_TOKENS] = "expression",
+	[MACRO_VALUE_KIND_FILE] = "file",
 };
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))

@@ -47,6 +47,7 @@ static const struct kind {
 	[CELL_KIT_PATTERN] = { MACRO_VALUE_KIND_STRING, .size = sizeof(struct cell_pattern) },
 	[CELL_KIT_SHARE] = { MACRO_VALUE_KIND_FLOAT, .size = sizeof(int64_t) },
 	[CELL_KIT_TEXTS] = { MACRO_VALUE_KIND_LIST, .size = sizeof(char **) },
+	[CELL_KIT_FILE] = { MACRO_VALUE_KIND_FILE, .size = sizeof(struct cell_file_argument) },
 };
 
 /* ARGUMENT's fallback, as if the user had written it. */
@@ -67,6 +68,11 @@ static int64_t share_of(const struct macro_value *value)
 							       : strtod(value->text, NULL);
 
 	return share >= 0 && share <= 1 ? (int64_t)(share * 1e9 + .5) : -1;
+}
+
+static bool is_in_range(const struct cell_kit_argument *argument, int64_t number)
+{
+	return number >= argument->min && (!argument->max || number <= argument->max);
 }
 
 /* Whether VALUE is of ARGUMENT's kind and within its range. A text's number is its length. */
@@ -92,7 +98,7 @@ static bool measure(const struct cell_kit_argument *argument, const struct macro
 	case CELL_KIT_SHARE: return (*number = share_of(value)) >= 0;
 	default: *number = (int64_t)strlen(value->text); break;
 	}
-	return *number >= argument->min && (!argument->max || *number <= argument->max);
+	return is_in_range(argument, *number);
 }
 
 int kit_argument_describe(struct cell_call *call, const struct cell_kit_macro *macro,
@@ -109,6 +115,8 @@ int kit_argument_describe(struct cell_call *call, const struct cell_kit_macro *m
 		wrong = "has a member of another type than its kind needs";
 	else if (fallback && from->kind == CELL_KIT_TEXTS)
 		wrong = "is a list, and so can have no fallback";
+	else if (fallback && from->kind == CELL_KIT_FILE)
+		wrong = "is a file, and so can have no fallback";
 	else if (fallback && !measure(from, &value, &number))
 		wrong = "would refuse its own fallback";
 	if (wrong)
@@ -207,7 +215,7 @@ static int texts_read(const struct kit_use *use, const struct cell_kit_argument 
 	for (size_t i = 0; i < mine->n_values; i++)
 		if (mine->values[i].parent == (size_t)(list - mine->values) + 1)
 			texts[n++] = mine->values[i].text;
-	if (n < argument->min || (argument->max && n > argument->max))
+	if (!is_in_range(argument, n))
 		return cell_macro_refuse(use->work, mine, list,
 					 "%s has %" PRId64
 					 " items, and may have at %s %" PRId64,
@@ -215,6 +223,18 @@ static int texts_read(const struct kit_use *use, const struct cell_kit_argument 
 					 n < argument->min ? "least" : "most",
 					 n < argument->min ? argument->min : argument->max);
 	*ret_texts = texts;
+	return 0;
+}
+
+static int content_read(const struct kit_use *use, const struct cell_kit_argument *argument,
+			const struct macro_value *value, struct cell_file_argument *file)
+{
+	int r = cell_macro_read(use->work, use->mine, value, file);
+
+	if (r < 0)
+		return r;
+	if (!is_in_range(argument, (int64_t)file->n_bytes))
+		return refuse(use, argument, value, (int64_t)file->n_bytes);
 	return 0;
 }
 
@@ -234,6 +254,8 @@ static int argument_read(const struct kit_use *use, const struct cell_kit_argume
 	}
 	if (argument->kind == CELL_KIT_TEXTS)
 		return texts_read(use, argument, value, to);
+	if (argument->kind == CELL_KIT_FILE)
+		return content_read(use, argument, value, to);
 	if (!measure(argument, value, &number))
 		return refuse(use, argument, value, number);
 	switch (argument->kind) {
@@ -303,6 +325,8 @@ void kit_argument_put(struct cell_piece *piece, enum cell_kit_kind kind, const v
 		put_text(piece, *(const char *const *)value, kind == CELL_KIT_NAME);
 	} else if (kind == CELL_KIT_TEXTS) {
 		put_texts(piece, *(const char *const *const *)value);
+	} else if (kind == CELL_KIT_FILE) {
+		put_text(piece, ((const struct cell_file_argument *)value)->path, false);
 	} else if (kind == CELL_KIT_FLAG) {
 		cell_piece_put(piece, "%s", *(const bool *)value ? "true" : "false");
 	} else {

@@ -91,6 +91,7 @@ static const char *kind_name(enum macro_value_kind kind)
 	case MACRO_VALUE_KIND_FLOAT: return "a number";
 	case MACRO_VALUE_KIND_NULL: return "null";
 	case MACRO_VALUE_KIND_TOKENS: return "an expression";
+	case MACRO_VALUE_KIND_FILE: return "a path in quotes";
 	case MACRO_VALUE_KIND_ANY: break;
 	}
 	return "a value";
@@ -248,6 +249,7 @@ static void check_arguments(struct cell_macro_work *work, const struct cell_macr
 		if (value->parent > i ||
 		    (value->parent &&
 		     attribute->values[value->parent - 1].kind != MACRO_VALUE_KIND_LIST &&
+		     attribute->values[value->parent - 1].kind != MACRO_VALUE_KIND_FILE &&
 		     attribute->values[value->parent - 1].kind != MACRO_VALUE_KIND_RECORD)) {
 			(void)cell_macro_refuse(work, attribute, NULL,
 						"the request's arguments are not a table");

@@ -1,7 +1,9 @@
 #include "expansion.h"
 #include "scratch.h"
 
+#include "cellc/expand/file_argument.h"
 #include "cellc/source/unit.h"
+#include "provider/macro_work.h"
 
 #include <cell/cell.h>
 
@@ -233,6 +235,52 @@ static bool is_of(const struct cell_macro_provider *provider, const struct decla
 	return false;
 }
 
+/* Whether MACRO takes a file for VALUE. POSITION counts the values without a name. */
+static bool takes_file(const struct cell_macro *macro, const struct macro_value *value,
+		       size_t position)
+{
+	for (size_t i = 0; macro->arguments && macro->arguments[i].name; i++)
+		if (*value->name ? strcmp(macro->arguments[i].name, value->name) == 0
+				 : i == position)
+			return macro->arguments[i].kind == MACRO_VALUE_KIND_FILE;
+	return false;
+}
+
+static void files_mark(const struct cell_macro_provider *provider,
+		       struct macro_attribute *attribute)
+{
+	const struct cell_macro *macro = macro_of(provider, attribute);
+
+	for (size_t i = 0, position = 0; macro && i < attribute->n_values; i++) {
+		struct macro_value *value = (struct macro_value *)&attribute->values[i];
+
+		if (value->parent)
+			continue;
+		if (value->kind == MACRO_VALUE_KIND_STRING && takes_file(macro, value, position))
+			value->kind = MACRO_VALUE_KIND_FILE;
+		position += !*value->name;
+	}
+}
+
+static void files_read(const struct expansion_provider *providers,
+		       struct declaration *declaration, struct cell_arena *arena,
+		       struct diag *diag)
+{
+	struct file_arguments files = { 0 };
+
+	for (size_t i = 0; i < declaration->request.n_attributes; i++) {
+		struct macro_attribute *attribute =
+			(struct macro_attribute *)&declaration->request.attributes[i];
+
+		for (const struct expansion_provider *by = providers; by->provider; by++)
+			files_mark(by->provider, attribute);
+		ck_assert_int_eq(file_arguments_read(&files, attribute,
+						     declaration->attributes[attribute->id - 1],
+						     ".", arena, diag),
+				 0);
+	}
+}
+
 /* False if it refused. */
 static bool expand_by(struct sink *sink, struct cell_call *call,
 		      const struct expansion_provider *by, struct declaration *declaration,
@@ -408,6 +456,7 @@ void expansion_make_by(struct expansion_result *ret, const struct expansion_prov
 			declaration->request.kept = &kept;
 			declaration->request.n_kept = 1;
 		}
+		files_read(providers, declaration, &arena, diag);
 		expand(&sink, call, providers, declaration);
 	}
 	copy_until(&sink, unit.len);

@@ -1,6 +1,7 @@
 /*
  * What a provider makes of a source, in one process: preprocessed by gcc, parsed by
- * libclang, planned and expanded in place. For tests of providers.
+ * libclang, planned and expanded in place. For tests of providers. Files that attributes name
+ * are read from the current folder.
  */
 #pragma once
 

@@ -267,7 +267,8 @@ void unit_cache_store(const struct unit_cache *cache, const struct expansion *ex
 	const uint8_t *bytes;
 	size_t len;
 
-	if (!cache->file.folder || !library || expansion->is_degraded)
+	if (!cache->file.folder || !library || expansion->is_degraded ||
+	    expansion->has_file_arguments)
 		return;
 	entry.libclang = file_stamp_of(library);
 	if (entry.basis.asks)

@@ -95,6 +95,14 @@ static void take_states(const struct work *w, const struct item *item,
 	if (item->plan.n_wants)
 		*must_add(w->arena, *ret_states, *ret_n) =
 			(struct lock_state){ FEATURES, lookup_features(w) };
+	for (size_t i = 0; i < item->prepared.files.n; i++) {
+		const struct file_argument *file = &item->prepared.files.list[i];
+
+		*must_add(w->arena, *ret_states, *ret_n) = (struct lock_state){
+			.id = must_printf(w->arena, FILE_STATE "%s", file->name),
+			.digest = file->hash,
+		};
+	}
 	queries_add_states(w, item, ret_states, ret_n);
 	if (*ret_n)
 		qsort(*ret_states, *ret_n, sizeof **ret_states, states_order);

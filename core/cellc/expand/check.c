@@ -19,11 +19,12 @@ static const char *const kind_names[] = {
 	[MACRO_VALUE_KIND_FLOAT] = "a number",
 	[MACRO_VALUE_KIND_NULL] = "null",
 	[MACRO_VALUE_KIND_TOKENS] = "an expression",
+	[MACRO_VALUE_KIND_FILE] = "a path in quotes",
 };
 
 static const char *kind_name(enum macro_value_kind kind)
 {
-	return (unsigned)kind <= MACRO_VALUE_KIND_TOKENS ? kind_names[kind] : "something";
+	return (unsigned)kind <= MACRO_VALUE_KIND_FILE ? kind_names[kind] : "something";
 }
 
 const char *check_place_name(enum macro_place place)
@@ -169,6 +170,10 @@ static bool is_kind(struct macro_value *value, enum macro_value_kind wanted)
 	if (wanted == MACRO_VALUE_KIND_BOOL && value->kind == MACRO_VALUE_KIND_INTEGER &&
 	    (value->integer == 0 || value->integer == 1)) {
 		value->kind = MACRO_VALUE_KIND_BOOL;
+		return true;
+	}
+	if (wanted == MACRO_VALUE_KIND_FILE && value->kind == MACRO_VALUE_KIND_STRING) {
+		value->kind = MACRO_VALUE_KIND_FILE;
 		return true;
 	}
 	if (wanted == MACRO_VALUE_KIND_FLOAT)

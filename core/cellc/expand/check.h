@@ -26,8 +26,8 @@ const struct macro_macro_description *check_find(const struct signatures *signat
 
 /*
  * Check ATTRIBUTE, which stands on PLACE. VALUES is a copy of its n_values values, where 0
- * and 1 become booleans where the macro wants one, and a raw argument tokens. What is wrong
- * is said. Returns 0 or -EINVAL.
+ * and 1 become booleans where the macro wants one, a path a file, and a raw argument tokens.
+ * Mistakes are reported. Returns 0 or -EINVAL.
  */
 int check_attribute(const struct signatures *signatures, const struct attribute *attribute,
 		    enum macro_place place, struct macro_value *values, struct diag *diag);

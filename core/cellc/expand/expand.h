@@ -91,6 +91,7 @@ struct expansion {
 	const char **link;               /* "-lm" */
 	size_t n_link;
 	bool is_degraded;                      /* incomplete: do not store it */
+	bool has_file_arguments;               /* BASIS does not cover those */
 	const struct expansion_origin *origin; /* for expand_provision() */
 	struct expansion_basis basis;
 };

@@ -21,6 +21,8 @@
 #define FEATURES "cellc:features"
 /* Prefix of those, and of the tables that a query reads. No lock has their digests. */
 #define OWN_STATE "cellc:"
+/* Prefix of the files that attributes name. The lock has their hashes, for review. */
+#define FILE_STATE OWN_STATE "file:"
 /* The digest of something that does not exist, such as a table not yet created. */
 #define ABSENT "0000000000000000000000000000000000000000000000000000000000000000"
 

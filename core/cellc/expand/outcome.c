@@ -67,6 +67,8 @@ static void collect_depends(struct work *w, struct expansion *e)
 	for (size_t i = 0; i < w->n_items; i++) {
 		const struct item *item = &w->items[i];
 
+		for (size_t k = 0; k < item->prepared.files.n; k++)
+			depend(w, e, item->prepared.files.list[k].path);
 		if (item->is_degraded)
 			continue;
 		for (size_t k = 0; k < item->prepared.n_namespaces; k++)
@@ -261,6 +263,7 @@ void outcome_collect(struct work *w, struct expansion *e)
 		strings_unite(w->arena, (const char *const **)&e->link, &e->n_link,
 			      item->answer.plan.link, item->answer.plan.n_link);
 		e->is_degraded = e->is_degraded || item->is_degraded;
+		e->has_file_arguments = e->has_file_arguments || item->prepared.files.n > 0;
 	}
 	e->declared = declared;
 	e->sites = sites;
@@ -295,7 +298,8 @@ static void update_providers(const struct work *w, const struct item *item,
 			*must_add(w->arena, provider->confirmed, provider->n_confirmed) =
 				item->question;
 		for (size_t k = 0; k < item->n_states; k++)
-			if (!starts_with(item->states[k].id, OWN_STATE))
+			if (!starts_with(item->states[k].id, OWN_STATE) ||
+			    starts_with(item->states[k].id, FILE_STATE))
 				*must_add(w->arena, provider->states, provider->n_states) =
 					item->states[k];
 		if (item->is_new) {

@@ -340,6 +340,20 @@ static void rewrite_request(const struct preparing *p, struct macro_plan_request
 	request->n_order = strings_count(p->project->order);
 }
 
+static void read_files(struct preparing *p, struct prepared *ret)
+{
+	size_t n = ret->request.n_attributes;
+	struct macro_attribute *attributes = must_new(p->arena, struct macro_attribute, n);
+
+	for (size_t i = 0; i < n; i++) {
+		attributes[i] = ret->request.attributes[i];
+		if (file_arguments_read(&ret->files, &attributes[i], source_of(p, attributes[i].id),
+					p->project->root, p->arena, p->diag) < 0)
+			p->err = -EINVAL;
+	}
+	ret->request.attributes = attributes;
+}
+
 static int namespaces_order(const void *a, const void *b)
 {
 	return strcmp((*(struct provider *const *)a)->ns, (*(struct provider *const *)b)->ns);
@@ -385,6 +399,7 @@ int request_prepare(struct prepared *ret, bool *ret_any,
 	p.check.request = &declaration->request;
 	check_all(&p);
 	rewrite_request(&p, &ret->request);
+	read_files(&p, ret);
 	collect_namespaces(&p, ret);
 	*ret_any = ret->request.n_attributes > 0;
 	return p.err;

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "file_argument.h"
 #include "providers.h"
 #include "../source/unit.h"
 
@@ -16,6 +17,7 @@ struct prepared {
 	struct provider **namespaces; /* of its attributes, sorted by name */
 	size_t n_namespaces;
 	struct kept_origin kept_from;
+	struct file_arguments files; /* that its attributes name */
 };
 
 /*

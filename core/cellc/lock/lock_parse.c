@@ -43,6 +43,7 @@ const char *const lock_kinds[] = {
 	[MACRO_VALUE_KIND_FLOAT] = "float",
 	[MACRO_VALUE_KIND_NULL] = "null",
 	[MACRO_VALUE_KIND_TOKENS] = "tokens",
+	[MACRO_VALUE_KIND_FILE] = "file",
 	NULL,
 };
 

@@ -36,7 +36,7 @@ static void put_strings(struct strbuf *out, const char *before, const char *cons
 
 static const char *kind_name(enum macro_value_kind kind)
 {
-	return (unsigned)kind <= MACRO_VALUE_KIND_TOKENS ? lock_kinds[kind] : lock_kinds[0];
+	return (unsigned)kind <= MACRO_VALUE_KIND_FILE ? lock_kinds[kind] : lock_kinds[0];
 }
 
 static void put_argument(struct strbuf *out, const struct macro_argument *argument)

@@ -58,6 +58,13 @@ struct cell_pattern {
 	bool has_placeholder;
 };
 
+/* A file of the project, which cellc has read. */
+struct cell_file_argument {
+	const char *path;     /* as the user wrote it; NULL if the argument was left out */
+	const uint8_t *bytes; /* as they were saved, with a NUL behind them */
+	size_t n_bytes;
+};
+
 /* What the user writes, and the member that gets it. */
 enum cell_kit_kind {
 	CELL_KIT_TEXT,         /* "text": const char *, NULL if left out */
@@ -69,7 +76,8 @@ enum cell_kit_kind {
 	CELL_KIT_SIZE,         /* "64K": int64_t, in bytes */
 	CELL_KIT_PATTERN,      /* "job-{id}": struct cell_pattern */
 	CELL_KIT_SHARE,        /* 0.1, from 0 to 1: int64_t, in billionths */
-	CELL_KIT_TEXTS         /* ["a", "b"]: const char *const *, ended by NULL; or NULL */
+	CELL_KIT_TEXTS,        /* ["a", "b"]: const char *const *, ended by NULL; or NULL */
+	CELL_KIT_FILE          /* "welcome.txt": struct cell_file_argument */
 };
 
 struct cell_kit_argument {
@@ -174,6 +182,12 @@ bool cell_macro_is_first(const struct cell_macro_work *work,
 const struct macro_type *cell_macro_pointee(const struct cell_macro_work *work, size_t i);
 /* Whether parameter I points to something that is not const. */
 bool cell_macro_is_output(const struct cell_macro_work *work, size_t i);
+/*
+ * The file that VALUE names. That is a value of MINE, of the kind MACRO_VALUE_KIND_FILE. The
+ * file lives as long as WORK. Returns 0, or negative after it has refused MINE.
+ */
+int cell_macro_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const struct macro_value *value, struct cell_file_argument *ret_file);
 
 #ifdef __cplusplus
 }

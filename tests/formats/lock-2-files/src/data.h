@@ -1,0 +1,1 @@
+[[embed::file(data, "a.txt")]];
