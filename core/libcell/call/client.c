@@ -8,6 +8,8 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/lend.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/raw.h>
@@ -366,6 +368,38 @@ int pending_wait(struct pending *pending)
 
 /* --- frames for us ------------------------------------------------------------------- */
 
+/* The descriptor that FRAME announces. A lent file counts as an empty payload. */
+static __attribute__((noinline)) struct cell_payload *take_memfd(struct pending *pending,
+								 const struct frame *frame,
+								 struct cell_error *err)
+{
+	struct connection *conn = pending->conn;
+	struct cell_payload *payload;
+	struct waiting_payload taken;
+
+	if (!(pending->method->flags & METHOD_BORROWS_FILE))
+		return connection_take_payload(conn, frame, conn->rt->payload_max, err);
+	if (connection_take_descriptor(conn, frame, &taken, err) < 0)
+		return NULL;
+	payload = payload_of_descriptor(taken.fd, 0);
+	fd_close(&taken.fd);
+	if (!payload)
+		(void)cell_fail(err, CELL_RESOURCE_EXHAUSTED, "no room for a lent file");
+	return payload;
+}
+
+/* Nobody waits for FRAME. Its descriptor must not keep one of the connection's places. */
+static __attribute__((noinline)) int drop_memfd(struct connection *conn,
+						const struct frame *frame,
+						struct cell_error *err)
+{
+	struct waiting_payload taken = { .fd = -1 };
+	int r = connection_take_descriptor(conn, frame, &taken, err);
+
+	fd_close(&taken.fd);
+	return r;
+}
+
 static int take_reply(struct pending *pending, const struct frame *frame, const uint8_t *body,
 		      struct cell_error *err)
 {
@@ -377,7 +411,7 @@ static int take_reply(struct pending *pending, const struct frame *frame, const 
 		r = connection_assemble_payload(conn, &pending->assembly, frame, body,
 						conn->rt->payload_max, &payload, err);
 	} else if (frame->flags & FRAME_FLAG_MEMFD) {
-		payload = connection_take_payload(conn, frame, conn->rt->payload_max, err);
+		payload = take_memfd(pending, frame, err);
 		r = payload ? 0 : err->code;
 	} else {
 		r = connection_take_body(conn, &pending->assembly, frame, body, conn->message_max,
@@ -535,6 +569,8 @@ int client_frame(struct connection *conn, const struct frame *frame, const uint8
 			return cell_fail(err, -EPROTO, "%s for call %" PRIu64 ", which was never made",
 					 frame_kind_name(frame->kind), frame->call_id);
 		conn->rt->stats.late++; /* timed out, or cancelled, meanwhile */
+		if (frame->flags & FRAME_FLAG_MEMFD && conn->carrier.kind == CARRIER_RING)
+			return drop_memfd(conn, frame, err);
 		return 0;
 	}
 	switch (frame->kind) {

@@ -115,6 +115,16 @@ void payload_unlist(struct list *node)
 	cell_payload_free(list_entry(node, struct cell_payload, in_root));
 }
 
+int payload_unlist_descriptor(struct list *node)
+{
+	struct cell_payload *payload = list_entry(node, struct cell_payload, in_root);
+	const int fd = payload->fd;
+
+	payload->fd = -1;
+	cell_payload_free(payload);
+	return fd;
+}
+
 struct cell_payload *cell_payload_new(struct cell_call *call, size_t size)
 {
 	struct call_root *root = call->root;
@@ -189,7 +199,7 @@ void payload_unref(struct cell_payload *payload)
 		return;
 	if (payload->map)
 		(void)munmap(payload->map, payload->size);
-	(void)close(payload->fd);
+	fd_close(&payload->fd);
 	free(payload);
 }
 

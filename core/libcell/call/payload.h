@@ -10,6 +10,8 @@ void payload_unref(struct cell_payload *payload);
 /* PAYLOAD ends with ROOT. */
 void payload_list(struct call_root *root, struct cell_payload *payload);
 void payload_unlist(struct list *node);
+/* The same, but the caller gets its descriptor. */
+int payload_unlist_descriptor(struct list *node);
 
 /*
  * A payload is sent as a message whose field 1 is its bytes: 0 if TYPE is one, else
