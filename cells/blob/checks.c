@@ -44,6 +44,8 @@ static void health_check(struct cell_call *call, void *userdata)
 				single_remedy(blob));
 	else if (blob->n_programs)
 		(void)disk_check_room(blob, BLOCK_BYTES, &why);
+	if (!why.code)
+		why = blob->web.variants.trouble;
 	cell_set_health(call, why.text);
 }
 

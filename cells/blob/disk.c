@@ -1,5 +1,7 @@
 #include "disk.h"
 
+#include "web/variant_file.h"
+
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -169,6 +171,7 @@ int disk_remove(struct blob *blob, struct cell_call *call, const char *id)
 	char path[PATH_MAX];
 	int r;
 
+	variant_files_remove(blob, call, id);
 	r = cell_offload(call, file_remove, disk_path(blob, id, "", path));
 	if (r == 0)
 		r = cell_offload(call, file_remove,

@@ -28,6 +28,12 @@ static const struct function {
 	{ "open",
 	  "const char *name, uint64_t offset, uint64_t length,\n\tstruct cell_blob_reader **ret_reader",
 	  "name, offset, length, ret_reader" },
+	{ "url",
+	  "const char *name, const struct cell_blob_url_options *options, const char **ret_url",
+	  "name, options, ret_url" },
+	{ "upload_url",
+	  "const char *name, const struct cell_blob_url_options *options, const char **ret_url",
+	  "name, options, ret_url" },
 	{ 0 },
 };
 

@@ -25,6 +25,9 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 	err = cell_serve(call, &blob_peer_service, &blob_peer_rpc, blob);
 	if (err)
 		return err;
+	err = web_serve(blob, call);
+	if (err)
+		return err;
 	return cell_provide_kit(call, &blob_kit, NULL);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "blob_peer.cell.h"
+#include "web/web.h"
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
@@ -25,6 +26,8 @@ struct blob {
 	unsigned n_uploads;
 	struct list fetches;
 	struct condition fetched;
+
+	struct web web;
 
 	/* upkeep.c */
 	struct cell_event has_work;

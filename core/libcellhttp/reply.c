@@ -28,7 +28,7 @@ const char *reply_title(unsigned status)
 		{ 429, "Too Many Requests" }, { 431, "Request Header Fields Too Large" },
 		{ 500, "Internal Server Error" }, { 501, "Not Implemented" },
 		{ 502, "Bad Gateway" }, { 503, "Service Unavailable" },
-		{ 504, "Gateway Timeout" },
+		{ 504, "Gateway Timeout" }, { 507, "Insufficient Storage" },
 	};
 	/* clang-format on */
 

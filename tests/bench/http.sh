@@ -106,27 +106,10 @@ h2o_tls_run() {
 }
 
 nginx_run() {
-	cat >nginx.conf <<-CONF
-		daemon off;
-		pid nginx.pid;
-		events {}
-		http {
-			$(printf '%s_temp_path nginx.temp; ' client_body proxy fastcgi uwsgi scgi)
-			access_log off;
-			keepalive_requests 1000000000;
-			sendfile on;
-			tcp_nopush on;
-			open_file_cache max=16;
-			open_file_cache_valid 1s;
-			server {
-				listen $1;
-				root $dir/bench/web;
-				location = /small { sendfile off; }
-				location /echo/ { default_type application/json; return 200 '$(<get.reply)'; }
-			}
-		}
-	CONF
-	exec nginx -e stderr -p "$work" -c nginx.conf
+	nginx_exec "listen $1;
+		root $dir/bench/web;
+		location = /small { sendfile off; }
+		location /echo/ { default_type application/json; return 200 '$(<get.reply)'; }"
 }
 
 # cell_address SCHEME

@@ -312,6 +312,10 @@ bench-conduit: $(BENCH_CONDUIT)
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
 
+.PHONY: bench-blob
+bench-blob: all
+	O=$(O) tests/bench/blob.sh
+
 bench-guards: $(BENCH_CONDUIT)
 	O=$(O) tests/bench/guards.sh
 
@@ -369,6 +373,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
+	O=$(O) tests/bench/blob.sh -n 1 -t 1 1M
 	O=$(O) tests/bench/logins.sh -n 1
 	O=$(O) tests/bench/guards.sh -n 1
 	O=$(O) tests/bench/cache.sh -q

@@ -1,4 +1,4 @@
-# Starts and measures the servers of http.sh, conduit.sh and app.sh.
+# Starts and measures the servers of http.sh, blob.sh, conduit.sh and app.sh.
 # shellcheck disable=SC2034 # they use the variables
 
 declare -gA pids=() urls=()
@@ -11,6 +11,26 @@ peer_start() {
 	pids[$1]=$! urls[$1]=http://127.0.0.1:$port
 	until_so 30 grep -q " 0100007F:$(printf %04X "$port") 00000000:0000 0A " /proc/net/tcp ||
 		die "$1 does not listen: $(tail -n 3 "$1.log")"
+}
+
+# nginx_exec DIRECTIVES: become nginx with one such server, in the current folder
+nginx_exec() {
+	cat >nginx.conf <<-CONF
+		daemon off;
+		pid nginx.pid;
+		events {}
+		http {
+			$(printf '%s_temp_path nginx.temp; ' client_body proxy fastcgi uwsgi scgi)
+			access_log off;
+			keepalive_requests 1000000000;
+			sendfile on;
+			tcp_nopush on;
+			open_file_cache max=16;
+			open_file_cache_valid 1s;
+			server { $1 }
+		}
+	CONF
+	exec nginx -e stderr -p "$PWD" -c nginx.conf
 }
 
 # family PID: it and all its descendants

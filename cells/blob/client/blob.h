@@ -29,6 +29,17 @@ struct cell_blob_page {
 	const char *next; /* `after` for the next page; "" = this is the last one */
 };
 
+/* For NAME_url() and NAME_upload_url(): see blob-addresses(7). Each member may be 0. */
+struct cell_blob_url_options {
+	uint32_t expires_s;  /* default: an hour */
+	const char *save_as; /* browsers save the download under this name */
+	/* Limits of an upload. */
+	const char *type;
+	uint64_t max_bytes;
+	const char *sha256;
+	const void *reserved[4];
+};
+
 /* Both end with their call. An object that was not finished is not stored. */
 struct cell_blob_writer;
 struct cell_blob_reader;
@@ -89,6 +100,24 @@ int cell_blob_create(struct cell_call *call, const struct cell_blob_bucket *buck
 int cell_blob_open(struct cell_call *call, const struct cell_blob_bucket *bucket,
 		   const char *name, uint64_t offset, uint64_t length,
 		   struct cell_blob_reader **ret_reader);
+int cell_blob_url(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		  const char *name, const struct cell_blob_url_options *options,
+		  const char **ret_url);
+int cell_blob_upload_url(struct cell_call *call, const struct cell_blob_bucket *bucket,
+			 const char *name, const struct cell_blob_url_options *options,
+			 const char **ret_url);
+
+/* Of image::variant. Static. */
+struct cell_blob_variant {
+	const struct cell_blob_bucket *bucket;
+	const char *name, *recipe;
+};
+
+int cell_blob_variant_url(struct cell_call *call, const struct cell_blob_variant *variant,
+			  const char *name, const struct cell_blob_url_options *options,
+			  const char **ret_url);
+int cell_blob_variant_get(struct cell_call *call, const struct cell_blob_variant *variant,
+			  const char *name, struct cell_blob *ret_object);
 
 #ifdef __cplusplus
 }

@@ -50,11 +50,9 @@ static int relay(struct cell_call *call, struct exchange *exchange, const struct
 		     : http_folders_read_end(&cursor);
 }
 
-static int reply(struct cell_call *call, struct exchange *exchange, const struct route *route,
-		 const struct found *found)
+struct answer files_answer(struct cell_call *call, struct exchange *exchange,
+			   const char *etag, int64_t modified_s, uint64_t size)
 {
-	const struct copy *copy = found->copy;
-	const uint64_t size = copy->file.size_bytes;
 	const struct conditions asked = {
 		exchange_header(exchange, "if-match"),
 		exchange_header(exchange, "if-none-match"),
@@ -64,22 +62,30 @@ static int reply(struct cell_call *call, struct exchange *exchange, const struct
 		time_of(exchange, "if-unmodified-since"),
 		time_of(exchange, "if-range"),
 	};
-	const struct answer answer =
-		answer_choose(&asked, copy->etag, copy->file.modified_ns / 1000000000, size);
+	const struct answer answer = answer_choose(&asked, etag, modified_s, size);
+
+	exchange_add_header(exchange, "etag", etag);
+	exchange_add_header(exchange, "accept-ranges", "bytes");
+	exchange_add_header(exchange, "x-content-type-options", "nosniff");
+	if (answer.status == 206)
+		exchange_add_header(exchange, "content-range",
+				    FORMAT("bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64,
+					   answer.offset, answer.offset + answer.len - 1, size));
+	if (answer.status == 416)
+		exchange_add_header(exchange, "content-range", FORMAT("bytes */%" PRIu64, size));
+	return answer;
+}
+
+static int reply(struct cell_call *call, struct exchange *exchange, const struct route *route,
+		 const struct found *found)
+{
+	const struct copy *copy = found->copy;
+	const struct answer answer = files_answer(call, exchange, copy->etag, copy->file.modified_ns / 1000000000, copy->file.size_bytes);
 	const char *const headers[][2] = {
-		{ "etag", copy->etag },
 		{ "last-modified", copy->date },
 		{ "cache-control", "no-cache" },
 		{ "vary", "accept-encoding" },
-		{ "accept-ranges", "bytes" },
-		{ "x-content-type-options", "nosniff" },
 		{ "content-encoding", answer.status < 300 ? found->coding : NULL },
-		{ "content-range",
-		  answer.status == 206
-			  ? FORMAT("bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, answer.offset,
-				   answer.offset + answer.len - 1, size)
-		  : answer.status == 416 ? FORMAT("bytes */%" PRIu64, size)
-					 : NULL },
 	};
 	int r = 0;
 

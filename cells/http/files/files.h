@@ -1,6 +1,7 @@
 /* Static files. */
 #pragma once
 
+#include "answer.h"
 #include "copies.h"
 
 struct exchange;
@@ -13,3 +14,7 @@ void files_serve(struct cell_call *call, struct exchange *exchange, const struct
  */
 bool files_serve_challenge(struct cell_call *call, struct exchange *exchange,
 			   const char *state);
+
+/* Choose the answer by the request's conditions and range, and add its headers. ETAG must last. */
+struct answer files_answer(struct cell_call *call, struct exchange *exchange,
+			   const char *etag, int64_t modified_s, uint64_t size);

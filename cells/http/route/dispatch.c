@@ -1,5 +1,6 @@
 #include "dispatch.h"
 
+#include "../blobs/blobs.h"
 #include "../door.h"
 #include "../files/files.h"
 #include "../grpc/grpc.h"
@@ -197,6 +198,11 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 	if ((exchange->path[1] == '.' && front_serve(call, exchange, door)) ||
 	    (door->table->n_hosts && front_redirect(call, exchange, door))) {
 		figures_end(door->figures, began_ns, 0);
+		return;
+	}
+	if (exchange->path[1] == '.' && blobs_serve(call, exchange, &door->loans)) {
+		figures_end(door->figures, began_ns,
+			    exchange_status(exchange) >= 500 ? CELL_INTERNAL : 0);
 		return;
 	}
 	/* The first guard may have come a moment ago. */

@@ -1,0 +1,191 @@
+#include "variant.h"
+
+#include "../digest.h"
+#include "../state.h"
+#include "image.cell.h"
+#include "variant_file.h"
+
+#include <cell/extend.h>
+#include <cell/internal/condition.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/optional.h>
+#include <cell/internal/path.h>
+#include <cell/internal/strbuf.h>
+#include <string.h>
+
+#define CONVERSIONS_MAX   256
+#define CONVERSION_MS     120000
+#define VARIANT_MAX_BYTES (65 << 20) /* a PNG of the largest size that does not compress */
+
+struct conversion {
+	struct list node;
+	struct condition ended;
+	struct blob *blob;
+	const struct blob_permit *permit;
+	const struct blob_content *original;
+	const char *path;
+	const char
+		*refusal_path; /* says why the original gives no image, so it is tried once */
+	struct image_convert_stream stream;
+	int send_error;
+};
+
+static int piece_send(void *userdata, struct cell_bytes bytes)
+{
+	struct conversion *conversion = userdata;
+	const struct image_original piece = { .content = bytes.at, .n_content = bytes.len };
+
+	conversion->send_error = image_convert_send(&conversion->stream, &piece);
+	return conversion->send_error;
+}
+
+/* Returns only the errors of reading. Those of the stream come with its end. */
+static int original_send(struct cell_call *call, struct conversion *conversion)
+{
+	const struct blob_permit *permit = conversion->permit;
+	const struct image_original head = {
+		.bucket = cell_arena_printf(cell_arena(call), "%s/%s", permit->key->program,
+					    permit->key->bucket),
+		.variant = permit->variant,
+		.recipe = permit->recipe,
+		.size_bytes = conversion->original->size_bytes,
+	};
+	int r;
+
+	if (image_convert_send(&conversion->stream, &head) < 0)
+		return 0;
+	r = content_read(conversion->blob, call, conversion->original, 0, 0,
+			 (struct content_sink){ .take = piece_send, .userdata = conversion });
+	(void)image_convert_close_send(&conversion->stream);
+	return conversion->send_error ? 0 : r;
+}
+
+static int text_put(struct cell_call *call, const char *path, const struct strbuf *text)
+{
+	if (text->failed)
+		return no_memory(cell_error_slot(call), "a variant");
+	return variant_file_put(call, path,
+				(struct cell_bytes){ .at = (const uint8_t *)text->text,
+						     .len = text->len });
+}
+
+/* Keep the image, or the reason why there is none. */
+static int result_keep(struct cell_call *call, struct conversion *conversion)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct strbuf file = strbuf_new(&arena);
+	char hex[SHA256_LEN + 1];
+	struct sha256_ctx hash;
+	const struct image_piece *piece;
+	int r;
+
+	sha256_init(&hash);
+	while ((piece = image_convert_recv(&conversion->stream))) {
+		if (file.len > VARIANT_MAX_BYTES)
+			return cell_refuse(call, CELL_INTERNAL, "the variant is too large");
+		strbuf_add(&file, (const char *)piece->content, piece->n_content);
+		sha256_update(&hash, piece->n_content, piece->content);
+	}
+	r = image_convert_close(&conversion->stream);
+	if (r == CELL_INVALID_ARGUMENT) {
+		strbuf_put(&file, "%s", cell_error(call)->text);
+		return text_put(call, conversion->refusal_path, &file);
+	}
+	if (r < 0)
+		return r;
+	digest_finish(&hash, hex);
+	strbuf_add(&file, hex, SHA256_LEN);
+	return text_put(call, conversion->path, &file);
+}
+
+static int convert(struct cell_call *call, void *userdata)
+{
+	struct conversion *conversion = userdata;
+	struct cell_error *trouble = &conversion->blob->web.variants.trouble;
+	const char *name = conversion->permit->variant;
+	int r;
+
+	call = cell_within_ms(call, CONVERSION_MS);
+	conversion->stream = image_convert_open(call);
+	r = original_send(call, conversion);
+	if (r < 0)
+		return r;
+	r = result_keep(call, conversion);
+	*trouble = (struct cell_error){ 0 };
+	if (r == 0)
+		return 0;
+	if (r == CELL_NOT_FOUND)
+		(void)cell_fail(trouble, r, "the variant %.40s needs the cell image; %s",
+				name, optional_advice_for_cell("image"));
+	else
+		(void)cell_fail(trouble, r, "cannot make the variant %.40s: %s", name,
+				cell_error(call)->text);
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", trouble->text);
+}
+
+/* Run CONVERSION, or wait for an equal one. */
+static int convert_once(struct cell_call *call, struct conversion *conversion)
+{
+	struct variants *variants = &conversion->blob->web.variants;
+	struct conversion *other;
+	int r;
+
+	list_walk(other, &variants->conversions, struct conversion, node)
+		if (strcmp(other->path, conversion->path) == 0)
+			return condition_wait(&other->ended, call);
+	if (variants->n_conversions == CONVERSIONS_MAX)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%d variants wait to be made",
+				   CONVERSIONS_MAX);
+	list_append(&variants->conversions, &conversion->node);
+	variants->n_conversions++;
+	/* It goes on for the others if this caller leaves. */
+	r = cell_call_apart(call, convert, conversion);
+	variants->n_conversions--;
+	list_unlink(&conversion->node);
+	condition_wake(&conversion->ended);
+	return r;
+}
+
+enum { VARIANT_ABSENT = 1 };
+
+static int kept_find(struct cell_call *call, const struct conversion *conversion,
+		     struct blob_object *object)
+{
+	char *reason;
+	size_t len;
+
+	if (variant_file_describe(call, conversion->path, object))
+		return 0;
+	if (path_read(conversion->refusal_path, CELL_ERROR_TEXT_MAX, cell_arena(call),
+		      &reason, &len, NULL) == 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", reason);
+	return VARIANT_ABSENT;
+}
+
+int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
+		 struct blob_object *object, const char **ret_path)
+{
+	struct conversion conversion = { .blob = blob,
+					 .permit = permit,
+					 .original = object->content };
+	int r;
+
+	object->type = cell_arena_printf(cell_arena(call), "image/%s",
+					 strchr(permit->recipe, '.') + 1);
+	conversion.path = variant_path(blob, call, object->content->id, permit->recipe);
+	if (conversion.path)
+		conversion.refusal_path =
+			cell_arena_printf(cell_arena(call), "%s.refused", conversion.path);
+	if (!object->type || !conversion.refusal_path)
+		return no_memory(cell_error_slot(call), "a variant");
+	r = kept_find(call, &conversion, object);
+	if (r == VARIANT_ABSENT)
+		r = convert_once(call, &conversion) ?: kept_find(call, &conversion, object);
+	if (r == VARIANT_ABSENT)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the variant %.40s was not made; run `cell health blob`",
+				   permit->variant);
+	if (r == 0)
+		*ret_path = conversion.path;
+	return r;
+}

@@ -1,0 +1,34 @@
+/*
+ * This node's cache of variants: STATE/variants/ID/RECIPE, where ID is the original's
+ * content. A file has the image, and then its SHA-256 as text. Nothing else depends on these
+ * files.
+ */
+#pragma once
+
+#include "../layout.h"
+
+/* Whether RECIPE is fit to be the name of such a file. */
+bool variant_recipe_is_valid(const char *recipe);
+
+/* NULL without memory. */
+const char *variant_path(const struct blob *blob, struct cell_call *call, const char *id,
+			 const char *recipe);
+
+/* Set the size and the checksum of OBJECT, and count the file as used. False if it is
+ * missing. */
+bool variant_file_describe(struct cell_call *call, const char *path,
+			   struct blob_object *object);
+
+/* Make BYTES the file PATH. Waits. */
+int variant_file_put(struct cell_call *call, const char *path, struct cell_bytes bytes);
+
+/* The range is inside the image. Waits. */
+int variant_file_read(struct cell_call *call, const char *path, uint64_t offset,
+		      uint64_t length, struct content_sink sink);
+
+/* Remove all variants of the content ID. */
+void variant_files_remove(const struct blob *blob, struct cell_call *call, const char *id);
+
+/* A task for a struct blob. Once a day, it removes the files that nobody has used for 30
+ * days. */
+void variant_files_sweep(struct cell_call *call, void *blob);

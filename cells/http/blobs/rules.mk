@@ -1,0 +1,1 @@
+http_IMPURE += blobs/blobs blobs/download blobs/loans blobs/upload
