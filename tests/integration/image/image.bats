@@ -1,0 +1,116 @@
+#!/usr/bin/env bats
+# Variants of uploaded images. Pillow writes the originals, and reads the results.
+# shellcheck disable=SC2154 # the helpers set $dir and $url
+
+load "$CELL_TOP/tests/lib/http"
+
+pictures() { /usr/bin/python3 "$BATS_TEST_DIRNAME/pictures.py" "$@"; }
+album_run() { MANIFEST='[uses]\nblob = app\ncelldb = app macro' http_app album "$1"; }
+
+setup_file() {
+	! has_sanitizer || return 0
+	node_start
+	export dir core
+	album_run "$BATS_TEST_DIRNAME/album.c"
+	cd "$dir" || return
+	pictures
+}
+
+teardown_file() { node_stop; }
+
+setup() {
+	skip_if_sanitized
+	cd "$dir" || return
+}
+
+teardown() { [ -n "${BATS_TEST_COMPLETED:-}" ] || cell image --json; }
+
+# link KIND NAME
+link() { http_get "/links/$2" -f | jq -er ".$1"; }
+# put FILE [NAME]
+put() { http_get "$(link upload "${2:-$1}")" -fT "$1"; }
+# is VARIANT NAME DESCRIPTION: it stays in the file "got"
+is() {
+	http_get "$(link "$1" "$2")" -fo got
+	diff <(pictures got) - <<<"$3"
+}
+total() { cell image --json | jq "[.variants[].$1] | add"; }
+n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
+
+@test "each format gives a variant of the declared size, and none grows" {
+	for file in wide.{jpg,png,webp,gif} cmyk.jpg; do
+		put "$file"
+		is thumb "$file" 'WEBP 320x160 f00'
+	done
+	http_get /thumbs/cmyk.jpg | jq -r .data | base64 -d | cmp - got
+	[ "$(http_get "$(link icon wide.gif)" -o got -w '%{content_type}')" = image/png ]
+	put clear.png
+	is avatar clear.png 'JPEG 10x10 fff'
+	put deep.png
+	is thumb deep.png 'WEBP 10x10 000'
+}
+
+@test "a photo is turned upright, and loses its location" {
+	grep -q at-home turned.jpg
+	put turned.jpg
+	for case in 'thumb WEBP 320x640' 'avatar JPEG 64x64' 'icon PNG 15x30'; do
+		is "${case%% *}" turned.jpg "${case#* } 00f"
+		run -1 grep at-home got
+	done
+}
+
+@test "many requests at once make one variant, and it is kept" {
+	put wide.png wanted
+	before=$(total made)
+	path=$(link thumb wanted)
+	http_get "$path#[1-20]" -f --no-progress-meter --parallel --parallel-immediate -o 'copy#1'
+	cmp copy1 copy20
+	cell -q retire blob
+	http_get "$path" | cmp - copy1
+	[ "$(total made)" = $((before + 1)) ]
+}
+
+@test "other formats, damage and too many pixels are refused, each once" {
+	echo '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>' >drawing.png
+	: >empty
+	for case in 'wide.tiff not a JPEG' 'drawing.png not a JPEG' 'empty is empty' \
+		'cut.jpg is damaged' 'huge.png 20000 x 20000 pixels'; do
+		put "${case%% *}"
+		run -0 http_get "$(link thumb "${case%% *}")"
+		echo "$output"
+		[[ $output == *422*"${case#* }"* ]]
+	done
+	[ "$(http_code /thumbs/huge.png)" = 400 ]
+	[ "$(total refused)" = 5 ]
+	cell health blob
+}
+
+@test "a variant follows its original, and is collected with it" {
+	before=$(n_kept)
+	put wide.png changing
+	is icon changing 'PNG 60x30 f00'
+	put turned.jpg changing
+	is icon changing 'PNG 15x30 00f'
+	cell blob delete album/photos changing
+	[ "$(http_code "$(link icon changing)")" = 404 ]
+	cell blob collect
+	[ "$(n_kept)" = "$before" ]
+}
+
+@test "the health says when variants cannot be made" {
+	put wide.png waiting
+	cell -q disable image
+	[ "$(http_code "$(link thumb waiting)")" = 503 ]
+	run ! cell health blob
+	[[ $output == *'variant thumb'*image* ]]
+	cell -q enable image
+	is thumb waiting 'WEBP 320x160 f00'
+	cell health blob
+}
+
+@test "a variant follows its declaration" {
+	sed 's/width = 320/width = 100/' "$BATS_TEST_DIRNAME/album.c" >narrow.c
+	cell -q retire album
+	album_run "$dir/narrow.c"
+	is thumb wide.jpg 'WEBP 100x50 f00'
+}

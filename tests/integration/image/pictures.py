@@ -1,0 +1,47 @@
+"""Pillow writes the originals into the current folder, or describes the file that is named."""
+
+import struct
+import sys
+import zlib
+from pathlib import Path
+
+from PIL import ExifTags, Image, ImageCms
+
+
+def write_huge() -> None:
+    """Its header announces 400 million pixels, and its data is that of a small image."""
+    data = bytearray(Path("wide.png").read_bytes())
+    data[16:24] = struct.pack(">II", 20000, 20000)
+    data[29:33] = struct.pack(">I", zlib.crc32(data[12:29]))
+    Path("huge.png").write_bytes(data)
+
+
+def write_all() -> None:
+    wide = Image.new("RGB", (800, 400), "blue")
+    wide.paste("red", (0, 0, 400, 400))
+    for suffix in ("jpg", "png", "webp", "gif", "tiff"):
+        wide.save(f"wide.{suffix}")
+    wide.convert("CMYK").save("cmyk.jpg")
+    Image.new("LA", (10, 10)).save("clear.png")
+    Image.new("I;16", (10, 10), 0x20FF).save("deep.png")
+    exif = Image.Exif()
+    exif[ExifTags.Base.Orientation] = 8
+    exif[ExifTags.IFD.GPSInfo] = {ExifTags.GPS.GPSMapDatum: "at-home"}
+    profile = ImageCms.ImageCmsProfile(ImageCms.createProfile("sRGB")).tobytes()
+    wide.save("turned.jpg", exif=exif, icc_profile=profile)
+    Path("cut.jpg").write_bytes(Path("wide.jpg").read_bytes()[:2000])
+    write_huge()
+
+
+def describe(path: str) -> None:
+    """Print the format, the size, and the rounded colour of the top left corner."""
+    image = Image.open(path)
+    corner = image.convert("RGB").tobytes()[:3]
+    colour = "".join("f" if value > 127 else "0" for value in corner)
+    print(image.format, f"{image.width}x{image.height}", colour)
+
+
+if len(sys.argv) > 1:
+    describe(sys.argv[1])
+else:
+    write_all()
