@@ -10,6 +10,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
+#include <cell/permanent.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -260,6 +261,7 @@ static int deliver(struct cell_call *task, struct delivery *delivery, struct out
 	was_lost = cell_future_was_lost(&future);
 	outcome->was_interrupted = cell_future_was_cut(&future);
 	outcome->code = cell_future_take(&future, &reply, &outcome->was_sent);
+	outcome->is_permanent = cell_error_is_permanent(call, outcome->code);
 	outcome->output = reply.bytes;
 	outcome->n_output = reply.len;
 	if (future.err)

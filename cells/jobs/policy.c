@@ -263,7 +263,7 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	if (outcome->n_steps > run->n_steps || !run->attempts)
 		run->attempts = 1;
 	run->n_steps = outcome->n_steps;
-	if (run->attempts <= policy->retries)
+	if (run->attempts <= policy->retries && !outcome->is_permanent)
 		run_move(run, JOBS_STATE_WAITING,
 			 now + (int64_t)backoff_jitter(pause_us(policy, run), run->token));
 	else if (policy->kind == KIND_WORKFLOW) /* only it can undo its steps */

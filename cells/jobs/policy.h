@@ -88,6 +88,7 @@ struct outcome {
 	int64_t due;   /* that the run then gets back */
 	bool was_interrupted; /* by a drain: the same follows as if it was not sent */
 	bool pauses;          /* the program cannot continue the run, so it was not sent */
+	bool is_permanent;    /* the handler wants no retry */
 	int code;
 	const char *text;
 	uint32_t n_steps; /* that a workflow has now */

@@ -57,6 +57,7 @@ int stand_in_deliver(struct cell_call *call, struct stand_in *test,
 		outcome->was_interrupted = true;
 		return cell_refuse(call, CELL_UNAVAILABLE, "the test has ended");
 	}
+	outcome->is_permanent = reported->is_permanent;
 	if (reported->status)
 		return cell_refuse(call, cell_status_from_wire(reported->status), "%.*s",
 				   (int)reported->n_error, (const char *)reported->error);

@@ -13,6 +13,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
+#include <cell/permanent.h>
 #include <cell/pool.h>
 #include <cell/test_node.h>
 #include <sodium.h>
@@ -282,6 +283,8 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	was_lost = cell_future_was_lost(&future);
 	was_cut = cell_future_was_cut(&future);
 	r = cell_future_take(&future, &out, &was_sent);
+	if (cell_error_is_permanent(to, r))
+		return OUTCOME_BROKEN;
 	group->skips_pool = r == CELL_PERMISSION_DENIED && refuses_all(to, &ref);
 	if (r == 0)
 		return OUTCOME_DONE;

@@ -119,7 +119,12 @@ int stand_in_report(struct cell_call *call, void *self, const struct stream_outc
 	}
 	r = cell_fail(&attempt->result, cell_status_from_wire(in->status), "%.*s",
 		      (int)in->n_error, (const char *)in->error);
-	attempt_end(attempt, r == CELL_UNIMPLEMENTED ? OUTCOME_UNREACHED : OUTCOME_FAILED);
+	if (in->is_permanent)
+		attempt_end(attempt, OUTCOME_BROKEN);
+	else if (r == CELL_UNIMPLEMENTED)
+		attempt_end(attempt, OUTCOME_UNREACHED);
+	else
+		attempt_end(attempt, OUTCOME_FAILED);
 	return 0;
 }
 

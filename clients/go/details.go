@@ -9,6 +9,7 @@ import (
 const (
 	markPassedOn    = "cell-passed-on"
 	markServerFault = "cell-server-fault"
+	markPermanent   = "cell-permanent"
 )
 
 func (e Entry) isMark() bool { return strings.HasPrefix(e.Name, "cell-") }
@@ -41,6 +42,14 @@ func (e *Error) mark(name string) *Error {
 		e.details = string(list)
 	}
 	return e
+}
+
+// Permanent returns err with a mark: a task or a subscriber that returns it is not retried.
+func Permanent(err error) error {
+	if err == nil {
+		return nil
+	}
+	return toError(err).mark(markPermanent)
 }
 
 // WithEncodedDetails is like [WithDetails], for details in the form that [Details] returns.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cell/call.h>
+#include <cell/permanent.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/permanent.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,6 +66,8 @@ bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, 
 
 	if (cell_call_is_cancelled(call))
 		return true;
+	if (cell_error_is_permanent(call, err))
+		return false;
 	return cell_jobs_is_transient(err) && attempts <= attempt->retries;
 }
 

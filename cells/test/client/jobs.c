@@ -7,6 +7,7 @@
 #include <cell/context.h>
 #include <cell/extend.h>
 #include <cell/own.h>
+#include <cell/permanent.h>
 #include <jobs.cell.h>
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +95,7 @@ static int attempt_run(struct cell_call *call, const void *item)
 		(void)fprintf(stderr, "%s: an attempt of the job %s has failed: %s\n",
 			      program_invocation_short_name, delivery->job, error.text);
 		outcome.status = cell_status_to_wire(err);
+		outcome.is_permanent = cell_error_is_permanent(call, err);
 		outcome.error = (const uint8_t *)error.text;
 		outcome.n_error = strlen(error.text);
 	}

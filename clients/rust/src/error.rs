@@ -12,6 +12,7 @@ const TEXT_MAX: usize = 239;
 // Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
 const PASSED_ON: &str = "cell-passed-on";
 const SERVER_FAULT: &str = "cell-server-fault";
+const PERMANENT: &str = "cell-permanent";
 
 /// The result of a call.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -95,6 +96,7 @@ pub struct Error {
     details: Entries,
     is_passed_on: bool,
     is_server_fault: bool,
+    is_permanent: bool,
 }
 
 /// Where an error comes from does not count.
@@ -114,6 +116,7 @@ impl Error {
             details: Entries::default(),
             is_passed_on: false,
             is_server_fault: false,
+            is_permanent: false,
         }
     }
 
@@ -125,6 +128,13 @@ impl Error {
         if let Err(why) = self.details.push(name, &detail.encode_to_vec(), true) {
             log::warn!("an error's detail is left out: {}", why.message);
         }
+        self
+    }
+
+    /// Adds a mark: a task or a subscriber that returns this error is not retried.
+    #[must_use]
+    pub fn permanent(mut self) -> Self {
+        self.is_permanent = true;
         self
     }
 
@@ -156,6 +166,7 @@ impl Error {
             details: Entries::default(),
             is_passed_on: false,
             is_server_fault: false,
+            is_permanent: false,
         }
     }
 
@@ -188,6 +199,7 @@ impl Error {
     pub(crate) fn take_entry(&mut self, name: &str, value: &[u8]) {
         self.is_passed_on |= name == PASSED_ON;
         self.is_server_fault |= name == SERVER_FAULT;
+        self.is_permanent |= name == PERMANENT;
         if !name.starts_with("cell-") {
             let _ = self.details.push(name, value, true);
         }
@@ -201,12 +213,16 @@ impl Error {
         if self.is_server_fault {
             let _ = entries.push(SERVER_FAULT, &[], true);
         }
+        if self.is_permanent {
+            let _ = entries.push(PERMANENT, &[], true);
+        }
         entries
     }
 
     /// Whether an error frame says all that a caller other than the front door needs.
     pub(crate) fn is_plain(&self) -> bool {
-        self.details.0.is_empty() && !self.is_server_fault && self.long_text().is_empty()
+        let has_mark = self.is_server_fault || self.is_permanent;
+        self.details.0.is_empty() && !has_mark && self.long_text().is_empty()
     }
 
     pub(crate) fn set_long_text(&mut self, text: &[u8]) {

@@ -36,6 +36,8 @@ export declare class CellError extends Error {
   readonly status: Status;
   /** The name of the status, such as "NOT_FOUND". */
   readonly code: keyof typeof Status;
+  /** Marks this error: a task or a subscriber that throws it is not retried. */
+  permanent(): this;
 }
 
 /** A W3C trace context. It has the shape of OpenTelemetry's SpanContext. */

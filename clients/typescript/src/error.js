@@ -42,6 +42,11 @@ class CellError extends Error {
     this.details = options?.details ?? [];
   }
 
+  permanent() {
+    marks.set(this, new Map([...(marks.get(this) ?? []), PERMANENT]));
+    return this;
+  }
+
   static {
     this.prototype.name = "CellError";
   }
@@ -52,6 +57,8 @@ class CellError extends Error {
 const PASSED_ON = ["cell-passed-on", new Uint8Array()];
 /** @type {api.Entry} */
 const SERVER_FAULT = ["cell-server-fault", new Uint8Array()];
+/** @type {api.Entry} */
+const PERMANENT = ["cell-permanent", new Uint8Array()];
 /** @type {WeakMap<CellError, Map<string, Uint8Array>>} */
 const marks = new WeakMap();
 

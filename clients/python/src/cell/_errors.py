@@ -13,6 +13,7 @@ MessageT = TypeVar("MessageT", bound=Message)
 # Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
 PASSED_ON: Entry = ("cell-passed-on", b"")
 SERVER_FAULT: Entry = ("cell-server-fault", b"")
+PERMANENT: Entry = ("cell-permanent", b"")
 
 
 class Status(enum.IntEnum):
@@ -57,6 +58,10 @@ class Error(Exception):
             return None if encoded is None else kind.FromString(encoded)
         except DecodeError:
             return None
+
+    def permanent(self) -> "Error":
+        """Mark and return this error: a task or a subscriber that raises it is not retried."""
+        return self._with_entries(*self.details, *self._marks, PERMANENT)
 
     def _with_entries(self, *entries: Entry) -> "Error":
         """Set the details and the marks, from a list that has both."""

@@ -13,6 +13,7 @@ public final class CellException extends RuntimeException {
   // Marks travel as empty details, and say where an error comes from: see cell-protocol(7).
   static final Entry PASSED_ON = new Entry("cell-passed-on", ByteString.EMPTY);
   static final Entry SERVER_FAULT = new Entry("cell-server-fault", ByteString.EMPTY);
+  private static final Entry PERMANENT = new Entry("cell-permanent", ByteString.EMPTY);
 
   private static final long serialVersionUID = 1L;
 
@@ -48,6 +49,11 @@ public final class CellException extends RuntimeException {
   /** Returns a copy with one more detail. It is left out if all would take more than 16 KiB. */
   public CellException withDetail(Message detail) {
     return withEntry(new Entry(detail.getDescriptorForType().getFullName(), detail.toByteString()));
+  }
+
+  /** Returns a copy with a mark: a task or a subscriber that throws it is not retried. */
+  public CellException permanent() {
+    return withMark(PERMANENT);
   }
 
   /** Returns the details. Each has the full name of a message type, and the encoded message. */
