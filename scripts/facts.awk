@@ -20,7 +20,7 @@ function define_all() {
 	define("cell", "plain-state", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
-	define("macros", "delivered messages readers table-names", "text")
+	define("macros", "delivered messages readers senders table-names", "text")
 	define("deliver", "marks", "numbers")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh", "one", "yes no")

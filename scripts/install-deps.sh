@@ -88,7 +88,7 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
-	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-pil'
+	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
 	nats-server pebble'

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/descriptor_numbers.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/macrocheck.h>
 #include <string.h>
 
@@ -35,10 +36,24 @@ static struct gen_message *own_message(struct job *job, struct reading *reading,
 	return m;
 }
 
-static void put_streams(struct gen_text *out, const struct gen_message *m)
+/* Whether another attribute makes a NAME_send() of its own. */
+static bool has_sender(const struct cell_macro_work *work)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	for (size_t i = 0; i < request->n_attributes; i++)
+		if (facts_have(facts_shipped(request->attributes[i].ns), "macros", "senders",
+			       request->attributes[i].name))
+			return true;
+	return false;
+}
+
+static void put_streams(const struct job *job, struct gen_text *out,
+			const struct gen_message *m)
 {
 	gen_emit_source_type(out, m);
-	gen_emit_sink_type(out, m);
+	if (!has_sender(job->work))
+		gen_emit_sink_type(out, m);
 }
 
 /* Whether somebody else may add members to the struct. */
@@ -138,7 +153,7 @@ static int plan(void *userdata)
 
 	if (!m)
 		return CELL_INVALID_ARGUMENT;
-	put_streams(&streams, m);
+	put_streams(job, &streams, m);
 	return cell_plan_text(job->work, job->mine, MACRO_PIECE_KIND_INLINE, streams.bytes);
 }
 
@@ -152,7 +167,7 @@ static int expand(void *userdata)
 	if (!m)
 		return CELL_INVALID_ARGUMENT;
 	put_declarations(&declarations, job, m);
-	put_streams(&streams, m);
+	put_streams(job, &streams, m);
 	put_codec(&codec, m);
 	put_piece(job->work, job->mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_DECL, &declarations);
 	put_piece(job->work, job->mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE, &streams);

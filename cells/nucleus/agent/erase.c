@@ -10,7 +10,7 @@
  * blob needs the tables to find its files. They go next, because an outbox is a table, and
  * may still publish.
  */
-static const char *const erasers[] = { "blob", "celldb", "stream", "jobs" };
+static const char *const erasers[] = { "blob", "celldb", "stream", "jobs", "mail" };
 
 /* Deleting needs the same trust as deploying. The gateway vouches for the caller's node. */
 static int caller_check(struct nucleus *nucleus, struct cell_call *call)

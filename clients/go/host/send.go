@@ -36,6 +36,11 @@ func (j Job) Start(ctx context.Context, request proto.Message) error {
 	return errorOf(s.runDeclared(ctx))
 }
 
+// SendMail sends a Message of mail.proto. In a transaction, it commits with the rows.
+func SendMail(ctx context.Context, m proto.Message) error {
+	return errorOf(step{op: opSendMail, types: []proto.Message{m}, message: m}.runDeclared(ctx))
+}
+
 const sampled = 1
 
 // Span records f as a span. It is the parent of the calls that f makes with its context.

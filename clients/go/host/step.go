@@ -45,6 +45,7 @@ const (
 	opAdd
 	opObserve
 	opStop
+	opSendMail
 )
 
 // An envelope has a step or a result as its unknown fields.

@@ -183,6 +183,11 @@ async function publish(name, schema, message, { key } = {}) {
   await runOn(schema, { op: Op.PUBLISH, name, text: key, body: encode(schema, message), values });
 }
 
+/** @type {typeof api.sendMail} */
+async function sendMail(schema, message) {
+  await runOn(schema, { op: Op.SEND_MAIL, body: encode(schema, message) });
+}
+
 /** @type {typeof api.startJob} */
 async function startJob(name, schema, request, { runId, delayMs = 0 } = {}) {
   const [body, number] = [encode(schema, request), Math.round(delayMs * 1000)];
@@ -246,6 +251,7 @@ module.exports = {
   publish,
   query,
   shield,
+  sendMail,
   span,
   startJob,
   table,

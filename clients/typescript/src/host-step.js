@@ -37,6 +37,7 @@ const Op = Object.freeze({
   ADD: 21,
   OBSERVE: 22,
   STOP: 23,
+  SEND_MAIL: 24,
 });
 
 /** The fields of a step, numbered from 1. */

@@ -118,6 +118,9 @@ export declare function publish<Init>(
   options?: { key?: string },
 ): Promise<void>;
 
+/** Sends a Message of mail.proto. In a transaction, it commits with the rows. */
+export declare function sendMail<Init>(schema: Schema<Init>, message: Given<Init>): Promise<void>;
+
 /** Runs a task of this cell. In a transaction, it commits with the rows. */
 export declare function startJob<Init>(
   name: string,

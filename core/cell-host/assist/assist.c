@@ -83,6 +83,7 @@ static const struct operation {
 	[ASSIST_OP_ADD] = { step_sample, NEEDS_NOTHING },
 	[ASSIST_OP_OBSERVE] = { step_sample, NEEDS_NOTHING },
 	[ASSIST_OP_STOP] = { step_stop, NEEDS_NOTHING },
+	[ASSIST_OP_SEND_MAIL] = { step_send_mail, NEEDS_TYPE },
 };
 
 const struct type *step_type(const struct step *step, const struct assist_type *meant)

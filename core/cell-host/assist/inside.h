@@ -105,5 +105,6 @@ int step_query(const struct step *step);
 
 int step_publish(const struct step *step);
 int step_start_job(const struct step *step);
+int step_send_mail(const struct step *step);
 int step_span(const struct step *step);
 int step_sample(const struct step *step);

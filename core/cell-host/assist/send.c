@@ -1,4 +1,4 @@
-/* The steps that tell another cell something: stream, jobs or telemetry. */
+/* The steps that tell another cell something: stream, jobs, mail or telemetry. */
 #include "inside.h"
 
 #include <cell/facts.h>
@@ -21,7 +21,7 @@
 #define RECORD_PAUSE_NS  UINT64_C(1000000000)
 
 static struct cell_ref stream = { .cell = "stream" }, jobs = { .cell = "jobs" },
-		       telemetry = { .cell = "telemetry" };
+		       mail = { .cell = "mail" }, telemetry = { .cell = "telemetry" };
 
 static struct cell_method method_of(const char *name, const struct cell_message_type *in)
 {
@@ -130,6 +130,31 @@ int step_start_job(const struct step *step)
 		return no_memory(cell_error_slot(call), "the job %s", in->name);
 	return cell_invoke(cell_txn_depth(call) ? cell_after_commit(call) : call, &jobs,
 			   &method, &order, &(struct cell_raw){ 0 });
+}
+
+/* ---- mail ---- */
+
+int step_send_mail(const struct step *step)
+{
+	const struct cell_method send = method_of("cell.mail.v1.Mail/Send", &cell_raw_type);
+	struct cell_method check = method_of("cell.mail.v1.Mail/Check", &cell_raw_type);
+	const struct cell_raw message = { .bytes = step->in->body, .len = step->in->n_body };
+	struct cell_call *call = step->call;
+	struct cell_raw reply;
+	int err;
+
+	if (strcmp(step->type->name, "cell.mail.v1.Message") != 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a mail must be a cell.mail.v1.Message, not a %s",
+				   step->type->name);
+	if (!cell_txn_depth(call))
+		return cell_invoke(call, &mail, &send, &message, &reply);
+	/* A wrong address must fail the transaction, and not its entry in the outbox. */
+	check.flags |= CELL_METHOD_IDEMPOTENT;
+	err = cell_invoke(call, &mail, &check, &message, &reply);
+	if (err)
+		return err;
+	return cell_invoke(cell_after_commit(call), &mail, &send, &message, &reply);
 }
 
 /* ---- telemetry ---- */

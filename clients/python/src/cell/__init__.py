@@ -29,7 +29,18 @@ from ._errors import (
     UnknownError,
 )
 from ._handler import ServerInterceptor
-from ._hosted import check_locks, count, leader, mutex, observe, publish, span, start_job, validate
+from ._hosted import (
+    check_locks,
+    count,
+    leader,
+    mutex,
+    observe,
+    publish,
+    send_mail,
+    span,
+    start_job,
+    validate,
+)
 from ._interceptors import ClientInterceptor, OutgoingCall, StreamListener
 from ._metadata import Caller, Metadata, ReplyMetadata, Trace
 from ._method import Method, Service, Servicer
@@ -94,6 +105,7 @@ __all__ = [
     "observe",
     "publish",
     "query",
+    "send_mail",
     "serve",
     "serve_async",
     "set_health",

@@ -89,6 +89,13 @@ def start_job(name: str, request: Message, *, run_id: str = "", delay: float = 0
     run(Op.START_JOB, name=name, text=run_id, body=body, number=round(delay * 1e6))
 
 
+def send_mail(message: Message) -> None:
+    """Send a Message of mail.proto. In a transaction, it commits with the rows."""
+    body = message.SerializeToString()
+    declare()
+    run(Op.SEND_MAIL, types=[type_of(type(message))], body=body)
+
+
 class _Span(CancelScope):
     def __init__(self, name: str) -> None:
         super().__init__()

@@ -57,6 +57,12 @@ pub async fn publish<M: Described>(topic: &str, key: &str, message: &M) -> Resul
     step.body(message).run_on::<M>().await.map(drop)
 }
 
+/// Sends a `Message` of mail.proto. In a transaction, it commits with the rows.
+pub async fn send_mail<M: Described>(message: &M) -> Result<()> {
+    let step = Step::new(Op::SendMail).body(message);
+    step.run_on::<M>().await.map(drop)
+}
+
 /// A run of a task of this cell.
 #[derive(Clone, Debug)]
 #[must_use]

@@ -48,6 +48,7 @@ pub enum Op {
     Add,
     Observe,
     Stop,
+    SendMail,
 }
 
 /// A column of a key, or a parameter of a query. The default is NULL.

@@ -168,6 +168,12 @@ public final class Host {
     step.number(TimeUnit.MICROSECONDS.convert(delay)).run();
   }
 
+  /** Sends a Message of mail.proto. In a transaction, it commits with the rows. */
+  public static void sendMail(Message message) {
+    HostTable.declare();
+    new Step(Op.SEND_MAIL).type(message).body(message.toByteString()).run();
+  }
+
   /** Records the task as a span. It is the parent of the calls inside. */
   public static <T, E extends Exception> T span(String name, Task<T, E> task) throws E {
     Trace outer = Scope.current().trace();

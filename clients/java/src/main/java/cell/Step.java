@@ -48,7 +48,8 @@ final class Step {
     SPAN,
     ADD,
     OBSERVE,
-    STOP
+    STOP,
+    SEND_MAIL
   }
 
   record Result(String text, List<ByteString> rows, long number) {

@@ -1,0 +1,256 @@
+/* One attempt. A claim in the mail's row keeps other nodes away until its lease ends. */
+#include "mailer.h"
+#include "mime.h"
+#include "smtp.h"
+
+#include "secret.cell.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/memory.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LEASE_US (30 * CELL_TIME_SECOND)
+#define RENEW_US (10 * CELL_TIME_SECOND)
+#define PAUSE_MS 1000 /* after the tables have failed */
+/* Of one node. An attempt takes several times the memory of its mail. */
+#define DELIVERIES_MAX       16
+#define DELIVERIES_BYTES_MAX (32 << 20)
+
+struct claim {
+	const struct store *store;
+	char id[MAIL_ID_LEN + 1];
+	uint64_t token;
+};
+
+struct delivery {
+	struct list node;
+	struct mailer *mailer;
+	struct claim claim;
+	char to[MAIL_ADDRESS_MAX + 1];
+	uint64_t size_bytes;
+	cell_time renew_at;
+	bool is_claimed;
+	/* These live in the task's call. */
+	struct mail_server server;
+	struct entry entry;
+	struct mail_message message;
+	const char *password;
+	struct outcome outcome;
+};
+
+int delivery_password(struct cell_call *call, const struct mail_server *server,
+		      const char **ret_password)
+{
+	struct secret_value secret;
+	int err;
+
+	if (!*server->password_secret) {
+		*ret_password = "";
+		return 0;
+	}
+	err = secret_get(call, &(struct secret_name){ .name = server->password_secret },
+			 &secret);
+	if (err)
+		return err;
+	*ret_password = cell_arena_strndup(cell_arena(call), (const char *)secret.value,
+					   secret.n_value);
+	return *ret_password ? 0 : no_memory(cell_error_slot(call), "a password");
+}
+
+/* ---- the transactions ---- */
+
+static int claim_take(struct cell_call *call, void *userdata)
+{
+	struct delivery *it = userdata;
+	const struct store *store = it->claim.store;
+	struct entry *entry = &it->entry;
+	int err = store_get(store, call, it->claim.id, entry);
+
+	it->is_claimed = false;
+	/* It was dropped, or another node was first. */
+	if (err == CELL_NOT_FOUND || (!err && !entry_is_due(entry)))
+		return 0;
+	if (err)
+		return err;
+	if (!*it->server.url) {
+		entry_reset(entry, MAIL_STATE_MAILBOX);
+		return store_put(store, call, entry);
+	}
+	err = store_get_message(store, call, &it->server, &entry->summary, &it->message);
+	if (err)
+		return err;
+	entry->summary.attempts++;
+	entry->token = it->claim.token;
+	entry->due = cell_time_now() + LEASE_US;
+	it->is_claimed = true;
+	return store_put(store, call, entry);
+}
+
+/* CELL_NOT_FOUND if the mail is gone, or is another attempt's. */
+static int claim_read(struct cell_call *call, const struct claim *claim,
+		      struct entry *ret_entry)
+{
+	const int err = store_get(claim->store, call, claim->id, ret_entry);
+
+	if (!err && ret_entry->token != claim->token)
+		return cell_refuse(call, CELL_NOT_FOUND, "the lease of mail %s has ended",
+				   claim->id);
+	return err;
+}
+
+static int claim_renew(struct cell_call *call, void *userdata)
+{
+	const struct claim *claim = userdata;
+	struct entry entry;
+	const int err = claim_read(call, claim, &entry);
+
+	if (err)
+		return err;
+	entry.due = cell_time_now() + LEASE_US;
+	return store_put(claim->store, call, &entry);
+}
+
+static int claim_settle(struct cell_call *call, void *userdata)
+{
+	const struct delivery *it = userdata;
+	int err = claim_read(call, &it->claim, &(struct entry){ 0 });
+
+	if (err)
+		return err;
+	return store_put(it->claim.store, call, &it->entry);
+}
+
+/* ---- the attempt ---- */
+
+static void attempt_make(struct cell_call *call, struct delivery *it)
+{
+	struct mail_summary *summary = &it->entry.summary;
+	const struct smtp_request request = {
+		.server = &it->server,
+		.password = it->password,
+		.sender = it->message.sender->address,
+		.summary = summary,
+		.text = mime_write(&it->message, summary, cell_arena(call)),
+	};
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	it->mailer->n_attempts++;
+	smtp_send(call, &request, &it->outcome);
+	outcome_apply(&it->outcome, summary, it->entry.recipients);
+	it->entry.token = 0;
+	it->entry.due = cell_time_now() + outcome_pause_us(summary->attempts);
+	if (summary->state != MAIL_STATE_SENT)
+		cell_log(CELL_LOG_WARN, "smtp", "not_sent", "id=%s attempt=%u reason=\"%s\"",
+			 summary->id, summary->attempts,
+			 cell_log_quote(quoted, sizeof quoted, summary->error));
+}
+
+/* It keeps trying, because a mail without its outcome is sent again. */
+static void outcome_store(struct cell_call *call, struct delivery *it)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+
+	do {
+		const int err = cell_atomically(call, claim_settle, it);
+
+		if (!err || err == CELL_NOT_FOUND)
+			return;
+		cell_rewind(call, mark);
+	} while (cell_sleep_ms(call, PAUSE_MS) == 0);
+}
+
+/* A node that lacks the password leaves the mail to the others. */
+static int attempt_prepare(struct cell_call *call, struct delivery *it)
+{
+	int err = store_get_server(it->claim.store, call, &it->server);
+
+	if (err)
+		return err;
+	err = delivery_password(call, &it->server, &it->password);
+	if (err)
+		return err;
+	return cell_atomically(call, claim_take, it);
+}
+
+static void delivery_task(struct cell_call *call, void *userdata)
+{
+	struct delivery *it = userdata;
+	struct mailer *mailer = it->mailer;
+	const int err = attempt_prepare(call, it);
+
+	mailer->claim_trouble.code = 0;
+	if (err) {
+		mailer->claim_trouble = *cell_error(call);
+		(void)cell_sleep_ms(call, PAUSE_MS);
+	} else if (it->is_claimed) {
+		it->renew_at = cell_time_now() + RENEW_US;
+		cell_event_set(&mailer->wake);
+		attempt_make(call, it);
+		outcome_store(call, it);
+	}
+	list_unlink(&it->node);
+	free(it);
+	cell_event_set(&mailer->wake);
+}
+
+int delivery_start(struct mailer *mailer, struct cell_call *call,
+		   const struct mail_summary *summary)
+{
+	struct delivery *it;
+
+	/* So a slow recipient cannot take all places. */
+	list_walk(it, &mailer->deliveries, struct delivery, node)
+		if (strcasecmp(it->to, summary->to) == 0)
+			return 0;
+	it = calloc(1, sizeof *it);
+	if (!it)
+		return no_memory(cell_error_slot(call), "an attempt");
+	it->mailer = mailer;
+	it->claim.store = &mailer->store;
+	(void)snprintf(it->claim.id, sizeof it->claim.id, "%s", summary->id);
+	randombytes_buf(&it->claim.token, sizeof it->claim.token);
+	(void)snprintf(it->to, sizeof it->to, "%s", summary->to);
+	it->size_bytes = summary->size_bytes;
+	it->renew_at = MAIL_NEVER;
+	list_append(&mailer->deliveries, &it->node);
+	if (cell_spawn_task(mailer->root, delivery_task, it) == 0)
+		return 0;
+	list_unlink(&it->node);
+	free(it);
+	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for another task");
+}
+
+bool deliveries_are_full(const struct mailer *mailer)
+{
+	const struct delivery *it;
+	uint64_t n = 0, size_bytes = 0;
+
+	list_walk(it, &mailer->deliveries, struct delivery, node) {
+		n++;
+		size_bytes += it->size_bytes;
+	}
+	return n >= DELIVERIES_MAX || size_bytes >= DELIVERIES_BYTES_MAX;
+}
+
+void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next)
+{
+	const cell_time now = cell_time_now();
+	struct claim due[DELIVERIES_MAX]; /* an attempt may end while we wait */
+	struct delivery *it;
+	size_t n = 0;
+
+	list_walk(it, &mailer->deliveries, struct delivery, node) {
+		if (it->renew_at <= now) {
+			it->renew_at = now + RENEW_US;
+			due[n++] = it->claim;
+		}
+		if (it->renew_at < *next)
+			*next = it->renew_at;
+	}
+	/* A lease outlasts one renewal that fails. */
+	for (size_t i = 0; i < n; i++)
+		(void)cell_atomically(call, claim_renew, &due[i]);
+}

@@ -1,0 +1,124 @@
+#include "outcome.h"
+
+#include <cell/internal/backoff.h>
+#include <cell/time.h>
+#include <ctype.h>
+#include <string.h>
+
+#define PAUSE_MAX_S 600
+
+static void text_keep(struct reply *reply, const char *line, size_t len)
+{
+	size_t n = 0;
+
+	for (; n < len && n + 1 < sizeof reply->text && line[n] != '\r' && line[n] != '\n';
+	     n++)
+		reply->text[n] = isprint((unsigned char)line[n]) ? line[n] : '?';
+	reply->text[n] = '\0';
+}
+
+void outcome_note_command(struct outcome *outcome, const char *line, size_t len)
+{
+	if (len < 5)
+		return;
+	if (memcmp(line, "MAIL ", 5) == 0) {
+		outcome->has_session = true;
+		/* A server may have refused EHLO, and taken HELO. */
+		outcome->failure = (struct reply){ 0 };
+	}
+	if (memcmp(line, "QUIT", 4) == 0)
+		outcome->has_quit = true;
+	if (memcmp(line, "RCPT ", 5) == 0 && outcome->n_recipients < MAIL_RECIPIENTS_MAX)
+		outcome->awaits_recipient = true;
+}
+
+void outcome_note_reply(struct outcome *outcome, const char *line, size_t len)
+{
+	struct reply *reply = &outcome->failure;
+	unsigned code = 0;
+
+	if (len < 4 || outcome->has_quit)
+		return;
+	for (size_t i = 0; i < 3; i++) {
+		if (!isdigit((unsigned char)line[i]))
+			return;
+		code = code * 10 + (unsigned)(line[i] - '0');
+	}
+	if (outcome->awaits_recipient) {
+		reply = &outcome->recipients[outcome->n_recipients];
+		if (line[3] != '-') { /* its last line */
+			outcome->awaits_recipient = false;
+			outcome->n_recipients++;
+		}
+	} else if (code < 400) {
+		return;
+	}
+	if (!reply->code)
+		text_keep(reply, line, len);
+	reply->code = code;
+}
+
+void outcome_note_failure(struct outcome *outcome, const char *reason)
+{
+	if (!outcome->failure.code)
+		text_keep(&outcome->failure, reason, strlen(reason));
+}
+
+/* A refused login says nothing about the mail, so that waits for a better password. */
+static void recipient_settle(const struct outcome *outcome, const struct reply *own,
+			     struct mail_recipient *recipient)
+{
+	if (own->code && own->code / 100 != 2) {
+		recipient->reply = own->text;
+		if (own->code >= 500)
+			recipient->state = MAIL_STATE_REFUSED;
+	} else if (outcome->is_accepted) {
+		recipient->reply = "";
+		recipient->state = MAIL_STATE_SENT;
+	} else {
+		recipient->reply = outcome->failure.text;
+		if (outcome->has_session && outcome->failure.code >= 500)
+			recipient->state = MAIL_STATE_FAILED;
+	}
+}
+
+/* The recipient whose state is the mail's. */
+static const struct mail_recipient *recipient_deciding(const struct mail_summary *summary)
+{
+	static const enum mail_state order[] = { MAIL_STATE_WAITING, MAIL_STATE_FAILED,
+						 MAIL_STATE_REFUSED };
+
+	for (size_t i = 0; i < sizeof order / sizeof *order; i++)
+		for (size_t k = 0; k < summary->n_recipients; k++)
+			if (summary->recipients[k].state == order[i])
+				return &summary->recipients[k];
+	return summary->recipients;
+}
+
+void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
+		   struct mail_recipient *recipients)
+{
+	const uint32_t stuck_at =
+		outcome->has_session ? STUCK_ATTEMPTS : STUCK_ATTEMPTS_NO_SESSION;
+	const struct reply *own = outcome->recipients;
+	const struct mail_recipient *deciding;
+
+	for (size_t i = 0; i < summary->n_recipients; i++) {
+		if (recipients[i].state != MAIL_STATE_WAITING)
+			continue;
+		recipient_settle(outcome, own++, &recipients[i]);
+		if (recipients[i].state == MAIL_STATE_WAITING &&
+		    summary->attempts >= ATTEMPTS_MAX)
+			recipients[i].state = MAIL_STATE_FAILED;
+	}
+	deciding = recipient_deciding(summary);
+	summary->state = deciding->state;
+	summary->error = deciding->reply;
+	if (summary->state == MAIL_STATE_WAITING && summary->attempts >= stuck_at)
+		summary->state = MAIL_STATE_STUCK;
+}
+
+int64_t outcome_pause_us(uint32_t attempts)
+{
+	return (int64_t)backoff_nth(attempts - 1, 1, PAUSE_MAX_S) * CELL_TIME_SECOND;
+}

@@ -1,0 +1,352 @@
+#include "store.h"
+
+#include "outcome.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/own.h>
+#include <cell/test_node.h>
+
+#define KEEP_US (7 * 86400 * CELL_TIME_SECOND)
+/* No pause is so long. A later due time is from a clock that was wrong. */
+#define DUE_MAX_US (86400 * CELL_TIME_SECOND)
+#define SERVER_KEY "server"
+
+/* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
+CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
+
+struct mail_row {
+	const char *id;
+	uint32_t state;
+	cell_time created, due, expires;
+	uint64_t token;
+	size_t n_summary;
+	const uint8_t *summary;
+};
+
+/* A column's number is its place: append only. */
+static const struct cell_column mail_columns[] = {
+	CELL_OWN_COLUMN(mail_row, id, TEXT), CELL_OWN_COLUMN(mail_row, state, UINT32),
+	CELL_OWN_TIME(mail_row, created),    CELL_OWN_TIME(mail_row, due),
+	CELL_OWN_TIME(mail_row, expires),    CELL_OWN_COLUMN(mail_row, token, UINT64),
+	CELL_OWN_BYTES(mail_row, summary),
+};
+enum { BY_ID, BY_STATE, BY_CREATED, BY_DUE };
+static const struct cell_table_key mail_keys[] = {
+	[BY_ID] = CELL_OWN_KEY("id", true, 0),
+	[BY_STATE] = CELL_OWN_KEY("state", false, 1, 2),
+	[BY_CREATED] = CELL_OWN_KEY("created", false, 2),
+	[BY_DUE] = CELL_OWN_KEY("due", false, 3),
+	CELL_OWN_EXPIRES(4),
+};
+static const struct cell_own_table mails = {
+	CELL_OWN_TABLE("cell_mails", mail_row, mail_columns, mail_keys),
+};
+
+/* One encoded message. A content has its own row, so that an attempt does not rewrite it. */
+struct value_row {
+	const char *id;
+	cell_time expires;
+	size_t n_value;
+	const uint8_t *value;
+};
+
+static const struct cell_column value_columns[] = {
+	CELL_OWN_COLUMN(value_row, id, TEXT),
+	CELL_OWN_TIME(value_row, expires),
+	CELL_OWN_BYTES(value_row, value),
+};
+static const struct cell_table_key value_keys[] = {
+	CELL_OWN_KEY("id", true, 0),
+	CELL_OWN_EXPIRES(1),
+};
+static const struct cell_own_table contents = {
+	CELL_OWN_TABLE("cell_mail_contents", value_row, value_columns, value_keys),
+};
+static const struct cell_own_table settings = {
+	CELL_OWN_TABLE("cell_mail_settings", value_row, value_columns, value_keys),
+};
+
+int store_open(struct store *store, struct cell_call *call)
+{
+	int err = cell_own_table(call, &mails, &store->mails);
+
+	if (err)
+		return err;
+	err = cell_own_table(call, &contents, &store->contents);
+	if (err)
+		return err;
+	return cell_own_table(call, &settings, &store->settings);
+}
+
+int store_probe(struct cell_call *call)
+{
+	const struct cell_table *table;
+	int err = cell_own_table_of(call, &settings, "celldb", MAIL_CELL, &table);
+
+	if (err)
+		return err;
+	return cell_table_count(call, table, &(uint64_t){ 0 });
+}
+
+static int value_get(struct cell_call *call, const struct cell_table *table, const char *id,
+		     const struct cell_message_type *type, void *ret_message)
+{
+	struct value_row row = { .id = id };
+	int err = cell_table_get(call, table, BY_ID, &row, &row);
+
+	if (err)
+		return err;
+	return type->decode(ret_message, row.value, row.n_value, CELL_DECODE_BYTES_STAY,
+			    cell_arena(call), cell_error_slot(call));
+}
+
+static int value_put(struct cell_call *call, const struct cell_table *table, const char *id,
+		     struct cell_bytes value, cell_time expires)
+{
+	const struct value_row row = {
+		.id = id, .expires = expires, .n_value = value.len, .value = value.at
+	};
+
+	if (!value.at)
+		return no_memory(cell_error_slot(call), "a row of %s", table->name);
+	return cell_table_put(call, table, &row);
+}
+
+/* ---- settings ---- */
+
+int store_get_server(const struct store *store, struct cell_call *call,
+		     struct mail_server *ret_server)
+{
+	int err = CELL_NOT_FOUND;
+
+	if (cell_node_need_test(call) < 0)
+		err = value_get(call, store->settings, SERVER_KEY, &mail_server_type,
+				ret_server);
+	if (err != CELL_NOT_FOUND)
+		return err;
+	*ret_server = (struct mail_server){ .url = "", .password_secret = "" };
+	return 0;
+}
+
+int store_put_server(const struct store *store, struct cell_call *call,
+		     const struct mail_server *server)
+{
+	return value_put(call, store->settings, SERVER_KEY,
+			 message_encode(cell_arena(call), &mail_server_type, server),
+			 MAIL_NEVER);
+}
+
+/* ---- one mail ---- */
+
+void entry_reset(struct entry *entry, enum mail_state state)
+{
+	for (size_t i = 0; i < entry->summary.n_recipients; i++)
+		if (entry->recipients[i].state != MAIL_STATE_SENT)
+			entry->recipients[i].state = state;
+	entry->summary.state = state;
+	entry->summary.attempts = 0;
+	entry->summary.error = entry->summary.preview = "";
+	entry->due = cell_time_now();
+	entry->token = 0;
+}
+
+bool entry_is_due(const struct entry *entry)
+{
+	const cell_time left = entry->due - cell_time_now();
+
+	return state_is_queued(entry->summary.state) && (left <= 0 || left > DUE_MAX_US);
+}
+
+bool entry_has_recipient(const struct entry *entry, const char *address)
+{
+	for (size_t i = 0; i < entry->summary.n_recipients; i++)
+		if (strcasecmp(entry->recipients[i].address, address) == 0)
+			return true;
+	return false;
+}
+
+static int entry_decode(const struct mail_row *row, struct cell_arena *arena,
+			struct entry *entry, struct cell_error *err)
+{
+	struct mail_summary *summary = &entry->summary;
+	int r = mail_summary_type.decode(summary, row->summary, row->n_summary, 0, arena,
+					 err);
+
+	if (r < 0)
+		return r;
+	if (!summary->n_recipients || summary->n_recipients > MAIL_RECIPIENTS_MAX)
+		return cell_fail(err, CELL_DATA_LOSS, "mail %s is damaged", row->id);
+	entry->recipients = arena_copy(arena, summary->recipients,
+				       summary->n_recipients * sizeof *summary->recipients);
+	if (!entry->recipients)
+		return no_memory(err, "mail %s", row->id);
+	summary->recipients = entry->recipients;
+	entry->due = row->due;
+	entry->token = row->token;
+	return 0;
+}
+
+int store_get(const struct store *store, struct cell_call *call, const char *id,
+	      struct entry *ret_entry)
+{
+	struct mail_row row = { .id = id };
+	int err = cell_table_get(call, store->mails, BY_ID, &row, &row);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, err, "there is no mail '%s'; see: cell mail list",
+				   id);
+	return err ?: entry_decode(&row, cell_arena(call), ret_entry, cell_error_slot(call));
+}
+
+int store_get_message(const struct store *store, struct cell_call *call,
+		      const struct mail_server *server, struct mail_summary *summary,
+		      struct mail_message *ret_message)
+{
+	static const struct mail_address nobody = { .address = "cell@localhost", .name = "" };
+	int err = value_get(call, store->contents, summary->id, &mail_message_type,
+			    ret_message);
+
+	if (err)
+		return err;
+	if (!ret_message->sender)
+		ret_message->sender = server->sender ?: &nobody;
+	if (!*summary->message_id)
+		summary->message_id =
+			cell_arena_printf(cell_arena(call), "<%s%s>", summary->id,
+					  strchr(ret_message->sender->address, '@'));
+	if (!summary->message_id)
+		return no_memory(cell_error_slot(call), "a Message-ID");
+	return 0;
+}
+
+static cell_time expiry_of(const struct entry *entry)
+{
+	return state_is_queued(entry->summary.state) ? MAIL_NEVER : cell_time_now() + KEEP_US;
+}
+
+static int entry_put(const struct store *store, struct cell_call *call,
+		     const struct entry *entry, cell_time expires)
+{
+	const struct cell_bytes summary =
+		message_encode(cell_arena(call), &mail_summary_type, &entry->summary);
+	const struct mail_row row = {
+		.id = entry->summary.id,
+		.state = entry->summary.state,
+		.created = entry->summary.created_us,
+		.due = state_is_queued(entry->summary.state) ? entry->due : MAIL_NEVER,
+		.expires = expires,
+		.token = entry->token,
+		.n_summary = summary.len,
+		.summary = summary.at,
+	};
+
+	if (!summary.at)
+		return no_memory(cell_error_slot(call), "mail %s", row.id);
+	return cell_table_put(call, store->mails, &row);
+}
+
+int store_add(const struct store *store, struct cell_call *call, const struct entry *entry,
+	      struct cell_bytes message)
+{
+	const cell_time expires = expiry_of(entry);
+	int err = entry_put(store, call, entry, expires);
+
+	if (err)
+		return err;
+	return value_put(call, store->contents, entry->summary.id, message, expires);
+}
+
+int store_put(const struct store *store, struct cell_call *call, const struct entry *entry)
+{
+	const cell_time expires = expiry_of(entry);
+	struct value_row content = { .id = entry->summary.id };
+	struct mail_row old = { .id = entry->summary.id };
+	int err = cell_table_get(call, store->mails, BY_ID, &old, &old);
+
+	if (err)
+		return err;
+	err = entry_put(store, call, entry, expires);
+	if (err || old.expires == expires)
+		return err;
+	if (entry->summary.state == MAIL_STATE_SENT)
+		return cell_table_delete(call, store->contents, &content);
+	err = cell_table_get(call, store->contents, BY_ID, &content, &content);
+	if (err)
+		return err;
+	content.expires = expires;
+	return cell_table_put(call, store->contents, &content);
+}
+
+int store_delete(const struct store *store, struct cell_call *call, const char *id)
+{
+	struct mail_row row = { .id = id };
+	int err = cell_table_get(call, store->mails, BY_ID, &row, &row);
+
+	if (err)
+		return err;
+	err = cell_table_delete(call, store->mails, &row);
+	if (err || row.state == MAIL_STATE_SENT)
+		return err;
+	return cell_table_delete(call, store->contents, &(struct value_row){ .id = id });
+}
+
+/* ---- many mails ---- */
+
+static int walk(struct cell_call *call, struct cell_cursor cursor, store_visit_fn *visit,
+		void *userdata)
+{
+	const struct mail_row *row;
+	int r = 0, ended;
+
+	while (r == 0 && (row = cell_cursor_next(&cursor))) {
+		struct cell_arena arena;
+		struct entry entry;
+
+		cell_arena_init(&arena, 0);
+		r = entry_decode(row, &arena, &entry, cell_error_slot(call));
+		if (r == 0)
+			r = visit(call, &entry, userdata);
+		cell_arena_deinit(&arena);
+	}
+	ended = cell_cursor_end(&cursor);
+	return r < 0 ? r : ended;
+}
+
+static struct cell_cursor state_scan(const struct store *store, struct cell_call *call,
+				     enum mail_state state, uint64_t limit)
+{
+	const struct mail_row bound = { .state = state };
+	struct cell_scan scan = { .key = BY_CREATED, .is_backwards = true, .limit = limit };
+
+	if (state != MAIL_STATE_ANY) {
+		scan.key = BY_STATE;
+		scan.from = scan.to = &bound;
+		scan.n_from = scan.n_to = 1;
+	}
+	return cell_table_scan(call, store->mails, &scan);
+}
+
+int store_walk(const struct store *store, struct cell_call *call, enum mail_state state,
+	       uint64_t limit, store_visit_fn *visit, void *userdata)
+{
+	return walk(call, state_scan(store, call, state, limit), visit, userdata);
+}
+
+int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
+		     void *userdata)
+{
+	const struct mail_row last = { .due = MAIL_NEVER - 1 };
+	const struct cell_scan scan = { .key = BY_DUE, .to = &last, .n_to = 1 };
+
+	return walk(call, cell_table_scan(call, store->mails, &scan), visit, userdata);
+}
+
+int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
+		uint64_t *ret_n)
+{
+	struct cell_cursor cursor = state_scan(store, call, state, 0);
+
+	return cell_cursor_count(&cursor, ret_n);
+}

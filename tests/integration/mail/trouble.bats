@@ -1,0 +1,118 @@
+#!/usr/bin/env bats
+# Wrong settings, large mail, and mail that an earlier release has stored: cell-mail(8).
+
+load "$CELL_TOP/tests/lib/node"
+load smtp
+
+setup() {
+	node_start
+	cd "$BATS_TEST_TMPDIR" || return
+}
+teardown() {
+	smtp_stop
+	node_stop
+}
+
+# refused TEXT ARGUMENT...: `cell mail server` refuses them, and says so
+refused() {
+	run ! cell mail server "${@:2}"
+	[[ $output == *"$1"* ]] || { echo "$output"; false; }
+}
+
+@test "wrong settings are refused at once" {
+	local url=smtp://127.0.0.1:1 from=--from=a@example.org
+	refused smtp://HOST:587 127.0.0.1 $from
+	refused smtp://HOST:587 smtp://me:secret@127.0.0.1 $from
+	refused --from $url
+	refused "the server's URL" $from
+	refused 'needs both' $url $from --user me
+	refused 'only with TLS' $url $from --user me --password-secret key --no-tls
+	refused 'cell secret set' $url $from --user me --password-secret key
+	refused 'as PEM' $url $from --ca-file "$BATS_TEST_FILENAME"
+	[ "$(cell mail server --json | jq -r .url)" = '' ]
+}
+
+@test "smtps needs a trusted certificate, and smtp needs STARTTLS unless the owner says so" {
+	smtp_start tls
+	cell mail server "$smtp_url" --from a@example.org
+	run -4 cell mail test ada@example.org
+	[[ $output == *certificate* ]]
+	smtp_use
+	cell mail test ada@example.org
+	smtp_got ada@example.org
+	smtp_stop
+
+	smtp_start plain
+	smtp_use
+	run -4 cell mail test ada@example.org
+	[ ! -s "$smtp/offered" ]
+	cell mail server "$smtp_url" --from a@example.org --no-tls
+	cell mail test ada@example.org
+	cell health mail
+}
+
+@test "mail waits for the right password, also over a restart of the node" {
+	smtp_start
+	smtp_use wrong
+	mail_to ada@example.org
+	until_so 60 mail_health_says 'mail is stuck: 535'
+	cell -q secret remove smtp-key
+	until_so 60 mail_health_says smtp-key
+	kill "$core"
+	wait "$core"
+	node_run
+	cell -q secret set smtp-key --cell mail <<<sesame
+	until_so 90 smtp_got ada@example.org
+	until_so 60 cell health mail
+}
+
+@test "a refused recipient counts against health only until the next mail is sent" {
+	smtp_start
+	smtp_use
+	mail_to unknown@example.org
+	until_so 60 mail_health_says 'was refused: 550'
+	mail_to ada@example.org
+	until_so 60 cell health mail
+}
+
+@test "many mails to one slow recipient hold up no other" {
+	smtp_start
+	smtp_use
+	for _ in {1..20}; do
+		mail_to slow@example.org
+	done
+	cell mail test ada@example.org
+	touch "$smtp/open"
+	until_so 90 has_lines "$smtp/mails" 21
+	[ -z "$(sort "$smtp/ids" | uniq -d)" ]
+}
+
+attach() {
+	printf '{"to": [{"address": "ada@example.org"}], "attachments": [{"name": "data", "data": "'
+	base64 -w0 data
+	echo '"}]}'
+}
+
+@test "the largest mail goes from the mailbox to the server, and a larger one is refused" {
+	head -c 10M /dev/urandom >data
+	attach | cell call mail Send -
+	cell mail show --raw >raw
+	smtp_start
+	smtp_use
+	cell mail retry --state mailbox
+	until_so 90 mail_is ada@example.org sent
+	[ "$(smtp_got ada@example.org .files.data)  data" = "$(sha256sum data)" ]
+	echo >>data
+	run -2 cell call mail Send - < <(attach)
+	[[ $output == *'limit 10485760'* ]]
+}
+
+@test "a waiting mail and the settings of format 1 go on" {
+	gunzip <"$CELL_TOP/tests/formats/mail-1.gz" >backup
+	cell db -q restore backup
+	[ "$(cell mail server --json | jq -r .sender.address)" = old@example.org ]
+	smtp_start
+	smtp_use
+	cell mail retry --state waiting
+	until_so 60 smtp_got ada@example.org
+}
