@@ -385,7 +385,7 @@ help:
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
-#: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
+#: make check-conduit COLLECTION=PATH  run RealWorld's API tests against the example conduit
 #: make check-otlp    export to OpenTelemetry's own receiver, and stop that for a minute
 #: make check-vault   rotate a secret in a real Vault, seal it, and let its token expire
 #: make check-resilience  compare the breaker with gobreaker, and measure a hedge

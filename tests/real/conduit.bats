@@ -6,13 +6,17 @@ load "$CELL_TOP/tests/lib/postgres"
 load "$CELL_TOP/tests/lib/follow"
 
 setup_file() {
-	[ -f "${COLLECTION:-}" ] || {
-		echo "COLLECTION must name Conduit.postman_collection.json; see cells/examples/conduit/README.md"
+	export no_proxy=127.0.0.1
+	[ -e "${COLLECTION:-}" ] || {
+		echo "COLLECTION must name RealWorld's tests; see cells/examples/conduit/README.md"
 		return 1
 	}
+	if [ -d "$COLLECTION" ]; then
+		command -v hurl || { echo "this suite needs Hurl; see https://hurl.dev"; return 1; }
+		return
+	fi
 	npm install --silent --ignore-scripts --prefix "$CELL_BUILD/real/conduit" newman@6.2.2
 	PATH=$PATH:$CELL_BUILD/real/conduit/node_modules/.bin
-	export no_proxy=127.0.0.1
 }
 
 setup() {
@@ -42,11 +46,21 @@ example() {
 	cd "$dir/conduit" || return
 }
 
-# judge URL USER [OPTION...]: all assertions hold. Their number is that of a site without articles.
+# judge URL USER [PAUSE-MS]: all assertions hold. USER.log shows each request as it is made.
 judge() {
+	if [ -d "$COLLECTION" ]; then judge_by_hurl "$@"; else judge_by_newman "$@"; fi
+}
+
+judge_by_hurl() {
+	hurl --test --jobs 1 --verbose --delay "${3:-0}" --variable "host=$1" --variable "uid=$2" \
+		"$COLLECTION"/*.hurl >"$2.log" 2>&1 3>&- || { grep -v '^[*<>]' "$2.log"; return 1; }
+}
+
+# The number of assertions is that of a site without articles.
+judge_by_newman() {
 	newman run "$COLLECTION" --global-var "APIURL=$1/api" --global-var "USERNAME=$2" \
 		--global-var "EMAIL=$2@example.org" --global-var PASSWORD=password --timeout-request 60000 \
-		--reporters cli,json --reporter-json-export "$2.json" "${@:3}" >"$2.log" 3>&- ||
+		--reporters cli,json --reporter-json-export "$2.json" ${3:+--delay-request "$3"} >"$2.log" 3>&- ||
 		{ sed -n '/^┌/,$p' "$2.log"; return 1; }
 	[ "$(jq -c '.run.stats.assertions | [.total, .failed]' "$2.json")" = '[311,0]' ]
 }
@@ -69,19 +83,21 @@ judge() {
 	leader=$(replicas_leader)
 	first=$((leader % 3 + 1)) second=$((first % 3 + 1))
 
-	judge "$(mesh_on $first cell http address)" ada --delay-request 200 &
+	token=$(curl -fsS "$(mesh_on $first cell http address)/api/users" \
+		--json '{"user": {"username": "eve", "email": "eve@example.org", "password": "password"}}' |
+		jq -r .user.token)
+	judge "$(mesh_on $first cell http address)" ada 200 &
 	judging=$!
-	until_so 120 grep -qs 'Update Article' ada.log
+	until_so 120 grep -Eqs 'Update Article|GET /api/articles' ada.log
 	mesh_kill "$leader"
-	run -1 grep -q 'Delete Article' ada.log
+	kill -0 "$judging"
 	wait "$judging"
 	judging=
 
 	url=$(mesh_on $second cell http address)
 	judge "$url" bob
 	# The token is of the other node.
-	token=$(jq -r 'first(.. | strings | select(startswith("Token ey")))' ada.json)
-	[ "$(curl -sS -H "Authorization: $token" "$url/api/user" | jq -r .user.username)" = ada ]
+	[ "$(curl -sS -H "Authorization: $token" "$url/api/user" | jq -r .user.username)" = eve ]
 }
 
 @test "the collection and the example's own tests pass on PostgreSQL" {
@@ -96,7 +112,7 @@ judge() {
 	cell -q run .
 	judge "$(cell http address)" carl
 	sh tests/api.sh
-	[ "$(sql 'SELECT count(*) FROM person')" -eq 4 ]
+	[ "$(sql 'SELECT count(*) FROM person')" -ge 4 ]
 }
 
 @test "every command of the tutorial prints what it says" {

@@ -6,7 +6,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc che
 	check-patroni check-prometheus check-resilience check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit
-# RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=FILE.
+# RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
 .PHONY: check-real $(LIGHT_CHECKS) $(HEAVY_CHECKS)

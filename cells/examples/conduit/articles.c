@@ -2,14 +2,15 @@
 #include "articles.h"
 
 #include "caller.h"
+#include "checks.h"
 #include "conduit.h"
 #include "slug.h"
 #include "tags.h"
 
 struct [[cell::message]] article_draft {
-	[[validate::characters(1, 200)]] const char *title;
-	[[validate::characters(1, 1000)]] const char *description;
-	[[validate::length(1, 100000)]] const char *body;
+	[[validate::characters(0, 200)]] const char *title;
+	[[validate::characters(0, 1000)]] const char *description;
+	[[validate::length(0, 100000)]] const char *body;
 	/* At most 20 tags, each of 1 to 40 characters. */
 	size_t n_tag_list;
 	[[validate::length(0, 20), validate::characters(1, 40)]] const char *const *tag_list;
@@ -19,12 +20,39 @@ struct [[cell::message]] article_draft {
 struct [[cell::message]] article_edit {
 	const char *slug;
 	bool has_title;
-	[[validate::characters(1, 200)]] const char *title;
+	[[validate::characters(0, 200)]] const char *title;
 	bool has_description;
-	[[validate::characters(1, 1000)]] const char *description;
+	[[validate::characters(0, 1000)]] const char *description;
 	bool has_body;
-	[[validate::length(1, 100000)]] const char *body;
+	[[validate::length(0, 100000)]] const char *body;
+	size_t n_tag_list;
+	[[validate::length(0, 20), validate::characters(1, 40)]] const char *const *tag_list;
+	/* An empty list removes all tags. RealWorld forbids null. */
+	[[http::sent("tag_list")]] bool tags_sent;
+	[[http::sent_null("tag_list")]] bool tags_are_null;
 };
+
+int article_find(struct cell_call *call, const char *slug, struct article *ret_article)
+{
+	int err = article_by_slug(call, slug, ret_article);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse_field(call, err, "article", "not found");
+	return err;
+}
+
+static int article_check_texts(struct cell_call *call, const struct article *article)
+{
+	int err;
+
+	err = check_filled(call, "title", article->title);
+	if (err)
+		return err;
+	err = check_filled(call, "description", article->description);
+	if (err)
+		return err;
+	return check_filled(call, "body", article->body);
+}
 
 int article_reply_make(struct cell_call *call, const struct article *article,
 		       struct article_reply *ret_reply)
@@ -75,6 +103,9 @@ static int create_article(struct cell_call *call, const struct article_draft *in
 	};
 	int err;
 
+	err = article_check_texts(call, &article);
+	if (err)
+		return err;
 	article.slug = slug_make(cell_arena(call), article.title, article.created);
 	if (!article.slug)
 		return -ENOMEM;
@@ -103,7 +134,7 @@ static int get_article(struct cell_call *call, const struct article_request *in,
 	struct article article;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
 	return article_reply_make(call, &article, out);
@@ -118,10 +149,10 @@ static int update_article(struct cell_call *call, const struct article_edit *in,
 	struct article article;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
-	err = caller_check_is_author(call, article.author);
+	err = caller_check_is_author(call, "article", article.author);
 	if (err)
 		return err;
 
@@ -131,6 +162,17 @@ static int update_article(struct cell_call *call, const struct article_edit *in,
 		article.description = in->description;
 	if (in->has_body)
 		article.body = in->body;
+	err = article_check_texts(call, &article);
+	if (err)
+		return err;
+
+	if (in->tags_are_null)
+		return cell_refuse_field(call, CELL_INVALID_ARGUMENT, "tag_list", "is invalid");
+	if (in->tags_sent) {
+		err = tags_replace(call, &article, in->n_tag_list, in->tag_list);
+		if (err)
+			return err;
+	}
 	article.updated = cell_time_now();
 	article.slug = slug_make(cell_arena(call), article.title, article.created);
 	if (!article.slug)
@@ -149,10 +191,10 @@ static int delete_article(struct cell_call *call, const struct article_request *
 	struct article article;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
-	err = caller_check_is_author(call, article.author);
+	err = caller_check_is_author(call, "article", article.author);
 	if (err)
 		return err;
 

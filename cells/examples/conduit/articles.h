@@ -13,7 +13,6 @@ struct [[cell::message]] article_reply {
 	const char *slug;
 	const char *title;
 	const char *description;
-	/* Lists leave it empty. */
 	const char *body;
 	size_t n_tag_list;
 	const char *const *tag_list;
@@ -24,6 +23,9 @@ struct [[cell::message]] article_reply {
 	int64_t favorites_count;
 	struct profile author;
 };
+
+/* Read an article. Returns 0, CELL_NOT_FOUND, or another error of the database. */
+int article_find(struct cell_call *call, const char *slug, struct article *ret_article);
 
 /*
  * Make the reply for ARTICLE, as the caller sees it. The reply shares the article's texts.

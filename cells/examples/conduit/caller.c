@@ -1,5 +1,6 @@
 #include "caller.h"
 
+#include <cell/faults.h>
 #include <cell/issue.h>
 #include <stdlib.h>
 
@@ -13,9 +14,9 @@ int64_t caller_id(struct cell_call *call)
 	return strtoll(subject, NULL, 10);
 }
 
-int caller_check_is_author(struct cell_call *call, int64_t author_id)
+int caller_check_is_author(struct cell_call *call, const char *thing, int64_t author_id)
 {
 	if (caller_id(call) != author_id)
-		return cell_refuse(call, CELL_PERMISSION_DENIED, "it is not yours");
+		return cell_refuse_field(call, CELL_PERMISSION_DENIED, thing, "forbidden");
 	return 0;
 }

@@ -9,5 +9,5 @@
  */
 int64_t caller_id(struct cell_call *call);
 
-/* Returns 0 if the caller is AUTHOR_ID, or else CELL_PERMISSION_DENIED. */
-int caller_check_is_author(struct cell_call *call, int64_t author_id);
+/* Returns 0 if the caller is AUTHOR_ID, or else CELL_PERMISSION_DENIED, which names THING. */
+int caller_check_is_author(struct cell_call *call, const char *thing, int64_t author_id);

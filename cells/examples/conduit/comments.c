@@ -1,15 +1,16 @@
 /* People comment on articles. */
 #include "articles.h"
 #include "caller.h"
+#include "checks.h"
 #include "conduit.h"
 
 struct [[cell::message]] comment_draft {
 	/* The article's slug, from the route's path. */
 	const char *slug;
-	[[validate::length(1, 10000)]] const char *body;
+	[[validate::length(0, 10000)]] const char *body;
 };
 
-/* Both members come from the route's path. The id alone finds the comment. */
+/* Both members come from the route's path. */
 struct [[cell::message]] comment_request {
 	const char *slug;
 	int64_t id;
@@ -61,12 +62,7 @@ static struct comment_reply reply_from_row(const struct comment_row *row)
 		.created_at = row->created,
 		.updated_at = row->created,
 		.body = row->body,
-		.author = {
-			.username = row->username,
-			.bio = row->bio,
-			.image = row->image,
-			.following = row->following,
-		},
+		.author = profile_of(row->username, row->bio, row->image, row->following),
 	};
 }
 
@@ -80,7 +76,7 @@ static int list_comments(struct cell_call *call, const struct article_request *i
 	size_t n_rows;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
 	err = query_comments(call, caller_id(call), article.id, &n_rows, &rows);
@@ -99,7 +95,7 @@ static int list_comments(struct cell_call *call, const struct article_request *i
 
 /* Comment on an article. */
 [[cell::handler, auth::protected, validate::checked,
-  http::post("/articles/{slug}/comments", envelope = "comment")]]
+  http::post("/articles/{slug}/comments", envelope = "comment", status = 201)]]
 static int add_comment(struct cell_call *call, const struct comment_draft *in,
 		       struct comment_reply *out)
 {
@@ -107,7 +103,10 @@ static int add_comment(struct cell_call *call, const struct comment_draft *in,
 	struct comment comment;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
+	if (err)
+		return err;
+	err = check_filled(call, "body", in->body);
 	if (err)
 		return err;
 
@@ -134,13 +133,19 @@ static int add_comment(struct cell_call *call, const struct comment_draft *in,
 [[cell::handler, auth::protected, http::delete("/articles/{slug}/comments/{id}")]]
 static int delete_comment(struct cell_call *call, const struct comment_request *in)
 {
+	struct article article;
 	struct comment comment;
 	int err;
 
-	err = comment_get(call, in->id, &comment);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
-	err = caller_check_is_author(call, comment.author);
+	err = comment_get(call, in->id, &comment);
+	if (err == CELL_NOT_FOUND || (!err && comment.article != article.id))
+		return cell_refuse_field(call, CELL_NOT_FOUND, "comment", "not found");
+	if (err)
+		return err;
+	err = caller_check_is_author(call, "comment", comment.author);
 	if (err)
 		return err;
 	return comment_delete(call, comment.id);

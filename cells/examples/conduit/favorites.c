@@ -42,7 +42,7 @@ static int favorite(struct cell_call *call, const struct article_request *in,
 	struct article article;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
 	err = fan_add(call, caller_id(call), article.id);
@@ -65,7 +65,7 @@ static int unfavorite(struct cell_call *call, const struct article_request *in,
 	struct article article;
 	int err;
 
-	err = article_by_slug(call, in->slug, &article);
+	err = article_find(call, in->slug, &article);
 	if (err)
 		return err;
 	err = fan_remove(call, caller_id(call), article.id);

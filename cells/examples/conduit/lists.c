@@ -23,9 +23,23 @@ struct [[cell::message]] list_request {
 	[[validate::range(0, null)]] int64_t offset;
 };
 
+/* An article without its body. */
+struct [[cell::message]] article_summary {
+	const char *slug;
+	const char *title;
+	const char *description;
+	size_t n_tag_list;
+	const char *const *tag_list;
+	[[http::time("us")]] int64_t created_at;
+	[[http::time("us")]] int64_t updated_at;
+	bool favorited;
+	int64_t favorites_count;
+	struct profile author;
+};
+
 struct [[cell::message]] article_list {
 	size_t n_articles;
-	const struct article_reply *articles;
+	const struct article_summary *articles;
 	/* The total of all pages. */
 	int64_t articles_count;
 };
@@ -104,25 +118,19 @@ static int64_t page_limit(const struct list_request *request)
 	return request->limit;
 }
 
-static struct article_reply reply_from_row(const struct list_row *row)
+static struct article_summary summary_from_row(const struct list_row *row)
 {
-	return (struct article_reply){
+	return (struct article_summary){
 		.slug = row->slug,
 		.title = row->title,
 		.description = row->description,
-		.body = "",
 		.n_tag_list = row->n_tags,
 		.tag_list = row->tags,
 		.created_at = row->created,
 		.updated_at = row->updated,
 		.favorited = row->favorited,
 		.favorites_count = row->fans,
-		.author = {
-			.username = row->username,
-			.bio = row->bio,
-			.image = row->image,
-			.following = row->following,
-		},
+		.author = profile_of(row->username, row->bio, row->image, row->following),
 	};
 }
 
@@ -131,7 +139,7 @@ static int list_fill(struct cell_call *call, struct article_list *list, size_t n
 		     const struct list_row *rows)
 {
 	for (size_t i = 0; i < n_rows; i++) {
-		struct article_reply article = reply_from_row(&rows[i]);
+		struct article_summary article = summary_from_row(&rows[i]);
 		int err = cell_append(call, list->n_articles, list->articles, article);
 
 		if (err)

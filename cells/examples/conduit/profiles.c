@@ -9,6 +9,28 @@ struct [[cell::message]] profile_request {
 	const char *username;
 };
 
+struct profile profile_of(const char *username, const char *bio, const char *image,
+			  bool following)
+{
+	return (struct profile){
+		.username = username,
+		.has_bio = bio[0] != '\0',
+		.bio = bio,
+		.has_image = image[0] != '\0',
+		.image = image,
+		.following = following,
+	};
+}
+
+static int person_find(struct cell_call *call, const char *username, struct person *ret_person)
+{
+	int err = person_by_username(call, username, ret_person);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse_field(call, err, "profile", "not found");
+	return err;
+}
+
 /* Make the profile of PERSON, as the caller sees it. */
 static int profile_make(struct cell_call *call, const struct person *person,
 			struct profile *ret_profile)
@@ -20,12 +42,8 @@ static int profile_make(struct cell_call *call, const struct person *person,
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 
-	*ret_profile = (struct profile){
-		.username = person->username,
-		.bio = person->bio,
-		.image = person->image,
-		.following = err != CELL_NOT_FOUND,
-	};
+	*ret_profile = profile_of(person->username, person->bio, person->image,
+				  err != CELL_NOT_FOUND);
 	return 0;
 }
 
@@ -48,7 +66,7 @@ static int get_profile(struct cell_call *call, const struct profile_request *in,
 	struct person person;
 	int err;
 
-	err = person_by_username(call, in->username, &person);
+	err = person_find(call, in->username, &person);
 	if (err)
 		return err;
 	return profile_make(call, &person, out);
@@ -64,7 +82,7 @@ static int follow(struct cell_call *call, const struct profile_request *in,
 	struct follow row;
 	int err;
 
-	err = person_by_username(call, in->username, &followee);
+	err = person_find(call, in->username, &followee);
 	if (err)
 		return err;
 
@@ -84,7 +102,7 @@ static int unfollow(struct cell_call *call, const struct profile_request *in,
 	struct person followee;
 	int err;
 
-	err = person_by_username(call, in->username, &followee);
+	err = person_find(call, in->username, &followee);
 	if (err)
 		return err;
 

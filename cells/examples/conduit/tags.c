@@ -51,6 +51,24 @@ int tags_store(struct cell_call *call, const struct article *article)
 	return 0;
 }
 
+int tags_replace(struct cell_call *call, struct article *article, size_t n_names,
+		 const char *const *names)
+{
+	int err;
+
+	for (size_t i = 0; i < article->n_tags; i++) {
+		err = tag_delete(call, article->tags[i], article->id);
+		if (err)
+			return err;
+	}
+	article->n_tags = n_names;
+	article->tags = names;
+	err = tags_normalize(call, article);
+	if (err)
+		return err;
+	return tags_store(call, article);
+}
+
 /* A row of the query below. Its columns fill the members of the same names. */
 struct popular_tag {
 	const char *name;

@@ -14,3 +14,10 @@ int tags_normalize(struct cell_call *call, struct article *article);
  * Returns 0, or an error of the database.
  */
 int tags_store(struct cell_call *call, const struct article *article);
+
+/*
+ * Give ARTICLE other tags, and replace their rows. The caller writes the article itself.
+ * Returns 0, or an error of the database.
+ */
+int tags_replace(struct cell_call *call, struct article *article, size_t n_names,
+		 const char *const *names);

@@ -3,6 +3,7 @@
  * The cell auth only hashes passwords and issues tokens; see cell_issue(3).
  */
 #include "caller.h"
+#include "checks.h"
 #include "conduit.h"
 #include "tables.h"
 
@@ -11,9 +12,9 @@
 #define TOKEN_LIFE_S (24 * 60 * 60)
 
 struct [[cell::message]] signup {
-	[[validate::characters(1, 40)]] const char *username;
-	[[validate::email]] const char *email;
-	[[cell::secret, validate::characters(8, 200)]] const char *password;
+	[[validate::characters(0, 40)]] const char *username;
+	const char *email;
+	[[cell::secret]] const char *password;
 };
 
 struct [[cell::message]] credentials {
@@ -21,25 +22,31 @@ struct [[cell::message]] credentials {
 	[[cell::secret]] const char *password;
 };
 
-/* The settings to change. Those that the request leaves out stay as they are. */
+/*
+ * The settings to change. Those that the request leaves out stay as they are. One that it
+ * sends as null arrives empty.
+ */
 struct [[cell::message]] settings {
-	bool has_username;
-	[[validate::characters(1, 40)]] const char *username;
-	bool has_email;
-	[[validate::email]] const char *email;
-	bool has_password;
-	[[cell::secret, validate::characters(8, 200)]] const char *password;
-	bool has_bio;
+	[[validate::characters(0, 40)]] const char *username;
+	const char *email;
+	[[cell::secret]] const char *password;
 	[[validate::characters(0, 1000)]] const char *bio;
-	bool has_image;
 	[[validate::length(0, 1000)]] const char *image;
+
+	[[http::sent("username")]] bool username_sent;
+	[[http::sent("email")]] bool email_sent;
+	[[http::sent("password")]] bool password_sent;
+	[[http::sent("bio")]] bool bio_sent;
+	[[http::sent("image")]] bool image_sent;
 };
 
 /* What people see of themselves. */
 struct [[cell::message]] user {
 	const char *username;
 	const char *email;
+	bool has_bio;
 	const char *bio;
+	bool has_image;
 	const char *image;
 	[[cell::secret]] const char *token;
 };
@@ -62,7 +69,9 @@ static int user_make(struct cell_call *call, const struct person *person,
 	*ret_user = (struct user){
 		.username = person->username,
 		.email = person->email,
+		.has_bio = person->bio[0] != '\0',
 		.bio = person->bio,
+		.has_image = person->image[0] != '\0',
 		.image = person->image,
 		.token = token,
 	};
@@ -72,9 +81,28 @@ static int user_make(struct cell_call *call, const struct person *person,
 /* Web clients never see the text of a table's error. So say which unique value is taken. */
 static int refuse_duplicate(struct cell_call *call)
 {
-	if (cell_error_violates(call, "person", "email"))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "that email is taken");
-	return cell_refuse(call, CELL_INVALID_ARGUMENT, "that username is taken");
+	const char *field = cell_error_violates(call, "person", "email") ? "email" : "username";
+
+	return cell_refuse_field(call, CELL_ALREADY_EXISTS, field, "has already been taken");
+}
+
+static int person_check_names(struct cell_call *call, const struct person *person)
+{
+	int err = check_filled(call, "username", person->username);
+
+	if (err)
+		return err;
+	return check_email(call, person->email);
+}
+
+/* Change PERSON in memory only. */
+static int password_set(struct cell_call *call, struct person *person, const char *password)
+{
+	int err = check_new_password(call, password);
+
+	if (err)
+		return err;
+	return cell_issue_hash(call, password, &person->hash);
 }
 
 /* Create a user. */
@@ -90,7 +118,10 @@ static int sign_up(struct cell_call *call, const struct signup *in, struct user 
 	};
 	int err;
 
-	err = cell_issue_hash(call, in->password, &person.hash);
+	err = person_check_names(call, &person);
+	if (err)
+		return err;
+	err = password_set(call, &person, in->password);
 	if (err)
 		return err;
 
@@ -110,6 +141,12 @@ static int log_in(struct cell_call *call, const struct credentials *in, struct u
 	struct person person = { .hash = NULL };
 	int err;
 
+	err = check_email(call, in->email);
+	if (err)
+		return err;
+	err = check_filled(call, "password", in->password);
+	if (err)
+		return err;
 	err = person_by_email(call, in->email, &person);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
@@ -120,7 +157,7 @@ static int log_in(struct cell_call *call, const struct credentials *in, struct u
 	 */
 	err = cell_issue_verify(call, in->email, in->password, person.hash);
 	if (err == CELL_UNAUTHENTICATED)
-		return cell_refuse(call, err, "the email or the password is wrong");
+		return cell_refuse_field(call, err, "credentials", "invalid");
 	if (err)
 		return err;
 	return user_make(call, &person, out);
@@ -143,16 +180,16 @@ static int get_user(struct cell_call *call, struct user *out)
 static int settings_apply(struct cell_call *call, const struct settings *settings,
 			  struct person *person)
 {
-	if (settings->has_username)
+	if (settings->username_sent)
 		person->username = settings->username;
-	if (settings->has_email)
+	if (settings->email_sent)
 		person->email = settings->email;
-	if (settings->has_bio)
+	if (settings->bio_sent)
 		person->bio = settings->bio;
-	if (settings->has_image)
+	if (settings->image_sent)
 		person->image = settings->image;
-	if (settings->has_password)
-		return cell_issue_hash(call, settings->password, &person->hash);
+	if (settings->password_sent)
+		return password_set(call, person, settings->password);
 	return 0;
 }
 
@@ -169,6 +206,9 @@ static int update_user(struct cell_call *call, const struct settings *in, struct
 	err = settings_apply(call, in, &person);
 	if (err)
 		return err;
+	err = person_check_names(call, &person);
+	if (err)
+		return err;
 
 	err = person_update(call, &person);
 	if (err == CELL_ALREADY_EXISTS)
@@ -176,7 +216,7 @@ static int update_user(struct cell_call *call, const struct settings *in, struct
 	if (err)
 		return err;
 
-	if (in->has_password) {
+	if (in->password_sent) {
 		err = cell_issue_revoke(call, cell_issue_subject(call, "conduit"));
 		if (err)
 			return err;

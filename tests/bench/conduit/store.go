@@ -12,7 +12,7 @@ import (
 // The tables and indexes of cells/examples/conduit.
 const schema = `
 CREATE TABLE person (id INTEGER PRIMARY KEY, username TEXT UNIQUE, email TEXT UNIQUE,
-	bio TEXT DEFAULT '', image TEXT DEFAULT '', written INTEGER DEFAULT 0);
+	bio TEXT, image TEXT, written INTEGER DEFAULT 0);
 CREATE TABLE follow (follower INTEGER REFERENCES person, followee INTEGER REFERENCES person,
 	PRIMARY KEY (follower, followee)) WITHOUT ROWID;
 CREATE TABLE article (id INTEGER PRIMARY KEY, slug TEXT UNIQUE, author INTEGER REFERENCES person,
@@ -31,17 +31,17 @@ const columns = `a.slug, a.title, a.description, a.tags, a.created, a.updated, a
 	EXISTS (SELECT 1 FROM favorite WHERE fan = ?1 AND article = a.id), p.username, p.bio, p.image`
 
 type profile struct {
-	Username  string `json:"username"`
-	Bio       string `json:"bio"`
-	Image     string `json:"image"`
-	Following bool   `json:"following"`
+	Username  string  `json:"username"`
+	Bio       *string `json:"bio"`
+	Image     *string `json:"image"`
+	Following bool    `json:"following"`
 }
 
 type article struct {
 	Slug           string          `json:"slug"`
 	Title          string          `json:"title"`
 	Description    string          `json:"description"`
-	Body           string          `json:"body"`
+	Body           string          `json:"body,omitempty"`
 	TagList        json.RawMessage `json:"tagList"`
 	CreatedAt      time.Time       `json:"createdAt"`
 	UpdatedAt      time.Time       `json:"updatedAt"`

@@ -45,17 +45,22 @@ url=$(cell http address)
 # Users.
 sign_up 201 ada ada@example.org
 sign_up 201 bob bob@example.org && bob=$(value token)
-sign_up 422 ada eve@example.org && has 'that username is taken'
-sign_up 422 eve ada@example.org && has 'that email is taken'
-sign_up 422 eve nowhere && has '{"errors":{"email":['
-log_in 401 ada@example.org 'not the word' && wrong=$said
+sign_up 409 ada eve@example.org && has '"username":["has already been taken"]'
+sign_up 409 eve ada@example.org && has '"email":["has already been taken"]'
+sign_up 422 '' eve@example.org && has '"username"' 'be blank'
+sign_up 422 eve nowhere && has '{"errors":{"email":["is invalid"]}}'
+log_in 401 ada@example.org 'not the word' && wrong=$said && has '"credentials"'
 log_in 401 eve@example.org 'open sesame' && has "$wrong"
 log_in 200 ada@example.org 'open sesame' && ada=$(value token)
-api 401 '' GET /user
-api 401 "${ada%.*}.${bob##*.}" GET /user
-api 422 "$ada" PUT /user '{"user": {"username": "bob"}}' && has 'that username is taken'
+api 401 '' GET /user && has '"token":["is missing"]'
+api 401 "${ada%.*}.${bob##*.}" GET /user && has '"token":["is invalid"]'
+api 409 "$ada" PUT /user '{"user": {"username": "bob"}}' && has '"username"'
 api 200 "$ada" PUT /user '{"user": {"username": "lady", "bio": "counts"}}'
 api 200 "$ada" GET /user && has '"lady"' '"ada@example.org"' '"counts"'
+api 200 "$ada" PUT /user '{"user": {"image": "a.png"}}' && has '"bio":"counts"'
+api 200 "$ada" PUT /user '{"user": {"bio": null}}' && has '"bio":null,"image":"a.png"'
+api 422 "$ada" PUT /user '{"user": {"email": null}}'
+api 422 "$ada" PUT /user '{"user": {"password": "short"}}'
 
 # Articles, and their lists.
 write "$ada" 'On Engines!' '"steam", "math", "steam"' && has '"on-engines-' '["math","steam"]'
@@ -70,6 +75,14 @@ api 200 '' GET '/articles?author=bob' && has "$third" '"articlesCount":1'
 api 200 '' GET '/articles?author=bob&tag=math' && has '"articlesCount":0'
 api 422 '' GET '/articles?limit=101'
 api 200 '' GET /tags && has '["math","steam"]'
+api 200 '' GET '/articles?limit=1' && has '"description":"d","tagList"'
+api 200 "$bob" PUT "/articles/$third" '{"article": {"tagList": ["hay"]}}'
+api 200 "$bob" PUT "/articles/$third" '{"article": {"tagList": ["oats", "hay"]}}'
+api 200 "$bob" PUT "/articles/$third" '{"article": {}}' && has '["hay","oats"]'
+api 200 '' GET '/articles?tag=hay' && has "$third"
+api 422 "$bob" PUT "/articles/$third" '{"article": {"tagList": null}}' && has '"tagList"'
+api 200 "$bob" PUT "/articles/$third" '{"article": {"tagList": []}}' && has '"tagList":[]'
+api 200 '' GET '/articles?tag=hay' && has '"articlesCount":0'
 
 # The feed.
 api 401 '' GET /articles/feed
@@ -79,7 +92,7 @@ api 200 "$bob" GET '/articles/feed?offset=2' && has '"articles":[]' '"articlesCo
 api 200 '' GET /profiles/lady && has '"following":false'
 api 200 "$bob" DELETE /profiles/lady/follow && has '"following":false'
 api 200 "$bob" GET /articles/feed && has '"articlesCount":0'
-api 404 "$bob" POST /profiles/nobody/follow
+api 404 "$bob" POST /profiles/nobody/follow && has '"profile":["not found"]'
 
 # A person counts once as a fan.
 api 200 "$bob" POST "/articles/$first/favorite" && has '"favorited":true,"favoritesCount":1'
@@ -90,18 +103,19 @@ api 200 "$bob" POST "/articles/$second/favorite"
 api 200 "$bob" DELETE "/articles/$second/favorite" && has '"favorited":false,"favoritesCount":0'
 
 # Only the author changes or deletes.
-api 200 "$bob" POST "/articles/$first/comments" '{"comment": {"body": "Bravo"}}' && id=$(value id)
+api 201 "$bob" POST "/articles/$first/comments" '{"comment": {"body": "Bravo"}}' && id=$(value id)
 api 200 '' GET "/articles/$first/comments" && has '"Bravo"' '"bob"'
-api 403 "$ada" DELETE "/articles/$first/comments/$id"
+api 403 "$ada" DELETE "/articles/$first/comments/$id" && has '"comment":["forbidden"]'
+api 404 "$bob" DELETE "/articles/$second/comments/$id" && has '"comment":["not found"]'
 api 204 "$bob" DELETE "/articles/$first/comments/$id"
 api 200 '' GET "/articles/$first/comments" && has '"comments":[]'
-api 200 "$bob" POST "/articles/$first/comments" '{"comment": {"body": "Again"}}'
+api 201 "$bob" POST "/articles/$first/comments" '{"comment": {"body": "Again"}}'
 api 403 "$bob" PUT "/articles/$first" '{"article": {"body": "mine"}}'
 api 403 "$bob" DELETE "/articles/$first"
 api 200 "$ada" PUT "/articles/$first" '{"article": {"title": "Looms"}}'
 has '"looms-' '"body":"b"' '"favoritesCount":1' && first=$(value slug)
 api 204 "$ada" DELETE "/articles/$first"
-api 404 '' GET "/articles/$first"
+api 404 '' GET "/articles/$first" && has '"article":["not found"]'
 api 200 '' GET /tags && has '["math"]'
 
 # A user of the cell auth is not the person with that number.
