@@ -1,5 +1,7 @@
 #include "copies.h"
 
+#include "../gzip.h"
+
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
@@ -22,6 +24,7 @@ void copy_unrefp(struct copy **pointer)
 	if (!copy || --copy->n_refs)
 		return;
 	copy->owner->held_bytes -= copy->held_bytes;
+	copy_unrefp(&copy->gzipped);
 	fd_close(&copy->fd);
 	free(copy->bytes);
 	free(copy);
@@ -147,6 +150,57 @@ static int copy_fill(struct copy *copy, struct cell_call *call, const struct rou
 			       (r == 0 && (len != size || now.size_bytes != size))
 		       ? -EAGAIN
 		       : r;
+}
+
+/* A copy like PLAIN with the content TEXT. It is in no list. NULL if there is no room. */
+static struct copy *gzipped_new(const struct copy *plain, const struct strbuf *text)
+{
+	cell_cleanup(copy_unrefp) struct copy *copy = malloc(sizeof *copy);
+
+	if (!copy)
+		return NULL;
+	*copy = *plain;
+	copy->n_refs = 1;
+	copy->bytes = NULL;
+	copy->file.size_bytes = text->len;
+	/* Each one counts as large, which bounds the number of descriptors. */
+	copy->held_bytes = text->len + SMALL_BYTES;
+	copy->owner->held_bytes += copy->held_bytes;
+	(void)snprintf(copy->etag, sizeof copy->etag, "\"gzip-%.32s", plain->etag + 1);
+	copy->fd = memfd_create("copy", MFD_CLOEXEC);
+	if (copy->fd < 0 || !copies_shrink(copy->owner, HELD_MAX_BYTES) ||
+	    fd_write_all(copy->fd, text->text, text->len) < 0)
+		return NULL;
+	return cell_steal(&copy);
+}
+
+static void gzipped_make(struct copy *copy, struct cell_call *call)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const size_t size = copy->file.size_bytes;
+	struct strbuf text = { .arena = &arena };
+	struct gzip gzip = { 0 };
+	void *content = copy->bytes ?: mmap(NULL, size, PROT_READ, MAP_SHARED, copy->fd, 0);
+
+	if (content == MAP_FAILED)
+		return;
+	if (gzip_add(&gzip, call, &text, (struct cell_bytes){ .at = content, .len = size },
+		     true) == 0)
+		copy->gzipped = gzipped_new(copy, &text);
+	if (!copy->bytes)
+		(void)munmap(content, size);
+}
+
+struct copy *copy_gzip(struct copy *copy, struct cell_call *call)
+{
+	if ((!copy->bytes && copy->fd < 0) || task_lock_take(&copy->asking, call) < 0)
+		return NULL;
+	if (!copy->gzipped)
+		gzipped_make(copy, call);
+	task_lock_release(&copy->asking);
+	if (copy->gzipped)
+		copy->gzipped->n_refs++;
+	return copy->gzipped;
 }
 
 /* Returns -EAGAIN if the file is another one now. */

@@ -23,6 +23,7 @@ struct copy {
 	/* A small file is in BYTES and a larger one in FD. The largest are in neither. */
 	uint8_t *bytes;
 	int fd;
+	struct copy *gzipped; /* NULL until copy_gzip() has made it */
 
 	struct copies *owner;
 	struct hash_link link;
@@ -38,6 +39,9 @@ struct copy {
 int copy_get(struct copies *copies, struct cell_call *call, const struct route *route,
 	     const char *path, struct copy **ret_copy);
 void copy_unrefp(struct copy **copy);
+
+/* The compressed form of COPY, which is made once; NULL if there is no room. May wait. */
+struct copy *copy_gzip(struct copy *copy, struct cell_call *call);
 
 /* Ask ROUTE's cell for a part of PATH. *RET_FILE is zeroed if the stream has no first item.
  */

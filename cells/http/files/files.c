@@ -1,5 +1,6 @@
 #include "files.h"
 
+#include "../gzip.h"
 #include <cell/internal/http/exchange.h>
 #include "answer.h"
 
@@ -108,11 +109,29 @@ static int reply(struct cell_call *call, struct exchange *exchange, const struct
 	return r;
 }
 
+/* A range is of the file as it is: two doors may not compress it to the same bytes. */
+static void gzipped_find(struct cell_call *call, const struct exchange *exchange,
+			 struct found *found)
+{
+	struct copy *copy;
+
+	if (found->copy->file.size_bytes < GZIP_MIN_BYTES || !gzip_suits(found->type) ||
+	    exchange_header(exchange, "range"))
+		return;
+	copy = copy_gzip(found->copy, call);
+	if (!copy)
+		return;
+	copy_unrefp(&found->copy);
+	found->copy = copy;
+	found->coding = "gzip";
+}
+
 /* Take a packed copy in place of the file, if there is one that the client accepts. */
-static int packed_find(struct cell_call *call, const char *accepted,
+static int packed_find(struct cell_call *call, const struct exchange *exchange,
 		       const struct route *route, struct copies *copies, struct found *found)
 {
 	static const char *const codings[][2] = { { "br", ".br" }, { "gzip", ".gz" } };
+	const char *accepted = exchange_header(exchange, "accept-encoding");
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && accepted && !found->coding && i < 2; i++) {
@@ -129,6 +148,8 @@ static int packed_find(struct cell_call *call, const char *accepted,
 		*found =
 			(struct found){ cell_steal(&copy), path, found->type, codings[i][0] };
 	}
+	if (r == 0 && accepted && !found->coding && answer_accepts(accepted, "gzip"))
+		gzipped_find(call, exchange, found);
 	return r;
 }
 
@@ -163,8 +184,7 @@ static int serve(struct cell_call *call, struct exchange *exchange, const struct
 	if (r < 0 || found->copy->is_missing || found->copy->file.is_folder)
 		return r ?: -ENOENT;
 	found->type = answer_type(found->path);
-	return packed_find(call, exchange_header(exchange, "accept-encoding"), route, copies,
-			   found)
+	return packed_find(call, exchange, route, copies, found)
 		       ?: reply(call, exchange, route, found);
 }
 

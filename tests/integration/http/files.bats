@@ -71,6 +71,19 @@ header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 	[ "$(http_code /plain/large -r 6888896-)" = 416 ]
 }
 
+@test "text without a packed twin is compressed, but a range is not" {
+	local lines
+	for lines in 1000 100000; do
+		seq $lines >web/docs/$lines.txt
+		http_get /plain/$lines.txt -H 'Accept-Encoding: gzip' | gunzip | cmp - web/docs/$lines.txt
+	done
+	[ "$(header etag /plain/1000.txt --compressed)" != "$(header etag /plain/1000.txt)" ]
+	[ "$(http_get /plain/1000.txt --compressed -r -5)" = 1000 ]
+	[ "$(header content-encoding /plain/medium --compressed)" = '' ]
+	printf %02000d 7 >web/docs/1000.txt
+	until_so 30 prints "$(cat web/docs/1000.txt)" http_get /plain/1000.txt --compressed
+}
+
 @test "a client that has the file gets 304, until it changes" {
 	echo one >web/docs/news
 	etag=$(header etag /plain/news)
