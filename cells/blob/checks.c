@@ -34,7 +34,9 @@ static void health_check(struct cell_call *call, void *userdata)
 	struct blob *blob = userdata;
 	struct cell_error why = { 0 };
 
-	if (blob->n_lost)
+	if (blob->s3_trouble.code)
+		why = blob->s3_trouble;
+	else if (blob->n_lost)
 		(void)cell_fail(&why, CELL_DATA_LOSS, LOST_TEXT "; %s", blob->n_lost,
 				lost_remedy(blob));
 	else if (blob->trouble.code)

@@ -114,6 +114,17 @@ static const struct verb {
 	  { "collect", "free the space of deleted objects now", .has_json = true,
 	    OPTIONS({ 0, "uncommitted", OPTS_FLAG, AT(uncommitted),
 		      .help = "also that of puts that have not committed" }) } },
+	{ verb_s3,
+	  { "s3", "keep new objects on S3; without a URL, check the setting",
+	    .has_json = true,
+	    ARGUMENTS({ "URL", "https://HOST/BUCKET/PATH", .is_optional = true }),
+	    OPTIONS({ 0, "secret", OPTS_TEXT, AT(secret), "NAME",
+		      .help = "the secret with the key" },
+		    { 0, "off", OPTS_FLAG, AT(is_off),
+		      .help = "keep new objects on the disks again" },
+		    { 0, "forget", OPTS_FLAG, AT(forgets), .help = "remove the setting" },
+		    { 0, "force", OPTS_FLAG, AT(forces),
+		      .help = "also if objects are lost by that" }) } },
 };
 
 #define N_VERBS (sizeof verbs / sizeof *verbs)

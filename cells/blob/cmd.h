@@ -6,10 +6,13 @@
 #include <cell/internal/show.h>
 
 struct options {
-	const char *type, *sha256, *after;
+	const char *type, *sha256, *after, *secret;
 	uint64_t offset, length, limit;
-	bool is_prefix, verifies, uncommitted;
+	bool is_prefix, verifies, uncommitted, is_off, forgets, forces;
 };
+
+/* cmd_s3.c */
+int verb_s3(struct command *command, const struct options *options);
 
 /* cmd_object.c */
 int verb_list(struct command *command, const struct options *options);

@@ -2,16 +2,21 @@
 
 #include "client/rows.h"
 #include "layout.h"
-#include "state.h"
+#include "s3/s3.h"
 
 #include <string.h>
 
-static const struct content_store *const stores[] = { &disk_store };
+static const struct content_store *const stores[] = { &disk_store, &s3_store };
 
-int content_store_current(struct blob *, struct cell_call *,
+int content_store_current(struct blob *blob, struct cell_call *call,
 			  const struct content_store **ret_store)
 {
-	*ret_store = &disk_store;
+	struct blob_s3_setting setting;
+	int err = s3_setting_read(blob, call, &setting);
+
+	if (err)
+		return err;
+	*ret_store = *setting.url && !setting.off ? &s3_store : &disk_store;
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <cell/offload.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <stdlib.h>
 #include <sys/uio.h>
 
@@ -166,11 +167,28 @@ static int file_remove(void *path)
 	return errno == ENOENT ? 0 : -errno;
 }
 
+/* See the rule `immutable` of cell-facts(5). */
+static bool backup_runs(const struct blob *blob)
+{
+	cell_cleanup(fd_close) int fd = -1;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/contents", blob->state);
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return errno != ENOENT;
+	return flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+}
+
 int disk_remove(struct blob *blob, struct cell_call *call, const char *id)
 {
 	char path[PATH_MAX];
 	int r;
 
+	if (backup_runs(blob))
+		return cell_refuse(call, CELL_ABORTED,
+				   "a backup of %s runs; try again when it has ended",
+				   blob->node);
 	variant_files_remove(blob, call, id);
 	r = cell_offload(call, file_remove, disk_path(blob, id, "", path));
 	if (r == 0)

@@ -1,6 +1,7 @@
 /* blob: keeps files of any size in buckets. */
 #include "disk.h"
 #include "program.h"
+#include "s3/s3.h"
 
 #include "core.cell.h"
 
@@ -23,6 +24,9 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 	if (err)
 		return err;
 	err = cell_serve(call, &blob_peer_service, &blob_peer_rpc, blob);
+	if (err)
+		return err;
+	err = cell_serve(call, &blob_s3_service, &blob_s3_rpc, blob);
 	if (err)
 		return err;
 	err = web_serve(blob, call);

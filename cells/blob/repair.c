@@ -7,6 +7,7 @@
 #include "copies.h"
 #include "disk.h"
 #include "names.h"
+#include "s3/s3.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -100,6 +101,8 @@ static int object_repair(struct repairer *it, struct cell_call *call, const stru
 	int err = 0;
 
 	it->report.objects++;
+	if (strcmp(content.store, s3_store.name) == 0 && s3_is_lost(it->blob, content.id))
+		return loss_note(it, call, page, &page->at[i]);
 	if (strcmp(content.store, disk_store.name) != 0)
 		return 0;
 	for (size_t k = 0; !err && k < it->nodes.n; k++)

@@ -3,6 +3,7 @@
 #include "disk.h"
 #include "object.h"
 #include "repair.h"
+#include "s3/s3.h"
 
 #include <string.h>
 
@@ -150,7 +151,7 @@ static int on_buckets(struct cell_call *call, void *self, struct blob_bucket_lis
 
 static int verify_all(struct blob *blob, struct cell_call *call, const struct peers *peers)
 {
-	int err = disk_verify(blob, call);
+	int err = disk_verify(blob, call) ?: s3_verify(blob, call);
 
 	for (size_t i = 0; !err && i < peers->n; i++)
 		if (peers->at[i].is_up)

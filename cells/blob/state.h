@@ -38,6 +38,9 @@ struct blob {
 	struct cell_error absence; /* of a server, at the last greeting */
 	uint64_t absent_since_ns;
 
+	struct cell_error s3_trouble; /* until a check passes */
+	uint64_t n_s3_failures;
+
 	/* The last count of copies. */
 	uint64_t n_objects, n_single, n_lost;
 	bool has_peers;

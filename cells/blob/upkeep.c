@@ -2,6 +2,7 @@
 #include "collect.h"
 #include "disk.h"
 #include "repair.h"
+#include "s3/s3.h"
 
 #include "core.cell.h"
 #include "gateway.cell.h"
@@ -63,6 +64,7 @@ static int round_run(struct blob *blob, struct cell_call *call)
 	if (repair(blob, call, &peers, only_counts, &repaired) < 0)
 		failure = *cell_error(call);
 	(void)cell_spawn_task(blob->root, verify_if_due, blob);
+	(void)s3_health_check(blob, call);
 	err = collect(blob, call, COLLECT_DUE, &collected);
 	if (failure.code)
 		return cell_refuse(call, failure.code, "%s", failure.text);
@@ -74,7 +76,7 @@ static int round_run(struct blob *blob, struct cell_call *call)
 
 static bool needs_retry(const struct blob *blob)
 {
-	return blob->trouble.code || blob->absence.code ||
+	return blob->trouble.code || blob->s3_trouble.code || blob->absence.code ||
 	       (blob->has_peers && blob->n_single);
 }
 
@@ -85,7 +87,7 @@ static void rounds_run(struct cell_call *call, void *userdata)
 	uint64_t retry_ms = 0;
 
 	cell_idle_begin(call);
-	while (!blob->n_programs && !cell_call_is_cancelled(call))
+	while (!blob->n_programs && !blob->s3_trouble.code && !cell_call_is_cancelled(call))
 		(void)cell_event_wait(call, &blob->has_work);
 	while (cell_sleep_ms(call, SETTLE_MS) == 0) {
 		blob->has_work.has_happened = false;

@@ -3,7 +3,7 @@
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
-	check-patroni check-prometheus check-resilience check-search check-stream \
+	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -106,6 +106,14 @@ check-vault: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
 		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
+
+# LARGE is the size of the object whose memory it measures.
+check-s3: everything $(TEST_TOOLS)
+	@{ command -v weed && command -v rclone; } >/dev/null || [ -x $(O)/s3/bin/weed ] || \
+		micromamba create -qy -p $(abspath $(O))/s3 -c conda-forge seaweedfs rclone || \
+		{ echo 'check-s3 needs weed and rclone, or micromamba, in PATH' >&2; exit 1; }
+	@O=$(O) PATH="$$PATH:$(abspath $(O))/s3/bin" TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/real/s3.bats
 
 check-dashboard: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)

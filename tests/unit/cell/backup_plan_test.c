@@ -35,6 +35,16 @@ static json_t *json(const char *text)
 
 /* ---- saving ---- */
 
+TEST(a_file_is_wanted_from_the_first_part_that_offers_it)
+{
+	json_auto_t *offered = json_object();
+	json_auto_t *one = json_pack("[s, n]", "a"), *other = json_pack("[s, s, n]", "b", "a");
+	json_auto_t *first = plan_wanted(offered, one), *second = plan_wanted(offered, other);
+
+	ck_assert_str_eq(json_string_value(first), "yy");
+	ck_assert_str_eq(json_string_value(second), "yny");
+}
+
 TEST(a_member_saves_what_is_replicated_and_this_node_is_preferred)
 {
 	struct server servers[] = { { "a", .answer = json("{'is_member': false}") },
