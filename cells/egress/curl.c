@@ -554,6 +554,10 @@ static int upload_more(struct transfer *transfer)
 		return cell_refuse(exchange->call, CELL_CANCELLED, "the upload was given up");
 	exchange->request.body = next ? next->body : NULL;
 	exchange->request.n_body = next ? next->n_body : 0;
+	if (next && !next->n_body) {
+		exchange->request.body = next->hidden_body;
+		exchange->request.n_body = next->n_hidden_body;
+	}
 	transfer->hop.is_body_whole = !next;
 	transfer->hop.wants_body = false;
 	return upload_count(transfer);

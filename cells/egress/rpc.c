@@ -73,6 +73,10 @@ static int take(struct exchange *exchange, const uint8_t *bytes, size_t len)
 {
 	struct job *job = cell_container_of(exchange, struct job, exchange);
 
+	if (job->sink && len && exchange->request.hides_reply)
+		return egress_reply_send(job->sink,
+					 &(struct egress_reply){ .n_hidden_body = len,
+								 .hidden_body = bytes });
 	if (job->sink)
 		return egress_reply_send(job->sink,
 					 len ? &(struct egress_reply){ .n_body = len,

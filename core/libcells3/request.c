@@ -82,8 +82,9 @@ static int file_upload(struct cell_call *call, const struct egress_request *head
 
 		if (pread(file, bytes, len, (off_t)at) != (ssize_t)len)
 			break;
-		err = egress_upload_send(&stream, &(struct egress_request){ .body = bytes,
-									    .n_body = len });
+		err = egress_upload_send(&stream,
+					 &(struct egress_request){ .hidden_body = bytes,
+								   .n_hidden_body = len });
 	}
 	return egress_upload_close(&stream, ret);
 }
@@ -156,7 +157,7 @@ static int error_receive(struct download *download, struct egress_download_curso
 	const struct egress_reply *item;
 
 	while (body.len < PIECE_BYTES && (item = egress_download_next(cursor)))
-		strbuf_add(&body, (const char *)item->body, item->n_body);
+		strbuf_add(&body, (const char *)item->hidden_body, item->n_hidden_body);
 	xml = xml_parse((struct cell_bytes){ .len = body.len, .at = (uint8_t *)body.text },
 			body.arena);
 	return s3_reply_fail(download->s3, &(struct egress_reply){ .status = status }, xml,
@@ -179,12 +180,13 @@ static int body_receive(struct download *download, struct egress_download_cursor
 		return cell_refuse(download->call, CELL_DATA_LOSS,
 				   "the object on S3 is too short");
 	while (!download->take_err && (item = egress_download_next(cursor))) {
-		if (item->n_body > download->end - download->at)
+		if (item->n_hidden_body > download->end - download->at)
 			return s3_reply_lacks(download->call, download->s3, "range");
-		download->at += item->n_body;
-		download->take_err = download->take(download->userdata,
-						    (struct cell_bytes){ .len = item->n_body,
-									 .at = item->body });
+		download->at += item->n_hidden_body;
+		download->take_err =
+			download->take(download->userdata,
+				       (struct cell_bytes){ .len = item->n_hidden_body,
+							    .at = item->hidden_body });
 	}
 	return download->take_err;
 }
@@ -206,6 +208,7 @@ static int download_once(struct download *download)
 	err = sign(call, download->s3, &request, &head);
 	if (err)
 		return err;
+	head.hides_reply = true; /* a backup has the keys of its node */
 	head.limit_bytes = UINT64_MAX;
 	cursor = egress_download(cell_within_ms(call, REQUEST_MS), &head);
 	err = body_receive(download, &cursor);

@@ -36,6 +36,19 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	cell -q backup --verify "$s3/bucket/a+b/node.tar"
 }
 
+@test "cell spy does not show the bytes of a backup" {
+	cell -q run egress
+	cell spy --json egress >seen 3>&- &
+	is_seen() {
+		cell -q backup --force --secret s3 "$bucket/node.tar" || return
+		cell -q backup --verify --secret s3 "$bucket/node.tar" || return
+		grep -q Upload seen && grep -q Download seen
+	}
+	until_so 30 is_seen
+	kill $!
+	run -1 grep -c "$(head -c 6 "$s3/bucket/node.tar" | base64)" seen
+}
+
 @test "a folder keeps the last few, and gives the newest" {
 	run -3 cell backup --verify --secret s3 "$bucket/saves"
 	install -D /dev/null "$s3/bucket/saves/other"
