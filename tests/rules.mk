@@ -69,7 +69,7 @@ TEST_INCLUDES += tests/lib/consensus_files.c:consensus
 # The HTTP server needs the libraries that the front door names.
 TEST_INCLUDES += $(patsubst %,%:http,tests/lib/http_echo.c $(wildcard tests/fuzz/http_*.c))
 test_cells = $(sort $(foreach c,$(CELLS) $(LOGIC_ONLY),$(if $(filter $(1):$(c),$(TEST_INCLUDES))$(findstring /$(c)/,$(1)),$(c))))
-test_archives = $(foreach c,$(call test_cells,$(1)),$($(c)_LIB) $(filter %/libcell-$(c).a,$($(c)_ARCHIVES)))
+test_archives = $(foreach c,$(call test_cells,$(1)),$($(c)_LIB) $(filter $(CLIENT_LIBS),$($(c)_ARCHIVES)))
 test_libs = $(foreach c,$(call test_cells,$(1)),$($(c)_ALL_LIBS))
 
 # Programs that integration tests run.

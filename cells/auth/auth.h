@@ -25,6 +25,7 @@ struct auth {
 	struct spread *spread;
 	struct tokens *tokens;
 	struct users *users;
+	struct signup *signup;
 	struct oidc *oidc;
 };
 

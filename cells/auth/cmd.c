@@ -1,6 +1,7 @@
 /* cell auth: users, roles, sessions and API keys. See cell-auth(1). */
 #include "auth.cell.h"
 #include "cmd_password.h"
+#include "cmd_signup.h"
 
 #include <cell/internal/show.h>
 #include <string.h>
@@ -11,7 +12,8 @@ static struct options {
 	bool no_password;
 	const char *label;
 	uint64_t life_ns;
-} options = { .life_ns = NO_END };
+	struct signup_options signup;
+} options = { .life_ns = NO_END, .signup.mails_per_hour = NOT_GIVEN };
 
 /* The arguments after the first. */
 #define REST(n, items)                                                                       \
@@ -66,7 +68,8 @@ static int users(struct command *command)
 			       .style_if_set = OUT_WARN },
 			     { "has_password", .title = "PASSWORD" },
 			     { "created_ms", "CREATED", .as = SHOW_DAY, .leaves = 1 },
-			     { "grants", .may_shrink = true } },
+			     { "grants", .may_shrink = true },
+			     { .key = "email" } },
 		.none = "no users; `cell auth add NAME` adds one",
 	};
 
@@ -151,6 +154,14 @@ static int passwd(struct command *command)
 {
 	return change(command, (struct auth_user_change){ .has_password = true },
 		      "has a new password");
+}
+
+static int email(struct command *command)
+{
+	const struct auth_user_change in = { .has_email = true,
+					     .email = command_arg(command, 1) };
+
+	return change(command, in, *in.email ? "has a new address" : "has no address now");
 }
 
 static int grant(struct command *command)
@@ -240,6 +251,11 @@ static int reset(struct command *command)
 	return err ? err : secret_show(command, &secret);
 }
 
+static int signup(struct command *command)
+{
+	return signup_run(command, &options.signup);
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
@@ -258,10 +274,7 @@ static int reset(struct command *command)
 			0                                                                    \
 		}                                                                            \
 	}
-#define USER                                                                                 \
-	{                                                                                    \
-		"USER", .help = "the user's name"                                            \
-	}
+#define USER { "USER", .help = "the user's name or address" }
 #define ROLE                                                                                 \
 	{                                                                                    \
 		"ROLE", .help = "the role's name"                                            \
@@ -289,6 +302,9 @@ static const struct verb {
 	    ARGUMENTS(USER) },
 	  user_remove },
 	{ { "passwd", .summary = "set a user's password", ARGUMENTS(USER) }, passwd },
+	{ { "email", .summary = "set the address that a user's mailed links go to",
+	    ARGUMENTS(USER, { "ADDRESS", .help = "it counts as verified; '' removes it" }) },
+	  email },
 	{ { "reset", .summary = "print a token with which a user sets a password",
 	    ARGUMENTS(USER) },
 	  reset },
@@ -322,6 +338,26 @@ static const struct verb {
 	{ { "revoke", .summary = "end one session or key, or all of a user",
 	    ARGUMENTS({ "USER|ID", .help = "a user, or an id from `sessions` or `keys`" }) },
 	  revoke_any },
+	{ { "signup", .summary = "show sign-up by mail, or turn it on or off",
+	    ARGUMENTS({ "STATE", .help = "closed allows only resets and logins",
+			.choices = "on|closed|off", .is_optional = true }),
+	    OPTIONS({ 0, "url", OPTS_TEXT, offsetof(struct options, signup.url), "URL",
+		      .help = "links begin with this (the front door's site)" },
+		    { 0, "link-path", OPTS_TEXT, offsetof(struct options, signup.link_path),
+		      "PATH", .help = "links open this page (/auth/pages/confirm)" },
+		    { 0, "mails-per-hour", OPTS_NUMBER,
+		      offsetof(struct options, signup.mails_per_hour), "N",
+		      .help = "the limit of each node (1000)" }) },
+	  signup },
+	{ { "templates", .summary = "list the pages and mails of sign-up, or print one",
+	    ARGUMENTS({ "NAME", .help = "print this one", .is_optional = true }) },
+	  templates_run },
+	{ { "set-template", .summary = "replace one with the text on standard input",
+	    ARGUMENTS({ "NAME", .help = "a name from `templates`" }) },
+	  template_set_run },
+	{ { "remove-template", .summary = "bring its default text back",
+	    ARGUMENTS({ "NAME", .help = "a name from `templates`" }) },
+	  template_remove_run },
 };
 
 #define N_VERBS (sizeof verbs / sizeof *verbs)

@@ -5,6 +5,7 @@
 #include "restored.h"
 #include "revoke.h"
 #include "signer.h"
+#include "signup/signup.h"
 #include "spread.h"
 #include "store.h"
 #include "token.h"
@@ -42,9 +43,11 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 static void on_health(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
+	const char *trouble;
 
 	restored_start(auth);
-	cell_set_health(call, store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth));
+	trouble = store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth);
+	cell_set_health(call, trouble ?: signup_trouble(auth));
 }
 
 static int auth_open(struct auth *auth, struct cell_call *call)
@@ -66,6 +69,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: tokens_open(auth, call);
 	err = err ?: revoke_serve(auth, call);
 	err = err ?: users_open(auth, call);
+	err = err ?: signup_open(auth, call);
 	err = err ?: issue_serve(auth, call);
 	err = err ?: oidc_open(auth, call);
 	if (err)
@@ -83,6 +87,7 @@ int main(void)
 	int exit_code = cell_exit(call, err ?: cell_loop_run(call));
 
 	oidc_close(&auth);
+	signup_close(&auth);
 	users_close(&auth);
 	tokens_close(&auth);
 	spread_close(&auth);

@@ -89,8 +89,45 @@ static const struct cell_column revoked_columns[] = {
 };
 TABLE(revoked, "revoked", KEY("user", 0, true), EXPIRES(2));
 
-static struct cell_table *const tables[] = { &user_table, &role_table, &session_table,
-					     &key_table, &revoked_table };
+/* On PostgreSQL, an application may have taken any name without a prefix. */
+static const struct cell_column profile_columns[] = {
+	COLUMN(profile_row, user, TEXT),
+	COLUMN(profile_row, email, TEXT),
+	COLUMN(profile_row, display_name, TEXT),
+};
+TABLE(profile, "auth_profiles", KEY("user", 0, true), KEY("email", 1, true));
+
+static const struct cell_column session_profile_columns[] = {
+	COLUMN(session_profile_row, session, TEXT),
+	COLUMN(session_profile_row, email, TEXT),
+	COLUMN(session_profile_row, display_name, TEXT),
+	TIME(session_profile_row, expires),
+};
+TABLE(session_profile, "auth_session_profiles", KEY("session", 0, true), EXPIRES(3));
+
+static const struct cell_column link_columns[] = {
+	COLUMN(link_row, id, TEXT),    COLUMN(link_row, email, TEXT),
+	TIME(link_row, expires),       COLUMN(link_row, purpose, UINT32),
+	SECRET(link_row, hash, BLOCK), COLUMN(link_row, next, TEXT),
+	TIME(link_row, created),
+};
+TABLE(link, "auth_links", KEY("id", 0, true), KEY("email", 1, false), EXPIRES(2));
+
+static const struct cell_column signup_columns[] = {
+	COLUMN(signup_row, name, TEXT),
+	COLUMN(signup_row, state, UINT32),
+	COLUMN(signup_row, url, TEXT),
+	COLUMN(signup_row, link_path, TEXT),
+	COLUMN(signup_row, mails_per_hour, UINT32),
+	TEXTS(signup_row, templates),
+};
+TABLE(signup, "auth_signup", KEY("name", 0, true));
+
+static struct cell_table *const tables[] = {
+	&user_table,    &role_table,    &session_table,         &key_table,
+	&revoked_table, &profile_table, &session_profile_table, &link_table,
+	&signup_table
+};
 
 /* libcell sends these when the database says that it does not know a table. */
 static struct cell_provision provisions[COUNT(tables)];

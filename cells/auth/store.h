@@ -56,7 +56,44 @@ struct revoked_row {
 	cell_time at, expires;
 };
 
+/* The verified mail address of a user who has one. */
+struct profile_row {
+	const char *user;
+	const char *email; /* of email_fold() */
+	const char *display_name;
+};
+enum { PROFILE_BY_EMAIL = 1 };
+
+/* The same from an issuer, for one login. It expires with that session. */
+struct session_profile_row {
+	const char *session;
+	const char *email, *display_name;
+	cell_time expires;
+};
+
+/* A mailed link. Its holder can read the mail of an address, which need not have a user. */
+struct link_row {
+	const char *id;
+	const char *email;
+	uint32_t purpose; /* enum purpose of signup/inside.h */
+	uint8_t hash[32];
+	const char *next;
+	cell_time created, expires;
+};
+enum { LINK_BY_EMAIL = 1 };
+
+/* The settings of sign-up. The table has at most one row. */
+struct signup_row {
+	const char *name;
+	uint32_t state; /* enum signup_state */
+	const char *url, *link_path;
+	uint32_t mails_per_hour;
+	size_t n_templates;
+	const char *const *templates; /* by enum template_id; "" = the default */
+};
+
 extern struct cell_table user_table, role_table, session_table, key_table, revoked_table;
+extern struct cell_table profile_table, session_profile_table, link_table, signup_table;
 
 /* Choose the database, and make the tables usable. Waits. */
 int store_open(struct auth *auth, struct cell_call *call);

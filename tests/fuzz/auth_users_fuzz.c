@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	cell_arena_init(&arena, 0);
 	text = size ? cell_arena_strndup(&arena, (const char *)data, size) : "";
-	for (enum secret_kind kind = 0; kind <= SECRET_RESET; kind++)
+	for (enum secret_kind kind = 0; kind <= SECRET_LINK; kind++)
 		if (secret_parse(&secret, kind, text))
 			cell_assert(strcmp(secret.text, text) == 0);
 	bearer = bearer_of(text);

@@ -1,6 +1,7 @@
 #include "flow.h"
 
 #include "../jose/jose.h"
+#include "../users/rules.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -10,7 +11,7 @@
 /* A cookie's name ends with so much of the state. Its value is the random bytes, and `next`.
  */
 #define TAG_LEN      12
-#define VALUE_MAX    (FLOW_RANDOM_BYTES + FLOW_NEXT_MAX)
+#define VALUE_MAX    (FLOW_RANDOM_BYTES + LOCAL_PATH_MAX_BYTES)
 #define URL_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 /* With __Host-, no other host of the domain can plant a login of its own. */
@@ -55,15 +56,6 @@ static size_t cookies_find(const struct browser *browser, const char **found, si
 				found[n++] = tag;
 		}
 	return n;
-}
-
-/* Browsers read "//host" and "/\host" as another site, and skip tabs and line ends. */
-static bool is_local_path(const char *path)
-{
-	for (const char *at = path; *at; at++)
-		if ((uint8_t)*at < ' ' || *at == '\\')
-			return false;
-	return path[0] == '/' && path[1] != '/' && strlen(path) <= FLOW_NEXT_MAX;
 }
 
 static const char *derive(const char *purpose, const char *issuer, const uint8_t *value,
@@ -116,7 +108,7 @@ int flow_begin(struct flow *ret_flow, const struct browser *browser, const char 
 	if (!is_local_path(next))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "next must be a path of this site, of up to %d bytes",
-				 FLOW_NEXT_MAX);
+				 LOCAL_PATH_MAX_BYTES);
 	memcpy(value, random, FLOW_RANDOM_BYTES);
 	memcpy(value + FLOW_RANDOM_BYTES, next, len - FLOW_RANDOM_BYTES);
 	ok = flow_derive(&flow, issuer, value, len, arena) &&

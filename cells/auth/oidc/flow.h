@@ -9,7 +9,6 @@
 #include <cell/error.h>
 
 #define FLOW_RANDOM_BYTES 32
-#define FLOW_NEXT_MAX     512
 #define FLOWS_MAX         8 /* in one browser; so its cookies stay below the 8 KiB of proxies */
 #define FLOW_LIFE_S       1800
 

@@ -23,11 +23,14 @@ static int conditions_check(struct cell_call *call, const struct account_change 
 			    const struct user_row *user)
 {
 	struct session_row reset;
+	struct link_row link;
 
-	if ((change->old_hash || change->reset) && user->is_disabled)
+	if ((change->old_hash || change->reset || change->link) && user->is_disabled)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "the user is disabled");
 	if (change->old_hash && strcmp(change->old_hash, user->hash) != 0)
 		return cell_refuse(call, CELL_ABORTED, "the password has just been changed");
+	if (change->link)
+		return link_find(call, change->link, &link);
 	return change->reset ? session_find(call, SECRET_RESET, change->reset, &reset) : 0;
 }
 
@@ -45,6 +48,19 @@ static int roles_change(struct cell_call *call, struct account_change *change,
 	user->n_roles = roles.n;
 	user->roles = roles.items;
 	return change->granted.n ? grants_expand(call, &roles) : 0;
+}
+
+/* Mailed links end whenever sessions do. */
+static int profile_change(struct cell_call *call, struct account_change *change,
+			  const char *user, bool ends_links)
+{
+	const char *email = change->is_removal ? "" : change->email;
+	struct profile_row profile;
+	int err = email ? email_set(call, user, email, &change->outcome.changed) : 0;
+
+	if (err || !ends_links)
+		return err;
+	return profile_get(call, user, &profile) ?: links_delete(call, profile.email);
 }
 
 static int change_apply(struct cell_call *call, void *userdata)
@@ -75,7 +91,7 @@ static int change_apply(struct cell_call *call, void *userdata)
 		err = sessions_delete(call, user.name, ended, change->spared,
 				      &outcome->ended);
 	outcome->changed |= outcome->ended > 0;
-	return err;
+	return err ?: profile_change(call, change, user.name, ended != 0);
 }
 
 static void account_log(const char *name, const struct account_change *change)
@@ -84,6 +100,8 @@ static void account_log(const char *name, const struct account_change *change)
 
 	if (change->hash)
 		change_log("password_set", name, none);
+	if (change->email)
+		change_log("email_set", name, none);
 	if (change->is_disabled)
 		change_log(*change->is_disabled ? "user_disabled" : "user_enabled", name,
 			   none);

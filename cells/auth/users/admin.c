@@ -45,6 +45,21 @@ static struct auth_user user_show(const struct user_row *user)
 				   .created_ms = (uint64_t)user->created / 1000 };
 }
 
+/* A name wins at a login, so it must not hide another user's address. */
+static int user_insert(struct cell_call *call, void *userdata)
+{
+	struct user_row user = *(struct user_row *)userdata;
+	char email[PROFILE_EMAIL_MAX + 1];
+	const char *owner;
+	int err = CELL_NOT_FOUND;
+
+	if (email_fold(email, user.name))
+		err = email_owner(call, email, &owner);
+	if (err == CELL_NOT_FOUND)
+		return cell_table_insert(call, &user_table, &user);
+	return err ?: CELL_ALREADY_EXISTS;
+}
+
 static int add_user(struct cell_call *call, void *self, const struct auth_new_user *in,
 		    struct auth_user *out)
 {
@@ -64,7 +79,7 @@ static int add_user(struct cell_call *call, void *self, const struct auth_new_us
 	if (!err && in->has_password)
 		err = new_password_hash(self, call, in->password, &user.hash);
 	*out = user_show(&user);
-	err = err ?: cell_table_insert(call, &user_table, &user);
+	err = err ?: cell_atomically(call, user_insert, &user);
 	if (err == CELL_ALREADY_EXISTS)
 		return cell_refuse(call, err, "there is a user '%s' already", user.name);
 	if (!err)
@@ -76,8 +91,13 @@ static int add_user(struct cell_call *call, void *self, const struct auth_new_us
 static int account_answer(struct auth *auth, struct cell_call *call,
 			  struct account_change change, struct auth_outcome *out)
 {
-	int err = account_change(auth, call, &change);
+	struct user_row user;
+	int err = user_find(call, change.name, &user);
 
+	if (err)
+		return err;
+	change.name = user.name;
+	err = account_change(auth, call, &change);
 	*out = change.outcome;
 	return err;
 }
@@ -94,6 +114,7 @@ static int change_user(struct cell_call *call, void *self, const struct auth_use
 		       struct auth_outcome *out)
 {
 	struct account_change change = { .name = in->name,
+					 .email = in->has_email ? in->email : NULL,
 					 .is_disabled =
 						 in->has_disabled ? &in->disabled : NULL };
 	int err = caller_must_be_owner(self, call);
@@ -105,6 +126,23 @@ static int change_user(struct cell_call *call, void *self, const struct auth_use
 	return err ?: account_answer(self, call, change, out);
 }
 
+static int user_send(struct cell_call *call, const struct user_row *user,
+		     struct auth_user_sink *out)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct auth_user shown = user_show(user);
+	struct profile_row profile;
+	int err = profile_get(call, user->name, &profile);
+
+	if (err)
+		return err;
+	shown.email = profile.email;
+	shown.display_name = profile.display_name;
+	err = auth_user_send(out, &shown);
+	cell_rewind(call, mark);
+	return err;
+}
+
 static int list_users(struct cell_call *call, void *self, const struct auth_name *in,
 		      struct auth_user_sink *out)
 {
@@ -112,17 +150,14 @@ static int list_users(struct cell_call *call, void *self, const struct auth_name
 	const struct user_row *row;
 	struct cell_cursor rows;
 	int err = caller_must_be_owner(self, call)
-			  ?: *in->name ? user_get(call, in->name, &user)
+			  ?: *in->name ? user_find(call, in->name, &user)
 				       : 0;
 
 	if (err)
 		return err;
 	rows = rows_open(call, &user_table, 0, &user, !*in->name);
-	while (!err && (row = cell_cursor_next(&rows))) {
-		const struct auth_user shown = user_show(row);
-
-		err = auth_user_send(out, &shown);
-	}
+	while (!err && (row = cell_cursor_next(&rows)))
+		err = user_send(call, row, out);
 	return cell_cursor_end(&rows) ?: err;
 }
 
@@ -255,7 +290,7 @@ static int secret_insert(struct cell_call *call, void *userdata)
 {
 	struct session_row session = *(struct session_row *)userdata;
 	struct user_row user;
-	int err = user_get(call, session.user, &user);
+	int err = user_find(call, session.user, &user);
 
 	if (err)
 		return err;
@@ -331,7 +366,7 @@ static int list_sessions(struct cell_call *call, void *self,
 	int err = caller_must_be_owner(self, call);
 
 	if (!err && *in->user && !strchr(in->user, ':'))
-		err = user_get(call, in->user, &user);
+		err = user_find(call, in->user, &user);
 	if (err)
 		return err;
 	rows = rows_open(call, &session_table, SESSION_BY_USER,

@@ -34,6 +34,11 @@ static uint64_t address_hash(const struct brake *brake, const char *address)
 	return keyed(brake, address, strlen(address));
 }
 
+unsigned brake_client_slot(const struct brake *brake, const char *address)
+{
+	return address_hash(brake, address) % BRAKE_SLOTS;
+}
+
 struct attempt brake_find(struct brake *brake, const char *name, const char *address)
 {
 	const uint64_t pair[] = { keyed(brake, name, strlen(name)),

@@ -27,6 +27,9 @@ struct attempt {
 /* ADDRESS is the client's, as text, or NULL if unknown. All of an IPv6 /64 is one client. */
 struct attempt brake_find(struct brake *brake, const char *name, const char *address);
 
+/* The client at ADDRESS as a number below BRAKE_SLOTS, for other limits. */
+unsigned brake_client_slot(const struct brake *brake, const char *address);
+
 /* Whole seconds until ATTEMPT may learn whether its password is right. 0: now. */
 unsigned attempt_wait_s(const struct attempt *attempt, uint64_t now_ns);
 

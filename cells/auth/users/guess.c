@@ -4,7 +4,7 @@
 #include <cell/internal/clock.h>
 #include <stdio.h>
 
-static int retry_after(struct cell_call *call, int err, unsigned wait_s)
+int retry_after(struct cell_call *call, int err, unsigned wait_s)
 {
 	char text[16];
 
@@ -42,14 +42,13 @@ static void failure_count(const struct attempt *attempt, const char *name,
 /*
  * The brake is asked again after the hash. So guesses that are sent together get no more
  * verdicts than guesses in a row, and right passwords that are sent together all pass.
- *
- * A name's failures count against its present HASH. So a new password ends a lockout, on
- * every node.
  */
-int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
-		const char *address, const char *password, const char *hash)
+int guess_judge_counted(struct auth *auth, struct cell_call *call,
+			struct guess_counter counter, const char *address,
+			const char *password, const char *hash)
 {
-	const char *target = cell_arena_printf(cell_arena(call), "%s %s", name, hash);
+	const char *target =
+		cell_arena_printf(cell_arena(call), "%s %s", counter.name, counter.hash);
 	struct attempt attempt;
 	int err, verdict;
 
@@ -66,8 +65,16 @@ int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
 		return verdict;
 	err = brake_check(call, &attempt);
 	if (!err && verdict)
-		failure_count(&attempt, name, address, hash);
+		failure_count(&attempt, counter.name, address, hash);
 	else if (!err)
 		attempt_succeed(&attempt);
 	return err ?: verdict;
+}
+
+int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
+		const char *address, const char *password, const char *hash)
+{
+	const struct guess_counter counter = { .name = name, .hash = hash };
+
+	return guess_judge_counted(auth, call, counter, address, password, hash);
 }

@@ -1,5 +1,4 @@
-/* What the files of this folder share. All functions wait, and their results live in the
- * call. */
+/* For this folder and ../signup. All functions wait, and their results live in the call. */
 #pragma once
 
 #include "../store.h"
@@ -52,6 +51,62 @@ int user_get(struct cell_call *call, const char *name, struct user_row *ret_user
 int identity_of(struct cell_call *call, const struct session_row *session,
 		struct identity *ret_who);
 
+/* ---- email.c ---- */
+
+/* A user without a row gets empty texts. */
+int profile_get(struct cell_call *call, const char *user, struct profile_row *ret_profile);
+
+/* Keep the cleaned PROFILE that an issuer gave for SESSION. */
+int session_profile_put(struct cell_call *call, const struct session_row *session,
+			struct profile profile);
+
+/* That one, or the present one of our own user. */
+int session_profile_get(struct cell_call *call, const struct session_row *session,
+			struct profile *ret_profile);
+
+/* The name of the user who has the folded EMAIL, or CELL_NOT_FOUND. */
+int email_owner(struct cell_call *call, const char *email, const char **ret_user);
+
+/* For the node's owner: the user with the name TEXT, or else with that address. */
+int user_find(struct cell_call *call, const char *text, struct user_row *ret_user);
+
+/* Within a transaction: give USER the address TEXT, or with "" none. May set *IS_CHANGED. */
+int email_set(struct cell_call *call, const char *user, const char *text, bool *is_changed);
+
+/* The link with this TOKEN, or CELL_UNAUTHENTICATED. */
+int link_find(struct cell_call *call, const char *token, struct link_row *ret_link);
+
+/* The rows of the links that were mailed to EMAIL. */
+struct cell_cursor links_scan(struct cell_call *call, const char *email);
+
+/* Within a transaction: delete them. */
+int links_delete(struct cell_call *call, const char *email);
+
+/* ---- guess.c ---- */
+
+/* Failures count for a name and its present hash. So a new password ends a lockout. */
+struct guess_counter {
+	const char *name, *hash;
+};
+
+/* As guess_judge(), for names that share a counter. */
+int guess_judge_counted(struct auth *auth, struct cell_call *call,
+			struct guess_counter counter, const char *address,
+			const char *password, const char *hash);
+
+/* Set the header retry-after, and return ERR. */
+int retry_after(struct cell_call *call, int err, unsigned wait_s);
+
+/* ---- login.c ---- */
+
+/* Log USER in. Of IN it reads grant_type, address and scheme. */
+int session_open(struct auth *auth, struct cell_call *call, const struct user_row *user,
+		 const struct auth_login_request *in, struct auth_tokens *out);
+
+/* The same, after a check of IN's username and password. */
+int password_grant(struct auth *auth, struct cell_call *call,
+		   const struct auth_login_request *in, struct auth_tokens *out);
+
 /* ---- session.c ---- */
 
 /* A random secret of the same session as SIBLING. NULL begins a new session. */
@@ -103,6 +158,8 @@ struct account_change {
 	const char *hash;     /* of a new password */
 	const char *old_hash; /* the change holds only while this is the password's */
 	const char *reset;    /* or only while this reset token is good */
+	const char *link;     /* or this mailed link */
+	const char *email;    /* a new address; "" = none */
 	const char *spared;   /* a session that outlasts the new password */
 	const bool *is_disabled;
 	struct grants granted, withdrawn;

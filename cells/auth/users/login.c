@@ -31,9 +31,8 @@ static int tokens_make(struct auth *auth, struct cell_call *call,
 	return token_sign(auth, call, &who, (uint64_t)life_s * 1000, &out->access_token);
 }
 
-static int session_open(struct auth *auth, struct cell_call *call,
-			const struct user_row *user, const struct auth_login_request *in,
-			struct auth_tokens *out)
+int session_open(struct auth *auth, struct cell_call *call, const struct user_row *user,
+		 const struct auth_login_request *in, struct auth_tokens *out)
 {
 	const uint64_t life_ms = auth->conf.session_life_ms;
 	const struct secret refresh = secret_draw(SECRET_REFRESH, NULL);
@@ -51,22 +50,46 @@ static int session_open(struct auth *auth, struct cell_call *call,
 	return err ?: session_begin(auth, call, &session, user->hash);
 }
 
+/*
+ * Fill in *USER from EMAIL, unless the exact name has found one. All spellings of an address
+ * share one COUNTER. This reads two rows whether the address has a user or not.
+ */
+static int email_resolve(struct cell_call *call, const char *email, struct user_row *user,
+			 struct guess_counter *counter)
+{
+	struct user_row owner = { .name = email, .hash = "" };
+	int err = email_owner(call, email, &owner.name);
+	const bool has_owner = !err;
+
+	if (!err || err == CELL_NOT_FOUND)
+		err = cell_table_get(call, &user_table, 0, &owner, &owner);
+	if (has_owner && !user->name)
+		*user = owner;
+	*counter = (struct guess_counter){ .name = email, .hash = owner.hash };
+	return err;
+}
+
 /* An unknown or disabled user takes the same steps as a wrong password. */
-static int password_grant(struct auth *auth, struct cell_call *call,
-			  const struct auth_login_request *in, struct auth_tokens *out)
+int password_grant(struct auth *auth, struct cell_call *call,
+		   const struct auth_login_request *in, struct auth_tokens *out)
 {
 	const char *name = name_normalize(call, in->username);
 	struct user_row user = { .hash = "" };
+	char email[PROFILE_EMAIL_MAX + 1];
+	struct guess_counter counter;
 	int err;
 
 	if (!*in->username || !*in->password)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a login needs a username and a password");
 	err = name ? user_get(call, name, &user) : out_of_memory(call);
+	counter = (struct guess_counter){ .name = name, .hash = user.hash };
+	if ((!err || err == CELL_NOT_FOUND) && email_fold(email, name))
+		err = email_resolve(call, email, &user, &counter);
 	if (err && err != CELL_NOT_FOUND)
 		return store_blame(auth, err);
-	return guess_judge(auth, call, name, in->address, in->password,
-			   user.is_disabled ? "" : user.hash)
+	return guess_judge_counted(auth, call, counter, in->address, in->password,
+				   user.is_disabled ? "" : user.hash)
 		       ?: session_open(auth, call, &user, in, out);
 }
 
@@ -250,12 +273,19 @@ static int me(struct cell_call *call, void *self, const struct auth_me_request *
 			  ?: caller_find(self, call, in->authorization, in->api_key,
 					 in->cookie, &who);
 
-	if (!err)
-		*out = (struct auth_identity){ .user = who.user,
-					       .n_grants = who.n_grants,
-					       .grants = who.grants,
-					       .cache_control = NO_STORE };
-	return err;
+	if (err)
+		return err;
+	if (!profile_clean(&who.profile, cell_arena(call)))
+		return out_of_memory(call);
+	*out = (struct auth_identity){ .user = who.user,
+				       .has_name = *who.profile.name,
+				       .name = who.profile.name,
+				       .has_email = *who.profile.email,
+				       .email = who.profile.email,
+				       .n_grants = who.n_grants,
+				       .grants = who.grants,
+				       .cache_control = NO_STORE };
+	return 0;
 }
 
 static int change_password(struct cell_call *call, void *self,

@@ -3,6 +3,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/out.h>
 #include <cell/internal/text.h>
+#include <cell/mail.h>
 #include <ctype.h>
 #include <gnutls/gnutls.h>
 
@@ -26,6 +27,47 @@ int user_name_check(const char *name, struct cell_error *err)
 			return invalid(err, "a user's name may not have '%c'", (char)c);
 	}
 	return 0;
+}
+
+int display_name_check(const char *name, struct cell_error *err)
+{
+	size_t len = strlen(name);
+
+	if (len > PROFILE_NAME_MAX)
+		return invalid(err, "a name has at most %d bytes", PROFILE_NAME_MAX);
+	for (size_t i = 0, n; i < len; i += n) {
+		uint32_t c;
+
+		n = utf8_read(name + i, len - i, &c);
+		if (!n || out_is_obeyed(c))
+			return invalid(err, "a name may not have control characters");
+	}
+	return 0;
+}
+
+bool email_fold(char email[PROFILE_EMAIL_MAX + 1], const char *text)
+{
+	size_t len;
+
+	text += strspn(text, " ");
+	len = strlen(text);
+	while (len && text[len - 1] == ' ')
+		len--;
+	if (len > PROFILE_EMAIL_MAX)
+		return false;
+	for (size_t i = 0; i < len; i++)
+		email[i] = (char)tolower((uint8_t)text[i]);
+	email[len] = '\0';
+	return mail_address_is_valid(email);
+}
+
+/* Browsers read "//host" and "/\host" as another site, and skip tabs and line ends. */
+bool is_local_path(const char *path)
+{
+	for (const char *at = path; *at; at++)
+		if ((uint8_t)*at < ' ' || *at == '\\')
+			return false;
+	return path[0] == '/' && path[1] != '/' && strlen(path) <= LOCAL_PATH_MAX_BYTES;
 }
 
 static int grant_check(const char *grant, struct cell_error *err)

@@ -7,7 +7,8 @@
 static const char *const prefixes[] = { [SECRET_COOKIE] = "cell_cookie_",
 					[SECRET_REFRESH] = "cell_refresh_",
 					[SECRET_KEY] = "cell_key_",
-					[SECRET_RESET] = "cell_reset_" };
+					[SECRET_RESET] = "cell_reset_",
+					[SECRET_LINK] = "cell_link_" };
 
 struct secret secret_make(enum secret_kind kind, const uint8_t stem[SECRET_STEM_BYTES],
 			  const uint8_t tail[SECRET_TAIL_BYTES])

@@ -1,5 +1,6 @@
 /*
- * Cookies, refresh tokens, API keys and reset tokens: "cell_KIND_", a stem and a tail. Pure.
+ * Cookies, refresh tokens, API keys, reset tokens and mailed links: "cell_KIND_", a stem and
+ * a tail. Pure.
  *
  * The stem stays the same for a whole session, and its hash is the id of the session's row.
  * The row has the hash of the whole text. So an old refresh token still finds its session,
@@ -13,7 +14,7 @@
 #define SECRET_STEM_BYTES 16
 #define SECRET_TAIL_BYTES 24
 
-enum secret_kind { SECRET_COOKIE, SECRET_REFRESH, SECRET_KEY, SECRET_RESET };
+enum secret_kind { SECRET_COOKIE, SECRET_REFRESH, SECRET_KEY, SECRET_RESET, SECRET_LINK };
 
 struct secret {
 	uint8_t stem[SECRET_STEM_BYTES];

@@ -201,7 +201,7 @@ const char *cookie_header(struct cell_call *call, const char *value, uint64_t li
 }
 
 int users_cookie_open(struct auth *auth, struct cell_call *call, const char *user,
-		      struct grants roles, struct profile, uint64_t life_ms,
+		      struct grants roles, struct profile profile, uint64_t life_ms,
 		      const char *address, const char *scheme, const char **ret_header)
 {
 	const struct secret cookie = secret_draw(SECRET_COOKIE, NULL);
@@ -213,7 +213,8 @@ int users_cookie_open(struct auth *auth, struct cell_call *call, const char *use
 	session.label = address;
 	session.n_grants = roles.n;
 	session.grants = roles.items;
-	err = header ? session_begin(auth, call, &session, NULL) : out_of_memory(call);
+	err = header ? session_profile_put(call, &session, profile) : out_of_memory(call);
+	err = err ?: session_begin(auth, call, &session, NULL);
 	if (!err)
 		*ret_header = header;
 	return err;

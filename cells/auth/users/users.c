@@ -93,6 +93,7 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	const struct grants own = { session->n_grants, session->grants };
 	const bool is_ours = !strchr(session->user, ':');
 	struct user_row user = { 0 };
+	struct profile profile;
 	int err = is_ours ? user_get(call, session->user, &user) : 0;
 	struct grants grants = is_ours ? (struct grants){ user.n_roles, user.roles } : own;
 
@@ -101,11 +102,13 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	err = err ?: grants_expand(call, &grants);
 	if (!err && is_ours && own.n)
 		err = grants_narrow(call, &grants, own);
+	err = err ?: session_profile_get(call, session, &profile);
 	if (!err)
 		*ret_who = (struct identity){ .user = session->user,
 					      .session = session->id,
 					      .n_grants = grants.n,
 					      .grants = grants.items,
+					      .profile = profile,
 					      .ends = session->expires };
 	return err;
 }

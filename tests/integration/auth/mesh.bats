@@ -36,7 +36,8 @@ teardown() { mesh_stop; }
 	consensus_start 1
 	refuses 'key is unknown' mesh_on 2 trade "$token"
 	until_so 30 refuses 'other nodes use raft tables' mesh_on 1 cell health auth
-	for t in users roles sessions signing_keys revoked; do
+	for t in users roles sessions signing_keys revoked \
+		auth_profiles auth_session_profiles auth_links auth_signup; do
 		db_on 1 -q replicate auth/$t --to raft
 	done
 	until_so 30 refuses 'cell retire auth' mesh_on 1 cell health auth

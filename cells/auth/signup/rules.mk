@@ -1,0 +1,3 @@
+auth_PROTOS += signup
+auth_ARCHIVES += $(O)/lib/libcell-mail.a
+auth_IMPURE += signup/confirm signup/pages signup/send signup/settings signup/signup

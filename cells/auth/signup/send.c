@@ -1,0 +1,224 @@
+/* Mailing a link, within the limits. Nothing here may read an account; see signup.h. */
+#include "inside.h"
+
+#include "mail.cell.h"
+
+#include <cell/internal/bucket.h>
+#include <cell/internal/clock.h>
+#include <cell/extend.h>
+#include <cell/origin.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+#define HOUR_S    3600
+
+/* A whole class may sign up from one address. */
+#define CLIENT_BURST  30
+#define CLIENT_COST_S 60
+/* Unused links of one purpose in an hour. If a stranger asks for them, they still work. */
+#define ADDRESS_LINKS_MAX 3
+
+#define TIMEOUT_MS 15000
+#define TROUBLE_MS (10 * 60 * 1000)
+
+const char *signup_trouble(const struct auth *auth)
+{
+	const struct signup *signup = auth->signup;
+
+	if (!signup->trouble.code ||
+	    clock_ms(CLOCK_MONOTONIC) - signup->trouble_ms > TROUBLE_MS)
+		return NULL;
+	return signup->trouble.text;
+}
+
+static void trouble_set(struct signup *signup, const char *reason)
+{
+	(void)cell_fail(&signup->trouble, CELL_UNAVAILABLE,
+			"sign-up cannot mail its links: %s", reason);
+	signup->trouble_ms = clock_ms(CLOCK_MONOTONIC);
+}
+
+/* ---- limits ---- */
+
+static int limit_refuse(struct cell_call *call, const char *reason, unsigned wait_s)
+{
+	int err = cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%s; try again in %u min",
+			      reason, (wait_s + 59) / 60);
+
+	return retry_after(call, err, wait_s);
+}
+
+static int client_charge(struct auth *auth, struct cell_call *call, const char *client)
+{
+	const unsigned slot = brake_client_slot(&auth->users->brake, client);
+	const uint64_t cost_ns = CLIENT_COST_S * SECOND_NS;
+
+	if (bucket_take(&auth->signup->client_full_ns[slot], cost_ns, CLIENT_BURST * cost_ns,
+			clock_ns(CLOCK_MONOTONIC)))
+		return 0;
+	return limit_refuse(call, "you have asked for too many mails", CLIENT_COST_S);
+}
+
+static int node_charge(struct signup *signup, struct cell_call *call, uint32_t per_hour)
+{
+	if (signup->mails_per_hour != per_hour)
+		signup->node_full_ns = 0;
+	signup->mails_per_hour = per_hour;
+	if (bucket_take(&signup->node_full_ns, HOUR_S * SECOND_NS / per_hour,
+			HOUR_S * SECOND_NS, clock_ns(CLOCK_MONOTONIC)))
+		return 0;
+	trouble_set(signup, "the node is at its limit; if `cell mail list` shows no abuse, "
+			    "raise it with `cell auth signup --mails-per-hour N`");
+	return limit_refuse(call, "this site has sent too many mails", HOUR_S / per_hour + 1);
+}
+
+/* The rows are the count, so this limit holds for all nodes together. */
+static int address_check(struct cell_call *call, const struct link_row *link)
+{
+	struct cell_cursor rows = links_scan(call, link->email);
+	const struct link_row *row;
+	cell_time first_end = INT64_MAX;
+	unsigned n = 0;
+	int err;
+
+	while ((row = cell_cursor_next(&rows))) {
+		const cell_time end =
+			MIN(row->expires, row->created + HOUR_S * CELL_TIME_SECOND);
+
+		if (row->purpose == link->purpose && end > link->created) {
+			first_end = MIN(first_end, end);
+			n++;
+		}
+	}
+	err = cell_cursor_end(&rows);
+	if (err || n < ADDRESS_LINKS_MAX)
+		return err;
+	return limit_refuse(
+		call, "this address has several links that still work, maybe among its spam",
+		(unsigned)((first_end - link->created) / CELL_TIME_SECOND) + 1);
+}
+
+/* ---- the link ---- */
+
+struct new_link {
+	const struct visit *visit;
+	struct secret secret;
+	struct link_row row;
+	bool is_charged; /* by an earlier run of the transaction */
+};
+
+static int link_insert(struct cell_call *call, void *userdata)
+{
+	struct new_link *link = userdata;
+	const struct visit *visit = link->visit;
+	int err = address_check(call, &link->row);
+
+	if (err)
+		return err;
+	if (!link->is_charged)
+		err = node_charge(visit->auth->signup, call, visit->settings.mails_per_hour);
+	link->is_charged = !err;
+	if (err)
+		return err;
+	return cell_table_put(call, &link_table, &link->row);
+}
+
+static int link_mail(const struct visit *visit, struct cell_call *call,
+		     const struct link_row *link, const char *token)
+{
+	static const enum template_id mails[] = {
+		[PURPOSE_SIGNUP] = TEMPLATE_SIGNUP_MAIL,
+		[PURPOSE_RESET] = TEMPLATE_RESET_MAIL,
+		[PURPOSE_LOGIN] = TEMPLATE_LINK_MAIL,
+	};
+	const struct signup_row *settings = &visit->settings;
+	struct cell_arena *arena = cell_arena(call);
+	const char *const values[VALUES] = {
+		[VALUE_HOST] = visit->host,
+		[VALUE_EMAIL] = link->email,
+		[VALUE_LINK] = cell_arena_printf(arena, "%s%s?token=%s", settings->url,
+						 settings->link_path, token),
+		[VALUE_MINUTES] = cell_arena_printf(arena, "%" PRIu64,
+						    visit->auth->conf.reset_life_ms / 60000),
+	};
+	const struct mail_address to = { .address = link->email };
+	const struct mail_header no_auto_reply = { .name = "Auto-Submitted",
+						   .value = "auto-generated" };
+	struct mail_message message = {
+		.n_to = 1, .to = &to, .n_headers = 1, .headers = &no_auto_reply
+	};
+	struct mail_receipt receipt;
+
+	if (!values[VALUE_LINK] || !values[VALUE_MINUTES] ||
+	    !template_fill_mail(arena, template_text(settings, mails[link->purpose]), values,
+				&message.subject, &message.text))
+		return out_of_memory(call);
+	return mail_send(cell_within_ms(call, TIMEOUT_MS), &message, &receipt);
+}
+
+/* This runs apart from the request, so a client that leaves is no failure of the cell mail.
+ */
+static int link_deliver(struct cell_call *call, void *userdata)
+{
+	const struct new_link *link = userdata;
+	struct signup *signup = link->visit->auth->signup;
+	int err = link_mail(link->visit, call, &link->row, link->secret.text);
+
+	if (!err) {
+		signup->trouble.code = 0;
+		return 0;
+	}
+	trouble_set(signup, cell_error(call)->text);
+	/* A link that nobody has must not count against the address. */
+	(void)cell_table_delete(cell_within_ms(call, TIMEOUT_MS), &link_table, &link->row);
+	return err;
+}
+
+static int link_issue(const struct visit *visit, struct cell_call *call, struct link_row row)
+{
+	struct new_link link = { .visit = visit,
+				 .row = row,
+				 .secret = secret_draw(SECRET_LINK, NULL) };
+	const struct auth *auth = visit->auth;
+	int err;
+
+	link.row.id = link.secret.id;
+	link.row.created = cell_time_now();
+	link.row.expires = link.row.created + (cell_time)auth->conf.reset_life_ms * 1000;
+	memcpy(link.row.hash, link.secret.hash, sizeof link.row.hash);
+	err = cell_atomically(call, link_insert, &link);
+	if (!err && cell_call_apart(call, link_deliver, &link) < 0)
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_UNAVAILABLE, "%s",
+				      auth->signup->trouble.text);
+	return err;
+}
+
+int next_check(struct cell_call *call, const char *next)
+{
+	if (!*next || is_local_path(next))
+		return 0;
+	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+			   "next must be a path of this site, of up to %d bytes",
+			   LOCAL_PATH_MAX_BYTES);
+}
+
+int link_send(const struct visit *visit, struct cell_call *call, enum purpose purpose,
+	      const struct signup_link_request *in)
+{
+	char email[PROFILE_EMAIL_MAX + 1];
+	const struct link_row link = { .email = email,
+				       .purpose = purpose,
+				       .next = *in->next ? in->next : "/" };
+	int err = next_check(call, in->next);
+
+	if (!err && purpose == PURPOSE_SIGNUP)
+		err = signup_must_be_open(visit, call);
+	if (err)
+		return err;
+	if (!email_fold(email, in->email))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"the email address must look like ada@example.org, in ASCII");
+	return client_charge(visit->auth, call, in->client) ?: link_issue(visit, call, link);
+}

@@ -1,0 +1,17 @@
+/*
+ * Sign-up, password reset and login by mailed link.
+ *
+ * A link proves only that its holder can read the mail of an address. Sending one reads no
+ * account, so no answer or delay can reveal one. Name and password come with the link's use,
+ * so nobody can choose them for another's address.
+ */
+#pragma once
+
+#include "../auth.h"
+
+/* Serve proto/signup.proto. */
+int signup_open(struct auth *auth, struct cell_call *call);
+void signup_close(struct auth *auth);
+
+/* For the health: why a recent mail was not sent, or NULL. */
+const char *signup_trouble(const struct auth *auth);
