@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/place.h>
+#include <cell/internal/text.h>
 
 /* main() fills in the choices of the first one. */
 static struct opts_option options[] = {
@@ -112,8 +113,11 @@ static int round_run(struct round *round)
 	const struct options *o = round->options;
 	struct codegen_request request = { .language = o->language, .package = o->package };
 	struct codegen_output output;
+	const char *first = command_arg(round->command, 0);
 	int r = 0;
 
+	if (o->browser && len_before(first, ".json") && !command_arg(round->command, 1))
+		return browser_update_from(round, first);
 	for (size_t i = 0; r == 0 && command_arg(round->command, i); i++)
 		r = source_add(round, command_arg(round->command, i));
 	if (r < 0)

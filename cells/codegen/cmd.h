@@ -56,6 +56,8 @@ int output_update(struct round *round, const struct codegen_output *output);
 
 /* The same for the client that a page needs for the routes of the round's schemas. */
 int browser_update(struct round *round);
+/* The same for the OpenAPI document at PATH. It needs no node. */
+int browser_update_from(struct round *round, const char *path);
 
 /* Note the state of a source before reading it. A file need not exist. */
 void watch_file(struct round *round, const char *path);

@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include "base/array.h"
+#include "disk.h"
 #include "model/bundle.h"
 #include "typescript/browser.h"
 
@@ -36,16 +37,28 @@ static int version_make(struct round *round, const struct codegen_schema *schema
 	return 0;
 }
 
+/* ORIGIN names the document in messages. */
+static int client_update(struct round *round, const char *openapi, const char *origin)
+{
+	json_auto_t *parsed = json_loads(openapi, 0, NULL);
+	struct codegen_file file = { .path = "client.ts" };
+	struct code code = { .indent = "  " };
+
+	if (json_unpack(parsed, "{s:{s:{s:{}}}}", "components", "schemas", "Problem") < 0)
+		return cell_fail(&round->error, CELL_INVALID_ARGUMENT,
+				 "%s is not a document of `cell http openapi`", origin);
+	browser_write(&code, parsed);
+	file.text = gen_printf("// " GENERATE_MARK "\n\n%s", code_text(&code));
+	return output_update(round, &(struct codegen_output){ .files = &file, .n_files = 1 });
+}
+
 int browser_update(struct round *round)
 {
 	struct http_version *versions = gen_take(round->n_schemas * sizeof *versions);
 	const struct http_subject subject = { .versions = versions,
 					      .n_versions = round->n_schemas };
 	struct cell_call *call = command_call(round->command);
-	struct codegen_file file = { .path = "client.ts" };
-	struct code code = { .indent = "  " };
 	struct http_document document;
-	json_t *parsed;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < round->n_schemas; i++)
@@ -59,11 +72,13 @@ int browser_update(struct round *round)
 	if (r < 0)
 		return cell_fail(&round->error, r, "--browser asks the cell http: %s",
 				 cell_error(call)->text);
-	parsed = json_loads(document.openapi, 0, NULL);
-	if (!parsed)
-		return cell_fail(&round->error, CELL_INTERNAL, "the cell http sent no JSON");
-	browser_write(&code, parsed);
-	json_decref(parsed);
-	file.text = gen_printf("// " GENERATE_MARK "\n\n%s", code_text(&code));
-	return output_update(round, &(struct codegen_output){ .files = &file, .n_files = 1 });
+	return client_update(round, document.openapi, "the reply of the cell http");
+}
+
+int browser_update_from(struct round *round, const char *path)
+{
+	char *text;
+
+	watch_file(round, path);
+	return disk_read_text(path, &text, &round->error) ?: client_update(round, text, path);
 }

@@ -1,11 +1,25 @@
 /* cell http: where the front door listens, and its routes. See cell-http(1). */
 #include "http.cell.h"
+#include "openapi/openapi.h"
 
 #include <cell/cell.h>
+#include <cell/internal/path.h>
 #include <cell/internal/show.h>
 
 /* Longer than an order may take. */
 #define RENEW_MS 150000
+
+#define SCHEMA_MAX_BYTES (16 << 20)
+
+struct options {
+	const char *schema;
+};
+
+static const struct opts_option openapi_options[] = {
+	{ 0, "schema", OPTS_TEXT, offsetof(struct options, schema), .value = "FILE",
+	  .help = "ask no node; read the schema that a program has written", .words = OPTS_FILE },
+	{ 0 },
+};
 
 static const struct opts_argument one_cell[] = {
 	{ "CELL", .help = "its name", .words = OPTS_CELL },
@@ -32,6 +46,7 @@ static const struct opts_command routes_table = {
 static const struct opts_command openapi_table = {
 	.name = "openapi",
 	.summary = "print the OpenAPI document of the routes",
+	.options = openapi_options,
 	.arguments = any_cell,
 };
 
@@ -148,18 +163,50 @@ static int address(struct command *command)
 	return 0;
 }
 
-static int openapi(struct command *command)
+/* PATH has a reply of Ops.Schema. The document lives in ARENA. */
+static int schema_describe(const char *path, struct cell_arena *arena, const char **ret_document,
+		struct cell_error *err)
+{
+	struct ops_schema_report report;
+	const struct http_version version = { .cell = "program", .schema = &report };
+	const struct http_stored stored = { .n_versions = 1, .versions = &version };
+	struct route_table *routes;
+	char *bytes;
+	size_t len;
+	int r = path_read(path, SCHEMA_MAX_BYTES, arena, &bytes, &len, err);
+
+	if (r < 0)
+		return r;
+	r = ops_schema_report_type.decode(&report, (const uint8_t *)bytes, len, 0, arena, err);
+	if (r < 0)
+		return cell_wrap(err, r, "%s is no schema", path);
+	r = route_table_new(&routes, &stored, err);
+	if (r < 0)
+		return r;
+	r = openapi_write(ret_document, routes, version.cell, arena, err);
+	route_table_unref(routes);
+	return r;
+}
+
+static int openapi(struct command *command, const struct options *o)
 {
 	const struct http_subject subject = { .cell = command_arg(command, 0) };
 	struct http_document document;
-	int err = http_describe(command_call(command), &subject, &document);
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	int err;
 
+	if (o->schema && subject.cell)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "give either CELL or --schema");
+	if (o->schema)
+		err = schema_describe(o->schema, &arena, &document.openapi, &command->error);
+	else
+		err = http_describe(command_call(command), &subject, &document);
 	if (!err)
 		out_print(&command->out, OUT_PLAIN, "%s\n", document.openapi);
 	return err;
 }
 
-static int run(struct command *command)
+static int run(struct command *command, const struct options *o)
 {
 	const struct opts_command *verb = command->opts.command;
 	const struct http_cell_name name = { command_arg(command, 0) };
@@ -168,7 +215,7 @@ static int run(struct command *command)
 	if (verb == &address_table)
 		return address(command);
 	if (verb == &openapi_table)
-		return openapi(command);
+		return openapi(command, o);
 	if (verb == &sites_table)
 		return show_method(command, &http_ref, &http_service, "Sites", NULL,
 				   &site_listing);
@@ -186,9 +233,10 @@ static int run(struct command *command)
 
 int main(int argc, char **argv)
 {
+	struct options o = { 0 };
 	struct command command;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
-	return command_end(&command, run(&command));
+	return command_end(&command, run(&command, &o));
 }
