@@ -69,6 +69,17 @@ int follow_look(struct door *door, struct cell_call *call);
 /* Add the routes of the cell `auth` if a guard needs them, or else drop them. Waits. */
 int follow_auth(struct door *door, struct cell_call *call);
 
+/* An instance to ask. Of a deployed cell, one for each revision is enough. */
+struct witness {
+	const char *place; /* "shop" or "shop@node2" */
+	uint64_t instance;
+	const char *revision; /* or NULL */
+};
+
+/* Such instances of CELL in the whole mesh, as far as they can be found; in CALL. Waits. */
+const struct witness *follow_witnesses(const struct door *door, struct cell_call *call,
+				       const char *cell, size_t *ret_n);
+
 /* Ask CELL for its routes, and store them. Waits. */
 int follow_add(struct door *door, struct cell_call *call, const char *cell);
 

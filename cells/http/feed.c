@@ -3,6 +3,7 @@
  * cost nothing more at other times. No request waits for a reader.
  */
 #include "door.h"
+#include "files/reload.h"
 #include "rest/plan.h"
 #include "route/host.h"
 
@@ -96,6 +97,8 @@ static void on_request(const struct exchange *exchange, unsigned status, uint64_
 	const char *path = exchange->path;
 	struct reader *reader;
 
+	if (route && route->kind == ROUTE_FILES && reload_is_asked(exchange))
+		return;
 	if (route)
 		text_escape(entry.cell, sizeof entry.cell, route->cell->ref.cell);
 	if (route && has_secret_in_path(route))

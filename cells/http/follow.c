@@ -23,13 +23,6 @@
 #define PAUSE_MS 100  /* between two looks */
 #define RETRY_MS 2000 /* after a look or a watch has failed */
 
-/* An instance to ask. Of a deployed cell, one for each revision is enough. */
-struct witness {
-	const char *place; /* "shop" or "shop@node2" */
-	uint64_t instance;
-	const char *revision; /* or NULL */
-};
-
 /* The node's report on one cell. */
 struct survey {
 	const char *cell;
@@ -121,6 +114,16 @@ static int survey_take(const struct door *door, struct cell_call *call, struct s
 	int err = survey_here(call, survey);
 
 	return err || !*door->resolver ? err : survey_mesh(door, call, survey);
+}
+
+const struct witness *follow_witnesses(const struct door *door, struct cell_call *call,
+				       const char *cell, size_t *ret_n)
+{
+	struct survey survey = { .cell = cell };
+
+	(void)survey_take(door, call, &survey);
+	*ret_n = survey.n_witnesses;
+	return survey.witnesses;
 }
 
 /* CELL_UNIMPLEMENTED: it has no marks, for only a cell with marks answers on this channel. */

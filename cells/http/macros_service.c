@@ -68,7 +68,7 @@ int files_expand(struct cell_macro_work *work, const struct macro_attribute *min
 		 const void *arguments)
 {
 	const struct arguments *in = arguments;
-	const struct http_folder folder = { in->text, in->more, in->last };
+	const struct http_folder folder = { .path = in->text, .dir = in->more, .fallback = in->last };
 
 	return service_check(work, mine) ?: path_check(work, mine, "path", NULL)
 		       ?: mark_put(work, mine, MARK_FILES, &http_files_type,

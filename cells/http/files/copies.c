@@ -6,6 +6,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -224,6 +225,7 @@ static int copy_renew(struct copy *copy, struct cell_call *call, const struct ro
 			       ? 0
 			       : -EAGAIN;
 	copy->is_missing = r < 0;
+	copy->is_immutable = *route->folder.immutable && starts_with(path, route->folder.immutable);
 	copy->file = file;
 	(void)snprintf(copy->etag, sizeof copy->etag, "\"%" PRIx64 "-%" PRIx64 "\"",
 		       (uint64_t)file.modified_ns, file.size_bytes);
@@ -234,6 +236,14 @@ static int copy_renew(struct copy *copy, struct cell_call *call, const struct ro
 	copy->held_bytes += file.size_bytes;
 	copy->owner->held_bytes += file.size_bytes;
 	return copy_fill(copy, call, route, path);
+}
+
+/* An immutable file outlasts its version here, for the pages that still name it. */
+static bool copy_is_fresh(const struct copy *copy)
+{
+	if (copy->is_immutable && (copy->bytes || copy->fd >= 0))
+		return true;
+	return clock_ms(CLOCK_MONOTONIC_COARSE) < copy->fresh_until_ms;
 }
 
 int copy_get(struct copies *copies, struct cell_call *call, const struct route *route,
@@ -260,7 +270,7 @@ int copy_get(struct copies *copies, struct cell_call *call, const struct route *
 			return r;
 		if (list_is_empty(&copy->in_use)) {
 			r = -EAGAIN;
-		} else if (clock_ms(CLOCK_MONOTONIC_COARSE) >= copy->fresh_until_ms) {
+		} else if (!copy_is_fresh(copy)) {
 			r = copy_renew(copy, call, route, path);
 			copy->fresh_until_ms = clock_ms(CLOCK_MONOTONIC_COARSE) + FRESH_MS;
 		}

@@ -1,4 +1,4 @@
-/* A cache of the cells' files. Each entry is checked again after a second. */
+/* A cache of the cells' files. Each entry is checked again after a second, unless it is immutable. */
 #pragma once
 
 #include "../route/route.h"
@@ -18,6 +18,7 @@ struct copies {
 
 struct copy {
 	bool is_missing;
+	bool is_immutable; /* its name has a hash of its content */
 	struct http_file_piece file; /* without content */
 	char etag[40], date[32];
 	/* A small file is in BYTES and a larger one in FD. The largest are in neither. */

@@ -2,7 +2,9 @@
 
 #include "../gzip.h"
 #include <cell/internal/http/exchange.h>
+#include "../door.h"
 #include "answer.h"
+#include "reload.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -11,6 +13,11 @@
 #include <time.h>
 
 #define FORMAT(...) (cell_arena_printf(cell_arena(call), __VA_ARGS__) ?: "")
+
+#define FOR_EVER "public, max-age=31536000, immutable"
+
+/* The instance lacks an immutable file. Another version may have it. */
+enum { NOT_IN_VERSION = 1 };
 
 struct found {
 	struct copy *copy;
@@ -84,7 +91,7 @@ static int reply(struct cell_call *call, struct exchange *exchange, const struct
 	const struct answer answer = files_answer(call, exchange, copy->etag, copy->file.modified_ns / 1000000000, copy->file.size_bytes);
 	const char *const headers[][2] = {
 		{ "last-modified", copy->date },
-		{ "cache-control", "no-cache" },
+		{ "cache-control", copy->is_immutable && answer.status < 400 ? FOR_EVER : "no-cache" },
 		{ "vary", "accept-encoding" },
 		{ "content-encoding", answer.status < 300 ? found->coding : NULL },
 	};
@@ -162,13 +169,24 @@ static int slash_add(struct cell_call *call, struct exchange *exchange)
 		       ?: exchange_reply(call, exchange, 301, NULL, "", 0);
 }
 
-static int serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
-		 struct copies *copies, struct found *found)
+/* `cell dev` reads the requests, and runs no deployed cell. */
+static bool is_in_development(struct door *door, const char *cell)
 {
+	return !list_is_empty(&door->readers) && !release_has_routes(door, cell);
+}
+
+static int serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
+		 struct door *door, struct found *found)
+{
+	struct copies *copies = &door->copies;
 	const struct route *route = match->route;
 	const bool has_slash = !*base_name(exchange->path);
+	const char *cell = route->cell->ref.cell;
+	const bool reloads = is_in_development(door, cell);
 	int r;
 
+	if (reloads && reload_is_asked(exchange))
+		return reload_serve(call, exchange, cell);
 	if (!has_slash && !*match->rest)
 		return slash_add(call, exchange);
 	*found = (struct found){ .path = has_slash ? FORMAT("%sindex.html", match->rest)
@@ -176,6 +194,10 @@ static int serve(struct cell_call *call, struct exchange *exchange, const struct
 	r = copy_get(copies, call, route, found->path, &found->copy);
 	if (r == 0 && found->copy->file.is_folder && !has_slash)
 		return slash_add(call, exchange);
+	if (r == 0 && found->copy->is_missing && found->copy->is_immutable) {
+		found->copy->fresh_until_ms = 1;
+		return NOT_IN_VERSION;
+	}
 	if (r == 0 && found->copy->is_missing && *route->folder.fallback && !match->allow) {
 		copy_unrefp(&found->copy);
 		found->path = route->folder.fallback;
@@ -184,24 +206,61 @@ static int serve(struct cell_call *call, struct exchange *exchange, const struct
 	if (r < 0 || found->copy->is_missing || found->copy->file.is_folder)
 		return r ?: -ENOENT;
 	found->type = answer_type(found->path);
+	if (reloads && reload_fits(exchange, found->copy, found->type))
+		return reload_serve_page(call, exchange, cell, found->copy, found->type);
 	return packed_find(call, exchange, route, copies, found)
 		       ?: reply(call, exchange, route, found);
 }
 
-void files_serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
-		 struct copies *copies)
+/* The file may change between two calls, above all in a rollout. */
+static int serve_retrying(struct cell_call *call, struct exchange *exchange, const struct match *match,
+		 struct door *door)
 {
 	int r = -EAGAIN;
 
-	/* The file may change between two calls, above all in a rollout. */
 	for (int i = 0; r == -EAGAIN && i < 4 && !exchange_has_begun(exchange); i++) {
 		struct found found = { 0 };
 
-		r = serve(call, exchange, match, copies, &found);
+		r = serve(call, exchange, match, door, &found);
 		copy_unrefp(&found.copy);
 		if (r < 0 && !exchange_has_begun(exchange))
 			exchange_clear_headers(exchange);
 	}
+	return r;
+}
+
+static void failure_log(struct cell_call *call, const char *from)
+{
+	cell_log(CELL_LOG_WARN, "files", "file_not_read", "from=%s reason=\"%s\"", from, cell_error(call)->text);
+}
+
+/* In a rollout, a page of one version asks any door for its files. */
+static int serve_from_any_version(struct cell_call *call, struct exchange *exchange,
+		const struct match *match, struct door *door)
+{
+	size_t n;
+	const struct witness *all = follow_witnesses(door, call, match->route->cell->ref.cell, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		int r = serve_retrying(cell_to(call, all[i].place, all[i].instance), exchange, match, door);
+
+		if (r == 0 || exchange_has_begun(exchange))
+			return r;
+		if (r < 0)
+			failure_log(call, all[i].place);
+	}
+	/* A rollback may bring the file back. */
+	exchange_add_header(exchange, "cache-control", "no-store");
+	return -ENOENT;
+}
+
+void files_serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
+		 struct door *door)
+{
+	int r = serve_retrying(call, exchange, match, door);
+
+	if (r == NOT_IN_VERSION)
+		r = serve_from_any_version(call, exchange, match, door);
 	if (r == 0 || exchange_has_begun(exchange) || cell_call_is_cancelled(call))
 		return;
 	if (r == -ENOENT && match->allow &&
@@ -210,8 +269,7 @@ void files_serve(struct cell_call *call, struct exchange *exchange, const struct
 				       match->allow);
 	if (r == -ENOENT)
 		return exchange_refuse(call, exchange, 404, "no file has this path");
-	cell_log(CELL_LOG_WARN, "files", "file_not_read", "from=%s reason=\"%s\"",
-		 match->route->cell->ref.cell, cell_error(call)->text);
+	failure_log(call, match->route->cell->ref.cell);
 	exchange_refuse(call, exchange, r == CELL_PERMISSION_DENIED ? 403 : 503,
 			"the file cannot be read");
 }

@@ -4,11 +4,12 @@
 #include "answer.h"
 #include "copies.h"
 
+struct door;
 struct exchange;
 
 /* Answer a request whose route is ROUTE_FILES. */
 void files_serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
-		 struct copies *copies);
+		 struct door *door);
 
 /* Answer with one of certbot's files in STATE/webroot. False if it has none for this request.
  */

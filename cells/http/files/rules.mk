@@ -1,1 +1,1 @@
-http_IMPURE += files/copies files/files
+http_IMPURE += files/copies files/files files/reload

@@ -148,7 +148,7 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	switch (match->route->kind) {
 	case ROUTE_REST: rest_serve(call, &visitor, match); break;
 	case ROUTE_RPC: grpc_serve(call, &visitor); break;
-	case ROUTE_FILES: files_serve(call, exchange, match, &door->copies); break;
+	case ROUTE_FILES: files_serve(call, exchange, match, door); break;
 	}
 	if (span)
 		span_end(call, span, exchange, match->route);
