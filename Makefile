@@ -234,15 +234,17 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
 	check-reproducible html dist install uninstall FORCE
+# A cell's folder share/ becomes share/cell/NAME.
+SHARED_FOLDERS := $(patsubst cells/%/share,$(O)/share/cell/%,$(wildcard cells/*/share))
 all: $(LIBRARIES) $(filter-out $(LEFT_OUT_PROGRAMS),$(PROGRAMS)) $(O)/include/cell \
-	$(O)/share/cell/proto $(O)/share/cell/clients $(O)/share/cell/telemetry
+	$(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS)
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
 $(O)/include/cell: | core/include/cell
 $(O)/share/cell/proto: | proto
 $(O)/share/cell/clients: | clients/
-$(O)/share/cell/telemetry: | cells/telemetry/share
-$(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(O)/share/cell/telemetry:
+$(SHARED_FOLDERS): $(O)/share/cell/%: | cells/%/share
+$(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS):
 	@mkdir -p $(@D)
 	@ln -sfn $(CURDIR)/$(firstword $|) $@
 $(O)/share/cell/cell.mk: core/cellc/cell.mk
@@ -326,7 +328,7 @@ INSTALLED := \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress secret,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
 	$(foreach f,$(wildcard proto/*.proto proto/google/*/*.proto) $(CLIENT_FILES),data:$(f):share/cell/$(f)) \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \
-	$(foreach f,$(wildcard cells/telemetry/share/*),data:$(f):share/cell/telemetry/$(notdir $(f))) \
+	$(foreach f,$(sort $(shell find cells/*/share -type f)),data:$(f):$(subst /share/,/,$(f:cells/%=share/cell/%))) \
 	data:$(O)/share/cell/summaries:share/cell/summaries \
 	data:core/cellc/cell.mk:share/cell/cell.mk \
 	data:core/cell/cli/completion.bash:share/bash-completion/completions/cell \

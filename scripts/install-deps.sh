@@ -89,6 +89,7 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 everything="$run $drivers"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil'
+wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
 	nats-server pebble'
@@ -128,7 +129,7 @@ cells) shift; wanted=$(libraries "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
 test) wanted="$everything $test" ;;
-test-all) wanted="$everything $test $test_all $(languages)" ;;
+test-all) wanted="$everything $test $test_all $wasm $(languages)" ;;
 bench) wanted="$everything $bench $(languages)" ;;
 search) wanted="$everything postgresql python3-xapian" ;;
 replicas) wanted="$everything postgresql go-dqlite jq" ;;
@@ -136,7 +137,7 @@ deb) wanted="build-essential git debhelper po-debconf $build_depends" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-cron) wanted="$everything python3-venv" ;;
 check-models) wanted="$everything $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
-check-web) wanted="$everything $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-web) wanted="$everything $test $wasm chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;

@@ -148,7 +148,7 @@ else
 fi
 
 note shellcheck
-files '*.sh' '.ci/run' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/debian/cell.config \
+files '*.sh' '.ci/run' '*/build-step' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/debian/cell.config \
 	scripts/debian/system-node | xargs -r shellcheck -x || failed=1
 # Stories test by `a && b || c`, hand quoted text to other shells, split words on purpose
 # (SC2046), count rounds (SC2034), share variables with setup (SC2154), stop at a failed cd (SC2164).

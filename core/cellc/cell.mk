@@ -170,6 +170,19 @@ $(cell_programs) $(cell_tool_programs) $(cell_test_programs): $(cell_common) $(O
 	$(call cell_say,LD,$@) $(CC) $(CFLAGS) $(cell_sanitize) $(LDFLAGS) -o $@ \
 		$(filter %.o,$^) $(filter %/libcell-main.a,$^) $(CELL_LIBS)
 
+# ---- Build steps ----
+
+# A macro asks for the step of its cell by a text in the program. Only installed steps run, so a
+# provider stays in its sandbox. Each step knows its own inputs, so it runs in every build.
+$(O)/.steps: $(cell_main) $(if $(file <$(O)/.steps),cell_always)
+	@LC_ALL=C grep -ao 'cell-build-step:[a-z0-9-]*:' $< | cut -d: -f2 | sort -u >$@.new
+	@[ -s $@.new ] || rm -f $(O)/.step-sources
+	@for name in $$(cat $@.new); do \
+		PATH="$(CELL)/bin:$$PATH" sh $(CELL)/share/cell/$$name/build-step $< \
+			$(call cell_objects,$(cell_own)) $(cell_common) -- $(COMPILE) || exit; \
+	done
+	@mv $@.new $@
+
 # ---- A provider's library and header, for the programs that use its macros ----
 
 ifneq ($(cell_runtime),)
@@ -185,7 +198,7 @@ endif
 
 # ---- Running ----
 
-all: $(cell_programs) $(cell_tool_programs)
+all: $(cell_programs) $(cell_tool_programs) $(O)/.steps
 program: $(cell_main)
 
 # CELL: start it. That replaces an instance of an older build, unless the new one cannot start.
@@ -193,7 +206,7 @@ cell_run = @$(RUN) ./$(1).cell || { cell ps >/dev/null 2>&1 && \
 	echo '$(1) is built, but this build also runs it, and that failed' >&2 || \
 	echo 'use `cell build`, which starts the node; or `cell build --offline`' >&2; exit 1; }
 
-running: $(cell_main) | $(cell_others:=-running)
+running: $(cell_main) $(O)/.steps | $(cell_others:=-running)
 	$(call cell_run,$(NAME))
 
 .PHONY: $(cell_others:=-running)

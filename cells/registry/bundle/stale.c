@@ -12,6 +12,8 @@
 /* A copy of a project gives its files their times in any order. */
 #define SLACK_S 1
 
+#define LIST_MAX_BYTES (16 << 20)
+
 struct search {
 	time_t built_s;
 	const char *found;
@@ -36,6 +38,21 @@ static int file_check(void *userdata, const char *path, const struct stat *statu
 	return 1;
 }
 
+static const char *stale_step_source(const char *folder)
+{
+	const char *list = string_concat(folder, "/" BUILD_STEP_SOURCES);
+	const time_t built_s = modified_s(list);
+	char *text;
+	size_t len;
+
+	if (path_read(list, LIST_MAX_BYTES, memory_arena(), &text, &len, NULL) < 0)
+		return NULL;
+	for (const char *name; (name = strsep(&text, "\n")) && *name;)
+		if (modified_s(string_concat(folder, "/", name)) > built_s + SLACK_S)
+			return name;
+	return NULL;
+}
+
 const char *stale_source(const char *folder, const char *program)
 {
 	struct search search = { .built_s = modified_s(program) };
@@ -57,5 +74,5 @@ const char *stale_source(const char *folder, const char *program)
 		else if (stat(path, &status) == 0)
 			(void)file_check(&search, path, &status);
 	}
-	return search.found ? search.found + strlen(folder) + 1 : NULL;
+	return search.found ? search.found + strlen(folder) + 1 : stale_step_source(folder);
 }

@@ -2,3 +2,6 @@
 #pragma once
 
 #define BUILD_STAMP ".cell/state/built"
+
+/* A build step of cell.mk lists here the files that it has read, one on each line. */
+#define BUILD_STEP_SOURCES "build/.step-sources"

@@ -1,0 +1,5 @@
+/* A file without attributes, which WebAssembly needs too. */
+int square(int n)
+{
+	return n * n;
+}
