@@ -44,6 +44,7 @@ STORY_FOLDERS = {
     "libcellnet": "gateway",
     "linked": "cellc",
     "machine": "cellcore",
+    "templates": "web",
     "nats": "stream",
     "provider": "macro",
     "table-server": "celldb",
@@ -64,6 +65,7 @@ TEST_PREFIXES = {
     "thread": "libcell",
 }
 LANGUAGES = {".go": "go", ".java": "java", ".py": "python", ".rs": "rust", ".ts": "typescript"}
+LANGUAGES |= {".mjs": "typescript", ".tsx": "typescript"}
 
 
 @dataclass(frozen=True)

@@ -25,6 +25,7 @@
 struct options {
 	bool is_app;
 	bool is_web;
+	bool is_react;
 	bool is_provider;
 	bool is_in_tree;
 	const char *language;
@@ -38,6 +39,8 @@ static const struct opts_option options[] = {
 	  .help = "a project of C with attributes, with a client: for cell build" },
 	{ 'w', "web", OPTS_FLAG, offsetof(struct options, is_web),
 	  .help = "a web application in C: a table, guarded routes, a page and a test" },
+	{ 0, "react", OPTS_FLAG, offsetof(struct options, is_react),
+	  .help = "with --web: React and Tailwind, sign-up, photos and a chat" },
 	{ 'p', "provider", OPTS_FLAG, offsetof(struct options, is_provider),
 	  .help = "a cell that provides macros, instead of one that serves methods" },
 	{ 0, "in-tree", OPTS_FLAG, offsetof(struct options, is_in_tree),
@@ -116,8 +119,12 @@ static int file_make(struct command *command, const struct scaffold_file *file,
 static int name_check(struct command *command, const struct options *o, const char *name)
 {
 	static const char *const web_messages[] = { "note", "draft", "note-list" };
+	static const char *const react_names[] = { "blob", "draft", "image", "line", "mail", "measures", "photo", "photo-list", "upload", "web" };
 
-	if (o->is_web &&
+	if (o->is_react && strings_have(react_names, sizeof react_names / sizeof *react_names, name))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "the template uses a cell or message '%s'; choose another name", name);
+	if (o->is_web && !o->is_react &&
 	    strings_have(web_messages, sizeof web_messages / sizeof *web_messages, name))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "'%s' is a message of the template; choose another name",
@@ -224,6 +231,21 @@ static void web_report(struct command *command, const char *folder)
 		folder, shell_word(&arena, folder) ?: folder);
 }
 
+static void react_report(struct command *command, const char *folder)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+
+	command_note(command,
+		"made %s. Next:\n"
+		"    cd %s\n"
+		"    npm install\n"
+		"    cell up\n"
+		"    cell auth signup on\n"
+		"    cell dev    # open the address that it prints, and sign up\n"
+		"`cell mail show` prints the mailed link. README.md lists what must be installed.",
+		folder, shell_word(&arena, folder) ?: folder);
+}
+
 static int report(struct command *command, const struct options *o, const char *name,
 		  const char *folder, json_t *files)
 {
@@ -233,6 +255,8 @@ static int report(struct command *command, const struct options *o, const char *
 	if (o->is_in_tree)
 		command_note(command, "made %s (next: make lists && make test T=%s)", folder,
 			     name);
+	else if (o->is_react)
+		react_report(command, folder);
 	else if (o->is_web)
 		web_report(command, folder);
 	else
@@ -283,7 +307,7 @@ static int scaffold_choose(struct scaffold *ret, const struct options *o,
 	if (is_hosted(o))
 		return template_read(ret, o->language, o->is_provider, arena, err);
 	if (o->is_web)
-		return template_read_web(ret, arena, err);
+		return template_read_web(ret, o->is_react ? "react" : "web", arena, err);
 	if (o->is_app)
 		*ret = scaffold_app;
 	else if (o->is_in_tree)
@@ -296,6 +320,8 @@ static int scaffold_choose(struct scaffold *ret, const struct options *o,
 /* Why the options do not go together, or NULL. */
 static const char *options_check(const struct options *o, const char *dir)
 {
+	if (o->is_react && !o->is_web)
+		return "--react needs --web";
 	if (o->is_web && (o->is_app || o->is_provider || o->is_in_tree))
 		return "--web does not go with --app, --provider or --in-tree";
 	if (o->is_web && is_hosted(o))

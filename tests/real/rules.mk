@@ -5,7 +5,7 @@ LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
-	check-upgrade check-conduit
+	check-upgrade check-conduit check-react
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -122,6 +122,11 @@ check-dashboard: everything $(TEST_TOOLS)
 check-web: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/web.bats
+
+# It leaves screenshots in $(O)/real/react.
+check-react: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
+	@O=$(O) TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/react.bats
 
 check-conduit: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

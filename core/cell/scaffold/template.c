@@ -99,14 +99,14 @@ static int reader_init(struct reader *reader, struct scaffold_file first,
 	return 0;
 }
 
-int template_read_web(struct scaffold *ret, struct cell_arena *arena, struct cell_error *err)
+int template_read_web(struct scaffold *ret, const char *name, struct cell_arena *arena, struct cell_error *err)
 {
 	const struct scaffold_file makefile = { "Makefile", SCAFFOLD_MAKEFILE, 0644 };
 	struct reader reader;
 	int r = reader_init(&reader, makefile, arena, err);
 
 	if (r == 0)
-		r = folder_add(&reader, "web", err);
+		r = folder_add(&reader, name, err);
 	if (r == 0)
 		*ret = (struct scaffold){ reader.files, .n_files = reader.n_files };
 	return r;

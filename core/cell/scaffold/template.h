@@ -17,5 +17,6 @@
 int template_read(struct scaffold *ret, const char *language, bool is_provider,
 		  struct cell_arena *arena, struct cell_error *err);
 
-/* The same for a web application in C. Its `cell-project` becomes .cell/project. */
-int template_read_web(struct scaffold *ret, struct cell_arena *arena, struct cell_error *err);
+/* The same for a web application in C. Its `cell-project` becomes .cell/project.
+ * NAME is "web" or "react". */
+int template_read_web(struct scaffold *ret, const char *name, struct cell_arena *arena, struct cell_error *err);

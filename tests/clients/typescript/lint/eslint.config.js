@@ -22,4 +22,5 @@ export default [
       ],
     },
   },
+  { files: ["pages/**/*.{ts,tsx}"], ...ts.configs.disableTypeChecked },
 ];
