@@ -14,6 +14,7 @@ struct use {
 	const char *topic;
 	bool publishes, subscribes;
 	bool preloads; /* each instance follows the topic on its own node */
+	bool broadcasts; /* each instance gets the messages from its own node */
 	bool has_mode; /* the program names it, or the topic follows an aggregate's events */
 };
 
@@ -43,6 +44,7 @@ static int use_add(struct cell_call *call, struct uses *uses, struct use use)
 	known->publishes |= use.publishes;
 	known->subscribes |= use.subscribes;
 	known->preloads |= use.preloads;
+	known->broadcasts |= use.broadcasts;
 	known->has_mode |= use.has_mode;
 	return 0;
 }
@@ -106,7 +108,9 @@ static int service_read(struct cell_call *call, const struct schema_service *ser
 
 		if (r > 0)
 			r = use_add(call, uses,
-				    (struct use){ .topic = mark.topic, .subscribes = true });
+				    (struct use){ .topic = mark.topic,
+						  .subscribes = true,
+						  .broadcasts = mark.broadcast });
 		if (r < 0)
 			return r;
 	}
@@ -332,6 +336,8 @@ static const char *problem_find(const struct check *check, const struct use *use
 
 	if (use->publishes && check->is_spread)
 		return "the instances would not share it";
+	if (use->broadcasts && check->is_spread)
+		return "not all instances would get its messages";
 	if (use->preloads && check->is_spread)
 		return "not all instances would preload from it";
 	for (size_t i = 0; i < check->mesh.n_nodes; i++) {
@@ -339,7 +345,8 @@ static const char *problem_find(const struct check *check, const struct use *use
 		const struct stream_topic_info *topic = view_topic(view, use->topic);
 		const char *node = NULL;
 
-		if (topic && use->subscribes && (use->preloads || !check->serves_mesh))
+		if (topic && use->subscribes &&
+		    (use->preloads || use->broadcasts || !check->serves_mesh))
 			node = node_of(check, topic->program);
 		if (node)
 			return cell_arena_printf(arena, "%s publishes on %s", topic->program,
@@ -362,7 +369,7 @@ static bool stays_on_nodes(const struct check *check, const struct use *use)
 	if (use->has_mode || overview_is_local(mesh, use->topic) ||
 	    overview_is_shared(mesh, use->topic))
 		return false;
-	return !check->prefers_raft || mesh->obstacle[0] ||
+	return !(check->prefers_raft || use->broadcasts) || mesh->obstacle[0] ||
 	       !overview_is_new(mesh, use->topic);
 }
 

@@ -145,6 +145,7 @@ static struct group *group_new(struct stream *self, struct topic *topic,
 		       topic->name, GROUP_NAME_MAX, declared->settings->group);
 	list_init(&group->lanes);
 	list_init(&group->workers);
+	list_init(&group->broadcast.readers);
 	list_append(&self->groups, &group->node);
 	self->n_groups++;
 	return group;

@@ -402,12 +402,15 @@ static int subscription_complete(struct cell_call *call, struct stream_subscript
 	if (!it->parallel)
 		it->parallel = 1;
 	if (!it->has_retries)
-		it->retries = 5;
+		it->retries = it->broadcast ? 0 : 5;
 	it->has_retries = true;
 	if (!it->timeout_ms)
 		it->timeout_ms = 30000;
 	if (!it->backoff_ms)
 		it->backoff_ms = 1000;
+	if (it->broadcast && it->parallel > 1)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a broadcast keeps the order, so it has no `parallel`");
 	if (it->parallel > PARALLEL_MAX || it->retries > RETRIES_MAX ||
 	    it->timeout_ms > TIMEOUT_MAX_MS || it->backoff_ms > BACKOFF_MAX_MS)
 		return cell_refuse(
@@ -551,6 +554,7 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 	group = group_find(self, settings.topic, settings.group);
 	if (group) {
 		survey_ask(self, SURVEY_NOW);
+		r = group_renew(group, call);
 		group_resume(group);
 	}
 	return r;

@@ -77,7 +77,7 @@ static int pool_open(struct group *group, struct cell_call *call, const char *ce
 /*
  * CALL, directed to an instance. That starts one if needed, which registers. NULL: see CALL.
  */
-static struct cell_call *reach(struct group *group, struct cell_call *call)
+static struct cell_call *reach(struct group *group, struct cell_call *call, uint64_t instance)
 {
 	const char *cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
 
@@ -87,6 +87,8 @@ static struct cell_call *reach(struct group *group, struct cell_call *call)
 	}
 	if (group->test)
 		return call;
+	if (instance)
+		return cell_to(call, cell, instance);
 	if (!group->pool && pool_open(group, call, cell) < 0)
 		return NULL;
 	if (group->pool && !group->skips_pool)
@@ -174,15 +176,17 @@ static uint64_t keep_s(const struct topic *topic)
 	return retention_s + KEEP_MORE_S;
 }
 
-/* The idempotency key of RECORD in GROUP, in OUT. */
-static struct cell_bytes key_make(const struct group *group,
+/* The idempotency key of RECORD in GROUP, in OUT. Each INSTANCE has its own. */
+static struct cell_bytes key_make(const struct group *group, uint64_t instance,
 				  const struct stream_record *record,
 				  uint8_t out[static KEY_BYTES])
 {
-	char id[RECORD_TEXT_MAX + 1], text[2 * RECORD_TEXT_MAX];
+	char id[RECORD_TEXT_MAX + 1], text[3 * RECORD_TEXT_MAX];
 	int len = snprintf(text, sizeof text, "%s %s %s", group->topic->name, group->name,
 			   deliver_id(record, id));
 
+	if (instance)
+		len += sprintf(text + len, " %.63s %" PRIu64, group->self->node, instance);
 	(void)crypto_generichash(out, KEY_BYTES, (const uint8_t *)text, (size_t)len, NULL, 0);
 	return (struct cell_bytes){ .at = out, .len = KEY_BYTES };
 }
@@ -247,7 +251,11 @@ void deliver_on_instance(void *userdata, const struct core_instance_info *info, 
 {
 	struct stream *self = userdata;
 	struct attempt *attempt;
+	struct group *group;
 
+	groups_walk(group, self)
+		if (!info || strcmp(info->cell, group->declared.cell) == 0)
+			broadcast_review(group);
 	list_walk(attempt, &self->attempts, struct attempt, node)
 		if (info && info->instance == attempt->instance)
 			attempt->is_retired = info->retired;
@@ -303,12 +311,12 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	return was_lost ? OUTCOME_CRASHED : OUTCOME_FAILED;
 }
 
-static enum outcome record_send(struct group *group, struct cell_call *to,
+static enum outcome record_send(struct group *group, struct cell_call *to, uint64_t instance,
 				const struct stream_record *record, uint32_t attempt,
 				struct cell_bytes request)
 {
 	uint8_t room[KEY_BYTES];
-	const struct cell_bytes key = key_make(group, record, room);
+	const struct cell_bytes key = key_make(group, instance, record, room);
 
 	to = with_context(group, to, record, attempt);
 	if (group->test)
@@ -319,7 +327,13 @@ static enum outcome record_send(struct group *group, struct cell_call *to,
 enum outcome deliver_once(struct group *group, struct cell_call *call,
 			  const struct stream_record *record, uint32_t attempt)
 {
-	struct cell_call *to = reach(group, call);
+	return deliver_to(group, call, 0, record, attempt);
+}
+
+enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t instance,
+			const struct stream_record *record, uint32_t attempt)
+{
+	struct cell_call *to = reach(group, call, instance);
 	struct cell_bytes request;
 	enum outcome outcome;
 	int r;
@@ -335,7 +349,7 @@ enum outcome deliver_once(struct group *group, struct cell_call *call,
 	if (r < 0)
 		outcome = OUTCOME_BROKEN;
 	else
-		outcome = record_send(group, to, record, attempt, request);
+		outcome = record_send(group, to, instance, record, attempt, request);
 	if (outcome == OUTCOME_DONE)
 		group->n_delivered++;
 	else if (outcome != OUTCOME_UNREACHED)

@@ -85,6 +85,8 @@ static void supervise(struct cell_call *call, void *userdata)
 
 	group->supervisor = call;
 	cell_idle_begin(call);
+	if (group->declared.settings->broadcast)
+		broadcast_run(group, call);
 	while (!group->is_leaving && !cell_call_is_cancelled(call)) {
 		cell_rewind(call, mark);
 		if (group_note(group, TROUBLE_CLAIM, call,
@@ -118,6 +120,8 @@ void group_start(struct group *group)
 	 * it.
 	 */
 	if (group->log == &self->raft->copy.log && !group->type)
+		return;
+	if (group->declared.settings->broadcast && !group->type)
 		return;
 	group->has_dead_topic = group->is_leaving = false;
 	group->is_supervised = cell_spawn_task(self->root, supervise, group) == 0;
@@ -167,6 +171,22 @@ static int stop_run(struct cell_call *call, void *userdata)
 void group_stop(struct group *group, struct cell_call *call)
 {
 	(void)cell_call_apart(call, stop_run, group);
+}
+
+int group_renew(struct group *group, struct cell_call *call)
+{
+	int r;
+
+	if (!group->supervisor ||
+	    group->broadcast.is_running == group->declared.settings->broadcast)
+		return 0;
+	r = task_lock_take(&group->control, call);
+	if (r < 0)
+		return r;
+	group_stop(group, call);
+	group_start(group);
+	task_lock_release(&group->control);
+	return 0;
 }
 
 static int dropped_store(struct group *group, struct cell_call *call, bool is_dropped)
@@ -286,6 +306,17 @@ static int seek_check(const struct group *group, struct cell_call *call,
 	return 0;
 }
 
+/* A seek can only bring it back, or accept what it has left as an ordinary group. */
+static int seek_broadcast(struct group *group, struct cell_call *call,
+			  const struct stream_seeking *in)
+{
+	if (in->to != STREAM_SEEKING_TO_HERE && !group->declared.is_dropped)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "group %s is a broadcast, so it has no position to move",
+				   group->name);
+	return leftovers_accept(group, call) ?: dropped_store(group, call, false);
+}
+
 static int seek_steered(struct group *group, struct cell_call *call,
 			const struct stream_seeking *in)
 {
@@ -293,6 +324,8 @@ static int seek_steered(struct group *group, struct cell_call *call,
 
 	if (r < 0)
 		return r;
+	if (group->declared.settings->broadcast)
+		return seek_broadcast(group, call, in);
 	r = seek_check(group, call, in);
 	if (r < 0)
 		return r;

@@ -177,6 +177,8 @@ static int log_look(struct group *group, struct cell_call *call, enum log_kind k
 	if (group->declared.is_dropped || is_present(group, kind) ||
 	    !is_used(group, call, kind))
 		return 0;
+	if (group->declared.settings->broadcast)
+		return 0;
 	/* move.c moves those. */
 	if (kind == LOG_EMBEDDED && topic_is_in_raft(group->self, group->topic))
 		return 0;
@@ -232,6 +234,8 @@ int leftovers_start(struct stream *self, struct cell_call *call)
 		int r;
 
 		if (self->log == &self->local.log || group->declared.is_dropped)
+			continue;
+		if (group->declared.settings->broadcast)
 			continue;
 		r = left_count(group, call, LOG_EMBEDDED, &left);
 		if (r < 0)

@@ -28,6 +28,7 @@ struct topic_arguments {
 struct group_arguments {
 	const char *topic, *group;
 	int64_t parallel, retries, timeout_ms, backoff_ms;
+	bool broadcast;
 	struct stream_subscription mark;
 	struct fields fields;
 };
@@ -418,8 +419,57 @@ static int publish_expand(struct cell_macro_work *work, const struct macro_attri
 
 /* ---- stream::subscribe ---- */
 
+static const char feed[] =
+	"int cell_feed_put(struct cell_call *, int, const char *, const struct cell_message_type *,\n"
+	"\tconst void *);\n"
+	"int cell_feed_listen(struct cell_call *, const char *);\n"
+	"int cell_feed_wait(struct cell_call *, const char *, const struct cell_message_type *, void *);\n"
+	"static const struct cell_message_type cell_$tag$_type;\n"
+	"static const char cell_feed_of_$name$[] = \"$name$\";\n\n"
+	"__attribute__((unused)) static inline int $name$_listen(struct cell_call *call)\n"
+	"{\n\treturn cell_feed_listen(call, cell_feed_of_$name$);\n}\n\n"
+	"__attribute__((unused)) static inline int $name$_wait(struct cell_call *call,\n"
+	"\tstruct $tag$ *ret_message)\n"
+	"{\n\treturn cell_feed_wait(call, cell_feed_of_$name$, &cell_$tag$_type, ret_message);\n}\n\n";
+
+/* The wrapper stands outside of retries and transactions, so it sees the final result. */
+static int broadcast_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			   struct group_arguments *it, struct cell_wrapper *wrapper)
+{
+	const struct macro_type *type = message_find(work, false);
+	size_t i = 1;
+
+	if (it->parallel > 1)
+		return refuse_argument(
+			work, mine, "parallel",
+			"a broadcast keeps the order, so it has no `parallel`");
+	if (!type)
+		return refuse_argument(work, mine, "broadcast",
+				       "the function must take a struct with cell::message");
+	if (!cell_macro_argument(work, mine, "retries"))
+		it->mark.retries = 0;
+	while (cell_macro_pointee(work, i) != type)
+		i++;
+	wrapper->order = CELL_ORDER_TRACE + 900;
+	wrapper->after = cell_macro_printf(
+		work,
+		"cell_feed_put($CALL$, $RESULT$, cell_feed_of_$NOUN$, &cell_%s_type, %s)",
+		type->tag, cell_macro_parameter_name(work, i));
+	return wrapper->after ? 0 : -ENOMEM;
+}
+
+static void feed_put(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const char *const words[] = { "name", cell_macro_declaration(work)->name, "tag",
+				      message_find(work, false)->tag, NULL };
+
+	cell_piece_template(cell_piece(work, mine, MACRO_ANCHOR_BEFORE,
+				       MACRO_PIECE_KIND_INLINE),
+			    feed, words);
+}
+
 static int subscribe_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-			   void *arguments, struct cell_wrapper *)
+			   void *arguments, struct cell_wrapper *wrapper)
 {
 	const char *service = cell_macro_service(work);
 	struct group_arguments *it = arguments;
@@ -435,6 +485,7 @@ static int subscribe_check(struct cell_macro_work *work, const struct macro_attr
 		.retries = (uint32_t)it->retries,
 		.timeout_ms = (uint32_t)it->timeout_ms,
 		.backoff_ms = (uint32_t)it->backoff_ms,
+		.broadcast = it->broadcast,
 	};
 	if (!it->mark.group)
 		return -ENOMEM;
@@ -442,7 +493,23 @@ static int subscribe_check(struct cell_macro_work *work, const struct macro_attr
 		return refuse_argument(work, mine, "topic", why.text);
 	if (group_name_check(it->mark.group, &why) < 0)
 		return refuse_argument(work, mine, "group", why.text);
+	if (it->broadcast && broadcast_check(work, mine, it, wrapper) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return fields_read(work, message_find(work, false), "", 0, &it->fields);
+}
+
+static int subscribe_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+			  const void *arguments)
+{
+	const char *name = cell_macro_declaration(work)->name;
+	const struct group_arguments *it = arguments;
+	int r = use_plan(work, mine, NULL);
+
+	if (r < 0 || !it->broadcast)
+		return r;
+	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_listen", name)
+		       ?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_wait",
+					   name);
 }
 
 static int subscribe_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -471,6 +538,8 @@ static int subscribe_expand(struct cell_macro_work *work, const struct macro_att
 	r = cell_macro_declare(work, mine, title, body.at, body.len);
 	if (r < 0)
 		return r;
+	if (it->broadcast)
+		feed_put(work, mine);
 	return cell_macro_mark(work, mine, &mark);
 }
 
@@ -618,6 +687,8 @@ static const struct cell_kit_argument subscribe_arguments[] = {
 	  .max = BACKOFF_MAX_MS, .doc = "the pause before the first retry; it then doubles" },
 	{ "timeout", CELL_KIT_MILLISECONDS, GROUP(timeout_ms), .fallback = "30s", .min = 1,
 	  .max = TIMEOUT_MAX_MS, .doc = "of one attempt" },
+	{ "broadcast", CELL_KIT_FLAG, GROUP(broadcast),
+	  .doc = "every running instance gets each message; makes NAME_listen() and NAME_wait()" },
 	{ 0 },
 };
 
@@ -634,8 +705,9 @@ static const struct cell_kit_macro macros[] = {
 	  .doc = "Calls the function for each message of a topic.\n"
 		 "Delivery is at least once, and in order for each key.",
 	  .arguments = subscribe_arguments,
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP),
 	  .check = subscribe_check,
-	  .plan = use_plan,
+	  .plan = subscribe_plan,
 	  .expand = subscribe_expand },
 	{ .name = "publish",
 	  .doc = "Publishes the reply of a handler that succeeds.\n"

@@ -87,6 +87,8 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 			*out = troubles[i];
 			return out->code;
 		}
+	if (broadcast_trouble(group, out) < 0)
+		return out->code;
 	if (group->n_dead)
 		return cell_fail(out, CELL_ABORTED,
 				 "%" PRIu64 " dead letter%s; see: cell stream dead %s %s",
@@ -248,12 +250,25 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 	return r;
 }
 
+static int lag_count(struct group *group, struct cell_call *call, uint64_t *lag)
+{
+	int r = 0;
+
+	if (group->declared.settings->broadcast)
+		return broadcast_lag(group, call, lag);
+	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
+		r = lag_add(group, call, i, lag);
+	return r;
+}
+
 static const char *group_state(const struct group *group)
 {
 	if (group->declared.is_dropped)
 		return "dropped";
 	if (group->declared.is_withdrawn)
 		return "withdrawn";
+	if (!list_is_empty(&group->broadcast.readers))
+		return "active";
 	return list_is_empty(&group->lanes) ? "standby" : "active";
 }
 
@@ -264,10 +279,10 @@ static struct stream_group_info group_describe(struct group *group, struct cell_
 	struct cell_error trouble;
 	struct lane *lane;
 
-	for (uint32_t i = 0;
-	     r == 0 && !group->declared.is_dropped && i < group->topic->partitions; i++)
-		r = lag_add(group, call, i, &info.lag);
-	if (r == 0)
+	info.is_broadcast = group->declared.settings->broadcast;
+	if (r == 0 && !group->declared.is_dropped)
+		r = lag_count(group, call, &info.lag);
+	if (r == 0 && !info.is_broadcast)
 		r = dead_bounds(group, call, &(struct log_bounds){ 0 });
 	lanes_walk(lane, group)
 		info.held += (uint32_t)lane->schedule.n_held;

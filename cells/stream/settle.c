@@ -14,7 +14,7 @@ static const struct cell_error *obstacle_of(const struct group *group)
 	for (size_t i = 0; i < sizeof lasting / sizeof *lasting; i++)
 		if (group->troubles[lasting[i]].code)
 			return &group->troubles[lasting[i]];
-	return NULL;
+	return broadcast_obstacle(group);
 }
 
 /* A lane may end during a wait, so it is known by its PARTITION. */
@@ -58,7 +58,20 @@ static int partition_check(struct group *group, struct cell_call *call, uint32_t
 	return n_unread ? BUSY : 0;
 }
 
-/* The same for all of its partitions. */
+static int broadcast_check(struct group *group, struct cell_call *call)
+{
+	uint64_t lag;
+	int r;
+
+	if (broadcast_is_starting(group))
+		return BUSY;
+	r = broadcast_lag(group, call, &lag);
+	if (r < 0)
+		return r;
+	return lag ? BUSY : 0;
+}
+
+/* As partition_check(), for all of its partitions. */
 static int group_check(struct group *group, struct cell_call *call, uint64_t *due_ms)
 {
 	const struct cell_error *obstacle = obstacle_of(group);
@@ -69,6 +82,8 @@ static int group_check(struct group *group, struct cell_call *call, uint64_t *du
 				   group->name, group->topic->name, obstacle->text);
 	if (obstacle || !group->is_supervised || !group->type)
 		return 0;
+	if (group->declared.settings->broadcast)
+		return broadcast_check(group, call);
 	/* The clock may have moved. */
 	deliver_due(group);
 	if (group->n_running || !group->share.epoch)

@@ -164,6 +164,7 @@ static int group_take(struct stream *self, struct cell_call *call, struct stand_
 			"subscribers of %s; run one after the other",
 			it->group.cell);
 	group->test = test;
+	broadcast_restart(group);
 	group->troubles[TROUBLE_REACH].code = 0;
 	return 0;
 }
@@ -198,8 +199,10 @@ static void groups_return(struct stream *self, struct stand_in *test)
 	struct group *group;
 
 	groups_walk(group, self)
-		if (group->test == test)
+		if (group->test == test) {
 			group->test = NULL;
+			broadcast_restart(group);
+		}
 	list_walk(attempt, &test->attempts, struct attempt, node) {
 		(void)cell_fail(&attempt->result, CELL_UNAVAILABLE, "the test has ended");
 		attempt_end(attempt, OUTCOME_UNREACHED);

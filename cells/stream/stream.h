@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "broadcast.h"
 #include "embedded.h"
 #include "erase.h"
 #include "fit.h"
@@ -116,6 +117,7 @@ struct group {
 	bool is_stopping;         /* its lanes are stopping */
 	struct condition steered; /* its lanes have changed */
 	struct condition settled; /* a worker, a delivery or the supervisor has ended */
+	struct broadcast broadcast;
 
 	/* deliver.c */
 	struct cell_pool *pool;
@@ -221,6 +223,8 @@ int topic_check_reader(const struct topic *topic, struct cell_call *call, const 
 void group_start(struct group *group);
 /* Its cell or its settings are new: start it, and try again now. Never waits. */
 void group_resume(struct group *group);
+/* Restart it if it has become a broadcast group, or has stopped being one. */
+int group_renew(struct group *group, struct cell_call *call);
 /* With the lock `control`: let its handlers end, and store its positions. */
 void group_stop(struct group *group, struct cell_call *call);
 int group_seek(struct group *group, struct cell_call *call, const struct stream_seeking *in);
@@ -260,6 +264,9 @@ void deliver_on_instance(void *userdata, const struct core_instance_info *info, 
 /* One attempt, counted from 1. Unless it is done, CALL has the error. */
 enum outcome deliver_once(struct group *group, struct cell_call *call,
 			  const struct stream_record *record, uint32_t attempt);
+/* The same for one INSTANCE on this node; 0 = any, or the test. */
+enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t instance,
+			const struct stream_record *record, uint32_t attempt);
 /* What makes RECORD unique in its topic. Returns OUT. */
 char *deliver_id(const struct stream_record *record, char out[static RECORD_TEXT_MAX + 1]);
 

@@ -90,6 +90,9 @@ int subscription_declare(struct stream *self, struct cell_call *call,
 	struct declaring how = { .by = it->group.cell, .type = it->method->in };
 	int r = group_declare(self, call, &it->group, &how);
 
+	/* Instances on other nodes need the messages. Health tells if they miss any. */
+	if (r == 0 && it->group.settings->broadcast)
+		(void)mode_prefer_raft(self, call, it->group.settings->topic);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "%s", it->method->name);
 	return declared_log(&how, 0);

@@ -3,6 +3,7 @@
 #include "slot.h"
 
 #include <cell/cell.h>
+#include <cell/drain.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 
@@ -110,6 +111,16 @@ int cell_health_wait(struct cell_call *call)
 	struct runtime *rt = call->root->rt;
 
 	return rt ? condition_wait(&rt->health_changed, call) : call->root->error.code;
+}
+
+int cell_drain_wait(struct cell_call *call)
+{
+	const struct runtime *rt = call->root->rt;
+	int r = 0;
+
+	while (r == 0 && !(rt && rt->is_draining))
+		r = cell_health_wait(call);
+	return r;
 }
 
 /* --- timers ---------------------------------------------------------------------------- */

@@ -175,6 +175,7 @@ struct cell_pool *cell_pool_open(struct cell_call *call, const char *cell,
 	struct runtime *rt = call->root->rt;
 	struct cell_pool *pool;
 	struct connection *conn;
+	int r;
 
 	if (!rt)
 		return NULL;
@@ -194,7 +195,9 @@ struct cell_pool *cell_pool_open(struct cell_call *call, const char *cell,
 	pool->wakes_at_ns = UINT64_MAX;
 	(void)snprintf(pool->cell, sizeof pool->cell, "%s", cell);
 	list_append(&rt->pools, &pool->node);
-	if (core_watch(call, &watch) < 0 || list_members(pool, call) < 0) {
+	/* The program may watch that cell already. */
+	r = core_watch(call, &watch);
+	if ((r < 0 && r != CELL_ALREADY_EXISTS) || list_members(pool, call) < 0) {
 		cell_pool_close(pool);
 		return NULL;
 	}

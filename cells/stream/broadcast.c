@@ -1,0 +1,319 @@
+#include "broadcast.h"
+
+#include "core.cell.h"
+#include "reader.h"
+
+#include <cell/extend.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#define SAVE_MS  100
+#define RETRY_MS 1000
+
+#define readers_walk(it, group)                                                              \
+	list_walk(it, &(group)->broadcast.readers, struct reader, node)
+
+/* ---- the note with the positions: instances miss nothing while this cell restarts ---- */
+
+static char *note_name(char out[static NOTE_NAME_SIZE], const struct group *group)
+{
+	(void)snprintf(out, NOTE_NAME_SIZE, "readers %s %s", group->topic->name, group->name);
+	return out;
+}
+
+/* Without a note for this log, the group begins now. */
+static struct topics_readers positions_load(struct group *group, struct cell_call *call)
+{
+	struct topics_readers stored;
+	char name[NOTE_NAME_SIZE];
+	struct cell_bytes note;
+
+	if (store_note(&group->self->local.store, call, note_name(name, group), &note) == 0 &&
+	    message_decode(cell_arena(call), &topics_readers_type, note, &stored, NULL) ==
+		    0 &&
+	    strcmp(stored.log, group->log->kind) == 0)
+		return stored;
+	return (struct topics_readers){ .since_ms = (int64_t)clock_ms(CLOCK_REALTIME) };
+}
+
+static int positions_save(struct group *group, struct cell_call *call)
+{
+	struct topics_readers all = { .log = group->log->kind,
+				      .since_ms = group->broadcast.since_ms };
+	const struct reader *reader;
+	char name[NOTE_NAME_SIZE];
+	struct cell_bytes note;
+
+	readers_walk(reader, group)
+	{
+		const struct topics_readers_position position = { .instance =
+									  reader->instance,
+								  .partition =
+									  reader->partition,
+								  .offset = reader->next };
+
+		if (!reader->is_stopping &&
+		    cell_append(call, all.n_positions, all.positions, position) < 0)
+			return no_memory(cell_error_slot(call), "positions");
+	}
+	note = message_encode(cell_arena(call), &topics_readers_type, &all);
+	if (!note.at)
+		return no_memory(cell_error_slot(call), "positions");
+	return embedded_note(&group->self->local, call, note_name(name, group), note);
+}
+
+static uint64_t position_find(const struct topics_readers *stored,
+			      const struct reader *reader)
+{
+	for (size_t i = 0; i < stored->n_positions; i++)
+		if (stored->positions[i].instance == reader->instance &&
+		    stored->positions[i].partition == reader->partition)
+			return stored->positions[i].offset;
+	return 0;
+}
+
+/* ---- a reader for each instance and partition ---- */
+
+struct instances {
+	const struct instance {
+		uint64_t id;
+		int64_t started_ms;
+	} *items;
+	size_t n;
+};
+
+/* Those of this node that are ready. deliver_on_instance() hears of later changes. */
+static int instances_list(struct group *group, struct cell_call *call, struct instances *all)
+{
+	struct core_list_request request = {
+		.cell = cell_arena_strdup(cell_arena(call), group->declared.cell)
+	};
+	struct core_instance_page page = { .more = true };
+	int r;
+
+	if (group->test)
+		return cell_append(call, all->n, all->items, (struct instance){ 0 });
+	if (!request.cell)
+		return no_memory(cell_error_slot(call), "a name");
+	r = core_watch(call, &(struct core_watch_request){ .cell = request.cell });
+	if (r == CELL_ALREADY_EXISTS)
+		r = 0;
+	while (r == 0 && page.more) {
+		const int64_t now_ms = (int64_t)clock_ms(CLOCK_REALTIME);
+
+		r = core_list_instances(call, &request, &page);
+		for (size_t i = 0; r == 0 && i < page.n_instances; i++) {
+			const struct core_instance_info *info = &page.instances[i];
+			const struct instance instance = {
+				.id = info->instance,
+				.started_ms = now_ms - (int64_t)info->started_ms_ago
+			};
+
+			request.after = info->instance;
+			if (info->state == CORE_INSTANCE_STATE_READY)
+				r = cell_append(call, all->n, all->items, instance);
+		}
+	}
+	return r;
+}
+
+static bool instances_have(const struct instances *all, uint64_t id)
+{
+	for (size_t i = 0; i < all->n; i++)
+		if (all->items[i].id == id)
+			return true;
+	return false;
+}
+
+static int instance_serve(struct group *group, const struct instance *instance,
+			  const struct topics_readers *stored)
+{
+	struct reader next = { .group = group,
+			       .instance = instance->id,
+			       .since_ms =
+				       MAX(instance->started_ms, group->broadcast.since_ms) };
+	const struct reader *reader;
+	int r = 0;
+
+	readers_walk(reader, group) if (reader->instance == instance->id &&
+					!reader->is_stopping) next.partition++;
+	for (; r == 0 && next.partition < group->topic->partitions; next.partition++) {
+		next.next = position_find(stored, &next);
+		r = reader_start(&next);
+	}
+	return r;
+}
+
+static int readers_match(struct group *group, struct cell_call *call,
+			 const struct topics_readers *stored)
+{
+	struct instances all = { 0 };
+	struct reader *reader;
+	int r = instances_list(group, call, &all);
+
+	if (r < 0)
+		return r;
+	readers_walk(reader, group) if (!instances_have(&all, reader->instance))
+		reader_stop(reader);
+	if (all.n)
+		r = topic_refresh(group->self, call, group->topic);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < all.n; i++)
+		if (instance_serve(group, &all.items[i], stored) < 0)
+			return no_memory(cell_error_slot(call), "a reader");
+	return 0;
+}
+
+static void readers_stop(struct group *group)
+{
+	struct reader *reader;
+
+	readers_walk(reader, group) reader_stop(reader);
+}
+
+/* ---- the supervisor ---- */
+
+static void review(struct group *group, struct cell_call *call,
+		   const struct topics_readers *stored)
+{
+	struct broadcast *it = &group->broadcast;
+	const uint64_t n_changes = it->n_changes;
+
+	if (group_note(group, TROUBLE_CLAIM, call, readers_match(group, call, stored)) < 0) {
+		(void)cell_sleep_ms(call, RETRY_MS);
+		return;
+	}
+	it->n_reviewed = n_changes;
+	it->needs_saving = true;
+}
+
+static void save(struct group *group, struct cell_call *call)
+{
+	uint64_t pause_ms = SAVE_MS;
+
+	group->broadcast.needs_saving = false;
+	if (group_note(group, TROUBLE_COMMIT, call, positions_save(group, call)) < 0) {
+		group->broadcast.needs_saving = true;
+		pause_ms = RETRY_MS;
+	}
+	(void)cell_sleep_ms(call, pause_ms);
+}
+
+/* Only the end of this cell keeps the note. Handlers end first, so that it is exact. */
+static int leave(struct cell_call *call, void *userdata)
+{
+	struct group *group = userdata;
+	char name[NOTE_NAME_SIZE];
+
+	while (group->n_running && condition_wait(&group->settled, call) == 0)
+		continue;
+	if (!group->self->is_ending)
+		(void)embedded_note(&group->self->local, call, note_name(name, group),
+				    (struct cell_bytes){ 0 });
+	else if (group->broadcast.needs_saving)
+		(void)positions_save(group, call);
+	readers_stop(group);
+	while (!list_is_empty(&group->broadcast.readers) &&
+	       condition_wait(&group->settled, call) == 0)
+		continue;
+	return 0;
+}
+
+void broadcast_run(struct group *group, struct cell_call *call)
+{
+	const struct topics_readers stored = positions_load(group, call);
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct broadcast *it = &group->broadcast;
+
+	it->is_running = true;
+	it->since_ms = stored.since_ms;
+	it->n_changes++;
+	while (!group->is_leaving && !cell_call_is_cancelled(call)) {
+		if (it->n_reviewed != it->n_changes)
+			review(group, call, &stored);
+		if (it->needs_saving)
+			save(group, call);
+		else if (it->n_reviewed == it->n_changes)
+			(void)cell_event_wait(call, &it->changed);
+		cell_rewind(call, mark);
+	}
+	if (group->is_leaving)
+		(void)cell_call_apart(call, leave, group);
+	it->is_running = false;
+}
+
+void broadcast_review(struct group *group)
+{
+	group->broadcast.n_changes++;
+	cell_event_set(&group->broadcast.changed);
+}
+
+void broadcast_restart(struct group *group)
+{
+	group->broadcast.since_ms = (int64_t)clock_ms(CLOCK_REALTIME);
+	readers_stop(group);
+	broadcast_review(group);
+}
+
+/* ---- reports ---- */
+
+bool broadcast_is_starting(const struct group *group)
+{
+	const struct broadcast *it = &group->broadcast;
+	const struct reader *reader;
+
+	readers_walk(reader, group) if (!reader->is_open) return true;
+	return !it->is_running || it->n_reviewed != it->n_changes;
+}
+
+int broadcast_lag(struct group *group, struct cell_call *call, uint64_t *ret_lag)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	uint64_t lag = 0;
+
+	for (uint32_t i = 0; i < group->topic->partitions; i++) {
+		const struct reader *reader;
+		struct log_bounds unread;
+		uint64_t slowest = UINT64_MAX, n;
+		int r = log->ops->bounds(log, call, group->topic->name, i, &unread);
+
+		if (r < 0)
+			return r;
+		readers_walk(reader, group) if (reader->partition == i && reader->is_open)
+			slowest = MIN(slowest, reader->next);
+		unread.first = MAX(unread.first, slowest);
+		r = log_count(log, call, group->topic->name, i, unread, &n);
+		if (r < 0)
+			return r;
+		lag += n;
+	}
+	*ret_lag = lag;
+	return 0;
+}
+
+const struct cell_error *broadcast_obstacle(const struct group *group)
+{
+	const struct reader *reader;
+
+	readers_walk(reader, group) if (reader->trouble.code) return &reader->trouble;
+	return NULL;
+}
+
+int broadcast_trouble(const struct group *group, struct cell_error *out)
+{
+	const struct reader *reader;
+
+	readers_walk(reader, group)
+	{
+		const struct cell_error *why = reader_trouble(reader);
+
+		if (why)
+			return cell_fail(out, why->code, "instance %" PRIu64 " of %s: %s",
+					 reader->instance, group->declared.cell, why->text);
+	}
+	return 0;
+}

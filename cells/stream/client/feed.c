@@ -1,0 +1,209 @@
+/* The listeners of a feed share one chain of messages, so a message is stored only once. */
+#include "feed.h"
+
+#include <cell/cell.h>
+#include <cell/drain.h>
+#include <cell/extend.h>
+#include <cell/origin.h>
+#include <stdlib.h>
+#include <sys/queue.h>
+
+/* A listener that is further behind is cut off. So this also bounds a whole feed. */
+#define BEHIND_MAX_BYTES ((size_t)4 << 20)
+
+struct item {
+	struct item *next;
+	size_t n_listeners; /* that have not taken it yet */
+	size_t len;
+	uint8_t bytes[];
+};
+
+struct listener {
+	LIST_ENTRY(listener) in_program;
+	struct listener *next_of_call;
+	const char *feed;
+	struct item *first, *last;
+	size_t behind_bytes;
+	bool is_cut;
+	struct cell_event changed;
+	struct cell_arena arena; /* has the message of the last wait */
+};
+
+struct program {
+	LIST_HEAD(, listener) listeners;
+	bool has_task, is_draining;
+};
+
+static void item_drop(struct listener *listener)
+{
+	struct item *item = listener->first;
+
+	listener->first = item->next;
+	listener->behind_bytes -= sizeof *item + item->len;
+	if (--item->n_listeners == 0)
+		free(item);
+}
+
+static void listener_cut(struct listener *listener)
+{
+	if (listener->is_cut)
+		return;
+	listener->is_cut = true;
+	LIST_REMOVE(listener, in_program);
+	while (listener->first)
+		item_drop(listener);
+}
+
+static void on_call_end(void *state)
+{
+	struct listener **first = state;
+
+	while (*first) {
+		struct listener *listener = *first;
+
+		*first = listener->next_of_call;
+		listener_cut(listener);
+		cell_arena_deinit(&listener->arena);
+		free(listener);
+	}
+}
+
+static void on_program_end(void *state)
+{
+	struct program *program = state;
+
+	while (!LIST_EMPTY(&program->listeners))
+		listener_cut(LIST_FIRST(&program->listeners));
+}
+
+static const struct cell_slot call_slot = { .size = sizeof(struct listener *),
+					    .on_end = on_call_end };
+static const struct cell_slot program_slot = { .size = sizeof(struct program),
+					       .is_shared = true,
+					       .on_end = on_program_end };
+
+static int out_of_memory(struct cell_call *call, const char *feed)
+{
+	return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
+			      "no memory for the listeners of %s", feed);
+}
+
+/* ---- putting ---- */
+
+static void item_add(struct listener *listener, struct item *item)
+{
+	if (listener->first)
+		listener->last->next = item;
+	else
+		listener->first = item;
+	listener->last = item;
+	listener->behind_bytes += sizeof *item + item->len;
+	item->n_listeners++;
+	if (listener->behind_bytes > BEHIND_MAX_BYTES)
+		listener_cut(listener);
+	cell_event_set(&listener->changed);
+}
+
+int cell_feed_put(struct cell_call *call, int err, const char *feed,
+		  const struct cell_message_type *type, const void *message)
+{
+	struct program *program = cell_slot_find(call, &program_slot);
+	struct listener *listener, *next;
+	struct item *item = NULL;
+	size_t bound;
+
+	if (err || !program || LIST_EMPTY(&program->listeners))
+		return err;
+	bound = type->bound(message);
+	if (bound != SIZE_MAX)
+		item = malloc(sizeof *item + bound);
+	if (!item)
+		return out_of_memory(call, feed);
+	/* This function counts as one, so a listener that is cut does not free it. */
+	*item = (struct item){ .n_listeners = 1 };
+	item->len = (size_t)(type->encode(message, item->bytes) - item->bytes);
+	for (listener = LIST_FIRST(&program->listeners); listener; listener = next) {
+		next = LIST_NEXT(listener, in_program);
+		if (listener->feed == feed)
+			item_add(listener, item);
+	}
+	if (--item->n_listeners == 0)
+		free(item);
+	return 0;
+}
+
+/* ---- listening ---- */
+
+/* An instance that drains gets no more messages, so its listeners must go to another. */
+static void drain_task(struct cell_call *call, void *userdata)
+{
+	struct program *program = userdata;
+	struct listener *listener;
+	int r;
+
+	cell_idle_begin(call);
+	r = cell_drain_wait(call);
+	cell_idle_end(call);
+	if (r < 0)
+		return;
+	program->is_draining = true;
+	for (listener = LIST_FIRST(&program->listeners); listener;
+	     listener = LIST_NEXT(listener, in_program))
+		cell_event_set(&listener->changed);
+}
+
+/* NULL without memory. */
+static struct listener *listener_get(struct cell_call *call, const char *feed)
+{
+	struct program *program = cell_slot_get(call, &program_slot);
+	struct listener **first = cell_slot_get(call, &call_slot), *listener;
+
+	if (!program || !first)
+		return NULL;
+	for (listener = *first; listener; listener = listener->next_of_call)
+		if (listener->feed == feed)
+			return listener;
+	if (!program->has_task && cell_spawn_task(call, drain_task, program) < 0)
+		return NULL;
+	program->has_task = true;
+	listener = malloc(sizeof *listener);
+	if (!listener)
+		return NULL;
+	*listener = (struct listener){ .next_of_call = *first, .feed = feed };
+	*first = listener;
+	LIST_INSERT_HEAD(&program->listeners, listener, in_program);
+	return listener;
+}
+
+int cell_feed_listen(struct cell_call *call, const char *feed)
+{
+	return listener_get(call, feed) ? 0 : out_of_memory(call, feed);
+}
+
+int cell_feed_wait(struct cell_call *call, const char *feed,
+		   const struct cell_message_type *type, void *ret_message)
+{
+	struct listener *listener = listener_get(call, feed);
+	const struct program *program = cell_slot_find(call, &program_slot);
+	int r;
+
+	if (!listener)
+		return out_of_memory(call, feed);
+	cell_arena_reset(&listener->arena);
+	while (!listener->first) {
+		if (listener->is_cut)
+			return cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"this stream is too slow for its messages; connect again");
+		if (program->is_draining)
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "this instance is ending; connect again");
+		r = cell_event_wait(call, &listener->changed);
+		if (r < 0)
+			return r;
+	}
+	r = type->decode(ret_message, listener->first->bytes, listener->first->len, 0,
+			 &listener->arena, cell_error_slot(call));
+	item_drop(listener);
+	return r;
+}

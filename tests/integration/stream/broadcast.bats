@@ -1,0 +1,128 @@
+#!/usr/bin/env bats
+# Subscribers with broadcast = true: cell-broadcast(7).
+
+load broadcast
+load "$CELL_TOP/tests/lib/brokers"
+load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/follow"
+load "$CELL_TOP/tests/lib/mesh"
+
+setup() { compile_setup; }
+teardown() {
+	[ -z "${pid:-}" ] || kill -CONT "$pid" 2>/dev/null || true
+	pages_close
+	server_stop
+	if [ ${#cores[@]} -gt 0 ]; then mesh_stop; else node_stop; fi
+}
+
+start() {
+	node_start
+	cell -q run stream
+}
+
+@test "each instance gets the messages from its start to its end" {
+	start
+	broadcast_story
+}
+
+@test "so it does on NATS" {
+	node_start
+	server_start nats "$dir/server"
+	server_use
+	cell -q run stream
+	broadcast_story
+}
+
+@test "a restart of stream repeats nothing, and health tells of a missed message" {
+	start
+	build chat
+	page_open one
+	say a
+	page_has one 'hi a'
+	cell -q retire stream
+	say rude b
+	page_has one 'hi a b'
+	health_has "instance $instance of chat: it has missed message 1: mind your words"
+	run ! cell stream seek lines chat-heard start
+	[[ $output == *'is a broadcast'* ]]
+}
+
+@test "a stream that nobody reads is cut off, and the others go on" {
+	start
+	build chat
+	page_open slow
+	cell call chat watch >"$dir/quick" 3>&- &
+	pages+=($!)
+	page_has quick hi
+	pid=${pages[0]}
+	kill -STOP "$pid"
+	for i in $(seq 16); do
+		say "$(printf '%900000s' "line$i")"
+		until_so 60 grep -q "line$i" "$dir/quick"
+	done
+	kill -CONT "$pid"
+	until_so 60 grep -q 'too slow' "$dir/slow.end"
+}
+
+@test "instances on three nodes get every line, also after one node is lost" {
+	mesh_start 3
+	consensus_start 3
+	cell -q run stream
+	build chat
+	for n in 1 2 3; do mesh_on $n page_open page$n; done
+	for n in 1 2 3; do mesh_on $n cell call chat say "{\"text\": \"$n\"}"; done
+	for n in 1 2 3; do page_has page$n 'hi 1 2 3'; done
+	mesh_kill 3
+	until_so 60 mesh_on 1 say 4
+	for n in 1 2; do until_so 60 eval "[[ \$(page page$n) == 'hi 1 2 3 4'* ]]"; done
+}
+
+@test "a rollout can make a subscriber a broadcast, and a rollback undoes that" {
+	mesh_start 1
+	cell -q run stream
+	build chat
+	cp chat broadcasting
+	sed 's/, broadcast = true//; s/heard_[a-z]*(call[^)]*)/cell_sleep_ms(call, 1)/' "$sources/chat.c" >chat.c
+	compile chat
+	cell -q deploy .
+	cell -q scale chat 2
+	say a
+	until_so 60 prints 1 lag .delivered
+	mv broadcasting chat
+	cell -q deploy . --wait 100ms --steps 100
+	say b
+	until_so 60 prints '3 0' lag '"\(.delivered) \(.lag)"'
+	cell -q rollout undo chat --wait 100ms --steps 100
+	say c
+	until_so 60 prints '5 0' lag '"\(.delivered) \(.lag)"'
+	is_healthy
+}
+
+@test "a test program runs the subscriber, and can wait for its messages" {
+	node_start 'test = yes'
+	cell -q run stream
+	build chat
+	cat "$sources/chat.c" "$sources/chat_test.c.in" >tested.c
+	# shellcheck disable=SC2086,SC2154 # lists of words
+	cellc --start $flags -DCELL_TEST -o tested tested.c "-L$CELL_BUILD/lib" $libs
+	./tested
+	./tested
+}
+
+# Its node had one instance of chat, which had got one line.
+@test "a stored group stays a broadcast, and new instances get only new lines" {
+	node_start
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-broadcast.tar.gz"
+	[ "$(lag '"\(.is_broadcast) \(.state) \(.lag)"')" = 'true standby 0' ]
+	build chat
+	page_open one
+	say new
+	page_has one 'hi new'
+}
+
+@test "the example of cell-broadcast(7) runs as typed" {
+	start
+	compile_by_make
+	cd "$dir"
+	follow cell-broadcast.7 EXAMPLES
+}
