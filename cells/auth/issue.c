@@ -82,13 +82,28 @@ static int order_check(const struct auth *auth, struct cell_call *call,
 	return 0;
 }
 
+/* The caller may have read a key just before the commit that removed it. */
+static int revocation_check(struct cell_call *call, const char *user, cell_time checked)
+{
+	cell_time revoked;
+	int err = revoke_time(call, user, &revoked);
+
+	/* A time ahead of ours is from another node's clock, and must not lock the user out.
+	 */
+	if (!err && revoked >= checked && revoked <= cell_time_now())
+		return cell_refuse(call, CELL_ABORTED, "the user was revoked meanwhile");
+	return err;
+}
+
 static int issue(struct cell_call *call, void *self, const struct issue_order *in,
 		 struct issue_token *out)
 {
 	struct auth *auth = self;
 	struct identity who = { .session = "",
 				.n_grants = in->n_grants,
-				.grants = in->grants };
+				.grants = in->grants,
+				.profile = { .name = in->name,
+					     .email = in->verified_email } };
 	const uint64_t life_ms =
 		in->life_s ? in->life_s * UINT64_C(1000) : auth->conf.token_life_ms;
 	int err =
@@ -98,7 +113,14 @@ static int issue(struct cell_call *call, void *self, const struct issue_order *i
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a token lasts at most 30 days");
 	out->life_s = (uint32_t)(life_ms / 1000);
-	return err ?: token_sign(auth, call, &who, life_ms, &out->token);
+	if (err)
+		return err;
+	if (!profile_clean(&who.profile, cell_arena(call)))
+		return no_memory(cell_error_slot(call), "a name");
+	err = token_sign(auth, call, &who, life_ms, &out->token);
+	if (err || !in->checked_us)
+		return err;
+	return revocation_check(call, who.user, in->checked_us);
 }
 
 static int revoke_subject(struct cell_call *call, void *self, const struct issue_subject *in)

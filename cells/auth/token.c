@@ -94,6 +94,18 @@ static int key_find(struct auth *auth, struct cell_call *call, const char *id,
 				     "see cell-auth(8)");
 }
 
+/* Returns 0, or -1 without memory. */
+static int profile_add(json_t *claims, struct profile profile)
+{
+	int failed = 0;
+
+	if (profile.name && *profile.name)
+		failed |= json_object_set_new(claims, "name", json_string(profile.name));
+	if (profile.email && *profile.email)
+		failed |= json_object_set_new(claims, "email", json_string(profile.email));
+	return failed;
+}
+
 static json_t *claims_new(const struct auth *auth, const struct identity *who, cell_time now,
 			  int64_t expires_s, cell_time revoked)
 {
@@ -112,6 +124,8 @@ static json_t *claims_new(const struct auth *auth, const struct identity *who, c
 			failed |= json_array_append_new(json_object_get(claims, "grants"),
 							json_string(who->grants[i]));
 	}
+	if (!who->session || !*who->session)
+		failed |= profile_add(claims, who->profile);
 	if (failed)
 		json_decref(claims);
 	return failed ? NULL : claims;
@@ -153,13 +167,16 @@ static int identity_read(struct cell_call *call, const struct jose_token *token,
 		.session = cell_arena_strdup(arena, jose_text(token->claims, "sid")),
 		.grants = grants,
 		.ends = token->expires_s * CELL_TIME_SECOND,
+		.profile = { .name = jose_text(token->claims, "name"),
+			     .email = jose_text(token->claims, "email") },
 	};
 
 	while (grants && who.n_grants < json_array_size(list) &&
 	       (grants[who.n_grants] = cell_arena_strdup(
 			arena, json_string_value(json_array_get(list, who.n_grants)) ?: "")))
 		who.n_grants++;
-	if (!who.user || !who.session || who.n_grants < json_array_size(list))
+	if (!who.user || !who.session || who.n_grants < json_array_size(list) ||
+	    !profile_clean(&who.profile, arena))
 		return no_memory(cell_error_slot(call), "a token");
 	*ret_who = who;
 	return 0;

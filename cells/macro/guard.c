@@ -1,5 +1,6 @@
 #include "guard.h"
 
+#include "auth_handler.h"
 #include "auth_marks.cell.h"
 #include "message.h"
 
@@ -28,7 +29,7 @@ static bool is_macro(const struct macro_attribute *attribute, const char *name)
 
 static bool is_guard(const struct macro_attribute *attribute)
 {
-	return strcmp(attribute->ns, MACRO_GUARDS) == 0 && !is_macro(attribute, "role");
+	return macro_is_guard(attribute->ns, attribute->name);
 }
 
 static int text_add(struct cell_macro_work *work, const char *const **list, size_t *n,
@@ -394,6 +395,13 @@ static const struct cell_macro macros[] = {
 		 "On a method, it lifts the auth::protected of its service." },
 	{ "owner", GUARD, .arguments = owner_arguments,
 	  .doc = "Takes only the user whom a member of the request names." },
+	{ "handler", .places = BIT(MACRO_PLACE_FUNCTION),
+	  .may = BIT(MACRO_ADDITION_DECLARATIONS), .arguments = auth_handler_arguments,
+	  .headers = (const char *const[]){ "<cell/issue.h>", NULL },
+	  .link = (const char *const[]){ "-lcell-issue", NULL }, .plan = auth_handler_plan,
+	  .expand = auth_handler_expand,
+	  .doc = "Finds the cell's own user for a header, or for a name and password.\n"
+		 "The front door calls it for the cell's guarded routes." },
 	{ 0 },
 };
 

@@ -1,10 +1,28 @@
 /* The value of each header that may have a credential. A guarded cell must see none. */
-#include "http/guard/credential.h"
+#include "http/guard/handler.h"
 
 #include <cell/cell.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void handler_try(struct handler handler, const char *text, struct cell_arena *arena)
+{
+	const struct handlers handlers = { .own = &handler, .n_own = 1 };
+	struct exchange exchange = {
+		.headers = &(struct exchange_header){ "authorization", text }, .n_headers = 1
+	};
+	const struct credential found = handlers_find(&handlers, &exchange);
+	char *decoded;
+
+	if (!found.handler)
+		return;
+	if (handler_decode(found, arena, &decoded) == 0)
+		cell_assert(!strchr(decoded, '\n') &&
+			    (!*handler.scheme || strchr(decoded, ':')));
+	cell_assert(handlers_hide(&handlers, true, &exchange, arena) == 0 &&
+		    !exchange.n_headers);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -25,6 +43,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		cell_assert(credential_hide(&exchange, FOR_GUARDED, &arena) == 0);
 		cell_assert(!credential_find(&exchange).kind);
 	}
+	handler_try((struct handler){ .header = "Authorization" }, text, &arena);
+	handler_try((struct handler){ .header = "Authorization", .scheme = "Basic" }, text,
+		    &arena);
 	cell_arena_deinit(&arena);
 	return 0;
 }

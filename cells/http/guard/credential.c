@@ -14,7 +14,9 @@ static struct credential bearer_of(const char *value)
 
 	if ((len == 6 && strncasecmp(value, "bearer", len) == 0) ||
 	    (len == 5 && strncasecmp(value, "token", len) == 0))
-		return (struct credential){ CREDENTIAL_BEARER, token, strlen(token) };
+		return (struct credential){ .kind = CREDENTIAL_BEARER,
+					    .at = token,
+					    .len = strlen(token) };
 	return (struct credential){ 0 };
 }
 
@@ -25,8 +27,9 @@ static struct credential protocol_of(const char *at)
 		len = strcspn(at, "," BLANKS);
 		if (len == strlen(BEARER_PROTOCOL) && starts_with(at, BEARER_PROTOCOL)) {
 			at += len + strspn(at + len, "," BLANKS);
-			return (struct credential){ CREDENTIAL_PROTOCOL, at,
-						    strcspn(at, "," BLANKS) };
+			return (struct credential){ .kind = CREDENTIAL_PROTOCOL,
+						    .at = at,
+						    .len = strcspn(at, "," BLANKS) };
 		}
 	}
 	return (struct credential){ 0 };
@@ -39,19 +42,21 @@ static struct credential cookie_of(const char *at)
 		const char *value = text_after(at, SESSION_COOKIE "=");
 
 		if (value)
-			return (struct credential){ CREDENTIAL_COOKIE, value,
-						    strcspn(value, ";" BLANKS) };
+			return (struct credential){ .kind = CREDENTIAL_COOKIE,
+						    .at = value,
+						    .len = strcspn(value, ";" BLANKS) };
 	}
 	return (struct credential){ 0 };
 }
 
-static struct credential credential_of(const struct exchange_header *header)
+struct credential credential_of(const struct exchange_header *header)
 {
 	if (strcmp(header->name, "authorization") == 0)
 		return bearer_of(header->value);
 	if (strcmp(header->name, "x-api-key") == 0)
-		return (struct credential){ CREDENTIAL_KEY, header->value,
-					    strlen(header->value) };
+		return (struct credential){ .kind = CREDENTIAL_KEY,
+					    .at = header->value,
+					    .len = strlen(header->value) };
 	if (strcmp(header->name, "sec-websocket-protocol") == 0)
 		return protocol_of(header->value);
 	return strcmp(header->name, "cookie") == 0 ? cookie_of(header->value)

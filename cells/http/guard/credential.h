@@ -14,15 +14,18 @@ enum credential_kind {
 	CREDENTIAL_COOKIE,
 	CREDENTIAL_PROTOCOL,
 	CREDENTIAL_KEY,
-	CREDENTIAL_BEARER
+	CREDENTIAL_BEARER,
+	CREDENTIAL_HANDLED /* the route's cell checks it: see handler.h */
 };
 
 struct credential {
 	enum credential_kind kind;
 	const char *at; /* in a header of the request; it has no NUL */
 	size_t len;
+	const struct handler *handler; /* of CREDENTIAL_HANDLED */
 };
 
+struct credential credential_of(const struct exchange_header *header);
 struct credential credential_find(const struct exchange *exchange);
 
 /* Whether it has only visible ASCII, as all tokens, keys and cookies have. */

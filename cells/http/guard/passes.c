@@ -1,5 +1,6 @@
 #include "passes.h"
 
+#include "identify.h"
 #include "ticket.cell.h"
 
 #include <cell/cell.h>
@@ -8,6 +9,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/ticket.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 #define GOOD_MAX 16384
@@ -50,6 +52,12 @@ struct asking {
 
 /* ---- keeping passes ---- */
 
+/* Whether the outcome R of a trade says that the credential is no good. */
+static bool is_refusal(int r)
+{
+	return r == CELL_UNAUTHENTICATED || r == CELL_PERMISSION_DENIED;
+}
+
 static void ticket_drop(struct pass *pass)
 {
 	list_unlink(&pass->listener.node);
@@ -83,7 +91,7 @@ static void pass_release(struct pass *pass)
 
 	if (--pass->n_holders)
 		return;
-	if (!passes->call || (!pass->ticket && pass->code != CELL_UNAUTHENTICATED)) {
+	if (!passes->call || (!pass->ticket && !is_refusal(pass->code))) {
 		pass_free(pass);
 		return;
 	}
@@ -126,6 +134,10 @@ static struct pass *pass_get(struct passes *passes, struct credential credential
 
 	(void)crypto_generichash(key, sizeof key, (const uint8_t *)credential.at,
 				 credential.len, passes->secret, sizeof passes->secret);
+	/* The same text means another user to another handler. */
+	if (credential.handler)
+		(void)crypto_generichash(key, sizeof key, (const uint8_t *)credential.handler,
+					 sizeof *credential.handler, key, sizeof key);
 	/* A cookie's value is no bearer token. */
 	key[sizeof key - 1] = credential.kind == CREDENTIAL_COOKIE;
 	memcpy(&hash, key, sizeof hash);
@@ -167,8 +179,8 @@ static int ticket_take(struct cell_call *call, struct cell_bytes bytes,
 }
 
 /* RENEWS is NULL, or the ticket of open streams. */
-static int trade_ask(struct cell_call *call, struct credential credential,
-		     const struct cell_ticket *renews, struct cell_ticket **ret_ticket)
+static int auth_ask(struct cell_call *call, struct credential credential,
+		    const struct cell_ticket *renews, struct cell_ticket **ret_ticket)
 {
 	char *text = cell_arena_strndup(cell_arena(call), credential.at, credential.len);
 	const struct cell_bytes old =
@@ -182,38 +194,66 @@ static int trade_ask(struct cell_call *call, struct credential credential,
 	*(credential.kind == CREDENTIAL_COOKIE ? &in.cookie : &in.bearer) = text;
 	r = ticket_tickets_trade(cell_to(call, AUTH_CELL, 0), &in, &out);
 	sodium_memzero(text, credential.len);
-	if (r < 0)
+	if (r == CELL_UNAUTHENTICATED || r == CELL_ABORTED)
 		return r;
+	if (r < 0)
+		return CELL_UNAVAILABLE;
 	r = ticket_take(call, (struct cell_bytes){ out.n_signed, out.signed_ }, ret_ticket);
 	/* The ticket has ended on its way. Only another trade can judge the credential. */
 	return r == CELL_UNAUTHENTICATED ? CELL_ABORTED : r;
 }
 
-static void trouble_note(struct passes *passes, struct cell_call *call, int r)
+/* The same, but a handler first turns its credential into a token. */
+static int trade_ask(struct cell_call *call, struct credential credential,
+		     const struct cell_ticket *renews, struct cell_ticket **ret_ticket)
 {
+	struct credential token = { .kind = CREDENTIAL_BEARER };
+	int r;
+
+	if (!credential.handler)
+		return auth_ask(call, credential, renews, ret_ticket);
+	r = identify(call, credential, &token.at);
+	if (r < 0)
+		return r;
+	token.len = strlen(token.at);
+	r = auth_ask(call, token, renews, ret_ticket);
+	/* Only the handler can judge the credential. */
+	return r == CELL_UNAUTHENTICATED ? CELL_ABORTED : r;
+}
+
+static void trouble_note(struct passes *passes, struct cell_call *call,
+			 const struct handler *handler, int r)
+{
+	const char *cell = handler ? handler->cell : "";
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	if (r != CELL_UNAVAILABLE) {
-		passes->trouble = (struct cell_error){ 0 };
+		/* A handler may refuse wrong keys well, and fail only for good ones. */
+		if (strcmp(cell, passes->troubled_cell) == 0 && (r == 0 || !handler))
+			passes->trouble = (struct cell_error){ 0 };
 		return;
 	}
+	if (handler)
+		(void)cell_wrap(cell_error_slot(call), r, "the auth::handler of %s", cell);
 	if (cell_now_ns() >= passes->logs_at_ns) {
 		passes->logs_at_ns = cell_now_ns() + TROUBLE_MS * MS;
 		cell_log(CELL_LOG_WARN, "guard", "trade_failed", "reason=\"%s\"",
 			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
 	}
-	(void)cell_fail(&passes->trouble, r, "the cell auth gives no tickets: %s",
-			cell_error(call)->text);
+	passes->trouble = *cell_error(call);
+	if (!handler)
+		(void)cell_wrap(&passes->trouble, r, "the cell auth gives no tickets");
+	(void)snprintf(passes->troubled_cell, sizeof passes->troubled_cell, "%s", cell);
 	passes->trouble_at_ns = cell_now_ns();
 }
 
 /* Keep the outcome R of a trade, and its TICKET. */
 static void pass_settle(struct pass *pass, int r, struct cell_ticket *ticket)
 {
-	uint64_t ms = r == CELL_UNAUTHENTICATED ? REFUSAL_MS : pass->ticket ? RETRY_MS : 0;
+	uint64_t ms = is_refusal(r) ? REFUSAL_MS : pass->ticket ? RETRY_MS : 0;
 
 	pass->code = r;
-	if (r == CELL_UNAUTHENTICATED)
+	if (is_refusal(r))
 		pass_void(pass);
 	if (r == 0) {
 		ticket_drop(pass);
@@ -243,9 +283,9 @@ static int trade(struct cell_call *call, void *userdata)
 	if (r == CELL_ABORTED || (r < 0 && old && !ticket_left_ms(old)))
 		r = trade_ask(call, asking->credential, NULL, &ticket);
 	ticket_unref(old);
-	if (r < 0 && r != CELL_UNAUTHENTICATED)
+	if (r < 0 && !is_refusal(r) && r != CELL_RESOURCE_EXHAUSTED)
 		r = CELL_UNAVAILABLE;
-	trouble_note(pass->passes, call, r);
+	trouble_note(pass->passes, call, asking->credential.handler, r);
 	pass_settle(pass, r, ticket);
 	pass->is_trading = false;
 	condition_wake(&pass->traded);
@@ -261,8 +301,13 @@ static void renew_task(struct cell_call *call, void *userdata)
 		list_first(&pass->streams, struct pass_stream, node);
 	struct asking asking = { pass,
 				 stream ? stream->credential : (struct credential){ 0 } };
+	struct handler handler;
 
-	/* That stream may end meanwhile. */
+	/* That stream may end meanwhile, and its table of routes with it. */
+	if (asking.credential.handler) {
+		handler = *asking.credential.handler;
+		asking.credential.handler = &handler;
+	}
 	if (stream &&
 	    (asking.credential.at = cell_arena_strndup(cell_arena(call), asking.credential.at,
 						       asking.credential.len)))

@@ -26,6 +26,7 @@ struct passes {
 	struct hash by_key;
 	struct pass_shelf good, bad; /* apart, so that guesses push out no ticket */
 	struct cell_error trouble;   /* why the last trade had no answer, if it had none */
+	char troubled_cell[64];      /* whose handler that trade has asked; or "" */
 	uint64_t trouble_at_ns, logs_at_ns;
 };
 
@@ -50,7 +51,7 @@ void passes_deinit(struct passes *passes);
  * opened.
  *
  * May wait for `auth`, even if CALL is cancelled, for 10 s at most. Returns 0,
- * CELL_UNAUTHENTICATED or CELL_UNAVAILABLE; CALL gets no text.
+ * CELL_UNAUTHENTICATED, CELL_UNAVAILABLE or another verdict of identify(); CALL gets no text.
  */
 int passes_ticket(struct passes *passes, struct cell_call *call, struct credential credential,
 		  const struct cell_ticket *refused, struct pass_stream *stream,

@@ -1,1 +1,1 @@
-http_IMPURE += guard/passes guard/visitor
+http_IMPURE += guard/identify guard/passes guard/visitor

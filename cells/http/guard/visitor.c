@@ -18,10 +18,13 @@ static int refuse(struct visitor *visitor, int code, const char *why)
 /* R is a failure of passes_ticket(). */
 static int trade_refuse(struct visitor *visitor, int r)
 {
-	return refuse(visitor, r,
-		      r == CELL_UNAUTHENTICATED
-			      ? "the credential is wrong, expired or revoked"
-			      : "the credential cannot be checked now");
+	if (r == CELL_UNAUTHENTICATED)
+		return refuse(visitor, r, "the credential is wrong, expired or revoked");
+	if (r == CELL_PERMISSION_DENIED)
+		return refuse(visitor, r, "this user has no access");
+	if (r == CELL_RESOURCE_EXHAUSTED)
+		return refuse(visitor, r, "too many attempts; try again later");
+	return refuse(visitor, r, "the credential cannot be checked now");
 }
 
 static bool route_streams(const struct route *route)
@@ -30,20 +33,20 @@ static bool route_streams(const struct route *route)
 }
 
 /*
- * A browser adds the cookie to the requests of any page, and takes the one that a login sets.
- * With the origin "*" it does neither for JSON, as it must ask before it sends that.
+ * A browser adds the cookie and Basic to the requests of any page, and takes a login's
+ * cookie. With the origin "*" it does neither for JSON, as it must ask before it sends that.
  */
 static bool may_be_forged(const struct visitor *visitor)
 {
 	const struct exchange *exchange = visitor->exchange;
-	const bool has_cookie = visitor->credential.kind == CREDENTIAL_COOKIE;
+	const bool is_ambient = credential_is_ambient(visitor->credential);
 	enum page page;
 
 	if ((strcmp(exchange->method, "GET") == 0 && !exchange->wants_websocket) ||
-	    (!has_cookie && !visitor->route->is_of_auth))
+	    (!is_ambient && !visitor->route->is_of_auth))
 		return false;
 	page = exchange_page(exchange);
-	if (page == PAGE_READER && !has_cookie)
+	if (page == PAGE_READER && !is_ambient)
 		return !starts_with(exchange_header(exchange, "content-type") ?: "",
 				    "application/json");
 	return page != PAGE_TRUSTED;
@@ -61,7 +64,7 @@ static int ticket_get(struct visitor *visitor, struct cell_call *call)
 			       : refuse(visitor, r,
 					"this needs a token, an API key or a login");
 	visitor->stream = (struct pass_stream){ .task = call, .credential = credential };
-	if (credential_is_plain(credential))
+	if (credential.handler || credential_is_plain(credential))
 		r = passes_ticket(visitor->passes, call, credential, NULL,
 				  route_streams(route) ? &visitor->stream : NULL,
 				  &visitor->ticket);
@@ -78,7 +81,7 @@ int visitor_admit(struct visitor *visitor, struct cell_call *call)
 	struct exchange *exchange = visitor->exchange;
 
 	if (route->guard.text || route->is_of_auth)
-		visitor->credential = credential_find(exchange);
+		visitor->credential = handlers_find(&route->cell->handlers, exchange);
 	if (may_be_forged(visitor))
 		return refuse(visitor, CELL_PERMISSION_DENIED,
 			      "this origin is not listed under `origins` in http.conf");
@@ -93,7 +96,9 @@ int visitor_admit(struct visitor *visitor, struct cell_call *call)
 			    route->is_of_auth   ? FOR_AUTH
 			    : route->guard.text ? FOR_GUARDED
 						: FOR_PUBLIC,
-			    cell_arena(call)) < 0)
+			    cell_arena(call)) < 0 ||
+	    handlers_hide(&route->cell->handlers, route->guard.text, exchange,
+			  cell_arena(call)) < 0)
 		return refuse(visitor, CELL_UNAVAILABLE, "the server has no memory");
 	return 0;
 }
@@ -183,8 +188,14 @@ int visitor_verdict(struct visitor *visitor, struct cell_call *call, int r)
 
 const char *visitor_challenge(const struct visitor *visitor)
 {
+	const char *own = visitor->route->cell->handlers.challenge;
+
 	if (!visitor->route->guard.text && !visitor->route->is_of_auth)
 		return NULL;
+	/* A client with a token of ours must not get a browser's dialog for a password. */
+	if (own &&
+	    (visitor->credential.handler || visitor->credential.kind <= CREDENTIAL_COOKIE))
+		return own;
 	return visitor->credential.kind > CREDENTIAL_COOKIE ? "Bearer error=\"invalid_token\""
 							    : "Bearer";
 }

@@ -4,6 +4,7 @@
 #include "../guard/credential.h"
 
 #include <cell/internal/text.h>
+#include <ctype.h>
 
 /* A query or a form names inner members as "page.size". A message may contain itself. */
 #define FLAT_NESTING_MAX 3
@@ -160,9 +161,31 @@ static void header_add(struct document *d, json_t *operation, json_t *list,
 	}
 }
 
+static void handler_describe(struct document *d, json_t *choices,
+			     const struct handler *handler)
+{
+	const bool is_scheme =
+		*handler->scheme && handler_has_scheme(handler, handler->scheme);
+	char name[sizeof *handler], *word;
+
+	word = name + sprintf(name, "%s.", handler->cell);
+	(void)strcpy(word, is_scheme ? handler->scheme : handler->header);
+	/* Generators of clients know "basic" and "bearer" only in lower case. */
+	for (char *at = word; *at; at++)
+		*at = (char)tolower((uint8_t)*at);
+	if (is_scheme)
+		document_put(d, d->security, name,
+			     json_pack("{s:s, s:s}", "type", "http", "scheme", word));
+	else
+		document_put(d, d->security, name,
+			     json_pack("{s:s, s:s, s:s}", "type", "apiKey", "in", "header",
+				       "name", handler->header));
+	document_push(d, choices, json_pack("{s:[]}", name));
+}
+
 /* Any one of the credentials will do. */
 static void guard_describe(struct document *d, json_t *operation,
-			   const struct route_guard *guard)
+			   const struct route_guard *guard, const struct handlers *handlers)
 {
 	json_t *choices =
 		json_pack("[{s:[]}, {s:[]}, {s:[]}]", "bearer", "apiKey", "session");
@@ -175,6 +198,8 @@ static void guard_describe(struct document *d, json_t *operation,
 	document_put(d, d->security, "session",
 		     json_pack("{s:s, s:s, s:s}", "type", "apiKey", "in", "cookie", "name",
 			       SESSION_COOKIE));
+	for (size_t i = 0; i < handlers->n_own; i++)
+		handler_describe(d, choices, &handlers->own[i]);
 	if (guard->is_optional)
 		document_push(d, choices, json_object());
 	document_put(d, operation, "security", choices);
@@ -253,7 +278,7 @@ void request_describe(struct document *d, json_t *operation, const struct route 
 			      json_pack("{s:s}", "type", "string"));
 	document_put(d, operation, "parameters", list);
 	if (route->guard.text)
-		guard_describe(d, operation, &route->guard);
+		guard_describe(d, operation, &route->guard, &route->cell->handlers);
 	if (d->plan->kind == REST_SOCKET)
 		socket_describe(d, operation);
 	else if (in->raw || (in->body && in->body->n_fields))

@@ -134,7 +134,11 @@ static int cache_plan(struct planner *p)
 	/* Several CDNs ignore Vary, and would give one user's reply to the next. */
 	mark.private_ |= plan->is_personal;
 	if (p->route->guard.text) {
+		const struct handlers *handlers = &p->route->cell->handlers;
+
 		strbuf_put(&vary, "%sauthorization, x-api-key, cookie", vary.len ? ", " : "");
+		for (size_t i = 0; i < handlers->n_own; i++)
+			strbuf_put(&vary, ", %s", handlers->own[i].header);
 		mark.private_ = true;
 	}
 	for (size_t i = 0; i < plan->out.n_bindings; i++)

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "../../../core/libcell-json/schema.h"
+#include "../guard/handler.h"
 #include "../site/plan.h"
 #include "http.cell.h"
 #include "http_marks.cell.h"
@@ -31,6 +32,7 @@ struct route_cell {
 	struct schema *schema;
 	const struct ops_schema_report *report; /* has the schema's bytes */
 	const struct ops_site *site;            /* never NULL; it may have no host */
+	struct handlers handlers;
 	struct cell_ref lanes[LANES_UNARY + LANES_STREAM];
 	unsigned n_instances, turn;
 	uint64_t asked; /* for follow.c: which instances it has asked last */

@@ -234,6 +234,7 @@ static int service_read(struct reader *reader, const struct schema_service *serv
 	    mark_of(reader, service, MARK_STYLE, &http_style_type, &reader->style) < 0 ||
 	    mark_of(reader, service, MARK_FILES, &http_files_type, &files) < 0)
 		return cell_wrap(reader->err, CELL_INVALID_ARGUMENT, "%s", service->name);
+	r = handlers_read(reader->cell, service, reader->arena, reader->err);
 	reader->has_access = has_access;
 	reader->method = NULL;
 	reader->guard = (struct route_guard){ 0 };
@@ -381,6 +382,8 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 		reader.cell = &table->cells[table->n_cells];
 		r = cell_read(&reader, version);
 	}
+	if (r == 0)
+		r = handlers_compare(table, err);
 	table->routes = reader.routes;
 	for (size_t i = 0; r == 0 && i < reader.n_routes; i++) {
 		table->routes[table->n_routes] = reader.routes[i];

@@ -38,6 +38,26 @@ int cell_issue_revoke(struct cell_call *call, const char *subject);
  */
 const char *cell_issue_subject(const struct cell_call *call, const char *cell);
 
+/*
+ * A function with auth::handler fills this: see cell-auth-handler(7). The texts and the list
+ * must outlive that function. All but the subject may stay NULL.
+ */
+struct auth_identity {
+	const char *subject;
+	const char *const *grants; /* ends with NULL */
+	const char *name;
+	const char *verified_email;
+};
+
+/* --- what generated code calls --- */
+
+typedef int cell_issue_handler(struct cell_call *call, const char *credential,
+			       struct auth_identity *out);
+
+/* Serve HANDLER to the front door. The texts are static. Never waits. */
+int cell_issue_handle(struct cell_call *call, const char *header, const char *scheme,
+		      uint32_t cache_s, cell_issue_handler *handler);
+
 #ifdef __cplusplus
 }
 #endif

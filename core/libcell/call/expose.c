@@ -6,6 +6,7 @@
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/internal/auth_handler.h>
 #include <cell/internal/http_marks.h>
 #include <ops.cell.h>
 #include <string.h>
@@ -38,6 +39,7 @@ int server_expose(struct runtime *rt, struct cell_call *call, bool *ret_has_rout
 	*ret_has_routes = has_routes && strcmp(rt->cell, HTTP_CELL) != 0;
 	if (*ret_has_routes) {
 		expose_on(rt, CELL_CHANNEL_OPS, "cell.ops.v1.Ops/Schema");
+		expose(rt, CREDENTIALS_SERVICE "/Identify");
 		r = server_expose_folders(rt, call, &report, &has_folders);
 	}
 	if (n_private)

@@ -10,6 +10,7 @@
 #include "tally.h"
 
 #include <cell/cell.h>
+#include <cell/internal/auth_handler.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/foreign.h>
@@ -205,7 +206,7 @@ static int schema(struct cell_call *call, void *self, struct ops_schema_report *
 {
 	struct runtime *rt = self;
 	const char **names = cell_arena_calloc(cell_arena(call), rt->n_services, sizeof *names);
-	size_t room = 0, len = 0;
+	size_t room = 0, len = 0, n = 0;
 	uint8_t *bytes;
 
 	for (unsigned i = 0; i < rt->n_services; i++)
@@ -216,12 +217,18 @@ static int schema(struct cell_call *call, void *self, struct ops_schema_report *
 	for (unsigned i = 0; i < rt->n_services; i++) {
 		const struct cell_service *service = rt->services[i];
 
+		/* auth::handler adds it for the door. It is no part of the cell's API. */
+		if (rt->linked && strcmp(service->name, CREDENTIALS_SERVICE) == 0)
+			continue;
 		len = fileset_append(bytes, len, service->schema, service->schema_len);
-		names[i] = service->name;
+		names[n++] = service->name;
 	}
 	*out = (struct ops_schema_report){
-		.n_file_descriptor_set = len, .file_descriptor_set = bytes,
-		.fingerprint = rt->schema, .n_services = rt->n_services, .services = names,
+		.n_file_descriptor_set = len,
+		.file_descriptor_set = bytes,
+		.fingerprint = rt->schema,
+		.n_services = n,
+		.services = names,
 	};
 	return 0;
 }

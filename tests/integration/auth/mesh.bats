@@ -74,3 +74,16 @@ teardown() { mesh_stop; }
 		run -5 mesh_on 1 cell call "auth@${name[2]}" "$method"
 	done
 }
+
+@test "each door asks an auth::handler on another node, and hears of its revocations" {
+	replicas_start 3 3
+	for n in 1 2 3; do mesh_on $n auth_conf '[issue]\nfeeds = editor'; done
+	MANIFEST='[uses]\nauth = issue\n[serves]\nremote = */http' mesh_on 1 http_app feeds "$BATS_TEST_DIRNAME/handler/feeds.c"
+	code() { url=$(cell http address) http_code /feeds/me -H 'X-Auth-Token: key-ada'; }
+	for n in 2 3; do
+		until_so 60 mesh_on $n cell -q http add feeds
+		until_so 60 prints 200 mesh_on $n code
+	done
+	mesh_on 1 cell call feeds ban '{"isBanned": true, "revokes": true}'
+	for n in 1 2 3; do until_so 20 prints 401 mesh_on $n code; done
+}

@@ -74,9 +74,9 @@ TEST(a_header_wins_over_the_cookie)
 
 TEST(only_visible_ascii_is_plain)
 {
-	ck_assert(credential_is_plain((struct credential){ CREDENTIAL_KEY, "a-_.~ b", 5 }));
-	ck_assert(!credential_is_plain((struct credential){ CREDENTIAL_KEY, "a b", 3 }));
-	ck_assert(!credential_is_plain((struct credential){ CREDENTIAL_KEY, "a\xff", 2 }));
+	ck_assert(credential_is_plain((struct credential){ .at = "a-_.~ b", .len = 5 }));
+	ck_assert(!credential_is_plain((struct credential){ .at = "a b", .len = 3 }));
+	ck_assert(!credential_is_plain((struct credential){ .at = "a\xff", .len = 2 }));
 }
 
 TEST(only_auth_sees_every_credential)

@@ -70,7 +70,8 @@ bool macro_is_without(const struct cell_macro_work *work, const char *change);
 /* Whether NS::NAME is a guard. Routes need one, so `http` also sees those at file scope. */
 static inline bool macro_is_guard(const char *ns, const char *name)
 {
-	return strcmp(ns, MACRO_GUARDS) == 0 && strcmp(name, "role") != 0;
+	return strcmp(ns, MACRO_GUARDS) == 0 && strcmp(name, "role") != 0 &&
+	       strcmp(name, "handler") != 0;
 }
 
 #ifdef __cplusplus

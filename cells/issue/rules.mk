@@ -1,0 +1,1 @@
+issue_CLIENT_CALLS := http_credentials
