@@ -16,7 +16,8 @@ static void token_try(const char *text)
 	jose_key_init(&key, (uint8_t[32]){ 9 });
 	if (jose_token_parse(&token, text, NULL) == 0)
 		cell_assert(jose_token_verify(&token, &key,
-					      &(struct jose_demands){ "", "", 0, 0 },
+					      &(struct jose_demands){ .issuer = "",
+								      .audience = "" },
 					      NULL) < 0);
 }
 

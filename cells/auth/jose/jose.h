@@ -45,6 +45,7 @@ struct jose_demands {
 	const char *audience; /* `aud` is this text, or a list with it */
 	int64_t now_s;        /* Unix time */
 	int64_t leeway_s;     /* how far nbf may lie ahead */
+	const char *audience_claim; /* in place of `aud`; or NULL */
 };
 
 /* ---- keys ---- */
@@ -86,6 +87,8 @@ const char *jose_algorithm_name(enum jose_algorithm algorithm);
 
 /* LEN BYTES as a JSON object, or NULL. Refuses repeated names and deep nesting. */
 json_t *jose_object_parse(const uint8_t *bytes, size_t len);
+/* The same, but it may also be a list. */
+json_t *jose_json_parse(const uint8_t *bytes, size_t len);
 
 /* The member NAME of OBJECT if it is a text, else "". OBJECT may be NULL. */
 const char *jose_text(const json_t *object, const char *name);

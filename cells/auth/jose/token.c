@@ -40,10 +40,9 @@ const char *jose_sign(struct cell_arena *arena, const uint8_t secret_key[64],
 	return third ? cell_arena_printf(arena, "%s.%s", both, third) : NULL;
 }
 
-json_t *jose_object_parse(const uint8_t *bytes, size_t len)
+json_t *jose_json_parse(const uint8_t *bytes, size_t len)
 {
 	bool is_quoted = false;
-	json_t *object;
 	long depth = 0;
 
 	for (size_t i = 0; i < len; i++) {
@@ -56,7 +55,13 @@ json_t *jose_object_parse(const uint8_t *bytes, size_t len)
 		else if ((bytes[i] == '[' || bytes[i] == '{') && ++depth > DEPTH_MAX)
 			return NULL;
 	}
-	object = json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, NULL);
+	return json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, NULL);
+}
+
+json_t *jose_object_parse(const uint8_t *bytes, size_t len)
+{
+	json_t *object = jose_json_parse(bytes, len);
+
 	if (json_is_object(object))
 		return object;
 	json_decref(object);
@@ -146,7 +151,8 @@ int jose_token_verify(const struct jose_token *token, const struct jose_key *key
 		return refuse(err, "the token's signature is wrong");
 	if (strcmp(token->issuer, demands->issuer) != 0)
 		return refuse(err, "the token's issuer is not '%s'", demands->issuer);
-	if (!jose_has(json_object_get(token->claims, "aud"), demands->audience))
+	if (!jose_has(json_object_get(token->claims, demands->audience_claim ?: "aud"),
+		      demands->audience))
 		return refuse(err, "the token's audience is not '%s'", demands->audience);
 	if (!token->expires_s || !*token->subject)
 		return refuse(err, "the token lacks \"%s\"",

@@ -28,7 +28,12 @@ int oidc_user_name(const char **ret_user, const struct oidc_settings *settings,
 		if ((uint8_t)*at < ' ' || *at == 0x7f || at - token->subject >= SUBJECT_MAX)
 			return cell_fail(err, CELL_UNAUTHENTICATED,
 					 "the token's subject is too long, or not printable");
-	user = cell_arena_printf(arena, "oidc.%s:%s", settings->name, token->subject);
+	/* A subject is unique only within its tenant. */
+	if (settings->n_tenants)
+		user = cell_arena_printf(arena, "oidc.%s:%s/%s", settings->name,
+					 jose_text(token->claims, "tid"), token->subject);
+	else
+		user = cell_arena_printf(arena, "oidc.%s:%s", settings->name, token->subject);
 	if (!user)
 		return no_memory(err, "a user");
 	*ret_user = user;
@@ -42,12 +47,20 @@ static bool is_true(const json_t *claims, const char *name)
 	       strcasecmp(jose_text(claims, name), "true") == 0;
 }
 
+/* Entra ID has a flag of its own: the owner of the address's domain is verified. */
+static bool has_verified_email(const json_t *claims)
+{
+	if (json_object_get(claims, "email_verified"))
+		return is_true(claims, "email_verified");
+	return is_true(claims, "xms_edov");
+}
+
 int oidc_profile_read(struct profile *ret_profile, const json_t *claims,
 		      struct cell_arena *arena, struct cell_error *err)
 {
 	struct profile profile = { .name = jose_text(claims, "name") };
 
-	if (is_true(claims, "email_verified"))
+	if (has_verified_email(claims))
 		profile.email = jose_text(claims, "email");
 	if (!profile_clean(&profile, arena))
 		return no_memory(err, "a name");
@@ -80,13 +93,18 @@ static bool words_have(const char *words, const char *word)
  * Whether CLAIMS say that VALUE is an address or number that the user has only typed in.
  * Other claims, such as preferred_username, may repeat it.
  */
-static bool is_unverified(const json_t *claims, const char *value)
+static bool is_unverified(const struct oidc_settings *settings, const json_t *claims,
+			  const char *value)
 {
 	static const struct {
 		const char *claim, *flag;
 	} pairs[] = { { "email", "email_verified" },
 		      { "phone_number", "phone_number_verified" } };
 
+	/* The administrator of any tenant can type in any address. */
+	if (settings->n_tenants && !has_verified_email(claims) &&
+	    strcasecmp(jose_text(claims, "email"), value) == 0)
+		return true;
 	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
 		const json_t *flag = json_object_get(claims, pairs[i].flag);
 
@@ -155,7 +173,8 @@ bool oidc_roles_find(struct oidc_roles *ret_roles, const struct oidc_settings *s
 
 		if (strcmp(value, "*") != 0 && !is_claimed(settings, claims, value))
 			continue;
-		if (is_unverified(claims.id, value) || is_unverified(claims.access, value))
+		if (is_unverified(settings, claims.id, value) ||
+		    is_unverified(settings, claims.access, value))
 			roles.withheld = mapping->role;
 		else if (!grants_add(&roles.given, &mapping->role, 1, arena))
 			return false;

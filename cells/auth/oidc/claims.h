@@ -7,8 +7,9 @@
 #include "settings.h"
 
 /*
- * "oidc.NAME:SUB" in ARENA. CELL_UNAUTHENTICATED if TOKEN is neither an access token nor an
- * ID token, or its subject is unfit for a name; or -ENOMEM.
+ * "oidc.NAME:SUB", or with tenants "oidc.NAME:TENANT/SUB", in ARENA. CELL_UNAUTHENTICATED if
+ * TOKEN is neither an access token nor an ID token, or its subject is unfit for a name; or
+ * -ENOMEM.
  */
 int oidc_user_name(const char **ret_user, const struct oidc_settings *settings,
 		   const struct jose_token *token, struct cell_arena *arena,

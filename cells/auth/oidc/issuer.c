@@ -2,6 +2,8 @@
 #include "issuer.h"
 
 #include "egress.cell.h"
+#include "github.h"
+#include "tenant.h"
 
 #include <cell/cell.h>
 #include <cell/context.h>
@@ -53,8 +55,23 @@ int issuer_ask(struct cell_call *call, struct egress_request request, json_t **r
 		return egress_fail(call);
 	if (!out.reply)
 		return cell_refuse(call, CELL_UNAVAILABLE, "egress has sent no reply");
-	*ret_body = jose_object_parse(out.reply->body, out.reply->n_body);
+	*ret_body = jose_json_parse(out.reply->body, out.reply->n_body);
 	return (int)out.reply->status;
+}
+
+int issuer_get(struct cell_call *call, const char *url, const char *token, json_t **ret_body)
+{
+	const struct egress_header headers[] = {
+		{ "Accept", "application/json" },
+		{ "Authorization", cell_arena_printf(cell_arena(call), "Bearer %s", token) },
+	};
+
+	if (!url || !headers[1].value)
+		return cell_refuse(call, CELL_UNAVAILABLE, "no memory for a request");
+	return issuer_ask(call,
+			  (struct egress_request){
+				  .url = url, .headers = headers, .n_headers = 2 },
+			  ret_body);
 }
 
 static int document_get(struct cell_call *call, const char *url, json_t **ret_document)
@@ -68,13 +85,32 @@ static int document_get(struct cell_call *call, const char *url, json_t **ret_do
 
 	if (status < 0)
 		return status;
-	if (status != 200 || !document)
+	if (status != 200 || !json_is_object(document))
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s answers %d%s", url, status,
 				   status == 200   ? ", but not with JSON"
 				   : status == 404 ? "; check 'issuer' in oidc.conf"
 						   : "");
 	*ret_document = cell_steal(&document);
 	return 0;
+}
+
+/* NAME is the `issuer` of the discovery document. */
+static int name_check(struct cell_call *call, const struct oidc_settings *settings,
+		      const char *name)
+{
+	char shown[160];
+
+	if (settings->n_tenants && tenant_has_issuer(settings, TENANT_ANY, name))
+		return 0;
+	if (!settings->n_tenants && strcmp(name, settings->url) == 0)
+		return 0;
+	if (!settings->n_tenants && strstr(name, TENANT_ANY))
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"it has many tenants; list yours as 'tenants' in oidc.conf");
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "it calls itself '%s'; 'issuer' in oidc.conf must be exactly that",
+			   cell_log_quote(shown, sizeof shown, name));
 }
 
 static int discovery_get(struct cell_call *call, const struct oidc_settings *settings,
@@ -86,17 +122,14 @@ static int discovery_get(struct cell_call *call, const struct oidc_settings *set
 		cell_arena_printf(cell_arena(call), "%s%s.well-known/openid-configuration",
 				  settings->url, len_before(settings->url, "/") ? "" : "/");
 	json_auto_t *document = NULL;
-	char shown[160];
 	int r = url ? document_get(call, url, &document)
 		    : no_memory(cell_error_slot(call), "a URL");
 
 	if (r < 0)
 		return r;
-	if (strcmp(jose_text(document, "issuer"), settings->url) != 0)
-		return cell_refuse(
-			call, CELL_UNAVAILABLE,
-			"it calls itself '%s'; 'issuer' in oidc.conf must be exactly that",
-			cell_log_quote(shown, sizeof shown, jose_text(document, "issuer")));
+	r = name_check(call, settings, jose_text(document, "issuer"));
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < (settings->client_id ? 3 : 1); i++)
 		if (!oidc_url_is_safe(jose_text(document, endpoints[i])))
 			return cell_refuse(call, CELL_UNAVAILABLE,
@@ -146,6 +179,12 @@ static void fetch_run(struct cell_call *call, void *userdata)
 
 static void fetch_start(struct issuer *issuer, bool lacks_key)
 {
+	/* GitHub has no keys for us, and its endpoints are known. */
+	if (issuer->settings->kind == OIDC_GITHUB) {
+		if (!issuer->discovery)
+			issuer->discovery = github_discovery(issuer->settings);
+		return;
+	}
 	if (issuer->is_fetching || !keyring_is_due(&issuer->ring, lacks_key, now_ns()))
 		return;
 	issuer->is_fetching = true;
@@ -200,17 +239,49 @@ int issuer_discover(struct cell_call *call, struct issuer *issuer)
 	return issuer->discovery ? 0 : issuer_unavailable(call, issuer);
 }
 
+/* Whether TOKEN names ISSUER, or a listed tenant of it for which KEY may sign. */
+static bool is_named(const struct issuer *issuer, const struct jose_token *token,
+		     const struct jose_key *key)
+{
+	const struct oidc_settings *settings = issuer->settings;
+	const char *signs_for = issuer->ring.issuers[key - issuer->ring.keys];
+	const char *tenant = tenant_find(settings, token->issuer);
+
+	if (!settings->n_tenants)
+		return strcmp(token->issuer, settings->url) == 0;
+	if (!tenant || strcmp(jose_text(token->claims, "tid"), tenant) != 0)
+		return false;
+	return tenant_has_issuer(settings, TENANT_ANY, signs_for) ||
+	       tenant_has_issuer(settings, tenant, signs_for);
+}
+
+static int token_verify(struct cell_call *call, const struct issuer *issuer,
+			const struct jose_token *token, const struct jose_key *key,
+			struct jose_demands demands)
+{
+	demands.issuer = issuer->settings->url;
+	demands.now_s = (int64_t)clock_ms(CLOCK_REALTIME) / 1000;
+	demands.leeway_s = LEEWAY_S;
+	if (is_named(issuer, token, key))
+		demands.issuer = token->issuer;
+	else if (issuer->settings->n_tenants)
+		return cell_refuse(
+			call, CELL_UNAUTHENTICATED,
+			"the tenant '%s' is not listed, or has not issued the token",
+			inifile_show(jose_text(token->claims, "tid")).text);
+	return jose_token_verify(token, key, &demands, cell_error_slot(call));
+}
+
 bool issuer_has_signed(const struct issuer *issuer, const struct jose_token *token)
 {
 	const struct jose_key *key = keyring_find(&issuer->ring, token, now_ns());
 
-	return key && key->algorithm == token->algorithm &&
-	       strcmp(token->issuer, issuer->settings->url) == 0 &&
+	return key && key->algorithm == token->algorithm && is_named(issuer, token, key) &&
 	       jose_signature_is_good(token, key);
 }
 
 int issuer_verify(struct cell_call *call, struct issuer *issuer,
-		  const struct jose_token *token, const char *audience)
+		  const struct jose_token *token, const char *claim, const char *audience)
 {
 	const struct jose_key *key = keyring_find(&issuer->ring, token, now_ns());
 	bool is_old = now_ns() >= issuer->ring.fresh_until_ns, has_news = false;
@@ -221,12 +292,9 @@ int issuer_verify(struct cell_call *call, struct issuer *issuer,
 		key = keyring_find(&issuer->ring, token, now_ns());
 	}
 	if (key)
-		return jose_token_verify(token, key,
-					 &(struct jose_demands){
-						 issuer->settings->url, audience,
-						 (int64_t)clock_ms(CLOCK_REALTIME) / 1000,
-						 LEEWAY_S },
-					 cell_error_slot(call));
+		return token_verify(call, issuer, token, key,
+				    (struct jose_demands){ .audience = audience,
+							   .audience_claim = claim });
 	if (issuer->trouble.code || issuer->is_fetching || !issuer->discovery)
 		return issuer_unavailable(call, issuer);
 	if (has_news)

@@ -35,11 +35,12 @@ void issuer_refresh(struct issuer *issuer);
 int issuer_discover(struct cell_call *call, struct issuer *issuer);
 
 /*
- * Whether ISSUER has made TOKEN for AUDIENCE. May wait. Returns 0, or in CALL:
- * CELL_UNAUTHENTICATED, or CELL_UNAVAILABLE if we lack its key and cannot ask.
+ * Whether ISSUER has made TOKEN for AUDIENCE, which is in CLAIM (NULL: aud). May wait.
+ * Returns 0, or in CALL: CELL_UNAUTHENTICATED, or CELL_UNAVAILABLE if we lack its key and
+ * cannot ask.
  */
 int issuer_verify(struct cell_call *call, struct issuer *issuer,
-		  const struct jose_token *token, const char *audience);
+		  const struct jose_token *token, const char *claim, const char *audience);
 
 /* Whether TOKEN is of ISSUER, by a key that we have. It checks no other claim. Never waits.
  */
@@ -49,7 +50,10 @@ bool issuer_has_signed(const struct issuer *issuer, const struct jose_token *tok
 int issuer_unavailable(struct cell_call *call, const struct issuer *issuer);
 
 /*
- * Send REQUEST, and wait. The caller owns *ret_body, which is NULL if the body is no JSON
- * object. Returns the HTTP status, or CELL_UNAVAILABLE in CALL.
+ * Send REQUEST, and wait. The caller owns *ret_body, which is NULL if the body is no JSON.
+ * Returns the HTTP status, or CELL_UNAVAILABLE in CALL.
  */
 int issuer_ask(struct cell_call *call, struct egress_request request, json_t **ret_body);
+
+/* The same for a GET of URL with a user's access TOKEN. */
+int issuer_get(struct cell_call *call, const char *url, const char *token, json_t **ret_body);

@@ -1,5 +1,6 @@
 #include "keyring.h"
 
+#include <stdio.h>
 #include <string.h>
 
 int keyring_fill(struct keyring *ring, const json_t *jwks, uint64_t now_ns,
@@ -12,9 +13,15 @@ int keyring_fill(struct keyring *ring, const json_t *jwks, uint64_t now_ns,
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "its jwks_uri has no key set");
 	ring->n = 0;
-	for (size_t i = 0; i < json_array_size(keys) && ring->n < KEYRING_MAX; i++)
-		if (jose_key_parse(&ring->keys[ring->n], json_array_get(keys, i), &why) == 0)
-			ring->n++;
+	for (size_t i = 0; i < json_array_size(keys) && ring->n < KEYRING_MAX; i++) {
+		const json_t *jwk = json_array_get(keys, i);
+
+		if (jose_key_parse(&ring->keys[ring->n], jwk, &why) < 0)
+			continue;
+		(void)snprintf(ring->issuers[ring->n], sizeof *ring->issuers, "%s",
+			       jose_text(jwk, "issuer"));
+		ring->n++;
+	}
 	if (!ring->n)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "it has no usable key: %s",
 				 why.text);

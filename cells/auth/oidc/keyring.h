@@ -14,6 +14,8 @@
 /* Zeroed, it is empty. */
 struct keyring {
 	struct jose_key keys[KEYRING_MAX];
+	char issuers[KEYRING_MAX]
+		    [256]; /* Entra ID says for whom each key may sign; else "" */
 	size_t n;
 	uint64_t fresh_until_ns, usable_until_ns;
 	uint64_t pause_until_ns, retry_at_ns;

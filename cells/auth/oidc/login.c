@@ -2,8 +2,10 @@
 #include "inside.h"
 
 #include "../users/users.h"
-#include "claims.h"
+#include "account.h"
 #include "flow.h"
+#include "github.h"
+#include "tenant.h"
 
 #include "egress.cell.h"
 #include "oidc.cell.h"
@@ -89,7 +91,8 @@ static int start(struct cell_call *call, void *self, const struct oidc_departure
 		   strchr(endpoint, '?') ? '&' : '?');
 	form_add(&url, "&client_id=", visit.settings->client_id);
 	form_add(&url, "&redirect_uri=", visit.callback);
-	form_add(&url, "&scope=openid", "");
+	form_add(&url,
+		 "&scope=", visit.settings->kind == OIDC_GITHUB ? GITHUB_SCOPE : "openid");
 	if (visit.settings->scopes)
 		form_add(&url, "%20", visit.settings->scopes);
 	form_add(&url, "&state=", visit.flow.state);
@@ -185,11 +188,12 @@ static int trade_judge(struct cell_call *call, struct issuer *issuer, int status
 	else if (status < 0)
 		return status;
 	else if (strcmp(error, "invalid_client") == 0 ||
-		 strcmp(error, "unauthorized_client") == 0)
+		 strcmp(error, "unauthorized_client") == 0 ||
+		 strcmp(error, "incorrect_client_credentials") == 0)
 		(void)cell_fail(&issuer->client_trouble, CELL_UNAVAILABLE,
 				"it refuses the client; check 'client-id' and "
 				"'client-secret' in oidc.conf");
-	else if (status != 200)
+	else if (status != 200 || *error) /* GitHub refuses with 200 */
 		return cell_refuse(call,
 				   status >= 500 ? CELL_UNAVAILABLE : CELL_UNAUTHENTICATED,
 				   "the issuer refuses the code with %d '%s'; log in again",
@@ -197,35 +201,6 @@ static int trade_judge(struct cell_call *call, struct issuer *issuer, int status
 	else
 		issuer->client_trouble.code = 0;
 	return issuer->client_trouble.code ? issuer_unavailable(call, issuer) : 0;
-}
-
-static int id_token_check(struct cell_call *call, const struct visit *visit,
-			  const struct jose_token *token)
-{
-	const char *party = jose_text(token->claims, "azp");
-	int err = issuer_verify(call, visit->issuer, token, visit->settings->client_id);
-
-	if (!err && (strcmp(jose_text(token->claims, "nonce"), visit->flow.nonce) != 0 ||
-		     (*party && strcmp(party, visit->settings->client_id) != 0)))
-		return cell_refuse(call, CELL_UNAUTHENTICATED,
-				   "the ID token is for another login or client");
-	return err;
-}
-
-/*
- * Keycloak and others put roles only into the access token. That counts if the issuer has
- * signed it for the same user. It may as well be opaque.
- */
-static struct oidc_claims claims_of(const struct visit *visit, const struct jose_token *id,
-				    const char *access_text, struct jose_token *access)
-{
-	struct oidc_claims claims = { .id = id->claims };
-
-	if (jose_token_parse(access, access_text, NULL) == 0 &&
-	    strcmp(access->subject, id->subject) == 0 &&
-	    issuer_has_signed(visit->issuer, access))
-		claims.access = access->claims;
-	return claims;
 }
 
 /* RFC 9207: an answer that names its issuer cannot be passed off as another's. */
@@ -240,7 +215,8 @@ static int arrival_check(struct cell_call *call, const struct visit *visit,
 		return cell_refuse(call, CELL_UNAUTHENTICATED,
 				   "the issuer refuses the login: '%s'",
 				   inifile_show(in->error).text);
-	if ((must_name || *in->iss) && strcmp(in->iss, visit->settings->url) != 0)
+	if ((must_name || *in->iss) && strcmp(in->iss, visit->settings->url) != 0 &&
+	    !tenant_find(visit->settings, in->iss))
 		return cell_refuse(call, CELL_UNAUTHENTICATED,
 				   "the answer is from another issuer");
 	return 0;
@@ -249,34 +225,19 @@ static int arrival_check(struct cell_call *call, const struct visit *visit,
 static int session_make(struct auth *auth, struct cell_call *call, const struct visit *visit,
 			const struct oidc_arrival *in, const char **ret_cookie)
 {
-	cell_cleanup(jose_token_deinit) struct jose_token id = { 0 };
-	cell_cleanup(jose_token_deinit) struct jose_token access = { 0 };
-	struct cell_arena *arena = cell_arena(call);
 	json_auto_t *reply = NULL;
-	struct grants roles = { 0 };
-	struct profile profile = { 0 };
-	const char *user = NULL;
+	struct account account;
 	int status = code_trade(call, visit, in->code, &reply);
 	int err = trade_judge(call, visit->issuer, status, reply);
 
-	err = err
-		      ?: jose_token_parse(&id, jose_text(reply, "id_token"),
-					  cell_error_slot(call));
-	err = err ?: id_token_check(call, visit, &id);
-	err = err
-		      ?: oidc_user_name(&user, visit->settings, &id, arena,
-					cell_error_slot(call));
-	if (!err)
-		err = oidc_roles_give(auth->oidc, call, visit->issuer, user,
-				      claims_of(visit, &id, jose_text(reply, "access_token"),
-						&access),
-				      &roles);
-	if (!err)
-		err = oidc_profile_read(&profile, id.claims, arena, cell_error_slot(call));
-	return err
-		       ?: users_cookie_open(auth, call, user, roles, profile,
-					    visit->settings->session_ns / 1000000,
-					    in->address, in->scheme, ret_cookie);
+	if (err)
+		return err;
+	err = account_read(auth, call, visit->issuer, reply, visit->flow.nonce, &account);
+	if (err)
+		return err;
+	return users_cookie_open(auth, call, account.user, account.roles, account.profile,
+				 visit->settings->session_ns / 1000000, in->address,
+				 in->scheme, ret_cookie);
 }
 
 static int finish(struct cell_call *call, void *self, const struct oidc_arrival *in,

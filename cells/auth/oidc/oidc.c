@@ -3,6 +3,7 @@
 #include "../revoke.h"
 #include "../users/users.h"
 #include "claims.h"
+#include "tenant.h"
 
 #include <cell/cell.h>
 #include <cell/internal/bucket.h>
@@ -167,26 +168,51 @@ static int revocation_check(struct cell_call *call, const struct jose_token *tok
 	return err;
 }
 
+/* A tenant's own section comes before one that lists it. */
+static struct issuer *issuer_find(const struct oidc *oidc, const char *url)
+{
+	struct issuer *found = NULL;
+
+	for (struct issuer *it = oidc->issuers; it < oidc->issuers + oidc->n_issuers; it++) {
+		if (strcmp(it->settings->url, url) == 0)
+			return it;
+		if (!found && tenant_find(it->settings, url))
+			found = it;
+	}
+	return found;
+}
+
+/* One that TOKEN has; else the first, for the refusal. */
+static const char *audience_choose(const struct oidc_settings *settings,
+				   const struct jose_token *token)
+{
+	const json_t *claim =
+		json_object_get(token->claims, settings->audience_claim ?: "aud");
+
+	for (size_t i = 1; i < settings->n_audiences; i++)
+		if (jose_has(claim, settings->audiences[i]))
+			return settings->audiences[i];
+	return settings->audiences[0];
+}
+
 int oidc_token_check(struct auth *auth, struct cell_call *call,
 		     const struct jose_token *token, struct identity *ret_who)
 {
-	struct issuer *issuer = NULL;
+	struct issuer *issuer = issuer_find(auth->oidc, token->issuer);
 	struct grants grants = { 0 };
 	const char *user = NULL;
 	int err;
 
-	for (size_t i = 0; i < auth->oidc->n_issuers; i++)
-		if (strcmp(auth->oidc->issuers[i].settings->url, token->issuer) == 0)
-			issuer = &auth->oidc->issuers[i];
 	if (!issuer)
 		return oidc_refuse_unknown(auth->oidc, call, CELL_UNAUTHENTICATED,
 					   token->issuer);
-	if (!issuer->settings->audience)
+	if (!issuer->settings->n_audiences)
 		return cell_refuse(
 			call, CELL_UNAUTHENTICATED,
 			"[%s] of oidc.conf has no 'audience', so it takes no tokens",
 			issuer->settings->name);
-	err = issuer_verify(call, issuer, token, issuer->settings->audience);
+	err = issuer_verify(call, issuer, token, issuer->settings->audience_claim,
+			    audience_choose(issuer->settings, token));
 	err = err
 		      ?: oidc_user_name(&user, issuer->settings, token, cell_arena(call),
 					cell_error_slot(call));

@@ -1,1 +1,1 @@
-auth_IMPURE += oidc/oidc oidc/issuer oidc/login
+auth_IMPURE += oidc/oidc oidc/github oidc/issuer oidc/account oidc/login

@@ -1,12 +1,15 @@
 #include "settings.h"
 
 #include "../users/rules.h"
+#include "tenant.h"
 
 #include <cell/internal/manifest.h>
 #include <cell/internal/setting.h>
 #include <cell/internal/text.h>
+#include <ctype.h>
 
 #define HOUR_NS    (3600 * SETTING_S)
+#define GUID_LEN   36
 #define SEPARATORS " \t,"
 
 bool oidc_url_is_safe(const char *url)
@@ -122,19 +125,55 @@ static int role_add(struct setting_reader *reader, char *line)
 	return reader->file.failed;
 }
 
+static int word_add(struct setting_reader *reader, const char ***list, size_t *n,
+		    const char *word)
+{
+	const char **added = setting_push(reader, list, n, sizeof *added);
+
+	if (added)
+		*added = setting_keep(reader, word);
+	return reader->file.failed;
+}
+
+static int words_add(struct setting_reader *reader, char *line, const char ***list, size_t *n)
+{
+	for (char *at = line, *word; (word = word_next(reader, line, &at, true));)
+		if (word_add(reader, list, n, word) < 0)
+			break;
+	return reader->file.failed;
+}
+
 static int claims_add(struct setting_reader *reader, char *line)
 {
 	struct oidc_settings *to = reader->target;
 
-	for (char *at = line, *word; (word = word_next(reader, line, &at, true));) {
-		const char **claim =
-			setting_push(reader, &to->claims, &to->n_claims, sizeof *claim);
+	return words_add(reader, line, &to->claims, &to->n_claims);
+}
 
-		if (!claim)
-			break;
-		*claim = setting_keep(reader, word);
-	}
-	return reader->file.failed;
+static int audience_add(struct setting_reader *reader, char *value)
+{
+	struct oidc_settings *to = reader->target;
+
+	return word_add(reader, &to->audiences, &to->n_audiences, value);
+}
+
+static int audiences_add(struct setting_reader *reader, char *line)
+{
+	struct oidc_settings *to = reader->target;
+
+	return words_add(reader, line, &to->audiences, &to->n_audiences);
+}
+
+/* Tokens have it in lower case. */
+static int tenant_add(struct setting_reader *reader, char *id)
+{
+	struct oidc_settings *to = reader->target;
+
+	for (char *at = id; *at; at++)
+		*at = (char)tolower((uint8_t)*at);
+	if (strlen(id) != GUID_LEN || id[strspn(id, "0123456789abcdef-")])
+		return setting_refuse(reader);
+	return word_add(reader, &to->tenants, &to->n_tenants, id);
 }
 
 /* The issuer wants only blanks between them. */
@@ -162,7 +201,13 @@ static const struct setting rows[] = {
 	{ NULL, "issuer", SETTING_STRING, AT(url), .take = url_check,
 	  .rule = "an https:// URL without a query; "
 		  "http:// is only for 127.0.0.1, [::1] and localhost" },
-	{ NULL, "audience", SETTING_STRING, AT(audience) },
+	{ NULL, "kind", SETTING_CHOICE, AT(kind),
+	  .choices = (const char *const[]){ "oidc", "github", NULL } },
+	{ NULL, "audience", .take = audience_add },
+	{ NULL, "audiences", .take = audiences_add, .list = SETTING_LINES },
+	{ NULL, "audience-claim", SETTING_STRING, AT(audience_claim) },
+	{ NULL, "tenants", .take = tenant_add, .list = SETTING_COMMAS,
+	  .rule = "tenant IDs, which are GUIDs" },
 	{ NULL, "client-id", SETTING_STRING, AT(client_id) },
 	{ NULL, "client-secret", SETTING_STRING, AT(client_secret), .is_text = true },
 	{ NULL, "client-secret-name", SETTING_STRING, AT(client_secret_name) },
@@ -181,7 +226,19 @@ static const char *section_fault(const struct oidc_conf *conf, size_t index)
 
 	if (!at->url)
 		return "needs 'issuer'";
-	if (!at->audience && !at->client_id)
+	if (at->kind == OIDC_GITHUB && (at->n_audiences || at->n_tenants))
+		return "is for GitHub, which has no audiences and no tenants";
+	if (at->kind == OIDC_GITHUB &&
+	    (!at->client_id || !(at->client_secret || at->client_secret_name)))
+		return "needs 'client-id' and 'client-secret'";
+	if (at->kind == OIDC_GITHUB && !len_before(at->url, GITHUB_PATH))
+		return "needs an 'issuer' that ends in " GITHUB_PATH
+		       ", or none for github.com";
+	if (at->n_tenants && !tenant_base_len(at->url))
+		return "has 'tenants', so 'issuer' must end in /organizations/v2.0 or /common/v2.0";
+	if (at->audience_claim && !at->n_audiences)
+		return "has 'audience-claim', but no 'audience'";
+	if (!at->n_audiences && !at->client_id)
 		return "needs 'audience' for tokens, or 'client-id' for browsers";
 	if (!at->client_id &&
 	    (at->client_secret || at->client_secret_name || at->scopes || at->session_ns))
@@ -216,8 +273,11 @@ int oidc_conf_parse(struct oidc_conf *ret_conf, const char *path, const char *te
 		return r;
 	for (size_t i = 0; i < conf.n_issuers; i++) {
 		struct oidc_settings *at = &conf.issuers[i];
-		const char *fault = section_fault(&conf, i);
+		const char *fault;
 
+		if (at->kind == OIDC_GITHUB && !at->url)
+			at->url = "https://github.com" GITHUB_PATH;
+		fault = section_fault(&conf, i);
 		if (fault)
 			return inifile_fail_at(&reader.file, at->line, 1, "[%s] %s", at->name,
 					       fault);

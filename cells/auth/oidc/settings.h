@@ -7,15 +7,23 @@
 #include <stdint.h>
 
 #define OIDC_NAME_MAX 32
+/* The end of the name that GitHub gives itself as an issuer. */
+#define GITHUB_PATH "/login/oauth"
 
 /* A user whose claims have VALUE gets ROLE. The value "*" is every user's. */
 struct oidc_mapping {
 	const char *role, *value;
 };
 
+enum oidc_kind { OIDC_STANDARD, OIDC_GITHUB };
+
 struct oidc_settings {
 	const char *name, *url;
-	const char *audience;                  /* of bearer tokens; NULL: none is accepted */
+	enum oidc_kind kind;
+	const char **audiences;     /* of bearer tokens; without any, none is accepted */
+	const char *audience_claim; /* NULL: aud */
+	const char **tenants;       /* of Entra ID: GUIDs */
+	size_t n_audiences, n_tenants;
 	const char *client_id, *client_secret; /* without an id, browsers cannot log in */
 	const char *client_secret_name;        /* in the cell secret */
 	const char *scopes;

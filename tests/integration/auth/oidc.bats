@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
-# The cell auth with an OpenID Connect issuer: oidc/issuer.py.
+# The cell auth with an OpenID Connect issuer: oidc/issuer.py and oidc/vendors.py.
 
 load club
 
 setup_file() {
 	node_start 'log = log'
 	cd "$BATS_FILE_TMPDIR" || return
-	python3 "$BATS_TEST_DIRNAME/oidc/issuer.py" >url 3>&- &
+	python3 -B "$BATS_TEST_DIRNAME/oidc/vendors.py" >url 3>&- &
 	issuer_pid=$!
 	until_so 60 test -s url
 	issuer=$(<url)
@@ -218,4 +218,78 @@ callback() { hop "$(hop "$url/auth/oidc/company/login?${1:-}")"; }
 	[ "$(http_code /auth/me -b jar)" = 401 ]
 	is_refused revoked "$token"
 	trade "$(mint rsa "{\"iat\": $((EPOCHSECONDS + 1))}")"
+}
+
+# The user of the login in `jar`
+profile() { http_get /auth/me -b jar | jq -r '"\(.user)|\(.name // "")|\(.email // "")"'; }
+email_of() { claim "$(trade "$(mint ed "{\"email\": \"ada@example.org\" $1}")")" email; }
+
+@test "a user has the issuer's name, and an address only if that is verified" {
+	settings
+	[ "$(email_of ', "email_verified": true')" = ada@example.org ]
+	[ "$(email_of ', "email_verified": "true"')" = ada@example.org ]
+	[ -z "$(email_of '')$(email_of ', "email_verified": "false", "xms_edov": true')" ]
+	tell 'id={"name": "Ada König", "email": "ada@example.org", "email_verified": true}'
+	hop "$(callback)"
+	[ "$(profile)" = 'oidc.company:ada|Ada König|ada@example.org' ]
+}
+
+@test "a token needs one of several audiences, or Cognito's client_id" {
+	settings 's/^audience = api/audiences = web, phone/'
+	trade "$(mint ed '{"aud": "web"}')"
+	trade "$(mint ed '{"aud": ["x", "phone"]}')"
+	is_refused audience "$(mint ed '{"aud": null, "client_id": "web"}')"
+	settings 's/^audience = api/audiences = web phone\naudience-claim = client_id/; s/^claims = /&cognito:groups /'
+	[ "$(bearer "$(mint rsa '{"aud": null, "client_id": "phone", "cognito:groups": ["writer"]}')")" = 'oidc.company:ada editor member' ]
+	is_refused audience "$(mint ed '{"aud": "web", "client_id": "other"}')"
+	is_refused audience "$(mint ed '{"aud": "web"}')"
+	[ "$(hop "$(callback)")" = "$url/" ]
+}
+
+@test "Entra ID lets in only listed tenants, each with its own users" {
+	zeros=0000-0000-0000-000000000000
+	listed=aaaaaaaa-$zeros unlisted=bbbbbbbb-$zeros personal=cccccccc-$zeros
+	of() { echo "{\"iss\": \"$issuer/$1/v2.0\", \"tid\": \"${2:-$1}\" ${3:-}}"; }
+	settings 's,^issuer.*,&/common/v2.0,'
+	until_so 30 health_says "list yours as 'tenants'"
+	settings 's,^issuer.*,&/common/v2.0\ntenants = *,'
+	health_says GUIDs
+	settings "s,^issuer.*,&/common/v2.0\ntenants = ${listed^^} $personal,; s/^claims = /&email /; s/author/a@b.test/"
+	[ "$(bearer "$(mint rsa "$(of $listed '' ', "email": "a@b.test"')")")" = "oidc.company:$listed/ada member" ]
+	[ "$(bearer "$(mint ed "$(of $personal)")")" = "oidc.company:$personal/ada member" ]
+	is_refused 'no issuer' "$(mint rsa "$(of $unlisted)")"
+	is_refused 'not listed' "$(mint rsa "$(of $listed $personal)")"
+	is_refused 'not listed' "$(mint rsa "$(of common)")"
+	is_refused 'has not issued' "$(mint ed "$(of $listed)")"
+
+	tell "id=$(of $unlisted)"
+	[[ $(hop "$(callback)") == "401 the tenant '$unlisted' is not listed"* ]]
+	tell "id=$(of $listed '' ', "email": "a@b.test", "xms_edov": true')" 'userinfo={"sub": "ada", "name": "Ada"}'
+	hop "$(callback)"
+	[ "$(profile)" = "oidc.company:$listed/ada|Ada|a@b.test" ]
+	tell "id=$(of $listed '' ', "email": "a@b.test"')" 'userinfo={"sub": "bob", "name": "Bob"}'
+	hop "$(callback)"
+	[ "$(profile)" = "oidc.company:$listed/ada||" ]
+	until_so 30 is_logged event=profile_missing
+}
+
+@test "GitHub's API names the user, and only a verified primary address counts" {
+	github='s,^issuer.*,&/login/oauth\nkind = github,; /^audience/d; /^scopes/d; s/^claims = /&sub /; s/author/5000000000/'
+	log_in() { tell "emails=$1" && hop "$(callback)"; }
+	settings "$github"
+	log_in '[{"email": "old@b.test", "verified": true}, {"email": "new@b.test", "primary": true, "verified": true}]'
+	[ "$(me -b jar)" = 'oidc.company:5000000000 editor member' ]
+	[ "$(profile)" = 'oidc.company:5000000000|ada|new@b.test' ]
+	for emails in '[{"email": "a@b.test", "primary": true, "verified": false}]' 404; do
+		rm jar
+		log_in "$emails"
+		[ "$(profile)" = 'oidc.company:5000000000|ada|' ]
+	done
+	[[ $(hop "$(callback | sed s/=code/=other/)") == 401*bad_verification_code* ]]
+	cell health auth
+	[[ $(log_in 500) == 503* ]]
+	health_says '/user/emails of its API answers 500'
+	settings "$github; s/^client-secret = /&x/"
+	[[ $(log_in 404) == 503* ]]
+	health_says "check 'client-id'"
 }

@@ -140,5 +140,13 @@ class Handler(BaseHTTPRequestHandler):
 
 server = HTTPServer(("127.0.0.1", 0), Handler)
 url = f"http://127.0.0.1:{server.server_port}"
-print(url, flush=True)
-server.serve_forever()
+
+
+def serve(handler: type[Handler]) -> None:
+    server.RequestHandlerClass = handler
+    print(url, flush=True)
+    server.serve_forever()
+
+
+if __name__ == "__main__":
+    serve(Handler)
