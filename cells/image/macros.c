@@ -37,6 +37,7 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 		 void *arguments, struct cell_wrapper *)
 {
 	const struct arguments *it = arguments;
+	int r;
 
 	if (!it->width && !it->height)
 		return cell_macro_refuse(work, mine, NULL,
@@ -48,18 +49,22 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 		return cell_macro_refuse(work, mine,
 					 cell_macro_argument(work, mine, "quality"),
 					 "a PNG is lossless, so it has no quality");
-	return name_check(work, mine, "name", it->name)
-		       ?: name_check(work, mine, "of", it->of);
+	r = name_check(work, mine, "name", it->name);
+	if (r < 0)
+		return r;
+	return name_check(work, mine, "of", it->of);
 }
 
 static int plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		const void *arguments)
 {
 	const struct arguments *it = arguments;
+	int r;
 
-	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_url", it->name)
-		       ?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_get",
-					   it->name);
+	r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_url", it->name);
+	if (r < 0)
+		return r;
+	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_get", it->name);
 }
 
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine,

@@ -121,7 +121,7 @@ check-dashboard: everything $(TEST_TOOLS)
 
 check-web: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/web.bats
+	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/uploads.bats tests/real/web.bats
 
 # It leaves screenshots in $(O)/real/react.
 check-react: everything $(TEST_TOOLS)

@@ -50,7 +50,8 @@ bool address_parse(struct cell_arena *arena, const char *url, struct address *re
 	uint8_t *bytes;
 	size_t len;
 
-	if (!token)
+	/* libsodium 1.0.18 reads each byte above 127 as a digit. */
+	if (!token || token[token_len(token)])
 		return false;
 	len = strlen(token);
 	bytes = cell_arena_alloc(arena, len);

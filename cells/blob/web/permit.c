@@ -119,9 +119,11 @@ int permit_for_upload(struct blob *blob, struct cell_call *call, const char *url
 {
 	struct blob_bucket bucket;
 	struct address address;
-	int r = address_take(call, url, true, &address)
-			?: signature_check(blob, call, &address, &bucket);
+	int r = address_take(call, url, true, &address);
 
+	if (r < 0)
+		return r;
+	r = signature_check(blob, call, &address, &bucket);
 	if (r)
 		return r;
 	*ret_permit = address.permit;
@@ -144,9 +146,12 @@ int permit_for_download(struct blob *blob, struct cell_call *call, const char *u
 	/* One request gives both the secret and the object. */
 	request.key = address.permit.key;
 	r = names_ask(blob, call, &request, &found);
-	if (r == CELL_NOT_FOUND)
-		return signature_check(blob, call, &address, &bucket)
-			       ?: cell_refuse(call, r, "there is no such object");
+	if (r == CELL_NOT_FOUND) {
+		r = signature_check(blob, call, &address, &bucket);
+		if (r < 0)
+			return r;
+		return cell_refuse(call, CELL_NOT_FOUND, "there is no such object");
+	}
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "finding the object");

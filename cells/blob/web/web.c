@@ -16,6 +16,8 @@
 
 /* Each holds a block or two. With the uploads, they must not use up a connection's calls. */
 #define READS_MAX 384
+/* Blocks in the page cache are checked on the loop. */
+#define CHECK_MAX_BYTES (4 << 20)
 
 /* An object, or a variant of one. */
 struct found {
@@ -60,21 +62,28 @@ static int web_open(struct cell_call *call, void *blob, const struct blob_addres
 		return r;
 	out->object = &found->object;
 	out->save_as = found->permit.save_as;
-	if (is_from_door(call) &&
-	    (found->variant_path || checked_is_whole(blob, found->file.content)))
+	if (is_from_door(call))
 		out->file = &found->file;
+	return 0;
+}
+
+static int borrower_check(struct cell_call *call, const struct blob_content *content)
+{
+	if (!is_from_door(call))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the front door may borrow files");
+	if (!content || !id_is_valid(content->id))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "that is no id of a content");
 	return 0;
 }
 
 static int web_lend(struct cell_call *call, void *blob, const struct blob_local_file *in)
 {
 	cell_cleanup(fd_close) int fd = -1;
+	int r = borrower_check(call, in->content);
 
-	if (!is_from_door(call))
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only the front door may borrow files");
-	if (!in->content || !id_is_valid(in->content->id))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "that is no id of a content");
+	if (r < 0)
+		return r;
 	if (!*in->recipe)
 		fd = disk_open(blob, in->content);
 	else if (variant_recipe_is_valid(in->recipe))
@@ -83,6 +92,26 @@ static int web_lend(struct cell_call *call, void *blob, const struct blob_local_
 	if (fd < 0)
 		return cell_refuse(call, CELL_NOT_FOUND, "this node has no such file");
 	return file_lend(call, fd);
+}
+
+static int web_check(struct cell_call *call, void *blob, const struct blob_file_part *in)
+{
+	uint8_t *block = cell_arena_alloc(cell_arena(call), BLOCK_BYTES);
+	uint64_t length = in->length;
+	int r = borrower_check(call, in->content);
+
+	if (r < 0)
+		return r;
+	if (!block)
+		return no_memory(cell_error_slot(call), "a block");
+	if (!length || length > CHECK_MAX_BYTES)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a check covers 1 to %d bytes", CHECK_MAX_BYTES);
+	r = range_fit(call, in->content->size_bytes, in->offset, &length);
+	for (uint64_t i = in->offset / BLOCK_BYTES;
+	     r == 0 && i < layout_n_blocks(in->offset + length); i++)
+		r = disk_read(blob, call, in->content, i, block);
+	return r;
 }
 
 static int chunk_send(void *out, struct cell_bytes bytes)
@@ -111,10 +140,7 @@ static int range_send(struct blob *blob, struct cell_call *call,
 		return r;
 	if (found.variant_path)
 		return variant_file_read(call, found.variant_path, in->offset, length, sink);
-	r = content_read(blob, call, found.file.content, in->offset, length, sink);
-	if (r == 0)
-		checked_count(blob, found.file.content, length);
-	return r;
+	return content_read(blob, call, found.file.content, in->offset, length, sink);
 }
 
 static int web_read(struct cell_call *call, void *self, const struct blob_download_range *in,
@@ -180,8 +206,10 @@ static int web_write(struct cell_call *call, void *blob, struct blob_upload_part
 	if (!first || first->n_data)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the first part must have the address, and no data");
-	r = upload_admit(blob, call, first, &permit, &upload)
-		    ?: blob_object_send(out, &object);
+	r = upload_admit(blob, call, first, &permit, &upload);
+	if (r < 0)
+		return r;
+	r = blob_object_send(out, &object);
 	if (r < 0)
 		return r;
 	r = parts_write(call, in, upload) ?: upload_finish(upload, permit.sha256, &object);
@@ -198,10 +226,14 @@ int web_serve(struct blob *blob, struct cell_call *call)
 		.open = web_open,
 		.read = web_read,
 		.lend = web_lend,
+		.check = web_check,
 		.write = web_write,
 	};
+	int r;
 
 	list_init(&blob->web.variants.conversions);
-	return cell_serve(call, &blob_web_service, &handlers, blob)
-		       ?: cell_spawn_task(call, variant_files_sweep, blob);
+	r = cell_serve(call, &blob_web_service, &handlers, blob);
+	if (r < 0)
+		return r;
+	return cell_spawn_task(call, variant_files_sweep, blob);
 }

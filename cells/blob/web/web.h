@@ -1,12 +1,10 @@
 /* Signed addresses and variants of objects: the service of proto/blob_web.proto. */
 #pragma once
 
-#include "checked.h"
 #include "variant.h"
 
 struct web {
 	unsigned n_reads;
-	struct checked_files checked;
 	struct variants variants;
 };
 

@@ -5,7 +5,6 @@
 #include "display.h"
 
 #include <cell/cell.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/http/exchange.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
@@ -39,12 +38,12 @@ static int headers_add(struct cell_call *call, struct exchange *exchange,
 
 /* The reply begins with the first bytes, so a lost object still gets its status. */
 static int relay(struct cell_call *call, struct exchange *exchange, const char *url,
-		 const struct blob_object *object, struct answer answer)
+		 const struct blob_object *object, struct answer answer, struct span rest)
 {
 	const struct blob_download_range range = {
 		.url = url,
-		.offset = answer.offset,
-		.length = answer.len,
+		.offset = rest.at,
+		.length = rest.end - rest.at,
 		.sha256 = object->sha256,
 	};
 	struct blob_web_read_cursor cursor = blob_web_read(call, &range);
@@ -69,18 +68,23 @@ static int body_send(struct cell_call *call, struct exchange *exchange, const ch
 		     struct loans *loans)
 {
 	const char *type = display_type(download->object->type);
-	cell_cleanup(fd_close) int fd = -1;
+	struct span rest = { .at = answer.offset, .end = answer.offset + answer.len };
+	cell_cleanup(loan_unrefp) struct loan *loan = NULL;
 	int r;
 
 	if (exchange->is_head || !answer.len)
 		return exchange_begin(call, exchange, answer.status, type, answer.len);
-	fd = loans_open(loans, call, download);
-	if (fd < 0)
-		return relay(call, exchange, url, download->object, answer);
-	r = exchange_begin(call, exchange, answer.status, type, answer.len);
-	if (r < 0)
-		return r;
-	return exchange_write_file(call, exchange, fd, answer.offset, answer.len);
+	loan = loan_get(loans, call, download);
+	if (loan && loan_check(loan, call, download->file, rest)) {
+		r = exchange_begin(call, exchange, answer.status, type, answer.len);
+		if (r < 0)
+			return r;
+		r = loan_send(loan, call, exchange, download->file, &rest);
+		if (r < 0 || rest.at == rest.end)
+			return r;
+	}
+	/* The cell can read from another server, or from S3. */
+	return relay(call, exchange, url, download->object, answer, rest);
 }
 
 int blobs_download(struct cell_call *call, struct exchange *exchange, const char *url,

@@ -6,27 +6,60 @@
 #include <cell/extend.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/hash.h>
+#include <cell/internal/http/exchange.h>
 #include <cell/internal/lend.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 
-#define KEEP_NS 1000000000
+/* An open file keeps the space of a collected object. */
+#define KEEP_NS    UINT64_C(5000000000)
+#define PART_BYTES (2 << 20)
+/* For a content's id, a recipe and a checksum. */
+#define KEY_SIZE 200
 
-static void loan_close(struct loan *loan)
+struct loan {
+	char key[KEY_SIZE];
+	int fd;
+	int64_t changed_ns;
+	uint64_t checked_bytes; /* from the start of the file */
+	unsigned n_refs;
+};
+
+void loan_unrefp(struct loan **pointer)
 {
-	if (*loan->key)
-		fd_close(&loan->fd);
-	*loan->key = '\0';
+	struct loan *loan = cell_steal(pointer);
+
+	if (!loan || --loan->n_refs)
+		return;
+	fd_close(&loan->fd);
+	free(loan);
 }
 
-static void close_all(void *userdata)
+static void drop_all(void *userdata)
 {
 	struct loans *loans = userdata;
 
 	for (size_t i = 0; i < LOANS_MAX; i++)
-		loan_close(&loans->by_hash[i]);
+		loan_unrefp(&loans->by_hash[i]);
 	loans->is_timed = false;
+}
+
+void loans_deinit(struct loans *loans)
+{
+	drop_all(loans);
+	cell_timer_free(cell_steal(&loans->timer));
+}
+
+/* ---- borrowing ---- */
+
+static int64_t changed_ns(int fd)
+{
+	struct stat status = { 0 };
+
+	(void)fstat(fd, &status);
+	return status.st_ctim.tv_sec * INT64_C(1000000000) + status.st_ctim.tv_nsec;
 }
 
 struct request {
@@ -39,55 +72,140 @@ static int borrow(struct cell_call *call, void *userdata)
 	static struct cell_method method;
 	struct request *request = userdata;
 
-	for (size_t i = 0; !method.full_name; i++)
+	for (size_t i = 0; !method.name; i++)
 		if (strcmp(blob_web_service.methods[i].name, "Lend") == 0)
 			method = blob_web_service.methods[i];
 	method.flags |= METHOD_BORROWS_FILE;
 	return file_borrow(call, &blob_web_ref, &method, request->file, &request->fd);
 }
 
-static void loan_fill(struct loans *loans, struct loan *loan, struct cell_call *call,
-		      const struct blob_local_file *file, const char *key)
+static struct loan *loan_new(struct loans *loans, struct cell_call *call,
+			     const struct blob_local_file *file, const char *key)
 {
 	struct request request = { .file = file };
+	struct loan *loan = malloc(sizeof *loan);
 
 	if (!loans->timer)
-		loans->timer = cell_timer_new(call, close_all, loans);
+		loans->timer = cell_timer_new(call, drop_all, loans);
 	/* A client that goes must not end the wait, or descriptors would pile up. */
-	if (!loans->timer || cell_call_apart(call, borrow, &request) < 0)
-		return;
-	loan_close(loan);
-	loan->fd = request.fd;
+	if (!loan || !loans->timer || cell_call_apart(call, borrow, &request) < 0) {
+		free(loan);
+		return NULL;
+	}
+	*loan = (struct loan){ .fd = request.fd,
+			       .changed_ns = changed_ns(request.fd),
+			       .n_refs = 1 };
 	(void)snprintf(loan->key, sizeof loan->key, "%s", key);
+	/* A variant has no checksums of blocks. */
+	if (*file->recipe)
+		loan->checked_bytes = UINT64_MAX;
 	if (!loans->is_timed)
 		cell_timer_set(loans->timer, cell_now_ns() + KEEP_NS);
 	loans->is_timed = true;
+	return loan;
 }
 
-int loans_open(struct loans *loans, struct cell_call *call,
-	       const struct blob_download *download)
+static bool loan_fits(const struct loan *loan, const char *key)
+{
+	return loan && strcmp(loan->key, key) == 0 &&
+	       changed_ns(loan->fd) == loan->changed_ns;
+}
+
+struct loan *loan_get(struct loans *loans, struct cell_call *call,
+		      const struct blob_download *download)
 {
 	const struct blob_local_file *file = download->file;
-	char key[LOAN_KEY_SIZE];
-	struct loan *loan;
+	char key[KEY_SIZE];
+	struct loan **slot;
 
 	if (!file)
-		return -1;
+		return NULL;
 	(void)snprintf(key, sizeof key, "%s %s %s", file->content->id, file->recipe,
 		       download->object->sha256);
-	loan = &loans->by_hash[hash_text(0, key) % LOANS_MAX];
-	if (strcmp(loan->key, key) != 0 && task_lock_take(&loans->asking, call) == 0) {
-		if (strcmp(loan->key, key) != 0)
-			loan_fill(loans, loan, call, file, key);
+	slot = &loans->by_hash[hash_text(0, key) % LOANS_MAX];
+	if (!loan_fits(*slot, key)) {
+		if (task_lock_take(&loans->asking, call) < 0)
+			return NULL;
+		if (!loan_fits(*slot, key)) {
+			loan_unrefp(slot);
+			*slot = loan_new(loans, call, file, key);
+		}
 		task_lock_release(&loans->asking);
 	}
-	if (strcmp(loan->key, key) != 0)
-		return -1;
-	return fcntl(loan->fd, F_DUPFD_CLOEXEC, 0);
+	if (*slot)
+		(*slot)->n_refs++;
+	return *slot;
 }
 
-void loans_deinit(struct loans *loans)
+/* ---- sending ---- */
+
+static struct span first_part(struct span rest)
 {
-	close_all(loans);
-	cell_timer_free(cell_steal(&loans->timer));
+	return (struct span){ .at = rest.at, .end = MIN(rest.end, rest.at + PART_BYTES) };
+}
+
+struct check {
+	struct span part;
+	bool is_needed;
+	struct blob_web_check_future future;
+};
+
+static struct check check_start(const struct loan *loan, struct cell_call *call,
+				const struct blob_local_file *file, struct span rest)
+{
+	const struct span part = first_part(rest);
+	const struct blob_file_part request = { .content = file->content,
+						.offset = part.at,
+						.length = part.end - part.at };
+	struct check check = { .part = part,
+			       .is_needed =
+				       request.length && part.end > loan->checked_bytes };
+
+	if (check.is_needed)
+		check.future = blob_web_check_start(call, &request);
+	return check;
+}
+
+static bool check_wait(struct loan *loan, struct check *check)
+{
+	if (!check->is_needed)
+		return true;
+	/* After a repair, the cell has checked another file than ours. */
+	if (blob_web_check_wait(&check->future) < 0 ||
+	    changed_ns(loan->fd) != loan->changed_ns)
+		return false;
+	if (check->part.at <= loan->checked_bytes)
+		loan->checked_bytes = MAX(loan->checked_bytes, check->part.end);
+	return true;
+}
+
+bool loan_check(struct loan *loan, struct cell_call *call, const struct blob_local_file *file,
+		struct span rest)
+{
+	struct check check = check_start(loan, call, file, rest);
+
+	return check_wait(loan, &check);
+}
+
+int loan_send(struct loan *loan, struct cell_call *call, struct exchange *exchange,
+	      const struct blob_local_file *file, struct span *rest)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	bool is_whole = true;
+
+	while (is_whole && rest->at < rest->end) {
+		const struct span part = first_part(*rest);
+		struct check next;
+		int r;
+
+		rest->at = part.end;
+		next = check_start(loan, call, file, *rest);
+		r = exchange_write_file(call, exchange, loan->fd, part.at,
+					part.end - part.at);
+		if (r < 0)
+			return r;
+		is_whole = check_wait(loan, &next);
+		cell_rewind(call, mark);
+	}
+	return 0;
 }

@@ -1,28 +1,43 @@
-/* Open files that the cell blob has lent. All are closed within a second, to free deleted
- * ones. */
+/*
+ * Open files that the cell blob has lent, for sendfile(2). It checks each part before we send
+ * it. Downloads that begin within a few seconds share a loan, and so those checks.
+ */
 #pragma once
 
 #include <cell/internal/condition.h>
 
-#define LOANS_MAX 256
-/* For a content's id, a recipe and a checksum. */
-#define LOAN_KEY_SIZE 200
+#define LOANS_MAX 1024
 
 struct blob_download;
+struct blob_local_file;
+struct exchange;
+struct loan;
 
 /* Zeroed, it is empty. */
 struct loans {
-	struct loan {
-		char key[LOAN_KEY_SIZE]; /* "" = there is none */
-		int fd;
-	} by_hash[LOANS_MAX];
+	struct loan *by_hash[LOANS_MAX];
 	struct task_lock asking;
 	struct cell_timer *timer;
 	bool is_timed;
 };
 
-/* A descriptor of DOWNLOAD's file, which the caller closes; or -1. May wait. */
-int loans_open(struct loans *loans, struct cell_call *call,
-	       const struct blob_download *download);
+/* The file of DOWNLOAD, or NULL if this node has none. May wait. */
+struct loan *loan_get(struct loans *loans, struct cell_call *call,
+		      const struct blob_download *download);
+void loan_unrefp(struct loan **loan);
+
+/* The bytes from AT up to END. */
+struct span {
+	uint64_t at, end;
+};
+
+/* Have the first part of REST checked. False if it is damaged. May wait. */
+bool loan_check(struct loan *loan, struct cell_call *call, const struct blob_local_file *file,
+		struct span rest);
+
+/* After loan_check(): send REST, and move it on. Returns 0 also if it stops at a damaged
+ * part. */
+int loan_send(struct loan *loan, struct cell_call *call, struct exchange *exchange,
+	      const struct blob_local_file *file, struct span *rest);
 
 void loans_deinit(struct loans *loans);

@@ -23,6 +23,8 @@ setup() {
 	state=$CELL_STATEDIR/blob.shipped
 }
 
+teardown() { ! mountpoint -q disk || umount -l "$state" disk; }
+
 # header NAME PATH [CURL-OPTION...]
 header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 n_incoming() { find "$state/incoming" -type f | wc -l; }
@@ -63,7 +65,7 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 	[ "$(http_code "$link" -r 99999999-)" = 416 ]
 }
 
-@test "the door sends a file in demand by itself, and still follows each change" {
+@test "the door sends a file by itself, and still follows each change" {
 	put hot large
 	link=$(down hot)
 	until_so 60 is_lent "$link"
@@ -138,7 +140,8 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 @test "an address outlasts its cells" {
 	put lasting small
 	link=$(down lasting)
-	node_kill blob http celldb
+	for cell in http blob celldb; do cell -q retire $cell; done
+	cell -q run http
 	until_so 60 prints small http_get "$link"
 }
 
@@ -155,6 +158,20 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 @test "a damaged file is not sent" {
 	echo unmistakable >marked
 	put marked marked
+	http_get "$(down marked)" | cmp - marked
 	printf X | dd conv=notrunc status=none of="$(grep -rl unmistakable "$state/contents")"
 	[ "$(http_code "$(down marked)")" = 500 ]
+}
+
+@test "a full disk refuses an upload, and keeps the old object" {
+	cell -q disable blob
+	mkdir disk
+	mount -t tmpfs -o size=70M tmpfs disk 2>/dev/null || skip "no small disk: for root only"
+	cp -a "$state/programs" disk
+	mount --bind disk "$state"
+	cell -q enable blob
+	[ "$(put kept large)" = 201 ]
+	[ "$(head -c 20M /dev/zero | put kept -)" = 507 ]
+	http_get "$(down kept)" | cmp - large
+	until_so 30 prints 0 n_incoming
 }

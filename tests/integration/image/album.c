@@ -16,6 +16,7 @@ struct [[cell::message]] photo {
 };
 struct [[cell::message]] links {
 	const char *upload;
+	const char *original;
 	const char *thumb;
 	const char *avatar;
 	const char *icon;
@@ -29,13 +30,20 @@ struct [[cell::message]] picture {
 [[cell::handler, http::get("/links/{name}", public = true)]]
 static int sign(struct cell_call *call, const struct photo *in, struct links *out)
 {
-	int err = photos_upload_url(call, in->name, NULL, &out->upload)
-			  ?: thumb_url(call, in->name, NULL, &out->thumb);
+	int err = photos_upload_url(call, in->name, NULL, &out->upload);
 
 	if (err)
 		return err;
-	return avatar_url(call, in->name, NULL, &out->avatar)
-		       ?: icon_url(call, in->name, NULL, &out->icon);
+	err = photos_url(call, in->name, NULL, &out->original);
+	if (err)
+		return err;
+	err = thumb_url(call, in->name, NULL, &out->thumb);
+	if (err)
+		return err;
+	err = avatar_url(call, in->name, NULL, &out->avatar);
+	if (err)
+		return err;
+	return icon_url(call, in->name, NULL, &out->icon);
 }
 
 [[cell::handler, http::get("/thumbs/{name}", public = true)]]
