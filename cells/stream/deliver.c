@@ -23,8 +23,6 @@
 #define PAUSE_MIN_MS      10
 #define PAUSE_REPORTED_MS 160
 #define PAUSE_MAX_MS      10000
-/* After this many failures, health shows a message that is still being retried. */
-#define STUCK_ATTEMPTS 6
 /* How long an inbox remembers a message of a topic that keeps it for ever: ten years. */
 #define KEEP_MAX_S 315360000
 /* Retention is up to an hour late, and a message in memory may wait longer still. */

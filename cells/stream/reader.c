@@ -70,7 +70,8 @@ static int record_deliver(struct reader *reader, struct cell_call *call,
 			miss_note(reader, call, record->offset);
 			return 0;
 		}
-		reader->trouble = *cell_error(call);
+		if (n_failed + 1 >= STUCK_ATTEMPTS)
+			reader->trouble = *cell_error(call);
 		r = cell_sleep_ms(call, backoff_nth(n_failed, of.backoff_ms, BACKOFF_MAX_MS));
 		if (r < 0)
 			return r;

@@ -25,6 +25,8 @@
 #define BACKOFF_MAX_MS 300000
 #define RETENTION_MS   (7 * UINT64_C(86400000))
 #define MARK_SUBSCRIBE 211050
+/* After this many failures, health shows a message that is still being retried. */
+#define STUCK_ATTEMPTS 6
 
 struct stream {
 	struct cell_call *root;

@@ -78,9 +78,10 @@ teardown() { mesh_stop; }
 @test "each door asks an auth::handler on another node, and hears of its revocations" {
 	replicas_start 3 3
 	for n in 1 2 3; do mesh_on $n auth_conf '[issue]\nfeeds = editor'; done
-	MANIFEST='[uses]\nauth = issue\n[serves]\nremote = */http' mesh_on 1 http_app feeds "$BATS_TEST_DIRNAME/handler/feeds.c"
+	MANIFEST='[uses]\nauth = issue\n[serves]\nremote = */*' mesh_on 1 http_build feeds "$BATS_TEST_DIRNAME/handler/feeds.c"
+	mesh_on 1 cell -q deploy "$dir/feeds"
 	code() { url=$(cell http address) http_code /feeds/me -H 'X-Auth-Token: key-ada'; }
-	for n in 2 3; do
+	for n in 1 2 3; do
 		until_so 60 mesh_on $n cell -q http add feeds
 		until_so 60 prints 200 mesh_on $n code
 	done
