@@ -507,9 +507,10 @@ static int subscribe_plan(struct cell_macro_work *work, const struct macro_attri
 
 	if (r < 0 || !it->broadcast)
 		return r;
-	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_listen", name)
-		       ?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_wait",
-					   name);
+	r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_listen", name);
+	if (r < 0)
+		return r;
+	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_wait", name);
 }
 
 static int subscribe_expand(struct cell_macro_work *work, const struct macro_attribute *mine,

@@ -5,15 +5,18 @@
 #include <cell/cell.h>
 #include <string.h>
 
-static int id_token_check(struct cell_call *call, struct issuer *issuer,
-			  const struct jose_token *token, const char *nonce)
+static int id_token_read(struct cell_call *call, struct issuer *issuer, const char *text,
+			 const char *nonce, struct jose_token *token)
 {
-	const char *party = jose_text(token->claims, "azp");
-	const char *client = issuer->settings->client_id;
-	int err = issuer_verify(call, issuer, token, NULL, client);
+	const char *client = issuer->settings->client_id, *party;
+	int err = jose_token_parse(token, text, cell_error_slot(call));
 
 	if (err)
 		return err;
+	err = issuer_verify(call, issuer, token, NULL, client);
+	if (err)
+		return err;
+	party = jose_text(token->claims, "azp");
 	if (strcmp(jose_text(token->claims, "nonce"), nonce) != 0 ||
 	    (*party && strcmp(party, client) != 0))
 		return cell_refuse(call, CELL_UNAUTHENTICATED,
@@ -102,8 +105,7 @@ int account_read(struct auth *auth, struct cell_call *call, struct issuer *issue
 	if (issuer->settings->kind == OIDC_GITHUB)
 		err = github_ask(call, issuer, access_text, &id);
 	else
-		err = jose_token_parse(&id, jose_text(reply, "id_token"), why)
-			      ?: id_token_check(call, issuer, &id, nonce);
+		err = id_token_read(call, issuer, jose_text(reply, "id_token"), nonce, &id);
 	if (err)
 		return err;
 	err = oidc_user_name(&account->user, issuer->settings, &id, cell_arena(call), why);
