@@ -65,6 +65,17 @@ static int verb_collect(struct command *command, const struct options *options)
 		       ?: show_reply(command, &blob_collected_type, &report, &how);
 }
 
+static int verb_orphans(struct command *command, const struct options *options)
+{
+	static const struct show how = { .columns = { { "objects", .title = "FILES" },
+						      { .key = "size_bytes" } } };
+	const struct blob_orphan_request request = { .deletes = options->deletes };
+	struct blob_collected report;
+
+	return blob_orphans(patient_call(command), &request, &report)
+		       ?: show_reply(command, &blob_collected_type, &report, &how);
+}
+
 #define AT(member) offsetof(struct options, member)
 /* clang-format off */
 #define OPTIONS(...)   .options = (const struct opts_option[]){ __VA_ARGS__, { 0 } }
@@ -110,6 +121,10 @@ static const struct verb {
 	  { "repair", "make missing copies now, and list lost objects", .has_json = true,
 	    OPTIONS({ 0, "verify", OPTS_FLAG, AT(verifies),
 		      .help = "first read each copy, to find damage" }) } },
+	{ verb_orphans,
+	  { "orphans", "count this node's files that no table knows", .has_json = true,
+	    OPTIONS({ 0, "delete", OPTS_FLAG, AT(deletes),
+		      .help = "delete them; never during a rename or restore" }) } },
 	{ verb_collect,
 	  { "collect", "free the space of deleted objects now", .has_json = true,
 	    OPTIONS({ 0, "uncommitted", OPTS_FLAG, AT(uncommitted),

@@ -8,7 +8,7 @@
 struct options {
 	const char *type, *sha256, *after, *secret;
 	uint64_t offset, length, limit;
-	bool is_prefix, verifies, uncommitted, is_off, forgets, forces;
+	bool is_prefix, verifies, uncommitted, deletes, is_off, forgets, forces;
 };
 
 /* cmd_s3.c */

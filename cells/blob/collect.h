@@ -15,3 +15,13 @@ int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 
 /* Delete all objects and buckets of PROGRAM, and remove their contents. */
 int collect_program(struct blob *blob, struct cell_call *call, struct blob_program program);
+
+/* ---- orphans.c ---- */
+
+/* Which contents have a row in a table of this node. LIST is sorted by id. */
+int rows_have_each(struct blob *blob, struct cell_call *call,
+		   const struct blob_content_list *list, struct blob_presence *ret_presence);
+
+/* Add this node's files that have no row on any server to FOUND. */
+int orphans_find(struct blob *blob, struct cell_call *call, bool deletes,
+		 struct blob_collected *found);

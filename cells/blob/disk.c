@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <sys/file.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/uio.h>
 
 char *disk_path(const struct blob *blob, const char *id, const char *suffix,
@@ -205,14 +206,17 @@ int disk_walk(struct blob *blob, struct cell_call *call, disk_visit_fn *fn, void
 	int err = 0;
 
 	for (unsigned folder = 0; !err && folder <= 0xff; folder++) {
-		char path[PATH_MAX], id[ID_LEN + 1];
+		char path[PATH_MAX], pattern[16], id[ID_LEN + 1] = "";
 		const char **files = NULL;
 		size_t n = 0;
 
 		(void)snprintf(path, sizeof path, "%s/contents/%02x", blob->state, folder);
-		err = folder_list(path, "*", cell_arena(call), &files, &n,
+		(void)snprintf(pattern, sizeof pattern, "%02x*", folder);
+		err = folder_list(path, pattern, cell_arena(call), &files, &n,
 				  cell_error_slot(call));
 		for (size_t i = 0; !err && i < n; i++) {
+			if (strncmp(files[i], id, ID_LEN) == 0)
+				continue;
 			(void)snprintf(id, sizeof id, "%s", files[i]);
 			if (id_is_valid(id))
 				err = fn(blob, call, id, userdata);

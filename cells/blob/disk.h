@@ -36,7 +36,7 @@ int disk_read(struct blob *blob, struct cell_call *call, const struct blob_conte
 
 int disk_remove(struct blob *blob, struct cell_call *call, const char *id);
 
-/* Call FN with the id of each file. The call is rewound in between. */
+/* Call FN once for each id, in their order. The call may be rewound in between. */
 typedef int disk_visit_fn(struct blob *blob, struct cell_call *call, const char *id,
 			  void *userdata);
 int disk_walk(struct blob *blob, struct cell_call *call, disk_visit_fn *fn, void *userdata);

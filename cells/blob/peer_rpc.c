@@ -1,4 +1,5 @@
 /* The handlers of proto/blob_peer.proto. */
+#include "collect.h"
 #include "copies.h"
 #include "disk.h"
 #include "names.h"
@@ -30,6 +31,12 @@ static int on_has(struct cell_call *call, void *self, const struct blob_content_
 		  struct blob_presence *out)
 {
 	return peer_check(call) ?: disk_has_each(self, call, in, out);
+}
+
+static int on_has_rows(struct cell_call *call, void *self, const struct blob_content_list *in,
+		       struct blob_presence *out)
+{
+	return peer_check(call) ?: rows_have_each(self, call, in, out);
 }
 
 static int on_read(struct cell_call *call, void *self, const struct blob_block *in,
@@ -70,6 +77,7 @@ const struct blob_peer_handlers blob_peer_rpc = {
 	.greet = on_greet,
 	.names = on_names,
 	.has = on_has,
+	.has_rows = on_has_rows,
 	.read = on_read,
 	.fetch = on_fetch,
 	.remove = on_remove,

@@ -194,6 +194,12 @@ static int on_collect(struct cell_call *call, void *self,
 		       out);
 }
 
+static int on_orphans(struct cell_call *call, void *self,
+		      const struct blob_orphan_request *in, struct blob_collected *out)
+{
+	return owner_check(call) ?: orphans_find(self, call, in->deletes, out);
+}
+
 const struct blob_handlers blob_rpc = {
 	.declare = on_declare,
 	.put = on_put,
@@ -204,4 +210,5 @@ const struct blob_handlers blob_rpc = {
 	.buckets = on_buckets,
 	.repair = on_repair,
 	.collect = on_collect,
+	.orphans = on_orphans,
 };

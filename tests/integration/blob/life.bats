@@ -1,0 +1,189 @@
+#!/usr/bin/env bats
+# Buckets on one node: faults, rights, and changes of the program.
+
+load suite
+load "$CELL_TOP/tests/lib/follow"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() { node_start; }
+teardown() {
+	[ -z "${small:-}" ] || umount -l "$small"
+	node_stop
+}
+
+peak_kib() { awk '/^VmHWM/ { print $2 }' "/proc/$(node_pids "$1")/status"; }
+has_incoming() { [ -n "$(files incoming)" ]; }
+# advice: run the command that $output names
+advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`' | grep . || echo false)"; }
+
+@test "the suite passes with the names on PostgreSQL" {
+	postgres_start
+	album_run 's/"films"/&, database = "postgres"/'
+	suite_all
+	[ -e "$(state)/programs/album@postgres" ]
+}
+
+@test "an object of 2 GiB takes less than 32 MiB in each process" {
+	album_run
+	head -c 2G /dev/zero | (ulimit -d 32768 && cell blob put album/films large)
+	[ "$(album Copy '"name": "large", "text": "copy"' sha256)" = \
+		a7c744c13cc101ed66c29f672f92455547889cc586ce6d44fe76ae824958ea51 ]
+	echo "# blob $(peak_kib blob) KiB, album $(peak_kib album) KiB" >&3
+	(($(peak_kib blob) < 32768))
+	(($(peak_kib album) < 32768))
+}
+
+@test "a put that is cut off leaves the old object, and no file" {
+	album_run
+	echo old | cell blob put album/films one
+	mkfifo pipe
+	for victim in caller blob; do
+		cell blob put album/films one pipe 3>&- &
+		exec {pipe}>pipe
+		head -c 3M /dev/zero >&"$pipe"
+		until_so 30 has_incoming
+		[ "$(cell blob get album/films one)" = old ]
+		if [ $victim = blob ]; then node_kill blob; else kill -9 $!; fi
+		exec {pipe}>&-
+		if wait $!; then false; fi
+		until_so 30 prints old cell blob get album/films one
+		until_so 30 prints '' files incoming
+	done
+	[ "$(contents)" = 1 ]
+}
+
+@test "a full disk refuses a put, and the advice makes room" {
+	mkdir -p "$(state)"
+	mount -t tmpfs -o size=74M tmpfs "$(state)" 2>/dev/null || skip "no small disk: for root only"
+	small=$(state)
+	album_run
+	head -c 6M /dev/urandom >film
+	cell blob put album/films one film
+	refused 'is full' cell blob put album/films one <(head -c 6M /dev/zero)
+	[ -z "$(files incoming)" ]
+	run ! dd if=/dev/zero of="$small/other" bs=1M
+	refused 'is full' put a text
+	health_says 'is full'
+	node_kill blob
+	until_so 30 cell blob show album/films one
+	cell blob get album/films one | cmp - film
+	cell blob delete album/films one
+	advice 'blob collect'
+	rm "$small/other"
+	cell blob put album/films two film
+	cell health blob
+}
+
+@test "damage to the only copy is an error, and health names the way out" {
+	album_run
+	head -c 1M /dev/urandom >film
+	cell blob put album/films one film
+	damage "$(files)" 600000
+	refused 'lost or damaged' album Copy '"name": "one", "text": "two"'
+	cell blob get album/films one --length 512K | cmp - <(head -c 512K film)
+	until_so 30 health_says 'without a whole copy: 1'
+	run -8 cell blob repair
+	[[ $output == *'lost: album/films/one'* ]]
+	cell blob put album/films one film
+	cell blob repair
+	cell health blob
+	cell blob collect
+	[ "$(contents)" = 1 ]
+}
+
+@test "another cell gets only what the bucket grants" {
+	album_run
+	put a mine
+	echo film | cell blob put album/films one
+	album_run 's/\(bucket("[a-z]*"\).*/\1, of = "album")]];/' guest
+	[ "$(program=guest get a)" = mine ]
+	[ "$(program=guest album List)" = 'a;' ]
+	program=guest refused 'writers = ["guest"]' put a theirs
+	program=guest refused 'writers = ["guest"]' album Drop '"name": "a"'
+	program=guest refused 'readers = ["guest"]' album Copy '"name": "one", "text": "two"'
+
+	cell -q retire album
+	album_run 's/readers/writers/'
+	program=guest put a theirs
+	[ "$(get a)" = theirs ]
+
+	album_run '' other
+	program=other refused 'has no object' get a
+}
+
+@test "objects follow a renamed program and a moved table, and outlast a dropped one" {
+	album_run
+	put "$(printf '%0384d' 0)" longest
+	album Fill '"name": "p", "length": 300'
+	cell -q forget album
+	cp -r "$dir/album" "$dir/gallery"
+	mv "$dir"/gallery/.cell/{album,gallery}.schema.lock
+	rm "$dir"/gallery/album*
+	album_build '' gallery
+	refused 'cell outbox move' cell run .
+	advice 'outbox move'
+	cell blob collect --uncommitted
+	cell -q run .
+	[ "$(program=gallery get p299)" = p299 ]
+
+	cell -q retire gallery
+	album_build 's/"films"/&, database = "raft"/' gallery
+	refused 'cell db replicate' cell run .
+	advice 'db replicate'
+	cell -q run .
+	[ "$(program=gallery get p7)" = p7 ]
+	[ "$(objects)" = 301 ]
+	[ "$(cell blob orphans --delete --json | jq .objects)" = 0 ]
+
+	cell -q forget gallery
+	cell db drop --yes gallery/cell_blobs
+	cell blob collect --uncommitted
+	[ "$(cell blob orphans --json | jq .objects)" = 301 ]
+	[ "$(contents)" = 301 ]
+	cell blob orphans --delete
+	[ "$(contents)" = 0 ]
+}
+
+@test "the cell's methods alone are enough, and C does not hide their objects" {
+	cell call blob Declare '{"program": "album", "name": "photos"}'
+	key='{"program": "album", "bucket": "photos", "name": "a"}'
+	cell call blob Put <<<"{\"upload\": {\"key\": $key}, \"data\": \"aGk=\", \"isLast\": true}"
+	[ "$(cell call blob Get "{\"key\": $key}" | jq -r '.data // empty')" = aGk= ]
+	[ "$(cell call blob Stat "$key" | jq .content)" = null ]
+	refused 'only the cell blob' cell call blob Peer.Verify
+	album_build
+	refused 'has objects whose names' cell run .
+	advice 'blob delete'
+	cell -q run .
+	put a new
+	[ "$(cell blob get album/photos a)" = new ]
+}
+
+@test "the examples of the manual work, also under cell test" {
+	skip_if_sanitized
+	compile_by_make
+	cd "$dir"
+	cell -q new notes
+	cd notes
+	rm ./*.c
+	blocks blob-macros.7 EXAMPLES >notes.c
+	cat >test.c <<-'E'
+		#include <cell/blob.h>
+
+		[[blob::bucket("pages", max = "1M", database = "raft")]];
+
+		int main(void)
+		{
+			struct cell_call *call = cell_open("test");
+			struct cell_blob page;
+			int err = pages_put(call, "a", "text", 4, NULL) ?: pages_get(call, "a", &page);
+
+			return cell_exit(call, err);
+		}
+	E
+	cell build --fix
+	cell test
+	cell -q run .
+	follow cell-blob.1 EXAMPLES
+	cell metrics | grep -E '^cell_blob_written_bytes_total.* 6$'
+}
