@@ -1,6 +1,7 @@
 /* Buckets: their rows, and who may use them. */
 #include "names.h"
 #include "object.h"
+#include "peers.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -22,10 +23,11 @@ int bucket_read(struct cell_call *call, const struct rows *rows, const char *nam
 		struct blob_bucket *ret_bucket)
 {
 	struct blob_row row = row_at(rows, ROW_BUCKET, name, "");
+	int err = cell_table_get(call, rows->table, 0, &row, &row);
 
-	return cell_table_get(call, rows->table, 0, &row, &row)
-		       ?: bucket_decode(cell_arena(call), &row, ret_bucket,
-					cell_error_slot(call));
+	if (err)
+		return err;
+	return bucket_decode(cell_arena(call), &row, ret_bucket, cell_error_slot(call));
 }
 
 /* ---- rights ---- */
@@ -75,11 +77,12 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 struct declaring {
 	struct rows rows;
 	const struct blob_bucket *bucket;
+	bool is_new;
 };
 
 static int bucket_write(struct cell_call *call, void *userdata)
 {
-	const struct declaring *it = userdata;
+	struct declaring *it = userdata;
 	struct blob_row row = row_at(&it->rows, ROW_BUCKET, it->bucket->name, "");
 	struct blob_bucket bucket = *it->bucket, old = { 0 };
 	uint8_t secret[SECRET_BYTES];
@@ -88,6 +91,7 @@ static int bucket_write(struct cell_call *call, void *userdata)
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
+	it->is_new = err == CELL_NOT_FOUND;
 	randombytes_buf(secret, sizeof secret);
 	bucket.secret = old.n_secret == SECRET_BYTES ? old.secret : secret;
 	bucket.n_secret = SECRET_BYTES;
@@ -113,19 +117,19 @@ static int former_remove(struct cell_call *call, struct blob_program former, con
 	struct blob_object_list list;
 	struct blob_row row;
 	struct rows rows;
-	int err = program_rows(call, former, &rows)
-			  ?: cell_blob_rows_list(call, &rows, &query, &list);
+	int err = program_rows(call, former, &rows);
 
+	if (err)
+		return err;
+	err = cell_blob_rows_list(call, &rows, &query, &list);
 	if (err)
 		return err;
 	if (list.n_objects)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"the bucket %s/%s has objects whose names are in %s; use another bucket, or "
-			"save them and run `cell blob delete --prefix %s/%s ''`",
-			former.name, name,
-			*former.database ? former.database : "blob's table", former.name,
-			name);
+			"the bucket %s has objects whose names are in %s; save them, or copy that table, and run `cell blob forget %s`",
+			name, *former.database ? former.database : "blob's table",
+			former.name);
 	row = row_at(&rows, ROW_BUCKET, name, "");
 	return cell_table_delete(call, rows.table, &row);
 }
@@ -156,8 +160,56 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 	err = program_rows(call, program, &declaring.rows);
 	if (err)
 		return err;
-	return cell_atomically(call, bucket_write, &declaring)
-		       ?: programs_add(blob, call, &program, 1);
+	err = cell_atomically(call, bucket_write, &declaring);
+	if (err)
+		return err;
+	if (declaring.is_new)
+		cell_event_set(&blob->has_work);
+	return programs_add(blob, call, &program, 1);
+}
+
+/* ---- comparing: each table gives a bucket another secret ---- */
+
+static int bucket_compare(struct cell_call *call, const struct blob_key *key,
+			  const struct blob_bucket *ours, const struct peer *peer)
+{
+	const struct blob_name_request request = { .action = BLOB_ACTION_DESCRIBE,
+						   .key = key };
+	struct blob_name_reply theirs;
+
+	if (!peer->is_up || blob_peer_names(peer_call(call, peer->node, PEER_TIMEOUT_MS),
+					    &request, &theirs) < 0)
+		return 0;
+	if (!theirs.bucket || theirs.bucket->n_secret != SECRET_BYTES ||
+	    ours->n_secret != SECRET_BYTES ||
+	    sodium_memcmp(theirs.bucket->secret, ours->secret, SECRET_BYTES) == 0)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "%s has a second bucket %s, with other objects; see cell-blob(8)",
+			   peer->node, key->bucket);
+}
+
+static int page_compare(struct cell_call *call, const struct page *page, void *userdata)
+{
+	const struct peers *peers = userdata;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < page->n; i++) {
+		const struct blob_key key = { .program = page->program.name,
+					      .bucket = page->at[i].bucket };
+		struct blob_bucket ours;
+
+		err = bucket_decode(cell_arena(call), &page->at[i], &ours,
+				    cell_error_slot(call));
+		for (size_t k = 0; !err && k < peers->n; k++)
+			err = bucket_compare(call, &key, &ours, &peers->at[k]);
+	}
+	return err;
+}
+
+int buckets_compare(struct blob *blob, struct cell_call *call, struct peers *peers)
+{
+	return names_walk_all(blob, call, ROW_BUCKET, page_compare, peers);
 }
 
 /* ---- listing ---- */

@@ -23,9 +23,11 @@ static int verb_buckets(struct command *command, const struct options *)
 		.none = "this node has no bucket; see blob-macros(7)",
 	};
 	struct blob_bucket_list list;
+	int err = blob_buckets(patient_call(command), &list);
 
-	return blob_buckets(patient_call(command), &list)
-		       ?: show_reply(command, &blob_bucket_list_type, &list, &how);
+	if (err)
+		return err;
+	return show_reply(command, &blob_bucket_list_type, &list, &how);
 }
 
 static int verb_repair(struct command *command, const struct options *options)
@@ -36,9 +38,11 @@ static int verb_repair(struct command *command, const struct options *options)
 						      { "lost", .style_if_set = OUT_BAD } } };
 	const struct blob_repair_request request = { .verifies = options->verifies };
 	struct blob_repaired report;
-	int err = blob_repair(patient_call(command), &request, &report)
-			  ?: show_reply(command, &blob_repaired_type, &report, &how);
+	int err = blob_repair(patient_call(command), &request, &report);
 
+	if (err)
+		return err;
+	err = show_reply(command, &blob_repaired_type, &report, &how);
 	if (err)
 		return err;
 	for (size_t i = 0; !command->is_json && i < report.n_lost_names; i++)
@@ -60,9 +64,11 @@ static int verb_collect(struct command *command, const struct options *options)
 						      { "size_bytes", .title = "FREED" } } };
 	const struct blob_collect_request request = { .uncommitted = options->uncommitted };
 	struct blob_collected report;
+	int err = blob_collect(patient_call(command), &request, &report);
 
-	return blob_collect(patient_call(command), &request, &report)
-		       ?: show_reply(command, &blob_collected_type, &report, &how);
+	if (err)
+		return err;
+	return show_reply(command, &blob_collected_type, &report, &how);
 }
 
 static int verb_orphans(struct command *command, const struct options *options)
@@ -71,9 +77,18 @@ static int verb_orphans(struct command *command, const struct options *options)
 						      { .key = "size_bytes" } } };
 	const struct blob_orphan_request request = { .deletes = options->deletes };
 	struct blob_collected report;
+	int err = blob_orphans(patient_call(command), &request, &report);
 
-	return blob_orphans(patient_call(command), &request, &report)
-		       ?: show_reply(command, &blob_collected_type, &report, &how);
+	if (err)
+		return err;
+	return show_reply(command, &blob_collected_type, &report, &how);
+}
+
+static int verb_forget(struct command *command, const struct options *)
+{
+	const struct blob_key key = { .program = command_arg(command, 0) };
+
+	return blob_forget(command_call(command), &key);
 }
 
 #define AT(member) offsetof(struct options, member)
@@ -121,6 +136,9 @@ static const struct verb {
 	  { "repair", "make missing copies now, and list lost objects", .has_json = true,
 	    OPTIONS({ 0, "verify", OPTS_FLAG, AT(verifies),
 		      .help = "first read each copy, to find damage" }) } },
+	{ verb_forget,
+	  { "forget", "stop reading a program's names, until it starts again",
+	    ARGUMENTS({ "PROGRAM", .help = "whose database is gone, or has changed" }) } },
 	{ verb_orphans,
 	  { "orphans", "count this node's files that no table knows", .has_json = true,
 	    OPTIONS({ 0, "delete", OPTS_FLAG, AT(deletes),

@@ -59,9 +59,11 @@ int verb_list(struct command *command, const struct options *options)
 int verb_show(struct command *command, const struct options *)
 {
 	struct blob_key key;
+	int err = key_read(command, &key);
 
-	return key_read(command, &key)
-		       ?: show_method(command, &blob_ref, &blob_service, "Stat", &key, &one);
+	if (err)
+		return err;
+	return show_method(command, &blob_ref, &blob_service, "Stat", &key, &one);
 }
 
 /* It returns only an error of FD. The stream's end tells of the others. */

@@ -38,9 +38,11 @@ static int row_condemn(struct cell_call *call, void *userdata)
 {
 	const struct change *it = userdata;
 	struct blob_row row;
-	int err = cell_table_get(call, it->rows->table, 0, it->row, &row)
-			  ?: row_delete(call, userdata);
+	int err = cell_table_get(call, it->rows->table, 0, it->row, &row);
 
+	if (err)
+		return err;
+	err = row_delete(call, userdata);
 	if (err)
 		return err;
 	row.kind = ROW_DELETED;
@@ -117,12 +119,15 @@ int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 	    struct blob_collected *collected)
 {
 	struct collector it = { .blob = blob, .scope = scope, .collected = collected };
+	int err;
 
 	/* A full database refuses this step, and the next one may make room. */
 	if (names_walk_all(blob, call, ROW_PENDING, page_condemn, &it) < 0)
 		it.setback = *cell_error(call);
-	return names_walk_all(blob, call, ROW_DELETED, page_remove, &it)
-		       ?: collector_end(&it, call);
+	err = names_walk_all(blob, call, ROW_DELETED, page_remove, &it);
+	if (err)
+		return err;
+	return collector_end(&it, call);
 }
 
 int collect_program(struct blob *blob, struct cell_call *call, struct blob_program program)
@@ -142,6 +147,8 @@ int collect_program(struct blob *blob, struct cell_call *call, struct blob_progr
 	err = names_walk(call, program, ROW_OBJECT, page_condemn, &it);
 	if (err)
 		return err;
-	return names_walk(call, program, ROW_DELETED, page_remove, &it)
-		       ?: collector_end(&it, call);
+	err = names_walk(call, program, ROW_DELETED, page_remove, &it);
+	if (err)
+		return err;
+	return collector_end(&it, call);
 }

@@ -18,21 +18,35 @@ struct reader {
 	struct cell_call *call;
 	const struct blob_content *content;
 	const char *source; /* the node to ask first; or NULL */
+	uint64_t end;       /* the block behind the range */
 	uint8_t *buffer;
+	uint64_t first, n_blocks; /* in the buffer */
 };
+
+/* Whether LEN bytes are one or more of the blocks that were ASKED for. */
+static bool blocks_fit(const struct blob_block *asked, size_t len)
+{
+	const uint64_t n = layout_n_blocks(len);
+	const uint64_t rest = asked->content->size_bytes - asked->number * BLOCK_BYTES;
+
+	return n && n <= asked->count && len == MIN(n * BLOCK_BYTES, rest);
+}
 
 static int block_ask(struct reader *reader, const char *node, uint64_t number)
 {
-	const struct blob_block block = { .content = reader->content, .number = number };
+	const struct blob_block block = { .content = reader->content,
+					  .number = number,
+					  .count = MIN(reader->end - number, READ_BLOCKS) };
 	struct cell_call *call = reader->call;
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct blob_chunk chunk;
 	int err = blob_peer_read(peer_call(call, node, PEER_TIMEOUT_MS), &block, &chunk);
 
-	if (!err && chunk.n_data != layout_block_len(reader->content->size_bytes, number))
+	if (!err && !blocks_fit(&block, chunk.n_data))
 		err = CELL_DATA_LOSS;
 	if (!err) {
 		memcpy(reader->buffer, chunk.data, chunk.n_data);
+		reader->n_blocks = layout_n_blocks(chunk.n_data);
 		reader->source = node;
 	}
 	cell_rewind(call, mark);
@@ -57,6 +71,8 @@ static int block_find(struct reader *reader, uint64_t number)
 	struct peers peers;
 	int err = disk_read(reader->blob, call, reader->content, number, reader->buffer);
 
+	reader->first = number;
+	reader->n_blocks = 1;
 	if (!err)
 		return 0;
 	doubt_note(call, reader->blob->node, err, &doubt);
@@ -92,16 +108,21 @@ static int range_read(struct reader *reader, uint64_t offset, uint64_t length,
 {
 	int err = 0;
 
-	reader->buffer = malloc(MIN(reader->content->size_bytes, BLOCK_BYTES) + 1);
+	reader->end = layout_n_blocks(offset + length);
+	reader->buffer =
+		malloc(MIN(reader->content->size_bytes, READ_BLOCKS * BLOCK_BYTES) + 1);
 	if (!reader->buffer)
 		return no_memory(cell_error_slot(reader->call), "a block");
 	while (!err && length) {
-		const size_t skipped = offset % BLOCK_BYTES;
-		const struct cell_bytes bytes = { .at = reader->buffer + skipped,
-						  .len = MIN(length, BLOCK_BYTES - skipped) };
+		const uint64_t number = offset / BLOCK_BYTES;
+		struct cell_bytes bytes = { .len = MIN(length,
+						       BLOCK_BYTES - offset % BLOCK_BYTES) };
 
-		err = block_find(reader, offset / BLOCK_BYTES)
-			      ?: sink.take(sink.userdata, bytes);
+		if (number >= reader->first + reader->n_blocks)
+			err = block_find(reader, number);
+		bytes.at = reader->buffer + (offset - reader->first * BLOCK_BYTES);
+		if (!err)
+			err = sink.take(sink.userdata, bytes);
 		offset += bytes.len;
 		length -= bytes.len;
 	}
@@ -185,13 +206,16 @@ int copy_make(struct blob *blob, struct cell_call *call, const struct blob_conte
 {
 	const uint64_t timeout_ms =
 		2 * PEER_TIMEOUT_MS + content->size_bytes / COPY_BYTES_PER_MS;
+	int err;
 
 	if (strcmp(node, blob->node) == 0)
 		return copy_fetch(blob, call, content, NULL);
 	/* The greeting finds a hung node early. It also tells the node where the names are.
 	 */
-	return peer_greet(blob, call, node, false)
-		       ?: blob_peer_fetch(peer_call(call, node, timeout_ms), content);
+	err = peer_greet(blob, call, node, false);
+	if (err)
+		return err;
+	return blob_peer_fetch(peer_call(call, node, timeout_ms), content);
 }
 
 static int second_copy_make(struct blob *blob, struct cell_call *call,
@@ -201,8 +225,10 @@ static int second_copy_make(struct blob *blob, struct cell_call *call,
 	struct peers peers;
 	int err = peers_list(blob, call, &peers);
 
-	if (err || !peers.n)
+	if (err)
 		return err;
+	if (!peers.n)
+		return server_check(blob, call);
 	peers_sort(&peers, content->id);
 	for (size_t i = 0; i < peers.n; i++) {
 		err = copy_make(blob, call, content, peers.at[i].node);
@@ -273,8 +299,17 @@ static int store_finish(void *userdata, struct cell_call *call,
 			const struct blob_content *content)
 {
 	struct disk_writer *writer = userdata;
+	struct cell_error why;
+	int err = disk_finish(writer, call);
 
-	return disk_finish(writer, call) ?: second_copy_make(writer->blob, call, content);
+	if (!err)
+		err = second_copy_make(writer->blob, call, content);
+	if (!err)
+		return 0;
+	/* It will get no name, so its room need not wait for the collector. */
+	why = *cell_error(call);
+	(void)disk_remove(writer->blob, call, content->id);
+	return cell_refuse(call, err, "%s", why.text);
 }
 
 static int store_read(struct blob *blob, struct cell_call *call,

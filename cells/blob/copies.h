@@ -6,6 +6,9 @@
 
 #include "peers.h"
 
+/* The most blocks that one round trip brings. */
+#define READ_BLOCKS 4
+
 /* Make NODE, which may be this one, have a whole copy. */
 int copy_make(struct blob *blob, struct cell_call *call, const struct blob_content *content,
 	      const char *node);

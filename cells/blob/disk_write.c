@@ -93,14 +93,17 @@ static int block_write(void *userdata)
 	struct disk_writer *writer = userdata;
 	const struct cell_bytes block = writer->block;
 	uint8_t *checksum = trailer_extend(writer, CHECKSUM_BYTES);
+	int err;
 
 	if (!checksum)
 		return -ENOMEM;
 	cell_store_u64(checksum,
 		       layout_checksum(writer->id, writer->size_bytes / BLOCK_BYTES, block));
 	writer->size_bytes += block.len;
-	return fd_write_all(writer->fd, block.at, block.len)
-		       ?: write_behind(writer->fd, (off_t)writer->size_bytes);
+	err = fd_write_all(writer->fd, block.at, block.len);
+	if (err)
+		return err;
+	return write_behind(writer->fd, (off_t)writer->size_bytes);
 }
 
 int disk_write(struct disk_writer *writer, struct cell_call *call, struct cell_bytes block)

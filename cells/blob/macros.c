@@ -74,9 +74,11 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 	if (cell_blob_bucket_check(it->name, &why) < 0)
 		return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "name"),
 					 "%s", why.text);
+	if (cells_check(work, mine, "readers", it->readers) < 0 ||
+	    cells_check(work, mine, "writers", it->writers) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (!it->of)
-		return cells_check(work, mine, "readers", it->readers)
-			       ?: cells_check(work, mine, "writers", it->writers);
+		return 0;
 	if (it->max || it->readers || it->writers || it->database)
 		return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "of"),
 					 "only %s can give its bucket other arguments",
@@ -87,7 +89,7 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 static enum cell_own_place place_of(const struct arguments *it)
 {
 	if (!it->database)
-		return CELL_OWN_ANYWHERE;
+		return CELL_OWN_PREFER_RAFT;
 	return strcmp(it->database, "raft") == 0 ? CELL_OWN_RAFT : CELL_OWN_POSTGRES;
 }
 
@@ -96,17 +98,20 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 {
 	const struct arguments *it = arguments;
 	const char *database = place_of(it) == CELL_OWN_POSTGRES ? "postgres" : "celldb";
-	int r = cell_plan_use(work, mine, BLOB_CELL, "app")
-			?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_bucket",
-					    it->name);
+	int r = cell_plan_use(work, mine, BLOB_CELL, "app");
 
+	if (r < 0)
+		return r;
+	r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_bucket", it->name);
 	for (const struct function *at = functions; r == 0 && at->verb; at++)
 		r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_%s", it->name,
 				     at->verb);
 	if (r < 0 || it->of)
 		return r;
-	return cell_plan_use(work, mine, database, "app")
-		       ?: cell_plan_use(work, mine, database, "macro");
+	r = cell_plan_use(work, mine, database, "app");
+	if (r < 0)
+		return r;
+	return cell_plan_use(work, mine, database, "macro");
 }
 
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -148,7 +153,7 @@ static const struct cell_kit_argument bucket_arguments[] = {
 	{ "of", CELL_KIT_TEXT, INTO(of), .doc = "use the bucket that this program shares" },
 	{ "database", CELL_KIT_TEXT, INTO(database),
 	  .choices = (const char *const[]){ "raft", "postgres", NULL },
-	  .doc = "where the names are; default: with the program's tables" },
+	  .doc = "where the names are; default: with the program's tables, or else raft" },
 	{ 0 },
 };
 

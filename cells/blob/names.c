@@ -65,9 +65,9 @@ int names_serve(struct blob *blob, struct cell_call *call,
 
 		if (strcmp(blob->programs[i].name, request->key->program) != 0)
 			continue;
-		err = program_rows(call, blob->programs[i], &rows)
-			      ?: bucket_read(call, &rows, request->key->bucket,
-					     &answer->bucket);
+		err = program_rows(call, blob->programs[i], &rows);
+		if (!err)
+			err = bucket_read(call, &rows, request->key->bucket, &answer->bucket);
 		if (err == CELL_NOT_FOUND)
 			continue;
 		if (err)
@@ -164,8 +164,9 @@ static int page_read(struct cell_call *call, enum row_kind kind, char token[TOKE
 	while (!err && (found = cell_cursor_next(&cursor))) {
 		struct blob_row row = *found;
 
-		err = cell_blob_row_keep(call, &row)
-			      ?: cell_append(call, page->n, page->at, row);
+		err = cell_blob_row_keep(call, &row);
+		if (!err)
+			err = cell_append(call, page->n, page->at, row);
 	}
 	ended = cell_cursor_end(&cursor);
 	(void)snprintf(token, TOKEN_SIZE, "%s", next);
@@ -181,7 +182,7 @@ int names_walk(struct cell_call *call, struct blob_program program, enum row_kin
 	int err = program_rows(call, program, &page.rows);
 
 	if (err)
-		return err;
+		return err == CELL_NOT_FOUND ? 0 : err;
 	do {
 		err = page_read(cell_within_ms(call, 3 * PEER_TIMEOUT_MS), kind, token,
 				&page);

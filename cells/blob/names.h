@@ -42,5 +42,9 @@ int bucket_read(struct cell_call *call, const struct rows *rows, const char *nam
 int bucket_declare(struct blob *blob, struct cell_call *call,
 		   const struct blob_bucket *bucket);
 
+/* CELL_FAILED_PRECONDITION if one of PEERS has a bucket of this node in another table. */
+struct peers;
+int buckets_compare(struct blob *blob, struct cell_call *call, struct peers *peers);
+
 /* With their numbers of objects, and without their secrets. */
 int buckets_list(struct blob *blob, struct cell_call *call, struct blob_bucket_list *list);

@@ -5,6 +5,7 @@
 #include "names.h"
 
 #include <cell/internal/memory.h>
+#include <sys/param.h>
 
 static int on_greet(struct cell_call *call, void *self, const struct blob_greeting *in,
 		    struct blob_greeting *out)
@@ -42,20 +43,33 @@ static int on_has_rows(struct cell_call *call, void *self, const struct blob_con
 static int on_read(struct cell_call *call, void *self, const struct blob_block *in,
 		   struct blob_chunk *out)
 {
+	const size_t count = MIN(in->count, READ_BLOCKS);
 	uint8_t *buffer;
 	int err = peer_check(call);
 
 	if (err)
 		return err;
-	if (in->content)
-		out->n_data = layout_block_len(in->content->size_bytes, in->number);
-	if (!out->n_data)
+	if (!in->content || !layout_block_len(in->content->size_bytes, in->number))
 		return cell_refuse(call, CELL_OUT_OF_RANGE, "there is no such block");
-	buffer = cell_arena_alloc(cell_arena(call), out->n_data);
+	buffer = cell_arena_alloc(cell_arena(call),
+				  MIN(in->content->size_bytes, count * BLOCK_BYTES));
 	if (!buffer)
 		return no_memory(cell_error_slot(call), "a block");
 	out->data = buffer;
-	return disk_read(self, call, in->content, in->number, buffer);
+	for (uint64_t i = in->number; !err && i < in->number + count; i++) {
+		const size_t len = layout_block_len(in->content->size_bytes, i);
+
+		if (len)
+			err = disk_read(self, call, in->content, i, buffer + out->n_data);
+		if (!err)
+			out->n_data += len;
+	}
+	return out->n_data ? 0 : err;
+}
+
+static int on_forget(struct cell_call *call, void *self, const struct blob_key *in)
+{
+	return peer_check(call) ?: program_forget(self, call, in->program);
 }
 
 static int on_fetch(struct cell_call *call, void *self, const struct blob_content *in)
@@ -82,4 +96,5 @@ const struct blob_peer_handlers blob_peer_rpc = {
 	.fetch = on_fetch,
 	.remove = on_remove,
 	.verify = on_verify,
+	.forget = on_forget,
 };

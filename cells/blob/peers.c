@@ -38,6 +38,25 @@ int peers_list(const struct blob *blob, struct cell_call *call, struct peers *re
 	return err;
 }
 
+int server_check(const struct blob *blob, struct cell_call *call)
+{
+	struct gateway_member_list list = { 0 };
+	struct core_replicas replicas;
+	int err = core_get_replicas(call, &replicas);
+
+	/* A node of a mesh has started its gateway. */
+	if (err || replicas.n_nodes || !blob->gateway)
+		return err;
+	err = gateway_list_members(call, &list);
+	for (size_t i = 0; !err && i < list.n_members; i++)
+		if (list.members[i].server)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s is no server, so its objects would have no copy; run the program on servers, as with `cell deploy --node %s`",
+				blob->node, list.members[i].node);
+	return err;
+}
+
 int peer_check(struct cell_call *call)
 {
 	const char *node = cell_call_peer(call)->node;
@@ -80,7 +99,7 @@ int peer_greet(struct blob *blob, struct cell_call *call, const char *node,
 int peers_greet(struct blob *blob, struct cell_call *call, struct peers *ret_peers)
 {
 	struct cell_error absence = { 0 };
-	bool may_lack_copies;
+	bool may_lack_copies, has_partner = false;
 	int err = peers_list(blob, call, ret_peers);
 
 	if (err)
@@ -92,6 +111,7 @@ int peers_greet(struct blob *blob, struct cell_call *call, struct peers *ret_pee
 		struct peer *peer = &ret_peers->at[i];
 
 		peer->is_up = peer_greet(blob, call, peer->node, may_lack_copies) == 0;
+		has_partner |= peer->is_up;
 		if (!peer->is_up)
 			(void)cell_fail(&absence, CELL_UNAVAILABLE, "%s does not answer: %s",
 					peer->node, cell_error(call)->text);
@@ -99,6 +119,7 @@ int peers_greet(struct blob *blob, struct cell_call *call, struct peers *ret_pee
 	if (absence.code && !blob->absence.code)
 		blob->absent_since_ns = cell_now_ns();
 	blob->absence = absence;
+	blob->has_partner = has_partner;
 	return 0;
 }
 

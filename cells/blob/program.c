@@ -67,6 +67,13 @@ int programs_load(struct blob *blob, struct cell_call *call)
 	return err;
 }
 
+static void path_of(const struct blob *blob, const struct blob_program *program,
+		    char path[PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/programs/%s@%s", blob->state, program->name,
+		       program->database);
+}
+
 static int file_create(struct cell_call *call, char *path)
 {
 	int r = folder_create_above(path, 0700) ?: path_put(path, "", 0, 0600, PUT_SYNC_NAME);
@@ -85,11 +92,12 @@ static int program_add(struct blob *blob, struct cell_call *call,
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "'%.63s' is no program, or '%.63s' is no database",
 				   program->name, program->database);
-	(void)snprintf(path, sizeof path, "%s/programs/%s@%s", blob->state, program->name,
-		       program->database);
+	path_of(blob, program, path);
 	(void)snprintf(deployed, sizeof deployed, "%s/" CELL_DEPLOYED_FILE, blob->state);
 	cell_event_set(&blob->has_work);
-	return file_create(call, path) ?: file_create(call, deployed) ?: remember(blob, call, program);
+	if (file_create(call, path) < 0 || file_create(call, deployed) < 0)
+		return cell_error(call)->code;
+	return remember(blob, call, program);
 }
 
 int programs_add(struct blob *blob, struct cell_call *call,
@@ -98,9 +106,26 @@ int programs_add(struct blob *blob, struct cell_call *call,
 	int err = 0;
 
 	for (size_t i = 0; !err && i < n; i++)
-		if (!is_known(blob, &programs[i]))
+		if (*programs[i].name && !is_known(blob, &programs[i]))
 			err = program_add(blob, call, &programs[i]);
 	return err;
+}
+
+int program_forget(struct blob *blob, struct cell_call *call, const char *name)
+{
+	for (size_t i = 0; i < blob->n_programs; i++) {
+		char path[PATH_MAX];
+		int err;
+
+		if (strcmp(blob->programs[i].name, name) != 0)
+			continue;
+		path_of(blob, &blob->programs[i], path);
+		err = path_remove(path, cell_error_slot(call));
+		if (err)
+			return err;
+		blob->programs[i].name = "";
+	}
+	return 0;
 }
 
 int shared_rows(struct cell_call *call, const char *owner, struct rows *ret_rows)
@@ -111,6 +136,8 @@ int shared_rows(struct cell_call *call, const char *owner, struct rows *ret_rows
 
 int program_rows(struct cell_call *call, struct blob_program program, struct rows *ret_rows)
 {
+	if (!*program.name)
+		return cell_refuse(call, CELL_NOT_FOUND, "the program is forgotten");
 	if (!*program.database)
 		return shared_rows(call, program.name, ret_rows);
 	ret_rows->owner = "";

@@ -13,6 +13,9 @@ int programs_load(struct blob *blob, struct cell_call *call);
 int programs_add(struct blob *blob, struct cell_call *call,
 		 const struct blob_program *programs, size_t n);
 
+/* Its entries stay in the list, with the name "". */
+int program_forget(struct blob *blob, struct cell_call *call, const char *name);
+
 /* Each use of them fails with CELL_NOT_FOUND while this node has no such table. */
 int program_rows(struct cell_call *call, struct blob_program program, struct rows *ret_rows);
 

@@ -19,7 +19,7 @@ static int on_declare(struct cell_call *call, void *self, const struct blob_buck
 	if (err)
 		return err;
 	bucket.program = key.program;
-	return bucket_declare(self, call, &bucket);
+	return server_check(self, call) ?: bucket_declare(self, call, &bucket);
 }
 
 /* ---- objects ---- */
@@ -60,8 +60,9 @@ static int on_put(struct cell_call *call, void *self, struct blob_part_source *i
 	if (err)
 		return err;
 	request.key = &key;
-	err = upload_open(self, call, &request, &upload)
-		      ?: parts_take(call, upload, first, in, out);
+	err = upload_open(self, call, &request, &upload);
+	if (!err)
+		err = parts_take(call, upload, first, in, out);
 	if (!request.is_unnamed)
 		out->content = NULL;
 	return err;
@@ -92,17 +93,21 @@ static int on_get(struct cell_call *call, void *self, const struct blob_range *i
 	if (*in->sha256 && strcasecmp(in->sha256, object.sha256) != 0)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "the object was replaced");
 	content = cell_steal(&object.content);
-	return blob_chunk_send(out, &(struct blob_chunk){ .object = &object })
-		       ?: content_read(self, call, content, in->offset, in->length, sink);
+	err = blob_chunk_send(out, &(struct blob_chunk){ .object = &object });
+	if (err)
+		return err;
+	return content_read(self, call, content, in->offset, in->length, sink);
 }
 
 static int on_stat(struct cell_call *call, void *self, const struct blob_key *in,
 		   struct blob_object *out)
 {
 	struct blob_key key;
-	int err = access_check(self, call, in, ACCESS_READ, &key)
-			  ?: object_find(self, call, &key, out);
+	int err = access_check(self, call, in, ACCESS_READ, &key);
 
+	if (err)
+		return err;
+	err = object_find(self, call, &key, out);
 	out->content = NULL;
 	return err;
 }
@@ -116,9 +121,11 @@ static int on_list(struct cell_call *call, void *self, const struct blob_query *
 						   .after = in->after,
 						   .limit = in->limit };
 	struct blob_name_reply reply;
-	int err = access_check(self, call, in->prefix, ACCESS_READ, &key)
-			  ?: names_ask(self, call, &request, &reply);
+	int err = access_check(self, call, in->prefix, ACCESS_READ, &key);
 
+	if (err)
+		return err;
+	err = names_ask(self, call, &request, &reply);
 	if (!err && reply.list)
 		*out = *reply.list;
 	return err;
@@ -130,9 +137,11 @@ static int on_delete(struct cell_call *call, void *self, const struct blob_key *
 	const struct blob_name_request request = { .action = BLOB_ACTION_UNBIND,
 						   .key = &key };
 	struct blob_name_reply reply;
+	int err = access_check(self, call, in, ACCESS_WRITE, &key);
 
-	return access_check(self, call, in, ACCESS_WRITE, &key)
-		       ?: names_ask(self, call, &request, &reply);
+	if (err)
+		return err;
+	return names_ask(self, call, &request, &reply);
 }
 
 /* ---- for the owner ---- */
@@ -194,6 +203,26 @@ static int on_collect(struct cell_call *call, void *self,
 		       out);
 }
 
+static int on_forget(struct cell_call *call, void *self, const struct blob_key *in)
+{
+	struct blob *blob = self;
+	bool is_known = false;
+	struct peers peers;
+	int err = owner_check(call) ?: peers_greet(blob, call, &peers);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < blob->n_programs; i++)
+		is_known |= strcmp(blob->programs[i].name, in->program) == 0;
+	if (!is_known)
+		return cell_refuse(call, CELL_NOT_FOUND, "no program '%.63s' has a bucket",
+				   in->program);
+	for (size_t i = 0; !err && i < peers.n; i++)
+		err = blob_peer_forget(peer_call(call, peers.at[i].node, PEER_TIMEOUT_MS),
+				       in);
+	return err ?: program_forget(blob, call, in->program);
+}
+
 static int on_orphans(struct cell_call *call, void *self,
 		      const struct blob_orphan_request *in, struct blob_collected *out)
 {
@@ -211,4 +240,5 @@ const struct blob_handlers blob_rpc = {
 	.repair = on_repair,
 	.collect = on_collect,
 	.orphans = on_orphans,
+	.forget = on_forget,
 };

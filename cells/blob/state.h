@@ -37,6 +37,7 @@ struct blob {
 	struct cell_error trouble; /* of the last round */
 	struct cell_error absence; /* of a server, at the last greeting */
 	uint64_t absent_since_ns;
+	bool has_partner; /* some server has answered it */
 
 	struct cell_error s3_trouble; /* until a check passes */
 	uint64_t n_s3_failures;

@@ -61,7 +61,8 @@ static int round_run(struct blob *blob, struct cell_call *call)
 		return err;
 	only_counts =
 		blob->absence.code && cell_now_ns() - blob->absent_since_ns < ABSENCE_NS;
-	if (repair(blob, call, &peers, only_counts, &repaired) < 0)
+	if (repair(blob, call, &peers, only_counts, &repaired) < 0 ||
+	    buckets_compare(blob, call, &peers) < 0)
 		failure = *cell_error(call);
 	(void)cell_spawn_task(blob->root, verify_if_due, blob);
 	(void)s3_health_check(blob, call);
@@ -145,8 +146,12 @@ static void on_gateway(void *userdata, const struct core_instance_info *info, co
 
 int upkeep_start(struct blob *blob, struct cell_call *call)
 {
+	int err;
+
 	blob->may_lack_copies = true;
 	cell_on_instance(call, on_gateway, blob);
-	return core_watch(call, &(struct core_watch_request){ .cell = "gateway" })
-		       ?: cell_spawn_task(call, rounds_run, blob);
+	err = core_watch(call, &(struct core_watch_request){ .cell = "gateway" });
+	if (err)
+		return err;
+	return cell_spawn_task(call, rounds_run, blob);
 }

@@ -37,8 +37,9 @@ static int request_complete(struct blob *blob, struct cell_call *call,
 		request->type = "application/octet-stream";
 	if (!request->max_bytes)
 		request->max_bytes = UINT64_MAX;
-	err = cell_blob_key_check(request->key, why)
-		      ?: cell_blob_type_check(request->type, why);
+	err = cell_blob_key_check(request->key, why);
+	if (!err)
+		err = cell_blob_type_check(request->type, why);
 	/* Each version of a program keeps to its own limit. */
 	if (err || request->is_unnamed)
 		return err;

@@ -9,7 +9,7 @@
 struct survey {
 	struct cell_call *call;
 	const char *store;
-	bool has[CELL_OWN_POSTGRES + 1];
+	bool has[CELL_OWN_PREFER_RAFT + 1];
 	bool has_sharded_or_shared;
 	const char **formers;
 	size_t n_formers;
@@ -54,7 +54,7 @@ static int survey_table(struct survey *survey, const struct cell_provision *reco
 
 static int survey_hint(struct survey *survey, const struct cell_own_hint *hint)
 {
-	if ((unsigned)hint->place <= CELL_OWN_POSTGRES)
+	if ((unsigned)hint->place <= CELL_OWN_PREFER_RAFT)
 		survey->has[hint->place] = true;
 	survey->store = survey->store ?: hint->store;
 	return hint->former ? former_add(survey, hint->former) : 0;
@@ -73,6 +73,8 @@ int home_find(struct cell_call *call, const struct cell_linked *const *begin,
 			r = survey_table(&survey, (const void *)*at);
 		else if ((*at)->kind == CELL_LINKED_OWN_HINT)
 			r = survey_hint(&survey, (const void *)*at);
+	if (has[CELL_OWN_PREFER_RAFT] && !has[CELL_OWN_LOCAL] && !has[CELL_OWN_POSTGRES])
+		survey.has[CELL_OWN_RAFT] = true;
 	*ret = (struct home){
 		.store = call->root->rt->is_spawned || !survey.store ? name : survey.store,
 		.place = has[CELL_OWN_RAFT]                               ? CELL_OWN_RAFT

@@ -77,12 +77,14 @@ static int chunk_read(struct cell_blob_reader *reader, struct cell_bytes *ret_by
 	do
 		chunk = blob_get_next(&reader->get);
 	while (chunk && !chunk->n_data);
-	if (!chunk || chunk->n_data > reader->rest.length)
-		return stream_end(reader)
-			       ?: cell_refuse_as(
-					  reader->target.call, CELL_ORIGIN_SERVER,
-					  CELL_DATA_LOSS,
-					  "the object has another size than its row says");
+	if (!chunk || chunk->n_data > reader->rest.length) {
+		int err = stream_end(reader);
+
+		if (err)
+			return err;
+		return cell_refuse_as(reader->target.call, CELL_ORIGIN_SERVER, CELL_DATA_LOSS,
+				      "the object has another size than its row says");
+	}
 	reader->rest.offset += chunk->n_data;
 	reader->rest.length -= chunk->n_data;
 	*ret_bytes = (struct cell_bytes){ .at = chunk->data, .len = chunk->n_data };

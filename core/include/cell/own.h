@@ -72,7 +72,13 @@ struct cell_own_table {
 /* A cell creates the table OWN before it is ready, and not at its first use. */
 #define CELL_LINK_OWN(own) CELL_LINK_OWN_(cell_link_##own, own)
 
-enum cell_own_place { CELL_OWN_ANYWHERE, CELL_OWN_LOCAL, CELL_OWN_RAFT, CELL_OWN_POSTGRES };
+enum cell_own_place {
+	CELL_OWN_ANYWHERE,
+	CELL_OWN_LOCAL,
+	CELL_OWN_RAFT,
+	CELL_OWN_POSTGRES,
+	CELL_OWN_PREFER_RAFT /* only in a hint: raft, if the program has no table */
+};
 
 /* What generated code knows about all own tables of its program. */
 struct cell_own_hint {

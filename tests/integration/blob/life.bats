@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Buckets on one node: faults, rights, and changes of the program.
+# shellcheck disable=SC2154 # the helpers set them
 
 load suite
 load "$CELL_TOP/tests/lib/follow"
@@ -28,7 +29,6 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	head -c 2G /dev/zero | (ulimit -d 32768 && cell blob put album/films large)
 	[ "$(album Copy '"name": "large", "text": "copy"' sha256)" = \
 		a7c744c13cc101ed66c29f672f92455547889cc586ce6d44fe76ae824958ea51 ]
-	echo "# blob $(peak_kib blob) KiB, album $(peak_kib album) KiB" >&3
 	(($(peak_kib blob) < 32768))
 	(($(peak_kib album) < 32768))
 }
@@ -117,7 +117,6 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	album Fill '"name": "p", "length": 300'
 	cell -q forget album
 	cp -r "$dir/album" "$dir/gallery"
-	mv "$dir"/gallery/.cell/{album,gallery}.schema.lock
 	rm "$dir"/gallery/album*
 	album_build '' gallery
 	refused 'cell outbox move' cell run .
@@ -127,7 +126,7 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	[ "$(program=gallery get p299)" = p299 ]
 
 	cell -q retire gallery
-	album_build 's/"films"/&, database = "raft"/' gallery
+	album_build "$local_table" gallery
 	refused 'cell db replicate' cell run .
 	advice 'db replicate'
 	cell -q run .
@@ -136,7 +135,7 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	[ "$(cell blob orphans --delete --json | jq .objects)" = 0 ]
 
 	cell -q forget gallery
-	cell db drop --yes gallery/cell_blobs
+	cell db drop gallery/cell_blobs
 	cell blob collect --uncommitted
 	[ "$(cell blob orphans --json | jq .objects)" = 301 ]
 	[ "$(contents)" = 301 ]
@@ -153,10 +152,23 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	refused 'only the cell blob' cell call blob Peer.Verify
 	album_build
 	refused 'has objects whose names' cell run .
-	advice 'blob delete'
+	advice 'blob forget'
 	cell -q run .
 	put a new
 	[ "$(cell blob get album/photos a)" = new ]
+}
+
+# It has an object, a deleted one and a put that was rolled back, all of long ago.
+@test "the first format is read, and its old contents are collected unasked" {
+	album_run
+	cell -q retire blob
+	cell db put album/cell_blobs <"$CELL_TOP/tests/formats/blob-1/rows.json"
+	cp -r "$CELL_TOP"/tests/formats/blob-1/{contents,programs} "$(state)"
+	[ "$(get kept)" = 'a photo' ]
+	refused 'as requested' put recent text '"fails": true'
+	cell blob repair --verify
+	until_so 30 prints 2 contents
+	[ "$(get kept)" = 'a photo' ]
 }
 
 @test "the examples of the manual work, also under cell test" {
@@ -165,12 +177,12 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	cd "$dir"
 	cell -q new notes
 	cd notes
-	rm ./*.c
+	rm ./*.c test.sh
 	blocks blob-macros.7 EXAMPLES >notes.c
 	cat >test.c <<-'E'
 		#include <cell/blob.h>
 
-		[[blob::bucket("pages", max = "1M", database = "raft")]];
+		[[blob::bucket("pages", max = "1M")]];
 
 		int main(void)
 		{

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Buckets on three servers.
+# shellcheck disable=SC2154 # the helpers set them
 
 load suite
 load "$CELL_TOP/tests/lib/mesh"
@@ -8,8 +9,8 @@ load "$CELL_TOP/tests/lib/servers"
 setup_file() {
 	! has_sanitizer || return 0
 	node_start
-	dir=$BATS_FILE_TMPDIR album_build 's/"films"/&, database = "raft"/'
-	dir=$BATS_FILE_TMPDIR album_build '' tied
+	dir=$BATS_FILE_TMPDIR album_build
+	dir=$BATS_FILE_TMPDIR album_build "$local_table" tied
 	node_stop
 	printf '[app]\ncells = album\n' >"$BATS_FILE_TMPDIR/site.app"
 }
@@ -25,7 +26,7 @@ all_files() { for i in "${@:-${!home[@]}}"; do mesh_on "$i" files 2>/dev/null; d
 copies() { all_files "$@" | sed 's,.*/,,' | sort | uniq -c | awk '{ print $1 }' | sort -n; }
 contents() { copies | wc -l; }
 are_doubled() { (($(copies "$@" | head -1) >= 2)); }
-objects_check() { cell health --mesh --redundancy --json | jq -c '.checks[] | select(.name == "objects")'; }
+objects_check() { cell health --mesh --redundancy --json | jq -c '.checks[] | select(.check == "objects")'; }
 
 revive() {
 	mesh_again "$1"
@@ -51,6 +52,8 @@ suite_between() {
 	cell deploy --node "${name[1]}"
 	suite_all
 	are_doubled
+	cell deploy --node '' --instances 3
+	[ "$(mesh_on 3 get a/b)" = new ]
 	run -0 cell app remove site --data
 	[[ $output == *'buckets of album'* ]]
 	[ -z "$(all_files)" ]
@@ -100,7 +103,7 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 @test "a lone node's objects get copies, which are made again after damage and loss" {
 	mesh_up 1
 	cell -q run ./tied
-	head -c 1M /dev/urandom >film
+	head -c 2500000 /dev/urandom >film
 	cell blob put tied/films one film
 	[[ $(objects_check) == *'add a server'* ]]
 	cell -q init --server "${ip[1]}"
@@ -133,10 +136,21 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	[ "$(mesh_on 3 cell blob orphans --delete --json | jq .objects)" = 0 ]
 	[ "$(program=tied get far)" = there ]
 
+	mesh_on 2 cell -q run ./tied
+	mesh_on 2 until_so 60 health_says 'has a second bucket'
+	mesh_up 4
+	mesh_join 4
+	mesh_wait 4
+	refused 'is no server' cell run ./tied
+
+	servers_at 1
+	before=$(files)
 	mesh_down 2
 	mesh_down 3
 	program=tied refused 'no second server' put alone text
 	program=tied refused 'has no object' get alone
+	[ "$(files)" = "$before" ]
+	until_so 60 health_says 'not answer'
 }
 whole_files() { all_files | while read -r file; do ! cmp -s whole "$file" || echo "$file"; done; }
 has_whole() { (($(whole_files | wc -l) >= $1)); }

@@ -8,17 +8,21 @@
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 
+# A SED-SCRIPT that makes the names a local table
+# shellcheck disable=SC2016,SC2034 # $ is the last line; the stories use it
+local_table='$a struct [[db::table]] note { [[db::key]] uint64_t id; };'
+
 # album_build [SED-SCRIPT [NAME]]: build album.c in a folder, which becomes the current one
 album_build() {
 	local flags main libs program=${2:-album}
 	compile_setup
 	project_enter "$dir/$program" "$program"
 	sed -e "s/\"album\"/\"$program\"/" -e "${1:-}" \
-		"$CELL_TOP/tests/integration/blob/album.c" >"$program.c"
+		"$CELL_TOP/tests/integration/blob/album.c" >album.c
 	printf '[cell]\nexec = %s\n[uses]\ncelldb = app macro\npostgres = app macro\nblob = app\n' \
 		"$program" >"$program.cell"
 	# shellcheck disable=SC2086 # lists of words
-	cellc --start $flags -L"$CELL_BUILD/lib" -o "$program" "$program.c" $main $libs
+	cellc --start $flags -L"$CELL_BUILD/lib" -o "$program" album.c $main $libs
 }
 album_run() {
 	album_build "$@"
@@ -88,7 +92,7 @@ suite_refusals() {
 	refused 'at most 1048576 bytes' album Copy '"name": "one", "text": "a/b", "type": "x/y"'
 	refused 'not the expected one' album Copy '"name": "part", "text": "a/b", "type": "x/y", "sha256": "00"'
 	refused 'nothing is stored' album Copy '"name": "part", "text": "a/b", "type": "x/y", "fails": true'
-	refused 'no bucket album/fotos' cell blob put album/fotos a film
+	refused 'bucket album/fotos' cell blob put album/fotos a film
 	[ "$(get a/b)" = new ]
 }
 
