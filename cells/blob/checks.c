@@ -39,7 +39,7 @@ static void health_check(struct cell_call *call, void *userdata)
 	else if (blob->n_lost)
 		(void)cell_fail(&why, CELL_DATA_LOSS, LOST_TEXT "; %s", blob->n_lost,
 				lost_remedy(blob));
-	else if (blob->absence.code && !blob->has_partner)
+	else if (blob->n_programs && blob->absence.code && !blob->has_partner)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "puts need a second server, but %s",
 				blob->absence.text);
 	else if (blob->trouble.code)

@@ -16,8 +16,8 @@ static int verb_buckets(struct command *command, const struct options *)
 		.columns = { { .key = "program" },
 			     { "name", .title = "BUCKET" },
 			     { .key = "objects" },
-			     { .key = "size_bytes" },
-			     { "max_bytes", .none = "-" },
+			     { "size_bytes", .title = "SIZE" },
+			     { "max_bytes", "MAX", .none = "-" },
 			     { .key = "readers" },
 			     { .key = "writers" } },
 		.none = "this node has no bucket; see blob-macros(7)",
@@ -74,7 +74,7 @@ static int verb_collect(struct command *command, const struct options *options)
 static int verb_orphans(struct command *command, const struct options *options)
 {
 	static const struct show how = { .columns = { { "objects", .title = "FILES" },
-						      { .key = "size_bytes" } } };
+						      { "size_bytes", .title = "SIZE" } } };
 	const struct blob_orphan_request request = { .deletes = options->deletes };
 	struct blob_collected report;
 	int err = blob_orphans(patient_call(command), &request, &report);

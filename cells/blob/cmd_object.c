@@ -10,7 +10,7 @@
 
 #define OBJECT_KEYS "name size_bytes type sha256 stored_us"
 #define OBJECT_COLUMNS                                                                       \
-	{ .key = "name" }, { .key = "size_bytes" }, { .key = "type" },                       \
+	{ .key = "name" }, { "size_bytes", .title = "SIZE" }, { .key = "type" },             \
 	{                                                                                    \
 		"stored_us", .as = SHOW_DAY                                                  \
 	}

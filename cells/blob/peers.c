@@ -38,7 +38,7 @@ int peers_list(const struct blob *blob, struct cell_call *call, struct peers *re
 	return err;
 }
 
-int server_check(const struct blob *blob, struct cell_call *call)
+int membership_check(const struct blob *blob, struct cell_call *call)
 {
 	struct gateway_member_list list = { 0 };
 	struct core_replicas replicas;

@@ -29,7 +29,7 @@ int peer_greet(struct blob *blob, struct cell_call *call, const char *node,
 
 /* CELL_FAILED_PRECONDITION if the mesh has servers, and this node shares no copies with them.
  */
-int server_check(const struct blob *blob, struct cell_call *call);
+int membership_check(const struct blob *blob, struct cell_call *call);
 
 /* 0 if the caller of the handler CALL is a peer. */
 int peer_check(struct cell_call *call);

@@ -19,7 +19,7 @@ static int on_declare(struct cell_call *call, void *self, const struct blob_buck
 	if (err)
 		return err;
 	bucket.program = key.program;
-	return server_check(self, call) ?: bucket_declare(self, call, &bucket);
+	return membership_check(self, call) ?: bucket_declare(self, call, &bucket);
 }
 
 /* ---- objects ---- */

@@ -88,6 +88,9 @@ static void rounds_run(struct cell_call *call, void *userdata)
 	uint64_t retry_ms = 0;
 
 	cell_idle_begin(call);
+	/* The state may have been lost. Then the other servers know the programs. */
+	if (!blob->n_programs)
+		(void)peers_greet(blob, call, &(struct peers){ 0 });
 	while (!blob->n_programs && !blob->s3_trouble.code && !cell_call_is_cancelled(call))
 		(void)cell_event_wait(call, &blob->has_work);
 	while (cell_sleep_ms(call, SETTLE_MS) == 0) {

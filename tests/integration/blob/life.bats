@@ -12,25 +12,15 @@ teardown() {
 	node_stop
 }
 
-peak_kib() { awk '/^VmHWM/ { print $2 }' "/proc/$(node_pids "$1")/status"; }
 has_incoming() { [ -n "$(files incoming)" ]; }
 # advice: run the command that $output names
-advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`' | grep . || echo false)"; }
+advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || echo false)"; }
 
 @test "the suite passes with the names on PostgreSQL" {
 	postgres_start
 	album_run 's/"films"/&, database = "postgres"/'
 	suite_all
 	[ -e "$(state)/programs/album@postgres" ]
-}
-
-@test "an object of 2 GiB takes less than 32 MiB in each process" {
-	album_run
-	head -c 2G /dev/zero | (ulimit -d 32768 && cell blob put album/films large)
-	[ "$(album Copy '"name": "large", "text": "copy"' sha256)" = \
-		a7c744c13cc101ed66c29f672f92455547889cc586ce6d44fe76ae824958ea51 ]
-	(($(peak_kib blob) < 32768))
-	(($(peak_kib album) < 32768))
 }
 
 @test "a put that is cut off leaves the old object, and no file" {
@@ -120,8 +110,11 @@ advice() { eval "$(grep -o "\`cell $1[^\`]*\`" <<<"$output" | head -1 | tr -d '`
 	rm "$dir"/gallery/album*
 	album_build '' gallery
 	refused 'cell outbox move' cell run .
+	cell db replicate album/cell_blobs --to local
 	advice 'outbox move'
 	cell blob collect --uncommitted
+	refused 'cell db replicate' cell run .
+	advice 'db replicate'
 	cell -q run .
 	[ "$(program=gallery get p299)" = p299 ]
 

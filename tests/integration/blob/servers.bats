@@ -120,7 +120,9 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	cp "$(all_files 1)" whole
 	damage "$(all_files 1)" 0
 	damage "$(all_files 2)" 900000
-	mesh_on 3 cell blob get tied/films one | cmp - film
+	for i in 3 2 1; do
+		mesh_on "$i" cell blob get tied/films one | cmp - film
+	done
 	until_so 60 has_whole 2
 
 	damage "$(whole_files | head -1)" 300000

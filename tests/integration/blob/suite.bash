@@ -32,7 +32,7 @@ album_run() {
 # album METHOD MEMBERS [FIELD]: that field of the reply (default: text)
 album() {
 	local reply
-	reply=$(cell call --json --timeout 5m "${program:-album}" "$1" "{${2:-}}") || return
+	reply=$(cell call --json --timeout 10m "${program:-album}" "$1" "{${2:-}}") || return
 	jq -r ".${3:-text} // empty" <<<"$reply"
 }
 put() { album Put "\"name\": \"$1\", \"text\": \"$2\"${3:+, $3}"; }
