@@ -128,7 +128,7 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	[ "$(cell blob orphans --delete --json | jq .objects)" = 0 ]
 
 	cell -q forget gallery
-	cell db drop gallery/cell_blobs
+	cell db drop --force gallery/cell_blobs
 	cell blob collect --uncommitted
 	[ "$(cell blob orphans --json | jq .objects)" = 301 ]
 	[ "$(contents)" = 301 ]
@@ -190,5 +190,5 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	cell test
 	cell -q run .
 	follow cell-blob.1 EXAMPLES
-	cell metrics | grep -E '^cell_blob_written_bytes_total.* 6$'
+	cell telemetry metrics | grep -E '^cell_blob_written_bytes_total.* 6$'
 }
