@@ -1,4 +1,4 @@
-/* A message as RFC 5322 and MIME have it: ASCII, in lines that end with CRLF. Pure. */
+/* A message as RFC 5322 and MIME have it: ASCII, in lines that end with CRLF. */
 #pragma once
 
 #include "mail.cell.h"

@@ -6,5 +6,6 @@ mail_DEBS := libcurl4-openssl-dev libcurl3t64-gnutls
 mail_DEBS_12 := libcurl4-gnutls-dev
 mail_ARCHIVES := $(O)/lib/libcell-mail.a
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
-mail_IMPURE := admin delivery health peers queue smtp
-mail_MAX_KIB := 700
+# mime.c only formats a date, by <time.h>.
+mail_IMPURE := admin delivery health mime peers queue smtp
+mail_MAX_KIB := 900

@@ -71,6 +71,7 @@ function member(row, key) {
       "traces",
       text(value),
     );
+  if (key === "preview") return h("code", {}, text(value));
   if (/^(state|verdict|outcome|level)$/.test(key)) return badge(text(value));
   if (/^(at|start)_ns$/.test(key)) return clock(value);
   if (key.endsWith("bytes")) return size(Number(value));

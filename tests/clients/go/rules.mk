@@ -10,9 +10,10 @@ go_module = rm -rf $(2) && mkdir -p $(2) && cp -R $(1)/. $(2) && ln -s $(CURDIR)
 
 clients-go: $(GO_OUT)/built
 
-$(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto tests/clients/proto/depot.proto
+$(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto proto/mail.proto tests/clients/proto/depot.proto
 	$(call say,GO,$(@D))$(call go_module,tests/clients/go,$(@D)/src)
 	@$(GENERATE) -q proto/greeter.proto --language go --output $(@D)/src/gen/greeter
+	@$(GENERATE) -q proto/mail.proto --language go --output $(@D)/src/gen/mail
 	@$(GENERATE) -q $(CONFORMANCE_PROTO) --language go --output $(@D)/src/gen/conformance
 	@$(GENERATE) -q tests/clients/proto/depot.proto --language go --output $(@D)/src/gen/depot
 	@cd $(@D)/src && $(GO) build -buildvcs=false -o .. ./cmd/... && cp *.cell ..

@@ -37,6 +37,7 @@ depot_write() {
 		depot = app
 		stream = app
 		jobs = app
+		mail = app
 		telemetry = app
 	END
 }

@@ -62,6 +62,9 @@ sends() {
 	plays send '5 undone' 9
 	until_so 60 prints 'aa ab b built-atomic built-plain heard-atomic heard-plain n t' shelves
 	cell jobs list depot/build | grep '^late  *waiting'
+	run ! cell jobs run --wait depot/build '{"name": "ada@example.org", "hall": 13}'
+	[[ $output == *undone* ]]
+	[ "$(cell mail list --json | jq -r '.mails[].to')" = ada@example.org ]
 
 	cell -q run telemetry
 	plays measure ok

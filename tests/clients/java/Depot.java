@@ -18,6 +18,8 @@ import cells.greeter.GreeterServer;
 import cells.greeter.Greeting;
 import cells.greeter.Hello;
 import cells.greeter.HelloMany;
+import cells.mail.Address;
+import cells.mail.Message;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,7 +112,12 @@ final class Depot implements DepotServer {
 
   @Override
   public Text build(Shelf request, Call call) {
-    return hear(request, call);
+    if (request.getHall() != 13) {
+      return hear(request, call);
+    }
+    Address to = Address.newBuilder().setAddress(request.getName()).build();
+    Host.sendMail(Message.newBuilder().addTo(to).build());
+    throw new CellException(Status.NOT_FOUND, "undone").permanent();
   }
 
   private static final class Streams implements GreeterServer {

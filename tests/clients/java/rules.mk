@@ -18,10 +18,11 @@ $(JAVA_OUT)/client $(JAVA_OUT)/client-async: tests/clients/java/client.sh
 	@install -D $< $@
 
 # Inline string concatenation shortens the start of each JVM.
-$(JAVA_OUT)/compiled: $(JAVA_SOURCES) $(GENERATOR) $(CONFORMANCE_PROTO) $(DEPOT_PROTO) proto/greeter.proto proto/common.proto
+$(JAVA_OUT)/compiled: $(JAVA_SOURCES) $(GENERATOR) $(CONFORMANCE_PROTO) $(DEPOT_PROTO) proto/greeter.proto proto/mail.proto proto/common.proto
 	@rm -rf $(@D)/classes $(@D)/generated
 	@$(GENERATE) -q proto/greeter.proto -l java -o $(@D)/generated
 	@$(GENERATE) -q $(CONFORMANCE_PROTO) -l java -o $(@D)/generated
+	@$(GENERATE) -q proto/mail.proto -l java -o $(@D)/generated
 	@$(GENERATE) -q $(DEPOT_PROTO) -l java -o $(@D)/generated
 	$(call say,JAVAC,$(@D)/classes) $(JAVAC) -XDstringConcat=inline -d $(@D)/classes \
 		-cp /usr/share/java/protobuf.jar:/usr/share/java/junit4.jar \

@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 
 import cell
 from depot import Crate, DepotClient, DepotServicer, Form, Shelf, Sum, Text
+from mail import Address, Message
 
 crates = cell.Table(Crate)
 shelves = cell.Table(Shelf)
@@ -200,7 +201,11 @@ class Depot(DepotServicer):
         shelves.put(request)
         return Text()
 
-    build = hear
+    def build(self, request: Shelf, context: cell.Context) -> Text:
+        if request.hall != 13:
+            return self.hear(request, context)
+        cell.send_mail(Message(to=[Address(address=request.name)]))
+        raise cell.NotFoundError("undone").permanent()
 
 
 def close(context: cell.Context) -> None:

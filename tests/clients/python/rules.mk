@@ -6,7 +6,7 @@ PY_OUT := $(CLIENTS_OUT)/python
 PY_RUNTIME := $(wildcard clients/python/src/cell/*.py)
 PY_PROGRAMS := $(wildcard $(PY_DIR)/*.py)
 PY_COPIES := $(patsubst $(PY_DIR)/%,$(PY_OUT)/%,$(wildcard $(PY_DIR)/*.cell) $(PY_DIR)/client $(PY_DIR)/client-async)
-PY_PROTOS := proto/greeter.proto tests/clients/proto/depot.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard clients/python/tests/*.proto)
+PY_PROTOS := proto/greeter.proto proto/mail.proto tests/clients/proto/depot.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard clients/python/tests/*.proto)
 
 # py_generate,PROTOS,FOLDER: write one module for each schema
 py_generate = for proto in $(1); do \
@@ -38,6 +38,7 @@ PY_TYPED := .ci/plan.py clients/python/src clients/python/tests $(PY_DIR) $(wild
 PY_WRITTEN := $(PY_TYPED) tests/clients/conformance tests/real/models $(wildcard tests/bench/*.py tests/bench/clients/*.py tests/bench/clients/python)
 # Scripts of stories need no annotations.
 PY_STORIES := $(wildcard tests/real/*.py tests/integration/jobs/*.py tests/integration/stream/*.py)
+PY_STORIES += $(wildcard tests/integration/mail/*.py tests/integration/mail/club/*.py)
 PY_LINT_PROTOS := $(sort $(LINT_PROTOS) $(PY_PROTOS) $(wildcard tests/unit/proto/*.proto cells/examples/bank-hosted/*.proto))
 
 lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)

@@ -4,11 +4,12 @@ RUST_OUT := $(CLIENTS_OUT)/rust
 RUST_CARGO := CELL_BUILD=$(abspath $(O)) sh tests/clients/rust/cargo.sh
 RUST_RUNTIME := $(filter-out clients/rust/target/%,$(shell find clients/rust -name '*.rs' -o -name Cargo.toml))
 RUST_PROGRAMS := client client-blocking depot greeter server
-RUST_MODULES := $(addprefix $(RUST_OUT)/gen/,conformance.rs depot.rs greeter.rs)
+RUST_MODULES := $(addprefix $(RUST_OUT)/gen/,conformance.rs depot.rs greeter.rs mail.rs)
 
 $(RUST_OUT)/gen/conformance.rs: $(CONFORMANCE_PROTO) proto/common.proto
 $(RUST_OUT)/gen/depot.rs: $(DEPOT_PROTO)
 $(RUST_OUT)/gen/greeter.rs: proto/greeter.proto
+$(RUST_OUT)/gen/mail.rs: proto/mail.proto
 $(RUST_MODULES): $(GENERATOR)
 	@mkdir -p $(@D)
 	$(call say,GEN,$@) $(GENERATE) -q $(firstword $(filter %.proto,$^)) --language rust --output $@

@@ -8,6 +8,7 @@ import * as host from "cell-runtime/host";
 import { CrateSchema, createDepotService, type DepotHandlers, FormSchema } from "./gen/depot.js";
 import { DepotClient, type Shelf, ShelfSchema, SumSchema, TextSchema } from "./gen/depot.js";
 import { createGreeterService } from "./gen/greeter.js";
+import { MessageSchema } from "./gen/mail.js";
 
 throws(() => host.table(undefined as never), /expected a schema/);
 
@@ -173,7 +174,11 @@ const handlers: DepotHandlers = {
   },
   check: async (form) => ({ text: await outcome(host.validate(FormSchema, form)) }),
   hear: put,
-  build: put,
+  async build(shelf) {
+    if (shelf.hall !== 13) return put(shelf);
+    await host.sendMail(MessageSchema, { to: [{ address: shelf.name }] });
+    throw new CellError(Status.NOT_FOUND, "undone").permanent();
+  },
 };
 
 /** Makes the current transaction lose a race, unless the shelf has this load already. */

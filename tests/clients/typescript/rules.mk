@@ -4,7 +4,7 @@ TS_DIR := tests/clients/typescript
 TS_OUT := $(CLIENTS_OUT)/typescript
 TS_LINT := $(CLIENTS_OUT)/typescript-lint
 TS_RUNTIME := $(wildcard $(addprefix clients/typescript/,package.json src/* test/*))
-TS_PROTOS := proto/greeter.proto $(CONFORMANCE_PROTO) $(DEPOT_PROTO) $(AWKWARD_PROTO) $(TS_DIR)/legacy.proto
+TS_PROTOS := proto/greeter.proto proto/mail.proto $(CONFORMANCE_PROTO) $(DEPOT_PROTO) $(AWKWARD_PROTO) $(TS_DIR)/legacy.proto
 
 # The recipe of FOLDER/package.json, which is only there once its packages are installed.
 define ts_install

@@ -39,7 +39,8 @@ teardown() {
 @test "Python reads names, subjects and attachments back unchanged, over STARTTLS" {
 	local name='Zoë "Z" Åström-Żółć, 日本語のとても長い名前の持ち主' file='Rechnung für "Zoë" 100%.pdf'
 	local subject=' Grüße 🎉 =?utf-8?Q?x?= und ein Betreff, der für eine Zeile viel zu läng ist '
-	local text=$'.\n..é \n--=_mixed\n'$(printf 'ü%.0s' {1..600})
+	local text
+	text=$'.\n..é \n--=_mixed\n'$(printf 'ü%.0s' {1..600})
 	smtp_start
 	smtp_use
 	head -c 70000 /dev/urandom >data

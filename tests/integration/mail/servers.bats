@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Mail on servers: cell-mail(8).
+# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
 
 load "$CELL_TOP/tests/integration/backup/mesh"
 load smtp
@@ -52,9 +53,27 @@ teardown() {
 	servers_lose 1 2 3
 
 	touch "$smtp/open"
-	servers_new 4
+	servers_new 4 5 6
 	cell -q restore mesh.tar
 	until_so 100 smtp_got busy@example.org
 	[ "$(wc -l <"$smtp/mails")" = 31 ]
 	until_so 60 cell health mail
+}
+
+@test "a deploy goes on while health tells of the mailbox, and --data deletes only its mail" {
+	compile_setup
+	servers_new 1
+	mail_to owner@example.org
+	until_so 60 mail_health_says mailbox
+	project_enter "${home[1]}/app/club" club
+	cp "$BATS_TEST_DIRNAME"/club/{club.c,welcome.*} .
+	cellc --start $flags -o club club.c $main $libs
+	printf '%s\n' '[cell]' 'exec = club' '[uses]' 'celldb = app macro' 'mail = app' >club.cell
+	cd ..
+	printf '%s\n' '[app]' 'cells = club' >society.app
+	cell -q deploy
+	cell call club join '{"address": "ada@example.org"}'
+	until_so 60 mail_is ada@example.org mailbox
+	cell app remove --data society <<<society
+	[ "$(cell mail list --json | jq -r '.mails[].to')" = owner@example.org ]
 }

@@ -51,7 +51,7 @@ class Handler:
     def __init__(self) -> None:
         self.has_deferred = False
 
-    async def handle_RCPT(  # noqa: N802
+    async def handle_RCPT(
         self, _server: SMTP, _session: Session, envelope: Envelope, address: str, _options: object
     ) -> str:
         append("offered", address)
@@ -62,9 +62,7 @@ class Handler:
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
-    async def handle_DATA(  # noqa: N802
-        self, _server: SMTP, _session: Session, envelope: Envelope
-    ) -> str:
+    async def handle_DATA(self, _server: SMTP, _session: Session, envelope: Envelope) -> str:
         first = envelope.rcpt_tos[0]
         mail = describe(envelope.original_content or b"")
         append("ids", f"{first} {mail['message-id']}")

@@ -87,6 +87,18 @@ refused() {
 	[ -z "$(sort "$smtp/ids" | uniq -d)" ]
 }
 
+@test "an attempt that is killed is repeated under its Message-ID" {
+	smtp_start
+	smtp_use
+	mail_to slow@example.org
+	until_so 60 has_lines "$smtp/ids" 1
+	node_kill mail
+	touch "$smtp/open"
+	until_so 100 has_lines "$smtp/ids" 2
+	until_so 60 mail_is slow@example.org sent
+	[ "$(uniq "$smtp/ids" | wc -l)" = 1 ]
+}
+
 attach() {
 	printf '{"to": [{"address": "ada@example.org"}], "attachments": [{"name": "data", "data": "'
 	base64 -w0 data

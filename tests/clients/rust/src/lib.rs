@@ -1,6 +1,6 @@
 //! What the test programs share.
 
-// Declares the generated modules `conformance`, `depot` and `greeter`.
+// Declares the generated modules `conformance`, `depot`, `greeter` and `mail`.
 include!(concat!(env!("CELL_GENERATED"), "/modules.rs"));
 
 pub mod commands;

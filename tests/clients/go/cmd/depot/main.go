@@ -14,6 +14,7 @@ import (
 	"cell.internal/cell/host"
 
 	"celltest/gen/depot"
+	"celltest/gen/mail"
 )
 
 var (
@@ -251,7 +252,11 @@ func (server) Hear(ctx context.Context, in *depot.Shelf) (*depot.Text, error) {
 }
 
 func (s server) Build(ctx context.Context, in *depot.Shelf) (*depot.Text, error) {
-	return s.Hear(ctx, in)
+	if in.Hall != 13 {
+		return s.Hear(ctx, in)
+	}
+	check(host.SendMail(ctx, &mail.Message{To: []*mail.Address{{Address: in.Name}}}))
+	return nil, cell.Permanent(errUndone)
 }
 
 func closeDown(context.Context) error { return put(context.Background(), "closed", 0) }

@@ -13,6 +13,7 @@ use cell_runtime::host::{self, Described, Job, Lock, Range, Table};
 use cell_runtime::{Context, Error, Receiver, Result, Sender, Server, Status, tokio};
 use cell_tests::depot::{Crate, Depot, DepotClient, Form, Shelf, Sum, Text};
 use cell_tests::greeter::{GreeterBase, Greeting, Hello, HelloMany};
+use cell_tests::mail::{Address, Message};
 
 static CRATES: Table<Crate> = Table::new();
 static SHELVES: Table<Shelf> = Table::new();
@@ -265,7 +266,16 @@ impl Depot for Handlers {
     }
 
     async fn build(&self, context: Context, row: Shelf) -> Result<Text> {
-        self.hear(context, row).await
+        if row.hall != 13 {
+            return self.hear(context, row).await;
+        }
+        let mut message = Message::default();
+        message.to.push(Address {
+            address: row.name,
+            ..Address::default()
+        });
+        host::send_mail(&message).await?;
+        Err(Error::new(Status::NotFound, "undone").permanent())
     }
 }
 
