@@ -126,20 +126,25 @@ static int change_user(struct cell_call *call, void *self, const struct auth_use
 	return err ?: account_answer(self, call, change, out);
 }
 
-static int user_send(struct cell_call *call, const struct user_row *user,
-		     struct auth_user_sink *out)
+/* Both cursors go by the bytes of the user's name, so one pass joins them. */
+static int users_send(struct cell_cursor *users, struct cell_cursor *profiles,
+		      struct auth_user_sink *out)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct auth_user shown = user_show(user);
-	struct profile_row profile;
-	int err = profile_get(call, user->name, &profile);
+	const struct profile_row *profile = cell_cursor_next(profiles);
+	const struct user_row *user;
+	int err = 0;
 
-	if (err)
-		return err;
-	shown.email = profile.email;
-	shown.display_name = profile.display_name;
-	err = auth_user_send(out, &shown);
-	cell_rewind(call, mark);
+	while (!err && (user = cell_cursor_next(users))) {
+		struct auth_user shown = user_show(user);
+
+		while (profile && strcmp(profile->user, user->name) < 0)
+			profile = cell_cursor_next(profiles);
+		if (profile && strcmp(profile->user, user->name) == 0) {
+			shown.email = profile->email;
+			shown.display_name = profile->display_name;
+		}
+		err = auth_user_send(out, &shown);
+	}
 	return err;
 }
 
@@ -147,8 +152,7 @@ static int list_users(struct cell_call *call, void *self, const struct auth_name
 		      struct auth_user_sink *out)
 {
 	struct user_row user = { 0 };
-	const struct user_row *row;
-	struct cell_cursor rows;
+	struct cell_cursor rows, profiles;
 	int err = caller_must_be_owner(self, call)
 			  ?: *in->name ? user_find(call, in->name, &user)
 				       : 0;
@@ -156,8 +160,10 @@ static int list_users(struct cell_call *call, void *self, const struct auth_name
 	if (err)
 		return err;
 	rows = rows_open(call, &user_table, 0, &user, !*in->name);
-	while (!err && (row = cell_cursor_next(&rows)))
-		err = user_send(call, row, out);
+	profiles = rows_open(call, &profile_table, 0,
+			     &(struct profile_row){ .user = user.name }, !*in->name);
+	err = users_send(&rows, &profiles, out);
+	err = cell_cursor_end(&profiles) ?: err;
 	return cell_cursor_end(&rows) ?: err;
 }
 

@@ -138,7 +138,7 @@ int users_session_check(struct cell_call *call, struct identity *who)
 int users_assume(struct cell_call *call, const char *name, struct identity *ret_who)
 {
 	struct user_row user;
-	int err = user_get(call, name, &user);
+	int err = user_find(call, name, &user);
 
 	if (!err && user.is_disabled)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,

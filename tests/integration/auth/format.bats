@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# What version 1 of the cell auth has stored: the user ada, her role, and her API key.
+# Tables that earlier versions of the cell auth have stored.
 
-load club
+load signup
 
 teardown() { node_stop; }
 
@@ -12,4 +12,17 @@ teardown() { node_stop; }
 	ticket=$(trade "$(<"$CELL_TOP/tests/formats/auth-1/key")")
 	[ "$(claim "$ticket" user)" = ada ]
 	[ "$(claim "$ticket" grants | xargs)" = 'admin articles:write' ]
+}
+
+@test "a stored address, URL and template make a link that logs in" {
+	node_start
+	cd "$BATS_TEST_TMPDIR"
+	gunzip <"$CELL_TOP/tests/formats/auth-signup-1/backup.gz" >backup
+	cell db -q restore backup
+	cell -q http add auth
+	# shellcheck disable=SC2034 # for signup.bash
+	url=$(cell http address) email=ada@example.org
+	cell auth signup on
+	[ "$(confirm "$(mailed login)") $(got user)" = '200 ada' ]
+	[[ $(cell mail show) == *'Subject: Welcome back'*https://shop.example.org/welcome* ]]
 }

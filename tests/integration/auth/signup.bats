@@ -149,6 +149,7 @@ setup() {
 	sign_up
 	cell auth grant "${email^^}" editor
 	[ "$(cell auth users "$email" --json | jq -r '.users[] | .name + .grants[0]')" = "${user}editor" ]
+	cell call --as "$email" auth get-settings
 	for verb in revoke passwd disable; do
 		token=$(mailed login)
 		cell auth $verb "$email" <<<another-one
@@ -162,6 +163,15 @@ setup() {
 	cell auth remove "$email"
 	sign_up
 	[ "$user" != "$removed" ]
+}
+
+@test "a long list of users has each one's own address" {
+	seq 3000 | sed 's/.*/{"name":"m&","hash":"","is_disabled":false,"created":"2026-01-01T00:00:00Z"}/' |
+		cell db put users
+	seq 2 2 4000 | sed 's/.*/{"user":"m&","email":"m&@a.test","display_name":""}/' |
+		cell db put auth_profiles
+	cell auth users >list
+	[ "$(awk '$1 "@a.test" == $NF' list | wc -l) $(grep -c @a.test list)" = '1500 1500' ]
 }
 
 @test "when it is closed, users reset their passwords, and nobody joins" {
