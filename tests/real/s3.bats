@@ -37,7 +37,14 @@ teardown() { node_stop; }
 
 contents() { rclone lsf :s3:shop/suite/contents | wc -l; }
 uploads() { rclone backend list-multipart-uploads :s3:shop | jq '.shop | length'; }
-peak_kib() { awk '$1 == "VmHWM:" { print $2 }' "/proc/$(node_pids "$1")/status"; }
+
+# peak_kib CELL: fails if the process is only its sandbox
+peak_kib() {
+	local pid
+	pid=$(node_pids "$1")
+	[ "$(cat "/proc/$pid/comm")" = "$1" ] || return
+	awk '$1 == "VmHWM:" { print $2 }' "/proc/$pid/status"
+}
 
 @test "the suite of blob passes, and rclone reads each object" {
 	refused 'no such bucket' cell blob s3 --secret s3 "$server/shpo"
@@ -47,9 +54,21 @@ peak_kib() { awk '$1 == "VmHWM:" { print $2 }' "/proc/$(node_pids "$1")/status";
 	album_run
 	suite_all
 	[ -z "$(files contents)" ]
-	diff <(rclone hashsum sha256 --download :s3:shop/suite | cut -d' ' -f1 | sort) \
+	diff <(rclone hashsum sha256 --download :s3:shop/suite/contents | cut -d' ' -f1 | sort) \
 		<(for bucket in photos films; do cell blob list album/$bucket --json; done | jq -r '.objects[].sha256' | sort)
 	cell health
+}
+
+@test "signed addresses carry an object through the door, whole and in ranges" {
+	load "$CELL_TOP/tests/integration/blob/links"
+	curl() { $NODE_IN curl "$@"; }
+	cell blob s3 --secret s3 "$server/shop/door"
+	links_start
+	seq 400000 >lines
+	[ "$(put lines lines)" = 201 ]
+	rclone cat :s3:shop/door/contents | cmp - lines
+	http_get "$(down lines)" -f | cmp - lines
+	http_get "$(down lines)" -f -r -9 | cmp - <(tail -c 9 lines)
 }
 
 @test "a large object takes under 32 MiB, and the parts of a killed put are aborted" {
@@ -57,10 +76,13 @@ peak_kib() { awk '$1 == "VmHWM:" { print $2 }' "/proc/$(node_pids "$1")/status";
 	album_run
 	stream() { openssl enc -aes-128-ctr -pbkdf2 -nosalt -k film </dev/zero 2>/dev/null | head -c "${LARGE:-2G}"; }
 	stream | cell blob put album/films large
-	cell blob get album/films large | cmp - <(stream)
-	rclone cat :s3:shop/large | cmp - <(stream)
-	echo "# peak KiB: blob $(peak_kib blob), egress $(peak_kib egress)" >&3
-	[ $(($(peak_kib blob) + $(peak_kib egress))) -lt 32768 ]
+	# This reader pauses for longer than one request to S3 may take.
+	cell blob get album/films large | { sleep 65; cmp - <(stream); }
+	rclone cat :s3:shop/large/contents | cmp - <(stream)
+	blob=$(peak_kib blob)
+	egress=$(peak_kib egress)
+	echo "# peak KiB: blob $blob, egress $egress" >&3
+	[ $((blob + egress)) -lt 32768 ]
 
 	exec {put}> >(cell blob put album/films killed 3>&-)
 	head -c 12M /dev/zero >&$put
