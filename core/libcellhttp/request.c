@@ -72,15 +72,6 @@ void request_detach(struct request *request)
 	cell_event_set(&request->can_write);
 }
 
-const char *exchange_header(const struct exchange *exchange, const char *name)
-{
-	for (size_t i = 0; i < exchange->n_headers; i++)
-		if (*exchange->headers[i].name == *name &&
-		    strcmp(exchange->headers[i].name, name) == 0)
-			return exchange->headers[i].value;
-	return NULL;
-}
-
 /* The query is left out, since it often holds secrets. 499 is nginx's "client has gone". */
 static void request_log(const struct request *request)
 {
