@@ -1,4 +1,5 @@
 """A proxy on loopback port 3128. Writes the target of each tunnel to `tunnels`."""
+
 import base64
 import select
 import socket

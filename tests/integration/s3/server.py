@@ -3,6 +3,7 @@
 Objects are files below `bucket`, and open uploads are folders below `uploads`. Each line
 "FAULT PATTERN" of the file `faults` spoils one request. The file `error` refuses all.
 """
+
 import hashlib
 import re
 import shutil
@@ -42,7 +43,7 @@ class Handler(BaseHTTPRequestHandler):
         for name, value in {"Content_Length": str(len(body)), **headers}.items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
-        self.wfile.write(body[:len(body) // 2] if self.fault == "cut" else body)
+        self.wfile.write(body[: len(body) // 2] if self.fault == "cut" else body)
 
     def xml(self, root: str, *texts: str) -> None:
         self.answer(tag(root, *texts).encode())
@@ -52,11 +53,22 @@ class Handler(BaseHTTPRequestHandler):
 
     def bucket(self, query: dict[str, str]) -> None:
         if "uploads" in query:
-            self.xml("ListMultipartUploadsResult", *(f.read_text() for f in Path("uploads").glob("*/xml")))
+            self.xml(
+                "ListMultipartUploadsResult",
+                *(f.read_text() for f in Path("uploads").glob("*/xml")),
+            )
             return
-        keys = sorted(str(f.relative_to("bucket")) for f in Path("bucket").rglob("*") if f.is_file())
-        keys = [k for k in keys if k.startswith(query["prefix"]) and k > query.get("continuation-token", "")]
-        more = tag("IsTruncated", "true") + tag("NextContinuationToken", keys[0]) if keys[1:] else ""
+        keys = sorted(
+            str(f.relative_to("bucket")) for f in Path("bucket").rglob("*") if f.is_file()
+        )
+        keys = [
+            k
+            for k in keys
+            if k.startswith(query["prefix"]) and k > query.get("continuation-token", "")
+        ]
+        more = (
+            tag("IsTruncated", "true") + tag("NextContinuationToken", keys[0]) if keys[1:] else ""
+        )
         self.xml("ListBucketResult", *(tag("Contents", tag("Key", k)) for k in keys[:1]), more)
 
     def upload(self, file: Path, query: dict[str, str], body: bytes) -> None:
@@ -93,8 +105,11 @@ class Handler(BaseHTTPRequestHandler):
         else:
             first, last = map(int, re.findall(r"\d+", self.headers["Range"]))
             data = file.read_bytes()
-            self.answer(data[first:last + 1], 206 if first < len(data) else 416,
-                        Content_Range=f"bytes {first}-{last}/{len(data)}")
+            self.answer(
+                data[first : last + 1],
+                206 if first < len(data) else 416,
+                Content_Range=f"bytes {first}-{last}/{len(data)}",
+            )
 
     def serve(self) -> None:
         url = urlsplit(self.path)
