@@ -13,9 +13,6 @@
 #define SAVE_MS  100
 #define RETRY_MS 1000
 
-#define readers_walk(it, group)                                                              \
-	list_walk(it, &(group)->broadcast.readers, struct reader, node)
-
 /* ---- the note with the positions: instances miss nothing while this cell restarts ---- */
 
 static char *note_name(char out[static NOTE_NAME_SIZE], const struct group *group)
@@ -47,8 +44,7 @@ static int positions_save(struct group *group, struct cell_call *call)
 	char name[NOTE_NAME_SIZE];
 	struct cell_bytes note;
 
-	readers_walk(reader, group)
-	{
+	list_walk(reader, &group->broadcast.readers, struct reader, node) {
 		const struct topics_readers_position position = { .instance =
 									  reader->instance,
 								  .partition =
@@ -138,8 +134,9 @@ static int instance_serve(struct group *group, const struct instance *instance,
 	const struct reader *reader;
 	int r = 0;
 
-	readers_walk(reader, group) if (reader->instance == instance->id &&
-					!reader->is_stopping) next.partition++;
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		if (reader->instance == instance->id && !reader->is_stopping)
+			next.partition++;
 	for (; r == 0 && next.partition < group->topic->partitions; next.partition++) {
 		next.next = position_find(stored, &next);
 		r = reader_start(&next);
@@ -156,8 +153,9 @@ static int readers_match(struct group *group, struct cell_call *call,
 
 	if (r < 0)
 		return r;
-	readers_walk(reader, group) if (!instances_have(&all, reader->instance))
-		reader_stop(reader);
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		if (!instances_have(&all, reader->instance))
+			reader_stop(reader);
 	if (all.n)
 		r = topic_refresh(group->self, call, group->topic);
 	if (r < 0)
@@ -172,7 +170,8 @@ static void readers_stop(struct group *group)
 {
 	struct reader *reader;
 
-	readers_walk(reader, group) reader_stop(reader);
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		reader_stop(reader);
 }
 
 /* ---- the supervisor ---- */
@@ -266,7 +265,9 @@ bool broadcast_is_starting(const struct group *group)
 	const struct broadcast *it = &group->broadcast;
 	const struct reader *reader;
 
-	readers_walk(reader, group) if (!reader->is_open) return true;
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		if (!reader->is_open)
+			return true;
 	return !it->is_running || it->n_reviewed != it->n_changes;
 }
 
@@ -283,8 +284,9 @@ int broadcast_lag(struct group *group, struct cell_call *call, uint64_t *ret_lag
 
 		if (r < 0)
 			return r;
-		readers_walk(reader, group) if (reader->partition == i && reader->is_open)
-			slowest = MIN(slowest, reader->next);
+		list_walk(reader, &group->broadcast.readers, struct reader, node)
+			if (reader->partition == i && reader->is_open)
+				slowest = MIN(slowest, reader->next);
 		unread.first = MAX(unread.first, slowest);
 		r = log_count(log, call, group->topic->name, i, unread, &n);
 		if (r < 0)
@@ -299,7 +301,9 @@ const struct cell_error *broadcast_obstacle(const struct group *group)
 {
 	const struct reader *reader;
 
-	readers_walk(reader, group) if (reader->trouble.code) return &reader->trouble;
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		if (reader->trouble.code)
+			return &reader->trouble;
 	return NULL;
 }
 
@@ -307,8 +311,7 @@ int broadcast_trouble(const struct group *group, struct cell_error *out)
 {
 	const struct reader *reader;
 
-	readers_walk(reader, group)
-	{
+	list_walk(reader, &group->broadcast.readers, struct reader, node) {
 		const struct cell_error *why = reader_trouble(reader);
 
 		if (why)
