@@ -362,7 +362,7 @@ help:
 	@sed -n 's/^#: \{0,1\}//p' Makefile
 
 #: make               build into build/ (programs in build/bin); leaves out a cell that lacks a library
-#: make kafka         install the libraries of that cell, and add it; also nats, postgres and others
+#: make kafka         install the libraries of that cell, and add it; also image, nats, postgres and others
 #: make everything    the same for all cells; fails if it cannot build one
 #: make test          the first tier of tests; T=word runs all whose path has the word
 #: make test-all      the second tier, and the unit tests and corpora under sanitizers

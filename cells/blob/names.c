@@ -16,6 +16,25 @@ struct answer {
 	struct blob_object_list list;
 };
 
+struct creation {
+	const struct rows *rows;
+	const struct blob_name_request *in;
+};
+
+static int create(struct cell_call *call, void *userdata)
+{
+	const struct creation *it = userdata;
+	struct blob_object old;
+	int err = cell_blob_rows_find(call, it->rows, it->in->key, &old);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_blob_rows_bind(call, it->rows, it->in->key, it->in->object);
+	/* The same content means that this request was repeated. */
+	if (!err && strcmp(old.content->id, it->in->object->content->id) != 0)
+		return cell_refuse(call, CELL_ALREADY_EXISTS, "the object exists already");
+	return err;
+}
+
 static int act(struct cell_call *call, const struct rows *rows,
 	       const struct blob_name_request *in, struct answer *answer)
 {
@@ -32,14 +51,18 @@ static int act(struct cell_call *call, const struct rows *rows,
 		return cell_blob_rows_mark(call, rows, ROW_PENDING, in->object->content);
 	case BLOB_ACTION_BIND: return cell_blob_rows_bind(call, rows, in->key, in->object);
 	case BLOB_ACTION_UNBIND: return cell_blob_rows_bind(call, rows, in->key, NULL);
+	case BLOB_ACTION_CREATE:
+		return cell_atomically(call, create,
+				       &(struct creation){ .rows = rows, .in = in });
 	default: return cell_refuse(call, CELL_UNIMPLEMENTED, "no action %d", in->action);
 	}
 }
 
 static int request_check(struct cell_call *call, const struct blob_name_request *in)
 {
-	const bool needs_content =
-		in->action == BLOB_ACTION_RESERVE || in->action == BLOB_ACTION_BIND;
+	const bool needs_content = in->action == BLOB_ACTION_RESERVE ||
+				   in->action == BLOB_ACTION_BIND ||
+				   in->action == BLOB_ACTION_CREATE;
 
 	if (!in->key || (needs_content && (!in->object || !in->object->content)))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,

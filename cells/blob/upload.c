@@ -173,7 +173,10 @@ int upload_finish(struct upload *upload, const char *sha256, struct blob_object 
 		return err;
 	err = upload->store->finish(upload->writer, upload->call, &upload->content);
 	if (!err && !upload->request.is_unnamed)
-		err = row_change(upload, BLOB_ACTION_BIND, &object);
+		err = row_change(upload,
+				 upload->request.only_new ? BLOB_ACTION_CREATE
+							  : BLOB_ACTION_BIND,
+				 &object);
 	if (err)
 		return err;
 	upload->blob->written_bytes += object.size_bytes;

@@ -116,6 +116,10 @@ int convert(const struct recipe *recipe, void *bytes, size_t len, int out,
 
 	if (r < 0)
 		return r;
+	/* Phones write this format. Its first box names it, behind four bytes of length. */
+	if (len >= 11 && memcmp((char *)bytes + 4, "ftyphei", 7) == 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "HEIC is not supported; save the photo as JPEG");
 	if (!has_loader(bytes, len))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the object is not a JPEG, PNG, WebP or GIF image");

@@ -7,7 +7,7 @@ usage() {
 	cat <<'TXT'
 usage: O=BUILD tests/bench/blob.sh [-h] [-n ROUNDS] [-t SECONDS] [SIZE...]
 
-Downloads one object of each SIZE (64K 1M 64M) with wrk, over 16 connections on loopback. Cell
+Downloads one object of each SIZE (4K 64K 1M 64M) with wrk, over 16 connections on loopback. Cell
 and nginx take turns. Prints the median MiB/s of each. The row "first" has the first download of
 a new object of the last SIZE, with curl.
 
@@ -32,7 +32,7 @@ while getopts hn:t: option; do
 	esac
 done
 shift $((OPTIND - 1))
-[ $# -gt 0 ] || set -- 64K 1M 64M
+[ $# -gt 0 ] || set -- 4K 64K 1M 64M
 
 CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
 CELL_BUILD=$(cd "$CELL_TOP" && realpath "${O:-build}")

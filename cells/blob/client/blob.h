@@ -37,6 +37,7 @@ struct cell_blob_url_options {
 	const char *type;
 	uint64_t max_bytes;
 	const char *sha256;
+	bool only_new;
 	const void *reserved[4];
 };
 

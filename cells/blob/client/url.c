@@ -25,6 +25,7 @@ static int sign(struct cell_call *call, const struct cell_blob_bucket *bucket,
 		permit.type = options->type;
 		permit.max_bytes = options->max_bytes;
 		permit.sha256 = options->sha256;
+		permit.only_new = options->only_new;
 	}
 	err = blob_web_sign(target.call, &request, &address);
 	if (!err)

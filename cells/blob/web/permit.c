@@ -32,8 +32,9 @@ static const char *permit_fault(const struct blob_permit *permit)
 {
 	if (permit->is_upload && (*permit->save_as || *permit->recipe))
 		return "save_as and variants are only for downloads";
-	if (!permit->is_upload && (*permit->type || *permit->sha256 || permit->max_bytes))
-		return "type, max_bytes and sha256 are only for uploads";
+	if (!permit->is_upload &&
+	    (*permit->type || *permit->sha256 || permit->max_bytes || permit->only_new))
+		return "type, max_bytes, sha256 and only_new are only for uploads";
 	if (strlen(permit->save_as) > SAVE_AS_MAX)
 		return "save_as may have at most 255 bytes";
 	if (*permit->sha256 && !is_sha256(permit->sha256))

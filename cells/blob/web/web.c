@@ -162,6 +162,7 @@ static int upload_admit(struct blob *blob, struct cell_call *call,
 			const struct blob_upload_part *first, struct blob_permit *permit,
 			struct upload **ret_upload)
 {
+	struct blob_object old;
 	int r = permit_for_upload(blob, call, first->url, permit);
 
 	if (r < 0)
@@ -172,9 +173,13 @@ static int upload_admit(struct blob *blob, struct cell_call *call,
 	if (!address_allows_type(permit->type, first->type))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the Content-Type must be %s",
 				   permit->type);
+	/* This spares the transfer. The commit checks again. */
+	if (permit->only_new && object_find(blob, call, permit->key, &old) == 0)
+		return cell_refuse(call, CELL_ALREADY_EXISTS, "the object exists already");
 	return upload_open(blob, call,
 			   &(struct blob_upload){ .key = permit->key,
 						  .type = first->type,
+						  .only_new = permit->only_new,
 						  .max_bytes = permit->max_bytes },
 			   ret_upload);
 }

@@ -15,6 +15,7 @@ static unsigned status_of(const struct exchange *exchange, int code)
 	switch (code) {
 	case CELL_PERMISSION_DENIED: return 403;
 	case CELL_NOT_FOUND: return 404;
+	case CELL_ALREADY_EXISTS: return 409;
 	case CELL_OUT_OF_RANGE: return 413;
 	case CELL_INVALID_ARGUMENT: return 422;
 	case CELL_DATA_LOSS: return 500;

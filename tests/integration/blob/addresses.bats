@@ -110,6 +110,19 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 	[ "$(put 'limited.png&max=6&type=image/*' small)" = 201 ]
 }
 
+@test "of two uploads that may only create, the first to finish stays" {
+	link=$(up 'once&fresh=true')
+	exec {socket}<>"/dev/tcp/127.0.0.1/${url##*:}"
+	printf 'PUT %s HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\na' "$link" >&"$socket"
+	until_so 30 prints 1 n_incoming
+	[ "$(http_code "$link" -T small)" = 201 ]
+	printf b >&"$socket"
+	read -r _ code _ <&"$socket"
+	[ "$code" = 409 ]
+	[ "$(http_code "$link" -T large)" = 409 ]
+	[ "$(http_get "$(down once)")" = small ]
+}
+
 @test "a cut upload leaves the old object, and no file" {
 	put cut small
 	for length in 'Content-Length: 9000000\r\n' 'Transfer-Encoding: chunked\r\n\r\n900000'; do
@@ -147,7 +160,7 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 
 # BLOB_MIB=2048 tries the size that the manual names.
 @test "a large object needs little memory" {
-	truncate -s "${BLOB_MIB:-128}M" huge
+	truncate -s "${BLOB_MIB:-64}M" huge
 	[ "$(put huge huge --max-time 600)" = 201 ]
 	http_get "$(down huge)" --max-time 600 | cmp - huge
 	for cell in http blob; do

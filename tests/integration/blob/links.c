@@ -16,6 +16,7 @@ struct [[cell::message]] request {
 	uint64_t max;
 	const char *sha256;
 	bool upload;
+	bool fresh;
 };
 
 struct [[cell::message]] link {
@@ -28,6 +29,7 @@ static int sign(struct cell_call *call, const struct request *in, struct link *o
 	const struct cell_blob_url_options options = { .expires_s = in->expires,
 						       .save_as = in->as,
 						       .type = in->type,
+						       .only_new = in->fresh,
 						       .max_bytes = in->max,
 						       .sha256 = in->sha256 };
 

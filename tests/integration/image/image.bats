@@ -73,15 +73,16 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 @test "other formats, damage and too many pixels are refused, each once" {
 	echo '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>' >drawing.png
 	: >empty
+	printf '\0\0\0\20ftypheic\0\0\0\0' >phone
 	for case in 'wide.tiff not a JPEG' 'drawing.png not a JPEG' 'empty is empty' \
-		'cut.jpg is damaged' 'huge.png 20000 x 20000 pixels'; do
+		'cut.jpg is damaged' 'huge.png 20000 x 20000 pixels' 'phone HEIC'; do
 		put "${case%% *}"
 		run -0 http_get "$(link thumb "${case%% *}")"
 		echo "$output"
 		[[ $output == *422*"${case#* }"* ]]
 	done
 	[ "$(http_code /thumbs/huge.png)" = 400 ]
-	[ "$(total refused)" = 5 ]
+	[ "$(total refused)" = 6 ]
 	cell health blob
 }
 
