@@ -59,7 +59,7 @@ analyzed() {
 	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed" || true
 }
 
-packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq'
+packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq vips'
 printf '#define CELL_VERSION "lint"\n' >"$temp/lint.h"
 # shellcheck disable=SC2086 # words
 flags="-D_GNU_SOURCE -include $temp/lint.h -Icore/include -I$O/gen $(pkg-config --cflags $packages)"
