@@ -82,16 +82,19 @@ static int style_plan(struct planner *p)
 		r = status_set(p, mark.statuses[i].key, mark.statuses[i].value);
 	if (r < 0)
 		return r;
-	return fields_walk(plan->method->out, time_read, p, p->arena, p->err)
-		       ?: fields_walk(plan->method->in, time_read, p, p->arena, p->err);
+	r = fields_walk(plan->method->out, time_read, p, p->arena, p->err);
+	if (r < 0)
+		return r;
+	return fields_walk(plan->method->in, time_read, p, p->arena, p->err);
 }
 
 static int privacy_plan(struct planner *p)
 {
 	struct rest_plan *plan = p->plan;
-	int r = fields_have_secret(plan->method->in, p->arena, p->err)
-			?: fields_have_secret(plan->method->out, p->arena, p->err);
+	int r = fields_have_secret(plan->method->in, p->arena, p->err);
 
+	if (r == 0)
+		r = fields_have_secret(plan->method->out, p->arena, p->err);
 	if (r < 0)
 		return r;
 	plan->has_secrets = r > 0 || p->route->is_of_auth;
