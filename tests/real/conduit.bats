@@ -97,7 +97,7 @@ judge_by_newman() {
 	url=$(mesh_on $second cell http address)
 	judge "$url" bob
 	# The token is of the other node.
-	[ "$(curl -sS -H "Authorization: $token" "$url/api/user" | jq -r .user.username)" = eve ]
+	[ "$(curl -sS -H "Authorization: Token $token" "$url/api/user" | jq -r .user.username)" = eve ]
 }
 
 @test "the collection and the example's own tests pass on PostgreSQL" {

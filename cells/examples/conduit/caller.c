@@ -6,7 +6,7 @@
 
 int64_t caller_id(struct cell_call *call)
 {
-	/* users.c makes the person's id the subject of each token. */
+	/* logins.c begins the subject of each token with the person's id. */
 	const char *subject = cell_issue_subject(call, "conduit");
 
 	if (!subject)

@@ -61,3 +61,9 @@ struct [[db::table]] comment {
 	[[db::default(now())]] int64_t created;
 	const char *body;
 };
+
+/* A person has logged in. A new password finds the logins to end here. */
+struct [[db::table]] login {
+	[[db::key, db::ref("person")]] int64_t person;
+	[[db::key]] int64_t began;
+};

@@ -5,11 +5,10 @@
 #include "caller.h"
 #include "checks.h"
 #include "conduit.h"
+#include "logins.h"
 #include "tables.h"
 
 #include <cell/issue.h>
-
-#define TOKEN_LIFE_S (24 * 60 * 60)
 
 struct [[cell::message]] signup {
 	[[validate::characters(0, 40)]] const char *username;
@@ -51,31 +50,17 @@ struct [[cell::message]] user {
 	[[cell::secret]] const char *token;
 };
 
-/* Make the reply for PERSON, with a new token. */
-static int user_make(struct cell_call *call, const struct person *person,
-		     struct user *ret_user)
+/* The reply for PERSON, still without its token. */
+static struct user user_of(const struct person *person)
 {
-	/* The token names the person by id, since the name can change. */
-	const char *subject = cell_arena_printf(cell_arena(call), "%" PRId64, person->id);
-	const char *token;
-	int err;
-
-	if (!subject)
-		return -ENOMEM;
-	err = cell_issue_token(call, subject, NULL, TOKEN_LIFE_S, &token);
-	if (err)
-		return err;
-
-	*ret_user = (struct user){
+	return (struct user){
 		.username = person->username,
 		.email = person->email,
 		.has_bio = person->bio[0] != '\0',
 		.bio = person->bio,
 		.has_image = person->image[0] != '\0',
 		.image = person->image,
-		.token = token,
 	};
-	return 0;
 }
 
 /* Web clients never see the text of a table's error. So say which unique value is taken. */
@@ -131,7 +116,8 @@ static int sign_up(struct cell_call *call, const struct signup *in, struct user 
 		return refuse_duplicate(call);
 	if (err)
 		return err;
-	return user_make(call, &person, out);
+	*out = user_of(&person);
+	return logins_add(call, person.id, &out->token);
 }
 
 /* Get a token for an email address and its password. */
@@ -160,7 +146,8 @@ static int log_in(struct cell_call *call, const struct credentials *in, struct u
 		return cell_refuse_field(call, err, "credentials", "invalid");
 	if (err)
 		return err;
-	return user_make(call, &person, out);
+	*out = user_of(&person);
+	return logins_add(call, person.id, &out->token);
 }
 
 /* Get the user who calls. */
@@ -173,7 +160,8 @@ static int get_user(struct cell_call *call, struct user *out)
 	err = person_get(call, caller_id(call), &person);
 	if (err)
 		return err;
-	return user_make(call, &person, out);
+	*out = user_of(&person);
+	return logins_continue(call, &out->token);
 }
 
 /* Change PERSON in memory only. */
@@ -193,7 +181,7 @@ static int settings_apply(struct cell_call *call, const struct settings *setting
 	return 0;
 }
 
-/* Change the caller's settings. A new password ends all earlier tokens. */
+/* Change the caller's settings. A new password ends the other logins. */
 [[cell::handler, auth::protected, validate::checked, http::put("/user", envelope = "user")]]
 static int update_user(struct cell_call *call, const struct settings *in, struct user *out)
 {
@@ -217,9 +205,10 @@ static int update_user(struct cell_call *call, const struct settings *in, struct
 		return err;
 
 	if (in->password_sent) {
-		err = cell_issue_revoke(call, cell_issue_subject(call, "conduit"));
+		err = logins_end_others(call);
 		if (err)
 			return err;
 	}
-	return user_make(call, &person, out);
+	*out = user_of(&person);
+	return logins_continue(call, &out->token);
 }

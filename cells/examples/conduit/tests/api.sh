@@ -122,15 +122,18 @@ api 200 '' GET /tags && has '["math"]'
 echo 'open sesame' | cell -q auth add 1
 api 404 "$(cell -q auth key 1)" GET /user
 
-# A new password ends the old tokens.
+# A new password ends the other logins.
+log_in 200 ada@example.org 'open sesame' && other=$(value token)
+api 200 "$other" GET /user && other=$(value token)
 api 200 "$ada" PUT /user '{"user": {"password": "close sesame"}}'
 api 200 "$(value token)" GET /user
 log_in 401 ada@example.org 'open sesame'
 log_in 200 ada@example.org 'close sesame'
 tries=0
-until (api 401 "$ada" GET /user) 2>/dev/null; do
+until (api 401 "$other" GET /user) 2>/dev/null; do
 	[ $((tries += 1)) -lt 100 ] || fail 'the old token is still good'
 	sleep 0.1
 done
+api 200 "$ada" GET /user
 api 200 "$bob" GET /user
 echo 'ok: api'
