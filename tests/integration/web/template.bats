@@ -24,6 +24,6 @@ teardown() { node_stop; }
 	sed -i '/image::variant/d; s/thumb_url/photos_url/' photos.c
 	cell build
 	touch -d '1 minute' web/Chat.tsx
-	run -0 cell deploy .
+	run -0 cell registry bundle .
 	[[ $output == *'web/Chat.tsx has changed since my-album was last built'* ]]
 }
