@@ -33,8 +33,7 @@ struct content_store {
 	/* Free WRITER, and drop its bytes unless it has finished. CALL may be cancelled. */
 	void (*close)(void *writer, struct cell_call *call);
 
-	/* The range is inside CONTENT, and not empty. CELL_DATA_LOSS: it is lost or damaged.
-	 */
+	/* The range is inside CONTENT, and not empty. CELL_DATA_LOSS. */
 	int (*read)(struct blob *blob, struct cell_call *call,
 		    const struct blob_content *content, uint64_t offset, uint64_t length,
 		    struct content_sink sink);

@@ -210,8 +210,7 @@ int copy_make(struct blob *blob, struct cell_call *call, const struct blob_conte
 
 	if (strcmp(node, blob->node) == 0)
 		return copy_fetch(blob, call, content, NULL);
-	/* The greeting finds a hung node early. It also tells the node where the names are.
-	 */
+	/* The greeting finds a hung node early, and tells it where the names are. */
 	err = peer_greet(blob, call, node, false);
 	if (err)
 		return err;

@@ -47,8 +47,7 @@ int disk_verify_one(struct blob *blob, struct cell_call *call, const char *id);
 /* Read all files, to find the damaged ones. */
 int disk_verify(struct blob *blob, struct cell_call *call);
 
-/* ---- disk_write.c: as in struct content_store. A full disk is CELL_RESOURCE_EXHAUSTED. ----
- */
+/* ---- disk_write.c: as a content store. A full disk is CELL_RESOURCE_EXHAUSTED. ---- */
 
 struct disk_writer {
 	struct blob *blob;

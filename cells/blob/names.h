@@ -1,5 +1,4 @@
-/* The cell's use of the programs' tables. The functions wait, and results live in the call.
- */
+/* The cell's use of the programs' tables. These wait; results live in the call. */
 #pragma once
 
 #include "program.h"

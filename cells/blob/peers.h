@@ -1,5 +1,4 @@
-/* The other nodes that keep copies: the servers, and the members in `replicas` of node.conf.
- */
+/* The other nodes that keep copies: the servers, and `replicas` of node.conf. */
 #pragma once
 
 #include "state.h"
@@ -27,8 +26,7 @@ int peers_greet(struct blob *blob, struct cell_call *call, struct peers *ret_pee
 int peer_greet(struct blob *blob, struct cell_call *call, const char *node,
 	       bool may_lack_copies);
 
-/* CELL_FAILED_PRECONDITION if the mesh has servers, and this node shares no copies with them.
- */
+/* CELL_FAILED_PRECONDITION if the mesh has servers, and this node has no peer. */
 int membership_check(const struct blob *blob, struct cell_call *call);
 
 /* 0 if the caller of the handler CALL is a peer. */

@@ -48,8 +48,7 @@ static int presence_ask(struct repairer *it, struct cell_call *call, const struc
 	return err;
 }
 
-/* Ask the nodes that LACK the content, until it has enough copies. Returns how many it has.
- */
+/* Ask the nodes that LACK the content, until it has enough copies. Returns their count. */
 static size_t copies_add(struct repairer *it, struct cell_call *call,
 			 const struct blob_content *content, struct peers *lack)
 {

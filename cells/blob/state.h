@@ -17,8 +17,7 @@ struct blob {
 	const char *state, *node;
 	bool has_gateway;
 
-	/* The list only grows. So an index stays good across a wait, but a pointer does not.
-	 */
+	/* The list only grows. An index outlasts a wait, but a pointer does not. */
 	struct blob_program *programs;
 	size_t n_programs;
 	struct cell_arena arena;

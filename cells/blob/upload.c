@@ -1,5 +1,4 @@
-/* The path of a put: bytes to the store, a pending row, the second copy, and then the name.
- */
+/* The path of a put: bytes to the store, a pending row, the second copy, the name. */
 #include "digest.h"
 #include "names.h"
 #include "object.h"

@@ -1,5 +1,4 @@
-/* The rules for names and types. A name is safe as a relative path, and a type in a header.
- */
+/* Names and types. A name is safe as a relative path, and a type in a header. */
 #include "rows.h"
 
 #include <string.h>

@@ -129,7 +129,7 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	cell blob repair --verify
 	has_whole 2
 
-	rm -r "$(mesh_on 2 state)"/*
+	find "$(mesh_on 2 state)" -mindepth 1 -delete
 	mesh_on 2 node_kill blob
 	until_so 60 has_whole 2
 	[[ $(objects_check) != *copy* ]]
