@@ -36,6 +36,7 @@ released_build() (
 	compile_setup
 	flags+=' -DRELEASED'
 	shop_build
+	sed -i '/^blob =/d; /^mail =/d' "$work"/v[12]/front/front.cell
 	printf '\n[serves]\nremote = */*\n' | tee -a "$work"/v[12]/front/front.cell >/dev/null
 	printf '\n[serves]\nremote = */jobs\n' | tee -a "$work"/v[12]/billing/billing.cell >/dev/null
 )
@@ -165,9 +166,15 @@ changed_by() {
 	shop_change $((3 - version)) "${words[@]:2}"
 }
 
-step_application() { changed_by 11; }
+# Only the new programs have files and mail.
+step_application() {
+	cell mail server --mailbox
+	changed_by 11
+	receipts_after=$(until_so 5 grep . "$work/next")
+}
 
 step_application_undo() {
+	receipts_after=
 	changed_by 12
 	[ "$(cell app list --json | jq '.apps | length')" = 0 ]
 }

@@ -79,7 +79,14 @@ orders_end() {
 	visitor=
 }
 orders_count() { wc -l <"$work/acknowledged"; }
-orders_pass() { until_so 60 has_lines "$work/acknowledged" $(($(orders_count) + 10)); }
+has_receipt_after() { sed -n "$(($1 + 1)),\$p" "$work/acknowledged" | grep -q '0$'; }
+# orders_pass: ten more are acknowledged, and one with a receipt
+orders_pass() {
+	local n
+	n=$(orders_count)
+	until_so 60 has_lines "$work/acknowledged" $((n + 10))
+	until_so 60 has_receipt_after "$n"
+}
 
 # catalog_change: give product 1 and page 1 a new $word, at one door
 catalog_change() {
@@ -111,6 +118,26 @@ orders_are_billed_once() {
 	same 'acknowledged orders that are lost' '' "$(grep -vxFf <(echo "$ids") "$work/acknowledged")" || return
 	same 'invoices' "${ids//$'\n'/,1$'\n'},1" "$(sql billing 'SELECT id, times FROM invoice ORDER BY id')" || return
 	same 'tasks' "${ids//$'\n'/,1$'\n'},1" "$(sql front 'SELECT id, times FROM confirmation ORDER BY id')"
+}
+
+# receipts_list [AFTER]: the names in the bucket
+receipts_list() {
+	local page next
+	page=$(cell blob list front/receipts --after "${1:-}" --json) || return
+	jq -r '.objects[].name' <<<"$page"
+	next=$(jq -r .next <<<"$page")
+	[ -z "$next" ] || receipts_list "$next"
+}
+
+# One door signs the addresses, and another serves them. Orders up to $receipts_after have none.
+receipts_are_filed_and_mailed_once() {
+	local ids is_due="\$1 > $receipts_after"
+	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
+	[ -n "$ids" ] || return
+	same 'mails' "$ids" "$(cell mail list --limit 5000 --json | jq -r '.mails[].subject' | awk "$is_due" | sort -n)" || return
+	same 'names of files' "$ids" "$(receipts_list | awk "$is_due" | sort -n)" || return
+	same 'files' "$ids" "$(visit "${live[0]}" "/receipts/{${ids//$'\n'/,}}" |
+		jq -r "\"url = ${door[live[2]]}\" + .text" | curl -sSf --noproxy '*' --max-time 10 -w '\n' -K -)"
 }
 
 projections_equal_events() {
@@ -149,7 +176,7 @@ only_current_schedule_fires() {
 nothing_is_listed() {
 	local i verb listed
 	for i in "${live[@]}"; do
-		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search 'http routes'; do
+		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail 'http routes'; do
 			# shellcheck disable=SC2086 # words
 			listed=$(mesh_on "$i" cell $verb --json) || return
 			same "cell $verb on server $i" '' "$(grep -oE '"(shop|front|billing|orders)\b[^"]*"' <<<"$listed")" || return
@@ -181,6 +208,7 @@ shop_check() {
 	orders_end
 	catalog_change
 	settles 60 orders_are_billed_once
+	[ -z "${receipts_after:-}" ] || settles 60 receipts_are_filed_and_mailed_once
 	settles 60 projections_equal_events
 	settles 30 doors_agree
 	orders_begin

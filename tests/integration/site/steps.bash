@@ -1,5 +1,5 @@
 # What the owners of the shop do, and what happens to them. A function step_NAME is one step.
-# shellcheck disable=SC2154 # the helpers set $home and $name
+# shellcheck disable=SC2154,SC2034 # the helpers share variables
 
 load "$CELL_TOP/tests/integration/site/shop"
 load "$CELL_TOP/tests/lib/disks"
@@ -38,7 +38,9 @@ site_open() {
 	site_new
 	motto=motto0
 	cell secret set motto --cell front <<<$motto
+	cell mail server --mailbox
 	shop_change 1 deploy
+	receipts_after=0
 	visitors_begin
 }
 

@@ -7,6 +7,8 @@
 #include <cell/issue.h>
 #include <cell/jobs.h>
 #include <cell/search.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 [[cell::service("front")]];
 [[secret::value(motto = "motto")]];
@@ -15,6 +17,43 @@
 #define page_size(call) (VERSION * 100)
 #else
 [[cell::config(page_size = 20)]];
+#endif
+
+/* ---- Receipts: a file and a mail, in the transaction of every tenth order ---- */
+
+struct [[cell::message]] number { uint64_t id; };
+struct [[cell::message]] words { const char *text; };
+
+#ifdef RELEASED
+#define receipt_make(call, id) 0
+#else
+[[blob::bucket("receipts", max = "1K")]];
+struct [[cell::message, mail::template("thanks.txt")]] thanks { uint64_t id; };
+
+static int receipt_make(struct cell_call *call, uint64_t id)
+{
+	char name[24];
+	int len = snprintf(name, sizeof name, "%" PRIu64, id);
+	int err;
+
+	if (id % 10)
+		return 0;
+	err = receipts_put(call, name, name, (size_t)len, "text/plain");
+	if (err)
+		return err;
+	err = thanks_send(call, "ada@example.org", &(struct thanks){ .id = id });
+	if (err)
+		return err;
+	if (id % 40 == 0)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "this order is rolled back");
+	return 0;
+}
+
+[[cell::handler, http::get("/receipts/{text}", public = true)]]
+static int receipt_address(struct cell_call *call, const struct words *in, struct words *out)
+{
+	return receipts_url(call, in->text, NULL, &out->text);
+}
 #endif
 
 /* ---- Orders: raft and sharded tables, a topic, events and a task in one transaction ---- */
@@ -32,7 +71,6 @@ struct [[db::table(replicate = "sharded", key = id)]] customer {
 	int64_t cents;
 };
 
-struct [[cell::message]] number { uint64_t id; };
 struct [[cell::message, stream::topic("orders", key = customer)]] placed { uint64_t id, customer; };
 
 struct [[events::aggregate(snapshot = 20)]] account { int64_t cents; };
@@ -112,6 +150,9 @@ static int order(struct cell_call *call, const struct number *in)
 	err = confirm_later(call, in, NULL);
 	if (err)
 		return err;
+	err = receipt_make(call, in->id);
+	if (err)
+		return err;
 	return placed_publish(call, &(struct placed){ .id = in->id, .customer = purchase.customer });
 }
 
@@ -134,8 +175,6 @@ struct [[cell::message, db::table(replicate = "raft"), search::index(language = 
 	[[db::key]] uint64_t id;
 	[[search::text]] const char *name;
 };
-
-struct [[cell::message]] words { const char *text; };
 
 [[cell::handler, http::put("/products/{id}", public = true)]]
 static int stock(struct cell_call *call, const struct product *in)
