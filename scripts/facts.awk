@@ -17,7 +17,7 @@ function define_all() {
 	define("cell", "roles", "some",
 	       "front-door ticket-issuer deliverer collector table-keeper no-ticket application")
 	define("cell", "reserved", "some", "name namespace grants")
-	define("cell", "plain-state", "text")
+	define("cell", "plain-state tables", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
 	define("macros", "delivered messages readers senders table-names", "text")

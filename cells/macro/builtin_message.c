@@ -36,15 +36,21 @@ static struct gen_message *own_message(struct job *job, struct reading *reading,
 	return m;
 }
 
-/* Whether another attribute makes a NAME_send() of its own. */
+/*
+ * Whether another attribute makes a NAME_send() of its own. A user's older macro may have the
+ * same name, but takes no file.
+ */
 static bool has_sender(const struct cell_macro_work *work)
 {
-	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct macro_type *type =
+		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
 
-	for (size_t i = 0; i < request->n_attributes; i++)
-		if (facts_have(facts_shipped(request->attributes[i].ns), "macros", "senders",
-			       request->attributes[i].name))
-			return true;
+	for (size_t i = 0; type && i < type->n_attributes; i++) {
+		const struct macro_attribute *it = &type->attributes[i];
+
+		if (facts_have(facts_shipped(it->ns), "macros", "senders", it->name))
+			return it->n_values && it->values[0].kind == MACRO_VALUE_KIND_FILE;
+	}
 	return false;
 }
 

@@ -553,7 +553,8 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 		alter.after.is_shared = schema->told->shared;
 		alter.before = catalog_by_name(engine->view.catalog, alter.after.is_shared,
 					       alter.after.store, alter.after.name);
-		if (catalog_may_use(peer, alter.after.store, alter.after.is_shared) ||
+		if (catalog_may_use(peer, alter.after.store, alter.after.name,
+				    alter.after.is_shared) ||
 		    alter.is_compiling)
 			r = marks_check(&alter, peer, err) ?: alter_with(&alter, peer, err);
 		else

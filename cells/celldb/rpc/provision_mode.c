@@ -94,8 +94,9 @@ static bool may_declare(const struct provisioning *p, const struct table_table *
 {
 	const struct catalog_peer peer = request_peer(p->call);
 
-	return declaration && (p->is_compiling || catalog_may_use(&peer, declaration->store,
-								  declaration->shared));
+	return declaration &&
+	       (p->is_compiling || catalog_may_use(&peer, declaration->store,
+						   declaration->name, declaration->shared));
 }
 
 static const char *const declarations[TABLE_MODES] = {

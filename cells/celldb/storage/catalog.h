@@ -120,8 +120,9 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 		 const struct table_table_ref *ref, const struct catalog_peer *peer,
 		 const struct catalog_version **ret, struct cell_error *err);
 
-/* Whether PEER may use a table of STORE. */
-bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is_shared);
+/* Whether PEER may use the table NAME of STORE. */
+bool catalog_may_use(const struct catalog_peer *peer, const char *store, const char *name,
+		     bool is_shared);
 /* The same, or TABLE has a grant for it. catalog_find() asks no more than this. */
 bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table);
 /* 0 if PEER, which may read TABLE, may write it too. Else CELL_PERMISSION_DENIED. */

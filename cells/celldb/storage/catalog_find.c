@@ -4,6 +4,7 @@
 #include "mark.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/grant.h>
@@ -80,9 +81,15 @@ static int version_read(struct catalog_version *version, struct cell_store_txn *
 	return r;
 }
 
-bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is_shared)
+bool catalog_may_use(const struct catalog_peer *peer, const char *store, const char *name,
+		     bool is_shared)
 {
-	return is_shared || peer->is_owner || strcmp(peer->cell, store) == 0;
+	if (is_shared || peer->is_owner)
+		return true;
+	if (strcmp(peer->cell, store) != 0)
+		return false;
+	/* A user's cell has the same store as the shipped cell of its name. */
+	return !peer->has_no_grants || !facts_have(facts_shipped(store), "cell", "tables", name);
 }
 
 static enum grant grant_of_peer(const struct catalog_peer *peer,
@@ -93,14 +100,14 @@ static enum grant grant_of_peer(const struct catalog_peer *peer,
 
 bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table)
 {
-	return catalog_may_use(peer, table->store, table->is_shared) ||
+	return catalog_may_use(peer, table->store, table->name, table->is_shared) ||
 	       grant_of_peer(peer, table) != GRANT_NONE;
 }
 
 int catalog_check_write(const struct catalog_peer *peer, const struct catalog_table *table,
 			struct cell_error *err)
 {
-	if (catalog_may_use(peer, table->store, table->is_shared) ||
+	if (catalog_may_use(peer, table->store, table->name, table->is_shared) ||
 	    grant_of_peer(peer, table) == GRANT_WRITE)
 		return 0;
 	return cell_fail(err, CELL_PERMISSION_DENIED, GRANT_ONLY_READ_TEXT, peer->cell,
