@@ -5,6 +5,7 @@
 
 #include <cell/internal/build_stamp.h>
 #include <cell/internal/path.h>
+#include <cell/internal/url.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -53,6 +54,40 @@ static const char *stale_step_source(const char *folder)
 	return NULL;
 }
 
+/* The files that attributes name have a line in a LOCK; see cell-lock(5). */
+static const char *stale_in_lock(const char *folder, const char *lock, time_t built_s)
+{
+	const char *const start = "\nstate cellc:file:";
+	char *text;
+	size_t len;
+
+	if (path_read(lock, LIST_MAX_BYTES, memory_arena(), &text, &len, NULL) < 0)
+		return NULL;
+	while (text && (text = strstr(text, start))) {
+		char *name;
+
+		text += strlen(start);
+		name = strsep(&text, " ");
+		if (url_unescape(name) == 0 &&
+		    modified_s(string_concat(folder, "/", name)) > built_s + SLACK_S)
+			return name;
+	}
+	return NULL;
+}
+
+static const char *stale_file_argument(const char *folder, time_t built_s)
+{
+	const char *locks = string_concat(folder, "/.cell/"), *found = NULL;
+	const char **names;
+	size_t n;
+
+	if (folder_list(locks, "*.schema.lock", memory_arena(), &names, &n, NULL) < 0)
+		return NULL;
+	for (size_t i = 0; i < n && !found; i++)
+		found = stale_in_lock(folder, string_concat(locks, names[i]), built_s);
+	return found;
+}
+
 const char *stale_source(const char *folder, const char *program)
 {
 	struct search search = { .built_s = modified_s(program) };
@@ -74,5 +109,7 @@ const char *stale_source(const char *folder, const char *program)
 		else if (stat(path, &status) == 0)
 			(void)file_check(&search, path, &status);
 	}
-	return search.found ? search.found + strlen(folder) + 1 : stale_step_source(folder);
+	if (search.found)
+		return search.found + strlen(folder) + 1;
+	return stale_file_argument(folder, search.built_s) ?: stale_step_source(folder);
 }

@@ -219,7 +219,7 @@ static const char *take(struct parser *p)
 	p->rest = end ? end + 1 : NULL;
 	if (strcmp(word, "%") == 0)
 		return "";
-	if (!*word || writer_unquote(word) < 0)
+	if (!*word || url_unescape(word) < 0)
 		p->is_wrong = true;
 	return word;
 }

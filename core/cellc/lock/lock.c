@@ -237,7 +237,7 @@ void lock_drop_uses(struct lock *lock,
 								    strcspn(text + 4, " ")))
 					  : NULL;
 
-		if (!file || writer_unquote(file) < 0 || !is_gone(userdata, file, NULL))
+		if (!file || url_unescape(file) < 0 || !is_gone(userdata, file, NULL))
 			left[n++] = lock->others[i];
 	}
 	lock->others = left;

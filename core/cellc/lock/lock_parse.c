@@ -89,7 +89,7 @@ static int word_text(struct lock_parser *p, char **at, const char *what, const c
 
 	if (!word || !*word)
 		return lock_wrong(p, "%s is missing", what);
-	if (writer_unquote(word) < 0)
+	if (url_unescape(word) < 0)
 		return lock_wrong(p, "%s has a wrong %%XX", what);
 	*ret = word;
 	return 0;
@@ -172,7 +172,7 @@ static int parse_strings(struct lock_parser *p, char *text, char separator,
 	size_t n = 0;
 
 	for (char *item; (item = list_take(&text, separator));) {
-		if (!*item || writer_unquote(item) < 0)
+		if (!*item || url_unescape(item) < 0)
 			return lock_wrong(p, "wrong list");
 		*must_add(p->arena, list, n) = item;
 	}
@@ -227,7 +227,7 @@ static int parse_argument(struct lock_parser *p, char *text, struct macro_argume
 	if (value < 0)
 		return lock_wrong(p, "argument '%.40s': unknown kind '%.20s'", text, kind);
 	ret->kind = (enum macro_value_kind)value;
-	if (writer_unquote(text) < 0 || (fallback && writer_unquote(fallback) < 0))
+	if (url_unescape(text) < 0 || (fallback && url_unescape(fallback) < 0))
 		return lock_wrong(p, "wrong %%XX in an argument");
 	ret->name = text;
 	if (fallback)
@@ -322,7 +322,7 @@ static int parse_kept(struct lock_parser *p, char *rest)
 		return lock_wrong(p, "wanted KEY = VALUE");
 	*value = 0;
 	value += 3;
-	if (writer_unquote(rest) < 0 || writer_unquote(value) < 0)
+	if (url_unescape(rest) < 0 || url_unescape(value) < 0)
 		return lock_wrong(p, "wrong %%XX");
 	kept->key = rest;
 	kept->value = value;

@@ -141,7 +141,7 @@ const char *pack_get(const struct pack *pack, const char *path, struct cell_aren
 		size_t len = line.len > TAG_DIGITS ? line.len - TAG_DIGITS - 1 : 0;
 
 		*(char *)mempcpy(out, line.text + line.len - len, len) = 0;
-		if (len && line.text[TAG_DIGITS] == '%' && writer_unquote(out) < 0)
+		if (len && line.text[TAG_DIGITS] == '%' && url_unescape(out) < 0)
 			return NULL;
 		out = stpcpy(strchr(out, 0), "\n");
 	}

@@ -71,25 +71,6 @@ void writer_quote(struct strbuf *writer, const char *text, const char *stop)
 	}
 }
 
-int writer_unquote(char *word)
-{
-	char *out = word;
-
-	for (const char *c = word; *c; c++) {
-		if (*c != '%') {
-			*out++ = *c;
-			continue;
-		}
-		if (hex_digit(c[1]) < 0 || hex_digit(c[2]) < 0 ||
-		    hex_digit(c[1]) * 16 + hex_digit(c[2]) == 0)
-			return -EINVAL;
-		*out++ = (char)(hex_digit(c[1]) * 16 + hex_digit(c[2]));
-		c += 2;
-	}
-	*out = 0;
-	return 0;
-}
-
 const char *hex_of(struct cell_arena *arena, const uint8_t *bytes, size_t n)
 {
 	char *text = must(cell_arena_alloc(arena, n * 2 + 1));

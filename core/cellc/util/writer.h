@@ -6,6 +6,7 @@
 #include <cell/arena.h>
 #include <cell/internal/array.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/url.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,10 +16,9 @@ struct strbuf writer_new(struct cell_arena *arena);
 
 /*
  * TEXT as one word: blanks, control characters, '%' and those of STOP become %XX. Decoding
- * is writer_unquote(): in place, -EINVAL for a '%' without two digits, or %00.
+ * is url_unescape().
  */
 void writer_quote(struct strbuf *writer, const char *text, const char *stop);
-int writer_unquote(char *word);
 
 /* POINTER, which is not NULL. */
 void *must(void *pointer);

@@ -175,6 +175,18 @@ waits_beside_ready() {
 	[[ $output != *warning* ]]
 }
 
+@test "a program that lacks a change of its template is packed only with a warning" {
+	compile_by_make
+	printf '\xef\xbb\xbfSubject: Hello\r\n' | iconv -f UTF-8 -t UTF-16 >'my mail.txt'
+	echo 'struct [[cell::message, mail::template("my mail.txt")]] hello { bool is_new; };' >>shop.c
+	cell -q build --fix -- -s
+	run -0 cell registry bundle .
+	[[ $output != *warning* ]]
+	touch -d '1 minute' 'my mail.txt'
+	run -0 cell registry bundle .
+	[[ $output == *'warning: my mail.txt has changed since shop was last built'* ]]
+}
+
 @test "the first table needs no more than its attributes" {
 	compile_by_make
 	cat >>shop.c <<-'C'
