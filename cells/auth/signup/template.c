@@ -111,11 +111,21 @@ static const char *fill(struct cell_arena *arena, const char *text, char end,
 	return strbuf_text(&out);
 }
 
+/* The first line may have the label that mail::template asks for. */
+static const char *subject_of(const char *mail)
+{
+	const char *label = "Subject:";
+
+	if (strncasecmp(mail, label, strlen(label)) == 0)
+		mail += strlen(label);
+	return mail + strspn(mail, " ");
+}
+
 bool template_fill_mail(struct cell_arena *arena, const char *mail,
 			const char *const values[VALUES], const char **ret_subject,
 			const char **ret_body)
 {
-	const char *subject = fill(arena, mail, '\n', values);
+	const char *subject = fill(arena, subject_of(mail), '\n', values);
 	const char *body = fill(arena, body_of(mail), '\0', values);
 
 	if (!subject || !body)

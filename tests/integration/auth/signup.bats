@@ -184,10 +184,10 @@ setup() {
 }
 
 @test "templates replace pages and mails, however they were saved" {
-	printf 'Grüße\r\n\r\n{{link}}\r\n' | iconv -f UTF-8 -t UTF-16 | cell auth set-template link.txt
+	printf 'Subject: Grüße\r\n\r\n{{link}}\r\n' | iconv -f UTF-8 -t UTF-16 | cell auth set-template link.txt
 	cell auth templates layout.html | sed 's/<main>/&Tea shop/' | cell auth set-template layout.html
 	[ "$(check "$(mailed login)")" = 200 ]
-	cell mail show --to "$email" | grep Grüße
+	cell mail show --to "$email" | grep -x 'Subject: Grüße'
 	http_get /auth/pages/login | grep 'Tea shop'
 	cell auth remove-template layout.html
 	[[ $(http_get /auth/pages/login) != *'Tea shop'* ]]
