@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cell/call.h>
-#include <mail.cell.h>
+
+/* It is installed beside this header, so that it hides no mail.cell.h of a user. */
+#include "mail.cell.h"
 
 #ifdef __cplusplus
 extern "C" {
