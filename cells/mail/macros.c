@@ -68,7 +68,9 @@ static int source_open(struct source *source, const char *argument,
 		if (text[at] == '\n')
 			line++;
 	}
-	source->reader = (struct template_reader){ .text = text, .line = 1 };
+	/* iconv keeps a byte-order mark, and adds its own. */
+	source->reader = (struct template_reader){ .text = text_after(text, "\ufeff") ?: text,
+						   .line = 1 };
 	return 0;
 }
 

@@ -185,6 +185,16 @@ static void multipart_end(struct strbuf *out, const char *subtype)
 	strbuf_put(out, "\r\n--=_%s--\r\n", subtype);
 }
 
+/* RFC 2045 forbids base64 for composite types, so such a file goes as plain bytes. */
+static const char *type_of(const struct mail_attachment *file)
+{
+	if (!*file->type ||
+	    strncasecmp(file->type, "multipart/", strlen("multipart/")) == 0 ||
+	    strncasecmp(file->type, "message/", strlen("message/")) == 0)
+		return "application/octet-stream";
+	return file->type;
+}
+
 /* The rest of a multipart: the pictures of the HTML, or all other files. */
 static void files_put(struct strbuf *out, const struct mail_message *message,
 		      bool wants_inline)
@@ -197,8 +207,7 @@ static void files_put(struct strbuf *out, const struct mail_message *message,
 		if (is_inline(message, file) != wants_inline)
 			continue;
 		multipart_next(out, subtype);
-		strbuf_put(out, "Content-Type: %s\r\n",
-			   *file->type ? file->type : "application/octet-stream");
+		strbuf_put(out, "Content-Type: %s\r\n", type_of(file));
 		if (wants_inline)
 			strbuf_put(out, "Content-ID: <%s>\r\n", file->content_id);
 		strbuf_put(out, "Content-Disposition: %s;\r\n ",

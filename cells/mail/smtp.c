@@ -167,7 +167,11 @@ static int transfer_run(void *userdata)
 	    reports_set(easy, transfer))
 		result = curl_easy_perform(easy);
 	transfer->outcome->is_accepted = result == CURLE_OK;
-	if (result != CURLE_OK)
+	if (result == CURLE_USE_SSL_FAILED)
+		outcome_note_failure(transfer->outcome,
+				     "the server offers no STARTTLS; for a relay that needs "
+				     "none, add --no-tls to `cell mail server`");
+	else if (result != CURLE_OK)
 		outcome_note_failure(transfer->outcome, *transfer->error
 								? transfer->error
 								: curl_easy_strerror(result));

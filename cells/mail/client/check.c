@@ -187,9 +187,6 @@ static int attachment_check(const struct mail_attachment *file, struct cell_erro
 		return CELL_INVALID_ARGUMENT;
 	if (*type && !type_is_valid(type))
 		return invalid(err, "the type must look like image/png");
-	/* RFC 2045 forbids base64 for these. */
-	if (strncasecmp(type, "multipart/", 10) == 0 || strncasecmp(type, "message/", 8) == 0)
-		return invalid(err, "the type %.40s is not supported; leave it out", type);
 	if (id[strspn(id, ALNUM "-_.@")] || strlen(id) > NAME_BYTES_MAX)
 		return invalid(err, "content_id may have up to %d letters, digits and -_.@",
 			       NAME_BYTES_MAX);

@@ -49,7 +49,8 @@ teardown() {
 		to: [{address: "zoe@example.org", $name}], cc: [{address: "cc@example.org", name: "Doe, J."}],
 		bcc: [{address: "bcc@example.org"}], replyTo: {address: "help@example.org"}, $subject, $text,
 		html: "<img src=\"cid:logo\">", headers: [{name: "X-Order", value: "7"}],
-		attachments: [{name: $file, $data}, {name: "a.png", type: "image/png", contentId: "logo"}]}' |
+		attachments: [{name: $file, $data}, {name: "a.png", type: "image/png", contentId: "logo"},
+			{name: "a.eml", type: "message/rfc822"}]}' |
 		cell call mail Send -
 	until_so 60 mail_is zoe@example.org sent
 	diff <(smtp_got bcc@example.org '.from[], .to[], .cc[], .bcc, ."reply-to"[], ."x-order", .subject, .plain, .html, .types') - <<-E
@@ -62,7 +63,7 @@ teardown() {
 		$subject
 		$text
 		<img src="cid:logo">
-		multipart/mixed multipart/alternative text/plain multipart/related text/html image/png application/octet-stream
+		multipart/mixed multipart/alternative text/plain multipart/related text/html image/png application/octet-stream application/octet-stream
 	E
 	[ "$(jq -r --arg file "$file" '.files[$file]' "$smtp/mails")  data" = "$(sha256sum data)" ]
 	run -3 cell mail show --raw

@@ -45,6 +45,7 @@ refused() {
 	smtp_start plain
 	smtp_use
 	run -4 cell mail test ada@example.org
+	[[ $output == *'add --no-tls'* ]]
 	[ ! -s "$smtp/offered" ]
 	cell mail server "$smtp_url" --from a@example.org --no-tls
 	cell mail test ada@example.org
