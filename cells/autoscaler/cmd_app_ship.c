@@ -27,7 +27,9 @@ static int run(struct command *command, const struct subprocess *program)
 static int cell_list(struct command *command, const struct app_file *file, size_t i, int list)
 {
 	cell_cleanup(fd_close) int out = memfd_create("files", MFD_CLOEXEC);
-	const char *argv[] = { "cell-registry", "bundle", "--files", "-q", "--", NULL, NULL };
+	/* Only this machine has the sources, and so can warn of a stale program. */
+	const char *verbosity = command->opts.common.quiet ? "--quiet" : "--color=auto";
+	const char *argv[] = { "cell-registry", "bundle", "--files", verbosity, "--", NULL, NULL };
 	struct subprocess registry =
 		SUBPROCESS(command_text(command, "%s/%s", program_folder(), argv[0]), argv);
 	const char *manifest;

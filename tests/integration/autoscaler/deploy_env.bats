@@ -35,7 +35,10 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 @test "a deploy ships the built files, and the cells call each other across nodes" {
 	servers_start 3
 	laptop 'host = Shop.example.org' 'acme = off' 'instances = 3' 'config.page-size = 50' 'instances.billing = 1'
-	[[ $(cell deploy --env production --plan) == *'config.page-size'*50* ]]
+	touch -d '1 minute' front/Makefile front/front.c
+	run -0 cell deploy --env production --plan
+	[[ $output == *'warning: front.c has changed'*'config.page-size'*50* ]]
+	rm front/Makefile
 	cell deploy --env production
 	[ "$(app_page --env production)" = '50 EUR' ]
 	for i in 1 2 3; do
