@@ -20,12 +20,17 @@ static struct credential bearer_of(const char *value)
 	return (struct credential){ 0 };
 }
 
+static bool is_bearer_protocol(const char *at, size_t len)
+{
+	return len == strlen(BEARER_PROTOCOL) && starts_with(at, BEARER_PROTOCOL);
+}
+
 /* The item of the list AT that follows BEARER_PROTOCOL. */
 static struct credential protocol_of(const char *at)
 {
 	for (size_t len; *(at += strspn(at, "," BLANKS)); at += len) {
 		len = strcspn(at, "," BLANKS);
-		if (len == strlen(BEARER_PROTOCOL) && starts_with(at, BEARER_PROTOCOL)) {
+		if (is_bearer_protocol(at, len)) {
 			at += len + strspn(at + len, "," BLANKS);
 			return (struct credential){ .kind = CREDENTIAL_PROTOCOL,
 						    .at = at,
@@ -104,6 +109,21 @@ static const char *other_cookies(const char *at, struct cell_arena *arena)
 	return rest.failed ? NULL : rest.text ?: "";
 }
 
+/* The subprotocols AT, but for BEARER_PROTOCOL and its token. NULL without memory. */
+static const char *other_protocols(const char *at, struct cell_arena *arena)
+{
+	struct strbuf rest = strbuf_new(arena);
+	bool is_token = false;
+
+	for (size_t len; *(at += strspn(at, "," BLANKS)); at += len) {
+		len = strcspn(at, "," BLANKS);
+		if (!is_token && !is_bearer_protocol(at, len))
+			strbuf_put(&rest, "%s%.*s", rest.len ? ", " : "", (int)len, at);
+		is_token = is_bearer_protocol(at, len);
+	}
+	return strbuf_text(&rest);
+}
+
 static bool is_dropped(const struct exchange_header *header, enum headers_for whom)
 {
 	if (whom == FOR_AUTH)
@@ -125,14 +145,16 @@ int credential_hide(struct exchange *exchange, enum headers_for whom,
 		return -ENOMEM;
 	for (size_t i = 0; i < exchange->n_headers; i++) {
 		struct exchange_header header = exchange->headers[i];
+		const struct credential credential = credential_of(&header);
 
-		if (whom != FOR_AUTH && credential_of(&header).kind == CREDENTIAL_COOKIE) {
+		if (whom != FOR_AUTH && credential.kind == CREDENTIAL_COOKIE)
 			header.value = other_cookies(header.value, arena);
-			if (!header.value)
-				return -ENOMEM;
-			if (!*header.value)
-				continue;
-		}
+		if (whom == FOR_GUARDED && credential.kind == CREDENTIAL_PROTOCOL)
+			header.value = other_protocols(header.value, arena);
+		if (!header.value)
+			return -ENOMEM;
+		if (!*header.value && *exchange->headers[i].value)
+			continue;
 		if (!is_dropped(&header, whom))
 			kept[n++] = header;
 	}

@@ -274,7 +274,7 @@ static int serve(struct serving *s)
 	struct cell_bytes reply;
 	int r;
 
-	/* The admission hides this header if it has a token. */
+	/* Without one, the admission answers with the subprotocol of a token. */
 	if (plan->n_protocols)
 		s->visitor->protocol = request_protocol(plan, s->exchange);
 	r = visitor_admit(s->visitor, s->call);

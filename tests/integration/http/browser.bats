@@ -116,7 +116,11 @@ talk() { PROTOCOLS=$1 python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" /flip "${
 	run -0 http_get /flip -H 'Connection: upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Protocol: chat'
 	[[ $output == *'"status":400'*'chat.v2, chat.v1'* ]]
 	echo 'open sesame' | cell -q auth add ada
-	[ "$(talk "bearer, $(cell -q auth key ada), chat.v1" '')" = 'protocol chat.v1|chat.v1|close 1000' ]
+	key=$(cell -q auth key ada)
+	[ "$(talk "bearer, $key, chat.v1" '')" = 'protocol chat.v1|chat.v1|close 1000' ]
+	[ "$(talk "bearer, $key" '')" = 'protocol bearer||close 1000' ]
+	run -0 http_get /flip -H 'Connection: upgrade' -H 'Upgrade: websocket' -H "Sec-WebSocket-Protocol: chat, bearer, $key"
+	[[ $output == *'"status":400'*'chat.v2, chat.v1'* ]]
 }
 
 @test "the OpenAPI document and the client for a page follow the marks" {
