@@ -136,12 +136,12 @@ TEST(headers_are_read_as_vendors_print_them)
 static struct verdict judge(uint32_t status, const char *header, const char *value,
 			    const char *body)
 {
-	struct egress_reply reply = { status,
-				      "https://host/v1/logs",
-				      1,
-				      &(struct egress_header){ header, value },
-				      strlen(body),
-				      (const uint8_t *)body };
+	struct egress_reply reply = { .status = status,
+				      .url = "https://host/v1/logs",
+				      .n_headers = 1,
+				      .headers = &(struct egress_header){ header, value },
+				      .n_body = strlen(body),
+				      .body = (const uint8_t *)body };
 
 	return reply_judge(&reply, "/v1/logs", 10, 1000000000, &arena);
 }
