@@ -69,9 +69,14 @@ int disk_has_each(const struct blob *blob, struct cell_call *call,
 
 int disk_open(const struct blob *blob, const struct blob_content *content)
 {
-	if (!disk_has(blob, content))
+	int fd = file_open(blob, content->id, "");
+
+	if (fd >= 0 &&
+	    (uint64_t)lseek(fd, 0, SEEK_END) != layout_file_bytes(content->size_bytes)) {
+		fd_close(&fd);
 		return -ENOENT;
-	return file_open(blob, content->id, "");
+	}
+	return fd;
 }
 
 /* ---- reading ---- */
@@ -135,27 +140,51 @@ static int block_read(void *userdata)
 	return 0;
 }
 
-int disk_read(struct blob *blob, struct cell_call *call, const struct blob_content *content,
-	      uint64_t number, uint8_t *buffer)
+static int block_get(struct blob *blob, struct cell_call *call, struct reading reading)
 {
-	cell_cleanup(fd_close) int fd = file_open(blob, content->id, "");
-	struct reading reading = {
-		.flags = RWF_NOWAIT, .content = content, .number = number, .buffer = buffer
-	};
 	int err;
 
-	if (fd == -ENOENT)
-		fd = file_open(blob, content->id, DAMAGED_SUFFIX);
-	if (fd < 0)
-		return open_fail(blob, call, fd);
 	/* A block in the page cache needs no thread. */
-	reading.fd = fd;
+	reading.flags = RWF_NOWAIT;
 	if (block_read(&reading) == 0)
 		return 0;
 	reading.flags = 0;
 	err = cell_offload(call, block_read, &reading);
 	if (err == CELL_DATA_LOSS)
-		return damage_fail(blob, call, content->id, fd);
+		return damage_fail(blob, call, reading.content->id, reading.fd);
+	return err;
+}
+
+int disk_read(struct blob *blob, struct cell_call *call, const struct blob_content *content,
+	      uint64_t number, uint8_t *buffer)
+{
+	cell_cleanup(fd_close) int fd = file_open(blob, content->id, "");
+
+	if (fd == -ENOENT)
+		fd = file_open(blob, content->id, DAMAGED_SUFFIX);
+	if (fd < 0)
+		return open_fail(blob, call, fd);
+	return block_get(blob, call,
+			 (struct reading){ .fd = fd,
+					   .content = content,
+					   .number = number,
+					   .buffer = buffer });
+}
+
+int disk_check(struct blob *blob, struct cell_call *call, const struct blob_content *content,
+	       int fd, uint64_t offset, uint64_t length)
+{
+	struct reading reading = { .fd = fd,
+				   .content = content,
+				   .number = offset / BLOCK_BYTES };
+	int err = 0;
+
+	reading.buffer = malloc(BLOCK_BYTES);
+	if (!reading.buffer)
+		return no_memory(cell_error_slot(call), "a block");
+	for (; !err && reading.number < layout_n_blocks(offset + length); reading.number++)
+		err = block_get(blob, call, reading);
+	free(reading.buffer);
 	return err;
 }
 

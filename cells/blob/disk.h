@@ -34,6 +34,10 @@ int disk_open(const struct blob *blob, const struct blob_content *content);
 int disk_read(struct blob *blob, struct cell_call *call, const struct blob_content *content,
 	      uint64_t number, uint8_t *buffer);
 
+/* Check the blocks of the open file FD that have a part of this range. CELL_DATA_LOSS. */
+int disk_check(struct blob *blob, struct cell_call *call, const struct blob_content *content,
+	       int fd, uint64_t offset, uint64_t length);
+
 int disk_remove(struct blob *blob, struct cell_call *call, const char *id);
 
 /* Call FN once for each id, in their order. The call may be rewound in between. */

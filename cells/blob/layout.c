@@ -3,6 +3,10 @@
 #include <string.h>
 #include <sys/param.h>
 #include <xxhash.h>
+/* The same sums, with the widest vectors that the processor has. */
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
+#include <xxh_x86dispatch.h>
+#endif
 
 static const uint8_t format[8] = { 'c', 'e', 'l', 'l', 'b', 'l', 'b', '1' };
 

@@ -1,7 +1,7 @@
 /* The shared state of the cell `http`. */
 #pragma once
 
-#include "blobs/loans.h"
+#include "blobs/blobs.h"
 #include "files/copies.h"
 #include "guard/passes.h"
 #include "route/route.h"
@@ -31,7 +31,7 @@ struct door {
 				   */
 	struct list readers;      /* of feed.c */
 	struct copies copies;
-	struct loans loans;
+	struct blobs blobs;
 	struct passes passes;
 	struct sites sites;
 	struct readiness ready;

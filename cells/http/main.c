@@ -56,7 +56,7 @@ int main(void)
 	sites_stop(&door.sites, call);
 	http_server_close(door.server);
 	door.server = NULL;
-	loans_deinit(&door.loans);
+	blobs_deinit(&door.blobs);
 	passes_deinit(&door.passes);
 	exit_code = cell_exit(call, err);
 	route_table_unref(door.table);

@@ -83,7 +83,7 @@ static int download(struct cell_call *call, const char *url, const struct blob_o
 int cell_blob_variant_get(struct cell_call *call, const struct cell_blob_variant *variant,
 			  const char *name, struct cell_blob *ret_object)
 {
-	struct blob_address address = { 0 };
+	struct blob_open_request address = { 0 };
 	struct blob_download found;
 	uint8_t *data;
 	int err = cell_blob_variant_url(call, variant, name, NULL, &address.url);

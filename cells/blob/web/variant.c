@@ -95,6 +95,7 @@ static int result_keep(struct cell_call *call, struct conversion *conversion)
 		return r;
 	digest_finish(&hash, hex);
 	strbuf_add(&file, hex, SHA256_LEN);
+	variant_file_finish(&file, conversion->original->id);
 	return text_put(call, conversion->path, &file);
 }
 
@@ -163,7 +164,7 @@ static int kept_find(struct cell_call *call, const struct conversion *conversion
 }
 
 int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
-		 struct blob_object *object, const char **ret_path)
+		 struct blob_object *object)
 {
 	struct conversion conversion = { .blob = blob,
 					 .permit = permit,
@@ -185,7 +186,5 @@ int variant_find(struct blob *blob, struct cell_call *call, const struct blob_pe
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "the variant %.40s was not made; run `cell health blob`",
 				   permit->variant);
-	if (r == 0)
-		*ret_path = conversion.path;
 	return r;
 }

@@ -15,8 +15,8 @@ struct variants {
 
 /*
  * Turn OBJECT, the original, into its variant by PERMIT. The content stays that of the
- * original. *RET_PATH is the variant's file. Waits. Returns 0, CELL_INVALID_ARGUMENT if the
+ * original. Waits. Returns 0, CELL_INVALID_ARGUMENT if the
  * object gives no image, or another error.
  */
 int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
-		 struct blob_object *object, const char **ret_path);
+		 struct blob_object *object);

@@ -11,20 +11,20 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/lend.h>
 #include <cell/internal/memory.h>
-#include <fcntl.h>
 #include <string.h>
 
 /* Each holds a block or two. With the uploads, they must not use up a connection's calls. */
 #define READS_MAX 384
 /* Blocks in the page cache are checked on the loop. */
 #define CHECK_MAX_BYTES (4 << 20)
+/* Up to this size, a copy in the reply is cheaper than a lent file. */
+#define DATA_MAX_BYTES (16 << 10)
 
 /* An object, or a variant of one. */
 struct found {
 	struct blob_permit permit;
 	struct blob_object object; /* without its content, whose id is a secret */
 	struct blob_local_file file;
-	const char *variant_path; /* or NULL */
 };
 
 static int find(struct blob *blob, struct cell_call *call, const char *url,
@@ -34,12 +34,12 @@ static int find(struct blob *blob, struct cell_call *call, const char *url,
 
 	if (r < 0)
 		return r;
-	found->variant_path = NULL;
 	if (*found->permit.recipe)
-		r = variant_find(blob, call, &found->permit, &found->object,
-				 &found->variant_path);
+		r = variant_find(blob, call, &found->permit, &found->object);
 	found->file = (struct blob_local_file){ .content = found->object.content,
 						.recipe = found->permit.recipe };
+	found->file.is_checked =
+		*found->file.recipe || found->object.size_bytes <= BLOCK_BYTES;
 	found->object.content = NULL;
 	return r;
 }
@@ -49,7 +49,35 @@ static bool is_from_door(struct cell_call *call)
 	return facts_have_role(facts_of_caller(call), ROLE_FRONT_DOOR);
 }
 
-static int web_open(struct cell_call *call, void *blob, const struct blob_address *in,
+static bool data_read(struct blob *blob, struct cell_call *call,
+		      const struct blob_local_file *file, uint8_t *data, size_t len)
+{
+	cell_cleanup(fd_close) int fd = -1;
+
+	if (!*file->recipe)
+		return file->content->size_bytes == len &&
+		       disk_read(blob, call, file->content, 0, data) == 0;
+	return variant_file_open(blob, call, file, &fd) == 0 &&
+	       pread(fd, data, len, 0) == (ssize_t)len;
+}
+
+/* After a failure the caller uses Read, which tries other copies and reports the error. */
+static void data_add(struct blob *blob, struct cell_call *call, const struct found *found,
+		     struct blob_download *out)
+{
+	const uint64_t len = found->object.size_bytes;
+	uint8_t *data;
+
+	if (!len || len > DATA_MAX_BYTES)
+		return;
+	data = cell_arena_alloc(cell_arena(call), len);
+	if (!data || !data_read(blob, call, &found->file, data, len))
+		return;
+	out->data = data;
+	out->n_data = len;
+}
+
+static int web_open(struct cell_call *call, void *blob, const struct blob_open_request *in,
 		    struct blob_download *out)
 {
 	struct found *found = cell_arena_alloc(cell_arena(call), sizeof *found);
@@ -62,7 +90,9 @@ static int web_open(struct cell_call *call, void *blob, const struct blob_addres
 		return r;
 	out->object = &found->object;
 	out->save_as = found->permit.save_as;
-	if (is_from_door(call))
+	if (in->with_data)
+		data_add(blob, call, found, out);
+	if (!out->n_data && is_from_door(call))
 		out->file = &found->file;
 	return 0;
 }
@@ -84,34 +114,34 @@ static int web_lend(struct cell_call *call, void *blob, const struct blob_local_
 
 	if (r < 0)
 		return r;
-	if (!*in->recipe)
-		fd = disk_open(blob, in->content);
-	else if (variant_recipe_is_valid(in->recipe))
-		fd = open(variant_path(blob, call, in->content->id, in->recipe) ?: "",
-			  O_RDONLY | O_CLOEXEC);
+	if (*in->recipe)
+		return variant_file_open(blob, call, in, &fd) ?: file_lend(call, fd);
+	fd = disk_open(blob, in->content);
 	if (fd < 0)
 		return cell_refuse(call, CELL_NOT_FOUND, "this node has no such file");
-	return file_lend(call, fd);
+	if (in->is_checked)
+		r = disk_check(blob, call, in->content, fd, 0, in->content->size_bytes);
+	return r ?: file_lend(call, fd);
 }
 
 static int web_check(struct cell_call *call, void *blob, const struct blob_file_part *in)
 {
-	uint8_t *block = cell_arena_alloc(cell_arena(call), BLOCK_BYTES);
+	cell_cleanup(fd_close) int fd = -1;
 	uint64_t length = in->length;
 	int r = borrower_check(call, in->content);
 
 	if (r < 0)
 		return r;
-	if (!block)
-		return no_memory(cell_error_slot(call), "a block");
 	if (!length || length > CHECK_MAX_BYTES)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a check covers 1 to %d bytes", CHECK_MAX_BYTES);
 	r = range_fit(call, in->content->size_bytes, in->offset, &length);
-	for (uint64_t i = in->offset / BLOCK_BYTES;
-	     r == 0 && i < layout_n_blocks(in->offset + length); i++)
-		r = disk_read(blob, call, in->content, i, block);
-	return r;
+	if (r < 0)
+		return r;
+	fd = disk_open(blob, in->content);
+	if (fd < 0)
+		return cell_refuse(call, CELL_NOT_FOUND, "this node has no such file");
+	return disk_check(blob, call, in->content, fd, in->offset, length);
 }
 
 static int chunk_send(void *out, struct cell_bytes bytes)
@@ -138,8 +168,8 @@ static int range_send(struct blob *blob, struct cell_call *call,
 	r = blob_chunk_send(out, &(struct blob_chunk){ .object = &found.object });
 	if (r < 0)
 		return r;
-	if (found.variant_path)
-		return variant_file_read(call, found.variant_path, in->offset, length, sink);
+	if (*found.file.recipe)
+		return variant_file_read(blob, call, &found.file, in->offset, length, sink);
 	return content_read(blob, call, found.file.content, in->offset, length, sink);
 }
 

@@ -45,7 +45,7 @@ static void refuse(struct cell_call *call, struct exchange *exchange, int code)
 	exchange_refuse(call, exchange, status, "%s", detail);
 }
 
-static int serve(struct cell_call *call, struct exchange *exchange, struct loans *loans)
+static int serve(struct cell_call *call, struct exchange *exchange, struct blobs *blobs)
 {
 	const char *url =
 		cell_arena_printf(cell_arena(call), "%s?%s", exchange->path, exchange->query);
@@ -58,12 +58,18 @@ static int serve(struct cell_call *call, struct exchange *exchange, struct loans
 	for (int i = 0;
 	     r == CELL_ABORTED && i < ATTEMPTS_MAX && !exchange_has_begun(exchange); i++) {
 		exchange_clear_headers(exchange);
-		r = blobs_download(call, exchange, url, loans);
+		r = blobs_download(call, exchange, url, blobs);
 	}
 	return r;
 }
 
-bool blobs_serve(struct cell_call *call, struct exchange *exchange, struct loans *loans)
+void blobs_deinit(struct blobs *blobs)
+{
+	hash_deinit(&blobs->lookups);
+	loans_deinit(&blobs->loans);
+}
+
+bool blobs_serve(struct cell_call *call, struct exchange *exchange, struct blobs *blobs)
 {
 	int r;
 
@@ -75,7 +81,7 @@ bool blobs_serve(struct cell_call *call, struct exchange *exchange, struct loans
 				"download with GET, and upload with PUT");
 		return true;
 	}
-	r = serve(call, exchange, loans);
+	r = serve(call, exchange, blobs);
 	if (r < 0 && !cell_call_is_cancelled(call))
 		refuse(call, exchange, r);
 	return true;

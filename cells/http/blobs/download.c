@@ -3,6 +3,7 @@
 #include "../files/files.h"
 #include "blob_web.cell.h"
 #include "display.h"
+#include "lookup.h"
 
 #include <cell/cell.h>
 #include <cell/internal/http/exchange.h>
@@ -88,12 +89,17 @@ static int body_send(struct cell_call *call, struct exchange *exchange, const ch
 }
 
 int blobs_download(struct cell_call *call, struct exchange *exchange, const char *url,
-		   struct loans *loans)
+		   struct blobs *blobs)
 {
+	const struct blob_open_request request = {
+		.url = url,
+		.with_data =
+			!exchange->is_head && !exchange_header(exchange, "if-none-match"),
+	};
 	struct blob_download download;
 	struct answer answer;
 	const char *etag;
-	int r = blob_web_open(call, &(struct blob_address){ .url = url }, &download);
+	int r = lookup_open(&blobs->lookups, call, &request, &download);
 
 	if (r < 0)
 		return r;
@@ -107,7 +113,11 @@ int blobs_download(struct cell_call *call, struct exchange *exchange, const char
 			      download.object->size_bytes);
 	if (answer.status > 300)
 		return exchange_reply(call, exchange, answer.status, NULL, "", 0);
-	r = body_send(call, exchange, url, &download, answer, loans);
+	if (download.n_data && download.n_data == download.object->size_bytes)
+		return exchange_reply(call, exchange, answer.status,
+				      display_type(download.object->type),
+				      download.data + answer.offset, answer.len);
+	r = body_send(call, exchange, url, &download, answer, &blobs->loans);
 	if (r == 0)
 		exchange_end(exchange);
 	return r;

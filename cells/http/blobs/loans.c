@@ -15,11 +15,13 @@
 
 /* An open file keeps the space of a collected object. */
 #define KEEP_NS    UINT64_C(5000000000)
+#define LOANS_MAX  1024
 #define PART_BYTES (2 << 20)
 /* For a content's id, a recipe and a checksum. */
 #define KEY_SIZE 200
 
 struct loan {
+	struct hash_link link;
 	char key[KEY_SIZE];
 	int fd;
 	int64_t changed_ns;
@@ -37,18 +39,29 @@ void loan_unrefp(struct loan **pointer)
 	free(loan);
 }
 
+static void drop(struct loans *loans, struct hash_link *link)
+{
+	struct loan *loan = cell_container_of(link, struct loan, link);
+
+	hash_remove(&loans->by_key, link);
+	loan_unrefp(&loan);
+}
+
 static void drop_all(void *userdata)
 {
 	struct loans *loans = userdata;
 
-	for (size_t i = 0; i < LOANS_MAX; i++)
-		loan_unrefp(&loans->by_hash[i]);
+	for (struct hash_link *at = hash_each(&loans->by_key, NULL), *next; at; at = next) {
+		next = hash_each(&loans->by_key, at);
+		drop(loans, at);
+	}
 	loans->is_timed = false;
 }
 
 void loans_deinit(struct loans *loans)
 {
 	drop_all(loans);
+	hash_deinit(&loans->by_key);
 	cell_timer_free(cell_steal(&loans->timer));
 }
 
@@ -96,19 +109,33 @@ static struct loan *loan_new(struct loans *loans, struct cell_call *call,
 			       .changed_ns = changed_ns(request.fd),
 			       .n_refs = 1 };
 	(void)snprintf(loan->key, sizeof loan->key, "%s", key);
-	/* A variant has no checksums of blocks. */
-	if (*file->recipe)
+	if (file->is_checked)
 		loan->checked_bytes = UINT64_MAX;
+	/* Without room, it serves only this download. */
+	if (loans->by_key.n < LOANS_MAX &&
+	    hash_add(&loans->by_key, &loan->link, hash_text(0, key)) == 0)
+		loan->n_refs++;
 	if (!loans->is_timed)
 		cell_timer_set(loans->timer, cell_now_ns() + KEEP_NS);
 	loans->is_timed = true;
 	return loan;
 }
 
-static bool loan_fits(const struct loan *loan, const char *key)
+/* A new reference, or NULL. */
+static struct loan *loan_find(struct loans *loans, const char *key, uint64_t hash)
 {
-	return loan && strcmp(loan->key, key) == 0 &&
-	       changed_ns(loan->fd) == loan->changed_ns;
+	struct hash_link *link = hash_first(&loans->by_key, hash);
+	struct loan *loan;
+
+	if (!link)
+		return NULL;
+	loan = cell_container_of(link, struct loan, link);
+	if (strcmp(loan->key, key) != 0 || changed_ns(loan->fd) != loan->changed_ns) {
+		drop(loans, link);
+		return NULL;
+	}
+	loan->n_refs++;
+	return loan;
 }
 
 struct loan *loan_get(struct loans *loans, struct cell_call *call,
@@ -116,25 +143,24 @@ struct loan *loan_get(struct loans *loans, struct cell_call *call,
 {
 	const struct blob_local_file *file = download->file;
 	char key[KEY_SIZE];
-	struct loan **slot;
+	struct task_lock *lock;
+	struct loan *loan;
+	uint64_t hash;
 
 	if (!file)
 		return NULL;
 	(void)snprintf(key, sizeof key, "%s %s %s", file->content->id, file->recipe,
 		       download->object->sha256);
-	slot = &loans->by_hash[hash_text(0, key) % LOANS_MAX];
-	if (!loan_fits(*slot, key)) {
-		if (task_lock_take(&loans->asking, call) < 0)
-			return NULL;
-		if (!loan_fits(*slot, key)) {
-			loan_unrefp(slot);
-			*slot = loan_new(loans, call, file, key);
-		}
-		task_lock_release(&loans->asking);
-	}
-	if (*slot)
-		(*slot)->n_refs++;
-	return *slot;
+	hash = hash_text(0, key);
+	loan = loan_find(loans, key, hash);
+	if (loan)
+		return loan;
+	lock = &loans->asking[hash % BORROWS_MAX];
+	if (task_lock_take(lock, call) < 0)
+		return NULL;
+	loan = loan_find(loans, key, hash) ?: loan_new(loans, call, file, key);
+	task_lock_release(lock);
+	return loan;
 }
 
 /* ---- sending ---- */

@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cell/internal/condition.h>
+#include <cell/internal/hash.h>
 
-#define LOANS_MAX 1024
+/* Calls of file_borrow() at once. */
+#define BORROWS_MAX 8
 
 struct blob_download;
 struct blob_local_file;
@@ -15,8 +17,8 @@ struct loan;
 
 /* Zeroed, it is empty. */
 struct loans {
-	struct loan *by_hash[LOANS_MAX];
-	struct task_lock asking;
+	struct hash by_key;
+	struct task_lock asking[BORROWS_MAX]; /* by the hash of the key */
 	struct cell_timer *timer;
 	bool is_timed;
 };

@@ -1,1 +1,1 @@
-http_IMPURE += blobs/blobs blobs/download blobs/loans blobs/upload
+http_IMPURE += blobs/blobs blobs/download blobs/loans blobs/lookup blobs/upload

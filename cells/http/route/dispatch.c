@@ -200,7 +200,7 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 		figures_end(door->figures, began_ns, 0);
 		return;
 	}
-	if (exchange->path[1] == '.' && blobs_serve(call, exchange, &door->loans)) {
+	if (exchange->path[1] == '.' && blobs_serve(call, exchange, &door->blobs)) {
 		figures_end(door->figures, began_ns,
 			    exchange_status(exchange) >= 500 ? CELL_INTERNAL : 0);
 		return;

@@ -29,14 +29,6 @@ teardown() { ! mountpoint -q disk || umount -l "$state" disk; }
 header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 n_incoming() { find "$state/incoming" -type f | wc -l; }
 
-# program_pid CELL: the process inside its sandbox
-program_pid() {
-	local pid child
-	pid=$(node_pids "$1")
-	while child=$(pgrep -oP "$pid"); do pid=$child; done
-	echo "$pid"
-}
-
 n_lent() { find "/proc/$(program_pid http)/fd" -lname '*/contents/*' | wc -l; }
 is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 
@@ -168,12 +160,38 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 	done | awk '{ kib += $1 } END { print kib; exit NR != 2 || kib >= 32768 }'
 }
 
-@test "a damaged file is not sent" {
-	echo unmistakable >marked
-	put marked marked
-	http_get "$(down marked)" | cmp - marked
-	printf X | dd conv=notrunc status=none of="$(grep -rl unmistakable "$state/contents")"
-	[ "$(http_code "$(down marked)")" = 500 ]
+@test "a damaged block is not sent, whatever the object's size" {
+	for size in 0 100K 1M 3M; do
+		{ head -c $size /dev/zero; echo unmistakable; } >marked
+		put marked marked
+		http_get "$(down marked)" | cmp - marked
+		printf X | dd conv=notrunc status=none bs=1 seek=$size \
+			of="$(grep -rl unmistakable "$state/contents")"
+		run ! http_get "$(down marked)" -fo "got$size"
+		run ! grep -s X "got$size"
+		[ "$(http_code "$(down marked)" -r -4)" = 500 ]
+	done
+}
+
+@test "objects go up and come down over TLS" {
+	http=$CELL_STATEDIR/http
+	mkdir -p "$http/tls/a"
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a \
+		-addext subjectAltName=IP:127.0.0.1 -keyout "$http/tls/a/privkey.pem" \
+		-out "$http/tls/a/fullchain.pem"
+	printf '[http]\nlisten = %s https://127.0.0.1:0\n' "$url" >"$http/http.conf"
+	chmod -R a+rX "$http/tls" "$http/http.conf"
+	cell -q retire http
+	cell -q run http
+	url=$(cell http address --json | grep -o 'https://[0-9.:]*')
+	export CURL_CA_BUNDLE=$http/tls/a/fullchain.pem
+	for version in --http1.1 --http2; do
+		for file in empty small large; do
+			[ "$(put secure $file $version)" = 201 ]
+			http_get "$(down secure)" -f $version | cmp - $file
+			http_get "$(down secure)" -f $version -r -4 | cmp - <(tail -c 4 $file)
+		done
+	done
 }
 
 @test "a full disk refuses an upload, and keeps the old object" {

@@ -2,7 +2,8 @@
 # Variants of uploaded images. Pillow writes the originals, and reads the results.
 # shellcheck disable=SC2154 # the helpers set $dir and $url
 
-load "$CELL_TOP/tests/lib/http"
+load ../blob/links
+load ../s3/server
 
 pictures() { /usr/bin/python3 "$BATS_TEST_DIRNAME/pictures.py" "$@"; }
 album_run() { MANIFEST='[uses]\nblob = app\ncelldb = app macro' http_app album "$1"; }
@@ -23,7 +24,10 @@ setup() {
 	cd "$dir" || return
 }
 
-teardown() { [ -n "${BATS_TEST_COMPLETED:-}" ] || cell image --json; }
+teardown() {
+	[ -z "${s3_pid:-}" ] || s3_stop
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cell image --json
+}
 
 # link KIND NAME
 link() { http_get "/links/$2" -f | jq -er ".$1"; }
@@ -98,6 +102,33 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	[ "$(n_kept)" = "$before" ]
 }
 
+@test "a damaged variant is made again" {
+	rm -r "$CELL_STATEDIR/blob.shipped/variants"
+	http_get "$(link thumb wide.png)" -fo whole
+	# With the condition, the door borrows the file.
+	for header in 'Accept: */*' 'If-None-Match: "other"'; do
+		printf X | dd conv=notrunc status=none of="$(echo "$CELL_STATEDIR"/blob.shipped/variants/*/*)"
+		http_get "$(link thumb wide.png)" -fH "$header" | cmp - whole
+	done
+	grep -r variant_damaged "$CELL_RUNDIR/log"
+}
+
+@test "a request after a delete does not share the answer of one before it" {
+	put wide.png slow
+	is icon slow 'PNG 60x30 f00'
+	address=$(link thumb slow) pid=$(program_pid image)
+	kill -STOP "$pid"
+	ask "$address"
+	early=$socket
+	# Each later request shows that the one before it has arrived.
+	http_code "$(link icon slow)"
+	cell blob delete album/photos slow
+	ask "$address"
+	http_code "$(link icon slow)"
+	kill -CONT "$pid"
+	[ "$(status_on "$early") $(status_on "$socket")" = '200 404' ]
+}
+
 @test "the health says when variants cannot be made" {
 	put wide.png waiting
 	cell -q disable image
@@ -114,4 +145,19 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	cell -q retire album
 	album_run "$dir/narrow.c"
 	is thumb wide.jpg 'WEBP 100x50 f00'
+}
+
+@test "an original on S3 gives a variant" {
+	s3_start
+	cell -q secret set s3 --cell blob <<<ada:sesame
+	cell blob s3 --secret s3 "$bucket/a"
+	cell blob collect
+	put wide.png far
+	cmp wide.png "$s3"/bucket/a/contents/*
+	is icon far 'PNG 60x30 f00'
+	before=$(n_kept)
+	cell blob delete album/photos far
+	cell blob collect
+	[ "$(s3_count a)" = 0 ]
+	[ "$(n_kept)" -lt "$before" ]
 }

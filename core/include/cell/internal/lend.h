@@ -14,8 +14,8 @@ int file_lend(struct cell_call *call, int fd);
 
 /*
  * Call METHOD, which has that flag. The caller closes *RET_FD. Returns 0 or the call's
- * status. A connection breaks if more than eight descriptors wait on it, so make these calls
- * one by one.
+ * status. A connection breaks if more than eight descriptors wait on it, so make no more
+ * than eight calls at once.
  */
 int file_borrow(struct cell_call *call, struct cell_ref *ref,
 		const struct cell_method *method, const void *in, int *ret_fd);
