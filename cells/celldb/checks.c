@@ -79,19 +79,23 @@ static bool is_of_shipped_cell(struct cell_call *call, const struct celldb_table
 
 static void local_table_check(struct checks *checks, const struct celldb_table_info *table)
 {
+	const char *what = "tables with replicate";
+
 	/* Fencing tokens only guard the other local tables. */
 	if (!table->rows || strcmp(table->name, FENCE_TABLE) == 0)
 		return;
 	if (is_of_shipped_cell(checks->call, table))
 		return;
+	if (strcmp(table->name, "cell_blobs") == 0)
+		what = "buckets with database";
 	checks_fail(
 		checks, "copies",
 		checks_text(checks, "the local table %s/%s has rows that no other node has",
 			    table->store, table->name),
 		checks_text(
 			checks,
-			"declare the program's tables with replicate = \"raft\", run `cell db replicate %s/%s --to raft`, then build and deploy it; the old build cannot use the moved table",
-			table->store, table->name));
+			"declare the program's %s = \"raft\", run `cell db replicate %s/%s --to raft`, then build and deploy it; the old build cannot use the moved table",
+			what, table->store, table->name));
 }
 
 static int tables_check(struct checks *checks, struct database *database,

@@ -202,6 +202,11 @@ static const struct opts_argument sql_arguments[] = {
 	{ "VALUE", .help = "for $1, $2 and so on", .is_optional = true, .repeats = true },
 	{ 0 },
 };
+static const struct opts_argument rename_arguments[] = {
+	{ "OLD", .help = "the program's former name" },
+	{ "NEW", .help = "its present name" },
+	{ 0 },
+};
 static const struct opts_argument copy_arguments[] = {
 	{ "TABLE", .help = "NAME or STORE/NAME; name all that refer to each other",
 	  .words = OPTS_OWN, .repeats = true },
@@ -266,6 +271,9 @@ static const struct verb verbs[] = {
 	{ { "replicate", "change the mode of a table, with its rows",
 	    .options = replicate_options, .arguments = replicate_argument },
 	  db_replicate },
+	{ { "rename", "give a renamed program its tables and buckets",
+	    .arguments = rename_arguments },
+	  db_rename },
 	{ { "copy", "copy rows between celldb and PostgreSQL", .options = copy_options,
 	    .arguments = copy_arguments },
 	  db_copy },

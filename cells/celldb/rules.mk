@@ -2,7 +2,7 @@ celldb_PROTOS := move replica spread upkeep
 # `cell db` is what people type; restoring looks at a store while no cell has it.
 celldb_VERBS := db
 celldb_CMD_LIBS := $(STORE_LIBS)
-celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c
+celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c cells/celldb/move/plan.c
 celldb_HEADERS := sqlite3ext.h
 celldb_DEBS := libsqlite3-dev
 # These files start threads or read clocks.

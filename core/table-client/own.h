@@ -13,6 +13,7 @@ struct home {
 	bool spans_databases;       /* a commit of its tables may have two phases */
 	const char *const *formers; /* stores that it may have had before */
 	size_t n_formers;
+	const char *former_name; /* the one of them that was its name; or NULL */
 };
 
 /* own_home.c. *ret lives in CALL. Never waits. */

@@ -13,6 +13,7 @@ struct survey {
 	bool has_sharded_or_shared;
 	const char **formers;
 	size_t n_formers;
+	const char *former_name;
 };
 
 /* PATH is a store, or STORE/TABLE. */
@@ -57,6 +58,8 @@ static int survey_hint(struct survey *survey, const struct cell_own_hint *hint)
 	if ((unsigned)hint->place <= CELL_OWN_PREFER_RAFT)
 		survey->has[hint->place] = true;
 	survey->store = survey->store ?: hint->store;
+	if (hint->former)
+		survey->former_name = hint->former;
 	return hint->former ? former_add(survey, hint->former) : 0;
 }
 
@@ -87,6 +90,7 @@ int home_find(struct cell_call *call, const struct cell_linked *const *begin,
 			has[CELL_OWN_LOCAL] + has[CELL_OWN_RAFT] + has[CELL_OWN_POSTGRES] > 1,
 		.formers = survey.formers,
 		.n_formers = survey.n_formers,
+		.former_name = survey.former_name,
 	};
 	return r;
 }
@@ -131,6 +135,14 @@ static int formers_check(struct cell_call *call, const struct home *home, const 
 
 	for (size_t i = 0; r == 0 && i < home->n_formers; i++) {
 		r = table_exists(call, place, home->formers[i], name);
+		if (r > 0 && place != CELL_OWN_POSTGRES && home->former_name &&
+		    strcmp(home->former_name, home->formers[i]) == 0)
+			return call_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"the former program has left %s; run `cell db rename %s %s`, "
+				"or start without its rows: `cell outbox move --empty %s/%s %s`",
+				name, home->former_name, home->store, home->former_name, name,
+				home->store);
 		if (r > 0)
 			return call_refuse(
 				call, CELL_FAILED_PRECONDITION,

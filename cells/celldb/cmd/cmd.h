@@ -212,9 +212,10 @@ int db_sql(struct command *command, const struct options *options);
 /* Check all rows of stdin, and then write them. */
 int db_import(const struct db_table *table, const struct options *options);
 
-/* ---- copy.c, replicate.c ---- */
+/* ---- copy.c, rename.c, replicate.c ---- */
 
 int db_copy(struct command *command, const struct options *options);
+int db_rename(struct command *command, const struct options *options);
 int db_replicate(struct command *command, const struct options *options);
 
 /* ---- shell.c ---- */

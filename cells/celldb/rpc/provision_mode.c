@@ -106,6 +106,14 @@ static const char *const declarations[TABLE_MODES] = {
 	[TABLE_SHARDED] = "replicate = \"sharded\"",
 };
 
+/* The argument that declares TABLE in its present mode. */
+static const char *argument_for(const struct table_table *table)
+{
+	if (strcmp(table->name, "cell_blobs") == 0 && table_mode_of(table) == TABLE_RAFT)
+		return "database = \"raft\" in a bucket";
+	return declarations[table_mode_of(table)];
+}
+
 /* A program that starts shows no notes, so the command is part of the text. */
 static int refuse_mode(struct provisioning *p, const struct provision_item *item,
 		       const struct table_table *table)
@@ -125,8 +133,8 @@ static int refuse_mode(struct provisioning *p, const struct provision_item *item
 		p->work, item->declared, CELL_FAILED_PRECONDITION, "", "table",
 		"table %s is %s, not %s; build with %s, or move its rows: cell db replicate %s/%s%s",
 		table->name, table_mode_name(table_mode_of(table)),
-		table_mode_name(provision_mode_of(item)), declarations[table_mode_of(table)],
-		table->store, table->name, options.text);
+		table_mode_name(provision_mode_of(item)), argument_for(table), table->store,
+		table->name, options.text);
 }
 
 /* 1 if TABLE may be dropped for one of another mode. Other nodes may use a replicated one. */
@@ -210,8 +218,8 @@ static int source_check(struct provisioning *p, const struct provision_item *ite
 	if (table && table_mode_of(table) != TABLE_LOCAL)
 		return cell_provision_refuse_member(
 			p->work, item->declared, CELL_FAILED_PRECONDITION, "", "renamed",
-			"only a local table moves to another store; first run: cell db replicate %s --to local",
-			path);
+			"only a local table moves to another store; `cell db rename %s %s` moves all tables, or first run: cell db replicate %s --to local",
+			from.store, item->declaration->store, path);
 	if (table && provision_mode_of(item) != TABLE_LOCAL)
 		return cell_provision_refuse_member(
 			p->work, item->declared, CELL_FAILED_PRECONDITION, "", "renamed",

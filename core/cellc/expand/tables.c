@@ -136,7 +136,7 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 		for (size_t i = 0; item->is_new && i < item->answer.code.n_declared; i++) {
 			const struct table_table *table =
 				references_table(&declared[i], w->arena);
-			const char *left, *name;
+			const char *left, *name, *store;
 
 			if (!table ||
 			    references_exists(session_catalogs(w->session), declared[i].ns,
@@ -148,13 +148,23 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 			if (!left)
 				continue;
 			name = strchr(left, '/') + 1;
-			if (!starts_with(left, must_printf(w->arena, "%s/", table->store)))
+			store = must_printf(w->arena, "%.*s", (int)(name - 1 - left), left);
+			if (strcmp(store, table->store) != 0 && !table->shared &&
+			    strcmp(declared[i].ns, "db") == 0)
 				diag_say(
 					w->diag, SEVERITY_NOTE, NULL, NULL,
-					"table %s is new in the store %s; the rows of the store %.*s stay behind; "
+					"table %s is new in the store %s; the rows of the store %s stay behind; "
+					"for a renamed program, run `cell db rename %s %s`; for this table alone, "
+					"write [[db::renamed(from = \"%s\")]] at the struct",
+					table->name, table->store, store, store, table->store,
+					left);
+			else if (strcmp(store, table->store) != 0)
+				diag_say(
+					w->diag, SEVERITY_NOTE, NULL, NULL,
+					"table %s is new in the store %s; the rows of the store %s stay behind; "
 					"to move them, write [[%s::renamed(from = \"%s\")]] at the struct",
-					table->name, table->store, (int)(name - 1 - left),
-					left, declared[i].ns, left);
+					table->name, table->store, store, declared[i].ns,
+					left);
 			else
 				diag_say(
 					w->diag, SEVERITY_NOTE, NULL, NULL,

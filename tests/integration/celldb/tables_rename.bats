@@ -293,7 +293,7 @@ build() { cellc --start $flags -o "$1" "$1.c" $main $libs; }
 # post CELL SLUG
 post() { cell call "$1" CreatePost "{\"slug\": \"$2\", \"secret\": \"psst\"}"; }
 
-# has_it_all: feed has the row, the secret, the index, the counter and the reference
+# has_it_all [FIRST-TABLE]: feed has the row, the secret, the index, the counter and the reference
 has_it_all() {
 	[ "$(cell call feed GetPost '{"id": 1}' | jq -r .secret)" = psst ]
 	run -7 post feed one
@@ -301,7 +301,7 @@ has_it_all() {
 	run ! cell call feed DeletePost '{"id": 1}'
 	[[ $output == *remark* ]]
 	run ! post blog three
-	[[ $output == *"table blog/post has moved to feed/post"* ]]
+	[[ $output == *"table blog/${1:-post} has moved to feed/${1:-post}"* ]]
 }
 
 # move_story WIPE: tables move when the owner compiles, and at a start if their program agrees
@@ -417,6 +417,7 @@ wipe_postgres() {
 	cell -q db put post id=1 slug=one secret=psst
 	service feed "$raft$post" "$raft$remark"
 	run ! build feed
+	[[ $output == *'`cell db rename blog feed`'* ]]
 	advice=$(grep -o 'cell db replicate[^[]*' <<<"$output")
 	$advice
 	run ! build feed
@@ -576,4 +577,40 @@ drop_story() {
 @test "the same for a dropped column on PostgreSQL" {
 	on_postgres
 	drop_story
+}
+
+@test "one command gives a renamed program its tables of all modes" {
+	local raft='(replicate = "raft")'
+	more() {
+		for mode in gossip sharded; do
+			echo "struct [[db::table(replicate = \"$mode\")]] $mode { [[db::key]] uint64_t id; };"
+		done
+		echo 'struct [[db::table]] plain { [[db::key]] uint64_t id; };'
+	}
+	tables() { cell db tables --json | jq -c "[.. | select(.store? == \"$1\") | [.name, .mode, .rows]] | sort"; }
+	service blog "$raft" "$raft"
+	more >>blog.c
+	build blog
+	cell -q run .
+	post blog one
+	for table in gossip sharded plain; do cell -q db put "$table" id=1; done
+	cell -q db put remark id=1 about=1
+	before=$(tables blog)
+	[[ $before == *sharded* ]]
+
+	service feed "$raft" "$raft"
+	more >>feed.c
+	build feed
+	cell -q db put feed/plain id=2
+	run ! cell db rename blog feed
+	[ "$(tables blog)" = "$before" ]
+	${output##*give them up: }
+	run ! cell db rename blog blog
+	run ! cell db rename blgo feed
+	cell db rename blog feed
+	[ "$(tables feed)" = "$before" ]
+	cell -q run .
+	has_it_all plain
+	build feed
+	cell health
 }
