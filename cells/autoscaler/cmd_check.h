@@ -67,7 +67,7 @@ const struct ops_declarations *declarations_of(struct command *command,
 					       const struct deploy_deployment *deployment,
 					       const struct deploy_revision *revision);
 
-/* Warn of each topic that AFTER keeps for a shorter time than BEFORE. */
+/* Warn of each bucket that AFTER lacks, and each topic that it keeps for a shorter time. */
 void declarations_name_losses(struct command *command, const struct ops_declarations *before,
 			      const struct ops_declarations *after);
 
@@ -166,3 +166,7 @@ int topics_prefer_raft(struct command *command, const struct options *o,
 /* Refuse CELL if it may run on this node, which does not give it a secret that it declares.
  */
 int check_secrets(struct command *command, const struct planned *cell);
+
+/* ---- cmd_check_uses.c ---- */
+
+int check_uses(struct command *command, const struct version *version);

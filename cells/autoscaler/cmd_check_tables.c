@@ -4,6 +4,7 @@
 
 #include "macro.cell.h"
 
+#include <cell/internal/release.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
@@ -153,9 +154,14 @@ bool has_local_rows(struct command *command, const struct deploy_deployment *wan
 		return version->has_tables;
 	if (version->has_tables)
 		return program.tables[0] || description.own_place != CELL_OWN_RAFT;
-	/* Beside gossip tables alone, events are local. An untied deployment stays so. */
-	if (description.own_place != CELL_OWN_LOCAL || !program.declared[0] ||
-	    (wanted && !wanted->placement->node[0]))
+	/* Beside gossip tables alone, buckets and events are local. */
+	if (description.own_place != CELL_OWN_LOCAL || !program.declared[0])
+		return false;
+	for (size_t i = 0; i < description.n_items; i++)
+		if (declares_bucket(&description.items[i]))
+			return true;
+	/* An untied deployment with events stays so. */
+	if (wanted && !wanted->placement->node[0])
 		return false;
 	for (size_t i = 0; i < description.n_items; i++)
 		if (declares_aggregate(&description.items[i]))
@@ -280,6 +286,12 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 	}
 }
 
+/* A cellc that lists other declarations also lists tables. */
+static bool may_hide_tables(const struct program *program)
+{
+	return program->may_have_tables && !program->tables[0] && !program->declared[0];
+}
+
 void check_tables(struct command *command, const struct deploy_deployment *wanted,
 		  const struct version *version, const struct program *stable,
 		  const struct program *next, struct strbuf *harms)
@@ -292,11 +304,11 @@ void check_tables(struct command *command, const struct deploy_deployment *wante
 		check.has_run |= wanted->history[i].outcome == DEPLOY_OUTCOME_DONE &&
 				 strcmp(wanted->history[i].revision->bundle,
 					version->bundle.hash) == 0;
-	if (!next->tables[0] && !next->may_have_tables)
+	if (!next->tables[0] && !may_hide_tables(next))
 		return;
 	if (!stable)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "no node has the old version");
-	else if (!next->tables[0] || (stable->may_have_tables && !stable->tables[0]))
+	else if (!next->tables[0] || may_hide_tables(stable))
 		(void)cell_fail(&why, CELL_UNAVAILABLE,
 				"the %s version lists none; an older cellc may have built it",
 				next->tables[0] ? "old" : "new");

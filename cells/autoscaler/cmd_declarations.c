@@ -1,6 +1,7 @@
 /* Reads a version's declarations for its release, and compares them with the last ones. */
 #include "cmd_check.h"
 
+#include "blob.cell.h"
 #include "stream.cell.h"
 
 #include <cell/internal/out.h>
@@ -182,6 +183,13 @@ void declarations_name_losses(struct command *command, const struct ops_declarat
 	struct cell_arena *arena = cell_arena(command_call(command));
 	char texts[2][OUT_NUMBER_SIZE];
 
+	for (size_t i = 0; i < before->n_items; i++)
+		if (declares_bucket(&before->items[i]) &&
+		    !item_find(after, &before->items[i]))
+			command_note(
+				command,
+				"warning: the new version lacks the %s; its objects stay behind",
+				before->items[i].name);
 	for (size_t i = 0; i < after->n_items; i++) {
 		const struct ops_declaration *item = &after->items[i];
 		const struct stream_settings *was = settings_find(arena, before, item);
@@ -240,6 +248,24 @@ static void table_compare(struct strbuf *more, const struct ops_declaration *bef
 	}
 }
 
+static void bucket_compare(struct strbuf *more, const struct ops_declaration *before,
+			   const struct ops_declaration *after)
+{
+	struct blob_bucket was, is;
+
+	if (!before || !declares_bucket(after) ||
+	    declaration_decode(more->arena, before, &blob_bucket_type, &was, NULL) ||
+	    declaration_decode(more->arena, after, &blob_bucket_type, &is, NULL))
+		return;
+	for (size_t i = 0; i < is.n_writers; i++)
+		if (!strings_have(was.writers, was.n_writers, is.writers[i]))
+			right_put(more, is.writers[i], "write", after->name);
+	for (size_t i = 0; i < is.n_readers; i++)
+		if (!strings_have(was.readers, was.n_readers, is.readers[i]) &&
+		    !strings_have(was.writers, was.n_writers, is.readers[i]))
+			right_put(more, is.readers[i], "read", after->name);
+}
+
 void declarations_list_grants(const struct ops_declarations *before,
 			      const struct ops_declarations *after, struct strbuf *more)
 {
@@ -251,6 +277,7 @@ void declarations_list_grants(const struct ops_declarations *before,
 		if (item_find(after, item) != item)
 			continue;
 		table_compare(more, item_find(before, item), item);
+		bucket_compare(more, item_find(before, item), item);
 		if (!was || !is)
 			continue;
 		cells_compare(more, was->writers, was->n_writers, is->writers, is->n_writers,

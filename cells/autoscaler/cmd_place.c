@@ -88,7 +88,7 @@ static int separation_refuse(struct command *command, const struct options *o,
 {
 	command_note(command,
 		     "%s keeps its tables in its node's celldb, unless they say replicate = "
-		     "\"raft\" (an aggregate: database = \"raft\")",
+		     "\"raft\" (a bucket or an aggregate: database = \"raft\")",
 		     cell);
 	if (o->is_of_application)
 		return command_fail(
@@ -190,6 +190,11 @@ int placement_choose(struct command *command, const struct options *o,
 	if (!err && has_tables && !placement->separate_tables)
 		err = tie(command, o, wanted, former ? former->node : "", &mesh, order,
 			  placement);
+	if (!err && !has_tables && !o->node && placement->node[0] && order->count > 1 &&
+	    mesh.n_nodes > 1)
+		command_note(command,
+			     "%s stays tied to %s; `--node ''` lets it use other nodes",
+			     order->cell, placement->node);
 	if (!err && has_tables && placement->separate_tables && mesh.n_nodes > 1)
 		command_note(command,
 			     "warning: each node has its own rows of the local tables of %s",

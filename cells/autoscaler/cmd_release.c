@@ -235,7 +235,7 @@ int release_prepare(struct command *command, const struct options *o,
 		order.has_count = true;
 		order.count = status.deployment->last_count;
 	}
-	err = pace_choose(command, o, version, &order);
+	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
 		err = placement_choose(command, o, status.deployment,
 				       has_local_rows(command, wanted, version), &order);

@@ -6,13 +6,14 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/release.h>
 #include <cell/internal/text.h>
 #include <sodium.h>
 
 #define SECRET_BYTES 32
 
-static int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
-			 struct blob_bucket *ret_bucket, struct cell_error *err)
+int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
+		  struct blob_bucket *ret_bucket, struct cell_error *err)
 {
 	const struct cell_bytes details = { .at = row->details, .len = row->n_details };
 
@@ -77,7 +78,8 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 struct declaring {
 	struct rows rows;
 	const struct blob_bucket *bucket;
-	bool is_new;
+	bool yields_to_release;
+	bool is_news; /* for the health of all servers */
 };
 
 static int bucket_write(struct cell_call *call, void *userdata)
@@ -91,7 +93,9 @@ static int bucket_write(struct cell_call *call, void *userdata)
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	it->is_new = err == CELL_NOT_FOUND;
+	if (old.is_released && it->yields_to_release)
+		return 0;
+	it->is_news = err == CELL_NOT_FOUND || old.is_undeclared != bucket.is_undeclared;
 	randombytes_buf(secret, sizeof secret);
 	bucket.secret = old.n_secret == SECRET_BYTES ? old.secret : secret;
 	bucket.n_secret = SECRET_BYTES;
@@ -107,6 +111,26 @@ static int bucket_write(struct cell_call *call, void *userdata)
 	row.n_details = now.len;
 	row.at = cell_time_now();
 	return cell_table_put(call, it->rows.table, &row);
+}
+
+int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bucket *bucket,
+		 bool is_of_release)
+{
+	const struct blob_program program = { .name = bucket->program,
+					      .database = bucket->database };
+	struct declaring declaring = {
+		.bucket = bucket,
+		.yields_to_release =
+			!is_of_release && release_is_in_force(call, program.name),
+	};
+	int err = program_rows(call, program, &declaring.rows);
+
+	if (err)
+		return err;
+	err = cell_atomically(call, bucket_write, &declaring);
+	if (declaring.is_news)
+		upkeep_wake_all(blob);
+	return err;
 }
 
 /* The program had its names in another table before. They must not vanish unnoticed. */
@@ -139,7 +163,6 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 {
 	const struct blob_program program = { .name = bucket->program,
 					      .database = bucket->database };
-	struct declaring declaring = { .bucket = bucket };
 	int err = cell_blob_bucket_check(bucket->name, cell_error_slot(call));
 
 	if (err)
@@ -157,14 +180,9 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 		if (err && err != CELL_NOT_FOUND)
 			return err;
 	}
-	err = program_rows(call, program, &declaring.rows);
+	err = bucket_store(blob, call, bucket, false);
 	if (err)
 		return err;
-	err = cell_atomically(call, bucket_write, &declaring);
-	if (err)
-		return err;
-	if (declaring.is_new)
-		cell_event_set(&blob->has_work);
 	return programs_add(blob, call, &program, 1);
 }
 
@@ -272,8 +290,10 @@ int buckets_list(struct blob *blob, struct cell_call *call, struct blob_bucket_l
 	err = names_walk_all(blob, call, ROW_OBJECT, objects_count, &listing);
 	if (err)
 		return err;
-	found = (struct blob_bucket_list){ .n_buckets = listing.n,
-					   .buckets = listing.buckets };
+	found = (struct blob_bucket_list){ .buckets = listing.buckets };
+	for (size_t i = 0; i < listing.n; i++)
+		if (listing.buckets[i].objects || !listing.buckets[i].is_undeclared)
+			listing.buckets[found.n_buckets++] = listing.buckets[i];
 	return message_copy(cell_arena(call), &blob_bucket_list_type, &found, list,
 			    cell_error_slot(call));
 }

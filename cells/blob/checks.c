@@ -1,5 +1,6 @@
 /* The cell's health, and its part of `cell health --mesh --redundancy`. */
 #include "disk.h"
+#include "program.h"
 #include "repair.h"
 
 #include <cell/internal/checks.h>
@@ -39,7 +40,7 @@ static void health_check(struct cell_call *call, void *userdata)
 	else if (blob->n_lost)
 		(void)cell_fail(&why, CELL_DATA_LOSS, LOST_TEXT "; %s", blob->n_lost,
 				lost_remedy(blob));
-	else if (blob->n_programs && blob->absence.code && !blob->has_partner)
+	else if (programs_have(blob, NULL) && blob->absence.code && !blob->has_partner)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "puts need a second server, but %s",
 				blob->absence.text);
 	else if (blob->trouble.code)
@@ -47,10 +48,12 @@ static void health_check(struct cell_call *call, void *userdata)
 	else if (blob->has_peers && blob->n_single)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, SINGLE_TEXT "; %s", blob->n_single,
 				single_remedy(blob));
-	else if (blob->n_programs)
+	else if (programs_have(blob, NULL))
 		(void)disk_check_room(blob, BLOCK_BYTES, &why);
 	if (!why.code)
 		why = blob->web.variants.trouble;
+	if (!why.code)
+		why = blob->undeclared;
 	cell_set_health(call, why.text);
 }
 
@@ -60,7 +63,7 @@ static int count_again(struct blob *blob, struct cell_call *call)
 	struct peers peers;
 	int err;
 
-	if (!blob->n_programs || blob->n_objects > COUNT_MAX)
+	if (!programs_have(blob, NULL) || blob->n_objects > COUNT_MAX)
 		return 0;
 	err = peers_list(blob, call, &peers) ?: repair(blob, call, &peers, true, &counted);
 	if (counted.lost || (peers.n && counted.single))

@@ -12,7 +12,7 @@ static int verb_buckets(struct command *command, const struct options *)
 {
 	static const struct show how = {
 		.rows = "buckets",
-		.keys = "buckets(program name objects size_bytes max_bytes readers writers)",
+		.keys = "buckets(program name objects size_bytes max_bytes readers writers is_undeclared)",
 		.columns = { { .key = "program" },
 			     { "name", .title = "BUCKET" },
 			     { .key = "objects" },
@@ -27,6 +27,10 @@ static int verb_buckets(struct command *command, const struct options *)
 
 	if (err)
 		return err;
+	for (size_t i = 0; !command->is_json && i < list.n_buckets; i++)
+		if (list.buckets[i].is_undeclared)
+			command_note(command, "warning: %s no longer declares the bucket %s",
+				     list.buckets[i].program, list.buckets[i].name);
 	return show_reply(command, &blob_bucket_list_type, &list, &how);
 }
 

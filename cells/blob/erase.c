@@ -10,6 +10,25 @@ static int found_set(struct cell_call *, const struct page *, void *is_found)
 	return 0;
 }
 
+int erased_forget(struct blob *blob, struct cell_call *call, const char *name)
+{
+	bool is_found = false;
+	int err = 0;
+
+	for (size_t i = 0; i < blob->n_programs; i++) {
+		const struct blob_program program = blob->programs[i];
+
+		if (strcmp(program.name, name) != 0)
+			continue;
+		for (enum row_kind kind = ROW_BUCKET; !err && kind <= ROW_DELETED; kind++)
+			err = names_walk(call, program, kind, found_set, &is_found);
+	}
+	if (err || is_found)
+		return err;
+	cell_event_set(&blob->has_work);
+	return program_forget(blob, call, name);
+}
+
 static int program_erase(struct blob *blob, struct cell_call *call,
 			 struct blob_program program, bool only_lists, struct ops_erased *out)
 {
@@ -22,7 +41,16 @@ static int program_erase(struct blob *blob, struct cell_call *call,
 		err = erased_add(call, out, item, NULL);
 	if (err || only_lists)
 		return err;
-	return peers_greet(blob, call, &peers) ?: collect_program(blob, call, program);
+	err = peers_greet(blob, call, &peers) ?: collect_program(blob, call, program);
+	if (err)
+		return err;
+	err = erased_forget(blob, call, program.name);
+	/* A server that misses this brings the entry back, which does no harm. */
+	for (size_t i = 0; !err && i < peers.n; i++)
+		(void)blob_peer_forget_erased(peer_call(call, peers.at[i].node,
+							PEER_TIMEOUT_MS),
+					      &(struct blob_key){ .program = program.name });
+	return err;
 }
 
 static int erase(struct cell_call *call, void *self, const struct ops_erasure *in,

@@ -1,7 +1,8 @@
 /* blob::bucket: a descriptor, and functions that pass it to client/. */
 #include "client/rows.h"
-#include "state.h"
+#include "release.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/table/own_macro.h>
 #include <string.h>
@@ -108,10 +109,31 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 				     at->verb);
 	if (r < 0 || it->of)
 		return r;
+	r = cell_plan_use(work, mine, BLOB_CELL, "macro");
+	if (r < 0)
+		return r;
 	r = cell_plan_use(work, mine, database, "app");
 	if (r < 0)
 		return r;
 	return cell_plan_use(work, mine, database, "macro");
+}
+
+static int declare(struct cell_macro_work *work, const struct macro_attribute *mine,
+		   const struct arguments *it)
+{
+	const struct blob_bucket bucket = { .name = it->name,
+					    .max_bytes = (uint64_t)it->max,
+					    .n_readers = names_count(it->readers),
+					    .readers = it->readers,
+					    .n_writers = names_count(it->writers),
+					    .writers = it->writers };
+	const struct cell_bytes body =
+		message_encode(cell_arena(cell_macro_call(work)), &blob_bucket_type, &bucket);
+	const char *title = cell_macro_printf(work, "bucket %s", it->name);
+
+	if (!body.at || !title)
+		return -ENOMEM;
+	return cell_macro_declare(work, mine, title, body.at, body.len);
 }
 
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -137,7 +159,7 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 		return 0;
 	cell_piece_template(piece, start_text,
 			    (const char *const[]){ "name", it->name, NULL });
-	return own_macro_hint(work, piece, hint, place_of(it));
+	return declare(work, mine, it) ?: own_macro_hint(work, piece, hint, place_of(it));
 }
 
 #define INTO(member) CELL_KIT_INTO(struct arguments, member)
@@ -172,5 +194,9 @@ static const struct cell_kit_macro macros[] = {
 };
 
 const struct cell_kit blob_kit = {
-	.ns = BLOB_CELL, .macros = macros, .header = "<cell/blob.h>", .link = "-lcell-blob"
+	.ns = BLOB_CELL,
+	.macros = macros,
+	.header = "<cell/blob.h>",
+	.link = "-lcell-blob",
+	.provider.provision = release_provision,
 };

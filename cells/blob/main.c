@@ -1,6 +1,7 @@
 /* blob: keeps files of any size in buckets. */
 #include "disk.h"
 #include "program.h"
+#include "release.h"
 #include "s3/s3.h"
 
 #include "core.cell.h"
@@ -32,7 +33,7 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 	err = web_serve(blob, call);
 	if (err)
 		return err;
-	return cell_provide_kit(call, &blob_kit, NULL);
+	return release_serve(blob, call) ?: cell_provide_kit(call, &blob_kit, blob);
 }
 
 static int start(struct blob *blob, struct cell_call *call)

@@ -98,7 +98,10 @@ int names_serve(struct blob *blob, struct cell_call *call,
 		*reply = (struct blob_name_reply){ .bucket = &answer->bucket,
 						   .object = &answer->object,
 						   .list = &answer->list };
-		return act(call, &rows, request, answer);
+		err = act(call, &rows, request, answer);
+		if (answer->bucket.is_undeclared && request->action == BLOB_ACTION_UNBIND)
+			upkeep_wake_all(blob);
+		return err;
 	}
 	return 0;
 }

@@ -34,6 +34,13 @@ int names_walk_all(struct blob *blob, struct cell_call *call, enum row_kind kind
 
 /* ---- bucket.c ---- */
 
+int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
+		  struct blob_bucket *ret_bucket, struct cell_error *err);
+
+/* Write BUCKET's row. While a release has set that row, only a release changes it. */
+int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bucket *bucket,
+		 bool is_of_release);
+
 /* CELL_NOT_FOUND. */
 int bucket_read(struct cell_call *call, const struct rows *rows, const char *name,
 		struct blob_bucket *ret_bucket);

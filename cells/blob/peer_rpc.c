@@ -72,6 +72,11 @@ static int on_forget(struct cell_call *call, void *self, const struct blob_key *
 	return peer_check(call) ?: program_forget(self, call, in->program);
 }
 
+static int on_forget_erased(struct cell_call *call, void *self, const struct blob_key *in)
+{
+	return peer_check(call) ?: erased_forget(self, call, in->program);
+}
+
 static int on_fetch(struct cell_call *call, void *self, const struct blob_content *in)
 {
 	return peer_check(call) ?: copy_fetch(self, call, in, cell_call_peer(call)->node);
@@ -97,4 +102,5 @@ const struct blob_peer_handlers blob_peer_rpc = {
 	.remove = on_remove,
 	.verify = on_verify,
 	.forget = on_forget,
+	.forget_erased = on_forget_erased,
 };

@@ -30,6 +30,15 @@ static bool is_known(const struct blob *blob, const struct blob_program *program
 	return false;
 }
 
+bool programs_have(const struct blob *blob, const char *name)
+{
+	for (size_t i = 0; i < blob->n_programs; i++)
+		if (*blob->programs[i].name &&
+		    (!name || strcmp(blob->programs[i].name, name) == 0))
+			return true;
+	return false;
+}
+
 static int remember(struct blob *blob, struct cell_call *call,
 		    const struct blob_program *program)
 {
@@ -113,8 +122,9 @@ int programs_add(struct blob *blob, struct cell_call *call,
 
 int program_forget(struct blob *blob, struct cell_call *call, const char *name)
 {
+	char path[PATH_MAX];
+
 	for (size_t i = 0; i < blob->n_programs; i++) {
-		char path[PATH_MAX];
 		int err;
 
 		if (strcmp(blob->programs[i].name, name) != 0)
@@ -125,7 +135,10 @@ int program_forget(struct blob *blob, struct cell_call *call, const char *name)
 			return err;
 		blob->programs[i].name = "";
 	}
-	return 0;
+	if (programs_have(blob, NULL))
+		return 0;
+	(void)snprintf(path, sizeof path, "%s/" CELL_DEPLOYED_FILE, blob->state);
+	return path_remove(path, cell_error_slot(call));
 }
 
 int shared_rows(struct cell_call *call, const char *owner, struct rows *ret_rows)

@@ -9,6 +9,9 @@
 
 int programs_load(struct blob *blob, struct cell_call *call);
 
+/* Whether NAME is among them; with NULL, whether any is. */
+bool programs_have(const struct blob *blob, const char *name);
+
 /* Add these N PROGRAMS durably, unless they are known. */
 int programs_add(struct blob *blob, struct cell_call *call,
 		 const struct blob_program *programs, size_t n);

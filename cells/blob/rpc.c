@@ -19,6 +19,7 @@ static int on_declare(struct cell_call *call, void *self, const struct blob_buck
 	if (err)
 		return err;
 	bucket.program = key.program;
+	bucket.is_released = bucket.is_undeclared = false;
 	return membership_check(self, call) ?: bucket_declare(self, call, &bucket);
 }
 
@@ -185,9 +186,7 @@ static int on_repair(struct cell_call *call, void *self, const struct blob_repai
 		out->trouble = blob->copy_failure.text;
 	else if ((out->single || out->lost) && blob->absence.code)
 		out->trouble = blob->absence.text;
-	/* The next round brings the health of all servers up to date. */
-	blob->may_lack_copies = true;
-	cell_event_set(&blob->has_work);
+	upkeep_wake_all(blob);
 	return err;
 }
 
@@ -206,15 +205,12 @@ static int on_collect(struct cell_call *call, void *self,
 static int on_forget(struct cell_call *call, void *self, const struct blob_key *in)
 {
 	struct blob *blob = self;
-	bool is_known = false;
 	struct peers peers;
 	int err = owner_check(call) ?: peers_greet(blob, call, &peers);
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < blob->n_programs; i++)
-		is_known |= strcmp(blob->programs[i].name, in->program) == 0;
-	if (!is_known)
+	if (!programs_have(blob, in->program))
 		return cell_refuse(call, CELL_NOT_FOUND, "no program '%.63s' has a bucket",
 				   in->program);
 	for (size_t i = 0; !err && i < peers.n; i++)

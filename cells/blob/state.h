@@ -22,6 +22,11 @@ struct blob {
 	size_t n_programs;
 	struct cell_arena arena;
 
+	/* release.c */
+	uint64_t started_ns;
+	struct start *starts;
+	struct cell_error undeclared; /* a bucket that still has objects */
+
 	unsigned n_uploads;
 	struct list fetches;
 	struct condition fetched;
@@ -60,3 +65,9 @@ int blob_metrics_serve(struct cell_call *call, struct blob *blob);
 
 /* Repair and collect from now on: each hour, and whenever `has_work` is set. */
 int upkeep_start(struct blob *blob, struct cell_call *call);
+
+/* Have each server run a round, which brings its health up to date. */
+void upkeep_wake_all(struct blob *blob);
+
+/* Forget the program NAME, unless this node has rows of it. Waits. */
+int erased_forget(struct blob *blob, struct cell_call *call, const char *name);

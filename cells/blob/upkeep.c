@@ -1,6 +1,7 @@
 /* Decides when to repair, collect and verify. Without a program, the cell never wakes. */
 #include "collect.h"
 #include "disk.h"
+#include "release.h"
 #include "repair.h"
 #include "s3/s3.h"
 
@@ -59,6 +60,7 @@ static int round_run(struct blob *blob, struct cell_call *call)
 
 	if (err)
 		return err;
+	undeclared_find(blob, call);
 	only_counts =
 		blob->absence.code && cell_now_ns() - blob->absent_since_ns < ABSENCE_NS;
 	if (repair(blob, call, &peers, only_counts, &repaired) < 0 ||
@@ -81,6 +83,23 @@ static bool needs_retry(const struct blob *blob)
 	       (blob->has_peers && blob->n_single);
 }
 
+static int work_await(struct blob *blob, struct cell_call *call)
+{
+	while (!programs_have(blob, NULL) && !blob->s3_trouble.code &&
+	       !cell_call_is_cancelled(call)) {
+		blob->trouble = blob->undeclared = (struct cell_error){ 0 };
+		blob->n_objects = blob->n_single = blob->n_lost = 0;
+		(void)cell_event_wait(call, &blob->has_work);
+	}
+	return cell_sleep_ms(call, SETTLE_MS);
+}
+
+void upkeep_wake_all(struct blob *blob)
+{
+	blob->may_lack_copies = true;
+	cell_event_set(&blob->has_work);
+}
+
 static void rounds_run(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -91,9 +110,7 @@ static void rounds_run(struct cell_call *call, void *userdata)
 	/* The state may have been lost. Then the other servers know the programs. */
 	if (!blob->n_programs)
 		(void)peers_greet(blob, call, &(struct peers){ 0 });
-	while (!blob->n_programs && !blob->s3_trouble.code && !cell_call_is_cancelled(call))
-		(void)cell_event_wait(call, &blob->has_work);
-	while (cell_sleep_ms(call, SETTLE_MS) == 0) {
+	while (work_await(blob, call) == 0) {
 		blob->has_work.has_happened = false;
 		if (round_run(blob, call) < 0)
 			blob->trouble = *cell_error(call);
@@ -138,12 +155,15 @@ static void attend(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-static void on_gateway(void *userdata, const struct core_instance_info *info, const char *)
+static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
 {
 	struct blob *blob = userdata;
 
-	if (info && info->state == CORE_INSTANCE_STATE_READY &&
-	    info->instance != blob->gateway && cell_spawn_task(blob->root, attend, blob) == 0)
+	if (!info || info->state != CORE_INSTANCE_STATE_READY)
+		return;
+	release_note_ready(blob, info);
+	if (strcmp(info->cell, "gateway") == 0 && info->instance != blob->gateway &&
+	    cell_spawn_task(blob->root, attend, blob) == 0)
 		blob->gateway = info->instance;
 }
 
@@ -152,8 +172,8 @@ int upkeep_start(struct blob *blob, struct cell_call *call)
 	int err;
 
 	blob->may_lack_copies = true;
-	cell_on_instance(call, on_gateway, blob);
-	err = core_watch(call, &(struct core_watch_request){ .cell = "gateway" });
+	cell_on_instance(call, on_instance, blob);
+	err = core_watch(call, &(struct core_watch_request){ .cell = "" });
 	if (err)
 		return err;
 	return cell_spawn_task(call, rounds_run, blob);

@@ -2,6 +2,7 @@
 #include "recipe.h"
 #include "state.h"
 
+#include <errno.h>
 #include <string.h>
 
 #define NAME_MAX_BYTES  40
@@ -59,8 +60,10 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 		const void *arguments)
 {
 	const struct arguments *it = arguments;
-	int r;
+	int r = cell_plan_use(work, mine, "image", "macro");
 
+	if (r < 0)
+		return r;
 	r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_url", it->name);
 	if (r < 0)
 		return r;
@@ -80,14 +83,23 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 	};
 	struct cell_piece *piece =
 		cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
+	const char *title = cell_macro_printf(work, "variant %s", it->name);
 	char text[RECIPE_TEXT_SIZE];
 
+	if (!title)
+		return -ENOMEM;
 	recipe_print(&recipe, text);
 	/* The compiler then points there if no such bucket is declared. */
 	cell_piece_from_value(piece, mine, cell_macro_argument(work, mine, "of"));
 	cell_piece_template(piece, variant_text,
 			    (const char *const[]){ "name", it->name, "of", it->of, "recipe",
 						   text, NULL });
+	return cell_macro_declare(work, mine, title, text, strlen(text));
+}
+
+/* There is nothing to make. The declaration keeps a program off nodes without this cell. */
+static int provision(struct cell_macro_work *, const struct macro_declared *, bool)
+{
 	return 0;
 }
 
@@ -124,5 +136,9 @@ static const struct cell_kit_macro macros[] = {
 };
 
 const struct cell_kit image_kit = {
-	.ns = "image", .macros = macros, .header = "<cell/blob.h>", .link = "-lcell-blob"
+	.ns = "image",
+	.macros = macros,
+	.header = "<cell/blob.h>",
+	.link = "-lcell-blob",
+	.provider.provision = provision,
 };

@@ -79,3 +79,11 @@ int cell_blob_type_check(const char *type, struct cell_error *err)
 	return cell_fail(err, CELL_INVALID_ARGUMENT,
 			 "an object's type must be one media type, such as image/png");
 }
+
+int cell_blob_save_as_check(const char *save_as, struct cell_error *err)
+{
+	if (save_as && strlen(save_as) > OBJECT_NAME_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "save_as may have at most %d bytes", OBJECT_NAME_MAX);
+	return 0;
+}

@@ -66,6 +66,16 @@ static inline struct blob_content row_content(const struct blob_row *row)
 				      .store = row->store };
 }
 
+/* Of a bucket's readers or writers. */
+static inline size_t names_count(const char *const *names)
+{
+	size_t n = 0;
+
+	while (names && names[n])
+		n++;
+	return n;
+}
+
 /* Cut *LENGTH, where 0 means all, to the bytes behind OFFSET. Or CELL_OUT_OF_RANGE. */
 static inline int range_fit(struct cell_call *call, uint64_t size, uint64_t offset,
 			    uint64_t *length)
@@ -84,6 +94,7 @@ static inline int range_fit(struct cell_call *call, uint64_t size, uint64_t offs
 
 int cell_blob_bucket_check(const char *bucket, struct cell_error *err);
 int cell_blob_key_check(const struct blob_key *key, struct cell_error *err);
+int cell_blob_save_as_check(const char *save_as, struct cell_error *err);
 int cell_blob_type_check(const char *type, struct cell_error *err);
 
 /* ---- rows.c. These wait, and join the call's transaction. Results live in the call. ---- */

@@ -19,15 +19,6 @@ static const struct cell_slot declared_slot = { .size = sizeof(struct declared),
 						.is_shared = true,
 						.on_end = declared_end };
 
-static size_t names_count(const char *const *names)
-{
-	size_t n = 0;
-
-	while (names && names[n])
-		n++;
-	return n;
-}
-
 static int declare_once(struct cell_call *call, const struct cell_blob_bucket *bucket,
 			const struct cell_table *table)
 {

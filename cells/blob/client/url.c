@@ -13,6 +13,7 @@ static int sign(struct cell_call *call, const struct cell_blob_bucket *bucket,
 {
 	struct blob_sign_request request = { .permit = &permit };
 	struct blob_address address;
+	struct cell_error why;
 	struct target target;
 	int err = cell_blob_target(call, bucket, name, &target);
 
@@ -27,6 +28,9 @@ static int sign(struct cell_call *call, const struct cell_blob_bucket *bucket,
 		permit.sha256 = options->sha256;
 		permit.only_new = options->only_new;
 	}
+	/* A visitor may have chosen it, and sees only the program's own errors. */
+	if (cell_blob_save_as_check(permit.save_as, &why) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
 	err = blob_web_sign(target.call, &request, &address);
 	if (!err)
 		*ret_url = address.url;

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define SAVE_AS_MAX 255
-
 static int64_t now_s(void)
 {
 	return cell_time_now() / 1000000;
@@ -35,8 +33,6 @@ static const char *permit_fault(const struct blob_permit *permit)
 	if (!permit->is_upload &&
 	    (*permit->type || *permit->sha256 || permit->max_bytes || permit->only_new))
 		return "type, max_bytes, sha256 and only_new are only for uploads";
-	if (strlen(permit->save_as) > SAVE_AS_MAX)
-		return "save_as may have at most 255 bytes";
 	if (*permit->sha256 && !is_sha256(permit->sha256))
 		return "sha256 must be 64 hexadecimal digits in lower case";
 	if (*permit->type && (!strchr(permit->type, '/') || *permit->type == '*' ||
@@ -53,6 +49,8 @@ static int form_check(struct cell_call *call, const struct blob_permit *permit)
 
 	if (fault)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault);
+	if (cell_blob_save_as_check(permit->save_as, cell_error_slot(call)) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return cell_blob_key_check(permit->key, cell_error_slot(call));
 }
 

@@ -33,9 +33,10 @@ struct slot {
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */
 	char reason[CELL_ERROR_TEXT_MAX];  /* of the last failure */
 	char refusal[CELL_ERROR_TEXT_MAX]; /* it lasts until the next order */
+	const char *unmet_need;            /* see needs.h; or NULL */
 };
 
-/* How far http, jobs, stream and search have followed a deployment. See declare.h. */
+/* How far the providers have followed a deployment. See declare.h. */
 struct declaring {
 	struct plan tried; /* last */
 	struct cell_error trouble;

@@ -21,6 +21,7 @@ static const struct provider {
 	{ STREAM_CELL, .timeout_ms = 30000 },
 	{ JOBS_CELL, .timeout_ms = 30000 },
 	{ "search", .timeout_ms = 30000, .is_local = true },
+	{ "blob", .timeout_ms = 30000, .is_local = true },
 	{ HTTP_CELL, .timeout_ms = 8000, .is_optional = true },
 };
 

@@ -1,4 +1,4 @@
-/* Has this node's http, jobs, stream and search match a release: proto/ops_release.proto. */
+/* Has this node's providers, such as jobs, match a release: proto/ops_release.proto. */
 #pragma once
 
 #include "../nucleus.h"

@@ -235,5 +235,5 @@ const char *holding_refusal(const struct holding *holding, const struct slot *sl
 			       : "no release lets this version start any more";
 	if (holding->untold.code)
 		return holding->untold.text;
-	return slot->refusal[0] ? slot->refusal : NULL;
+	return slot->refusal[0] ? slot->refusal : slot->unmet_need;
 }

@@ -7,6 +7,7 @@
 #include "holding.h"
 #include "match.h"
 #include "meter.h"
+#include "needs.h"
 #include "summon.h"
 
 #include "autoscaler.cell.h"
@@ -38,6 +39,7 @@ static int take(struct nucleus *nucleus, struct cell_call *call,
 		err = admit_deployment(nucleus, call, in->deployments[i]);
 	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
 		admit_release(holding, call, deployers);
+		needs_check(holding, call);
 		if (holding->must_tell || holding->untold.code)
 			match_wake(holding);
 		/* Its plan depends on the other cells of its application. */

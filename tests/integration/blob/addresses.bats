@@ -140,6 +140,10 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 	[ -z "$(header content-disposition "$(down a.png)")" ]
 	http_get "$(down 'a.png&as=my%20cat.png')" -OJ
 	cmp 'my cat.png' small
+	long=$(printf '%%C3%%BC%.0s' {1..192})
+	put "$long" small
+	[[ $(header content-disposition "$(down "$long&as=$long")") == *"$long"* ]]
+	[[ $(http_get "/link?name=a.png&as=${long}x") == *'save_as may have at most 384 bytes'* ]]
 }
 
 @test "an address outlasts its cells" {

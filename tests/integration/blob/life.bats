@@ -13,8 +13,6 @@ teardown() {
 }
 
 has_incoming() { [ -n "$(files incoming)" ]; }
-# advice: run the command that $output names
-advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || echo false)"; }
 
 @test "the suite passes with the names on PostgreSQL" {
 	postgres_start
@@ -101,6 +99,30 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	program=other refused 'has no object' get a
 }
 
+@test "health tells of a renamed or dropped bucket that has objects" {
+	album_run
+	put a mine
+	echo film | cell blob put album/films one
+	cell -q retire album
+	album_run 's/photos/shots/g'
+	until_so 30 health_says 'no longer declares the bucket photos'
+	[ "$(bucket photos .readers)" = '[]' ]
+	run -0 cell blob
+	[[ $output == *'no longer declares the bucket photos'*' SIZE  MAX '* ]]
+	run -8 cell health blob
+	advice 'blob delete'
+	until_so 30 cell health blob
+	[ -z "$(bucket photos .name)" ]
+
+	cell -q retire album
+	album_run 's/\(bucket("[a-z]*"\).*/\1, of = "other")]];/'
+	until_so 30 health_says 'no longer declares the bucket films'
+	cell -q retire album
+	album_run
+	until_so 30 cell health blob
+	[ "$(cell blob get album/films one)" = film ]
+}
+
 @test "objects follow a renamed program and a moved table, and outlast a dropped one" {
 	album_run
 	put "$(printf '%0384d' 0)" longest
@@ -109,18 +131,15 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	cp -r "$dir/album" "$dir/gallery"
 	rm "$dir"/gallery/album*
 	album_build '' gallery
-	refused 'cell outbox move' cell run .
-	cell db replicate album/cell_blobs --to local
-	advice 'outbox move'
+	refused 'cell db rename' cell run .
+	advice 'db rename'
 	cell blob collect --uncommitted
-	refused 'cell db replicate' cell run .
-	advice 'db replicate'
 	cell -q run .
 	[ "$(program=gallery get p299)" = p299 ]
 
 	cell -q retire gallery
 	album_build "$local_table" gallery
-	refused 'cell db replicate' cell run .
+	refused 'database = "raft"' cell run .
 	advice 'db replicate'
 	cell -q run .
 	[ "$(program=gallery get p7)" = p7 ]
@@ -136,6 +155,38 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	[ "$(contents)" = 0 ]
 }
 
+@test "the first advice renames a program with a raft table, a job and a bucket" {
+	skip_if_sanitized
+	compile_by_make
+	cd "$dir"
+	cell -q new album
+	cd album
+	rm ./*.c test.sh
+	cat "$BATS_TEST_DIRNAME/album.c" - >main.c <<-'E'
+		struct [[cell::message, db::crud, db::table(replicate = "raft"), search::index]] note {
+			[[db::key]] uint64_t id;
+			[[search::text]] const char *text;
+		};
+		[[jobs::task]] static int tidy(struct cell_call *, const struct reply *) { return 0; }
+	E
+	cell build --fix
+	# The numbers of the columns now differ from their order.
+	sed -i 's/uint64_t id;/& const char *title;/' main.c
+	cell build
+	cell -q run .
+	put a mine
+	cell db put album/note id=1 title=above text=below
+	mv album.cell gallery.cell
+	sed -i s/album/gallery/ gallery.cell main.c
+	run ! cell build
+	advice 'db rename'
+	cell build
+	cell -q run .
+	[ "$(program=gallery get a)" = mine ]
+	[ "$(program=gallery album GetNote '"id": 1')" = below ]
+	until_so 30 cell health
+}
+
 @test "the cell's methods alone are enough, and C does not hide their objects" {
 	cell call blob Declare '{"program": "album", "name": "photos"}'
 	key='{"program": "album", "bucket": "photos", "name": "a"}'
@@ -149,6 +200,22 @@ advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || 
 	cell -q run .
 	put a new
 	[ "$(cell blob get album/photos a)" = new ]
+}
+
+@test "a cell in Python uses a bucket" {
+	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
+	mkdir "$dir/pages"
+	cd "$dir/pages"
+	cp -r "$BATS_TEST_DIRNAME/pages.py" "$CELL_TOP/clients/python/src/cell" .
+	cell generate blob --language python --output blob_api.py
+	cell generate greeter --language python --output greeter_api.py
+	printf '%s\n' '[cell]' 'language = python' 'exec = /usr/bin/python3 pages.py' '[uses]' 'blob = app' \
+		'[sandbox]' 'files = pages.py blob_api.py greeter_api.py cell' >pages.cell
+	cell run .
+	program=pages album Greet '"name": "Eve"'
+	[ "$(program=pages album Greet '"name": "Ada"')" = 'Hello, Ada: 10' ]
+	program=pages refused 'at most 16 bytes' album Greet '"name": "Ada Lovelace"'
+	[ "$(bucket pages '[.objects, .is_undeclared]')" = '[1,false]' ]
 }
 
 # It has an object, a deleted one and a put that was rolled back, all of long ago.

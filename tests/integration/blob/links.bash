@@ -4,7 +4,7 @@
 load "$CELL_TOP/tests/lib/http"
 
 links_start() {
-	MANIFEST='[uses]\nblob = app\ncelldb = app macro' \
+	MANIFEST='[uses]\nblob = app macro\ncelldb = app macro' \
 		http_app links "$CELL_TOP/tests/integration/blob/links.c"
 }
 

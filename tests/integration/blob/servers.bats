@@ -57,6 +57,9 @@ suite_between() {
 	run -0 cell app remove site --data
 	[[ $output == *'buckets of album'* ]]
 	[ -z "$(all_files)" ]
+	for i in 1 2 3; do
+		[ -z "$(mesh_on "$i" files programs)" ]
+	done
 	until_so 60 cell health --mesh
 }
 
@@ -106,6 +109,7 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	head -c 2500000 /dev/urandom >film
 	cell blob put tied/films one film
 	[[ $(objects_check) == *'add a server'* ]]
+	[[ $(cell health --mesh --redundancy --json) == *'buckets with database'* ]]
 	cell -q init --server "${ip[1]}"
 	mesh_up 2
 	servers_join 2

@@ -19,7 +19,7 @@ album_build() {
 	project_enter "$dir/$program" "$program"
 	sed -e "s/\"album\"/\"$program\"/" -e "${1:-}" \
 		"$CELL_TOP/tests/integration/blob/album.c" >album.c
-	printf '[cell]\nexec = %s\n[uses]\ncelldb = app macro\npostgres = app macro\nblob = app\n' \
+	printf '[cell]\nexec = %s\n[uses]\ncelldb = app macro\npostgres = app macro\nblob = app macro\nimage = macro\n' \
 		"$program" >"$program.cell"
 	# shellcheck disable=SC2086 # lists of words
 	cellc --start $flags -L"$CELL_BUILD/lib" -o "$program" album.c $main $libs
@@ -44,6 +44,11 @@ refused() {
 	[[ $output == *"$1"* ]] || { echo "not '$1': $output"; false; }
 }
 
+# advice: run the command that $output names
+advice() { eval "$(grep -o "cell $1[^\`(;]*" <<<"$output" | head -1 | grep . || echo false)"; }
+
+# bucket NAME FILTER
+bucket() { cell blob --json | jq -c ".buckets[] | select(.name == \"$1\") | $2"; }
 sum() { sha256sum | cut -d' ' -f1; }
 state() { echo "$CELL_STATEDIR/blob.shipped"; }
 files() { find "$(state)" -type f -path "*/${1:-contents}/*"; }

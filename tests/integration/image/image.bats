@@ -6,7 +6,7 @@ load ../blob/links
 load ../s3/server
 
 pictures() { /usr/bin/python3 "$BATS_TEST_DIRNAME/pictures.py" "$@"; }
-album_run() { MANIFEST='[uses]\nblob = app\ncelldb = app macro' http_app album "$1"; }
+album_run() { MANIFEST='[uses]\nblob = app macro\nimage = macro\ncelldb = app macro' http_app album "$1"; }
 
 setup_file() {
 	! has_sanitizer || return 0

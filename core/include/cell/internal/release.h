@@ -5,6 +5,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/text.h>
 #include <core.cell.h>
 #include <ops_release.cell.h>
 
@@ -42,6 +43,12 @@ static inline bool schema_has_marks(const struct ops_schema_report *schema)
 	return schema_has_marks_of(schema, HTTP_CELL) ||
 	       schema_has_marks_of(schema, JOBS_CELL) ||
 	       schema_has_marks_of(schema, STREAM_CELL);
+}
+
+/* Its body is then a Bucket of proto/blob.proto. */
+static inline bool declares_bucket(const struct ops_declaration *item)
+{
+	return strcmp(item->cell, "blob") == 0 && starts_with(item->name, "bucket ");
 }
 
 /* Whether a version of RELEASE declares something that CELL provides. */
