@@ -13,7 +13,7 @@ struct arguments {
 	struct cell_file_argument text, html;
 };
 
-/* Those of client/draft.h. */
+/* The functions of client/draft.h. */
 static const char prototypes[] =
 	"struct mail_message;\n"
 	"struct cell_mail_draft *cell_mail_begin(struct cell_call *);\n"

@@ -19,12 +19,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	cell_arena_init(&arena, 64 << 20);
 	text = cell_arena_strndup(&arena, size ? (const char *)data : "", size);
 	for (size_t i = 0; i < 3; i++) {
-		struct egress_reply reply = { (uint32_t[]){ 200, 400, 503 }[i],
-					      "http://a/v1/logs",
-					      1,
-					      &(struct egress_header){ "retry-after", text },
-					      size,
-					      data };
+		struct egress_reply reply = { .status = (uint32_t[]){ 200, 400, 503 }[i],
+					      .url = "http://a/v1/logs",
+					      .n_headers = 1,
+					      .headers = &(struct egress_header){ "retry-after", text },
+					      .n_body = size,
+					      .body = data };
 		struct verdict verdict = reply_judge(&reply, "/v1/logs", 10, 1, &arena);
 
 		cell_assert(verdict.rejected <= 10 && verdict.after_ms <= RETRY_FOR_MS);

@@ -18,7 +18,7 @@ struct handler {
 	char scheme[HANDLER_WORD_MAX + 1];
 };
 
-/* Those of one version of a cell. */
+/* The handlers of one version of a cell. */
 struct handlers {
 	struct handler *own;
 	struct handler *others; /* of the cells that share a host with it */
