@@ -444,8 +444,8 @@ static int tunnel_fail(struct transfer *transfer, const char *why)
 	transfer->hop.is_proxy_broken = true;
 	if (status)
 		why = "it wants another user or password-secret";
-	return cell_refuse(call, CELL_UNAVAILABLE,
-			   "the proxy %s of STATEDIR/egress/egress.conf: %s", url, why);
+	return cell_refuse(call, CELL_UNAVAILABLE, "the proxy %s of %s/egress.conf: %s", url,
+			   cell_state_folder() ?: "", why);
 }
 
 /* The error for a hop that has ended badly. */
@@ -469,8 +469,8 @@ static int hop_fail(struct transfer *transfer)
 			transfer, EGRESS_REASON_CERTIFICATE,
 			cell_refuse(call, CELL_FAILED_PRECONDITION,
 				    "%s has a wrong certificate, or its authority is not in "
-				    "STATEDIR/egress/authorities: %s",
-				    transfer->host, why));
+				    "%s/authorities: %s",
+				    transfer->host, cell_state_folder() ?: "", why));
 	if (hop->result == CURLE_ABORTED_BY_CALLBACK)
 		why = "the connection broke before the reply";
 	return because(transfer, hop->is_sent ? EGRESS_REASON_BROKEN : EGRESS_REASON_NOT_SENT,

@@ -82,7 +82,7 @@ only_public_hosts_are_reached() {
 
 @test "health shows a wrong proxy, and only direct hosts go around it" {
 	proxy_set "$closed" ada 'direct = listed.test'
-	gets 'UNAVAILABLE 6 *egress.conf*' "http://feed.test:$web"
+	gets "UNAVAILABLE 6 * $CELL_STATEDIR/egress/egress.conf*" "http://feed.test:$web"
 	gets '200 *' "http://listed.test:$web/direct"
 	proxy_set 3128 bob
 	gets 'UNAVAILABLE 6 *another user*' "http://feed.test:$web"
