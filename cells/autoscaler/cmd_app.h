@@ -113,6 +113,11 @@ int change_prepare(struct command *command, struct change *change);
 /* Take the steps. If one fails, or on Ctrl-C, take back those before it. */
 int change_apply(struct command *command, const struct change *change);
 
+/* ---- cmd_app_routes.c ---- */
+
+/* Fail if two cells would have one route after some step of the prepared CHANGE. */
+int change_check_routes(struct command *command, const struct change *change);
+
 /* ---- cmd_app_pack.c ---- */
 
 /* Pack the cells of FILE, and make the steps that run them as ENV and O say. */

@@ -96,7 +96,8 @@ int change_prepare(struct command *command, struct change *change)
 			return err;
 		n++;
 	}
-	return check_topics_between(command, cells, n, has_replicated);
+	return change_check_routes(command, change)
+		       ?: check_topics_between(command, cells, n, has_replicated);
 }
 
 /* ---- applying ---- */
