@@ -16,7 +16,7 @@ static const char *lost_remedy(const struct blob *blob)
 {
 	if (blob->absence.code)
 		return "bring back the servers that do not answer";
-	return "`cell blob repair` lists them; put them again, or delete them";
+	return "`cell blob repair` lists them, and `cell restore --objects FILE` takes them from a backup";
 }
 
 static const char *single_remedy(const struct blob *blob)

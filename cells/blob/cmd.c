@@ -58,7 +58,8 @@ static int verb_repair(struct command *command, const struct options *options)
 	if (report.lost)
 		return command_fail(
 			command, CELL_DATA_LOSS,
-			"put the lost objects again, or delete them; then run this again");
+			"take the lost objects from a backup with `cell restore --objects FILE`, "
+			"put them again, or delete them; then run this again");
 	return 0;
 }
 

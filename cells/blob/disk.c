@@ -273,20 +273,28 @@ static int blocks_read(void *userdata)
 	return r;
 }
 
-int disk_verify_one(struct blob *blob, struct cell_call *call, const char *id)
+int disk_verify_fd(struct cell_call *call, const char *id, int fd)
 {
-	cell_cleanup(fd_close) int fd = file_open(blob, id, "");
 	const struct blob_content content = { .id = id };
 	struct reading reading = { .fd = fd, .content = &content };
 	int err;
 
-	if (fd < 0)
-		return open_fail(blob, call, fd);
 	reading.buffer = malloc(BLOCK_BYTES);
 	if (!reading.buffer)
 		return no_memory(cell_error_slot(call), "a block");
 	err = cell_offload(call, blocks_read, &reading);
 	free(reading.buffer);
+	return err;
+}
+
+int disk_verify_one(struct blob *blob, struct cell_call *call, const char *id)
+{
+	cell_cleanup(fd_close) int fd = file_open(blob, id, "");
+	int err;
+
+	if (fd < 0)
+		return open_fail(blob, call, fd);
+	err = disk_verify_fd(call, id, fd);
 	if (err == CELL_DATA_LOSS)
 		return damage_fail(blob, call, id, fd);
 	return err;

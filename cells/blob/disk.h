@@ -47,6 +47,8 @@ int disk_walk(struct blob *blob, struct cell_call *call, disk_visit_fn *fn, void
 
 /* Read and check a whole file. CELL_NOT_FOUND, CELL_DATA_LOSS. */
 int disk_verify_one(struct blob *blob, struct cell_call *call, const char *id);
+/* The same for an open file. CELL_DATA_LOSS has no text, and marks nothing. */
+int disk_verify_fd(struct cell_call *call, const char *id, int fd);
 
 /* Read all files, to find the damaged ones. */
 int disk_verify(struct blob *blob, struct cell_call *call);
@@ -69,6 +71,11 @@ int disk_create(struct disk_writer *writer, struct blob *blob, struct cell_call 
 int disk_write(struct disk_writer *writer, struct cell_call *call, struct cell_bytes block);
 int disk_finish(struct disk_writer *writer, struct cell_call *call);
 void disk_close(struct disk_writer *writer);
+
+/* The same for a saved file, which has its checksums. CELL_DATA_LOSS: they are wrong. */
+int disk_write_raw(struct disk_writer *writer, struct cell_call *call,
+		   struct cell_bytes bytes);
+int disk_finish_raw(struct disk_writer *writer, struct cell_call *call);
 
 /* Give R its text, if it is an errno. */
 int disk_explain(const struct blob *blob, int r, struct cell_error *err);

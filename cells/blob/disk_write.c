@@ -63,7 +63,7 @@ int disk_create(struct disk_writer *writer, struct blob *blob, struct cell_call 
 	r = folder_create_above(incoming_path(blob, id, path), 0700);
 	if (r < 0)
 		return disk_explain(blob, r, cell_error_slot(call));
-	writer->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	writer->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (writer->fd < 0)
 		return disk_explain(blob, -errno, cell_error_slot(call));
 	return 0;
@@ -132,19 +132,12 @@ static int file_place(const char *from, char *to)
 	return r;
 }
 
-static int file_finish(void *userdata)
+static int file_commit(void *userdata)
 {
 	struct disk_writer *writer = userdata;
-	uint8_t *footer = trailer_extend(writer, FOOTER_BYTES);
 	char from[PATH_MAX], to[PATH_MAX];
 	int r;
 
-	if (!footer)
-		return -ENOMEM;
-	footer_encode(footer, writer->size_bytes);
-	r = fd_write_all(writer->fd, writer->trailer, writer->trailer_len);
-	if (r < 0)
-		return r;
 	if (fsync(writer->fd) < 0)
 		return -errno;
 	r = file_place(incoming_path(writer->blob, writer->id, from),
@@ -156,9 +149,52 @@ static int file_finish(void *userdata)
 	return 0;
 }
 
+static int file_finish(void *userdata)
+{
+	struct disk_writer *writer = userdata;
+	uint8_t *footer = trailer_extend(writer, FOOTER_BYTES);
+
+	if (!footer)
+		return -ENOMEM;
+	footer_encode(footer, writer->size_bytes);
+	return fd_write_all(writer->fd, writer->trailer, writer->trailer_len)
+		       ?: file_commit(writer);
+}
+
 int disk_finish(struct disk_writer *writer, struct cell_call *call)
 {
 	return disk_explain(writer->blob, cell_offload(call, file_finish, writer),
+			    cell_error_slot(call));
+}
+
+static int raw_write(void *userdata)
+{
+	const struct disk_writer *writer = userdata;
+
+	return fd_write_all(writer->fd, writer->block.at, writer->block.len);
+}
+
+int disk_write_raw(struct disk_writer *writer, struct cell_call *call,
+		   struct cell_bytes bytes)
+{
+	int err = disk_check_room(writer->blob, bytes.len, cell_error_slot(call));
+
+	if (err)
+		return err;
+	writer->block = bytes;
+	return disk_explain(writer->blob, cell_offload(call, raw_write, writer),
+			    cell_error_slot(call));
+}
+
+int disk_finish_raw(struct disk_writer *writer, struct cell_call *call)
+{
+	int err = disk_verify_fd(call, writer->id, writer->fd);
+
+	if (err == CELL_DATA_LOSS)
+		return cell_refuse(call, err, "the saved file is damaged");
+	if (err)
+		return err;
+	return disk_explain(writer->blob, cell_offload(call, file_commit, writer),
 			    cell_error_slot(call));
 }
 

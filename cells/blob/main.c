@@ -15,6 +15,9 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 
 	if (err)
 		return err;
+	err = blob_backup_serve(call, blob);
+	if (err)
+		return err;
 	err = blob_checks_serve(call, blob);
 	if (err)
 		return err;

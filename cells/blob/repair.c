@@ -26,7 +26,8 @@ struct repairer {
 	struct cell_error failure;
 };
 
-static int presence_ask(struct repairer *it, struct cell_call *call, const struct page *page)
+int presence_ask(struct blob *blob, struct cell_call *call, const char *node,
+		 const struct page *page, struct blob_presence *ret_presence)
 {
 	struct blob_content_list list = { 0 };
 	int err = 0;
@@ -34,17 +35,13 @@ static int presence_ask(struct repairer *it, struct cell_call *call, const struc
 	for (size_t i = 0; !err && i < page->n; i++)
 		err = cell_append(call, list.n_contents, list.contents,
 				  row_content(&page->at[i]));
-	if (!err)
-		err = disk_has_each(it->blob, call, &list, &it->presence[0]);
-	for (size_t i = 1; !err && i < it->nodes.n; i++) {
-		const char *node = it->nodes.at[i].node;
-
-		err = blob_peer_has(peer_call(call, node, PEER_TIMEOUT_MS), &list,
-				    &it->presence[i]);
-		if (!err && it->presence[i].n_has != page->n)
-			return cell_refuse(call, CELL_INTERNAL, "%s has sent a wrong list",
-					   node);
-	}
+	if (err)
+		return err;
+	if (strcmp(node, blob->node) == 0)
+		return disk_has_each(blob, call, &list, ret_presence);
+	err = blob_peer_has(peer_call(call, node, PEER_TIMEOUT_MS), &list, ret_presence);
+	if (!err && ret_presence->n_has != page->n)
+		return cell_refuse(call, CELL_INTERNAL, "%s has sent a wrong list", node);
 	return err;
 }
 
@@ -119,10 +116,14 @@ static int object_repair(struct repairer *it, struct cell_call *call, const stru
 
 static int page_repair(struct cell_call *call, const struct page *page, void *repairer)
 {
-	int err = presence_ask(repairer, call, page);
+	struct repairer *it = repairer;
+	int err = 0;
 
+	for (size_t i = 0; !err && i < it->nodes.n; i++)
+		err = presence_ask(it->blob, call, it->nodes.at[i].node, page,
+				   &it->presence[i]);
 	for (size_t i = 0; !err && i < page->n; i++)
-		err = object_repair(repairer, call, page, i);
+		err = object_repair(it, call, page, i);
 	return err;
 }
 

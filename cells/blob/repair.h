@@ -3,6 +3,11 @@
 
 #include "peers.h"
 
+/* Ask NODE, which may be this one, which contents of PAGE it has. Waits. */
+struct page;
+int presence_ask(struct blob *blob, struct cell_call *call, const char *node,
+		 const struct page *page, struct blob_presence *ret_presence);
+
 /*
  * PEERS are from peers_greet(). Fills the zeroed REPORT, and the counts in BLOB. A copy that
  * cannot be made is no error: the last reason is in `copy_failure` of BLOB. Waits.

@@ -147,7 +147,7 @@ static int on_delete(struct cell_call *call, void *self, const struct blob_key *
 
 /* ---- for the owner ---- */
 
-static int owner_check(struct cell_call *call)
+int owner_check(struct cell_call *call)
 {
 	if (cell_call_peer(call)->is_owner)
 		return 0;

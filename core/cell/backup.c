@@ -80,6 +80,8 @@ static const struct opts_command restore_table = {
 		(const struct opts_option[]){
 			{ 0, "same-node", OPTS_FLAG, AT(same_node),
 			  .help = "also restore the node's key, and its place in the mesh" },
+			{ 0, "objects", OPTS_FLAG, AT(objects),
+			  .help = "only give the running node its lost objects" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
 			  .help = "the folder for the state (as for cell up)",
 			  .words = OPTS_FOLDER },
@@ -166,6 +168,10 @@ int main(int argc, char **argv)
 			   &options))
 		return command.exit_code;
 	path = command_arg(&command, 0);
+	if (options.objects &&
+	    (options.same_node || options.statedir || options.db_keys || options.without.n))
+		return command_usage(&command,
+				     "--objects goes only with --secret: leave out the rest");
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));
 	mistake = mistake_find(&options, path);

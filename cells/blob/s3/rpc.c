@@ -13,14 +13,6 @@ struct change {
 	bool accepts_loss;
 };
 
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "only the node's owner may set up S3");
-}
-
 static int object_check(const struct change *it, struct cell_call *call,
 			const struct page *page, const struct blob_row *row)
 {

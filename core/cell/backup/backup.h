@@ -21,7 +21,7 @@
 #define RESTORE_KEPT  ".restored"
 
 struct backup_options {
-	bool verify, force, no_keys, same_node, mesh, schedule, part;
+	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
 	struct opts_list without;
 	const char *statedir, *db_keys, *pipe, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -45,6 +45,9 @@ void bar_step(struct bar *bar, const char *verb, const char *what, uint64_t tota
 
 /* Print the list of a backup's CONTENTS, as a table or as JSON. */
 int contents_print(struct command *command, json_t *contents);
+
+/* 0, unless CONTENTS say that the backup is incomplete. ADVICE ends the error's text. */
+int contents_check(struct command *command, const json_t *contents, const char *advice);
 
 /* One line on stderr, also with -q. */
 void backup_warn(struct command *command, const char *format, ...)
@@ -103,8 +106,8 @@ int target_make_folder(struct command *command, const char *path);
 int target_open(struct target *ret, struct command *command,
 		const struct backup_options *options, const struct core_node_status *node,
 		const char *path);
-/* The file is whole: give it its name, and remove old ones; or pipe it to the command. */
-int target_finish(struct target *target);
+/* It is written: give it its name, and remove old ones; or pipe it to the command. */
+int target_finish(struct target *target, const json_t *contents);
 /* Say where WHAT has gone. */
 void target_note(const struct target *target, const char *what, uint64_t bytes);
 void target_close(struct target *target);
@@ -140,6 +143,8 @@ int saving_init(struct saving *ret, struct command *command,
 		const struct backup_options *options);
 void saving_deinit(struct saving *saving);
 
+/* Have the cells check their immutable files. It is slow, so do it before anything pauses. */
+void save_verify(struct saving *saving);
 /* Write this node's backup into the empty file FD. */
 int save_node(struct saving *saving, int fd);
 /* Add the file FD as the member NAME, and its size to *BYTES. */
@@ -175,9 +180,20 @@ int save_folder(struct saving *saving, const struct state_folder *folder, const 
 
 /* ---- save_immutable.c: these do nothing for a cell that has no such folder ---- */
 
+/* Below the state directory; NULL if the cell has none, or is left out. */
+const char *immutable_folder(struct saving *saving, const struct facts *facts);
 /* The cell removes none of its immutable files until *FD, which is -1 at first, is closed. */
 int immutable_lock(struct saving *saving, const struct facts *facts, int *fd);
 int immutable_save(struct saving *saving, const struct facts *facts, int *fd);
+
+/* ---- missing.c ---- */
+
+/* Have the cell set its damaged files aside. A failure makes the backup incomplete. */
+void missing_verify(struct saving *saving, const struct facts *facts);
+/* List the objects that no saved node has. Call it before any node copies its files. */
+void missing_note(struct saving *saving, const struct facts *facts);
+/* Give the running node its lost objects from the checked backup FD. */
+int missing_restore(struct command *command, int fd, const json_t *contents);
 
 /* ---- restore.c ---- */
 

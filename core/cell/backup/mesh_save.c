@@ -26,6 +26,11 @@ static json_t *first_step(const struct backup_options *options)
 			 true);
 }
 
+static json_t *last_step(const struct saving *saving)
+{
+	return json_pack("{s:b}", "is_incomplete", plan_gap(saving->contents) != NULL);
+}
+
 static bool has_session(const struct servers *servers, const char *node)
 {
 	for (size_t i = 0; i < servers->n; i++)
@@ -86,8 +91,11 @@ static int without_check(const struct mesh_saving *mesh)
 
 static int parts_advance(struct mesh_saving *mesh)
 {
-	json_t *step = json_pack("{s:s}", "main", mesh->main->name);
+	json_t *nodes = json_array(), *step;
 
+	for (size_t i = 0; i < mesh->servers.n; i++)
+		(void)json_array_append_new(nodes, json_string(mesh->servers.all[i].name));
+	step = json_pack("{s:s, s:o}", "main", mesh->main->name, "nodes", nodes);
 	if (json_flag(mesh->main->answer, "in_turn"))
 		return servers_ask_in_turn(&mesh->servers, step);
 	return servers_ask(&mesh->servers, step);
@@ -190,7 +198,7 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	r = file_write(mesh, target->fd);
 	if (r < 0)
 		return r;
-	return target_finish(target);
+	return target_finish(target, mesh->saving->contents);
 }
 
 int mesh_save(struct saving *saving, struct target *target)
@@ -200,8 +208,8 @@ int mesh_save(struct saving *saving, struct target *target)
 
 	(void)json_object_set_new(saving->contents, "nodes", json_array());
 	r = servers_save(&mesh, target);
-	/* The backup is whole, also if a node does not learn that. */
-	if (r == 0 && servers_ask(&mesh.servers, json_object()) < 0) {
+	/* The backup is stored, also if a node does not learn that. */
+	if (r == 0 && servers_ask(&mesh.servers, last_step(saving)) < 0) {
 		command_note(saving->command, "warning: %s", saving->command->error.text);
 		saving->command->error.code = 0;
 	}

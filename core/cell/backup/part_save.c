@@ -260,6 +260,7 @@ int part_save(struct part *part)
 	saving.part = part;
 	saving.folder = spool_folder();
 	(void)json_object_set_new(saving.contents, "is_part", json_true());
+	save_verify(&saving);
 	r = node_write(&saving);
 	if (r < 0)
 		return r;
@@ -267,6 +268,7 @@ int part_save(struct part *part)
 					saving.contents));
 	if (r < 0)
 		return r;
-	save_record(part->command);
+	if (!json_flag(part->step, "is_incomplete"))
+		save_record(part->command);
 	return part_answer(part, json_object());
 }

@@ -8,9 +8,10 @@
 
 /* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
  */
-#define DIGITS_2 "[0-9][0-9]"
-#define DIGITS_3 DIGITS_2 "[0-9]"
-#define NAME_END "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3 ".tar"
+#define DIGITS_2  "[0-9][0-9]"
+#define DIGITS_3  DIGITS_2 "[0-9]"
+#define NAME_TIME "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
+#define NAME_END  NAME_TIME ".tar"
 
 bool json_array_has(const json_t *array, const json_t *value)
 {
@@ -74,19 +75,50 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 				json_object_get(part, "programs"));
 }
 
+const char *plan_gap(const json_t *contents)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (json_flag(row, "is_gap"))
+			return show_text(row, "what");
+	return NULL;
+}
+
+static bool is_incomplete(const char *name)
+{
+	return fnmatch("*" NAME_TIME INCOMPLETE_END, name, 0) == 0;
+}
+
+static bool is_backup_of(const char *name, const char *stem)
+{
+	const char *end = text_after(name, stem);
+
+	return end && (fnmatch(NAME_END, end, 0) == 0 ||
+		       fnmatch(NAME_TIME INCOMPLETE_END, end, 0) == 0);
+}
+
 /* NEWEST is not the last name if the clock was set back. */
 size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
 		    uint64_t keep)
 {
-	size_t n_older = 0;
+	size_t n_older = 0, n_expired = 0, n_whole = !is_incomplete(newest);
 
-	for (size_t i = 0; i < n; i++) {
-		const char *end = text_after(names[i], stem);
-
-		if (end && fnmatch(NAME_END, end, 0) == 0 && strcmp(names[i], newest) != 0)
+	for (size_t i = 0; i < n; i++)
+		if (is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0) {
+			n_whole += !is_incomplete(names[i]);
 			names[n_older++] = names[i];
+		}
+	for (size_t i = 0; i < n_older; i++) {
+		size_t n_newer = n_older - i;
+
+		if (!is_incomplete(names[i]))
+			n_newer = --n_whole;
+		if (n_newer >= keep)
+			names[n_expired++] = names[i];
 	}
-	return n_older < keep ? 0 : n_older + 1 - keep;
+	return n_expired;
 }
 
 json_t *plan_wanted(json_t *offered, const json_t *offer)
@@ -122,7 +154,14 @@ int plan_newest(const char *const *names, size_t n, const char **ret_name,
 	const char *newest = NULL;
 
 	while (n--) {
-		if (names[n][token_len(names[n])] || fnmatch("*" NAME_END, names[n], 0) != 0)
+		if (names[n][token_len(names[n])])
+			continue;
+		if (!newest && is_incomplete(names[n]))
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"the newest backup is %s; add that name, or that of an older one",
+				names[n]);
+		if (fnmatch("*" NAME_END, names[n], 0) != 0)
 			continue;
 		if (!newest)
 			newest = names[n];

@@ -41,9 +41,16 @@ struct server *plan_main(struct server *servers, size_t n, const char *own);
 void plan_add_node(json_t *contents, const char *node, bool is_main, const json_t *part,
 		   uint64_t bytes, uint64_t end);
 
+/* The first thing that the backup with these CONTENTS should have, and lacks; or NULL. */
+const char *plan_gap(const json_t *contents);
+
+/* In the name of such a backup, in place of ".tar". */
+#define INCOMPLETE_END ".incomplete.tar"
+
 /*
  * Of the N sorted NAMES of a folder, find the backups that are named STEM-TIME.tar and are
  * not among the last KEEP. They move to the front; returns their number. NEWEST always stays.
+ * Incomplete backups expire, too, but do not count against whole ones.
  */
 size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
 		    uint64_t keep);

@@ -103,6 +103,16 @@ int contents_print(struct command *command, json_t *contents)
 	return 0;
 }
 
+int contents_check(struct command *command, const json_t *contents, const char *advice)
+{
+	if (!plan_gap(contents))
+		return 0;
+	command->exit_on_error = EXIT_UNHEALTHY;
+	return command_fail(command, CELL_DATA_LOSS,
+			    "the backup is incomplete: it lacks %s; %s", plan_gap(contents),
+			    advice);
+}
+
 void backup_warn(struct command *command, const char *format, ...)
 {
 	va_list args;

@@ -77,6 +77,8 @@ int backup_verify(struct command *command, const struct backup_options *options,
 								      .path = path };
 	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
 
+	if (r == 0)
+		r = contents_check(command, restoring.contents, "the rest can be restored");
 	if (r < 0)
 		return r;
 	command_note(command, "'%s' is whole: %s%s at %s", path,
@@ -527,6 +529,8 @@ int backup_restore(struct command *command, const struct backup_options *options
 	r = file_check(&restoring);
 	if (r < 0)
 		return r;
+	if (options->objects)
+		return missing_restore(command, restoring.fd, restoring.contents);
 	if (is_of_mesh(restoring.contents))
 		return mesh_restore(command, options, restoring.fd, restoring.contents,
 				    &restoring.bar);

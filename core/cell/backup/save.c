@@ -313,6 +313,17 @@ static bool folder_identify(struct saving *saving, const char *name, struct stat
 	return true;
 }
 
+void save_verify(struct saving *saving)
+{
+	for (const struct facts *facts = facts_next(NULL); facts; facts = facts_next(facts)) {
+		const char *folder = immutable_folder(saving, facts);
+
+		if (folder && state_has(saving, folder) &&
+		    !name_is_taken(saving, facts->name))
+			missing_verify(saving, facts);
+	}
+}
+
 /* The fact is "NAME TEXT". */
 static void outside_note(struct saving *saving, const struct facts *facts)
 {
@@ -344,6 +355,8 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 		return 0;
 	}
 	outside_note(saving, folder->facts);
+	if (!folder->is_unused)
+		missing_note(saving, folder->facts);
 	if (strcmp(folder->name, "celldb") == 0 && save_has_tables(saving))
 		r = tables_save(saving, &bytes);
 	else if (strcmp(folder->name, "consensus") == 0 && saves_replicated(saving) &&
@@ -577,16 +590,28 @@ void saving_deinit(struct saving *saving)
 
 static int node_save(struct saving *saving, struct target *target)
 {
-	int r = save_node(saving, target->fd) ?: target_finish(target);
+	int r;
 
+	save_verify(saving);
+	r = save_node(saving, target->fd) ?: target_finish(target, saving->contents);
 	/* Only now, so that the cells are saved close together in time. */
 	if (json_array_size(saving->awaited))
 		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
 	pause_await(saving->command, saving->awaited);
 	out_progress_end(&saving->bar.line);
-	if (r == 0)
+	if (r == 0 && !plan_gap(saving->contents))
 		save_record(saving->command);
 	return r;
+}
+
+static const char *gap_advice(struct command *command, const struct backup_options *options)
+{
+	struct core_servers servers;
+
+	if (!options->mesh && core_get_servers(command_call(command), &servers) == 0 &&
+	    servers.n_nodes > 1)
+		return "a server has only its own copies, so add --mesh";
+	return "`cell blob repair` says what to do";
 }
 
 int backup_save(struct command *command, const struct backup_options *options,
@@ -611,8 +636,8 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	r = contents_print(command, saving.contents);
-	if (r == 0)
-		target_note(&target, options->mesh ? "the mesh" : saving.node.node,
-			    saving.tar.bytes);
-	return r;
+	if (r < 0)
+		return r;
+	target_note(&target, options->mesh ? "the mesh" : saving.node.node, saving.tar.bytes);
+	return contents_check(command, saving.contents, gap_advice(command, options));
 }

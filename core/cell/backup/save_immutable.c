@@ -1,7 +1,7 @@
 /*
  * Folders with the rule `immutable`, such as the contents of objects. Rows name their files.
  * A file is whole before a row names it, and the cell removes none while we lock the folder.
- * So we lock before the tables are saved, and copy afterwards: no saved row lacks its file.
+ * So we lock before the tables are saved, and copy afterwards: no file goes in between.
  *
  * Several servers have the same file. Each part asks the leader which of its files are new,
  * by a hash of name and bytes. So a damaged copy does not keep the good one out.
@@ -21,14 +21,14 @@
 
 struct folder {
 	struct saving *saving;
+	const struct facts *facts;
 	const char *member;
 	int fd;
 	unsigned depth;
 	uint64_t *saved_bytes;
 };
 
-/* Below the state directory; NULL if the cell has none, or is left out. */
-static const char *folder_of(struct saving *saving, const struct facts *facts)
+const char *immutable_folder(struct saving *saving, const struct facts *facts)
 {
 	const char *name = facts_get(facts, "backup-files", "immutable");
 
@@ -49,7 +49,7 @@ static int entry_open(struct saving *saving, int parent, const char *name, int *
 
 int immutable_lock(struct saving *saving, const struct facts *facts, int *fd)
 {
-	const char *name = folder_of(saving, facts), *path;
+	const char *name = immutable_folder(saving, facts), *path;
 	int r;
 
 	if (!name)
@@ -120,6 +120,8 @@ static int entry_save(const struct folder *folder, const char *name)
 	if (fd < 0)
 		return r;
 	(void)snprintf(member, sizeof member, "%s/%s", folder->member, name);
+	if (treatment_of_file(folder->facts, member + strlen("state/")).flags & TREAT_NEVER)
+		return 0;
 	if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)) {
 		*folder->saved_bytes += (uint64_t)status.st_size;
 		return tar_add(&saving->tar, member, &status, fd, NULL,
@@ -161,33 +163,23 @@ static int folder_save(const struct folder *folder)
 	return r;
 }
 
-static void other_servers_note(struct saving *saving, const char *member)
-{
-	struct core_servers servers;
-
-	if (!saving->part && core_get_servers(command_call(saving->command), &servers) == 0 &&
-	    servers.n_nodes > 1)
-		save_leave_out(saving, member,
-			       "the objects that only other servers have; --mesh saves all");
-}
-
 int immutable_save(struct saving *saving, const struct facts *facts, int *fd)
 {
 	uint64_t bytes = 0;
-	struct folder folder = { .saving = saving, .saved_bytes = &bytes };
+	struct folder folder = { .saving = saving, .facts = facts, .saved_bytes = &bytes };
 	/* The cell may have made its folder since the backup began. */
 	int r = *fd < 0 ? immutable_lock(saving, facts, fd) : 0;
 
 	if (r < 0 || *fd < 0)
 		return r;
 	folder.fd = *fd;
-	folder.member = command_text(saving->command, "state/%s", folder_of(saving, facts));
+	folder.member =
+		command_text(saving->command, "state/%s", immutable_folder(saving, facts));
 	bar_step(&saving->bar, "saving", folder.member, 0);
 	r = folder_save(&folder);
 	if (r < 0)
 		return save_blame(saving, r, facts->name);
 	if (bytes)
 		save_note(saving, facts->name, "objects", bytes);
-	other_servers_note(saving, folder.member);
 	return 0;
 }

@@ -268,12 +268,34 @@ static int pipe_run(const struct target *target)
 	return 0;
 }
 
-int target_finish(struct target *target)
+/* NAME with INCOMPLETE_END in place of ".tar", in its first LEN bytes. */
+static const char *name_mark(struct command *command, const char *name, size_t len)
+{
+	const char *path = command_text(command, "%.*s", (int)len, name);
+
+	return command_text(command, "%.*s" INCOMPLETE_END "%s",
+			    (int)(len_before(path, ".tar") ?: len), path, name + len);
+}
+
+/* Under this name, an incomplete backup takes the place of no whole one. */
+static void target_mark(struct target *target)
+{
+	struct remote *remote = target->remote;
+
+	target->path = name_mark(target->command, target->path,
+				 strcspn(target->path, remote ? "?" : ""));
+	if (remote)
+		remote->name = name_mark(target->command, remote->name, strlen(remote->name));
+}
+
+int target_finish(struct target *target, const json_t *contents)
 {
 	int r;
 
 	if (target->options->pipe)
 		return pipe_run(target);
+	if (plan_gap(contents) && (target->options->keep || target->options->force))
+		target_mark(target);
 	if (target->remote)
 		return remote_finish(target);
 	r = publish(target);

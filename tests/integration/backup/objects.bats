@@ -48,8 +48,6 @@ counts() { cell blob repair --verify --json | jq -c '[.objects, .single, .lost]'
 	tar -xOf "$s3/bucket/mesh.tar" nodes | tar -it | grep '/contents/../.' | sort >saved
 	[ "$(wc -l <saved)" -ge 13 ]
 	[ -z "$(uniq -d saved)" ]
-	run -0 cell backup node.tar
-	[[ $output == *'only other servers have'* ]]
 
 	servers_lose 1 2 3
 	servers_new 4 5
@@ -58,6 +56,55 @@ counts() { cell blob repair --verify --json | jq -c '[.objects, .single, .lost]'
 		[ "$(cell blob get album/photos "$i")" = "text $i" ]
 	done
 	until_so 60 prints '[13,0,0]' counts
+}
+
+# copies TEXT: the files of that object on all servers
+copies() { grep -rlaF "$1" "${home[@]/%//state/blob.shipped/contents}"; }
+
+@test "a backup without an object's bytes fails and replaces none, and an older one has them" {
+	{ echo precious; head -c 600000 /dev/urandom; } >large
+	cell blob put album/photos large large
+	cell -q backup --mesh --keep 1 saves
+	good=$(echo saves/*)
+	# One of the three has no copy.
+	for node in 1 2 3; do
+		[[ $(copies precious) == *"${home[node]}/"* ]] || break
+	done
+	run -8 mesh_on "$node" cell backup node.tar
+	[[ $output == *'incomplete: it lacks the bytes of '*'add --mesh'* ]]
+
+	echo recent | cell blob put album/photos recent
+	copies recent | xargs rm
+	for file in $(copies precious); do damage "$file" 300000; done
+	run -8 cell backup --mesh --keep 1 saves
+	[[ $output == *'lacks the bytes of 2 objects of album'* ]]
+	run -8 cell backup --verify saves/*.incomplete.tar
+	[[ $output != *'is whole'* ]]
+	run -8 cell backup --mesh --force "$good"
+	run -8 cell backup --mesh --force --secret s3 "$bucket/mesh.tar?style=path"
+	[ "$(ls "$s3/bucket")" = mesh.incomplete.tar ]
+
+	echo changed | cell blob put album/photos 1
+	refused 'cell restore --objects FILE' cell blob repair
+	run -8 cell restore --objects "$good"
+	[[ $output == *'restored: 1'*'lacks 1 '*album/photos/recent* ]]
+	mesh_on 2 cell blob get album/photos large | cmp - large
+	[ "$(cell blob get album/photos 1)" = changed ]
+	cell blob delete album/photos recent
+	until_so 60 prints '[13,0,0]' counts
+	cell -q backup --mesh --keep 1 saves
+	[ "$(find saves -type f | wc -l)" = 1 ]
+}
+
+@test "a backup leaves out damaged copies that nobody has read yet" {
+	for file in $(files); do damage "$file" 0; done
+	cell -q backup --mesh mesh.tar
+	run -1 grep -c 'bit rot!' mesh.tar
+	[ "$(tar -xOf mesh.tar nodes | tar -it | grep -c '/contents/../.')" = 12 ]
+
+	find "${home[@]/%//state/blob.shipped/contents}" -type f -delete
+	cell restore --objects mesh.tar
+	until_so 60 prints '[12,0,0]' counts
 }
 
 @test "health names each server that lacks the setting for S3, and its advice works" {

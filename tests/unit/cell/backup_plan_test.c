@@ -38,7 +38,8 @@ static json_t *json(const char *text)
 TEST(a_file_is_wanted_from_the_first_part_that_offers_it)
 {
 	json_auto_t *offered = json_object();
-	json_auto_t *one = json_pack("[s, n]", "a"), *other = json_pack("[s, s, n]", "b", "a");
+	json_auto_t *one = json_pack("[s, n]", "a"),
+		    *other = json_pack("[s, s, n]", "b", "a");
 	json_auto_t *first = plan_wanted(offered, one), *second = plan_wanted(offered, other);
 
 	ck_assert_str_eq(json_string_value(first), "yy");
@@ -95,6 +96,26 @@ TEST(the_new_backup_stays_if_the_clock_was_set_back)
 
 	ck_assert_uint_eq(plan_expired(names, 3, "n", FIRST, 2), 1);
 	ck_assert_str_eq(names[0], SECOND);
+}
+
+#define EARLY_GAP "n-20260101-120000.000" INCOMPLETE_END
+#define LATE_GAP  "n-20260102-120000.000" INCOMPLETE_END
+
+TEST(an_incomplete_backup_pushes_out_no_whole_one)
+{
+	const char *names[] = { FIRST, EARLY_GAP, SECOND, LATE_GAP };
+
+	ck_assert_uint_eq(plan_expired(names, N(names), "n", LATE_GAP, 2), 1);
+	ck_assert_str_eq(names[0], EARLY_GAP);
+}
+
+TEST(a_folder_stands_for_no_backup_if_its_newest_is_incomplete)
+{
+	const char *names[] = { FIRST, EARLY_GAP, SECOND }, *name;
+
+	ck_assert_int_eq(plan_newest(names, 2, &name, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(plan_newest(names, 3, &name, &err), 0);
+	ck_assert_str_eq(name, SECOND);
 }
 
 TEST(other_files_neither_expire_nor_count)

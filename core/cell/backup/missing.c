@@ -1,0 +1,247 @@
+/* Objects whose files are missing: a backup lists them, and a restore puts them back. */
+#include "mesh.h"
+
+#include "ops_immutable.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <limits.h>
+#include <sys/sendfile.h>
+
+static struct cell_call *call_to(struct command *command, const struct facts *facts)
+{
+	return cell_within_ms(cell_to(command_call(command), facts->name, 0), MESH_LONG_MS);
+}
+
+/* ---- saving ---- */
+
+static void gap_note(struct saving *saving, const struct facts *facts, const char *what)
+{
+	json_t *rows = saving->left_out;
+
+	save_leave_out(saving,
+		       command_text(saving->command, "state/%s",
+				    immutable_folder(saving, facts)),
+		       what);
+	(void)json_object_set_new(json_array_get(rows, json_array_size(rows) - 1), "is_gap",
+				  json_true());
+}
+
+/* The rest of the backup is still of use. */
+static void failure_note(struct saving *saving, const struct facts *facts)
+{
+	gap_note(saving, facts,
+		 command_text(saving->command, "a check of its objects (%s@%s: %s)",
+			      facts->name, saving->node.node,
+			      cell_error(command_call(saving->command))->text));
+}
+
+void missing_verify(struct saving *saving, const struct facts *facts)
+{
+	bar_step(&saving->bar, "checking", facts->name, 0);
+	if (ops_immutable_verify(call_to(saving->command, facts)) < 0)
+		failure_note(saving, facts);
+}
+
+/* The nodes whose files go into this backup. */
+static struct ops_holders holders_of(struct saving *saving)
+{
+	const json_t *names =
+		saving->part ? json_object_get(saving->part->step, "nodes") : NULL;
+	const size_t n = json_array_size(names);
+	const char **nodes;
+
+	if (!n)
+		return (struct ops_holders){ .n_nodes = 1, .nodes = &saving->node.node };
+	nodes = command_alloc(saving->command, n * sizeof *nodes);
+	for (size_t i = 0; i < n; i++)
+		nodes[i] = json_string_value(json_array_get(names, i)) ?: "";
+	return (struct ops_holders){ .n_nodes = n, .nodes = nodes };
+}
+
+/* One line for each program. So the parts that share a table write equal lines. */
+void missing_note(struct saving *saving, const struct facts *facts)
+{
+	const struct ops_holders holders = holders_of(saving);
+	json_auto_t *counts = json_object();
+	struct ops_immutable_find_missing_cursor files;
+	const struct ops_missing_file *file;
+	const char *program;
+	json_t *count;
+
+	if (!immutable_folder(saving, facts))
+		return;
+	files = ops_immutable_find_missing(call_to(saving->command, facts), &holders);
+	while ((file = ops_immutable_find_missing_next(&files))) {
+		const json_int_t n =
+			json_integer_value(json_object_get(counts, file->program));
+
+		(void)json_object_set_new(counts, file->program, json_integer(n + 1));
+	}
+	if (ops_immutable_find_missing_end(&files) < 0)
+		failure_note(saving, facts);
+	json_object_foreach(counts, program, count) {
+		const json_int_t n = json_integer_value(count);
+
+		gap_note(saving, facts,
+			 command_text(saving->command, "the bytes of %lld object%s of %s", n,
+				      n == 1 ? "" : "s", program));
+	}
+}
+
+/* ---- restoring ---- */
+
+struct recovery {
+	struct command *command;
+	const struct facts *facts;
+	json_t *missing;  /* the names of objects, by the paths of their files */
+	json_t *unpacked; /* members that lie in the current folder */
+	size_t n_restored;
+};
+
+static int missing_list(struct recovery *it)
+{
+	struct ops_immutable_find_missing_cursor files =
+		ops_immutable_find_missing(call_to(it->command, it->facts),
+					   &(struct ops_holders){ 0 });
+	const struct ops_missing_file *file;
+
+	while ((file = ops_immutable_find_missing_next(&files)))
+		(void)json_object_set_new(it->missing, file->path, json_string(file->name));
+	return ops_immutable_find_missing_end(&files);
+}
+
+/* PATH of state/FOLDER/PATH; or "". */
+static const char *path_of(const char *member)
+{
+	const char *slash = strchr(text_after(member, "state/") ?: "", '/');
+
+	return slash ? slash + 1 : "";
+}
+
+static bool member_take(void *recovery, const char *member)
+{
+	struct recovery *it = recovery;
+
+	return json_object_get(it->missing, path_of(member)) &&
+	       json_array_append_new(it->unpacked, json_string(member)) == 0;
+}
+
+static int member_send(struct recovery *it, const char *member)
+{
+	static uint8_t chunk[TAR_CHUNK_BYTES];
+	cell_cleanup(fd_close) int fd =
+		path_open(member, SIZE_MAX, &(size_t){ 0 }, &it->command->error);
+	struct ops_file_piece piece = { .path = path_of(member), .data = chunk };
+	struct ops_immutable_restore_stream stream;
+	ssize_t n;
+	int r;
+
+	if (fd < 0)
+		return fd;
+	stream = ops_immutable_restore_open(call_to(it->command, it->facts));
+	do {
+		n = fd_read_all(fd, chunk, sizeof chunk);
+		piece.n_data = (size_t)n;
+	} while (n >= 0 && ops_immutable_restore_send(&stream, &piece) == 0 && n);
+	r = ops_immutable_restore_close(&stream);
+	if (n < 0)
+		return path_fail(&it->command->error, (int)n, "read", member);
+	/* Another part may have a good copy. */
+	if (r == CELL_DATA_LOSS)
+		return 0;
+	if (r == 0 && json_object_del(it->missing, piece.path) == 0)
+		it->n_restored++;
+	return r;
+}
+
+static int node_search(struct recovery *it, int fd)
+{
+	json_auto_t *contents = NULL;
+	int r = tar_read(fd, member_take, it, NULL, &contents, &it->command->error);
+
+	for (size_t i = 0; r == 0 && i < json_array_size(it->unpacked); i++)
+		r = member_send(it, json_string_value(json_array_get(it->unpacked, i)));
+	(void)json_array_clear(it->unpacked);
+	return r;
+}
+
+/* NODE is a row in the list of FD, the backup of a mesh. */
+static int part_search(struct recovery *it, int fd, const json_t *node)
+{
+	cell_cleanup(fd_close) int part = spool_open(it->command, ".");
+	off_t at = (off_t)show_number(node, "offset");
+	size_t left_bytes = (size_t)show_number(node, "bytes");
+	ssize_t n;
+
+	if (part < 0)
+		return part;
+	while ((n = sendfile(part, fd, &at, left_bytes)) > 0)
+		left_bytes -= (size_t)n;
+	if (n < 0)
+		return path_fail(&it->command->error, -errno, "write in", spool_folder());
+	return node_search(it, part);
+}
+
+static int backup_search(struct recovery *it, int fd, const json_t *nodes)
+{
+	int r = missing_list(it);
+
+	if (r == 0 && !nodes)
+		return node_search(it, fd);
+	for (size_t i = 0;
+	     r == 0 && json_object_size(it->missing) && i < json_array_size(nodes); i++)
+		r = part_search(it, fd, json_array_get(nodes, i));
+	return r;
+}
+
+static int recovery_report(const struct recovery *it)
+{
+	const size_t n_missing = json_object_size(it->missing);
+	const char *first =
+		json_string_value(json_object_iter_value(json_object_iter(it->missing)));
+	struct command *command = it->command;
+
+	if (command->is_json)
+		(void)command_json(command, json_pack("{s:I, s:I}", "restored",
+						      (json_int_t)it->n_restored, "missing",
+						      (json_int_t)n_missing));
+	if (it->n_restored || n_missing)
+		command_note(command, "objects restored: %zu", it->n_restored);
+	else
+		command_note(command,
+			     "this node knows of no object that is lost from the disks");
+	if (!n_missing)
+		return 0;
+	command->exit_on_error = EXIT_UNHEALTHY;
+	return command_fail(
+		command, CELL_DATA_LOSS,
+		"try another backup: this one lacks %zu of the lost objects, such as %s",
+		n_missing, first);
+}
+
+int missing_restore(struct command *command, int fd, const json_t *contents)
+{
+	char *pattern = command_text(command, "%s/cell-restore-XXXXXX", spool_folder());
+	json_auto_t *missing = json_object(), *unpacked = json_array();
+	struct recovery it = { .command = command, .missing = missing, .unpacked = unpacked };
+	char path[PATH_MAX];
+	cell_cleanup(path_removep) const char *folder = NULL;
+	/* Connect first: the run directory may be a relative path. */
+	int r = core_status(command_call(command), &(struct core_node_status){ 0 });
+
+	if (r < 0)
+		return r;
+	if (mkdtemp(pattern))
+		folder = realpath(pattern, path);
+	if (!folder || chdir(folder) < 0)
+		return path_fail(&command->error, -errno, "write in", spool_folder());
+	for (it.facts = facts_next(NULL); r == 0 && it.facts; it.facts = facts_next(it.facts))
+		if (facts_get(it.facts, "backup-files", "immutable"))
+			r = backup_search(&it, fd, json_object_get(contents, "nodes"));
+	if (r < 0)
+		return r;
+	return recovery_report(&it);
+}
