@@ -58,6 +58,19 @@ TEST(a_hundred_replies_reach_their_callers)
 	}
 }
 
+TEST(instances_that_are_gone_leave_no_records)
+{
+	const struct list *targets = &scene.call->root->rt->targets;
+	struct trial_slept out;
+	size_t n = 0;
+
+	for (uint64_t instance = 1000; instance < 1100; instance++)
+		ck_assert_int_lt(trial_last(cell_to(scene.call, "other", instance), &out), 0);
+	for (const struct list *at = targets->next; at != targets; at = at->next)
+		n++;
+	ck_assert_uint_lt(n, 5);
+}
+
 TEST(a_deadline_travels_on_and_ends_all_of_it)
 {
 	struct trial_slept out;

@@ -35,7 +35,8 @@ struct target {
 	uint64_t instance;       /* 0 = any */
 	uint64_t went_away[8];   /* instances that said goaway: not these again */
 	unsigned n_went_away;
-	unsigned lane; /* see ref_set_lane() */
+	unsigned lane;      /* see ref_set_lane() */
+	unsigned n_callers; /* in name_connect() */
 	bool is_connecting;
 	bool is_ambiguous;          /* both a shipped cell and a user's may have its name */
 	bool wants_shipped;         /* of those two */
@@ -52,6 +53,22 @@ void targets_forgive(struct runtime *rt)
 		list_entry(at, struct target, node)->n_went_away = 0;
 }
 
+/* Instances come and go. Only its connection and its callers point to the target of one. */
+static void targets_prune(struct runtime *rt)
+{
+	struct list *at = rt->targets.next;
+
+	while (at != &rt->targets) {
+		struct target *target = list_entry(at, struct target, node);
+
+		at = at->next;
+		if (!target->instance || target->conn || target->n_callers)
+			continue;
+		list_unlink(&target->node);
+		free(target);
+	}
+}
+
 static struct target *target_get(struct runtime *rt, const char *cell, uint64_t instance,
 				 unsigned lane, bool wants_shipped)
 {
@@ -64,6 +81,7 @@ static struct target *target_get(struct runtime *rt, const char *cell, uint64_t 
 		    (!target->is_ambiguous || target->wants_shipped == wants_shipped))
 			return target;
 	}
+	targets_prune(rt);
 	target = calloc(1, sizeof *target);
 	if (!target)
 		return NULL;
@@ -277,6 +295,7 @@ static int name_connect(struct runtime *rt, struct cell_call *call, const char *
 	char name[TARGET_NAME_MAX];
 	struct target *target;
 	const char *node;
+	int r;
 
 	if (strcmp(cell, "core") == 0)
 		return runtime_control(rt, call, deadline_ns, ret_conn);
@@ -285,8 +304,10 @@ static int name_connect(struct runtime *rt, struct cell_call *call, const char *
 	target = target_get(rt, cell, instance, 0, wants_shipped);
 	if (!target)
 		return call_refuse(call, -ENOMEM, "connecting to %s", cell);
-	return error_blame_server(call,
-				  target_connect(rt, call, target, deadline_ns, ret_conn));
+	target->n_callers++;
+	r = target_connect(rt, call, target, deadline_ns, ret_conn);
+	target->n_callers--;
+	return error_blame_server(call, r);
 }
 
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
