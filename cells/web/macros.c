@@ -68,6 +68,13 @@ static int bundle_check(struct cell_macro_work *work, const struct macro_attribu
 	return 0;
 }
 
+/* cellc looks for the folder in `[sandbox] files`. */
+static int bundle_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+		       const void *)
+{
+	return cell_plan_use(work, mine, "web", "folder:" OUTPUT_FOLDER);
+}
+
 /* "/" has the folder "page", and "/a/b" has "page.a.b". NULL without memory. */
 static const char *bundle_folder(struct cell_macro_work *work, const char *path)
 {
@@ -142,6 +149,7 @@ static const struct cell_kit_macro macros[] = {
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_FILE),
 	  .is_repeatable = true,
 	  .check = bundle_check,
+	  .plan = bundle_plan,
 	  .expand = bundle_expand },
 	{ .name = "wasm",
 	  .doc = "Lets the page call a pure function of messages, as WebAssembly.",

@@ -217,8 +217,8 @@ static int fix_use(const struct conflict_context *context, const char *cell,
 {
 	struct cell_error err = { .code = 0 };
 	const char *added = "";
-	int r = grant_add(context->project->folder, context->project->manifest, cell, set,
-			  arena, &added, &err);
+	int r = grant_add(context->project->folder, context->project->manifest,
+			  (struct grant){ .key = cell, .set = set }, arena, &added, &err);
 
 	if (r < 0)
 		diag_say(diag, SEVERITY_ERROR, NULL, ns, "%s", err.text);
@@ -253,39 +253,51 @@ static int check_use(const struct conflict_context *context, const struct prepar
 	return -EINVAL;
 }
 
-/* The channel "secret:NAME" of a use stands for a word of `[sandbox] secrets`. */
-static int check_secret(const struct conflict_context *context,
-			const struct prepared *prepared, const struct macro_planned_use *use,
-			struct cell_arena *arena, struct diag *diag)
+/* A provider may ask only for a folder that the build makes. */
+static bool is_build_folder(const char *path)
+{
+	const char *name = text_after(path, "build/");
+
+	return name && *name && *name != '.' &&
+	       !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
+}
+
+/* The channels "secret:NAME" and "folder:PATH" of a use stand for words under [sandbox]. */
+static int check_sandbox(const struct conflict_context *context,
+			 const struct prepared *prepared, const struct macro_planned_use *use,
+			 struct cell_arena *arena, struct diag *diag)
 {
 	const struct attribute *a = conflict_attribute(prepared, use->attribute);
 	const char *secret = text_after(use->channel, "secret:"), *added = "";
+	const struct grant grant = { .key = secret ? "secrets" : "files",
+				     .word = secret ?: text_after(use->channel, "folder:") };
 	const struct cell_manifest *manifest = context->manifest;
 	struct cell_error err = { .code = 0 };
 	char name[132];
 
-	if (!manifest || !cell_name_is_valid(secret) ||
-	    strings_have(manifest->secrets, manifest->n_secrets, secret))
+	if (!manifest || !grant.word || grant_is_in_sandbox(manifest, grant))
+		return 0;
+	if (secret ? !cell_name_is_valid(secret) : !is_build_folder(grant.word))
 		return 0;
 	if (!context->project->fix) {
 		diag_say(diag, SEVERITY_ERROR,
 			 conflict_place(prepared, use->attribute, 0, ""), ns_of(a),
-			 "%s reads secret '%s', which %s does not list", who(a, name), secret,
-			 manifest_name(context));
+			 "%s reads %s '%s', which %s does not list", who(a, name),
+			 secret ? "secret" : "folder", grant.word, manifest_name(context));
 		diag_say(diag, SEVERITY_NOTE, NULL, ns_of(a),
-			 "add \"secrets = %s\" under [sandbox], or run `cell build --fix`",
-			 secret);
+			 "add \"%s = %s\" under [sandbox], or run `cell build --fix`",
+			 grant.key, grant.word);
 		return -EINVAL;
 	}
-	if (grant_add(context->project->folder, context->project->manifest, secret, NULL,
-		      arena, &added, &err) < 0) {
+	if (grant_add(context->project->folder, context->project->manifest, grant, arena,
+		      &added, &err) < 0) {
 		diag_say(diag, SEVERITY_ERROR, NULL, ns_of(a), "%s", err.text);
 		return -EINVAL;
 	}
 	if (*added)
 		diag_say(diag, SEVERITY_NOTE, NULL, ns_of(a),
-			 "%s: added \"secrets = %s\" under [sandbox]", manifest_name(context),
-			 added);
+			 "%s: added \"%s = %s\" under [sandbox]", manifest_name(context),
+			 grant.key, added);
 	return 0;
 }
 
@@ -300,7 +312,7 @@ static int check_uses(const struct conflict_context *context, const struct prepa
 		if (check_use(context, prepared, plan, i, &arena, diag) < 0)
 			err = -EINVAL;
 	for (size_t i = 0; i < plan->n_uses; i++)
-		if (check_secret(context, prepared, &plan->uses[i], &arena, diag) < 0)
+		if (check_sandbox(context, prepared, &plan->uses[i], &arena, diag) < 0)
 			err = -EINVAL;
 	cell_arena_deinit(&arena);
 	return err;

@@ -127,9 +127,21 @@ const char *grant_missing(const struct cell_manifest *manifest, const char *cell
 	return out.text;
 }
 
-/* Without a SET, NAME is a secret's. */
-static int add(const char *path, const char *name, const struct cell_channels *set,
-	       struct cell_arena *arena, const char **ret_added, struct cell_error *err)
+bool grant_is_in_sandbox(const struct cell_manifest *manifest, struct grant grant)
+{
+	if (strcmp(grant.key, "secrets") == 0)
+		return strings_have(manifest->secrets, manifest->n_secrets, grant.word);
+	for (size_t i = 0; i < manifest->n_own_files; i++) {
+		const char *rest = text_after(grant.word, manifest->own_files[i]);
+
+		if (rest && (!*rest || *rest == '/'))
+			return true;
+	}
+	return strings_have(manifest->own_files, manifest->n_own_files, ".");
+}
+
+static int add(const char *path, struct grant grant, struct cell_arena *arena,
+	       const char **ret_added, struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	const char *text;
@@ -139,32 +151,29 @@ static int add(const char *path, const char *name, const struct cell_channels *s
 
 	if (r < 0)
 		return r;
-	if (set)
-		*ret_added = grant_missing(manifest, name, set, arena);
+	if (grant.set)
+		*ret_added = grant_missing(manifest, grant.key, grant.set, arena);
 	else
-		*ret_added = strings_have(manifest->secrets, manifest->n_secrets, name)
-				     ? ""
-				     : name;
+		*ret_added = grant_is_in_sandbox(manifest, grant) ? "" : grant.word;
 	if (!**ret_added)
 		return 0;
 	r = fs_read_text(path, MANIFEST_MAX, arena, &old, &len, err);
 	if (r < 0)
 		return r;
-	text = set ? grant_text(old, name, *ret_added, arena)
-		   : words_add(old, "[sandbox]", "secrets", name, arena);
+	text = grant.set ? grant_text(old, grant.key, *ret_added, arena)
+			 : words_add(old, "[sandbox]", grant.key, grant.word, arena);
 	return fs_write(path, text, strlen(text), err);
 }
 
-int grant_add(const char *folder, const char *path, const char *cell,
-	      const struct cell_channels *set, struct cell_arena *arena,
-	      const char **ret_added, struct cell_error *err)
+int grant_add(const char *folder, const char *path, struct grant grant,
+	      struct cell_arena *arena, const char **ret_added, struct cell_error *err)
 {
 	/* A link stays one. */
 	char *real = realpath(path, NULL);
 	int fd = fs_lock(folder, err), r = fd;
 
 	if (fd >= 0) {
-		r = add(real ? real : path, cell, set, arena, ret_added, err);
+		r = add(real ? real : path, grant, arena, ret_added, err);
 		(void)close(fd);
 	}
 	free(real);

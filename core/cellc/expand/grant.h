@@ -20,11 +20,19 @@ const char *grant_text(const char *text, const char *cell, const char *channels,
 const char *grant_missing(const struct cell_manifest *manifest, const char *cell,
 			  const struct cell_channels *set, struct cell_arena *arena);
 
+/* The channels SET of the cell KEY; or without SET, WORD in the list KEY of [sandbox]. */
+struct grant {
+	const char *key, *word;
+	const struct cell_channels *set;
+};
+
+/* Whether MANIFEST has a GRANT of "secrets" or "files". A folder includes those below it. */
+bool grant_is_in_sandbox(const struct cell_manifest *manifest, struct grant grant);
+
 /*
- * Grant them in the manifest PATH, under the lock of FOLDER, which is .cell: others add at
+ * Add GRANT to the manifest PATH, under the lock of FOLDER, which is .cell: others add at
  * the same time. *RET_ADDED is what was added, "" if all was there by then. Returns 0 or
- * negative. If SET is NULL, CELL is the name of a secret, for `[sandbox] secrets`.
+ * negative.
  */
-int grant_add(const char *folder, const char *path, const char *cell,
-	      const struct cell_channels *set, struct cell_arena *arena,
-	      const char **ret_added, struct cell_error *err);
+int grant_add(const char *folder, const char *path, struct grant grant,
+	      struct cell_arena *arena, const char **ret_added, struct cell_error *err);

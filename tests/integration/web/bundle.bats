@@ -129,4 +129,16 @@ uses() {
 	fails_with "it uses the variable 'counter'"
 	uses 'abs(in->id)'
 	cell build
+	sed -i 's/db::key/&, validate::range(1, 9)/; s/^static int helper/[[validate::checked]] &/' pure.c
+	fails_with 'f() calls helper(), whose attributes would not run in the page'
+}
+
+@test "--fix adds the page's folder to the manifest" {
+	sed -i 's|^files = .*|files = web|' "$site.cell"
+	fails_with 'add "files = build/web.dist" under [sandbox]'
+	cell build --fix
+	grep -x 'files = web build/web.dist' "$site.cell"
+	sed -i 's|^files = .*|files = build|' "$site.cell"
+	touch route.c
+	cell build
 }

@@ -94,7 +94,8 @@ async function compile(object, functions, compiler) {
     glue,
   ];
   const failure = `web::wasm: ${source} does not compile to WebAssembly; move the pure functions to a file of their own`;
-  const unit = parseUnit(await run([...clang, "-S", "-emit-llvm", "-o", "-"], failure));
+  const expanded = await run([...compiler, "-E", source], `web::wasm: cellc cannot read ${source}`);
+  const unit = parseUnit(await run([...clang, "-S", "-emit-llvm", "-o", "-"], failure), expanded);
 
   await run([...clang, "-O2", "-c", "-o", `${glue}.o`], failure);
   return { unit, output: `${glue}.o` };

@@ -2,7 +2,8 @@
 import { BuildError } from "../tools.mjs";
 
 /**
- * @typedef {Map<string, { uses: string[], isMutable: boolean }>} Unit a file's definitions
+ * @typedef {{ uses: string[], isMutable: boolean, isWrapped: boolean }} Definition
+ * @typedef {Map<string, Definition>} Unit a file's definitions
  */
 
 const MATH = `a?(sin|cos|tan)h? atan2 cbrt ceil copysign erfc? exp2? expm1 fabs fdim floor fma fmax fmin
@@ -25,15 +26,24 @@ function namesIn(text) {
   return [...found].flatMap(([, name]) => name ?? []);
 }
 
-/** @param {string} text @returns {Unit} */
-export function parseUnit(text) {
+/**
+ * @param {string} text
+ * @param {string} expanded the server's C, where cellc has renamed each function that is wrapped
+ * @returns {Unit}
+ */
+export function parseUnit(text, expanded) {
+  const wrapped = new Set(expanded.match(/(?<=\bcell_body_)\w+/g));
   /** @type {Unit} */
   const unit = new Map();
 
   for (const [definition] of text.matchAll(/^define [^]*?^}|^@\S+ = (?!extern).*/gm)) {
     const [name = "", ...uses] = namesIn(definition);
 
-    unit.set(name, { uses, isMutable: /^@[^.]\S* = [\w ()]*\bglobal /.test(definition) });
+    unit.set(name, {
+      uses,
+      isMutable: /^@[^.]\S* = [\w ()]*\bglobal /.test(definition),
+      isWrapped: wrapped.has(name),
+    });
   }
   return unit;
 }
@@ -64,6 +74,10 @@ export async function checkPurity(root, source, home, unitOf) {
     if (definition.isMutable)
       throw new BuildError(
         `${impure} the variable '${name.replace(/^\w+\./, "")}'${through}; make that const, or pass it in`,
+      );
+    if (definition.isWrapped && callers.length > 0)
+      throw new BuildError(
+        `${source}: web::wasm: ${root}() calls ${name}()${through}, whose attributes would not run in the page; call a function without them`,
       );
     if (seen.has(definition)) continue;
     seen.add(definition);
