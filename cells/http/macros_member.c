@@ -46,6 +46,18 @@ static const struct {
 	[TEXT_FRAME] = { "text_frame", KIND(BOOL), 0, "a bool" },
 };
 
+static void serial_warn(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const struct macro_member *member)
+{
+	if (!cell_macro_find(member->attributes, member->n_attributes, "db", "serial"))
+		return;
+	cell_macro_warn(work, mine,
+			"'%s' is a db::serial, and rows do not commit in that order; "
+			"a page that resumes from it loses events",
+			member->name);
+	cell_macro_note(work, "take the id from a topic; see cell-broadcast(7)");
+}
+
 static int type_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		      enum binding binding)
 {
@@ -62,12 +74,15 @@ static int type_check(struct cell_macro_work *work, const struct macro_attribute
 			return r;
 		found = cell_macro_find(member.at->attributes, member.at->n_attributes,
 					"http", mine->name);
-		if (found && found->id == mine->id && cell_macro_is_time(work, member.value))
+		if (!found || found->id != mine->id)
+			continue;
+		if (binding == EVENT_ID)
+			serial_warn(work, mine, member.at);
+		if (cell_macro_is_time(work, member.value))
 			return cell_macro_refuse(work, mine, NULL,
 						 "'%s' is a cell_time, and must be %s",
 						 member.at->name, bindings[binding].needs);
-		if (found && found->id == mine->id &&
-		    !((member.is_repeated ? bindings[binding].list : bindings[binding].one) &
+		if (!((member.is_repeated ? bindings[binding].list : bindings[binding].one) &
 		      1u << member.kind))
 			return cell_macro_refuse(work, mine, NULL, "'%s' must be %s",
 						 member.at->name, bindings[binding].needs);

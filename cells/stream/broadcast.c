@@ -3,6 +3,7 @@
 #include "core.cell.h"
 #include "reader.h"
 
+#include <cell/defaults.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
@@ -95,6 +96,12 @@ static int instances_list(struct group *group, struct cell_call *call, struct in
 	if (!request.cell)
 		return no_memory(cell_error_slot(call), "a name");
 	r = core_watch(call, &(struct core_watch_request){ .cell = request.cell });
+	if (r == CELL_RESOURCE_EXHAUSTED)
+		return cell_refuse(
+			call, r,
+			"%s gets no broadcast: a node serves at most %d cells with "
+			"subscribers; drop the groups of one, then run: cell retire stream",
+			request.cell, CELL_CONTROL_WATCHES_MAX);
 	if (r == CELL_ALREADY_EXISTS)
 		r = 0;
 	while (r == 0 && page.more) {

@@ -1,5 +1,7 @@
 /* Each delivery is a task that makes one attempt, and then tells the schedule. */
 #include "../../core/libcell-json/json.h"
+#include "client/resume.h"
+#include "replay.h"
 #include "stand_in.h"
 #include "stream.h"
 #include "translate.h"
@@ -155,6 +157,23 @@ static int request_make(const struct group *group, struct cell_call *call,
 	return 0;
 }
 
+enum outcome deliver_request(struct group *group, struct cell_call *call,
+			     const struct stream_record *record,
+			     struct cell_bytes *ret_request)
+{
+	int r;
+
+	if (group->fit == FIT_UNKNOWN && fit_learn(group, call) < 0)
+		return OUTCOME_UNREACHED;
+	if (record_header(record, HEADER_TOMBSTONE).at)
+		r = tombstone_make(group->type, call, ret_request);
+	else
+		r = request_make(group, call, record, ret_request);
+	if (r == -ENOMEM)
+		return OUTCOME_UNREACHED;
+	return r < 0 ? OUTCOME_BROKEN : OUTCOME_DONE;
+}
+
 static void value_add(struct cell_entry *values, size_t *n, const char *name, const void *at,
 		      size_t len)
 {
@@ -194,9 +213,9 @@ static struct cell_call *with_context(const struct group *group, struct cell_cal
 				      const struct stream_record *record, uint32_t attempt)
 {
 	static const char *const passed[] = { HEADER_FROM, HEADER_USER, HEADER_TYPE };
-	char numbers[3][24];
+	char numbers[3][24], place[4 * 24];
 	uint8_t trace[TRACE_BYTES];
-	struct cell_entry values[8];
+	struct cell_entry values[9];
 	size_t n = 0;
 
 	value_add(values, &n, "cell-topic", group->topic->name, strlen(group->topic->name));
@@ -207,6 +226,13 @@ static struct cell_call *with_context(const struct group *group, struct cell_cal
 		  (size_t)sprintf(numbers[1], "%u", attempt));
 	value_add(values, &n, "cell-keep", numbers[2],
 		  (size_t)sprintf(numbers[2], "%" PRIu64, keep_s(group->topic)));
+	if (group->broadcast.is_running) {
+		int len = sprintf(place, "%u %u %" PRIu64 " %" PRId64,
+				  replay_log_id(group->self, group->topic, group->log),
+				  record->partition, record->offset, record->time_ms);
+
+		value_add(values, &n, RESUME_PLACE_VALUE, place, (size_t)len);
+	}
 	for (size_t i = 0; i < sizeof passed / sizeof *passed; i++) {
 		struct cell_bytes value = record_header(record, passed[i]);
 
@@ -334,19 +360,11 @@ enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t in
 	struct cell_call *to = reach(group, call, instance);
 	struct cell_bytes request;
 	enum outcome outcome;
-	int r;
 
-	if (!to || (group->fit == FIT_UNKNOWN && fit_learn(group, call) < 0))
+	if (!to)
 		return OUTCOME_UNREACHED;
-	if (record_header(record, HEADER_TOMBSTONE).at)
-		r = tombstone_make(group->type, call, &request);
-	else
-		r = request_make(group, call, record, &request);
-	if (r == -ENOMEM)
-		return OUTCOME_UNREACHED;
-	if (r < 0)
-		outcome = OUTCOME_BROKEN;
-	else
+	outcome = deliver_request(group, call, record, &request);
+	if (outcome == OUTCOME_DONE)
 		outcome = record_send(group, to, instance, record, attempt, request);
 	if (outcome == OUTCOME_DONE)
 		group->n_delivered++;

@@ -39,17 +39,17 @@ void follows_review(struct stream *self)
 			cell_task_cancel(follow->call);
 }
 
-/* The node's owner, and those who might subscribe. */
-static int reader_check(const struct follow *follow)
+int follow_check_caller(const struct stream *self, struct cell_call *call,
+			const struct topic *topic)
 {
-	const struct cell_peer *peer = cell_call_peer(follow->call);
+	const struct cell_peer *peer = cell_call_peer(call);
 
 	if (peer->is_owner)
 		return 0;
-	if (peer->is_outside || strcmp(peer->node, follow->self->node) != 0)
-		return cell_refuse(follow->call, CELL_PERMISSION_DENIED,
+	if (peer->is_outside || strcmp(peer->node, self->node) != 0)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only a cell of this node follows a topic");
-	return topic_check_reader(follow->topic, follow->call, peer->cell);
+	return topic_check_reader(topic, call, peer->cell);
 }
 
 static int schema_await(struct follow *follow)
@@ -141,7 +141,7 @@ static int batch_send(struct follow *follow, struct log_range *range, size_t *n_
 	int r = follow->log->ops->read(follow->log, follow->call, range, &batch);
 
 	if (r == 0)
-		r = reader_check(follow);
+		r = follow_check_caller(follow->self, follow->call, follow->topic);
 	if (r < 0)
 		return r;
 	if (follow->log->generation != follow->generation)
@@ -199,7 +199,7 @@ static int follow_check(struct follow *follow, const struct stream_following *in
 	int r = rpc_topic(follow->self, call, in->topic, &follow->topic);
 
 	if (r == 0)
-		r = reader_check(follow);
+		r = follow_check_caller(follow->self, follow->call, follow->topic);
 	if (r == 0 && follow->topic->declared.n_fields)
 		r = fit_check(FIELDS_OF(&follow->topic->declared), FIELDS_OF(in), false,
 			      cell_error_slot(call));

@@ -424,10 +424,17 @@ static const char feed[] =
 	"\tconst void *);\n"
 	"int cell_feed_listen(struct cell_call *, const char *);\n"
 	"int cell_feed_wait(struct cell_call *, const char *, const struct cell_message_type *, void *);\n"
+	"int cell_feed_resume(struct cell_call *, const char *, const char *, const char *, const char *);\n"
+	"const char *cell_feed_id(struct cell_call *, const char *);\n"
 	"static const struct cell_message_type cell_$tag$_type;\n"
 	"static const char cell_feed_of_$name$[] = \"$name$\";\n\n"
 	"__attribute__((unused)) static inline int $name$_listen(struct cell_call *call)\n"
 	"{\n\treturn cell_feed_listen(call, cell_feed_of_$name$);\n}\n\n"
+	"__attribute__((unused)) static inline int $name$_resume(struct cell_call *call,\n"
+	"\tconst char *after)\n"
+	"{\n\treturn cell_feed_resume(call, cell_feed_of_$name$, \"$topic$\", \"$group$\", after);\n}\n\n"
+	"__attribute__((unused)) static inline const char *$name$_id(struct cell_call *call)\n"
+	"{\n\treturn cell_feed_id(call, cell_feed_of_$name$);\n}\n\n"
 	"__attribute__((unused)) static inline int $name$_wait(struct cell_call *call,\n"
 	"\tstruct $tag$ *ret_message)\n"
 	"{\n\treturn cell_feed_wait(call, cell_feed_of_$name$, &cell_$tag$_type, ret_message);\n}\n\n";
@@ -458,10 +465,14 @@ static int broadcast_check(struct cell_macro_work *work, const struct macro_attr
 	return wrapper->after ? 0 : -ENOMEM;
 }
 
-static void feed_put(struct cell_macro_work *work, const struct macro_attribute *mine)
+static void feed_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		     const struct stream_subscription *mark)
 {
-	const char *const words[] = { "name", cell_macro_declaration(work)->name, "tag",
-				      message_find(work, false)->tag, NULL };
+	const char *const words[] = { "name",  cell_macro_declaration(work)->name,
+				      "tag",   message_find(work, false)->tag,
+				      "topic", mark->topic,
+				      "group", mark->group,
+				      NULL };
 
 	cell_piece_template(cell_piece(work, mine, MACRO_ANCHOR_BEFORE,
 				       MACRO_PIECE_KIND_INLINE),
@@ -501,16 +512,17 @@ static int subscribe_check(struct cell_macro_work *work, const struct macro_attr
 static int subscribe_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 			  const void *arguments)
 {
+	static const char *const verbs[] = { "listen", "resume", "id", "wait" };
 	const char *name = cell_macro_declaration(work)->name;
 	const struct group_arguments *it = arguments;
 	int r = use_plan(work, mine, NULL);
 
 	if (r < 0 || !it->broadcast)
 		return r;
-	r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_listen", name);
-	if (r < 0)
-		return r;
-	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_wait", name);
+	for (size_t i = 0; r >= 0 && i < sizeof verbs / sizeof *verbs; i++)
+		r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_%s", name,
+				     verbs[i]);
+	return r;
 }
 
 static int subscribe_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -540,7 +552,7 @@ static int subscribe_expand(struct cell_macro_work *work, const struct macro_att
 	if (r < 0)
 		return r;
 	if (it->broadcast)
-		feed_put(work, mine);
+		feed_put(work, mine, &it->mark);
 	return cell_macro_mark(work, mine, &mark);
 }
 
@@ -689,7 +701,7 @@ static const struct cell_kit_argument subscribe_arguments[] = {
 	{ "timeout", CELL_KIT_MILLISECONDS, GROUP(timeout_ms), .fallback = "30s", .min = 1,
 	  .max = TIMEOUT_MAX_MS, .doc = "of one attempt" },
 	{ "broadcast", CELL_KIT_FLAG, GROUP(broadcast),
-	  .doc = "every running instance gets each message; makes NAME_listen() and NAME_wait()" },
+	  .doc = "every running instance gets each message; makes NAME_resume() and NAME_wait()" },
 	{ 0 },
 };
 

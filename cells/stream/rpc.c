@@ -5,6 +5,7 @@
 #include "follow.h"
 #include "metrics.h"
 #include "raft.h"
+#include "replay.h"
 #include "stand_in.h"
 #include "stream.h"
 #include "subscribe.h"
@@ -453,6 +454,7 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		.stand_in = stand_in_serve,
 		.report = stand_in_report,
 		.settle = settle_serve,
+		.replay = replay_serve,
 	};
 	static const struct deliver_deliverer_handlers deliverer = { .register_ = subscribe };
 	int err = stream_metrics_serve(call, self);

@@ -263,6 +263,10 @@ void deliver_due(void *userdata);
 /* For cell_on_instance(), with the struct stream. */
 struct core_instance_info;
 void deliver_on_instance(void *userdata, const struct core_instance_info *info, const char *);
+/* RECORD as the group's method takes it. Unless that is done, CALL has the error. */
+enum outcome deliver_request(struct group *group, struct cell_call *call,
+			     const struct stream_record *record,
+			     struct cell_bytes *ret_request);
 /* One attempt, counted from 1. Unless it is done, CALL has the error. */
 enum outcome deliver_once(struct group *group, struct cell_call *call,
 			  const struct stream_record *record, uint32_t attempt);

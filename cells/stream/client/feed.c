@@ -1,6 +1,9 @@
 /* The listeners of a feed share one chain of messages, so a message is stored only once. */
 #include "feed.h"
 
+#include "position.h"
+#include "resume.h"
+
 #include <cell/cell.h>
 #include <cell/drain.h>
 #include <cell/extend.h>
@@ -14,6 +17,7 @@
 struct item {
 	struct item *next;
 	size_t n_listeners; /* that have not taken it yet */
+	struct resume_place place;
 	size_t len;
 	uint8_t bytes[];
 };
@@ -27,6 +31,7 @@ struct listener {
 	bool is_cut;
 	struct cell_event changed;
 	struct cell_arena arena; /* has the message of the last wait */
+	struct resume resume;
 };
 
 struct program {
@@ -64,6 +69,7 @@ static void on_call_end(void *state)
 		*first = listener->next_of_call;
 		listener_cut(listener);
 		cell_arena_deinit(&listener->arena);
+		cell_resume_deinit(&listener->resume);
 		free(listener);
 	}
 }
@@ -104,6 +110,19 @@ static void item_add(struct listener *listener, struct item *item)
 	cell_event_set(&listener->changed);
 }
 
+/* A message is left out. Listeners that have resumed read it from the topic. Returns ERR. */
+static int gap_tell(struct program *program, const char *feed, int err)
+{
+	for (struct listener *listener = LIST_FIRST(&program->listeners); listener;
+	     listener = LIST_NEXT(listener, in_program)) {
+		if (listener->feed != feed)
+			continue;
+		listener->resume.is_behind = true;
+		cell_event_set(&listener->changed);
+	}
+	return err;
+}
+
 int cell_feed_put(struct cell_call *call, int err, const char *feed,
 		  const struct cell_message_type *type, const void *message)
 {
@@ -112,15 +131,17 @@ int cell_feed_put(struct cell_call *call, int err, const char *feed,
 	struct item *item = NULL;
 	size_t bound;
 
-	if (err || !program || LIST_EMPTY(&program->listeners))
+	if (!program || LIST_EMPTY(&program->listeners))
 		return err;
+	if (err)
+		return gap_tell(program, feed, err);
 	bound = type->bound(message);
 	if (bound != SIZE_MAX)
 		item = malloc(sizeof *item + bound);
 	if (!item)
-		return out_of_memory(call, feed);
+		return gap_tell(program, feed, out_of_memory(call, feed));
 	/* This function counts as one, so a listener that is cut does not free it. */
-	*item = (struct item){ .n_listeners = 1 };
+	*item = (struct item){ .n_listeners = 1, .place = cell_resume_place(call) };
 	item->len = (size_t)(type->encode(message, item->bytes) - item->bytes);
 	for (listener = LIST_FIRST(&program->listeners); listener; listener = next) {
 		next = LIST_NEXT(listener, in_program);
@@ -180,28 +201,82 @@ int cell_feed_listen(struct cell_call *call, const char *feed)
 	return listener_get(call, feed) ? 0 : out_of_memory(call, feed);
 }
 
+int cell_feed_resume(struct cell_call *call, const char *feed, const char *topic,
+		     const char *group, const char *after)
+{
+	struct listener *listener = listener_get(call, feed);
+
+	if (!listener)
+		return out_of_memory(call, feed);
+	/* AFTER may be the listener's own id. */
+	after = cell_arena_strdup(cell_arena(call), after ?: "");
+	if (!after)
+		return out_of_memory(call, feed);
+	cell_resume_deinit(&listener->resume);
+	listener->resume = (struct resume){ .topic = topic, .group = group };
+	return cell_resume_begin(&listener->resume, call, after);
+}
+
+const char *cell_feed_id(struct cell_call *call, const char *feed)
+{
+	const struct listener *listener = listener_get(call, feed);
+
+	if (!listener || !listener->resume.id)
+		return NULL;
+	return cell_position_write(&listener->resume.position, listener->resume.id);
+}
+
+static int change_await(struct listener *listener, struct cell_call *call)
+{
+	const struct program *program = cell_slot_find(call, &program_slot);
+
+	if (listener->is_cut)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "this stream is too slow for its messages; connect again");
+	if (program->is_draining)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "this instance is ending; connect again");
+	return cell_event_wait(call, &listener->changed);
+}
+
+/* Wait for the next message. *STORED stays NULL if that is the listener's first item. */
+static int message_await(struct listener *listener, struct cell_call *call,
+			 const struct stream_record **stored)
+{
+	struct resume *resume = &listener->resume;
+	int r = 0;
+
+	while (r == 0) {
+		if (resume->id)
+			r = cell_resume_next(resume, call, stored);
+		if (r < 0 || *stored)
+			return r;
+		if (!listener->first)
+			r = change_await(listener, call);
+		else if (resume->id && !cell_resume_take(resume, listener->first->place))
+			item_drop(listener);
+		else
+			return 0;
+	}
+	return r;
+}
+
 int cell_feed_wait(struct cell_call *call, const char *feed,
 		   const struct cell_message_type *type, void *ret_message)
 {
 	struct listener *listener = listener_get(call, feed);
-	const struct program *program = cell_slot_find(call, &program_slot);
+	const struct stream_record *stored = NULL;
 	int r;
 
 	if (!listener)
 		return out_of_memory(call, feed);
 	cell_arena_reset(&listener->arena);
-	while (!listener->first) {
-		if (listener->is_cut)
-			return cell_refuse(
-				call, CELL_UNAVAILABLE,
-				"this stream is too slow for its messages; connect again");
-		if (program->is_draining)
-			return cell_refuse(call, CELL_UNAVAILABLE,
-					   "this instance is ending; connect again");
-		r = cell_event_wait(call, &listener->changed);
-		if (r < 0)
-			return r;
-	}
+	r = message_await(listener, call, &stored);
+	if (r < 0)
+		return r;
+	if (stored)
+		return type->decode(ret_message, stored->value, stored->n_value, 0,
+				    &listener->arena, cell_error_slot(call));
 	r = type->decode(ret_message, listener->first->bytes, listener->first->len, 0,
 			 &listener->arena, cell_error_slot(call));
 	item_drop(listener);

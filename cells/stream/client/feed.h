@@ -20,3 +20,13 @@ int cell_feed_listen(struct cell_call *call, const char *feed);
  */
 int cell_feed_wait(struct cell_call *call, const char *feed,
 		   const struct cell_message_type *type, void *ret_message);
+
+/*
+ * Listen, and let the waits give each message of TOPIC once: those behind the id AFTER, or
+ * those from now on if it is NULL or "". CELL_OUT_OF_RANGE if that is not possible.
+ */
+int cell_feed_resume(struct cell_call *call, const char *feed, const char *topic,
+		     const char *group, const char *after);
+
+/* The id of CALL's position, until the next wait. NULL unless it has resumed. */
+const char *cell_feed_id(struct cell_call *call, const char *feed);

@@ -14,8 +14,15 @@ page_open() {
 	pages+=($!)
 	page_has "$1" hi
 }
+# page_resume NAME [ID]: listen at any instance
+page_resume() {
+	cell call chat resume "{\"after\": \"${2:-}\"}" >"$dir/$1" 2>"$dir/$1.end" 3>&- &
+	pages+=($!)
+	until_so 60 test -s "$dir/$1" || { cat "$dir/$1.end"; false; }
+}
+page_id() { jq -r .id "$dir/$1" | tail -1; }
 pages_close() { kill "${pages[@]}" 2>/dev/null || true; }
-page() { jq -r .text "$dir/$1" | xargs; }
+page() { jq -r '.text // empty' "$dir/$1" | xargs; }
 page_has() { until_so 60 prints "$2" page "$1" || { page "$1"; cat "$dir/$1.end"; cell health; cell stream lag; false; }; }
 say() { printf '{"room": "tea", "text": "%s"}\n' "$@" | cell -q stream publish lines; }
 
@@ -42,10 +49,17 @@ broadcast_story() {
 	until_so 60 eval '[[ $(page two) == "hi b "*"c d e" && $(page one) == *" e" ]]'
 
 	# The stream ends with its instance. Then nothing waits for that, or starts another.
+	page_resume before
 	cell -q retire chat
 	until_so 60 grep -q 'this instance is ending' "$dir/two.end"
 	say f
 	until_so 60 prints 'standby 0' lag '"\(.state) \(.lag)"'
 	[ -z "$(node_pids chat)" ]
 	is_healthy
+
+	# A page resumes at an instance that began later.
+	until_so 60 grep -q 'this instance is ending' "$dir/before.end"
+	page_resume after "$(page_id before)"
+	say g
+	page_has after 'f g'
 }

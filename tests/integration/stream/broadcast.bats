@@ -6,6 +6,7 @@ load "$CELL_TOP/tests/lib/brokers"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/follow"
 load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
 
 setup() { compile_setup; }
 teardown() {
@@ -82,7 +83,7 @@ start() {
 	cell -q run stream
 	build chat
 	cp chat broadcasting
-	sed 's/, broadcast = true//; s/heard_[a-z]*(call[^)]*)/cell_sleep_ms(call, 1)/' "$sources/chat.c" >chat.c
+	sed 's/, broadcast = true//; s/heard_id(call)/in->after/; s/heard_[a-z]*(call[^)]*)/cell_sleep_ms(call, 1)/' "$sources/chat.c" >chat.c
 	compile chat
 	cell -q deploy .
 	cell -q scale chat 2
@@ -95,6 +96,44 @@ start() {
 	cell -q rollout undo chat --wait 100ms --steps 100
 	say c
 	until_so 60 prints '5 0' lag '"\(.delivered) \(.lag)"'
+	is_healthy
+}
+
+@test "a deploy and health tell of a topic that is not replicated, and their advice works" {
+	servers_start 3
+	cell -q run stream
+	build chat
+	cell call stream declare '{"name": "lines"}'
+	sed -i /celldb/d chat.cell
+	say early
+	run cell deploy . --instances 3
+	echo "$output"
+	[[ $output == *'cell stream replicate lines'* ]]
+	mesh_on 2 page_open far
+	say lost
+	until_so 90 health_has 'cell stream replicate lines'
+	cell stream replicate lines
+	until_so 60 is_healthy
+	say shared
+	page_has far 'hi shared'
+}
+
+@test "health tells of a cell that is beyond the node's limit" {
+	start
+	build chat
+	for i in {1..65}; do
+		# Each copy has its own group.
+		sed "s/chat-heard/chat-$(printf %05d "$i")/g" chat >"chat$i"
+		chmod +x "chat$i"
+		sed "s/= chat/&$i/" chat.cell >"chat$i.cell"
+		cell -q run "./chat$i.cell"
+	done
+	until_so 60 health_has 'chat65 gets no broadcast' || { cell health stream; false; }
+	cell -q retire chat1
+	cell stream drop lines chat-00001
+	cell -q retire stream
+	say a
+	until_so 60 prints 64 eval "cell stream lag --json | jq '[.groups[].delivered] | add'"
 	is_healthy
 }
 

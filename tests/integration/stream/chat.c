@@ -6,6 +6,11 @@
 
 struct [[cell::message, stream::topic("lines", key = room)]] line {
 	const char *room, *text;
+	const char *id;
+};
+
+struct [[cell::message]] visit {
+	const char *after;
 };
 
 [[cell::handler]] static int say(struct cell_call *call, const struct line *in)
@@ -28,5 +33,18 @@ static int heard(struct cell_call *call, const struct line *in)
 
 	while (!err)
 		err = line_send(out, &line) ?: heard_wait(call, &line);
+	return err;
+}
+
+[[cell::handler]]
+static int resume(struct cell_call *call, const struct visit *in, struct line_sink *out)
+{
+	struct line line = { 0 };
+	int err = heard_resume(call, in->after);
+
+	while (!err) {
+		line.id = heard_id(call);
+		err = line_send(out, &line) ?: heard_wait(call, &line);
+	}
 	return err;
 }

@@ -49,6 +49,28 @@ await grace.setViewportSize({ width: 390, height: 800 });
 await shoot(grace, "phone");
 assert.equal(await grace.evaluate(() => document.documentElement.scrollWidth), 390);
 
+// A page gets the lines that were sent while it had no connection.
+await ada.route("**/api/lines?*", (route) => route.abort());
+await ada.evaluate(() => window.stop());
+await ada.getByText("Connecting…").waitFor();
+await say(grace, ["Are you there?", "Hello?"]);
+await ada.unrouteAll();
+await ada.getByText("Hello?").waitFor();
+assert.deepEqual(
+  (await ada.locator("[role=log] p").allTextContents()).slice(ofAda.length + ofGrace.length),
+  ["Are you there?", "Hello?"],
+);
+
+// It says so if the server cannot resume.
+await ada.route(
+  "**/api/lines?*",
+  (route) => route.continue({ url: `${first}/api/lines?after=1-1-1` }),
+  { times: 1 },
+);
+await ada.evaluate(() => window.stop());
+await ada.getByText("Some lines may be missing here.").waitFor();
+await connected(ada);
+
 // A page whose script has gone loads again.
 await ada.route("**/_assets/*.js", (route) => route.fulfill({ status: 404 }), { times: 1 });
 await ada.goto(`${first}/again`, { waitUntil: "commit" });

@@ -1,20 +1,29 @@
 import { useEffect, useState } from "react";
-import { type Line, api, measure, messageOf, needsLogin } from "./server";
+import { type Line, api, cannotResume, measure, messageOf, needsLogin } from "./server";
 
-/** The lines that arrive while the page is connected. It connects again after a deploy. */
+const GAP: Line = { id: "", author: "", text: "Some lines may be missing here." };
+
+/** The lines since the page was opened. After a lost connection, it goes on from the last id. */
 function useLines() {
   const [lines, setLines] = useState<Line[]>([]);
   const [status, setStatus] = useState("Connecting…");
 
   async function follow(signal: AbortSignal) {
+    let after = "";
+
     while (!signal.aborted) {
       try {
-        for await (const line of api.watch({ signal })) {
+        for await (const line of api.watch({ after }, { signal })) {
+          after = line.id;
           setStatus("Connected");
           if (line.text) setLines((earlier) => [...earlier, line]);
         }
       } catch (error) {
         if (needsLogin(error)) return setStatus("Logged out");
+        if (after && cannotResume(error)) {
+          after = "";
+          setLines((earlier) => [...earlier, GAP]);
+        }
       }
       setStatus("Connecting…");
       await new Promise((resolve) => setTimeout(resolve, 1000));

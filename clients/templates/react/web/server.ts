@@ -24,6 +24,11 @@ export function needsLogin(error: unknown): boolean {
   return error instanceof HttpError && error.status === 401;
 }
 
+/** The server no longer has all events after the id that it was given. */
+export function cannotResume(error: unknown): boolean {
+  return error instanceof HttpError && error.status === 400;
+}
+
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
