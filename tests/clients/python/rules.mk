@@ -40,6 +40,7 @@ PY_WRITTEN := $(PY_TYPED) tests/clients/conformance tests/real/models $(wildcard
 # Scripts of stories need no annotations.
 PY_STORIES := $(wildcard tests/real/*.py tests/integration/jobs/*.py tests/integration/stream/*.py)
 PY_STORIES += $(wildcard tests/integration/mail/*.py tests/integration/mail/club/*.py)
+PY_STORIES += tests/integration/blob/pages.py
 PY_LINT_PROTOS := $(sort $(LINT_PROTOS) $(PY_PROTOS) $(wildcard tests/unit/proto/*.proto cells/examples/bank-hosted/*.proto))
 
 lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)

@@ -11,7 +11,7 @@ setup_file() {
 	node_start
 	cd "$BATS_FILE_TMPDIR" || return
 	sed 's/max = "50M"/&, database = "raft"/' "$CELL_TOP/tests/integration/image/album.c" >album.c
-	MANIFEST='[uses]\nblob = app macro\ncelldb = app macro' dir=$PWD http_build album "$PWD/album.c"
+	MANIFEST='[uses]\nblob = app macro\nimage = macro\ncelldb = app macro' dir=$PWD http_build album "$PWD/album.c"
 	node_stop
 	/usr/bin/python3 "$CELL_TOP/tests/integration/image/pictures.py"
 	seq 1000000 >large

@@ -147,6 +147,8 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 }
 
 rename_story() {
+	local advice='cell db rename ledger books'
+	[ "$ns" = db ] || advice='cell outbox move ledger/cell_inbox books'
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'
 	cell -q retire ledger
@@ -156,8 +158,8 @@ rename_story() {
 	cellc --start $flags -o books ledger.c $main $libs
 	sed 's/= ledger/= books/' ledger.cell >books.cell
 	run ! cell run ./books.cell
-	[[ $output == *'run `cell outbox move ledger/cell_inbox books`'* ]]
-	cell outbox move ledger/cell_inbox books
+	[[ $output == *"run \`$advice\`"* ]]
+	$advice
 	cell -q run ./books.cell
 	[ "$(cell call books Credit --key one '{"account": 1, "turn": 1, "cents": 7}' | jq -r .cents)" = 7 ]
 }
