@@ -82,7 +82,7 @@ struct instances {
 	size_t n;
 };
 
-/* Those of this node that are ready. deliver_on_instance() hears of later changes. */
+/* The ready instances of this node. deliver_on_instance() hears of later changes. */
 static int instances_list(struct group *group, struct cell_call *call, struct instances *all)
 {
 	struct core_list_request request = {

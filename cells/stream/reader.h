@@ -22,5 +22,5 @@ struct reader {
 int reader_start(const struct reader *reader);
 /* Never waits. The group's `settled` is woken when it has ended. */
 void reader_stop(struct reader *reader);
-/* What health should say of it, or NULL. */
+/* Its trouble, for health; or NULL. */
 const struct cell_error *reader_trouble(const struct reader *reader);
