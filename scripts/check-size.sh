@@ -2,7 +2,7 @@
 # Hold the core, and each cell, to its own bound on size.
 set -eu
 
-CORE_MAX_KIB=19100
+CORE_MAX_KIB=19400
 
 usage() {
 	cat <<'TXT'

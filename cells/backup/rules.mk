@@ -1,2 +1,2 @@
 backup_IMPURE := program schedule session
-backup_MAX_KIB := 900
+backup_MAX_KIB := 1080

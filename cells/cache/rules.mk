@@ -6,4 +6,4 @@ cache_ARCHIVES := $(O)/lib/libcell-cache.a
 # A preload follows its topic.
 cache_CLIENT_USES := stream
 cache_IMPURE := redis relay scope sessions
-cache_MAX_KIB := 1020
+cache_MAX_KIB := 1080

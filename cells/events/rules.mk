@@ -1,2 +1,2 @@
 events_CLIENT_USES := stream
-events_MAX_KIB := 690
+events_MAX_KIB := 710

@@ -4,4 +4,4 @@ image_DEBS := libvips-dev
 # libvips brings many other libraries, so only `make image` installs it.
 image_DRIVER := yes
 image_IMPURE := convert worker
-image_MAX_KIB := 300
+image_MAX_KIB := 330

@@ -8,4 +8,4 @@ mail_ARCHIVES := $(O)/lib/libcell-mail.a
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
 # mime.c only formats a date, by <time.h>.
 mail_IMPURE := admin delivery health mime peers queue smtp
-mail_MAX_KIB := 900
+mail_MAX_KIB := 700
