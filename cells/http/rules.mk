@@ -4,5 +4,5 @@ http_CMD_ARCHIVES = $(http_LIB)
 http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
-http_MAX_KIB := 1700
+http_MAX_KIB := 1550
 http_IMPURE += checks feed gzip
