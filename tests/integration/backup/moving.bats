@@ -69,3 +69,12 @@ teardown() { mesh_stop; }
 	[[ $(mesh_on 2 cell stream topics --json | jq -c .topics) == *'"messages":2'* ]]
 	[[ $(cell secret list) == *word* ]]
 }
+
+@test "a mesh's backup of format 1 with an object, and without another, is restored" {
+	gunzip <"$CELL_TOP/tests/formats/backup-mesh-1-objects.tar.gz" >mesh.tar
+	run -8 cell backup --verify mesh.tar
+	[[ $output == *'lacks the bytes of 1 object of album'* ]]
+	servers_new 1 2
+	cell -q restore mesh.tar
+	[ "$(mesh_on 2 cell blob get album/photos cat)" = 'a cat' ]
+}

@@ -93,7 +93,7 @@ only_public_hosts_are_reached() {
 	run ! cell health egress
 	[[ $output == *egress.conf:2* ]]
 	[ "$(cat seen)" = "$web GET /direct" ]
-	proxy_set 3128 ada
+	install -m 644 "$CELL_TOP/tests/formats/egress-1.conf" "$CELL_STATEDIR/egress/egress.conf"
 	gets '200 *' "http://feed.test:$web"
 	cell health egress
 }
