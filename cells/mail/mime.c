@@ -5,8 +5,8 @@
 #include "mime.h"
 
 #include <cell/internal/strbuf.h>
+#include <cell/internal/url.h>
 #include <cell/time.h>
-#include <ctype.h>
 #include <sodium.h>
 #include <string.h>
 #include <time.h>
@@ -156,11 +156,7 @@ static void file_name_put(struct strbuf *out, const char *name)
 		return;
 	}
 	strbuf_put(out, "filename*=utf-8''");
-	for (const uint8_t *at = (const uint8_t *)name; *at; at++)
-		if (isalnum(*at) || strchr("-_.", *at))
-			strbuf_put(out, "%c", *at);
-		else
-			strbuf_put(out, "%%%02X", *at);
+	url_escape(out, name, "");
 }
 
 static bool is_inline(const struct mail_message *message, const struct mail_attachment *file)

@@ -3,9 +3,9 @@
 
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/text.h>
+#include <cell/internal/url.h>
 
 #define ALGORITHM   "AWS4-HMAC-SHA256"
-#define UNRESERVED  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
 #define HEADERS_MAX 6
 #define MAC_BYTES   crypto_auth_hmacsha256_BYTES
 
@@ -17,15 +17,6 @@ struct signing {
 	char body_hash[S3_HASH_SIZE];
 };
 
-static void percent_encode(struct strbuf *out, const char *text, const char *kept)
-{
-	for (; *text; text++)
-		if (strchr(kept, *text))
-			strbuf_add(out, text, 1);
-		else
-			strbuf_put(out, "%%%02X", (unsigned char)*text);
-}
-
 static void path_write(struct strbuf *out, const struct s3_location *location,
 		       const char *name)
 {
@@ -35,7 +26,7 @@ static void path_write(struct strbuf *out, const struct s3_location *location,
 	for (size_t i = 0; i < n; i++) {
 		if (*parts[i])
 			strbuf_add(out, "/", 1);
-		percent_encode(out, parts[i], UNRESERVED "/");
+		url_escape(out, parts[i], "/");
 	}
 	if (!out->len)
 		strbuf_add(out, "/", 1);
@@ -58,7 +49,7 @@ static void query_write(struct strbuf *out, const struct s3_request *request)
 	qsort(sorted, n, sizeof *sorted, by_name);
 	for (size_t i = 0; i < n; i++) {
 		strbuf_put(out, "%s%s=", i ? "&" : "", sorted[i].name);
-		percent_encode(out, sorted[i].value, UNRESERVED);
+		url_escape(out, sorted[i].value, "");
 	}
 }
 

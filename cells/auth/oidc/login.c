@@ -14,7 +14,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
-#include <ctype.h>
+#include <cell/internal/url.h>
 #include <sodium.h>
 
 #define out_of_memory(call) no_memory(cell_error_slot(call), "a login")
@@ -32,8 +32,7 @@ struct visit {
 static void form_add(struct strbuf *form, const char *before, const char *value)
 {
 	strbuf_put(form, "%s", before);
-	for (const uint8_t *at = (const uint8_t *)value; *at; at++)
-		strbuf_put(form, isalnum(*at) || strchr("-._~", *at) ? "%c" : "%%%02X", *at);
+	url_escape(form, value, "");
 }
 
 /* The door shows only texts of cell_refuse(). The browser may also see those of pure code. */

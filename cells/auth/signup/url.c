@@ -4,6 +4,7 @@
 
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
+#include <cell/internal/url.h>
 
 #define HOST_MAX_BYTES 253
 #define DIGITS         "0123456789"
@@ -50,7 +51,6 @@ const char *next_query(struct cell_arena *arena, const char *next)
 
 	if (*next)
 		strbuf_put(&query, "?next=");
-	for (const uint8_t *at = (const uint8_t *)next; *at; at++)
-		strbuf_put(&query, strchr(UNRESERVED "/", *at) ? "%c" : "%%%02X", *at);
+	url_escape(&query, next, "/");
 	return strbuf_text(&query);
 }
