@@ -61,6 +61,9 @@ static bool name_is_ignored(const char *name, bool is_folder)
 		return true;
 	if (is_folder)
 		return strings_have(folders, sizeof folders / sizeof *folders, name);
+	/* Vim makes this file before it saves, to try the folder. */
+	if (strcmp(name, "4913") == 0)
+		return true;
 	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
 		if (len_before(name, endings[i]))
 			return true;

@@ -119,7 +119,7 @@ word_start() {
 
 	echo /made/ >>.gitignore
 	mkdir made
-	touch made/file '#word.c#' .hidden
+	touch made/file '#word.c#' .hidden 4913
 	in_new_folder() {
 		mkdir -p "$dir/src/deep"
 		echo 'const char *far(void) { return "far"; }' >"$dir/src/deep/far.c"
