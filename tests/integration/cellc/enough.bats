@@ -23,7 +23,7 @@ teardown() {
 }
 
 @test "the attributes of each provider build alone in a file, also without a node" {
-	cp "$BATS_TEST_DIRNAME"/enough/*.c .
+	cp "$BATS_TEST_DIRNAME"/enough/* .
 	run ! grep -r '#include' .
 	postgres_start
 	printf hello | cell -q secret set motto
