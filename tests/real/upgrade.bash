@@ -173,10 +173,14 @@ step_application() {
 	receipts_after=$(until_so 5 grep . "$work/next")
 }
 
+has_left_receipts() { is_red && grep -q 'no longer declares the bucket receipts' "$work/difference"; }
+
 step_application_undo() {
 	receipts_after=
 	changed_by 12
 	[ "$(cell app list --json | jq '.apps | length')" = 0 ]
+	settles 60 has_left_receipts
+	grep -m 1 -o "cell blob delete .*''" "$work/difference" | sh -ex
 }
 
 # ---- Backups of single nodes ----
