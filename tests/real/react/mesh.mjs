@@ -51,7 +51,9 @@ assert.equal(await grace.evaluate(() => document.documentElement.scrollWidth), 3
 
 // A page gets the lines that were sent while it had no connection.
 await ada.route("**/api/lines?*", (route) => route.abort());
-await ada.evaluate(() => window.stop());
+await ada.evaluate(() => {
+  window.stop();
+});
 await ada.getByText("Connecting…").waitFor();
 await say(grace, ["Are you there?", "Hello?"]);
 await ada.unrouteAll();
@@ -67,7 +69,9 @@ await ada.route(
   (route) => route.continue({ url: `${first}/api/lines?after=1-1-1` }),
   { times: 1 },
 );
-await ada.evaluate(() => window.stop());
+await ada.evaluate(() => {
+  window.stop();
+});
 await ada.getByText("Some lines may be missing here.").waitFor();
 await connected(ada);
 
