@@ -73,7 +73,9 @@ export const to = (...parts) => `#/${parts.map(encodeURIComponent).join("/")}`;
 
 /** @param {string} state */
 export function badge(state) {
-  const isGood = /^(ok|[123]\d\d|ready|alive|leader|follower|done|sent|as wanted|info)$/i.test(state);
+  const isGood = /^(ok|[123]\d\d|ready|alive|leader|follower|done|sent|as wanted|info)$/i.test(
+    state,
+  );
   return h(
     `span.badge.${isGood ? "good" : /^(bad|fail|dead|err)/.test(state) ? "bad" : "warn"}`,
     {},

@@ -228,7 +228,13 @@ function crashes(cell) {
         text(line["node"]),
         text(said.reason),
         text(said.method),
-        [h("strong", {}, text(said.function)), " ", text(said.at), h("br", {}), h("code", {}, stack)],
+        [
+          h("strong", {}, text(said.function)),
+          " ",
+          text(said.at),
+          h("br", {}),
+          h("code", {}, stack),
+        ],
       ];
     });
   const columns = ["time", "node", "reason", "method", "place"];
