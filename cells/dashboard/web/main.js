@@ -221,17 +221,17 @@ function crashes(cell) {
     .reverse()
     .map((line) => {
       const pairs = text(line["text"]).matchAll(/(\w+)=(?:"((?:[^"\\]|\\.)*)"|(\S*))/g);
-      const said = Object.fromEntries([...pairs].map(([, key, a, b]) => [key, a ?? b]));
-      const stack = [...text(said.stack).split(" < "), text(said.hint)].join("\n").trim();
+      const said = Object.fromEntries([...pairs].map(([, key, a, b]) => [key ?? "", a ?? b]));
+      const stack = [...text(said["stack"]).split(" < "), text(said["hint"])].join("\n").trim();
       return [
         clock(line["at_ns"]),
         text(line["node"]),
-        text(said.reason),
-        text(said.method),
+        text(said["reason"]),
+        text(said["method"]),
         [
-          h("strong", {}, text(said.function)),
+          h("strong", {}, text(said["function"])),
           " ",
-          text(said.at),
+          text(said["at"]),
           h("br", {}),
           h("code", {}, stack),
         ],
