@@ -5,7 +5,6 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
-#include <stdio.h>
 
 #define PAGES_MAX 1000
 
@@ -122,25 +121,4 @@ int s3_list(struct cell_call *call, const struct s3 *s3, const char *prefix,
 	*ret_names = listing.names;
 	*ret_n = listing.n;
 	return 0;
-}
-
-int s3_check(struct cell_call *call, const struct s3 *s3)
-{
-	char name[32];
-	const struct s3_request put = { .method = "PUT", .name = name, .text = "check\n" };
-	struct s3_reply reply;
-	const char **names;
-	uint64_t size;
-	size_t n;
-	int err;
-
-	(void)snprintf(name, sizeof name, "cell-check-%08x", randombytes_random());
-	/* The list comes first, since a PUT makes some servers create a misspelled bucket. */
-	err = s3_list(call, s3, name, &names, &n);
-	if (err)
-		return err;
-	err = s3_send(call, s3, &put, NULL, &reply);
-	if (err)
-		return err;
-	return s3_size(call, s3, name, &size) ?: s3_remove(call, s3, name);
 }

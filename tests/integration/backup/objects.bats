@@ -117,7 +117,7 @@ copies() { grep -rlaF "$1" "${home[@]/%//state/blob.shipped/contents}"; }
 		mesh_on $node sh -c "${output##*run on *: }"
 		[ "$(mesh_on $node cell blob get album/photos new)" = text ]
 	done
-	[ "$(s3_count objects/contents)" = 1 ]
+	[ "$(s3_count objects)" = 1 ]
 	until_so 60 all_healthy
 
 	# A server that joins a restored mesh must not delete the original's objects.

@@ -59,6 +59,23 @@ teardown() {
 	cell health blob
 }
 
+@test "a check deletes the probe of a killed one, but none that may be in use" {
+	s3_faults 'hang DELETE./bucket/a/cell-check'
+	cell blob s3 3>&- &
+	until_so 60 test ! -s "$s3/faults"
+	node_kill blob
+	wait $! || true
+	cd "$s3/bucket/a"
+	probes=(cell-check-*)
+	IFS=- read -r _ _ time random <<<"${probes[0]}"
+	printf -v old 'cell-check-%012d-%s' $((10#$time - 3700)) "$random"
+	printf -v recent 'cell-check-%012d-%s' $((10#$time - 1800)) "$random"
+	touch "$old" "$recent" cell-check-0.tar
+	until_so 30 cell blob s3
+	[ ! -e "$old" ]
+	ls "$recent" cell-check-0.tar
+}
+
 @test "transfers outlast the death of egress, and no put leaves parts behind" {
 	head -c 9M /dev/urandom >film
 	for victim in egress blob command; do

@@ -18,4 +18,5 @@ s3_stop() { kill "$s3_pid"; }
 
 s3_faults() { printf '%s\n' "$@" >"$s3/faults"; }
 s3_has_no_uploads() { [ -z "$(ls "$s3/uploads")" ]; }
-s3_count() { find "$s3/bucket/$1" -type f | wc -l; }
+# s3_count PATH: blob's objects. The probe of a running check may lie beside them.
+s3_count() { find "$s3/bucket/$1/contents" -type f | wc -l; }

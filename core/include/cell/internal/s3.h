@@ -4,8 +4,8 @@
  * Functions with a call wait, and repeat a request that may succeed later. They return 0, or:
  *
  *	CELL_NOT_FOUND            there is no such object
- *	CELL_FAILED_PRECONDITION  the key, bucket, region or clock is wrong; the text has
- *advice CELL_UNAVAILABLE          the server does not answer, or fails
+ *	CELL_FAILED_PRECONDITION  the key, bucket, region or clock is wrong
+ *	CELL_UNAVAILABLE          the server does not answer, or fails
  *
  * A NAME is below the path of the location.
  */
