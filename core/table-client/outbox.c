@@ -102,6 +102,16 @@ const struct outbox_hook outbox_hook = { .wake = on_wake, .close = on_close };
 
 /* --- whether the program may make the call --------------------------------------------- */
 
+int outbox_check_channel(struct cell_call *call, const struct connection *conn,
+			 const char *cell, uint8_t channel)
+{
+	if (connection_allows(conn, channel))
+		return 0;
+	return call_refuse(call, CELL_PERMISSION_DENIED,
+			   "%s may not use channel %u of %s; see [uses] in its manifest",
+			   cell_own_name(call), channel, cell);
+}
+
 /* A cell that is down holds up no transaction: its entries wait. */
 static int target_ask(struct cell_call *call, const char *cell, uint8_t channel)
 {
@@ -110,11 +120,8 @@ static int target_ask(struct cell_call *call, const char *cell, uint8_t channel)
 	struct connection *conn;
 	int r = runtime_connect(rt, call, cell, 0, until_ns, &conn);
 
-	if (r == 0 && !connection_allows(conn, channel))
-		return call_refuse(
-			call, CELL_PERMISSION_DENIED,
-			"%s may not use channel %u of %s; see [uses] in its manifest",
-			cell_own_name(call), channel, cell);
+	if (r == 0)
+		return outbox_check_channel(call, conn, cell, channel);
 	/* A manifest has checked the name for a cell, but not for another program. */
 	if (r == CELL_PERMISSION_DENIED || r == CELL_INVALID_ARGUMENT ||
 	    r == CELL_CANCELLED ||

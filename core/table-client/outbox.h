@@ -42,6 +42,7 @@ struct outbox_receiver {
 	struct outbox_trouble trouble;
 	cell_time held_at; /* the time of the entry that has the trouble */
 	uint64_t retry_at_ns;
+	uint64_t denied_at_ns;   /* when this instance first lacked the grant for it, or 0 */
 	struct cell_bytes topic; /* empty for calls; it lies behind `cell` */
 	char cell[];
 };
@@ -75,6 +76,9 @@ static inline bool outbox_may_be_mocked(const struct runtime *rt)
 
 /* NULL: the error is in CALL. */
 struct outbox *outbox_get(struct cell_call *call);
+/* CONN leads to CELL. Returns 0 or CELL_PERMISSION_DENIED. */
+int outbox_check_channel(struct cell_call *call, const struct connection *conn,
+			 const char *cell, uint8_t channel);
 /* TABLE may have new entries. Never waits. */
 void outbox_kick(struct outbox *outbox, const struct cell_table *table);
 /* Wait for a sender that makes progress. */
@@ -106,6 +110,9 @@ int outbox_lease(struct cell_call *call, struct outbox *outbox,
 /* The same, if that is due. */
 int outbox_lease_keep(struct cell_call *call, struct outbox *outbox,
 		      const struct cell_table *table, uint64_t *ret_ms);
+/* Let any instance take the lease. It still tells the database why entries wait. */
+void outbox_lease_offer(struct cell_call *call, struct outbox *outbox,
+			const struct cell_table *table);
 /* Delete the entries that were sent. The same commit gives the lease up, if it IS_LAST. */
 int outbox_delete_sent(struct cell_call *call, struct outbox *outbox,
 		       const struct cell_table *table, bool is_last);

@@ -26,7 +26,7 @@ static int lease_write(struct cell_call *call, const struct cell_table *table,
 	int r = cell_table_get(call, table, 0, &lease_key, &found);
 	const cell_time now = (cell_time)clock_us(CLOCK_REALTIME);
 
-	if (r == 0 && strcmp(found.cell, mine->cell) != 0 &&
+	if (r == 0 && !found.joins && strcmp(found.cell, mine->cell) != 0 &&
 	    outbox_lease_holds(found.until, now)) {
 		*ret_ms = (uint64_t)(found.until - now) / 1000 + 1;
 		return CELL_ABORTED;
@@ -48,11 +48,11 @@ static const char *trouble_of(const struct outbox *outbox)
 	return oldest ? oldest->trouble.text : "";
 }
 
-int outbox_lease(struct cell_call *call, struct outbox *outbox,
-		 const struct cell_table *table, uint64_t ms, uint64_t *ret_ms)
+static int lease_commit(struct cell_call *call, const struct outbox *outbox,
+			const struct cell_table *table, uint64_t ms, bool is_offered,
+			uint64_t *ret_ms)
 {
 	struct outbox_row mine = lease_key;
-	const uint64_t began_ns = cell_now_ns();
 	char holder[17];
 	int r = cell_txn_begin(call);
 
@@ -60,8 +60,17 @@ int outbox_lease(struct cell_call *call, struct outbox *outbox,
 	mine.cell = holder;
 	mine.error = trouble_of(outbox);
 	mine.until = (cell_time)(clock_us(CLOCK_REALTIME) + (ms + LEASE_MS) * 1000);
+	mine.joins = is_offered;
 	*ret_ms = RACE_MS;
-	r = cell_txn_end(call, r ?: lease_write(call, table, &mine, ret_ms));
+	return cell_txn_end(call, r ?: lease_write(call, table, &mine, ret_ms));
+}
+
+int outbox_lease(struct cell_call *call, struct outbox *outbox,
+		 const struct cell_table *table, uint64_t ms, uint64_t *ret_ms)
+{
+	const uint64_t began_ns = cell_now_ns();
+	int r = lease_commit(call, outbox, table, ms, false, ret_ms);
+
 	/* A full database takes no lease. Only sending makes room in it. */
 	if (r == CELL_RESOURCE_EXHAUSTED)
 		r = 0;
@@ -75,6 +84,16 @@ int outbox_lease_keep(struct cell_call *call, struct outbox *outbox,
 	return cell_now_ns() < outbox->renew_at_ns
 		       ? 0
 		       : outbox_lease(call, outbox, table, 0, ret_ms);
+}
+
+void outbox_lease_offer(struct cell_call *call, struct outbox *outbox,
+			const struct cell_table *table)
+{
+	uint64_t ms;
+
+	/* After a failure, the next round offers it again. */
+	(void)lease_commit(call, outbox, table, 0, true, &ms);
+	outbox->renew_at_ns = 0;
 }
 
 static int deletion_add(struct cell_call *call, const struct cell_table *table,

@@ -17,6 +17,10 @@
 
 #define JOINED_BYTES   ((size_t)1 << 20)
 #define BACKOFF_MAX_MS 2000
+/* An entry waits so long for an instance that may send it. */
+#define DENIED_MAX_NS (UINT64_C(30) * 1000000000)
+
+enum { NO_GRANT = 1 };
 
 /* The topic to which ROW publishes; else it is empty. */
 static struct part topic_of(const struct outbox_row *row)
@@ -117,7 +121,7 @@ static int context_restore(struct cell_call **call, const struct outbox_row *row
 	return 0;
 }
 
-/* Call the method of ROW with REQUEST. */
+/* Call the method of ROW with REQUEST. Returns its status, or NO_GRANT. */
 static int invoke(struct cell_call *task, const struct outbox_row *row,
 		  const struct cell_raw *request)
 {
@@ -132,15 +136,19 @@ static int invoke(struct cell_call *task, const struct outbox_row *row,
 					    .channel = (uint8_t)row->channel,
 					    .in = &cell_raw_type,
 					    .out = &cell_raw_type };
-	struct connection *conn;
+	struct connection *conn = NULL;
 	struct cell_future future;
 	int r = outbox_may_be_mocked(rt) ? 0
 					 : call_connect_unhooked(call, &none, &method,
 								 call->deadline_ns, &conn);
 
+	if (r == CELL_PERMISSION_DENIED)
+		return NO_GRANT;
 	/* That is no reply: the cell may come back, or start next time. */
 	if (r < 0)
-		return r == CELL_PERMISSION_DENIED ? r : CELL_UNAVAILABLE;
+		return CELL_UNAVAILABLE;
+	if (conn && outbox_check_channel(call, conn, row->cell, method.channel) < 0)
+		return NO_GRANT;
 	if (!row->joins)
 		r = context_restore(&call, row);
 	if (r < 0)
@@ -219,6 +227,17 @@ static int row_fail(struct cell_call *call, const struct cell_table *table,
 	return r == CELL_NOT_FOUND ? 0 : r;
 }
 
+/* In a rollout, the version that has stored ROW may have a grant that this one lacks. */
+static bool awaits_grant(struct outbox_receiver *receiver, const struct outbox_row *row)
+{
+	/* Another instance has sent the entry that was held up. */
+	const bool has_moved_on = receiver->trouble.backoff_ms && receiver->held_at != row->at;
+
+	if (!receiver->denied_at_ns || has_moved_on)
+		receiver->denied_at_ns = cell_now_ns();
+	return cell_now_ns() - receiver->denied_at_ns < DENIED_MAX_NS;
+}
+
 /* It stops early if the sender loses its lease. */
 static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 {
@@ -233,6 +252,12 @@ static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 
 		cell_rewind(call, mark);
 		r = rows_send(call, row, max < left ? max : left, &n);
+		if (r != NO_GRANT)
+			receiver->denied_at_ns = 0;
+		else if (awaits_grant(receiver, row))
+			return CELL_PERMISSION_DENIED;
+		else
+			r = CELL_PERMISSION_DENIED;
 		if (r < 0 && n > 1 && (!is_transient(r) || r == CELL_RESOURCE_EXHAUSTED)) {
 			max = n / 2; /* to find the entry that is to blame */
 			continue;

@@ -263,6 +263,19 @@ static void round_back_off(struct round *round, int status)
 		(void)outbox_lease(round->call, outbox, round->table, round->wait_ms, &ms);
 }
 
+/* Whether entries wait for an instance with a grant that this one lacks. */
+static bool is_denied(const struct outbox *outbox)
+{
+	const struct outbox_receiver *receiver;
+
+	outbox_receivers_walk(receiver, outbox)
+	{
+		if (receiver->denied_at_ns)
+			return true;
+	}
+	return false;
+}
+
 /* --- the task -------------------------------------------------------------------------- */
 
 /* When the receivers need a round; at the latest at LOOK_NS. */
@@ -328,6 +341,8 @@ static void sender_task(struct cell_call *call, void *userdata)
 			round_back_off(&round, r);
 		else
 			outbox->trouble.backoff_ms = 0;
+		if (r == 0 && is_denied(outbox) && !busy_count(outbox))
+			outbox_lease_offer(call, outbox, round.table);
 		goes_on = next_await(&round, r);
 		cell_rewind(call, mark);
 	}

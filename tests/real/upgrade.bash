@@ -36,7 +36,7 @@ released_build() (
 	compile_setup
 	flags+=' -DRELEASED'
 	shop_build
-	# The line for mail stays, as mail-macros(7) asks.
+	# The line for mail stays, as cell-outbox(7) asks.
 	sed -i '/^blob =/d' "$work"/v[12]/front/front.cell
 	printf '\n[serves]\nremote = */*\n' | tee -a "$work"/v[12]/front/front.cell >/dev/null
 	printf '\n[serves]\nremote = */jobs\n' | tee -a "$work"/v[12]/billing/billing.cell >/dev/null

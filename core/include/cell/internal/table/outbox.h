@@ -35,7 +35,7 @@ struct outbox_row {
 	const char *cell;   /* to call; in the lease, the origin of its holder */
 	const char *method; /* its full name */
 	uint32_t channel;   /* and CELL_METHOD_SHIPPED, which older senders cut off */
-	bool joins; /* see cell_after_commit_joined() */
+	bool joins; /* see cell_after_commit_joined(); in the lease, anybody may take it */
 	size_t n_request;
 	const uint8_t *request;
 	size_t n_key; /* 0: origin and number make the idempotency key */
