@@ -147,8 +147,6 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 }
 
 rename_story() {
-	local advice='cell db rename ledger books'
-	[ "$ns" = db ] || advice='cell outbox move ledger/cell_inbox books'
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'
 	cell -q retire ledger
@@ -158,8 +156,8 @@ rename_story() {
 	cellc --start $flags -o books ledger.c $main $libs
 	sed 's/= ledger/= books/' ledger.cell >books.cell
 	run ! cell run ./books.cell
-	[[ $output == *"run \`$advice\`"* ]]
-	$advice
+	[[ $output == *'run `cell outbox move ledger/cell_inbox books`'* ]]
+	cell outbox move ledger/cell_inbox books
 	cell -q run ./books.cell
 	[ "$(cell call books Credit --key one '{"account": 1, "turn": 1, "cents": 7}' | jq -r .cents)" = 7 ]
 }
