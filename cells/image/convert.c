@@ -47,6 +47,21 @@ static bool has_loader(const void *bytes, size_t len)
 	return false;
 }
 
+/* Editors leave an RGB profile in an image that they make grey. Browsers ignore it. */
+static bool has_fitting_profile(VipsImage *image)
+{
+	const bool is_grey = vips_image_get_bands(image) < 3;
+	const void *profile;
+	size_t len;
+
+	if (!vips_image_get_typeof(image, VIPS_META_ICC_NAME) ||
+	    vips_image_get_blob(image, VIPS_META_ICC_NAME, &profile, &len) ||
+	    !vips_icc_is_compatible_profile(image, profile, len))
+		return false;
+	/* libvips 8.14 accepts a grey profile for any image. Bytes 16 to 19 tell. */
+	return is_grey || (len >= 20 && memcmp((const char *)profile + 16, "GRAY", 4) != 0);
+}
+
 static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImage **ret_image,
 		  struct cell_error *err)
 {
@@ -65,7 +80,7 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 				 "the image has %d x %d pixels; the limit is %d million",
 				 width, height, PIXELS_MAX / 1000000);
 	/* The result has no profile, so its colours must be those of sRGB. */
-	if (vips_image_get_typeof(header, VIPS_META_ICC_NAME))
+	if (has_fitting_profile(header))
 		profile = "srgb";
 	if (vips_thumbnail_buffer(bytes, len, ret_image, recipe->width, "height",
 				  recipe->height, "size", VIPS_SIZE_DOWN, "crop",

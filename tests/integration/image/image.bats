@@ -63,6 +63,13 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	done
 }
 
+@test "a colour profile counts only if it fits the pixels" {
+	for case in 'swapped.jpg WEBP 320x160 00f' 'grey.jpg WEBP 10x10 fff' 'coloured.jpg WEBP 320x160 f00'; do
+		put "${case%% *}"
+		is thumb "${case%% *}" "${case#* }"
+	done
+}
+
 @test "many requests at once make one variant, and it is kept" {
 	put wide.png wanted
 	before=$(total made)

@@ -29,6 +29,11 @@ def write_all() -> None:
     exif[ExifTags.IFD.GPSInfo] = {ExifTags.GPS.GPSMapDatum: "at-home"}
     profile = ImageCms.ImageCmsProfile(ImageCms.createProfile("sRGB")).tobytes()
     wide.save("turned.jpg", exif=exif, icc_profile=profile)
+    Image.new("L", (10, 10), "white").save("grey.jpg", icc_profile=profile)
+    grey_profile = profile.replace(b"RGB ", b"GRAY", 1).replace(b"rTRC", b"kTRC")
+    wide.save("coloured.jpg", icc_profile=grey_profile)
+    swapped = profile.replace(b"bXYZ", b"rXYZ").replace(b"rXYZ", b"bXYZ", 1)
+    wide.save("swapped.jpg", icc_profile=swapped)
     Path("cut.jpg").write_bytes(Path("wide.jpg").read_bytes()[:2000])
     write_huge()
 
