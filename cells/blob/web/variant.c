@@ -1,31 +1,30 @@
 #include "variant.h"
 
 #include "../digest.h"
-#include "../state.h"
+#include "../disk.h"
 #include "image.cell.h"
 #include "variant_file.h"
 
 #include <cell/extend.h>
-#include <cell/internal/condition.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/path.h>
 #include <cell/internal/strbuf.h>
 #include <string.h>
 
-#define CONVERSIONS_MAX   256
+/* Each holds buffers, and maybe a request to S3. The cell image works on two at once. */
+#define CONVERSIONS_MAX   4
+#define WAITING_MAX       256
 #define CONVERSION_MS     120000
 #define VARIANT_MAX_BYTES (65 << 20) /* a PNG of the largest size that does not compress */
 
 struct conversion {
 	struct list node;
-	struct condition ended;
 	struct blob *blob;
 	const struct blob_permit *permit;
 	const struct blob_content *original;
 	const char *path;
-	const char
-		*refusal_path; /* says why the original gives no image, so it is tried once */
+	const char *refusal_path; /* says why there is no image, so it is tried once */
 	struct image_convert_stream stream;
 	int send_error;
 };
@@ -124,26 +123,44 @@ static int convert(struct cell_call *call, void *userdata)
 	return cell_refuse(call, CELL_UNAVAILABLE, "%s", trouble->text);
 }
 
-/* Run CONVERSION, or wait for an equal one. */
-static int convert_once(struct cell_call *call, struct conversion *conversion)
+static int conversion_run(struct cell_call *call, struct conversion *conversion)
 {
 	struct variants *variants = &conversion->blob->web.variants;
-	struct conversion *other;
 	int r;
 
-	list_walk(other, &variants->conversions, struct conversion, node)
-		if (strcmp(other->path, conversion->path) == 0)
-			return condition_wait(&other->ended, call);
-	if (variants->n_conversions == CONVERSIONS_MAX)
-		return cell_refuse(call, CELL_UNAVAILABLE, "%d variants wait to be made",
-				   CONVERSIONS_MAX);
+	if (disk_check_room(conversion->blob, BLOCK_BYTES, cell_error_slot(call)) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "making a variant");
 	list_append(&variants->conversions, &conversion->node);
 	variants->n_conversions++;
 	/* It goes on for the others if this caller leaves. */
 	r = cell_call_apart(call, convert, conversion);
 	variants->n_conversions--;
 	list_unlink(&conversion->node);
-	condition_wake(&conversion->ended);
+	condition_wake(&variants->conversion_ended);
+	return r;
+}
+
+static bool must_wait(const struct variants *variants, const char *path)
+{
+	const struct conversion *other;
+
+	list_walk(other, &variants->conversions, struct conversion, node)
+		if (strcmp(other->path, path) == 0)
+			return true;
+	return variants->n_conversions == CONVERSIONS_MAX;
+}
+
+/* Wait until any conversion ends. */
+static int conversion_await(struct variants *variants, struct cell_call *call)
+{
+	int r;
+
+	if (variants->n_waiting == WAITING_MAX)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%d variants wait to be made",
+				   WAITING_MAX);
+	variants->n_waiting++;
+	r = condition_wait(&variants->conversion_ended, call);
+	variants->n_waiting--;
 	return r;
 }
 
@@ -169,6 +186,7 @@ int variant_find(struct blob *blob, struct cell_call *call, const struct blob_pe
 	struct conversion conversion = { .blob = blob,
 					 .permit = permit,
 					 .original = object->content };
+	struct variants *variants = &blob->web.variants;
 	int r;
 
 	object->type = cell_arena_printf(cell_arena(call), "image/%s",
@@ -180,11 +198,13 @@ int variant_find(struct blob *blob, struct cell_call *call, const struct blob_pe
 	if (!object->type || !conversion.refusal_path)
 		return no_memory(cell_error_slot(call), "a variant");
 	r = kept_find(call, &conversion, object);
+	while (r == VARIANT_ABSENT && must_wait(variants, conversion.path))
+		r = conversion_await(variants, call) ?: kept_find(call, &conversion, object);
 	if (r == VARIANT_ABSENT)
-		r = convert_once(call, &conversion) ?: kept_find(call, &conversion, object);
+		r = conversion_run(call, &conversion) ?: kept_find(call, &conversion, object);
 	if (r == VARIANT_ABSENT)
 		return cell_refuse(call, CELL_UNAVAILABLE,
-				   "the variant %.40s was not made; run `cell health blob`",
+				   "cannot read the file of the variant %.40s",
 				   permit->variant);
 	return r;
 }

@@ -5,11 +5,13 @@
 #include "../content.h"
 #include "blob_web.cell.h"
 
+#include <cell/internal/condition.h>
 #include <cell/internal/list.h>
 
 struct variants {
 	struct list conversions; /* under way */
-	unsigned n_conversions;
+	unsigned n_conversions, n_waiting;
+	struct condition conversion_ended;
 	struct cell_error trouble; /* for the health: the last conversion failed, and why */
 };
 

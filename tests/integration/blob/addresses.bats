@@ -209,4 +209,12 @@ is_lent() { http_get "$1" | cmp - large && [ "$(n_lent)" -gt 0 ]; }
 	[ "$(head -c 20M /dev/zero | put kept -)" = 507 ]
 	http_get "$(down kept)" | cmp - large
 	until_so 30 prints 0 n_incoming
+
+	# Variants leave the same room free.
+	head -c 5M /dev/zero >disk/other
+	link=$(cell call blob Web.Sign '{"permit": {"recipe": "9x9-fit-q80.png",
+		"key": {"program": "links", "bucket": "files", "name": "kept"}}}' | jq -r .url)
+	[ "$(http_code "$link")" = 503 ]
+	rm disk/other
+	[ "$(http_code "$link")" = 422 ]
 }

@@ -154,7 +154,7 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	is thumb wide.jpg 'WEBP 100x50 f00'
 }
 
-@test "an original on S3 gives a variant" {
+@test "an original on S3 gives a variant, and those that wait hold no request there" {
 	s3_start
 	cell -q secret set s3 --cell blob <<<ada:sesame
 	cell blob s3 --secret s3 "$bucket/a"
@@ -167,4 +167,20 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	cell blob collect
 	[ "$(s3_count a)" = 0 ]
 	[ "$(n_kept)" -lt "$before" ]
+
+	# A small original would fit into the buffers.
+	head -c 4M /dev/zero >zeros
+	for i in 1 2 3; do put zeros "zeros$i"; done
+	pid=$(program_pid image) sockets=()
+	kill -STOP "$pid"
+	for address in $(link 'thumb, .avatar, .icon' 'zeros[1-3]'); do
+		ask "$address"
+		sockets+=("$socket")
+	done
+	http_get "$(link original zeros1)" -o got
+	n_running=$(cell egress --json | jq '.callers[0].running')
+	kill -CONT "$pid"
+	# Four conversions, the download and a check of S3 may run.
+	[ "$n_running" -le 6 ]
+	for socket in "${sockets[@]}"; do [ "$(status_on "$socket")" = 422 ]; done
 }
