@@ -139,6 +139,9 @@ static int act(struct command *command, const struct options *options)
 		.wants_raw = options->raw,
 	};
 
+	/* To the cell it means any recipient, so `drop` would delete the mail of all. */
+	if (options->to && !*options->to)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "--to needs an address");
 	if (verb == &show_verb)
 		return cmd_show(command, options, &query);
 	if (verb == &retry_verb || verb == &drop_verb)

@@ -33,6 +33,7 @@ teardown() {
 	cell mail show --raw | grep '^To: <bob@example.org>'
 	cell health mail
 	run -2 cell mail drop
+	run -2 cell mail drop --state mailbox --to ''
 	[ "$(cell mail drop --state mailbox --json | jq .mails)" = 2 ]
 }
 
