@@ -89,6 +89,8 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	more_are_answered
 	mesh_kill 1
 	servers_at 2
+	# After a minute, the copies are made again.
+	until_so 60 health_says 'only one copy'
 	more_are_answered
 	touch stop
 	mesh_await "$begun"
@@ -96,7 +98,6 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 		mesh_on $((n % 2 + 2)) cell blob get album/films "$n" | cmp - <(seq "$n" 99999)
 	done <answered
 
-	until_so 60 health_says 'only one copy'
 	servers_remove 1 2 3
 	until_so 60 cell health blob
 	cell blob collect --uncommitted

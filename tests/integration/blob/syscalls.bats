@@ -10,6 +10,8 @@ setup_file() {
 	node_start
 	export dir core
 	links_start
+	# The first round of upkeep opens each file.
+	until_so 60 test -e "$CELL_STATEDIR/blob.shipped/verified"
 }
 
 teardown_file() { node_stop; }

@@ -11,6 +11,8 @@ teardown() {
 	mesh_stop
 }
 
+n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
+
 @test "the mailbox of one node grows to three servers, and accepted mail outlives its node" {
 	mesh_up 1
 	mail_to early@example.org
@@ -47,7 +49,8 @@ teardown() {
 	for n in {1..30}; do
 		mesh_on $((n % 3 + 1)) mail_to "user$n@example.org"
 	done
-	until_so 60 has_lines "$smtp/mails" 30
+	# A mail whose outcome is not in the backup would be sent again.
+	until_so 60 prints 30 n_sent
 	mail_to busy@example.org
 	cell -q backup --mesh mesh.tar
 	servers_lose 1 2 3
