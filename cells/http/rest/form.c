@@ -162,7 +162,7 @@ int form_add(struct form *form, const char *name, const char *text, size_t len)
 		return r;
 	/* A generated client sends "false" for a button that was not pressed. */
 	if (button && !is_word("false", text, len))
-		return rest_flag_set(form->e, button);
+		return indexed_add(&form->indexed, button->name, "1", 1);
 	if (plan->forms != REST_FORMS_STRICT)
 		return browser_input_add(form, name, text, len);
 	return indexed_add(&form->indexed, name, text, len);

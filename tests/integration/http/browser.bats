@@ -56,6 +56,8 @@ talk() { PROTOCOLS=$1 python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" /flip "${
 	for button in cancel= cancel=Avbryt 'cancel.x=3&cancel.y=0'; do
 		[ "$(http_get /book -d "$button")" = '{"cancel":true}' ]
 	done
+	[ "$(http_get /book -d cancel=false)" = '{}' ]
+	[ "$(http_get /book -d 'meals[0]=a&cancel=false&cancel=own')" = '{"meals":["a"],"cancel":true}' ]
 	[ "$(http_get /book -d "$form" | jq -c '[.errors[].field]')" = '["day","at","paid","save"]' ]
 }
 
