@@ -1,5 +1,6 @@
 #include "handler.h"
 
+#include <cell/codec.h>
 #include <errno.h>
 #include <sodium.h>
 
@@ -92,21 +93,10 @@ struct credential handlers_find(const struct handlers *all, const struct exchang
 	return best;
 }
 
-static bool is_utf8(const char *at, size_t len)
-{
-	size_t n;
-
-	while (len && (n = utf8_read(at, len, NULL))) {
-		at += n;
-		len -= n;
-	}
-	return !len;
-}
-
 /* Many clients send Latin-1, whatever the challenge asks for. */
 static int text_make(const char *at, size_t len, struct cell_arena *arena, char **ret_text)
 {
-	const bool is_latin1 = !is_utf8(at, len);
+	const bool is_latin1 = !cell_text_is_valid((const uint8_t *)at, len);
 	char *text = cell_arena_calloc(arena, 2 * len + 1, 1), *end = text;
 
 	if (!text)
