@@ -37,6 +37,7 @@ const STATUSES = `CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND
 const CELL_CANCELLED = -1001;
 /** The bytes of a pointer, and of a size_t. */
 const WORD = 4;
+const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
 /** The function returned an error. The message is that of cell_refuse(). */
 export class WasmError extends Error {
@@ -55,7 +56,10 @@ export class WasmError extends Error {
 /** Microseconds since 1970, from RFC 3339. A Date has only milliseconds. */
 function parseTime(text: string): bigint {
   const micros = /\.\d{3}(\d{1,3})/.exec(text)?.[1] ?? "";
+  const day = TIME.exec(text)?.[1];
 
+  // Date.parse() would guess a zone, and take the 30th of February.
+  if (!day || !new Date(day).toISOString().startsWith(day)) throw new RangeError(text);
   return BigInt(Date.parse(text)) * 1000n + BigInt(micros.padEnd(3, "0"));
 }
 

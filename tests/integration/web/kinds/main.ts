@@ -45,6 +45,12 @@ same(
   failure(() => copyAll({ count: -1 })),
   "RangeError: count: -1 is no uint32",
 );
+same(copyAll({ seenAt: "2031-01-31T23:30:00-01:00" }).seenAt, "2031-02-01T00:30:00Z");
+for (const seenAt of ["2031-02-30T10:30:00Z", "2031-01-06T10:30:00", "room 1"])
+  same(
+    failure(() => copyAll({ seenAt })),
+    `RangeError: seenAt: ${seenAt} is no time`,
+  );
 same(
   failure(() => copyAll({ code: "abcd" })),
   "RangeError: code: its length is 4, at most 3",
