@@ -103,6 +103,8 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 {
 	const struct options *options = sandbox->options;
 	struct cell_manifest *manifest = sandbox->manifest;
+	/* A program that only tells its schema has no node, and looks for no leaks. */
+	const char *rundir = options->describe_fd < 0 ? getenv("CELL_RUNDIR") : NULL;
 	int r = 0;
 
 	if (options->as_owner)
@@ -116,9 +118,8 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
 	if (r == 0 && !options->no_sandbox)
 		r = mounts_check_command(&sandbox->files.mounts, manifest, err);
-	if (r == 0 && !options->build.folder && options->describe_fd < 0 && !reports_folder())
-		sandbox->sanitizer =
-			sanitizer_find(sandbox->files.program_fd, getenv("CELL_RUNDIR"));
+	if (r == 0 && !options->build.folder && !reports_folder())
+		sandbox->sanitizer = sanitizer_find(sandbox->files.program_fd, rundir);
 	if (options->build.folder) {
 		/* Every path is below "", so files_stage() makes them all reachable. */
 		sandbox->files.mounts = (struct mounts){ .at = sandbox->options->build.shown,

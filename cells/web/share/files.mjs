@@ -67,7 +67,7 @@ function hash(content) {
 
 /** @param {string} file */
 function digest(file) {
-  return fs.statSync(file, { throwIfNoEntry: false })?.isFile() ? hash(fs.readFileSync(file)) : "";
+  return fs.existsSync(file) && fs.statSync(file).isFile() ? hash(fs.readFileSync(file)) : "";
 }
 
 /**

@@ -6,7 +6,7 @@ import { GENERATED, SCRATCH, SHARED, filesBelow, findAbove, unlessDone, write } 
 import { ASSETS, assetsUrl, publish } from "./publish.mjs";
 import { BuildError, attempt, packageCommand, requirePackages, say } from "./tools.mjs";
 
-/** @import { BuildOptions, Plugin } from "esbuild" */
+/** @import { Plugin } from "esbuild" */
 /** @import { Bundle } from "./notes.mjs" */
 
 const TYPESCRIPT = /\.m?tsx?$/;
@@ -25,7 +25,7 @@ function defaultConfig(entry) {
     resolveJsonModule: true,
     skipLibCheck: true,
   };
-  const include = [entry, `${path.dirname(entry)}/**/*.d.ts`, GENERATED].map((it) =>
+  const include = [entry, `${path.dirname(entry)}/**/*.d.ts`, `${GENERATED}/*`].map((it) =>
     path.resolve(it),
   );
 
@@ -51,51 +51,43 @@ async function checkTypes(entry) {
 }
 
 /**
- * Passes the style sheets that use Tailwind through it. It looks for classes in FOLDER.
- * @param {string} folder
+ * Passes the style sheets that use Tailwind through it. It looks for classes beside the entry.
+ * @param {Bundle} bundle
+ * @param {string[]} roots gets each sheet that imports Tailwind
  * @returns {Plugin}
  */
-function tailwindPlugin(folder) {
-  const tailwind = packageCommand(folder, "tailwindcss");
+function tailwindPlugin(bundle, roots) {
+  const folder = path.dirname(bundle.entry);
+  const tailwind = bundle.hasTailwind && packageCommand(folder, "tailwindcss");
 
   return {
     name: "tailwind",
     setup(build) {
       build.onLoad({ filter: /\.css$/ }, async ({ path: file }) => {
         const text = fs.readFileSync(file, "utf8");
+        const isRoot = TAILWIND_IMPORT.test(text);
 
-        if (!TAILWIND_IMPORT.test(text) && !TAILWIND_RULE.test(text)) return undefined;
+        if (isRoot && !tailwind)
+          return { errors: [{ text: `${path.relative(".", file)} needs \`tailwind = true\`` }] };
+        if (!tailwind || (!isRoot && !TAILWIND_RULE.test(text))) return undefined;
         const { status, output, errors } = await attempt([tailwind, "-i", file], { cwd: folder });
 
         if (status !== 0) return { errors: [{ text: errors.trim() }] };
+        // Tailwind itself follows the imports of this sheet.
+        if (isRoot || output.includes("@layer theme")) roots.push(file);
         return { contents: output, loader: "default" };
       });
     },
   };
 }
 
-/**
- * @param {Bundle} bundle
- * @param {string[]} sources
- * @returns {BuildOptions}
- */
-function tailwindOptions(bundle, sources) {
-  const folder = path.dirname(bundle.entry);
-  const sheet = sources.find(
-    (it) => it.endsWith(".css") && TAILWIND_IMPORT.test(fs.readFileSync(it, "utf8")),
-  );
-
-  if (sheet && !bundle.hasTailwind)
-    throw new BuildError(`web::bundle: ${sheet} needs \`tailwind = true\``);
-  if (!bundle.hasTailwind) return {};
-  const plugins = [tailwindPlugin(folder)];
-
-  if (sheet) return { plugins };
+/** A script that imports Tailwind's standard sheet. @param {string} folder */
+function standardStyles(folder) {
   const standard = path.resolve(findAbove(folder, "node_modules/tailwindcss/index.css") ?? "");
 
   // The empty rule makes the plugin take this sheet.
   write(`${SCRATCH}/tailwind.css`, `@import ${JSON.stringify(standard)};\n@theme {}\n`);
-  return { plugins, inject: [write(`${SCRATCH}/tailwind.js`, 'import "./tailwind.css";\n')] };
+  return write(`${SCRATCH}/tailwind.js`, 'import "./tailwind.css";\n');
 }
 
 /** The kinds of files that assets.d.ts declares as URLs. */
@@ -117,11 +109,10 @@ const sitePaths = {
   },
 };
 
-/** @param {Bundle} bundle @param {string[]} sources */
-async function runEsbuild(bundle, sources) {
+/** @param {Bundle} bundle @param {Plugin} tailwind @param {string[]} inject */
+async function runEsbuild(bundle, tailwind, inject) {
   /** @type {(name: "esbuild") => typeof import("esbuild")} */
   const require = createRequire(path.resolve(bundle.entry));
-  const { plugins = [], inject = [] } = tailwindOptions(bundle, sources);
 
   try {
     return await require("esbuild").build({
@@ -136,7 +127,7 @@ async function runEsbuild(bundle, sources) {
       target: "es2022",
       jsx: "automatic",
       loader: fileLoaders(),
-      plugins: [sitePaths, ...plugins],
+      plugins: [sitePaths, tailwind],
       inject,
       metafile: true,
       write: false,
@@ -149,8 +140,19 @@ async function runEsbuild(bundle, sources) {
   }
 }
 
-/** The folder that is served changes only if all tools pass. @param {Bundle} bundle @param {string[]} sources */
-async function build(bundle, sources) {
+/** Only esbuild knows whether the page imports Tailwind itself. @param {Bundle} bundle */
+async function bundleWithStyles(bundle) {
+  /** @type {string[]} */
+  const roots = [];
+  const tailwind = tailwindPlugin(bundle, roots);
+  const result = await runEsbuild(bundle, tailwind, []);
+
+  if (!bundle.hasTailwind || roots.length > 0) return result;
+  return runEsbuild(bundle, tailwind, [standardStyles(path.dirname(bundle.entry))]);
+}
+
+/** The folder that is served changes only if all tools pass. @param {Bundle} bundle */
+async function build(bundle) {
   const isTyped = TYPESCRIPT.test(bundle.entry);
   const tools = ["esbuild"];
 
@@ -160,7 +162,7 @@ async function build(bundle, sources) {
   say(`WEB ${bundle.entry}`);
   const [checked, { outputFiles, metafile }] = await Promise.all([
     isTyped ? checkTypes(bundle.entry) : [],
-    runEsbuild(bundle, sources),
+    bundleWithStyles(bundle),
   ]);
 
   return {
@@ -184,6 +186,6 @@ export function buildPage(bundle) {
   if (!fs.existsSync(bundle.entry) || !/\.m?[jt]sx?$/.test(bundle.entry))
     throw new BuildError(`web::bundle: the manifest's folder has no script '${bundle.entry}'`);
   return unlessDone(path.basename(bundle.folder), bundle, [...sources, ...settings], () =>
-    build(bundle, sources),
+    build(bundle),
   );
 }

@@ -65,8 +65,26 @@ function pageOf(bundle, metafile) {
 }
 
 /**
+ * Remove the files below FOLDER that are not wanted, and the folders that are then empty.
+ * @param {string} folder
+ * @param {(file: string) => boolean} isWanted
+ */
+function prune(folder, isWanted) {
+  for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
+    const file = path.join(folder, entry.name);
+
+    if (entry.isDirectory()) {
+      prune(file, isWanted);
+      if (fs.readdirSync(file).length === 0) fs.rmdirSync(file);
+    } else if (!isWanted(file)) {
+      fs.rmSync(file);
+    }
+  }
+}
+
+/**
  * Returns the files of the folder. A running cell serves it meanwhile, so the page is written
- * after its files, and old files are removed last.
+ * after its files, and old hashed files are removed last.
  * @param {Bundle} bundle
  * @param {OutputFile[]} outputs
  * @param {Metafile} metafile
@@ -75,6 +93,7 @@ export function publish(bundle, outputs, metafile) {
   const publicFolder = path.join(path.dirname(bundle.entry), "public");
   /** @type {Map<string, string | Uint8Array>} */
   const files = new Map();
+  const isCurrent = (/** @type {string} */ file) => files.has(path.relative(bundle.folder, file));
 
   for (const output of outputs) {
     const name = path.relative(bundle.folder, output.path);
@@ -94,9 +113,10 @@ export function publish(bundle, outputs, metafile) {
     files.set(name, fs.readFileSync(file));
   }
   files.set("index.html", pageOf(bundle, metafile));
+  // An old file may have the name of a new folder, or the reverse.
+  prune(bundle.folder, (file) => isCurrent(file) || file.includes(`/${ASSETS}/`));
   const written = [...files].map(([name, content]) => write(`${bundle.folder}/${name}`, content));
 
-  for (const file of filesBelow(bundle.folder))
-    if (!files.has(path.relative(bundle.folder, file))) fs.rmSync(file);
+  prune(bundle.folder, isCurrent);
   return written;
 }

@@ -142,3 +142,74 @@ uses() {
 	touch route.c
 	cell build
 }
+
+@test "the program tells its routes in its sandbox, with the manifest's variables" {
+	echo 'env = MOOD=calm' >>"$site.cell"
+	cat >main.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		#include <stdlib.h>
+		#include <unistd.h>
+		int main(void)
+		{
+			struct cell_call *call;
+
+			unlink("precious");
+			if (!getenv("MOOD")) {
+				fputs("no mood\n", stderr);
+				return 1;
+			}
+			call = cell_open("site");
+			return cell_exit(call, cell_serve_linked(call) ?: cell_loop_run(call));
+		}
+	C
+	touch precious
+	MOOD=calm cell build
+	[ -e precious ]
+	rm build/web.gen/api.ts
+	cell build SAN=address RUN=true
+
+	# As in most containers.
+	mkdir broken
+	ln -s /bin/false broken/bwrap
+	PATH=$PWD/broken:$PATH run -0 cell build
+	[[ $output == *'runs without one'* ]]
+
+	sed -i /MOOD/d "$site.cell"
+	rm build/web.gen/api.ts
+	MOOD=calm fails_with $'no mood\nerror: web::bundle: '"build/$site did not tell its routes"
+}
+
+@test "only a style sheet that the page imports counts for Tailwind" {
+	echo '@import "tailwindcss"; @theme { --color-own: red; }' >web/other.css
+	cell build
+	grep -q '\.underline{' build/web.dist/page/_assets/*.css
+	sed -i 's/, tailwind = true//' route.c
+	cell build
+	echo 'import "./other.css"; document.body.className = "bg-own";' >web/main.ts
+	fails_with 'web/other.css needs `tailwind = true`'
+	sed -i 's/main.ts"/&, tailwind = true/' route.c
+	cell build
+	grep -q '\.bg-own{' build/web.dist/page/_assets/*.css
+}
+
+@test "a page without WebAssembly may import styles, with the template's tsconfig.json" {
+	cp "$CELL_TOP/clients/templates/react/tsconfig.json" .
+	echo '.own { color: red }' >web/a.module.css
+	echo 'import classes from "./a.module.css"; console.log(classes);' >>web/main.ts
+	cell build
+}
+
+@test "a public file may become a folder, and a file again" {
+	mkdir web/public
+	echo one >web/public/about
+	cell build
+	rm web/public/about
+	mkdir web/public/about
+	echo two >web/public/about/index.html
+	cell build
+	rm -r web/public/about
+	echo three >web/public/about
+	cell build
+	grep -qx three build/web.dist/page/about
+}
