@@ -1,5 +1,6 @@
 /* The cell's part in `cell backup` and `cell restore --objects`: proto/ops_immutable.proto.
  */
+#include "copies.h"
 #include "disk.h"
 #include "names.h"
 #include "repair.h"
@@ -87,15 +88,18 @@ static int on_find_missing(struct cell_call *call, void *self, const struct ops_
 
 static int on_restore(struct cell_call *call, void *self, struct ops_file_piece_source *in)
 {
+	cell_cleanup(copy_lock_release) struct copy_lock lock = { 0 };
 	cell_cleanup(disk_close) struct disk_writer writer = { 0 };
 	const struct ops_file_piece *piece;
 	struct blob *blob = self;
+	const char *id;
 	int err = owner_check(call);
 
 	if (err)
 		return err;
 	piece = ops_file_piece_recv(in);
-	err = disk_create(&writer, blob, call, piece ? base_name(piece->path) : "");
+	id = piece ? base_name(piece->path) : "";
+	err = copy_lock_take(&lock, blob, call, id) ?: disk_create(&writer, blob, call, id);
 	for (; !err && piece; piece = ops_file_piece_recv(in))
 		err = disk_write_raw(&writer, call,
 				     (struct cell_bytes){ .at = piece->data,

@@ -4,6 +4,7 @@
 #include "disk.h"
 
 #include <cell/internal/memory.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -133,7 +134,6 @@ static int range_read(struct reader *reader, uint64_t offset, uint64_t length,
 /* ---- copying ---- */
 
 struct fetch {
-	struct list node;
 	struct reader reader;
 	struct disk_writer writer;
 	struct sha256_ctx digest;
@@ -171,12 +171,35 @@ static int fetch_run(struct blob *blob, struct cell_call *call, struct fetch *fe
 
 static bool is_fetching(const struct blob *blob, const char *id)
 {
-	const struct fetch *fetch;
+	const struct copy_lock *lock;
 
-	list_walk(fetch, &blob->fetches, struct fetch, node)
-		if (strcmp(fetch->reader.content->id, id) == 0)
+	list_walk(lock, &blob->fetches, struct copy_lock, node)
+		if (strcmp(lock->id, id) == 0)
 			return true;
 	return false;
+}
+
+int copy_lock_take(struct copy_lock *lock, struct blob *blob, struct cell_call *call,
+		   const char *id)
+{
+	while (is_fetching(blob, id)) {
+		int err = condition_wait(&blob->fetched, call);
+
+		if (err)
+			return err;
+	}
+	lock->blob = blob;
+	(void)snprintf(lock->id, sizeof lock->id, "%s", id);
+	list_append(&blob->fetches, &lock->node);
+	return 0;
+}
+
+void copy_lock_release(struct copy_lock *lock)
+{
+	if (!lock->blob)
+		return;
+	list_unlink(&lock->node);
+	condition_wake(&lock->blob->fetched);
 }
 
 int copy_fetch(struct blob *blob, struct cell_call *call, const struct blob_content *content,
@@ -185,17 +208,13 @@ int copy_fetch(struct blob *blob, struct cell_call *call, const struct blob_cont
 	struct fetch fetch = {
 		.reader = { .blob = blob, .call = call, .content = content, .source = source }
 	};
-	int err = 0;
+	cell_cleanup(copy_lock_release) struct copy_lock lock = { 0 };
+	int err = copy_lock_take(&lock, blob, call, content->id);
 
-	while (!err && is_fetching(blob, content->id))
-		err = condition_wait(&blob->fetched, call);
 	if (err || disk_has(blob, content))
 		return err;
-	list_append(&blob->fetches, &fetch.node);
 	err = fetch_run(blob, call, &fetch);
 	disk_close(&fetch.writer);
-	list_unlink(&fetch.node);
-	condition_wake(&blob->fetched);
 	if (!err)
 		blob->n_fetched++;
 	return err;

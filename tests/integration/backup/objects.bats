@@ -102,8 +102,14 @@ copies() { grep -rlaF "$1" "${home[@]/%//state/blob.shipped/contents}"; }
 	run -1 grep -c 'bit rot!' mesh.tar
 	[ "$(tar -xOf mesh.tar nodes | tar -it | grep -c '/contents/../.')" = 12 ]
 
-	find "${home[@]/%//state/blob.shipped/contents}" -type f -delete
-	cell restore --objects mesh.tar
+	# Repairs try to fetch the same contents meanwhile.
+	until [ -e enough ]; do cell blob repair || true; done >/dev/null 2>&1 3>&- &
+	for _ in {1..10}; do
+		for folder in "${home[@]}"; do rm -f "$folder"/state/blob.shipped/contents/*/*; done
+		cell -q restore --objects mesh.tar
+	done
+	touch enough
+	wait $!
 	until_so 60 prints '[12,0,0]' counts
 }
 
