@@ -1,6 +1,7 @@
 /*
  * cell db rename: all tables of a program move to the store of its new name. Only local
- * tables can do that, so the others are local meanwhile.
+ * tables can do that, so the others are local meanwhile. celldb keeps their modes until the
+ * end, so a second run finishes one that was cut off.
  */
 #include "cmd.h"
 
@@ -20,8 +21,10 @@ struct renaming {
 	struct command *command;
 	struct cell_call *call;
 	const char *from, *to;
-	struct move_order *tables; /* each gives a table its present mode */
+	struct move_order *tables; /* each gives a table the mode that it had at the start */
 	size_t n;
+	const char **pending; /* the names of those that are still in FROM */
+	size_t n_pending;
 };
 
 static int declaration_read(const struct renaming *it, const char *name,
@@ -36,6 +39,43 @@ static int declaration_read(const struct renaming *it, const char *name,
 	return r;
 }
 
+static bool has_table(const struct renaming *it, const char *name)
+{
+	for (size_t i = 0; i < it->n; i++)
+		if (strcmp(it->tables[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* If another rename is unfinished, plan_store() fails. */
+static int plan_load(struct renaming *it)
+{
+	struct move_rename plan;
+	int r = move_mover_get_rename(it->call, &plan);
+
+	if (r < 0 || strcmp(plan.from, it->from) != 0 || strcmp(plan.to, it->to) != 0)
+		return r;
+	for (size_t i = 0; r == 0 && i < plan.n_tables; i++)
+		r = cell_append(it->call, it->n, it->tables, plan.tables[i]);
+	return r;
+}
+
+static int plan_store(const struct renaming *it)
+{
+	const struct move_rename plan = {
+		.from = it->from, .to = it->to, .tables = it->tables, .n_tables = it->n
+	};
+
+	return move_mover_set_rename(it->call, &plan);
+}
+
+static int plan_remove(const struct renaming *it)
+{
+	const struct move_rename none = { .from = it->from, .to = it->to };
+
+	return move_mover_set_rename(it->call, &none);
+}
+
 /* The outbox stays: receivers know its entries by the old name. */
 static int tables_find(struct renaming *it)
 {
@@ -45,34 +85,31 @@ static int tables_find(struct renaming *it)
 
 	if (r < 0)
 		return r;
-	it->tables = db_take(it->call, list.n_tables, sizeof *it->tables);
+	it->pending = db_take(it->call, list.n_tables, sizeof *it->pending);
 	for (size_t i = 0; i < list.n_tables; i++) {
 		const struct move_order *order;
 		struct table_table table;
 
 		if (list.tables[i].shared || strcmp(list.tables[i].name, OUTBOX_TABLE) == 0)
 			continue;
+		it->pending[it->n_pending++] = list.tables[i].name;
+		if (has_table(it, list.tables[i].name))
+			continue;
 		r = declaration_read(it, list.tables[i].name, &table);
 		if (r < 0)
 			return r;
 		order = plan_order_for(&table, cell_arena(it->call));
 		if (!order)
-			return no_memory(&it->command->error, "a table");
-		it->tables[it->n++] = *order;
+			return no_memory(cell_error_slot(it->call), "a table");
+		r = cell_append(it->call, it->n, it->tables, *order);
+		if (r < 0)
+			return r;
 	}
 	if (!it->n)
-		return command_fail(it->command, CELL_NOT_FOUND,
-				    "'%s' has no table to move (see: cell db tables)",
-				    it->from);
+		return cell_refuse(it->call, CELL_NOT_FOUND,
+				   "'%s' has no table to move (see: cell db tables)",
+				   it->from);
 	return 0;
-}
-
-static bool is_moved(const struct renaming *it, const char *name)
-{
-	for (size_t i = 0; i < it->n; i++)
-		if (strcmp(it->tables[i].name, name) == 0)
-			return true;
-	return false;
 }
 
 static int targets_check(const struct renaming *it)
@@ -82,9 +119,10 @@ static int targets_check(const struct renaming *it)
 	int r = celldb_admin_list_tables(it->call, &query, &list);
 
 	for (size_t i = 0; r == 0 && i < list.n_tables; i++)
-		if (list.tables[i].rows && is_moved(it, list.tables[i].name))
-			return command_fail(
-				it->command, CELL_ALREADY_EXISTS,
+		if (list.tables[i].rows &&
+		    strings_have(it->pending, it->n_pending, list.tables[i].name))
+			return cell_refuse(
+				it->call, CELL_ALREADY_EXISTS,
 				"%s/%s has rows already, so nothing was moved; to give them up: cell db drop --force %s/%s",
 				it->to, list.tables[i].name, it->to, list.tables[i].name);
 	return r;
@@ -99,9 +137,9 @@ static int targets_drop(const struct renaming *it)
 	do {
 		failure.code = 0;
 		has_dropped = false;
-		for (size_t i = 0; i < it->n; i++) {
+		for (size_t i = 0; i < it->n_pending; i++) {
 			const struct celldb_drop_request drop = { .store = it->to,
-								  .name = it->tables[i].name,
+								  .name = it->pending[i],
 								  .empty = true };
 			struct celldb_dropped dropped;
 			int r = celldb_admin_drop_table(it->call, &drop, &dropped);
@@ -112,29 +150,51 @@ static int targets_drop(const struct renaming *it)
 		}
 	} while (failure.code && has_dropped);
 	if (failure.code)
-		return command_fail(it->command, failure.code, "%s", failure.text);
+		return cell_refuse(it->call, failure.code, "%s", failure.text);
 	return 0;
 }
 
-/* Make the replicated tables, which are in STORE, local; or give them their modes back. */
-static int modes_set(const struct renaming *it, const char *store, bool is_local)
+static int mode_set(const struct renaming *it, const char *store, struct move_order order)
+{
+	struct move_outcome outcome;
+	int r;
+
+	order.store = store;
+	r = move_mover_replicate(it->call, &order, &outcome);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(it->call), r, "making %s/%s %s", store,
+				 order.name, order.to);
+	for (size_t i = 0; i < outcome.n_warnings; i++)
+		command_note(it->command, "warning: %s", outcome.warnings[i]);
+	if (outcome.n_tables && strcmp(outcome.tables->place, order.to) != 0)
+		return cell_refuse(
+			it->call, CELL_ALREADY_EXISTS,
+			"%s/%s has got other rows meanwhile; to add the old ones: cell db replicate --from %s --add",
+			store, order.name, outcome.tables->place);
+	return 0;
+}
+
+static int modes_make_local(const struct renaming *it)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < it->n_pending; i++)
+		r = mode_set(it, it->from,
+			     (struct move_order){ .name = it->pending[i], .to = "local" });
+	return r;
+}
+
+/* The owner may have dropped a table between two runs. */
+static int modes_restore(const struct renaming *it, const char *store)
 {
 	for (size_t i = 0; i < it->n; i++) {
-		struct move_order order = it->tables[i];
-		struct move_outcome outcome;
 		int r;
 
-		if (strcmp(order.to, "local") == 0)
+		if (strcmp(it->tables[i].to, "local") == 0)
 			continue;
-		if (is_local)
-			order = (struct move_order){ .name = order.name, .to = "local" };
-		order.store = store;
-		r = move_mover_replicate(it->call, &order, &outcome);
-		if (r < 0)
-			return command_fail(it->command, r, "making %s/%s %s: %s", store,
-					    order.name, order.to, cell_error(it->call)->text);
-		for (size_t k = 0; !is_local && k < outcome.n_warnings; k++)
-			command_note(it->command, "warning: %s", outcome.warnings[k]);
+		r = mode_set(it, store, it->tables[i]);
+		if (r < 0 && (r != CELL_NOT_FOUND || store != it->to))
+			return r;
 	}
 	return 0;
 }
@@ -155,7 +215,7 @@ static int declared_make(const struct renaming *it, const char *name,
 	if (path && former_name_set(&table, path, cell_arena(it->call)))
 		body = message_encode(cell_arena(it->call), &table_table_type, &table);
 	if (!body.at)
-		return no_memory(&it->command->error, "a table");
+		return no_memory(cell_error_slot(it->call), "a table");
 	(void)crypto_generichash(digest, crypto_generichash_BYTES, body.at, body.len, NULL,
 				 0);
 	*ret_declared = (struct macro_declared){ .ns = "db",
@@ -170,23 +230,80 @@ static int declared_make(const struct renaming *it, const char *name,
 /* All in one transaction. */
 static int tables_move(const struct renaming *it)
 {
-	struct macro_declared *all = db_take(it->call, it->n, sizeof *all);
-	const struct macro_provision_request request = { .n_declared = it->n,
+	struct macro_declared *all = db_take(it->call, it->n_pending, sizeof *all);
+	const struct macro_provision_request request = { .n_declared = it->n_pending,
 							 .declared = all };
 	struct macro_provisioned done;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < it->n; i++)
-		r = declared_make(it, it->tables[i].name, &all[i]);
+	for (size_t i = 0; r == 0 && i < it->n_pending; i++)
+		r = declared_make(it, it->pending[i], &all[i]);
 	if (r == 0)
 		r = macro_provision(cell_to(it->call, "macro", 0), &request, &done);
 	if (r < 0)
-		return command_fail(it->command, r, "%s", cell_error(it->call)->text);
+		return r;
 	if (done.status)
-		return command_fail(it->command, cell_status_from_wire(done.status), "%s",
-				    done.n_diagnostics ? done.diagnostics[0].text
-						       : "refused");
+		return cell_refuse(it->call, cell_status_from_wire(done.status), "%s",
+				   done.n_diagnostics ? done.diagnostics[0].text : "refused");
 	return 0;
+}
+
+static int pending_move(const struct renaming *it)
+{
+	int r;
+
+	if (!it->n_pending)
+		return 0;
+	r = targets_check(it) ?: targets_drop(it);
+	if (r < 0)
+		return r;
+	return modes_make_local(it) ?: tables_move(it);
+}
+
+static int fail_unfinished(const struct renaming *it, int code, const char *why)
+{
+	return command_fail(it->command, code, "%s; to finish: cell db rename %s %s", why,
+			    it->from, it->to);
+}
+
+/* A gossip table cannot go back: the copies of other nodes are in its way. */
+static bool may_undo(const struct renaming *it, int code)
+{
+	if (code == CELL_UNAVAILABLE || code == CELL_DEADLINE_EXCEEDED ||
+	    it->n_pending < it->n)
+		return false;
+	for (size_t i = 0; i < it->n; i++) {
+		struct table_table table;
+
+		if (strcmp(it->tables[i].to, "gossip") == 0 &&
+		    (declaration_read(it, it->tables[i].name, &table) < 0 ||
+		     table_mode_of(&table) != TABLE_GOSSIP))
+			return false;
+	}
+	return true;
+}
+
+/* Fail with CODE. Tables that are still in FROM get their modes back. */
+static int undo(const struct renaming *it, int code)
+{
+	const struct cell_error why = *cell_error(it->call);
+
+	if (!may_undo(it, code) || modes_restore(it, it->from) < 0 || plan_remove(it) < 0)
+		return fail_unfinished(it, code, why.text);
+	return command_fail(it->command, code, "%s", why.text);
+}
+
+static int finish(const struct renaming *it)
+{
+	int r = modes_restore(it, it->to);
+
+	if (r < 0)
+		return r;
+	/* If this fails, the health of jobs names the command. */
+	if (has_table(it, "cell_jobs"))
+		(void)jobs_forget(command_call(it->command),
+				  &(struct jobs_query){ .job = it->from });
+	return plan_remove(it);
 }
 
 int db_rename(struct command *command, const struct options *)
@@ -201,21 +318,24 @@ int db_rename(struct command *command, const struct options *)
 	    strcmp(it.from, it.to) == 0)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "give the old and the new name of a program");
-	r = tables_find(&it) ?: targets_check(&it) ?: targets_drop(&it);
+	r = plan_load(&it) ?: tables_find(&it) ?: plan_store(&it);
 	if (r < 0)
 		return r;
-	r = modes_set(&it, it.from, true) ?: tables_move(&it);
+	r = pending_move(&it);
 	if (r < 0)
-		return modes_set(&it, it.from, false) ?: r;
-	r = modes_set(&it, it.to, false);
+		return undo(&it, r);
+	r = finish(&it);
 	if (r < 0)
-		return r;
-	/* If this fails, the health of jobs names the command. */
-	if (is_moved(&it, "cell_jobs"))
-		(void)jobs_forget(command_call(command),
-				  &(struct jobs_query){ .job = it.from });
-	for (size_t i = 0; i < it.n; i++)
-		command_note(command, "%s/%s is now %s/%s", it.from, it.tables[i].name, it.to,
-			     it.tables[i].name);
+		return fail_unfinished(&it, r, cell_error(it.call)->text);
+	for (size_t i = 0; i < it.n; i++) {
+		const char *name = it.tables[i].name;
+
+		command_note(command, "%s/%s is now %s/%s", it.from, name, it.to, name);
+		if (strcmp(it.tables[i].to, "gossip") == 0)
+			command_note(
+				command,
+				"if other nodes have the old table, run there: cell db drop --force %s/%s",
+				it.from, name);
+	}
 	return 0;
 }

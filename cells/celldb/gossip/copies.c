@@ -109,6 +109,26 @@ static bool needs_offer(const struct puller *puller, const struct catalog_table 
 	return puller->copy == COPY_ABSENT && lacks_copies(puller->gossip, puller->table);
 }
 
+/*
+ * A table from another store was local on its way, so its rows have new stamps. A node that
+ * took its old copy for it would count each sum twice. So a new copy learns no former store.
+ */
+static struct cell_bytes offer_encode(const struct puller *puller, struct table_table table,
+				      struct cell_arena *arena)
+{
+	if (puller->copy == COPY_ABSENT && *former_path(&table)) {
+		const size_t at = former_n_unguarded(&table) - 1;
+		const char **list =
+			array_copy(arena, table.dropped, table.n_dropped, 0, sizeof *list);
+
+		if (!list)
+			return (struct cell_bytes){ 0 };
+		list[at] = list[--table.n_dropped];
+		table.dropped = list;
+	}
+	return message_encode(arena, &table_table_type, &table);
+}
+
 /* 1 if some puller's node needs *RET_OFFER. Each is asked once in a review. */
 static int offer_find(struct gossip *gossip, struct cell_call *call,
 		      struct puller **ret_puller, struct spread_offer *ret_offer)
@@ -127,8 +147,7 @@ static int offer_find(struct gossip *gossip, struct cell_call *call,
 		if (!table || !puller->is_wanted || puller->failed_ms ||
 		    puller->offered_in == gossip->n_reviews || !needs_offer(puller, table))
 			continue;
-		body = message_encode(cell_arena(call), &table_table_type,
-				      table->schema->told);
+		body = offer_encode(puller, *table->schema->told, cell_arena(call));
 		if (!body.at)
 			return no_memory(cell_error_slot(call), "a declaration");
 		*ret_offer = (struct spread_offer){

@@ -22,7 +22,7 @@ struct mover {
 	bool is_in_cluster; /* and alone/ is gone */
 	size_t n_folders;   /* under aside/, when they were last judged */
 	bool is_unsure;     /* judge them again, even if there are as many */
-	struct trouble unfinished, aside, shadowed, stranded;
+	struct trouble unfinished, aside, shadowed, stranded, renaming;
 	struct desired_mode {
 		struct cell_arena arena;
 		const struct move_order *order;
@@ -68,6 +68,16 @@ const struct move_order *mover_desired(const struct mover *mover, const char *st
 int restored_claim(struct move_job *job);
 /* Afterwards: let the other restored nodes go on. */
 int restored_finish(struct move_job *job);
+
+/* ---- rename.c ---- */
+
+/* Read the unfinished `cell db rename` into CALL's arena, and update the cell's health. */
+int rename_load(struct mover *mover, struct cell_call *call, struct move_rename *ret);
+/* As Mover.SetRename. */
+int rename_store(struct mover *mover, struct cell_call *call, const struct move_rename *in);
+/* The order that gives TABLE back the mode that it had before RENAME, or NULL. */
+const struct move_order *rename_order(const struct move_rename *rename,
+				      const struct table_table *table);
 
 /* ---- order.c: each needs the lock ---- */
 

@@ -372,6 +372,7 @@ int mover_check(struct move_job *job)
 	struct health *health = &mover->modes->context->health;
 	int r = PEERS_ALONE;
 
+	(void)rename_load(mover, job->call, &(struct move_rename){ 0 });
 	if (has_alone(mover))
 		r = peers_cluster(peers, job->call);
 	if (r == CELL_FAILED_PRECONDITION)
@@ -512,6 +513,7 @@ void mover_free(struct mover *mover)
 	health_clear(&mover->modes->context->health, &mover->aside);
 	health_clear(&mover->modes->context->health, &mover->shadowed);
 	health_clear(&mover->modes->context->health, &mover->stranded);
+	health_clear(&mover->modes->context->health, &mover->renaming);
 	for (size_t i = 0; i < DESIRED_MAX; i++)
 		cell_arena_deinit(&mover->desired[i].arena);
 	free(mover);

@@ -67,17 +67,24 @@ static int group_drop(const struct location *from, const struct plan_table *grou
 	return location_drop(from, names, n);
 }
 
-/* The order's options are for its own table. The others take what programs have asked for. */
+/*
+ * The order's options are for its own table. The others take those that they had before a
+ * rename, or that programs have asked for.
+ */
 static void desired_assign(struct move_job *job, struct plan_table *group, size_t n,
 			   const char *mode)
 {
 	const struct move_order *order = job->order;
+	struct move_rename rename;
 
+	if (rename_load(job->mover, job->call, &rename) < 0)
+		rename.n_tables = 0;
 	for (struct plan_table *table = group; table < group + n; table++) {
-		const struct move_order *desired =
-			mover_desired(job->mover, table->declaration->store,
-				      table->declaration->name);
+		const struct move_order *desired = rename_order(&rename, table->declaration);
 
+		if (!desired)
+			desired = mover_desired(job->mover, table->declaration->store,
+						table->declaration->name);
 		if (order && strcmp(order->name, table->declaration->name) == 0 &&
 		    (*order->key || *order->regions || order->n_merges))
 			table->desired = order;

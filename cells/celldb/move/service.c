@@ -278,8 +278,22 @@ static int show(struct cell_call *call, void *self, const struct move_order *in,
 	return r;
 }
 
+static int get_rename(struct cell_call *call, void *self, struct move_rename *out)
+{
+	struct move_job job = { .mover = self, .call = call };
+
+	return owner_check(call) ?: mover_run(&job, mover_check) ?: rename_load(self, call, out);
+}
+
+static int set_rename(struct cell_call *call, void *self, const struct move_rename *in)
+{
+	return owner_check(call) ?: rename_store(self, call, in);
+}
+
 const struct move_mover_handlers mover_handlers = {
 	.replicate = replicate,
 	.leftovers = leftovers,
 	.show = show,
+	.get_rename = get_rename,
+	.set_rename = set_rename,
 };

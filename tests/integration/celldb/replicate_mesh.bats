@@ -275,3 +275,22 @@ alone() {
 	[ "$(db_on 1 shards --json | jq .count)" -eq 3 ]
 	db_on 1 verify
 }
+
+# balance_is I N: the sum of the renamed accounts on node I
+balance_is() { [ "$(db_on "$1" scan till/account --json | jq -s 'map(.balance // 0 | tonumber) | add')" = "$2" ]; }
+
+@test "a renamed gossip table counts its sums once, on all nodes" {
+	replicas_start 3 3
+	build gossip "$GOSSIP"
+	opens 2 gossip 1 5
+	for node in 1 3; do until_so 60 prints '5 5' mesh_on $node ./gossip say; done
+	run -0 db_on 1 rename bank till
+	advice=$(grep -o "cell db drop.*" <<<"$output")
+	for node in 2 3; do until_so 60 balance_is $node 5; done
+	for node in 2 3; do
+		mesh_on $node sh -ec "$advice"
+		run -3 db_on $node count bank/account
+		db_on $node -q put till/account number=10$node balance=100
+	done
+	for node in 1 2 3; do until_so 60 balance_is $node 205; done
+}
