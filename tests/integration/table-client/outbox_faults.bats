@@ -150,6 +150,8 @@ rename_story() {
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'
 	cell -q retire ledger
+	# A lock with the old name would change the advice.
+	rm -rf "$dir/ledger/.cell"
 	project_enter "$dir/ledger" books
 	sed "s/\"ledger\"/\"books\"/; s/db::table/db::table, db::renamed(from = \"ledger\/total\")/; s/db::/$ns::/g" \
 		"$BATS_TEST_DIRNAME/outbox/ledger.c" >ledger.c
