@@ -2,7 +2,7 @@
 # Types the commands of cell-production(7), against empty machines with sshd, and against Pebble.
 
 # shellcheck disable=SC2034 # for bats
-BATS_TEST_TIMEOUT=500
+BATS_TEST_TIMEOUT=280
 load shop
 load "$CELL_TOP/tests/lib/follow"
 load "$CELL_TOP/tests/lib/pebble"
