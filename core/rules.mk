@@ -14,7 +14,7 @@ RELEASED_CLIENTS := $(wildcard cells/coord/client/*.c cells/dht/client/*.c)
 LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)
 # crash_stack.o gets private copies of gcc's libbacktrace and unwinder, so that no program has
 # to link or load a library for them. Without libbacktrace, a crash report has only addresses.
-LIBBACKTRACE := $(filter /%,$(shell $(CC) -print-file-name=libbacktrace.a))
+LIBBACKTRACE := $(filter /%,$(shell $(CC) -print-file-name=libbacktrace.a 2>/dev/null))
 CRASH_STACK := $(O)/obj/core/libcell/call/crash_stack
 $(CRASH_STACK).o: private CELL_CPPFLAGS += $(LIBBACKTRACE:%/libbacktrace.a=-DLIBBACKTRACE_HEADER='"%/include/backtrace.h"')
 $(CRASH_STACK).o: private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
