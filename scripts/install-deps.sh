@@ -20,6 +20,7 @@ Installs the missing Debian packages of a set, and says which:
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
   check-cache     test, and what `make check-cache` uses
+  check-mongo     test, and what `make check-mongo` uses
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
   check-oidc  test, and what `make check-oidc` uses
@@ -143,6 +144,7 @@ check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain 
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-cache) wanted="$everything $test redis-server" ;;
+check-mongo) wanted="$everything $test python3-pymongo" ;;
 check-nginx) wanted="$everything $test nginx wrk" ;;
 check-patroni) wanted="$everything $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;

@@ -2,7 +2,7 @@
 
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
-HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-oidc check-otlp \
+HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react
@@ -106,6 +106,15 @@ check-vault: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
 		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
+
+# Debian has no MongoDB. Without one in PATH, micromamba takes it from conda-forge.
+check-mongo: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@command -v mongod >/dev/null || [ -x $(O)/mongodb/bin/mongod ] || \
+		micromamba create -qy -p $(abspath $(O))/mongodb -c conda-forge mongodb || \
+		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
+	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh $(wildcard tests/real/mongo*.bats)
 
 # LARGE is the size of the object whose memory it measures.
 check-s3: everything $(TEST_TOOLS)
