@@ -1,0 +1,131 @@
+/*
+ * A commit as an engine gets it: checked, decoded, and with its tables. Pure, so an engine may
+ * work on it in a thread while the handler waits.
+ *
+ * In one transaction, an engine
+ *	1. checks the reads and makes the writes, with driver_apply() or in its own way;
+ *	2. if there are writes: picks `version`, appends `changes` to its log under that, and
+ *	   stores driver_commit_reply() under `in->id`. If it has that id, the attempt fails.
+ */
+#pragma once
+
+#include <cell/internal/driver/scan.h>
+#include <cell/internal/table/row.h>
+
+#define DRIVER_ID_SIZE 16
+
+struct query_request;
+
+struct driver_read {
+	const struct driver_view *view;
+	struct value *key;
+	uint64_t version; /* 0: the row was not there */
+};
+
+struct driver_range {
+	struct driver_scan scan;
+	const struct query_request *query; /* of an atomic query, which has no SCAN; or NULL */
+	const uint8_t *mark;
+};
+
+struct driver_write {
+	const struct table_write *told;
+	const struct driver_view *view; /* the newest one for an increment */
+	struct value *values;           /* as sent: neither finished nor sealed */
+};
+
+/* An entry of the change log. A side without a row has `at` NULL. */
+struct driver_change {
+	const struct driver_view *view;
+	struct cell_bytes before, after;
+};
+
+struct driver_commit {
+	const struct table_commit_request *in;
+	void *own;     /* of the caller of driver_commit_run(), or of the engine */
+	bool is_trial; /* the engine takes it back, as for an atomic query. It has no id */
+
+	/* The rest is made anew for each attempt. */
+	struct driver_env env;
+	struct row_moment moment;
+	/* Those of IN. Without has_references, all that references join to them follow. */
+	struct driver_view **views;
+	size_t n_views;
+	struct driver_read *reads; /* these three: as many as IN has */
+	struct driver_range *ranges;
+	struct driver_write *writes;
+
+	struct driver_change *changes;
+	size_t n_changes;
+	struct cell_bytes *rows;          /* for the reply */
+	struct table_violation violation; /* the rule that a write has broken */
+
+	/* The engine sets these. */
+	uint64_t version;
+	bool may_retry; /* it failed only because it lost a race */
+	bool is_stale;  /* it failed because a table is no longer as its view says */
+};
+
+/*
+ * An open transaction of an engine that only stores rows and keeps indexes unique. Its
+ * functions may block. They return 0 or an error, and use the commit's `env`.
+ */
+struct driver_txn {
+	struct driver_commit *commit;
+	/* As those of struct driver_ops. They see the transaction's writes. */
+	int (*get)(struct driver_txn *txn, const struct driver_view *view,
+		   const struct schema_key *key, const struct value *values,
+		   struct driver_row *ret);
+	int (*scan)(struct driver_txn *txn, const struct driver_scan *scan,
+		    struct driver_sink *sink);
+	/*
+	 * Insert (BEFORE is NULL), delete (AFTER is NULL) or update a row of a newest VIEW.
+	 * CELL_ALREADY_EXISTS: a unique key is taken. Then set *ret_key, or leave it and `get`
+	 * is used to find it.
+	 */
+	int (*write)(struct driver_txn *txn, const struct driver_view *view,
+		     const struct value *before, const struct value *after,
+		     const struct schema_key **ret_key);
+	/*
+	 * May be NULL; for snapshot isolation. The commit relies on ROW, so it must conflict
+	 * with all that write it. ROW is NULL if it relies on a range, or on a missing row.
+	 */
+	int (*guard)(struct driver_txn *txn, const struct driver_view *view,
+		     const struct value *row);
+	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
+	int (*check_query)(struct driver_txn *txn, const struct driver_range *range);
+};
+
+/*
+ * Check the commit's reads and ranges, and make its writes: with defaults, computed columns,
+ * checks, increments, expiry, encryption, references and their cascades. It fills `changes`,
+ * `rows` and `violation`. After an error, the engine rolls back.
+ */
+int driver_apply(struct driver_txn *txn);
+
+/* The reply to store. It lacks the version, which the engine stores beside it. */
+int driver_commit_reply(const struct driver_commit *commit, struct cell_bytes *ret);
+
+/* The writes that QUERY saw, as a trial on the tables of COMMIT. *RET needs no freeing. */
+int driver_commit_of_query(const struct driver_commit *commit,
+			   const struct query_request *query, struct driver_commit *ret);
+
+/* ---- for an engine that does without driver_apply() ---- */
+
+static inline bool driver_write_deletes(const struct driver_write *write)
+{
+	return write->told->kind == TABLE_WRITE_KIND_DELETE ||
+	       write->told->kind == TABLE_WRITE_KIND_REMOVE;
+}
+
+/* "id 7", for messages. */
+const char *driver_write_print(const struct driver_commit *commit,
+			       const struct driver_write *write);
+
+/*
+ * Add a change of a newest VIEW. The rows are not sealed, and one may be NULL. WRITE made it,
+ * and gets AFTER as its reply; it is NULL for a cascade.
+ */
+int driver_commit_record(struct driver_commit *commit, const struct driver_write *write,
+			 const struct driver_view *view, const struct value *before,
+			 const struct value *after);

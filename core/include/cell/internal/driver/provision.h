@@ -1,0 +1,90 @@
+/*
+ * Provisioning: a declaration creates a table, adopts one, renames it or migrates it. The
+ * shared code finds out which, checks that it is allowed and safe, and tells the user.
+ *
+ *	prepare, for each → begin → for each: rename, check, create or migrate, remember → end
+ */
+#pragma once
+
+#include <cell/internal/driver/driver.h>
+#include <cell/internal/table/migrate.h>
+
+/* One declaration on its way into the engine. */
+struct driver_provision {
+	struct cell_macro_work *work;
+	const struct macro_declared *declared;
+	struct cell_call *call;
+	struct driver_session *session;
+	struct schema *before; /* NULL: the catalog has no such table */
+	struct schema *after;
+	struct cell_bytes body; /* of AFTER */
+	bool is_adopted;
+	bool is_dry; /* change nothing: see has_rollback */
+
+	/* The shared code's own. */
+	struct driver_view *stored; /* the table as the engine has it */
+	struct lineage lineage;     /* of BEFORE */
+	const char *former_store, *former_name;
+	bool is_refused;
+	size_t n_changes;
+	const char *const *changes;
+};
+
+/*
+ * They return 0, or an error with its text in the call, which is shown at the declaration.
+ * driver_provision_refuse() names a member instead.
+ */
+struct driver_provision_ops {
+	/*
+	 * Whether `end` can take all changes back. If not, a dry pass over all declarations
+	 * comes first. It calls neither `rename`, `migrate` nor `remember`.
+	 */
+	bool has_rollback;
+
+	/* May be NULL. Refuse what the engine cannot store. Only AFTER is known. */
+	int (*prepare)(struct driver_provision *p);
+	/* Lock out others who provision. Until `end`, the session reads its own changes. */
+	int (*begin)(struct driver_provision *all, size_t n);
+	int (*end)(struct driver_session *session, bool commits);
+
+	/* May be NULL. Refuse a change from BEFORE to AFTER, such as one of its place. */
+	int (*check)(struct driver_provision *p);
+	/* Create AFTER, unless is_dry. If it exists, check that it fits and set is_adopted. */
+	int (*create)(struct driver_provision *p);
+	/*
+	 * Give the table FROM the store and name of TO, with its records, serials and changes.
+	 * If it has encrypted columns, pass each row through driver_convert(). TO is not bound.
+	 */
+	int (*rename)(struct driver_provision *p, struct driver_view *from,
+		      struct driver_view *to);
+	/* May be NULL: then scans do it. Set `n` of the steps that need a count. */
+	int (*count)(struct driver_provision *p, struct migration *migration);
+	/* Take the steps, which are safe. There may be none. TO is not bound. */
+	int (*migrate)(struct driver_provision *p, const struct migration *migration,
+		       struct driver_view *from, struct driver_view *to);
+	/* Store RECORD, unless it is there, and make it the table's current one. */
+	int (*remember)(struct driver_provision *p, const struct driver_record *record);
+};
+
+/* Refuse at MEMBER ("": the table) and its attribute MACRO. CELL_FAILED_PRECONDITION. */
+int driver_provision_refuse(struct driver_provision *p, const char *member, const char *macro,
+			    const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Tell the user TEXT, once all has succeeded. Returns -ENOMEM if TEXT is NULL. */
+int driver_provision_changed(struct driver_provision *p, const char *text);
+
+/* Whether MIGRATION changes stored values, other than by renaming or dropping columns. */
+bool driver_migration_rewrites(const struct migration *migration);
+/*
+ * The stored row VALUES of FROM as one of TO: converted, with defaults and computed columns,
+ * and sealed anew. Any thread may call it.
+ */
+int driver_convert(const struct driver_env *env, const struct driver_view *from,
+		   const struct driver_view *to, struct value *values, struct value **ret);
+
+/*
+ * Queries are checked before the tables of their program exist. These are the declarations
+ * that were last compiled for STORE and for shared stores (NULL: for all), the newest first.
+ * They live in CALL.
+ */
+int driver_planned(struct cell_call *call, const struct driver *driver, const char *store,
+		   const struct driver_record **ret, size_t *ret_n);

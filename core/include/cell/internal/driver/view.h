@@ -1,0 +1,90 @@
+/*
+ * A view is one version of a table, as a program was built with it, on the columns that the
+ * engine has now. Pure. A view never changes once it is bound, so any thread may read it. Only
+ * the loop counts its references.
+ *
+ * A row is an array with a value for each column of a view. A key is a row in which only the
+ * key's columns count. In a stored row, encrypted columns are sealed, as VALUE_BYTES. Engines
+ * see only stored rows.
+ */
+#pragma once
+
+#include <cell/internal/table/schema.h>
+
+struct seal;
+struct sql_dialect;
+
+struct driver_column {
+	const struct table_column *told;
+	const struct table_column *stored; /* TOLD, or plain bytes if that is encrypted */
+	const char *name;                  /* that it has now */
+	const char *quoted;                /* the same as SQL */
+	bool is_generated;                 /* the engine computes it: it is never written */
+	bool sorts_by_bytes;               /* true unless the engine says otherwise */
+};
+
+struct driver_view {
+	unsigned refs;
+	struct cell_arena arena;
+	struct schema *schema;
+	struct driver_view *now;  /* the newest version; may be this one */
+	const char *store, *name; /* that the table has now */
+	bool is_adopted;
+	bool has_encrypted;
+	struct driver_column *columns; /* as in the schema */
+
+	/* The engine's `bind` sets the rest, in ARENA. */
+	void *own;
+	const struct sql_dialect *dialect;
+	const char *relation; /* the table as SQL. Default: its quoted name */
+	const char *expired;  /* with has_filters: whether a row has, as SQL; or NULL */
+	const char *alive;    /* the opposite. Default: "true" */
+};
+
+struct driver_row {
+	struct value *values; /* NULL: there is no such row */
+	/* An engine without versions leaves 0. A digest of the values then stands for it. */
+	uint64_t version;
+};
+
+/*
+ * The view of SCHEMA, which it takes even if it fails. NOW is the newest version, or NULL if
+ * this is it. Returns 0 or -ENOMEM.
+ */
+int driver_view_new(struct driver_view **ret, struct schema *schema, struct driver_view *now,
+		    struct cell_error *err);
+struct driver_view *driver_view_ref(struct driver_view *view);
+void driver_view_unref(struct driver_view *view);
+void driver_view_unrefp(struct driver_view **view);
+
+/* The keys, memory and error that the functions on rows use. Results live in ARENA. */
+struct driver_env {
+	const struct seal *seal;
+	struct cell_arena *arena;
+	struct cell_error *err;
+};
+
+/* A row of NULLs. */
+int driver_row_new(const struct driver_env *env, const struct driver_view *view,
+		   struct value **ret);
+/* From the wire, and back. The values point into BYTES. */
+int driver_row_decode(const struct driver_env *env, const struct driver_view *view,
+		      const uint8_t *bytes, size_t len, struct value **ret);
+int driver_row_encode(const struct driver_env *env, const struct driver_view *view,
+		      const struct value *values, struct cell_bytes *ret);
+/* A copy that has its own text and bytes. */
+int driver_row_copy(const struct driver_env *env, const struct driver_view *view,
+		    const struct value *values, struct value **ret);
+
+/* The stored form of VALUES, and back. Without encrypted columns, *RET is VALUES. */
+int driver_row_seal(const struct driver_env *env, const struct driver_view *view,
+		    struct value *values, struct value **ret);
+int driver_row_unseal(const struct driver_env *env, const struct driver_view *view,
+		      struct value *values, struct value **ret);
+
+/* Replace an encoded ROW by its form in the change log, which hides encrypted columns. */
+int driver_log_seal(const struct driver_env *env, const struct driver_view *view,
+		    struct cell_bytes *row);
+/* The reverse. STORE and NAME are those that the table had then. */
+int driver_log_unseal(const struct driver_env *env, const struct driver_view *view,
+		      const char *store, const char *name, struct cell_bytes *row);
