@@ -48,7 +48,7 @@ static int named_find(struct signature *q, struct named *ret)
 			return cell_macro_refuse(q->work, q->mine, NULL,
 						 "cellc sent a damaged table");
 		strbuf_put(&ret->all, "%s%s", i ? ", " : "", table.name);
-		if (!strcasestr(q->value->text, table.name))
+		if (!strcasestr(q->text, table.name))
 			continue;
 		ret->bodies[ret->n] = (struct cell_bytes){ .at = body, .len = len };
 		ret->names[ret->n] = table.name;
@@ -73,14 +73,12 @@ static const char *word_find(const char *text, const char *word)
 static int refuse_statement(struct signature *q, const struct named *named,
 			    const struct query_description *d)
 {
-	const char *text = q->value->text, *name = strstr(d->error, ": ");
+	const char *text = q->text, *name = strstr(d->error, ": ");
 	const char *at = name ? word_find(text, name + 2) : NULL;
 
 	if (d->offset >= 0)
-		return cell_macro_refuse_at(q->work, q->mine, q->value, (size_t)d->offset,
-					    "%s", d->error);
-	(void)cell_macro_refuse_at(q->work, q->mine, q->value, at ? (size_t)(at - text) : 0,
-				   "%s", d->error);
+		return signature_refuse_at(q, (size_t)d->offset, d->error);
+	(void)signature_refuse_at(q, at ? (size_t)(at - text) : 0, d->error);
 	if (at)
 		cell_macro_note(
 			q->work,
@@ -124,10 +122,6 @@ static int check_parameter(struct signature *q, const struct query_result *compa
 {
 	const struct table_column *in = &q->in[i], *column = compared->origin;
 
-	if (in->repeated)
-		return cell_macro_refuse_member(q->work, in->name,
-						"'%s' is a list, and $%zu takes one value",
-						in->name, i + 1);
 	if (!column || value_kind_of(in->type) == value_kind_of(column->type) ||
 	    (is_number(in) && is_number(column)))
 		return 0;
@@ -193,49 +187,68 @@ int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute 
 	return cell_plan_use(work, mine, "celldb", "app");
 }
 
+/* The prefixes of the tables that the statement reads, in any of its orders. */
+struct used {
+	const char **nouns;
+	size_t n;
+};
+
+static int check_statement(struct signature *q, void *userdata)
+{
+	struct celldb *celldb = cell_macro_self(q->work);
+	struct cell_call *call = cell_macro_call(q->work);
+	struct query_description d = { 0 };
+	struct used *used = userdata;
+	struct named named;
+	int r = named_find(q, &named);
+
+	if (r)
+		return r;
+	if (query_describe(&celldb->context, call,
+			   &(struct query_describe_request){ .text = q->text,
+							     .n_declared = named.n,
+							     .declared = named.bodies },
+			   &d) < 0)
+		return cell_macro_refuse(q->work, q->mine, NULL, "%s",
+					 cell_error(call)->text);
+	if (d.error && *d.error)
+		return refuse_statement(q, &named, &d);
+	r = signature_count_parameters(q, d.parameters);
+	for (size_t i = 0; !r && i < d.n_compared; i++)
+		r = check_parameter(q, &d.compared[i], i);
+	if (r == 0)
+		r = signature_count_columns(q, d.n_columns);
+	for (size_t i = 0; !r && i < d.n_columns; i++)
+		r = check_column(q, &d.columns[i], i);
+	if (r)
+		return r;
+	r = signature_check_members(q);
+	if (r)
+		return r;
+	for (size_t i = 0; i < d.n_whole_reads; i++)
+		warn_whole(q, &d.whole_reads[i]);
+	for (size_t i = 0; !r && i < named.n; i++)
+		if (strings_have(d.tables, d.n_tables, named.names[i]) &&
+		    !strings_have(used->nouns, used->n, named.nouns[i]))
+			r = cell_append(call, used->n, used->nouns, named.nouns[i]);
+	return r;
+}
+
 int macro_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
-	struct celldb *celldb = cell_macro_self(work);
-	struct cell_call *call = cell_macro_call(work);
-	struct query_description d = { 0 };
-	struct named named;
+	const char *none[1];
+	struct used used = { .nouns = none };
 	struct signature q;
-	size_t n_used = 0;
 	int r = signature_read(&q, work, mine);
 
 	if (r)
 		return r;
-	r = named_find(&q, &named);
-	if (r)
-		return r;
 	q.joins = true;
-	if (query_describe(&celldb->context, call,
-			   &(struct query_describe_request){ .text = q.value->text,
-							     .n_declared = named.n,
-							     .declared = named.bodies },
-			   &d) < 0)
-		return cell_macro_refuse(work, mine, NULL, "%s", cell_error(call)->text);
-	if (d.error && *d.error)
-		return refuse_statement(&q, &named, &d);
-	r = signature_count_parameters(&q, d.parameters);
-	for (size_t i = 0; !r && i < d.n_compared; i++)
-		r = check_parameter(&q, &d.compared[i], i);
-	if (r == 0)
-		r = signature_count_columns(&q, d.n_columns);
-	for (size_t i = 0; !r && i < d.n_columns; i++)
-		r = check_column(&q, &d.columns[i], i);
+	r = signature_check(&q, SQL_SYNTAX_SQLITE, check_statement, &used);
 	if (r)
 		return r;
-	r = signature_check_members(&q);
-	if (r)
-		return r;
-	for (size_t i = 0; i < d.n_whole_reads; i++)
-		warn_whole(&q, &d.whole_reads[i]);
-	for (size_t i = 0; i < named.n; i++)
-		if (strings_have(d.tables, d.n_tables, named.names[i]))
-			named.nouns[n_used++] = named.nouns[i];
 	/* The text must not depend on the order of a file's includes. */
-	strings_sort(named.nouns, n_used);
-	signature_put(&q, named.nouns, n_used);
+	strings_sort(used.nouns, used.n);
+	signature_put(&q, used.nouns, used.n);
 	return 0;
 }

@@ -1,5 +1,6 @@
 #include <cell/internal/table/signature.h>
 
+#include "signature_order.h"
 #include "types.h"
 
 #include <cell/cell.h>
@@ -18,6 +19,9 @@ const struct cell_macro_argument signature_arguments[] = {
 	{ .name = "full_scan",
 	  .kind = MACRO_VALUE_KIND_BOOL,
 	  .doc = "It is meant to read a whole table: db::query does not warn." },
+	{ .name = "orders",
+	  .kind = MACRO_VALUE_KIND_RECORD,
+	  .doc = "An ORDER BY for each enumerator of the last parameter: (NEWEST = \"created DESC\")." },
 	{ 0 },
 };
 
@@ -210,7 +214,8 @@ int signature_read(struct signature *q, struct cell_macro_work *work,
 	r = read_shape(q);
 	if (!r && has_stray_result(q))
 		return wrong_shape(q);
-	r = r ? r : read_parameters(q);
+	if (!r)
+		r = signature_orders_read(q) ?: read_parameters(q);
 	return r || !q->row ? r : table_columns_of(work, q->row, &q->out, &q->n_out);
 }
 
@@ -317,7 +322,13 @@ static void put_member(struct signature *q, struct cell_piece *piece, uint32_t t
 static void put_descriptor(struct signature *q, struct cell_piece *piece)
 {
 	const struct table_provider *provider = cell_macro_self(q->work);
+	const char *text = signature_order_text(q);
 
+	if (!text) {
+		(void)cell_macro_refuse(q->work, q->mine, NULL,
+					"no memory for the statement");
+		return;
+	}
 	if (q->n) {
 		cell_piece_put(piece, "\tstruct cell_in {\n");
 		for (size_t i = 0; i < q->n; i++)
@@ -341,7 +352,7 @@ static void put_descriptor(struct signature *q, struct cell_piece *piece)
 		"\tstatic const struct cell_query cell_query = {\n\t\t.ref = &cell_ref,\n"
 		"\t\t.text = ",
 		provider->cell);
-	cell_piece_literal(piece, q->value->text);
+	cell_piece_literal(piece, text);
 	if (q->n)
 		cell_piece_put(
 			piece,
@@ -418,17 +429,52 @@ static void put_call(struct signature *q, struct cell_piece *piece)
 	}
 }
 
-void signature_put(struct signature *q, const char *const *nouns, size_t n)
+static void put_block(struct signature *q, struct cell_piece *piece, const char *const *nouns,
+		      size_t n)
 {
-	struct cell_piece *piece =
-		cell_piece(q->work, q->mine, MACRO_ANCHOR_BODY, MACRO_PIECE_KIND_INLINE);
-
-	cell_piece_from_value(piece, q->mine, q->value);
 	cell_piece_put(piece, "{\n");
 	put_descriptor(q, piece);
 	if (q->joins)
 		put_statement(piece, nouns, n);
 	cell_piece_put(piece, "\n");
 	put_call(q, piece);
+	cell_piece_put(piece, "}\n");
+}
+
+/* An enum may hold any number, for example from a request. */
+static void put_unknown_order(struct signature *q, struct cell_piece *piece)
+{
+	const struct macro_parameter *parameters = q->function->parameters;
+
+	if (q->shape == SIGNATURE_STREAM)
+		cell_piece_put(piece,
+			       "\t%s->is_open = 1;\n\t%s->cursor.err = ", parameters[1].name,
+			       parameters[1].name);
+	else
+		cell_piece_put(piece, "\treturn ");
+	cell_piece_put(
+		piece,
+		"cell_refuse(%s, CELL_INVALID_ARGUMENT, \"%s has no order %%d\", (int)%s);\n",
+		parameters[0].name, q->function->name, q->order_parameter);
+	if (q->shape == SIGNATURE_STREAM)
+		cell_piece_put(piece, "\treturn 0;\n");
+}
+
+void signature_put(struct signature *q, const char *const *nouns, size_t n)
+{
+	struct cell_piece *piece =
+		cell_piece(q->work, q->mine, MACRO_ANCHOR_BODY, MACRO_PIECE_KIND_INLINE);
+
+	cell_piece_from_value(piece, q->mine, q->value);
+	if (!q->orders) {
+		put_block(q, piece, nouns, n);
+		return;
+	}
+	cell_piece_put(piece, "{\n");
+	while (signature_order_next(q)) {
+		cell_piece_put(piece, "if (%s == %s) ", q->order_parameter, q->order->name);
+		put_block(q, piece, nouns, n);
+	}
+	put_unknown_order(q, piece);
 	cell_piece_put(piece, "}\n");
 }

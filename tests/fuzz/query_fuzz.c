@@ -5,7 +5,7 @@
  * The tokenizer gets every input. The type check gets those that SQLite accepts.
  */
 #include "celldb/query/statement.h"
-#include "celldb/query/token.h"
+#include <cell/internal/table/specialize.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -53,6 +53,24 @@ static void tokens_check(const char *text, struct cell_arena *arena)
 	require(token->end == text + strlen(text));
 }
 
+static void specialize_check(enum sql_syntax syntax, const char *text,
+			     const struct value *row, struct cell_arena *arena)
+{
+	static const struct table_column types[] = {
+		{ .number = 1, .type = TABLE_COLUMN_TYPE_TEXT },
+		{ .number = 2, .type = TABLE_COLUMN_TYPE_UINT64, .repeated = true },
+		{ .number = 3, .type = TABLE_COLUMN_TYPE_TEXT, .repeated = true },
+	};
+	struct sql_bound bound = { .text = text,
+				   .types = types,
+				   .n_types = 3,
+				   .parameters = { .at = row->bytes, .len = row->len } };
+	struct cell_error err;
+
+	require(sql_specialize(&bound, syntax, arena, &err) != -ENOMEM);
+	require(strlen(bound.text) >= strlen(text));
+}
+
 static void statement_check(const char *text, const struct value *parameter,
 			    struct source *source)
 {
@@ -90,6 +108,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	table = (struct catalog_table){ .schema = schema, .indexes = indexes };
 	source.declared = schema;
 	tokens_check(text, &arena);
+	specialize_check(SQL_SYNTAX_SQLITE, text, &parameter, &arena);
+	specialize_check(SQL_SYNTAX_POSTGRES, text, &parameter, &arena);
 	statement_check(text, &parameter, &source);
 	free(text);
 	return 0;

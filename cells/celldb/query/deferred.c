@@ -9,7 +9,7 @@
  */
 #include "statement.h"
 
-#include "token.h"
+#include <cell/internal/table/token.h>
 
 #include <cell/internal/memory.h>
 #include <string.h>

@@ -11,6 +11,7 @@
 #include <cell/defaults.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/specialize.h>
 #include <cell/time.h>
 #include <math.h>
 #include <stdlib.h>
@@ -139,9 +140,6 @@ static int parameter_bind(struct run *run, const struct table_column *declaratio
 	sqlite3_stmt *stmt = run->statement->stmt;
 	int slot = run->statement->slots[declaration->number - 1], code = SQLITE_OK;
 
-	if (declaration->repeated)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "$%u cannot be a list",
-				 declaration->number);
 	if (!sql_can_hold(value))
 		return cell_fail(err, CELL_OUT_OF_RANGE, "$%u is %s, which SQL cannot hold",
 				 declaration->number,
@@ -398,12 +396,16 @@ static int item_fill(void *userdata, struct cell_error *err)
 int query_run(struct context *context, struct cell_call *call, const struct request *request,
 	      struct source *const *sources)
 {
-	const struct query_request *in = request->in;
+	struct query_request specialized = *(const struct query_request *)request->in;
+	const struct query_request *in = &specialized;
 	struct queries *queries = queries_of(context);
 	struct run run = { .in = in, .sources = sources };
-	int r = schema_of(&run.parameters, call, "parameter", in->parameter_types,
-			  in->n_parameter_types);
+	int r = sql_specialize_request(&specialized, SQL_SYNTAX_SQLITE, cell_arena(call),
+				       cell_error_slot(call));
 
+	if (r == 0)
+		r = schema_of(&run.parameters, call, "parameter", in->parameter_types,
+			      in->n_parameter_types);
 	if (r == 0)
 		r = schema_of(&run.columns, call, "column", in->column_types,
 			      in->n_column_types);

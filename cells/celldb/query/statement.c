@@ -1,6 +1,6 @@
 #include "statement.h"
 
-#include "token.h"
+#include <cell/internal/table/token.h>
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>

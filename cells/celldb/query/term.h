@@ -6,7 +6,7 @@
 #pragma once
 
 #include "statement.h"
-#include "token.h"
+#include <cell/internal/table/token.h>
 
 /* The arguments of "%.*s" for a term as it is written. */
 #define SPELLING(term) (int)((term)->last->end - (term)->first->start), (term)->first->start

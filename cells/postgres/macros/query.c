@@ -49,15 +49,15 @@ static size_t offset_of(const char *text, size_t n)
 static int refuse_fault(struct signature *q, const struct pg_session *session)
 {
 	const struct pg_fault *fault = pg_fault(session);
-	const char *text = q->value->text;
+	const char *message = cell_macro_printf(q->work, "%s%s%s", fault->message,
+						*fault->detail ? ": " : "", fault->detail);
 
+	if (!message)
+		return -ENOMEM;
 	if (fault->position)
-		(void)cell_macro_refuse_at(q->work, q->mine, q->value, offset_of(text, fault->position),
-					   "%s%s%s", fault->message, *fault->detail ? ": " : "",
-					   fault->detail);
+		(void)signature_refuse_at(q, offset_of(q->text, fault->position), message);
 	else
-		(void)cell_macro_refuse(q->work, q->mine, q->value, "%s%s%s", fault->message,
-					*fault->detail ? ": " : "", fault->detail);
+		(void)cell_macro_refuse(q->work, q->mine, q->value, "%s", message);
 	if (*fault->hint)
 		cell_macro_note(q->work, "%s", fault->hint);
 	return CELL_INVALID_ARGUMENT;
@@ -213,15 +213,15 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	r = r ? r : planned_labels(call, postgres->planned, session, program);
 	r = r ? r : pg_do(call, session, "BEGIN", NULL, 0, NULL);
 	r = r ? r : planned_make(call, postgres->planned, session, program);
-	return r ? r : pg_describe(call, session, q->value->text, ret);
+	return r ? r : pg_describe(call, session, q->text, ret);
 }
 
 /* Only a statement that changes no rows and locks none can be a cursor WITH HOLD. */
 static int check_reads_only(struct signature *q, struct pg_session *session)
 {
 	struct cell_call *call = cell_macro_call(q->work);
-	const char *text = cell_macro_printf(q->work, "DECLARE c CURSOR WITH HOLD FOR %s",
-					     q->value->text);
+	const char *text =
+		cell_macro_printf(q->work, "DECLARE c CURSOR WITH HOLD FOR %s", q->text);
 	struct pg_described described;
 	int r = text ? pg_describe(call, session, text, &described) : -ENOMEM;
 
@@ -275,7 +275,7 @@ static int say(struct signature *q, const struct pg_session *session, int r)
  * The declarations of one file are worked on at once: a table that is missing may be the next to
  * be declared.
  */
-static int check(struct signature *q)
+static int check(struct signature *q, void *)
 {
 	struct postgres *postgres = cell_macro_self(q->work);
 	struct cell_call *call = cell_macro_call(q->work);
@@ -310,7 +310,7 @@ int macro_query_expand(struct cell_macro_work *work, const struct macro_attribut
 	struct signature q;
 	int r = read_prototype(&q, work, mine);
 
-	r = r ? r : check(&q);
+	r = r ? r : signature_check(&q, SQL_SYNTAX_POSTGRES, check, NULL);
 	if (!r)
 		signature_put(&q, NULL, 0);
 	return r;

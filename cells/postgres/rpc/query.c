@@ -17,6 +17,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/specialize.h>
 #include <sodium.h>
 #include <string.h>
 #include <strings.h>
@@ -139,6 +140,7 @@ struct querying {
 	struct postgres *postgres;
 	struct pg_session *session;
 	const struct table_query_request *in;
+	const char *text; /* of IN, specialized for its parameters */
 	struct table_query_rows_sink *out;
 	struct query_held *held; /* in place of OUT */
 	struct schema *parameters, *columns;
@@ -378,8 +380,9 @@ static bool is_select(const char *text)
  */
 static int run_cursor(struct querying *q)
 {
-	const char *text = cell_arena_printf(cell_arena(q->call),
-					     "DECLARE cell_query NO SCROLL CURSOR FOR %s", q->in->text);
+	const char *text =
+		cell_arena_printf(cell_arena(q->call),
+				  "DECLARE cell_query NO SCROLL CURSOR FOR %s", q->text);
 	const struct pg_result *const *results, *result;
 	size_t at = 2;
 	int r;
@@ -406,8 +409,8 @@ static int run_cursor(struct querying *q)
 static int run_whole(struct querying *q, uint64_t *ret_changed)
 {
 	const struct pg_result *result;
-	int r = partitions_do(q->call, q->session, q->in->text, q->values,
-			      count(q->parameters), &result);
+	int r = partitions_do(q->call, q->session, q->text, q->values, count(q->parameters),
+			      &result);
 
 	if (r)
 		return r;
@@ -415,11 +418,26 @@ static int run_whole(struct querying *q, uint64_t *ret_changed)
 	return q->columns ? rows_send(q, result) : 0;
 }
 
+static int text_specialize(struct querying *q)
+{
+	struct sql_bound bound = {
+		.text = q->in->text,
+		.types = q->in->parameter_types,
+		.n_types = q->in->n_parameter_types,
+		.parameters = { .at = q->in->parameters, .len = q->in->n_parameters },
+	};
+	int r = sql_specialize(&bound, SQL_SYNTAX_POSTGRES, cell_arena(q->call),
+			       cell_error_slot(q->call));
+
+	q->text = bound.text;
+	return r;
+}
+
 static int query_in(struct querying *q)
 {
 	struct pg_described described;
 	uint64_t changed = 0;
-	int r = pg_describe(q->call, q->session, q->in->text, &described);
+	int r = text_specialize(q) ?: pg_describe(q->call, q->session, q->text, &described);
 
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
 	r = r ? r
@@ -434,7 +452,7 @@ static int query_in(struct querying *q)
 		return r;
 	if (q->held)
 		return run_cursor(q);
-	if (q->columns && is_select(q->in->text))
+	if (q->columns && is_select(q->text))
 		r = run_cursor(q);
 	else
 		r = run_whole(q, &changed);

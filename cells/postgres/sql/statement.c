@@ -1,5 +1,6 @@
 #include "statement.h"
 
+#include <cell/internal/table/token.h>
 #include <stddef.h>
 #include <string.h>
 #include <strings.h>
@@ -34,41 +35,9 @@ static const struct {
 	{ "copy", "COPY has a protocol of its own: use SELECT or INSERT" },
 };
 
-/* Behind a comment that may have others in it. */
-static const char *skip_comment(const char *at)
-{
-	size_t depth = 0;
-
-	do {
-		if (at[0] == '/' && at[1] == '*') {
-			depth++;
-			at += 2;
-		} else if (at[0] == '*' && at[1] == '/') {
-			depth--;
-			at += 2;
-		} else if (*at) {
-			at++;
-		}
-	} while (depth && *at);
-	return at;
-}
-
-static const char *skip_blanks(const char *at)
-{
-	for (;;) {
-		at += strspn(at, " \t\r\n\f\v;");
-		if (at[0] == '-' && at[1] == '-')
-			at += strcspn(at, "\r\n");
-		else if (at[0] == '/' && at[1] == '*')
-			at = skip_comment(at);
-		else
-			return at;
-	}
-}
-
 const char *statement_fault(const char *text)
 {
-	const char *at = skip_blanks(text);
+	const char *at = sql_space_skip(SQL_SYNTAX_POSTGRES, text);
 	size_t n = strspn(at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_");
 
 	if (!*at)

@@ -117,7 +117,7 @@ tables() {
 		int few(struct cell_call *call, int64_t id, int64_t *ret);
 		[[db::query("SELECT id FROM book WHERE title = $1")]]
 		int number(struct cell_call *call, int64_t title, int64_t *ret);
-		[[db::query("SELECT id FROM book WHERE id IN ($1)")]]
+		[[db::query("SELECT id FROM book WHERE id = $1")]]
 		int list(struct cell_call *call, size_t n_ids, const int64_t *ids, int64_t *ret);
 		[[db::query("SELECT id FROM book")]]
 		int narrow(struct cell_call *call, struct row *ret);
@@ -140,7 +140,7 @@ tables() {
 		"a query sees the tables that its file declares or includes: book, setting" \
 		"the statement has 2 parameters, 'few' has 1 for it" \
 		"'title' is int64, and \$1 is compared with book.title, which is text" \
-		"'ids' is a list, and \$1 takes one value" \
+		"\$1 is a list: write x IN (\$1)" \
 		"column 'id' is int64 in table book, and int32 in struct row" \
 		"the statement gives 2 columns, and 'ret' takes one" \
 		"column 'title' (text) has no member in struct row" \

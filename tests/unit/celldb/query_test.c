@@ -181,6 +181,37 @@ TEST(the_feed_reads_only_the_follows_and_their_articles)
 	ck_assert_uint_le(asked.rows_read, 50 + 50 * 4);
 }
 
+TEST(lists_and_optional_filters_use_indexes)
+{
+	static const struct table_column types[] = {
+		COLUMN(1, "authors", UINT64, .repeated = true),
+		COLUMN(2, "created", INT64, .nullable = true),
+		COLUMN(3, "id", TEXT),
+	};
+	static const struct {
+		const char *parameters;
+		size_t len;
+		const char *count;
+		uint64_t rows_read;
+	} cases[] = {
+		{ "\x1a\x00", 2, "2000\n", 2000 },
+		{ "\x0a\x03\x05\x07\x05\x1a\x00", 7, "4\n", 4 },
+		{ "\x10\x09\x1a\x00", 4, "1\n", 1 },
+		{ "\x1a\x01\x37", 3, "1\n", 1 },
+		{ "\x0a\x01\x05\x1a\x01\x37", 6, "0\n", 1 },
+	};
+
+	fill(article, 2000, of_1000_authors);
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		parameters_set(types, 3, cases[i].parameters, cases[i].len);
+		ck_assert_str_eq(
+			ask("SELECT count(*) FROM article WHERE ($1 IS NULL OR author IN ($1)) "
+			    "AND (created = $2 OR $2 IS NULL) AND ($3 = '' OR id = $3)"),
+			cases[i].count);
+		ck_assert_uint_eq(asked.rows_read, cases[i].rows_read);
+	}
+}
+
 TEST(keys_and_indexes_bound_what_is_read)
 {
 	static const struct {

@@ -12,6 +12,7 @@
  */
 #pragma once
 
+#include <cell/internal/table/token.h>
 #include <cell/macro.h>
 #include <table.cell.h>
 
@@ -37,6 +38,12 @@ struct signature {
 	const struct table_column *in, *out;
 	size_t n_in, n_out;
 	struct table_column *numbered; /* OUT with the numbers of the statement's columns */
+	const char *text;              /* in signature_check(): the statement to prepare */
+	/* All these are NULL without the argument `orders`. */
+	const struct macro_value *orders,
+		*order; /* the argument, and the current one of it */
+	const char *order_parameter;
+	const struct sql_token *tokens; /* of the statement as it is written */
 };
 
 /* The same in both namespaces, so that a program can move. */
@@ -44,6 +51,11 @@ extern const struct cell_macro_argument signature_arguments[];
 
 int signature_read(struct signature *q, struct cell_macro_work *work,
 		   const struct macro_attribute *mine);
+/* Set `text` and call CHECK, once for each order. CHECK uses the functions below. */
+int signature_check(struct signature *q, enum sql_syntax syntax,
+		    int (*check)(struct signature *q, void *userdata), void *userdata);
+/* An error at the byte OFFSET of `text`. */
+int signature_refuse_at(struct signature *q, size_t offset, const char *message);
 /* For messages: "int64", "a list of text". */
 const char *signature_type(struct signature *q, const struct table_column *column);
 /* The statement has N of them. */

@@ -1,4 +1,4 @@
-#include "token.h"
+#include <cell/internal/table/token.h>
 
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
@@ -12,11 +12,33 @@ static const char *behind(const char *at, const char *mark)
 	return found ? found + strlen(mark) : at + strlen(at);
 }
 
-static const char *space_skip(const char *at)
+/* PostgreSQL's comments may have others in them. */
+static const char *nested_comment_skip(const char *at)
+{
+	size_t depth = 0;
+
+	do {
+		if (starts_with(at, "/*")) {
+			depth++;
+			at++;
+		} else if (starts_with(at, "*/")) {
+			depth--;
+			at++;
+		}
+		at++;
+	} while (depth && *at);
+	return at;
+}
+
+const char *sql_space_skip(enum sql_syntax syntax, const char *at)
 {
 	for (;;) {
 		at += strspn(at, " \t\r\n\f\v;");
-		if (starts_with(at, "--"))
+		if (syntax == SQL_SYNTAX_POSTGRES && starts_with(at, "--"))
+			at += strcspn(at, "\r\n");
+		else if (syntax == SQL_SYNTAX_POSTGRES && starts_with(at, "/*"))
+			at = nested_comment_skip(at);
+		else if (starts_with(at, "--"))
 			at = behind(at, "\n");
 		else if (starts_with(at, "/*"))
 			at = behind(at + 2, "*/");
@@ -68,6 +90,39 @@ static struct sql_token token_read(const char *at)
 	return (struct sql_token){ SQL_SIGN, .end = at + 1 };
 }
 
+/* Behind E'it\'s', from its first quote. */
+static const char *escaped_skip(const char *at)
+{
+	for (at++; *at; at++) {
+		if ((*at == '\\' && at[1]) || starts_with(at, "''"))
+			at++;
+		else if (*at == '\'')
+			return at + 1;
+	}
+	return at;
+}
+
+/* Behind $tag$text$tag$. */
+static const char *dollar_quote_skip(const char *at)
+{
+	const char *text = behind(at + 1, "$");
+	const size_t len = (size_t)(text - at);
+	const char *close = memmem(text, strlen(text), at, len);
+
+	return close ? close + len : text + strlen(text);
+}
+
+static struct sql_token postgres_token_read(const char *at)
+{
+	if (*at == '[' || *at == '`')
+		return (struct sql_token){ SQL_SIGN, .end = at + 1 };
+	if (strncasecmp(at, "e'", 2) == 0)
+		return (struct sql_token){ SQL_CONSTANT, .end = escaped_skip(at + 1) };
+	if (*at == '$' && !isdigit((unsigned char)at[1]))
+		return (struct sql_token){ SQL_CONSTANT, .end = dollar_quote_skip(at) };
+	return token_read(at);
+}
+
 static void tokens_link(struct sql_token *tokens, size_t n)
 {
 	struct sql_token *end = &tokens[n - 1];
@@ -80,19 +135,21 @@ static void tokens_link(struct sql_token *tokens, size_t n)
 	}
 }
 
-const struct sql_token *sql_tokens(const char *text, struct cell_arena *arena)
+const struct sql_token *sql_tokens_in(enum sql_syntax syntax, const char *text,
+				      struct cell_arena *arena)
 {
 	struct sql_token *tokens = NULL, *token;
 	size_t n = 0;
 
 	do {
-		const char *at = space_skip(text);
+		const char *at = sql_space_skip(syntax, text);
 		size_t quotes;
 
 		token = array_push(arena, tokens, n);
 		if (!token)
 			return NULL;
-		*token = token_read(at);
+		*token = syntax == SQL_SYNTAX_POSTGRES ? postgres_token_read(at)
+						       : token_read(at);
 		token->start = at;
 		text = token->end;
 		quotes = (token->kind == SQL_STRING || token->kind == SQL_QUOTED_NAME) &&
@@ -104,6 +161,11 @@ const struct sql_token *sql_tokens(const char *text, struct cell_arena *arena)
 	} while (token->kind != SQL_END);
 	tokens_link(tokens, n);
 	return tokens;
+}
+
+const struct sql_token *sql_tokens(const char *text, struct cell_arena *arena)
+{
+	return sql_tokens_in(SQL_SYNTAX_SQLITE, text, arena);
 }
 
 bool sql_token_is(const struct sql_token *token, const char *words)

@@ -1,8 +1,11 @@
-/* The tokens of a statement that SQLite has accepted. Pure. */
+/* The tokens of an SQL statement. Its syntax is not checked. Pure. */
 #pragma once
 
 #include <cell/arena.h>
 #include <stdbool.h>
+
+/* They differ in their quotes and comments. */
+enum sql_syntax { SQL_SYNTAX_SQLITE, SQL_SYNTAX_POSTGRES };
 
 enum sql_token_kind {
 	SQL_END,
@@ -22,7 +25,13 @@ struct sql_token {
 };
 
 /* An array in ARENA that ends with SQL_END. It has no semicolons. NULL without memory. */
+const struct sql_token *sql_tokens_in(enum sql_syntax syntax, const char *text,
+				      struct cell_arena *arena);
+/* In the syntax of SQLite. */
 const struct sql_token *sql_tokens(const char *text, struct cell_arena *arena);
+
+/* Behind the spaces, comments and semicolons at AT. */
+const char *sql_space_skip(enum sql_syntax syntax, const char *at);
 
 /* Whether TOKEN is one of the keywords or signs in WORDS. Spaces separate those. */
 bool sql_token_is(const struct sql_token *token, const char *words);
