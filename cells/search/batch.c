@@ -149,7 +149,8 @@ static bool document_fill(struct document *document, struct cutting *c,
 	for (size_t i = 0; document->filters && i < layout->n_filters; i++) {
 		struct value value = column_value(layout->filters[i], schema, values);
 
-		is_whole &= filter_encode(&value, arena, &document->filters[i]) == 0;
+		is_whole &= filter_store(layout->filters[i], value, arena,
+					 &document->filters[i]) == 0;
 	}
 	if (document->filters && schema->expires)
 		is_whole &= expiry_fill(&document->filters[layout->n_filters], schema, values,

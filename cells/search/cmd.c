@@ -13,7 +13,7 @@
 struct options {
 	bool all, phrase, prefix, no_typos, wait, rebuild;
 	uint64_t limit, offset;
-	struct opts_list where, facets;
+	struct opts_list where, facets, sort;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -28,6 +28,8 @@ static const struct opts_option option_table[] = {
 	  .help = "a filter, such as 'cents<5000' or brand=Acme" },
 	{ 'f', "facet", OPTS_LIST, AT(facets), .value = "MEMBER",
 	  .help = "count the hits for each value of it" },
+	{ 0, "sort", OPTS_LIST, AT(sort), .value = "MEMBER",
+	  .help = "order the rows by it; -MEMBER descends" },
 	{ 'n', "limit", OPTS_NUMBER, AT(limit), .value = "N", .min = 1, .max = 200,
 	  .help = "show N rows (20)" },
 	{ 0, "offset", OPTS_NUMBER, AT(offset), .value = "N", .max = 10000,
@@ -46,6 +48,8 @@ static const struct opts_command table = {
 			{ "cell search product red shoes", "show the best 20 rows" },
 			{ "cell search product shoes --where 'cents<5000'",
 			  "only cheap ones" },
+			{ "cell search product --sort -cents",
+			  "browse all, from the highest price" },
 			{ 0 } },
 	.options = option_table,
 	.arguments =
@@ -88,7 +92,8 @@ static int filter_add(struct command *command, const char *text, struct search_r
 		enum search_test test;
 	} tests[] = { { "!=", SEARCH_TEST_IS_NOT },   { "<=", SEARCH_TEST_AT_MOST },
 		      { ">=", SEARCH_TEST_AT_LEAST }, { "=", SEARCH_TEST_IS },
-		      { "<", SEARCH_TEST_BELOW },     { ">", SEARCH_TEST_ABOVE } };
+		      { "<", SEARCH_TEST_BELOW },     { ">", SEARCH_TEST_ABOVE },
+		      { "has ", SEARCH_TEST_HAS } };
 	struct cell_call *call = command_call(command);
 	const size_t len = strcspn(text, " !<=>");
 	const char *sign = text + len + strspn(text + len, " ");
@@ -108,7 +113,8 @@ static int filter_add(struct command *command, const char *text, struct search_r
 	}
 	return command_fail(
 		command, CELL_INVALID_ARGUMENT,
-		"'%s' is no test: write a member, one of = != < <= > >=, and a value", text);
+		"'%s' is no test: write a member, one of = != < <= > >= has, and a value",
+		text);
 }
 
 /* ---- the answer ---- */
@@ -234,6 +240,9 @@ static int find(struct command *command, const struct options *options,
 		.offset = (uint32_t)options->offset,
 		.n_facets = options->facets.n,
 		.facets = options->facets.items,
+		.n_sort = options->sort.n,
+		.sort = options->sort.items,
+		.browse = !command_arg(command, 1),
 	};
 	struct search_found found;
 	int r = 0;
@@ -274,7 +283,5 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	if (options.rebuild && (!command_arg(&command, 0) || command_arg(&command, 1)))
 		return command_usage(&command, "--rebuild takes one table, and no word");
-	if (!options.rebuild && command_arg(&command, 0) && !command_arg(&command, 1))
-		return command_usage(&command, "a word to look for is missing");
 	return command_end(&command, run(&command, &options));
 }

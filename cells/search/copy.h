@@ -55,6 +55,9 @@ struct engine {
 	char value_mark;  /* before the number of a statement's value */
 	/* Its language of queries: around a term, behind a prefix, and between two terms. */
 	const char *quote, *prefix, *any, *all, *next;
+	/* Around a list's column, to make a table of its items; and the column of that table.
+	 */
+	const char *items_open, *items_close, *item;
 
 	/* What stands before the name of each of COPY's tables. */
 	void (*put_place)(struct sql *sql);

@@ -300,3 +300,18 @@ int query_expand(struct query *query, struct copy *copy, struct cell_call *call)
 	query->expression = expression_of(query, copy->engine, cell_arena(call));
 	return r;
 }
+
+int query_count(const struct query *query, struct copy *copy, struct cell_call *call,
+		uint64_t *ret)
+{
+	struct sql sql = sql_new(copy, call);
+	struct answer total;
+	int r;
+
+	sql_put(&sql, "SELECT CAST(count(*) AS text)");
+	query_put_rows(query, &sql, false);
+	r = sql_ask(&sql, copy, call, 1, &total);
+	if (r == 0 && total.n_texts)
+		*ret = strtoull(total.texts[0], NULL, 10);
+	return r;
+}

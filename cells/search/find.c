@@ -34,10 +34,27 @@ bool find_fits(const struct layout *layout, const struct search_request *in)
 						  ? in->filters[i].member
 						  : in->facets[i - in->n_filters]) < 0)
 			return false;
+	for (size_t i = 0; i < in->n_sort; i++)
+		if (layout_filter(layout, sort_member(in->sort[i])) < 0)
+			return false;
 	return true;
 }
 
 /* ---- in the index ---- */
+
+/* A row counts once for an item, however often its list has that. */
+static void items_put(struct finding *f, struct sql *sql, int filter)
+{
+	const struct engine *engine = sql->copy->engine;
+
+	strbuf_put(&sql->text,
+		   "SELECT item, CAST(count(*) AS text) FROM (SELECT DISTINCT hit, "
+		   "%s AS item FROM (SELECT key AS hit, f%d AS list",
+		   engine->item, filter);
+	query_put_rows(&f->query, sql, true);
+	strbuf_put(&sql->text, ") AS hits, %slist%s) AS items", engine->items_open,
+		   engine->items_close);
+}
 
 static int facets_count(struct finding *f, struct copy *copy, const char *member)
 {
@@ -46,11 +63,14 @@ static int facets_count(struct finding *f, struct copy *copy, const char *member
 	struct answer counts;
 	int r;
 
-	strbuf_put(&sql.text, "SELECT f%d, CAST(count(*) AS text)", filter);
-	query_put_rows(&f->query, &sql, true);
-	strbuf_put(&sql.text,
-		   " AND f%d IS NOT NULL GROUP BY 1 ORDER BY count(*) DESC, 1 LIMIT 100",
-		   filter);
+	if (f->layout->filters[filter]->repeated) {
+		items_put(f, &sql, filter);
+	} else {
+		strbuf_put(&sql.text, "SELECT f%d, CAST(count(*) AS text)", filter);
+		query_put_rows(&f->query, &sql, true);
+		strbuf_put(&sql.text, " AND f%d IS NOT NULL", filter);
+	}
+	sql_put(&sql, " GROUP BY 1 ORDER BY count(*) DESC, 1 LIMIT 100");
 	r = sql_ask(&sql, copy, f->call, 2, &counts);
 	for (size_t i = 0; r == 0 && i + 1 < counts.n_texts; i += 2) {
 		const char *value = filter_print(f->layout->filters[filter], counts.texts[i],
@@ -64,6 +84,17 @@ static int facets_count(struct finding *f, struct copy *copy, const char *member
 	return r;
 }
 
+static int browse(struct finding *f, struct copy *copy)
+{
+	struct sql sql = sql_new(copy, f->call);
+
+	sql_put(&sql, "SELECT key, '0'");
+	query_put_rows(&f->query, &sql, true);
+	query_put_page(&f->query, &sql, "key");
+	return sql_ask(&sql, copy, f->call, 2, &f->ranked)
+		       ?: query_count(&f->query, copy, f->call, &f->out->total);
+}
+
 static int rank(struct finding *f, struct copy *copy)
 {
 	const struct search_request *in = f->query.in;
@@ -73,10 +104,14 @@ static int rank(struct finding *f, struct copy *copy)
 		f->query.expiring = f->schema;
 		f->query.now_us = cell_time_now();
 	}
-	r = query_expand(&f->query, copy, f->call);
-	if (r < 0 || !f->query.n_terms)
-		return r;
-	r = copy->engine->rank(copy, f->call, &f->query, &f->ranked, &f->out->total);
+	if (query_browses(&f->query)) {
+		r = browse(f, copy);
+	} else {
+		r = query_expand(&f->query, copy, f->call);
+		if (r < 0 || !f->query.n_terms)
+			return r;
+		r = copy->engine->rank(copy, f->call, &f->query, &f->ranked, &f->out->total);
+	}
 	for (size_t i = 0; r == 0 && i < in->n_facets; i++)
 		r = facets_count(f, copy, in->facets[i]);
 	return r;
@@ -122,6 +157,8 @@ static int row_mark(struct finding *f, struct search_hit *hit, const struct valu
 	const struct search_declaration *declaration = &f->layout->declaration;
 	int r = 0;
 
+	if (query_browses(&f->query))
+		return 0;
 	for (const struct search_field *field = declaration->fields;
 	     field < declaration->fields + declaration->n_fields; field++) {
 		struct value value = column_value(field->column, f->schema, values), text;
@@ -144,18 +181,17 @@ static int hit_add(struct finding *f, const struct table_get_reply *row, const c
 	struct search_hit hit = { .row = row->row,
 				  .n_row = row->n_row,
 				  .score = strtod(score, NULL) };
-	const char *stored[FILTERS_MAX];
+	struct value members[FILTERS_MAX];
 	int r = values ? row_decode(f->schema, row->row, row->n_row, values, arena,
 				    cell_error_slot(f->call))
 		       : no_memory(cell_error_slot(f->call), "a row");
 
-	for (size_t i = 0; r == 0 && i < f->layout->n_filters; i++) {
-		const struct value value =
-			column_value(f->layout->filters[i], f->schema, values);
-
-		r = filter_encode(&value, arena, &stored[i]);
-	}
-	if (r < 0 || !query_admits(&f->query, stored))
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < f->layout->n_filters; i++)
+		members[i] = column_value(f->layout->filters[i], f->schema, values);
+	r = query_admits(&f->query, f->layout, members, arena);
+	if (r <= 0)
 		return r;
 	return row_mark(f, &hit, values)
 		       ?: cell_append(f->call, f->out->n_hits, f->out->hits, hit);

@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/json_text.h>
 
 #define SIGN_BIT (UINT64_C(1) << 63)
 
@@ -16,8 +17,6 @@ const char *column_obstacle(const struct table_column *column, bool is_text)
 		return "is secret, and an index would keep it in plain text";
 	if (is_text)
 		return column->type == TABLE_COLUMN_TYPE_TEXT ? NULL : "is not text";
-	if (column->repeated)
-		return "is a list, and a filter has one value";
 	return value_kind_of(column->type) == VALUE_BYTES
 		       ? "is not a number, a bool, an enum, a time or text"
 		       : NULL;
@@ -140,6 +139,9 @@ struct value column_value(const struct table_column *column, const struct schema
 	if (!now || now->secret || now->encrypted ||
 	    value_kind_of(now->type) != value_kind_of(column->type))
 		return (struct value){ .kind = VALUE_NULL };
+	/* The items of a list can be read only by their own type. */
+	if (now->repeated && now->type != column->type)
+		return (struct value){ .kind = VALUE_NULL };
 	return values[i];
 }
 
@@ -179,6 +181,29 @@ int filter_encode(const struct value *value, struct cell_arena *arena, const cha
 	return *ret ? 0 : -ENOMEM;
 }
 
+int filter_store(const struct table_column *column, struct value value,
+		 struct cell_arena *arena, const char **ret)
+{
+	struct strbuf json = strbuf_new(arena);
+	struct value item;
+
+	if (!column->repeated)
+		return filter_encode(&value, arena, ret);
+	strbuf_put(&json, "[");
+	while (value_next(&value, column->type, &item)) {
+		const char *stored;
+
+		if (filter_encode(&item, arena, &stored) < 0 || !stored)
+			return -ENOMEM;
+		if (json.len > 1)
+			strbuf_put(&json, ",");
+		json_text_put(&json, stored, strlen(stored));
+	}
+	strbuf_put(&json, "]");
+	*ret = strbuf_text(&json);
+	return *ret ? 0 : -ENOMEM;
+}
+
 /* A year, or seconds or milliseconds of our days. As microseconds they are early in 1970. */
 static bool has_other_unit(const char *text)
 {
@@ -200,6 +225,7 @@ int filter_parse(const struct table_column *column, const char *text,
 		return 0;
 	}
 	plain.nullable = false;
+	plain.repeated = false;
 	/* A program has a time as microseconds. */
 	if (column->type == TABLE_COLUMN_TYPE_TIME && !strchr(text, ':')) {
 		if (has_other_unit(text))

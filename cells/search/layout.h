@@ -2,7 +2,8 @@
  * A declaration, checked: which members an index has, and in what form. Pure.
  *
  * Members of one weight share a class, which is a column of FTS5 or a weight of PostgreSQL.
- * A filter's value is stored as a text whose bytes sort as the values do.
+ * A filter's value is stored as a text whose bytes sort as the values do. A list is stored as
+ * a JSON array of such texts.
  */
 #pragma once
 
@@ -45,7 +46,11 @@ struct value column_value(const struct table_column *column, const struct schema
 /* Take the next text off VALUE, which is one text or a list of them. False at the end. */
 bool value_next_text(struct value *value, struct value *ret_text);
 
-/* The stored form of a filter's VALUE, in ARENA; NULL for NULL. Returns 0 or -ENOMEM. */
+/* The stored form of a row's VALUE of COLUMN, in ARENA; NULL for NULL. Returns 0 or -ENOMEM.
+ */
+int filter_store(const struct table_column *column, struct value value,
+		 struct cell_arena *arena, const char **ret);
+/* The same for one value or item. */
 int filter_encode(const struct value *value, struct cell_arena *arena, const char **ret);
 /* The same for what a caller wrote. CELL_INVALID_ARGUMENT: it is no value of COLUMN. */
 int filter_parse(const struct table_column *column, const char *text,

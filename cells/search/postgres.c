@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
+#include <cell/internal/table/json_text.h>
 #include <stdlib.h>
 
 /* A tsvector has 16,383 positions. A few part the classes. */
@@ -150,17 +151,6 @@ static void tables_close(struct copy *)
 
 /* ---- writing ---- */
 
-static void json_text_put(struct strbuf *to, const char *text)
-{
-	strbuf_put(to, "\"");
-	for (; *text; text++)
-		if ((unsigned char)*text < ' ' || *text == '"' || *text == '\\')
-			strbuf_put(to, "\\u%04x", *text);
-		else
-			strbuf_add(to, text, 1);
-	strbuf_put(to, "\"");
-}
-
 static void document_put(struct strbuf *to, const struct document *document,
 			 const struct layout *layout)
 {
@@ -179,7 +169,7 @@ static void document_put(struct strbuf *to, const struct document *document,
 	for (size_t i = 0; !document->is_gone && i <= layout->n_filters; i++)
 		if (document->filters[i]) {
 			strbuf_put(to, ",\"f%zu\":", i);
-			json_text_put(to, document->filters[i]);
+			json_text_put(to, document->filters[i], strlen(document->filters[i]));
 		}
 	strbuf_put(to, "}");
 }
@@ -307,29 +297,21 @@ static void score_put(struct sql *sql, const struct query *query)
 static int rank(struct copy *copy, struct cell_call *call, const struct query *query,
 		struct answer *ret, uint64_t *ret_total)
 {
-	struct sql sql = sql_new(copy, call), count = sql;
-	struct answer total = { 0 };
-	int r;
+	struct sql sql = sql_new(copy, call);
 
-	count.text = strbuf_new(cell_arena(call));
 	sql_put(&sql,
 		"WITH asked AS MATERIALIZED (SELECT * FROM json_to_recordset(?::text::json) AS "
 		"(term text, word int, is_prefix bool, weight float8)), "
 		"scored AS MATERIALIZED (SELECT key, ",
 		terms_json(query, cell_arena(call)));
+	for (size_t i = 0; i < query->in->n_sort; i++)
+		strbuf_put(&sql.text, "f%zu, ", query->sort[i].filter);
 	score_put(&sql, query);
 	sql_put(&sql, " AS score FROM (SELECT *");
 	query_put_rows(query, &sql, true);
-	sql_put(&sql,
-		") AS hit) SELECT key, score::text FROM scored ORDER BY scored.score DESC, key "
-		"LIMIT ?::text::int OFFSET ?::text::int",
-		cell_arena_printf(cell_arena(call), "%u", query->limit),
-		cell_arena_printf(cell_arena(call), "%u", query->in->offset));
-	sql_put(&count, "SELECT count(*)::text");
-	query_put_rows(query, &count, true);
-	r = sql_ask(&sql, copy, call, 2, ret) ?: sql_ask(&count, copy, call, 1, &total);
-	*ret_total = total.n_texts ? strtoull(total.texts[0], NULL, 10) : 0;
-	return r;
+	sql_put(&sql, ") AS hit) SELECT key, score::text FROM scored");
+	query_put_page(query, &sql, "scored.score DESC, key");
+	return sql_ask(&sql, copy, call, 2, ret) ?: query_count(query, copy, call, ret_total);
 }
 
 const struct engine postgres_engine = {
@@ -340,6 +322,9 @@ const struct engine postgres_engine = {
 	.any = " | ",
 	.all = " & ",
 	.next = " <-> ",
+	.items_open = "json_array_elements_text(",
+	.items_close = "::json)",
+	.item = "value COLLATE \"C\"",
 	.put_place = place_put,
 	.put_match = match_put,
 	.open = tables_find,

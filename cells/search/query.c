@@ -22,6 +22,7 @@ static const struct {
 	[SEARCH_TEST_AT_MOST] = { "<=", { true, true, false } },
 	[SEARCH_TEST_ABOVE] = { ">", { false, false, true } },
 	[SEARCH_TEST_AT_LEAST] = { ">=", { false, true, true } },
+	[SEARCH_TEST_HAS] = { "=", { false, true, false } },
 };
 
 /* ---- words ---- */
@@ -112,6 +113,29 @@ static int criteria_read(struct query *query, const struct layout *layout,
 	return r < 0 ? r : 0;
 }
 
+static int sort_read(struct query *query, const struct layout *layout, struct cell_call *call)
+{
+	for (size_t i = 0; i < query->in->n_sort; i++) {
+		const char *item = query->in->sort[i], *member = sort_member(item);
+		const int filter = filter_find(layout, member, call);
+
+		if (filter < 0)
+			return filter;
+		if (layout->filters[filter]->repeated)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "'%s' is a list, and cannot sort the rows",
+					   member);
+		for (size_t k = 0; k < i; k++)
+			if (query->sort[k].filter == (size_t)filter)
+				return cell_refuse(call, CELL_INVALID_ARGUMENT,
+						   "the sort names '%s' twice", member);
+		/* Each filter comes at most once, so there is room. */
+		query->sort[i] = (struct sort_key){ .filter = (size_t)filter,
+						    .descends = member != item };
+	}
+	return 0;
+}
+
 static int limit_check(struct cell_call *call, const char *what, size_t is, size_t max)
 {
 	return is <= max ? 0
@@ -134,6 +158,8 @@ int query_read(struct query *ret, const struct search_request *in,
 				"a phrase cannot end in a prefix");
 	*ret = (struct query){ .in = in, .limit = in->limit ?: LIMIT_DEFAULT };
 	r = r ?: words_read(ret, layout, call) ?: criteria_read(ret, layout, call);
+	if (r == 0)
+		r = sort_read(ret, layout, call);
 	if (r == 0 && in->match != SEARCH_MATCH_PHRASE)
 		common_drop(ret, layout->declaration.language);
 	return r;
@@ -150,9 +176,22 @@ static bool stands_for(const struct criterion *a, const struct criterion *b)
 
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters)
 {
-	sql->copy->engine->put_match(sql, query->expression,
-				     has_filters || query_has_filters(query));
+	if (query_browses(query))
+		sql_put(sql, " FROM @docs WHERE true");
+	else
+		sql->copy->engine->put_match(sql, query->expression,
+					     has_filters || query_has_filters(query));
 	query_put_filters(query, sql);
+}
+
+void query_put_page(const struct query *query, struct sql *sql, const char *ties)
+{
+	sql_put(sql, " ORDER BY ");
+	for (size_t i = 0; i < query->in->n_sort; i++)
+		strbuf_put(&sql->text, "f%zu %s NULLS LAST, ", query->sort[i].filter,
+			   query->sort[i].descends ? "DESC" : "ASC");
+	strbuf_put(&sql->text, "%s LIMIT %u OFFSET %u", ties, query->limit,
+		   query->in->offset);
 }
 
 /* An expired row stays in the index until it is deleted, and a reference may prevent that. */
@@ -162,6 +201,26 @@ static void expiry_put(const struct query *query, struct sql *sql)
 	sql_put(sql, " NOT BETWEEN ? AND ?",
 		expiry_encode(query->expiring, 1, sql->text.arena),
 		expiry_encode(query->expiring, query->now_us, sql->text.arena));
+}
+
+static void criterion_put(const struct criterion *criterion, struct sql *sql)
+{
+	const struct engine *engine = sql->copy->engine;
+	const char *sign = tests[criterion->test].sql;
+
+	if (!sql->copy->layout->filters[criterion->filter]->repeated) {
+		strbuf_put(&sql->text, "f%zu %s ", criterion->filter, sign);
+		sql_put(sql, "?", criterion->value);
+		return;
+	}
+	if (criterion->test == SEARCH_TEST_IS_NOT) {
+		sql_put(sql, "NOT ");
+		sign = "=";
+	}
+	strbuf_put(&sql->text, "EXISTS (SELECT 1 FROM %sf%zu%s WHERE %s %s ",
+		   engine->items_open, criterion->filter, engine->items_close, engine->item,
+		   sign);
+	sql_put(sql, "?)", criterion->value);
 }
 
 void query_put_filters(const struct query *query, struct sql *sql)
@@ -179,30 +238,62 @@ void query_put_filters(const struct query *query, struct sql *sql)
 			continue;
 		for (; b < end; b++)
 			if (stands_for(a, b)) {
-				strbuf_put(&sql->text, "%sf%zu %s ",
-					   a == b ? " AND (" : " OR ", b->filter,
-					   tests[b->test].sql);
-				sql_put(sql, "?", b->value);
+				sql_put(sql, a == b ? " AND (" : " OR ");
+				criterion_put(b, sql);
 			}
 		sql_put(sql, ")");
 	}
 }
 
-bool query_admits(const struct query *query, const char *const *stored)
+/* These return 1 if VALUE passes, 0, or -ENOMEM. */
+static int value_passes(const struct criterion *criterion, const struct value *value,
+			struct cell_arena *arena)
+{
+	const char *stored;
+	int order, r = filter_encode(value, arena, &stored);
+
+	if (r < 0 || !stored)
+		return r;
+	order = strcmp(stored, criterion->value);
+	return tests[criterion->test].holds[(order >= 0) + (order > 0)];
+}
+
+static int member_passes(const struct criterion *criterion, const struct table_column *column,
+			 struct value value, struct cell_arena *arena)
+{
+	/* All items must pass IS_NOT, and one must pass any other test. */
+	const int if_empty = criterion->test == SEARCH_TEST_IS_NOT;
+	struct value item;
+	int r = if_empty;
+
+	if (!column->repeated)
+		return value_passes(criterion, &value, arena);
+	while (r == if_empty && value_next(&value, column->type, &item))
+		r = value_passes(criterion, &item, arena);
+	return r;
+}
+
+int query_admits(const struct query *query, const struct layout *layout,
+		 const struct value *values, struct cell_arena *arena)
 {
 	const struct criterion *all = query->criteria, *end = all + query->in->n_filters;
-	bool holds = true;
+	const struct cell_arena_mark mark = cell_arena_mark(arena);
+	int r = 1;
 
-	for (const struct criterion *a = all; holds && a < end; a++) {
-		holds = false;
-		for (const struct criterion *b = all; stored[a->filter] && b < end; b++) {
-			int order = strcmp(stored[a->filter], b->value);
-
-			holds |= stands_for(a, b) &&
-				 tests[b->test].holds[(order >= 0) + (order > 0)];
+	for (const struct criterion *a = all; r > 0 && a < end; a++) {
+		r = 0;
+		for (const struct criterion *b = all; r == 0 && b < end; b++) {
+			if (!stands_for(a, b))
+				continue;
+			if (b < a)
+				r = 1; /* they were tried together */
+			else
+				r = member_passes(b, layout->filters[b->filter],
+						  values[b->filter], arena);
+			cell_arena_rewind(arena, mark);
 		}
 	}
-	return holds;
+	return r;
 }
 
 bool query_has(const struct query *query, const char *term)

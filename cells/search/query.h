@@ -24,6 +24,11 @@ struct criterion {
 	const char *value; /* in its stored form */
 };
 
+struct sort_key {
+	size_t filter; /* of the layout */
+	bool descends;
+};
+
 /* It lives in the call. */
 struct query {
 	const struct search_request *in;
@@ -33,6 +38,7 @@ struct query {
 	size_t n_terms;
 	const char *expression;        /* of the terms, in the engine's language */
 	struct criterion *criteria;    /* one for each filter of the request */
+	struct sort_key sort[FILTERS_MAX]; /* one for each of the request */
 	const struct schema *expiring; /* the table's, if expired rows must be left out */
 	int64_t now_us;
 	uint32_t limit;
@@ -46,6 +52,22 @@ int query_read(struct query *ret, const struct search_request *in,
 /* Give QUERY its terms, from what COPY has. Without any, no row matches. */
 int query_expand(struct query *query, struct copy *copy, struct cell_call *call);
 
+/* The number of hits on all pages. */
+int query_count(const struct query *query, struct copy *copy, struct cell_call *call,
+		uint64_t *ret);
+
+/* The member that an item of a request's `sort` names. */
+static inline const char *sort_member(const char *item)
+{
+	return item + (*item == '-');
+}
+
+/* Whether all rows match, without any term. */
+static inline bool query_browses(const struct query *query)
+{
+	return query->in->browse && !query->n_words;
+}
+
 /* Whether a row may match the terms, and yet be no hit. */
 static inline bool query_has_filters(const struct query *query)
 {
@@ -56,9 +78,12 @@ static inline bool query_has_filters(const struct query *query)
 void query_put_rows(const struct query *query, struct sql *sql, bool has_filters);
 /* Add only " AND …" for the filters. */
 void query_put_filters(const struct query *query, struct sql *sql);
+/* Add "ORDER BY … LIMIT …". TIES orders the rows that the request's members leave equal. */
+void query_put_page(const struct query *query, struct sql *sql, const char *ties);
 
-/* Whether a row passes the filters. STORED has its value for each filter of the layout. */
-bool query_admits(const struct query *query, const char *const *stored);
+/* 1 if a row passes the filters, 0, or -ENOMEM. VALUES has one for each filter of LAYOUT. */
+int query_admits(const struct query *query, const struct layout *layout,
+		 const struct value *values, struct cell_arena *arena);
 
 /* Whether a row's TERM is one that QUERY looks for. */
 bool query_has(const struct query *query, const char *term);

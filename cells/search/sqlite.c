@@ -97,7 +97,7 @@ int job_prepare(struct job *job, sqlite3_stmt **ret)
 	return code;
 }
 
-static int run_sql(struct job *job)
+int job_run_sql(struct job *job)
 {
 	sqlite3_stmt *statement;
 	int code = job_prepare(job, &statement);
@@ -111,7 +111,7 @@ static int run_sql(struct job *job)
 static int ask(struct copy *copy, struct cell_call *call, const struct sql *sql, size_t,
 	       struct answer *ret)
 {
-	return job_do(&(struct job){ run_sql, .sql = sql, .answer = ret }, copy, call);
+	return job_do(&(struct job){ job_run_sql, .sql = sql, .answer = ret }, copy, call);
 }
 
 /* ---- files ---- */
@@ -219,6 +219,9 @@ const struct engine sqlite_engine = {
 	.any = " OR ",
 	.all = " AND ",
 	.next = " + ",
+	.items_open = "json_each(",
+	.items_close = ")",
+	.item = "value",
 	.put_place = place_put,
 	.put_match = match_put,
 	.open = file_find,

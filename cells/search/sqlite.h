@@ -34,8 +34,9 @@ struct job {
 /* Run JOB on a thread, until CALL's deadline. A transaction that it leaves open is undone. */
 int job_do(struct job *job, struct copy *copy, struct cell_call *call);
 
-/* These are for that thread. The first two return a code of SQLite. */
+/* These are for that thread. The first three return a code of SQLite. */
 int job_run_script(struct job *job);
+int job_run_sql(struct job *job);
 /* The job's `sql`, with its values. Finalize *RET also after an error. */
 int job_prepare(struct job *job, sqlite3_stmt **ret);
 /* Add column I to the answer. False without memory. */

@@ -58,8 +58,8 @@ static double frequency_of(const Fts5ExtensionApi *api, Fts5Context *row, int i,
 }
 
 /* BM25. For FTS5 each term is a phrase, but all terms of a phrase are one. Ids are rising. */
-void sqlite_on_score(const Fts5ExtensionApi *api, Fts5Context *row, sqlite3_context *, int,
-		     sqlite3_value **)
+void sqlite_on_score(const Fts5ExtensionApi *api, Fts5Context *row, sqlite3_context *result,
+		     int, sqlite3_value **)
 {
 	const struct job *job = ((struct file *)api->xUserData(row))->job;
 	struct ranking *ranking = job->ranking;
@@ -81,6 +81,10 @@ void sqlite_on_score(const Fts5ExtensionApi *api, Fts5Context *row, sqlite3_cont
 			sum += best;
 			best = 0;
 		}
+	}
+	if (query->in->n_sort) {
+		sqlite3_result_double(result, sum);
+		return;
 	}
 	ranking->total++;
 	if (sum > ranking->worst)
@@ -119,6 +123,24 @@ static int run_rank(struct job *job)
 	return sqlite3_finalize(rows) ?: code ?: page_take(job);
 }
 
+/* SQLite sorts these, since only it has the members. */
+static int rank_sorted(struct copy *copy, struct cell_call *call, struct ranking *ranking,
+		       struct answer *ret)
+{
+	struct sql sql = sql_new(copy, call);
+
+	sql_put(&sql, "SELECT key, score(fts)");
+	query_put_rows(ranking->query, &sql, true);
+	query_put_page(ranking->query, &sql, "2 DESC, key");
+	if (!strbuf_text(&sql.text))
+		return no_memory(cell_error_slot(call), "a search");
+	return job_do(&(struct job){ .run = job_run_sql,
+				     .sql = &sql,
+				     .ranking = ranking,
+				     .answer = ret },
+		      copy, call);
+}
+
 int sqlite_rank(struct copy *copy, struct cell_call *call, const struct query *query,
 		struct answer *ret, uint64_t *ret_total)
 {
@@ -131,6 +153,9 @@ int sqlite_rank(struct copy *copy, struct cell_call *call, const struct query *q
 		ranking.norms[i] =
 			SCORE_K1 *
 			(1 - SCORE_B + SCORE_B * length_of((uint8_t)i) / query->mean_terms);
+	if (query->in->n_sort)
+		return rank_sorted(copy, call, &ranking, ret)
+			       ?: query_count(query, copy, call, ret_total);
 	ranking.best = cell_arena_calloc(cell_arena(call), 2 * ranking.n_wanted,
 					 sizeof *ranking.best);
 	sql_put(&sql, "SELECT score(fts)");

@@ -124,6 +124,9 @@ struct cell_search cell_search(struct cell_call *call, const struct cell_table *
 		.offset = how->offset,
 		.n_facets = how->n_facets,
 		.facets = how->facets,
+		.n_sort = how->n_sort,
+		.sort = how->sort,
+		.browse = how->browse,
 	};
 	struct search_found out = { 0 };
 	struct cell_search found = { 0 };

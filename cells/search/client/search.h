@@ -20,7 +20,8 @@ enum cell_search_test {
 	CELL_SEARCH_BELOW,
 	CELL_SEARCH_AT_MOST,
 	CELL_SEARCH_ABOVE,
-	CELL_SEARCH_AT_LEAST
+	CELL_SEARCH_AT_LEAST,
+	CELL_SEARCH_HAS /* as IS, but each must hold: for the items of a list */
 };
 
 /* { "cents", CELL_SEARCH_BELOW, .number = 5000 }. A member that is NULL passes no test. */
@@ -42,7 +43,10 @@ struct cell_search_options {
 	const struct cell_search_filter *filters;
 	size_t n_facets;
 	const char *const *facets; /* members whose values are counted */
-	const void *reserved[4];   /* NULL */
+	size_t n_sort;
+	const char *const *sort; /* members that order the hits; "-cents" descends */
+	bool browse;             /* a text without a word finds all rows */
+	const void *reserved[1]; /* NULL */
 };
 
 /* A word that matches: the bytes from START to before END of a member's text. */

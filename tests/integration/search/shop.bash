@@ -88,6 +88,22 @@ filters_and_pages() {
 	run -3 cell search nothing red
 }
 
+sorts_and_browses() {
+	finds '2 1 3' red --sort -cents
+	finds '2 1 3' red boots --sort brand
+	finds '1 2 3' red shoes --sort brand
+	finds '3 4 5 6 7 1 2' --sort cents
+	finds '1 4 7' --sort brand --sort -cents --offset 1 --limit 3
+	finds '5 6 7' --where brand=Maps
+	[ "$(cell search --json product -n 1 -f brand | jq -c '[.total, .facets[].count]')" = '[7,3,2,1,1]' ]
+	[ "$(./shop browse)" = 'Blue boots; Red shoes; 7' ]
+	[ "$(./shop browse red)" = 'Blue boots; Red shoes; 3' ]
+	[ "$(./shop browse zebra)" = 0 ]
+	run -2 cell search product --sort name
+	[[ $output == *"no member 'name' with search::filter"* ]]
+	run -2 cell search product --sort cents --sort -cents
+}
+
 serves_a_program() {
 	[ "$(./shop find 'shoos price')" = \
 		'Blue boots description[0]:42-47 tags[1]:5-10; Red shoes name[0]:4-9; Acme=2; 2' ]
@@ -107,5 +123,6 @@ suite() {
 	ranks_and_forgives
 	folds_all_scripts
 	filters_and_pages
+	sorts_and_browses
 	serves_a_program
 }

@@ -48,6 +48,19 @@ static int find(struct cell_call *call, const char *text)
 	return product_hit_end(&hits);
 }
 
+static int browse(struct cell_call *call, const char *text)
+{
+	const struct cell_search_options options = {
+		.browse = true, .limit = 2, .n_sort = 1, .sort = (const char *[]){ "-cents" }
+	};
+	struct product_hit_cursor hits = product_search(call, text, &options);
+
+	for (const struct product_hit *hit; (hit = product_hit_next(&hits));)
+		printf("%s; ", hit->row->name);
+	printf("%" PRIu64 "\n", hits.found.total);
+	return product_hit_end(&hits);
+}
+
 /* For each text, its hits or "invalid". */
 static int hostile(struct cell_call *call)
 {
@@ -161,6 +174,8 @@ int main(int argc, char **argv)
 		err = product_delete(call, strtoull(argv[2], NULL, 10));
 	else if (!strcmp(verb, "find"))
 		err = find(call, argv[2]);
+	else if (!strcmp(verb, "browse"))
+		err = browse(call, argv[2]);
 	else if (!strcmp(verb, "hostile"))
 		err = hostile(call);
 	else if (!strcmp(verb, "fresh"))
