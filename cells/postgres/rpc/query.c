@@ -393,6 +393,11 @@ static int run_cursor(struct querying *q)
 		pg_add(q->session, "SET TRANSACTION READ ONLY", NULL, 0);
 	else
 		pg_begin_slow(q->session, "BEGIN");
+	/* A cursor is planned for a tenth of its rows. With a LIMIT, all of them are read. */
+	if (strcasestr(q->text, "limit")) {
+		pg_add(q->session, "SET LOCAL cursor_tuple_fraction = 1", NULL, 0);
+		at++;
+	}
 	pg_add(q->session, text, q->values, count(q->parameters));
 	do {
 		pg_add(q->session, "FETCH 256 FROM cell_query", NULL, 0);

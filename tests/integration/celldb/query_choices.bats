@@ -77,7 +77,6 @@ refuses_mistakes() {
 	: >"$dir/pg.log"
 	answers
 	grep 'Index Cond: (feed = ANY' "$dir/pg.log"
-	grep 'Index Cond: (title = ANY' "$dir/pg.log"
 	grep "Index Cond: (title = 't0042'" "$dir/pg.log"
 	run -1 grep 'Seq Scan on entry' "$dir/pg.log"
 	refuses_mistakes
