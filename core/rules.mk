@@ -56,7 +56,7 @@ $(eval $(call archive,$(O)/lib/libcell-json.a,$(SYMBOLS)/libcell-json.o))
 LIBRARIES += $(O)/lib/libcell-json.a
 
 # ---- table-server: what the cells that keep tables have in common; not installed ----
-TABLE_OBJECTS := $(call objects,$(wildcard core/table-server/*.c))
+TABLE_OBJECTS := $(call objects,$(wildcard core/table-server/*.c core/table-server/*/*.c))
 TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libtable-server.a)
 $(eval $(call archive,$(O)/lib/libtable-server.a,$(TABLE_OBJECTS)))
 

@@ -106,6 +106,7 @@ static int keys_replace(struct seal *seal, struct seal_keys *next, struct cell_e
 int seal_rotate(struct seal *seal, struct cell_error *err)
 {
 	struct seal_keys *next;
+	int r;
 
 	if (seal->keys->n == SEAL_KEYS_MAX || seal_newest(seal) == UINT32_MAX)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
@@ -117,7 +118,14 @@ int seal_rotate(struct seal *seal, struct cell_error *err)
 		return no_memory(err, "the keys of '%s'", seal->path);
 	memcpy(next, seal->keys, sizeof *next);
 	key_make(next);
-	return keys_replace(seal, next, err);
+	r = seal_file_write(next, seal->path, err);
+	/* Other threads may use the keys, so the new one is added in place. */
+	if (r == 0) {
+		seal->keys->key[next->n - 1] = next->key[next->n - 1];
+		seal->keys->n++;
+	}
+	sodium_free(next);
+	return r;
 }
 
 uint32_t seal_newest(const struct seal *seal)

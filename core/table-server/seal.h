@@ -7,7 +7,7 @@
 
 /* In memory that is neither swapped nor dumped: sodium_malloc(). */
 struct seal_keys {
-	size_t n;
+	_Atomic size_t n; /* see seal_rotate() */
 	struct seal_key key[SEAL_KEYS_MAX]; /* newest last */
 };
 

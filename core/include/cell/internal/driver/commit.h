@@ -1,6 +1,6 @@
 /*
- * A commit as an engine gets it: checked, decoded, and with its tables. Pure, so an engine may
- * work on it in a thread while the handler waits.
+ * A commit as an engine gets it: checked, decoded, and with its tables. Pure, so an engine
+ *may work on it in a thread while the handler waits.
  *
  * In one transaction, an engine
  *	1. checks the reads and makes the writes, with driver_apply() or in its own way;
@@ -24,7 +24,8 @@ struct driver_read {
 
 struct driver_range {
 	struct driver_scan scan;
-	const struct query_request *query; /* of an atomic query, which has no SCAN; or NULL */
+	const struct query_request
+		*query; /* of an atomic query, which has no SCAN; or NULL */
 	const uint8_t *mark;
 };
 
@@ -51,6 +52,8 @@ struct driver_commit {
 	/* Those of IN. Without has_references, all that references join to them follow. */
 	struct driver_view **views;
 	size_t n_views;
+	struct driver_view **known; /* those of IN, in the caller's versions */
+	bool seals_reply;
 	struct driver_read *reads; /* these three: as many as IN has */
 	struct driver_range *ranges;
 	struct driver_write *writes;
@@ -80,8 +83,8 @@ struct driver_txn {
 		    struct driver_sink *sink);
 	/*
 	 * Insert (BEFORE is NULL), delete (AFTER is NULL) or update a row of a newest VIEW.
-	 * CELL_ALREADY_EXISTS: a unique key is taken. Then set *ret_key, or leave it and `get`
-	 * is used to find it.
+	 * CELL_ALREADY_EXISTS: a unique key is taken. Then set *ret_key, or leave it and
+	 * `get` is used to find it.
 	 */
 	int (*write)(struct driver_txn *txn, const struct driver_view *view,
 		     const struct value *before, const struct value *after,
@@ -105,7 +108,12 @@ int driver_apply(struct driver_txn *txn);
 
 /* The reply to store. It lacks the version, which the engine stores beside it. */
 int driver_commit_reply(const struct driver_commit *commit, struct cell_bytes *ret);
+/* The reverse. */
+int driver_reply_read(const struct driver_commit *commit, struct cell_bytes reply,
+		      struct table_committed *out);
 
+/* The writes that QUERY must see, as the request of a trial. */
+struct table_commit_request driver_query_writes(const struct query_request *query);
 /* The writes that QUERY saw, as a trial on the tables of COMMIT. *RET needs no freeing. */
 int driver_commit_of_query(const struct driver_commit *commit,
 			   const struct query_request *query, struct driver_commit *ret);
@@ -117,6 +125,10 @@ static inline bool driver_write_deletes(const struct driver_write *write)
 	return write->told->kind == TABLE_WRITE_KIND_DELETE ||
 	       write->told->kind == TABLE_WRITE_KIND_REMOVE;
 }
+
+/* row_finish() for VALUES, the row that WRITE makes. */
+int driver_write_finish(const struct driver_commit *commit, const struct driver_write *write,
+			struct value *values);
 
 /* "id 7", for messages. */
 const char *driver_write_print(const struct driver_commit *commit,

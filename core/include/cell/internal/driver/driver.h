@@ -1,7 +1,7 @@
 /*
  * A cell that keeps tables in another engine, such as PostgreSQL. The cell fills in a struct
- * driver_ops and calls driver_run(). That serves table.proto, reader.proto, database.proto and
- * the macros, deletes expired rows, looks after outboxes and reports health.
+ * driver_ops and calls driver_run(). That serves table.proto, reader.proto, database.proto
+ * and the macros, deletes expired rows, looks after outboxes and reports health.
  *
  * Besides rows, an engine stores four things in a form of its own: the declarations of each
  * table, the replies to commits, a log of changes, and the next number of each serial column.
@@ -39,6 +39,8 @@ struct driver {
 	struct driver_cached *cached;
 	struct driver_links *links;
 	struct driver_plan *plans;
+	struct driver_timer *timers;
+	struct table_tables_handlers tables;
 	struct task_lock turns[DRIVER_TURNS];
 	uint64_t n_forgets;
 	uint64_t swept;      /* 1 + n_forgets, when all expiring tables were last seen */
@@ -52,7 +54,7 @@ struct driver_session {
 	bool is_long;    /* a client may hold it for as long as it likes */
 	bool is_atomic;  /* a commit relies on its reads */
 	bool is_reading; /* it serves a Get, a Scan or a Count */
-	bool is_passive; /* it only lists records: the engine need not create its catalog */
+	bool is_passive; /* it only lists or prunes: the engine need not create its catalog */
 	bool is_open;
 	void *connection, *own; /* the engine's */
 };
@@ -89,8 +91,8 @@ struct driver_job {
 };
 
 /*
- * All run on the loop, in a handler or task, and may wait. They return 0, or an error with its
- * text in the session's call. Results live in that call.
+ * All run on the loop, in a handler or task, and may wait. They return 0, or an error with
+ * its text in the session's call. Results live in that call.
  */
 struct driver_ops {
 	/*
@@ -98,8 +100,9 @@ struct driver_ops {
 	 * not, the shared code filters, and the engine reads only through newest views.
 	 */
 	bool has_filters;
-	bool has_references; /* the engine enforces them */
-	bool has_one_writer; /* commits never race, so increments need not take turns */
+	bool has_references;    /* the engine enforces them */
+	bool has_one_writer;    /* commits never race, so increments need not take turns */
+	bool has_plain_replies; /* its stored format does not seal their rows */
 
 	/* May be NULL. Take and give back a connection. A failed `open` holds nothing. */
 	int (*open)(struct driver_session *s);
@@ -125,7 +128,8 @@ struct driver_ops {
 
 	/* One attempt: see commit.h. CELL_UNAVAILABLE if its outcome is not known. */
 	int (*commit)(struct driver_session *s, struct driver_commit *commit);
-	/* After a failed attempt: the reply and version under its id. If none, set nothing. */
+	/* After a failed attempt: the reply and version under its id. If none, set nothing.
+	 */
 	int (*replied)(struct driver_session *s, const struct driver_commit *commit,
 		       struct cell_bytes *ret_reply, uint64_t *ret_version);
 	/* May be NULL. There was none: explain the error R, or remove its cause. Never 0. */
@@ -165,7 +169,8 @@ struct driver_ops {
 	int (*status)(struct cell_call *call, struct driver *driver,
 		      struct database_status_report *out);
 	/* May be NULL. The table's name in the engine, for people: "public.account". */
-	const char *(*place)(const struct table_table *table, struct cell_arena *arena);
+	const char *(*place)(const struct driver *driver, const struct table_table *table,
+			     struct cell_arena *arena);
 	/* May be NULL. The digest of the state DRIVER_SCHEMA_STATE, for checked queries. */
 	int (*schema_digest)(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE]);
 
@@ -198,6 +203,10 @@ int driver_list(struct driver_session *s, const struct driver_filter *filter,
 int driver_current(struct driver_session *s, const char *store, const char *name,
 		   struct driver_record *ret);
 
+/* All declarations of a table; none if it does not exist. */
+int driver_lineage(struct driver_session *s, const char *store, const char *name,
+		   struct lineage *ret);
+
 /*
  * The view of REF, for driver_view_unref(), if the caller may read it. Else CELL_NOT_FOUND,
  * CELL_PERMISSION_DENIED, or CELL_FAILED_PRECONDITION for a version that is not known.
@@ -212,10 +221,13 @@ void driver_forget(struct driver *driver, const char *store, const char *name);
 /* Repeat attempts until one decides. The caller sets `in`, `own` and `is_trial`. */
 int driver_commit_run(struct cell_call *call, struct driver *driver,
 		      struct driver_commit *commit, struct table_committed *out);
-/* The writes that QUERY must see, as the request of a trial. */
-struct table_commit_request driver_query_writes(const struct query_request *query);
 /* CELL_ABORTED unless the engine's `scan` still gives the mark of RANGE. */
 int driver_check_range(struct driver_session *s, const struct driver_range *range);
+
+/* CELL_OUT_OF_RANGE, for a POINT of a watch that a restore has lost. */
+int driver_refuse_point(struct cell_call *call, uint64_t point);
+
+extern const struct database_handlers driver_database;
 
 /* Delete the expired rows of the tables that TEXT names (NULL: of all), before a query. */
 void driver_expire(struct cell_call *call, struct driver *driver, const char *text);

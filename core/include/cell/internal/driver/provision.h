@@ -2,7 +2,7 @@
  * Provisioning: a declaration creates a table, adopts one, renames it or migrates it. The
  * shared code finds out which, checks that it is allowed and safe, and tells the user.
  *
- *	prepare, for each → begin → for each: rename, check, create or migrate, remember → end
+ *	prepare, for each → begin → for each: check, rename, create or migrate, remember → end
  */
 #pragma once
 
@@ -23,7 +23,11 @@ struct driver_provision {
 
 	/* The shared code's own. */
 	struct driver_view *stored; /* the table as the engine has it */
-	struct lineage lineage;     /* of BEFORE */
+	bool is_bound;              /* STORED is */
+	bool may_retry;
+	const struct driver_provision *all; /* that are declared together */
+	size_t n_all;
+	struct lineage lineage; /* of BEFORE */
 	const char *former_store, *former_name;
 	bool is_refused;
 	size_t n_changes;
@@ -37,9 +41,12 @@ struct driver_provision {
 struct driver_provision_ops {
 	/*
 	 * Whether `end` can take all changes back. If not, a dry pass over all declarations
-	 * comes first. It calls neither `rename`, `migrate` nor `remember`.
+	 * comes first. It calls neither `rename`, `migrate` nor `remember`. After
+	 * CELL_ABORTED, both passes run again.
 	 */
 	bool has_rollback;
+	/* `create` and `count` check the rows by statements. No view is bound or scanned. */
+	bool has_row_checks;
 
 	/* May be NULL. Refuse what the engine cannot store. Only AFTER is known. */
 	int (*prepare)(struct driver_provision *p);
@@ -47,13 +54,15 @@ struct driver_provision_ops {
 	int (*begin)(struct driver_provision *all, size_t n);
 	int (*end)(struct driver_session *session, bool commits);
 
-	/* May be NULL. Refuse a change from BEFORE to AFTER, such as one of its place. */
+	/* May be NULL. BEFORE exists: refuse a change to AFTER, such as one of its place. */
 	int (*check)(struct driver_provision *p);
-	/* Create AFTER, unless is_dry. If it exists, check that it fits and set is_adopted. */
+	/* Create AFTER, unless is_dry. If it exists, check that it fits and set is_adopted.
+	 */
 	int (*create)(struct driver_provision *p);
 	/*
-	 * Give the table FROM the store and name of TO, with its records, serials and changes.
-	 * If it has encrypted columns, pass each row through driver_convert(). TO is not bound.
+	 * Give the table FROM the store and name of TO, with its records, serials and
+	 * changes. If it has encrypted columns, pass each row through driver_convert(). TO is
+	 * not bound.
 	 */
 	int (*rename)(struct driver_provision *p, struct driver_view *from,
 		      struct driver_view *to);
@@ -71,6 +80,9 @@ int driver_provision_refuse(struct driver_provision *p, const char *member, cons
 			    const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Tell the user TEXT, once all has succeeded. Returns -ENOMEM if TEXT is NULL. */
 int driver_provision_changed(struct driver_provision *p, const char *text);
+
+/* The default of `count`, by scans. */
+int driver_provision_count(struct driver_provision *p, struct migration *migration);
 
 /* Whether MIGRATION changes stored values, other than by renaming or dropping columns. */
 bool driver_migration_rewrites(const struct migration *migration);

@@ -17,7 +17,7 @@ struct driver_scan {
 	size_t n_from, n_to;           /* the leading columns of KEY that they give */
 	size_t n_fixed;                /* the leading columns that are equal in both */
 	const struct value *after;     /* only rows that come after this one; or NULL */
-	bool is_prefix;                /* the last column of FROM is a prefix; there is no TO */
+	bool is_prefix; /* the last column of FROM is a prefix; there is no TO */
 	bool is_backwards;
 	uint64_t limit; /* 0 = all, or until the sink has enough */
 
@@ -29,6 +29,10 @@ struct driver_scan {
 
 /* The Ith column that orders KEY: its own, then the rest of the primary key; then -1. */
 int driver_order_column(const struct schema *schema, const struct schema_key *key, size_t i);
+
+/* Compare two rows in the columns of KEY, each ascending, as value_compare() does. */
+int driver_key_compare(const struct schema_key *key, const struct value *a,
+		       const struct value *b);
 
 enum { DRIVER_ENOUGH = 1 };
 

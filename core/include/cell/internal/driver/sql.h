@@ -34,7 +34,7 @@ const struct value *sql_scan_parameter(const struct driver_scan *scan, size_t i,
 /* The parameters of these are all columns that are not generated, in order. */
 void sql_put_insert(struct strbuf *sql, const struct driver_view *view);
 void sql_put_update(struct strbuf *sql, const struct driver_view *view);
-void sql_put_set(struct strbuf *sql, const struct driver_view *view); /* " SET …" */
+void sql_put_set(struct strbuf *sql, const struct driver_view *view);    /* " SET …" */
 void sql_put_row_is(struct strbuf *sql, const struct driver_view *view); /* by its key */
 
 /* The parameters of these are the columns of the key. */

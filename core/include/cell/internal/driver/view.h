@@ -1,7 +1,7 @@
 /*
  * A view is one version of a table, as a program was built with it, on the columns that the
- * engine has now. Pure. A view never changes once it is bound, so any thread may read it. Only
- * the loop counts its references.
+ * engine has now. Pure. A view never changes once it is bound, so any thread may read it.
+ * Only the loop counts its references.
  *
  * A row is an array with a value for each column of a view. A key is a row in which only the
  * key's columns count. In a stored row, encrypted columns are sealed, as VALUE_BYTES. Engines

@@ -1,0 +1,58 @@
+#include <cell/internal/driver/command.h>
+
+#include <cell/cell.h>
+#include <cell/internal/show.h>
+#include <database.cell.h>
+#include <inttypes.h>
+
+static const struct show listing = {
+	.rows = "tables",
+	.columns = { { "place", "TABLE", .may_shrink = true },
+		     { "store", .may_shrink = true },
+		     { "adopted", "ORIGIN", .words = "adopted|created" },
+		     { .key = "versions" } },
+};
+
+static void facts_print(const struct out *out, const struct database_status_report *report)
+{
+	char name[32], text[400];
+
+	for (size_t i = 0; i < report->n_facts; i++)
+		out_print(out, OUT_PLAIN, "%-12s %s\n",
+			  out_plain(name, sizeof name, report->facts[i].name),
+			  out_plain(text, sizeof text, report->facts[i].value));
+	if (*report->trouble)
+		out_print(out, OUT_BAD, "trouble      %s\n",
+			  out_plain(text, sizeof text, report->trouble));
+	out_print(out, OUT_PLAIN, "commits      %" PRIu64 ", %" PRIu64 " lost a race\n",
+		  report->commits, report->conflicts);
+}
+
+int driver_command_status(struct command *command, const char *cell)
+{
+	struct database_status_report report;
+	int err = database_status(cell_to(command_call(command), cell, 0),
+				  &(struct database_status_request){ 0 }, &report);
+
+	if (err)
+		return err;
+	if (!command->is_json)
+		facts_print(&command->out, &report);
+	return show_reply(command, &database_status_report_type, &report, &listing);
+}
+
+int driver_command_rotate_key(struct command *command, const char *cell)
+{
+	struct database_rotated rotated;
+	int err = database_rotate_key(cell_to(command_call(command), cell, 0),
+				      &(struct database_rotate_request){ 0 }, &rotated);
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command,
+				    show_value(&database_rotated_type, &rotated, NULL));
+	out_print(&command->out, OUT_PLAIN, "key %u; %" PRIu64 " rows sealed again\n",
+		  rotated.key, rotated.rows);
+	return 0;
+}

@@ -1,0 +1,221 @@
+/*
+ * Repeats the engine's attempts at a commit until one decides. An attempt may fail because
+ * the same request has succeeded before. It then gets that reply.
+ */
+#include "inside.h"
+#include "request.h"
+
+#include <cell/internal/fnv.h>
+#include <cell/internal/table/increment.h>
+
+/*
+ * After so many lost races, the client must run its transaction again. The pauses add up to
+ * about a second, which outlasts a prepared transaction that is in the way.
+ */
+#define ATTEMPTS_MAX 12
+
+static void views_release(struct driver_commit *c)
+{
+	for (size_t i = 0; c->known && i < c->in->n_tables; i++)
+		driver_view_unref(c->known[i]);
+	for (size_t i = 0; i < c->n_views; i++)
+		driver_view_unref(c->views[i]);
+	c->known = NULL;
+	c->n_views = 0;
+}
+
+static int views_find(struct driver_session *s, struct driver_commit *c)
+{
+	const struct table_commit_request *in = c->in;
+	int r = 0;
+
+	c->known = cell_arena_calloc(c->env.arena, in->n_tables + 1,
+				     sizeof(struct driver_view *));
+	if (!c->known)
+		return no_memory(c->env.err, "the tables of a commit");
+	for (size_t i = 0; !r && i < in->n_tables; i++)
+		r = driver_view_find(s, &in->tables[i], &c->known[i])
+			    ?: driver_commit_add(c, driver_view_used(s->driver, c->known[i]));
+	for (size_t i = 0; !r && i < in->n_writes; i++)
+		r = driver_check_write(s, c->views[in->writes[i].table]);
+	if (r || s->driver->ops->has_references || !in->n_writes)
+		return r;
+	return driver_links_add(s, c);
+}
+
+static int attempt_prepare(struct driver_session *s, struct driver_commit *c)
+{
+	const struct driver_ops *ops = s->driver->ops;
+	int r;
+
+	views_release(c);
+	*c = (struct driver_commit){
+		.in = c->in,
+		.own = c->own,
+		.is_trial = c->is_trial,
+		.env = driver_env_of(s->call, s->driver),
+		.moment = driver_moment(),
+		.seals_reply = !ops->has_plain_replies,
+	};
+	r = views_find(s, c) ?: request_commit(c);
+	if (r || ops->has_filters)
+		return r;
+	return driver_written_translate(s, c);
+}
+
+enum { NO_REPLY = 1 };
+
+/* Leave the failed transaction, and look for an earlier reply. */
+static int reply_find(struct driver_session *s, const struct driver_commit *c,
+		      struct table_committed *out)
+{
+	struct cell_bytes reply = { 0 };
+	uint64_t version = 0;
+	int r;
+
+	driver_close(s);
+	r = driver_open(s);
+	if (!r && !c->is_trial)
+		r = s->driver->ops->replied(s, c, &reply, &version);
+	/* The client would run it again, but an earlier try may have succeeded. */
+	if (r == CELL_ABORTED)
+		return cell_wrap(c->env.err, CELL_UNAVAILABLE, "looking for the commit");
+	if (r)
+		return r;
+	if (!version)
+		return NO_REPLY;
+	r = driver_reply_read(c, reply, out);
+	out->version = version;
+	return r;
+}
+
+/* An attempt has failed with R. Returns the commit's result, unless may_retry is set. */
+static int attempt_recover(struct driver_session *s, struct driver_commit *c, int r,
+			   struct table_committed *out)
+{
+	const struct cell_error error = *c->env.err;
+	struct driver *driver = s->driver;
+	int found = r;
+
+	for (size_t i = 0; c->is_stale && i < c->n_views; i++)
+		driver_forget(driver, c->views[i]->store, c->views[i]->name);
+	if (r != CELL_UNAVAILABLE && !cell_call_is_cancelled(s->call))
+		found = reply_find(s, c, out);
+	if (found != NO_REPLY) {
+		c->may_retry = false;
+		c->violation.table = NULL;
+		return found;
+	}
+	*c->env.err = error;
+	driver->conflicts += r == CELL_ABORTED;
+	c->may_retry |= c->is_stale;
+	return driver->ops->failed ? driver->ops->failed(s, c, r) : r;
+}
+
+/* The pause doubles, and is random, so that two commits do not meet again. */
+static int pause_after(struct driver_session *s, unsigned attempts)
+{
+	unsigned most_ms = 1u << (attempts > 8 ? 8 : attempts);
+
+	if (attempts == 1)
+		return 0;
+	driver_close(s);
+	return cell_sleep_ms(s->call, 1 + randombytes_uniform(most_ms)) ?: driver_open(s);
+}
+
+static int attempts_run(struct driver_session *s, struct driver_commit *c,
+			struct table_committed *out)
+{
+	for (unsigned attempts = 1;; attempts++) {
+		int r = attempt_prepare(s, c);
+
+		if (r)
+			return r;
+		r = s->driver->ops->commit(s, c);
+		if (!r)
+			break;
+		r = attempt_recover(s, c, r, out);
+		if (!c->may_retry || attempts == ATTEMPTS_MAX)
+			return r;
+		r = pause_after(s, attempts);
+		if (r)
+			return r;
+	}
+	*out = (struct table_committed){ .version = c->version,
+					 .n_rows = c->in->want_rows ? c->in->n_writes : 0,
+					 .rows = c->rows };
+	return 0;
+}
+
+/* Increments of one row would make each other's transactions fail. So they take turns. */
+static struct task_lock *turn_of(struct driver *driver, const struct driver_commit *c)
+{
+	if (driver->ops->has_one_writer || c->is_trial)
+		return NULL;
+	for (size_t i = 0; i < c->in->n_writes; i++) {
+		struct cell_bytes key = write_key(&c->in->writes[i]);
+
+		if (c->in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)
+			return &driver->turns[fnv32(FNV32_BASIS, key.at, key.len) %
+					      DRIVER_TURNS];
+	}
+	return NULL;
+}
+
+static int run_in_turn(struct cell_call *call, struct driver *driver, struct driver_commit *c,
+		       struct table_committed *out)
+{
+	struct driver_session s = { .call = call,
+				    .driver = driver,
+				    .is_long = c->is_trial,
+				    .is_atomic = c->is_trial || c->in->n_reads ||
+						 c->in->n_ranges };
+	struct task_lock *turn = turn_of(driver, c);
+	int r = turn ? task_lock_take(turn, call) : 0;
+
+	if (r)
+		return r;
+	r = driver_open(&s) ?: attempts_run(&s, c, out);
+	driver_close(&s);
+	if (turn)
+		task_lock_release(turn);
+	return r;
+}
+
+static bool has_expiring(const struct driver_commit *c)
+{
+	for (size_t i = 0; i < c->n_views; i++)
+		if (c->views[i]->now->schema->expires)
+			return true;
+	return false;
+}
+
+int driver_commit_run(struct cell_call *call, struct driver *driver,
+		      struct driver_commit *commit, struct table_committed *out)
+{
+	int r = request_check_commit(commit->in, cell_error_slot(call))
+			?: run_in_turn(call, driver, commit, out);
+
+	/* The row that is in the way may have expired. */
+	if (r == CELL_ALREADY_EXISTS && has_expiring(commit)) {
+		driver_expire(call, driver, NULL);
+		r = run_in_turn(call, driver, commit, out);
+	}
+	if (r && commit->violation.table)
+		(void)cell_error_add_detail(call, &table_violation_type, &commit->violation);
+	views_release(commit);
+	if (r || commit->is_trial)
+		return r;
+	driver->commits++;
+	if (commit->in->n_writes)
+		watchers_wake(&driver->watchers);
+	return 0;
+}
+
+int driver_on_commit(struct cell_call *call, void *self,
+		     const struct table_commit_request *in, struct table_committed *out)
+{
+	struct driver_commit commit = { .in = in };
+
+	return driver_commit_run(call, self, &commit, out);
+}

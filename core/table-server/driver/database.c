@@ -1,0 +1,168 @@
+/* The methods of database.proto, and Tables.Next. */
+#include "inside.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/table/seal.h>
+#include <database.cell.h>
+
+#define NEXT_MAX 10000
+
+/* Open S, and find the serial column NUMBER. The caller frees *ret_view, also after a
+ * failure. */
+static int serial_open(struct driver_session *s, const struct table_table_ref *ref,
+		       uint32_t number, struct driver_view **ret_view, size_t *ret_column)
+{
+	const struct driver_view *now;
+	int column, r = driver_open(s) ?: driver_view_find(s, ref, ret_view) ?: driver_check_write(s, *ret_view);
+
+	if (r)
+		return r;
+	now = (*ret_view)->now;
+	column = schema_column_by_number(now->schema, number);
+	if (column < 0 || !now->columns[column].told->serial)
+		return cell_refuse(s->call, CELL_INVALID_ARGUMENT,
+				   "%s: column %u is not serial", now->name, number);
+	*ret_column = (size_t)column;
+	return 0;
+}
+
+int driver_on_next(struct cell_call *call, void *self, const struct table_next_request *in,
+		   struct table_next_reply *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	DRIVER_VIEW *view = NULL;
+	size_t column = 0;
+
+	if (!in->n || in->n > NEXT_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%u numbers, not 1 to %d",
+				   in->n, NEXT_MAX);
+	return serial_open(&s, in->table, in->column, &view, &column)
+		       ?: s.driver->ops->next(&s, view->now, column, in->n, &out->first);
+}
+
+static int on_raise_serial(struct cell_call *call, void *self,
+			   const struct database_serial_floor *in,
+			   struct database_serial_raised *)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	DRIVER_VIEW *view = NULL;
+	size_t column = 0;
+
+	return serial_open(&s, in->table, in->column, &view, &column)
+		       ?: s.driver->ops->raise(&s, view->now, column, in->first);
+}
+
+static int on_describe(struct cell_call *call, void *self, const struct table_table_ref *in,
+		       struct table_table *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	DRIVER_VIEW *view = NULL;
+	struct driver_record record;
+	int r = driver_open(&s) ?: driver_view_find(&s, in, &view) ?: driver_current(&s, view->store, view->name, &record);
+
+	if (!r)
+		*out = *record.table;
+	return r;
+}
+
+static int table_reseal(struct cell_call *call, struct driver *driver,
+			const struct driver_record *record, uint64_t *n)
+{
+	const struct table_table_ref ref = { .store = record->store, .name = record->name };
+	DRIVER_SESSION s = { .call = call, .driver = driver, .is_long = true };
+	DRIVER_VIEW *view = NULL;
+	int r = driver_open(&s) ?: driver_view_find(&s, &ref, &view);
+
+	if (r || !view->has_encrypted)
+		return r;
+	if (driver->ops->reseal)
+		return driver->ops->reseal(&s, view, n);
+	driver_close(&s);
+	return driver_reseal(call, driver, view, n);
+}
+
+static int on_rotate_key(struct cell_call *call, void *self,
+			 const struct database_rotate_request *, struct database_rotated *out)
+{
+	const struct driver_filter filter = { .only_current = true };
+	struct driver_session s = { .call = call, .driver = self };
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct driver_record *records = NULL;
+	size_t n = 0;
+	int r;
+
+	if (!peer->is_outside && *peer->cell)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only a user may rotate the key, not cell '%s'",
+				   peer->cell);
+	r = driver_open(&s) ?: seal_rotate(s.driver->seal, cell_error_slot(call)) ?: driver_list(&s, &filter, &records, &n);
+	driver_close(&s);
+	for (size_t i = 0; !r && i < n; i++)
+		r = table_reseal(call, self, &records[i], &out->rows);
+	out->key = seal_newest(s.driver->seal);
+	return r;
+}
+
+const char *driver_place(struct cell_call *call, const struct driver *driver,
+			 const struct table_table *table)
+{
+	if (!driver->ops->place)
+		return table->name;
+	return driver->ops->place(driver, table, cell_arena(call)) ?: table->name;
+}
+
+static int tables_describe(struct cell_call *call, struct driver *driver,
+			   struct database_status_report *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	struct database_table *tables = NULL, *table = NULL;
+	struct driver_record *records = NULL;
+	size_t n = 0;
+	int r = driver_open(&s)
+			?: driver_list(&s, &(struct driver_filter){ 0 }, &records, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct driver_record *it = &records[i];
+
+		if (it->is_current || !table) {
+			table = array_push(cell_arena(call), tables, out->n_tables);
+			if (!table)
+				return no_memory(cell_error_slot(call), "the tables");
+			out->tables = tables;
+			*table = (struct database_table){ .store = it->store,
+							  .name = it->name,
+							  .place = driver_place(call, driver,
+										it->table),
+							  .adopted = it->is_adopted };
+		}
+		table->versions++;
+	}
+	return r;
+}
+
+static int on_status(struct cell_call *call, void *self,
+		     const struct database_status_request *,
+		     struct database_status_report *out)
+{
+	struct driver *driver = self;
+	const char *trouble = NULL;
+
+	if (tables_describe(call, driver, out))
+		trouble = cell_error(call)->text;
+	else if (driver->ops->trouble)
+		trouble = driver->ops->trouble(call, driver);
+	out->trouble = cell_arena_strdup(cell_arena(call), trouble ?: "");
+	if (!out->trouble)
+		return no_memory(cell_error_slot(call), "the status");
+	out->commits = driver->commits;
+	out->conflicts = driver->conflicts;
+	out->key = seal_newest(driver->seal);
+	return driver->ops->status ? driver->ops->status(call, driver, out) : 0;
+}
+
+const struct database_handlers driver_database = {
+	.status = on_status,
+	.rotate_key = on_rotate_key,
+	.describe = on_describe,
+	.raise_serial = on_raise_serial,
+};

@@ -1,0 +1,121 @@
+/* Shared by the files that run on the loop. */
+#pragma once
+
+#include "reading.h"
+
+#include <cell/cell.h>
+#include <cell/internal/driver/provision.h>
+#include <cell/internal/memory.h>
+
+#define DRIVER_SESSION cell_cleanup(driver_close) struct driver_session
+#define DRIVER_VIEW    cell_cleanup(driver_view_unrefp) struct driver_view
+
+/* ---- catalog.c ---- */
+
+/* A view of RECORD that is neither bound nor cached. NOW as for driver_view_new(). */
+int driver_view_of(struct cell_call *call, const struct driver_record *record,
+		   struct driver_view *now, struct driver_view **ret);
+int driver_bind(struct driver_session *s, struct driver_view *view);
+/* As driver_view_find(), whoever calls. */
+int driver_view_load(struct driver_session *s, const struct table_table_ref *ref,
+		     struct driver_view **ret);
+/* Today's name of the table that has had REF's version; NULL if none has. */
+int driver_name_now(struct driver_session *s, const struct table_table_ref *ref,
+		    const char **ret);
+/* The Ith cached table whose rows expire, until the next wait; or NULL. */
+const struct driver_view *driver_expiring(const struct driver *driver, size_t i);
+/* For cell_guard_taps(): a tap sees only the rows of cached tables without a secret. */
+bool driver_guard_tap(void *driver, const struct cell_method *method,
+		      struct cell_bytes request);
+
+/* The view that the engine reads through, for a caller that knows KNOWN. */
+static inline struct driver_view *driver_view_used(const struct driver *driver,
+						   struct driver_view *known)
+{
+	return driver->ops->has_filters ? known : known->now;
+}
+
+/* ---- links.c ---- */
+
+/* Add VIEW to the commit, which takes a reference of its own. */
+int driver_commit_add(struct driver_commit *commit, struct driver_view *view);
+/* Add the tables that references join to those of the commit. */
+int driver_links_add(struct driver_session *s, struct driver_commit *commit);
+void driver_links_forget(struct driver *driver);
+
+/* ---- scan.c ---- */
+
+/* Run the scan of READING. */
+int driver_read(struct driver_session *s, struct reading *reading);
+
+int driver_on_get(struct cell_call *call, void *self, const struct table_get_request *in,
+		  struct table_get_reply *out);
+int driver_on_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
+		   struct table_rows_sink *out);
+int driver_on_count(struct cell_call *call, void *self, const struct table_scan_request *in,
+		    struct table_counted *out);
+
+/* ---- commit.c and written.c ---- */
+
+int driver_on_commit(struct cell_call *call, void *self,
+		     const struct table_commit_request *in, struct table_committed *out);
+/* Where a read has the version of a commit, put the digest of the row that this wrote. */
+int driver_written_translate(struct driver_session *s, struct driver_commit *commit);
+
+/* ---- watch.c ---- */
+
+int driver_on_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
+		    struct table_changes_sink *out);
+/* The next changes above AFTER, of whole commits. *ret_has_more: others may follow. */
+int driver_log_next(struct driver_session *s, const struct driver_view *view, uint64_t after,
+		    size_t limit, struct driver_logged **ret, size_t *ret_n,
+		    bool *ret_has_more);
+extern const struct reader_readers_handlers driver_readers;
+
+/* ---- sweep.c ---- */
+
+void driver_expire_all(struct cell_call *call, struct driver *driver);
+/* Seal the rows of VIEW again, by commits. Adds their number to *N. */
+int driver_reseal(struct cell_call *call, struct driver *driver,
+		  const struct driver_view *view, uint64_t *n);
+
+/* ---- database.c ---- */
+
+int driver_on_next(struct cell_call *call, void *self, const struct table_next_request *in,
+		   struct table_next_reply *out);
+/* The engine's name for TABLE, in CALL. */
+const char *driver_place(struct cell_call *call, const struct driver *driver,
+			 const struct table_table *table);
+
+/* ---- provider.c ---- */
+
+int driver_provide(struct driver *driver);
+/* STORE NULL: all. */
+void driver_plans_forget(struct driver *driver, const char *store, const char *name);
+/* The table that says it is renamed from NAME, or NULL. */
+int driver_renamed_from(struct driver_session *s, const char *store, const char *name,
+			const char **ret);
+
+/* ---- provision*.c ---- */
+
+int driver_on_provision(struct cell_macro_work *work, const struct macro_declared *declared,
+			bool only_check);
+bool driver_provision_is_compiling(const struct driver_provision *p);
+/* Set BEFORE to the table that the declaration means, if any. Has it had this very version?
+ */
+int driver_provision_find(struct driver_provision *p, bool *ret_is_known);
+/* The table NAME of the same store, if it is declared together with P; or NULL. */
+const struct driver_provision *driver_provision_sibling(const struct driver_provision *p,
+							const char *name);
+/* Refuse a declaration that breaks references, of its own or to it. */
+int driver_provision_check_references(struct driver_provision *p);
+/* After a rename: make the other tables refer to the new name. */
+int driver_provision_repoint(struct driver_provision *p);
+
+/* ---- convert.c ---- */
+
+/* As driver_convert(), for rows that are not sealed. Checks are left out. */
+int driver_convert_plain(const struct driver_env *env, const struct driver_view *from,
+			 const struct driver_view *to, const struct value *values,
+			 struct value **ret);
+struct row_moment driver_moment(void);

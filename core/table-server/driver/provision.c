@@ -1,0 +1,357 @@
+/* Provisions all that is declared at once: each finds what the ones before it have made. */
+#include "inside.h"
+
+#include <cell/internal/array.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+/* Without a lock, provisioning may lose a race with another. */
+#define RUNS_MAX 20
+
+static const struct driver_provision_ops *ops_of(const struct driver_provision *p)
+{
+	return p->session->driver->ops->provision;
+}
+
+int driver_provision_refuse(struct driver_provision *p, const char *member, const char *macro,
+			    const char *format, ...)
+{
+	char text[1024];
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(text, sizeof text, format, arguments);
+	va_end(arguments);
+	p->is_refused = true;
+	return cell_provision_refuse_member(p->work, p->declared, CELL_FAILED_PRECONDITION,
+					    member, macro, "%s", text);
+}
+
+int driver_provision_changed(struct driver_provision *p, const char *text)
+{
+	if (!text)
+		return no_memory(cell_error_slot(p->call), "a message");
+	return cell_append(p->call, p->n_changes, p->changes, text);
+}
+
+/* Show the error R at the declaration, unless a refusal is there already. */
+static int report(struct driver_provision *p, int r)
+{
+	if (p->is_refused)
+		return r ?: CELL_FAILED_PRECONDITION;
+	if (!r || (r == CELL_ABORTED && p->may_retry))
+		return r;
+	p->is_refused = true;
+	return cell_provision_refuse(p->work, p->declared, r, "%s",
+				     cell_error(p->call)->text);
+}
+
+static struct driver_record record_of(const struct driver_provision *p)
+{
+	return (struct driver_record){ .store = p->after->told->store,
+				       .name = p->after->told->name,
+				       .version = p->after->version,
+				       .body = p->body,
+				       .is_current = true,
+				       .is_adopted = p->is_adopted,
+				       .table = p->after->told };
+}
+
+static int view_of(struct driver_provision *p, struct cell_bytes body,
+		   struct driver_view **ret)
+{
+	const struct driver_record record = { .body = body, .is_adopted = p->is_adopted };
+
+	return driver_view_of(p->call, &record, NULL, ret);
+}
+
+static int stored_bind(struct driver_provision *p)
+{
+	p->is_bound = !ops_of(p)->has_row_checks;
+	return p->is_bound ? driver_bind(p->session, p->stored) : 0;
+}
+
+/* ---- one declaration ---- */
+
+static void on_refused(void *userdata, const struct migration_step *step, const char *text,
+		       const char *note)
+{
+	struct driver_provision *p = userdata;
+
+	(void)driver_provision_refuse(p, step->member, step->macro, "%s", text);
+	if (*note)
+		cell_macro_note(p->work, "%s", note);
+}
+
+static int judge(struct driver_provision *p, const struct migration *migration)
+{
+	return migration_judge(migration, p->session->driver->provider.ns, on_refused, p);
+}
+
+static int count(struct driver_provision *p, struct migration *migration)
+{
+	if (ops_of(p)->count)
+		return ops_of(p)->count(p, migration);
+	return driver_provision_count(p, migration);
+}
+
+/* The rows of an adopted table are judged as if its checks and references were added now. */
+static int adopted_judge(struct driver_provision *p)
+{
+	struct table_table told = *p->after->told;
+	struct schema bare = *p->after;
+	struct migration migration;
+	int r = view_of(p, p->body, &p->stored) ?: stored_bind(p);
+
+	if (r)
+		return r;
+	bare.told = &told;
+	bare.n_checks = told.n_checks = told.n_references = 0;
+	return migration_plan(&migration, &bare, p->after, NULL, cell_arena(p->call))
+		       ?: driver_provision_count(p, &migration) ?: judge(p, &migration);
+}
+
+static int create(struct driver_provision *p)
+{
+	int r = report(p, ops_of(p)->create(p));
+
+	if (!r && p->is_adopted && !ops_of(p)->has_row_checks)
+		r = adopted_judge(p);
+	if (r)
+		return r;
+	return driver_provision_changed(
+		p,
+		cell_macro_printf(p->work, "%s table %s",
+				  p->is_adopted ? "adopted" : "created",
+				  driver_place(p->call, p->session->driver, p->after->told)));
+}
+
+static int migrate(struct driver_provision *p)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	struct migration migration;
+	DRIVER_VIEW *to = NULL;
+	int r = view_of(p, p->body, &to)
+			?: migration_plan(&migration, p->before, p->after, &p->lineage,
+					  arena);
+
+	if (!r)
+		r = count(p, &migration) ?: judge(p, &migration);
+	for (size_t i = 0; !r && i < migration.n_steps; i++)
+		r = driver_provision_changed(p, migration_print(&migration,
+								&migration.steps[i], arena));
+	if (r || p->is_dry)
+		return r;
+	return ops_of(p)->migrate(p, &migration, p->stored, to);
+}
+
+static int stored_rename(struct driver_provision *p, struct cell_bytes body)
+{
+	DRIVER_VIEW *to = NULL;
+	int r = view_of(p, body, &to) ?: ops_of(p)->rename(p, p->stored, to);
+
+	if (r)
+		return r;
+	driver_view_unref(p->stored);
+	p->stored = cell_steal(&to);
+	return stored_bind(p) ?: driver_provision_repoint(p);
+}
+
+/* Give BEFORE the store and name of AFTER. */
+static int before_rename(struct driver_provision *p)
+{
+	const struct table_table *was = p->stored->schema->told, *is = p->after->told;
+	struct cell_arena *arena = cell_arena(p->call);
+	struct derived renamed;
+	int r;
+
+	if (strcmp(was->name, is->name) == 0 && strcmp(was->store, is->store) == 0)
+		return 0;
+	p->former_store = cell_arena_strdup(arena, was->store);
+	p->former_name = cell_arena_strdup(arena, was->name);
+	if (!p->former_store || !p->former_name)
+		return no_memory(cell_error_slot(p->call), "a name");
+	r = driver_provision_changed(p, rename_print(was, is, arena))
+		    ?: rename_derive(&renamed, was, was->name, is, arena,
+				     cell_error_slot(p->call));
+	if (r)
+		return r;
+	if (!p->is_dry)
+		r = stored_rename(p, (struct cell_bytes){ .at = renamed.body,
+							  .len = renamed.len });
+	schema_free(p->before);
+	p->before = renamed.schema;
+	return r;
+}
+
+/* An older program starts. The table stays as it is. */
+static int coexist(struct driver_provision *p)
+{
+	const char *member;
+
+	if (migration_coexists(p->after, p->before, &member, cell_error_slot(p->call)) == 0)
+		return 0;
+	return driver_provision_refuse(p, member, "table", "%s", cell_error(p->call)->text);
+}
+
+/* A declaration that the table has had before is compiled again. */
+static int go_back(struct driver_provision *p, bool *ret_is_change)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	struct migration migration;
+	struct derived older;
+	int r = migration_plan(&migration, p->before, p->after, &p->lineage, arena)
+			?: migration_go_back(&migration, p->former_name != NULL, arena,
+					     ret_is_change, &older);
+
+	if (r || !older.schema)
+		return r;
+	schema_free(p->after);
+	p->after = older.schema;
+	p->body = (struct cell_bytes){ .at = older.body, .len = older.len };
+	return 0;
+}
+
+static int provision_one(struct driver_provision *p)
+{
+	bool is_known = false, is_change = true;
+	struct driver_record record;
+	int r = driver_provision_find(p, &is_known);
+
+	if (!r && p->before && ops_of(p)->check)
+		r = ops_of(p)->check(p);
+	if (r)
+		return r;
+	if (p->before && is_known && !driver_provision_is_compiling(p))
+		return coexist(p);
+	if (p->before)
+		r = driver_lineage(p->session, p->stored->store, p->stored->name, &p->lineage) ?: stored_bind(p) ?: before_rename(p);
+	if (!r && p->before && is_known)
+		r = go_back(p, &is_change);
+	if (r || !is_change)
+		return r;
+	r = driver_provision_check_references(p);
+	if (!r)
+		r = p->before ? migrate(p) : create(p);
+	if (r || p->is_refused || p->is_dry)
+		return r;
+	record = record_of(p);
+	return ops_of(p)->remember(p, &record);
+}
+
+/* ---- all of them ---- */
+
+static int prepare(struct driver_provision *p)
+{
+	const struct cell_peer *peer = cell_call_peer(p->call);
+	const struct table_table *declared;
+	int r = schema_new(&p->after, p->body.at, p->body.len, cell_error_slot(p->call));
+
+	if (r)
+		return r;
+	declared = p->after->told;
+	if (table_mode_of(declared) != TABLE_LOCAL)
+		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
+				   "%s has replicate = \"%s\": %s", declared->name,
+				   table_mode_name(table_mode_of(declared)),
+				   p->session->driver->provider.no_modes);
+	if (!declared->shared && !peer->is_outside && *peer->cell &&
+	    !driver_provision_is_compiling(p) && strcmp(peer->cell, declared->store) != 0)
+		return cell_refuse(
+			p->call, CELL_PERMISSION_DENIED,
+			"store '%s' is private to its program; cell '%s' may not change it",
+			declared->store, peer->cell);
+	return ops_of(p)->prepare ? ops_of(p)->prepare(p) : 0;
+}
+
+static int transact(struct driver_provision *all, size_t n, bool commits)
+{
+	int ended, r = 0;
+
+	for (size_t i = 0; !r && i < n; i++)
+		r = report(&all[i], prepare(&all[i]));
+	if (!r)
+		r = report(all, ops_of(all)->begin(all, n));
+	if (r)
+		return r;
+	for (size_t i = 0; !r && i < n; i++)
+		r = report(&all[i], provision_one(&all[i]));
+	ended = ops_of(all)->end(all->session, commits && !r);
+	return r ?: report(all, ended);
+}
+
+static void forget(const struct driver_provision *p)
+{
+	struct driver *driver = p->session->driver;
+
+	/* A rename also changes the tables that refer to this one. */
+	if (p->former_store && p->former_name) {
+		driver_forget(driver, NULL, NULL);
+		driver_plans_forget(driver, p->former_store, p->former_name);
+	} else if (p->after) {
+		driver_forget(driver, p->after->told->store, p->after->told->name);
+	}
+}
+
+/* One pass over all declarations, each of which begins as MODEL. */
+static int pass(const struct driver_provision *model, bool commits, bool tells)
+{
+	size_t n;
+	const struct macro_declared *const *together =
+		cell_provision_together(model->work, &n);
+	struct driver_provision *all =
+		cell_arena_calloc(cell_arena(model->call), n, sizeof *all);
+	int r;
+
+	if (!all)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		all[i] = *model;
+		all[i].all = all;
+		all[i].n_all = n;
+		all[i].declared = together[i];
+		all[i].body = (struct cell_bytes){ .at = together[i]->body,
+						   .len = together[i]->n_body };
+	}
+	r = transact(all, n, commits);
+	for (struct driver_provision *p = all; p < all + n; p++) {
+		for (size_t i = 0; !r && tells && i < p->n_changes; i++)
+			r = cell_provision_changed(p->work, "%s", p->changes[i]);
+		if (commits)
+			forget(p);
+		schema_free(p->after);
+		schema_free(p->before);
+		driver_view_unref(p->stored);
+	}
+	return r;
+}
+
+int driver_on_provision(struct cell_macro_work *work, const struct macro_declared *declared,
+			bool only_check)
+{
+	DRIVER_SESSION s = { .call = cell_macro_call(work), .driver = cell_macro_self(work) };
+	struct driver_provision model = {
+		.work = work, .declared = declared, .call = s.call, .session = &s
+	};
+	size_t n;
+	int r;
+
+	if (declared != cell_provision_together(work, &n)[0])
+		return 0;
+	r = report(&model, driver_open(&s));
+	if (r)
+		return r;
+	if (ops_of(&model)->has_rollback)
+		return pass(&model, !only_check, true);
+	for (unsigned runs = 1;; runs++) {
+		model.may_retry = runs < RUNS_MAX;
+		model.is_dry = true;
+		r = pass(&model, false, only_check);
+		model.is_dry = false;
+		if (!r && !only_check)
+			r = pass(&model, true, true);
+		if (r != CELL_ABORTED || !model.may_retry)
+			return r;
+		(void)cell_sleep_ms(s.call, 1 + randombytes_uniform(10 * runs));
+	}
+}

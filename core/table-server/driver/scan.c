@@ -1,0 +1,253 @@
+/* Get, Scan and Count. */
+#include "inside.h"
+#include "request.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/table/outbox.h>
+
+/* An item is sent when its rows have so many bytes. */
+#define ITEM_BYTES 65536
+
+int driver_read(struct driver_session *s, struct reading *reading)
+{
+	struct driver_scan scan;
+	int r;
+
+	reading->env = driver_env_of(s->call, s->driver);
+	reading->is_filtered = s->driver->ops->has_filters;
+	if (!reading->now_us)
+		reading->now_us = (int64_t)clock_us(CLOCK_REALTIME);
+	scan = reading_begin(reading);
+	r = s->driver->ops->scan(s, &scan, &reading->sink);
+	return r == DRIVER_ENOUGH ? 0 : r;
+}
+
+int driver_check_range(struct driver_session *s, const struct driver_range *range)
+{
+	struct reading reading = { .scan = &range->scan, .has_mark = true };
+
+	return driver_read(s, &reading) ?: reading_check(&reading, range->mark);
+}
+
+/* If the error R may come from a table that was altered, forget its views. */
+static bool forget_if_altered(struct driver *driver, const struct table_table_ref *table,
+			      int r)
+{
+	if (!table ||
+	    (r != CELL_ABORTED && r != CELL_FAILED_PRECONDITION && r != CELL_INTERNAL))
+		return false;
+	driver_forget(driver, table->store, table->name);
+	return true;
+}
+
+/* ---- Get ---- */
+
+static int row_get(struct driver_session *s, struct driver_view *known,
+		   const struct table_get_request *in, struct driver_row *ret)
+{
+	const struct driver_view *view = driver_view_used(s->driver, known);
+	const struct driver_env env = driver_env_of(s->call, s->driver);
+	const struct cell_bytes bytes = { .at = in->key, .len = in->n_key };
+	const struct schema_key *key;
+	struct value *values;
+	int r = request_index(&env, known, view, in->index, &key);
+
+	if (r)
+		return r;
+	if (in->index && !key->is_unique)
+		return cell_refuse(s->call, CELL_INVALID_ARGUMENT,
+				   "index '%s' of '%s' is not unique", key->name, view->name);
+	return request_key(&env, view, key, bytes, &values)
+		       ?: s->driver->ops->get(s, view, key, values, ret);
+}
+
+static int get_once(struct cell_call *call, struct driver *driver,
+		    const struct table_get_request *in, struct table_get_reply *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver, .is_reading = true };
+	const struct driver_env env = driver_env_of(call, driver);
+	const struct driver_view *view;
+	struct driver_row row = { 0 };
+	DRIVER_VIEW *known = NULL;
+	struct cell_bytes bytes;
+	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &known) ?: row_get(&s, known, in, &row);
+
+	if (r || !row.values)
+		return r;
+	view = driver_view_used(driver, known);
+	if (!driver->ops->has_filters &&
+	    reading_is_expired(view->schema, row.values, (int64_t)clock_us(CLOCK_REALTIME)))
+		return 0;
+	r = driver_row_unseal(&env, view, row.values, &row.values)
+		    ?: driver_row_encode(&env, view, row.values, &bytes);
+	if (r)
+		return r;
+	out->found = true;
+	out->row = bytes.at;
+	out->n_row = bytes.len;
+	out->version = row.version ?: reading_digest(bytes);
+	return 0;
+}
+
+int driver_on_get(struct cell_call *call, void *self, const struct table_get_request *in,
+		  struct table_get_reply *out)
+{
+	int r = get_once(call, self, in, out);
+
+	return forget_if_altered(self, in->table, r) ? get_once(call, self, in, out) : r;
+}
+
+/* ---- Scan ---- */
+
+struct sending {
+	struct reading reading;
+	struct cell_call *call;
+	struct table_rows_sink *out;
+	struct cell_bytes rows[DRIVER_SCAN_SHORT];
+	uint64_t versions[DRIVER_SCAN_SHORT];
+	size_t n, size_bytes;
+	bool has_sent;
+};
+
+static int item_add(struct reading *reading, const struct driver_row *row)
+{
+	struct sending *it = cell_container_of(reading, struct sending, reading);
+	int r = driver_row_encode(&reading->env, reading->scan->view, row->values,
+				  &it->rows[it->n]);
+
+	if (r)
+		return r;
+	it->size_bytes += it->rows[it->n].len;
+	it->versions[it->n++] = row->version;
+	return 0;
+}
+
+static int item_send(struct sending *it)
+{
+	struct table_rows item = { .n_rows = it->n,
+				   .rows = it->rows,
+				   .n_versions = it->n,
+				   .versions = it->versions };
+	uint8_t mark[DRIVER_MARK_SIZE];
+
+	if (it->reading.has_mark) {
+		reading_mark(&it->reading, mark);
+		item.mark = mark;
+		item.n_mark = sizeof mark;
+	}
+	it->n = it->size_bytes = 0;
+	it->has_sent = true;
+	return table_rows_send(it->out, &item);
+}
+
+static int rows_send(struct driver_sink *sink, const struct driver_row *rows, size_t n)
+{
+	struct sending *it = cell_container_of(sink, struct sending, reading.sink);
+	struct cell_arena_mark mark = cell_mark(it->call);
+	bool has_enough = false;
+
+	for (size_t i = 0; i < n && !has_enough; i++) {
+		int r = reading_add(&it->reading, rows[i]);
+
+		if (r < 0)
+			return r;
+		has_enough = r == DRIVER_ENOUGH;
+		if (!has_enough && i + 1 < n && it->n < DRIVER_SCAN_SHORT &&
+		    it->size_bytes < ITEM_BYTES)
+			continue;
+		r = it->n ? item_send(it) : 0;
+		if (r)
+			return r;
+		cell_rewind(it->call, mark);
+	}
+	return has_enough ? DRIVER_ENOUGH : 0;
+}
+
+/* Open S for the scan IN. The caller frees *ret_known, also after a failure. */
+static int scan_open(struct driver_session *s, const struct table_scan_request *in,
+		     struct driver_view **ret_known, struct driver_scan *ret)
+{
+	const struct driver_env env = driver_env_of(s->call, s->driver);
+	int r;
+
+	s->is_reading = true;
+	s->is_atomic = in->counts;
+	s->is_long = !in->limit || in->limit > DRIVER_SCAN_SHORT;
+	r = driver_open(s) ?: driver_view_find(s, in->table, ret_known);
+	if (r)
+		return r;
+	return request_scan(&env, *ret_known, driver_view_used(s->driver, *ret_known), in,
+			    ret);
+}
+
+static int scan_once(struct cell_call *call, struct driver *driver,
+		     const struct table_scan_request *in, struct table_rows_sink *out,
+		     bool *ret_has_sent)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	DRIVER_VIEW *known = NULL;
+	struct driver_scan scan;
+	struct sending it = {
+		.reading = { .sink.take = rows_send,
+			     .scan = &scan,
+			     .has_mark = in->counts,
+			     .on_row = item_add },
+		.call = call,
+		.out = out,
+	};
+	int r = scan_open(&s, in, &known, &scan) ?: driver_read(&s, &it.reading);
+
+	if (!r && !it.has_sent)
+		r = item_send(&it);
+	*ret_has_sent = it.has_sent;
+	return r;
+}
+
+int driver_on_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
+		   struct table_rows_sink *out)
+{
+	bool has_sent = false;
+	int r = outbox_check_scan(call, in) ?: scan_once(call, self, in, out, &has_sent);
+
+	if (!has_sent && forget_if_altered(self, in->table, r))
+		return scan_once(call, self, in, out, &has_sent);
+	return r;
+}
+
+/* ---- Count ---- */
+
+static int count_once(struct cell_call *call, struct driver *driver,
+		      const struct table_scan_request *in, struct table_counted *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	DRIVER_VIEW *known = NULL;
+	struct driver_scan scan;
+	struct reading reading = { .scan = &scan, .has_mark = in->counts };
+	uint8_t *mark;
+	int r = scan_open(&s, in, &known, &scan);
+
+	if (r)
+		return r;
+	if (!in->counts &&
+	    (driver->ops->has_filters || (!scan.where && !scan.view->schema->expires)))
+		return driver->ops->count(&s, &scan, &out->n);
+	r = driver_read(&s, &reading);
+	out->n = reading.n;
+	if (r || !in->counts)
+		return r;
+	mark = cell_arena_alloc(cell_arena(call), DRIVER_MARK_SIZE);
+	if (!mark)
+		return no_memory(cell_error_slot(call), "a mark");
+	reading_mark(&reading, mark);
+	out->mark = mark;
+	out->n_mark = DRIVER_MARK_SIZE;
+	return 0;
+}
+
+int driver_on_count(struct cell_call *call, void *self, const struct table_scan_request *in,
+		    struct table_counted *out)
+{
+	int r = count_once(call, self, in, out);
+
+	return forget_if_altered(self, in->table, r) ? count_once(call, self, in, out) : r;
+}

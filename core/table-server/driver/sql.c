@@ -1,0 +1,433 @@
+#include <cell/internal/driver/sql.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+static const char *quoted(const char *text, char quote, struct cell_arena *arena)
+{
+	char *out = cell_arena_alloc(arena, 2 * strlen(text) + 3), *at = out;
+
+	if (!out)
+		return NULL;
+	*at++ = quote;
+	for (; *text; text++) {
+		if (*text == quote)
+			*at++ = quote;
+		*at++ = *text;
+	}
+	*at++ = quote;
+	*at = '\0';
+	return out;
+}
+
+const char *sql_name(const char *name, struct cell_arena *arena)
+{
+	return quoted(name, '"', arena);
+}
+
+/* As in standard SQL, a backslash is itself. */
+const char *sql_literal(const char *text, struct cell_arena *arena)
+{
+	return quoted(text, '\'', arena);
+}
+
+static char sign(const struct driver_view *view)
+{
+	return view->dialect->parameter;
+}
+
+void sql_put_columns(struct strbuf *sql, const struct driver_view *view)
+{
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		strbuf_put(sql, ", %s", view->columns[i].quoted);
+}
+
+static const struct driver_column *key_column(const struct driver_view *view,
+					      const struct schema_key *key, size_t i)
+{
+	return &view->columns[key->columns[i]];
+}
+
+/* "a" = $1 AND "b" = $2; a table of one row has no key, and one row. */
+void sql_put_key_is(struct strbuf *sql, const struct driver_view *view,
+		    const struct schema_key *key)
+{
+	if (!key->n)
+		strbuf_put(sql, "true");
+	for (size_t i = 0; i < key->n; i++)
+		strbuf_put(sql, "%s%s = %c%zu", i ? " AND " : "",
+			   key_column(view, key, i)->quoted, sign(view), i + 1);
+}
+
+static void put_sortable(struct strbuf *sql, const struct driver_view *view,
+			 const struct driver_column *column)
+{
+	strbuf_put(sql, "%s", column->quoted);
+	if (!column->sorts_by_bytes)
+		strbuf_put(sql, " COLLATE %s", view->dialect->by_bytes);
+}
+
+const char *sql_get(const struct driver_view *view, const struct schema_key *key,
+		    struct cell_arena *arena)
+{
+	struct strbuf sql = strbuf_new(arena);
+
+	strbuf_put(&sql, "SELECT %s", view->dialect->version);
+	sql_put_columns(&sql, view);
+	strbuf_put(&sql, " FROM %s WHERE ", view->relation);
+	sql_put_key_is(&sql, view, key);
+	if (view->expired)
+		strbuf_put(&sql, " AND %s", view->alive);
+	return strbuf_text(&sql);
+}
+
+/* ---- scans ---- */
+
+/* The columns compared as one: the engine finds the range in an index by that. */
+static void put_row_compare(struct strbuf *sql, const struct driver_view *view,
+			    const struct schema_key *key, size_t n, const char *operator,
+			    size_t first)
+{
+	strbuf_put(sql, "(");
+	for (size_t i = 0; i < n; i++) {
+		strbuf_put(sql, i ? ", " : "");
+		put_sortable(sql, view, key_column(view, key, i));
+	}
+	strbuf_put(sql, ") %s (", operator);
+	for (size_t i = 0; i < n; i++)
+		strbuf_put(sql, "%s%c%zu", i ? ", " : "", sign(view), first + i);
+	strbuf_put(sql, ")");
+}
+
+static bool has_nullable(const struct driver_view *view, const struct schema_key *key,
+			 size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (key_column(view, key, i)->told->nullable)
+			return true;
+	return false;
+}
+
+/* a < $1 OR a IS NULL OR (a = $1 AND (b <= $2 OR b IS NULL)): NULL comes before all. */
+static void put_up_to(struct strbuf *sql, const struct driver_view *view,
+		      const struct schema_key *key, size_t i, size_t n, size_t first)
+{
+	const struct driver_column *column = key_column(view, key, i);
+	bool is_last = i + 1 == n;
+
+	strbuf_put(sql, "(");
+	put_sortable(sql, view, column);
+	strbuf_put(sql, " %s %c%zu", is_last ? "<=" : "<", sign(view), first + i);
+	if (column->told->nullable)
+		strbuf_put(sql, " OR %s IS NULL", column->quoted);
+	if (!is_last) {
+		strbuf_put(sql, " OR (%s = %c%zu AND ", column->quoted, sign(view),
+			   first + i);
+		put_up_to(sql, view, key, i + 1, n, first);
+		strbuf_put(sql, ")");
+	}
+	strbuf_put(sql, ")");
+}
+
+/* a > $1 OR (a = $1 AND b >= $2); a comparison with NULL is never true, which is right here.
+ */
+static void put_from(struct strbuf *sql, const struct driver_view *view,
+		     const struct schema_key *key, size_t i, size_t n, size_t first)
+{
+	const struct driver_column *column = key_column(view, key, i);
+	bool is_last = i + 1 == n;
+
+	strbuf_put(sql, "(");
+	put_sortable(sql, view, column);
+	strbuf_put(sql, " %s %c%zu", is_last ? ">=" : ">", sign(view), first + i);
+	if (!is_last) {
+		strbuf_put(sql, " OR (%s = %c%zu AND ", column->quoted, sign(view),
+			   first + i);
+		put_from(sql, view, key, i + 1, n, first);
+		strbuf_put(sql, ")");
+	}
+	strbuf_put(sql, ")");
+}
+
+static void put_prefix(struct strbuf *sql, const struct driver_view *view,
+		       const struct driver_scan *scan)
+{
+	size_t last = scan->n_from - 1;
+	const struct driver_column *column = key_column(view, scan->key, last);
+
+	for (size_t i = 0; i < last; i++)
+		strbuf_put(sql, " AND %s = %c%zu", key_column(view, scan->key, i)->quoted,
+			   sign(view), i + 1);
+	strbuf_put(sql, " AND ");
+	put_sortable(sql, view, column);
+	strbuf_put(sql, " >= %c%zu AND ", sign(view), last + 1);
+	view->dialect->put_prefix(sql, column, last + 1);
+}
+
+static void put_range(struct strbuf *sql, const struct driver_view *view,
+		      const struct driver_scan *scan)
+{
+	if (scan->is_prefix && scan->n_from) {
+		put_prefix(sql, view, scan);
+		return;
+	}
+	/* What follows implies these. With them the engine finds both ends in the index. */
+	for (size_t i = 0; i <= scan->n_fixed && i < scan->n_from && i < scan->n_to; i++) {
+		strbuf_put(sql, " AND ");
+		put_sortable(sql, view, key_column(view, scan->key, i));
+		if (i < scan->n_fixed)
+			strbuf_put(sql, " = %c%zu", sign(view), i + 1);
+		else
+			strbuf_put(sql, " BETWEEN %c%zu AND %c%zu", sign(view), i + 1,
+				   sign(view), scan->n_from + i + 1);
+	}
+	if (scan->n_from) {
+		strbuf_put(sql, " AND ");
+		if (has_nullable(view, scan->key, scan->n_from))
+			put_from(sql, view, scan->key, 0, scan->n_from, 1);
+		else
+			put_row_compare(sql, view, scan->key, scan->n_from, ">=", 1);
+	}
+	if (scan->n_to) {
+		strbuf_put(sql, " AND ");
+		if (has_nullable(view, scan->key, scan->n_to))
+			put_up_to(sql, view, scan->key, 0, scan->n_to, scan->n_from + 1);
+		else
+			put_row_compare(sql, view, scan->key, scan->n_to,
+					"<=", scan->n_from + 1);
+	}
+}
+
+static void put_rows(struct strbuf *sql, const struct driver_view *view,
+		     const struct driver_scan *scan)
+{
+	strbuf_put(sql, " FROM %s WHERE %s", view->relation,
+		   scan->only_expired ? view->expired : view->alive);
+	put_range(sql, view, scan);
+}
+
+static void put_order_by(struct strbuf *sql, const struct driver_view *view, uint16_t column,
+			 bool backwards, bool *any)
+{
+	strbuf_put(sql, *any ? ", " : " ORDER BY ");
+	*any = true;
+	put_sortable(sql, view, &view->columns[column]);
+	if (view->columns[column].told->nullable)
+		strbuf_put(sql, backwards ? " DESC NULLS LAST" : " NULLS FIRST");
+	else
+		strbuf_put(sql, backwards ? " DESC" : "");
+}
+
+static void put_order(struct strbuf *sql, const struct driver_view *view,
+		      const struct driver_scan *scan)
+{
+	bool any = false;
+	int column;
+
+	for (size_t i = 0; (column = driver_order_column(view->schema, scan->key, i)) >= 0;
+	     i++)
+		put_order_by(sql, view, (uint16_t)column, scan->is_backwards, &any);
+	if (scan->limit && scan->limit <= INT64_MAX)
+		strbuf_put(sql, " LIMIT %" PRIu64, scan->limit);
+}
+
+/* The rows that equal the position in N columns, and then meet LAST in the next. */
+static void put_step(struct strbuf *sql, const struct driver_view *view,
+		     const struct driver_scan *scan, size_t n, const char *last, bool *any)
+{
+	size_t parameter = scan->n_from + scan->n_to;
+
+	strbuf_put(sql, "%s%s(SELECT %s", *any ? " UNION ALL " : "", view->dialect->subquery,
+		   view->dialect->version);
+	*any = true;
+	sql_put_columns(sql, view);
+	put_rows(sql, view, scan);
+	for (size_t i = 0; i <= n; i++) {
+		int column = driver_order_column(view->schema, scan->key, i);
+		bool is_null = scan->after[column].kind == VALUE_NULL;
+		const char *test = i == n ? last : is_null ? "IS NULL" : "=";
+
+		strbuf_put(sql, " AND ");
+		put_sortable(sql, view, &view->columns[column]);
+		strbuf_put(sql, " %s", test);
+		if (strncmp(test, "IS ", 3) != 0)
+			strbuf_put(sql, " %c%zu", sign(view), ++parameter);
+	}
+	put_order(sql, view, scan);
+	strbuf_put(sql, ")");
+}
+
+/*
+ * The rows after a position, as one range of the index for each column. One comparison of
+ * rows would lose NULLs, and with OR the engine reads all rows before the position.
+ */
+static void put_after(struct strbuf *sql, const struct driver_view *view,
+		      const struct driver_scan *scan)
+{
+	bool any = false;
+	int column;
+
+	strbuf_put(sql, " FROM (");
+	for (size_t i = 0; (column = driver_order_column(view->schema, scan->key, i)) >= 0;
+	     i++) {
+		bool is_null = scan->after[column].kind == VALUE_NULL;
+
+		if (!scan->is_backwards)
+			put_step(sql, view, scan, i, is_null ? "IS NOT NULL" : ">", &any);
+		else if (!is_null)
+			put_step(sql, view, scan, i, "<", &any);
+		if (scan->is_backwards && !is_null && view->columns[column].told->nullable)
+			put_step(sql, view, scan, i, "IS NULL", &any);
+	}
+	strbuf_put(sql, ") AS page");
+}
+
+static void put_source(struct strbuf *sql, const struct driver_scan *scan)
+{
+	const struct driver_view *view = scan->view;
+
+	if (scan->after)
+		put_after(sql, view, scan);
+	else
+		put_rows(sql, view, scan);
+	if (scan->where) {
+		const char *text = view->dialect->expression(scan->where, sql->arena);
+
+		sql->failed |= !text;
+		strbuf_put(sql, " AND (%s)", text ? text : "");
+	}
+}
+
+const char *sql_scan(const struct driver_scan *scan, struct cell_arena *arena)
+{
+	const struct driver_view *view = scan->view;
+	const struct schema_key *primary = &view->schema->keys[0];
+	struct strbuf sql = strbuf_new(arena);
+
+	strbuf_put(&sql, "SELECT %s", view->dialect->version);
+	if (!scan->only_keys)
+		sql_put_columns(&sql, view);
+	for (size_t i = 0; scan->only_keys && i < primary->n; i++)
+		strbuf_put(&sql, ", %s", key_column(view, primary, i)->quoted);
+	put_source(&sql, scan);
+	put_order(&sql, view, scan);
+	return strbuf_text(&sql);
+}
+
+const char *sql_count(const struct driver_scan *scan, struct cell_arena *arena)
+{
+	struct strbuf sql = strbuf_new(arena);
+
+	strbuf_put(&sql, "SELECT count(*) FROM (SELECT 1");
+	put_source(&sql, scan);
+	if (scan->limit)
+		put_order(&sql, scan->view, scan);
+	strbuf_put(&sql, ") AS counted");
+	return strbuf_text(&sql);
+}
+
+/* The columns of FROM, those of TO, and those of AFTER that order the rows and are not NULL.
+ */
+const struct value *sql_scan_parameter(const struct driver_scan *scan, size_t i,
+				       size_t *ret_column)
+{
+	int column;
+
+	if (i < scan->n_from) {
+		*ret_column = scan->key->columns[i];
+		return &scan->from[*ret_column];
+	}
+	i -= scan->n_from;
+	if (i < scan->n_to) {
+		*ret_column = scan->key->columns[i];
+		return &scan->to[*ret_column];
+	}
+	i -= scan->n_to;
+	if (!scan->after)
+		return NULL;
+	for (size_t k = 0;
+	     (column = driver_order_column(scan->view->schema, scan->key, k)) >= 0; k++)
+		if (scan->after[column].kind != VALUE_NULL && i-- == 0) {
+			*ret_column = (size_t)column;
+			return &scan->after[column];
+		}
+	return NULL;
+}
+
+/* ---- writes ---- */
+
+/* The number that the parameter for column COLUMN has. */
+static size_t parameter_of(const struct driver_view *view, size_t column)
+{
+	size_t n = 1;
+
+	for (size_t i = 0; i < column; i++)
+		n += !view->columns[i].is_generated;
+	return n;
+}
+
+void sql_put_row_is(struct strbuf *sql, const struct driver_view *view)
+{
+	const struct schema_key *key = &view->schema->keys[0];
+
+	if (!key->n)
+		strbuf_put(sql, "true");
+	for (size_t i = 0; i < key->n; i++)
+		strbuf_put(sql, "%s%s = %c%zu", i ? " AND " : "",
+			   key_column(view, key, i)->quoted, sign(view),
+			   parameter_of(view, key->columns[i]));
+}
+
+void sql_put_insert(struct strbuf *sql, const struct driver_view *view)
+{
+	bool any = false;
+
+	strbuf_put(sql, "INSERT INTO %s (", view->relation);
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->columns[i].is_generated) {
+			strbuf_put(sql, "%s%s", any ? ", " : "", view->columns[i].quoted);
+			any = true;
+		}
+	strbuf_put(sql, ") VALUES (");
+	any = false;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->columns[i].is_generated) {
+			strbuf_put(sql, "%s%c%zu", any ? ", " : "", sign(view),
+				   parameter_of(view, i));
+			any = true;
+		}
+	strbuf_put(sql, ")");
+}
+
+static void put_assignment(struct strbuf *sql, const struct driver_view *view, size_t column,
+			   bool is_first)
+{
+	strbuf_put(sql, "%s%s = %c%zu", is_first ? " SET " : ", ",
+		   view->columns[column].quoted, sign(view), parameter_of(view, column));
+}
+
+void sql_put_set(struct strbuf *sql, const struct driver_view *view)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->columns[i].is_generated && !view->schema->columns[i].is_key)
+			put_assignment(sql, view, i, n++ == 0);
+	/* A row that has only its key is written too, so that it gets a new version. */
+	if (!n && view->schema->keys[0].n)
+		put_assignment(sql, view, view->schema->keys[0].columns[0], true);
+}
+
+void sql_put_update(struct strbuf *sql, const struct driver_view *view)
+{
+	strbuf_put(sql, "UPDATE %s", view->relation);
+	sql_put_set(sql, view);
+	strbuf_put(sql, " WHERE ");
+	sql_put_row_is(sql, view);
+}
+
+void sql_put_delete(struct strbuf *sql, const struct driver_view *view)
+{
+	strbuf_put(sql, "DELETE FROM %s WHERE ", view->relation);
+	sql_put_key_is(sql, view, &view->schema->keys[0]);
+}
