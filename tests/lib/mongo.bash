@@ -88,6 +88,6 @@ mongo_stop() {
 # mongo_use [DATABASE [CONF-LINE...]]: tests can share a server, each with its own database
 mongo_use() {
 	mongo_database=${1:-$mongo_database}
-	mkdir -p "$CELL_STATEDIR/mongo"
-	printf '%s\n' "uri = $(mongo_uri)" "${@:2}" >"$CELL_STATEDIR/mongo/mongo.conf"
+	mkdir -p "$CELL_STATEDIR/mongo.shipped"
+	printf '%s\n' "uri = $(mongo_uri)" "${@:2}" >"$CELL_STATEDIR/mongo.shipped/mongo.conf"
 }
