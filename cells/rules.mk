@@ -64,7 +64,12 @@ $(O)/cells/%.facts: cells/%.facts
 $(O)/gen/facts.table.h: scripts/facts.awk $(FACTS) cells/.
 	@mkdir -p $(@D)
 	$(call say,GEN,$@) awk -f $< $(FACTS_NAMES) >$@
-GENERATED_HEADERS += $(O)/gen/facts.table.h
+# For lists of choices: the names of all engines but the default one.
+$(O)/gen/engines.list.h: $(FACTS) cells/.
+	@mkdir -p $(@D)
+	$(call say,GEN,$@) grep -lx '\[tables\]' $(sort $(filter-out cells/celldb/%,$(FACTS))) /dev/null | \
+		awk -F / '{ all = all " \"" $$2 "\"," } END { print "#define OTHER_ENGINES_AND_NULL" all " NULL" }' >$@
+GENERATED_HEADERS += $(O)/gen/facts.table.h $(O)/gen/engines.list.h
 
 # Run-time libraries. Each has the stubs of its cell, unless libcell has them.
 client_objects = $(call objects,$(wildcard cells/$(1)/client/*.c)) \

@@ -199,11 +199,11 @@ for manifest in cells/*/*.cell; do
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these four.
 	case $name in macro | http | stream | jobs) continue ;; esac
-	# One function names the default database, and own tables choose a database.
+	# Two functions name the default engine. Released hints name no engine, and mean postgres.
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client |
 		grep -vE '^core/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
-		grep -viE '^core/table-client/own[._].*(celldb|postgres)' |
+		grep -vE '^core/table-client/(engine\.c:.*"celldb"|own_home\.c:.*"postgres")' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
 

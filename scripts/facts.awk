@@ -15,12 +15,16 @@ function define(section, names, kind, words,    list, i) {
 
 function define_all() {
 	define("cell", "roles", "some",
-	       "front-door ticket-issuer deliverer collector table-keeper no-ticket application")
+	       "front-door ticket-issuer deliverer collector table-keeper table-user " \
+	       "no-ticket application")
 	define("cell", "reserved", "some", "name namespace grants")
 	define("cell", "plain-state tables", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
 	define("macros", "delivered messages readers senders table-names", "text")
+	define("tables", "namespace title attribute", "text")
+	define("tables", "features", "some",
+	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase")
 	define("deliver", "marks", "numbers")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh", "one", "yes no")

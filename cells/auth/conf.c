@@ -1,6 +1,7 @@
 #include "conf.h"
 
 #include <cell/internal/setting.h>
+#include <engines.list.h>
 #include <string.h>
 
 #define SECOND UINT64_C(1000)
@@ -19,7 +20,12 @@ static int entry_add(struct setting_reader *reader, char *grants)
 	return reader->file.failed;
 }
 
-static const char *const tables[] = { "auto", "local", "raft", "postgres", NULL };
+static const char *const tables[] = { "auto", "local", "raft", OTHER_ENGINES_AND_NULL };
+
+const char *conf_engine(enum conf_tables place)
+{
+	return place < CONF_TABLES_ENGINE ? "celldb" : tables[place];
+}
 
 #define AT(member) SETTING_AT(struct conf, member)
 #define MS(member) SETTING_TIME, AT(member), .unit_ns = SETTING_MS

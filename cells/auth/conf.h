@@ -15,8 +15,11 @@ enum conf_tables {
 	CONF_TABLES_AUTO,
 	CONF_TABLES_LOCAL,
 	CONF_TABLES_RAFT,
-	CONF_TABLES_POSTGRES
+	CONF_TABLES_ENGINE /* and a further number for each further engine */
 };
+
+/* The cell that has the tables of PLACE. */
+const char *conf_engine(enum conf_tables place);
 
 /* A line of [issue]: a cell, and the grants that it may give. */
 struct conf_entry {

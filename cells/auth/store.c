@@ -12,6 +12,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
 
@@ -89,7 +90,7 @@ static const struct cell_column revoked_columns[] = {
 };
 TABLE(revoked, "revoked", KEY("user", 0, true), EXPIRES(2));
 
-/* On PostgreSQL, an application may have taken any name without a prefix. */
+/* On a server, an application may have taken any name without a prefix. */
 static const struct cell_column profile_columns[] = {
 	COLUMN(profile_row, user, TEXT),
 	COLUMN(profile_row, email, TEXT),
@@ -211,7 +212,7 @@ static int table_declare(struct cell_call *call, struct cell_table *table,
 	table->version = schema->version;
 	*provision = (struct cell_provision){
 		.linked = { CELL_LINKED_PROVISION, sizeof *provision },
-		.ns = where == CONF_TABLES_POSTGRES ? "postgres" : "db",
+		.ns = table_engine_namespace(table_engine_of_cell(database.cell)),
 		.cell = database.cell,
 		.name = table->name,
 		.digest = memcpy(digest, schema->digest, sizeof schema->digest),
@@ -292,7 +293,7 @@ static int tables_declare(struct cell_call *call, enum conf_tables place)
 	int err = 0;
 
 	where = place;
-	database.cell = where == CONF_TABLES_POSTGRES ? "postgres" : "celldb";
+	database.cell = conf_engine(where);
 	database.linked = records;
 	database.linked_end = records + COUNT(records);
 	for (size_t i = 0; !err && i < COUNT(tables); i++) {
@@ -360,5 +361,7 @@ int store_open(struct auth *auth, struct cell_call *call)
 
 bool store_is_shared(void)
 {
-	return where != CONF_TABLES_LOCAL;
+	if (where < CONF_TABLES_ENGINE)
+		return where != CONF_TABLES_LOCAL;
+	return table_engine_has(table_engine_of_cell(database.cell), ENGINE_SAME_ROWS);
 }

@@ -133,7 +133,7 @@ struct version {
 	const char *source; /* as in struct deploy_revision */
 	struct deploy_policy policy;
 	struct ops_site site; /* it may have no host */
-	bool has_tables;      /* in its node's own celldb */
+	bool has_tables;      /* in its node's own database */
 };
 
 /* Pack the manifest or folder PATH, or else O's package. */

@@ -14,6 +14,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <google/api/http.cell.h>
@@ -68,14 +69,15 @@ static const char *retention_text(struct lister *lister, uint64_t ms)
 static void item_add(struct lister *lister, const struct ops_declaration *item)
 {
 	const struct cell_bytes body = { .at = item->body, .len = item->n_body };
+	const struct facts *engine = table_engine_of_cell(item->cell);
 	const char *detail = "";
 	struct stream_topic topic;
 
 	/* group_add() lists the groups, from the schema. */
 	if (starts_with(item->name, "group "))
 		return;
-	if (strcmp(item->cell, "postgres") == 0)
-		detail = "in PostgreSQL";
+	if (engine && engine != table_engine_default() && starts_with(item->name, "table "))
+		detail = command_text(lister->command, "in %s", table_engine_title(engine));
 	if (declares_topic(item) &&
 	    declaration_decode(lister->arena, item, &stream_topic_type, &topic, NULL) == 0 &&
 	    topic.settings)

@@ -111,8 +111,21 @@ static int setting_apply(struct packing *packing, const struct app_value *value)
 
 /* ---- the manifest ---- */
 
+static bool is_caller(const struct packing *packing, const struct source *source,
+		      const struct facts *cell)
+{
+	if (cell->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER))
+		return true;
+	if (!(cell->roles & ROLE_TABLE_KEEPER))
+		return false;
+	/* The line would also admit a user's cell of that name. */
+	return !facts_give_way(cell) ||
+	       program_declares_at(command_call(packing->command), source->manifest, cell);
+}
+
 /* Admit the application's cells, front doors, deliverers and databases, from any node. */
-static void callers_put(struct strbuf *lines, const struct packing *packing)
+static void callers_put(struct strbuf *lines, const struct packing *packing,
+			const struct source *source)
 {
 	const struct app_file *file = packing->file;
 	const char *names[APP_CELLS_MAX];
@@ -123,7 +136,7 @@ static void callers_put(struct strbuf *lines, const struct packing *packing)
 	for (size_t i = 0; i < file->n_cells; i++)
 		strbuf_put(lines, "remote = */%s\n", names[i]);
 	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
-		if (it->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER | ROLE_TABLE_KEEPER))
+		if (is_caller(packing, source, it))
 			strbuf_put(lines, "remote = */%s\n", it->name);
 }
 
@@ -184,7 +197,7 @@ static int manifest_make(struct packing *packing, const struct source *source,
 		      deploy = strbuf_new(packing->arena);
 	int err;
 
-	callers_put(&serves, packing);
+	callers_put(&serves, packing, source);
 	variables_put(&sandbox, packing, source);
 	site_put(&deploy, packing);
 	*ret_text = source->text;

@@ -105,6 +105,11 @@ int check_newer_callers(struct command *command, const struct options *o,
 /* Whether PROGRAM declares tables of db::, and none of them is local. */
 bool tables_are_replicated(struct command *command, const struct program *program);
 
+/* Whether MANIFEST may declare tables at ENGINE, and no user's cell has that name. Waits. */
+struct facts;
+bool program_declares_at(struct cell_call *call, const struct cell_manifest *manifest,
+			 const struct facts *engine);
+
 /*
  * Add a line to HARMS for each table that NEXT, the program of VERSION, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.

@@ -5,6 +5,7 @@
 #include "macro.cell.h"
 
 #include <cell/internal/release.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
@@ -94,9 +95,12 @@ bool tables_are_replicated(struct command *command, const struct program *progra
 	if (tables_parse(command, program, &tables, &why) < 0)
 		return false;
 	for (const struct table *table = tables.at; table < tables.at + tables.n; table++) {
-		if (strcmp(table->declared.ns, "db") != 0)
+		const struct facts *engine = table_engine_of_namespace(table->declared.ns);
+
+		if (!engine || table_engine_has(engine, ENGINE_SAME_ROWS))
 			continue;
-		if (table_mode_of(table->schema->told) == TABLE_LOCAL)
+		if (engine != table_engine_default() ||
+		    table_mode_of(table->schema->told) == TABLE_LOCAL)
 			return false;
 		has_one = true;
 	}
@@ -262,14 +266,12 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 static void check_nodes(struct check *check, const struct deploy_revision *revision,
 			const char *own)
 {
-	static const char *const databases[][2] = { { "db", "celldb" },
-						    { "postgres", "postgres" } };
 	struct cell_arena *arena = cell_arena(command_call(check->command));
 
 	/* But replicated tables have the same rows on all nodes. */
 	check_at(check, "db", true, "celldb");
-	for (size_t d = 0; d < sizeof databases / sizeof *databases; d++) {
-		const char *ns = databases[d][0], *cell = databases[d][1];
+	table_engine_each(engine) {
+		const char *ns = table_engine_namespace(engine), *cell = engine->name;
 
 		for (size_t i = 0; i == 0 || i < revision->n_shares; i++) {
 			const char *node =

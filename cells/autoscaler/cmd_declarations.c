@@ -6,6 +6,7 @@
 
 #include <cell/internal/out.h>
 #include <cell/internal/release.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/grant.h>
 #include <sodium.h>
 
@@ -39,6 +40,7 @@ static int table_add(struct command *command, const char *text, struct ops_decla
 	const char *hex = text + ns_len + (text[ns_len] != '\0');
 	uint8_t *body = command_alloc(command, strlen(hex) / 2 + 1);
 	struct ops_declaration item = { .body = body };
+	const struct facts *engine;
 	struct table_table table;
 
 	if (sodium_hex2bin(body, strlen(hex) / 2, hex, strlen(hex), NULL, &item.n_body,
@@ -51,7 +53,8 @@ static int table_add(struct command *command, const char *text, struct ops_decla
 	item.name = cell_arena_printf(cell_arena(call), "table %s", table.name);
 	if (!item.ns || !item.name)
 		return no_memory(cell_error_slot(call), "a table");
-	item.cell = strcmp(item.ns, "db") == 0 ? "celldb" : "postgres";
+	engine = table_engine_of_namespace(item.ns);
+	item.cell = engine ? engine->name : item.ns;
 	return cell_append(call, all->n_items, all->items, item);
 }
 

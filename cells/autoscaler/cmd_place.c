@@ -87,7 +87,7 @@ static int separation_refuse(struct command *command, const struct options *o,
 			     const char *cell, const char *node)
 {
 	command_note(command,
-		     "%s keeps its tables in its node's celldb, unless they say replicate = "
+		     "%s keeps its tables on its node, unless db::table says replicate = "
 		     "\"raft\" (a bucket or an aggregate: database = \"raft\")",
 		     cell);
 	if (o->is_of_application)
@@ -134,11 +134,10 @@ static int tie(struct command *command, const struct options *o,
 		mesh->n_nodes > 1 && (placement->n_labels || order->count > 1);
 
 	if (tied[0] && strcmp(tied, placement->node) != 0)
-		return command_fail(
-			command, CELL_FAILED_PRECONDITION,
-			"the rows of %s are in the celldb of %s, and would stay there; "
-			"--separate-tables accepts that",
-			order->cell, tied);
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "the rows of %s are on %s, and would stay there; "
+				    "--separate-tables accepts that",
+				    order->cell, tied);
 	if (placement->node[0] && former[0] && strcmp(former, placement->node) != 0)
 		command_note(command, "warning: the earlier rows of %s stay on %s",
 			     order->cell, former);

@@ -7,6 +7,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/table/engine.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -73,11 +74,27 @@ int program_read_sections(struct command *command, const char *path, struct prog
 	return r;
 }
 
-static bool declares_at(const struct cell_manifest *manifest, const char *database)
+bool program_declares_at(struct cell_call *call, const struct cell_manifest *manifest,
+			 const struct facts *engine)
 {
-	struct cell_channels channels = cell_manifest_uses(manifest, database, false);
+	struct cell_channels channels = cell_manifest_uses(manifest, engine->name, false);
+	struct core_cell_page page = { 0 };
 
-	return cell_channels_has(&channels, CELL_CHANNEL_MACRO);
+	if (!cell_channels_has(&channels, CELL_CHANNEL_MACRO))
+		return false;
+	if (facts_give_way(engine))
+		(void)core_list_cells(call,
+				      &(struct core_list_request){ .cell = engine->name },
+				      &page);
+	return !page.n_cells || !page.cells->of_user;
+}
+
+static bool declares_tables(struct command *command, const struct cell_manifest *manifest)
+{
+	table_engine_each(engine)
+		if (program_declares_at(command_call(command), manifest, engine))
+			return true;
+	return false;
 }
 
 static void hosted_tables_read(struct command *command, struct program *program);
@@ -101,10 +118,9 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 		return err;
 	program.ready_timeout_ms = manifest->ready_timeout_ns / 1000000;
 	if (!cell_manifest_is_hosted(manifest)) {
-		program.may_have_tables =
-			declares_at(manifest, "celldb") || declares_at(manifest, "postgres");
+		program.may_have_tables = declares_tables(command, manifest);
 		err = program_read_sections(command, manifest->program, &program);
-	} else if (declares_at(manifest, "celldb") || declares_at(manifest, "postgres")) {
+	} else if (declares_tables(command, manifest)) {
 		hosted_tables_read(command, &program);
 	}
 	if (!err)

@@ -8,6 +8,7 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -15,8 +16,6 @@
 
 #define FETCH_MS    (3600 * 1000)
 #define SOURCES_MAX 8
-/* Each node has its own. */
-#define DATABASE "celldb"
 
 static bool serves_mesh(const struct cell_manifest *manifest)
 {
@@ -27,16 +26,30 @@ static bool serves_mesh(const struct cell_manifest *manifest)
 	return false;
 }
 
+static bool uses_engine(struct cell_call *call, const struct cell_manifest *manifest,
+			const struct facts *engine)
+{
+	struct cell_channels channels = cell_manifest_uses(manifest, engine->name, false);
+	struct core_cell_page page = { 0 };
+
+	/* A program that only calls this name may mean a user's cell on another node. */
+	if (facts_give_way(engine))
+		return program_declares_at(call, manifest, engine);
+	if (!cell_channels_is_empty(&channels))
+		(void)core_list_cells(call,
+				      &(struct core_list_request){ .cell = engine->name },
+				      &page);
+	return page.n_cells && !page.cells[0].passive;
+}
+
 /* Whether MANIFEST's tables are in a database that only its node has. */
 static bool has_tables(struct cell_call *call, const struct cell_manifest *manifest)
 {
-	struct cell_channels channels = cell_manifest_uses(manifest, DATABASE, false);
-	struct core_cell_page page = { 0 };
-
-	if (!cell_channels_is_empty(&channels))
-		(void)core_list_cells(call, &(struct core_list_request){ .cell = DATABASE },
-				      &page);
-	return page.n_cells && !page.cells[0].passive;
+	table_engine_each(engine)
+		if (!table_engine_has(engine, ENGINE_SAME_ROWS) &&
+		    uses_engine(call, manifest, engine))
+			return true;
+	return false;
 }
 
 /* NS in the UNIT of the wire, where 0 means "not given". */

@@ -5,6 +5,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/table/own_macro.h>
+#include <engines.list.h>
 #include <string.h>
 
 struct arguments {
@@ -87,18 +88,11 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 	return cells_check(work, mine, "of", (const char *const[]){ it->of, NULL });
 }
 
-static enum cell_own_place place_of(const struct arguments *it)
-{
-	if (!it->database)
-		return CELL_OWN_PREFER_RAFT;
-	return strcmp(it->database, "raft") == 0 ? CELL_OWN_RAFT : CELL_OWN_POSTGRES;
-}
-
 static int plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		const void *arguments)
 {
 	const struct arguments *it = arguments;
-	const char *database = place_of(it) == CELL_OWN_POSTGRES ? "postgres" : "celldb";
+	const char *database = own_macro_engine(it->database);
 	int r = cell_plan_use(work, mine, BLOB_CELL, "app");
 
 	if (r < 0)
@@ -159,7 +153,9 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 		return 0;
 	cell_piece_template(piece, start_text,
 			    (const char *const[]){ "name", it->name, NULL });
-	return declare(work, mine, it) ?: own_macro_hint(work, piece, hint, place_of(it));
+	return declare(work, mine, it)
+		       ?: own_macro_hint(work, piece, hint, it->database,
+					 CELL_OWN_PREFER_RAFT);
 }
 
 #define INTO(member) CELL_KIT_INTO(struct arguments, member)
@@ -174,7 +170,7 @@ static const struct cell_kit_argument bucket_arguments[] = {
 	  .doc = "other cells that may read and change it" },
 	{ "of", CELL_KIT_TEXT, INTO(of), .doc = "use the bucket that this program shares" },
 	{ "database", CELL_KIT_TEXT, INTO(database),
-	  .choices = (const char *const[]){ "raft", "postgres", NULL },
+	  .choices = (const char *const[]){ "raft", OTHER_ENGINES_AND_NULL },
 	  .doc = "where the names are; default: with the program's tables, or else raft" },
 	{ 0 },
 };

@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <limits.h>
 #include <stdio.h>
@@ -14,11 +15,8 @@ CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
 
 static bool is_valid(const struct blob_program *program)
 {
-	static const char *const databases[] = { "", "celldb", "postgres" };
-
 	return cell_name_is_valid(program->name) &&
-	       strings_have(databases, sizeof databases / sizeof *databases,
-			    program->database);
+	       (!*program->database || table_engine_of_cell(program->database));
 }
 
 static bool is_known(const struct blob *blob, const struct blob_program *program)

@@ -13,6 +13,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/table/engine.h>
 
 struct input {
 	const char *name;
@@ -91,16 +92,11 @@ static enum cell_column_kind member_kind(const struct cell_macro_work *work,
 	return kinds[member->kind];
 }
 
-static bool is_key(const struct macro_member *member)
+static bool is_key(const struct cell_macro_work *work, const struct macro_member *member)
 {
-	for (size_t i = 0; i < member->n_attributes; i++) {
-		const struct macro_attribute *it = &member->attributes[i];
-
-		if ((strcmp(it->ns, "db") == 0 || strcmp(it->ns, "postgres") == 0) &&
-		    (strcmp(it->name, "key") == 0 || strcmp(it->name, "primary_key") == 0))
-			return true;
-	}
-	return false;
+	return table_engine_find(work, member->attributes, member->n_attributes, "key") ||
+	       table_engine_find(work, member->attributes, member->n_attributes,
+				 "primary_key");
 }
 
 /* The members of the message PARAMETER; or without one, the key of a table. */
@@ -114,7 +110,7 @@ static int members_read(struct cell_macro_work *work, const struct macro_attribu
 		struct cell_macro_member member;
 
 		r = cell_macro_member(work, type, &i, &member);
-		if (r == 0 && (parameter || is_key(member.at)))
+		if (r == 0 && (parameter || is_key(work, member.at)))
 			r = input_add(work, mine, inputs,
 				      (struct input){ .name = member.at->name,
 						      .parameter = parameter,

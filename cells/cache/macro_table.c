@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/row.h>
 
 /* The layout is struct cell_cache_table. */
@@ -27,30 +28,36 @@ static const char link[] =
 
 static const char *database_of(const struct cell_macro_work *work)
 {
-	return cell_macro_has(work, "postgres", "table") ? "postgres" : "db";
+	const struct macro_attribute *table = table_engine_attribute(work, "table");
+
+	return table ? table->ns : "db";
 }
 
 int table_check(struct cell_macro_work *work, const struct macro_attribute *mine, void *,
 		struct cell_wrapper *)
 {
-	const char *tag = cell_macro_declaration(work)->name;
+	const char *tag = cell_macro_declaration(work)->name, *ns = database_of(work);
+	const struct facts *engine = table_engine_of_namespace(ns);
 
-	if (!cell_macro_has(work, database_of(work), "table")) {
+	if (!table_engine_attribute(work, "table")) {
 		(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);
 		cell_macro_note(work, "write: struct [[db::table, cache::table]] %s {", tag);
 		return CELL_INVALID_ARGUMENT;
 	}
-	if (!cell_macro_has(work, "postgres", "table") ||
-	    cell_macro_has(work, "postgres", "outside_writes"))
+	if (table_engine_has(engine, ENGINE_SEES_ALL_WRITES) ||
+	    cell_macro_has(work, ns, "outside_writes"))
 		return 0;
 	(void)cell_macro_refuse(work, mine, NULL,
 				"the cache would miss what SQL and cascades do to '%s'", tag);
-	if (cell_macro_has(work, "postgres", "encrypted"))
+	if (!table_engine_has(engine, ENGINE_OUTSIDE_WRITES))
+		cell_macro_note(work, "%s cannot report those writes", engine->name);
+	else if (cell_macro_has(work, ns, "encrypted"))
 		cell_macro_note(work,
-				"postgres::outside_writes would tell it, but a table with "
-				"encrypted columns cannot have that");
+				"%s::outside_writes would tell it, but a table with "
+				"encrypted columns cannot have that",
+				ns);
 	else
-		cell_macro_note(work, "add postgres::outside_writes beside postgres::table");
+		cell_macro_note(work, "add %s::outside_writes beside %s::table", ns, ns);
 	return CELL_INVALID_ARGUMENT;
 }
 

@@ -6,6 +6,7 @@
 #include "until.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/engine.h>
 
 #define YEAR_MS        (INT64_C(1000) * 86400 * 366)
 #define PARAMETERS_MAX 32
@@ -98,8 +99,8 @@ static int parameter_read(struct cell_macro_work *work, size_t i, struct paramet
 	*ret = (struct parameter){ .name = cell_macro_parameter_name(work, i),
 				   .spelling = cell_macro_type(work, index)->spelling,
 				   .is_pointer = is_pointer };
-	if (attribute_of(pointee, "db", "persist") ||
-	    attribute_of(pointee, "postgres", "persist"))
+	if (pointee &&
+	    table_engine_find(work, pointee->attributes, pointee->n_attributes, "persist"))
 		return cell_macro_refuse_member(work, ret->name,
 						"a state that persists is in a transaction, "
 						"and there the cache is skipped");
@@ -123,10 +124,10 @@ static int parameter_read(struct cell_macro_work *work, size_t i, struct paramet
 
 static int neighbours_check(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
-	static const char *const writers[][2] = { { "db", "atomic" },
-						  { "postgres", "atomic" },
-						  { "cache", "invalidate" },
-						  { "coord", "once" } };
+	const struct macro_attribute *atomic = table_engine_attribute(work, "atomic");
+	const char *const writers[][2] = { { atomic ? atomic->ns : "db", "atomic" },
+					   { "cache", "invalidate" },
+					   { "coord", "once" } };
 
 	for (size_t i = 0; i < sizeof writers / sizeof *writers; i++)
 		if (cell_macro_has(work, writers[i][0], writers[i][1])) {

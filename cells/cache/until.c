@@ -5,12 +5,11 @@
 #include "reader.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/engine.h>
 #include <ctype.h>
 
 /* A table's name brings a second one: see memo_watch(). Half are left for inherited ones. */
 #define NAMES_MAX (MEMO_NAMES_MAX / 4)
-
-static const char *const databases[] = { "db", "postgres" };
 
 #define refuse(...)                                                                          \
 	cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "until"), __VA_ARGS__)
@@ -93,9 +92,11 @@ int until_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 	for (const char *row; r == 0 && (row = row_next(work, &at));) {
 		if (*row == ':' || strcspn(row, "%") < strcspn(row, ":"))
 			return refuse("a table's name must stand before the colon");
-		for (size_t i = 0; r == 0 && i < sizeof databases / sizeof *databases; i++)
-			r = cell_plan_wants(work, mine, databases[i], question_of(work, row),
-					    true);
+		table_engine_each(engine)
+			if (r == 0)
+				r = cell_plan_wants(work, mine,
+						    table_engine_namespace(engine),
+						    question_of(work, row), true);
 	}
 	return r;
 }
@@ -152,13 +153,13 @@ static int row_check(struct cell_macro_work *work, const struct macro_attribute 
 	struct cell_call *call = cell_macro_call(work);
 	const int len = (int)strcspn(row, ":");
 
-	for (size_t i = 0; i < sizeof databases / sizeof *databases; i++) {
+	table_engine_each(engine) {
 		struct reader_facts facts;
 		const uint8_t *bytes;
 		size_t n;
 
-		if (cell_macro_query(work, databases[i], question_of(work, row), &bytes, &n,
-				     NULL) == 0 &&
+		if (cell_macro_query(work, table_engine_namespace(engine),
+				     question_of(work, row), &bytes, &n, NULL) == 0 &&
 		    reader_facts_type.decode(&facts, bytes, n, 0, cell_arena(call), NULL) ==
 			    0 &&
 		    facts.table)

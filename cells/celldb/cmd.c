@@ -113,8 +113,10 @@ static const struct opts_option drop_options[] = {
 	{ 0 },
 };
 static const struct opts_option copy_options[] = {
-	{ 0, "to", OPTS_TEXT, offsetof(struct options, to), .value = "postgres|celldb",
-	  .help = "the cell that gets the rows; the other one has them" },
+	{ 0, "to", OPTS_TEXT, offsetof(struct options, to), .value = "ENGINE",
+	  .help = "the cell that gets the rows, such as celldb or postgres" },
+	{ 0, "from", OPTS_TEXT, offsetof(struct options, from), .value = "ENGINE",
+	  .help = "the cell that has them (celldb, or the other one that runs)" },
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
 	  .help = "replace or delete the rows there that differ" },
 	{ 0 },
@@ -274,7 +276,7 @@ static const struct verb verbs[] = {
 	{ { "rename", "give a renamed program its tables and buckets",
 	    .arguments = rename_arguments },
 	  db_rename },
-	{ { "copy", "copy rows between celldb and PostgreSQL", .options = copy_options,
+	{ { "copy", "copy rows from one engine to another", .options = copy_options,
 	    .arguments = copy_arguments },
 	  db_copy },
 	{ { "backup", "write a copy of all tables to a file", .options = backup_options,

@@ -9,7 +9,9 @@
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/own_macro.h>
+#include <engines.list.h>
 
 #define NAME_MAX_BYTES 48
 /* A projection has no dead letters: its next delivery would meet the same event. */
@@ -120,8 +122,7 @@ static int aggregate_plan(struct cell_macro_work *work, const struct macro_attri
 {
 	static const char *const verbs[] = { "load", "load_at", "version" };
 	const struct arguments *it = arguments;
-	const char *database =
-		it->database && strcmp(it->database, "postgres") == 0 ? "postgres" : "celldb";
+	const char *database = own_macro_engine(it->database);
 	int r = cell_plan_use(work, mine, database, "app")
 			?: cell_plan_use(work, mine, database, "macro")
 			?: cell_plan_use(work, mine, STREAM_CELL, "app")
@@ -131,13 +132,6 @@ static int aggregate_plan(struct cell_macro_work *work, const struct macro_attri
 		r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_%s",
 				     it->state->tag, verbs[i]);
 	return r;
-}
-
-static enum cell_own_place place_of(const char *database)
-{
-	if (!database)
-		return CELL_OWN_ANYWHERE;
-	return strcmp(database, "raft") == 0 ? CELL_OWN_RAFT : CELL_OWN_POSTGRES;
 }
 
 static int aggregate_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -165,8 +159,8 @@ static int aggregate_expand(struct cell_macro_work *work, const struct macro_att
 				       MACRO_PIECE_KIND_INLINE),
 			    loads_text, words);
 	cell_piece_template(end, aggregate_text, words);
-	return own_macro_hint(work, end, print("aggregate_%s", it->state->tag),
-			      place_of(it->database))
+	return own_macro_hint(work, end, print("aggregate_%s", it->state->tag), it->database,
+			      CELL_OWN_ANYWHERE)
 		       ?: declare(work, mine, it->name, "");
 }
 
@@ -309,7 +303,7 @@ static int projection_check(struct cell_macro_work *work, const struct macro_att
 				function->name);
 		return CELL_INVALID_ARGUMENT;
 	}
-	if (cell_macro_has(work, "db", NULL) || cell_macro_has(work, "postgres", NULL))
+	if (table_engine_attribute(work, NULL))
 		return cell_macro_refuse(work, mine, NULL,
 					 "a projection is a transaction already; remove the "
 					 "database's attribute");
@@ -366,7 +360,7 @@ static const struct cell_kit_argument aggregate_arguments[] = {
 	  .choices = (const char *const[]){ "number", "text", NULL },
 	  .doc = "the kind of its ids" },
 	{ "database", CELL_KIT_TEXT, INTO(database),
-	  .choices = (const char *const[]){ "raft", "postgres", NULL },
+	  .choices = (const char *const[]){ "raft", OTHER_ENGINES_AND_NULL },
 	  .doc = "where its events are; default: in celldb, with the program's tables" },
 	NAME("struct"),
 	{ 0 },

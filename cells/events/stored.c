@@ -2,11 +2,11 @@
 #include "client/rows.h"
 #include "macros.h"
 
-#include "core.cell.h"
 #include "events.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <string.h>
 
 static const struct cell_own_table own = EVENTS_TABLE;
@@ -53,31 +53,23 @@ static int orphan_find(struct cell_macro_work *work, const struct events_declare
 	return cell_cursor_end(&cursor);
 }
 
-/* A build must not start the cell postgres for a program that has nothing there. */
-static bool postgres_runs(struct cell_call *call)
-{
-	struct core_instance_page page;
-
-	return core_list_instances(call, &(struct core_list_request){ .cell = "postgres" },
-				   &page) == 0 &&
-	       page.n_instances;
-}
-
 int stored_check(struct cell_macro_work *work, const struct macro_declared *declared, bool)
 {
 	struct cell_call *call = cell_macro_call(work);
 	struct events_declared it;
 	const char *orphan = NULL;
-	int r;
+	int r = CELL_NOT_FOUND;
 
 	/* A file without applies only includes the aggregate. */
 	if (strcmp(cell_call_peer(call)->cell, "macro") != 0 ||
 	    !declared_read(work, declared, &it) || *it.type ||
 	    !has_apply(work, it.aggregate, NULL))
 		return 0;
-	r = orphan_find(work, &it, "celldb", &orphan);
-	if (r == CELL_NOT_FOUND && postgres_runs(call))
-		r = orphan_find(work, &it, "postgres", &orphan);
+	/* A build must not start an engine for a program that has nothing there. */
+	table_engine_each(engine)
+		if (r == CELL_NOT_FOUND &&
+		    (engine == table_engine_default() || table_engine_runs(call, engine)))
+			r = orphan_find(work, &it, engine->name, &orphan);
 	if (orphan) {
 		r = cell_provision_refuse(work, declared, CELL_FAILED_PRECONDITION,
 					  ROWS_NO_APPLY_TEXT, it.aggregate, orphan, orphan);

@@ -123,11 +123,6 @@ int program_refresh(struct jobs *all, struct cell_call *call, const char *name);
 
 /* ---- queue.c ---- */
 
-static inline bool database_is_known(const char *name)
-{
-	return strcmp(name, "celldb") == 0 || strcmp(name, "postgres") == 0;
-}
-
 /* The open queue of PROGRAM in DATABASE; both are "" for the cell's own. NULL: see CALL. */
 struct queue *queue_open(struct jobs *all, struct cell_call *call, const char *program,
 			 const char *database);

@@ -6,6 +6,7 @@
 #include "cron.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/zone.h>
 
 /* A replayed step passes no other wrapper. A workflow stands inside those that observe it. */
@@ -32,8 +33,7 @@ struct arguments {
 
 static bool is_atomic(const struct cell_macro_work *work)
 {
-	return cell_macro_has(work, "db", "atomic") ||
-	       cell_macro_has(work, "postgres", "atomic");
+	return table_engine_attribute(work, "atomic");
 }
 
 /* NULL if TYPE is NULL, or no message. */

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 
 #define LIMIT_DEFAULT 100
@@ -581,7 +582,7 @@ static int place(struct cell_call *call, void *self, const struct jobs_placing *
 			"the cell %s has its tables in the store '%.63s'; jobs need a "
 			"store with the cell's own name",
 			cell_call_peer(call)->cell, in->store);
-	if (!database_is_known(in->database))
+	if (!table_engine_of_cell(in->database))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "'%.63s' is no database",
 				   in->database);
 	return program_place(self, call, in->store, in->database);

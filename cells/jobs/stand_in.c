@@ -2,6 +2,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/test_node.h>
 #include <cell/internal/zone.h>
 
@@ -114,7 +115,7 @@ static int jobs_read(struct cell_call *call, struct stand_in *test)
 	if (!len || len >= CELL_NAME_SIZE || strchr(linked->program, '/'))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%.63s' cannot name a program",
 				 linked->program);
-	if (*linked->database && !database_is_known(linked->database))
+	if (*linked->database && !table_engine_of_cell(linked->database))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%.63s' is no database",
 				 linked->database);
 	for (size_t i = 0; i < linked->n_jobs; i++) {

@@ -6,6 +6,7 @@
 #include "nucleus.cell.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,8 +16,6 @@
 #define STOPS_AT_ONCE 16
 /* News take less than that. */
 #define NEWS_MS 1000
-/* Each node has its own. */
-#define DATABASE "celldb"
 
 /* ---- here ------------------------------------------------------------------ */
 
@@ -45,28 +44,41 @@ static const struct core_cell_info *cell_known(struct cell_call *call, const cha
 	return !err && page.n_cells ? page.cells : NULL;
 }
 
-/* Whether CELL's tables are in a database that only this node has. */
-static bool has_local_tables(struct cell_call *call, const char *cell)
+/* An engine that CELL uses, and whose rows only this node has. Or NULL. */
+static const char *local_engine_of(struct cell_call *call, const char *cell)
 {
 	const struct core_cell_info *info = cell_known(call, cell);
-	bool uses = false;
 
-	for (size_t i = 0; info && i < info->n_uses; i++)
-		uses |= strcmp(info->uses[i], DATABASE) == 0;
-	info = uses ? cell_known(call, DATABASE) : NULL;
-	return info && !info->passive;
+	for (size_t i = 0; info && i < info->n_uses; i++) {
+		const struct facts *engine = table_engine_of_cell(info->uses[i]);
+		const struct core_cell_info *used;
+
+		if (!engine || table_engine_has(engine, ENGINE_SAME_ROWS))
+			continue;
+		used = cell_known(call, engine->name);
+		if (used && !used->passive && !(used->of_user && facts_give_way(engine)))
+			return engine->name;
+	}
+	return NULL;
 }
 
 /* An instance is ready. Its entry says so if its rows differ from those of other nodes. */
 static int entry_of_new(struct cell_call *call, const struct nucleus *nucleus,
 			struct core_instance_info *info, struct nucleus_entry *ret)
 {
+	const char *engine = NULL;
+
 	info->reason = "";
-	if (directory_count_nodes(nucleus->directory) > 1 &&
-	    has_local_tables(call, info->cell))
-		info->reason = "its tables are in that node's own " DATABASE
-			       ", and share no rows with other nodes unless they are "
-			       "replicated; see db-macros(7)";
+	if (directory_count_nodes(nucleus->directory) > 1)
+		engine = local_engine_of(call, info->cell);
+	if (engine)
+		info->reason = cell_arena_printf(
+			cell_arena(call),
+			"its tables are in that node's own %s, and share no rows with other "
+			"nodes unless they are replicated; see db-macros(7)",
+			engine);
+	if (!info->reason)
+		return -ENOMEM;
 	return entry_of(call, nucleus, info, ret);
 }
 

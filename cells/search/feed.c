@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/table/engine.h>
 
 /* A search may have to write the batch first, so that is small unless a copy is built. */
 #define BATCH_ROWS       128
@@ -54,10 +55,8 @@ static int on_reset(struct table_reader *reader, struct cell_call *call)
 	struct copy *copy = other_copy(index, index->serving);
 	int r = 0;
 
-	/*
-	 * A snapshot holds a connection of postgres. Many would leave none for their writes.
-	 */
-	if (copy->engine == &postgres_engine && !index->has_turn) {
+	/* A snapshot holds a connection of its engine. Many would leave none for writes. */
+	if (strcmp(index->cell, table_engine_default()->name) != 0 && !index->has_turn) {
 		r = task_lock_take(&index->indexes->building, call);
 		index->has_turn = r == 0;
 	}

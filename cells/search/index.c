@@ -10,6 +10,7 @@
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
+#include <cell/internal/table/engine.h>
 #include <core.cell.h>
 #include <limits.h>
 #include <sodium.h>
@@ -121,12 +122,14 @@ void index_restart(struct index *index, bool builds)
 /* Several nodes may use one PostgreSQL server, and each has its own copies there. */
 static void copies_name(struct index *index)
 {
-	bool is_embedded = strcmp(index->cell, "celldb") == 0;
+	const struct facts *engine = table_engine_of_cell(index->cell);
+	const bool is_embedded = !table_engine_has(engine, ENGINE_TEXT_SEARCH);
+	const char *source = engine == table_engine_default() ? "" : index->cell;
 	char text[512], hex[25];
 	uint8_t hash[12];
 
 	(void)snprintf(text, sizeof text, "%s/%s/%s", index->store, index->table,
-		       is_embedded ? "" : index->indexes->node);
+		       is_embedded ? source : index->indexes->node);
 	(void)crypto_generichash(hash, sizeof hash, (const uint8_t *)text, strlen(text), NULL,
 				 0);
 	(void)sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/json_text.h>
+#include <cell/internal/table/engine.h>
 
 #define SIGN_BIT (UINT64_C(1) << 63)
 
@@ -68,8 +69,7 @@ static int layout_check(struct layout *layout, struct cell_error *err)
 	const struct search_declaration *declaration = &layout->declaration;
 	int r = 0;
 
-	if ((strcmp(declaration->cell, "celldb") != 0 &&
-	     strcmp(declaration->cell, "postgres") != 0) ||
+	if (!table_engine_of_cell(declaration->cell) ||
 	    !schema_store_is_valid(declaration->store) ||
 	    !schema_name_is_valid(declaration->table) ||
 	    declaration->n_fields > SCHEMA_COLUMNS_MAX)

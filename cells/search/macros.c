@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
 #include <reader.cell.h>
 
@@ -54,7 +55,9 @@ static const struct macro_type *struct_of(const struct cell_macro_work *work)
 
 static const char *database_of(const struct cell_macro_work *work)
 {
-	return cell_macro_has(work, "postgres", "table") ? "postgres" : "db";
+	const struct macro_attribute *table = table_engine_attribute(work, "table");
+
+	return table ? table->ns : "db";
 }
 
 /* ---- planning ---- */
@@ -64,8 +67,7 @@ static const char *noun_of(const struct cell_macro_work *work)
 {
 	const struct macro_type *type = struct_of(work);
 	const struct macro_attribute *table =
-		cell_macro_find(type->attributes, type->n_attributes, database_of(work),
-				"table");
+		table_engine_find(work, type->attributes, type->n_attributes, "table");
 
 	for (size_t i = 0; table && i < table->n_values; i++)
 		if (strcmp(table->values[i].name, "prefix") == 0)
@@ -97,7 +99,7 @@ static int index_plan(struct cell_macro_work *work, const struct macro_attribute
 	const enum macro_piece_kind piece = MACRO_PIECE_KIND_INLINE;
 	const char *noun = noun_of(work);
 
-	if (!cell_macro_has(work, database_of(work), "table"))
+	if (!table_engine_attribute(work, "table"))
 		return cell_macro_refuse(work, mine, NULL,
 					 "'%s' is not a table: add db::table",
 					 cell_macro_declaration(work)->name);
@@ -154,17 +156,22 @@ static int field_add(struct cell_macro_work *work, const struct macro_member *me
 			   field);
 }
 
-/* The server does these writes itself, so the cell postgres does not log them. */
+/* The server does these writes itself, so its engine does not log them. */
 static void cascades_warn(struct cell_macro_work *work, const struct macro_attribute *mine,
 			  const struct table_table *table)
 {
+	const char *ns = database_of(work);
+
 	for (size_t i = 0; i < table->n_references && !table_has_outside_writes(table); i++)
 		if (table->references[i].on_delete != TABLE_ON_DELETE_RESTRICT) {
 			cell_macro_warn(work, mine,
 					"the index misses what deletions in '%s' do to '%s'",
 					table->references[i].table, table->name);
-			cell_macro_note(
-				work, "add postgres::outside_writes beside postgres::table");
+			if (table_engine_has(table_engine_of_namespace(ns),
+					     ENGINE_OUTSIDE_WRITES))
+				cell_macro_note(work,
+						"add %s::outside_writes beside %s::table", ns,
+						ns);
 			return;
 		}
 }
@@ -192,7 +199,7 @@ static int index_declare_for(struct cell_macro_work *work, const struct macro_at
 		return r ?: -ENOMEM;
 	if (layout_new(&layout, body, &err) < 0)
 		return cell_macro_refuse(work, mine, NULL, "%s", err.text);
-	if (strcmp(declaration.cell, "postgres") == 0)
+	if (!table_engine_has(table_engine_of_cell(declaration.cell), ENGINE_SEES_ALL_WRITES))
 		cascades_warn(work, mine, facts->table);
 	return cell_macro_declare(work, mine, name, body.at, body.len);
 }

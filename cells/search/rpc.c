@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/grant.h>
 #include <reader.cell.h>
 
@@ -118,9 +119,7 @@ static int index_declared(struct indexes *indexes, struct cell_call *call,
 
 	if (search_declaration_type.decode(&declaration, in->declaration, in->n_declaration,
 					   0, cell_arena(call), NULL) < 0 ||
-	    (strcmp(declaration.cell, "celldb") != 0 &&
-	     strcmp(declaration.cell, "postgres") != 0) ||
-	    !in->table)
+	    !table_engine_of_cell(declaration.cell) || !in->table)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the declaration is damaged");
 	r = table_look(call, declaration.cell, in->table, &table);
 	if (r == 0 &&

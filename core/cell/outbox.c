@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/show.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/outbox.h>
 #include <cell/internal/table/own.h>
@@ -87,18 +88,15 @@ static const struct opts_command table = {
 
 /* A table, and the cell that has it. */
 struct found {
-	const char *database;
+	const struct facts *engine;
 	struct table_table told;
 };
 
 /* Also while the node restarts it: a call waits for that. */
-static bool postgres_is_in_use(struct cell_call *call)
+static bool engine_is_in_use(struct cell_call *call, const struct facts *engine)
 {
-	const struct core_instance_info *instances;
-	size_t n;
-
-	return (node_instances(call, "postgres", &instances, &n) == 0 && n > 0) ||
-	       deployed_has(call, "postgres");
+	return table_engine_runs(call, engine) ||
+	       (!facts_give_way(engine) && deployed_has(call, engine->name));
 }
 
 static int table_find(struct command *command, const char *store, const char *name,
@@ -112,22 +110,26 @@ static int table_find(struct command *command, const char *store, const char *na
 					    &described);
 
 	if (r == 0)
-		*ret = (struct found){ "celldb", *described.table };
+		*ret = (struct found){ table_engine_default(), *described.table };
 	if (r != CELL_NOT_FOUND)
 		return r;
-	/* A question would start that cell, and it would look for a server. */
-	if (!postgres_is_in_use(call))
-		return command_fail(command, r, "no running database has the table %s/%s", store,
-				    name);
-	ret->database = "postgres";
-	if (postgres_describe(call, &(struct table_table_ref){ store, name, 0 },
-			      &ret->told) == 0)
-		return 0;
-	if (cell_error(call)->code == CELL_NOT_FOUND)
-		return command_fail(command, r, "no database has the table %s/%s", store,
-				    name);
-	return command_fail(command, r, "celldb has no table %s/%s, and postgres says: %s",
-			    store, name, cell_error(call)->text);
+	r = command_fail(command, r, "no running database has the table %s/%s", store, name);
+	table_engine_each(engine) {
+		if (engine == table_engine_default() || !engine_is_in_use(call, engine))
+			continue;
+		ret->engine = engine;
+		if (postgres_describe(cell_to(call, engine->name, 0),
+				      &(struct table_table_ref){ store, name, 0 },
+				      &ret->told) == 0) {
+			command->error = (struct cell_error){ 0 };
+			return 0;
+		}
+		if (cell_error(call)->code != CELL_NOT_FOUND)
+			r = command_fail(command, r,
+					 "celldb has no table %s/%s, and %s says: %s", store,
+					 name, engine->name, cell_error(call)->text);
+	}
+	return r;
 }
 
 static struct cell_cursor entries_scan(struct cell_call *call,
@@ -265,7 +267,7 @@ static int provision(struct command *command, const struct found *found)
 		message_encode(cell_arena(call), &table_table_type, &found->told);
 	uint8_t digest[32];
 	const struct macro_declared declared = {
-		.ns = strcmp(found->database, "celldb") == 0 ? "db" : found->database,
+		.ns = table_engine_namespace(found->engine),
 		.name = found->told.name,
 		.n_digest = sizeof digest,
 		.digest = digest,
@@ -308,7 +310,7 @@ static int move(struct command *command, const char *path, const char *program, 
 	if (r < 0)
 		return r;
 	found.told.store = program;
-	if (strcmp(found.database, "postgres") == 0)
+	if (table_engine_has(found.engine, ENGINE_SCHEMAS))
 		found.told.schema = own_schema(arena, program);
 	if (!found.told.schema || (!is_empty && !former_name_set(&found.told, path, arena)))
 		return no_memory(&command->error, "a table");
@@ -325,8 +327,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 	if (verb == VERB_MOVE)
 		return move(command, store, command_arg(command, 1), options->is_empty);
 	r = table_find(command, store, OUTBOX_TABLE, &found)
-		    ?: cell_own_table_of(command_call(command), &outbox_table, found.database,
-					 store, &outbox);
+		    ?: cell_own_table_of(command_call(command), &outbox_table,
+					 found.engine->name, store, &outbox);
 	if (r < 0)
 		return r;
 	return verb == VERB_LIST ? list(command, outbox, options->limit)

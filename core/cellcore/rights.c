@@ -239,6 +239,18 @@ static void roles_grant(const struct kernel *kernel, struct kernel_request *requ
 		cell_channels_set(&request->channels, INTAKE_CHANNEL);
 }
 
+/* Add the channels that MANIFEST has at any table keeper. */
+static void keepers_grant(struct kernel_request *request,
+			  const struct cell_manifest *manifest)
+{
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		if (facts_have_role(it, ROLE_TABLE_KEEPER))
+			request->channels =
+				cell_channels_union(request->channels,
+						    cell_manifest_uses(manifest, it->name,
+								       false));
+}
+
 static int may_connect(struct kernel *kernel, struct kernel_request *request)
 {
 	const struct kernel_instance *asker = request->asker->instance;
@@ -260,6 +272,9 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 	if (strcmp(request->cell_name, kernel->conf->resolver) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
 	roles_grant(kernel, request, roles);
+	if (manifest && roles & ROLE_TABLE_USER &&
+	    target_has(kernel, request, ROLE_TABLE_KEEPER))
+		keepers_grant(request, manifest);
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",

@@ -18,9 +18,8 @@ static int provisions_describe(struct cell_call *call, const struct linked *link
 	struct home home;
 	int r = home_find(call, linked->begin, linked->begin + linked->n, &home);
 
-	/* With tables in both databases, the place depends on what exists. */
-	if (r == 0 && !home.is_torn)
-		r = describe_own_place(call, home.place);
+	if (r == 0 && home_describe(&home) != CELL_OWN_ANYWHERE)
+		r = describe_own_place(call, home_describe(&home));
 	for (size_t i = 0; r == 0 && i < linked->n; i++) {
 		const struct cell_linked *record = linked->begin[i];
 

@@ -61,6 +61,7 @@ static unsigned roles_of(const struct facts *facts)
 		{ "deliverer", ROLE_DELIVERER },
 		{ "collector", ROLE_COLLECTOR },
 		{ "table-keeper", ROLE_TABLE_KEEPER },
+		{ "table-user", ROLE_TABLE_USER },
 		{ "no-ticket", ROLE_NO_TICKET },
 		{ "application", ROLE_APPLICATION },
 	};

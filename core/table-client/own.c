@@ -113,10 +113,17 @@ static bool indexes_declare(const struct cell_table *table, struct cell_arena *a
 	return indexes != NULL;
 }
 
+static const char *schema_of(struct own_place place, const char *store,
+			     struct cell_arena *arena)
+{
+	if (table_engine_has(place.engine, ENGINE_SCHEMAS))
+		return own_schema(arena, store);
+	return place.is_raft ? "replicate=raft" : "";
+}
+
 /* `at` is NULL without memory. */
 static struct cell_bytes declaration_encode(const struct opened *opened,
-					    enum cell_own_place place,
-					    struct cell_arena *arena)
+					    struct own_place place, struct cell_arena *arena)
 {
 	const struct cell_table *table = &opened->table;
 	const struct cell_own_table *own = opened->own;
@@ -129,9 +136,7 @@ static struct cell_bytes declaration_encode(const struct opened *opened,
 		.n_columns = table->n_columns,
 		.columns = columns,
 		.dropped = entries,
-		.schema = place == CELL_OWN_POSTGRES ? own_schema(arena, table->store)
-			  : place == CELL_OWN_RAFT   ? "replicate=raft"
-						     : "",
+		.schema = schema_of(place, table->store, arena),
 	};
 	bool is_whole = columns && told.schema && indexes_declare(table, arena, &told);
 
@@ -143,7 +148,7 @@ static struct cell_bytes declaration_encode(const struct opened *opened,
 	if (own->writer)
 		entries[told.n_dropped++] =
 			cell_arena_printf(arena, GRANT_WRITER "%s", own->writer);
-	if (place == CELL_OWN_RAFT)
+	if (place.is_raft)
 		entries[told.n_dropped++] = FORMER_GUARD;
 	for (size_t i = 0; i < told.n_dropped; i++)
 		is_whole = is_whole && entries[i];
@@ -155,7 +160,7 @@ static struct cell_bytes declaration_encode(const struct opened *opened,
 
 /* In ARENA, with version 0. NULL without memory. */
 static struct opened *opened_new(struct cell_arena *arena, const struct cell_own_table *own,
-				 enum cell_own_place place, const char *store)
+				 struct own_place place, const char *store)
 {
 	struct opened *opened = cell_arena_calloc(arena, 1, sizeof *opened);
 	struct cell_column *columns =
@@ -165,10 +170,10 @@ static struct opened *opened_new(struct cell_arena *arena, const struct cell_own
 		return NULL;
 	for (uint32_t i = 0; i < own->n_columns; i++)
 		columns[i].number = i + 1;
-	if (place == CELL_OWN_RAFT)
+	if (place.is_raft)
 		columns[0].flags |= CELL_COLUMN_HAS_LEADER;
 	opened->own = own;
-	opened->ref.cell = place == CELL_OWN_POSTGRES ? "postgres" : "celldb";
+	opened->ref.cell = place.engine->name;
 	opened->table = (struct cell_table){ .ref = &opened->ref,
 					     .store = store,
 					     .name = own->name,
@@ -188,7 +193,7 @@ static int provision(struct cell_call *call, const struct opened *opened)
 
 /* Declare it at its database. Returns it, or NULL with the error in CALL. */
 static struct opened *opened_make(struct cell_call *call, struct cell_arena *arena,
-				  const struct cell_own_table *own, enum cell_own_place place,
+				  const struct cell_own_table *own, struct own_place place,
 				  const char *store)
 {
 	struct opened *opened = opened_new(arena, own, place, store);
@@ -203,7 +208,7 @@ static struct opened *opened_make(struct cell_call *call, struct cell_arena *are
 	opened->table.version = cell_load_u64(opened->digest);
 	opened->provision = (struct cell_provision){
 		.linked = { CELL_LINKED_PROVISION, sizeof opened->provision },
-		.ns = place == CELL_OWN_POSTGRES ? "postgres" : "db",
+		.ns = table_engine_namespace(place.engine),
 		.cell = opened->ref.cell,
 		.name = own->name,
 		.digest = opened->digest,
@@ -234,7 +239,7 @@ static int open_apart(struct cell_call *call, void *userdata)
 	const struct opening *opening = userdata;
 	struct owns *owns = opening->owns;
 	const struct cell_arena_mark mark = cell_arena_mark(&owns->arena);
-	enum cell_own_place place = CELL_OWN_ANYWHERE;
+	struct own_place place = { 0 };
 	struct opened *opened;
 	struct home home;
 	int r = home_find(call, opening->begin, opening->end, &home);
@@ -294,20 +299,18 @@ int cell_own_table_of(struct cell_call *call, const struct cell_own_table *own,
 		      const char *database, const char *store,
 		      const struct cell_table **ret_table)
 {
-	bool is_postgres = strcmp(database, "postgres") == 0;
+	const struct own_place place = { .engine = table_engine_of_cell(database) };
 	struct owns *owns = owns_get(call);
 	struct opened *at = owns ? owns->opened : NULL;
 
-	if (!is_postgres && strcmp(database, "celldb") != 0)
-		return call_refuse(call, CELL_INVALID_ARGUMENT,
-				   "'%.40s' is neither celldb nor postgres", database);
+	if (!place.engine)
+		return call_refuse(call, CELL_INVALID_ARGUMENT, "'%.40s' is no database",
+				   database);
 	while (at &&
 	       (at->own != own || at->provision.body || strcmp(at->table.store, store) != 0 ||
 		strcmp(at->ref.cell, database) != 0))
 		at = at->next;
-	if (!at && owns &&
-	    (at = opened_new(&owns->arena, own,
-			     is_postgres ? CELL_OWN_POSTGRES : CELL_OWN_LOCAL, store))) {
+	if (!at && owns && (at = opened_new(&owns->arena, own, place, store))) {
 		at->next = owns->opened;
 		owns->opened = at;
 	}

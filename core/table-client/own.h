@@ -3,13 +3,21 @@
 
 #include "tables.h"
 
+#include <cell/internal/table/engine.h>
 #include <cell/own.h>
+
+struct own_place {
+	const struct facts *engine;
+	bool is_raft;
+};
 
 /* Where a program has its own tables. */
 struct home {
 	const char *store;
-	enum cell_own_place place;  /* in celldb, if IS_TORN */
-	bool is_torn;               /* the program has tables in both databases */
+	const struct facts **engines; /* of its tables */
+	size_t n_engines;
+	bool has_raft;
+	struct own_place place;     /* of a new own table */
 	bool spans_databases;       /* a commit of its tables may have two phases */
 	const char *const *formers; /* stores that it may have had before */
 	size_t n_formers;
@@ -19,6 +27,8 @@ struct home {
 /* own_home.c. *ret lives in CALL. Never waits. */
 int home_find(struct cell_call *call, const struct cell_linked *const *begin,
 	      const struct cell_linked *const *end, struct home *ret);
+/* HOME for `cell deploy`. CELL_OWN_ANYWHERE if that depends on the tables that exist. */
+enum cell_own_place home_describe(const struct home *home);
 /* That member of the home of REF's program. Never waits. */
 bool home_spans_databases(struct cell_call *call, const struct cell_ref *ref);
 /*
@@ -26,7 +36,7 @@ bool home_spans_databases(struct cell_call *call, const struct cell_ref *ref);
  * store has one.
  */
 int home_place(struct cell_call *call, const struct home *home, const char *name,
-	       enum cell_own_place *ret_place);
+	       struct own_place *ret_place);
 
 /* own.c. Create the tables that CELL_LINK_OWN() has put among the records. */
 int own_provision_linked(struct cell_call *call, const struct cell_linked *const *begin,

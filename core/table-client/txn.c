@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/part.h>
 #include <cell/internal/table/row.h>
@@ -56,6 +57,24 @@ struct txn_party *table_txn_party(struct cell_call *call, struct cell_ref *ref)
 	*link = party;
 	tables->txn.n_parties++;
 	return party;
+}
+
+static int parties_check(struct cell_call *call, const struct txn *txn)
+{
+	for (const struct txn_party *a = txn->parties; a; a = a->next)
+		for (const struct txn_party *b = a->next; b; b = b->next) {
+			const char *obstacle =
+				table_engine_obstacle(table_engine_of_cell(a->ref->cell),
+						      table_engine_of_cell(b->ref->cell),
+						      cell_arena(call));
+
+			if (obstacle)
+				return call_refuse(
+					call, CELL_UNIMPLEMENTED,
+					"one transaction cannot use both %s and %s: %s; see db-engines(7)",
+					a->cell, b->cell, obstacle);
+		}
+	return 0;
 }
 
 /* The same table of another cell, by cell_to(), is another one. */
@@ -416,6 +435,8 @@ int table_txn_commit(struct cell_call *call, int err)
 	if (txn->has_lost)
 		return call_refuse(call, CELL_ABORTED,
 				   "data changed between two reads of the transaction");
+	if (txn->n_parties > 1 && (r = parties_check(call, txn)) < 0)
+		return r;
 	if (!txn->writes)
 		return table_txn_check(call);
 	return txn->n_parties == 1 ? table_txn_commit_at(call, txn->parties)

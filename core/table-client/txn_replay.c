@@ -1,5 +1,5 @@
 /*
- * Queries of PostgreSQL in a transaction. That server does not say what a statement has read.
+ * Queries of an SQL engine in a transaction. It does not say what a statement has read.
  * So the commit repeats each query, with the writes that it saw, and compares the rows.
  */
 #include "tables.h"

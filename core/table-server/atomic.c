@@ -91,8 +91,8 @@ static int inbox_expand(struct cell_macro_work *work, const struct macro_attribu
 		"CELL_LINK(cell_inbox_of_%s_link, cell_inbox_of_%s);\n",
 		name, name, name);
 	return own_macro_hint(work, once, name,
-			      strcmp(provider->ns, "db") == 0 ? CELL_OWN_ANYWHERE
-							      : CELL_OWN_POSTGRES);
+			      strcmp(provider->ns, "db") == 0 ? NULL : provider->cell,
+			      CELL_OWN_ANYWHERE);
 }
 
 int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute *mine)

@@ -113,6 +113,8 @@ void memo_watches_stop(struct memo *memo);
 void memo_watches_free(struct memo *memo);
 /* Whether the program has a table whose rows may differ from node to node. */
 bool memo_has_local_table(struct cell_call *call);
+/* Whether the engine of that table has a FEATURE of cell-facts(5). */
+bool memo_engine_has(const struct cell_provision *record, const char *feature);
 
 /* --- memoize.c --- */
 

@@ -139,14 +139,14 @@ static void keep(struct read *read, struct cell_call *call, struct cell_bytes ro
 }
 
 /*
- * PostgreSQL may match a text under another spelling, as by a collation. A change has only
+ * An engine may match a text under another spelling, as by a collation. A change has only
  * the stored spelling in its name.
  */
 static bool key_may_have_spellings(const struct memo_watch *watch)
 {
 	const struct table_column *column;
 
-	if (strcmp(watch->record->ns, "postgres") != 0)
+	if (memo_engine_has(watch->record, "exact-keys"))
 		return false;
 	for (size_t i = 0; (column = memo_key_column(&watch->table, i)); i++)
 		if (column->type == TABLE_COLUMN_TYPE_TEXT)

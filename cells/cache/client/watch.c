@@ -7,6 +7,7 @@
 #include "name.h"
 
 #include <cell/cell.h>
+#include <cell/facts.h>
 #include <cell/memoized.h>
 #include <stdlib.h>
 
@@ -22,24 +23,53 @@ struct report {
 
 /* --- the program's tables -------------------------------------------------------------- */
 
+static bool table_decode(const struct cell_provision *record, struct cell_arena *arena,
+			 struct table_table *ret_table)
+{
+	return table_table_type.decode(ret_table, record->body, record->body_len, 0, arena,
+				       NULL) == 0;
+}
+
+static bool fact_has(const char *cell, const char *section, const char *key, const char *word)
+{
+	const struct cell_method shipped = { .flags = CELL_METHOD_SHIPPED };
+	const char *words = cell_fact(cell, &shipped, section, key);
+
+	return words && strstr(words, word);
+}
+
+bool memo_engine_has(const struct cell_provision *record, const char *feature)
+{
+	return fact_has(record->cell, "tables", "features", feature);
+}
+
+/* A user's provider may have the name of an engine, and declares other things. */
+static bool is_of_namesake(const struct cell_provision *record)
+{
+	struct table_table table;
+	struct cell_arena arena;
+	bool is_table;
+
+	if (fact_has(record->cell, "cell", "reserved", "name"))
+		return false;
+	cell_arena_init(&arena, 0);
+	is_table = table_decode(record, &arena, &table) && table.n_columns;
+	cell_arena_deinit(&arena);
+	return !is_table;
+}
+
 static const struct cell_provision *table_record(const struct cell_linked *linked)
 {
 	const struct cell_provision *record = (const void *)linked;
 
 	if (linked->kind != CELL_LINKED_PROVISION)
 		return NULL;
-	if (strcmp(record->ns, "db") != 0 && strcmp(record->ns, "postgres") != 0)
-		return NULL;
 	if (strncmp(record->name, RECORD_PREFIX, strlen(RECORD_PREFIX)) != 0)
 		return NULL;
+	if (!fact_has(record->cell, "cell", "roles", "table-keeper") ||
+	    is_of_namesake(record))
+		return NULL;
 	return record;
-}
-
-static bool table_decode(const struct cell_provision *record, struct cell_arena *arena,
-			 struct table_table *ret_table)
-{
-	return table_table_type.decode(ret_table, record->body, record->body_len, 0, arena,
-				       NULL) == 0;
 }
 
 /* Copies of a gossip table agree only in the end. */
@@ -50,7 +80,7 @@ bool memo_has_local_table(struct cell_call *call)
 		const struct cell_provision *record = table_record(*at);
 		struct table_table table;
 
-		if (record && strcmp(record->ns, "db") == 0 &&
+		if (record && !memo_engine_has(record, "same-rows") &&
 		    (!table_decode(record, cell_arena(call), &table) ||
 		     (!strstr(table.schema, "=raft") && !strstr(table.schema, "=sharded"))))
 			return true;

@@ -53,7 +53,7 @@ struct db_table {
 	const struct celldb_table_info *info;
 	struct schema *schema;      /* as it is now */
 	struct table_table_ref ref; /* the table as it is, whatever its version */
-	bool is_postgres;           /* that cell has it, not celldb */
+	const struct facts *engine; /* NULL for celldb */
 	uint32_t max_age_ms;        /* of --stale; 0 = reads are fresh */
 };
 
@@ -68,9 +68,9 @@ int db_table_find_stale(struct db_table *ret, struct command *command,
 /* The table NAME of STORE, or of any store if that is "". */
 int db_table_open(struct db_table *ret, struct command *command, const char *store,
 		  const char *name);
-/* The same in the cell postgres. STORE must be given. */
-int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
-			   const char *name);
+/* The same in ENGINE, which may be NULL for celldb. The others need STORE. */
+int db_table_open_in(struct db_table *ret, struct command *command,
+		     const struct facts *engine, const char *store, const char *name);
 /* Give TABLE the schema of DECLARATION. */
 int db_schema_make(struct db_table *table, const struct table_table *declaration);
 void db_table_done(struct db_table *table);

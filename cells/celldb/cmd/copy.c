@@ -1,5 +1,5 @@
 /*
- * cell db copy: rows between celldb and postgres. A program has declared the table in both.
+ * cell db copy: rows between two engines. A program has declared the table in both.
  * Its rows go through JSON and the import, so columns and enumerators are matched by name.
  */
 #include "import.h"
@@ -7,6 +7,8 @@
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/row.h>
 #include <inttypes.h>
 #include <string.h>
@@ -29,7 +31,7 @@ struct copy {
 
 static const char *cell_of(const struct db_table *table)
 {
-	return table->is_postgres ? "postgres" : "celldb";
+	return (table->engine ?: table_engine_default())->name;
 }
 
 /* ---- rows as JSON ---- */
@@ -249,7 +251,7 @@ static int serial_raise(const struct db_table *table, uint32_t column, int64_t f
 	struct table_next_reply next;
 	int r;
 
-	if (table->is_postgres)
+	if (table->engine)
 		return postgres_raise_serial(table->call, &floor, &raised);
 	while ((r = table_tables_next(table->call, &in, &next)) == 0 &&
 	       next.first + in.n < first) {
@@ -339,23 +341,38 @@ static int columns_check(const struct copy *copy)
 	return 0;
 }
 
-static int copy_open(struct copy *copy, struct command *command, const char *typed,
-		     bool is_to_postgres)
+/* Open the table NAME of *STORE in ENGINE. That completes *STORE. */
+static int side_open(struct db_table *table, struct command *command,
+		     const struct facts *engine, const char **store, const char *name)
 {
-	struct db_table *ours = is_to_postgres ? &copy->from : &copy->to;
-	struct db_table *theirs = is_to_postgres ? &copy->to : &copy->from;
+	int r = db_table_open_in(table, command, engine, *store, name);
+
+	if (r < 0)
+		return r;
+	if (!table->engine)
+		table->call = db_call(command, true);
+	*store = table->info->store;
+	return 0;
+}
+
+static int copy_open(struct copy *copy, struct command *command, const char *typed,
+		     const struct facts *from, const struct facts *to)
+{
+	/* Only celldb finds a table without its store. */
+	const bool is_target_first = to == table_engine_default();
 	const char *store, *name;
 	int r = db_name_parse(command, typed, &store, &name);
 
-	if (r == 0)
-		r = db_table_open(ours, command, store, name);
-	if (r == 0) {
-		ours->call = db_call(command, true);
-		r = db_table_open_postgres(theirs, command, ours->info->store, name);
-	}
-	if (r == CELL_NOT_FOUND && !copy->to.schema && (copy->from.schema || !is_to_postgres))
+	if (r == 0 && !is_target_first)
+		r = side_open(&copy->from, command, from, &store, name);
+	if (r < 0)
+		return r;
+	r = side_open(&copy->to, command, to, &store, name);
+	if (r == CELL_NOT_FOUND)
 		command_note(command, "first build a program that declares it with %s::table",
-			     is_to_postgres ? "postgres" : "db");
+			     table_engine_namespace(to));
+	if (r == 0 && is_target_first)
+		r = side_open(&copy->from, command, from, &store, name);
 	if (r < 0)
 		return r;
 	copy->refers_to_itself = refers_to(&copy->to, &copy->to);
@@ -418,24 +435,61 @@ static int copies_run(struct copy *copies, size_t n, bool force)
 	return r;
 }
 
+/* ---- the engines ---- */
+
+static int engine_refuse(struct command *command, const char *question, const char *option)
+{
+	struct strbuf choices = strbuf_new(cell_arena(command_call(command)));
+
+	table_engine_each(engine)
+		if (engine != table_engine_default())
+			strbuf_put(&choices, "%s %s, ", option, engine->name);
+	if (choices.failed)
+		return -ENOMEM;
+	return command_fail(command, CELL_INVALID_ARGUMENT, "say %s: %sor %s celldb",
+			    question, choices.text, option);
+}
+
+/* The source without --from. NULL if there are several. */
+static const struct facts *source_find(struct command *command, const struct facts *to)
+{
+	const struct facts *found = NULL;
+
+	if (to != table_engine_default())
+		return table_engine_default();
+	table_engine_each(engine) {
+		if (engine == to || !table_engine_runs(command_call(command), engine))
+			continue;
+		if (found)
+			return NULL;
+		found = engine;
+	}
+	/* Released scripts mean this one, also while it does not run. */
+	return found ?: table_engine_of_cell("postgres");
+}
+
 int db_copy(struct command *command, const struct options *options)
 {
-	const char *to = options->to ? options->to : "";
+	const struct facts *from, *to = table_engine_of_cell(options->to ?: "");
 	struct copy *copies;
 	size_t n = 0;
 	int r = 0;
 
-	if (strcmp(to, "postgres") != 0 && strcmp(to, "celldb") != 0)
+	if (!to)
+		return engine_refuse(command, "where the rows go", "--to");
+	from = options->from ? table_engine_of_cell(options->from) : source_find(command, to);
+	if (!from)
+		return engine_refuse(command, "where the rows are", "--from");
+	if (from == to)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "say where the rows go: --to postgres, or --to celldb");
+				    "--from and --to both name %s", to->name);
 	while (command_arg(command, n))
 		n++;
 	copies = cell_arena_calloc(cell_arena(command_call(command)), n, sizeof *copies);
 	if (!copies)
 		return -ENOMEM;
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = copy_open(&copies[i], command, command_arg(command, i),
-			      strcmp(to, "postgres") == 0);
+		r = copy_open(&copies[i], command, command_arg(command, i), from, to);
 	if (r == 0)
 		r = copies_run(copies, n, options->force);
 	if (r == 0)

@@ -293,9 +293,8 @@ int db_check_unmet(struct db_check *check, const struct db_claim *unmet,
 static int parent_open(struct parent *parent, const struct db_table *table,
 		       const struct table_reference *reference)
 {
-	int r = (table->is_postgres ? db_table_open_postgres
-				    : db_table_open)(&parent->table, table->command,
-						     table->info->store, reference->table);
+	int r = db_table_open_in(&parent->table, table->command, table->engine,
+				 table->info->store, reference->table);
 	const struct schema *schema = parent->table.schema;
 
 	if (r < 0)

@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -64,13 +65,13 @@ int db_table_open(struct db_table *ret, struct command *command, const char *sto
 	return table_open(ret, command, store, name, 0);
 }
 
-int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
-			   const char *name)
+static int other_open(struct db_table *ret, struct command *command,
+		      const struct facts *engine, const char *store, const char *name)
 {
 	struct db_table table = { .command = command,
-				  .call = cell_to(db_call(command, true), "postgres", 0),
+				  .call = cell_to(db_call(command, true), engine->name, 0),
 				  .ref = { .store = store, .name = name },
-				  .is_postgres = true };
+				  .engine = engine };
 	struct celldb_table_info *info =
 		cell_arena_alloc(cell_arena(table.call), sizeof *info);
 	const struct table_scan_request all = { .table = &table.ref, .where = "" };
@@ -88,6 +89,17 @@ int db_table_open_postgres(struct db_table *ret, struct command *command, const 
 	if (r == 0)
 		*ret = table;
 	return r;
+}
+
+int db_table_open_in(struct db_table *ret, struct command *command,
+		     const struct facts *engine, const char *store, const char *name)
+{
+	if (!engine || engine == table_engine_default())
+		return db_table_open(ret, command, store, name);
+	if (!*store)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "name the table with its program, as PROGRAM/%s", name);
+	return other_open(ret, command, engine, store, name);
 }
 
 int db_name_parse(struct command *command, const char *typed, const char **ret_store,

@@ -3,6 +3,7 @@
 
 #include "events.cell.h"
 
+#include <cell/facts.h>
 #include <cell/origin.h>
 #include <link.h>
 #include <stdlib.h>
@@ -290,6 +291,15 @@ static int topic_start(struct cell_call *call, const struct cell_table *table,
 	return 0;
 }
 
+static bool may_be_on_other_nodes(const struct cell_table *table)
+{
+	const struct cell_method shipped = { .flags = CELL_METHOD_SHIPPED };
+	const char *features = cell_fact(table->ref->cell, &shipped, "tables", "features");
+
+	/* An older libcell knows no features. */
+	return is_replicated(table) || !features || strstr(features, "same-rows");
+}
+
 /*
  * A new projection lacks the events that its topic has dropped. A broken swap must end, too.
  */
@@ -305,7 +315,7 @@ static int projection_start(struct cell_call *call, const struct cell_table *tab
 	if (r == 0 && !cell_events_known(call, projection->aggregate))
 		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
 				 "the projection %s", projection->name);
-	if (r == 0 && (is_replicated(table) || strcmp(table->ref->cell, "postgres") == 0))
+	if (r == 0 && may_be_on_other_nodes(table))
 		r = cell_spawn_task(call, cell_events_sweep_task, userdata);
 	if (r < 0 || (control.number && control.builder >= 0))
 		return r;

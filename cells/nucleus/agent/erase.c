@@ -5,12 +5,7 @@
 #include "instances.h"
 
 #include <cell/internal/erase.h>
-
-/*
- * blob needs the tables to find its files. They go next, because an outbox is a table, and
- * may still publish.
- */
-static const char *const erasers[] = { "blob", "celldb", "stream", "jobs", "mail" };
+#include <cell/internal/table/engine.h>
 
 /* Deleting needs the same trust as deploying. The gateway vouches for the caller's node. */
 static int caller_check(struct nucleus *nucleus, struct cell_call *call)
@@ -87,6 +82,24 @@ static int eraser_ask(struct cell_call *call, const char *eraser,
 	return err;
 }
 
+/*
+ * blob needs the tables to find its files. They go next, because an outbox is a table, and
+ * may still publish.
+ */
+static int erasers_ask(struct cell_call *call, const struct ops_erasure *in,
+		       struct ops_erased *out)
+{
+	static const char *const last[] = { "stream", "jobs", "mail" };
+	int err = eraser_ask(call, "blob", in, out);
+
+	table_engine_each(engine)
+		if (!err && table_engine_has(engine, ENGINE_ERASE))
+			err = eraser_ask(call, engine->name, in, out);
+	for (size_t i = 0; !err && i < sizeof last / sizeof *last; i++)
+		err = eraser_ask(call, last[i], in, out);
+	return err;
+}
+
 int agent_erase(struct cell_call *call, void *userdata, const struct deploy_erase_request *in,
 		struct ops_erased *out)
 {
@@ -109,7 +122,5 @@ int agent_erase(struct cell_call *call, void *userdata, const struct deploy_eras
 	}
 	for (size_t i = 0; !err && i < erasure->n_programs; i++)
 		err = program_check(nucleus, call, erasure->programs[i], erasure->only_lists);
-	for (size_t i = 0; !err && i < sizeof erasers / sizeof *erasers; i++)
-		err = eraser_ask(call, erasers[i], erasure, out);
-	return err;
+	return err ?: erasers_ask(call, erasure, out);
 }

@@ -8,6 +8,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/own_error.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/schema.h>
 #include <unistd.h>
 
@@ -271,10 +272,15 @@ int assist_open(struct host *host)
 	if (!assist)
 		return -ENOMEM;
 	assist->host = host;
-	assist->celldb = (struct cell_ref){ "celldb", 0, assist->records, assist->records };
-	assist->postgres =
-		(struct cell_ref){ "postgres", 0, assist->records, assist->records };
 	cell_arena_init(&assist->arena, 0);
+	table_engine_each(engine) {
+		struct cell_ref *ref =
+			array_push(&assist->arena, assist->engines, assist->n_engines);
+
+		if (!ref)
+			return no_memory(err, "the engines");
+		*ref = (struct cell_ref){ engine->name, 0, assist->records, assist->records };
+	}
 	if (setenv("CELL_ASSIST_DIR", host->folder.assist, 1) < 0)
 		return no_memory(err, "the environment");
 	r = methods_serve(assist, err)

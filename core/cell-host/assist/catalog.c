@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
 #include <sodium.h>
@@ -106,7 +107,8 @@ static const struct cell_table_key *keys_make(struct schema *schema)
 static int held_fill(struct held_table *held, struct assist *assist, struct cell_bytes body,
 		     struct cell_error *err)
 {
-	const bool is_postgres = held->type->message->table->postgres;
+	const struct facts *engine = marks_engine(held->type->message->table);
+	struct cell_ref *ref = assist->engines;
 	struct schema *schema = held->schema;
 	const struct table_table *told = schema->told;
 	int r = layout_init(&held->layout, told->name, told->columns, told->n_columns,
@@ -114,8 +116,10 @@ static int held_fill(struct held_table *held, struct assist *assist, struct cell
 
 	if (r < 0)
 		return r;
+	while (ref->cell != engine->name)
+		ref++;
 	held->table = (struct cell_table){
-		.ref = is_postgres ? &assist->postgres : &assist->celldb,
+		.ref = ref,
 		.store = told->store,
 		.name = told->name,
 		.version = schema->version,
@@ -127,7 +131,7 @@ static int held_fill(struct held_table *held, struct assist *assist, struct cell
 	};
 	held->provision = (struct cell_provision){
 		.linked = { CELL_LINKED_PROVISION, sizeof held->provision },
-		.ns = is_postgres ? "postgres" : "db",
+		.ns = table_engine_namespace(engine),
 		.cell = held->table.ref->cell,
 		.name = cell_arena_printf(&schema->arena, "table %s", told->name),
 		.digest = schema->digest,
@@ -203,7 +207,8 @@ int step_declare(const struct step *step)
 		schema_free(held_at(assist, --n)->schema);
 	assist->is_declaring = false;
 	assist->n_tables = n;
-	assist->celldb.linked_end = assist->postgres.linked_end = assist->records + n;
+	for (size_t i = 0; i < assist->n_engines; i++)
+		assist->engines[i].linked_end = assist->records + n;
 	/* The outbox goes to the database of these tables. */
 	return r ?: own_provision_linked(step->call, assist->records, assist->records + n);
 }

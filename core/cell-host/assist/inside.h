@@ -46,7 +46,8 @@ struct assist {
 	size_t n_tables;
 	bool is_declaring;
 	struct cell_error refusal; /* of the last declaration; code 0 = none */
-	struct cell_ref celldb, postgres;
+	struct cell_ref *engines;  /* one for each; the default one is first */
+	size_t n_engines;
 
 	unsigned n_lockers; /* calls of Block that have taken a lock */
 	bool has_led;

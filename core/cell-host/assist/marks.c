@@ -2,6 +2,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
@@ -223,11 +224,23 @@ static int index_add(struct draft *d, const struct db_index *mark)
 	return numbers && name ? 0 : no_memory(d->err, "an index");
 }
 
+const struct facts *marks_engine(const struct db_table *mark)
+{
+	if (*mark->database)
+		return table_engine_of_cell(mark->database);
+	return mark->postgres ? table_engine_of_cell("postgres") : table_engine_default();
+}
+
 static int mode_add(struct draft *d, const struct db_table *mark)
 {
 	int mode = *mark->replicate ? table_mode_by_name(mark->replicate) : TABLE_LOCAL;
 	uint32_t shard = d->key_columns[0];
 
+	if (mark->postgres && *mark->database)
+		return REFUSE(d->err, "it has both postgres and database; keep database");
+	if (!marks_engine(mark))
+		return REFUSE(d->err, "there is no database '%s'; see db-engines(7)",
+			      mark->database);
 	if (mode < 0)
 		return REFUSE(d->err,
 			      "replicate is '%s', and must be raft, gossip or sharded",
@@ -236,7 +249,7 @@ static int mode_add(struct draft *d, const struct db_table *mark)
 		return REFUSE(d->err, "only a sharded table has a shard_key");
 	if (mode == TABLE_LOCAL)
 		return 0;
-	if (mark->postgres)
+	if (marks_engine(mark) != table_engine_default())
 		return REFUSE(d->err, "only celldb replicates tables");
 	if (mode == TABLE_SHARDED && !*mark->shard_key && d->key.n_columns > 1)
 		return REFUSE(d->err, "its key has several columns, so it needs a shard_key");

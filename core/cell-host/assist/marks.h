@@ -14,3 +14,6 @@ int marks_columns(const struct table_column **ret_columns, const struct type *ty
 /* The encoded Table of TYPE, for the cell PROGRAM. schema_new() checks the rest. */
 int marks_table(struct cell_bytes *ret_body, const struct type *type, const char *program,
 		struct cell_arena *arena, struct cell_error *err);
+
+/* The engine that MARK names, or NULL. marks_table() refuses a table without one. */
+const struct facts *marks_engine(const struct db_table *mark);

@@ -243,7 +243,7 @@ static int tables_choose(const struct step *step, struct cell_query *query,
 				"the query names %s, and a table of another database",
 				table->name);
 		query->ref = table->ref;
-		if (table->ref == &step->assist->celldb)
+		if (table->ref == &step->assist->engines[0])
 			r = cell_append(step->call, statement->n_tables, statement->tables,
 					table);
 	}

@@ -5,6 +5,7 @@
 #include "expand_internal.h"
 
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/table/engine.h>
 #include <string.h>
 
 static bool is_macro(const struct macro_attribute *attribute, const char *ns,
@@ -55,9 +56,10 @@ static const struct keeper {
 	{ "jobs", "workflow", "the job's runs", false },
 	{ "jobs", "step", "the job's runs", false },
 	{ "events", "apply", "events and snapshots", false },
-	{ "db", "idempotent", "the stored replies", true },
-	{ "postgres", "idempotent", "the stored replies", true },
 };
+
+/* Each engine has it. */
+static const struct keeper idempotent = { NULL, "idempotent", "the stored replies", true };
 
 struct walk {
 	const struct work *w;
@@ -67,10 +69,17 @@ struct walk {
 	bool *seen; /* for each type */
 };
 
+static bool is_of_engine(const struct macro_attribute *attribute, const char *name)
+{
+	return strcmp(attribute->name, name) == 0 && table_engine_of_namespace(attribute->ns);
+}
+
 static bool is_encrypted(const struct macro_member *member)
 {
-	return has_macro(member->attributes, member->n_attributes, "db", "encrypted") ||
-	       has_macro(member->attributes, member->n_attributes, "postgres", "encrypted");
+	for (size_t i = 0; i < member->n_attributes; i++)
+		if (is_of_engine(&member->attributes[i], "encrypted"))
+			return true;
+	return false;
 }
 
 static void type_check(const struct walk *walk, uint32_t index)
@@ -188,5 +197,7 @@ void caution_report(const struct work *w, const struct item *item)
 		for (size_t k = 0; k < sizeof keepers / sizeof *keepers; k++)
 			if (is_macro(it, keepers[k].ns, keepers[k].name))
 				keeper_check(w, request, a, &keepers[k]);
+		if (is_of_engine(it, idempotent.name))
+			keeper_check(w, request, a, &idempotent);
 	}
 }

@@ -178,6 +178,7 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	outcome_collect(w, e);
 	tables_check_references(w, e);
 	gossip_check_writers(w);
+	engines_check_transactions(w);
 	if (w->err < 0)
 		return;
 	tables_note_replaced(w, e);

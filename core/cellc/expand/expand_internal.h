@@ -170,6 +170,11 @@ void tables_note_replaced(struct work *w, const struct expansion *e);
 /* Report each function that writes a gossip table, and could never commit that. */
 void gossip_check_writers(struct work *w);
 
+/* ---- engines.c ---- */
+
+/* Report each atomic function whose tables are in engines that cannot commit together. */
+void engines_check_transactions(struct work *w);
+
 /* ---- queries.c: db::query sees the tables of its translation unit ---- */
 
 /* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */

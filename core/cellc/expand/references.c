@@ -5,6 +5,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/text.h>
 #include <string.h>
@@ -150,6 +151,7 @@ static bool is_named(struct lexer *lexer, const char *name, struct cell_arena *a
 
 static bool text_declares(const struct search *s, const char *text, size_t len)
 {
+	const char *word = facts_get(table_engine_of_namespace(s->ns), "tables", "attribute");
 	struct token token, last = { .kind = TOKEN_END }, ns = last;
 	struct lexer lexer;
 
@@ -157,7 +159,9 @@ static bool text_declares(const struct search *s, const char *text, size_t len)
 	for (; lex_next(&lexer, &token) != TOKEN_END; ns = last, last = token)
 		if (token.kind == TOKEN_IDENTIFIER && last.punctuator == PUNCTUATOR_SCOPE &&
 		    ns.kind == TOKEN_IDENTIFIER && lex_is(&lexer, &ns, s->ns) &&
-		    lex_is(&lexer, &token, "table") && is_named(&lexer, s->name, s->arena))
+		    (lex_is(&lexer, &token, "table") ||
+		     (word && lex_is(&lexer, &token, word))) &&
+		    is_named(&lexer, s->name, s->arena))
 			return true;
 	return false;
 }

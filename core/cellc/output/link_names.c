@@ -5,6 +5,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/table/engine.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -370,7 +371,7 @@ static void attributes_add(struct names *names, const struct declaration *declar
 		const struct attribute *attribute =
 			declaration->attributes[request->attributes[i].id - 1];
 
-		if (strcmp(attribute->name, "table") == 0)
+		if (table_engine_is_table_attribute(attribute->ns, attribute->name))
 			table_add(names, request, attribute);
 		else if (strcmp(attribute->ns, MACRO_GUARDS) == 0)
 			guard_add(names, request, attribute);

@@ -76,7 +76,8 @@ enum cell_own_place {
 	CELL_OWN_ANYWHERE,
 	CELL_OWN_LOCAL,
 	CELL_OWN_RAFT,
-	CELL_OWN_POSTGRES,
+	CELL_OWN_ENGINE, /* another one than celldb */
+	CELL_OWN_POSTGRES = CELL_OWN_ENGINE,
 	CELL_OWN_PREFER_RAFT /* only in a hint: raft, if the program has no table */
 };
 
@@ -115,8 +116,8 @@ static inline int cell_own_table(struct cell_call *call, const struct cell_own_t
 }
 
 /*
- * For OWN's reader or writer: the table of the program STORE, in the cell DATABASE ("celldb"
- * or "postgres"). Never waits. Each use fails with CELL_NOT_FOUND while there is no such
+ * For OWN's reader or writer: the table of the program STORE, in the engine DATABASE, such
+ * as "celldb". Never waits. Each use fails with CELL_NOT_FOUND while there is no such
  * table. Returns 0, CELL_INVALID_ARGUMENT or -ENOMEM.
  */
 int cell_own_table_of(struct cell_call *call, const struct cell_own_table *own,

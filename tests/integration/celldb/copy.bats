@@ -85,7 +85,7 @@ rows() { cell db scan person --json && cell db scan shift --json; }
 @test "a copy overwrites nothing and loses no column, unless it is told to" {
 	people 3
 	run -2 cell db copy person
-	[[ $output == *"--to postgres, or --to celldb"* ]]
+	[[ $output == *"--to postgres, "*"or --to celldb"* ]]
 	run -3 cell db copy person --to postgres
 	[[ $output == *"declares it with postgres::table"* ]]
 	build postgres '/float share/d'

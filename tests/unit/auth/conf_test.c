@@ -49,7 +49,7 @@ static const char *const mistakes[][2] = {
 	{ "[auth]\ntoken-life = 60\n", "token-life must be" },
 	{ "[auth]\nhashers = 0\n", "hashers must be" },
 	{ "[auth]\nhashers = -1\n", "hashers must be" },
-	{ "[auth]\ntables = gossip\n", "tables must be auto, local, raft or postgres" },
+	{ "[auth]\ntables = gossip\n", "tables must be auto, local, raft" },
 	{ "[auth]\ntrust = 1s\ntrust = 2s\n", "is on line 2 already" },
 	{ "[auth]\ntabels = raft\n", "'tables'" },
 	{ "[users]\n", "unknown section" },

@@ -25,7 +25,8 @@ enum facts_role {
 	ROLE_COLLECTOR = 1 << 3,
 	ROLE_TABLE_KEEPER = 1 << 4,
 	ROLE_NO_TICKET = 1 << 5,
-	ROLE_APPLICATION = 1 << 6
+	ROLE_APPLICATION = 1 << 6,
+	ROLE_TABLE_USER = 1 << 7
 };
 
 /* One "key = value". Lines that continue it are joined by a space. A key may repeat. */

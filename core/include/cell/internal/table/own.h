@@ -9,8 +9,8 @@
 #define OWN_SCHEMA_MAX 63
 
 /*
- * The schema of PostgreSQL for the own tables of STORE: all programs use the same names for
- * them. In ARENA; NULL without memory.
+ * The schema for the own tables of STORE, in an engine with schemas: all programs use the
+ * same names for them. In ARENA; NULL without memory.
  */
 static inline const char *own_schema(struct cell_arena *arena, const char *store)
 {
