@@ -96,7 +96,7 @@ test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valg
 	nats-server pebble'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
-	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
+	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite libmongoc-dev python3-pymongo
 	nginx wrk nghttp2-client curl openssl'
 # Not every release has h2o. The bench says when it is missing.
 [ "$release" != 12 ] || bench="$bench h2o"

@@ -1,8 +1,9 @@
-/* Puts into a table of the node's celldb, as the code of db::table makes them. */
+/* Puts into a table of one of the node's engines, as the code of db::table makes them. */
 #include "bench.h"
 #include "kv_load.h"
 
 #include <cell/bytes.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <cell/table.h>
 #include <macro.cell.h>
@@ -37,8 +38,8 @@ static const struct table_index key_told = { .n_columns = 1,
 					     .columns = (const uint32_t[]){ 1 },
 					     .unique = true };
 
-static struct cell_ref celldb = CELL_REF("celldb");
-static struct cell_table pairs = { .ref = &celldb,
+static struct cell_ref database = CELL_REF("celldb");
+static struct cell_table pairs = { .ref = &database,
 				   .store = "bench",
 				   .row_size = sizeof(struct pair),
 				   .columns = columns,
@@ -46,7 +47,7 @@ static struct cell_table pairs = { .ref = &celldb,
 				   .keys = &key,
 				   .n_keys = 1 };
 
-void celldb_use(struct cell_call *root, const char *mode)
+void celldb_use(struct cell_call *root, const char *engine, const char *mode)
 {
 	struct table_table told = { .store = pairs.store,
 				    .name = mode,
@@ -54,7 +55,8 @@ void celldb_use(struct cell_call *root, const char *mode)
 				    .columns = columns_told,
 				    .key = &key_told };
 	uint8_t body[512], digest[32];
-	struct macro_declared declared = { .ns = "db",
+	struct macro_declared declared = { .ns = table_engine_namespace(
+						   table_engine_of_cell(engine)),
 					   .name = mode,
 					   .n_digest = sizeof digest,
 					   .digest = digest,
@@ -64,6 +66,9 @@ void celldb_use(struct cell_call *root, const char *mode)
 							 .declared = &declared };
 	struct macro_provisioned answer;
 
+	if (!declared.ns)
+		bench_die("there is no engine '%s'", engine);
+	database.cell = engine;
 	if (!table_mode_set(&told, table_mode_by_name(mode), 1, NULL, cell_arena(root)))
 		bench_die("no memory for a declaration");
 	cell_assert(table_table_type.bound(&told) <= sizeof body);
@@ -71,7 +76,7 @@ void celldb_use(struct cell_call *root, const char *mode)
 	(void)crypto_generichash(digest, sizeof digest, body, declared.n_body, NULL, 0);
 	pairs.name = mode;
 	pairs.version = cell_load_u64(digest);
-	if (macro_provider_provision(cell_to(root, "celldb", 0), &request, &answer))
+	if (macro_provider_provision(cell_to(root, engine, 0), &request, &answer))
 		bench_die("provisioning: %s", cell_error(root)->text);
 	if (answer.status != 0)
 		bench_die("provisioning: %s",

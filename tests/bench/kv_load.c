@@ -20,7 +20,7 @@
 #define PAUSE_MS 2
 
 struct options {
-	const char *op, *etcd, *table, *dqlite, *postgres, *prefix, *until;
+	const char *op, *etcd, *table, *engine, *dqlite, *postgres, *prefix, *until;
 	uint64_t clients, keys, value_bytes, count, time_ns, timeout_ns;
 };
 
@@ -45,8 +45,9 @@ static const struct opts_option option_table[] = {
 	  .choices = "done|refused" },
 	{ 0, "etcd", OPTS_TEXT, AT(etcd), "IP:PORT",
 	  .help = "call this member of etcd instead" },
-	{ 0, "table", OPTS_TEXT, AT(table), "MODE", .help = "put into celldb instead",
+	{ 0, "table", OPTS_TEXT, AT(table), "MODE", .help = "put into a table instead",
 	  .choices = "local|raft" },
+	{ 0, "engine", OPTS_TEXT, AT(engine), "CELL", .help = "that has the table (celldb)" },
 	{ 0, "dqlite", OPTS_TEXT, AT(dqlite), "IP:PORT",
 	  .help = "put into this leader of dqlite instead" },
 	{ 0, "postgres", OPTS_TEXT, AT(postgres), "CONNINFO",
@@ -236,6 +237,7 @@ static struct options options_read(int argc, char **argv)
 {
 	struct options options = {
 		.op = "put",
+		.engine = "celldb",
 		.prefix = "bench/",
 		.clients = 1,
 		.keys = 1000,
@@ -295,7 +297,7 @@ static void load_connect(struct load *load, struct cell_call *root)
 	if (options->table) {
 		load->peer = options->table;
 		load->call = celldb_call;
-		celldb_use(root, options->table);
+		celldb_use(root, options->engine, options->table);
 	} else if (options->dqlite) {
 		load->peer = "dqlite";
 		load->call = dqlite_call;

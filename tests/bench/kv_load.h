@@ -35,7 +35,7 @@ void etcd_use(struct cell_call *root, const char *address, bool needs_leader);
 load_fn etcd_call;
 
 /* These only put, each into a table that it creates. They die if that fails. */
-void celldb_use(struct cell_call *root, const char *mode);
+void celldb_use(struct cell_call *root, const char *engine, const char *mode);
 load_fn celldb_call;
 void dqlite_use(struct cell_call *root, const char *leader_address);
 load_fn dqlite_call;

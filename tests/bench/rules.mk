@@ -201,6 +201,18 @@ bench bench-check bench-programs bench-streams: $(BENCH_OUT)/streams_load
 bench-streams: all
 	$(BENCH_STREAMS_RUN) $(PARTS)
 
+BENCH_ENGINE_PKGS := lmdb sqlite3 libmongoc-1.0
+BENCH_CFLAGS_engines_library := $(call pkg_cflags,$(BENCH_ENGINE_PKGS))
+$(BENCH_OUT)/engines_library: $(BENCH_OBJ)/engines_library.o $(BENCH_HARNESS)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		$(call pkg_libs,$(BENCH_ENGINE_PKGS)) -pthread $(LDLIBS)
+# PARTS chooses the engines. OTHER names a build to compare with.
+bench bench-check bench-engines: all $(BENCH_OUT)/engines_library $(BENCH_OUT)/kv_load
+.PHONY: bench-engines
+bench-engines:
+	O=$(O) tests/bench/engines.sh $(if $(OTHER),-b '$(OTHER)') $(PARTS)
+
 .PHONY: bench-outbox
 bench-outbox: all
 	O=$(O) tests/bench/outbox.sh
@@ -294,6 +306,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REPLICAS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/queries.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/engines.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_STREAMS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
@@ -368,6 +381,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
 	O=$(O) tests/bench/queries.sh -q
+	O=$(O) tests/bench/engines.sh -n 1 -t 100
 	O=$(O) tests/bench/streams.sh -n 1 -t 50 embedded nats
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
