@@ -129,13 +129,15 @@ include tests/clients/rules.mk
 # variants,TAG,VARIANTS: FILE@VARIANT for each file that has stories with the tag
 variants = $(foreach f,$(shell grep -lE 'bats (file|test)_tags=.*$(1)' $(BATS_FILES) /dev/null),$(2:%=$(f)@%))
 ETCD_TESTS := $(call variants,etcd,etcd)
+# `make check-mongo` runs these stories on mongo.
+ENGINE_TESTS := $(call variants,engines,$(filter postgres sqlite,$(CELLS)))
 LANGUAGE_TESTS := $(call variants,languages,$(HOSTED_LANGUAGES)) $(filter-out %@c,$(CLIENT_TESTS))
 # The main story of a folder has the folder's name.
 MAIN_STORIES := $(foreach folder,$(wildcard tests/integration/*),$(folder)/$(notdir $(folder)).bats)
 OTHER_STORIES := $(filter-out $(MAIN_STORIES),$(BATS_FILES))
 LONG_PROGRAMS := $(filter $(O)/tests/sim/% $(O)/tests/fault/%,$(TEST_PROGRAMS))
 
-SECOND_TIER := $(OTHER_STORIES) $(LONG_PROGRAMS) $(ETCD_TESTS) $(LANGUAGE_TESTS)
+SECOND_TIER := $(OTHER_STORIES) $(LONG_PROGRAMS) $(ETCD_TESTS) $(ENGINE_TESTS) $(LANGUAGE_TESTS)
 FIRST_TIER := $(filter-out $(SECOND_TIER),$(BATS_FILES) $(CLIENT_TESTS) $(TEST_PROGRAMS) $(FUZZ_PROGRAMS))
 
 # The unit tests and the corpora again, from a build of their own.
@@ -168,6 +170,7 @@ test_NOTE = echo 'Left out; "make test-all" runs them:'; \
 	printf '%5d files: %s\n' $(words $(OTHER_STORIES)) 'further stories' \
 	$(words $(LONG_PROGRAMS)) 'simulations and fault tests' \
 	$(words $(ETCD_TESTS)) 'stories again, on etcd' \
+	$(words $(ENGINE_TESTS)) 'stories again, on other engines' \
 	$(words $(LANGUAGE_TESTS)) 'other languages' \
 	$(words $(SANITIZED)) 'unit tests and corpora again, under sanitizers'
 test-all_NOTE = echo 'Left out: the first tier ("make test"), and heavy servers ("make check-real").'

@@ -227,7 +227,7 @@ run() {
 	case $2 in
 	*.bats) run_bats "$2" ;;
 	*.bats@etcd) run_bats "$2" --filter-tags etcd ;;
-	*.bats@*) run_bats "$2" --filter-tags languages ;;
+	*.bats@*) run_bats "$2" --filter-tags languages --filter-tags engines ;;
 	*/conformance@*) run_tap "$2" /usr/bin/python3 -B "${2%@*}" ;;
 	*.sh) run_tap "$2" "$2" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;

@@ -4,6 +4,7 @@
 greeter_choose() {
 	local folder=tests/clients/${TEST_VARIANT:-}
 	[ "${TEST_VARIANT:-etcd}" != etcd ] || return 0
+	[ "$TEST_VARIANT" != "${engine:-}" ] || return 0
 	# Without it the node would fall back to the greeter in C.
 	[ -e "$CELL_BUILD/$folder/greeter.cell" ] || { echo "$folder/greeter.cell is not built"; return 1; }
 	[ -e "$CELL_RUNDIR/node.conf" ] || cell -q init

@@ -54,11 +54,11 @@ check-otlp: everything $(TEST_TOOLS)
 check-resilience: everything $(TEST_TOOLS)
 	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
 
-# TRANSACTIONS, FAULTS and SEED choose the history.
+# TRANSACTIONS, FAULTS and SEED choose the history. With ENGINE=NAME, its tables are there.
 check-serializable: everything $(TEST_TOOLS)
 	@rm -rf $(O)/$@
 	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
-		sh tests/run.sh tests/real/serializable.bats; \
+		sh tests/run.sh tests/real/serializable$(if $(ENGINE),_engine.bats@$(ENGINE),.bats); \
 		status=$$?; cat $(O)/$@/report; exit $$status
 
 # The long story of an application. STEPS and SEEDS choose it.
@@ -114,7 +114,8 @@ check-mongo: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/mongodb -c conda-forge mongodb || \
 		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh $(wildcard tests/real/mongo*.bats)
+		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo)
+	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo
 
 # LARGE is the size of the object whose memory it measures.
 check-s3: everything $(TEST_TOOLS)

@@ -5,19 +5,9 @@
 
 : "${TRANSACTIONS:=100000}" "${FAULTS:=30}" "${SEED:=$RANDOM}"
 load "$CELL_TOP/tests/lib/replicas"
-
-setup_file() {
-	mkdir -p "${RESULTS:?}"
-	cd "$BATS_FILE_TMPDIR"
-	cp "$BATS_TEST_DIRNAME/serializable/judge.go" .
-	printf 'module judge\n\ngo 1.23\n' >go.mod
-	go get github.com/anishathalye/porcupine@v1.3.1
-	go build
-}
+load serializable/history
 
 teardown() { replicas_stop; }
-
-judge() { "$BATS_FILE_TMPDIR/judge"; }
 
 # entry ID STATUS OP SAW: a transaction of one step, which runs at the time ID
 entry() {
@@ -44,18 +34,6 @@ verdict() {
 	[ "$(verdict UNAVAILABLE "" " 1")" = Ok ]
 	[ "$(verdict UNAVAILABLE " 1" "")" = Illegal ]
 }
-
-answered() { od -An -td8 -N8 progress; }
-
-# await_answers N: until the clients have so many in all. They must not stall.
-await_answers() {
-	local n
-	while n=$(answered) && ((n < $1)); do
-		sleep 0.2
-		until_so 60 has_more "$n"
-	done
-}
-has_more() { (($(answered) > $1)); }
 
 # fault I WHAT: cut node I off, or kill WHAT there. The others go on for a while.
 fault() {
@@ -103,7 +81,5 @@ read_all() {
 	touch stop
 	mesh_await "${clients[@]}"
 	read_all last
-	cat ./*.json >"$RESULTS/history.json"
-	echo "$n faults:$(sort faults | uniq -c | awk '{ printf " %s=%s", $2, $1 }')" >>"$RESULTS/report"
-	judge <"$RESULTS/history.json" >>"$RESULTS/report"
+	history_judge
 }

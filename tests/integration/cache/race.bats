@@ -3,7 +3,6 @@
 # shellcheck disable=SC2154 # the helpers set them
 
 load stall
-load "$CELL_TOP/tests/lib/postgres"
 
 setup_file() {
 	! has_sanitizer || return 0
@@ -22,7 +21,6 @@ setup() {
 teardown() {
 	[ -z "${begun:-}" ] || kill "$begun" 2>/dev/null || true
 	redis_stop
-	postgres_stop
 	node_stop
 }
 
@@ -70,19 +68,6 @@ race() {
 		until_so 6 eval '! kill -0 "$begun" 2>/dev/null' || true
 	done
 	wait "$begun" || { cat "$dir/race"; false; }
-}
-
-@test "writers and readers race on PostgreSQL" {
-	postgres_start
-	cell -q run cache
-	cell -q run postgres
-	compile_setup
-	project_enter "$dir/racer" racer
-	cp "$BATS_TEST_DIRNAME/stall.h" .
-	sed 's/db::/postgres::/' "$BATS_TEST_DIRNAME/racer.c" >racer.c
-	# shellcheck disable=SC2086 # lists of words
-	cellc $flags -o racer racer.c "$CELL_BUILD/lib/libcell-cache.a" $libs
-	./racer race 160 10000
 }
 
 # from_redis METHOD JSON: the answer, once the cell and the process have evicted it

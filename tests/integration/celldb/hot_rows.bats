@@ -40,7 +40,7 @@ compile() {
 @test "PostgreSQL: increments are exact, nobody is aborted, and rows expire" {
 	postgres_start
 	cell -q run postgres
-	site 's/MODE//; s/db::/postgres::/g; 1a#define POSTGRES'
+	site 's/MODE//; s/db::/postgres::/g; 1a#define ANY_ENGINE'
 	site_holds env env env
 	run ! grep 'relation "cell.tables" does not exist' "$dir/pg.log"
 }

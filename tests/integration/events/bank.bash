@@ -5,11 +5,14 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
 
-# bank_build [SED-SCRIPT]: its tables are in $place: local, raft or postgres
+# bank_build [SED-SCRIPT]: its tables are in $place: local, raft or an engine
 bank_build() {
 	local edit='' database=celldb
-	[ "${place:-}" != raft ] || edit='s/db::table/db::table(replicate = "raft")/'
-	[ "${place:-}" != postgres ] || edit='s/db::/postgres::/g; s/snapshot = 100/&, database = "postgres"/' database=postgres
+	case ${place:-local} in
+	local | celldb) ;;
+	raft) edit='s/db::table/db::table(replicate = "raft")/' ;;
+	*) edit="s/db::/$place::/g; s/snapshot = 100/&, database = \"$place\"/" database=$place ;;
+	esac
 	project_enter "$dir/bank" bank
 	sed -e "${1:-}" -e "$edit" "$CELL_TOP/tests/integration/events/bank.c" >bank.c
 	printf '%s\n' '[cell]' 'exec = bank' 'max-instances = 2' '[uses]' "$database = app macro" \

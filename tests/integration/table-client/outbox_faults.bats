@@ -31,11 +31,6 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 	[ "$(cell db tables --json | jq -r '[.[].mode] | unique[]')" = raft ]
 }
 
-@test "the same on PostgreSQL" {
-	bank_start postgres
-	story_of_kills "${TRANSFERS:-100}" "${KILLS:-3}"
-}
-
 @test "one key on raft tables" {
 	bank_start raft
 	story_of_one_key
@@ -64,11 +59,6 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 	transfer 13
 	until_so 30 prints failed entries
 	follow cell-outbox.1 EXAMPLES
-}
-
-@test "the same failure on PostgreSQL" {
-	bank_start postgres
-	story_of_a_failed_entry
 }
 
 @test "a sender that is held up does not spin, and entries of a removed program show in health" {

@@ -45,6 +45,13 @@ struct [[db::table(replicate = "sharded", key = id)]] sharded
 	const char *items;
 };
 
+#ifdef NO_QUERIES
+#define SELECT(T) CELL_UNIMPLEMENTED
+#define READS     QUERY
+#else
+#define SELECT(T) T##_select(call, first, last, &n, &rows)
+#define READS     APPEND
+
 [[db::query("SELECT * FROM local WHERE id BETWEEN $1 AND $2 ORDER BY id")]] int local_select(
 	struct cell_call *call, int64_t from, int64_t to, size_t *ret_n,
 	struct local **ret_rows);
@@ -56,7 +63,9 @@ struct [[db::table(replicate = "sharded", key = id)]] sharded
 [[db::query("SELECT * FROM sharded WHERE id BETWEEN $1 AND $2 ORDER BY id")]] int
 sharded_select(struct cell_call *call, int64_t from, int64_t to, size_t *ret_n,
 	       struct sharded **ret_rows);
+#endif
 
+/* The first READS of these only read. */
 enum op { GET, CURSOR, COUNT, QUERY, APPEND, INSERT };
 static const char *const op_names[] = {
 	"get", "cursor", "count", "query", "append", "insert"
@@ -114,7 +123,7 @@ static void step_see(struct cell_call *call, struct step *step, int64_t id, cons
 				step_see(call, step, rows->id, rows->items);                 \
 			return T##_end(&cursor);                                             \
 		case QUERY:                                                                  \
-			err = T##_select(call, first, last, &n, &rows);                      \
+			err = SELECT(T);                                                     \
 			for (size_t i = 0; i < n; i++)                                       \
 				step_see(call, step, rows[i].id, rows[i].items);             \
 			return err;                                                          \
@@ -216,7 +225,7 @@ static void steps_draw(struct transaction *txn)
 	for (struct step *step = txn->steps; step < txn->steps + txn->n_steps; step++) {
 		step->table = draw(TABLES);
 		step->list = draw(LISTS);
-		step->op = writes && draw(4) ? APPEND : draw(APPEND);
+		step->op = writes && draw(4) ? APPEND : draw(READS);
 	}
 	if (writes && !txn->refuses && draw(6) == 0)
 		txn->steps[txn->n_steps - 1].op = INSERT;

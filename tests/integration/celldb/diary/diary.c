@@ -142,6 +142,7 @@ look(struct cell_call *call, const struct person *in)
 			: 0;
 }
 
+#ifndef NO_QUERIES
 [[db::query("SELECT at FROM entry WHERE at < $1 ORDER BY at DESC LIMIT 1")]] int latest(
 	struct cell_call *call, cell_time before, cell_time *ret_at);
 
@@ -150,6 +151,7 @@ look(struct cell_call *call, const struct person *in)
 {
 	return latest(call, in->to, &out->from);
 }
+#endif
 
 #ifdef POSTGRES
 [[postgres::query("UPDATE writer SET email = $1")]] int readdress(struct cell_call *call,

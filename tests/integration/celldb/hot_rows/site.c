@@ -33,8 +33,12 @@ struct [[db::table(MODE)]] audit
 	[[db::key, db::ref("session")]] uint64_t id;
 };
 
+#ifdef NO_QUERIES
+#define sessions(call, ret) session_count(call, (uint64_t *)(ret))
+#else
 [[db::query("SELECT count(*) FROM session")]] int sessions(struct cell_call *call,
 							   int64_t *ret_n);
+#endif
 
 #define GIVES(expression, status)                                                            \
 	do {                                                                                 \
@@ -137,12 +141,12 @@ static void expire(struct cell_call *call)
 	all = session_each(call);
 	MUST(session_next(&all)->id == 2);
 	OK(session_end(&all));
-#ifndef POSTGRES
+#ifndef ANY_ENGINE
 	OK(sessions(call, &asked));
 	MUST(asked == 2);
 	GIVES(cart_put(call, &(struct cart){ 1 }), CELL_FAILED_PRECONDITION);
 #endif
-#if !defined POSTGRES && !defined NOT_UNIQUE
+#if !defined ANY_ENGINE && !defined NOT_UNIQUE
 	GIVES(session_put(call, &(struct session){ .id = 9, .token = 1 }),
 	      CELL_FAILED_PRECONDITION);
 	MUST(strstr(cell_error(call)->text, "id 1 has expired") != NULL);

@@ -28,10 +28,10 @@ struct [[db::table]] shift {
 };
 
 /* Hires somebody, and prints the new id. */
-int main(void)
+int main(int argc, char **argv)
 {
 	struct cell_call *call = cell_open("staff");
-	struct person person = { .name = "new", .word = "" };
+	struct person person = { .name = argc > 1 ? argv[1] : "new", .word = "" };
 	int err = person_insert(call, &person);
 
 	if (!err)

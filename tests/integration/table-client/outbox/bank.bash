@@ -5,8 +5,9 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
 
-# place_is local|raft|postgres: where the tables will be
+# place_is local|raft|postgres|engine: where the tables will be. engine is that of engine.bash.
 place_is() {
+	[ "$1" != engine ] || { place=$1 table=db::table; return; }
 	place=$1 ns=db database=celldb table=db::table
 	[ "$1" != raft ] || table='db::table(replicate = "raft")'
 	[ "$1" != postgres ] || { ns=postgres database=postgres table=postgres::table; postgres_start; }
@@ -64,8 +65,10 @@ is_healthy() { cell health "$database" >/dev/null; }
 
 # pause_begin, pause_end: what `cell backup` does to outboxes
 pause_begin() {
-	exec {pause}>"$CELL_STATEDIR/$database/outbox.pause"
-	chmod 644 "$CELL_STATEDIR/$database/outbox.pause"
+	local state=$CELL_STATEDIR/$database
+	[ ! -e "$state.shipped" ] || state+=.shipped
+	exec {pause}>"$state/outbox.pause"
+	chmod 644 "$state/outbox.pause"
 	flock "$pause"
 }
 pause_end() { flock -u "$pause"; }

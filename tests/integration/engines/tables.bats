@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# Tables are the same in each engine.
+# shellcheck disable=SC2034,SC2086,SC2154 # variables of the helpers; lists of words
+# bats file_tags=engines
+
+load ../celldb/diary/diary
+load "$CELL_TOP/tests/lib/hot_rows"
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+	engine_has_queries || without=-DNO_QUERIES
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# build SOURCE [SED-SCRIPT [FLAG...]]: a program of celldb's stories, on this engine
+build() {
+	local name
+	name=$(basename "$1" .c)
+	project_enter "$dir/$name" "$name"
+	sed -e "${2:-}" -e "$to_engine" "$BATS_TEST_DIRNAME/../celldb/$1" >"$name.c"
+	cellc $flags "${@:3}" -o "$name" "$name.c" $libs
+}
+
+@test "cursors go in both directions and in pages, and count" {
+	build cursors/pages.c '' -Wno-missing-field-initializers
+	./pages
+}
+
+@test "increments are exact, nobody is aborted, and rows expire" {
+	build hot_rows/site.c 's/MODE//' -DANY_ENGINE ${without:-}
+	site_holds env env env
+}
+
+@test "a write names the rule that it broke, and times and lists come back" {
+	sed "$to_engine" "$BATS_TEST_DIRNAME/../celldb/diary/diary.c" >"$dir/diary.c"
+	MANIFEST="[uses]\n$database = all" http_app diary "$dir/diary.c" ${without:-}
+	broken_rules_are_named
+	times_are_kept
+	! engine_has_queries || times_are_queried
+}
+
+@test "a table follows its struct unless rows forbid that, and an older program goes on" {
+	build move/staff.c
+	first=$(./staff ada)
+	mv staff older
+	./older bob
+	run -1 build move/staff.c 's/uint64_t big/[[db::unique]] &/'
+	[[ $output == *"staff.c:"*"error: "*big* ]]
+	run -1 build move/staff.c '/float share/d'
+	[[ $output == *"$ns::dropped"* ]]
+	build move/staff.c 's/uint64_t big/[[db::index, db::default(3)]] int32_t floor; &/'
+	engine_crash_cell
+	[ "$(./older eve)" -gt "$first" ]
+	run -7 ./staff ada
+	run -7 ./staff eve
+	./staff joe
+}
