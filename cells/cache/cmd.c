@@ -18,8 +18,8 @@
 #define SPARE_BYTES (UINT64_C(192) << 20)
 
 struct options {
-	const char *user, *password_secret, *key_secret;
-	bool is_off;
+	const char *user, *password_secret, *key_secret, *ca_secret, *certificate_secret;
+	bool has_tls, is_off;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -63,6 +63,11 @@ static const struct opts_command redis_table = {
 			  .help = "the secret that has the server's password" },
 			{ 0, "user", OPTS_TEXT, AT(user), .value = "NAME",
 			  .help = "the server's user for that password" },
+			{ 0, "tls", OPTS_FLAG, AT(has_tls), .help = "connect with TLS" },
+			{ 0, "ca-secret", OPTS_TEXT, AT(ca_secret), .value = "NAME",
+			  .help = "trust the certificates in this secret" },
+			{ 0, "certificate-secret", OPTS_TEXT, AT(certificate_secret), .value = "NAME",
+			  .help = "the secret with our certificate and key" },
 			{ 0, "off", OPTS_FLAG, AT(is_off), .help = "use no server" },
 			{ 0 } },
 	.arguments =
@@ -281,15 +286,36 @@ static bool is_word(const char *text)
 	return !text || (*text && strlen(text) < 64 && !text[strspn(text, HOST_CHARACTERS)]);
 }
 
-static int grant(struct command *command, const char *secret)
+/* Grant each secret that is named, and add its lines to the override TEXT. */
+static int secrets_add(struct command *command, const struct options *o, struct strbuf *text)
 {
-	const struct secret_edit edit = { .name = secret,
-					  .n_cells = 1,
-					  .cells = (const char *[]){ "cache" } };
+	const struct {
+		const char *name, *variable;
+	} secrets[] = {
+		{ o->password_secret, SETTING_PASSWORD_SECRET },
+		{ o->key_secret, SETTING_KEY_SECRET },
+		{ o->ca_secret, SETTING_CA_SECRET },
+		{ o->certificate_secret, SETTING_CERTIFICATE_SECRET },
+	};
+	bool has_any = false;
 
-	if (!secret)
-		return 0;
-	return secret_change(command_call(command), &edit, &(struct secret_info){ 0 });
+	for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
+		const struct secret_edit edit = { .name = secrets[i].name,
+						  .n_cells = 1,
+						  .cells = (const char *[]){ "cache" } };
+		int err;
+
+		if (!edit.name)
+			continue;
+		err = secret_change(command_call(command), &edit, &(struct secret_info){ 0 });
+		if (err)
+			return err;
+		strbuf_put(text, "secrets = %s\nenv = %s=%s\n", edit.name, secrets[i].variable, edit.name);
+		has_any = true;
+	}
+	if (has_any)
+		strbuf_put(text, "[uses]\nsecret = app macro\n");
+	return 0;
 }
 
 static int redis(struct command *command, const struct options *o)
@@ -308,27 +334,25 @@ static int redis(struct command *command, const struct options *o)
 	if (!redis_address_parse(address, host, &port))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "write the server's address as HOST:PORT");
-	if (!is_word(o->user) || !is_word(o->password_secret) || !is_word(o->key_secret))
+	if (!is_word(o->user) || !is_word(o->password_secret) || !is_word(o->key_secret) ||
+ !is_word(o->ca_secret) || !is_word(o->certificate_secret))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "a name has 1 to 63 letters, digits, '.', '_' and '-'");
 	if (o->user && !o->password_secret)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--user needs --password-secret");
-	if (grant(command, o->password_secret) || grant(command, o->key_secret))
-		return cell_error(command_call(command))->code;
+	if ((o->ca_secret || o->certificate_secret) && !o->has_tls)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "certificates need --tls");
 	strbuf_put(&text,
-		   "; Written by `cell cache redis`.\n%s[sandbox]\nnetwork = host\n"
+		   "; Written by `cell cache redis`.\n[sandbox]\nnetwork = host\n"
 		   "env = " SETTING_REDIS "=%s\n",
-		   o->password_secret || o->key_secret ? "[uses]\nsecret = app macro\n" : "",
 		   address);
 	if (o->user)
 		strbuf_put(&text, "env = " SETTING_USER "=%s\n", o->user);
-	if (o->password_secret)
-		strbuf_put(&text, "secrets = %s\nenv = " SETTING_PASSWORD_SECRET "=%s\n",
-			   o->password_secret, o->password_secret);
-	if (o->key_secret)
-		strbuf_put(&text, "secrets = %s\nenv = " SETTING_KEY_SECRET "=%s\n",
-			   o->key_secret, o->key_secret);
+	if (o->has_tls)
+		strbuf_put(&text, "env = " SETTING_TLS "=yes\n");
+	if (secrets_add(command, o, &text))
+		return cell_error(command_call(command))->code;
 	if (!strbuf_text(&text))
 		return no_memory(cell_error_slot(command_call(command)), "the settings");
 	return choose(command, "cache.cell.d/redis.conf", strbuf_text(&text), true);

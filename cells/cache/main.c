@@ -55,6 +55,9 @@ static int redis_start(struct cache *cache)
 		.address = getenv(SETTING_REDIS),
 		.user = getenv(SETTING_USER),
 		.password_secret = getenv(SETTING_PASSWORD_SECRET),
+		.ca_secret = getenv(SETTING_CA_SECRET),
+		.certificate_secret = getenv(SETTING_CERTIFICATE_SECRET),
+		.has_tls = getenv(SETTING_TLS) != NULL,
 		.key = cache->shared_key,
 	};
 

@@ -1,6 +1,7 @@
 #include "redis.h"
 
 #include "settings.h"
+#include "tunnel.h"
 
 #include "secret.cell.h"
 
@@ -35,6 +36,7 @@ struct redis {
 	uint8_t seal_key[32];
 	struct memo_key all;
 	redisAsyncContext *link; /* NULL: there is none */
+	struct tunnel *tunnel; /* of the link, with TLS */
 	bool is_ready, is_connecting, is_closed;
 	uint64_t pause_ms, retry_at_ms;
 	size_t owed_bytes;
@@ -74,6 +76,8 @@ static void link_lost(struct redis *redis, const char *reason)
 	(void)snprintf(redis->trouble, sizeof redis->trouble, "%s", reason);
 	redis->link = NULL;
 	redis->is_ready = false;
+	tunnel_free(redis->tunnel);
+	redis->tunnel = NULL;
 }
 
 /* In one of its callbacks, hiredis frees the link later. */
@@ -200,16 +204,33 @@ static bool command_run(struct redis *redis, struct cell_call *call, struct comm
 	return false;
 }
 
-/* Each connection asks for the password, so a new one needs no restart. */
+static void on_tunnel_end(void *redis, const char *reason)
+{
+	link_drop(redis, reason);
+}
+
+/* NAME may be NULL. */
+static int secret_read(struct cell_call *call, const char *name, struct cell_bytes *ret_value)
+{
+	struct secret_value secret = { 0 };
+	int r = name ? secret_get(call, &(struct secret_name){ .name = name }, &secret) : 0;
+
+	*ret_value = (struct cell_bytes){ .at = secret.value, .len = secret.n_value };
+	return r;
+}
+
+/* Each connection asks for the secrets, so a new one needs no restart. */
 static bool link_open(struct redis *redis, struct cell_call *call, const char *address)
 {
-	const char *secret = redis->settings.password_secret;
-	struct secret_value password;
+	const struct redis_settings *settings = &redis->settings;
+	struct tunnel_settings tls = { .host = redis->host, .on_end = on_tunnel_end, .userdata = redis };
+	struct cell_bytes password;
 	struct memo_key value;
 	struct command command;
 
-	if (secret &&
-	    secret_get(call, &(struct secret_name){ .name = secret }, &password) < 0) {
+	if (secret_read(call, settings->password_secret, &password) < 0 ||
+	    secret_read(call, settings->ca_secret, &tls.authorities) < 0 ||
+	    secret_read(call, settings->certificate_secret, &tls.certificate) < 0) {
 		link_lost(redis, cell_error(call)->text);
 		return false;
 	}
@@ -223,13 +244,21 @@ static bool link_open(struct redis *redis, struct cell_call *call, const char *a
 		return false;
 	}
 	redis->link->data = redis;
+	if (settings->has_tls) {
+		if (tunnel_new(call, redis->link->c.fd, &tls, &redis->tunnel) < 0) {
+			link_drop(redis, cell_error(call)->text);
+			return false;
+		}
+		/* Otherwise hiredis would finish its TCP connection on the local socket. */
+		redis->link->c.flags |= REDIS_CONNECTED;
+	}
 	(void)redisAsyncSetConnectCallback(redis->link, on_link);
 	(void)redisAsyncSetDisconnectCallback(redis->link, on_link);
-	if (secret) {
+	if (settings->password_secret) {
 		begin(&command, "AUTH");
 		if (redis->settings.user)
 			add_word(&command, redis->settings.user);
-		add_bytes(&command, password.value, password.n_value);
+		add_bytes(&command, password.at, password.len);
 		(void)command_send(redis, &command);
 	}
 	add_key(begin(&command, "DEL"), 'n', &redis->all);

@@ -34,7 +34,9 @@ struct redis_found {
 struct redis_settings {
 	const char *address;         /* "HOST:PORT" */
 	const char *user;            /* or NULL */
-	const char *password_secret; /* the name of a secret, or NULL */
+	/* The names of secrets, or NULL. */
+	const char *password_secret, *ca_secret, *certificate_secret;
+	bool has_tls;
 	const uint8_t *key;          /* 32 bytes */
 };
 

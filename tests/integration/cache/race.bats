@@ -124,3 +124,36 @@ from_redis() {
 	run -4 cell cache redis "$redis"
 	[[ $output == *OOM* ]]
 }
+
+@test "TLS checks both certificates, carries large entries, and comes back after a restart" {
+	cd "$dir"
+	for name in server client; do
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name \
+			-addext subjectAltName=DNS:localhost -keyout $name.key -out $name.pem 2>/dev/null
+	done
+	cell -q secret set ca <server.pem
+	cat client.pem client.key | cell -q secret set own
+	port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+	tls=(--tls-port "$port" --tls-cert-file "$dir/server.pem" --tls-key-file "$dir/server.key"
+		--tls-ca-cert-file "$dir/client.pem")
+	redis_start "${tls[@]}"
+	run -4 cell cache redis "localhost:$port" --tls --ca-secret own --certificate-secret own
+	[[ $output == *'not trusted'* ]]
+	run -4 cell cache redis "127.0.0.1:$port" --tls --ca-secret ca --certificate-secret own
+	[[ $output == *'another host'* ]]
+	run -4 cell cache redis "localhost:$port" --tls --ca-secret ca
+	[[ $output == *Certificate*required* ]]
+
+	mkdir "$CELL_RUNDIR/stall.cell.d"
+	printf '[sandbox]\nenv = CELL_CACHE_PROCESS_KIB=0\n' >"$CELL_RUNDIR/stall.cell.d/small.conf"
+	cell cache limit 1M
+	cell cache redis "localhost:$port" --tls --ca-secret ca --certificate-secret own
+	stall_run
+	first=$(run_of plain '{"id": 40000, "bytes": 600000}')
+	[ "$(from_redis plain '{"id": 40000, "bytes": 600000}')" = "$first" ]
+	[ "$(figure .redis_hits)" -ge 1 ]
+	redis_stop
+	run -8 cell health cache
+	redis_start "${tls[@]}"
+	until_so 20 cell health cache
+}
