@@ -101,12 +101,16 @@ static int conf_fill(struct cell_call *call, rd_kafka_conf_t *conf,
 		{ "bootstrap.servers", settings->servers },
 		{ "security.protocol", protocols[settings->has_tls][settings->user != NULL] },
 		{ "ssl.ca.location", settings->ca_file },
+		{ "ssl.certificate.location", settings->certificate_file },
+		{ "ssl.key.location", settings->certificate_file },
 		{ "ssl.endpoint.identification.algorithm", "https" },
 		{ "sasl.mechanism", settings->user ? settings->mechanism ?: "PLAIN" : NULL },
 		{ "sasl.username", settings->user },
 		{ "sasl.password", settings->password },
 	};
 
+	if (settings->credentials_file)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "only NATS has credentials-secret");
 	rd_kafka_conf_set_log_cb(conf, on_log);
 	rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR);
 	return conf_set(call, conf, always, sizeof always / sizeof *always)

@@ -94,6 +94,28 @@ struct dialing {
 };
 
 /* A reconnect of the library would lose some records, and then send later ones. */
+static natsStatus login_set(natsOptions *options, const struct broker_settings *settings)
+{
+	if (settings->credentials_file)
+		return natsOptions_SetUserCredentialsFromFiles(options, settings->credentials_file, NULL);
+	return natsOptions_SetUserInfo(options, settings->user, settings->password);
+}
+
+static natsStatus tls_set(natsOptions *options, const struct broker_settings *settings)
+{
+	const char *own = settings->certificate_file;
+	natsStatus status;
+
+	if (!settings->has_tls)
+		return NATS_OK;
+	status = natsOptions_SetSecure(options, true);
+	if (status == NATS_OK)
+		status = natsOptions_LoadCATrustedCertificates(options, settings->ca_file ?: MACHINE_CA);
+	if (status == NATS_OK && own)
+		status = natsOptions_LoadCertificatesChain(options, own, own);
+	return status;
+}
+
 static natsStatus options_fill(natsOptions *options, struct dialing *dialing)
 {
 	const struct broker_settings *settings = dialing->settings;
@@ -108,10 +130,8 @@ static natsStatus options_fill(natsOptions *options, struct dialing *dialing)
 		?: natsOptions_SetMaxPingsOut(options, PINGS_MAX)
 		?: natsOptions_SetErrorHandler(options, on_error, dialing->link)
 		?: natsOptions_SetClosedCB(options, on_closed, dialing->link)
-		?: natsOptions_SetUserInfo(options, settings->user, settings->password)
-		?: settings->has_tls ? natsOptions_SetSecure(options, true)
-			?: natsOptions_LoadCATrustedCertificates(options, settings->ca_file ?: MACHINE_CA)
-			: NATS_OK;
+		?: login_set(options, settings)
+		?: tls_set(options, settings);
 }
 
 static natsStatus subscribe(struct broker_link *link)

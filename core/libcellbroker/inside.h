@@ -71,8 +71,13 @@ struct broker {
 	struct progress *progress;
 };
 
-/* settings.c: the strings live in CALL. */
-int settings_read(struct cell_call *call, const struct broker *broker,
+/* The libraries read these secrets from files. -1 = none. */
+struct secret_files {
+	int certificate, credentials;
+};
+
+/* settings.c: the strings live in CALL. The caller closes FILES, also after an error. */
+int settings_read(struct cell_call *call, const struct broker *broker, struct secret_files *files,
 		  struct broker_settings *ret_settings);
 
 /* link.c: after link_stop(), no thread touches the loop. */

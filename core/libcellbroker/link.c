@@ -5,6 +5,7 @@
 #include "inside.h"
 
 #include <cell/internal/backoff.h>
+#include <cell/internal/fd.h>
 #include <cell/internal/thread.h>
 
 #define PAUSE_FIRST_MS 50
@@ -107,11 +108,11 @@ static void link_close(struct broker *broker)
 	}
 }
 
-static void link_open(struct cell_call *call, struct broker *broker)
+static void link_open(struct cell_call *call, struct broker *broker, struct secret_files *files)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct broker_settings settings = { 0 };
-	int err = settings_read(call, broker, &settings);
+	int err = settings_read(call, broker, files, &settings);
 	char quoted[CELL_ERROR_TEXT_MAX];
 
 	if (!err && (err = broker->driver->connect(call, broker, &settings, &broker->link)))
@@ -136,13 +137,17 @@ static void link_keep(struct cell_call *call, void *userdata)
 
 	cell_idle_begin(call);
 	do {
-		link_open(call, broker);
+		struct secret_files files = { .certificate = -1, .credentials = -1 };
+
+		link_open(call, broker, &files);
 		pause_ms = backoff_next(broker->is_up ? 0 : pause_ms, PAUSE_FIRST_MS,
 					PAUSE_MAX_MS);
 		while (!err && (broker->is_up || broker->n_users))
 			err = condition_wait(&broker->keeper, call);
 		if (!err && broker->link)
 			link_close(broker);
+		fd_close(&files.certificate);
+		fd_close(&files.credentials);
 	} while (!err && cell_sleep_ms(call, pause_ms) == 0);
 	cell_idle_end(call);
 }

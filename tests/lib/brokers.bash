@@ -42,7 +42,7 @@ kafka_prepare() {
 		node.id=1
 		controller.quorum.voters=1@$controller
 		controller.listener.names=CONTROLLER
-		listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL
+		listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL
 		listeners=PLAINTEXT://$server_address,CONTROLLER://$controller${KAFKA_LISTENERS:-}
 		log.dirs=$server_home/data
 		log.cleaner.dedupe.buffer.size=2097152

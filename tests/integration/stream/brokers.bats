@@ -8,7 +8,8 @@ kind=${SERVER:-nats}
 
 setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return
-	export safe_address
+	export safe_address mutual_address
+	mutual_address=127.0.0.1:$(free_port)
 	safe_address=127.0.0.1:$(free_port)
 	for name in ours other; do
 		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
@@ -19,8 +20,9 @@ setup_file() {
 	if [ "$kind" = nats ]; then
 		server_start nats "$PWD/server"
 	else
-		KAFKA_LISTENERS=,SASL_SSL://$safe_address server_start kafka "$PWD/server" \
-			"advertised.listeners=PLAINTEXT://\$address,SASL_SSL://localhost:${safe_address#*:}" \
+		KAFKA_LISTENERS=,SASL_SSL://$safe_address,SSL://$mutual_address server_start kafka "$PWD/server" \
+			"advertised.listeners=PLAINTEXT://\$address,SASL_SSL://localhost:${safe_address#*:},SSL://localhost:${mutual_address#*:}" \
+			ssl.client.auth=required ssl.truststore.type=PEM "ssl.truststore.location=$PWD/other.pem" \
 			ssl.keystore.type=PEM "ssl.keystore.location=$PWD/both.pem" sasl.enabled.mechanisms=PLAIN \
 			'listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="sesame";'
 	fi
@@ -157,6 +159,27 @@ settings_are() {
 	ensure
 	put sealed
 	[ "$(values '"from": 0')" = sealed ]
+}
+
+@test "a client certificate comes from a secret, also with the line ends of Windows" {
+	[ "$kind" = kafka ] || {
+		local server_home server_address
+		server_start nats "$dir/safe" "tls { cert_file: \"$PWD/ours.pem\", key_file: \"$PWD/ours.key\"" \
+			"ca_file: \"$PWD/other.pem\", verify: true }"
+		mutual_address=$server_address
+	}
+	cp ours.pem "$CELL_STATEDIR/$kind"
+	server_address=localhost:${mutual_address#*:} server_use 'tls = yes' 'ca-file = ours.pem' 'certificate-secret = own'
+	cell -q secret set own --cell "$kind" <other.pem
+	run -4 ensure
+	[[ $output == *"'own' must have a certificate and its key"* ]]
+	cell -q secret set own --cell "$kind" <both.pem
+	until_so 60 health_says 'no connection to localhost'
+	sed 's/$/\r/' other.pem other.key | cell -q secret set own --cell "$kind"
+	until_so 60 cell health "$kind"
+	ensure
+	put known
+	[ "$(values '"from": 0')" = known ]
 }
 
 # theirs_put KEY VALUE CONTENT-TYPE, and theirs_get TOPIC N: another program's client

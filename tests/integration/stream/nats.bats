@@ -145,3 +145,17 @@ consumer_host() { jetstream CONSUMER.LIST.orders~placed | jq -er 'select(.total 
 	kill -STOP "$(<"$server_home/pid")"
 	until_so 60 health_says 'no connection'
 }
+
+@test "a credentials file logs in, and a stranger's does not" {
+	cd "$dir"
+	server_start nats "$dir/server" "$(python3 "$sources/nats_accounts.py")"
+	server_use 'credentials-secret = login'
+	cell -q secret set login --cell nats <stranger.creds
+	run -4 ensure
+	[[ $output == *Authorization* ]]
+	sed 's/$/\r/' user.creds | cell -q secret set login --cell nats
+	until_so 60 cell health nats
+	ensure
+	put known
+	[ "$(values '"from": 0')" = known ]
+}

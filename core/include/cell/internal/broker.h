@@ -31,6 +31,8 @@ struct broker_cursor;
 struct broker_settings {
 	const char *servers; /* HOST:PORT, with commas */
 	const char *user, *password, *mechanism, *ca_file;
+	/* Files in memory, which last as long as the link. The certificate has its key. */
+	const char *certificate_file, *credentials_file;
 	unsigned replicas; /* of new topics; 0 = the server's default */
 	bool has_tls;
 };
