@@ -290,6 +290,7 @@ static const struct verb verbs[] = {
 	{ { "replicas", .summary = "show copies, leaders and lag of replicated tables" },
 	  db_replicas },
 	{ { "stats", .summary = "show sizes, commits, waits" }, db_stats },
+	{ { "compact", .summary = "give free room back to the disk" }, db_compact },
 	{ { "rotate-key", .summary = "seal encrypted columns with a new key" },
 	  db_rotate_key },
 	{ { "shards", "show the shards, or choose their number",

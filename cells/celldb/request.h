@@ -46,6 +46,7 @@ enum op {
 	/* Of upkeep/: */
 	OP_AUDIT,  /* nothing to upkeep.Audit */
 	OP_ROTATE, /* nothing to celldb.Rotated */
+	OP_PRUNE,  /* nothing to nothing */
 	OP_HOLD,   /* upkeep.Hold to upkeep.Held */
 	OP_DUMP,   /* upkeep.DumpRequest to a stream of celldb.Chunk */
 	/* Of move/: */

@@ -14,6 +14,8 @@
 
 /* Read transactions kept for the next one: renewing is a tenth of beginning. */
 #define STORE_SPARE_MAX 64
+/* LMDB's handle of the tree of free pages; for reading only. */
+#define STORE_FREE_TREE 0
 
 struct cell_store {
 	MDB_env *env;

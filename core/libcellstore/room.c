@@ -39,18 +39,54 @@ static uint64_t bytes_of(const MDB_stat *tree)
 	       (uint64_t)tree->ms_psize;
 }
 
+uint64_t room_taken(const struct cell_store *store)
+{
+	struct stat file;
+
+	if (fstat(store->folder.data_fd, &file) < 0)
+		return 0;
+	return (uint64_t)file.st_blocks * 512;
+}
+
+uint64_t room_holes(const struct cell_store *store)
+{
+	uint64_t end = store->kept_to, taken = room_taken(store);
+	struct stat file;
+
+	if (fstat(store->folder.data_fd, &file) == 0 && (uint64_t)file.st_size > end)
+		end = (uint64_t)file.st_size;
+	return end > taken ? end - taken : 0;
+}
+
+/*
+ * LMDB fills holes before it goes behind the end of the file. So on a full disk, a file with
+ * holes gives up what it keeps there, for one commit. With LMDB's lock for writers.
+ */
+static void reserve_release(struct cell_store *store)
+{
+	const int fd = store->folder.data_fd;
+	uint64_t free_bytes, kept;
+	struct stat file;
+
+	if (!disk_read(store, &free_bytes, &kept) || free_bytes >= kept || !room_holes(store))
+		return;
+	if (fstat(fd, &file) == 0 && ftruncate(fd, file.st_size) == 0)
+		store->kept_to = 0;
+}
+
 int room_check(struct cell_store *store, MDB_txn *txn, bool makes_room)
 {
 	uint64_t is, free_bytes, kept;
 	MDB_stat before, after;
 	struct stat file;
 
-	if (makes_room || mdb_env_stat(store->env, &before) != 0 ||
-	    mdb_stat(txn, store->dbi, &after) != 0)
+	if (mdb_env_stat(store->env, &before) != 0 || mdb_stat(txn, store->dbi, &after) != 0)
 		return 0;
 	is = bytes_of(&after);
-	if (is <= bytes_of(&before))
+	if (makes_room || is <= bytes_of(&before)) {
+		reserve_release(store);
 		return 0;
+	}
 	if (is > store->max_bytes)
 		return MDB_MAP_FULL;
 	if (!disk_read(store, &free_bytes, &kept) || fstat(store->folder.data_fd, &file) < 0)

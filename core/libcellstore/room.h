@@ -21,3 +21,7 @@ bool room_has(struct cell_store *store, uint64_t bytes);
 
 /* Take what is kept from the disk, behind the end of the file. */
 void room_keep(struct cell_store *store);
+
+/* The bytes that the file takes on the disk, and about those of its holes. */
+uint64_t room_taken(const struct cell_store *store);
+uint64_t room_holes(const struct cell_store *store);

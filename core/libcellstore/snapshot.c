@@ -1,5 +1,7 @@
 #include "snapshot.h"
 
+#include <stdio.h>
+
 int snapshot_begin(struct cell_store *store, MDB_txn **ret_txn)
 {
 	int rc;
@@ -28,4 +30,22 @@ int snapshot_commit(struct cell_store *store, MDB_txn *txn)
 	pthread_mutex_lock(&store->lock);
 	pthread_mutex_unlock(&store->lock);
 	return mdb_txn_commit(txn);
+}
+
+/* One line for each slot: pid, thread, and the commit that is read, or "-". */
+static int on_reader(const char *line, void *oldest)
+{
+	unsigned long long commit;
+
+	if (sscanf(line, "%*d %*s %llu", &commit) == 1 && commit < *(uint64_t *)oldest)
+		*(uint64_t *)oldest = commit;
+	return 0;
+}
+
+uint64_t snapshot_oldest(struct cell_store *store)
+{
+	uint64_t oldest = UINT64_MAX;
+
+	(void)mdb_reader_list(store->env, on_reader, &oldest);
+	return oldest;
 }

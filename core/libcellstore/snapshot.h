@@ -16,3 +16,6 @@ void snapshot_end(struct cell_store *store, MDB_txn *txn);
 
 /* mdb_txn_commit(), once no snapshot is half begun. Without `lock`. */
 int snapshot_commit(struct cell_store *store, MDB_txn *txn);
+
+/* The oldest commit that any process reads; UINT64_MAX if none does. */
+uint64_t snapshot_oldest(struct cell_store *store);

@@ -1,9 +1,8 @@
-#include <stdio.h>
 #include <string.h>
 
 #include "inside.h"
-
-#define FREE_TREE 0 /* LMDB's handle of the tree of free pages; for reading only */
+#include "room.h"
+#include "snapshot.h"
 
 /* A record of the tree of free pages begins with how many it lists. */
 static int count_free(MDB_txn *txn, uint64_t *ret_pages)
@@ -12,7 +11,7 @@ static int count_free(MDB_txn *txn, uint64_t *ret_pages)
 	MDB_val key, value;
 	uint64_t sum = 0;
 	size_t n;
-	int rc = mdb_cursor_open(txn, FREE_TREE, &cursor);
+	int rc = mdb_cursor_open(txn, STORE_FREE_TREE, &cursor);
 
 	if (rc)
 		return rc;
@@ -26,21 +25,11 @@ static int count_free(MDB_txn *txn, uint64_t *ret_pages)
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-/* One line for each slot: pid, thread, and the commit that is read, or "-". */
-static int on_reader(const char *line, void *oldest)
-{
-	unsigned long long commit;
-
-	if (sscanf(line, "%*d %*s %llu", &commit) == 1 && commit < *(uint64_t *)oldest)
-		*(uint64_t *)oldest = commit;
-	return 0;
-}
-
 int cell_store_stat(struct cell_store *store, struct cell_store_stat *ret_stat,
 		    struct cell_error *err)
 {
 	struct cell_store_stat stat = { .max_bytes = store->max_bytes };
-	uint64_t oldest = UINT64_MAX, pages = 0;
+	uint64_t oldest = snapshot_oldest(store), pages = 0, holes;
 	struct cell_store_txn txn;
 	MDB_envinfo info;
 	MDB_stat tree = { 0 };
@@ -48,7 +37,6 @@ int cell_store_stat(struct cell_store *store, struct cell_store_stat *ret_stat,
 
 	stat.memory_bytes = atomic_load_explicit(&store->memory, memory_order_relaxed);
 	stat.readers = atomic_load_explicit(&store->readers, memory_order_relaxed);
-	(void)mdb_reader_list(store->env, on_reader, &oldest);
 	r = cell_store_read(store, &txn, err);
 	if (r < 0)
 		return r;
@@ -62,6 +50,11 @@ int cell_store_stat(struct cell_store *store, struct cell_store_stat *ret_stat,
 		return store_fail(err, store, rc, "reading");
 	stat.file_bytes = (uint64_t)(info.me_last_pgno + 1) * tree.ms_psize;
 	stat.free_bytes = pages * tree.ms_psize;
+	holes = room_holes(store);
+	if (holes > stat.free_bytes)
+		holes = stat.free_bytes;
+	stat.file_bytes -= holes;
+	stat.free_bytes -= holes;
 	stat.entries = tree.ms_entries;
 	stat.oldest_reader = oldest < info.me_last_txnid ? info.me_last_txnid - oldest : 0;
 	*ret_stat = stat;

@@ -228,6 +228,7 @@ int db_shell(struct command *command);
 int db_stats(struct command *command, const struct options *options);
 int db_verify(struct command *command, const struct options *options);
 int db_replicas(struct command *command, const struct options *options);
+int db_compact(struct command *command, const struct options *options);
 int db_rotate_key(struct command *command, const struct options *options);
 int db_shards(struct command *command, const struct options *options);
 int db_backup(struct command *command, const struct options *options);

@@ -4,6 +4,9 @@
 #include <cell/cell.h>
 #include <inttypes.h>
 
+/* The last commits always keep some free pages. */
+#define FREE_BYTES_USUAL (16 << 20)
+
 static json_t *stats_json(const struct celldb_database_stats *s)
 {
 	return show_value(&celldb_database_stats_type, s,
@@ -116,6 +119,30 @@ int db_replicas(struct command *command, const struct options *)
 			  out_plain(text, sizeof text, list.troubles[i]));
 	}
 	return r;
+}
+
+int db_compact(struct command *command, const struct options *)
+{
+	char freed[OUT_NUMBER_SIZE], left[OUT_NUMBER_SIZE];
+	struct celldb_compacted done;
+	int r = celldb_admin_compact(db_call(command, true), &done);
+
+	if (r < 0)
+		return r;
+	if (*done.trouble)
+		return command_fail(command, CELL_UNAVAILABLE,
+				    "%s went back to the disk, but old changes stay: %s",
+				    out_bytes(freed, done.freed_bytes), done.trouble);
+	if (command->is_json)
+		return command_json(command, show_value(&celldb_compacted_type, &done,
+							"freed_bytes file_bytes free_bytes"));
+	printf("%s went back to the disk; the tables on this node take %s\n",
+	       out_bytes(freed, done.freed_bytes), out_bytes(left, done.file_bytes));
+	if (done.free_bytes > FREE_BYTES_USUAL)
+		command_note(command,
+			     "running scans or queries keep %s more; run this again later",
+			     out_bytes(left, done.free_bytes));
+	return 0;
 }
 
 int db_rotate_key(struct command *command, const struct options *)

@@ -301,15 +301,12 @@ static bool log_keeps(const struct engine *engine, uint64_t at_us, uint64_t unti
 	return engine->meta.log_entries <= engine->options.log_max && at_us > until_us;
 }
 
-/* Changes that are too many or too old. */
-static int log_trim(struct engine *engine, struct cell_error *err)
+int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err)
 {
 	uint64_t age_us = engine->gives_way && engine->options.log_age_us > LOG_LEAST_US
 				  ? LOG_LEAST_US
 				  : engine->options.log_age_us;
 	uint64_t until = (uint64_t)engine->expiry_us - age_us;
-	uint64_t most =
-		engine->added * TRIM_TIMES + (engine->gives_way ? TRIM_MAX : TRIM_MORE);
 	struct cell_store_bytes key, value;
 	struct cell_store_cursor cursor;
 	int r;
@@ -349,6 +346,7 @@ static int log_trim(struct engine *engine, struct cell_error *err)
 		engine->log_begin = place;
 		engine->meta.log_from = version;
 		engine->meta.log_entries--;
+		engine->is_dirty = true;
 		r = cell_store_next(&cursor, false, &key, &value, err);
 	}
 	cell_store_cursor_close(&cursor);
@@ -394,6 +392,7 @@ static int rider_follow(struct engine *engine, struct cell_error *err)
 
 int engine_end(struct engine *engine, struct cell_error *err)
 {
+	uint64_t more = engine->gives_way ? TRIM_MAX : TRIM_MORE;
 	bool has_altered = engine->has_altered;
 	int r = engine->txn.failed;
 
@@ -407,7 +406,7 @@ int engine_end(struct engine *engine, struct cell_error *err)
 		return r;
 	}
 	if (r == 0)
-		r = log_trim(engine, err);
+		r = engine_trim_log(engine, engine->added * TRIM_TIMES + more, err);
 	if (r == 0)
 		r = answers_trim(engine, err);
 	if (r == 0)

@@ -103,6 +103,8 @@ void engine_abort(struct engine *engine);
  * that was tried before, so there is no use in trying again.
  */
 bool engine_give_way(struct engine *engine);
+/* Delete at MOST so many of the changes that are too many or too old. */
+int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err);
 /* Whether the transaction is lost, with all that was in it. */
 bool engine_is_broken(const struct engine *engine);
 /* Half of something is written: the transaction is lost. Returns STATUS, the error. */

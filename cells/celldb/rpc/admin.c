@@ -232,6 +232,11 @@ static int verify(struct cell_call *call, void *self, struct celldb_verified *ou
 	return only_owner(call) ?: sites_verify(self, call, out);
 }
 
+static int compact(struct cell_call *call, void *self, struct celldb_compacted *out)
+{
+	return only_owner(call) ?: compact_all(self, call, out);
+}
+
 static int rotate_key(struct cell_call *call, void *self, struct celldb_rotated *out)
 {
 	const struct celldb *celldb = self;
@@ -285,6 +290,7 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.backup_with_keys = backup_with_keys,
 	.backup_own = backup_own,
 	.verify = verify,
+	.compact = compact,
 	.rotate_key = rotate_key,
 	.choose_shards = choose_shards,
 };

@@ -31,6 +31,7 @@ serve_fn serve_alter;                                           /* alter.c */
 serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
 serve_fn serve_position;                                        /* ../raft/copy.c */
 serve_fn serve_audit;                                           /* ../raft/audit.c */
+serve_fn serve_prune; /* ../upkeep/compact.c */
 serve_fn serve_rotate;                                          /* ../raft/keys.c */
 serve_fn serve_hold, serve_dump;                                /* ../upkeep/dump.c */
 

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/thread.h>
+#include <celldb.cell.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -68,7 +69,7 @@ struct thread_job {
 	int (*run)(struct thread_job *job);
 	struct database *db;
 	int fd; /* that a backup goes to */
-	uint64_t entries;
+	uint64_t entries, freed_bytes;
 	int done_fd;
 	bool is_left; /* nobody waits for it any more */
 	int status;
@@ -110,7 +111,7 @@ static int thread_job_await(struct database *db, struct cell_call *call,
 
 	if (db->is_busy)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				   "a backup or a verification is under way");
+				   "a compaction, a backup or a verification is under way");
 	job->db = db;
 	r = thread_job_start(job, &thread);
 	if (r < 0)
@@ -195,6 +196,36 @@ int celldb_verify(struct database *db, struct cell_call *call, uint64_t *ret_ent
 		*ret_entries = job->entries;
 	thread_job_free(job);
 	return r;
+}
+
+static int run_compact(struct thread_job *job)
+{
+	return cell_store_compact(job->db->store, &job->freed_bytes, &job->err);
+}
+
+int celldb_compact(struct database *db, struct cell_call *call, struct celldb_compacted *sum)
+{
+	struct cell_store_stat stat;
+	struct thread_job *job = NULL;
+	int r = thread_job_new(&job, call, run_compact, -1);
+
+	if (r < 0)
+		return r;
+	/* In the first round, the loop's own snapshot keeps the pages that were freed last. */
+	for (int round = 0; r == 0 && round < 2; round++) {
+		r = thread_job_await(db, call, job);
+		if (r == 0)
+			sum->freed_bytes += job->freed_bytes;
+		reader_refresh(db->reader);
+	}
+	thread_job_free(job);
+	if (r == 0)
+		r = cell_store_stat(db->store, &stat, cell_error_slot(call));
+	if (r < 0)
+		return r;
+	sum->file_bytes += stat.file_bytes;
+	sum->free_bytes += stat.free_bytes;
+	return 0;
 }
 
 /* ---- keys ---- */

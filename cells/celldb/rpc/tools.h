@@ -3,6 +3,8 @@
 
 #include "../database.h"
 
+struct celldb_compacted;
+
 struct celldb_stats {
 	struct cell_store_stat store;
 	uint64_t tables, versions, rows;
@@ -35,6 +37,9 @@ int backup_stream(struct database *db, struct cell_call *call, struct sink *out)
 
 /* Check every entry, in a process of its own; waits. CELL_DATA_LOSS names what is damaged. */
 int celldb_verify(struct database *db, struct cell_call *call, uint64_t *ret_entries);
+
+/* Give free pages back to the disk, and add the figures to SUM; waits. */
+int celldb_compact(struct database *db, struct cell_call *call, struct celldb_compacted *sum);
 
 /*
  * A new key for encrypted columns: all rows are sealed anew, then the older keys are

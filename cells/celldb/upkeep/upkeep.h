@@ -26,6 +26,9 @@ int site_ask(const struct site *site, struct cell_call *call, enum op op, const 
 int sites_verify(struct celldb *celldb, struct cell_call *call, struct celldb_verified *out);
 int sites_rotate(struct celldb *celldb, struct cell_call *call, struct celldb_rotated *out);
 
+/* compact.c: Admin.Compact. */
+int compact_all(struct celldb *celldb, struct cell_call *call, struct celldb_compacted *out);
+
 /* ---- export.c ---- */
 
 /* Admin.Backup, BackupWithKeys and BackupOwn. */

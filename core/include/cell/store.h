@@ -78,7 +78,7 @@ struct cell_store_cursor {
 };
 
 struct cell_store_stat {
-	uint64_t file_bytes;
+	uint64_t file_bytes; /* without the holes of cell_store_compact() */
 	uint64_t max_bytes;
 	uint64_t free_bytes; /* of them: pages that are free to be used again */
 	uint64_t entries; /* with a journal: those that the map has, see cell_store_settle() */
@@ -219,6 +219,13 @@ int cell_store_next(struct cell_store_cursor *cursor, bool backwards,
  * thread of its own. Writers go on. CELL_RESOURCE_EXHAUSTED: no room where the copy goes.
  */
 int cell_store_backup(struct cell_store *store, int fd, struct cell_error *err);
+
+/*
+ * Give the free pages back to the disk, as holes in the file: *ret_bytes of them. Pages that a
+ * reader may still need stay. Waits for the disk; for a thread of its own. Writers go on.
+ * CELL_FAILED_PRECONDITION: the file system has no holes.
+ */
+int cell_store_compact(struct cell_store *store, uint64_t *ret_bytes, struct cell_error *err);
 
 /*
  * Bring to the map what only the journal has, for whoever looks at the map alone, as
