@@ -10,7 +10,7 @@ setup() {
 	node_start
 	cell -q run macro
 	cell -q run telemetry
-	project_enter metrics
+	project_enter "$dir/metrics"
 }
 
 teardown() { node_stop; }
