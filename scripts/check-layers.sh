@@ -57,6 +57,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/cellc/cmdline/command.c core/cellc/cmdline/command_names.c core/cellc/cmdline/option.c
 	core/cellc/cmdline/own_option.c core/cellc/cmdline/command_words.c
 	core/table-server/value.c core/table-server/value_parse.c core/table-server/literal.c
+	core/table-server/nested.c core/table-server/nested_shape.c
 	core/table-server/schema.c core/table-server/schema_check.c
 	core/table-server/row.c core/table-server/row_finish.c core/table-server/key.c
 	core/table-server/expression.c core/table-server/expression_type.c

@@ -5,7 +5,7 @@
 #pragma once
 
 #include <cell/codec.h>
-#include <cell/table.h>
+#include <cell/nested.h>
 #include <string.h>
 
 /* Tag and length, or tag and number, of a column. */
@@ -20,7 +20,7 @@ static const uint8_t column_wire_types[] = {
 	[CELL_COLUMN_DOUBLE] = WIRE_FIXED64, [CELL_COLUMN_ENUM] = WIRE_VARINT,
 	[CELL_COLUMN_TEXT] = WIRE_BYTES,     [CELL_COLUMN_CHARS] = WIRE_BYTES,
 	[CELL_COLUMN_BYTES] = WIRE_BYTES,    [CELL_COLUMN_BLOCK] = WIRE_BYTES,
-	[CELL_COLUMN_MESSAGE] = WIRE_BYTES,
+	[CELL_COLUMN_MESSAGE] = WIRE_BYTES,  [CELL_COLUMN_NESTED] = WIRE_BYTES,
 };
 
 static inline const void *column_member(const struct cell_column *column, const void *row)
@@ -31,6 +31,11 @@ static inline const void *column_member(const struct cell_column *column, const 
 static inline void *column_member_of(const struct cell_column *column, void *row)
 {
 	return (uint8_t *)row + column->offset;
+}
+
+static inline const struct cell_nested *column_shape(const struct cell_column *column)
+{
+	return (const void *)column->message;
 }
 
 static inline bool column_is_null(const struct cell_column *column, const void *row)

@@ -106,14 +106,28 @@ static int column_compare(const struct cell_column *column, const void *a, const
 	}
 }
 
+/* The name of a key has a minus before each column that descends: "feed, -published". */
+bool table_key_descends(const struct cell_table_key *key, unsigned i)
+{
+	for (const char *at = key->name; at && *at; at++) {
+		if (i == 0 && *at != ' ')
+			return *at == '-';
+		i -= *at == ',';
+	}
+	return false;
+}
+
 int table_key_compare(const struct cell_table *table, unsigned key, unsigned n, const void *a,
 		      const void *b)
 {
-	int r = 0;
+	for (unsigned i = 0; i < n; i++) {
+		int order = column_compare(key_column(table, key, i), a, b);
 
-	for (unsigned i = 0; i < n && r == 0; i++)
-		r = column_compare(key_column(table, key, i), a, b);
-	return r;
+		if (order)
+			return key && table_key_descends(&table->keys[key], i) ? -order
+									       : order;
+	}
+	return 0;
 }
 
 bool table_key_has_prefix(const struct cell_table *table, unsigned key, unsigned n,

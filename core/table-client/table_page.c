@@ -136,6 +136,8 @@ static void sum_write(const struct table_order *order, const uint8_t *bytes, siz
 	for (unsigned i = 0; (column = order_column(order, i)); i++) {
 		cell_store_u64(out, column->number);
 		sum = fnv64(sum, out, SUM_BYTES);
+		if (table_key_descends(&table->keys[order->key], i))
+			sum = fnv64(sum, "-", 1);
 	}
 	cell_store_u64(out, fnv64(sum, bytes, len));
 }

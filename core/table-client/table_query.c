@@ -2,6 +2,7 @@
 #include "tables.h"
 #include "txn_query.h"
 
+#include <cell/nested.h>
 #include <cell/internal/error_mark.h>
 #include <cell/stream.h>
 #include <errno.h>
@@ -40,6 +41,7 @@ static enum table_column_type type_of(const struct cell_column *column)
 		[CELL_COLUMN_BYTES] = TABLE_COLUMN_TYPE_BYTES,
 		[CELL_COLUMN_BLOCK] = TABLE_COLUMN_TYPE_BYTES,
 		[CELL_COLUMN_MESSAGE] = TABLE_COLUMN_TYPE_MESSAGE,
+		[CELL_COLUMN_NESTED] = TABLE_COLUMN_TYPE_TEXT,
 	};
 
 	if (column->flags & CELL_COLUMN_TIME)
@@ -58,7 +60,8 @@ static const struct table_column *types_make(const struct cell_column *columns, 
 			.number = columns[i].number,
 			.name = columns[i].name,
 			.type = type_of(&columns[i]),
-			.nullable = columns[i].has_offset != UINT32_MAX,
+			.nullable = columns[i].has_offset != UINT32_MAX ||
+				    columns[i].kind == CELL_COLUMN_NESTED,
 			.repeated = columns[i].flags & CELL_COLUMN_REPEATED,
 			.fallback = "",
 			.computed = "",

@@ -2,6 +2,7 @@
 
 #include "table_column.h"
 
+#include <cell/internal/table/nested_json.h>
 #include <errno.h>
 #include <string.h>
 
@@ -46,7 +47,7 @@ uint64_t table_column_bound(const struct cell_column *column, const void *row)
 	case CELL_COLUMN_BLOCK: return column->size;
 	case CELL_COLUMN_MESSAGE:
 		return cell_bound_size(column->message->bound(column_member(column, row)));
-	default: return 0;
+	default: return cell_bound_size(nested_write(column_shape(column), row, NULL));
 	}
 }
 
@@ -85,12 +86,24 @@ static uint8_t *message_encode(const struct cell_column *column, const void *row
 				 column->message->encode(column_member(column, row), body));
 }
 
+/* OUT is behind the tag, which a NULL pointer takes back. */
+static RARE uint8_t *nested_encode(const struct cell_column *column, const void *row,
+				   uint8_t *out)
+{
+	const struct cell_nested *shape = column_shape(column);
+	uint8_t tag[COLUMN_HEAD_MAX], *body = cell_encode_open(out, 0);
+
+	if (shape->form == CELL_NESTED_POINTER && !column_pointer(column, row))
+		return out - (cell_encode_varint(tag, column->number << 3) - tag);
+	return cell_encode_close(out, body, body + nested_write(shape, row, body));
+}
+
 /* The value behind its tag. */
 static uint8_t *value_encode(const struct cell_column *column, const void *row, uint8_t *out)
 {
 	const void *at = column_member(column, row);
 
-	switch ((enum cell_column_kind)column->kind) {
+	switch (column->kind) {
 	case CELL_COLUMN_BOOL: return cell_encode_bool(out, *(const bool *)at);
 	case CELL_COLUMN_UINT32: return cell_encode_uint32(out, *(const uint32_t *)at);
 	case CELL_COLUMN_INT64:
@@ -105,6 +118,7 @@ static uint8_t *value_encode(const struct cell_column *column, const void *row, 
 					 column_count(column, row));
 	case CELL_COLUMN_BLOCK: return cell_encode_bytes(out, at, column->size);
 	case CELL_COLUMN_MESSAGE: return message_encode(column, row, out);
+	case CELL_COLUMN_NESTED: return nested_encode(column, row, out);
 	default: return cell_encode_int32(out, *(const int32_t *)at);
 	}
 }
@@ -259,8 +273,13 @@ static RARE const uint8_t *message_decode(struct cell_decoder *d,
 	at = cell_decode_length(d, at, end, &stop);
 	if (!at)
 		return NULL;
-	d->code = column->message->decode(column_member_of(column, row), at,
-					  (size_t)(stop - at), flags, d->arena, d->err);
+	if (column->kind == CELL_COLUMN_NESTED)
+		d->code = nested_read(column_shape(column), row, at, (size_t)(stop - at),
+				      NESTED_SKIP, d->arena, d->err);
+	else
+		d->code =
+			column->message->decode(column_member_of(column, row), at,
+						(size_t)(stop - at), flags, d->arena, d->err);
 	return d->code < 0 ? NULL : stop;
 }
 
@@ -270,12 +289,13 @@ static inline const uint8_t *column_decode(struct cell_decoder *d,
 {
 	void *to = column_member_of(column, row);
 
-	switch ((enum cell_column_kind)column->kind) {
+	switch (column->kind) {
 	case CELL_COLUMN_TEXT: return cell_decode_string(d, at, end, to);
 	case CELL_COLUMN_CHARS: return cell_decode_chars(d, at, end, to, column->size);
 	case CELL_COLUMN_BYTES:
 		return cell_decode_bytes(d, at, end, column_count_in(column, row), to);
 	case CELL_COLUMN_BLOCK: return cell_decode_block(d, at, end, to, column->size);
+	case CELL_COLUMN_NESTED:
 	case CELL_COLUMN_MESSAGE: return message_decode(d, column, at, end, row);
 	case CELL_COLUMN_INT64:
 	case CELL_COLUMN_UINT64: return number_decode(d, CELL_COLUMN_UINT64, at, end, to);
@@ -292,6 +312,10 @@ static inline int fill_absent(const struct cell_column *column, void *row,
 {
 	void *to = column_member_of(column, row);
 
+	if (column->kind < CELL_COLUMN_TEXT)
+		return 0;
+	if (column->kind == CELL_COLUMN_NESTED)
+		nested_clear(column_shape(column), row);
 	if (column->kind == CELL_COLUMN_MESSAGE)
 		return column->message->decode(to, NULL, 0, 0, arena, err);
 	if (column->kind == CELL_COLUMN_TEXT && !(column->flags & CELL_COLUMN_REPEATED))

@@ -43,6 +43,9 @@ int table_row_decode(const struct table_row_type *type, void *row, const uint8_t
 		     size_t len, unsigned flags, struct cell_arena *arena,
 		     struct cell_error *err);
 
+/* Whether column I of KEY has its greatest value first. I may be behind the key. */
+bool table_key_descends(const struct cell_table_key *key, unsigned i);
+
 /* Order of A and B by the first N columns of KEY, as databases have it: NULL first. */
 int table_key_compare(const struct cell_table *table, unsigned key, unsigned n, const void *a,
 		      const void *b);

@@ -17,9 +17,21 @@ static const uint32_t *key_numbers(const struct read *read, const struct read_ke
 	return numbers;
 }
 
+static const char *index_name(const struct read *read, const struct read_key *key)
+{
+	char signs[READ_KEY_COLUMNS_MAX + 1] = "";
+
+	if (!key->descending && !key->is_long)
+		return key->name;
+	for (size_t i = 0; i < key->n; i++)
+		signs[i] = key->descending >> i & 1 ? '-' : '+';
+	return cell_macro_printf(read->work, "%s:%s%s", key->name, signs,
+				 key->is_long ? SCHEMA_INDEX_LONG : "");
+}
+
 static struct table_index index_of(const struct read *read, const struct read_key *key)
 {
-	return (struct table_index){ .name = key->name,
+	return (struct table_index){ .name = index_name(read, key),
 				     .n_columns = key->n,
 				     .columns = key_numbers(read, key),
 				     .unique = key->is_unique };

@@ -145,10 +145,29 @@ static void put_offset(struct text *out, const struct read *read, const char *fi
 		text_put(out, " .%s = 0xffffffffu,", field);
 }
 
-static void put_column(struct text *out, const struct read *read, const struct read_column *c)
+static void put_shape(struct text *out, const struct read_column *c, const char *name)
+{
+	text_put(out, "static const struct cell_nested %s_%u[] = {\n", name,
+		 c->column.number);
+	for (size_t i = 0; i < c->n_shape; i++) {
+		const struct cell_nested *entry = &c->shape[i];
+
+		text_put(out, "\t{ .name = \"%s\", ", entry->name);
+		if (entry->former)
+			text_put(out, ".former = \"%s\", ", entry->former);
+		text_put(out, ".form = %u, .kind = %u, .n_below = %u, .number = %d%s },\n",
+			 entry->form, entry->kind, entry->n_below, entry->number,
+			 c->places[i]);
+	}
+	text_add(out, "};\n");
+}
+
+static void put_column(struct text *out, const struct read *read, const struct read_column *c,
+		       const char *name)
 {
 	text_put(out, "\t{ .name = \"%s\", .number = %u, .kind = CELL_COLUMN_%s,",
-		 c->column.name, c->column.number, kinds[c->member.kind]);
+		 c->column.name, c->column.number,
+		 c->shape ? "NESTED" : kinds[c->member.kind]);
 	put_flags(out, &c->column,
 		  c == read->columns &&
 			  (read->mode == TABLE_RAFT || read->mode == TABLE_SHARDED));
@@ -160,6 +179,9 @@ static void put_column(struct text *out, const struct read *read, const struct r
 	put_offset(out, read, "count_offset", c->member.count);
 	if (c->message)
 		text_put(out, "\n\t  .message = &cell_%s_type,", c->message);
+	if (c->shape)
+		text_put(out, "\n\t  .message = (const struct cell_message_type *)%s_%u,",
+			 name, c->column.number);
 	if (c->has_fallback)
 		put_fallback(out, c);
 	text_add(out, " },\n");
@@ -167,9 +189,12 @@ static void put_column(struct text *out, const struct read *read, const struct r
 
 void emit_columns(struct text *out, const struct read *read, const char *name)
 {
+	for (size_t i = 0; i < read->n_columns; i++)
+		if (read->columns[i].shape)
+			put_shape(out, &read->columns[i], name);
 	text_put(out, "static const struct cell_column %s[] = {\n", name);
 	for (size_t i = 0; i < read->n_columns; i++)
-		put_column(out, read, &read->columns[i]);
+		put_column(out, read, &read->columns[i], name);
 	text_add(out, "};\n");
 }
 
@@ -194,8 +219,12 @@ static void put_keys(struct text *out, const struct read *read)
 	for (size_t i = 0; i < read->n_keys; i++) {
 		const struct read_key *key = &read->keys[i];
 
-		text_put(out, "\t{ .name = \"%s\", ",
-			 emit_names(read, key, key->n, ", ", ", "));
+		text_add(out, "\t{ .name = \"");
+		for (size_t k = 0; k < key->n; k++)
+			text_put(out, "%s%s%s", k ? ", " : "",
+				 key->descending >> k & 1 ? "-" : "",
+				 read->columns[key->columns[k]].column.name);
+		text_add(out, "\", ");
 		if (key->n)
 			text_put(out, ".columns = cell_%s_key_%zu, .n = %u, ", read->noun, i,
 				 key->n);

@@ -309,6 +309,12 @@ static void put_index(struct text *out, const struct read *read, size_t index)
 					"The rows with this %s, in the order of their keys.",
 					emit_names(read, key, key->n, ", ", " and ")) });
 	put_ranges(out, read, index, stem);
+	/* Its first value is the greatest, and text has none to begin from. */
+	if (key->descending)
+		put_cursor(out, read, index,
+			   &(struct cursor){
+				   .name = cell_macro_printf(read->work, "each_%s", stem),
+				   .comment = "All rows, in the order of this index." });
 }
 
 void emit_cursors(struct text *out, const struct read *read)

@@ -1,4 +1,5 @@
 /* What goes with what, found while an expression is parsed. */
+#include <cell/internal/table/schema.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/rfc3339.h>
 #include <string.h>
@@ -259,6 +260,8 @@ static bool type_size(struct parsing *p, struct expression *e)
 	e->is_either = true;
 	if (kind == VALUE_NULL)
 		return true;
+	if (e->of[0]->operation == OPERATION_COLUMN && column_is_nested(e->of[0]->column))
+		return is_not(p, e->of[0], "a plain value: nested columns have no size here");
 	if (e->operation == OPERATION_COUNT)
 		return kind == VALUE_LIST || is_not(p, e->of[0], "a list");
 	return kind == VALUE_TEXT || kind == VALUE_BYTES || is_not(p, e->of[0], "text or bytes");

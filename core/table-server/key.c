@@ -137,14 +137,36 @@ static size_t value_size(const struct value *value, bool has_end)
 	return size;
 }
 
-static int too_long(const struct schema *schema, const struct schema_key *key,
-		    const struct value *values, size_t n, size_t column, bool as_prefix,
-		    size_t room, struct cell_error *err)
+size_t row_key_size(const struct schema_key *key, const struct value *values, size_t n,
+		    bool as_prefix)
 {
 	size_t size = 0;
 
 	for (size_t i = 0; i < n; i++)
 		size += value_size(&values[key->columns[i]], !(as_prefix && i + 1 == n));
+	return size;
+}
+
+/* Invert the descending columns of the key from AT to END. */
+__attribute__((noinline)) static void invert(const struct schema_key *key,
+					     const struct value *values, uint8_t *at,
+					     const uint8_t *end)
+{
+	for (size_t i = 0; at < end; i++) {
+		size_t size = value_size(&values[key->columns[i]], true);
+		uint8_t mask = schema_key_descends(key, i) ? 0xff : 0;
+
+		for (; size && at < end; size--)
+			*at++ ^= mask;
+	}
+}
+
+static int too_long(const struct schema *schema, const struct schema_key *key,
+		    const struct value *values, size_t n, size_t column, bool as_prefix,
+		    size_t room, struct cell_error *err)
+{
+	size_t size = row_key_size(key, values, n, as_prefix);
+
 	return cell_fail(err, CELL_INVALID_ARGUMENT, "a key of %zu bytes in %s.%s, limit %zu", size,
 			 schema->told->name, schema->told->columns[key->columns[column]].name, room);
 }
@@ -162,6 +184,20 @@ int row_key(const struct schema *schema, const struct schema_key *key, const str
 			return too_long(schema, key, values, n, i, as_prefix, room, err);
 	}
 	*ret_len = (size_t)(at - out);
+	if (CELL_UNLIKELY(key->descending))
+		invert(key, values, out, at);
+	return 0;
+}
+
+int row_key_compare(const struct schema_key *key, const struct value *a,
+		    const struct value *b, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		int order = value_compare(&a[key->columns[i]], &b[key->columns[i]]);
+
+		if (order)
+			return schema_key_descends(key, i) ? -order : order;
+	}
 	return 0;
 }
 

@@ -17,9 +17,7 @@ int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *
 	const struct table_provider *provider = cell_macro_self(work);
 	const char *tag = cell_macro_declaration(work)->name;
 
-	/* A renamed enumerator is read by the tables that use its enum. */
-	if (cell_macro_declaration(work)->place == MACRO_PLACE_ENUM ||
-	    cell_macro_has(work, provider->ns, "table") ||
+	if (cell_macro_has(work, provider->ns, "table") ||
 	    cell_macro_has(work, provider->ns, "persist"))
 		return 0;
 	(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);

@@ -124,7 +124,8 @@ static const struct cell_macro macros[] = {
 	  .plan = macro_part_plan,
 	  .doc = "An index, to find rows by this value and read them in its order.\n"
 		 "Members with one name, index(\"place\"), are one index, in their order;\n"
-		 "at the struct, index(city, street) says the same." },
+		 "at the struct, index(city, street) says the same.\n"
+		 "With descending = true, or descending = street, the greatest value comes first." },
 	{ .name = "check",
 	  .places = ON_MEMBER | ON_STRUCT,
 	  .is_repeatable = true,
@@ -168,6 +169,9 @@ static const struct cell_macro macros[] = {
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,
 	  .doc = "Encrypts the column with the database cell's key. It cannot be indexed." },
+	{ .name = "nested",
+	  .places = ON_MEMBER,
+	  .doc = "Stores an embedded message as JSON, like any other struct." },
 	{ .name = "merge",
 	  .places = ON_MEMBER,
 	  .arguments = merge_arguments,
@@ -176,7 +180,6 @@ static const struct cell_macro macros[] = {
 	{ .name = "renamed",
 	  .places = ON_MEMBER | ON_STRUCT | BIT(MACRO_PLACE_ENUMERATOR),
 	  .arguments = renamed_arguments,
-	  .plan = macro_part_plan,
 	  .doc = "Renames a column, a table or an enumerator, and keeps its data." },
 	{ .name = "movable",
 	  .places = ON_STRUCT,
@@ -193,7 +196,6 @@ static const struct cell_macro macros[] = {
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
-	  .plan = macro_part_plan,
 	  .doc = "Removes columns and their values: dropped(\"nick\", \"note\")." },
 	{ .name = "crud",
 	  .places = ON_STRUCT,

@@ -1,6 +1,7 @@
 /* What would have to be done. */
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/text.h>
 
 #include <errno.h>
@@ -125,7 +126,8 @@ static bool is_retyped(const struct table_column *before, const struct table_col
 {
 	return before->type != after->type || before->repeated != after->repeated ||
 	       before->length != after->length || before->fixed != after->fixed ||
-	       strcmp(table_native_type(before), table_native_type(after)) != 0;
+	       strcmp(table_native_type(before), table_native_type(after)) != 0 ||
+	       nested_lacks(before, after) || nested_lacks(after, before);
 }
 
 static const struct table_enum_value *value_named(const struct table_column *column,
@@ -260,7 +262,8 @@ static void plan_columns(struct planning *p)
 static bool same_key(const struct planning *p, const struct schema_key *before,
 		     const struct schema_key *after)
 {
-	if (before->n != after->n || before->is_unique != after->is_unique)
+	if (before->n != after->n || before->is_unique != after->is_unique ||
+	    before->descending != after->descending || before->is_long != after->is_long)
 		return false;
 	for (size_t i = 0; i < after->n; i++) {
 		int was = p->was[after->columns[i]];

@@ -2,6 +2,7 @@
 #include <cell/internal/table/migrate.h>
 
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/nested.h>
 #include <string.h>
 
 #include "types.h"
@@ -23,6 +24,17 @@ static int check_values(const char *table, const struct table_column *old,
 	return 0;
 }
 
+static int check_members(const char *table, const struct table_column *old,
+			 const struct table_column *now, struct cell_error *err)
+{
+	const char *path = nested_lacks(old, now);
+
+	if (!path)
+		return 0;
+	return REFUSE("%s.%s%.*s, which is gone or has another type now", table, old->name,
+		      (int)strcspn(path, " "), path);
+}
+
 static int check_type(const char *table, const struct table_column *old,
 		      const struct table_column *now, struct cell_error *err)
 {
@@ -40,6 +52,8 @@ static int check_type(const char *table, const struct table_column *old,
 	if (now->fixed != old->fixed)
 		return REFUSE("%s.%s, which %s of a fixed length now", table, old->name,
 			      now->fixed ? "is" : "is not");
+	if (column_is_nested(old) || column_is_nested(now))
+		return check_members(table, old, now, err);
 	return check_values(table, old, now, err);
 }
 
@@ -91,7 +105,7 @@ static int check_unknown(const struct schema *old, const struct schema *now, str
 static bool same_columns(const struct schema *old, const struct schema_key *old_key,
 			 const struct schema *now, const struct schema_key *now_key)
 {
-	if (old_key->n != now_key->n)
+	if (old_key->n != now_key->n || old_key->descending != now_key->descending)
 		return false;
 	for (size_t i = 0; i < now_key->n; i++)
 		if (old->told->columns[old_key->columns[i]].number !=

@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include <cell/codec.h>
+#include <cell/internal/table/nested.h>
 #include <cell/time.h>
 
 #include "types.h"
@@ -27,6 +28,8 @@ bool convert_may_fit(const struct table_column *before, const struct table_colum
 {
 	if (before->repeated != after->repeated)
 		return false;
+	if (column_is_nested(after))
+		return before->type == after->type && nested_may_become(before, after);
 	/* Items of a list are not converted one by one. */
 	if (before->type == after->type)
 		return true;
@@ -59,7 +62,7 @@ static bool is_wider(enum table_column_type type, enum table_column_type wider)
 
 bool convert_always_fits(const struct table_column *before, const struct table_column *after)
 {
-	if (before->repeated != after->repeated)
+	if (before->repeated != after->repeated || column_is_nested(after))
 		return false;
 	if (before->type != after->type && (before->repeated || !is_wider(before->type, after->type)))
 		return false;
@@ -136,6 +139,8 @@ static bool as_text(const struct table_column *after, const struct value *value,
 		return false;
 	*ret = *value;
 	ret->kind = value_kind_of(after->type);
+	if (column_is_nested(after))
+		return nested_fits(after, value);
 	return ret->kind == value->kind || ret->kind == VALUE_BYTES ||
 	       cell_text_is_valid(value->bytes, value->len);
 }

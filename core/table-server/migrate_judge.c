@@ -5,6 +5,7 @@
 
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/nested.h>
 
 #include "migrate_shared.h"
 #include "types.h"
@@ -135,12 +136,39 @@ static void print_type(char *text, size_t size, const struct table_column *colum
 	const char *name = *native ? native : type_of(column->type)->name;
 	const char *list = column->repeated ? "list of " : "";
 
+	if (column_is_nested(column))
+		name = nested_type_name(column);
 	if (column->length && !*native)
 		(void)snprintf(text, size, "%s%s of %s%u byte%s", list, name,
 			       column->fixed ? "" : "at most ", column->length,
 			       column->length == 1 ? "" : "s");
 	else
 		(void)snprintf(text, size, "%s%s", list, name);
+}
+
+static bool judge_members(struct judging *j, const struct migration_step *step)
+{
+	const struct table_column *before = before_column(j, step),
+				  *after = after_column(j, step);
+	struct table_column rest = *before;
+	size_t len;
+
+	SAY(j->text, ROWS_FORMAT " %s a value of '%s' that does not fit its new members",
+	    ROWS(step->n), VERB(step->n, "has", "have"), after->name);
+	for (rest.n_values = 1; rest.values < before->values + before->n_values;
+	     rest.values++) {
+		const char *path = nested_lacks(&rest, after);
+
+		len = strlen(j->text);
+		if (path)
+			(void)snprintf(j->text + len, TEXT_MAX - len,
+				       "; %s%.*s is gone or changed", after->name,
+				       (int)strcspn(path, " "), path);
+	}
+	SAY(j->note,
+	    "write [[%s::renamed(from = \"OLD\")]] at a renamed member, and [[%s::dropped(\"OLD\")]] at a struct that has lost one; a member of another type needs another name",
+	    j->ns, j->ns);
+	return false;
 }
 
 static bool judge_retyped(struct judging *j, const struct migration_step *step)
@@ -150,6 +178,8 @@ static bool judge_retyped(struct judging *j, const struct migration_step *step)
 
 	if (!step->n || step->count == MIGRATION_COUNT_NOTHING)
 		return true;
+	if (column_is_nested(before) && column_is_nested(after))
+		return judge_members(j, step);
 	print_type(was, sizeof was, before);
 	print_type(is, sizeof is, after);
 	if (step->count == MIGRATION_COUNT_HELD) {
@@ -159,6 +189,8 @@ static bool judge_retyped(struct judging *j, const struct migration_step *step)
 		    "give the new one another name, and write [[%s::dropped(\"%s\")]] at the table "
 		    "when the old one is not needed any more",
 		    j->ns, before->name);
+		if (column_is_nested(before) && after->type == TABLE_COLUMN_TYPE_MESSAGE)
+			SAY(j->note, "write [[%s::nested]] before it", j->ns);
 		return false;
 	}
 	SAY(j->text, ROWS_FORMAT " %s a value of '%s' that does not fit %s", ROWS(step->n),

@@ -20,6 +20,10 @@ static const char *print_column(const struct migration *m, const struct migratio
 		return cell_arena_printf(arena, "dropped column %s of table %s", before->name,
 					 table);
 	case MIGRATION_RETYPE_COLUMN:
+		if (column_is_nested(before) && column_is_nested(after))
+			return cell_arena_printf(
+				arena, "changed the members of column %s of table %s",
+				after->name, table);
 		return cell_arena_printf(arena, "changed column %s of table %s from %s to %s",
 					 after->name, table, schema_type_print(before, arena),
 					 schema_type_print(after, arena));

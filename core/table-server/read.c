@@ -160,13 +160,6 @@ static int check_form(struct read *read, const struct cell_macro_member *m)
 		cell_macro_note(read->work, "leave out the const of the member itself");
 		return CELL_INVALID_ARGUMENT;
 	}
-	if (m->kind == CELL_MEMBER_POINTER)
-		return refuse_form(read, m, "a pointer to a struct",
-				   "embed the struct itself; it can then not be absent");
-	if (m->is_repeated && m->kind == CELL_MEMBER_STRUCT)
-		return refuse_form(
-			read, m, "a list of structs",
-			"make it a table of its own, whose rows refer to this one");
 	if (m->is_repeated && m->kind == CELL_MEMBER_BYTES)
 		return refuse_form(
 			read, m, "a list of bytes",
@@ -184,27 +177,21 @@ static int check_form(struct read *read, const struct cell_macro_member *m)
 	return 0;
 }
 
-/* A struct within: it is a message, and says so. */
-static int read_message(struct read *read, struct read_column *c)
+/* A single embedded message is stored in its wire format. All other structs are nested. */
+static int read_struct(struct read *read, struct read_column *c, bool is_nested)
 {
 	const struct macro_type *type = cell_macro_plain_type(read->work, c->member.value);
 	const struct macro_attribute *message =
 		cell_macro_find(type->attributes, type->n_attributes, "cell", "message");
-	const char *spelling = type->spelling;
 
-	if (message) {
-		c->message = type->tag;
-		for (size_t i = 0; i < message->n_values; i++)
-			if (strcmp(message->values[i].name, "prefix") == 0)
-				c->message = message->values[i].text;
-		return 0;
-	}
-	if (strncmp(spelling, "const ", 6) == 0)
-		spelling += 6;
-	(void)READ_REFUSE_MEMBER(read, c->member.at->name, "'%s' is not a message", spelling);
-	cell_macro_note(read->work, "write: struct [[cell::message]] %s {",
-			*type->tag ? type->tag : "name");
-	return CELL_INVALID_ARGUMENT;
+	if (is_nested || !message || c->member.is_repeated ||
+	    c->member.kind == CELL_MEMBER_POINTER)
+		return read_nested(read, c);
+	c->message = type->tag;
+	for (size_t i = 0; i < message->n_values; i++)
+		if (strcmp(message->values[i].name, "prefix") == 0)
+			c->message = message->values[i].text;
+	return 0;
 }
 
 static void read_values(struct read *read, struct read_column *c)
@@ -235,6 +222,9 @@ static void check_pair(struct read *read, const struct macro_member *pair,
 static int read_column(struct read *read, const struct cell_macro_member *m,
 		       struct read_column *c)
 {
+	const struct macro_attribute *nested =
+		read_find(read, m->at->attributes, m->at->n_attributes, "nested");
+
 	*c = (struct read_column){
 		.member = *m,
 		.column = { .name = m->at->name,
@@ -252,8 +242,10 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	};
 	if (check_form(read, m) < 0)
 		return CELL_INVALID_ARGUMENT;
-	if (m->kind == CELL_MEMBER_STRUCT && read_message(read, c) < 0)
+	if (c->column.type == TABLE_COLUMN_TYPE_MESSAGE && read_struct(read, c, nested) < 0)
 		return CELL_INVALID_ARGUMENT;
+	if (nested && !c->shape)
+		return READ_REFUSE(read, nested, NULL, "'%s' is not a struct", m->at->name);
 	if (m->kind == CELL_MEMBER_ENUM)
 		read_values(read, c);
 	if (strlen(m->at->name) > SCHEMA_NAME_MAX)

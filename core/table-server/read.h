@@ -6,11 +6,12 @@
 
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/mode.h>
+#include <cell/nested.h>
 
 struct mode_fault;
 
 /* Of the columns in a key or index; PostgreSQL has 32, and nobody comes near either. */
-#define READ_KEY_COLUMNS_MAX 16
+#define READ_KEY_COLUMNS_MAX SCHEMA_KEY_COLUMNS_MAX
 
 enum read_kind {
 	READ_TABLE,     /* db::table */
@@ -25,13 +26,19 @@ struct read_column {
 	const struct macro_attribute *counter; /* or NULL */
 	bool has_fallback;          /* a constant, that is */
 	struct value fallback;
+	/* Of a nested column: its entries, and the initialisers of their sizes and offsets.
+	 */
+	size_t n_shape;
+	struct cell_nested *shape;
+	const char **places;
 };
 
 struct read_key {
 	const char
 		*name; /* in names of functions: "owner", "city_age"; "" = the primary key */
 	const struct macro_attribute *at;
-	bool is_unique;
+	bool is_unique, is_long;
+	uint16_t descending; /* a bit for each of its columns */
 	uint16_t n;
 	uint16_t columns[READ_KEY_COLUMNS_MAX];
 };
@@ -110,6 +117,8 @@ const char *read_literal(const struct read *read, const struct macro_value *valu
 int read_no_column(struct read *read, const struct macro_attribute *at,
 		   const struct macro_value *value, const char *name);
 
+/* read_nested.c: make C a nested column. Negative after a refusal. */
+int read_nested(struct read *read, struct read_column *c);
 /* read_key.c: key, unique and index, on members and on the struct. */
 void read_keys(struct read *read);
 /* read_rule.c: what the attributes of one member say of its column. */

@@ -37,6 +37,8 @@ static int check_column(struct read *read, const struct macro_attribute *at,
 		r = refuse_column(read, at, value, c, "a list");
 	else if (c->column.type == TABLE_COLUMN_TYPE_MESSAGE)
 		r = refuse_column(read, at, value, c, "a message");
+	else if (c->shape)
+		r = refuse_column(read, at, value, c, "nested");
 	else if (is_primary(read, at) && *c->column.computed)
 		r = refuse_column(read, at, value, c, "computed");
 	if (r < 0 || !is_primary(read, at) || !c->column.nullable)
@@ -104,8 +106,55 @@ static int no_argument(struct read *read, const struct macro_attribute *at,
 	struct guess guess = { .word = value->name };
 
 	guess_try(&guess, "name");
-	return READ_REFUSE(read, at, value, "no argument '%s'%s", value->name,
-			   guess.best ? " (did you mean 'name'?)" : "");
+	guess_try(&guess, "descending");
+	guess_try(&guess, "long");
+	if (guess.best)
+		return READ_REFUSE(read, at, value, "no argument '%s' (did you mean '%s'?)",
+				   value->name, guess.best);
+	return READ_REFUSE(read, at, value, "no argument '%s'", value->name);
+}
+
+static bool is_option(const struct macro_value *value)
+{
+	return strcmp(value->name, "descending") == 0 || strcmp(value->name, "long") == 0;
+}
+
+/* VALUE names a column of KEY that descends. */
+static void descend(struct read *read, struct read_key *key, const struct macro_attribute *at,
+		    const struct macro_value *value)
+{
+	for (size_t i = 0; value->kind == MACRO_VALUE_KIND_IDENTIFIER && i < key->n; i++)
+		if (key->columns[i] == read_column_by_name(read, value->text)) {
+			key->descending |= 1u << i;
+			return;
+		}
+	(void)READ_REFUSE(read, at, value,
+			  "descending is true, a column of this index, or a list of them");
+}
+
+/* The options of AT, which has added the columns of KEY from FIRST on. */
+static void read_options(struct read *read, struct read_key *key,
+			 const struct macro_attribute *at, size_t first)
+{
+	for (const struct macro_value *value = NULL, *item = NULL;
+	     (value = cell_macro_next(at, NULL, value));) {
+		bool is_bool = value->kind == MACRO_VALUE_KIND_BOOL;
+
+		if (!is_option(value) || (is_bool && !value->integer))
+			continue;
+		if (strcmp(value->name, "long") == 0) {
+			key->is_long = true;
+			if (!is_bool)
+				(void)READ_REFUSE(read, at, value, "long is true or false");
+		} else if (is_bool) {
+			key->descending |= (1u << key->n) - (1u << first);
+		} else if (value->kind == MACRO_VALUE_KIND_LIST) {
+			while ((item = cell_macro_next(at, value, item)))
+				descend(read, key, at, item);
+		} else {
+			descend(read, key, at, value);
+		}
+	}
 }
 
 /* The name that MEMBER's index is given; *ret is its own, or NULL. */
@@ -115,6 +164,8 @@ static int member_name(struct read *read, const struct macro_attribute *at,
 	*ret = NULL;
 	for (const struct macro_value *value = NULL;
 	     (value = cell_macro_next(at, NULL, value));) {
+		if (is_option(value))
+			continue;
 		if (*value->name && strcmp(value->name, "name") != 0)
 			return no_argument(read, at, value);
 		if (value->kind != MACRO_VALUE_KIND_STRING)
@@ -151,8 +202,8 @@ static void member_index(struct read *read, const struct macro_attribute *at, si
 	}
 	if (!key)
 		key = add(read, at, name, name ? name->text : own);
-	if (key)
-		(void)add_column(read, key, at, NULL, column);
+	if (key && add_column(read, key, at, NULL, column) == 0)
+		read_options(read, key, at, key->n - 1);
 }
 
 /* The name of an index that stands at the struct: name = "…", else its columns'. */
@@ -162,6 +213,8 @@ static const char *struct_name(struct read *read, const struct macro_attribute *
 
 	for (const struct macro_value *value = NULL;
 	     (value = cell_macro_next(at, NULL, value));) {
+		if (is_option(value))
+			continue;
 		if (*value->name)
 			return value->text;
 		name = name ? cell_macro_printf(read->work, "%s_%s", name, value->text)
@@ -178,6 +231,8 @@ static int check_struct_index(struct read *read, const struct macro_attribute *a
 
 	for (const struct macro_value *value = NULL;
 	     (value = cell_macro_next(at, NULL, value));) {
+		if (is_option(value))
+			continue;
 		if (*value->name && strcmp(value->name, "name") != 0)
 			return no_argument(read, at, value);
 		if (*value->name && value->kind != MACRO_VALUE_KIND_STRING)
@@ -218,6 +273,8 @@ static void struct_index(struct read *read, const struct macro_attribute *at)
 		else if (!*value->name)
 			(void)read_no_column(read, at, value, value->text);
 	}
+	if (key)
+		read_options(read, key, at, 0);
 }
 
 /* --- all of them --------------------------------------------------------------------- */

@@ -88,7 +88,10 @@ void read_member_rules(struct read *read, struct read_column *c)
 {
 	const struct macro_attribute *at = of_member(read, c, "computed");
 
-	if (at)
+	if (at && c->shape)
+		(void)READ_REFUSE(read, at, NULL, "'%s' is nested: it cannot be computed",
+				  c->column.name);
+	else if (at)
 		c->column.computed = argument_text(read, at);
 	at = of_member(read, c, "renamed");
 	if (at)
@@ -136,7 +139,7 @@ static int read_default(struct read *read, struct read_column *c)
 	function = function_of(value, text, c);
 	c->column.fallback = function ? function : text;
 	if (c->column.repeated || c->column.type == TABLE_COLUMN_TYPE_MESSAGE ||
-	    c->member.kind == CELL_MEMBER_BYTES)
+	    c->member.kind == CELL_MEMBER_BYTES || c->shape)
 		return default_wrong(
 			read, at, value, c, "can have no default",
 			"only numbers, enums, bool, text and bytes of a fixed length can "

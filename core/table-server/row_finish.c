@@ -10,6 +10,7 @@
 #include <cell/codec.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/increment.h>
+#include <cell/internal/table/nested.h>
 
 #include "mode_check.h"
 #include "types.h"
@@ -270,6 +271,14 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 		r = give_fallback(&f, column, &values[i]);
 		if (r < 0)
 			return r;
+	}
+	for (size_t i = 0; schema->has_nested && i < schema->n_columns; i++) {
+		if (!schema->columns[i].nested || values[i].kind != VALUE_TEXT)
+			continue;
+		r = nested_finish(schema->columns[i].nested, &values[i], NESTED_REFUSE, arena,
+				  err);
+		if (r < 0)
+			return cell_wrap(err, r, "%s", schema->told->name);
 	}
 	for (size_t i = 0; i < schema->n_columns && schema->has_computed; i++) {
 		if (!schema->columns[i].computed)

@@ -8,6 +8,7 @@
 
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/nested.h>
 
 #include "mode_check.h"
 #include "schema_check.h"
@@ -164,6 +165,13 @@ static int read_columns(struct schema *schema, struct cell_error *err)
 		columns[i].told = &schema->told->columns[i];
 		if (columns[i].told->repeated)
 			schema->has_lists = true;
+		if (column_is_nested(columns[i].told)) {
+			schema->has_nested = true;
+			r = nested_shape(&columns[i].nested, columns[i].told, &schema->arena,
+					 err);
+			if (r < 0)
+				return cell_wrap(err, r, "%s", schema->told->name);
+		}
 		r = read_fallback(schema, &columns[i], err);
 		if (r == 0)
 			r = read_computed(schema, &columns[i], err);
@@ -227,9 +235,12 @@ static int read_keys(struct schema *schema, struct cell_error *err)
 	keys[0].name = "";
 	keys[0].is_unique = true;
 	for (size_t i = 0; i < told->n_indexes; i++) {
-		if (!read_key(schema, &told->indexes[i], &keys[i + 1]))
+		char *name = take(schema, SCHEMA_NAME_MAX + 1, 1);
+
+		if (!name || !read_key(schema, &told->indexes[i], &keys[i + 1]))
 			return NO_MEMORY();
-		keys[i + 1].name = told->indexes[i].name;
+		(void)schema_index_split(&told->indexes[i], name, &keys[i + 1]);
+		keys[i + 1].name = name;
 		keys[i + 1].is_unique = told->indexes[i].unique;
 		if (strcmp(told->indexes[i].name, SCHEMA_EXPIRES) == 0)
 			schema->expires = i + 1;
@@ -326,6 +337,8 @@ const char *schema_type_print(const struct table_column *column, struct cell_are
 {
 	const char *name = type_of(column->type)->name, *text = name ? name : "nothing";
 
+	if (column_is_nested(column))
+		return nested_type_name(column);
 	if (*table_native_type(column))
 		text = column->native;
 	else if (column->length && column->type == TABLE_COLUMN_TYPE_TEXT)

@@ -55,6 +55,8 @@ static int check_values(const struct table_table *table, const struct table_colu
 {
 	bool is_enum = column->type == TABLE_COLUMN_TYPE_ENUM;
 
+	if (column_is_nested(column) && *column->values->name == '$')
+		return 0;
 	if (!is_enum && column->n_values)
 		return REFUSE("%s.%s: has values, and is not an enum", table->name,
 			      column->name);
@@ -228,6 +230,8 @@ static int check_part(const struct table_table *table, const struct table_index 
 		why = "is a list";
 	else if (column->type == TABLE_COLUMN_TYPE_MESSAGE)
 		why = "is a message";
+	else if (column_is_nested(column))
+		why = "is nested";
 	else if (is_primary && column->nullable)
 		why = "may be NULL";
 	else if (is_primary && column->computed[0])
@@ -265,20 +269,42 @@ static int check_expires(const struct table_table *table, const struct table_ind
 		table->name, column->name);
 }
 
+bool schema_index_split(const struct table_index *index,
+			char name[static SCHEMA_NAME_MAX + 1], struct schema_key *key)
+{
+	size_t len = strcspn(index->name, ":"), n = index->n_columns;
+	const char *signs = index->name + len + 1;
+
+	if (len > SCHEMA_NAME_MAX)
+		return false;
+	memcpy(name, index->name, len);
+	name[len] = '\0';
+	if (!index->name[len])
+		return schema_name_is_valid(name) || strcmp(name, SCHEMA_EXPIRES) == 0;
+	if (n > SCHEMA_KEY_COLUMNS_MAX || strspn(signs, "+-") != n)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		key->descending |= (signs[i] == '-') << i;
+	key->is_long = strcmp(signs + n, SCHEMA_INDEX_LONG) == 0;
+	return schema_name_is_valid(name) && (key->is_long || !signs[n]);
+}
+
 static int check_indexes(const struct table_table *table, struct cell_error *err)
 {
 	for (size_t i = 0; i < table->n_indexes; i++) {
 		const struct table_index *index = &table->indexes[i];
 		bool expires = strcmp(index->name, SCHEMA_EXPIRES) == 0;
+		char name[SCHEMA_NAME_MAX + 1];
 		int r;
 
-		if (!expires && !schema_name_is_valid(index->name))
+		if (!schema_index_split(index, name, &(struct schema_key){ 0 }))
 			return REFUSE("%s: '%s' is not a valid index name", table->name,
 				      index->name);
 		if (!index->n_columns)
 			return REFUSE("%s: the index %s has no columns", table->name, index->name);
 		for (size_t j = 0; j < i; j++)
-			if (strcmp(table->indexes[j].name, index->name) == 0)
+			if (starts_with(table->indexes[j].name, name) &&
+			    strcspn(table->indexes[j].name, ":") == strlen(name))
 				return REFUSE("%s: there are two indexes %s", table->name,
 					      index->name);
 		r = check_key(table, index, false, err);
@@ -351,6 +377,9 @@ static int check_reference(const struct table_table *table, size_t i, struct cel
 			      column->encrypted  ? "an encrypted column"
 			      : column->repeated ? "a list"
 						 : "a message");
+	if (column_is_nested(column))
+		return REFUSE("%s.%s: is nested, and cannot refer to a row", table->name,
+			      column->name);
 	if ((unsigned)reference->on_delete > TABLE_ON_DELETE_SET_NULL)
 		return REFUSE("%s.%s: on_delete %d is not known", table->name, column->name,
 			      (int)reference->on_delete);

@@ -23,3 +23,8 @@ int schema_read(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 
 /* Whether the table NAME of STORE may be renamed from FROM: a name, or STORE/NAME. */
 bool schema_check_former(const char *store, const char *name, const char *from);
+
+/* Split the declared name of INDEX into NAME and the options of KEY. False if it is not
+ * valid. */
+bool schema_index_split(const struct table_index *index,
+			char name[static SCHEMA_NAME_MAX + 1], struct schema_key *key);

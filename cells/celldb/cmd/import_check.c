@@ -89,25 +89,15 @@ static bool can_clash(const struct schema_key *key, const struct row *row)
 	return key->is_unique && !row_key_has_null(key, row->values);
 }
 
-/* Keys must fit into those of the store: see storage/rows.c. */
+/* The primary key must fit into a key of the store: see storage/rows.c. */
 static int lengths_check(const struct db_table *table, const struct value *values)
 {
-	uint8_t bytes[CELL_STORE_KEY_MAX];
-	size_t primary = 0, len = 0;
-	int r = 0;
+	const struct schema_key *key = &table->schema->keys[0];
+	uint8_t bytes[CELL_STORE_KEY_MAX - LAYOUT_ROWS_SIZE];
+	size_t len;
 
-	for (size_t i = 0; r == 0 && i < table->schema->n_keys; i++) {
-		const struct schema_key *key = &table->schema->keys[i];
-		size_t head = i ? LAYOUT_INDEX_SIZE : LAYOUT_ROWS_SIZE;
-		size_t tail = key->is_unique && !row_key_has_null(key, values) ? 0 : primary;
-
-		r = row_key(table->schema, key, values, key->n, false, bytes,
-			    head + tail < sizeof bytes ? sizeof bytes - head - tail : 0, &len,
-			    &table->command->error);
-		if (i == 0)
-			primary = len;
-	}
-	return r;
+	return row_key(table->schema, key, values, key->n, false, bytes, sizeof bytes, &len,
+		       &table->command->error);
 }
 
 /* ---- against other rows ---- */
@@ -117,11 +107,16 @@ static int claim_make(const struct db_check *check, const struct row *row, unsig
 		      const struct value *values, bool is_need, struct db_claim *ret)
 {
 	const struct schema *schema = check->table->schema;
-	uint8_t bytes[1 + CELL_STORE_KEY_MAX] = { (uint8_t)key };
-	size_t len;
-	int r = row_key(schema, &schema->keys[key], values, schema->keys[key].n, false,
-			bytes + 1, sizeof bytes - 1, &len, &check->table->command->error);
+	const struct schema_key *columns = &schema->keys[key];
+	struct cell_error *err = &check->table->command->error;
+	size_t len = row_key_size(columns, values, columns->n, false);
+	uint8_t *bytes = cell_arena_alloc(cell_arena(check->table->call), 1 + len);
+	int r;
 
+	if (!bytes)
+		return cell_fail(err, -ENOMEM, "no memory for a key");
+	bytes[0] = (uint8_t)key;
+	r = row_key(schema, columns, values, columns->n, false, bytes + 1, len, &len, err);
 	*ret = (struct db_claim){
 		.owner = row->owner, .place = row->place, .key = key, .is_need = is_need
 	};

@@ -75,6 +75,15 @@ static json_t *bytes_json(const struct value *value)
 	return json;
 }
 
+static json_t *text_json(const struct table_column *column, const struct value *value)
+{
+	const char *text = (const char *)value->bytes;
+	json_t *nested =
+		column_is_nested(column) ? json_loadb(text, value->len, 0, NULL) : NULL;
+
+	return nested ?: json_stringn(text, value->len);
+}
+
 static json_t *list_json(const struct table_column *column, struct value list)
 {
 	struct table_column one = *column;
@@ -102,7 +111,7 @@ json_t *db_value_json(const struct table_column *column, const struct value *val
 	case VALUE_UINT: return natural_json(value->natural);
 	case VALUE_REAL:
 		return real_json(value->real, column->type == TABLE_COLUMN_TYPE_FLOAT);
-	case VALUE_TEXT: return json_stringn((const char *)value->bytes, value->len);
+	case VALUE_TEXT: return text_json(column, value);
 	case VALUE_BYTES: return bytes_json(value);
 	case VALUE_LIST: return list_json(column, *value);
 	}
@@ -178,6 +187,22 @@ static int text_from_json(const struct db_table *table, const json_t *json, stru
 	return 0;
 }
 
+/* The database checks the members. */
+static int nested_from_json(const struct db_table *table, const json_t *json,
+			    struct value *ret)
+{
+	const size_t flags = JSON_COMPACT | JSON_ENCODE_ANY,
+		     len = json_dumpb(json, NULL, 0, flags);
+	char *text = cell_arena_alloc(cell_arena(table->call), len);
+
+	if (!len || !text || json_dumpb(json, text, len, flags) != len)
+		return command_fail(table->command, -ENOMEM, "no memory for %zu bytes", len);
+	*ret = (struct value){ .kind = VALUE_TEXT,
+			       .bytes = (const uint8_t *)text,
+			       .len = len };
+	return 0;
+}
+
 bool db_real_from_name(const char *text, double *ret)
 {
 	static const struct {
@@ -228,6 +253,8 @@ static int one_from_json(const struct db_table *table, const struct table_column
 	const char *text;
 	int r;
 
+	if (column_is_nested(column) && !json_is_string(json))
+		return nested_from_json(table, json, ret);
 	if (!type_fits(column, json))
 		return refuse(table, column, wanted(column));
 	switch (value_kind_of(column->type)) {

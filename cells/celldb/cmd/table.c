@@ -302,22 +302,26 @@ static const char *key_columns(const struct db_table *table, const struct schema
 	const char *text = "";
 
 	for (size_t i = 0; i < key->n; i++)
-		text = cell_arena_printf(cell_arena(table->call), "%s%s%s", text,
+		text = cell_arena_printf(cell_arena(table->call), "%s%s%s%s", text,
 					 i ? ", " : "",
-					 table->schema->columns[key->columns[i]].told->name);
+					 table->schema->columns[key->columns[i]].told->name,
+					 schema_key_descends(key, i) ? " descending" : "");
 	return text ? text : "";
 }
 
 static json_t *key_json(const struct db_table *table, const struct schema_key *key)
 {
-	json_t *columns = json_array();
+	json_t *columns = json_array(), *descending = key->descending ? json_array() : NULL;
 
-	for (size_t i = 0; i < key->n; i++)
-		(void)json_array_append_new(
-			columns,
-			json_string(table->schema->columns[key->columns[i]].told->name));
-	return json_pack("{s:s, s:o, s:b}", "name", key->name, "columns", columns, "unique",
-			 (int)key->is_unique);
+	for (size_t i = 0; i < key->n; i++) {
+		const char *name = table->schema->columns[key->columns[i]].told->name;
+
+		(void)json_array_append_new(columns, json_string(name));
+		if (schema_key_descends(key, i))
+			(void)json_array_append_new(descending, json_string(name));
+	}
+	return json_pack("{s:s, s:o, s:b, s:o*}", "name", key->name, "columns", columns,
+			 "unique", (int)key->is_unique, "descending", descending);
 }
 
 static json_t *column_json(const struct db_table *table, const struct schema_column *column)

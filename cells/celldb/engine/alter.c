@@ -191,7 +191,8 @@ static bool serves(const struct alter *alter, const struct schema_key *old,
 {
 	const struct schema *before = alter->before->schema, *after = alter->after.schema;
 
-	if (old->n != key->n || old->is_unique != key->is_unique)
+	if (old->n != key->n || old->is_unique != key->is_unique ||
+	    old->descending != key->descending)
 		return false;
 	for (size_t i = 0; i < key->n; i++) {
 		const struct table_column *was = before->columns[old->columns[i]].told;
@@ -282,7 +283,7 @@ static int record_write(struct alter *alter, struct cell_error *err)
 		if (!numbers)
 			return no_memory(err, "a change of a table");
 		for (size_t j = 0; j < columns->n; j++)
-			numbers[j] = after->schema->columns[columns->columns[j]].told->number;
+			numbers[j] = catalog_key_column(after->schema, columns, j);
 		indexes[i - 1] = (struct record_index){ .id = after->indexes[i].id,
 							.is_unique = columns->is_unique,
 							.n = (uint16_t)columns->n,

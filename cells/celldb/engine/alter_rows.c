@@ -191,12 +191,6 @@ static int entries_add(struct work *work, struct cell_error *err)
 		if (!alter->is_new[i])
 			continue;
 		r = rows_index_key(&alter->after, i, work->is, work->key, &place, err);
-		if (r == CELL_INVALID_ARGUMENT) {
-			if (!alter->row_error.code)
-				alter->row_error = *err;
-			r = 0;
-			continue;
-		}
 		if (r == 0)
 			r = cell_store_get(work->view.txn, layout_bytes(&place), &other, err);
 		if (r == 0)

@@ -7,6 +7,7 @@
 #include "violation.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/mode.h>
@@ -175,8 +176,11 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 	if (write->kind == TABLE_WRITE_KIND_UPDATE && !row->after)
 		return absent(draft, table, values, err);
 	keep_unknown(version, values, row->after, moment, draft->arena);
-	r = draft_finish(draft, table, values, write->kind == TABLE_WRITE_KIND_INSERT, moment,
-			 err);
+	if (version->former && row->after)
+		r = nested_keep(version->former, table->schema, row->after, values, err);
+	if (r == 0)
+		r = draft_finish(draft, table, values, write->kind == TABLE_WRITE_KIND_INSERT,
+				 moment, err);
 	if (r < 0)
 		return r;
 	draft_change(draft, row, values);

@@ -143,7 +143,6 @@ static int children(struct draft *draft, const struct catalog_reference *referen
 	const struct catalog_index *index = &child->indexes[reference->child_index];
 	struct value *values = probe(draft, child, reference->column, value);
 	struct layout_key begin;
-	size_t len;
 	struct entries all = { .txn = draft->view->txn, .begin = &begin };
 	int r;
 
@@ -153,11 +152,9 @@ static int children(struct draft *draft, const struct catalog_reference *referen
 		layout_rows(&begin, child->id);
 	else
 		layout_index(&begin, child->id, index->id);
-	r = row_key(child->schema, &index->key, values, 1, false, begin.bytes + begin.len,
-		    sizeof begin.bytes - begin.len, &len, err);
+	r = rows_bound(child, reference->child_index, values, 1, false, &begin, err);
 	if (r < 0)
 		return r;
-	begin.len += len;
 	while (entries_step(&all, &r, err)) {
 		if (reference->child_index == 0)
 			all.value =

@@ -1,5 +1,6 @@
 #include "columns.h"
 
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <errno.h>
@@ -63,6 +64,18 @@ static bool value_of(const struct table_column *column, const struct spread_stam
 	else
 		value.integer = value.kind == VALUE_REAL ? real_turn(stamp->low) : stamp->low;
 	return migration_convert(&declaration, column, &value, ret);
+}
+
+/* Another node may know more members. They stay in the stamp. */
+static int nested_of(const struct schema_column *column, const struct spread_stamp *stamp,
+		     struct value *ret, struct cell_arena *arena)
+{
+	if (!stamp->type)
+		return 0;
+	*ret = (struct value){ .kind = VALUE_TEXT,
+			       .bytes = stamp->data,
+			       .len = stamp->n_data };
+	return nested_finish(column->nested, ret, NESTED_SKIP, arena, NULL);
 }
 
 static struct value nearest(const struct table_column *column, __int128 sum)
@@ -235,6 +248,11 @@ int columns_show(const struct schema *schema, const struct spread_row *row,
 			for (size_t i = run.first; i < run.end; i++)
 				sum += (unsigned __int128)stamp_number(&row->stamps[i]);
 			*value = nearest(column->told, (__int128)sum);
+		} else if (run.first < run.end && column->nested) {
+			r = nested_of(column, &row->stamps[run.first], value, arena);
+			if (r == -ENOMEM)
+				return r;
+			fits = r == 0;
 		} else if (run.first < run.end) {
 			fits = value_of(column->told, &row->stamps[run.first], value);
 		}

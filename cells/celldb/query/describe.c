@@ -70,8 +70,9 @@ static bool plan_read(struct describing *d, const char *mark, struct strbuf *lin
 	strbuf_put(line, "%s %s by %s (", n_letters ? "SEARCH" : "SCAN",
 		   sketch->schema->told->name, number < PLAN_INDEX ? "key" : "index");
 	for (size_t i = 0; i < key->n; i++) {
-		strbuf_put(line, "%s%s", i ? ", " : "",
-			   sketch->schema->told->columns[key->columns[i]].name);
+		strbuf_put(line, "%s%s%s", i ? ", " : "",
+			   sketch->schema->told->columns[key->columns[i]].name,
+			   schema_key_descends(key, i) ? " DESC" : "");
 		if (at == i && at < n_letters)
 			strbuf_put(line,
 				   strchr("=i", mark[1 + at++]) ? " = ?" : " in a range");
@@ -135,7 +136,8 @@ static int index_try(struct describing *d, struct sketch *sketch, const uint16_t
 			sketch->schema->columns[columns[i]].told;
 
 		if (declaration->repeated || declaration->encrypted ||
-		    declaration->type == TABLE_COLUMN_TYPE_MESSAGE)
+		    declaration->type == TABLE_COLUMN_TYPE_MESSAGE ||
+		    column_is_nested(declaration))
 			return 0;
 		names[i] = declaration->name;
 	}

@@ -3,6 +3,7 @@
 
 #include "../rpc/serve.h"
 #include "../storage/range.h"
+#include "../storage/ties.h"
 #include "joined.h"
 
 #include <cell/cell.h>
@@ -25,6 +26,7 @@ struct local_cursor {
 	size_t head;
 	bool has_begun;
 	bool is_single; /* the range has at most one row */
+	struct ties *ties; /* or NULL */
 };
 
 static struct local *local_of(const struct source_cursor *cursor)
@@ -51,6 +53,11 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 	cursor->has_begun = false;
 	cursor->is_single = range->low.at == range->high.at && range->n_from == key->n &&
 			    rows_is_unique(table, range->index, range->from);
+	if (CELL_UNLIKELY(cursor->ties))
+		ties_free(cell_steal(&cursor->ties));
+	if (CELL_UNLIKELY(from.len == TIES_PREFIX) && range->index && cursor->is_single)
+		return rows_index_key(table, range->index, range->from,
+				      (struct cell_store_bytes){ 0 }, &cursor->first, err);
 	(void)layout_append(&cursor->first, from.at, from.len);
 	if (range->backwards && !cursor->is_single)
 		layout_fill(&cursor->first);
@@ -94,6 +101,39 @@ static int fetch(struct source_cursor *cursor, struct source_row *row, struct ce
 	return row_take(row, &stored);
 }
 
+static bool tie_next(struct local_cursor *cursor, struct source_row *ret)
+{
+	const struct tie *tie = ties_next(&cursor->ties);
+
+	if (tie)
+		*ret = (struct source_row){ .key = tie->key };
+	return tie != NULL;
+}
+
+/* The cursor is at the long entry KEY, whose row has the key OWN. */
+__attribute__((noinline)) static int long_entry_take(struct local_cursor *cursor,
+						     struct cell_store_bytes key,
+						     struct cell_store_bytes own,
+						     struct source_row *ret,
+						     struct cell_error *err)
+{
+	const struct ties_walk walk = { .view = &local_of(&cursor->base)->view,
+					.table = cursor->base.source->table,
+					.index = cursor->range->index,
+					.cursor = &cursor->store,
+					.backwards = cursor->range->backwards };
+	int r;
+
+	if (cursor->is_single) {
+		*ret = (struct source_row){ .key = own };
+		return 0;
+	}
+	r = ties_read(&cursor->ties, &walk, key, own, err);
+	if (r == 0)
+		(void)tie_next(cursor, ret);
+	return r;
+}
+
 static int entry_next(struct source_cursor *base, struct source_row *ret,
 		      struct cell_error *err)
 {
@@ -105,6 +145,8 @@ static int entry_next(struct source_cursor *base, struct source_row *ret,
 
 	if (cursor->has_begun && cursor->is_single)
 		return CELL_STORE_ABSENT;
+	if (CELL_UNLIKELY(cursor->ties) && tie_next(cursor, ret))
+		return 0;
 	if (cursor->has_begun)
 		r = cell_store_next(&cursor->store, range->backwards, &key, &value, err);
 	else if (cursor->is_single)
@@ -116,6 +158,8 @@ static int entry_next(struct source_cursor *base, struct source_row *ret,
 		return r;
 	if (!cursor->is_single && is_past(cursor, key))
 		return CELL_STORE_ABSENT;
+	if (CELL_UNLIKELY(key.len > TIES_SHARED) && range->index)
+		return long_entry_take(cursor, key, value, ret, err);
 	key = (struct cell_store_bytes){ (const uint8_t *)key.at + cursor->head,
 					 key.len - cursor->head };
 	*ret = (struct source_row){ .key = range->index ? value : key, .entry = key };
@@ -142,6 +186,7 @@ static int next(struct source_cursor *cursor, struct source_row *ret, struct cel
 
 static void close_cursor(struct source_cursor *base)
 {
+	ties_free(((struct local_cursor *)base)->ties);
 	snapshot_release_cache(local_of(base)->snapshot);
 	cell_store_cursor_close(&((struct local_cursor *)base)->store);
 }

@@ -1,6 +1,6 @@
 #include "own.h"
 
-#include "../storage/rows.h"
+#include "../storage/ties.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -20,29 +20,22 @@ static int entry_compare(const void *left, const void *right)
 		       ?: (a->number > b->number) - (a->number < b->number);
 }
 
-/* Where ROW, whose bytes are by SCHEMA, stands in INDEX. */
+/* Where ROW, whose bytes are by SCHEMA, stands in INDEX. *ret is in OWN's arena. */
 static int place_of(const struct own *own, const struct schema *schema, size_t index,
-		    const struct source_row *row, struct layout_key *ret,
+		    const struct source_row *row, struct cell_store_bytes *ret,
 		    struct cell_error *err)
 {
-	const struct schema_key *key = &own->table->indexes[index].key;
-	struct cell_arena_mark mark = cell_arena_mark(own->arena);
 	struct value *values = rows_values(own->table, own->arena);
 	int r;
 
-	if (values)
-		r = row_decode(schema, row->bytes.at, row->bytes.len, values, own->arena,
-			       err);
-	else
-		r = no_memory(err, "a row");
-	if (r == 0)
-		r = row_key(schema, key, values, key->n, false, ret->bytes, sizeof ret->bytes,
-			    &ret->len, err);
-	/* Only the entry of a unique index can be so long, and that needs no key. */
-	if (r == 0)
-		(void)layout_append(ret, row->key.at, row->key.len);
-	cell_arena_rewind(own->arena, mark);
-	return r;
+	if (!values)
+		return no_memory(err, "a row");
+	r = row_decode(schema, row->bytes.at, row->bytes.len, values, own->arena, err);
+	if (r < 0)
+		return r;
+	*ret = ties_whole_key(own->table, index, values, own->table->indexes[index].key.n,
+			      row->key, own->arena);
+	return ret->at ? 0 : no_memory(err, "a key");
 }
 
 static int write_take(struct own *own, const struct table_write *write, int64_t now_us,
@@ -125,17 +118,13 @@ static int index_sort(struct own *own, size_t index, struct cell_error *err)
 		array_copy(own->arena, own->sorted[0], own->n, 0, sizeof *all);
 
 	for (size_t i = 0; all && i < own->n; i++) {
-		struct layout_key place;
 		int r;
 
 		if (!all[i].row.bytes.at)
 			continue;
-		r = place_of(own, own->table->schema, index, &all[i].row, &place, err);
+		r = place_of(own, own->table->schema, index, &all[i].row, &all[i].place, err);
 		if (r < 0)
 			return r;
-		all[i].place.len = place.len;
-		if (!(all[i].place.at = arena_copy(own->arena, place.bytes, place.len)))
-			all = NULL;
 	}
 	if (!all)
 		return no_memory(err, "the writes of a transaction");
@@ -188,12 +177,14 @@ bool own_has(const struct own *own, struct cell_store_bytes key)
 int own_compare(const struct own *own, size_t index, const struct source_row *row,
 		const struct own_entry *entry, int *ret, struct cell_error *err)
 {
-	struct layout_key place;
+	struct cell_arena_mark mark = cell_arena_mark(own->arena);
+	struct cell_store_bytes place = row->key;
 	int r = 0;
 
 	if (index)
 		r = place_of(own, own->table->stored, index, row, &place, err);
 	if (r == 0)
-		*ret = bytes_compare(index ? layout_bytes(&place) : row->key, entry->place);
+		*ret = bytes_compare(place, entry->place);
+	cell_arena_rewind(own->arena, mark);
 	return r;
 }

@@ -7,6 +7,9 @@
  */
 #include "statement.h"
 
+#include "../storage/ties.h"
+
+#include <cell/internal/array.h>
 #include <cell/internal/table/mode.h>
 #include <math.h>
 #include <string.h>
@@ -115,6 +118,7 @@ static int order_of(const struct vtab *table, const sqlite3_index_info *info,
 			continue;
 		if (column != sort_column(key, own, at))
 			return 0;
+		descends ^= schema_key_descends(key, at);
 		if (has_direction && descends != backwards)
 			return 0;
 		has_direction = true;
@@ -176,7 +180,7 @@ static struct plan plan_for(const struct vtab *table, sqlite3_index_info *info, 
 	plan.number = (int)index * PLAN_INDEX | order_of(table, info, key, own, plan.n_equal);
 	if (index == 0)
 		row_cost = 1;
-	else if (is_covered(table, info->colUsed, key, own))
+	else if (!key->descending && is_covered(table, info->colUsed, key, own))
 		row_cost = COVERED_COST;
 	else
 		row_cost = FETCH_COST;
@@ -396,7 +400,7 @@ static enum bound whole_bound(struct value *ret, const struct table_column *colu
  */
 static enum bound bound(struct value *ret, const struct table_column *column,
 			sqlite3_value *argument, char letter, uint8_t **texts,
-			const uint8_t *texts_end)
+			struct plan_range *range)
 {
 	enum value_kind kind = value_kind_of(column->type);
 	int type = sqlite3_value_type(argument);
@@ -420,22 +424,28 @@ static enum bound bound(struct value *ret, const struct table_column *column,
 		return BOUND_NONE;
 	bytes = sqlite3_value_blob(argument);
 	ret->len = (size_t)sqlite3_value_bytes(argument);
-	if (ret->len > (size_t)(texts_end - *texts))
-		return BOUND_NONE;
+	if (ret->len > (size_t)(range->texts + sizeof range->texts - *texts)) {
+		ret->bytes = arena_copy(&range->long_texts, bytes, ret->len);
+		return ret->bytes ? BOUND_SET : BOUND_NONE;
+	}
 	ret->bytes = memcpy(*texts, bytes ?: "", ret->len);
 	*texts += ret->len;
 	return BOUND_SET;
 }
 
-/* Columns that make the key too long are left out. */
+/* An index has the beginning of a long key. Of a primary key, such columns are left out. */
 static struct cell_store_bytes bound_key(const struct catalog_table *table, size_t index,
 					 const struct value *values, size_t *n, uint8_t *out)
 {
 	size_t len = 0;
 
 	while (row_key(table->schema, &table->indexes[index].key, values, *n, false, out,
-		       CELL_STORE_KEY_MAX - LAYOUT_INDEX_SIZE, &len, NULL) < 0)
+		       index ? TIES_PREFIX : CELL_STORE_KEY_MAX - LAYOUT_INDEX_SIZE, &len,
+		       NULL) < 0) {
+		if (index && ties_prefix(table, index, values, *n, out, NULL) == 0)
+			return (struct cell_store_bytes){ out, TIES_PREFIX };
 		--*n;
+	}
 	return (struct cell_store_bytes){ out, len };
 }
 
@@ -444,17 +454,18 @@ bool plan_range(struct plan_range *ret, const struct catalog_table *table, int n
 {
 	struct source_range *range = &ret->range;
 	size_t index = (size_t)number / PLAN_INDEX, n_equal = 0;
-	uint8_t *texts = ret->texts, *texts_end = texts + sizeof ret->texts;
+	uint8_t *texts = ret->texts;
 
+	if (ret->long_texts.chunk)
+		cell_arena_reset(&ret->long_texts);
 	*range = (struct source_range){ .index = index,
 					.backwards = number & PLAN_BACKWARDS,
 					.from = ret->from,
 					.to = ret->to };
 	if (number & PLAN_SHARD) {
-		enum bound made =
-			bound(&ret->shard,
-			      table->schema->columns[shard_column_of(table)].told,
-			      arguments[strcspn(text + 1, " ")], '=', &texts, texts_end);
+		enum bound made = bound(&ret->shard,
+					table->schema->columns[shard_column_of(table)].told,
+					arguments[strcspn(text + 1, " ")], '=', &texts, ret);
 
 		if (made == BOUND_EMPTY)
 			return false;
@@ -466,7 +477,7 @@ bool plan_range(struct plan_range *ret, const struct catalog_table *table, int n
 		const struct table_column *declaration = table->schema->columns[column].told;
 		struct value value = { 0 };
 		enum bound made =
-			bound(&value, declaration, *arguments, *letter, &texts, texts_end);
+			bound(&value, declaration, *arguments, *letter, &texts, ret);
 
 		if (made == BOUND_EMPTY)
 			return false;
@@ -486,9 +497,17 @@ bool plan_range(struct plan_range *ret, const struct catalog_table *table, int n
 		}
 		n_equal += is_equality(*letter);
 	}
+	if (CELL_UNLIKELY(table->indexes[index].key.descending >> n_equal & 1)) {
+		size_t n_from = range->n_from;
+
+		range->from = ret->to;
+		range->n_from = range->n_to;
+		range->to = ret->from;
+		range->n_to = n_from;
+	}
 	range->high = range->low =
-		bound_key(table, index, ret->from, &range->n_from, ret->low);
+		bound_key(table, index, range->from, &range->n_from, ret->low);
 	if (range->n_from != n_equal || range->n_to != n_equal)
-		range->high = bound_key(table, index, ret->to, &range->n_to, ret->high);
+		range->high = bound_key(table, index, range->to, &range->n_to, ret->high);
 	return true;
 }

@@ -180,14 +180,10 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 static bool is_within(const struct source_range *range, const struct catalog_table *table,
 		      const struct value *values)
 {
-	const uint16_t *columns = table->indexes[range->index].key.columns;
-	int from = 0, to = 0;
+	const struct schema_key *key = &table->indexes[range->index].key;
 
-	for (size_t i = 0; !from && i < range->n_from; i++)
-		from = value_compare(&values[columns[i]], &range->from[columns[i]]);
-	for (size_t i = 0; !to && i < range->n_to; i++)
-		to = value_compare(&values[columns[i]], &range->to[columns[i]]);
-	return from >= 0 && to <= 0;
+	return row_key_compare(key, values, range->from, range->n_from) >= 0 &&
+	       row_key_compare(key, values, range->to, range->n_to) <= 0;
 }
 
 static int scan_next(struct cursor *cursor, struct source_row *ret, bool *ret_is_within,

@@ -24,7 +24,7 @@ struct source_range {
 	 */
 	const struct value *from, *to;
 	size_t n_from, n_to;
-	/* FROM and TO as row_key() has them. */
+	/* FROM and TO as row_key() has them. Long text is cut, and widens the range. */
 	struct cell_store_bytes low, high;
 	const struct value *shard; /* rows with other shard keys may be left out; or NULL */
 };

@@ -171,6 +171,7 @@ struct plan_range {
 	struct source_range range;
 	struct value *from, *to, shard;
 	uint8_t low[CELL_STORE_KEY_MAX], high[CELL_STORE_KEY_MAX], texts[CELL_STORE_KEY_MAX];
+	struct cell_arena long_texts; /* those that TEXTS has no room for */
 };
 
 int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info);

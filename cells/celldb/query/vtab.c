@@ -114,6 +114,7 @@ static int on_open(sqlite3_vtab *base, sqlite3_vtab_cursor **ret)
 		if (!cursor)
 			return SQLITE_NOMEM;
 		cursor->table = table;
+		cell_arena_init(&cursor->range.long_texts, 0);
 		cursor->range.from = (struct value *)(cursor + 1);
 		cursor->range.to = cursor->range.from + n;
 		memset(cursor->range.from, 0, 2 * n * sizeof(struct value) + size);
@@ -138,6 +139,7 @@ void vtab_reset(struct vtab *table)
 	for (struct vtab_cursor *cursor; (cursor = table->spare); sqlite3_free(cursor)) {
 		table->spare = cursor->next;
 		table->source->ops->close(cursor->source);
+		cell_arena_deinit(&cursor->range.long_texts);
 	}
 	seal_close(cell_steal(&table->seal));
 	cell_arena_deinit(&table->scratch);
@@ -189,6 +191,8 @@ static bool from_key(const struct schema *schema, const struct schema_key *key,
 	const uint8_t *at = bytes.at, *end = at + bytes.len, *stop;
 	size_t place = 0;
 
+	if (key->descending)
+		return false;
 	while (place < key->n && key->columns[place] != column)
 		place++;
 	for (size_t i = 0; place < key->n && at < end; i++, at = stop) {

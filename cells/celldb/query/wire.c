@@ -37,11 +37,6 @@ int wire_bound(const struct catalog_table *table, size_t index, const struct val
 	}
 }
 
-static uint32_t number_of(const struct schema *schema, const struct schema_key *key, size_t i)
-{
-	return schema->columns[key->columns[i]].told->number;
-}
-
 int wire_index(const struct source *source, size_t index)
 {
 	const struct schema *now = source->table->schema, *then = source->declared;
@@ -52,12 +47,14 @@ int wire_index(const struct source *source, size_t index)
 		size_t n = 0;
 
 		while (other->n == key->n && n < key->n &&
-		       number_of(then, other, n) == number_of(now, key, n))
+		       catalog_key_column(then, other, n) == catalog_key_column(now, key, n))
 			n++;
 		if (other->n == key->n && n == key->n)
 			return (int)i;
 	}
-	return key->n == 1 ? (int)(RANGE_BY_COLUMN + number_of(now, key, 0)) : -1;
+	return key->n == 1 && !key->descending
+		       ? (int)(RANGE_BY_COLUMN + catalog_key_column(now, key, 0))
+		       : -1;
 }
 
 int wire_scan(const struct source *source, const struct source_range *range,

@@ -18,10 +18,14 @@ static int find(const struct view *view, const struct catalog_table *table, size
 	size_t len;
 	int r;
 
-	if (index)
-		layout_index(place, table->id, table->indexes[index].id);
-	else
-		layout_rows(place, table->id);
+	if (index) {
+		r = rows_index_key(table, index, values, (struct cell_store_bytes){ 0 },
+				   place, err);
+		if (r == 0)
+			r = view_get(view, layout_bytes(place), ret_key, err);
+		return r ?: rows_get(view, table, *ret_key, ret, err);
+	}
+	layout_rows(place, table->id);
 	r = row_key(table->schema, key, values, key->n, false, place->bytes + place->len,
 		    sizeof place->bytes - place->len, &len, err);
 	if (r < 0)
@@ -30,10 +34,6 @@ static int find(const struct view *view, const struct catalog_table *table, size
 	r = view_get(view, layout_bytes(place), &value, err);
 	if (r)
 		return r;
-	if (index) {
-		*ret_key = value;
-		return rows_get(view, table, value, ret, err);
-	}
 	*ret_key = (struct cell_store_bytes){ place->bytes + LAYOUT_ROWS_SIZE, len };
 	return rows_split(value, ret, err);
 }

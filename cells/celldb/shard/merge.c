@@ -36,23 +36,14 @@ struct merge {
 	size_t n, bytes;
 };
 
-static int key_compare(const struct schema_key *key, const struct value *a,
-		       const struct value *b)
-{
-	int order = 0;
-
-	for (size_t i = 0; order == 0 && i < key->n; i++)
-		order = value_compare(&a[key->columns[i]], &b[key->columns[i]]);
-	return order;
-}
-
 static bool comes_before(const struct merge *merge, uint32_t shard, uint32_t other)
 {
 	const struct value *a = merge->heads[shard].values, *b = merge->heads[other].values;
-	int order = key_compare(&merge->schema->keys[merge->in->index], a, b);
+	const struct schema_key *own = merge->schema->keys, *key = own + merge->in->index;
+	int order = row_key_compare(key, a, b, key->n);
 
 	if (order == 0)
-		order = key_compare(&merge->schema->keys[0], a, b);
+		order = row_key_compare(own, a, b, own->n);
 	return merge->in->backwards ? order > 0 : order < 0;
 }
 

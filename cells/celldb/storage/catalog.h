@@ -186,6 +186,10 @@ const struct catalog_state *catalog_state(const struct catalog_table *table,
 int catalog_wants(const struct schema *schema, struct cell_arena *arena,
 		  struct catalog_index **ret, size_t *ret_n);
 
+/* Column I of KEY, as a struct record_index has it. */
+uint32_t catalog_key_column(const struct schema *schema, const struct schema_key *key,
+			    size_t i);
+
 /*
  * The schema that rows of SCHEMA are stored by: *ret is NULL if it is SCHEMA itself, else for
  * schema_free(). Returns 0 or -ENOMEM.

@@ -23,8 +23,8 @@ static uint16_t index_now(const struct catalog_table *table, const struct schema
 		size_t n = 0;
 
 		while (now->n == key->n && n < key->n &&
-		       table->schema->columns[now->columns[n]].told->number ==
-			       then->columns[key->columns[n]].told->number)
+		       catalog_key_column(table->schema, now, n) ==
+			       catalog_key_column(then, key, n))
 			n++;
 		if (now->n == key->n && n == key->n && (now->is_unique || !key->is_unique))
 			return (uint16_t)i;

@@ -139,13 +139,21 @@ int catalog_wants(const struct schema *schema, struct cell_arena *arena,
 	return 0;
 }
 
+uint32_t catalog_key_column(const struct schema *schema, const struct schema_key *key,
+			    size_t i)
+{
+	uint32_t number = schema->columns[key->columns[i]].told->number;
+
+	return schema_key_descends(key, i) ? number | RECORD_DESCENDS : number;
+}
+
 static bool is_same_index(const struct schema *schema, const struct schema_key *key,
 			  const struct record_index *record)
 {
 	if (key->n != record->n || key->is_unique != record->is_unique)
 		return false;
 	for (size_t i = 0; i < key->n; i++)
-		if (schema->columns[key->columns[i]].told->number != record->columns[i])
+		if (catalog_key_column(schema, key, i) != record->columns[i])
 			return false;
 	return true;
 }

@@ -10,6 +10,7 @@
  *	C A                          its last audit (raft/audit.c)
  *	R table KEY                  version, row
  *	I table index KEY [KEY]      KEY of the row; the second if the first may repeat
+ *	                             (a long one ends in a hash: ties.h)
  *	N table                      how many rows
  *	S table column               the next number of a serial column
  *	L version n                  a change: the nth of that commit

@@ -64,6 +64,8 @@ bool numbers_are_unique(const struct catalog_table *table, size_t column)
 static int range_make(struct range *range, const struct catalog_table *table, size_t column,
 		      const int64_t *from, struct cell_arena *arena, struct cell_error *err)
 {
+	const struct schema_key *key = &table->indexes[range->index].key;
+	struct layout_key *least = key->descending ? &range->high : &range->low;
 	struct value *values = rows_values(table, arena);
 	size_t len;
 	int r;
@@ -81,10 +83,9 @@ static int range_make(struct range *range, const struct catalog_table *table, si
 		value_kind_of(table->schema->columns[column].told->type) == VALUE_UINT
 			? (struct value){ .kind = VALUE_UINT, .natural = (uint64_t)*from }
 			: (struct value){ .kind = VALUE_INT, .integer = *from };
-	r = row_key(table->schema, &table->indexes[range->index].key, values, 1, false,
-		    range->low.bytes + range->low.len,
-		    sizeof range->low.bytes - range->low.len, &len, err);
-	range->low.len += r == 0 ? len : 0;
+	r = row_key(table->schema, key, values, 1, false, least->bytes + least->len,
+		    sizeof least->bytes - least->len, &len, err);
+	least->len += r == 0 ? len : 0;
 	return r;
 }
 
@@ -106,7 +107,10 @@ int numbers_taken(const struct view *view, const struct catalog_table *table, si
 	else
 		r = no_memory(err, "a number");
 	if (r == 0)
-		r = walk_open(&walk, view->txn, &range, is_last, err);
+		r = walk_open(&walk, view->txn, &range,
+			      is_last != schema_key_descends(&table->indexes[range.index].key,
+							     0),
+			      err);
 	if (r < 0)
 		return r;
 	r = walk_next(&walk, view, 1, &row, &n, err);

@@ -1,5 +1,7 @@
 #include "range.h"
 
+#include "ties.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -13,8 +15,8 @@ int range_index(const struct catalog_version *version, uint32_t index, size_t *r
 		const struct schema_key *key = &table->indexes[i].key;
 
 		*ret = i;
-		if (key->n == 1 && table->schema->columns[key->columns[0]].told->number ==
-					   index - RANGE_BY_COLUMN)
+		if (key->n == 1 &&
+		    catalog_key_column(table->schema, key, 0) == index - RANGE_BY_COLUMN)
 			return 0;
 	}
 	if (index >= version->n_indexes)
@@ -29,13 +31,14 @@ int range_index(const struct catalog_version *version, uint32_t index, size_t *r
 }
 
 /* Put behind KEY what the row BYTES gives of the index's first columns. */
-static int bound(struct range *range, struct layout_key *key, const uint8_t *bytes,
-		 size_t len, bool as_prefix, struct cell_arena *arena, struct cell_error *err)
+static int bound(struct range *range, struct layout_key *key, struct range_bound *exact,
+		 const uint8_t *bytes, size_t len, bool as_prefix, struct cell_arena *arena,
+		 struct cell_error *err)
 {
 	const struct catalog_table *table = range->table;
 	const struct schema_key *columns = &table->indexes[range->index].key;
 	struct value *values;
-	size_t n, written;
+	size_t n;
 	int r;
 
 	if (!len)
@@ -51,11 +54,8 @@ static int bound(struct range *range, struct layout_key *key, const uint8_t *byt
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "%s: the bounds of the scan do not match its index",
 				 table->name);
-	r = row_key(table->schema, columns, values, n, as_prefix, key->bytes + key->len,
-		    sizeof key->bytes - key->len, &written, err);
-	if (r == 0)
-		key->len += written;
-	return r;
+	*exact = (struct range_bound){ .values = values, .n = n };
+	return rows_bound(table, range->index, values, n, as_prefix, key, err);
 }
 
 static bool is_before(const struct layout_key *low, struct cell_store_bytes key)
@@ -94,9 +94,15 @@ static int narrow(struct range *range, const char *where, bool backwards,
 		rows_place(table, own, &next);
 	if (r != 0)
 		return r;
-	while (next.bytes[next.len - 1] == (backwards ? 0x00 : 0xff))
-		next.len--;
-	next.bytes[next.len - 1] += backwards ? -1 : 1;
+	range->after = values;
+	range->is_backwards = backwards;
+	if (range->index && next.len > TIES_SHARED) {
+		next.len = TIES_SHARED;
+	} else {
+		while (next.bytes[next.len - 1] == (backwards ? 0x00 : 0xff))
+			next.len--;
+		next.bytes[next.len - 1] += backwards ? -1 : 1;
+	}
 	if (!backwards && !is_before(&range->low, layout_bytes(&next)))
 		range->low = next;
 	/* As an upper end, a key includes all that begin with it. */
@@ -116,6 +122,9 @@ int range_of(struct range *ret, const struct catalog_version *version,
 
 	range->table = table;
 	range->where = NULL;
+	range->after = NULL;
+	range->from.n = range->to.n = 0;
+	range->is_prefix = scan->prefix;
 	r = range_index(version, scan->index, &range->index, err);
 	if (r < 0)
 		return r;
@@ -124,11 +133,13 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	else
 		layout_index(&range->low, table->id, table->indexes[range->index].id);
 	range->high = range->low;
-	r = bound(range, &range->low, scan->from, scan->n_from, scan->prefix, arena, err);
+	r = bound(range, &range->low, &range->from, scan->from, scan->n_from, scan->prefix,
+		  arena, err);
 	if (r == 0 && scan->prefix)
 		range->high = range->low;
 	else if (r == 0)
-		r = bound(range, &range->high, scan->to, scan->n_to, false, arena, err);
+		r = bound(range, &range->high, &range->to, scan->to, scan->n_to, false, arena,
+			  err);
 	if (r == 0 && row_is_position(scan->where)) {
 		r = narrow(range, scan->where, scan->backwards, arena, err);
 	} else if (r == 0 && *scan->where) {
@@ -174,6 +185,34 @@ bool range_is_past(const struct range *range, bool backwards, struct cell_store_
 	return backwards ? is_before(&range->low, key) : is_behind(&range->high, key);
 }
 
+static bool has_prefix(const struct schema_key *key, const struct value *values,
+		       struct range_bound prefix)
+{
+	uint16_t last = key->columns[prefix.n - 1];
+	struct value start = values[last];
+
+	if (start.kind >= VALUE_TEXT && start.len > prefix.values[last].len)
+		start.len = prefix.values[last].len;
+	return row_key_compare(key, values, prefix.values, prefix.n - 1) == 0 &&
+	       value_equal(&start, &prefix.values[last]);
+}
+
+bool range_has_long(const struct range *range, const struct value *values)
+{
+	const struct schema_key *key = &range->table->indexes[range->index].key;
+
+	if (range->after) {
+		int order = ties_compare(range->table, range->index, values, range->after);
+
+		if (range->is_backwards ? order >= 0 : order <= 0)
+			return false;
+	}
+	if (range->is_prefix && range->from.n)
+		return has_prefix(key, values, range->from);
+	return row_key_compare(key, values, range->from.values, range->from.n) >= 0 &&
+	       row_key_compare(key, values, range->to.values, range->to.n) <= 0;
+}
+
 int range_matches(const struct range *range, const struct value *values,
 		  struct cell_arena *arena, bool *ret, struct cell_error *err)
 {
@@ -203,5 +242,7 @@ int range_has(const struct range *range, const struct value *values,
 	if (r < 0)
 		return r;
 	*ret = range_has_key(range, layout_bytes(&place));
+	if (*ret && range->index && place.len > TIES_SHARED)
+		*ret = range_has_long(range, values);
 	return *ret ? range_matches(range, values, arena, ret, err) : 0;
 }

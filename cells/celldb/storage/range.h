@@ -7,12 +7,23 @@
 
 #include <cell/internal/table/expression.h>
 
+/* The first N columns of an index, in a row. */
+struct range_bound {
+	const struct value *values;
+	size_t n;
+};
+
 struct range {
 	const struct catalog_table *table;
 	size_t index; /* of table->indexes */
 	struct layout_key low;  /* keys at or behind it … */
 	struct layout_key high; /* … up to all that begin so */
 	const struct expression *where; /* NULL = all; in the arena that it was made with */
+	/* LOW and HIGH are too wide for long entries. These are exact, and in the same arena.
+	 */
+	struct range_bound from, to;
+	bool is_prefix, is_backwards;
+	const struct value *after; /* the position of a page, or NULL */
 };
 
 /*
@@ -48,6 +59,8 @@ bool range_is_past(const struct range *range, bool backwards, struct cell_store_
  */
 int range_has(const struct range *range, const struct value *values, struct cell_store_bytes key,
 	      struct cell_arena *arena, bool *ret, struct cell_error *err);
+/* Whether a row with a long entry is within the exact bounds. */
+bool range_has_long(const struct range *range, const struct value *values);
 /* The condition alone. */
 int range_matches(const struct range *range, const struct value *values, struct cell_arena *arena,
 		  bool *ret, struct cell_error *err);

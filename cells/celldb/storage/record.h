@@ -31,8 +31,10 @@ struct record_index {
 	uint16_t id;
 	bool is_unique;
 	uint16_t n;
-	const uint32_t *columns; /* numbers */
+	const uint32_t *columns; /* numbers, each with RECORD_DESCENDS if it does */
 };
+
+#define RECORD_DESCENDS (1u << 31)
 
 struct record_table {
 	bool is_shared;

@@ -1,5 +1,7 @@
 #include "rows.h"
 
+#include "ties.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -51,19 +53,33 @@ int rows_index_key(const struct catalog_table *table, size_t i, const struct val
 		   struct cell_error *err)
 {
 	const struct schema_key *columns = &table->indexes[i].key;
-	bool has_tail = !rows_is_unique(table, i, values);
-	size_t tail = has_tail ? key.len : 0, len;
-	int r;
+	size_t len;
 
+	if (rows_is_unique(table, i, values))
+		key.len = 0;
 	layout_index(ret, table->id, table->indexes[i].id);
-	r = row_key(table->schema, columns, values, columns->n, false, ret->bytes + ret->len,
-		    CELL_STORE_KEY_MAX - LAYOUT_INDEX_SIZE - tail, &len, err);
-	if (r < 0)
-		return cell_wrap(err, r, "%s: index '%s'", table->name, columns->name);
-	ret->len += len;
-	if (has_tail)
-		(void)layout_append(ret, key.at, key.len);
-	return 0;
+	if (row_key(table->schema, columns, values, columns->n, false, ret->bytes + ret->len,
+		    CELL_STORE_KEY_MAX - LAYOUT_INDEX_SIZE, &len, NULL) == 0) {
+		ret->len += len;
+		if (!key.len || layout_append(ret, key.at, key.len))
+			return 0;
+	}
+	return ties_entry(table, i, values, key, ret, err);
+}
+
+int rows_bound(const struct catalog_table *table, size_t i, const struct value *values,
+	       size_t n, bool as_prefix, struct layout_key *key, struct cell_error *err)
+{
+	size_t len = i ? TIES_PREFIX : sizeof key->bytes - key->len;
+	uint8_t *out = key->bytes + key->len;
+	int r = row_key(table->schema, &table->indexes[i].key, values, n, as_prefix, out, len,
+			&len, i ? NULL : err);
+
+	if (r < 0 && i)
+		r = ties_prefix(table, i, values, n, out, err);
+	if (r == 0)
+		key->len += len;
+	return r;
 }
 
 int rows_get(const struct view *view, const struct catalog_table *table,

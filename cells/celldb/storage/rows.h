@@ -35,6 +35,12 @@ int rows_key(const struct catalog_table *table, const struct value *values,
  */
 int rows_index_key(const struct catalog_table *table, size_t i, const struct value *values,
 		   struct cell_store_bytes key, struct layout_key *ret, struct cell_error *err);
+/*
+ * Append the first N columns of index I to KEY, which has the head of that index. A long
+ * bound is cut, and so takes in more rows: see ties.h.
+ */
+int rows_bound(const struct catalog_table *table, size_t i, const struct value *values,
+	       size_t n, bool as_prefix, struct layout_key *key, struct cell_error *err);
 /* Whether nobody else may have the entry that this row has in index I. */
 bool rows_is_unique(const struct catalog_table *table, size_t i, const struct value *values);
 

@@ -1,5 +1,7 @@
 #include "walk.h"
 
+#include "ties.h"
+
 #include <cell/cell.h>
 #include <string.h>
 
@@ -12,6 +14,7 @@ int walk_open(struct walk *walk, struct cell_store_txn *txn, const struct range 
 
 void walk_close(struct walk *walk)
 {
+	ties_free(cell_steal(&walk->ties));
 	cell_store_cursor_close(&walk->cursor);
 }
 
@@ -30,21 +33,51 @@ static int move(struct walk *walk, struct cell_store_bytes *key,
 			       value, err);
 }
 
-/* Up to MOST entries of the range. *ret_n is 0 at its end. */
-static int entries_next(struct walk *walk, size_t most, struct cell_store_bytes *ret_keys,
+/* The keys of up to MOST rows among the ties. Returns how many. */
+__attribute__((noinline)) static size_t ties_take(struct walk *walk, size_t most,
+						  struct cell_store_bytes *ret_own)
+{
+	const struct tie *tie;
+	size_t n = 0;
+
+	while (n < most && (tie = ties_next(&walk->ties)))
+		if (range_has_long(walk->range, tie->values))
+			ret_own[n++] = tie->key;
+	return n;
+}
+
+/* Up to MOST entries of the range. *ret_n is 0 at its end. Of an index, only values count. */
+static int entries_next(struct walk *walk, const struct view *view, size_t most,
+			struct cell_store_bytes *ret_keys,
 			struct cell_store_bytes *ret_values, size_t *ret_n,
 			struct cell_error *err)
 {
-	size_t n = 0;
+	const struct range *range = walk->range;
+	size_t n = walk->ties ? ties_take(walk, most, ret_values) : 0;
 
 	while (n < most && !walk->has_ended) {
 		int r = move(walk, &ret_keys[n], &ret_values[n], err);
 
 		if (r < 0)
 			return r;
-		walk->has_ended =
-			r || range_is_past(walk->range, walk->backwards, ret_keys[n]);
-		n += !walk->has_ended;
+		if (r || range_is_past(range, walk->backwards, ret_keys[n])) {
+			walk->has_ended = true;
+			break;
+		}
+		if (CELL_LIKELY(ret_keys[n].len <= TIES_SHARED) || !range->index) {
+			n++;
+			continue;
+		}
+		r = ties_read(&walk->ties,
+			      &(struct ties_walk){ .view = view,
+						   .table = range->table,
+						   .index = range->index,
+						   .cursor = &walk->cursor,
+						   .backwards = walk->backwards },
+			      ret_keys[n], ret_values[n], err);
+		if (r < 0)
+			return r;
+		n += ties_take(walk, most - n, ret_values + n);
 	}
 	*ret_n = n;
 	return 0;
@@ -91,7 +124,7 @@ static int stored_next(struct walk *walk, const struct view *view, size_t most,
 {
 	struct cell_store_bytes keys[WALK_ROWS_MAX], values[WALK_ROWS_MAX];
 	size_t n = 0;
-	int r = entries_next(walk, most, keys, values, &n, err);
+	int r = entries_next(walk, view, most, keys, values, &n, err);
 
 	if (r < 0 || n == 0)
 		return r < 0 ? r : CELL_STORE_ABSENT;

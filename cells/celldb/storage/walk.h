@@ -12,6 +12,7 @@ struct walk {
 	const struct range *range;
 	struct cell_store_cursor cursor;
 	bool backwards, has_begun, has_ended;
+	struct ties *ties; /* or NULL */
 };
 
 /* One row, as it is in the store. */

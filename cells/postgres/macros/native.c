@@ -1,6 +1,7 @@
 /* PostgreSQL's own types at members. */
 #include "../macros.h"
 
+#include <cell/internal/text.h>
 #include <cell/cell.h>
 #include <string.h>
 
@@ -96,6 +97,13 @@ int native_read(struct cell_macro_work *work, const struct macro_member *member,
 	}
 	if (!native && is_time)
 		column->native = column->repeated ? "timestamptz[]" : "timestamptz";
+	if (column_is_nested(column)) {
+		column->native = "jsonb";
+		if (native && !starts_with(native->macro, "json"))
+			return cell_macro_refuse(work, found, NULL,
+						 "'%s' is nested: it is jsonb or json",
+						 member->name);
+	}
 	if (!native)
 		return 0;
 	if ((is_time ? TABLE_COLUMN_TYPE_INT64 : column->type) != native->type ||

@@ -218,6 +218,22 @@ static void put_column(struct strbuf *sql, const struct schema_column *column)
 
 /* ---- keys, checks, references -------------------------------------------------------------------- */
 
+static bool is_hashed(const struct schema_key *key, const struct table_column *column)
+{
+	return key->is_long &&
+	       (is_textual(column) ||
+		(column->type == TABLE_COLUMN_TYPE_BYTES && !*column->native));
+}
+
+/* An index may not use convert_to(), which is not immutable. */
+static void put_hash(struct strbuf *sql, const struct table_column *column)
+{
+	strbuf_put(sql, is_textual(column) ? "sha256(decode(replace(" : "sha256(");
+	ddl_put_name(sql, column->name);
+	strbuf_put(sql,
+		   is_textual(column) ? ", chr(92), repeat(chr(92), 2)), 'escape'))" : ")");
+}
+
 void ddl_put_key_columns(struct strbuf *sql, const struct schema *schema,
 			 const struct schema_key *key, bool is_index)
 {
@@ -225,9 +241,15 @@ void ddl_put_key_columns(struct strbuf *sql, const struct schema *schema,
 		const struct table_column *column = schema->columns[key->columns[i]].told;
 
 		strbuf_put(sql, i ? ", " : "");
+		if (is_index && is_hashed(key, column)) {
+			put_hash(sql, column);
+			continue;
+		}
 		ddl_put_name(sql, column->name);
-		/* As scans read it: NULL comes first. */
-		if (is_index && column->nullable)
+		/* As scans read it: NULL is less than all values. */
+		if (is_index && schema_key_descends(key, i))
+			strbuf_put(sql, column->nullable ? " DESC NULLS LAST" : " DESC");
+		else if (is_index && column->nullable)
 			strbuf_put(sql, " NULLS FIRST");
 	}
 }
@@ -237,7 +259,7 @@ const char *ddl_relation(const struct ddl_place *place, struct cell_arena *arena
 	return sql_relation(place->schema, place->name, arena);
 }
 
-static const char *index_create(const struct schema *schema, const struct schema_key *key,
+static const char *btree_create(const struct schema *schema, const struct schema_key *key,
 				const struct ddl_place *place, struct cell_arena *arena)
 {
 	struct strbuf sql = strbuf_new(arena);
@@ -258,6 +280,28 @@ static const char *index_create(const struct schema *schema, const struct schema
 	}
 	strbuf_put(&sql, ")");
 	return strbuf_text(&sql);
+}
+
+/* A long index comes with a hash index, which finds rows by the value itself. */
+static const char *index_create(const struct schema *schema, const struct schema_key *key,
+				const struct ddl_place *place, struct cell_arena *arena)
+{
+	const char *btree = btree_create(schema, key, place, arena);
+	const char *name = object_name(place->name, key->name, "hash", arena),
+		   *on = ddl_relation(place, arena);
+
+	if (!btree || !name || !on)
+		return NULL;
+	for (size_t i = 0; i < key->n; i++) {
+		const struct table_column *column = schema->columns[key->columns[i]].told;
+
+		if (is_hashed(key, column))
+			return cell_arena_printf(
+				arena,
+				"DO $cell$ BEGIN %s; CREATE INDEX IF NOT EXISTS %s ON %s USING hash (\"%s\"); END $cell$",
+				btree, name, on, column->name);
+	}
+	return btree;
 }
 
 static void put_check(struct strbuf *sql, const struct schema *schema, size_t i,
@@ -481,12 +525,16 @@ static void drop_constraint(struct ddl *ddl, const struct ddl_place *place, cons
 static void drop_index(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
 		       const struct ddl_place *place, struct cell_arena *arena)
 {
-	const char *name = index_name(m->before, &m->before->keys[step->before], place->name, arena);
+	const struct schema_key *key = &m->before->keys[step->before];
+	const char *names[] = { index_name(m->before, key, place->name, arena),
+				object_name(place->name, key->name, "hash", arena) };
 	const char *schema = sql_name(place->schema, arena);
 
-	ddl_add(ddl, name && schema
-			     ? cell_arena_printf(arena, "DROP INDEX IF EXISTS %s.%s", schema, name)
-			     : NULL);
+	for (int i = 0; i <= key->is_long; i++)
+		ddl_add(ddl, names[i] && schema
+				     ? cell_arena_printf(arena, "DROP INDEX IF EXISTS %s.%s",
+							 schema, names[i])
+				     : NULL);
 }
 
 static void change_key(struct ddl *ddl, const struct migration *m, const struct ddl_place *place,
@@ -614,6 +662,12 @@ const char *ddl_rename(const struct schema *schema, const struct ddl_place *plac
 		put_rename(&sql, "INDEX", place,
 			   index_name(schema, &schema->keys[i], declared->name, arena),
 			   index_name(schema, &schema->keys[i], place->name, arena));
+	for (const struct schema_key *key = schema->keys; key < schema->keys + schema->n_keys;
+	     key++)
+		if (key->is_long)
+			put_rename(&sql, "INDEX", place,
+				   object_name(declared->name, key->name, "hash", arena),
+				   object_name(place->name, key->name, "hash", arena));
 	for (size_t i = 0; i < declared->n_checks; i++)
 		put_rename_constraint(&sql, place,
 				      check_name(declared->name, declared->checks[i].text,

@@ -165,6 +165,11 @@ void tables_check_references(struct work *w, const struct expansion *e);
 /* Say so if a new table takes the place of another in its file. Call it before saving. */
 void tables_note_replaced(struct work *w, const struct expansion *e);
 
+/* ---- accessors.c ---- */
+
+/* Add the accessors of references that the unit calls, behind all other insertions. */
+void accessors_add(const struct work *w, struct assembly *a);
+
 /* ---- gossip.c ---- */
 
 /* Report each function that writes a gossip table, and could never commit that. */

@@ -51,6 +51,7 @@ void outcome_assemble(struct work *w, struct assembly *a)
 		a->is_transient = w->items[i].is_degraded;
 		assemble_add(a, &w->items[i].prepared, &w->items[i].answer, w->items[i].key);
 	}
+	accessors_add(w, a);
 }
 
 /* ---- collecting the result ---- */

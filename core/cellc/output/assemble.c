@@ -94,7 +94,7 @@ size_t assemble_top(const struct unit *unit, const char *main_file)
 
 /* ---- insertions ---- */
 
-static void insert(struct assembly *a, size_t at, const char *path, const char *text)
+void assemble_insert(struct assembly *a, size_t at, const char *path, const char *text)
 {
 	*must_add(a->arena, a->insertions, a->n_insertions) = (struct insertion){
 		.at = at,
@@ -115,7 +115,7 @@ static void insert_own(struct assembly *a, size_t at, const char *stem, const ch
 	if (!a->is_transient)
 		*must_add(a->arena, a->files, a->n_files) =
 			(struct assembly_file){ path, text };
-	insert(a, at, path, text);
+	assemble_insert(a, at, path, text);
 }
 
 /*
@@ -253,10 +253,10 @@ static void add_body(struct assembly *a, const struct prepared *prepared,
 	if (*rename) {
 		insert_own(a, d->end, stem, "head",
 			   must_printf(a->arena, "%s\n", head(a, prepared, rename, false)));
-		insert(a, d->end, path, piece->text);
+		assemble_insert(a, d->end, path, piece->text);
 		return;
 	}
-	insert(a, d->end - 1, path, piece->text);
+	assemble_insert(a, d->end - 1, path, piece->text);
 	a->insertions[a->n_insertions - 1].blank = 1;
 }
 
@@ -295,9 +295,9 @@ static void add_function(struct assembly *a, const struct prepared *prepared,
 				 code->rename, stem);
 	for (size_t i = 0; i < code->n_pieces; i++)
 		if (code->pieces[i].anchor == MACRO_ANCHOR_WRAP)
-			insert(a, prepared->declaration->end,
-			       must_printf(a->arena, "exp/%s", answer->paths[i]),
-			       code->pieces[i].text);
+			assemble_insert(a, prepared->declaration->end,
+					must_printf(a->arena, "exp/%s", answer->paths[i]),
+					code->pieces[i].text);
 }
 
 /* ---- what the program has to provision when it starts ---- */
@@ -422,7 +422,7 @@ void assemble_add(struct assembly *a, const struct prepared *prepared,
 			insert_own(a, at, stem, "weak", weak_text(a, answer));
 			said_weak = true;
 		}
-		insert(a, at, path, piece->text);
+		assemble_insert(a, at, path, piece->text);
 	}
 	insert_own(a, a->unit->len, stem, "provision", provisions(a, prepared, code));
 	insert_own(a, a->unit->len, stem, "layout",

@@ -42,6 +42,9 @@ size_t assemble_top(const struct unit *unit, const char *main_file);
 void assemble_add(struct assembly *assembly, const struct prepared *prepared,
 		  const struct answer *answer, const char *key);
 
+/* Add TEXT before the byte AT, behind all that is there already. Its marker names PATH. */
+void assemble_insert(struct assembly *a, size_t at, const char *path, const char *text);
+
 /* _Static_assert()s for the structs whose layout was told. "" if there are none. */
 const char *assemble_layout(const struct macro_plan_request *request,
 			    const char *const *grown, size_t n_grown,

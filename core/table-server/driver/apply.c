@@ -1,6 +1,7 @@
 /* Runs a commit on an engine that only stores rows. Pure. */
 #include "apply.h"
 
+#include <cell/internal/table/nested.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
@@ -175,7 +176,8 @@ static int before_read(struct applying *a, const struct driver_write *write,
 }
 
 /* Columns that the writer does not know keep their values, or get their defaults. */
-static void unknown_keep(const struct schema *known, const struct applied *row)
+static int unknown_keep(const struct schema *known, const struct applied *row,
+			struct cell_error *err)
 {
 	const struct schema *now = row->view->schema;
 
@@ -187,6 +189,9 @@ static void unknown_keep(const struct schema *known, const struct applied *row)
 		else if (now->columns[i].fallback == SCHEMA_FALLBACK_VALUE)
 			row->after[i] = now->columns[i].value;
 	}
+	if (known == now || !row->before)
+		return 0;
+	return nested_keep(known, now, row->before, row->after, err);
 }
 
 static int after_make(struct applying *a, const struct driver_write *write,
@@ -203,7 +208,8 @@ static int after_make(struct applying *a, const struct driver_write *write,
 	if (is_increment)
 		r = row_increment(schema, write->told, row->after, a->env->err);
 	else
-		unknown_keep(a->commit->known[write->told->table]->schema, row);
+		r = unknown_keep(a->commit->known[write->told->table]->schema, row,
+				 a->env->err);
 	if (r)
 		return r;
 	return driver_write_finish(a->commit, write, row->after);

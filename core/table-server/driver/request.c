@@ -35,11 +35,7 @@ int driver_order_column(const struct schema *schema, const struct schema_key *ke
 int driver_key_compare(const struct schema_key *key, const struct value *a,
 		       const struct value *b)
 {
-	int order = 0;
-
-	for (size_t i = 0; !order && i < key->n; i++)
-		order = value_compare(&a[key->columns[i]], &b[key->columns[i]]);
-	return order;
+	return row_key_compare(key, a, b, key->n);
 }
 
 int request_index(const struct driver_env *env, const struct driver_view *known,

@@ -108,44 +108,38 @@ static bool has_nullable(const struct driver_view *view, const struct schema_key
 	return false;
 }
 
-/* a < $1 OR a IS NULL OR (a = $1 AND (b <= $2 OR b IS NULL)): NULL comes before all. */
-static void put_up_to(struct strbuf *sql, const struct driver_view *view,
-		      const struct schema_key *key, size_t i, size_t n, size_t first)
+/* "a" <= $1 OR "a" IS NULL, for column I of KEY. NULL is less than all values. */
+static void put_side(struct strbuf *sql, const struct driver_view *view,
+		     const struct schema_key *key, size_t i, bool is_end, const char *equal,
+		     size_t first)
 {
 	const struct driver_column *column = key_column(view, key, i);
-	bool is_last = i + 1 == n;
+	bool is_less = is_end != schema_key_descends(key, i);
 
-	strbuf_put(sql, "(");
 	put_sortable(sql, view, column);
-	strbuf_put(sql, " %s %c%zu", is_last ? "<=" : "<", sign(view), first + i);
-	if (column->told->nullable)
+	strbuf_put(sql, " %s%s %c%zu", is_less ? "<" : ">", equal, sign(view), first + i);
+	if (is_less && column->told->nullable)
 		strbuf_put(sql, " OR %s IS NULL", column->quoted);
-	if (!is_last) {
-		strbuf_put(sql, " OR (%s = %c%zu AND ", column->quoted, sign(view),
-			   first + i);
-		put_up_to(sql, view, key, i + 1, n, first);
-		strbuf_put(sql, ")");
-	}
-	strbuf_put(sql, ")");
 }
 
-/* a > $1 OR (a = $1 AND b >= $2); a comparison with NULL is never true, which is right here.
- */
-static void put_from(struct strbuf *sql, const struct driver_view *view,
-		     const struct schema_key *key, size_t i, size_t n, size_t first)
+/* The start or the end of a range: (a > $1 OR (a = $1 AND (b >= $2))). */
+static void put_bound(struct strbuf *sql, const struct driver_view *view,
+		      const struct schema_key *key, size_t n, bool is_end, size_t first)
 {
-	const struct driver_column *column = key_column(view, key, i);
-	bool is_last = i + 1 == n;
-
-	strbuf_put(sql, "(");
-	put_sortable(sql, view, column);
-	strbuf_put(sql, " %s %c%zu", is_last ? ">=" : ">", sign(view), first + i);
-	if (!is_last) {
-		strbuf_put(sql, " OR (%s = %c%zu AND ", column->quoted, sign(view),
-			   first + i);
-		put_from(sql, view, key, i + 1, n, first);
-		strbuf_put(sql, ")");
+	strbuf_put(sql, " AND ");
+	if (!key->descending && !has_nullable(view, key, n)) {
+		put_row_compare(sql, view, key, n, is_end ? "<=" : ">=", first);
+		return;
 	}
+	strbuf_put(sql, "(");
+	for (size_t i = 0; i + 1 < n; i++) {
+		put_side(sql, view, key, i, is_end, "", first);
+		strbuf_put(sql, " OR (%s = %c%zu AND (", key_column(view, key, i)->quoted,
+			   sign(view), first + i);
+	}
+	put_side(sql, view, key, n - 1, is_end, "=", first);
+	for (size_t i = 0; i + 1 < n; i++)
+		strbuf_put(sql, "))");
 	strbuf_put(sql, ")");
 }
 
@@ -177,25 +171,17 @@ static void put_range(struct strbuf *sql, const struct driver_view *view,
 		put_sortable(sql, view, key_column(view, scan->key, i));
 		if (i < scan->n_fixed)
 			strbuf_put(sql, " = %c%zu", sign(view), i + 1);
+		else if (schema_key_descends(scan->key, i))
+			strbuf_put(sql, " BETWEEN %c%zu AND %c%zu", sign(view),
+				   scan->n_from + i + 1, sign(view), i + 1);
 		else
 			strbuf_put(sql, " BETWEEN %c%zu AND %c%zu", sign(view), i + 1,
 				   sign(view), scan->n_from + i + 1);
 	}
-	if (scan->n_from) {
-		strbuf_put(sql, " AND ");
-		if (has_nullable(view, scan->key, scan->n_from))
-			put_from(sql, view, scan->key, 0, scan->n_from, 1);
-		else
-			put_row_compare(sql, view, scan->key, scan->n_from, ">=", 1);
-	}
-	if (scan->n_to) {
-		strbuf_put(sql, " AND ");
-		if (has_nullable(view, scan->key, scan->n_to))
-			put_up_to(sql, view, scan->key, 0, scan->n_to, scan->n_from + 1);
-		else
-			put_row_compare(sql, view, scan->key, scan->n_to,
-					"<=", scan->n_from + 1);
-	}
+	if (scan->n_from)
+		put_bound(sql, view, scan->key, scan->n_from, false, 1);
+	if (scan->n_to)
+		put_bound(sql, view, scan->key, scan->n_to, true, scan->n_from + 1);
 }
 
 static void put_rows(struct strbuf *sql, const struct driver_view *view,
@@ -226,7 +212,8 @@ static void put_order(struct strbuf *sql, const struct driver_view *view,
 
 	for (size_t i = 0; (column = driver_order_column(view->schema, scan->key, i)) >= 0;
 	     i++)
-		put_order_by(sql, view, (uint16_t)column, scan->is_backwards, &any);
+		put_order_by(sql, view, (uint16_t)column,
+			     scan->is_backwards != schema_key_descends(scan->key, i), &any);
 	if (scan->limit && scan->limit <= INT64_MAX)
 		strbuf_put(sql, " LIMIT %" PRIu64, scan->limit);
 }
@@ -271,12 +258,13 @@ static void put_after(struct strbuf *sql, const struct driver_view *view,
 	for (size_t i = 0; (column = driver_order_column(view->schema, scan->key, i)) >= 0;
 	     i++) {
 		bool is_null = scan->after[column].kind == VALUE_NULL;
+		bool falls = scan->is_backwards != schema_key_descends(scan->key, i);
 
-		if (!scan->is_backwards)
+		if (!falls)
 			put_step(sql, view, scan, i, is_null ? "IS NOT NULL" : ">", &any);
 		else if (!is_null)
 			put_step(sql, view, scan, i, "<", &any);
-		if (scan->is_backwards && !is_null && view->columns[column].told->nullable)
+		if (falls && !is_null && view->columns[column].told->nullable)
 			put_step(sql, view, scan, i, "IS NULL", &any);
 	}
 	strbuf_put(sql, ") AS page");

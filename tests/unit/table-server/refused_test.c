@@ -54,17 +54,13 @@ static const struct expansion_case refusals[] = {
 	{ HEAD "uint32_t x[4]; };",
 	  .said = "3:10: error: 'x' is an array of numbers, which a column cannot hold\n"
 		  "note: write \"size_t n_x; const uint32_t *x;\"\n" },
-	{ "struct p { int x; };\n" HEAD "const struct p *p; };",
-	  .said = "4:17: error: 'p' is a pointer to a struct, which a column cannot hold\n"
-		  "note: embed the struct itself; it can then not be absent\n" },
-	{ "struct p { int x; };\n" HEAD "size_t n_p; const struct p *p; };",
-	  .said = "4:29: error: 'p' is a list of structs, which a column cannot hold\n"
-		  "note: make it a table of its own, whose rows refer to this one\n" },
+	{ "struct p { int x; };\n" HEAD "size_t n_p; [[cell::map]] const struct p *p; };",
+	  .said = "4:43: error: 'p' is a map: its struct must have 'key' (text, integer or bool), then 'value', and no more\n" },
 	{ HEAD "size_t n_b; const struct cell_bytes *b; };",
 	  .said = "3:38: error: 'b' is a list of bytes, which a column cannot hold\n"
 		  "note: make it a table of its own, whose rows refer to this one\n" },
-	{ "struct p { int x; };\n" HEAD "struct p p; };",
-	  .said = "4:10: error: 'struct p' is not a message\nnote: write: struct [[cell::message]] p {\n" },
+	{ "struct p { int x; };\n" HEAD "[[db::index]] struct p p; };",
+	  .said = "4:3: error: 'p' is nested: it cannot be in an index\n" },
 	{ HEAD "const int32_t x; };",
 	  .said = "3:15: error: 'x' is const: no row could be read into it\n"
 		  "note: leave out the const of the member itself\n" },

@@ -31,13 +31,13 @@ struct row_moment {
 };
 
 /*
- * Make of what a client sent what is stored. FRESH: NULLs get their defaults (nullable columns
- * too); else only those that cannot be NULL do. Computed columns are computed. What VALUES
- * point to lives where it did or in ARENA. Serial columns have their number already, encrypted
- * ones are not sealed yet. Returns 0, -ENOMEM, or why such a row may not be:
- * CELL_INVALID_ARGUMENT (NULL, length, enum, UTF-8), CELL_OUT_OF_RANGE (a computed column or a
- * check overflows) or CELL_FAILED_PRECONDITION ("account: balance >= 0 does not hold: balance
- * is -5"). A check that is NULL holds.
+ * Make of what a client sent what is stored. FRESH: NULLs get their defaults (nullable
+ * columns too); else only those that cannot be NULL do. Computed columns are computed, and
+ * nested ones are made canonical. What VALUES point to lives where it did or in ARENA. Serial
+ * columns have their number already, encrypted ones are not sealed yet. Returns 0, -ENOMEM,
+ * or why such a row may not be: CELL_INVALID_ARGUMENT (NULL, length, enum, UTF-8),
+ * CELL_OUT_OF_RANGE (a computed column or a check overflows) or CELL_FAILED_PRECONDITION
+ * ("account: balance >= 0 does not hold: balance is -5"). A check that is NULL holds.
  */
 int row_finish(const struct schema *schema, struct value *values, bool fresh,
 	       const struct row_moment *moment, struct cell_arena *arena, struct cell_error *err);
@@ -63,14 +63,23 @@ bool row_is_expired(const struct schema *schema, const uint8_t *bytes, size_t le
  * A key that memcmp() orders as value_compare() orders its columns, one after the other: the
  * first N columns of KEY. In each column a byte says NULL or not; numbers are big-endian with
  * their sign turned; text and bytes have 0x00 as 0x00 0xff and end with 0x00 0x01, as in the
- * tuple layer of FoundationDB. AS_PREFIX leaves out that end of the last column.
+ * tuple layer of FoundationDB. AS_PREFIX leaves out that end of the last column. A column
+ * that descends has all its bits inverted.
  *
- * *ret_len bytes are written at OUT. Returns 0, or CELL_INVALID_ARGUMENT if it takes more than
- * ROOM bytes: "a key of 600 bytes in account.owner, limit 480".
+ * *ret_len bytes are written at OUT. Returns 0, or CELL_INVALID_ARGUMENT if it takes more
+ * than ROOM bytes: "a key of 600 bytes in account.owner, limit 480".
  */
 int row_key(const struct schema *schema, const struct schema_key *key, const struct value *values,
 	    size_t n, bool as_prefix, uint8_t *out, size_t room, size_t *ret_len,
 	    struct cell_error *err);
+
+/* The bytes that row_key() needs. */
+size_t row_key_size(const struct schema_key *key, const struct value *values, size_t n,
+		    bool as_prefix);
+
+/* The order of the rows A and B by the first N columns of KEY, with their directions. */
+int row_key_compare(const struct schema_key *key, const struct value *a,
+		    const struct value *b, size_t n);
 
 /* Whether any of the KEY's columns is NULL. */
 bool row_key_has_null(const struct schema_key *key, const struct value *values);

@@ -6,6 +6,7 @@
 
 #include <cell/internal/table/value.h>
 
+struct cell_nested;
 struct expression;
 
 /* A whole table has at most so many; an adopted one of a real database rarely has 200. */
@@ -23,6 +24,11 @@ struct expression;
 /* The name of the index that db::expires makes. */
 #define SCHEMA_EXPIRES "(expires)"
 
+/* An index with options is declared as "feed_time:+-" or "url:+ long": a sign for each
+ * column. */
+#define SCHEMA_INDEX_LONG      " long"
+#define SCHEMA_KEY_COLUMNS_MAX 16
+
 /* Where a row's missing value comes from. */
 enum schema_fallback {
 	SCHEMA_FALLBACK_NONE,
@@ -36,6 +42,7 @@ struct schema_column {
 	enum schema_fallback fallback;
 	struct value value;                /* SCHEMA_FALLBACK_VALUE */
 	const struct expression *computed; /* NULL = it is not */
+	const struct cell_nested *nested;  /* its shape; NULL = it is not */
 	bool is_key;                       /* of the primary key */
 };
 
@@ -44,7 +51,21 @@ struct schema_key {
 	size_t n;
 	const uint16_t *columns; /* indices into `columns` */
 	bool is_unique;
+	bool is_long;        /* unique(long = true) */
+	uint16_t descending; /* a bit for each of its columns */
 };
+
+/* Such a column has its greatest value first, and NULL last. I may be behind the key. */
+static inline bool schema_key_descends(const struct schema_key *key, size_t i)
+{
+	return i < SCHEMA_KEY_COLUMNS_MAX && (key->descending >> i & 1);
+}
+
+/* Whether COLUMN is JSON text that holds structs: see nested.h. */
+static inline bool column_is_nested(const struct table_column *column)
+{
+	return column->type == TABLE_COLUMN_TYPE_TEXT && column->n_values;
+}
 
 struct schema {
 	struct cell_arena arena;
@@ -60,6 +81,7 @@ struct schema {
 	const struct expression *const *checks; /* as in told->checks */
 	bool has_computed;
 	bool has_lists;
+	bool has_nested;
 	const uint16_t *order;     /* the columns' indices, by rising number */
 	size_t n_numbers;
 	const uint16_t *by_number; /* index + 1 of the column with a number below n_numbers; 0 = none */

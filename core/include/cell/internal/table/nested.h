@@ -1,0 +1,49 @@
+/*
+ * Nested columns in a database. Pure.
+ *
+ * Such a column is TEXT that holds JSON. Its `values` are the entries of its shape, each as
+ * "PATH FORM KIND" and perhaps a former name: "$ list struct", "$.price one int64 cost". An
+ * older database refuses text that has values.
+ */
+#pragma once
+
+#include <cell/internal/table/nested_json.h>
+#include <cell/internal/table/schema.h>
+
+/* The declaration of ENTRY, in ARENA. Its name is NULL without memory. */
+struct table_enum_value nested_declare(const struct cell_nested *entry, const char *path,
+				       struct cell_arena *arena);
+/* Whether the entry MAP has a key and a value that JSON can hold. */
+bool nested_is_map(const struct cell_nested *map);
+
+/* The shape of COLUMN, in ARENA. Returns 0, -ENOMEM or CELL_INVALID_ARGUMENT. */
+int nested_shape(const struct cell_nested **ret, const struct table_column *column,
+		 struct cell_arena *arena, struct cell_error *err);
+/* The bytes of a struct that has only the member SHAPE, of nested_shape(). */
+size_t nested_size(const struct cell_nested *shape);
+/* "struct", "list of structs" or "map". */
+const char *nested_type_name(const struct table_column *column);
+
+/*
+ * Check the text VALUE, and write it anew in ARENA: with all members, under their present
+ * names. Returns as nested_read().
+ */
+int nested_finish(const struct cell_nested *shape, struct value *value,
+		  enum nested_unknown unknown, struct cell_arena *arena,
+		  struct cell_error *err);
+/* Whether COLUMN can hold the text VALUE without a loss. */
+bool nested_fits(const struct table_column *column, const struct value *value);
+
+/*
+ * A program that was built with THEN replaces the row STORED by VALUES; both are by NOW. A
+ * nested column may have data in members that the program does not know. If it has left that
+ * column alone, the stored value stays. If not, the result is CELL_FAILED_PRECONDITION.
+ */
+int nested_keep(const struct schema *then, const struct schema *now,
+		const struct value *stored, struct value *values, struct cell_error *err);
+
+/* The first entry of A that B lacks, or has with another type: ".price one int64"; or NULL.
+ */
+const char *nested_lacks(const struct table_column *a, const struct table_column *b);
+/* False if a member has got a type that would give its JSON another meaning. */
+bool nested_may_become(const struct table_column *before, const struct table_column *after);

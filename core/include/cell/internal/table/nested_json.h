@@ -1,0 +1,44 @@
+/*
+ * The members that a shape describes, as JSON and back. Pure. libcell links no JSON library,
+ * and with a shape there is no need for a tree of values.
+ */
+#pragma once
+
+#include <cell/arena.h>
+#include <cell/error.h>
+#include <cell/nested.h>
+
+/* Structs within structs. */
+#define NESTED_DEPTH_MAX 16
+/* The structs of one value. A short text such as [{},{}] can stand for large ones. */
+#define NESTED_MEMORY_MAX ((size_t)64 << 20)
+
+/* The entry behind MEMBER and all that it contains. */
+static inline const struct cell_nested *nested_next(const struct cell_nested *member)
+{
+	return member + 1 + member->n_below;
+}
+
+/*
+ * Write the member SHAPE of the struct PARENT to OUT, and return the length. Without OUT it
+ * returns an upper bound.
+ */
+size_t nested_write(const struct cell_nested *shape, const void *parent, uint8_t *out);
+
+enum nested_unknown {
+	NESTED_SKIP,  /* members that the shape lacks are left out */
+	NESTED_REFUSE /* unless they are zero or empty, they are an error */
+};
+
+/*
+ * Fill the member SHAPE of PARENT, which is zeroed, from JSON. Missing members and null are
+ * zero, and maps are sorted by their keys. All that it points to is in ARENA. Returns 0,
+ * -ENOMEM, or CELL_INVALID_ARGUMENT: "items.price: expected a whole number". No error shows a
+ * value.
+ */
+int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *json,
+		size_t len, enum nested_unknown unknown, struct cell_arena *arena,
+		struct cell_error *err);
+
+/* Make the texts of that member "" instead of NULL. */
+void nested_clear(const struct cell_nested *shape, void *parent);

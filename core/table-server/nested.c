@@ -1,0 +1,87 @@
+/* The values of nested columns. */
+#include <cell/internal/table/nested.h>
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+
+int nested_finish(const struct cell_nested *shape, struct value *value,
+		  enum nested_unknown unknown, struct cell_arena *arena,
+		  struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	void *parent = cell_arena_calloc(&scratch, 1, nested_size(shape));
+	uint8_t *text;
+	int r;
+
+	if (!parent)
+		return no_memory(err, "%s", shape->name);
+	r = nested_read(shape, parent, value->bytes, value->len, unknown, &scratch, err);
+	if (r < 0)
+		return r;
+	text = cell_arena_alloc(arena, nested_write(shape, parent, NULL));
+	if (!text)
+		return no_memory(err, "%s", shape->name);
+	value->len = nested_write(shape, parent, text);
+	value->bytes = text;
+	return 0;
+}
+
+bool nested_fits(const struct table_column *column, const struct value *value)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct cell_nested *shape;
+	struct value copy = *value;
+
+	return nested_shape(&shape, column, &scratch, NULL) == 0 &&
+	       nested_finish(shape, &copy, NESTED_REFUSE, &scratch, NULL) == 0;
+}
+
+/* *VALUE as a program sees it that knows THEN, written by NOW. */
+static int seen_by(const struct cell_nested *then, const struct cell_nested *now,
+		   struct value *value, struct cell_arena *arena, struct cell_error *err)
+{
+	return nested_finish(then, value, NESTED_SKIP, arena, err)
+		       ?: nested_finish(now, value, NESTED_SKIP, arena, err);
+}
+
+static int keep(const struct cell_nested *then, const struct cell_nested *now,
+		const struct value *stored, struct value *value, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct value whole = *stored, seen = *stored, written = *value;
+	int r = nested_finish(now, &whole, NESTED_SKIP, &scratch, err);
+
+	if (r == 0)
+		r = seen_by(then, now, &seen, &scratch, err);
+	if (r < 0 || value_equal(&whole, &seen))
+		return r;
+	r = nested_finish(now, &written, NESTED_SKIP, &scratch, err);
+	if (r < 0)
+		return r;
+	if (!value_equal(&written, &seen) && !value_equal(&written, &whole))
+		return cell_fail(
+			err, CELL_FAILED_PRECONDITION,
+			"%s: the write would lose members that this program was built without; declare them, and build it again",
+			now->name);
+	*value = *stored;
+	return 0;
+}
+
+int nested_keep(const struct schema *then, const struct schema *now,
+		const struct value *stored, struct value *values, struct cell_error *err)
+{
+	for (size_t i = 0; i < now->n_columns; i++) {
+		const struct schema_column *column = &now->columns[i];
+		int was = schema_column_by_number(then, column->told->number), r;
+
+		if (!column->nested || was < 0 || !then->columns[was].nested ||
+		    stored[i].kind != VALUE_TEXT || values[i].kind != VALUE_TEXT ||
+		    !nested_lacks(column->told, then->columns[was].told))
+			continue;
+		r = keep(then->columns[was].nested, column->nested, &stored[i], &values[i],
+			 err);
+		if (r < 0)
+			return cell_wrap(err, r, "%s", now->told->name);
+	}
+	return 0;
+}

@@ -1,0 +1,263 @@
+/* A member that is a struct, a list of structs or a map: its shape. */
+#include "read.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/table/nested.h>
+#include <string.h>
+
+struct nesting {
+	struct read *read;
+	struct read_column *column;
+	struct cell_arena *arena;
+	struct table_enum_value *values;
+	size_t n_places, n_values;
+};
+
+/* The struct or enum that gets an entry. */
+struct parent {
+	const char *path;  /* "$.items"; NULL for the row */
+	const char *value; /* an expression of its type */
+	unsigned depth;
+};
+
+static const uint8_t kinds[] = {
+	[CELL_MEMBER_BOOL] = CELL_COLUMN_BOOL,     [CELL_MEMBER_INT32] = CELL_COLUMN_INT32,
+	[CELL_MEMBER_UINT32] = CELL_COLUMN_UINT32, [CELL_MEMBER_INT64] = CELL_COLUMN_INT64,
+	[CELL_MEMBER_UINT64] = CELL_COLUMN_UINT64, [CELL_MEMBER_FLOAT] = CELL_COLUMN_FLOAT,
+	[CELL_MEMBER_DOUBLE] = CELL_COLUMN_DOUBLE, [CELL_MEMBER_ENUM] = CELL_COLUMN_ENUM,
+	[CELL_MEMBER_TEXT] = CELL_COLUMN_TEXT,     [CELL_MEMBER_CHARS] = CELL_COLUMN_CHARS,
+	[CELL_MEMBER_BYTES] = CELL_COLUMN_BYTES,   [CELL_MEMBER_BLOCK] = CELL_COLUMN_BLOCK,
+	[CELL_MEMBER_STRUCT] = CELL_NESTED_STRUCT, [CELL_MEMBER_POINTER] = CELL_NESTED_STRUCT,
+};
+
+static int add_member(struct nesting *n, const struct parent *parent,
+		      const struct cell_macro_member *m);
+
+static int refuse(struct nesting *n, const char *path, const char *why)
+{
+	const char *name = n->column->column.name;
+
+	return READ_REFUSE_MEMBER(n->read, name, "'%s%s' %s", name, path + 1, why);
+}
+
+/* Attributes count in any namespace: tables of several databases may share a struct. */
+static const struct macro_attribute *find(const struct macro_attribute *all, size_t n,
+					  const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(all[i].name, name) == 0)
+			return &all[i];
+	return NULL;
+}
+
+static const char *former_of(const struct macro_attribute *all, size_t n)
+{
+	const struct macro_attribute *at = find(all, n, "renamed");
+
+	return at && at->n_values ? at->values[0].text : NULL;
+}
+
+static const char *path_of(struct nesting *n, const struct parent *parent, const char *name)
+{
+	if (!parent->path)
+		return "$";
+	return cell_macro_printf(n->read->work, "%s.%s", parent->path, name) ?: "$";
+}
+
+static int add(struct nesting *n, const struct parent *parent, struct cell_nested entry,
+	       const char *place)
+{
+	struct read_column *c = n->column;
+	size_t i = c->n_shape;
+
+	if (i == SCHEMA_VALUES_MAX)
+		return refuse(n, "$", "has too many members");
+	if (!place || !array_push(n->arena, c->shape, c->n_shape) ||
+	    !array_push(n->arena, c->places, n->n_places) ||
+	    !array_push(n->arena, n->values, n->n_values))
+		return -ENOMEM;
+	c->shape[i] = entry;
+	c->places[i] = place;
+	n->values[i] = nested_declare(&entry, path_of(n, parent, entry.name), n->arena);
+	return n->values[i].name ? 0 : -ENOMEM;
+}
+
+static int add_labels(struct nesting *n, const struct parent *self,
+		      const struct macro_type *type)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < type->n_enumerators; i++) {
+		const struct macro_enumerator *e = &type->enumerators[i];
+
+		r = add(n, self,
+			(struct cell_nested){
+				.name = e->name,
+				.former = former_of(e->attributes, e->n_attributes),
+				.form = CELL_NESTED_LABEL,
+				.number = (int32_t)e->value },
+			"");
+	}
+	return r;
+}
+
+static int add_struct(struct nesting *n, const struct parent *self,
+		      const struct macro_type *type)
+{
+	int r = 0;
+
+	if (self->depth > NESTED_DEPTH_MAX)
+		return refuse(n, "$",
+			      "has a struct that contains itself, or more than 16 levels");
+	if (!type->n_members)
+		return refuse(n, self->path, "is a struct whose members are not known here");
+	for (size_t i = 0; r == 0 && i < type->n_members;) {
+		struct cell_macro_member member;
+
+		if (cell_macro_member(n->read->work, type, &i, &member) < 0)
+			return refuse(n, path_of(n, self, type->members[i - 1].name),
+				      "cannot be stored");
+		r = add_member(n, self, &member);
+	}
+	for (size_t i = 0; i < type->n_attributes; i++) {
+		const struct macro_attribute *at = &type->attributes[i];
+
+		for (size_t k = 0;
+		     r == 0 && strcmp(at->name, "dropped") == 0 && k < at->n_values; k++)
+			r = add(n, self,
+				(struct cell_nested){ .name = at->values[k].text,
+						      .form = CELL_NESTED_DROPPED },
+				"");
+	}
+	return r;
+}
+
+/* How many members of TYPE have NAME, or had it. */
+static size_t count_named(const struct cell_nested *type, const char *name)
+{
+	size_t n = 0;
+
+	for (const struct cell_nested *m = type + 1; m < nested_next(type);
+	     m = nested_next(m))
+		n += strcmp(m->name, name) == 0 ||
+		     (m->former && strcmp(m->former, name) == 0);
+	return n;
+}
+
+static int check_names(struct nesting *n, const struct parent *self,
+		       const struct cell_nested *type)
+{
+	for (const struct cell_nested *m = type + 1; m < nested_next(type);
+	     m = nested_next(m)) {
+		const char *gone = m->form == CELL_NESTED_DROPPED ? m->name : m->former;
+
+		if (gone && !schema_name_is_valid(gone))
+			return refuse(n, path_of(n, self, gone), "is not a valid name");
+		if (gone && count_named(type, gone) > 1)
+			return refuse(n, path_of(n, self, gone),
+				      "is renamed or dropped, but its name is still in use");
+	}
+	if (type->form == CELL_NESTED_MAP && !nested_is_map(type))
+		return refuse(
+			n, self->path,
+			"is a map: its struct must have 'key' (text, integer or bool), then 'value', and no more");
+	return 0;
+}
+
+static enum cell_nested_form form_of(const struct cell_macro_member *m)
+{
+	if (m->kind == CELL_MEMBER_POINTER)
+		return CELL_NESTED_POINTER;
+	if (!m->is_repeated)
+		return m->has ? CELL_NESTED_OPTIONAL : CELL_NESTED_ONE;
+	if (m->length)
+		return CELL_NESTED_ARRAY;
+	if (cell_macro_find(m->at->attributes, m->at->n_attributes, "cell", "map"))
+		return CELL_NESTED_MAP;
+	return CELL_NESTED_LIST;
+}
+
+static const char *offset_of(struct nesting *n, const struct parent *parent,
+			     const char *field, const struct macro_member *member)
+{
+	if (!member)
+		return "";
+	return cell_macro_printf(n->read->work,
+				 ",\n\t  .%s = __builtin_offsetof(__typeof__(%s), %s)", field,
+				 parent->value, member->name)
+		       ?: "";
+}
+
+static bool is_encrypted(const struct macro_member *member)
+{
+	return find(member->attributes, member->n_attributes, "encrypted") != NULL;
+}
+
+static int add_member(struct nesting *n, const struct parent *parent,
+		      const struct cell_macro_member *m)
+{
+	struct cell_macro_work *work = n->read->work;
+	struct read_column *c = n->column;
+	struct cell_nested entry = {
+		.name = m->at->name,
+		.form = form_of(m),
+		.kind = cell_macro_is_time(work, m->value) ? CELL_NESTED_TIME
+							   : kinds[m->kind],
+		.number = (int32_t)m->length,
+	};
+	const struct parent self = {
+		.path = path_of(n, parent, entry.name),
+		.value = cell_macro_printf(work, "%s.%s%s", parent->value, entry.name,
+					   entry.form >= CELL_NESTED_POINTER ? "[0]" : "")
+				 ?: "",
+		.depth = parent->depth + 1,
+	};
+	size_t i = c->n_shape;
+	int r;
+
+	if (is_encrypted(m->at) && !is_encrypted(c->member.at))
+		return refuse(n, self.path, "is encrypted, so its whole column must be");
+	if (parent->path)
+		entry.former = former_of(m->at->attributes, m->at->n_attributes);
+	r = add(n, parent, entry,
+		cell_macro_printf(work, ",\n\t  .size = sizeof(%s)%s%s%s", self.value,
+				  offset_of(n, parent, "offset", m->at),
+				  offset_of(n, parent, "has_offset", m->has),
+				  offset_of(n, parent, "count_offset", m->count)));
+	if (r == 0 && entry.kind == CELL_COLUMN_ENUM)
+		r = add_labels(n, &self, cell_macro_plain_type(work, m->value));
+	if (r == 0 && entry.kind == CELL_NESTED_STRUCT)
+		r = add_struct(n, &self, cell_macro_plain_type(work, m->value));
+	if (r < 0)
+		return r;
+	if (entry.kind == CELL_COLUMN_ENUM &&
+	    cell_macro_plain_type(work, m->value)->size != 4)
+		return refuse(n, self.path, "is an enum of other than four bytes");
+	c->shape[i].n_below = (uint16_t)(c->n_shape - i - 1);
+	return check_names(n, &self, &c->shape[i]);
+}
+
+int read_nested(struct read *read, struct read_column *c)
+{
+	struct nesting n = { .read = read,
+			     .column = c,
+			     .arena = cell_arena(cell_macro_call(read->work)) };
+	const struct parent row = {
+		.value = cell_macro_printf(read->work, "(*(struct %s *)0)", read->tag) ?: ""
+	};
+	int r = add_member(&n, &row, &c->member);
+
+	if (r < 0) {
+		read->is_wrong = true;
+		return r;
+	}
+	c->column.type = TABLE_COLUMN_TYPE_TEXT;
+	c->column.repeated = false;
+	c->column.nullable = c->shape->form == CELL_NESTED_POINTER;
+	c->column.values = n.values;
+	c->column.n_values = n.n_values;
+	if (!c->column.nullable)
+		c->column.fallback = c->shape->form == CELL_NESTED_LIST ? "\"[]\"" : "\"{}\"";
+	return cell_plan_header(read->work, "<cell/nested.h>");
+}

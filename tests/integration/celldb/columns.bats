@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# Nested columns and long indexes in commands, services and replicated tables. The folder
+# engines has what all databases share.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+
+setup() {
+	compile_setup
+	node_start
+	cell -q run celldb
+	project_enter "$dir/columns" columns
+}
+
+teardown() {
+	node_stop
+}
+
+# passes NAME SCRIPT: that program of the engines' suite, after sed has edited it
+passes() {
+	cp "$BATS_TEST_DIRNAME/../engines/columns/check.h" .
+	sed "$2" "$BATS_TEST_DIRNAME/../engines/columns/$1.c" >"$1.c"
+	cellc $flags -DQUERIES -o "$1" "$1.c" $libs
+	"./$1"
+}
+
+@test "shards merge descending and long indexes" {
+	passes indexes 's/db::table/&(replicate = "sharded", key = feed)/; s/, long = true//'
+}
+
+@test "a gossip table has nested columns" {
+	passes nested 's/db::table/&(replicate = "gossip")/'
+}
+
+@test "commands and crud methods take nested columns and long URLs" {
+	printf '[cell]\nname = columns\nexec = %s/links\n[uses]\ncelldb = app macro\n' "$PWD" >columns.cell
+	cp "$CELL_TOP/tests/formats/store-1/links.c" .
+	cellc $flags -o links links.c $main $libs
+	cell -q run .
+	url=$(printf '%09000d' 1)
+	cell call columns CreatePage '{"id": 1, "url": "'"$url"'", "size": {"width": 3}, "words": {"b": 2, "a": 1}}'
+	cell -q db put page id=2 "url=${url}2" rank=5 'words={"c": 3}'
+	run -7 cell db put page id=3 "url=$url" rank=0
+	[ "$(cell db get page 1 --json | jq -c '[.size, .words]')" = '[{"width":3},{"a":1,"b":2}]' ]
+	[ "$(cell call --json columns GetPage '{"id": 2}' | jq .words.c)" = 3 ]
+	run ! cell db put page id=3 url=x rank=0 'size={"widht": 1}'
+	[[ $output == *"size: has no member 'widht'"* ]]
+	[[ $(cell db describe page) == *"words "*"map"*"rank descending"* ]]
+	run -0 cell db sql 'EXPLAIN SELECT url FROM page ORDER BY rank DESC, id LIMIT 1'
+	[[ $output == *"index (rank DESC)"* && $output != *"B-TREE"* ]]
+
+	cell db scan page --json >rows.json
+	cell db scan page --csv >rows.csv
+	for file in rows.json rows.csv; do
+		cell -q db put link id=1 "target=$url"
+		cell -q db delete page 2
+		[ "$(cell db count link)" -eq 1 ]
+		cell -q db delete page 1
+		[ "$(cell db count link)" -eq 0 ]
+		cell -q db import page "$file"
+		cell db scan page --json | cmp - rows.json
+	done
+	[[ $(cell db verify) == *"all good" ]]
+
+	sed -i 's/(descending = true)//' links.c
+	[ "$(cell db scan page --index rank --json | jq .id | xargs)" = "2 1" ]
+	cellc $flags -c links.c
+	[ "$(cell db scan page --index rank --json | jq .id | xargs)" = "1 2" ]
+}

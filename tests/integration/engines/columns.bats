@@ -1,0 +1,68 @@
+#!/usr/bin/env bats
+# Nested columns, descending and long indexes, and the accessors of references.
+# bats file_tags=engines
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+	project_enter "$dir/columns" columns
+	cp "$BATS_TEST_DIRNAME/columns/check.h" .
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# build NAME [SCRIPT]: that program, after sed has edited it
+build() {
+	local queries=
+	! engine_has_queries || queries=-DQUERIES
+	sed "${2:-}; $to_engine" "$BATS_TEST_DIRNAME/columns/$1.c" >"$1.c"
+	cellc $flags $queries -o "$1" "$1.c" $libs
+}
+
+@test "structs, lists of structs and maps come back as they were written" {
+	build nested
+	./nested
+}
+
+@test "descending and long indexes give their ranges in order" {
+	build indexes
+	./indexes
+}
+
+@test "a reference has an accessor, unless its name is taken" {
+	build accessors
+	./accessors
+}
+
+@test "a nested struct gains, reorders, renames and loses members" {
+	build cart
+	./cart new
+	mv cart old
+
+	build cart 's/struct item {/& int32_t n;/; s/\.cost = 7/&, .n = 3/; s/"%s %d/& %d/; s/(int)item->cost/&, item->n/'
+	[ "$(./cart)" = "new 7 0" ]
+	./old pen
+	./cart ink
+	# The older program may leave the column alone, but not replace it.
+	[ "$(./old)" = "ink 7" ]
+	run -1 ./old cup
+	[[ $output == *"items: the write would lose members"* ]]
+	[ "$(./cart)" = "ink 7 3" ]
+
+	run -1 build cart 's/cost/price/'
+	[[ $output == *"items.n is gone"*"items.cost is gone"*"::renamed"* ]]
+	build cart 's/cost/price/; s/int64_t price/[[db::renamed(from = "cost")]] &/; s/struct item {/struct [[db::dropped("n")]] item {/'
+	run -1 ./old
+	[[ $output == *"cart.items.cost, which is gone"* ]]
+	# The rows were rewritten, so the attributes may go.
+	build cart 's/cost/price/; /char \*name/d; s/int64_t price;/& const char *name;/'
+	[ "$(./cart)" = "ink 7" ]
+	run -1 build cart 's/cost/price/; s/int64_t price/float price/'
+	[[ $output == *"items.price is gone or changed"* ]]
+}
