@@ -1,88 +1,11 @@
 #include "catalog.h"
 
 #include "postgres.h"
+#include "sql/sql.h"
 #include "upgrade.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/grant.h>
-#include <cell/internal/table/tapped.h>
-#include <stdlib.h>
-#include <string.h>
-
-struct catalog_entry {
-	struct catalog_entry *next;
-	char *store, *name;
-	bool is_shared;
-	size_t n_views;
-	struct view **views; /* the newest first */
-};
-
-static void entry_free(struct catalog_entry *entry)
-{
-	for (size_t i = 0; i < entry->n_views; i++)
-		view_unref(entry->views[i]);
-	free(entry->views);
-	free(entry->store);
-	free(entry->name);
-	free(entry);
-}
-
-void catalog_deinit(struct catalog *catalog)
-{
-	for (struct catalog_entry *entry; (entry = catalog->entries);) {
-		catalog->entries = entry->next;
-		entry_free(entry);
-	}
-}
-
-static struct catalog_entry *entry_find(const struct catalog *catalog, const char *store,
-					const char *name)
-{
-	for (struct catalog_entry *entry = catalog->entries; entry; entry = entry->next)
-		if (strcmp(entry->name, name) == 0 && strcmp(entry->store, store) == 0)
-			return entry;
-	return NULL;
-}
-
-const struct table_table *catalog_expiring(const struct catalog *catalog, size_t i)
-{
-	for (const struct catalog_entry *entry = catalog->entries; entry; entry = entry->next)
-		if (entry->views[0]->expired && i-- == 0)
-			return entry->views[0]->schema->told;
-	return NULL;
-}
-
-static bool is_plain(void *catalog, const struct table_table_ref *ref)
-{
-	const struct catalog_entry *entry = entry_find(catalog, ref->store, ref->name);
-
-	return entry && entry->n_views && !table_has_secret(entry->views[0]->schema->told);
-}
-
-bool catalog_guard_tap(void *catalog, const struct cell_method *method,
-		       struct cell_bytes request)
-{
-	return table_request_is_plain(method, request, is_plain, catalog);
-}
-
-void catalog_forget(struct postgres *postgres, const char *store, const char *name)
-{
-	struct catalog_entry **at = &postgres->catalog.entries;
-	bool is_known = store && entry_find(&postgres->catalog, store, name);
-
-	postgres->catalog.n_forgets++;
-	while (*at) {
-		struct catalog_entry *entry = *at;
-
-		if (store && (strcmp(entry->store, store) != 0 ||
-			      (is_known && strcmp(entry->name, name) != 0))) {
-			at = &entry->next;
-			continue;
-		}
-		*at = entry->next;
-		entry_free(entry);
-	}
-}
+#include <cell/internal/array.h>
 
 /* ---- the schema `cell` ---------------------------------------------------------------------- */
 
@@ -133,7 +56,7 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	int r;
 
 	if (catalog->place != place) {
-		catalog_forget(postgres, NULL, NULL);
+		driver_forget(&postgres->driver, NULL, NULL);
 		catalog->is_made = false;
 	}
 	if (catalog->is_made)
@@ -156,8 +79,9 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	return r;
 }
 
-bool catalog_exists(struct cell_call *call, struct postgres *postgres,
-		    struct pg_session *session)
+/* A database that only gets queries has no catalog, and need not be allowed to make one. */
+static bool catalog_exists(struct cell_call *call, struct postgres *postgres,
+			   struct pg_session *session)
 {
 	const struct pg_result *result;
 
@@ -248,61 +172,86 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 	return 0;
 }
 
-/* ---- versions ------------------------------------------------------------------------------------ */
-
-static const uint8_t *copied(struct cell_call *call, const struct pg_result *result, size_t row,
-			     size_t column, size_t *ret_len)
+int postgres_bind(struct driver_session *s, struct driver_view *view)
 {
-	const uint8_t *bytes = pg_cell(result, row, column, ret_len);
-
-	return bytes ? (const uint8_t *)cell_arena_strndup(cell_arena(call), (const char *)bytes,
-							    *ret_len)
-		     : NULL;
-}
-
-int catalog_now(struct cell_call *call, struct pg_session *session, const char *store,
-		const char *name, struct catalog_now *ret)
-{
-	const struct pg_value values[] = { pg_text_value(store), pg_text_value(name) };
-	const struct pg_result *result;
-	size_t len;
-	int r = pg_do(call, session,
-		      "SELECT t.schema, t.is_adopted, v.body, v.digest FROM cell.tables t "
-		      "JOIN cell.versions v USING (store, name, digest) "
-		      "WHERE t.store = $1 AND t.name = $2",
-		      values, 2, &result);
+	const char *schema = sql_schema_of(view->now->schema->told);
+	struct fact *facts;
+	size_t n;
+	int r = catalog_facts(s->call, s->connection, schema, view->name, &facts, &n);
 
 	if (r)
 		return r;
-	if (!pg_rows(result))
-		return cell_refuse(call, CELL_NOT_FOUND, "no table '%s' in store '%s'", name, store);
-	*ret = (struct catalog_now){
-		.schema = cell_arena_strdup(cell_arena(call), pg_text(result, 0, 0)),
-		.is_adopted = pg_integer(result, 0, 1),
-		.body = copied(call, result, 0, 2, &ret->body_len),
-	};
-	ret->body = copied(call, result, 0, 2, &ret->body_len);
-	ret->digest = copied(call, result, 0, 3, &len);
-	return ret->schema && ret->body && ret->digest && len == 32
-		       ? 0
-		       : cell_refuse(call, -ENOMEM, "table %s", name);
+	if (!n)
+		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+				   "table %s.%s is gone from PostgreSQL", schema, view->name);
+	return view_bind(view, facts, n, cell_error_slot(s->call));
 }
 
-int catalog_name_now(struct cell_call *call, struct pg_session *session,
-		     const struct table_table_ref *ref, const char **ret)
-{
-	uint64_t big = __builtin_bswap64(ref->version);
-	const struct pg_value values[] = { pg_text_value(ref->store),
-					   pg_text_value(ref->name),
-					   { .bytes = &big, .len = 8, .oid = INT8_OID } };
-	const struct pg_result *result;
-	int r = pg_do(call, session, CATALOG_NAME_NOW, values, 3, &result);
+/* ---- declarations ---- */
 
-	*ret = NULL;
-	if (r || !pg_rows(result))
-		return r;
-	*ret = cell_arena_strdup(cell_arena(call), pg_text(result, 0, 0));
-	return *ret ? 0 : cell_refuse(call, -ENOMEM, "table %s", ref->name);
+static int records_select(struct driver_session *s, const struct driver_filter *filter,
+			  const struct pg_result **ret)
+{
+	const uint64_t version = __builtin_bswap64(filter->version);
+	struct strbuf sql = strbuf_new(cell_arena(s->call));
+	struct pg_value values[4];
+	size_t n = 0;
+
+	strbuf_put(&sql,
+		   "SELECT store, name, version, body, v.digest = t.digest, is_adopted "
+		   "FROM cell.tables t JOIN cell.versions v USING (store, name) WHERE %s",
+		   filter->only_current ? "v.digest = t.digest" : "true");
+	if (filter->store) {
+		values[n++] = pg_text_value(filter->store);
+		strbuf_put(&sql, " AND store = $%zu", n);
+	}
+	if (filter->name) {
+		values[n++] = pg_text_value(filter->name);
+		strbuf_put(&sql, " AND name = $%zu", n);
+	}
+	if (filter->version) {
+		values[n++] =
+			(struct pg_value){ .bytes = &version, .len = 8, .oid = INT8_OID };
+		strbuf_put(&sql, " AND version = $%zu", n);
+	}
+	if (filter->word) {
+		values[n++] = pg_text_value(filter->word);
+		strbuf_put(&sql, " AND position(convert_to($%zu, 'UTF8') IN body) > 0", n);
+	}
+	if (!strbuf_text(&sql))
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	return pg_do(s->call, s->connection, sql.text, values, n, ret);
+}
+
+int postgres_list(struct driver_session *s, const struct driver_filter *filter,
+		  struct driver_record **ret, size_t *ret_n)
+{
+	struct cell_arena *arena = cell_arena(s->call);
+	const struct pg_result *result;
+	int r;
+
+	*ret_n = 0;
+	if (s->is_passive && !catalog_exists(s->call, postgres_of(s), s->connection))
+		return 0;
+	r = records_select(s, filter, &result);
+	for (size_t i = 0; !r && i < pg_rows(result); i++) {
+		struct driver_record *it = array_push(arena, *ret, *ret_n);
+		size_t len = 0;
+		const uint8_t *body = pg_cell(result, i, 3, &len);
+
+		if (it)
+			*it = (struct driver_record){
+				.store = cell_arena_strdup(arena, pg_text(result, i, 0)),
+				.name = cell_arena_strdup(arena, pg_text(result, i, 1)),
+				.version = (uint64_t)pg_integer(result, i, 2),
+				.body = { .at = arena_copy(arena, body, len), .len = len },
+				.is_current = pg_integer(result, i, 4),
+				.is_adopted = pg_integer(result, i, 5),
+			};
+		if (!it || !it->store || !it->name || !it->body.at)
+			return cell_refuse(s->call, -ENOMEM, "the tables");
+	}
+	return r;
 }
 
 int catalog_declarations(struct cell_call *call, struct pg_session *session, const char *text,
@@ -344,228 +293,4 @@ int catalog_mentions(struct cell_call *call, struct pg_session *session, const c
 		"SELECT v.body FROM cell.tables t JOIN cell.versions v "
 		"USING (store, name, digest) WHERE position($1 IN v.body) > 0",
 		&value, 1, ret_tables, ret_n);
-}
-
-static int body_of(struct cell_call *call, struct pg_session *session, const struct table_table_ref *ref,
-		   const uint8_t **ret_body, size_t *ret_len)
-{
-	uint64_t big = __builtin_bswap64(ref->version);
-	const struct pg_value values[] = { pg_text_value(ref->store),
-					   pg_text_value(ref->name),
-					   { .bytes = &big, .len = 8, .oid = INT8_OID } };
-	const struct pg_result *result;
-	int r = pg_do(call, session,
-		      "SELECT body FROM cell.versions WHERE store = $1 AND name = $2 AND version = $3",
-		      values, 3, &result);
-
-	if (r)
-		return r;
-	if (!pg_rows(result))
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "table '%s' of store '%s' is not known in this version: provision it again",
-				   ref->name, ref->store);
-	*ret_body = copied(call, result, 0, 0, ret_len);
-	return *ret_body ? 0 : cell_refuse(call, -ENOMEM, "table %s", ref->name);
-}
-
-/* ---- entries --------------------------------------------------------------------------------------- */
-
-/* Takes VIEW, also when it fails. */
-static int entry_add_view(struct catalog_entry *entry, struct view *view)
-{
-	struct view **views = realloc(entry->views, (entry->n_views + 1) * sizeof(struct view *));
-
-	if (!views) {
-		view_unref(view);
-		return -ENOMEM;
-	}
-	views[entry->n_views++] = view;
-	entry->views = views;
-	return 0;
-}
-
-static int entry_load(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-		      const char *store, const char *name, struct catalog_entry **ret)
-{
-	struct cell_error *err = cell_error_slot(call);
-	struct catalog_entry *entry, *raced;
-	struct schema *schema;
-	struct catalog_now now;
-	struct fact *facts;
-	struct view *view;
-	size_t n_facts;
-	int r = catalog_now(call, session, store, name, &now);
-
-	r = r ? r : catalog_facts(call, session, now.schema, name, &facts, &n_facts);
-	if (r)
-		return r;
-	if (!n_facts)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION, "table %s.%s is gone from PostgreSQL",
-				   now.schema, name);
-	r = schema_new(&schema, now.body, now.body_len, err);
-	r = r ? r : view_new(&view, schema, schema, now.schema, name, facts, n_facts, err);
-	if (r)
-		return r;
-	view->is_adopted = now.is_adopted;
-	raced = entry_find(&postgres->catalog, store, name);
-	if (raced) {
-		view_unref(view);
-		*ret = raced;
-		return 0;
-	}
-	entry = calloc(1, sizeof *entry);
-	if (!entry) {
-		view_unref(view);
-		return cell_refuse(call, -ENOMEM, "table %s", name);
-	}
-	entry->store = strdup(store);
-	entry->name = strdup(name);
-	entry->is_shared = view->schema->told->shared;
-	if (!entry->store || !entry->name || entry_add_view(entry, view)) {
-		entry_free(entry);
-		return cell_refuse(call, -ENOMEM, "table %s", name);
-	}
-	entry->next = postgres->catalog.entries;
-	postgres->catalog.entries = entry;
-	*ret = entry;
-	return 0;
-}
-
-static struct view *view_find(const struct catalog_entry *entry, uint64_t version)
-{
-	if (!version)
-		return entry->views[0];
-	for (size_t i = 0; i < entry->n_views; i++)
-		if (entry->views[i]->schema->version == version)
-			return entry->views[i];
-	return NULL;
-}
-
-/* An older version, on the table as it is. */
-static int version_load(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-			const struct table_table_ref *ref, struct view **ret)
-{
-	struct cell_error *err = cell_error_slot(call);
-	struct schema *schema, *now_schema;
-	struct catalog_entry *entry;
-	struct catalog_now now;
-	const uint8_t *body;
-	struct fact *facts;
-	size_t n_facts, len;
-	int r = body_of(call, session, ref, &body, &len);
-
-	r = r ? r : catalog_now(call, session, ref->store, ref->name, &now);
-	r = r ? r : catalog_facts(call, session, now.schema, ref->name, &facts, &n_facts);
-	r = r ? r : schema_new(&now_schema, now.body, now.body_len, err);
-	if (r)
-		return r;
-	r = schema_new(&schema, body, len, err);
-	if (!r)
-		r = view_new(ret, schema, now_schema, now.schema, ref->name, facts, n_facts, err);
-	schema_free(now_schema);
-	/* It may have been forgotten meanwhile; then the view is for this call alone. */
-	entry = r ? NULL : entry_find(&postgres->catalog, ref->store, ref->name);
-	if (entry && !view_find(entry, ref->version))
-		(void)entry_add_view(entry, view_ref(*ret));
-	return r;
-}
-
-/* ---- who may use what ------------------------------------------------------------------------------- */
-
-static enum grant caller_may(struct cell_call *call, const struct postgres *postgres,
-			     const struct catalog_entry *entry)
-{
-	const struct cell_peer *peer = cell_call_peer(call);
-
-	/* The cell's own tasks may use all. */
-	if (entry->is_shared || peer == cell_call_peer(postgres->call) || peer->is_outside ||
-	    strcmp(peer->cell, entry->store) == 0 || !*peer->cell)
-		return GRANT_WRITE;
-	return grant_of_caller(entry->views[0]->schema->told, call);
-}
-
-int catalog_check_write(struct cell_call *call, const struct catalog_table *table)
-{
-	return table->may_write
-		       ? 0
-		       : cell_refuse(call, CELL_PERMISSION_DENIED, GRANT_ONLY_READ_TEXT,
-				     cell_call_peer(call)->cell, table->name, table->store);
-}
-
-/* The entry of REF. If its table was renamed, REF gets the name that it has now. */
-static int entry_get(struct cell_call *call, struct postgres *postgres,
-		     struct pg_session *session, struct table_table_ref *ref,
-		     struct catalog_entry **ret)
-{
-	const char *name = NULL;
-	int r = 0;
-
-	*ret = entry_find(&postgres->catalog, ref->store, ref->name);
-	if (*ret && view_find(*ret, ref->version))
-		return 0;
-	if (ref->version)
-		r = catalog_name_now(call, session, ref, &name);
-	if (r)
-		return r;
-	if (name)
-		ref->name = name;
-	*ret = entry_find(&postgres->catalog, ref->store, ref->name);
-	return *ret ? 0 : entry_load(call, postgres, session, ref->store, ref->name, ret);
-}
-
-int catalog_enter(struct cell_call *call, struct postgres *postgres,
-		  struct pg_session *session, const struct table_table_ref *named,
-		  struct catalog_table *ret)
-{
-	struct table_table_ref copy, *ref = &copy;
-	struct catalog_entry *entry;
-	struct view *view, *now;
-	enum grant grant;
-	int r;
-
-	if (!named)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table is named");
-	copy = *named;
-	r = catalog_make(call, postgres, session);
-	if (r)
-		return r;
-	r = entry_get(call, postgres, session, ref, &entry);
-	/* One that was never heard of may be known to the caller, who can provision it. */
-	if (r == CELL_NOT_FOUND && ref->version)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "no table '%s' in store '%s': provision it again",
-				   ref->name, ref->store);
-	if (r)
-		return r;
-	grant = caller_may(call, postgres, entry);
-	if (grant == GRANT_NONE)
-		return cell_refuse(
-			call, CELL_PERMISSION_DENIED,
-			"store '%s' is private to its program; cell '%s' may not use it",
-			ref->store, cell_call_peer(call)->cell);
-	now = view_ref(entry->views[0]);
-	view = view_find(entry, ref->version);
-	if (view)
-		(void)view_ref(view);
-	else
-		r = version_load(call, postgres, session, ref, &view);
-	if (r) {
-		view_unref(now);
-		return r;
-	}
-	*ret = (struct catalog_table){
-		.view = view,
-		.now = now,
-		.may_write = grant == GRANT_WRITE,
-		.store = cell_arena_strdup(cell_arena(call), ref->store),
-		.name = cell_arena_strdup(cell_arena(call), ref->name),
-	};
-	return 0;
-}
-
-void catalog_leave(struct catalog_table *table)
-{
-	view_unref(table->view);
-	view_unref(table->now);
-	table->view = table->now = NULL;
 }

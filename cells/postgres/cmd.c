@@ -2,6 +2,7 @@
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/command.h>
 #include <cell/internal/show.h>
 #include <string.h>
 
@@ -83,22 +84,6 @@ static int status(struct command *command)
 	return show_reply(command, &postgres_status_report_type, &s, &listing);
 }
 
-static int rotate_key(struct command *command)
-{
-	struct postgres_rotated rotated;
-	int err = postgres_rotate_key(command_call(command), &(struct postgres_rotate_request){ 0 },
-				      &rotated);
-
-	if (err)
-		return err;
-	if (command->is_json)
-		return command_json(command, json_pack("{s:i, s:I}", "key", (int)rotated.key, "rows",
-						       (json_int_t)rotated.rows));
-	out_print(&command->out, OUT_PLAIN, "key %u; %llu rows sealed again\n", rotated.key,
-		  (unsigned long long)rotated.rows);
-	return 0;
-}
-
 int main(int argc, char **argv)
 {
 	struct command command;
@@ -108,6 +93,9 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, &table, argc, argv, NULL))
 		return command.exit_code;
 	action = command_arg(&command, 0);
-	err = action && strcmp(action, "rotate-key") == 0 ? rotate_key(&command) : status(&command);
+	if (action && strcmp(action, "rotate-key") == 0)
+		err = driver_command_rotate_key(&command, "postgres");
+	else
+		err = status(&command);
 	return command_end(&command, err);
 }

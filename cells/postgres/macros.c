@@ -50,7 +50,7 @@ static const struct cell_macro_argument enum_arguments[] = {
 	{ 0 },
 };
 
-static const struct cell_macro own[] = {
+const struct cell_macro postgres_macros[] = {
 	{ .name = "table",
 	  .arguments = table_arguments,
 	  .doc = "Stores rows of this struct in a PostgreSQL table.\n"
@@ -96,29 +96,12 @@ static const struct cell_macro own[] = {
 	{ 0 },
 };
 
-int macros_provide(struct cell_call *call, struct postgres *postgres)
-{
-	static const char *const namespaces[] = { "postgres", NULL };
-	static struct cell_macro_provider provider = {
-		.namespaces = namespaces,
-		.states = postgres_states,
-		.query = table_answer,
-		.provision = postgres_provision,
-		.comes_before = table_comes_before,
-	};
-
-	postgres->provider = (struct table_provider){
-		.ns = "postgres",
-		.cell = "postgres",
-		.no_modes = POSTGRES_NO_MODES,
-		.has_partitions = true,
-		.live = postgres_live,
-		.past = postgres_past,
-		.native = native_read,
-		.declared = planned_declare,
-	};
-	provider.macros = table_macros(own);
-	if (!provider.macros)
-		return cell_refuse(call, -ENOMEM, "the macros");
-	return cell_provide_macros(call, &provider, postgres);
-}
+const struct table_provider postgres_provider = {
+	.ns = "postgres",
+	.cell = "postgres",
+	.no_modes =
+		"leave it out, and let all nodes use one PostgreSQL cluster; or use db::, "
+		"see db-macros(7)",
+	.has_partitions = true,
+	.native = native_read,
+};

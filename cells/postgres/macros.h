@@ -3,9 +3,9 @@
 
 #include "postgres.h"
 
-/* The way out for who asks for a replicated table. */
-#define POSTGRES_NO_MODES                                                                    \
-	"leave it out, and let all nodes use one PostgreSQL cluster; or use db::, see db-macros(7)"
+extern const struct table_provider postgres_provider;
+extern const struct cell_macro postgres_macros[];
+extern const struct driver_provision_ops postgres_provision;
 
 /* --- macros/native.c: varchar, uuid, timestamptz and so on, at members ------ */
 
@@ -14,35 +14,14 @@ int native_read(struct cell_macro_work *work, const struct macro_member *member,
 
 /* --- macros/planned.c: tables that programs declare and nobody has provisioned yet --- */
 
-struct planned;
-struct planned *planned_new(void);
-void planned_free(struct planned *planned); /* accepts NULL */
-
-/* For table_provider.declared. */
-void planned_declare(struct cell_macro_work *work, const char *store, const char *name,
-		     const uint8_t *body, size_t len);
-/* The table has another name now. */
-void planned_forget(struct planned *planned, const char *store, const char *name);
 /* The newest declared column of the enum TYPE, in CALL's arena; or NULL. */
-const struct table_column *planned_enum(struct cell_call *call, const struct planned *planned,
+const struct table_column *planned_enum(struct cell_call *call, const struct driver *driver,
 					const struct type *type);
-/* How many declarations there were: it changes with each. */
-uint64_t planned_generation(const struct planned *planned);
-/* Before that transaction: the labels that its statements may name (macros/labels.h). */
-int planned_labels(struct cell_call *call, const struct planned *planned,
-		   struct pg_session *session, const char *store);
 /*
- * In the transaction that SESSION is in: make the tables of STORE and the shared ones as they
- * will be. What cannot be made so is left as it is.
+ * Begin a transaction in which the tables of STORE and the shared ones are as they will be. A
+ * table that cannot be made so stays as it is.
  */
-int planned_make(struct cell_call *call, const struct planned *planned, struct pg_session *session,
-		 const char *store);
-
-/* --- macros/rename.c -------------------------------------------------------- */
-
-/* For table_provider.past. */
-int postgres_past(struct cell_call *call, void *self, const char *store, const char *name,
-		  struct lineage *ret);
+int planned_begin(struct driver_session *s, const char *store);
 
 /* --- macros/query.c --------------------------------------------------------- */
 
@@ -50,5 +29,4 @@ int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute 
 int macro_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 
 /* The digest of all columns of all tables, which statements depend on. */
-#define SCHEMA_STATE "schema"
-int macro_query_state(struct cell_call *call, struct pg_session *session, uint8_t ret[static 32]);
+int postgres_schema_digest(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE]);

@@ -5,71 +5,119 @@
 #include "postgres.h"
 
 #include "macros.h"
-#include "upkeep.h"
+#include "rpc/twophase.h"
+#include "rpc/watch.h"
+#include "sql/sql.h"
 
 #include "postgres.cell.h"
-#include "reader.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/node.h>
 #include <cell/internal/state.h>
-#include <sodium.h>
 #include <stdio.h>
 
-static int open_files(struct postgres *postgres)
+static int doubts_await(struct driver_session *s)
+{
+	struct atomic_session *atomic =
+		cell_arena_calloc(cell_arena(s->call), 1, sizeof *atomic);
+
+	if (!atomic)
+		return cell_refuse(s->call, -ENOMEM, "a session");
+	s->own = atomic;
+	return prepared_await(s->call, postgres_of(s)->pg, &atomic->doubts);
+}
+
+static int postgres_open(struct driver_session *s)
+{
+	struct postgres *postgres = postgres_of(s);
+	struct pg_session *session = NULL;
+	int r = s->is_atomic && !s->own ? doubts_await(s) : 0;
+
+	if (!r)
+		r = pg_take(s->call, postgres->pg, s->is_long, &session);
+	if (!r && !s->is_passive)
+		r = catalog_make(s->call, postgres, session);
+	if (r)
+		pg_give(session);
+	else
+		s->connection = session;
+	return r;
+}
+
+static void postgres_close(struct driver_session *s)
+{
+	pg_give(s->connection);
+}
+
+static const char *postgres_place(const struct driver *, const struct table_table *table,
+				  struct cell_arena *arena)
+{
+	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table), table->name);
+}
+
+static const struct driver_job jobs[] = {
+	/* The last instance may have left prepared transactions, so begin at once. */
+	{ .run = twophase_recover, .first_ms = 50, .every_ms = 1000, .timeout_ms = 10000 },
+	{ 0 },
+};
+
+static const struct driver_ops ops = {
+	.has_filters = true,
+	.has_references = true,
+	.has_plain_replies = true,
+	.open = postgres_open,
+	.close = postgres_close,
+	.list = postgres_list,
+	.bind = postgres_bind,
+	.get = postgres_get,
+	.scan = postgres_scan,
+	.count = postgres_count,
+	.commit = postgres_commit,
+	.replied = postgres_replied,
+	.failed = postgres_failed,
+	.next = postgres_next,
+	.raise = postgres_raise,
+	.log_bounds = postgres_log_bounds,
+	.log_read = postgres_log_read,
+	.log_decode = postgres_log_decode,
+	.log_look = postgres_log_look,
+	.log_check = postgres_log_check,
+	.prune = postgres_prune,
+	.reseal = postgres_reseal,
+	.place = postgres_place,
+	.schema_digest = postgres_schema_digest,
+	.macros = postgres_macros,
+	.provision = &postgres_provision,
+	.jobs = jobs,
+	.tables = { .prepare = tables_prepare,
+		    .decide = tables_decide,
+		    .query = tables_query },
+};
+
+static int start(struct cell_call *call, struct postgres *postgres)
 {
 	const char *folder = cell_state_folder();
-	struct cell_error *err = cell_error_slot(postgres->call);
 	char path[256];
 	int r;
 
 	if (!folder)
-		return cell_refuse(postgres->call, CELL_FAILED_PRECONDITION,
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no state folder: CELL_STATEDIR is not set");
 	(void)snprintf(path, sizeof path, "%s/postgres.conf", folder);
-	r = pg_open(&postgres->pg, path, err);
+	r = pg_open(&postgres->pg, path, cell_error_slot(call));
 	if (r)
 		return r;
-	(void)snprintf(path, sizeof path, "%s/keys", folder);
-	return seal_open(&postgres->seal, path, err);
-}
-
-static int serve(struct postgres *postgres, struct upkeep *upkeep)
-{
-	int r = cell_serve(postgres->call, &table_tables_service, &postgres_tables, postgres);
-
-	cell_guard_taps(postgres->call, catalog_guard_tap, &postgres->catalog);
-	r = r ? r : cell_serve(postgres->call, &postgres_service, &postgres_handlers, postgres);
-	r = r ? r
-	      : cell_serve(postgres->call, &query_queries_service, &postgres_queries,
-			   postgres);
-	r = r ? r
-	      : cell_serve(postgres->call, &reader_readers_service, &postgres_readers,
-			   postgres);
-	r = r ? r : macros_provide(postgres->call, postgres);
-	r = r ? r : upkeep_start(upkeep, postgres);
-	if (r)
-		return r;
-	r = cell_loop_run(postgres->call);
-	upkeep_stop(upkeep, postgres);
-	return r;
+	return cell_serve(call, &postgres_service, &postgres_handlers, postgres) ?: cell_serve(call, &query_queries_service, &postgres_queries, postgres) ?: cell_spawn_task(call, watch_listen, postgres);
 }
 
 int main(void)
 {
-	struct postgres postgres = { .call = cell_open("postgres"),
-				     .planned = planned_new() };
-	struct upkeep upkeep;
-	int r = 0;
+	struct cell_call *call = cell_open("postgres");
+	struct postgres postgres = {
+		.driver = { .provider = postgres_provider, .ops = &ops, .call = call }
+	};
+	int r = cell_exit(call, start(call, &postgres) ?: driver_run(&postgres.driver));
 
-	if (!postgres.planned || sodium_init() < 0)
-		r = cell_refuse(postgres.call, -ENOMEM, "no memory");
-	r = r ? r : open_files(&postgres);
-	r = r ? r : serve(&postgres, &upkeep);
-	r = cell_exit(postgres.call, r);
-	catalog_deinit(&postgres.catalog);
+	driver_deinit(&postgres.driver);
 	pg_close(postgres.pg);
-	seal_close(postgres.seal);
-	planned_free(postgres.planned);
 	return r;
 }

@@ -1,163 +1,110 @@
-/* What the parts of the cell share. */
+/* Shared by the parts of the cell. Functions named postgres_OP are those of struct
+ * driver_ops. */
 #pragma once
 
 #include "catalog.h"
 #include "pg/pg.h"
+#include "rpc/prepared.h"
 
-#include <cell/internal/condition.h>
-#include <cell/internal/table/macros.h>
-#include <cell/internal/table/seal.h>
-#include <cell/internal/watchers.h>
+#include <cell/internal/driver/driver.h>
+#include <errno.h>
 #include <query.cell.h>
-#include <cell/macro.h>
-#include <table.cell.h>
-
-struct planned;
-struct postgres_serial_floor;
-struct postgres_serial_raised;
-struct reader_readers_handlers;
-
-/* Rows that are incremented are told apart by this many locks. */
-#define POSTGRES_TURNS 61
 
 struct postgres {
-	struct table_provider provider; /* must be the first: table_macros() finds it there */
+	struct driver driver; /* must be the first */
 	struct pg *pg;
 	struct catalog catalog;
-	struct seal *seal;
-	struct cell_call *call; /* the root, for tasks */
-	struct watchers watchers;
-	bool has_changed;        /* and other instances have not been told */
-	struct planned *planned; /* macros/planned.c's */
-	struct task_lock turns[POSTGRES_TURNS];
-	uint64_t swept; /* 1 + catalog.n_forgets, when all expiring tables were last seen */
-	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
-	uint64_t commits, conflicts;
+	bool has_changed; /* and other instances have not been told */
 };
 
-/* rpc.c */
-extern const struct table_tables_handlers postgres_tables;
+static inline struct postgres *postgres_of(const struct driver_session *s)
+{
+	return (struct postgres *)s->driver;
+}
+
+/* For a connection that the caller has taken, and gives back. */
+static inline struct driver_session session_around(struct cell_call *call,
+						   struct postgres *postgres,
+						   struct pg_session *session)
+{
+	return (struct driver_session){ .call = call,
+					.driver = &postgres->driver,
+					.connection = session };
+}
+
+/* Run a statement without parameters. TEXT is NULL without memory. */
+static inline int session_do(struct driver_session *s, const char *text)
+{
+	if (!text)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	return pg_do(s->call, s->connection, text, NULL, 0, NULL);
+}
+
+/* A session's `connection` is a struct pg_session. If it is_atomic, this is its `own`. */
+struct atomic_session {
+	struct doubts doubts;
+	bool is_committing; /* so scans are in a transaction already */
+};
+
+/* ---- rpc.c ---- */
+
 extern const struct postgres_handlers postgres_handlers;
 
-/* macros.c: serve postgres:: on channel 3. */
-int macros_provide(struct cell_call *call, struct postgres *postgres);
+/* ---- rpc/rows.c ---- */
 
-/* --- rpc/rows.c: between the wire, values and PostgreSQL -------------------- */
-
-/*
- * Read the columns of VIEW from ROW of RESULT, where they begin at column FIRST; encrypted ones
- * are opened. *VALUES has as many as the view, in the call's arena.
+/* The stored row at ROW of RESULT, from column FIRST on. It points into RESULT. */
+int rows_values(struct cell_call *call, const struct driver_view *view,
+		const struct pg_result *result, size_t row, size_t first, struct value **ret);
+/* CELL_ABORTED unless those columns have the types of VIEW: somebody has altered the table.
  */
-int rows_values(struct cell_call *call, const struct postgres *postgres, const struct view *view,
-		const struct pg_result *result, size_t row, size_t first, struct value **ret_values);
-
-/*
- * Whether the columns of VIEW in RESULT, from column FIRST on, have the types that it knows.
- * CELL_ABORTED: somebody altered the table since it was looked at.
- */
-int rows_check(struct cell_call *call, const struct view *view,
+int rows_check(struct cell_call *call, const struct driver_view *view,
 	       const struct pg_result *result, size_t first);
-
-/* The same as a row on the wire, in the call's arena. */
-int rows_encode(struct cell_call *call, const struct view *view, const struct value *values,
-		const uint8_t **ret_bytes, size_t *ret_len);
-
-/* VALUES as the parameters of a write: all columns that are not generated. */
-int rows_parameters(struct cell_call *call, const struct postgres *postgres,
-		    const struct view *view, const struct value *values,
-		    struct pg_value **ret_parameters, size_t *ret_n);
-
-/* Those of the first N columns of KEY, at OUT. */
-int rows_key(struct cell_call *call, const struct view *view, const struct schema_key *key,
-	     const struct value *values, size_t n, struct pg_value *out);
-
-/* Decode BYTES, a row of VIEW's version or a part of one. */
-int rows_decode(struct cell_call *call, const struct view *view, const uint8_t *bytes, size_t len,
-		struct value **ret_values);
-
+int rows_parameter(struct cell_call *call, const struct driver_view *view, size_t column,
+		   const struct value *value, struct pg_value *ret);
+/* A stored row as the parameters of a write: all columns that are not generated. */
+int rows_parameters(struct cell_call *call, const struct driver_view *view,
+		    const struct value *values, struct pg_value **ret, size_t *ret_n);
+/* The columns of KEY as parameters, with room for one more. */
+int rows_key(struct cell_call *call, const struct driver_view *view,
+	     const struct schema_key *key, const struct value *values, struct pg_value **ret);
 /* The version of a row from its xmin, which has 32 of its bits. */
 uint64_t rows_version(const struct postgres *postgres, uint32_t xmin);
 
-/* The row's bytes as they are kept in cell.changes: sealed if the table has an encrypted column. */
-int rows_for_log(struct cell_call *call, const struct postgres *postgres, const struct view *view,
-		 const struct value *values, const uint8_t **ret_bytes, size_t *ret_len);
-/* NAME is the table's, as the line has it. */
-int rows_from_log(struct cell_call *call, const struct postgres *postgres,
-		  const struct view *view, const char *name, const uint8_t *bytes, size_t len,
-		  const uint8_t **ret_bytes, size_t *ret_len);
-/* Replace the encoded row at *BYTES by its encrypted form. */
-int rows_seal_for_log(struct cell_call *call, const struct postgres *postgres,
-		      const struct view *view, const uint8_t **bytes, size_t *len);
-/* Decrypt those of a row's VALUES that are encrypted and not NULL. The key must be among
- * them. */
-int rows_unseal(struct cell_call *call, const struct postgres *postgres,
-		const struct view *view, struct value *values);
+/* ---- rpc/scan.c ---- */
 
-/* --- rpc/scan.c ------------------------------------------------------------- */
+int postgres_get(struct driver_session *s, const struct driver_view *view,
+		 const struct schema_key *key, const struct value *values,
+		 struct driver_row *ret);
+int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
+		  struct driver_sink *sink);
+int postgres_count(struct driver_session *s, const struct driver_scan *scan, uint64_t *ret);
 
-/* A scan that was understood: where it goes, with its parameters. */
-struct scan {
-	struct view *view;
-	const char *rows, *keys, *count; /* statements */
-	struct pg_value *parameters;
-	size_t n_parameters;
-};
-int scan_read(struct cell_call *call, struct view *view, const struct table_scan_request *in,
-	      struct scan *ret);
+/* ---- rpc/commit.c ---- */
 
-/* What a scan saw: a digest of keys and versions, in order. */
-#define MARK_SIZE 32
-/* That of SCAN in the transaction that SESSION is in, and how many rows there are. */
-int scan_mark(struct cell_call *call, struct pg_session *session, const struct scan *scan,
-	      uint8_t ret_mark[MARK_SIZE], uint64_t *ret_n);
-
-int tables_get(struct cell_call *call, void *self, const struct table_get_request *in,
-	       struct table_get_reply *out);
-int tables_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
-		struct table_rows_sink *out);
-int tables_count(struct cell_call *call, void *self, const struct table_scan_request *in,
-		 struct table_counted *out);
-
-/* --- rpc/commit.c ----------------------------------------------------------- */
-
-int tables_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
-		  struct table_committed *out);
+int postgres_commit(struct driver_session *s, struct driver_commit *commit);
+int postgres_replied(struct driver_session *s, const struct driver_commit *commit,
+		     struct cell_bytes *ret_reply, uint64_t *ret_version);
+int postgres_failed(struct driver_session *s, struct driver_commit *commit, int r);
 
 /* How a transaction ends that is not COMMIT: "PREPARE TRANSACTION '…'". */
 int commit_as(struct cell_call *call, struct postgres *postgres,
 	      const struct table_commit_request *in, const char *end, struct table_committed *out);
 
-/* --- rpc/expiry.c ----------------------------------------------------------- */
+/* ---- rpc/next.c ---- */
 
-/* Delete the expired rows of the remembered tables that TEXT names (NULL: of all), if CALL
- * may. */
-void expiry_sweep(struct cell_call *call, struct postgres *postgres, const char *text);
-/* The same for all tables, which are remembered from then on. */
-void expiry_sweep_all(struct cell_call *call, struct postgres *postgres);
+int postgres_next(struct driver_session *s, const struct driver_view *view, size_t column,
+		  uint32_t n, int64_t *ret_first);
+int postgres_raise(struct driver_session *s, const struct driver_view *view, size_t column,
+		   int64_t first);
 
-/* --- rpc/next.c ------------------------------------------------------------- */
-
-int tables_next(struct cell_call *call, void *self, const struct table_next_request *in,
-		struct table_next_reply *out);
-int serial_raise(struct cell_call *call, void *self, const struct postgres_serial_floor *in,
-		 struct postgres_serial_raised *out);
-
-/* --- rpc/twophase.c --------------------------------------------------------- */
+/* ---- rpc/twophase.c ---- */
 
 int tables_prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
 		   struct table_prepared *out);
 int tables_decide(struct cell_call *call, void *self, const struct table_decision *in,
 		  struct table_decided *out);
 
-/* --- rpc/watch.c ------------------------------------------------------------ */
-
-int tables_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
-		 struct table_changes_sink *out);
-
-/* Readers of reader.proto. */
-extern const struct reader_readers_handlers postgres_readers;
-
-/* --- rpc/query.c ------------------------------------------------------------ */
+/* ---- rpc/query.c ---- */
 
 int tables_query(struct cell_call *call, void *self, const struct table_query_request *in,
 		 struct table_query_rows_sink *out);
@@ -167,7 +114,7 @@ struct query_held {
 	bool keeps_rows;         /* else only the mark is wanted */
 	struct cell_bytes *rows; /* in the call */
 	size_t n_rows, size_bytes;
-	uint8_t mark[MARK_SIZE];
+	uint8_t mark[DRIVER_MARK_SIZE];
 };
 
 /* Run IN in SESSION's transaction, which then cannot write any more. */
@@ -181,30 +128,15 @@ int commit_try(struct cell_call *call, struct postgres *postgres,
 /* For postgres::query(atomic = true). */
 extern const struct query_queries_handlers postgres_queries;
 
-/* --- rpc/reseal.c ----------------------------------------------------------- */
+/* ---- rpc/reseal.c ---- */
 
-struct derived;
 struct migration;
 struct migration_step;
 
-/* Carry out MIGRATION_SET_ENCRYPTED, in the transaction that SESSION is in. */
-int reseal_column(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-		  const char *sql_schema, const struct migration *migration,
+/* Carry out MIGRATION_SET_ENCRYPTED, in the open transaction. */
+int reseal_column(struct driver_session *s, const struct migration *migration,
 		  const struct migration_step *step);
-/* Bind the encrypted values of TABLE, which has just been renamed, to its new name. */
-int reseal_renamed(struct cell_call *call, struct postgres *postgres,
-		   struct pg_session *session, const char *sql_schema,
-		   const struct table_table *was, const struct table_table *is);
-/* Seal all encrypted columns of all tables with the newest key; a transaction for each table. */
-int reseal_all(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-	       uint64_t *ret_rows);
-
-/* --- macros/provision.c and macros/live.c ----------------------------------- */
-
-int postgres_provision(struct cell_macro_work *work, const struct macro_declared *declared,
-		       bool only_check);
-/* For table_provider.live and cell_macro_provider.states. */
-int postgres_live(struct cell_call *call, void *self, const char *store, const char *name,
-		  const struct table_table **ret);
-int postgres_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
-		    size_t *ret_n);
+/* Bind the encrypted values of a table that has just been renamed to its new name. */
+int reseal_renamed(struct driver_session *s, const struct driver_view *from,
+		   struct driver_view *to);
+int postgres_reseal(struct driver_session *s, struct driver_view *view, uint64_t *n);

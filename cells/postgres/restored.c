@@ -1,6 +1,7 @@
 #include "restored.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/driver.h>
 #include <inttypes.h>
 
 /* The newest number that is kept, and the one that the server gives next. */
@@ -120,10 +121,5 @@ int restored_check(struct cell_call *call, struct pg_session *session,
 			values, 1, &result);
 		is_lost = !r && pg_integer(result, 0, 0);
 	}
-	return is_lost ? cell_refuse(call, CELL_OUT_OF_RANGE,
-				     "point %" PRIu64 " is newer than the database, which "
-				     "was restored: read the table again, and watch from "
-				     "there",
-				     after)
-		       : r;
+	return is_lost ? driver_refuse_point(call, after) : r;
 }

@@ -1,61 +1,29 @@
-/* The methods of postgres: proto/postgres.proto and proto/table.proto say what each promises. */
+/* The methods of postgres.proto. Most are the older names of those in database.proto. */
 #include "postgres.cell.h"
 #include "postgres.h"
 #include "rpc/twophase.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/outbox.h>
+#include <database.cell.h>
 
-static int scan(struct cell_call *call, void *self, const struct table_scan_request *in,
-		struct table_rows_sink *out)
-{
-	return outbox_check_scan(call, in) ?: tables_scan(call, self, in, out);
-}
-
-static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
-		  struct table_committed *out)
-{
-	return outbox_check_commit(call, in) ?: tables_commit(call, self, in, out);
-}
-
-const struct table_tables_handlers postgres_tables = {
-	.get = tables_get,
-	.scan = scan,
-	.count = tables_count,
-	.commit = commit,
-	.prepare = tables_prepare,
-	.decide = tables_decide,
-	.next = tables_next,
-	.watch = tables_watch,
-	.query = tables_query,
-};
-
-static int tables_describe(struct cell_call *call, struct pg_session *session,
+static int tables_describe(struct cell_call *call,
+			   const struct database_status_report *shared,
 			   struct postgres_status_report *out)
 {
-	struct cell_arena *arena = cell_arena(call);
-	struct postgres_table *tables;
-	const struct pg_result *result;
-	int r = pg_do(call, session,
-		      "SELECT store, name, schema, is_adopted, (SELECT count(*) FROM cell.versions v "
-		      "WHERE v.store = t.store AND v.name = t.name) FROM cell.tables t ORDER BY 1, 2",
-		      NULL, 0, &result);
-
-	if (r)
-		return r;
-	tables = cell_arena_calloc(arena, pg_rows(result) + 1, sizeof *tables);
-	if (!tables)
-		return cell_refuse(call, -ENOMEM, "the tables");
-	for (size_t i = 0; i < pg_rows(result); i++)
-		tables[i] = (struct postgres_table){
-			.store = cell_arena_strdup(arena, pg_text(result, i, 0)),
-			.name = cell_arena_strdup(arena, pg_text(result, i, 1)),
-			.schema = cell_arena_strdup(arena, pg_text(result, i, 2)),
-			.adopted = pg_integer(result, i, 3),
-			.versions = (uint32_t)pg_integer(result, i, 4),
+	for (size_t i = 0; i < shared->n_tables; i++) {
+		const struct database_table *it = &shared->tables[i];
+		const struct postgres_table table = {
+			.store = it->store,
+			.name = it->name,
+			.schema = cell_arena_strndup(cell_arena(call), it->place,
+						     strcspn(it->place, ".")),
+			.adopted = it->adopted,
+			.versions = it->versions,
 		};
-	out->tables = tables;
-	out->n_tables = pg_rows(result);
+
+		if (!table.schema || cell_append(call, out->n_tables, out->tables, table))
+			return cell_refuse(call, -ENOMEM, "the tables");
+	}
 	return 0;
 }
 
@@ -86,22 +54,22 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 		  struct postgres_status_report *out)
 {
 	struct postgres *postgres = self;
-	struct pg_session *session;
+	struct database_status_report shared = { 0 };
+	struct pg_session *session = NULL;
 	struct pg_status pool;
-	int r = pg_take(call, postgres->pg, false, &session);
+	int r = driver_database.status(call, self, NULL, &shared)
+			?: tables_describe(call, &shared, out);
 
-	if (!r) {
-		r = catalog_make(call, postgres, session);
-		r = r ? r : tables_describe(call, session, out);
-		r = r ? r : in_doubt_describe(call, session, out);
-		pg_give(session);
-		if (r)
-			return r;
-	}
+	if (!r && !*shared.trouble)
+		r = pg_take(call, postgres->pg, false, &session)
+			    ?: in_doubt_describe(call, session, out);
+	pg_give(session);
+	if (r)
+		return r;
 	pg_status(postgres->pg, &pool);
 	out->server = cell_arena_strdup(cell_arena(call), pool.server);
 	out->trouble = cell_arena_strdup(cell_arena(call),
-					 r ? cell_error(call)->text : pool.trouble);
+					 *shared.trouble ? shared.trouble : pool.trouble);
 	out->server_version = (uint32_t)pool.server_version;
 	out->connections = pool.open;
 	out->connections_idle = pool.idle;
@@ -110,55 +78,38 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 	out->connected = pool.connected;
 	out->failed = pool.failed;
 	out->lost = pool.lost;
-	out->commits = postgres->commits;
-	out->conflicts = postgres->conflicts;
-	out->key = postgres->seal ? seal_newest(postgres->seal) : 0;
+	out->commits = shared.commits;
+	out->conflicts = shared.conflicts;
+	out->key = shared.key;
 	return out->server && out->trouble ? 0 : cell_refuse(call, -ENOMEM, "the status");
 }
 
-/* Writes what every reader of an encrypted column depends on: not for every cell. */
 static int rotate_key(struct cell_call *call, void *self,
 		      const struct postgres_rotate_request *, struct postgres_rotated *out)
 {
-	const struct cell_peer *peer = cell_call_peer(call);
-	struct postgres *postgres = self;
-	struct pg_session *session;
-	int r;
+	struct database_rotated rotated = { 0 };
+	int r = driver_database.rotate_key(call, self, NULL, &rotated);
 
-	if (!peer->is_outside && *peer->cell)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only a user may rotate the key, not cell '%s'",
-				   peer->cell);
-	r = pg_take(call, postgres->pg, true, &session);
-	if (r)
-		return r;
-	r = seal_rotate(postgres->seal, cell_error_slot(call));
-	r = r ? r : reseal_all(call, postgres, session, &out->rows);
-	out->key = seal_newest(postgres->seal);
-	pg_give(session);
+	out->key = rotated.key;
+	out->rows = rotated.rows;
 	return r;
 }
 
 static int describe(struct cell_call *call, void *self, const struct table_table_ref *in,
 		    struct table_table *out)
 {
-	struct postgres *postgres = self;
-	struct catalog_table table;
-	struct pg_session *session;
-	struct catalog_now now;
-	int r = pg_take(call, postgres->pg, false, &session);
+	return driver_database.describe(call, self, in, out);
+}
 
-	if (r)
-		return r;
-	r = catalog_enter(call, postgres, session, in, &table);
-	if (!r) {
-		r = catalog_now(call, session, table.store, table.name, &now);
-		catalog_leave(&table);
-	}
-	pg_give(session);
-	return r ? r
-		 : table_table_type.decode(out, now.body, now.body_len, 0, cell_arena(call),
-					   cell_error_slot(call));
+static int serial_raise(struct cell_call *call, void *self,
+			const struct postgres_serial_floor *in,
+			struct postgres_serial_raised *)
+{
+	const struct database_serial_floor floor = { .table = in->table,
+						     .column = in->column,
+						     .first = in->first };
+
+	return driver_database.raise_serial(call, self, &floor, NULL);
 }
 
 const struct postgres_handlers postgres_handlers = {

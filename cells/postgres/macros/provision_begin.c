@@ -1,17 +1,8 @@
 /* A table that the catalog lacks is created, or found to fit one that was there before us. */
 #include "provision.h"
 
-#include "rename.h"
-
-#include <cell/internal/table/migrate.h>
-
-static void wrong(struct provisioning *p, const char *text)
-{
-	wrong_at(p, "", "table", text);
-}
-
 /* "artist_id, name": the columns of KEY. */
-static const char *names_of(struct provisioning *p, const struct schema_key *key)
+static const char *names_of(struct driver_provision *p, const struct schema_key *key)
 {
 	struct strbuf sql = strbuf_new(cell_arena(p->call));
 
@@ -21,53 +12,52 @@ static const char *names_of(struct provisioning *p, const struct schema_key *key
 	return strbuf_text(&sql);
 }
 
-static void adopt_column(struct provisioning *p, const struct table_column *declared,
+static void adopt_column(struct driver_provision *p, const struct table_column *declared,
 			 const struct fact *fact)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
 
 	if (!fact)
-		wrong_at(p, declared->name, "",
-			 cell_arena_printf(
-				 arena,
-				 "'%s': table %s.%s exists already, and has no such column",
-				 declared->name, p->place.schema, p->place.name));
-	else if (!type_is(declared, &fact->type))
-		wrong_at(p, declared->name, "",
-			 cell_arena_printf(arena,
-					   "'%s' is %s in the struct, and %s in table %s.%s",
-					   declared->name, type_member(declared, arena),
-					   fact->type.name, p->place.schema, p->place.name));
-	else if (fact->is_nullable && !declared->nullable && !declared->repeated)
-		wrong_at(
+		(void)driver_provision_refuse(
 			p, declared->name, "",
-			cell_arena_printf(
-				arena,
-				"'%s' may be NULL in table %s.%s: put \"bool has_%s;\" before it",
-				declared->name, p->place.schema, p->place.name,
-				declared->name));
+			"'%s': table %s.%s exists already, and has no such column",
+			declared->name, place.schema, place.name);
+	else if (!type_is(declared, &fact->type))
+		(void)driver_provision_refuse(
+			p, declared->name, "",
+			"'%s' is %s in the struct, and %s in table %s.%s", declared->name,
+			type_member(declared, arena), fact->type.name, place.schema,
+			place.name);
+	else if (fact->is_nullable && !declared->nullable && !declared->repeated)
+		(void)driver_provision_refuse(
+			p, declared->name, "",
+			"'%s' may be NULL in table %s.%s: put \"bool has_%s;\" before it",
+			declared->name, place.schema, place.name, declared->name);
 }
 
 /* Columns that the struct lacks: an inserted row must be able to do without. */
-static void adopt_others(struct provisioning *p, const struct fact *facts, size_t n)
+static void adopt_others(struct driver_provision *p, const struct fact *facts, size_t n)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
+
 	for (size_t i = 0; i < n; i++)
 		if (schema_column_by_name(p->after, facts[i].name) < 0 &&
 		    !facts[i].is_nullable && !facts[i].has_default)
-			wrong(p,
-			      cell_arena_printf(
-				      cell_arena(p->call),
-				      "table %s.%s has a column '%s' (%s), which the struct lacks; it "
-				      "can't be NULL and has no default",
-				      p->place.schema, p->place.name, facts[i].name,
-				      facts[i].type.name));
+			(void)driver_provision_refuse(
+				p, "", "table",
+				"table %s.%s has a column '%s' (%s), which the struct lacks; it "
+				"can't be NULL and has no default",
+				place.schema, place.name, facts[i].name, facts[i].type.name);
 }
 
 /* Whether an index that is unique and complete has just these columns, in any order. */
-static int has_unique_index(struct provisioning *p, const struct schema_key *key, bool *ret)
+static int has_unique_index(struct driver_provision *p, const struct schema_key *key,
+			    bool *ret)
 {
-	struct pg_value values[] = { pg_text_value(p->place.schema),
-				     pg_text_value(p->place.name), pg_text_value("") };
+	const struct ddl_place place = ddl_place_of(p->after->told);
+	struct pg_value values[] = { pg_text_value(place.schema), pg_text_value(place.name),
+				     pg_text_value("") };
 	struct strbuf sql = strbuf_new(cell_arena(p->call));
 	const struct pg_result *result;
 	int r;
@@ -82,7 +72,7 @@ static int has_unique_index(struct provisioning *p, const struct schema_key *key
 		return cell_refuse(p->call, -ENOMEM, "a statement");
 	values[2] = pg_text_value(strbuf_text(&sql));
 	r = pg_do(
-		p->call, p->session,
+		p->call, p->session->connection,
 		"SELECT EXISTS (SELECT 1 FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid "
 		"JOIN pg_namespace n ON n.oid = t.relnamespace "
 		"WHERE n.nspname = $1 AND t.relname = $2 AND i.indisunique AND i.indpred IS NULL "
@@ -94,9 +84,9 @@ static int has_unique_index(struct provisioning *p, const struct schema_key *key
 	return r;
 }
 
-static int adopt_keys(struct provisioning *p)
+static int adopt_keys(struct driver_provision *p)
 {
-	struct cell_arena *arena = cell_arena(p->call);
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	int r = 0;
 
 	for (size_t i = 0; !r && i < p->after->n_keys; i++) {
@@ -104,22 +94,25 @@ static int adopt_keys(struct provisioning *p)
 		bool has = true;
 
 		if (!key->n)
-			wrong(p,
-			      "an existing table cannot be used as a single row: it needs a key");
+			(void)driver_provision_refuse(
+				p, "", "table",
+				"an existing table cannot be used as a single row: it needs a key");
 		else if (key->is_unique || i == 0)
 			r = has_unique_index(p, key, &has);
 		if (!r && !has)
-			wrong(p, cell_arena_printf(arena, "table %s.%s has no %s on (%s)",
-						   p->place.schema, p->place.name,
-						   i ? "unique index"
-						     : "primary key or unique index",
-						   names_of(p, key)));
+			(void)driver_provision_refuse(p, "", "table",
+						      "table %s.%s has no %s on (%s)",
+						      place.schema, place.name,
+						      i ? "unique index"
+							: "primary key or unique index",
+						      names_of(p, key));
 	}
 	return r;
 }
 
-static int adopt_checks(struct provisioning *p)
+static int adopt_checks(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct migration as_is = { .before = p->after, .after = p->after };
 	int r = 0;
 
@@ -129,36 +122,35 @@ static int adopt_checks(struct provisioning *p)
 						     .after = (int)i,
 						     .count = MIGRATION_COUNT_VIOLATIONS };
 		const char *text =
-			ddl_count(&as_is, &step, &p->place, NULL, cell_arena(p->call));
+			ddl_count(&as_is, &step, &place, NULL, cell_arena(p->call));
 		const struct pg_result *result;
 		int64_t n;
 
-		r = text ? pg_do(p->call, p->session, text, NULL, 0, &result)
+		r = text ? pg_do(p->call, p->session->connection, text, NULL, 0, &result)
 			 : cell_refuse(p->call, -ENOMEM, "a statement");
 		n = r ? 0 : pg_integer(result, 0, 0);
 		if (n)
-			wrong_at(p, p->after->told->checks[i].column,
-				 cell_macro_printf(p->work, "check(%s)",
-						   p->after->told->checks[i].text),
-				 cell_arena_printf(cell_arena(p->call),
-						   "%lld row%s of table %s.%s violate%s %s",
-						   (long long)n, n == 1 ? "" : "s",
-						   p->place.schema, p->place.name,
-						   n == 1 ? "s" : "",
-						   p->after->told->checks[i].text));
+			(void)driver_provision_refuse(
+				p, p->after->told->checks[i].column,
+				cell_macro_printf(p->work, "check(%s)",
+						  p->after->told->checks[i].text),
+				"%lld row%s of table %s.%s violate%s %s", (long long)n,
+				n == 1 ? "" : "s", place.schema, place.name,
+				n == 1 ? "s" : "", p->after->told->checks[i].text);
 	}
 	return r;
 }
 
-static int adopt_partitions(struct provisioning *p)
+static int adopt_partitions(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	int month = schema_column_by_number(p->after, table_month_column(p->after->told));
 	const struct pg_value values[] = {
-		pg_text_value(p->place.schema), pg_text_value(p->place.name),
+		pg_text_value(place.schema), pg_text_value(place.name),
 		pg_text_value(month < 0 ? "" : p->after->columns[month].told->name)
 	};
 	const struct pg_result *result;
-	int r = pg_do(p->call, p->session,
+	int r = pg_do(p->call, p->session->connection,
 		      "SELECT 1 WHERE $3 = '' OR format('RANGE (%I)', $3) = "
 		      "pg_get_partkeydef(format('%I.%I', $1::text, $2::text)::regclass)",
 		      values, 3, &result);
@@ -166,10 +158,10 @@ static int adopt_partitions(struct provisioning *p)
 	return r || pg_rows(result)
 		       ? r
 		       : cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-				     PARTITION_FOREIGN_TEXT, p->place.schema, p->place.name);
+				     PARTITION_FOREIGN_TEXT, place.schema, place.name);
 }
 
-static int adopt(struct provisioning *p, const struct fact *facts, size_t n_facts)
+static int adopt(struct driver_provision *p, const struct fact *facts, size_t n_facts)
 {
 	int r;
 
@@ -179,72 +171,63 @@ static int adopt(struct provisioning *p, const struct fact *facts, size_t n_fact
 		adopt_column(p, declared, fact_find(facts, n_facts, declared->name));
 	}
 	adopt_others(p, facts, n_facts);
-	if (p->refused)
+	if (p->is_refused)
 		return CELL_FAILED_PRECONDITION;
 	r = adopt_partitions(p);
 	r = r ? r : adopt_keys(p);
-	r = r || p->refused ? r : adopt_checks(p);
+	r = r || p->is_refused ? r : adopt_checks(p);
 	if (r)
-		return refuse(p, r);
-	if (p->refused)
+		return r;
+	if (p->is_refused)
 		return CELL_FAILED_PRECONDITION;
 	p->is_adopted = true;
-	return changed(p, cell_macro_printf(p->work, "adopted table %s.%s", p->place.schema,
-					    p->place.name));
+	return 0;
 }
 
 /* ---- a new table
  * ------------------------------------------------------------------------------------ */
 
-int provision_create(struct provisioning *p)
+int provision_create(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
 	const char **texts =
 		cell_arena_calloc(arena, ddl_create_bound(p->after), sizeof *texts);
 	size_t n = 0;
-	int r = texts && ddl_create(p->after, &p->place, arena, texts, &n)
+	int r = texts && ddl_create(p->after, &place, arena, texts, &n)
 			? 0
 			: cell_refuse(p->call, -ENOMEM, "a statement");
 
 	for (size_t i = 0; !r && i < n; i++)
-		r = run_text(p, texts[i]);
+		r = session_do(p->session, texts[i]);
 	return r;
-}
-
-static int create(struct provisioning *p)
-{
-	int r = provision_create(p);
-
-	if (r)
-		return refuse(p, r);
-	return changed(p, cell_macro_printf(p->work, "created table %s.%s", p->place.schema,
-					    p->place.name));
 }
 
 /*
  * The same table in the same schema, made for another program: whoever was first has it. One
  * that was there before us is everybody's.
  */
-static int check_owner(struct provisioning *p)
+static int check_owner(struct driver_provision *p)
 {
-	const struct pg_value values[] = { pg_text_value(p->place.schema),
-					   pg_text_value(p->place.name),
+	const struct ddl_place place = ddl_place_of(p->after->told);
+	const struct pg_value values[] = { pg_text_value(place.schema),
+					   pg_text_value(place.name),
 					   pg_text_value(p->after->told->store) };
 	const struct pg_result *result;
 	int r = pg_do(
-		p->call, p->session,
+		p->call, p->session->connection,
 		"SELECT store FROM cell.tables WHERE schema = $1 AND name = $2 AND store <> $3 "
 		"AND NOT is_adopted LIMIT 1",
 		values, 3, &result);
 
 	if (r)
-		return refuse(p, r);
+		return r;
 	if (!pg_rows(result))
 		return 0;
-	p->refused = true;
+	p->is_refused = true;
 	r = cell_provision_refuse(p->work, p->declared, CELL_FAILED_PRECONDITION,
-				  "table %s.%s belongs to program '%s'", p->place.schema,
-				  p->place.name, pg_text(result, 0, 0));
+				  "table %s.%s belongs to program '%s'", place.schema,
+				  place.name, pg_text(result, 0, 0));
 	cell_macro_note(p->work,
 			"write [[postgres::table(schema = \"%s\")]] for one of its own, or "
 			"shared = \"…\" in both programs",
@@ -252,19 +235,20 @@ static int check_owner(struct provisioning *p)
 	return r;
 }
 
-int provision_begin(struct provisioning *p)
+int provision_begin(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct fact *facts;
 	size_t n;
-	int r = check_owner(p);
+	int r = provision_check_labels(p) ?: check_owner(p);
 
 	if (r)
 		return r;
-	r = rename_fence(p->call, p->session, p->after->told, false);
+	r = rename_fence(p->call, p->session->connection, p->after->told, false);
 	r = r ? r
-	      : catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts,
-			      &n);
+	      : catalog_facts(p->call, p->session->connection, place.schema, place.name,
+			      &facts, &n);
 	if (r)
-		return refuse(p, r);
-	return n ? adopt(p, facts, n) : create(p);
+		return r;
+	return n ? adopt(p, facts, n) : provision_create(p);
 }

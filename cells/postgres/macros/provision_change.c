@@ -5,27 +5,16 @@
 
 #include <cell/internal/table/migrate.h>
 
-static void on_refused(void *userdata, const struct migration_step *step, const char *text,
-		       const char *note)
-{
-	struct provisioning *p = userdata;
-
-	p->refused = true;
-	(void)cell_provision_refuse_member(p->work, p->declared, CELL_FAILED_PRECONDITION,
-					   step->member, step->macro, "%s", text);
-	if (*note)
-		cell_macro_note(p->work, "%s", note);
-}
-
-static int ref_key(struct provisioning *p, const struct migration_step *step,
+static int ref_key(struct driver_provision *p, const struct migration_step *step,
 		   const char **ret)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	const char *table = p->after->told->references[step->after].table;
-	const struct pg_value values[] = { pg_text_value(p->place.schema),
+	const struct pg_value values[] = { pg_text_value(place.schema),
 					   pg_text_value(table) };
 	const struct pg_result *result;
 	int r = pg_do(
-		p->call, p->session,
+		p->call, p->session->connection,
 		"SELECT a.attname::text FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid "
 		"JOIN pg_namespace n ON n.oid = t.relnamespace "
 		"JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = i.indkey[0] "
@@ -34,8 +23,7 @@ static int ref_key(struct provisioning *p, const struct migration_step *step,
 
 	if (!r && !pg_rows(result))
 		return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-				   "no table %s.%s with a primary key", p->place.schema,
-				   table);
+				   "no table %s.%s with a primary key", place.schema, table);
 	if (!r)
 		*ret = cell_arena_strdup(cell_arena(p->call), pg_text(result, 0, 0));
 	return r;
@@ -53,8 +41,10 @@ static void count_kind(const struct migration *migration, struct migration_step 
 			      : MIGRATION_COUNT_UNFIT;
 }
 
-static int count_steps(struct provisioning *p, const struct migration *migration)
+static int count_steps(struct driver_provision *p, const struct migration *migration)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
+
 	for (size_t i = 0; i < migration->n_steps; i++) {
 		struct migration_step *step = &migration->steps[i];
 		const struct pg_result *result;
@@ -66,51 +56,46 @@ static int count_steps(struct provisioning *p, const struct migration *migration
 			continue;
 		if (step->count == MIGRATION_COUNT_ORPHANS)
 			r = ref_key(p, step, &key);
-		text = ddl_count(migration, step, &p->place, key, cell_arena(p->call));
+		text = ddl_count(migration, step, &place, key, cell_arena(p->call));
 		r = r      ? r
-		    : text ? pg_do(p->call, p->session, text, NULL, 0, &result)
+		    : text ? pg_do(p->call, p->session->connection, text, NULL, 0, &result)
 			   : cell_refuse(p->call, -ENOMEM, "a statement");
 		if (r)
-			return refuse(p, r);
+			return r;
 		step->n = (uint64_t)pg_integer(result, 0, 0);
 	}
 	return 0;
 }
 
-static int take_step(struct provisioning *p, const struct migration *migration,
+static int take_step(struct driver_provision *p, const struct migration *migration,
 		     const struct migration_step *step)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
 	const char *said = migration_print(migration, step, arena);
 	struct ddl ddl;
-	int r = ddl_step(migration, step, &p->place, arena, &ddl)
+	int r = ddl_step(migration, step, &place, arena, &ddl)
 			? 0
 			: cell_refuse(p->call, -ENOMEM, "a statement");
 
 	for (size_t i = 0; !r && i < ddl.n; i++)
-		r = run_text(p, ddl.texts[i]);
+		r = session_do(p->session, ddl.texts[i]);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
-		r = reseal_column(p->call, p->postgres, p->session, p->place.schema,
-				  migration, step);
-	if (r) {
-		(void)cell_wrap(cell_error_slot(p->call), r, "%s", said ? said : "a change");
-		return refuse(p, r);
-	}
-	return changed(p, said);
+		r = reseal_column(p->session, migration, step);
+	return r ? cell_wrap(cell_error_slot(p->call), r, "%s", said ?: "a change") : 0;
 }
 
-int provision_change(struct provisioning *p)
+int provision_count(struct driver_provision *p, struct migration *migration)
 {
-	struct migration migration;
-	int r = migration_plan(&migration, p->before, p->after, &p->lineage,
-			       cell_arena(p->call));
+	return provision_check_labels(p) ?: provision_partition_plan(p, migration) ?: count_steps(p, migration);
+}
 
-	if (r)
-		return r;
-	r = provision_partition_plan(p, &migration);
-	r = r ? r : count_steps(p, &migration);
-	r = r ? r : migration_judge(&migration, "postgres", on_refused, p);
-	for (size_t i = 0; !r && i < migration.n_steps; i++)
-		r = take_step(p, &migration, &migration.steps[i]);
+int provision_change(struct driver_provision *p, const struct migration *migration,
+		     struct driver_view *, struct driver_view *)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < migration->n_steps; i++)
+		r = take_step(p, migration, &migration->steps[i]);
 	return r ? r : provision_partition(p);
 }

@@ -6,7 +6,7 @@
 #define OLD_NAME "cell_was"
 
 /* A key that only gains the month's column stays unique. Encrypted values are bound to it. */
-static bool key_may_grow(const struct provisioning *p)
+static bool key_may_grow(const struct driver_provision *p)
 {
 	for (size_t i = 0; i < p->before->n_columns; i++) {
 		const struct schema_column *was = &p->before->columns[i];
@@ -20,12 +20,13 @@ static bool key_may_grow(const struct provisioning *p)
 }
 
 /* Without these, the new table would show rows to all, or hide them from subscribers. */
-static int check_unguarded(struct provisioning *p, const char *name)
+static int check_unguarded(struct driver_provision *p, const char *name)
 {
-	const struct pg_value values[] = { pg_text_value(p->place.schema),
-					   pg_text_value(p->place.name) };
+	const struct ddl_place place = ddl_place_of(p->after->told);
+	const struct pg_value values[] = { pg_text_value(place.schema),
+					   pg_text_value(place.name) };
 	const struct pg_result *result;
-	int r = pg_do(p->call, p->session,
+	int r = pg_do(p->call, p->session->connection,
 		      "SELECT 'row-level security' FROM pg_class WHERE relrowsecurity AND "
 		      "oid = format('%I.%I', $1::text, $2::text)::regclass UNION ALL "
 		      "SELECT 'its place in the publication ' || pubname "
@@ -38,43 +39,41 @@ static int check_unguarded(struct provisioning *p, const char *name)
 			p->call, CELL_FAILED_PRECONDITION,
 			"partitioning %s would lose %s: remove that, build, and add it again",
 			name, pg_text(result, 0, 0));
-	return r ? refuse(p, r) : 0;
+	return r;
 }
 
-int provision_partition_plan(struct provisioning *p, struct migration *migration)
+int provision_partition_plan(struct driver_provision *p, struct migration *migration)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	uint32_t was = table_month_column(p->before->told);
-	const char *name = p->former ?: p->place.name;
+	const char *name = p->former_name ?: place.name;
 	struct fact *facts;
 	size_t n;
 	int r;
 
 	if (was == table_month_column(p->after->told))
 		return 0;
-	r = catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts, &n);
+	r = catalog_facts(p->call, p->session->connection, place.schema, place.name, &facts,
+			  &n);
 	if (r)
-		return refuse(p, r);
+		return r;
 	if (was)
-		return refuse(
-			p,
-			cell_refuse(
-				p->call, CELL_FAILED_PRECONDITION,
-				"a build does not change a table's partitions: keep partitions = "
-				"\"by_month(%s)\", or give the struct a new table name",
-				p->before->columns[schema_column_by_number(p->before, was)]
-					.told->name));
+		return cell_refuse(
+			p->call, CELL_FAILED_PRECONDITION,
+			"a build does not change a table's partitions: keep partitions = "
+			"\"by_month(%s)\", or give the struct a new table name",
+			p->before->columns[schema_column_by_number(p->before, was)]
+				.told->name);
 	if (p->is_adopted)
-		return refuse(p, cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-					     PARTITION_FOREIGN_TEXT, p->place.schema, name));
+		return cell_refuse(p->call, CELL_FAILED_PRECONDITION, PARTITION_FOREIGN_TEXT,
+				   place.schema, name);
 	for (size_t i = 0; i < n; i++)
 		if (schema_column_by_name(p->before, facts[i].name) < 0)
-			return refuse(
-				p,
-				cell_refuse(
-					p->call, CELL_FAILED_PRECONDITION,
-					"partitioning %s would lose the column '%s', which was added by hand: "
-					"save its values, drop it, and build again",
-					name, facts[i].name));
+			return cell_refuse(
+				p->call, CELL_FAILED_PRECONDITION,
+				"partitioning %s would lose the column '%s', which was added by hand: "
+				"save its values, drop it, and build again",
+				name, facts[i].name);
 	for (size_t i = 0; i < migration->n_steps; i++)
 		if (migration->steps[i].kind == MIGRATION_CHANGE_KEY && key_may_grow(p))
 			migration->steps[i].count = MIGRATION_COUNT_NOTHING;
@@ -82,7 +81,8 @@ int provision_partition_plan(struct provisioning *p, struct migration *migration
 }
 
 /* The rows and the counters of the table FROM. */
-static const char *copy_text(const struct provisioning *p, const char *from, const char *to)
+static const char *copy_text(const struct driver_provision *p, const char *from,
+			     const char *to)
 {
 	struct strbuf sql = strbuf_new(cell_arena(p->call)), columns = strbuf_new(sql.arena);
 
@@ -107,37 +107,41 @@ static const char *copy_text(const struct provisioning *p, const char *from, con
 }
 
 /* Try the drop before any row is copied, and while errors still have the table's own name. */
-static int try_drop(struct provisioning *p, const char *table)
+static int try_drop(struct driver_provision *p, const char *table)
 {
-	int r = run_text(p, "SAVEPOINT " OLD_NAME);
+	int r = session_do(p->session, "SAVEPOINT " OLD_NAME);
 
 	r = r ? r
-	      : run_text(p,
-			 table ? cell_macro_printf(p->work, "DROP TABLE %s", table) : NULL);
-	if (r && pg_fault_is(p->session, "2BP01")) /* dependent_objects_still_exist */
+	      : session_do(p->session,
+			   table ? cell_macro_printf(p->work, "DROP TABLE %s", table) : NULL);
+	if (r &&
+	    pg_fault_is(p->session->connection, "2BP01")) /* dependent_objects_still_exist */
 		return cell_wrap(cell_error_slot(p->call), r,
 				 "drop what depends on it, build, and create that again");
-	return r ? r : run_text(p, "ROLLBACK TO " OLD_NAME);
+	return r ? r : session_do(p->session, "ROLLBACK TO " OLD_NAME);
 }
 
-int provision_partition(struct provisioning *p)
+int provision_partition(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
-	const struct ddl_place aside = { p->place.schema, OLD_NAME };
-	const char *from = sql_relation(p->place.schema, OLD_NAME, arena);
-	const char *to = sql_relation(p->place.schema, p->place.name, arena);
+	const struct ddl_place aside = { place.schema, OLD_NAME };
+	const char *from = sql_relation(place.schema, OLD_NAME, arena);
+	const char *to = sql_relation(place.schema, place.name, arena);
 	int r;
 
 	if (table_month_column(p->before->told) == table_month_column(p->after->told))
 		return 0;
 	r = try_drop(p, to);
-	r = r ? r : run_text(p, from ? ddl_rename(p->after, &aside, arena) : NULL);
+	r = r ? r : session_do(p->session, from ? ddl_rename(p->after, &aside, arena) : NULL);
 	r = r ? r : provision_create(p);
-	r = r ? r : partitions_make_for(p->call, p->session, p->after->told, true, from);
-	r = r ? r : run_text(p, copy_text(p, from, to));
+	r = r ? r
+	      : partitions_make_for(p->call, p->session->connection, p->after->told, true,
+				    from);
+	r = r ? r : session_do(p->session, copy_text(p, from, to));
 	if (r)
-		return refuse(p, cell_wrap(cell_error_slot(p->call), r, "partitioning %s",
-					   p->place.name));
-	return changed(p, cell_macro_printf(p->work, "partitioned table %s by month",
-					    p->place.name));
+		return cell_wrap(cell_error_slot(p->call), r, "partitioning %s", place.name);
+	return driver_provision_changed(p, cell_macro_printf(p->work,
+							     "partitioned table %s by month",
+							     place.name));
 }

@@ -34,46 +34,50 @@ static const char *const events[][2] = {
 };
 
 /* Several programs may adopt one table, and each has its own triggers. */
-static const char *trigger_name(struct provisioning *p, const char *store, size_t event)
+static const char *trigger_name(struct driver_provision *p, const char *store, size_t event)
 {
 	return cell_macro_printf(p->work, "cell_changes_%08x_%zu", fnv32_text(store), event)
 		       ?: "";
 }
 
-int provision_triggers(struct provisioning *p)
+int provision_triggers(struct driver_provision *p)
 {
+	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct table_table *declared = p->after->told;
 	struct cell_arena *arena = cell_arena(p->call);
-	const char *relation = sql_relation(p->place.schema, p->place.name, arena);
+	const char *relation = sql_relation(place.schema, place.name, arena);
 	bool had = p->before && table_has_outside_writes(p->before->told);
 	bool has = table_has_outside_writes(declared);
 	int r = relation ? 0 : -ENOMEM;
 
 	if (!r && has)
-		r = run_text(p, function_text);
+		r = session_do(p->session, function_text);
 	if (!r && has)
-		r = run_text(p, "REVOKE ALL ON FUNCTION cell.note_change() FROM PUBLIC");
+		r = session_do(p->session,
+			       "REVOKE ALL ON FUNCTION cell.note_change() FROM PUBLIC");
 	for (size_t i = 0; !r && (had || has) && i < 2; i++) {
-		r = run_text(p,
-			     cell_macro_printf(
-				     p->work, "DROP TRIGGER IF EXISTS %s ON %s",
-				     trigger_name(p, p->former_store ?: declared->store, i),
-				     relation));
+		r = session_do(p->session,
+			       cell_macro_printf(
+				       p->work, "DROP TRIGGER IF EXISTS %s ON %s",
+				       trigger_name(p, p->former_store ?: declared->store, i),
+				       relation));
 		if (!r && has)
-			r = run_text(p,
-				     cell_macro_printf(
-					     p->work,
-					     "CREATE TRIGGER %s %s ON %s FOR EACH %s "
-					     "EXECUTE FUNCTION cell.note_change('%s', '%s')",
-					     trigger_name(p, declared->store, i),
-					     events[i][0], relation, events[i][1],
-					     declared->store, declared->name));
+			r = session_do(
+				p->session,
+				cell_macro_printf(
+					p->work,
+					"CREATE TRIGGER %s %s ON %s FOR EACH %s "
+					"EXECUTE FUNCTION cell.note_change('%s', '%s')",
+					trigger_name(p, declared->store, i), events[i][0],
+					relation, events[i][1], declared->store,
+					declared->name));
 	}
 	if (r)
-		return refuse(p, r);
+		return r;
 	return had == has
 		       ? 0
-		       : changed(p, cell_macro_printf(p->work,
+		       : driver_provision_changed(
+				 p, cell_macro_printf(p->work,
 						      "%s logging outside writes of table %s",
 						      has ? "began" : "stopped",
 						      declared->name));

@@ -27,7 +27,7 @@ int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute 
 	int r = read_prototype(&q, work, mine);
 
 	r = r ? r : cell_plan_body(work, mine);
-	r = r ? r : cell_plan_reads(work, SCHEMA_STATE);
+	r = r ? r : cell_plan_reads(work, DRIVER_SCHEMA_STATE);
 	return r ? r : cell_plan_use(work, mine, "postgres", "app");
 }
 
@@ -74,7 +74,7 @@ static int check_labels(struct signature *q, struct pg_session *session,
 
 	if (member->type != TABLE_COLUMN_TYPE_ENUM || type->codec != TYPE_LABEL)
 		return 0;
-	declared = planned_enum(call, postgres->planned, type);
+	declared = planned_enum(call, &postgres->driver, type);
 	if (!declared)
 		r = query_enum(call, session, type, &declared);
 	for (size_t i = 0; declared && i < declared->n_values; i++)
@@ -207,12 +207,11 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	struct cell_call *call = cell_macro_call(q->work);
 	struct postgres *postgres = cell_macro_self(q->work);
 	const char *program = cell_macro_request(q->work)->program;
+	struct driver_session s = session_around(call, postgres, session);
 	int r = catalog_make(call, postgres, session);
 
 	program = *program ? program : "default";
-	r = r ? r : planned_labels(call, postgres->planned, session, program);
-	r = r ? r : pg_do(call, session, "BEGIN", NULL, 0, NULL);
-	r = r ? r : planned_make(call, postgres->planned, session, program);
+	r = r ? r : planned_begin(&s, program);
 	return r ? r : pg_describe(call, session, q->text, ret);
 }
 
@@ -282,7 +281,7 @@ static int check(struct signature *q, void *)
 	unsigned waits = 0;
 
 	for (;;) {
-		uint64_t generation = planned_generation(postgres->planned);
+		uint64_t generation = postgres->driver.n_planned;
 		struct pg_session *session;
 		bool is_last;
 		int r = pg_take(call, postgres->pg, false, &session);
@@ -298,8 +297,7 @@ static int check(struct signature *q, void *)
 			return r;
 		do
 			r = cell_sleep_ms(call, WAIT_EACH_MS);
-		while (!r && ++waits < WAITS_MAX &&
-		       planned_generation(postgres->planned) == generation);
+		while (!r && ++waits < WAITS_MAX && postgres->driver.n_planned == generation);
 		if (r)
 			return r;
 	}
@@ -318,13 +316,13 @@ int macro_query_expand(struct cell_macro_work *work, const struct macro_attribut
 
 /* ---- what statements depend on ------------------------------------------------------------------ */
 
-int macro_query_state(struct cell_call *call, struct pg_session *session, uint8_t ret[static 32])
+int postgres_schema_digest(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE])
 {
 	const struct pg_result *result;
 	const uint8_t *bytes;
 	size_t len = 0;
 	int r = pg_do(
-		call, session,
+		s->call, s->connection,
 		"SELECT coalesce(string_agg(format('%s.%s.%s %s %s', n.nspname, c.relname, a.attname, "
 		"format_type(a.atttypid, a.atttypmod), a.attnotnull), E'\\n' "
 		"ORDER BY n.nspname, c.relname, a.attnum), '')::bytea "

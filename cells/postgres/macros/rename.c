@@ -1,70 +1,10 @@
-#include "rename.h"
-
-#include "../macros.h"
+/*
+ * Tables that get another name. PostgreSQL keeps rows, indexes, sequences and the foreign
+ * keys of other tables with it; the catalog and encrypted values are ours to move.
+ */
+#include "provision.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/former.h>
-#include <string.h>
-
-int rename_lineage(struct cell_call *call, struct pg_session *session, const char *store,
-		   const char *name, struct lineage *ret)
-{
-	const struct pg_value values[] = { pg_text_value(store), pg_text_value(name) };
-
-	return catalog_declarations(
-		call, session,
-		"SELECT v.body FROM cell.tables t JOIN cell.versions v USING (store, name) "
-		"WHERE store = $1 AND name = $2 ORDER BY v.digest = t.digest DESC",
-		values, 2, &ret->versions, &ret->n);
-}
-
-/* The name of the table that says it is renamed from NAME, or NULL. */
-static int renamed_from(struct cell_call *call, struct pg_session *session, const char *store,
-			const char *name, const char **ret)
-{
-	const struct table_table *tables;
-	size_t n = 0;
-	int r = catalog_mentions(call, session, name, &tables, &n);
-
-	*ret = NULL;
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(tables[i].store, store) == 0 &&
-		    strcmp(former_name(&tables[i]), name) == 0)
-			*ret = tables[i].name;
-	return r;
-}
-
-int rename_find_later(struct cell_call *call, struct pg_session *session,
-		      const struct schema *schema, const char **ret)
-{
-	const struct table_table *declared = schema->told;
-	const struct table_table_ref ref = { .store = declared->store,
-					     .name = declared->name,
-					     .version = schema->version };
-	int r = catalog_name_now(call, session, &ref, ret);
-
-	return r || *ret ? r
-			 : renamed_from(call, session, declared->store, declared->name, ret);
-}
-
-int postgres_past(struct cell_call *call, void *self, const char *store, const char *name,
-		  struct lineage *ret)
-{
-	struct postgres *postgres = self;
-	struct pg_session *session;
-	const char *later = NULL;
-	int r = pg_take(call, postgres->pg, false, &session);
-
-	if (r)
-		return r;
-	r = rename_lineage(call, session, store, name, ret);
-	if (!r && !ret->n)
-		r = renamed_from(call, session, store, name, &later);
-	if (!r && later)
-		r = rename_lineage(call, session, store, later, ret);
-	pg_give(session);
-	return r;
-}
 
 /* An adopted table may be declared by several programs. The others would lose it. */
 static int check_alone(struct cell_call *call, struct pg_session *session,
@@ -132,14 +72,38 @@ int rename_fence(struct cell_call *call, struct pg_session *session,
 			declared->store, declared->name, is_gone));
 }
 
-int rename_table(struct cell_call *call, struct postgres *postgres,
-		 struct pg_session *session, const struct schema *before,
-		 const struct table_table *to, struct derived *ret)
+static int check_free(struct driver_provision *p, const struct table_table *from)
 {
-	const struct table_table *declared = before->told;
-	const struct ddl_place place = { sql_schema_of(to), to->name };
+	const struct ddl_place place = ddl_place_of(p->after->told);
+	const char *path = former_path(p->after->told), *source = *path ? path : from->name;
+	struct fact *facts;
+	size_t n = 0;
+	int r = catalog_facts(p->call, p->session->connection, place.schema, place.name,
+			      &facts, &n);
+
+	if (r || !n ||
+	    (strcmp(from->name, place.name) == 0 &&
+	     strcmp(sql_schema_of(from), place.schema) == 0))
+		return r;
+	r = driver_provision_refuse(p, "", "renamed",
+				    "table '%s' cannot become '%s%s%s', which exists already",
+				    source, *path ? p->after->told->store : "",
+				    *path ? "/" : "", place.name);
+	cell_macro_note(p->work, "to keep the rows of '%s', drop the other: DROP TABLE %s",
+			source, sql_relation(place.schema, place.name, cell_arena(p->call)));
+	return r;
+}
+
+int provision_rename(struct driver_provision *p, struct driver_view *from,
+		     struct driver_view *renamed)
+{
+	const struct table_table *declared = from->schema->told, *to = p->after->told;
+	const struct ddl_place place = ddl_place_of(to);
+	struct pg_session *session = p->session->connection;
+	struct cell_call *call = p->call;
 	struct cell_arena *arena = cell_arena(call);
-	int r = check_alone(call, session, declared, sql_schema_of(declared));
+	int r = check_free(p, declared)
+			?: check_alone(call, session, declared, sql_schema_of(declared));
 
 	if (!r && strcmp(sql_schema_of(declared), place.schema) != 0)
 		r = run(call, session,
@@ -150,7 +114,7 @@ int rename_table(struct cell_call *call, struct postgres *postgres,
 				place.schema, sql_schema_of(declared), declared->name,
 				place.schema));
 	if (!r && strcmp(declared->name, to->name) != 0)
-		r = run(call, session, ddl_rename(before, &place, arena));
+		r = run(call, session, ddl_rename(from->schema, &place, arena));
 	/* Wait for its writers, also if PostgreSQL's name for it stays. */
 	r = r ? r
 	      : run(call, session,
@@ -158,12 +122,7 @@ int rename_table(struct cell_call *call, struct postgres *postgres,
 				      place.name));
 	r = r ? r : rename_fence(call, session, to, false);
 	r = r ? r : catalog_move(call, session, declared, to);
-	r = r ? r
-	      : rename_derive(ret, declared, declared->name, to, arena,
-			      cell_error_slot(call));
-	r = r ? r
-	      : reseal_renamed(call, postgres, session, place.schema, declared,
-			       ret->schema->told);
+	r = r ? r : reseal_renamed(p->session, from, renamed);
 	return r || strcmp(declared->store, to->store) == 0
 		       ? r
 		       : rename_fence(call, session, declared, true);

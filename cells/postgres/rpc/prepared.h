@@ -11,7 +11,7 @@
 struct doubts {
 	size_t n;
 	struct doubt {
-		const char *relation; /* as in struct view */
+		const char *relation; /* as in struct driver_view */
 		const char *txn;      /* its id, in hex */
 	} * all;
 };

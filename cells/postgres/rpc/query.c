@@ -235,7 +235,7 @@ static int column_check(struct querying *q, const struct pg_described *described
 		r = query_sealed_find(q->call, q->postgres, q->session, described, i, sealed);
 	if (sealed->view &&
 	    !is_same_type(declared, sealed->view->columns[sealed->column].told))
-		view_unref(cell_steal(&sealed->view));
+		driver_view_unref(cell_steal(&sealed->view));
 	if (r || sealed->view || type_can_read(declared, type))
 		return r;
 	return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
@@ -346,8 +346,8 @@ static int rows_hold(struct querying *q, const struct pg_result *result)
 
 		if (r)
 			return r;
-		(void)crypto_generichash(held->mark, MARK_SIZE, row.at, row.len, held->mark,
-					 MARK_SIZE);
+		(void)crypto_generichash(held->mark, DRIVER_MARK_SIZE, row.at, row.len,
+					 held->mark, DRIVER_MARK_SIZE);
 		if (!held->keeps_rows) {
 			cell_rewind(q->call, mark);
 			continue;
@@ -469,7 +469,7 @@ static int query_in(struct querying *q)
 static void querying_deinit(struct querying *q)
 {
 	for (size_t i = 0; q->sealed && i < count(q->columns); i++)
-		view_unref(q->sealed[i].view);
+		driver_view_unref(q->sealed[i].view);
 	schema_free(q->parameters);
 	schema_free(q->columns);
 }
@@ -511,7 +511,7 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	struct pg_fault refusal = { 0 };
 	int r = fault ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault) : 0;
 
-	expiry_sweep(call, postgres, in->text);
+	driver_expire(call, &postgres->driver, in->text);
 	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
 	r = r ? r : query_in(&q);
 	if (r && q.session)
@@ -526,7 +526,8 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		       struct query_item_sink *out)
 {
 	struct query_held held = { .keeps_rows = true };
-	const struct table_range_read read = { .n_mark = MARK_SIZE, .mark = held.mark };
+	const struct table_range_read read = { .n_mark = DRIVER_MARK_SIZE,
+					       .mark = held.mark };
 	struct query_item item = { .n_ranges = 1, .ranges = &read, .has_reads = true };
 	int r = commit_try(call, self, in, &held);
 

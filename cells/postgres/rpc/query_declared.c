@@ -54,10 +54,10 @@ int query_sibling(const struct pg_described *described, size_t i, const char *na
 	return -1;
 }
 
-/* The provisioned table that COLUMN comes from, and its name there; ret->now NULL: none. */
+/* The provisioned table that COLUMN comes from, and its name there; *RET NULL: none. */
 static int origin_enter(struct cell_call *call, struct postgres *postgres,
 			struct pg_session *session, const struct pg_described_column *column,
-			struct catalog_table *ret, const char **ret_name)
+			struct driver_view **ret, const char **ret_name)
 {
 	const uint32_t table = __builtin_bswap32(column->table);
 	const uint16_t number = __builtin_bswap16((uint16_t)column->column);
@@ -72,8 +72,9 @@ static int origin_enter(struct cell_call *call, struct postgres *postgres,
 		      "WHERE a.attrelid = $1 AND a.attnum = $2 ORDER BY t.is_adopted",
 		      values, 2, &result);
 
-	*ret = (struct catalog_table){ 0 };
+	*ret = NULL;
 	if (!r && pg_rows(result)) {
+		struct driver_session s = session_around(call, postgres, session);
 		struct cell_arena *arena = cell_arena(call);
 		const struct table_table_ref ref = {
 			.store = cell_arena_strdup(arena, pg_text(result, 0, 0)),
@@ -81,15 +82,15 @@ static int origin_enter(struct cell_call *call, struct postgres *postgres,
 		};
 
 		*ret_name = cell_arena_strdup(arena, pg_text(result, 0, 2));
-		r = ref.store && ref.name && *ret_name
-			    ? catalog_enter(call, postgres, session, &ref, ret)
-			    : cell_refuse(call, -ENOMEM, "a query");
+		if (!ref.store || !ref.name || !*ret_name)
+			return cell_refuse(call, -ENOMEM, "a query");
+		r = catalog_make(call, postgres, session) ?: driver_view_find(&s, &ref, ret);
 	}
 	/* A statement needs no catalog, and may read another program's table. */
 	return r == CELL_PERMISSION_DENIED || r == CELL_FAILED_PRECONDITION ? 0 : r;
 }
 
-static int sealed_fill(struct cell_call *call, struct view *view, const char *name,
+static int sealed_fill(struct cell_call *call, struct driver_view *view, const char *name,
 		       const struct pg_described *described, size_t i,
 		       struct query_sealed *ret)
 {
@@ -107,7 +108,7 @@ static int sealed_fill(struct cell_call *call, struct view *view, const char *na
 		if (keys[k] < 0)
 			return 0;
 	}
-	*ret = (struct query_sealed){ view_ref(view), (size_t)column, keys };
+	*ret = (struct query_sealed){ driver_view_ref(view), (size_t)column, keys };
 	return 0;
 }
 
@@ -115,13 +116,13 @@ int query_sealed_find(struct cell_call *call, struct postgres *postgres,
 		      struct pg_session *session, const struct pg_described *described,
 		      size_t i, struct query_sealed *ret)
 {
-	struct catalog_table table;
+	struct driver_view *table;
 	const char *name = "";
 	int r = origin_enter(call, postgres, session, &described->columns[i], &table, &name);
 
-	if (!r && table.now)
-		r = sealed_fill(call, table.now, name, described, i, ret);
-	catalog_leave(&table);
+	if (!r && table)
+		r = sealed_fill(call, table, name, described, i, ret);
+	driver_view_unref(table);
 	return r;
 }
 
@@ -129,7 +130,8 @@ int query_sealed_open(struct cell_call *call, const struct postgres *postgres,
 		      const struct query_sealed *sealed, const struct pg_result *result,
 		      size_t row, size_t i, struct value *ret)
 {
-	const struct view *view = sealed->view;
+	const struct driver_env env = driver_env_of(call, &postgres->driver);
+	const struct driver_view *view = sealed->view;
 	const struct schema_key *key = &view->schema->keys[0];
 	struct value *values =
 		cell_arena_calloc(cell_arena(call), view->schema->n_columns, sizeof *values);
@@ -145,13 +147,14 @@ int query_sealed_open(struct cell_call *call, const struct postgres *postgres,
 	values[sealed->column] =
 		(struct value){ .kind = VALUE_BYTES, { .bytes = bytes, .len = len } };
 	for (size_t k = 0; !r && k < key->n; k++) {
-		const struct view_column *column = &view->columns[key->columns[k]];
+		const struct driver_column *column = &view->columns[key->columns[k]];
 
 		bytes = pg_cell(result, row, (size_t)sealed->keys[k], &len);
-		r = type_decode(&values[key->columns[k]], &column->type, column->told, bytes,
-				len, cell_arena(call), cell_error_slot(call));
+		r = type_decode(&values[key->columns[k]], view_type(view, key->columns[k]),
+				column->told, bytes, len, cell_arena(call),
+				cell_error_slot(call));
 	}
-	r = r ? r : rows_unseal(call, postgres, view, values);
+	r = r ? r : driver_row_unseal(&env, view, values, &values);
 	if (!r)
 		*ret = values[sealed->column];
 	return r;

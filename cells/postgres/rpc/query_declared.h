@@ -20,7 +20,8 @@ int query_sibling(const struct pg_described *described, size_t i, const char *na
 
 /* An encrypted column among a statement's, with the key of its row. */
 struct query_sealed {
-	struct view *view; /* for view_unref(); NULL = the column is taken as it comes */
+	struct driver_view
+		*view; /* for driver_view_unref(); NULL = the column is taken as it comes */
 	size_t column;     /* of the view */
 	int *keys;         /* for each column of the key: which of the statement's it is */
 };

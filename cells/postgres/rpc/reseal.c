@@ -11,13 +11,25 @@
 #include <cell/internal/table/migrate.h>
 #include <string.h>
 
+#define FETCH_TEXT "FETCH 50 FROM cell_reseal"
+
 struct resealing {
 	struct cell_call *call;
-	struct postgres *postgres;
 	struct pg_session *session;
-	struct view *from, *to; /* how rows are read, and how they are written */
+	struct driver_env env;
+	const struct driver_view *from, *to; /* how rows are read, and how they are written */
 	uint64_t n;
 };
+
+static struct resealing resealing_of(struct driver_session *s, const struct driver_view *from,
+				     const struct driver_view *to)
+{
+	return (struct resealing){ .call = s->call,
+				   .session = s->connection,
+				   .env = driver_env_of(s->call, s->driver),
+				   .from = from,
+				   .to = to };
+}
 
 /* UPDATE of the columns that are sealed in one of the two, by the row's place. */
 static const char *update_text(const struct resealing *s)
@@ -42,10 +54,12 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 	struct pg_value *all,
 		*some = cell_arena_calloc(cell_arena(s->call), n_columns + 2, sizeof *some);
 	struct value *values;
-	int r = some ? rows_values(s->call, s->postgres, s->from, result, row, 2, &values)
+	int r = some ? rows_values(s->call, s->from, result, row, 2, &values)
 		     : cell_refuse(s->call, -ENOMEM, "a row");
 
-	r = r ? r : rows_parameters(s->call, s->postgres, s->to, values, &all, &n_all);
+	r = r ? r : driver_row_unseal(&s->env, s->from, values, &values);
+	r = r ? r : driver_row_seal(&s->env, s->to, values, &values);
+	r = r ? r : rows_parameters(s->call, s->to, values, &all, &n_all);
 	if (r)
 		return r;
 	for (size_t i = 0, at = 0; i < n_columns; i++) {
@@ -85,7 +99,7 @@ static int rows_reseal(struct resealing *s)
 	text = cell_arena_strdup(cell_arena(s->call), text);
 	mark = cell_mark(s->call);
 	do {
-		r = r ? r : pg_do(s->call, s->session, "FETCH 50 FROM cell_reseal", NULL, 0, &result);
+		r = r ? r : pg_do(s->call, s->session, FETCH_TEXT, NULL, 0, &result);
 		n = r ? 0 : pg_rows(result);
 		for (size_t i = 0; !r && i < n; i++)
 			r = row_update(s, text, result, i);
@@ -124,70 +138,70 @@ static int schema_with(struct cell_call *call, const struct table_table *declare
 
 #define OLD_NAME "cell_was"
 
-/* What reads the old column, which goes by OLD_NAME, in place of the one at I. */
-static int view_open(struct resealing *s, const char *sql_schema,
-		     const struct table_table *declared, size_t i,
-		     const struct table_column *was, bool is_old, struct view **ret)
+/* A view with COLUMN in place of the one at I, under NAME. The caller frees *RET in any case.
+ */
+static int view_open(struct driver_session *s, const struct table_table *declared, size_t i,
+		     const struct table_column *column, const char *name,
+		     struct driver_view **ret)
 {
 	struct schema *schema;
-	struct fact *facts;
-	size_t n;
-	int r = catalog_facts(s->call, s->session, sql_schema, declared->name, &facts, &n);
+	int r = schema_with(s->call, declared, i, column, &schema)
+			?: driver_view_new(ret, schema, NULL, cell_error_slot(s->call));
 
-	for (size_t at = 0; !r && is_old && at < n; at++)
-		if (strcmp(facts[at].name, declared->columns[i].name) == 0)
-			facts[at].name = "";
-		else if (strcmp(facts[at].name, OLD_NAME) == 0)
-			facts[at].name = declared->columns[i].name;
-	r = r ? r : schema_with(s->call, declared, i, was, &schema);
-	r = r ? r
-	      : view_new(ret, schema, schema, sql_schema, declared->name, facts, n,
-			 cell_error_slot(s->call));
-	if (!r && is_old)
-		(*ret)->columns[i].quoted = "\"" OLD_NAME "\"";
-	return r;
+	if (r)
+		return r;
+	(*ret)->columns[i].name = name;
+	(*ret)->columns[i].quoted = sql_name(name, cell_arena(s->call));
+	if (!(*ret)->columns[i].quoted)
+		return cell_refuse(s->call, -ENOMEM, "a name");
+	return postgres_bind(s, *ret);
 }
 
-static int alter(struct resealing *s, const char *on, const char *what)
+static int column_copy(struct driver_session *s, const struct table_table *declared, size_t i,
+		       const struct table_column *was)
 {
-	const char *text = what ? cell_arena_printf(cell_arena(s->call), "ALTER TABLE %s %s", on, what)
-				: NULL;
+	cell_cleanup(driver_view_unrefp) struct driver_view *from = NULL, *to = NULL;
+	const struct table_column *is = &declared->columns[i];
+	int r = view_open(s, declared, i, was, OLD_NAME, &from)
+			?: view_open(s, declared, i, is, is->name, &to);
+	struct resealing resealing = resealing_of(s, from, to);
 
-	return text ? pg_do(s->call, s->session, text, NULL, 0, NULL)
-		    : cell_refuse(s->call, -ENOMEM, "a statement");
+	return r ?: rows_reseal(&resealing);
 }
 
-int reseal_column(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-		  const char *sql_schema, const struct migration *migration,
+static int alter(struct driver_session *s, const char *on, const char *what)
+{
+	if (!what)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	return session_do(s, cell_arena_printf(cell_arena(s->call), "ALTER TABLE %s %s", on,
+					       what));
+}
+
+int reseal_column(struct driver_session *s, const struct migration *migration,
 		  const struct migration_step *step)
 {
-	struct resealing s = { .call = call, .postgres = postgres, .session = session };
 	const struct table_table *declared = migration->after->told;
 	const struct table_column *was = migration->before->columns[step->before].told;
 	size_t i = (size_t)step->after;
 	const struct table_column *is = &declared->columns[i];
-	struct cell_arena *arena = cell_arena(call);
-	const char *on = sql_relation(sql_schema, declared->name, arena);
+	struct cell_arena *arena = cell_arena(s->call);
+	const char *on = sql_relation(sql_schema_of(declared), declared->name, arena);
 	const char *name = sql_name(is->name, arena), *type = type_declared(is, arena);
 	int r;
 
 	if (!on || !name || !type)
-		return cell_refuse(call, -ENOMEM, "a statement");
-	r = alter(&s, on, cell_arena_printf(arena, "RENAME COLUMN %s TO " OLD_NAME, name));
-	r = r ? r : alter(&s, on, cell_arena_printf(arena, "ADD COLUMN %s %s", name, type));
-	r = r ? r : view_open(&s, sql_schema, declared, i, was, true, &s.from);
-	r = r ? r : view_open(&s, sql_schema, declared, i, is, false, &s.to);
-	r = r ? r : rows_reseal(&s);
-	r = r ? r : alter(&s, on, "DROP COLUMN " OLD_NAME);
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	r = alter(s, on, cell_arena_printf(arena, "RENAME COLUMN %s TO " OLD_NAME, name));
+	r = r ? r : alter(s, on, cell_arena_printf(arena, "ADD COLUMN %s %s", name, type));
+	r = r ? r : column_copy(s, declared, i, was);
+	r = r ? r : alter(s, on, "DROP COLUMN " OLD_NAME);
 	if (!r && !is->nullable && !is->repeated)
-		r = alter(&s, on, cell_arena_printf(arena, "ALTER COLUMN %s SET NOT NULL", name));
-	view_unref(s.from);
-	view_unref(s.to);
+		r = alter(s, on,
+			  cell_arena_printf(arena, "ALTER COLUMN %s SET NOT NULL", name));
 	return r;
 }
 
-/* ---- a new name
- * -------------------------------------------------------------------------------- */
+/* ---- a new name ---- */
 
 static int change_update(struct resealing *s, const struct pg_result *result, size_t row)
 {
@@ -196,20 +210,22 @@ static int change_update(struct resealing *s, const struct pg_result *result, si
 	if (!values)
 		return cell_refuse(s->call, -ENOMEM, "a change");
 	for (size_t i = 0; i < 2; i++) {
-		size_t len = 0;
-		const uint8_t *bytes = pg_cell(result, row, i, &len);
-		int r = bytes ? rows_from_log(s->call, s->postgres, s->from, s->from->name,
-					      bytes, len, &bytes, &len)
-			      : 0;
+		struct cell_bytes side = { 0 };
+		int r = 0;
 
+		side.at = pg_cell(result, row, i, &side.len);
+		if (side.at)
+			r = driver_log_unseal(&s->env, s->from, NULL, NULL, &side);
 		/* It was logged before the table had an encrypted column. */
 		if (r == CELL_DATA_LOSS)
 			return 0;
-		if (!r && bytes)
-			r = rows_seal_for_log(s->call, s->postgres, s->to, &bytes, &len);
+		if (!r && side.at)
+			r = driver_log_seal(&s->env, s->to, &side);
 		if (r)
 			return r;
-		values[i] = (struct pg_value){ .bytes = bytes, .len = len, .oid = BYTEA_OID };
+		values[i] = (struct pg_value){ .bytes = side.at,
+					       .len = side.len,
+					       .oid = BYTEA_OID };
 	}
 	values[2].oid = 27; /* tid */
 	values[2].bytes = pg_cell(result, row, 2, &values[2].len);
@@ -233,9 +249,7 @@ static int changes_reseal(struct resealing *s)
 		      values, 2, NULL);
 
 	do {
-		r = r ? r
-		      : pg_do(s->call, s->session, "FETCH 50 FROM cell_reseal", NULL, 0,
-			      &result);
+		r = r ? r : pg_do(s->call, s->session, FETCH_TEXT, NULL, 0, &result);
 		n = r ? 0 : pg_rows(result);
 		s->n = 0;
 		for (size_t i = 0; !r && i < n; i++)
@@ -248,91 +262,33 @@ static int changes_reseal(struct resealing *s)
 	return r ? r : pg_do(s->call, s->session, "CLOSE cell_reseal", NULL, 0, NULL);
 }
 
-static int view_of(struct resealing *s, const char *sql_schema, const char *name,
-		   const struct table_table *declared, struct view **ret)
+int reseal_renamed(struct driver_session *s, const struct driver_view *from,
+		   struct driver_view *to)
 {
-	struct cell_bytes body =
-		message_encode(cell_arena(s->call), &table_table_type, declared);
-	struct schema *schema;
-	struct fact *facts;
-	size_t n;
-	int r = body.at ? catalog_facts(s->call, s->session, sql_schema, name, &facts, &n)
-			: cell_refuse(s->call, -ENOMEM, "table %s", name);
+	struct driver_view former;
+	struct resealing resealing = resealing_of(s, &former, to);
+	int r = postgres_bind(s, to);
 
-	r = r ? r : schema_new(&schema, body.at, body.len, cell_error_slot(s->call));
-	return r ? r
-		 : view_new(ret, schema, schema, sql_schema, name, facts, n,
-			    cell_error_slot(s->call));
-}
-
-int reseal_renamed(struct cell_call *call, struct postgres *postgres,
-		   struct pg_session *session, const char *sql_schema,
-		   const struct table_table *was, const struct table_table *is)
-{
-	struct resealing s = { .call = call, .postgres = postgres, .session = session };
-	int r = view_of(&s, sql_schema, is->name, is, &s.to);
-
-	if (!r && view_has_encrypted(s.to)) {
-		r = view_of(&s, sql_schema, is->name, was, &s.from);
-		if (!r)
-			s.from->name = was->name;
-		r = r ? r : rows_reseal(&s);
-		r = r ? r : changes_reseal(&s);
-	}
-	view_unref(s.from);
-	view_unref(s.to);
-	return r;
-}
-
-/* ---- a new key --------------------------------------------------------------------------------- */
-
-static int table_reseal(struct resealing *s, const char *store, const char *name)
-{
-	const struct table_table_ref ref = { .store = store, .name = name };
-	struct catalog_table table;
-	int r = catalog_enter(s->call, s->postgres, s->session, &ref, &table);
-
-	if (r)
+	if (r || !to->has_encrypted)
 		return r;
-	s->from = s->to = table.now;
-	if (view_has_encrypted(table.now)) {
-		r = pg_do(s->call, s->session, "BEGIN", NULL, 0, NULL);
-		/* Nobody writes a row between its being read and written here. */
-		r = r ? r
-		      : pg_do(s->call, s->session,
-			      cell_arena_printf(cell_arena(s->call), "LOCK TABLE %s IN EXCLUSIVE MODE",
-						table.now->relation),
-			      NULL, 0, NULL);
-		r = r ? r : rows_reseal(s);
-		r = r ? r : pg_do(s->call, s->session, "COMMIT", NULL, 0, NULL);
-	}
-	catalog_leave(&table);
-	return r;
+	/* The rows are in their new place, but still sealed under the former name. */
+	former = *to;
+	former.store = from->store;
+	former.name = from->name;
+	return rows_reseal(&resealing) ?: changes_reseal(&resealing);
 }
 
-int reseal_all(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-	       uint64_t *ret_rows)
-{
-	struct resealing s = { .call = call, .postgres = postgres, .session = session };
-	struct cell_arena *arena = cell_arena(call);
-	const struct pg_result *result;
-	const char **names;
-	size_t n;
-	int r = catalog_make(call, postgres, session);
+/* ---- a new key ---- */
 
-	r = r ? r : pg_do(call, session, "SELECT store, name FROM cell.tables ORDER BY 1, 2", NULL, 0,
-			  &result);
-	n = r ? 0 : pg_rows(result);
-	names = cell_arena_calloc(arena, 2 * n + 1, sizeof *names);
-	if (!r && !names)
-		r = cell_refuse(call, -ENOMEM, "the tables");
-	for (size_t i = 0; !r && i < 2 * n; i++) {
-		names[i] = cell_arena_strdup(arena, pg_text(result, i / 2, i % 2));
-		if (!names[i])
-			r = cell_refuse(call, -ENOMEM, "the tables");
-	}
-	for (size_t i = 0; !r && i < n; i++)
-		r = table_reseal(&s, names[2 * i], names[2 * i + 1]);
-	*ret_rows = s.n;
-	return r;
+int postgres_reseal(struct driver_session *s, struct driver_view *view, uint64_t *n)
+{
+	struct resealing resealing = resealing_of(s, view, view);
+	/* Nobody may write a row between its read and its write here. */
+	const char *lock =
+		cell_arena_printf(cell_arena(s->call), "LOCK TABLE %s IN EXCLUSIVE MODE",
+				  view->relation);
+	int r = session_do(s, "BEGIN") ?: session_do(s, lock) ?: rows_reseal(&resealing);
+
+	*n += resealing.n;
+	return r ?: session_do(s, "COMMIT");
 }

@@ -262,8 +262,9 @@ static void resolve(struct cell_call *call, struct postgres *postgres, struct pg
 	}
 }
 
-void twophase_recover(struct cell_call *call, struct postgres *postgres)
+void twophase_recover(struct cell_call *call, struct driver *driver)
 {
+	struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
 	struct pg_session *session;
 	struct in_doubt *all;
 	size_t n;

@@ -3,7 +3,7 @@
 
 #include "../pg/pg.h"
 
-struct postgres;
+struct driver;
 
 struct in_doubt {
 	const char *gid; /* what PostgreSQL calls it */
@@ -18,5 +18,4 @@ int twophase_list(struct cell_call *call, struct pg_session *session, unsigned o
 		  struct in_doubt **ret, size_t *ret_n);
 
 /* Ask the coordinators of those that are older than a second, and do as they say. */
-void twophase_recover(struct cell_call *call, struct postgres *postgres);
-
+void twophase_recover(struct cell_call *call, struct driver *driver);

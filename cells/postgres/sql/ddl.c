@@ -274,7 +274,7 @@ static const char *btree_create(const struct schema *schema, const struct schema
 	ddl_put_key_columns(&sql, schema, key, true);
 	/* Rows with equal values are then in order, and a page can begin among them. */
 	for (size_t i = key->n;
-	     !key->is_unique && (column = sql_order_column(schema, key, i)) >= 0; i++) {
+	     !key->is_unique && (column = driver_order_column(schema, key, i)) >= 0; i++) {
 		strbuf_put(&sql, ", ");
 		ddl_put_name(&sql, schema->columns[column].told->name);
 	}

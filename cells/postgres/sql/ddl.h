@@ -13,6 +13,12 @@ struct ddl_place {
 	const char *schema, *name; /* in PostgreSQL */
 };
 
+static inline struct ddl_place ddl_place_of(const struct table_table *declared)
+{
+	return (struct ddl_place){ .schema = sql_schema_of(declared),
+				   .name = declared->name };
+}
+
 /* Statements, in order; more than one is nothing unusual. */
 #define DDL_MAX 256
 struct ddl {

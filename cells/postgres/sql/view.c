@@ -17,19 +17,12 @@ const struct fact *fact_find(const struct fact *facts, size_t n, const char *nam
 	return NULL;
 }
 
-/* What the column is called today. */
-static const char *name_now(const struct schema *now, const struct table_column *column)
-{
-	int i = schema_column_by_number(now, column->number);
-
-	return i < 0 ? column->name : now->columns[i].told->name;
-}
-
-static int column_fill(struct view *view, size_t i, const struct schema *now,
-		       const struct fact *facts, size_t n_facts, struct cell_error *err)
+static int column_fill(struct driver_view *view, size_t i, const struct fact *facts,
+		       size_t n_facts, struct cell_error *err)
 {
 	const struct table_column *declared = view->schema->columns[i].told;
-	const struct fact *fact = fact_find(facts, n_facts, name_now(now, declared));
+	const struct fact *fact = fact_find(facts, n_facts, view->columns[i].name);
+	struct type *types = view->own;
 
 	if (!fact)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "table %s has no column '%s'",
@@ -40,22 +33,16 @@ static int column_fill(struct view *view, size_t i, const struct schema *now,
 			"column '%s' of table %s is %s in PostgreSQL, and %s in the struct",
 			declared->name, view->relation, fact->type.name,
 			type_member(declared, &view->arena));
-	view->columns[i] = (struct view_column){
-		.told = declared,
-		.quoted = sql_name(fact->name, &view->arena),
-		.type = fact->type,
-		.is_generated = fact->is_generated,
-		.sorts_by_bytes = fact->sorts_by_bytes,
-	};
-	view->columns[i].type.name = cell_arena_strdup(&view->arena, fact->type.name);
-	return view->columns[i].quoted && view->columns[i].type.name
-		       ? 0
-		       : cell_fail(err, -ENOMEM, "table %s", view->relation);
+	view->columns[i].is_generated = fact->is_generated;
+	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
+	types[i] = fact->type;
+	types[i].name = cell_arena_strdup(&view->arena, fact->type.name);
+	return types[i].name ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
 /* Rows expire as the table says now, also for a program that was built before. */
-static int expiry_fill(struct view *view, const struct schema *now, const struct fact *facts,
-		       size_t n_facts, struct cell_error *err)
+static int expiry_fill(struct driver_view *view, const struct schema *now,
+		       const struct fact *facts, size_t n_facts, struct cell_error *err)
 {
 	const char *name = now->columns[now->keys[now->expires].columns[0]].told->name;
 	const char *quoted = sql_name(name, &view->arena);
@@ -79,59 +66,21 @@ static int expiry_fill(struct view *view, const struct schema *now, const struct
 	return view->alive ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
-int view_new(struct view **ret, struct schema *schema, const struct schema *now,
-	     const char *sql_schema, const char *sql_table, const struct fact *facts, size_t n_facts,
-	     struct cell_error *err)
+int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts,
+	      struct cell_error *err)
 {
-	cell_cleanup(view_unrefp) struct view *view = calloc(1, sizeof *view);
+	const struct schema *now = view->now->schema;
+	size_t n = view->schema->n_columns;
 	int r = 0;
 
-	if (!view) {
-		schema_free(schema);
-		return cell_fail(err, -ENOMEM, "table %s", sql_table);
-	}
-	view->refs = 1;
-	view->schema = schema;
-	cell_arena_init(&view->arena, 0);
-	view->name = cell_arena_strdup(&view->arena, sql_table);
-	view->relation = sql_relation(sql_schema, sql_table, &view->arena);
-	view->columns = cell_arena_calloc(&view->arena, schema->n_columns + 1, sizeof *view->columns);
-	if (!view->name || !view->relation || !view->columns)
-		return cell_fail(err, -ENOMEM, "table %s", sql_table);
-	for (size_t i = 0; !r && i < schema->n_columns; i++)
-		r = column_fill(view, i, now, facts, n_facts, err);
-	view->alive = "true";
-	if (!r && now->expires)
-		r = expiry_fill(view, now, facts, n_facts, err);
-	if (!r)
-		*ret = cell_steal(&view);
-	return r;
-}
-
-struct view *view_ref(struct view *view)
-{
-	view->refs++;
-	return view;
-}
-
-void view_unref(struct view *view)
-{
-	if (!view || --view->refs)
-		return;
-	schema_free(view->schema);
-	cell_arena_deinit(&view->arena);
-	free(view);
-}
-
-void view_unrefp(struct view **view)
-{
-	view_unref(*view);
-}
-
-bool view_has_encrypted(const struct view *view)
-{
-	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (view->columns[i].told->encrypted)
-			return true;
-	return false;
+	view->dialect = &postgres_dialect;
+	view->relation = sql_relation(sql_schema_of(now->told), view->name, &view->arena);
+	view->own = cell_arena_calloc(&view->arena, n + 1, sizeof(struct type));
+	if (!view->relation || !view->own)
+		return cell_fail(err, -ENOMEM, "table %s", view->name);
+	for (size_t i = 0; !r && i < n; i++)
+		r = column_fill(view, i, facts, n_facts, err);
+	if (r || !now->expires)
+		return r;
+	return expiry_fill(view, now, facts, n_facts, err);
 }

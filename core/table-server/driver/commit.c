@@ -168,6 +168,7 @@ static int run_in_turn(struct cell_call *call, struct driver *driver, struct dri
 	struct driver_session s = { .call = call,
 				    .driver = driver,
 				    .is_long = c->is_trial,
+				    .is_passive = c->is_trial && !c->in->n_tables,
 				    .is_atomic = c->is_trial || c->in->n_reads ||
 						 c->in->n_ranges };
 	struct task_lock *turn = turn_of(driver, c);

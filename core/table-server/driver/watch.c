@@ -115,12 +115,17 @@ static int view_renew(struct watching *w, struct driver_session *s)
 	return 0;
 }
 
-static int change_read(struct watching *w, struct driver_logged it, struct table_change *ret)
+static int change_read(struct watching *w, struct driver_session *s, struct driver_logged it,
+		       struct table_change *ret)
 {
 	const struct driver_env env = driver_env_of(w->call, w->driver);
-	int r = driver_log_unseal(&env, w->view, it.store, it.name, &it.before)
-			?: driver_log_unseal(&env, w->view, it.store, it.name, &it.after);
+	int r;
 
+	if (it.is_native)
+		r = w->driver->ops->log_decode(s, w->view, &it);
+	else
+		r = driver_log_unseal(&env, w->view, it.store, it.name, &it.before)
+			    ?: driver_log_unseal(&env, w->view, it.store, it.name, &it.after);
 	*ret = (struct table_change){ .n_before = it.before.len,
 				      .before = it.before.at,
 				      .n_row = it.after.len,
@@ -129,7 +134,8 @@ static int change_read(struct watching *w, struct driver_logged it, struct table
 }
 
 /* An item has changes of one commit. A large commit takes several. */
-static int changes_send(struct watching *w, const struct driver_logged *all, size_t n)
+static int changes_send(struct watching *w, struct driver_session *s,
+			const struct driver_logged *all, size_t n)
 {
 	struct table_change changes[ITEM_CHANGES];
 	struct table_changes item = { .changes = changes };
@@ -138,7 +144,7 @@ static int changes_send(struct watching *w, const struct driver_logged *all, siz
 
 	for (size_t i = 0; i < n; i++) {
 		bool is_last = i + 1 == n || all[i + 1].at != all[i].at;
-		int r = change_read(w, all[i], &changes[item.n_changes++]);
+		int r = change_read(w, s, all[i], &changes[item.n_changes++]);
 
 		if (r)
 			return r;
@@ -172,7 +178,7 @@ static int catch_up(struct watching *w)
 
 		r = driver_log_next(&s, w->view, w->after, BATCH_CHANGES, &changes, &n,
 				    &has_more)
-			    ?: changes_send(w, changes, n);
+			    ?: changes_send(w, &s, changes, n);
 		if (r)
 			return r;
 		cell_rewind(w->call, mark);

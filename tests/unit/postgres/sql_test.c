@@ -6,7 +6,7 @@
 #include "test.h"
 
 static struct cell_arena arena;
-static struct view *view;
+static struct driver_view *view;
 
 /* CITY and NUMBER are the key, TAG may be NULL, TWICE is computed. */
 static struct schema *made(void)
@@ -51,12 +51,13 @@ static void setup(void)
 	struct cell_error err;
 
 	cell_arena_init(&arena, 0);
-	ck_assert_int_eq(view_new(&view, schema, schema, "public", "pay", facts, 4, &err), 0);
+	ck_assert_int_eq(driver_view_new(&view, schema, NULL, &err), 0);
+	ck_assert_int_eq(view_bind(view, facts, 4, &err), 0);
 }
 
 static void teardown(void)
 {
-	view_unref(view);
+	driver_view_unref(view);
 	cell_arena_deinit(&arena);
 }
 
@@ -78,23 +79,37 @@ TEST(a_row_is_found_by_its_key)
 
 TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
 {
-	const struct sql_scan all = { .key = &view->schema->keys[0], .n_from = 2, .n_to = 1, .limit = 5 };
-	const struct sql_scan tags = { .key = &view->schema->keys[1], .n_to = 1, .is_backwards = true };
-	const struct sql_scan prefix = { .key = &view->schema->keys[0], .n_from = 1, .is_prefix = true };
+	const struct driver_scan all = { .view = view,
+					 .only_keys = true,
+					 .key = &view->schema->keys[0],
+					 .n_from = 2,
+					 .n_to = 1,
+					 .limit = 5 };
+	const struct driver_scan tags = { .view = view,
+					  .only_keys = true,
+					  .key = &view->schema->keys[1],
+					  .n_to = 1,
+					  .is_backwards = true };
+	const struct driver_scan prefix = {
+		.view = view, .key = &view->schema->keys[0], .n_from = 1, .is_prefix = true
+	};
 
-	ck_assert_str_eq(sql_scan(view, &all, SQL_SCAN_KEYS, &arena),
-			 "SELECT xmin, \"city\", \"number\" FROM \"public\".\"pay\" WHERE true "
-			 "AND \"city\" COLLATE \"C\" BETWEEN $1 AND $3 "
-			 "AND (\"city\" COLLATE \"C\", \"number\") >= ($1, $2) "
-			 "AND (\"city\" COLLATE \"C\") <= ($3) "
-			 "ORDER BY \"city\" COLLATE \"C\", \"number\" LIMIT 5");
-	ck_assert_str_eq(sql_scan(view, &tags, SQL_SCAN_KEYS, &arena),
-			 "SELECT xmin, \"city\", \"number\" FROM \"public\".\"pay\" WHERE true "
-			 "AND (\"tag\" <= $1 OR \"tag\" IS NULL) "
-			 "ORDER BY \"tag\" DESC NULLS LAST, \"city\" COLLATE \"C\" DESC, \"number\" DESC");
-	ck_assert_str_eq(sql_scan(view, &prefix, SQL_SCAN_COUNT, &arena),
-			 "SELECT count(*) FROM (SELECT 1 FROM \"public\".\"pay\" WHERE true "
-			 "AND \"city\" COLLATE \"C\" >= $1 AND starts_with(\"city\" COLLATE \"C\", $1)) AS counted");
+	ck_assert_str_eq(
+		sql_scan(&all, &arena),
+		"SELECT xmin, \"city\", \"number\" FROM \"public\".\"pay\" WHERE true "
+		"AND \"city\" COLLATE \"C\" BETWEEN $1 AND $3 "
+		"AND (\"city\" COLLATE \"C\", \"number\") >= ($1, $2) "
+		"AND (\"city\" COLLATE \"C\") <= ($3) "
+		"ORDER BY \"city\" COLLATE \"C\", \"number\" LIMIT 5");
+	ck_assert_str_eq(
+		sql_scan(&tags, &arena),
+		"SELECT xmin, \"city\", \"number\" FROM \"public\".\"pay\" WHERE true "
+		"AND (\"tag\" <= $1 OR \"tag\" IS NULL) "
+		"ORDER BY \"tag\" DESC NULLS LAST, \"city\" COLLATE \"C\" DESC, \"number\" DESC");
+	ck_assert_str_eq(
+		sql_count(&prefix, &arena),
+		"SELECT count(*) FROM (SELECT 1 FROM \"public\".\"pay\" WHERE true "
+		"AND \"city\" COLLATE \"C\" >= $1 AND starts_with(\"city\" COLLATE \"C\", $1)) AS counted");
 }
 
 TEST(what_postgresql_computes_is_not_written)
@@ -104,7 +119,7 @@ TEST(what_postgresql_computes_is_not_written)
 	ck_assert_has(text,
 		      "INSERT INTO \"public\".\"pay\" (\"city\", \"number\", \"tag\") "
 		      "VALUES ($1, $2, $3) ON CONFLICT (\"city\", \"number\") DO UPDATE "
-		      "SET \"tag\" = EXCLUDED.\"tag\" RETURNING");
+		      "SET \"tag\" = $3 RETURNING");
 	ck_assert_has(sql_update_row(view, view, &arena),
 		      "SET \"tag\" = $3 WHERE \"city\" = $1 AND \"number\" = $2");
 }

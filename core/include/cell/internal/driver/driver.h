@@ -54,7 +54,7 @@ struct driver_session {
 	bool is_long;    /* a client may hold it for as long as it likes */
 	bool is_atomic;  /* a commit relies on its reads */
 	bool is_reading; /* it serves a Get, a Scan or a Count */
-	bool is_passive; /* it only lists or prunes: the engine need not create its catalog */
+	bool is_passive; /* it uses no table: the engine need not create its catalog */
 	bool is_open;
 	void *connection, *own; /* the engine's */
 };
@@ -82,6 +82,7 @@ struct driver_logged {
 	uint64_t at;
 	struct cell_bytes before, after;
 	const char *store, *name; /* of its view when it was written; NULL = as now */
+	bool is_native;           /* its rows need `log_decode` */
 };
 
 /* A task that runs at intervals. */
@@ -149,6 +150,10 @@ struct driver_ops {
 	int (*log_read)(struct driver_session *s, const struct driver_view *view,
 			uint64_t after, size_t limit, struct driver_logged **ret,
 			size_t *ret_n);
+	/* May be NULL. Encode the rows of a CHANGE that the engine has logged in its own
+	 * form. */
+	int (*log_decode)(struct driver_session *s, const struct driver_view *view,
+			  struct driver_logged *change);
 	/* Set `history`, `last`, `changes` and `is_unordered`: see reader.proto. */
 	int (*log_look)(struct driver_session *s, const struct driver_view *view,
 			uint64_t after, struct reader_looked *out);
