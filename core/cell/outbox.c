@@ -4,7 +4,7 @@
 
 #include "celldb.cell.h"
 #include "macro.cell.h"
-#include "postgres.cell.h"
+#include "database.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -118,7 +118,7 @@ static int table_find(struct command *command, const char *store, const char *na
 		if (engine == table_engine_default() || !engine_is_in_use(call, engine))
 			continue;
 		ret->engine = engine;
-		if (postgres_describe(cell_to(call, engine->name, 0),
+		if (database_describe(cell_to(call, engine->name, 0),
 				      &(struct table_table_ref){ store, name, 0 },
 				      &ret->told) == 0) {
 			command->error = (struct cell_error){ 0 };

@@ -4,7 +4,7 @@
  */
 #include "import.h"
 
-#include "postgres.cell.h"
+#include "database.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
@@ -245,14 +245,14 @@ static int rows_copy(struct copy *copy, bool is_draft)
  */
 static int serial_raise(const struct db_table *table, uint32_t column, int64_t first)
 {
-	const struct postgres_serial_floor floor = { &table->ref, column, first };
+	const struct database_serial_floor floor = { &table->ref, column, first };
 	struct table_next_request in = { .table = &table->ref, .column = column, .n = 1 };
-	struct postgres_serial_raised raised;
+	struct database_serial_raised raised;
 	struct table_next_reply next;
 	int r;
 
 	if (table->engine)
-		return postgres_raise_serial(table->call, &floor, &raised);
+		return database_raise_serial(table->call, &floor, &raised);
 	while ((r = table_tables_next(table->call, &in, &next)) == 0 &&
 	       next.first + in.n < first) {
 		int64_t left = first - (next.first + in.n);

@@ -1,7 +1,7 @@
 /* Tables: found by name, listed, described. */
 #include "cmd.h"
 
-#include "postgres.cell.h"
+#include "database.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -77,7 +77,7 @@ static int other_open(struct db_table *ret, struct command *command,
 	const struct table_scan_request all = { .table = &table.ref, .where = "" };
 	struct table_counted counted;
 	struct table_table declaration;
-	int r = info ? postgres_describe(table.call, &table.ref, &declaration) : -ENOMEM;
+	int r = info ? database_describe(table.call, &table.ref, &declaration) : -ENOMEM;
 
 	if (r == 0)
 		r = table_tables_count(table.call, &all, &counted);
