@@ -65,7 +65,6 @@ engine_crash_cell() {
 	local pid
 	pid=$(node_pids "$database")
 	kill -9 "$pid"
-	until_so 60 engine_is_not "$pid"
-	until_so 60 cell -q run "$database"
+	until_so 60 engine_replace "$pid"
 }
-engine_is_not() { [ "$(node_pids "$database")" != "$1" ]; }
+engine_replace() { cell -q run "$database" 2>/dev/null && [ "$(node_pids "$database")" != "$1" ]; }
