@@ -519,25 +519,14 @@ static int query_after_writes(struct committing *c, const struct query_request *
 	return pg_do(c->call, c->session, "RELEASE cell_query", NULL, 0, NULL);
 }
 
-static int check_query(struct committing *c, const struct driver_range *range)
+static int query_mark(void *c, const struct query_request *query,
+		      uint8_t ret_mark[static DRIVER_MARK_SIZE])
 {
-	struct query_held now = { 0 }, again = { 0 };
-	int r = query_after_writes(c, range->query, &now);
+	struct query_held held = { 0 };
+	int r = query_after_writes(c, query, &held);
 
-	if (r || memcmp(now.mark, range->mark, DRIVER_MARK_SIZE) == 0)
-		return r;
-	r = query_after_writes(c, range->query, &again);
-	if (!r && memcmp(now.mark, again.mark, DRIVER_MARK_SIZE) != 0)
-		return cell_refuse(
-			c->call, CELL_FAILED_PRECONDITION,
-			"a query that gives other rows each time cannot join a transaction: %s",
-			range->query->text);
-	if (r)
-		return r;
-	return cell_refuse(
-		c->call, CELL_ABORTED,
-		"the rows of a query have changed since they were read, or depend on the time: %s",
-		range->query->text);
+	memcpy(ret_mark, held.mark, sizeof held.mark);
+	return r;
 }
 
 /* With the plan that the commit will have: rows without ORDER BY come in its order. */
@@ -639,7 +628,7 @@ int attempt_commit(struct committing *c)
 			const struct driver_range *range = &c->commit->ranges[i];
 
 			if (range->query)
-				r = check_query(c, range);
+				r = driver_query_check(range, query_mark, c, slot(c));
 			else
 				r = driver_check_range(c->s, range);
 		}

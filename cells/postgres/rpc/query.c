@@ -526,20 +526,9 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		       struct query_item_sink *out)
 {
 	struct query_held held = { .keeps_rows = true };
-	const struct table_range_read read = { .n_mark = DRIVER_MARK_SIZE,
-					       .mark = held.mark };
-	struct query_item item = { .n_ranges = 1, .ranges = &read, .has_reads = true };
-	int r = commit_try(call, self, in, &held);
 
-	for (size_t at = 0; !r && !item.done;
-	     item = (struct query_item){ .done = item.done }) {
-		item.rows = held.rows ? held.rows + at : NULL;
-		for (size_t bytes = 0; at < held.n_rows && bytes < ITEM_BYTES; item.n_rows++)
-			bytes += held.rows[at++].len + 2;
-		item.done = at == held.n_rows;
-		r = query_item_send(out, &item);
-	}
-	return r;
+	return commit_try(call, self, in, &held)
+		       ?: driver_query_send(out, held.mark, held.rows, held.n_rows);
 }
 
 const struct query_queries_handlers postgres_queries = { .run = queries_run };

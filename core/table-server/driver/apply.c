@@ -249,7 +249,8 @@ int driver_apply(struct driver_txn *txn)
 		r = check_range(&a, &commit->ranges[i]);
 	for (size_t i = 0; !r && i < commit->in->n_writes; i++)
 		r = write_apply(&a, &commit->writes[i]);
-	if (r)
+	/* The transaction of a trial goes on, and may still write the targets. */
+	if (r || commit->is_trial)
 		return r;
 	return reference_check(&a);
 }

@@ -12,9 +12,6 @@
 
 /* ---- catalog.c ---- */
 
-/* A view of RECORD that is neither bound nor cached. NOW as for driver_view_new(). */
-int driver_view_of(struct cell_call *call, const struct driver_record *record,
-		   struct driver_view *now, struct driver_view **ret);
 int driver_bind(struct driver_session *s, struct driver_view *view);
 /* As driver_view_find(), whoever calls. */
 int driver_view_load(struct driver_session *s, const struct table_table_ref *ref,

@@ -5,12 +5,13 @@
 #include <cell/internal/array.h>
 #include <stdio.h>
 
-/* All references of all tables. Counted, because its users wait. */
+/* The references within one store. Counted, because its users wait. */
 struct driver_links {
+	struct driver_links *next;
 	unsigned refs;
+	char store[SCHEMA_NAME_MAX + 1];
 	size_t n;
 	struct joined {
-		char store[SCHEMA_NAME_MAX + 1];
 		char child[SCHEMA_NAME_MAX + 1], parent[SCHEMA_NAME_MAX + 1];
 	} all[];
 };
@@ -24,7 +25,10 @@ static void links_unrefp(struct driver_links **links)
 
 void driver_links_forget(struct driver *driver)
 {
-	links_unrefp(&driver->links);
+	for (struct driver_links *it; (it = driver->links);) {
+		driver->links = it->next;
+		links_unrefp(&it);
+	}
 }
 
 static struct driver_links *links_new(const struct driver_record *records, size_t n)
@@ -42,7 +46,6 @@ static struct driver_links *links_new(const struct driver_record *records, size_
 		for (size_t k = 0; k < records[i].table->n_references; k++) {
 			struct joined *it = &links->all[links->n++];
 
-			(void)snprintf(it->store, sizeof it->store, "%s", records[i].store);
 			(void)snprintf(it->child, sizeof it->child, "%s", records[i].name);
 			(void)snprintf(it->parent, sizeof it->parent, "%s",
 				       records[i].table->references[k].table);
@@ -50,12 +53,22 @@ static struct driver_links *links_new(const struct driver_record *records, size_
 	return links;
 }
 
-static int links_get(struct driver_session *s, struct driver_links **ret)
+static struct driver_links *links_find(const struct driver *driver, const char *store)
 {
-	const struct driver_filter filter = { .only_current = true };
-	struct driver *driver = s->driver;
+	struct driver_links *it = driver->links;
 
-	while (!driver->links) {
+	while (it && strcmp(it->store, store) != 0)
+		it = it->next;
+	return it;
+}
+
+static int links_get(struct driver_session *s, const char *store, struct driver_links **ret)
+{
+	const struct driver_filter filter = { .store = store, .only_current = true };
+	struct driver *driver = s->driver;
+	struct driver_links *links;
+
+	while (!(links = links_find(driver, store))) {
 		uint64_t n_forgets = driver->n_forgets;
 		struct driver_record *records;
 		size_t n;
@@ -63,14 +76,17 @@ static int links_get(struct driver_session *s, struct driver_links **ret)
 
 		if (r)
 			return r;
-		if (driver->links || n_forgets != driver->n_forgets)
+		if (links_find(driver, store) || n_forgets != driver->n_forgets)
 			continue;
-		driver->links = links_new(records, n);
-		if (!driver->links)
+		links = links_new(records, n);
+		if (!links)
 			return no_memory(cell_error_slot(s->call), "the references");
+		(void)snprintf(links->store, sizeof links->store, "%s", store);
+		links->next = driver->links;
+		driver->links = links;
 	}
-	driver->links->refs++;
-	*ret = driver->links;
+	links->refs++;
+	*ret = links;
 	return 0;
 }
 
@@ -103,23 +119,28 @@ static int table_add(struct driver_session *s, struct driver_commit *commit,
 	return r ?: driver_commit_add(commit, view);
 }
 
-int driver_links_add(struct driver_session *s, struct driver_commit *commit)
+static int neighbours_add(struct driver_session *s, struct driver_commit *commit,
+			  const struct driver_view *view)
 {
 	cell_cleanup(links_unrefp) struct driver_links *links = NULL;
-	int r = links_get(s, &links);
+	int r = links_get(s, view->store, &links);
 
-	for (size_t i = 0; !r && i < commit->n_views; i++) {
-		const struct driver_view *view = commit->views[i];
+	for (size_t i = 0; !r && i < links->n; i++) {
+		const struct joined *it = &links->all[i];
 
-		for (const struct joined *it = links->all; !r && it < links->all + links->n;
-		     it++) {
-			if (strcmp(it->store, view->store) != 0)
-				continue;
-			if (strcmp(it->child, view->name) == 0)
-				r = table_add(s, commit, it->store, it->parent);
-			else if (strcmp(it->parent, view->name) == 0)
-				r = table_add(s, commit, it->store, it->child);
-		}
+		if (strcmp(it->child, view->name) == 0)
+			r = table_add(s, commit, view->store, it->parent);
+		else if (strcmp(it->parent, view->name) == 0)
+			r = table_add(s, commit, view->store, it->child);
 	}
+	return r;
+}
+
+int driver_links_add(struct driver_session *s, struct driver_commit *commit)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < commit->n_views; i++)
+		r = neighbours_add(s, commit, commit->views[i]);
 	return r;
 }

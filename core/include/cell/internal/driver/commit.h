@@ -118,6 +118,13 @@ struct table_commit_request driver_query_writes(const struct query_request *quer
 int driver_commit_of_query(const struct driver_commit *commit,
 			   const struct query_request *query, struct driver_commit *ret);
 
+/* Run QUERY after the writes that it saw, and take those back. */
+typedef int driver_query_fn(void *userdata, const struct query_request *query,
+			    uint8_t ret_mark[static DRIVER_MARK_SIZE]);
+/* CELL_ABORTED unless the query of RANGE still gives its mark. */
+int driver_query_check(const struct driver_range *range, driver_query_fn *run, void *userdata,
+		       struct cell_error *err);
+
 /* ---- for an engine that does without driver_apply() ---- */
 
 static inline bool driver_write_deletes(const struct driver_write *write)

@@ -15,6 +15,7 @@
 
 struct database_status_report;
 struct driver_provision_ops;
+struct query_item_sink;
 struct reader_looked;
 
 /* An engine keeps replies and changes for at least so long. */
@@ -218,6 +219,9 @@ int driver_lineage(struct driver_session *s, const char *store, const char *name
  */
 int driver_view_find(struct driver_session *s, const struct table_table_ref *ref,
 		     struct driver_view **ret);
+/* A view of RECORD that is neither bound nor cached. NOW as for driver_view_new(). */
+int driver_view_of(struct cell_call *call, const struct driver_record *record,
+		   struct driver_view *now, struct driver_view **ret);
 /* 0 if the caller may write it too, else CELL_PERMISSION_DENIED. */
 int driver_check_write(const struct driver_session *s, const struct driver_view *view);
 /* Drop the cached views of a table that has changed. STORE NULL: of all tables. */
@@ -228,6 +232,10 @@ int driver_commit_run(struct cell_call *call, struct driver *driver,
 		      struct driver_commit *commit, struct table_committed *out);
 /* CELL_ABORTED unless the engine's `scan` still gives the mark of RANGE. */
 int driver_check_range(struct driver_session *s, const struct driver_range *range);
+
+/* Answer an atomic query with its N encoded ROWS and their MARK. */
+int driver_query_send(struct query_item_sink *out, const uint8_t *mark,
+		      const struct cell_bytes *rows, size_t n);
 
 /* CELL_OUT_OF_RANGE, for a POINT of a watch that a restore has lost. */
 int driver_refuse_point(struct cell_call *call, uint64_t point);
