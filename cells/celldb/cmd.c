@@ -91,6 +91,8 @@ static const struct opts_option scan_options[] = {
 static const struct opts_option sql_options[] = {
 	{ 0, "store", OPTS_TEXT, offsetof(struct options, store), .value = "STORE",
 	  .help = "use the tables of this program, and shared ones" },
+	{ 0, "write", OPTS_FLAG, offsetof(struct options, writes),
+	  .help = "allow UPDATE, DELETE and INSERT" },
 	OPTION_CSV,
 	{ 0 },
 };
@@ -198,6 +200,10 @@ static const struct opts_argument update_arguments[] = {
 	{ "COLUMN=VALUE", .repeats = true, .help = "new values for these columns" },
 	{ 0 },
 };
+static const struct opts_argument migrations_arguments[] = {
+	{ "STORE", .help = "the name of a program" },
+	{ 0 },
+};
 static const struct opts_argument sql_arguments[] = {
 	{ "STATEMENT", .help = "a SELECT, or EXPLAIN and a SELECT; - or none is stdin",
 	  .is_optional = true },
@@ -261,9 +267,12 @@ static const struct verb verbs[] = {
 	  db_scan },
 	{ { "count", "count rows", .options = count_options, .arguments = table_argument },
 	  db_count },
-	{ { "sql", "ask a question in SQL", .options = sql_options,
+	{ { "sql", "ask or change tables in SQL", .options = sql_options,
 	    .arguments = sql_arguments },
 	  db_sql },
+	{ { "migrations", "list the migrations of data that have run",
+	    .arguments = migrations_arguments },
+	  db_migrations },
 	{ { "watch", "show changes as they are committed", .options = watch_options,
 	    .arguments = table_argument },
 	  db_watch },

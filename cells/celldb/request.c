@@ -3,6 +3,7 @@
 #include "rpc/serve.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/increment.h>
 #include <celldb.cell.h>
 #include <logs.cell.h>
 #include <move.cell.h>
@@ -94,10 +95,25 @@ int stream_sink_send(struct sink *sink, const void *item)
 				item);
 }
 
+/* A commit with patches has a name of its own. So an older celldb asks for an upgrade. */
+#define PATCHES_NAME "SQL UPDATE"
+
+const char *request_name(const struct request *request)
+{
+	const struct table_commit_request *commit = request->in;
+
+	for (size_t i = 0; request->op == OP_COMMIT && i < commit->n_writes; i++)
+		if (write_is_patch(&commit->writes[i]))
+			return PATCHES_NAME;
+	return operations[request->op].name;
+}
+
 enum op op_by_name(const char *name)
 {
 	enum op op = 0;
 
+	if (strcmp(name, PATCHES_NAME) == 0)
+		return OP_COMMIT;
 	while (op < OP_END && strcmp(operations[op].name, name) != 0)
 		op++;
 	return op;

@@ -89,6 +89,8 @@ struct operation {
 
 extern const struct operation operations[OP_END];
 
+/* The name of REQUEST between nodes. */
+const char *request_name(const struct request *request);
 /* OP_END if there is none. */
 enum op op_by_name(const char *name);
 

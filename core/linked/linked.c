@@ -8,6 +8,7 @@
 #include "linked_kept.h"
 
 #include <cell/cell.h>
+#include <cell/exec.h>
 #include <cell/internal/descriptor.h>
 #include <stdlib.h>
 #include <string.h>
@@ -331,6 +332,19 @@ static int run_hooks(struct linked *linked, struct cell_call *call, uint32_t kin
 	return first;
 }
 
+static int migrations_run(const struct linked *linked, struct cell_call *call)
+{
+	for (size_t i = 0; i < linked->n; i++) {
+		const struct cell_linked_migration *migration =
+			(const void *)linked->begin[i];
+
+		if (linked->begin[i]->kind == CELL_LINKED_MIGRATION)
+			return migration->run_all(call, linked->begin,
+						  linked->begin + linked->n);
+	}
+	return 0;
+}
+
 int linked_start(struct runtime *rt, struct cell_call *call)
 {
 	struct linked *linked = rt->linked;
@@ -354,7 +368,7 @@ int linked_start(struct runtime *rt, struct cell_call *call)
 				      service->state_size);
 	}
 	if (r == 0 && !describe_is_wanted())
-		r = load_kept(linked, call);
+		r = migrations_run(linked, call) ?: load_kept(linked, call);
 	if (r == 0 && !describe_is_wanted())
 		r = run_hooks(linked, call, CELL_LINKED_START);
 	for (size_t i = 0; i < linked->n_services && r == 0; i++)

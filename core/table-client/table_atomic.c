@@ -174,7 +174,7 @@ static bool prepare_again(struct cell_atomic *atomic, bool is_race, int *err)
 {
 	struct cell_call *call = atomic->call;
 	struct call_tables *tables = call->root->tables;
-	struct ticket *ticket = NULL;
+	struct ticket *ticket;
 	struct hot hot = { 0 };
 
 	if (*err != CELL_ABORTED || !tables->txn.is_repeatable ||
@@ -189,7 +189,12 @@ static bool prepare_again(struct cell_atomic *atomic, bool is_race, int *err)
 		hot = hot_rows(call);
 	txn_tell_level_end(call, *err);
 	cell_rewind(call, atomic->mark);
-	if (!tables->ticket && (ticket = table_ticket_make(call, atomic->runs >= 3)))
+	ticket = table_ticket_make_wide(call, atomic->runs >= 3);
+	if (ticket)
+		table_ticket_leave(call);
+	else if (!tables->ticket)
+		ticket = table_ticket_make(call, atomic->runs >= 3);
+	if (ticket)
 		atomic->mark = cell_mark(call);
 	table_txn_clear(tables);
 	/* Its second run may have lost to a commit that was on its way when the turn came. */

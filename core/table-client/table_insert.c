@@ -13,6 +13,8 @@
 
 /* Serial numbers are taken so many at a time when they are wanted often. */
 #define SERIAL_BATCH_MAX 32u
+/* And for a statement that inserts many rows. */
+#define SERIAL_BULK_MAX 1000u
 
 /* --- defaults ------------------------------------------------------------------------------
  */
@@ -102,7 +104,7 @@ static struct serial *serial_get(struct cell_call *call, const struct cell_table
 }
 
 static int serial_next(struct cell_call *call, const struct cell_table *table,
-		       const struct cell_column *column, int64_t *ret)
+		       const struct cell_column *column, uint64_t n_more, int64_t *ret)
 {
 	struct table_table_ref ref = table_ref_of(table);
 	struct table_next_request request = { .table = &ref, .column = column->number };
@@ -119,6 +121,9 @@ static int serial_next(struct cell_call *call, const struct cell_table *table,
 		return -ENOMEM;
 	if (!serial->left) {
 		request.n = serial->batch;
+		if (n_more > request.n)
+			request.n =
+				n_more < SERIAL_BULK_MAX ? (uint32_t)n_more : SERIAL_BULK_MAX;
 		method.flags |= CELL_METHOD_IDEMPOTENT;
 		r = tables_invoke(call, table->ref, &method, &request, &reply);
 		if (r < 0)
@@ -169,31 +174,41 @@ static uint64_t number_wants(const struct cell_table *table, const void *row)
 	return wants;
 }
 
+int table_column_default(struct cell_call *call, const struct cell_table *table,
+			 const struct cell_column *column, void *row, uint64_t n_more)
+{
+	int64_t number;
+	int r;
+
+	if (!(column->flags & CELL_COLUMN_SERIAL))
+		return column_complete(column, row, &call->root->error);
+	r = serial_next(call, table, column, n_more, &number);
+	if (r < 0)
+		return r;
+	if (column->size == 4 && (number < INT32_MIN || number > INT32_MAX))
+		return call_refuse(call, CELL_OUT_OF_RANGE,
+				   "%s.%s: the number %" PRId64 " does not fit", table->name,
+				   column->name, number);
+	if (column->size == 4)
+		memcpy((uint8_t *)row + column->offset, &(int32_t){ (int32_t)number }, 4);
+	else
+		memcpy((uint8_t *)row + column->offset, &number, sizeof number);
+	if (column->has_offset != UINT32_MAX)
+		*(bool *)((uint8_t *)row + column->has_offset) = true;
+	return 0;
+}
+
 static int number_row(struct cell_call *call, const struct cell_table *table, void *row)
 {
-	for (size_t i = 0; i < table->n_columns; i++) {
-		const struct cell_column *column = &table->columns[i];
-		int64_t number;
-		int r;
+	int r = 0;
 
-		if (!(column->flags & CELL_COLUMN_SERIAL) || !number_is_zero(column, row))
-			continue;
-		r = serial_next(call, table, column, &number);
-		if (r < 0)
-			return r;
-		if (column->size == 4 && (number < INT32_MIN || number > INT32_MAX))
-			return call_refuse(call, CELL_OUT_OF_RANGE,
-					   "%s.%s: the number %" PRId64 " does not fit",
-					   table->name, column->name, number);
-		if (column->size == 4)
-			memcpy((uint8_t *)row + column->offset, &(int32_t){ (int32_t)number },
-			       4);
-		else
-			memcpy((uint8_t *)row + column->offset, &number, sizeof number);
-		if (column->has_offset != UINT32_MAX)
-			*(bool *)((uint8_t *)row + column->has_offset) = true;
+	for (size_t i = 0; r == 0 && i < table->n_columns; i++) {
+		const struct cell_column *column = &table->columns[i];
+
+		if (column->flags & CELL_COLUMN_SERIAL && number_is_zero(column, row))
+			r = table_column_default(call, table, column, row, 0);
 	}
-	return 0;
+	return r;
 }
 
 static bool has_computed(const struct cell_table *table)

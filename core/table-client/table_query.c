@@ -452,6 +452,20 @@ int cell_statement_all(struct cell_call *call, const struct cell_statement *stat
 			ret_rows);
 }
 
+int table_statement_each(struct cell_call *call, const struct cell_statement *statement,
+			 const void *parameters, uint64_t limit,
+			 int (*fn)(void *userdata, struct cell_bytes row), void *userdata)
+{
+	struct cell_cursor cursor =
+		query_begin(call, statement->query, statement, parameters, limit);
+	const struct cell_bytes *row = NULL;
+	int r = 0;
+
+	while (cursor.state && r == 0 && (r = bytes_receive(cursor.state, &row)) > 0)
+		r = fn(userdata, *row);
+	return end_with(call, &cursor, r);
+}
+
 static void *take_next(struct cell_call *call, const struct cell_query *told,
 		       const struct cell_statement *statement, const void *parameters,
 		       struct cell_rows *rows)

@@ -4,11 +4,13 @@
  * with a ticket; see Replicated.TakeTurn in table.proto. A turn is a courtesy: errors are
  * dropped, and the commit finds out.
  */
+#include "../libcell/base/clock.h"
 #include "tables.h"
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/turn.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +18,11 @@
 #define TICKET_ROWS_MAX 4
 /* For all of them. A holder that has died costs a second. */
 #define TICKET_WAIT_MS 5000
+/* SQL that has lost after so long asks for its tables at once. */
+#define SLOW_MS 100
+/* It asks for some times as long as its last run took, and for a little more. */
+#define WIDE_TIMES   4
+#define WIDE_MORE_MS 1000
 
 struct ticket_row {
 	const struct cell_table *table;
@@ -57,15 +64,12 @@ static bool rows_find(const struct txn *txn, bool is_written, bool is_starving,
 	return true;
 }
 
-struct ticket *table_ticket_make(struct cell_call *call, bool is_starving)
+/* Number TICKET, and copy it to CALL's arena. */
+static struct ticket *ticket_keep(struct cell_call *call, struct ticket ticket)
 {
-	const struct txn *txn = call_txn(call);
-	struct ticket ticket = { 0 };
 	uint8_t id[TABLE_ID_BYTES];
 
-	if (!rows_find(txn, true, is_starving, &ticket) ||
-	    (!ticket.n && !rows_find(txn, false, is_starving, &ticket)) || !ticket.n ||
-	    table_id_make(call, id) < 0)
+	if (!ticket.n || table_id_make(call, id) < 0)
 		return NULL;
 	memcpy(&ticket.number, id, sizeof ticket.number);
 	qsort(ticket.rows, ticket.n, sizeof *ticket.rows, by_row);
@@ -77,6 +81,45 @@ struct ticket *table_ticket_make(struct cell_call *call, bool is_starving)
 			return NULL;
 	}
 	return arena_copy(cell_arena(call), &ticket, sizeof ticket);
+}
+
+struct ticket *table_ticket_make(struct cell_call *call, bool is_starving)
+{
+	const struct txn *txn = call_txn(call);
+	struct ticket ticket = { 0 };
+
+	if (!rows_find(txn, true, is_starving, &ticket) ||
+	    (!ticket.n && !rows_find(txn, false, is_starving, &ticket)))
+		return NULL;
+	return ticket_keep(call, ticket);
+}
+
+/* Whether TXN has read more of TABLE than turns at rows can cover. */
+static bool is_read_widely(const struct txn *txn, const struct txn_table *table)
+{
+	for (const struct txn_range *range = txn->ranges; range; range = range->next)
+		if (range->table == table)
+			return true;
+	return table->n_writes > TICKET_ROWS_MAX;
+}
+
+struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving)
+{
+	const struct txn *txn = call_txn(call);
+	const uint64_t run_ms = (clock_now_ns() - txn->exec_began_ns) / 1000000;
+	uint8_t key[TABLE_TURN_KEY_BYTES];
+	struct ticket ticket = { 0 };
+
+	if (!txn->exec_began_ns || (!is_starving && run_ms < SLOW_MS))
+		return NULL;
+	turn_key_encode((uint32_t)(WIDE_TIMES * run_ms + WIDE_MORE_MS), key);
+	for (const struct txn_table *at = txn->tables; at && ticket.n < TICKET_ROWS_MAX;
+	     at = at->next)
+		if (!at->party->to_cell && is_read_widely(txn, at))
+			ticket.rows[ticket.n++] = (struct ticket_row){ .table = at->table,
+								       .key = key,
+								       .len = sizeof key };
+	return ticket_keep(call, ticket);
 }
 
 static void ticket_send(struct cell_call *call, const struct ticket *ticket,

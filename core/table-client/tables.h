@@ -84,6 +84,7 @@ struct txn_write {
 	const uint8_t
 		*bytes; /* the row, or its key; of an increment: see table_txn_settle() */
 	const uint8_t *increment; /* what an increment sends: its head and the row's key */
+	size_t increment_len;
 };
 
 /* A row that was read or written. */
@@ -147,6 +148,7 @@ struct txn {
 	struct txn_write *writes, **writes_end, *last_write;
 	uint64_t n_writes;
 	uint64_t frozen; /* writes up to this number were shown by a cursor, or saved */
+	uint64_t exec_began_ns; /* when its first SQL that writes began; 0 = it has none */
 	bool is_repeatable;
 	bool trusts_lone_read; /* the end does not check a single read of one database */
 	bool has_lost; /* something read twice was another the second time */
@@ -398,6 +400,19 @@ int table_txn_write(struct cell_call *call, const struct cell_table *table,
 /* HEAD is that of an increment; see table/increment.h. */
 int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 			const void *row, const uint8_t *head);
+/* BYTES are those of a Write, and are copied. An INCREMENT is a patch, without its head. */
+int table_txn_write_bytes(struct cell_call *call, struct txn_row *row,
+			  enum table_write_kind kind, struct cell_bytes bytes);
+/* WRITE as a request has it, for the table with this NUMBER. */
+static inline struct table_write txn_write_sent(const struct txn_write *write,
+						uint32_t number)
+{
+	return (struct table_write){ .table = number,
+				     .kind = write->kind,
+				     .n_row = write->increment ? write->increment_len
+							       : write->len,
+				     .row = write->increment ?: write->bytes };
+}
 /* What happened to ROW up to the write number NUMBER; NULL = nothing. */
 const struct txn_write *table_txn_write_at(const struct txn_row *row, uint64_t number);
 /* Whether the row is there after WRITE: neither deleted nor expired, by this clock. */
@@ -513,6 +528,8 @@ void table_turns_leave(struct call_root *root);
 /* For the rows that CALL's transaction may have lost on, in CALL's arena; NULL if it has
  * none. IS_STARVING: rows of all tables count, as their database may give turns. */
 struct ticket *table_ticket_make(struct cell_call *call, bool is_starving);
+/* The same for whole tables, if it has SQL that writes and IS_STARVING or slow. */
+struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving);
 /* Wait for the turns, which CALL then has until table_ticket_leave(). */
 void table_ticket_take(struct cell_call *call, struct ticket *ticket);
 /* Make ID that of a commit whose turn it is. */
@@ -526,6 +543,14 @@ void table_notice(struct cell_call *call, const struct cell_ref *ref,
 /* table_insert.c */
 /* Give ROW the default of each column that it lacks. 0 or -errno. */
 int table_complete(const struct cell_table *table, void *row, struct cell_error *err);
+/* Give COLUMN of ROW its default or its serial number. About N_MORE rows will follow. */
+int table_column_default(struct cell_call *call, const struct cell_table *table,
+			 const struct cell_column *column, void *row, uint64_t n_more);
+
+/* table_query.c: give FN each encoded row, until it fails. More than LIMIT are an error. */
+int table_statement_each(struct cell_call *call, const struct cell_statement *statement,
+			 const void *parameters, uint64_t limit,
+			 int (*fn)(void *userdata, struct cell_bytes row), void *userdata);
 
 /* --- cursors: table_cursor.c --- */
 

@@ -1,6 +1,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/increment.h>
@@ -307,28 +308,46 @@ static int write_begin(struct cell_call *call, const struct cell_table *table,
 	return r < 0 ? r : table_txn_add(call, table, ret);
 }
 
+static int increment_add(struct cell_call *call, struct txn_row *row, const uint8_t *head,
+			 const uint8_t *rest, size_t len)
+{
+	uint8_t *bytes =
+		cell_arena_alloc(&call->root->tables->arena, TABLE_INCREMENT_HEAD + len);
+	int r;
+
+	if (!bytes)
+		return table_txn_too_large(call);
+	memcpy(mempcpy(bytes, head, TABLE_INCREMENT_HEAD), rest, len);
+	r = write_add(call, row, TABLE_WRITE_KIND_INCREMENT, NULL, 0);
+	if (r < 0)
+		return r;
+	row->write->increment = bytes;
+	row->write->increment_len = TABLE_INCREMENT_HEAD + len;
+	row->table->has_increments = true;
+	if (!row->table->unsettled)
+		row->table->unsettled = row->write;
+	return 0;
+}
+
 int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 			const void *row, const uint8_t *head)
 {
 	struct txn_named named = { 0 };
-	uint8_t *bytes;
 	int r = write_begin(call, table, TABLE_WRITE_KIND_INCREMENT, row, &named);
 
-	if (r < 0)
-		return r;
-	bytes = cell_arena_alloc(&call->root->tables->arena,
-				 TABLE_INCREMENT_HEAD + named.len);
-	if (!bytes)
-		return table_txn_too_large(call);
-	memcpy(mempcpy(bytes, head, TABLE_INCREMENT_HEAD), named.row->key, named.len);
-	r = write_add(call, named.row, TABLE_WRITE_KIND_INCREMENT, NULL, 0);
-	if (r < 0)
-		return r;
-	named.row->write->increment = bytes;
-	named.row->table->has_increments = true;
-	if (!named.row->table->unsettled)
-		named.row->table->unsettled = named.row->write;
-	return 0;
+	return r < 0 ? r : increment_add(call, named.row, head, named.row->key, named.len);
+}
+
+int table_txn_write_bytes(struct cell_call *call, struct txn_row *row,
+			  enum table_write_kind kind, struct cell_bytes bytes)
+{
+	static const uint8_t patch_head[TABLE_INCREMENT_HEAD];
+	const uint8_t *copy;
+
+	if (kind == TABLE_WRITE_KIND_INCREMENT)
+		return increment_add(call, row, patch_head, bytes.at, bytes.len);
+	copy = arena_copy(&call->root->tables->arena, bytes.at, bytes.len);
+	return copy ? write_add(call, row, kind, copy, bytes.len) : table_txn_too_large(call);
 }
 
 int table_txn_write(struct cell_call *call, const struct cell_table *table,

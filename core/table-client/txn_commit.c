@@ -4,7 +4,6 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
-#include <cell/internal/table/increment.h>
 #include <cell/internal/table/transient.h>
 #include <errno.h>
 #include <string.h>
@@ -149,14 +148,7 @@ static void fill_writes(const struct txn *txn, const struct txn_party *party,
 {
 	for (const struct txn_write *write = txn->writes; write; write = write->next)
 		if (write->row->table->party == party)
-			*writes++ = (struct table_write){
-				.table = write->row->table->number,
-				.kind = write->kind,
-				.n_row = write->increment
-						 ? TABLE_INCREMENT_HEAD + write->row->key_len
-						 : write->len,
-				.row = write->increment ?: write->bytes
-			};
+			*writes++ = txn_write_sent(write, write->row->table->number);
 }
 
 int table_txn_request(struct cell_call *call, const struct txn_party *party,

@@ -3,6 +3,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/table/increment.h>
 
 #define ADD(type, member, by) __builtin_add_overflow(*(type *)(member), by, (type *)(member))
@@ -57,28 +58,60 @@ static int row_before(struct cell_call *call, struct txn_row *row,
 	return fetched.found ? 0 : table_not_found(call, table, 0, own);
 }
 
+/* The struct ROW gets the columns of PATCH, by way of its bytes. */
+static int row_patch(struct cell_call *call, const struct cell_table *table, void *row,
+		     const struct table_write *patch)
+{
+	const struct table_row_type type = table_row_type_of(table);
+	const struct cell_bytes given = write_key(patch);
+	const uint8_t *old;
+	uint8_t *bytes, *end;
+	struct part field;
+	size_t len;
+	int r = table_row_bytes(call, table, row, cell_arena(call), &old, &len);
+
+	if (r < 0)
+		return r;
+	bytes = cell_arena_alloc(cell_arena(call), given.len + len);
+	if (!bytes)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	end = mempcpy(bytes, given.at, given.len);
+	for (const uint8_t *at = old; part_next(&at, old + len, &field);)
+		if (!patch_has(patch, field.field))
+			end = mempcpy(end, field.start, (size_t)(field.end - field.start));
+	return table_row_decode(&type, row, bytes, (size_t)(end - bytes), 0, cell_arena(call),
+				&call->root->error);
+}
+
 int table_txn_settle_row(struct cell_call *call, struct txn_row *row)
 {
 	const struct cell_table *table = row->table->table;
-	struct txn_write *last = row->write, *first = last;
-	struct cell_arena_mark mark;
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct txn_write *last = row->write, *before = last;
+	struct table_write *open = NULL; /* the last one first */
+	size_t n = 0;
 	void *sum;
 	int r;
 
-	if (!last || !last->increment || last->bytes)
+	for (; before && before->increment && !before->bytes; before = before->previous) {
+		if (!array_push(cell_arena(call), open, n))
+			return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+		open[n - 1] = txn_write_sent(before, 0);
+	}
+	if (!n)
 		return 0;
-	while (first->previous && first->previous->increment && !first->previous->bytes)
-		first = first->previous;
-	mark = cell_mark(call);
-	r = row_before(call, row, first->previous, &sum);
-	for (const struct txn_write *at = first; r == 0 && at != last->next; at = at->next)
-		if (at->row == row)
-			r = row_add(call, table, sum, increment_decode(at->increment));
+	r = row_before(call, row, before, &sum);
+	while (r == 0 && n--) {
+		if (write_is_patch(&open[n]))
+			r = row_patch(call, table, sum, &open[n]);
+		else
+			r = row_add(call, table, sum, increment_decode(open[n].row));
+	}
 	if (r == 0)
 		r = table_row_bytes(call, table, sum, &call->root->tables->arena,
 				    &last->bytes, &last->len);
 	cell_rewind(call, mark);
-	return r;
+	return r == -ENOMEM ? table_txn_too_large(call) : r;
 }
 
 static int table_settle(struct cell_call *call, struct txn_table *where)

@@ -2,42 +2,77 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/increment.h>
 #include <errno.h>
+
+struct joining {
+	struct cell_arena *arena;
+	struct table_write *writes;
+	size_t n;
+};
+
+/* How many writes ROW has, if all are patches and nobody has read it since; else 0. */
+static size_t patches_count(const struct txn_row *row)
+{
+	size_t n = 0;
+
+	for (const struct txn_write *at = row->write; at; at = at->previous, n++)
+		if (at->bytes || !at->increment || increment_decode(at->increment).column)
+			return 0;
+	return n;
+}
+
+/* The database applies patches itself: their rows may be many, and long. */
+static int row_join(struct cell_call *call, struct txn_row *row, uint32_t table,
+		    struct joining *joining)
+{
+	const size_t n_patches = patches_count(row);
+	const struct txn_write *last = row->write;
+	struct table_write *write = NULL;
+	int r;
+
+	for (size_t i = 0; i < (n_patches ?: 1); i++)
+		if (!(write = array_push(joining->arena, joining->writes, joining->n)))
+			return call_refuse(call, -ENOMEM, "the writes for a query");
+	for (size_t i = 0; i < n_patches; i++, last = last->previous)
+		*(write - i) = txn_write_sent(last, table);
+	if (n_patches)
+		return 0;
+	r = table_txn_settle_row(call, row);
+	*write = (struct table_write){
+		.table = table,
+		.kind = last->increment ? TABLE_WRITE_KIND_UPDATE : last->kind,
+		.n_row = last->len,
+		.row = last->bytes,
+	};
+	return r;
+}
 
 int txn_query_writes(struct cell_call *call, const struct cell_statement *statement,
 		     struct cell_arena *arena, const struct table_commit_request **ret)
 {
 	struct table_commit_request *joined = cell_arena_calloc(arena, 1, sizeof *joined);
-	struct table_write *writes = NULL, *write;
+	struct joining joining = { .arena = arena };
+	int r = 0;
 
 	if (!joined || call->root->tables->is_broken)
 		return table_txn_broken(call);
 	for (uint32_t i = 0; i < statement->n_tables; i++) {
 		const struct txn_table *where = table_txn_table(call, statement->tables[i]);
-		int r = where ? table_txn_settle(call, where->table)
-			      : CELL_RESOURCE_EXHAUSTED;
 
-		if (r < 0)
-			return r;
+		if (!where)
+			return CELL_RESOURCE_EXHAUSTED;
 		if (!where->n_writes)
 			continue;
-		for (const struct txn_row *row = call_txn(call)->rows; row; row = row->next) {
-			const struct txn_write *last = row->write;
-
-			if (row->table != where || !last)
-				continue;
-			if (!(write = array_push(arena, writes, joined->n_writes)))
-				return call_refuse(call, -ENOMEM, "the writes for a query");
-			*write = (struct table_write){
-				.table = i,
-				.kind = last->increment ? TABLE_WRITE_KIND_UPDATE
-							: last->kind,
-				.n_row = last->len,
-				.row = last->bytes,
-			};
-		}
+		for (struct txn_row *row = call_txn(call)->rows; r == 0 && row;
+		     row = row->next)
+			if (row->table == where && row->write)
+				r = row_join(call, row, i, &joining);
+		if (r < 0)
+			return r;
 	}
-	joined->writes = writes;
+	joined->writes = joining.writes;
+	joined->n_writes = joining.n;
 	*ret = joined;
 	return 0;
 }

@@ -1,6 +1,8 @@
 /* The macros that all databases have: what they take, and where they belong. */
 #include "macros.h"
 
+#include "signature_exec.h"
+
 #include <cell/cell.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +91,13 @@ static const struct cell_macro_argument crud_arguments[] = {
 	{ .name = "pages",
 	  .kind = MACRO_VALUE_KIND_BOOL,
 	  .doc = "Adds a method that lists the rows page by page." },
+	{ 0 }
+};
+static const struct cell_macro_argument migration_arguments[] = {
+	{ .name = "number",
+	  .kind = MACRO_VALUE_KIND_INTEGER,
+	  .is_positional = true,
+	  .doc = "Migrations run by rising number. Default: 1." },
 	{ 0 }
 };
 
@@ -228,6 +237,14 @@ static const struct cell_macro macros[] = {
 		 "It is one transaction, and a repeat gets the stored reply; see cell-outbox(7).",
 	  .plan = macro_idempotent_plan,
 	  .expand = macro_idempotent_expand },
+	{ .name = "migration",
+	  .places = BIT(MACRO_PLACE_FUNCTION),
+	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
+	  .arguments = migration_arguments,
+	  .doc = "Commits the function once for the store, to fill or convert data.\n"
+		 "It runs before the program serves; see db-exec(7).",
+	  .plan = macro_migration_plan,
+	  .expand = macro_migration_expand },
 };
 
 /* One of OURS by the name of OWN: that takes its arguments and its text, and does what ours
@@ -251,12 +268,15 @@ const struct cell_macro *table_macros(const struct cell_macro *own)
 
 	while (own && own[n_own].name)
 		n_own++;
-	all = calloc(n_ours + n_own + 1, sizeof *all);
+	all = calloc(n_ours + n_own + 2, sizeof *all);
 	if (!all)
 		return NULL;
 	memcpy(all, macros, sizeof macros);
-	for (size_t i = 0; i < n_own; i++)
+	for (size_t i = 0; i < n_own; i++) {
 		if (!widens(all, n_ours, &own[i]))
 			all[n++] = own[i];
+		if (strcmp(own[i].name, "query") == 0)
+			all[n++] = signature_exec_macro(&own[i]);
+	}
 	return all;
 }

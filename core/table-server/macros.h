@@ -16,6 +16,11 @@ int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute
 int macro_atomic_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_idempotent_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_idempotent_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+int macro_migration_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
+int macro_migration_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+
+/* Whether TYPE is uint64_t *. */
+bool macro_points_to_uint64(const struct cell_macro_work *work, uint32_t type);
 
 /* For what needs a table around it: refuses if the struct has neither table nor persist. */
 int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine);

@@ -129,8 +129,28 @@ static int compute(struct finishing *f, const struct schema_column *column, stru
 /* --- increments ----------------------------------------------------------------------------
  */
 
-int row_increment(const struct schema *schema, const struct table_write *write,
-		  struct value *values, struct cell_error *err)
+static int row_patch(const struct schema *schema, const struct table_write *write,
+		     struct value *values, struct cell_arena *arena, struct cell_error *err)
+{
+	const struct cell_bytes row = write_key(write);
+	struct value given[SCHEMA_COLUMNS_MAX];
+	int r = row_decode(schema, row.at, row.len, given, arena, err);
+
+	for (size_t i = 0; r == 0 && i < schema->n_columns; i++) {
+		const struct schema_column *column = &schema->columns[i];
+
+		if (column->is_key && column->computed)
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "%s has a computed key, so write its rows whole",
+					 schema->told->name);
+		if (!column->is_key && patch_has(write, column->told->number))
+			values[i] = given[i];
+	}
+	return r;
+}
+
+static int row_add(const struct schema *schema, const struct table_write *write,
+		   struct value *values, struct cell_error *err)
 {
 	struct increment it = write->n_row < TABLE_INCREMENT_HEAD
 				      ? (struct increment){ 0 }
@@ -158,6 +178,14 @@ int row_increment(const struct schema *schema, const struct table_write *write,
 				 type_of(told->type)->name);
 	values[i] = sum;
 	return 0;
+}
+
+int row_increment(const struct schema *schema, const struct table_write *write,
+		  struct value *values, struct cell_arena *arena, struct cell_error *err)
+{
+	if (write_is_patch(write))
+		return row_patch(schema, write, values, arena, err);
+	return row_add(schema, write, values, err);
 }
 
 /* --- what may not be ----------------------------------------------------------------------- */

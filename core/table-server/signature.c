@@ -1,11 +1,13 @@
 #include <cell/internal/table/signature.h>
 
+#include "signature_exec.h"
 #include "signature_order.h"
 #include "types.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/text.h>
+#include <sodium.h>
 
 const struct cell_macro_argument signature_arguments[] = {
 	{ .name = "text",
@@ -45,6 +47,8 @@ static bool is_pointer_to(struct signature *q, uint32_t type, const char *tag)
 
 static int wrong_shape(struct signature *q)
 {
+	if (strcmp(q->mine->name, "exec") == 0)
+		return signature_exec_refuse(q);
 	(void)cell_macro_refuse(q->work, q->mine, NULL,
 				"the signature of '%s' does not fit a query",
 				q->function->name);
@@ -214,12 +218,43 @@ int signature_read(struct signature *q, struct cell_macro_work *work,
 	r = read_shape(q);
 	if (!r && has_stray_result(q))
 		return wrong_shape(q);
+	if (!r && strcmp(mine->name, "exec") == 0)
+		r = signature_exec_read(q);
 	if (!r)
 		r = signature_orders_read(q) ?: read_parameters(q);
 	return r || !q->row ? r : table_columns_of(work, q->row, &q->out, &q->n_out);
 }
 
 /* ---- does the statement fit it? ---- */
+
+/* They come as kept values: each one's prefix, and its declaration in hexadecimal. */
+int signature_tables(struct signature *q, struct signature_table **ret, size_t *ret_n)
+{
+	const struct macro_plan_request *request = cell_macro_request(q->work);
+	struct cell_arena *arena = cell_arena(cell_macro_call(q->work));
+	const size_t n = request->n_kept ? request->kept->n_kept : 0;
+	struct signature_table *tables = cell_arena_calloc(arena, n, sizeof *tables);
+
+	if (!tables)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const struct macro_kept *kept = &request->kept->kept[i];
+		const size_t len = strlen(kept->value) / 2;
+		uint8_t *body = cell_arena_alloc(arena, len);
+
+		if (!body)
+			return -ENOMEM;
+		if (sodium_hex2bin(body, len, kept->value, 2 * len, NULL, NULL, NULL) < 0 ||
+		    table_table_type.decode(&tables[i].table, body, len, 0, arena, NULL) < 0)
+			return cell_macro_refuse(q->work, q->mine, NULL,
+						 "cellc sent a damaged table");
+		tables[i].noun = kept->key;
+		tables[i].body = (struct cell_bytes){ .at = body, .len = len };
+	}
+	*ret = tables;
+	*ret_n = n;
+	return 0;
+}
 
 const char *signature_type(struct signature *q, const struct table_column *column)
 {
@@ -268,7 +303,10 @@ int signature_count_columns(struct signature *q, size_t n)
 int signature_member(struct signature *q, size_t i, const char *name, const char *type)
 {
 	for (size_t at = 0; at < q->n_out; at++) {
-		if (q->shape != SIGNATURE_SCALAR && strcmp(q->out[at].name, name) != 0)
+		const bool has_name =
+			q->shape == SIGNATURE_SCALAR || strcmp(q->out[at].name, name) == 0;
+
+		if (q->exec ? at != i : !has_name)
 			continue;
 		if (q->numbered[at].number)
 			return cell_macro_refuse(q->work, q->mine, q->value,
@@ -343,7 +381,7 @@ static void put_descriptor(struct signature *q, struct cell_piece *piece)
 		put_member(q, piece, q->row->members[0].type, "value");
 		cell_piece_put(piece, "\t} cell_row;\n");
 	}
-	if (q->row)
+	if (q->shape != SIGNATURE_RUN)
 		table_put_columns(q->work, piece, "cell_columns", q->row, q->numbered,
 				  q->n_out);
 	cell_piece_put(
@@ -358,7 +396,7 @@ static void put_descriptor(struct signature *q, struct cell_piece *piece)
 			piece,
 			",\n\t\t.parameters = cell_parameters,\n\t\t.n_parameters = %zu",
 			q->n_in);
-	if (q->row)
+	if (q->shape != SIGNATURE_RUN)
 		cell_piece_put(piece,
 			       ",\n\t\t.columns = cell_columns,\n\t\t.n_columns = %zu,\n"
 			       "\t\t.row_size = sizeof(struct %s)",
@@ -397,6 +435,10 @@ static void put_call(struct signature *q, struct cell_piece *piece)
 	const char *noun = q->joins ? "cell_statement" : "cell_query";
 	const char *in = q->n ? "&cell_in" : "(void *)0";
 
+	if (q->exec) {
+		signature_exec_put(q, piece, in);
+		return;
+	}
 	switch (q->shape) {
 	case SIGNATURE_RUN:
 		cell_piece_put(piece, "\treturn %s_run(%s, &%s, %s, %s);\n", noun, call, noun,

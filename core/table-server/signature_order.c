@@ -1,5 +1,7 @@
 #include "signature_order.h"
 
+#include "signature_exec.h"
+
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/specialize.h>
@@ -77,7 +79,7 @@ static const struct sql_token *place_find(const struct signature *q,
 const char *signature_order_text(struct signature *q)
 {
 	struct strbuf text = strbuf_new(cell_arena(cell_macro_call(q->work)));
-	const char *rest = q->value->text;
+	const char *rest = q->exec ? q->exec->sql.select.text : q->value->text;
 
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
 		strbuf_put(&text, "%.*s%s", (int)(at->start - rest), rest, q->order->text);
@@ -89,6 +91,8 @@ const char *signature_order_text(struct signature *q)
 
 int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 {
+	if (q->exec)
+		offset = sql_exec_offset(&q->exec->sql, offset);
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
 		const size_t start = (size_t)(at->start - q->value->text),
 			     len = strlen(q->order->text);
@@ -146,8 +150,10 @@ static int text_make(struct signature *q, enum sql_syntax syntax)
 int signature_check(struct signature *q, enum sql_syntax syntax,
 		    int (*check)(struct signature *q, void *userdata), void *userdata)
 {
-	int r;
+	int r = q->exec ? signature_exec_plan(q, syntax) : 0;
 
+	if (r < 0)
+		return r;
 	if (!q->orders)
 		return text_make(q, syntax) ?: check(q, userdata);
 	r = places_read(q, syntax);

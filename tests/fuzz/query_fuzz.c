@@ -5,6 +5,7 @@
  * The tokenizer gets every input. The type check gets those that SQLite accepts.
  */
 #include "celldb/query/statement.h"
+#include <cell/internal/table/exec.h>
 #include <cell/internal/table/specialize.h>
 
 #include <stdlib.h>
@@ -87,6 +88,19 @@ static void statement_check(const char *text, const struct value *parameter,
 	statement_free(statement);
 }
 
+static void exec_check(enum sql_syntax syntax, const char *text, const struct schema *schema,
+		       struct cell_arena *arena)
+{
+	struct sql_exec exec;
+
+	if (sql_exec_read(&exec, syntax, text, arena) == 0 &&
+	    sql_exec_plan(&exec, schema->told) == 0) {
+		require(sql_exec_select(&exec) == 0);
+		require(sql_exec_offset(&exec, exec.select.len) <= strlen(text));
+	}
+	require(exec.error_offset <= strlen(text));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -110,6 +124,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	tokens_check(text, &arena);
 	specialize_check(SQL_SYNTAX_SQLITE, text, &parameter, &arena);
 	specialize_check(SQL_SYNTAX_POSTGRES, text, &parameter, &arena);
+	exec_check(SQL_SYNTAX_SQLITE, text, schema, &arena);
+	exec_check(SQL_SYNTAX_POSTGRES, text, schema, &arena);
 	statement_check(text, &parameter, &source);
 	free(text);
 	return 0;

@@ -23,6 +23,7 @@ struct options {
 	const char *order;
 	const char *store;
 	bool csv;
+	bool writes;
 	const char *decimal;
 	const char *encoding;
 	struct opts_list skip;
@@ -202,6 +203,10 @@ int db_delete(struct command *command, const struct options *options);
 int db_scan(struct command *command, const struct options *options);
 int db_count(struct command *command, const struct options *options);
 int db_watch(struct command *command, const struct options *options);
+
+/* ---- migrations.c ---- */
+
+int db_migrations(struct command *command, const struct options *options);
 
 /* ---- sql.c ---- */
 

@@ -170,7 +170,8 @@ static void habits_drop(struct command *command, char *line)
 			   (db_sql_keyword(line, "update") && strcasestr(line, " set ")))) {
 		command_note(
 			command,
-			"not run: SQL only reads; see 'help put', 'help update' and 'help delete'");
+			"not run: SQL only reads here; write with sql --write 'STATEMENT', or see "
+			" 'help put', 'help update' and 'help delete'");
 		*line = '\0';
 	} else if (end && !end[1] &&
 		   (db_sql_keyword(line, "describe") || end == line + strcspn(line, " ;"))) {

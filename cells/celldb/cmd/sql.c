@@ -14,6 +14,8 @@ struct sql {
 	struct cell_call *call;
 	const char *store; /* of --store; NULL = any */
 	const char *text;
+	bool may_write;
+	struct sql_exec exec; /* its table is NULL for a query */
 	struct celldb_table_list all;
 	struct cell_error unlisted; /* why `all` may lack tables; code 0 = it does not */
 	/* One table for each name that occurs in the text. */
@@ -234,11 +236,70 @@ static int explain(const struct sql *sql, const struct query_description *descri
 	return 0;
 }
 
+/* If the statement writes, fill `exec`. */
+static int write_read(struct sql *sql, const char *typed)
+{
+	struct sql_exec *exec = &sql->exec;
+	struct table_table *table = db_take(sql->call, 1, sizeof *table);
+	const size_t start = (size_t)(sql->text - typed);
+	size_t i = 0;
+	int r = sql_exec_read(exec, SQL_SYNTAX_SQLITE, sql->text, cell_arena(sql->call));
+
+	if (r == SQL_EXEC_OTHER)
+		return 0;
+	if (!sql->may_write)
+		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
+				    "this statement changes rows: add --write");
+	if (r < 0)
+		return fail_at(sql, typed, start + exec->error_offset, exec->error.text);
+	while (i < sql->n_tables && strcasecmp(sql->tables[i].name, exec->name->text) != 0)
+		i++;
+	if (i == sql->n_tables && sql->unlisted.code)
+		return command_fail(sql->command, CELL_UNAVAILABLE, "%s", sql->unlisted.text);
+	if (i == sql->n_tables)
+		return fail_at(sql, typed, (size_t)(exec->name->start - typed),
+			       "no such table (see: cell db tables)");
+	r = check_alone(sql, sql->tables[i].name);
+	if (r == 0)
+		r = table_table_type.decode(table, sql->declared[i].at, sql->declared[i].len,
+					    0, cell_arena(sql->call),
+					    cell_error_slot(sql->call));
+	if (r != 0)
+		return r;
+	if (sql_exec_plan(exec, table) < 0 || sql_exec_select(exec) < 0)
+		return fail_at(sql, typed, start + exec->error_offset, exec->error.text);
+	return 0;
+}
+
+/* Check the statement. *ret_request has the SELECT that runs for it. */
+static int describe(struct sql *sql, const char *typed, struct query_request *ret_request,
+		    struct query_description *ret)
+{
+	struct query_describe_request in;
+	int r = tables_find(sql) ?: write_read(sql, typed);
+
+	if (r != 0)
+		return r;
+	in = (struct query_describe_request){ .text = sql->exec.select.text ?: sql->text,
+					      .n_declared = sql->n_tables,
+					      .declared = sql->declared };
+	r = query_queries_describe(sql->call, &in, ret) ?: tables_narrow(sql, ret);
+	if (r != 0)
+		return r;
+	if (sql->exec.table && ret->offset >= 0)
+		ret->offset = (int32_t)sql_exec_offset(&sql->exec, (size_t)ret->offset);
+	*ret_request = (struct query_request){ .text = in.text,
+					       .n_tables = sql->n_tables,
+					       .tables = sql->tables };
+	return 0;
+}
+
 static int ask(struct sql *sql, const char *typed, bool is_csv)
 {
 	const char *plan = db_sql_keyword(typed, "explain"), *query;
 	size_t n_given = sql->command->opts.n_args ? sql->command->opts.n_args - 1 : 0;
 	struct query_description description;
+	struct query_request request;
 	int r;
 
 	if (plan && (query = db_sql_keyword(plan, "query")))
@@ -247,14 +308,8 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
 				    "--csv or %s: not both", plan ? "EXPLAIN" : "--json");
 	sql->text = plan ?: typed;
-	r = tables_find(sql);
-	if (r == 0)
-		r = query_queries_describe(sql->call,
-					   &(struct query_describe_request){
-						   sql->text, sql->n_tables, sql->declared },
-					   &description);
-	if (r == 0)
-		r = tables_narrow(sql, &description);
+	sql->may_write |= plan != NULL;
+	r = describe(sql, typed, &request, &description);
 	if (r != 0)
 		return r;
 	if (*description.error && sql->unlisted.code)
@@ -279,18 +334,17 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 			"single quotes, with a value for each $N behind it",
 			description.parameters, description.parameters == 1 ? "" : "s",
 			n_given);
-	return db_sql_run(sql->command,
-			  &(struct query_request){ .text = sql->text,
-						   .n_tables = sql->n_tables,
-						   .tables = sql->tables },
-			  &description, is_csv);
+	if (sql->exec.table)
+		return db_sql_write(sql->command, &request, &description, &sql->exec);
+	return db_sql_run(sql->command, &request, &description, is_csv);
 }
 
 int db_sql(struct command *command, const struct options *options)
 {
 	struct sql sql = { .command = command,
 			   .call = db_call(command, false),
-			   .store = options->store };
+			   .store = options->store,
+			   .may_write = options->writes };
 	char *typed = NULL;
 	int r = text_read(&sql, &typed);
 

@@ -56,6 +56,27 @@ static int parameter_parse(const struct db_table *table, const char *text,
 	return db_value_parse(table, column, text, ret);
 }
 
+int db_sql_parameter(const struct db_table *table,
+		     const struct query_description *description, uint32_t number,
+		     const struct table_column *assigned, struct table_column *ret_type,
+		     struct value *ret)
+{
+	const char *text = command_arg(table->command, number);
+	const struct table_column *like = assigned;
+
+	*ret_type = (struct table_column){
+		.number = number,
+		.name = cell_arena_printf(cell_arena(table->call), "$%u", number) ?: "$",
+		.type = TABLE_COLUMN_TYPE_TEXT,
+		.nullable = true,
+	};
+	if (assigned && assigned->type == TABLE_COLUMN_TYPE_TEXT)
+		return db_value_parse(table, ret_type, text, ret);
+	if (!like && number <= description->n_compared)
+		like = description->compared[number - 1].origin;
+	return parameter_parse(table, text, like, ret_type, ret);
+}
+
 /* The wire type of protobuf for a value of KIND. */
 static uint32_t wire_type_of(enum value_kind kind)
 {
@@ -80,16 +101,8 @@ static int parameters_read(const struct db_table *table, struct query_request *r
 	for (uint32_t i = 1; i <= n; i++) {
 		struct table_column *column = &columns[i - 1];
 		struct value value;
-		int r;
+		int r = db_sql_parameter(table, description, i, NULL, column, &value);
 
-		column->number = i;
-		column->name = cell_arena_printf(cell_arena(table->call), "$%u", i) ?: "$";
-		column->nullable = true;
-		r = parameter_parse(table, command_arg(command, i),
-				    i <= description->n_compared
-					    ? description->compared[i - 1].origin
-					    : NULL,
-				    column, &value);
 		if (r < 0)
 			return r;
 		if (value.kind == VALUE_NULL)

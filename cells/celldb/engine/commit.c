@@ -199,7 +199,7 @@ static int increment_row(struct draft *draft, struct draft_row *row,
 	/* A rider measures the change from the row that was read. */
 	memcpy(values, row->read && !row->is_changed ? row->read : row->after,
 	       schema->n_columns * sizeof *values);
-	r = row_increment(schema, write, values, err);
+	r = row_increment(schema, write, values, draft->arena, err);
 	if (r == 0)
 		r = draft_finish(draft, row->table, values, false, moment, err);
 	if (r == 0)
@@ -225,9 +225,12 @@ static int write_by_key(struct commit *commit, const struct catalog_version *ver
 		r = draft_row(draft, version->table, key, &row, err);
 	if (r < 0)
 		return r;
+	*ret_row = row;
+	/* It has expired since its statement read it. */
+	if (write_is_patch(write) && row->has_expired && !row->after)
+		return 0;
 	if (write->kind != TABLE_WRITE_KIND_DELETE && !row->after)
 		return absent(draft, version->table, values, err);
-	*ret_row = row;
 	if (write->kind == TABLE_WRITE_KIND_INCREMENT)
 		return increment_row(draft, row, write, values, moment, err);
 	if (row->after)

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #define BUCKETS_MIN 32
+/* The record of a prepared commit has its rows, and is copied several times. */
+#define PREPARED_FACTOR 3
 
 int draft_init(struct draft *draft, const struct view *view,
 	       const struct participants *participants, struct cell_arena *arena,
@@ -67,6 +69,14 @@ static int copy(struct draft *draft, struct cell_store_bytes from,
 	return 0;
 }
 
+static int row_charge(struct draft *draft, size_t len, struct cell_error *err)
+{
+	const size_t bytes = quota_of_row(len) * (draft->takes_locks ? PREPARED_FACTOR : 1);
+
+	draft->size_bytes += bytes;
+	return draft->quota ? quota_take(draft->quota, bytes, draft->size_bytes, err) : 0;
+}
+
 /* What the store has of ROW. It is copied: writing moves what is in the store. */
 static int load(struct draft *draft, struct draft_row *row, struct cell_error *err)
 {
@@ -77,7 +87,8 @@ static int load(struct draft *draft, struct draft_row *row, struct cell_error *e
 	if (r)
 		return r < 0 ? r : 0;
 	row->version = stored.version;
-	r = copy(draft, stored.bytes, &row->stored, err);
+	r = row_charge(draft, stored.bytes.len, err)
+		    ?: copy(draft, stored.bytes, &row->stored, err);
 	if (r < 0)
 		return r;
 	values = rows_values(row->table, draft->arena);

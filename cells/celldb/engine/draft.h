@@ -48,6 +48,8 @@ struct draft {
 	struct rider *rider; /* NULL = none */
 	struct table_violation *violation; /* says which rule it broke; NULL = nobody asks */
 	int64_t now_us; /* it deletes the rows it meets that have expired by then; 0 = none */
+	struct quota *quota; /* pays for its stored rows; NULL = it cannot be refused */
+	size_t size_bytes;   /* of memory, that changing those rows takes */
 	struct cell_arena *arena;
 	struct draft_row *first, **last;
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */

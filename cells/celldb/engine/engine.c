@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,6 +26,8 @@
 #define TRIM_MAX 1024
 /* After a smaller step back the time stands still, so that rows keep their order. */
 #define REWIND_MIN_US (60ll * 1000000)
+/* A transaction that takes more memory skips the store's journal, which would double it. */
+#define LARGE_BYTES ((size_t)32 << 20)
 
 /* ---- at the start ---- */
 
@@ -209,8 +212,12 @@ void engine_alter(struct engine *engine, uint32_t table)
 	pulse_alter(engine->pulse, ++engine->meta.generation, table);
 }
 
-static void log_end(struct engine *engine, bool is_committed)
+static void transaction_end(struct engine *engine, bool is_committed)
 {
+	/* Else this thread's heap would keep the pages from the other databases. */
+	if (engine->quota.bytes > LARGE_BYTES)
+		(void)malloc_trim(0);
+	quota_release(&engine->quota);
 	if (engine->options.log)
 		engine->options.log->end(engine->options.log, engine, is_committed);
 }
@@ -245,7 +252,7 @@ int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
 		r = engine_look(engine, err);
 	if (r < 0) {
 		cell_store_abort(&engine->txn);
-		log_end(engine, false);
+		transaction_end(engine, false);
 	}
 	return r;
 }
@@ -283,7 +290,7 @@ static void undo(struct engine *engine)
 void engine_abort(struct engine *engine)
 {
 	cell_store_abort(&engine->txn);
-	log_end(engine, false);
+	transaction_end(engine, false);
 	undo(engine);
 }
 
@@ -398,7 +405,7 @@ int engine_end(struct engine *engine, struct cell_error *err)
 
 	if (!engine->is_dirty && r == 0) {
 		cell_store_abort(&engine->txn);
-		log_end(engine, false);
+		transaction_end(engine, false);
 		return 0;
 	}
 	if (r == 0 && has_altered && engine->rider && (r = rider_follow(engine, err)) < 0) {
@@ -435,7 +442,7 @@ int engine_end(struct engine *engine, struct cell_error *err)
 	if (r < 0)
 		engine_abort(engine);
 	else
-		log_end(engine, true);
+		transaction_end(engine, true);
 	return r;
 }
 
@@ -505,6 +512,11 @@ int engine_write(struct engine *engine, struct draft *draft, struct cell_error *
 	uint64_t changes;
 	int r;
 
+	if (draft->size_bytes > LARGE_BYTES || engine->quota.bytes > LARGE_BYTES) {
+		r = cell_store_make_direct(&engine->txn, err);
+		if (r < 0)
+			return engine_spoil(engine, r);
+	}
 	engine->meta.version++;
 	engine->is_dirty = true;
 	r = apply_draft(draft, engine->meta.version, engine->now_us, &changes, err);
@@ -531,6 +543,7 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	if (version)
 		return answered_before(engine, in->id, version, out, arena, err);
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
+	commit.draft.quota = &engine->quota;
 	commit.draft.rider = engine->rider;
 	commit.draft.violation = &engine->violation;
 	if (r == 0)

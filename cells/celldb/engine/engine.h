@@ -54,6 +54,7 @@ struct engine {
 	struct rider *rider; /* NULL = none; set it before the first transaction */
 	struct table_violation violation; /* of a refused commit, in that commit's arena */
 	struct cell_store_txn txn;
+	struct quota quota;         /* of that transaction */
 	struct view view;           /* of the transaction that is under way */
 	struct record_meta meta;    /* as it will be */
 	struct record_meta durable; /* as it is */

@@ -34,6 +34,7 @@ struct participants *participants_new(void)
 
 static void participant_free(struct participant *participant)
 {
+	quota_release(&participant->quota);
 	cell_arena_deinit(&participant->arena);
 	free(participant);
 }
@@ -108,6 +109,7 @@ int participants_add(struct participants *all, const uint8_t txn[static LAYOUT_I
 		participant_free(participant);
 		return r;
 	}
+	quota_force(&participant->quota, record.len + quota_of_row(record.len / 2));
 	participant->next = all->first;
 	all->first = participant;
 	all->n++;

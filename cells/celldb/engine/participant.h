@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "quota.h"
 #include "../storage/record.h"
 
 /* At once; each holds memory, and rows that others run into. */
@@ -14,6 +15,7 @@ struct participant {
 	uint8_t txn[LAYOUT_ID];
 	struct record_prepared record;
 	struct cell_arena arena;
+	struct quota quota; /* for its record, and to carry that out */
 	struct participant *next;
 	struct participant_lock *locks;
 };

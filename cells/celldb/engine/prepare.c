@@ -83,6 +83,7 @@ int engine_promise(struct engine *engine, const struct catalog_peer *peer,
 	if (engine->now_us < engine->hold.until_us)
 		return cell_fail(err, CELL_ABORTED, "a backup is starting; try again");
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
+	commit.draft.quota = &engine->quota;
 	commit.draft.takes_locks = true;
 	commit.draft.violation = &engine->violation;
 	for (size_t i = 0; r == 0 && i < promise->n_holds; i++)

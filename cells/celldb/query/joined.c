@@ -29,6 +29,7 @@ struct overlay {
 	struct joined *joined;
 	uint32_t number; /* in the request */
 	struct own own;
+	struct patched patched;
 	size_t n_keys, n_ranges;
 	bool is_whole; /* all of it counts as read */
 };
@@ -193,9 +194,14 @@ static int seek(struct source_cursor *outer, const struct source_range *range,
 	cursor->base.source = overlay->base;
 	cursor->index = range->index;
 	cursor->backwards = range->backwards;
-	if (!overlay->own.table)
-		r = own_init(&overlay->own, overlay->source.table, in->joined,
-			     overlay->number, joined->now_us, &joined->arena, err);
+	if (!overlay->own.table) {
+		overlay->patched =
+			(struct patched){ .stored = &cursor->base,
+					  .columns_used = overlay->source.columns_used };
+		r = own_init(&overlay->own, &overlay->patched, in->joined, overlay->number,
+			     joined->now_us, &joined->arena, err);
+		seal_close(overlay->patched.seal);
+	}
 	if (r == 0)
 		r = own_range(&overlay->own, range, &cursor->first, &cursor->end, err);
 	if (r == 0)
@@ -205,10 +211,7 @@ static int seek(struct source_cursor *outer, const struct source_range *range,
 	joined->charged_bytes = joined->arena.held_bytes;
 	if (source_charge(joined->charged_bytes - before))
 		return 0;
-	return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
-			 "the query has too little memory to see the %zu writes of its "
-			 "transaction; run it before them",
-			 in->joined->n_writes);
+	return cell_fail(err, CELL_RESOURCE_EXHAUSTED, OWN_TOO_LARGE, in->joined->n_writes);
 }
 
 /* The own row that comes next, or NULL. With IS_TAKEN the cursor passes it. */

@@ -215,7 +215,8 @@ int source_local(struct source **ret, struct snapshot *snapshot, const char *key
 	if (r < 0)
 		return r;
 	*local = (struct local){ { &ops, version->table, version->table->n_indexes,
-				   version->former ?: version->table->schema, keys, true },
+				   version->former ?: version->table->schema, keys,
+				   .is_lasting = true },
 				 snapshot,
 				 { .txn = &snapshot->txn, .now_us = snapshot->view.now_us } };
 	*ret = &local->source;

@@ -1,9 +1,11 @@
 #include "own.h"
 
 #include "../storage/ties.h"
+#include "library.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
 
 static int bytes_compare(struct cell_store_bytes a, struct cell_store_bytes b)
 {
@@ -38,13 +40,17 @@ static int place_of(const struct own *own, const struct schema *schema, size_t i
 	return ret->at ? 0 : no_memory(err, "a key");
 }
 
-static int write_take(struct own *own, const struct table_write *write, int64_t now_us,
-		      struct cell_arena *scratch, struct source_row *ret,
+/* Take the write *NEXT of ALL, or all patches of its row, and move *NEXT behind them. */
+static int write_take(struct own *own, const struct table_commit_request *all, size_t *next,
+		      int64_t now_us, struct cell_arena *scratch, struct source_row *ret,
 		      struct cell_error *err)
 {
 	const struct catalog_table *table = own->table;
 	struct value *values = rows_values(table, scratch);
-	bool is_row = write->kind == TABLE_WRITE_KIND_PUT ||
+	const struct table_write *write = &all->writes[*next];
+	const struct cell_bytes given = write_key(write);
+	size_t n = 1;
+	bool is_row = write_is_patch(write) || write->kind == TABLE_WRITE_KIND_PUT ||
 		      write->kind == TABLE_WRITE_KIND_INSERT ||
 		      write->kind == TABLE_WRITE_KIND_UPDATE;
 	int r;
@@ -55,9 +61,17 @@ static int write_take(struct own *own, const struct table_write *write, int64_t 
 				 "%s: a query cannot see a write of kind %d", table->name,
 				 (int)write->kind);
 	if (values)
-		r = row_decode(table->schema, write->row, write->n_row, values, scratch, err);
+		r = row_decode(table->schema, given.at, given.len, values, scratch, err);
 	else
 		r = no_memory(err, "a row");
+	if (r == 0 && write_is_patch(write))
+		r = patched_row(own->patched, write, all->n_writes - *next, &n, values,
+				scratch, err);
+	*next += n;
+	if (r == CELL_STORE_ABSENT) {
+		is_row = false;
+		r = 0;
+	}
 	if (r == 0 && is_row)
 		r = row_finish(table->schema, values, write->kind == TABLE_WRITE_KIND_INSERT,
 			       &(struct row_moment){ .now_us = now_us }, scratch, err);
@@ -67,6 +81,8 @@ static int write_take(struct own *own, const struct table_write *write, int64_t 
 		return r;
 	ret->key.at = arena_copy(own->arena, ret->key.at, ret->key.len);
 	ret->is_plain = true;
+	if (write_is_patch(write))
+		patched_trim(own->patched, values);
 	if (is_row)
 		ret->bytes = rows_wire_values(table, values, own->arena);
 	if (!ret->key.at || (is_row && !ret->bytes.at))
@@ -76,29 +92,39 @@ static int write_take(struct own *own, const struct table_write *write, int64_t 
 	return 0;
 }
 
-int own_init(struct own *own, const struct catalog_table *table,
+int own_init(struct own *own, struct patched *patched,
 	     const struct table_commit_request *writes, uint32_t number, int64_t now_us,
 	     struct cell_arena *arena, struct cell_error *err)
 {
+	const struct catalog_table *table = patched->stored->source->table;
 	struct own_entry *all = NULL;
 	struct cell_arena scratch;
 	size_t n = 0;
 	int r = 0;
 
-	*own = (struct own){ table, arena, 0,
-			     cell_arena_calloc(arena, table->n_indexes, sizeof(void *)) };
+	*own = (struct own){ .table = table,
+			     .patched = patched,
+			     .arena = arena,
+			     .sorted = cell_arena_calloc(arena, table->n_indexes,
+							 sizeof(void *)) };
 	for (size_t i = 0; i < writes->n_writes; i++)
 		n += writes->writes[i].table == number;
 	if (!own->sorted ||
 	    !(all = own->sorted[0] = cell_arena_calloc(arena, n, sizeof *all)))
 		return no_memory(err, "the writes of a transaction");
 	cell_arena_init(&scratch, 0);
-	for (size_t i = 0, at = 0; r == 0 && at < n; i++) {
-		if (writes->writes[i].table != number)
+	n = 0;
+	for (size_t i = 0; r == 0 && i < writes->n_writes;) {
+		if (writes->writes[i].table != number) {
+			i++;
 			continue;
-		r = write_take(own, &writes->writes[i], now_us, &scratch, &all[at].row, err);
-		all[at].place = all[at].row.key;
-		all[at++].number = i;
+		}
+		r = write_take(own, writes, &i, now_us, &scratch, &all[n].row, err);
+		all[n].place = all[n].row.key;
+		all[n++].number = i;
+		if (r == 0 && arena->held_bytes > BUDGET_BYTES)
+			r = cell_fail(err, CELL_RESOURCE_EXHAUSTED, OWN_TOO_LARGE,
+				      writes->n_writes);
 		cell_arena_reset(&scratch);
 	}
 	cell_arena_deinit(&scratch);

@@ -1,7 +1,11 @@
 /* The rows that a transaction has written to one table, in the order of each index. Pure. */
 #pragma once
 
-#include "source.h"
+#include "patched.h"
+
+#define OWN_TOO_LARGE                                                                        \
+	"the query has too little memory to see the %zu writes of its transaction; "         \
+	"run it before them"
 
 struct own_entry {
 	struct cell_store_bytes place; /* the columns of the index, then the key */
@@ -11,6 +15,7 @@ struct own_entry {
 
 struct own {
 	const struct catalog_table *table;
+	struct patched *patched;
 	struct cell_arena *arena;
 	size_t n;
 	struct own_entry **sorted; /* N for each index; NULL until it is needed */
@@ -20,7 +25,7 @@ struct own {
  * Take the WRITES that name table NUMBER, and complete their rows as a commit at NOW_US
  * would. *own lives in ARENA. Returns 0, or why the commit would refuse such a row.
  */
-int own_init(struct own *own, const struct catalog_table *table,
+int own_init(struct own *own, struct patched *patched,
 	     const struct table_commit_request *writes, uint32_t number, int64_t now_us,
 	     struct cell_arena *arena, struct cell_error *err);
 

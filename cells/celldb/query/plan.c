@@ -311,6 +311,7 @@ int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 	shard_take(&best, table, info);
 	info->estimatedCost = best.cost;
 	info->estimatedRows = (sqlite3_int64)(conditions_note(table, info, best.rows) + 0.99);
+	table->columns_used |= info->colUsed;
 	info->orderByConsumed = !!(best.number & PLAN_ORDERED);
 	info->idxNum = best.number;
 	info->idxStr = sqlite3_mprintf("%c%s %d %d", PLAN_MARK, best.letters,

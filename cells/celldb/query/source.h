@@ -63,6 +63,8 @@ struct source {
 	const struct schema *declared; /* as the caller knows it: the names in SQL */
 	const char *keys;              /* the key file, if table->has_sealed */
 	bool is_lasting;               /* the bytes of its rows stay until the query ends */
+	uint64_t columns_used; /* a bit for each declared column that the query may ask for;
+				  the last for all others */
 };
 
 struct source_cursor {

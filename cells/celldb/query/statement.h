@@ -42,6 +42,7 @@ struct vtab {
 	size_t n_indexes, n_columns;
 	struct vtab_column *columns;
 	bool is_used;
+	uint64_t columns_used;            /* by any plan, as in struct source */
 	uint16_t order[PLAN_COLUMNS_MAX]; /* the columns of its ORDER BY */
 	size_t n_order;
 	struct vtab_cursor *spare; /* closed cursors of this run */

@@ -120,6 +120,7 @@ static int on_open(sqlite3_vtab *base, sqlite3_vtab_cursor **ret)
 		memset(cursor->range.from, 0, 2 * n * sizeof(struct value) + size);
 		cursor->source = (struct source_cursor *)(cursor->range.to + n);
 		cursor->source->source = table->source;
+		table->source->columns_used = table->columns_used;
 	}
 	*ret = memset(&cursor->base, 0, sizeof cursor->base);
 	return SQLITE_OK;

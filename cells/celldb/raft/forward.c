@@ -161,7 +161,7 @@ int forward_to(struct replica *replica, struct cell_call *call, const char *node
 		.call = call,
 		.node = cell_arena_strdup(cell_arena(call), node),
 		.message = { .database = replica->name,
-			     .operation = operation->name,
+			     .operation = request_name(request),
 			     .cell = request->peer.cell,
 			     .is_owner = request->peer.is_owner,
 			     .has_no_grants = request->peer.has_no_grants,

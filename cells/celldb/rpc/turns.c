@@ -5,6 +5,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/turn.h>
 #include <stdlib.h>
 
 /* Each read is looked for in the queue. A larger commit does not wait for turns. */
@@ -21,6 +22,18 @@ static uint64_t row_hash(const struct table_table_ref *table, const uint8_t *key
 	uint64_t hash = fnv64(FNV64_BASIS, table->store, strlen(table->store) + 1);
 
 	return fnv64(fnv64(hash, table->name, strlen(table->name) + 1), key, len);
+}
+
+static uint64_t table_hash(const struct table_table_ref *table)
+{
+	return row_hash(table, (const uint8_t *)"", 1);
+}
+
+static uint64_t length_ms(const struct table_turn *in)
+{
+	if (!turn_is_of_table(in))
+		return TURN_MS;
+	return turn_wanted_ms(in) < TURN_TABLE_MS ? turn_wanted_ms(in) : TURN_TABLE_MS;
 }
 
 static void turn_end(struct turns *turns, struct turn *turn)
@@ -80,7 +93,8 @@ static int turn_add(struct turns *turns, struct cell_call *call, uint64_t row,
 
 int turns_take(struct turns *turns, struct cell_call *call, const struct table_turn *in)
 {
-	uint64_t row = row_hash(in->table, in->key, in->n_key);
+	uint64_t row = turn_is_of_table(in) ? table_hash(in->table)
+					    : row_hash(in->table, in->key, in->n_key);
 	int r = turn_find(turns, row, &in->ticket) ? 0
 						   : turn_add(turns, call, row, in->ticket);
 	struct turn *first;
@@ -89,7 +103,7 @@ int turns_take(struct turns *turns, struct cell_call *call, const struct table_t
 	while (r == 0 && turn_find(turns, row, &in->ticket) &&
 	       (first = turn_find(turns, row, NULL))) {
 		if (first->ticket == in->ticket) {
-			first->until_ms = clock_ms(CLOCK_MONOTONIC) + TURN_MS;
+			first->until_ms = clock_ms(CLOCK_MONOTONIC) + length_ms(in);
 			return 0;
 		}
 		r = wait_for(turns, call, first);
@@ -147,6 +161,22 @@ static const struct turn *obstacle(struct turns *turns,
 	return found_row ? turn_find(turns, found_row, NULL) : NULL;
 }
 
+/* The present turn at a table that COMMIT writes. It may be COMMIT's own. */
+static const struct turn *table_turn_find(struct turns *turns,
+					  const struct table_commit_request *commit)
+{
+	const struct turn *found = NULL;
+
+	for (size_t i = 0; !found && i < commit->n_writes; i++) {
+		const uint32_t table = commit->writes[i].table;
+
+		if (table < commit->n_tables &&
+		    (i == 0 || table != commit->writes[i - 1].table))
+			found = turn_find(turns, table_hash(&commit->tables[table]), NULL);
+	}
+	return found;
+}
+
 int turns_before_commit(struct turns *turns, struct cell_call *call,
 			const struct table_commit_request *commit)
 {
@@ -154,10 +184,12 @@ int turns_before_commit(struct turns *turns, struct cell_call *call,
 	uint64_t row, ticket;
 	int r = 0;
 
-	if (!turns->n || !commit->n_writes || commit->n_reads > READS_MAX)
+	if (!turns->n || !commit->n_writes)
 		return 0;
-	holder = obstacle(turns, commit);
-	if (!holder)
+	holder = table_turn_find(turns, commit);
+	if (!holder && commit->n_reads <= READS_MAX)
+		holder = obstacle(turns, commit);
+	if (!holder || holder->ticket == ticket_of(commit))
 		return 0;
 	/* Not for those behind it: if it changes the row, COMMIT has lost, and had better
 	 * know. */

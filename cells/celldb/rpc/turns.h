@@ -10,6 +10,8 @@
 
 /* The longest turn. Its holder may have died. */
 #define TURN_MS 1000
+/* The same for a turn at a whole table. */
+#define TURN_TABLE_MS 10000
 /* Turns that are held or waited for. A process usually has one for a row. */
 #define TURNS_MAX 1024
 
@@ -26,7 +28,9 @@ int turns_take(struct turns *turns, struct cell_call *call, const struct table_t
 /* End all turns of TICKET. */
 void turns_leave(struct turns *turns, uint64_t ticket);
 
-/* Wait while a row that COMMIT has read is in the present turn of another. As turns_take().
+/*
+ * Wait while another has the turn at a row that COMMIT has read, or at a table that it
+ * writes. As turns_take().
  */
 int turns_before_commit(struct turns *turns, struct cell_call *call,
 			const struct table_commit_request *commit);

@@ -8,6 +8,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/turn.h>
 
 /*
  * Numbers that are taken from the store at once, so that one insert in so many waits for it.
@@ -75,6 +76,26 @@ int serve_commit(struct database *db, struct cell_call *call, const struct reque
 	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
 }
 
+static int run_nothing(struct engine *, struct job *)
+{
+	return 0;
+}
+
+/* The holder must see all commits that did not wait for it, or it would lose once more. */
+static int table_turn_take(struct database *db, struct cell_call *call,
+			   const struct request *request)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = turns_take(&db->turns, call, request->in);
+
+	/* Those that waited for the last holder go first. */
+	if (r == 0)
+		r = cell_sleep_ms(call, 1);
+	if (r == 0)
+		r = serve_job(&job, call, run_nothing, request, sizeof(struct table_turned));
+	return r < 0 ? r : job_wait(&job, db->group, call);
+}
+
 int serve_turn(struct database *db, struct cell_call *call, const struct request *request)
 {
 	const struct table_turn *in = request->in;
@@ -89,6 +110,10 @@ int serve_turn(struct database *db, struct cell_call *call, const struct request
 	if (r == 0)
 		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,
 				 &version, cell_error_slot(call));
+	if (r == 0 && request->op == OP_TAKE_TURN && turn_is_of_table(in))
+		return catalog_check_write(&request->peer, version->table,
+					   cell_error_slot(call))
+			       ?: table_turn_take(db, call, request);
 	if (r == 0 && request->op == OP_TAKE_TURN)
 		return turns_take(&db->turns, call, in);
 	if (r == 0)

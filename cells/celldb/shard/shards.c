@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/turn.h>
 #include <cell/internal/path.h>
 #include <cell/internal/timer.h>
 #include <stdlib.h>
@@ -244,6 +245,12 @@ static int rows_serve(struct shards *shards, struct cell_call *call,
 		return follow_watch(shards, call, request, n);
 	if (request->op == OP_NEXT)
 		return serial_next(shards, call, request, n);
+	if ((request->op == OP_TAKE_TURN || request->op == OP_LEAVE_TURN) &&
+	    turn_is_of_table(turn)) {
+		for (shard = 0; r == 0 && shard < n; shard++)
+			r = shards_ask(shards, call, shard, request);
+		return r;
+	}
 	if (request->op == OP_GET)
 		r = shard_of_row(schema, get->key, get->n_key, n, &shard, cell_arena(call),
 				 err);

@@ -188,7 +188,7 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	if (found)
 		r = row_read(c, write->view, found, 1, &values)
 			    ?: row_increment(write->view->schema, write->told, values,
-					     env->err);
+					     env->arena, env->err);
 	if (r)
 		return r;
 	return driver_write_finish(c->commit, write, values)

@@ -6,35 +6,50 @@
 
 #include "../lock/key.h"
 
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 
 #define TABLE_STATE OWN_STATE "table "
 
-static const struct macro_attribute *attribute_of(const struct item *item, const char *name)
+static const struct macro_attribute *attribute_of(const struct item *item, const char *ns,
+						  const char *name)
 {
 	const struct macro_attribute *all = item->prepared.request.attributes;
 
 	for (size_t i = 0; i < item->prepared.request.n_attributes; i++)
-		if (strcmp(all[i].ns, "db") == 0 && strcmp(all[i].name, name) == 0)
+		if (strcmp(all[i].ns, ns) == 0 && strcmp(all[i].name, name) == 0)
 			return &all[i];
 	return NULL;
 }
 
+/* The namespace whose tables ITEM's statement needs, or NULL. */
+static const char *namespace_of(const struct item *item)
+{
+	table_engine_each(engine) {
+		const char *ns = table_engine_namespace(engine);
+
+		if (attribute_of(item, ns, "exec"))
+			return ns;
+	}
+	return attribute_of(item, "db", "query") ? "db" : NULL;
+}
+
 bool queries_has(const struct item *item)
 {
-	return attribute_of(item, "query") != NULL;
+	return namespace_of(item) != NULL;
 }
 
 const char *queries_table_of(const struct item *item, const struct macro_declared **ret)
 {
-	const struct macro_attribute *table = attribute_of(item, "table");
+	const struct macro_attribute *table;
 
 	*ret = NULL;
 	for (size_t i = 0; item->is_there && i < item->answer.code.n_declared; i++)
-		if (strcmp(item->answer.code.declared[i].ns, "db") == 0)
+		if (table_engine_of_namespace(item->answer.code.declared[i].ns))
 			*ret = &item->answer.code.declared[i];
 	if (!*ret)
 		return NULL;
+	table = attribute_of(item, (*ret)->ns, "table");
 	for (size_t i = 0; table && i < table->n_values; i++)
 		if (strcmp(table->values[i].name, "prefix") == 0)
 			return table->values[i].text;
@@ -53,15 +68,16 @@ void queries_tell_tables(const struct work *w, struct item *item)
 		const struct macro_declared *table;
 		const char *noun = queries_table_of(&w->items[i], &table);
 
-		if (noun)
+		if (noun && strcmp(table->ns, namespace_of(item)) == 0)
 			*must_add(w->arena, tables, n) =
 				(struct macro_kept){ noun, hex_of(w->arena, table->body,
 								  table->n_body) };
 	}
 	for (size_t i = 0; i < request->n_kept; i++)
 		*must_add(w->arena, all, n_all) = request->kept[i];
-	*must_add(w->arena, all, n_all) =
-		(struct macro_kept_of){ .ns = "db", .n_kept = n, .kept = tables };
+	*must_add(w->arena, all, n_all) = (struct macro_kept_of){ .ns = namespace_of(item),
+								  .n_kept = n,
+								  .kept = tables };
 	*request = request_with_kept(request, all, n_all);
 }
 

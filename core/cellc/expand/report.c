@@ -37,8 +37,8 @@ static void table_suggest(const struct work *w, const struct attribute *a,
 	const char *text, *name, *file;
 	int len = 0;
 
-	if (strcmp(a->name, "query") != 0 || !d->offset || !d->value ||
-	    d->value > a->n_values)
+	if ((strcmp(a->name, "query") != 0 && strcmp(a->name, "exec") != 0) || !d->offset ||
+	    !d->value || d->value > a->n_values)
 		return;
 	text = a->values[d->value - 1].text;
 	text += strnlen(text, d->offset - 1);

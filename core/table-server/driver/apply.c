@@ -206,7 +206,8 @@ static int after_make(struct applying *a, const struct driver_write *write,
 	if (!row->after)
 		return no_memory(a->env->err, "a row of %s", row->view->name);
 	if (is_increment)
-		r = row_increment(schema, write->told, row->after, a->env->err);
+		r = row_increment(schema, write->told, row->after, a->env->arena,
+				  a->env->err);
 	else
 		r = unknown_keep(a->commit->known[write->told->table]->schema, row,
 				 a->env->err);

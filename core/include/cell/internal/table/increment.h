@@ -1,10 +1,17 @@
-/* Write.row of an INCREMENT, as proto/table.proto has it: a head, then the key. Pure. */
+/*
+ * Write.row of an INCREMENT, as proto/table.proto has it: a head, then the key. One with the
+ * column 0 is a patch: beside the key it has the columns that it sets. Pure.
+ */
 #pragma once
 
 #include <cell/bytes.h>
+#include <cell/internal/part.h>
 #include <table.cell.h>
 
 #define TABLE_INCREMENT_HEAD 13
+/* The field of a patch that has the number of a column which becomes NULL, or an empty list.
+ */
+#define TABLE_PATCH_NULL 0x1fffffffu
 
 struct increment {
 	uint32_t column; /* its number */
@@ -34,4 +41,24 @@ static inline struct cell_bytes write_key(const struct table_write *write)
 	if (write->n_row < head)
 		head = write->n_row;
 	return (struct cell_bytes){ .at = write->row + head, .len = write->n_row - head };
+}
+
+static inline bool write_is_patch(const struct table_write *write)
+{
+	return write->kind == TABLE_WRITE_KIND_INCREMENT &&
+	       write->n_row >= TABLE_INCREMENT_HEAD &&
+	       increment_decode(write->row).column == 0;
+}
+
+/* Whether the patch WRITE has the column with this NUMBER. */
+static inline bool patch_has(const struct table_write *write, uint32_t number)
+{
+	const uint8_t *at = write->row + TABLE_INCREMENT_HEAD;
+	struct part field;
+
+	while (part_next(&at, write->row + write->n_row, &field))
+		if (field.field == number ||
+		    (field.field == TABLE_PATCH_NULL && field.value == number))
+			return true;
+	return false;
 }

@@ -53,7 +53,7 @@ struct table_provider {
  * foreign_key (the same), serial, crud, persist, atomic, encrypted, renamed, movable,
  * dropped, merge. For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated
  * once. One of OWN that has the name of one of these gives it its arguments and its text:
- * `table` with `schema`.
+ * `table` with `schema`. A `query` among OWN also serves as `exec`.
  */
 const struct cell_macro *table_macros(const struct cell_macro *own);
 

@@ -45,9 +45,10 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 /*
  * Apply the INCREMENT WRITE to the row VALUES, where NULL counts as 0; row_finish() comes
  * next. Returns 0, CELL_OUT_OF_RANGE, or CELL_INVALID_ARGUMENT if its column cannot count.
+ * The values of a patch point into WRITE and ARENA.
  */
 int row_increment(const struct schema *schema, const struct table_write *write,
-		  struct value *values, struct cell_error *err);
+		  struct value *values, struct cell_arena *arena, struct cell_error *err);
 
 /* Whether a row has expired that has TIME_US in the column of db::expires. NULL counts as 0.
  */

@@ -44,6 +44,14 @@ struct signature {
 		*order; /* the argument, and the current one of it */
 	const char *order_parameter;
 	const struct sql_token *tokens; /* of the statement as it is written */
+	struct signature_exec *exec;    /* NULL for a query */
+};
+
+/* A table that the function's file declares or includes. */
+struct signature_table {
+	const char *noun; /* its prefix */
+	struct cell_bytes body;
+	struct table_table table; /* BODY, decoded */
 };
 
 /* The same in both namespaces, so that a program can move. */
@@ -54,6 +62,8 @@ int signature_read(struct signature *q, struct cell_macro_work *work,
 /* Set `text` and call CHECK, once for each order. CHECK uses the functions below. */
 int signature_check(struct signature *q, enum sql_syntax syntax,
 		    int (*check)(struct signature *q, void *userdata), void *userdata);
+/* Those that cellc has sent, in the work's memory. */
+int signature_tables(struct signature *q, struct signature_table **ret, size_t *ret_n);
 /* An error at the byte OFFSET of `text`. */
 int signature_refuse_at(struct signature *q, size_t offset, const char *message);
 /* For messages: "int64", "a list of text". */

@@ -1,0 +1,242 @@
+/*
+ * SQL that writes. The build has made a SELECT of the statement: see table/exec.h. It runs as
+ * a query of the transaction, and each of its rows becomes an ordinary write.
+ */
+#include "../libcell/base/clock.h"
+#include "table_column.h"
+#include "tables.h"
+
+#include <cell/cell.h>
+#include <cell/exec.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/increment.h>
+
+/* celldb takes so many writes in a commit, and a commit is one message. */
+#define ROWS_MAX  200000
+#define BYTES_MAX ((size_t)15 << 20)
+/* The tags and lengths around a write in that message. */
+#define WRITE_HEAD_BYTES 12
+
+struct exec {
+	struct cell_call *call;
+	struct cell_query query;
+	struct cell_statement statement;
+	const void *parameters;
+	const struct cell_table *table;
+	enum table_write_kind kind;
+	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
+	uint64_t n_before; /* writes of the transaction before this run */
+	uint64_t n_rows;
+	size_t size_bytes;
+	struct cell_arena scratch; /* of one row */
+};
+
+static void varint_put(struct strbuf *out, uint64_t value)
+{
+	uint8_t bytes[10];
+
+	strbuf_add(out, (const char *)bytes,
+		   (size_t)(cell_encode_varint(bytes, value) - bytes));
+}
+
+/* Add the fields FROM of ROW under the number TO. False if ROW has none. */
+static bool fields_copy(struct strbuf *out, struct cell_bytes row, uint32_t from, uint32_t to)
+{
+	const size_t len = out->len;
+	struct part field;
+
+	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);) {
+		if (field.field != from)
+			continue;
+		varint_put(out, to << 3 | field.wire);
+		if (field.wire == WIRE_BYTES)
+			varint_put(out, part_len(&field));
+		strbuf_add(out, (const char *)field.at, part_len(&field));
+	}
+	return out->len > len;
+}
+
+static bool has_default(const struct cell_column *column)
+{
+	return column->fallback ||
+	       column->flags & (CELL_COLUMN_SERIAL | CELL_COLUMN_NOW | CELL_COLUMN_UUID);
+}
+
+static int default_put(struct exec *exec, const struct cell_column *column,
+		       struct strbuf *out)
+{
+	void *row = cell_arena_calloc(&exec->scratch, 1, exec->table->row_size);
+	uint8_t *bytes;
+	int r;
+
+	if (!row)
+		return no_memory(cell_error_slot(exec->call), "a row");
+	r = table_column_default(exec->call, exec->table, column, row, exec->n_rows);
+	if (r < 0)
+		return r;
+	bytes = cell_arena_alloc(&exec->scratch,
+				 COLUMN_HEAD_MAX + table_column_bound(column, row));
+	if (!bytes)
+		return no_memory(cell_error_slot(exec->call), "a row");
+	strbuf_add(out, (const char *)bytes,
+		   (size_t)(table_column_encode(column, row, bytes) - bytes));
+	return 0;
+}
+
+/* Add the column I of the table to a write, as RESULT has it. */
+static int column_put(struct exec *exec, size_t i, struct cell_bytes result,
+		      struct strbuf *out)
+{
+	const struct cell_column *column = &exec->table->columns[i];
+
+	if (exec->results[i] && fields_copy(out, result, exec->results[i], column->number))
+		return 0;
+	if (exec->kind == TABLE_WRITE_KIND_INSERT)
+		return has_default(column) ? default_put(exec, column, out) : 0;
+	if (exec->results[i]) {
+		varint_put(out, TABLE_PATCH_NULL << 3 | WIRE_VARINT);
+		varint_put(out, column->number);
+	}
+	return 0;
+}
+
+/* The row of the transaction that ROW has the key of. */
+static int row_name(struct exec *exec, struct cell_bytes row, struct txn_named *ret)
+{
+	const struct cell_table *table = exec->table;
+	struct strbuf key = strbuf_new(&exec->scratch);
+
+	for (size_t i = 0; i < table->keys[0].n; i++) {
+		const uint32_t number = table->columns[table->keys[0].columns[i]].number;
+
+		(void)fields_copy(&key, row, number, number);
+	}
+	if (key.failed)
+		return no_memory(cell_error_slot(exec->call), "a key");
+	*ret = (struct txn_named){ .key = (const uint8_t *)key.text, .len = key.len };
+	ret->hash = table_key_hash(exec->call, table, ret->key, ret->len);
+	ret->row = table_txn_find(call_txn(exec->call), table, ret->hash, ret->key, ret->len);
+	return table_txn_add(exec->call, table, ret);
+}
+
+static int limits_check(struct exec *exec, size_t len)
+{
+	exec->size_bytes += WRITE_HEAD_BYTES + TABLE_INCREMENT_HEAD + len;
+	if (++exec->n_rows > ROWS_MAX)
+		return call_refuse(
+			exec->call, CELL_RESOURCE_EXHAUSTED,
+			"the statement changes more than %d rows of %s; nothing was "
+			"changed: change fewer rows at a time",
+			ROWS_MAX, exec->table->name);
+	if (exec->size_bytes > BYTES_MAX)
+		return call_refuse(
+			exec->call, CELL_RESOURCE_EXHAUSTED,
+			"the statement has more than %zu MiB of keys and new values for "
+			"%s; nothing was changed: change fewer rows at a time",
+			BYTES_MAX >> 20, exec->table->name);
+	return 0;
+}
+
+static int on_result(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+	struct txn_named named = { 0 };
+	struct cell_bytes row;
+	struct strbuf out;
+	int r = 0;
+
+	cell_arena_reset(&exec->scratch);
+	out = strbuf_new(&exec->scratch);
+	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
+		r = column_put(exec, i, result, &out);
+	if (r < 0)
+		return r;
+	if (out.failed)
+		return no_memory(cell_error_slot(exec->call), "a row");
+	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
+	r = row_name(exec, row, &named);
+	if (r < 0)
+		return r;
+	/* A join may give a row several times. The first counts. */
+	if (exec->kind != TABLE_WRITE_KIND_INSERT && named.row->write &&
+	    named.row->write->number > exec->n_before)
+		return 0;
+	return limits_check(exec, row.len)
+		       ?: table_txn_write_bytes(exec->call, named.row, exec->kind, row);
+}
+
+static int run(struct cell_call *call, void *userdata)
+{
+	struct exec *exec = userdata;
+	struct txn *txn = call_txn(call);
+
+	if (!txn->exec_began_ns)
+		txn->exec_began_ns = clock_now_ns();
+	exec->call = call;
+	exec->n_before = txn->n_writes;
+	exec->n_rows = exec->size_bytes = 0;
+	/* A query runs to its end, also after our refusal. This limit makes sure that it has
+	 * one. */
+	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
+				    on_result, exec);
+}
+
+/* The query gives the N columns of the table that have these NUMBERS. */
+static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n)
+{
+	const struct cell_table *table = exec->table;
+	struct cell_arena *arena = cell_arena(exec->call);
+	struct cell_column *results = cell_arena_calloc(arena, n, sizeof *results);
+
+	exec->results = cell_arena_calloc(arena, table->n_columns, sizeof *exec->results);
+	if (!results || !exec->results)
+		return no_memory(cell_error_slot(exec->call), "a statement");
+	for (uint32_t k = 0; k < n; k++) {
+		size_t i = 0;
+
+		while (i < table->n_columns && table->columns[i].number != numbers[k])
+			i++;
+		if (i == table->n_columns)
+			return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
+					   "%s has no column %u: build the program again",
+					   table->name, numbers[k]);
+		results[k] = table->columns[i];
+		results[k].number = exec->results[i] = k + 1;
+		/* It may be NULL. No struct is filled, so any offset will do. */
+		if (exec->kind == TABLE_WRITE_KIND_INSERT && has_default(&results[k]))
+			results[k].has_offset = 0;
+	}
+	exec->query.columns = results;
+	exec->query.n_columns = n;
+	return 0;
+}
+
+int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
+			 const void *parameters, const struct cell_table *table, int kind,
+			 const uint32_t *columns, size_t n_columns, uint64_t *ret_n)
+{
+	struct exec exec = { .call = call,
+			     .query = *statement->query,
+			     .statement = *statement,
+			     .parameters = parameters,
+			     .table = table,
+			     .kind = (enum table_write_kind)kind };
+	int r;
+
+	if (table_meant(call, table) != table)
+		return call_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"SQL cannot write %s while it is rebuilt: use the table's functions",
+			table->name);
+	exec.statement.query = &exec.query;
+	r = results_describe(&exec, columns, n_columns);
+	if (r < 0)
+		return r;
+	cell_arena_init(&exec.scratch, 0);
+	r = cell_atomically(call, run, &exec);
+	cell_arena_deinit(&exec.scratch);
+	if (r == 0 && ret_n)
+		*ret_n = exec.n_rows;
+	return r;
+}

@@ -1,0 +1,301 @@
+/* The frame of a statement that writes. exec_select.c makes the SELECT of it. */
+#include <cell/internal/table/exec.h>
+
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define refuse(exec, token, ...)                                                             \
+	((exec)->error_offset = (size_t)((token)->start - (exec)->text),                     \
+	 cell_fail(&(exec)->error, CELL_INVALID_ARGUMENT, __VA_ARGS__))
+
+#define UPSERT_ADVICE "add WHERE NOT EXISTS (…) to the SELECT, or use the table's put"
+
+static int expected(struct sql_exec *exec, const struct sql_token *at, const char *what)
+{
+	if (at->kind == SQL_END)
+		return refuse(exec, at, "expected %s at the end", what);
+	return refuse(exec, at, "expected %s, not '%.40s'", what, at->text);
+}
+
+static bool is_name(const struct sql_token *token)
+{
+	return token->kind == SQL_WORD || token->kind == SQL_QUOTED_NAME;
+}
+
+/* ---- the verb and the table ---- */
+
+/* Refuse the words that a SELECT would take for something else. */
+static int frame_check(struct sql_exec *exec)
+{
+	for (const struct sql_token *at = exec->with.first; at->kind != SQL_END;
+	     at = at->next) {
+		const char *gap = at->next[-1].end;
+
+		if (gap[strspn(gap, " \t\r\n")] == ';' && at->next->kind != SQL_END)
+			return refuse(exec, at->next, "a second statement is not allowed");
+		if (sql_token_is(at, "RETURNING"))
+			return refuse(
+				exec, at,
+				"RETURNING is not supported: read the rows with a query");
+		if (sql_token_is(at, "ON") && sql_token_is(at->next, "CONFLICT"))
+			return refuse(exec, at,
+				      "ON CONFLICT is not supported: " UPSERT_ADVICE);
+		if (sql_token_is(at, ")") ||
+		    (exec->kind != TABLE_WRITE_KIND_INSERT &&
+		     sql_token_is(at, "GROUP HAVING UNION INTERSECT EXCEPT")))
+			return refuse(exec, at, "'%s' is not allowed here", at->text);
+		if (at < exec->with.end && strcasecmp(at->text, exec->name->text) == 0)
+			return refuse(exec, at,
+				      "this name hides the table that the statement writes");
+	}
+	return 0;
+}
+
+static int target_read(struct sql_exec *exec, const struct sql_token *at)
+{
+	exec->target.first = at;
+	if (is_name(at) && sql_token_is(at->next, "."))
+		at += 2;
+	if (!is_name(at))
+		return expected(exec, at, "the name of a table");
+	exec->name = exec->alias = at++;
+	if (sql_token_is(at, "AS") && is_name(at->next)) {
+		exec->alias = at + 1;
+		at += 2;
+	}
+	exec->target.end = exec->rest.first = at;
+	return frame_check(exec);
+}
+
+int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *text,
+		  struct cell_arena *arena)
+{
+	const struct sql_token *first = sql_tokens_in(syntax, text, arena), *verb = first,
+			       *end = first;
+	const char *word = "INTO";
+
+	*exec = (struct sql_exec){ .text = text,
+				   .syntax = syntax,
+				   .arena = arena,
+				   .kind = TABLE_WRITE_KIND_INSERT };
+	if (!first)
+		return no_memory(&exec->error, "a statement");
+	while (end->kind != SQL_END)
+		end++;
+	if (sql_token_is(first, "WITH"))
+		verb = sql_token_find(first, end, "SELECT UPDATE DELETE INSERT");
+	if (!sql_token_is(verb, "UPDATE DELETE INSERT REPLACE"))
+		return SQL_EXEC_OTHER;
+	if (sql_token_is(verb, "REPLACE") || sql_token_is(verb + 1, "OR"))
+		return refuse(exec, verb,
+			      "a conflict always fails the statement: " UPSERT_ADVICE);
+	exec->with = (struct sql_phrase){ first, verb };
+	exec->rest.end = end;
+	if (sql_token_is(verb, "UPDATE")) {
+		exec->kind = TABLE_WRITE_KIND_INCREMENT;
+		return target_read(exec, verb + 1);
+	}
+	if (sql_token_is(verb, "DELETE")) {
+		exec->kind = TABLE_WRITE_KIND_DELETE;
+		word = "FROM";
+	}
+	if (!sql_token_is(verb + 1, word))
+		return expected(exec, verb + 1, word);
+	return target_read(exec, verb + 2);
+}
+
+/* ---- columns ---- */
+
+static bool is_key(const struct table_table *table, const struct table_column *column)
+{
+	for (size_t i = 0; table->key && i < table->key->n_columns; i++)
+		if (table->key->columns[i] == column->number)
+			return true;
+	return false;
+}
+
+static bool has_result(const struct sql_exec *exec, const struct table_column *column)
+{
+	for (size_t i = 0; i < exec->n_results; i++)
+		if (exec->results[i].column == column)
+			return true;
+	return false;
+}
+
+/* Add a result for the column NAME. */
+static int column_read(struct sql_exec *exec, const struct sql_token *name)
+{
+	const struct table_table *table = exec->table;
+	const struct table_column *column = NULL;
+
+	if (!is_name(name))
+		return expected(exec, name, "the name of a column");
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (strcasecmp(table->columns[i].name, name->text) == 0)
+			column = &table->columns[i];
+	if (!column)
+		return refuse(exec, name, "table %s has no column '%.63s'", table->name,
+			      name->text);
+	if (*column->computed)
+		return refuse(exec, name, "%s.%s is computed, and cannot be set", table->name,
+			      column->name);
+	if (exec->kind != TABLE_WRITE_KIND_INSERT && is_key(table, column))
+		return refuse(exec, name,
+			      "%s.%s is in the key: insert new rows, and delete the old ones",
+			      table->name, column->name);
+	if (has_result(exec, column))
+		return refuse(exec, name, "column '%s' is set twice", column->name);
+	exec->results[exec->n_results++].column = column;
+	return 0;
+}
+
+/* ---- clauses ---- */
+
+/* The phrase behind the keyword or sign at *AT. It ends at one of STOPS, where *AT then
+ * stands. */
+static int phrase_read(struct sql_exec *exec, const struct sql_token **at, const char *stops,
+		       struct sql_phrase *ret)
+{
+	const struct sql_token *first = *at + 1;
+
+	*at = sql_token_find(first, exec->rest.end, stops);
+	while (sql_token_is(*at, "FROM") && sql_token_is(*at - 1, "DISTINCT"))
+		*at = sql_token_find(*at + 1, exec->rest.end, stops);
+	*ret = (struct sql_phrase){ first, *at };
+	return first == *at ? expected(exec, first, "an expression") : 0;
+}
+
+/* The end of an UPDATE or a DELETE. The keyword JOIN brings in other tables. */
+static int clauses_read(struct sql_exec *exec, const struct sql_token *at, const char *join)
+{
+	int r = 0;
+
+	if (sql_token_is(at, join))
+		r = phrase_read(exec, &at, "WHERE ORDER LIMIT", &exec->source);
+	if (r == 0 && sql_token_is(at, "WHERE"))
+		r = phrase_read(exec, &at, "ORDER LIMIT", &exec->condition);
+	if (r == 0 && at != exec->rest.end && !sql_token_is(at, "ORDER LIMIT"))
+		return expected(exec, at, "WHERE");
+	exec->order = (struct sql_phrase){ at, exec->rest.end };
+	return r;
+}
+
+static int update_read(struct sql_exec *exec)
+{
+	const struct sql_token *at = exec->rest.first;
+
+	if (!sql_token_is(at, "SET"))
+		return expected(exec, at, "SET");
+	do {
+		struct sql_result *result = &exec->results[exec->n_results];
+		int r = column_read(exec, at + 1);
+
+		if (r < 0)
+			return r;
+		at += 2;
+		if (!sql_token_is(at, "="))
+			return expected(exec, at, "=");
+		r = phrase_read(exec, &at, ", FROM WHERE ORDER LIMIT", &result->value);
+		if (r < 0)
+			return r;
+		if (result->value.first + 1 == at && at[-1].kind == SQL_PARAMETER)
+			result->parameter = (uint32_t)strtoul(at[-1].text + 1, NULL, 10);
+	} while (sql_token_is(at, ","));
+	return clauses_read(exec, at, "FROM");
+}
+
+/* At "(": the columns that an INSERT names. */
+static int names_read(struct sql_exec *exec, const struct sql_token *at)
+{
+	do {
+		int r = column_read(exec, at + 1);
+
+		if (r < 0)
+			return r;
+		at += 2;
+	} while (sql_token_is(at, ","));
+	return sql_token_is(at, ")") ? 0 : expected(exec, at, ")");
+}
+
+/* Note the parameters that stand alone in the first row of an INSERT. */
+static void parameters_find(struct sql_exec *exec)
+{
+	const struct sql_token *at = exec->source.first;
+	const struct sql_token *end =
+		sql_token_find(at, exec->source.end, "FROM WHERE UNION");
+
+	if (sql_token_is(at, "VALUES"))
+		end = (++at)->next - 1;
+	for (size_t i = 0; i < exec->n_results && at < end && !sql_token_is(at, "WITH");
+	     i++) {
+		const struct sql_token *value = at + 1;
+
+		at = sql_token_find(value, end, ",");
+		if (sql_token_is(at - 1, "*"))
+			return;
+		if (value + 1 == at && value->kind == SQL_PARAMETER)
+			exec->results[i].parameter =
+				(uint32_t)strtoul(value->text + 1, NULL, 10);
+	}
+}
+
+static int insert_read(struct sql_exec *exec)
+{
+	const struct table_table *table = exec->table;
+	const struct sql_token *at = exec->rest.first;
+	const bool has_names = sql_token_is(at, "(");
+
+	if (has_names) {
+		if (names_read(exec, at) < 0)
+			return exec->error.code;
+		at = at->next;
+	}
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const struct table_column *column = &table->columns[i];
+
+		if (*column->computed || has_result(exec, column))
+			continue;
+		if (!has_names)
+			exec->results[exec->n_results++].column = column;
+		else if (!column->nullable && !column->repeated && !column->serial &&
+			 !*column->fallback)
+			return refuse(exec, exec->rest.first,
+				      "%s.%s has no default, so it needs a value",
+				      table->name, column->name);
+	}
+	if (!sql_token_is(at, "SELECT VALUES WITH"))
+		return expected(exec, at, "SELECT or VALUES");
+	exec->source = (struct sql_phrase){ at, exec->rest.end };
+	parameters_find(exec);
+	return 0;
+}
+
+int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
+{
+	exec->table = table;
+	exec->results =
+		cell_arena_calloc(exec->arena, table->n_columns, sizeof *exec->results);
+	if (!exec->results)
+		return no_memory(&exec->error, "a statement");
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const struct table_column *column = &table->columns[i];
+
+		if (!is_key(table, column))
+			continue;
+		if (*column->computed && exec->kind != TABLE_WRITE_KIND_DELETE)
+			return refuse(exec, exec->name,
+				      "the key of %s is computed: use the table's functions",
+				      table->name);
+		if (exec->kind != TABLE_WRITE_KIND_INSERT)
+			exec->results[exec->n_results++].column = column;
+	}
+	if (exec->kind == TABLE_WRITE_KIND_INSERT)
+		return insert_read(exec);
+	if (exec->kind == TABLE_WRITE_KIND_INCREMENT)
+		return update_read(exec);
+	if (!exec->n_results)
+		return refuse(exec, exec->name, "%s has no key, so SQL cannot delete its row",
+			      table->name);
+	return clauses_read(exec, exec->rest.first, "USING");
+}

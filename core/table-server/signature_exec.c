@@ -1,0 +1,207 @@
+#include "signature_exec.h"
+
+#include "macros.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/engine.h>
+#include <strings.h>
+
+static const struct cell_macro_argument arguments[] = {
+	{ .name = "text",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_positional = true,
+	  .is_required = true,
+	  .doc = "An UPDATE, DELETE or INSERT; $1 is the first parameter after the call." },
+	{ .name = "full_scan",
+	  .kind = MACRO_VALUE_KIND_BOOL,
+	  .doc = "It is meant to read a whole table: the build does not warn." },
+	{ 0 },
+};
+
+struct cell_macro signature_exec_macro(const struct cell_macro *query)
+{
+	struct cell_macro exec = *query;
+
+	exec.name = "exec";
+	exec.arguments = arguments;
+	exec.doc = "The function runs this UPDATE, DELETE or INSERT; see db-exec(7).\n"
+		   "It is one commit, or a part of the call's transaction.";
+	return exec;
+}
+
+int signature_exec_read(struct signature *q)
+{
+	const struct macro_parameter *last =
+		&q->function->parameters[q->function->n_parameters - 1];
+
+	q->exec = cell_arena_calloc(cell_arena(cell_macro_call(q->work)), 1, sizeof *q->exec);
+	if (!q->exec)
+		return -ENOMEM;
+	q->joins = true;
+	q->row = NULL;
+	q->shape = SIGNATURE_RUN;
+	if (q->first == 1 && (!q->ret || macro_points_to_uint64(q->work, last->type)))
+		return 0;
+	return signature_exec_refuse(q);
+}
+
+int signature_exec_refuse(struct signature *q)
+{
+	return cell_macro_refuse(
+		q->work, q->mine, NULL,
+		"write int %s(struct cell_call *call, parameters…[, uint64_t *ret_n])",
+		q->function->name);
+}
+
+static int refuse_token(struct signature *q, const struct sql_token *at, const char *why)
+{
+	return cell_macro_refuse_at(q->work, q->mine, q->value,
+				    (size_t)(at->start - q->value->text), "'%s' %s", at->text,
+				    why);
+}
+
+static int refuse_sql(struct signature *q)
+{
+	return cell_macro_refuse_at(q->work, q->mine, q->value, q->exec->sql.error_offset,
+				    "%s", q->exec->sql.error.text);
+}
+
+static int table_find(struct signature *q)
+{
+	struct signature_exec *exec = q->exec;
+	struct signature_table *tables;
+	size_t n;
+	int r = signature_tables(q, &tables, &n);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++) {
+		if (strcasecmp(tables[i].table.name, exec->sql.name->text) != 0)
+			continue;
+		if (exec->noun)
+			return refuse_token(q, exec->sql.name, "is the name of two tables");
+		exec->table = tables[i].table;
+		exec->noun = tables[i].noun;
+	}
+	if (!exec->noun)
+		return refuse_token(q, exec->sql.name,
+				    "is no table that this file declares or includes");
+	return 0;
+}
+
+static bool is_number(const struct table_column *column)
+{
+	return value_kind_of(column->type) > VALUE_BOOL &&
+	       value_kind_of(column->type) < VALUE_TEXT;
+}
+
+static int parameter_check(struct signature *q, const struct sql_result *result)
+{
+	const struct table_column *in, *column = result->column;
+
+	if (result->parameter < 1 || result->parameter > q->n_in)
+		return 0;
+	in = &q->in[result->parameter - 1];
+	if (value_kind_of(in->type) == value_kind_of(column->type) ||
+	    (is_number(in) && is_number(column)))
+		return 0;
+	return cell_macro_refuse_member(q->work, in->name, "'%s' is %s, and %s.%s is %s",
+					in->name, signature_type(q, in), q->exec->table.name,
+					column->name, signature_type(q, column));
+}
+
+/* Whether AT asks PostgreSQL or SQLite for the time, or for a new or random number. */
+static bool is_volatile(const struct sql_token *at)
+{
+	if (!sql_token_is(at + 1, "("))
+		return sql_token_is(
+			at, "CURRENT_TIME CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP");
+	if (sql_token_is(at, "unixepoch datetime julianday time"))
+		return sql_token_is(at + 2, ")") || strcasecmp(at[2].text, "now") == 0;
+	return sql_token_is(at,
+			    "now clock_timestamp statement_timestamp transaction_timestamp "
+			    "random randomblob gen_random_uuid uuidv4 uuidv7 nextval");
+}
+
+/* The commit runs the SELECT again, and compares its rows. VALUES must come out the same. */
+static int repeat_check(struct signature *q, struct sql_phrase values)
+{
+	for (const struct sql_token *at = values.first; at != values.end; at++)
+		if (is_volatile(at))
+			return refuse_token(
+				q, at,
+				"has another value when the commit checks the statement: "
+				"pass it as a parameter, or use the column's default");
+	return 0;
+}
+
+/* A NULL that a column cannot take fails at run time, as in any SQL. */
+static int results_take(struct signature *q, bool is_repeated)
+{
+	const struct sql_exec *sql = &q->exec->sql;
+	struct table_column *out = cell_arena_calloc(sql->arena, sql->n_results, sizeof *out);
+	int r = 0;
+
+	if (!out)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < sql->n_results; i++) {
+		out[i] = *sql->results[i].column;
+		out[i].nullable = true;
+		out[i].encrypted = false;
+		r = parameter_check(q, &sql->results[i]);
+		if (r == 0 && is_repeated)
+			r = repeat_check(q, sql->results[i].value);
+	}
+	if (r == 0 && is_repeated && sql->kind == TABLE_WRITE_KIND_INSERT)
+		r = repeat_check(q, (struct sql_phrase){ sql->source.first,
+							 sql_token_find(sql->source.first,
+									sql->source.end,
+									"WHERE") });
+	q->out = out;
+	q->n_out = sql->n_results;
+	q->exec->row.tag = q->exec->noun;
+	q->row = &q->exec->row;
+	return r;
+}
+
+int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
+{
+	struct sql_exec *sql = &q->exec->sql;
+	int r = sql_exec_read(sql, syntax, q->value->text,
+			      cell_arena(cell_macro_call(q->work)));
+
+	if (r == SQL_EXEC_OTHER)
+		return cell_macro_refuse(
+			q->work, q->mine, q->value,
+			"this is no UPDATE, DELETE or INSERT; a SELECT goes into %s::query",
+			q->mine->ns);
+	if (r < 0)
+		return refuse_sql(q);
+	r = table_find(q);
+	if (r < 0)
+		return r;
+	if (sql_exec_plan(sql, &q->exec->table) < 0 || sql_exec_select(sql) < 0)
+		return refuse_sql(q);
+	return results_take(q,
+			    table_engine_of_namespace(q->mine->ns) != table_engine_default());
+}
+
+/* The text needs no more than <cell/cell.h>. */
+void signature_exec_put(struct signature *q, struct cell_piece *piece, const char *in)
+{
+	cell_piece_put(
+		piece,
+		"\textern const struct cell_table cell_%s_table;\n"
+		"\textern int cell_statement_write(struct cell_call *, const struct cell_statement *,\n"
+		"\t\tconst void *, const struct cell_table *, int, const uint32_t *, size_t, uint64_t *);\n"
+		"\tstatic const uint32_t cell_numbers[] = {",
+		q->exec->noun);
+	for (size_t i = 0; i < q->n_out; i++)
+		cell_piece_put(piece, " %u,", q->out[i].number);
+	cell_piece_put(
+		piece,
+		" };\n\n\treturn cell_statement_write(%s, &cell_statement, %s, &cell_%s_table, %d,\n"
+		"\t\tcell_numbers, %zu, %s);\n",
+		q->function->parameters[0].name, in, q->exec->noun, (int)q->exec->sql.kind,
+		q->n_out, q->ret ?: "0");
+}

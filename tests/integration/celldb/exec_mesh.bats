@@ -1,0 +1,25 @@
+#!/usr/bin/env bats
+# One db::exec over many rows of a raft table. Node 4 has no copy.
+
+load "$CELL_TOP/tests/lib/replicas"
+load exec/feeds
+
+teardown() { replicas_stop; }
+
+leader_kill() {
+	local leader
+
+	leader=$(replicas_leader)
+	replicas_kill "$leader" celldb
+	replicas_revive "$leader" celldb
+}
+
+@test "100,000 raft rows change whole or not at all while leaders are killed" {
+	replicas_start 3 4
+	feeds_source db 'replicate = "raft"'
+	replicas_build feeds.c
+	mesh_on 4 ./feeds fill 1 100000 10
+	[ "$(mesh_on 4 ./feeds mark-and-count)" = 100000 ]
+	mesh_on 4 marks_survive 100000 "${EXEC_KILLS:-3}" leader_kill
+	db_on 1 verify
+}
