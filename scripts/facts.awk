@@ -24,7 +24,8 @@ function define_all() {
 	define("macros", "delivered messages readers senders table-names", "text")
 	define("tables", "namespace title attribute", "text")
 	define("tables", "features", "some",
-	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase")
+	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase " \
+	       "source-queries one-store")
 	define("deliver", "marks", "numbers")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh", "one", "yes no")

@@ -31,8 +31,8 @@ function read_page_line(    words, i) {
 # The page of the attribute's namespace counts, and so does each page that names the attribute.
 function check_argument(attribute, argument,    list, pages, i) {
 	list = namespace_page pages_of[attribute]
-	# postgres:: has all attributes of db::, and its page says so.
-	if (attribute ~ /^postgres::/)
+	# Each engine has all attributes of db::, and its page says so.
+	if (attribute ~ /^(postgres|sqlite|mongo)::/)
 		list = list " man/db-macros.7"
 	for (i = split(list, pages); i > 0; i--)
 		if ((pages[i], argument) in is_term)

@@ -1,6 +1,8 @@
 /* db:: has what all databases have, and its own query. */
 #include "macros.h"
 
+#include "query/query.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/signature.h>
@@ -8,16 +10,15 @@
 static const char *const namespaces[] = { "db", NULL };
 
 static const struct cell_macro own[] = {
-	{ .name = "query",
-	  .places = CELL_MACRO_BIT(MACRO_PLACE_PROTOTYPE),
-	  .may = CELL_MACRO_BIT(MACRO_ADDITION_BODY),
-	  .arguments = signature_arguments,
-	  .doc = "The function runs this SELECT; see db-query(7).\n"
-		 "The build checks it against the tables that the file declares or includes.",
-	  .plan = macro_query_plan,
-	  .expand = macro_query_expand },
+	TABLE_QUERY_MACRO,
 	{ 0 },
 };
+
+static int describe(struct cell_call *call, void *self,
+		    const struct query_describe_request *in, struct query_description *out)
+{
+	return query_describe(&((struct celldb *)self)->context, call, in, out);
+}
 
 int macros_provide(struct celldb *db, struct cell_call *call)
 {
@@ -31,6 +32,7 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 	db->provider = (struct table_provider){ .ns = "db",
 						.cell = "celldb",
 						.live = celldb_live,
+						.describe = describe,
 						.past = celldb_past,
 						.replicated = celldb_past_of };
 	if (!provider.macros)

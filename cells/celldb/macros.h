@@ -8,7 +8,3 @@
  * cell_loop_run(); DB must outlive CALL. Returns 0, -ENOMEM, or what cell_provide_macros() says.
  */
 int macros_provide(struct celldb *db, struct cell_call *call);
-
-/* macro_query.c */
-int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
-int macro_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine);

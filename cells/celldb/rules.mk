@@ -14,5 +14,5 @@ celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns rpc/look
 celldb_IMPURE += move/location move/mover move/rows move/transfer
 celldb_IMPURE += storage/reader rpc/read rpc/expiry
-celldb_IMPURE += query/joined query/library query/workers
+celldb_IMPURE += query/joined query/library
 celldb_MAX_KIB := 2300

@@ -4,6 +4,7 @@
 
 #include <cell/nested.h>
 #include <cell/internal/error_mark.h>
+#include <cell/internal/table/engine.h>
 #include <cell/stream.h>
 #include <errno.h>
 #include <query.cell.h>
@@ -106,9 +107,15 @@ static int request_make(struct query *query, const void *parameters, uint64_t li
 	return 0;
 }
 
+/* Only the default engine says which rows a statement has read. */
 static bool is_replayed(const struct query *query)
 {
-	return query->statement && !query->statement->tables && query->cursor.is_of_txn;
+	const struct facts *engine;
+
+	if (!query->statement || !query->cursor.is_of_txn)
+		return false;
+	engine = table_engine_of_cell(query->told->ref->cell);
+	return !query->statement->tables || (engine && engine != table_engine_default());
 }
 
 static void stream_open(struct query *query)
@@ -142,7 +149,7 @@ static int statement_open(struct query *query, const struct table_query_request 
 		.limit = plain->limit,
 	};
 	if (is_replayed(query))
-		r = table_replay_join(&query->cursor.call, query->told->ref, &query->arena,
+		r = table_replay_join(&query->cursor.call, statement, &query->arena,
 				      &query->request);
 	else if (query->cursor.is_of_txn)
 		r = txn_query_writes(&query->cursor.call, statement, &query->arena,

@@ -507,8 +507,8 @@ int table_txn_commit_over_cells(struct cell_call *call);
 
 struct query_request;
 /* Give REQUEST the transaction's tables and writes at REF, in ARENA. */
-int table_replay_join(struct cell_call *call, struct cell_ref *ref, struct cell_arena *arena,
-		      struct query_request *request);
+int table_replay_join(struct cell_call *call, const struct cell_statement *statement,
+		      struct cell_arena *arena, struct query_request *request);
 /* REQUEST gave the rows that READ has the mark of. */
 int table_replay_note(struct cell_call *call, struct cell_ref *ref,
 		      const struct query_request *request,

@@ -8,19 +8,24 @@
 #include <cell/internal/encode.h>
 #include <query.cell.h>
 
-int table_replay_join(struct cell_call *call, struct cell_ref *ref, struct cell_arena *arena,
-		      struct query_request *request)
+int table_replay_join(struct cell_call *call, const struct cell_statement *statement,
+		      struct cell_arena *arena, struct query_request *request)
 {
-	const struct txn_party *party = table_txn_party(call, ref);
+	const struct txn_party *party = table_txn_party(call, statement->query->ref);
 	struct table_commit_request *joined = cell_arena_alloc(arena, sizeof *joined), all;
 	int r;
 
 	if (!party || !joined)
 		return table_txn_too_large(call);
+	for (size_t i = 0; i < statement->n_tables; i++)
+		if (!table_txn_table(call, statement->tables[i]))
+			return table_txn_too_large(call);
 	r = table_txn_request(call, party, arena, &all);
 	if (r < 0)
 		return r;
-	*joined = (struct table_commit_request){ .n_writes = all.n_writes,
+	*joined = (struct table_commit_request){ .n_tables = request->n_tables,
+						 .tables = request->tables,
+						 .n_writes = all.n_writes,
 						 .writes = all.writes };
 	request->n_tables = all.n_tables;
 	request->tables = all.tables;

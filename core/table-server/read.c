@@ -397,6 +397,7 @@ static int read_head(struct read *read)
 {
 	const char *program = cell_macro_request(read->work)->program;
 	const char *shared = cell_macro_text(read->work, read->mine, "shared", NULL);
+	const char *file = cell_macro_text(read->work, read->mine, "file", NULL);
 	int r;
 
 	read->tag = read->type->tag;
@@ -414,6 +415,8 @@ static int read_head(struct read *read)
 		r = read_former_name(read);
 	if (r == 0 && *read->schema)
 		r = check_name(read, "schema", read->schema);
+	if (r == 0 && file && !(read->schema = cell_macro_printf(read->work, "file=%s", file)))
+		r = -ENOMEM;
 	if (r == 0 && shared)
 		r = check_name(read, "shared", shared);
 	return r == 0 && read->kind == READ_TABLE ? check_noun(read) : r;

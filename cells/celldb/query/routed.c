@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/workers.h>
 #include <shard.cell.h>
 
 /* The worker and the handler take turns at all of this: one waits while the other runs. */
@@ -138,7 +139,7 @@ static int mark(struct source *source, struct table_range_read *read,
 	it.in.table = &it.routed->ref;
 	it.in.limit = 1;
 	it.in.counts = true;
-	r = source_on_loop(mark_ask, &it, err);
+	r = worker_on_loop(mark_ask, &it, err);
 	read->mark = it.out.mark;
 	read->n_mark = it.out.n_mark;
 	return r;
@@ -173,7 +174,7 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 	scan->in.table = &routed->ref;
 	if (r < 0)
 		return r;
-	return source_on_loop(item_next, scan, err);
+	return worker_on_loop(item_next, scan, err);
 }
 
 /* A scan can be wider than its range: see wire_bound(). */
@@ -197,7 +198,7 @@ static int scan_next(struct cursor *cursor, struct source_row *ret, bool *ret_is
 	int r = 0;
 
 	while (r == 0 && scan->item && scan->at == scan->item->n_rows)
-		r = source_on_loop(item_next, scan, err);
+		r = worker_on_loop(item_next, scan, err);
 	if (r < 0 || !scan->item)
 		return r ?: CELL_STORE_ABSENT;
 	if (scan->item->n_versions != scan->item->n_rows)

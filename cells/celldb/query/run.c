@@ -12,15 +12,13 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/specialize.h>
-#include <cell/time.h>
-#include <math.h>
+#include <cell/internal/table/sql_value.h>
 #include <stdlib.h>
 
 #define ITEM_BYTES     (64u << 10)
 #define ROW_BYTES_MAX  (16u << 20)
 #define CACHED_MAX     128
 #define CACHED_BYTES   (256u << 10) /* of one statement */
-#define EXACT_REAL_MAX 0x1p53
 
 struct run {
 	const struct query_request *in;
@@ -102,38 +100,6 @@ void query_close(struct context *context)
 
 /* ---- parameters ---- */
 
-/* Enough of a schema for row_decode() and row_encode(). COLUMNS have the numbers 1 to N. */
-static int schema_of(struct schema *ret, struct cell_call *call, const char *name,
-		     const struct table_column *columns, size_t n)
-{
-	struct table_table *declaration =
-		cell_arena_alloc(cell_arena(call), sizeof *declaration);
-	uint16_t *by_number =
-		cell_arena_calloc(cell_arena(call), 2 * n + 1, sizeof *by_number);
-
-	if (!declaration || !by_number)
-		return no_memory(cell_error_slot(call), "a query");
-	for (size_t i = 0; i < n; i++) {
-		uint32_t number = columns[i].number;
-
-		if (n > SCHEMA_COLUMNS_MAX || number - 1 >= n || by_number[number] ||
-		    value_kind_of(columns[i].type) == VALUE_NULL)
-			return cell_refuse(call, CELL_INVALID_ARGUMENT,
-					   "%s %u of %zu has a wrong number or type", name,
-					   number, n);
-		by_number[number] = (uint16_t)(i + 1);
-		by_number[n + number] = (uint16_t)i;
-	}
-	*declaration =
-		(struct table_table){ .name = name, .n_columns = n, .columns = columns };
-	*ret = (struct schema){ .told = declaration,
-				.n_columns = n,
-				.n_numbers = n + 1,
-				.by_number = by_number,
-				.order = by_number + n + 1 };
-	return 0;
-}
-
 static int parameter_bind(struct run *run, const struct table_column *declaration,
 			  const struct value *value, struct cell_error *err)
 {
@@ -201,19 +167,6 @@ static int begin(struct run *run, struct cell_error *err)
 
 /* ---- rows ---- */
 
-static bool fits(enum table_column_type type, int64_t n)
-{
-	switch (type) {
-	case TABLE_COLUMN_TYPE_BOOL: return n == 0 || n == 1;
-	case TABLE_COLUMN_TYPE_INT32:
-	case TABLE_COLUMN_TYPE_ENUM: return n == (int32_t)n;
-	case TABLE_COLUMN_TYPE_UINT32: return n == (uint32_t)n;
-	case TABLE_COLUMN_TYPE_UINT64: return n >= 0;
-	case TABLE_COLUMN_TYPE_TIME: return cell_time_is_valid(n);
-	default: return true;
-	}
-}
-
 /* Column I of the current row. Its bytes are good until the next step. False: no memory. */
 static bool result_read(const struct statement *statement, int i, struct query_value *ret)
 {
@@ -242,59 +195,8 @@ static bool result_read(const struct statement *statement, int i, struct query_v
 	}
 }
 
-/* IN as a value of DECLARATION. Returns 0, or the code of what is wrong with it. */
-static int value_take(struct value *ret, const struct query_value *in,
-		      const struct table_column *declaration)
-{
-	bool is_real = in->kind == QUERY_VALUE_KIND_REAL;
-	struct value rest, item;
-
-	if (in->kind == QUERY_VALUE_KIND_NONE) {
-		ret->kind = VALUE_NULL;
-		if (!declaration->nullable && !declaration->repeated)
-			return CELL_FAILED_PRECONDITION;
-		return 0;
-	}
-	ret->kind = declaration->repeated ? VALUE_LIST : value_kind_of(declaration->type);
-	if (ret->kind >= VALUE_TEXT) {
-		if (in->kind !=
-		    (ret->kind == VALUE_TEXT ? QUERY_VALUE_KIND_TEXT : QUERY_VALUE_KIND_BLOB))
-			return CELL_FAILED_PRECONDITION;
-		ret->len = in->n_bytes;
-		ret->bytes = in->bytes;
-		for (rest = *ret; ret->kind == VALUE_LIST && rest.len;)
-			if (!value_next(&rest, declaration->type, &item))
-				return CELL_FAILED_PRECONDITION;
-		return 0;
-	}
-	if (in->kind != QUERY_VALUE_KIND_INTEGER && !is_real)
-		return CELL_FAILED_PRECONDITION;
-	if (ret->kind == VALUE_REAL) {
-		ret->real = is_real ? in->real : (double)in->integer;
-		if (declaration->type == TABLE_COLUMN_TYPE_FLOAT && isinf((float)ret->real) &&
-		    !isinf(ret->real))
-			return CELL_OUT_OF_RANGE;
-		return 0;
-	}
-	/* SQLite turns a sum that overflows into a real, which has lost digits. */
-	if (is_real &&
-	    (fabs(in->real) > EXACT_REAL_MAX || in->real != (double)(int64_t)in->real))
-		return CELL_OUT_OF_RANGE;
-	ret->integer = is_real ? (int64_t)in->real : in->integer;
-	if (!fits(declaration->type, ret->integer))
-		return CELL_OUT_OF_RANGE;
-	if (ret->kind == VALUE_BOOL)
-		ret->boolean = ret->integer;
-	return 0;
-}
-
 static int row_add(struct run *run, struct cell_error *err)
 {
-	static const char *const types[] = { [QUERY_VALUE_KIND_INTEGER] = "an integer",
-					     [QUERY_VALUE_KIND_REAL] = "a real",
-					     [QUERY_VALUE_KIND_TEXT] = "text",
-					     [QUERY_VALUE_KIND_BLOB] = "a blob",
-					     [QUERY_VALUE_KIND_NONE] = "NULL" };
 	struct cell_bytes *row = array_push(&run->arena, run->item_rows, run->item.n_rows);
 	sqlite3_stmt *stmt = run->statement->stmt;
 	uint8_t *bytes;
@@ -306,12 +208,12 @@ static int row_add(struct run *run, struct cell_error *err)
 
 		if (!result_read(run->statement, (int)declaration->number - 1, &in))
 			return statement_fail(run->statement, SQLITE_NOMEM, err);
-		r = value_take(&run->values[i], &in, declaration);
+		r = sql_value_take(&run->values[i], &in, declaration);
 		if (r < 0)
 			return cell_fail(err, r, "column '%s' is %s, which does not fit %s",
 					 sqlite3_column_name(stmt,
 							     (int)declaration->number - 1),
-					 types[in.kind],
+					 sql_value_kind_name(in.kind),
 					 schema_type_print(declaration, &run->arena));
 	}
 	bytes = row ? cell_arena_alloc(&run->arena, row_bound(&run->columns, run->values))
@@ -404,11 +306,13 @@ int query_run(struct context *context, struct cell_call *call, const struct requ
 				       cell_error_slot(call));
 
 	if (r == 0)
-		r = schema_of(&run.parameters, call, "parameter", in->parameter_types,
-			      in->n_parameter_types);
+		r = sql_value_schema(&run.parameters, "parameter", in->parameter_types,
+				     in->n_parameter_types, cell_arena(call),
+				     cell_error_slot(call));
 	if (r == 0)
-		r = schema_of(&run.columns, call, "column", in->column_types,
-			      in->n_column_types);
+		r = sql_value_schema(&run.columns, "column", in->column_types,
+				     in->n_column_types, cell_arena(call),
+				     cell_error_slot(call));
 	if (r < 0)
 		return r;
 	run.values = cell_arena_calloc(cell_arena(call),

@@ -92,12 +92,3 @@ int query_run(struct context *context, struct cell_call *call, const struct requ
 
 /* Count BYTES against the memory of the query that this worker runs. False: it has too much. */
 bool source_charge(size_t bytes);
-
-/* ---- workers.c ---- */
-
-/*
- * From a worker: let the query's handler call FN, which may wait, and return its result. FN
- * leaves the text of an error in CALL; it is copied to ERR. It costs two wake-ups.
- */
-int source_on_loop(int (*fn)(struct cell_call *call, void *userdata), void *userdata,
-		   struct cell_error *err);

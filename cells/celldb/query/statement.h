@@ -6,10 +6,10 @@
 
 #include "library.h"
 #include "source.h"
-#include "workers.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/workers.h>
 #include <query.cell.h>
 
 /* Columns of an index that a plan uses at most. */

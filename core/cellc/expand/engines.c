@@ -13,7 +13,7 @@
 
 struct table {
 	const struct facts *engine;
-	const char *prefix;
+	const char *store, *prefix;
 };
 
 struct tables {
@@ -39,9 +39,13 @@ static void tables_add(struct work *w, struct tables *tables, const struct item 
 	for (size_t i = 0; item->is_there && i < item->answer.code.n_declared; i++) {
 		const struct macro_declared *declared = &item->answer.code.declared[i];
 		const struct facts *engine = table_engine_of_namespace(declared->ns);
+		const struct table_table *table =
+			engine ? references_table(declared, w->arena) : NULL;
 
-		if (!engine || !references_table(declared, w->arena))
+		if (!table)
 			continue;
+		tables->has_obstacle |=
+			table->shared && table_engine_has(engine, ENGINE_ONE_STORE);
 		for (size_t k = 0; !tables->has_obstacle && k < tables->all.n; k++)
 			if (tables->all.items[k].engine != engine &&
 			    table_engine_obstacle(tables->all.items[k].engine, engine,
@@ -49,6 +53,7 @@ static void tables_add(struct work *w, struct tables *tables, const struct item 
 				tables->has_obstacle = true;
 		*must_add(w->arena, tables->all.items, tables->all.n) =
 			(struct table){ .engine = engine,
+					.store = table->store,
 					.prefix = prefix_of(&item->prepared.request) };
 	}
 }
@@ -89,6 +94,30 @@ static bool pair_report(struct work *w, const char *function, const struct call 
 	return true;
 }
 
+static bool writes(const struct call *call, const struct table *table)
+{
+	const char *verb = call->callee + strlen(table->prefix);
+
+	return !starts_with(verb, "_get") && !starts_with(verb, "_each");
+}
+
+/* The same for a CALL that writes B, after another has written A. */
+static bool stores_report(struct work *w, const char *function, const struct call *call,
+			  const struct table *a, const struct table *b)
+{
+	struct place at;
+
+	if (!table_engine_has(b->engine, ENGINE_ONE_STORE) || strcmp(a->store, b->store) == 0)
+		return false;
+	at = lines_place(&w->unit->scan.lines, call->name.start, call->name.end);
+	diag_say(
+		w->diag, SEVERITY_ERROR, &at, table_engine_namespace(b->engine),
+		"'%s' writes the stores '%s' and '%s', and a transaction of %s can write only one",
+		function, a->store, b->store, table_engine_title(b->engine));
+	w->err = -EINVAL;
+	return true;
+}
+
 static void function_check(struct work *w, const struct tables *tables, const char *function)
 {
 	const struct calls calls =
@@ -96,11 +125,18 @@ static void function_check(struct work *w, const struct tables *tables, const ch
 	const struct table **used = must_new(w->arena, const struct table *, calls.all.n + 1);
 
 	for (size_t i = 0; i < calls.all.n; i++) {
-		used[i] = table_of(tables, calls.all.items[i].callee);
-		for (size_t k = 0; used[i] && k < i; k++)
-			if (used[k] &&
-			    pair_report(w, function, &calls.all.items[i], used[k], used[i]))
+		const struct call *call = &calls.all.items[i];
+
+		used[i] = table_of(tables, call->callee);
+		for (size_t k = 0; used[i] && k < i; k++) {
+			if (!used[k])
+				continue;
+			if (pair_report(w, function, call, used[k], used[i]))
 				return;
+			if (writes(call, used[i]) && writes(&calls.all.items[k], used[k]) &&
+			    stores_report(w, function, call, used[k], used[i]))
+				return;
+		}
 	}
 }
 

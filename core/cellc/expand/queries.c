@@ -28,10 +28,12 @@ static const char *namespace_of(const struct item *item)
 	table_engine_each(engine) {
 		const char *ns = table_engine_namespace(engine);
 
-		if (attribute_of(item, ns, "exec"))
+		if (attribute_of(item, ns, "exec") ||
+		    (attribute_of(item, ns, "query") &&
+		     table_engine_has(engine, ENGINE_SOURCE_QUERIES)))
 			return ns;
 	}
-	return attribute_of(item, "db", "query") ? "db" : NULL;
+	return NULL;
 }
 
 bool queries_has(const struct item *item)

@@ -93,6 +93,16 @@ int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
 	return r;
 }
 
+void thread_wait_event(struct cell_call *call, struct cell_event *event)
+{
+	struct runtime *rt = call->root->rt;
+	struct call_root patient = { 0 };
+
+	call_root_init(&patient, rt, &rt->self, UINT64_MAX);
+	(void)cell_event_wait(&patient.call, event);
+	call_root_deinit(&patient);
+}
+
 void worker_init(struct worker *worker)
 {
 	pthread_condattr_t monotonic;

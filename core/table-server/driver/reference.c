@@ -166,14 +166,15 @@ static int value_check(struct applying *a, const struct link *link, const struct
 	const struct schema_key column = { .n = 1, .columns = &link->column };
 	const struct table_column *told = link->child->columns[link->column].told;
 	struct reading children = { 0 };
-	struct driver_row parent;
+	struct driver_row parent = { 0 };
 	struct value *key;
 	int r = driver_row_new(a->env, link->parent, &key);
 
 	if (r)
 		return r;
 	key[link->key->columns[0]] = *value;
-	r = apply_read(a, link->parent, link->key, key, &parent);
+	/* An expired parent counts until it is deleted. */
+	r = a->txn->get(a->txn, link->parent, link->key, key, &parent);
 	if (r || parent.values)
 		return r;
 	r = children_scan(a, link, value, 1, &children);

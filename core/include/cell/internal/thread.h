@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 struct cell_call;
+struct cell_event;
 
 /* As pthread_create(), but with all signals blocked. 0 or -errno. */
 int thread_start(pthread_t *ret_thread, void *(*run)(void *), void *userdata);
@@ -23,6 +24,9 @@ int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata);
  * status.
  */
 int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up);
+
+/* Wait for EVENT even though CALL is cancelled, since a thread still uses its memory. */
+void thread_wait_event(struct cell_call *call, struct cell_event *event);
 
 /* Whether the loop has nothing in sight but CALL: no other caller, and no thread_wait(). */
 bool thread_is_alone(const struct cell_call *call);

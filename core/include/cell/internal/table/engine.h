@@ -19,6 +19,8 @@ struct macro_attribute;
 #define ENGINE_SEES_ALL_WRITES "sees-all-writes"
 #define ENGINE_OUTSIDE_WRITES  "outside-writes"
 #define ENGINE_TEXT_SEARCH     "text-search"
+#define ENGINE_SOURCE_QUERIES  "source-queries"
+#define ENGINE_ONE_STORE       "one-store"
 #define ENGINE_ERASE           "erase"
 
 /* ---- Pure. ENGINE may be NULL, which has no feature. ---- */

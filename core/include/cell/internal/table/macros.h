@@ -12,6 +12,9 @@
 #include <cell/internal/table/schema.h>
 #include <cell/macro.h>
 
+struct query_describe_request;
+struct query_description;
+
 struct table_provider {
 	const char *ns;   /* "db" */
 	const char *cell; /* "celldb" */
@@ -46,6 +49,10 @@ struct table_provider {
 	 */
 	void (*declared)(struct cell_macro_work *work, const char *store, const char *name,
 			 const uint8_t *body, size_t len);
+	/* For TABLE_QUERY_MACRO: Queries.Describe of query.proto. */
+	int (*describe)(struct cell_call *call, void *self,
+			const struct query_describe_request *in,
+			struct query_description *out);
 };
 
 /*

@@ -80,3 +80,16 @@ int signature_check_null(struct signature *q, const struct table_column *member,
 int signature_check_members(struct signature *q);
 /* Write the body. NOUNS are the prefixes of the N tables that celldb reads, or NULL. */
 void signature_put(struct signature *q, const char *const *nouns, size_t n);
+
+/* The macro `query` of an engine with SQLite's SQL and the feature source-queries. */
+#define TABLE_QUERY_MACRO                                                                      \
+	{ .name = "query",                                                                     \
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_PROTOTYPE),                                     \
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_BODY),                                          \
+	  .arguments = signature_arguments,                                                    \
+	  .doc = "The function runs this SELECT; see db-query(7).\n"                           \
+		 "The build checks it against the tables that the file declares or includes.", \
+	  .plan = table_query_plan,                                                            \
+	  .expand = table_query_expand }
+int table_query_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
+int table_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine);

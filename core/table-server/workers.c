@@ -1,6 +1,4 @@
-#include "workers.h"
-
-#include "source.h"
+#include <cell/internal/workers.h>
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -49,7 +47,7 @@ static void *work(void *worker)
 	return NULL;
 }
 
-int source_on_loop(int (*fn)(struct cell_call *, void *), void *userdata,
+int worker_on_loop(int (*fn)(struct cell_call *, void *), void *userdata,
 		   struct cell_error *err)
 {
 	self->on_loop = fn;

@@ -2,11 +2,10 @@
  * db::query: SQLite says what a statement takes, gives and reads. cellc sends the tables of
  * the source as kept values: each one's prefix, and its declaration in hexadecimal.
  */
-#include "macros.h"
-#include "query/query.h"
-
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/engine.h>
+#include <cell/internal/table/macros.h>
 #include <cell/internal/table/signature.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
@@ -18,7 +17,7 @@
 struct named {
 	size_t n;
 	struct cell_bytes *bodies;
-	const char **names, **nouns;
+	const char **stores, **names, **nouns;
 	struct strbuf all; /* the names of all tables, for a note */
 };
 
@@ -30,10 +29,11 @@ static int named_find(struct signature *q, struct named *ret)
 	size_t n = request->n_kept ? tables->n_kept : 0;
 
 	*ret = (struct named){ .bodies = cell_arena_calloc(arena, n, sizeof *ret->bodies),
+			       .stores = cell_arena_calloc(arena, n, sizeof *ret->stores),
 			       .names = cell_arena_calloc(arena, n, sizeof *ret->names),
 			       .nouns = cell_arena_calloc(arena, n, sizeof *ret->nouns),
 			       .all = strbuf_new(arena) };
-	if (!ret->bodies || !ret->names || !ret->nouns)
+	if (!ret->bodies || !ret->stores || !ret->names || !ret->nouns)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		const char *hex = tables->kept[i].value;
@@ -51,6 +51,7 @@ static int named_find(struct signature *q, struct named *ret)
 		if (!strcasestr(q->text, table.name))
 			continue;
 		ret->bodies[ret->n] = (struct cell_bytes){ .at = body, .len = len };
+		ret->stores[ret->n] = table.store;
 		ret->names[ret->n] = table.name;
 		ret->nouns[ret->n++] = tables->kept[i].key;
 	}
@@ -153,6 +154,24 @@ static int check_column(struct signature *q, const struct query_result *column, 
 	return signature_check_null(q, &q->out[at], column->name);
 }
 
+static int check_one_store(struct signature *q, const struct named *named,
+			   const struct query_description *d)
+{
+	const char *store = NULL;
+
+	for (size_t i = 0; i < named->n; i++) {
+		if (!strings_have(d->tables, d->n_tables, named->names[i]))
+			continue;
+		if (store && strcmp(store, named->stores[i]) != 0)
+			return cell_macro_refuse(
+				q->work, q->mine, q->value,
+				"a query of %s:: reads one store, and this one reads '%s' and '%s'",
+				q->mine->ns, store, named->stores[i]);
+		store = named->stores[i];
+	}
+	return 0;
+}
+
 static void warn_whole(struct signature *q, const struct query_whole_read *read)
 {
 	struct strbuf index = strbuf_new(cell_arena(cell_macro_call(q->work)));
@@ -164,27 +183,29 @@ static void warn_whole(struct signature *q, const struct query_whole_read *read)
 	cell_macro_warn(q->work, q->mine, "'%s' reads all of table %s for want of an index",
 			q->function->name, read->table);
 	cell_macro_note(q->work,
-			"add [[db::index(%s)]] to the table's struct, beside db::table",
-			index.text);
+			"add [[%s::index(%s)]] to the table's struct, beside %s::table",
+			q->mine->ns, index.text, q->mine->ns);
 	cell_macro_note(q->work,
 			"or, if you mean it, add full_scan = true after the statement");
 }
 
-int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+int table_query_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
+	const struct table_provider *provider = cell_macro_self(work);
 	struct signature q;
 	int r = signature_read(&q, work, mine);
 
 	if (!r && !cell_macro_flag(work, mine, "atomic", true))
 		r = cell_macro_refuse(
 			work, mine, cell_macro_argument(work, mine, "atomic"),
-			"a query of db:: always joins the transaction: remove 'atomic'");
+			"a query of %s:: always joins the transaction: remove 'atomic'",
+			mine->ns);
 	if (r)
 		return r;
 	r = cell_plan_body(work, mine);
 	if (r)
 		return r;
-	return cell_plan_use(work, mine, "celldb", "app");
+	return cell_plan_use(work, mine, provider->cell, "app");
 }
 
 /* The prefixes of the tables that the statement reads, in any of its orders. */
@@ -195,7 +216,7 @@ struct used {
 
 static int check_statement(struct signature *q, void *userdata)
 {
-	struct celldb *celldb = cell_macro_self(q->work);
+	struct table_provider *provider = cell_macro_self(q->work);
 	struct cell_call *call = cell_macro_call(q->work);
 	struct query_description d = { 0 };
 	struct used *used = userdata;
@@ -204,11 +225,11 @@ static int check_statement(struct signature *q, void *userdata)
 
 	if (r)
 		return r;
-	if (query_describe(&celldb->context, call,
-			   &(struct query_describe_request){ .text = q->text,
-							     .n_declared = named.n,
-							     .declared = named.bodies },
-			   &d) < 0)
+	if (provider->describe(call, provider,
+			       &(struct query_describe_request){ .text = q->text,
+								 .n_declared = named.n,
+								 .declared = named.bodies },
+			       &d) < 0)
 		return cell_macro_refuse(q->work, q->mine, NULL, "%s",
 					 cell_error(call)->text);
 	if (d.error && *d.error)
@@ -223,6 +244,8 @@ static int check_statement(struct signature *q, void *userdata)
 	if (r)
 		return r;
 	r = signature_check_members(q);
+	if (!r && table_engine_has(table_engine_of_cell(provider->cell), ENGINE_ONE_STORE))
+		r = check_one_store(q, &named, &d);
 	if (r)
 		return r;
 	for (size_t i = 0; i < d.n_whole_reads; i++)
@@ -234,7 +257,7 @@ static int check_statement(struct signature *q, void *userdata)
 	return r;
 }
 
-int macro_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
+int table_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const char *none[1];
 	struct used used = { .nouns = none };

@@ -25,3 +25,10 @@ void workers_stop(struct workers *workers);
 
 /* On a worker: whether FN should give up. A long FN asks often. */
 bool worker_is_cancelled(void);
+
+/*
+ * From a worker: let the query's handler call FN, which may wait, and return its result. FN
+ * leaves the text of an error in CALL; it is copied to ERR. It costs two wake-ups.
+ */
+int worker_on_loop(int (*fn)(struct cell_call *call, void *userdata), void *userdata,
+		   struct cell_error *err);

@@ -1,0 +1,22 @@
+/* The parameters and results of queries in SQLite's SQL. Pure. */
+#pragma once
+
+#include <cell/internal/table/schema.h>
+#include <query.cell.h>
+
+/*
+ * Enough of a schema for row_decode() and row_encode(), in ARENA. Returns 0, -ENOMEM, or
+ * CELL_INVALID_ARGUMENT unless COLUMNS have the numbers 1 to N.
+ */
+int sql_value_schema(struct schema *ret, const char *name, const struct table_column *columns,
+		     size_t n, struct cell_arena *arena, struct cell_error *err);
+
+/*
+ * IN as a value of DECLARATION; it points where IN does. Returns 0, CELL_OUT_OF_RANGE, or
+ * CELL_FAILED_PRECONDITION for another type.
+ */
+int sql_value_take(struct value *ret, const struct query_value *in,
+		   const struct table_column *declaration);
+
+/* "an integer", for messages. */
+const char *sql_value_kind_name(enum query_value_kind kind);

@@ -1,0 +1,105 @@
+#include <cell/internal/table/sql_value.h>
+
+#include <cell/internal/memory.h>
+#include <cell/time.h>
+#include <math.h>
+
+#define EXACT_REAL_MAX 0x1p53
+
+int sql_value_schema(struct schema *ret, const char *name, const struct table_column *columns,
+		     size_t n, struct cell_arena *arena, struct cell_error *err)
+{
+	struct table_table *declaration = cell_arena_alloc(arena, sizeof *declaration);
+	uint16_t *by_number = cell_arena_calloc(arena, 2 * n + 1, sizeof *by_number);
+
+	if (!declaration || !by_number)
+		return no_memory(err, "a query");
+	for (size_t i = 0; i < n; i++) {
+		uint32_t number = columns[i].number;
+
+		if (n > SCHEMA_COLUMNS_MAX || number - 1 >= n || by_number[number] ||
+		    value_kind_of(columns[i].type) == VALUE_NULL)
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "%s %u of %zu has a wrong number or type", name,
+					 number, n);
+		by_number[number] = (uint16_t)(i + 1);
+		by_number[n + number] = (uint16_t)i;
+	}
+	*declaration =
+		(struct table_table){ .name = name, .n_columns = n, .columns = columns };
+	*ret = (struct schema){ .told = declaration,
+				.n_columns = n,
+				.n_numbers = n + 1,
+				.by_number = by_number,
+				.order = by_number + n + 1 };
+	return 0;
+}
+
+static bool fits(enum table_column_type type, int64_t n)
+{
+	switch (type) {
+	case TABLE_COLUMN_TYPE_BOOL: return n == 0 || n == 1;
+	case TABLE_COLUMN_TYPE_INT32:
+	case TABLE_COLUMN_TYPE_ENUM: return n == (int32_t)n;
+	case TABLE_COLUMN_TYPE_UINT32: return n == (uint32_t)n;
+	case TABLE_COLUMN_TYPE_UINT64: return n >= 0;
+	case TABLE_COLUMN_TYPE_TIME: return cell_time_is_valid(n);
+	default: return true;
+	}
+}
+
+int sql_value_take(struct value *ret, const struct query_value *in,
+		   const struct table_column *declaration)
+{
+	bool is_real = in->kind == QUERY_VALUE_KIND_REAL;
+	struct value rest, item;
+
+	if (in->kind == QUERY_VALUE_KIND_NONE) {
+		ret->kind = VALUE_NULL;
+		if (!declaration->nullable && !declaration->repeated)
+			return CELL_FAILED_PRECONDITION;
+		return 0;
+	}
+	ret->kind = declaration->repeated ? VALUE_LIST : value_kind_of(declaration->type);
+	if (ret->kind >= VALUE_TEXT) {
+		if (in->kind !=
+		    (ret->kind == VALUE_TEXT ? QUERY_VALUE_KIND_TEXT : QUERY_VALUE_KIND_BLOB))
+			return CELL_FAILED_PRECONDITION;
+		ret->len = in->n_bytes;
+		ret->bytes = in->bytes;
+		for (rest = *ret; ret->kind == VALUE_LIST && rest.len;)
+			if (!value_next(&rest, declaration->type, &item))
+				return CELL_FAILED_PRECONDITION;
+		return 0;
+	}
+	if (in->kind != QUERY_VALUE_KIND_INTEGER && !is_real)
+		return CELL_FAILED_PRECONDITION;
+	if (ret->kind == VALUE_REAL) {
+		ret->real = is_real ? in->real : (double)in->integer;
+		if (declaration->type == TABLE_COLUMN_TYPE_FLOAT && isinf((float)ret->real) &&
+		    !isinf(ret->real))
+			return CELL_OUT_OF_RANGE;
+		return 0;
+	}
+	/* SQLite turns a sum that overflows into a real, which has lost digits. */
+	if (is_real &&
+	    (fabs(in->real) > EXACT_REAL_MAX || in->real != (double)(int64_t)in->real))
+		return CELL_OUT_OF_RANGE;
+	ret->integer = is_real ? (int64_t)in->real : in->integer;
+	if (!fits(declaration->type, ret->integer))
+		return CELL_OUT_OF_RANGE;
+	if (ret->kind == VALUE_BOOL)
+		ret->boolean = ret->integer;
+	return 0;
+}
+
+const char *sql_value_kind_name(enum query_value_kind kind)
+{
+	static const char *const types[] = { [QUERY_VALUE_KIND_INTEGER] = "an integer",
+					     [QUERY_VALUE_KIND_REAL] = "a real",
+					     [QUERY_VALUE_KIND_TEXT] = "text",
+					     [QUERY_VALUE_KIND_BLOB] = "a blob",
+					     [QUERY_VALUE_KIND_NONE] = "NULL" };
+
+	return types[kind];
+}
