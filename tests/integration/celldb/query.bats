@@ -60,6 +60,17 @@ limit_holds() {
 	limit_holds authors_gone
 }
 
+@test "the same queries run on SQLite" {
+	cell -q run sqlite
+	blog sqlite
+	cell sqlite drop --force blog
+	run -0 ./blog ask
+	[ "${lines[-1]}" = "7 5 4 0:1 1:1 2:2 OK" ]
+	run -0 ./blog join
+	[ "$output" = 300 ]
+	limit_holds sqlite3 "$(cell sqlite path blog)" "DELETE FROM article WHERE author = 60"
+}
+
 @test "the same queries run on PostgreSQL, and join a transaction if they are atomic" {
 	postgres_start
 	cell -q run postgres

@@ -68,6 +68,12 @@ refuses_mistakes() {
 	refuses 's/= "title"/= "state"/' 'add ..db::index(state)'
 }
 
+@test "SQLite takes the same" {
+	ns=sqlite
+	fills
+	answers
+}
+
 @test "PostgreSQL takes the same, and its plans use indexes" {
 	ns=postgres
 	# With the costs of a spinning disk, so small a table is cheaper to walk in order.

@@ -1,0 +1,29 @@
+/* The cell's own tables in a file; cell-sqlite(8) lists them. See db.h for the conventions.
+ */
+#pragma once
+
+#include "db.h"
+
+#include <cell/internal/driver/driver.h>
+
+/* The declarations of one store. A zeroed one is empty. */
+struct catalog {
+	struct cell_arena arena;
+	struct driver_record *records;
+	size_t n;
+};
+
+void catalog_deinit(struct catalog *catalog);
+bool catalog_equal(const struct catalog *a, const struct catalog *b);
+/* Whether VIEW was made for the present declaration of its table. */
+bool catalog_is_current(const struct catalog *catalog, const struct driver_view *view);
+
+/* Make the file ready for use. It needs the write lock only if the file is new, or a copy. */
+int catalog_prepare(struct db *db);
+/* Replace CATALOG by the records of STORE. */
+int catalog_read(struct db *db, const char *store, struct catalog *catalog);
+
+/* These three need a transaction. The first forgets tables that another tool has dropped. */
+int catalog_clean(struct db *db, const char *store);
+int catalog_remember(struct db *db, const struct driver_record *record);
+int catalog_rename(struct db *db, const char *from, const char *to);

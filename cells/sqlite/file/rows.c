@@ -1,0 +1,289 @@
+#include "rows.h"
+
+#include "../sql/types.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/driver/sql.h>
+#include <cell/internal/table/row.h>
+
+#define BATCH_BYTES (256u << 10)
+
+/* No UTF-8 has the byte 0xff. Bytes have no such upper bound. */
+static void prefix_put(struct strbuf *sql, const struct driver_column *column,
+		       size_t parameter)
+{
+	if (column->stored->type == TABLE_COLUMN_TYPE_TEXT)
+		strbuf_put(sql, "%s COLLATE BINARY < (?%zu || x'ff')", column->quoted,
+			   parameter);
+	else
+		strbuf_put(sql, "coalesce(substr(%s, 1, length(?%zu)), x'') = ?%zu",
+			   column->quoted, parameter, parameter);
+}
+
+static const struct sql_dialect dialect = {
+	.parameter = '?',
+	.version = "0",
+	.by_bytes = "BINARY",
+	.subquery = "SELECT * FROM ",
+	.put_prefix = prefix_put,
+};
+
+static const char *text_of(void (*put)(struct strbuf *, const struct driver_view *),
+			   struct driver_view *view)
+{
+	struct strbuf sql = strbuf_new(&view->arena);
+
+	put(&sql, view);
+	return strbuf_text(&sql);
+}
+
+static int collations_read(struct db *db, struct driver_view *view)
+{
+	/* Only a statement that runs notices a changed schema. */
+	int r = db_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1");
+
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		const char *collation;
+		int code =
+			sqlite3_table_column_metadata(db->handle, "main", LAYOUT_NAME(view),
+						      view->columns[i].name, NULL, &collation,
+						      NULL, NULL, NULL);
+
+		/* A missing column fails each statement, but a migration may drop it. */
+		if (code == SQLITE_OK)
+			view->columns[i].sorts_by_bytes =
+				strcasecmp(collation, dialect.by_bytes) == 0;
+		else if (code != SQLITE_ERROR)
+			r = db_fail(db, code);
+	}
+	return r;
+}
+
+int rows_name(struct driver_view *view, struct cell_error *err)
+{
+	view->relation = sql_name(LAYOUT_NAME(view), &view->arena);
+	return view->relation ? 0 : no_memory(err, "a name");
+}
+
+int rows_bind(struct db *db, struct store *store, struct driver_view *view)
+{
+	struct binding *own = cell_arena_alloc(&view->arena, sizeof *own);
+	int r = view->is_adopted ? collations_read(db, view) : 0;
+
+	if (r)
+		return r;
+	if (!own)
+		return db_no_memory(db);
+	view->dialect = &dialect;
+	view->own = own;
+	*own = (struct binding){
+		.store = store,
+		.get = sql_get(view, view->schema->keys, &view->arena),
+		.insert = text_of(sql_put_insert, view),
+		.update = text_of(sql_put_update, view),
+		.delete = text_of(sql_put_delete, view),
+	};
+	if (!own->get || !own->insert || !own->update || !own->delete)
+		return db_no_memory(db);
+	return 0;
+}
+
+int rows_parameter(struct db_statement *statement, int parameter,
+		   const struct table_column *column, const struct value *value)
+{
+	struct query_value stored;
+
+	if (types_write(&stored, column, value, statement->db->env.arena) < 0)
+		return db_no_memory(statement->db);
+	return db_bind(statement, parameter, &stored);
+}
+
+static int key_bind(struct db_statement *statement, const struct driver_view *view,
+		    const struct schema_key *key, const struct value *values)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < key->n; i++)
+		r = rows_parameter(statement, (int)i + 1,
+				   view->columns[key->columns[i]].stored,
+				   &values[key->columns[i]]);
+	return r;
+}
+
+int rows_value(struct db *db, sqlite3_value *in, const struct table_column *column,
+	       struct value *ret)
+{
+	struct query_value stored;
+	int r = db_value(db, in, &stored) ?: types_read(ret, column, &stored, db->env.arena);
+
+	if (r == -ENOMEM)
+		return db_no_memory(db);
+	if (!r)
+		return 0;
+	ret->kind = VALUE_NULL;
+	return cell_fail(db->env.err, r, "column '%s' is %s, which does not fit %s",
+			 column->name, sql_value_kind_name(stored.kind),
+			 schema_type_print(column, db->env.arena));
+}
+
+/* The statement selects a version first. All columns are read, so that an error has the key.
+ */
+static int row_read(struct db_statement *statement, const struct driver_view *view,
+		    struct driver_row *ret)
+{
+	struct db *db = statement->db;
+	int r = driver_row_new(&db->env, view, &ret->values);
+
+	if (r)
+		return r;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		r = rows_value(db, sqlite3_column_value(statement->handle, (int)i + 1),
+			       view->columns[i].stored, &ret->values[i])
+			    ?: r;
+	if (!r || r == -ENOMEM)
+		return r;
+	return cell_wrap(db->env.err, CELL_DATA_LOSS, "%s with %s", view->name,
+			 row_key_print(view->schema, view->schema->keys, ret->values,
+				       db->env.arena));
+}
+
+int rows_get(struct db *db, const struct driver_view *view, const struct schema_key *key,
+	     const struct value *values, struct driver_row *ret)
+{
+	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const struct binding *own = view->own;
+	const char *sql =
+		key == view->schema->keys ? own->get : sql_get(view, key, db->env.arena);
+	int r = db_prepare(db, sql, &statement) ?: key_bind(&statement, view, key, values) ?: db_step(&statement);
+
+	return r == DB_ROW ? row_read(&statement, view, ret) : r;
+}
+
+/* A column such as DATETIME turns the text "7" into a number, which no read would take. */
+static int check_readable(struct db *db, const struct driver_view *view,
+			  const struct value *row)
+{
+	int r = rows_get(db, view, view->schema->keys, row, &(struct driver_row){ 0 });
+
+	if (r == CELL_DATA_LOSS && !db->fault.code)
+		return cell_wrap(db->env.err, CELL_INVALID_ARGUMENT,
+				 "SQLite would change a value");
+	return r;
+}
+
+int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
+	       const struct value *after)
+{
+	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const struct binding *own = view->own;
+	int r;
+
+	if (!after)
+		return db_prepare(db, own->delete, &statement)
+			?: key_bind(&statement, view, view->schema->keys, before) ?: db_step(&statement);
+	r = db_prepare(db, before ? own->update : own->insert, &statement);
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
+		r = rows_parameter(&statement, (int)i + 1, view->columns[i].stored,
+				   &after[i]);
+	if (!r)
+		r = db_step(&statement);
+	if (r)
+		return r;
+	if (!sqlite3_changes(db->handle))
+		return cell_fail(db->env.err, CELL_FAILED_PRECONDITION,
+				 "a rule or trigger of table %s has ignored the write",
+				 view->name);
+	return view->is_adopted ? check_readable(db, view, after) : 0;
+}
+
+static int scan_prepare(struct db *db, const struct driver_scan *scan, const char *sql,
+			struct db_statement *ret)
+{
+	const struct value *value;
+	size_t column;
+	int r = db_prepare(db, sql, ret);
+
+	for (size_t i = 0; !r && (value = sql_scan_parameter(scan, i, &column)); i++)
+		r = rows_parameter(ret, (int)i + 1, scan->view->columns[column].stored,
+				   value);
+	return r;
+}
+
+int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret)
+{
+	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	int r = scan_prepare(db, scan, sql_count(scan, db->env.arena), &statement)
+			?: db_step(&statement);
+
+	if (r < 0)
+		return r;
+	*ret = (uint64_t)sqlite3_column_int64(statement.handle, 0);
+	return 0;
+}
+
+static size_t row_size(const struct driver_view *view, const struct value *values)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (values[i].kind >= VALUE_TEXT)
+			bytes += values[i].len;
+	return bytes;
+}
+
+static int batch_read(struct db *db, struct rows_cursor *cursor)
+{
+	struct cell_arena *arena = db->env.arena;
+	size_t bytes = 0;
+	int r = 0;
+
+	cell_arena_reset(arena);
+	cursor->n = 0;
+	while (!r && cursor->n < DRIVER_SCAN_SHORT && bytes < BATCH_BYTES) {
+		struct driver_row *row;
+
+		r = db_step(&cursor->statement);
+		cursor->is_done = r == 0;
+		if (r != DB_ROW)
+			return r;
+		row = array_push(arena, cursor->rows, cursor->n);
+		r = row ? row_read(&cursor->statement, cursor->scan->view, row)
+			: db_no_memory(db);
+		if (!r)
+			bytes += row_size(cursor->scan->view, row->values);
+	}
+	return r;
+}
+
+int rows_fetch(struct db *db, struct rows_cursor *cursor)
+{
+	struct cell_arena *arena = db->env.arena;
+	int r = 0;
+
+	if (!cursor->statement.handle)
+		r = scan_prepare(db, cursor->scan, sql_scan(cursor->scan, arena),
+				 &cursor->statement);
+	if (r)
+		return r;
+	db->env.arena = &cursor->arena;
+	r = batch_read(db, cursor);
+	db->env.arena = arena;
+	return r;
+}
+
+void rows_close(struct rows_cursor *cursor)
+{
+	db_finish(&cursor->statement);
+	cell_arena_deinit(&cursor->arena);
+}
+
+int rows_scan(struct db *db, const struct driver_scan *scan, struct driver_sink *sink)
+{
+	struct rows_cursor cursor = { .scan = scan };
+	int r = 0;
+
+	while (!r && !cursor.is_done)
+		r = rows_fetch(db, &cursor) ?: sink->take(sink, cursor.rows, cursor.n);
+	rows_close(&cursor);
+	return r;
+}

@@ -1,0 +1,52 @@
+/* The rows of a view in its table. See db.h for the conventions, and commit.h for the terms.
+ */
+#pragma once
+
+#include "db.h"
+
+#include <cell/internal/driver/scan.h>
+
+struct store;
+
+/* The `own` of a view. */
+struct binding {
+	struct store *store;
+	const char *get, *insert, *update, *delete; /* by the primary key */
+};
+
+static inline struct store *rows_store(const struct driver_view *view)
+{
+	return ((const struct binding *)view->now->own)->store;
+}
+
+/* Set its `relation`; any thread may. Returns 0 or -ENOMEM. */
+int rows_name(struct driver_view *view, struct cell_error *err);
+/* After that: complete VIEW, whose table is in STORE. */
+int rows_bind(struct db *db, struct store *store, struct driver_view *view);
+
+/* One VALUE of COLUMN, into SQLite and out of it. An error names the column. */
+int rows_parameter(struct db_statement *statement, int parameter,
+		   const struct table_column *column, const struct value *value);
+int rows_value(struct db *db, sqlite3_value *in, const struct table_column *column,
+	       struct value *ret);
+
+int rows_get(struct db *db, const struct driver_view *view, const struct schema_key *key,
+	     const struct value *values, struct driver_row *ret);
+int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
+	       const struct value *after);
+int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret);
+
+/* A scan in batches. The caller sets `scan`, and ends it with rows_close(). */
+struct rows_cursor {
+	const struct driver_scan *scan;
+	struct db_statement statement;
+	struct cell_arena arena; /* of the batch */
+	struct driver_row *rows;
+	size_t n;
+	bool is_done;
+};
+
+int rows_fetch(struct db *db, struct rows_cursor *cursor);
+void rows_close(struct rows_cursor *cursor);
+/* All batches. Returns as SINK does. */
+int rows_scan(struct db *db, const struct driver_scan *scan, struct driver_sink *sink);

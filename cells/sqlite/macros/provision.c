@@ -1,0 +1,238 @@
+/* Provisioning has one transaction in the file of each store that it changes. */
+#include "../sqlite.h"
+
+#include "../file/rows.h"
+#include "../file/writer.h"
+#include "../layout.h"
+#include "../sql/ddl.h"
+#include "table.h"
+
+#include <cell/internal/table/former.h>
+
+static struct store *store_of(const struct driver_provision *p)
+{
+	return store_find(stores_of(p->session->driver), p->after->told->store);
+}
+
+static int prepare(struct driver_provision *p)
+{
+	const struct table_table *table = p->after->told;
+	const char *file = layout_file_of(table);
+	struct store *store;
+
+	if (file && !layout_file_is_valid(file))
+		return driver_provision_refuse(
+			p, "", "table", "'%s' is not a valid file name; " LAYOUT_FILE_RULE,
+			file);
+	if (strncasecmp(table->name, DDL_OWN, strlen(DDL_OWN)) == 0 ||
+	    strncasecmp(table->name, "sqlite_", strlen("sqlite_")) == 0)
+		return driver_provision_refuse(p, "", "table",
+					       "names that begin with " DDL_OWN
+					       " or sqlite_ are reserved");
+	if (*former_path(table))
+		return driver_provision_refuse(
+			p, "", "renamed",
+			"a table cannot move to the file of another store; "
+			"`cell sqlite adopt` copies a whole file");
+	return store_add(stores_of(p->session->driver), p->call, table->store, &store);
+}
+
+/* The file that N declarations name for STORE, or "". NULL if none of them is of STORE. */
+static const char *file_wanted(const struct store *store, struct driver_provision *all,
+			       size_t n)
+{
+	const char *file = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		if (store_of(&all[i]) != store)
+			continue;
+		if (layout_file_of(all[i].after->told))
+			return layout_file_of(all[i].after->told);
+		file = "";
+	}
+	return file;
+}
+
+static int check_file(struct driver_provision *p)
+{
+	const char *wanted = layout_file_of(p->after->told),
+		   *file = strrchr(store_of(p)->path, '/') + 1;
+
+	if (!wanted || strcmp(wanted, file) == 0)
+		return 0;
+	return driver_provision_refuse(
+		p, "", "table",
+		"all tables of store '%s' are in one file, which is %s, not %s; "
+		"remove `file`, or see cell-sqlite(1) to change it",
+		p->after->told->store, file, wanted);
+}
+
+static int restage(struct db *db, void *userdata)
+{
+	struct store *store = userdata;
+
+	return catalog_clean(db, store->name)
+		       ?: catalog_read(db, store->name, &store->staged);
+}
+
+/* A table without `file` may come first. So the default name gives way to another. */
+static int store_begin(struct driver_session *s, struct store *store, const char *file)
+{
+	const char *plain = cell_arena_printf(cell_arena(s->call), "%s.db", store->name);
+	int r;
+
+	if (!plain)
+		return no_memory(cell_error_slot(s->call), "a name");
+	r = task_lock_take(&store->lock, s->call);
+	if (r)
+		return r;
+	store->provisioner = s;
+	if (!*store->path)
+		r = store_create(store, s->call, *file ? file : plain);
+	else if (*file && strcmp(file, plain) != 0 &&
+		 strcmp(basename(store->path), plain) == 0)
+		r = store_load(store, s->call) ?: store_rename(store, s->call, file);
+	return r ?: writer_begin(store, s->call) ?: session_run(s, store, restage, store);
+}
+
+struct ending {
+	struct store *store;
+	bool has_committed; /* perhaps after the caller gave up */
+};
+
+static int commit(struct db *db, void *userdata)
+{
+	struct ending *ending = userdata;
+	int r = store_confirm(ending->store, db) ?: db_exec(db, "COMMIT");
+
+	ending->has_committed = r == 0;
+	return r;
+}
+
+static int end(struct driver_session *s, bool commits)
+{
+	int r = 0;
+
+	stores_each(store, stores_of(s->driver)) {
+		struct ending ending = { .store = store };
+
+		if (store->provisioner != s)
+			continue;
+		if (commits && !r)
+			r = session_run(s, store, commit, &ending);
+		if (ending.has_committed && !catalog_equal(&store->catalog, &store->staged)) {
+			catalog_deinit(&store->catalog);
+			store->catalog = store->staged;
+			store->staged = (struct catalog){ 0 };
+			store->n_migrations++;
+			driver_forget(s->driver, NULL, NULL);
+		}
+		catalog_deinit(&store->staged);
+		store->provisioner = NULL;
+		store_abandon(store);
+		writer_end(store, s->call);
+	}
+	return r;
+}
+
+static int begin(struct driver_provision *all, size_t n)
+{
+	int r = 0;
+
+	stores_each(store, stores_of(all->session->driver)) {
+		const char *file = file_wanted(store, all, n);
+
+		if (file && !r)
+			r = store_begin(all->session, store, file);
+	}
+	for (size_t i = 0; !r && i < n; i++)
+		r = check_file(&all[i]);
+	if (r)
+		(void)end(all->session, false);
+	return r;
+}
+
+static int change(struct driver_provision *p, db_fn *fn, struct table_work work)
+{
+	int r;
+
+	work.store = store_of(p);
+	work.to->is_adopted = p->is_adopted;
+	r = rows_name(work.to, cell_error_slot(p->call))
+		    ?: session_run(p->session, work.store, fn, &work);
+	if (r && work.member)
+		return driver_provision_refuse(p, work.member, "", "%s",
+					       cell_error(p->call)->text);
+	p->is_adopted = work.to->is_adopted;
+	return r;
+}
+
+/* Else any program could adopt the undeclared tables in the file of another. */
+static int check_all_shared(struct driver_provision *p)
+{
+	const struct driver_filter filter = { .store = p->after->told->store,
+					      .only_current = true };
+	struct driver_record *records;
+	size_t n;
+	int r = driver_list(p->session, &filter, &records, &n);
+
+	for (size_t i = 0; !r && i < n; i++)
+		if (!records[i].table->shared)
+			r = cell_refuse(
+				p->call, CELL_PERMISSION_DENIED,
+				"a shared table cannot adopt one in the file of program '%s'",
+				filter.store);
+	return r;
+}
+
+static int create(struct driver_provision *p)
+{
+	cell_cleanup(driver_view_unrefp) struct driver_view *view = NULL;
+	int r = driver_view_of(p->call, &(struct driver_record){ .body = p->body }, NULL,
+			       &view)
+			?: change(p, table_create, (struct table_work){ .to = view });
+
+	if (r || !p->is_adopted || !p->after->told->shared)
+		return r;
+	return check_all_shared(p);
+}
+
+static int rename_to(struct driver_provision *p, struct driver_view *from,
+		     struct driver_view *to)
+{
+	return change(p, table_rename, (struct table_work){ .from = from, .to = to })
+		       ?: session_run(p->session, store_of(p), restage, store_of(p));
+}
+
+static int migrate(struct driver_provision *p, const struct migration *migration,
+		   struct driver_view *from, struct driver_view *to)
+{
+	if (!migration->n_steps)
+		return 0;
+	return change(p, table_migrate,
+		      (struct table_work){ .from = from, .to = to, .migration = migration });
+}
+
+static int record_store(struct db *db, void *record)
+{
+	return catalog_remember(db, record);
+}
+
+static int remember(struct driver_provision *p, const struct driver_record *record)
+{
+	struct driver_record copy = *record;
+
+	return session_run(p->session, store_of(p), record_store, &copy)
+		       ?: session_run(p->session, store_of(p), restage, store_of(p));
+}
+
+const struct driver_provision_ops sqlite_provision = {
+	.has_rollback = true,
+	.prepare = prepare,
+	.begin = begin,
+	.end = end,
+	.create = create,
+	.rename = rename_to,
+	.migrate = migrate,
+	.remember = remember,
+};

@@ -1,0 +1,225 @@
+/*
+ * A commit checks its reads and makes its writes while it has the file's write lock. So
+ * commits are serial, also with those of other programs.
+ */
+#include "../sqlite.h"
+
+#include "../file/rows.h"
+#include "../file/writer.h"
+#include "query.h"
+
+#include <cell/internal/array.h>
+
+struct attempt {
+	struct driver_txn txn;
+	struct store *store;   /* that it writes */
+	struct store **stores; /* all that it uses */
+	size_t n_stores;
+	uint64_t n_migrations; /* of STORE, before the wait: a new table may refer to its rows
+				*/
+};
+
+/* ---- on the worker ---- */
+
+static struct db *db_of(const struct driver_txn *txn, const struct driver_view *view)
+{
+	struct db *db = rows_store(view)->writer;
+
+	db->env = txn->commit->env;
+	return db;
+}
+
+static int txn_get(struct driver_txn *txn, const struct driver_view *view,
+		   const struct schema_key *key, const struct value *values,
+		   struct driver_row *ret)
+{
+	return rows_get(db_of(txn, view), view, key, values, ret);
+}
+
+static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
+		    struct driver_sink *sink)
+{
+	return rows_scan(db_of(txn, scan->view), scan, sink);
+}
+
+static int txn_write(struct driver_txn *txn, const struct driver_view *view,
+		     const struct value *before, const struct value *after,
+		     const struct schema_key **)
+{
+	return rows_write(db_of(txn, view), view, before, after);
+}
+
+/* Make the writes of TRIAL, run the query of HELD, and take the writes back. */
+static int query_try(const struct attempt *outer, struct driver_commit *trial,
+		     struct query_held *held)
+{
+	struct attempt inner = *outer;
+	struct db *db = outer->store->writer;
+	struct query_tables tables;
+	int r = query_tables_of_commit(&tables, held->in, trial)
+			?: db_exec(db, "SAVEPOINT trial");
+
+	if (r)
+		return r;
+	inner.txn.commit = trial;
+	r = driver_apply(&inner.txn)
+		    ?: query_hold(db_of(&inner.txn, tables.views[0]), &tables, held);
+	db_undo(db, "ROLLBACK TO trial");
+	db_undo(db, "RELEASE trial");
+	if (!r && !db_is_in_transaction(db))
+		return cell_fail(trial->env.err, CELL_ABORTED,
+				 "SQLite has rolled the transaction back");
+	return r;
+}
+
+static int query_repeat(void *userdata, const struct query_request *query,
+			uint8_t ret_mark[static DRIVER_MARK_SIZE])
+{
+	const struct attempt *attempt = userdata;
+	struct query_held held = { .in = query };
+	struct driver_commit trial;
+	int r = driver_commit_of_query(attempt->txn.commit, query, &trial)
+			?: query_try(attempt, &trial, &held);
+
+	memcpy(ret_mark, held.mark, sizeof held.mark);
+	return r;
+}
+
+static int txn_check_query(struct driver_txn *txn, const struct driver_range *range)
+{
+	return driver_query_check(range, query_repeat,
+				  cell_container_of(txn, struct attempt, txn),
+				  txn->commit->env.err);
+}
+
+/* Store the reply and the changes. The id is unique, so a commit that is sent twice fails. */
+static int record(struct db *db, struct store *store, struct driver_commit *commit)
+{
+	const struct query_value at = db_int(store->last_commit + 1);
+	const struct query_value made = db_int(commit->moment.now_us / 1000000);
+	struct cell_bytes reply;
+	int r = driver_commit_reply(commit, &reply);
+
+	if (r)
+		return r;
+	r = db_run(db, "INSERT INTO _cell_replies VALUES (?1, ?2, ?3, ?4)",
+		   DB_ARGS(at, made, db_blob(commit->in->id, DRIVER_ID_SIZE),
+			   db_blob(reply.at, reply.len)),
+		   NULL);
+	for (size_t i = 0; !r && i < commit->n_changes; i++) {
+		const struct driver_change *change = &commit->changes[i];
+
+		r = db_run(
+			db,
+			"INSERT INTO _cell_changes VALUES (NULL, ?1, ?2, ?3, NULL, ?4, ?5)",
+			DB_ARGS(at, made, db_text(LAYOUT_NAME(change->view)),
+				db_blob(change->before.at, change->before.len),
+				db_blob(change->after.at, change->after.len)),
+			NULL);
+	}
+	if (!r)
+		commit->version = (uint64_t)++store->last_commit;
+	return r;
+}
+
+static int attempt_run(struct db *db, void *userdata)
+{
+	struct attempt *attempt = userdata;
+	struct driver_commit *commit = attempt->txn.commit;
+	int r;
+
+	commit->env = db->env;
+	for (size_t i = 0; i < commit->n_views; i++)
+		commit->is_stale |=
+			!catalog_is_current(&rows_store(commit->views[i])->catalog,
+					    commit->views[i]);
+	if (commit->is_stale || attempt->store->n_migrations != attempt->n_migrations) {
+		commit->is_stale = true;
+		return cell_fail(db->env.err, CELL_ABORTED, "a table has changed meanwhile");
+	}
+	if (commit->is_trial)
+		return query_try(attempt, commit, commit->own);
+	r = driver_apply(&attempt->txn);
+	if (r || !commit->in->n_writes)
+		return r;
+	db->env = commit->env;
+	return record(db, attempt->store, commit);
+}
+
+/* ---- on the loop ---- */
+
+static bool uses(const struct driver_commit *commit, const struct store *store)
+{
+	for (size_t i = 0; i < commit->n_views; i++)
+		if (rows_store(commit->views[i]) == store)
+			return true;
+	return false;
+}
+
+static int stores_find(struct driver_session *s, struct attempt *attempt)
+{
+	const struct driver_commit *commit = attempt->txn.commit;
+
+	attempt->store =
+		rows_store(commit->in->n_writes ? commit->writes[0].view : commit->views[0]);
+	attempt->n_migrations = attempt->store->n_migrations;
+	for (size_t i = 1; i < commit->in->n_writes; i++)
+		if (rows_store(commit->writes[i].view) != attempt->store)
+			return cell_refuse(
+				s->call, CELL_FAILED_PRECONDITION,
+				"SQLite cannot write two files atomically, and this transaction "
+				"writes the stores '%s' and '%s'",
+				attempt->store->name, commit->writes[i].view->store);
+	stores_each(store, stores_of(s->driver)) {
+		if (!uses(commit, store))
+			continue;
+		if (!array_push(cell_arena(s->call), attempt->stores, attempt->n_stores))
+			return no_memory(cell_error_slot(s->call), "a commit");
+		attempt->stores[attempt->n_stores - 1] = store;
+	}
+	return 0;
+}
+
+int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
+{
+	const struct driver_env env = commit->env;
+	struct attempt attempt = {
+		.txn = { .commit = commit,
+			 .get = txn_get,
+			 .scan = txn_scan,
+			 .write = txn_write,
+			 .check_query = txn_check_query },
+	};
+	int r;
+
+	if (!commit->n_views)
+		return 0;
+	r = stores_find(s, &attempt);
+	if (r)
+		return r;
+	if (attempt.n_stores == 1)
+		r = writer_run(s, attempt.store, attempt_run, &attempt);
+	else
+		r = writer_run_locked(s, attempt.store, attempt.stores, attempt.n_stores,
+				      attempt_run, &attempt);
+	commit->env = env;
+	return r;
+}
+
+int sqlite_replied(struct driver_session *s, const struct driver_commit *commit,
+		   struct cell_bytes *ret_reply, uint64_t *ret_version)
+{
+	struct db_result found;
+	int r;
+
+	if (!commit->in->n_writes)
+		return 0;
+	r = session_select(s, rows_store(commit->views[commit->in->writes[0].table]),
+			   "SELECT reply, at FROM _cell_replies WHERE id = ?1",
+			   DB_ARGS(db_blob(commit->in->id, DRIVER_ID_SIZE)), &found);
+	if (r || !found.n)
+		return r;
+	*ret_reply = db_bytes_of(found.rows[0][0]);
+	*ret_version = (uint64_t)found.rows[0][1].integer;
+	return 0;
+}

@@ -1,0 +1,151 @@
+#include "types.h"
+
+#include "list.h"
+
+#include <cell/codec.h>
+#include <cell/internal/array.h>
+#include <endian.h>
+#include <errno.h>
+#include <math.h>
+
+/* SQLite would store a NaN as NULL. Text sorts behind all numbers, as a NaN must. */
+#define NAN_TEXT "NaN"
+
+const char *types_name(const struct table_column *column)
+{
+	if (column->encrypted)
+		return "BLOB";
+	if (column->repeated)
+		return "TEXT";
+	switch (value_kind_of(column->type)) {
+	case VALUE_REAL: return "REAL";
+	case VALUE_TEXT: return "TEXT";
+	case VALUE_BYTES: return "BLOB";
+	default: return "INTEGER";
+	}
+}
+
+/* By SQLite's rules of affinity. NULL for a column that takes any kind of value. */
+static const char *affinity_of(const char *declared)
+{
+	if (strcasestr(declared, "INT"))
+		return "INTEGER";
+	if (strcasestr(declared, "CHAR") || strcasestr(declared, "CLOB") ||
+	    strcasestr(declared, "TEXT"))
+		return "TEXT";
+	if (strcasestr(declared, "BLOB"))
+		return "BLOB";
+	if (strcasestr(declared, "REAL") || strcasestr(declared, "FLOA") ||
+	    strcasestr(declared, "DOUB"))
+		return "REAL";
+	return NULL;
+}
+
+bool types_fit(const struct table_column *column, const char *declared)
+{
+	const char *affinity = affinity_of(declared);
+
+	return !affinity || strcmp(affinity, types_name(column)) == 0;
+}
+
+static int bytes_write(struct query_value *ret, enum query_value_kind kind, const void *bytes,
+		       size_t len)
+{
+	*ret = (struct query_value){ .kind = kind,
+				     .bytes = len ? bytes : "",
+				     .n_bytes = len };
+	return ret->bytes ? 0 : -ENOMEM;
+}
+
+int types_write(struct query_value *ret, const struct table_column *column,
+		const struct value *value, struct cell_arena *arena)
+{
+	const char *json;
+	uint64_t big;
+
+	*ret = (struct query_value){ .kind = QUERY_VALUE_KIND_INTEGER };
+	switch (value->kind) {
+	case VALUE_NULL: ret->kind = QUERY_VALUE_KIND_NONE; return 0;
+	case VALUE_BOOL: ret->integer = value->boolean; return 0;
+	case VALUE_INT: ret->integer = value->integer; return 0;
+	case VALUE_UINT:
+		ret->integer = value->integer;
+		if (value->natural <= INT64_MAX)
+			return 0;
+		/* A blob sorts behind all numbers, so the order stays right. */
+		big = htobe64(value->natural);
+		return bytes_write(ret, QUERY_VALUE_KIND_BLOB,
+				   arena_copy(arena, &big, sizeof big), sizeof big);
+	case VALUE_REAL:
+		if (isnan(value->real))
+			return bytes_write(ret, QUERY_VALUE_KIND_TEXT, NAN_TEXT,
+					   strlen(NAN_TEXT));
+		*ret = (struct query_value){ .kind = QUERY_VALUE_KIND_REAL,
+					     .real = value->real };
+		return 0;
+	case VALUE_TEXT:
+		return bytes_write(ret, QUERY_VALUE_KIND_TEXT, value->bytes, value->len);
+	case VALUE_BYTES:
+		return bytes_write(ret, QUERY_VALUE_KIND_BLOB, value->bytes, value->len);
+	case VALUE_LIST: break;
+	}
+	json = list_to_json(*value, column->type, arena);
+	if (!json)
+		return -ENOMEM;
+	return bytes_write(ret, QUERY_VALUE_KIND_TEXT, json, strlen(json));
+}
+
+static bool is_large_number(const struct query_value *in)
+{
+	return in->kind == QUERY_VALUE_KIND_BLOB && in->n_bytes == sizeof(uint64_t) &&
+	       in->bytes[0] >= 0x80;
+}
+
+static bool is_nan(const struct query_value *in)
+{
+	return in->kind == QUERY_VALUE_KIND_TEXT && in->n_bytes == strlen(NAN_TEXT) &&
+	       memcmp(in->bytes, NAN_TEXT, in->n_bytes) == 0;
+}
+
+static int list_read(struct value *ret, const struct table_column *column,
+		     const struct query_value *in, struct cell_arena *arena)
+{
+	int r = 0;
+
+	*ret = (struct value){ .kind = VALUE_LIST };
+	if (in->kind == QUERY_VALUE_KIND_TEXT)
+		r = list_from_json(ret, column->type, (const char *)in->bytes, in->n_bytes,
+				   arena);
+	else if (in->kind != QUERY_VALUE_KIND_NONE)
+		return CELL_FAILED_PRECONDITION;
+	if (column->nullable && !ret->len)
+		ret->kind = VALUE_NULL;
+	return r;
+}
+
+int types_read(struct value *ret, const struct table_column *column,
+	       const struct query_value *in, struct cell_arena *arena)
+{
+	uint64_t big;
+	int r;
+
+	if (column->repeated)
+		return list_read(ret, column, in, arena);
+	if (column->type == TABLE_COLUMN_TYPE_UINT64 && is_large_number(in)) {
+		memcpy(&big, in->bytes, sizeof big);
+		*ret = (struct value){ .kind = VALUE_UINT, .natural = be64toh(big) };
+		return 0;
+	}
+	if (value_kind_of(column->type) == VALUE_REAL && is_nan(in)) {
+		*ret = (struct value){ .kind = VALUE_REAL, .real = NAN };
+		return 0;
+	}
+	r = sql_value_take(ret, in, column);
+	if (r)
+		return r;
+	if (ret->kind == VALUE_TEXT && !cell_text_is_valid(ret->bytes, ret->len))
+		return CELL_FAILED_PRECONDITION;
+	if (ret->kind == VALUE_REAL && column->type == TABLE_COLUMN_TYPE_FLOAT)
+		ret->real = (float)ret->real;
+	return 0;
+}

@@ -1,0 +1,1 @@
+struct [[sqlite::table]] crate { [[sqlite::key]] int64_t id; };

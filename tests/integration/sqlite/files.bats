@@ -1,0 +1,61 @@
+#!/usr/bin/env bats
+# The files of sqlite:: in backups, and when they are lost.
+# shellcheck disable=SC2154 # variables of the helpers
+
+load shop
+
+# watch POINT
+watch() {
+	cell call --timeout 1s sqlite Tables.Watch \
+		'{"table": {"store": "shop", "name": "account"}, "has_after": true, "after": '"$1"'}'
+}
+
+@test "a backup has the files and their keys, and a restore makes watchers start again" {
+	build
+	./shop add ada
+	cell -q backup "$dir/node.tar"
+	./shop add bob
+	cell -q down
+	wait "$core"
+	rm -r "${CELL_STATEDIR:?}"/*
+	cell -q restore --same-node "$dir/node.tar"
+	node_run
+	[ "$(./shop)" = '1 ada 10' ]
+	[ "$(./shop pin 1)" = hush ]
+	./shop add eve
+	run ! watch 2
+	[[ $output == *OUT_OF_RANGE* ]]
+}
+
+@test "a file that is lost or damaged is reported, and never begun anew in silence" {
+	build
+	./shop add ada
+	run ! cell health --mesh --redundancy
+	[[ $output == *"the SQLite table shop/"*" has rows that no other node has"* ]]
+	file=$(cell sqlite path shop)
+	rm "$file"
+	run -1 ./shop twice 1
+	[[ $output == *"dev.db is missing"* ]]
+	until_so 60 health_says 'cell sqlite drop --force shop'
+
+	cell -q retire sqlite
+	rm -f "$file"-*
+	echo 'This is a text, and no database.' >"$file"
+	run -1 ./shop get 1
+	until_so 60 health_says 'dev.db: file is not a database'
+
+	run ! cell sqlite drop shop
+	cell sqlite drop --force shop
+	./shop add bob
+	[ "$(./shop)" = '1 bob 10' ]
+	until_so 60 cell -q health
+}
+
+@test "a file of format 1 is read" {
+	sqlite3 dev.db <"$CELL_TOP/tests/formats/sqlite-1.sql"
+	cell sqlite adopt shop dev.db
+	run -0 build
+	[[ $output != *"table account"* ]]
+	./shop twice 1
+	[ "$(./shop)" = '1 ada 20 red green' ]
+}
