@@ -1,4 +1,5 @@
 /* kafka: the topics of stream on a Kafka server. See cell-kafka(8). */
+#include "avro/topic.h"
 #include "driver.h"
 
 static const struct broker_driver driver = {
@@ -9,7 +10,7 @@ static const struct broker_driver driver = {
 	.poll = kafka_poll,
 	.close = kafka_close,
 	.ensure = kafka_ensure,
-	.append = kafka_append,
+	.append = avro_topic_append,
 	.bounds = kafka_bounds,
 	.find = kafka_find,
 	.position = kafka_position,
@@ -18,6 +19,7 @@ static const struct broker_driver driver = {
 	.open = kafka_open,
 	.take = kafka_take,
 	.drop = kafka_drop,
+	.decode = avro_topic_decode,
 };
 
 int main(void)

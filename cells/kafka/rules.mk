@@ -1,8 +1,9 @@
-kafka_PKGS := rdkafka
-kafka_HEADERS := librdkafka/rdkafka.h
-kafka_DEBS := librdkafka-dev
+kafka_PKGS := rdkafka avro-c
+kafka_HEADERS := librdkafka/rdkafka.h avro.h
+kafka_DEBS := librdkafka-dev libavro-dev
 kafka_DRIVER := yes
-kafka_ARCHIVES := $(BROKER_LIB)
+# It reads schemas and JSON with the code of the commands.
+kafka_ARCHIVES := $(BROKER_LIB) $(COMMAND_LIB)
 kafka_CMD_ARCHIVES := $(BROKER_LIB)
 kafka_IMPURE := link admin records
-kafka_MAX_KIB := 500
+kafka_MAX_KIB := 750

@@ -30,7 +30,10 @@ struct batch {
 struct remote_topic {
 	struct remote_topic *next;
 	struct remote *remote;
-	struct list batches; /* the first one is on its way */
+	struct list batches;     /* the first one is on its way */
+	struct cell_arena arena; /* has the next two */
+	const char *type;
+	struct cell_bytes schema;
 	char name[];
 };
 
@@ -113,6 +116,37 @@ static int partitions(struct log *log, struct cell_call *call, const char *topic
 
 /* ---- writing ---- */
 
+static int describe(struct log *log, struct cell_call *call, const struct stream_topic *it)
+{
+	struct remote_topic *topic = topic_of(log, it->name);
+
+	if (!topic)
+		return no_memory(cell_error_slot(call), "a topic");
+	if (topic->schema.len == it->n_schema &&
+	    (!it->n_schema || memcmp(topic->schema.at, it->schema, it->n_schema) == 0))
+		return 0;
+	cell_arena_deinit(&topic->arena);
+	cell_arena_init(&topic->arena, 0);
+	topic->schema.len = 0;
+	topic->type = cell_arena_strdup(&topic->arena, it->type);
+	topic->schema.at = arena_copy(&topic->arena, it->schema, it->n_schema);
+	if (!topic->type || !topic->schema.at)
+		return no_memory(cell_error_slot(call), "a schema");
+	topic->schema.len = it->n_schema;
+	return 0;
+}
+
+/* A copy, because the type may change while the batch is on the way. */
+static int batch_describe(struct batch *batch, const struct remote_topic *topic)
+{
+	struct broker_batch *request = &batch->request;
+
+	request->type = cell_arena_strdup(&batch->arena, topic->type ?: "");
+	request->schema = arena_copy(&batch->arena, topic->schema.at, topic->schema.len);
+	request->n_schema = topic->schema.len;
+	return request->type && request->schema ? 0 : no_memory(&batch->error, "a schema");
+}
+
 static void batch_release(struct batch *batch)
 {
 	if (--batch->n_holders == 0) {
@@ -156,7 +190,7 @@ static void batches_send(struct cell_call *call, void *userdata)
 		batch->is_closed = true;
 		if (error.code)
 			batch->error = error;
-		else
+		else if (batch_describe(batch, topic) == 0)
 			batch_send(call, &topic->remote->log, batch);
 		error = batch->error;
 		batch->is_sent = true;
@@ -396,6 +430,7 @@ static int claim(struct log *log, struct cell_call *call, const char *topic,
 static const struct log_ops ops = {
 	.ensure = ensure,
 	.append = append,
+	.describe = describe,
 	.read = read_range,
 	.bounds = bounds,
 	.find = find,

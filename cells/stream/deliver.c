@@ -148,7 +148,10 @@ static int request_make(const struct group *group, struct cell_call *call,
 		.arena = cell_arena(call),
 		.err = cell_error_slot(call),
 	};
+	char why[RECORD_TEXT_MAX + 1];
 
+	if (*record_text(record, HEADER_UNDECODED, why))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", why);
 	if (record_is_json(record))
 		return translate_json(&translation, value, ret_request);
 	if (group->fit == FIT_RENUMBERED)

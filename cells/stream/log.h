@@ -73,6 +73,11 @@ struct log_ops {
 	int (*append)(struct log *, struct cell_call *, const char *topic,
 		      struct stream_record *records, size_t n);
 	/*
+	 * Before an append: the type of the topic's values, for a log that may store another
+	 * format. Else NULL. Does not wait.
+	 */
+	int (*describe)(struct log *, struct cell_call *, const struct stream_topic *);
+	/*
 	 * Most reads go on where the last one ended. Some go back, for a key that was held.
 	 */
 	int (*read)(struct log *, struct cell_call *, const struct log_range *,

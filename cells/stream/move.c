@@ -289,6 +289,8 @@ int move_append(struct stream *self, struct cell_call *call, struct topic *topic
 	}
 	if (log == &self->local.log || move->is_long)
 		return own_append(self, call, topic, records, n);
+	if (log->ops->describe && log->ops->describe(log, call, &topic->declared) < 0)
+		return cell_error(call)->code;
 	return log->ops->append(log, call, topic->name, records, n);
 }
 

@@ -14,6 +14,8 @@
 /* A broker's record that has no value, and the member of a message that asks for those. */
 #define HEADER_TOMBSTONE "cell-tombstone"
 #define MEMBER_TOMBSTONE "cell_tombstone"
+/* Why a broker could not turn the value into JSON. */
+#define HEADER_UNDECODED "cell-undecoded"
 /*
  * A record that has moved to the replicated log: its node, and the groups that had it
  * there.

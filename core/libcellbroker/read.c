@@ -310,6 +310,8 @@ int records_read(struct cell_call *call, struct broker *broker,
 	if (range->waits)
 		cell_idle_end(call);
 	batch.next = cursor->next;
+	if (!err && broker->driver->decode)
+		err = broker->driver->decode(call, &batch);
 	if (!err && progress)
 		err = cursor_verify(call, broker, cursor);
 	if (!err && progress)

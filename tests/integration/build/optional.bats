@@ -52,7 +52,7 @@ advises() {
 @test "without their headers the tree builds, with one line for each driver" {
 	run -0 hidden "${make[@]}"
 	diff - <(grep -v building: <<<"$output") <<-'E'
-		kafka is left out: it needs librdkafka-dev; "make kafka" adds it
+		kafka is left out: it needs libavro-dev librdkafka-dev; "make kafka" adds it
 		nats is left out: it needs libnats-dev; "make nats" adds it
 		postgres is left out: it needs libpq-dev; "make postgres" adds it
 	E

@@ -20,6 +20,8 @@
 #define BROKER_REOPEN 2
 /* The header of a record that has no value, and so deletes its key. */
 #define BROKER_TOMBSTONE "cell-tombstone"
+/* The header that says why `decode` has left a value as it is. */
+#define BROKER_UNDECODED "cell-undecoded"
 
 struct broker;
 /* One connection. Each driver defines it. */
@@ -79,6 +81,8 @@ struct broker_driver {
 	int (*take)(struct cell_call *, struct broker_cursor *,
 		    struct stream_record *ret_record, uint64_t *next);
 	void (*drop)(struct broker_cursor *);
+	/* Turn values of other formats into JSON. It may shorten the batch. May be NULL. */
+	int (*decode)(struct cell_call *, struct broker_batch *);
 };
 
 /* The whole cell, and its command. Each returns the exit code. */

@@ -1,0 +1,1 @@
+kafka_IMPURE += avro/registry avro/topic

@@ -1,0 +1,56 @@
+/* Requests to a server that the settings of a shipped cell name, through the cell egress. */
+#pragma once
+
+#include "egress.cell.h"
+#include "secret.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <sodium.h>
+
+/* Add Basic authentication to REQUEST. The secret SECRET_NAME has the password. Waits. */
+static inline int fetch_log_in(struct cell_call *call, struct egress_request *request,
+			       const char *user, const char *secret_name)
+{
+	static const char scheme[] = "Basic ";
+	struct secret_value secret;
+	char *pair, *value;
+	size_t size;
+	const int err =
+		secret_get(call, &(struct secret_name){ .name = secret_name }, &secret);
+
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no password");
+	pair = cell_arena_printf(cell_arena(call), "%s:%.*s", user, (int)secret.n_value,
+				 secret.n_value ? (const char *)secret.value : "");
+	if (!pair)
+		return no_memory(cell_error_slot(call), "a password");
+	size = sodium_base64_encoded_len(strlen(pair), sodium_base64_VARIANT_ORIGINAL);
+	value = cell_arena_alloc(cell_arena(call), sizeof scheme + size);
+	if (!value)
+		return no_memory(cell_error_slot(call), "a password");
+	(void)sodium_bin2base64(stpcpy(value, scheme), size, (const uint8_t *)pair,
+				strlen(pair), sodium_base64_VARIANT_ORIGINAL);
+	sodium_memzero(pair, strlen(pair));
+	return cell_append(call, request->n_headers, request->headers,
+			   (struct egress_header){ .name = "Authorization", .value = value });
+}
+
+/*
+ * Wait for a reply with any HTTP status. Each failure is CELL_UNAVAILABLE, so that queues
+ * keep their work. ADVICE says how to let this cell reach the host.
+ */
+static inline int fetch_send(struct cell_call *call, const struct egress_request *request,
+			     const char *advice, struct egress_reply *ret_reply)
+{
+	const int err = egress_fetch(call, request, ret_reply);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, CELL_UNAVAILABLE, "install the package cell-egress");
+	if (err == CELL_PERMISSION_DENIED)
+		return cell_refuse(call, CELL_UNAVAILABLE, "this node may not reach %s; %s",
+				   request->url, advice);
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no answer");
+	return 0;
+}
