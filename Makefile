@@ -387,6 +387,8 @@ help:
 #: make check-h2spec  let h2spec judge the HTTP/2 of the cell http
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
+#: make check-avro    trade Avro with Confluent's client, through Kafka and a schema registry
+#: make check-influx  send a million points to an InfluxDB that is killed meanwhile
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=PATH  run RealWorld's API tests against the example conduit
 #: make check-otlp    export to OpenTelemetry's own receiver, and stop that for a minute

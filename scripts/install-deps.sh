@@ -26,6 +26,8 @@ Installs the missing Debian packages of a set, and says which:
   check-oidc  test, and what `make check-oidc` uses
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
+  check-avro      test, and what `make check-avro` uses
+  check-influx    test, and what `make check-influx` uses
   check-models    test, and what `make check-models` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
@@ -93,7 +95,7 @@ test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-pro
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
-	nats-server pebble'
+	nats-server pebble influxdb'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite libmongoc-dev python3-pymongo
@@ -142,6 +144,8 @@ check-web) wanted="$everything $test $wasm chromium python3-venv$(toolchain node
 check-conduit) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-influx) wanted="$everything $test influxdb" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-cache) wanted="$everything $test redis-server" ;;
 check-mongo) wanted="$everything $test python3-pymongo" ;;

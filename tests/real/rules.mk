@@ -6,6 +6,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo ch
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react
+HEAVY_CHECKS += check-avro check-influx
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -100,6 +101,16 @@ check-stream: everything $(TEST_TOOLS)
 			tests/real/kafka.bats tests/real/broadcast.bats; \
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
+
+check-avro: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/avro.bats
+
+# POINTS is a multiple of 8,000. INFLUXD names another build of InfluxDB 1.
+check-influx: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) POINTS=$(or $(POINTS),1000000) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/influx/server.bats
 
 check-vault: everything $(TEST_TOOLS)
 	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
