@@ -136,6 +136,10 @@ struct migration_step;
 /* Carry out MIGRATION_SET_ENCRYPTED, in the open transaction. */
 int reseal_column(struct driver_session *s, const struct migration *migration,
 		  const struct migration_step *step);
+/* Give the rows of VIEW the members of the nested COLUMN. With RET_UNFIT, only count those
+ * that cannot have them. */
+int reseal_nested(struct driver_session *s, struct driver_view *view,
+		  const struct schema_column *column, uint64_t *ret_unfit);
 /* Bind the encrypted values of a table that has just been renamed to its new name. */
 int reseal_renamed(struct driver_session *s, const struct driver_view *from,
 		   struct driver_view *to);

@@ -44,13 +44,16 @@ static int seen_by(const struct cell_nested *then, const struct cell_nested *now
 		       ?: nested_finish(now, value, NESTED_SKIP, arena, err);
 }
 
-static int keep(const struct cell_nested *then, const struct cell_nested *now,
-		const struct value *stored, struct value *value, struct cell_error *err)
+int nested_keep_value(const struct cell_nested *then, const struct cell_nested *now,
+		      const struct value *stored, struct value *value, struct cell_error *err)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	struct value whole = *stored, seen = *stored, written = *value;
-	int r = nested_finish(now, &whole, NESTED_SKIP, &scratch, err);
+	int r;
 
+	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT)
+		return 0;
+	r = nested_finish(now, &whole, NESTED_SKIP, &scratch, err);
 	if (r == 0)
 		r = seen_by(then, now, &seen, &scratch, err);
 	if (r < 0 || value_equal(&whole, &seen))
@@ -67,19 +70,23 @@ static int keep(const struct cell_nested *then, const struct cell_nested *now,
 	return 0;
 }
 
+int nested_grown(const struct schema_column *column, const struct schema *now)
+{
+	int i = column->nested ? schema_column_by_number(now, column->told->number) : -1;
+
+	return i >= 0 && nested_lacks(now->columns[i].told, column->told) ? i : -1;
+}
+
 int nested_keep(const struct schema *then, const struct schema *now,
 		const struct value *stored, struct value *values, struct cell_error *err)
 {
-	for (size_t i = 0; i < now->n_columns; i++) {
-		const struct schema_column *column = &now->columns[i];
-		int was = schema_column_by_number(then, column->told->number), r;
+	for (size_t was = 0; then->has_nested && was < then->n_columns; was++) {
+		int i = nested_grown(&then->columns[was], now), r;
 
-		if (!column->nested || was < 0 || !then->columns[was].nested ||
-		    stored[i].kind != VALUE_TEXT || values[i].kind != VALUE_TEXT ||
-		    !nested_lacks(column->told, then->columns[was].told))
+		if (i < 0)
 			continue;
-		r = keep(then->columns[was].nested, column->nested, &stored[i], &values[i],
-			 err);
+		r = nested_keep_value(then->columns[was].nested, now->columns[i].nested,
+				      &stored[i], &values[i], err);
 		if (r < 0)
 			return cell_wrap(err, r, "%s", now->told->name);
 	}

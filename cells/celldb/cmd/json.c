@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/nested.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -122,10 +123,17 @@ json_t *db_row_json(const struct db_table *table, const struct value *values)
 {
 	json_t *row = json_object();
 
-	for (size_t i = 0; i < table->schema->n_columns; i++)
-		(void)json_object_set_new(row, table->schema->columns[i].told->name,
-					  db_value_json(table->schema->columns[i].told,
-							&values[i]));
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const struct schema_column *column = &table->schema->columns[i];
+		struct value value = values[i];
+
+		/* Databases spell numbers in their own ways. Other JSON is shown as it is. */
+		if (column->nested && value.kind == VALUE_TEXT)
+			(void)nested_finish(column->nested, &value, NESTED_REFUSE,
+					    cell_arena(table->call), NULL);
+		(void)json_object_set_new(row, column->told->name,
+					  db_value_json(column->told, &value));
+	}
 	return row;
 }
 

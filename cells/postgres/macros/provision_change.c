@@ -29,11 +29,20 @@ static int ref_key(struct driver_provision *p, const struct migration_step *step
 	return r;
 }
 
+/* Whether STEP changes the members of a nested column. The server knows nothing of them. */
+static bool changes_members(const struct migration *m, const struct migration_step *step)
+{
+	return step->kind == MIGRATION_RETYPE_COLUMN &&
+	       m->after->columns[step->after].nested &&
+	       retype_of(m->before->columns[step->before].told,
+			 m->after->columns[step->after].told) != RETYPE_NEVER;
+}
+
 /* What PostgreSQL's own types make of a change: varchar(n) is a length that the plan can't
  * see. */
 static void count_kind(const struct migration *migration, struct migration_step *step)
 {
-	if (step->kind != MIGRATION_RETYPE_COLUMN)
+	if (step->kind != MIGRATION_RETYPE_COLUMN || changes_members(migration, step))
 		return;
 	step->count = retype_of(migration->before->columns[step->before].told,
 				migration->after->columns[step->after].told) == RETYPE_NEVER
@@ -54,6 +63,14 @@ static int count_steps(struct driver_provision *p, const struct migration *migra
 		count_kind(migration, step);
 		if (step->count == MIGRATION_COUNT_NOTHING)
 			continue;
+		if (step->count == MIGRATION_COUNT_UNFIT &&
+		    changes_members(migration, step)) {
+			r = reseal_nested(p->session, p->stored,
+					  &migration->after->columns[step->after], &step->n);
+			if (r)
+				return r;
+			continue;
+		}
 		if (step->count == MIGRATION_COUNT_ORPHANS)
 			r = ref_key(p, step, &key);
 		text = ddl_count(migration, step, &place, key, cell_arena(p->call));
@@ -91,11 +108,16 @@ int provision_count(struct driver_provision *p, struct migration *migration)
 }
 
 int provision_change(struct driver_provision *p, const struct migration *migration,
-		     struct driver_view *, struct driver_view *)
+		     struct driver_view *, struct driver_view *to)
 {
 	int r = 0;
 
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = take_step(p, migration, &migration->steps[i]);
+	for (size_t i = 0; !r && i < migration->n_steps; i++)
+		if (changes_members(migration, &migration->steps[i]))
+			r = reseal_nested(
+				p->session, to,
+				&migration->after->columns[migration->steps[i].after], NULL);
 	return r ? r : provision_partition(p);
 }

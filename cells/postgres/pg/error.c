@@ -183,6 +183,9 @@ int pg_failed(struct cell_call *call, struct pg_session *session, const PGresult
 			"the reader paused for longer than %u s, and PostgreSQL ended the "
 			"transaction: begin again, or raise 'pause' in postgres.conf",
 			session->pg->pause_s);
+	if (pg_fault_is(session, "54000"))
+		(void)snprintf(fault->detail, sizeof fault->detail,
+			       "if an index is to hold long text, give it long = true");
 	why = why_read_only(session);
 	if (*why) {
 		(void)snprintf(fault->message, sizeof fault->message, "%s", why);

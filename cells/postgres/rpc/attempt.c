@@ -3,6 +3,7 @@
 #include "../partition.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -161,7 +162,7 @@ static int refuse_missing(struct committing *c, const struct driver_write *write
 			   driver_write_print(c->commit, write));
 }
 
-/* The row of a newest VIEW in RESULT, from column FIRST on; not sealed. */
+/* The row of VIEW in RESULT, from column FIRST on; not sealed. */
 static int row_read(struct committing *c, const struct driver_view *view,
 		    const struct pg_result *result, size_t first, struct value **ret)
 {
@@ -175,24 +176,48 @@ static int row_read(struct committing *c, const struct driver_view *view,
 		       ?: driver_row_unseal(&c->commit->env, view, *ret, ret);
 }
 
-/* The stored row that WRITE makes. FOUND has the row that an increment changes. */
+/* Keep the nested members of the row in FOUND that VIEW lacks. *RET is a copy of VALUES. */
+static int members_keep(struct committing *c, const struct driver_view *view,
+			const struct pg_result *found, const struct value *values,
+			struct value **ret)
+{
+	const struct schema *then = view->schema, *now = view->now->schema;
+	struct value *stored;
+	int r = row_read(c, view, found, 1, &stored)
+			?: driver_row_copy(&c->commit->env, view, values, ret);
+
+	for (size_t i = 0; !r && i < then->n_columns; i++) {
+		int grown = nested_grown(&then->columns[i], now);
+
+		if (grown >= 0)
+			r = nested_keep_value(then->columns[i].nested,
+					      now->columns[grown].nested, &stored[i],
+					      &(*ret)[i], slot(c));
+	}
+	return r;
+}
+
+/* The stored row that WRITE makes. FOUND has its old row, if needs_row() says so. */
 static int row_make(struct committing *c, const struct driver_write *write,
 		    const struct pg_result *found, struct value **ret)
 {
 	const struct driver_env *env = &c->commit->env;
 	struct value *values = write->values;
+	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
 	int r = 0;
 
-	if (found && !pg_rows(found))
+	if (increments && !pg_rows(found))
 		return refuse_missing(c, write);
-	if (found)
+	if (increments)
 		r = row_read(c, write->view, found, 1, &values)
 			    ?: row_increment(write->view->schema, write->told, values,
 					     env->arena, env->err);
 	if (r)
 		return r;
-	return driver_write_finish(c->commit, write, values)
-		       ?: driver_row_seal(env, write->view, values, ret);
+	r = driver_write_finish(c->commit, write, values);
+	if (!r && !increments && found && pg_rows(found))
+		r = members_keep(c, write->view, found, values, &values);
+	return r ?: driver_row_seal(env, write->view, values, ret);
 }
 
 static int add_write(struct committing *c, struct trip *trip, size_t index,
@@ -220,14 +245,23 @@ static int add_write(struct committing *c, struct trip *trip, size_t index,
 	return r;
 }
 
-static bool is_increment(const struct committing *c, size_t index)
+/* Whether write INDEX is an increment, or is of a program that lacks nested members. */
+static bool needs_row(const struct committing *c, size_t index)
 {
-	return index < c->in->n_writes &&
-	       c->in->writes[index].kind == TABLE_WRITE_KIND_INCREMENT;
+	const struct driver_view *view;
+
+	if (index >= c->in->n_writes)
+		return false;
+	view = c->commit->writes[index].view;
+	for (size_t i = 0; view != view->now && i < view->schema->n_columns; i++)
+		if (nested_grown(&view->schema->columns[i], view->now->schema) >= 0)
+			return !row_key_has_null(view->schema->keys,
+						 c->commit->writes[index].values);
+	return c->in->writes[index].kind == TABLE_WRITE_KIND_INCREMENT;
 }
 
 /*
- * Whether the increment INDEX may read its row before those from FIRST on have written
+ * Whether the write INDEX may read its row before those from FIRST on have written
  * theirs. In an adopted table, other keys may mean the same row, and triggers may change it.
  */
 static bool is_independent(const struct committing *c, size_t first, size_t index)
@@ -249,8 +283,8 @@ static bool is_independent(const struct committing *c, size_t first, size_t inde
 	return !view->is_adopted;
 }
 
-/* Add the increments from *AT on to the empty TRIP. A trip of its own reads their rows. */
-static int add_increments(struct committing *c, struct trip *trip, size_t *at)
+/* Add such writes from *AT on to the empty TRIP. A trip of its own reads their rows. */
+static int add_with_rows(struct committing *c, struct trip *trip, size_t *at)
 {
 	const struct driver_view *view = c->commit->writes[*at].view;
 	const struct schema_key *key = &view->schema->keys[0];
@@ -269,7 +303,7 @@ static int add_increments(struct committing *c, struct trip *trip, size_t *at)
 		if (r)
 			return r;
 		pg_add(c->session, text, parameters, key->n);
-	} while (n < TRIP_MAX / 2 && is_increment(c, *at + n) &&
+	} while (n < TRIP_MAX / 2 && needs_row(c, *at + n) &&
 		 is_independent(c, *at, *at + n));
 	r = pg_run(c->call, c->session, &found);
 	for (size_t i = 0; !r && i < n; i++)
@@ -472,10 +506,10 @@ static int run_writes(struct committing *c, struct trip *trip)
 			 &lock, 1);
 	for (;;) {
 		/* An increment reads its row first, so it begins a trip. */
-		if (!r && !trip->n && is_increment(c, at))
-			r = add_increments(c, trip, &at);
+		if (!r && !trip->n && needs_row(c, at))
+			r = add_with_rows(c, trip, &at);
 		while (!r && at < c->in->n_writes && trip->n < TRIP_MAX / 2 &&
-		       !is_increment(c, at))
+		       !needs_row(c, at))
 			r = add_write(c, trip, at++, NULL);
 		if (!r)
 			r = trip_run(c, trip, &results);

@@ -1,6 +1,7 @@
 /*
- * Encrypted columns of a whole table: sealed, opened, or sealed with another key. A batch of rows
- * at a time, in the transaction that the session is in.
+ * Encrypted columns of a whole table: sealed, opened, or sealed with another key. A batch of
+ * rows at a time, in the transaction that the session is in. Nested columns get new members
+ * the same way.
  */
 #include "../postgres.h"
 #include "../sql/sql.h"
@@ -9,6 +10,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/nested.h>
 #include <string.h>
 
 #define FETCH_TEXT "FETCH 50 FROM cell_reseal"
@@ -19,6 +21,8 @@ struct resealing {
 	struct driver_env env;
 	const struct driver_view *from, *to; /* how rows are read, and how they are written */
 	uint64_t n;
+	const struct schema_column *nested; /* gets its new members; or NULL */
+	bool only_counts;                   /* the rows that do not fit NESTED */
 };
 
 static struct resealing resealing_of(struct driver_session *s, const struct driver_view *from,
@@ -31,7 +35,28 @@ static struct resealing resealing_of(struct driver_session *s, const struct driv
 				   .to = to };
 }
 
-/* UPDATE of the columns that are sealed in one of the two, by the row's place. */
+static bool is_written(const struct resealing *s, size_t i)
+{
+	if (s->nested)
+		return s->to->columns[i].told->number == s->nested->told->number;
+	return s->to->columns[i].told->encrypted || s->from->columns[i].told->encrypted;
+}
+
+static int members_convert(struct resealing *s, struct value *values)
+{
+	struct value *value =
+		&values[schema_column_by_number(s->from->schema, s->nested->told->number)];
+
+	if (value->kind == VALUE_NULL)
+		return 0;
+	if (!s->only_counts)
+		return nested_finish(s->nested->nested, value, NESTED_REFUSE, s->env.arena,
+				     s->env.err);
+	s->n += !nested_fits(s->nested->told, value);
+	return 0;
+}
+
+/* UPDATE of those columns, by the row's place. */
 static const char *update_text(const struct resealing *s)
 {
 	struct strbuf sql = strbuf_new(cell_arena(s->call));
@@ -39,7 +64,7 @@ static const char *update_text(const struct resealing *s)
 
 	strbuf_put(&sql, "UPDATE %s", s->to->relation);
 	for (size_t i = 0; i < s->to->schema->n_columns; i++)
-		if (s->to->columns[i].told->encrypted || s->from->columns[i].told->encrypted) {
+		if (is_written(s, i)) {
 			strbuf_put(&sql, "%s%s = $%zu", n ? ", " : " SET ",
 				   s->to->columns[i].quoted, n + 1);
 			n++;
@@ -58,14 +83,18 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 		     : cell_refuse(s->call, -ENOMEM, "a row");
 
 	r = r ? r : driver_row_unseal(&s->env, s->from, values, &values);
-	r = r ? r : driver_row_seal(&s->env, s->to, values, &values);
+	if (!r && s->nested)
+		r = members_convert(s, values);
+	if (r || s->only_counts)
+		return r;
+	r = driver_row_seal(&s->env, s->to, values, &values);
 	r = r ? r : rows_parameters(s->call, s->to, values, &all, &n_all);
 	if (r)
 		return r;
 	for (size_t i = 0, at = 0; i < n_columns; i++) {
 		if (s->to->columns[i].is_generated)
 			continue;
-		if (s->to->columns[i].told->encrypted || s->from->columns[i].told->encrypted)
+		if (is_written(s, i))
 			some[n++] = all[at];
 		at++;
 	}
@@ -103,12 +132,26 @@ static int rows_reseal(struct resealing *s)
 		n = r ? 0 : pg_rows(result);
 		for (size_t i = 0; !r && i < n; i++)
 			r = row_update(s, text, result, i);
-		if (!r && n)
+		if (!r && n && !s->only_counts)
 			r = pg_run(s->call, s->session, NULL);
 		if (!r)
 			cell_rewind(s->call, mark);
 	} while (!r && n);
 	return r ? r : pg_do(s->call, s->session, "CLOSE cell_reseal", NULL, 0, NULL);
+}
+
+int reseal_nested(struct driver_session *s, struct driver_view *view,
+		  const struct schema_column *column, uint64_t *ret_unfit)
+{
+	struct resealing resealing = resealing_of(s, view, view);
+	int r;
+
+	resealing.nested = column;
+	resealing.only_counts = ret_unfit != NULL;
+	r = postgres_bind(s, view) ?: rows_reseal(&resealing);
+	if (!r && ret_unfit)
+		*ret_unfit = resealing.n;
+	return r;
 }
 
 /* ---- a column that becomes encrypted, or is so no longer ------------------------------------- */

@@ -259,10 +259,13 @@ static int version_load(struct driver_session *s, const struct driver_record *re
 		    ?: driver_view_of(s->call, record, now, ret);
 	if (r)
 		return r;
-	if (s->driver->ops->has_filters)
-		return driver_bind(s, *ret);
-	return migration_coexists((*ret)->schema, now->schema, &member,
-				  cell_error_slot(s->call));
+	/* Binding checks the columns, but cannot see their members. */
+	if (!s->driver->ops->has_filters || (*ret)->schema->has_nested)
+		r = migration_coexists((*ret)->schema, now->schema, &member,
+				       cell_error_slot(s->call));
+	if (r || !s->driver->ops->has_filters)
+		return r;
+	return driver_bind(s, *ret);
 }
 
 static int refuse_unknown(struct driver_session *s, const struct table_table_ref *ref)
@@ -296,6 +299,23 @@ static int ref_load(struct driver_session *s, const struct table_table_ref *ref,
 	return record ? version_load(s, record, ret) : refuse_unknown(s, ref);
 }
 
+/*
+ * An engine that takes older views learns of another node's migration when a statement fails.
+ * Changed members of a nested column make none fail, so ask its catalog.
+ */
+static int nested_refresh(struct driver_session *s, struct driver_view *cached)
+{
+	DRIVER_VIEW *view = driver_view_ref(cached);
+	struct driver_record record;
+	int r = driver_current(s, view->store, view->name, &record);
+
+	if (r && r != CELL_NOT_FOUND)
+		return r;
+	if (r || record.version != view->now->schema->version)
+		driver_forget(s->driver, view->store, view->name);
+	return 0;
+}
+
 int driver_view_load(struct driver_session *s, const struct table_table_ref *ref,
 		     struct driver_view **ret)
 {
@@ -305,6 +325,12 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 	DRIVER_VIEW *view = NULL;
 	int r;
 
+	if (cached && cached->schema->has_nested && driver->ops->has_filters) {
+		r = nested_refresh(s, cached);
+		if (r)
+			return r;
+		cached = cached_find(driver, ref->store, ref->name, ref->version);
+	}
 	if (cached) {
 		*ret = driver_view_ref(cached);
 		return 0;

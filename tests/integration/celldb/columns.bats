@@ -51,13 +51,13 @@ passes() {
 
 	cell db scan page --json >rows.json
 	cell db scan page --csv >rows.csv
-	for file in rows.json rows.csv; do
+	for form in json csv; do
 		cell -q db put link id=1 "target=$url"
 		cell -q db delete page 2
 		[ "$(cell db count link)" -eq 1 ]
 		cell -q db delete page 1
 		[ "$(cell db count link)" -eq 0 ]
-		cell -q db import page "$file"
+		cell -q db put page "--$form" <"rows.$form"
 		cell db scan page --json | cmp - rows.json
 	done
 	[[ $(cell db verify) == *"all good" ]]

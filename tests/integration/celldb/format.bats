@@ -75,6 +75,12 @@ teardown() {
 	[[ $output == *"table old/visit has moved to site/visit"* ]]
 }
 
+@test "nested columns, and descending and long indexes, keep their meaning" {
+	unpack links
+	[ "$(cell db scan page --index rank --json | jq -c '[.id, .words.a]' | xargs)" = '[2,2] [1,1]' ]
+	run -7 cell db put page id=3 rank=0 "url=$(printf %09000d 1)"
+}
+
 @test "a store may be larger than celldb's memory: its pages are the machine's" {
 	# As a cgroup's limit it would cover them; so it is that of what celldb itself allocates.
 	pid=$(node_pids celldb)

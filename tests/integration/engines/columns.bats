@@ -28,6 +28,10 @@ build() {
 @test "structs, lists of structs and maps come back as they were written" {
 	build nested
 	./nested
+	[ "$database" != celldb ] || return 0
+	cell -q run celldb
+	to_engine='' build nested
+	cell -q db copy folio --from "$database" --to celldb
 }
 
 @test "descending and long indexes give their ranges in order" {

@@ -170,7 +170,9 @@ int main(void)
 	CHECK(entry_put_all(call, rows, 17) == 0);
 	CHECK(cell_txn_begin(call) == 0 && entry_put_all(call, rows + 17, N_ROWS - 17) == 0);
 	indexes_check();
-	CHECK(cell_txn_end(call, 0) == 0);
+	/* A commit would read those hundreds of ranges again. */
+	CHECK(cell_txn_end(call, CELL_ABORTED) == CELL_ABORTED);
+	CHECK(entry_put_all(call, rows, N_ROWS) == 0);
 	indexes_check();
 	for (struct entry *row = rows; row < rows + N_ROWS; row++) {
 		CHECK(entry_by_url_feed(call, row->url, row->feed, &twin) == 0 &&

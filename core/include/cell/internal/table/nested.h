@@ -41,6 +41,13 @@ bool nested_fits(const struct table_column *column, const struct value *value);
  */
 int nested_keep(const struct schema *then, const struct schema *now,
 		const struct value *stored, struct value *values, struct cell_error *err);
+/* The same for one column. */
+int nested_keep_value(const struct cell_nested *then, const struct cell_nested *now,
+		      const struct value *stored, struct value *value,
+		      struct cell_error *err);
+/* The index in NOW of an older COLUMN, if that is nested and has more members there; or -1.
+ */
+int nested_grown(const struct schema_column *column, const struct schema *now);
 
 /* The first entry of A that B lacks, or has with another type: ".price one int64"; or NULL.
  */
