@@ -206,10 +206,9 @@ int macro_crud_plan(struct cell_macro_work *work, const struct macro_attribute *
 {
 	const struct table_provider *provider = cell_macro_self(work);
 	const struct macro_declaration *declaration = cell_macro_declaration(work);
-	const struct macro_type *type = cell_macro_plain_type(work, declaration->type);
 	const char *tag = declaration->name, *service;
 
-	if (!cell_macro_has(work, provider->ns, "table")) {
+	if (!macro_table_attribute(work)) {
 		(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);
 		cell_macro_note(work, "write: struct [[%s::table, …]] %s {", provider->ns,
 				tag);
@@ -226,16 +225,12 @@ int macro_crud_plan(struct cell_macro_work *work, const struct macro_attribute *
 	if (!service)
 		return CELL_INVALID_ARGUMENT;
 	return methods_plan(work, mine, service,
-			    cell_macro_text(work,
-					    cell_macro_find(type->attributes,
-							    type->n_attributes, provider->ns,
-							    "table"),
-					    "prefix", tag));
+			    cell_macro_text(work, macro_table_attribute(work), "prefix",
+					    tag));
 }
 
 int macro_crud_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
-	const struct table_provider *provider = cell_macro_self(work);
 	const struct macro_type *type =
 		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
 	const struct macro_attribute *message = macro_cell_attribute(work, "message");
@@ -244,10 +239,7 @@ int macro_crud_expand(struct cell_macro_work *work, const struct macro_attribute
 	struct crud crud = { .read = &read,
 			     .service = service_of(work, mine),
 			     .message = type->tag };
-	int r = read_declaration(&read, work,
-				 cell_macro_find(type->attributes, type->n_attributes,
-						 provider->ns, "table"),
-				 READ_TABLE);
+	int r = read_declaration(&read, work, macro_table_attribute(work), READ_TABLE);
 
 	if (r < 0)
 		return r;

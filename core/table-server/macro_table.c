@@ -5,6 +5,7 @@
 #include "declare.h"
 #include "number.h"
 
+#include <cell/internal/table/engine.h>
 #include <cell/cell.h>
 #include <cell/internal/ctext.h>
 #include <cell/internal/descriptor_numbers.h>
@@ -17,12 +18,27 @@ int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *
 	const struct table_provider *provider = cell_macro_self(work);
 	const char *tag = cell_macro_declaration(work)->name;
 
-	if (cell_macro_has(work, provider->ns, "table") ||
+	if (macro_table_attribute(work) ||
 	    cell_macro_has(work, provider->ns, "persist"))
 		return 0;
 	(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);
 	cell_macro_note(work, "write: struct [[%s::table]] %s {", provider->ns, tag);
 	return CELL_INVALID_ARGUMENT;
+}
+
+const struct macro_attribute *macro_table_attribute(const struct cell_macro_work *work)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct table_provider *provider = cell_macro_self(work);
+
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *at = &request->attributes[i];
+
+		if (strcmp(at->ns, provider->ns) == 0 &&
+		    table_engine_is_table_attribute(at->ns, at->name))
+			return at;
+	}
+	return NULL;
 }
 
 int macro_plan_uses(const struct read *read)

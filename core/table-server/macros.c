@@ -260,6 +260,15 @@ static bool widens(struct cell_macro *ours, size_t n, const struct cell_macro *o
 	return false;
 }
 
+static struct cell_macro table_alias(const struct cell_macro *own)
+{
+	struct cell_macro alias = macros[0];
+
+	alias.name = own->name;
+	(void)widens(&alias, 1, own);
+	return alias;
+}
+
 const struct cell_macro *table_macros(const struct cell_macro *own)
 {
 	const size_t n_ours = sizeof macros / sizeof *macros;
@@ -274,7 +283,7 @@ const struct cell_macro *table_macros(const struct cell_macro *own)
 	memcpy(all, macros, sizeof macros);
 	for (size_t i = 0; i < n_own; i++) {
 		if (!widens(all, n_ours, &own[i]))
-			all[n++] = own[i];
+			all[n++] = own[i].places ? own[i] : table_alias(&own[i]);
 		if (strcmp(own[i].name, "query") == 0)
 			all[n++] = signature_exec_macro(&own[i]);
 	}

@@ -37,3 +37,6 @@ const struct macro_attribute *macro_cell_attribute(const struct cell_macro_work 
 const char *macro_cell_argument(const struct macro_attribute *at, const char *argument);
 /* "bank-office" as part of an identifier. */
 const char *macro_word(struct cell_macro_work *work, const char *name);
+
+/* The provider's attribute that makes this declaration a table, by either name; or NULL. */
+const struct macro_attribute *macro_table_attribute(const struct cell_macro_work *work);

@@ -120,5 +120,7 @@ enum table_merge table_merge_of(const struct table_column *column)
 
 const char *table_native_type(const struct table_column *column)
 {
+	if (starts_with(column->native, TABLE_NATIVE_FIELD))
+		return "";
 	return text_after(column->native, MERGE_PREFIX) ? "" : column->native;
 }

@@ -116,7 +116,8 @@ static void check_merge(struct checking *c, const struct schema_column *column)
 	enum table_merge merge = table_merge_of(told);
 	const char *obstacle = merge_obstacle(column, merge);
 
-	if (strcmp(told->native, table_native_type(told)) == 0)
+	if (strcmp(told->native, table_native_type(told)) == 0 ||
+	    starts_with(told->native, TABLE_NATIVE_FIELD))
 		return;
 	if (merge == MERGE_NEWEST)
 		fault(c, told->name, "merge", 0,

@@ -43,7 +43,7 @@ int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribut
 
 	if (mine->id != first_of(work, mine)->id)
 		return check_further(work, mine);
-	if (cell_macro_has(work, provider->ns, "table"))
+	if (macro_table_attribute(work))
 		return cell_macro_refuse(
 			work, mine, NULL,
 			"a struct is a table or the state of a service, not both");

@@ -61,6 +61,7 @@ struct table_provider {
  * dropped, merge. For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated
  * once. One of OWN that has the name of one of these gives it its arguments and its text:
  * `table` with `schema`. A `query` among OWN also serves as `exec`.
+ * Any other one without `places` is a second name for `table`.
  */
 const struct cell_macro *table_macros(const struct cell_macro *own);
 

@@ -46,5 +46,7 @@ enum table_merge table_merge_of(const struct table_column *column);
 const char *table_merge_name(enum table_merge merge);
 /* What Column.native is for MERGE. */
 const char *table_merge_spell(enum table_merge merge);
+/* Column.native may end with this and the name that the database has for the column. */
+#define TABLE_NATIVE_FIELD "field="
 /* Column.native if it names a type of the database; else "". */
 const char *table_native_type(const struct table_column *column);
