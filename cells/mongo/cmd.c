@@ -1,0 +1,39 @@
+/* cell mongo: the server and the collections; a new key for encrypted columns. */
+#include <cell/internal/command.h>
+#include <cell/internal/driver/command.h>
+#include <string.h>
+
+static const struct opts_argument arguments[] = {
+	{ "ACTION", .choices = "status|rotate-key", .is_optional = true,
+	  .help = "status (if left out), or rotate-key: a new key for encrypted columns" },
+	{ 0 },
+};
+
+static const struct opts_example examples[] = {
+	{ "cell mongo", "show the server and the collections" },
+	{ "cell mongo rotate-key", "seal all encrypted columns with a new key" },
+	{ 0 },
+};
+
+static const struct opts_command table = {
+	.name = "cell mongo",
+	.summary = "show the MongoDB replica set that keeps tables",
+	.text = "Tables come from mongo:: attributes; see mongo-macros(7). "
+		"cell-mongo(8) says how to name the server.",
+	.examples = examples,
+	.arguments = arguments,
+	.has_json = true,
+};
+
+int main(int argc, char **argv)
+{
+	struct command command;
+	const char *action;
+
+	if (!command_begin(&command, &table, argc, argv, NULL))
+		return command.exit_code;
+	action = command_arg(&command, 0);
+	if (action && strcmp(action, "rotate-key") == 0)
+		return command_end(&command, driver_command_rotate_key(&command, "mongo"));
+	return command_end(&command, driver_command_status(&command, "mongo"));
+}

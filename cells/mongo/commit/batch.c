@@ -1,0 +1,249 @@
+/*
+ * Most refusals are found in the buffer, and cost the other commits nothing. An error of the
+ * server ends the whole transaction. Then each half runs again, until the cause is alone.
+ */
+#include "batch.h"
+
+#include "buffer.h"
+
+/* A large commit keeps sending, so that no instance takes it for an orphan. */
+#define UNSENT_MAX 1000
+
+struct batch {
+	struct driver_txn txn;
+	struct mongo *mongo;
+	struct buffer buffer;
+	bool is_careful;         /* it looks into each unique index before a write */
+	struct cell_error error; /* that has ended the transaction */
+	struct driver_commit *written[BATCH_COMMITS];
+	size_t n_written;
+};
+
+static struct batch *batch_of(struct driver_txn *txn)
+{
+	return cell_container_of(txn, struct batch, txn);
+}
+
+/* Note the error R of the link's call, and pass it to the commit. */
+static int outcome(struct batch *batch, int r)
+{
+	if (r < 0 && !batch->error.code) {
+		batch->error = *cell_error_slot(batch->buffer.link->call);
+		batch->error.code = r;
+	}
+	if (!batch->error.code)
+		return r;
+	/* No refusal: driver_apply() must not try another way. */
+	return cell_fail(batch->txn.commit->env.err, CELL_INTERNAL, "%s", batch->error.text);
+}
+
+/* ---- struct driver_txn ---- */
+
+static int row_find(struct buffer *buffer, const struct driver_view *view,
+		    const struct schema_key *key, const struct value *values,
+		    struct value **ret)
+{
+	if (key == &view->schema->keys[0])
+		return buffer_get(buffer, view, values, ret);
+	return buffer_send_for(buffer, view)
+		       ?: rows_get(buffer->link, view, key, values, ret);
+}
+
+static int txn_get(struct driver_txn *txn, const struct driver_view *view,
+		   const struct schema_key *key, const struct value *values,
+		   struct driver_row *ret)
+{
+	struct batch *batch = batch_of(txn);
+	struct value *row = NULL;
+	int r = outcome(batch, row_find(&batch->buffer, view, key, values, &row));
+
+	if (r || !row)
+		return r;
+	return driver_row_copy(&txn->commit->env, view, row, &ret->values);
+}
+
+/* Keeps the errors of a commit's sink apart from those of the link. */
+struct relay {
+	struct driver_sink sink, *out;
+	int result;
+};
+
+static int relay_take(struct driver_sink *sink, const struct driver_row *rows, size_t n)
+{
+	struct relay *relay = cell_container_of(sink, struct relay, sink);
+
+	if (n)
+		relay->result = relay->out->take(relay->out, rows, n);
+	return relay->result ? DRIVER_ENOUGH : 0;
+}
+
+static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
+		    struct driver_sink *sink)
+{
+	struct relay relay = { .sink.take = relay_take, .out = sink };
+	struct batch *batch = batch_of(txn);
+	int r = buffer_send_for(&batch->buffer, scan->view);
+
+	if (!r)
+		r = rows_scan(batch->buffer.link, scan, &relay.sink);
+	return r < 0 ? outcome(batch, r) : relay.result;
+}
+
+static bool key_is_new(const struct schema_key *key, const struct value *before,
+		       const struct value *after)
+{
+	if (!after || row_key_has_null(key, after))
+		return false;
+	for (size_t i = 0; before && i < key->n; i++)
+		if (!value_equal(&before[key->columns[i]], &after[key->columns[i]]))
+			return true;
+	return !before;
+}
+
+static int txn_write(struct driver_txn *txn, const struct driver_view *view,
+		     const struct value *before, const struct value *after,
+		     const struct schema_key **ret_key)
+{
+	struct batch *batch = batch_of(txn);
+	struct buffer *buffer = &batch->buffer;
+	size_t n_keys = batch->is_careful ? view->schema->n_keys : 1;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < n_keys; i++) {
+		const struct schema_key *key = &view->schema->keys[i];
+		struct value *other = NULL;
+
+		if ((i == 0 || key->is_unique) && key_is_new(key, before, after))
+			r = row_find(buffer, view, key, after, &other);
+		if (other) {
+			*ret_key = key;
+			return CELL_ALREADY_EXISTS;
+		}
+	}
+	if (!r)
+		r = buffer_put(buffer, view, before, after);
+	if (!r && buffer->n_writes - buffer->n_sent >= UNSENT_MAX)
+		r = buffer_send(buffer);
+	return outcome(batch, r);
+}
+
+/* ---- one transaction ---- */
+
+static int commit_admit(struct batch *batch, struct driver_commit *commit)
+{
+	/* A new table may refer to one of the commit's. */
+	commit->may_retry = commit->n_forgets != batch->mongo->driver.n_forgets;
+	if (commit->may_retry)
+		return cell_fail(commit->env.err, CELL_ABORTED, "the tables have changed");
+	for (size_t i = 0; i < commit->n_views; i++) {
+		int r = catalog_check(&batch->mongo->catalog, commit->views[i],
+				      commit->env.err);
+
+		commit->is_stale = r != 0;
+		if (r)
+			return r;
+	}
+	/* A bad key fails again when it is used. */
+	for (size_t i = 0; i < commit->in->n_reads; i++)
+		(void)buffer_want(&batch->buffer, commit->reads[i].view,
+				  commit->reads[i].key);
+	for (size_t i = 0; i < commit->in->n_writes; i++)
+		(void)buffer_want(&batch->buffer, commit->writes[i].view,
+				  commit->writes[i].values);
+	return 0;
+}
+
+/* Returns an error if the transaction is lost. */
+static int commit_apply(struct batch *batch, struct driver_commit *commit, uint64_t version,
+			int *ret_result)
+{
+	struct cell_error *err = cell_error_slot(batch->buffer.link->call);
+	size_t n_before = batch->buffer.n_writes;
+	int r;
+
+	batch->txn.commit = commit;
+	*ret_result = r = driver_apply(&batch->txn);
+	if (batch->error.code)
+		return cell_fail(err, batch->error.code, "%s", batch->error.text);
+	if (r && !buffer_undo(&batch->buffer, n_before))
+		return cell_fail(err, r, "%s", commit->env.err->text);
+	if (!r && commit->in->n_writes) {
+		commit->version = version;
+		batch->written[batch->n_written++] = commit;
+	}
+	return 0;
+}
+
+static int batch_apply(struct batch *batch, struct driver_commit *const *commits,
+		       int *results, size_t n)
+{
+	struct link *link = batch->buffer.link;
+	struct head head;
+	int r = head_lock(link, n, &head) ?: catalog_follow(link, &head, batch->mongo);
+
+	if (r)
+		return r;
+	for (size_t i = 0; i < n; i++)
+		results[i] = commit_admit(batch, commits[i]);
+	r = buffer_fetch(&batch->buffer);
+	for (size_t i = 0; !r && i < n; i++)
+		if (!results[i])
+			r = commit_apply(batch, commits[i], head.at - n + 1 + i, &results[i]);
+	if (r)
+		return r;
+	r = buffer_send(&batch->buffer) ?: log_append(link, batch->written, batch->n_written);
+	return r ?: link_commit(link);
+}
+
+static int batch_try(struct mongo *mongo, struct link *link, bool is_careful,
+		     struct driver_commit *const *commits, int *results, size_t n)
+{
+	struct cell_arena_mark mark = cell_arena_mark(cell_arena(link->call));
+	struct batch batch = {
+		.txn = { .get = txn_get, .scan = txn_scan, .write = txn_write },
+		.mongo = mongo,
+		.buffer.link = link,
+		.is_careful = is_careful,
+	};
+	int r = batch_apply(&batch, commits, results, n);
+
+	link_abort(link);
+	buffer_deinit(&batch.buffer);
+	cell_arena_rewind(cell_arena(link->call), mark);
+	mongo->n_batches += !r;
+	return r;
+}
+
+void batch_fail(struct cell_call *call, int r, struct driver_commit *const *commits,
+		int *results, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		results[i] =
+			cell_fail(commits[i]->env.err, r, "%s", cell_error_slot(call)->text);
+}
+
+void batch_run(struct mongo *mongo, struct link *link, struct driver_commit *const *commits,
+	       int *results, size_t n)
+{
+	int r = batch_try(mongo, link, false, commits, results, n);
+	struct head head;
+
+	if (r == CELL_ALREADY_EXISTS && n == 1)
+		r = batch_try(mongo, link, true, commits, results, n);
+	if (!r)
+		return;
+	batch_fail(link->call, r, commits, results, n);
+	if (r == CELL_UNAVAILABLE)
+		return;
+	if (n > 1) {
+		batch_run(mongo, link, commits, results, n / 2);
+		batch_run(mongo, link, commits + n / 2, results + n / 2, n - n / 2);
+		return;
+	}
+	commits[0]->may_retry = link->fault.is_transient;
+	/* An empty transaction waits until a majority has what the failed one saw. */
+	r = head_lock(link, 1, &head) ?: link_commit(link);
+	if (r)
+		batch_fail(link->call, r == CELL_ABORTED ? CELL_UNAVAILABLE : r, commits,
+			   results, n);
+}

@@ -1,0 +1,188 @@
+#include "document.h"
+
+#include "nested.h"
+
+#include <cell/internal/memory.h>
+#include <math.h>
+
+int layout_init(struct layout *ret, const struct schema *schema, const char *collection,
+		struct cell_arena *arena, struct cell_error *err)
+{
+	*ret = (struct layout){
+		.schema = schema,
+		.fields =
+			cell_arena_calloc(arena, schema->n_columns + 1, sizeof *ret->fields),
+		.collection = cell_arena_strdup(arena, collection),
+	};
+	if (!ret->fields || !ret->collection)
+		return no_memory(err, "table %s", schema->told->name);
+	for (size_t i = 0; i < schema->n_columns; i++)
+		ret->fields[i] = field_of(schema, i);
+	return 0;
+}
+
+/* Fields mostly come in the order of the columns, so the search begins at FIRST. */
+static int find_from(const struct layout *layout, const char *name, size_t first)
+{
+	size_t n = layout->schema->n_columns;
+
+	for (size_t i = first; i < first + n; i++)
+		if (strcmp(layout->fields[i % n].name, name) == 0)
+			return (int)(i % n);
+	return -1;
+}
+
+int layout_find(const struct layout *layout, const char *name)
+{
+	return find_from(layout, name, 0);
+}
+
+/* ---- reading ---- */
+
+/* An index would not find a document by a default that it lacks. */
+static int missing_fill(const struct layout *layout, size_t i, struct value *value,
+			struct cell_error *err)
+{
+	const struct schema_column *column = &layout->schema->columns[i];
+	const struct field *field = &layout->fields[i];
+	bool may_lack = !field->is_indexed && field->form != FORM_SEALED;
+
+	if (column->told->nullable)
+		return 0;
+	if (may_lack && column->told->repeated)
+		value->kind = VALUE_LIST;
+	else if (may_lack && column->fallback == SCHEMA_FALLBACK_VALUE)
+		*value = column->value;
+	else
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "field '%s' is missing or null", field->name);
+	return 0;
+}
+
+static int fields_read(const struct layout *layout, const bson_t *doc, struct value *row,
+		       struct cell_arena *arena, struct cell_error *err)
+{
+	int r = 0, column = -1;
+	bson_iter_t at;
+
+	if (!bson_iter_init(&at, doc))
+		return cell_fail(err, CELL_FAILED_PRECONDITION, "it is not BSON");
+	while (!r && bson_iter_next(&at)) {
+		column = find_from(layout, bson_iter_key(&at), (size_t)(column + 1));
+		if (column >= 0)
+			r = field_read(&at, &layout->fields[column], &row[column], arena,
+				       err);
+	}
+	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
+		if (row[i].kind == VALUE_NULL)
+			r = missing_fill(layout, i, &row[i], err);
+	return r;
+}
+
+static int document_blame(const struct layout *layout, const bson_t *doc, int r,
+			  struct cell_error *err)
+{
+	cell_cleanup(doc_freep) bson_t *id = bson_new();
+	int column = layout_find(layout, FIELD_ID);
+	bool is_secret = column >= 0 && layout->fields[column].column->secret;
+	bson_iter_t at;
+	char *json;
+
+	if (!is_secret && doc_find(doc, FIELD_ID, &at))
+		(void)bson_append_iter(id, NULL, 0, &at);
+	json = bson_as_relaxed_extended_json(id, NULL);
+	r = cell_wrap(err, r, "document %s of %s",
+		      json && strlen(json) < 100 ? json : "{ … }", layout->collection);
+	bson_free(json);
+	return r;
+}
+
+int document_read(const struct layout *layout, const bson_t *doc, struct value **ret,
+		  struct cell_arena *arena, struct cell_error *err)
+{
+	struct value *row =
+		cell_arena_calloc(arena, layout->schema->n_columns + 1, sizeof *row);
+	int r;
+
+	if (!row)
+		return no_memory(err, "a row of %s", layout->collection);
+	r = fields_read(layout, doc, row, arena, err);
+	if (r)
+		return document_blame(layout, doc, r, err);
+	*ret = row;
+	return 0;
+}
+
+/* ---- writing ---- */
+
+static int field_store(bson_t *doc, const struct field *field, const struct value *value,
+		       struct cell_error *err)
+{
+	/* MongoDB sorts it first, and no range has it. */
+	if (field->is_indexed && value->kind == VALUE_REAL && isnan(value->real))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s: an indexed column cannot be NaN in MongoDB",
+				 field->column->name);
+	return field_append(doc, field->name, field, value, err);
+}
+
+int document_write(bson_t *doc, const struct layout *layout, const struct value *row,
+		   struct cell_error *err)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
+		if (row[i].kind != VALUE_NULL)
+			r = field_store(doc, &layout->fields[i], &row[i], err);
+	return r;
+}
+
+/* Whether the field is known to hold VALUE. A default may stand for a missing field. */
+static bool is_stored(const struct schema_column *column, const struct value *before,
+		      const struct value *value)
+{
+	if (!value_equal(before, value))
+		return false;
+	if (value->kind == VALUE_REAL && signbit(value->real) != signbit(before->real))
+		return false;
+	return column->fallback != SCHEMA_FALLBACK_VALUE ||
+	       !value_equal(&column->value, value);
+}
+
+int document_update(bson_t *update, const struct layout *from, const struct value *before,
+		    const struct layout *to, const struct value *after,
+		    struct cell_error *err)
+{
+	cell_cleanup(doc_freep) bson_t *set = bson_new(), *unset = bson_new();
+	int r = 0;
+
+	for (size_t i = 0; !r && i < to->schema->n_columns; i++) {
+		const struct field *field = &to->fields[i];
+		int old = find_from(from, field->name, i);
+
+		if (after[i].kind == VALUE_NULL)
+			continue;
+		if (old < 0 || before[old].kind == VALUE_NULL ||
+		    from->fields[old].form != field->form) {
+			r = field_store(set, field, &after[i], err);
+		} else if (field->form == FORM_NESTED) {
+			if (!nested_update(set, unset, field->name, &before[old], &after[i]))
+				r = no_memory(err, "field '%s'", field->name);
+		} else if (!is_stored(&from->schema->columns[old], &before[old], &after[i])) {
+			r = field_store(set, field, &after[i], err);
+		}
+	}
+	for (size_t i = 0; i < from->schema->n_columns; i++) {
+		const char *name = from->fields[i].name;
+		int next = find_from(to, name, i);
+
+		if (before[i].kind != VALUE_NULL && strcmp(name, FIELD_ID) != 0 &&
+		    (next < 0 || after[next].kind == VALUE_NULL))
+			(void)BSON_APPEND_BOOL(unset, name, true);
+	}
+	if (!bson_empty(set))
+		(void)BSON_APPEND_DOCUMENT(update, "$set", set);
+	if (!bson_empty(unset))
+		(void)BSON_APPEND_DOCUMENT(update, "$unset", unset);
+	return r;
+}

@@ -1,0 +1,224 @@
+/* libbson's own JSON is of no use here: it gives keys such as "$date" a meaning. */
+#include "nested.h"
+
+#include "path.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/rfc3339.h>
+#include <cell/internal/table/nested.h>
+#include <jansson.h>
+#include <math.h>
+#include <sodium.h>
+
+/* Each struct of a shape may lie in a list. No shape has a deeper member. */
+#define DEPTH_MAX (2 * NESTED_DEPTH_MAX + 2)
+
+/* ---- to BSON ---- */
+
+static bool json_append(bson_t *doc, const char *key, json_t *json);
+
+static bool members_append(bson_t *doc, const char *key, json_t *json)
+{
+	cell_cleanup(doc_freep) bson_t *inner = bson_new();
+	const char *name;
+	json_t *member;
+	size_t i;
+
+	if (json_is_array(json)) {
+		json_array_foreach(json, i, member) {
+			if (!json_append(inner, DOC_INDEX(i), member))
+				return false;
+		}
+		return BSON_APPEND_ARRAY(doc, key, inner);
+	}
+	json_object_foreach(json, name, member) {
+		if (!json_append(inner, name, member))
+			return false;
+	}
+	return BSON_APPEND_DOCUMENT(doc, key, inner);
+}
+
+static bool json_append(bson_t *doc, const char *key, json_t *json)
+{
+	switch (json_typeof(json)) {
+	case JSON_OBJECT:
+	case JSON_ARRAY: return members_append(doc, key, json);
+	case JSON_STRING: return BSON_APPEND_UTF8(doc, key, json_string_value(json));
+	case JSON_INTEGER: return BSON_APPEND_INT64(doc, key, json_integer_value(json));
+	case JSON_REAL: return BSON_APPEND_DOUBLE(doc, key, json_real_value(json));
+	case JSON_TRUE:
+	case JSON_FALSE: return BSON_APPEND_BOOL(doc, key, json_is_true(json));
+	case JSON_NULL: break;
+	}
+	return BSON_APPEND_NULL(doc, key);
+}
+
+static json_t *value_load(const struct value *value)
+{
+	return json_loadb((const char *)value->bytes, value->len, JSON_DECODE_ANY, NULL);
+}
+
+bool nested_append(bson_t *doc, const char *key, const struct value *value)
+{
+	json_auto_t *json = value_load(value);
+
+	return json && json_append(doc, key, json);
+}
+
+/* Whether a path can name each member. The keys of a map are any text. */
+static bool has_paths(json_t *object)
+{
+	const char *name;
+	json_t *member;
+
+	json_object_foreach(object, name, member) {
+		if (!*name || *name == '$' || strchr(name, '.'))
+			return false;
+	}
+	return json_object_size(object) > 0;
+}
+
+/* BEFORE or AFTER is NULL if it is missing. */
+static bool path_update(bson_t *set, bson_t *unset, const char *path, json_t *before,
+			json_t *after)
+{
+	json_auto_t *both = NULL;
+	const char *name;
+	json_t *member;
+
+	if (!after)
+		return BSON_APPEND_BOOL(unset, path, true);
+	if (json_equal(before, after))
+		return true;
+	if (!has_paths(before) || !has_paths(after))
+		return json_append(set, path, after);
+	both = json_copy(before);
+	if (json_object_update(both, after) < 0)
+		return false;
+	json_object_foreach(both, name, member) {
+		char *inner = bson_strdup_printf("%s.%s", path, name);
+		bool ok = path_update(set, unset, inner, json_object_get(before, name),
+				      json_object_get(after, name));
+
+		bson_free(inner);
+		if (!ok)
+			return false;
+	}
+	return true;
+}
+
+bool nested_update(bson_t *set, bson_t *unset, const char *name, const struct value *before,
+		   const struct value *after)
+{
+	json_auto_t *old = value_load(before), *json = value_load(after);
+
+	return json && path_update(set, unset, name, old, json);
+}
+
+/* ---- from BSON ---- */
+
+static json_t *json_of(const bson_iter_t *at, unsigned depth);
+
+static json_t *members_of(const bson_iter_t *at, unsigned depth)
+{
+	json_auto_t *json = BSON_ITER_HOLDS_ARRAY(at) ? json_array() : json_object();
+	bson_iter_t member;
+	int r = 0;
+
+	if (!bson_iter_recurse(at, &member))
+		return NULL;
+	while (!r && depth < DEPTH_MAX && bson_iter_next(&member)) {
+		json_t *item = json_of(&member, depth + 1);
+
+		if (json_is_array(json))
+			r = json_array_append_new(json, item);
+		else
+			r = json_object_set_new(json, bson_iter_key(&member), item);
+	}
+	return r ? NULL : json_incref(json);
+}
+
+static json_t *base64_of(const bson_iter_t *at)
+{
+	const uint8_t *bytes;
+	json_t *json;
+	uint32_t len;
+	size_t size;
+	char *text;
+
+	bson_iter_binary(at, NULL, &len, &bytes);
+	size = sodium_base64_encoded_len(len, sodium_base64_VARIANT_ORIGINAL);
+	text = sodium_bin2base64(bson_malloc(size), size, bytes, len,
+				 sodium_base64_VARIANT_ORIGINAL);
+	json = json_string(text);
+	bson_free(text);
+	return json;
+}
+
+static json_t *real_of(double real)
+{
+	if (isfinite(real))
+		return json_real(real);
+	if (isnan(real))
+		return json_string("NaN");
+	return json_string(real < 0 ? "-Infinity" : "Infinity");
+}
+
+static json_t *json_of(const bson_iter_t *at, unsigned depth)
+{
+	char text[TEXT_TIME_SIZE];
+	bson_decimal128_t decimal;
+	const char *string;
+	uint32_t len;
+
+	switch ((int)bson_iter_type(at)) {
+	case BSON_TYPE_DOCUMENT:
+	case BSON_TYPE_ARRAY: return members_of(at, depth);
+	case BSON_TYPE_NULL: return json_null();
+	case BSON_TYPE_BOOL: return json_boolean(bson_iter_bool(at));
+	case BSON_TYPE_INT32:
+	case BSON_TYPE_INT64: return json_integer(bson_iter_as_int64(at));
+	case BSON_TYPE_DOUBLE: return real_of(bson_iter_double(at));
+	case BSON_TYPE_BINARY: return base64_of(at);
+	case BSON_TYPE_UTF8:
+		string = bson_iter_utf8(at, &len);
+		return json_stringn(string, len);
+	case BSON_TYPE_OID:
+		bson_oid_to_string(bson_iter_oid(at), text);
+		return json_string(text);
+	case BSON_TYPE_DECIMAL128:
+		(void)bson_iter_decimal128(at, &decimal);
+		bson_decimal128_to_string(&decimal, text);
+		return json_string(text);
+	case BSON_TYPE_DATE_TIME:
+		if (text_ticks_write(text, bson_iter_date_time(at), 3))
+			return json_string(text);
+		break;
+	default: break;
+	}
+	/* No member has this form, so it is an error only if the struct has that name. */
+	return json_pack("[[]]");
+}
+
+int nested_field_read(const bson_iter_t *at, const struct field *field, struct value *ret,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	json_auto_t *json = json_of(at, 0);
+	char *text;
+	int r;
+
+	if (!json)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "field '%s' is not valid BSON", field->name);
+	text = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY);
+	if (!text)
+		return no_memory(err, "field '%s'", field->name);
+	*ret = (struct value){ .kind = VALUE_TEXT,
+			       .bytes = (uint8_t *)text,
+			       .len = strlen(text) };
+	r = nested_finish(field->shape, ret, NESTED_SKIP, arena, err);
+	free(text);
+	if (r == CELL_INVALID_ARGUMENT)
+		return cell_wrap(err, CELL_FAILED_PRECONDITION, "field '%s'", field->name);
+	return r;
+}

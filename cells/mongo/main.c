@@ -1,0 +1,99 @@
+/* mongo: typed tables on a MongoDB replica set. See cell-mongo(8). */
+#include "mongo.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <database.cell.h>
+#include <inttypes.h>
+#include <sys/eventfd.h>
+
+/* A node that does not use MongoDB has no settings, and is healthy. */
+static const char *trouble(struct cell_call *, struct driver *driver)
+{
+	const struct server *server =
+		&cell_container_of(driver, struct mongo, driver)->server;
+
+	if (!server->has_settings)
+		return "";
+	return server->trouble.code ? server->trouble.text : NULL;
+}
+
+static int status(struct cell_call *call, struct driver *driver,
+		  struct database_status_report *out)
+{
+	const struct mongo *mongo = cell_container_of(driver, struct mongo, driver);
+	const struct server *server = &mongo->server;
+	struct cell_arena *arena = cell_arena(call);
+	const struct database_fact facts[] = {
+		{ .name = "server",
+		  .value = *server->primary ? server->primary : "never reached" },
+		{ .name = "connections",
+		  .value = cell_arena_printf(arena, "%u of %u in use", server->n_busy,
+					     server->conf.pool) },
+		{ .name = "batches",
+		  .value = cell_arena_printf(arena, "%" PRIu64, mongo->n_batches) },
+	};
+
+	out->facts = arena_copy(arena, facts, sizeof facts);
+	if (!out->facts || !facts[1].value || !facts[2].value)
+		return no_memory(cell_error_slot(call), "the status");
+	out->n_facts = sizeof facts / sizeof *facts;
+	return 0;
+}
+
+static const char *place(const struct driver *driver, const struct table_table *table,
+			 struct cell_arena *arena)
+{
+	const struct mongo *mongo = (const struct mongo *)driver;
+
+	return catalog_collection(&mongo->catalog, table->store, table->name, arena);
+}
+
+static const struct driver_ops ops = {
+	.has_one_writer = true,
+	.close = session_close,
+	.list = session_list,
+	.bind = session_bind,
+	.get = read_get,
+	.scan = read_scan,
+	.count = read_count,
+	.commit = queue_commit,
+	.replied = log_replied,
+	.next = serial_next,
+	.raise = serial_raise,
+	.log_bounds = log_bounds,
+	.log_read = log_read,
+	.log_look = log_look,
+	.prune = log_prune,
+	.trouble = trouble,
+	.status = status,
+	.place = place,
+	.provision = &mongo_provision,
+	.macros = mongo_macros,
+};
+
+int main(void)
+{
+	struct mongo mongo = {
+		.driver.provider = { .ns = "mongo",
+				     .cell = "mongo",
+				     .no_modes =
+					     "leave it out, and let all nodes use one replica set",
+				     .native = macros_native },
+		.driver.ops = &ops,
+		.driver.call = cell_open("mongo"),
+	};
+	int r;
+
+	list_init(&mongo.queue);
+	server_init(&mongo.server);
+	mongo.batch_ended_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	r = mongo.batch_ended_fd < 0 ? -errno : driver_run(&mongo.driver);
+	r = cell_exit(mongo.driver.call, r);
+	driver_deinit(&mongo.driver);
+	catalog_deinit(&mongo.catalog);
+	server_deinit(&mongo.server);
+	fd_close(&mongo.batch_ended_fd);
+	return r;
+}

@@ -1,0 +1,127 @@
+#include "collection.h"
+
+#include <cell/internal/text.h>
+
+/* Adoption checks so many documents. A later one that does not fit fails when it is read. */
+#define SAMPLE_DOCS 1000
+
+/* Why a collection with this entry of listCollections cannot be a table; or NULL. */
+static const char *kind_fault(const bson_t *reply)
+{
+	if (strcmp(doc_text(reply, FIRST_DOC ".type"), "collection") != 0)
+		return "is a view or a time series";
+	if (doc_integer(reply, FIRST_DOC ".options.capped"))
+		return "is capped";
+	if (bson_has_field(reply, FIRST_DOC ".options.collation"))
+		return "has a collation";
+	return NULL;
+}
+
+struct sample {
+	struct driver_sink sink;
+	size_t n;
+};
+
+static int sample_take(struct driver_sink *sink, const struct driver_row *, size_t n)
+{
+	cell_container_of(sink, struct sample, sink)->n += n;
+	return 0;
+}
+
+int collection_inspect(struct link *link, const struct layout *layout,
+		       bool *ret_has_documents)
+{
+	cell_cleanup(doc_freep) bson_t *reply = NULL;
+	struct sample sample = { .sink.take = sample_take };
+	int r = link_run(link, LINK_PLAIN,
+			 BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name",
+				  BCON_UTF8(layout->collection), "}"),
+			 &reply);
+
+	*ret_has_documents = false;
+	if (r || !bson_has_field(reply, FIRST_DOC))
+		return r;
+	if (kind_fault(reply))
+		return cell_refuse(
+			link->call, CELL_FAILED_PRECONDITION,
+			"%s %s: copy its documents to a plain collection, or give the "
+			"table another name",
+			layout->collection, kind_fault(reply));
+	r = rows_find(link, layout,
+		      BCON_NEW("find", BCON_UTF8(layout->collection), "limit",
+			       BCON_INT32(SAMPLE_DOCS)),
+		      &sample.sink);
+	if (r == CELL_FAILED_PRECONDITION)
+		return cell_wrap(cell_error_slot(link->call), r,
+				 "cannot adopt, see mongo-macros(7)");
+	*ret_has_documents = sample.n > 0;
+	return r;
+}
+
+static int index_build(struct link *link, const char *collection, const bson_t *index)
+{
+	/* By default a build waits for all members, also for a dead one. */
+	int r = link_run(link, LINK_WRITE,
+			 BCON_NEW("createIndexes", BCON_UTF8(collection), "indexes", "[",
+				  BCON_DOCUMENT(index), "]", "commitQuorum", "majority"),
+			 NULL);
+
+	/* The collection has it under another name. */
+	if (!r || (link->fault.code == FAULT_INDEX_OPTIONS_CONFLICT &&
+		   !bson_has_field(index, "unique")))
+		return 0;
+	return cell_wrap(cell_error_slot(link->call), r, "index %s of %s",
+			 doc_text(index, "name"), collection);
+}
+
+int collection_build(struct link *link, const struct layout *layout)
+{
+	cell_cleanup(doc_freep) bson_t *list = index_list(layout);
+	int r = link_run(link, LINK_WRITE, BCON_NEW("create", BCON_UTF8(layout->collection)),
+			 NULL);
+	bson_iter_t at;
+	bson_t index;
+
+	if (link->fault.code == FAULT_NAMESPACE_EXISTS)
+		r = 0;
+	(void)bson_iter_init(&at, list);
+	while (!r && bson_iter_next(&at) && doc_open(&at, &index))
+		r = index_build(link, layout->collection, &index);
+	return r;
+}
+
+struct trimming {
+	struct link *link;
+	const char *collection;
+	const bson_t *needed;
+};
+
+static int indexes_take(void *userdata, const bson_t *indexes, size_t n)
+{
+	const struct trimming *t = userdata;
+
+	for (size_t i = 0; i < n; i++) {
+		const char *name = doc_text(&indexes[i], "name");
+		int r;
+
+		if (!starts_with(name, INDEX_PREFIX) || index_list_has(t->needed, name))
+			continue;
+		r = link_run(t->link, LINK_WRITE,
+			     BCON_NEW("dropIndexes", BCON_UTF8(t->collection), "index",
+				      BCON_UTF8(name)),
+			     NULL);
+		if (r && t->link->fault.code != FAULT_INDEX_NOT_FOUND)
+			return r;
+	}
+	return 0;
+}
+
+int collection_trim(struct link *link, const char *collection, const struct layout *layout)
+{
+	cell_cleanup(doc_freep) bson_t *needed = layout ? index_list(layout) : bson_new();
+	struct trimming t = { .link = link, .collection = collection, .needed = needed };
+	int r = link_each(link, LINK_PLAIN, BCON_NEW("listIndexes", BCON_UTF8(collection)),
+			  indexes_take, &t);
+
+	return link->fault.code == FAULT_NAMESPACE_NOT_FOUND ? 0 : r;
+}

@@ -1,0 +1,134 @@
+/* Sessions, and the catalog that they see. One that provisions has its own, in `own`. */
+#include "mongo.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+
+int session_link(struct driver_session *s, struct link **ret)
+{
+	struct link *link = s->connection;
+	int r = link ? 0 : server_take(s->call, &mongo_of(s)->server, s->is_long, &link);
+
+	s->connection = *ret = link;
+	return r;
+}
+
+void session_close(struct driver_session *s)
+{
+	server_give(&mongo_of(s)->server, cell_steal(&s->connection));
+	if (s->own)
+		catalog_deinit(cell_steal(&s->own));
+}
+
+static int tables_take(void *catalog, const bson_t *docs, size_t n)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < n; i++)
+		r = catalog_add(catalog, &docs[i]);
+	return r;
+}
+
+int catalog_load(struct link *link, const struct head *head, struct catalog *catalog)
+{
+	struct catalog fresh = { .generation = head->generation };
+	int r = 0;
+
+	if (catalog->generation == head->generation)
+		return 0;
+	/* Without a head nothing locks, so no table may be used. */
+	if (head->generation)
+		r = link_each(link, LINK_READ, BCON_NEW("find", OWN_TABLES), tables_take,
+			      &fresh);
+	if (r) {
+		catalog_deinit(&fresh);
+		return r;
+	}
+	catalog_deinit(catalog);
+	*catalog = fresh;
+	return 0;
+}
+
+int catalog_follow(struct link *link, const struct head *head, struct mongo *mongo)
+{
+	int r;
+
+	if (mongo->catalog.generation == head->generation)
+		return 0;
+	r = catalog_load(link, head, &mongo->catalog);
+	mongo->lease_ends_ms = 0;
+	driver_forget(&mongo->driver, NULL, NULL);
+	return r;
+}
+
+int catalog_check(const struct catalog *catalog, const struct driver_view *view,
+		  struct cell_error *err)
+{
+	const struct catalog_table *table = catalog_find(catalog, view->store, view->name);
+	const struct layout *layout = view->now->own;
+
+	if (table && table->id == layout->table && table->version == layout->schema->version)
+		return 0;
+	return cell_fail(err, CELL_ABORTED, "table %s has changed", view->name);
+}
+
+static int lease_renew(struct driver_session *s)
+{
+	uint64_t start_ms = clock_ms(CLOCK_BOOTTIME);
+	struct link *link;
+	struct head head;
+	int r = session_link(s, &link);
+
+	if (r)
+		return r;
+	r = head_read(link, &head) ?: catalog_follow(link, &head, mongo_of(s));
+	if (!r && !head.is_migrating)
+		mongo_of(s)->lease_ends_ms = start_ms + CATALOG_LEASE_MS;
+	return r;
+}
+
+int session_check(struct driver_session *s, const struct driver_view *view)
+{
+	int r = 0;
+
+	if (s->own)
+		return 0;
+	if (clock_ms(CLOCK_BOOTTIME) >= mongo_of(s)->lease_ends_ms)
+		r = lease_renew(s);
+	return r ?: catalog_check(&mongo_of(s)->catalog, view, cell_error_slot(s->call));
+}
+
+static const struct catalog *catalog_of(const struct driver_session *s)
+{
+	return s->own ?: &mongo_of(s)->catalog;
+}
+
+int session_list(struct driver_session *s, const struct driver_filter *filter,
+		 struct driver_record **ret, size_t *ret_n)
+{
+	int r = s->own ? 0 : lease_renew(s);
+
+	if (r)
+		return r;
+	if (catalog_list(catalog_of(s), filter, cell_arena(s->call), ret, ret_n))
+		return no_memory(cell_error_slot(s->call), "the tables");
+	return 0;
+}
+
+int session_bind(struct driver_session *s, struct driver_view *view)
+{
+	const struct catalog *catalog = catalog_of(s);
+	const struct catalog_table *table = catalog_find(catalog, view->store, view->name);
+	const char *collection =
+		catalog_collection(catalog, view->store, view->name, &view->arena);
+	struct layout *layout = cell_arena_alloc(&view->arena, sizeof *layout);
+	int r;
+
+	if (!layout || !collection)
+		return no_memory(cell_error_slot(s->call), "table %s", view->name);
+	r = layout_init(layout, view->schema, collection, &view->arena,
+			cell_error_slot(s->call));
+	layout->table = table ? table->id : 0;
+	view->own = layout;
+	return r;
+}

@@ -1,0 +1,1 @@
+struct [[mongo::collection]] visit { [[mongo::key]] const char *id; };

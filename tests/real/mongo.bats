@@ -1,0 +1,143 @@
+#!/usr/bin/env bats
+# The cell mongo on a real replica set, beside pymongo.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mongo"
+load "$CELL_TOP/tests/lib/until"
+
+setup_file() { mongo_start "$BATS_FILE_TMPDIR/mongo"; }
+teardown_file() { mongo_stop; }
+
+setup() {
+	compile_setup
+	node_start 'development = yes'
+	mongo_use "test$BATS_TEST_NUMBER"
+	cell -q run mongo
+	project_enter "$dir/clinic" clinic
+}
+
+teardown() { node_stop; }
+
+clinic_build() { compile_once "$BATS_TEST_DIRNAME/mongo/clinic.c"; }
+
+# build DECLARATIONS [STATEMENTS]: the program ./one
+build() {
+	cat >one.c <<-C
+		#include <cell/cell.h>
+		#include <stdio.h>
+		$1
+		int main(void) { struct cell_call *call = cell_open("clinic"); int err = 0; ${2:-} return cell_exit(call, err); }
+	C
+	cellc --start $flags -o one one.c $libs
+}
+
+@test "pymongo reads our documents, we read its, and unknown fields survive an update" {
+	clinic_build
+	./clinic put 18446744073709551615
+	mongo_py "assert db.doctor.find_one() == {'_id': Decimal128('18446744073709551615'), 'name': 'Ada',
+	    'visits': 0, 'address': {'city': 'Rome', 'floor': 0}, 'tags': ['eyes', 'ears']}, db.doctor.find_one()"
+	mongo_py "db.doctor.insert_one({'_id': 2, 'hobby': ['chess'], 'name': 'Bob', 'visits': 4.0,
+	    'address': {'zip': Regex('^0'), 'city': 'Oslo'}})"
+	[ "$(./clinic visit 2)" = 'Bob Oslo 0 5' ]
+	mongo_py "assert db.doctor.find_one(2) == {'_id': 2, 'hobby': ['chess'], 'name': 'Bob', 'visits': 5,
+	    'address': {'zip': Regex('^0'), 'city': 'Oslo', 'floor': 1}}, db.doctor.find_one(2)"
+	cell mongo --json | jq -e '.tables | any(.place == "doctor")'
+}
+
+@test "a document of the wrong type names its field" {
+	clinic_build
+	./clinic put 1
+	mongo_py "db.doctor.insert_many([{'_id': 2, 'name': 'B', 'visits': 'many'}, {'_id': 3, 'name': 'C'},
+	    {'_id': 4, 'name': 'D', 'visits': 0, 'address': {'floor': 'top'}}])"
+	run -1 ./clinic visit 2
+	[[ $output == *'{ "_id" : 2 } of doctor'*"field 'visits' has a string"* ]]
+	run -1 ./clinic put 3
+	[[ $output == *"field 'visits' is missing"* ]]
+	run -1 ./clinic visit 4
+	[[ $output == *address.floor* ]]
+	./clinic visit 1
+}
+
+@test "an outside write conflicts with a transaction that read the document" {
+	clinic_build
+	./clinic put 1
+	declare -f mongo_py mongo_uri >outside.sh
+	cat >>outside.sh <<-'SH'
+		mongo_py "db.doctor.update_one({'_id': 1}, {'\$set': {'visits': 7}})"
+	SH
+	[ "$(./clinic copy 1 'bash outside.sh' | xargs)" = 'read 0 read 7' ]
+	[ "$(mongo_py "print(db.doctor.find_one(99)['visits'])")" = 7 ]
+}
+
+@test "a refused commit does not harm the others of its batch" {
+	clinic_build
+	seq 12 | xargs -P 12 -n 1 ./clinic hire
+	[ "$(mongo_py "print(db.doctor.count_documents({}), db['cell-changes'].count_documents({}))")" = '120 120' ]
+}
+
+@test "a commit whose outcome is not known takes effect once" {
+	clinic_build
+	./clinic put 1
+	for fault in "'closeConnection': True" "'writeConcernError': {'code': 64, 'errmsg': 'late'}"; do
+		mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode={'times': 2},
+		    data={'failCommands': ['commitTransaction'], $fault})"
+		./clinic visit 1
+	done
+	[ "$(mongo_py "print(db.doctor.find_one(1)['visits'])")" = 2 ]
+}
+
+@test "the page's example adopts a collection, and a later member finds its values" {
+	local user
+	user=$(sed -n '/^struct.*"users"/,/^};/p' "$CELL_TOP/man/mongo-macros.7")
+	mongo_py "import datetime
+db.users.create_index('email', unique=True)
+db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'score': 5,
+    'createdAt': datetime.datetime(1970, 1, 1, 0, 0, 1)},
+    {'email': 'b@example.org', 'age': None, 'createdAt': datetime.datetime(2030, 1, 1)}])"
+	run -1 build "${user/bool has_age;/}"
+	[[ $output == *"cannot adopt"*"field 'age' is missing"* ]]
+	build "$user" 'struct user u; err = user_get(call, "abababababababababababab", &u);
+		if (!err) printf("%s %d", u.email, (int)u.created);'
+	[ "$(./one)" = 'a@example.org 1000000' ]
+	build "${user/int32_t age;/int32_t age; [[mongo::default(1)]] int32_t score;}"
+	[ "$(mongo_py "print([u['score'] for u in db.users.find()], 'email_1' in db.users.index_information())")" = '[5, 1] True' ]
+}
+
+@test "a migration renames fields and indexes, or changes nothing" {
+	local key='[[mongo::key]] uint64_t id;'
+	state() { mongo_py "print(db.note.find_one(1), sorted(i['key'].keys()[0] for i in db.note.list_indexes()))"; }
+
+	build "struct [[mongo::collection]] note { $key [[mongo::unique]] const char *text; };"
+	mongo_py "db.note.insert_many([{'_id': 1, 'text': 'a'}, {'_id': 2, 'text': 'b', 'title': 'theirs'}])"
+	run -1 build "struct [[mongo::collection]] note { $key [[mongo::unique, mongo::renamed(from = \"text\")]] const char *title; };"
+	[[ $output == *"has the field 'title' already"* ]]
+	[ "$(state)" = "{'_id': 1, 'text': 'a'} ['_id', 'text']" ]
+	build "struct [[mongo::collection, mongo::renamed(from = \"note\")]] memo {
+		$key [[mongo::unique, mongo::renamed(from = \"text\")]] const char *body; };" \
+		'err = memo_put(call, &(struct memo){ .id = 3, .body = "a" });'
+	[ "$(state)" = "{'_id': 1, 'body': 'a'} ['_id', 'body']" ]
+	run ! ./one
+	[[ $output == *'another memo has body'* ]]
+}
+
+@test "what MongoDB cannot promise does not compile" {
+	run -1 build 'struct [[mongo::collection(replicate = "raft")]] a { [[mongo::key]] uint64_t id; };'
+	[[ $output == *'one replica set'* ]]
+	run -1 build '[[mongo::query("SELECT 1")]] int one(struct cell_call *call, int64_t *ret);'
+	[[ $output == *query* ]]
+	run -1 build 'struct [[mongo::collection]] a { [[mongo::key, mongo::object_id]] uint64_t id; };'
+	[[ $output == *"'id' must be a const char *"* ]]
+	run -1 build 'struct [[mongo::collection]] a { [[mongo::key]] uint64_t id; [[mongo::field("_id")]] int32_t b; };'
+	[[ $output == *"'id' has the field '_id' already"* ]]
+}
+
+@test "the bank example passes with mongo:: for db::" {
+	compile_by_make
+	cp -r "$CELL_TOP/cells/examples/bank" "$dir/bank"
+	cd "$dir/bank"
+	sed -i 's/db::/mongo::/g; s/celldb/mongo/g' bank.c bank.cell .cell/project
+	cell build
+	DEPOSITS=25 sh tests/deposits.sh
+	[ "$(mongo_py "print(db.account.find_one(1)['balance'])")" = 401 ]
+}
