@@ -113,6 +113,51 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 	return *ret_store ? 0 : -ENOMEM;
 }
 
+/* celldb lacks the table, so ask the other engines that run. */
+static int other_find(struct db_table *ret, struct command *command, const char *store,
+		      const char *name)
+{
+	struct cell_call *call = command_call(command);
+	const struct cell_error missing = *cell_error(call);
+	const struct database_table *found = NULL;
+	const struct facts *owner = NULL;
+
+	table_engine_each(engine) {
+		struct database_status_report report;
+
+		if (engine == table_engine_default() || !table_engine_runs(call, engine) ||
+		    database_status(cell_to(call, engine->name, 0),
+				    &(struct database_status_request){ 0 }, &report))
+			continue;
+		for (size_t i = 0; i < report.n_tables; i++) {
+			const struct database_table *it = &report.tables[i];
+
+			if (strcmp(it->name, name) != 0 ||
+			    (*store && strcmp(it->store, store) != 0))
+				continue;
+			if (found)
+				return command_fail(command, CELL_INVALID_ARGUMENT,
+						    "both %s/%s of %s and %s/%s of %s match",
+						    found->store, name, owner->name,
+						    it->store, name, engine->name);
+			found = it;
+			owner = engine;
+		}
+	}
+	if (!found)
+		return cell_refuse(call, CELL_NOT_FOUND, "%s", missing.text);
+	return other_open(ret, command, owner, found->store, name);
+}
+
+/* For the commands that only celldb has. */
+static int own_find(struct db_table *ret, struct command *command)
+{
+	const char *store, *name;
+
+	return db_name_parse(command, command_arg(command, 0), &store, &name)
+		       ?: db_table_open(ret, command, store, name);
+}
+
 int db_table_find_stale(struct db_table *ret, struct command *command,
 			const struct options *options)
 {
@@ -122,8 +167,9 @@ int db_table_find_stale(struct db_table *ret, struct command *command,
 
 	if (r < 0)
 		return r;
-	return table_open(ret, command, store, name,
-			  ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
+	r = table_open(ret, command, store, name,
+		       ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
+	return r == CELL_NOT_FOUND ? other_find(ret, command, store, name) : r;
 }
 
 int db_table_find(struct db_table *ret, struct command *command)
@@ -265,7 +311,7 @@ int db_drop(struct command *command, const struct options *options)
 	struct celldb_drop_request in = { .empty = !options->force };
 	struct celldb_dropped done;
 	struct db_table table;
-	int r = db_table_find(&table, command);
+	int r = own_find(&table, command);
 
 	if (r < 0)
 		return r;
@@ -512,7 +558,7 @@ int db_describe(struct command *command, const struct options *)
 {
 	struct db_table table;
 	char version[17];
-	int r = db_table_find(&table, command);
+	int r = own_find(&table, command);
 
 	if (r < 0)
 		return r;
