@@ -11,7 +11,7 @@ teardown_file() { mongo_stop; }
 
 setup() {
 	compile_setup
-	node_start 'development = yes'
+	node_start
 	mongo_use "test$BATS_TEST_NUMBER"
 	cell -q run mongo
 	project_enter "$dir/clinic" clinic
@@ -137,7 +137,6 @@ db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'sc
 	cp -r "$CELL_TOP/cells/examples/bank" "$dir/bank"
 	cd "$dir/bank"
 	sed -i 's/db::/mongo::/g; s/celldb/mongo/g' bank.c bank.cell .cell/project
-	cell build
-	DEPOSITS=25 sh tests/deposits.sh
+	CELL_MONGO_URI=$(mongo_uri) DEPOSITS=25 cell test
 	[ "$(mongo_py "print(db.account.find_one(1)['balance'])")" = 401 ]
 }

@@ -10,6 +10,9 @@
 /* Slow readers leave so many links to commits and to short reads. */
 #define LINKS_SHORT 2
 
+/* For a node whose state folder is new each time, as that of `cell test`. */
+#define URI_VARIABLE "CELL_MONGO_URI"
+
 /* ---- settings ---- */
 
 static int password_fetch(struct cell_call *call, struct conf *conf)
@@ -39,12 +42,18 @@ static int settings_read(struct cell_call *call, struct server *server)
 {
 	struct cell_error *err = cell_error_slot(call);
 	char path[512], text[CONF_TEXT_MAX];
-	struct stat status;
+	const char *uri = getenv(URI_VARIABLE), *source = "mongo.conf";
+	struct stat status = { 0 };
 	ssize_t len;
 	int r;
 
 	(void)snprintf(path, sizeof path, "%s/mongo.conf", cell_state_folder());
 	len = stat(path, &status) < 0 ? -errno : file_read_text(path, text, sizeof text);
+	if (len == -ENOENT && uri) {
+		(void)snprintf(text, sizeof text, "uri = %s", uri);
+		len = (ssize_t)strlen(text);
+		source = URI_VARIABLE;
+	}
 	server->has_settings = len != -ENOENT;
 	if (!server->has_settings)
 		return cell_fail(
@@ -54,9 +63,9 @@ static int settings_read(struct cell_call *call, struct server *server)
 	if (len == sizeof text - 1)
 		len = -EFBIG;
 	if (len < 0)
-		return path_fail(err, (int)len, "read", "mongo.conf");
+		return path_fail(err, (int)len, "read", source);
 	conf_deinit(&server->conf);
-	r = conf_parse(&server->conf, "mongo.conf", text, (size_t)len, err);
+	r = conf_parse(&server->conf, source, text, (size_t)len, err);
 	explicit_bzero(text, sizeof text);
 	if (r)
 		return r;
