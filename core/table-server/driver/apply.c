@@ -25,8 +25,6 @@ int apply_read(struct applying *a, const struct driver_view *view,
 	struct driver_row row = { 0 };
 	int r = a->txn->get(a->txn, view, key, values, &row);
 
-	if (!r && a->txn->guard)
-		r = a->txn->guard(a->txn, view, row.values);
 	*ret = (struct driver_row){ 0 };
 	if (r || !row.values || is_expired(a, view, row.values))
 		return r;
@@ -43,9 +41,7 @@ int apply_scan(struct applying *a, struct reading *reading)
 	reading->now_us = a->commit->moment.now_us;
 	scan = reading_begin(reading);
 	r = a->txn->scan(a->txn, &scan, &reading->sink);
-	if (r < 0)
-		return r;
-	return a->txn->guard ? a->txn->guard(a->txn, scan.view, NULL) : 0;
+	return r == DRIVER_ENOUGH ? 0 : r;
 }
 
 static int check_read(struct applying *a, const struct driver_read *read)

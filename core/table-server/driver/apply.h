@@ -17,8 +17,7 @@ struct applying {
 	size_t n_cascaded; /* of those, the first so many have had their cascades */
 };
 
-/* As the transaction's `get`, but an expired row is missing. The commit relies on the result.
- */
+/* As the transaction's `get`, but an expired row is missing. */
 int apply_read(struct applying *a, const struct driver_view *view,
 	       const struct schema_key *key, const struct value *values,
 	       struct driver_row *ret);

@@ -64,7 +64,7 @@ static int row_get(struct driver_session *s, struct driver_view *known,
 static int get_once(struct cell_call *call, struct driver *driver,
 		    const struct table_get_request *in, struct table_get_reply *out)
 {
-	DRIVER_SESSION s = { .call = call, .driver = driver, .is_reading = true };
+	DRIVER_SESSION s = { .call = call, .driver = driver };
 	const struct driver_env env = driver_env_of(call, driver);
 	const struct driver_view *view;
 	struct driver_row row = { 0 };
@@ -170,7 +170,6 @@ static int scan_open(struct driver_session *s, const struct table_scan_request *
 	const struct driver_env env = driver_env_of(s->call, s->driver);
 	int r;
 
-	s->is_reading = true;
 	s->is_atomic = in->counts;
 	s->is_long = !in->limit || in->limit > DRIVER_SCAN_SHORT;
 	r = driver_open(s) ?: driver_view_find(s, in->table, ret_known);

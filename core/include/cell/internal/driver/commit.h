@@ -72,7 +72,8 @@ struct driver_commit {
 
 /*
  * An open transaction of an engine that only stores rows and keeps indexes unique. Its
- * functions may block. They return 0 or an error, and use the commit's `env`.
+ * functions may block. They return 0 or an error, and use the commit's `env`. The engine
+ * must run such transactions one at a time.
  */
 struct driver_txn {
 	struct driver_commit *commit;
@@ -90,12 +91,6 @@ struct driver_txn {
 	int (*write)(struct driver_txn *txn, const struct driver_view *view,
 		     const struct value *before, const struct value *after,
 		     const struct schema_key **ret_key);
-	/*
-	 * May be NULL; for snapshot isolation. The commit relies on ROW, so it must conflict
-	 * with all that write it. ROW is NULL if it relies on a range, or on a missing row.
-	 */
-	int (*guard)(struct driver_txn *txn, const struct driver_view *view,
-		     const struct value *row);
 	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
 	int (*check_query)(struct driver_txn *txn, const struct driver_range *range);
 };

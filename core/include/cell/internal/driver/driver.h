@@ -54,7 +54,6 @@ struct driver_session {
 	struct driver *driver;
 	bool is_long;    /* a client may hold it for as long as it likes */
 	bool is_atomic;  /* a commit relies on its reads */
-	bool is_reading; /* it serves a Get, a Scan or a Count */
 	bool is_passive; /* it uses no table: the engine need not create its catalog */
 	bool is_open;
 	void *connection, *own; /* the engine's */
