@@ -102,7 +102,7 @@ int check_newer_callers(struct command *command, const struct options *o,
 
 /* ---- cmd_check_tables.c ---- */
 
-/* Whether PROGRAM declares tables of db::, and none of them is local. */
+/* Whether PROGRAM declares tables, and all nodes see the rows of each. */
 bool tables_are_replicated(struct command *command, const struct program *program);
 
 /* Whether MANIFEST may declare tables at ENGINE, and no user's cell has that name. Waits. */

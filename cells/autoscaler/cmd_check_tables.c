@@ -86,6 +86,12 @@ static int tables_parse(struct command *command, const struct program *program,
 	return r;
 }
 
+static enum table_mode mode_of(const struct table *table)
+{
+	return strcmp(table->declared.ns, "db") == 0 ? table_mode_of(table->schema->told)
+						     : TABLE_LOCAL;
+}
+
 bool tables_are_replicated(struct command *command, const struct program *program)
 {
 	cell_cleanup(tables_deinit) struct tables tables = { 0 };
@@ -97,20 +103,14 @@ bool tables_are_replicated(struct command *command, const struct program *progra
 	for (const struct table *table = tables.at; table < tables.at + tables.n; table++) {
 		const struct facts *engine = table_engine_of_namespace(table->declared.ns);
 
-		if (!engine || table_engine_has(engine, ENGINE_SAME_ROWS))
+		if (!engine)
 			continue;
-		if (engine != table_engine_default() ||
-		    table_mode_of(table->schema->told) == TABLE_LOCAL)
+		if (!table_engine_has(engine, ENGINE_SAME_ROWS) &&
+		    mode_of(table) == TABLE_LOCAL)
 			return false;
 		has_one = true;
 	}
 	return has_one;
-}
-
-static enum table_mode mode_of(const struct table *table)
-{
-	return strcmp(table->declared.ns, "db") == 0 ? table_mode_of(table->schema->told)
-						     : TABLE_LOCAL;
 }
 
 /* What is known of VERSION. A program that does not tell has no items, and no `own_place`. */
