@@ -47,6 +47,7 @@ STORY_FOLDERS = {
     "templates": "web",
     "nats": "stream",
     "provider": "macro",
+    "sqlite": "engines",
     "table-server": "celldb",
 }
 # Simulations and fault tests begin with the name of their folder, or with one of these words.

@@ -1,7 +1,7 @@
 # Outside servers and outside conformance programs. Each check has a target of its own.
 
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
-LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx
+LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx check-serializable-sqlite
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
@@ -61,6 +61,9 @@ check-serializable: everything $(TEST_TOOLS)
 	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
 		sh tests/run.sh tests/real/serializable$(if $(ENGINE),_engine.bats@$(ENGINE),.bats); \
 		status=$$?; cat $(O)/$@/report; exit $$status
+
+check-serializable-sqlite:
+	@$(MAKE) --no-print-directory check-serializable ENGINE=sqlite
 
 # The long story of an application. STEPS and SEEDS choose it.
 check-site: everything $(TEST_TOOLS)

@@ -6,5 +6,5 @@ load "$CELL_TOP/tests/integration/site/steps"
 teardown() { site_close; }
 
 @test "a shop outlasts all that happens to its servers" {
-	story_tell "${STEPS:-200}" deploy rollback scale drain kill replace fill restore
+	story_tell "${STEPS:-200}" deploy rollback scale drain kill sqlite replace fill restore
 }

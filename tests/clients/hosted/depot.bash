@@ -33,6 +33,7 @@ depot_write() {
 		[uses]
 		celldb = app macro
 		postgres = app macro
+		sqlite = app macro
 		coord = app
 		depot = app
 		stream = app

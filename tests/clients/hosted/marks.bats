@@ -47,6 +47,14 @@ keeps_every_type() {
 	[ "$(sql 'SELECT sum(load) FROM shelf')" = 11 ]
 }
 
+@test "the same program runs on SQLite" {
+	depot_change 's/option (cell.db.table).*/& option (cell.db.table).database = "sqlite";/'
+	cell -q run "$dir/depot"
+	plays_rows
+	keeps_every_type
+	run -3 cell db count crate
+}
+
 @test "a start migrates the rows, unless they forbid it" {
 	depot_run go
 	plays_rows

@@ -4,7 +4,6 @@
 
 load suite
 load "$CELL_TOP/tests/lib/follow"
-load "$CELL_TOP/tests/lib/postgres"
 
 setup() { node_start; }
 teardown() {
@@ -13,13 +12,6 @@ teardown() {
 }
 
 has_incoming() { [ -n "$(files incoming)" ]; }
-
-@test "the suite passes with the names on PostgreSQL" {
-	postgres_start
-	album_run 's/"films"/&, database = "postgres"/'
-	suite_all
-	[ -e "$(state)/programs/album@postgres" ]
-}
 
 @test "a put that is cut off leaves the old object, and no file" {
 	album_run

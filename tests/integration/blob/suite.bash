@@ -19,8 +19,8 @@ album_build() {
 	project_enter "$dir/$program" "$program"
 	sed -e "s/\"album\"/\"$program\"/" -e "${1:-}" \
 		"$CELL_TOP/tests/integration/blob/album.c" >album.c
-	printf '[cell]\nexec = %s\n[uses]\ncelldb = app macro\npostgres = app macro\nblob = app macro\nimage = macro\n' \
-		"$program" >"$program.cell"
+	printf '[cell]\nexec = %s\n[uses]\ncelldb = app macro\n%bblob = app macro\nimage = macro\n' \
+		"$program" "${uses:-}" >"$program.cell"
 	# shellcheck disable=SC2086 # lists of words
 	cellc --start $flags -L"$CELL_BUILD/lib" -o "$program" album.c $main $libs
 }

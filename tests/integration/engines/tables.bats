@@ -62,3 +62,33 @@ build() {
 	run -7 ./staff eve
 	./staff joe
 }
+
+# copy_to ENGINE FROM: the rows of staff.c
+copy_to() {
+	engine_choose "$1"
+	cell -q run "$1"
+	build move/staff.c
+	cell db copy --from "$2" --to "$1" staff/shift staff/person
+}
+
+@test "rows are copied from engine to engine, and no serial number comes again" {
+	engine_choose celldb
+	cell -q run celldb
+	build move/staff.c
+	for name in ada bob gone; do gone=$(./staff $name); done
+	cell -q db delete person "$gone"
+	cell -q db put person id=1 boss=1 pay=-1e300 big=9007199254740993 rank=CHIEF mark=0x00ff0a22 \
+		tags='["", "ü\n"]' word=secret
+	cell -q db put shift day=mon person=1 hours=8
+	before=$(cell db scan person --json && cell db scan shift --json)
+	last=celldb
+	for next in "$engine" sqlite; do
+		[ "$next" = $last ] || copy_to "$next" $last
+		last=$next
+	done
+	cell -q db drop -f shift
+	cell -q db drop -f person
+	copy_to celldb sqlite
+	[ "$(cell db scan person --json && cell db scan shift --json)" = "$before" ]
+	[ "$(./staff eve)" -gt "$gone" ]
+}

@@ -8,5 +8,6 @@ load steps
 teardown() { site_close; }
 
 @test "a shop under load outlasts a killed server, a lost one, a full disk and the loss of all" {
-	story_tell 0 kill replace fill restore
+	# The step sqlite includes a kill.
+	story_tell 0 sqlite replace fill restore
 }

@@ -150,6 +150,36 @@ step_restore() {
 	orders_begin
 }
 
+memo_build() (
+	NODE_NAME=developer$$ node_start
+	trap node_stop EXIT
+	cp -rT "$CELL_TOP/tests/integration/site/memo" "$work/memo"
+	project_enter "$work/memo/notes" notes
+	# shellcheck disable=SC2086 # lists of words
+	cellc --start $flags -o notes notes.c $main $libs
+)
+memo_deploy() { mesh_on "$victim" env -C "$work/memo" cell deploy; }
+memo_is_stored() { [[ $(mesh_on "$victim" cell sqlite status --json) == *'"note"'* ]]; }
+memo_text() { mesh_on "$victim" cell call notes GetNote '{"id": 1}' | jq -r .text; }
+
+# An application on SQLite stays on one server, and outlasts its crash. Its data goes with it.
+step_sqlite() {
+	# A second deployment would go back to the first server.
+	[ ! -e "$work/memo" ] || return 0
+	memo_build
+	run ! memo_deploy
+	[[ $output == *"each node would have its own rows of notes"* ]]
+	sed -i 's/instances = 3/instances = 1/' "$work/memo/memo.app"
+	memo_deploy
+	mesh_on "$victim" cell call notes CreateNote '{"id": 1, "text": "milk"}'
+	step_kill
+	until_so 90 prints milk memo_text
+	settles 90 is_green
+	memo_is_stored
+	cell app remove --data memo
+	run ! memo_is_stored
+}
+
 # step_take NAME [INDEX]
 step_take() {
 	victim_choose "${2:-}"

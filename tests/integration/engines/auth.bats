@@ -1,0 +1,30 @@
+#!/usr/bin/env bats
+# The tables of the cell auth in each engine.
+# shellcheck disable=SC2034,SC2086,SC2154 # variables of the helpers; lists of words
+# bats file_tags=engines
+
+load ../auth/club
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+setup_file() { club_build; }
+
+@test "a token holds until its user is banned" {
+	auth_conf "[auth]\ntables = ${database/celldb/local}"
+	club_run
+	token=$(token_of 7)
+	trade "$token"
+	ban 7
+	refuses 'was revoked' trade "$token"
+	[ "$database" = celldb ] || run -3 cell db count auth/revoked
+}

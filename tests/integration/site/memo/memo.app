@@ -1,0 +1,3 @@
+[app]
+cells = notes
+instances = 3
