@@ -14,7 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PROLOGUE "#include <cell/cell.h>\n#include <stdint.h>\n#include <stdio.h>\n#include <string.h>\n# 1 \"t.c\"\n"
+#define PROLOGUE                                                                             \
+	"#include <cell/cell.h>\n#include <cell/nested.h>\n#include <stdint.h>\n#include <stdio.h>\n#include <string.h>\n# 1 \"t.c\"\n"
 
 /* ---- files and commands ------------------------------------------------------------------- */
 
