@@ -44,7 +44,8 @@ static const struct show listing = {
 	.rows = "tables",
 	.keys = "server version=server_version trouble connections idle=connections_idle "
 		"limit=connections_max waiting connected failed lost commits conflicts key "
-		"tables(store name schema adopted versions) in_doubt(txn coordinator age_ms)",
+		"tables(store name schema adopted versions) in_doubt(txn coordinator age_ms) "
+		"replicas(name reads declined)",
 	.columns = { { "table", .may_shrink = true, .put = name_put },
 		     { "store", .may_shrink = true },
 		     { "adopted", "ORIGIN", .words = "adopted|created" },
@@ -73,6 +74,12 @@ static int status(struct command *command)
 		  s.connections_max, s.connections_idle, s.waiting);
 	out_print(out, OUT_PLAIN, "commits      %llu, %llu lost a race\n", (unsigned long long)s.commits,
 		  (unsigned long long)s.conflicts);
+	for (size_t i = 0; i < s.n_replicas; i++)
+		out_print(out, OUT_PLAIN,
+			  "replica      %s, %llu reads, %llu left to the primary\n",
+			  out_plain(text, sizeof text, s.replicas[i].name),
+			  (unsigned long long)s.replicas[i].reads,
+			  (unsigned long long)s.replicas[i].declined);
 	for (size_t i = 0; i < s.n_in_doubt; i++) {
 		char txn[33] = "";
 

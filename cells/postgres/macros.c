@@ -15,7 +15,7 @@ static const struct cell_macro_argument table_arguments[] = {
 	TABLE_SHARED_ARGUMENT,
 	TABLE_PREFIX_ARGUMENT,
 	TABLE_MODE_ARGUMENTS,
-	TABLE_PARTITIONS_ARGUMENT,
+	TABLE_SERVER_ARGUMENTS,
 	{ 0 },
 };
 
@@ -103,5 +103,6 @@ const struct table_provider postgres_provider = {
 		"leave it out, and let all nodes use one PostgreSQL cluster; or use db::, "
 		"see db-macros(7)",
 	.has_partitions = true,
+	.has_replicas = true,
 	.native = native_read,
 };

@@ -5,6 +5,7 @@
 #include "postgres.h"
 
 #include "macros.h"
+#include "replica.h"
 #include "rpc/twophase.h"
 #include "rpc/watch.h"
 #include "sql/sql.h"
@@ -32,9 +33,14 @@ static int postgres_open(struct driver_session *s)
 	struct pg_session *session = NULL;
 	int r = s->is_atomic && !s->own ? doubts_await(s) : 0;
 
-	if (!r)
+	if (r)
+		return r;
+	if (s->replica)
+		r = replica_take(s->call, postgres->replicas, s->replica, s->since_us,
+				 s->is_long, &session);
+	else
 		r = pg_take(s->call, postgres->pg, s->is_long, &session);
-	if (!r && !s->is_passive)
+	if (!r && !s->is_passive && !s->replica)
 		r = catalog_make(s->call, postgres, session);
 	if (r)
 		pg_give(session);
@@ -83,6 +89,7 @@ static const struct driver_ops ops = {
 	.log_check = postgres_log_check,
 	.prune = postgres_prune,
 	.reseal = postgres_reseal,
+	.trouble = replicas_look,
 	.place = postgres_place,
 	.schema_digest = postgres_schema_digest,
 	.macros = postgres_macros,
@@ -118,6 +125,7 @@ int main(void)
 	int r = cell_exit(call, start(call, &postgres) ?: driver_run(&postgres.driver));
 
 	driver_deinit(&postgres.driver);
+	replicas_free(postgres.replicas);
 	pg_close(postgres.pg);
 	return r;
 }

@@ -7,10 +7,22 @@
 #include <cell/internal/table/former.h>
 
 /*
+ * A block that gives the table `whole` its hash partitions. Their names begin with `stem`, in
+ * the schema `s`. The argument is their number, which may be 0.
+ */
+#define SHARDS_TEXT                                                                            \
+	"DECLARE n integer := %u; shard text; BEGIN FOR k IN 0..n - 1 LOOP "                   \
+	"FOR i IN 0..9999 LOOP "                                                               \
+	"shard := format('%%I.%%I', s, left(stem, 54) || '_' || k || "                         \
+	"coalesce('_' || nullif(i, 0), '')); EXIT WHEN to_regclass(shard) IS NULL; END LOOP; " \
+	"EXECUTE format('CREATE TABLE %%s PARTITION OF %%s FOR VALUES WITH "                   \
+	"(MODULUS %%s, REMAINDER %%s)', shard, whole, n, k); END LOOP; END; "
+
+/*
  * Times before 1900 share a partition, and so do those from 2200 on: wild values must not
  * make millions of tables. CREATE TABLE … PARTITION OF would wait for readers; ATTACH does
  * not. Arguments: the schema, the table, whether its column is a number, whether it is new,
- * and the source.
+ * the source, and the column and number of each month's shards.
  *
  * A partition gets its table's row-level security, but no policy: a copy would go stale.
  * So its rows show only through the table.
@@ -30,15 +42,39 @@
 	"ELSE quote_literal(to_char(b, 'YYYY-MM-DD') || ' 00:00+00') END "                          \
 	"FROM unnest(ARRAY[m, m + interval '1 month']) AS b ORDER BY b); "                          \
 	"BEGIN EXECUTE format('CREATE TABLE %%s (LIKE %%s INCLUDING CONSTRAINTS "                   \
-	"INCLUDING GENERATED)', part, parent); "                                                    \
+	"INCLUDING GENERATED) %%s', part, parent, "                                                 \
+	"'PARTITION BY HASH (' || quote_ident(nullif('%s', '')) || ')'); "                          \
+	"DECLARE whole text := part; stem text := (parse_ident(part))[2]; piece regclass; "         \
+	"BEGIN " SHARDS_TEXT                                                                        \
+	"FOR piece IN SELECT part::regclass UNION SELECT relid FROM pg_partition_tree(part) LOOP "  \
 	"IF (SELECT relrowsecurity FROM pg_class WHERE oid = parent::regclass) THEN "               \
-	"EXECUTE format('ALTER TABLE %%s ENABLE ROW LEVEL SECURITY', part); END IF; "               \
+	"EXECUTE format('ALTER TABLE %%s ENABLE ROW LEVEL SECURITY', piece); END IF; "              \
 	"IF (SELECT relforcerowsecurity FROM pg_class WHERE oid = parent::regclass) THEN "          \
-	"EXECUTE format('ALTER TABLE %%s FORCE ROW LEVEL SECURITY', part); END IF; "                \
+	"EXECUTE format('ALTER TABLE %%s FORCE ROW LEVEL SECURITY', piece); END IF; "               \
+	"END LOOP; END; "                                                                           \
 	"EXECUTE format('ALTER TABLE %%s ATTACH PARTITION %%s FOR VALUES FROM (%%s) TO (%%s)', "    \
 	"parent, part, bounds[1], bounds[2]); "                                                     \
 	"EXCEPTION WHEN invalid_object_definition THEN NULL; /* it is there already */ "            \
 	"END; END LOOP; END $cell$"
+
+const char *partitions_column(const struct table_table *declared, uint32_t number)
+{
+	for (size_t i = 0; i < declared->n_columns; i++)
+		if (declared->columns[i].number == number)
+			return declared->columns[i].name;
+	return "";
+}
+
+const char *partitions_shards_text(const struct table_table *declared,
+				   struct cell_arena *arena)
+{
+	return cell_arena_printf(
+		arena,
+		"DO $cell$ DECLARE s text := '%s'; stem text := '%s'; "
+		"whole text := format('%%I.%%I', s, stem); BEGIN " SHARDS_TEXT "END $cell$",
+		sql_schema_of(declared), declared->name,
+		table_partitions_of(declared).n_shards);
+}
 
 static const struct table_column *month_of(const struct table_table *declared)
 {
@@ -57,10 +93,13 @@ int partitions_make(struct cell_call *call, struct pg_session *session,
 		    const struct table_table *declared, bool is_new, const char *source)
 {
 	struct cell_arena *arena = cell_arena(call);
+	const struct table_partitions partitions = table_partitions_of(declared);
 	const char *text =
 		source ? cell_arena_printf(arena, MAKE_TEXT, sql_schema_of(declared),
 					   declared->name, is_number(declared, arena), is_new,
-					   source)
+					   source,
+					   partitions_column(declared, partitions.hash),
+					   partitions.n_shards)
 		       : NULL;
 	int r = text ? pg_do(call, session, text, NULL, 0, NULL)
 		     : cell_refuse(call, -ENOMEM, "a statement");

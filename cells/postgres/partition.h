@@ -28,3 +28,10 @@ int partitions_make_for(struct cell_call *call, struct pg_session *session,
 int partitions_do(struct cell_call *call, struct pg_session *session, const char *text,
 		  const struct pg_value *values, size_t n,
 		  const struct pg_result **ret_result);
+
+/* The name of the column NUMBER of DECLARED; "" for 0. */
+const char *partitions_column(const struct table_table *declared, uint32_t number);
+/* The statement that gives a new table without months its hash partitions. NULL without
+ * memory. */
+const char *partitions_shards_text(const struct table_table *declared,
+				   struct cell_arena *arena);

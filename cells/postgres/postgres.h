@@ -13,6 +13,7 @@
 struct postgres {
 	struct driver driver; /* must be the first */
 	struct pg *pg;
+	struct replica *replicas;
 	struct catalog catalog;
 	bool has_changed; /* and other instances have not been told */
 };

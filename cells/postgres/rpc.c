@@ -1,6 +1,7 @@
 /* The methods of postgres.proto. Most are the older names of those in database.proto. */
 #include "postgres.cell.h"
 #include "postgres.h"
+#include "replica.h"
 #include "rpc/twophase.h"
 
 #include <cell/cell.h>
@@ -50,6 +51,21 @@ static int in_doubt_describe(struct cell_call *call, struct pg_session *session,
 	return 0;
 }
 
+static int replicas_describe(struct cell_call *call, const struct replica *all,
+			     struct postgres_status_report *out)
+{
+	for (const struct replica *it = all; it; it = it->next) {
+		const struct postgres_replica replica = { .name = it->name,
+							  .reads = it->n_reads,
+							  .declined = it->n_declined };
+
+		if (it->is_declared &&
+		    cell_append(call, out->n_replicas, out->replicas, replica))
+			return cell_refuse(call, -ENOMEM, "the replicas");
+	}
+	return 0;
+}
+
 static int status(struct cell_call *call, void *self, const struct postgres_status_request *,
 		  struct postgres_status_report *out)
 {
@@ -60,7 +76,10 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 	int r = driver_database.status(call, self, NULL, &shared)
 			?: tables_describe(call, &shared, out);
 
-	if (!r && !*shared.trouble)
+	if (!r)
+		r = replicas_describe(call, postgres->replicas, out);
+	/* If the tables are listed, the trouble is only a replica's. */
+	if (!r && (!*shared.trouble || shared.n_tables))
 		r = pg_take(call, postgres->pg, false, &session)
 			    ?: in_doubt_describe(call, session, out);
 	pg_give(session);

@@ -32,7 +32,7 @@ static const struct upgrade {
 		  "SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY%s', p.oid::regclass, "
 		  "CASE WHEN c.relforcerowsecurity THEN ', FORCE ROW LEVEL SECURITY' END) "
 		  "FROM " OUR_TABLES
-		  "JOIN pg_inherits i ON i.inhparent = c.oid JOIN pg_class p ON p.oid = i.inhrelid "
+		  "CROSS JOIN pg_partition_tree(c.oid) i JOIN pg_class p ON p.oid = i.relid "
 		  "WHERE p.relispartition AND c.relrowsecurity AND (NOT p.relrowsecurity OR "
 		  "c.relforcerowsecurity AND NOT p.relforcerowsecurity) AND " MAY_WRITE },
 };

@@ -210,7 +210,7 @@ static int fetch_stale(struct cell_call *call, const struct cell_table *table, u
 	const struct table_table_ref ref = table_ref_of(table);
 	struct table_get_request get = { .table = &ref, .index = key };
 	const struct table_stale_get request = { .get = &get,
-						 .max_age_ms = call->max_age_ms };
+						 .max_age_ms = table_age_ms(call, table) };
 	struct cell_method method = table_replicated_methods[REPLICATED_GET];
 	int r = table_key_bytes(call, table, key, table->keys[key].n, row, cell_arena(call),
 				&get.key, &get.n_key);

@@ -25,6 +25,9 @@ void table_notice(struct cell_call *call, const struct cell_ref *ref,
 	bool is_open = status == CELL_UNAVAILABLE || status == CELL_DEADLINE_EXCEEDED ||
 		       status == CELL_CANCELLED;
 
+	/* A failed write counts too: it may have lost to a row that a standby lacks. */
+	if (!table_database_is_default(ref))
+		table_age_note(request);
 	if (all && all->on_commit && (status == 0 || is_open) &&
 	    (!request || request->n_writes))
 		all->on_commit(call, ref->cell, request, at);

@@ -428,7 +428,7 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 		.counts = scan->cursor.is_of_txn,
 	};
 	if (table_may_be_stale(call, table))
-		scan->stale = (struct table_stale_scan){ request, call->max_age_ms };
+		scan->stale = (struct table_stale_scan){ request, table_age_ms(call, table) };
 	r = table_key_bytes(call, table, range->key, range->n_from, range->from, &scan->arena,
 			    &request->from, &request->n_from);
 	if (r == 0)
@@ -555,7 +555,8 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 	if (table_may_be_stale(call, table))
 		r = tables_invoke(call, table->ref,
 				  &table_replicated_methods[REPLICATED_COUNT],
-				  &(struct table_stale_scan){ &range, call->max_age_ms },
+				  &(struct table_stale_scan){ &range,
+							      table_age_ms(call, table) },
 				  &counted);
 	else
 		r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_COUNT],

@@ -540,6 +540,11 @@ void table_ticket_leave(struct cell_call *call);
 void table_notice(struct cell_call *call, const struct cell_ref *ref,
 		  const struct table_commit_request *request, int status, uint64_t at);
 
+/* table_age.c: REQUEST has written, or may have. NULL stands for a write to any table. */
+void table_age_note(const struct table_commit_request *request);
+/* How old a stale read of TABLE may be now. */
+uint32_t table_age_ms(const struct cell_call *call, const struct cell_table *table);
+
 /* table_insert.c */
 /* Give ROW the default of each column that it lacks. 0 or -errno. */
 int table_complete(const struct cell_table *table, void *row, struct cell_error *err);

@@ -94,8 +94,7 @@ static int send_as(struct cell_call *call, struct cell_ref *ref,
 	request->id = id;
 	r = call_is_fenced(call) ? fence_commit(call, ref, request, ret)
 				 : table_txn_invoke(call, ref, request, ret);
-	if (CELL_UNLIKELY(call->root->rt->tables->on_commit))
-		table_notice(call, ref, request, r, r == 0 ? ret->version : 0);
+	table_notice(call, ref, request, r, r == 0 ? ret->version : 0);
 	return r;
 }
 
@@ -362,7 +361,6 @@ int table_txn_commit_over_cells(struct cell_call *call)
 	request = (struct txn_commit_request){ .n_txn = sizeof txn, .txn = txn };
 	r = cell_invoke(&own, &coordinator_ref, &txn_methods[TXN_COMMIT], &request,
 			&committed);
-	if (call->root->rt->tables->on_commit)
-		notice_all(call, r);
+	notice_all(call, r);
 	return r;
 }

@@ -176,7 +176,12 @@ int declared_make(struct read *read, struct declared *ret)
 	put_columns(read, &table);
 	put_indexes(read, &table);
 	put_references(read, &table);
-	if (read->month)
+	if (read->hash)
+		read->dropped[table.n_dropped++] =
+			cell_macro_printf(read->work, FORMER_HASH_FORMAT,
+					  read->month ? read->month->number : 0,
+					  read->hash->number, read->n_shards);
+	else if (read->month)
 		read->dropped[table.n_dropped++] =
 			cell_macro_printf(read->work, FORMER_MONTH_FORMAT,
 					  read->month->number);

@@ -169,8 +169,8 @@ static void put_column(struct text *out, const struct read *read, const struct r
 		 c->column.name, c->column.number,
 		 c->shape ? "NESTED" : kinds[c->member.kind]);
 	put_flags(out, &c->column,
-		  c == read->columns &&
-			  (read->mode == TABLE_RAFT || read->mode == TABLE_SHARDED));
+		  c == read->columns && (read->mode == TABLE_RAFT ||
+					 read->mode == TABLE_SHARDED || read->has_replica));
 	text_add(out, "\n\t ");
 	put_offset(out, read, "offset", c->member.at);
 	text_put(out, " .size = sizeof(((struct %s *)0)->%s),\n\t ", read->tag,

@@ -12,8 +12,8 @@
 #define ON_STRUCT BIT(MACRO_PLACE_STRUCT)
 
 static const struct cell_macro_argument table_arguments[] = {
-	TABLE_NAME_ARGUMENT,  TABLE_SHARED_ARGUMENT,     TABLE_PREFIX_ARGUMENT,
-	TABLE_MODE_ARGUMENTS, TABLE_PARTITIONS_ARGUMENT, { 0 }
+	TABLE_NAME_ARGUMENT,  TABLE_SHARED_ARGUMENT,  TABLE_PREFIX_ARGUMENT,
+	TABLE_MODE_ARGUMENTS, TABLE_SERVER_ARGUMENTS, { 0 }
 };
 static const struct cell_macro_argument ref_arguments[] = {
 	{ .name = "table",

@@ -67,6 +67,9 @@ struct read {
 	size_t shard_column; /* of TABLE_SHARDED: its index */
 	const char *regions; /* "eu,us", or NULL */
 	const struct table_column *month; /* picks the partition; or NULL */
+	const struct table_column *hash;  /* picks one of N_SHARDS partitions; or NULL */
+	uint32_t n_shards;
+	bool has_replica;
 	size_t n_columns;
 	struct read_column *columns;
 	size_t n_keys;

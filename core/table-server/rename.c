@@ -259,6 +259,8 @@ int migration_go_back(const struct migration *migration, bool is_renamed,
 			  grants_exceed(migration->after->told, migration->before->told);
 	*ret_is_change |= table_has_outside_writes(migration->before->told) !=
 			  table_has_outside_writes(migration->after->told);
+	*ret_is_change |= strcmp(table_replica(migration->before->told),
+				 table_replica(migration->after->told)) != 0;
 	/* The later columns of a shared state may be another program's. */
 	is_asked |= *ret_is_change && migration_is_of_shared_state(migration);
 	return is_asked ? later_keep(ret, migration, arena) : 0;

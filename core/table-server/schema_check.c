@@ -406,6 +406,7 @@ bool schema_check_former(const char *store, const char *name, const char *from)
 
 int schema_check(const struct table_table *table, struct cell_error *err)
 {
+	const struct table_partitions partitions = table_partitions_of(table);
 	int r;
 
 	if (!schema_name_is_valid(table->name))
@@ -423,6 +424,10 @@ int schema_check(const struct table_table *table, struct cell_error *err)
 	if (table_month_column(table) && !schema_check_find(table, table_month_column(table)))
 		return REFUSE("%s: has no column %u for its partitions", table->name,
 			      table_month_column(table));
+	if (partitions.hash && (!schema_check_find(table, partitions.hash) ||
+				partitions.n_shards - 1 >= TABLE_SHARDS_MAX))
+		return REFUSE("%s: cannot have %u shards by column %u", table->name,
+			      partitions.n_shards, partitions.hash);
 	r = check_counts(table, err);
 	if (r == 0)
 		r = check_columns(table, err);

@@ -1,6 +1,8 @@
 /* A table that the catalog lacks is created, or found to fit one that was there before us. */
 #include "provision.h"
 
+#include "../partition.h"
+
 /* "artist_id, name": the columns of KEY. */
 static const char *names_of(struct driver_provision *p, const struct schema_key *key)
 {
@@ -144,16 +146,23 @@ static int adopt_checks(struct driver_provision *p)
 static int adopt_partitions(struct driver_provision *p)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
-	int month = schema_column_by_number(p->after, table_month_column(p->after->told));
+	const struct table_partitions partitions = table_partitions_of(p->after->told);
+	const uint32_t n_shards = __builtin_bswap32(partitions.n_shards);
 	const struct pg_value values[] = {
-		pg_text_value(place.schema), pg_text_value(place.name),
-		pg_text_value(month < 0 ? "" : p->after->columns[month].told->name)
+		pg_text_value(place.schema),
+		pg_text_value(place.name),
+		pg_text_value(partitions_column(p->after->told, partitions.month)),
+		pg_text_value(partitions_column(p->after->told, partitions.hash)),
+		{ .bytes = &n_shards, .len = sizeof n_shards, .oid = INT4_OID },
 	};
 	const struct pg_result *result;
-	int r = pg_do(p->call, p->session->connection,
-		      "SELECT 1 WHERE $3 = '' OR format('RANGE (%I)', $3) = "
-		      "pg_get_partkeydef(format('%I.%I', $1::text, $2::text)::regclass)",
-		      values, 3, &result);
+	int r = pg_do(
+		p->call, p->session->connection,
+		"SELECT 1 FROM to_regclass(format('%I.%I', $1::text, $2::text)) t WHERE CASE "
+		"WHEN $3 <> '' THEN pg_get_partkeydef(t) = format('RANGE (%I)', $3) "
+		"WHEN $4 <> '' THEN pg_get_partkeydef(t) = format('HASH (%I)', $4) AND "
+		"$5 = (SELECT count(*) FROM pg_inherits WHERE inhparent = t) ELSE true END",
+		values, 5, &result);
 
 	return r || pg_rows(result)
 		       ? r
@@ -189,6 +198,7 @@ static int adopt(struct driver_provision *p, const struct fact *facts, size_t n_
 
 int provision_create(struct driver_provision *p)
 {
+	const struct table_partitions partitions = table_partitions_of(p->after->told);
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
 	const char **texts =
@@ -200,6 +210,8 @@ int provision_create(struct driver_provision *p)
 
 	for (size_t i = 0; !r && i < n; i++)
 		r = session_do(p->session, texts[i]);
+	if (!r && partitions.hash && !partitions.month)
+		r = session_do(p->session, partitions_shards_text(p->after->told, arena));
 	return r;
 }
 

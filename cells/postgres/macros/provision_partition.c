@@ -5,7 +5,31 @@
 
 #define OLD_NAME "cell_was"
 
-/* A key that only gains the month's column stays unique. Encrypted values are bound to it. */
+static bool partitions_stay(const struct driver_provision *p)
+{
+	const struct table_partitions was = table_partitions_of(p->before->told),
+				      is = table_partitions_of(p->after->told);
+
+	return was.month == is.month && was.hash == is.hash && was.n_shards == is.n_shards;
+}
+
+static int refuse_change(struct driver_provision *p, struct table_partitions was)
+{
+	struct strbuf keep = strbuf_new(cell_arena(p->call));
+
+	if (was.month)
+		strbuf_put(&keep, "partitions = \"by_month(%s)\", ",
+			   partitions_column(p->before->told, was.month));
+	if (was.hash)
+		strbuf_put(&keep, "shard_by = \"%s\", shards = %u, ",
+			   partitions_column(p->before->told, was.hash), was.n_shards);
+	return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+			   "a build does not change a table's partitions: keep %s"
+			   "or give the struct a new table name",
+			   strbuf_text(&keep) ?: "them, ");
+}
+
+/* A key that only gains columns stays unique. Encrypted values are bound to it. */
 static bool key_may_grow(const struct driver_provision *p)
 {
 	for (size_t i = 0; i < p->before->n_columns; i++) {
@@ -16,7 +40,7 @@ static bool key_may_grow(const struct driver_provision *p)
 		    (was->is_key && (is < 0 || !p->after->columns[is].is_key)))
 			return false;
 	}
-	return p->after->keys[0].n == p->before->keys[0].n + 1;
+	return p->after->keys[0].n > p->before->keys[0].n;
 }
 
 /* Without these, the new table would show rows to all, or hide them from subscribers. */
@@ -45,25 +69,20 @@ static int check_unguarded(struct driver_provision *p, const char *name)
 int provision_partition_plan(struct driver_provision *p, struct migration *migration)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
-	uint32_t was = table_month_column(p->before->told);
+	const struct table_partitions was = table_partitions_of(p->before->told);
 	const char *name = p->former_name ?: place.name;
 	struct fact *facts;
 	size_t n;
 	int r;
 
-	if (was == table_month_column(p->after->told))
+	if (partitions_stay(p))
 		return 0;
 	r = catalog_facts(p->call, p->session->connection, place.schema, place.name, &facts,
 			  &n);
 	if (r)
 		return r;
-	if (was)
-		return cell_refuse(
-			p->call, CELL_FAILED_PRECONDITION,
-			"a build does not change a table's partitions: keep partitions = "
-			"\"by_month(%s)\", or give the struct a new table name",
-			p->before->columns[schema_column_by_number(p->before, was)]
-				.told->name);
+	if (was.month || was.hash)
+		return refuse_change(p, was);
 	if (p->is_adopted)
 		return cell_refuse(p->call, CELL_FAILED_PRECONDITION, PARTITION_FOREIGN_TEXT,
 				   place.schema, name);
@@ -128,20 +147,22 @@ int provision_partition(struct driver_provision *p)
 	const struct ddl_place aside = { place.schema, OLD_NAME };
 	const char *from = sql_relation(place.schema, OLD_NAME, arena);
 	const char *to = sql_relation(place.schema, place.name, arena);
+	const bool has_months = table_month_column(p->after->told);
 	int r;
 
-	if (table_month_column(p->before->told) == table_month_column(p->after->told))
+	if (partitions_stay(p))
 		return 0;
 	r = try_drop(p, to);
 	r = r ? r : session_do(p->session, from ? ddl_rename(p->after, &aside, arena) : NULL);
 	r = r ? r : provision_create(p);
-	r = r ? r
-	      : partitions_make_for(p->call, p->session->connection, p->after->told, true,
-				    from);
+	if (!r && has_months)
+		r = partitions_make_for(p->call, p->session->connection, p->after->told, true,
+					from);
 	r = r ? r : session_do(p->session, copy_text(p, from, to));
 	if (r)
 		return cell_wrap(cell_error_slot(p->call), r, "partitioning %s", place.name);
 	return driver_provision_changed(p, cell_macro_printf(p->work,
-							     "partitioned table %s by month",
-							     place.name));
+							     "partitioned table %s by %s",
+							     place.name,
+							     has_months ? "month" : "hash"));
 }

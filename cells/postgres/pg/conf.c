@@ -6,6 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define REPLICA_PREFIX "replica."
+
+const char *conf_plain_key(const char *key)
+{
+	const char *name = text_after(key, REPLICA_PREFIX);
+	const char *dot = name ? strrchr(name, '.') : NULL;
+
+	return dot ? dot + 1 : key;
+}
+
 static int secret_check(struct setting_reader *reader, char *name)
 {
 	return cell_name_is_valid(name) ? 0 : setting_refuse(reader);
@@ -37,7 +47,8 @@ static int word_add(struct setting_reader *reader, char *value)
 	if (strlen(key) + strlen(value) + 2 >
 	    (size_t)(conf->text + sizeof conf->text - *unused))
 		return inifile_fail(file, column, "the settings are too long");
-	if (strcmp(key, "password") == 0 || strcmp(key, "sslpassword") == 0)
+	if (strcmp(conf_plain_key(key), "password") == 0 ||
+	    strcmp(conf_plain_key(key), "sslpassword") == 0)
 		conf->has_password = true;
 	conf->words[conf->n_words++] =
 		(struct conf_word){ keep(unused, key), keep(unused, value),
@@ -64,7 +75,7 @@ static bool is_text(void *, const char *key)
 		"hostaddr", "port", "sslmode", "connect_timeout", "target_session_attrs"
 	};
 
-	if (strings_have(plain, sizeof plain / sizeof *plain, key))
+	if (strings_have(plain, sizeof plain / sizeof *plain, conf_plain_key(key)))
 		return false;
 	return true;
 }
@@ -100,6 +111,53 @@ int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 					    "set password or password-secret, not both");
 	ret->warning = reader.file.warning;
 	return r;
+}
+
+/* The last one counts, as it does for libpq. */
+const char *conf_word(const struct conf *conf, const char *key)
+{
+	for (size_t i = conf->n_words; i-- > 0;)
+		if (strcmp(conf->words[i].key, key) == 0)
+			return conf->words[i].value;
+	return NULL;
+}
+
+static bool is_of_replica(const char *key, const char *replica)
+{
+	const char *name = text_after(key, REPLICA_PREFIX);
+
+	return name && text_after(name, replica) == conf_plain_key(key) - 1;
+}
+
+int conf_select(struct conf *conf, const char *replica, struct cell_error *err)
+{
+	static const char *const address[] = { "host", "hostaddr", "target_session_attrs" };
+	struct conf_word all[CONF_WORDS_MAX];
+	const size_t n = conf->n_words;
+
+	memcpy(all, conf->words, sizeof all);
+	conf->n_words = 0;
+	for (size_t i = 0; i < n; i++) {
+		if (replica &&
+		    strings_have(address, sizeof address / sizeof *address, all[i].key))
+			continue;
+		if (conf_plain_key(all[i].key) == all[i].key)
+			conf->words[conf->n_words++] = all[i];
+	}
+	if (!replica)
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		if (!is_of_replica(all[i].key, replica))
+			continue;
+		all[i].key = conf_plain_key(all[i].key);
+		conf->words[conf->n_words++] = all[i];
+	}
+	if (conf_word(conf, "password"))
+		*conf->password_secret = '\0';
+	if (!conf_word(conf, "host") && !conf_word(conf, "hostaddr"))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "add replica.%s.host to postgres.conf", replica);
+	return 0;
 }
 
 void conf_wipe(struct conf *conf)

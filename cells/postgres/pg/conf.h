@@ -1,9 +1,11 @@
 /*
- * The cell's settings: lines `key = value` of the file postgres.conf in its state folder. Pure.
+ * The cell's settings: lines `key = value` of the file postgres.conf in its state folder.
+ * Pure.
  *
  * A key is one of libpq's (host, port, dbname, user, password, sslmode, …), or one of ours:
  * `pool`, how many connections there may be, `wait`, how many milliseconds a call waits for a
  * server that does not answer, and `pause`, how many seconds the reader of rows may stop.
+ * replica.NAME.KEY is one of libpq's, for the standby NAME.
  */
 #pragma once
 
@@ -49,6 +51,18 @@ struct conf {
  */
 int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 	       struct cell_error *err);
+
+/* KEY without its "replica.NAME.", if it has one. */
+const char *conf_plain_key(const char *key);
+
+/*
+ * Keep only the words for the standby REPLICA, or for the primary if that is NULL. A standby
+ * inherits all but the primary's address. CELL_FAILED_PRECONDITION: it has no host.
+ */
+int conf_select(struct conf *conf, const char *replica, struct cell_error *err);
+
+/* The value of libpq's KEY, or NULL. */
+const char *conf_word(const struct conf *conf, const char *key);
 
 /* Forget it, secrets first. */
 void conf_wipe(struct conf *conf);

@@ -48,7 +48,7 @@ static int keys_check(const struct conf *conf, const char *path, struct cell_err
 	if (!options)
 		return cell_fail(err, -ENOMEM, "%s", path);
 	for (size_t i = 0; !r && i < conf->n_words; i++)
-		if (!is_known(options, conf->words[i].key))
+		if (!is_known(options, conf_plain_key(conf->words[i].key)))
 			r = cell_fail(err, CELL_INVALID_ARGUMENT,
 				      "%s:%u:1: no setting '%.40s'", path,
 				      conf->words[i].line, conf->words[i].key);
@@ -141,17 +141,9 @@ static PGconn *start(const struct conf *conf, const struct conf_host *host,
 	return PQconnectStartParams(keys, values, 0);
 }
 
-static const char *word(const struct conf *conf, const char *key)
-{
-	for (size_t i = 0; i < conf->n_words; i++)
-		if (strcmp(conf->words[i].key, key) == 0)
-			return conf->words[i].value;
-	return NULL;
-}
-
 static const char *word_or(const struct conf *conf, const char *key, const char *variable)
 {
-	const char *found = word(conf, key);
+	const char *found = conf_word(conf, key);
 
 	found = found ? found : getenv(variable);
 	return found ? found : "";
@@ -300,6 +292,8 @@ int pg_connect(struct cell_call *call, struct pg *pg, PGconn **ret)
 	if (!conf)
 		return cell_refuse(call, -ENOMEM, "connecting to PostgreSQL");
 	r = pg_settings(pg->path, conf, cell_error_slot(call));
+	if (!r)
+		r = conf_select(conf, pg->replica, cell_error_slot(call));
 	if (!r) {
 		pg_apply(pg, conf);
 		r = *conf->password_secret ? password_add(call, conf) : 0;

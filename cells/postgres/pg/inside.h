@@ -15,6 +15,7 @@ struct pg_waiter {
 
 struct pg {
 	char path[256]; /* of the settings */
+	const char *replica;            /* the name of this standby; NULL for the primary */
 	struct inifile_warning warning; /* about that file; logged once */
 	unsigned limit, wait_ms, pause_s;
 	unsigned open;   /* connections, and attempts at one */
@@ -83,6 +84,9 @@ struct pg_session {
 	PGresult *results[PENDING_MAX];
 	struct pg_fault fault;
 };
+
+/* CALL for one wait. A standby gets a deadline that leaves time to ask the primary. */
+struct cell_call *pg_bounded(struct cell_call *call, const struct pg *pg);
 
 /* --- connect.c: one connection, by the settings in the file ----------------- */
 

@@ -37,6 +37,30 @@ int pg_open(struct pg **ret, const char *path, struct cell_error *err)
 	return r;
 }
 
+struct pg *pg_open_replica(const struct pg *primary, const char *name)
+{
+	struct pg *pg = malloc(sizeof *pg);
+
+	if (!pg)
+		return NULL;
+	*pg = (struct pg){ .replica = name,
+			   .warning = primary->warning,
+			   .limit = primary->limit,
+			   .wait_ms = primary->wait_ms };
+	memcpy(pg->path, primary->path, sizeof pg->path);
+	return pg;
+}
+
+struct cell_call *pg_bounded(struct cell_call *call, const struct pg *pg)
+{
+	uint64_t half_ms;
+
+	if (!pg->replica)
+		return call;
+	half_ms = cell_call_left_ns(call) / 2000000 + 1;
+	return cell_within_ms(call, half_ms < pg->wait_ms ? half_ms : pg->wait_ms);
+}
+
 static void session_close(struct pg_session *session)
 {
 	pg_results_clear(session);
@@ -256,7 +280,7 @@ static int session_new(struct cell_call *call, struct pg *pg, struct pg_session 
 	for (;;) {
 		uint64_t now = clock_ns(CLOCK_MONOTONIC);
 
-		if (pg->backoff_ms && pg->retry_at_ns > now) {
+		if (!pg->replica && pg->backoff_ms && pg->retry_at_ns > now) {
 			if (pg->retry_at_ns > until_ns)
 				return cell_refuse(call, CELL_UNAVAILABLE, "PostgreSQL: %s",
 						   pg->status.trouble);
@@ -275,6 +299,8 @@ static int session_new(struct cell_call *call, struct pg *pg, struct pg_session 
 			r = cell_refuse(call, CELL_UNAVAILABLE, "it does not answer within %u ms",
 					pg->wait_ms);
 		connect_failed(pg, cell_error(call));
+		if (pg->replica)
+			return r;
 		if (!is_worth_another_try(r) || pg->retry_at_ns > until_ns)
 			return cell_wrap(cell_error_slot(call), r, "PostgreSQL");
 	}
@@ -333,6 +359,7 @@ int pg_take(struct cell_call *call, struct pg *pg, bool is_long, struct pg_sessi
 	struct pg_session *session = NULL;
 	int r = 0;
 
+	call = pg_bounded(call, pg);
 	if (pg->waiters || !has_place(pg, is_long))
 		r = queue(call, pg, is_long);
 	while (!r && !has_place(pg, is_long))

@@ -31,6 +31,11 @@ struct pg_result;
  * with a password that others may read, or -errno.
  */
 int pg_open(struct pg **ret, const char *path, struct cell_error *err);
+/*
+ * A pool for the standby NAME, which must outlive it; NULL without memory. pg_take() tries
+ * only once. It and pg_run() take at most the setting `wait`, or half of the call's time.
+ */
+struct pg *pg_open_replica(const struct pg *primary, const char *name);
 void pg_close(struct pg *pg);
 
 struct pg_status {

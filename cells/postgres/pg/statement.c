@@ -357,6 +357,7 @@ int pg_run(struct cell_call *call, struct pg_session *session,
 {
 	int err = 0, r = session->add_err;
 
+	call = pg_bounded(call, session->pg);
 	pg_results_clear(session);
 	if (session->is_broken)
 		return cell_refuse(call, CELL_UNAVAILABLE, "the connection to PostgreSQL broke");

@@ -377,7 +377,8 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 	const struct schema_key *key = &schema->keys[0];
 	struct strbuf sql = strbuf_new(arena);
 	const char *quoted = sql_name(place->schema, arena), *on = ddl_relation(place, arena);
-	int month = schema_column_by_number(schema, table_month_column(schema->told));
+	const struct table_partitions partitions = table_partitions_of(schema->told);
+	int split = schema_column_by_number(schema, partitions.month ?: partitions.hash);
 	size_t n = 0;
 
 	if (!quoted || !on)
@@ -407,9 +408,10 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 		put_reference(&sql, schema, i, place);
 	}
 	strbuf_put(&sql, ")");
-	if (month >= 0)
-		strbuf_put(&sql, " PARTITION BY RANGE (\"%s\")",
-			   schema->columns[month].told->name);
+	if (split >= 0)
+		strbuf_put(&sql, " PARTITION BY %s (\"%s\")",
+			   partitions.month ? "RANGE" : "HASH",
+			   schema->columns[split].told->name);
 	texts[n++] = strbuf_text(&sql);
 	/* The one row of a table without a key. */
 	if (!key->n)

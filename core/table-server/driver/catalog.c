@@ -3,6 +3,7 @@
 #include "inside.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/table/tapped.h>
 #include <cell/internal/table/grant.h>
 #include <stdlib.h>
@@ -223,7 +224,10 @@ int driver_view_of(struct cell_call *call, const struct driver_record *record,
 
 int driver_bind(struct driver_session *s, struct driver_view *view)
 {
-	return s->driver->ops->bind ? s->driver->ops->bind(s, view) : 0;
+	const int r = s->driver->ops->bind ? s->driver->ops->bind(s, view) : 0;
+
+	view->bound_us = clock_us(CLOCK_MONOTONIC);
+	return r;
 }
 
 static int newest_load(struct driver_session *s, const char *store, const char *name,
@@ -383,6 +387,17 @@ int driver_view_find(struct driver_session *s, const struct table_table_ref *ref
 			ref->store, cell_call_peer(s->call)->cell);
 	*ret = cell_steal(&view);
 	return 0;
+}
+
+struct driver_view *driver_view_cached(struct driver_session *s,
+				       const struct table_table_ref *ref)
+{
+	struct driver_view *view =
+		ref ? cached_find(s->driver, ref->store, ref->name, ref->version) : NULL;
+
+	if (!view || caller_grant(s, view) == GRANT_NONE)
+		return NULL;
+	return driver_view_ref(view);
 }
 
 int driver_check_write(const struct driver_session *s, const struct driver_view *view)

@@ -123,6 +123,13 @@ static int serve(struct driver *driver)
 	tables->commit = on_commit;
 	tables->next = driver_on_next;
 	tables->watch = driver_on_watch;
+	if (driver->provider.has_replicas) {
+		const int r = cell_serve(driver->call, &table_replicated_service,
+					 &driver_stale_reads, driver);
+
+		if (r)
+			return r;
+	}
 	cell_guard_taps(driver->call, driver_guard_tap, driver);
 	return cell_serve(driver->call, &table_tables_service, tables, driver) ?: cell_serve(driver->call, &reader_readers_service, &driver_readers, driver) ?: cell_serve(driver->call, &database_service, &driver_database, driver);
 }

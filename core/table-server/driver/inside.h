@@ -16,6 +16,9 @@ int driver_bind(struct driver_session *s, struct driver_view *view);
 /* As driver_view_find(), whoever calls. */
 int driver_view_load(struct driver_session *s, const struct table_table_ref *ref,
 		     struct driver_view **ret);
+/* As driver_view_find(), without asking the engine; or NULL. */
+struct driver_view *driver_view_cached(struct driver_session *s,
+				       const struct table_table_ref *ref);
 /* Today's name of the table that has had REF's version; NULL if none has. */
 int driver_name_now(struct driver_session *s, const struct table_table_ref *ref,
 		    const char **ret);
@@ -51,6 +54,8 @@ int driver_on_scan(struct cell_call *call, void *self, const struct table_scan_r
 		   struct table_rows_sink *out);
 int driver_on_count(struct cell_call *call, void *self, const struct table_scan_request *in,
 		    struct table_counted *out);
+/* The same three, from a replica if the table has one that can answer. */
+extern const struct table_replicated_handlers driver_stale_reads;
 
 /* ---- commit.c and written.c ---- */
 

@@ -3,6 +3,7 @@
 #include "request.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/outbox.h>
 
 /* An item is sent when its rows have so many bytes. */
@@ -40,6 +41,27 @@ static bool forget_if_altered(struct driver *driver, const struct table_table_re
 	return true;
 }
 
+/* Open S for a read of TABLE: at its replica, if the read may be AGE_MS old. */
+static int read_open(struct driver_session *s, const struct table_table_ref *table,
+		     uint64_t age_ms, struct driver_view **ret_known)
+{
+	const struct driver_view *view;
+	uint64_t now_us;
+
+	if (!age_ms)
+		return driver_open(s) ?: driver_view_find(s, table, ret_known);
+	view = *ret_known = driver_view_cached(s, table);
+	if (!view || s->is_atomic)
+		return CELL_UNAVAILABLE;
+	s->replica = table_replica(view->now->schema->told);
+	/* Rows that are older than the view may be from before a migration. */
+	s->since_us = view->bound_us;
+	now_us = clock_us(CLOCK_MONOTONIC);
+	if (age_ms <= (now_us - view->bound_us) / 1000)
+		s->since_us = now_us - age_ms * 1000;
+	return driver_open(s);
+}
+
 /* ---- Get ---- */
 
 static int row_get(struct driver_session *s, struct driver_view *known,
@@ -62,7 +84,8 @@ static int row_get(struct driver_session *s, struct driver_view *known,
 }
 
 static int get_once(struct cell_call *call, struct driver *driver,
-		    const struct table_get_request *in, struct table_get_reply *out)
+		    const struct table_get_request *in, uint64_t age_ms,
+		    struct table_get_reply *out)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	const struct driver_env env = driver_env_of(call, driver);
@@ -70,7 +93,7 @@ static int get_once(struct cell_call *call, struct driver *driver,
 	struct driver_row row = { 0 };
 	DRIVER_VIEW *known = NULL;
 	struct cell_bytes bytes;
-	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &known) ?: row_get(&s, known, in, &row);
+	int r = read_open(&s, in->table, age_ms, &known) ?: row_get(&s, known, in, &row);
 
 	if (r || !row.values)
 		return r;
@@ -92,12 +115,18 @@ static int get_once(struct cell_call *call, struct driver *driver,
 int driver_on_get(struct cell_call *call, void *self, const struct table_get_request *in,
 		  struct table_get_reply *out)
 {
-	int r = get_once(call, self, in, out);
+	int r = get_once(call, self, in, 0, out);
 
-	return forget_if_altered(self, in->table, r) ? get_once(call, self, in, out) : r;
+	return forget_if_altered(self, in->table, r) ? get_once(call, self, in, 0, out) : r;
 }
 
 /* ---- Scan ---- */
+
+/* The rows that the client has. A second try must begin with the same, and skips them. */
+struct sent {
+	uint64_t n;
+	uint8_t mark[DRIVER_MARK_SIZE];
+};
 
 struct sending {
 	struct reading reading;
@@ -106,15 +135,21 @@ struct sending {
 	struct cell_bytes rows[DRIVER_SCAN_SHORT];
 	uint64_t versions[DRIVER_SCAN_SHORT];
 	size_t n, size_bytes;
-	bool has_sent;
+	bool sends_marks;
+	struct sent *sent;
 };
 
 static int item_add(struct reading *reading, const struct driver_row *row)
 {
 	struct sending *it = cell_container_of(reading, struct sending, reading);
-	int r = driver_row_encode(&reading->env, reading->scan->view, row->values,
-				  &it->rows[it->n]);
+	int r;
 
+	if (reading->n < it->sent->n)
+		return 0;
+	if (reading->n == it->sent->n)
+		return reading_check(reading, it->sent->mark);
+	r = driver_row_encode(&reading->env, reading->scan->view, row->values,
+			      &it->rows[it->n]);
 	if (r)
 		return r;
 	it->size_bytes += it->rows[it->n].len;
@@ -128,15 +163,15 @@ static int item_send(struct sending *it)
 				   .rows = it->rows,
 				   .n_versions = it->n,
 				   .versions = it->versions };
-	uint8_t mark[DRIVER_MARK_SIZE];
 
-	if (it->reading.has_mark) {
-		reading_mark(&it->reading, mark);
-		item.mark = mark;
-		item.n_mark = sizeof mark;
+	if (it->reading.has_mark)
+		reading_mark(&it->reading, it->sent->mark);
+	if (it->sends_marks) {
+		item.mark = it->sent->mark;
+		item.n_mark = sizeof it->sent->mark;
 	}
+	it->sent->n += it->n;
 	it->n = it->size_bytes = 0;
-	it->has_sent = true;
 	return table_rows_send(it->out, &item);
 }
 
@@ -165,14 +200,14 @@ static int rows_send(struct driver_sink *sink, const struct driver_row *rows, si
 
 /* Open S for the scan IN. The caller frees *ret_known, also after a failure. */
 static int scan_open(struct driver_session *s, const struct table_scan_request *in,
-		     struct driver_view **ret_known, struct driver_scan *ret)
+		     uint64_t age_ms, struct driver_view **ret_known, struct driver_scan *ret)
 {
 	const struct driver_env env = driver_env_of(s->call, s->driver);
 	int r;
 
 	s->is_atomic = in->counts;
 	s->is_long = !in->limit || in->limit > DRIVER_SCAN_SHORT;
-	r = driver_open(s) ?: driver_view_find(s, in->table, ret_known);
+	r = read_open(s, in->table, age_ms, ret_known);
 	if (r)
 		return r;
 	return request_scan(&env, *ret_known, driver_view_used(s->driver, *ret_known), in,
@@ -180,8 +215,8 @@ static int scan_open(struct driver_session *s, const struct table_scan_request *
 }
 
 static int scan_once(struct cell_call *call, struct driver *driver,
-		     const struct table_scan_request *in, struct table_rows_sink *out,
-		     bool *ret_has_sent)
+		     const struct table_scan_request *in, uint64_t age_ms,
+		     struct table_rows_sink *out, struct sent *sent)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	DRIVER_VIEW *known = NULL;
@@ -189,41 +224,45 @@ static int scan_once(struct cell_call *call, struct driver *driver,
 	struct sending it = {
 		.reading = { .sink.take = rows_send,
 			     .scan = &scan,
-			     .has_mark = in->counts,
+			     .has_mark = in->counts || age_ms || sent->n,
 			     .on_row = item_add },
 		.call = call,
 		.out = out,
+		.sends_marks = in->counts,
+		.sent = sent,
 	};
-	int r = scan_open(&s, in, &known, &scan) ?: driver_read(&s, &it.reading);
+	int r = scan_open(&s, in, age_ms, &known, &scan) ?: driver_read(&s, &it.reading);
 
-	if (!r && !it.has_sent)
-		r = item_send(&it);
-	*ret_has_sent = it.has_sent;
-	return r;
+	if (r)
+		return r;
+	if (it.reading.n < sent->n)
+		return reading_check(&it.reading, sent->mark);
+	return sent->n ? 0 : item_send(&it);
 }
 
 int driver_on_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
 		   struct table_rows_sink *out)
 {
-	bool has_sent = false;
-	int r = outbox_check_scan(call, in) ?: scan_once(call, self, in, out, &has_sent);
+	struct sent sent = { 0 };
+	int r = outbox_check_scan(call, in) ?: scan_once(call, self, in, 0, out, &sent);
 
-	if (!has_sent && forget_if_altered(self, in->table, r))
-		return scan_once(call, self, in, out, &has_sent);
+	if (!sent.n && forget_if_altered(self, in->table, r))
+		return scan_once(call, self, in, 0, out, &sent);
 	return r;
 }
 
 /* ---- Count ---- */
 
 static int count_once(struct cell_call *call, struct driver *driver,
-		      const struct table_scan_request *in, struct table_counted *out)
+		      const struct table_scan_request *in, uint64_t age_ms,
+		      struct table_counted *out)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	DRIVER_VIEW *known = NULL;
 	struct driver_scan scan;
 	struct reading reading = { .scan = &scan, .has_mark = in->counts };
 	uint8_t *mark;
-	int r = scan_open(&s, in, &known, &scan);
+	int r = scan_open(&s, in, age_ms, &known, &scan);
 
 	if (r)
 		return r;
@@ -246,7 +285,53 @@ static int count_once(struct cell_call *call, struct driver *driver,
 int driver_on_count(struct cell_call *call, void *self, const struct table_scan_request *in,
 		    struct table_counted *out)
 {
-	int r = count_once(call, self, in, out);
+	int r = count_once(call, self, in, 0, out);
 
-	return forget_if_altered(self, in->table, r) ? count_once(call, self, in, out) : r;
+	return forget_if_altered(self, in->table, r) ? count_once(call, self, in, 0, out) : r;
 }
+
+/* ---- stale reads: after any failure of the replica, the primary answers ---- */
+
+static int on_stale_get(struct cell_call *call, void *self, const struct table_stale_get *in,
+			struct table_get_reply *out)
+{
+	if (!in->get)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table is named");
+	if (in->max_age_ms && get_once(call, self, in->get, in->max_age_ms, out) == 0)
+		return 0;
+	return driver_on_get(call, self, in->get, out);
+}
+
+static int on_stale_scan(struct cell_call *call, void *self,
+			 const struct table_stale_scan *in, struct table_rows_sink *out)
+{
+	struct sent sent = { 0 };
+
+	if (!in->scan)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table is named");
+	if (in->max_age_ms) {
+		const int r = scan_once(call, self, in->scan, in->max_age_ms, out, &sent);
+
+		if (!r || cell_call_is_cancelled(call))
+			return r;
+	}
+	if (sent.n)
+		return scan_once(call, self, in->scan, 0, out, &sent);
+	return driver_on_scan(call, self, in->scan, out);
+}
+
+static int on_stale_count(struct cell_call *call, void *self,
+			  const struct table_stale_scan *in, struct table_counted *out)
+{
+	if (!in->scan)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table is named");
+	if (in->max_age_ms && count_once(call, self, in->scan, in->max_age_ms, out) == 0)
+		return 0;
+	return driver_on_count(call, self, in->scan, out);
+}
+
+const struct table_replicated_handlers driver_stale_reads = {
+	.get = on_stale_get,
+	.scan = on_stale_scan,
+	.count = on_stale_count,
+};

@@ -113,3 +113,23 @@ TEST(takes_the_common_spellings)
 {
 	spellings_check(parse, "pool", SPELLINGS_50, conf.pool == 50);
 }
+
+TEST(a_replica_inherits_all_but_the_address)
+{
+	static const char text[] =
+		"replica.eu.port = 2\nhost = a\nhostaddr = ::1\nport = 1\nuser = u\n"
+		"replica.eu.host = b\nreplica.eu.2.user = v\nreplica.eu.2.password = p\n";
+
+	ck_assert_int_eq(parse(text), 0);
+	ck_assert(conf.has_password);
+	ck_assert_int_eq(conf_select(&conf, "eu", &err), 0);
+	ck_assert_str_eq(conf_word(&conf, "host"), "b");
+	ck_assert_str_eq(conf_word(&conf, "port"), "2");
+	ck_assert_str_eq(conf_word(&conf, "user"), "u");
+	ck_assert_ptr_null(conf_word(&conf, "hostaddr"));
+	ck_assert_int_eq(parse(text), 0);
+	ck_assert_int_eq(conf_select(&conf, NULL, &err), 0);
+	ck_assert_uint_eq(conf.n_words, 4);
+	ck_assert_int_eq(parse(text), 0);
+	ck_assert_int_eq(conf_select(&conf, "e", &err), CELL_FAILED_PRECONDITION);
+}

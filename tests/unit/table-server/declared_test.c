@@ -155,6 +155,18 @@ TEST(partitions_and_moves_keep_their_stored_marks)
 	ck_assert_str_eq(table.dropped[2], "table (by_month 1 needs a newer postgres)");
 }
 
+TEST(shards_and_a_replica_keep_their_stored_marks)
+{
+	fixture.provider.has_partitions = true;
+	fixture.provider.has_replicas = true;
+	declare("struct [[db::table(shard_by = \"id\", replica = \"read_only(us-east-2)\"),\n"
+		"db::renamed(from = \"u\")]] t { [[db::key]] int64_t id; };");
+	ck_assert_uint_eq(table.n_dropped, 3);
+	ck_assert_str_eq(table.dropped[0], "replica us-east-2");
+	ck_assert_str_eq(table.dropped[1], "table u");
+	ck_assert_str_eq(table.dropped[2], "table (shard_by 0 1 8 needs a newer postgres)");
+}
+
 TEST(a_state_has_no_key)
 {
 	declare("struct [[cell::service(\"bank\"), db::persist(\"vault\")]] bank { [[db::check(n < 5)]] uint64_t n; };");

@@ -244,6 +244,12 @@ static const struct expansion_case refusals[] = {
 	{ "struct [[db::table(partitions = \"by_month(at)\")]] t { [[db::key]] int64_t at; };",
 	  .said = "1:20: error: only postgres::table has partitions\n"
 		  "note: leave it out; an index finds the rows of a month\n" },
+	{ "struct [[db::table(shard_by = \"id\")]] t { [[db::key]] int64_t id; };",
+	  .said = "1:20: error: only postgres::table has hash partitions\n"
+		  "note: leave it out; db::table has replicate = \"sharded\"\n" },
+	{ "struct [[db::table(replica = \"read_only(a)\")]] t { [[db::key]] int64_t id; };",
+	  .said = "1:20: error: only postgres::table has a replica\n"
+		  "note: leave it out; db::table has replicate = \"raft\"\n" },
 	{ "struct [[db::table, db::movable(to = \"a b\")]] t { [[db::key]] int64_t id; };",
 	  .said = "1:21: error: 'a b' is not the name of a program\n" },
 	{ "struct [[db::crud(\"s\")]] t { uint64_t n; };",

@@ -56,6 +56,9 @@ struct driver_session {
 	bool is_atomic;  /* a commit relies on its reads */
 	bool is_passive; /* it uses no table: the engine need not create its catalog */
 	bool is_open;
+	/* A stale read names a replica. That must have all commits from before SINCE_US. */
+	const char *replica;
+	uint64_t since_us;      /* of CLOCK_MONOTONIC */
 	void *connection, *own; /* the engine's */
 };
 

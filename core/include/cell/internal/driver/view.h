@@ -31,6 +31,7 @@ struct driver_view {
 	const char *store, *name; /* that the table has now */
 	bool is_adopted;
 	bool has_encrypted;
+	uint64_t bound_us;             /* of CLOCK_MONOTONIC */
 	struct driver_column *columns; /* as in the schema */
 
 	/* The engine's `bind` sets the rest, in ARENA. */

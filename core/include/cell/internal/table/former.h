@@ -23,17 +23,35 @@
 /* The guard of a partitioned table, with the number of the column. */
 #define FORMER_MONTH        FORMER_PREFIX "(by_month "
 #define FORMER_MONTH_FORMAT FORMER_MONTH "%u needs a newer postgres)"
+/* With shard_by: that column or 0, then the hashed column and the number of its partitions.
+ */
+#define FORMER_HASH        FORMER_PREFIX "(shard_by "
+#define FORMER_HASH_FORMAT FORMER_HASH "%u %u %u needs a newer postgres)"
+#define TABLE_SHARDS_MAX   256
 
 /* The entry "to CELL" lets that program take the table. */
 #define FORMER_HEIR "to "
 
-/* That CELL, or "". */
-static inline const char *former_heir(const struct table_table *table)
+/* The entry "replica NAME" names the standby for stale reads. */
+#define FORMER_REPLICA "replica "
+
+/* The rest of the entry that has PREFIX, or "". */
+static inline const char *former_entry(const struct table_table *table, const char *prefix)
 {
 	for (size_t i = 0; i < table->n_dropped; i++)
-		if (starts_with(table->dropped[i], FORMER_HEIR))
-			return table->dropped[i] + strlen(FORMER_HEIR);
+		if (starts_with(table->dropped[i], prefix))
+			return table->dropped[i] + strlen(prefix);
 	return "";
+}
+
+static inline const char *former_heir(const struct table_table *table)
+{
+	return former_entry(table, FORMER_HEIR);
+}
+
+static inline const char *table_replica(const struct table_table *table)
+{
+	return former_entry(table, FORMER_REPLICA);
 }
 
 /* The entry of postgres::outside_writes. */
@@ -44,15 +62,29 @@ static inline bool table_has_outside_writes(const struct table_table *table)
 	return strings_have(table->dropped, table->n_dropped, FORMER_OUTSIDE);
 }
 
-/* The number of the column whose month picks a row's partition; 0 if TABLE has none. */
+/* The numbers of the columns whose month and hash pick a row's partition; 0 = none does. */
+struct table_partitions {
+	uint32_t month, hash, n_shards;
+};
+
+static inline struct table_partitions table_partitions_of(const struct table_table *table)
+{
+	const char *last = table->n_dropped ? table->dropped[table->n_dropped - 1] : "";
+	const char *numbers = text_after(last, FORMER_MONTH) ?: text_after(last, FORMER_HASH);
+	struct table_partitions partitions = { 0 };
+	char *rest;
+
+	if (numbers) {
+		partitions.month = (uint32_t)strtoul(numbers, &rest, 10);
+		partitions.hash = (uint32_t)strtoul(rest, &rest, 10);
+		partitions.n_shards = (uint32_t)strtoul(rest, NULL, 10);
+	}
+	return partitions;
+}
+
 static inline uint32_t table_month_column(const struct table_table *table)
 {
-	const char *number =
-		table->n_dropped
-			? text_after(table->dropped[table->n_dropped - 1], FORMER_MONTH)
-			: NULL;
-
-	return number ? (uint32_t)strtoul(number, NULL, 10) : 0;
+	return table_partitions_of(table).month;
 }
 
 /* The entries of `dropped` before the guard. */
@@ -61,7 +93,7 @@ static inline size_t former_n_unguarded(const struct table_table *table)
 	size_t n = table->n_dropped;
 
 	return n - (n && (strcmp(table->dropped[n - 1], FORMER_GUARD) == 0 ||
-			  table_month_column(table)));
+			  table_month_column(table) || table_partitions_of(table).hash));
 }
 
 /* NAME or STORE/NAME; "" if TABLE was not renamed. */

@@ -21,6 +21,7 @@ struct table_provider {
 	/* NULL if tables may be replicated. Else what to do instead, as a note. */
 	const char *no_modes;
 	bool has_partitions;
+	bool has_replicas;
 	/*
 	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column numbers.
 	 * Returns 0 or why it cannot be said.
@@ -104,6 +105,22 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.name = "partitions", .kind = MACRO_VALUE_KIND_STRING,                       \
 		.doc = "postgres:: only. \"by_month(created)\": a partition for each month." \
 	}
+#define TABLE_SHARD_BY_ARGUMENT                                                              \
+	{ .name = "shard_by",                                                                \
+	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
+	  .doc = "postgres:: only. The hash of this member picks a row's partition." }
+#define TABLE_SHARDS_ARGUMENT                                                                \
+	{ .name = "shards",                                                                  \
+	  .kind = MACRO_VALUE_KIND_INTEGER,                                                  \
+	  .fallback = "8",                                                                   \
+	  .doc = "postgres:: only. The number of partitions that shard_by makes." }
+#define TABLE_REPLICA_ARGUMENT                                                               \
+	{ .name = "replica",                                                                 \
+	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
+	  .doc = "postgres:: only. \"read_only(NAME)\": this standby serves stale reads." }
+#define TABLE_SERVER_ARGUMENTS                                                               \
+	TABLE_PARTITIONS_ARGUMENT, TABLE_SHARD_BY_ARGUMENT, TABLE_SHARDS_ARGUMENT,           \
+		TABLE_REPLICA_ARGUMENT
 #define TABLE_MODE_ARGUMENTS                                                                 \
 	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT
 
