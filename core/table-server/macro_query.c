@@ -10,7 +10,6 @@
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <query.cell.h>
-#include <sodium.h>
 #include <string.h>
 
 /* The tables whose names are somewhere in the statement. */
@@ -23,11 +22,13 @@ struct named {
 
 static int named_find(struct signature *q, struct named *ret)
 {
-	const struct macro_plan_request *request = cell_macro_request(q->work);
-	const struct macro_kept_of *tables = request->kept;
 	struct cell_arena *arena = cell_arena(cell_macro_call(q->work));
-	size_t n = request->n_kept ? tables->n_kept : 0;
+	struct signature_table *tables;
+	size_t n;
+	int r = signature_tables(q, &tables, &n);
 
+	if (r)
+		return r;
 	*ret = (struct named){ .bodies = cell_arena_calloc(arena, n, sizeof *ret->bodies),
 			       .stores = cell_arena_calloc(arena, n, sizeof *ret->stores),
 			       .names = cell_arena_calloc(arena, n, sizeof *ret->names),
@@ -36,24 +37,15 @@ static int named_find(struct signature *q, struct named *ret)
 	if (!ret->bodies || !ret->stores || !ret->names || !ret->nouns)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		const char *hex = tables->kept[i].value;
-		size_t len = strlen(hex) / 2;
-		uint8_t *body = cell_arena_alloc(arena, len);
-		struct table_table table;
+		const struct table_table table = tables[i].table;
 
-		if (!body)
-			return -ENOMEM;
-		if (sodium_hex2bin(body, len, hex, 2 * len, NULL, NULL, NULL) < 0 ||
-		    table_table_type.decode(&table, body, len, 0, arena, NULL) < 0)
-			return cell_macro_refuse(q->work, q->mine, NULL,
-						 "cellc sent a damaged table");
 		strbuf_put(&ret->all, "%s%s", i ? ", " : "", table.name);
 		if (!strcasestr(q->text, table.name))
 			continue;
-		ret->bodies[ret->n] = (struct cell_bytes){ .at = body, .len = len };
+		ret->bodies[ret->n] = tables[i].body;
 		ret->stores[ret->n] = table.store;
 		ret->names[ret->n] = table.name;
-		ret->nouns[ret->n++] = tables->kept[i].key;
+		ret->nouns[ret->n++] = tables[i].noun;
 	}
 	return 0;
 }

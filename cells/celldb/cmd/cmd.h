@@ -207,6 +207,10 @@ int db_watch(struct command *command, const struct options *options);
 /* ---- migrations.c ---- */
 
 int db_migrations(struct command *command, const struct options *options);
+/* TABLE went from the cell FROM to the cell TO. Note the migrations of its store there, too.
+ */
+int db_migrations_copy(struct cell_call *call, const char *from, const char *to,
+		       const struct table_table *table);
 
 /* ---- sql.c ---- */
 

@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/migrations.h>
 
@@ -53,4 +54,57 @@ int db_migrations(struct command *command, const struct options *)
 		return show_json(command, json_pack("{so}", "migrations", rows), &listing);
 	json_decref(rows);
 	return r;
+}
+
+/* The table of migrations beside TABLE in the cell DATABASE. It is created if it is missing.
+ */
+static int target_open(struct cell_call *call, const char *database,
+		       const struct table_table *table, const struct cell_table **ret)
+{
+	const struct cell_bytes body =
+		message_encode(cell_arena(call), &table_table_type, table);
+	struct cell_own_table *own = db_take(call, 1, sizeof *own);
+	struct cell_provision *record = db_take(call, 1, sizeof *record);
+	const struct cell_linked **records = db_take(call, 1, sizeof(void *));
+	struct cell_cursor cursor;
+	int r = cell_own_table_of(call, &migrations_table, database, table->store, ret);
+
+	if (r < 0)
+		return r;
+	cursor = cell_table_scan(call, *ret, &(struct cell_scan){ 0 });
+	(void)cell_cursor_next(&cursor);
+	r = cell_cursor_end(&cursor);
+	if (r != CELL_NOT_FOUND)
+		return r;
+	/* libcell knows an own table by its address, and this one is for another store. */
+	*own = migrations_table;
+	*record =
+		(struct cell_provision){ .linked = { CELL_LINKED_PROVISION, sizeof *record },
+					 .cell = database,
+					 .body = body.at,
+					 .body_len = body.len };
+	*records = &record->linked;
+	return cell_own_table_in(call, records, records + 1, own,
+				 &(const struct cell_table *){ NULL });
+}
+
+int db_migrations_copy(struct cell_call *call, const char *from, const char *to,
+		       const struct table_table *table)
+{
+	const struct cell_table *source, *target = NULL;
+	const struct migration_row *row;
+	struct cell_cursor cursor;
+	int end, r = cell_own_table_of(call, &migrations_table, from, table->store, &source);
+
+	if (r < 0 || table->shared)
+		return r;
+	cursor = cell_table_scan(call, source, &(struct cell_scan){ 0 });
+	while (r == 0 && (row = cell_cursor_next(&cursor))) {
+		if (!target)
+			r = target_open(call, to, table, &target);
+		if (r == 0)
+			r = cell_table_put(call, target, row);
+	}
+	end = cell_cursor_end(&cursor);
+	return r < 0 || end == CELL_NOT_FOUND ? r : end;
 }

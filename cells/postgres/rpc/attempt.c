@@ -324,7 +324,7 @@ static struct pg_value bytes_value(struct cell_bytes bytes)
 static void add_change(struct committing *c, size_t index)
 {
 	const struct driver_change *change = &c->commit->changes[index];
-	const uint32_t n = __builtin_bswap32((uint32_t)index);
+	const uint32_t n = __builtin_bswap32((uint32_t)(c->n_forgotten + index));
 	const struct pg_value values[] = {
 		{ .bytes = &n, .len = 4, .oid = INT4_OID },
 		pg_text_value(change->view->store),
@@ -489,6 +489,24 @@ static int take_writes(struct committing *c, const struct trip *trip,
 }
 
 /*
+ * The writes from FIRST up to END and their changes are sent. Free the rows that they have
+ * read since MARK: those of a short request may be many and long. A whole row keeps its
+ * values there.
+ */
+static void rows_forget(struct committing *c, size_t first, size_t end,
+			struct cell_arena_mark mark)
+{
+	for (size_t i = first; i < end; i++)
+		if (c->in->writes[i].kind != TABLE_WRITE_KIND_INCREMENT &&
+		    !driver_write_deletes(&c->commit->writes[i]))
+			return;
+	c->n_forgotten += c->commit->n_changes;
+	c->commit->changes = NULL;
+	c->commit->n_changes = 0;
+	cell_rewind(c->call, mark);
+}
+
+/*
  * The writes, with what is in TRIP already. The changes that the last ones made are added to
  * the trip that ends the transaction; those of earlier ones are sent before.
  */
@@ -505,6 +523,9 @@ static int run_writes(struct committing *c, struct trip *trip)
 			 "pg_advisory_xact_lock_shared($1)",
 			 &lock, 1);
 	for (;;) {
+		const struct cell_arena_mark mark = cell_mark(c->call);
+		const size_t first = at;
+
 		/* An increment reads its row first, so it begins a trip. */
 		if (!r && !trip->n && needs_row(c, at))
 			r = add_with_rows(c, trip, &at);
@@ -519,6 +540,8 @@ static int run_writes(struct committing *c, struct trip *trip)
 			return r;
 		trip->n = 0;
 		r = pg_run(c->call, c->session, NULL);
+		if (!r && !c->in->want_rows)
+			rows_forget(c, first, at, mark);
 	}
 }
 

@@ -28,8 +28,9 @@ struct committing {
 	struct driver_commit *commit;
 	const struct table_commit_request *in;
 	const char *end;
-	uint64_t big_base; /* restored.h adds it to numbers; big-endian */
-	uint64_t lock;     /* the advisory lock that each try of this id holds */
+	uint64_t big_base;  /* restored.h adds it to numbers; big-endian */
+	uint64_t lock;      /* the advisory lock that each try of this id holds */
+	size_t n_forgotten; /* changes that are sent, and no longer among those of `commit` */
 	struct doubts doubts;
 	uint64_t *written; /* with doubts: the key_hash() of each write, sorted */
 };

@@ -5,6 +5,9 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
+/* A commit holds each changed row about three times, however short its request is. */
+#define HELD_BYTES_MAX ((size_t)704 << 20)
+
 static const struct schema_key *primary(const struct driver_view *view)
 {
 	return &view->schema->keys[0];
@@ -232,6 +235,16 @@ static int write_apply(struct applying *a, const struct driver_write *write)
 	return apply_store(a, write, row) ?: reference_cascade(a);
 }
 
+static int check_memory(const struct driver_env *env)
+{
+	if (env->arena->held_bytes <= HELD_BYTES_MAX)
+		return 0;
+	return cell_fail(env->err, CELL_RESOURCE_EXHAUSTED,
+			 "the rows of this commit need more than %zu MiB of memory; "
+			 "nothing was changed: change fewer rows at a time",
+			 HELD_BYTES_MAX >> 20);
+}
+
 int driver_apply(struct driver_txn *txn)
 {
 	struct driver_commit *commit = txn->commit;
@@ -245,7 +258,7 @@ int driver_apply(struct driver_txn *txn)
 	for (size_t i = 0; !r && i < commit->in->n_ranges; i++)
 		r = check_range(&a, &commit->ranges[i]);
 	for (size_t i = 0; !r && i < commit->in->n_writes; i++)
-		r = write_apply(&a, &commit->writes[i]);
+		r = write_apply(&a, &commit->writes[i]) ?: check_memory(a.env);
 	/* The transaction of a trial goes on, and may still write the targets. */
 	if (r || commit->is_trial)
 		return r;

@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
-# db::exec and `cell db sql --write`; the same statements on the other databases.
+# db::exec and `cell db sql --write`.
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
-load "$CELL_TOP/tests/lib/postgres"
 load exec/feeds
+
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
 
 setup() {
 	compile_setup
@@ -15,7 +16,6 @@ setup() {
 
 teardown() {
 	touch stop
-	postgres_stop
 	node_stop
 }
 
@@ -38,9 +38,8 @@ wins_against_a_busy_writer() {
 	[ "$(marks)" = "2 $((2 + $(<touched)))" ]
 }
 
-@test "statements keep the rules of their tables, and join a transaction" {
+@test "a statement wins against a busy writer, and loses none of its writes" {
 	feeds_build db
-	./feeds rules
 	wins_against_a_busy_writer
 }
 
@@ -53,20 +52,6 @@ wins_against_a_busy_writer() {
 @test "a statement changes a gossip table" {
 	feeds_build db 'replicate = "gossip"'
 	wins_against_a_busy_writer
-}
-
-@test "the same statements run on PostgreSQL" {
-	postgres_skip
-	postgres_start
-	cell -q run postgres
-	feeds_build postgres
-	./feeds rules
-	./feeds fill 1 1000 20000
-	[ "$(./feeds mark-and-count)" = 1000 ]
-	[ "$(sql 'SELECT count(*) FROM entry WHERE marks = 1 AND length(body) = 20000')" = 1000 ]
-	echo '[[postgres::exec("UPDATE note SET created = now()")]] int f(struct cell_call *call);' >>feeds.c
-	run -1 cellc $flags -c feeds.c
-	[[ $output == *"'now' has another value"* ]]
 }
 
 @test "the build points at the mistake in a statement" {

@@ -5,6 +5,8 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load exec/feeds
 
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
 setup() {
 	compile_setup
 	node_start

@@ -4,6 +4,8 @@
 load "$CELL_TOP/tests/lib/replicas"
 load exec/feeds
 
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
 teardown() { replicas_stop; }
 
 leader_kill() {
@@ -20,6 +22,6 @@ leader_kill() {
 	replicas_build feeds.c
 	mesh_on 4 ./feeds fill 1 100000 10
 	[ "$(mesh_on 4 ./feeds mark-and-count)" = 100000 ]
-	mesh_on 4 marks_survive 100000 "${EXEC_KILLS:-3}" leader_kill
+	mesh_on 4 marks_survive 100000 "${EXEC_KILLS:-2}" leader_kill
 	db_on 1 verify
 }

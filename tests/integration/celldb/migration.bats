@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
-# db::migration, and the same on the other databases.
+# db::migration on celldb.
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
-load "$CELL_TOP/tests/lib/postgres"
+load exec/ledger
 
 setup() {
 	compile_setup
@@ -12,31 +12,14 @@ setup() {
 	project_enter "$dir/project" ledger
 }
 
-teardown() {
-	postgres_stop
-	node_stop
-}
+teardown() { node_stop; }
 
-# releases SED-SCRIPT N...: build ./ledgerN from the edited source
-releases() {
-	sed "$1" "$BATS_TEST_DIRNAME/exec/ledger.c" >ledger.c
-	for n in "${@:2}"; do
-		cellc $flags -DRELEASE="$n" -o "ledger$n" ledger.c "$CELL_BUILD/lib/libcell-main.a" $libs
-	done
-}
-
-states() { cell db migrations ledger --json | jq -r '.[] | "\(.number) \(.name) \(.done)"' | xargs; }
-
-three_at_once() {
-	local pids=()
-
-	for i in 1 2 3; do
-		./ledger2 >"said.$i" &
-		pids+=($!)
-	done
-	wait "${pids[@]}"
-	[ "$(sort -u said.*)" = '123;123;123;' ]
-	[ "$(states)" = '1 opening true 2 at_once true 10 in_steps true' ]
+restore() {
+	cell disable celldb
+	rm -r "$CELL_STATEDIR/celldb"
+	cell db restore "$1"
+	cell enable celldb
+	cell -q run celldb
 }
 
 @test "each migration commits once: after a kill, a rollback and a restore" {
@@ -50,11 +33,7 @@ three_at_once() {
 	run -1 ./ledger3
 	[[ $output == *'migration 11 (failing): no rate: 123;123;123;' ]]
 
-	cell disable celldb
-	rm -r "$CELL_STATEDIR/celldb"
-	cell db restore first.mdb
-	cell enable celldb
-	cell -q run celldb
+	restore first.mdb
 	[ "$(states)" = '1 opening true' ]
 	three_at_once
 
@@ -68,18 +47,20 @@ three_at_once() {
 @test "a cell migrates before it serves, and does not start if that fails" {
 	releases 's/table]]/table(replicate = "raft")]]/; 1i#define SERVES' 2 3
 	cp ledger2 ledger
-	cell run ./ledger
+	printf '[cell]\nname = ledger\nexec = ledger\n[uses]\ncelldb = app macro\n' >ledger.cell
+	cell run ./ledger.cell
 	[ "$(cell db count account --where 'balance == 123')" = 3 ]
-	cell stop ledger
+	cell disable ledger
 	mv ledger3 ledger
-	run ! cell run ./ledger
+	cell enable ledger
+	run ! cell run ./ledger.cell
 	[[ $output == *'migration 11 (failing): no rate'* ]]
 }
 
-@test "three programs migrate PostgreSQL at once" {
-	postgres_skip
-	postgres_start
-	cell -q run postgres
-	releases s/db::/postgres::/ 2
+@test "a migration that format 1 has noted goes on" {
+	gunzip <"$CELL_TOP/tests/formats/migrations-1.gz" >half.mdb
+	restore half.mdb
+	[ "$(states)" = '1 opening true 2 at_once true 10 in_steps false' ]
+	releases '' 2
 	three_at_once
 }

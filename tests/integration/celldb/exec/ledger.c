@@ -10,9 +10,26 @@ struct [[db::table]] account {
 	int64_t balance;
 };
 
+#ifdef NO_SQL
+static int digit_append(struct cell_call *call, int64_t digit, int64_t first, int64_t last,
+			uint64_t *ret_n)
+{
+	struct account account;
+	int r = 0;
+
+	while (r == 0 && first <= last && (r = account_get(call, first++, &account)) == 0) {
+		account.balance = account.balance * 10 + digit;
+		r = account_put(call, &account);
+		if (ret_n)
+			++*ret_n;
+	}
+	return r == CELL_NOT_FOUND ? 0 : r;
+}
+#else
 [[db::exec("UPDATE account SET balance = balance * 10 + $1 WHERE id BETWEEN $2 AND $3")]]
 int digit_append(struct cell_call *call, int64_t digit, int64_t first, int64_t last,
 		 uint64_t *ret_n);
+#endif
 
 #if RELEASE >= 2
 [[db::migration(10)]] static int in_steps(struct cell_call *call, uint64_t *position)
