@@ -3,5 +3,5 @@ sqlite_CMD_PKGS := sqlite3
 sqlite_HEADERS := sqlite3.h
 sqlite_DEBS := libsqlite3-dev
 # These files use the disk or read clocks.
-sqlite_IMPURE := file/catalog file/db file/store file/writer macros/provision rpc/changes rpc/query
+sqlite_IMPURE := file/catalog file/db file/store file/writer rpc/changes rpc/query
 sqlite_MAX_KIB := 1000

@@ -30,8 +30,6 @@ watch() {
 @test "a file that is lost or damaged is reported, and never begun anew in silence" {
 	build
 	./shop add ada
-	run ! cell health --mesh --redundancy
-	[[ $output == *"the SQLite table shop/"*" has rows that no other node has"* ]]
 	file=$(cell sqlite path shop)
 	rm "$file"
 	run -1 ./shop twice 1

@@ -3,6 +3,9 @@
 
 load shop
 
+# Puts the cards into a store of their own.
+apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite::index/'
+
 @test "a file is adopted if it fits, and keeps what the struct does not know" {
 	sqlite3 dev.db "CREATE TABLE Account (Id INTEGER PRIMARY KEY, owner VARCHAR(40) COLLATE NOCASE UNIQUE,
 		balance BIGINT, tags TEXT, remark TEXT);
@@ -68,9 +71,20 @@ refuses() {
 	[ -z "$(cell sqlite path)" ]
 	refuses 's/SELECT pin/SELECT pni/' 'no such column: pni'
 	refuses 's/FROM card/FROM _cell_changes/' 'no such table'
-	apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite::index/'
 	refuses "$apart" "'add' writes the stores 'shop' and 'cards'"
 	refuses "$apart; s/FROM card/&, account/" 'reads one store'
+}
+
+@test "a transaction reads a second store, but cannot write it" {
+	edit='s/account.balance \*= 2;/uint64_t n; if ((r = card_count(call, \&n))) return r; account.balance = n;/'
+	# The compiler does not see a call through a pointer.
+	build "$apart; $edit; s/card_insert/(*&)/"
+	run ! ./shop add ada
+	[[ $output == *"cannot write two files atomically"* ]]
+	[ -z "$(./shop)" ]
+	sql "INSERT INTO account (id, owner, balance) VALUES (1, 'ada', 7)"
+	./shop twice 1
+	[ "$(./shop)" = '1 ada 0' ]
 }
 
 # query TEXT: as a program that no build has checked
