@@ -4,6 +4,7 @@
 
 #include <cell/internal/own_error.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/schema.h>
 #include <ctype.h>
 
@@ -243,7 +244,8 @@ static int tables_choose(const struct step *step, struct cell_query *query,
 				"the query names %s, and a table of another database",
 				table->name);
 		query->ref = table->ref;
-		if (table->ref == &step->assist->engines[0])
+		if (table_engine_has(table_engine_of_cell(table->ref->cell),
+				     ENGINE_SOURCE_QUERIES))
 			r = cell_append(step->call, statement->n_tables, statement->tables,
 					table);
 	}
