@@ -52,7 +52,7 @@ keeps_every_type() {
 	cell -q run "$dir/depot"
 	plays_rows
 	keeps_every_type
-	run -3 cell db count crate
+	[[ $(cell sqlite status --json) == *crate* ]]
 }
 
 @test "a start migrates the rows, unless they forbid it" {

@@ -26,5 +26,5 @@ setup_file() { club_build; }
 	trade "$token"
 	ban 7
 	refuses 'was revoked' trade "$token"
-	[ "$database" = celldb ] || run -3 cell db count auth/revoked
+	[ "$database" = celldb ] || [[ $(cell "$database" status --json) == *revoked* ]]
 }

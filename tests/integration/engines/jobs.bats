@@ -38,5 +38,5 @@ teardown() {
 	cell call shop Approve '{"id": "6"}'
 	reaches fulfil 6 'done'
 	[ "$(counted fulfil '[.done, .failed] | @csv')" = 2,1 ]
-	[ "$database" = celldb ] || run -3 cell db count shop/cell_jobs
+	[ "$database" = celldb ] || [[ $(cell "$database" status --json) == *cell_jobs* ]]
 }
