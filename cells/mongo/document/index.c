@@ -95,7 +95,10 @@ static void index_add(bson_t *list, const struct layout *layout, const struct sc
 		       layout->fields[key->columns[0]].name,
 		       fnv32(FNV32_BASIS, bson_get_data(index), index->len));
 	(void)BSON_APPEND_UTF8(index, "name", name);
-	doc_push(list, index);
+	if (index_list_has(list, name))
+		bson_destroy(index);
+	else
+		doc_push(list, index);
 }
 
 static void key_add(bson_t *list, const struct layout *layout, const struct schema_key *key)

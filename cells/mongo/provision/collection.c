@@ -58,13 +58,19 @@ int collection_inspect(struct link *link, const struct layout *layout,
 	return r;
 }
 
+/* By default a build waits for all members, also for a dead one. */
+static int indexes_create(struct link *link, const char *collection, const bson_t *list)
+{
+	return link_run(link, LINK_WRITE,
+			BCON_NEW("createIndexes", BCON_UTF8(collection), "indexes",
+				 BCON_ARRAY(list), "commitQuorum", "majority"),
+			NULL);
+}
+
 static int index_build(struct link *link, const char *collection, const bson_t *index)
 {
-	/* By default a build waits for all members, also for a dead one. */
-	int r = link_run(link, LINK_WRITE,
-			 BCON_NEW("createIndexes", BCON_UTF8(collection), "indexes", "[",
-				  BCON_DOCUMENT(index), "]", "commitQuorum", "majority"),
-			 NULL);
+	cell_cleanup(doc_freep) bson_t *list = BCON_NEW("0", BCON_DOCUMENT(index));
+	int r = indexes_create(link, collection, list);
 
 	/* The collection has it under another name. */
 	if (!r || (link->fault.code == FAULT_INDEX_OPTIONS_CONFLICT &&
@@ -77,17 +83,26 @@ static int index_build(struct link *link, const char *collection, const bson_t *
 int collection_build(struct link *link, const struct layout *layout)
 {
 	cell_cleanup(doc_freep) bson_t *list = index_list(layout);
-	int r = link_run(link, LINK_WRITE, BCON_NEW("create", BCON_UTF8(layout->collection)),
-			 NULL);
 	bson_iter_t at;
 	bson_t index;
+	int r;
 
-	if (link->fault.code == FAULT_NAMESPACE_EXISTS)
-		r = 0;
+	if (bson_empty(list)) {
+		r = link_run(link, LINK_WRITE,
+			     BCON_NEW("create", BCON_UTF8(layout->collection)), NULL);
+		return link->fault.code == FAULT_NAMESPACE_EXISTS ? 0 : r;
+	}
+	r = indexes_create(link, layout->collection, list);
+	if (!r || r == CELL_UNAVAILABLE)
+		return r;
+	/* Find the one that has failed. */
 	(void)bson_iter_init(&at, list);
-	while (!r && bson_iter_next(&at) && doc_open(&at, &index))
+	while (bson_iter_next(&at) && doc_open(&at, &index)) {
 		r = index_build(link, layout->collection, &index);
-	return r;
+		if (r)
+			return r;
+	}
+	return 0;
 }
 
 struct trimming {

@@ -29,7 +29,8 @@ static int uri_take(struct setting_reader *reader, char *value)
 	    MONGOC_READ_PRIMARY)
 		return setting_fail(reader,
 				    "remove readPreference: the cell reads from the primary");
-	option_default(conf->uri, MONGOC_URI_SERVERSELECTIONTIMEOUTMS, 2000);
+	/* The compiler waits 2 s, and should get the reason. */
+	option_default(conf->uri, MONGOC_URI_SERVERSELECTIONTIMEOUTMS, 1500);
 	option_default(conf->uri, MONGOC_URI_CONNECTTIMEOUTMS, 5000);
 	option_default(conf->uri, MONGOC_URI_SOCKETTIMEOUTMS, 30000);
 	/* By this name, the cells of one database know each other's transactions. */
