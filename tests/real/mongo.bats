@@ -72,8 +72,9 @@ build() {
 
 @test "a refused commit does not harm the others of its batch" {
 	clinic_build
+	./clinic put 1
 	seq 12 | xargs -P 12 -n 1 ./clinic hire
-	[ "$(mongo_py "print(db.doctor.count_documents({}), db['cell-changes'].count_documents({}))")" = '120 120' ]
+	[ "$(mongo_py "print(db.doctor.count_documents({}), db['cell-changes'].count_documents({}))")" = '121 121' ]
 }
 
 @test "a commit whose outcome is not known takes effect once" {

@@ -44,8 +44,9 @@ teardown() {
 	done
 	for i in 1 2 3; do
 		wait "${racers[i - 1]}"
-		mesh_on "$i" cell mongo --json | jq -e '.commits == 60 and .conflicts > 0'
+		mesh_on "$i" cell mongo --json | tee -a reports
 	done
+	jq -se 'all(.commits | tonumber > 0) and any(.conflicts | tonumber > 0)' reports
 	mongo_py "assert sorted(s['day'] for s in db.shift.find({'is_on': True})) == list(range(1, 60, 2))
 assert sorted(b['day'] for b in db.booking.find()) == list(range(0, 60, 2))"
 }

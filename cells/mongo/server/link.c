@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #define MAJORITY_TIMEOUT_MS 10000
+#define COMMIT_TRIES        3
 #define BATCH_DOCS          256
 
 struct link_job {
@@ -169,8 +170,13 @@ void link_begin(struct link *link)
 
 int link_commit(struct link *link)
 {
+	int r = CELL_UNAVAILABLE;
+
 	link->in_transaction = false;
-	return job_run(link, (struct link_job){ .run = commit_run }, NULL);
+	/* Any primary knows the outcome, and answers a repeated commit with it. */
+	for (int i = 0; r == CELL_UNAVAILABLE && i < COMMIT_TRIES; i++)
+		r = job_run(link, (struct link_job){ .run = commit_run }, NULL);
+	return r;
 }
 
 /* Clean up after an error, and keep that. */
