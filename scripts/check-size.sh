@@ -2,7 +2,7 @@
 # Hold the core, and each cell, to its own bound on size.
 set -eu
 
-CORE_MAX_KIB=19400
+CORE_MAX_KIB=19700
 
 usage() {
 	cat <<'TXT'

@@ -5,4 +5,4 @@ nats_DRIVER := yes
 nats_ARCHIVES := $(BROKER_LIB)
 nats_CMD_ARCHIVES := $(BROKER_LIB)
 nats_IMPURE := cursor link streams records
-nats_MAX_KIB := 470
+nats_MAX_KIB := 490

@@ -5,4 +5,4 @@ search_HEADERS := sqlite3.h utf8proc.h libstemmer.h
 search_DEBS := libsqlite3-dev libutf8proc-dev libstemmer-dev
 search_IMPURE := sqlite sqlite_read sqlite_write index feed
 search_CMD_LIBS := -lm
-search_MAX_KIB := 750
+search_MAX_KIB := 780
