@@ -32,8 +32,8 @@ function read_page_line(    words, i) {
 function check_argument(attribute, argument,    list, pages, i) {
 	list = namespace_page pages_of[attribute]
 	# Each engine has all attributes of db::, and its page says so.
-	if (attribute ~ /^(postgres|sqlite|mongo)::/)
-		list = list " man/db-macros.7"
+	if (match(attribute, /^(postgres|sqlite|mongo)::/))
+		list = list " man/db-macros.7" pages_of["db::" substr(attribute, RLENGTH + 1)]
 	for (i = split(list, pages); i > 0; i--)
 		if ((pages[i], argument) in is_term)
 			return

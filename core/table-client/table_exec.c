@@ -12,7 +12,7 @@
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/increment.h>
 
-/* celldb takes so many writes in a commit, and a commit is one message. */
+/* A commit has at most so many writes, and is one message. */
 #define ROWS_MAX  200000
 #define BYTES_MAX ((size_t)15 << 20)
 /* The tags and lengths around a write in that message. */
