@@ -36,9 +36,13 @@ static int points_write(struct cell_call *call, void *influx, const struct influ
 			 in->measurement);
 }
 
-static int new_writer(struct cell_call *call, void *, struct influx_writer *out)
+static int new_writer(struct cell_call *call, void *, const struct influx_writer *in,
+		      struct influx_writer *out)
 {
-	return store_next_writer(call, out);
+	if (in->from_us <= 0 || in->from_us >= POINT_END_US)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the time must be between 1970 and 2200");
+	return store_next_writer(call, in->from_us, out);
 }
 
 static int flush(struct cell_call *call, void *influx)

@@ -29,7 +29,8 @@ extern const struct ops_metrics_handlers metrics_handlers;
 /* Its URL is "" if points go to the table. */
 int store_get_server(struct cell_call *call, struct influx_server *ret_server);
 int store_put_server(struct cell_call *call, const struct influx_server *server);
-int store_next_writer(struct cell_call *call, struct influx_writer *ret_writer);
+int store_next_writer(struct cell_call *call, cell_time from,
+		      struct influx_writer *ret_writer);
 /* CELL_NOT_FOUND if no program has written it. */
 int store_get_measurement(struct cell_call *call, const char *name,
 			  struct influx_measurement *ret_measurement);

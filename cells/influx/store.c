@@ -10,6 +10,8 @@
 #include <limits.h>
 #include <stdio.h>
 
+#define LEASE_US (60 * CELL_TIME_SECOND)
+
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
 
@@ -102,21 +104,42 @@ int store_put_server(struct cell_call *call, const struct influx_server *server)
 	return row_put(call, &settings, "server", &influx_server_type, server);
 }
 
-static int writer_advance(struct cell_call *call, void *userdata)
+static int lease_get(struct cell_call *call, const char *name, struct influx_writer *lease)
 {
-	struct influx_writer last = { 0 }, *next = userdata;
-	const int err = row_get(call, &settings, "writer", &influx_writer_type, &last);
+	const int err = row_get(call, &settings, name, &influx_writer_type, lease);
 
-	if (err && err != CELL_NOT_FOUND)
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+/* The numbers go round, so the next one has the oldest lease. */
+static int lease_take(struct cell_call *call, void *userdata)
+{
+	struct influx_writer last = { 0 }, old = { 0 }, *next = userdata;
+	char name[32];
+	int err = lease_get(call, "writer", &last);
+
+	if (err)
 		return err;
 	/* Points with a given time have the number 0. */
 	next->number = last.number % (NS_PER_US - 1) + 1;
-	return row_put(call, &settings, "writer", &influx_writer_type, next);
+	(void)snprintf(name, sizeof name, "writer.%u", next->number);
+	err = lease_get(call, name, &old);
+	if (err)
+		return err;
+	if (next->from_us < old.to_us && old.from_us < next->to_us)
+		return cell_refuse(
+			call, CELL_RESOURCE_EXHAUSTED,
+			"%d other threads write points in this minute; try later, or give each point a time",
+			NS_PER_US - 1);
+	return row_put(call, &settings, name, &influx_writer_type, next)
+		       ?: row_put(call, &settings, "writer", &influx_writer_type, next);
 }
 
-int store_next_writer(struct cell_call *call, struct influx_writer *ret_writer)
+int store_next_writer(struct cell_call *call, cell_time from,
+		      struct influx_writer *ret_writer)
 {
-	return cell_atomically(call, writer_advance, ret_writer);
+	*ret_writer = (struct influx_writer){ .from_us = from, .to_us = from + LEASE_US };
+	return cell_atomically(call, lease_take, ret_writer);
 }
 
 /* ---- measurements ---- */

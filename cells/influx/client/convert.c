@@ -1,6 +1,7 @@
 #include "convert.h"
 
 #include <cell/origin.h>
+#include <math.h>
 
 void *cell_influx_calloc(struct cell_call *call, size_t n, size_t size)
 {
@@ -91,7 +92,9 @@ static bool member_store(const struct cell_influx_member *member,
 	case CELL_INFLUX_TIME: *(cell_time *)at = point->time_ns / NS_PER_US; break;
 	case CELL_INFLUX_TEXT: *(const char **)at = field->text; break;
 	case CELL_INFLUX_BOOL: *(bool *)at = field->integer; break;
-	case CELL_INFLUX_FLOAT: *(float *)at = (float)field->number; break;
+	case CELL_INFLUX_FLOAT:
+		*(float *)at = (float)field->number;
+		return isfinite(*(float *)at);
 	case CELL_INFLUX_DOUBLE: *(double *)at = field->number; break;
 	case CELL_INFLUX_INT64: *(int64_t *)at = field->integer; break;
 	case CELL_INFLUX_INT32:
@@ -113,7 +116,7 @@ int cell_influx_to_struct(struct cell_call *call, const struct cell_influx_layou
 		if (!member_store(member, point, to + member->offset))
 			return cell_refuse_as(
 				call, CELL_ORIGIN_SERVER, CELL_OUT_OF_RANGE,
-				"%s: a stored value does not fit '%s'; make it an int64_t",
+				"%s: a stored value does not fit '%s'; give it a wider type",
 				layout->name, member->name);
 	}
 	return 0;

@@ -7,13 +7,11 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/internal/condition.h>
 #include <cell/outbox.h>
 #include <cell/test_node.h>
 #include <stdlib.h>
 
-/* Numbers come round again, so a writer does not keep one for long. */
-#define NUMBER_KEEP_NS UINT64_C(600000000000)
-#define RENEW_MS       1000
 /* If the last time is further ahead, the clock was set back. */
 #define AHEAD_MAX_US (60 * CELL_TIME_SECOND)
 /* Room for a batch's own fields, and for the tag and length of a point. */
@@ -21,53 +19,49 @@
 #define POINT_HEAD_BYTES 16
 
 struct writer {
-	uint32_t number;
-	uint64_t renew_at_ns; /* 0 = it has no number */
+	struct task_lock lock; /* so that many handlers ask for one lease */
+	struct influx_writer lease;
 	cell_time last;
 };
 
 static const struct cell_slot writer_slot = { .size = sizeof(struct writer),
 					      .is_shared = true };
 
-static int number_renew(struct cell_call *call, struct writer *writer)
-{
-	struct influx_writer reply;
-	int err;
-
-	if (writer->renew_at_ns) {
-		if (cell_now_ns() < writer->renew_at_ns)
-			return 0;
-		writer->renew_at_ns = cell_now_ns() + NUMBER_KEEP_NS;
-		if (influx_new_writer(cell_within_ms(call, RENEW_MS), &reply) == 0)
-			writer->number = reply.number;
-		return 0;
-	}
-	err = influx_new_writer(call, &reply);
-	if (err)
-		return err;
-	writer->number = reply.number;
-	writer->renew_at_ns = cell_now_ns() + NUMBER_KEEP_NS;
-	return 0;
-}
-
 /* A writer uses each microsecond once, and its number as the nanoseconds. */
-static int time_assign(struct cell_call *call, struct influx_point *point)
+static int writer_advance(struct cell_call *call, struct writer *writer)
 {
-	struct writer *writer = cell_slot_get(call, &writer_slot);
 	const cell_time now = cell_time_now();
+	struct influx_writer lease;
 	int err;
 
-	if (!writer)
-		return cell_error(call)->code;
-	err = number_renew(call, writer);
-	if (err)
-		return err;
 	if (now > writer->last || writer->last - now > AHEAD_MAX_US)
 		writer->last = now;
 	else
 		writer->last++;
-	point->time_ns = writer->last * NS_PER_US + writer->number;
-	return 0;
+	if (writer->last >= writer->lease.from_us && writer->last < writer->lease.to_us)
+		return 0;
+	err = influx_new_writer(call, &(struct influx_writer){ .from_us = writer->last },
+				&lease);
+	if (!err)
+		writer->lease = lease;
+	return err;
+}
+
+static int time_assign(struct cell_call *call, struct influx_point *point)
+{
+	struct writer *writer = cell_slot_get(call, &writer_slot);
+	int err;
+
+	if (!writer)
+		return cell_error(call)->code;
+	err = task_lock_take(&writer->lock, call);
+	if (err)
+		return err;
+	err = writer_advance(call, writer);
+	if (!err)
+		point->time_ns = writer->last * NS_PER_US + writer->lease.number;
+	task_lock_release(&writer->lock);
+	return err;
 }
 
 static int by_point_and_place(const void *a, const void *b)

@@ -8,6 +8,7 @@ teardown() { node_stop; }
 
 @test "the suite passes on the table" {
 	suite_run
+	./suite leases
 	cell influx drop load
 	run -3 cell influx read load
 	point_put load 5

@@ -14,7 +14,7 @@ suite_build() {
 
 suite_run() {
 	suite_build
-	./suite texts values refusals ranges same_time versions atomic
+	./suite atomic overflow texts values refusals ranges same_time versions
 	cell health
 	[ "$(cell influx read all.kinds 'name=a,b=c' --json | jq -r '.points[].text')" = 'a,b=c' ]
 	[ "$(cell influx read load host=given --every 1h --from 2d --json | jq -c '.windows[0] | [.count, .max]')" = '[3,7]' ]

@@ -2,6 +2,7 @@
 #include "expect.h"
 
 #include <float.h>
+#include <influx.cell.h>
 #include <math.h>
 
 #define SECOND   CELL_TIME_SECOND
@@ -26,11 +27,14 @@ struct [[influx::measurement("all.kinds")]] kinds {
 	double real;
 };
 
-/* Two later versions of load. */
+/* Three later versions of load. */
 struct [[influx::measurement("load")]] wider {
 	[[influx::tag]] const char *host;
 	double value;
 	int32_t cpus;
+};
+struct [[influx::measurement("load")]] narrower {
+	float value;
 };
 struct [[influx::measurement("load")]] retyped {
 	const char *value;
@@ -235,6 +239,28 @@ static void too_old(struct cell_call *call)
 	EXPECT(host_read(call, "old", &got) == N(points));
 }
 
+static void overflow(struct cell_call *call)
+{
+	struct narrower *got;
+	size_t n;
+
+	EXPECT(load_write(call, &(struct load){ .value = DBL_MAX }) == 0 &&
+	       load_flush(call) == 0);
+	EXPECT(narrower_read(call, NULL, &n, &got) == CELL_OUT_OF_RANGE && SAYS("'value'"));
+}
+
+static void leases(struct cell_call *call)
+{
+	struct influx_writer wanted = { .from_us = start }, lease;
+
+	for (int i = 0; i < 999; i++)
+		EXPECT(influx_new_writer(call, &wanted, &lease) == 0);
+	wanted.from_us = lease.to_us - 1;
+	EXPECT(influx_new_writer(call, &wanted, &lease) == CELL_RESOURCE_EXHAUSTED);
+	wanted.from_us++;
+	EXPECT(influx_new_writer(call, &wanted, &lease) == 0);
+}
+
 /* The values from $FIRST to $END, with equal tags, $STEP at a time. */
 static void flood(struct cell_call *call)
 {
@@ -252,8 +278,9 @@ static void flood(struct cell_call *call)
 int main(int, char **argv)
 {
 	static const struct named_case cases[] = {
-		CASE(texts),    CASE(values), CASE(refusals), CASE(ranges), CASE(same_time),
-		CASE(versions), CASE(atomic), CASE(too_old),  CASE(flood),  { 0 }
+		CASE(texts),     CASE(values),   CASE(refusals), CASE(ranges),
+		CASE(same_time), CASE(versions), CASE(atomic),   CASE(too_old),
+		CASE(flood),     CASE(overflow), CASE(leases),   { 0 }
 	};
 
 	start = (cell_time_now() / (3600 * SECOND) - 24) * 3600 * SECOND;
