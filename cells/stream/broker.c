@@ -123,7 +123,8 @@ static int describe(struct log *log, struct cell_call *call, const struct stream
 	if (!topic)
 		return no_memory(cell_error_slot(call), "a topic");
 	if (topic->schema.len == it->n_schema &&
-	    (!it->n_schema || memcmp(topic->schema.at, it->schema, it->n_schema) == 0))
+	    (!it->n_schema || (strcmp(topic->type, it->type) == 0 &&
+			       memcmp(topic->schema.at, it->schema, it->n_schema) == 0)))
 		return 0;
 	cell_arena_deinit(&topic->arena);
 	cell_arena_init(&topic->arena, 0);

@@ -30,6 +30,8 @@ setup_file() {
 	registry_pid=$!
 	server_start kafka "$BATS_FILE_TMPDIR/server" num.partitions=1 auto.create.topics.enable=true
 	until_so 300 registry_ask config -X PUT -d '{"compatibility": "BACKWARD"}'
+	# Its first registration may take longer than the cell waits.
+	registry_ask subjects/warm/versions -d "$(record Warm '{id: "int"}' | jq '{schema: tojson}')"
 }
 teardown_file() {
 	kill -9 "$registry_pid"
@@ -48,6 +50,7 @@ setup() {
 }
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cell health --json || cell stream dead "$topic" billing || true
+	[ -z "${proxy_pid:-}" ] || kill "$proxy_pid"
 	node_stop
 }
 
@@ -109,4 +112,39 @@ record() { jq -nc "{type: \"record\", name: \"$1\", fields: ($2 | to_entries | m
 	run cell stream redrive "$topic" billing
 	until_so 60 has_got 1/0/0/0//0
 	cell stream dead "$topic" billing 2>&1 | grep 'schema 65535.*no such schema'
+}
+
+@test "an older publisher keeps a member that the newest struct lacks, or is refused" {
+	cell call shop place '{"id": 1}'
+	sed 's/double price/[[cell::field(9)]] double weight/; s/"shop"/"newer"/; /stream::subscribe/,$d' "$dir/shop.c" >"$dir/newer.c"
+	MANIFEST='[uses]\nstream = app macro' http_build newer "$dir/newer.c"
+	cell -q run "$dir/newer"
+	cell call newer place '{"gift": {"weight": 2}}'
+	cell call shop place '{"gift": {"price": 3}}'
+	confluent get 3 | jq -se '.[1].gift.weight == 2 and .[2].gift.price == 3'
+
+	node_kill kafka
+	until_so 60 cell call newer place '{}'
+	run -2 cell call shop place '{"gift": {"price": 4}}'
+	[[ $output == *'no field 2'*'restart the publisher'* ]]
+	cell -q retire shop
+	cell -q run "$dir/shop"
+	cell call shop place '{"gift": {"price": 4}}'
+}
+
+@test "the registry gets the user and the password" {
+	local door
+	door=127.0.0.1:$(free_port)
+	python3 "$BATS_TEST_DIRNAME/avro/login_proxy.py" "${door#*:}" "$registry" 'ada:open sesame' 3>&- &
+	proxy_pid=$!
+	until_so 60 curl -s "http://$door"
+	printf '[sandbox]\nhosts = http://%s\n' "$door" >"$CELL_RUNDIR/kafka.cell.d/registry.conf"
+	avro_use topics "http://$door"
+	printf 'user = ada\npassword-secret = login\n' >>"$CELL_STATEDIR/kafka/avro.conf"
+	cell -q secret set login --cell kafka <<<wrong
+	run -4 cell call shop place '{"id": 1}'
+	[[ $output == *'answers 401'* ]]
+	cell -q secret set login --cell kafka <<<'open sesame'
+	cell call shop place '{"id": 2}'
+	until_so 60 has_got 2/0/0/0//0
 }

@@ -22,3 +22,6 @@ int codec_decode(const struct codec *codec, struct cell_bytes bytes, json_t **re
 /* The Avro schema of a message. */
 int codec_derive_schema(const struct schema_message *type, json_t **ret_schema,
 			struct cell_error *err);
+/* A TYPE in protobuf as JSON with each member. It fails if BYTES have one that TYPE lacks. */
+int codec_read_message(const struct schema_message *type, struct cell_bytes bytes,
+		       struct cell_arena *arena, json_t **ret_json, struct cell_error *err);

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/text.h>
+#include <math.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -87,7 +88,8 @@ static bool real_set(avro_value_t *value, const json_t *json)
 	if (end == text || *end)
 		return false;
 	if (avro_value_get_type(value) == AVRO_FLOAT)
-		return avro_value_set_float(value, (float)number) == 0;
+		return (isfinite((float)number) || !isfinite(number)) &&
+		       avro_value_set_float(value, (float)number) == 0;
 	return avro_value_set_double(value, number) == 0;
 }
 
@@ -252,13 +254,31 @@ static int map_set(struct encoder *it, avro_value_t *value, const json_t *node, 
 	return 0;
 }
 
-/* The first branch that fits. */
+/* The branch that keeps JSON as it is, or else the first. "007" would also fit a long. */
+static size_t branch_prefer(const avro_value_t *value, const json_t *json)
+{
+	const char *name = "long";
+	int index = 0;
+
+	if (json_is_text(json))
+		name = "string";
+	else if (json_is_real(json))
+		name = "double";
+	else if (!json_is_integer(json) && !json_is_big(json))
+		return 0;
+	(void)avro_schema_union_branch_by_name(avro_value_get_schema(value), &index, name);
+	return (size_t)index;
+}
+
 static int union_set(struct encoder *it, avro_value_t *value, const json_t *node,
 		     json_t *json)
 {
+	const size_t n = json_array_size(node);
+	const size_t first = it->is_default ? 0 : branch_prefer(value, json);
 	int r = CELL_INVALID_ARGUMENT;
 
-	for (size_t i = 0; r == CELL_INVALID_ARGUMENT && i < json_array_size(node); i++) {
+	for (size_t k = 0; r == CELL_INVALID_ARGUMENT && k < n; k++) {
+		const size_t i = (first + k) % n;
 		avro_value_t branch;
 
 		if (avro_value_set_branch(value, (int)i, &branch) != 0)

@@ -72,6 +72,10 @@ static int reply_refuse(struct cell_call *call, uint32_t status, const json_t *j
 
 	if (code == SUBJECT_NOT_FOUND || code == SCHEMA_NOT_FOUND)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "it has no such schema");
+	if (status == 401 || status == 403)
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"it answers %u; check user and password-secret in avro.conf", status);
 	if (status == 409)
 		return cell_refuse(
 			call, CELL_UNAVAILABLE,

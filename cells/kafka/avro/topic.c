@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <cell/internal/setting.h>
 #include <cell/internal/state.h>
@@ -118,7 +119,39 @@ struct format {
 	struct registered schema;
 };
 
-/* With a TYPE, each member is there, and has one spelling. */
+/* A struct that a topic has had. During a rollout, some publishers still send it. */
+struct version {
+	const struct version *older;
+	struct broker_batch of; /* without records */
+};
+
+/* Of all topics. None is freed, so a walk may wait. */
+static const struct version *versions;
+static struct cell_arena versions_arena;
+
+static bool is_same_struct(const struct broker_batch *a, const struct broker_batch *b)
+{
+	return strcmp(a->topic, b->topic) == 0 && strcmp(a->type, b->type) == 0 &&
+	       a->n_schema == b->n_schema && memcmp(a->schema, b->schema, a->n_schema) == 0;
+}
+
+static int version_note(struct broker_batch batch, struct cell_error *err)
+{
+	struct version *version;
+
+	for (const struct version *it = versions; it; it = it->older)
+		if (is_same_struct(&it->of, &batch))
+			return 0;
+	batch.n_records = 0;
+	version = cell_arena_calloc(&versions_arena, 1, sizeof *version);
+	if (!version ||
+	    message_copy(&versions_arena, &broker_batch_type, &batch, &version->of, NULL) < 0)
+		return no_memory(err, "a schema");
+	version->older = versions;
+	versions = version;
+	return 0;
+}
+
 static int value_parse(struct cell_call *call, const struct schema_message *type,
 		       const struct stream_record *record, json_t **ret_json)
 {
@@ -138,11 +171,7 @@ static int value_parse(struct cell_call *call, const struct schema_message *type
 	if (json)
 		r = json_to_bytes(type, json, CELL_JSON_COMMON_TIMES, type->short_name,
 				  cell_arena(call), &bytes.at, &bytes.len, err);
-	if (r < 0)
-		return r;
-	return json_from_bytes(type, bytes.at, bytes.len,
-			       CELL_JSON_DEFAULTS | CELL_JSON_PROTO_NAMES, type->short_name,
-			       ret_json, err);
+	return r ?: codec_read_message(type, bytes, cell_arena(call), ret_json, err);
 }
 
 static int record_encode(struct cell_call *call, const struct format *format,
@@ -169,35 +198,111 @@ static int record_encode(struct cell_call *call, const struct format *format,
 	return header_set(call, record, FORMAT, FORMAT_AVRO);
 }
 
+struct encoding {
+	const struct registry *registry;
+	bool is_adopted;
+	struct stream_record *records;
+	const char *
+		*refusals; /* NULL once the record is encoded, and "" before the first try */
+	size_t n, n_left;
+};
+
+static int records_encode(struct cell_call *call, struct encoding *it,
+			  const struct format *format)
+{
+	for (size_t i = 0; i < it->n; i++) {
+		int err;
+
+		if (!it->refusals[i])
+			continue;
+		err = record_encode(call, format, &it->records[i]);
+		if (!err) {
+			it->refusals[i] = NULL;
+			it->n_left--;
+			continue;
+		}
+		if (!*it->refusals[i])
+			it->refusals[i] =
+				cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+		if (err == -ENOMEM || !it->refusals[i])
+			return no_memory(cell_error_slot(call), "a record");
+	}
+	return 0;
+}
+
+/* Encode the records that are left, and fit the struct of VERSION. */
+static int version_try(struct cell_call *call, struct encoding *it,
+		       const struct broker_batch *version)
+{
+	struct cell_error *why = cell_error_slot(call);
+	struct format format = { 0 };
+	struct schema *types = NULL;
+	json_auto_t *own = NULL;
+	int err = 0;
+
+	if (version->n_schema)
+		err = schema_parse(&types, version->schema, version->n_schema, NULL, 0, why);
+	if (types)
+		format.type = schema_message(types, version->type);
+	if (format.type && !it->is_adopted)
+		err = codec_derive_schema(format.type, &own, why);
+	if (!err)
+		err = registry_choose(call, it->registry, version->topic, own,
+				      &format.schema);
+	if (!err && format.type)
+		err = version_note(*version, why);
+	if (err)
+		err = cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "subject %s-value",
+				version->topic);
+	else
+		err = records_encode(call, it, &format);
+	schema_release(types);
+	return err;
+}
+
+static int batch_encode(struct cell_call *call, struct encoding *it,
+			const struct broker_batch *batch)
+{
+	int err;
+
+	it->n = it->n_left = batch->n_records;
+	it->records =
+		array_copy(cell_arena(call), batch->records, it->n, 1, sizeof *it->records);
+	it->refusals = cell_arena_calloc(cell_arena(call), it->n, sizeof *it->refusals);
+	if (!it->records || !it->refusals)
+		return no_memory(cell_error_slot(call), "records");
+	for (size_t i = 0; i < it->n; i++)
+		it->refusals[i] = "";
+	err = version_try(call, it, batch);
+	for (const struct version *old = versions; !err && it->n_left && old;
+	     old = old->older)
+		if (strcmp(old->of.topic, batch->topic) == 0 &&
+		    !is_same_struct(&old->of, batch))
+			err = version_try(call, it, &old->of);
+	return err;
+}
+
 /* A record that does not fit is refused alone. */
-static int encoded_append(struct cell_call *call, struct broker_link *link,
-			  const struct format *format, const struct broker_batch *batch,
-			  struct broker_receipt *receipts)
+static int encoded_append(struct cell_call *call, struct broker_link *link, const char *topic,
+			  struct encoding *it, struct broker_receipt *receipts)
 {
 	struct broker_receipt *sent =
-		cell_arena_calloc(cell_arena(call), batch->n_records, sizeof *sent);
-	struct broker_batch encoded = { .topic = batch->topic };
+		cell_arena_calloc(cell_arena(call), it->n, sizeof *sent);
+	struct broker_batch encoded = { .topic = topic, .records = it->records };
 	int err;
 
 	if (!sent)
 		return no_memory(cell_error_slot(call), "receipts");
-	for (size_t i = 0; i < batch->n_records; i++) {
-		struct stream_record record = batch->records[i];
-
-		err = record_encode(call, format, &record)
-			      ?: cell_append(call, encoded.n_records, encoded.records,
-					     record);
-		if (!err)
-			continue;
-		receipts[i].refusal =
-			cell_arena_strdup(cell_arena(call), cell_error(call)->text);
-		if (err == -ENOMEM || !receipts[i].refusal)
-			return no_memory(cell_error_slot(call), "a record");
-	}
+	for (size_t i = 0; i < it->n; i++)
+		if (!it->refusals[i])
+			it->records[encoded.n_records++] = it->records[i];
 	err = broker_check(call, link->broker) ?: kafka_append(call, link, &encoded, sent);
-	for (size_t i = 0; i < batch->n_records; i++)
-		if (!receipts[i].refusal)
+	for (size_t i = 0; i < it->n; i++) {
+		if (it->refusals[i])
+			receipts[i].refusal = it->refusals[i];
+		else
 			receipts[i] = *sent++;
+	}
 	return err;
 }
 
@@ -205,34 +310,18 @@ int avro_topic_append(struct cell_call *call, struct broker_link *link,
 		      const struct broker_batch *batch, struct broker_receipt *receipts)
 {
 	struct settings settings = { 0 };
-	struct format format = { 0 };
-	struct schema *types = NULL;
-	json_auto_t *own = NULL;
-	int err = avro_conf_read(call, &settings);
-	const bool is_adopted =
-		strings_have(settings.adopted, settings.n_adopted, batch->topic);
+	struct encoding encoding = { .registry = &settings.registry };
+	const int err = avro_conf_read(call, &settings);
 
 	if (err)
 		return err;
-	if (!is_adopted && !strings_have(settings.topics, settings.n_topics, batch->topic))
+	encoding.is_adopted =
+		strings_have(settings.adopted, settings.n_adopted, batch->topic);
+	if (!encoding.is_adopted &&
+	    !strings_have(settings.topics, settings.n_topics, batch->topic))
 		return kafka_append(call, link, batch, receipts);
-	if (batch->n_schema)
-		err = schema_parse(&types, batch->schema, batch->n_schema, NULL, 0,
-				   cell_error_slot(call));
-	if (types)
-		format.type = schema_message(types, batch->type);
-	if (format.type && !is_adopted)
-		err = codec_derive_schema(format.type, &own, cell_error_slot(call));
-	if (!err)
-		err = registry_choose(call, &settings.registry, batch->topic, own,
-				      &format.schema);
-	if (err)
-		err = cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "subject %s-value",
-				batch->topic);
-	else
-		err = encoded_append(call, link, &format, batch, receipts);
-	schema_release(types);
-	return err;
+	return batch_encode(call, &encoding, batch)
+		       ?: encoded_append(call, link, batch->topic, &encoding, receipts);
 }
 
 /* ---- reading ---- */

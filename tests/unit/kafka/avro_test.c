@@ -24,6 +24,9 @@ static const struct {
 	{ "['null','string']", "''", .hex = "0200" },
 	{ "{'type':'long','logicalType':'timestamp-millis'}", "'1970-01-01T00:00:00.002Z'",
 	  .hex = "04" },
+	{ "['long','string']", "'007'", .hex = "0206303037" },
+	{ "['float','long']", "16777217", .hex = "0282808010" },
+	{ "['float','double']", "0.1", .hex = "029a9999999999b93f" },
 	{ DECIMAL, "'1.28'", .hex = "040080" },
 	{ DECIMAL, "'-1.28'", .hex = "0280" },
 	{ DECIMAL, "'5e-2'", .hex = "0205", .again = "'0.05'" },
@@ -37,6 +40,7 @@ static const struct {
 		 "}]}},{'name':'b','type':'S'}"),
 	  "{'a':{'d':'0.01'},'b':{'d':'0.02'}}", .hex = "02010202" },
 
+	{ "'float'", .json = "1e39" },
 	{ "'int'", .json = "2147483648" },
 	{ "'long'", .json = "'18446744073709551615'" },
 	{ DECIMAL, .json = "'0.001'" },
