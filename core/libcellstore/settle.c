@@ -90,7 +90,7 @@ static int map_begin(struct cell_store *store, const struct recent *recent, uint
  */
 static int map_commit(struct cell_store *store, MDB_txn *txn, const struct cell_store_txn *owner)
 {
-	int rc = owner ? room_check(store, txn, owner->makes_room) : 0;
+	int rc = room_check(store, txn, !owner || owner->makes_room);
 
 	if (rc == 0)
 		rc = snapshot_commit(store, txn);

@@ -66,6 +66,8 @@ gives_back() {
 	db_on 1 drop large --force
 	gives_back 1
 	db_on 1 stats --json | jq -e '.file_bytes < 2e6 and .changes == 21'
+	# These rows are still in the journal when the disk fills.
+	fill small 20
 	disk_fill 1
 	db_on 1 delete small --where 'id > 5'
 	db_on 1 verify
