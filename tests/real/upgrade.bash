@@ -36,7 +36,7 @@ released_build() (
 	compile_setup
 	flags+=' -DRELEASED'
 	shop_build
-	# The line for mail stays, as cell-outbox(7) asks.
+	# The lines for mail and influx stay, as cell-outbox(7) asks.
 	sed -i '/^blob =/d' "$work"/v[12]/front/front.cell
 	printf '\n[serves]\nremote = */*\n' | tee -a "$work"/v[12]/front/front.cell >/dev/null
 	printf '\n[serves]\nremote = */jobs\n' | tee -a "$work"/v[12]/billing/billing.cell >/dev/null
@@ -167,7 +167,7 @@ changed_by() {
 	shop_change $((3 - version)) "${words[@]:2}"
 }
 
-# Only the new programs have files and mail.
+# Only the new programs have files, mail and points.
 step_application() {
 	cell mail server --mailbox
 	changed_by 11

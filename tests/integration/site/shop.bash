@@ -135,6 +135,7 @@ receipts_are_filed_and_mailed_once() {
 	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
 	[ -n "$ids" ] || return
 	same 'mails' "$ids" "$(cell mail list --limit 5000 --json | jq -r '.mails[].subject' | awk "$is_due" | sort -n)" || return
+	same 'points' "$ids" "$(cell influx read sale --limit 10000 --json | jq '.points[].id' | awk "$is_due" | sort -n)" || return
 	same 'names of files' "$ids" "$(receipts_list | awk "$is_due" | sort -n)" || return
 	same 'files' "$ids" "$(visit "${live[0]}" "/receipts/{${ids//$'\n'/,}}" |
 		jq -r "\"url = ${door[live[2]]}\" + .text" | curl -sSf --noproxy '*' --max-time 10 -w '\n' -K -)"
@@ -176,7 +177,7 @@ only_current_schedule_fires() {
 nothing_is_listed() {
 	local i verb listed
 	for i in "${live[@]}"; do
-		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail 'http routes'; do
+		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail influx 'http routes'; do
 			# shellcheck disable=SC2086 # words
 			listed=$(mesh_on "$i" cell $verb --json) || return
 			same "cell $verb on server $i" '' "$(grep -oE '"(shop|front|billing|orders)\b[^"]*"' <<<"$listed")" || return

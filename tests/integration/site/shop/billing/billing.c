@@ -11,6 +11,10 @@ struct [[db::table(replicate = "raft")]] invoice {
 	int32_t times;
 };
 
+#ifndef RELEASED
+struct [[influx::measurement]] sale { uint64_t id; };
+#endif
+
 [[stream::subscribe("orders", group = "billing", parallel = 4), db::atomic]]
 static int bill(struct cell_call *call, const struct placed *in)
 {
@@ -19,6 +23,10 @@ static int bill(struct cell_call *call, const struct placed *in)
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
+#ifndef RELEASED
+	if (in->id % 10 == 0 && (err = sale_write(call, &(struct sale){ .id = in->id })))
+		return err;
+#endif
 	invoice.times++;
 	return invoice_put(call, &invoice);
 }
