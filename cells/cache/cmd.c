@@ -66,7 +66,8 @@ static const struct opts_command redis_table = {
 			{ 0, "tls", OPTS_FLAG, AT(has_tls), .help = "connect with TLS" },
 			{ 0, "ca-secret", OPTS_TEXT, AT(ca_secret), .value = "NAME",
 			  .help = "trust the certificates in this secret" },
-			{ 0, "certificate-secret", OPTS_TEXT, AT(certificate_secret), .value = "NAME",
+			{ 0, "certificate-secret", OPTS_TEXT, AT(certificate_secret),
+			  .value = "NAME",
 			  .help = "the secret with our certificate and key" },
 			{ 0, "off", OPTS_FLAG, AT(is_off), .help = "use no server" },
 			{ 0 } },
@@ -310,7 +311,8 @@ static int secrets_add(struct command *command, const struct options *o, struct 
 		err = secret_change(command_call(command), &edit, &(struct secret_info){ 0 });
 		if (err)
 			return err;
-		strbuf_put(text, "secrets = %s\nenv = %s=%s\n", edit.name, secrets[i].variable, edit.name);
+		strbuf_put(text, "secrets = %s\nenv = %s=%s\n", edit.name,
+			   secrets[i].variable, edit.name);
 		has_any = true;
 	}
 	if (has_any)
@@ -335,14 +337,15 @@ static int redis(struct command *command, const struct options *o)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "write the server's address as HOST:PORT");
 	if (!is_word(o->user) || !is_word(o->password_secret) || !is_word(o->key_secret) ||
- !is_word(o->ca_secret) || !is_word(o->certificate_secret))
+	    !is_word(o->ca_secret) || !is_word(o->certificate_secret))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "a name has 1 to 63 letters, digits, '.', '_' and '-'");
 	if (o->user && !o->password_secret)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--user needs --password-secret");
 	if ((o->ca_secret || o->certificate_secret) && !o->has_tls)
-		return command_fail(command, CELL_INVALID_ARGUMENT, "certificates need --tls");
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "certificates need --tls");
 	strbuf_put(&text,
 		   "; Written by `cell cache redis`.\n[sandbox]\nnetwork = host\n"
 		   "env = " SETTING_REDIS "=%s\n",

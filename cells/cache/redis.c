@@ -36,7 +36,7 @@ struct redis {
 	uint8_t seal_key[32];
 	struct memo_key all;
 	redisAsyncContext *link; /* NULL: there is none */
-	struct tunnel *tunnel; /* of the link, with TLS */
+	struct tunnel *tunnel;   /* of the link, with TLS */
 	bool is_ready, is_connecting, is_closed;
 	uint64_t pause_ms, retry_at_ms;
 	size_t owed_bytes;
@@ -223,7 +223,9 @@ static int secret_read(struct cell_call *call, const char *name, struct cell_byt
 static bool link_open(struct redis *redis, struct cell_call *call, const char *address)
 {
 	const struct redis_settings *settings = &redis->settings;
-	struct tunnel_settings tls = { .host = redis->host, .on_end = on_tunnel_end, .userdata = redis };
+	struct tunnel_settings tls = { .host = redis->host,
+				       .on_end = on_tunnel_end,
+				       .userdata = redis };
 	struct cell_bytes password;
 	struct memo_key value;
 	struct command command;

@@ -110,7 +110,8 @@ static int conf_fill(struct cell_call *call, rd_kafka_conf_t *conf,
 	};
 
 	if (settings->credentials_file)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "only NATS has credentials-secret");
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "only NATS has credentials-secret");
 	rd_kafka_conf_set_log_cb(conf, on_log);
 	rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR);
 	return conf_set(call, conf, always, sizeof always / sizeof *always)

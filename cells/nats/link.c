@@ -93,11 +93,12 @@ struct dialing {
 	struct cell_error error;
 };
 
-/* A reconnect of the library would lose some records, and then send later ones. */
 static natsStatus login_set(natsOptions *options, const struct broker_settings *settings)
 {
 	if (settings->credentials_file)
-		return natsOptions_SetUserCredentialsFromFiles(options, settings->credentials_file, NULL);
+		return natsOptions_SetUserCredentialsFromFiles(options,
+							       settings->credentials_file,
+							       NULL);
 	return natsOptions_SetUserInfo(options, settings->user, settings->password);
 }
 
@@ -110,12 +111,15 @@ static natsStatus tls_set(natsOptions *options, const struct broker_settings *se
 		return NATS_OK;
 	status = natsOptions_SetSecure(options, true);
 	if (status == NATS_OK)
-		status = natsOptions_LoadCATrustedCertificates(options, settings->ca_file ?: MACHINE_CA);
+		status =
+			natsOptions_LoadCATrustedCertificates(options, settings->ca_file
+									       ?: MACHINE_CA);
 	if (status == NATS_OK && own)
 		status = natsOptions_LoadCertificatesChain(options, own, own);
 	return status;
 }
 
+/* A reconnect of the library would lose some records, and then send later ones. */
 static natsStatus options_fill(natsOptions *options, struct dialing *dialing)
 {
 	const struct broker_settings *settings = dialing->settings;

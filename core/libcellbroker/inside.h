@@ -77,8 +77,8 @@ struct secret_files {
 };
 
 /* settings.c: the strings live in CALL. The caller closes FILES, also after an error. */
-int settings_read(struct cell_call *call, const struct broker *broker, struct secret_files *files,
-		  struct broker_settings *ret_settings);
+int settings_read(struct cell_call *call, const struct broker *broker,
+		  struct secret_files *files, struct broker_settings *ret_settings);
 
 /* link.c: after link_stop(), no thread touches the loop. */
 void link_init(struct broker *broker);

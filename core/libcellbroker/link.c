@@ -108,7 +108,8 @@ static void link_close(struct broker *broker)
 	}
 }
 
-static void link_open(struct cell_call *call, struct broker *broker, struct secret_files *files)
+static void link_open(struct cell_call *call, struct broker *broker,
+		      struct secret_files *files)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct broker_settings settings = { 0 };

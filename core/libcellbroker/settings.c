@@ -43,8 +43,10 @@ static const struct setting rows[] = {
 	{ NULL, "password-secret", SETTING_STRING,
 	  SETTING_AT(struct values, password_secret) },
 	{ NULL, "password*", .take = password_refuse },
-	{ NULL, "certificate-secret", SETTING_STRING, SETTING_AT(struct values, certificate_secret) },
-	{ NULL, "credentials-secret", SETTING_STRING, SETTING_AT(struct values, credentials_secret) },
+	{ NULL, "certificate-secret", SETTING_STRING,
+	  SETTING_AT(struct values, certificate_secret) },
+	{ NULL, "credentials-secret", SETTING_STRING,
+	  SETTING_AT(struct values, credentials_secret) },
 	{ NULL, "mechanism", SETTING_STRING, AT(mechanism) },
 	{ NULL, "replicas", SETTING_NUMBER, AT(replicas), .min = 1, .max = 9 },
 	{ 0 },
@@ -101,8 +103,8 @@ static int secret_open(struct cell_call *call, const char *name, const struct fi
 	len = decoder_whole(secret.value, secret.n_value, text);
 	if (!strstr(text, kind->marks[0]) || !strstr(text, kind->marks[1]) ||
 	    strstr(text, "ENCRYPTED"))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the secret '%s' must have %s",
-				   name, kind->description);
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the secret '%s' must have %s", name, kind->description);
 	*ret_fd = memfd_create("secret", MFD_CLOEXEC);
 	r = *ret_fd < 0 ? -errno : fd_write_all(*ret_fd, text, len);
 	if (r)
@@ -111,8 +113,8 @@ static int secret_open(struct cell_call *call, const char *name, const struct fi
 	return *ret_path ? 0 : no_memory(cell_error_slot(call), "a secret");
 }
 
-int settings_read(struct cell_call *call, const struct broker *broker, struct secret_files *files,
-		  struct broker_settings *ret_settings)
+int settings_read(struct cell_call *call, const struct broker *broker,
+		  struct secret_files *files, struct broker_settings *ret_settings)
 {
 	struct cell_error *err = cell_error_slot(call);
 	struct cell_arena *arena = cell_arena(call);
@@ -149,9 +151,11 @@ int settings_read(struct cell_call *call, const struct broker *broker, struct se
 		if (!settings->password)
 			return setting_no_memory(&reader);
 	}
-	r = secret_open(call, values.certificate_secret, &certificate, &files->certificate, &settings->certificate_file);
+	r = secret_open(call, values.certificate_secret, &certificate, &files->certificate,
+			&settings->certificate_file);
 	if (r == 0)
-		r = secret_open(call, values.credentials_secret, &credentials, &files->credentials, &settings->credentials_file);
+		r = secret_open(call, values.credentials_secret, &credentials,
+				&files->credentials, &settings->credentials_file);
 	if (r)
 		return r;
 	if (settings->ca_file && *settings->ca_file != '/') {

@@ -211,7 +211,7 @@ int celldb_compact(struct database *db, struct cell_call *call, struct celldb_co
 
 	if (r < 0)
 		return r;
-	/* In the first round, the loop's own snapshot keeps the pages that were freed last. */
+	/* In round one, the loop's snapshot keeps the pages that were freed last. */
 	for (int round = 0; r == 0 && round < 2; round++) {
 		r = thread_job_await(db, call, job);
 		if (r == 0)
