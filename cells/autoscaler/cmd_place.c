@@ -87,7 +87,8 @@ static int separation_refuse(struct command *command, const struct options *o,
 			     const char *cell, const char *node)
 {
 	command_note(command,
-		     "%s keeps its tables on its node, unless db::table says replicate = "
+		     "%s keeps its tables on its node; to share them, declare each as "
+		     "db::table with replicate = "
 		     "\"raft\" (a bucket or an aggregate: database = \"raft\")",
 		     cell);
 	if (o->is_of_application)

@@ -40,6 +40,12 @@ static void varint_put(struct strbuf *out, uint64_t value)
 		   (size_t)(cell_encode_varint(bytes, value) - bytes));
 }
 
+static void null_put(struct strbuf *out, uint32_t number)
+{
+	varint_put(out, TABLE_PATCH_NULL << 3 | WIRE_VARINT);
+	varint_put(out, number);
+}
+
 /* Add the fields FROM of ROW under the number TO. False if ROW has none. */
 static bool fields_copy(struct strbuf *out, struct cell_bytes row, uint32_t from, uint32_t to)
 {
@@ -94,10 +100,8 @@ static int column_put(struct exec *exec, size_t i, struct cell_bytes result,
 		return 0;
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
 		return has_default(column) ? default_put(exec, column, out) : 0;
-	if (exec->results[i]) {
-		varint_put(out, TABLE_PATCH_NULL << 3 | WIRE_VARINT);
-		varint_put(out, column->number);
-	}
+	if (exec->results[i])
+		null_put(out, column->number);
 	return 0;
 }
 
@@ -152,6 +156,8 @@ static int on_result(void *userdata, struct cell_bytes result)
 		r = column_put(exec, i, result, &out);
 	if (r < 0)
 		return r;
+	if (exec->kind == TABLE_WRITE_KIND_DELETE)
+		null_put(&out, 0); /* for write_is_of_sql() */
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };

@@ -273,7 +273,15 @@ static int insert_read(struct sql_exec *exec)
 
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
 {
+	const struct sql_token *first = exec->target.first;
+
 	exec->table = table;
+	exec->schema = "main";
+	if (exec->syntax != SQL_SYNTAX_SQLITE)
+		exec->schema = *table->schema ? table->schema : "public";
+	if (first != exec->name && strcmp(first->text, exec->schema) != 0)
+		return refuse(exec, first, "table %s is declared in the schema %s",
+			      table->name, exec->schema);
 	exec->results =
 		cell_arena_calloc(exec->arena, table->n_columns, sizeof *exec->results);
 	if (!exec->results)

@@ -69,7 +69,14 @@ static void head_put(struct sql_exec *exec)
 		}
 		name_put(exec, " AS ", result->column);
 	}
-	phrase_put(exec, " FROM ", exec->target, "");
+	strbuf_put(&exec->select, " FROM ");
+	/* In SQLite, a join among them would take in any table before them. */
+	if (exec->kind != TABLE_WRITE_KIND_INSERT)
+		phrase_put(exec, "", exec->source, ", ");
+	/* The search path may lead to another table of that name. */
+	if (exec->syntax != SQL_SYNTAX_SQLITE && exec->target.first == exec->name)
+		strbuf_put(&exec->select, "\"%s\".", exec->schema);
+	phrase_put(exec, "", exec->target, "");
 }
 
 /*
@@ -95,7 +102,6 @@ static void guard_put(struct sql_exec *exec, const struct sql_result *result)
 static void change_put(struct sql_exec *exec)
 {
 	head_put(exec);
-	phrase_put(exec, ", ", exec->source, "");
 	phrase_put(exec, " WHERE (", exec->condition, ")");
 	if (sql_phrase_is_empty(exec->condition))
 		strbuf_put(&exec->select, " WHERE 1 = 1");

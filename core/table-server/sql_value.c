@@ -1,5 +1,6 @@
 #include <cell/internal/table/sql_value.h>
 
+#include <cell/bytes.h>
 #include <cell/internal/memory.h>
 #include <cell/time.h>
 #include <math.h>
@@ -48,6 +49,13 @@ static bool fits(enum table_column_type type, int64_t n)
 	}
 }
 
+/* A uint64 above 2^63 - 1 is a big-endian blob. */
+static bool is_large_number(const struct query_value *in)
+{
+	return in->kind == QUERY_VALUE_KIND_BLOB && in->n_bytes == sizeof(uint64_t) &&
+	       in->bytes[0] >= 0x80;
+}
+
 int sql_value_take(struct value *ret, const struct query_value *in,
 		   const struct table_column *declaration)
 {
@@ -70,6 +78,10 @@ int sql_value_take(struct value *ret, const struct query_value *in,
 		for (rest = *ret; ret->kind == VALUE_LIST && rest.len;)
 			if (!value_next(&rest, declaration->type, &item))
 				return CELL_FAILED_PRECONDITION;
+		return 0;
+	}
+	if (declaration->type == TABLE_COLUMN_TYPE_UINT64 && is_large_number(in)) {
+		ret->natural = __builtin_bswap64(cell_load_u64(in->bytes));
 		return 0;
 	}
 	if (in->kind != QUERY_VALUE_KIND_INTEGER && !is_real)

@@ -61,6 +61,10 @@ struct db_table {
 /* Take TYPED apart: NAME, or STORE/NAME. *RET_STORE is "" without one. */
 int db_name_parse(struct command *command, const char *typed, const char **ret_store,
 		  const char **ret_name);
+/* Ask ENGINE for its tables. False if it is celldb, does not run, or does not answer. */
+struct database_status_report;
+bool db_engine_lists(struct cell_call *call, const struct facts *engine,
+		     struct database_status_report *ret);
 /* Find the table that the first argument names. */
 int db_table_find(struct db_table *ret, struct command *command);
 /* The same for a command that only reads, and has --stale. */
@@ -209,7 +213,7 @@ int db_watch(struct command *command, const struct options *options);
 int db_migrations(struct command *command, const struct options *options);
 /* TABLE went from the cell FROM to the cell TO. Note the migrations of its store there, too.
  */
-int db_migrations_copy(struct cell_call *call, const char *from, const char *to,
+int db_migrations_copy(struct command *command, const char *from, const char *to,
 		       const struct table_table *table);
 
 /* ---- sql.c ---- */

@@ -493,7 +493,7 @@ int db_copy(struct command *command, const struct options *options)
 	if (r == 0)
 		r = copies_run(copies, n, options->force);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = db_migrations_copy(command_call(command), from->name, to->name,
+		r = db_migrations_copy(command, from->name, to->name,
 				       copies[i].to.schema->told);
 	if (r == 0)
 		r = copies_tell(command, copies, n);

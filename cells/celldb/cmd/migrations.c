@@ -88,15 +88,44 @@ static int target_open(struct cell_call *call, const char *database,
 				 &(const struct cell_table *){ NULL });
 }
 
-int db_migrations_copy(struct cell_call *call, const char *from, const char *to,
+/* Warn of each migration that has run only in the cell TO. SOURCE has the other ones. */
+static int missed_warn(struct command *command, const struct cell_table *source,
+		       const char *to, const struct table_table *table)
+{
+	struct cell_call *call = command_call(command);
+	const struct migration_row *row;
+	const struct cell_table *target;
+	struct cell_cursor cursor;
+	int r = cell_own_table_of(call, &migrations_table, to, table->store, &target);
+
+	if (r < 0)
+		return r;
+	cursor = cell_table_scan(call, target, &(struct cell_scan){ 0 });
+	while ((row = cell_cursor_next(&cursor)))
+		if (cell_table_get(call, source, 0, row, &(struct migration_row){ 0 }) ==
+		    CELL_NOT_FOUND)
+			command_note(command,
+				     "warning: migration %" PRIu64
+				     " (%s) has already run in %s; "
+				     "if the copied rows of %s need it, give it a new number",
+				     row->number, row->name, to, table->name);
+	r = cell_cursor_end(&cursor);
+	return r == CELL_NOT_FOUND ? 0 : r;
+}
+
+int db_migrations_copy(struct command *command, const char *from, const char *to,
 		       const struct table_table *table)
 {
+	struct cell_call *call = command_call(command);
 	const struct cell_table *source, *target = NULL;
 	const struct migration_row *row;
 	struct cell_cursor cursor;
 	int end, r = cell_own_table_of(call, &migrations_table, from, table->store, &source);
 
 	if (r < 0 || table->shared)
+		return r;
+	r = missed_warn(command, source, to, table);
+	if (r < 0)
 		return r;
 	cursor = cell_table_scan(call, source, &(struct cell_scan){ 0 });
 	while (r == 0 && (row = cell_cursor_next(&cursor))) {

@@ -1,7 +1,10 @@
 /* cell db sql: find the tables of a statement, check it, and explain or run it. */
 #include "sql.h"
 
+#include "database.cell.h"
+
 #include <cell/cell.h>
+#include <cell/internal/table/engine.h>
 #include <cell/codec.h>
 #include <cell/internal/encode.h>
 #include <ctype.h>
@@ -236,6 +239,28 @@ static int explain(const struct sql *sql, const struct query_description *descri
 	return 0;
 }
 
+/* Say which tables of the statement only other engines have. */
+static void others_note(const struct sql *sql)
+{
+	struct cell_call *call = command_call(sql->command);
+
+	table_engine_each(engine) {
+		struct database_status_report report;
+
+		if (!db_engine_lists(call, engine, &report))
+			continue;
+		for (size_t i = 0; i < report.n_tables; i++) {
+			const char *name = report.tables[i].name;
+
+			if (is_named(sql->text, name) && !meant(sql, name, NULL))
+				command_note(
+					sql->command,
+					"%s is in %s, and this command reaches only the tables of celldb",
+					name, engine->name);
+		}
+	}
+}
+
 /* If the statement writes, fill `exec`. */
 static int write_read(struct sql *sql, const char *typed)
 {
@@ -256,9 +281,11 @@ static int write_read(struct sql *sql, const char *typed)
 		i++;
 	if (i == sql->n_tables && sql->unlisted.code)
 		return command_fail(sql->command, CELL_UNAVAILABLE, "%s", sql->unlisted.text);
-	if (i == sql->n_tables)
+	if (i == sql->n_tables) {
+		others_note(sql);
 		return fail_at(sql, typed, (size_t)(exec->name->start - typed),
 			       "no such table (see: cell db tables)");
+	}
 	r = check_alone(sql, sql->tables[i].name);
 	if (r == 0)
 		r = table_table_type.decode(table, sql->declared[i].at, sql->declared[i].len,
@@ -316,6 +343,8 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 		return command_fail(sql->command, CELL_UNAVAILABLE,
 				    "%s; not all tables are known: %s", description.error,
 				    sql->unlisted.text);
+	if (*description.error)
+		others_note(sql);
 	if (*description.error && (size_t)description.offset <= strlen(sql->text))
 		return fail_at(sql, typed, (size_t)(sql->text + description.offset - typed),
 			       description.error);

@@ -113,6 +113,14 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 	return *ret_store ? 0 : -ENOMEM;
 }
 
+bool db_engine_lists(struct cell_call *call, const struct facts *engine,
+		     struct database_status_report *ret)
+{
+	return engine != table_engine_default() && table_engine_runs(call, engine) &&
+	       database_status(cell_to(call, engine->name, 0),
+			       &(struct database_status_request){ 0 }, ret) == 0;
+}
+
 /* celldb lacks the table, so ask the other engines that run. */
 static int other_find(struct db_table *ret, struct command *command, const char *store,
 		      const char *name)
@@ -125,9 +133,7 @@ static int other_find(struct db_table *ret, struct command *command, const char 
 	table_engine_each(engine) {
 		struct database_status_report report;
 
-		if (engine == table_engine_default() || !table_engine_runs(call, engine) ||
-		    database_status(cell_to(call, engine->name, 0),
-				    &(struct database_status_request){ 0 }, &report))
+		if (!db_engine_lists(call, engine, &report))
 			continue;
 		for (size_t i = 0; i < report.n_tables; i++) {
 			const struct database_table *it = &report.tables[i];

@@ -313,6 +313,14 @@ static int begin(struct commit *commit, const struct table_commit_request *in,
 	return r;
 }
 
+static bool has_sql(const struct table_commit_request *in)
+{
+	for (size_t i = 0; i < in->n_writes; i++)
+		if (write_is_of_sql(&in->writes[i]))
+			return true;
+	return false;
+}
+
 int commit_check(struct commit *commit, const struct table_commit_request *in,
 		 const struct catalog_peer *peer, uint64_t log_from,
 		 const struct draft_moment *moment, struct cell_error *err)
@@ -320,6 +328,9 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 	bool is_mover = mark_is_mover(peer);
 	int r = begin(commit, in, peer, err);
 
+	/* Released programs may rely on larger commits, such as a long cascade. */
+	if (!has_sql(in))
+		commit->draft.quota = NULL;
 	commit->log_from = log_from;
 	commit->draft.now_us = is_mover ? 0 : moment->expiry_us;
 	for (size_t i = 0; r == 0 && i < in->n_reads; i++)

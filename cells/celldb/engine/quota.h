@@ -1,6 +1,6 @@
 /*
- * The memory of large commits. A short request may change many long rows, and the store holds
- * all changed pages until it commits. So all databases of the process share one limit.
+ * The memory of SQL that writes. A short request may change many long rows, and the store
+ * holds all changed pages until it commits. So all databases of the process share one limit.
  */
 #pragma once
 

@@ -12,6 +12,7 @@
 #include <cell/internal/table/token.h>
 
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <string.h>
 #include <strings.h>
 
@@ -61,7 +62,7 @@ static bool has_constant(const struct sql_token *at, const struct sql_token *end
 	return at < end;
 }
 
-/* The FROM of a plain SELECT with an ORDER BY; NULL for any other statement. */
+/* The FROM of a plain SELECT; NULL for any other statement. */
 static const struct sql_token *from_of(const struct sql_token *first)
 {
 	const struct sql_token *end = first, *from, *order;
@@ -70,7 +71,7 @@ static const struct sql_token *from_of(const struct sql_token *first)
 		end++;
 	from = sql_token_find(first, end, "FROM");
 	order = sql_token_find(from, end, "ORDER");
-	if (order == end || !sql_token_is(first, "SELECT") ||
+	if (from == end || !sql_token_is(first, "SELECT") ||
 	    has_word(first, "DISTINCT UNION INTERSECT EXCEPT NATURAL GROUP OVER"))
 		return NULL;
 	if (has_subquery_of_column(first + 1, from) || has_derived_table(from, order) ||
@@ -87,16 +88,28 @@ static bool may_be_named(const struct sql_token *at, const char *name)
 	return at->kind != SQL_END || strpbrk(name, "\"'`");
 }
 
-/* The text or blob column that RESULT shows, or NULL. */
+/* The column that RESULT shows, or NULL. */
 static struct vtab_column *shown_by(struct statement *statement,
 				    const struct query_result *result)
 {
-	struct vtab_column *column;
-
 	if (!result->origin)
 		return NULL;
-	column = statement_column(statement, result->table, result->origin->name);
-	return column && column->kind >= VALUE_TEXT ? column : NULL;
+	return statement_column(statement, result->table, result->origin->name);
+}
+
+/* exec_select.c calls its results TABLE.COLUMN. */
+static bool is_of_exec(const struct query_result *result)
+{
+	const char *rest = text_after(result->name, result->table);
+
+	return rest && *rest == '.';
+}
+
+static bool has_order(const struct sql_token *at)
+{
+	while (at->kind != SQL_END && !sql_token_is(at, "ORDER"))
+		at = at->next;
+	return at->kind != SQL_END;
 }
 
 int deferred_choose(struct statement *statement, struct cell_error *err)
@@ -122,6 +135,9 @@ int deferred_choose(struct statement *statement, struct cell_error *err)
 		struct vtab_column *column = shown_by(statement, &results[i]);
 
 		if (!column || !column->n_shown || column->n_shown != column->n_used)
+			continue;
+		column->may_be_large = column->kind == VALUE_UINT && is_of_exec(&results[i]);
+		if (column->kind < VALUE_TEXT || !has_order(from))
 			continue;
 		column->is_deferred = true;
 		statement->deferred.results |= UINT64_C(1) << i;

@@ -31,6 +31,7 @@ struct vtab_column {
 	/* For deferred.c: how often the statement uses it, and how many results show it. */
 	unsigned n_used, n_shown;
 	bool is_deferred;
+	bool may_be_large; /* it is only shown, so a value above 2^63 - 1 passes as a blob */
 };
 
 /* A table in SQL. Behind its columns it has a hidden one: the row's key, which OR needs. */

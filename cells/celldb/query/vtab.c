@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
 #include <cell/internal/strbuf.h>
+#include <endian.h>
 #include <math.h>
 #include <strings.h>
 
@@ -252,18 +253,30 @@ static void from_row(struct vtab_cursor *cursor, const struct vtab_column *colum
 	}
 }
 
-static int give(sqlite3_context *out, const struct vtab *table, int i,
-		const struct value *value, bool is_lasting)
+/* SQLite has no number for VALUE. */
+static int give_unfit(sqlite3_context *out, const struct vtab *table, int i,
+		      const struct value *value)
 {
 	const struct table_table *declaration = table->source->declared->told;
-	void (*keep)(void *) = is_lasting ? SQLITE_STATIC : SQLITE_TRANSIENT;
+	const uint64_t big = htobe64(value->natural);
 
-	if (CELL_UNLIKELY(!sql_can_hold(value)))
+	if (!table->columns[i].may_be_large)
 		return cell_fail(&table->statement->error, CELL_OUT_OF_RANGE,
 				 "%s.%s has %s, which SQL cannot hold", declaration->name,
 				 declaration->columns[i].name,
 				 value->kind == VALUE_UINT ? "a value above 2^63 - 1"
 							   : "a NaN");
+	sqlite3_result_blob(out, &big, sizeof big, SQLITE_TRANSIENT);
+	return 0;
+}
+
+static int give(sqlite3_context *out, const struct vtab *table, int i,
+		const struct value *value, bool is_lasting)
+{
+	void (*keep)(void *) = is_lasting ? SQLITE_STATIC : SQLITE_TRANSIENT;
+
+	if (CELL_UNLIKELY(!sql_can_hold(value)))
+		return give_unfit(out, table, i, value);
 	if (CELL_UNLIKELY((size_t)i < table->n_columns && table->columns[i].uses) &&
 	    late_check_column(table, (size_t)i, value, &table->statement->error) < 0)
 		return table->statement->error.code;

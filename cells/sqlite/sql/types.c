@@ -95,12 +95,6 @@ int types_write(struct query_value *ret, const struct table_column *column,
 	return bytes_write(ret, QUERY_VALUE_KIND_TEXT, json, strlen(json));
 }
 
-static bool is_large_number(const struct query_value *in)
-{
-	return in->kind == QUERY_VALUE_KIND_BLOB && in->n_bytes == sizeof(uint64_t) &&
-	       in->bytes[0] >= 0x80;
-}
-
 static bool is_nan(const struct query_value *in)
 {
 	return in->kind == QUERY_VALUE_KIND_TEXT && in->n_bytes == strlen(NAN_TEXT) &&
@@ -126,16 +120,10 @@ static int list_read(struct value *ret, const struct table_column *column,
 int types_read(struct value *ret, const struct table_column *column,
 	       const struct query_value *in, struct cell_arena *arena)
 {
-	uint64_t big;
 	int r;
 
 	if (column->repeated)
 		return list_read(ret, column, in, arena);
-	if (column->type == TABLE_COLUMN_TYPE_UINT64 && is_large_number(in)) {
-		memcpy(&big, in->bytes, sizeof big);
-		*ret = (struct value){ .kind = VALUE_UINT, .natural = be64toh(big) };
-		return 0;
-	}
 	if (value_kind_of(column->type) == VALUE_REAL && is_nan(in)) {
 		*ret = (struct value){ .kind = VALUE_REAL, .real = NAN };
 		return 0;

@@ -3,6 +3,7 @@
  * database. So the result is the same on every machine, and in any order of the files.
  */
 #include "expand_internal.h"
+#include "references.h"
 
 #include "../lock/key.h"
 
@@ -70,7 +71,9 @@ void queries_tell_tables(const struct work *w, struct item *item)
 		const struct macro_declared *table;
 		const char *noun = queries_table_of(&w->items[i], &table);
 
-		if (noun && strcmp(table->ns, namespace_of(item)) == 0)
+		/* A user's provider with an engine's namespace declares other things. */
+		if (noun && strcmp(table->ns, namespace_of(item)) == 0 &&
+		    references_table(table, w->arena))
 			*must_add(w->arena, tables, n) =
 				(struct macro_kept){ noun, hex_of(w->arena, table->body,
 								  table->n_body) };

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# db::exec and `cell db sql --write`.
+# db::exec and `cell db sql --write`. At full size: EXEC_STATEMENTS=1000.
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
@@ -36,6 +36,9 @@ wins_against_a_busy_writer() {
 	touch stop
 	wait $!
 	[ "$(marks)" = "2 $((2 + $(<touched)))" ]
+	cell db put entry id=18446744073709551615 feed=1 unread=true marks=0 body=x
+	[ "$(cell db sql --write 'DELETE FROM entry WHERE unread')" = 'deleted 1 row' ]
+	[ "$(cell db count entry)" = 5000 ]
 }
 
 @test "a statement wins against a busy writer, and loses none of its writes" {
@@ -94,6 +97,8 @@ wins_against_a_busy_writer() {
 	refused "expected WHERE, not 'WHRE'" 'DELETE FROM note WHRE id = 1'
 	refused 'at the end' 'DELETE FROM note WHERE'
 	refused 'second statement' 'DELETE FROM note; DELETE FROM feed'
+	cell db put entry id=18446744073709551615 feed=1 unread=true marks=0 body=x
+	refused 'above 2^63 - 1' 'DELETE FROM entry WHERE id % 2 = 0'
 	refused 'in the key' 'UPDATE note SET id = 7'
 	refused 'is computed' 'UPDATE note SET score = 7'
 	refused aggregate 'UPDATE note SET stars = max(stars)'
@@ -126,5 +131,5 @@ wins_against_a_busy_writer() {
 	END
 	cellc $flags -o shelves shelves.c $libs
 	./shelves
-	python3 "$BATS_TEST_DIRNAME/exec/as_sqlite.py" "${EXEC_SEED:-1}" "${EXEC_STATEMENTS:-1000}"
+	python3 "$BATS_TEST_DIRNAME/exec/as_sqlite.py" "${EXEC_SEED:-1}" "${EXEC_STATEMENTS:-200}"
 }

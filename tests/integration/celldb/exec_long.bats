@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# One db::exec over 200 MB of local rows.
+# One db::exec over long local rows. At full size: EXEC_ROWS=10000.
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
@@ -16,18 +16,25 @@ setup() {
 
 teardown() { node_stop; }
 
-@test "10,000 rows of 20 kB change whole or not at all, and more do not change" {
+@test "rows of 20 kB change whole or not at all" {
+	rows=${EXEC_ROWS:-1000}
 	feeds_build db
-	./feeds fill 1 10000 20480
+	./feeds fill 1 "$rows" 20480
 	celldb=$(node_pids celldb)
-	[ "$(./feeds mark-and-count)" = 10000 ]
+	[ "$(./feeds mark-and-count)" = "$rows" ]
 	# The node would have ended it at its limit of memory.
 	[ "$(node_pids celldb)" = "$celldb" ]
-	marks_survive 10000 "${EXEC_KILLS:-2}" node_kill celldb
+	marks_survive "$rows" "${EXEC_KILLS:-2}" node_kill celldb
+}
 
-	./feeds fill 10001 1000 20480
-	before=$(marks)
+@test "the limit of memory holds for SQL, and for no other commit" {
+	feeds_build db
+	./feeds fill 1 11000 20480
 	run -1 ./feeds mark
 	[[ $output == *'more than 896 MiB of memory; nothing was changed'* ]]
-	[ "$(marks)" = "$before" ]
+	run ! cell db sql --write 'DELETE FROM entry'
+	[[ $output == *'more than 896 MiB'* ]]
+	[ "$(marks)" = 0 ]
+	./feeds delete 11000
+	[ "$(cell db count entry)" = 0 ]
 }

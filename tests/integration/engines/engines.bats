@@ -34,17 +34,25 @@ teardown() { node_stop; }
 	[[ $output == *PROGRAM/note* ]]
 }
 
-@test "a user's provider named sqlite is no engine" {
-	mkdir "$dir/sqlite"
-	cc $flags -DNAME='"sqlite"' -o "$dir/sqlite/sqlite" "$BATS_TEST_DIRNAME/namesake.c" $libs
-	printf '[cell]\nexec = sqlite\n[macros]\nnamespace = sqlite\n' >"$dir/sqlite/sqlite.cell"
-	cell -q run "$dir/sqlite"
+is_no_engine() {
+	mkdir "$dir/$1"
+	cc $flags -DNAME="\"$1\"" -o "$dir/$1/$1" "$BATS_TEST_DIRNAME/namesake.c" $libs
+	printf '[cell]\nexec = %s\n[macros]\nnamespace = %s\n' "$1" "$1" >"$dir/$1/$1.cell"
+	cell -q run "$dir/$1"
 	# An engine's atomic is refused on a workflow.
-	SHOP_EDIT='s/jobs::workflow/sqlite::atomic, &/; $a struct [[sqlite::table]] legs { int n; };' shop_build own
-	echo 'sqlite = app macro' >>shop.cell
+	SHOP_EDIT="s/jobs::workflow/$1::atomic, &/; \$a struct [[$1::table]] legs { int n; }; [[$1::query]] static inline int ask(void) { return 0; }" shop_build own
+	echo "$1 = app macro" >>shop.cell
 	shop_run own
 	[ "$(cell call shop Buy '{"id": 1}' | jq -r .number)" = 101 ]
 	[ "$(cell db count shop/cell_jobs)" = 1 ]
-	run ! cell db copy diary --to sqlite
+	run ! cell db copy diary --to "$1"
 	[[ $output == *"a user's cell"* ]]
+}
+
+@test "a user's provider named sqlite is no engine" {
+	is_no_engine sqlite
+}
+
+@test "a user's provider named mongo is no engine" {
+	is_no_engine mongo
 }

@@ -1,10 +1,17 @@
-/* A user's provider with the name NAME of an engine. Its `table` and `atomic` are its own. */
+/* A user's provider with the name NAME of an engine. Its macros are its own. */
 #include <cell/cell.h>
 #include <cell/kit.h>
 
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine, const void *)
 {
 	return cell_macro_declare(work, mine, "table legs", "\xff four", 6);
+}
+
+static int query_expand(struct cell_macro_work *work, const struct macro_attribute *mine, const void *)
+{
+	if (cell_macro_kept(work, "legs"))
+		return cell_macro_refuse(work, mine, NULL, "it has never kept that");
+	return 0;
 }
 
 static int provision(struct cell_macro_work *, const struct macro_declared *, bool)
@@ -15,6 +22,7 @@ static int provision(struct cell_macro_work *, const struct macro_declared *, bo
 static const struct cell_kit_macro macros[] = {
 	{ "table", "A piece of furniture.", .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT), .expand = expand },
 	{ "atomic", "A mark.", .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION) },
+	{ "query", "A question.", .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION), .expand = query_expand },
 	{ 0 },
 };
 

@@ -64,6 +64,8 @@ story() {
 	try auditor item 1 false
 	denied "'auditor' may only read table 'cell_notes'" try auditor cell_notes 1 true
 	denied "'auditor' may only read table 'item'" try auditor item 1 true
+	[ "$ns" != db ] || denied "'auditor' may only read table 'item'" \
+		cell call auditor Try '{"database": "celldb", "table": "item", "in_sql": true}'
 	denied "may not use it" try clerk item 1 false
 	try clerk cell_notes 1 true
 	denied "no cell_notes with id 1" try clerk cell_notes 1 false

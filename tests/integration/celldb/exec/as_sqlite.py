@@ -59,6 +59,7 @@ def statement() -> str:
         f"update item set {assignments()} -- all\n;",
         f"UPDATE item SET {assignments()} WHERE {condition()} ORDER BY price, shelf, id LIMIT 3",
         f"UPDATE item SET price = s.size FROM shelf s WHERE s.id = shelf AND ({condition()})",
+        "UPDATE item SET price = b.size FROM shelf a JOIN shelf b USING (id) WHERE a.id = shelf",
         "UPDATE shelf AS s SET size = (SELECT count(price) FROM item WHERE shelf = s.id)",
         f"DELETE FROM item WHERE ({condition()}) AND ({condition()})",
         f"WITH old AS (SELECT {small()} * 2) DELETE FROM shelf WHERE id IN old",

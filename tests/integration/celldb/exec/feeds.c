@@ -59,6 +59,8 @@ int scores(struct cell_call *call, int64_t *ret);
 int mark_read(struct cell_call *call, uint64_t feed, uint64_t *ret_n);
 [[db::query("SELECT count(*) FROM entry WHERE unread", atomic = true, full_scan = true)]]
 int unread_count(struct cell_call *call, int64_t *ret);
+[[db::exec("DELETE FROM entry WHERE feed = 1")]]
+int entries_drop(struct cell_call *call, uint64_t *ret_n);
 
 static bool has_scores(struct cell_call *call, int64_t wanted)
 {
@@ -87,6 +89,7 @@ static bool has_scores(struct cell_call *call, int64_t wanted)
 
 static int rules(struct cell_call *call)
 {
+	struct entry entry = { .id = UINT64_MAX - 1, .feed = 1 };
 	struct note note;
 	uint64_t n;
 
@@ -106,6 +109,11 @@ static int rules(struct cell_call *call)
 	MUST(note_by_title(call, "n2", &note) == 0 && !note.has_secret && note.n_tags == 2);
 	MUST(feeds_drop(call, 2, (const uint64_t[]){ 2, 8 }, &n) == 0 && n == 1);
 	MUST(has_scores(call, 2));
+
+	MUST(entry_put(call, &entry) == 0 && mark_read(call, 1, NULL) == 0);
+	MUST(entry_get(call, entry.id, &entry) == 0 && entry.marks == 1);
+	MUST(entries_drop(call, &n) == 0 && n == 1);
+	MUST(entry_get(call, entry.id, &entry) == CELL_NOT_FOUND);
 	return 0;
 }
 
@@ -142,6 +150,15 @@ static int fill(struct cell_call *call, uint64_t first, uint64_t n, size_t bytes
 	return r;
 }
 
+[[db::atomic]] static int entries_delete(struct cell_call *call, uint64_t n)
+{
+	int r = 0;
+
+	while (r == 0 && n)
+		r = entry_delete(call, n--);
+	return r;
+}
+
 [[db::atomic]] static int touch(struct cell_call *call)
 {
 	struct entry entry;
@@ -167,6 +184,8 @@ int main(int, char **argv)
 		r = mark_read(call, 1, &n);
 	else if (strcmp(argv[1], "mark-and-count") == 0)
 		r = mark_and_count(call, &n);
+	else if (strcmp(argv[1], "delete") == 0)
+		r = entries_delete(call, atol(argv[2]));
 	else
 		for (; r == 0 && access("stop", F_OK) < 0; n++)
 			r = touch(call);

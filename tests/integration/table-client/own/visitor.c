@@ -1,13 +1,26 @@
 /* A cell without tables, which tries those of the shop. */
 #include "notes.h"
 
+#include <cell/exec.h>
+#include <table.cell.h>
+
 [[cell::service("visitor")]];
 
 struct [[cell::message]] visit {
 	const char *database, *table;
 	uint64_t id;
-	bool writes;
+	bool writes, in_sql;
 };
+
+/* As db::exec, which takes only the tables that its program declares. */
+static int update(struct cell_call *call, const struct cell_table *table)
+{
+	const struct cell_query query = { .ref = table->ref, .text = "SELECT id FROM item" };
+	const struct cell_statement statement = { .query = &query, .tables = &table, .n_tables = 1 };
+
+	return cell_statement_write(call, &statement, NULL, table, TABLE_WRITE_KIND_INCREMENT,
+				    &table->columns[0].number, 1, NULL);
+}
 
 /* The first column is the key in both tables, and the others are not looked at. */
 [[cell::handler]]
@@ -23,6 +36,8 @@ static int try(struct cell_call *call, const struct visit *in)
 	table = *found;
 	table.name = in->table;
 	table.n_columns = table.n_keys = 1;
+	if (in->in_sql)
+		return update(call, &table);
 	return in->writes ? cell_table_delete(call, &table, &row)
 			  : cell_table_get(call, &table, 0, &row, &row);
 }

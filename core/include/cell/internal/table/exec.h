@@ -39,6 +39,7 @@ struct sql_exec {
 	struct sql_phrase with, target, rest;
 	/* From sql_exec_plan(): */
 	const struct table_table *table;
+	const char *schema; /* of the table, in SQL */
 	struct sql_result *results;
 	size_t n_results;
 	struct sql_phrase source; /* of an INSERT, or behind FROM or USING */

@@ -50,10 +50,10 @@ static inline bool write_is_patch(const struct table_write *write)
 	       increment_decode(write->row).column == 0;
 }
 
-/* Whether the patch WRITE has the column with this NUMBER. */
+/* Whether WRITE has the column with this NUMBER. */
 static inline bool patch_has(const struct table_write *write, uint32_t number)
 {
-	const uint8_t *at = write->row + TABLE_INCREMENT_HEAD;
+	const uint8_t *at = write_key(write).at;
 	struct part field;
 
 	while (part_next(&at, write->row + write->n_row, &field))
@@ -61,4 +61,12 @@ static inline bool patch_has(const struct table_write *write, uint32_t number)
 		    (field.field == TABLE_PATCH_NULL && field.value == number))
 			return true;
 	return false;
+}
+
+/* Whether an UPDATE or DELETE of SQL has made WRITE. Such a deletion sets column 0 to NULL.
+ */
+static inline bool write_is_of_sql(const struct table_write *write)
+{
+	return write_is_patch(write) ||
+	       (write->kind == TABLE_WRITE_KIND_DELETE && patch_has(write, 0));
 }
