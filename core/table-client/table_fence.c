@@ -265,6 +265,10 @@ static int claim_anew(struct cell_call *caller, struct cell_ref *ref,
 			return refuse(call, ref, fence, theirs.token);
 		ours.version = theirs.version;
 		r = theirs.token < ours.token ? row_swap(call, ref, fence, &ours) : 0;
+		/* Some engines accept the version of a commit only for a day: read the row's.
+		 */
+		if (r == 0 && theirs.token < ours.token && !table_database_is_default(ref))
+			continue;
 		if (r != CELL_ABORTED)
 			return r ? r
 				 : claim_note(call, fence, cell_of(call, ref), ours.version);
