@@ -80,17 +80,16 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 }
 
 /* A database that only gets queries has no catalog, and need not be allowed to make one. */
-static bool catalog_exists(struct cell_call *call, struct postgres *postgres,
-			   struct pg_session *session)
+static int catalog_exists(struct driver_session *s, bool *ret)
 {
 	const struct pg_result *result;
-
-	return postgres->catalog.is_made ||
-	       (pg_do(call, session,
+	int r = pg_do(s->call, s->connection,
 		      "SELECT 1 FROM information_schema.tables "
 		      "WHERE table_schema = 'cell' AND table_name IN ('tables', 'versions')",
-		      NULL, 0, &result) == 0 &&
-		pg_rows(result) == 2);
+		      NULL, 0, &result);
+
+	*ret = !r && pg_rows(result) == 2;
+	return r;
 }
 
 /* Only a transaction that writes waits. Its row is pruned like every other answer. */
@@ -231,8 +230,13 @@ int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 	int r;
 
 	*ret_n = 0;
-	if (s->is_passive && !catalog_exists(s->call, postgres_of(s), s->connection))
-		return 0;
+	if (s->is_passive && !postgres_of(s)->catalog.is_made) {
+		bool exists;
+
+		r = catalog_exists(s, &exists);
+		if (!exists)
+			return r;
+	}
 	r = records_select(s, filter, &result);
 	for (size_t i = 0; !r && i < pg_rows(result); i++) {
 		struct driver_record *it = array_push(arena, *ret, *ret_n);

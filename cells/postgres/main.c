@@ -60,6 +60,21 @@ static const char *postgres_place(const struct driver *, const struct table_tabl
 	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table), table->name);
 }
 
+static const char *postgres_trouble(struct cell_call *call, struct driver *driver)
+{
+	const struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
+	const char *trouble = NULL;
+
+	/* The cell may also run on a node that does not use PostgreSQL. */
+	if (!pg_has_server(postgres->pg))
+		return "";
+	if (replicas_look(call, driver, &trouble) == 0)
+		return trouble;
+	if (cell_call_is_cancelled(call))
+		return "PostgreSQL does not answer";
+	return cell_error(call)->text;
+}
+
 static const struct driver_job jobs[] = {
 	/* The last instance may have left prepared transactions, so begin at once. */
 	{ .run = twophase_recover, .first_ms = 50, .every_ms = 1000, .timeout_ms = 10000 },
@@ -69,7 +84,6 @@ static const struct driver_job jobs[] = {
 static const struct driver_ops ops = {
 	.has_filters = true,
 	.has_references = true,
-	.has_plain_replies = true,
 	.open = postgres_open,
 	.close = postgres_close,
 	.list = postgres_list,
@@ -89,7 +103,7 @@ static const struct driver_ops ops = {
 	.log_check = postgres_log_check,
 	.prune = postgres_prune,
 	.reseal = postgres_reseal,
-	.trouble = replicas_look,
+	.trouble = postgres_trouble,
 	.place = postgres_place,
 	.schema_digest = postgres_schema_digest,
 	.macros = postgres_macros,

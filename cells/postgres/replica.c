@@ -3,6 +3,7 @@
 #include "postgres.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/table/former.h>
 #include <sodium.h>
@@ -135,6 +136,7 @@ static void replica_task(struct cell_call *call, void *userdata)
 	struct replica *replica = userdata;
 	int r = 0;
 
+	cell_idle_begin(call);
 	while (!r && replica->is_declared) {
 		r = beat(cell_within_ms(call, BEAT_TIMEOUT_MS), replica);
 		replica->beat_error = r ? *cell_error(call) : (struct cell_error){ 0 };
@@ -144,6 +146,7 @@ static void replica_task(struct cell_call *call, void *userdata)
 		cell_rewind(call, mark);
 		r = condition_wait_ms(&replica->wanted, call, BEAT_IDLE_MS);
 	}
+	cell_idle_end(call);
 	replica->has_task = false;
 }
 
@@ -203,7 +206,7 @@ static const char *replica_trouble(const struct replica *replica, struct cell_ar
 				 replica->name, replica->name);
 }
 
-const char *replicas_look(struct cell_call *call, struct driver *driver)
+int replicas_look(struct cell_call *call, struct driver *driver, const char **ret_trouble)
 {
 	const struct driver_filter filter = { .word = FORMER_REPLICA, .only_current = true };
 	struct driver_session s = { .call = call, .driver = driver, .is_passive = true };
@@ -214,7 +217,9 @@ const char *replicas_look(struct cell_call *call, struct driver *driver)
 	int r = driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
 
 	driver_close(&s);
-	for (struct replica *it = postgres->replicas; !r && it; it = it->next)
+	if (r)
+		return r;
+	for (struct replica *it = postgres->replicas; it; it = it->next)
 		it->is_declared = false;
 	for (size_t i = 0; i < n; i++)
 		if (schema_store_is_valid(table_replica(records[i].table)))
@@ -222,7 +227,8 @@ const char *replicas_look(struct cell_call *call, struct driver *driver)
 	for (struct replica *it = postgres->replicas; it && !trouble; it = it->next)
 		if (it->is_declared)
 			trouble = replica_trouble(it, cell_arena(call));
-	return trouble;
+	*ret_trouble = trouble;
+	return 0;
 }
 
 int replica_take(struct cell_call *call, struct replica *all, const char *name,

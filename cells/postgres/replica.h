@@ -32,9 +32,8 @@ struct replica {
 	uint64_t n_reads, n_declined;
 };
 
-/* Keep a task for each replica that a table names now. Returns one's problem, or NULL. Waits.
- */
-const char *replicas_look(struct cell_call *call, struct driver *driver);
+/* Keep a task for each replica that a table names now. Gives one's problem, or NULL. */
+int replicas_look(struct cell_call *call, struct driver *driver, const char **ret_trouble);
 
 /*
  * As pg_take(), from the replica NAME. It fails unless that has all commits from before

@@ -23,6 +23,7 @@ static int status(struct cell_call *call, struct driver *, struct database_statu
 
 static const struct driver_ops ops = {
 	.has_one_writer = true,
+	.is_local = true,
 	.list = sqlite_list,
 	.bind = sqlite_bind,
 	.get = sqlite_get,

@@ -92,6 +92,11 @@ void pg_status(const struct pg *pg, struct pg_status *ret)
 		ret->waiting++;
 }
 
+bool pg_has_server(const struct pg *pg)
+{
+	return pg->status.connected || getenv("PGHOST") || access(pg->path, F_OK) == 0;
+}
+
 uint64_t pg_place(const struct pg *pg)
 {
 	return pg->n_places;
@@ -124,6 +129,15 @@ static bool may_be_long(const struct pg *pg)
 static bool has_place(const struct pg *pg, bool is_long)
 {
 	return (pg->idle || pg->open < pg->limit) && (!is_long || may_be_long(pg));
+}
+
+/* A long waiter may be unable to use a free place, so it holds up only other long ones. */
+static bool has_waiter_ahead(const struct pg *pg, bool is_long)
+{
+	for (const struct pg_waiter *waiter = pg->waiters; waiter; waiter = waiter->next)
+		if (is_long || !waiter->is_long)
+			return true;
+	return false;
 }
 
 /* A place is free: the first in the queue who could use it gets to know. */
@@ -360,7 +374,7 @@ int pg_take(struct cell_call *call, struct pg *pg, bool is_long, struct pg_sessi
 	int r = 0;
 
 	call = pg_bounded(call, pg);
-	if (pg->waiters || !has_place(pg, is_long))
+	if (has_waiter_ahead(pg, is_long) || !has_place(pg, is_long))
 		r = queue(call, pg, is_long);
 	while (!r && !has_place(pg, is_long))
 		r = queue(call, pg, is_long);

@@ -46,6 +46,8 @@ struct pg_status {
 	char trouble[160];                /* why there is no connection; "" */
 };
 void pg_status(const struct pg *pg, struct pg_status *ret);
+/* Whether a server is set, or has ever answered. */
+bool pg_has_server(const struct pg *pg);
 
 /* Built-in types that the cell's own statements use. */
 #define BOOL_OID  16

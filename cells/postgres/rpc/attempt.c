@@ -411,6 +411,7 @@ static int explain_write(struct committing *c, int r, size_t index)
 /* The last trip: PREPARE TRANSACTION has its own reasons. */
 static int explain_end(struct committing *c, int r)
 {
+	c->commit->is_stale |= pg_fault_is(c->session, "22012"); /* add_nested_checks() */
 	if (!c->end ||
 	    (!pg_fault_is(c->session, "55000") && !pg_fault_is(c->session, "53200")))
 		return r;
@@ -623,6 +624,30 @@ static int reply_keep(struct committing *c)
 }
 
 /*
+ * A write may have waited for a migration. If that has changed only nested members, no
+ * statement fails. These do, and the lock makes them look past the snapshot.
+ */
+static void add_nested_checks(struct committing *c)
+{
+	for (size_t i = 0; i < c->commit->n_views; i++) {
+		const struct driver_view *now = c->commit->views[i]->now;
+		const struct pg_value values[] = {
+			pg_text_value(now->store),
+			pg_text_value(now->name),
+			{ .bytes = now->schema->digest,
+			  .len = sizeof now->schema->digest,
+			  .oid = BYTEA_OID },
+		};
+
+		if (now->schema->has_nested)
+			pg_add(c->session,
+			       "SELECT 1 / count(*) FROM (SELECT FROM cell.tables WHERE store = $1 "
+			       "AND name = $2 AND digest = $3 FOR SHARE) AS same",
+			       values, 3);
+	}
+}
+
+/*
  * SERIALIZABLE does not note what was read of a partition that is not there yet. So none may
  * appear while the transaction runs.
  */
@@ -694,6 +719,8 @@ int attempt_commit(struct committing *c)
 		r = run_writes(c, &trip);
 	if (r)
 		return r;
+	if (c->in->n_writes)
+		add_nested_checks(c);
 	/* A commit that has only read needs no stored reply. */
 	if (c->in->n_writes || c->end)
 		r = reply_keep(c);

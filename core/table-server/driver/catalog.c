@@ -32,6 +32,8 @@ void driver_close(struct driver_session *s)
 {
 	if (s->is_open && s->driver->ops->close)
 		s->driver->ops->close(s);
+	if (s->is_open && !s->is_passive)
+		driver_wake(s->driver);
 	s->is_open = false;
 }
 
@@ -353,6 +355,17 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 	}
 	*ret = cell_steal(&view);
 	return 0;
+}
+
+int driver_check_current(struct driver_session *s, const struct driver_view *view)
+{
+	struct driver_record record;
+	int r = driver_current(s, view->store, view->name, &record);
+
+	if (r || record.version == view->schema->version)
+		return r;
+	driver_forget(s->driver, view->store, view->name);
+	return cell_refuse(s->call, CELL_ABORTED, "the table has changed");
 }
 
 /* ---- grants ---- */

@@ -56,7 +56,6 @@ static int attempt_prepare(struct driver_session *s, struct driver_commit *c)
 		.env = driver_env_of(s->call, s->driver),
 		.moment = driver_moment(),
 		.n_forgets = s->driver->n_forgets,
-		.seals_reply = !ops->has_plain_replies,
 	};
 	r = views_find(s, c) ?: request_commit(c);
 	if (r || ops->has_filters)

@@ -1,6 +1,7 @@
 /* Starts the services and the background jobs of a driver cell. */
 #include "inside.h"
 
+#include <cell/internal/health.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
 #include <cell/internal/table/outbox.h>
@@ -53,6 +54,44 @@ static void health_report(struct cell_call *call, struct driver *driver)
 		cell_set_health(call, of_engine ?: of_outbox);
 }
 
+static void timers_stop(struct driver *driver)
+{
+	for (struct driver_timer *it = driver->timers; it; it = it->next)
+		ev_timer_stop(cell_loop_ev(driver->call), &it->timer);
+}
+
+static void on_health_asked(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct driver *driver = userdata;
+
+	cell_set_health(call, driver->ops->trouble(call, driver));
+	cell_rewind(call, mark);
+}
+
+/* The jobs use outboxes and expiring tables each second, so these keep the cell awake. */
+static void sleep_if_idle(struct driver *driver)
+{
+	driver->is_asleep =
+		driver->ops->is_local && !driver->was_used && cell_is_healthy(driver->call);
+	driver->was_used = false;
+	if (!driver->is_asleep)
+		return;
+	timers_stop(driver);
+	health_on_ask(driver->call, on_health_asked, driver);
+}
+
+void driver_wake(struct driver *driver)
+{
+	driver->was_used = true;
+	if (!driver->is_asleep)
+		return;
+	driver->is_asleep = false;
+	health_on_ask(driver->call, NULL, NULL);
+	for (struct driver_timer *it = driver->timers; it; it = it->next)
+		ev_timer_again(cell_loop_ev(driver->call), &it->timer);
+}
+
 static void prune(struct cell_call *call, struct driver *driver)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
@@ -60,6 +99,7 @@ static void prune(struct cell_call *call, struct driver *driver)
 	if (driver_open(&s) == 0 && driver->ops->prune(&s))
 		cell_log(CELL_LOG_WARN, "watch", "not_pruned", "reason=\"%s\"",
 			 cell_error(call)->text);
+	sleep_if_idle(driver);
 }
 
 static const struct driver_job shared_jobs[] = {
@@ -155,8 +195,8 @@ int driver_run(struct driver *driver)
 	if (r)
 		return r;
 	r = jobs_start(driver, shared_jobs) ?: jobs_start(driver, driver->ops->jobs) ?: cell_loop_run(driver->call);
-	for (struct driver_timer *it = driver->timers; it; it = it->next)
-		ev_timer_stop(cell_loop_ev(driver->call), &it->timer);
+	timers_stop(driver);
+	driver->is_asleep = false;
 	return r;
 }
 

@@ -10,6 +10,11 @@
 #define DRIVER_SESSION cell_cleanup(driver_close) struct driver_session
 #define DRIVER_VIEW    cell_cleanup(driver_view_unrefp) struct driver_view
 
+/* ---- driver.c ---- */
+
+/* A table is used: keep the jobs running, or start them again. */
+void driver_wake(struct driver *driver);
+
 /* ---- catalog.c ---- */
 
 int driver_bind(struct driver_session *s, struct driver_view *view);
@@ -19,6 +24,8 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 /* As driver_view_find(), without asking the engine; or NULL. */
 struct driver_view *driver_view_cached(struct driver_session *s,
 				       const struct table_table_ref *ref);
+/* Ask the engine whether VIEW is still the newest. If not, forget it: CELL_ABORTED. */
+int driver_check_current(struct driver_session *s, const struct driver_view *view);
 /* Today's name of the table that has had REF's version; NULL if none has. */
 int driver_name_now(struct driver_session *s, const struct table_table_ref *ref,
 		    const char **ret);

@@ -3,6 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/seal.h>
 #include <sodium.h>
 
 const char *driver_write_print(const struct driver_commit *commit,
@@ -38,44 +39,71 @@ int driver_commit_record(struct driver_commit *commit, const struct driver_write
 	return driver_log_seal(env, view, &change->after);
 }
 
-/* A stored reply must not show encrypted columns, so its rows are sealed like those of the
- * log. */
+/* A reply is bound to its id alone: its tables may be renamed before it is read. */
+static int reply_crypt(const struct driver_commit *commit, __typeof__(seal_value) *crypt,
+		       struct cell_bytes *reply)
+{
+	static const struct table_column column = { .name = "reply",
+						    .type = TABLE_COLUMN_TYPE_BYTES };
+	const struct driver_env *env = &commit->env;
+	const struct seal_place place = { .store = "",
+					  .table = "commits",
+					  .key = commit->in->id,
+					  .key_len = DRIVER_ID_SIZE };
+	const struct value from = { .kind = VALUE_BYTES,
+				    .bytes = reply->at,
+				    .len = reply->len };
+	struct value to;
+	int r = crypt(env->seal, &place, &column, &from, &to, env->arena, env->err);
+
+	if (!r)
+		*reply = (struct cell_bytes){ .at = to.bytes, .len = to.len };
+	return r;
+}
+
+static int reply_seal(const struct driver_commit *commit, struct cell_bytes *reply)
+{
+	uint8_t *bytes;
+	int r = reply_crypt(commit, seal_value, reply);
+
+	if (r)
+		return r;
+	bytes = cell_arena_calloc(commit->env.arena, 1 + reply->len, 1);
+	if (!bytes)
+		return no_memory(commit->env.err, "a reply");
+	memcpy(bytes + 1, reply->at, reply->len);
+	*reply = (struct cell_bytes){ .at = bytes, .len = 1 + reply->len };
+	return 0;
+}
+
 int driver_commit_reply(const struct driver_commit *commit, struct cell_bytes *ret)
 {
-	const struct driver_env *env = &commit->env;
-	size_t n = commit->in->want_rows ? commit->in->n_writes : 0;
-	struct cell_bytes *rows = arena_copy(env->arena, commit->rows, n * sizeof *rows);
-	const struct table_committed reply = { .n_rows = n, .rows = rows };
+	const size_t n = commit->in->want_rows ? commit->in->n_writes : 0;
+	const struct table_committed reply = { .n_rows = n, .rows = commit->rows };
 
-	if (!rows)
-		return no_memory(env->err, "a reply");
-	for (size_t i = 0; commit->seals_reply && i < n; i++) {
-		int r = rows[i].len
-				? driver_log_seal(env, commit->writes[i].view->now, &rows[i])
-				: 0;
+	*ret = message_encode(commit->env.arena, &table_committed_type, &reply);
+	if (!ret->at)
+		return no_memory(commit->env.err, "a reply");
+	for (size_t i = 0; i < n; i++)
+		if (commit->writes[i].view->now->has_encrypted)
+			return reply_seal(commit, ret);
+	return 0;
+}
 
+int driver_reply_read(const struct driver_commit *commit, struct cell_bytes reply,
+		      struct table_committed *out)
+{
+	if (reply.len && reply.at[0] == 0) {
+		int r;
+
+		reply.at++;
+		reply.len--;
+		r = reply_crypt(commit, unseal_value, &reply);
 		if (r)
 			return r;
 	}
-	*ret = message_encode(env->arena, &table_committed_type, &reply);
-	return ret->at ? 0 : no_memory(env->err, "a reply");
-}
-
-int driver_reply_read(const struct driver_commit *c, struct cell_bytes reply,
-		      struct table_committed *out)
-{
-	struct cell_bytes *rows;
-	int r = message_decode(c->env.arena, &table_committed_type, reply, out, c->env.err);
-
-	if (r || !c->seals_reply)
-		return r;
-	rows = arena_copy(c->env.arena, out->rows, out->n_rows * sizeof *rows);
-	if (!rows)
-		return no_memory(c->env.err, "a reply");
-	out->rows = rows;
-	for (size_t i = 0; !r && i < out->n_rows && i < c->in->n_writes; i++)
-		r = driver_log_unseal(&c->env, c->writes[i].view->now, NULL, NULL, &rows[i]);
-	return r;
+	return message_decode(commit->env.arena, &table_committed_type, reply, out,
+			      commit->env.err);
 }
 
 int driver_write_finish(const struct driver_commit *commit, const struct driver_write *write,

@@ -59,6 +59,9 @@ static int read_open(struct driver_session *s, const struct table_table_ref *tab
 	now_us = clock_us(CLOCK_MONOTONIC);
 	if (age_ms <= (now_us - view->bound_us) / 1000)
 		s->since_us = now_us - age_ms * 1000;
+	/* No statement fails if another node has changed the members of a nested column. */
+	if (view->schema->has_nested)
+		return driver_open(s) ?: driver_check_current(s, view->now);
 	return driver_open(s);
 }
 

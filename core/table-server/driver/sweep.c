@@ -167,6 +167,15 @@ void driver_expire_all(struct cell_call *call, struct driver *driver)
 
 /* ---- a new key ---- */
 
+/* After a migration, rows that are read through the old view would never match. */
+static int page_again(struct sweeping *it)
+{
+	DRIVER_SESSION s = { .call = it->call, .driver = it->driver };
+	int r = driver_open(&s) ?: driver_check_current(&s, it->scan.view);
+
+	return r ?: AGAIN;
+}
+
 static int page_rewrite(struct sweeping *it, const struct driver_row *rows, size_t n)
 {
 	const struct driver_env env = driver_env_of(it->call, it->driver);
@@ -201,7 +210,7 @@ static int page_rewrite(struct sweeping *it, const struct driver_row *rows, size
 	}
 	r = driver_on_commit(it->call, it->driver, &in, &committed);
 	if (r == CELL_ABORTED)
-		return cell_sleep_ms(it->call, 1) ?: AGAIN;
+		return cell_sleep_ms(it->call, 1) ?: page_again(it);
 	it->n += n;
 	return r;
 }

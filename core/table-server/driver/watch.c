@@ -22,6 +22,7 @@ struct watching {
 	uint64_t after;
 	uint64_t memo;      /* of log_check */
 	uint64_t n_forgets; /* of the driver, when VIEW was found */
+	bool has_caught_up; /* its last batch has reached the end of the log */
 	bool is_reader;     /* a named one, or a cache: it must hear when the table changes */
 };
 
@@ -75,18 +76,6 @@ int driver_refuse_point(struct cell_call *call, uint64_t point)
 			   " is newer than the database, which was restored: "
 			   "read the table again, and watch from there",
 			   point);
-}
-
-/* Another node may have changed or renamed the table, so ask the engine. */
-static int check_declared(struct driver_session *s, const struct driver_view *view)
-{
-	struct driver_record record;
-	int r = driver_current(s, view->store, view->name, &record);
-
-	if (r || record.version == view->schema->version)
-		return r;
-	driver_forget(s->driver, view->store, view->name);
-	return cell_refuse(s->call, CELL_ABORTED, "the table has changed");
 }
 
 /* Other watchers follow a table through migrations and renames. */
@@ -168,7 +157,7 @@ static int catch_up(struct watching *w)
 	int r = driver_open(&s) ?: check_point(w, &s, &now);
 
 	if (!r)
-		r = w->is_reader ? check_declared(&s, w->view) : view_renew(w, &s);
+		r = w->is_reader ? driver_check_current(&s, w->view) : view_renew(w, &s);
 	if (r)
 		return r;
 	for (bool has_more = now > w->after; has_more;) {
@@ -177,10 +166,15 @@ static int catch_up(struct watching *w)
 		size_t n = 0;
 
 		r = driver_log_next(&s, w->view, w->after, BATCH_CHANGES, &changes, &n,
-				    &has_more)
-			    ?: changes_send(w, &s, changes, n);
+				    &has_more);
+		/* Pruning may have overtaken a watcher that is far behind. */
+		if (!r && !w->has_caught_up)
+			r = check_point(w, &s, &(uint64_t){ 0 });
+		if (!r)
+			r = changes_send(w, &s, changes, n);
 		if (r)
 			return r;
+		w->has_caught_up = !has_more;
 		cell_rewind(w->call, mark);
 	}
 	/* Else pruning would overtake the watcher of a quiet table. A rename hides changes.
@@ -251,7 +245,7 @@ static int look_once(struct cell_call *call, struct driver *driver,
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	uint64_t after = in->has_after ? in->after : INT64_MAX;
 	DRIVER_VIEW *view = NULL;
-	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &view) ?: check_declared(&s, view->now);
+	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &view) ?: driver_check_current(&s, view->now);
 
 	if (r)
 		return r;

@@ -452,6 +452,8 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	[ "$(cell ps postgres --json | jq '.instances[0].restarts // 0')" -eq 0 ]
 }
 
+health_says() { [[ $(cell health postgres 2>&1) == *"$1"* ]]; }
+
 @test "what the command says of the server" {
 	version 'int32_t n;'
 	cellc $flags -c pay.c
@@ -462,8 +464,10 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	pg_kill QUIT
 	run -0 cell postgres
 	[[ $output == *"trouble"*"PostgreSQL: "* ]]
+	until_so 60 health_says 'PostgreSQL: '
 	run cellc $flags -o /dev/null -c pay.c
 	pg_server
+	until_so 60 cell -q health postgres
 	[ "$(cell postgres --json | jq -r .trouble)" = "" ]
 	# Settings that make no sense, and a password that others can read.
 	printf 'hots = x\n' >"$PG_STATE/postgres.conf"
@@ -715,4 +719,15 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	echo 'struct [[postgres::table]] other { [[postgres::key]] int64_t id; };' >>log.c
 	run ! build log
 	[[ $output == *'keep partitions = "by_month(created)"'* ]]
+}
+
+@test "a commit of nested members runs again if the declaration changes meanwhile" {
+	cp "$CELL_TOP/tests/integration/engines/columns/check.h" .
+	sed 's/db::/postgres::/' "$CELL_TOP/tests/integration/engines/columns/cart.c" >cart.c
+	build cart
+	sql "CREATE SEQUENCE tries; CREATE FUNCTION migrate() RETURNS trigger LANGUAGE plpgsql AS
+		'BEGIN IF nextval(''tries'') = 1 THEN UPDATE cell.tables SET digest = sha256(digest); END IF; RETURN NEW; END';
+		CREATE TRIGGER migrate AFTER INSERT ON cart FOR EACH ROW EXECUTE FUNCTION migrate()"
+	./cart pen
+	[ "$(sql 'SELECT last_value FROM tries')" = 2 ]
 }

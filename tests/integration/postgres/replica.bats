@@ -78,6 +78,7 @@ other_start() {
 }
 
 health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+has_logged() { grep -rq "$1" "$CELL_RUNDIR"/log/postgres*; }
 
 # shows TEXT STEP...
 shows() {
@@ -152,4 +153,29 @@ shows() {
 	until_so 60 serves
 	MEANWHILE="./shop add && kill -QUIT $standby_pid" run ! ./shop sum
 	[[ $output == *'the rows have changed'* ]]
+}
+
+@test "a standby does not serve nested members that another node has changed" {
+	sed -i 's/^#define HOUR_MS.*/&\nstruct size { int64_t width; };/
+		s/^\tconst char \*text;/& const struct size *size;/' replica.c
+	cellc $flags -o shop replica.c $libs
+	standby_use
+	other_start
+	CELL_RUNDIR=$other/run cell -q run macro
+	sed -i 's/int64_t width/[[postgres::renamed(from = "width")]] int64_t depth/' replica.c
+	mkfifo line
+	./shop get 'cat line' get >out 2>&1 3>&- &
+	reader=$!
+	exec 7>line
+	CELL_RUNDIR=$other/run cellc $flags -c replica.c
+	sql 'UPDATE item SET value = 2'
+	until_so 60 prints 2 standby_sql 'SELECT value FROM item'
+	exec 7>&-
+	wait $reader || true
+	grep 'width, which is gone' out
+
+	# Heartbeats do not hold up a drain.
+	cell -q retire postgres
+	until_so 60 has_logged drained
+	run ! has_logged drain_timeout
 }

@@ -170,6 +170,35 @@ fails() {
 	[ "$(./ledger read </dev/null | tail -1)" = "301 rows" ]
 }
 
+waiting() { cell postgres --json | jq .waiting; }
+
+@test "a commit passes a scan that waits for a connection" {
+	ledger_start
+	./ledger fill 300
+	settings 'pool = 2'
+	mkfifo line
+	./ledger read <line >out 3>&- &
+	first=$!
+	exec 7>line
+	until_so 60 grep -q first out
+	./ledger read </dev/null >later 3>&- 7>&- &
+	second=$!
+	until_so 60 prints 1 waiting
+	./ledger zero
+	[ ! -s later ]
+	exec 7>&-
+	wait $first
+	wait $second
+}
+
+@test "a watch fails if its changes are pruned while it catches up" {
+	ledger_start
+	# Only the first look finds that nothing is pruned.
+	sql "DROP TABLE cell.pruned; CREATE SEQUENCE cell.looks MINVALUE 0 INCREMENT 2;
+		CREATE VIEW cell.pruned AS SELECT nextval('cell.looks') AS last"
+	fails 1 'are no longer kept' ./ledger follow 1 1
+}
+
 @test "the next address of a host is tried, and the next host" {
 	[ "$(id -u)" -eq 0 ] || skip "a file /etc/hosts of one's own needs root"
 	printf '127.0.0.%s db.test\n' 4 6 5 >"$BATS_TEST_TMPDIR/hosts"

@@ -233,8 +233,9 @@ TEST(an_expired_row_is_missing)
 	ck_assert_int_eq(run(), 0);
 	WRITE(UPDATE, 1);
 	ck_assert_int_eq(run(), CELL_NOT_FOUND);
+	/* For a reference, it counts until it is deleted. */
 	WRITE(PUT, 2, [PARENT] = 1);
-	ck_assert_int_eq(run(), CELL_FAILED_PRECONDITION);
+	ck_assert_int_eq(run(), 0);
 	WRITE(INSERT, 1);
 	ck_assert_int_eq(run(), 0);
 }

@@ -1,6 +1,6 @@
 /*
  * A commit as an engine gets it: checked, decoded, and with its tables. Pure, so an engine
- *may work on it in a thread while the handler waits.
+ * may work on it in a thread while the handler waits.
  *
  * In one transaction, an engine
  *	1. checks the reads and makes the writes, with driver_apply() or in its own way;
@@ -54,8 +54,7 @@ struct driver_commit {
 	struct driver_view **views;
 	size_t n_views;
 	struct driver_view **known; /* those of IN, in the caller's versions */
-	bool seals_reply;
-	struct driver_read *reads; /* these three: as many as IN has */
+	struct driver_read *reads;  /* these three: as many as IN has */
 	struct driver_range *ranges;
 	struct driver_write *writes;
 
@@ -102,7 +101,10 @@ struct driver_txn {
  */
 int driver_apply(struct driver_txn *txn);
 
-/* The reply to store. It lacks the version, which the engine stores beside it. */
+/*
+ * The reply to store: a table.v1.Committed without the version, which the engine stores
+ * beside it. With encrypted columns, it is a zero byte and then that message, sealed.
+ */
 int driver_commit_reply(const struct driver_commit *commit, struct cell_bytes *ret);
 /* The reverse. */
 int driver_reply_read(const struct driver_commit *commit, struct cell_bytes reply,

@@ -46,6 +46,8 @@ struct driver {
 	uint64_t n_forgets;
 	uint64_t swept;      /* 1 + n_forgets, when all expiring tables were last seen */
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
+	bool was_used;       /* a table, since the last pruning */
+	bool is_asleep;      /* the timers are stopped */
 };
 
 /* One handler's use of the engine. */
@@ -104,9 +106,10 @@ struct driver_ops {
 	 * not, the shared code filters, and the engine reads only through newest views.
 	 */
 	bool has_filters;
-	bool has_references;    /* the engine enforces them */
-	bool has_one_writer;    /* commits never race, so increments need not take turns */
-	bool has_plain_replies; /* its stored format does not seal their rows */
+	bool has_references; /* the engine enforces them */
+	bool has_one_writer; /* commits never race, so increments need not take turns */
+	/* Only this cell declares tables, and `trouble` never waits. So idle jobs stop. */
+	bool is_local;
 
 	/* May be NULL. Take and give back a connection. A failed `open` holds nothing. */
 	int (*open)(struct driver_session *s);
