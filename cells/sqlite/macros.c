@@ -3,8 +3,6 @@
 
 #include <cell/internal/table/signature.h>
 
-#define WARM_MS 10000
-
 static const struct cell_macro_argument table_arguments[] = {
 	TABLE_NAME_ARGUMENT,
 	{ .name = "file",
@@ -31,13 +29,6 @@ static int describe(struct cell_call *call, void *, const struct query_describe_
 		    struct query_description *out)
 {
 	return query_queries_describe(cell_to(call, "celldb", 0), in, out);
-}
-
-void sqlite_macros_warm(struct cell_call *call)
-{
-	(void)describe(cell_within_ms(call, WARM_MS), NULL,
-		       &(struct query_describe_request){ .text = "SELECT 1" },
-		       &(struct query_description){ 0 });
 }
 
 const struct table_provider sqlite_provider = {

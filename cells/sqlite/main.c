@@ -47,7 +47,6 @@ static int run(struct sqlite *sqlite)
 {
 	struct cell_call *call = sqlite->driver.call;
 	const char *folder = cell_state_folder();
-	int r;
 
 	if (!folder)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
@@ -56,13 +55,7 @@ static int run(struct sqlite *sqlite)
 	(void)setenv("SQLITE_TMPDIR", folder, true);
 	(void)sqlite3_hard_heap_limit64(HEAP_HARD_BYTES);
 	(void)sqlite3_soft_heap_limit64(HEAP_SOFT_BYTES);
-	r = stores_init(&sqlite->stores, call, folder);
-	if (r)
-		return r;
-	/* Without files, a build has most likely started this cell. */
-	if (list_is_empty(&sqlite->stores.all))
-		sqlite_macros_warm(call);
-	return sqlite_serve(sqlite) ?: driver_run(&sqlite->driver);
+	return stores_init(&sqlite->stores, call, folder) ?: sqlite_serve(sqlite) ?: driver_run(&sqlite->driver);
 }
 
 int main(void)

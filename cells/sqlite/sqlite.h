@@ -23,8 +23,6 @@ int sqlite_serve(struct sqlite *sqlite);
 extern const struct table_provider sqlite_provider;
 extern const struct cell_macro sqlite_macros[];
 extern const struct driver_provision_ops sqlite_provision;
-/* Start the cell that checks queries. A macro has too little time to wait for that. */
-void sqlite_macros_warm(struct cell_call *call);
 
 /* rpc/read.c */
 int sqlite_list(struct driver_session *s, const struct driver_filter *filter,

@@ -390,6 +390,8 @@ static void ask_some(struct work *w, bool is_query)
 			report_unreachable(w, item, a);
 			continue;
 		}
+		if (is_query)
+			queries_start_checker(w, item);
 		asked.items[asked.n] = item;
 		asked.requests[asked.n++] = &item->prepared.request;
 	}

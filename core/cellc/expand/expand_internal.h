@@ -188,6 +188,8 @@ bool queries_has(const struct item *item);
 const char *queries_table_of(const struct item *item, const struct macro_declared **ret);
 /* Add the tables to ITEM's request. They are in no key. */
 void queries_tell_tables(const struct work *w, struct item *item);
+/* Wait until the cell runs that checks ITEM. A macro has too little time for that. */
+void queries_start_checker(const struct work *w, const struct item *item);
 /* Append a state for each table that ITEM's new code reads. */
 void queries_add_states(const struct work *w, const struct item *item,
 			struct lock_state **states, size_t *n);

@@ -6,6 +6,7 @@
 #include "references.h"
 
 #include "../lock/key.h"
+#include "session.h"
 
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
@@ -84,6 +85,15 @@ void queries_tell_tables(const struct work *w, struct item *item)
 								  .n_kept = n,
 								  .kept = tables };
 	*request = request_with_kept(request, all, n_all);
+}
+
+/* The default engine checks the statements of all that have its SQL. */
+void queries_start_checker(const struct work *w, const struct item *item)
+{
+	const struct facts *engine = table_engine_of_namespace(namespace_of(item));
+
+	if (engine != table_engine_default() && table_engine_has(engine, ENGINE_SOURCE_QUERIES))
+		(void)session_start(w->session, table_engine_default()->name);
 }
 
 void queries_add_states(const struct work *w, const struct item *item,
