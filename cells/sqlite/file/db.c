@@ -9,6 +9,7 @@
 /* Steps of SQLite's machine between two looks at the deadline. */
 #define STEPS_PER_LOOK 1000
 #define ROW_BYTES_MAX  (128 << 20)
+#define DISK_FULL      "the disk is full; make room"
 
 struct db *db_new(const char *path)
 {
@@ -34,9 +35,9 @@ int db_no_memory(struct db *db)
 	return no_memory(db->env.err, "a statement of SQLite");
 }
 
-static int file_fail(struct db *db, int status)
+static int file_fail(struct db *db, int status, const char *text)
 {
-	(void)cell_fail(&db->fault, status, "%s: %s", db->path, sqlite3_errmsg(db->handle));
+	(void)cell_fail(&db->fault, status, "%s: %s", db->path, text);
 	*db->env.err = db->fault;
 	return status;
 }
@@ -48,7 +49,12 @@ int db_fail(struct db *db, int code)
 
 	if (code == SQLITE_CONSTRAINT_PRIMARYKEY || code == SQLITE_CONSTRAINT_UNIQUE)
 		return cell_fail(err, CELL_ALREADY_EXISTS, "%s", text);
+	/* FILE-shm cannot grow. A commit may be in the log by then, so its outcome is open.
+	 */
+	if (code == SQLITE_IOERR_SHMSIZE)
+		return file_fail(db, CELL_UNAVAILABLE, DISK_FULL);
 	switch (code & 0xff) {
+	case SQLITE_RANGE: return cell_fail(err, CELL_OUT_OF_RANGE, "%s", text);
 	case SQLITE_BUSY:
 		return cell_fail(err, -EBUSY, "another program has locked %s", db->path);
 	case SQLITE_ERROR:
@@ -63,10 +69,10 @@ int db_fail(struct db *db, int code)
 	case SQLITE_NOMEM:
 	case SQLITE_TOOBIG:
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "SQLite: %s", text);
-	case SQLITE_FULL: return file_fail(db, CELL_RESOURCE_EXHAUSTED);
+	case SQLITE_FULL: return file_fail(db, CELL_RESOURCE_EXHAUSTED, DISK_FULL);
 	case SQLITE_CORRUPT:
-	case SQLITE_NOTADB: return file_fail(db, CELL_DATA_LOSS);
-	default: return file_fail(db, CELL_UNAVAILABLE);
+	case SQLITE_NOTADB: return file_fail(db, CELL_DATA_LOSS, text);
+	default: return file_fail(db, CELL_UNAVAILABLE, text);
 	}
 }
 

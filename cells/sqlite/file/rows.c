@@ -4,6 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/sql.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
 
 #define BATCH_BYTES (256u << 10)
@@ -59,6 +60,32 @@ static int collations_read(struct db *db, struct driver_view *view)
 	return r;
 }
 
+static const char *or_abort(const char *sql, struct cell_arena *arena)
+{
+	const int verb = (int)strcspn(sql, " ");
+
+	return cell_arena_printf(arena, "%.*s OR ABORT%s", verb, sql, sql + verb);
+}
+
+/*
+ * ON CONFLICT REPLACE would delete other rows unseen. OR ABORT overrides that, but also the
+ * statements of triggers. So only such a table gets it.
+ */
+static int replacing_forbid(struct db *db, struct driver_view *view, struct binding *own)
+{
+	struct db_result found;
+	int r = db_run(db,
+		       "SELECT 1 FROM sqlite_schema WHERE name = ?1 COLLATE NOCASE "
+		       "AND sql LIKE '%ON%CONFLICT%REPLACE%'",
+		       DB_ARGS(db_text(LAYOUT_NAME(view))), &found);
+
+	if (r || !found.n)
+		return r;
+	own->insert = or_abort(own->insert, &view->arena);
+	own->update = or_abort(own->update, &view->arena);
+	return own->insert && own->update ? 0 : db_no_memory(db);
+}
+
 int rows_name(struct driver_view *view, struct cell_error *err)
 {
 	view->relation = sql_name(LAYOUT_NAME(view), &view->arena);
@@ -85,7 +112,7 @@ int rows_bind(struct db *db, struct store *store, struct driver_view *view)
 	};
 	if (!own->get || !own->insert || !own->update || !own->delete)
 		return db_no_memory(db);
-	return 0;
+	return view->is_adopted ? replacing_forbid(db, view, own) : 0;
 }
 
 int rows_parameter(struct db_statement *statement, int parameter,
@@ -171,29 +198,72 @@ static int check_readable(struct db *db, const struct driver_view *view,
 	return r;
 }
 
+/* Other programs may store members that SHAPE lacks. An unchanged VALUE keeps them. */
+static int members_keep(struct db *db, const struct cell_nested *shape,
+			const struct value *stored, struct value *value)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct value seen = *stored;
+
+	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT ||
+	    value_equal(stored, value) ||
+	    nested_finish(shape, &seen, NESTED_REFUSE, &scratch, db->env.err) == 0)
+		return 0;
+	if (nested_finish(shape, &seen, NESTED_SKIP, &scratch, NULL) < 0 ||
+	    !value_equal(&seen, value))
+		return cell_wrap(
+			db->env.err, CELL_FAILED_PRECONDITION,
+			"the write would lose JSON that the struct does not declare");
+	*value = *stored;
+	return 0;
+}
+
+static int row_bind(struct db_statement *statement, const struct driver_view *view,
+		    const struct value *before, const struct value *after)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		const struct cell_nested *shape = view->schema->columns[i].nested;
+		struct value value = after[i];
+
+		if (shape && before)
+			r = members_keep(statement->db, shape, &before[i], &value);
+		if (!r)
+			r = rows_parameter(statement, (int)i + 1, view->columns[i].stored,
+					   &value);
+	}
+	return r;
+}
+
 int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
 	       const struct value *after)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const struct schema_key *key = view->schema->keys;
 	const struct binding *own = view->own;
 	int r;
 
-	if (!after)
-		return db_prepare(db, own->delete, &statement)
-			?: key_bind(&statement, view, view->schema->keys, before) ?: db_step(&statement);
-	r = db_prepare(db, before ? own->update : own->insert, &statement);
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
-		r = rows_parameter(&statement, (int)i + 1, view->columns[i].stored,
-				   &after[i]);
+	if (view->is_adopted && before && after &&
+	    driver_key_compare(key, before, after) != 0)
+		return cell_fail(db->env.err, CELL_ALREADY_EXISTS,
+				 "its key is stored in another spelling");
+	if (after)
+		r = db_prepare(db, before ? own->update : own->insert, &statement)
+			    ?: row_bind(&statement, view, before, after);
+	else
+		r = db_prepare(db, own->delete, &statement)
+			    ?: key_bind(&statement, view, key, before);
 	if (!r)
 		r = db_step(&statement);
 	if (r)
 		return r;
-	if (!sqlite3_changes(db->handle))
-		return cell_fail(db->env.err, CELL_FAILED_PRECONDITION,
-				 "a rule or trigger of table %s has ignored the write",
-				 view->name);
-	return view->is_adopted ? check_readable(db, view, after) : 0;
+	if (sqlite3_changes(db->handle) != 1)
+		return cell_fail(
+			db->env.err, CELL_FAILED_PRECONDITION,
+			"a rule or trigger of table %s makes the write change %d rows, not 1",
+			view->name, sqlite3_changes(db->handle));
+	return view->is_adopted && after ? check_readable(db, view, after) : 0;
 }
 
 static int scan_prepare(struct db *db, const struct driver_scan *scan, const char *sql,

@@ -87,6 +87,16 @@ static void on_unseal(sqlite3_context *out, int n, sqlite3_value **arguments)
 	cell_arena_rewind(db->env.arena, mark);
 }
 
+static void on_refuse(sqlite3_context *out, int, sqlite3_value **arguments)
+{
+	char text[SCHEMA_NAME_MAX + sizeof SHADOW_REFUSAL];
+
+	(void)sqlite3_snprintf(sizeof text, text, SHADOW_REFUSAL,
+			       sqlite3_value_text(arguments[0]));
+	sqlite3_result_error(out, text, -1);
+	sqlite3_result_error_code(out, SQLITE_RANGE);
+}
+
 /* Once only: a new authorizer makes SQLite prepare all statements again. */
 static int install(struct db *db)
 {
@@ -94,6 +104,10 @@ static int install(struct db *db)
 					   SQLITE_UTF8 | SQLITE_DIRECTONLY, db, on_unseal,
 					   NULL, NULL);
 
+	if (!code)
+		code = sqlite3_create_function(db->handle, SHADOW_REFUSE, 1,
+					       SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL,
+					       on_refuse, NULL, NULL);
 	if (!code)
 		code = sqlite3_set_authorizer(db->handle, on_authorize, db);
 	if (code)

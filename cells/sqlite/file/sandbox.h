@@ -8,6 +8,6 @@ struct query_tables {
 	size_t n;
 };
 
-/* Until sandbox_leave(), DB runs only such queries. They may use the function of shadow.h. */
+/* Until sandbox_leave(), DB runs only such queries. They may call what shadow.h names. */
 int sandbox_enter(struct db *db, const struct query_tables *tables);
 void sandbox_leave(struct db *db);

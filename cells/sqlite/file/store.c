@@ -253,6 +253,14 @@ static int readers_await(struct store *store, struct cell_call *call)
 	return 0;
 }
 
+static bool has_name(const struct store *store, const char *path)
+{
+	struct stat own, other;
+
+	return stat(store->path, &own) == 0 && lstat(path, &other) == 0 &&
+	       own.st_ino == other.st_ino;
+}
+
 /* The file has both names until the marker has changed, so a crash loses nothing. */
 int store_rename(struct store *store, struct cell_call *call, const char *file)
 {
@@ -269,7 +277,7 @@ int store_rename(struct store *store, struct cell_call *call, const char *file)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s cannot become %s while another program has it open",
 				   store->path, file);
-	if (link(store->path, to) < 0)
+	if (!has_name(store, to) && link(store->path, to) < 0)
 		return path_fail(cell_error_slot(call), -errno, "create", to);
 	r = path_write(marker, file, strlen(file), cell_error_slot(call));
 	if (r)

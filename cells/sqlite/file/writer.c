@@ -119,6 +119,13 @@ static int lone_job_run(struct db *db, void *userdata)
 
 /* ---- on the loop ---- */
 
+/* After a write. Damage stays in one part of a file, while others can be written. */
+static void fault_clear(struct store *store)
+{
+	if (store->fault.code != CELL_DATA_LOSS)
+		store->fault = store->writer->fault;
+}
+
 /* Wake the handlers of finished jobs, and queue the others again. FAILURE ends them all. */
 static void batch_return(struct batch *batch, const struct cell_error *failure)
 {
@@ -151,9 +158,8 @@ static void batch_next(struct store *store, struct cell_call *call)
 		job->is_taken = true;
 	if (!r) {
 		r = store_try_write(store, call, batch_run, &batch);
-		/* Damage stays in one part of a file, while others can be written. */
-		if (!r && batch.has_written && store->fault.code != CELL_DATA_LOSS)
-			store->fault = store->writer->fault;
+		if (!r && batch.has_written)
+			fault_clear(store);
 		store_unlock(store);
 	}
 	if (r == -EBUSY) {
@@ -245,8 +251,13 @@ int writer_run_locked(struct driver_session *s, struct store *store,
 		if (!r)
 			r = writer_begin(locked[n_held++], s->call);
 	}
-	if (!r)
+	if (!r) {
+		const int64_t last = store->last_commit;
+
 		r = store_try_write(store, s->call, lone_job_run, &job);
+		if (!r && store->last_commit != last)
+			fault_clear(store);
+	}
 	while (n_held)
 		writer_end(locked[--n_held], s->call);
 	return r;

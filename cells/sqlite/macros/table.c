@@ -11,6 +11,7 @@
 #include "indexes.h"
 
 #include <cell/internal/driver/provision.h>
+#include <cell/internal/table/nested.h>
 
 #define COPY DDL_OWN "copy"
 
@@ -163,6 +164,9 @@ static bool needs_copy(const struct table_work *work, const struct migration_ste
 	case MIGRATION_SET_ENCRYPTED: return true;
 	/* An adopted table keeps its definition, and only has to fit. */
 	case MIGRATION_RETYPE_COLUMN:
+		return !work->to->is_adopted ||
+		       nested_lacks(work->from->columns[step->before].told,
+				    work->to->columns[step->after].told);
 	case MIGRATION_SET_NULLABLE:
 	case MIGRATION_SET_REQUIRED:
 	case MIGRATION_SET_FALLBACK:

@@ -11,6 +11,7 @@
 #include <cell/internal/table/specialize.h>
 #include <cell/internal/table/sql_value.h>
 #include <inttypes.h>
+#include <math.h>
 #include <sodium.h>
 #include <stdio.h>
 
@@ -40,6 +41,23 @@ struct run {
 
 /* ---- on the worker ---- */
 
+static int check_parameter(struct db *db, const char *text, const char *name,
+			   const struct value *value)
+{
+	const bool is_large = value->kind == VALUE_UINT && value->natural > INT64_MAX;
+	const bool is_nan = value->kind == VALUE_REAL && isnan(value->real);
+	const struct sql_token *tokens;
+
+	if (!is_large && !is_nan)
+		return 0;
+	tokens = sql_tokens(text, db->env.arena);
+	if (!tokens)
+		return db_no_memory(db);
+	if (shadow_computes(tokens))
+		return cell_fail(db->env.err, CELL_OUT_OF_RANGE, SHADOW_REFUSAL, name);
+	return 0;
+}
+
 static int parameters_bind(struct db_statement *statement, const struct query_request *in)
 {
 	const struct driver_env *env = &statement->db->env;
@@ -59,9 +77,11 @@ static int parameters_bind(struct db_statement *statement, const struct query_re
 		char name[16];
 
 		(void)snprintf(name, sizeof name, "$%u", in->parameter_types[i].number);
-		r = rows_parameter(statement,
-				   sqlite3_bind_parameter_index(statement->handle, name),
-				   &in->parameter_types[i], &values[i]);
+		r = check_parameter(statement->db, in->text, name, &values[i])
+			    ?: rows_parameter(statement,
+					      sqlite3_bind_parameter_index(statement->handle,
+									   name),
+					      &in->parameter_types[i], &values[i]);
 	}
 	return r
 		       ?: db_bind(statement,

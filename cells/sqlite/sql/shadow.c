@@ -2,6 +2,10 @@
 
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/token.h>
+#include <string.h>
+
+/* The digits of 2^63. SQLite reads a larger constant as a real. */
+#define LARGE_DIGITS 19
 
 static void column_put(struct strbuf *sql, const struct driver_view *now, size_t view,
 		       uint32_t number)
@@ -22,7 +26,54 @@ static void column_put(struct strbuf *sql, const struct driver_view *now, size_t
 	}
 }
 
-static void table_put(struct strbuf *sql, const struct driver_view *view, size_t index)
+bool shadow_computes(const struct sql_token *at)
+{
+	for (; at->kind != SQL_END; at++) {
+		if (sql_token_is(at, "+ - / % & | || << >> ~ LIKE GLOB") ||
+		    (at->kind == SQL_CONSTANT &&
+		     strspn(at->start, "0123456789") >= LARGE_DIGITS))
+			return true;
+		if (sql_token_is(at + 1, "*") &&
+		    !sql_token_is(at, "SELECT DISTINCT ALL , . ("))
+			return true;
+		if (sql_token_is(at + 1, "(") && at->kind != SQL_SIGN &&
+		    !sql_token_is(
+			    at, "SELECT FROM JOIN ON USING WHERE HAVING BY AS AND OR NOT IN "
+				"EXISTS VALUES count min max coalesce json_each"))
+			return true;
+	}
+	return false;
+}
+
+static bool names(const struct sql_token *at, const char *name)
+{
+	for (; at->kind != SQL_END; at++)
+		if (at->kind != SQL_STRING && strcasecmp(at->text, name) == 0)
+			return true;
+	return false;
+}
+
+/* As a condition, the check leaves indexes usable. Only numbers sort before ''. */
+static void number_checks_put(struct strbuf *sql, const struct driver_view *view,
+			      size_t index, const struct sql_token *tokens)
+{
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct table_column *column = view->columns[i].told;
+
+		if (column->type != TABLE_COLUMN_TYPE_UINT64 &&
+		    value_kind_of(column->type) != VALUE_REAL)
+			continue;
+		if (column->repeated || !names(tokens, column->name))
+			continue;
+		strbuf_put(sql, " AND CASE WHEN ");
+		column_put(sql, view->now, index, column->number);
+		strbuf_put(sql, " >= '' THEN " SHADOW_REFUSE "('%s') ELSE 1 END",
+			   column->name);
+	}
+}
+
+static void table_put(struct strbuf *sql, const struct driver_view *view, size_t index,
+		      const struct sql_token *tokens)
 {
 	const struct schema *now = view->now->schema;
 
@@ -32,10 +83,12 @@ static void table_put(struct strbuf *sql, const struct driver_view *view, size_t
 		column_put(sql, view->now, index, view->columns[i].told->number);
 		strbuf_put(sql, " AS \"%s\"", view->columns[i].told->name);
 	}
-	strbuf_put(sql, " FROM main.%s", view->now->relation);
+	strbuf_put(sql, " FROM main.%s WHERE 1", view->now->relation);
 	if (now->expires)
-		strbuf_put(sql, " WHERE coalesce(%s, 0) NOT BETWEEN 1 AND " SHADOW_NOW,
+		strbuf_put(sql, " AND coalesce(%s, 0) NOT BETWEEN 1 AND " SHADOW_NOW,
 			   view->now->columns[now->keys[now->expires].columns[0]].quoted);
+	if (shadow_computes(tokens))
+		number_checks_put(sql, view, index, tokens);
 	strbuf_put(sql, ")");
 }
 
@@ -47,11 +100,12 @@ const char *shadow_tables(const char *text, struct driver_view *const *views, si
 
 	if (!at)
 		return NULL;
-	/* The cache of statements must never take a query for one of the cell's own. */
-	strbuf_put(&sql, "/* query */ ");
+	/* A cached statement is not authorized again, so its text must tell which tables it
+	 * got. */
+	strbuf_put(&sql, "/* query of %zu */ ", n);
 	for (size_t i = 0; i < n; i++) {
 		strbuf_put(&sql, "%s", i ? ", " : "WITH RECURSIVE ");
-		table_put(&sql, views[i], i);
+		table_put(&sql, views[i], i, at);
 	}
 	if (n && sql_token_is(at, "WITH")) {
 		at += sql_token_is(at + 1, "RECURSIVE") ? 2 : 1;

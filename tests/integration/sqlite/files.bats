@@ -3,12 +3,7 @@
 # shellcheck disable=SC2154 # variables of the helpers
 
 load shop
-
-# watch POINT
-watch() {
-	cell call --timeout 1s sqlite Tables.Watch \
-		'{"table": {"store": "shop", "name": "account"}, "has_after": true, "after": '"$1"'}'
-}
+load "$CELL_TOP/tests/lib/disks"
 
 @test "a backup has the files and their keys, and a restore makes watchers start again" {
 	build
@@ -47,6 +42,36 @@ watch() {
 	./shop add bob
 	[ "$(./shop)" = '1 bob 10' ]
 	until_so 60 cell -q health
+}
+
+@test "a full disk refuses writes, loses nothing, and is reported until there is room" {
+	cell -q retire sqlite
+	state=$CELL_STATEDIR/sqlite.shipped
+	mount -t tmpfs -o "size=64M,$(stat -c mode=%a,uid=%u,gid=%g "$state")" tmpfs "$state" ||
+		skip "no small disk: for root only"
+	disk=$state
+	cell -q run sqlite
+	build
+	./shop add ada
+	until_so 20 disk_shrink "$disk"
+	run ! ./shop twice 1
+	[[ $output == *"disk is full"* ]]
+	run -1 build "$(more '[[sqlite::computed(id * 30)]] int64_t triple;')"
+	[[ $output == *"disk is full"* ]]
+	[ "$(sql 'SELECT balance FROM account')" = 10 ]
+	until_so 60 health_says 'disk is full'
+	mount -o remount,size=64M "$disk"
+	build
+	./shop twice 1
+	until_so 60 cell -q health
+
+	cell -q retire sqlite
+	until_so 20 disk_shrink "$disk"
+	cell -q run sqlite
+	until_so 60 health_says 'disk is full'
+	mount -o remount,size=64M "$disk"
+	until_so 60 cell -q health
+	[ "$(./shop)" = '1 ada 20' ]
 }
 
 @test "a file of format 1 is read" {

@@ -13,6 +13,7 @@ setup() {
 
 teardown() {
 	[ -z "${locker:-}" ] || kill "$locker" 2>/dev/null || true
+	[ -z "${disk:-}" ] || umount -l "$disk"
 	node_stop
 }
 
@@ -28,3 +29,9 @@ more() { echo "s|/\* MORE \*/|$1|"; }
 sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$@"; }
 
 health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+
+# watch POINT: it ends only with an error
+watch() {
+	cell call --timeout 60s sqlite Tables.Watch \
+		'{"table": {"store": "shop", "name": "account"}, "has_after": true, "after": '"$1"'}'
+}

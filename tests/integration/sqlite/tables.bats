@@ -32,10 +32,45 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 	[ "$(sql 'SELECT remark, floor FROM account WHERE id = 7')" = 'stays|3' ]
 }
 
+@test "a write to an adopted table loses nothing unseen" {
+	sqlite3 dev.db "CREATE TABLE slot (name TEXT PRIMARY KEY COLLATE NOCASE,
+		n INT UNIQUE ON CONFLICT REPLACE, home JSON);
+		CREATE TRIGGER stay BEFORE DELETE ON slot BEGIN SELECT RAISE(IGNORE); END;
+		INSERT INTO slot VALUES ('a', 1, json_object('zip', 1, 'street', 'Via'))"
+	cell sqlite adopt shop dev.db
+	slot='struct [[sqlite::table]] slot { [[sqlite::key]] const char *name; int64_t n; struct home home; };'
+	build "\$a struct home { int32_t zip; }; $slot"
+	run -7 cell db put slot name=b n=1 'home={"zip": 1}'
+	run -7 cell db put slot name=A n=2 'home={"zip": 1}'
+	run ! cell db put slot name=a n=2 'home={"zip": 2}'
+	[[ $output == *"would lose JSON"* ]]
+	run ! cell db delete slot a
+	[[ $output == *"change 0 rows"* ]]
+	cell db put slot name=a n=3 'home={"zip": 1}'
+	[ "$(sql 'SELECT * FROM slot')" = 'a|3|{"zip":1,"street":"Via"}' ]
+
+	build "\$a struct home { int32_t zip; const char *street; }; $slot"
+	cell db put slot name=a n=3 'home={"zip": 2, "street": "Via"}'
+	run -1 build "\$a struct home { [[sqlite::renamed(from = \"zip\")]] int32_t code; const char *street; }; $slot"
+	[[ $output == *"does not rewrite the adopted table"* ]]
+}
+
+@test "a table that sqlite3 drops is forgotten" {
+	build
+	./shop add ada
+	build 's/card/token/g'
+	sql 'DROP TABLE card'
+	build 's/card/token/g'
+	./shop delete 1
+	[ "$(cell sqlite --json | jq -c '[.tables[].name]')" = '["account","token"]' ]
+}
+
 @test "migrations keep rows, secrets and the objects of other tools, and an older query goes on" {
 	build 's/(file = "dev.db")//'
 	./shop add ada red
 	mv shop older
+	# A rename of the file has stopped half-way.
+	ln "$(cell sqlite path)" "$(dirname "$(cell sqlite path)")/dev.db"
 	sql 'CREATE INDEX mine ON account (balance); CREATE VIEW rich AS SELECT id FROM account'
 	edit=$(more '[[sqlite::computed(id * 30)]] int64_t triple;')
 	build "$edit"
@@ -87,9 +122,10 @@ refuses() {
 	[ "$(./shop)" = '1 ada 0' ]
 }
 
-# query TEXT: as a program that no build has checked
+# query TEXT [TABLES]: as a program that no build has checked
 query() {
-	cell call sqlite Queries.Run "$(jq -n --arg text "$1" '{$text, tables: [{store: "shop", name: "account"}],
+	cell call sqlite Queries.Run "$(jq -n --arg text "$1" --arg tables "${2:-account}" '{$text,
+		tables: ($tables | split(" ") | map({store: "shop", name: .})),
 		column_types: [{number: 1, type: "COLUMN_TYPE_INT64"}]} | if env.BARE then del(.tables) else . end')"
 }
 
@@ -102,9 +138,24 @@ query() {
 	run -5 query 'SELECT at FROM _cell_changes'
 	run -5 query 'DELETE FROM main.account RETURNING id'
 	run ! query 'SELECT 1; DELETE FROM main.account'
+	# This text, with its one table, must not find the cached statement that had two.
+	query 'SELECT id FROM account' 'card account'
+	columns='"id" AS "id", "owner" AS "owner", "balance" AS "balance", "tags" AS "tags"'
+	run -5 query "WITH \"account\" AS NOT MATERIALIZED (SELECT $columns FROM main.\"account\" WHERE 1) SELECT id FROM account" card
 	BARE=1 query 'SELECT 1'
 	BARE=1 run -5 query "ATTACH '$(cell sqlite path shop)' AS other"
 	BARE=1 run -5 query 'PRAGMA user_version'
 	BARE=1 run -5 query 'VACUUM'
 	[ "$(./shop)" = '1 ada 10' ]
+}
+
+@test "SQL compares a number above 2^63, and refuses to compute with it" {
+	build
+	./shop add ada
+	query 'SELECT count(*) FROM card WHERE number > 7' card
+	query 'SELECT sum(holder) FROM card' card
+	for text in 'sum(number)' 'number % 10' '2 * "Number"'; do
+		run ! query "SELECT $text FROM card" card
+		[[ $output == *OUT_OF_RANGE*"'number' is NaN or above"* ]]
+	done
 }
