@@ -170,12 +170,8 @@ static int adopt(struct command *command, struct sqlite_file_list *list)
 			"store '%s' has a file; `cell sqlite drop --force %s` deletes it with all rows",
 			store, store);
 	r = folder_make(command, list->folder, store, source);
-	if (r)
-		return r;
-	command_note(command,
-		     "only this node has the file, so run or deploy its program here");
 	/* The cell notices the file when it is asked. */
-	return sqlite_files(command_call(command), list);
+	return r ?: sqlite_files(command_call(command), list);
 }
 
 static int drop(struct command *command, const struct sqlite_file *file, bool force)

@@ -21,12 +21,17 @@ static int files(struct cell_call *call, void *self, struct sqlite_file_list *ou
 	struct stores *stores = stores_of(self);
 	int r = check_owner(call) ?: stores_scan(stores, call);
 
-	out->folder = stores->folder;
+	out->folder = stores->public_folder;
 	stores_each(store, stores) {
-		const struct sqlite_file file = { .store = store->name, .path = store->path };
+		struct sqlite_file file = { .store = store->name };
 
-		if (!r && *store->path)
-			r = cell_append(call, out->n_files, out->files, file);
+		if (r || !*store->path)
+			continue;
+		file.path = cell_arena_printf(cell_arena(call), "%s%s", out->folder,
+					      store->path + strlen(stores->folder));
+		if (!file.path)
+			return no_memory(cell_error_slot(call), "a path");
+		r = cell_append(call, out->n_files, out->files, file);
 	}
 	return r;
 }

@@ -60,13 +60,6 @@ static int collations_read(struct db *db, struct driver_view *view)
 	return r;
 }
 
-static const char *or_abort(const char *sql, struct cell_arena *arena)
-{
-	const int verb = (int)strcspn(sql, " ");
-
-	return cell_arena_printf(arena, "%.*s OR ABORT%s", verb, sql, sql + verb);
-}
-
 /*
  * ON CONFLICT REPLACE would delete other rows unseen. OR ABORT overrides that, but also the
  * statements of triggers. So only such a table gets it.
@@ -81,9 +74,10 @@ static int replacing_forbid(struct db *db, struct driver_view *view, struct bind
 
 	if (r || !found.n)
 		return r;
-	own->insert = or_abort(own->insert, &view->arena);
-	own->update = or_abort(own->update, &view->arena);
-	return own->insert && own->update ? 0 : db_no_memory(db);
+	own->update_verb = "UPDATE OR ABORT";
+	own->insert = cell_arena_printf(&view->arena, "INSERT OR ABORT%s",
+					text_after(own->insert, "INSERT"));
+	return own->insert ? 0 : db_no_memory(db);
 }
 
 int rows_name(struct driver_view *view, struct cell_error *err)
@@ -107,10 +101,10 @@ int rows_bind(struct db *db, struct store *store, struct driver_view *view)
 		.store = store,
 		.get = sql_get(view, view->schema->keys, &view->arena),
 		.insert = text_of(sql_put_insert, view),
-		.update = text_of(sql_put_update, view),
+		.update_verb = "UPDATE",
 		.delete = text_of(sql_put_delete, view),
 	};
-	if (!own->get || !own->insert || !own->update || !own->delete)
+	if (!own->get || !own->insert || !own->delete)
 		return db_no_memory(db);
 	return view->is_adopted ? replacing_forbid(db, view, own) : 0;
 }
@@ -219,41 +213,92 @@ static int members_keep(struct db *db, const struct cell_nested *shape,
 }
 
 static int row_bind(struct db_statement *statement, const struct driver_view *view,
-		    const struct value *before, const struct value *after)
+		    const struct value *row)
 {
 	int r = 0;
 
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
-		const struct cell_nested *shape = view->schema->columns[i].nested;
-		struct value value = after[i];
-
-		if (shape && before)
-			r = members_keep(statement->db, shape, &before[i], &value);
-		if (!r)
-			r = rows_parameter(statement, (int)i + 1, view->columns[i].stored,
-					   &value);
-	}
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
+		r = rows_parameter(statement, (int)i + 1, view->columns[i].stored, &row[i]);
 	return r;
+}
+
+/* It sets only changed columns. The others may hold more than a member can, such as a double.
+ */
+static int update_prepare(struct db *db, const struct driver_view *view,
+			  const struct value *before, const struct value *after,
+			  struct db_statement *ret)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct binding *own = view->own;
+	struct strbuf sql = strbuf_new(&scratch);
+	size_t n = 0;
+
+	if (view->is_adopted && driver_key_compare(view->schema->keys, before, after) != 0)
+		return cell_fail(db->env.err, CELL_ALREADY_EXISTS,
+				 "its key is stored in another spelling");
+	strbuf_put(&sql, "%s %s SET ", own->update_verb, view->relation);
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct schema_column *column = &view->schema->columns[i];
+		struct value value = after[i];
+		int r = column->nested ? members_keep(db, column->nested, &before[i], &value)
+				       : 0;
+
+		if (r)
+			return r;
+		if (column->told->encrypted || !value_equal(&before[i], &value))
+			strbuf_put(&sql, "%s%s = ?%zu", n++ ? ", " : "",
+				   view->columns[i].quoted, i + 1);
+	}
+	if (!n)
+		strbuf_put(&sql, "%s = %s", view->columns[0].quoted, view->columns[0].quoted);
+	strbuf_put(&sql, " WHERE ");
+	sql_put_row_is(&sql, view);
+	return db_prepare(db, strbuf_text(&sql), ret);
+}
+
+int rows_note_serial(struct db *db, const struct driver_view *view, size_t column)
+{
+	const char *sql = cell_arena_printf(
+		db->env.arena,
+		"INSERT INTO _cell_serials VALUES (?1, ?2, coalesce((SELECT max(%s) FROM %s), 0) + 1) "
+		"ON CONFLICT DO UPDATE SET next = max(next, excluded.next)",
+		view->columns[column].quoted, view->relation);
+
+	return db_run(db, sql,
+		      DB_ARGS(db_text(LAYOUT_NAME(view)),
+			      db_int(view->columns[column].told->number)),
+		      NULL);
+}
+
+/* An adopted table may lack AUTOINCREMENT, and another program may have added the row. */
+static int delete_prepare(struct db *db, const struct driver_view *view,
+			  struct db_statement *ret)
+{
+	const struct schema_key *key = view->schema->keys;
+	const struct binding *own = view->own;
+	int r = 0;
+
+	if (view->is_adopted && key->n == 1 && view->columns[key->columns[0]].told->serial)
+		r = rows_note_serial(db, view, key->columns[0]);
+	return r ?: db_prepare(db, own->delete, ret);
 }
 
 int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
 	       const struct value *after)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
-	const struct schema_key *key = view->schema->keys;
 	const struct binding *own = view->own;
 	int r;
 
-	if (view->is_adopted && before && after &&
-	    driver_key_compare(key, before, after) != 0)
-		return cell_fail(db->env.err, CELL_ALREADY_EXISTS,
-				 "its key is stored in another spelling");
-	if (after)
-		r = db_prepare(db, before ? own->update : own->insert, &statement)
-			    ?: row_bind(&statement, view, before, after);
+	if (!after)
+		r = delete_prepare(db, view, &statement)
+			    ?: key_bind(&statement, view, view->schema->keys, before);
+	else if (before)
+		r = update_prepare(db, view, before, after, &statement)
+			    ?: row_bind(&statement, view, after);
 	else
-		r = db_prepare(db, own->delete, &statement)
-			    ?: key_bind(&statement, view, key, before);
+		r = db_prepare(db, own->insert, &statement)
+			    ?: row_bind(&statement, view, after);
 	if (!r)
 		r = db_step(&statement);
 	if (r)

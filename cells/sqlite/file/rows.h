@@ -11,7 +11,8 @@ struct store;
 /* The `own` of a view. */
 struct binding {
 	struct store *store;
-	const char *get, *insert, *update, *delete; /* by the primary key */
+	const char *get, *insert, *delete; /* by the primary key */
+	const char *update_verb;
 };
 
 static inline struct store *rows_store(const struct driver_view *view)
@@ -34,6 +35,8 @@ int rows_get(struct db *db, const struct driver_view *view, const struct schema_
 	     const struct value *values, struct driver_row *ret);
 int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
 	       const struct value *after);
+/* Record the highest value of a serial COLUMN, so that it is never given out again. */
+int rows_note_serial(struct db *db, const struct driver_view *view, size_t column);
 int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret);
 
 /* A scan in batches. The caller sets `scan`, and ends it with rows_close(). */

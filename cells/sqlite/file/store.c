@@ -95,6 +95,19 @@ int stores_scan(struct stores *stores, struct cell_call *call)
 	return r;
 }
 
+/* Without a sandbox, the folder may be a descriptor whose real path is closed to this user.
+ */
+static const char *public_folder_find(struct stores *stores, const char *state_folder)
+{
+	char real[PATH_MAX] = "";
+
+	if (!starts_with(state_folder, "/proc/self/fd/") ||
+	    readlink(state_folder, real, sizeof real - 1) < 0)
+		return stores->folder;
+	db_keep_paths();
+	return cell_arena_printf(cell_arena(stores->root), "%s/" LAYOUT_STORES, real);
+}
+
 int stores_init(struct stores *stores, struct cell_call *root, const char *state_folder)
 {
 	*stores = (struct stores){
@@ -107,7 +120,8 @@ int stores_init(struct stores *stores, struct cell_call *root, const char *state
 	};
 	list_init(&stores->all);
 	list_init(&stores->empty.idle);
-	if (!stores->folder)
+	stores->public_folder = public_folder_find(stores, state_folder);
+	if (!stores->folder || !stores->public_folder)
 		return no_memory(cell_error_slot(root), "a path");
 	return folder_create(stores->folder, cell_error_slot(root))
 		?: folder_sync(state_folder, cell_error_slot(root)) ?: stores_scan(stores, root);

@@ -43,6 +43,7 @@ struct store {
 struct stores {
 	struct cell_call *root;
 	const char *folder;
+	const char *public_folder; /* its path for other programs */
 	struct list all;
 	struct store empty;              /* in memory, for queries that read no table */
 	struct workers readers, writers; /* apart, so that slow queries hold up no commit */

@@ -95,6 +95,8 @@ int adopt_check(struct db *db, struct table_work *work)
 		r = check_member(db, view->name, member, column_find(&columns, member->name));
 		if (r)
 			work->member = member->name;
+		else if (member->serial)
+			r = rows_note_serial(db, view, i);
 	}
 	for (size_t i = 0; !r && i < columns.n; i++)
 		if (columns.rows[i][IS_REQUIRED].integer &&

@@ -193,6 +193,20 @@ static int unknown_keep(const struct schema *known, const struct applied *row,
 	return nested_keep(known, now, row->before, row->after, err);
 }
 
+/* Unchanged JSON may have members that another program has stored. The engine keeps them. */
+static int foreign_members_skip(const struct driver_env *env, const struct applied *row)
+{
+	const struct schema *schema = row->view->schema;
+	int r = 0;
+
+	for (size_t i = 0; !r && row->before && i < schema->n_columns; i++)
+		if (schema->columns[i].nested && row->after[i].kind == VALUE_TEXT &&
+		    value_equal(&row->before[i], &row->after[i]))
+			r = nested_finish(schema->columns[i].nested, &row->after[i],
+					  NESTED_SKIP, env->arena, env->err);
+	return r;
+}
+
 static int after_make(struct applying *a, const struct driver_write *write,
 		      struct applied *row)
 {
@@ -212,7 +226,8 @@ static int after_make(struct applying *a, const struct driver_write *write,
 				 a->env->err);
 	if (r)
 		return r;
-	return driver_write_finish(a->commit, write, row->after);
+	return foreign_members_skip(a->env, row)
+		       ?: driver_write_finish(a->commit, write, row->after);
 }
 
 static int write_apply(struct applying *a, const struct driver_write *write)

@@ -74,6 +74,18 @@ load "$CELL_TOP/tests/lib/disks"
 	[ "$(./shop)" = '1 ada 20' ]
 }
 
+@test "a node without a sandbox opens its files, and prints their real paths" {
+	cell -q down
+	wait "$core"
+	# shellcheck disable=SC2317 # node_run calls it
+	unsandboxed() { exec "$@" --no-sandbox; }
+	NODE_IN=unsandboxed node_run
+	cell -q run sqlite
+	build
+	./shop add ada
+	[ "$(sql 'SELECT owner FROM account')" = ada ]
+}
+
 @test "a file of format 1 is read" {
 	sqlite3 dev.db <"$CELL_TOP/tests/formats/sqlite-1.sql"
 	cell sqlite adopt shop dev.db

@@ -24,8 +24,13 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 	run -0 build
 	[[ $output == *"adopted table account"* ]]
 	./shop twice 7
+	sql 'DELETE FROM account WHERE id = 8'
 	./shop add Eve
-	[ "$(./shop | xargs)" = '7 ada 8 8 bob 0 9 Eve 10' ]
+	[ "$(./shop | xargs)" = '7 ada 8 9 Eve 10' ]
+	sql "INSERT INTO account (id, owner, balance) VALUES (5000, 'joe', 0)"
+	./shop delete 5000
+	./shop add kim
+	[ "$(./shop get 5001)" = '5001 kim 10' ]
 	[ "$(sql "SELECT count(*) FROM pragma_index_list('account')")" = 1 ]
 
 	build "$(more '[[sqlite::default(3)]] int32_t floor;')"
@@ -34,20 +39,21 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 
 @test "a write to an adopted table loses nothing unseen" {
 	sqlite3 dev.db "CREATE TABLE slot (name TEXT PRIMARY KEY COLLATE NOCASE,
-		n INT UNIQUE ON CONFLICT REPLACE, home JSON);
+		n INT UNIQUE ON CONFLICT REPLACE, home JSON, share REAL);
 		CREATE TRIGGER stay BEFORE DELETE ON slot BEGIN SELECT RAISE(IGNORE); END;
-		INSERT INTO slot VALUES ('a', 1, json_object('zip', 1, 'street', 'Via'))"
+		INSERT INTO slot VALUES ('a', 1, json_object('zip', 1, 'street', 'Via'), 0.123456789012)"
 	cell sqlite adopt shop dev.db
-	slot='struct [[sqlite::table]] slot { [[sqlite::key]] const char *name; int64_t n; struct home home; };'
+	slot='struct [[sqlite::table]] slot { [[sqlite::key]] const char *name; int64_t n; struct home home; float share; };'
 	build "\$a struct home { int32_t zip; }; $slot"
-	run -7 cell db put slot name=b n=1 'home={"zip": 1}'
-	run -7 cell db put slot name=A n=2 'home={"zip": 1}'
+	run -7 cell db put slot name=b n=1 share=0 'home={"zip": 1}'
+	run -7 cell db put slot name=A n=2 share=0 'home={"zip": 1}'
 	run ! cell db put slot name=a n=2 'home={"zip": 2}'
 	[[ $output == *"would lose JSON"* ]]
 	run ! cell db delete slot a
 	[[ $output == *"change 0 rows"* ]]
 	cell db put slot name=a n=3 'home={"zip": 1}'
-	[ "$(sql 'SELECT * FROM slot')" = 'a|3|{"zip":1,"street":"Via"}' ]
+	cell db put slot name=a n=4
+	[ "$(sql 'SELECT * FROM slot')" = 'a|4|{"zip":1,"street":"Via"}|0.123456789012' ]
 
 	build "\$a struct home { int32_t zip; const char *street; }; $slot"
 	cell db put slot name=a n=3 'home={"zip": 2, "street": "Via"}'
