@@ -1,6 +1,7 @@
 #include "alter_rows.h"
 
 #include "../storage/entries.h"
+#include "../storage/ties.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -190,6 +191,8 @@ static int entries_add(struct work *work, struct cell_error *err)
 
 		if (!alter->is_new[i])
 			continue;
+		if (ties_has_hash(&alter->after, i, work->is, work->key))
+			alter->engine->meta.has_hashes = true;
 		r = rows_index_key(&alter->after, i, work->is, work->key, &place, err);
 		if (r == 0)
 			r = cell_store_get(work->view.txn, layout_bytes(&place), &other, err);

@@ -1,5 +1,7 @@
 #include "apply.h"
 
+#include "../storage/ties.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -112,6 +114,8 @@ static int entries(struct draft *draft, const struct draft_row *row, bool is_aft
 		r = rows_index_key(row->table, i, mine, row->key, &place, err);
 		if (r < 0)
 			return r;
+		if (place.len == CELL_STORE_KEY_MAX)
+			draft->has_hashes |= ties_has_hash(row->table, i, mine, row->key);
 		if (is_after)
 			r = cell_store_put(draft->view->txn, layout_bytes(&place), row->key,
 					   err);

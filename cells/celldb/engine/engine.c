@@ -522,6 +522,7 @@ int engine_write(struct engine *engine, struct draft *draft, struct cell_error *
 	r = apply_draft(draft, engine->meta.version, engine->now_us, &changes, err);
 	if (r < 0)
 		return engine_spoil(engine, r);
+	engine->meta.has_hashes |= draft->has_hashes;
 	engine->meta.log_entries += changes;
 	engine->added += changes;
 	return 0;

@@ -9,7 +9,7 @@
 
 void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES])
 {
-	out[0] = ENTRY_FORMAT;
+	out[0] = entry->has_hashes ? ENTRY_FORMAT_HASHES : ENTRY_FORMAT;
 	out[1] = (uint8_t)entry->flags;
 	cell_store_u64(out + 2, entry->after.origin);
 	cell_store_u64(out + 10, entry->after.index);
@@ -17,15 +17,16 @@ void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_
 
 int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cell_error *err)
 {
-	if (len && bytes[0] != ENTRY_FORMAT)
+	if (len && bytes[0] != ENTRY_FORMAT && bytes[0] != ENTRY_FORMAT_HASHES)
 		return cell_fail(
 			err, CELL_DATA_LOSS,
 			"an entry has format %u, and this celldb knows %d: upgrade this node",
-			bytes[0], ENTRY_FORMAT);
+			bytes[0], ENTRY_FORMAT_HASHES);
 	if (len < ENTRY_HEAD_BYTES)
 		return cell_fail(err, CELL_DATA_LOSS, "an entry has only %zu bytes", len);
 	*ret = (struct entry){
 		.flags = bytes[1],
+		.has_hashes = bytes[0] == ENTRY_FORMAT_HASHES,
 		.after = { cell_load_u64(bytes + 2), cell_load_u64(bytes + 10) },
 		.part = { .at = bytes + ENTRY_HEAD_BYTES, .len = len - ENTRY_HEAD_BYTES },
 	};

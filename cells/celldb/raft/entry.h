@@ -20,6 +20,8 @@
 #include <cell/store.h>
 
 #define ENTRY_FORMAT     1
+/* The same, for a store of RECORD_FORMAT_HASHES. An older copy stops before it. */
+#define ENTRY_FORMAT_HASHES 2
 #define ENTRY_HEAD_BYTES 18
 /*
  * A stream carries 256 KiB a round trip. A larger part takes several round trips, and the
@@ -41,6 +43,7 @@ struct entry {
 	unsigned flags;
 	struct position after; /* the transaction follows this one; its origin is never 0 */
 	struct cell_bytes part;
+	bool has_hashes;
 };
 
 void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES]);

@@ -50,6 +50,7 @@ struct writer {
 	_Atomic(struct engine *) engine;
 	uint64_t last;             /* the log's last entry */
 	struct cell_bytes changes; /* that are being appended */
+	bool has_hashes;           /* the store has, with these changes */
 	uint64_t origin;
 	bool is_recording, has_appended; /* in this transaction */
 	size_t unchecked_bytes;          /* since the store last had room */

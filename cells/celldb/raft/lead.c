@@ -64,7 +64,8 @@ static int transaction_send(struct cell_call *call, void *userdata)
 	struct writer *writer = &replica->writer;
 	struct entry entry = { ENTRY_FIRST,
 			       { writer->origin, writer->position.index },
-			       writer->changes };
+			       writer->changes,
+			       writer->has_hashes };
 	size_t left = writer->changes.len;
 	uint64_t number = ++replica->n_appends;
 	struct cell_arena_mark mark = cell_mark(call);
@@ -203,6 +204,7 @@ static int on_append(struct engine_log *log, struct engine *engine, struct cell_
 	uint8_t random[16];
 
 	cell_store_on_change(engine->store, NULL, NULL);
+	writer->has_hashes = engine->meta.has_hashes;
 	if (r == 0)
 		r = room_check(replica, engine, err);
 	for (writer->origin = writer->position.origin; !writer->origin;) {

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include "../peers.h"
+#include "../rpc/serve.h"
 #include "../rpc/tools.h"
 
 #include <cell/cell.h>
@@ -44,6 +45,22 @@ static int position_advance(struct replica *replica, struct cell_call *call,
 	return 0;
 }
 
+/* An older celldb would take such a store for damaged, set it aside, and ask again. */
+static int check_no_hashes(struct database *db, struct cell_call *call)
+{
+	struct record_meta head;
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	if (r == 0)
+		r = serve_head(view, &head, cell_error_slot(call));
+	if (r || !head.has_hashes)
+		return r;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "its store has format %d: upgrade this node",
+			   RECORD_FORMAT_HASHES);
+}
+
 int snapshot_send(struct replica *replica, struct cell_call *call,
 		  const struct replica_snapshot_request *in, struct replica_piece_sink *out)
 {
@@ -60,7 +77,9 @@ int snapshot_send(struct replica *replica, struct cell_call *call,
 	    atomic_load(&replica->stored) < in->index)
 		return cell_refuse(call, CELL_UNAVAILABLE, "its copy has not come that far");
 	db = database_ref(replica->copy);
-	return backup_stream(db, call, &pieces.sink);
+	if (!in->knows_hashes)
+		r = check_no_hashes(db, call);
+	return r ?: backup_stream(db, call, &pieces.sink);
 }
 
 /* ---- fetching ---- */
@@ -101,8 +120,8 @@ static int run_sync(void *fd)
 static int fetch_from(struct replica *replica, struct cell_call *call, const char *node,
 		      uint64_t index, const char *path)
 {
-	const struct replica_snapshot_request request = { replica->name, replica->log,
-							  index };
+	const struct replica_snapshot_request request = { replica->name, replica->log, index,
+							  true };
 	cell_cleanup(fd_close) int fd =
 		open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	struct replica_snapshot_cursor cursor;

@@ -58,7 +58,7 @@ void record_meta_encode(const struct record_meta *meta, uint8_t out[static RECOR
 {
 	struct cell_writer writer = cell_writer(out, RECORD_META_SIZE);
 
-	cell_write_u32(&writer, RECORD_FORMAT);
+	cell_write_u32(&writer, meta->has_hashes ? RECORD_FORMAT_HASHES : RECORD_FORMAT);
 	cell_write_u64(&writer, meta->generation);
 	cell_write_u64(&writer, meta->version);
 	cell_write_u64(&writer, meta->log_from);
@@ -72,12 +72,13 @@ int record_meta_decode(struct record_meta *ret, struct cell_store_bytes bytes,
 {
 	struct cell_reader reader = cell_reader(bytes.at, bytes.len);
 	uint32_t format = cell_read_u32(&reader);
-	struct record_meta meta;
+	struct record_meta meta = { .has_hashes = format == RECORD_FORMAT_HASHES };
 
-	if (!reader.failed && format != RECORD_FORMAT)
-		return cell_fail(err, CELL_DATA_LOSS,
-				 "the store has format %u; this program reads format %u",
-				 format, RECORD_FORMAT);
+	if (!reader.failed && format != RECORD_FORMAT && !meta.has_hashes)
+		return cell_fail(
+			err, CELL_DATA_LOSS,
+			"the store has format %u; this program reads up to format %u", format,
+			RECORD_FORMAT_HASHES);
 	meta.generation = cell_read_u64(&reader);
 	meta.version = cell_read_u64(&reader);
 	meta.log_from = cell_read_u64(&reader);

@@ -10,6 +10,8 @@
 #include <cell/error.h>
 
 #define RECORD_FORMAT 1
+/* From the first index entry with a hash on (ties.h). An older celldb would misread it. */
+#define RECORD_FORMAT_HASHES 2
 
 struct record_meta {
 	uint64_t generation;  /* of the catalog; rises with each change of a table */
@@ -18,12 +20,13 @@ struct record_meta {
 	uint64_t log_entries;
 	uint64_t answers_from; /* answers to commits behind this one are kept */
 	uint32_t next_table;
+	bool has_hashes;
 };
 
 #define RECORD_META_SIZE (4 + 5 * 8 + 4)
 
 void record_meta_encode(const struct record_meta *meta, uint8_t out[static RECORD_META_SIZE]);
-/* CELL_DATA_LOSS, also for a format that is not ours: "of format 2, this is 1". */
+/* CELL_DATA_LOSS, also for a format that is not ours. */
 int record_meta_decode(struct record_meta *ret, struct cell_store_bytes bytes,
 		       struct cell_error *err);
 

@@ -67,6 +67,17 @@ int ties_entry(const struct catalog_table *table, size_t index, const struct val
 	return 0;
 }
 
+bool ties_has_hash(const struct catalog_table *table, size_t index,
+		   const struct value *values, struct cell_store_bytes own)
+{
+	const struct schema_key *key = &table->indexes[index].key;
+	size_t len = LAYOUT_INDEX_SIZE + row_key_size(key, values, key->n, false);
+
+	if (!rows_is_unique(table, index, values))
+		len += own.len;
+	return len > CELL_STORE_KEY_MAX;
+}
+
 /* ---- order ---- */
 
 int ties_compare(const struct catalog_table *table, size_t index, const struct value *a,

@@ -40,6 +40,9 @@ int ties_prefix(const struct catalog_table *table, size_t index, const struct va
 /* The key of the store for an entry that does not fit. Returns 0 or -ENOMEM. */
 int ties_entry(const struct catalog_table *table, size_t index, const struct value *values,
 	       struct cell_store_bytes tail, struct layout_key *ret, struct cell_error *err);
+/* Whether the row with VALUES and the key OWN has such an entry in INDEX. */
+bool ties_has_hash(const struct catalog_table *table, size_t index,
+		   const struct value *values, struct cell_store_bytes own);
 
 /* The order of two rows by INDEX, and then by their keys. */
 int ties_compare(const struct catalog_table *table, size_t index, const struct value *a,

@@ -558,3 +558,35 @@ TEST(columns_become_encrypted_and_plain_again)
 	BASE_OK(&base, base_alter(&base, &secret.table, false, NULL));
 	ck_assert_str_eq(get(&secret.table, "2"), "2 \"Bo\" -6");
 }
+
+/* With its row's key, an owner of 492 bytes just fits an entry. */
+static void owner_put(int len)
+{
+	BASE_OK(&base, put(&now.table, "1",
+			   cell_arena_printf(&base.arena, "\"%0*d\"", len, 0), "5"));
+}
+
+static void owner_index(void)
+{
+	now.indexes[now.table.n_indexes++] = (struct table_index){ .name = "owner",
+								   .n_columns = 1,
+								   .columns = owner_alone };
+	BASE_OK(&base, base_alter(&base, &now.table, false, NULL));
+}
+
+TEST(only_an_entry_with_a_hash_raises_the_format)
+{
+	owner_index();
+	owner_put(492);
+	ck_assert(!base.engine->durable.has_hashes);
+	owner_put(493);
+	base_reopen(&base);
+	ck_assert(base.engine->durable.has_hashes);
+}
+
+TEST(a_new_index_of_long_text_raises_the_format)
+{
+	owner_put(493);
+	owner_index();
+	ck_assert(base.engine->durable.has_hashes);
+}

@@ -111,7 +111,7 @@ TEST(a_spool_without_its_folder_says_so_and_works_after_a_reset)
 TEST(an_entry_of_a_newer_format_names_the_way_out)
 {
 	uint8_t bytes[ENTRY_HEAD_BYTES + 1] = { 0 };
-	struct entry entry = { ENTRY_LAST, { 5, 6 }, { 0 } };
+	struct entry entry = { ENTRY_LAST, { 5, 6 }, { 0 }, true };
 
 	entry_head_encode(&entry, bytes);
 	ck_ok(entry_decode(&entry, bytes, sizeof bytes, &s.err));

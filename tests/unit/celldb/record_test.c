@@ -87,14 +87,15 @@ TEST(records_that_are_cut_short_are_refused)
 
 TEST(store_of_another_format_is_named)
 {
-	struct record_meta meta = { 0 };
+	struct record_meta meta = { .has_hashes = true };
 	uint8_t bytes[RECORD_META_SIZE];
 
 	record_meta_encode(&meta, bytes);
 	bytes[0]++;
 	ck_assert_int_eq(record_meta_decode(&meta, (struct cell_store_bytes){ bytes, sizeof bytes }, &err),
 			 CELL_DATA_LOSS);
-	ck_assert_str_eq(err.text, "the store has format 2; this program reads format 1");
+	ck_assert_str_eq(err.text,
+			 "the store has format 3; this program reads up to format 2");
 }
 
 TEST(keys_sort_as_numbers_do)
