@@ -253,7 +253,13 @@ static int find(struct command *command, const struct options *options,
 	in.n_text = text.len;
 	for (size_t i = 0; r == 0 && i < options->where.n; i++)
 		r = filter_add(command, options->where.items[i], &in);
-	return r ?: search_find(call, &in, &found) ?: found_show(command, &found);
+	if (r == 0)
+		r = search_find(call, &in, &found);
+	if (r == 0 && (in.n_sort || in.browse) && !found.knows_sort)
+		return command_fail(
+			command, CELL_UNIMPLEMENTED,
+			"the cell search is too old to sort or browse: upgrade its node");
+	return r ?: found_show(command, &found);
 }
 
 static int run(struct command *command, const struct options *options)

@@ -251,6 +251,7 @@ int find_rows(struct index *index, struct cell_call *call, const struct search_r
 	r = index_leave(index, copy, r < 0 ? 0 : rank(&f, copy)) ?: r;
 	if (r == 0 && f.ranked.n_texts)
 		r = hits_get(&f);
+	out->knows_sort = true;
 	index->n_searches++;
 	schema_free(f.schema);
 	layout_free(f.layout);

@@ -137,6 +137,10 @@ struct cell_search cell_search(struct cell_call *call, const struct cell_table *
 
 	declaration_find(table, &in);
 	r = r ?: filters_add(call, how, &in) ?: ask_fresh(call, table, &in, &out);
+	if (r == 0 && (in.n_sort || in.browse) && !out.knows_sort)
+		r = cell_refuse(
+			call, CELL_UNIMPLEMENTED,
+			"the cell search is too old to sort or browse: upgrade its node");
 	for (size_t i = 0; r == 0 && i < out.n_hits; i++)
 		r = hit_take(call, table, &out.hits[i], &found);
 	for (size_t i = 0; r == 0 && i < out.n_facets; i++)
