@@ -192,11 +192,14 @@ static bool is_in_list(const struct rewrite *w, const struct sql_token *at)
 }
 
 static int list_rewrite(struct rewrite *w, const struct sql_token *at,
-			const struct table_column *type)
+			const struct parameter *list)
 {
+	const struct table_column *type = list->type;
 	const enum value_kind kind = value_kind_of(type->type);
+	/* PostgreSQL would run this, and not take an empty list for NULL. */
+	const bool is_stray_test = list->is_used && sql_token_is(at + 1, "IS ISNULL NOTNULL");
 
-	if (w->syntax == SQL_SYNTAX_POSTGRES) {
+	if (w->syntax == SQL_SYNTAX_POSTGRES && !is_stray_test) {
 		if (is_in_list(w, at) && sql_token_is(at - 3, "NOT"))
 			replace(w, at[-3].start, at[-1].start, "<>ALL");
 		else if (is_in_list(w, at))
@@ -283,7 +286,7 @@ static int text_rewrite(struct rewrite *w)
 		    null_test_rewrite(w, at, parameter->has_value))
 			continue;
 		if (parameter->type->repeated) {
-			if (list_rewrite(w, at, parameter->type) < 0)
+			if (list_rewrite(w, at, parameter) < 0)
 				return w->err->code;
 		} else if (parameter->has_text && is_empty_test(at)) {
 			empty_test_rewrite(w, at);

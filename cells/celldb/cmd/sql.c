@@ -321,6 +321,29 @@ static int describe(struct sql *sql, const char *typed, struct query_request *re
 	return 0;
 }
 
+/* A value such as [1, 2] is one text here, so "x NOT IN ($1)" would hold for all rows. */
+static int lists_check(const struct sql *sql)
+{
+	const struct sql_token *at = sql_tokens(sql->text, cell_arena(sql->call));
+
+	if (!at)
+		return -ENOMEM;
+	for (; at->kind != SQL_END; at++) {
+		const char *value;
+
+		if (!sql_token_is(at, "IN") || !sql_token_is(at + 1, "(") ||
+		    at[2].kind != SQL_PARAMETER || !sql_token_is(at + 3, ")"))
+			continue;
+		value = command_arg(sql->command, strtoul(at[2].text + 1, NULL, 10));
+		if (value && *value == '[')
+			return command_fail(
+				sql->command, CELL_INVALID_ARGUMENT,
+				"%s is one value here; for a list, write IN (SELECT value FROM json_each(%s))",
+				at[2].text, at[2].text);
+	}
+	return 0;
+}
+
 static int ask(struct sql *sql, const char *typed, bool is_csv)
 {
 	const char *plan = db_sql_keyword(typed, "explain"), *query;
@@ -363,6 +386,9 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 			"single quotes, with a value for each $N behind it",
 			description.parameters, description.parameters == 1 ? "" : "s",
 			n_given);
+	r = lists_check(sql);
+	if (r != 0)
+		return r;
 	if (sql->exec.table)
 		return db_sql_write(sql->command, &request, &description, &sql->exec);
 	return db_sql_run(sql->command, &request, &description, is_csv);

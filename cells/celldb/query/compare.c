@@ -374,6 +374,15 @@ static void type_compare(struct typing *typing, const struct term *value,
 		time_compare(typing, value, other);
 		bare_time_compare(typing, value, other);
 		break;
+	case TERM_JSON_TIME:
+		if (term_is_number(other) || term_per_second(other))
+			term_refuse(typing, value, value, "unixepoch(%.*s) * %d",
+				    SPELLING(value), term_per_second(other) ?: 1000000);
+		break;
+	case TERM_JSON_ENUM:
+		if (term_is_number(other) || other->type == TERM_ENUM)
+			term_refuse(typing, value, other, "a name in quotes");
+		break;
 	case TERM_DURATION: duration_compare(typing, value, other); break;
 	case TERM_SECONDS: seconds_compare(typing, value, other); break;
 	case TERM_DATE_TEXT: date_compare(typing, value, other); break;
@@ -423,9 +432,19 @@ static bool is_conflict(const struct term *value, const struct term *choice, con
 	return a && (!b || a->number != b->number);
 }
 
+/* VALUE meets text. The blob of a list equals no text, and matches no pattern. */
+static void list_check(struct typing *typing, const struct term *value)
+{
+	if (term_is_list(value) && value->first)
+		typing_refuse(typing, "SQL cannot look into this list", value,
+			      "a column with a list of structs, which is JSON,");
+}
+
 static void mix_compare(struct typing *typing, const struct term *value,
 			const struct term *other)
 {
+	if (other->type == TERM_TEXT)
+		list_check(typing, value);
 	if (!term_is_encoded(value)) {
 		type_compare(typing, value, other);
 		return;
@@ -506,6 +525,7 @@ void term_match(struct typing *typing, const struct term *value, const struct sq
 {
 	const char *text = pattern->literal;
 
+	list_check(typing, value);
 	if (term_has_labels(value) && !(text && isdigit((unsigned char)*text)))
 		return;
 	if (term_is_hex(value))

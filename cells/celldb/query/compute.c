@@ -3,9 +3,11 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/nested_json.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdio.h>
 #include <strings.h>
 
 #define COMPARISONS "= <> != < <= > >= LIKE"
@@ -170,6 +172,29 @@ static bool is_scaled_later(const struct sql_token *at)
 	return false;
 }
 
+/* The member of a nested column at PATH, such as 'city' or '$.items[0].price'. */
+static struct term member_at(const struct cell_nested *member, const struct term *path)
+{
+	static const char signs[] = "$.[]\"#";
+	const char *at = path->literal ?: "0";
+
+	for (size_t len; member && *(at += strspn(at, signs)); at += len) {
+		char name[SCHEMA_NAME_MAX + 1];
+
+		len = strcspn(at, signs);
+		(void)snprintf(name, sizeof name, "%.*s", (int)len, at);
+		if (member->form == CELL_NESTED_MAP)
+			member = nested_find(member, "value");
+		else if (!text_is_sql_number(name))
+			member = nested_find(member, name);
+	}
+	if (member && member->kind == CELL_NESTED_TIME)
+		return (struct term){ .type = TERM_JSON_TIME, .member = member };
+	if (member && member->kind == CELL_COLUMN_ENUM)
+		return (struct term){ .type = TERM_JSON_ENUM, .member = member };
+	return (struct term){ .member = member };
+}
+
 struct term term_compute(struct typing *typing, const struct term *a,
 			 const struct sql_token *sign, const struct term *b)
 {
@@ -177,6 +202,8 @@ struct term term_compute(struct typing *typing, const struct term *a,
 
 	if (sql_token_is(sign, "||"))
 		return concat_compute(typing, a, sign, b);
+	if (sql_token_is(sign, "-> ->>"))
+		return member_at(a->member, b);
 	if (sql_token_is(sign, "+ -"))
 		return sum_compute(typing, a, *sign->text, b);
 	if (!sql_token_is(sign, "* / %"))
@@ -443,6 +470,8 @@ struct term term_call(struct typing *typing, const struct sql_token *name,
 		return (struct term){ .type = TERM_INTEGER };
 	if (!n)
 		return (struct term){ 0 };
+	if (sql_token_is(name, "json_extract") && n == 2)
+		return member_at(arguments->member, &arguments[1]);
 	if (sql_token_is(name, "strftime"))
 		return strftime_call(typing, arguments, n);
 	if (sql_token_is(name, "lower upper"))

@@ -306,6 +306,10 @@ static int text_check(const struct statement *statement, uint32_t number, const 
 		if (use->value.literal && strcmp(use->value.literal, text) == 0)
 			return 0;
 	for (const struct use *use = uses; use; use = use->next) {
+		if (!use->is_searched && term_is_list(&use->value))
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "$%u is text, and SQL cannot look into the list %s",
+					 number, term_column(&use->value)->name);
 		if (is_misspelled(use, text))
 			return text_refuse(number, &use->value, err);
 		if (date_text_check(uses, use, number, text, err) < 0)
@@ -367,6 +371,16 @@ int late_check_parameter(const struct statement *statement,
 		if ((type == TERM_MILLISECONDS || type == TERM_SECONDS) && use->offset >= 0 &&
 		    unit_check(&use->value, number, value, err) < 0)
 			return err->code;
+		if (type == TERM_JSON_TIME && value->kind != VALUE_NULL)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"$%u is compared with a time as text: write unixepoch(MEMBER) * 1000000 in place of the member",
+				number);
+		if (type == TERM_JSON_ENUM && value->kind != VALUE_NULL)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"$%u is compared with an enumerator's name: pass text",
+				number);
 		if (type == TERM_DATE_PART && value->kind != VALUE_NULL && use->offset >= 0)
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,

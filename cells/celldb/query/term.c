@@ -50,6 +50,7 @@ struct term term_of_column(struct vtab *table, size_t column)
 	const struct table_column *declaration = term_column(&term);
 
 	term.name = declaration->name;
+	term.member = table->source->declared->columns[column].nested;
 	if (declaration->repeated)
 		return term;
 	term.is_numeric = value_kind_of(declaration->type) < VALUE_TEXT;
@@ -82,6 +83,11 @@ bool term_is_single(const struct term *term, enum sql_token_kind kind)
 bool term_is_encoded(const struct term *term)
 {
 	return term->type == TERM_ENUM || term->type == TERM_TIME || term->type == TERM_UUID;
+}
+
+bool term_is_list(const struct term *term)
+{
+	return term->type == TERM_UNKNOWN && term->table && term_column(term)->repeated;
 }
 
 bool term_is_hex(const struct term *term)
@@ -301,6 +307,8 @@ const char *term_form(const struct term *term)
 	case TERM_DURATION: return "a duration in microseconds";
 	case TERM_MILLISECONDS: return "a time in milliseconds";
 	case TERM_SECONDS: return "a time in seconds";
+	case TERM_JSON_TIME: return "a time as text";
+	case TERM_JSON_ENUM: return "an enumerator's name";
 	case TERM_JULIAN_DAY: return "a Julian day";
 	case TERM_DATE_TEXT: return "a date as text";
 	case TERM_CLOCK_TEXT: return "a time of day as text";

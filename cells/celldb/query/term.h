@@ -34,6 +34,8 @@ enum term_type {
 	TERM_CLOCK_TEXT, /* a time of day */
 	TERM_DATE_PART,  /* digits from strftime(), as text */
 	TERM_JULIAN_DAY,
+	TERM_JSON_TIME, /* members of a nested column: both are strings */
+	TERM_JSON_ENUM,
 	TERM_YEAR, /* all that is left of a date's text in a sum or a cast */
 };
 
@@ -79,6 +81,7 @@ struct term {
 	bool may_be_duration; /* a time, less a number that may be another time */
 	struct vtab *table;   /* with `column`: where its value comes from; or NULL */
 	size_t column;
+	const struct cell_nested *member; /* of a nested column, or all of it; or NULL */
 	bool is_numeric; /* its affinity: text that it is compared with becomes a number */
 	const struct term *items; /* of a row value */
 	size_t n_items;
@@ -114,6 +117,7 @@ bool term_is_single(const struct term *term, enum sql_token_kind kind);
 bool term_is_encoded(const struct term *term);
 /* Whether TERM is an enum, a time or a uuid that may be mixed with text. */
 bool term_has_labels(const struct term *term);
+bool term_is_list(const struct term *term);
 bool term_is_hex(const struct term *term);
 /* How many of the time TERM make a second; 0 if it has no such unit. */
 int term_per_second(const struct term *term);

@@ -444,6 +444,12 @@ static int query_in(struct querying *q)
 	uint64_t changed = 0;
 	int r = text_specialize(q) ?: pg_describe(q->call, q->session, q->text, &described);
 
+	/* "x IN ($1)" compares whole arrays if x is one. "= ANY" then finds no type for $1.
+	 */
+	if (r && !q->held && q->text != q->in->text && pg_fault_is(q->session, "42704")) {
+		q->text = q->in->text;
+		r = pg_describe(q->call, q->session, q->text, &described);
+	}
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
 	r = r ? r
 	      : enums_complete(q, q->in->parameter_types, q->in->n_parameter_types,

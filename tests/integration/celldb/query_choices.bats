@@ -43,6 +43,7 @@ answers() {
 		1
 		3
 	E
+	[ "$(./choices change | xargs)" = '0 6 3 1 2' ]
 }
 
 # refuses SED-SCRIPT PATTERN
@@ -54,6 +55,7 @@ refuses() {
 refuses_mistakes() {
 	refuses 's/= "title"/= "titel"/' "choices.c:$(grep -n -m1 '= "title"' choices.c | cut -d: -f1):.*titel"
 	refuses 's/feed IN/title IN/' "'feeds' is .*text"
+	refuses 's/(\(.1 IS NULL\) OR \(feed IN (.1)\)/(\2 OR \1 OR id = 0/' '.1 is a list: write'
 }
 
 @test "celldb takes lists, optional filters and orders" {
@@ -86,4 +88,8 @@ refuses_mistakes() {
 	grep "Index Cond: (title = 't0042'" "$dir/pg.log"
 	run -1 grep 'Seq Scan on entry' "$dir/pg.log"
 	refuses_mistakes
+	# An array before IN is compared with the whole list, here [5, 7].
+	run -0 cell call --json postgres Query '{"text": "SELECT 1 WHERE ARRAY[5, 7] IN ($1)", "parameters": "CgIFBw==",
+		"parameter_types": [{"name": "a", "number": 1, "type": "COLUMN_TYPE_INT32", "repeated": true}]}'
+	[ "$(jq -r .changed <<<"$output")" = 1 ]
 }

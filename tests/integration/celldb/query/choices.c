@@ -33,6 +33,14 @@ int titled(struct cell_call *call, size_t n_titles, const char *const *titles,
 	    orders = (NEWEST = "id DESC", BY_TITLE = "title"))]]
 int first(struct cell_call *call, enum order order, int64_t *ret);
 
+[[db::exec("UPDATE entry SET state = $1 WHERE feed IN ($2) AND ($3 IS NULL OR id < $3)")]]
+int mark(struct cell_call *call, enum state state, size_t n_feeds, const uint64_t *feeds,
+	 bool has_before, int64_t before, uint64_t *ret_n);
+
+[[db::exec("DELETE FROM entry WHERE title IN ($1) AND ($2 IS NULL OR state IN ($2))")]]
+int drop(struct cell_call *call, size_t n_titles, const char *const *titles, size_t n_states,
+	 const enum state *states, uint64_t *ret_n);
+
 static const char *const titles[] = { "t0003", "t0004", "\"'\\,{é}\n", "" };
 
 static int fill(struct cell_call *call)
@@ -94,9 +102,26 @@ static int ask(struct cell_call *call)
 	return titled_print(call, 0, 0) ?: titled_print(call, 4, 1) ?: add_and_count(call);
 }
 
+static int change(struct cell_call *call)
+{
+	static const uint64_t feeds[] = { 3, 5, 3 };
+	uint64_t n[5] = { 0 };
+	int err = mark(call, PAID, 0, NULL, false, 0, &n[0])
+			  ?: mark(call, PAID, 3, feeds, false, 0, &n[1])
+			  ?: mark(call, SENT, 3, feeds, true, 1004, &n[2])
+			  ?: drop(call, 4, titles, 1, (enum state[]){ SENT }, &n[3])
+			  ?: drop(call, 4, titles, 0, NULL, &n[4]);
+
+	for (size_t i = 0; i < 5; i++)
+		printf("%d\n", (int)n[i]);
+	return err;
+}
+
 int main(int, char **argv)
 {
 	struct cell_call *call = cell_open("choices");
 
+	if (strcmp(argv[1], "change") == 0)
+		return cell_exit(call, change(call));
 	return cell_exit(call, strcmp(argv[1], "fill") == 0 ? fill(call) : ask(call));
 }
