@@ -69,16 +69,6 @@ void nested_clear(const struct cell_nested *shape, void *parent)
 		clear_value(shape, (uint8_t *)parent + shape->offset);
 }
 
-/* The member or enumerator NAME of TYPE, or NULL. */
-static const struct cell_nested *find(const struct cell_nested *type, const char *name)
-{
-	for (const struct cell_nested *m = type + 1; m < nested_next(type);
-	     m = nested_next(m))
-		if (strcmp(m->name, name) == 0 || (m->former && strcmp(m->former, name) == 0))
-			return m;
-	return NULL;
-}
-
 /* ---- single values ---- */
 
 static bool parse_whole(unsigned kind, const char *text, void *at)
@@ -129,7 +119,7 @@ static bool parse(const struct cell_nested *member, char *text, void *at)
 		return true;
 	case CELL_COLUMN_DOUBLE: return nested_real_parse(text, false, at);
 	case CELL_COLUMN_ENUM:
-		label = find(member, text);
+		label = nested_find(member, text);
 		if (label)
 			*(int32_t *)at = label->number;
 		return label != NULL;
@@ -174,7 +164,7 @@ static int read_field(struct reading *reading, const struct cell_nested *type, u
 	if (r < 0)
 		return r;
 	(void)nested_take(&reading->in, ":");
-	member = find(type, name);
+	member = nested_find(type, name);
 	if (member && member->form != CELL_NESTED_DROPPED)
 		return read_member(reading, member, at);
 	(void)nested_skip(&reading->in, &skipped);

@@ -64,7 +64,8 @@ static bool skip(struct nested_input *in, unsigned depth, struct nested_skipped 
 	}
 	if (nested_take(in, close))
 		return true;
-	ret->has_data |= !is_object;
+	/* The keys of a map are data, whatever their values are. */
+	ret->has_data = true;
 	do {
 		if (is_object && !(nested_take_token(in, &token) && token.is_string &&
 				   nested_take(in, ":")))

@@ -25,7 +25,7 @@ bool nested_take_token(struct nested_input *in, struct nested_token *ret);
 /* Of a value that was skipped. */
 struct nested_skipped {
 	size_t n;      /* items or members */
-	bool has_data; /* something in it is neither zero nor empty */
+	bool has_data; /* it is neither zero nor empty */
 };
 
 /* False if the next value is not JSON, or is too deep. */

@@ -166,7 +166,7 @@ static bool judge_members(struct judging *j, const struct migration_step *step)
 				       (int)strcspn(path, " "), path);
 	}
 	SAY(j->note,
-	    "write [[%s::renamed(from = \"OLD\")]] at a renamed member, and [[%s::dropped(\"OLD\")]] at a struct that has lost one; a member of another type needs another name",
+	    "write [[%s::renamed(from = \"OLD\")]] at a renamed member, and [[%s::dropped(\"OLD\")]] at a struct that has lost one; for another type, add a new member",
 	    j->ns, j->ns);
 	return false;
 }

@@ -1,6 +1,7 @@
 /* The shape of a nested column, as its declaration has it. */
 #include <cell/internal/table/nested.h>
 
+#include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
@@ -233,19 +234,36 @@ const char *nested_lacks(const struct table_column *a, const struct table_column
 	return NULL;
 }
 
-bool nested_may_become(const struct table_column *before, const struct table_column *after)
+static bool kind_may_become(unsigned was, unsigned is)
 {
-	for (size_t i = 0; i < before->n_values; i++) {
-		unsigned was = entry_of(&before->values[i]).kind,
-			 is = entry_at(after, &before->values[i]).kind;
+	if (!was || !is || was == is)
+		return true;
+	if (is == CELL_COLUMN_DOUBLE)
+		return was == CELL_COLUMN_FLOAT || was == CELL_COLUMN_INT32 ||
+		       was == CELL_COLUMN_UINT32;
+	return (is_whole(was) && is_whole(is)) || (is_text(was) && is_text(is));
+}
 
-		if (!was || !is || was == is || (is_whole(was) && is_whole(is)) ||
-		    (is_text(was) && is_text(is)))
-			continue;
-		if (is != CELL_COLUMN_DOUBLE ||
-		    (was != CELL_COLUMN_FLOAT && was != CELL_COLUMN_INT32 &&
-		     was != CELL_COLUMN_UINT32))
+static bool member_may_become(const struct cell_nested *was, const struct cell_nested *is)
+{
+	for (const struct cell_nested *m = was + 1; m < nested_next(was);
+	     m = nested_next(m)) {
+		const struct cell_nested *now = nested_find(is, m->name);
+
+		if (now && !member_may_become(m, now))
 			return false;
 	}
-	return true;
+	return kind_may_become(was->kind, is->kind);
+}
+
+bool nested_may_become(const struct table_column *before, const struct table_column *after)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct cell_nested *was = NULL, *is = NULL;
+
+	if (!column_is_nested(before))
+		return true;
+	(void)nested_shape(&was, before, &arena, NULL);
+	(void)nested_shape(&is, after, &arena, NULL);
+	return was && is && member_may_become(was, is);
 }

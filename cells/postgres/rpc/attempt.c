@@ -176,6 +176,28 @@ static int row_read(struct committing *c, const struct driver_view *view,
 		       ?: driver_row_unseal(&c->commit->env, view, *ret, ret);
 }
 
+/* Other programs may have stored more members. VALUE may then only stay as it is. */
+static int foreign_keep(struct committing *c, const struct schema_column *column,
+			const struct value *stored, struct value *value)
+{
+	struct value seen = *stored;
+	int r;
+
+	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT ||
+	    nested_fits(column->told, stored))
+		return 0;
+	r = nested_finish(column->nested, &seen, NESTED_SKIP, c->commit->env.arena, slot(c));
+	if (r)
+		return r;
+	if (!value_equal(&seen, value))
+		return cell_refuse(
+			c->call, CELL_FAILED_PRECONDITION,
+			"%s: the write would lose members that its struct lacks; declare them",
+			column->told->name);
+	*value = *stored;
+	return 0;
+}
+
 /* Keep the nested members of the row in FOUND that VIEW lacks. *RET is a copy of VALUES. */
 static int members_keep(struct committing *c, const struct driver_view *view,
 			const struct pg_result *found, const struct value *values,
@@ -193,6 +215,8 @@ static int members_keep(struct committing *c, const struct driver_view *view,
 			r = nested_keep_value(then->columns[i].nested,
 					      now->columns[grown].nested, &stored[i],
 					      &(*ret)[i], slot(c));
+		else if (view->is_adopted && then->columns[i].nested)
+			r = foreign_keep(c, &then->columns[i], &stored[i], &(*ret)[i]);
 	}
 	return r;
 }
@@ -245,7 +269,7 @@ static int add_write(struct committing *c, struct trip *trip, size_t index,
 	return r;
 }
 
-/* Whether write INDEX is an increment, or is of a program that lacks nested members. */
+/* Whether write INDEX is an increment, or is of a program that may lack nested members. */
 static bool needs_row(const struct committing *c, size_t index)
 {
 	const struct driver_view *view;
@@ -253,8 +277,10 @@ static bool needs_row(const struct committing *c, size_t index)
 	if (index >= c->in->n_writes)
 		return false;
 	view = c->commit->writes[index].view;
-	for (size_t i = 0; view != view->now && i < view->schema->n_columns; i++)
-		if (nested_grown(&view->schema->columns[i], view->now->schema) >= 0)
+	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
+		if (view->is_adopted ||
+		    (view != view->now &&
+		     nested_grown(&view->schema->columns[i], view->now->schema) >= 0))
 			return !row_key_has_null(view->schema->keys,
 						 c->commit->writes[index].values);
 	return c->in->writes[index].kind == TABLE_WRITE_KIND_INCREMENT;

@@ -177,6 +177,7 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	outcome_assemble(w, &assembly);
 	outcome_collect(w, e);
 	tables_check_references(w, e);
+	nested_check_attributes(w);
 	gossip_check_writers(w);
 	engines_check_transactions(w);
 	if (w->err < 0)

@@ -170,6 +170,11 @@ void tables_note_replaced(struct work *w, const struct expansion *e);
 /* Add the accessors of references that the unit calls, behind all other insertions. */
 void accessors_add(const struct work *w, struct assembly *a);
 
+/* ---- nested.c ---- */
+
+/* Report db::renamed, db::dropped and db::nested at a struct that no table or query has. */
+void nested_check_attributes(struct work *w);
+
 /* ---- gossip.c ---- */
 
 /* Report each function that writes a gossip table, and could never commit that. */

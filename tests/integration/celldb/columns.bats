@@ -67,3 +67,48 @@ passes() {
 	cellc $flags -c links.c
 	[ "$(cell db scan page --index rank --json | jq .id | xargs)" = "1 2" ]
 }
+
+@test "renamed and dropped need a table, or a struct in one" {
+	cat >a.c <<-'E'
+		#include <cell/cell.h>
+		struct [[db::dropped("y")]] inner { int32_t x; };
+		struct outer { [[db::renamed(from = "b")]] struct inner a; };
+	E
+	run -1 cellc $flags -c a.c
+	[[ $output == *"a.c:2:"*"'inner' is not a table"*"a.c:3:"*"'outer' is not a table"* ]]
+	echo 'struct [[db::table]] t { [[db::key]] int32_t id; struct outer o; };' >>a.c
+	cellc $flags -c a.c
+}
+
+@test "SQL takes no list for text" {
+	cat >a.c <<-'E'
+		#include <cell/cell.h>
+		struct [[db::table]] t { [[db::key]] int32_t id; size_t n_tags; const char *const *tags; };
+	E
+	cellc $flags -c a.c
+	cell -q db put t id=1 'tags=["keep"]'
+	run -2 cell db sql --write "DELETE FROM t WHERE tags NOT LIKE '%keep%'"
+	[[ $output == *"cannot look into this list"* ]]
+	run -2 cell db sql "SELECT id FROM t WHERE tags = '[]'"
+	run -2 cell db sql --write 'DELETE FROM t WHERE tags <> $1' '["keep"]'
+	run -2 cell db sql --write 'DELETE FROM t WHERE id NOT IN ($1)' '[1, 2]'
+	cell db sql --write "DELETE FROM t WHERE id NOT ${output#*write }" '[1, 2]'
+	[ "$(cell db count t)" -eq 1 ]
+}
+
+@test "SQL takes no nested time or enum for a number" {
+	cat >a.c <<-'E'
+		#include <cell/cell.h>
+		enum kind { A, B };
+		struct item { cell_time at; enum kind k; };
+		struct [[db::table]] t { [[db::key]] int32_t id; size_t n_l; const struct item *l; };
+	E
+	cellc $flags -c a.c
+	cell -q db put t id=41 'l=[{"at": "2020-01-01T00:00:00Z", "k": "B"}]'
+	where() { cell db sql --csv "SELECT id FROM t WHERE $1" "${@:2}"; }
+	run -2 where "l -> 0 ->> 'at' < unixepoch() * 1000000"
+	[[ $output == *"write unixepoch(l -> 0 ->> 'at') * 1000000 in"* ]]
+	run -2 where "json_extract(l, '\$[0].k') = 1"
+	run -2 where "l -> 0 ->> 'k' = \$1" 1
+	[[ $(where "unixepoch(l -> 0 ->> 'at') * 1000000 < unixepoch() * 1000000 AND l -> 0 ->> 'k' = 'B'") == *41* ]]
+}

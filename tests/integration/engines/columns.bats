@@ -69,4 +69,6 @@ build() {
 	[ "$(./cart)" = "ink 7" ]
 	run -1 build cart 's/cost/price/; s/int64_t price/float price/'
 	[[ $output == *"items.price is gone or changed"* ]]
+	run -1 build cart 's/cost/sum/; s/int64_t sum/[[db::renamed(from = "price")]] float sum/'
+	[[ $output == *"for another type, add a new member"* ]]
 }

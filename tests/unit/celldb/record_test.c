@@ -40,7 +40,7 @@ TEST(records_are_read_as_they_were_written)
 	struct record_index index = { .id = 9, .is_unique = true, .n = 2, .columns = columns };
 	struct record_table table = { .is_shared = true, .log_from = 11, .next_index = 10,
 				      .n_indexes = 1, .indexes = &index }, table_read;
-	struct record_meta meta = { 1, 2, 3, 4, 5, 6 }, meta_read;
+	struct record_meta meta = { 1, 2, 3, 4, 5, 6, true }, meta_read;
 	uint8_t bytes[RECORD_META_SIZE], again[RECORD_META_SIZE];
 	struct record_prepared prepared;
 

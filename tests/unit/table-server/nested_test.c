@@ -30,6 +30,7 @@ static const struct {
 	{ "{\"1\":{\"n\":-1}}", "x.value.n: expected a whole number that fits uint32" },
 	{ "{\"1\":{\"n\":1.5}}", "x.value.n: expected a whole number that fits uint32" },
 	{ "{\"1\":{\"f\":1e39}}", "x.value.f: expected a number that fits a float" },
+	{ "{\"1\":{\"other\":{\"a\":0}}}", "x.value: has no member 'other'" },
 	{ "{\"1\":{\"e\":0}}", "x.value.e: expected the name of one of its enumerators" },
 	{ "{\"1\":{\"s\":\"abcde\"}}", "x.value.s: expected a string that fits its array" },
 	{ "{\"1\":{\"s\":\"\\u0000\"}}", "x.value.s: not UTF-8 text, or with a NUL in it" },

@@ -7,6 +7,7 @@
 #include <cell/arena.h>
 #include <cell/error.h>
 #include <cell/nested.h>
+#include <string.h>
 
 /* Structs within structs. */
 #define NESTED_DEPTH_MAX 16
@@ -17,6 +18,17 @@
 static inline const struct cell_nested *nested_next(const struct cell_nested *member)
 {
 	return member + 1 + member->n_below;
+}
+
+/* The member or enumerator of TYPE that has or had NAME; or NULL. */
+static inline const struct cell_nested *nested_find(const struct cell_nested *type,
+						    const char *name)
+{
+	for (const struct cell_nested *m = type + 1; m < nested_next(type);
+	     m = nested_next(m))
+		if (strcmp(m->name, name) == 0 || (m->former && strcmp(m->former, name) == 0))
+			return m;
+	return NULL;
 }
 
 /*
