@@ -45,10 +45,18 @@ bool shadow_computes(const struct sql_token *at)
 	return false;
 }
 
+/* sqlite::exec selects a column that it only passes on as: t."id" AS "t.id". */
+static bool is_passed_on(const struct sql_token *at)
+{
+	return at->kind == SQL_QUOTED_NAME && sql_token_is(at + 1, "AS") &&
+	       at[2].kind == SQL_QUOTED_NAME && strchr(at[2].text, '.');
+}
+
 static bool names(const struct sql_token *at, const char *name)
 {
 	for (; at->kind != SQL_END; at++)
-		if (at->kind != SQL_STRING && strcasecmp(at->text, name) == 0)
+		if (at->kind != SQL_STRING && strcasecmp(at->text, name) == 0 &&
+		    !is_passed_on(at))
 			return true;
 	return false;
 }
