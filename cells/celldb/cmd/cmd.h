@@ -95,6 +95,17 @@ int db_list(struct command *command, const struct options *options);
 int db_describe(struct command *command, const struct options *options);
 int db_drop(struct command *command, const struct options *options);
 
+/* ---- elsewhere.c ---- */
+
+/*
+ * Warn if other engines have celldb's table NAME, too. If NAME is NULL, name all their tables
+ * of STORE, which may be "" for any. Returns the number of tables.
+ */
+size_t db_engines_note(struct command *command, const char *store, const char *name);
+/* Fail if the program of STORE (or "") with the table NAME (or NULL) is tied to another node.
+ */
+int db_check_node(struct command *command, const char *store, const char *name);
+
 /* ---- value.c ---- */
 
 /*

@@ -369,8 +369,10 @@ static int copy_open(struct copy *copy, struct command *command, const char *typ
 		return r;
 	r = side_open(&copy->to, command, to, &store, name);
 	if (r == CELL_NOT_FOUND)
-		command_note(command, "first build a program that declares it with %s::table",
-			     table_engine_namespace(to));
+		command_note(
+			command,
+			"first build a program that declares it with %s::table; if that is deployed, use `cell deploy --copy-rows`",
+			table_engine_namespace(to));
 	if (r == 0 && is_target_first)
 		r = side_open(&copy->from, command, from, &store, name);
 	if (r < 0)

@@ -50,6 +50,8 @@ int db_migrations(struct command *command, const struct options *)
 		    (engine == table_engine_default() || table_engine_runs(call, engine)))
 			r = rows_add(call, engine->name, command_arg(command, 0), rows);
 	}
+	if (r == 0 && json_array_size(rows) == 0)
+		r = db_check_node(command, command_arg(command, 0), NULL);
 	if (r == 0)
 		return show_json(command, json_pack("{so}", "migrations", rows), &listing);
 	json_decref(rows);

@@ -157,6 +157,7 @@ static int tables_find(struct sql *sql)
 		if (!found.table)
 			return command_fail(sql->command, CELL_INTERNAL,
 					    "celldb described nothing");
+		(void)db_engines_note(sql->command, table->store, table->name);
 		sql->declared[sql->n_tables] =
 			message_encode(cell_arena(sql->call), &table_table_type, found.table);
 		sql->tables[sql->n_tables++] =

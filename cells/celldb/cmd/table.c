@@ -121,9 +121,9 @@ bool db_engine_lists(struct cell_call *call, const struct facts *engine,
 			       &(struct database_status_request){ 0 }, ret) == 0;
 }
 
-/* celldb lacks the table, so ask the other engines that run. */
-static int other_find(struct db_table *ret, struct command *command, const char *store,
-		      const char *name)
+/* Ask the other engines that run, or ONLY that one. The call has the error for a miss. */
+static int other_find(struct db_table *ret, struct command *command, const struct facts *only,
+		      const char *store, const char *name)
 {
 	struct cell_call *call = command_call(command);
 	const struct cell_error missing = *cell_error(call);
@@ -133,7 +133,7 @@ static int other_find(struct db_table *ret, struct command *command, const char 
 	table_engine_each(engine) {
 		struct database_status_report report;
 
-		if (!db_engine_lists(call, engine, &report))
+		if ((only && engine != only) || !db_engine_lists(call, engine, &report))
 			continue;
 		for (size_t i = 0; i < report.n_tables; i++) {
 			const struct database_table *it = &report.tables[i];
@@ -142,16 +142,18 @@ static int other_find(struct db_table *ret, struct command *command, const char 
 			    (*store && strcmp(it->store, store) != 0))
 				continue;
 			if (found)
-				return command_fail(command, CELL_INVALID_ARGUMENT,
-						    "both %s/%s of %s and %s/%s of %s match",
-						    found->store, name, owner->name,
-						    it->store, name, engine->name);
+				return command_fail(
+					command, CELL_INVALID_ARGUMENT,
+					"both %s:%s/%s and %s:%s/%s match; write one of these",
+					owner->name, found->store, name, engine->name,
+					it->store, name);
 			found = it;
 			owner = engine;
 		}
 	}
 	if (!found)
-		return cell_refuse(call, CELL_NOT_FOUND, "%s", missing.text);
+		return db_check_node(command, store, name)
+			       ?: cell_refuse(call, CELL_NOT_FOUND, "%s", missing.text);
 	return other_open(ret, command, owner, found->store, name);
 }
 
@@ -164,18 +166,41 @@ static int own_find(struct db_table *ret, struct command *command)
 		       ?: db_table_open(ret, command, store, name);
 }
 
+/* Take "ENGINE:" from the start of *TYPED. NULL if it names none. */
+static const struct facts *engine_take(const char **typed)
+{
+	table_engine_each(engine) {
+		const size_t len = strlen(engine->name);
+
+		if (strncmp(*typed, engine->name, len) == 0 && (*typed)[len] == ':') {
+			*typed += len + 1;
+			return engine;
+		}
+	}
+	return NULL;
+}
+
 int db_table_find_stale(struct db_table *ret, struct command *command,
 			const struct options *options)
 {
 	uint64_t ms = options->stale_ns / 1000000;
-	const char *store, *name;
-	int r = db_name_parse(command, command_arg(command, 0), &store, &name);
+	const char *store, *name, *typed = command_arg(command, 0);
+	const struct facts *engine = engine_take(&typed);
+	int r = db_name_parse(command, typed, &store, &name);
 
 	if (r < 0)
 		return r;
+	if (engine && engine != table_engine_default()) {
+		(void)cell_refuse(command_call(command), CELL_NOT_FOUND,
+				  "%s has no table '%s', or does not run", engine->name,
+				  typed);
+		return other_find(ret, command, engine, store, name);
+	}
 	r = table_open(ret, command, store, name,
 		       ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
-	return r == CELL_NOT_FOUND ? other_find(ret, command, store, name) : r;
+	if (r == 0 && !engine)
+		(void)db_engines_note(command, ret->info->store, name);
+	return r == CELL_NOT_FOUND ? other_find(ret, command, engine, store, name) : r;
 }
 
 int db_table_find(struct db_table *ret, struct command *command)
@@ -303,7 +328,7 @@ int db_list(struct command *command, const struct options *)
 	}
 	out_table_print(table, &command->out);
 	out_table_free(table);
-	if (list.n_tables == 0)
+	if (db_engines_note(command, query.store, NULL) == 0 && list.n_tables == 0)
 		command_note(command, store ? "no table in store '%s'" : "no tables yet",
 			     store);
 	return 0;
