@@ -23,7 +23,7 @@ struct options {
 	bool goes_back; /* no option: an undo to the version that ran just before */
 	bool is_of_application;    /* no option */
 	bool has_replicated_table; /* no option: some cell of the application has one */
-	bool separate_tables, plans, removes_data;
+	bool separate_tables, plans, removes_data, copies_rows;
 
 	const char *strategy, *steps;
 	uint64_t wait_ns;
@@ -68,7 +68,8 @@ struct options {
 /* Of each verb that may bring new files. */
 #define OPTIONS_CONSENT                                                                      \
 	{ 0, "grant", OPTS_FLAG, OPTION(grant),                                              \
-	  .help = "allow rights that the running version does not have" },                   \
+	  .help = "allow rights that the running version does not have" }, \
+	{ 0, "copy-rows", OPTS_FLAG, OPTION(copies_rows), .help = "copy the rows of tables that change their engine" }, \
 	{                                                                                    \
 		'f', "force", OPTS_FLAG, OPTION(force),                                      \
 			.help = "go on although old callers or the old version would break"  \
@@ -119,10 +120,11 @@ const char *labels_given(struct command *command, const struct options *o);
 
 /*
  * The placement of ORDER: that of LAST, changed by O. LAST may have ended, or be NULL.
- * Refuses to spread the tables of a version that HAS_TABLES.
+ * Refuses to spread the local tables of VERSION.
  */
+struct version;
 int placement_choose(struct command *command, const struct options *o,
-		     const struct deploy_deployment *last, bool has_tables,
+		     const struct deploy_deployment *last, const struct version *version,
 		     struct deploy_order *order);
 
 /* ---- cmd_version.c ---- */

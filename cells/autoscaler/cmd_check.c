@@ -92,8 +92,10 @@ static void lines_print(struct command *command, const struct strbuf *lines)
 }
 
 int check_version(struct command *command, const struct options *o,
-		  const struct deploy_deployment *wanted, const struct version *version)
+		  const struct planned *cell)
 {
+	const struct deploy_deployment *wanted = cell->wanted;
+	const struct version *version = cell->version;
 	const struct deploy_revision *revision = deployment_revision(wanted, wanted->stable);
 	struct strbuf harms = strbuf_new(cell_arena(command_call(command)));
 	/* What an undo may take away: the additions of the version that it undoes. */
@@ -122,7 +124,7 @@ int check_version(struct command *command, const struct options *o,
 		err = check_newer_callers(command, o, wanted, &harms);
 	if (err)
 		return err;
-	check_tables(command, wanted, version, has_stable ? &stable : NULL, &next, &harms);
+	check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
 	if (harms.failed || added.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
 	if (added.len && !harms.len)

@@ -21,6 +21,13 @@ struct program {
 	uint64_t ready_timeout_ms;
 };
 
+/* A cell, with the order that is prepared for it. */
+struct planned {
+	const struct deploy_deployment *wanted; /* NULL: it is new */
+	const struct version *version;
+	const struct deploy_order *order;
+};
+
 /* ---- cmd_program.c ---- */
 
 int program_read(struct command *command, const struct registry_bundle *bundle,
@@ -81,11 +88,11 @@ void declarations_list_grants(const struct ops_declarations *before,
 /* ---- cmd_check.c ---- */
 
 /*
- * Refuse VERSION if it would break the callers of WANTED, or its stable version.
+ * Refuse the version of CELL if it would break the callers, or the stable version.
  * If O forces it, only warn, and only of the tables: a rollback does not mend them.
  */
 int check_version(struct command *command, const struct options *o,
-		  const struct deploy_deployment *wanted, const struct version *version);
+		  const struct planned *cell);
 
 /* ---- cmd_check_undo.c ---- */
 
@@ -111,17 +118,15 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
 			 const struct facts *engine);
 
 /*
- * Add a line to HARMS for each table that NEXT, the program of VERSION, cannot migrate, or
+ * Add a line to HARMS for each table that NEXT, the program of CELL, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.
  */
-void check_tables(struct command *command, const struct deploy_deployment *wanted,
-		  const struct version *version, const struct program *stable,
-		  const struct program *next, struct strbuf *harms);
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
 
 /* Whether VERSION has a raft, sharded or gossip table. */
 bool has_replicated_table(struct command *command, const struct version *version);
 
-/* The `has_tables` of placement_choose(): that of VERSION, but its own tables count, too. */
+/* The `has_tables` of VERSION, but its own tables count, too. */
 bool has_local_rows(struct command *command, const struct deploy_deployment *wanted,
 		    const struct version *version);
 
@@ -134,14 +139,27 @@ void shards_prepare(struct command *command, const struct version *version);
 
 bool declares_aggregate(const struct ops_declaration *item);
 
-/* ---- cmd_check_topics.c ---- */
+/* ---- cmd_engines.c ---- */
 
-/* A cell, with the order that is prepared for it. */
-struct planned {
-	const struct deploy_deployment *wanted; /* NULL: it is new */
-	const struct version *version;
-	const struct deploy_order *order;
-};
+/*
+ * Refuse VERSION if it would leave rows in another engine, unless O forces it or copies them.
+ * For a copy, ORDER keeps a deployed cell stopped. STATUS may have no deployment.
+ */
+int check_engines(struct command *command, const struct options *o,
+		  const struct autoscaler_status *status, const struct version *version,
+		  struct deploy_order *order);
+
+/* Create those tables, and copy their rows. It may be repeated. */
+int engines_copy_rows(struct command *command, const struct version *version);
+
+/* ---- cmd_holders.c ---- */
+
+/* Fill RET_NODES with the nodes that have a file with rows of VERSION, and a NULL. */
+struct nucleus_node_list;
+int holders_find(struct command *command, const struct version *version,
+		 const struct nucleus_node_list *mesh, const char **ret_nodes);
+
+/* ---- cmd_check_topics.c ---- */
 
 /*
  * Refuse CELL if it would newly split a topic, or keep messages from their groups. Only warn

@@ -1,8 +1,6 @@
 /* Before a rollout: can the new version migrate its tables, and the old one go on with them?
  */
-#include "cmd_check.h"
-
-#include "macro.cell.h"
+#include "cmd_tables.h"
 
 #include <cell/internal/release.h>
 #include <cell/internal/table/engine.h>
@@ -15,20 +13,6 @@
 
 #define ASK_MS 60000
 
-struct table {
-	struct macro_declared declared;
-	struct schema *schema;
-	struct cell_error harm; /* to the stable version, if the table is migrated */
-	const struct macro_declared
-		*other_mode; /* the stable version's, if its mode differs */
-	bool is_reported;
-};
-
-struct tables {
-	struct table *at;
-	size_t n;
-};
-
 struct check {
 	struct command *command;
 	const char *cell;
@@ -37,21 +21,34 @@ struct check {
 	bool has_run; /* the new version has started before, so it has migrated already */
 };
 
-static void tables_deinit(struct tables *tables)
+void tables_deinit(struct tables *tables)
 {
 	for (size_t i = 0; i < tables->n; i++)
 		schema_free(tables->at[i].schema);
+}
+
+struct macro_declared table_declare(struct command *command, const char *ns, const char *name, struct cell_bytes body)
+{
+	uint8_t *digest = command_alloc(command, crypto_generichash_BYTES);
+
+	(void)crypto_generichash(digest, crypto_generichash_BYTES, body.at, body.len, NULL, 0);
+	return (struct macro_declared){
+		.ns = ns,
+		.name = command_text(command, "table %s", name),
+		.n_digest = crypto_generichash_BYTES,
+		.digest = digest,
+		.n_body = body.len,
+		.body = body.at,
+	};
 }
 
 /* TEXT is a string of ELF_SECTION_TABLES. */
 static int table_parse(struct command *command, const char *text, struct table *table,
 		       struct cell_error *err)
 {
-	struct cell_arena *arena = cell_arena(command_call(command));
 	size_t len = strcspn(text, " "), n = 0;
 	const char *hex = text + len + (text[len] != '\0');
 	uint8_t *body = command_alloc(command, strlen(hex) / 2);
-	uint8_t *digest = command_alloc(command, crypto_generichash_BYTES);
 	int r;
 
 	if (sodium_hex2bin(body, strlen(hex) / 2, hex, strlen(hex), NULL, &n, NULL) < 0)
@@ -59,19 +56,11 @@ static int table_parse(struct command *command, const char *text, struct table *
 	r = schema_new(&table->schema, body, n, err);
 	if (r < 0)
 		return r;
-	(void)crypto_generichash(digest, crypto_generichash_BYTES, body, n, NULL, 0);
-	table->declared = (struct macro_declared){
-		.ns = cell_arena_strndup(arena, text, len),
-		.name = cell_arena_printf(arena, "table %s", table->schema->told->name),
-		.n_digest = crypto_generichash_BYTES,
-		.digest = digest,
-		.n_body = n,
-		.body = body,
-	};
-	return table->declared.ns && table->declared.name ? 0 : no_memory(err, "a table");
+	table->declared = table_declare(command, command_text(command, "%.*s", (int)len, text), table->schema->told->name, (struct cell_bytes){ .at = body, .len = n });
+	return 0;
 }
 
-static int tables_parse(struct command *command, const struct program *program,
+int tables_parse(struct command *command, const struct program *program,
 			struct tables *tables, struct cell_error *err)
 {
 	size_t n = 0;
@@ -92,6 +81,11 @@ static enum table_mode mode_of(const struct table *table)
 						     : TABLE_LOCAL;
 }
 
+bool table_is_local(const struct table *table)
+{
+	return !table_engine_has(table_engine_of_namespace(table->declared.ns), ENGINE_SAME_ROWS) && mode_of(table) == TABLE_LOCAL;
+}
+
 bool tables_are_replicated(struct command *command, const struct program *program)
 {
 	cell_cleanup(tables_deinit) struct tables tables = { 0 };
@@ -101,12 +95,9 @@ bool tables_are_replicated(struct command *command, const struct program *progra
 	if (tables_parse(command, program, &tables, &why) < 0)
 		return false;
 	for (const struct table *table = tables.at; table < tables.at + tables.n; table++) {
-		const struct facts *engine = table_engine_of_namespace(table->declared.ns);
-
-		if (!engine)
+		if (!table_engine_of_namespace(table->declared.ns))
 			continue;
-		if (!table_engine_has(engine, ENGINE_SAME_ROWS) &&
-		    mode_of(table) == TABLE_LOCAL)
+		if (table_is_local(table))
 			return false;
 		has_one = true;
 	}
@@ -232,7 +223,9 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 	    cell_status_from_wire(answer.status) == CELL_PERMISSION_DENIED)
 		err = cell_refuse(command_call(check->command), CELL_PERMISSION_DENIED,
 				  "this node may not use the replicated tables");
-	if (err)
+	if (err == CELL_PERMISSION_DENIED && strchr(database, '@'))
+		command_note(check->command, "warning: the rows in %s were not checked: only a deploy on %s can do that; if they do not fit, the new version fails to start", database, strchr(database, '@') + 1);
+	else if (err)
 		command_note(check->command, "warning: the rows in %s were not checked: %s",
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
@@ -262,29 +255,27 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 	}
 }
 
+/* Check the tables of ENGINE as NODE sees them. OWN is this node. */
+static void check_node(struct check *check, const struct facts *engine, const char *node, const char *own)
+{
+	const char *database = engine->name;
+
+	if (strcmp(node, own) != 0)
+		database = command_text(check->command, "%s@%s", database, node);
+	check_at(check, table_engine_namespace(engine), false, database);
+}
+
 /* Each node that runs the cell has its own database, or its own way to one. */
 static void check_nodes(struct check *check, const struct deploy_revision *revision,
-			const char *own)
+			const char *tied, const char *own)
 {
-	struct cell_arena *arena = cell_arena(command_call(check->command));
-
 	/* But replicated tables have the same rows on all nodes. */
 	check_at(check, "db", true, "celldb");
 	table_engine_each(engine) {
-		const char *ns = table_engine_namespace(engine), *cell = engine->name;
-
-		for (size_t i = 0; i == 0 || i < revision->n_shares; i++) {
-			const char *node =
-				revision->n_shares ? revision->shares[i].node : own;
-			const char *there =
-				strcmp(node, own) == 0
-					? cell
-					: cell_arena_printf(arena, "%s@%s", cell, node);
-
-			check->harms->failed |= !there;
-			if (there)
-				check_at(check, ns, false, there);
-		}
+		if (tied[0] || !revision->n_shares)
+			check_node(check, engine, tied[0] ? tied : own, own);
+		for (size_t i = 0; !tied[0] && i < revision->n_shares; i++)
+			check_node(check, engine, revision->shares[i].node, own);
 	}
 }
 
@@ -294,10 +285,9 @@ static bool may_hide_tables(const struct program *program)
 	return program->may_have_tables && !program->tables[0] && !program->declared[0];
 }
 
-void check_tables(struct command *command, const struct deploy_deployment *wanted,
-		  const struct version *version, const struct program *stable,
-		  const struct program *next, struct strbuf *harms)
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
 {
+	const struct deploy_deployment *wanted = cell->wanted;
 	struct check check = { command, wanted->cell, .harms = harms };
 	cell_cleanup(tables_deinit) struct tables old = { 0 };
 	struct cell_error why = { .code = 0 };
@@ -305,7 +295,7 @@ void check_tables(struct command *command, const struct deploy_deployment *wante
 	for (size_t i = 0; i < wanted->n_history; i++)
 		check.has_run |= wanted->history[i].outcome == DEPLOY_OUTCOME_DONE &&
 				 strcmp(wanted->history[i].revision->bundle,
-					version->bundle.hash) == 0;
+					cell->version->bundle.hash) == 0;
 	if (!next->tables[0] && !may_hide_tables(next))
 		return;
 	if (!stable)
@@ -320,7 +310,7 @@ void check_tables(struct command *command, const struct deploy_deployment *wante
 		if (!why.code)
 			harms_find(&old, &check.next);
 		check_nodes(&check, deployment_revision(wanted, wanted->stable),
-			    next->node.node);
+			    cell->order->placement->node, next->node.node);
 	}
 	if (why.code)
 		command_note(command, "warning: the tables of %s were not compared: %s",

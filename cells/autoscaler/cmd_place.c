@@ -1,5 +1,5 @@
 /* Where a deployment may run, by the options of its deploys. */
-#include "cmd.h"
+#include "cmd_check.h"
 
 #include <cell/internal/entries.h>
 #include <cell/internal/place.h>
@@ -154,11 +154,36 @@ static int tie(struct command *command, const struct options *o,
 	return 0;
 }
 
+/* The same, but a node that has a file with rows of VERSION stands in for FORMER. */
+static int tie_to_rows(struct command *command, const struct options *o,
+	       const struct deploy_deployment *wanted, const struct version *version, const char *former,
+	       const struct nucleus_node_list *mesh, struct deploy_order *order,
+	       struct deploy_placement *placement)
+{
+	const char **holders = command_alloc(command, (mesh->n_nodes + 1) * sizeof *holders);
+	int err = mesh->n_nodes > 1 ? holders_find(command, version, mesh, holders) : 0;
+
+	if (err)
+		return err;
+	if (!placement->node[0] && !former[0] && holders[0]) {
+		if (holders[1])
+			return command_fail(command, CELL_FAILED_PRECONDITION,
+				"both %s and %s have a file with rows of %s; choose one with --node", holders[0], holders[1], order->cell);
+		former = holders[0];
+	}
+	err = tie(command, o, wanted, former, mesh, order, placement);
+	for (; !err && *holders; holders++)
+		if (strcmp(*holders, placement->node) != 0)
+			command_note(command, "warning: %s runs on %s, and does not see the rows in its file on %s", order->cell, placement->node, *holders);
+	return err;
+}
+
 int placement_choose(struct command *command, const struct options *o,
-		     const struct deploy_deployment *last, bool has_tables,
+		     const struct deploy_deployment *last, const struct version *version,
 		     struct deploy_order *order)
 {
 	const struct deploy_deployment *wanted = last && !last->ended ? last : NULL;
+	const bool has_tables = has_local_rows(command, wanted, version);
 	const struct deploy_placement *former;
 	struct deploy_placement *placement = command_alloc(command, sizeof *placement);
 	const char *labels = labels_given(command, o);
@@ -188,7 +213,7 @@ int placement_choose(struct command *command, const struct options *o,
 	if (!err && (!wanted || o->near))
 		err = nearest_set(command, &mesh, o->near, placement);
 	if (!err && has_tables && !placement->separate_tables)
-		err = tie(command, o, wanted, former ? former->node : "", &mesh, order,
+		err = tie_to_rows(command, o, wanted, version, former ? former->node : "", &mesh, order,
 			  placement);
 	if (!err && !has_tables && !o->node && placement->node[0] && order->count > 1 &&
 	    mesh.n_nodes > 1)

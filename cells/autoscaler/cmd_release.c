@@ -238,7 +238,7 @@ int release_prepare(struct command *command, const struct options *o,
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
 		err = placement_choose(command, o, status.deployment,
-				       has_local_rows(command, wanted, version), &order);
+				       version, &order);
 	if (!err)
 		err = check_topics(command, o,
 				   &(struct planned){ .wanted = wanted,
@@ -247,8 +247,10 @@ int release_prepare(struct command *command, const struct options *o,
 	if (!err && (is_again || !wanted ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
+	if (!err && order.release)
+		err = check_engines(command, o, &status, version, &order);
 	if (!err && order.release && wanted)
-		err = check_version(command, o, wanted, version);
+		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err)
 		*ret_order = order;
 	return err;
@@ -267,6 +269,8 @@ int release_submit(struct command *command, const struct options *o,
 	if (order->release && !order->stable)
 		shards_prepare(command, version);
 	err = topics_prefer_raft(command, o, version);
+	if (!err && order->release && o->copies_rows)
+		err = engines_copy_rows(command, version);
 	if (!err)
 		err = order_submit(command, order, &result);
 	if (err)

@@ -104,32 +104,36 @@ static int erase(struct cell_call *call, void *self, const struct ops_erasure *i
 	return r;
 }
 
+/* The file is asked, as no program may have declared the tables of an adopted one yet. */
 static int store_report(struct driver_session *s, struct store *store, struct checks *checks)
 {
-	struct driver_record *tables;
-	size_t n;
-	int r = tables_list(s, store, &tables, &n);
+	/* Fencing tokens only guard the other tables. */
+	static const char list[] =
+		"SELECT replace(name, '\"', '\"\"') FROM sqlite_schema WHERE type = 'table' "
+		"AND rootpage AND name NOT GLOB '_cell_*' AND name NOT GLOB 'sqlite_*' "
+		"AND name != 'cell_fence' ORDER BY name GLOB 'cell_*', name";
+	struct db_result tables, any = { 0 };
+	const char *name = NULL, *store_name = checks_text(checks, "%s", store->name);
+	int r = session_select(s, store, list, DB_NO_ARGS, &tables);
 
-	for (size_t i = 0; !r && i < n; i++) {
-		const char *name = tables[i].name;
-		struct db_result any;
-
-		/* Fencing tokens only guard the other tables. */
-		if (strcmp(name, "cell_fence") == 0)
-			continue;
+	for (size_t i = 0; !r && !any.n && i < tables.n; i++) {
+		name = checks_text(checks, "%.*s", (int)tables.rows[i]->n_bytes,
+				   (const char *)tables.rows[i]->bytes);
 		r = session_select(s, store,
 				   checks_text(checks, "SELECT 1 FROM \"%s\" LIMIT 1", name),
 				   DB_NO_ARGS, &any);
-		if (!r && any.n)
-			checks_fail(
-				checks, "copies",
-				checks_text(
-					checks,
-					"the SQLite table %s/%s has rows that no other node has",
-					store->name, name),
-				"declare it as db::table(replicate = \"raft\"), and move its rows with `cell db copy`; see cell-db(1)");
 	}
-	return r;
+	if (r || !any.n)
+		return r;
+	checks_fail(
+		checks, "copies",
+		checks_text(checks, "the SQLite table %s/%s has rows that no other node has",
+			    store_name, name),
+		"declare the program's tables as db::table(replicate = \"raft\"), and follow \"Changing the engine\" in db-engines(7)");
+	/* `cell deploy` finds the file by this. */
+	return cell_append(s->call, checks->out->n_resources, checks->out->resources,
+			   ((struct ops_resource){
+				   .check = "copies", .name = store_name, .is_here = true }));
 }
 
 static int report(struct cell_call *call, void *self, struct ops_check_report *out)
@@ -139,7 +143,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	int r = checks_begin(&checks, call, out) ?: driver_open(&s);
 
 	stores_each(store, stores_of(self))
-		if (!r)
+		if (!r && *store->path)
 			r = store_report(&s, store, &checks);
 	return r ?: checks.err;
 }

@@ -1,0 +1,35 @@
+/* The tables that a program declares, for cmd_check_tables.c and cmd_engines.c. */
+#pragma once
+
+#include "cmd_check.h"
+
+#include "macro.cell.h"
+
+#include <cell/internal/table/engine.h>
+#include <cell/internal/table/schema.h>
+
+struct table {
+	struct macro_declared declared;
+	struct schema *schema;
+	struct cell_error harm; /* to the stable version, if the table is migrated */
+	const struct macro_declared
+		*other_mode; /* the stable version's, if its mode differs */
+	bool is_reported;
+};
+
+struct tables {
+	struct table *at;
+	size_t n;
+};
+
+/* Call tables_deinit() also after a failure. */
+int tables_parse(struct command *command, const struct program *program,
+		 struct tables *tables, struct cell_error *err);
+void tables_deinit(struct tables *tables);
+
+/* BODY is the encoded table NAME of the namespace NS. */
+struct macro_declared table_declare(struct command *command, const char *ns, const char *name,
+				    struct cell_bytes body);
+
+/* Whether each node has its own rows of TABLE. */
+bool table_is_local(const struct table *table);

@@ -1,0 +1,91 @@
+#!/usr/bin/env bats
+# "Changing the engine" of db-engines(7).
+# shellcheck disable=SC2086,SC2154 # lists of words, from compile_setup
+
+load "$CELL_TOP/tests/lib/replicas"
+load ../events/bank
+
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
+teardown() {
+	postgres_stop
+	replicas_stop
+}
+
+# marks_build ENGINE SED-SCRIPT: the folder ENGINE
+marks_build() {
+	project_enter "$BATS_TEST_TMPDIR/$1" marks
+	sed "$2" "$BATS_TEST_DIRNAME/marks.c" >marks.c
+	printf '[uses]\n%s = app macro\n[serves]\nremote = */*\n[deploy]\nwait = 10ms\n' "$1" >marks.cell
+	mesh_on 1 cellc --start $flags -o marks marks.c $main $libs
+	cd ..
+}
+
+has_stars() { [ "$(mesh_on 3 cell call marks GetMark "{\"id\": $1}" | jq .stars)" = "$2" ]; }
+
+# refuses TEXT NODE WORD...
+refuses() {
+	run ! mesh_on "$2" cell "${@:3}"
+	echo "$output"
+	[[ $output == *"$1"* ]]
+}
+
+@test "rows go from an adopted file to raft tables and back, and never stay behind" {
+	replicas_start 3 3 "deployers = node1-$$ node2-$$" "observers = *"
+	sqlite3 old.db 'CREATE TABLE mark (id INTEGER PRIMARY KEY, stars INT); INSERT INTO mark VALUES (1, 2)'
+	mesh_on 2 cell sqlite adopt marks old.db
+	marks_build sqlite ''
+	until_so 30 mesh_on 1 cell -q autoscaler
+	run -0 mesh_on 1 cell deploy ./sqlite
+	[[ $output == *"marks runs only on node2-$$"* ]]
+	until_so 30 has_stars 1 4
+	refuses "on node2-$$" 3 db scan mark
+	refuses "on node2-$$" 3 db migrations marks
+	[[ $(db_on 2 tables 2>&1) == *sqlite:marks/mark* ]]
+	refuses "Changing the engine" 1 health --mesh --redundancy
+
+	marks_build celldb 's/sqlite::table/&(replicate = "raft")/; s/sqlite::/db::/g'
+	refuses "the rows of marks/mark stay in sqlite" 1 deploy ./celldb --grant --node ''
+	refuses "on node2-$$, so run this command there" 1 deploy ./celldb --grant --copy-rows
+	refuses "cell scale marks 0" 2 deploy ./celldb --grant --copy-rows
+	mesh_on 2 cell scale marks 0
+	mesh_on 2 cell deploy ./celldb --grant --copy-rows --node ''
+	mesh_on 2 cell scale marks 3
+	until_so 30 has_stars 1 4
+	run -0 db_on 2 put mark id=1 stars=5
+	[[ $output == *"there is also sqlite:marks/mark"* ]]
+	mesh_on 3 cell call marks CreateMark '{"id": 2, "stars": 7}'
+	[ "$(db_on 2 count sqlite:mark 2>&1)" = 1 ]
+	[ "$(db_on 2 count celldb:marks/mark 2>&1)" = 2 ]
+
+	refuses "the rows of marks/mark stay in celldb" 1 rollout undo marks --grant
+	mesh_on 2 cell scale marks 0
+	refuses "outdated rows" 2 rollout undo marks --grant --copy-rows
+	remedy=$(sed -n 's/.*replace them: //p' <<<"$output")
+	mesh_on 2 $remedy
+	mesh_on 2 cell rollout undo marks --grant --copy-rows
+	mesh_on 2 cell scale marks 1
+	until_so 30 has_stars 1 5
+	has_stars 2 7
+
+	echo '; changed' >>sqlite/marks.cell
+	run -0 mesh_on 1 cell deploy ./sqlite --plan
+	[[ $output == *"only a deploy on node2-$$ can do that"* ]]
+}
+
+@test "the deploy of an application takes its events to other engines" {
+	compile_setup
+	mesh_up 1
+	postgres_start
+	printf '[app]\ncells = bank\ninstances = 1\n' >"$dir/money.app"
+	bank_build
+	cell deploy "$dir/money.app" --wait 10ms
+	deposit 1 50
+	for engine in sqlite postgres; do
+		cell scale bank 0
+		place=$engine bank_build
+		cell deploy "$dir/money.app" --wait 10ms --grant --copy-rows
+		cell scale bank 1
+		[ "$(loaded 1 .balance)" = 50 ]
+	done
+}
