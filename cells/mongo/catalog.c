@@ -3,6 +3,9 @@
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 
+/* An index gets 30 s, and a transaction 60 s. */
+#define MIGRATION_MS 120000
+
 static int version_add(struct cell_arena *arena, struct catalog_table *table,
 		       const bson_t *doc, bool is_adopted)
 {
@@ -38,6 +41,7 @@ int catalog_add(struct catalog *catalog, const bson_t *doc)
 		.name = cell_arena_strdup(arena, doc_text(doc, "name")),
 		.collection = cell_arena_strdup(arena, doc_text(doc, "collection")),
 		.version = (uint64_t)doc_integer(doc, "current"),
+		.migrating_ms = (uint64_t)doc_integer(doc, "migrating"),
 	};
 	if (!table->store || !table->name || !table->collection)
 		return -ENOMEM;
@@ -73,6 +77,19 @@ const struct catalog_table *catalog_owner(const struct catalog *catalog,
 		if (strcmp(catalog->tables[i].collection, collection) == 0)
 			return &catalog->tables[i];
 	return NULL;
+}
+
+bool catalog_is_migrating(const struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->n_tables; i++)
+		if (catalog->tables[i].migrating_ms)
+			return true;
+	return false;
+}
+
+bool catalog_is_overdue(const struct catalog_table *table, uint64_t now_ms)
+{
+	return table->migrating_ms && now_ms > table->migrating_ms + MIGRATION_MS;
 }
 
 const char *catalog_collection(const struct catalog *catalog, const char *store,

@@ -10,6 +10,7 @@ struct catalog_table {
 	const char *store, *name, *collection;
 	uint64_t version; /* the current one */
 	struct cell_bytes body;
+	uint64_t migrating_ms; /* when an unfinished migration began, since 1970; or 0 */
 	struct driver_record *records;
 	size_t n_records;
 };
@@ -31,6 +32,11 @@ const struct catalog_table *catalog_find(const struct catalog *catalog, const ch
 					 const char *name);
 const struct catalog_table *catalog_owner(const struct catalog *catalog,
 					  const char *collection);
+
+/* Whether the fields of some table may move at any moment. */
+bool catalog_is_migrating(const struct catalog *catalog);
+/* Whether a migration of TABLE began so long ago that nobody will finish it. */
+bool catalog_is_overdue(const struct catalog_table *table, uint64_t now_ms);
 
 /* The collection that a table has, or would get, in ARENA. NULL without memory. */
 const char *catalog_collection(const struct catalog *catalog, const char *store,

@@ -28,8 +28,7 @@ static int head_parse(struct link *link, const bson_t *reply, const char *path,
 			"a newer Cell has written this database: upgrade this node");
 	*ret = (struct head){ .at = (uint64_t)doc_integer(&doc, "at"),
 			      .pruned = (uint64_t)doc_integer(&doc, "pruned"),
-			      .generation = doc_integer(&doc, "generation"),
-			      .is_migrating = doc_integer(&doc, "migrating") };
+			      .generation = doc_integer(&doc, "generation") };
 	return 0;
 }
 

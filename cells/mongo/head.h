@@ -19,7 +19,6 @@ struct head {
 	uint64_t at;        /* the last number that a commit got */
 	uint64_t pruned;    /* the changes up to this one are gone */
 	int64_t generation; /* of the catalog; random */
-	bool is_migrating;  /* fields may move at any moment */
 };
 
 /* These return as link_run(). */

@@ -2,21 +2,32 @@
 #include "mongo.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/fd.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <database.cell.h>
 #include <inttypes.h>
-#include <sys/eventfd.h>
 
-/* A node that does not use MongoDB has no settings, and is healthy. */
-static const char *trouble(struct cell_call *, struct driver *driver)
+static const char *trouble(struct cell_call *call, struct driver *driver)
 {
-	const struct server *server =
-		&cell_container_of(driver, struct mongo, driver)->server;
+	const struct mongo *mongo = cell_container_of(driver, struct mongo, driver);
+	const struct server *server = &mongo->server;
 
-	if (!server->has_settings)
+	/* A node that does not use MongoDB has no settings, and is healthy. */
+	if (!server->has_settings && clock_ms(CLOCK_MONOTONIC) >= mongo->wanted_until_ms)
 		return "";
-	return server->trouble.code ? server->trouble.text : NULL;
+	if (server->trouble.code)
+		return server->trouble.text;
+	for (size_t i = 0; i < mongo->catalog.n_tables; i++) {
+		const struct catalog_table *table = &mongo->catalog.tables[i];
+
+		if (catalog_is_overdue(table, clock_ms(CLOCK_REALTIME)))
+			return cell_arena_printf(
+				cell_arena(call),
+				"a migration of %s/%s has not finished, so its indexes may be "
+				"wrong: build or restart its program",
+				table->store, table->name);
+	}
+	return NULL;
 }
 
 static int status(struct cell_call *call, struct driver *driver,
@@ -88,12 +99,9 @@ int main(void)
 
 	list_init(&mongo.queue);
 	server_init(&mongo.server);
-	mongo.batch_ended_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	r = mongo.batch_ended_fd < 0 ? -errno : driver_run(&mongo.driver);
-	r = cell_exit(mongo.driver.call, r);
+	r = cell_exit(mongo.driver.call, driver_run(&mongo.driver));
 	driver_deinit(&mongo.driver);
 	catalog_deinit(&mongo.catalog);
 	server_deinit(&mongo.server);
-	fd_close(&mongo.batch_ended_fd);
 	return r;
 }

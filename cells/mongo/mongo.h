@@ -14,10 +14,11 @@ struct mongo {
 	struct server server;
 	struct catalog catalog; /* any wait may replace it */
 	uint64_t lease_ends_ms;
+	uint64_t wanted_until_ms; /* a program has asked in vain, so settings are needed */
+	struct task_lock provisioning;
 
 	struct list queue; /* commits that wait for the next batch */
 	bool is_writing;
-	int batch_ended_fd;
 	uint64_t n_batches;
 };
 
@@ -85,6 +86,8 @@ int log_prune(struct driver_session *s);
 
 int serial_next(struct driver_session *s, const struct driver_view *view, size_t column,
 		uint32_t n, int64_t *ret_first);
+/* Raise all counters above the numbers that the documents have. */
+int serial_adopt(struct link *link, const struct layout *layout);
 int serial_raise(struct driver_session *s, const struct driver_view *view, size_t column,
 		 int64_t first);
 

@@ -1,5 +1,4 @@
-/* Numbers for serial columns. cell-serials has the last one of each, from its first use on.
- */
+/* Numbers for serial columns. cell-serials has the last one of each. */
 #include "mongo.h"
 
 /* Apply the operator OP with N to the counter. Only "$max" creates it. *ret_last 0: none. */
@@ -42,18 +41,35 @@ static int largest_find(struct link *link, const struct layout *layout, size_t c
 	return r;
 }
 
-int serial_raise(struct driver_session *s, const struct driver_view *view, size_t column,
-		 int64_t first)
+static int counter_raise(struct link *link, const struct layout *layout, size_t column,
+			 int64_t first)
 {
-	struct link *link;
 	int64_t last = 0;
-	int r = session_link(s, &link) ?: largest_find(link, view->own, column, &last);
+	int r = largest_find(link, layout, column, &last);
 
 	if (r)
 		return r;
 	if (first > last)
 		last = first - 1;
-	return counter_update(link, view->own, column, "$max", last, &last);
+	return counter_update(link, layout, column, "$max", last, &last);
+}
+
+int serial_adopt(struct link *link, const struct layout *layout)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
+		if (layout->fields[i].column->serial)
+			r = counter_raise(link, layout, i, 1);
+	return r;
+}
+
+int serial_raise(struct driver_session *s, const struct driver_view *view, size_t column,
+		 int64_t first)
+{
+	struct link *link;
+
+	return session_link(s, &link) ?: counter_raise(link, view->own, column, first);
 }
 
 int serial_next(struct driver_session *s, const struct driver_view *view, size_t column,

@@ -4,11 +4,23 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
+#define WANTED_MS (10 * 60 * 1000)
+
+/* Commands such as `cell db` look into each engine. A program provisions, or is a cell. */
+static bool is_of_program(const struct driver_session *s)
+{
+	const struct cell_peer *peer = cell_call_peer(s->call);
+
+	return s->own || (!s->is_passive && peer && !peer->is_outside && *peer->cell);
+}
+
 int session_link(struct driver_session *s, struct link **ret)
 {
 	struct link *link = s->connection;
 	int r = link ? 0 : server_take(s->call, &mongo_of(s)->server, s->is_long, &link);
 
+	if (r && is_of_program(s))
+		mongo_of(s)->wanted_until_ms = clock_ms(CLOCK_MONOTONIC) + WANTED_MS;
 	s->connection = *ret = link;
 	return r;
 }
@@ -82,7 +94,7 @@ static int lease_renew(struct driver_session *s)
 	if (r)
 		return r;
 	r = head_read(link, &head) ?: catalog_follow(link, &head, mongo_of(s));
-	if (!r && !head.is_migrating)
+	if (!r && !catalog_is_migrating(&mongo_of(s)->catalog))
 		mongo_of(s)->lease_ends_ms = start_ms + CATALOG_LEASE_MS;
 	return r;
 }

@@ -37,6 +37,7 @@ engine_start() {
 		;;
 	esac
 	cell -q run "$database"
+	[ "$database" != mongo ] || mongo_connect
 }
 
 engine_stop() {

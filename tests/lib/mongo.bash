@@ -85,6 +85,10 @@ mongo_stop() {
 	done
 }
 
+# mongo_connect: wait until the cell has reached the server. The compiler would wait only 2 s.
+mongo_connect() { until_so 60 mongo_is_connected; }
+mongo_is_connected() { [ "$(cell mongo --json | jq .trouble)" = '""' ]; }
+
 # mongo_use [DATABASE [CONF-LINE...]]: tests can share a server, each with its own database
 mongo_use() {
 	mongo_database=${1:-$mongo_database}

@@ -13,7 +13,7 @@ setup() {
 	compile_setup
 	node_start
 	mongo_use "test$BATS_TEST_NUMBER"
-	cell -q run mongo
+	mongo_connect
 	project_enter "$dir/clinic" clinic
 }
 
@@ -72,9 +72,10 @@ build() {
 
 @test "a refused commit does not harm the others of its batch" {
 	clinic_build
-	./clinic put 1
+	# They also create the tables at once.
+	mongo_py "client.drop_database(db)"
 	seq 12 | xargs -P 12 -n 1 ./clinic hire
-	[ "$(mongo_py "print(db.doctor.count_documents({}), db['cell-changes'].count_documents({}))")" = '121 121' ]
+	[ "$(mongo_py "print(db.doctor.count_documents({}), db['cell-changes'].count_documents({}))")" = '120 120' ]
 }
 
 @test "a commit whose outcome is not known takes effect once" {
@@ -120,6 +121,47 @@ db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'sc
 	[ "$(state)" = "{'_id': 1, 'body': 'a'} ['_id', 'body']" ]
 	run ! ./one
 	[[ $output == *'another memo has body'* ]]
+}
+
+@test "health reports a killed migration, and the next start removes its index" {
+	local note='struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; const char *text; };' builder
+	n_indexes() { mongo_py "print(len(db.note.index_information()))"; }
+
+	build "$note" 'for (uint64_t id = 1; !err && id < 3; id++) err = note_put(call, &(struct note){ id, "same" });'
+	mv one old
+	# A migration reads the documents twice: before it builds the index, and after.
+	mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode={'skip': 1},
+	    data={'failCommands': ['find'], 'namespace': db.note.full_name, 'blockConnection': True, 'blockTimeMS': 10000})"
+	build "${note/const/[[mongo::unique]] const}" 3>&- &
+	builder=$!
+	until_so 60 prints 2 n_indexes
+	node_kill mongo
+	wait "$builder" || true
+	mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode='off')
+assert db['cell-tables'].update_one({'migrating': {'\$gt': 0}}, {'\$inc': {'migrating': -120000}}).matched_count"
+	until_so 60 cell -q restart mongo
+	until_so 60 sh -c 'cell health 2>&1 | grep -q "clinic/note has not finished"'
+	./old
+	until_so 60 cell health mongo
+}
+
+@test "adopted documents keep their numbers, and all that their lists have" {
+	local cart='struct item { int32_t n; cell_time at; };
+		struct [[mongo::collection]] cart { [[mongo::key, mongo::serial]] uint64_t id; float weight;
+		size_t n_items; const struct item *items; };'
+	local start="from datetime import datetime
+one = {'_id': 1, 'weight': 0.123456789012, 'items': [{'n': 1, 'at': datetime(1970, 1, 1), 'color': 'red', '_id': ObjectId('ab' * 12)}]}"
+
+	mongo_py "$start; db.cart.insert_many([one, {**one, '_id': 2}])"
+	build "$cart" 'struct cart c = { 0 }; err = cart_delete(call, 2) ?: cart_insert(call, &c) ?: cart_get(call, 1, &c);
+		c.items = &(struct item){ .n = 2, .at = 1000000 }; if (!err) err = cart_update(call, &c);'
+	./one
+	cart=${cart/int32_t n;/'[[mongo::renamed(from = "n")]] int32_t count; const char *color;'}
+	build "${cart/const struct item/'[[mongo::field("lines")]] const struct item'}"
+	mongo_py "$start
+one['lines'] = one.pop('items')
+one['lines'][0].update(count=one['lines'][0].pop('n') + 1, at=datetime(1970, 1, 1, 0, 0, 1))
+assert db.cart.find_one(1) == one and db.cart.distinct('_id') == [1, 3], list(db.cart.find())"
 }
 
 @test "what MongoDB cannot promise does not compile" {

@@ -12,7 +12,7 @@ setup() {
 	mesh_start 3
 	for i in 1 2 3; do
 		mesh_on "$i" mongo_use
-		mesh_on "$i" cell -q run mongo
+		mesh_on "$i" mongo_connect
 	done
 	project_enter "$BATS_TEST_TMPDIR/clinic" clinic
 	mesh_on 1 compile_once "$BATS_TEST_DIRNAME/mongo/clinic.c"

@@ -51,7 +51,7 @@ pymongo.MongoClient('$mongo_hosts', directConnection=True).admin.command('replSe
 	printf wrong | cell secret set db-password --cell mongo
 	until_so 60 says 'cannot log in'
 	printf p@ss:word | cell secret set db-password --cell mongo
-	until_so 60 prints '' sh -c 'cell mongo --json | jq -r .trouble'
+	mongo_connect
 	compile_once "$BATS_TEST_DIRNAME/mongo/clinic.c"
 	./clinic put 1
 

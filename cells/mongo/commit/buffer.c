@@ -13,7 +13,7 @@ struct buffer_row {
 	const struct layout *layout;
 	bson_t *filter;
 	struct value *values; /* NULL: there is no such row */
-	bool is_wanted, is_known;
+	bool is_wanted, is_known, is_written;
 };
 
 struct buffer_write {
@@ -177,8 +177,26 @@ int buffer_get(struct buffer *buffer, const struct driver_view *view, const stru
 
 /* ---- writing ---- */
 
-static int write_describe(struct buffer_write *write, const struct value *after,
-			  struct cell_error *err)
+/* Append the whole document of ROW to RET. */
+static int stored_fetch(struct buffer *buffer, const struct buffer_row *row, bson_t *ret)
+{
+	cell_cleanup(doc_freep) bson_t *reply = NULL;
+	int r = row->is_written ? buffer_send(buffer) : 0;
+	bson_iter_t at;
+	bson_t doc;
+
+	if (!r)
+		r = link_run(buffer->link, LINK_READ,
+			     BCON_NEW("find", BCON_UTF8(row->layout->collection), "filter",
+				      BCON_DOCUMENT(row->filter)),
+			     &reply);
+	if (!r && doc_find(reply, FIRST_DOC, &at) && doc_open(&at, &doc))
+		(void)bson_concat(ret, &doc);
+	return r;
+}
+
+static int write_describe(struct buffer_write *write, const bson_t *stored,
+			  const struct value *after, struct cell_error *err)
 {
 	cell_cleanup(doc_freep) bson_t *doc = bson_new();
 	const struct buffer_row *row = write->row;
@@ -196,7 +214,7 @@ static int write_describe(struct buffer_write *write, const struct value *after,
 		return document_write(write->item, row->layout, after, err);
 	}
 	write->kind = BULK_UPDATE;
-	r = document_update(doc, row->layout, write->before, row->layout, after, err);
+	r = document_update(doc, stored, row->layout, write->before, row->layout, after, err);
 	if (!r && !bson_empty(doc))
 		write->item =
 			BCON_NEW("q", BCON_DOCUMENT(row->filter), "u", BCON_DOCUMENT(doc));
@@ -207,6 +225,7 @@ int buffer_put(struct buffer *buffer, const struct driver_view *view,
 	       const struct value *before, const struct value *after)
 {
 	const struct driver_env env = env_of(buffer);
+	cell_cleanup(doc_freep) bson_t *stored = bson_new();
 	struct buffer_write *write;
 	struct buffer_row *row = NULL;
 	int r = row_enter(buffer, view, before ?: after, &row);
@@ -214,16 +233,19 @@ int buffer_put(struct buffer *buffer, const struct driver_view *view,
 	/* A scan has found it, as for a cascade. */
 	if (!r && before && !row->is_known)
 		r = driver_row_copy(&env, view, before, &row->values);
+	if (!r && row->values && after &&
+	    document_needs_stored(row->layout, row->values, after))
+		r = stored_fetch(buffer, row, stored);
 	if (r)
 		return r;
-	row->is_known = true;
+	row->is_known = row->is_written = true;
 	write = array_push(env.arena, buffer->writes, buffer->n_writes);
 	if (!write)
 		return no_memory(env.err, "the writes of a commit");
 	*write = (struct buffer_write){ .row = row, .before = cell_steal(&row->values) };
 	if (after)
 		r = driver_row_copy(&env, view, after, &row->values);
-	return r ?: write_describe(write, after, env.err);
+	return r ?: write_describe(write, stored, after, env.err);
 }
 
 static int write_send(struct bulk *bulk, struct buffer_write *write)

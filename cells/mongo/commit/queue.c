@@ -1,8 +1,6 @@
 /* Group commit: the commits that arrive during one transaction form the next one. */
 #include "batch.h"
 
-#include <sys/eventfd.h>
-
 /* A batch takes no further commit once its rows have so many bytes. */
 #define BATCH_BYTES (1u << 20)
 
@@ -10,7 +8,7 @@ struct waiter {
 	struct list node; /* in the queue, until a batch takes it */
 	struct driver_commit *commit;
 	struct cell_event event;
-	bool is_cancelled, is_done;
+	bool is_done;
 	int result;
 };
 
@@ -47,8 +45,6 @@ static void queue_step(struct cell_call *call, struct mongo *mongo)
 	for (size_t i = 0; i < n; i++) {
 		waiters[i]->result = results[i];
 		waiters[i]->is_done = true;
-		if (waiters[i]->is_cancelled)
-			(void)eventfd_write(mongo->batch_ended_fd, 1);
 		cell_event_set(&waiters[i]->event);
 	}
 }
@@ -66,7 +62,6 @@ int queue_commit(struct driver_session *s, struct driver_commit *commit)
 {
 	struct waiter waiter = { .commit = commit };
 	struct mongo *mongo = mongo_of(s);
-	atomic_bool is_late = false;
 	int r;
 
 	/* The batch may need this link. */
@@ -82,8 +77,7 @@ int queue_commit(struct driver_session *s, struct driver_commit *commit)
 		return r;
 	}
 	/* The batch uses this call's memory, so even a cancelled call waits for it. */
-	waiter.is_cancelled = true;
-	while (!waiter.is_done)
-		(void)thread_wait(s->call, mongo->batch_ended_fd, &is_late);
+	if (!waiter.is_done)
+		thread_wait_event(s->call, &waiter.event);
 	return waiter.result;
 }

@@ -149,16 +149,27 @@ static bool is_stored(const struct schema_column *column, const struct value *be
 	       !value_equal(&column->value, value);
 }
 
-int document_update(bson_t *update, const struct layout *from, const struct value *before,
-		    const struct layout *to, const struct value *after,
-		    struct cell_error *err)
+bool document_needs_stored(const struct layout *layout, const struct value *before,
+			   const struct value *after)
+{
+	for (size_t i = 0; i < layout->schema->n_columns; i++)
+		if (layout->fields[i].form == FORM_NESTED &&
+		    !value_equal(&before[i], &after[i]))
+			return true;
+	return false;
+}
+
+int document_update(bson_t *update, const bson_t *stored, const struct layout *from,
+		    const struct value *before, const struct layout *to,
+		    const struct value *after, struct cell_error *err)
 {
 	cell_cleanup(doc_freep) bson_t *set = bson_new(), *unset = bson_new();
 	int r = 0;
 
 	for (size_t i = 0; !r && i < to->schema->n_columns; i++) {
 		const struct field *field = &to->fields[i];
-		int old = find_from(from, field->name, i);
+		int old = schema_column_by_number(from->schema, field->column->number);
+		bool is_moved = old >= 0 && strcmp(from->fields[old].name, field->name) != 0;
 
 		if (after[i].kind == VALUE_NULL)
 			continue;
@@ -166,9 +177,16 @@ int document_update(bson_t *update, const struct layout *from, const struct valu
 		    from->fields[old].form != field->form) {
 			r = field_store(set, field, &after[i], err);
 		} else if (field->form == FORM_NESTED) {
-			if (!nested_update(set, unset, field->name, &before[old], &after[i]))
-				r = no_memory(err, "field '%s'", field->name);
-		} else if (!is_stored(&from->schema->columns[old], &before[old], &after[i])) {
+			const struct nested_change change = { .stored = stored,
+							      .from = &from->fields[old],
+							      .to = field,
+							      .before = &before[old],
+							      .after = &after[i] };
+
+			if (is_moved || !value_equal(&before[old], &after[i]))
+				r = nested_merge(set, &change, err);
+		} else if (is_moved ||
+			   !is_stored(&from->schema->columns[old], &before[old], &after[i])) {
 			r = field_store(set, field, &after[i], err);
 		}
 	}

@@ -33,11 +33,14 @@ int document_write(bson_t *doc, const struct layout *layout, const struct value 
 		   struct cell_error *err);
 /*
  * The $set and $unset that turn BEFORE, a row of FROM, into AFTER, one of TO. They touch no
- * other field, and are left out if nothing differs.
+ * other field, and are left out if nothing differs. STORED is the document of BEFORE; it may
+ * be empty unless document_needs_stored().
  */
-int document_update(bson_t *update, const struct layout *from, const struct value *before,
-		    const struct layout *to, const struct value *after,
-		    struct cell_error *err);
+int document_update(bson_t *update, const bson_t *stored, const struct layout *from,
+		    const struct value *before, const struct layout *to,
+		    const struct value *after, struct cell_error *err);
+bool document_needs_stored(const struct layout *layout, const struct value *before,
+			   const struct value *after);
 
 /* ---- filter.c ---- */
 

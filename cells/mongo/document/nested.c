@@ -6,7 +6,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/nested.h>
-#include <jansson.h>
 #include <math.h>
 #include <sodium.h>
 
@@ -14,8 +13,6 @@
 #define DEPTH_MAX (2 * NESTED_DEPTH_MAX + 2)
 
 /* ---- to BSON ---- */
-
-static bool json_append(bson_t *doc, const char *key, json_t *json);
 
 static bool members_append(bson_t *doc, const char *key, json_t *json)
 {
@@ -26,19 +23,19 @@ static bool members_append(bson_t *doc, const char *key, json_t *json)
 
 	if (json_is_array(json)) {
 		json_array_foreach(json, i, member) {
-			if (!json_append(inner, DOC_INDEX(i), member))
+			if (!nested_append_json(inner, DOC_INDEX(i), member))
 				return false;
 		}
 		return BSON_APPEND_ARRAY(doc, key, inner);
 	}
 	json_object_foreach(json, name, member) {
-		if (!json_append(inner, name, member))
+		if (!nested_append_json(inner, name, member))
 			return false;
 	}
 	return BSON_APPEND_DOCUMENT(doc, key, inner);
 }
 
-static bool json_append(bson_t *doc, const char *key, json_t *json)
+bool nested_append_json(bson_t *doc, const char *key, json_t *json)
 {
 	switch (json_typeof(json)) {
 	case JSON_OBJECT:
@@ -53,66 +50,16 @@ static bool json_append(bson_t *doc, const char *key, json_t *json)
 	return BSON_APPEND_NULL(doc, key);
 }
 
-static json_t *value_load(const struct value *value)
+json_t *nested_load(const struct value *value)
 {
 	return json_loadb((const char *)value->bytes, value->len, JSON_DECODE_ANY, NULL);
 }
 
 bool nested_append(bson_t *doc, const char *key, const struct value *value)
 {
-	json_auto_t *json = value_load(value);
+	json_auto_t *json = nested_load(value);
 
-	return json && json_append(doc, key, json);
-}
-
-/* Whether a path can name each member. The keys of a map are any text. */
-static bool has_paths(json_t *object)
-{
-	const char *name;
-	json_t *member;
-
-	json_object_foreach(object, name, member) {
-		if (!*name || *name == '$' || strchr(name, '.'))
-			return false;
-	}
-	return json_object_size(object) > 0;
-}
-
-/* BEFORE or AFTER is NULL if it is missing. */
-static bool path_update(bson_t *set, bson_t *unset, const char *path, json_t *before,
-			json_t *after)
-{
-	json_auto_t *both = NULL;
-	const char *name;
-	json_t *member;
-
-	if (!after)
-		return BSON_APPEND_BOOL(unset, path, true);
-	if (json_equal(before, after))
-		return true;
-	if (!has_paths(before) || !has_paths(after))
-		return json_append(set, path, after);
-	both = json_copy(before);
-	if (json_object_update(both, after) < 0)
-		return false;
-	json_object_foreach(both, name, member) {
-		char *inner = bson_strdup_printf("%s.%s", path, name);
-		bool ok = path_update(set, unset, inner, json_object_get(before, name),
-				      json_object_get(after, name));
-
-		bson_free(inner);
-		if (!ok)
-			return false;
-	}
-	return true;
-}
-
-bool nested_update(bson_t *set, bson_t *unset, const char *name, const struct value *before,
-		   const struct value *after)
-{
-	json_auto_t *old = value_load(before), *json = value_load(after);
-
-	return json && path_update(set, unset, name, old, json);
+	return json && nested_append_json(doc, key, json);
 }
 
 /* ---- from BSON ---- */

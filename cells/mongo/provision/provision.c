@@ -1,10 +1,12 @@
 /*
  * MongoDB cannot build an index in a transaction. So the dry pass finds the tables that will
  * change, and their new indexes are built first. The real pass is one transaction. After it,
- * each collection keeps the indexes of the declaration that it then has.
+ * each collection keeps the indexes of the declaration that it then has. Meanwhile the
+ * catalog marks each table, so that an interrupted migration is noticed.
  */
 #include "collection.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/driver/provision.h>
 #include <cell/internal/memory.h>
 #include <sodium.h>
@@ -12,7 +14,8 @@
 /* The dry pass's result for one declaration. */
 struct plan {
 	const char *collection; /* NULL: the table stays as it is */
-	struct cell_bytes body;
+	struct cell_bytes body; /* none: only its indexes need repair */
+	uint64_t version;       /* that it had; 0: it is new */
 	bool is_adopted;
 };
 
@@ -22,7 +25,7 @@ struct provisioning {
 	struct driver_provision *all;
 	struct plan *plans;
 	size_t n;
-	bool has_changes, moves_fields;
+	bool has_changes, migrates, moves_fields;
 };
 
 static int64_t id_new(void)
@@ -101,19 +104,26 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 {
 	const struct table_table *was = (p->stored ? p->stored->schema : p->after)->told;
 	struct cell_arena *arena = cell_arena(p->call);
+	const struct catalog_table *table =
+		catalog_find(&state->catalog, was->store, was->name);
+	bool changes = will_change(p, table);
 	struct layout after;
 
-	if (!will_change(p, catalog_find(&state->catalog, was->store, was->name)))
+	if (!changes && !catalog_is_overdue(table, clock_ms(CLOCK_REALTIME)))
 		return 0;
 	*plan = (struct plan){
 		.collection =
 			catalog_collection(&state->catalog, was->store, was->name, arena),
-		.body = p->body,
+		.version = table ? table->version : 0,
 		.is_adopted = p->is_adopted,
 	};
 	if (!plan->collection || layout_init(&after, p->after, "", arena, NULL))
 		return no_memory(cell_error_slot(p->call), "a migration");
 	state->has_changes = true;
+	state->migrates |= table != NULL;
+	if (!changes)
+		return 0;
+	plan->body = p->body;
 	if (p->stored && p->stored->own)
 		state->moves_fields |= rewrite_moves_fields(p->stored->own, &after);
 	return 0;
@@ -126,10 +136,70 @@ static int catalog_reload(struct link *link, struct catalog *catalog)
 	return head_read(link, &head) ?: catalog_load(link, &head, catalog);
 }
 
-static int migrating_set(struct link *link, bool is_on)
+/* Tell all instances that the open transaction has changed the catalog. */
+static int catalog_publish(struct link *link, struct catalog *catalog)
 {
-	return head_update(link, BCON_NEW("$set", "{", "migrating", BCON_BOOL(is_on), "}"),
-			   NULL);
+	struct head head;
+	int r = head_update(link,
+			    BCON_NEW("$set", "{", "generation", BCON_INT64(id_new()), "}"),
+			    &head);
+
+	return r ?: catalog_load(link, &head, catalog);
+}
+
+static int tables_mark(struct link *link, struct provisioning *state, uint64_t migrating_ms)
+{
+	struct head head;
+	int r;
+
+	if (!state->migrates)
+		return 0;
+	r = head_lock(link, 1, &head);
+	for (size_t i = 0; !r && i < state->n; i++)
+		if (state->plans[i].collection)
+			r = link_run(link, LINK_WRITE,
+				     BCON_NEW("update", OWN_TABLES, "updates", "[", "{", "q",
+					      "{", "collection",
+					      BCON_UTF8(state->plans[i].collection), "}", "u",
+					      "{", "$set", "{", "migrating",
+					      BCON_INT64((int64_t)migrating_ms), "}", "}",
+					      "}", "]"),
+				     NULL);
+	if (r)
+		return r;
+	return catalog_publish(link, &state->catalog) ?: link_commit(link);
+}
+
+static int race_refuse(struct cell_call *call, const char *name)
+{
+	return cell_refuse(call, CELL_ABORTED,
+			   "another declaration has changed %s at the same time; build again",
+			   name);
+}
+
+/* Programs that start together take turns. Mostly the first does the work of all. */
+static int turn_take(struct driver_session *s, struct provisioning *state)
+{
+	struct mongo *mongo = mongo_of(s);
+	struct link *link;
+	int r;
+
+	server_give(&mongo->server, cell_steal(&s->connection));
+	r = task_lock_take(&mongo->provisioning, s->call);
+	if (r)
+		return r;
+	r = session_link(s, &link) ?: catalog_reload(link, &state->catalog);
+	for (const struct plan *plan = state->plans; !r && plan < state->plans + state->n;
+	     plan++) {
+		const struct catalog_table *table =
+			catalog_owner(&state->catalog, plan->collection ?: "");
+
+		if (table && table->version != plan->version)
+			r = race_refuse(s->call, table->name);
+	}
+	if (r)
+		task_lock_release(&mongo->provisioning);
+	return r;
 }
 
 static int changes_begin(struct link *link, struct provisioning *state)
@@ -137,42 +207,46 @@ static int changes_begin(struct link *link, struct provisioning *state)
 	int r = state->catalog.generation ? 0 : head_create(link);
 	struct head head;
 
+	if (!r)
+		r = tables_mark(link, state, clock_ms(CLOCK_REALTIME));
 	for (const struct plan *plan = state->plans; !r && plan < state->plans + state->n;
 	     plan++)
-		if (plan->collection)
+		if (plan->body.at)
 			r = indexes_apply(link, plan->collection, plan->body, false);
 	/* Else another instance would read a moved field as NULL. */
 	if (!r && state->moves_fields)
-		r = migrating_set(link, true) ?: cell_sleep_ms(link->call, CATALOG_LEASE_MS);
+		r = cell_sleep_ms(link->call, CATALOG_LEASE_MS);
 	if (r)
 		return r;
 	return head_lock(link, 1, &head) ?: catalog_load(link, &head, &state->catalog);
 }
 
-/* After the transaction, whatever its outcome. */
+/* After the transaction, whatever its outcome. Another instance may migrate meanwhile. */
 static int changes_settle(struct link *link, struct provisioning *state)
 {
-	int r;
-
 	link_abort(link);
-	r = catalog_reload(link, &state->catalog);
-	if (!r && state->moves_fields)
-		r = migrating_set(link, false);
-	for (size_t i = 0; !r && i < state->n; i++)
-		if (state->plans[i].collection)
-			r = indexes_settle(link, &state->catalog, state->plans[i].collection);
-	return r;
+	for (int64_t settled = 0;; settled = state->catalog.generation) {
+		int r = catalog_reload(link, &state->catalog);
+
+		if (!r && settled == state->catalog.generation)
+			return tables_mark(link, state, 0);
+		for (size_t i = 0; !r && i < state->n; i++)
+			if (state->plans[i].collection)
+				r = indexes_settle(link, &state->catalog,
+						   state->plans[i].collection);
+		if (r)
+			return r;
+	}
 }
 
 /* Clean up after the error R, and keep it. A slow index goes on being built. */
-static int changes_undo(struct link *link, struct provisioning *state, int r)
+static void changes_undo(struct link *link, struct provisioning *state, int r)
 {
 	const struct cell_error error = *cell_error_slot(link->call);
 
 	if (r != CELL_UNAVAILABLE)
 		(void)changes_settle(link, state);
 	*cell_error_slot(link->call) = error;
-	return r;
 }
 
 static int dry_begin(struct driver_session *s, struct driver_provision *all, size_t n)
@@ -198,8 +272,17 @@ static int begin(struct driver_provision *all, size_t n)
 	if (all->is_dry)
 		return dry_begin(s, all, n);
 	state->all = all;
-	r = state->has_changes ? changes_begin(s->connection, state) : 0;
-	return r ? changes_undo(s->connection, state, r) : 0;
+	if (!state->has_changes)
+		return 0;
+	r = turn_take(s, state);
+	if (r)
+		return r;
+	r = changes_begin(s->connection, state);
+	if (r) {
+		changes_undo(s->connection, state, r);
+		task_lock_release(&mongo_of(s)->provisioning);
+	}
+	return r;
 }
 
 static int end(struct driver_session *s, bool commits)
@@ -217,8 +300,11 @@ static int end(struct driver_session *s, bool commits)
 	if (commits)
 		r = link_commit(s->connection);
 	if (r || !commits)
-		return changes_undo(s->connection, state, r);
-	return changes_settle(s->connection, state);
+		changes_undo(s->connection, state, r);
+	else
+		r = changes_settle(s->connection, state);
+	task_lock_release(&mongo_of(s)->provisioning);
+	return r;
 }
 
 /* ---- the changes ---- */
@@ -233,11 +319,9 @@ static struct plan *plan_of(const struct driver_provision *p)
 /* Another instance may have provisioned since the dry pass. */
 static int plan_check(const struct driver_provision *p, const char *collection)
 {
-	if (plan_of(p)->collection && strcmp(plan_of(p)->collection, collection) == 0)
+	if (plan_of(p)->body.at && strcmp(plan_of(p)->collection, collection) == 0)
 		return 0;
-	return cell_refuse(p->call, CELL_ABORTED,
-			   "another declaration has changed %s at the same time; build again",
-			   p->after->told->name);
+	return race_refuse(p->call, p->after->told->name);
 }
 
 static int create(struct driver_provision *p)
@@ -261,7 +345,6 @@ static int entry_update(struct driver_session *s, const char *store, const char 
 			bson_t *update)
 {
 	struct link *link = s->connection;
-	struct head head;
 	int r = link_run(link, LINK_WRITE,
 			 BCON_NEW("update", OWN_TABLES, "updates", "[", "{", "q", "{",
 				  "store", BCON_UTF8(store), "name", BCON_UTF8(name), "}",
@@ -270,12 +353,7 @@ static int entry_update(struct driver_session *s, const char *store, const char 
 			 NULL);
 
 	bson_destroy(update);
-	if (!r)
-		r = head_update(link,
-				BCON_NEW("$set", "{", "generation", BCON_INT64(id_new()),
-					 "}"),
-				&head);
-	return r ?: catalog_load(link, &head, s->own);
+	return r ?: catalog_publish(link, s->own);
 }
 
 static int table_rename(struct driver_provision *p, struct driver_view *from,
@@ -308,13 +386,28 @@ static int migrate(struct driver_provision *p, const struct migration *migration
 	return r;
 }
 
+/* A number must not come back, even if its document is deleted before the first insert. */
+static int serials_adopt(struct driver_provision *p, const struct driver_record *record)
+{
+	const struct catalog_table *table =
+		catalog_find(p->session->own, record->store, record->name);
+	struct layout layout;
+	int r;
+
+	if (!table || !record->is_adopted)
+		return 0;
+	r = layout_init(&layout, p->after, table->collection, cell_arena(p->call),
+			cell_error_slot(p->call));
+	layout.table = table->id;
+	return r ?: serial_adopt(p->session->connection, &layout);
+}
+
 static int remember(struct driver_provision *p, const struct driver_record *record)
 {
 	const char *collection = plan_of(p)->collection;
 	int64_t version = (int64_t)record->version;
-
 	/* clang-format off */
-	return entry_update(p->session, record->store, record->name, BCON_NEW(
+	int r = entry_update(p->session, record->store, record->name, BCON_NEW(
 		"$setOnInsert", "{", "_id", BCON_INT64(id_new()),
 			"collection", BCON_UTF8(collection),
 			"adopted", BCON_BOOL(record->is_adopted), "}",
@@ -323,6 +416,8 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 			BCON_BIN(BSON_SUBTYPE_BINARY, record->body.at, (uint32_t)record->body.len),
 		"}", "}"));
 	/* clang-format on */
+
+	return r ?: serials_adopt(p, record);
 }
 
 const struct driver_provision_ops mongo_provision = {

@@ -68,7 +68,7 @@ static int document_rewrite(struct rewriting *w, const bson_t *doc)
 	if (!r)
 		r = fields_adopt(w, doc, after);
 	if (!r)
-		r = document_update(update, w->from->own, before, w->to->own, after,
+		r = document_update(update, doc, w->from->own, before, w->to->own, after,
 				    w->env.err);
 	if (r || bson_empty(update) || !doc_find(doc, FIELD_ID, &id))
 		return r;

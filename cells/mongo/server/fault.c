@@ -97,9 +97,11 @@ int fault_judge_server(const bson_t *hello, struct cell_error *err)
 			"this MongoDB is a sharded cluster: name a replica set in mongo.conf");
 	if (bson_has_field(hello, "setName"))
 		return 0;
+	/* A member also says so while it starts. A resent commit must not count as refused.
+	 */
 	if (bson_has_field(hello, "isreplicaset"))
 		return cell_fail(
-			err, CELL_FAILED_PRECONDITION,
+			err, CELL_UNAVAILABLE,
 			"MongoDB's replica set has no members yet: run `mongosh --eval 'rs.initiate()'`");
 	return cell_fail(
 		err, CELL_FAILED_PRECONDITION,

@@ -144,21 +144,51 @@ static int job_run(struct link *link, struct link_job job, bson_t **ret_reply)
 	return r;
 }
 
+int link_catch_up(struct link *link)
+{
+	unsigned n = link->elections->n;
+	int r = link_run(link, LINK_PLAIN,
+			 BCON_NEW("find", "cell-head", "maxTimeMS",
+				  BCON_INT32(MAJORITY_TIMEOUT_MS), "readConcern", "{",
+				  "level", "linearizable", "}"),
+			 NULL);
+
+	if (!r)
+		link->elections->n_caught_up = n;
+	return r;
+}
+
+/* A read may wait for an election, and then go to the winner. */
+static int snapshot_run(struct link *link, struct link_job job, bson_t **ret_reply)
+{
+	unsigned n = link->elections->n;
+	int r = n == link->elections->n_caught_up ? 0 : link_catch_up(link);
+
+	if (!r)
+		r = job_run(link, job, ret_reply);
+	if (r || n == link->elections->n)
+		return r;
+	if (ret_reply)
+		bson_destroy(cell_steal(ret_reply));
+	return snapshot_run(link, job, ret_reply);
+}
+
 int link_run(struct link *link, enum link_mode mode, bson_t *command, bson_t **ret_reply)
 {
 	struct link_job job = { .run = command_run,
 				.database = mongoc_uri_get_database(link->uri),
 				.command = command };
+	bool is_snapshot = mode == LINK_READ && !link->in_transaction;
 	int r;
 
 	if (mode == LINK_ADMIN)
 		job.database = "admin";
-	if (mode == LINK_READ && !link->in_transaction)
+	if (is_snapshot)
 		BCON_APPEND(command, "readConcern", "{", "level", "snapshot", "}");
 	if (mode == LINK_WRITE && !link->in_transaction)
 		BCON_APPEND(command, "writeConcern", "{", "w", "majority", "wtimeout",
 			    BCON_INT32(MAJORITY_TIMEOUT_MS), "}");
-	r = job_run(link, job, ret_reply);
+	r = is_snapshot ? snapshot_run(link, job, ret_reply) : job_run(link, job, ret_reply);
 	bson_destroy(command);
 	return r;
 }

@@ -11,6 +11,11 @@
 
 #include <cell/internal/thread.h>
 
+struct elections {
+	atomic_uint n;        /* libmongoc's monitor threads count them */
+	unsigned n_caught_up; /* those before the last link_catch_up() */
+};
+
 struct link {
 	struct cell_call *call; /* of its user */
 	struct fault fault;     /* of the last command */
@@ -20,6 +25,7 @@ struct link {
 	/* server.c's */
 	struct link *next;
 	bool is_long;
+	struct elections *elections;
 
 	/* link.c's */
 	mongoc_client_pool_t *pool;
@@ -40,6 +46,9 @@ enum link_mode { LINK_READ, LINK_WRITE, LINK_PLAIN, LINK_ADMIN };
 
 /* Run COMMAND, and free it. *ret_reply is for bson_destroy(); RET_REPLY may be NULL. */
 int link_run(struct link *link, enum link_mode mode, bson_t *command, bson_t **ret_reply);
+
+/* A new primary's snapshots can lack confirmed writes. After this they cannot. */
+int link_catch_up(struct link *link);
 
 /* The next command starts a transaction. */
 void link_begin(struct link *link);

@@ -90,7 +90,7 @@ static void on_heartbeat(const mongoc_apm_server_heartbeat_succeeded_t *event)
 	if (doc_find(hello, "electionId", &at) && BSON_ITER_HOLDS_OID(&at) &&
 	    !bson_oid_equal(bson_iter_oid(&at), &server->election)) {
 		server->election = *bson_iter_oid(&at);
-		server->is_ready = false;
+		server->elections.n++;
 	}
 	pthread_mutex_unlock(&server->lock);
 }
@@ -162,6 +162,7 @@ static int link_take(struct cell_call *call, struct server *server, bool is_long
 	server->n_busy++;
 	server->n_long += is_long;
 	link->call = call;
+	link->elections = &server->elections;
 	link->is_long = is_long;
 	link->has_failed = false;
 	*ret = link;
@@ -182,8 +183,6 @@ void server_give(struct server *server, struct link *link)
 	condition_wake(&server->returned);
 }
 
-/* A new primary's snapshots can lack confirmed writes. After a linearizable read they cannot.
- */
 static int primary_check(struct server *server, struct link *link)
 {
 	cell_cleanup(doc_freep) bson_t *hello = NULL;
@@ -196,10 +195,7 @@ static int primary_check(struct server *server, struct link *link)
 	(void)snprintf(server->primary, sizeof server->primary,
 		       "%s, replica set %s, database %s", doc_text(hello, "me"),
 		       doc_text(hello, "setName"), mongoc_uri_get_database(link->uri));
-	return link_run(link, LINK_PLAIN,
-			BCON_NEW("find", "cell-head", "maxTimeMS", BCON_INT32(10000),
-				 "readConcern", "{", "level", "linearizable", "}"),
-			NULL);
+	return link_catch_up(link);
 }
 
 static int probe(struct cell_call *call, struct server *server)
@@ -267,7 +263,7 @@ int server_take(struct cell_call *call, struct server *server, bool is_long,
 	int r = 0;
 
 	while (!r) {
-		if (!server->is_ready)
+		if (!server->is_ready || server->elections.n_caught_up != server->elections.n)
 			r = probe_await(call, server);
 		else if (!has_room(server, is_long))
 			r = condition_wait(&server->returned, call);

@@ -12,7 +12,7 @@ struct server {
 	bool has_settings;          /* the file exists */
 	struct cell_error trouble;  /* why the last probe has failed */
 	char primary[192];          /* for people; "" if none was reached yet */
-	bool is_probing;
+	bool is_ready, is_probing;
 	struct condition probed;
 
 	struct link *idle;
@@ -20,7 +20,7 @@ struct server {
 	struct condition returned;
 
 	/* libmongoc's monitor threads write these. */
-	atomic_bool is_ready;
+	struct elections elections;
 	pthread_mutex_t lock;
 	bson_oid_t election;
 	struct cell_error unfit; /* why a server that answers cannot keep tables */

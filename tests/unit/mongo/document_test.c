@@ -48,7 +48,7 @@ TEST(a_document_comes_back_the_same)
 		"{'_id': {'$numberDecimal': '18446744073709551615'}, 'city': '', "
 		"'hash': '00ff', 'age': -2147483648, 'tags': ['a', ''], "
 		"'owner': {'$oid': '0123456789abcdef01234567'}, "
-		"'madeAt': {'$date': {'$numberLong': '-1'}}, 'home': {'floor': 3}}";
+		"'madeAt': {'$date': {'$numberLong': '-1'}}, 'home': {'floor': 3, 'rooms': []}}";
 	struct value *row = row_of(json);
 
 	ck_assert_uint_eq(row[ID].natural, UINT64_MAX);
@@ -89,14 +89,38 @@ TEST(a_value_that_does_not_fit_names_its_field)
 	}
 }
 
+static int update(const char *stored, const char *wanted)
+{
+	struct value *before = row_of(stored), *after = row_of(wanted);
+
+	return document_update(made, doc_of(stored), &layout, before, &layout, after, &err);
+}
+
 TEST(an_update_has_only_what_differs)
 {
-	struct value *before =
-		row_of("{'_id': 1, 'city': 'Rome', 'age': 3, 'home': {'floor': 1}}");
-	struct value *after = row_of("{'_id': 1, 'city': 'Rome', 'home': {'floor': 2}}");
+	ck_assert_ok(
+		update("{'_id': 1, 'city': 'Rome', 'age': 3, 'home': {'floor': 1, 'x': 1}}",
+		       "{'_id': 1, 'city': 'Rome', 'home': {'floor': 2}}"),
+		&err);
+	made_is("{'$set': {'home': {'floor': 2, 'rooms': [], 'x': 1}}, '$unset': {'age': true}}");
+}
 
-	ck_assert_ok(document_update(made, &layout, before, &layout, after, &err), &err);
-	made_is("{'$set': {'home.floor': 2}, '$unset': {'age': true}}");
+#define ROOMS(items)     "{'_id': 1, 'home': {'rooms': [" items "]}}"
+#define SET_ROOMS(items) "{'$set': {'home': {'floor': 0, 'rooms': [" items "]}}}"
+
+TEST(the_items_of_a_list_keep_their_unknown_fields)
+{
+	const char *stored = ROOMS("{'size': 1, 'x': 1}, {'size': 2, 'x': 2}");
+
+	ck_assert_ok(update(stored, ROOMS("{'size': 2}, {'size': 3}, {'size': 1}")), &err);
+	made_is(SET_ROOMS("{'size': 2, 'x': 2}, {'size': 3}, {'size': 1, 'x': 1}"));
+	ck_assert_ok(update(stored, ROOMS("{'size': 2}")), &err);
+	made_is(SET_ROOMS("{'size': 2, 'x': 2}"));
+	ck_assert_ok(update(stored, ROOMS("{'size': 2}, {'size': 2}")), &err);
+	made_is(SET_ROOMS("{'size': 2, 'x': 1}, {'size': 2, 'x': 2}"));
+	ck_assert_int_eq(update(stored, ROOMS("{'size': 3}, {'size': 4}")),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_int_eq(update(stored, ROOMS("{'size': 3}")), CELL_FAILED_PRECONDITION);
 }
 
 TEST(a_page_backwards_reaches_the_nulls)

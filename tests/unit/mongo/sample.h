@@ -15,8 +15,12 @@ enum { ID, CITY, HASH, AGE, TAGS, OWNER, MADE, HOME, N_COLUMNS };
 /* Its keys are: id; city; hash, which is unique. Free it with schema_free(). */
 static inline struct schema *sample_schema(void)
 {
-	static const struct table_enum_value shape[] = { { .name = "$ pointer struct" },
-							 { .name = "$.floor one int32" } };
+	static const struct table_enum_value shape[] = {
+		{ .name = "$ pointer struct" },
+		{ .name = "$.floor one int32" },
+		{ .name = "$.rooms list struct" },
+		{ .name = "$.rooms.size one int32" }
+	};
 	static const struct table_column columns[] = {
 		COLUMN(ID, "id", UINT64),
 		COLUMN(CITY, "city", TEXT),
@@ -25,7 +29,7 @@ static inline struct schema *sample_schema(void)
 		COLUMN(TAGS, "tags", TEXT, .repeated = true),
 		COLUMN(OWNER, "owner", TEXT, .native = "object_id"),
 		COLUMN(MADE, "made", TIME, .native = "date field=madeAt"),
-		COLUMN(HOME, "home", TEXT, .values = shape, .n_values = 2),
+		COLUMN(HOME, "home", TEXT, .values = shape, .n_values = 4),
 	};
 	const struct table_index keys[] = {
 		{ .columns = &columns[ID].number, .n_columns = 1, .unique = true },

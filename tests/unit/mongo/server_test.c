@@ -62,3 +62,11 @@ TEST(wrong_settings_say_why_and_show_no_password)
 			      "%s", err.text);
 	}
 }
+
+TEST(a_member_that_starts_refuses_nothing_for_good)
+{
+	ck_assert_int_eq(
+		fault_judge_server(doc_of("{'maxWireVersion': 21, 'isreplicaset': true}"),
+				   &(struct cell_error){ 0 }),
+		CELL_UNAVAILABLE);
+}
