@@ -215,12 +215,34 @@ static int watch_begin(struct watching *w, const struct table_watch_request *in)
 			     : w->driver->ops->log_bounds(&s, w->view, &w->after, &pruned);
 }
 
+/*
+ * A cache resumes a watch, and then asks for the present point by a second one. It serves
+ * entries once that has answered, so the first one must have sent its changes by then.
+ */
+static int cache_watch_begin(struct watching *w, const struct table_watch_request *in)
+{
+	struct driver *driver = w->driver;
+	int r = 0;
+
+	if (!in->has_after) {
+		while (!r && driver->n_caches_behind)
+			r = condition_wait(&driver->cache_caught_up, w->call);
+		return r ?: watch_begin(w, in);
+	}
+	driver->n_caches_behind++;
+	r = watch_begin(w, in) ?: catch_up(w);
+	driver->n_caches_behind--;
+	condition_wake(&driver->cache_caught_up);
+	return r;
+}
+
 int driver_on_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
 		    struct table_changes_sink *out)
 {
 	struct watching w = { .call = call, .driver = self, .out = out, .after = in->after };
 	struct watcher watcher = { 0 };
-	int r = watch_begin(&w, in);
+	bool is_cache = cell_call_value(call, CELL_MEMOIZED_WATCH) != NULL;
+	int r = is_cache ? cache_watch_begin(&w, in) : watch_begin(&w, in);
 
 	if (!r && !in->has_after)
 		r = table_changes_send(out, &(struct table_changes){ .at = w.after });

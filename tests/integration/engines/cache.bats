@@ -27,8 +27,8 @@ teardown() {
 	until_so 20 holds none "$a" 1
 	cell call "$b" shelf put '{"id": 1, "cents": 10}'
 	until_so 20 holds 10 "$a" 1
-	cell call "$a" shelf add '{"id": 1}' >/dev/null 3>&- &
-	cell call "$b" shelf add '{"id": 1}'
+	cell call -t 2m "$a" shelf add '{"id": 1}' >/dev/null 3>&- &
+	cell call -t 2m "$b" shelf add '{"id": 1}'
 	wait $!
 	until_so 20 holds 210 "$a" 1
 }

@@ -33,6 +33,8 @@ struct driver {
 
 	struct seal *seal;
 	struct watchers watchers;
+	unsigned n_caches_behind; /* whose watches have not caught up yet */
+	struct condition cache_caught_up;
 	uint64_t commits, conflicts;
 	uint64_t n_planned; /* rises with each declaration that is compiled */
 
