@@ -24,7 +24,7 @@ static const char *trouble(struct cell_call *call, struct driver *driver)
 			return cell_arena_printf(
 				cell_arena(call),
 				"a migration of %s/%s has not finished, so its indexes may be "
-				"wrong: build or restart its program",
+				"wrong: build its program again, or restart its cell",
 				table->store, table->name);
 	}
 	return NULL;

@@ -6,12 +6,9 @@
 
 #define WANTED_MS (10 * 60 * 1000)
 
-/* Commands such as `cell db` look into each engine. A program provisions, or is a cell. */
-static bool is_of_program(const struct driver_session *s)
+static void wanted_note(struct driver_session *s)
 {
-	const struct cell_peer *peer = cell_call_peer(s->call);
-
-	return s->own || (!s->is_passive && peer && !peer->is_outside && *peer->cell);
+	mongo_of(s)->wanted_until_ms = clock_ms(CLOCK_MONOTONIC) + WANTED_MS;
 }
 
 int session_link(struct driver_session *s, struct link **ret)
@@ -19,8 +16,8 @@ int session_link(struct driver_session *s, struct link **ret)
 	struct link *link = s->connection;
 	int r = link ? 0 : server_take(s->call, &mongo_of(s)->server, s->is_long, &link);
 
-	if (r && is_of_program(s))
-		mongo_of(s)->wanted_until_ms = clock_ms(CLOCK_MONOTONIC) + WANTED_MS;
+	if (r && s->own)
+		wanted_note(s);
 	s->connection = *ret = link;
 	return r;
 }
@@ -120,6 +117,9 @@ int session_list(struct driver_session *s, const struct driver_filter *filter,
 {
 	int r = s->own ? 0 : lease_renew(s);
 
+	/* Commands look into each engine, but only programs name a version. */
+	if (r && filter->version)
+		wanted_note(s);
 	if (r)
 		return r;
 	if (catalog_list(catalog_of(s), filter, cell_arena(s->call), ret, ret_n))

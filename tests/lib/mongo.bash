@@ -20,7 +20,8 @@ print(",".join("%s:%d" % one.getsockname() for one in held))' "$2")
 # mongo_host N: the address of member N, from 1
 mongo_host() { cut -d, -f"$1" <<<"$mongo_hosts"; }
 
-mongo_is_gone() { [[ $(ps -o stat= -p "$(<"$mongo_home/$1/pid")") != [^Z]* ]]; }
+# The last thread closes the port, and the first may be a zombie before that.
+mongo_is_gone() { [[ $(ps -L -o s= -p "$(<"$mongo_home/$1/pid")") =~ ^Z?$ ]]; }
 mongo_listens() { : 2>/dev/null <>"/dev/tcp/$(mongo_host "$1" | tr : /)"; }
 mongo_is_settled() { mongo_listens "$1" || mongo_is_gone "$1"; }
 

@@ -123,7 +123,17 @@ db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'sc
 	[[ $output == *'another memo has body'* ]]
 }
 
-@test "health reports a killed migration, and the next start removes its index" {
+@test "health reports missing settings once a program needs them" {
+	clinic_build
+	rm "$CELL_STATEDIR/mongo.shipped/mongo.conf"
+	cell -q retire mongo
+	until_so 60 sh -c 'cell mongo | grep -q "no MongoDB is set"'
+	cell health
+	run ! ./clinic put 1
+	until_so 60 sh -c 'cell health 2>&1 | grep -q "no MongoDB is set"'
+}
+
+@test "health reports a killed migration, and the next build removes its index" {
 	local note='struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; const char *text; };' builder
 	n_indexes() { mongo_py "print(len(db.note.index_information()))"; }
 
@@ -135,12 +145,17 @@ db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'sc
 	build "${note/const/[[mongo::unique]] const}" 3>&- &
 	builder=$!
 	until_so 60 prints 2 n_indexes
+	kill $(pgrep -P "$builder")
 	node_kill mongo
 	wait "$builder" || true
 	mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode='off')
 assert db['cell-tables'].update_one({'migrating': {'\$gt': 0}}, {'\$inc': {'migrating': -120000}}).matched_count"
-	until_so 60 cell -q restart mongo
+	until_so 60 cell -q run mongo
+	cell -q retire mongo
+	until_so 60 cell -q run mongo
 	until_so 60 sh -c 'cell health 2>&1 | grep -q "clinic/note has not finished"'
+	run ! ./old
+	build "$note"
 	./old
 	until_so 60 cell health mongo
 }

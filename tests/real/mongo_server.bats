@@ -63,5 +63,5 @@ session.start_transaction()
 client.cell['cell-head'].update_one({}, {'\$inc': {'at': 1}}, session=session)
 os._exit(0)"
 	./clinic visit 1
-	until_so 60 sh -c 'cell logs mongo | grep -q orphan_ended'
+	until_so 60 grep -q orphan_ended "$CELL_RUNDIR/log/mongo.log"
 }

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # The cell mongo without a server. The stories with one are in tests/real.
 
-load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/until"
 
@@ -24,14 +23,4 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	until_so 60 health_says 'no primary in reach'
 	rm "$conf"
 	until_so 60 cell health
-}
-
-@test "missing settings show in health once a program needs them" {
-	compile_setup
-	project_enter "$dir/notes" notes
-	cell -q run mongo
-	printf '%s\n' '#include <cell/cell.h>' 'struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; };' >notes.c
-	run cellc $flags -c notes.c
-	[[ $output == *'no MongoDB is set'* ]]
-	until_so 60 health_says 'no MongoDB is set'
 }
