@@ -32,18 +32,9 @@ static bool member_find(const bson_iter_t *object, const char *name, bson_iter_t
 /* The entry below SHAPE that has or had NAME; or NULL. */
 static const struct cell_nested *shape_find(const struct cell_nested *shape, const char *name)
 {
-	const struct cell_nested *renamed = NULL;
-
 	if (shape->form == CELL_NESTED_MAP)
 		return nested_next(shape + 1);
-	for (const struct cell_nested *it = shape + 1; it < nested_next(shape);
-	     it = nested_next(it)) {
-		if (strcmp(it->name, name) == 0)
-			return it;
-		if (it->former && strcmp(it->former, name) == 0)
-			renamed = it;
-	}
-	return renamed;
+	return nested_find(shape, name);
 }
 
 static int member_append(bson_t *doc, const char *name, const struct part *object)
