@@ -73,8 +73,8 @@ static int tables_create(struct db *db, int64_t identity)
 }
 
 /*
- * The file may be restored, and watchers may know commits that it lacks. So its numbers go on
- * from the time in microseconds, and all earlier points count as pruned.
+ * The file may replace another, and watchers may know commits that it lacks. So its numbers
+ * go on from the time in microseconds, and all earlier points count as pruned.
  */
 static int history_restart(struct db *db, int64_t identity)
 {
@@ -94,7 +94,7 @@ static int state_prepare(struct db *db, int64_t identity)
 	if (r)
 		return r;
 	if (!found.n)
-		return tables_create(db, identity);
+		return tables_create(db, identity) ?: history_restart(db, identity);
 	r = db_run(db, "SELECT format, identity FROM _cell_state", DB_NO_ARGS, &found);
 	if (r)
 		return r;

@@ -89,12 +89,37 @@ static int parameters_bind(struct db_statement *statement, const struct query_re
 				  &now);
 }
 
+/* "main.TABLE" would read past the shadow of that table. */
+static int names_check(struct db *db, const char *text, const struct query_tables *tables)
+{
+	const struct sql_token *at;
+
+	if (!strcasestr(text, "main"))
+		return 0;
+	at = sql_tokens(text, db->env.arena);
+	if (!at)
+		return db_no_memory(db);
+	for (; at->kind != SQL_END; at++) {
+		if (strcasecmp(at->text, "main") != 0 || !sql_token_is(at + 1, ".") ||
+		    at[2].kind == SQL_END)
+			continue;
+		for (size_t i = 0; i < tables->n; i++)
+			if (strcasecmp(at[2].text, LAYOUT_NAME(tables->views[i])) == 0)
+				return cell_fail(db->env.err, CELL_PERMISSION_DENIED,
+						 "name the table '%s' without 'main.'",
+						 at[2].text);
+	}
+	return 0;
+}
+
 static int run_begin(struct db *db, struct run *run)
 {
 	struct query_request in = *run->in;
 	sqlite3_stmt *handle;
 	int r = sql_specialize_request(&in, SQL_SYNTAX_SQLITE, db->env.arena, db->env.err);
 
+	if (!r)
+		r = names_check(db, in.text, run->tables);
 	if (!r)
 		r = db_prepare(db,
 			       shadow_tables(in.text, run->tables->views, run->tables->n,

@@ -10,6 +10,7 @@ load "$CELL_TOP/tests/lib/disks"
 	./shop add ada
 	cell -q backup "$dir/node.tar"
 	./shop add bob
+	last=$(sql 'SELECT last FROM _cell_state')
 	cell -q down
 	wait "$core"
 	rm -r "${CELL_STATEDIR:?}"/*
@@ -18,7 +19,7 @@ load "$CELL_TOP/tests/lib/disks"
 	[ "$(./shop)" = '1 ada 10' ]
 	[ "$(./shop pin 1)" = hush ]
 	./shop add eve
-	run ! watch 2
+	run ! watch "$last"
 	[[ $output == *OUT_OF_RANGE* ]]
 }
 
@@ -26,6 +27,7 @@ load "$CELL_TOP/tests/lib/disks"
 	build
 	./shop add ada
 	file=$(cell sqlite path shop)
+	last=$(sql 'SELECT last FROM _cell_state')
 	rm "$file"
 	run -1 ./shop twice 1
 	[[ $output == *"dev.db is missing"* ]]
@@ -41,6 +43,8 @@ load "$CELL_TOP/tests/lib/disks"
 	cell sqlite drop --force shop
 	./shop add bob
 	[ "$(./shop)" = '1 bob 10' ]
+	# A watch cannot go on from a point of the lost file.
+	[ "$(sql 'SELECT pruned FROM _cell_state')" -gt "$last" ]
 	until_so 60 cell -q health
 }
 

@@ -142,6 +142,7 @@ query() {
 	run -5 query 'SELECT holder FROM card'
 	run -5 query 'SELECT count(*) FROM card'
 	run -5 query 'SELECT at FROM _cell_changes'
+	run -5 query 'SELECT id FROM "Main".account'
 	run -5 query 'DELETE FROM main.account RETURNING id'
 	run ! query 'SELECT 1; DELETE FROM main.account'
 	# This text, with its one table, must not find the cached statement that had two.
