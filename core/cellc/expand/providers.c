@@ -150,15 +150,25 @@ static const struct macro_macro_description *macro_find(
 	return NULL;
 }
 
-static bool has_argument(const struct macro_macro_description *macro, const char *name)
+static const struct macro_argument *argument_find(const struct macro_macro_description *macro, const char *name)
 {
 	for (size_t i = 0; i < macro->n_arguments; i++)
 		if (strcmp(macro->arguments[i].name, name) == 0)
-			return true;
-	return false;
+			return &macro->arguments[i];
+	return NULL;
 }
 
-/* NOW without the arguments that THEN lacks, and that change nothing unless they are named.
+static bool keeps_choices(const struct macro_argument *now, const struct macro_argument *then)
+{
+	for (size_t i = 0; i < then->n_choices; i++)
+		if (!strings_have(now->choices, now->n_choices, then->choices[i]))
+			return false;
+	return then->n_choices > 0;
+}
+
+/*
+ * NOW without the arguments and choices that THEN lacks, and that change nothing unless they
+ * are named.
  */
 static struct macro_macro_description without_new_options(
 	const struct macro_macro_description *now, const struct macro_macro_description *then,
@@ -171,11 +181,15 @@ static struct macro_macro_description without_new_options(
 	rest.arguments = kept;
 	rest.n_arguments = 0;
 	for (size_t i = 0; i < now->n_arguments; i++) {
-		const struct macro_argument *it = &now->arguments[i];
+		struct macro_argument it = now->arguments[i];
+		const struct macro_argument *locked = argument_find(then, it.name);
 
-		if (it->positional || it->required || *it->fallback ||
-		    has_argument(then, it->name))
-			kept[rest.n_arguments++] = *it;
+		if (locked && !it.positional && keeps_choices(&it, locked)) {
+			it.choices = locked->choices;
+			it.n_choices = locked->n_choices;
+		}
+		if (it.positional || it.required || *it.fallback || locked)
+			kept[rest.n_arguments++] = it;
 	}
 	return rest;
 }
@@ -206,6 +220,17 @@ static bool has_grown(const struct provider *provider, struct cell_arena *arena)
 	return true;
 }
 
+static bool takes_value(const struct macro_macro_description *macro, const struct macro_value *value)
+{
+	const struct macro_argument *argument = argument_find(macro, value->name);
+
+	if (!argument)
+		return false;
+	if (value->kind != MACRO_VALUE_KIND_STRING && value->kind != MACRO_VALUE_KIND_IDENTIFIER)
+		return true;
+	return !argument->n_choices || strings_have(argument->choices, argument->n_choices, value->text);
+}
+
 void provider_use_macro(struct provider *provider, const struct macro_attribute *attribute,
 			enum macro_place place)
 {
@@ -217,7 +242,7 @@ void provider_use_macro(struct provider *provider, const struct macro_attribute 
 		const struct macro_value *value = &attribute->values[i];
 
 		provider->outgrows_lock |=
-			!value->parent && *value->name && !has_argument(locked, value->name);
+			!value->parent && *value->name && !takes_value(locked, value);
 	}
 }
 

@@ -56,6 +56,14 @@ teardown() { node_stop; }
 	cellc $flags --start --locked -c jobs.c
 }
 
+@test "a lock holds when an argument gets more choices, until the source uses one" {
+	cp -r "$CELL_TOP/tests/formats/lock-2-choices/." .
+	cellc $flags --start --locked -c bank.c
+	sed -i 's/aggregate/&(database = "sqlite")/' bank.c
+	cellc $flags --start -c bank.c
+	grep -q '^macro aggregate.*sqlite' .cell/events.schema.lock
+}
+
 @test "a provider's mistakes are errors, and its changed library is linked again" {
 	compile_by_make
 	cd "$dir"

@@ -112,8 +112,7 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 #define TABLE_SHARDS_ARGUMENT                                                                \
 	{ .name = "shards",                                                                  \
 	  .kind = MACRO_VALUE_KIND_INTEGER,                                                  \
-	  .fallback = "8",                                                                   \
-	  .doc = "postgres:: only. The number of partitions that shard_by makes." }
+	  .doc = "postgres:: only. The number of partitions of shard_by. Default: 8." }
 #define TABLE_REPLICA_ARGUMENT                                                               \
 	{ .name = "replica",                                                                 \
 	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
