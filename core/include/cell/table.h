@@ -50,7 +50,7 @@ enum cell_column_flag {
 	/* What an inserted row gets that lacks it, where `fallback` is NULL: */
 	CELL_COLUMN_NOW = 8,   /* microseconds since 1970 UTC, an int64_t */
 	CELL_COLUMN_UUID = 16, /* 16 random bytes as RFC 9562, version 4, a BLOCK */
-	/* Of the first column: the table is raft or sharded. */
+	/* Of the first column: the table is raft or sharded, or has a replica. */
 	CELL_COLUMN_HAS_LEADER = 32,
 	CELL_COLUMN_SECRET = 64, /* no error shows its values */
 	CELL_COLUMN_TIME = 128   /* an INT64 that is a cell_time */
@@ -97,8 +97,8 @@ struct cell_table {
 /*
  * The same call, but its gets, cursors and counts may show raft and sharded tables as they
  * were up to MS milliseconds ago; 0 makes them fresh again. Such a read needs no majority.
- * Reads in a transaction or under a lock stay fresh, as do those of other tables. Lives in
- * CALL's arena.
+ * A postgres table with a replica is read there. Reads in a transaction or under a lock stay
+ * fresh, as do those of other tables. Lives in CALL's arena.
  */
 struct cell_call *cell_stale_ms(struct cell_call *call, uint64_t ms);
 
