@@ -21,7 +21,7 @@ bool table_engine_has(const struct facts *engine, const char *feature)
 
 const struct facts *table_engine_default(void)
 {
-	return facts_shipped("celldb");
+	return facts_shipped(ENGINE_DEFAULT);
 }
 
 const struct facts *table_engine_next(const struct facts *engine)

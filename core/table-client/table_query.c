@@ -110,12 +110,12 @@ static int request_make(struct query *query, const void *parameters, uint64_t li
 /* Only the default engine says which rows a statement has read. */
 static bool is_replayed(const struct query *query)
 {
-	const struct facts *engine;
+	const char *cell = query->told->ref->cell;
 
 	if (!query->statement || !query->cursor.is_of_txn)
 		return false;
-	engine = table_engine_of_cell(query->told->ref->cell);
-	return !query->statement->tables || (engine && engine != table_engine_default());
+	return !query->statement->tables ||
+	       (strcmp(cell, ENGINE_DEFAULT) != 0 && table_engine_of_cell(cell));
 }
 
 static void stream_open(struct query *query)

@@ -12,6 +12,8 @@
 struct cell_macro_work;
 struct macro_attribute;
 
+#define ENGINE_DEFAULT "celldb"
+
 /* The words of `[tables] features`. */
 #define ENGINE_SAME_ROWS       "same-rows"
 #define ENGINE_TWO_PHASE       "two-phase"
