@@ -198,3 +198,8 @@ assert db.cart.find_one(1) == one and db.cart.distinct('_id') == [1, 3], list(db
 	CELL_MONGO_URI=$(mongo_uri) DEPOSITS=25 cell test
 	[ "$(mongo_py "print(db.account.find_one(1)['balance'])")" = 401 ]
 }
+
+@test "the attributes build alone in a file" {
+	cp "$CELL_TOP/tests/integration/cellc/enough/mongo.c" .
+	cellc --start $flags -c mongo.c
+}

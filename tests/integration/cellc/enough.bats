@@ -25,13 +25,15 @@ teardown() {
 @test "the attributes of each provider build alone in a file, also without a node" {
 	cp "$BATS_TEST_DIRNAME"/enough/* .
 	run ! grep -r '#include' .
+	# tests/real/mongo.bats builds this one, since it needs that server.
+	rm mongo.c
 	postgres_start
 	printf hello | cell -q secret set motto
 	cell -q build --fix program WARNINGS='-Wall -Wextra -Werror'
 	# Each provider has its file, so a new one must get one, too.
 	for manifest in "$CELL_BUILD"/cells/*/*.cell; do
 		for namespace in $(sed -n 's/^namespace *= *//p' "$manifest"); do
-			grep -q "$namespace::" ./*.c || { echo "no file has $namespace::"; false; }
+			grep -q "$namespace::" "$BATS_TEST_DIRNAME"/enough/*.c || { echo "no file has $namespace::"; false; }
 		done
 	done
 	cell -q build --fix build/test CC='cellc -DCELL_TEST' RUN=true \

@@ -13,6 +13,7 @@ setup_file() {
 	cat >stock.c <<-'C'
 		#include <cell/cell.h>
 		struct [[db::table]] item { [[db::key]] uint64_t id; const char *name; double unit_price; };
+		struct [[db::table]] tag { [[db::key]] const char *name; };
 		struct [[db::table]] part {
 			[[db::key, db::serial]]                uint64_t id;
 			[[db::unique]]                         const char *code;
@@ -160,7 +161,7 @@ refused() {
 	good="id,code,n,item,within\n$(seq 2100 | sed 's/.*/&,c&,0,1,9000/')\n"
 	refused 2 "line 2102: column 'n': 'x' is not a number" part "${good}2101,z,x,,\n" --csv
 	refused 1 "line 2102: part: n >= 0 does not hold" part "${good}2101,z,-1,,\n" --csv
-	refused 2 "line 2102: a key of" part "${good}2101,$(printf %0600d 0),0,,\n" --csv
+	refused 2 "line 2102: a key of" tag "name\n$(seq 2100)\n$(printf %0600d 0)\n" --csv
 	refused 1 "line 2102: column 'item': no item has id 2" part "${good}2101,z,0,2,\n" --csv
 	refused 1 "line 2102: column 'within': no part has id 5000" part "${good}2101,z,0,,5000\n" --csv
 	refused 7 'line 2102: code c7 is also in line 8, and must be unique' part "${good}2101,c7,0,,\n" --csv
