@@ -68,7 +68,7 @@ static int fields_read(const struct layout *layout, const bson_t *doc, struct va
 	if (!bson_iter_init(&at, doc))
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "it is not BSON");
 	while (!r && bson_iter_next(&at)) {
-		column = find_from(layout, bson_iter_key(&at), (size_t)(column + 1));
+		column = find_from(layout, bson_iter_key(&at), (size_t)column + 1);
 		if (column >= 0)
 			r = field_read(&at, &layout->fields[column], &row[column], arena,
 				       err);

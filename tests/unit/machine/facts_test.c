@@ -70,7 +70,7 @@ TEST(a_call_to_a_users_cell_has_no_facts)
 {
 	const struct cell_method ours = { .flags = CELL_METHOD_SHIPPED }, theirs = { 0 };
 
-	ck_assert_str_eq(cell_fact("jobs@node2", &ours, "cell", "roles"), "deliverer");
+	ck_assert_str_eq(cell_fact("jobs@node2", &ours, "cell", "roles"), "deliverer table-user");
 	ck_assert_ptr_null(cell_fact("jobs", &theirs, "cell", "roles"));
 	ck_assert_ptr_null(cell_fact("job", &ours, "cell", "roles"));
 	ck_assert_str_eq(cell_fact("http", &theirs, "cell", "roles"), "front-door");
