@@ -207,7 +207,7 @@ for manifest in cells/*/*.cell; do
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client |
 		grep -vE '^core/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
-		grep -vE '^core/table-client/(engine\.c:.*"celldb"|own_home\.c:.*"postgres")' |
+		grep -vE '^core/table-client/own_home\.c:.*"postgres"' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
 

@@ -7,7 +7,6 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/condition.h>
 #include <cell/outbox.h>
 #include <cell/test_node.h>
 #include <stdlib.h>
@@ -17,9 +16,10 @@
 /* Room for a batch's own fields, and for the tag and length of a point. */
 #define BATCH_HEAD_BYTES 256
 #define POINT_HEAD_BYTES 16
+#define LEASE_POLL_MS    2
 
 struct writer {
-	struct task_lock lock; /* so that many handlers ask for one lease */
+	bool is_leasing; /* other handlers wait for that lease */
 	struct influx_writer lease;
 	cell_time last;
 };
@@ -40,8 +40,10 @@ static int writer_advance(struct cell_call *call, struct writer *writer)
 		writer->last++;
 	if (writer->last >= writer->lease.from_us && writer->last < writer->lease.to_us)
 		return 0;
+	writer->is_leasing = true;
 	err = influx_new_writer(call, &(struct influx_writer){ .from_us = writer->last },
 				&lease);
+	writer->is_leasing = false;
 	if (!err)
 		writer->lease = lease;
 	return err;
@@ -54,13 +56,14 @@ static int time_assign(struct cell_call *call, struct influx_point *point)
 
 	if (!writer)
 		return cell_error(call)->code;
-	err = task_lock_take(&writer->lock, call);
-	if (err)
-		return err;
+	while (writer->is_leasing) {
+		err = cell_sleep_ms(call, LEASE_POLL_MS);
+		if (err)
+			return err;
+	}
 	err = writer_advance(call, writer);
 	if (!err)
 		point->time_ns = writer->last * NS_PER_US + writer->lease.number;
-	task_lock_release(&writer->lock);
 	return err;
 }
 
