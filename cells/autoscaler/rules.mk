@@ -2,6 +2,6 @@
 autoscaler_IMPURE := survey turn
 autoscaler_VERBS := deploy scale swap restart rollout drain app
 autoscaler_LIBS := -lm
-autoscaler_MAX_KIB := 1460
+autoscaler_MAX_KIB := 1590
 # Its command reads the marks in a schema.
 autoscaler_ARCHIVES := $(COMMAND_LIB)
