@@ -90,7 +90,7 @@ build_depends="$core $cells $drivers"
 run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db procps git
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
-test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
+test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil'
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
