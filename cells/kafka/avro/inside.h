@@ -1,4 +1,4 @@
-/* What the files of the codec share. A node is the JSON of one type in a schema. */
+/* The files of the codec share these. A node is the JSON of one type in a schema. */
 #pragma once
 
 #include "../../../core/libcell-json/json_internal.h"

@@ -1,4 +1,4 @@
-# What the stories of influx share: the suite, and a real InfluxDB on loopback.
+# The stories of influx share the suite, and a real InfluxDB on loopback.
 # shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
 
 load "$CELL_TOP/tests/integration/resilience/cells"

@@ -62,7 +62,7 @@ int signature_read(struct signature *q, struct cell_macro_work *work,
 /* Set `text` and call CHECK, once for each order. CHECK uses the functions below. */
 int signature_check(struct signature *q, enum sql_syntax syntax,
 		    int (*check)(struct signature *q, void *userdata), void *userdata);
-/* Those that cellc has sent, in the work's memory. */
+/* The tables that cellc has sent, in the work's memory. */
 int signature_tables(struct signature *q, struct signature_table **ret, size_t *ret_n);
 /* An error at the byte OFFSET of `text`. */
 int signature_refuse_at(struct signature *q, size_t offset, const char *message);
