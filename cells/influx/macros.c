@@ -3,6 +3,7 @@
 
 #include "client/point.h"
 
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/strbuf.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -61,7 +62,7 @@ static int member_add(struct cell_macro_work *work, struct measurement *it,
 			work, name,
 			"'%s' must be one number, bool or const char * that is always there",
 			name);
-	if (has_mark(member, "cell", "secret"))
+	if (macro_is_secret(member->at))
 		return cell_macro_refuse_member(work, name,
 						"points are shown, so '%s' cannot be secret",
 						name);

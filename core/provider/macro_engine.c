@@ -2,6 +2,7 @@
 #include <cell/internal/table/engine.h>
 
 #include <cell/cell.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/macro.h>
 #include <core.cell.h>
 #include <string.h>
@@ -18,22 +19,25 @@ static bool provides(const struct core_cell_info *cell, const char *ns)
 	return false;
 }
 
-/* Whether a user's cell has taken the namespace of ENGINE. */
-static bool is_taken(struct cell_call *call, const struct facts *engine)
+bool macro_namespace_is_taken(struct cell_call *call, const char *ns)
 {
 	struct core_list_request request = { .cell = "", .after_name = "" };
 	struct core_cell_page page = { .more = true };
 
-	if (facts_have(engine, "cell", "reserved", "namespace"))
-		return false;
 	while (page.more && core_list_cells(call, &request, &page) == 0 && page.n_cells) {
 		for (size_t i = 0; i < page.n_cells; i++)
-			if (page.cells[i].of_user &&
-			    provides(&page.cells[i], table_engine_namespace(engine)))
+			if (page.cells[i].of_user && provides(&page.cells[i], ns))
 				return true;
 		request.after_name = page.cells[page.n_cells - 1].name;
 	}
 	return false;
+}
+
+/* Whether a user's cell has taken the namespace of ENGINE. */
+static bool is_taken(struct cell_call *call, const struct facts *engine)
+{
+	return !facts_have(engine, "cell", "reserved", "namespace") &&
+	       macro_namespace_is_taken(call, table_engine_namespace(engine));
 }
 
 static bool has_name(const struct macro_attribute *attribute, const char *name)

@@ -67,7 +67,8 @@ const char *macro_camel(struct cell_macro_work *work, const char *name)
 
 bool macro_is_secret(const struct macro_member *member)
 {
-	return builtin(member->attributes, member->n_attributes, "secret");
+	return builtin(member->attributes, member->n_attributes, "secret") ||
+	       cell_macro_find(member->attributes, member->n_attributes, "security", "pii");
 }
 
 const char *macro_field_name(const struct macro_type *type, size_t i)

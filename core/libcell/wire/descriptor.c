@@ -1,5 +1,7 @@
 #include <cell/internal/descriptor.h>
 
+#include <cell/internal/personal_numbers.h>
+
 #include <cell/internal/memory.h>
 
 enum { WIRE_VARINT = 0, WIRE_LENGTH = 2, WIRE_GROUP = 3 };
@@ -167,6 +169,7 @@ int descriptor_decode_mark(struct descriptor_marks marks, uint32_t number,
 bool descriptor_is_secret(struct descriptor_marks marks)
 {
 	return descriptor_mark(marks, MARK_SECRET).value ||
+	       descriptor_mark(marks, MARK_PII).field ||
 	       descriptor_mark(marks, MARK_DEBUG_REDACT).value;
 }
 
