@@ -37,6 +37,7 @@ function define_all() {
 	define("calls", "faults", "some",
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
+	define("personal", "holds not-covered", "text")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")
 }

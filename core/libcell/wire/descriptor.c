@@ -1,8 +1,7 @@
 #include <cell/internal/descriptor.h>
 
-#include <cell/internal/personal_numbers.h>
-
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_numbers.h>
 
 enum { WIRE_VARINT = 0, WIRE_LENGTH = 2, WIRE_GROUP = 3 };
 
