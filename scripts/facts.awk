@@ -15,7 +15,7 @@ function define(section, names, kind, words,    list, i) {
 
 function define_all() {
 	define("cell", "roles", "some",
-	       "front-door ticket-issuer deliverer collector table-keeper table-user " \
+	       "front-door ticket-issuer deliverer auditor collector table-keeper table-user " \
 	       "no-ticket application")
 	define("cell", "reserved", "some", "name namespace grants")
 	define("cell", "plain-state tables", "text")

@@ -235,6 +235,8 @@ static void roles_grant(const struct kernel *kernel, struct kernel_request *requ
 		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
 	if (roles & ROLE_FRONT_DOOR || target_has(kernel, request, ROLE_TICKET_ISSUER))
 		cell_channels_set(&request->channels, CELL_CHANNEL_TICKET);
+	if (request->wants_shipped && target_has(kernel, request, ROLE_AUDITOR))
+		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
 	if (target_has(kernel, request, ROLE_COLLECTOR))
 		cell_channels_set(&request->channels, INTAKE_CHANNEL);
 }

@@ -59,6 +59,7 @@ static unsigned roles_of(const struct facts *facts)
 		{ "front-door", ROLE_FRONT_DOOR },
 		{ "ticket-issuer", ROLE_TICKET_ISSUER },
 		{ "deliverer", ROLE_DELIVERER },
+		{ "auditor", ROLE_AUDITOR },
 		{ "collector", ROLE_COLLECTOR },
 		{ "table-keeper", ROLE_TABLE_KEEPER },
 		{ "table-user", ROLE_TABLE_USER },

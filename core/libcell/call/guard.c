@@ -5,9 +5,11 @@
 
 #include <cell/auth.h>
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/part.h>
 #include <cell/internal/text.h>
+#include <cell/trail.h>
 
 /* The user of each guarded call on a development node, if the feature `auth` is off. */
 static const char developer[] = "developer\0\0"; /* no name, and no address */
@@ -162,6 +164,28 @@ int guard_enter(struct served *served, uint64_t now_ns)
 	root->ticket = ticket;
 	root->user = ticket->user;
 	return 0;
+}
+
+static const struct cell_slot failure_slot = { .size = sizeof(cell_trail_failure_fn *),
+					       .is_shared = true };
+
+int cell_trail_on_failure(struct cell_call *call, cell_trail_failure_fn *on_failure)
+{
+	cell_trail_failure_fn **kept = cell_slot_get(call, &failure_slot);
+
+	if (!kept)
+		return -ENOMEM;
+	*kept = on_failure;
+	return 0;
+}
+
+void guard_tell_failure(struct served *served, int status)
+{
+	struct call_root *root = &served->root;
+	cell_trail_failure_fn **kept = cell_slot_find(&root->call, &failure_slot);
+
+	if (kept)
+		(*kept)(&root->call, status, root->user || root->ticket);
 }
 
 void guard_leave(struct served *served)

@@ -59,6 +59,8 @@ void guards_free(struct runtime *rt);
 
 /* Before the request is decoded, if it has a guard or a ticket. May wait. 0 lets it in. */
 int guard_enter(struct served *served, uint64_t now_ns);
+/* Before an error reply: run the function of cell_trail_on_failure(). May wait. */
+void guard_tell_failure(struct served *served, int status);
 /* After the reply, if the call has a user or a verified ticket. */
 void guard_leave(struct served *served);
 

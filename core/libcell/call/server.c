@@ -325,6 +325,8 @@ static void run_handler(struct served *served)
 		if (served->hold)
 			status = hold_status(served, status);
 		load_count_trouble(served, status);
+		if (status < 0)
+			guard_tell_failure(served, status);
 		if (status == 0 && served->root.is_cancelled)
 			status = served->root.cancel_status;
 	}

@@ -26,7 +26,8 @@ enum facts_role {
 	ROLE_TABLE_KEEPER = 1 << 4,
 	ROLE_NO_TICKET = 1 << 5,
 	ROLE_APPLICATION = 1 << 6,
-	ROLE_TABLE_USER = 1 << 7
+	ROLE_TABLE_USER = 1 << 7,
+	ROLE_AUDITOR = 1 << 9
 };
 
 /* One "key = value". Lines that continue it are joined by a space. A key may repeat. */
