@@ -8,7 +8,7 @@ linked_in = $(if $(filter /%,$(shell $(CC) -print-file-name=lib$(1).a 2>/dev/nul
 BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -lpthread
 
 # ---- libcell: one library of several folders ----
-LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine linked provider table-client trail
+LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine linked personal provider table-client trail
 # Releases had these run-time libraries in libcell, so it keeps a copy. This list never grows.
 RELEASED_CLIENTS := $(wildcard cells/coord/client/*.c cells/dht/client/*.c)
 LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)

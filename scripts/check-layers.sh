@@ -43,6 +43,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c core/cell/node/verdict.c
 	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
 	core/libcell/wire/secrets.c core/libcell/wire/descriptor.c core/libcell/wire/records.c
+	core/personal/envelope.c core/personal/key_cache.c
 	core/provider/macro_check.c core/provider/macro_text.c
 	core/libcell/call/crash_text.c
 	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c
@@ -86,7 +87,8 @@ below() {
 	case $1 in
 	cells/*) ! grep -qs "^${1#cells/}_ARCHIVES.*COMMAND_LIB" "$1/rules.mk" || echo core/libcell-json ;;
 	core/libcell | core/libcellstore) ;;
-	core/machine | core/provider | core/table-client) echo core/libcell ;;
+	core/machine | core/personal | core/provider) echo core/libcell ;;
+	core/table-client) echo core/libcell core/personal ;;
 	core/cell-host) echo core/libcell core/machine core/table-client ;;
 	core/linked) echo core/libcell core/table-client ;;
 	core/launch) echo core/libcell core/machine core/cellcore ;;
@@ -185,7 +187,7 @@ check_calls() {
 }
 
 optional_symbols=$(symbols --defined-only core/machine/*.c core/linked/*.c \
-	core/provider/*.c core/table-client/*.c | grep -v '_hook$' || true)
+	core/personal/*.c core/provider/*.c core/table-client/*.c | grep -v '_hook$' || true)
 for file in core/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
 done

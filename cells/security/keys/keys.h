@@ -1,0 +1,38 @@
+/* The keys of personal data, as the rest of the cell sees them. */
+#pragma once
+
+#include <cell/call.h>
+
+struct keys;
+
+/* Open the key file, and serve it. *RET_KEYS is for keys_close(), also after an error. */
+int keys_open(struct cell_call *root, struct keys **ret_keys);
+/* Call it after the root call has ended. */
+void keys_close(struct keys *keys);
+
+/*
+ * Destroy all keys of SUBJECT. After that, a majority of the servers has erased them, and no
+ * program on any node can use them. It waits for about a second, and may be repeated.
+ * CELL_UNAVAILABLE: no majority answers; the keys may still be destroyed later.
+ */
+int keys_destroy(struct cell_call *call, struct keys *keys, const char *subject);
+
+enum subject_state {
+	SUBJECT_UNKNOWN, /* it never had a key */
+	SUBJECT_LIVE,
+	SUBJECT_FORGOTTEN
+};
+
+/* Ask a majority about SUBJECT. Waits. */
+int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
+	       enum subject_state *ret_state);
+
+/*
+ * The next subject that this node knows as forgotten, in CALL; NULL after the last.
+ * *POSITION is 0 at first. It skips an id that a new person has got since. Never waits.
+ */
+int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *position,
+			const char **ret_subject);
+
+/* A text for `cell health`, in CALL; NULL if all is well. Never waits. */
+const char *keys_trouble(struct cell_call *call, struct keys *keys);

@@ -1,0 +1,9 @@
+/* security: the keys of personal data. See cell-security(8). */
+#include <cell/cell.h>
+
+int main(void)
+{
+	struct cell_call *call = cell_open("security");
+
+	return cell_exit(call, cell_loop_run(call));
+}

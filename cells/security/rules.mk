@@ -1,0 +1,2 @@
+security_PROTOS := security_keys
+security_MAX_KIB := 900
