@@ -240,6 +240,12 @@ static int check_in(struct signature *q, struct pg_session *session)
 	struct query_types types;
 	int r = describe(q, session, &described);
 
+	/* "x IN ($1)" stays as it is written if x is an array; see rpc/query.c. */
+	if (r && pg_fault_is(session, "42704") && !q->orders && !q->exec) {
+		q->text = q->value->text;
+		r = pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
+		r = r ?: describe(q, session, &described);
+	}
 	if (r)
 		return r;
 	r = query_types(call, session, &described, &types);

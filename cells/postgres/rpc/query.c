@@ -438,18 +438,40 @@ static int text_specialize(struct querying *q)
 	return r;
 }
 
+/* Only a held query is in a transaction, which an error would end. */
+static int savepoint_do(struct querying *q, const char *statement)
+{
+	if (!q->held)
+		return 0;
+	return pg_do(q->call, q->session, statement, NULL, 0, NULL);
+}
+
+/* "x IN ($1)" compares whole arrays if x is one. "= ANY" then finds no type for $1. */
+static int text_describe(struct querying *q, struct pg_described *ret)
+{
+	bool has_list = false;
+	int r;
+
+	for (size_t i = 0; i < q->in->n_parameter_types; i++)
+		has_list |= q->in->parameter_types[i].repeated;
+	if (!has_list || strcmp(q->text, q->in->text) == 0)
+		return pg_describe(q->call, q->session, q->text, ret);
+	r = savepoint_do(q, "SAVEPOINT cell_list");
+	r = r ?: pg_describe(q->call, q->session, q->text, ret);
+	if (r && pg_fault_is(q->session, "42704")) {
+		q->text = q->in->text;
+		r = savepoint_do(q, "ROLLBACK TO cell_list");
+		r = r ?: pg_describe(q->call, q->session, q->text, ret);
+	}
+	return r ?: savepoint_do(q, "RELEASE cell_list");
+}
+
 static int query_in(struct querying *q)
 {
 	struct pg_described described;
 	uint64_t changed = 0;
-	int r = text_specialize(q) ?: pg_describe(q->call, q->session, q->text, &described);
+	int r = text_specialize(q) ?: text_describe(q, &described);
 
-	/* "x IN ($1)" compares whole arrays if x is one. "= ANY" then finds no type for $1.
-	 */
-	if (r && !q->held && q->text != q->in->text && pg_fault_is(q->session, "42704")) {
-		q->text = q->in->text;
-		r = pg_describe(q->call, q->session, q->text, &described);
-	}
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
 	r = r ? r
 	      : enums_complete(q, q->in->parameter_types, q->in->n_parameter_types,

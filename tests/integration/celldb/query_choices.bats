@@ -92,4 +92,8 @@ refuses_mistakes() {
 	run -0 cell call --json postgres Query '{"text": "SELECT 1 WHERE ARRAY[5, 7] IN ($1)", "parameters": "CgIFBw==",
 		"parameter_types": [{"name": "a", "number": 1, "type": "COLUMN_TYPE_INT32", "repeated": true}]}'
 	[ "$(jq -r .changed <<<"$output")" = 1 ]
+	# The same holds in a build, and in a transaction.
+	build 's/count(\*) FROM entry WHERE title IN.*"/count(*) FROM entry WHERE ARRAY[title] NOT IN ($1) AND state <> ALL($2)"/'
+	run -0 ./choices ask
+	[ "${lines[-1]}" = "$(sql 'SELECT count(*) FROM entry')" ]
 }
