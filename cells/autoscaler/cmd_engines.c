@@ -4,6 +4,7 @@
 #include "celldb.cell.h"
 #include "database.cell.h"
 
+#include <cell/internal/release.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
@@ -30,6 +31,7 @@ struct moves {
 	struct tables old, next;
 	struct move *at;
 	size_t n;
+	struct move own; /* has engines if events or buckets move without a table */
 	bool has_local_source, has_local_target, has_rename;
 };
 
@@ -112,18 +114,49 @@ static const struct deploy_revision *writer_of(const struct deploy_deployment *l
 	return NULL;
 }
 
+/* Aggregates and buckets name their engine with `database =`. */
+static void own_move_find(struct moves *moves, const struct program *old_program)
+{
+	struct ops_description old, next;
+	struct cell_error why;
+	bool has_data = false;
+
+	if (!old_program->may_have_tables ||
+	    program_list(moves->command, old_program, &old, &why) < 0)
+		return;
+	for (size_t i = 0; i < old.n_items; i++)
+		has_data |=
+			declares_aggregate(&old.items[i]) || declares_bucket(&old.items[i]);
+	if (!has_data || program_list(moves->command, &moves->program, &next, &why) < 0)
+		return;
+
+	const struct move own = { .from = table_engine_of_cell(old.own_engine),
+				  .to = table_engine_of_cell(next.own_engine) };
+
+	if (!own.from || !own.to || own.from == own.to)
+		return;
+	moves->own = own;
+	moves->has_local_source = old.own_place == CELL_OWN_LOCAL;
+	moves->has_local_target = next.own_place == CELL_OWN_LOCAL;
+}
+
+static bool moves_are_none(const struct moves *moves)
+{
+	return !moves->n && !moves->own.from;
+}
+
 static int moves_find(struct moves *moves, const struct deploy_deployment *last,
 		      const struct version *version)
 {
 	const struct deploy_revision *writer = writer_of(last);
 	struct command *command = moves->command;
-	struct program program;
+	struct program program = { 0 };
 	struct version old;
 	int err = program_read(command, &version->bundle, &moves->program);
 
 	if (!err)
 		err = tables_parse(command, &moves->program, &moves->next, &command->error);
-	if (err || !moves->next.n)
+	if (err || (!moves->next.n && !moves->program.may_have_tables))
 		return err;
 	/* check_tables() warns of an old version that no node has. */
 	if (writer && version_fetch(command, writer, &old) == 0 &&
@@ -134,6 +167,8 @@ static int moves_find(struct moves *moves, const struct deploy_deployment *last,
 	table_engine_each(from)
 		for (size_t i = 0; !err && i < moves->next.n; i++)
 			err = move_find(moves, &moves->next.at[i], from);
+	if (!err && !moves->n)
+		own_move_find(moves, &program);
 	return err;
 }
 
@@ -191,7 +226,7 @@ int check_engines(struct command *command, const struct options *o,
 	const bool is_live = status->deployment && !status->deployment->ended;
 	int err = moves_find(&moves, status->deployment, version);
 
-	if (err || !moves.n)
+	if (err || moves_are_none(&moves))
 		return err;
 	if (o->copies_rows) {
 		/* A rollout with instances may start the old version, or go back to it. */
@@ -205,6 +240,11 @@ int check_engines(struct command *command, const struct options *o,
 		out_print(&command->err, OUT_WARN,
 			  "  the rows of %s stay in %s, but this version uses %s\n", it->path,
 			  it->from->name, it->to->name);
+	if (moves.own.from)
+		out_print(
+			&command->err, OUT_WARN,
+			"  the events and buckets of %s stay in %s, but this version uses %s\n",
+			order->cell, moves.own.from->name, moves.own.to->name);
 	if (o->force)
 		return 0;
 	return command_fail(
@@ -375,10 +415,12 @@ int engines_copy_rows(struct command *command, const struct version *version)
 
 	if (!err || err == CELL_NOT_FOUND)
 		err = moves_find(&moves, status.deployment, version);
-	if (err || !moves.n)
+	if (err || moves_are_none(&moves))
 		return err;
 	err = program_list(command, &moves.program, &description, &command->error);
 	first_own = moves.n;
+	if (!err && moves.own.from)
+		err = owns_add(&moves, moves.own, (enum cell_own_place)description.own_place);
 	for (size_t i = 0; !err && i < first_own; i++)
 		err = owns_add(&moves, moves.at[i],
 			       (enum cell_own_place)description.own_place);

@@ -19,7 +19,7 @@ static int provisions_describe(struct cell_call *call, const struct linked *link
 	int r = home_find(call, linked->begin, linked->begin + linked->n, &home);
 
 	if (r == 0 && home_describe(&home) != CELL_OWN_ANYWHERE)
-		r = describe_own_place(call, home_describe(&home));
+		r = describe_own_place(call, home_describe(&home), home.place.engine->name);
 	for (size_t i = 0; r == 0 && i < linked->n; i++) {
 		const struct cell_linked *record = linked->begin[i];
 

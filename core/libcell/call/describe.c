@@ -11,7 +11,7 @@
 
 /* Fields of proto/ops_release.proto, which libcell does not carry. */
 enum { ITEM_CELL = 1, ITEM_NS, ITEM_NAME, ITEM_BODY };
-enum { DESCRIPTION_ITEMS = 1001, DESCRIPTION_LISTS_ITEMS, DESCRIPTION_OWN_PLACE };
+enum { DESCRIPTION_ITEMS = 1001, DESCRIPTION_LISTS_ITEMS, DESCRIPTION_OWN_PLACE, DESCRIPTION_OWN_ENGINE };
 
 /* A field's tag and length. */
 #define HEAD_MAX ((size_t)16)
@@ -55,9 +55,16 @@ static int number_write(struct cell_call *call, uint32_t field, uint32_t value)
 	return bytes_write(call, bytes, (size_t)(end - bytes));
 }
 
-int describe_own_place(struct cell_call *call, uint32_t place)
+int describe_own_place(struct cell_call *call, uint32_t place, const char *engine)
 {
-	return number_write(call, DESCRIPTION_OWN_PLACE, place);
+	uint8_t *field = cell_arena_calloc(cell_arena(call), HEAD_MAX + strlen(engine), 1);
+	uint8_t *end;
+
+	if (!field)
+		return call_refuse(call, -ENOMEM, "no memory to describe the program");
+	end = field_put(field, DESCRIPTION_OWN_ENGINE, engine, strlen(engine));
+	return number_write(call, DESCRIPTION_OWN_PLACE, place)
+		       ?: bytes_write(call, field, (size_t)(end - field));
 }
 
 int describe_write(struct cell_call *call)

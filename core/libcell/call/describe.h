@@ -22,6 +22,6 @@ struct cell_provision;
  * All write there, and block. They return 0 or an error in CALL. The first two write fields
  * of Description in proto/ops_release.proto. The last ends with the reply of Ops.Schema.
  */
-int describe_own_place(struct cell_call *call, uint32_t place);
+int describe_own_place(struct cell_call *call, uint32_t place, const char *engine);
 int describe_provision(struct cell_call *call, const struct cell_provision *provision);
 int describe_write(struct cell_call *call);

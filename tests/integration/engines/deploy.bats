@@ -89,3 +89,30 @@ refuses() {
 		[ "$(loaded 1 .balance)" = 50 ]
 	done
 }
+
+@test "events without a table do not stay behind either" {
+	compile_setup
+	mesh_up 1
+	project_enter "$dir/till" till
+	printf '%s\n' '[uses]' {celldb,sqlite,stream}' = app macro' 'events = macro' >till.cell
+	cat >till.c <<-'C'
+		#include <cell/events.h>
+		[[cell::service("till")]];
+		struct [[cell::message]] paid { int64_t cents; };
+		struct [[events::aggregate]] account { int64_t balance; };
+		[[events::apply]] static void on_paid(struct account *a, const struct paid *e) { a->balance += e->cents; }
+		[[cell::handler]] static int pay(struct cell_call *call, const struct paid *in) { return account_emit_paid(call, 1, in); }
+	C
+	cellc --start $flags -o till till.c $main "-L$CELL_BUILD/lib" -lcell-events $libs
+	cell deploy . --wait 10ms
+	cell call till pay '{"cents": 5}'
+	sed -i 's/aggregate/&(database = "sqlite")/' till.c
+	cellc --start $flags -o till till.c $main "-L$CELL_BUILD/lib" -lcell-events $libs
+	run ! cell deploy . --wait 10ms
+	[[ $output == *"the events and buckets of till stay in celldb"* ]]
+	cell scale till 0
+	cell deploy . --wait 10ms --copy-rows
+	cell scale till 1
+	cell call till pay '{"cents": 2}'
+	[ "$(cell events at till/account 1 | jq -r .state.balance)" = 7 ]
+}
