@@ -4,7 +4,8 @@
 #include <cell/internal/table/engine.h>
 #include <string.h>
 
-#define NAMESPACE "security"
+#define NAMESPACE  "security"
+#define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
 
 static const struct macro_attribute *find(const struct cell_macro_work *work,
 					  const struct macro_attribute *attributes, size_t n,
@@ -91,6 +92,23 @@ bool macro_subject(struct cell_macro_work *work, const struct macro_type *type,
 		it.of = cell_macro_printf(work, "%s/%s", shared->text, it.of);
 	*ret_subject = it;
 	return true;
+}
+
+int macro_need_kind(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const char *name, const char *kind)
+{
+	const char *table = kind;
+	size_t len = strspn(table, NAME_BYTES);
+
+	if (len && table[len] == '/') {
+		table += len + 1;
+		len = strspn(table, NAME_BYTES);
+	}
+	if (len && !table[len])
+		return 0;
+	return cell_macro_refuse(
+		work, mine, cell_macro_argument(work, mine, name),
+		"'%s' names no table; write \"customer\" or \"shop/customer\"", kind);
 }
 
 /* The structs on the way down, which end the search in a type that contains itself. */

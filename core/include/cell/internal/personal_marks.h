@@ -32,5 +32,9 @@ const struct macro_member *macro_find_pii(const struct cell_macro_work *work,
 int macro_need_subject(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       const struct macro_type *type);
 
+/* 0 if KIND, from the argument NAME, is "KIND" or "STORE/KIND"; else it refuses MINE. */
+int macro_need_kind(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const char *name, const char *kind);
+
 /* Whether a user's cell provides the namespace NS. It asks cellcore. */
 bool macro_namespace_is_taken(struct cell_call *call, const char *ns);
