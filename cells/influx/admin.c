@@ -18,14 +18,15 @@ static int get_server(struct cell_call *call, void *, struct influx_server *out)
 	return owner_check(call) ?: store_get_server(call, out);
 }
 
-static int get_status(struct cell_call *call, void *influx, struct influx_status *out)
+static int get_status(struct cell_call *call, void *self, struct influx_status *out)
 {
+	struct influx *influx = self;
 	struct stream_group_info group = { 0 };
 	struct influx_server server;
 	int err = get_server(call, influx, &server) ?: store_list_measurements(call, out);
 
 	if (!err && out->n_measurements)
-		err = topic_open(influx, call) ?: topic_get_group(call, &group);
+		err = own_topic_get_group(&influx->topic, call, GROUP, &group);
 	if (err)
 		return err;
 	out->waiting_batches = group.lag;
@@ -64,7 +65,7 @@ static int measurement_drop(struct influx *influx, struct cell_call *call, const
 	int err = store_get_server(call, &server);
 
 	if (!err && !*server.url)
-		err = topic_open(influx, call) ?: topic_flush(call);
+		err = own_topic_flush(&influx->topic, call, GROUP);
 	if (err)
 		return err;
 	return table_drop(call, name) ?: store_forget_measurement(call, name);

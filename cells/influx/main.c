@@ -14,13 +14,19 @@ static int start(struct influx *influx, struct cell_call *call)
 		err = cell_serve(call, &ops_metrics_service, &metrics_handlers, influx);
 	if (err)
 		return err;
-	return topic_serve(influx, call) ?: cell_provide_kit(call, &influx_kit, NULL);
+	return own_topic_serve(&influx->topic, call, &sink_handlers, influx)
+		       ?: cell_provide_kit(call, &influx_kit, NULL);
 }
 
 int main(void)
 {
 	struct cell_call *call = cell_open(INFLUX_CELL);
-	struct influx influx = { 0 };
+	struct influx influx = { .topic = { .name = TOPIC,
+					    .cell = INFLUX_CELL,
+					    .type = &influx_batch_type,
+					    .max_bytes = BATCH_BYTES_MAX,
+					    .plain = &influx_service,
+					    .sink = &influx_sink_service } };
 
 	list_init(&influx.deliveries);
 	return cell_exit(call, start(&influx, call) ?: cell_loop_run(call));

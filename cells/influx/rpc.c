@@ -22,13 +22,14 @@ int batch_check(struct cell_call *call, const struct influx_batch *batch)
 	return 0;
 }
 
-static int points_write(struct cell_call *call, void *influx, const struct influx_batch *in)
+static int points_write(struct cell_call *call, void *self, const struct influx_batch *in)
 {
+	struct influx *influx = self;
 	int err = batch_check(call, in);
 
 	if (err || !in->n_points)
 		return err;
-	err = store_note_batch(call, in) ?: topic_open(influx, call) ?: topic_publish(call, in);
+	err = store_note_batch(call, in) ?: own_topic_publish(&influx->topic, call, in);
 	if (!err || err == CELL_INVALID_ARGUMENT || err == CELL_RESOURCE_EXHAUSTED)
 		return err;
 	/* An outbox keeps trying after this status. */
@@ -45,9 +46,11 @@ static int new_writer(struct cell_call *call, void *, const struct influx_writer
 	return store_next_writer(call, in->from_us, out);
 }
 
-static int flush(struct cell_call *call, void *influx)
+static int flush(struct cell_call *call, void *self)
 {
-	return topic_open(influx, call) ?: topic_flush(call);
+	struct influx *influx = self;
+
+	return own_topic_flush(&influx->topic, call, GROUP);
 }
 
 /* ---- reading ---- */
@@ -90,7 +93,7 @@ static int query_run(struct influx *influx, struct cell_call *call,
 	int err;
 
 	/* The node that delivered may be lost. Stored points need no topic. */
-	(void)topic_open(influx, call);
+	(void)own_topic_open(&influx->topic, call);
 	err = store_get_server(call, &server);
 	if (err || query->from_us >= query->to_us)
 		return err;

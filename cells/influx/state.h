@@ -6,13 +6,17 @@
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/own_topic.h>
 #include <influx_sink.cell.h>
 #include <ops_erase.cell.h>
 #include <ops_metrics.cell.h>
-#include <stream.cell.h>
+
+/* proto/influx_sink.proto names them, too. */
+#define TOPIC "cell-influx"
+#define GROUP "influx"
 
 struct influx {
-	bool is_subscribed;
+	struct own_topic topic;
 	struct list deliveries;       /* of sink.c, the oldest first */
 	struct task_lock storing;     /* held by the delivery that stores for all */
 	uint64_t n_stored, n_refused; /* points */
@@ -39,15 +43,6 @@ int store_get_measurement(struct cell_call *call, const char *name,
 int store_note_batch(struct cell_call *call, const struct influx_batch *batch);
 int store_list_measurements(struct cell_call *call, struct influx_status *status);
 int store_forget_measurement(struct cell_call *call, const char *name);
-
-/* ---- topic.c ---- */
-
-int topic_serve(struct influx *influx, struct cell_call *call);
-/* Create the topic, and offer this node as its subscriber. The next three need that. */
-int topic_open(struct influx *influx, struct cell_call *call);
-int topic_publish(struct cell_call *call, const struct influx_batch *batch);
-int topic_get_group(struct cell_call *call, struct stream_group_info *ret_group);
-int topic_flush(struct cell_call *call);
 
 /* ---- rpc.c ---- */
 
