@@ -8,12 +8,16 @@
 #include <cell/internal/memory.h>
 #include <sodium.h>
 
-/* Add Basic authentication to REQUEST. The secret SECRET_NAME has the password. Waits. */
+/*
+ * Add Basic authentication to REQUEST. The secret SECRET_NAME has the password. If USER is
+ * NULL, it has a token that stands for the user. Waits.
+ */
 static inline int fetch_log_in(struct cell_call *call, struct egress_request *request,
 			       const char *user, const char *secret_name)
 {
 	static const char scheme[] = "Basic ";
 	struct secret_value secret;
+	const char *text;
 	char *pair, *value;
 	size_t size;
 	const int err =
@@ -21,8 +25,13 @@ static inline int fetch_log_in(struct cell_call *call, struct egress_request *re
 
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no password");
-	pair = cell_arena_printf(cell_arena(call), "%s:%.*s", user, (int)secret.n_value,
-				 secret.n_value ? (const char *)secret.value : "");
+	text = secret.n_value ? (const char *)secret.value : "";
+	if (user)
+		pair = cell_arena_printf(cell_arena(call), "%s:%.*s", user,
+					 (int)secret.n_value, text);
+	else
+		pair = cell_arena_printf(cell_arena(call), "%.*s:", (int)secret.n_value,
+					 text);
 	if (!pair)
 		return no_memory(cell_error_slot(call), "a password");
 	size = sodium_base64_encoded_len(strlen(pair), sodium_base64_VARIANT_ORIGINAL);

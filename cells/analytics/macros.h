@@ -1,0 +1,6 @@
+/* The attribute analytics::track. */
+#pragma once
+
+#include <cell/kit.h>
+
+extern const struct cell_kit analytics_kit;

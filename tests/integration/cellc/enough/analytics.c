@@ -1,0 +1,8 @@
+struct [[cell::message]] order {
+	uint64_t total;
+};
+
+[[analytics::track("ordered")]] int place(struct cell_call *call, const struct order *order)
+{
+	return !call || !order;
+}
