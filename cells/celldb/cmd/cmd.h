@@ -143,7 +143,6 @@ int db_key_encode(const struct db_table *table, const struct value *values,
 
 /* A new reference, never NULL but for want of memory. Integers that a double cannot hold are
  * text, as are NaN and the infinities; bytes are base64. */
-json_t *db_value_json(const struct table_column *column, const struct value *value);
 json_t *db_row_json(const struct db_table *table, const struct value *values);
 
 /* The way back. Both forms of a number are read. The error names the column. */

@@ -5,6 +5,7 @@
 #include <cell/codec.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/value_json.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -12,112 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Integers up to here a double holds exactly, and so does every reader of JSON. */
-#define EXACT_MAX (INT64_C(1) << 53)
-
 /* ---- writing ---- */
-
-static json_t *integer_json(int64_t integer)
-{
-	char text[24];
-
-	if (integer <= EXACT_MAX && integer >= -EXACT_MAX)
-		return json_integer(integer);
-	(void)snprintf(text, sizeof text, "%" PRId64, integer);
-	return json_string(text);
-}
-
-static json_t *natural_json(uint64_t natural)
-{
-	char text[24];
-
-	if (natural <= (uint64_t)EXACT_MAX)
-		return json_integer((json_int_t)natural);
-	(void)snprintf(text, sizeof text, "%" PRIu64, natural);
-	return json_string(text);
-}
-
-/* A float in the digits that a float has: 0.1, not 0.10000000149011612. */
-static json_t *real_json(double real, bool is_float)
-{
-	char text[40];
-
-	if (isnan(real))
-		return json_string("NaN");
-	if (isinf(real))
-		return json_string(real < 0 ? "-Infinity" : "Infinity");
-	for (int digits = 6; is_float && digits <= 9; digits++) {
-		(void)snprintf(text, sizeof text, "%.*g", digits, real);
-		if (strtof(text, NULL) == (float)real)
-			return json_real(strtod(text, NULL));
-	}
-	return json_real(real);
-}
-
-static json_t *enum_json(const struct table_column *column, int64_t number)
-{
-	for (size_t i = 0; i < column->n_values; i++)
-		if (column->values[i].number == number)
-			return json_string(column->values[i].name);
-	return json_integer(number);
-}
-
-static json_t *bytes_json(const struct value *value)
-{
-	size_t size = sodium_base64_ENCODED_LEN(value->len, sodium_base64_VARIANT_ORIGINAL);
-	char *text = malloc(size);
-	json_t *json;
-
-	if (!text)
-		return NULL;
-	json = json_string(sodium_bin2base64(text, size, value->bytes, value->len,
-					     sodium_base64_VARIANT_ORIGINAL));
-	free(text);
-	return json;
-}
-
-static json_t *text_json(const struct table_column *column, const struct value *value)
-{
-	const char *text = (const char *)value->bytes;
-	json_t *nested =
-		column_is_nested(column) ? json_loadb(text, value->len, 0, NULL) : NULL;
-
-	return nested ?: json_stringn(text, value->len);
-}
-
-static json_t *list_json(const struct table_column *column, struct value list)
-{
-	struct table_column one = *column;
-	json_t *items = json_array();
-	struct value item;
-
-	one.repeated = false;
-	while (value_next(&list, column->type, &item))
-		(void)json_array_append_new(items, db_value_json(&one, &item));
-	return items;
-}
-
-json_t *db_value_json(const struct table_column *column, const struct value *value)
-{
-	switch (value->kind) {
-	case VALUE_NULL: return column->repeated ? json_array() : json_null();
-	case VALUE_BOOL: return json_boolean(value->boolean);
-	case VALUE_INT:
-		if (column->type == TABLE_COLUMN_TYPE_TIME)
-			return json_string(
-				time_print((char[TEXT_TIME_SIZE]){ 0 }, value->integer));
-		return column->type == TABLE_COLUMN_TYPE_ENUM
-			       ? enum_json(column, value->integer)
-			       : integer_json(value->integer);
-	case VALUE_UINT: return natural_json(value->natural);
-	case VALUE_REAL:
-		return real_json(value->real, column->type == TABLE_COLUMN_TYPE_FLOAT);
-	case VALUE_TEXT: return text_json(column, value);
-	case VALUE_BYTES: return bytes_json(value);
-	case VALUE_LIST: return list_json(column, *value);
-	}
-	return json_null();
-}
 
 json_t *db_row_json(const struct db_table *table, const struct value *values)
 {
@@ -132,7 +28,7 @@ json_t *db_row_json(const struct db_table *table, const struct value *values)
 			(void)nested_finish(column->nested, &value, NESTED_REFUSE,
 					    cell_arena(table->call), NULL);
 		(void)json_object_set_new(row, column->told->name,
-					  db_value_json(column->told, &value));
+					  value_to_json(column->told, &value));
 	}
 	return row;
 }

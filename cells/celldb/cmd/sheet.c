@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/csv.h>
+#include <cell/internal/table/value_json.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +36,7 @@ static void bytes_write(const struct value *value)
 /* Numbers, names of enumerators and lists as in JSON, but without quotes of their own. */
 static void other_write(const struct table_column *column, const struct value *value)
 {
-	json_t *json = db_value_json(column, value);
+	json_t *json = value_to_json(column, value);
 	char *text = json_is_string(json) ? strdup(json_string_value(json))
 					  : out_json_text(json, false);
 
