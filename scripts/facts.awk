@@ -18,7 +18,7 @@ function define_all() {
 	       "front-door ticket-issuer deliverer auditor collector table-keeper table-user " \
 	       "no-ticket application")
 	define("cell", "reserved", "some", "name namespace grants")
-	define("cell", "plain-state tables", "text")
+	define("cell", "plain-state tables reads", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
 	define("macros", "delivered messages readers senders table-names", "text")
@@ -38,6 +38,7 @@ function define_all() {
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
 	define("personal", "holds not-covered", "text")
+	define("personal", "clears", "one", "yes no")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")
 }

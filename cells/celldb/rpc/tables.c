@@ -63,8 +63,7 @@ int serve_list(struct database *db, struct cell_call *call, const struct request
 		return cell_refuse(call, -ENOMEM, "no memory to list %zu tables", n);
 	*out = (struct celldb_table_list){ .tables = items };
 	for (size_t i = 0; r == 0 && i < n; i++)
-		if (catalog_may_use(&request->peer, tables[i]->store, tables[i]->name,
-				    tables[i]->is_shared) &&
+		if (catalog_may_read(&request->peer, tables[i]) &&
 		    (!*in->store || strcmp(tables[i]->store, in->store) == 0))
 			r = info_of(call, view, tables[i], &items[out->n_tables++]);
 	return r;

@@ -95,7 +95,9 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, const c
 static enum grant grant_of_peer(const struct catalog_peer *peer,
 				const struct catalog_table *table)
 {
-	return peer->has_no_grants ? GRANT_NONE : grant_of(table->schema->told, peer->cell);
+	if (peer->has_no_grants)
+		return GRANT_NONE;
+	return grant_of_cell(table->schema->told, peer->cell);
 }
 
 bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table)

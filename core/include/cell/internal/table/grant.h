@@ -41,6 +41,9 @@ static inline enum grant grant_of(const struct table_table *table, const char *c
 /* Whether the grants that name the caller of CALL are meant for a shipped cell, and it is not. */
 bool grants_exclude_caller(const struct cell_call *call);
 
+/* As grant_of(), but a shipped CELL also reads the own tables that its facts list. */
+enum grant grant_of_cell(const struct table_table *table, const char *cell);
+
 /* What TABLE grants to the caller of the handler CALL. */
 enum grant grant_of_caller(const struct table_table *table, const struct cell_call *call);
 
