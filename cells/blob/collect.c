@@ -14,6 +14,8 @@ struct collector {
 
 static bool is_due(const struct blob_row *row, enum collect_scope scope)
 {
+	if (scope == COLLECT_CONDEMNED)
+		return row->at == 0;
 	if (scope == COLLECT_UNCOMMITTED ||
 	    (scope == COLLECT_DELETED && row->kind == ROW_DELETED))
 		return true;
@@ -24,6 +26,7 @@ static bool is_due(const struct blob_row *row, enum collect_scope scope)
 struct change {
 	const struct rows *rows;
 	const struct blob_row *row;
+	cell_time until; /* of object_condemn(); else 0 */
 };
 
 static int row_delete(struct cell_call *call, void *userdata)
@@ -42,6 +45,11 @@ static int row_condemn(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
+	if (it->until) {
+		if (row.at > it->until)
+			return 0;
+		row.at = 0;
+	}
 	err = row_delete(call, userdata);
 	if (err)
 		return err;
@@ -128,6 +136,27 @@ int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 	if (err)
 		return err;
 	return collector_end(&it, call);
+}
+
+int object_condemn(struct cell_call *call, const struct rows *rows,
+		   const struct blob_key *key, cell_time until)
+{
+	const struct blob_row row = row_at(rows, ROW_OBJECT, key->bucket, key->name);
+	struct change change = { .rows = rows, .row = &row, .until = until };
+	int err = cell_atomically(call, row_condemn, &change);
+
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program)
+{
+	struct blob_collected collected = { 0 };
+	struct collector it = { .blob = blob,
+				.scope = COLLECT_CONDEMNED,
+				.collected = &collected };
+
+	return names_walk(call, program, ROW_DELETED, page_remove, &it)
+		       ?: collector_end(&it, call);
 }
 
 int collect_program(struct blob *blob, struct cell_call *call, struct blob_program program)

@@ -4,6 +4,7 @@
 #include "names.h"
 
 enum collect_scope {
+	COLLECT_CONDEMNED,  /* only those of object_condemn() */
 	COLLECT_DUE,        /* deleted or pending for an hour */
 	COLLECT_DELETED,    /* also all that are deleted */
 	COLLECT_UNCOMMITTED /* also all that are pending */
@@ -12,6 +13,13 @@ enum collect_scope {
 /* Adds to COLLECTED. CELL_UNAVAILABLE if a server keeps its copies; the others are freed. */
 int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 	    struct blob_collected *collected);
+
+/* Delete the object KEY, unless it is newer than UNTIL. Its content gets no hour of grace. */
+int object_condemn(struct cell_call *call, const struct rows *rows, const struct blob_key *key,
+		   cell_time until);
+
+/* Remove the contents of such objects of PROGRAM. Errors as for collect(). */
+int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program);
 
 /* Delete all objects and buckets of PROGRAM, and remove their contents. */
 int collect_program(struct blob *blob, struct cell_call *call, struct blob_program program);

@@ -1,6 +1,6 @@
 #include "disk.h"
 
-#include "web/variant_file.h"
+#include "web/variant.h"
 
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
@@ -219,7 +219,7 @@ int disk_remove(struct blob *blob, struct cell_call *call, const char *id)
 		return cell_refuse(call, CELL_ABORTED,
 				   "a backup of %s runs; try again when it has ended",
 				   blob->node);
-	variant_files_remove(blob, call, id);
+	variants_remove(blob, call, id);
 	r = cell_offload(call, file_remove, disk_path(blob, id, "", path));
 	if (r == 0)
 		r = cell_offload(call, file_remove,

@@ -4,12 +4,13 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/table/own_macro.h>
 #include <engines.list.h>
 #include <string.h>
 
 struct arguments {
-	const char *name, *of, *database;
+	const char *name, *of, *database, *subject;
 	int64_t max;
 	const char *const *readers, *const *writers;
 };
@@ -79,9 +80,11 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 	if (cells_check(work, mine, "readers", it->readers) < 0 ||
 	    cells_check(work, mine, "writers", it->writers) < 0)
 		return CELL_INVALID_ARGUMENT;
+	if (it->subject && macro_need_kind(work, mine, "subject", it->subject) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (!it->of)
 		return 0;
-	if (it->max || it->readers || it->writers || it->database)
+	if (it->max || it->readers || it->writers || it->database || it->subject)
 		return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "of"),
 					 "only %s can give its bucket other arguments",
 					 it->of);
@@ -116,6 +119,7 @@ static int declare(struct cell_macro_work *work, const struct macro_attribute *m
 		   const struct arguments *it)
 {
 	const struct blob_bucket bucket = { .name = it->name,
+					    .subject = it->subject,
 					    .max_bytes = (uint64_t)it->max,
 					    .n_readers = names_count(it->readers),
 					    .readers = it->readers,
@@ -142,6 +146,8 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 		return -ENOMEM;
 	cell_piece_put(piece, "static const struct cell_blob_bucket %s_bucket = {\n",
 		       it->name);
+	if (it->subject)
+		cell_kit_put(piece, "\t.subject = $subject$,\n");
 	cell_kit_put(piece, members_text);
 	for (const struct function *at = functions; at->verb; at++)
 		cell_piece_template(piece, function_text,
@@ -172,6 +178,8 @@ static const struct cell_kit_argument bucket_arguments[] = {
 	{ "database", CELL_KIT_TEXT, INTO(database),
 	  .choices = (const char *const[]){ "raft", OTHER_ENGINES_AND_NULL },
 	  .doc = "where the names are; default: with the program's tables, or else raft" },
+	{ "subject", CELL_KIT_TEXT, INTO(subject),
+	  .doc = "a table with security::subject; each name begins with the id of its owner" },
 	{ 0 },
 };
 

@@ -21,6 +21,9 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 	err = blob_checks_serve(call, blob);
 	if (err)
 		return err;
+	err = blob_holder_serve(call, blob);
+	if (err)
+		return err;
 	err = blob_erase_serve(call, blob);
 	if (err)
 		return err;

@@ -24,6 +24,8 @@ static int bucket_widen(struct cell_call *call, struct blob_bucket *bucket,
 
 	if (bucket->max_bytes && (!other->max_bytes || other->max_bytes > bucket->max_bytes))
 		bucket->max_bytes = other->max_bytes;
+	if (!*bucket->subject)
+		bucket->subject = other->subject;
 	for (size_t i = 0; !err && i < other->n_readers; i++)
 		if (!strings_have(bucket->readers, bucket->n_readers, other->readers[i]))
 			err = cell_append(call, bucket->n_readers, bucket->readers,
@@ -61,6 +63,7 @@ static struct blob_bucket wanted_for(const struct wanted *wanted,
 			return wanted->buckets[i];
 	return (struct blob_bucket){ .name = old->name,
 				     .max_bytes = old->max_bytes,
+				     .subject = old->subject,
 				     .is_undeclared = true };
 }
 

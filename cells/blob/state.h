@@ -65,6 +65,7 @@ int owner_check(struct cell_call *call);
 int blob_backup_serve(struct cell_call *call, struct blob *blob);
 int blob_checks_serve(struct cell_call *call, struct blob *blob);
 int blob_erase_serve(struct cell_call *call, struct blob *blob);
+int blob_holder_serve(struct cell_call *call, struct blob *blob);
 int blob_metrics_serve(struct cell_call *call, struct blob *blob);
 
 /* Repair and collect from now on: each hour, and whenever `has_work` is set. */

@@ -43,9 +43,11 @@ static int request_complete(struct blob *blob, struct cell_call *call,
 	if (err || request->is_unnamed)
 		return err;
 	err = bucket_find(blob, call, request->key, &bucket);
-	if (!err && bucket.max_bytes)
+	if (err)
+		return err;
+	if (bucket.max_bytes)
 		request->max_bytes = MIN(request->max_bytes, bucket.max_bytes);
-	return err;
+	return cell_blob_owner_check(bucket.subject, request->key->name, why);
 }
 
 static int upload_begin(struct upload *upload, const struct blob_upload *request)

@@ -76,7 +76,8 @@ struct cell_blob_bucket {
 	const char *of; /* the program that shares it; NULL = this one */
 	uint64_t max_bytes;
 	const char *const *readers, *const *writers; /* ended by NULL; or NULL */
-	const void *reserved[4];
+	const char *subject;                         /* a kind; or NULL */
+	const void *reserved[3];
 };
 
 extern const struct cell_own_table cell_blob_table;

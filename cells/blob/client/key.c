@@ -40,6 +40,17 @@ static const char *name_fault(const char *name, size_t len)
 	return NULL;
 }
 
+int cell_blob_owner_check(const char *subject, const char *name, struct cell_error *err)
+{
+	/* "7.png" looks like a file of subject 7, but would outlast it. */
+	if (subject && *subject && !strchr(name, '/') && strchr(name, '.'))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"an object's name must begin with the id of its %s and a slash",
+			subject);
+	return 0;
+}
+
 int cell_blob_key_check(const struct blob_key *key, struct cell_error *err)
 {
 	const size_t len = strlen(key->name ?: "");

@@ -94,6 +94,8 @@ static inline int range_fit(struct cell_call *call, uint64_t size, uint64_t offs
 
 int cell_blob_bucket_check(const char *bucket, struct cell_error *err);
 int cell_blob_key_check(const struct blob_key *key, struct cell_error *err);
+/* For a new object in a bucket with SUBJECT, which may be NULL or empty. */
+int cell_blob_owner_check(const char *subject, const char *name, struct cell_error *err);
 int cell_blob_save_as_check(const char *save_as, struct cell_error *err);
 int cell_blob_type_check(const char *type, struct cell_error *err);
 

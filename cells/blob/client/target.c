@@ -39,6 +39,7 @@ static int declare_once(struct cell_call *call, const struct cell_blob_bucket *b
 					 .readers = bucket->readers,
 					 .n_writers = names_count(bucket->writers),
 					 .writers = bucket->writers,
+					 .subject = bucket->subject,
 					 .database = table->ref->cell,
 				 });
 	if (err)

@@ -71,6 +71,8 @@ int cell_blob_create(struct cell_call *call, const struct cell_blob_bucket *buck
 	err = cell_blob_target(call, bucket, name, &writer->target);
 	if (err)
 		return err;
+	if (cell_blob_owner_check(bucket->subject, name, &why) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
 	writer->max_bytes = bucket->max_bytes ?: UINT64_MAX;
 	writer->put = blob_put_open(writer->target.call);
 	upload.key = &writer->target.key;

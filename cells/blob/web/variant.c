@@ -27,6 +27,7 @@ struct conversion {
 	const char *refusal_path; /* says why there is no image, so it is tried once */
 	struct image_convert_stream stream;
 	int send_error;
+	bool is_orphan; /* the original was removed meanwhile */
 };
 
 static int piece_send(void *userdata, struct cell_bytes bytes)
@@ -134,10 +135,21 @@ static int conversion_run(struct cell_call *call, struct conversion *conversion)
 	variants->n_conversions++;
 	/* It goes on for the others if this caller leaves. */
 	r = cell_call_apart(call, convert, conversion);
+	if (conversion->is_orphan)
+		variant_files_remove(conversion->blob, call, conversion->original->id);
 	variants->n_conversions--;
 	list_unlink(&conversion->node);
 	condition_wake(&variants->conversion_ended);
 	return r;
+}
+
+void variants_remove(struct blob *blob, struct cell_call *call, const char *id)
+{
+	struct conversion *conversion;
+
+	list_walk(conversion, &blob->web.variants.conversions, struct conversion, node)
+		conversion->is_orphan |= strcmp(conversion->original->id, id) == 0;
+	variant_files_remove(blob, call, id);
 }
 
 static bool must_wait(const struct variants *variants, const char *path)

@@ -22,3 +22,6 @@ struct variants {
  */
 int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
 		 struct blob_object *object);
+
+/* Remove all variants of the content ID, also those that are being made. */
+void variants_remove(struct blob *blob, struct cell_call *call, const char *id);

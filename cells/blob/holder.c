@@ -1,0 +1,187 @@
+/* Lists and deletes the objects of a subject: proto/ops_subject.proto. */
+#include "collect.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/holder.h>
+#include <cell/internal/rfc3339.h>
+#include <stdio.h>
+
+struct walk {
+	struct blob *blob;
+	struct ops_subject_list subjects;
+	struct ops_held_record_sink *sink; /* NULL: delete the objects */
+	struct cell_arena *arena;          /* it outlasts a page */
+	struct ops_held_place *places;
+	size_t n_places;
+	struct cell_error setback; /* an error after which it went on */
+};
+
+/* One subject in one bucket. */
+struct visit {
+	struct walk *walk;
+	const struct rows *rows;
+	const char *bucket;
+	struct ops_held_place place;
+	const struct ops_subject *subject;
+};
+
+static int object_send(const struct visit *it, const struct blob_object *object)
+{
+	char size[24], stored[TEXT_TIME_SIZE];
+	const int size_len = snprintf(size, sizeof size, "%" PRIu64, object->size_bytes);
+	const struct ops_held_value values[] = {
+		held_text("type", object->type),
+		{ .name = "size_bytes",
+		  .form = OPS_HELD_VALUE_FORM_JSON,
+		  .n_value = (size_t)size_len,
+		  .value = (const uint8_t *)size },
+		held_text("sha256", object->sha256),
+		held_text("stored", time_print(stored, object->stored_us)),
+	};
+	const struct ops_held_record record = { .place = it->place.place,
+						.id = object->name,
+						.n_values = sizeof values / sizeof *values,
+						.values = values };
+
+	return ops_held_record_send(it->walk->sink, &record);
+}
+
+static int object_visit(struct cell_call *call, struct visit *it,
+			const struct blob_object *object)
+{
+	const struct blob_key key = { .bucket = it->bucket, .name = object->name };
+
+	if (it->walk->sink)
+		return object_send(it, object);
+	if (object->stored_us > it->subject->forgotten_us)
+		return 0;
+	it->place.count++;
+	return object_condemn(call, it->rows, &key, it->subject->forgotten_us);
+}
+
+/* The object "ID", and all below "ID/". */
+static int subject_visit(struct cell_call *call, struct visit *it)
+{
+	struct blob_key key = { .bucket = it->bucket, .name = it->subject->id };
+	struct blob_object_list list = { .next = "" };
+	struct blob_object object;
+	int err;
+
+	/* The objects below "a/b" are those of the subject "a". */
+	if (strchr(key.name, '/'))
+		return 0;
+	err = cell_blob_rows_find(call, it->rows, &key, &object)
+		      ?: object_visit(call, it, &object);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	key.name = cell_arena_printf(cell_arena(call), "%s/", key.name);
+	if (!key.name)
+		return no_memory(cell_error_slot(call), "a name");
+	do {
+		const struct blob_query query = { .prefix = &key, .after = list.next };
+
+		err = cell_blob_rows_list(call, it->rows, &query, &list);
+		for (size_t i = 0; !err && i < list.n_objects; i++)
+			err = object_visit(call, it, &list.objects[i]);
+	} while (!err && *list.next);
+	return err;
+}
+
+static bool is_of_kind(const struct ops_subject *subject, const char *program,
+		       const char *kind)
+{
+	const size_t len = strlen(kind);
+
+	if (strchr(kind, '/'))
+		return strncmp(subject->name, kind, len) == 0 && subject->name[len] == ':';
+	return strcmp(subject->store, program) == 0 && strcmp(subject->kind, kind) == 0;
+}
+
+static int bucket_visit(struct cell_call *call, struct walk *walk, const struct page *page,
+			const struct blob_bucket *bucket)
+{
+	struct visit it = { .walk = walk,
+			    .rows = &page->rows,
+			    .bucket = bucket->name,
+			    .place.outcome = "files deleted, with their variants" };
+	struct ops_held_place *place;
+	int err = 0;
+
+	it.place.place = cell_arena_printf(walk->arena, "bucket %s/%s", page->program.name,
+					   bucket->name);
+	if (!it.place.place)
+		return no_memory(cell_error_slot(call), "a name");
+	for (size_t i = 0; !err && i < walk->subjects.n_subjects; i++) {
+		if (!is_of_kind(&walk->subjects.subjects[i], page->program.name,
+				bucket->subject))
+			continue;
+		it.subject = &walk->subjects.subjects[i];
+		err = subject_visit(call, &it);
+	}
+	if (err || !it.subject || walk->sink)
+		return err;
+	place = array_push(walk->arena, walk->places, walk->n_places);
+	if (!place)
+		return no_memory(cell_error_slot(call), "a bucket");
+	*place = it.place;
+	/* A server that is away must not keep the other buckets from being cleared. */
+	if (collect_condemned(walk->blob, call, page->program) < 0)
+		walk->setback = *cell_error(call);
+	return 0;
+}
+
+static int page_visit(struct cell_call *call, const struct page *page, void *walk)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < page->n; i++) {
+		struct blob_bucket bucket;
+
+		err = bucket_decode(cell_arena(call), &page->at[i], &bucket,
+				    cell_error_slot(call));
+		if (!err && *bucket.subject)
+			err = bucket_visit(call, walk, page, &bucket);
+	}
+	return err;
+}
+
+static int on_find(struct cell_call *call, void *blob, const struct ops_subject *in,
+		   struct ops_held_record_sink *out)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct walk walk = { .blob = blob,
+			     .subjects = { .n_subjects = 1, .subjects = in },
+			     .sink = out,
+			     .arena = &arena };
+
+	return holder_check(call)
+		       ?: names_walk_all(blob, call, ROW_BUCKET, page_visit, &walk);
+}
+
+static int on_clear(struct cell_call *call, void *blob, const struct ops_subject_list *in,
+		    struct ops_held_place_list *out)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct walk walk = { .blob = blob, .subjects = *in, .arena = &arena };
+	struct ops_held_place_list found;
+	int err = holder_check(call)
+			  ?: names_walk_all(blob, call, ROW_BUCKET, page_visit, &walk);
+
+	if (err)
+		return err;
+	if (walk.setback.code)
+		return cell_refuse(call, walk.setback.code, "%s", walk.setback.text);
+	found = (struct ops_held_place_list){ .n_places = walk.n_places,
+					      .places = walk.places };
+	return message_copy(cell_arena(call), &ops_held_place_list_type, &found, out,
+			    cell_error_slot(call));
+}
+
+int blob_holder_serve(struct cell_call *call, struct blob *blob)
+{
+	static const struct ops_holder_handlers handlers = { .find = on_find,
+							     .clear = on_clear };
+
+	return cell_serve(call, &ops_holder_service, &handlers, blob);
+}
