@@ -202,4 +202,6 @@ static const struct cell_kit_macro macros[] = {
 	{ 0 },
 };
 
-const struct cell_kit security_kit = { .ns = "security", .macros = macros };
+const struct cell_kit security_kit = { .ns = "security",
+				       .macros = macros,
+				       .link = "-lcell-security" };

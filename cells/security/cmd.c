@@ -1,0 +1,204 @@
+/* cell security: export or forget the data of one person. */
+#include "security.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/show.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+/* A table without an index on its subject is read whole, and so is each topic. */
+#define TIMEOUT_MS (3600 * 1000)
+
+struct options {
+	bool is_csv, is_partial, is_sure;
+};
+
+static struct cell_call *long_call(struct command *command)
+{
+	return cell_within_ms(command_call(command), TIMEOUT_MS);
+}
+
+static int verb_export(struct command *command, const struct options *options)
+{
+	struct security_export_request request = { .subject = command_arg(command, 0),
+						   .format = SECURITY_FORMAT_TEXT,
+						   .may_be_partial = options->is_partial };
+	struct security_export_cursor cursor;
+	const struct security_piece *piece;
+
+	if (options->is_csv && command->is_json)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give either --csv or --json");
+	if (options->is_csv && command->out.is_terminal)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "CSV may hold control characters; add >FILE");
+	if (options->is_csv)
+		request.format = SECURITY_FORMAT_CSV;
+	if (command->is_json)
+		request.format = SECURITY_FORMAT_JSON;
+	cursor = security_export(long_call(command), &request);
+	while ((piece = security_export_next(&cursor)))
+		(void)fwrite(piece->data, 1, piece->n_data, command->out.file);
+	return security_export_end(&cursor);
+}
+
+static void lines_print(const struct out *out, const char *title, const char *const *lines,
+			size_t n)
+{
+	if (n)
+		out_print(out, OUT_BOLD, "\n%s\n", title);
+	for (size_t i = 0; i < n; i++)
+		out_print(out, OUT_PLAIN, "  %s\n", lines[i]);
+}
+
+static int report_show(struct command *command, const struct security_report *report)
+{
+	static const struct show listing = {
+		.rows = "places",
+		.columns = { { .key = "place" }, { .key = "count" }, { .key = "outcome" } },
+		.none = "there is nothing to clear",
+	};
+	int err = show_reply(command, &security_report_type, report, &listing);
+
+	if (!command->is_json) {
+		lines_print(&command->out, "Not covered:", report->not_covered,
+			    report->n_not_covered);
+		lines_print(&command->out, "Not finished:", report->unfinished,
+			    report->n_unfinished);
+	}
+	if (err || !report->n_unfinished)
+		return err;
+	return command_fail(
+		command, CELL_UNAVAILABLE,
+		"some places are not cleared yet; the node keeps trying, and `cell health security` fails until then");
+}
+
+static int consent_ask(struct command *command, const char *subject)
+{
+	const struct security_forget_request request = { .subject = subject,
+							 .only_checks = true };
+	struct security_report report;
+	char answer[16];
+	int err = security_forget(long_call(command), &request, &report);
+
+	if (err)
+		return err;
+	if (!isatty(STDIN_FILENO))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "there is no terminal to ask; add --yes");
+	/* Text typed before the question is no answer to it. */
+	(void)tcflush(STDIN_FILENO, TCIFLUSH);
+	out_print(
+		&command->err, OUT_PLAIN,
+		"This destroys the personal data and the files of %s. No restore brings them back.\n"
+		"Forget this subject (yes/no)? ",
+		subject);
+	if (fgets(answer, sizeof answer, stdin) && strcasecmp(answer, "yes\n") == 0)
+		return 0;
+	command->exit_on_error = 1;
+	return command_fail(command, CELL_ABORTED,
+			    "the answer was not 'yes', so nothing has changed");
+}
+
+static int verb_forget(struct command *command, const struct options *options)
+{
+	const struct security_forget_request request = { .subject = command_arg(command, 0) };
+	struct security_report report;
+	int err = options->is_sure ? 0 : consent_ask(command, request.subject);
+
+	if (err)
+		return err;
+	return security_forget(long_call(command), &request, &report)
+		       ?: report_show(command, &report);
+}
+
+static int verb_sweep(struct command *command, const struct options *)
+{
+	struct security_report report;
+
+	return security_sweep(long_call(command), &report) ?: report_show(command, &report);
+}
+
+static int verb_unfinished(struct command *command, const struct options *)
+{
+	static const struct show listing = {
+		.rows = "entries",
+		.columns = { { .key = "subject" },
+			     { .key = "asked_us", .as = SHOW_AGE },
+			     { .key = "reason" } },
+		.none = "each forget of this node has finished",
+	};
+
+	return show_method(command, &security_ref, &security_service, "Unfinished", NULL,
+			   &listing);
+}
+
+#define AT(member) offsetof(struct options, member)
+
+static const struct opts_argument subject_argument[] = {
+	{ "SUBJECT", .help = "STORE/TABLE:ID, such as shop/customer:7" },
+	{ 0 },
+};
+
+static const struct opts_option export_options[] = {
+	{ 0, "csv", OPTS_FLAG, AT(is_csv), .help = "print CSV, for a spreadsheet" },
+	{ 0, "partial", OPTS_FLAG, AT(is_partial),
+	  .help = "go on without servers and cells that do not answer" },
+	{ 0 },
+};
+
+static const struct opts_option forget_options[] = {
+	{ 0, "yes", OPTS_FLAG, AT(is_sure), .help = "do not ask first" },
+	{ 0 },
+};
+
+static const struct verb {
+	int (*run)(struct command *command, const struct options *options);
+	struct opts_command table;
+} verbs[] = {
+	{ verb_unfinished,
+	  { "unfinished", "list the forgets that still go on (the default)",
+	    .has_json = true } },
+	{ verb_export,
+	  { "export", "print all that is held of a subject", .has_json = true,
+	    .arguments = subject_argument, .options = export_options } },
+	{ verb_forget,
+	  { "forget", "destroy a subject's key, hashes and files", .has_json = true,
+	    .arguments = subject_argument, .options = forget_options } },
+	{ verb_sweep,
+	  { "sweep", "clear the hashes and files of forgotten subjects again",
+	    .has_json = true } },
+};
+
+#define N_VERBS (sizeof verbs / sizeof *verbs)
+
+static const struct opts_example examples[] = {
+	{ "cell security export shop/customer:7", "show the data of a customer" },
+	{ "cell security forget shop/customer:7", "destroy it" },
+	{ 0 },
+};
+
+int main(int argc, char **argv)
+{
+	const struct opts_command *tables[N_VERBS + 1] = { 0 };
+	const struct opts_command table = {
+		.name = "cell security",
+		.summary = "export or forget the data of one person",
+		.examples = examples,
+		.commands = tables,
+		.stands_alone = true,
+		.has_json = true,
+	};
+	const struct verb *verb = verbs;
+	struct options options = { 0 };
+	struct command command;
+
+	for (size_t i = 0; i < N_VERBS; i++)
+		tables[i] = &verbs[i].table;
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	if (command.opts.command != &table)
+		verb = cell_container_of(command.opts.command, const struct verb, table);
+	return command_end(&command, verb->run(&command, &options));
+}
