@@ -87,7 +87,8 @@ below() {
 	case $1 in
 	cells/*) ! grep -qs "^${1#cells/}_ARCHIVES.*COMMAND_LIB" "$1/rules.mk" || echo core/libcell-json ;;
 	core/libcell | core/libcellstore) ;;
-	core/machine | core/personal | core/provider) echo core/libcell ;;
+	core/machine | core/provider | core/trail) echo core/libcell ;;
+	core/personal) echo core/libcell core/trail ;;
 	core/table-client) echo core/libcell core/personal ;;
 	core/cell-host) echo core/libcell core/machine core/table-client ;;
 	core/linked) echo core/libcell core/table-client ;;
@@ -187,7 +188,7 @@ check_calls() {
 }
 
 optional_symbols=$(symbols --defined-only core/machine/*.c core/linked/*.c \
-	core/personal/*.c core/provider/*.c core/table-client/*.c | grep -v '_hook$' || true)
+	core/personal/*.c core/provider/*.c core/table-client/*.c core/trail/*.c | grep -v '_hook$' || true)
 for file in core/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
 done

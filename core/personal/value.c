@@ -9,6 +9,7 @@
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/trail.h>
 #include <cell/origin.h>
 #include <sodium.h>
 
@@ -201,7 +202,13 @@ int cell_personal_open(struct cell_call *call, struct cell_bytes sealed,
 	if (err == CELL_DATA_LOSS)
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, err,
 				      "a sealed value of %s is damaged", query.name);
-	return err ? no_memory(cell_error_slot(call), "a personal value") : 0;
+	if (err)
+		return no_memory(cell_error_slot(call), "a personal value");
+	if (envelope.label.is_audited)
+		err = trail_log_read(call, envelope.label.subject);
+	if (err)
+		*ret_text = (struct cell_bytes){ 0 };
+	return err;
 }
 
 int cell_personal_hash(struct cell_call *call, const char *store, const char *domain,

@@ -107,3 +107,23 @@ int trail_log(struct cell_call *call, const struct trail_entry *entry)
 	return trail_record(cell_to(call, trail_auditor()->name, 0),
 			    &(struct trail_batch){ .n_entries = 1, .entries = &bytes });
 }
+
+int trail_log_read(struct cell_call *call, const char *subject)
+{
+	const struct cell_method *method = cell_call_method(call);
+	const struct trail_argument argument = { .name = "method",
+						 .value = method ? method->name : "" };
+	const struct trail_entry entry = { .action = "security.read",
+					   .subject = subject,
+					   .n_arguments = method != NULL,
+					   .arguments = &argument,
+					   .outcome = TRAIL_OUTCOME_OK };
+	/* CALL may be one of cell_after_commit(), but a rollback does not undo a read. */
+	struct cell_call own = { .root = call->root, .deadline_ns = call->deadline_ns };
+
+	/* A reader may take another status for that of its row. */
+	if (trail_log(&own, &entry) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "cannot log the read of an audited member");
+	return 0;
+}

@@ -213,6 +213,10 @@ bench bench-check bench-engines: all $(BENCH_OUT)/engines_library $(BENCH_OUT)/k
 bench-engines:
 	O=$(O) tests/bench/engines.sh $(if $(OTHER),-b '$(OTHER)') $(PARTS)
 
+.PHONY: bench-audit
+bench-audit: all
+	O=$(O) tests/bench/audit.sh
+
 .PHONY: bench-outbox
 bench-outbox: all
 	O=$(O) tests/bench/outbox.sh

@@ -29,6 +29,9 @@ const struct facts *trail_auditor(void);
 /* For a cell: ENTRY is on this node's disk on return. Waits, and starts the auditor. */
 int trail_log(struct cell_call *call, const struct trail_entry *entry);
 
+/* The same for a read of an audited value of SUBJECT. */
+int trail_log_read(struct cell_call *call, const char *subject);
+
 /* ---- for the commands of the node's owner; these block, and start no cell ---- */
 
 /* ENTRY is on the disk of CALL's node on return. A success leaves CALL's error as it was. */

@@ -1,0 +1,65 @@
+/* The state of the cell. Functions that take a call may wait, and leave their error in it. */
+#pragma once
+
+#include "store.h"
+
+#include <cell/internal/condition.h>
+#include <cell/internal/trail.h>
+#include <ops_metrics.cell.h>
+#include <ops_subject.cell.h>
+
+struct auditor {
+	struct cell_call *root;
+	struct chain_signer signer;
+	bool is_started;
+	uint64_t n_taken;
+
+	struct group *gathering; /* the entries for the next commit; or NULL */
+	bool is_committing;
+
+	struct task_lock spool_lock; /* for its writers */
+	size_t n_spooled;            /* files */
+	cell_time spooled_at;        /* names the last one */
+
+	struct cell_event wake; /* of the upkeep */
+	cell_time due;          /* of the next expiry */
+	size_t n_servers;       /* that have all started the trail */
+	uint64_t invite_at_ns;
+
+	/* Each has the code 0 while all is well. */
+	struct cell_error chain_trouble, upkeep_trouble, spool_trouble, damage;
+};
+
+/* ---- writer.c ---- */
+
+/* Check BYTES, which *ret_entry then points to. *ret_fields lives in CALL. Never waits. */
+int entry_read(struct cell_call *call, struct cell_bytes bytes, struct entry *ret_entry,
+	       struct trail_entry *ret_fields);
+/* N ENTRIES are in the chain on return. After an error they may still get there. */
+int writer_append(struct auditor *auditor, struct cell_call *call,
+		  const struct entry *entries, size_t n);
+
+/* ---- spool.c: entries that wait in the state folder ---- */
+
+int spool_put(struct auditor *auditor, struct cell_call *call, const struct entry *entries,
+	      size_t n);
+/* Move them into the chain. */
+int spool_drain(struct auditor *auditor, struct cell_call *call);
+
+/* ---- upkeep.c ---- */
+
+/* The trail is in use from now on, also after a restart. */
+int upkeep_start(struct auditor *auditor, struct cell_call *call);
+/* The same if it was in use before. */
+int upkeep_resume(struct auditor *auditor);
+/* Keep ERR and the text in CALL as one of the troubles, and set the health. Returns ERR. */
+int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_error *trouble,
+		 int err);
+/* Call Sync of each other server, and add its answer or error to SIGNERS. */
+int servers_sync(const struct auditor *auditor, struct cell_call *call,
+		 struct audit_signers *signers);
+
+extern const struct trail_handlers auditor_trail;
+extern const struct audit_handlers auditor_admin;
+extern const struct ops_holder_handlers auditor_holder;
+extern const struct ops_metrics_handlers auditor_metrics;

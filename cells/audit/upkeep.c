@@ -1,0 +1,178 @@
+/* The work between calls: the spool, expiry, the other servers, and the health. */
+#include "auditor.h"
+
+#include "core.cell.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define PAUSE_FIRST_MS  100
+#define PAUSE_MAX_MS    3000
+#define SYNC_MS         3000
+#define INVITE_PAUSE_NS UINT64_C(10000000000)
+/* A node knows when its own entries expire. It looks so often for those of a lost one. */
+#define LOOK_US (86400 * CELL_TIME_SECOND)
+
+int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_error *trouble,
+		 int err)
+{
+	struct cell_error health = auditor->damage;
+
+	*trouble = *cell_error(call);
+	trouble->code = err;
+	if (auditor->spool_trouble.code)
+		(void)cell_fail(&health, CELL_UNAVAILABLE, "audited calls fail: %s",
+				auditor->spool_trouble.text);
+	else if (auditor->chain_trouble.code || auditor->upkeep_trouble.code)
+		(void)cell_fail(
+			&health, CELL_UNAVAILABLE,
+			"audit entries cannot enter the chain: %.150s; see `cell health celldb`",
+			auditor->chain_trouble.code ? auditor->chain_trouble.text
+						    : auditor->upkeep_trouble.text);
+	cell_set_health(call, health.text);
+	return err;
+}
+
+/* ---- the other servers ---- */
+
+static struct audit_signer server_sync(struct cell_call *call, const char *node)
+{
+	const char *peer = cell_arena_printf(cell_arena(call), AUDIT_CELL "@%s", node);
+	struct audit_signer failed = { .node = node, .error = "no memory" };
+	struct audit_signers answer;
+
+	if (!peer)
+		return failed;
+	if (audit_sync(cell_within_ms(cell_to(call, peer, 0), SYNC_MS),
+		       &(struct audit_sync_request){ 0 }, &answer) == 0 &&
+	    answer.n_signers)
+		return answer.signers[0];
+	failed.error = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+	return failed;
+}
+
+int servers_sync(const struct auditor *auditor, struct cell_call *call,
+		 struct audit_signers *signers)
+{
+	struct core_servers servers;
+	int err = core_get_servers(call, &servers);
+
+	for (size_t i = 0; !err && i < servers.n_nodes; i++)
+		if (strcmp(servers.nodes[i], auditor->signer.node) != 0)
+			err = cell_append(call, signers->n_signers, signers->signers,
+					  server_sync(call, servers.nodes[i]));
+	return err;
+}
+
+/* Their commands write entries, too. After a failure, a later commit causes the next try. */
+static void servers_invite(struct auditor *auditor, struct cell_call *call)
+{
+	struct audit_signers signers = { 0 };
+	struct core_servers servers;
+
+	auditor->invite_at_ns = cell_now_ns() + INVITE_PAUSE_NS;
+	if (core_get_servers(call, &servers) < 0 || servers.n_nodes == auditor->n_servers ||
+	    servers_sync(auditor, call, &signers) < 0)
+		return;
+	for (size_t i = 0; i < signers.n_signers; i++)
+		if (!signers.signers[i].n_key)
+			return;
+	auditor->n_servers = servers.n_nodes;
+}
+
+/* ---- the task ---- */
+
+static int upkeep_run(struct cell_call *call, void *userdata)
+{
+	struct auditor *auditor = userdata;
+	const cell_time now = cell_time_now();
+	int err = spool_drain(auditor, call);
+
+	if (err)
+		return err;
+	if (auditor->due <= now || auditor->chain_trouble.code) {
+		auditor->due = now + LOOK_US;
+		err = store_expire(call, &auditor->due);
+		if (err) {
+			auditor->due = 0;
+			return err;
+		}
+		/* The tables answer again, and the writer that failed may never come back. */
+		auditor->chain_trouble.code = 0;
+	}
+	if (cell_now_ns() >= auditor->invite_at_ns)
+		servers_invite(auditor, call);
+	return 0;
+}
+
+static void upkeep_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct auditor *auditor = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms) == 0) {
+		const int err = trouble_note(auditor, call, &auditor->upkeep_trouble,
+					     cell_call_apart(call, upkeep_run, auditor));
+		const cell_time left = auditor->due - cell_time_now();
+
+		pause_ms = err ? backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS) : 0;
+		/* Entries that expire within a second share a commit. */
+		if (!err && left > 0)
+			(void)cell_event_wait(cell_within_ms(call,
+							     (uint64_t)left / 1000 + 1000),
+					      &auditor->wake);
+		if (!err && auditor->chain_trouble.code)
+			pause_ms = PAUSE_MAX_MS;
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
+static const char *state_path(char path[static PATH_MAX], const char *name)
+{
+	(void)snprintf(path, PATH_MAX, "%s/%s", cell_state_folder(), name);
+	return path;
+}
+
+int upkeep_start(struct auditor *auditor, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	int err;
+
+	if (auditor->is_started)
+		return 0;
+	err = identity_load(&auditor->signer.identity, state_path(path, "signing-key"),
+			    cell_error_slot(call));
+	if (!err && !path_exists(state_path(path, CELL_DEPLOYED_FILE)))
+		err = path_write(path, "", 0, cell_error_slot(call));
+	/* An outbox keeps trying after this status. */
+	if (trouble_note(auditor, call, &auditor->spool_trouble, err) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "starting the trail");
+	err = cell_spawn_task(call, upkeep_task, auditor);
+	auditor->is_started = !err;
+	return err;
+}
+
+int upkeep_resume(struct auditor *auditor)
+{
+	struct core_node_status own;
+	char path[PATH_MAX];
+	const int err = core_status(auditor->root, &own);
+
+	if (err)
+		return err;
+	(void)snprintf(auditor->signer.node, sizeof auditor->signer.node, "%s", own.node);
+	if (!path_exists(state_path(path, CELL_DEPLOYED_FILE)))
+		return 0;
+	return upkeep_start(auditor, auditor->root);
+}
