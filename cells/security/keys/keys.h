@@ -27,12 +27,21 @@ enum subject_state {
 int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 	       enum subject_state *ret_state);
 
-/*
- * The next subject that this node knows as forgotten, in CALL; NULL after the last.
- * *POSITION is 0 at first. It skips an id that a new person has got since. Never waits.
- */
+struct forgotten {
+	const char *subject; /* in the call; NULL after the last */
+	uint64_t time_ms;    /* since 1970 */
+};
+
+/* The next tombstone in this node's file. *POSITION is 0 at first. Never waits. */
 int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *position,
-			const char **ret_subject);
+			struct forgotten *ret);
+
+/* FN runs when this node gets a tombstone, in whatever way. It must not wait. */
+void keys_on_forgotten(struct keys *keys, void (*fn)(void *), void *userdata);
+
+/* The other nodes that share the keys and tombstones, in CALL. Waits. */
+int keys_list_peers(struct cell_call *call, struct keys *keys, const char ***ret_nodes,
+		    size_t *ret_n);
 
 /* A text for `cell health`, in CALL; NULL if all is well. Never waits. */
 const char *keys_trouble(struct cell_call *call, struct keys *keys);

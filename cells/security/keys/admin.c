@@ -1,0 +1,286 @@
+/* The owner's methods: status, backup and restore. */
+#include "archive.h"
+#include "state.h"
+
+#include <cell/internal/memory.h>
+#include <stdio.h>
+
+#define CHUNK_BYTES (60 * 1024)
+
+static int owner_check(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only the node's owner manages its keys");
+}
+
+static int copy_add(struct cell_call *call, struct keys_status *out, struct keys_copy copy,
+		    bool has_joined)
+{
+	if (!copy.state)
+		copy.state = has_joined ? "ok" : "catching up";
+	return cell_append(call, out->n_copies, out->copies, copy);
+}
+
+static int describe(struct cell_call *call, void *self, struct keys_status *out)
+{
+	struct keys *keys = self;
+	struct peer *peer;
+	int err = owner_check(call) ?: peers_refresh(call, keys);
+
+	if (err)
+		return err;
+	err = copy_add(call, out,
+		       (struct keys_copy){ .node = keys->node, .votes = keys->votes },
+		       copies_has_joined(keys) || keys->n_voters == keys->votes);
+	list_walk(peer, &keys->peers, struct peer, node) {
+		struct keys_copy copy = { .node = peer->name, .votes = peer->votes };
+
+		if (err || !peer->is_listed)
+			continue;
+		if (copies_pull(call, peer, true) < 0)
+			copy.state =
+				cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+		err = copy_add(call, out, copy,
+			       peer->has_joined || keys->n_voters == peer->votes);
+	}
+	out->keys = keys->store.n_keys;
+	out->forgotten = keys->store.n_tombstones;
+	out->bytes = (uint64_t)keys->store.n_slots * SLOT_BYTES;
+	out->trouble = keys_trouble(call, keys);
+	return err;
+}
+
+/* ---- backup ---- */
+
+struct saving {
+	struct cell_call *call;
+	struct keys *keys;
+	const struct keys_save_request *in;
+	struct keys_chunk_sink *out;
+	uint64_t n_records;
+	size_t len;
+	uint8_t chunk[CHUNK_BYTES];
+};
+
+static int record_send(struct saving *it, const struct record *record)
+{
+	struct keys_chunk chunk = { .data = it->chunk };
+
+	it->len += record_encode(record, it->chunk + it->len);
+	it->n_records++;
+	if (record->kind != RECORD_FRAME && it->len + RECORD_MAX_BYTES <= sizeof it->chunk)
+		return 0;
+	chunk.n_data = it->len;
+	it->len = 0;
+	return keys_chunk_send(it->out, &chunk);
+}
+
+static int expected_send(struct saving *it, const struct record *key)
+{
+	struct record expected = keys_record_new(RECORD_EXPECTED, key->name, key->generation);
+
+	expected.id = key->id;
+	return record_send(it, &expected);
+}
+
+/* They come first, so that a restore which refuses one has changed nothing. */
+static int hash_keys_send(struct saving *it)
+{
+	struct store *store = &it->keys->store;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < store->checked.n; i++) {
+		const struct history *history;
+		const struct record *current;
+		struct record key;
+
+		err = store_read(store, store->checked.slots[i], &key,
+				 cell_error_slot(it->call));
+		if (err)
+			return err;
+		history = keys_find(it->call, it->keys, key.name);
+		if (!history)
+			return cell_error(it->call)->code;
+		current = history_hash_key(history);
+		if (current && current->slot == key.slot)
+			err = it->in->no_keys ? expected_send(it, &key)
+					      : record_send(it, &key);
+	}
+	return err;
+}
+
+static int tombstones_send(struct saving *it)
+{
+	struct store *store = &it->keys->store;
+	struct record record;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < store->notices.n; i++) {
+		err = store_read(store, store->notices.slots[i], &record,
+				 cell_error_slot(it->call));
+		if (!err && record.kind == RECORD_TOMBSTONE)
+			err = record_send(it, &record);
+	}
+	return err;
+}
+
+/* A node that expects the newest key notices an older key file, or half a restore. */
+static int newest_expect(struct saving *it)
+{
+	struct record record;
+
+	for (uint32_t slot = it->keys->store.n_slots - 1; slot > 0; slot--) {
+		int err = store_read(&it->keys->store, slot, &record,
+				     cell_error_slot(it->call));
+
+		if (err)
+			return err;
+		if (record.kind == RECORD_KEY)
+			return expected_send(it, &record);
+	}
+	return 0;
+}
+
+/* Tombstones from the slot LATE on have come during the backup. */
+static int subject_keys_send(struct saving *it, uint32_t late)
+{
+	struct record record;
+	int err = 0;
+
+	for (uint32_t slot = 1; !err && slot < it->keys->store.n_slots; slot++) {
+		err = store_read(&it->keys->store, slot, &record, cell_error_slot(it->call));
+		if (err)
+			return err;
+		if (record.kind == RECORD_KEY || record.kind == RECORD_ERASED ||
+		    (record.kind == RECORD_TOMBSTONE && slot >= late))
+			err = record_send(it, &record);
+	}
+	/* A file that lacks keys must not replace one that has them. */
+	if (!err && !it->in->is_local)
+		err = health_check_store(it->call, it->keys);
+	return err;
+}
+
+static int save(struct cell_call *call, void *self, const struct keys_save_request *in,
+		struct keys_chunk_sink *out)
+{
+	struct record end = keys_record_new(RECORD_FRAME, "", 0);
+	struct keys *keys = self;
+	struct saving *it;
+	uint32_t late;
+	int err = owner_check(call);
+
+	if (!err && !in->is_local)
+		err = quorum_pull(call, keys);
+	if (err)
+		return err;
+	it = cell_arena_calloc(cell_arena(call), 1, sizeof *it);
+	if (!it)
+		return no_memory(cell_error_slot(call), "a backup");
+	it->call = call;
+	it->keys = keys;
+	it->in = in;
+	it->out = out;
+	it->len = (size_t)sprintf((char *)it->chunk, ARCHIVE_LINE, keys->store.oldest_ms);
+	err = hash_keys_send(it) ?: tombstones_send(it);
+	late = keys->store.n_slots;
+	if (!err)
+		err = newest_expect(it);
+	if (!err && !in->no_keys)
+		err = subject_keys_send(it, late);
+	end.id = it->n_records;
+	return err ?: record_send(it, &end);
+}
+
+/* ---- restore ---- */
+
+/* Give a restored KEY the generation that makes it count. */
+static int hash_key_rank(struct cell_call *call, struct keys *keys, struct record *key,
+			 bool replaces)
+{
+	const struct history *history = keys_find(call, keys, key->name);
+	const struct record *current;
+
+	if (!history)
+		return cell_error(call)->code;
+	current = history_hash_key(history);
+	if (!current || current->id == key->id)
+		return 0;
+	if (!replaces)
+		return cell_refuse(call, CELL_ALREADY_EXISTS,
+				   "%s has another hash key here; if its tables are from the "
+				   "backup, too, run: cell security restore --force FILE",
+				   key->name);
+	key->generation = current->generation + 1;
+	return 0;
+}
+
+static int load(struct cell_call *call, void *self, const struct keys_load_request *in)
+{
+	struct cell_reader reader = cell_reader(in->records, in->n_records);
+	struct cell_bytes records = { 0 };
+	struct keys *keys = self;
+	struct record record;
+	int err = owner_check(call) ?: quorum_renew(call, keys);
+
+	while (!err && !cell_reader_is_done(&reader)) {
+		if (!record_read(&reader, &record))
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "a key's record is malformed");
+		if (record.kind == RECORD_HASH_KEY)
+			err = hash_key_rank(call, keys, &record, in->replaces);
+		if (!err)
+			err = record_append(cell_arena(call), &records, &record,
+					    cell_error_slot(call));
+	}
+	if (!err)
+		err = quorum_exchange(call, keys, records, NULL, 0);
+	if (err)
+		return err;
+	return store_clear_damage(&keys->store, false, cell_error_slot(call))
+		       ?: keys_sync(call, keys);
+}
+
+/* Settle one fault of the name in SLOT, if it has any. */
+static int fault_accept(struct cell_call *call, struct keys *keys, uint32_t slot)
+{
+	const struct history *history;
+	struct record record;
+	int err = store_read(&keys->store, slot, &record, cell_error_slot(call));
+
+	if (err)
+		return err;
+	history = keys_find(call, keys, record.name);
+	if (!history)
+		return cell_error(call)->code;
+	if (history_missing(history)) {
+		record = *history_missing(history);
+		record.kind = RECORD_WAIVED;
+	} else if (history_has_two_hash_keys(history)) {
+		record = *history_hash_key(history);
+		record.generation++;
+	} else {
+		return 0;
+	}
+	return quorum_write(call, keys, &record);
+}
+
+static int faults_accept(struct cell_call *call, void *self)
+{
+	struct keys *keys = self;
+	int err = owner_check(call) ?: quorum_pull(call, keys);
+
+	for (size_t i = 0; !err && i < keys->store.checked.n; i++)
+		err = fault_accept(call, keys, keys->store.checked.slots[i]);
+	if (err)
+		return err;
+	keys->unknown = (struct record){ 0 };
+	return store_clear_damage(&keys->store, true, cell_error_slot(call))
+		       ?: keys_sync(call, keys);
+}
+
+const struct keys_admin_handlers admin_handlers = {
+	.describe = describe, .save = save, .load = load, .accept = faults_accept
+};
