@@ -199,6 +199,9 @@ const char *declared_shape(const struct declared *declared, const char *name)
 
 bool declared_has_step(const struct declared *declared, const char *name, const char *shape)
 {
+	/* A library's step has no shape, and no program declares it. */
+	if (!*shape)
+		return true;
 	for (size_t i = 0; i < declared->n_steps; i++)
 		if (strcmp(declared->steps[i].name, name) == 0 &&
 		    strcmp(declared->steps[i].shape, shape) == 0)

@@ -61,6 +61,8 @@ int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *
 			 const void *in, const struct cell_message_type *out_type, void *out,
 			 int (*undo)(struct cell_call *, const void *in, const void *out));
 int cell_jobs_step_end(struct cell_call *call, int err);
+/* Whether CALL serves a workflow, and is outside of its steps. */
+bool cell_jobs_may_sleep(const struct cell_call *call);
 /* The last thing inside the transaction of a step. */
 int cell_jobs_step_commit(struct cell_call *call, int err);
 

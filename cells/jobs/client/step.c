@@ -261,6 +261,13 @@ int cell_jobs_step_end(struct cell_call *call, int err)
 
 /* ---- waits ---- */
 
+bool cell_jobs_may_sleep(const struct cell_call *call)
+{
+	const struct attempt *attempt = cell_jobs_attempt(call);
+
+	return attempt && !attempt->depth;
+}
+
 /* *ROW gets the stored wait, or a new one that lasts DURATION. */
 static int wait_find(struct cell_call *call, enum step_kind kind, const char *name,
 		     const char *duration, struct step *row)
