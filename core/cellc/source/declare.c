@@ -553,6 +553,19 @@ static bool is_around(const struct attribute *other, const struct attribute *own
 				      strcmp(other->at.file, own->at.file) == 0);
 }
 
+static bool is_service(const char *ns, const char *name)
+{
+	return strcmp(ns, "cell") == 0 && strcmp(name, "service") == 0;
+}
+
+/* Whether MACRO needs to see the file's ATTRIBUTE, which is of another namespace. */
+static bool is_needed_by(const struct attribute *attribute, const struct macro_attribute *macro)
+{
+	if (is_service(attribute->ns, attribute->name))
+		return facts_have(facts_shipped(macro->ns), "macros", "methods", macro->name);
+	return strcmp(macro->ns, "http") == 0 && macro_is_guard(attribute->ns, attribute->name);
+}
+
 /* Of a namespace that is ON the declaration or concerns one, of its file, and not its own. */
 static bool is_context(const struct builder *builder, const struct attribute_list *on,
 		       const struct attribute *attribute)
@@ -566,15 +579,9 @@ static bool is_context(const struct builder *builder, const struct attribute_lis
 			return false;
 	for (size_t i = 0; i < on->all.n; i++)
 		if (strcmp(on->all.items[i].ns, attribute->ns) == 0 ||
-		    (strcmp(on->all.items[i].ns, "http") == 0 &&
-		     macro_is_guard(attribute->ns, attribute->name)))
+		    is_needed_by(attribute, &on->all.items[i]))
 			return true;
 	return false;
-}
-
-static bool is_service(const char *ns, const char *name)
-{
-	return strcmp(ns, "cell") == 0 && strcmp(name, "service") == 0;
 }
 
 /*
