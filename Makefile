@@ -326,6 +326,7 @@ INSTALLED := \
 	$(foreach f,$(INCLUDES),data:$(f):$(f:core/%=%)) \
 	$(foreach f,$(CLIENT_HEADERS),data:$(f):include/cell/$(notdir $(f))) \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress secret,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
+	data:$(O)/gen/payment.cell.h:include/cell/payment.cell.h \
 	data:$(O)/gen/mail.cell.h:include/cell/mail.cell.h \
 	$(foreach f,$(wildcard proto/*.proto proto/google/*/*.proto) $(CLIENT_FILES),data:$(f):share/cell/$(f)) \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \
@@ -388,6 +389,7 @@ help:
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
 #: make check-avro    trade Avro with Confluent's client, through Kafka and a schema registry
+#: make check-payment  charge 500 cards at localstripe, with kills and lost replies
 #: make check-influx  send a million points to an InfluxDB that is killed meanwhile
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=PATH  run RealWorld's API tests against the example conduit

@@ -27,6 +27,7 @@ Installs the missing Debian packages of a set, and says which:
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
   check-avro      test, and what `make check-avro` uses
+  check-payment   test, and what `make check-payment` uses
   check-influx    test, and what `make check-influx` uses
   check-models    test, and what `make check-models` uses
   check-web   test, and what `make check-web` uses
@@ -146,6 +147,7 @@ check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain 
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-influx) wanted="$everything $test influxdb" ;;
+check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-cache) wanted="$everything $test redis-server" ;;
 check-mongo) wanted="$everything $test python3-pymongo" ;;

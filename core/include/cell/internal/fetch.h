@@ -46,20 +46,25 @@ static inline int fetch_log_in(struct cell_call *call, struct egress_request *re
 }
 
 /*
- * Wait for a reply with any HTTP status. Each failure is CELL_UNAVAILABLE, so that queues
- * keep their work. ADVICE says how to let this cell reach the host.
+ * Make the failure ERR of egress CELL_UNAVAILABLE, so that queues keep their work. ADVICE
+ * says how to let this cell reach the host.
  */
-static inline int fetch_send(struct cell_call *call, const struct egress_request *request,
-			     const char *advice, struct egress_reply *ret_reply)
+static inline int fetch_fail(struct cell_call *call, int err,
+			     const struct egress_request *request, const char *advice)
 {
-	const int err = egress_fetch(call, request, ret_reply);
-
 	if (err == CELL_NOT_FOUND)
 		return cell_refuse(call, CELL_UNAVAILABLE, "install the package cell-egress");
 	if (err == CELL_PERMISSION_DENIED)
 		return cell_refuse(call, CELL_UNAVAILABLE, "this node may not reach %s; %s",
 				   request->url, advice);
-	if (err)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no answer");
-	return 0;
+	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no answer");
+}
+
+/* Wait for a reply with any HTTP status. It fails as fetch_fail() does. */
+static inline int fetch_send(struct cell_call *call, const struct egress_request *request,
+			     const char *advice, struct egress_reply *ret_reply)
+{
+	const int err = egress_fetch(call, request, ret_reply);
+
+	return err ? fetch_fail(call, err, request, advice) : 0;
 }

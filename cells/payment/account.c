@@ -1,0 +1,112 @@
+/* Accounts: which provider a cell gets. */
+#include "state.h"
+#include "stripe.h"
+
+#include <cell/internal/text.h>
+#include <cell/test_node.h>
+#include <core.cell.h>
+
+static int name_check(struct cell_call *call, const char *name)
+{
+	if (cell_name_is_valid(name))
+		return 0;
+	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+			   "an account has the name of a secret, such as stripe-key");
+}
+
+static int cell_check(struct cell_call *call, const struct payment_account *account,
+		      const char *cell)
+{
+	if (!*account->url || !*cell || strings_have(account->cells, account->n_cells, cell))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "%s may not use the account %s; run: cell payment grant %s %s",
+			   cell, account->name, account->name, cell);
+}
+
+int account_find(struct payments *all, struct cell_call *call, const char *name,
+		 const char *cell, struct payment_account *ret_account)
+{
+	struct payment_accounts known;
+	struct core_servers servers;
+	bool uses_stripe = false;
+	int err = store_get_accounts(&all->store, call, &known);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < known.n_accounts; i++) {
+		if (strcmp(known.accounts[i].name, name) == 0) {
+			*ret_account = known.accounts[i];
+			return cell_check(call, ret_account, cell);
+		}
+		if (*known.accounts[i].url)
+			uses_stripe = true;
+	}
+	err = core_get_servers(call, &servers);
+	if (err)
+		return err;
+	/* There a mistyped name would give the goods away. */
+	if (servers.n_nodes || uses_stripe)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"the account %s is not set up; run `cell payment stripe %s "
+			"https://api.stripe.com --cell %s`, or for test money `cell payment ledger %s`",
+			name, name, *cell ? cell : "CELL", name);
+	*ret_account =
+		(struct payment_account){ .name = name, .url = "", .webhook_secret = "" };
+	return 0;
+}
+
+int account_of_caller(struct payments *all, struct cell_call *call, const char *name,
+		      struct payment_account *ret_account)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	int err;
+
+	if (peer->is_outside && !peer->is_owner)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"payment serves only the cells and the owner of its own node");
+	err = name_check(call, name) ?: sweep_open(all, call);
+	if (err)
+		return err;
+	return account_find(all, call, name, peer->is_owner ? "" : peer->cell, ret_account);
+}
+
+static int server_check(struct cell_call *call, const struct payment_account *account)
+{
+	const char *secret;
+
+	if (cell_node_need_test(call) == 0)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "a test's node has only the test ledger");
+	for (size_t i = 0; i < account->n_cells; i++)
+		if (!cell_name_is_valid(account->cells[i]))
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "'%s' is not the name of a cell",
+					   account->cells[i]);
+	if (starts_with(account->webhook_secret, "whsec_"))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "give the name of the webhook secret, and not its value");
+	if (*account->webhook_secret) {
+		const int err = stripe_secret(call, account->webhook_secret, &secret);
+
+		if (err)
+			return err;
+	}
+	return stripe_probe(&(struct stripe){ .call = call, .account = account });
+}
+
+int account_set(struct payments *all, struct cell_call *call,
+		const struct payment_account *account)
+{
+	int err = name_check(call, account->name);
+
+	if (!err && *account->url)
+		err = server_check(call, account);
+	if (err)
+		return err;
+	err = sweep_open(all, call) ?: store_put_account(&all->store, call, account);
+	cell_event_set(&all->wake);
+	return err;
+}

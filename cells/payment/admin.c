@@ -1,0 +1,121 @@
+/* The service Admin, and the end of a removed program's test payments. */
+#include "ledger.h"
+#include "state.h"
+
+#include <cell/internal/erase.h>
+
+static int owner_check(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
+}
+
+static int list(struct cell_call *call, void *self, const struct payment_query *in,
+		struct payment_listing *out)
+{
+	struct payments *all = self;
+	const int err = owner_check(call) ?: sweep_open_existing(all, call);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: store_list(&all->store, call, in, out);
+}
+
+/* A refund that has failed keeps its key, so the owner's gets a new one. */
+static int rest_refund(struct cell_call *call, struct payment_record *record)
+{
+	const char *key =
+		cell_arena_printf(cell_arena(call), "owner-%" PRIu64, record->version);
+
+	if (!key)
+		return no_memory(cell_error_slot(call), "a refund");
+	record->alert = "";
+	return record_order_refund(record, 0, key, cell_arena(call), cell_error_slot(call));
+}
+
+static int order_apply(struct cell_call *call, struct payment_record *record,
+		       const void *userdata)
+{
+	const struct payment_order *in = userdata;
+
+	switch (in->action) {
+	case PAYMENT_ACTION_CHECK: return settle_mark_stale(call, record, NULL);
+	case PAYMENT_ACTION_REFUND: return rest_refund(call, record);
+	case PAYMENT_ACTION_DISMISS:
+		record->alert = "";
+		record->is_unclaimed = false;
+		return 0;
+	case PAYMENT_ACTION_ABANDON: return record_abandon(record, cell_error_slot(call));
+	case PAYMENT_ACTION_APPROVE:
+	case PAYMENT_ACTION_DECLINE:
+		return ledger_answer(record, in->action == PAYMENT_ACTION_APPROVE,
+				     cell_time_now(), cell_arena(call),
+				     cell_error_slot(call));
+	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no such action");
+	}
+}
+
+static int change(struct cell_call *call, void *all, const struct payment_order *in,
+		  struct payment_record *out)
+{
+	const struct change change = { .id = in->id, .edit = order_apply, .userdata = in };
+	const int err = owner_check(call) ?: sweep_open_existing(all, call);
+
+	return err ?: settle(all, call, &change, out);
+}
+
+static int list_accounts(struct cell_call *call, void *self, struct payment_accounts *out)
+{
+	struct payments *all = self;
+	const int err = owner_check(call) ?: sweep_open_existing(all, call);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: store_get_accounts(&all->store, call, out);
+}
+
+static int set_account(struct cell_call *call, void *all, const struct payment_account *in)
+{
+	return owner_check(call) ?: account_set(all, call, in);
+}
+
+const struct payment_admin_handlers payments_admin = {
+	.list = list,
+	.change = change,
+	.list_accounts = list_accounts,
+	.set_account = set_account,
+};
+
+/* ---- cell app remove --data ---- */
+
+static int program_erase(struct payments *all, struct cell_call *call, const char *program,
+			 bool only_lists, struct ops_erased *out)
+{
+	struct cell_arena *arena = cell_arena(call);
+	struct erased erased = { 0 };
+	int err = store_erase(&all->store, call, program, only_lists, &erased);
+
+	if (!err && erased.n_test)
+		err = erased_add(call, out,
+				 cell_arena_printf(arena, "test payments of %s", program),
+				 NULL);
+	if (err || !erased.n_kept)
+		return err;
+	return erased_add(call, out, cell_arena_printf(arena, "payments of %s", program),
+			  "they are the record of charges at Stripe");
+}
+
+static int erase(struct cell_call *call, void *all, const struct ops_erasure *in,
+		 struct ops_erased *out)
+{
+	int err = erasure_check(call) ?: sweep_open_existing(all, call);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	for (size_t i = 0; !err && i < in->n_programs; i++)
+		err = program_erase(all, call, in->programs[i], in->only_lists, out);
+	return err;
+}
+
+const struct ops_eraser_handlers payments_eraser = { .erase = erase };

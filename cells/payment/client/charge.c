@@ -1,0 +1,110 @@
+#include "charge.h"
+
+#include <cell/extend.h>
+#include <cell/origin.h>
+#include <cell/outbox.h>
+
+typedef int change_fn(struct cell_call *, const struct payment_call *,
+		      struct payment_reply *);
+
+int (*cell_payment_on_events)(struct cell_call *call, const struct payment_reply *reply);
+
+static int reply_take(struct cell_call *call, const struct payment_reply *reply,
+		      struct payment_receipt *receipt)
+{
+	if (!reply->receipt)
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INTERNAL,
+				      "the cell payment has sent no receipt");
+	if (receipt)
+		*receipt = *reply->receipt;
+	return cell_payment_on_events ? cell_payment_on_events(call, reply) : 0;
+}
+
+int cell_payment_outcome(struct cell_call *call, const struct payment_receipt *receipt)
+{
+	if (state_is_paid(receipt->state))
+		return 0;
+	if (receipt->state == PAYMENT_STATE_DECLINED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s", receipt->message);
+	if (receipt->state == PAYMENT_STATE_CANCELLED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "The payment was cancelled.");
+	if (receipt->state == PAYMENT_STATE_REFUNDED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "The payment was refunded.");
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "the outcome of payment %s is not known yet", receipt->id);
+}
+
+int cell_payment_charge(struct cell_call *call, const char *account,
+			const struct payment_request *request,
+			struct payment_receipt *receipt)
+{
+	const struct payment_charge_call in = { .account = account, .request = request };
+	struct payment_reply reply;
+	struct cell_error why;
+	int64_t wait_us = 0;
+	int err;
+
+	if (receipt)
+		*receipt = (struct payment_receipt){ 0 };
+	if (cell_txn_depth(call))
+		return cell_refuse_as(
+			call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+			"a transaction cannot roll a charge back; charge outside "
+			"of db::atomic, such as in a step of a workflow");
+	/* A card's number does not leave the program. */
+	if (cell_payment_check(request, &wait_us, &why) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
+	err = payment_api_charge(cell_to_default(call), &in, &reply)
+		      ?: reply_take(call, &reply, receipt);
+	if (err || (wait_us && state_is_open(reply.receipt->state)))
+		return err;
+	return cell_payment_outcome(call, reply.receipt);
+}
+
+int cell_payment_find(struct cell_call *call, const char *account, const char *reference,
+		      struct payment_receipt *receipt)
+{
+	const struct payment_call in = { .account = account, .reference = reference };
+	struct payment_reply reply;
+
+	return payment_api_find(cell_to_default(call), &in, &reply)
+		       ?: reply_take(call, &reply, receipt);
+}
+
+/* In a transaction, the cell checks the change now, and gets it from the outbox. */
+static int change(struct cell_call *call, change_fn *send, struct payment_call in)
+{
+	struct payment_reply reply;
+	int err;
+
+	call = cell_to_default(call);
+	if (cell_txn_depth(call))
+		in.when = PAYMENT_WHEN_NEVER;
+	err = send(call, &in, &reply) ?: reply_take(call, &reply, NULL);
+	if (err || in.when == PAYMENT_WHEN_NOW)
+		return err;
+	in.when = PAYMENT_WHEN_LATER;
+	return send(cell_after_commit(call), &in, &reply);
+}
+
+int cell_payment_capture(struct cell_call *call, const char *account, const char *reference,
+			 int64_t amount)
+{
+	const struct payment_call in = { .account = account,
+					 .reference = reference,
+					 .amount = amount };
+
+	return change(call, payment_api_capture, in);
+}
+
+int cell_payment_refund(struct cell_call *call, const char *account, const char *reference,
+			int64_t amount, const char *key)
+{
+	const struct payment_call in = {
+		.account = account, .reference = reference, .amount = amount, .key = key
+	};
+
+	return change(call, payment_api_refund, in);
+}

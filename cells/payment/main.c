@@ -1,0 +1,32 @@
+/* payment: charges cards once, at Stripe or in a test ledger. */
+#include "macros.h"
+#include "state.h"
+
+#include <cell/internal/state.h>
+
+static int start(struct payments *all, struct cell_call *call)
+{
+	int err;
+
+	if (!cell_state_folder())
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "it has no state folder; start it with: cell run payment");
+	err = cell_serve(call, &payment_api_service, &payments_api, all)
+		      ?: cell_serve(call, &payment_admin_service, &payments_admin, all);
+	if (err)
+		return err;
+	err = cell_serve(call, &ops_eraser_service, &payments_eraser, all)
+		      ?: cell_serve(call, &ops_metrics_service, &payments_metrics, all);
+	if (err)
+		return err;
+	return cell_provide_kit(call, &payment_kit, NULL) ?: sweep_resume(all);
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open(PAYMENT_CELL);
+	struct payments all = { .root = call };
+
+	list_init(&all.busy);
+	return cell_exit(call, start(&all, call) ?: cell_loop_run(call));
+}

@@ -1,0 +1,35 @@
+/* Stripe's objects. Pure. */
+#pragma once
+
+#include "record.h"
+
+#include <cell/bytes.h>
+#include <jansson.h>
+
+/* Later versions have no `payment_method_types`. */
+#define STRIPE_VERSION "2026-08-26.dahlia"
+/* The metadata that has the idempotency key of an intent or a refund. */
+#define STRIPE_MARK "cell_key"
+
+/* The caller's, or NULL if BYTES are no JSON. */
+json_t *protocol_parse(struct cell_bytes bytes);
+/* A member of OBJECT, which may be NULL. "" or 0 if it is missing or has another type. */
+const char *protocol_text(const json_t *object, const char *key);
+int64_t protocol_number(const json_t *object, const char *key);
+/* The same, as a copy in ARENA. "" also if it is too long, or without memory. */
+const char *protocol_copy(const json_t *object, const char *key, struct cell_arena *arena);
+
+/* The form that creates RECORD's intent, and does not confirm it. NULL without memory. */
+const char *protocol_intent_form(const struct payment_record *record,
+				 struct cell_arena *arena);
+/* Returns 0, or CELL_UNAVAILABLE if OBJECT is no intent that this version understands. */
+int protocol_read_intent(const json_t *object, struct cell_arena *arena,
+			 struct intent *ret_intent, struct cell_error *err);
+
+/* The idempotency key of REFUND. */
+const char *protocol_refund_key(char key[static HASH_LEN + 1],
+				const struct payment_record *record,
+				const struct payment_refund_order *refund);
+/* Update the refund of RECORD that OBJECT is, if any. Returns the amount that it gives back.
+ */
+int64_t protocol_read_refund(const json_t *object, struct payment_record *record);

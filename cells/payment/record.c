@@ -1,0 +1,327 @@
+#include "record.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/encode.h>
+#include <ctype.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+
+/* Nobody expects a charge after this time. A step's default retries last longer. */
+#define CONFIRM_WITHIN_US (600 * CELL_TIME_SECOND)
+#define PAUSE_FIRST_US    (3 * CELL_TIME_SECOND)
+#define PAUSE_MAX_US      (300 * CELL_TIME_SECOND)
+#define REFUNDS_MAX       100
+
+const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts)
+{
+	uint8_t bytes[crypto_hash_sha256_BYTES];
+	crypto_hash_sha256_state state;
+
+	(void)crypto_hash_sha256_init(&state);
+	for (; *texts; texts++)
+		(void)crypto_hash_sha256_update(&state, (const uint8_t *)*texts,
+						strlen(*texts) + 1);
+	(void)crypto_hash_sha256_final(&state, bytes);
+	return sodium_bin2hex(hash, HASH_LEN + 1, bytes, HASH_LEN / 2);
+}
+
+const char *record_id(char id[static HASH_LEN + 1], const struct payment_account *account,
+		      const char *reference)
+{
+	const char *provider = *account->url ? "stripe" : "ledger";
+
+	return texts_hash(id,
+			  (const char *const[]){ provider, account->name, reference, NULL });
+}
+
+int record_make(const struct payment_account *account, const struct payment_request *request,
+		cell_time now, struct cell_arena *arena, struct payment_record *ret_record,
+		struct cell_error *err)
+{
+	char id[HASH_LEN + 1], key[HASH_LEN + 1], currency[4] = "", terms[48];
+	struct payment_record record;
+	int64_t wait_us = 0;
+	const int r = cell_payment_check(request, &wait_us, err);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < 3; i++)
+		currency[i] = (char)tolower(request->currency[i]);
+	(void)snprintf(terms, sizeof terms, "%" PRId64 " %s %d", request->amount, currency,
+		       request->hold);
+	(void)texts_hash(key,
+			 (const char *const[]){ request->reference, terms, request->method,
+						request->customer ?: "", NULL });
+	record = (struct payment_record){
+		.id = record_id(id, account, request->reference),
+		.account = account->name,
+		.reference = request->reference,
+		.state = PAYMENT_STATE_UNKNOWN,
+		.amount = request->amount,
+		.currency = currency,
+		.in_ledger = !*account->url,
+		.idempotency_key = key,
+		.created_us = now,
+		.wait_us = wait_us,
+		.method = request->method,
+		.customer = request->customer,
+		.hold = request->hold,
+	};
+	return message_copy(arena, &payment_record_type, &record, ret_record, err);
+}
+
+struct payment_receipt record_receipt(const struct payment_record *record)
+{
+	return (struct payment_receipt){
+		.id = record->id,
+		.reference = record->reference,
+		.state = record->state,
+		.amount = record->amount,
+		.currency = record->currency,
+		.captured = record->captured,
+		.refunded = record->refunded,
+		.is_test = record->is_test,
+		.provider = record->in_ledger ? "test ledger" : "stripe",
+		.provider_id = record->provider_id,
+		.client_secret = record->client_secret,
+		.decline_code = record->decline_code,
+		.message = record->message,
+	};
+}
+
+/* ---- captures and refunds ---- */
+
+static bool has_waiting_refund(const struct payment_record *record)
+{
+	for (size_t i = 0; i < record->n_refunds; i++)
+		if (record->refunds[i].progress == PAYMENT_PROGRESS_WAITING)
+			return true;
+	return false;
+}
+
+/* A decoded record owns its list. */
+static struct payment_refund_order *refund_at(struct payment_record *record, size_t i)
+{
+	return (struct payment_refund_order *)(uintptr_t)&record->refunds[i];
+}
+
+struct payment_refund_order *record_refund(struct payment_record *record, const char *key)
+{
+	for (size_t i = 0; i < record->n_refunds; i++)
+		if (strcmp(record->refunds[i].key, key) == 0)
+			return refund_at(record, i);
+	return NULL;
+}
+
+struct payment_refund_order *record_next_refund(struct payment_record *record)
+{
+	for (size_t i = 0; i < record->n_refunds; i++)
+		if (record->refunds[i].progress == PAYMENT_PROGRESS_WAITING)
+			return refund_at(record, i);
+	return NULL;
+}
+
+int record_order_capture(struct payment_record *record, int64_t amount,
+			 struct cell_error *err)
+{
+	const int64_t earlier = record->captured ?: record->to_capture;
+
+	if (amount < 0 || amount > record->amount)
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "a capture of %" PRId64 ", but the payment has %" PRId64,
+				 amount, record->amount);
+	if (!amount)
+		amount = record->amount;
+	if (!state_is_paid(record->state))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "payment %s cannot be captured in the state %s", record->id,
+				 state_name(record->state));
+	if (earlier && earlier != amount)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "payment %s has a capture of %" PRId64 " already",
+				 record->id, earlier);
+	if (!earlier && has_waiting_refund(record))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "payment %s is being cancelled", record->id);
+	record->to_capture = amount;
+	return 0;
+}
+
+static int64_t refundable(const struct payment_record *record)
+{
+	int64_t left = record->captured - record->refunded;
+
+	for (size_t i = 0; i < record->n_refunds; i++)
+		if (record->refunds[i].progress == PAYMENT_PROGRESS_WAITING)
+			left -= record->refunds[i].amount ?: left;
+	return left;
+}
+
+int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
+			struct cell_arena *arena, struct cell_error *err)
+{
+	const struct payment_refund_order *earlier = record_refund(record, key);
+	const struct payment_refund_order order = { .key = key, .amount = amount };
+	const struct payment_refund_order *refunds;
+
+	if ((amount || *key) && cell_payment_check_name("the key of a refund", key, err) < 0)
+		return CELL_INVALID_ARGUMENT;
+	if (earlier && earlier->amount != amount)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "the refund with this key has another amount");
+	if (earlier)
+		return 0;
+	if (amount < 0 || (amount && amount > refundable(record)))
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "a refund of %" PRId64 ", but payment %s has %" PRId64
+				 " left",
+				 amount, record->id, refundable(record));
+	if (*key && record->n_refunds >= REFUNDS_MAX)
+		return cell_fail(err, CELL_OUT_OF_RANGE, "a payment may have %d refunds",
+				 REFUNDS_MAX);
+	refunds = arena_extend(arena, record->refunds, record->n_refunds * sizeof order,
+			       &order, sizeof order);
+	if (!refunds)
+		return no_memory(err, "a refund");
+	record->refunds = refunds;
+	record->n_refunds++;
+	return 0;
+}
+
+void record_set_refunded(struct payment_record *record, int64_t sum)
+{
+	record->refunded = sum < record->captured ? sum : record->captured;
+	if (record->captured)
+		record->state = sum < record->captured ? PAYMENT_STATE_SUCCEEDED
+						       : PAYMENT_STATE_REFUNDED;
+}
+
+void record_refunded(struct payment_record *record, struct payment_refund_order *refund,
+		     int64_t amount)
+{
+	refund->progress = PAYMENT_PROGRESS_DONE;
+	record_set_refunded(record, record->refunded + amount);
+}
+
+/* ---- following the provider ---- */
+
+void record_decline(struct payment_record *record, const char *code, const char *message)
+{
+	if (*record->decline_code)
+		return;
+	record->decline_code = *code ? code : "declined";
+	record->message = *message ? message : "The payment was declined.";
+}
+
+enum verb record_decide(struct payment_record *record, const struct intent *intent,
+			cell_time now)
+{
+	const bool is_unwanted = has_waiting_refund(record);
+	const cell_time age = now - record->created_us;
+
+	switch (intent->status) {
+	case INTENT_UNCONFIRMED:
+		if (is_unwanted || *record->decline_code ||
+		    (age > CONFIRM_WITHIN_US && age > record->wait_us))
+			return VERB_CANCEL;
+		return VERB_CONFIRM;
+	case INTENT_NEEDS_ACTION:
+		if (!record->wait_us)
+			record_decline(record, "authentication_required",
+				       "The card needs its owner's confirmation.");
+		if (is_unwanted || !record->wait_us || age >= record->wait_us)
+			return VERB_CANCEL;
+		return VERB_NONE;
+	case INTENT_FAILED:
+		record_decline(record, intent->code, intent->message);
+		/* With its client secret, the customer could still pay it by another card. */
+		return *record->client_secret ? VERB_CANCEL : VERB_NONE;
+	case INTENT_HELD:
+		if (record->to_capture)
+			return VERB_CAPTURE;
+		return is_unwanted ? VERB_CANCEL : VERB_NONE;
+	case INTENT_PROCESSING:
+	case INTENT_SUCCEEDED:
+	case INTENT_CANCELLED:
+	default: return VERB_NONE;
+	}
+}
+
+static void unpaid_end(struct payment_record *record)
+{
+	record->state =
+		*record->decline_code ? PAYMENT_STATE_DECLINED : PAYMENT_STATE_CANCELLED;
+	if (record->to_capture)
+		record->alert = "its hold has ended before the capture";
+	record->to_capture = 0;
+	for (struct payment_refund_order *refund; (refund = record_next_refund(record));)
+		record_refunded(record, refund, 0);
+}
+
+void record_observe(struct payment_record *record, const struct intent *intent)
+{
+	record->is_test = !intent->is_live;
+	switch (intent->status) {
+	case INTENT_NEEDS_ACTION:
+		record->state = PAYMENT_STATE_NEEDS_ACTION;
+		record->client_secret = intent->client_secret;
+		return;
+	case INTENT_HELD: record->state = PAYMENT_STATE_AUTHORIZED; break;
+	case INTENT_SUCCEEDED:
+		record->captured = intent->received;
+		if (!record->captured)
+			record->captured = record->to_capture ?: record->amount;
+		record_set_refunded(record, record->refunded);
+		break;
+	case INTENT_FAILED:
+	case INTENT_CANCELLED: unpaid_end(record); break;
+	case INTENT_UNCONFIRMED:
+	case INTENT_PROCESSING:
+	default: record->state = PAYMENT_STATE_UNKNOWN; return;
+	}
+	record->client_secret = "";
+	if (record->state != PAYMENT_STATE_DECLINED)
+		record->decline_code = record->message = "";
+}
+
+int record_abandon(struct payment_record *record, struct cell_error *err)
+{
+	if (!*record->error)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "the outcome of payment %s is known", record->id);
+	if (state_is_open(record->state)) {
+		record_decline(record, "abandoned", "");
+		unpaid_end(record);
+	}
+	for (struct payment_refund_order *refund; (refund = record_next_refund(record));)
+		refund->progress = PAYMENT_PROGRESS_FAILED;
+	record->to_capture = record->captured;
+	record->is_stale = false;
+	record->error = "";
+	return 0;
+}
+
+bool record_has_work(const struct payment_record *record)
+{
+	if (record->state == PAYMENT_STATE_AUTHORIZED && record->to_capture)
+		return true;
+	return record->state == PAYMENT_STATE_UNKNOWN || record->is_stale || *record->error ||
+	       has_waiting_refund(record);
+}
+
+bool record_is_in_trouble(const struct payment_record *record)
+{
+	return *record->error || *record->alert || record->is_unclaimed;
+}
+
+cell_time record_due(const struct payment_record *record, cell_time now)
+{
+	if (record_has_work(record))
+		return now +
+		       (cell_time)backoff_nth(record->attempts, PAUSE_FIRST_US, PAUSE_MAX_US);
+	if (record->state == PAYMENT_STATE_NEEDS_ACTION)
+		return record->created_us + record->wait_us;
+	return NEVER;
+}

@@ -1,0 +1,252 @@
+/* The service Api of proto/payment.proto. */
+#include "state.h"
+#include "stripe.h"
+#include "webhook.h"
+
+#include <cell/extend.h>
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <stdio.h>
+
+/* A program remembers an event for longer. */
+#define EVENT_REPEATS_US (30 * 86400 * CELL_TIME_SECOND)
+
+static int reply_fill(struct cell_call *call, const struct payment_record *record,
+		      struct payment_reply *out)
+{
+	const struct payment_receipt receipt = record_receipt(record);
+
+	out->receipt = arena_copy(cell_arena(call), &receipt, sizeof receipt);
+	if (!out->receipt)
+		return no_memory(cell_error_slot(call), "a receipt");
+	out->events = record->events;
+	out->n_events = record->n_events;
+	while (out->n_events &&
+	       cell_time_now() - out->events->created_us > EVENT_REPEATS_US) {
+		out->events++;
+		out->n_events--;
+	}
+	return 0;
+}
+
+/* ---- charges ---- */
+
+static int repeat_check(struct cell_call *call, struct payment_record *record,
+			const void *userdata)
+{
+	const struct payment_record *fresh = userdata;
+
+	if (strcmp(record->idempotency_key, fresh->idempotency_key) == 0)
+		return 0;
+	return cell_refuse(
+		call, CELL_ALREADY_EXISTS,
+		"payment %s has this reference, with other values; a new charge needs a new reference",
+		record->id);
+}
+
+static void refusal_note(struct payments *all, const char *account, const char *cell)
+{
+	(void)snprintf(all->refusal.account, sizeof all->refusal.account, "%s", account);
+	(void)snprintf(all->refusal.cell, sizeof all->refusal.cell, "%s", cell);
+	all->refusal.at_ns = cell_now_ns();
+	cell_event_set(&all->wake);
+}
+
+static int charge(struct cell_call *call, void *all, const struct payment_charge_call *in,
+		  struct payment_reply *out)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct payment_record fresh, record;
+	struct change change = { .fresh = &fresh,
+				 .edit = repeat_check,
+				 .userdata = &fresh,
+				 .tells_program = true };
+	struct payment_account account;
+	int err = account_of_caller(all, call, in->account, &account);
+
+	if (err == CELL_PERMISSION_DENIED && !peer->is_outside)
+		refusal_note(all, in->account, peer->cell);
+	if (err)
+		return err;
+	err = record_make(&account, in->request, cell_time_now(), cell_arena(call), &fresh,
+			  cell_error_slot(call));
+	if (err)
+		return err;
+	fresh.program = peer->cell;
+	change.id = fresh.id;
+	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
+}
+
+/* ---- payments that exist ---- */
+
+static int change_run(struct cell_call *call, struct payments *all,
+		      const struct payment_call *in, struct change change,
+		      struct payment_record *ret_record)
+{
+	struct payment_account account;
+	char id[HASH_LEN + 1];
+	int err = cell_payment_check_name("reference", in->reference, cell_error_slot(call));
+
+	if (err)
+		return err;
+	err = account_of_caller(all, call, in->account, &account);
+	if (err)
+		return err;
+	change.id = record_id(id, &account, in->reference);
+	change.userdata = in;
+	change.when = in->when;
+	change.tells_program = true;
+	return settle(all, call, &change, ret_record);
+}
+
+static int find(struct cell_call *call, void *all, const struct payment_call *in,
+		struct payment_reply *out)
+{
+	struct payment_record record;
+
+	return change_run(call, all, in, (struct change){ 0 }, &record)
+		       ?: reply_fill(call, &record, out);
+}
+
+static int progress_check(struct cell_call *call, const struct payment_call *in,
+			  const struct payment_record *record, enum payment_progress progress)
+{
+	if (in->when != PAYMENT_WHEN_NOW || progress == PAYMENT_PROGRESS_DONE)
+		return 0;
+	if (progress == PAYMENT_PROGRESS_WAITING)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "it is stored, but its outcome is not known yet: %s",
+				   record->error);
+	return cell_refuse(call, CELL_FAILED_PRECONDITION, "payment %s: %s", record->id,
+			   *record->alert ? record->alert : "Stripe has refused that");
+}
+
+static int capture_order(struct cell_call *call, struct payment_record *record,
+			 const void *userdata)
+{
+	const struct payment_call *in = userdata;
+
+	return record_order_capture(record, in->amount, cell_error_slot(call));
+}
+
+static int capture(struct cell_call *call, void *all, const struct payment_call *in,
+		   struct payment_reply *out)
+{
+	enum payment_progress progress = PAYMENT_PROGRESS_FAILED;
+	struct payment_record record;
+	const int err =
+		change_run(call, all, in, (struct change){ .edit = capture_order }, &record);
+
+	if (err)
+		return err;
+	if (record.captured)
+		progress = PAYMENT_PROGRESS_DONE;
+	else if (record.to_capture)
+		progress = PAYMENT_PROGRESS_WAITING;
+	return progress_check(call, in, &record, progress) ?: reply_fill(call, &record, out);
+}
+
+static int refund_order(struct cell_call *call, struct payment_record *record,
+			const void *userdata)
+{
+	const struct payment_call *in = userdata;
+
+	return record_order_refund(record, in->amount, in->key, cell_arena(call),
+				   cell_error_slot(call));
+}
+
+static int refund(struct cell_call *call, void *all, const struct payment_call *in,
+		  struct payment_reply *out)
+{
+	const struct payment_refund_order *order;
+	struct payment_record record;
+	const int err =
+		change_run(call, all, in, (struct change){ .edit = refund_order }, &record);
+
+	if (err)
+		return err;
+	order = record_refund(&record, in->key);
+	if (!order)
+		return cell_refuse(call, CELL_ABORTED,
+				   "the payments were restored meanwhile");
+	return progress_check(call, in, &record, order->progress)
+		       ?: reply_fill(call, &record, out);
+}
+
+/* ---- webhooks ---- */
+
+static int signature_check(struct cell_call *call, struct payments *all,
+			   const struct payment_webhook *in, struct cell_bytes body)
+{
+	struct payment_account account;
+	const char *secret = "";
+	int err = account_of_caller(all, call, in->account, &account);
+
+	/* Anybody can send any name, so that is no fault of this server. */
+	if (err == CELL_PERMISSION_DENIED || (!err && !*account.url))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "this cell has no account of that name at Stripe");
+	if (err)
+		return err;
+	if (!*account.webhook_secret)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"the account %s has no --webhook-secret; see cell-payment(1)",
+			account.name);
+	err = stripe_secret(call, account.webhook_secret, &secret);
+	if (err)
+		return err;
+	return webhook_verify(in->signature, body, secret, cell_time_now(),
+			      cell_error_slot(call));
+}
+
+/* Events come in any order. So none sets a state; it only causes a look at Stripe. */
+static int event_match(struct cell_call *call, struct payments *all,
+		       struct payment_event *event)
+{
+	struct change change = { .edit = settle_mark_stale, .when = PAYMENT_WHEN_LATER };
+	struct payment_record record;
+	int err;
+
+	if (!cell_payment_is_id(event->provider_id, "pi_"))
+		return 0;
+	err = store_get_by_intent(&all->store, call, event->provider_id, &record);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	if (strcmp(record.account, event->account) != 0)
+		return 0;
+	event->reference = record.reference;
+	if (strcmp(event->type, state_name(record.state)) == 0)
+		return 0;
+	change.id = record.id;
+	return settle(all, call, &change, &record);
+}
+
+static int verify(struct cell_call *call, void *self, const struct payment_webhook *in,
+		  struct payment_reply *out)
+{
+	const struct cell_bytes body = { .at = in->body, .len = in->n_body };
+	struct payments *all = self;
+	struct payment_event event;
+	int err = signature_check(call, all, in, body);
+
+	if (err) {
+		all->n_webhooks_refused++;
+		return err;
+	}
+	all->n_webhooks++;
+	err = webhook_read(body, cell_arena(call), &event, cell_error_slot(call));
+	if (err || !event.type)
+		return err;
+	event.account = in->account;
+	return event_match(call, all, &event)
+		       ?: cell_append(call, out->n_events, out->events, event);
+}
+
+const struct payment_api_handlers payments_api = {
+	.charge = charge,
+	.find = find,
+	.capture = capture,
+	.refund = refund,
+	.verify = verify,
+};

@@ -1,0 +1,345 @@
+/*
+ * One payment. A charge takes two requests, and each follows a commit:
+ *
+ *	store the key, create an intent, store its id, confirm it
+ *
+ * Only the last moves money, and only the stored intent is ever confirmed. So a lost reply
+ * cannot cause a second charge, even after Stripe has forgotten the key.
+ */
+#include "ledger.h"
+#include "state.h"
+#include "stripe.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
+
+/* Attempts while a program waits. */
+#define ATTEMPTS 3
+#define PAUSE_MS 200
+/* Of one attempt: confirm, capture, cancel. */
+#define VERBS_MAX 3
+
+struct work {
+	struct list node; /* in `busy` */
+	struct payments *all;
+	const struct change *change;
+	struct payment_record record;
+	struct cell_bytes stored; /* the record as it was read */
+	bool is_overtaken;        /* somebody else has written it since */
+};
+
+/* ---- the table ---- */
+
+static struct cell_bytes encode(struct cell_call *call, const struct work *work)
+{
+	return message_encode(cell_arena(call), &payment_record_type, &work->record);
+}
+
+static int load(struct cell_call *call, struct work *work)
+{
+	const int err = store_get(&work->all->store, call, work->change->id, &work->record);
+
+	work->stored = (struct cell_bytes){ 0 };
+	work->is_overtaken = false;
+	if (!err)
+		work->stored = encode(call, work);
+	return err;
+}
+
+static bool is_changed(struct cell_call *call, const struct work *work)
+{
+	const struct cell_bytes now = encode(call, work);
+
+	return !now.at || !work->stored.at || now.len != work->stored.len ||
+	       memcmp(now.at, work->stored.at, now.len) != 0;
+}
+
+static int change_store(struct cell_call *call, void *userdata)
+{
+	struct work *work = userdata;
+	const struct change *change = work->change;
+	struct payment_record *record = &work->record;
+	const cell_time now = cell_time_now();
+	int err = load(call, work);
+
+	if (err == CELL_NOT_FOUND && change->fresh) {
+		*record = *change->fresh;
+		err = 0;
+	}
+	if (!err && change->edit)
+		err = change->edit(call, record, change->userdata);
+	if (!err && record->in_ledger)
+		err = ledger_settle(record, now, cell_arena(call), cell_error_slot(call));
+	if (err || change->when == PAYMENT_WHEN_NEVER)
+		return err;
+	if (change->tells_program)
+		record->is_unclaimed = false;
+	if (!is_changed(call, work))
+		return 0;
+	if (change->when == PAYMENT_WHEN_LATER && record_has_work(record))
+		return store_put(&work->all->store, call, record, now);
+	return store_put(&work->all->store, call, record, record_due(record, now));
+}
+
+static int compare_and_put(struct cell_call *call, void *userdata)
+{
+	struct work *work = userdata;
+	struct payment_record stored, next = work->record;
+	const int err = store_get(&work->all->store, call, next.id, &stored);
+
+	if (err)
+		return err;
+	work->is_overtaken = stored.version != next.version;
+	if (work->is_overtaken)
+		return 0;
+	return store_put(&work->all->store, call, &next, record_due(&next, cell_time_now()));
+}
+
+static int save(struct cell_call *call, struct work *work)
+{
+	const int err = cell_atomically(call, compare_and_put, work);
+
+	if (err)
+		return err;
+	if (work->is_overtaken)
+		return cell_refuse(call, CELL_ABORTED, "payment %s has changed meanwhile",
+				   work->record.id);
+	work->record.version++;
+	return 0;
+}
+
+/* ---- Stripe ---- */
+
+/* The call's error as UTF-8, which a cut may have broken. */
+static const char *error_copy(struct cell_call *call)
+{
+	const char *text = cell_error(call)->text;
+	size_t len = 0;
+
+	for (size_t n; text[len] && (n = utf8_read(text + len, strlen(text + len), NULL));)
+		len += n;
+	return cell_arena_strndup(cell_arena(call), text, len) ?: "no memory";
+}
+
+/*
+ * A restore may have lost the record of a payment that was made. Stripe knows its key for a
+ * day, and its search finds it after an hour at most. Together they leave no gap.
+ */
+static int intent_open(struct stripe *stripe, struct work *work)
+{
+	struct payment_record *record = &work->record;
+	int err = 0;
+
+	if (!stripe->account->no_search)
+		err = stripe_search(stripe, record->idempotency_key, &record->provider_id);
+	if (err)
+		return err;
+	if (!*record->provider_id)
+		err = stripe_create(stripe, record, &record->provider_id);
+	if (err == STRIPE_REFUSED) {
+		record_decline(record, stripe->code, stripe->message);
+		return 0;
+	}
+	return err ?: save(stripe->call, work);
+}
+
+/* A refusal may mean a decline, or that another request came first. The intent tells. */
+static int verb_send(struct stripe *stripe, struct payment_record *record, enum verb verb,
+		     struct intent *intent)
+{
+	const enum intent_status before = intent->status;
+	int err = stripe_send(stripe, record, verb, intent);
+
+	if (err != STRIPE_REFUSED)
+		return err;
+	err = stripe_get(stripe, record, intent);
+	if (err || intent->status != before)
+		return err;
+	if (verb == VERB_CONFIRM) {
+		record_decline(record, stripe->code, stripe->message);
+		return 0;
+	}
+	err = cell_refuse(stripe->call, STRIPE_REFUSED, "Stripe refuses to %s it: %s",
+			  verb == VERB_CANCEL ? "cancel" : "capture", stripe->message);
+	if (verb == VERB_CANCEL)
+		return err;
+	record->alert = error_copy(stripe->call);
+	record->to_capture = 0;
+	return 0;
+}
+
+/* The list, unlike the search, has each refund at once. */
+static int refunds_follow(struct stripe *stripe, struct payment_record *record)
+{
+	struct payment_refund_order *refund;
+	int err = stripe_list_refunds(stripe, record);
+
+	while (!err && (refund = record_next_refund(record))) {
+		const int64_t amount = refund->amount ?: record->captured - record->refunded;
+
+		if (amount)
+			err = stripe_refund(stripe, record, refund, amount);
+		else
+			record_refunded(record, refund, 0);
+		if (err == STRIPE_REFUSED) {
+			(void)cell_wrap(cell_error_slot(stripe->call), err,
+					"a refund has failed");
+			record->alert = error_copy(stripe->call);
+			refund->progress = PAYMENT_PROGRESS_FAILED;
+			err = 0;
+		}
+	}
+	return err;
+}
+
+static int intent_follow(struct stripe *stripe, struct payment_record *record)
+{
+	const enum payment_state before = record->state;
+	struct intent intent;
+	enum verb verb;
+	int n_sent = 0, err = stripe_get(stripe, record, &intent);
+
+	if (err)
+		return err;
+	while ((verb = record_decide(record, &intent, cell_time_now())) != VERB_NONE) {
+		if (n_sent++ == VERBS_MAX)
+			return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+					   "%s does not change its status", intent.id);
+		err = verb_send(stripe, record, verb, &intent);
+		if (err)
+			return err;
+	}
+	if (intent.status == INTENT_PROCESSING)
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "Stripe is still processing it");
+	record_observe(record, &intent);
+	if (!record->captured || (n_sent && !record_next_refund(record)))
+		return 0;
+	err = refunds_follow(stripe, record);
+	/* It does not count as paid while it may have been refunded. */
+	if (err && before == PAYMENT_STATE_UNKNOWN)
+		record->state = before;
+	return err;
+}
+
+static int provider_ask(struct cell_call *call, struct work *work)
+{
+	struct payment_record *record = &work->record;
+	struct payment_account account;
+	struct stripe stripe = { .call = call, .account = &account };
+	int err = account_find(work->all, call, record->account, "", &account);
+
+	if (err)
+		return err;
+	if (!*account.url)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "it is at Stripe, but %s uses the test ledger now",
+				   account.name);
+	if (!*record->provider_id && !*record->decline_code)
+		err = intent_open(&stripe, work);
+	if (err)
+		return err;
+	if (*record->provider_id)
+		return intent_follow(&stripe, record);
+	record_observe(record, &(struct intent){ .status = INTENT_FAILED, .is_live = true });
+	return 0;
+}
+
+static bool needs_stripe(const struct payment_record *record)
+{
+	return !record->in_ledger &&
+	       (record_has_work(record) || state_is_open(record->state));
+}
+
+static int attempt(struct cell_call *call, struct work *work, bool is_last)
+{
+	struct payment_record *record = &work->record;
+	bool was_unknown;
+	int err = load(call, work);
+
+	if (err || !needs_stripe(record))
+		return err;
+	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
+	err = provider_ask(call, work);
+	if (work->is_overtaken)
+		return err;
+	if (err) {
+		record->error = error_copy(call);
+		record->attempts += is_last;
+	} else {
+		record->error = "";
+		record->attempts = 0;
+		record->is_stale = false;
+	}
+	if (!state_is_paid(record->state))
+		record->is_unclaimed = false;
+	else if (was_unknown && !record->wait_us)
+		record->is_unclaimed = !work->change->tells_program;
+	return err || is_changed(call, work) ? save(call, work) : 0;
+}
+
+static int attempts_run(struct cell_call *call, struct work *work)
+{
+	const unsigned n = work->change->tells_program ? ATTEMPTS : 1;
+
+	for (unsigned i = 1;; i++) {
+		int err = attempt(call, work, i == n);
+
+		if (work->is_overtaken)
+			err = load(call, work);
+		if (err || i == n || !record_has_work(&work->record))
+			return err;
+		err = cell_sleep_ms(call, (uint64_t)i * PAUSE_MS);
+		if (err)
+			return err;
+	}
+}
+
+static bool is_busy(struct payments *all, const char *id)
+{
+	struct work *work;
+
+	list_walk(work, &all->busy, struct work, node)
+		if (strcmp(work->change->id, id) == 0)
+			return true;
+	return false;
+}
+
+/* This only saves requests. Other nodes may work on the same payment. */
+static int attempts_run_alone(struct cell_call *call, struct work *work)
+{
+	int err;
+
+	while (is_busy(work->all, work->change->id)) {
+		err = condition_wait(&work->all->released, call);
+		if (err)
+			return err;
+	}
+	list_append(&work->all->busy, &work->node);
+	err = attempts_run(call, work);
+	list_unlink(&work->node);
+	condition_wake(&work->all->released);
+	return err;
+}
+
+int settle(struct payments *all, struct cell_call *call, const struct change *change,
+	   struct payment_record *ret_record)
+{
+	struct work work = { .all = all, .change = change };
+	int err = cell_atomically(call, change_store, &work);
+
+	if (!err && change->when == PAYMENT_WHEN_NOW && needs_stripe(&work.record))
+		err = attempts_run_alone(call, &work);
+	/* Another attempt has finished it while this call waited. */
+	if (!err && change->tells_program && work.record.is_unclaimed)
+		err = cell_atomically(call, change_store, &work);
+	if (!err)
+		*ret_record = work.record;
+	return err;
+}
+
+int settle_mark_stale(struct cell_call *, struct payment_record *record, const void *)
+{
+	record->is_stale = true;
+	return 0;
+}

@@ -1,0 +1,74 @@
+/* The state of the cell payment, and its parts. A function with a call may wait. */
+#pragma once
+
+#include "store.h"
+
+#include <cell/cell.h>
+#include <cell/internal/condition.h>
+#include <cell/internal/manifest.h>
+#include <ops_erase.cell.h>
+#include <ops_metrics.cell.h>
+
+struct payments {
+	struct cell_call *root;
+	struct store store;
+	bool is_started;        /* the tasks of sweep.c run */
+	struct cell_event wake; /* they need to look */
+	struct list busy;       /* the payments for which this instance is asking Stripe */
+	struct condition released;
+	struct { /* the last charge that had no account */
+		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];
+		uint64_t at_ns; /* 0: none */
+	} refusal;
+	uint64_t n_webhooks, n_webhooks_refused;
+};
+
+extern const struct payment_api_handlers payments_api;
+extern const struct payment_admin_handlers payments_admin;
+extern const struct ops_eraser_handlers payments_eraser;
+extern const struct ops_metrics_handlers payments_metrics;
+
+/* ---- account.c ---- */
+
+/* The account NAME for CELL; "" is the node's owner. CELL_PERMISSION_DENIED has the remedy.
+ */
+int account_find(struct payments *all, struct cell_call *call, const char *name,
+		 const char *cell, struct payment_account *ret_account);
+/* The same for the caller of a handler. It opens the store. */
+int account_of_caller(struct payments *all, struct cell_call *call, const char *name,
+		      struct payment_account *ret_account);
+/* Check ACCOUNT, try its server, and store it. */
+int account_set(struct payments *all, struct cell_call *call,
+		const struct payment_account *account);
+
+/* ---- settle.c ---- */
+
+struct change {
+	const char *id;
+	const struct payment_record
+		*fresh; /* is added if there is no such payment; or NULL */
+	int (*edit)(struct cell_call *call, struct payment_record *record,
+		    const void *userdata); /* or NULL */
+	const void *userdata;
+	enum payment_when when;
+	bool tells_program; /* the payment's program gets the result */
+};
+
+/*
+ * Store CHANGE, and have the provider do what the payment needs. If Stripe fails, this still
+ * returns 0: *RET_RECORD has the error, and sweep.c goes on.
+ */
+int settle(struct payments *all, struct cell_call *call, const struct change *change,
+	   struct payment_record *ret_record);
+/* An edit after which Stripe is asked. */
+int settle_mark_stale(struct cell_call *call, struct payment_record *record,
+		      const void *userdata);
+
+/* ---- sweep.c ---- */
+
+/* Look after unfinished payments if this node has done so before. Never waits. */
+int sweep_resume(struct payments *all);
+/* Open the store, and look after them from now on, also after a restart of the node. */
+int sweep_open(struct payments *all, struct cell_call *call);
+/* The same, but CELL_NOT_FOUND if the mesh has never had a payment or an account. */
+int sweep_open_existing(struct payments *all, struct cell_call *call);

@@ -1,0 +1,46 @@
+/* The tables. Each function waits, and its results live in the call. */
+#pragma once
+
+#include "record.h"
+
+#include <cell/table.h>
+
+struct store {
+	const struct cell_table *payments, *accounts;
+};
+
+/* Create the tables, unless they exist. */
+int store_open(struct store *store, struct cell_call *call);
+/* CELL_NOT_FOUND if they do not exist. */
+int store_probe(struct cell_call *call);
+
+int store_get_accounts(const struct store *store, struct cell_call *call,
+		       struct payment_accounts *ret_accounts);
+int store_put_account(const struct store *store, struct cell_call *call,
+		      const struct payment_account *account);
+
+/* Both may return CELL_NOT_FOUND. */
+int store_get(const struct store *store, struct cell_call *call, const char *id,
+	      struct payment_record *ret_record);
+int store_get_by_intent(const struct store *store, struct cell_call *call, const char *intent,
+			struct payment_record *ret_record);
+/* Write RECORD as its next version, for a look at DUE. Read it in the same transaction. */
+int store_put(const struct store *store, struct cell_call *call,
+	      struct payment_record *record, cell_time due);
+
+int store_list(const struct store *store, struct cell_call *call,
+	       const struct payment_query *query, struct payment_listing *ret_listing);
+/* QUERY must have only one condition. */
+int store_count(const struct store *store, struct cell_call *call,
+		const struct payment_query *query, uint64_t *ret_n);
+/* The payment that is due first. *RET_DUE is NEVER if there is none. */
+int store_next(const struct store *store, struct cell_call *call,
+	       char id[static HASH_LEN + 1], cell_time *ret_due);
+
+struct erased {
+	uint64_t n_test, n_kept;
+};
+
+/* Delete PROGRAM's payments in the test ledger, and count its others. */
+int store_erase(const struct store *store, struct cell_call *call, const char *program,
+		bool only_counts, struct erased *erased);

@@ -1,0 +1,290 @@
+#include "stripe.h"
+
+#include <cell/internal/fetch.h>
+#include <cell/internal/text.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#define REQUEST_MS 20000
+#define INTENTS    "/v1/payment_intents"
+#define PAGES_MAX  20
+/* For a path or a form with two ids. */
+#define LINE_BYTES 640
+#define BLANKS     " \t\r\n"
+
+struct request {
+	const char *path;
+	const char *form, *key; /* of a POST */
+};
+
+int stripe_secret(struct cell_call *call, const char *name, const char **ret_text)
+{
+	struct secret_value secret;
+	const char *text;
+
+	if (secret_get(call, &(struct secret_name){ .name = name }, &secret) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no key");
+	text = cell_arena_printf(cell_arena(call), "%.*s", (int)secret.n_value,
+				 secret.n_value ? (const char *)secret.value : "");
+	if (text) {
+		text = text_after(text, "\ufeff") ?: text;
+		text += strspn(text, BLANKS);
+		text = cell_arena_strndup(cell_arena(call), text, strcspn(text, BLANKS));
+	}
+	if (!text)
+		return no_memory(cell_error_slot(call), "a secret");
+	if (!*text || memchr(secret.value, 0, secret.n_value))
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"the secret %s is empty or not UTF-8; run: cell secret set %s", name,
+			name);
+	*ret_text = text;
+	return 0;
+}
+
+static int failure_read(struct stripe *stripe, unsigned status, const json_t *body)
+{
+	const json_t *error = json_object_get(body, "error");
+	const char *type = protocol_text(error, "type");
+	struct cell_call *call = stripe->call;
+	int code = CELL_UNAVAILABLE;
+
+	/* Its text shows a part of the key. */
+	if (status == 401 || status == 403)
+		return cell_refuse(call, code,
+				   "Stripe refuses the key with %u; run: cell secret set %s",
+				   status, stripe->account->name);
+	stripe->code = protocol_copy(error, "code", cell_arena(call));
+	stripe->message = protocol_copy(error, "message", cell_arena(call));
+	if ((status == 400 || status == 402 || status == 404) &&
+	    strcmp(stripe->code, "rate_limit") != 0 &&
+	    (strcmp(type, "card_error") == 0 || strcmp(type, "invalid_request_error") == 0))
+		code = STRIPE_REFUSED;
+	return cell_refuse(call, code, "Stripe answers %u: %s", status,
+			   *stripe->message ? stripe->message : "no reason given");
+}
+
+/* The caller frees *BODY, also after an error. */
+static int request_send(struct stripe *stripe, struct request request, json_t **body)
+{
+	struct cell_call *call = stripe->call;
+	struct egress_header headers[] = {
+		{ .name = "Authorization" },
+		{ .name = "Stripe-Version", .value = STRIPE_VERSION },
+		{ .name = "Content-Type", .value = "application/x-www-form-urlencoded" },
+		{ .name = "Idempotency-Key", .value = request.key },
+	};
+	struct egress_request http = { .url = stripe->account->url,
+				       .path = request.path,
+				       .n_headers = 2,
+				       .headers = headers };
+	struct egress_hidden_reply hidden;
+	const char *secret = "";
+	int err = stripe_secret(call, stripe->account->name, &secret);
+
+	if (err)
+		return err;
+	headers[0].value = cell_arena_printf(cell_arena(call), "Bearer %s", secret);
+	if (!headers[0].value)
+		return no_memory(cell_error_slot(call), "a request to Stripe");
+	if (request.form) {
+		http.method = "POST";
+		http.n_headers = sizeof headers / sizeof *headers;
+		http.n_body = strlen(request.form);
+		http.body = (const uint8_t *)request.form;
+	}
+	err = egress_fetch_hidden(cell_within_ms(call, REQUEST_MS),
+				  &(struct egress_hidden_request){ .request = &http },
+				  &hidden);
+	if (err)
+		return fetch_fail(call, err, &http, "run `cell payment allow` there");
+	*body = protocol_parse(
+		(struct cell_bytes){ .at = hidden.reply->body, .len = hidden.reply->n_body });
+	if (hidden.reply->status != 200)
+		return failure_read(stripe, hidden.reply->status, *body);
+	return 0;
+}
+
+/* An answer that is no list must not count as an empty one. */
+static int list_get(struct stripe *stripe, const char *path, json_t **list)
+{
+	const int err = request_send(stripe, (struct request){ .path = path }, list);
+
+	if (!err && !json_is_array(json_object_get(*list, "data")))
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "Stripe's answer is no list");
+	return err;
+}
+
+/* ---- intents ---- */
+
+static int intent_request(struct stripe *stripe, struct request request,
+			  struct intent *ret_intent)
+{
+	json_auto_t *body = NULL;
+	const int err = request_send(stripe, request, &body);
+
+	if (err)
+		return err;
+	return protocol_read_intent(body, cell_arena(stripe->call), ret_intent,
+				    cell_error_slot(stripe->call));
+}
+
+int stripe_search(struct stripe *stripe, const char *key, const char **ret_id)
+{
+	json_auto_t *list = NULL;
+	char path[LINE_BYTES];
+	const char *id = "";
+	const json_t *item;
+	size_t i;
+	int err;
+
+	(void)snprintf(path, sizeof path,
+		       INTENTS "/search?limit=100&query=metadata%%5B%%27" STRIPE_MARK
+			       "%%27%%5D%%3A%%27%s%%27",
+		       key);
+	err = list_get(stripe, path, &list);
+	if (err)
+		return err;
+	json_array_foreach(json_object_get(list, "data"), i, item) {
+		struct intent intent;
+
+		if (strcmp(protocol_text(json_object_get(item, "metadata"), STRIPE_MARK),
+			   key) != 0)
+			continue;
+		err = protocol_read_intent(item, cell_arena(stripe->call), &intent,
+					   cell_error_slot(stripe->call));
+		if (err)
+			return err;
+		/* Lost replies may have left others, which nobody has confirmed. */
+		if (!*id || (intent.status != INTENT_UNCONFIRMED &&
+			     intent.status != INTENT_CANCELLED))
+			id = intent.id;
+	}
+	*ret_id = id;
+	return 0;
+}
+
+int stripe_probe(struct stripe *stripe)
+{
+	json_auto_t *list = NULL;
+	const char *id;
+	int err = list_get(stripe, INTENTS "?limit=1", &list);
+
+	if (err || stripe->account->no_search)
+		return err;
+	err = stripe_search(stripe, "probe", &id);
+	if (err == STRIPE_REFUSED)
+		return cell_wrap(
+			cell_error_slot(stripe->call), err,
+			"the account cannot search; see --no-search in cell-payment(1)");
+	return err;
+}
+
+int stripe_create(struct stripe *stripe, const struct payment_record *record,
+		  const char **ret_id)
+{
+	const struct request request = {
+		.path = INTENTS,
+		.form = protocol_intent_form(record, cell_arena(stripe->call)),
+		.key = record->idempotency_key
+	};
+	struct intent intent = { 0 };
+	int err;
+
+	if (!request.form)
+		return no_memory(cell_error_slot(stripe->call), "a request to Stripe");
+	err = intent_request(stripe, request, &intent);
+	if (!err)
+		*ret_id = intent.id;
+	return err;
+}
+
+int stripe_get(struct stripe *stripe, const struct payment_record *record,
+	       struct intent *ret_intent)
+{
+	char path[LINE_BYTES];
+
+	(void)snprintf(path, sizeof path, INTENTS "/%s", record->provider_id);
+	return intent_request(stripe, (struct request){ .path = path }, ret_intent);
+}
+
+int stripe_send(struct stripe *stripe, const struct payment_record *record, enum verb verb,
+		struct intent *ret_intent)
+{
+	static const char *const names[] = { [VERB_CONFIRM] = "confirm",
+					     [VERB_CAPTURE] = "capture",
+					     [VERB_CANCEL] = "cancel" };
+	char path[LINE_BYTES], key[LINE_BYTES], form[LINE_BYTES] = "";
+
+	(void)snprintf(path, sizeof path, INTENTS "/%s/%s", record->provider_id, names[verb]);
+	/* Stripe repeats a key's answer, also a 500. The intent's status allows each verb
+	 * once. */
+	(void)snprintf(key, sizeof key, "%s-%s-%" PRIu64, record->provider_id, names[verb],
+		       record->version);
+	if (verb == VERB_CAPTURE)
+		(void)snprintf(form, sizeof form, "amount_to_capture=%" PRId64,
+			       record->to_capture);
+	return intent_request(stripe,
+			      (struct request){ .path = path, .form = form, .key = key },
+			      ret_intent);
+}
+
+/* ---- refunds ---- */
+
+int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
+{
+	char path[LINE_BYTES];
+	const int len = snprintf(path, sizeof path, "/v1/refunds?limit=100&payment_intent=%s",
+				 record->provider_id);
+	int64_t sum = 0;
+
+	for (int page = 0; page < PAGES_MAX; page++) {
+		json_auto_t *list = NULL;
+		const int err = list_get(stripe, path, &list);
+		const char *last = "";
+		const json_t *item;
+		size_t i;
+
+		if (err)
+			return err;
+		json_array_foreach(json_object_get(list, "data"), i, item) {
+			sum += protocol_read_refund(item, record);
+			last = protocol_text(item, "id");
+		}
+		if (!json_is_true(json_object_get(list, "has_more"))) {
+			record_set_refunded(record, sum);
+			return 0;
+		}
+		if (!cell_payment_is_id(last, ""))
+			break;
+		(void)snprintf(path + len, sizeof path - (size_t)len, "&starting_after=%s",
+			       last);
+	}
+	return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+			   "Stripe's list of refunds has no end");
+}
+
+int stripe_refund(struct stripe *stripe, struct payment_record *record,
+		  const struct payment_refund_order *refund, int64_t amount)
+{
+	char key[HASH_LEN + 1], form[LINE_BYTES];
+	json_auto_t *body = NULL;
+	int err;
+
+	(void)snprintf(form, sizeof form,
+		       "payment_intent=%s&amount=%" PRId64 "&metadata[" STRIPE_MARK "]=%s",
+		       record->provider_id, amount, protocol_refund_key(key, record, refund));
+	err = request_send(stripe,
+			   (struct request){
+				   .path = "/v1/refunds", .form = form, .key = key },
+			   &body);
+	if (err)
+		return err;
+	amount = protocol_read_refund(body, record);
+	if (refund->progress == PAYMENT_PROGRESS_WAITING)
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "Stripe's answer is not the refund");
+	record_set_refunded(record, record->refunded + amount);
+	return 0;
+}

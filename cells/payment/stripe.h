@@ -1,0 +1,35 @@
+/*
+ * Requests to Stripe. All wait, and their results live in the call. They return 0, or
+ * STRIPE_REFUSED if Stripe has said no to the request. After any other error it may have
+ * acted.
+ */
+#pragma once
+
+#include "protocol.h"
+
+#define STRIPE_REFUSED CELL_FAILED_PRECONDITION
+
+struct stripe {
+	struct cell_call *call;
+	const struct payment_account *account;
+	const char *code, *message; /* of the last refusal */
+};
+
+/* The value of the secret NAME, without white space around it. */
+int stripe_secret(struct cell_call *call, const char *name, const char **ret_text);
+/* Try the key, and the search if the account uses it. */
+int stripe_probe(struct stripe *stripe);
+
+/* *RET_ID is the intent that has the idempotency KEY, or "". */
+int stripe_search(struct stripe *stripe, const char *key, const char **ret_id);
+int stripe_create(struct stripe *stripe, const struct payment_record *record,
+		  const char **ret_id);
+int stripe_get(struct stripe *stripe, const struct payment_record *record,
+	       struct intent *ret_intent);
+int stripe_send(struct stripe *stripe, const struct payment_record *record, enum verb verb,
+		struct intent *ret_intent);
+
+/* These update RECORD's refunds, and their sum. */
+int stripe_list_refunds(struct stripe *stripe, struct payment_record *record);
+int stripe_refund(struct stripe *stripe, struct payment_record *record,
+		  const struct payment_refund_order *refund, int64_t amount);

@@ -1,0 +1,104 @@
+#include "webhook.h"
+
+#include <cell/internal/text.h>
+#include <inttypes.h>
+#include <sodium.h>
+
+#define TOLERANCE_S     300
+#define TIME_DIGITS_MAX 12
+#define SIGNATURE_LEN   (2 * (size_t)crypto_auth_hmacsha256_BYTES)
+
+static const struct kind {
+	const char *theirs, *ours;
+	const char *intent, *amount; /* the members that have these */
+} kinds[] = {
+	{ "payment_intent.succeeded", "succeeded", "id", "amount_received" },
+	{ "payment_intent.payment_failed", "declined", "id", "amount" },
+	{ "payment_intent.requires_action", "needs_action", "id", "amount" },
+	{ "payment_intent.amount_capturable_updated", "authorized", "id", "amount" },
+	{ "payment_intent.canceled", "cancelled", "id", "amount" },
+	{ "charge.refunded", "refunded", "payment_intent", "amount_refunded" },
+	{ "refund.failed", "refund_failed", "payment_intent", "amount" },
+	{ "charge.dispute.created", "disputed", "payment_intent", "amount" },
+	{ NULL, NULL, "id", "amount" },
+};
+
+/* The value of the next item of a list with commas that begins with NAME; or NULL. */
+static const char *item_find(const char *list, const char *name)
+{
+	while (*list && !starts_with(list, name)) {
+		list += strcspn(list, ",");
+		list += strspn(list, ",");
+	}
+	return text_after(list, name);
+}
+
+/* A header has several signatures while a secret is being replaced. */
+static bool has_signature(const char *header, const char *wanted)
+{
+	while ((header = item_find(header, "v1="))) {
+		const size_t len = strcspn(header, ",");
+
+		if (len == SIGNATURE_LEN && sodium_memcmp(header, wanted, len) == 0)
+			return true;
+		header += len;
+	}
+	return false;
+}
+
+int webhook_verify(const char *header, struct cell_bytes body, const char *secret,
+		   cell_time now, struct cell_error *err)
+{
+	const char *signed_at = item_find(header, "t=") ?: "";
+	const size_t n_digits = strspn(signed_at, "0123456789");
+	uint8_t mac[crypto_auth_hmacsha256_BYTES];
+	crypto_auth_hmacsha256_state state;
+	char wanted[SIGNATURE_LEN + 1];
+	int64_t age_s;
+
+	if (!n_digits || n_digits > TIME_DIGITS_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the header Stripe-Signature is missing, or has no time");
+	(void)crypto_auth_hmacsha256_init(&state, (const uint8_t *)secret, strlen(secret));
+	(void)crypto_auth_hmacsha256_update(&state, (const uint8_t *)signed_at, n_digits);
+	(void)crypto_auth_hmacsha256_update(&state, (const uint8_t *)".", 1);
+	(void)crypto_auth_hmacsha256_update(&state, body.at, body.len);
+	(void)crypto_auth_hmacsha256_final(&state, mac);
+	if (!*secret ||
+	    !has_signature(header, sodium_bin2hex(wanted, sizeof wanted, mac, sizeof mac)))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"the signature does not fit the body and the webhook secret");
+	age_s = now / CELL_TIME_SECOND - strtoll(signed_at, NULL, 10);
+	if (age_s > TOLERANCE_S || age_s < -TOLERANCE_S)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the signature is %" PRId64 " s old, limit %d", age_s,
+				 TOLERANCE_S);
+	return 0;
+}
+
+int webhook_read(struct cell_bytes body, struct cell_arena *arena,
+		 struct payment_event *ret_event, struct cell_error *err)
+{
+	json_auto_t *event = protocol_parse(body);
+	const json_t *object = json_object_get(json_object_get(event, "data"), "object");
+	const char *id = protocol_copy(event, "id", arena);
+	const struct kind *kind = kinds;
+
+	while (kind->theirs && strcmp(kind->theirs, protocol_text(event, "type")) != 0)
+		kind++;
+	if (!*id || (kind->ours && !json_is_object(object)))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the body is no event of Stripe");
+	*ret_event = (struct payment_event){
+		.id = id,
+		.type = kind->ours,
+		.provider_id = protocol_copy(object, kind->intent, arena),
+		.amount = protocol_number(object, kind->amount)
+				  ?: protocol_number(object, "amount"),
+		.currency = protocol_copy(object, "currency", arena),
+		.is_test = !json_is_true(json_object_get(event, "livemode")),
+		.created_us = protocol_number(event, "created") * CELL_TIME_SECOND,
+	};
+	return 0;
+}

@@ -1,0 +1,12 @@
+/* Stripe's webhooks. Pure. Both functions return 0 or CELL_INVALID_ARGUMENT. */
+#pragma once
+
+#include "protocol.h"
+
+/* HEADER is Stripe-Signature. It must sign BODY with SECRET, within five minutes of NOW. */
+int webhook_verify(const char *header, struct cell_bytes body, const char *secret,
+		   cell_time now, struct cell_error *err);
+
+/* *RET_EVENT lives in ARENA, and lacks account and reference. An unknown type is NULL. */
+int webhook_read(struct cell_bytes body, struct cell_arena *arena,
+		 struct payment_event *ret_event, struct cell_error *err);

@@ -1,0 +1,53 @@
+#!/usr/bin/env bats
+# The test ledger on servers: cell-payment(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/integration/backup/mesh"
+load till
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+teardown() { mesh_stop; }
+
+# charges REFERENCE: as the node's owner
+charges() {
+	jq -n --arg reference "$1" '{account: "stripe-key",
+		request: {$reference, amount: 5, currency: "eur", method: "pm_card_visa"}}' |
+		cell call payment Charge -
+}
+references() { cell payment list --json | jq -r '.payments[].reference' | xargs; }
+
+@test "a server refuses the ledger until it is asked for, and --data deletes a program's test payments" {
+	servers_new 1
+	till_build "${home[1]}/app/till"
+	cd ..
+	printf '%s\n' '[app]' 'cells = till' >market.app
+	cell -q deploy
+	run ! till charge a
+	until_so 60 health_says 'cell payment ledger stripe-key'
+	cell payment ledger stripe-key
+	until_so 60 cell health payment
+	till charge a
+	until_so 60 prints succeeded:a:1000 heard
+	charges own
+	cell app remove --data market <<<market
+	[ "$(references)" = own ]
+}
+
+@test "the payments of one node grow to three servers, and outlive that node" {
+	mesh_up 1
+	charges early
+	cell -q init --server "${ip[1]}"
+	for i in 2 3; do
+		mesh_up $i
+		servers_join $i
+	done
+	until_so 60 servers_vote 1 3
+	servers_at 1
+	until_so 60 cell payment ledger stripe-key
+	until_so 60 cell health --mesh
+	mesh_kill 1
+	servers_at 3
+	until_so 60 charges late
+	charges early
+	[ "$(references)" = 'late early' ]
+}

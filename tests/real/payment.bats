@@ -1,0 +1,206 @@
+#!/usr/bin/env bats
+# Payments against localstripe and stripe-mock, on loopback: `make check-payment`.
+# STRIPE_TOOLS has stripe-mock, and py/ with localstripe and stripe. CHECKOUTS is a multiple of 10.
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/integration/payment/till"
+
+setup_file() {
+	"$STRIPE_TOOLS/stripe-mock" -strict-version-check -http-unix "$BATS_FILE_TMPDIR/mock" \
+		-https-unix "$BATS_FILE_TMPDIR/mock-tls" &>"$BATS_FILE_TMPDIR/mock.log" 3>&- &
+	export mock_pid=$!
+	until_so 120 test -S "$BATS_FILE_TMPDIR/mock"
+}
+teardown_file() { kill "$mock_pid"; }
+
+setup() {
+	server=$BATS_TEST_TMPDIR
+	env -C "$server" "$STRIPE_TOOLS/py/bin/python" -B "$BATS_TEST_DIRNAME/stripe_server.py" \
+		"$BATS_FILE_TMPDIR/mock" 2>"$server/log" 3>&- &
+	server_pid=$!
+	node_start
+	till_build "$dir/project"
+	cell -q run till.cell
+	until_so 60 test -s "$server/port"
+	url=http://127.0.0.1:$(<"$server/port")
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	cell -q secret set stripe-hook --cell payment <<<whsec_story
+}
+
+teardown() {
+	kill "$server_pid"
+	wait "$server_pid" || true
+	tail "$server/log"
+	cell payment list -n 10 || true
+	node_stop
+}
+
+stripe_use() { cell -q payment stripe stripe-key "$url" --cell till --webhook-secret stripe-hook "$@"; }
+# api PATH [CURL-OPTION...]
+api() { curl -sSf --noproxy '*' -H 'Authorization: Bearer sk_test_123' "$url$1" "${@:2}"; }
+# amounts charges|refunds: those that have succeeded at the server, sorted
+amounts() { api "/v1/$1?limit=100000" | jq '.data[] | select(.status == "succeeded").amount' | sort -n | xargs; }
+all_accepted() { [ "$(cut -d ' ' -f 1 "$server/requests" | sort -u)" = 200 ]; }
+n_ended() { cell jobs list till --json | jq '.. | select(.job? == "till/checkout") | .done + .failed'; }
+have_ended() { [ "$(n_ended)" -ge "$1" ]; }
+
+# acts REFERENCE true|false: charge a card that needs an action, and answer as its owner
+acts() {
+	local method secret
+	method=$(api /v1/payment_methods -d 'type=card&card[number]=4000002760003184&card[cvc]=123' \
+		-d "card[exp_month]=12&card[exp_year]=$(($(date +%Y) + 1))" | jq .id)
+	secret=$(till charge "$1" "method: $method, wait: \"1h\"" | jq -r .secret)
+	[ "$(payment_of "$1")" = needs_action ]
+	api "/v1/payment_intents/${secret%_secret_*}/_authenticate" -d "client_secret=$secret&success=$2" >/dev/null
+}
+
+# signed BODY [AGE [SECRET]]: the header, by Stripe's library
+signed() {
+	"$STRIPE_TOOLS/py/bin/python" -c 'import stripe, sys, time
+print(stripe.WebhookSignature.generate_signature_header(sys.argv[1], sys.argv[3], int(time.time()) - int(sys.argv[2])))' \
+		"$1" "${2:-0}" "${3:-whsec_story}"
+}
+
+# posts BODY HEADER: prints the status
+posts() {
+	curl -s --noproxy '*' -o /dev/null -w '%{http_code}' -H "Stripe-Signature: $2" --json "$1" \
+		"$(cell http address)/webhooks/till/stripe-key"
+}
+
+@test "Stripe is a setting, and stripe-mock accepts each kind of request" {
+	till charge a
+	run ! stripe_use
+	[[ $output == *--no-search* ]]
+	touch "$server"/{search,keys}
+	cell payment stripe stripe-key "$url/" --cell office
+	run ! till charge a
+	until_so 60 health_says 'cell payment grant stripe-key till'
+	cell payment grant stripe-key till
+	until_so 60 cell health payment
+
+	[ "$(till charge a | jq -r .provider)" = stripe ]
+	till refund a 'amount: 300, key: "cup"'
+	till refund a
+	[ "$(amounts refunds)" = '300 700' ]
+	till charge 'b&amount=1 é' 'hold: true, amount: 2000'
+	till capture 'b&amount=1 é'
+	acts yes true
+	till await yes
+	acts no false
+	run ! till await no
+	[ "$(api "/v1/payment_intents/$(payment_of no .provider_id)" | jq -r .status)" = canceled ]
+	run ! till charge poor 'method: "pm_card_chargeCustomerFail"'
+	[ "$(payment_of poor .decline_code)" = card_declined ]
+	run ! till charge wrong 'method: "pm_missing"'
+	[ "$(payment_of wrong)" = declined ]
+	[ "$(amounts charges)" = '1000 1000 2000' ]
+	api /v1/customers -d name=Ada | jq '{account: "stripe-key", request: {customer: .id, hold: true,
+		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment Charge -
+	till refund held
+	[ "$(payment_of held)" = cancelled ]
+	run ! till charge_other a
+	[[ $output == *'other-key is not set up'* ]]
+
+	diff <(LC_ALL=C sort -u "$server/requests") - <<-E
+		200 GET /v1/payment_intents
+		200 GET /v1/payment_intents/ID
+		200 GET /v1/payment_intents/search
+		200 GET /v1/refunds
+		200 POST /v1/payment_intents
+		200 POST /v1/payment_intents/ID/cancel
+		200 POST /v1/payment_intents/ID/capture
+		200 POST /v1/payment_intents/ID/confirm
+		200 POST /v1/refunds
+	E
+}
+
+@test "health tells of an unknown outcome, which is looked up" {
+	stripe_use --no-search
+	echo '1 confirm' >"$server/drop"
+	touch "$server/then-down"
+	run -4 till charge a
+	run -4 till charge never 'amount: 77'
+	[ "$(payment_of a)" = unknown ]
+	until_so 60 health_says 'unknown outcome'
+	cell payment list --trouble | grep 503
+	cell payment abandon "$(payment_of never .id)"
+	node_kill payment
+	rm "$server"/{drop,down}
+	until_so 120 health_says "cell payment refund $(payment_of a .id)"
+	till charge a
+	run ! till charge never 'amount: 77'
+	until_so 60 cell health payment
+	[ "$(amounts charges)" = 1000 ]
+}
+
+@test "a restore causes no second charge or refund, with the key or with the search" {
+	touch "$server/keys"
+	echo late >"$server/search"
+	stripe_use
+	cell db -q backup "$dir/backup"
+	for round in first within-a-day after-a-day; do
+		if [ $round = after-a-day ]; then
+			rm "$server/keys"
+			: >"$server/search"
+		fi
+		until_so 60 prints null payment_of a
+		till charge a
+		till refund a 'amount: 300, key: "cup"'
+		[ "$(amounts charges) $(amounts refunds) $(payment_of a .refunded)" = '1000 300 300' ]
+		cell -q disable celldb
+		until_so 60 prints '' node_pids celldb
+		rm -r "$CELL_STATEDIR/celldb"
+		cell db -q restore "$dir/backup"
+		cell -q enable celldb
+	done
+	# Another order has got the same number.
+	until_so 60 till charge a 'amount: 2000'
+	[ "$(amounts charges)" = '1000 2000' ]
+}
+
+@test "a signed webhook arrives once and in any order; a changed or old one is refused" {
+	local paid back header
+	stripe_use --no-search
+	till charge a
+	paid=$(api /v1/events | jq '.data[] | select(.type == "payment_intent.succeeded")')
+	api /v1/refunds -d "amount=250&payment_intent=$(payment_of a .provider_id)"
+	back=$(api /v1/charges | jq '{id: "evt_back", type: "charge.refunded", note: "é", data: {object: .data[0]}}')
+	header=$(signed "$paid")
+
+	[ "$(posts "${paid/1000/9000}" "$header")" = 400 ]
+	[ "$(posts "$paid" "$(signed "$paid" 310)")" = 400 ]
+	[ "$(posts "$paid" "$(signed "$paid" 0 whsec_other)")" = 400 ]
+	[ "$(posts "$paid" '')" = 400 ]
+	[ "$(posts "$back" "$(signed "$back")")" = 204 ]
+	until_so 60 prints refunded:a:250 heard
+	until_so 60 prints 250 payment_of a .refunded
+	[ "$(posts "$paid" "$header")" = 204 ]
+	until_so 60 prints 'refunded:a:250 succeeded:a:1000' heard
+	node_kill till
+	until_so 60 prints 204 posts "$paid" "$(signed "$paid")"
+
+	# localstripe sends this one itself.
+	api /_config/webhooks/till -d "secret=whsec_story&url=$(cell http address)/webhooks/till/stripe-key"
+	till charge b
+	until_so 60 prints 'refunded:a:250 succeeded:a:1000 succeeded:b:1000' heard
+}
+
+@test "checkouts with dropped replies and kills charge once each, without idempotency keys" {
+	local n=${CHECKOUTS:-500} victims=(payment till egress payment jobs celldb) first
+	stripe_use --no-search
+	echo '0.15 .' >"$server/drop"
+	for ((first = 1; first < n; first += 10)); do
+		until_so 120 cell call till order_many "{\"first\": $first, \"last\": $((first + 9))}"
+		until_so 120 have_ended $((first - 10))
+		node_kill "${victims[first / 10 % 6]}"
+	done
+	until_so 300 have_ended "$n"
+	until_so 120 prints "$(seq 1010 10 $((1000 + n)) | xargs)" amounts refunds
+	until_so 120 cell health payment
+	[ "$(amounts charges)" = "$(seq 1001 $((1000 + n)) | xargs)" ]
+	[ "$(cell payment list -n 10000 --json | jq '.payments[].captured' | sort -n | xargs)" = "$(amounts charges)" ]
+	grep -q confirm "$server/dropped"
+	all_accepted
+	echo "# $n checkouts, $((n / 10)) kills, $(wc -l <"$server/dropped") of $(wc -l <"$server/requests") replies dropped" >&3
+}

@@ -1,0 +1,131 @@
+/* The states of a payment. */
+#include "payment/ledger.h"
+#include "payment/protocol.h"
+
+#include "test.h"
+
+#define MINUTE (60 * CELL_TIME_SECOND)
+
+static const struct payment_account account = { .name = "key", .url = "" };
+static struct payment_request request;
+static struct payment_record record;
+static struct cell_arena arena;
+
+static int make(void)
+{
+	return record_make(&account, &request, 0, &arena, &record, NULL);
+}
+
+static void before(void)
+{
+	cell_arena_init(&arena, 0);
+	request = (struct payment_request){
+		.reference = "a", .amount = 1000, .currency = "eur", .method = "pm_card_visa"
+	};
+	ck_assert_int_eq(make(), 0);
+}
+
+static void after(void)
+{
+	cell_arena_deinit(&arena);
+}
+
+TEST_DEFAULTS(.before = before, .after = after);
+
+static enum verb meets(enum intent_status status, cell_time now)
+{
+	const struct intent intent = {
+		.status = status, .code = "", .message = "", .client_secret = "s"
+	};
+	const enum verb verb = record_decide(&record, &intent, now);
+
+	if (verb == VERB_NONE)
+		record_observe(&record, &intent);
+	return verb;
+}
+
+static int refunds(int64_t amount, const char *key)
+{
+	return record_order_refund(&record, amount, key, &arena, NULL);
+}
+
+TEST(refuses_a_card_number_in_any_form)
+{
+	static const char *const methods[] = { "4242424242424242", "pm_4242424242424242",
+					       "pm_a&card[number]=1", "", NULL };
+
+	for (size_t i = 0; i < sizeof methods / sizeof *methods; i++) {
+		request.method = methods[i];
+		ck_assert_int_eq(make(), CELL_INVALID_ARGUMENT);
+	}
+}
+
+TEST(confirms_only_a_young_and_wanted_payment)
+{
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 9 * MINUTE), VERB_CONFIRM);
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 11 * MINUTE), VERB_CANCEL);
+	ck_assert_int_eq(refunds(0, ""), 0);
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 0), VERB_CANCEL);
+	ck_assert_int_eq(meets(INTENT_CANCELLED, 0), VERB_NONE);
+	ck_assert_int_eq(record_due(&record, 0), NEVER);
+}
+
+TEST(declines_an_action_that_nobody_waits_for)
+{
+	ck_assert_int_eq(meets(INTENT_NEEDS_ACTION, 0), VERB_CANCEL);
+	ck_assert_int_eq(meets(INTENT_CANCELLED, 0), VERB_NONE);
+	ck_assert_int_eq(record.state, PAYMENT_STATE_DECLINED);
+	ck_assert_str_eq(record.decline_code, "authentication_required");
+}
+
+TEST(refunds_if_the_customer_pays_before_the_cancellation)
+{
+	record.wait_us = MINUTE;
+	ck_assert_int_eq(meets(INTENT_NEEDS_ACTION, 0), VERB_NONE);
+	ck_assert_int_eq(refunds(0, ""), 0);
+	ck_assert_int_eq(meets(INTENT_NEEDS_ACTION, 0), VERB_CANCEL);
+	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
+	ck_assert_ptr_nonnull(record_next_refund(&record));
+}
+
+TEST(counts_waiting_refunds_against_the_amount)
+{
+	ck_assert_int_eq(refunds(1, "early"), CELL_OUT_OF_RANGE);
+	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
+	ck_assert_int_eq(refunds(600, ""), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(refunds(600, "a"), 0);
+	ck_assert_int_eq(refunds(600, "a"), 0);
+	ck_assert_int_eq(refunds(100, "a"), CELL_ALREADY_EXISTS);
+	ck_assert_int_eq(refunds(600, "b"), CELL_OUT_OF_RANGE);
+	ck_assert_int_eq(refunds(-1, "b"), CELL_OUT_OF_RANGE);
+}
+
+TEST(reports_a_hold_that_ends_before_its_capture)
+{
+	ck_assert_int_eq(meets(INTENT_HELD, 0), VERB_NONE);
+	ck_assert_int_eq(record_order_capture(&record, 0, NULL), 0);
+	ck_assert_int_eq(meets(INTENT_CANCELLED, 0), VERB_NONE);
+	ck_assert(record_is_in_trouble(&record));
+}
+
+TEST(reports_a_refund_that_fails_at_the_bank)
+{
+	json_auto_t *object = NULL;
+	char key[HASH_LEN + 1];
+
+	ck_assert_int_eq(refunds(0, ""), 0);
+	object = json_pack("{s:s, s:i, s:{s:s}}", "status", "failed", "amount", 1000,
+			   "metadata", STRIPE_MARK,
+			   protocol_refund_key(key, &record, record.refunds));
+	ck_assert_int_eq(protocol_read_refund(object, &record), 0);
+	ck_assert(record_is_in_trouble(&record));
+}
+
+TEST(the_ledger_declines_a_real_card)
+{
+	record.method = "pm_1Abc";
+	ck_assert_int_eq(ledger_settle(&record, 0, &arena, NULL), 0);
+	ck_assert_int_eq(ledger_settle(&record, 0, &arena, NULL), 0);
+	ck_assert_int_eq(record.state, PAYMENT_STATE_DECLINED);
+	ck_assert(record.is_test && record.n_events == 1);
+}

@@ -1,0 +1,32 @@
+/* Signatures and events. */
+#include "payment/webhook.h"
+
+#include "test.h"
+
+/* Stripe's library for Python has signed "{}" with whsec_a, at the time 1000. */
+#define GOOD "v1=857c03773d397d92057cb2494a710df506e33c71b1e2fba087f0aedc667ef532"
+
+static bool accepts(const char *header, const char *body, int64_t now_s)
+{
+	const struct cell_bytes bytes = { .at = (const uint8_t *)body, .len = strlen(body) };
+
+	return webhook_verify(header, bytes, "whsec_a", now_s * CELL_TIME_SECOND, NULL) == 0;
+}
+
+TEST(accepts_one_good_signature_among_others)
+{
+	ck_assert(accepts("t=1000," GOOD, "{}", 1300));
+	ck_assert(accepts("secret=whsec_*,v1=00,t=1000," GOOD ",v0=00", "{}", 1000));
+}
+
+TEST(refuses_a_changed_or_old_webhook)
+{
+	ck_assert(!accepts("t=1000," GOOD, "{} ", 1000));
+	ck_assert(!accepts("t=1001," GOOD, "{}", 1000));
+	ck_assert(!accepts("t=1000," GOOD, "{}", 1301));
+	ck_assert(!accepts("t=1000," GOOD, "{}", 699));
+	ck_assert(!accepts("t=1000,t=2000," GOOD, "{}", 2000));
+	ck_assert(!accepts("t=1000," GOOD "0", "{}", 1000));
+	ck_assert(!accepts("t=1000,v1=", "{}", 1000));
+	ck_assert(!accepts(GOOD, "{}", 0));
+}
