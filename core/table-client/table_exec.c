@@ -25,6 +25,7 @@ struct exec {
 	const void *parameters;
 	const struct cell_table *table;
 	enum table_write_kind kind;
+	const struct table_write_hook *hook; /* or NULL */
 	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -40,7 +41,7 @@ static void varint_put(struct strbuf *out, uint64_t value)
 		   (size_t)(cell_encode_varint(bytes, value) - bytes));
 }
 
-static void null_put(struct strbuf *out, uint32_t number)
+void table_patch_put_null(struct strbuf *out, uint32_t number)
 {
 	varint_put(out, TABLE_PATCH_NULL << 3 | WIRE_VARINT);
 	varint_put(out, number);
@@ -101,7 +102,7 @@ static int column_put(struct exec *exec, size_t i, struct cell_bytes result,
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
 		return has_default(column) ? default_put(exec, column, out) : 0;
 	if (exec->results[i])
-		null_put(out, column->number);
+		table_patch_put_null(out, column->number);
 	return 0;
 }
 
@@ -154,10 +155,12 @@ static int on_result(void *userdata, struct cell_bytes result)
 	out = strbuf_new(&exec->scratch);
 	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
 		r = column_put(exec, i, result, &out);
+	if (r == 0 && exec->hook && !out.failed)
+		r = exec->hook->run(exec->call, exec->hook->userdata, &out);
 	if (r < 0)
 		return r;
 	if (exec->kind == TABLE_WRITE_KIND_DELETE)
-		null_put(&out, 0); /* for write_is_of_sql() */
+		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
@@ -218,15 +221,17 @@ static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n
 	return 0;
 }
 
-int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
-			 const void *parameters, const struct cell_table *table, int kind,
-			 const uint32_t *columns, size_t n_columns, uint64_t *ret_n)
+int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
+			  const void *parameters, const struct cell_table *table, int kind,
+			  const uint32_t *columns, size_t n_columns,
+			  const struct table_write_hook *hook, uint64_t *ret_n)
 {
 	struct exec exec = { .call = call,
 			     .query = *statement->query,
 			     .statement = *statement,
 			     .parameters = parameters,
 			     .table = table,
+			     .hook = hook,
 			     .kind = (enum table_write_kind)kind };
 	int r;
 
@@ -245,4 +250,12 @@ int cell_statement_write(struct cell_call *call, const struct cell_statement *st
 	if (r == 0 && ret_n)
 		*ret_n = exec.n_rows;
 	return r;
+}
+
+int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
+			 const void *parameters, const struct cell_table *table, int kind,
+			 const uint32_t *columns, size_t n_columns, uint64_t *ret_n)
+{
+	return table_statement_write(call, statement, parameters, table, kind, columns,
+				     n_columns, NULL, ret_n);
 }

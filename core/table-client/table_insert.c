@@ -19,8 +19,7 @@
 /* --- defaults ------------------------------------------------------------------------------
  */
 
-/* Whether an inserted row lacks COLUMN. */
-static bool is_lacking(const struct cell_column *column, const void *row)
+inline bool table_column_is_lacking(const struct cell_column *column, const void *row)
 {
 	if (column->has_offset != UINT32_MAX)
 		return column_is_null(column, row);
@@ -73,7 +72,7 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 
 	for (size_t i = 0; i < table->n_columns && r == 0; i++)
 		if (!(table->columns[i].flags & CELL_COLUMN_COMPUTED) &&
-		    is_lacking(&table->columns[i], row))
+		    table_column_is_lacking(&table->columns[i], row))
 			r = column_complete(&table->columns[i], row, err);
 	return r;
 }
@@ -211,7 +210,7 @@ static int number_row(struct cell_call *call, const struct cell_table *table, vo
 	return r;
 }
 
-static bool has_computed(const struct cell_table *table)
+inline bool table_has_computed(const struct cell_table *table)
 {
 	for (size_t i = 0; i < table->n_columns; i++)
 		if (table->columns[i].flags & CELL_COLUMN_COMPUTED)
@@ -229,33 +228,41 @@ static bool is_beside_stored_members(const struct cell_call *call)
 }
 
 static int insert(struct cell_call *call, const struct cell_table *table, void *row,
-		  uint64_t wants)
+		  uint64_t wants, const struct table_write_hook *hook)
 {
 	int r = number_row(call, table, row);
 
 	if (r == 0)
 		r = table_complete(table, row, &call->root->error);
+	if (r == 0 && hook)
+		r = hook->run(call, hook->userdata, row);
 	if (r == 0 && is_beside_stored_members(call))
 		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
 	if (call_has_txn(call))
 		return table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
-	return has_computed(table)
+	return table_has_computed(table)
 		       ? table_insert_now(call, table, row)
 		       : table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }
 
-int cell_table_insert(struct cell_call *call, const struct cell_table *table, void *row)
+int table_insert_hooked(struct cell_call *call, const struct cell_table *table, void *row,
+			const struct table_write_hook *hook)
 {
 	uint64_t wants = number_wants(table, row);
 	int r;
 
 	table = table_meant(call, table);
-	r = insert(call, table, row, wants);
+	r = insert(call, table, row, wants, hook);
 	/* Rows may have been imported with numbers that were taken here ahead. */
 	if (r != CELL_ALREADY_EXISTS || !wants || call_has_txn(call))
 		return r;
 	number_forget(call, table, row, wants);
-	return insert(call, table, row, wants);
+	return insert(call, table, row, wants, hook);
+}
+
+int cell_table_insert(struct cell_call *call, const struct cell_table *table, void *row)
+{
+	return table_insert_hooked(call, table, row, NULL);
 }

@@ -3,6 +3,7 @@
 #include "table_column.h"
 
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/personal_names.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -210,7 +211,8 @@ const char *table_key_print(const struct cell_table *table, unsigned key, const 
 	out[0] = '\0';
 	for (unsigned i = 0; i < table->keys[key].n && at < size; i++) {
 		const struct cell_column *column = key_column(table, key, i);
-		int n = snprintf(out + at, size - at, "%s%s ", i ? ", " : "", column->name);
+		int n = snprintf(out + at, size - at, "%s%.*s ", i ? ", " : "",
+				 personal_name_len(column->name), column->name);
 
 		at += n > 0 ? (size_t)n : 0;
 		if (at < size) {

@@ -4,6 +4,7 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/personal_names.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -147,7 +148,8 @@ int table_token_check(const struct table_order *order, struct cell_error *err)
 	const struct cell_column *column;
 
 	for (unsigned i = 0; (column = order_column(order, i)); i++)
-		if (column->flags & CELL_COLUMN_SECRET)
+		if (column->flags & CELL_COLUMN_SECRET &&
+		    !len_before(column->name, PERSONAL_HASH))
 			return cell_fail(err, CELL_FAILED_PRECONDITION,
 					 "a page token would show %s.%s, which is secret",
 					 order->table->name, column->name);

@@ -304,6 +304,21 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 	return table_cursor_begun(cursor);
 }
 
+struct cell_cursor table_query_open(struct cell_call *call, const struct cell_query *query,
+				    const struct cell_statement *statement,
+				    const void *parameters)
+{
+	return query_begin(call, query, statement, parameters, 0);
+}
+
+size_t table_query_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows)
+{
+	const struct query *query = cell_container_of(cursor, struct query, cursor);
+
+	*ret_rows = query->item.rows + query->at;
+	return query->item.n_rows - query->at;
+}
+
 int cell_query_run(struct cell_call *call, const struct cell_query *told,
 		   const void *parameters, uint64_t *ret_n)
 {

@@ -255,6 +255,16 @@ static inline int row_receive(struct scan *scan)
 	return r < 0 ? r : 1;
 }
 
+size_t table_scan_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows)
+{
+	const struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+
+	if (!scan->item)
+		return 0;
+	*ret_rows = scan->item->rows + scan->at;
+	return scan->item->n_rows - scan->at;
+}
+
 static int row_ready(struct scan *scan)
 {
 	while (!scan->has_row) {

@@ -5,6 +5,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/personal_names.h>
 #include <errno.h>
 
 static int taken(struct cell_call *call, const struct cell_table *table, unsigned number,
@@ -78,7 +79,10 @@ bool cell_error_violates(struct cell_call *call, const char *table, const char *
 	for (size_t i = 0; i < broken.n_columns; i++) {
 		size_t len = strcspn(columns, ", ");
 
-		if (strncmp(broken.columns[i], columns, len) != 0 || broken.columns[i][len])
+		if (strncmp(broken.columns[i], columns, len) != 0)
+			return false;
+		if (broken.columns[i][len] &&
+		    strcmp(broken.columns[i] + len, PERSONAL_HASH) != 0)
 			return false;
 		columns += len + strspn(columns + len, ", ");
 	}

@@ -545,7 +545,28 @@ void table_age_note(const struct table_commit_request *request);
 /* How old a stale read of TABLE may be now. */
 uint32_t table_age_ms(const struct cell_call *call, const struct cell_table *table);
 
+/* The last step before a write, when it has its defaults and serial numbers. */
+struct table_write_hook {
+	int (*run)(struct cell_call *call, const void *userdata, void *write);
+	const void *userdata;
+};
+
+/* table_exec.c: as cell_statement_write(). HOOK, unless NULL, gets each row as a strbuf. */
+int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
+			  const void *parameters, const struct cell_table *table, int kind,
+			  const uint32_t *columns, size_t n_columns,
+			  const struct table_write_hook *hook, uint64_t *ret_n);
+/* Make the patch OUT set the column NUMBER to NULL. */
+struct strbuf;
+void table_patch_put_null(struct strbuf *out, uint32_t number);
+
 /* table_insert.c */
+/* As cell_table_insert(). HOOK, unless NULL, gets ROW. */
+int table_insert_hooked(struct cell_call *call, const struct cell_table *table, void *row,
+			const struct table_write_hook *hook);
+/* Whether COLUMN is NULL in ROW, or empty where it cannot be NULL. */
+bool table_column_is_lacking(const struct cell_column *column, const void *row);
+bool table_has_computed(const struct cell_table *table);
 /* Give ROW the default of each column that it lacks. 0 or -errno. */
 int table_complete(const struct cell_table *table, void *row, struct cell_error *err);
 /* Give COLUMN of ROW its default or its serial number. About N_MORE rows will follow. */
@@ -556,6 +577,10 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 int table_statement_each(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, uint64_t limit,
 			 int (*fn)(void *userdata, struct cell_bytes row), void *userdata);
+/* A cursor over the rows of QUERY. STATEMENT is NULL if it stands alone. */
+struct cell_cursor table_query_open(struct cell_call *call, const struct cell_query *query,
+				    const struct cell_statement *statement,
+				    const void *parameters);
 
 /* --- cursors: table_cursor.c --- */
 
@@ -570,6 +595,7 @@ struct cursor {
 	/* May be NULL. Frees what stop() left. DELIVERS: its caller ends it, without an
 	 * error. */
 	int (*finish)(struct cursor *cursor, bool delivers);
+	struct sealed_cursor *sealed; /* sealed_cursor.c; or NULL */
 	bool is_of_txn;
 	bool is_over;
 	int err;
@@ -589,6 +615,9 @@ int table_cursor_stop(struct cursor *cursor);
 int table_cursor_end_stream(struct cursor *cursor, struct cell_stream *stream);
 /* End those of the transaction that ends; COUNTS: what they have read is part of it. */
 int table_cursors_stop(struct cell_call *call, bool counts);
+/* The encoded rows that a scan or a query has received and not yet given. */
+size_t table_scan_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows);
+size_t table_query_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows);
 /* The call ends: free all. */
 void table_cursors_free(struct call_tables *tables);
 

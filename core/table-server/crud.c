@@ -62,15 +62,15 @@ static const struct method {
 	  "A new row, as it is stored: defaults and numbers are in it. ALREADY_EXISTS: its key is there.",
 	  ENTRY "\tstruct $tag$ *row = out;\n\n" UNUSED
 		"\t*row = *(const struct $tag$ *)in;\n"
-		"\treturn cell_table_insert(call, &cell_$noun$_table, row);\n}\n" },
+		"\treturn cell_$api$_insert(call, &cell_$noun$_$api$, row);\n}\n" },
 	{ "get", "Get", "CELL_METHOD_IDEMPOTENT", NULL, NULL,
 	  "The row with the request's key. NOT_FOUND: there is none.",
 	  ENTRY UNUSED
-	  "\treturn cell_table_get(call, &cell_$noun$_table, 0, in, out);\n}\n" },
+	  "\treturn cell_$api$_get(call, &cell_$noun$_$api$, 0, in, out);\n}\n" },
 	{ "update", "Update", "CELL_METHOD_IDEMPOTENT", NULL, "empty",
 	  "Replace the row with the request's key. NOT_FOUND: there is none.",
 	  ENTRY UNUSED "\t(void)out;\n"
-		       "\treturn cell_table_update(call, &cell_$noun$_table, in);\n}\n" },
+		       "\treturn cell_$api$_update(call, &cell_$noun$_$api$, in);\n}\n" },
 	{ "delete", "Delete", "0", NULL, "empty",
 	  "Delete the row with the request's key. NOT_FOUND: there is none.",
 	  ENTRY UNUSED "\t(void)out;\n"
@@ -124,7 +124,7 @@ static void put_list(struct text *out, const struct crud *crud, const char *cons
 		text_put(out, "\t\trange.n_from = %zu;\n", i + 1);
 	}
 	text_template(out,
-		      "\tcursor = cell_table_scan(call, &cell_$noun$_table, &range);\n"
+		      "\tcursor = cell_$api$_scan(call, &cell_$noun$_$api$, &range);\n"
 		      "\tfor (const void *row; !err && (row = cell_cursor_next(&cursor));)\n"
 		      "\t\terr = cell_stream_send((struct cell_stream *)out, row);\n"
 		      "\treturn err ? err : cell_cursor_end(&cursor);\n}\n",

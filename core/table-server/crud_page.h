@@ -17,9 +17,9 @@ int crud_page_messages(struct text *out, const struct read *read, const char *pr
 	"\tuint32_t limit = !ask->limit ? 100 : ask->limit < 1000 ? ask->limit : 1000;\n"           \
 	"\tstruct $tag$ *rows = cell_arena_calloc(cell_arena(call), limit, sizeof *rows);\n"        \
 	"\tstruct cell_scan range = { .is_backwards = ask->backwards };\n"                          \
-	"\tstruct cell_cursor cursor = cell_table_scan(\n"                                          \
+	"\tstruct cell_cursor cursor = cell_$api$_scan(\n"                                          \
 	"\t\tcell_page(call, limit, ask->page_token, &page->next_page_token),\n"                    \
-	"\t\t&cell_$noun$_table, &range);\n"                                                        \
+	"\t\t&cell_$noun$_$api$, &range);\n"                                                        \
 	"\tsize_t size = 0;\n"                                                                      \
 	"\tint err = 0;\n\n" UNUSED "\tpage->rows = rows;\n"                                        \
 	"\tfor (const void *row; !err && size < 1048576 && (row = cell_cursor_next(&cursor));) {\n" \

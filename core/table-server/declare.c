@@ -13,7 +13,7 @@ static const uint32_t *key_numbers(const struct read *read, const struct read_ke
 	uint32_t *numbers = read_take(read, key->n, sizeof *numbers);
 
 	for (size_t i = 0; numbers && i < key->n; i++)
-		numbers[i] = read->columns[key->columns[i]].column.number;
+		numbers[i] = read_key_column(read, key, i)->column.number;
 	return numbers;
 }
 

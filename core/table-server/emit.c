@@ -33,6 +33,9 @@ void emit_layout(struct text *out, const struct read *read)
 	text_put(out, ",\n\t\"struct %s is laid out otherwise than cellc saw it\");\n",
 		 type->tag);
 	text_put(out, "extern const struct cell_table cell_%s_table;\n", read->noun);
+	if (read->n_personal)
+		text_put(out, "extern const struct cell_sealed_table cell_%s_sealed;\n",
+			 read->noun);
 }
 
 /* --- columns ------------------------------------------------------------------------- */
@@ -162,8 +165,8 @@ static void put_shape(struct text *out, const struct read_column *c, const char 
 	text_add(out, "};\n");
 }
 
-static void put_column(struct text *out, const struct read *read, const struct read_column *c,
-		       const char *name)
+void emit_column(struct text *out, const struct read *read, const struct read_column *c,
+		 const char *name)
 {
 	text_put(out, "\t{ .name = \"%s\", .number = %u, .kind = CELL_COLUMN_%s,",
 		 c->column.name, c->column.number,
@@ -175,14 +178,19 @@ static void put_column(struct text *out, const struct read *read, const struct r
 	put_offset(out, read, "offset", c->member.at);
 	text_put(out, " .size = sizeof(((struct %s *)0)->%s),\n\t ", read->tag,
 		 c->column.name);
-	put_offset(out, read, "has_offset", c->member.has);
+	if (c->role == READ_CLEAR)
+		text_put(out,
+			 " .has_offset = CELL_SEALED_AT(sizeof(struct %s), %zu, has_clear),",
+			 read->tag, c->slot);
+	else
+		put_offset(out, read, "has_offset", c->member.has);
 	put_offset(out, read, "count_offset", c->member.count);
 	if (c->message)
 		text_put(out, "\n\t  .message = &cell_%s_type,", c->message);
 	if (c->shape)
 		text_put(out, "\n\t  .message = (const struct cell_message_type *)%s_%u,",
 			 name, c->column.number);
-	if (c->has_fallback)
+	if (c->has_fallback && c->role == READ_PLAIN)
 		put_fallback(out, c);
 	text_add(out, " },\n");
 }
@@ -194,7 +202,10 @@ void emit_columns(struct text *out, const struct read *read, const char *name)
 			put_shape(out, &read->columns[i], name);
 	text_put(out, "static const struct cell_column %s[] = {\n", name);
 	for (size_t i = 0; i < read->n_columns; i++)
-		put_column(out, read, &read->columns[i], name);
+		if (read->columns[i].role > READ_CLEAR)
+			emit_hidden(out, read, &read->columns[i]);
+		else
+			emit_column(out, read, &read->columns[i], name);
 	text_add(out, "};\n");
 }
 
@@ -209,7 +220,8 @@ static void put_keys(struct text *out, const struct read *read)
 			continue;
 		text_put(out, "static const uint16_t cell_%s_key_%zu[] = { ", read->noun, i);
 		for (size_t k = 0; k < key->n; k++)
-			text_put(out, "%s%u", k ? ", " : "", key->columns[k]);
+			text_put(out, "%s%td", k ? ", " : "",
+				 read_key_column(read, key, k) - read->columns);
 		text_add(out, " };\n");
 	}
 	if (read->expires)
@@ -253,9 +265,15 @@ void emit_descriptor(struct text *out, const struct read *read, uint64_t version
 	text_literal(out, read->store);
 	text_put(out, ",\n\t.name = \"%s\",\n\t.version = 0x%016" PRIx64 "u,\n", read->name,
 		 version);
-	text_put(out, "\t.row_size = sizeof(struct %s),\n", read->tag);
+	if (read->n_personal)
+		text_put(out, "\t.row_size = CELL_SEALED_SIZE(sizeof(struct %s), %zu),\n",
+			 read->tag, read->n_personal);
+	else
+		text_put(out, "\t.row_size = sizeof(struct %s),\n", read->tag);
 	text_put(out, "\t.columns = cell_%s_columns,\n\t.n_columns = %zu,\n", noun,
 		 read->n_columns);
 	text_put(out, "\t.keys = cell_%s_keys,\n\t.n_keys = %zu,\n};\n", noun,
 		 read->n_keys + !!read->expires);
+	if (read->n_personal)
+		emit_sealed(out, read);
 }

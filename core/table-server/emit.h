@@ -20,8 +20,11 @@ void emit_columns(struct text *out, const struct read *read, const char *name);
 
 /* --- what its files share ------------------------------------------------------------ */
 
-/* Pairs for text_template(): noun, tag, ns. */
-#define EMIT_WORDS(read) "noun", (read)->noun, "tag", (read)->tag, "ns", (read)->provider->ns
+/* Pairs for text_template(): noun, tag, ns; and api, which names the header that serves rows.
+ */
+#define EMIT_WORDS(read)                                                                     \
+	"noun", (read)->noun, "tag", (read)->tag, "ns", (read)->provider->ns, "api",         \
+		(read)->n_personal ? "sealed" : "table"
 
 /* The first N columns of KEY, as parameters of a function and as the row that they make. */
 struct emit_part {
@@ -33,6 +36,17 @@ struct emit_part {
 	bool is_prefix;           /* the last one is the beginning of a text */
 	const char *open, *close; /* around a refusal that is returned */
 };
+
+/* One entry of the array NAME of emit_columns(). */
+void emit_column(struct text *out, const struct read *read, const struct read_column *c,
+		 const char *name);
+
+/* emit_personal.c: the same for a hidden column. */
+void emit_hidden(struct text *out, const struct read *read, const struct read_column *c);
+/* The start of an initialiser: the `column` of the personal member C. */
+void emit_member(struct text *out, const struct read *read, const struct read_column *c);
+/* The struct cell_sealed_table, and the hook that migrates it. */
+void emit_sealed(struct text *out, const struct read *read);
 
 /* emit_key.c */
 void emit_cursors(struct text *out, const struct read *read);

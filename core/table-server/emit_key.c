@@ -152,6 +152,23 @@ struct cursor {
 	bool is_between, is_prefix, is_backwards;
 };
 
+/* Hashes have no order. A call of a cursor that needs one is an error that says so. */
+static void put_refusal(struct text *out, const struct read *read, const struct read_key *key)
+{
+	for (size_t i = 0; i < key->n; i++) {
+		const struct read_column *c = &read->columns[key->columns[i]];
+
+		if (!c->hash)
+			continue;
+		text_put(
+			out,
+			"__attribute__((unavailable(\"%s is personal data: its index has only "
+			"hashes, which find equal values and no ranges\")))\n",
+			c->column.name);
+		return;
+	}
+}
+
 static void put_cursor(struct text *out, const struct read *read, size_t index,
 		       const struct cursor *cursor)
 {
@@ -175,6 +192,8 @@ static void put_cursor(struct text *out, const struct read *read, size_t index,
 	to.row = "cell_to";
 	to.before = "to_";
 	text_put(out, "/* %s */\n", cursor->comment);
+	if (cursor->is_between || !cursor->n_to)
+		put_refusal(out, read, key);
 	text_put(out, "static inline struct %s_cursor %s_%s(struct cell_call *call", noun,
 		 noun, cursor->name);
 	emit_parameters(out, &from);
@@ -194,10 +213,10 @@ static void put_cursor(struct text *out, const struct read *read, size_t index,
 		 cursor->is_backwards ? ", .is_backwards = 1" : "");
 	emit_copies(out, &from);
 	emit_copies(out, &to);
-	text_put(
+	text_template(
 		out,
-		"\treturn (struct %s_cursor){ .cursor = cell_table_scan(call, &cell_%s_table, &cell_range) };\n}\n",
-		noun, noun);
+		"\treturn (struct $noun$_cursor){ .cursor = cell_$api$_scan(call, &cell_$noun$_$api$, &cell_range) };\n}\n",
+		(const char *const[]){ EMIT_WORDS(read), NULL });
 }
 
 static bool is_text(const struct read *read, uint16_t column)
@@ -286,7 +305,7 @@ static void put_unique(struct text *out, const struct read *read, size_t index)
 	emit_copies(out, &part);
 	text_template(
 		out,
-		"\treturn cell_table_get(call, &cell_$noun$_table, $index$, &cell_row, ret_$noun$);\n}\n",
+		"\treturn cell_$api$_get(call, &cell_$noun$_$api$, $index$, &cell_row, ret_$noun$);\n}\n",
 		words);
 }
 
@@ -333,5 +352,6 @@ void emit_cursors(struct text *out, const struct read *read)
 				"All rows as they are now, from the last key to the first." });
 	put_ranges(out, read, 0, "each");
 	for (size_t i = 1; i < read->n_keys; i++)
-		put_index(out, read, i);
+		if (read_key_column(read, &read->keys[i], 0)->role != READ_STAMP)
+			put_index(out, read, i);
 }

@@ -2,6 +2,7 @@
 #include <cell/internal/table/exec.h>
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -16,11 +17,6 @@ static int expected(struct sql_exec *exec, const struct sql_token *at, const cha
 	if (at->kind == SQL_END)
 		return refuse(exec, at, "expected %s at the end", what);
 	return refuse(exec, at, "expected %s, not '%.40s'", what, at->text);
-}
-
-static bool is_name(const struct sql_token *token)
-{
-	return token->kind == SQL_WORD || token->kind == SQL_QUOTED_NAME;
 }
 
 /* ---- the verb and the table ---- */
@@ -55,12 +51,12 @@ static int frame_check(struct sql_exec *exec)
 static int target_read(struct sql_exec *exec, const struct sql_token *at)
 {
 	exec->target.first = at;
-	if (is_name(at) && sql_token_is(at->next, "."))
+	if (sql_token_is_name(at) && sql_token_is(at->next, "."))
 		at += 2;
-	if (!is_name(at))
+	if (!sql_token_is_name(at))
 		return expected(exec, at, "the name of a table");
 	exec->name = exec->alias = at++;
-	if (sql_token_is(at, "AS") && is_name(at->next)) {
+	if (sql_token_is(at, "AS") && sql_token_is_name(at->next)) {
 		exec->alias = at + 1;
 		at += 2;
 	}
@@ -129,7 +125,7 @@ static int column_read(struct sql_exec *exec, const struct sql_token *name)
 	const struct table_table *table = exec->table;
 	const struct table_column *column = NULL;
 
-	if (!is_name(name))
+	if (!sql_token_is_name(name))
 		return expected(exec, name, "the name of a column");
 	for (size_t i = 0; i < table->n_columns; i++)
 		if (strcasecmp(table->columns[i].name, name->text) == 0)
@@ -254,7 +250,8 @@ static int insert_read(struct sql_exec *exec)
 	for (size_t i = 0; i < table->n_columns; i++) {
 		const struct table_column *column = &table->columns[i];
 
-		if (*column->computed || has_result(exec, column))
+		if (*column->computed || has_result(exec, column) ||
+		    personal_is_hidden(table, i))
 			continue;
 		if (!has_names)
 			exec->results[exec->n_results++].column = column;

@@ -214,6 +214,8 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 	emit_declarations(&declarations, &read);
 	emit_functions(&functions, &read);
 	r = check_names(&read, &functions);
+	if (r == 0 && read.n_personal)
+		r = cell_plan_header(work, "<cell/sealed.h>");
 	if (r == 0)
 		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_DECL, declarations.buf.text);
 	if (r == 0)

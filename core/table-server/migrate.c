@@ -2,6 +2,7 @@
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/personal.h>
 #include <cell/internal/text.h>
 
 #include <errno.h>
@@ -94,14 +95,24 @@ static void match_former(struct planning *p)
 	}
 }
 
+/* Envelopes go with their member. A program can make hashes and stamps again. */
+static bool may_go(const struct planning *p, size_t i)
+{
+	const struct table_table *before = p->before->told;
+	const int member = personal_member_of(before, i);
+
+	if (member >= 0 && len_before(before->columns[i].name, PERSONAL_SEALED))
+		return is_dropped(p, before->columns[member].name);
+	return personal_is_hidden(before, i) || is_dropped(p, before->columns[i].name);
+}
+
 static void plan_drops(struct planning *p)
 {
 	for (size_t i = 0; i < p->before->n_columns; i++)
 		if (p->is[i] < 0)
 			(void)add(p, MIGRATION_DROP_COLUMN,
-				  is_dropped(p, before_column(p, (int)i)->name)
-					  ? MIGRATION_COUNT_NOTHING
-					  : MIGRATION_COUNT_HELD,
+				  may_go(p, i) ? MIGRATION_COUNT_NOTHING
+					       : MIGRATION_COUNT_HELD,
 				  (int)i, -1);
 }
 
@@ -213,6 +224,30 @@ static void plan_type(struct planning *p, int i)
 		plan_values(p, i);
 }
 
+/* The database cannot convert sealed values, or give them to another subject. */
+static void plan_envelopes(struct planning *p, int i)
+{
+	const struct table_table *before = p->before->told, *after = p->after->told;
+	const int member = personal_member_of(after, (size_t)i);
+	const struct table_column *was, *is;
+	int subject;
+
+	if (member < 0 || p->was[member] < 0 ||
+	    !len_before(after->columns[i].name, PERSONAL_SEALED))
+		return;
+	subject = personal_subject_of(after);
+	if (subject < 0 || !personal_kind_of(before) || !personal_kind_of(after))
+		return;
+	was = before_column(p, p->was[member]);
+	is = after_column(p, member);
+	if (was->type == is->type && was->repeated == is->repeated &&
+	    p->was[subject] == personal_subject_of(before) &&
+	    strcmp(personal_kind_of(before), personal_kind_of(after)) == 0)
+		return;
+	add(p, MIGRATION_RETYPE_COLUMN, MIGRATION_COUNT_HELD, p->was[i], i)->member =
+		is->name;
+}
+
 static void plan_column(struct planning *p, int i)
 {
 	const struct table_column *before = before_column(p, p->was[i]), *after = after_column(p, i);
@@ -220,6 +255,7 @@ static void plan_column(struct planning *p, int i)
 	if (strcmp(before->name, after->name) != 0)
 		add_column_step(p, MIGRATION_RENAME_COLUMN, MIGRATION_COUNT_NOTHING, i, "renamed");
 	plan_type(p, i);
+	plan_envelopes(p, i);
 	if (table_merge_of(before) != table_merge_of(after))
 		add_column_step(p, MIGRATION_CHANGE_MERGE, MIGRATION_COUNT_NOTHING, i,
 				"merge");

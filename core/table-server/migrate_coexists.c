@@ -3,6 +3,7 @@
 
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/personal.h>
 #include <string.h>
 
 #include "types.h"
@@ -102,6 +103,26 @@ static int check_unknown(const struct schema *old, const struct schema *now, str
 	return 0;
 }
 
+/* A program that lacks a hidden column would write clear text, or leave a stale hash. */
+static int check_personal(const struct schema *old, const struct schema *now,
+			  struct cell_error *err)
+{
+	const struct table_column *columns = now->told->columns;
+
+	for (size_t i = 0; i < now->n_columns; i++) {
+		const int member = personal_member_of(now->told, i);
+
+		if (member < 0 || schema_column_by_number(old, columns[i].number) >= 0 ||
+		    schema_column_by_number(old, columns[member].number) < 0)
+			continue;
+		return REFUSE("%s.%s, which %s now", now->told->name, columns[member].name,
+			      len_before(columns[i].name, PERSONAL_HASH)
+				      ? "has an index of hashes"
+				      : "is personal data");
+	}
+	return 0;
+}
+
 static bool same_columns(const struct schema *old, const struct schema_key *old_key,
 			 const struct schema *now, const struct schema_key *now_key)
 {
@@ -148,7 +169,7 @@ static int check_mode(const struct table_table *old, const struct table_table *n
 static int check_all(const struct schema *old, const struct schema *now,
 		     const char **ret_member, struct cell_error *err)
 {
-	int r = check_mode(old->told, now->told, err);
+	int r = check_mode(old->told, now->told, err) ?: check_personal(old, now, err);
 
 	*ret_member = "";
 	for (size_t i = 0; r == 0 && i < old->n_columns; i++) {

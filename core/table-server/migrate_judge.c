@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/personal.h>
 
 #include "migrate_shared.h"
 #include "types.h"
@@ -102,6 +104,25 @@ static const char *successor(const struct judging *j, const struct table_column 
 			return after_column(j, step)->name;
 	}
 	return NULL;
+}
+
+/* STEP would drop or change the envelopes of the column MEMBER. */
+static bool judge_envelopes(struct judging *j, const struct migration_step *step, int member)
+{
+	const struct table_table *before = j->migration->before->told;
+	const char *subject = former_entry(before, PERSONAL_SUBJECT_ENTRY);
+	const char *name = before->columns[member].name;
+
+	SAY(j->text,
+	    ROWS_FORMAT " %s a sealed value of '%s': keep its type, security::pii, and "
+			"security::subject(%.*s, of = \"%s\")",
+	    ROWS(step->n), VERB(step->n, "has", "have"), name, (int)strcspn(subject, " "),
+	    subject, personal_kind_of(before) ?: "");
+	SAY(j->note,
+	    "for another name, write [[%s::renamed(from = \"%s\")]]; for another change, add a "
+	    "member, fill it in a %s::migration, and later write [[%s::dropped(\"%s\")]] at the table",
+	    j->ns, name, j->ns, j->ns, name);
+	return false;
 }
 
 #define ELSEWHERE "if another branch or program uses it, declare it here too; "
@@ -382,6 +403,13 @@ static bool judge_shard_key(struct judging *j, const struct migration_step *step
 
 static bool judge(struct judging *j, const struct migration_step *step)
 {
+	if (step->n && step->count == MIGRATION_COUNT_HELD) {
+		const int member =
+			personal_member_of(j->migration->before->told, (size_t)step->before);
+
+		if (member >= 0)
+			return judge_envelopes(j, step, member);
+	}
 	switch (step->kind) {
 	case MIGRATION_ADD_COLUMN: return judge_added(j, step);
 	case MIGRATION_DROP_COLUMN: return judge_dropped(j, step);

@@ -1,5 +1,6 @@
 /* What was done, for people. */
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/personal.h>
 
 static const char *print_column(const struct migration *m, const struct migration_step *step,
 				struct cell_arena *arena)
@@ -12,6 +13,11 @@ static const char *print_column(const struct migration *m, const struct migratio
 
 	switch (step->kind) {
 	case MIGRATION_ADD_COLUMN:
+		if (personal_member_of(m->after->told, (size_t)step->after) >= 0)
+			return cell_arena_printf(
+				arena,
+				"added column %s to table %s; the program fills it when it starts",
+				after->name, table);
 		return cell_arena_printf(arena, "added column %s to table %s", after->name, table);
 	case MIGRATION_RENAME_COLUMN:
 		return cell_arena_printf(arena, "renamed column %s of table %s to %s", before->name,

@@ -292,7 +292,8 @@ static int read_members(struct read *read)
 {
 	const struct macro_type *type = read->type;
 
-	read->columns = read_take(read, type->n_members, sizeof *read->columns);
+	/* With room for the hidden columns of personal data. */
+	read->columns = read_take(read, 3 * type->n_members + 1, sizeof *read->columns);
 	if (!read->columns)
 		return -ENOMEM;
 	for (size_t i = 0; i < type->n_members;) {
@@ -461,6 +462,8 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 		read_mode(ret);
 	if (!ret->is_wrong && kind == READ_TABLE)
 		read_partitions(ret);
+	if (!ret->is_wrong)
+		read_personal(ret);
 	return finish(ret);
 }
 

@@ -19,6 +19,9 @@ enum read_kind {
 	READ_COLUMNS    /* of a query: no table at all */
 };
 
+/* The part that a column has in personal data; see table/personal.h. */
+enum read_role { READ_PLAIN, READ_CLEAR, READ_ENVELOPE, READ_HASH, READ_STAMP };
+
 struct read_column {
 	struct cell_macro_member member;
 	struct table_column column; /* its number is 0 until numbers_give() */
@@ -31,6 +34,11 @@ struct read_column {
 	size_t n_shape;
 	struct cell_nested *shape;
 	const char **places;
+	enum read_role role;
+	size_t slot; /* of its struct cell_sealed_value */
+	/* Of a personal member. It has a hash only if an index needs one. */
+	const struct read_column *envelope, *hash;
+	bool is_audited;
 };
 
 struct read_key {
@@ -82,6 +90,10 @@ struct read {
 	struct read_reference *references;
 	size_t n_dropped;
 	const char **dropped;
+	size_t n_personal; /* members; with any, the last key is the stamp's */
+	const struct read_column *subject; /* or NULL */
+	const char *subject_kind;          /* "STORE/KIND" */
+	bool makes_subjects;
 	bool is_wrong; /* something has been refused */
 };
 
@@ -114,6 +126,14 @@ const struct macro_attribute *read_find(const struct read *read,
 bool read_is_stored(const struct read *read, size_t i);
 /* Index of the column, or -1. */
 int read_column_by_name(const struct read *read, const char *name);
+/* All columns as an array; NULL without memory. */
+const struct table_column *read_all_columns(const struct read *read);
+/* The column I of KEY as the database has it: a hash stands for a personal member. */
+static inline const struct read_column *read_key_column(const struct read *read,
+							const struct read_key *key, size_t i)
+{
+	return read->columns[key->columns[i]].hash ?: &read->columns[key->columns[i]];
+}
 /* VALUE as it would be written in C: the literal, name or expression that it is. */
 const char *read_literal(const struct read *read, const struct macro_value *value);
 /* Refuse a name of no column at VALUE of AT, with the nearest that there is. */
@@ -130,6 +150,8 @@ void read_member_rules(struct read *read, struct read_column *column);
 void read_rules(struct read *read);
 /* read_mode.c: replicate, key and regions, and merge on members. */
 void read_mode(struct read *read);
+/* read_personal.c: the subject and the personal members. It adds their hidden columns. */
+void read_personal(struct read *read);
 /* read_partition.c: partitions. */
 void read_partitions(struct read *read);
 /* A mode_fault_fn that refuses the fault where it stands. USERDATA is the struct read. */

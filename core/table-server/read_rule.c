@@ -170,7 +170,7 @@ static int read_default(struct read *read, struct read_column *c)
 
 /* --- expressions --------------------------------------------------------------------- */
 
-static const struct table_column *all_columns(const struct read *read)
+const struct table_column *read_all_columns(const struct read *read)
 {
 	struct table_column *columns = read_take(read, read->n_columns, sizeof *columns);
 
@@ -513,7 +513,7 @@ void read_rules(struct read *read)
 
 	for (size_t i = 0; i < read->n_columns; i++)
 		(void)read_default(read, &read->columns[i]);
-	columns = all_columns(read);
+	columns = read_all_columns(read);
 	read_checks(read, columns);
 	for (size_t i = 0; i < read->n_columns; i++)
 		read_computed(read, &read->columns[i], columns);

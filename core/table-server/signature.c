@@ -2,6 +2,7 @@
 
 #include "signature_exec.h"
 #include "signature_order.h"
+#include "signature_personal.h"
 #include "types.h"
 
 #include <cell/cell.h>
@@ -373,15 +374,20 @@ static void put_descriptor(struct signature *q, struct cell_piece *piece)
 			put_member(q, piece, q->parameters.members[i].type,
 				   q->parameters.members[i].name);
 		cell_piece_put(piece, "\t};\n");
+	}
+	if (q->personal)
+		signature_personal_put_parameters(q, piece);
+	else if (q->n)
 		table_put_columns(q->work, piece, "cell_parameters", &q->parameters, q->in,
 				  q->n_in);
-	}
 	if (q->shape == SIGNATURE_SCALAR) {
 		cell_piece_put(piece, "\tstruct cell_row {\n");
 		put_member(q, piece, q->row->members[0].type, "value");
 		cell_piece_put(piece, "\t} cell_row;\n");
 	}
-	if (q->shape != SIGNATURE_RUN)
+	if (q->shape != SIGNATURE_RUN && q->personal)
+		signature_personal_put_results(q, piece);
+	else if (q->shape != SIGNATURE_RUN)
 		table_put_columns(q->work, piece, "cell_columns", q->row, q->numbered,
 				  q->n_out);
 	cell_piece_put(
@@ -396,11 +402,16 @@ static void put_descriptor(struct signature *q, struct cell_piece *piece)
 			piece,
 			",\n\t\t.parameters = cell_parameters,\n\t\t.n_parameters = %zu",
 			q->n_in);
-	if (q->shape != SIGNATURE_RUN)
+	if (q->shape != SIGNATURE_RUN) {
 		cell_piece_put(piece,
 			       ",\n\t\t.columns = cell_columns,\n\t\t.n_columns = %zu,\n"
-			       "\t\t.row_size = sizeof(struct %s)",
-			       q->n_out, q->row->tag);
+			       "\t\t.row_size = ",
+			       q->n_out);
+		if (q->personal)
+			signature_personal_put_size(q, piece);
+		else
+			cell_piece_put(piece, "sizeof(struct %s)", q->row->tag);
+	}
 	cell_piece_put(piece, ",\n\t};\n");
 	if (!q->n)
 		return;
@@ -439,6 +450,8 @@ static void put_call(struct signature *q, struct cell_piece *piece)
 		signature_exec_put(q, piece, in);
 		return;
 	}
+	if (q->personal)
+		noun = "cell_sealed_query";
 	switch (q->shape) {
 	case SIGNATURE_RUN:
 		cell_piece_put(piece, "\treturn %s_run(%s, &%s, %s, %s);\n", noun, call, noun,
@@ -478,6 +491,8 @@ static void put_block(struct signature *q, struct cell_piece *piece, const char 
 	put_descriptor(q, piece);
 	if (q->joins)
 		put_statement(piece, nouns, n);
+	if (q->personal)
+		signature_personal_put(q, piece);
 	cell_piece_put(piece, "\n");
 	put_call(q, piece);
 	cell_piece_put(piece, "}\n");

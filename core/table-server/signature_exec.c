@@ -1,6 +1,7 @@
 #include "signature_exec.h"
 
 #include "macros.h"
+#include "signature_personal.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
@@ -55,15 +56,15 @@ int signature_exec_refuse(struct signature *q)
 
 static int refuse_token(struct signature *q, const struct sql_token *at, const char *why)
 {
-	return cell_macro_refuse_at(q->work, q->mine, q->value,
-				    (size_t)(at->start - q->value->text), "'%s' %s", at->text,
-				    why);
+	return signature_refuse_statement(q, (size_t)(at->start - q->statement),
+					  cell_macro_printf(q->work, "'%s' %s", at->text, why)
+						  ?: why);
 }
 
 static int refuse_sql(struct signature *q)
 {
-	return cell_macro_refuse_at(q->work, q->mine, q->value, q->exec->sql.error_offset,
-				    "%s", q->exec->sql.error.text);
+	return signature_refuse_statement(q, q->exec->sql.error_offset,
+					  q->exec->sql.error.text);
 }
 
 static int table_find(struct signature *q)
@@ -167,7 +168,7 @@ static int results_take(struct signature *q, bool is_repeated)
 int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 {
 	struct sql_exec *sql = &q->exec->sql;
-	int r = sql_exec_read(sql, syntax, q->value->text,
+	int r = sql_exec_read(sql, syntax, q->statement,
 			      cell_arena(cell_macro_call(q->work)));
 
 	if (r == SQL_EXEC_OTHER)
@@ -180,7 +181,12 @@ int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 	r = table_find(q);
 	if (r < 0)
 		return r;
-	if (sql_exec_plan(sql, &q->exec->table) < 0 || sql_exec_select(sql) < 0)
+	if (sql_exec_plan(sql, &q->exec->table) < 0)
+		return refuse_sql(q);
+	r = q->personal ? signature_personal_finish(q, sql) : 0;
+	if (r < 0)
+		return r;
+	if (sql_exec_select(sql) < 0)
 		return refuse_sql(q);
 	return results_take(q,
 			    table_engine_of_namespace(q->mine->ns) != table_engine_default());
@@ -189,6 +195,8 @@ int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 /* The text needs no more than <cell/cell.h>. */
 void signature_exec_put(struct signature *q, struct cell_piece *piece, const char *in)
 {
+	const char *noun = q->personal ? "cell_sealed_query" : "cell_statement";
+
 	cell_piece_put(
 		piece,
 		"\textern const struct cell_table cell_%s_table;\n"
@@ -198,10 +206,9 @@ void signature_exec_put(struct signature *q, struct cell_piece *piece, const cha
 		q->exec->noun);
 	for (size_t i = 0; i < q->n_out; i++)
 		cell_piece_put(piece, " %u,", q->out[i].number);
-	cell_piece_put(
-		piece,
-		" };\n\n\treturn cell_statement_write(%s, &cell_statement, %s, &cell_%s_table, %d,\n"
-		"\t\tcell_numbers, %zu, %s);\n",
-		q->function->parameters[0].name, in, q->exec->noun, (int)q->exec->sql.kind,
-		q->n_out, q->ret ?: "0");
+	cell_piece_put(piece,
+		       " };\n\n\treturn %s_write(%s, &%s, %s, &cell_%s_table, %d,\n"
+		       "\t\tcell_numbers, %zu, %s);\n",
+		       noun, q->function->parameters[0].name, noun, in, q->exec->noun,
+		       (int)q->exec->sql.kind, q->n_out, q->ret ?: "0");
 }

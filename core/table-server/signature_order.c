@@ -1,6 +1,7 @@
 #include "signature_order.h"
 
 #include "signature_exec.h"
+#include "signature_personal.h"
 
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
@@ -79,7 +80,7 @@ static const struct sql_token *place_find(const struct signature *q,
 const char *signature_order_text(struct signature *q)
 {
 	struct strbuf text = strbuf_new(cell_arena(cell_macro_call(q->work)));
-	const char *rest = q->exec ? q->exec->sql.select.text : q->value->text;
+	const char *rest = q->exec ? q->exec->sql.select.text : q->statement;
 
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
 		strbuf_put(&text, "%.*s%s", (int)(at->start - rest), rest, q->order->text);
@@ -94,7 +95,7 @@ int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 	if (q->exec)
 		offset = sql_exec_offset(&q->exec->sql, offset);
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
-		const size_t start = (size_t)(at->start - q->value->text),
+		const size_t start = (size_t)(at->start - q->statement),
 			     len = strlen(q->order->text);
 
 		if (offset < start)
@@ -104,16 +105,14 @@ int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 						    offset - start, "%s", message);
 		offset = offset - len + strlen(at->text);
 	}
-	return cell_macro_refuse_at(q->work, q->mine, q->value,
-				    strnlen(q->value->text, offset), "%s", message);
+	return signature_refuse_statement(q, offset, message);
 }
 
 static int places_read(struct signature *q, enum sql_syntax syntax)
 {
 	const struct sql_token *at;
 
-	q->tokens =
-		sql_tokens_in(syntax, q->value->text, cell_arena(cell_macro_call(q->work)));
+	q->tokens = sql_tokens_in(syntax, q->statement, cell_arena(cell_macro_call(q->work)));
 	if (!q->tokens)
 		return -ENOMEM;
 	at = place_find(q, q->tokens);
@@ -123,11 +122,13 @@ static int places_read(struct signature *q, enum sql_syntax syntax)
 					 q->order_parameter, q->n_in + 1);
 	for (; at; at = place_find(q, at + 1))
 		if (at == q->tokens || !sql_token_is(at - 1, "BY ,"))
-			return cell_macro_refuse_at(
-				q->work, q->mine, q->value,
-				(size_t)(at->start - q->value->text),
-				"%s is the order, and can stand only in an ORDER BY",
-				at->text);
+			return signature_refuse_statement(
+				q, (size_t)(at->start - q->statement),
+				cell_macro_printf(
+					q->work,
+					"%s is the order, and can stand only in an ORDER BY",
+					at->text)
+					?: "");
 	return 0;
 }
 
@@ -150,8 +151,12 @@ static int text_make(struct signature *q, enum sql_syntax syntax)
 int signature_check(struct signature *q, enum sql_syntax syntax,
 		    int (*check)(struct signature *q, void *userdata), void *userdata)
 {
-	int r = q->exec ? signature_exec_plan(q, syntax) : 0;
+	int r = signature_personal_read(q, syntax);
 
+	if (r == 0 && q->exec)
+		r = signature_exec_plan(q, syntax);
+	else if (r == 0 && q->personal)
+		r = signature_personal_finish(q, NULL);
 	if (r < 0)
 		return r;
 	if (!q->orders)

@@ -371,6 +371,9 @@ bench-search: all
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh search)
 	O=$(O) tests/bench/search.sh $(if $(ROWS),-n $(ROWS)) $(if $(COLLECTION),-c '$(COLLECTION)')
 
+bench-personal: all
+	O=$(O) tests/bench/personal.sh
+
 bench-queries: all
 	O=$(O) tests/bench/queries.sh
 
@@ -385,6 +388,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
 	O=$(O) tests/bench/queries.sh -q
+	O=$(O) tests/bench/personal.sh -q
 	O=$(O) tests/bench/engines.sh -n 1 -t 100
 	O=$(O) tests/bench/streams.sh -n 1 -t 50 embedded nats
 	$(BENCH_CLIENTS_RUN) --check
@@ -400,7 +404,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/app.sh -n 1 -t 1
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-queries bench-http bench-logins bench-guards bench-conduit
+	bench-replicas bench-queries bench-personal bench-http bench-logins bench-guards bench-conduit
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 

@@ -6,6 +6,7 @@
  */
 #include "celldb/query/statement.h"
 #include <cell/internal/table/exec.h>
+#include <cell/internal/table/personal_sql.h>
 #include <cell/internal/table/specialize.h>
 
 #include <stdlib.h>
@@ -101,6 +102,22 @@ static void exec_check(enum sql_syntax syntax, const char *text, const struct sc
 	require(exec.error_offset <= strlen(text));
 }
 
+/* As if "s" were personal data. */
+static void personal_check(const char *text, struct cell_arena *arena)
+{
+	static const struct table_column stored[] = {
+		{ .name = "i" },       { .name = "s" },           { .name = "s__sealed" },
+		{ .name = "s__hash" }, { .name = "cell__stamp" },
+	};
+	const struct table_table table = { .name = "t", .columns = stored, .n_columns = 5 };
+	struct sql_personal sql = {
+		.text = text, .tables = &table, .n_tables = 1, .arena = arena
+	};
+
+	require((sql_personal_rewrite(&sql) ?: sql_personal_finish(&sql, NULL)) != -ENOMEM);
+	require(sql.error_offset <= strlen(text));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -122,6 +139,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	table = (struct catalog_table){ .schema = schema, .indexes = indexes };
 	source.declared = schema;
 	tokens_check(text, &arena);
+	personal_check(text, &arena);
 	specialize_check(SQL_SYNTAX_SQLITE, text, &parameter, &arena);
 	specialize_check(SQL_SYNTAX_POSTGRES, text, &parameter, &arena);
 	exec_check(SQL_SYNTAX_SQLITE, text, schema, &arena);

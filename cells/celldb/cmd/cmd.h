@@ -53,6 +53,7 @@ struct db_table {
 	struct cell_call *call; /* to the database; has its memory */
 	const struct celldb_table_info *info;
 	struct schema *schema;      /* as it is now */
+	struct schema *stored; /* see personal.c; NULL = SCHEMA is what the database has */
 	struct table_table_ref ref; /* the table as it is, whatever its version */
 	const struct facts *engine; /* NULL for celldb */
 	uint32_t max_age_ms;        /* of --stale; 0 = reads are fresh */
@@ -65,7 +66,7 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 struct database_status_report;
 bool db_engine_lists(struct cell_call *call, const struct facts *engine,
 		     struct database_status_report *ret);
-/* Find the table that the first argument names. */
+/* Find the table that the first argument names, as its program sees it. */
 int db_table_find(struct db_table *ret, struct command *command);
 /* The same for a command that only reads, and has --stale. */
 int db_table_find_stale(struct db_table *ret, struct command *command,
@@ -138,6 +139,23 @@ int db_row_decode(const struct db_table *table, const uint8_t *bytes, size_t len
 /* Only the columns of the primary key. */
 int db_key_encode(const struct db_table *table, const struct value *values,
 		  const uint8_t **ret_bytes, size_t *ret_len);
+
+/* ---- personal.c ---- */
+
+/* If TABLE has personal data, set `stored`, and take the hidden columns out of `schema`. */
+int db_personal_reveal(struct db_table *table);
+/* The columns of KEY in VALUES, as the database looks them up. For any table. */
+int db_index_encode(const struct db_table *table, unsigned key, const struct value *values,
+		    const uint8_t **ret_bytes, size_t *ret_len);
+/* The others need `stored`. Fetch the keys of ROWS, and decode one of them. */
+int db_personal_prepare(const struct db_table *table, const struct table_rows *rows);
+int db_personal_decode(const struct db_table *table, const uint8_t *bytes, size_t len,
+		       struct value *values);
+/* Refuse a range of KEY, or a filter, that needs personal values. */
+int db_personal_check_scan(const struct db_table *table, const struct options *options,
+			   unsigned key);
+/* Give COMMIT sealed copies of its writes, which are all of one kind. */
+int db_personal_seal(const struct db_table *table, struct table_commit_request *commit);
 
 /* ---- json.c ---- */
 

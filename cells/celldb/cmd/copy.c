@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <inttypes.h>
 #include <string.h>
@@ -310,12 +311,37 @@ static bool refers_to(const struct db_table *child, const struct db_table *paren
 	return false;
 }
 
+/* Envelopes are copied as they are, so both sides must mean the same by them. */
+static int personal_check(const struct copy *copy)
+{
+	const struct table_table *from = copy->from.schema->told, *to = copy->to.schema->told;
+	const bool has_same_kind =
+		strcmp(personal_kind_of(from) ?: "", personal_kind_of(to) ?: "") == 0;
+
+	for (size_t i = 0; i < from->n_columns; i++) {
+		const char *name = from->columns[i].name;
+		const bool is_personal = personal_is_member(from, name);
+
+		if (is_personal != personal_is_member(to, name) ||
+		    (is_personal && !has_same_kind))
+			return command_fail(
+				copy->to.command, CELL_FAILED_PRECONDITION,
+				"%s.%s is personal data: first give it the same security:: "
+				"attributes in %s and in %s",
+				to->name, name, cell_of(&copy->from), cell_of(&copy->to));
+	}
+	return 0;
+}
+
 /* No value may get lost, and the keys must be the same. */
 static int columns_check(const struct copy *copy)
 {
 	const struct schema *from = copy->from.schema, *to = copy->to.schema;
 	struct command *command = copy->to.command;
+	const int r = personal_check(copy);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < from->n_columns; i++) {
 		const struct schema_column *column = &from->columns[i];
 		int other = schema_column_by_name(to, column->told->name);

@@ -152,17 +152,13 @@ static int need(struct db_check *check, const struct row *row, unsigned key,
 int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
 		  struct table_get_reply *ret)
 {
-	const struct schema_key *columns = &table->schema->keys[key];
 	struct table_get_request in = { .table = &table->ref, .index = key };
-	struct value *only = db_row_new(table);
 	int r;
 
 	*ret = (struct table_get_reply){ .found = false };
 	if (table->info->rows == 0)
 		return 0;
-	for (size_t i = 0; i < columns->n; i++)
-		only[columns->columns[i]] = values[columns->columns[i]];
-	r = db_row_encode(table, only, &in.key, &in.n_key);
+	r = db_index_encode(table, key, values, &in.key, &in.n_key);
 	if (r < 0)
 		return r;
 	return table_tables_get(table->call, &in, ret);

@@ -15,6 +15,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/outbox.h>
+#include <cell/internal/table/personal.h>
 #include <sodium.h>
 
 struct renaming {
@@ -98,6 +99,11 @@ static int tables_find(struct renaming *it)
 		r = declaration_read(it, list.tables[i].name, &table);
 		if (r < 0)
 			return r;
+		if (personal_kind_of(&table))
+			command_note(it->command,
+				     "the subjects of %s keep their names: give its "
+				     "security::subject the argument of = \"%s\"",
+				     table.name, personal_kind_of(&table));
 		order = plan_order_for(&table, cell_arena(it->call));
 		if (!order)
 			return no_memory(cell_error_slot(it->call), "a table");

@@ -142,7 +142,7 @@ static int row_get(const struct db_table *table, unsigned key, const struct valu
 {
 	struct table_get_request in = { .table = &table->ref, .index = key };
 	struct table_get_reply out;
-	int r = db_row_encode(table, values, &in.key, &in.n_key);
+	int r = db_index_encode(table, key, values, &in.key, &in.n_key);
 
 	if (r == 0 && table->max_age_ms)
 		r = table_replicated_get(table->call,
@@ -203,8 +203,11 @@ int db_get(struct command *command, const struct options *options)
 int db_commit(const struct db_table *table, struct table_commit_request *in,
 	      struct table_committed *ret)
 {
+	const int r = table->stored ? db_personal_seal(table, in) : 0;
 	uint8_t id[16];
 
+	if (r < 0)
+		return r;
 	randombytes_buf(id, sizeof id);
 	in->n_id = sizeof id;
 	in->id = id;

@@ -22,7 +22,7 @@ static int bound_read(const struct db_table *table, unsigned key, const char *te
 
 	if (r < 0)
 		return r;
-	return db_row_encode(table, values, ret_bytes, ret_len);
+	return db_index_encode(table, key, values, ret_bytes, ret_len);
 }
 
 /* As the cell has it: 0 is all. */
@@ -43,6 +43,8 @@ int db_scan_read(const struct db_table *table, const struct options *o,
 	};
 	int r = db_key_find(table, o->index, &scan.index);
 
+	if (r == 0 && table->stored)
+		r = db_personal_check_scan(table, o, scan.index);
 	if (r == 0 && o->prefix && (o->from || o->to))
 		r = command_fail(table->command, CELL_INVALID_ARGUMENT,
 				 "--prefix cannot be combined with --from or --to");
@@ -62,7 +64,7 @@ int db_scan_read(const struct db_table *table, const struct options *o,
 static int rows_each(const struct db_table *table, const struct table_rows *items,
 		     db_row_fn *fn, void *userdata)
 {
-	int r = 0;
+	int r = table->stored ? db_personal_prepare(table, items) : 0;
 
 	for (size_t i = 0; r == 0 && i < items->n_rows; i++) {
 		struct cell_arena_mark mark = cell_mark(table->call);

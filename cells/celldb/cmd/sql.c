@@ -19,12 +19,14 @@ struct sql {
 	const char *text;
 	bool may_write;
 	struct sql_exec exec; /* its table is NULL for a query */
+	struct sql_personal personal;
 	struct celldb_table_list all;
 	struct cell_error unlisted; /* why `all` may lack tables; code 0 = it does not */
 	/* One table for each name that occurs in the text. */
 	size_t n_tables;
 	struct table_table_ref *tables;
-	struct cell_bytes *declared;
+	struct table_table *declarations;
+	struct cell_bytes *declared; /* the same, encoded */
 };
 
 static int text_read(struct sql *sql, char **ret)
@@ -140,6 +142,7 @@ static int tables_find(struct sql *sql)
 	else if (r < 0)
 		return r;
 	sql->tables = db_take(sql->call, sql->all.n_tables, sizeof *sql->tables);
+	sql->declarations = db_take(sql->call, sql->all.n_tables, sizeof *sql->declarations);
 	sql->declared = db_take(sql->call, sql->all.n_tables, sizeof *sql->declared);
 	for (size_t i = 0; i < sql->all.n_tables; i++) {
 		const struct celldb_table_info *table = &sql->all.tables[i];
@@ -158,6 +161,7 @@ static int tables_find(struct sql *sql)
 			return command_fail(sql->command, CELL_INTERNAL,
 					    "celldb described nothing");
 		(void)db_engines_note(sql->command, table->store, table->name);
+		sql->declarations[sql->n_tables] = *found.table;
 		sql->declared[sql->n_tables] =
 			message_encode(cell_arena(sql->call), &table_table_type, found.table);
 		sql->tables[sql->n_tables++] =
@@ -262,14 +266,60 @@ static void others_note(const struct sql *sql)
 	}
 }
 
+/* As fail_at(), for an OFFSET in the statement as it is rewritten for personal data. */
+static int fail_rewritten(const struct sql *sql, const char *typed, size_t offset,
+			  const char *error)
+{
+	return fail_at(sql, typed,
+		       (size_t)(sql->text - typed) +
+			       sql_personal_offset(&sql->personal, offset),
+		       error);
+}
+
+static int fail_personal(const struct sql *sql, const char *typed)
+{
+	return fail_at(sql, typed, (size_t)(sql->text - typed) + sql->personal.error_offset,
+		       sql->personal.error.text);
+}
+
+static int personal_read(struct sql *sql, const char *typed)
+{
+	struct cell_arena *arena = cell_arena(sql->call);
+
+	sql->personal = (struct sql_personal){
+		.text = sql->text,
+		.syntax = SQL_SYNTAX_SQLITE,
+		.is_exec = sql_exec_read(&sql->exec, SQL_SYNTAX_SQLITE, sql->text, arena) !=
+			   SQL_EXEC_OTHER,
+		.tables = sql->declarations,
+		.n_tables = sql->n_tables,
+		.arena = arena,
+	};
+	return sql_personal_rewrite(&sql->personal) < 0 ? fail_personal(sql, typed) : 0;
+}
+
+static int personal_finish(struct sql *sql, const char *typed)
+{
+	struct sql_personal *personal = &sql->personal;
+
+	if (sql_personal_finish(personal, sql->exec.table ? &sql->exec : NULL) < 0)
+		return fail_personal(sql, typed);
+	for (size_t i = 0; i < personal->n_uses; i++)
+		if (personal->uses[i].kind == SQL_USE_ASSIGNED)
+			return command_fail(
+				sql->command, CELL_INVALID_ARGUMENT,
+				"'%s' is personal data: set it with cell db put or cell db update",
+				personal->uses[i].column->name);
+	return 0;
+}
+
 /* If the statement writes, fill `exec`. */
 static int write_read(struct sql *sql, const char *typed)
 {
 	struct sql_exec *exec = &sql->exec;
-	struct table_table *table = db_take(sql->call, 1, sizeof *table);
-	const size_t start = (size_t)(sql->text - typed);
 	size_t i = 0;
-	int r = sql_exec_read(exec, SQL_SYNTAX_SQLITE, sql->text, cell_arena(sql->call));
+	int r = sql_exec_read(exec, SQL_SYNTAX_SQLITE, sql->personal.rewritten,
+			      cell_arena(sql->call));
 
 	if (r == SQL_EXEC_OTHER)
 		return 0;
@@ -277,25 +327,21 @@ static int write_read(struct sql *sql, const char *typed)
 		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
 				    "this statement changes rows: add --write");
 	if (r < 0)
-		return fail_at(sql, typed, start + exec->error_offset, exec->error.text);
+		return fail_rewritten(sql, typed, exec->error_offset, exec->error.text);
 	while (i < sql->n_tables && strcasecmp(sql->tables[i].name, exec->name->text) != 0)
 		i++;
 	if (i == sql->n_tables && sql->unlisted.code)
 		return command_fail(sql->command, CELL_UNAVAILABLE, "%s", sql->unlisted.text);
 	if (i == sql->n_tables) {
 		others_note(sql);
-		return fail_at(sql, typed, (size_t)(exec->name->start - typed),
-			       "no such table (see: cell db tables)");
+		return fail_rewritten(sql, typed, (size_t)(exec->name->start - exec->text),
+				      "no such table (see: cell db tables)");
 	}
 	r = check_alone(sql, sql->tables[i].name);
-	if (r == 0)
-		r = table_table_type.decode(table, sql->declared[i].at, sql->declared[i].len,
-					    0, cell_arena(sql->call),
-					    cell_error_slot(sql->call));
 	if (r != 0)
 		return r;
-	if (sql_exec_plan(exec, table) < 0 || sql_exec_select(exec) < 0)
-		return fail_at(sql, typed, start + exec->error_offset, exec->error.text);
+	if (sql_exec_plan(exec, &sql->declarations[i]) < 0 || sql_exec_select(exec) < 0)
+		return fail_rewritten(sql, typed, exec->error_offset, exec->error.text);
 	return 0;
 }
 
@@ -304,11 +350,14 @@ static int describe(struct sql *sql, const char *typed, struct query_request *re
 		    struct query_description *ret)
 {
 	struct query_describe_request in;
-	int r = tables_find(sql) ?: write_read(sql, typed);
+	int r = tables_find(sql) ?: personal_read(sql, typed);
 
+	if (r == 0)
+		r = write_read(sql, typed) ?: personal_finish(sql, typed);
 	if (r != 0)
 		return r;
-	in = (struct query_describe_request){ .text = sql->exec.select.text ?: sql->text,
+	in = (struct query_describe_request){ .text = sql->exec.select.text
+							      ?: sql->personal.rewritten,
 					      .n_declared = sql->n_tables,
 					      .declared = sql->declared };
 	r = query_queries_describe(sql->call, &in, ret) ?: tables_narrow(sql, ret);
@@ -316,6 +365,9 @@ static int describe(struct sql *sql, const char *typed, struct query_request *re
 		return r;
 	if (sql->exec.table && ret->offset >= 0)
 		ret->offset = (int32_t)sql_exec_offset(&sql->exec, (size_t)ret->offset);
+	if (ret->offset >= 0)
+		ret->offset =
+			(int32_t)sql_personal_offset(&sql->personal, (size_t)ret->offset);
 	*ret_request = (struct query_request){ .text = in.text,
 					       .n_tables = sql->n_tables,
 					       .tables = sql->tables };
@@ -391,8 +443,9 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 	if (r != 0)
 		return r;
 	if (sql->exec.table)
-		return db_sql_write(sql->command, &request, &description, &sql->exec);
-	return db_sql_run(sql->command, &request, &description, is_csv);
+		return db_sql_write(sql->command, &sql->personal, &request, &description,
+				    &sql->exec);
+	return db_sql_run(sql->command, &sql->personal, &request, &description, is_csv);
 }
 
 int db_sql(struct command *command, const struct options *options)

@@ -4,7 +4,7 @@
 #include "cmd.h"
 #include "query.cell.h"
 
-#include <cell/internal/table/exec.h>
+#include <cell/internal/table/personal_sql.h>
 
 /* ---- sql_text.c: enough of SQL to find a statement's first word and its end ---- */
 
@@ -24,17 +24,19 @@ const char *db_sql_shown(struct cell_call *call, const char *text, size_t len);
 
 /* The command's argument for $NUMBER, with its type. ASSIGNED is the column that gets it, or
  * NULL. */
-int db_sql_parameter(const struct db_table *table,
+int db_sql_parameter(const struct db_table *table, const struct sql_personal *personal,
 		     const struct query_description *description, uint32_t number,
 		     const struct table_column *assigned, struct table_column *ret_type,
 		     struct value *ret);
 
 /* Run REQUEST with the command's arguments behind the first as parameters; print the rows. */
-int db_sql_run(struct command *command, struct query_request *request,
-	       const struct query_description *description, bool is_csv);
+int db_sql_run(struct command *command, const struct sql_personal *personal,
+	       struct query_request *request, const struct query_description *description,
+	       bool is_csv);
 
 /* ---- sql_write.c ---- */
 
 /* The same for EXEC, whose SELECT is REQUEST; print how many rows it has changed. */
-int db_sql_write(struct command *command, const struct query_request *request,
+int db_sql_write(struct command *command, const struct sql_personal *personal,
+		 const struct query_request *request,
 		 const struct query_description *description, const struct sql_exec *exec);

@@ -4,6 +4,8 @@
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/personal.h>
+#include <cell/personal.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,13 +58,24 @@ static int parameter_parse(const struct db_table *table, const char *text,
 	return db_value_parse(table, column, text, ret);
 }
 
-int db_sql_parameter(const struct db_table *table,
+static int parameter_hash(const struct db_table *table, const struct sql_use *use,
+			  const char *text, struct value *ret)
+{
+	int r = db_value_parse(table, use->column, text, ret);
+
+	if (r < 0 || ret->kind == VALUE_NULL)
+		return r;
+	return personal_value_hash(table->call, use->table, use->column, ret, ret);
+}
+
+int db_sql_parameter(const struct db_table *table, const struct sql_personal *personal,
 		     const struct query_description *description, uint32_t number,
 		     const struct table_column *assigned, struct table_column *ret_type,
 		     struct value *ret)
 {
 	const char *text = command_arg(table->command, number);
 	const struct table_column *like = assigned;
+	const struct sql_use *use = sql_personal_use(personal, SQL_USE_COMPARED, number);
 
 	*ret_type = (struct table_column){
 		.number = number,
@@ -70,6 +83,10 @@ int db_sql_parameter(const struct db_table *table,
 		.type = TABLE_COLUMN_TYPE_TEXT,
 		.nullable = true,
 	};
+	if (use) {
+		ret_type->type = TABLE_COLUMN_TYPE_BYTES;
+		return parameter_hash(table, use, text, ret);
+	}
 	if (assigned && assigned->type == TABLE_COLUMN_TYPE_TEXT)
 		return db_value_parse(table, ret_type, text, ret);
 	if (!like && number <= description->n_compared)
@@ -87,7 +104,8 @@ static uint32_t wire_type_of(enum value_kind kind)
 	return 0;         /* varint */
 }
 
-static int parameters_read(const struct db_table *table, struct query_request *request,
+static int parameters_read(const struct db_table *table, const struct sql_personal *personal,
+			   struct query_request *request,
 			   const struct query_description *description)
 {
 	const struct command *command = table->command;
@@ -96,12 +114,13 @@ static int parameters_read(const struct db_table *table, struct query_request *r
 	uint8_t *end;
 
 	for (size_t i = 1; i <= n; i++)
-		size += HEAD_MAX + strlen(command_arg(command, i));
+		size += HEAD_MAX + CELL_PERSONAL_HASH_BYTES + strlen(command_arg(command, i));
 	request->parameters = end = db_take(table->call, size, 1);
 	for (uint32_t i = 1; i <= n; i++) {
 		struct table_column *column = &columns[i - 1];
 		struct value value;
-		int r = db_sql_parameter(table, description, i, NULL, column, &value);
+		int r = db_sql_parameter(table, personal, description, i, NULL, column,
+					 &value);
 
 		if (r < 0)
 			return r;
@@ -133,14 +152,25 @@ static const char *name_of(const struct db_table *table, const struct query_item
 	return cell_arena_printf(cell_arena(table->call), "%s:%zu", name, n) ?: name;
 }
 
+/* The personal column whose envelopes the result I has; or NULL. */
+static const struct table_column *sealed_origin(const struct sql_personal *personal, size_t i)
+{
+	const struct sql_use *use =
+		sql_personal_use(personal, SQL_USE_RESULT, (uint32_t)i + 1);
+
+	return use ? use->column : NULL;
+}
+
 /* A schema that has only columns, which is all that printing reads. ITEM is the first. */
-static void schema_make(struct db_table *table, const struct query_item *item)
+static void schema_make(struct db_table *table, const struct sql_personal *personal,
+			const struct query_item *item)
 {
 	struct schema_column *columns =
 		db_take(table->call, item->n_columns, sizeof *columns);
 
 	for (size_t i = 0; i < item->n_columns; i++) {
-		const struct table_column *origin = item->columns[i].origin;
+		const struct table_column *origin =
+			sealed_origin(personal, i) ?: item->columns[i].origin;
 		bool is_number = i < item->n_values &&
 				 (item->values[i].kind == QUERY_VALUE_KIND_INTEGER ||
 				  item->values[i].kind == QUERY_VALUE_KIND_REAL);
@@ -187,7 +217,8 @@ static struct value value_of(const struct query_value *value,
 	}
 }
 
-static int item_print(struct db_rows *rows, const struct query_item *item)
+static int item_print(struct db_rows *rows, const struct sql_personal *personal,
+		      const struct query_item *item)
 {
 	const struct db_table *table = rows->table;
 	size_t n = table->schema->n_columns;
@@ -197,33 +228,40 @@ static int item_print(struct db_rows *rows, const struct query_item *item)
 		struct cell_arena_mark mark = cell_mark(table->call);
 		struct value *values = db_row_new(table);
 
-		for (size_t i = 0; i < n; i++)
-			values[i] = value_of(&item->values[at + i],
-					     table->schema->columns[i].told);
-		r = db_rows_add(rows, values);
+		for (size_t i = 0; r == 0 && i < n; i++) {
+			const struct table_column *column = table->schema->columns[i].told;
+
+			values[i] = value_of(&item->values[at + i], column);
+			if (sealed_origin(personal, i))
+				r = personal_value_open(table->call, column, &values[i],
+							&values[i]);
+		}
+		if (r == 0)
+			r = db_rows_add(rows, values);
 		cell_rewind(table->call, mark);
 	}
 	return r;
 }
 
-int db_sql_run(struct command *command, struct query_request *request,
-	       const struct query_description *description, bool is_csv)
+int db_sql_run(struct command *command, const struct sql_personal *personal,
+	       struct query_request *request, const struct query_description *description,
+	       bool is_csv)
 {
 	struct db_table table = { .command = command, .call = db_call(command, true) };
 	struct db_rows rows = { .n = 0 };
 	struct query_queries_run_cursor cursor;
 	const struct query_item *item;
-	int r = parameters_read(&table, request, description), end;
+	int r = parameters_read(&table, personal, request, description), end;
 
 	if (r < 0)
 		return r;
 	cursor = query_queries_run(table.call, request);
 	while (r == 0 && (item = query_queries_run_next(&cursor))) {
 		if (!table.schema) {
-			schema_make(&table, item);
+			schema_make(&table, personal, item);
 			db_rows_begin(&rows, &table, is_csv);
 		}
-		r = item_print(&rows, item);
+		r = item_print(&rows, personal, item);
 	}
 	end = query_queries_run_end(&cursor);
 	if (r == 0)

@@ -121,7 +121,8 @@ static const struct table_column *assigned_find(const struct sql_exec *exec, uin
 	return NULL;
 }
 
-static int parameters_read(const struct db_table *table, const struct sql_exec *exec,
+static int parameters_read(const struct db_table *table, const struct sql_personal *personal,
+			   const struct sql_exec *exec,
 			   const struct query_description *description,
 			   struct cell_query *query, struct member *members)
 {
@@ -130,7 +131,7 @@ static int parameters_read(const struct db_table *table, const struct sql_exec *
 
 	for (uint32_t i = 0; i < description->parameters; i++) {
 		struct value value;
-		int r = db_sql_parameter(table, description, i + 1,
+		int r = db_sql_parameter(table, personal, description, i + 1,
 					 assigned_find(exec, i + 1), &types[i], &value);
 
 		if (r < 0)
@@ -156,7 +157,8 @@ static int report(struct command *command, const struct sql_exec *exec, uint64_t
 	return 0;
 }
 
-int db_sql_write(struct command *command, const struct query_request *request,
+int db_sql_write(struct command *command, const struct sql_personal *personal,
+		 const struct query_request *request,
 		 const struct query_description *description, const struct sql_exec *exec)
 {
 	struct cell_call *call = command_call(command);
@@ -172,8 +174,8 @@ int db_sql_write(struct command *command, const struct query_request *request,
 						  .tables = tables,
 						  .n_tables = request->n_tables };
 	uint64_t n;
-	int r = parameters_read(&(struct db_table){ .command = command, .call = call }, exec,
-				description, &query, members);
+	int r = parameters_read(&(struct db_table){ .command = command, .call = call },
+				personal, exec, description, &query, members);
 
 	if (r < 0)
 		return r;

@@ -180,8 +180,8 @@ static const struct facts *engine_take(const char **typed)
 	return NULL;
 }
 
-int db_table_find_stale(struct db_table *ret, struct command *command,
-			const struct options *options)
+static int stored_find(struct db_table *ret, struct command *command,
+		       const struct options *options)
 {
 	uint64_t ms = options->stale_ns / 1000000;
 	const char *store, *name, *typed = command_arg(command, 0);
@@ -201,6 +201,12 @@ int db_table_find_stale(struct db_table *ret, struct command *command,
 	if (r == 0 && !engine)
 		(void)db_engines_note(command, ret->info->store, name);
 	return r == CELL_NOT_FOUND ? other_find(ret, command, engine, store, name) : r;
+}
+
+int db_table_find_stale(struct db_table *ret, struct command *command,
+			const struct options *options)
+{
+	return stored_find(ret, command, options) ?: db_personal_reveal(ret);
 }
 
 int db_table_find(struct db_table *ret, struct command *command)
@@ -226,7 +232,8 @@ int db_no_column(const struct db_table *table, const char *name)
 void db_table_done(struct db_table *table)
 {
 	schema_free(table->schema);
-	table->schema = NULL;
+	schema_free(table->stored);
+	table->schema = table->stored = NULL;
 }
 
 void *db_take(struct cell_call *call, size_t n, size_t size)

@@ -150,8 +150,12 @@ int db_row_encode(const struct db_table *table, const struct value *values,
 int db_row_decode(const struct db_table *table, const uint8_t *bytes, size_t len,
 		  struct value *values)
 {
-	int r = row_decode(table->schema, bytes, len, values, cell_arena(table->call),
-			   &table->command->error);
+	int r;
+
+	if (table->stored)
+		return db_personal_decode(table, bytes, len, values);
+	r = row_decode(table->schema, bytes, len, values, cell_arena(table->call),
+		       &table->command->error);
 
 	/* It is the database's word, not something that was typed. */
 	return r == CELL_INVALID_ARGUMENT ? table->command->error.code = CELL_INTERNAL : r;
@@ -160,10 +164,5 @@ int db_row_decode(const struct db_table *table, const uint8_t *bytes, size_t len
 int db_key_encode(const struct db_table *table, const struct value *values,
 		  const uint8_t **ret_bytes, size_t *ret_len)
 {
-	const struct schema_key *key = &table->schema->keys[0];
-	struct value *only = db_row_new(table);
-
-	for (size_t i = 0; i < key->n; i++)
-		only[key->columns[i]] = values[key->columns[i]];
-	return db_row_encode(table, only, ret_bytes, ret_len);
+	return db_index_encode(table, 0, values, ret_bytes, ret_len);
 }

@@ -4,6 +4,7 @@
 #include <cell/extend.h>
 #include <cell/memoized.h>
 #include <cell/row.h>
+#include <cell/sealed.h>
 #include <search.cell.h>
 #include <stdio.h>
 #include <string.h>
@@ -63,6 +64,8 @@ static int hit_take(struct cell_call *call, const struct cell_table *table,
 	int r = row ? cell_table_decode(call, table, from->row, from->n_row, row)
 		    : no_room(call);
 
+	if (r == 0)
+		r = cell_sealed_open(call, table, row);
 	hit.row = row;
 	for (size_t i = 0; r == 0 && i < from->n_marks; i++) {
 		const struct search_mark *mark = &from->marks[i];

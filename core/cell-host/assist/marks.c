@@ -294,6 +294,42 @@ static int rules_add(struct draft *d, const struct type_message *message)
 	return r ?: mode_add(d, mark);
 }
 
+/* The first personal field of TYPE or of a message in it; or NULL. SEEN has a flag a type. */
+static const char *personal_find(const struct type *type, bool *seen)
+{
+	const char *found = NULL;
+
+	if (!type || !type->message || seen[type - type->all->at])
+		return NULL;
+	seen[type - type->all->at] = true;
+	for (size_t i = 0; !found && i < type->message->n_fields; i++) {
+		const struct type_field *field = &type->message->fields[i];
+
+		if (field->is_personal)
+			found = field->name;
+		else if (field->type == FIELD_MESSAGE)
+			found = personal_find(types_find(type->all, field->type_name), seen);
+	}
+	return found;
+}
+
+static int personal_check(const struct type *type, struct cell_arena *arena,
+			  struct cell_error *err)
+{
+	bool *seen = cell_arena_calloc(arena, type->all->n, sizeof *seen);
+	const char *field;
+
+	if (!seen)
+		return no_memory(err, "the table of %s", type->name);
+	field = personal_find(type, seen);
+	if (!field)
+		return 0;
+	return REFUSE(err,
+		      "%s: '%s' is personal data, and only a cell in C can seal a column; "
+		      "see db-personal(7)",
+		      type->name, field);
+}
+
 int marks_table(struct cell_bytes *ret_body, const struct type *type, const char *program,
 		struct cell_arena *arena, struct cell_error *err)
 {
@@ -314,7 +350,8 @@ int marks_table(struct cell_bytes *ret_body, const struct type *type, const char
 					.doc = mark->doc,
 					.shared = *mark->shared != '\0',
 					.schema = "" };
-	r = marks_columns(&d.table.columns, type, arena, err);
+	r = personal_check(type, arena, err)
+		    ?: marks_columns(&d.table.columns, type, arena, err);
 	if (r < 0)
 		return r;
 	r = rules_add(&d, message);

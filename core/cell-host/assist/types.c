@@ -2,6 +2,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_numbers.h>
 
 /* Options of db_marks.proto. */
 enum { MARK_TABLE = 211060, MARK_COLUMN };
@@ -65,6 +66,7 @@ static void field_add(struct reader *reader, struct type_message *message, struc
 	to->is_in_oneof = descriptor_get(from, DESCRIPTOR_FIELD_ONEOF).field;
 	to->rules = mark_read(reader, marks, MARK_RULES, &validate_rules_type);
 	to->column = mark_read(reader, marks, MARK_COLUMN, &db_column_type);
+	to->is_personal = descriptor_mark(marks, MARK_PII).field;
 	to->is_secret = descriptor_is_secret(marks) || (to->column && to->column->encrypted);
 }
 

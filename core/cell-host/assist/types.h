@@ -12,7 +12,7 @@ struct type_field {
 	const char *name, *type_name;
 	uint32_t number;
 	uint32_t type; /* an enum field_type, unless the schema is wrong */
-	bool is_repeated, is_optional, is_in_oneof, is_secret;
+	bool is_repeated, is_optional, is_in_oneof, is_secret, is_personal;
 	const struct validate_rules *rules; /* or NULL */
 	const struct db_column *column;     /* or NULL */
 };

@@ -379,7 +379,8 @@ static void ask_some(struct work *w, bool is_query)
 			continue;
 		/* Its tables may have come since, and be those that .cell knows. */
 		if (is_query) {
-			*item = (struct item){ .prepared = item->prepared };
+			*item = (struct item){ .prepared = item->prepared,
+					       .is_beside_pii = item->is_beside_pii };
 			lookup_item(w, item);
 			if (item->is_there)
 				continue;

@@ -72,6 +72,8 @@ static struct lock_about about_unit(const struct work *w)
 
 static void prepare(struct work *w)
 {
+	const bool has_pii = queries_see_pii(w);
+
 	for (size_t i = 0; i < w->unit->n_declarations; i++) {
 		const struct declaration *d = &w->unit->declarations[i];
 		const char *file = file_of(w, d);
@@ -79,6 +81,7 @@ static void prepare(struct work *w)
 		struct item *item = must_add(w->arena, w->items, w->n_items);
 		bool any = false;
 
+		item->is_beside_pii = has_pii;
 		item->prepared.file = file;
 		item->prepared.name = name;
 		if (request_prepare(&item->prepared, &any, d, file, name, &w->providers,

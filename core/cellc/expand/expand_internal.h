@@ -36,6 +36,7 @@ struct item {
 	bool is_there;              /* ANSWER is filled */
 	bool is_new;                /* by the macro cell, in this run */
 	bool is_degraded;
+	bool is_beside_pii;  /* queries_see_pii() */
 	const char *assumed; /* a state taken from the lock, as its cell is down; or NULL */
 	struct macro_kept_of *kept; /* the new values, if IS_NEW */
 	size_t n_kept;
@@ -187,6 +188,11 @@ void engines_check_transactions(struct work *w);
 
 /* ---- queries.c: db::query sees the tables of its translation unit ---- */
 
+/* Whether the unit has a security::pii. Then the queries of all engines get its tables. */
+bool queries_see_pii(const struct work *w);
+/* Whether USE answered ITEM before a table of the unit had personal data. */
+bool queries_outdate(const struct work *w, const struct item *item,
+		     const struct lock_use *use);
 /* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */
 bool queries_has(const struct item *item);
 /* The prefix of the names of ITEM's table, and its declaration. NULL if it has none. */

@@ -216,7 +216,7 @@ static void find_use(const struct work *w, struct item *item)
 			continue;
 		if (!item->old_key)
 			item->old_key = use->key;
-		if (take_use(w, item, use))
+		if (!queries_outdate(w, item, use) && take_use(w, item, use))
 			item->old_key = use->key;
 	}
 }

@@ -9,9 +9,11 @@
 #include "session.h"
 
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/personal_names.h>
 #include <cell/internal/text.h>
 
 #define TABLE_STATE OWN_STATE "table "
+#define PERSONAL_STATE OWN_STATE "personal"
 
 static const struct macro_attribute *attribute_of(const struct item *item, const char *ns,
 						  const char *name)
@@ -32,10 +34,22 @@ static const char *namespace_of(const struct item *item)
 
 		if (attribute_of(item, ns, "exec") ||
 		    (attribute_of(item, ns, "query") &&
-		     table_engine_has(engine, ENGINE_SOURCE_QUERIES)))
+		     (item->is_beside_pii ||
+		      table_engine_has(engine, ENGINE_SOURCE_QUERIES))))
 			return ns;
 	}
 	return NULL;
+}
+
+bool queries_see_pii(const struct work *w)
+{
+	const struct scan *scan = &w->unit->scan;
+
+	for (size_t i = 0; i < scan->n_attributes; i++)
+		if (strcmp(scan->attributes[i].ns, "security") == 0 &&
+		    strcmp(scan->attributes[i].name, "pii") == 0)
+			return true;
+	return false;
 }
 
 bool queries_has(const struct item *item)
@@ -96,9 +110,52 @@ void queries_start_checker(const struct work *w, const struct item *item)
 		(void)session_start(w->session, table_engine_default()->name);
 }
 
+/* The digest of all tables with personal data; NULL if there is none. */
+static const char *personal_state(const struct work *w)
+{
+	const char **digests = NULL, *all = "";
+	size_t n = 0;
+
+	for (size_t i = 0; i < w->n_items; i++) {
+		const struct macro_declared *table;
+
+		if (queries_table_of(&w->items[i], &table) &&
+		    memmem(table->body, table->n_body, PERSONAL_STAMP,
+			   strlen(PERSONAL_STAMP)))
+			*must_add(w->arena, digests, n) =
+				key_hash(table->body, table->n_body, w->arena);
+	}
+	if (!n)
+		return NULL;
+	strings_sort(digests, n);
+	for (size_t i = 0; i < n; i++)
+		all = must_printf(w->arena, "%s%s", all, digests[i]);
+	return key_hash(all, strlen(all), w->arena);
+}
+
+/* A statement that a server checks has no other state that changes with a new mark. */
+static bool reads_personal(const struct work *w, const struct item *item)
+{
+	return item->is_beside_pii && queries_has(item) &&
+	       !table_engine_has(table_engine_of_namespace(namespace_of(item)),
+				 ENGINE_SOURCE_QUERIES) &&
+	       personal_state(w);
+}
+
+bool queries_outdate(const struct work *w, const struct item *item,
+		     const struct lock_use *use)
+{
+	return reads_personal(w, item) &&
+	       !strings_have(use->reads, use->n_reads, PERSONAL_STATE);
+}
+
 void queries_add_states(const struct work *w, const struct item *item,
 			struct lock_state **states, size_t *n)
 {
+	if (reads_personal(w, item))
+		*must_add(w->arena, *states, *n) =
+			(struct lock_state){ .id = PERSONAL_STATE,
+					     .digest = personal_state(w) };
 	for (size_t i = 0; queries_has(item) && i < w->n_items; i++) {
 		const struct macro_declared *table;
 		const char *noun = queries_table_of(&w->items[i], &table);
@@ -117,6 +174,8 @@ const char *queries_state(const struct work *w, const char *id)
 {
 	const char *wanted = text_after(id, TABLE_STATE);
 
+	if (strcmp(id, PERSONAL_STATE) == 0)
+		return personal_state(w);
 	for (size_t i = 0; wanted && i < w->n_items; i++) {
 		const struct macro_declared *table;
 		const char *noun = queries_table_of(&w->items[i], &table);

@@ -39,11 +39,13 @@ struct signature {
 	size_t n_in, n_out;
 	struct table_column *numbered; /* OUT with the numbers of the statement's columns */
 	const char *text;              /* in signature_check(): the statement to prepare */
+	const char *statement;         /* that of VALUE, rewritten for personal data */
+	struct signature_personal *personal; /* NULL if its tables have none */
 	/* All these are NULL without the argument `orders`. */
 	const struct macro_value *orders,
 		*order; /* the argument, and the current one of it */
 	const char *order_parameter;
-	const struct sql_token *tokens; /* of the statement as it is written */
+	const struct sql_token *tokens; /* of `statement` */
 	struct signature_exec *exec;    /* NULL for a query */
 };
 
@@ -64,6 +66,8 @@ int signature_check(struct signature *q, enum sql_syntax syntax,
 		    int (*check)(struct signature *q, void *userdata), void *userdata);
 /* The tables that cellc has sent, in the work's memory. */
 int signature_tables(struct signature *q, struct signature_table **ret, size_t *ret_n);
+/* The table NAME has personal data. A statement that uses it must see its declaration. */
+int signature_need_table(struct signature *q, enum sql_syntax syntax, const char *name);
 /* An error at the byte OFFSET of `text`. */
 int signature_refuse_at(struct signature *q, size_t offset, const char *message);
 /* For messages: "int64", "a list of text". */

@@ -36,6 +36,11 @@ const char *sql_space_skip(enum sql_syntax syntax, const char *at);
 /* Whether TOKEN is one of the keywords or signs in WORDS. Spaces separate those. */
 bool sql_token_is(const struct sql_token *token, const char *words);
 
+static inline bool sql_token_is_name(const struct sql_token *token)
+{
+	return token->kind == SQL_WORD || token->kind == SQL_QUOTED_NAME;
+}
+
 /* The first of WORDS from AT on, outside parentheses; or END. */
 const struct sql_token *sql_token_find(const struct sql_token *at,
 				       const struct sql_token *end, const char *words);

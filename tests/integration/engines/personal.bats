@@ -1,0 +1,119 @@
+#!/usr/bin/env bats
+# Personal data in tables: db-personal(7).
+# bats file_tags=engines
+# shellcheck disable=SC2016 # $1 is SQL's
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+	cell -q run celldb
+	project_enter "$BATS_TEST_TMPDIR/people" people
+	cp "$BATS_TEST_DIRNAME/columns/check.h" .
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# build NAME [SCRIPT]: that program, after sed has edited it
+build() {
+	local queries=
+	! engine_has_queries || queries=-DQUERIES
+	sed -e "${2:-}" "$BATS_TEST_DIRNAME/personal/$1.c" | sed "$to_engine" >"$1.c"
+	cellc --start $flags $queries -o "$1" "$1.c" $libs
+}
+
+# refuses TEXT COMMAND...
+refuses() {
+	run ! "${@:2}"
+	echo "$output"
+	[[ $output == *"$1"* ]]
+}
+
+marks='s/]] guest {/, security::subject(id)&/; s/]] const char/, security::pii&/'
+
+# guests_fill N
+guests_fill() {
+	seq "$1" | sed 's/.*/{"id": &, "email": "&@x", "name": "n&"}/' | cell -q db put guest
+}
+
+@test "programs and commands see the values, and no file has them" {
+	build people
+	./people fill
+
+	[ "$(cell db get customer --index email ada@MARKER --json | jq -c '[.id, .aliases[0], length]')" = '[1,"a MARKER",6]' ]
+	cell -q db put customer id=2 phone='3 MARKER'
+	cell -q db update parcel --where 'id == 10' town='Rome MARKER'
+	[ "$(cell db count parcel --index town --from 'Rome MARKER' --to 'Rome MARKER')" = 6 ]
+	rows=$(cell db scan customer --csv)
+	cell -q db delete customer --where true
+	cell -q db put customer --csv <<<"$rows"
+	[ "$(cell db get customer --index email bob@MARKER --json | jq -r .phone)" = '3 MARKER' ]
+	refuses "personal data" cell db scan customer --where 'email == "x"'
+	refuses "personal data" cell db scan customer --index email --prefix a
+
+	[ "$database" != postgres ] || "$PG_BIN/pg_dump" >"$dir/dump.sql"
+	grep -rqa --exclude-dir=people people/customer:1 "$dir"
+	run -1 grep -rla --exclude-dir=people MARKER "$dir"
+
+	cell security forget --yes people/customer:1
+	./people forgotten
+
+	if [ "$database" != celldb ]; then
+		to_engine='' build people
+		cell -q db copy customer --from "$database" --to celldb
+	fi
+	[ "$(cell db sql --json 'SELECT * FROM customer WHERE email = $1' bob@MARKER | jq -r .phone)" = '3 MARKER' ]
+	refuses "cell db put" cell db sql --write 'UPDATE customer SET phone = $1' 4
+	./people get
+	cell -q disable security
+	refuses "keys of personal data" ./people get
+}
+
+@test "a new mark seals the rows, and shuts out the older program" {
+	build guest
+	guests_fill 700
+	mv guest old
+	build guest "$marks"
+	refuses "is personal data now" ./old 7@x
+	CELL_LOG=info ./guest 7@x >first 2>&1 &
+	[ "$(./guest 700@x)" = "700 n700" ]
+	wait $!
+	grep -x "7 n7" first
+	[ "$(CELL_LOG=info ./guest 8@x 2>&1 | grep -c sealing)" = 0 ]
+
+	refuses "security::pii" build guest
+	refuses 'of = "people/guest"' build guest "$marks; s/subject(id/&, of = \"other\"/"
+	build guest "$marks; s/db::default(\"none\")/db::unique, db::renamed(from = \"name\")/; s/\\([*> ]\\)name\\>/\\1nick/"
+	[ "$(./guest 9@x)" = "9 n9" ]
+	[ "$(cell db get guest --index nick n500 --json | jq .id)" = 500 ]
+}
+
+@test "replicated tables are sealed too" {
+	[ "$database" = celldb ] || skip "only celldb has modes"
+	for mode in raft gossip sharded; do
+		edit="s/db::table/&(replicate = \"$mode\")/; s/ifdef QUERIES/if 0/"
+		build guest "$edit"
+		guests_fill 20
+		build guest "$marks; $edit"
+		[ "$(./guest 20@x)" = "20 n20" ]
+		cell -q db drop --force people/guest
+	done
+}
+
+@test "whatever needs the value in the database is a compile error" {
+	refuses "cannot be in the key" build guest "$marks; s/db::index/db::key/"
+	refuses "cannot be in a check" build guest "$marks; s/db::index/&, db::check(email != \"\")/"
+	refuses "no ranges" build guest "$marks; s/guest_by_email/&_with_prefix/"
+	engine_has_queries || return 0
+	refuses "cannot read, order or search" build guest "$marks; s/email = /email LIKE /"
+	refuses "give it an index" build guest "$marks; s/email = /name = /"
+	[ "$database" = postgres ] || return 0
+	build guest "$marks"
+	echo '[[postgres::query("UPDATE guest SET name = $1")]] int f(struct cell_call *call, const char *name);' >other.c
+	refuses "must declare or include" cellc $flags -c other.c
+}
