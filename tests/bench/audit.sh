@@ -5,10 +5,11 @@ set -e -o pipefail
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD [CALLS=N] [ROUNDS=N] tests/bench/audit.sh [-h]
+usage: O=BUILD [CALLS=N] [ROUNDS=N] [RAFT=1] tests/bench/audit.sh [-h]
 
 64 writers make CALLS (100000) calls of a db::atomic handler that inserts one row: without
 audit::log, and with it. The time ends when the last entry is in the chain. There are ROUNDS (3).
+With RAFT, the row is in a raft table of the lone node, and not in a local one.
 TXT
 }
 [ $# -eq 0 ] || { usage; exit 0; }
@@ -26,7 +27,7 @@ flags+=" -O2"
 node_start
 trap node_stop EXIT
 BATS_FILE_TMPDIR=$dir/build
-vault_build '' 2>/dev/null
+vault_build "${RAFT:+$to_raft}" 2>/dev/null
 vault_run "$dir"
 order rent 1 >/dev/null
 

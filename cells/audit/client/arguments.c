@@ -15,6 +15,7 @@
 #define LISTS_BYTES     (8 << 10)
 #define ARGUMENTS_BYTES (48 << 10)
 
+/* For a function with a FORMAT and its arguments. */
 #define FORMAT_INTO(array, format)                                                           \
 	do {                                                                                 \
 		va_list args;                                                                \

@@ -133,7 +133,7 @@ print(json.dumps(row))' <rows | cell -q db put $table
 syncs() {
 	local pid tracer pids
 	pids=$(node_pids celldb && node_pids vault && node_pids audit)
-	strace -f -qq -o calls -e trace=fsync,fdatasync,msync,pwritev2 -p "$pids" 3>&- &
+	strace -f -qq -y -o calls -e trace=fsync,fdatasync,msync,pwrite64,pwritev -p "$pids" 3>&- &
 	tracer=$!
 	for pid in $pids; do
 		until_so 60 is_traced "$pid"
@@ -141,7 +141,8 @@ syncs() {
 	"$vault/writers" "$1" 1 "$2" "$3" >/dev/null
 	kill $tracer
 	wait $tracer || true
-	grep -c 'sync(\|RWF_DSYNC' calls
+	# The journal is open with O_DSYNC.
+	grep -c 'sync(\|pwrite.*journal' calls
 }
 is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$1"/task/*/status; }
 

@@ -46,9 +46,15 @@ teardown() {
 	run -0 cell audit verify --checkpoint kept --save later
 	[[ $output == *'entries may still wait on node1'* ]]
 
+	# Without a majority: the origin 1 and the action "x".
+	mesh_kill 2
+	cell call audit Record "{\"entries\": [\"$(printf '\x09\x01\0\0\0\0\0\0\0\x4a\x01x' | base64)\"]}"
 	mesh_again 1
+	mesh_again 2
+	until_so 60 prints x entries .action --action x
+
 	servers_lose 1 2 3
-	servers_new 4
+	servers_new 4 5 6
 	cell -q restore mesh.tar
 	until_so 60 prints '1:ok 2:ok' outcomes rented
 	[ "$(verdict --checkpoint kept)" = intact ]
