@@ -30,7 +30,7 @@ function define_all() {
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh", "one", "yes no")
 	define("backup", "order", "one", "first late last")
-	define("backup", "outside", "text")
+	define("backup", "outside key-file", "text")
 	define("backup-files", "keep never key node node-key replicated immutable outside", "text")
 	define("calls", "record", "one", "yes no")
 	define("calls", "repeat", "one", "always never http")

@@ -1,4 +1,6 @@
 /* cell security: export or forget the data of one person. */
+#include "cmd.h"
+
 #include "security.cell.h"
 
 #include <cell/cell.h>
@@ -10,11 +12,7 @@
 /* A table without an index on its subject is read whole, and so is each topic. */
 #define TIMEOUT_MS (3600 * 1000)
 
-struct options {
-	bool is_csv, is_partial, is_sure;
-};
-
-static struct cell_call *long_call(struct command *command)
+struct cell_call *long_call(struct command *command)
 {
 	return cell_within_ms(command_call(command), TIMEOUT_MS);
 }
@@ -153,6 +151,31 @@ static const struct opts_option forget_options[] = {
 	{ 0 },
 };
 
+static const struct opts_argument file_argument[] = {
+	{ "FILE", .help = "the backup of the keys; - for stdout or stdin",
+	  .words = OPTS_FILE },
+	{ 0 },
+};
+
+static const struct opts_option backup_options[] = {
+	{ 'f', "force", OPTS_FLAG, AT(is_forced), .help = "replace a file that exists" },
+	{ 0, "local", OPTS_FLAG, AT(is_local),
+	  .help = "save this node's copy as it is, also without a majority" },
+	{ 0, "no-keys", OPTS_FLAG, AT(no_keys), .help = "save only the forgotten subjects" },
+	{ 0 },
+};
+
+static const struct opts_option restore_options[] = {
+	{ 'f', "force", OPTS_FLAG, AT(is_forced),
+	  .help = "let its hash keys replace those of this node" },
+	{ 0, "verify", OPTS_FLAG, AT(only_verifies),
+	  .help = "check FILE, and restore nothing" },
+	{ 0, "into", OPTS_TEXT, AT(folder), .value = "DIR",
+	  .help = "the cell's state folder, on a node that does not run",
+	  .words = OPTS_FOLDER },
+	{ 0 },
+};
+
 static const struct verb {
 	int (*run)(struct command *command, const struct options *options);
 	struct opts_command table;
@@ -169,6 +192,15 @@ static const struct verb {
 	{ verb_sweep,
 	  { "sweep", "clear the hashes and files of forgotten subjects again",
 	    .has_json = true } },
+	{ verb_keys, { "keys", "count the keys, and show their copies", .has_json = true } },
+	{ verb_backup,
+	  { "backup", "save the keys, and the list of forgotten subjects",
+	    .arguments = file_argument, .options = backup_options } },
+	{ verb_restore,
+	  { "restore", "add the keys of such a file", .arguments = file_argument,
+	    .options = restore_options } },
+	{ verb_accept,
+	  { .name = "accept", .summary = "go on without keys that are missing or damaged" } },
 };
 
 #define N_VERBS (sizeof verbs / sizeof *verbs)

@@ -36,6 +36,9 @@ static const struct opts_command backup_table = {
 			  .help = "save all servers, and what they replicate as of one moment" },
 			{ 0, "no-keys", OPTS_FLAG, AT(no_keys),
 			  .help = "leave out private keys" },
+			{ 0, "keys", OPTS_TEXT, AT(keys), .value = "FILE",
+			  .help = "the file for the keys of personal data (default: beside the backup)",
+			  .words = OPTS_FILE },
 			{ 0, "without", OPTS_LIST, AT(without), .value = "CELL",
 			  .help = "leave out this cell's state, or that of @NODE; may be repeated",
 			  .words = OPTS_CELL },
@@ -87,6 +90,9 @@ static const struct opts_command restore_table = {
 			  .words = OPTS_FOLDER },
 			{ 0, "secret", OPTS_TEXT, AT(secret), .value = "NAME",
 			  .help = "the secret with the key for S3" },
+			{ 0, "keys", OPTS_TEXT, AT(keys), .value = "FILE",
+			  .help = "the newest keys of personal data (default: beside the backup)",
+			  .words = OPTS_FILE },
 			{ 0, "db-keys", OPTS_TEXT, AT(db_keys), .value = "FILE",
 			  .help = "the keys of encrypted columns, if the backup has none",
 			  .words = OPTS_FILE },
@@ -129,6 +135,14 @@ static const char *mistake_find(const struct backup_options *options, const char
 		return "--pipe needs a command";
 	if (options->mesh && options->no_keys)
 		return "the restore of a mesh needs its keys; to encrypt the file, use --pipe";
+	if (options->keys && options->no_keys)
+		return "give either --keys or --no-keys";
+	if (options->keys && path && strcmp(options->keys, path) == 0)
+		return "the keys need a file of their own: give --keys another name";
+	if (remote_is_url(options->keys))
+		return "--keys takes a path; without it, the keys go to S3 beside the backup";
+	if (options->keys && has_every && options->keys[0] != '/')
+		return "a schedule has no current folder: give --keys the whole path";
 	if (!options->pipe && !path)
 		return "FILE is missing";
 	if (options->secret && !remote_is_url(path))
@@ -168,8 +182,8 @@ int main(int argc, char **argv)
 			   &options))
 		return command.exit_code;
 	path = command_arg(&command, 0);
-	if (options.objects &&
-	    (options.same_node || options.statedir || options.db_keys || options.without.n))
+	if (options.objects && (options.same_node || options.statedir || options.db_keys ||
+				options.keys || options.without.n))
 		return command_usage(&command,
 				     "--objects goes only with --secret: leave out the rest");
 	if (restores)

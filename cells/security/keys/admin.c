@@ -174,7 +174,7 @@ static int save(struct cell_call *call, void *self, const struct keys_save_reque
 
 	if (!err && !in->is_local)
 		err = quorum_pull(call, keys);
-	if (err)
+	if (err || (in->no_keys && keys->store.n_slots == 1))
 		return err;
 	it = cell_arena_calloc(cell_arena(call), 1, sizeof *it);
 	if (!it)

@@ -15,6 +15,8 @@
 #define ONLINE_TABLES    "online/celldb"
 #define ONLINE_KEYS      "online/celldb.keys"
 #define ONLINE_CONSENSUS "online/consensus"
+/* The forgotten subjects, so that an older key file revives none of them. */
+#define ONLINE_FORGOTTEN "online/forgotten"
 
 /* In the state directory: a restore's work in progress, and what it leaves for the owner. */
 #define RESTORE_STAGE ".restoring"
@@ -23,7 +25,7 @@
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
 	struct opts_list without;
-	const char *statedir, *db_keys, *pipe, *secret;
+	const char *statedir, *db_keys, *keys, *pipe, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
 	uint64_t every_ns; /* 0 ends the schedule */
 };
@@ -62,6 +64,8 @@ int backup_list(struct command *command, const char *folder, const char *pattern
 
 /* Run `cell ARGV...` with OUT as its stdout. It prints its own errors. */
 int backup_run(struct command *command, const char *const *argv, int out);
+/* The same with IN as its stdin. */
+int backup_feed(struct command *command, const char *const *argv, int in);
 
 /* ---- pause.c: see <cell/internal/pause.h> ---- */
 
@@ -108,6 +112,8 @@ int target_open(struct target *ret, struct command *command,
 		const char *path);
 /* It is written: give it its name, and remove old ones; or pipe it to the command. */
 int target_finish(struct target *target, const json_t *contents);
+/* Open the file NAME beside BACKUP. target_finish() replaces an older one. */
+int target_open_beside(struct target *ret, const struct target *backup, const char *name);
 /* Say where WHAT has gone. */
 void target_note(const struct target *target, const char *what, uint64_t bytes);
 void target_close(struct target *target);
@@ -125,9 +131,10 @@ struct saving {
 	struct command *command;
 	const struct backup_options *options;
 	struct core_node_status node;
-	struct part *part;  /* NULL unless this is a part of a mesh's backup */
-	const char *folder; /* for spool_open() */
-	json_t *contents;   /* it has the next three */
+	struct part *part;           /* NULL unless this is a part of a mesh's backup */
+	const char *folder;          /* for spool_open() */
+	const struct target *target; /* NULL for a part */
+	json_t *contents;            /* it has the next three */
 	json_t *cells, *programs, *left_out;
 	json_t *awaited;                  /* for pause_await() */
 	struct cell_stream *tables;       /* from celldb, once it has begun */
@@ -195,6 +202,35 @@ void missing_note(struct saving *saving, const struct facts *facts);
 /* Give the running node its lost objects from the checked backup FD. */
 int missing_restore(struct command *command, int fd, const json_t *contents);
 
+/* ---- key_file.c ---- */
+
+/* Write the key file, if there are such keys. Call it after all data, before tar_finish(). */
+int key_file_save(struct saving *saving);
+/* How to mend the first gap of CONTENTS, if that is the key file; else NULL. */
+const char *key_file_advice(const json_t *contents);
+
+struct key_file {
+	const struct facts *facts; /* of its cell; NULL: the backup needs none */
+	const char *path;          /* for messages */
+	int fd;                    /* -1: it is missing */
+	int list;                  /* the backup's member ONLINE_FORGOTTEN, or -1 */
+};
+
+/*
+ * Find the key file of the checked backup FD, which is from PATH. *RET is for
+ * key_file_close(), also after an error.
+ */
+int key_file_open(struct key_file *ret, struct command *command,
+		  const struct backup_options *options, const char *path, int fd,
+		  const json_t *contents);
+/* Give the keys to a stopped node with the folder STATEDIR; or with NULL, to the running one.
+ */
+int key_file_restore(const struct key_file *file, struct command *command,
+		     const char *statedir);
+/* Check every byte of it. A missing one is a warning, since it may be kept elsewhere. */
+int key_file_verify(const struct key_file *file, struct command *command);
+void key_file_close(struct key_file *file);
+
 /* ---- restore.c ---- */
 
 int backup_verify(struct command *command, const struct backup_options *options,
@@ -230,6 +266,6 @@ int servers_check(struct command *command);
 int mesh_save(struct saving *saving, struct target *target);
 /* FD is the backup of a mesh, which is checked and has these CONTENTS. */
 int mesh_restore(struct command *command, const struct backup_options *options, int fd,
-		 json_t *contents, struct bar *bar);
+		 json_t *contents, const struct key_file *keys, struct bar *bar);
 /* cell backup --part */
 int backup_part(struct command *command);

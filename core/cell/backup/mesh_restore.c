@@ -23,6 +23,7 @@ struct mesh_restoring {
 	struct command *command;
 	const struct backup_options *options;
 	const json_t *contents;
+	const struct key_file *keys;
 	const char *id; /* of the backup */
 	json_t *names;  /* of each saved node: the server that gets its state */
 	struct server *main;
@@ -192,7 +193,7 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 		if (r < 0)
 			return r;
 	}
-	r = programs_start(mesh);
+	r = key_file_restore(mesh->keys, mesh->command, NULL) ?: programs_start(mesh);
 	if (r < 0)
 		return r;
 	mesh->lacks_programs = r == STEP_IS_LATE;
@@ -245,12 +246,13 @@ static int options_check(struct command *command, const struct backup_options *o
 }
 
 int mesh_restore(struct command *command, const struct backup_options *options, int fd,
-		 json_t *contents, struct bar *bar)
+		 json_t *contents, const struct key_file *keys, struct bar *bar)
 {
 	struct mesh_restoring mesh = {
 		.command = command,
 		.options = options,
 		.contents = contents,
+		.keys = keys,
 		.id = command_text(command, "the backup that %s made at %s",
 				   show_text(contents, "node"), show_text(contents, "time")),
 		.bar = bar,

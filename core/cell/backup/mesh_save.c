@@ -156,6 +156,8 @@ static int file_write(struct mesh_saving *mesh, int fd)
 	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
 		r = part_add(mesh, &mesh->servers.all[i]);
 	if (r == 0)
+		r = key_file_save(saving);
+	if (r == 0)
 		r = tar_finish(&saving->tar, saving->contents, &command->error);
 	tar_writer_deinit(&saving->tar);
 	out_progress_end(&saving->bar.line);

@@ -49,14 +49,20 @@ struct server *plan_main(struct server *servers, size_t n, const char *own)
 }
 
 /* The list has the place of each node's backup, so a restore need not unpack the file. */
+uint64_t plan_offset(uint64_t bytes, uint64_t end)
+{
+	const uint64_t padding = -bytes % TAR_BLOCK_BYTES;
+
+	return end - padding - bytes;
+}
+
 void plan_add_node(json_t *contents, const char *node, bool is_main, const json_t *part,
 		   uint64_t bytes, uint64_t end)
 {
-	const uint64_t padding = -bytes % TAR_BLOCK_BYTES;
 	json_t *left_out = json_object_get(contents, "left_out");
 	json_t *row =
 		json_pack("{s:s, s:b, s:I, s:I}", "node", node, "is_main", is_main, "offset",
-			  (json_int_t)(end - padding - bytes), "bytes", (json_int_t)bytes);
+			  (json_int_t)plan_offset(bytes, end), "bytes", (json_int_t)bytes);
 	size_t i;
 
 	(void)json_array_append_new(json_object_get(contents, "nodes"), row);

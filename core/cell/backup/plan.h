@@ -83,3 +83,6 @@ enum { PLAN_DATA_IS_WHOLE = 1 };
  */
 int plan_progress(const struct server *servers, size_t n, const char *id,
 		  struct cell_error *err);
+
+/* Where a member of so many BYTES begins, if the tar file has END bytes after it. */
+uint64_t plan_offset(uint64_t bytes, uint64_t end);

@@ -151,6 +151,7 @@ int remote_finish(const struct target *target)
 struct fetching {
 	struct command *command;
 	struct remote remote;
+	const char *beside; /* fetch this file of the backup's folder; or NULL */
 	struct bar *bar;
 	int fd;
 };
@@ -181,6 +182,8 @@ static int backup_find(struct fetching *it, struct cell_call *call, uint64_t *re
 		it->remote = file;
 		return 0;
 	}
+	if (it->beside)
+		return 0;
 	r = s3_list(call, &it->remote.s3, "", &names, &n);
 	if (r < 0)
 		return r;
@@ -197,6 +200,10 @@ static int fetch(struct cell_call *call, void *userdata)
 	uint64_t size = 0;
 	int r = backup_find(it, call, &size);
 
+	if (r == 0 && it->beside) {
+		it->remote.name = it->beside;
+		r = s3_size(call, &it->remote.s3, it->beside, &size);
+	}
 	if (r < 0)
 		return r;
 	bar_step(it->bar, "downloading", "the backup", size);
@@ -208,9 +215,15 @@ static int fetch(struct cell_call *call, void *userdata)
 int remote_download(struct command *command, const struct backup_options *options,
 		    const char *url, struct bar *bar)
 {
+	return remote_download_beside(command, options, url, NULL, bar);
+}
+
+int remote_download_beside(struct command *command, const struct backup_options *options,
+			   const char *url, const char *name, struct bar *bar)
+{
 	const bool has_node =
 		core_status(command_call(command), &(struct core_node_status){ 0 }) == 0;
-	struct fetching it = { .command = command, .bar = bar };
+	struct fetching it = { .command = command, .beside = name, .bar = bar };
 	int r = remote_init(&it.remote, command, has_node ? options->secret : NULL, url);
 
 	if (r < 0)

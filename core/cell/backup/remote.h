@@ -27,6 +27,10 @@ int remote_finish(const struct target *target);
 int remote_download(struct command *command, const struct backup_options *options,
 		    const char *url, struct bar *bar);
 
+/* The same for the file NAME beside that backup. CELL_NOT_FOUND: there is none. */
+int remote_download_beside(struct command *command, const struct backup_options *options,
+			   const char *url, const char *name, struct bar *bar);
+
 /* ---- scratch_node.c ---- */
 
 /* Run FN with a call to a new, empty node, which has the cell egress. Then remove the node.

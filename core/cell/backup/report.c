@@ -136,12 +136,13 @@ int backup_list(struct command *command, const char *folder, const char *pattern
 			   ret_n, &command->error);
 }
 
-int backup_run(struct command *command, const char *const *argv, int out)
+static int run(struct command *command, const char *const *argv, int in, int out)
 {
 	char *path = program_path("cell");
 	struct subprocess program = SUBPROCESS(path, argv);
 	int status = 0, r;
 
+	program.in = in;
 	program.out = out;
 	r = path ? subprocess_run(&program, &status) : -ENOENT;
 	free(path);
@@ -153,4 +154,14 @@ int backup_run(struct command *command, const char *const *argv, int out)
 	command->exit_on_error = subprocess_code(status);
 	return command_fail(command, CELL_FAILED_PRECONDITION, "`cell %s %s` failed", argv[1],
 			    argv[2]);
+}
+
+int backup_run(struct command *command, const char *const *argv, int out)
+{
+	return run(command, argv, -1, out);
+}
+
+int backup_feed(struct command *command, const char *const *argv, int in)
+{
+	return run(command, argv, in, -1);
 }

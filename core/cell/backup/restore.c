@@ -24,6 +24,7 @@ struct restoring {
 	struct setup setup;
 	struct bar bar;
 	json_t *contents;
+	struct key_file keys;
 	int fd;
 	bool is_part; /* of the restore of a mesh */
 };
@@ -61,6 +62,7 @@ static int file_check(struct restoring *restoring)
 static void restoring_deinit(struct restoring *restoring)
 {
 	fd_close(&restoring->fd);
+	key_file_close(&restoring->keys);
 	json_decref(restoring->contents);
 }
 
@@ -79,6 +81,10 @@ int backup_verify(struct command *command, const struct backup_options *options,
 
 	if (r == 0)
 		r = contents_check(command, restoring.contents, "the rest can be restored");
+	if (r == 0)
+		r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
+				  restoring.contents)
+			    ?: key_file_verify(&restoring.keys, command);
 	if (r < 0)
 		return r;
 	command_note(command, "'%s' is whole: %s%s at %s", path,
@@ -302,6 +308,9 @@ static int stage_fill(struct restoring *restoring)
 	struct cell_error *err = &restoring->command->error;
 	int r = stage_unpack(restoring);
 
+	if (r < 0)
+		return r;
+	r = key_file_restore(&restoring->keys, restoring->command, "state");
 	if (r < 0)
 		return r;
 	r = restored_bind_tables("state/celldb", err);
@@ -531,8 +540,12 @@ int backup_restore(struct command *command, const struct backup_options *options
 		return r;
 	if (options->objects)
 		return missing_restore(command, restoring.fd, restoring.contents);
+	r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
+			  restoring.contents);
+	if (r < 0)
+		return r;
 	if (is_of_mesh(restoring.contents))
 		return mesh_restore(command, options, restoring.fd, restoring.contents,
-				    &restoring.bar);
+				    &restoring.keys, &restoring.bar);
 	return options_check(&restoring) ?: restore(&restoring);
 }

@@ -522,7 +522,7 @@ static int members_write(struct saving *saving)
 	r = manifests_save(saving);
 	if (r < 0)
 		return r;
-	r = locked_save(saving, facts_next(NULL));
+	r = locked_save(saving, facts_next(NULL)) ?: key_file_save(saving);
 	if (r < 0)
 		return r;
 	bar_step(&saving->bar, "finishing", "the file", 0);
@@ -632,6 +632,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	saving.folder = target.folder;
+	saving.target = &target;
 	r = options->mesh ? mesh_save(&saving, &target) : node_save(&saving, &target);
 	if (r < 0)
 		return r;
@@ -639,5 +640,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	target_note(&target, options->mesh ? "the mesh" : saving.node.node, saving.tar.bytes);
-	return contents_check(command, saving.contents, gap_advice(command, options));
+	return contents_check(command, saving.contents,
+			      key_file_advice(saving.contents)
+				      ?: gap_advice(command, options));
 }

@@ -24,6 +24,8 @@ static size_t words_make(struct command *command, const struct backup_options *o
 		words[n++] = "--no-keys";
 	for (size_t i = 0; i < options->without.n; i++)
 		words[n++] = command_text(command, "--without=%s", options->without.items[i]);
+	if (options->keys)
+		words[n++] = command_text(command, "--keys=%s", options->keys);
 	if (options->secret)
 		words[n++] = command_text(command, "--secret=%s", options->secret);
 	if (options->pipe) {

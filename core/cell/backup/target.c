@@ -150,6 +150,26 @@ int target_open(struct target *ret, struct command *command,
 	return ret->fd < 0 ? ret->fd : 0;
 }
 
+int target_open_beside(struct target *ret, const struct target *backup, const char *name)
+{
+	static const struct backup_options replacing = { .force = true };
+	struct command *command = backup->command;
+	const char *path = backup->path;
+
+	*ret = (struct target){ .command = command,
+				.options = &replacing,
+				.folder = backup->folder };
+	if (backup->remote) {
+		ret->remote = command_alloc(command, sizeof *ret->remote);
+		*ret->remote = (struct remote){ .s3 = backup->remote->s3, .name = name };
+		path = command_text(command, "%.*s", (int)strcspn(path, "?"), path);
+	}
+	ret->path =
+		command_text(command, "%.*s%s", (int)(base_name(path) - path), path, name);
+	ret->fd = unnamed_open(command, ret->folder, &ret->temporary);
+	return ret->fd < 0 ? ret->fd : 0;
+}
+
 void target_close(struct target *target)
 {
 	fd_close(&target->fd);

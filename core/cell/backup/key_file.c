@@ -1,0 +1,307 @@
+/*
+ * The keys of personal data have a file of their own, which each backup replaces. So a key
+ * that is destroyed today opens no older backup. The cell with the fact `[backup] key-file`
+ * writes and reads that file, by its verbs `backup` and `restore`.
+ */
+#include "remote.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <limits.h>
+#include <sys/sendfile.h>
+
+#define WHAT       "the keys of personal data"
+#define LINE_BYTES 64
+
+static const struct facts *keeper_find(void)
+{
+	const struct facts *facts = facts_next(NULL);
+
+	while (facts && !facts_get(facts, "backup", "key-file"))
+		facts = facts_next(facts);
+	return facts;
+}
+
+static const char *folder_of(struct command *command, const char *statedir,
+			     const struct facts *facts)
+{
+	return command_text(command, "%s/%s" SHIPPED_STATE_SUFFIX, statedir, facts->name);
+}
+
+/* The row of CONTENTS which says that the tar file lacks the keys; NULL if no node had any.
+ */
+static json_t *row_find(struct command *command, const json_t *contents,
+			const struct facts *facts)
+{
+	const char *folder = folder_of(command, "state", facts);
+	const char *file = command_text(command, "%s/%s", folder,
+					facts_get(facts, "backup", "key-file"));
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (strcmp(show_text(row, "name"), file) == 0 ||
+		    strcmp(show_text(row, "name"), folder) == 0)
+			return row;
+	return NULL;
+}
+
+/* ---- saving ---- */
+
+/* The last word of the first line. Only a later file with the same word has all keys of FD.
+ */
+static const char *lineage_of(struct command *command, int fd)
+{
+	char line[LINE_BYTES] = "";
+
+	if (pread(fd, line, sizeof line - 1, 0) < 0)
+		return "";
+	line[strcspn(line, "\n")] = '\0';
+	return strchr(line, ' ') ? command_text(command, "%s", strrchr(line, ' ') + 1) : "";
+}
+
+static int given_open(struct target *ret, struct saving *saving, const char *lineage)
+{
+	static const struct backup_options replacing = { .force = true };
+	struct command *command = saving->command;
+	const char *path = saving->options->keys;
+	cell_cleanup(fd_close) int old = path_open(path, SIZE_MAX, &(size_t){ 0 }, NULL);
+
+	if (target_check_file(command, &replacing, path) < 0)
+		return command->error.code;
+	if (old != -ENOENT && strcmp(lineage_of(command, old), lineage) != 0)
+		return command_fail(
+			command, CELL_ALREADY_EXISTS,
+			"'%s' is no older copy of these keys: move it away, or give --keys another name",
+			path);
+	return target_open(ret, command, &replacing, &saving->node, path);
+}
+
+static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
+		      json_t *entry)
+{
+	const char *const argv[] = { "cell", facts->name, "backup", "-q", "-", NULL };
+	cell_cleanup(target_close) struct target file = { .fd = -1 };
+	struct command *command = saving->command;
+	int r;
+
+	if (saving->options->keys)
+		r = given_open(&file, saving, lineage);
+	else if (saving->options->pipe)
+		r = command_fail(command, CELL_INVALID_ARGUMENT,
+				 "with --pipe, name their file: --keys FILE");
+	else
+		r = target_open_beside(&file, saving->target,
+				       command_text(command, "%s-%s.keys", saving->node.node,
+						    lineage));
+	if (r < 0)
+		return r;
+	r = backup_run(command, argv, file.fd) ?: target_finish(&file, NULL);
+	if (r < 0)
+		return r;
+	(void)json_object_set_new(entry, "name", json_string(base_name(file.path)));
+	command_note(command,
+		     "saved " WHAT " in '%s': a restore needs it; keep no older copy",
+		     file.path);
+	return 0;
+}
+
+/* The rest of the backup is still of use. Without the keys, it replaces no whole one. */
+static int gap_note(struct command *command, json_t *row)
+{
+	(void)json_object_set_new(row, "what", json_string(WHAT));
+	(void)json_object_set_new(row, "is_gap", json_true());
+	(void)json_object_set_new(row, "advice", json_string(backup_error(command)->text));
+	command->error.code = 0;
+	command->exit_on_error = 0;
+	return 0;
+}
+
+static int both_save(struct saving *saving, const struct facts *facts, json_t *row)
+{
+	const char *const argv[] = { "cell",      facts->name, "backup", "-q",
+				     "--no-keys", "-",         NULL };
+	struct command *command = saving->command;
+	cell_cleanup(fd_close) int list = spool_open(command, saving->folder);
+	uint64_t bytes = 0;
+	json_t *entry;
+	int r;
+
+	if (list < 0)
+		return list;
+	out_progress_end(&saving->bar.line);
+	if (backup_run(command, argv, list) < 0)
+		return gap_note(command, row);
+	/* The cell has run, but has nothing. */
+	if (lseek(list, 0, SEEK_END) == 0) {
+		(void)json_object_set_new(saving->contents, "key_file", json_false());
+		return 0;
+	}
+	r = save_fd(saving, ONLINE_FORGOTTEN, list, &bytes);
+	out_progress_end(&saving->bar.line);
+	if (r < 0)
+		return r;
+	entry = json_pack("{s:I, s:I}", "offset",
+			  (json_int_t)plan_offset(bytes, saving->tar.bytes), "bytes",
+			  (json_int_t)bytes);
+	if (json_object_set_new(saving->contents, "key_file", entry) < 0)
+		return command_fail(command, -ENOMEM, "no memory for the list of contents");
+	if (!saving->options->no_keys &&
+	    keys_write(saving, facts, lineage_of(command, list), entry) < 0)
+		return gap_note(command, row);
+	return 0;
+}
+
+int key_file_save(struct saving *saving)
+{
+	const struct facts *facts = keeper_find();
+	json_t *row = facts ? row_find(saving->command, saving->contents, facts) : NULL;
+
+	if (!row || !saving->target || save_is_without(saving, facts->name))
+		return 0;
+	return both_save(saving, facts, row);
+}
+
+const char *key_file_advice(const json_t *contents)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (json_flag(row, "is_gap"))
+			return json_string_value(json_object_get(row, "advice"));
+	return NULL;
+}
+
+/* ---- restoring ---- */
+
+static int list_extract(struct key_file *file, struct command *command, int fd,
+			const json_t *entry)
+{
+	off_t at = (off_t)show_number(entry, "offset");
+	size_t left = show_number(entry, "bytes");
+
+	file->list = spool_open(command, spool_folder());
+	if (file->list < 0)
+		return file->list;
+	while (left) {
+		const ssize_t n = sendfile(file->list, fd, &at, left);
+
+		if (n <= 0)
+			return path_fail(&command->error, n ? -errno : -EIO, "write in",
+					 spool_folder());
+		left -= (size_t)n;
+	}
+	return 0;
+}
+
+static int beside_open(struct key_file *file, struct command *command,
+		       const struct backup_options *options, const char *path,
+		       const char *name)
+{
+	struct bar bar;
+
+	if (remote_is_url(path)) {
+		bar_init(&bar, command);
+		file->path = name;
+		file->fd = remote_download_beside(command, options, path, name, &bar);
+	} else {
+		file->path = command_text(command, "%.*s%s", (int)(base_name(path) - path),
+					  path, name);
+		file->fd = path_open(file->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
+	}
+	if (file->fd < 0 && file->fd != -ENOENT && file->fd != CELL_NOT_FOUND)
+		return file->fd;
+	command->error.code = 0;
+	return 0;
+}
+
+int key_file_open(struct key_file *ret, struct command *command,
+		  const struct backup_options *options, const char *path, int fd,
+		  const json_t *contents)
+{
+	const json_t *entry = json_object_get(contents, "key_file");
+	const struct facts *facts = keeper_find();
+	char name[NAME_MAX + 1];
+
+	*ret = (struct key_file){ .fd = -1, .list = -1 };
+	if (!facts || json_is_false(entry) ||
+	    (!options->keys && !row_find(command, contents, facts)))
+		return 0;
+	ret->facts = facts;
+	if (entry && list_extract(ret, command, fd, entry) < 0)
+		return command->error.code;
+	if (options->keys) {
+		ret->path = options->keys;
+		ret->fd = path_open(ret->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
+		return ret->fd < 0 ? ret->fd : 0;
+	}
+	if (!*out_plain(name, sizeof name, base_name(show_text(entry, "name"))))
+		return 0;
+	return beside_open(ret, command, options, path, command_text(command, "%s", name));
+}
+
+/* Run the cell's verb `restore` with OPTION on FD. */
+static int feed(const struct key_file *file, struct command *command, int fd,
+		const char *option)
+{
+	const bool is_quiet = fd == file->list || command->opts.common.quiet;
+	const char *const argv[] = { "cell", file->facts->name,      "restore", option,
+				     "-",    is_quiet ? "-q" : NULL, NULL };
+	int r = fd < 0 ? 0 : backup_feed(command, argv, fd);
+
+	if (r < 0 && fd == file->fd)
+		return cell_wrap(&command->error, r, "'%s'", file->path);
+	return r;
+}
+
+static void missing_warn(const struct key_file *file, struct command *command,
+			 const char *advice)
+{
+	if (file->path)
+		backup_warn(command, "'%s' is missing, which has " WHAT "; %s", file->path,
+			    advice);
+	else
+		backup_warn(command, "the backup was made without " WHAT "; %s", advice);
+}
+
+int key_file_restore(const struct key_file *file, struct command *command,
+		     const char *statedir)
+{
+	const char *option = "--force";
+
+	if (!file->facts)
+		return 0;
+	if (file->fd < 0)
+		missing_warn(
+			file, command,
+			command_text(
+				command,
+				"that data is unreadable until the node joins servers that have them, or you run: cell %s restore FILE",
+				file->facts->name));
+	if (statedir)
+		option = command_text(command, "--into=%s",
+				      folder_of(command, statedir, file->facts));
+	/* In this order, the key of a forgotten subject never reaches the disk. */
+	return feed(file, command, file->list, option)
+		       ?: feed(file, command, file->fd, option);
+}
+
+int key_file_verify(const struct key_file *file, struct command *command)
+{
+	if (!file->facts)
+		return 0;
+	if (file->fd < 0)
+		missing_warn(file, command, "--keys FILE checks another file");
+	return feed(file, command, file->fd, "--verify");
+}
+
+void key_file_close(struct key_file *file)
+{
+	if (!file->facts)
+		return;
+	fd_close(&file->fd);
+	fd_close(&file->list);
+}
