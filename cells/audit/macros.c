@@ -1,8 +1,11 @@
 /* audit::log: a wrapper, and for a handler a start function that asks for its refusals. */
 #include "macros.h"
 
+#include "audit_marks.cell.h"
+
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/trail.h>
 #include <errno.h>
 #include <string.h>
 
@@ -118,8 +121,14 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 					   cell_macro_declaration(work)->name);
 }
 
-static int start_put(struct cell_macro_work *work, const struct macro_attribute *mine)
+static int refusals_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const struct arguments *it)
 {
+	const struct audit_refusals_mark value = { .action = it->action,
+						   .retention_s = (uint32_t)it->retention_s };
+	const struct cell_mark mark = { .number = MARK_REFUSALS,
+					.type = &audit_refusals_mark_type,
+					.value = &value };
 	const struct macro_plan_request *request = cell_macro_request(work);
 	const struct macro_attribute *handler =
 		cell_macro_find(request->attributes, request->n_attributes, "cell",
@@ -138,7 +147,7 @@ static int start_put(struct cell_macro_work *work, const struct macro_attribute 
 	cell_piece_literal(piece, cell_macro_service(work) ?: request->program);
 	cell_piece_put(piece, ", \"%s\"", method);
 	cell_kit_put(piece, start_tail);
-	return 0;
+	return cell_macro_mark(work, mine, &mark);
 }
 
 static int expand(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -159,12 +168,12 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 		cell_kit_put(piece, "\tcell_audit_subject(cell_run, $subject$);\n");
 	err = arguments_put(work, piece);
 	cell_kit_put(piece, wrapper_tail);
-	return err ?: start_put(work, mine);
+	return err ?: refusals_put(work, mine, it);
 }
 
 static const struct cell_kit_argument arguments[] = {
 	{ "action", CELL_KIT_TEXT, CELL_KIT_INTO(struct arguments, action),
-	  .is_positional = true, .is_required = true, .min = 1, .max = 64,
+	  .is_positional = true, .is_required = true, .min = 1, .max = TRAIL_ACTION_MAX,
 	  .doc = "the name of what the function does" },
 	{ "retention", CELL_KIT_SECONDS, CELL_KIT_INTO(struct arguments, retention_s),
 	  .min = 1, .max = INT64_C(36500) * 86400,

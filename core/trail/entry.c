@@ -40,7 +40,7 @@ static void caller_name(const struct call_root *root, struct trail_entry *entry,
 	}
 }
 
-int cell_trail_stamp(struct cell_call *call, bool names_caller, struct cell_bytes *ret_part)
+int cell_trail_stamp(struct cell_call *call, struct cell_bytes *ret_part)
 {
 	struct writer *writer = cell_slot_get(call, &writer_slot);
 	struct trail_entry entry = { .time_us = cell_time_now() };
@@ -55,8 +55,7 @@ int cell_trail_stamp(struct cell_call *call, bool names_caller, struct cell_byte
 	entry.node = call->root->rt->node;
 	if (!call->root->rt->is_spawned)
 		entry.program = cell_program_name(call);
-	if (names_caller)
-		caller_name(call->root, &entry, uid);
+	caller_name(call->root, &entry, uid);
 	*ret_part = message_encode(cell_arena(call), &trail_entry_type, &entry);
 	return ret_part->at ? 0 : no_memory(cell_error_slot(call), "an audit entry");
 }
@@ -73,7 +72,7 @@ int trail_entry_stamp(struct cell_call *call, const struct trail_entry *entry,
 	const size_t bound = trail_entry_type.bound(entry);
 	struct cell_bytes stamp;
 	uint8_t *bytes, *end;
-	int r = cell_trail_stamp(call, true, &stamp);
+	int r = cell_trail_stamp(call, &stamp);
 
 	if (r < 0)
 		return r;

@@ -1,30 +1,21 @@
-/* Calls that end before their function runs. Anybody can cause those without a user: they are
- * summed. */
+/* Calls of audited handlers that end before their function runs. */
 #include "run.h"
 
 #include <cell/cell.h>
-#include <cell/drain.h>
 #include <cell/extend.h>
 #include <cell/trail.h>
 #include <errno.h>
 #include <stdlib.h>
 
-#define SUM_MS 10000
-/* Their numbers on the wire are below this. */
-#define N_STATUSES 17
-
 struct handler {
 	struct handler *next;
 	const char *full_name, *action;
 	uint32_t retention_s;
-	uint64_t n_anonymous[N_STATUSES];
 };
 
 /* Of a cell_open(). */
 struct refusals {
 	struct handler *handlers;
-	uint64_t n_anonymous;
-	bool has_task;
 };
 
 static void refusals_end(void *state)
@@ -39,47 +30,6 @@ static const struct cell_slot refusals_slot = { .size = sizeof(struct refusals),
 						.is_shared = true,
 						.on_end = refusals_end };
 
-static bool report(struct cell_call *call, const struct handler *handler, int status,
-		   uint64_t count)
-{
-	return cell_audit_report(
-		&(struct cell_audit_run){ .call = call,
-					  .entry = { .action = handler->action,
-						     .outcome = TRAIL_OUTCOME_REFUSED,
-						     .status = cell_status_name(status),
-						     .count = count,
-						     .retention_s = handler->retention_s } });
-}
-
-/* A sum that cannot be written stays for the next time. */
-static void sums_report(struct cell_call *call, struct refusals *refusals)
-{
-	for (struct handler *handler = refusals->handlers; handler; handler = handler->next) {
-		for (uint32_t i = 0; i < N_STATUSES; i++) {
-			const uint64_t n = handler->n_anonymous[i];
-
-			if (n && !report(call, handler, cell_status_from_wire(i), n))
-				return;
-			handler->n_anonymous[i] -= n;
-			refusals->n_anonymous -= n;
-		}
-	}
-}
-
-static void sums_task(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct refusals *refusals = userdata;
-	int waited;
-
-	do {
-		waited = cell_drain_wait(cell_within_ms(call, SUM_MS));
-		sums_report(call, refusals);
-		cell_rewind(call, mark);
-	} while (refusals->n_anonymous && waited == CELL_DEADLINE_EXCEEDED);
-	refusals->has_task = false;
-}
-
 static void on_failure(struct cell_call *call, int status, bool has_user)
 {
 	struct refusals *refusals = cell_slot_find(call, &refusals_slot);
@@ -89,14 +39,17 @@ static void on_failure(struct cell_call *call, int status, bool has_user)
 		handler = handler->next;
 	if (!handler || cell_audit_has_run(call))
 		return;
-	if (has_user) {
-		(void)report(call, handler, status, 0);
+	if (!has_user) {
+		cell_trail_count_refusal(call, handler->full_name, handler->action,
+					 handler->retention_s, status);
 		return;
 	}
-	handler->n_anonymous[cell_status_to_wire(status) % N_STATUSES]++;
-	refusals->n_anonymous++;
-	if (!refusals->has_task)
-		refusals->has_task = cell_spawn_task(call, sums_task, refusals) == 0;
+	cell_audit_report(
+		&(struct cell_audit_run){ .call = call,
+					  .entry = { .action = handler->action,
+						     .outcome = TRAIL_OUTCOME_REFUSED,
+						     .status = cell_status_name(status),
+						     .retention_s = handler->retention_s } });
 }
 
 static const char *full_name_find(const char *service, const char *method)

@@ -34,12 +34,12 @@ static void run_free(struct cell_audit_run *run)
 
 /* ---- writing ---- */
 
-/* With a new stamp, in the memory of its call. A sum has no one caller. */
+/* With a new stamp, in the memory of its call. */
 static int run_encode(const struct cell_audit_run *run, struct cell_bytes *ret_entry)
 {
 	struct cell_bytes stamp;
 	uint8_t *bytes, *end;
-	const int err = cell_trail_stamp(run->call, !run->entry.count, &stamp);
+	const int err = cell_trail_stamp(run->call, &stamp);
 
 	if (err)
 		return err;
@@ -79,33 +79,23 @@ static int unwritten(const struct cell_audit_run *run, int err)
 	return cell_wrap(cell_error_slot(run->call), err, "cannot write the audit entry");
 }
 
-struct report {
-	const struct cell_audit_run *run;
-	bool is_stored;
-};
-
 /* It returns 0, so that the audited call keeps its own error. */
 static int report_apart(struct cell_call *call, void *userdata)
 {
-	struct report *report = userdata;
-	const struct trail_entry *entry = &report->run->entry;
+	const struct cell_audit_run *run = userdata;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
-	report->is_stored = run_record(report->run, cell_within_ms(call, REPORT_MS)) == 0;
-	if (!report->is_stored)
-		cell_log(CELL_LOG_ERR, "audit", "entry_not_written",
-			 "action=%s status=%s reason=\"%s\"", entry->action,
-			 entry->status ?: "OK",
+	if (run_record(run, cell_within_ms(call, REPORT_MS)) < 0)
+		cell_log(CELL_LOG_ERR, "trail", "entry_not_written",
+			 "action=%s status=%s reason=\"%s\"", run->entry.action,
+			 run->entry.status ?: "OK",
 			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
 	return 0;
 }
 
-bool cell_audit_report(const struct cell_audit_run *run)
+void cell_audit_report(struct cell_audit_run *run)
 {
-	struct report report = { .run = run };
-
-	(void)cell_call_apart(run->call, report_apart, &report);
-	return report.is_stored;
+	(void)cell_call_apart(run->call, report_apart, run);
 }
 
 static void outcome_set(struct cell_audit_run *run, int result)
@@ -167,7 +157,7 @@ static int on_txn_end(struct cell_call *call, void *state, int err)
 		if (was_in_commit && may_have_committed(err))
 			run->entry.outcome = TRAIL_OUTCOME_UNKNOWN;
 		run->call = call;
-		(void)cell_audit_report(run);
+		cell_audit_report(run);
 	}
 	runs_clear(runs);
 	return err;
@@ -240,7 +230,7 @@ int cell_audit_end(struct cell_audit_run *run, int result)
 	outcome_set(run, result);
 	run->depth = cell_txn_depth(run->call);
 	if (!run->depth) {
-		(void)cell_audit_report(run);
+		cell_audit_report(run);
 		run_free(run);
 		return result;
 	}

@@ -43,7 +43,7 @@ int cell_audit_end(struct cell_audit_run *run, int result);
 /* Whether CALL has reached an audited function. */
 bool cell_audit_has_run(const struct cell_call *call);
 /* Store an entry of RUN, even if its call is cancelled. It logs a failure. Waits. */
-bool cell_audit_report(const struct cell_audit_run *run);
+void cell_audit_report(struct cell_audit_run *run);
 
 /* ---- arguments.c: cell_audit_begin() reports their errors ---- */
 

@@ -5,6 +5,7 @@
 #include <cell/extend.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
+#include <cell/trail.h>
 
 /* All processes hear of a ticket's end within this time. */
 #define NEWS_MS 1000
@@ -75,7 +76,7 @@ static int ticket_get(struct visitor *visitor, struct cell_call *call)
 	return r < 0 ? trade_refuse(visitor, r) : 0;
 }
 
-int visitor_admit(struct visitor *visitor, struct cell_call *call)
+static int admit(struct visitor *visitor, struct cell_call *call)
 {
 	const struct route *route = visitor->route;
 	struct exchange *exchange = visitor->exchange;
@@ -101,6 +102,17 @@ int visitor_admit(struct visitor *visitor, struct cell_call *call)
 			  cell_arena(call)) < 0)
 		return refuse(visitor, CELL_UNAVAILABLE, "the server has no memory");
 	return 0;
+}
+
+int visitor_admit(struct visitor *visitor, struct cell_call *call)
+{
+	const struct route *route = visitor->route;
+	const int r = admit(visitor, call);
+
+	if (r < 0 && route->guard.audit_action)
+		cell_trail_count_refusal(call, route->raw.full_name, route->guard.audit_action,
+					 route->guard.audit_retention_s, r);
+	return r;
 }
 
 void visitor_deinit(struct visitor *visitor)

@@ -45,6 +45,8 @@ struct route_guard {
 	const char *text; /* for people: "articles:write, owner(id)"; NULL if there is none */
 	bool is_optional; /* it takes a call without a user */
 	bool is_off;      /* built without the feature `auth` */
+	const char *audit_action; /* for its refusals; or NULL */
+	uint32_t audit_retention_s;
 };
 
 struct route {

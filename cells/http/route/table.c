@@ -1,5 +1,6 @@
 /* Reads the marks of schemas, and makes routes of them. */
 #include "../rest/fields.h"
+#include "audit_marks.cell.h"
 #include "auth_marks.cell.h"
 #include "host.h"
 #include "tree.h"
@@ -10,6 +11,7 @@
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/ticket.h>
+#include <cell/internal/trail.h>
 #include <google/api/http.cell.h>
 
 /* Collects the routes of one service. */
@@ -201,6 +203,7 @@ static int guard_read(struct reader *reader)
 	const struct schema_method *method = reader->method;
 	struct route_guard *guard = &reader->guard;
 	struct strbuf text = strbuf_new(reader->arena);
+	struct audit_refusals_mark audit;
 	struct auth_guard own, common;
 	int has_own = mark_of(reader, method, MARK_GUARD, &auth_guard_type, &own);
 	int has_common = mark_of(reader, method->service, MARK_SERVICE_GUARD,
@@ -211,6 +214,11 @@ static int guard_read(struct reader *reader)
 		return CELL_INVALID_ARGUMENT;
 	if (!has_own && !has_common)
 		return 0;
+	if (mark_of(reader, method, MARK_REFUSALS, &audit_refusals_mark_type, &audit) < 0 ||
+	    strlen(audit.action) > TRAIL_ACTION_MAX)
+		return wrong(reader, "its mark refusals is malformed");
+	guard->audit_action = *audit.action ? audit.action : NULL;
+	guard->audit_retention_s = audit.retention_s;
 	guard_print(&text, &common);
 	guard_print(&text, &own);
 	guard->is_optional = !text.len && (has_own ? own.optional : common.optional);

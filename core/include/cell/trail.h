@@ -11,10 +11,14 @@ extern "C" {
 /* --- what generated code calls ------------------------------------------------------ */
 
 /*
- * The first fields of an encoded Entry, in CALL: a new id, the time and the node. With
- * NAMES_CALLER, also the user, the caller and the trace. Never waits. Returns 0 or -errno.
+ * The first fields of an encoded Entry, in CALL: a new id, the time, the node, the user, the
+ * caller and the trace. Never waits. Returns 0 or -errno.
  */
-int cell_trail_stamp(struct cell_call *call, bool names_caller, struct cell_bytes *ret_part);
+int cell_trail_stamp(struct cell_call *call, struct cell_bytes *ret_part);
+
+/* Add a refusal without a user to a sum, which becomes an entry later. Never waits. */
+void cell_trail_count_refusal(struct cell_call *call, const char *method, const char *action,
+			      uint32_t retention_s, int status);
 
 /*
  * ON_FAILURE runs before each error reply of this process, also that of a guard. It may wait.

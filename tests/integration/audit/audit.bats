@@ -41,10 +41,14 @@ teardown() { node_stop; }
 	[[ $(entries .trace --user ada) =~ ^[0-9a-f]{32}$ ]]
 
 	[ "$("$vault/writers" Force 4 2 500)" = 0 ]
+	url=$(cell http address)/force
+	curl -s --noproxy '*' "$url" "$url"
+	curl -s --noproxy '*' -H 'Authorization: Bearer wrong' "$url"
 	cell -q retire vault
+	cell -q retire http
 	anonymous() { entries .count --action forced --user '' | jq -s "$1"; }
-	until_so 60 prints 500 anonymous add
-	(($(anonymous length) < 5))
+	until_so 60 prints 503 anonymous add
+	(($(anonymous length) < 8))
 }
 
 @test "arguments lose their secrets and their excess, and stay text in a spreadsheet" {

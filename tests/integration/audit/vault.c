@@ -69,7 +69,8 @@ static int visit(struct cell_call *call, const struct order *in)
 [[cell::handler, audit::log("glanced", retention = "1s"), db::atomic]]
 static int glance(struct cell_call *call, const struct order *in) { return box_add(call, in); }
 
-[[cell::handler(name = "force"), auth::require("admin"), audit::log("forced"), db::atomic]]
+[[cell::handler(name = "force"), http::get("/force"), auth::require("admin"),
+  audit::log("forced"), db::atomic]]
 static int force_open(struct cell_call *call, const struct order *in) { return box_add(call, in); }
 
 [[cell::handler]]

@@ -16,6 +16,10 @@
 /* In the auditor's state folder: each such file is a Batch that waits for the chain. */
 #define TRAIL_SPOOL_SUFFIX ".entries"
 
+/* The option of proto/audit_marks.proto. */
+enum { MARK_REFUSALS = 211090 };
+#define TRAIL_ACTION_MAX 64 /* bytes */
+
 /* Set the outcome and the status of ENTRY by ERR. */
 void trail_entry_end(struct trail_entry *entry, int err);
 
