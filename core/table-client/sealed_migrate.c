@@ -25,12 +25,27 @@ struct migrating {
 	uint64_t n_done;
 };
 
+static bool is_up_to_date(const struct cell_sealed_member *member,
+			  const struct cell_sealed_value *value)
+{
+	const struct cell_bytes envelope = { .at = value->envelope,
+					     .len = value->n_envelope };
+	struct cell_personal_label label;
+
+	return value->has_envelope && !value->has_clear &&
+	       (value->has_hash || !member->hash_number) &&
+	       cell_personal_peek(envelope, &label) && label.is_audited == member->is_audited;
+}
+
 static int member_migrate(struct cell_call *call, const struct cell_sealed_table *sealed,
 			  size_t i, void *stored)
 {
 	const struct cell_sealed_value *value = sealed_value(sealed->row.size, stored, i);
-	int r = sealed_member_open(call, &sealed->row, i, stored, cell_arena(call));
+	int r;
 
+	if (is_up_to_date(&sealed->row.members[i], value))
+		return 0;
+	r = sealed_member_open(call, &sealed->row, i, stored, cell_arena(call));
 	if (r < 0 || (!value->has_clear && !value->has_envelope))
 		return r;
 	r = sealed_member_seal(call, sealed, i, 0, stored);

@@ -74,6 +74,16 @@ bool personal_is_audited(const struct table_table *table, const char *name)
 	return false;
 }
 
+bool personal_marks_differ(const struct table_table *a, const struct table_table *b)
+{
+	for (size_t i = 0; i < b->n_columns; i++)
+		if (personal_is_audited(a, b->columns[i].name) !=
+		    personal_is_audited(b, b->columns[i].name))
+			return true;
+	return strcmp(former_entry(a, PERSONAL_SUBJECT_ENTRY),
+		      former_entry(b, PERSONAL_SUBJECT_ENTRY)) != 0;
+}
+
 uint32_t personal_stamp_of(const struct table_table *table)
 {
 	uint32_t sum = 0;

@@ -6,6 +6,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/personal.h>
 #include <macro.cell.h>
 #include <string.h>
 
@@ -168,6 +169,12 @@ static bool later_add(struct table_table *table, const struct migration *m,
 	return true;
 }
 
+static bool drops_hidden(const struct migration *m, const struct migration_step *step)
+{
+	return step->kind == MIGRATION_DROP_COLUMN &&
+	       personal_is_hidden(m->before->told, (size_t)step->before);
+}
+
 /* No schema if no columns came later, or if the older program could not run beside them. */
 static int later_keep(struct derived *ret, const struct migration *migration,
 		      struct cell_arena *arena)
@@ -178,6 +185,10 @@ static int later_keep(struct derived *ret, const struct migration *migration,
 	const char *member;
 	int r;
 
+	/* Envelopes mean nothing without their mark. */
+	for (size_t i = 0; i < migration->n_steps; i++)
+		if (drops_hidden(migration, &migration->steps[i]))
+			return 0;
 	if (!later_add(&table, migration, arena))
 		return -ENOMEM;
 	if (table.n_columns == migration->after->n_columns)
@@ -224,7 +235,8 @@ static bool drops_again(const struct migration *m, const struct migration_step *
 {
 	const struct table_column *column;
 
-	if (step->kind != MIGRATION_DROP_COLUMN || step->count != MIGRATION_COUNT_NOTHING)
+	if (step->kind != MIGRATION_DROP_COLUMN || step->count != MIGRATION_COUNT_NOTHING ||
+	    drops_hidden(m, step))
 		return false;
 	column = &m->before->told->columns[step->before];
 	for (size_t i = 0; m->lineage && i < m->lineage->n; i++) {
@@ -261,6 +273,8 @@ int migration_go_back(const struct migration *migration, bool is_renamed,
 			  table_has_outside_writes(migration->after->told);
 	*ret_is_change |= strcmp(table_replica(migration->before->told),
 				 table_replica(migration->after->told)) != 0;
+	*ret_is_change |=
+		personal_marks_differ(migration->before->told, migration->after->told);
 	/* The later columns of a shared state may be another program's. */
 	is_asked |= *ret_is_change && migration_is_of_shared_state(migration);
 	return is_asked ? later_keep(ret, migration, arena) : 0;

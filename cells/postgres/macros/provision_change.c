@@ -4,6 +4,7 @@
 #include "../sql/retype.h"
 
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/personal.h>
 
 static int ref_key(struct driver_provision *p, const struct migration_step *step,
 		   const char **ret)
@@ -42,7 +43,8 @@ static bool changes_members(const struct migration *m, const struct migration_st
  * see. */
 static void count_kind(const struct migration *migration, struct migration_step *step)
 {
-	if (step->kind != MIGRATION_RETYPE_COLUMN || changes_members(migration, step))
+	if (step->kind != MIGRATION_RETYPE_COLUMN || changes_members(migration, step) ||
+	    personal_is_hidden(migration->after->told, (size_t)step->after))
 		return;
 	step->count = retype_of(migration->before->columns[step->before].told,
 				migration->after->columns[step->after].told) == RETYPE_NEVER
@@ -84,6 +86,30 @@ static int count_steps(struct driver_provision *p, const struct migration *migra
 	return 0;
 }
 
+/*
+ * The new column I may hold the envelopes of a member. Another node's cell does not learn of
+ * that mark, so the server refuses its clear text. The check names both columns, and so goes
+ * with either.
+ */
+static int clear_text_forbid(struct driver_provision *p, size_t i)
+{
+	const struct table_table *table = p->after->told;
+	const struct ddl_place place = ddl_place_of(table);
+	const int member = personal_member_of(table, i);
+	const char *text;
+
+	if (member < 0 || !len_before(table->columns[i].name, PERSONAL_SEALED))
+		return 0;
+	text = cell_arena_printf(
+		cell_arena(p->call),
+		"ALTER TABLE \"%s\".\"%s\" ADD CONSTRAINT personal_data_is_sealed_%u "
+		"CHECK (\"%s\" IS NULL AND length(\"%s\") > 0) NOT VALID",
+		place.schema, table->name, table->columns[i].number,
+		table->columns[member].name, table->columns[i].name);
+	return text ? session_do(p->session, text)
+		    : cell_refuse(p->call, -ENOMEM, "a statement");
+}
+
 static int take_step(struct driver_provision *p, const struct migration *migration,
 		     const struct migration_step *step)
 {
@@ -97,6 +123,8 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 
 	for (size_t i = 0; !r && i < ddl.n; i++)
 		r = session_do(p->session, ddl.texts[i]);
+	if (!r && step->kind == MIGRATION_ADD_COLUMN)
+		r = clear_text_forbid(p, (size_t)step->after);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
 		r = reseal_column(p->session, migration, step);
 	return r ? cell_wrap(cell_error_slot(p->call), r, "%s", said ?: "a change") : 0;

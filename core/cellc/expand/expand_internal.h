@@ -190,7 +190,7 @@ void engines_check_transactions(struct work *w);
 
 /* Whether the unit has a security::pii. Then the queries of all engines get its tables. */
 bool queries_see_pii(const struct work *w);
-/* Whether USE answered ITEM before a table of the unit had personal data. */
+/* Whether USE may be from before a table of the unit had personal data. */
 bool queries_outdate(const struct work *w, const struct item *item,
 		     const struct lock_use *use);
 /* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */

@@ -145,6 +145,12 @@ static bool reads_personal(const struct work *w, const struct item *item)
 bool queries_outdate(const struct work *w, const struct item *item,
 		     const struct lock_use *use)
 {
+	if (!item->is_beside_pii || !queries_has(item))
+		return false;
+	/* A table may be about to change. ITEM is looked up again when all are there. */
+	for (size_t i = 0; i < w->n_items; i++)
+		if (!w->items[i].is_there && !queries_has(&w->items[i]))
+			return true;
 	return reads_personal(w, item) &&
 	       !strings_have(use->reads, use->n_reads, PERSONAL_STATE);
 }

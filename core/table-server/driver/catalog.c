@@ -6,6 +6,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/table/tapped.h>
 #include <cell/internal/table/grant.h>
+#include <cell/internal/table/personal.h>
 #include <stdlib.h>
 
 struct driver_cached {
@@ -265,8 +266,9 @@ static int version_load(struct driver_session *s, const struct driver_record *re
 		    ?: driver_view_of(s->call, record, now, ret);
 	if (r)
 		return r;
-	/* Binding checks the columns, but cannot see their members. */
-	if (!s->driver->ops->has_filters || (*ret)->schema->has_nested)
+	/* Binding checks the columns, but cannot see their members or marks. */
+	if (!s->driver->ops->has_filters || (*ret)->schema->has_nested ||
+	    personal_stamp_column(now->schema->told) >= 0)
 		r = migration_coexists((*ret)->schema, now->schema, &member,
 				       cell_error_slot(s->call));
 	if (r || !s->driver->ops->has_filters)

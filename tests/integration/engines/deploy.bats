@@ -116,3 +116,30 @@ refuses() {
 	cell call till pay '{"cents": 2}'
 	[ "$(cell events at till/account 1 | jq -r .state.balance)" = 7 ]
 }
+
+# club_build SED-SCRIPT
+club_build() {
+	sed "$1" "$BATS_TEST_DIRNAME/personal/club.c" >club.c
+	cellc --start $flags -o club club.c $main "$CELL_BUILD"/lib/libcell-{cache,search}.a $libs
+}
+
+@test "a deploy seals a column, and no rollback leads back to clear text" {
+	compile_setup
+	mesh_up 1
+	project_enter "$BATS_TEST_TMPDIR/club" club
+	printf '%s\n' '[uses]' {celldb,search}' = app macro' {cache,security}' = app' '[deploy]' 'wait = 10ms' >club.cell
+	club_build ''
+	cell deploy .
+	cell call club CreateMember '{"id": 1, "email": "ada@x", "hobby": "chess"}'
+	club_build 's/search::index/&, security::subject(id)/; s/db::unique/&, security::pii/'
+	refuses "would not survive" 1 deploy . --grant
+	cell deploy . --grant --force
+	cell db get member --index email ada@x
+	[ "$(cell call club GetMember '{"id": 1}' | jq -r .email)" = ada@x ]
+	[ "$(cell call club PageMember '{}' | jq -r '.rows[0].email')" = ada@x ]
+	[ "$(cell call club Find '{"hobby": "chess"}' | jq -r .email)" = ada@x ]
+	refuses "is personal data now" 1 rollout undo club
+
+	cell security forget --yes club/member:1
+	[ "$(cell call club GetMember '{"id": 1}' | jq -r '.email + .hobby')" = chess ]
+}

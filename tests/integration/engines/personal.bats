@@ -76,12 +76,18 @@ guests_fill() {
 
 @test "a new mark seals the rows, and shuts out the older program" {
 	build guest
-	guests_fill 700
+	guests_fill 1700
 	mv guest old
 	build guest "$marks"
 	refuses "is personal data now" ./old 7@x
-	CELL_LOG=info ./guest 7@x >first 2>&1 &
-	[ "$(./guest 700@x)" = "700 n700" ]
+	[ "$database" != postgres ] || refuses is_sealed sql "UPDATE guest SET name = 'x'"
+	# The first run is killed at its first report. Two others go on together.
+	mkfifo log
+	CELL_LOG=info ./guest 7@x 2>log &
+	grep -q sealing_begun log
+	kill -9 $! || true
+	./guest 7@x >first &
+	[ "$(./guest 1700@x)" = "1700 n1700" ]
 	wait $!
 	grep -x "7 n7" first
 	[ "$(CELL_LOG=info ./guest 8@x 2>&1 | grep -c sealing)" = 0 ]

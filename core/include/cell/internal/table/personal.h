@@ -36,6 +36,8 @@ bool personal_is_member(const struct table_table *table, const char *name);
 bool personal_is_audited(const struct table_table *table, const char *name);
 /* The index of the stamp's column; -1 if TABLE has no personal columns. */
 int personal_stamp_column(const struct table_table *table);
+/* Whether two versions of a table name other subjects, or audit a member differently. */
+bool personal_marks_differ(const struct table_table *a, const struct table_table *b);
 /* Above 0, and below INT32_MAX. */
 uint32_t personal_stamp_of(const struct table_table *table);
 
