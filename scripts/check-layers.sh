@@ -44,6 +44,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
 	core/libcell/wire/secrets.c core/libcell/wire/descriptor.c core/libcell/wire/records.c
 	core/personal/envelope.c core/personal/key_cache.c
+	core/personal/message_plan.c core/personal/message_wire.c
 	core/provider/macro_check.c core/provider/macro_text.c
 	core/libcell/call/crash_text.c
 	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c

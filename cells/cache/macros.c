@@ -6,6 +6,7 @@
 #include "until.h"
 
 #include <cell/cell.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/table/engine.h>
 
 #define YEAR_MS        (INT64_C(1000) * 86400 * 366)
@@ -168,7 +169,8 @@ static int memoize_check(struct cell_macro_work *work, const struct macro_attrib
 		if (r < 0)
 			return r;
 	}
-	return until_check(work, mine, &memoize->until);
+	return macro_need_subject(work, mine, cell_macro_pointee(work, memoize->n))
+		       ?: until_check(work, mine, &memoize->until);
 }
 
 /* --- the code -------------------------------------------------------------------------- */

@@ -121,7 +121,8 @@ static int serve(struct cache *cache)
 	r = start(cache);
 	if (r < 0)
 		return r;
-	r = cell_serve(call, &cache_service, &cache_handlers, cache);
+	r = cell_serve(call, &cache_service, &cache_handlers, cache)
+		    ?: cell_serve(call, &ops_holder_service, &cache_holder, cache);
 	if (r < 0)
 		return r;
 	r = cache_metrics_serve(call, cache);

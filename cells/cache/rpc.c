@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/holder.h>
 #include <cell/internal/memory.h>
 
 #define WAIT_MAX_MS 1000
@@ -391,3 +392,20 @@ const struct cache_handlers cache_handlers = {
 	.relay = relay,
 	.describe = describe,
 };
+
+/* A function may have put personal data into a result without marks, so all results go. */
+static int subjects_clear(struct cell_call *call, void *self, const struct ops_subject_list *,
+			  struct ops_held_place_list *out)
+{
+	struct ops_held_place place = { .place = "cache", .outcome = "results dropped" };
+	struct cache *cache = self;
+	const int err = holder_check(call);
+
+	if (err)
+		return err;
+	place.count = cache->entries.n;
+	scope_invalidate(cache, 0, MEMO_NAME_ALL);
+	return cell_append(call, out->n_places, out->places, place);
+}
+
+const struct ops_holder_handlers cache_holder = { .clear = subjects_clear };

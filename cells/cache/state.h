@@ -5,6 +5,7 @@
 #include "redis.h"
 
 #include "cache.cell.h"
+#include "ops_subject.cell.h"
 
 #include <cell/internal/condition.h>
 #include <cell/internal/hash.h>
@@ -81,6 +82,7 @@ struct cache {
 };
 
 extern const struct cache_handlers cache_handlers;
+extern const struct ops_holder_handlers cache_holder;
 extern const struct cell_kit cache_kit;
 
 /* --- scope.c --- */

@@ -4,6 +4,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/show.h>
 #include <cell/json.h>
 #include <stdlib.h>
@@ -108,6 +109,7 @@ static int data_read(struct types *types, const struct events_shown *shown, json
 {
 	struct command *command = types->command;
 	int r = shown->n_schema ? type_add(types, shown) : 0;
+	struct cell_bytes data;
 	const char *text;
 	size_t i = 0;
 
@@ -116,11 +118,16 @@ static int data_read(struct types *types, const struct events_shown *shown, json
 	if (r == 0 && (i == types->n || !shown->event))
 		return command_fail(command, CELL_INTERNAL,
 				    "the program's answer is incomplete");
-	r = r
-		    ?: cell_json_from_bytes(types->all[i].schema, shown->message,
-					    shown->event->data, shown->event->n_data,
-					    types->flags, cell_arena(command_call(command)),
-					    &text, &command->error);
+	if (r != 0)
+		return r;
+	data = (struct cell_bytes){ .at = shown->event->data, .len = shown->event->n_data };
+	r = personal_message_show(command_call(command),
+				  !(types->flags & CELL_JSON_HIDE_SECRETS), &data);
+	if (r < 0)
+		return r;
+	r = cell_json_from_bytes(types->all[i].schema, shown->message, data.at, data.len,
+				 types->flags, cell_arena(command_call(command)), &text,
+				 &command->error);
 	if (r == 0)
 		*ret = json_loads(text, JSON_ALLOW_NUL, NULL);
 	return r;

@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/own_macro.h>
 #include <engines.list.h>
@@ -114,6 +115,8 @@ static int aggregate_check(struct cell_macro_work *work, const struct macro_attr
 
 	it->state = cell_macro_plain_type(work, cell_macro_declaration(work)->type);
 	it->name = it->name ?: it->state->tag;
+	if (it->snapshot && macro_need_subject(work, mine, it->state) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return name_check(work, mine, it->name);
 }
 
@@ -199,6 +202,31 @@ static const char apply_text[] =
 	"\tstruct $event$ *ret_event)\n"
 	"{\n\treturn cell_events_decode(call, &cell_apply_$function$, event, ret_event);\n}\n";
 
+static bool has_personal(const struct cell_macro_work *work, const struct macro_type *type,
+			 const char *name)
+{
+	for (size_t i = 0; i < type->n_members; i++)
+		if (strcmp(type->members[i].name, name) == 0)
+			return macro_pii(work, &type->members[i]);
+	return false;
+}
+
+/* An apply most likely copies a member to its namesake, and snapshots store the state. */
+static int personal_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			  const struct arguments *it)
+{
+	for (size_t i = 0; i < it->state->n_members; i++) {
+		const struct macro_member *member = &it->state->members[i];
+
+		if (!macro_pii(work, member) && has_personal(work, it->event, member->name))
+			return cell_macro_refuse(
+				work, mine, NULL,
+				"%s.%s is personal, so %s.%s needs security::pii too",
+				it->event->tag, member->name, it->state->tag, member->name);
+	}
+	return macro_need_subject(work, mine, it->event);
+}
+
 static int apply_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       void *arguments, struct cell_wrapper *)
 {
@@ -228,7 +256,7 @@ static int apply_check(struct cell_macro_work *work, const struct macro_attribut
 		return CELL_INVALID_ARGUMENT;
 	}
 	it->name = it->name ?: it->event->tag;
-	return name_check(work, mine, it->name);
+	return name_check(work, mine, it->name) ?: personal_check(work, mine, it);
 }
 
 static int apply_plan(struct cell_macro_work *work, const struct macro_attribute *mine,

@@ -1,7 +1,9 @@
 /* cell jobs: tasks, schedules and workflows. See cell-jobs(1). */
+#include "client/signal_text.h"
 #include "jobs.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/show.h>
 #include <cell/json.h>
@@ -231,16 +233,16 @@ static void schema_freep(struct cell_json_schema **schema)
 
 /* JSON's null if the job is gone, or its message has changed too much. */
 static json_t *message_json(struct cell_call *call, const struct jobs_details *details,
-			    const char *type, const uint8_t *bytes, size_t len,
-			    unsigned flags)
+			    const char *type, struct cell_bytes bytes, unsigned flags)
 {
 	cell_cleanup(schema_freep) struct cell_json_schema *schema = NULL;
 	struct cell_error err;
 	const char *text;
 
 	if (cell_json_schema_new(&schema, details->schema, details->n_schema, &err) < 0 ||
-	    cell_json_from_bytes(schema, type, bytes, len, CELL_JSON_PROTO_NAMES | flags,
-				 cell_arena(call), &text, &err) < 0)
+	    cell_json_from_bytes(schema, type, bytes.at, bytes.len,
+				 CELL_JSON_PROTO_NAMES | flags, cell_arena(call), &text,
+				 &err) < 0)
 		return json_null();
 	return json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) ?: json_null();
 }
@@ -286,6 +288,7 @@ static int show(struct command *command, const struct options *options,
 {
 	const unsigned flags = options->shows_secrets ? 0 : CELL_JSON_HIDE_SECRETS;
 	struct cell_call *call = command_call(command);
+	struct cell_bytes request, reply;
 	struct jobs_details it;
 	json_t *run, *steps, *output = json_null();
 	int err;
@@ -295,14 +298,18 @@ static int show(struct command *command, const struct options *options,
 	err = jobs_show(call, query, &it);
 	if (err)
 		return err;
+	request = (struct cell_bytes){ .at = it.input, .len = it.n_input };
+	reply = (struct cell_bytes){ .at = it.output, .len = it.n_output };
+	err = personal_message_show(call, options->shows_secrets, &request)
+		      ?: personal_message_show(call, options->shows_secrets, &reply);
+	if (err)
+		return err;
 	run = show_value(&jobs_run_type, it.run, NULL);
 	steps = show_value(&jobs_details_type, &it, "steps");
 	(void)json_object_set_new(run, "input",
-				  message_json(call, &it, it.input_type, it.input, it.n_input,
-					       flags));
+				  message_json(call, &it, it.input_type, request, flags));
 	if (it.run->state == JOBS_STATE_DONE)
-		output = message_json(call, &it, it.output_type, it.output, it.n_output,
-				      flags);
+		output = message_json(call, &it, it.output_type, reply, flags);
 	(void)json_object_set_new(run, "output", output);
 	(void)json_object_update_new(run, steps);
 	if (command->is_json)
@@ -313,6 +320,34 @@ static int show(struct command *command, const struct options *options,
 }
 
 /* ---- steering ---- */
+
+static int request_seal(struct cell_call *call, const struct jobs_details *types,
+			struct jobs_order *order)
+{
+	const struct cell_bytes set = { .at = types->schema, .len = types->n_schema };
+	struct cell_bytes input = { .at = order->input, .len = order->n_input };
+	const struct cell_personal_plan *plan = NULL;
+	const int err =
+		personal_plan_for_store(call, set, types->input_type, types->program,
+					cell_arena(call), &plan)
+			?: cell_personal_seal_message(call, plan, CELL_PERSONAL_SEAL, &input);
+
+	order->input = input.at;
+	order->n_input = input.len;
+	return err;
+}
+
+static int signal_send(struct cell_call *call, struct jobs_sending signal)
+{
+	const struct jobs_query query = { .job = signal.job, .id = signal.id };
+	struct jobs_details run;
+
+	/* Signal says what is wrong with the job or the id. */
+	if (signal.text && jobs_show(call, &query, &run) == 0 &&
+	    cell_jobs_signal_seal(call, run.input, run.n_input, &signal) < 0)
+		return cell_error(call)->code;
+	return jobs_signal(call, &signal);
+}
 
 static int request_read(struct cell_call *call, const char *text, struct jobs_order *order)
 {
@@ -329,7 +364,8 @@ static int request_read(struct cell_call *call, const char *text, struct jobs_or
 		return err;
 	return cell_json_to_bytes(schema, types.input_type, text, strlen(text),
 				  CELL_JSON_COMMON_TIMES, cell_arena(call), &order->input,
-				  &order->n_input, cell_error_slot(call));
+				  &order->n_input, cell_error_slot(call))
+		       ?: request_seal(call, &types, order);
 }
 
 static int wait_and_show(struct command *command, const struct options *options,
@@ -453,7 +489,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &retry_table || verb == &cancel_table)
 		return change(command, options, &query);
 	if (verb == &signal_table)
-		err = jobs_signal(command_call(command), &sending);
+		err = signal_send(command_call(command), sending);
 	else
 		err = forget(command, &query);
 	if (err || !command->is_json)

@@ -7,6 +7,7 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/deliver.h>
+#include <cell/internal/error_mark.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
@@ -271,6 +272,8 @@ static int deliver(struct cell_call *task, struct delivery *delivery, struct out
 				   "the attempt took longer than its `timeout`");
 	if (outcome->code == CELL_UNIMPLEMENTED &&
 	    (delivery->job->is_renamed || delivery->job->is_partial))
+		outcome->was_sent = false;
+	if (outcome->code && error_has_mark(call, MARK_NO_KEY))
 		outcome->was_sent = false;
 	if (was_lost && outcome->was_sent)
 		return loss_explain(task, delivery, outcome);

@@ -6,6 +6,7 @@
 #include "cron.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/zone.h>
 
@@ -17,13 +18,14 @@
 struct arguments {
 	struct jobs_job mark;
 	struct cell_pattern unique;
-	bool overlap;
+	bool overlap, seal;
 	const char *undo;
 	/* Set by the checks: */
 	const char *function, *call, *linkage;
 	struct message {
 		const char *parameter, *tag; /* NULL: the function has no such message */
 		const char *type;            /* C: its description, or NULL */
+		const struct macro_type *declared;
 	} in, out;
 };
 
@@ -60,6 +62,7 @@ static size_t messages_find(struct cell_macro_work *work, struct arguments *to)
 			continue;
 		}
 		message->parameter = cell_macro_parameter_name(work, i);
+		message->declared = type;
 		message->tag = type->tag;
 		message->type = print("&cell_%s_type",
 				      cell_macro_text(work, mark, "prefix", type->tag));
@@ -93,6 +96,26 @@ static int function_check(struct cell_macro_work *work, const struct macro_attri
 					 RUN_NAME_MAX);
 	to->mark.has_retries = true;
 	return 0;
+}
+
+/* IN is NULL where the input is not stored. */
+static int storage_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const struct arguments *from, const struct macro_type *in)
+{
+	const int r = macro_need_subject(work, mine, in)
+			      ?: macro_need_subject(work, mine, from->out.declared);
+
+	if (r < 0 || !from->seal)
+		return r;
+	return macro_seal_plan(work, mine, from->in.declared, from->out.declared);
+}
+
+static int seal_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const struct arguments *from)
+{
+	if (!from->seal)
+		return 0;
+	return macro_seal_expand(work, mine, from->in.declared, from->out.declared);
 }
 
 static int mark_put(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -244,9 +267,11 @@ static int functions_plan(struct cell_macro_work *work, const struct macro_attri
 static int queue_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		      const void *arguments)
 {
+	const struct arguments *from = arguments;
+
 	if (is_prototype(work))
 		return functions_plan(work, mine, arguments, MACRO_PIECE_KIND_DECL);
-	return uses_plan(work, mine)
+	return uses_plan(work, mine) ?: storage_plan(work, mine, from, from->in.declared)
 		       ?: functions_plan(work, mine, arguments, MACRO_PIECE_KIND_INLINE);
 }
 
@@ -289,7 +314,7 @@ static int queue_expand(struct cell_macro_work *work, const struct macro_attribu
 		cell_piece_template(piece, workflow_text, words);
 	cell_piece_template(cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE),
 			    attach_text, words);
-	return mark_put(work, mine, arguments);
+	return seal_put(work, mine, from) ?: mark_put(work, mine, arguments);
 }
 
 /* ---- steps ---- */
@@ -329,10 +354,12 @@ static int step_check(struct cell_macro_work *work, const struct macro_attribute
 }
 
 static int step_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
-		     const void *)
+		     const void *arguments)
 {
-	if (!is_atomic(work))
-		return 0;
+	const int r = storage_plan(work, mine, arguments, NULL);
+
+	if (r < 0 || !is_atomic(work))
+		return r;
 	return cell_plan_order(work, mine, ORDER_COMMIT);
 }
 
@@ -403,7 +430,7 @@ static int step_expand(struct cell_macro_work *work, const struct macro_attribut
 		undo_put(work, mine, from);
 	if (is_atomic(work))
 		commit_put(work, mine, from);
-	return shape_put(work, mine, &step)
+	return seal_put(work, mine, from) ?: shape_put(work, mine, &step)
 		       ?: cell_macro_keep(work, print("step %s", step.name), step.shape);
 }
 
@@ -420,6 +447,9 @@ static int step_expand(struct cell_macro_work *work, const struct macro_attribut
 		"name", CELL_KIT_TEXT, INTO(mark.name),                                        \
 			.doc = "what is stored; give the old one when you rename the function" \
 	}
+#define SEAL                                                                                 \
+	{ "seal", CELL_KIT_FLAG, INTO(seal),                                                 \
+	  .doc = "also store its db::encrypted members sealed" }
 #define COMMON(usual_retries)                                                                \
 	{ "retries",          CELL_KIT_INTEGER,                                              \
 	  INTO(mark.retries), .fallback = usual_retries,                                     \
@@ -459,8 +489,8 @@ static int step_expand(struct cell_macro_work *work, const struct macro_attribut
 
 static const char *const missed_choices[] = { "one", "all", "none", NULL };
 
-static const struct cell_kit_argument task_arguments[] = { QUEUE("16"), { 0 } };
-static const struct cell_kit_argument workflow_arguments[] = { QUEUE("64"), { 0 } };
+static const struct cell_kit_argument task_arguments[] = { QUEUE("16"), SEAL, { 0 } };
+static const struct cell_kit_argument workflow_arguments[] = { QUEUE("64"), SEAL, { 0 } };
 
 static const struct cell_kit_argument every_arguments[] = {
 	{ "period", CELL_KIT_MILLISECONDS, INTO(mark.every_ms), .is_positional = true,
@@ -483,6 +513,7 @@ static const struct cell_kit_argument step_arguments[] = {
 	{ "undo", CELL_KIT_NAME, INTO(undo),
 	  .doc = "a function that takes the step's input and result, if the workflow fails" },
 	NAME,
+	SEAL,
 	{ 0 },
 };
 

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 
@@ -292,6 +293,7 @@ static void types_fill(const struct jobs *all, const struct job *job,
 
 	if (!it)
 		return;
+	out->program = job->program;
 	out->input_type = it->input_type;
 	out->output_type = it->output_type;
 	out->schema = program->stored.schema->file_descriptor_set;
@@ -323,7 +325,7 @@ static struct jobs_step step_describe(const struct step *step)
 		.count = step->count,
 		.at_us = step->at,
 		.status = status_name(step->status),
-		.text = step->text,
+		.text = step->kind == STEP_SIGNAL && step->n_output ? "(secret)" : step->text,
 	};
 }
 
@@ -420,6 +422,31 @@ static int random_id_check(struct cell_call *call, const struct job *job)
 	return 0;
 }
 
+/* This cell has no keys, so the caller must have sealed the personal members. */
+static int input_check(struct cell_call *call, const struct jobs *all, const struct job *job,
+		       const struct run *run)
+{
+	struct cell_bytes input = { .at = run->input, .len = run->n_input };
+	const struct cell_personal_plan *plan = NULL;
+	struct jobs_details types = { 0 };
+	int err;
+
+	types_fill(all, job, &types);
+	if (!types.n_schema || cell_personal_message_is_sealed(input))
+		return 0;
+	err = personal_plan_for_store(
+		call, (struct cell_bytes){ .at = types.schema, .len = types.n_schema },
+		types.input_type, job->program, cell_arena(call), &plan);
+	if (err)
+		return err;
+	err = cell_personal_seal_message(call, plan, CELL_PERSONAL_OMIT, &input);
+	if (err || input.len == run->n_input)
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "the request of %s must be sealed; use `cell jobs run`",
+			   job->name);
+}
+
 static int start(struct cell_call *call, void *self, const struct jobs_order *in,
 		 struct jobs_run *out)
 {
@@ -435,6 +462,8 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 	err = job_find_live(call, self, in->job, &job);
 	if (!err && !run.id)
 		err = random_id_check(call, job);
+	if (!err)
+		err = input_check(call, self, job, &run);
 	if (err)
 		return err;
 	run.job = job->stored;
@@ -565,8 +594,7 @@ static int signal_send(struct cell_call *call, void *self, const struct jobs_sen
 	if (job->policy.kind != KIND_WORKFLOW)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s is no workflow, so it takes no signal", job->name);
-	return cell_jobs_run_signal(call, &job->queue->tables, job->stored, in->id, in->name,
-				    in->text);
+	return cell_jobs_run_signal(call, &job->queue->tables, job->stored, in);
 }
 
 /* ---- programs ---- */

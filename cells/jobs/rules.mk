@@ -1,3 +1,4 @@
+jobs_CMD_ARCHIVES += $(O)/lib/libcell-jobs.a
 jobs_IMPURE := compat delivery dispatch expire job mesh program queue runs schedule stand_in
 jobs_ARCHIVES := $(O)/lib/libcell-jobs.a
 jobs_MAX_KIB := 1000

@@ -23,27 +23,31 @@ struct search {
 	const struct mail_query *query;
 	const char *program; /* NULL: any */
 	size_t limit;
+	bool opens; /* the personal members */
 	struct mail_listing found;
 };
 
-static int on_entry(struct cell_call *call, const struct entry *entry, void *userdata)
+static int on_entry(struct cell_call *call, const struct entry *stored, void *userdata)
 {
+	struct entry entry = *stored;
 	struct search *search = userdata;
 	const struct mail_query *query = search->query;
 	struct mail_summary copy;
 	int err;
 
-	if (query->state && query->state != entry->summary.state)
+	if (query->state && query->state != entry.summary.state)
 		return 0;
-	if (*query->to && !entry_has_recipient(entry, query->to))
+	if (search->program && strcmp(search->program, entry.summary.program) != 0)
 		return 0;
-	if (search->program && strcmp(search->program, entry->summary.program) != 0)
+	if ((search->opens || *query->to) && entry_open(call, &entry) < 0)
+		return cell_error(call)->code;
+	if (*query->to && !entry_has_recipient(&entry, query->to))
 		return 0;
 	if (search->found.n_mails == search->limit) {
 		search->found.more = true;
 		return STORE_STOP;
 	}
-	err = message_copy(cell_arena(call), &mail_summary_type, &entry->summary, &copy,
+	err = message_copy(cell_arena(call), &mail_summary_type, &entry.summary, &copy,
 			   cell_error_slot(call));
 	if (err)
 		return err;
@@ -71,7 +75,9 @@ static int search_run(struct mailer *mailer, struct cell_call *call, struct sear
 static int list(struct cell_call *call, void *mailer, const struct mail_query *in,
 		struct mail_listing *out)
 {
-	struct search search = { .query = in, .limit = in->limit ?: LIST_DEFAULT };
+	struct search search = { .query = in,
+				 .limit = in->limit ?: LIST_DEFAULT,
+				 .opens = true };
 	const int err = owner_check(call) ?: search_run(mailer, call, &search);
 
 	*out = search.found;
@@ -93,7 +99,7 @@ static int content_show(const struct store *store, struct cell_call *call, bool 
 	if (err)
 		return err;
 	err = store_get_message(store, call, &server, &summary, message);
-	if (err == CELL_NOT_FOUND) /* it was sent */
+	if (err == CELL_NOT_FOUND) /* it was sent, or its subject is forgotten */
 		return 0;
 	if (err)
 		return err;
@@ -113,7 +119,7 @@ static int show(struct cell_call *call, void *self, const struct mail_query *in,
 		struct mail_details *out)
 {
 	struct mailer *mailer = self;
-	struct search search = { .query = in, .limit = 1 };
+	struct search search = { .query = in, .limit = 1, .opens = true };
 	const int err = owner_check(call) ?: search_run(mailer, call, &search);
 
 	if (err)
@@ -146,6 +152,9 @@ static int change_make(struct cell_call *call, void *userdata)
 	err = store_get(change->store, call, change->id, &entry);
 	if (err)
 		return err;
+	if (entry.summary.state == MAIL_STATE_FORGOTTEN)
+		return cell_refuse(call, CELL_NOT_FOUND, "%s is forgotten",
+				   entry.summary.about);
 	if (entry.token || entry.summary.state == MAIL_STATE_SENT)
 		return cell_refuse(call, CELL_NOT_FOUND, "mail %s was sent, or is on its way",
 				   change->id);

@@ -8,7 +8,7 @@
 #define AT(member) offsetof(struct options, member)
 #define STATE                                                                                \
 	's', "state", OPTS_TEXT, AT(state), .value = "STATE",                                \
-		.choices = "waiting|stuck|sent|mailbox|refused|failed",                      \
+		.choices = "waiting|stuck|sent|mailbox|refused|failed|forgotten",            \
 		.help = "mail in this state"
 #define TO 0, "to", OPTS_TEXT, AT(to), .value = "ADDRESS", .help = "mail for this recipient"
 
@@ -106,7 +106,8 @@ static const struct opts_command table = {
 
 static enum mail_state state_named(const char *name)
 {
-	for (enum mail_state state = MAIL_STATE_WAITING; state <= MAIL_STATE_FAILED; state++)
+	for (enum mail_state state = MAIL_STATE_WAITING; state <= MAIL_STATE_FORGOTTEN;
+	     state++)
 		if (name && strcmp(name, state_name(state)) == 0)
 			return state;
 	return MAIL_STATE_ANY;

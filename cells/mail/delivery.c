@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
+#include <cell/personal_message.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,6 +76,10 @@ static int claim_take(struct cell_call *call, void *userdata)
 		return 0;
 	if (err)
 		return err;
+	if (entry_is_forgotten(entry)) {
+		entry_reset(entry, MAIL_STATE_FORGOTTEN);
+		return store_put(store, call, entry);
+	}
 	if (!*it->server.url) {
 		entry_reset(entry, MAIL_STATE_MAILBOX);
 		return store_put(store, call, entry);
@@ -139,6 +144,10 @@ static void attempt_make(struct cell_call *call, struct delivery *it)
 
 	it->mailer->n_attempts++;
 	smtp_send(call, &request, &it->outcome);
+	/* A server quotes addresses. Its reply goes to the log, and to health. */
+	cell_personal_redact(call, it->outcome.failure.text);
+	for (size_t i = 0; i < it->outcome.n_recipients; i++)
+		cell_personal_redact(call, it->outcome.recipients[i].text);
 	outcome_apply(&it->outcome, summary, it->entry.recipients);
 	it->entry.token = 0;
 	it->entry.due = cell_time_now() + outcome_pause_us(summary->attempts);
@@ -199,11 +208,12 @@ static void delivery_task(struct cell_call *call, void *userdata)
 int delivery_start(struct mailer *mailer, struct cell_call *call,
 		   const struct mail_summary *summary)
 {
+	const char *to = *summary->about ? summary->about : summary->to;
 	struct delivery *it;
 
 	/* So a slow recipient cannot take all places. */
 	list_walk(it, &mailer->deliveries, struct delivery, node)
-		if (strcasecmp(it->to, summary->to) == 0)
+		if (strcasecmp(it->to, to) == 0)
 			return 0;
 	it = calloc(1, sizeof *it);
 	if (!it)
@@ -212,7 +222,7 @@ int delivery_start(struct mailer *mailer, struct cell_call *call,
 	it->claim.store = &mailer->store;
 	(void)snprintf(it->claim.id, sizeof it->claim.id, "%s", summary->id);
 	randombytes_buf(&it->claim.token, sizeof it->claim.token);
-	(void)snprintf(it->to, sizeof it->to, "%s", summary->to);
+	(void)snprintf(it->to, sizeof it->to, "%s", to);
 	it->size_bytes = summary->size_bytes;
 	it->renew_at = MAIL_NEVER;
 	list_append(&mailer->deliveries, &it->node);

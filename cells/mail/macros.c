@@ -2,6 +2,7 @@
 #include "macros.h"
 
 #include <cell/internal/decoder.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 #include <strings.h>
@@ -23,6 +24,10 @@ static const char prototypes[] =
 	"void cell_mail_put_time(struct cell_mail_draft *, int, int64_t);\n"
 	"int cell_mail_end(struct cell_call *, struct cell_mail_draft *, const char *,\n"
 	"\tconst struct mail_message *);\n";
+
+static const char about_prototypes[] =
+	"void cell_mail_about(struct cell_mail_draft *, const char *, const char *, ...);\n"
+	"void cell_mail_about_uuid(struct cell_mail_draft *, const char *, const uint8_t *);\n";
 
 static const char head[] =
 	"__attribute__((unused)) static inline int $NOUN$_send_with(struct cell_call *cell_call,\n"
@@ -106,6 +111,71 @@ static int text_compile(struct source *source, struct cell_piece *piece)
 	return source_compile(&subject, piece) ?: source_compile(source, piece);
 }
 
+/* With the precision 0, the number 0 prints as nothing. */
+static void about_put(struct cell_piece *piece, const char *of,
+		      const struct cell_macro_member *id)
+{
+	const char *name = id->at->name;
+
+	if (id->kind == CELL_MEMBER_BLOCK) {
+		cell_piece_put(
+			piece,
+			"\tcell_mail_about_uuid(cell_draft, \"%s\", cell_values->%s);\n", of,
+			name);
+		return;
+	}
+	cell_piece_put(piece, "\tcell_mail_about(cell_draft, \"%s\", ", of);
+	if (id->kind == CELL_MEMBER_TEXT)
+		cell_piece_put(piece, "\"%%s\", cell_values->%s ? cell_values->%s : \"\"",
+			       name, name);
+	else if (id->kind == CELL_MEMBER_CHARS)
+		cell_piece_put(piece, "\"%%.%zus\", cell_values->%s", (size_t)id->length,
+			       name);
+	else if (id->kind == CELL_MEMBER_UINT64)
+		cell_piece_put(piece, "\"%%.0llu\", (unsigned long long)cell_values->%s",
+			       name);
+	else
+		cell_piece_put(piece, "\"%%.0lld\", (long long)cell_values->%s", name);
+	cell_piece_put(piece, ");\n");
+}
+
+/* The start of NAME_send_with(). The cell security checks the struct's subject. */
+static int head_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    struct cell_piece *piece)
+{
+	const struct macro_type *type =
+		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
+	const struct macro_member *personal = macro_find_pii(work, type);
+	const char *program = cell_macro_request(work)->program;
+	struct macro_subject subject;
+
+	if (!macro_subject(work, type, &subject) || !subject.of) {
+		cell_kit_put(piece, head);
+		if (!personal)
+			return 0;
+		return cell_macro_refuse(work, mine, NULL,
+					 "'%s' is personal, so struct %s needs "
+					 "security::subject(MEMBER, of = \"TABLE\")",
+					 personal->name, type->tag);
+	}
+	if (*program && !strchr(subject.of, '/'))
+		subject.of = cell_macro_printf(work, "%s/%s", program, subject.of);
+	if (!subject.of)
+		return -ENOMEM;
+	cell_kit_put(piece, about_prototypes);
+	cell_kit_put(piece, head);
+	for (size_t i = 0; i < type->n_members; i++) {
+		struct cell_macro_member id;
+
+		if (strcmp(type->members[i].name, subject.member) != 0)
+			continue;
+		if (cell_macro_member(work, type, &(size_t){ i }, &id) < 0)
+			return CELL_INVALID_ARGUMENT;
+		about_put(piece, subject.of, &id);
+	}
+	return 0;
+}
+
 static int plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		const void *)
 {
@@ -128,9 +198,10 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 	struct source text = { .work = work, .mine = mine, .part = DRAFT_TEXT };
 	struct source html = { .work = work, .mine = mine, .part = DRAFT_HTML };
 	const struct arguments *files = arguments;
-	int err;
+	int err = head_put(work, mine, piece);
 
-	cell_kit_put(piece, head);
+	if (err)
+		return err;
 	err = source_open(&text, "text", &files->text) ?: text_compile(&text, piece);
 	if (err)
 		return err;

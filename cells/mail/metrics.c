@@ -13,7 +13,7 @@ static int collect(struct cell_call *call, void *self, struct ops_sample_list *o
 		return err;
 	SAMPLE(&samples, COUNTER, "mail_attempts_total",
 	       "Attempts of this node to send a mail.", mailer->n_attempts);
-	for (enum mail_state state = MAIL_STATE_WAITING; state <= MAIL_STATE_FAILED;
+	for (enum mail_state state = MAIL_STATE_WAITING; state <= MAIL_STATE_FORGOTTEN;
 	     state++) {
 		uint64_t n;
 

@@ -36,6 +36,11 @@ static inline bool state_is_queued(enum mail_state state)
 	return state == MAIL_STATE_WAITING || state == MAIL_STATE_STUCK;
 }
 
+static inline bool state_has_content(enum mail_state state)
+{
+	return state != MAIL_STATE_SENT && state != MAIL_STATE_FORGOTTEN;
+}
+
 /* Change SUMMARY, and the RECIPIENTS that it points to. Their texts then point into OUTCOME.
  */
 void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,

@@ -1,6 +1,7 @@
 /* The service Mail. It only stores, so a caller's outbox never waits for the mail server. */
 #include "client/check.h"
 #include "mailer.h"
+#include "privacy.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -12,6 +13,7 @@ struct submission {
 	const struct store *store;
 	struct entry entry;
 	struct cell_bytes message;
+	bool is_forgotten;
 };
 
 /* A repeat has the same caller, key and content. NULL without memory. */
@@ -62,7 +64,7 @@ static int submission_make(struct submission *it, struct cell_call *call,
 
 	it->message = message_encode(cell_arena(call), &mail_message_type, in);
 	entry->recipients =
-		cell_arena_calloc(cell_arena(call), in->n_to + in->n_cc + in->n_bcc,
+		cell_arena_calloc(cell_arena(call), in->n_to + in->n_cc + in->n_bcc + 1,
 				  sizeof *entry->recipients);
 	entry->summary = (struct mail_summary){
 		.id = id_make(call, it->message),
@@ -71,9 +73,15 @@ static int submission_make(struct submission *it, struct cell_call *call,
 		.subject = in->subject,
 		.recipients = entry->recipients,
 		.size_bytes = it->message.len,
+		.about = in->about,
 	};
 	if (!it->message.at || !entry->recipients || !entry->summary.id)
 		return no_memory(cell_error_slot(call), "a mail");
+	if (it->is_forgotten) {
+		entry->summary.n_recipients = 1;
+		entry_reset(entry, MAIL_STATE_FORGOTTEN);
+		return 0;
+	}
 	recipients_add(entry, in->to, in->n_to);
 	recipients_add(entry, in->cc, in->n_cc);
 	recipients_add(entry, in->bcc, in->n_bcc);
@@ -84,7 +92,7 @@ static int submission_make(struct submission *it, struct cell_call *call,
 		entry_reset(entry, MAIL_STATE_MAILBOX);
 		entry->summary.preview = preview_make(call, in->text);
 	}
-	return 0;
+	return *in->about ? privacy_seal_message(call, in, &it->message) : 0;
 }
 
 static int submission_store(struct cell_call *call, void *userdata)
@@ -98,9 +106,21 @@ static int submission_store(struct cell_call *call, void *userdata)
 	return store_add(it->store, call, &it->entry, it->message);
 }
 
+static int receive(struct cell_call *call, struct mail_message *message,
+		   bool *ret_is_forgotten)
+{
+	const int err = privacy_receive(call, message, ret_is_forgotten);
+
+	if (err || *ret_is_forgotten)
+		return err;
+	return cell_mail_check(message, cell_error_slot(call));
+}
+
 static int check(struct cell_call *call, void *, const struct mail_message *in)
 {
-	return cell_mail_check(in, cell_error_slot(call));
+	struct mail_message message = *in;
+
+	return receive(call, &message, &(bool){ false });
 }
 
 static int submit(struct cell_call *call, void *self, const struct mail_message *in,
@@ -109,14 +129,15 @@ static int submit(struct cell_call *call, void *self, const struct mail_message 
 	struct mailer *mailer = self;
 	struct submission it = { .store = &mailer->store };
 	struct mail_server server;
-	int err = check(call, self, in) ?: queue_open(mailer, call);
+	struct mail_message message = *in;
+	int err = receive(call, &message, &it.is_forgotten) ?: queue_open(mailer, call);
 
 	if (err)
 		return err;
 	err = store_get_server(it.store, call, &server);
 	if (err)
 		return err;
-	err = submission_make(&it, call, in, &server);
+	err = submission_make(&it, call, &message, &server);
 	if (err)
 		return err;
 	out->id = it.entry.summary.id;

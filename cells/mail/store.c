@@ -1,11 +1,13 @@
 #include "store.h"
 
 #include "outcome.h"
+#include "privacy.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/own.h>
+#include <cell/personal_message.h>
 #include <cell/test_node.h>
 
 #define KEEP_US (7 * 86400 * CELL_TIME_SECOND)
@@ -95,10 +97,14 @@ static int value_get(struct cell_call *call, const struct cell_table *table, con
 {
 	struct value_row row = { .id = id };
 	int err = cell_table_get(call, table, BY_ID, &row, &row);
+	struct cell_bytes value = { .at = row.value, .len = row.n_value };
 
 	if (err)
 		return err;
-	return type->decode(ret_message, row.value, row.n_value, CELL_DECODE_BYTES_STAY,
+	err = cell_personal_open_message(call, &value);
+	if (err)
+		return err;
+	return type->decode(ret_message, value.at, value.len, CELL_DECODE_BYTES_STAY,
 			    cell_arena(call), cell_error_slot(call));
 }
 
@@ -185,7 +191,26 @@ static int entry_decode(const struct mail_row *row, struct cell_arena *arena,
 	summary->recipients = entry->recipients;
 	entry->due = row->due;
 	entry->token = row->token;
+	entry->sealed = (struct cell_bytes){ .at = row->summary, .len = row->n_summary };
 	return 0;
+}
+
+int entry_open(struct cell_call *call, struct entry *entry)
+{
+	struct mail_row row = { .id = entry->summary.id,
+				.due = entry->due,
+				.token = entry->token };
+	struct cell_bytes summary = entry->sealed;
+	int err;
+
+	if (!cell_personal_message_is_sealed(summary))
+		return 0;
+	err = cell_personal_open_message(call, &summary);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "mail %s", row.id);
+	row.summary = summary.at;
+	row.n_summary = summary.len;
+	return entry_decode(&row, cell_arena(call), entry, cell_error_slot(call));
 }
 
 int store_get(const struct store *store, struct cell_call *call, const char *id,
@@ -197,7 +222,10 @@ int store_get(const struct store *store, struct cell_call *call, const char *id,
 	if (err == CELL_NOT_FOUND)
 		return cell_refuse(call, err, "there is no mail '%s'; see: cell mail list",
 				   id);
-	return err ?: entry_decode(&row, cell_arena(call), ret_entry, cell_error_slot(call));
+	if (err)
+		return err;
+	return entry_decode(&row, cell_arena(call), ret_entry, cell_error_slot(call))
+		       ?: entry_open(call, ret_entry);
 }
 
 int store_get_message(const struct store *store, struct cell_call *call,
@@ -210,6 +238,10 @@ int store_get_message(const struct store *store, struct cell_call *call,
 
 	if (err)
 		return err;
+	if (*ret_message->about &&
+	    cell_mail_check(ret_message, &(struct cell_error){ 0 }) < 0)
+		return cell_refuse(call, CELL_NOT_FOUND, "%s is forgotten",
+				   ret_message->about);
 	if (!ret_message->sender)
 		ret_message->sender = server->sender ?: &nobody;
 	if (!*summary->message_id)
@@ -229,8 +261,8 @@ static cell_time expiry_of(const struct entry *entry)
 static int entry_put(const struct store *store, struct cell_call *call,
 		     const struct entry *entry, cell_time expires)
 {
-	const struct cell_bytes summary =
-		message_encode(cell_arena(call), &mail_summary_type, &entry->summary);
+	struct cell_bytes summary;
+	const int err = privacy_seal_summary(call, &entry->summary, &summary);
 	const struct mail_row row = {
 		.id = entry->summary.id,
 		.state = entry->summary.state,
@@ -242,8 +274,8 @@ static int entry_put(const struct store *store, struct cell_call *call,
 		.summary = summary.at,
 	};
 
-	if (!summary.at)
-		return no_memory(cell_error_slot(call), "mail %s", row.id);
+	if (err)
+		return err;
 	return cell_table_put(call, store->mails, &row);
 }
 
@@ -253,7 +285,7 @@ int store_add(const struct store *store, struct cell_call *call, const struct en
 	const cell_time expires = expiry_of(entry);
 	int err = entry_put(store, call, entry, expires);
 
-	if (err)
+	if (err || !state_has_content(entry->summary.state))
 		return err;
 	return value_put(call, store->contents, entry->summary.id, message, expires);
 }
@@ -270,7 +302,7 @@ int store_put(const struct store *store, struct cell_call *call, const struct en
 	err = entry_put(store, call, entry, expires);
 	if (err || old.expires == expires)
 		return err;
-	if (entry->summary.state == MAIL_STATE_SENT)
+	if (!state_has_content(entry->summary.state))
 		return cell_table_delete(call, store->contents, &content);
 	err = cell_table_get(call, store->contents, BY_ID, &content, &content);
 	if (err)
@@ -287,7 +319,7 @@ int store_delete(const struct store *store, struct cell_call *call, const char *
 	if (err)
 		return err;
 	err = cell_table_delete(call, store->mails, &row);
-	if (err || row.state == MAIL_STATE_SENT)
+	if (err || !state_has_content(row.state))
 		return err;
 	return cell_table_delete(call, store->contents, &(struct value_row){ .id = id });
 }

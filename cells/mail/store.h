@@ -23,6 +23,7 @@ struct entry {
 	struct mail_recipient *recipients; /* those of the summary, to change them */
 	cell_time due;                     /* of its next attempt, or the end of its lease */
 	uint64_t token;                    /* of the attempt that has claimed it; or 0 */
+	struct cell_bytes sealed;          /* the stored summary, until entry_open() */
 };
 
 /* Create the tables, unless they exist. */
@@ -51,7 +52,8 @@ int store_add(const struct store *store, struct cell_call *call, const struct en
 int store_put(const struct store *store, struct cell_call *call, const struct entry *entry);
 int store_delete(const struct store *store, struct cell_call *call, const char *id);
 
-/* Returns 0 to go on, STORE_STOP or an error. ENTRY lives until it returns. */
+/* Returns 0 to go on, STORE_STOP or an error. ENTRY lives until it returns, and is not open.
+ */
 typedef int store_visit_fn(struct cell_call *call, const struct entry *entry, void *userdata);
 #define STORE_STOP 1
 
@@ -63,6 +65,14 @@ int store_walk_queue(const struct store *store, struct cell_call *call, store_vi
 		     void *userdata);
 int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
 		uint64_t *ret_n);
+
+/* Fill in the personal members of ENTRY. store_get() has done that. */
+int entry_open(struct cell_call *call, struct entry *entry);
+/* ENTRY is open. */
+static inline bool entry_is_forgotten(const struct entry *entry)
+{
+	return *entry->summary.about && !*entry->summary.to;
+}
 
 /* Give ENTRY, and each recipient that lacks the mail, this STATE. It is due at once. */
 void entry_reset(struct entry *entry, enum mail_state state);

@@ -1,10 +1,12 @@
 /* cell stream: topics, their groups, and dead letters. See cell-stream(1). */
 #include "cmd_replicate.h"
+#include "fit.h"
 #include "record.h"
 #include "secrecy.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/show.h>
 #include <cell/internal/text.h>
@@ -153,7 +155,8 @@ static const struct show groups = {
 struct typed {
 	const struct stream_topic *topic;
 	struct cell_json_schema *schema; /* NULL until a program has published */
-	bool hides_events, hides_members, hides_key;
+	const struct cell_personal_plan *plan;
+	bool hides_secrets, hides_members, hides_key;
 };
 
 static void typed_deinit(struct typed *typed)
@@ -176,6 +179,13 @@ static int typed_init(struct typed *typed, struct cell_call *call, const char *t
 	typed->topic = list.topics->declared;
 	if (!typed->topic->n_schema)
 		return 0;
+	r = personal_plan_for_store(call,
+				    (struct cell_bytes){ .at = typed->topic->schema,
+							 .len = typed->topic->n_schema },
+				    typed->topic->type, typed->topic->program,
+				    cell_arena(call), &typed->plan);
+	if (r < 0)
+		return r;
 	return cell_json_schema_new(&typed->schema, typed->topic->schema,
 				    typed->topic->n_schema, cell_error_slot(call));
 }
@@ -187,7 +197,7 @@ static void typed_hide_secrets(struct typed *typed)
 	const struct schema_message *type;
 	const struct schema_field *key;
 
-	typed->hides_events = true;
+	typed->hides_secrets = true;
 	if (!schema)
 		return;
 	secrecy_restore(schema, topic);
@@ -218,10 +228,12 @@ static json_t *text_of(struct cell_call *call, struct cell_bytes bytes)
 }
 
 /* Only the type tells what is secret, so a value that does not fit it is hidden whole. */
-static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
-			   const struct stream_record *record)
+static json_t *guarded_of(const struct typed *typed, struct cell_call *call,
+			  const struct stream_record *record)
 {
-	struct cell_bytes bytes = { .at = record->value, .len = record->n_value };
+	const unsigned hiding = typed->hides_members ? CELL_JSON_HIDE_SECRETS : 0;
+	struct cell_bytes bytes;
+	const struct cell_bytes sealed = record_sealed(record, &bytes);
 	const char *text;
 
 	if (record_is_json(record) &&
@@ -230,9 +242,13 @@ static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
 			       CELL_JSON_SKIP_UNKNOWN | CELL_JSON_COMMON_TIMES,
 			       cell_arena(call), &bytes.at, &bytes.len, NULL) < 0)
 		return json_string(HIDDEN);
+	if (!personal_members_prepend(cell_arena(call), sealed, &bytes))
+		return NULL;
+	if (personal_message_show(call, !typed->hides_secrets, &bytes) < 0)
+		return json_sprintf("(sealed: %s)", cell_error(call)->text);
 	if (cell_json_from_bytes(typed->schema, typed->topic->type, bytes.at, bytes.len,
-				 CELL_JSON_PROTO_NAMES | CELL_JSON_HIDE_SECRETS,
-				 cell_arena(call), &text, NULL) < 0)
+				 CELL_JSON_PROTO_NAMES | hiding, cell_arena(call), &text,
+				 NULL) < 0)
 		return json_string(HIDDEN);
 	return json_loads(text, JSON_ALLOW_NUL, NULL);
 }
@@ -240,15 +256,16 @@ static json_t *redacted_of(const struct typed *typed, struct cell_call *call,
 static json_t *value_of(const struct typed *typed, struct cell_call *call,
 			const struct stream_record *record)
 {
+	const bool is_sealed = record_sealed(record, &(struct cell_bytes){ 0 }).len;
 	const char *text = NULL;
 	json_t *value = NULL;
 
 	if (record_header(record, HEADER_TOMBSTONE).at)
 		return json_null();
-	if (typed->hides_members)
-		return redacted_of(typed, call, record);
+	if (typed->hides_members || (is_sealed && typed->schema))
+		return guarded_of(typed, call, record);
 	/* Only its program knows what is secret in an event. */
-	if (typed->hides_events && record_is_event(record))
+	if (typed->hides_secrets && (is_sealed || record_is_event(record)))
 		return json_string(HIDDEN);
 	if (record_is_json(record))
 		value = json_loadb((const char *)record->value, record->n_value,
@@ -394,6 +411,30 @@ static int names_check(const struct typed *typed, struct cell_call *call, json_t
 	return 0;
 }
 
+/* A build tells the topic of a new mark before any program has sent its schema. */
+static int value_seal(const struct typed *typed, struct cell_call *call,
+		      struct stream_message *message)
+{
+	const struct schema_message *type =
+		schema_message((const struct schema *)typed->schema, message->type);
+	struct cell_bytes value = { .at = message->value, .len = message->n_value };
+	const struct stream_field *clear;
+	struct fields own = { 0 };
+	int r = fields_add_message(call, &own, "", type, 0);
+
+	if (r < 0)
+		return r;
+	clear = fields_find_sealed(FIELDS_OF(typed->topic), &own);
+	if (clear)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "'%s' is newly sealed; let a program publish first",
+				   clear->path);
+	r = cell_personal_seal_message(call, typed->plan, CELL_PERSONAL_SEAL, &value);
+	message->value = value.at;
+	message->n_value = value.len;
+	return r;
+}
+
 static int message_make(const struct typed *typed, struct cell_call *call, const char *text,
 			const char *key, struct stream_message *message)
 {
@@ -438,7 +479,7 @@ static int message_make(const struct typed *typed, struct cell_call *call, const
 		return cell_refuse(call, -ENOMEM, "no memory for a message");
 	message->n_key = strlen(key);
 	message->key = (const uint8_t *)key;
-	return 0;
+	return typed->schema ? value_seal(typed, call, message) : 0;
 }
 
 /* The input, with one message on each line. */

@@ -267,6 +267,19 @@ static int history_learn(struct cell_call *call, const struct stream_topic *in,
 	return r;
 }
 
+/* Only the topic's own program may stop sealing a field, as in a rollback. */
+static int sealing_check(struct cell_call *call, const struct stream_topic *topic,
+			 struct fields own, const char *by)
+{
+	const struct stream_field *clear = fields_find_sealed(FIELDS_OF(topic), &own);
+
+	if (!clear || !*topic->program || strcmp(topic->program, by) == 0)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "topic %s holds '%s' sealed; mark it as %s does", topic->name,
+			   clear->path, topic->program);
+}
+
 static int fields_update(struct cell_call *call, const struct topic *old,
 			 const struct stream_topic *in, struct declaring *how,
 			 struct stream_topic *next)
@@ -291,7 +304,12 @@ static int fields_update(struct cell_call *call, const struct topic *old,
 			"topic %s has messages of another type: %s; give the member "
 			"or the topic another name",
 			in->name, why.text);
+	if (in->n_schema && sealing_check(call, next, own, how->by) < 0)
+		return CELL_FAILED_PRECONDITION;
 	r = fields_merge(call, &all, own);
+	/* A subscriber may include an old header of the topic. That unseals nothing. */
+	if (r == 0 && (in->n_schema || !fields_find_sealed(all, &own)))
+		r = fields_seal_as(call, &all, own);
 	next->n_fields = all.n;
 	next->fields = all.items;
 	return r;

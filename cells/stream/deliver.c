@@ -13,6 +13,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/error_mark.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
 #include <cell/permanent.h>
@@ -138,7 +139,8 @@ static int tombstone_make(const struct schema_message *type, struct cell_call *c
 static int request_make(const struct group *group, struct cell_call *call,
 			const struct stream_record *record, struct cell_bytes *ret_request)
 {
-	const struct cell_bytes value = { .len = record->n_value, .at = record->value };
+	struct cell_bytes value;
+	const struct cell_bytes sealed = record_sealed(record, &value);
 	const struct topic *topic = group->topic;
 	const struct translation translation = {
 		.topic = &topic->declared,
@@ -149,15 +151,19 @@ static int request_make(const struct group *group, struct cell_call *call,
 		.err = cell_error_slot(call),
 	};
 	char why[RECORD_TEXT_MAX + 1];
+	int r = 0;
 
 	if (*record_text(record, HEADER_UNDECODED, why))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", why);
 	if (record_is_json(record))
-		return translate_json(&translation, value, ret_request);
-	if (group->fit == FIT_RENUMBERED)
-		return translate_protobuf(&translation, value, ret_request);
-	*ret_request = value;
-	return 0;
+		r = translate_json(&translation, value, ret_request);
+	else if (group->fit == FIT_RENUMBERED)
+		r = translate_protobuf(&translation, value, ret_request);
+	else
+		*ret_request = value;
+	if (r < 0 || !sealed.len)
+		return r;
+	return translate_sealed(&translation, sealed, ret_request);
 }
 
 enum outcome deliver_request(struct group *group, struct cell_call *call,
@@ -320,6 +326,8 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	r = cell_future_take(&future, &out, &was_sent);
 	if (cell_error_is_permanent(to, r))
 		return OUTCOME_BROKEN;
+	if (r < 0 && error_has_mark(to, MARK_NO_KEY))
+		return OUTCOME_UNREACHED;
 	group->skips_pool = r == CELL_PERMISSION_DENIED && refuses_all(to, &ref);
 	if (r == 0)
 		return OUTCOME_DONE;

@@ -2,6 +2,7 @@
 
 #include "record.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -22,6 +23,12 @@ int fields_add(struct cell_call *call, struct fields *fields, const char *prefix
 	return cell_append(call, fields->n, fields->items, field);
 }
 
+void fields_seal_last(struct fields *fields, bool is_sealed)
+{
+	((struct stream_field *)(uintptr_t)fields->items)[fields->n - 1].is_sealed =
+		is_sealed;
+}
+
 static const char *kind_of(const struct schema_field *field)
 {
 	if (field->message)
@@ -39,6 +46,8 @@ int fields_add_message(struct cell_call *call, struct fields *fields, const char
 		const char *inner;
 
 		r = fields_add(call, fields, prefix, it->name, it->is_repeated, kind_of(it));
+		if (r == 0)
+			fields_seal_last(fields, it->is_sealed);
 		if (r < 0 || strcmp(kind_of(it), "message") != 0 || depth == FIT_DEPTH_MAX)
 			continue;
 		inner = cell_arena_printf(cell_arena(call), "%s%s.", prefix, it->name);
@@ -66,6 +75,39 @@ int fields_merge(struct cell_call *call, struct fields *fields, struct fields ot
 			r = fields_add(call, fields, "", others.items[i].path, false,
 				       others.items[i].kind);
 	return r;
+}
+
+const struct stream_field *fields_find_sealed(struct fields topic, const struct fields *own)
+{
+	for (size_t i = 0; i < topic.n; i++) {
+		const struct stream_field *it = &topic.items[i], *same;
+
+		if (!it->is_sealed)
+			continue;
+		if (!own)
+			return it;
+		same = fields_find(*own, it->path);
+		if (same && !same->is_sealed)
+			return it;
+	}
+	return NULL;
+}
+
+int fields_seal_as(struct cell_call *call, struct fields *fields, struct fields own)
+{
+	struct stream_field *copy =
+		array_copy(cell_arena(call), fields->items, fields->n, 1, sizeof *copy);
+
+	if (!copy)
+		return no_memory(cell_error_slot(call), "%zu fields", fields->n);
+	for (size_t i = 0; i < fields->n; i++) {
+		const struct stream_field *same = fields_find(own, copy[i].path);
+
+		if (same)
+			copy[i].is_sealed = same->is_sealed;
+	}
+	fields->items = copy;
+	return 0;
 }
 
 int fit_check(struct fields topic, struct fields read, bool may_be_new,

@@ -24,11 +24,18 @@ struct fields {
 /* Add the field NAME, which is inside PREFIX ("" or "items."). Returns 0 or -ENOMEM. */
 int fields_add(struct cell_call *call, struct fields *fields, const char *prefix,
 	       const char *name, bool is_repeated, const char *kind);
+/* Say of the field that was added last whether it IS_SEALED. */
+void fields_seal_last(struct fields *fields, bool is_sealed);
 /* Add all fields of TYPE. */
 int fields_add_message(struct cell_call *call, struct fields *fields, const char *prefix,
 		       const struct schema_message *type, unsigned depth);
 /* Add those of OTHERS that FIELDS lacks. */
 int fields_merge(struct cell_call *call, struct fields *fields, struct fields others);
+
+/* The first sealed field of TOPIC; with OWN, one that OWN has and does not seal. Or NULL. */
+const struct stream_field *fields_find_sealed(struct fields topic, const struct fields *own);
+/* Each of FIELDS that OWN has, too, becomes sealed or not as it is there. */
+int fields_seal_as(struct cell_call *call, struct fields *fields, struct fields own);
 
 /*
  * 0 if TOPIC has each of READ with the same kind; else CELL_FAILED_PRECONDITION. With

@@ -70,16 +70,14 @@ static int schema_await(struct follow *follow)
 static int record_project(struct follow *follow, const struct stream_record *record,
 			  struct cell_bytes *ret_value)
 {
-	const struct cell_bytes value = { .len = record->n_value, .at = record->value };
+	struct cell_bytes value;
+	const struct cell_bytes sealed = record_sealed(record, &value);
 	const bool is_json = record_is_json(record);
 	struct translation translation;
+	int r = is_json ? 0 : schema_await(follow);
 
-	if (!is_json) {
-		int r = schema_await(follow);
-
-		if (r < 0)
-			return r;
-	}
+	if (r < 0)
+		return r;
 	translation = (struct translation){
 		.topic = &follow->topic->declared,
 		.from = NAMES_OF(follow->topic),
@@ -88,8 +86,10 @@ static int record_project(struct follow *follow, const struct stream_record *rec
 		.err = cell_error_slot(follow->call),
 	};
 	if (is_json)
-		return translate_json(&translation, value, ret_value);
-	return translate_protobuf(&translation, value, ret_value);
+		r = translate_json(&translation, value, ret_value);
+	else
+		r = translate_protobuf(&translation, value, ret_value);
+	return r ?: translate_sealed(&translation, sealed, ret_value);
 }
 
 static int trouble_send(struct follow *follow)

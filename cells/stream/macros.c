@@ -4,6 +4,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/units.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@ static const char prototypes[] =
 struct topic_arguments {
 	const char *name, *key, *retention, *replicate;
 	const char *const *writers, *const *readers;
+	bool seal;
 	/* What check() makes of them. */
 	const struct macro_type *type;
 	const char *key_arguments; /* of a printf */
@@ -68,8 +70,15 @@ static const char *kind_of(struct cell_macro_work *work,
 	return cell_macro_is_time(work, member->value) ? "time" : kinds[member->kind];
 }
 
+/* SEALS: the topic has `seal`. */
+static bool is_sealed(const struct cell_macro_work *work, const struct macro_member *member,
+		      bool seals)
+{
+	return macro_pii(work, member) || (seals && macro_is_encrypted(work, member));
+}
+
 static int fields_read(struct cell_macro_work *work, const struct macro_type *type,
-		       const char *prefix, unsigned depth, struct fields *fields)
+		       const char *prefix, unsigned depth, bool seals, struct fields *fields)
 {
 	int r = 0;
 
@@ -84,12 +93,14 @@ static int fields_read(struct cell_macro_work *work, const struct macro_type *ty
 			return r;
 		r = fields_add(cell_macro_call(work), fields, prefix, member.at->name,
 			       member.is_repeated, kind_of(work, &member));
+		if (r == 0)
+			fields_seal_last(fields, is_sealed(work, member.at, seals));
 		if (r == 0 && depth < FIT_DEPTH_MAX &&
 		    strcmp(kind_of(work, &member), "message") == 0)
 			r = fields_read(work, cell_macro_plain_type(work, member.value),
 					cell_macro_printf(work, "%s%s.", prefix,
 							  member.at->name),
-					depth + 1, fields);
+					depth + 1, seals, fields);
 	}
 	return r;
 }
@@ -199,7 +210,8 @@ static int key_read(struct cell_macro_work *work, const struct macro_attribute *
 		if (strcmp(member.at->name, it->key) != 0)
 			continue;
 		if (cell_macro_find(member.at->attributes, member.at->n_attributes, "cell",
-				    "secret"))
+				    "secret") ||
+		    is_sealed(work, member.at, it->seal))
 			return refuse_argument(work, mine, "key",
 					       "a key is shown, so it cannot be secret");
 		it->key_arguments = key_print(work, &member);
@@ -226,7 +238,8 @@ static int topic_read(struct cell_macro_work *work, const struct macro_attribute
 
 	if (topic_name_check(it->name, &why) < 0)
 		return refuse_argument(work, mine, "name", why.text);
-	r = fields_read(work, it->type, "", 0, &fields);
+	r = macro_need_subject(work, mine, it->type)
+		    ?: fields_read(work, it->type, "", 0, it->seal, &fields);
 	if (r < 0)
 		return r;
 	r = key_read(work, mine, it);
@@ -334,6 +347,8 @@ static int topic_plan(struct cell_macro_work *work, const struct macro_attribute
 	const struct topic_arguments *it = arguments;
 	int r = use_plan(work, mine, NULL);
 
+	if (r == 0 && it->seal)
+		r = macro_seal_plan(work, mine, it->type, NULL);
 	if (r < 0)
 		return r;
 	r = answer_remember(it->name, it->declared);
@@ -350,7 +365,11 @@ static int topic_expand(struct cell_macro_work *work, const struct macro_attribu
 	struct cell_piece *piece =
 		cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
 	const char *tag = cell_macro_declaration(work)->name;
+	const struct topic_arguments *it = arguments;
+	const int r = it->seal ? macro_seal_expand(work, mine, it->type, NULL) : 0;
 
+	if (r < 0)
+		return r;
 	cell_piece_put(piece, "static const struct cell_message_type cell_%s_type;\n", tag);
 	return topic_put(work, mine, arguments, piece,
 			 cell_macro_printf(work, "%s_publish", tag));
@@ -506,7 +525,7 @@ static int subscribe_check(struct cell_macro_work *work, const struct macro_attr
 		return refuse_argument(work, mine, "group", why.text);
 	if (it->broadcast && broadcast_check(work, mine, it, wrapper) < 0)
 		return CELL_INVALID_ARGUMENT;
-	return fields_read(work, message_find(work, false), "", 0, &it->fields);
+	return fields_read(work, message_find(work, false), "", 0, false, &it->fields);
 }
 
 static int subscribe_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -681,6 +700,8 @@ static const struct cell_kit_argument topic_arguments[] = {
 	  .doc = "the cells that may publish; default: each that uses stream" },
 	{ "readers", CELL_KIT_TEXTS, TOPIC(readers),
 	  .doc = "the cells that may subscribe; default: each that uses stream" },
+	{ "seal", CELL_KIT_FLAG, TOPIC(seal),
+	  .doc = "also store its db::encrypted members sealed" },
 	{ 0 },
 };
 

@@ -1,6 +1,7 @@
 #include "record.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 #include <strings.h>
@@ -80,6 +81,15 @@ bool record_is_json(const struct stream_record *record)
 static size_t digits_at(size_t i)
 {
 	return 3 + 2 * i + (i >= 16) + (i >= 24);
+}
+
+struct cell_bytes record_sealed(const struct stream_record *record,
+				struct cell_bytes *ret_rest)
+{
+	*ret_rest = (struct cell_bytes){ .at = record->value, .len = record->n_value };
+	if (cell_personal_message_is_sealed(*ret_rest))
+		return cell_personal_members_take(ret_rest);
+	return record_header(record, PERSONAL_HEADER);
 }
 
 char *record_trace_write(const uint8_t trace[static TRACE_BYTES], char out[static 56])

@@ -65,6 +65,10 @@ bool record_is_handled(const struct stream_record *record, const char *group);
 /* By its header; without one, by its first byte, which no protobuf of ours has. */
 bool record_is_json(const struct stream_record *record);
 
+/* The sealed members of RECORD, which may be empty. *RET_REST is its value without them. */
+struct cell_bytes record_sealed(const struct stream_record *record,
+				struct cell_bytes *ret_rest);
+
 /* Write the W3C form of TRACE. Returns OUT. */
 char *record_trace_write(const uint8_t trace[static TRACE_BYTES], char out[static 56]);
 /* False if RECORD has no valid trace. */

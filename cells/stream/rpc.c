@@ -8,6 +8,7 @@
 #include "replay.h"
 #include "stand_in.h"
 #include "stream.h"
+#include "subject.h"
 #include "subscribe.h"
 
 #include <cell/internal/clock.h>
@@ -153,6 +154,20 @@ static int record_make(struct stream *self, struct cell_call *call, const char *
 	return 0;
 }
 
+/* JSON has no place for sealed members, and this cell has no keys. */
+static int json_check(struct cell_call *call, const struct topic *topic)
+{
+	const struct stream_field *sealed =
+		fields_find_sealed(FIELDS_OF(&topic->declared), NULL);
+
+	if (!sealed)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "topic %s holds '%s' sealed, so it takes no JSON; `cell stream "
+			   "publish` can seal once a program has published",
+			   topic->name, sealed->path);
+}
+
 static int target_find(struct stream *self, struct cell_call *call, const char *from,
 		       const struct stream_message *in, struct topic **ret_topic)
 {
@@ -168,6 +183,8 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 			return r;
 		r = rpc_topic(self, call, in->topic, ret_topic);
 	}
+	if (r == 0 && in->is_json)
+		r = json_check(call, *ret_topic);
 	if (r < 0 || cell_call_peer(call)->is_owner)
 		return r;
 	return topic_check_writer(*ret_topic, call, from);
@@ -467,6 +484,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		err = backup_serve(self, call);
 	if (!err)
 		err = erase_serve(self, call);
+	if (!err)
+		err = subject_serve(self, call);
 	if (err)
 		return err;
 	return cell_serve(call, &stream_service, &handlers, self)

@@ -4,12 +4,14 @@
 #include <errno.h>
 #include <string.h>
 
-static bool was_secret(const struct schema *old, const char *message, uint32_t number)
+/* Whether OLD hides and seals its field as much as NOW is. */
+static bool was_secret(const struct schema *old, const char *message,
+		       const struct schema_field *now)
 {
 	const struct schema_message *type = old ? schema_message(old, message) : NULL;
-	const struct schema_field *field = type ? schema_field(type, number) : NULL;
+	const struct schema_field *field = type ? schema_field(type, now->number) : NULL;
 
-	return field && field->is_secret;
+	return field && field->is_secret && (field->is_sealed || !now->is_sealed);
 }
 
 static bool grows_in(const struct schema *old, const struct schema_message *types, size_t n)
@@ -19,7 +21,7 @@ static bool grows_in(const struct schema *old, const struct schema_message *type
 
 		for (size_t k = 0; k < type->n_fields; k++)
 			if (type->fields[k].is_secret &&
-			    !was_secret(old, type->name, type->fields[k].number))
+			    !was_secret(old, type->name, &type->fields[k]))
 				return true;
 		if (grows_in(old, type->nested, type->n_nested))
 			return true;

@@ -5,6 +5,7 @@
 
 #include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_message.h>
 #include <ctype.h>
 
 #define VARINT_MAX 10
@@ -215,6 +216,101 @@ int translate_protobuf(const struct translation *it, struct cell_bytes value,
 	if (out.failed)
 		return no_memory(it->err, "a message of %zu bytes", value.len);
 	*ret_request = (struct cell_bytes){ .len = out.len, .at = (const uint8_t *)out.text };
+	return 0;
+}
+
+/* ---- sealed members ---- */
+
+/* Take the first of the dotted NAMES, for a node that lacks the topic's type. */
+static const struct schema_field *named_take(const struct pair *in, struct cell_bytes *names)
+{
+	char name[256];
+	size_t len = 0;
+	int32_t number;
+
+	for (; names->len && *names->at != '.' && len + 1 < sizeof name; names->len--)
+		name[len++] = (char)*names->at++;
+	name[len] = '\0';
+	if (names->len) {
+		names->at++;
+		names->len--;
+	}
+	if (!names_find(&in->to, name, &number))
+		return NULL;
+	return schema_field(in->to.message, (uint32_t)number);
+}
+
+/* Write MEMBER's path with the subscriber's numbers. False if that does not read it. */
+static bool path_put(const struct translation *it, const struct cell_personal_member *member,
+		     struct strbuf *out, struct pair *ret_last)
+{
+	struct cell_bytes path = member->path, names = member->name;
+	struct pair in = { .from = it->from, .to = it->to };
+	uint64_t number, index;
+
+	while (in.to.message && personal_varint_take(&path, &number)) {
+		const struct schema_field *source = NULL;
+		const struct schema_field *target = named_take(&in, &names);
+
+		if (in.from.message) {
+			source = schema_field(in.from.message, (uint32_t)number);
+			target = target_of(it, &in, (uint32_t)number);
+		}
+		if (!target)
+			return false;
+		*ret_last = in = pair_inside(&in, source, target);
+		personal_varint_put(out, target->number);
+		if (!personal_varint_take(&path, &index))
+			return true;
+		personal_varint_put(out, index);
+	}
+	return false;
+}
+
+/* Nobody can renumber the inside of an envelope. */
+static bool is_numbered_alike(const struct translation *it, const struct pair *in)
+{
+	if (in->from.message && in->to.message)
+		return fit_is_subset(in->from.message, in->to.message) ||
+		       fit_is_subset(in->to.message, in->from.message);
+	if (!in->from.enumeration || !in->to.enumeration)
+		return true;
+	for (size_t i = 0; i < in->from.enumeration->n_values; i++) {
+		const int32_t theirs = in->from.enumeration->values[i].number;
+		int32_t own = theirs;
+
+		if (enumerator_translate(it, in, &own) < 0 || own != theirs)
+			return false;
+	}
+	return true;
+}
+
+int translate_sealed(const struct translation *it, struct cell_bytes members,
+		     struct cell_bytes *request)
+{
+	struct strbuf out = { .arena = it->arena }, path = { .arena = it->arena };
+	struct cell_personal_member member;
+
+	while (cell_personal_members_next(&members, &member)) {
+		struct pair last;
+
+		path.len = 0;
+		if (!path_put(it, &member, &path, &last))
+			continue;
+		if (!is_numbered_alike(it, &last))
+			return cell_fail(
+				it->err, CELL_INVALID_ARGUMENT,
+				"'%s' is sealed, so its type needs the topic's names and numbers",
+				last.target->name);
+		member.path = personal_bytes_of(&path);
+		personal_member_put(&out, &member);
+	}
+	if (members.len)
+		return cell_fail(it->err, CELL_INVALID_ARGUMENT,
+				 "the record's sealed members are damaged");
+	if (out.failed || path.failed ||
+	    !personal_members_prepend(it->arena, personal_bytes_of(&out), request))
+		return no_memory(it->err, "a message of %zu bytes", request->len);
 	return 0;
 }
 

@@ -25,3 +25,10 @@ int translate_protobuf(const struct translation *it, struct cell_bytes value,
 		       struct cell_bytes *ret_request);
 int translate_json(const struct translation *it, struct cell_bytes value,
 		   struct cell_bytes *ret_request);
+
+/*
+ * Put those of the sealed MEMBERS that the subscriber reads before *REQUEST. So it never
+ * opens the others. Returns as above.
+ */
+int translate_sealed(const struct translation *it, struct cell_bytes members,
+		     struct cell_bytes *request);

@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_numbers.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -170,6 +171,12 @@ static int enum_make(struct parser *p, struct schema_enum *e, const EnumProto *p
 	return 0;
 }
 
+static bool is_sealed(struct part options)
+{
+	return descriptor_get(options, MARK_PII).field ||
+	       descriptor_get(options, MARK_SEALED).value;
+}
+
 static int field_make(struct parser *p, const struct schema_message *message,
 		      struct schema_field *field, const FieldProto *proto)
 {
@@ -199,6 +206,8 @@ static int field_make(struct parser *p, const struct schema_message *message,
 		return schema_no_memory(p);
 	field->is_secret = descriptor_is_secret((struct descriptor_marks){
 		.piece = descriptor_of(field->options.bytes, field->options.len) });
+	field->is_sealed = is_sealed(descriptor_of(field->options.bytes, field->options.len));
+	field->is_secret |= field->is_sealed;
 	field->comment = "";
 	field->number = (uint32_t)proto->number;
 	field->type = (enum field_type)type;

@@ -61,6 +61,7 @@ struct schema_field {
 	bool is_packed;
 	bool has_presence; /* absent differs from zero */
 	bool is_secret;    /* no log or error may show its value */
+	bool is_sealed;    /* stored messages hold it sealed */
 	struct schema_options options;
 };
 

@@ -7,11 +7,15 @@
 #include "linked_kept.h"
 
 #include <cell/cell.h>
+#include <cell/internal/personal_message.h>
 
 #include <common.cell.h>
 
 /* A program that uses a name of this file gets lasting state from libcell.a, too. */
 static typeof(kept_load) *const needs_kept __attribute__((used)) = kept_load;
+/* It also opens sealed deliveries. */
+static typeof(personal_request_open) *const needs_sealed __attribute__((used)) =
+	personal_request_open;
 
 static int provisions_describe(struct cell_call *call, const struct linked *linked)
 {

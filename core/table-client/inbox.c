@@ -9,8 +9,10 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/text.h>
 #include <cell/outbox.h>
+#include <cell/personal.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -47,6 +49,7 @@ struct cell_inbox {
 	void *out;
 	const struct cell_table *table; /* NULL: the call has no key */
 	struct inbox_row row;
+	uint8_t plain_hash[HASH_BYTES]; /* in a row from before the request was personal */
 	int64_t keep_s;
 	bool is_found;             /* after a failure */
 	struct cell_atomic atomic; /* its `call` is NULL before the first run */
@@ -90,6 +93,23 @@ static void id_make(struct cell_inbox *inbox)
 	(void)crypto_generichash_final(&state, inbox->row.id, HASH_BYTES);
 }
 
+/* A plain hash would confirm a guess. This one needs the caller's key, and a key of ours. */
+static int personal_hash(struct cell_inbox *inbox)
+{
+	const struct call_root *root = inbox->call->root;
+	const struct cell_personal_plan *plan;
+	uint8_t salted[HASH_BYTES];
+	const int err = personal_plan_of_request(inbox->call, &plan);
+
+	if (err || !plan)
+		return err;
+	(void)crypto_generichash(salted, sizeof salted, root->idempotency_key,
+				 root->idempotency_key_len, inbox->plain_hash, HASH_BYTES);
+	return cell_personal_hash(inbox->call, inbox_table.name, "request",
+				  (struct cell_bytes){ .at = salted, .len = sizeof salted },
+				  inbox->row.request);
+}
+
 static int request_hash(struct cell_inbox *inbox)
 {
 	const struct cell_arena_mark mark = cell_mark(inbox->call);
@@ -100,8 +120,9 @@ static int request_hash(struct cell_inbox *inbox)
 		return no_memory(cell_error_slot(inbox->call), "a request");
 	(void)crypto_generichash(inbox->row.request, HASH_BYTES, bytes.at, bytes.len, NULL,
 				 0);
+	memcpy(inbox->plain_hash, inbox->row.request, HASH_BYTES);
 	cell_arena_rewind(cell_arena(inbox->call), mark);
-	return 0;
+	return personal_hash(inbox);
 }
 
 /* --- calls with one key wait for each other, so that the handler seldom runs in vain --- */
@@ -161,15 +182,19 @@ static int inbox_open(struct cell_inbox *inbox)
 static int reply_find(struct cell_inbox *inbox, struct cell_call *call)
 {
 	struct inbox_row found;
+	struct cell_bytes reply;
 	int r = cell_table_get(call, inbox->table, 0, &inbox->row, &found);
 
 	if (r < 0)
 		return r == CELL_NOT_FOUND ? 0 : r;
-	if (memcmp(found.request, inbox->row.request, HASH_BYTES) != 0)
+	if (memcmp(found.request, inbox->row.request, HASH_BYTES) != 0 &&
+	    memcmp(found.request, inbox->plain_hash, HASH_BYTES) != 0)
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "this idempotency key was used for another request");
-	if (inbox->out)
-		r = inbox->method->out->decode(inbox->out, found.reply, found.n_reply, 0,
+	reply = (struct cell_bytes){ .at = found.reply, .len = found.n_reply };
+	r = cell_personal_open_message(call, &reply);
+	if (r == 0 && inbox->out)
+		r = inbox->method->out->decode(inbox->out, reply.at, reply.len, 0,
 					       cell_arena(inbox->call),
 					       cell_error_slot(call));
 	return r < 0 ? r : INBOX_FOUND;
@@ -179,6 +204,8 @@ static int reply_store(struct cell_inbox *inbox)
 {
 	struct cell_call *call = inbox->call;
 	struct cell_bytes reply = { .at = (const uint8_t *)"" };
+	const struct cell_personal_plan *plan;
+	int err;
 
 	if (inbox->out)
 		reply = message_encode(cell_arena(call), inbox->method->out, inbox->out);
@@ -186,6 +213,10 @@ static int reply_store(struct cell_inbox *inbox)
 		return message_check_times(inbox->method->out, inbox->out,
 					   cell_error_slot(call))
 			       ?: no_memory(cell_error_slot(call), "a reply");
+	err = cell_personal_plan_of_reply(call, &plan)
+		      ?: cell_personal_seal_message(call, plan, CELL_PERSONAL_SEAL, &reply);
+	if (err)
+		return err;
 	inbox->row.reply = reply.at;
 	inbox->row.n_reply = reply.len;
 	inbox->row.expires = cell_time_now() + inbox->keep_s * CELL_TIME_SECOND;

@@ -11,6 +11,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
 #include <cell/outbox.h>
+#include <cell/personal_message.h>
 #include <stdlib.h>
 
 /* cellcore refuses at once. It takes longer only to start a cell that we may call. */
@@ -192,10 +193,25 @@ static int context_keep(struct cell_call *call, struct outbox_row *row)
 		       : 0;
 }
 
-static int row_make(struct cell_call *call, const struct cell_method *method, const void *in,
-		    struct outbox_row *row)
+/* CALL would defer the question for a key, too. */
+static int request_seal(const struct cell_call *call, const struct cell_ref *ref,
+			const struct cell_method *method, struct cell_bytes *request)
+{
+	struct cell_call own = { .root = call->root, .deadline_ns = call->deadline_ns };
+	const struct cell_personal_plan *plan;
+	const int err = cell_personal_plan_linked(&own, method->in, ref->linked,
+						  ref->linked_end, &plan);
+
+	if (err || !plan)
+		return err;
+	return cell_personal_seal_message(&own, plan, CELL_PERSONAL_SEAL, request);
+}
+
+static int row_make(struct cell_call *call, const struct cell_ref *ref,
+		    const struct cell_method *method, const void *in, struct outbox_row *row)
 {
 	struct cell_bytes request = message_encode(cell_arena(call), method->in, in);
+	int err;
 
 	if (method->flags & (CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM))
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
@@ -204,6 +220,9 @@ static int row_make(struct cell_call *call, const struct cell_method *method, co
 		return message_check_times(method->in, in, cell_error_slot(call))
 			       ?: no_memory(cell_error_slot(call), "a request of %s",
 					    method->full_name);
+	err = request_seal(call, ref, method, &request);
+	if (err)
+		return err;
 	/* It could never be sent, and would hold up all that follow. */
 	if (request.len > CELL_MESSAGE_MAX_BYTES)
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
@@ -231,7 +250,7 @@ static int store(struct cell_call *call, struct cell_ref *ref,
 
 	if (!stored)
 		return cell_error(call)->code;
-	r = row_make(call, method, in, &row)
+	r = row_make(call, ref, method, in, &row)
 		    ?: target_check(&own, outbox, row.cell, method->channel)
 		    ?: own_table_open(&own, &outbox_table, ref, &stored->table)
 		    ?: cell_txn_begin(&own);

@@ -12,6 +12,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/text.h>
+#include <cell/personal_message.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -159,6 +160,30 @@ static int invoke(struct cell_call *task, const struct outbox_row *row,
 	return r;
 }
 
+static struct cell_bytes request_of(const struct outbox_row *row)
+{
+	return (struct cell_bytes){ .at = row->request, .len = row->n_request };
+}
+
+static bool can_join(const struct outbox_row *row)
+{
+	return row->joins && !cell_personal_message_is_sealed(request_of(row));
+}
+
+/* The receiver gets an ordinary call. An entry waits for a key that is out of reach. */
+static int row_send(struct cell_call *task, const struct outbox_row *row)
+{
+	struct cell_bytes request = request_of(row);
+	const int r = cell_personal_open_message(task, &request);
+
+	if (r == CELL_PERMISSION_DENIED)
+		return NO_GRANT;
+	if (r < 0)
+		return r;
+	return invoke(task, row,
+		      &(struct cell_raw){ .bytes = request.at, .len = request.len });
+}
+
 /* Send ROWS[0], and as many of the next MAX - 1 as can join it. *ret_n is always set. */
 static int rows_send(struct cell_call *task, const struct outbox_row *rows, size_t max,
 		     size_t *ret_n)
@@ -167,14 +192,14 @@ static int rows_send(struct cell_call *task, const struct outbox_row *rows, size
 	uint8_t *at;
 	size_t n = 1;
 
-	for (; n < max && rows->joins && rows[n].joins &&
+	for (; n < max && can_join(rows) && can_join(&rows[n]) &&
 	       request.len + rows[n].n_request <= JOINED_BYTES &&
 	       strcmp(rows[n].method, rows->method) == 0;
 	     n++)
 		request.len += rows[n].n_request;
 	*ret_n = n;
 	if (n == 1)
-		return invoke(task, rows, &request);
+		return row_send(task, rows);
 	request.bytes = at = cell_arena_alloc(cell_arena(task), request.len + 1);
 	if (!at)
 		return no_memory(cell_error_slot(task), "the outbox");
@@ -191,6 +216,8 @@ static const char *error_of(struct cell_call *call, int status)
 	char *text = cell_arena_printf(cell_arena(call), "%s: %s", cell_status_name(status),
 				       cell_error(call)->text);
 
+	if (text)
+		cell_personal_redact(call, text);
 	for (char *at = text; at && *at; at += utf8_read(at, strlen(at), NULL))
 		if (!utf8_read(at, strlen(at), NULL))
 			*at = '?';

@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/personal_marks.h>
 #include <cell/internal/table/own_macro.h>
 #include <cell/internal/text.h>
 #include <cell/kit.h>
@@ -161,6 +162,11 @@ int macro_idempotent_plan(struct cell_macro_work *work, const struct macro_attri
 {
 	const struct macro_declaration *function = cell_macro_declaration(work);
 
+	/* The inbox stores the reply. */
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
+		if (cell_macro_is_output(work, i) &&
+		    macro_need_subject(work, mine, cell_macro_pointee(work, i)) < 0)
+			return CELL_INVALID_ARGUMENT;
 	if (!cell_macro_has(work, "cell", "handler")) {
 		(void)cell_macro_refuse(work, mine, NULL,
 					"only the call of a handler has a key");

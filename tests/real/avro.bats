@@ -148,3 +148,13 @@ record() { jq -nc "{type: \"record\", name: \"$1\", fields: ($2 | to_entries | m
 	cell call shop place '{"id": 2}'
 	until_so 60 has_got 2/0/0/0//0
 }
+
+@test "personal members pass in a header, and Confluent's client reads them as empty" {
+	load ../integration/personal/club
+	topic=people
+	avro_use topics
+	club_start
+	topic_is_sealed
+	confluent get 1 | jq -e '.id == "7" and .name == "" and .home == {country: "no", lines: []}'
+	holds_only_envelopes "$server_home"
+}

@@ -206,6 +206,8 @@ bool memo_result_copy(struct cell_call *call, const struct cell_cache_function *
 	if (entry->mark == MEMO_IS_IMAGE)
 		return memo_image_copy(memo_value(entry), entry->len, result, parameter->size,
 				       cell_arena(call));
+	if (entry->mark == MEMO_IS_SEALED)
+		return false;
 	return memo_decode(parameter,
 			   (struct cell_bytes){ .len = entry->len, .at = memo_value(entry) },
 			   result, cell_arena(call));

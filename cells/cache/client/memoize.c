@@ -9,6 +9,7 @@
 
 #include <cell/cell.h>
 #include <cell/memoized.h>
+#include <cell/personal_message.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -224,6 +225,7 @@ static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_
 {
 	const struct cell_message_type *type =
 		lookup->function->parameters[lookup->function->n_inputs].type;
+	const bool is_sealed = type && cell_personal_message_is_sealed(value);
 	struct memo_store *entries = &lookup->memo->entries;
 	struct memo_entry *entry;
 	struct memo_image image;
@@ -231,7 +233,7 @@ static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_
 
 	if (!entries->limit_bytes || !flight_of(lookup) || lookup->needs.is_old)
 		return;
-	if (type)
+	if (type && !is_sealed)
 		image_len = memo_image_make(type, value, &image);
 	if (image_len)
 		value = (struct cell_bytes){ .len = image_len,
@@ -240,8 +242,58 @@ static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_
 	if (!entry)
 		return;
 	entry->mark = image_len ? MEMO_IS_IMAGE : 0;
+	if (is_sealed)
+		entry->mark = MEMO_IS_SEALED;
 	entry->stale_at_ms = memo_now_ms() + fresh_ms;
 	entry->gone_at_ms = entry->stale_at_ms + life_ms - fresh_ms;
+}
+
+/* Give the caller VALUE as its result. May wait for keys. */
+static bool result_open(const struct lookup *lookup, struct cell_call *call,
+			struct cell_bytes value)
+{
+	const size_t n = lookup->function->n_inputs;
+	const struct cell_cache_parameter *parameter = &lookup->function->parameters[n];
+
+	if (parameter->type && cell_personal_open_message(call, &value) < 0)
+		return false;
+	return memo_decode(parameter, value, (void *)(uintptr_t)lookup->arguments[n],
+			   cell_arena(call));
+}
+
+/* ENTRY may be dropped during a wait. */
+static bool sealed_copy(const struct lookup *lookup, struct cell_call *call,
+			struct memo_entry *entry)
+{
+	uint8_t *copy = cell_arena_alloc(cell_arena(call), entry->len);
+
+	if (!copy)
+		return false;
+	memcpy(copy, memo_value(entry), entry->len);
+	return result_open(lookup, call,
+			   (struct cell_bytes){ .at = copy, .len = entry->len });
+}
+
+/* Returns 0, IS_STALE, or RUN_ALONE if ENTRY is of no use. */
+static int entry_take(struct lookup *lookup, struct cell_call *call, struct memo_entry *entry,
+		      uint64_t now_ms)
+{
+	const bool is_sealed = entry->mark == MEMO_IS_SEALED;
+	const bool is_fresh = now_ms < entry->stale_at_ms;
+
+	if (!is_sealed && !memo_result_copy(call, lookup->function, lookup->arguments, entry))
+		return RUN_ALONE;
+	memo_names_of(entry, &lookup->needs.names);
+	memo_hit_note(lookup->memo, &lookup->needs, entry->gone_at_ms);
+	memo_touch(entry);
+	lookup->memo->hits++;
+	if (is_sealed) {
+		/* An outer computation must hear of a change during the wait. */
+		memo_pass_up(lookup->memo, call, &lookup->needs);
+		if (!sealed_copy(lookup, call, entry))
+			return RUN_ALONE;
+	}
+	return is_fresh ? 0 : IS_STALE;
 }
 
 /* 0, IS_STALE, RUN_ALONE, MUST_COMPUTE if the process has no result, or an error. */
@@ -259,16 +311,8 @@ static int local_lookup(struct lookup *lookup, struct cell_call *call)
 		if (memo->losses != lookup->losses)
 			return RUN_ALONE;
 		if (entry &&
-		    now_ms < (lookup->takes_stale ? entry->gone_at_ms : entry->stale_at_ms)) {
-			if (!memo_result_copy(call, lookup->function, lookup->arguments,
-					      entry))
-				return RUN_ALONE;
-			memo_names_of(entry, &lookup->needs.names);
-			memo_hit_note(lookup->memo, &lookup->needs, entry->gone_at_ms);
-			memo_touch(entry);
-			memo->hits++;
-			return now_ms < entry->stale_at_ms ? 0 : IS_STALE;
-		}
+		    now_ms < (lookup->takes_stale ? entry->gone_at_ms : entry->stale_at_ms))
+			return entry_take(lookup, call, entry, now_ms);
 		flight = memo_flight_find(&memo->flights, &lookup->key);
 		if (!flight)
 			flight_begin(lookup, compute_ms(call));
@@ -367,12 +411,9 @@ static bool must_ask_again(struct lookup *lookup, struct cell_call *call,
 static int hit_take(struct lookup *lookup, struct cell_call *call,
 		    const struct cache_answer *answer)
 {
-	const size_t n = lookup->function->n_inputs;
 	const struct cell_bytes value = { .len = answer->n_value, .at = answer->value };
-	void *result = (void *)(uintptr_t)lookup->arguments[n];
 
-	if (lookup->needs.is_unknown ||
-	    !memo_decode(&lookup->function->parameters[n], value, result, cell_arena(call)))
+	if (lookup->needs.is_unknown || !result_open(lookup, call, value))
 		return RUN_ALONE;
 	keep(lookup, value, answer->fresh_ms, answer->life_ms);
 	memo_hit_note(lookup->memo, &lookup->needs, memo_now_ms() + answer->life_ms);
@@ -405,6 +446,23 @@ static int shared_lookup(struct lookup *lookup, struct cell_call *call)
 	return RUN_ALONE;
 }
 
+static bool result_seal(const struct lookup *lookup, struct cell_call *call,
+			struct cell_bytes *value)
+{
+	const struct cell_cache_function *function = lookup->function;
+	char reason[CELL_ERROR_TEXT_MAX];
+
+	if (cell_personal_seal_typed(call, function->parameters[function->n_inputs].type,
+				     CELL_PERSONAL_SEAL, value) == 0)
+		return true;
+	if (!lookup->memo->has_warned)
+		cell_log(CELL_LOG_WARN, "cache", "not_caching", "function=%s reason=\"%s\"",
+			 function->name,
+			 cell_log_quote(reason, sizeof reason, cell_error(call)->text));
+	lookup->memo->has_warned = true;
+	return false;
+}
+
 static enum cache_outcome outcome_of(struct lookup *lookup, struct cell_call *call, int err,
 				     struct cell_bytes *ret_value)
 {
@@ -418,6 +476,8 @@ static enum cache_outcome outcome_of(struct lookup *lookup, struct cell_call *ca
 		return CACHE_OUTCOME_FAILED;
 	value = memo_encode(&function->parameters[function->n_inputs],
 			    lookup->arguments[function->n_inputs], cell_arena(call));
+	if (value.at && !result_seal(lookup, call, &value))
+		return CACHE_OUTCOME_FAILED;
 	if (value.len <= MEMO_VALUE_MAX) {
 		*ret_value = value;
 		return value.at ? CACHE_OUTCOME_DONE : CACHE_OUTCOME_FAILED;

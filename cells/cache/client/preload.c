@@ -8,6 +8,7 @@
 #include "stream.cell.h"
 
 #include <cell/cell.h>
+#include <cell/personal_message.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -109,11 +110,13 @@ static int fill(const struct run *run, struct cell_call *call)
 	const struct preload *preload = run->preload;
 	const struct cell_cache_preload *declared = preload->declared;
 	void *inputs = cell_arena_calloc(cell_arena(call), 1, preload->inputs.row_size);
+	struct cell_bytes value = { .at = run->value, .len = run->len };
 	int r;
 
 	if (!inputs)
 		return cell_fail(cell_error_slot(call), -ENOMEM, "the inputs");
-	r = cell_table_decode(call, &preload->inputs, run->value, run->len, inputs);
+	r = cell_personal_open_message(call, &value)
+		    ?: cell_table_decode(call, &preload->inputs, value.at, value.len, inputs);
 	if (r < 0)
 		return r;
 	if (declared->run)

@@ -21,6 +21,8 @@
 #define MEMO_SHORT_WORDS 8
 /* The mark of an entry whose value is as in image.h. */
 #define MEMO_IS_IMAGE 1
+/* The mark of a result with sealed members. Each hit opens them, which may wait. */
+#define MEMO_IS_SEALED 2
 
 /* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
 struct memo_feed {

@@ -8,6 +8,7 @@
 #include "name.h"
 
 #include <cell/origin.h>
+#include <cell/personal_message.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,8 +228,10 @@ static int mark_get(struct cell_call *call, const char *name, void *reply, bool 
 			       &(struct coord_mark_name){ .name = name }, &mark);
 
 	if (r == 0 && mark.done && reply)
-		r = reply_type(call)->decode(reply, mark.reply, mark.n_reply, 0,
-					     cell_arena(call), cell_error_slot(call));
+		r = cell_personal_decode(call, reply_type(call),
+					 (struct cell_bytes){ .at = mark.reply,
+							      .len = mark.n_reply },
+					 reply);
 	if (r == 0)
 		*ret_is_done = mark.done;
 	return r;
@@ -237,7 +240,22 @@ static int mark_get(struct cell_call *call, const char *name, void *reply, bool 
 struct marking {
 	const struct cell_lock *lock;
 	struct coord_set_mark_request request;
+	const struct cell_personal_plan *plan; /* of the reply */
 };
+
+static int mark_try(struct cell_call *call, const struct marking *marking)
+{
+	struct coord_set_mark_request request = marking->request;
+	struct cell_bytes reply = { .at = request.reply, .len = request.n_reply };
+	const int r = cell_personal_seal_message(call, marking->plan,
+						 CELL_PERSONAL_SEAL_OR_OMIT, &reply);
+
+	if (r < 0)
+		return r;
+	request.reply = reply.at;
+	request.n_reply = reply.len;
+	return coord_set_mark(call, &request, &(struct coord_done){ 0 });
+}
 
 static int mark_send(struct cell_call *call, void *userdata)
 {
@@ -245,7 +263,7 @@ static int mark_send(struct cell_call *call, void *userdata)
 	int r;
 
 	do
-		r = coord_set_mark(call, &marking->request, &(struct coord_done){ 0 });
+		r = mark_try(call, marking);
 	while (r == CELL_UNAVAILABLE && cell_lock_is_held(marking->lock) &&
 	       cell_sleep_ms(call, MARK_RETRY_MS) == 0);
 	if (r < 0)
@@ -270,6 +288,8 @@ static int mark_set(struct cell_call *call, const struct guard *guard)
 		if (!bytes)
 			return cell_refuse(call, -ENOMEM, "no memory for the reply of '%s'",
 					   guard->lock->name);
+		if (cell_personal_plan_of_reply(call, &marking.plan) < 0)
+			return cell_error(call)->code;
 		marking.request.reply = bytes;
 		marking.request.n_reply = (size_t)(type->encode(guard->reply, bytes) - bytes);
 	}

@@ -8,6 +8,7 @@
 
 #include <cell/auth.h>
 #include <cell/origin.h>
+#include <cell/personal_message.h>
 #include <stdio.h>
 
 #define ID_MAX 200
@@ -67,9 +68,14 @@ static int data_set(struct cell_call *call, struct events_row *row,
 	const size_t bound = type->bound(message);
 	uint8_t *bytes =
 		bound == SIZE_MAX ? NULL : cell_arena_alloc(cell_arena(call), bound + 1);
+	struct cell_bytes data = { .at = bytes };
 
-	row->data = bytes;
-	row->n_data = bytes ? (size_t)(type->encode(message, bytes) - bytes) : 0;
+	if (bytes)
+		data.len = (size_t)(type->encode(message, bytes) - bytes);
+	if (cell_personal_seal_typed(call, type, CELL_PERSONAL_SEAL, &data) < 0)
+		return cell_error(call)->code;
+	row->data = data.at;
+	row->n_data = data.len;
 	if (!bytes || row->n_data > DATA_MAX)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "this %s cannot be encoded in %zu bytes", type->name,
@@ -80,8 +86,8 @@ static int data_set(struct cell_call *call, struct events_row *row,
 static int data_get(struct cell_call *call, const struct events_row *row,
 		    const struct cell_message_type *type, void *ret)
 {
-	return type->decode(ret, row->data, row->n_data, 0, cell_arena(call),
-			    cell_error_slot(call));
+	return cell_personal_decode(
+		call, type, (struct cell_bytes){ .at = row->data, .len = row->n_data }, ret);
 }
 
 /* --- loading --------------------------------------------------------------------------- */
@@ -209,8 +215,10 @@ int cell_events_decode(struct cell_call *call, const struct cell_apply *apply,
 {
 	if (strcmp(event->type, apply->name) != 0)
 		return cell_refuse(call, CELL_NOT_FOUND, "the event is no %s", apply->name);
-	return apply->type->decode(ret_event, event->data, event->n_data, 0, cell_arena(call),
-				   cell_error_slot(call));
+	return cell_personal_decode(call, apply->type,
+				    (struct cell_bytes){ .at = event->data,
+							 .len = event->n_data },
+				    ret_event);
 }
 
 /* --- emitting -------------------------------------------------------------------------- */

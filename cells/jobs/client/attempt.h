@@ -13,6 +13,7 @@
 
 #include <cell/bytes.h>
 #include <cell/codec.h>
+#include <cell/personal_message.h>
 
 enum halt {
 	HALT_NONE,
@@ -69,6 +70,20 @@ int cell_jobs_store(struct cell_call *call, struct step *step);
 int cell_jobs_encode(struct cell_call *call, struct cell_arena *arena,
 		     const struct cell_message_type *type, const void *message,
 		     struct cell_bytes *ret_bytes);
+
+/* The same with its personal members sealed. May wait for keys. */
+int cell_jobs_seal(struct cell_call *call, struct cell_arena *arena,
+		   const struct cell_message_type *type, const void *message,
+		   struct cell_bytes *ret_bytes);
+
+/* A stored message has failed with ERR. Only a key that is out of reach may come back. */
+static inline enum halt halt_for(int err)
+{
+	return err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED ||
+			       err == CELL_CANCELLED || err == CELL_RESOURCE_EXHAUSTED
+		       ? HALT_RETRY
+		       : HALT_PAUSE;
+}
 
 /* Now plus DURATION. CELL_INVALID_ARGUMENT if that is no duration. */
 int cell_jobs_after(struct cell_call *call, const char *duration, int64_t *ret_time);

@@ -1,5 +1,7 @@
 #include "rows.h"
 
+#include "signal_text.h"
+
 #include <cell/cell.h>
 #include <string.h>
 #include <sys/random.h>
@@ -116,8 +118,9 @@ int cell_jobs_run_get(struct cell_call *call, const struct tables *tables, const
 /* The arguments of a change, for cell_atomically(). */
 struct change {
 	const struct tables *tables;
-	const char *job, *id, *name, *text;
-	struct run *run;
+	const char *job, *id;
+	const struct jobs_sending *signal;
+	const struct run *run;
 	bool may_replace, has_undo;
 };
 
@@ -193,11 +196,10 @@ int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, co
 static int signal_add(struct cell_call *call, void *userdata)
 {
 	const struct change *change = userdata;
-	struct step step = { .kind = STEP_SIGNAL,
-			     .name = change->name,
-			     .at = cell_time_now(),
-			     .shape = "",
-			     .text = change->text };
+	struct jobs_sending signal = *change->signal;
+	struct step step = {
+		.kind = STEP_SIGNAL, .name = signal.name, .at = cell_time_now(), .shape = ""
+	};
 	struct run run;
 	int err = cell_jobs_run_get(call, change->tables, change->job, change->id, &run);
 
@@ -210,6 +212,12 @@ static int signal_add(struct cell_call *call, void *userdata)
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
 				   "run '%s' of %s has had %d signals, which is the limit",
 				   run.id, run.job, RUN_SIGNALS_MAX);
+	err = cell_jobs_signal_seal(call, run.input, run.n_input, &signal);
+	if (err)
+		return err;
+	step.text = signal.text;
+	step.output = signal.sealed;
+	step.n_output = signal.n_sealed;
 	step.run = run.key;
 	step.count = ++run.n_signals;
 	/* Any name wakes it, because a new version may wait for another one. */
@@ -221,15 +229,19 @@ static int signal_add(struct cell_call *call, void *userdata)
 }
 
 int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, const char *job,
-			 const char *id, const char *name, const char *text)
+			 const struct jobs_sending *signal)
 {
 	struct change change = {
-		.tables = tables, .job = job, .id = id, .name = name, .text = text ?: ""
+		.tables = tables, .job = job, .id = signal->id, .signal = signal
 	};
-	int err = cell_jobs_name_check(call, "a signal's name", name, RUN_NAME_MAX);
+	int err = cell_jobs_name_check(call, "a signal's name", signal->name, RUN_NAME_MAX);
 
-	if (!err && *change.text)
-		err = cell_jobs_name_check(call, "a signal's text", text, RUN_BODY_MAX);
+	if (signal->n_sealed > 2 * (size_t)RUN_BODY_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a signal's text has at most %d bytes", RUN_BODY_MAX);
+	if (!err && *signal->text)
+		err = cell_jobs_name_check(call, "a signal's text", signal->text,
+					   RUN_BODY_MAX);
 	if (err)
 		return err;
 	return cell_atomically(call, signal_add, &change);

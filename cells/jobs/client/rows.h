@@ -78,7 +78,7 @@ struct step {
 	uint32_t status;
 	const char *text; /* of the error, or of the signal */
 	size_t n_output;
-	const uint8_t *output;
+	const uint8_t *output; /* of a signal: the envelope of a sealed text */
 };
 
 /* The two tables of one store. */
@@ -145,7 +145,7 @@ int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, co
 
 /* CELL_FAILED_PRECONDITION if the run has ended. */
 int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, const char *job,
-			 const char *id, const char *name, const char *text);
+			 const struct jobs_sending *signal);
 
 /* All steps of the run with KEY, by kind, name and count. They live in CALL. */
 int cell_jobs_steps_load(struct cell_call *call, const struct tables *tables, const char *key,

@@ -76,6 +76,30 @@ int cell_jobs_encode(struct cell_call *call, struct cell_arena *arena,
 	return 0;
 }
 
+int cell_jobs_seal(struct cell_call *call, struct cell_arena *arena,
+		   const struct cell_message_type *type, const void *message,
+		   struct cell_bytes *ret_bytes)
+{
+	struct cell_bytes plain = { 0 }, sealed;
+	int err = cell_jobs_encode(call, arena, type, message, &plain);
+
+	if (err)
+		return err;
+	sealed = plain;
+	err = cell_personal_seal_typed(call, type, CELL_PERSONAL_SEAL, &sealed);
+	if (err)
+		return err;
+	if (sealed.at != plain.at) {
+		uint8_t *copy = cell_arena_alloc(arena, sealed.len + 1);
+
+		if (!copy)
+			return cell_refuse(call, -ENOMEM, "no memory for a %s", type->name);
+		sealed.at = memcpy(copy, sealed.at, sealed.len);
+	}
+	*ret_bytes = sealed;
+	return 0;
+}
+
 static int id_make(struct cell_call *call, struct run *run, const char *format, va_list args)
 {
 	char id[RUN_ID_MAX + 1];
@@ -103,7 +127,7 @@ int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
 
 	if (err)
 		return err;
-	err = cell_jobs_encode(call, cell_arena(call), type, in, &input);
+	err = cell_jobs_seal(call, cell_arena(call), type, in, &input);
 	if (err)
 		return err;
 	run.input = input.at;
@@ -139,11 +163,12 @@ int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
 int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,
 		     const char *name, const char *text)
 {
+	const struct jobs_sending signal = { .id = id, .name = name, .text = text ?: "" };
 	struct tables tables;
 
 	call = cell_to_default(call);
 	return cell_jobs_tables(call, &tables)
-		       ?: cell_jobs_run_signal(call, &tables, job, id, name, text);
+		       ?: cell_jobs_run_signal(call, &tables, job, &signal);
 }
 
 /* A wait outlasts the default deadline of a call, and a restart of a cell. */
@@ -193,6 +218,8 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 					      details.output, details.n_output);
 	if (!type || !out)
 		return 0;
-	return type->decode(out, details.output, details.n_output, 0, cell_arena(call),
-			    cell_error_slot(call));
+	return cell_personal_decode(call, type,
+				    (struct cell_bytes){ .at = details.output,
+							 .len = details.n_output },
+				    out);
 }

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/personal.h>
 #include <string.h>
 
 /* FNV-1a. Its values are stored. */
@@ -122,13 +123,13 @@ static int result_return(struct cell_call *call, struct attempt *attempt,
 			 struct step_call *step)
 {
 	const struct step *row = &step->row;
+	const struct cell_bytes output = { .at = row->output, .len = row->n_output };
 
 	if (row->status)
 		return error_return(call, attempt, row);
 	if (step->out_type &&
-	    step->out_type->decode(step->out, row->output, row->n_output, 0, cell_arena(call),
-				   cell_error_slot(call)) < 0)
-		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+	    cell_personal_decode(call, step->out_type, output, step->out) < 0)
+		return cell_jobs_halt(call, attempt, halt_for(cell_error(call)->code),
 				      "the result of step '%s': %s", row->name,
 				      cell_error(call)->text);
 	if (step->undo) {
@@ -148,7 +149,9 @@ static int replay(struct cell_call *call, struct attempt *attempt, struct step_c
 			call, attempt, HALT_PAUSE,
 			"step '%s' was (%s) when the run passed it, and is now (%s)",
 			row->name, stored->shape, row->shape);
-	if (stored->input_hash != row->input_hash)
+	/* The run may have passed the step before its input had personal members. */
+	if (stored->input_hash != row->input_hash &&
+	    stored->input_hash != hash_of(step->input.at, step->input.len))
 		return cell_jobs_halt(call, attempt, HALT_PAUSE,
 				      "call %" PRIu32 " of step '%s' has another input than "
 				      "before; compute what may change inside a step",
@@ -159,6 +162,22 @@ static int replay(struct cell_call *call, struct attempt *attempt, struct step_c
 				      row->name);
 	step->row = *stored;
 	return result_return(call, attempt, step);
+}
+
+/* The hash omits personal members. It would confirm a guess, and a forget would change it. */
+static int input_keep(struct cell_call *call, struct attempt *attempt, struct step_call *step,
+		      const void *in)
+{
+	struct cell_bytes rest;
+	int err = cell_jobs_encode(call, &attempt->arena, step->in_type, in, &step->input);
+
+	if (err)
+		return err;
+	rest = step->input;
+	err = cell_personal_seal_typed(call, step->in_type, CELL_PERSONAL_OMIT, &rest);
+	if (!err)
+		step->row.input_hash = hash_of(rest.at, rest.len);
+	return err;
 }
 
 int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *name,
@@ -190,11 +209,10 @@ int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *
 	if (out_type && !out)
 		return cell_jobs_halt(call, attempt, HALT_PAUSE,
 				      "step '%s' got NULL for its result", name);
-	if (cell_jobs_encode(call, &attempt->arena, in_type, in, &step->input) < 0)
+	if (input_keep(call, attempt, step, in) < 0)
 		return cell_jobs_halt(call, attempt, HALT_PAUSE, "the input of step '%s': %s",
 				      name, cell_error(call)->text);
 	step->row.shape = shape;
-	step->row.input_hash = hash_of(step->input.at, step->input.len);
 	step->row.has_undo = undo;
 	*ret_is_done = stored;
 	if (stored)
@@ -216,8 +234,8 @@ static int result_encode(struct cell_call *call, struct attempt *attempt)
 	struct step_call *step = attempt->current;
 	struct cell_bytes output = { 0 };
 
-	if (cell_jobs_encode(call, &attempt->arena, step->out_type, step->out, &output) < 0)
-		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+	if (cell_jobs_seal(call, &attempt->arena, step->out_type, step->out, &output) < 0)
+		return cell_jobs_halt(call, attempt, halt_for(cell_error(call)->code),
 				      "the result of step '%s': %s", step->row.name,
 				      cell_error(call)->text);
 	step->row.output = output.at;
@@ -327,6 +345,24 @@ static int await_close(struct cell_call *call, struct attempt *attempt, struct s
 	return outcome_store(call, attempt, row, CELL_DEADLINE_EXCEEDED);
 }
 
+static int signal_read(struct cell_call *call, struct attempt *attempt,
+		       const struct step *signal, const char **ret_text)
+{
+	const struct cell_bytes sealed = { .at = signal->output, .len = signal->n_output };
+	struct cell_bytes text = { 0 };
+	const int err = sealed.len ? cell_personal_open(call, sealed, &text) : 0;
+
+	if (err)
+		return cell_jobs_halt(call, attempt, halt_for(err), "the signal '%s': %s",
+				      signal->name, cell_error(call)->text);
+	*ret_text = signal->text;
+	if (text.at)
+		*ret_text = cell_arena_strdup(&attempt->arena, (const char *)text.at);
+	if (!*ret_text)
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "no memory for a signal");
+	return 0;
+}
+
 int jobs_await(struct cell_call *call, const char *name, const char *timeout,
 	       const char **ret_text)
 {
@@ -352,7 +388,9 @@ int jobs_await(struct cell_call *call, const char *name, const char *timeout,
 	}
 	if (row.status)
 		return error_return(call, attempt, &row);
+	if (ret_text && signal)
+		return signal_read(call, attempt, signal, ret_text);
 	if (ret_text)
-		*ret_text = signal ? signal->text : "";
+		*ret_text = "";
 	return 0;
 }

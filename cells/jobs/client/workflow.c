@@ -37,6 +37,7 @@ struct cell_error cell_jobs_error(const struct cell_call *call, int err)
 	if (error.code != err)
 		(void)cell_fail(&error, CELL_UNKNOWN, "%s", cell_status_name(err));
 	error.code = cell_status_from_wire(cell_status_to_wire(err));
+	cell_personal_redact(call, error.text);
 	(void)cell_jobs_error_text(&error);
 	return error;
 }
@@ -175,8 +176,9 @@ static int decode(struct cell_call *call, const struct cell_message_type *type,
 	*ret_message = cell_arena_alloc(cell_arena(call), type->size);
 	if (!*ret_message)
 		return cell_refuse(call, -ENOMEM, "no memory for a %s", type->name);
-	return type->decode(*ret_message, bytes, len, 0, cell_arena(call),
-			    cell_error_slot(call));
+	return cell_personal_decode(call, type,
+				    (struct cell_bytes){ .at = bytes, .len = len },
+				    *ret_message);
 }
 
 static int undo_one(struct cell_call *call, void *userdata)
@@ -340,11 +342,11 @@ static void ending_find(struct cell_call *call, struct attempt *attempt, const v
 		    cell_jobs_may_retry(call, attempt, err))
 			(void)cell_jobs_halt(call, attempt, HALT_RETRY, "%s",
 					     ending->error.text);
-	} else if (cell_jobs_encode(call, &attempt->arena,
-				    out ? cell_call_method(call)->out : NULL, out,
-				    &ending->output) < 0) {
-		(void)cell_jobs_halt(call, attempt, HALT_PAUSE, "its result: %s",
-				     cell_error(call)->text);
+	} else if (cell_jobs_seal(call, &attempt->arena,
+				  out ? cell_call_method(call)->out : NULL, out,
+				  &ending->output) < 0) {
+		(void)cell_jobs_halt(call, attempt, halt_for(cell_error(call)->code),
+				     "its result: %s", cell_error(call)->text);
 	}
 }
 

@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/setting.h>
 #include <cell/internal/state.h>
 #include <cell/internal/text.h>
@@ -174,9 +175,21 @@ static int value_parse(struct cell_call *call, const struct schema_message *type
 	return r ?: codec_read_message(type, bytes, cell_arena(call), ret_json, err);
 }
 
+/* Avro would lose the sealed members of VALUE, so they go into a header. */
+static int sealed_keep(struct cell_call *call, struct stream_record *record,
+		       struct cell_bytes value)
+{
+	const struct cell_bytes members = cell_personal_members_take(&value);
+
+	if (!members.len)
+		return 0;
+	return broker_header_add(call, record, PERSONAL_HEADER, members.at, members.len);
+}
+
 static int record_encode(struct cell_call *call, const struct format *format,
 			 struct stream_record *record)
 {
+	const struct cell_bytes value = { .at = record->value, .len = record->n_value };
 	const uint32_t id = htonl(format->schema.id);
 	json_auto_t *json = NULL;
 	struct cell_bytes bytes;
@@ -195,7 +208,8 @@ static int record_encode(struct cell_call *call, const struct format *format,
 	memcpy(framed + FRAME_BYTES, bytes.at, bytes.len);
 	record->value = framed;
 	record->n_value = FRAME_BYTES + bytes.len;
-	return header_set(call, record, FORMAT, FORMAT_AVRO);
+	return header_set(call, record, FORMAT, FORMAT_AVRO)
+		       ?: sealed_keep(call, record, value);
 }
 
 struct encoding {

@@ -2,6 +2,8 @@
 
 #include "check.h"
 
+#include <cell/origin.h>
+#include <cell/personal.h>
 #include <cell/time.h>
 #include <errno.h>
 #include <stdio.h>
@@ -14,6 +16,8 @@ struct cell_mail_draft {
 		size_t len;
 		const char *text;
 	} parts[DRAFT_PARTS];
+	const char *of; /* NULL: it names no subject */
+	char id[CELL_PERSONAL_SUBJECT_MAX + 1];
 	int err;
 };
 
@@ -75,6 +79,39 @@ void cell_mail_put_time(struct cell_mail_draft *draft, int part, int64_t at)
 		cell_mail_put(draft, part, text);
 }
 
+void cell_mail_about(struct cell_mail_draft *draft, const char *of, const char *format, ...)
+{
+	va_list args;
+
+	if (!draft)
+		return;
+	draft->of = of;
+	va_start(args, format);
+	(void)vsnprintf(draft->id, sizeof draft->id, format, args);
+	va_end(args);
+}
+
+void cell_mail_about_uuid(struct cell_mail_draft *draft, const char *of, const uint8_t *id)
+{
+	char text[37] = "", *at = text;
+
+	for (size_t i = 0; i < 16 && !cell_bytes_are_zero(id, 16); i++)
+		at += sprintf(at, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "",
+			      id[i]);
+	cell_mail_about(draft, of, "%s", text);
+}
+
+static int about_set(struct cell_call *call, const struct cell_mail_draft *draft,
+		     struct mail_message *message)
+{
+	if (!*draft->id)
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				      "the mail is personal, but lacks the id of its %s",
+				      draft->of);
+	message->about = cell_arena_printf(cell_arena(call), "%s:%s", draft->of, draft->id);
+	return message->about ? 0 : cell_refuse(call, -ENOMEM, "no memory for a mail");
+}
+
 static int recipient_prepend(struct cell_call *call, struct mail_message *message,
 			     const char *to)
 {
@@ -110,6 +147,11 @@ int cell_mail_end(struct cell_call *call, struct cell_mail_draft *draft, const c
 		message.text = draft->parts[DRAFT_TEXT].text;
 	if (!message.html || !*message.html)
 		message.html = draft->parts[DRAFT_HTML].text;
+	if (draft->of && about_set(call, draft, &message) < 0)
+		return cell_error(call)->code;
+	/* The address of a forgotten subject is empty. */
+	if (message.about && to && !*to)
+		to = NULL;
 	if (to && recipient_prepend(call, &message, to) < 0)
 		return cell_error(call)->code;
 	return mail_submit(call, &message);

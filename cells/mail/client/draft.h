@@ -21,6 +21,11 @@ void cell_mail_put_number(struct cell_mail_draft *draft, int part, const char *f
 	__attribute__((format(printf, 3, 4)));
 void cell_mail_put_time(struct cell_mail_draft *draft, int part, int64_t at);
 
+/* The mail is about the subject of the kind OF, whose id FORMAT prints. */
+void cell_mail_about(struct cell_mail_draft *draft, const char *of, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+void cell_mail_about_uuid(struct cell_mail_draft *draft, const char *of, const uint8_t *id);
+
 /* Submit it. TO, unless it is NULL, comes before the recipients of MORE, which may be NULL.
  */
 int cell_mail_end(struct cell_call *call, struct cell_mail_draft *draft, const char *to,

@@ -28,6 +28,9 @@ static int oldest_take(struct cell_call *call, const char *to,
 	err = mail_admin_drop(call, &query, &(struct mail_changed){ 0 });
 	if (err)
 		return err;
+	if (!details.message)
+		return cell_refuse(call, CELL_NOT_FOUND, "%s is forgotten",
+				   details.summary->about);
 	*ret_message = *details.message;
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include <cell/drain.h>
 #include <cell/extend.h>
 #include <cell/origin.h>
+#include <cell/personal_message.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 
@@ -261,6 +262,22 @@ static int message_await(struct listener *listener, struct cell_call *call,
 	return r;
 }
 
+/* A stored message has passed no handler, so it may be sealed. */
+static int stored_decode(struct listener *listener, struct cell_call *call,
+			 const struct stream_record *stored,
+			 const struct cell_message_type *type, void *ret_message)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_bytes value = { .at = stored->value, .len = stored->n_value };
+	int r = cell_personal_open_message(call, &value);
+
+	if (r == 0)
+		r = type->decode(ret_message, value.at, value.len, 0, &listener->arena,
+				 cell_error_slot(call));
+	cell_rewind(call, mark);
+	return r;
+}
+
 int cell_feed_wait(struct cell_call *call, const char *feed,
 		   const struct cell_message_type *type, void *ret_message)
 {
@@ -275,8 +292,7 @@ int cell_feed_wait(struct cell_call *call, const char *feed,
 	if (r < 0)
 		return r;
 	if (stored)
-		return type->decode(ret_message, stored->value, stored->n_value, 0,
-				    &listener->arena, cell_error_slot(call));
+		return stored_decode(listener, call, stored, type, ret_message);
 	r = type->decode(ret_message, listener->first->bytes, listener->first->len, 0,
 			 &listener->arena, cell_error_slot(call));
 	item_drop(listener);

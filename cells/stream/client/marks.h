@@ -5,7 +5,7 @@
 #include <cell/codec.h>
 
 /*
- * Replace *MESSAGE, a generated DescriptorProto, by a copy in ARENA whose secret fields have
- * their option. Returns 0 or -ENOMEM.
+ * Replace *MESSAGE, a generated DescriptorProto, by a copy in ARENA with the options of
+ * secret and personal data. Returns 0 or -ENOMEM.
  */
 int cell_topic_mark_secrets(struct cell_bytes *message, struct cell_arena *arena);

@@ -13,6 +13,7 @@
 #include <cell/linked.h>
 #include <cell/origin.h>
 #include <cell/outbox.h>
+#include <cell/personal_message.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +28,9 @@ static int encode(struct cell_call *call, const struct cell_message_type *type,
 		  const void *message, size_t *ret_len, const uint8_t **ret_bytes)
 {
 	const size_t bound = type->bound(message);
+	struct cell_bytes value;
 	uint8_t *bytes;
+	int r;
 
 	if (bound == SIZE_MAX)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "this %s cannot be encoded",
@@ -36,8 +39,13 @@ static int encode(struct cell_call *call, const struct cell_message_type *type,
 	if (!bytes)
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_RESOURCE_EXHAUSTED,
 				      "no memory for a %s", type->name);
-	*ret_len = (size_t)(type->encode(message, bytes) - bytes);
-	*ret_bytes = bytes;
+	value.at = bytes;
+	value.len = (size_t)(type->encode(message, bytes) - bytes);
+	r = cell_personal_seal_typed(call, type, CELL_PERSONAL_SEAL, &value);
+	if (r < 0)
+		return r;
+	*ret_len = value.len;
+	*ret_bytes = value.at;
 	return 0;
 }
 

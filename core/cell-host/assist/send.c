@@ -1,13 +1,17 @@
 /* The steps that tell another cell something: stream, jobs, mail or telemetry. */
 #include "inside.h"
 
+#include "../../libcell/call/callstate.h"
+
 #include <cell/facts.h>
 #include <cell/internal/array.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
 #include <cell/internal/uuid.h>
 #include <cell/outbox.h>
+#include <cell/personal.h>
 
 #include <excerpt.cell.h>
 
@@ -34,6 +38,22 @@ static struct cell_method method_of(const char *name, const struct cell_message_
 }
 
 /* ---- topics and jobs ---- */
+
+/* Point *LEN and *BYTES to the body of STEP, with its personal members sealed. */
+static int body_seal(const struct step *step, const struct cell_personal_plan *plan,
+		     size_t *len, const uint8_t **bytes)
+{
+	struct cell_bytes body = { .at = step->in->body, .len = step->in->n_body };
+	int err;
+
+	/* A runtime may pass on the unknown fields of a stranger's message. */
+	while (cell_personal_members_take(&body).at)
+		continue;
+	err = cell_personal_seal_message(step->call, plan, CELL_PERSONAL_SEAL, &body);
+	*len = body.len;
+	*bytes = body.at;
+	return err;
+}
 
 static bool has_replicated_table(const struct assist *assist)
 {
@@ -83,8 +103,6 @@ int step_publish(const struct step *step)
 	struct excerpt_letters_letter letter = {
 		.topic = in->name,
 		.key = in->text,
-		.n_value = in->n_body,
-		.value = in->body,
 		.type = step->type->name,
 		.user = in->n_values && strlen(in->values->text) <= USER_MAX
 				? in->values->text
@@ -93,9 +111,14 @@ int step_publish(const struct step *step)
 		.trace = in->trace,
 	};
 	const struct excerpt_letters letters = { &letter };
-	int r;
+	const struct cell_personal_plan *plan = NULL;
+	int r = personal_plan_cached(step->call, step->type, step->type->all->set,
+				     step->type->name, &plan)
+			?: body_seal(step, plan, &letter.n_value, &letter.value);
 
-	if (in->n_body > VALUE_MAX || strlen(in->text) > KEY_MAX)
+	if (r < 0)
+		return r;
+	if (letter.n_value > VALUE_MAX || strlen(in->text) > KEY_MAX)
 		return cell_refuse(
 			step->call, CELL_INVALID_ARGUMENT,
 			"topic %s: a message has at most 1 MiB, and its key %d bytes",
@@ -111,21 +134,69 @@ int step_publish(const struct step *step)
 	return cell_after_commit_joined(step->call, &stream, &method, &letters);
 }
 
+static bool is_job_named(struct part method, const char *name)
+{
+	enum { MARK_JOB = 211055, JOB_NAME = 6 };
+	const struct part job =
+		descriptor_mark(descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS),
+				MARK_JOB);
+	struct part stored = descriptor_get(job, JOB_NAME);
+
+	if (!part_len(&stored))
+		stored = descriptor_get(method, DESCRIPTOR_NAME);
+	return job.field && part_is(&stored, name);
+}
+
+static bool job_find(struct cell_bytes set, const char *name, struct part *ret_method)
+{
+	descriptor_walk(file, descriptor_of(set.at, set.len), DESCRIPTOR_SET_FILE)
+		descriptor_walk(service, file, DESCRIPTOR_FILE_SERVICE)
+			while (descriptor_next(&service, DESCRIPTOR_SERVICE_METHOD,
+					       ret_method))
+				if (is_job_named(*ret_method, name))
+					return true;
+	return false;
+}
+
+/* The plan of the request of the job NAME. *PLAN stays if the program serves no such job. */
+static int job_plan(struct cell_call *call, const char *name,
+		    const struct cell_personal_plan **plan)
+{
+	const struct runtime *rt = call->root->rt;
+
+	for (unsigned i = 0; i < rt->n_services; i++) {
+		const struct cell_bytes set = { .at = rt->services[i]->schema,
+						.len = rt->services[i]->schema_len };
+		struct part method;
+		const char *type;
+
+		if (job_find(set, name, &method))
+			return descriptor_text(method, DESCRIPTOR_METHOD_INPUT,
+					       cell_arena(call), &type, cell_error_slot(call))
+				       ?: personal_plan_cached(call, method.at, set, type,
+							       plan);
+	}
+	return 0;
+}
+
 int step_start_job(const struct step *step)
 {
 	const struct cell_method method =
 		method_of("cell.jobs.v1.Jobs/Start", &excerpt_order_type);
 	const struct assist_step *in = step->in;
 	struct cell_call *call = step->call;
-	const struct excerpt_order order = {
+	const struct cell_personal_plan *plan = NULL;
+	struct excerpt_order order = {
 		.job = cell_arena_printf(cell_arena(call), "%s/%s", cell_own_name(call),
 					 in->name),
 		.id = in->text,
-		.n_input = in->n_body,
-		.input = in->body,
 		.delay_us = in->number > 0 ? (uint64_t)in->number : 0,
 	};
+	const int err = job_plan(call, in->name, &plan)
+				?: body_seal(step, plan, &order.n_input, &order.input);
 
+	if (err)
+		return err;
 	if (!order.job)
 		return no_memory(cell_error_slot(call), "the job %s", in->name);
 	return cell_invoke(cell_txn_depth(call) ? cell_after_commit(call) : call, &jobs,
@@ -134,11 +205,34 @@ int step_start_job(const struct step *step)
 
 /* ---- mail ---- */
 
+/* A mail that names its subject waits in the outbox as one envelope. */
+static int mail_seal(struct cell_call *call, struct cell_raw *message)
+{
+	enum { MAIL_ABOUT = 11, MAIL_SEALED };
+	const struct part whole = descriptor_of(message->bytes, message->len);
+	struct strbuf out = strbuf_new(cell_arena(call));
+	struct cell_bytes sealed = { 0 };
+	const char *about;
+	int err =
+		descriptor_text(whole, MAIL_ABOUT, out.arena, &about, cell_error_slot(call));
+
+	if (err || !*about)
+		return err;
+	err = cell_personal_seal(call, about, 0, personal_value_of(whole), &sealed);
+	if (err && err != CELL_FAILED_PRECONDITION) /* a forgotten subject gets a record */
+		return err;
+	personal_field_put(&out, MAIL_ABOUT, 2,
+			   personal_value_of(descriptor_get(whole, MAIL_ABOUT)));
+	personal_field_put(&out, MAIL_SEALED, 2, sealed);
+	*message = (struct cell_raw){ .bytes = (const uint8_t *)out.text, .len = out.len };
+	return out.failed ? no_memory(cell_error_slot(call), "a mail") : 0;
+}
+
 int step_send_mail(const struct step *step)
 {
 	const struct cell_method send = method_of("cell.mail.v1.Mail/Send", &cell_raw_type);
 	struct cell_method check = method_of("cell.mail.v1.Mail/Check", &cell_raw_type);
-	const struct cell_raw message = { .bytes = step->in->body, .len = step->in->n_body };
+	struct cell_raw message = { .bytes = step->in->body, .len = step->in->n_body };
 	struct cell_call *call = step->call;
 	struct cell_raw reply;
 	int err;
@@ -151,7 +245,7 @@ int step_send_mail(const struct step *step)
 		return cell_invoke(call, &mail, &send, &message, &reply);
 	/* A wrong address must fail the transaction, and not its entry in the outbox. */
 	check.flags |= CELL_METHOD_IDEMPOTENT;
-	err = cell_invoke(call, &mail, &check, &message, &reply);
+	err = cell_invoke(call, &mail, &check, &message, &reply) ?: mail_seal(call, &message);
 	if (err)
 		return err;
 	return cell_invoke(cell_after_commit(call), &mail, &send, &message, &reply);

@@ -106,7 +106,8 @@ static void type_check(const struct walk *walk, uint32_t index)
 			a->ns, a->name, member->name, type->tag, walk->keeper->place);
 		diag_say(
 			walk->w->diag, SEVERITY_NOTE, NULL, a->ns,
-			"use a message with only the row's key, and read the row where it is needed");
+			"use a message with only the row's key, and read the row where it is needed; "
+			"a topic or job can say seal = true");
 	}
 }
 
@@ -115,6 +116,14 @@ static bool is_input(const struct macro_plan_request *request, uint32_t index)
 	while (index && (index = request->types[index - 1].element))
 		if (request->types[index - 1].is_const)
 			return true;
+	return false;
+}
+
+static bool has_seal(const struct macro_attribute *it)
+{
+	for (size_t i = 0; i < it->n_values; i++)
+		if (strcmp(it->values[i].name, "seal") == 0)
+			return it->values[i].integer;
 	return false;
 }
 
@@ -195,7 +204,7 @@ void caution_report(const struct work *w, const struct item *item)
 		    is_macro(it, "telemetry", "histogram"))
 			caution_metric(w, request, a, it);
 		for (size_t k = 0; k < sizeof keepers / sizeof *keepers; k++)
-			if (is_macro(it, keepers[k].ns, keepers[k].name))
+			if (is_macro(it, keepers[k].ns, keepers[k].name) && !has_seal(it))
 				keeper_check(w, request, a, &keepers[k]);
 		if (is_of_engine(it, idempotent.name))
 			keeper_check(w, request, a, &idempotent);

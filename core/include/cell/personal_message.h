@@ -41,6 +41,10 @@ int cell_personal_plan_described(struct cell_call *call, struct cell_bytes set,
 				 const char *name, struct cell_arena *arena,
 				 const struct cell_personal_plan **ret_plan);
 
+/* The plan of the reply of the handler that CALL serves. */
+int cell_personal_plan_of_reply(struct cell_call *call,
+				const struct cell_personal_plan **ret_plan);
+
 enum cell_personal_mode {
 	CELL_PERSONAL_SEAL,         /* a member without a subject is an error */
 	CELL_PERSONAL_SEAL_OR_OMIT, /* such a member is left out */
@@ -83,12 +87,13 @@ int cell_personal_open_message(struct cell_call *call, struct cell_bytes *messag
 int cell_personal_decode(struct cell_call *call, const struct cell_message_type *type,
 			 struct cell_bytes bytes, void *ret_message);
 
-/* One sealed member. Its bytes point into the message. */
+/* One sealed member, or one item of a list. Its bytes point into the message. */
 struct cell_personal_member {
 	struct cell_bytes path; /* varints: a field and an index for each level, then a field */
 	struct cell_bytes name; /* "buyer.email" */
 	uint32_t type;          /* a FieldDescriptorProto.Type */
-	struct cell_bytes envelope; /* of cell/personal.h; it holds the encoded field */
+	uint32_t wire;          /* the wire type of its value */
+	struct cell_bytes envelope; /* of cell/personal.h */
 };
 
 /* Cut the sealed members off the front of *MESSAGE. They are empty if it has none. */

@@ -38,6 +38,16 @@ struct outbox_hook {
 };
 extern const struct outbox_hook outbox_hook __attribute__((weak));
 
+/* Present in every program of attributes. Each function is for the CALL of a delivery. */
+struct sealed_hook {
+	int (*open)(struct cell_call *call, struct cell_bytes *request);
+	/* *SEALED stays as it is if the type of REPLY has no personal member. */
+	int (*seal)(struct cell_call *call, const void *reply, struct cell_bytes *sealed);
+	/* The handler has failed with STATUS. */
+	void (*redact)(struct cell_call *call, int status);
+};
+extern const struct sealed_hook sealed_hook __attribute__((weak));
+
 /* Present in every program that has set runtime.recorder. */
 struct recorder_hook {
 	/* The runtime is about to end: hand over what the collector cannot read yet. */

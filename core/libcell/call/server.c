@@ -14,6 +14,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/error_mark.h>
+#include <cell/internal/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,7 +91,7 @@ static struct served *served_new(struct connection *conn, const struct frame *fr
 	served->large = large_take(conn, frame);
 	served->payload = served->reply_payload = NULL;
 	served->stream = NULL;
-	served->is_running = false;
+	served->is_running = served->is_reply_raw = false;
 	served->is_one_way = frame->kind == FRAME_ONE_WAY;
 	served->n_fds = 0;
 	served->next = *bucket;
@@ -207,6 +208,8 @@ static void send_reply(struct served *served, const void *out)
 	struct frame frame;
 	int r = 0;
 
+	if (CELL_UNLIKELY(served->is_reply_raw))
+		type = &cell_raw_type;
 	if (CELL_UNLIKELY(conn->rt->large.is_automatic) && !served->reply_payload)
 		r = large_wait(&served->root, type->bound(out));
 	if (conn->is_broken)
@@ -253,6 +256,16 @@ const uint8_t *cell_request_bytes(const struct cell_call *call, size_t *ret_len)
 	return raw ? raw->bytes : NULL;
 }
 
+int server_refuse_positive(struct served *served, int result)
+{
+	const char *method = served->entry->method->full_name;
+
+	cell_log(CELL_LOG_ERR, "server", "positive_result", "method=%s result=%d", method,
+		 result);
+	return cell_fail(&served->root.error, CELL_INTERNAL, "%s returned %d", method,
+			 result);
+}
+
 static int handle(struct served *served, const void **ret_out)
 {
 	struct method_entry *entry = served->entry;
@@ -279,6 +292,8 @@ static int handle(struct served *served, const void **ret_out)
 		r = guard_enter(served, batch_late_ns(root->rt));
 	if (r < 0)
 		return r;
+	if (CELL_UNLIKELY(entry->deliverer != NULL))
+		return delivery_handle(served, undecoded(served), ret_out);
 	if (client_streams)
 		in = served->stream;
 	else if (method->flags & CELL_METHOD_UNDECODED)
@@ -293,11 +308,8 @@ static int handle(struct served *served, const void **ret_out)
 	if (r < 0)
 		return r;
 	r = entry->invoke(entry->handlers, &root->call, entry->self, in, out);
-	if (r > 0) {
-		cell_log(CELL_LOG_ERR, "server", "positive_result", "method=%s result=%d",
-			 method->full_name, r);
-		return cell_fail(&root->error, CELL_INTERNAL, "%s returned %d", method->full_name, r);
-	}
+	if (r > 0)
+		return server_refuse_positive(served, r);
 	*ret_out = out;
 	return r;
 }

@@ -57,6 +57,7 @@ struct served {
 	struct cell_undecoded undecoded;
 	uint64_t started_ns;
 	bool is_running;
+	bool is_reply_raw; /* it is a struct cell_raw */
 	bool is_one_way;
 	int fds[SOCK_FDS_MAX];   /* control */
 	size_t n_fds;
@@ -65,6 +66,12 @@ struct served {
 /* Give back memory that ended calls keep for the next ones. */
 void server_trim(struct runtime *rt);
 void server_free(struct runtime *rt);
+
+/* A handler has returned RESULT, which is no status. Returns an error. */
+int server_refuse_positive(struct served *served, int result) __attribute__((cold));
+/* deliver.c: run the handler of a delivery, whose REQUEST may be sealed. */
+int delivery_handle(struct served *served, struct cell_undecoded *request,
+		    const void **ret_out);
 
 /* --- what is served: server_methods.c ------------------------------------------------ */
 

@@ -57,6 +57,8 @@ class Handler:
         append("offered", address)
         if address.startswith("unknown"):
             return "550-5.1.1 no such user\r\n550 5.1.1 check the address"
+        if address.startswith("quoted"):
+            return f"450 4.2.1 <{address}> is busy"
         if address.startswith("busy") and not Path("open").exists():
             return "450 4.2.1 try later"
         envelope.rcpt_tos.append(address)

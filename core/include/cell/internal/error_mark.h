@@ -14,6 +14,9 @@
 #define MARK_SERVER_FAULT MARK_PREFIX "server-fault"
 /* A hosted program got this error from elsewhere, and did not write its text. */
 #define MARK_PASSED_ON MARK_PREFIX "passed-on"
+/* A delivery has not reached its handler, because the key of a sealed member is out of reach.
+ */
+#define MARK_NO_KEY MARK_PREFIX "no-key"
 
 /* Whether CALL's error has MARK. */
 bool error_has_mark(struct cell_call *call, const char *mark);

@@ -36,5 +36,18 @@ int macro_need_subject(struct cell_macro_work *work, const struct macro_attribut
 int macro_need_kind(struct cell_macro_work *work, const struct macro_attribute *mine,
 		    const char *name, const char *kind);
 
+/* Whether MEMBER has `encrypted` of any engine. */
+bool macro_is_encrypted(const struct cell_macro_work *work,
+			const struct macro_member *member);
+
+/*
+ * For the argument `seal` of MINE: mark the encrypted members of two messages, at any depth.
+ * Each may be NULL. The plan refuses MINE if there are none.
+ */
+int macro_seal_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const struct macro_type *first, const struct macro_type *second);
+int macro_seal_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      const struct macro_type *first, const struct macro_type *second);
+
 /* Whether a user's cell provides the namespace NS. It asks cellcore. */
 bool macro_namespace_is_taken(struct cell_call *call, const char *ns);
