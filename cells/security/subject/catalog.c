@@ -1,0 +1,160 @@
+#include "catalog.h"
+
+#include "celldb.cell.h"
+#include "core.cell.h"
+#include "database.cell.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
+#include <cell/internal/table/personal.h>
+#include <cell/internal/text.h>
+
+#define CATALOG_MS 30000
+
+/* ---- cells ---- */
+
+bool needs_clearing(const struct facts *facts)
+{
+	return facts_have(facts, "personal", "clears", "yes") ||
+	       (facts && table_engine_of_cell(facts->name));
+}
+
+static int cells_list(struct cell_call *call, struct core_cell_page *all)
+{
+	struct core_list_request request = { .cell = "", .after_name = "" };
+	struct core_cell_page page = { .more = true };
+	int err = 0;
+
+	while (!err && page.more) {
+		err = core_list_cells(call, &request, &page);
+		for (size_t i = 0; !err && i < page.n_cells; i++) {
+			err = cell_append(call, all->n_cells, all->cells, page.cells[i]);
+			request.after_name = page.cells[i].name;
+		}
+	}
+	return err;
+}
+
+static int source_add(struct cell_call *call, const struct core_cell_page *all,
+		      const struct facts *facts, struct sources *sources)
+{
+	const bool needs_server = table_engine_has(facts, ENGINE_SAME_ROWS);
+	struct source source = { .facts = facts,
+				 .is_engine = table_engine_of_cell(facts->name) };
+	const struct core_cell_info *own = NULL;
+	bool is_used = facts == table_engine_default();
+
+	for (const struct core_cell_info *it = all->cells; it < all->cells + all->n_cells;
+	     it++) {
+		if (it->of_user)
+			is_used |= strings_have(it->uses, it->n_uses, facts->name);
+		else if (strcmp(it->name, facts->name) == 0)
+			own = it;
+	}
+	if (!own)
+		return 0;
+	source.is_running = own->state != CORE_INSTANCE_STATE_GONE;
+	source.is_optional = !is_used && (needs_server || own->disabled);
+	/* A disabled cell is passive too, but it may have data. */
+	if (!source.is_running && own->passive && !own->disabled)
+		return 0;
+	/* A call would start the engine, which is unhealthy without a server. */
+	if (!source.is_running && needs_server && !is_used)
+		return 0;
+	return cell_append(call, sources->n, sources->at, source);
+}
+
+int sources_list(struct cell_call *call, struct sources *ret_sources)
+{
+	struct core_cell_page all = { 0 };
+	int err = cells_list(call, &all);
+
+	*ret_sources = (struct sources){ 0 };
+	table_engine_each(engine)
+		if (!err)
+			err = source_add(call, &all, engine, ret_sources);
+	for (const struct facts *it = facts_next(NULL); !err && it; it = facts_next(it))
+		if (facts_get(it, "personal", "holds"))
+			err = source_add(call, &all, it, ret_sources);
+	return err;
+}
+
+/* ---- tables ---- */
+
+static int table_add(struct cell_call *call, const char *engine,
+		     const struct table_table *declared, struct catalog *catalog)
+{
+	const struct held_table table = {
+		.engine = engine,
+		.place = cell_arena_printf(cell_arena(call), "table %s/%s", declared->store,
+					   declared->name),
+		.kind = personal_kind_of(declared),
+		.declared = declared,
+	};
+
+	if (!table.place)
+		return no_memory(cell_error_slot(call), "a name");
+	if (!table.kind &&
+	    !facts_have(facts_shipped("security"), "cell", "reads", declared->name))
+		return 0;
+	return cell_append(call, catalog->n, catalog->at, table);
+}
+
+static int celldb_read(struct cell_call *call, struct catalog *catalog)
+{
+	struct celldb_table_list list;
+	int err = celldb_admin_list_tables(call, &(struct celldb_tables_query){ 0 }, &list);
+
+	for (size_t i = 0; !err && i < list.n_tables; i++) {
+		const struct celldb_table_name name = { .store = list.tables[i].store,
+							.name = list.tables[i].name };
+		struct celldb_table_description description;
+
+		err = celldb_admin_describe_table(call, &name, &description)
+			      ?: table_add(call, ENGINE_DEFAULT, description.table, catalog);
+	}
+	return err;
+}
+
+static int driver_read(struct cell_call *call, const char *engine, struct catalog *catalog)
+{
+	struct database_status_report status;
+	int err = database_status(call, &(struct database_status_request){ 0 }, &status);
+
+	if (!err && *status.trouble && !status.n_tables)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", status.trouble);
+	for (size_t i = 0; !err && i < status.n_tables; i++) {
+		const struct table_table_ref ref = { .store = status.tables[i].store,
+						     .name = status.tables[i].name };
+		struct table_table *declared =
+			cell_arena_alloc(cell_arena(call), sizeof *declared);
+
+		if (!declared)
+			return no_memory(cell_error_slot(call), "a table");
+		err = database_describe(call, &ref, declared)
+			      ?: table_add(call, engine, declared, catalog);
+		/* A table without a subject gives this cell no grant. */
+		if (err == CELL_PERMISSION_DENIED)
+			err = 0;
+	}
+	return err;
+}
+
+int catalog_read(struct cell_call *call, const struct facts *engine, struct catalog *catalog)
+{
+	call = cell_to(cell_within_ms(call, CATALOG_MS), engine->name, 0);
+	if (engine == table_engine_default())
+		return celldb_read(call, catalog);
+	return driver_read(call, engine->name, catalog);
+}
+
+int catalog_read_all(struct cell_call *call, struct catalog *catalog)
+{
+	struct sources sources;
+	int err = sources_list(call, &sources);
+
+	for (size_t i = 0; !err && i < sources.n; i++)
+		if (sources.at[i].is_engine)
+			(void)catalog_read(call, sources.at[i].facts, catalog);
+	return err;
+}

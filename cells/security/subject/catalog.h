@@ -1,0 +1,43 @@
+/* The cells and tables of this node that may hold personal data. Results live in the call. */
+#pragma once
+
+#include "table.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/facts.h>
+
+/* An engine, or a cell that serves proto/ops_subject.proto. */
+struct source {
+	const struct facts *facts;
+	bool is_engine;
+	bool is_running;
+	bool is_optional; /* no program here names it, and it is disabled or needs a server */
+};
+
+struct sources {
+	struct source *at;
+	size_t n;
+};
+
+/* Whether the cell holds more than sealed bytes. FACTS may be NULL. */
+bool needs_clearing(const struct facts *facts);
+
+/* Engines come first, so that no cache fills again from a row. Waits. */
+int sources_list(struct cell_call *call, struct sources *ret_sources);
+
+struct held_table {
+	const char *engine;
+	const char *place; /* "table shop/customer" */
+	const char *kind;  /* of its subjects; NULL for an own table with sealed messages */
+	const struct table_table *declared;
+};
+
+struct catalog {
+	struct held_table *at;
+	size_t n;
+};
+
+/* Add the tables of ENGINE to CATALOG. Waits. */
+int catalog_read(struct cell_call *call, const struct facts *engine, struct catalog *catalog);
+/* The same for all engines that answer. */
+int catalog_read_all(struct cell_call *call, struct catalog *catalog);

@@ -1,0 +1,12 @@
+/* The steps of a forget: note it, destroy the key, clear each node. These wait. */
+#pragma once
+
+#include "security.cell.h"
+#include "subjects.h"
+
+/* Returns 0 once the key is destroyed. The task below takes over what has failed. */
+int forget_run(struct cell_call *call, struct subjects *subjects, const char *subject,
+	       struct security_report *report);
+
+/* A task for a struct subjects. It repeats each unfinished forget until it succeeds. */
+void forgets_resume(struct cell_call *call, void *subjects);

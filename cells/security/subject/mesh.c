@@ -1,0 +1,155 @@
+#include "mesh.h"
+
+#include "core.cell.h"
+#include "gateway.cell.h"
+#include "ops.cell.h"
+
+#include <cell/internal/facts.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+
+#define GREETING_MS 5000
+#define NOT_ASKED   "only servers ask each other; run the command there, too"
+
+struct other {
+	const char *node;
+	bool is_server;
+};
+
+struct others {
+	struct other *at;
+	size_t n;
+};
+
+static bool is_server(const struct core_replicas *replicas, const char *node)
+{
+	return strings_have(replicas->nodes, replicas->n_nodes, node) ||
+	       strings_have(replicas->nodes, replicas->n_nodes, "*");
+}
+
+int mesh_check_caller(struct cell_call *call)
+{
+	struct core_replicas replicas;
+	int err = core_get_replicas(call, &replicas);
+
+	if (err)
+		return err;
+	if (facts_caller_is(call, "security") &&
+	    is_server(&replicas, cell_call_peer(call)->node))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only the cell security of a server may call this");
+}
+
+static int others_list(struct cell_call *call, const struct subjects *subjects,
+		       struct others *others)
+{
+	struct gateway_member_list list;
+	struct core_instance_page gateways;
+	struct core_replicas replicas;
+	int err = core_get_replicas(call, &replicas)
+			  ?: core_list_instances(call,
+						 &(struct core_list_request){
+							 .cell = "gateway" },
+						 &gateways);
+
+	/* A lone node does not start its gateway for this. */
+	if (err || !subjects->has_gateway || (!replicas.n_nodes && !gateways.n_instances))
+		return err;
+	err = gateway_list_members(call, &list);
+	for (size_t i = 0; !err && i < list.n_members; i++) {
+		const char *node = list.members[i].node;
+		const struct other other = { .node = node,
+					     .is_server = is_server(&replicas, node) };
+
+		if (!list.members[i].removed && strcmp(node, subjects->node) != 0)
+			err = cell_append(call, others->n, others->at, other);
+	}
+	return err;
+}
+
+/* The work may take minutes, so a short call first shows whether NODE is there. */
+static int other_greet(struct cell_call *call, const char *node, struct cell_call **ret_call)
+{
+	const char *name = cell_arena_printf(cell_arena(call), "security@%s", node);
+	struct ops_health_report health;
+	int err;
+
+	if (!name)
+		return no_memory(cell_error_slot(call), "a name");
+	*ret_call = cell_to(cell_within_ms(call, CLEAR_MS), name, 0);
+	err = ops_health(cell_within_ms(*ret_call, GREETING_MS), &health);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "bring it back, or remove it from the mesh");
+	return 0;
+}
+
+static int other_find(struct cell_call *call, const char *node, struct findings *findings)
+{
+	const struct security_export_request request = { .subject = findings->subject.name,
+							 .may_be_partial =
+								 findings->may_be_partial };
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct strbuf text = strbuf_new(&arena);
+	struct security_node_find_cursor cursor;
+	const struct security_piece *piece;
+	json_auto_t *document = NULL;
+	struct cell_call *there = NULL;
+	int err = other_greet(call, node, &there);
+
+	if (err)
+		return err;
+	cursor = security_node_find(there, &request);
+	while (text.len <= 2 * EXPORT_MAX_BYTES && (piece = security_node_find_next(&cursor)))
+		strbuf_add(&text, (const char *)piece->data, piece->n_data);
+	err = security_node_find_end(&cursor);
+	if (err)
+		return err;
+	if (!text.failed)
+		document = json_loadb(text.text, text.len, 0, NULL);
+	if (!document)
+		return cell_refuse(call, CELL_INTERNAL, "its records cannot be read");
+	return findings_merge(call, findings, document);
+}
+
+int mesh_find(struct cell_call *call, const struct subjects *subjects,
+	      struct findings *findings)
+{
+	struct others others = { 0 };
+	int err = others_list(call, subjects, &others) ?: node_find(call, findings);
+
+	for (size_t i = 0; !err && i < others.n; i++) {
+		const char *node = others.at[i].node;
+
+		if (!others.at[i].is_server)
+			err = findings_skip(call, findings, node, NOT_ASKED);
+		else if (other_find(call, node, findings) < 0)
+			err = findings_fail(call, findings, node);
+	}
+	return err;
+}
+
+int mesh_clear(struct cell_call *call, const struct subjects *subjects,
+	       const struct security_journal *forgotten, struct security_report *report)
+{
+	struct others others = { 0 };
+	int err = node_clear(call, forgotten, CLEAR_ALL, report)
+			  ?: others_list(call, subjects, &others);
+
+	for (size_t i = 0; !err && i < others.n; i++) {
+		const char *node = others.at[i].node;
+		struct security_report theirs;
+		struct cell_call *there = NULL;
+
+		if (!others.at[i].is_server)
+			err = report_skip(call, report, node, NOT_ASKED);
+		else if (other_greet(call, node, &there) < 0 ||
+			 security_node_clear(there, forgotten, &theirs) < 0)
+			err = report_fail(call, report, node, cell_error(call)->text);
+		else
+			err = report_merge(call, report, node, &theirs);
+	}
+	return err;
+}

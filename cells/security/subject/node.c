@@ -1,0 +1,189 @@
+#include "node.h"
+
+#include "name.h"
+#include "tables.h"
+
+#include <cell/internal/table/personal.h>
+#include <sys/param.h>
+
+#define HOLDER_BATCH 256
+#define UNREADABLE   "unreadable without the key"
+
+/* ---- finding ---- */
+
+static int engine_find(struct cell_call *call, const struct facts *engine,
+		       struct findings *findings)
+{
+	struct catalog catalog = { 0 };
+	int err = catalog_read(call, engine, &catalog);
+
+	for (size_t i = 0; !err && i < catalog.n; i++)
+		if (table_find(call, &catalog.at[i], findings) < 0)
+			err = findings_fail(call, findings, catalog.at[i].place);
+	return err;
+}
+
+static int holder_find(struct cell_call *call, const struct facts *holder,
+		       struct findings *findings)
+{
+	struct ops_holder_find_cursor cursor =
+		ops_holder_find(cell_to(call, holder->name, 0), &findings->subject);
+	const struct ops_held_record *record;
+	int err = 0;
+
+	while (!err && (record = ops_holder_find_next(&cursor))) {
+		const struct cell_arena_mark mark = cell_mark(call);
+
+		err = findings_add_held(call, findings, record);
+		cell_rewind(call, mark);
+	}
+	err = stream_finish(call, cursor.stream, err);
+	/* A cache cannot list its entries. */
+	return err == CELL_UNIMPLEMENTED ? 0 : err;
+}
+
+int node_find(struct cell_call *call, struct findings *findings)
+{
+	struct sources sources;
+	int err = sources_list(call, &sources);
+
+	for (size_t i = 0; !err && i < sources.n; i++) {
+		const struct source *it = &sources.at[i];
+
+		if (it->is_engine)
+			err = engine_find(call, it->facts, findings);
+		else
+			err = holder_find(call, it->facts, findings);
+		if (err && it->is_optional)
+			err = findings_skip(call, findings, it->facts->name,
+					    cell_error(call)->text);
+		else if (err)
+			err = findings_fail(call, findings, it->facts->name);
+	}
+	return err;
+}
+
+/* ---- clearing ---- */
+
+/* ALL are sorted, so those of one kind are together. */
+static struct ops_subject_list subjects_of(struct ops_subject_list all, const char *kind)
+{
+	struct ops_subject_list some = { 0 };
+
+	for (size_t i = 0; i < all.n_subjects; i++)
+		if (subject_is_of(all.subjects[i].name, kind) && some.n_subjects++ == 0)
+			some.subjects = &all.subjects[i];
+	return some;
+}
+
+static int table_report(struct cell_call *call, const struct held_table *table,
+			struct ops_subject_list subjects, struct security_report *report)
+{
+	struct security_place place = { .place = table->place, .outcome = UNREADABLE };
+
+	if (!table->kind)
+		return report_add(call, report, place);
+	subjects = subjects_of(subjects, table->kind);
+	if (!subjects.n_subjects)
+		return 0;
+	if (!personal_stamp_of(table->declared)) {
+		place.outcome = "unchanged: it has no personal member";
+		return report_add(call, report, place);
+	}
+	if (table_clear(call, table, subjects, &place.count) < 0)
+		return report_fail(call, report, table->place, cell_error(call)->text);
+	place.has_count = true;
+	place.outcome = "rows cleared of values and hashes";
+	return report_add(call, report, place);
+}
+
+static int engine_clear(struct cell_call *call, const struct facts *engine,
+			struct ops_subject_list subjects, struct security_report *report)
+{
+	struct catalog catalog = { 0 };
+	int err = catalog_read(call, engine, &catalog);
+
+	for (size_t i = 0; !err && i < catalog.n; i++)
+		err = table_report(call, &catalog.at[i], subjects, report);
+	return err;
+}
+
+static int holder_clear(struct cell_call *call, const struct facts *holder,
+			struct ops_subject_list subjects, struct security_report *report)
+{
+	const struct security_place sealed = { .place =
+						       facts_get(holder, "personal", "holds"),
+					       .outcome = UNREADABLE };
+	int err = 0;
+
+	if (!needs_clearing(holder))
+		return report_add(call, report, sealed);
+	for (size_t at = 0; !err && at < subjects.n_subjects; at += HOLDER_BATCH) {
+		const struct ops_subject_list batch = {
+			.n_subjects = MIN(subjects.n_subjects - at, HOLDER_BATCH),
+			.subjects = subjects.subjects + at
+		};
+		struct ops_held_place_list list;
+
+		err = ops_holder_clear(cell_to(call, holder->name, 0), &batch, &list);
+		for (size_t i = 0; !err && i < list.n_places; i++) {
+			const struct security_place place = {
+				.place = list.places[i].place,
+				.has_count = true,
+				.count = list.places[i].count,
+				.outcome = list.places[i].outcome
+			};
+
+			err = report_add(call, report, place);
+		}
+	}
+	return err;
+}
+
+static int subjects_sort(struct cell_call *call, const struct security_journal *forgotten,
+			 struct ops_subject_list *list)
+{
+	for (size_t i = 0; i < forgotten->n_entries; i++) {
+		struct ops_subject subject;
+		int err = subject_parse(cell_arena(call), forgotten->entries[i].subject, "",
+					&subject, cell_error_slot(call));
+
+		if (err)
+			return err;
+		subject.forgotten_us = forgotten->entries[i].forgotten_us;
+		err = cell_append(call, list->n_subjects, list->subjects, subject);
+		if (err)
+			return err;
+	}
+	if (list->n_subjects)
+		qsort((void *)list->subjects, list->n_subjects, sizeof *list->subjects,
+		      subject_compare);
+	return 0;
+}
+
+int node_clear(struct cell_call *call, const struct security_journal *forgotten,
+	       enum clear_scope scope, struct security_report *report)
+{
+	struct ops_subject_list subjects = { 0 };
+	struct sources sources = { 0 };
+	int err = subjects_sort(call, forgotten, &subjects) ?: sources_list(call, &sources);
+
+	call = cell_within_ms(call, CLEAR_MS);
+	for (size_t i = 0; !err && i < sources.n; i++) {
+		const struct source *it = &sources.at[i];
+
+		if (scope == CLEAR_RUNNING && !it->is_running)
+			continue;
+		if (it->is_engine)
+			err = engine_clear(call, it->facts, subjects, report);
+		else
+			err = holder_clear(call, it->facts, subjects, report);
+		if (err && it->is_optional)
+			err = report_skip(call, report, it->facts->name,
+					  cell_error(call)->text);
+		else if (err)
+			err = report_fail(call, report, it->facts->name,
+					  cell_error(call)->text);
+	}
+	return err;
+}

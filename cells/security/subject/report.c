@@ -1,0 +1,67 @@
+#include "report.h"
+
+#include <cell/internal/facts.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+int report_add(struct cell_call *call, struct security_report *report,
+	       struct security_place place)
+{
+	struct security_place *places = (struct security_place *)report->places;
+
+	for (size_t i = 0; i < report->n_places; i++) {
+		if (strcmp(places[i].place, place.place) == 0) {
+			places[i].count += place.count;
+			return 0;
+		}
+	}
+	return cell_append(call, report->n_places, report->places, place);
+}
+
+static int line_add(struct cell_call *call, size_t *n, const char *const **lines,
+		    const char *place, const char *reason)
+{
+	const char *line = cell_arena_printf(cell_arena(call), "%s: %s", place, reason);
+
+	if (!line)
+		return no_memory(cell_error_slot(call), "a report");
+	return strings_have(*lines, *n, line) ? 0 : cell_append(call, *n, *lines, line);
+}
+
+int report_skip(struct cell_call *call, struct security_report *report, const char *place,
+		const char *reason)
+{
+	return line_add(call, &report->n_not_covered, &report->not_covered, place, reason);
+}
+
+int report_fail(struct cell_call *call, struct security_report *report, const char *place,
+		const char *reason)
+{
+	return line_add(call, &report->n_unfinished, &report->unfinished, place, reason);
+}
+
+int report_merge(struct cell_call *call, struct security_report *report, const char *node,
+		 const struct security_report *other)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < other->n_places; i++)
+		err = report_add(call, report, other->places[i]);
+	for (size_t i = 0; !err && i < other->n_unfinished; i++)
+		err = report_fail(call, report, node, other->unfinished[i]);
+	for (size_t i = 0; !err && i < other->n_not_covered; i++)
+		err = report_skip(call, report, node, other->not_covered[i]);
+	return err;
+}
+
+int report_add_limits(struct cell_call *call, struct security_report *report)
+{
+	int err = 0;
+
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		for (size_t i = 0; !err && i < it->n_items; i++)
+			if (strcmp(it->items[i].key, "not-covered") == 0)
+				err = cell_append(call, report->n_not_covered,
+						  report->not_covered, it->items[i].value);
+	return err;
+}

@@ -1,0 +1,245 @@
+/* The methods of proto/security.proto, and who may call them. */
+#include "catalog.h"
+#include "core.cell.h"
+#include "forget.h"
+#include "journal.h"
+#include "mesh.h"
+#include "name.h"
+#include "render.h"
+#include "sweep.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/guess.h>
+#include <cell/internal/text.h>
+#include <cell/internal/trail.h>
+#include <sys/param.h>
+
+#define PIECE_BYTES (64 << 10)
+
+static int owner_check(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
+}
+
+static int rights_check(struct cell_call *call, const struct subjects *subjects,
+			const struct ops_subject *subject)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct catalog catalog = { 0 };
+	int err;
+
+	/* Shipped cells use this one for keys alone. */
+	if (!*peer->cell || strcmp(peer->node, subjects->node) != 0 || facts_of_caller(call))
+		return owner_check(call);
+	if (strcmp(peer->cell, subject->store) == 0)
+		return 0;
+	err = catalog_read_all(call, &catalog);
+	if (err)
+		return err;
+	for (size_t i = 0; i < catalog.n; i++) {
+		const struct table_table *table = catalog.at[i].declared;
+
+		if (table->shared && strcmp(table->store, subject->store) == 0 &&
+		    strcmp(table->name, subject->kind) == 0)
+			return 0;
+	}
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only %s and the node's owner may export or forget its subjects",
+			   subject->store);
+}
+
+/* Check the caller and the subject TEXT, and begin FINDINGS. */
+static int request_begin(struct cell_call *call, const struct subjects *subjects,
+			 const char *text, struct findings *findings,
+			 enum subject_state *ret_state)
+{
+	int err = subject_parse(cell_arena(call), text, cell_call_peer(call)->cell,
+				&findings->subject, cell_error_slot(call));
+
+	if (err)
+		return err;
+	/* Such a key seals the db::encrypted members of a whole program. */
+	if (starts_with(findings->subject.kind, "cell_"))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s is no person",
+				   findings->subject.name);
+	err = rights_check(call, subjects, &findings->subject);
+	if (err)
+		return err;
+	return findings_init(call, findings)
+		       ?: keys_state(call, subjects->keys, findings->subject.name, ret_state);
+}
+
+static int unknown_refuse(struct cell_call *call, const struct ops_subject *subject)
+{
+	struct guess guess = { .word = cell_arena_printf(cell_arena(call), "%s/%s",
+							 subject->store, subject->kind) };
+	struct catalog catalog = { 0 };
+
+	if (guess.word && cell_call_peer(call)->is_owner)
+		(void)catalog_read_all(call, &catalog);
+	for (size_t i = 0; i < catalog.n; i++)
+		if (catalog.at[i].kind)
+			guess_try(&guess, catalog.at[i].kind);
+	if (guess.best && strcmp(guess.best, guess.word) != 0)
+		return cell_refuse(call, CELL_NOT_FOUND,
+				   "nothing is held of '%s'; did you mean %s:%s?",
+				   subject->name, guess.best, subject->id);
+	return cell_refuse(call, CELL_NOT_FOUND, "nothing is held of '%s'", subject->name);
+}
+
+static int document_send(struct cell_call *call, const json_t *document,
+			 enum security_format format, struct security_piece_sink *out)
+{
+	char *text = document_render(document, format);
+	int err = 0;
+
+	if (!text)
+		return no_memory(cell_error_slot(call), "an export");
+	for (size_t at = 0, len = strlen(text); !err && at < len; at += PIECE_BYTES) {
+		const struct security_piece piece = { .n_data = MIN(len - at, PIECE_BYTES),
+						      .data = (const uint8_t *)text + at };
+
+		err = security_piece_send(out, &piece);
+	}
+	free(text);
+	return err;
+}
+
+static int on_export(struct cell_call *call, void *subjects,
+		     const struct security_export_request *in,
+		     struct security_piece_sink *out)
+{
+	cell_cleanup(findings_deinit) struct findings findings = {
+		.may_be_partial = in->may_be_partial
+	};
+	struct trail_entry entry = { .action = "security.export",
+				     .outcome = TRAIL_OUTCOME_OK };
+	enum subject_state state = SUBJECT_UNKNOWN;
+	int err = request_begin(call, subjects, in->subject, &findings, &state)
+			  ?: mesh_find(call, subjects, &findings);
+
+	if (err)
+		return err;
+	if (state == SUBJECT_UNKNOWN && findings_are_empty(&findings))
+		return unknown_refuse(call, &findings.subject);
+	(void)json_object_set(findings.document, "forgotten",
+			      json_boolean(state == SUBJECT_FORGOTTEN));
+	entry.subject = findings.subject.name;
+	err = trail_log(call, &entry);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "writing the audit entry");
+	return document_send(call, findings.document, in->format, out);
+}
+
+static int on_forget(struct cell_call *call, void *subjects,
+		     const struct security_forget_request *in, struct security_report *out)
+{
+	cell_cleanup(findings_deinit) struct findings findings = { 0 };
+	enum subject_state state = SUBJECT_UNKNOWN;
+	int err = request_begin(call, subjects, in->subject, &findings, &state);
+
+	if (err)
+		return err;
+	/* A subject without a key may have files, or rows from before the mark. */
+	if (state == SUBJECT_UNKNOWN) {
+		err = mesh_find(call, subjects, &findings);
+		if (findings_are_empty(&findings))
+			return err ?: unknown_refuse(call, &findings.subject);
+	}
+	out->subject = findings.subject.name;
+	if (in->only_checks)
+		return 0;
+	return forget_run(call, subjects, out->subject, out) ?: report_add_limits(call, out);
+}
+
+static int on_unfinished(struct cell_call *call, void *subjects, struct security_journal *out)
+{
+	struct security_journal journal = { 0 };
+	int err = owner_check(call) ?: journal_list(call, subjects, &journal);
+
+	return err
+		       ?: message_copy(cell_arena(call), &security_journal_type, &journal,
+				       out, cell_error_slot(call));
+}
+
+static int on_sweep(struct cell_call *call, void *subjects, struct security_report *out)
+{
+	return owner_check(call) ?: sweep_now(call, subjects, out);
+}
+
+/* ---- for other servers ---- */
+
+static int on_find(struct cell_call *call, void *, const struct security_export_request *in,
+		   struct security_piece_sink *out)
+{
+	cell_cleanup(findings_deinit) struct findings findings = {
+		.may_be_partial = in->may_be_partial
+	};
+	int err = mesh_check_caller(call)
+			  ?: subject_parse(cell_arena(call), in->subject, "",
+					   &findings.subject, cell_error_slot(call));
+
+	if (err)
+		return err;
+	err = findings_init(call, &findings) ?: node_find(call, &findings);
+	return err ?: document_send(call, findings.document, SECURITY_FORMAT_JSON, out);
+}
+
+static int on_clear(struct cell_call *call, void *, const struct security_journal *in,
+		    struct security_report *out)
+{
+	return mesh_check_caller(call) ?: node_clear(call, in, CLEAR_ALL, out);
+}
+
+/* ---- start and stop ---- */
+
+int subjects_start(struct cell_call *root, struct subjects *subjects, struct keys *keys)
+{
+	static const struct security_handlers handlers = { .export_ = on_export,
+							   .forget = on_forget,
+							   .unfinished = on_unfinished,
+							   .sweep = on_sweep };
+	static const struct security_node_handlers node_handlers = { .find = on_find,
+								     .clear = on_clear };
+	struct core_node_status status;
+	int err = core_status(root, &status);
+
+	if (err)
+		return err;
+	*subjects = (struct subjects){ .keys = keys,
+				       .node = status.node,
+				       .has_gateway = *status.gateway };
+	list_init(&subjects->jobs);
+	err = journal_load(root, subjects);
+	if (err)
+		return err;
+	err = cell_serve(root, &security_service, &handlers, subjects)
+		      ?: cell_serve(root, &security_node_service, &node_handlers, subjects);
+	if (err)
+		return err;
+	return sweeps_start(root, subjects)
+		       ?: cell_spawn_task(root, forgets_resume, subjects);
+}
+
+void subjects_stop(struct subjects *subjects)
+{
+	struct job *job;
+
+	while ((job = list_first(&subjects->jobs, struct job, node)))
+		job_free(job);
+}
+
+struct cell_error subjects_trouble(const struct subjects *subjects)
+{
+	struct cell_error why = subjects->sweep_trouble;
+	const struct job *job;
+
+	list_walk(job, &subjects->jobs, struct job, node)
+		if (job->setback.code)
+			(void)cell_fail(&why, CELL_UNAVAILABLE,
+					"the forget of %s has not finished: %s", job->subject,
+					job->setback.text);
+	return why;
+}

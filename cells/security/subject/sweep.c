@@ -1,0 +1,160 @@
+#include "sweep.h"
+
+#include "catalog.h"
+#include "core.cell.h"
+#include "journal.h"
+#include "node.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/node.h>
+
+/* Cells start in bursts. And the forget of another node should come first. */
+#define SETTLE_MS    3000
+#define RETRY_MAX_MS 60000
+#define BATCH_MAX    16384
+
+enum { SWEEP_DONE = 1 };
+
+static bool is_in_first_attempt(const struct subjects *subjects, const char *subject)
+{
+	const struct job *job;
+
+	list_walk(job, &subjects->jobs, struct job, node)
+		if (!job->setback.code && strcmp(job->subject, subject) == 0)
+			return true;
+	return false;
+}
+
+static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32_t *position,
+		       enum clear_scope scope, struct security_report *report)
+{
+	struct security_journal forgotten = { 0 };
+
+	while (forgotten.n_entries < BATCH_MAX) {
+		struct security_entry entry = { 0 };
+		struct forgotten next;
+		int err = keys_next_forgotten(call, subjects->keys, position, &next);
+
+		if (err)
+			return err;
+		if (!next.subject)
+			break;
+		/* That forget reports what it clears. */
+		if (is_in_first_attempt(subjects, next.subject))
+			continue;
+		entry.subject = next.subject;
+		entry.forgotten_us = (int64_t)next.time_ms * 1000;
+		err = cell_append(call, forgotten.n_entries, forgotten.entries, entry);
+		if (err)
+			return err;
+	}
+	return forgotten.n_entries ? node_clear(call, &forgotten, scope, report) : SWEEP_DONE;
+}
+
+/* Sweep the subjects behind *POSITION of the key file, and note the result for the health. */
+static int sweep(struct cell_call *call, struct subjects *subjects, uint32_t *position,
+		 enum clear_scope scope, struct security_report *report)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	int r;
+
+	while ((r = batch_sweep(call, subjects, position, scope, report)) == 0) {
+		/* Only the report outlasts a batch. */
+		cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+		const struct cell_bytes kept =
+			message_encode(&arena, &security_report_type, report);
+
+		cell_rewind(call, mark);
+		if (kept.at)
+			r = message_decode(cell_arena(call), &security_report_type, kept,
+					   report, cell_error_slot(call));
+		else
+			r = no_memory(cell_error_slot(call), "a report");
+		if (r < 0)
+			break;
+	}
+	subjects->sweep_trouble.code = 0;
+	if (r < 0 || report->n_unfinished) {
+		(void)cell_fail(&subjects->sweep_trouble, CELL_UNAVAILABLE,
+				"cannot clear forgotten subjects: %s",
+				r < 0 ? cell_error(call)->text : report->unfinished[0]);
+		cell_event_set(&subjects->must_sweep);
+	}
+	return r < 0 ? r : 0;
+}
+
+int sweep_now(struct cell_call *call, struct subjects *subjects,
+	      struct security_report *report)
+{
+	const int err = sweep(call, subjects, &(uint32_t){ 0 }, CLEAR_ALL, report);
+
+	subjects->must_sweep_all |= subjects->sweep_trouble.code != 0;
+	return err;
+}
+
+static void sweeps_run(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct subjects *subjects = userdata;
+	uint64_t pause_ms = SETTLE_MS;
+	uint32_t swept = 0;
+
+	cell_idle_begin(call);
+	while (cell_event_wait(call, &subjects->must_sweep) == 0 &&
+	       cell_sleep_ms(call, pause_ms) == 0) {
+		struct security_report report = { 0 };
+		uint32_t position;
+
+		if (subjects->must_sweep_all)
+			swept = 0;
+		subjects->must_sweep_all = subjects->must_sweep.has_happened = false;
+		position = swept;
+		(void)sweep(call, subjects, &position, CLEAR_RUNNING, &report);
+		cell_rewind(call, mark);
+		if (subjects->sweep_trouble.code) {
+			pause_ms = backoff_next(pause_ms, SETTLE_MS, RETRY_MAX_MS);
+		} else {
+			pause_ms = SETTLE_MS;
+			swept = position;
+		}
+	}
+	cell_idle_end(call);
+}
+
+static void on_forgotten(void *userdata)
+{
+	struct subjects *subjects = userdata;
+
+	cell_event_set(&subjects->must_sweep);
+}
+
+static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
+{
+	struct subjects *subjects = userdata;
+	const struct facts *facts;
+
+	if (!info || info->state != CORE_INSTANCE_STATE_READY)
+		return;
+	facts = facts_shipped(info->cell);
+	/* The restore of a mesh starts the engines, fills them, and then starts the programs.
+	 */
+	if (needs_clearing(facts))
+		subjects->awaits_program = true;
+	else if (!facts && subjects->awaits_program)
+		subjects->awaits_program = false;
+	else
+		return;
+	subjects->must_sweep_all = true;
+	cell_event_set(&subjects->must_sweep);
+}
+
+int sweeps_start(struct cell_call *root, struct subjects *subjects)
+{
+	keys_on_forgotten(subjects->keys, on_forgotten, subjects);
+	cell_on_instance(root, on_instance, subjects);
+	/* The watch begins with the instances that run already. */
+	return core_watch(root, &(struct core_watch_request){ .cell = "" })
+		       ?: cell_spawn_task(root, sweeps_run, subjects);
+}

@@ -1,0 +1,13 @@
+/* The rows of subjects in one table. These wait. */
+#pragma once
+
+#include "catalog.h"
+#include "findings.h"
+
+int table_find(struct cell_call *call, const struct held_table *table,
+	       struct findings *findings);
+
+/* Remove envelopes and hashes. SUBJECTS are sorted, and of the table's kind. Adds to *N_ROWS.
+ */
+int table_clear(struct cell_call *call, const struct held_table *table,
+		struct ops_subject_list subjects, uint64_t *n_rows);

@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# A forget outlasts crashes and restores.
+# shellcheck disable=SC2154 # the helpers set them
+
+load club
+load "$CELL_TOP/tests/lib/follow"
+
+setup_file() { club_build; }
+teardown_file() { node_stop; }
+setup() {
+	skip_if_sanitized
+	node_start
+	cd "$dir" || return
+	club_run
+	join 7 ada
+	join 8 bob
+}
+teardown() { node_stop; }
+
+health_names() { [[ $(cell health security 2>&1) == *"the forget of $1 has not finished"* ]]; }
+
+@test "health shows a forget that cannot finish, and it goes on after a crash" {
+	cell disable blob
+	run -4 cell security export club/member:7
+	[[ $(cell security export --partial club/member:7) == *'missing: blob: '*ada@* ]]
+	run -4 cell security forget --yes club/member:7
+	[[ $output == *'Not finished:'*blob* ]]
+	health_names club/member:7
+	node_kill security
+	until_so 60 health_names club/member:7
+	[ "$(unfinished) $(faces ada)" = '1 1' ]
+	cell enable blob
+	until_so 60 cell health security
+	[ "$(unfinished) $(faces ada)" = '0 0' ]
+	until_so 30 prints 'ok started' outcomes forget
+}
+
+@test "a forget that was only noted destroys the key at the next start" {
+	cp "$CELL_TOP/tests/formats/security-unfinished-1" "$CELL_STATEDIR/security.shipped/unfinished"
+	node_kill security
+	until_so 60 prints 0 faces ada
+	[ "$(cell security export --json club/member:7 | jq .forgotten)" = true ]
+}
+
+@test "the hashes and files in an older backup are cleared again" {
+	cell backup old.tar
+	cell security forget --yes club/member:7
+	cell backup new.tar
+	cell down
+	wait "$core" || true
+	rm -r "$CELL_STATEDIR"
+	cell restore old.tar
+	[ "$(faces ada)" = 1 ]
+	node_run
+	until_so 60 prints 0 faces ada
+	club_run
+	until_so 60 enrol 9 ada
+	[ "$(held 8 'table club/member' email) $(faces bob)" = 'bob@example.org 1' ]
+}
+
+@test "the example of the manual runs as typed" {
+	node_stop
+	node_folder security
+	export HOME=$dir CELL_TELEMETRY_HTTP=off
+	cd "$dir" || return
+	compile_by_make
+	follow security-macros.7 EXAMPLES || { cell -q down; false; }
+	rm -rf "$dir"
+}
