@@ -1,4 +1,5 @@
 /* telemetry::span, ::counter and ::histogram. All on one function share one wrapper. */
+#include "macro_mutations.h"
 #include "shared.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
@@ -199,6 +200,10 @@ static const struct cell_kit_macro macros[] = {
 	{ "histogram",
 	  "Measures the function's time in seconds. Failed calls are measured separately.",
 	  METRIC },
+	{ "mutations", "Counts the committed writes of the table, by their kind.",
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_ASM), .plan = mutations_plan,
+	  .expand = mutations_expand },
 	{ 0 },
 };
 

@@ -1,4 +1,5 @@
 #include "table_fence.h"
+#include "table_observe.h"
 #include "tables.h"
 
 #include <cell/bytes.h>
@@ -95,6 +96,8 @@ static int send_as(struct cell_call *call, struct cell_ref *ref,
 	r = call_is_fenced(call) ? fence_commit(call, ref, request, ret)
 				 : table_txn_invoke(call, ref, request, ret);
 	table_notice(call, ref, request, r, r == 0 ? ret->version : 0);
+	if (CELL_UNLIKELY(table_observers) && r == 0)
+		table_observers_tell(call, ref, request);
 	return r;
 }
 
@@ -337,6 +340,8 @@ static void notice_all(struct cell_call *call, int status)
 		int r = table_txn_request(call, party, &call->root->tables->arena, &request);
 
 		table_notice(call, party->ref, r == 0 ? &request : NULL, status, 0);
+		if (r == 0 && status == 0)
+			table_observers_tell(call, party->ref, &request);
 	}
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cell/call.h>
+#include <cell/observe.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -30,6 +31,10 @@ void cell_telemetry_begin(struct cell_call *call, uint64_t *scope);
 int cell_telemetry_end(struct cell_call *call, const uint64_t *scope, int err,
 		       const char *span, const char *const *counters,
 		       const char *const *histograms);
+
+/* Count a write. SERIES has the name of a counter for each KIND. */
+void cell_telemetry_mutation(struct cell_call *call, const void *series,
+			     enum cell_write_kind kind);
 
 #ifdef __cplusplus
 }
