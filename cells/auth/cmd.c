@@ -3,6 +3,7 @@
 #include "cmd_password.h"
 #include "cmd_signup.h"
 
+#include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
 #include <string.h>
 
@@ -386,6 +387,13 @@ int main(int argc, char **argv)
 		commands[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "auth.add auth.remove auth.passwd auth.reset auth.disable "
+		      "auth.enable auth.grant auth.withdraw auth.role "
+		      "auth.remove-role auth.key auth.revoke auth.signup.on "
+		      "auth.signup.closed auth.signup.off",
+		      argv);
+	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)
 		verb = (const struct verb *)command.opts.command;
 	return command_end(&command, verb->run(&command));

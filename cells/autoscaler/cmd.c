@@ -7,6 +7,7 @@
 #include "core.cell.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/entries.h>
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
@@ -78,6 +79,9 @@ int order_submit(struct command *command, const struct deploy_order *order,
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
 
+	if (order->revision)
+		command_audit_add(command_text(command, "bundle.%s", order->cell),
+				  order->revision->bundle);
 	return explain(command, deploy_agent_submit(call, order, ret_wanted));
 }
 
@@ -259,9 +263,16 @@ int main(int argc, char **argv)
 			verb = verbs[i];
 	if (!command_begin(&command, verb->table, argc, argv, &o))
 		return command.exit_code;
+	if (!o.plans)
+		command_audit(&command,
+			      "deploy swap restart scale rollout.undo rollout.pause "
+			      "rollout.resume app.remove",
+			      argv);
 	/* A plan lists the new rights. */
 	o.grant |= o.plans;
 	err = verb->run(&command, &o);
 	/* A usage error has been printed. */
+	if (err > 0 && command_on_end)
+		command_on_end(&command, CELL_INVALID_ARGUMENT);
 	return err > 0 ? err : command_end(&command, err);
 }

@@ -3,6 +3,7 @@
 
 #include "http.cell.h"
 
+#include <cell/internal/command_audit.h>
 #include <cell/internal/remote.h>
 #include <cell/internal/text.h>
 
@@ -131,6 +132,7 @@ int app_deploy(struct command *command, const struct options *o, const char *pat
 		return err;
 	if (remote_is_wanted(command))
 		return app_ship(command, o, &file);
+	command_audit_set_subject(file.name);
 	command_warn(command, &file.warning);
 	err = app_file_env(&file, command->opts.common.env, arena, &env, &command->error);
 	if (!err && !o->plans)

@@ -6,6 +6,7 @@
 #include "gateway.cell.h"
 #include "nucleus.cell.h"
 
+#include <cell/internal/command_audit.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/routes.h>
@@ -264,6 +265,8 @@ int release_submit(struct command *command, const struct options *o,
 	bool is_rollout, was_scaled;
 	int err;
 
+	if (!o->is_of_application)
+		command_audit_set_subject(order->cell);
 	was_scaled = order->has_count && status_get(command, order->cell, &before) == 0 &&
 		     !before.deployment->ended && before.deployment->scaling;
 	if (order->release && !order->stable)

@@ -1,5 +1,6 @@
 #include "turn.h"
 
+#include "audit.h"
 #include "store.h"
 #include "survey.h"
 #include "tally.h"
@@ -133,12 +134,18 @@ static void log_changes(const struct deploy_deployment *was, const struct record
 			 is->cell, cell_log_quote(quoted, sizeof quoted, is->trouble));
 }
 
+static bool is_rolled_back(const struct deploy_deployment *wanted)
+{
+	return wanted->history[0].outcome == DEPLOY_OUTCOME_ROLLED_BACK;
+}
+
 static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 		      struct deployment *deployment, struct outlook *outlook)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct mesh *mesh = &autoscaler->survey.mesh;
 	uint64_t generation = deployment->wanted.generation;
+	const bool was_rolled_back = is_rolled_back(&deployment->wanted);
 	struct record record;
 	int err;
 
@@ -148,6 +155,8 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 		return no_memory(cell_error_slot(call), "placing %s", record.wanted.cell);
 	log_changes(&deployment->wanted, &record, &deployment->tracker);
 	err = store_put(&autoscaler->store, call, &record.wanted);
+	if (!err && !was_rolled_back && is_rolled_back(&deployment->wanted))
+		audit_rollback(call, &deployment->wanted);
 	cell_rewind(call, mark);
 	outlook->has_changed |= deployment->wanted.generation != generation;
 	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++) {

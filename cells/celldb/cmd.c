@@ -4,6 +4,7 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -392,6 +393,8 @@ int main(int argc, char **argv)
 		commands[i] = &verbs[i].command;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	if (!options.into)
+		command_audit(&command, "db.restore", argv);
 	if (!options.limit)
 		err = command_fail(&command, CELL_INVALID_ARGUMENT,
 				   "--limit must be at least 1; leave it out for no limit");

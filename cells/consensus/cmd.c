@@ -1,6 +1,7 @@
 /* cell consensus: the key-value store and its cluster. See cell-consensus(1). */
 #include "cmd.h"
 
+#include <cell/internal/command_audit.h>
 #include <string.h>
 
 #define AT(member) offsetof(struct options, member)
@@ -318,6 +319,10 @@ int main(int argc, char **argv)
 		commands[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "consensus.add consensus.remove consensus.restore "
+		      "consensus.recover",
+		      argv);
 	if (command.opts.parent)
 		verb = (const struct verb *)command.opts.command;
 	if (!options.timeout_ns)

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -360,5 +361,9 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "mesh.create mesh.accept mesh.rename mesh.revoke mesh.publish "
+		      "mesh.delete",
+		      argv);
 	return command_end(&command, run(&command, &options));
 }

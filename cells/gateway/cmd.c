@@ -5,6 +5,7 @@
 #include "roster/token.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/identity.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
@@ -325,6 +326,11 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "gateway.invite gateway.leave gateway.trust.add "
+		      "gateway.trust.remove gateway.trust.block gateway.trust.keep",
+		      argv);
+	command_audit(&command, "join", NULL);
 	if (command.opts.command == &join_table)
 		return command_end(&command, cmd_join(&command, &options));
 	if (command.opts.command == &trust_table)

@@ -1,6 +1,8 @@
 /* cell registry: the table of verbs. */
 #include "cmd.h"
 
+#include <cell/internal/command_audit.h>
+
 static const struct opts_command *const verbs[] = {
 	/* Find */
 	&search_verb.table,
@@ -56,6 +58,10 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command, "registry.install registry.update registry.remove", argv);
+	/* With fewer arguments it only lists. */
+	if (command.opts.n_args > 1)
+		command_audit(&command, "registry.trust", argv);
 	/* The table is a verb's first member. */
 	verb = (const struct registry_verb *)command.opts.command;
 	return command_end(&command, verb->run(&command, &options));

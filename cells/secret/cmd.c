@@ -5,6 +5,7 @@
 #include "gateway.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -343,6 +344,10 @@ int main(int argc, char **argv)
 	}
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "secret.set secret.grant secret.revoke secret.share "
+		      "secret.remove secret.accept secret.vault",
+		      argv);
 	verb = command.opts.command;
 	if (verb == &table || verb == &list_table)
 		return command_end(&command, list(&command));

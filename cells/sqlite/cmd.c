@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/driver/command.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
@@ -221,5 +222,6 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command, "sqlite.adopt", argv);
 	return command_end(&command, act(&command, &options));
 }

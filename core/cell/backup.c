@@ -1,6 +1,7 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
 #include "backup/remote.h"
 
+#include <cell/internal/command_audit.h>
 #include <cell/internal/text.h>
 
 #define AT(member) offsetof(struct backup_options, member)
@@ -186,6 +187,7 @@ int main(int argc, char **argv)
 				options.keys || options.without.n))
 		return command_usage(&command,
 				     "--objects goes only with --secret: leave out the rest");
+	command_audit(&command, "restore", argv);
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));
 	mistake = mistake_find(&options, path);

@@ -6,6 +6,7 @@
 
 #include "nucleus.cell.h"
 
+#include <cell/internal/command_audit.h>
 #include <cell/internal/strbuf.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -127,5 +128,6 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, NULL))
 		return command.exit_code;
+	command_audit(&command, "forget", argv);
 	return command_end(&command, forget(&command, command_arg(&command, 0)));
 }

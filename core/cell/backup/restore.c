@@ -8,6 +8,7 @@
 #include "../node/setup.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
@@ -453,6 +454,7 @@ static int restore(struct restoring *restoring)
 		(void)path_remove(stage, NULL);
 		return r;
 	}
+	command_audit_set_statedir(restoring->setup.statedir);
 	return report(restoring);
 }
 

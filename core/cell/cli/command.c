@@ -4,6 +4,7 @@
 #include "verbs.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/file.h>
 #include <cell/internal/inifile.h>
 #include <cell/internal/manifest.h>
@@ -149,6 +150,8 @@ static void verb_check(struct command *command)
 		command->error.code = 0;
 }
 
+void (*command_on_end)(struct command *command, int err);
+
 int command_end(struct command *command, int err)
 {
 	const char *text;
@@ -183,6 +186,8 @@ int command_end(struct command *command, int err)
 		fprintf(command->err.file, "%s\n",
 			text ? out_plain(plain, sizeof plain, text) : "");
 	}
+	if (command_on_end)
+		command_on_end(command, err);
 	/* Its task holds what it works on, and nobody can take that away from it. */
 	if (command->keeps_call) {
 		(void)fflush(command->err.file);

@@ -7,6 +7,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/remote.h>
 #include <cell/time.h>
 #include <inttypes.h>
 #include <pwd.h>
@@ -28,12 +29,12 @@ static char *auditor_path(struct cell_call *call, const char *statedir, const ch
 static const char *user_name(struct cell_call *call)
 {
 	const struct passwd *account = getpwuid(getuid());
-	const char *sudoer = getenv("SUDO_USER");
+	const char *person = getenv(REMOTE_SENDER_VARIABLE) ?: getenv("SUDO_USER");
 
 	if (!account)
 		return NULL;
-	if (sudoer && strcmp(sudoer, account->pw_name) != 0)
-		return cell_arena_printf(cell_arena(call), "unix:%s as %s", sudoer,
+	if (person && strcmp(person, account->pw_name) != 0)
+		return cell_arena_printf(cell_arena(call), "unix:%s as %s", person,
 					 account->pw_name);
 	return cell_arena_printf(cell_arena(call), "unix:%s", account->pw_name);
 }

@@ -10,6 +10,8 @@
 #include <cell/internal/subprocess.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
+#include <pwd.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -43,12 +45,29 @@ __attribute__((format(printf, 2, 3))) static void say(const struct session *sess
 	fputc('\n', command->err.file);
 }
 
+/* The encoded word that names our user for the audit trail. NULL without memory. */
+static const char *sender_word(struct cell_arena *arena)
+{
+	const struct passwd *account = getpwuid(getuid());
+	struct utsname machine = { 0 };
+	const char *word;
+
+	(void)uname(&machine);
+	word = cell_arena_printf(arena, REMOTE_SENDER_PREFIX "%s@%s",
+				 account ? account->pw_name : "?", machine.nodename);
+	return word ? remote_word_encode(arena, word) : NULL;
+}
+
 /* The line for the server's shell. NULL without memory. */
 static const char *line_make(struct session *session, const char *mode, char *const *words)
 {
 	struct strbuf line = strbuf_new(&session->arena);
+	const char *sender = sender_word(&session->arena), *env = session->env->name;
 
-	strbuf_put(&line, "cell " REMOTE_OPTION " %s :%s", mode, session->env->name);
+	if (!sender)
+		return NULL;
+	strbuf_put(&line, "cell " REMOTE_OPTION " %s :%s %s :--env :%s", mode, env, sender,
+		   env);
 	for (; *words; words++) {
 		const char *word = remote_word_encode(&session->arena, *words);
 

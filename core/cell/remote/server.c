@@ -9,6 +9,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -89,12 +90,15 @@ int remote_serve(char **args)
 	static char name[] = "cell";
 	char path[PATH_MAX + sizeof name];
 	struct subprocess program = SUBPROCESS(path, (const char *const *)args + 1);
+	const char *sender;
 
 	if (!args_decode(args)) {
 		fputs("cell: " REMOTE_OPTION " is only for `cell --env`\n", stderr);
 		return 2;
 	}
-	if (setenv(REMOTE_VARIABLE, args[1], 1) < 0)
+	sender = text_after(args[2] ?: "", REMOTE_SENDER_PREFIX);
+	if (setenv(REMOTE_VARIABLE, args[1], 1) < 0 ||
+	    (sender && setenv(REMOTE_SENDER_VARIABLE, sender, 1) < 0))
 		return fail("set a variable", errno);
 	args[1] = name;
 	(void)snprintf(path, sizeof path, "%s/%s", program_folder(), name);

@@ -49,3 +49,11 @@ greeting='{"cell": "greeter", "method": "greet", "stdin": "{\"name\": \"Ada\"}"}
 	dashboard_start --write
 	[ "$(view call "$greeting" | sed 1d | jq -r .text)" = 'Hello, Ada!' ]
 }
+
+@test "the page gets the counts of events" {
+	load "$CELL_TOP/tests/integration/analytics/story"
+	events_put seen 0 2
+	cell analytics flush
+	dashboard_start
+	[ "$(view analytics {} | sed 1d | jq '.counts[0].count')" = 2 ]
+}

@@ -18,6 +18,13 @@
 /* On a server, it has the name of the environment for which the command was sent. */
 #define REMOTE_VARIABLE "CELL_REMOTE_ENV"
 
+/*
+ * The first argument of `cell` is this and USER@HOST, and the second is the real --env. So an
+ * older server ignores the sender. A newer one puts it into the variable.
+ */
+#define REMOTE_SENDER_PREFIX   "--env=sender:"
+#define REMOTE_SENDER_VARIABLE "CELL_REMOTE_SENDER"
+
 /* Whether COMMAND has --env, and has not reached a server of that environment yet. */
 bool remote_is_wanted(const struct command *command);
 
