@@ -59,3 +59,16 @@ teardown() {
 	cell app remove --data clubs <<<clubs
 	[ "$(cell analytics --json | jq -r '.counts[].event')" = owners ]
 }
+
+@test "a restored mesh has its counts, and knows their ids" {
+	servers_new 1
+	events_put seen 0 2
+	cell -q backup --mesh mesh.tar
+	servers_lose 1
+	servers_new 2
+	cell analytics
+	cell -q restore mesh.tar
+	events_put seen 1 3
+	cell analytics flush
+	[ "$(count_of seen)" = 3 ]
+}

@@ -61,9 +61,9 @@ got() { jq -cs "$1" "$mock/events"; }
 	cell analytics flush
 	[ "$(got 'unique | length')" = 2510 ]
 	[ "$(got length)" -gt 2510 ]
-	cell stream dead cell-analytics mixpanel >dead 2>&1
-	[ "$(grep -c 'were refused' dead)" = 1 ]
-	grep "1 of 1 events were refused, such as 'early': bad time" dead
+	cell stream dead cell-analytics mixpanel >letters 2>&1
+	[ "$(grep -c 'were refused' letters)" = 1 ]
+	grep "1 of 1 events were refused, such as 'early': bad time" letters
 	health_says 'dead letter'
 	cell stream redrive --discard cell-analytics mixpanel
 	until_so 60 cell health
