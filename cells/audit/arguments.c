@@ -249,6 +249,17 @@ static int struct_put(struct value outer, const struct macro_type *type)
 	return err;
 }
 
+static size_t n_inputs(const struct cell_macro_work *work)
+{
+	size_t n = 0;
+
+	if (cell_macro_has(work, "cell", "handler"))
+		return 1;
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
+		n += !cell_macro_is_output(work, i);
+	return n;
+}
+
 static int parameter_put(struct value value, size_t i)
 {
 	static const enum cell_member_kind kinds[MACRO_TYPE_KIND_OTHER + 1] = {
@@ -270,9 +281,8 @@ static int parameter_put(struct value value, size_t i)
 	if (!is_message(pointee) || cell_macro_is_output(value.work, i))
 		return 0;
 	inner.code = print(&value, "%s->", value.code);
-	inner.name = cell_macro_has(value.work, "cell", "handler")
-			     ? ""
-			     : print(&value, "%s.", value.name);
+	/* The members of the only input need no prefix. */
+	inner.name = n_inputs(value.work) == 1 ? "" : print(&value, "%s.", value.name);
 	inner.indent++;
 	put(&value, "if (%s) {\n", value.code);
 	err = struct_put(inner, pointee);
