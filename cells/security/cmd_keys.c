@@ -120,7 +120,8 @@ static int node_load(struct command *command, struct archive *archive, bool repl
 		const struct cell_bytes page = archive_take(archive, LOAD_RECORDS);
 		const struct keys_load_request request = { .records = page.at,
 							   .n_records = page.len,
-							   .replaces = replaces };
+							   .replaces = replaces,
+							   .is_last = !archive->records.len };
 
 		err = keys_admin_load(long_call(command), &request);
 	}

@@ -237,7 +237,7 @@ static int load(struct cell_call *call, void *self, const struct keys_load_reque
 	}
 	if (!err)
 		err = quorum_exchange(call, keys, records, NULL, 0);
-	if (err)
+	if (err || !in->is_last)
 		return err;
 	return store_clear_damage(&keys->store, false, cell_error_slot(call))
 		       ?: keys_sync(call, keys);

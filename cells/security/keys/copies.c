@@ -51,7 +51,7 @@ static int join_try(struct cell_call *call, struct keys *keys)
 	keys->has_joined = true;
 	cell_log(CELL_LOG_INFO, "security", "keys_caught_up", "keys=%" PRIu32,
 		 keys->store.n_keys);
-	return store_clear_damage(&keys->store, n_joined > 0, cell_error_slot(call));
+	return n_joined ? store_clear_damage(&keys->store, true, cell_error_slot(call)) : 0;
 }
 
 /* ---- pulling ---- */
@@ -88,7 +88,8 @@ int copies_pull(struct cell_call *call, struct peer *peer, bool only_notices)
 	if (only_notices)
 		return 0;
 	peer->is_caught_up = true;
-	return join_try(call, keys);
+	return store_clear_damage(&keys->store, false, cell_error_slot(call))
+		       ?: join_try(call, keys);
 }
 
 static void follow_run(struct cell_call *call, void *userdata)

@@ -73,12 +73,17 @@ static int unknown_check(struct cell_call *call, struct keys *keys)
 
 static int trouble_find(struct cell_call *call, struct keys *keys)
 {
+	const uint32_t n_reserved = keys->store.n_reserved;
 	struct cell_error failure;
 
 	if (store_check(&keys->store, &failure) < 0)
 		return cell_refuse(call, failure.code,
 				   "%s; check the disk, and then run: cell retire security",
 				   failure.text);
+	/* The owner may have made room since. */
+	if (keys->write_error.code == -ENOSPC && store_reserve(&keys->store, NULL) == 0 &&
+	    keys->store.n_reserved > n_reserved)
+		keys->write_error.code = 0;
 	if (keys->write_error.code)
 		return cell_refuse(call, keys->write_error.code, "%s; make room for '%s'",
 				   keys->write_error.text, keys->folder);

@@ -106,8 +106,10 @@ static int mesh_take(struct cell_call *call, struct keys *keys, const struct mes
 			return no_memory(cell_error_slot(call), "a node");
 	}
 	keys->votes = !has_server || (own && own->server);
-	if (peers_mark(keys, mesh, has_server))
+	if (peers_mark(keys, mesh, has_server)) {
+		keys->lease_began_ms = 0; /* other voters gave it */
 		copies_update(keys);
+	}
 	/* A member that trusts only some servers still needs a majority of all. */
 	if (!keys->votes)
 		keys->n_voters = n_servers;

@@ -25,12 +25,42 @@ static int io_fail(struct cell_error *err, int code, const char *verb)
 	return cell_fail(err, code, "cannot %s the key file: %s", verb, strerror(-code));
 }
 
+/* How many slots of LIST are below SLOT. */
+static size_t slot_list_rank(const struct slot_list *list, uint32_t slot)
+{
+	size_t low = 0, high = list->n;
+
+	while (low < high) {
+		const size_t middle = (low + high) / 2;
+
+		if (list->slots[middle] < slot)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 static int slot_list_add(struct slot_list *list, uint32_t slot, struct cell_error *err)
 {
+	const size_t i = slot_list_rank(list, slot);
+
+	if (i < list->n && list->slots[i] == slot)
+		return 0;
 	if (!array_reserve(list->slots, list->room, list->n + 1))
 		return no_memory(err, "the list of keys");
-	list->slots[list->n++] = slot;
+	memmove(list->slots + i + 1, list->slots + i, (list->n - i) * sizeof slot);
+	list->slots[i] = slot;
+	list->n++;
 	return 0;
+}
+
+static void slot_list_remove(struct slot_list *list, uint32_t slot)
+{
+	const size_t i = slot_list_rank(list, slot);
+
+	list->n--;
+	memmove(list->slots + i, list->slots + i + 1, (list->n - i) * sizeof slot);
 }
 
 /* ---- slots ---- */
@@ -97,9 +127,6 @@ int store_read(struct store *store, uint32_t slot, struct record *ret, struct ce
 	if (r < 0 || slot_parse(bytes, slot, ret))
 		return r;
 	*ret = (struct record){ .kind = RECORD_BLANK, .slot = slot };
-	for (size_t i = 0; i < store->damaged.n; i++)
-		if (store->damaged.slots[i] == slot)
-			return 0;
 	return slot_list_add(&store->damaged, slot, err);
 }
 
@@ -148,7 +175,7 @@ static int record_enter(struct store *store, const struct record *record,
 	return slot_list_add(&store->checked, record->slot, err);
 }
 
-static int room_reserve(struct store *store, struct cell_error *err)
+int store_reserve(struct store *store, struct cell_error *err)
 {
 	if (store->n_slots >= KEY_SLOTS_MAX)
 		return cell_fail(err, -ENOSPC,
@@ -166,7 +193,7 @@ static int room_reserve(struct store *store, struct cell_error *err)
 
 static int append(struct store *store, struct record *record, struct cell_error *err)
 {
-	int r = record_is_notice(record) ? 0 : room_reserve(store, err);
+	int r = record_is_notice(record) ? 0 : store_reserve(store, err);
 
 	if (r < 0)
 		return r;
@@ -255,14 +282,15 @@ int store_clear_damage(struct store *store, bool all, struct cell_error *err)
 	struct slot_list *damaged = &store->damaged;
 
 	for (size_t i = damaged->n; i-- > 0;) {
+		const uint32_t slot = damaged->slots[i];
 		int r;
 
-		if (!all && !damage_is_mended(store, damaged->slots[i], err))
+		if (!all && !damage_is_mended(store, slot, err))
 			continue;
-		r = slot_blank(store, damaged->slots[i], err);
+		r = slot_blank(store, slot, err);
 		if (r < 0)
 			return r;
-		damaged->slots[i] = damaged->slots[--damaged->n];
+		slot_list_remove(damaged, slot);
 	}
 	return 0;
 }
@@ -309,17 +337,9 @@ bool store_has_cursor(struct store *store, const struct personal_cursor *cursor)
 
 uint32_t store_next_notice(const struct store *store, uint32_t position)
 {
-	size_t low = 0, high = store->notices.n;
+	const size_t i = slot_list_rank(&store->notices, position);
 
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (store->notices.slots[middle] < position)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low < store->notices.n ? store->notices.slots[low] : store->n_slots;
+	return i < store->notices.n ? store->notices.slots[i] : store->n_slots;
 }
 
 /* ---- opening ---- */

@@ -18,6 +18,7 @@
 /* It divides a sector, so no slot lies in two. */
 #define SLOT_BYTES 256
 
+/* Sorted. */
 struct slot_list {
 	uint32_t *slots;
 	size_t n, room;
@@ -32,7 +33,7 @@ struct store {
 	int failure;       /* of an erasure or a sync; the store then takes no more records */
 
 	struct slot_index index;
-	struct slot_list notices; /* in order; see record_is_notice() */
+	struct slot_list notices; /* see record_is_notice() */
 	struct slot_list checked; /* the notices that are no tombstones */
 	struct slot_list damaged;
 	struct history found;
@@ -56,6 +57,9 @@ int store_read(struct store *store, uint32_t slot, struct record *ret,
 /* The result is valid until the next search or merge. NULL: the error is in ERR. */
 const struct history *store_find(struct store *store, const char *name,
 				 struct cell_error *err);
+
+/* Allocate room for a new key. */
+int store_reserve(struct store *store, struct cell_error *err);
 
 /* Add RECORD unless it is known. A tombstone erases keys, also those that come later. */
 int store_merge(struct store *store, const struct record *record, struct cell_error *err);
