@@ -10,7 +10,7 @@
 #define HEAD_BYTES  (4 + 8 + ENVELOPE_NONCE_BYTES)
 #define HEAD_LEN    (HEAD_BYTES / 3 * 4)
 #define BOX_AT      (MAGIC_LEN + 1 + HEAD_LEN)
-#define TAG_BYTES   crypto_aead_xchacha20poly1305_ietf_ABYTES
+#define TAG_BYTES   crypto_aead_chacha20poly1305_ietf_ABYTES
 #define BASE64      sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define CONTEXT_MAX (1 + 4 + 8 + CELL_PERSONAL_SUBJECT_MAX)
 
@@ -32,6 +32,18 @@ static bool base64_decode(const uint8_t *text, size_t len, uint8_t *out)
 {
 	unsigned bits = 0, n_bits = 0;
 
+	for (; len >= 4; len -= 4, text += 4) {
+		/* A byte that is no digit sets the high bits. */
+		const uint32_t group = (digits[text[0]] - 1u) << 18 |
+				       (digits[text[1]] - 1u) << 12 |
+				       (digits[text[2]] - 1u) << 6 | (digits[text[3]] - 1u);
+
+		if (group >> 24)
+			return false;
+		*out++ = (uint8_t)(group >> 16);
+		*out++ = (uint8_t)(group >> 8);
+		*out++ = (uint8_t)group;
+	}
 	for (size_t i = 0; i < len; i++) {
 		if (!digits[text[i]])
 			return false;
@@ -55,12 +67,15 @@ static char *base64_put(char *out, const uint8_t *bytes, size_t len)
 static bool is_subject(const char *text, size_t len)
 {
 	const char *slash = memchr(text, '/', len), *colon = memchr(text, ':', len);
+	size_t at = 0;
 
 	if (len > CELL_PERSONAL_SUBJECT_MAX || !slash || !colon)
 		return false;
 	if (slash == text || colon <= slash + 1 || colon == text + len - 1)
 		return false;
-	for (size_t at = 0; at < len;) {
+	while (at < len && text[at] >= ' ' && text[at] <= '~')
+		at++;
+	while (at < len) {
 		uint32_t code;
 		size_t n = utf8_read(text + at, len - at, &code);
 
@@ -140,9 +155,9 @@ int cell_envelope_seal(const struct envelope *envelope, const uint8_t *key,
 
 	if (!sealed || !box)
 		return -ENOMEM;
-	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(box, NULL, text.at, text.len,
-							 context, context_len, NULL,
-							 envelope->nonce, key);
+	(void)crypto_aead_chacha20poly1305_ietf_encrypt(box, NULL, text.at, text.len, context,
+							context_len, NULL, envelope->nonce,
+							key);
 	cell_store_u32(head, envelope->generation);
 	cell_store_u64(head + 4, envelope->id);
 	memcpy(head + 12, envelope->nonce, sizeof envelope->nonce);
@@ -171,9 +186,8 @@ int cell_envelope_open(const struct envelope *envelope, const uint8_t *key,
 		return -ENOMEM;
 	if (!base64_decode(envelope->box.at, envelope->box.len, box))
 		return CELL_DATA_LOSS;
-	if (crypto_aead_xchacha20poly1305_ietf_decrypt(box, NULL, NULL, box, len, context,
-						       context_len, envelope->nonce,
-						       key) != 0)
+	if (crypto_aead_chacha20poly1305_ietf_decrypt(box, NULL, NULL, box, len, context,
+						      context_len, envelope->nonce, key) != 0)
 		return CELL_DATA_LOSS;
 	box[len - TAG_BYTES] = '\0';
 	*ret_text = (struct cell_bytes){ .at = box, .len = len - TAG_BYTES };

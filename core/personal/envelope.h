@@ -3,14 +3,14 @@
  *
  *	"pii1"  "a" or "-"  base64url(generation, id, nonce)  base64url(box)  ":"  subject
  *
- * The box is XChaCha20-Poly1305 of the text, and also authenticates all other parts.
+ * The box is ChaCha20-Poly1305 of the text, and also authenticates all other parts.
  */
 #pragma once
 
 #include <cell/personal.h>
 
 #define ENVELOPE_KEY_BYTES   32
-#define ENVELOPE_NONCE_BYTES 24
+#define ENVELOPE_NONCE_BYTES 12
 
 struct envelope {
 	struct cell_personal_label label;
