@@ -67,7 +67,7 @@ live_message(const Google__Protobuf__FileDescriptorSet *set, const char *package
 }
 
 /* Such a cell is no earlier version of PROGRAM, and a question would start it. */
-static bool shipped_cell_has_name(struct cell_call *call, const char *program)
+bool shipped_cell_has_name(struct cell_call *call, const char *program)
 {
 	const struct core_list_request request = { .cell = program, .after_name = "" };
 	struct core_cell_page page;

@@ -54,6 +54,8 @@ struct live_schema {
  * not within gen_run(): its memory is that of one at a time.
  */
 struct live_schema live_schema_ask(struct cell_macro_work *work);
+/* Whether this node's cell PROGRAM is a shipped one, whose name a user may take. */
+bool shipped_cell_has_name(struct cell_call *call, const char *program);
 
 /*
  * Give the fields their numbers: [[cell::field(N)]], what is kept, what the running program

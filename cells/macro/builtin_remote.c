@@ -2,7 +2,9 @@
 #include "discover.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -47,14 +49,35 @@ void builtin_recall(struct builtin *self, const char *const *ids, size_t n)
 			remember(self, ids[i] + 7);
 }
 
+static bool is_lone_node(struct cell_call *call)
+{
+	struct core_list_request request = { .after_name = "" };
+	struct core_node_status status;
+	struct core_instance_page page;
+
+	if (core_status(call, &status) < 0)
+		return false;
+	request.cell = status.gateway;
+	return !*status.gateway ||
+	       (core_list_instances(call, &request, &page) == 0 && !page.n_instances);
+}
+
+/* While a user's cell is away, a shipped one with `not-remote` must not answer for it. */
 int schema_ask(struct cell_call *call, const char *cell, const uint8_t **ret, size_t *ret_len)
 {
 	struct cell_call *to = cell_to(cell_within_ms(call, ASK_WITHIN_MS), cell, 0);
 	struct ops_schema_report report;
-	int r = ops_schema(to, &report);
+	const char *hidden = facts_get(facts_shipped(cell), "macros", "not-remote");
+	const bool may_be_hidden = hidden && shipped_cell_has_name(call, cell);
+	int r;
 
+	if (may_be_hidden && is_lone_node(call))
+		return CELL_NOT_FOUND;
+	r = ops_schema(to, &report);
 	if (r < 0)
 		return r;
+	if (may_be_hidden && strings_have(report.services, report.n_services, hidden))
+		return CELL_NOT_FOUND;
 	*ret = report.file_descriptor_set;
 	*ret_len = report.n_file_descriptor_set;
 	return 0;
@@ -255,7 +278,12 @@ static int refuse_absent(struct client *c)
 					  search.guess.best);
 	(void)cell_macro_refuse(c->work, c->mine, c->value, "cell '%s' is not running%s",
 				c->cell, meant);
-	if (!*meant)
+	if (facts_get(facts_shipped(c->cell), "macros", "not-remote"))
+		cell_macro_note(
+			c->work,
+			"run your cell of that name; for Cell's own, see %s-macros(7)",
+			c->cell);
+	else if (!*meant)
 		cell_macro_note(c->work, "run: cell run %s", c->cell);
 	return CELL_INVALID_ARGUMENT;
 }

@@ -1,7 +1,8 @@
 # The story exports $(flags), $(libs) and $(PAYMENT).
+# Only the story's cell payment has the method History; the shipped one does not count.
 test: taped
 	@./taped
-	@cell ps | grep -o payment | xargs echo running:
+	@cell describe payment | grep -q History && echo running: payment || echo running:
 
 taped: taped.c | payment
 	$(CC) $(flags) -o $@ $< $(libs)
