@@ -10,9 +10,11 @@
 
 /* Nobody expects a charge after this time. A step's default retries last longer. */
 #define CONFIRM_WITHIN_US (600 * CELL_TIME_SECOND)
-#define PAUSE_FIRST_US    (3 * CELL_TIME_SECOND)
-#define PAUSE_MAX_US      (300 * CELL_TIME_SECOND)
-#define REFUNDS_MAX       100
+/* Other nodes leave a payment to its caller for so long. */
+#define CALLER_US      (15 * CELL_TIME_SECOND)
+#define PAUSE_FIRST_US CELL_TIME_SECOND
+#define PAUSE_MAX_US   (300 * CELL_TIME_SECOND)
+#define REFUNDS_MAX    100
 
 const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts)
 {
@@ -318,6 +320,8 @@ bool record_is_in_trouble(const struct payment_record *record)
 
 cell_time record_due(const struct payment_record *record, cell_time now)
 {
+	if (record_has_work(record) && !record->attempts)
+		return now + CALLER_US;
 	if (record_has_work(record))
 		return now +
 		       (cell_time)backoff_nth(record->attempts, PAUSE_FIRST_US, PAUSE_MAX_US);

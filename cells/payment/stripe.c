@@ -97,7 +97,7 @@ static int request_send(struct stripe *stripe, struct request request, json_t **
 				  &(struct egress_hidden_request){ .request = &http },
 				  &hidden);
 	if (err)
-		return fetch_fail(call, err, &http, "run `cell payment allow` there");
+		return fetch_fail(call, err, &http, "run `cell payment allow` on each node");
 	*body = protocol_parse(
 		(struct cell_bytes){ .at = hidden.reply->body, .len = hidden.reply->n_body });
 	if (hidden.reply->status != 200)

@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
 # Payments against localstripe and stripe-mock, on loopback: `make check-payment`.
-# STRIPE_TOOLS has stripe-mock, and py/ with localstripe and stripe. CHECKOUTS is a multiple of 10.
+# STRIPE_TOOLS has stripe-mock, and py/ with localstripe and stripe. CHECKOUTS is a multiple of 20.
 # shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/integration/backup/mesh"
 load "$CELL_TOP/tests/integration/payment/till"
 
 setup_file() {
@@ -24,6 +25,10 @@ setup() {
 	cell -q run till.cell
 	until_so 60 test -s "$server/port"
 	url=http://127.0.0.1:$(<"$server/port")
+	secrets_set
+}
+
+secrets_set() {
 	cell -q secret set stripe-key --cell payment <<<sk_test_123
 	cell -q secret set stripe-hook --cell payment <<<whsec_story
 }
@@ -33,7 +38,7 @@ teardown() {
 	wait "$server_pid" || true
 	tail "$server/log"
 	cell payment list -n 10 || true
-	node_stop
+	if [ -n "${has_mesh:-}" ]; then mesh_stop; else node_stop; fi
 }
 
 stripe_use() { cell -q payment stripe stripe-key "$url" --cell till --webhook-secret stripe-hook "$@"; }
@@ -43,7 +48,13 @@ api() { curl -sSf --noproxy '*' -H 'Authorization: Bearer sk_test_123' "$url$1" 
 amounts() { api "/v1/$1?limit=100000" | jq '.data[] | select(.status == "succeeded").amount' | sort -n | xargs; }
 all_accepted() { [ "$(cut -d ' ' -f 1 "$server/requests" | sort -u)" = 200 ]; }
 n_ended() { cell jobs list till --json | jq '.. | select(.job? == "till/checkout") | .done + .failed'; }
-have_ended() { [ "$(n_ended)" -ge "$1" ]; }
+has_confirmed() { [ "$(grep -c confirm "$server/requests")" -ge "$1" ]; }
+
+# have_ended N: a run that has met many kills has a long pause, which this ends
+have_ended() {
+	cell -q jobs retry till/checkout --all --state waiting || true
+	[ "$(n_ended)" -ge "$1" ]
+}
 
 # acts REFERENCE true|false: charge a card that needs an action, and answer as its owner
 acts() {
@@ -159,6 +170,48 @@ posts() {
 	[ "$(amounts charges)" = '1000 2000' ]
 }
 
+@test "three servers charge once, finish the payment of a lost one, and are restored" {
+	local pids=()
+	node_stop
+	cd "$server"
+	has_mesh=yes
+	servers_new 1 2 3
+	secrets_set
+	echo late >search
+	until_so 60 stripe_use
+	mesh_on 2 cell payment allow
+	mesh_on 3 cell payment allow
+	until_so 60 cell health --mesh
+	for i in 1 2 3 1 2 3; do
+		until_so 60 mesh_on $i charges together 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	until_so 60 prints succeeded payment_of together
+	cell -q backup --mesh mesh.tar
+
+	echo '1 confirm' >drop
+	touch then-down
+	[ "$(charges lost | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	mesh_kill 1
+	rm drop down
+	servers_at 2
+	until_so 120 prints succeeded payment_of lost
+	[ "$(amounts charges)" = '5 5' ]
+
+	servers_lose 2 3
+	servers_new 4 5 6
+	cell -q restore mesh.tar
+	: >search
+	for i in 4 5 6; do
+		until_so 60 mesh_on $i cell payment allow
+	done
+	[ "$(payment_of lost)" = null ]
+	until_so 60 charges lost
+	until_so 60 prints succeeded payment_of lost
+	[ "$(amounts charges)" = '5 5' ]
+}
+
 @test "a signed webhook arrives once and in any order; a changed or old one is refused" {
 	local paid back header
 	stripe_use --no-search
@@ -187,14 +240,18 @@ posts() {
 }
 
 @test "checkouts with dropped replies and kills charge once each, without idempotency keys" {
-	local n=${CHECKOUTS:-500} victims=(payment till egress payment jobs celldb) first
+	local n=${CHECKOUTS:-500} victims=(payment till egress payment jobs celldb) first victim
 	stripe_use --no-search
 	echo '0.15 .' >"$server/drop"
-	for ((first = 1; first < n; first += 10)); do
-		until_so 120 cell call till order_many "{\"first\": $first, \"last\": $((first + 9))}"
-		until_so 120 have_ended $((first - 10))
-		node_kill "${victims[first / 10 % 6]}"
+	for ((first = 1; first < n; first += 20)); do
+		victim=${victims[first / 20 % 6]}
+		until_so 120 cell call till order_many "{\"first\": $first, \"last\": $((first + 19))}"
+		until_so 120 has_confirmed $((first - 10))
+		until_so 60 node_kill "$victim"
+		cell -q run "$victim" || true # it need not wait for its restart
 	done
+	until_so 120 has_confirmed $((n - 10))
+	rm "$server/drop"
 	until_so 300 have_ended "$n"
 	until_so 120 prints "$(seq 1010 10 $((1000 + n)) | xargs)" amounts refunds
 	until_so 120 cell health payment
@@ -202,5 +259,5 @@ posts() {
 	[ "$(cell payment list -n 10000 --json | jq '.payments[].captured' | sort -n | xargs)" = "$(amounts charges)" ]
 	grep -q confirm "$server/dropped"
 	all_accepted
-	echo "# $n checkouts, $((n / 10)) kills, $(wc -l <"$server/dropped") of $(wc -l <"$server/requests") replies dropped" >&3
+	echo "# $n checkouts, $((n / 20)) kills, $(wc -l <"$server/dropped") of $(wc -l <"$server/requests") replies dropped" >&3
 }

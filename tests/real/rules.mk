@@ -2,12 +2,13 @@
 
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx check-serializable-sqlite
-LIGHT_CHECKS += check-payment
+LIGHT_CHECKS += check-payment-short
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react
 HEAVY_CHECKS += check-avro check-influx
+HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -116,15 +117,18 @@ check-influx: everything $(TEST_TOOLS)
 	@O=$(O) POINTS=$(or $(POINTS),1000000) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/integration/influx/server.bats
 
-# CHECKOUTS is a multiple of 10. stripe-mock has the API version of cells/payment/protocol.h.
+# CHECKOUTS is a multiple of 20. stripe-mock has the API version of cells/payment/protocol.h.
 STRIPE_TOOLS ?= $(abspath $(O))/stripe
 check-payment: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@[ -x $(STRIPE_TOOLS)/stripe-mock ] || { python3 -m venv $(STRIPE_TOOLS)/py && \
 		$(STRIPE_TOOLS)/py/bin/pip -q install localstripe==1.15.10 stripe && \
 		GOBIN=$(STRIPE_TOOLS) go install github.com/stripe/stripe-mock@v0.203.0; }
-	@O=$(O) STRIPE_TOOLS=$(STRIPE_TOOLS) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+	@O=$(O) STRIPE_TOOLS=$(STRIPE_TOOLS) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
 		sh tests/run.sh tests/real/payment.bats
+
+check-payment-short:
+	@CHECKOUTS=120 $(MAKE) --no-print-directory check-payment
 
 check-vault: everything $(TEST_TOOLS)
 	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \

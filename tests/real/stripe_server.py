@@ -41,7 +41,9 @@ def append(name: str, line: str) -> None:
 async def judge(request: web.Request, body: bytes) -> None:
     async with aiohttp.ClientSession(connector=aiohttp.UnixConnector(sys.argv[1])) as session:
         url = f"http://localhost{request.raw_path}"
-        reply = await session.request(request.method, url, headers=request.headers, data=body or None)
+        reply = await session.request(
+            request.method, url, headers=request.headers, data=body or None
+        )
         path = re.sub(r"pi_\w+", "ID", request.path)
         reason = "" if reply.ok else f" {await reply.json()}"
         append("requests", f"{reply.status} {request.method} {path}{reason}")

@@ -559,11 +559,13 @@ static bool is_service(const char *ns, const char *name)
 }
 
 /* Whether MACRO needs to see the file's ATTRIBUTE, which is of another namespace. */
-static bool is_needed_by(const struct attribute *attribute, const struct macro_attribute *macro)
+static bool is_needed_by(const struct attribute *attribute,
+			 const struct macro_attribute *macro)
 {
 	if (is_service(attribute->ns, attribute->name))
 		return facts_have(facts_shipped(macro->ns), "macros", "methods", macro->name);
-	return strcmp(macro->ns, "http") == 0 && macro_is_guard(attribute->ns, attribute->name);
+	return strcmp(macro->ns, "http") == 0 &&
+	       macro_is_guard(attribute->ns, attribute->name);
 }
 
 /* Of a namespace that is ON the declaration or concerns one, of its file, and not its own. */

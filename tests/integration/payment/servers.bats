@@ -8,12 +8,6 @@ load till
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() { mesh_stop; }
 
-# charges REFERENCE: as the node's owner
-charges() {
-	jq -n --arg reference "$1" '{account: "stripe-key",
-		request: {$reference, amount: 5, currency: "eur", method: "pm_card_visa"}}' |
-		cell call payment Charge -
-}
 references() { cell payment list --json | jq -r '.payments[].reference' | xargs; }
 
 @test "a server refuses the ledger until it is asked for, and --data deletes a program's test payments" {

@@ -19,6 +19,13 @@ till_build() {
 # till METHOD REFERENCE [MEMBERS]: the members are in jq's syntax
 till() { jq -n --arg reference "$2" "{\$reference${3:+, $3}}" | cell call till "$1" -; }
 
+# charges REFERENCE: as the node's owner
+charges() {
+	jq -n --arg reference "$1" '{account: "stripe-key",
+		request: {$reference, amount: 5, currency: "eur", method: "pm_card_visa"}}' |
+		cell call payment Charge -
+}
+
 # payment_of REFERENCE [FILTER]: by default, its state
 payment_of() { cell payment list --json --reference "$1" | jq -r ".payments[0] | ${2:-.state}"; }
 

@@ -99,7 +99,7 @@ static int pay(struct cell_call *call, const struct sale *in)
 	return charge(call, in, &(struct slip){ 0 });
 }
 
-[[jobs::workflow(unique = "{reference}", retries = 100, backoff = "50ms", parallel = 8)]]
+[[jobs::workflow(unique = "{reference}", retries = 100, backoff = "50ms", parallel = 32)]]
 static int checkout(struct cell_call *call, const struct sale *in)
 {
 	int err = pay(call, in);

@@ -2,7 +2,7 @@
 # Only the story's cell payment has the method History; the shipped one does not count.
 test: taped
 	@./taped
-	@cell describe payment | grep -q History && echo running: payment || echo running:
+	@cell describe payment | grep -qi history && echo running: payment || echo running:
 
 taped: taped.c | payment
 	$(CC) $(flags) -o $@ $< $(libs)

@@ -1,0 +1,39 @@
+#!/usr/bin/env bats
+# The example of payment-macros(7), stored payments, and tests of programs.
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/follow"
+load "$CELL_TOP/tests/lib/node"
+load till
+
+teardown() { node_stop; }
+
+@test "the example of the manual runs as typed" {
+	skip_if_sanitized
+	node_folder payment
+	export HOME=$dir CELL_TELEMETRY_HTTP=off
+	cd "$dir" || return
+	compile_by_make
+	follow payment-macros.7 EXAMPLES || { cell -q down; false; }
+	rm -rf "$dir"
+}
+
+@test "a payment of format 1 is not charged again" {
+	local charge='{"account": "stripe-key",
+		"request": {"reference": "a", "amount": 1000, "currency": "eur", "method": "pm_card_visa"}}'
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-1.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	[ "$(cell payment accounts --json | jq -r '.accounts[].name')" = stripe-key ]
+	[ "$(cell call payment Charge "$charge" | jq -r .receipt.refunded)" = 300 ]
+}
+
+# shellcheck disable=SC2086 # lists of words
+@test "a test runs a checkout and its listener, with its own clock" {
+	compile_setup
+	node_start 'test = yes'
+	project_enter "$dir/project" till
+	cp "$BATS_TEST_DIRNAME"/{till,tested}.c .
+	cellc --start $flags -o tested tested.c $libs
+	./tested
+}
