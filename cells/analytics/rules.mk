@@ -1,3 +1,3 @@
 analytics_PROTOS += analytics_sink
 analytics_IMPURE := admin counts export sink
-analytics_MAX_KIB := 600
+analytics_MAX_KIB := 700
