@@ -55,9 +55,9 @@ static int source_add(struct cell_call *call, const struct core_cell_page *all,
 		return 0;
 	source.is_running = own->state != CORE_INSTANCE_STATE_GONE;
 	source.is_optional = !is_used && (needs_server || own->disabled);
-	/* A disabled cell is passive too, but it may have data. */
+	/* The programs here use another node's instance. A disabled cell is passive, too. */
 	if (!source.is_running && own->passive && !own->disabled)
-		return 0;
+		source.is_optional = true;
 	/* A call would start the engine, which is unhealthy without a server. */
 	if (!source.is_running && needs_server && !is_used)
 		return 0;

@@ -11,7 +11,7 @@ struct source {
 	const struct facts *facts;
 	bool is_engine;
 	bool is_running;
-	bool is_optional; /* no program here names it, and it is disabled or needs a server */
+	bool is_optional; /* no program here needs it, so its failure is only listed */
 };
 
 struct sources {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A forget outlasts crashes and restores.
+# A forget outlasts crashes and restores. Also the example of the manual, and redaction.
 # shellcheck disable=SC2154 # the helpers set them
 
 load club
@@ -66,4 +66,17 @@ health_names() { [[ $(cell health security 2>&1) == *"the forget of $1 has not f
 	compile_by_make
 	follow security-macros.7 EXAMPLES || { cell -q down; false; }
 	rm -rf "$dir"
+}
+
+@test "cell spy shows no personal member, and no export" {
+	local spies=() cell
+	for cell in club security; do
+		cell spy "$cell" >"$cell.spied" 2>&1 3>&- &
+		spies+=($!)
+	done
+	until_so 60 eval '! enrol 9 ada && grep -q email club.spied'
+	until_so 60 eval 'cell security export club/member:7 && grep -q data security.spied'
+	kill "${spies[@]}"
+	run -1 grep 'ada@' club.spied security.spied
+	grep 'data.*secret' security.spied
 }

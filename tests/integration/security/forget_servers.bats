@@ -6,13 +6,17 @@ load club
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
 
-setup_file() { club_build 's/db::table,/db::table(replicate = "raft"),/'; }
+# The note of a visit is the address too, with a hash.
+setup_file() {
+	club_build 's/db::table,/db::table(replicate = "raft"),/
+		s/]] const char \*note/, db::unique&/
+		s/\.note = ".*"/.note = in->email/'
+}
 teardown_file() { node_stop; }
 setup() { skip_if_sanitized; }
 teardown() { mesh_stop; }
 
 all_faces() { echo $(($(mesh_on 1 faces "$1") + $(mesh_on 2 faces "$1") + $(mesh_on 3 faces "$1"))); }
-sealed_notes() { cell db count club/visit --where 'note__sealed != NULL'; }
 
 @test "a forget reaches the rows and files of a server that was away" {
 	servers_start 3
@@ -20,8 +24,7 @@ sealed_notes() { cell db count club/visit --where 'note__sealed != NULL'; }
 	mesh_on 3 join 7 ada
 	mesh_on 3 join 8 bob
 	[ "$(held 7 'table club/member' email)" = ada@example.org ]
-	[ "$(held 7 'table club/visit' guest)" = 7 ]
-	[ "$(mesh_on 3 sealed_notes)" = 2 ]
+	[ "$(held 7 'table club/visit' note)" = ada@example.org ]
 
 	mesh_kill 3
 	until_so 60 cell db count club/member
@@ -36,10 +39,13 @@ sealed_notes() { cell db count club/visit --where 'note__sealed != NULL'; }
 	mesh_again 3
 	servers_at 1
 	until_so 90 prints 0 unfinished
-	[ "$(all_faces ada) $(mesh_on 3 sealed_notes)" = '0 1' ]
+	[ "$(all_faces ada)" = 0 ]
+	mesh_on 3 club_run
+	mesh_on 3 enrol 9 ada
 	until_so 60 cell health security
 
 	(($(all_faces bob) >= 2))
 	mesh_on 2 cell security forget --yes club/member:8
-	[ "$(all_faces bob) $(mesh_on 3 sealed_notes)" = '0 0' ]
+	[ "$(all_faces bob)" = 0 ]
+	mesh_on 3 enrol 10 bob
 }
