@@ -1,2 +1,2 @@
 security_PROTOS := security_keys
-security_MAX_KIB := 900
+security_MAX_KIB := 1000
