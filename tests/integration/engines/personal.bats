@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Personal data in tables: db-personal(7).
 # bats file_tags=engines
-# shellcheck disable=SC2016 # $1 is SQL's
+# shellcheck disable=SC2016,SC2086,SC2154 # SQL has $1; the helpers set lists of words
 
 load "$CELL_TOP/tests/lib/engine"
 
@@ -97,6 +97,19 @@ guests_fill() {
 	build guest "$marks; s/db::default(\"none\")/db::unique, db::renamed(from = \"name\")/; s/\\([*> ]\\)name\\>/\\1nick/"
 	[ "$(./guest 9@x)" = "9 n9" ]
 	[ "$(cell db get guest --index nick n500 --json | jq .id)" = 500 ]
+}
+
+@test "a renamed program keeps its subjects, and a dropped member takes its envelopes" {
+	[ "$database" = celldb ] || skip "cell db rename moves the tables of celldb"
+	build guest "$marks; s/db::key.*/&[[security::pii]] const char *note;/"
+	cell -q db put guest id=1 email=1@x name=n1 note=hi
+	run -0 cell db rename people folk
+	[[ $output == *'of = "people/guest"'* ]]
+	project_enter "$BATS_TEST_TMPDIR/folk" folk
+	cp ../people/check.h .
+	build guest "$marks; s/subject(id)/subject(id, of = \"people\\/guest\"), db::dropped(\"note\")/"
+	[ "$(./guest 1@x)" = "1 n1" ]
+	[[ $(cell db describe guest) != *note__sealed* ]]
 }
 
 @test "replicated tables are sealed too" {
