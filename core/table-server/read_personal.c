@@ -88,11 +88,20 @@ static void member_check(struct read *read, size_t i)
 		}
 }
 
+/* macro_pii() asks cellcore whose the namespace is. One answer serves the whole table. */
+static const struct macro_attribute *pii_of(const struct read *read,
+					    const struct macro_member *member)
+{
+	if (!read->n_personal)
+		return macro_pii(read->work, member);
+	return cell_macro_find(member->attributes, member->n_attributes, "security", "pii");
+}
+
 static void members_find(struct read *read)
 {
 	for (size_t i = 0; i < read->n_columns; i++) {
 		struct read_column *c = &read->columns[i];
-		const struct macro_attribute *pii = macro_pii(read->work, c->member.at);
+		const struct macro_attribute *pii = pii_of(read, c->member.at);
 		const struct macro_member *inner =
 			macro_find_pii(read->work,
 				       cell_macro_plain_type(read->work, c->member.value));

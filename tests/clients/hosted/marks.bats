@@ -94,6 +94,7 @@ keeps_every_type() {
 		s/^syntax.*/edition = "2023";/; s/optional //|a key cannot be optional; in an edition, give it features.field_presence = IMPLICIT
 		s/"hall", /"hal", /|depot.v1.Shelf: an index: no column 'hal'
 		s/load >= 0/lod >= 0/|no column 'lod'
+		s/^import "marks.*/& import "security_marks.proto";/; s/label = 3 ./&(cell.security.pii) = {}, /|'label' is personal data
 	END
 }
 
