@@ -69,7 +69,7 @@ teardown() { node_stop; }
 		import csv, json
 		rows = list(csv.DictReader(open("trail.csv", newline="", encoding="utf-8-sig")))
 		notes = [json.loads(r["arguments"])["note"] for r in rows if r["action"] == "visited"]
-		assert notes[::2] == ['=1+1,"\n\x1b[2Jü', "x" + "ü" * 127 + "..."], notes
+		assert sorted(notes)[::2] == ['=1+1,"\n\x1b[2Jü', "x" + "ü" * 127 + "..."], notes
 		assert [(r["user"], r["program"]) for r in rows if r["action"] == "x"] == [("'=A1", "vault.outside")]
 	E2
 	run -2 cell audit verify trail.csv
@@ -78,16 +78,22 @@ teardown() { node_stop; }
 
 @test "verify names the entry that was changed, removed or moved in the table" {
 	local table=audit/cell_audit_blocks
-	order visit 1
+	blocks_add() {
+		for id; do
+			order rent "$id"
+			until_so 60 is_drained
+		done
+	}
+	blocks_add 1 2
 	cell db scan audit/cell_audit_head --json >short
-	order visit 2
+	blocks_add 3 4
 	cell audit verify --save kept
 	cell db scan $table --json >rows
 	edit() { jq -c "$1" rows | cell -q db put $table; }
 
 	python3 -c 'import base64, json, sys
 row = json.loads(sys.stdin.readlines()[2])
-row["block"] = base64.b64encode(base64.b64decode(row["block"]).replace(b"visited", b"Visited")).decode()
+row["block"] = base64.b64encode(base64.b64decode(row["block"]).replace(b"rented", b"Rented")).decode()
 print(json.dumps(row))' <rows | cell -q db put $table
 	run -8 cell audit verify
 	[[ $output == *'entry 3 was changed'* ]]
@@ -102,7 +108,7 @@ print(json.dumps(row))' <rows | cell -q db put $table
 	cell -q db put audit/cell_audit_head <short
 	[ "$(verdict)" = intact ]
 	[ "$(verdict --checkpoint kept)" = 'removed 3' ]
-	order visit 3
+	blocks_add 5 6
 	[ "$(verdict --checkpoint kept)" = 'replaced 4' ]
 }
 

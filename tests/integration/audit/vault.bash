@@ -33,7 +33,7 @@ order() { cell call "${@:4}" vault "$1" "{\"id\": $2${3:+, $3}}"; }
 boxes() { cell call vault total | jq -r '.id // 0'; }
 
 # entries FILTER [OPTION...]: that of each entry, the oldest first
-entries() { cell -q audit list --json --limit 0 "${@:2}" | jq -r ".entries | reverse[] | $1"; }
+entries() { cell -q audit list --json --limit 0 "${@:2}" | jq -r ".entries | sort_by(.time)[] | $1"; }
 
 # outcomes ACTION: as ID:OUTCOME or ID:STATUS, sorted
 outcomes() {
