@@ -1,0 +1,142 @@
+#!/usr/bin/env bats
+# The keys have a backup of their own, and a restore revives nobody who is known as forgotten.
+# shellcheck disable=SC2154 # the libraries set them
+
+load "$CELL_TOP/tests/lib/node"
+load ../s3/server
+load keys
+
+setup() {
+	node_start
+	cd "$BATS_TEST_TMPDIR"
+	ada=$(sealer seal shop/customer:7 Ada)
+	bob=$(sealer seal shop/customer:8 Bob)
+	hash=$(sealer hash shop ada@example.org)
+}
+teardown() {
+	[ -z "${s3:-}" ] || s3_stop
+	node_stop
+}
+
+node_lose() {
+	kill "$core"
+	wait "$core"
+	rm -r "$dir/state"
+}
+
+# restore ARGUMENT...: in place of the node; $output has what it said
+restore() {
+	node_lose
+	run -0 cell restore "$@"
+	node_run
+}
+
+is_whole() {
+	opens "$bob" Bob
+	prints "$hash" sealer hash shop ada@example.org
+	until_so 30 is_healthy
+}
+
+@test "an older backup with today's keys shows no forgotten subject" {
+	secret=$(secret_of "$dir" shop/customer:7)
+	cell -q backup --keep 3 saves
+	older=$(echo saves/*.tar)
+	[ "$(files_with "$secret" saves)" = "$(echo saves/*.keys)" ]
+	[ "$(stat -c %a saves/*.keys)" = 600 ]
+	forget shop/customer:7
+	cell -q backup --keep 3 saves
+	[ -z "$(files_with "$secret" saves)" ]
+	restore "$older"
+	is_forgotten "$ada"
+	is_whole
+
+	cell -q backup --keep 3 saves
+	files=(saves/*.keys)
+	[ ${#files[@]} = 1 ]
+}
+
+@test "older keys revive no subject that the node or the backup knows as forgotten" {
+	secret=$(secret_of "$dir" shop/customer:7)
+	cell -q security backup older.keys
+	forget shop/customer:7
+	cell -q security restore older.keys
+	is_forgotten "$ada"
+
+	eve=$(sealer seal shop/customer:9 Eve)
+	cell -q backup --keys newer.keys node.tar
+	restore --keys older.keys node.tar
+	[[ $output == *'older than the data'* ]]
+	is_forgotten "$ada"
+	[ -z "$(files_with "$secret" "$dir")" ]
+	run -8 cell security keys
+	cell -q security restore newer.keys
+	opens "$eve" Eve
+	is_whole
+}
+
+@test "a restore without keys says so, and its backups replace no key file" {
+	cell -q backup node.tar
+	mv ./*.keys elsewhere
+	run -0 cell backup --verify node.tar
+	[[ $output == *".keys' is missing"* ]]
+	restore node.tar
+	[[ $output == *".keys' is missing"*'cell security restore FILE'* ]]
+	run -1 sealer open "$ada"
+	[[ $output == DATA_LOSS* ]]
+	run -1 sealer hash shop ada@example.org
+	run -8 cell health security
+	run -8 cell backup second.tar
+
+	cell -q security accept
+	is_healthy
+	sealer hash shop ada@example.org
+	run -8 cell backup --keys elsewhere third.tar
+	[[ $output == *'no older copy of these keys'* ]]
+	run -7 cell security restore elsewhere
+	cell -q security restore --force elsewhere
+	is_whole
+}
+
+@test "no backup leaves the keys out in silence" {
+	run -8 cell backup --pipe 'cat >piped.tar'
+	[[ $output == *'lacks the keys of personal data'*'--keys FILE'* ]]
+	run -0 cell backup --no-keys bare.tar
+	[[ $output == *'the keys of personal data'* ]]
+	run -0 cell db backup tables.db
+	[[ $output == *'cell security backup FILE'* ]]
+	run -2 ls ./*.keys
+
+	cell -q backup --every 1h --keys "$PWD/piped.keys" --pipe "cat >$PWD/piped.tar"
+	has_run() { cell backup --schedule | grep -q 'is whole'; }
+	until_so 30 has_run
+	cell -q backup --verify piped.tar
+	truncate -s -1 piped.keys
+	run -1 cell backup --verify piped.tar
+	[[ $output == *'cut short'* ]]
+	restore bare.tar
+	[[ $output == *'made without the keys of personal data'* ]]
+}
+
+@test "on S3 the keys lie beside the backups" {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	cell -q backup --keep 1 "$bucket/saves"
+	cell -q backup --keep 1 "$bucket/saves"
+	files=("$s3"/bucket/saves/*)
+	[ ${#files[@]} = 2 ]
+	restore "$bucket/saves"
+	is_whole
+}
+
+@test "the first formats are read" {
+	formats=$CELL_TOP/tests/formats
+	node_lose
+	install -Dm600 "$formats/key-slots-1" "$dir/$KEY_FILE"
+	node_run
+	prints '2 whole, 1 forgotten' sealer check "$formats/envelopes-1"
+	node_lose
+	node_run
+	cell -q security restore "$formats/keys-backup-1"
+	prints '2 whole, 1 forgotten' sealer check "$formats/envelopes-1"
+	prints c4d5d06b886878d96e95bc2b3cc8aca2 sealer hash shop ada@example.org
+}
