@@ -57,6 +57,6 @@ program_ask() {
 }
 program_stop() {
 	[ -n "${program:-}" ] || return 0
-	kill "$program"
+	kill "$program" || true
 	wait "$program" || true
 }
