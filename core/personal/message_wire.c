@@ -1,4 +1,4 @@
-/* The sealed members at the front of a message. cell-formats(5) describes the bytes. Pure. */
+/* The sealed members at the front of a message. These bytes are stored. Pure. */
 #include <cell/internal/personal_message.h>
 
 enum { SEALED_MEMBER = 1 };

@@ -10,7 +10,7 @@ club_build() {
 	project_enter "$dir/club" club
 	cp "$CELL_TOP"/tests/integration/personal/club/* .
 	printf '%s\n' '[cell]' 'exec = club' '[uses]' {stream,celldb,events,security}' = app macro' \
-		{jobs,mail,cache,club}' = app' >club.cell
+		{jobs,mail,cache,coord,club}' = app' >club.cell
 	# shellcheck disable=SC2086 # lists of words
 	[ -e "$BATS_FILE_TMPDIR/club" ] || cellc --start $flags -o "$BATS_FILE_TMPDIR/club" club.c $main \
 		"-L$CELL_BUILD/lib" -lcell-{events,stream,jobs,mail,cache} $libs

@@ -83,7 +83,8 @@ shown() { cell "${@:2}" --json | jq -r "$1"; }
 	cp -r "$CELL_TOP/clients/python/src/cell" .
 	cell generate mail --language python --output mail_cell.py
 	cell generate snake.proto --language python --output snake_api.py
-	printf '%s\n' '[cell]' 'language = python' 'exec = /usr/bin/python3 -B snake.py' '[sandbox]' \
+	printf '%s\n' '[cell]' 'language = python' 'ready-timeout = 60s' \
+		'exec = /usr/bin/python3 -B snake.py' '[sandbox]' \
 		'files = snake.py snake_api.py mail_cell.py cell' '[uses]' 'celldb = app macro' \
 		{stream,jobs,mail,security}' = app' >snake.cell
 	chmod -R a+rX .

@@ -163,6 +163,14 @@ static int look(struct cell_call *call, const struct named *in, struct guest *ou
 	return err;
 }
 
+[[cell::handler, coord::once("award-{id}")]]
+static int award(struct cell_call *call, const struct guest *in, struct guest *out)
+{
+	(void)call;
+	*out = *in;
+	return 0;
+}
+
 struct [[mail::template("welcome.txt"), security::subject(id, of = "member")]] welcome {
 	uint64_t id;
 	[[security::pii]] const char *name;
