@@ -162,6 +162,7 @@ static int value_parse(struct cell_call *call, const struct schema_message *type
 	json_auto_t *json = NULL;
 	int r = 0;
 
+	(void)cell_personal_members_take(&bytes); /* see sealed_keep() */
 	if (!type && !is_json(record))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "no program in C has declared its type; publish JSON");

@@ -2,7 +2,7 @@
 
 #include "member.h"
 
-#include <cell/internal/descriptor_numbers.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
 #include <cell/personal.h>
 
@@ -134,12 +134,35 @@ static int envelope_put(struct cell_call *call, json_t *values, const char *name
 			  text.at ? member_to_json(type, text) : json_null());
 }
 
+static bool is_envelope_of(const char *subject, struct cell_bytes bytes)
+{
+	struct cell_personal_label label;
+
+	return cell_personal_peek(bytes, &label) && strcmp(label.subject, subject) == 0;
+}
+
+/* A signal's text is a bare envelope. A mail in an outbox has one as a field. */
+static int bare_envelopes_put(struct cell_call *call, json_t *values, const char *subject,
+			      struct cell_bytes bytes)
+{
+	enum { MAIL_SEALED = 12 };
+	const struct part field =
+		descriptor_get(descriptor_of(bytes.at, bytes.len), MAIL_SEALED);
+	const struct cell_bytes mail = { .at = field.at, .len = part_len(&field) };
+
+	if (is_envelope_of(subject, bytes))
+		return envelope_put(call, values, "text", FIELD_STRING, bytes);
+	if (is_envelope_of(subject, mail))
+		return envelope_put(call, values, "mail", FIELD_BYTES, mail);
+	return 0;
+}
+
 int values_put_members(struct cell_call *call, json_t *values, const char *subject,
 		       struct cell_bytes bytes)
 {
 	struct member_search search = { .subject = subject, .rest = bytes };
 	struct cell_personal_member member;
-	int err = 0;
+	int err = bare_envelopes_put(call, values, subject, bytes);
 
 	while (!err && member_next(&search, &member)) {
 		json_auto_t *name = member_to_json(FIELD_STRING, member.name);

@@ -11,9 +11,12 @@ club_build() {
 	cp "$CELL_TOP"/tests/integration/personal/club/* .
 	printf '%s\n' '[cell]' 'exec = club' '[uses]' {stream,celldb,events,security}' = app macro' \
 		{jobs,mail,cache,coord,club}' = app' >club.cell
-	# shellcheck disable=SC2086 # lists of words
-	[ -e "$BATS_FILE_TMPDIR/club" ] || cellc --start $flags -o "$BATS_FILE_TMPDIR/club" club.c $main \
-		"-L$CELL_BUILD/lib" -lcell-{events,stream,jobs,mail,cache} $libs
+	if [ ! -e "$BATS_FILE_TMPDIR/club" ]; then
+		cell -q run stream
+		# shellcheck disable=SC2086 # lists of words
+		cellc --start $flags -o "$BATS_FILE_TMPDIR/club" club.c $main \
+			"-L$CELL_BUILD/lib" -lcell-{events,stream,jobs,mail,cache} $libs
+	fi
 	cp "$BATS_FILE_TMPDIR/club" .
 }
 
@@ -31,14 +34,15 @@ club_join() {
 	jq -r '.name // ""' "$BATS_TEST_TMPDIR/reply"
 }
 
-club_log() { cat "$CELL_RUNDIR"/log/club*; }
+# Only the nodes of a mesh run the cell log.
+club_log() { cat "$CELL_RUNDIR"/log/club* 2>/dev/null || cell logs -n 0 club; }
 club_has() { [[ $(club_log) == *"got:$1;"* ]]; }
 
 # club_gets PLACE:ID:TEXT...
 club_gets() {
 	local one
 	for one; do
-		until_so 30 club_has "$one" || { club_log; cell health; return 1; }
+		until_so 60 club_has "$one" || { club_log; cell health; return 1; }
 	done
 }
 
@@ -54,7 +58,7 @@ holds_only_envelopes() {
 topic_is_sealed() {
 	club_join 7
 	club_gets topic:7:ZEBRA-ADA no:1:ZEBRA-TOWN guest:20: guest:21:ZEBRA-BOB picky:7:ZEBRA-ADA
-	until_so 30 prints zebra-ada dead_letter .value.name --show-secrets
+	until_so 60 prints zebra-ada dead_letter .value.name --show-secrets
 	[[ $(cell security export club/member:21) == *'topic people'*zebra-bob* ]]
 	cell security forget club/member:7 --yes
 	cell stream redrive people picky

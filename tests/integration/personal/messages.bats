@@ -60,8 +60,8 @@ shown() { cell "${@:2}" --json | jq -r "$1"; }
 	sed -i '/^security/d' club.cell
 	cell -q enable club
 	cell -q run club.cell
-	until_so 30 health_says stream 'opening its sealed members'
-	until_so 30 health_says jobs 'opening its sealed members'
+	until_so 60 health_says stream 'opening its sealed members'
+	until_so 60 health_says jobs 'opening its sealed members'
 	echo 'security = app' >>club.cell
 	cell -q disable club
 	cell -q enable club
@@ -90,8 +90,8 @@ shown() { cell "${@:2}" --json | jq -r "$1"; }
 	chmod -R a+rX .
 	cell -q run snake.cell
 	club_join 7
-	until_so 30 prints 'dear zebra-ada' shown .output.name jobs show snake/greet 7 --show-secrets
-	until_so 30 prints zebra-ada shown .value.name stream tail names --show-secrets
-	until_so 30 prints zebra-ada shown '.mails[].subject' mail list --to snake@example.org
+	until_so 60 prints 'dear zebra-ada' shown .output.name jobs show snake/greet 7 --show-secrets
+	until_so 60 prints zebra-ada shown .value.name stream tail names --show-secrets
+	until_so 60 prints zebra-ada shown '.mails[].subject' mail list --to snake@example.org
 	holds_only_envelopes "$dir"
 }

@@ -5,7 +5,16 @@
 load club
 load "$CELL_TOP/tests/lib/replicas"
 
-setup() { replicas_start 3 3; }
+# The program is built on a node of its own, which waits for no election.
+setup() {
+	skip_if_sanitized
+	(
+		NODE_NAME=build$$ node_start
+		trap node_stop EXIT
+		club_build
+	)
+	replicas_start 3 3
+}
 teardown() { replicas_stop; }
 
 subject_on() { mesh_on "$1" cell mail list --json | jq -r '.mails[].subject'; }

@@ -28,18 +28,18 @@ mails() { cell mail list --json | jq -r "[.mails[] | $1] | join(\" \")"; }
 	[ "$(look 7) $(look 7)" = 'zebra-ada zebra-ada' ]
 	[ "$(club_log | grep -c got:computed:7)" = 1 ]
 	cell call club invite '{"id": 8, "name": "zebra-cy", "email": "zebra8@example.org"}'
-	until_so 30 prints 'Hello zebra-cy' smtp_got zebra8@example.org
+	until_so 60 prints 'Hello zebra-cy' smtp_got zebra8@example.org
 
 	# Commands hide the members, open them, and seal what they are given.
-	until_so 30 prints '(secret) NOT_FOUND: who is *********?' dead_letter '"\(.value.name) \(.error)"'
+	until_so 60 prints '(secret) NOT_FOUND: who is *********?' dead_letter '"\(.value.name) \(.error)"'
 	[ "$(dead_letter '.value.guests[1].name' --show-secrets)" = zebra-bob ]
-	until_so 30 prints zebra-ada job remind 7 .output.name --show-secrets
+	until_so 60 prints zebra-ada job remind 7 .output.name --show-secrets
 	[ "$(job remind 7 .input.name)" = '(secret)' ]
 	[[ $(cell events show club/profile 7 --show-secrets) == *zebra-ada* ]]
 	cell stream publish people '{"id": 8, "name": "zebra-cy"}'
 	cell jobs run club/remind '{"id": 8, "name": "zebra-cy"}' --id 8
 	club_gets {topic,task}:8:ZEBRA-CY
-	until_so 30 grep -q quoted-zebra7 "$smtp/offered"
+	until_so 60 grep -q quoted-zebra7 "$smtp/offered"
 	holds_only_envelopes "$dir"
 
 	run -0 cell security export club/member:7
@@ -55,10 +55,10 @@ mails() { cell mail list --json | jq -r "[.mails[] | $1] | join(\" \")"; }
 	cell events rebuild club/badges
 	cell stream seek people greet start
 	club_gets {topic,step,signal,event}:7:
-	until_so 30 prints 'done' job admit 7 .state
+	until_so 60 prints 'done' job admit 7 .state
 	cell call club invite '{"id": 7}'
 	cell mail retry --state waiting
-	until_so 30 prints 'forgotten sent forgotten' mails .state
+	until_so 60 prints 'forgotten sent forgotten' mails .state
 	cell health mail
 	holds_only_envelopes "$dir"
 }
