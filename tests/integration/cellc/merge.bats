@@ -68,10 +68,10 @@ merge_other() {
 	rm base theirs
 }
 
-@test "the example shop commits few files, and a clone builds offline, also with CRLF" {
-	cp -r "$CELL_TOP/cells/examples/shop/"{.cell,tables.h,checkout.c,shop.cell} .
+@test "the example grocer commits few files, and a clone builds offline, also with CRLF" {
+	cp -r "$CELL_TOP/cells/examples/grocer/"{.cell,tables.h,checkout.c,grocer.cell} .
 	expand checkout.c
-	commit shop
+	commit grocer
 	[ "$(git ls-files .cell | xargs -n 1 basename | xargs)" = \
 		".gitattributes .gitignore cell.schema.lock db.schema.lock generated project" ]
 	[[ $(git check-attr linguist-generated .cell/generated) == *": set" ]]

@@ -80,9 +80,9 @@ passes_its_tests() {
 	passes_its_tests
 }
 
-@test "the shop passes its own tests, on a node and a state of its own" {
+@test "the grocer passes its own tests, on a node and a state of its own" {
 	compile_by_make
-	example shop
+	example grocer
 	run cell -q test
 	[ "$status" -eq 0 ] || { echo "$output"; false; }
 	[[ $output == *"ok: "* ]]
@@ -90,16 +90,16 @@ passes_its_tests() {
 	[ -z "$(cell db tables 2>/dev/null)" ]
 }
 
-@test "the shop is the same on PostgreSQL, by its attributes alone" {
+@test "the grocer is the same on PostgreSQL, by its attributes alone" {
 	postgres_start
 	for cell in postgres cache egress resilience search; do
 		cell -q run $cell
 	done
-	example shop
+	example grocer
 	export CFLAGS=-O2 LDFLAGS=-Wl,--strip-debug
 	# As its README says.
 	sed -i 's/\<db::/postgres::/g' ./*.[ch]
-	sed -i 's/celldb/postgres/' shop.cell .cell/project
+	sed -i 's/celldb/postgres/' grocer.cell .cell/project
 	make CC=cellc >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	[ -z "$(grep -E 'warning|error:' "$dir/made")" ]
 	run sh tests/checkout.sh

@@ -1,7 +1,7 @@
 /* A customer buys a cart of products. */
 #include "tables.h"
 
-[[cell::service("shop")]];
+[[cell::service("grocer")]];
 
 struct [[cell::message]] item {
 	/* The product's code. */

@@ -1,5 +1,5 @@
 /*
- * What the shop stores. Each struct is a table, and gets functions such as product_get();
+ * What the grocer stores. Each struct is a table, and gets functions such as product_get();
  * db-macros(7) lists them. Prices are in cents.
  *
  * db::crud gives the service methods to create, get, update, delete and list the rows.
@@ -8,13 +8,13 @@
 
 #include <cell/cell.h>
 
-struct [[cell::message, db::table, db::crud(service = "shop")]] customer {
+struct [[cell::message, db::table, db::crud(service = "grocer")]] customer {
 	[[db::key, db::serial]] uint64_t id;
 	[[db::unique]] const char *email;
 	const char *name;
 };
 
-struct [[cell::message, db::table, db::crud(service = "shop")]] product {
+struct [[cell::message, db::table, db::crud(service = "grocer")]] product {
 	[[db::key]] const char *code;
 	[[db::check(price > 0)]] int64_t price;
 	/* How many pieces are left. */

@@ -6,7 +6,7 @@
  */
 #include "tables.h"
 
-[[cell::service("shop")]];
+[[cell::service("grocer")]];
 
 /* One product of one purchase. */
 struct [[cell::message]] entry {

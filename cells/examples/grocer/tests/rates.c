@@ -1,11 +1,11 @@
-/* The shop is linked into this test, and a mock plays the bank. See test-macros(7). */
+/* The grocer is linked into this test, and a mock plays the bank. See test-macros(7). */
 #include <cell/cell.h>
 #include <cell/egress.h>
 #include <cell/test.h>
 #include <stdio.h>
 #include <string.h>
 
-[[cell::remote(shop = "shop")]];
+[[cell::remote(grocer = "grocer")]];
 
 static bool bank_is_down;
 
@@ -27,11 +27,11 @@ static int bank(struct cell_call *, const struct egress_request *, struct egress
 	return 0;
 }
 
-/* Ask the shop, which must answer. */
-static struct shop_quote quote_get(struct cell_call *call)
+/* Ask the grocer, which must answer. */
+static struct grocer_quote quote_get(struct cell_call *call)
 {
-	struct shop_quote quote;
-	int err = shop_rate(call, &quote);
+	struct grocer_quote quote;
+	int err = grocer_rate(call, &quote);
 
 	cell_assert(err == 0);
 	return quote;
@@ -40,13 +40,13 @@ static struct shop_quote quote_get(struct cell_call *call)
 int main(void)
 {
 	struct cell_call *call = cell_open("rates");
-	struct shop_quote quote;
+	struct grocer_quote quote;
 
 	quote = quote_get(call);
 	cell_assert(quote.dollars == 1.25);
 	cell_assert(!quote.is_old);
 
-	/* The shop tries three times, and then gives the last rate. */
+	/* The grocer tries three times, and then gives the last rate. */
 	bank_is_down = true;
 	bank_forget();
 	quote = quote_get(call);
@@ -54,7 +54,7 @@ int main(void)
 	cell_assert(quote.is_old);
 	cell_assert(bank_count() == 3);
 
-	/* After five failures the breaker opens, and the shop no longer asks the bank. */
+	/* After five failures the breaker opens, and the grocer no longer asks the bank. */
 	for (int i = 0; i < 10; i++) {
 		quote = quote_get(call);
 		cell_assert(quote.is_old);

@@ -5,7 +5,7 @@
 #include <cell/cell.h>
 #include <cell/search.h>
 
-[[cell::service("shop")]];
+[[cell::service("grocer")]];
 
 struct [[cell::message, db::table, db::crud, search::index(language = "english")]] review {
 	[[db::key, db::serial]] uint64_t id;

@@ -5,7 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-[[cell::service("shop")]];
+[[cell::service("grocer")]];
 
 /* This generates bank_get(). The manifest must list the host. */
 [[egress::client(bank = "https://bank.example.org")]];
