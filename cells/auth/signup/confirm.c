@@ -5,6 +5,10 @@
 #include "inside.h"
 
 #include <sodium.h>
+#include <string.h>
+
+#define NAME_PREFIX "user-"
+#define NAME_BYTES  10
 
 /* A user whose name looks like the address need not be the person who reads its mail. */
 static int newcomer_check(const struct visit *visit, struct cell_call *call,
@@ -77,12 +81,20 @@ static int account_insert(struct cell_call *call, void *userdata)
 /* Applications keep rows under a user's name. A random one never passes to another person. */
 static const char *name_draw(struct cell_call *call)
 {
-	uint8_t bytes[10];
+	uint8_t bytes[NAME_BYTES];
 	char hex[2 * sizeof bytes + 1];
 
 	randombytes_buf(bytes, sizeof bytes);
 	sodium_bin2hex(hex, sizeof hex, bytes, sizeof bytes);
-	return cell_arena_printf(cell_arena(call), "user-%s", hex);
+	return cell_arena_printf(cell_arena(call), NAME_PREFIX "%s", hex);
+}
+
+bool signup_made_name(const char *user)
+{
+	if (strncmp(user, NAME_PREFIX, strlen(NAME_PREFIX)) != 0)
+		return false;
+	user += strlen(NAME_PREFIX);
+	return strspn(user, "0123456789abcdef") == 2 * NAME_BYTES && !user[2 * NAME_BYTES];
 }
 
 static int account_create(struct auth *auth, struct cell_call *call, const char *email,

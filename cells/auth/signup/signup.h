@@ -13,5 +13,8 @@
 int signup_open(struct auth *auth, struct cell_call *call);
 void signup_close(struct auth *auth);
 
+/* Whether USER has the form of the random names that a sign-up gives. */
+bool signup_made_name(const char *user);
+
 /* For the health: why a recent mail was not sent, or NULL. */
 const char *signup_trouble(const struct auth *auth);

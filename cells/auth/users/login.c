@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include "../credential.h"
+#include "../signup/signup.h"
 #include "../token.h"
 
 #include <sodium.h>
@@ -288,6 +289,20 @@ static int me(struct cell_call *call, void *self, const struct auth_me_request *
 	return 0;
 }
 
+/* Check the password of a user who is logged in. */
+static int password_confirm(struct auth *auth, struct cell_call *call,
+			    const struct user_row *user, const char *address,
+			    const char *password)
+{
+	int err = guess_judge(auth, call, user->name, address, password, user->hash);
+
+	/* 401 would tell the client that its session has ended. */
+	if (err == CELL_UNAUTHENTICATED)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "the present password is wrong");
+	return err;
+}
+
 static int change_password(struct cell_call *call, void *self,
 			   const struct auth_password_change *in, struct auth_done *)
 {
@@ -305,11 +320,7 @@ static int change_password(struct cell_call *call, void *self,
 	err = err ?: user_get(call, who.user, &user);
 	if (err)
 		return err;
-	err = guess_judge(self, call, user.name, in->address, in->password, user.hash);
-	/* 401 would tell the client that its session has ended. */
-	if (err == CELL_UNAUTHENTICATED)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "the present password is wrong");
+	err = password_confirm(self, call, &user, in->address, in->password);
 	change = (struct account_change){ .name = user.name,
 					  .old_hash = user.hash,
 					  .spared = who.session };
@@ -332,6 +343,33 @@ static int reset(struct cell_call *call, void *self, const struct auth_reset_req
 		       ?: account_change(self, call, &change);
 }
 
+static int remove_account(struct cell_call *call, void *self,
+			  const struct auth_account_removal *in, struct auth_done *)
+{
+	struct account_change change = { .is_removal = true };
+	struct user_row user;
+	struct identity who;
+	int err = caller_must_be_door(self, call);
+
+	if (err)
+		return err;
+	err = caller_find(self, call, in->authorization, NULL, in->cookie, &who);
+	if (err)
+		return err;
+	if (!signup_made_name(who.user))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the site's owner can remove this account");
+	err = user_get(call, who.user, &user);
+	if (err)
+		return err;
+	err = password_confirm(self, call, &user, in->address, in->password);
+	if (err)
+		return err;
+	change.name = user.name;
+	change.old_hash = user.hash;
+	return account_change(self, call, &change);
+}
+
 const struct auth_login_handlers login_handlers = {
 	.login = login,
 	.refresh = refresh,
@@ -339,4 +377,5 @@ const struct auth_login_handlers login_handlers = {
 	.me = me,
 	.change_password = change_password,
 	.reset = reset,
+	.remove_account = remove_account,
 };

@@ -68,6 +68,22 @@ setup() {
 	[ "$(login "$email") $(login "$email" another-one)" = '401 200' ]
 }
 
+@test "a user removes the own account with its password, unless the owner has added it" {
+	sign_up
+	[ "$(post remove -d "password=$PASSWORD")" = 401 ]
+	[ "$(post remove -b jar -d password=wrong-one)" = 403 ]
+	cell auth users "$email"
+	[ "$(post remove -b jar -d "password=$PASSWORD")" = 204 ]
+	run -3 cell auth users "$email"
+	[ "$(http_code /auth/me -b jar)" = 401 ]
+	sign_up
+
+	cell auth add user-1 <<<"$PASSWORD"
+	[ "$(post login -d username=user-1 -d "password=$PASSWORD" -c jar)" = 200 ]
+	[ "$(post remove -b jar -d "password=$PASSWORD")" = 403 ]
+	grep "only the site's owner" reply
+}
+
 @test "a login link works once, sets no password, and is in no log or table of auth" {
 	sign_up
 	token=$(mailed login)
