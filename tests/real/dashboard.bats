@@ -21,7 +21,7 @@ browse() {
 }
 
 @test "it opens on the application" {
-	site_open
+	has_sales='' site_open
 	browse app.mjs
 }
 

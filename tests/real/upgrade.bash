@@ -3,6 +3,8 @@
 # shellcheck disable=SC2154,SC2034 # the helpers share variables
 
 load "$CELL_TOP/tests/integration/site/steps"
+
+has_sales=
 load "$CELL_TOP/tests/lib/follow"
 
 # ---- Machines with programs of their own ----

@@ -6,23 +6,26 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
+load "$CELL_TOP/tests/integration/site/sales"
 
 work=$BATS_TEST_TMPDIR
 
 # shop_build: both versions, in $work/v1 and $work/v2, on a developer's own node
 shop_build() (
 	local version cell
+	local -A more=([billing]=${has_sales:+-DSALES sales.c})
 	NODE_NAME=developer$$ node_start
 	trap node_stop EXIT
 	cell -q secret set motto <<<unused
 	cp -rT "$CELL_TOP/tests/integration/site/shop" "$work/v1"
+	[ -n "$has_sales" ] || sed -i '/for sales.c/,$d' "$work/v1/billing/billing.cell"
 	for version in 1 2; do
 		[ $version = 1 ] || cp -rT "$work/v1" "$work/v2"
 		sed -i "s/^config.page-size.*/config.page-size = ${version}00/" "$work/v$version/shop.app"
 		for cell in front billing; do
 			project_enter "$work/v$version/$cell" $cell
 			# shellcheck disable=SC2086 # lists of words
-			cellc --start $flags -DVERSION=$version -o $cell $cell.c $main \
+			cellc --start $flags -DVERSION=$version -o $cell $cell.c ${more[$cell]:-} $main \
 				-L"$CELL_BUILD/lib" -lcell-issue $libs
 		done
 	done
@@ -210,6 +213,7 @@ shop_check() {
 	catalog_change
 	settles 60 orders_are_billed_once
 	[ -z "${receipts_after:-}" ] || settles 60 receipts_are_filed_and_mailed_once
+	[ -z "$has_sales" ] || sales_check
 	settles 60 projections_equal_events
 	settles 30 doors_agree
 	orders_begin

@@ -39,6 +39,7 @@ site_open() {
 	motto=motto0
 	cell secret set motto --cell front <<<$motto
 	cell mail server --mailbox
+	[ -z "$has_sales" ] || sales_open
 	shop_change 1 deploy
 	receipts_after=0
 	visitors_begin
@@ -47,7 +48,8 @@ site_open() {
 visitors_begin() {
 	doors_list
 	token=$(visit "${live[0]}" /users --json '{"text": "ada"}' | jq -r .text)
-	echo 1 >"$work/next"
+	[ -e "$work/next" ] || echo 1 >"$work/next"
+	[ -z "$has_sales" ] || sales_begin
 	: >"$work/acknowledged"
 	orders_begin
 }
@@ -60,6 +62,7 @@ site_close() {
 		mesh_on "$i" timeout 10 cell health | grep -v ' healthy ' || true
 		mesh_on "$i" timeout 10 cell logs --level warn -n 60 | grep -v event=no_user || true
 	done
+	smtp_stop
 	mesh_stop
 	for i in "${mounted[@]}"; do
 		! mountpoint -q "$i" || umount -l "$i"
@@ -145,7 +148,7 @@ step_restore() {
 	site_new
 	settles 60 is_green
 	cell restore "$work/backup.tar"
-	rm "$work/backup.tar"
+	rm -f "$work/backup.tar" "$work"/*.keys
 	doors_list
 	orders_begin
 }
@@ -190,6 +193,7 @@ step_take() {
 
 shop_remove() {
 	orders_end
+	[ -z "$has_sales" ] || sales_end
 	cell app remove --data shop
 	settles 60 is_green
 	settles 30 nothing_is_listed

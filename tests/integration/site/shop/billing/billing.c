@@ -15,6 +15,8 @@ struct [[db::table(replicate = "raft")]] invoice {
 struct [[influx::measurement]] sale { uint64_t id; };
 #endif
 
+int sale_begin(struct cell_call *call, uint64_t id);
+
 [[stream::subscribe("orders", group = "billing", parallel = 4), db::atomic]]
 static int bill(struct cell_call *call, const struct placed *in)
 {
@@ -25,6 +27,10 @@ static int bill(struct cell_call *call, const struct placed *in)
 		return err;
 #ifndef RELEASED
 	if (in->id % 10 == 0 && (err = sale_write(call, &(struct sale){ .id = in->id })))
+		return err;
+#endif
+#ifdef SALES
+	if (in->id % 10 == 0 && (err = sale_begin(call, in->id)))
 		return err;
 #endif
 	invoice.times++;

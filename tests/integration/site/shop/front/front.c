@@ -32,7 +32,7 @@ struct [[cell::message, mail::template("thanks.txt")]] thanks { uint64_t id; };
 
 static int receipt_make(struct cell_call *call, uint64_t id)
 {
-	char name[24];
+	char name[24], to[40];
 	int len = snprintf(name, sizeof name, "%" PRIu64, id);
 	int err;
 
@@ -41,7 +41,8 @@ static int receipt_make(struct cell_call *call, uint64_t id)
 	err = receipts_put(call, name, name, (size_t)len, "text/plain");
 	if (err)
 		return err;
-	err = thanks_send(call, "ada@example.org", &(struct thanks){ .id = id });
+	snprintf(to, sizeof to, "%s@example.org", name);
+	err = thanks_send(call, to, &(struct thanks){ .id = id });
 	if (err)
 		return err;
 	if (id % 40 == 0)
