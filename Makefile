@@ -52,7 +52,7 @@ endif
 # ---- What is missing gets installed, before anything else is read -------------
 
 GOALS := $(or $(MAKECMDGOALS),all)
-QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh list-cells list-checks
+QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
 ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
@@ -209,7 +209,7 @@ include cells/rules.mk
 include cells/optional.mk
 
 # The first build of the product compiles a known number of files.
-ifeq ($(wildcard $(O)/obj)$(filter-out all everything install run-mesh $(OPTIONAL),$(GOALS)),)
+ifeq ($(wildcard $(O)/obj)$(filter-out all everything install run-mesh run-shop $(OPTIONAL),$(GOALS)),)
 COMPILES_TOTAL := $(words $(sort $(filter $(O)/obj/%,$(filter-out $(LEFT_OUT_OBJECTS),$(ALL_OBJECTS)))))
 endif
 
@@ -233,7 +233,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
-	check-reproducible html dist install uninstall FORCE
+	run-shop stop-shop check-reproducible html dist install uninstall FORCE
 # A cell's folder share/ becomes share/cell/NAME.
 SHARED_FOLDERS := $(patsubst cells/%/share,$(O)/share/cell/%,$(wildcard cells/*/share))
 all: $(LIBRARIES) $(filter-out $(LEFT_OUT_PROGRAMS),$(PROGRAMS)) $(O)/include/cell \
@@ -257,6 +257,13 @@ run-mesh: all
 
 stop-mesh:
 	@O=$(O) sh scripts/run-mesh.sh down
+
+run-shop: all
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) sh scripts/run-shop.sh
+
+stop-shop:
+	@O=$(O) sh scripts/run-shop.sh down
 
 fuzz:
 	@sh scripts/fuzz.sh $(if $(T),-k $(T))
@@ -370,6 +377,7 @@ help:
 #: make test-all      the second tier, and the unit tests and corpora under sanitizers
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
 #: make stop-mesh     end them
+#: make run-shop      open the example shop in your browser; make stop-shop ends it
 #: make bench         print the benchmark tables; tests/bench/README.md lists the parts
 #: make html          the manual as web pages, in build/html
 #: make install       PREFIX=/usr/local, LIBDIR=PREFIX/lib, DESTDIR=; STRIP=true keeps debug data

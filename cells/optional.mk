@@ -25,17 +25,20 @@ LACKING := $(strip $(foreach c,$(OPTIONAL),$(if $(call has_libraries,$(c)),,$(c)
 endif
 
 # Only these goals may leave out a cell. All others, such as the tests, require every cell.
-PARTIAL_GOALS := all install html lists run-mesh $(OPTIONAL) $(QUIET_GOALS) $(O)/%
+PARTIAL_GOALS := all install html lists run-mesh run-shop $(OPTIONAL) $(QUIET_GOALS) $(O)/%
 REQUIRED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS)),$(OPTIONAL),$(filter $(OPTIONAL),$(GOALS)))
 # The list of attributes comes from the running providers.
 ifneq ($(filter lists,$(GOALS)),)
 REQUIRED += $(basename $(notdir $(shell grep -l '^\[macros\]' cells/*/*.cell)))
 endif
+ifneq ($(filter run-shop,$(GOALS)),)
+REQUIRED += image mail search
+endif
 REQUIRED_LACKING := $(filter $(REQUIRED),$(LACKING))
 
 # A driver that was built before stays up to date, or it would not fit the new libcell.
 UNNEEDED :=
-ifeq ($(filter-out run-mesh stop-mesh $(OPTIONAL),$(GOALS)),)
+ifeq ($(filter-out run-mesh stop-mesh run-shop stop-shop $(OPTIONAL),$(GOALS)),)
 UNNEEDED := $(foreach c,$(filter-out $(REQUIRED) $(LACKING),$(DRIVERS)),$(if $(wildcard $(O)/cells/$(c)/$(c)),,$(c)))
 endif
 

@@ -8,6 +8,7 @@ usage: install-deps.sh [-h] [-l] [-n] [SET | cells NAME...]
 
 Installs the missing Debian packages of a set, and says which:
   run     to run a mesh: all but the drivers of outside servers (the default)
+  run-shop    run, and Node for the page of the example shop
   cells   the libraries of these cells: NAME_DEBS in cells/NAME/rules.mk
   everything  run, and the libraries of all cells
   build-depends   only the tools and libraries that compile everything
@@ -30,6 +31,7 @@ Installs the missing Debian packages of a set, and says which:
   check-payment   test, and what `make check-payment` uses
   check-influx    test, and what `make check-influx` uses
   check-models    test, and what `make check-models` uses
+  check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -129,6 +131,7 @@ languages() {
 
 case ${1:-run} in
 run) wanted=$run ;;
+run-shop) wanted="$run$(toolchain node nodejs)$(toolchain npm npm)" ;;
 cells) shift; wanted=$(libraries "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
@@ -145,6 +148,8 @@ check-web) wanted="$everything $test $wasm chromium python3-venv$(toolchain node
 check-conduit) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
+	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-influx) wanted="$everything $test influxdb" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;

@@ -6,7 +6,7 @@ LIGHT_CHECKS += check-payment-short
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
-	check-upgrade check-conduit check-react
+	check-upgrade check-conduit check-react check-shop
 HEAVY_CHECKS += check-avro check-influx
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -146,11 +146,14 @@ check-mongo: everything $(TEST_TOOLS)
 		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo)
 	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo
 
-# LARGE is the size of the object whose memory it measures.
-check-s3: everything $(TEST_TOOLS)
+.PHONY: s3-tools
+s3-tools:
 	@{ command -v weed && command -v rclone; } >/dev/null || [ -x $(O)/s3/bin/weed ] || \
 		micromamba create -qy -p $(abspath $(O))/s3 -c conda-forge seaweedfs rclone || \
-		{ echo 'check-s3 needs weed and rclone, or micromamba, in PATH' >&2; exit 1; }
+		{ echo 'this check needs weed and rclone, or micromamba, in PATH' >&2; exit 1; }
+
+# LARGE is the size of the object whose memory it measures.
+check-s3: everything $(TEST_TOOLS) s3-tools
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/s3/bin" TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/real/s3.bats
 
@@ -166,6 +169,12 @@ check-web: everything $(TEST_TOOLS)
 check-react: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
 	@O=$(O) TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/react.bats
+
+# It leaves screenshots in $(O)/real/shop.
+check-shop: everything $(TEST_TOOLS) s3-tools
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) PATH="$$PATH:$(abspath $(O))/s3/bin" TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 \
+		sh tests/run.sh tests/real/shop.bats
 
 check-conduit: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

@@ -64,7 +64,7 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 # The build step of the cell web, and its pages. The pages import generated modules, so the
 # stories of tests/integration/web check their types.
 TS_WEB := cells/web/share $(wildcard tests/real/react)
-TS_PAGES := clients/templates/react/web tests/integration/web/kinds
+TS_PAGES := clients/templates/react/web cells/examples/shop/web tests/integration/web/kinds
 
 .PHONY: lint-web
 lint-typescript: lint-web
@@ -73,5 +73,5 @@ lint-web: $(TS_LINT)/package.json
 		--print-width 100 $(TS_WEB) $(TS_PAGES)
 	@rm -rf $(TS_LINT)/web $(TS_LINT)/pages && mkdir $(TS_LINT)/web $(TS_LINT)/pages
 	@cp $(TS_DIR)/lint/tsconfig.json $(TS_DIR)/lint/eslint.config.js $(TS_LINT)
-	@cp -R $(TS_WEB) $(TS_DIR)/web-lint/tsconfig.json $(TS_LINT)/web && cp -R $(TS_PAGES) $(TS_LINT)/pages
+	@cp -R $(TS_WEB) $(TS_DIR)/web-lint/tsconfig.json $(TS_LINT)/web && cp -R --parents $(TS_PAGES) $(TS_LINT)/pages
 	@cd $(TS_LINT) && node_modules/.bin/tsc -p web && node_modules/.bin/eslint --max-warnings 0 web pages

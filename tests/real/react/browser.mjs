@@ -1,4 +1,4 @@
-// Chromium as a user of the React template. The environment has CHROMIUM, and SHOTS, a folder.
+// Chromium as a user of a React page. The environment has CHROMIUM, and SHOTS, a folder.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { chromium } from "playwright-core";
@@ -6,6 +6,8 @@ import { chromium } from "playwright-core";
 /** @import { Page } from "playwright-core" */
 
 const { CHROMIUM = "", SHOTS = "" } = process.env;
+
+export const PASSWORD = "three green teapots";
 
 export const browser = await chromium.launch({
   executablePath: CHROMIUM,
@@ -38,9 +40,7 @@ export function connected(page) {
 }
 
 /** @param {Page} page @param {string} name */
-export async function signUp(page, name) {
-  const address = `${name.toLowerCase()}@example.org`;
-
+export async function signUp(page, name, address = `${name.toLowerCase()}@example.org`) {
   await page.getByRole("link", { name: "Sign up" }).click();
   await page.fill("[name=email]", address);
   await shoot(page, "sign-up");
@@ -48,10 +48,10 @@ export async function signUp(page, name) {
   while (!cell("mail", "list", "--json").includes(address)) await page.waitForTimeout(100);
   await page.goto(/^http\S+/m.exec(cell("mail", "show", "--to", address))?.[0] ?? "");
   await page.fill("[name=name]", name);
-  await page.fill("[name=password]", "three green teapots");
+  await page.fill("[name=password]", PASSWORD);
   await shoot(page, "mailed-link");
   await page.getByRole("button").click();
-  await connected(page);
+  await page.getByText("Log out").waitFor();
 }
 
 /** Runs in the page: hills under a sun, as a JPEG. @param {number} hue */

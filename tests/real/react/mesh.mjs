@@ -15,6 +15,7 @@ const ada = await open(first);
 const grace = await open(second);
 
 await signUp(ada, "Ada");
+await connected(ada);
 await upload(ada, [20, 140, 200, 270, 340]);
 // The mailed link leads to the first door.
 await signUp(grace, "Grace");
