@@ -32,3 +32,32 @@ teardown() { [ -z "${has_node:-}" ] || node_stop; }
 	run ! cell analytics
 	[[ $output == *"a user's cell has that name"* ]]
 }
+
+@test "a test program makes events, also with its clock moved" {
+	has_node=yes
+	node_start 'test = yes'
+	project_enter "$dir/project" club
+	cat "$BATS_TEST_DIRNAME/club.c" - >tested.c <<-'C'
+		#include <assert.h>
+		#include <cell/test.h>
+		[[test::program]];
+		[[analytics::track("left"), db::atomic]] static int quit(struct cell_call *call)
+		{
+			return tally_put(call, &(struct tally){ .id = 1 });
+		}
+		int main(void)
+		{
+			struct cell_call *call = cell_open("tested");
+
+			assert(step(call) == 0);
+			assert(test_advance("2d") == 0);
+			assert(quit(call) == 0);
+			assert(test_run_jobs() == 0);
+			return cell_exit(call, 0);
+		}
+	C
+	cellc --start $flags -o tested tested.c $libs
+	./tested
+	cell analytics flush
+	[ "$(count_of step) $(count_of left)" = '1 1' ]
+}

@@ -2,7 +2,7 @@ struct [[cell::message]] order {
 	uint64_t total;
 };
 
-[[analytics::track("ordered")]] int place(struct cell_call *call, const struct order *order)
+[[analytics::track("ordered")]] int buy(struct cell_call *call, const struct order *order)
 {
 	return !call || !order;
 }
