@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 
 struct options {
 	const char *state, *reference, *webhook_secret;
@@ -240,5 +241,9 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command,
+		      "payment.stripe payment.ledger payment.grant "
+		      "payment.refund payment.dismiss payment.abandon",
+		      argv);
 	return command_end(&command, act(&command, &options));
 }

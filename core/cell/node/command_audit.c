@@ -39,10 +39,16 @@ static const char *text_keep(const char *text)
 /* Nothing can remove a secret from the trail: a login in a URL, or a pasted API key. */
 static const char *word_redact(const char *word)
 {
-	const char *url = strstr(word, "://");
+	static const char *const prefixes[] = { "cell_key_", "sk_live_", "rk_live_",
+						"sk_test_",  "rk_test_", "whsec_" };
+	const char *url = strstr(word, "://"), *equals = strchr(word, '=');
+	const char *value = *word == '-' && equals ? equals + 1 : word;
 
-	if ((url && strpbrk(url, "@?")) || starts_with(word, "cell_key_"))
+	if (url && strpbrk(url, "@?"))
 		return "(hidden)";
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		if (starts_with(value, prefixes[i]))
+			return "(hidden)";
 	return word;
 }
 

@@ -30,10 +30,12 @@ success() { entries --action "$1" --outcome ok | jq -r "$2"; }
 	cell auth add bob <<<'marker marker'
 	cell auth grant bob admin
 	cell auth email bob marker@example.org
+	run ! cell payment stripe sk_live_marker "" --webhook-secret=whsec_marker
 	run ! cell auth revoke cell_key_marker
 	cell auth users
 	[[ $(cell ps) != *audit* ]]
 	until_so 60 prints 'started failed' outcomes auth.revoke
+	[ "$(outcomes payment.stripe)" = 'started failed' ]
 	[ "$(outcomes secret.grant)" = 'started ok started failed' ]
 	[ "$(success secret.grant '"\(.user), \(.subject)"')" = "unix:ada as $(id -un), key" ]
 	[ "$(success auth.grant .arguments.command)" = 'cell auth grant bob admin' ]
