@@ -24,12 +24,27 @@ static int cell_check(struct cell_call *call, const struct payment_account *acco
 			   cell, account->name, account->name, cell);
 }
 
+/* On a server, and on a plain member that runs the programs of other nodes. */
+static int node_is_shared(struct cell_call *call, bool *ret_is_shared)
+{
+	struct core_deployers deployers;
+	struct core_replicas replicas;
+	struct core_node_status own;
+	int err = core_get_replicas(call, &replicas) ?: core_get_deployers(call, &deployers);
+
+	if (!err)
+		err = core_status(call, &own);
+	if (!err)
+		*ret_is_shared = replicas.n_nodes || deployers.n_nodes != 1 ||
+				 strcmp(deployers.nodes[0], own.node) != 0;
+	return err;
+}
+
 int account_find(struct payments *all, struct cell_call *call, const char *name,
 		 const char *cell, struct payment_account *ret_account)
 {
 	struct payment_accounts known;
-	struct core_servers servers;
-	bool uses_stripe = false;
+	bool uses_stripe = false, is_shared = true;
 	int err = store_get_accounts(&all->store, call, &known);
 
 	if (err)
@@ -42,11 +57,11 @@ int account_find(struct payments *all, struct cell_call *call, const char *name,
 		if (*known.accounts[i].url)
 			uses_stripe = true;
 	}
-	err = core_get_servers(call, &servers);
+	err = node_is_shared(call, &is_shared);
 	if (err)
 		return err;
 	/* There a mistyped name would give the goods away. */
-	if (servers.n_nodes || uses_stripe)
+	if (is_shared || uses_stripe)
 		return cell_refuse(
 			call, CELL_PERMISSION_DENIED,
 			"the account %s is not set up; run `cell payment stripe %s "

@@ -7,7 +7,7 @@
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/strbuf.h>
-#include <cell/internal/table/engine.h>
+#include <cell/internal/table/own_macro.h>
 #include <ctype.h>
 #include <http_marks.cell.h>
 #include <jobs_marks.cell.h>
@@ -201,14 +201,15 @@ static int on_expand(struct cell_macro_work *work, const struct macro_attribute 
 	const char *full = full_name_of(work, service),
 		   *method = macro_camel(work, from->name);
 	const char *run = print("%s(cell_call", function);
+	struct cell_piece *piece =
+		cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE);
 
 	if (!task || !route || !full || !method)
 		return -ENOMEM;
 	if (table_engine_attribute(work, "atomic"))
 		run = print("cell_payment_run_once(cell_call, %s", function);
 	/* clang-format off */
-	cell_piece_template(cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE),
-			    listener_text, (const char *const[]){
+	cell_piece_template(piece, listener_text, (const char *const[]){
 		"function", function,
 		"run",      run,
 		"service",  service,
@@ -222,7 +223,9 @@ static int on_expand(struct cell_macro_work *work, const struct macro_attribute 
 		NULL,
 	});
 	/* clang-format on */
-	return 0;
+	/* Stripe may repeat an event to another node. */
+	return own_macro_hint(work, piece, print("payment_%s", function), NULL,
+			      CELL_OWN_PREFER_RAFT);
 }
 
 /* ---- the tables ---- */

@@ -29,13 +29,12 @@ const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts)
 	return sodium_bin2hex(hash, HASH_LEN + 1, bytes, HASH_LEN / 2);
 }
 
-const char *record_id(char id[static HASH_LEN + 1], const struct payment_account *account,
+const char *record_id(char id[static HASH_LEN + 1], bool in_ledger, const char *account,
 		      const char *reference)
 {
-	const char *provider = *account->url ? "stripe" : "ledger";
+	const char *provider = in_ledger ? "ledger" : "stripe";
 
-	return texts_hash(id,
-			  (const char *const[]){ provider, account->name, reference, NULL });
+	return texts_hash(id, (const char *const[]){ provider, account, reference, NULL });
 }
 
 int record_make(const struct payment_account *account, const struct payment_request *request,
@@ -57,7 +56,7 @@ int record_make(const struct payment_account *account, const struct payment_requ
 			 (const char *const[]){ request->reference, terms, request->method,
 						request->customer ?: "", NULL });
 	record = (struct payment_record){
-		.id = record_id(id, account, request->reference),
+		.id = record_id(id, !*account->url, account->name, request->reference),
 		.account = account->name,
 		.reference = request->reference,
 		.state = PAYMENT_STATE_UNKNOWN,
@@ -264,6 +263,9 @@ static void unpaid_end(struct payment_record *record)
 
 void record_observe(struct payment_record *record, const struct intent *intent)
 {
+	const bool had_failed = record->state == PAYMENT_STATE_DECLINED ||
+				record->state == PAYMENT_STATE_CANCELLED;
+
 	record->is_test = !intent->is_live;
 	switch (intent->status) {
 	case INTENT_NEEDS_ACTION:
@@ -275,6 +277,10 @@ void record_observe(struct payment_record *record, const struct intent *intent)
 		record->captured = intent->received;
 		if (!record->captured)
 			record->captured = record->to_capture ?: record->amount;
+		if (record->to_capture && record->to_capture != record->captured) {
+			record->alert = "Stripe has a capture of another amount";
+			record->to_capture = 0;
+		}
 		record_set_refunded(record, record->refunded);
 		break;
 	case INTENT_FAILED:
@@ -283,6 +289,9 @@ void record_observe(struct payment_record *record, const struct intent *intent)
 	case INTENT_PROCESSING:
 	default: record->state = PAYMENT_STATE_UNKNOWN; return;
 	}
+	if (had_failed && state_is_paid(record->state))
+		record->alert =
+			"it is paid, but its program may have heard that it has failed";
 	record->client_secret = "";
 	if (record->state != PAYMENT_STATE_DECLINED)
 		record->decline_code = record->message = "";
@@ -293,12 +302,12 @@ int record_abandon(struct payment_record *record, struct cell_error *err)
 	if (!*record->error)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "the outcome of payment %s is known", record->id);
+	for (struct payment_refund_order *refund; (refund = record_next_refund(record));)
+		refund->progress = PAYMENT_PROGRESS_FAILED;
 	if (state_is_open(record->state)) {
 		record_decline(record, "abandoned", "");
 		unpaid_end(record);
 	}
-	for (struct payment_refund_order *refund; (refund = record_next_refund(record));)
-		refund->progress = PAYMENT_PROGRESS_FAILED;
 	record->to_capture = record->captured;
 	record->is_stale = false;
 	record->error = "";

@@ -49,7 +49,7 @@ static inline const char *state_name(enum payment_state state)
 /* HASH_LEN hexadecimal digits for a list that ends with NULL. They are stored and sent. */
 const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts);
 /* The ledger has other ids than Stripe, so a test payment never counts as a real one. */
-const char *record_id(char id[static HASH_LEN + 1], const struct payment_account *account,
+const char *record_id(char id[static HASH_LEN + 1], bool in_ledger, const char *account,
 		      const char *reference);
 
 /* Functions with an error return 0 or its status. Their results live in ARENA. */

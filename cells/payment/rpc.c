@@ -29,6 +29,24 @@ static int reply_fill(struct cell_call *call, const struct payment_record *recor
 	return 0;
 }
 
+/* The test ledger must not answer for a payment that the account has made at Stripe. */
+static int provider_check(struct cell_call *call, struct payments *all,
+			  const struct payment_account *account, const char *reference)
+{
+	char id[HASH_LEN + 1];
+	int err;
+
+	if (*account->url)
+		return 0;
+	err = store_get(&all->store, call, record_id(id, false, account->name, reference),
+			&(struct payment_record){ 0 });
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "payment %s is at Stripe, but %s uses the test ledger now", id,
+			   account->name);
+}
+
 /* ---- charges ---- */
 
 static int repeat_check(struct cell_call *call, struct payment_record *record,
@@ -70,6 +88,8 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 		return err;
 	err = record_make(&account, in->request, cell_time_now(), cell_arena(call), &fresh,
 			  cell_error_slot(call));
+	if (!err)
+		err = provider_check(call, all, &account, fresh.reference);
 	if (err)
 		return err;
 	fresh.program = peer->cell;
@@ -89,10 +109,11 @@ static int change_run(struct cell_call *call, struct payments *all,
 
 	if (err)
 		return err;
-	err = account_of_caller(all, call, in->account, &account);
+	err = account_of_caller(all, call, in->account, &account)
+		      ?: provider_check(call, all, &account, in->reference);
 	if (err)
 		return err;
-	change.id = record_id(id, &account, in->reference);
+	change.id = record_id(id, !*account.url, account.name, in->reference);
 	change.userdata = in;
 	change.when = in->when;
 	change.tells_program = true;
@@ -111,7 +132,9 @@ static int find(struct cell_call *call, void *all, const struct payment_call *in
 static int progress_check(struct cell_call *call, const struct payment_call *in,
 			  const struct payment_record *record, enum payment_progress progress)
 {
-	if (in->when != PAYMENT_WHEN_NOW || progress == PAYMENT_PROGRESS_DONE)
+	if (in->when == PAYMENT_WHEN_LATER || progress == PAYMENT_PROGRESS_DONE)
+		return 0;
+	if (in->when == PAYMENT_WHEN_NEVER && progress == PAYMENT_PROGRESS_WAITING)
 		return 0;
 	if (progress == PAYMENT_PROGRESS_WAITING)
 		return cell_refuse(call, CELL_UNAVAILABLE,
@@ -139,7 +162,7 @@ static int capture(struct cell_call *call, void *all, const struct payment_call 
 
 	if (err)
 		return err;
-	if (record.captured)
+	if (record.captured == (in->amount ?: record.amount))
 		progress = PAYMENT_PROGRESS_DONE;
 	else if (record.to_capture)
 		progress = PAYMENT_PROGRESS_WAITING;
@@ -210,11 +233,10 @@ static int event_match(struct cell_call *call, struct payments *all,
 
 	if (!cell_payment_is_id(event->provider_id, "pi_"))
 		return 0;
-	err = store_get_by_intent(&all->store, call, event->provider_id, &record);
+	err = store_get_by_intent(&all->store, call, event->account, event->provider_id,
+				  &record);
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	if (strcmp(record.account, event->account) != 0)
-		return 0;
 	event->reference = record.reference;
 	if (strcmp(event->type, state_name(record.state)) == 0)
 		return 0;

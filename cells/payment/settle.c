@@ -251,6 +251,14 @@ static bool needs_stripe(const struct payment_record *record)
 	       (record_has_work(record) || state_is_open(record->state));
 }
 
+/* A caller must hear of an unknown outcome before its deadline, even if Stripe hangs. */
+static struct cell_call *within_half(struct cell_call *call)
+{
+	const uint64_t left_ns = cell_call_left_ns(call);
+
+	return left_ns == UINT64_MAX ? call : cell_within_ms(call, left_ns / 2000000);
+}
+
 static int attempt(struct cell_call *call, struct work *work, bool is_last)
 {
 	struct payment_record *record = &work->record;
@@ -260,7 +268,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	if (err || !needs_stripe(record))
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
-	err = provider_ask(call, work);
+	err = provider_ask(within_half(call), work);
 	if (work->is_overtaken)
 		return err;
 	if (err) {
@@ -273,20 +281,24 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	}
 	if (!state_is_paid(record->state))
 		record->is_unclaimed = false;
-	else if (was_unknown && !record->wait_us)
+	else if (was_unknown)
 		record->is_unclaimed = !work->change->tells_program;
 	return err || is_changed(call, work) ? save(call, work) : 0;
 }
 
 static int attempts_run(struct cell_call *call, struct work *work)
 {
-	const unsigned n = work->change->tells_program ? ATTEMPTS : 1;
+	unsigned n = work->change->tells_program ? ATTEMPTS : 1;
 
 	for (unsigned i = 1;; i++) {
 		int err = attempt(call, work, i == n);
 
-		if (work->is_overtaken)
+		/* A node that cannot reach Stripe fails fast, and would always write first.
+		 */
+		if (work->is_overtaken) {
+			n = ATTEMPTS;
 			err = load(call, work);
+		}
 		if (err || i == n || !record_has_work(&work->record))
 			return err;
 		err = cell_sleep_ms(call, (uint64_t)i * PAUSE_MS);
@@ -308,13 +320,12 @@ static bool is_busy(struct payments *all, const char *id)
 /* This only saves requests. Other nodes may work on the same payment. */
 static int attempts_run_alone(struct cell_call *call, struct work *work)
 {
+	struct cell_call *waiting = within_half(call);
 	int err;
 
-	while (is_busy(work->all, work->change->id)) {
-		err = condition_wait(&work->all->released, call);
-		if (err)
-			return err;
-	}
+	while (is_busy(work->all, work->change->id))
+		if (condition_wait(&work->all->released, waiting) < 0)
+			return load(call, work);
 	list_append(&work->all->busy, &work->node);
 	err = attempts_run(call, work);
 	list_unlink(&work->node);
@@ -341,5 +352,7 @@ int settle(struct payments *all, struct cell_call *call, const struct change *ch
 int settle_mark_stale(struct cell_call *, struct payment_record *record, const void *)
 {
 	record->is_stale = true;
+	/* An attempt that runs may have an older answer, so it must not clear the mark. */
+	record->version++;
 	return 0;
 }

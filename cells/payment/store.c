@@ -137,22 +137,24 @@ int store_get(const struct store *store, struct cell_call *call, const char *id,
 	return err ?: row_decode(call, &row, ret_record);
 }
 
-int store_get_by_intent(const struct store *store, struct cell_call *call, const char *intent,
+int store_get_by_intent(const struct store *store, struct cell_call *call,
+			const char *account, const char *intent,
 			struct payment_record *ret_record)
 {
 	const struct row bound = { .intent = intent };
-	const struct cell_scan scan = { .key = BY_INTENT,
-					.from = &bound,
-					.n_from = 1,
-					.to = &bound,
-					.n_to = 1,
-					.limit = 1 };
+	const struct cell_scan scan = {
+		.key = BY_INTENT, .from = &bound, .n_from = 1, .to = &bound, .n_to = 1
+	};
 	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
-	const struct row *row = cell_cursor_next(&cursor);
 
-	if (!row)
-		return cell_cursor_end(&cursor) ?: CELL_NOT_FOUND;
-	return scan_end(&cursor, row_decode(call, row, ret_record));
+	/* An account that has got a new name may share an intent with its old one. */
+	for (const struct row *row; (row = cell_cursor_next(&cursor));) {
+		const int err = row_decode(call, row, ret_record);
+
+		if (err || strcmp(ret_record->account, account) == 0)
+			return scan_end(&cursor, err);
+	}
+	return cell_cursor_end(&cursor) ?: CELL_NOT_FOUND;
 }
 
 int store_put(const struct store *store, struct cell_call *call,

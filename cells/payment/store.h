@@ -22,7 +22,8 @@ int store_put_account(const struct store *store, struct cell_call *call,
 /* Both may return CELL_NOT_FOUND. */
 int store_get(const struct store *store, struct cell_call *call, const char *id,
 	      struct payment_record *ret_record);
-int store_get_by_intent(const struct store *store, struct cell_call *call, const char *intent,
+int store_get_by_intent(const struct store *store, struct cell_call *call,
+			const char *account, const char *intent,
 			struct payment_record *ret_record);
 /* Write RECORD as its next version, for a look at DUE. Read it in the same transaction. */
 int store_put(const struct store *store, struct cell_call *call,

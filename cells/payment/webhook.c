@@ -1,5 +1,6 @@
 #include "webhook.h"
 
+#include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -11,16 +12,17 @@
 static const struct kind {
 	const char *theirs, *ours;
 	const char *intent, *amount; /* the members that have these */
+	bool happens_once;           /* to one object */
 } kinds[] = {
-	{ "payment_intent.succeeded", "succeeded", "id", "amount_received" },
-	{ "payment_intent.payment_failed", "declined", "id", "amount" },
-	{ "payment_intent.requires_action", "needs_action", "id", "amount" },
-	{ "payment_intent.amount_capturable_updated", "authorized", "id", "amount" },
-	{ "payment_intent.canceled", "cancelled", "id", "amount" },
-	{ "charge.refunded", "refunded", "payment_intent", "amount_refunded" },
-	{ "refund.failed", "refund_failed", "payment_intent", "amount" },
-	{ "charge.dispute.created", "disputed", "payment_intent", "amount" },
-	{ NULL, NULL, "id", "amount" },
+	{ "payment_intent.succeeded", "succeeded", "id", "amount_received", true },
+	{ "payment_intent.payment_failed", "declined", "id", "amount", false },
+	{ "payment_intent.requires_action", "needs_action", "id", "amount", false },
+	{ "payment_intent.amount_capturable_updated", "authorized", "id", "amount", false },
+	{ "payment_intent.canceled", "cancelled", "id", "amount", true },
+	{ "charge.refunded", "refunded", "payment_intent", "amount_refunded", false },
+	{ "refund.failed", "refund_failed", "payment_intent", "amount", true },
+	{ "charge.dispute.created", "disputed", "payment_intent", "amount", true },
+	{ NULL, NULL, "id", "amount", false },
 };
 
 /* The value of the next item of a list with commas that begins with NAME; or NULL. */
@@ -90,6 +92,12 @@ int webhook_read(struct cell_bytes body, struct cell_arena *arena,
 	if (!*id || (kind->ours && !json_is_object(object)))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the body is no event of Stripe");
+	/* Stripe may send one change as two events, with different ids. */
+	if (kind->happens_once && cell_payment_is_id(protocol_text(object, "id"), ""))
+		id = cell_arena_printf(arena, "%s_%s", protocol_text(object, "id"),
+				       kind->ours);
+	if (!id)
+		return no_memory(err, "an event");
 	*ret_event = (struct payment_event){
 		.id = id,
 		.type = kind->ours,

@@ -145,6 +145,45 @@ posts() {
 	[ "$(amounts charges)" = 1000 ]
 }
 
+@test "a charge that may wait returns while Stripe hangs, and health tells if nobody asks again" {
+	stripe_use --no-search
+	echo . >"$server/hold"
+	till charge a 'wait: "1h"'
+	[ "$(payment_of a)" = unknown ]
+	rm "$server/hold"
+	until_so 120 health_says "cell payment refund $(payment_of a .id)"
+	till await a
+	until_so 60 cell health payment
+}
+
+@test "neither a transaction nor the test ledger hides what has happened at Stripe" {
+	stripe_use --no-search
+	till charge a
+	echo refunds >"$server/down"
+	run -4 till refund a
+	cell payment abandon "$(payment_of a .id)"
+	run ! till refund_atomic a
+	[[ $output == *'Stripe has refused that'* ]]
+	cell payment ledger stripe-key
+	run -4 till charge a
+	[[ $output == *'is at Stripe'* ]]
+	till charge b
+}
+
+@test "a webhook counts also while Stripe is being asked" {
+	local back
+	stripe_use --no-search
+	till charge a
+	back=$(api /v1/charges | jq '{id: "evt_back", type: "charge.refunded", data: {object: .data[0]}}')
+	echo refunds >"$server/hold"
+	[ "$(posts "$back" "$(signed "$back")")" = 204 ]
+	until_so 60 test -s "$server/held"
+	api /v1/refunds -d "amount=250&payment_intent=$(payment_of a .provider_id)"
+	[ "$(posts "$back" "$(signed "$back")")" = 204 ]
+	rm "$server/hold"
+	until_so 60 prints 250 payment_of a .refunded
+}
+
 @test "a restore causes no second charge or refund, with the key or with the search" {
 	touch "$server/keys"
 	echo late >"$server/search"
@@ -232,6 +271,8 @@ posts() {
 	until_so 60 prints 'refunded:a:250 succeeded:a:1000' heard
 	node_kill till
 	until_so 60 prints 204 posts "$paid" "$(signed "$paid")"
+	paid=$(jq '.id = "evt_twin"' <<<"$paid")
+	[ "$(posts "$paid" "$(signed "$paid")")" = 204 ]
 
 	# localstripe sends this one itself.
 	api /_config/webhooks/till -d "secret=whsec_story&url=$(cell http address)/webhooks/till/stripe-key"

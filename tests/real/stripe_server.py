@@ -7,6 +7,7 @@ localstripe ignores idempotency keys, and cannot search. These files change the 
     search   it can search; if the file says "late", it finds nothing
     drop     "SHARE PATTERN": this share of the matching requests loses its reply
     down     "PATTERN": matching requests get 503
+    hold     "PATTERN": replies to matching requests wait, and `held` lists them
     then-down  a dropped reply writes `down`, for all requests
 """
 
@@ -87,6 +88,9 @@ async def faults(request: web.Request, handler: Handler) -> web.StreamResponse:
         return web.Response(status=503)
     reply = await answer(request, body, handler)
     await asyncio.shield(judge(request, body))
+    while re.search(setting("hold") or "^$", line):
+        append("held", line)
+        await asyncio.sleep(0.1)
     share, pattern = (setting("drop") or "0 .").split(" ", 1)
     if request.transport and re.search(pattern, line) and random.random() < float(share):
         append("dropped", line)

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #define METHOD "PaymentWebhook"
+/* The tag of service_guard in proto/auth_marks.proto. */
+#define GUARD_TAG "\212\206\147"
 
 static struct cell_payment_listener *listeners;
 
@@ -71,11 +73,35 @@ static struct cell_linked_mark route = {
 	.name = METHOD,
 	.field = "",
 };
+
+static bool guards_route(const struct cell_linked *record)
+{
+	const struct cell_linked_mark *mark = (const void *)record;
+
+	if (record->kind != CELL_LINKED_MARK || mark->option_len < strlen(GUARD_TAG) ||
+	    memcmp(mark->option, GUARD_TAG, strlen(GUARD_TAG)) != 0)
+		return false;
+	return !*mark->service || strcmp(mark->service, route.service) == 0;
+}
+
+static int start(struct cell_call *call, void *self)
+{
+	for (const struct cell_linked *const *at = __start_cell_linked;
+	     at < __stop_cell_linked; at++)
+		if (guards_route(*at))
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"the guard of the service %s would also cover Stripe's webhooks; "
+				"guard its handlers, or move payment::on to another service",
+				route.service);
+	return cell_jobs_attach(call, self);
+}
+
 static const struct cell_linked_hook attach = {
 	.linked = { CELL_LINKED_START, sizeof attach },
 	.service = "",
 	.name = "payment::on",
-	.run = cell_jobs_attach,
+	.run = start,
 };
 CELL_LINK(webhook_link, webhook);
 CELL_LINK(route_link, route);

@@ -37,3 +37,27 @@ teardown() { node_stop; }
 	cellc --start $flags -o tested tested.c $libs
 	./tested
 }
+
+# shellcheck disable=SC2086 # lists of words
+@test "a listener needs a service without a guard, and all nodes share its runs" {
+	compile_setup
+	node_start
+	project_enter "$dir/project" desk
+	cat >desk.c <<-'C'
+		#include <cell/cell.h>
+		#include <cell/payment.h>
+		[[cell::service("desk"), auth::protected]];
+		[[payment::on("succeeded")]] static int paid(struct cell_call *call, const struct payment_event *event)
+		{
+			return cell_refuse(call, CELL_NOT_FOUND, "%s", event->reference);
+		}
+	C
+	printf '%s\n' '[cell]' 'exec = desk' '[uses]' 'celldb = app macro' 'jobs = app' 'payment = app' >desk.cell
+	cellc --start $flags -o desk desk.c $main $libs
+	run ! cell run desk.cell
+	[[ $output == *"would also cover Stripe's webhooks"* ]]
+	sed -i 's/, auth::protected//' desk.c
+	cellc --start $flags -o desk desk.c $main $libs
+	cell run desk.cell
+	[ "$(cell db tables desk --json | jq -r '[.[].mode] | unique[]')" = raft ]
+}

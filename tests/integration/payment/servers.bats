@@ -45,3 +45,12 @@ references() { cell payment list --json | jq -r '.payments[].reference' | xargs;
 	charges early
 	[ "$(references)" = 'late early' ]
 }
+
+@test "a node that works for others refuses the ledger, too" {
+	mesh_up 1 'deployers = other'
+	mesh_up 2 'replicas = other'
+	for i in 1 2; do
+		run ! mesh_on $i charges a
+		[[ $output == *'cell payment ledger stripe-key'* ]]
+	done
+}

@@ -129,3 +129,23 @@ TEST(the_ledger_declines_a_real_card)
 	ck_assert_int_eq(record.state, PAYMENT_STATE_DECLINED);
 	ck_assert(record.is_test && record.n_events == 1);
 }
+
+TEST(reports_a_capture_of_another_amount)
+{
+	ck_assert_int_eq(meets(INTENT_HELD, 0), VERB_NONE);
+	ck_assert_int_eq(record_order_capture(&record, 0, NULL), 0);
+	record_observe(&record,
+		       &(struct intent){ .status = INTENT_SUCCEEDED, .received = 800 });
+	ck_assert(record_is_in_trouble(&record));
+}
+
+TEST(an_abandoned_charge_is_not_refunded_and_may_be_paid)
+{
+	record.error = "no answer";
+	ck_assert_int_eq(refunds(0, ""), 0);
+	ck_assert_int_eq(record_abandon(&record, NULL), 0);
+	ck_assert_int_eq(record.refunds->progress, PAYMENT_PROGRESS_FAILED);
+	ck_assert(!record_is_in_trouble(&record));
+	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
+	ck_assert(record_is_in_trouble(&record));
+}
