@@ -16,7 +16,7 @@ static const struct show listing = {
 		     { .key = "cells" },
 		     { .key = "webhook_secret" },
 		     { "no_search", "SEARCH", .words = "no|yes" } },
-	.none = "no account is set up; a lone node uses the test ledger",
+	.none = "no account is set up; servers refuse charges, and a lone node uses the test ledger",
 };
 
 int cmd_accounts(struct command *command)
