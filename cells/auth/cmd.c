@@ -346,6 +346,8 @@ static const struct verb {
 		      .help = "links begin with this (the front door's site)" },
 		    { 0, "link-path", OPTS_TEXT, offsetof(struct options, signup.link_path),
 		      "PATH", .help = "links open this page (/auth/pages/confirm)" },
+		    { 0, "removal", OPTS_TEXT, offsetof(struct options, signup.removal), "STATE",
+		      .help = "users may remove their accounts (off)", .choices = "on|off" },
 		    { 0, "mails-per-hour", OPTS_NUMBER,
 		      offsetof(struct options, signup.mails_per_hour), "N",
 		      .help = "the limit of each node (1000)" }) },

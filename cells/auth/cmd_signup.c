@@ -68,7 +68,8 @@ int signup_run(struct command *command, const struct signup_options *options)
 	struct cell_call *call = command_call(command);
 	struct signup_settings change = { .state = state_of(command_arg(command, 0)),
 					  .url = options->url,
-					  .link_path = options->link_path };
+					  .link_path = options->link_path,
+					  .removal = state_of(options->removal) };
 	const bool turns_on = change.state && change.state != SIGNUP_STATE_OFF;
 	struct signup_settings settings;
 	int err;
@@ -83,7 +84,8 @@ int signup_run(struct command *command, const struct signup_options *options)
 	if (!err && turns_on && !change.url &&
 	    (!*settings.url || starts_with(settings.url, LOOPBACK_URL)))
 		err = url_find(command, settings.shared, &change.url);
-	if (!err && (change.state || change.url || change.link_path || change.mails_per_hour))
+	if (!err && (change.state || change.url || change.link_path ||
+		     change.mails_per_hour || change.removal))
 		err = signup_set_settings(call, &change, &settings);
 	if (err)
 		return err;

@@ -6,7 +6,7 @@
 #define NOT_GIVEN UINT64_MAX
 
 struct signup_options {
-	const char *url, *link_path;
+	const char *url, *link_path, *removal;
 	uint64_t mails_per_hour; /* or NOT_GIVEN */
 };
 

@@ -57,7 +57,7 @@ assert not any(field.startswith(tuple("=+-@")) for field in fields), fields'
 shop_deploy() {
 	env -C "$SHOP_DIR/project" cell deploy "$@"
 	"$SHOP_DIR/project/goods/load.sh"
-	cell auth signup on --url "$(cell http address)"
+	cell auth signup on --removal on --url "$(cell http address)"
 }
 
 # has_thumbnails URL: a busy machine may need longer for them than a request waits

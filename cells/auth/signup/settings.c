@@ -1,4 +1,4 @@
-/* The service Signup of proto/signup.proto. Each request reads the one row of settings. */
+/* The service Signup of proto/signup.proto. Each request reads its row of settings. */
 #include "inside.h"
 
 #include "url.h"
@@ -49,6 +49,42 @@ int signup_must_be_open(const struct visit *visit, struct cell_call *call)
 	return cell_refuse(call, CELL_PERMISSION_DENIED, "this site takes no new accounts");
 }
 
+/* This setting has a row of its own, so that the table keeps its released columns. */
+static const struct signup_row removal_default = {
+	.name = "removal", .state = SIGNUP_STATE_OFF, .url = "", .link_path = ""
+};
+
+static int removal_get(struct cell_call *call, enum signup_state *ret_state)
+{
+	struct signup_row row = removal_default;
+	int err = cell_table_get(call, &signup_table, 0, &row, &row);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	*ret_state = row.state;
+	return 0;
+}
+
+static int removal_set(struct cell_call *call, enum signup_state state)
+{
+	struct signup_row row = removal_default;
+
+	row.state = state;
+	return cell_table_put(call, &signup_table, &row);
+}
+
+int signup_must_allow_removal(struct cell_call *call)
+{
+	enum signup_state state;
+	int err = removal_get(call, &state);
+
+	if (err || state == SIGNUP_STATE_ON)
+		return err;
+	return cell_refuse(
+		call, CELL_PERMISSION_DENIED,
+		"users cannot remove their accounts; `cell auth signup --removal on` lets them");
+}
+
 static int get_settings(struct cell_call *call, void *self, struct signup_settings *out)
 {
 	struct signup_row settings;
@@ -61,7 +97,7 @@ static int get_settings(struct cell_call *call, void *self, struct signup_settin
 					 .link_path = settings.link_path,
 					 .mails_per_hour = settings.mails_per_hour,
 					 .shared = store_is_shared() };
-	return 0;
+	return removal_get(call, &out->removal);
 }
 
 /* A cell mail that works refuses an empty message as invalid. */
@@ -79,6 +115,9 @@ static int change_check(struct cell_call *call, const struct signup_settings *ch
 {
 	if ((unsigned)change->state > SIGNUP_STATE_CLOSED)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the state is unknown");
+	if (change->removal && change->removal != SIGNUP_STATE_ON &&
+	    change->removal != SIGNUP_STATE_OFF)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "removal is on or off");
 	if (*change->url && !url_host(change->url))
 		return cell_refuse(
 			call, CELL_INVALID_ARGUMENT,
@@ -115,7 +154,9 @@ static int change_apply(struct cell_call *call, void *userdata)
 		settings.mails_per_hour = (uint32_t)change->mails_per_hour;
 	if (settings.state != SIGNUP_STATE_OFF && !*settings.url)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "sign-up needs a url");
-	return cell_table_put(call, &signup_table, &settings);
+	if (change->removal)
+		err = removal_set(call, change->removal);
+	return err ?: cell_table_put(call, &signup_table, &settings);
 }
 
 static int set_settings(struct cell_call *call, void *self, const struct signup_settings *in,

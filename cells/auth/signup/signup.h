@@ -16,5 +16,8 @@ void signup_close(struct auth *auth);
 /* Whether USER has the form of the random names that a sign-up gives. */
 bool signup_made_name(const char *user);
 
+/* 0 if the owner lets users remove their own accounts; else an error. Waits. */
+int signup_must_allow_removal(struct cell_call *call);
+
 /* For the health: why a recent mail was not sent, or NULL. */
 const char *signup_trouble(const struct auth *auth);

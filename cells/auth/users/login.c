@@ -359,7 +359,7 @@ static int remove_account(struct cell_call *call, void *self,
 	if (!signup_made_name(who.user))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the site's owner can remove this account");
-	err = user_get(call, who.user, &user);
+	err = signup_must_allow_removal(call) ?: user_get(call, who.user, &user);
 	if (err)
 		return err;
 	err = password_confirm(self, call, &user, in->address, in->password);

@@ -70,6 +70,9 @@ setup() {
 
 @test "a user removes the own account with its password, unless the owner has added it" {
 	sign_up
+	[ "$(post remove -b jar -d "password=$PASSWORD")" = 403 ]
+	run -2 cell auth signup --removal yes
+	cell auth signup --removal on
 	[ "$(post remove -d "password=$PASSWORD")" = 401 ]
 	[ "$(post remove -b jar -d password=wrong-one)" = 403 ]
 	cell auth users "$email"
