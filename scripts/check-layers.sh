@@ -208,10 +208,12 @@ for manifest in cells/*/*.cell; do
 	# libcell serves the channels of these four.
 	case $name in macro | http | stream | jobs) continue ;; esac
 	# Two functions name the default engine. Released hints name no engine, and mean postgres.
+	# All providers that store messages share one advice about personal data.
 	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client |
 		grep -vE '^core/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
 		grep -vE '^core/table-client/own_home\.c:.*"postgres"' |
+		grep -vE '^core/provider/macro_personal\.c:.*security::subject' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
 

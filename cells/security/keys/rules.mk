@@ -1,2 +1,3 @@
-security_IMPURE += $(addprefix keys/,admin copies cursors fetch hash_key health keys peers quorum store)
+security_IMPURE += keys/admin keys/copies keys/cursors keys/fetch keys/hash_key
+security_IMPURE += keys/health keys/keys keys/peers keys/quorum keys/store
 security_CMD_SOURCES += $(addprefix cells/security/keys/,archive.c history.c index.c record.c store.c)
