@@ -148,6 +148,17 @@ static void entry_add(struct read *read, const char *entry)
 	read->dropped[read->n_dropped++] = entry;
 }
 
+static bool is_unique(const struct read *read, size_t column)
+{
+	for (size_t i = 0; i < read->n_keys; i++) {
+		const struct read_key *key = &read->keys[i];
+
+		if ((i == 0 || key->is_unique) && key->n == 1 && key->columns[0] == column)
+			return true;
+	}
+	return false;
+}
+
 static void subject_read(struct read *read, const struct macro_subject *subject)
 {
 	const int i = read_column_by_name(read, subject->member);
@@ -159,6 +170,14 @@ static void subject_read(struct read *read, const struct macro_subject *subject)
 			"'%s' cannot name the subject: that takes a plain column with "
 			"an integer, text or UUID",
 			subject->member);
+		return;
+	}
+	/* Without `of`, a customer's parcels would be people of their own. */
+	if (subject->is_kind && !is_unique(read, (size_t)i)) {
+		(void)READ_REFUSE(
+			read, read->mine, NULL,
+			"'%s' is not unique, so name the table of its subjects: security::subject(%s, of = \"customer\")",
+			subject->member, subject->member);
 		return;
 	}
 	if (!strchr(kind, '/'))

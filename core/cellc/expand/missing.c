@@ -90,7 +90,8 @@ void missing_say(const struct missing *m, const char *tail, const char *trouble)
 			NOTE(m, "%s", trouble);
 		advise_start(m, cell);
 	}
-	if (strcmp(a->ns, "cell") != 0 && !request_is_guard(a->ns))
+	if (strcmp(a->ns, "cell") != 0 && !request_is_guard(a->ns) &&
+	    !request_is_personal(a->ns, a->name))
 		NOTE(m, "or leave it out: cellc --features %s=off", a->ns);
 }
 

@@ -4,8 +4,10 @@
 #include "../util/fs.h"
 #include "../util/writer.h"
 #include "missing.h"
+#include "session.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
@@ -74,6 +76,12 @@ bool request_is_attribute_off(const struct project *project, const char *ns, con
 bool request_is_guard(const char *ns)
 {
 	return strcmp(ns, MACRO_GUARDS) == 0;
+}
+
+bool request_is_personal(const char *ns, const char *name)
+{
+	return strcmp(ns, "security") == 0 &&
+	       (strcmp(name, "pii") == 0 || strcmp(name, "subject") == 0);
 }
 
 bool request_is_emit(const char *ns, const char *name)
@@ -216,6 +224,30 @@ static void check_one(struct preparing *p, const struct macro_attribute *attribu
 		p->err = -EINVAL;
 }
 
+/* Without its marks, personal data would be stored in the clear, and never be forgotten. */
+static void check_not_off(struct preparing *p, const struct attribute *a)
+{
+	const struct provider *provider;
+	const char *cell;
+
+	if (!a || p->err || !request_is_personal(a->ns, a->name) ||
+	    !request_is_attribute_off(p->project, a->ns, a->name))
+		return;
+	/* A user's cell may have the namespace. */
+	provider = providers_find(p->providers, a->ns);
+	cell = provider ? provider->cell ?: provider->silent : NULL;
+	if (cell && !facts_shipped(cell))
+		return;
+	if (p->providers->session && session_is_namesake(p->providers->session, a->ns))
+		return;
+	diag_say(p->diag, SEVERITY_ERROR, &a->at, a->ns,
+		 "%s::%s cannot be switched off: a forget would miss this data", a->ns,
+		 a->name);
+	diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns,
+		 "take it out of --features, and of [features] in .cell/project");
+	p->err = -EINVAL;
+}
+
 /* All at one place: each alone, and none twice that may stand once only. */
 static void check_list(struct preparing *p, const struct macro_attribute *list, size_t n,
 		       enum macro_place place)
@@ -224,6 +256,7 @@ static void check_list(struct preparing *p, const struct macro_attribute *list, 
 	size_t n_sources = 0;
 
 	for (size_t i = 0; i < n; i++) {
+		check_not_off(p, source_of(p, list[i].id));
 		if (is_left_out(p, &list[i]) || p->places[list[i].id - 1])
 			continue;
 		check_one(p, &list[i], place);

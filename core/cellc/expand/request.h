@@ -36,6 +36,9 @@ bool request_is_attribute_off(const struct project *project, const char *ns,
 /* Whether NS is that of the guards, which are expanded even if it is off. */
 bool request_is_guard(const char *ns);
 
+/* Whether NS::NAME marks personal data. Such an attribute cannot be off. */
+bool request_is_personal(const char *ns, const char *name);
+
 /* cell::emit, which cellc answers itself. */
 bool request_is_emit(const char *ns, const char *name);
 

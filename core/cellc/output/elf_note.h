@@ -35,7 +35,12 @@ enum elf_note_kind {
 	ELF_NOTE_MESSAGE = 11,   /* name: "message Reply" */
 	/* name: "table account", a replicated one; text: its declaration, in hexadecimal */
 	ELF_NOTE_REPLICATED = 12,
-	ELF_NOTE_LAST = ELF_NOTE_REPLICATED
+	/* name: "customer", a table whose rows are subjects; "crm/customer" if it is shared
+	 */
+	ELF_NOTE_SUBJECTS = 13,
+	/* name: such a table, as an attribute names it; text: the attribute's namespace */
+	ELF_NOTE_SUBJECTS_USE = 14,
+	ELF_NOTE_LAST = ELF_NOTE_SUBJECTS_USE
 };
 
 struct elf_note {

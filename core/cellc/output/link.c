@@ -222,6 +222,35 @@ static int reference_check(const struct link *link, const struct command_line *l
 			 note->source, note->words, table);
 }
 
+static bool has_note(const struct link *link, enum elf_note_kind kind, const char *prefix,
+		     const char *name)
+{
+	const struct elf_note note = { .kind = kind,
+				       .name = must_printf(link->arena, "%s%s", prefix, name),
+				       .text = "" };
+
+	return note_find(link, &note);
+}
+
+/* A forget would miss the data of a mistyped table. */
+static int subjects_check(const struct link *link, const struct elf_note *use)
+{
+	const char *table = basename(use->name);
+
+	/* Without our library, the namespace is off, or a user's cell provides it. */
+	if (has_note(link, ELF_NOTE_SUBJECTS, "", use->name) ||
+	    !has_note(link, ELF_NOTE_LINK, LINK_RUNTIME_PREFIX, use->text))
+		return 0;
+	if (!has_note(link, ELF_NOTE_SCHEMA, "table ", table) &&
+	    is_elsewhere(link, use->source, table))
+		return 0;
+	return cell_fail(
+		link->err, CELL_NOT_FOUND,
+		"%s: the program has no table '%s' whose rows are subjects; for a shared "
+		"or renamed table, or another program's, write \"STORE/TABLE\"",
+		use->words, use->name);
+}
+
 int link_read(struct link *ret, const struct command_line *line, const char *const *objects,
 	      struct cell_arena *arena, struct cell_error *err)
 {
@@ -246,6 +275,8 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 	for (size_t i = 0; i < ret->n_notes && r == 0; i++)
 		if (ret->notes[i].note.kind == ELF_NOTE_REFERENCE)
 			r = reference_check(ret, line, &ret->notes[i].note);
+		else if (ret->notes[i].note.kind == ELF_NOTE_SUBJECTS_USE)
+			r = subjects_check(ret, &ret->notes[i].note);
 	return r;
 }
 

@@ -6,6 +6,8 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/personal.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -188,6 +190,52 @@ static void table_add(struct names *names, const struct macro_plan_request *requ
 	note_add(names, schema, &attribute->at, schema_text(table, arena));
 }
 
+/* ---- subjects of personal data ---- */
+
+/* The table of DECLARATION, or NULL. */
+static const struct table_table *table_on(const struct names *names,
+					  const struct declaration *declaration)
+{
+	const struct macro_plan_request *request = &declaration->request;
+
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *it = &request->attributes[i];
+
+		if (table_engine_is_table_attribute(it->ns, it->name))
+			return table_of(names, declaration->attributes[it->id - 1]);
+	}
+	return NULL;
+}
+
+/* As personal_kind_of(), which cellc does not link. TABLE may be NULL. */
+static const char *kind_of(const struct table_table *table)
+{
+	for (size_t i = 0; table && i < table->n_dropped; i++)
+		if (starts_with(table->dropped[i], PERSONAL_SUBJECT_ENTRY))
+			return strrchr(table->dropped[i], ' ') + 1;
+	return NULL;
+}
+
+/* OF is the table of subjects that ATTRIBUTE names, or "". TABLE may be NULL. */
+static void subjects_add(struct names *names, const struct attribute *attribute,
+			 const char *of, const struct table_table *table)
+{
+	const char *kind = kind_of(table);
+	struct elf_note note = { .kind = ELF_NOTE_SUBJECTS_USE,
+				 .name = of,
+				 .text = attribute->ns };
+
+	if (kind) {
+		note.name = table->shared ? kind : basename(kind);
+		if (strcmp(kind, must_printf(names->arena, "%s/%s", table->store,
+					     table->name)) == 0)
+			note.kind = ELF_NOTE_SUBJECTS;
+	}
+	/* "shop/customer" may be a table of another program, or a former name. */
+	if (note.kind == ELF_NOTE_SUBJECTS || (*note.name && !strchr(of, '/')))
+		note_add(names, note, &attribute->at, "");
+}
+
 /* ---- attributes of a whole service ---- */
 
 /*
@@ -362,6 +410,11 @@ static void handler_add(struct names *names, const struct declaration *function,
 
 /* ---- all ---- */
 
+static bool is_named(const struct attribute *attribute, const char *ns, const char *name)
+{
+	return strcmp(attribute->ns, ns) == 0 && strcmp(attribute->name, name) == 0;
+}
+
 /* The attributes of a struct, or of a line of their own. */
 static void attributes_add(struct names *names, const struct declaration *declaration)
 {
@@ -375,6 +428,14 @@ static void attributes_add(struct names *names, const struct declaration *declar
 			table_add(names, request, attribute);
 		else if (strcmp(attribute->ns, MACRO_GUARDS) == 0)
 			guard_add(names, request, attribute);
+		else if (is_named(attribute, "security", "subject"))
+			subjects_add(names, attribute,
+				     argument_text(&request->attributes[i], "of", ""),
+				     table_on(names, declaration));
+		else if (is_named(attribute, "blob", "bucket"))
+			subjects_add(names, attribute,
+				     argument_text(&request->attributes[i], "subject", ""),
+				     NULL);
 		else
 			setting_add(names, request, attribute);
 	}

@@ -7,7 +7,7 @@
 
 [[cell::service("club")]];
 
-struct [[cell::message, security::subject(id, of = "member")]] guest {
+struct [[cell::message, security::subject(id, of = "club/member")]] guest {
 	uint64_t id;
 	[[security::pii]] const char *name;
 };
@@ -19,7 +19,7 @@ struct [[cell::message]] address {
 };
 
 struct [[cell::message, stream::topic("people", key = id),
-	 security::subject(id, of = "member")]] person {
+	 security::subject(id, of = "club/member")]] person {
 	uint64_t id;
 	[[security::pii]] const char *name;
 	[[security::pii]] const char *email;
@@ -121,7 +121,8 @@ static int admit(struct cell_call *call, const struct guest *in, struct guest *o
 
 /* ---- events ---- */
 
-struct [[events::aggregate(snapshot = 1), security::subject(id, of = "member")]] profile {
+struct [[events::aggregate(snapshot = 1),
+	 security::subject(id, of = "club/member")]] profile {
 	uint64_t id;
 	[[security::pii]] const char *name;
 };
@@ -171,7 +172,7 @@ static int award(struct cell_call *call, const struct guest *in, struct guest *o
 	return 0;
 }
 
-struct [[mail::template("welcome.txt"), security::subject(id, of = "member")]] welcome {
+struct [[mail::template("welcome.txt"), security::subject(id, of = "club/member")]] welcome {
 	uint64_t id;
 	[[security::pii]] const char *name;
 };
