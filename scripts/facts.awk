@@ -38,7 +38,7 @@ function define_all() {
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
 	define("personal", "holds not-covered", "text")
-	define("personal", "clears", "one", "yes no")
+	define("personal", "clears", "one", "yes once no")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")
 }

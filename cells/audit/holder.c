@@ -12,6 +12,7 @@
 struct search {
 	struct cell_call *call;
 	const char *subject;
+	int64_t forgotten_us;
 	struct ops_held_record_sink *out;
 };
 
@@ -61,6 +62,8 @@ static int entry_send(const struct search *search, uint64_t number,
 					  .values = values };
 	int err = 0;
 
+	if (entry->time_us <= search->forgotten_us)
+		return 0;
 	(void)snprintf(id, sizeof id, "%" PRIu64, number);
 	for (size_t i = 0; !err && i < entry->n_arguments; i++)
 		err = argument_add(search, &entry->arguments[i], is_about, &record);
@@ -91,7 +94,10 @@ static int block_search(const struct search *search, struct cell_bytes bytes)
 static int find(struct cell_call *call, void *self, const struct ops_subject *in,
 		struct ops_held_record_sink *out)
 {
-	const struct search search = { .call = call, .subject = in->name, .out = out };
+	const struct search search = { .call = call,
+				       .subject = in->name,
+				       .forgotten_us = in->forgotten_us,
+				       .out = out };
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct auditor *auditor = self;
 	struct audit_page page = { 0 };

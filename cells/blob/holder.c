@@ -3,6 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/guess.h>
 #include <cell/internal/holder.h>
 #include <cell/internal/rfc3339.h>
 #include <stdio.h>
@@ -51,10 +52,11 @@ static int object_visit(struct cell_call *call, struct visit *it,
 			const struct blob_object *object)
 {
 	const struct blob_key key = { .bucket = it->bucket, .name = object->name };
+	const bool is_newer = object->stored_us > it->subject->forgotten_us;
 
 	if (it->walk->sink)
-		return object_send(it, object);
-	if (object->stored_us > it->subject->forgotten_us)
+		return is_newer ? object_send(it, object) : 0;
+	if (is_newer)
 		return 0;
 	it->place.count++;
 	return object_condemn(call, it->rows, &key, it->subject->forgotten_us);
@@ -98,6 +100,20 @@ static bool is_of_kind(const struct ops_subject *subject, const char *program,
 	return strcmp(subject->store, program) == 0 && strcmp(subject->kind, kind) == 0;
 }
 
+/* The link checks "KIND", but not "STORE/KIND". */
+static bool may_be_mistyped(const char *kind, const struct ops_subject_list *subjects)
+{
+	struct guess guess = { .word = kind };
+	char meant[GUESS_MAX];
+
+	for (size_t i = 0; strchr(kind, '/') && i < subjects->n_subjects; i++) {
+		(void)snprintf(meant, sizeof meant, "%s/%s", subjects->subjects[i].store,
+			       subjects->subjects[i].kind);
+		guess_try(&guess, meant);
+	}
+	return guess.best;
+}
+
 static int bucket_visit(struct cell_call *call, struct walk *walk, const struct page *page,
 			const struct blob_bucket *bucket)
 {
@@ -119,10 +135,17 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 		it.subject = &walk->subjects.subjects[i];
 		err = subject_visit(call, &it);
 	}
-	if (err || !it.subject || walk->sink)
+	if (err || walk->sink)
 		return err;
+	if (!it.subject && !may_be_mistyped(bucket->subject, &walk->subjects))
+		return 0;
+	if (!it.subject)
+		it.place.outcome =
+			cell_arena_printf(walk->arena,
+					  "files deleted: its subject is spelled %s",
+					  bucket->subject);
 	place = array_push(walk->arena, walk->places, walk->n_places);
-	if (!place)
+	if (!place || !it.place.outcome)
 		return no_memory(cell_error_slot(call), "a bucket");
 	*place = it.place;
 	/* A server that is away must not keep the other buckets from being cleared. */

@@ -23,9 +23,10 @@ static int pieces_write(struct cell_call *call, const struct security_export_req
 int cell_security_export(struct cell_call *call, const char *subject,
 			 enum cell_security_format format, const char **ret_text)
 {
-	const struct security_export_request request = {
-		.subject = subject, .format = (enum security_format)format
-	};
+	const struct security_export_request request = { .subject = subject,
+							 .format =
+								 (enum security_format)format,
+							 .may_lack_servers = true };
 	char *bytes = NULL, *text = NULL;
 	size_t len = 0;
 	FILE *file = open_memstream(&bytes, &len);

@@ -13,7 +13,10 @@ extern "C" {
 
 enum cell_security_format { CELL_SECURITY_JSON, CELL_SECURITY_CSV, CELL_SECURITY_TEXT };
 
-/* *RET_TEXT lives in the call. CELL_UNAVAILABLE: a server or a cell does not answer. */
+/*
+ * *RET_TEXT lives in the call. It lists each server that is away as missing.
+ * CELL_UNAVAILABLE: a cell does not answer, or no majority does.
+ */
 int cell_security_export(struct cell_call *call, const char *subject,
 			 enum cell_security_format format, const char **ret_text);
 

@@ -158,6 +158,27 @@ int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 	return 0;
 }
 
+int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
+		      int64_t *ret_us)
+{
+	const struct history *history = subject_read(call, keys, subject);
+	const struct record *last;
+
+	if (!history)
+		return cell_error(call)->code;
+	last = history_latest(history, RECORD_TOMBSTONE);
+	*ret_us = 0;
+	/* The end of that millisecond. */
+	if (last && !history_is_forgotten(history))
+		*ret_us = (int64_t)last->time_ms * 1000 + 999;
+	return 0;
+}
+
+const char *keys_kind(const struct keys *keys, size_t i)
+{
+	return i < keys->store.n_kinds ? keys->store.kinds[i] : NULL;
+}
+
 int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *position,
 			struct forgotten *ret)
 {

@@ -27,6 +27,14 @@ enum subject_state {
 int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 	       enum subject_state *ret_state);
 
+/* Ask a majority when a former person with SUBJECT's id was forgotten. 0 unless a new one has
+ * it. */
+int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
+		      int64_t *ret_us);
+
+/* The "STORE/KIND" number I among this node's keys; NULL after the last. */
+const char *keys_kind(const struct keys *keys, size_t i);
+
 struct forgotten {
 	const char *subject; /* in the call; NULL after the last */
 	uint64_t time_ms;    /* since 1970 */

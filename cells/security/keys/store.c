@@ -153,6 +153,18 @@ const struct history *store_find(struct store *store, const char *name,
 
 /* ---- merging ---- */
 
+static void kind_enter(struct store *store, const char *subject)
+{
+	const size_t len = strcspn(subject, ":");
+
+	if (len >= GUESS_MAX || store->n_kinds == KINDS_MAX)
+		return;
+	for (size_t i = 0; i < store->n_kinds; i++)
+		if (!store->kinds[i][len] && memcmp(store->kinds[i], subject, len) == 0)
+			return;
+	memcpy(store->kinds[store->n_kinds++], subject, len);
+}
+
 /* Enter a RECORD of the file into the index and the counts. */
 static int record_enter(struct store *store, const struct record *record,
 			struct cell_error *err)
@@ -163,6 +175,8 @@ static int record_enter(struct store *store, const struct record *record,
 	if (!slot_index_reserve(&store->index))
 		return no_memory(err, "the index of keys");
 	slot_index_add(&store->index, record->name, record->slot);
+	if (record->kind == RECORD_KEY)
+		kind_enter(store, record->name);
 	store->n_keys += record->kind == RECORD_KEY;
 	store->n_tombstones += record->kind == RECORD_TOMBSTONE;
 	if (is_key && (!store->oldest_ms || record->time_ms < store->oldest_ms))

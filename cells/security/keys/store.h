@@ -12,11 +12,13 @@
 #include "history.h"
 #include "index.h"
 
+#include <cell/internal/guess.h>
 #include <personal.cell.h>
 
 #define STORE_FILE "keys"
 /* It divides a sector, so no slot lies in two. */
 #define SLOT_BYTES 256
+#define KINDS_MAX  128
 
 /* Sorted. */
 struct slot_list {
@@ -38,6 +40,10 @@ struct store {
 	struct slot_list damaged;
 	struct history found;
 	size_t found_room;
+
+	char kinds[KINDS_MAX]
+		  [GUESS_MAX]; /* "STORE/KIND" of the keys, to find typing errors */
+	size_t n_kinds;
 
 	uint32_t n_keys, n_tombstones;
 	uint64_t oldest_ms; /* of all keys, also erased ones; 0: there is none */

@@ -13,10 +13,19 @@
 
 /* ---- cells ---- */
 
-bool needs_clearing(const struct facts *facts)
+uint32_t source_bit(const struct facts *facts)
 {
-	return facts_have(facts, "personal", "clears", "yes") ||
-	       (facts && table_engine_of_cell(facts->name));
+	unsigned n = 0;
+
+	for (const struct facts *it = facts_next(NULL); facts && it; it = facts_next(it)) {
+		if (!facts_have(it, "personal", "clears", "yes") &&
+		    !table_engine_of_cell(it->name))
+			continue;
+		if (strcmp(it->name, facts->name) == 0)
+			return 1u << (n % 32);
+		n++;
+	}
+	return 0;
 }
 
 static int cells_list(struct cell_call *call, struct core_cell_page *all)

@@ -19,8 +19,9 @@ struct sources {
 	size_t n;
 };
 
-/* Whether the cell holds more than sealed bytes. FACTS may be NULL. */
-bool needs_clearing(const struct facts *facts);
+/* A cell's bit in a set; 0 unless a restore can bring back what it clears. FACTS may be NULL.
+ */
+uint32_t source_bit(const struct facts *facts);
 
 /* Engines come first, so that no cache fills again from a row. Waits. */
 int sources_list(struct cell_call *call, struct sources *ret_sources);

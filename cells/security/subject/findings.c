@@ -100,6 +100,7 @@ int findings_fail(struct cell_call *call, struct findings *findings, const char 
 {
 	const struct cell_error why = *cell_error(call);
 
+	findings->is_partial = true;
 	if (findings->may_be_partial)
 		return findings_skip(call, findings, place, why.text);
 	/* NOT_FOUND, above all, must not seem to be about the subject. */

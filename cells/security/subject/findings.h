@@ -14,6 +14,8 @@ struct findings {
 	json_t *document; /* see render.h */
 	json_t *seen;     /* each record as a key */
 	size_t size_bytes;
+	bool may_lack_servers;
+	bool is_partial; /* a server or cell has not answered */
 	bool may_be_partial;
 };
 

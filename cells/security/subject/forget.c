@@ -33,10 +33,21 @@ static int job_log(struct cell_call *call, const struct job *job, enum trail_out
 /* This is not repeated, since a new person may have got the id and a key meanwhile. */
 static int key_destroy(struct cell_call *call, struct subjects *subjects, struct job *job)
 {
-	int err;
+	int64_t reused_us = 0;
+	int err = 0;
 
 	if (job->entry.forgotten_us)
 		return 0;
+	/* An attempt may have done it without a note in the journal, or in its backup. */
+	if (job->setback.code)
+		err = keys_reused_since(cell_within_ms(call, STEP_MS), subjects->keys,
+					job->subject, &reused_us);
+	if (err)
+		return err;
+	if (reused_us >= job->entry.asked_us) {
+		job->entry.forgotten_us = reused_us;
+		return journal_save(call, subjects);
+	}
 	err = keys_destroy(cell_within_ms(call, STEP_MS), subjects->keys, job->subject);
 	if (err)
 		return err;

@@ -99,6 +99,12 @@ static int other_find(struct cell_call *call, const char *node, struct findings 
 	struct cell_call *there = NULL;
 	int err = other_greet(call, node, &there);
 
+	if (err && findings->may_lack_servers) {
+		findings->is_partial = true;
+		return findings_skip(
+			call, findings, node,
+			"this server does not answer; data that it alone has is not shown");
+	}
 	if (err)
 		return err;
 	cursor = security_node_find(there, &request);

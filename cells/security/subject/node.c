@@ -116,7 +116,7 @@ static int holder_clear(struct cell_call *call, const struct facts *holder,
 					       .outcome = UNREADABLE };
 	int err = 0;
 
-	if (!needs_clearing(holder))
+	if (!facts_get(holder, "personal", "clears"))
 		return report_add(call, report, sealed);
 	for (size_t at = 0; !err && at < subjects.n_subjects; at += HOLDER_BATCH) {
 		const struct ops_subject_list batch = {
@@ -162,7 +162,7 @@ static int subjects_sort(struct cell_call *call, const struct security_journal *
 }
 
 int node_clear(struct cell_call *call, const struct security_journal *forgotten,
-	       enum clear_scope scope, struct security_report *report)
+	       struct clear_scope scope, struct security_report *report)
 {
 	struct ops_subject_list subjects = { 0 };
 	struct sources sources = { 0 };
@@ -172,7 +172,9 @@ int node_clear(struct cell_call *call, const struct security_journal *forgotten,
 	for (size_t i = 0; !err && i < sources.n; i++) {
 		const struct source *it = &sources.at[i];
 
-		if (scope == CLEAR_RUNNING && !it->is_running)
+		if (scope.only && !(scope.only & source_bit(it->facts)))
+			continue;
+		if (!scope.starts_cells && !it->is_running)
 			continue;
 		if (it->is_engine)
 			err = engine_clear(call, it->facts, subjects, report);

@@ -9,11 +9,13 @@
 
 int node_find(struct cell_call *call, struct findings *findings);
 
-enum clear_scope {
-	CLEAR_ALL,
-	CLEAR_RUNNING /* start no cell */
+struct clear_scope {
+	bool starts_cells;
+	uint32_t only; /* a set of source_bit(); 0: all cells */
 };
+
+#define CLEAR_ALL ((struct clear_scope){ .starts_cells = true })
 
 /* Clear the hashes, files and caches of FORGOTTEN. A place that fails is only in REPORT. */
 int node_clear(struct cell_call *call, const struct security_journal *forgotten,
-	       enum clear_scope scope, struct security_report *report);
+	       struct clear_scope scope, struct security_report *report);

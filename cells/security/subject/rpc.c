@@ -4,6 +4,7 @@
 #include "forget.h"
 #include "journal.h"
 #include "mesh.h"
+#include "mistyped.h"
 #include "name.h"
 #include "render.h"
 #include "sweep.h"
@@ -107,22 +108,32 @@ static int document_send(struct cell_call *call, const json_t *document,
 	return err;
 }
 
+/* A new person with a forgotten id must not see the records of the former one. */
+static int former_exclude(struct cell_call *call, const struct subjects *subjects,
+			  struct ops_subject *subject)
+{
+	return keys_reused_since(call, subjects->keys, subject->name, &subject->forgotten_us);
+}
+
 static int on_export(struct cell_call *call, void *subjects,
 		     const struct security_export_request *in,
 		     struct security_piece_sink *out)
 {
 	cell_cleanup(findings_deinit) struct findings findings = {
-		.may_be_partial = in->may_be_partial
+		.may_be_partial = in->may_be_partial, .may_lack_servers = in->may_lack_servers
 	};
 	struct trail_entry entry = { .action = "security.export",
 				     .outcome = TRAIL_OUTCOME_OK };
 	enum subject_state state = SUBJECT_UNKNOWN;
-	int err = request_begin(call, subjects, in->subject, &findings, &state)
-			  ?: mesh_find(call, subjects, &findings);
+	int err = request_begin(call, subjects, in->subject, &findings, &state);
 
 	if (err)
 		return err;
-	if (state == SUBJECT_UNKNOWN && findings_are_empty(&findings))
+	err = former_exclude(call, subjects, &findings.subject)
+		      ?: mesh_find(call, subjects, &findings);
+	if (err)
+		return err;
+	if (state == SUBJECT_UNKNOWN && !findings.is_partial && findings_are_empty(&findings))
 		return unknown_refuse(call, &findings.subject);
 	(void)json_object_set(findings.document, "forgotten",
 			      json_boolean(state == SUBJECT_FORGOTTEN));
@@ -151,7 +162,9 @@ static int on_forget(struct cell_call *call, void *subjects,
 	out->subject = findings.subject.name;
 	if (in->only_checks)
 		return 0;
-	return forget_run(call, subjects, out->subject, out) ?: report_add_limits(call, out);
+	err = mistyped_report(call, subjects, &findings.subject, out)
+		      ?: forget_run(call, subjects, out->subject, out);
+	return err ?: report_add_limits(call, out);
 }
 
 static int on_unfinished(struct cell_call *call, void *subjects, struct security_journal *out)
@@ -171,8 +184,8 @@ static int on_sweep(struct cell_call *call, void *subjects, struct security_repo
 
 /* ---- for other servers ---- */
 
-static int on_find(struct cell_call *call, void *, const struct security_export_request *in,
-		   struct security_piece_sink *out)
+static int on_find(struct cell_call *call, void *subjects,
+		   const struct security_export_request *in, struct security_piece_sink *out)
 {
 	cell_cleanup(findings_deinit) struct findings findings = {
 		.may_be_partial = in->may_be_partial
@@ -181,6 +194,9 @@ static int on_find(struct cell_call *call, void *, const struct security_export_
 			  ?: subject_parse(cell_arena(call), in->subject, "",
 					   &findings.subject, cell_error_slot(call));
 
+	if (err)
+		return err;
+	err = former_exclude(call, subjects, &findings.subject);
 	if (err)
 		return err;
 	err = findings_init(call, &findings) ?: node_find(call, &findings);
@@ -236,6 +252,11 @@ struct cell_error subjects_trouble(const struct subjects *subjects)
 	struct cell_error why = subjects->sweep_trouble;
 	const struct job *job;
 
+	if (!why.code && *subjects->mistyped)
+		(void)cell_fail(
+			&why, CELL_FAILED_PRECONDITION,
+			"a forget has left %s, whose table may be mistyped in a program; forget it too, or, if it is somebody else, run `cell restart security`",
+			subjects->mistyped);
 	list_walk(job, &subjects->jobs, struct job, node)
 		if (job->setback.code)
 			(void)cell_fail(&why, CELL_UNAVAILABLE,

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/list.h>
+#include <cell/personal.h>
 
 struct subjects {
 	struct keys *keys;
@@ -15,9 +16,13 @@ struct subjects {
 	struct list jobs;
 	struct cell_event has_jobs;
 
+	/* The last subject that mistyped.c has found; or "". */
+	char mistyped[CELL_PERSONAL_SUBJECT_MAX + 1];
+
 	/* sweep.c */
 	struct cell_event must_sweep;
-	bool must_sweep_all, awaits_program;
+	bool has_new_tombstones;
+	uint32_t started, await_program; /* sets of source_bit() */
 	struct cell_error sweep_trouble;
 };
 

@@ -28,7 +28,7 @@ static bool is_in_first_attempt(const struct subjects *subjects, const char *sub
 }
 
 static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32_t *position,
-		       enum clear_scope scope, struct security_report *report)
+		       struct clear_scope scope, struct security_report *report)
 {
 	struct security_journal forgotten = { 0 };
 
@@ -55,7 +55,7 @@ static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32
 
 /* Sweep the subjects behind *POSITION of the key file, and note the result for the health. */
 static int sweep(struct cell_call *call, struct subjects *subjects, uint32_t *position,
-		 enum clear_scope scope, struct security_report *report)
+		 struct clear_scope scope, struct security_report *report)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	int r;
@@ -90,8 +90,33 @@ int sweep_now(struct cell_call *call, struct subjects *subjects,
 {
 	const int err = sweep(call, subjects, &(uint32_t){ 0 }, CLEAR_ALL, report);
 
-	subjects->must_sweep_all |= subjects->sweep_trouble.code != 0;
+	if (subjects->sweep_trouble.code)
+		subjects->started = UINT32_MAX;
 	return err;
+}
+
+/* New tombstones concern all cells. The older ones concern only the cells that have started.
+ */
+static void due_sweep(struct cell_call *call, struct subjects *subjects, uint32_t *swept)
+{
+	const struct clear_scope started = { .only = subjects->started };
+	const bool has_new = subjects->has_new_tombstones;
+	struct security_report report = { 0 };
+	uint32_t position = *swept;
+	int err = 0;
+
+	subjects->started = 0;
+	subjects->has_new_tombstones = false;
+	if (has_new)
+		err = sweep(call, subjects, &position, (struct clear_scope){ 0 }, &report);
+	if (err || report.n_unfinished)
+		subjects->has_new_tombstones = true;
+	else
+		*swept = position;
+	if (!err && started.only)
+		err = sweep(call, subjects, &(uint32_t){ 0 }, started, &report);
+	if (err || report.n_unfinished)
+		subjects->started |= started.only;
 }
 
 static void sweeps_run(struct cell_call *call, void *userdata)
@@ -104,21 +129,13 @@ static void sweeps_run(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (cell_event_wait(call, &subjects->must_sweep) == 0 &&
 	       cell_sleep_ms(call, pause_ms) == 0) {
-		struct security_report report = { 0 };
-		uint32_t position;
-
-		if (subjects->must_sweep_all)
-			swept = 0;
-		subjects->must_sweep_all = subjects->must_sweep.has_happened = false;
-		position = swept;
-		(void)sweep(call, subjects, &position, CLEAR_RUNNING, &report);
+		subjects->must_sweep.has_happened = false;
+		due_sweep(call, subjects, &swept);
 		cell_rewind(call, mark);
-		if (subjects->sweep_trouble.code) {
+		if (subjects->sweep_trouble.code)
 			pause_ms = backoff_next(pause_ms, SETTLE_MS, RETRY_MAX_MS);
-		} else {
+		else
 			pause_ms = SETTLE_MS;
-			swept = position;
-		}
 	}
 	cell_idle_end(call);
 }
@@ -127,6 +144,7 @@ static void on_forgotten(void *userdata)
 {
 	struct subjects *subjects = userdata;
 
+	subjects->has_new_tombstones = true;
 	cell_event_set(&subjects->must_sweep);
 }
 
@@ -134,20 +152,24 @@ static void on_instance(void *userdata, const struct core_instance_info *info, c
 {
 	struct subjects *subjects = userdata;
 	const struct facts *facts;
+	uint32_t cells;
 
 	if (!info || info->state != CORE_INSTANCE_STATE_READY)
 		return;
 	facts = facts_shipped(info->cell);
-	/* The restore of a mesh starts the engines, fills them, and then starts the programs.
-	 */
-	if (needs_clearing(facts))
-		subjects->awaits_program = true;
-	else if (!facts && subjects->awaits_program)
-		subjects->awaits_program = false;
-	else
-		return;
-	subjects->must_sweep_all = true;
-	cell_event_set(&subjects->must_sweep);
+	cells = source_bit(facts);
+	/* An engine has the names of the files. */
+	if (cells)
+		cells |= source_bit(facts_shipped("blob"));
+	subjects->await_program |= cells;
+	/* The restore of a mesh starts the engines, fills them, and starts the programs. */
+	if (!facts) {
+		cells = subjects->await_program;
+		subjects->await_program = 0;
+	}
+	subjects->started |= cells;
+	if (cells)
+		cell_event_set(&subjects->must_sweep);
 }
 
 int sweeps_start(struct cell_call *root, struct subjects *subjects)

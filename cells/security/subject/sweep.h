@@ -1,7 +1,6 @@
 /*
  * A sweep clears this node's hashes and files of the subjects that the key file knows as
- * forgotten. Each restore restarts a cell, so each start of an engine or holder begins a
- * sweep.
+ * forgotten. Each restore restarts a cell, so an engine or blob is swept when it starts.
  */
 #pragma once
 

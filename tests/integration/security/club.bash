@@ -12,7 +12,7 @@ club_build() {
 	compile_setup
 	project_enter "$BATS_FILE_TMPDIR/club" club
 	sed -e "$to_engine" -e "${1:-}" "$CELL_TOP/tests/integration/security/club.c" >club.c
-	printf '[cell]\nexec = club\nready-timeout = 1m\n[uses]\nsecurity = app\njobs = app\nimage = macro\n' >club.cell
+	printf '[cell]\nexec = club\nready-timeout = 1m\n[uses]\nsecurity = app\njobs = app\ncache = app\nimage = macro\n' >club.cell
 	printf '%s = app macro\n' celldb "$database" blob stream | uniq >>club.cell
 	# shellcheck disable=SC2086 # lists of words
 	cellc --start $flags -L"$CELL_BUILD/lib" -o club club.c $main $libs

@@ -2,9 +2,11 @@
 #include <cell/blob.h>
 #include <cell/jobs.h>
 #include <cell/security.h>
+#include <cell/time.h>
 
 [[cell::service("club")]];
 [[blob::bucket("faces", subject = "member")]];
+[[blob::bucket("scans", subject = "club/membr")]]; /* mistyped on purpose */
 [[image::variant("thumb", of = "faces", width = 1)]];
 
 struct [[cell::message, db::table, security::subject(id)]] member {
@@ -59,6 +61,15 @@ static int announce(struct cell_call *call, const struct joined *in)
 static int expel(struct cell_call *call, const struct member *in)
 {
 	return member_delete(call, in->id);
+}
+
+/* The result has no marks. */
+[[cell::handler, cache::memoize(ttl = "1h")]]
+static int recall(struct cell_call *call, const struct line *in, struct line *out)
+{
+	out->text = cell_arena_printf(cell_arena(call), "%s at %" PRId64, in->text,
+				      cell_time_now());
+	return 0;
 }
 
 [[cell::handler]]

@@ -96,11 +96,14 @@ print(*(row["value"] for row in csv.DictReader(open("ada.csv", encoding="utf-8-s
 	run -5 club Leave shop/customer:7
 	run ! club LeaveAtomically member:7
 	[[ $output == *'outside db::atomic'* ]]
+	until_so 30 prints ok outcomes export
 	club Leave member:7
 	[ "$(faces ada)" = 0 ]
 
 	cell call club Expel '{"id": 7}'
 	join 7 eve
 	cell security sweep
+	run -0 held 7 'audit trail' action
+	[[ $output != *security.export* ]]
 	[ "$(held 7 'table club/member' email) $(faces eve)" = 'eve@example.org 1' ]
 }

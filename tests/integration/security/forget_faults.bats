@@ -40,6 +40,47 @@ health_names() { [[ $(cell health security 2>&1) == *"the forget of $1 has not f
 	node_kill security
 	until_so 60 prints 0 faces ada
 	[ "$(cell security export --json club/member:7 | jq .forgotten)" = true ]
+
+	# The same note, as from a backup, spares a new person with that id.
+	until_so 60 prints 0 unfinished
+	cell call club Expel '{"id": 7}'
+	join 7 eve
+	cp "$CELL_TOP/tests/formats/security-unfinished-1" "$CELL_STATEDIR/security.shipped/unfinished"
+	node_kill security
+	until_so 60 prints 0 unfinished
+	[ "$(held 7 'table club/member' email) $(faces eve)" = 'eve@example.org 1' ]
+}
+
+is_cached() { cached=$(club Recall ada) && [ "$(club Recall ada)" = "$cached" ]; }
+is_dropped() { [ "$(club Recall ada)" != "$cached" ]; }
+
+@test "a forget empties the cache, and the sweep after a start does not" {
+	cell -q run cache
+	until_so 60 is_cached
+	cell disable blob
+	run -4 cell security forget --yes club/member:7
+	until_so 30 is_dropped
+
+	# Without the journal, only a sweep deletes the file.
+	cell disable security
+	rm "$CELL_STATEDIR/security.shipped/unfinished"
+	cell enable blob
+	cell blob list club/faces
+	until_so 60 is_cached
+	cell enable security
+	until_so 60 prints 0 unfinished
+	until_so 60 prints 0 faces ada
+	run ! is_dropped
+}
+
+@test "forget and health tell of data under a mistyped table" {
+	sealer seal club/membre:7 Ada
+	run -0 cell security forget --yes club/member:7
+	[[ $output == *'club/scans'*'spelled club/membr'*'club/membre:7: it has data'* ]]
+	run -8 cell health security
+	[[ $output == *club/membre:7* ]]
+	cell security forget --yes club/membre:7
+	until_so 30 cell health security
 }
 
 @test "the hashes and files in an older backup are cleared again" {

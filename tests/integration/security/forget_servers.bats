@@ -2,6 +2,8 @@
 # Export and forget on three servers. Members are replicated, and each node has its own visits.
 # shellcheck disable=SC2154 # the helpers set them
 
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
 load club
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
@@ -26,9 +28,12 @@ all_faces() { echo $(($(mesh_on 1 faces "$1") + $(mesh_on 2 faces "$1") + $(mesh
 	[ "$(held 7 'table club/member' email)" = ada@example.org ]
 	[ "$(held 7 'table club/visit' note)" = ada@example.org ]
 
+	club_run
 	mesh_kill 3
 	until_so 60 cell db count club/member
 	run -4 cell security export club/member:7
+	until_so 60 club Show member:7
+	[[ $(club Show member:7) == *ada@*"${name[3]}: this server does not answer"* ]]
 	run -4 cell security forget --yes club/member:7
 	[[ $output == *'Not finished:'*"${name[3]}"* ]]
 	run -8 cell health security

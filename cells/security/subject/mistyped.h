@@ -1,0 +1,12 @@
+/* No build can check `of = "shop/custmer"`, so a forget looks for such names among the keys.
+ */
+#pragma once
+
+#include "ops_subject.cell.h"
+#include "report.h"
+#include "subjects.h"
+
+/* Put the subjects that may be SUBJECT with a typing error into REPORT and the health. Waits.
+ */
+int mistyped_report(struct cell_call *call, struct subjects *subjects,
+		    const struct ops_subject *subject, struct security_report *report);
