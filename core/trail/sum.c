@@ -5,14 +5,17 @@
 #include <cell/cell.h>
 #include <cell/drain.h>
 #include <cell/extend.h>
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
 #define SUM_MS    10000
 #define REPORT_MS 5000
 
 struct sum {
 	struct sum *next;
-	struct trail_entry entry;
+	struct trail_entry entry; /* it has a count until it is written */
+	uint64_t n_new;           /* refusals that it lacks */
 	int status;
 	char method[]; /* the action follows */
 };
@@ -20,6 +23,7 @@ struct sum {
 /* Of a cell_open(). A new sum goes last, so the task can keep its place while it waits. */
 struct sums {
 	struct sum *first;
+	uint64_t origin, number; /* the last id */
 	bool has_task;
 };
 
@@ -35,28 +39,38 @@ static const struct cell_slot sums_slot = { .size = sizeof(struct sums),
 					    .is_shared = true,
 					    .on_end = sums_end };
 
-/* A sum that cannot be written stays for the next time. */
+/* A write that fails may yet have worked. So the next try has the same id and count. */
 static int sums_report(struct cell_call *call, void *userdata)
 {
 	struct sums *sums = userdata;
 
+	if (!sums->origin && getrandom(&sums->origin, sizeof sums->origin, 0) < 0)
+		return cell_refuse(call, -errno, "a random number");
 	for (struct sum **at = &sums->first, *sum; (sum = *at);) {
 		const struct trail_argument method = { .name = "method",
 						       .value = sum->method };
-		struct trail_entry entry = sum->entry;
+		struct trail_entry entry;
+		const bool is_repeat = sum->entry.count > 0;
 		int r;
 
+		if (!is_repeat) {
+			sum->entry.origin = sums->origin;
+			sum->entry.number = ++sums->number;
+			sum->entry.count = sum->n_new;
+			sum->n_new = 0;
+		}
+		entry = sum->entry;
 		entry.n_arguments = 1;
 		entry.arguments = &method;
 		r = trail_log(cell_within_ms(call, REPORT_MS), &entry);
 		if (r < 0)
 			return r;
-		sum->entry.count -= entry.count;
-		if (sum->entry.count) {
-			at = &sum->next;
-		} else {
+		sum->entry.count = 0;
+		if (!sum->n_new) {
 			*at = sum->next;
 			free(sum);
+		} else if (!is_repeat) {
+			at = &sum->next;
 		}
 	}
 	return 0;
@@ -108,7 +122,7 @@ void cell_trail_count_refusal(struct cell_call *call, const char *method, const 
 
 	if (!sum)
 		return;
-	sum->entry.count++;
+	sum->n_new++;
 	sum->entry.retention_s = retention_s;
 	if (!sums->has_task)
 		sums->has_task = cell_spawn_task(call, sums_task, sums) == 0;

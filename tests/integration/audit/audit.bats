@@ -51,6 +51,19 @@ teardown() { node_stop; }
 	(($(anonymous length) < 8))
 }
 
+@test "a sum whose answer comes too late counts once" {
+	order visit 1
+	[ "$("$vault/writers" Force 1 2 5)" = 0 ]
+	auditor=$(node_pids audit)
+	kill -STOP "$auditor"
+	is_late() { cell logs vault | grep -q entry_not_written; }
+	until_so 30 is_late || true
+	kill -CONT "$auditor"
+	[ "$("$vault/writers" Force 1 2 2)" = 0 ]
+	cell -q retire vault
+	[ "$(entries .count --action forced | sort | xargs)" = '2 5' ]
+}
+
 @test "arguments lose their secrets and their excess, and stay text in a spreadsheet" {
 	order visit 1 '"note": "=1+1,\"\n\u001b[2Jü", "pin": "sesame", "items": [{"sku": "a"}]'
 	order visit 2 "$(jq -nc '{note: ("x" + "ü" * 999), items: [range(2000) | {sku: "b"}]}' | sed 's/^{//; s/}$//')"
