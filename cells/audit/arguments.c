@@ -301,3 +301,29 @@ int arguments_put(struct cell_macro_work *work, struct cell_piece *piece)
 	}
 	return err;
 }
+
+/* Only the reply has the id of a new row. */
+int output_subjects_put(struct cell_macro_work *work, struct cell_piece *piece)
+{
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++) {
+		const struct macro_type *type = cell_macro_pointee(work, i);
+		struct value value = { .work = work, .piece = piece, .indent = 1 };
+		const char *name = cell_macro_parameter_name(work, i);
+		int err;
+
+		if (!name)
+			return -ENOMEM;
+		if (!is_message(type) || !cell_macro_is_output(work, i))
+			continue;
+		value.code = print(&value, "%s->", name);
+		err = subject_find(&value, type);
+		if (err)
+			return err;
+		if (!value.subject.format)
+			continue;
+		value.subject.is_set =
+			print(&value, "!cell_err && %s && %s", name, value.subject.is_set);
+		subject_put(&value, "cell_audit_subject");
+	}
+	return 0;
+}

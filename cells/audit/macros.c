@@ -45,10 +45,10 @@ static const char wrapper_head[] =
 	"\tif (!cell_run)\n"
 	"\t\treturn CELL_RESOURCE_EXHAUSTED;\n";
 
-static const char wrapper_tail[] =
-	"\tcell_err = cell_audit_begin(cell_run);\n"
-	"\treturn cell_err ? cell_err : cell_audit_end(cell_run, $RESULT$);\n"
-	"}\n";
+static const char wrapper_call[] = "\tcell_err = cell_audit_begin(cell_run);\n"
+				   "\tif (cell_err)\n"
+				   "\t\treturn cell_err;\n"
+				   "\tcell_err = $RESULT$;\n";
 
 static const char start_head[] =
 	"static int cell_audit_start_$NOUN$(struct cell_call *cell_call, void *cell_self)\n"
@@ -167,7 +167,11 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 	if (it->subject.format)
 		cell_kit_put(piece, "\tcell_audit_subject(cell_run, $subject$);\n");
 	err = arguments_put(work, piece);
-	cell_kit_put(piece, wrapper_tail);
+	if (err)
+		return err;
+	cell_kit_put(piece, wrapper_call);
+	err = output_subjects_put(work, piece);
+	cell_kit_put(piece, "\treturn cell_audit_end(cell_run, cell_err);\n}\n");
 	return err ?: refusals_put(work, mine, it);
 }
 

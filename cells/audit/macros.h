@@ -10,3 +10,6 @@ int arguments_put(struct cell_macro_work *work, struct cell_piece *piece);
 
 /* "KIND:ID" as "STORE/KIND:ID"; any other SUBJECT as it is. NULL without memory. */
 const char *subject_qualify(struct cell_macro_work *work, const char *subject);
+/* The code that takes the subject from an output, once `cell_err` has the function's result.
+ */
+int output_subjects_put(struct cell_macro_work *work, struct cell_piece *piece);

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 
 #define TRACE_ID_BYTES 16
+#define USER_SIZE      80
 
 struct writer {
 	uint64_t origin, number;
@@ -22,7 +23,7 @@ static const struct cell_slot writer_slot = { .size = sizeof(struct writer),
 
 /* A guard that refuses a valid ticket has not made its user that of the call. */
 static void caller_name(const struct call_root *root, struct trail_entry *entry,
-			char uid[static 16])
+			char uid[static USER_SIZE])
 {
 	if (root->has_trace) {
 		entry->trace = root->trace;
@@ -34,8 +35,12 @@ static void caller_name(const struct call_root *root, struct trail_entry *entry,
 		entry->user = root->user;
 	} else if (root->ticket) {
 		entry->user = root->ticket->user;
+	} else if (root->peer->is_outside && root->peer->uid == UINT32_MAX) {
+		/* The uid of a process on another node is not known. */
+		(void)snprintf(uid, USER_SIZE, "node:%s", root->peer->node);
+		entry->user = uid;
 	} else if (root->peer->is_outside) {
-		(void)snprintf(uid, 16, "uid:%u", root->peer->uid);
+		(void)snprintf(uid, USER_SIZE, "uid:%u", root->peer->uid);
 		entry->user = uid;
 	}
 }
@@ -44,7 +49,7 @@ int cell_trail_stamp(struct cell_call *call, struct cell_bytes *ret_part)
 {
 	struct writer *writer = cell_slot_get(call, &writer_slot);
 	struct trail_entry entry = { .time_us = cell_time_now() };
-	char uid[16];
+	char uid[USER_SIZE];
 
 	if (!writer)
 		return cell_error(call)->code;

@@ -23,11 +23,19 @@ teardown() { node_stop; }
 		};
 		[[cell::handler, audit::log("admitted"), db::atomic]]
 		static int admit(struct cell_call *call, const struct patient *in) { return patient_put(call, in); }
+		[[cell::handler, audit::log("enrolled"), db::atomic]]
+		static int enrol(struct cell_call *call, const struct patient *in, struct patient *out)
+		{
+			out->id = in->id + 8;
+			return patient_put(call, out);
+		}
 	C
 	cellc --start $flags -o clinic clinic.c $main $libs
 	cell_from clinic clinic 'celldb = app macro' 'security = app' 'audit = app'
 	cell call clinic admit '{"id": 7, "name": "MARKER-name", "finding": "MARKER-finding"}'
 	until_so 60 prints 'clinic/patient:7 (personal)' entries '"\(.subject) \(.arguments.name)"' --action admitted
+	cell call clinic enrol '{}'
+	until_so 60 prints clinic/patient:8 entries .subject --action enrolled
 	cell call clinic get_patient '{"id": 7}'
 	cell call clinic get_patient '{"id": 7}'
 	[ "$(entries .arguments.method --action security.read --subject clinic/patient:7 | xargs)" = 'GetPatient GetPatient' ]
