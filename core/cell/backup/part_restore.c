@@ -176,6 +176,15 @@ static const char *deployment_find(struct restoring *it)
 	return NULL;
 }
 
+/* New servers have audit entries, too: those of their own setup. */
+static bool is_of_trail(const char *store, const char *table)
+{
+	const struct facts *facts = facts_shipped(store);
+
+	return facts_have_role(facts, ROLE_AUDITOR) &&
+	       facts_have(facts, "cell", "tables", table);
+}
+
 static const char *table_find(struct restoring *it)
 {
 	const struct celldb_tables_query all = { .store = "" };
@@ -186,7 +195,8 @@ static const char *table_find(struct restoring *it)
 	if (celldb_admin_list_tables(command_call(it->command), &all, &list) < 0)
 		return "a database that does not list its tables";
 	for (size_t i = 0; i < list.n_tables; i++)
-		if (list.tables[i].rows)
+		if (list.tables[i].rows &&
+		    !is_of_trail(list.tables[i].store, list.tables[i].name))
 			return command_text(it->command, "rows in %s/%s",
 					    list.tables[i].store, list.tables[i].name);
 	return NULL;
