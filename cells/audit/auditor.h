@@ -19,11 +19,11 @@ struct auditor {
 
 	struct task_lock spool_lock; /* for its writers */
 	size_t n_spooled;            /* files */
-	cell_time spooled_at;        /* names the last one */
+	struct cell_event copy;      /* there is a new one */
 
 	struct cell_event wake; /* of the upkeep */
 	cell_time due;          /* of the next expiry */
-	size_t n_servers;       /* that have all started the trail */
+	uint64_t invited;       /* a hash of the servers that have all started the trail */
 	uint64_t invite_at_ns;
 
 	/* Each has the code 0 while all is well. */
@@ -41,10 +41,27 @@ int writer_append(struct auditor *auditor, struct cell_call *call,
 
 /* ---- spool.c: entries that wait in the state folder ---- */
 
+#define SPOOL_FILE_BYTES (1 << 20)
+
+/* The names of the files, sorted, in CALL. */
+int spool_list(struct cell_call *call, const char *const **ret_names, size_t *ret_n);
+/* Store FILE, unless one has its name. */
+int spool_keep(struct auditor *auditor, struct cell_call *call,
+	       const struct audit_file *file);
 int spool_put(struct auditor *auditor, struct cell_call *call, const struct entry *entries,
 	      size_t n);
 /* Move them into the chain. */
 int spool_drain(struct auditor *auditor, struct cell_call *call);
+
+/* ---- copies.c ---- */
+
+/* USERDATA is the auditor. */
+void copies_task(struct cell_call *call, void *userdata);
+
+/* ---- signers.c: keys in hex; these never wait ---- */
+
+int signers_list(struct cell_call *call, const char *const **ret_keys, size_t *ret_n);
+int signers_add(struct cell_call *call, const char *const *keys, size_t n);
 
 /* ---- upkeep.c ---- */
 
@@ -55,9 +72,13 @@ int upkeep_resume(struct auditor *auditor);
 /* Keep ERR and the text in CALL as one of the troubles, and set the health. Returns ERR. */
 int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_error *trouble,
 		 int err);
-/* Call Sync of each other server, and add its answer or error to SIGNERS. */
+/* *ret_call leads to the auditor of NODE. */
+int server_call(struct cell_call *call, const char *node, struct cell_call **ret_call);
+/* The error in CALL is why entries may wait on NODE. */
+int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node);
+/* Call Sync of each other server, keep its keys, and add its delay or error to SYNCED. */
 int servers_sync(const struct auditor *auditor, struct cell_call *call,
-		 struct audit_signers *signers);
+		 struct audit_synced *synced);
 
 extern const struct trail_handlers auditor_trail;
 extern const struct audit_handlers auditor_admin;

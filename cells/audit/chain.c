@@ -62,6 +62,13 @@ bool checkpoint_is_valid(const struct audit_checkpoint *checkpoint)
 			       signed_bytes(checkpoint, bytes));
 }
 
+bool chain_is_key(const char *text)
+{
+	const size_t n = strspn(text, "0123456789abcdef");
+
+	return n == CHAIN_KEY_DIGITS && !text[n];
+}
+
 int chain_extend(struct chain_head *head, struct audit_link *links, size_t n,
 		 const struct chain_signer *signer, cell_time now, struct cell_arena *arena,
 		 struct audit_block *ret_block)

@@ -8,6 +8,7 @@
 #include <cell/time.h>
 
 #define CHAIN_HASH_BYTES 32
+#define CHAIN_KEY_DIGITS ((size_t)2 * IDENTITY_KEY_SIZE)
 #define CHAIN_NEVER      CELL_TIME_MAX
 
 /* Zeroed, it is that of an empty chain. */
@@ -38,6 +39,9 @@ int block_expire(struct audit_block *block, cell_time now, struct cell_arena *ar
 
 /* Whether CHECKPOINT is whole, and its own key has signed it. */
 bool checkpoint_is_valid(const struct audit_checkpoint *checkpoint);
+
+/* Whether TEXT is a public key in hex. */
+bool chain_is_key(const char *text);
 
 /* ---- verifying ---- */
 

@@ -45,7 +45,7 @@ static const struct opts_option verify_options[] = {
 	{ 0, "save", OPTS_TEXT, AT(save), .value = "FILE", .words = OPTS_FILE,
 	  .help = "write the newest checkpoint, if all is well" },
 	{ 0, "key", OPTS_LIST, AT(keys), .value = "KEY",
-	  .help = "accept only this signing key; repeat it for each" },
+	  .help = "accept this signing key, too; repeat it for each" },
 	{ 0 },
 };
 
@@ -88,16 +88,15 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-static int servers_sync(struct command *command, struct audit_signers *signers)
+static int servers_sync(struct command *command, struct audit_synced *synced)
 {
 	struct cell_call *call = command_call(command);
-	const int err = audit_sync(call, &(struct audit_sync_request){ .all_servers = true },
-				   signers);
+	const int err =
+		audit_sync(call, &(struct audit_sync_request){ .all_servers = true }, synced);
 
-	for (size_t i = 0; !err && i < signers->n_signers; i++)
-		if (*signers->signers[i].error)
-			command_note(command, "entries may still wait on %s: %s",
-				     signers->signers[i].node, signers->signers[i].error);
+	for (size_t i = 0; !err && i < synced->n_delays; i++)
+		command_note(command, "entries may still wait on %s: %s",
+			     synced->delays[i].node, synced->delays[i].reason);
 	return err;
 }
 
@@ -122,7 +121,7 @@ int chain_walk(struct command *command, struct walk *walk)
 {
 	struct audit_range range = { .backwards = walk->is_backwards };
 	struct cell_call *call = command_call(command);
-	int r = servers_sync(command, &walk->signers);
+	int r = servers_sync(command, &walk->synced);
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	while (r == 0) {

@@ -22,7 +22,7 @@ struct walk {
 	int (*visit)(const struct audit_block *block, void *userdata);
 	void *userdata;
 	/* Results: */
-	struct audit_signers signers;
+	struct audit_synced synced;
 	uint64_t length; /* of the chain at the start */
 };
 

@@ -6,12 +6,10 @@
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <cell/internal/text.h>
-#include <sodium.h>
 
 #define CHECKPOINT_FILE_BYTES (1 << 20)
 /* An entry has 64 KiB, and JSON may write six bytes for one. */
 #define LINE_BYTES   (1 << 20)
-#define KEY_HEX_SIZE (2 * IDENTITY_KEY_SIZE + 1)
 
 static const struct {
 	const char *word, *text;
@@ -22,7 +20,7 @@ static const struct {
 	[CHAIN_UNSIGNED] = { "unsigned", "has no valid checkpoint" },
 	[CHAIN_REWRITTEN] = { "rewritten",
 			      "or another of its block was changed, with its hash" },
-	[CHAIN_UNTRUSTED] = { "untrusted", "is signed by a key that no --key names" },
+	[CHAIN_UNTRUSTED] = { "untrusted", "is signed by an unknown key" },
 	[CHAIN_REPLACED] = { "replaced",
 			     "or an earlier one differs from the kept checkpoint" },
 };
@@ -47,7 +45,6 @@ static json_t *signer_find(const struct check *check, const char *key)
 static int checkpoint_take(struct check *check, const struct audit_checkpoint *checkpoint)
 {
 	const struct cell_arena_mark mark = cell_arena_mark(&check->arena);
-	const struct opts_list *keys = &check->options->keys;
 	const char *key;
 
 	verifier_take_checkpoint(&check->verifier, checkpoint);
@@ -57,8 +54,6 @@ static int checkpoint_take(struct check *check, const struct audit_checkpoint *c
 	check->newest = checkpoint_json(checkpoint, &check->arena);
 	cell_arena_rewind(&check->arena, mark);
 	key = show_text(check->newest, "key");
-	if (keys->n && !strings_have(keys->items, keys->n, key))
-		verifier_fail(&check->verifier, CHAIN_UNTRUSTED, checkpoint->first);
 	if (!signer_find(check, key))
 		(void)json_array_append_new(check->signers,
 					    json_pack("{ss ss sI}", "node", checkpoint->node,
@@ -73,6 +68,29 @@ static int checkpoint_take(struct check *check, const struct audit_checkpoint *c
 static void damage_take(struct check *check)
 {
 	verifier_fail(&check->verifier, CHAIN_CHANGED, check->verifier.head.length + 1);
+}
+
+/* A kept checkpoint vouches for its entries, but for no key: anybody can sign them again. */
+static void signers_check(struct check *check, const struct audit_synced *servers)
+{
+	const uint64_t n_kept = check->verifier.kept ? check->verifier.kept->last : 0;
+	const struct opts_list *keys = &check->options->keys;
+
+	if (check->verifier.fault)
+		return;
+	for (size_t i = 0; i < json_array_size(check->signers); i++) {
+		const json_t *signer = json_array_get(check->signers, i);
+		const char *key = show_text(signer, "key");
+
+		if (show_number(signer, "last") <= n_kept ||
+		    strings_have(keys->items, keys->n, key) ||
+		    strings_have(servers->keys, servers->n_keys, key))
+			continue;
+		command_note(check->command,
+			     "if this key is of one of your nodes, add: --key %s", key);
+		verifier_fail(&check->verifier, CHAIN_UNTRUSTED,
+			      show_number(signer, "first"));
+	}
 }
 
 /* ---- the mesh's chain ---- */
@@ -90,20 +108,6 @@ static int on_block(const struct audit_block *block, void *userdata)
 	return checkpoint_take(check, block->checkpoint);
 }
 
-static bool is_held(const struct audit_signers *servers, const char *key)
-{
-	char hex[KEY_HEX_SIZE];
-
-	for (size_t i = 0; i < servers->n_signers; i++) {
-		const struct audit_signer *it = &servers->signers[i];
-
-		if (it->n_key == IDENTITY_KEY_SIZE &&
-		    strcmp(sodium_bin2hex(hex, sizeof hex, it->key, it->n_key), key) == 0)
-			return true;
-	}
-	return false;
-}
-
 static int mesh_check(struct check *check)
 {
 	struct walk walk = { .visit = on_block, .userdata = check };
@@ -112,27 +116,16 @@ static int mesh_check(struct check *check)
 	if (err)
 		return err;
 	verifier_end(&check->verifier, walk.length);
-	for (size_t i = 0; i < json_array_size(check->signers); i++) {
-		json_t *signer = json_array_get(check->signers, i);
-		const bool is_known = is_held(&walk.signers, show_text(signer, "key"));
-
-		(void)json_object_set_new(signer, "held", json_boolean(is_known));
-		if (!is_known && !check->options->keys.n)
-			command_note(
-				check->command,
-				"no server that answered has the key %.16s...; check that "
-				"it is of one of your nodes",
-				show_text(signer, "key"));
-	}
+	signers_check(check, &walk.synced);
 	return 0;
 }
 
 /* ---- an export ---- */
 
-static int line_take(struct check *check, const char *text)
+static int line_take(struct check *check, const char *text, size_t len)
 {
 	const struct cell_arena_mark mark = cell_arena_mark(&check->arena);
-	json_t *line = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+	json_t *line = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL);
 	struct audit_checkpoint checkpoint;
 	struct audit_link link;
 	int err = 0;
@@ -154,6 +147,16 @@ static int line_take(struct check *check, const char *text)
 	return err;
 }
 
+/* Returns its length. With fgets(), a NUL would hide the rest of the line. */
+static size_t line_read(FILE *file, char text[static LINE_BYTES])
+{
+	size_t len = 0;
+
+	for (int c = 0; c != '\n' && len < LINE_BYTES && (c = getc(file)) != EOF;)
+		text[len++] = (char)c;
+	return len;
+}
+
 static int export_check(struct check *check, const char *path)
 {
 	struct cell_error *error = &check->command->error;
@@ -165,8 +168,8 @@ static int export_check(struct check *check, const char *path)
 	file = command_input(false);
 	if (!file || !text)
 		return no_memory(error, "a line");
-	while (fgets(text, LINE_BYTES, file)) {
-		const int err = *text == '\n' ? 0 : line_take(check, text);
+	for (size_t len; (len = line_read(file, text));) {
+		const int err = *text == '\n' ? 0 : line_take(check, text, len);
 
 		if (err)
 			return err;
@@ -174,6 +177,7 @@ static int export_check(struct check *check, const char *path)
 	if (ferror(file))
 		return path_fail(error, -errno, "read", path);
 	verifier_end(&check->verifier, 0);
+	signers_check(check, &(struct audit_synced){ 0 });
 	if (!check->verifier.fault && !check->newest)
 		return cell_fail(error, CELL_INVALID_ARGUMENT, "'%s' has no entries", path);
 	return 0;
@@ -279,7 +283,7 @@ static int check_run(struct check *check)
 	if (err)
 		return err;
 	for (size_t i = 0; i < options->keys.n; i++)
-		if (strspn(options->keys.items[i], "0123456789abcdef") != KEY_HEX_SIZE - 1)
+		if (!chain_is_key(options->keys.items[i]))
 			return command_fail(
 				check->command, CELL_INVALID_ARGUMENT,
 				"--key needs the 64 digits that `cell audit verify` shows");

@@ -76,12 +76,13 @@ static int record(struct cell_call *call, void *self, const struct trail_batch *
 	int err = batch_take(auditor, call, in, &entries);
 
 	/* Cell's own entries create no tables in a mesh that has not asked for a trail. */
-	if (!err && !facts_of_caller(call))
+	if (!err && in->n_entries && !facts_of_caller(call))
 		err = upkeep_start(auditor, call);
 	if (err)
 		return err;
 	if (!in->n_entries) {
 		cell_event_set(&auditor->wake);
+		cell_event_set(&auditor->copy);
 		return 0;
 	}
 	if (auditor->is_started && !auditor->chain_trouble.code &&
@@ -102,27 +103,23 @@ static int owner_check(struct cell_call *call)
 }
 
 static int trail_sync(struct cell_call *call, void *self, const struct audit_sync_request *in,
-		      struct audit_signers *out)
+		      struct audit_synced *out)
 {
 	struct auditor *auditor = self;
-	struct audit_signer own = { .node = auditor->signer.node,
-				    .n_key = IDENTITY_KEY_SIZE,
-				    .key = auditor->signer.identity.key };
 	const bool is_peer = !in->all_servers && facts_caller_is(call, AUDIT_CELL);
 	int err = is_peer ? 0 : owner_check(call);
 
 	if (err)
 		return err;
-	err = upkeep_start(auditor, call);
+	err = upkeep_start(auditor, call) ?: signers_add(call, in->keys, in->n_keys);
 	if (err)
 		return err;
 	/* A chain that takes no entries can still be read. */
 	if (spool_drain(auditor, call) < 0)
-		own.error = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
-	err = cell_append(call, out->n_signers, out->signers, own);
-	if (err || !in->all_servers)
-		return err;
-	return servers_sync(auditor, call, out);
+		err = delay_add(out, call, auditor->signer.node);
+	if (!err && in->all_servers)
+		err = servers_sync(auditor, call, out);
+	return err ?: signers_list(call, &out->keys, &out->n_keys);
 }
 
 static int trail_read(struct cell_call *call, void *, const struct audit_range *in,
@@ -131,4 +128,30 @@ static int trail_read(struct cell_call *call, void *, const struct audit_range *
 	return owner_check(call) ?: store_read(call, in, out);
 }
 
-const struct audit_handlers auditor_admin = { .sync = trail_sync, .read = trail_read };
+static int peer_check(struct cell_call *call)
+{
+	if (facts_caller_is(call, AUDIT_CELL))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "this is only for the cell audit of another node");
+}
+
+static int list_files(struct cell_call *call, void *self, struct audit_files *out)
+{
+	const struct auditor *auditor = self;
+
+	out->is_started = auditor->is_started;
+	return peer_check(call) ?: spool_list(call, &out->names, &out->n_names);
+}
+
+static int keep(struct cell_call *call, void *self, const struct audit_file *in)
+{
+	return peer_check(call) ?: spool_keep(self, call, in);
+}
+
+const struct audit_handlers auditor_admin = {
+	.sync = trail_sync,
+	.read = trail_read,
+	.list_files = list_files,
+	.keep = keep,
+};

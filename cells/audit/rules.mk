@@ -1,3 +1,3 @@
 audit_SHARED := yes
-audit_IMPURE := holder spool upkeep writer
+audit_IMPURE := copies holder signers spool upkeep writer
 audit_MAX_KIB := 600

@@ -9,11 +9,12 @@
 #include <cell/internal/thread.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #define FILES_MAX   100000
-#define FILE_BYTES  (1 << 20)
+#define NAME_SIZE   64
 #define ROUND_FILES 256
 
 struct file {
@@ -29,18 +30,18 @@ static int file_write(void *userdata)
 			PUT_SYNC | PUT_SYNC_NAME | PUT_NEW);
 }
 
-static int file_add(struct auditor *auditor, struct cell_call *call, struct cell_bytes bytes)
+static int file_add(struct auditor *auditor, struct cell_call *call, const char *name,
+		    struct cell_bytes bytes)
 {
 	struct file file = { .bytes = bytes };
-	const cell_time now = cell_time_now();
 	int err;
 
 	if (auditor->n_spooled >= FILES_MAX)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "%d entries already wait for the chain", FILES_MAX);
-	auditor->spooled_at = now > auditor->spooled_at ? now : auditor->spooled_at + 1;
-	(void)snprintf(file.path, sizeof file.path, "%s/%" PRId64 TRAIL_SPOOL_SUFFIX,
-		       cell_state_folder(), auditor->spooled_at);
+	(void)snprintf(file.path, sizeof file.path, "%s/%s", cell_state_folder(), name);
+	if (path_exists(file.path))
+		return 0;
 	err = thread_run(call, file_write, &file);
 	if (err)
 		return path_fail(cell_error_slot(call), err, "write", file.path);
@@ -48,11 +49,34 @@ static int file_add(struct auditor *auditor, struct cell_call *call, struct cell
 	return 0;
 }
 
+int spool_keep(struct auditor *auditor, struct cell_call *call, const struct audit_file *file)
+{
+	const size_t n_digits = strspn(file->name, "0123456789-");
+	int err;
+
+	if (n_digits >= NAME_SIZE || strcmp(file->name + n_digits, TRAIL_SPOOL_SUFFIX) != 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "this is no name for a file of entries");
+	if (file->n_batch > SPOOL_FILE_BYTES)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a batch of %zu bytes, limit %d", file->n_batch,
+				   SPOOL_FILE_BYTES);
+	err = task_lock_take(&auditor->spool_lock, call);
+	if (err)
+		return err;
+	err = file_add(auditor, call, file->name,
+		       (struct cell_bytes){ .at = file->batch, .len = file->n_batch });
+	task_lock_release(&auditor->spool_lock);
+	cell_event_set(&auditor->wake);
+	return trouble_note(auditor, call, &auditor->spool_trouble, err);
+}
+
 int spool_put(struct auditor *auditor, struct cell_call *call, const struct entry *entries,
 	      size_t n)
 {
 	struct trail_batch batch = { 0 };
 	struct cell_bytes bytes;
+	char name[NAME_SIZE];
 	int err = 0;
 
 	for (size_t i = 0; !err && i < n; i++)
@@ -60,16 +84,23 @@ int spool_put(struct auditor *auditor, struct cell_call *call, const struct entr
 	bytes = message_encode(cell_arena(call), &trail_batch_type, &batch);
 	if (err || !bytes.at)
 		return no_memory(cell_error_slot(call), "entries");
-	if (bytes.len > FILE_BYTES)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "a batch of %zu bytes, limit %d", bytes.len, FILE_BYTES);
-	err = task_lock_take(&auditor->spool_lock, call);
-	if (err)
-		return err;
-	err = file_add(auditor, call, bytes);
-	task_lock_release(&auditor->spool_lock);
-	cell_event_set(&auditor->wake);
-	return trouble_note(auditor, call, &auditor->spool_trouble, err);
+	(void)snprintf(name, sizeof name, "%" PRId64 "-%" PRIu32 TRAIL_SPOOL_SUFFIX,
+		       cell_time_now(), randombytes_random());
+	err = spool_keep(auditor, call,
+			 &(struct audit_file){
+				 .name = name, .n_batch = bytes.len, .batch = bytes.at });
+	cell_event_set(&auditor->copy);
+	return err;
+}
+
+int spool_list(struct cell_call *call, const char *const **ret_names, size_t *ret_n)
+{
+	const char **names = NULL;
+	const int err = folder_list(cell_state_folder(), "*" TRAIL_SPOOL_SUFFIX,
+				    cell_arena(call), &names, ret_n, cell_error_slot(call));
+
+	*ret_names = names;
+	return err;
 }
 
 /* ---- draining ---- */
@@ -87,7 +118,7 @@ static int round_read(struct round *round, struct cell_call *call, const char *p
 	struct trail_batch batch;
 	char *bytes;
 	size_t len;
-	int err = path_read(path, FILE_BYTES, cell_arena(call), &bytes, &len, NULL);
+	int err = path_read(path, SPOOL_FILE_BYTES, cell_arena(call), &bytes, &len, NULL);
 
 	if (err)
 		return err;
@@ -95,7 +126,7 @@ static int round_read(struct round *round, struct cell_call *call, const char *p
 				      CELL_DECODE_BYTES_STAY, cell_arena(call), NULL);
 	if (err || !batch.n_entries)
 		return err ?: CELL_INVALID_ARGUMENT;
-	round->bytes += len;
+	round->bytes += len + batch.n_entries * sizeof(struct audit_link);
 	for (size_t i = 0; i < batch.n_entries; i++) {
 		struct entry entry;
 
@@ -109,7 +140,7 @@ static int round_read(struct round *round, struct cell_call *call, const char *p
 }
 
 struct drain {
-	const char **names;
+	const char *const *names;
 	size_t n_left;
 	struct cell_error damage;
 };
@@ -120,7 +151,8 @@ static int round_run(struct auditor *auditor, struct cell_call *call, struct dra
 	struct round round = { 0 };
 	int err;
 
-	while (drain->n_left && round.n_paths < ROUND_FILES && round.bytes < FILE_BYTES) {
+	while (drain->n_left && round.n_paths < ROUND_FILES &&
+	       round.bytes < SPOOL_FILE_BYTES) {
 		const char *path = cell_arena_printf(cell_arena(call), "%s/%s",
 						     cell_state_folder(), *drain->names++);
 
@@ -151,8 +183,7 @@ static int round_run(struct auditor *auditor, struct cell_call *call, struct dra
 int spool_drain(struct auditor *auditor, struct cell_call *call)
 {
 	struct drain drain = { 0 };
-	int err = folder_list(cell_state_folder(), "*" TRAIL_SPOOL_SUFFIX, cell_arena(call),
-			      &drain.names, &drain.n_left, cell_error_slot(call));
+	int err = spool_list(call, &drain.names, &drain.n_left);
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	auditor->n_spooled = drain.n_left;

@@ -9,8 +9,6 @@
 #define PAGE_BYTES   (1 << 20)
 #define PAGE_BLOCKS  512
 #define SWEEP_BLOCKS 32
-/* An entry that comes again later than this is stored twice. */
-#define SEEN_US   (90 * 86400 * CELL_TIME_SECOND)
 #define SEEN_BITS 1024
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
@@ -55,22 +53,20 @@ static const struct cell_own_table head_table = {
 	CELL_OWN_TABLE("cell_audit_head", head_row, head_columns, head_keys),
 };
 
-/* One bit for each id in the chain. A writer's entries may come in any order. */
+/* One bit for each id in the chain. Entries may come in any order, and again years later from
+ * a backup. */
 struct seen_row {
 	uint64_t origin, page;
-	cell_time expires;
 	uint8_t bits[SEEN_BITS / 8];
 };
 
 static const struct cell_column seen_columns[] = {
 	CELL_OWN_COLUMN(seen_row, origin, UINT64),
 	CELL_OWN_COLUMN(seen_row, page, UINT64),
-	CELL_OWN_TIME(seen_row, expires),
 	CELL_OWN_COLUMN(seen_row, bits, BLOCK),
 };
 static const struct cell_table_key seen_keys[] = {
 	CELL_OWN_KEY("origin, page", true, 0, 1),
-	CELL_OWN_EXPIRES(2),
 };
 static const struct cell_own_table seen_table = {
 	CELL_OWN_TABLE("cell_audit_seen", seen_row, seen_columns, seen_keys),
@@ -157,7 +153,6 @@ static int link_add(struct cell_call *call, struct append *it, const struct entr
 	if (err || seen->bits[bit / 8] & 1u << bit % 8)
 		return err;
 	seen->bits[bit / 8] |= (uint8_t)(1u << bit % 8);
-	seen->expires = it->now + SEEN_US;
 	link = &it->links[it->n_links++];
 	link->n_entry = entry->bytes.len;
 	link->entry = entry->bytes.at;

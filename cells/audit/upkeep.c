@@ -11,6 +11,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 
 #define PAUSE_FIRST_MS  100
@@ -42,49 +43,69 @@ int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_er
 
 /* ---- the other servers ---- */
 
-static struct audit_signer server_sync(struct cell_call *call, const char *node)
+int server_call(struct cell_call *call, const char *node, struct cell_call **ret_call)
 {
 	const char *peer = cell_arena_printf(cell_arena(call), AUDIT_CELL "@%s", node);
-	struct audit_signer failed = { .node = node, .error = "no memory" };
-	struct audit_signers answer;
 
-	if (!peer)
-		return failed;
-	if (audit_sync(cell_within_ms(cell_to(call, peer, 0), SYNC_MS),
-		       &(struct audit_sync_request){ 0 }, &answer) == 0 &&
-	    answer.n_signers)
-		return answer.signers[0];
-	failed.error = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
-	return failed;
+	*ret_call = peer ? cell_to(call, peer, 0) : call;
+	return peer ? 0 : no_memory(cell_error_slot(call), "a name");
+}
+
+static int server_sync(struct cell_call *call, const char *node)
+{
+	struct audit_sync_request request = { 0 };
+	struct audit_synced answer;
+	struct cell_call *peer;
+	int err = server_call(call, node, &peer)
+			  ?: signers_list(call, &request.keys, &request.n_keys);
+
+	if (err)
+		return err;
+	err = audit_sync(cell_within_ms(peer, SYNC_MS), &request, &answer)
+		      ?: signers_add(call, answer.keys, answer.n_keys);
+	if (err || !answer.n_delays)
+		return err;
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", answer.delays->reason);
+}
+
+int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node)
+{
+	const struct audit_delay delay = {
+		.node = node,
+		.reason = cell_arena_strdup(cell_arena(call), cell_error(call)->text),
+	};
+
+	return cell_append(call, synced->n_delays, synced->delays, delay);
 }
 
 int servers_sync(const struct auditor *auditor, struct cell_call *call,
-		 struct audit_signers *signers)
+		 struct audit_synced *synced)
 {
 	struct core_servers servers;
 	int err = core_get_servers(call, &servers);
 
 	for (size_t i = 0; !err && i < servers.n_nodes; i++)
-		if (strcmp(servers.nodes[i], auditor->signer.node) != 0)
-			err = cell_append(call, signers->n_signers, signers->signers,
-					  server_sync(call, servers.nodes[i]));
+		if (strcmp(servers.nodes[i], auditor->signer.node) != 0 &&
+		    server_sync(call, servers.nodes[i]) < 0)
+			err = delay_add(synced, call, servers.nodes[i]);
 	return err;
 }
 
 /* Their commands write entries, too. After a failure, a later commit causes the next try. */
 static void servers_invite(struct auditor *auditor, struct cell_call *call)
 {
-	struct audit_signers signers = { 0 };
+	struct audit_synced synced = { 0 };
 	struct core_servers servers;
+	uint64_t hash = 0;
 
 	auditor->invite_at_ns = cell_now_ns() + INVITE_PAUSE_NS;
-	if (core_get_servers(call, &servers) < 0 || servers.n_nodes == auditor->n_servers ||
-	    servers_sync(auditor, call, &signers) < 0)
+	if (core_get_servers(call, &servers) < 0)
 		return;
-	for (size_t i = 0; i < signers.n_signers; i++)
-		if (!signers.signers[i].n_key)
-			return;
-	auditor->n_servers = servers.n_nodes;
+	for (size_t i = 0; i < servers.n_nodes; i++)
+		hash = 31 * hash + cell_method_hash(servers.nodes[i]);
+	if (hash != auditor->invited && servers_sync(auditor, call, &synced) == 0 &&
+	    !synced.n_delays)
+		auditor->invited = hash;
 }
 
 /* ---- the task ---- */
@@ -143,6 +164,17 @@ static const char *state_path(char path[static PATH_MAX], const char *name)
 	return path;
 }
 
+static int key_load(struct identity *identity, struct cell_call *call)
+{
+	char path[PATH_MAX], hex[CHAIN_KEY_DIGITS + 1];
+	const int err = identity_load(identity, state_path(path, "signing-key"),
+				      cell_error_slot(call));
+	const char *key =
+		sodium_bin2hex(hex, sizeof hex, identity->key, sizeof identity->key);
+
+	return err ?: signers_add(call, &key, 1);
+}
+
 int upkeep_start(struct auditor *auditor, struct cell_call *call)
 {
 	char path[PATH_MAX];
@@ -150,8 +182,7 @@ int upkeep_start(struct auditor *auditor, struct cell_call *call)
 
 	if (auditor->is_started)
 		return 0;
-	err = identity_load(&auditor->signer.identity, state_path(path, "signing-key"),
-			    cell_error_slot(call));
+	err = key_load(&auditor->signer.identity, call);
 	if (!err && !path_exists(state_path(path, CELL_DEPLOYED_FILE)))
 		err = path_write(path, "", 0, cell_error_slot(call));
 	/* An outbox keeps trying after this status. */
@@ -173,6 +204,6 @@ int upkeep_resume(struct auditor *auditor)
 		return err;
 	(void)snprintf(auditor->signer.node, sizeof auditor->signer.node, "%s", own.node);
 	if (!path_exists(state_path(path, CELL_DEPLOYED_FILE)))
-		return 0;
+		return cell_spawn_task(auditor->root, copies_task, auditor);
 	return upkeep_start(auditor, auditor->root);
 }

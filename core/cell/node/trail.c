@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define WAKE_MS 500
+#define WAKE_MS 2000
 
 /* NULL without memory. */
 static char *auditor_path(struct cell_call *call, const char *statedir, const char *name)
@@ -79,18 +79,27 @@ int trail_log_offline(struct cell_call *call, const char *statedir,
 	return r < 0 ? path_fail(cell_error_slot(call), r, "write the audit entry", path) : 0;
 }
 
+/* The auditor adds a file to the chain, or else copies it to the other servers. */
+static bool auditor_has_work(struct cell_call *call, const char *statedir)
+{
+	const char *mark = auditor_path(call, statedir, CELL_DEPLOYED_FILE);
+	struct core_servers servers;
+
+	if (mark && path_exists(mark))
+		return true;
+	return core_get_servers(call, &servers) == 0 && servers.n_nodes > 1;
+}
+
 int trail_log_command(struct cell_call *call, const struct trail_entry *entry)
 {
 	const struct cell_error before = *cell_error(call);
 	struct core_node_status node;
-	const char *mark;
 	int r = core_status(call, &node) ?: trail_log_offline(call, node.statedir, entry);
 
 	if (r < 0)
 		return r;
-	/* With this mark the auditor runs. If it does not answer, it looks at its next start. */
-	mark = auditor_path(call, node.statedir, CELL_DEPLOYED_FILE);
-	if (mark && path_exists(mark))
+	/* If it does not answer, it looks at its next start. */
+	if (auditor_has_work(call, node.statedir))
 		(void)trail_record(
 			cell_within_ms(cell_to(call, trail_auditor()->name, 0), WAKE_MS),
 			&(struct trail_batch){ 0 });

@@ -106,10 +106,27 @@ success() { entries --action "$1" --outcome ok | jq -r "$2"; }
 	until_so 60 cell -q backup --mesh mesh.tar
 	servers_lose 1
 	servers_new 2
+	cell secret set early <<<value
+	until_so 60 prints early success secret.set .subject
 	cell restore mesh.tar
 	until_so 60 prints $'node.tar\nmesh.tar' success restore .subject
 	[ "$(outcomes secret.set)" = 'started ok' ]
 	cell audit verify
+}
+
+@test "a grant outlives its server before the trail has started, and is one entry" {
+	servers_new 1 2 3
+	cell secret set --local first-key <<<value
+	copies() { grep -ls first-key "${home[$1]}"/state/audit.shipped/*.entries | wc -l; }
+	until_so 60 prints 2 copies 2
+	until_so 60 prints 2 copies 3
+	[ ! -e "${home[1]}/state/audit.shipped/signing-key" ]
+	run -5 cell call audit Keep '{"name": "1.entries"}'
+	mesh_kill 1
+	servers_at 2
+	until_so 90 prints 'started ok' outcomes secret.set
+	until_so 60 prints 0 copies 3
+	[ "$(outcomes secret.set)" = 'started ok' ]
 }
 
 @test "a grant works without a quorum, and its entry follows" {

@@ -50,10 +50,16 @@ teardown() { [ -z "${has_node:-}" ] || node_stop; }
 
 @test "an export of format 1 is verified without a node, however it was saved" {
 	export CELL_RUNDIR=$PWD/none
-	edited() { sed "$1" "$formats/export" | verdict "${@:2}" -; }
+	edited() { sed "$1" "$formats/export" | verdict --key "$key" "${@:2}" -; }
 	tail -1 "$formats/export" >kept
+	key=$(jq -r .checkpoint.key kept)
 	sed 's/$/\r/' "$formats/export" | iconv -f utf-8 -t utf-16 >saved
-	[ "$(verdict saved --checkpoint kept --key "$(jq -r .checkpoint.key kept)")" = intact ]
+	[ "$(verdict saved --checkpoint kept)" = intact ]
+	run -8 cell audit verify saved
+	[[ $output == *"--key $key"* ]]
+	grep '"last":2,' "$formats/export" >early
+	[ "$(verdict saved --checkpoint early)" = 'untrusted 1' ]
+	[ "$(edited '/"number":3,/s/$/\x00{"number":4}/')" = 'changed 3' ]
 	[ "$(verdict saved --key "$(printf %064d 0)")" = 'untrusted 1' ]
 	[ "$(edited '/"number":3,/s/"user":"/&x/')" = 'changed 3' ]
 	[ "$(edited '/"number":2,/d')" = 'removed 2' ]
@@ -73,5 +79,8 @@ teardown() { [ -z "${has_node:-}" ] || node_stop; }
 	cp "$formats/1.entries" "$CELL_STATEDIR/audit.shipped"
 	tail -1 "$formats/export" >kept
 	[ "$(verdict --checkpoint kept)" = intact ]
+	[ "$(verdict)" = 'untrusted 1' ]
+	touch "$CELL_STATEDIR/audit.shipped/signer-$(jq -r .checkpoint.key kept)"
+	[ "$(verdict)" = intact ]
 	[ "$(outcomes visited)" = '2:ok 2:started 3:started' ]
 }

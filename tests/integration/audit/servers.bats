@@ -45,6 +45,7 @@ teardown() {
 	until_so 60 prints '1:ok 2:ok 3:ok' outcomes rented
 	run -0 cell audit verify --checkpoint kept --save later
 	[[ $output == *'entries may still wait on node1'* ]]
+	[ "$(verdict)" = intact ]
 
 	# Without a majority: the origin 1 and the action "x".
 	mesh_kill 2
@@ -55,9 +56,11 @@ teardown() {
 
 	servers_lose 1 2 3
 	servers_new 4 5 6
+	until_so 60 cell audit
 	cell -q restore mesh.tar
 	until_so 60 prints '1:ok 2:ok' outcomes rented
 	[ "$(verdict --checkpoint kept)" = intact ]
+	[ "$(verdict)" = intact ]
 	[[ $(verdict --checkpoint later) == re@(moved|placed)* ]]
 	until_so 60 cell health audit
 }

@@ -36,7 +36,7 @@ int trail_log(struct cell_call *call, const struct trail_entry *entry);
 /* The same for a read of an audited value of SUBJECT. */
 int trail_log_read(struct cell_call *call, const char *subject);
 
-/* ---- for the commands of the node's owner; these block, and start no cell ---- */
+/* ---- for the commands of the node's owner; these block, and need no cell ---- */
 
 /* ENTRY is on the disk of CALL's node on return. A success leaves CALL's error as it was. */
 int trail_log_command(struct cell_call *call, const struct trail_entry *entry);
