@@ -320,9 +320,11 @@ static int remove_app(struct command *command, const struct options *o, const st
 		return command_json(command, removal_json(&change, &erasing));
 	removal_print(command, &erasing);
 	if (o->removes_data)
-		command_note(command,
-			     "%s is removed; its state folders, logs and secrets stay",
-			     app->name);
+		command_note(
+			command,
+			"%s is removed; its state folders, logs and secrets stay, and so do "
+			"any keys of personal data: `cell security forget` destroys a subject's",
+			app->name);
 	else
 		command_note(command,
 			     "%s is removed; `cell app remove %s --data` deletes its data",

@@ -167,9 +167,11 @@ static const struct opts_option backup_options[] = {
 
 static const struct opts_option restore_options[] = {
 	{ 'f', "force", OPTS_FLAG, AT(is_forced),
-	  .help = "let its hash keys replace those of this node" },
+	  .help = "let its hash keys and tombstones always win" },
 	{ 0, "verify", OPTS_FLAG, AT(only_verifies),
 	  .help = "check FILE, and restore nothing" },
+	{ 0, "compare", OPTS_FLAG, AT(only_compares),
+	  .help = "only check that this node has all that FILE has" },
 	{ 0, "into", OPTS_TEXT, AT(folder), .value = "DIR",
 	  .help = "the cell's state folder, on a node that does not run",
 	  .words = OPTS_FOLDER },

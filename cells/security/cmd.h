@@ -5,7 +5,7 @@
 
 struct options {
 	bool is_csv, is_partial, is_sure;
-	bool is_forced, is_local, no_keys, only_verifies;
+	bool is_forced, is_local, no_keys, only_verifies, only_compares;
 	const char *folder;
 };
 

@@ -48,31 +48,7 @@ int verb_accept(struct command *command, const struct options *)
 	return err;
 }
 
-int verb_backup(struct command *command, const struct options *options)
-{
-	const struct keys_save_request request = { .no_keys = options->no_keys,
-						   .is_local = options->is_local };
-	struct keys_admin_save_cursor chunks;
-	struct backup_file file = { 0 };
-	const struct keys_chunk *chunk;
-	int end, err = backup_file_open(&file, command, command_arg(command, 0),
-					options->is_forced);
-
-	if (err)
-		return err;
-	chunks = keys_admin_save(long_call(command), &request);
-	while (!err && (chunk = keys_admin_save_next(&chunks)))
-		err = backup_file_write(&file, command, chunk->data, chunk->n_data);
-	end = keys_admin_save_end(&chunks);
-	err = backup_file_close(&file, command, err ?: end);
-	if (!err && file.temporary && !options->no_keys)
-		command_note(command,
-			     "saved the keys in '%s': keep it secret, and keep no older copy",
-			     file.path);
-	return err;
-}
-
-/* ---- restore ---- */
+/* ---- backup ---- */
 
 /* The file stays mapped until the command ends. */
 static int archive_open(struct command *command, const char *path, struct archive *ret)
@@ -102,6 +78,64 @@ static int archive_open(struct command *command, const char *path, struct archiv
 		return cell_wrap(&command->error, err, "'%s'", path);
 	return err;
 }
+
+static int node_compare(struct command *command, struct archive *archive)
+{
+	int err = 0;
+
+	while (!err && archive->records.len) {
+		const struct cell_bytes page = archive_take(archive, LOAD_RECORDS);
+		const struct keys_chunk chunk = { .data = page.at, .n_data = page.len };
+
+		err = keys_admin_compare(long_call(command), &chunk);
+	}
+	return err;
+}
+
+/* The file at PATH may have the only copy of a key. */
+static int replaced_check(struct command *command, const char *path, bool no_keys)
+{
+	struct archive old;
+
+	if (archive_open(command, path, &old) < 0) {
+		command->error.code = 0;
+		return 0;
+	}
+	if (no_keys && old.n_keys)
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' has keys: give --no-keys another name", path);
+	return node_compare(command, &old);
+}
+
+int verb_backup(struct command *command, const struct options *options)
+{
+	const struct keys_save_request request = { .no_keys = options->no_keys,
+						   .is_local = options->is_local };
+	struct keys_admin_save_cursor chunks;
+	struct backup_file file = { 0 };
+	const struct keys_chunk *chunk;
+	int end, err = backup_file_open(&file, command, command_arg(command, 0),
+					options->is_forced);
+
+	if (err)
+		return err;
+	if (file.temporary)
+		err = replaced_check(command, file.path, options->no_keys);
+	if (err)
+		return backup_file_close(&file, command, err);
+	chunks = keys_admin_save(long_call(command), &request);
+	while (!err && (chunk = keys_admin_save_next(&chunks)))
+		err = backup_file_write(&file, command, chunk->data, chunk->n_data);
+	end = keys_admin_save_end(&chunks);
+	err = backup_file_close(&file, command, err ?: end);
+	if (!err && file.temporary && !options->no_keys)
+		command_note(command,
+			     "saved the keys in '%s': keep it secret, and keep no older copy",
+			     file.path);
+	return err;
+}
+
+/* ---- restore ---- */
 
 static void trouble_warn(struct command *command, const struct archive *archive,
 			 const char *text)
@@ -153,7 +187,7 @@ static int folder_load(struct command *command, const struct archive *archive,
 
 	if (mkdir(folder, 0700) < 0 && errno != EEXIST)
 		return path_fail(error, -errno, "make", folder);
-	err = store_open(&store, folder, error);
+	err = store_open(&store, folder, false, error);
 	if (err)
 		return err;
 	err = store_merge_all(&store, archive->records, error) ?: store_sync(&store, error);
@@ -173,6 +207,8 @@ int verb_restore(struct command *command, const struct options *options)
 
 	if (err)
 		return err;
+	if (options->only_compares)
+		return node_compare(command, &archive);
 	(void)text_timestamp_write(time, (int64_t)(archive.time_ms / 1000), 0);
 	if (options->only_verifies) {
 		command_note(command,

@@ -141,6 +141,21 @@ static size_t context_write(const struct envelope *envelope, uint8_t out[CONTEXT
 	return (size_t)(writer.at - out);
 }
 
+void cell_envelope_choose_nonce(struct envelope *envelope, struct cell_bytes text,
+				uint8_t seed[static ENVELOPE_KEY_BYTES])
+{
+	uint8_t context[CONTEXT_MAX + 1] = { 0 }, digest[crypto_generichash_BYTES_MIN];
+	const size_t context_len = context_write(envelope, context) + 1; /* with a NUL */
+	crypto_generichash_state state;
+
+	sodium_increment(seed, ENVELOPE_KEY_BYTES);
+	(void)crypto_generichash_init(&state, seed, ENVELOPE_KEY_BYTES, sizeof digest);
+	(void)crypto_generichash_update(&state, context, context_len);
+	(void)crypto_generichash_update(&state, text.at, text.len);
+	(void)crypto_generichash_final(&state, digest, sizeof digest);
+	memcpy(envelope->nonce, digest, sizeof envelope->nonce);
+}
+
 int cell_envelope_seal(const struct envelope *envelope, const uint8_t *key,
 		       struct cell_bytes text, struct cell_arena *arena,
 		       struct cell_bytes *ret_sealed)

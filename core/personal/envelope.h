@@ -23,6 +23,13 @@ struct envelope {
 /* False if SEALED has another form. *RET points into it. */
 bool cell_envelope_parse(struct cell_bytes sealed, struct envelope *ret);
 
+/*
+ * Set the nonce from the rest of ENVELOPE, TEXT and a secret SEED, which counts up. A forked
+ * or cloned process has the same seed, but repeats a nonce only with the whole envelope.
+ */
+void cell_envelope_choose_nonce(struct envelope *envelope, struct cell_bytes text,
+				uint8_t seed[static ENVELOPE_KEY_BYTES]);
+
 /* The results live in ARENA, with a NUL. These return 0 or -ENOMEM. */
 int cell_envelope_seal(const struct envelope *envelope, const uint8_t *key,
 		       struct cell_bytes text, struct cell_arena *arena,

@@ -22,7 +22,7 @@
 struct keyring {
 	struct key_cache cache;
 	struct cell_timer *idle;
-	uint8_t nonce_key[crypto_generichash_KEYBYTES]; /* random; it counts up */
+	uint8_t nonce_key[ENVELOPE_KEY_BYTES]; /* random; it counts up */
 };
 
 static void on_idle(void *userdata)
@@ -147,7 +147,6 @@ int cell_personal_seal(struct cell_call *call, const char *subject, unsigned fla
 {
 	const struct personal_query query = seal_query(subject, flags);
 	struct envelope envelope = { .label.is_audited = flags & CELL_PERSONAL_AUDITED };
-	uint8_t digest[crypto_generichash_BYTES_MIN];
 	struct keyring *ring = keyring_get(call);
 	struct data_key key = { 0 };
 	int err;
@@ -170,11 +169,7 @@ int cell_personal_seal(struct cell_call *call, const char *subject, unsigned fla
 	memcpy(envelope.label.subject, subject, strlen(subject));
 	envelope.generation = key.generation;
 	envelope.id = key.id;
-	/* The text goes in, so a cloned process never uses one nonce for two texts. */
-	sodium_increment(ring->nonce_key, sizeof ring->nonce_key);
-	(void)crypto_generichash(digest, sizeof digest, text.at, text.len, ring->nonce_key,
-				 sizeof ring->nonce_key);
-	memcpy(envelope.nonce, digest, sizeof envelope.nonce);
+	cell_envelope_choose_nonce(&envelope, text, ring->nonce_key);
 	err = cell_envelope_seal(&envelope, key.secret, text, cell_arena(call), ret_sealed);
 	sodium_memzero(&key, sizeof key);
 	return err ? no_memory(cell_error_slot(call), "a sealed value") : 0;

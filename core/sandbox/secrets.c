@@ -13,12 +13,14 @@
 /* systemd's limit for all credentials of a service. */
 #define CREDENTIAL_MAX_BYTES (1 << 20)
 
-/* egress carries Vault's replies. */
+/* egress carries Vault's replies, and security gives out the keys of personal data. */
 static bool sees_secrets(const struct cell_manifest *manifest)
 {
 	struct cell_channels channels = cell_manifest_uses(manifest, "secret", false);
+	struct cell_channels keys = cell_manifest_uses(manifest, "security", false);
 
-	return !cell_channels_is_empty(&channels) || strcmp(manifest->name, "egress") == 0;
+	return !cell_channels_is_empty(&channels) || !cell_channels_is_empty(&keys) ||
+	       strcmp(manifest->name, "egress") == 0;
 }
 
 /* RLIMIT_CORE does not bind a program that the kernel pipes dumps to. The filter does. */

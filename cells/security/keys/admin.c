@@ -194,7 +194,49 @@ static int save(struct cell_call *call, void *self, const struct keys_save_reque
 	return err ?: record_send(it, &end);
 }
 
+static int compare(struct cell_call *call, void *self, const struct keys_chunk *in)
+{
+	struct cell_reader reader = cell_reader(in->data, in->n_data);
+	int err = owner_check(call);
+
+	while (!err && !cell_reader_is_done(&reader)) {
+		const struct history *history;
+		struct record record;
+
+		if (!record_read(&reader, &record))
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "a key's record is malformed");
+		history = keys_find(call, self, record.name);
+		if (!history)
+			return cell_error(call)->code;
+		if (history_lacks(history, &record))
+			return cell_refuse(
+				call, CELL_ALREADY_EXISTS,
+				"the file knows more of %.80s than this node; add it "
+				"with `cell security restore FILE`, or move it away",
+				record.name);
+	}
+	return err;
+}
+
 /* ---- restore ---- */
+
+/* A node that was restored from an older backup gives out the same serial ids again. */
+static int tombstone_check(struct cell_call *call, struct keys *keys,
+			   const struct record *tombstone)
+{
+	const struct history *history = keys_find(call, keys, tombstone->name);
+
+	if (!history)
+		return cell_error(call)->code;
+	if (!history_began_after(history, tombstone))
+		return 0;
+	return cell_refuse(
+		call, CELL_ALREADY_EXISTS,
+		"%.80s is forgotten in the file, but got its keys here later, and may be "
+		"a new person; to forget it, too, run: cell security restore --force FILE",
+		tombstone->name);
+}
 
 /* Give a restored KEY the generation that makes it count. */
 static int hash_key_rank(struct cell_call *call, struct keys *keys, struct record *key,
@@ -231,6 +273,8 @@ static int load(struct cell_call *call, void *self, const struct keys_load_reque
 					   "a key's record is malformed");
 		if (record.kind == RECORD_HASH_KEY)
 			err = hash_key_rank(call, keys, &record, in->replaces);
+		if (record.kind == RECORD_TOMBSTONE && !in->replaces)
+			err = tombstone_check(call, keys, &record);
 		if (!err)
 			err = record_append(cell_arena(call), &records, &record,
 					    cell_error_slot(call));
@@ -282,5 +326,9 @@ static int faults_accept(struct cell_call *call, void *self)
 }
 
 const struct keys_admin_handlers admin_handlers = {
-	.describe = describe, .save = save, .load = load, .accept = faults_accept
+	.describe = describe,
+	.save = save,
+	.compare = compare,
+	.load = load,
+	.accept = faults_accept,
 };

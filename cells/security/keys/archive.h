@@ -1,8 +1,8 @@
 /*
  * A backup of the keys: a first line, records, and a RECORD_FRAME whose id counts them. Pure.
  *
- * The line ends with the time of the oldest key. A later backup with the same line has all
- * that an earlier one has, so it may replace that. Tombstones come before keys.
+ * The line ends with the time of the oldest key. It keeps the names of unrelated backups
+ * apart. Tombstones come before keys.
  */
 #pragma once
 

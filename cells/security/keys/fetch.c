@@ -8,7 +8,6 @@
 #include "state.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 
 /* With more news than this, a program drops its whole cache. */
@@ -28,21 +27,6 @@ struct fetching {
 	const char **names;
 	size_t n_names;
 };
-
-static int caller_check(struct cell_call *call)
-{
-	const struct cell_peer *peer = cell_call_peer(call);
-	const struct facts *facts = facts_of_caller(call);
-
-	if (peer->is_outside && !peer->is_owner)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only the cells and the owner of this node get keys");
-	if (facts_have_role(facts, ROLE_TABLE_KEEPER) ||
-	    facts_have_role(facts, ROLE_DELIVERER))
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "%s stores sealed values, so it gets no keys", peer->cell);
-	return 0;
-}
 
 static bool query_is_valid(const struct personal_query *query)
 {
@@ -226,7 +210,7 @@ static int fetch(struct cell_call *call, void *self, const struct personal_reque
 		 struct personal_reply *out)
 {
 	struct fetching it = { .call = call, .keys = self, .in = in };
-	int err = caller_check(call) ?: request_check(call, in);
+	int err = rights_check_caller(call) ?: request_check(call, in);
 
 	if (err)
 		return err;
@@ -236,7 +220,8 @@ static int fetch(struct cell_call *call, void *self, const struct personal_reque
 	err = quorum_renew(call, it.keys);
 	for (size_t i = 0; !err && i < in->n_queries; i++)
 		if (in->queries[i].purpose == PERSONAL_PURPOSE_HASH)
-			err = hash_key_settle(call, it.keys, in->queries[i].name);
+			err = rights_check_hash(call, it.keys, in->queries[i].name)
+				      ?: hash_key_settle(call, it.keys, in->queries[i].name);
 	if (!err)
 		err = queries_answer(&it);
 	if (err)

@@ -3,6 +3,7 @@
 
 #include <cell/internal/checks.h>
 #include <cell/internal/samples.h>
+#include <sys/stat.h>
 
 #define REMEDY                                                                               \
 	"run `cell security restore FILE`, or `cell security accept` if no backup helps"
@@ -34,10 +35,10 @@ int health_check_damage(struct cell_call *call, const struct keys *keys)
 {
 	if (!keys->store.damaged.n)
 		return 0;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "the key file is damaged in %zu of its slots; %s" REMEDY,
-			   keys->store.damaged.n,
-			   keys->n_voters > 1 ? "start all servers, or " : "");
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the key file was lost, or is damaged in %zu of its slots; %s" REMEDY,
+		keys->store.damaged.n, keys->n_voters > 1 ? "start all servers, or " : "");
 }
 
 int health_check_store(struct cell_call *call, struct keys *keys)
@@ -75,7 +76,13 @@ static int trouble_find(struct cell_call *call, struct keys *keys)
 {
 	const uint32_t n_reserved = keys->store.n_reserved;
 	struct cell_error failure;
+	struct stat status;
 
+	if (fstat(keys->store.fd, &status) == 0 && !status.st_nlink)
+		return cell_refuse(
+			call, CELL_DATA_LOSS,
+			"the key file is deleted, but still open; run `cell security "
+			"backup FILE` now, and then: cell retire security");
 	if (store_check(&keys->store, &failure) < 0)
 		return cell_refuse(call, failure.code,
 				   "%s; check the disk, and then run: cell retire security",

@@ -50,6 +50,31 @@ bool history_has(const struct history *history, const struct record *record)
 	return false;
 }
 
+bool history_lacks(const struct history *history, const struct record *record)
+{
+	if (record->kind == RECORD_HASH_KEY)
+		return !history_find(history, record->kind, record->id);
+	if (record->kind != RECORD_KEY && record->kind != RECORD_TOMBSTONE)
+		return false;
+	return record->generation >= history_first_live(history) &&
+	       !history_has(history, record);
+}
+
+bool history_began_after(const struct history *history, const struct record *tombstone)
+{
+	bool erases = false;
+
+	history_walk(it, history)
+	{
+		if (it->kind != RECORD_KEY || it->generation > tombstone->generation)
+			continue;
+		if (it->time_ms <= tombstone->time_ms)
+			return false;
+		erases = true;
+	}
+	return erases;
+}
+
 uint32_t history_first_live(const struct history *history)
 {
 	uint32_t first = 0;

@@ -18,6 +18,13 @@ const struct record *history_latest(const struct history *history, enum record_k
 /* Whether RECORD would add nothing. */
 bool history_has(const struct history *history, const struct record *record);
 
+/* Whether RECORD, of a backup, is a key or a tombstone that is unknown here and still counts.
+ */
+bool history_lacks(const struct history *history, const struct record *record);
+
+/* Whether TOMBSTONE would erase keys that are all younger. They may be a new person's. */
+bool history_began_after(const struct history *history, const struct record *tombstone);
+
 /* The lowest generation that is not forgotten. */
 uint32_t history_first_live(const struct history *history);
 

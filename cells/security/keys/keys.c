@@ -12,6 +12,8 @@
 
 /* The clocks of two nodes may run at slightly different rates. */
 #define LEASE_MARGIN_MS 20
+/* It tells a lost key file from a new node. */
+#define USED_FILE "has-keys"
 
 struct record keys_record_new(enum record_kind kind, const char *name, uint32_t generation)
 {
@@ -34,17 +36,22 @@ const struct history *keys_find(struct cell_call *call, struct keys *keys, const
 
 /* ---- writing: all writes that arrive during one sync share the next ---- */
 
+static bool mark_put(const struct keys *keys, const char *name)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/%s", keys->folder, name);
+	return path_exists(path) || path_put(path, "", 0, 0600, PUT_SYNC_NAME) == 0;
+}
+
 /* On a thread. A node with keys must hear of tombstones, so the cell starts with it. */
 static int disk_sync(void *userdata)
 {
 	struct keys *keys = userdata;
-	char path[PATH_MAX];
 
-	if (!keys->is_deployed) {
-		(void)snprintf(path, sizeof path, "%s/" CELL_DEPLOYED_FILE, keys->folder);
-		keys->is_deployed =
-			path_exists(path) || path_put(path, "", 0, 0600, PUT_SYNC_NAME) == 0;
-	}
+	if (!keys->has_marks)
+		keys->has_marks =
+			mark_put(keys, CELL_DEPLOYED_FILE) && mark_put(keys, USED_FILE);
 	return fdatasync(keys->store.fd) < 0 ? -errno : 0;
 }
 
@@ -222,6 +229,7 @@ static int serve(struct cell_call *root, struct keys *keys)
 
 int keys_open(struct cell_call *root, struct keys **ret_keys)
 {
+	char path[PATH_MAX];
 	struct keys *keys;
 	int err;
 
@@ -236,7 +244,9 @@ int keys_open(struct cell_call *root, struct keys **ret_keys)
 	keys->root = root;
 	keys->folder = cell_state_folder();
 	list_init(&keys->peers);
-	err = store_open(&keys->store, keys->folder, cell_error_slot(root));
+	(void)snprintf(path, sizeof path, "%s/" USED_FILE, keys->folder);
+	err = store_open(&keys->store, keys->folder, path_exists(path),
+			 cell_error_slot(root));
 	if (err)
 		return err;
 	keys->n_synced_writes = keys->store.n_writes;
@@ -252,5 +262,6 @@ void keys_close(struct keys *keys)
 	list_walk(peer, &keys->peers, struct peer, node)
 		free(peer);
 	store_close(&keys->store);
+	free(keys->rights);
 	free(keys);
 }

@@ -99,7 +99,7 @@ static int round_fail(struct cell_call *call, const struct round *round)
 	const char *cause = "name all servers under \"replicas =\" in node.conf";
 
 	if (round->n_answers > round->n_voters / 2)
-		need = "all, until they have caught up once";
+		need = "all, until they have caught up once: start or remove the others";
 	if (round->error.code)
 		cause = round->error.text;
 	return cell_refuse(call, CELL_UNAVAILABLE,

@@ -39,7 +39,7 @@ struct keys {
 	struct store store;
 
 	uint64_t n_synced_writes;
-	bool is_syncing, is_deployed;
+	bool is_syncing, has_marks;
 	struct condition synced;
 	struct cell_error write_error; /* of the last record that was new */
 	void (*on_forgotten)(void *);
@@ -61,6 +61,9 @@ struct keys {
 	struct cell_error quorum_error; /* of the last round */
 	struct task_lock renewing, choosing;
 	uint64_t lease_began_ms;
+
+	struct hash_right *rights; /* cells that have got the hash key of another store */
+	size_t n_rights, rights_room;
 
 	struct record unknown; /* the last key that was asked for in vain */
 	uint64_t n_fetched, n_unknown;
@@ -127,6 +130,12 @@ int cursors_save(struct cell_call *call, struct keys *keys);
 
 /* Make sure that the store NAME has exactly one hash key. */
 int hash_key_settle(struct cell_call *call, struct keys *keys, const char *name);
+
+/* --- rights.c: these fail with CELL_PERMISSION_DENIED --- */
+
+/* Never waits. */
+int rights_check_caller(struct cell_call *call);
+int rights_check_hash(struct cell_call *call, struct keys *keys, const char *store);
 
 /* --- fetch.c, admin.c --- */
 

@@ -358,7 +358,8 @@ uint32_t store_next_notice(const struct store *store, uint32_t position)
 
 /* ---- opening ---- */
 
-static int file_create(struct store *store, const char *folder, struct cell_error *err)
+static int file_create(struct store *store, const char *folder, uint32_t n_slots,
+		       struct cell_error *err)
 {
 	int flags = 0, r;
 
@@ -368,8 +369,8 @@ static int file_create(struct store *store, const char *folder, struct cell_erro
 		(void)ioctl(store->fd, FS_IOC_SETFLAGS, &flags);
 	}
 	store->stamp = store->next_stamp++;
-	store->n_slots = 1;
-	r = header_write(store, 1, err) ?: store_sync(store, err);
+	store->n_slots = n_slots;
+	r = header_write(store, n_slots, err) ?: store_sync(store, err);
 	if (r < 0)
 		return r;
 	return folder_sync(folder, err);
@@ -446,7 +447,7 @@ static int file_recover(struct store *store, const char *path, struct cell_error
 	return store_clear_damage(store, false, err) ?: store_sync(store, err);
 }
 
-int store_open(struct store *store, const char *folder, struct cell_error *err)
+int store_open(struct store *store, const char *folder, bool was_used, struct cell_error *err)
 {
 	char path[PATH_MAX];
 	struct stat status;
@@ -462,8 +463,10 @@ int store_open(struct store *store, const char *folder, struct cell_error *err)
 		return path_fail(err, -errno, "open", path);
 	if (flock(store->fd, LOCK_EX | LOCK_NB) < 0 || fstat(store->fd, &status) < 0)
 		return path_fail(err, -errno, "lock", path);
-	if (status.st_size <= SLOT_BYTES)
-		return file_create(store, folder, err);
+	if (!was_used && status.st_size <= SLOT_BYTES)
+		return file_create(store, folder, 1, err);
+	if (!status.st_size)
+		return file_create(store, folder, 2, err) ?: file_recover(store, path, err);
 	store->n_slots = (uint32_t)((status.st_size + SLOT_BYTES - 1) / SLOT_BYTES);
 	return file_recover(store, path, err);
 }

@@ -52,8 +52,10 @@ struct store {
 /*
  * Open or create the file in FOLDER, and finish the work that a crash has cut short. It
  * blocks. STORE is for store_close(), also after an error. CELL_DATA_LOSS: it is no key file.
+ * If the file WAS_USED and is gone, the new one has a damaged slot in place of all records.
  */
-int store_open(struct store *store, const char *folder, struct cell_error *err);
+int store_open(struct store *store, const char *folder, bool was_used,
+	       struct cell_error *err);
 void store_close(struct store *store);
 
 /* A damaged slot reads as RECORD_BLANK, and is noted. */

@@ -50,8 +50,7 @@ static json_t *row_find(struct command *command, const json_t *contents,
 
 /* ---- saving ---- */
 
-/* The last word of the first line. Only a later file with the same word has all keys of FD.
- */
+/* The last word of the first line. Unrelated keys have another, and so another file. */
 static const char *lineage_of(struct command *command, int fd)
 {
 	char line[LINE_BYTES] = "";
@@ -62,21 +61,38 @@ static const char *lineage_of(struct command *command, int fd)
 	return strchr(line, ' ') ? command_text(command, "%s", strrchr(line, ' ') + 1) : "";
 }
 
-static int given_open(struct target *ret, struct saving *saving, const char *lineage)
+static int given_open(struct target *ret, struct saving *saving)
 {
 	static const struct backup_options replacing = { .force = true };
-	struct command *command = saving->command;
 	const char *path = saving->options->keys;
-	cell_cleanup(fd_close) int old = path_open(path, SIZE_MAX, &(size_t){ 0 }, NULL);
 
-	if (target_check_file(command, &replacing, path) < 0)
-		return command->error.code;
-	if (old != -ENOENT && strcmp(lineage_of(command, old), lineage) != 0)
-		return command_fail(
-			command, CELL_ALREADY_EXISTS,
-			"'%s' is no older copy of these keys: move it away, or give --keys another name",
-			path);
-	return target_open(ret, command, &replacing, &saving->node, path);
+	return target_check_file(saving->command, &replacing, path)
+		       ?: target_open(ret, saving->command, &replacing, &saving->node, path);
+}
+
+/* A node that was restored with older keys lacks some of those that FILE would replace. */
+static int replaced_check(const struct target *file, const struct facts *facts)
+{
+	const char *const argv[] = { "cell", facts->name, "restore", "--compare", "-", NULL };
+	struct command *command = file->command;
+	cell_cleanup(fd_close) int old = -1;
+
+	if (file->remote)
+		old = remote_download_replaced(file);
+	else
+		old = path_open(file->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
+	if (old == -ENOENT || old == CELL_NOT_FOUND) {
+		command->error.code = 0;
+		return 0;
+	}
+	if (old < 0)
+		return old;
+	if (backup_feed(command, argv, old) == 0)
+		return 0;
+	return command_fail(
+		command, CELL_ALREADY_EXISTS,
+		"'%s' is no older copy of these keys: add it with `cell %s restore FILE`, or move it away",
+		file->path, facts->name);
 }
 
 static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
@@ -88,17 +104,18 @@ static int keys_write(struct saving *saving, const struct facts *facts, const ch
 	int r;
 
 	if (saving->options->keys)
-		r = given_open(&file, saving, lineage);
+		r = given_open(&file, saving);
 	else if (saving->options->pipe)
 		r = command_fail(command, CELL_INVALID_ARGUMENT,
 				 "with --pipe, name their file: --keys FILE");
 	else
 		r = target_open_beside(&file, saving->target,
-				       command_text(command, "%s-%s.keys", saving->node.node,
-						    lineage));
+				       command_text(command, "personal-%s.keys", lineage));
 	if (r < 0)
 		return r;
-	r = backup_run(command, argv, file.fd) ?: target_finish(&file, NULL);
+	r = replaced_check(&file, facts) ?: backup_run(command, argv, file.fd);
+	if (r == 0)
+		r = target_finish(&file, NULL);
 	if (r < 0)
 		return r;
 	(void)json_object_set_new(entry, "name", json_string(base_name(file.path)));

@@ -241,3 +241,27 @@ int remote_download_beside(struct command *command, const struct backup_options 
 	}
 	return it.fd;
 }
+
+int remote_download_replaced(const struct target *target)
+{
+	struct cell_call *call = command_call(target->command);
+	const struct remote *remote = target->remote;
+	struct bar bar;
+	struct fetching it = { .command = target->command, .bar = &bar };
+	uint64_t size;
+	int r = s3_size(call, &remote->s3, remote->name, &size);
+
+	if (r < 0)
+		return r;
+	it.fd = spool_open(it.command, spool_folder());
+	if (it.fd < 0)
+		return it.fd;
+	bar_init(&bar, it.command);
+	bar_step(&bar, "downloading", remote->name, size);
+	r = s3_read(call, &remote->s3, remote->name, 0, size, on_bytes, &it);
+	out_progress_end(&bar.line);
+	if (r == 0)
+		return it.fd;
+	fd_close(&it.fd);
+	return r;
+}

@@ -31,6 +31,9 @@ int remote_download(struct command *command, const struct backup_options *option
 int remote_download_beside(struct command *command, const struct backup_options *options,
 			   const char *url, const char *name, struct bar *bar);
 
+/* The same for the file that TARGET will replace. */
+int remote_download_replaced(const struct target *target);
+
 /* ---- scratch_node.c ---- */
 
 /* Run FN with a call to a new, empty node, which has the cell egress. Then remove the node.

@@ -8,7 +8,7 @@ load keys
 
 setup() {
 	node_start
-	cd "$BATS_TEST_TMPDIR"
+	cd "$BATS_TEST_TMPDIR" || return
 }
 teardown() {
 	program_stop
@@ -23,7 +23,7 @@ as_cell() {
 	cell -q run "$dir/$1/$1.cell" >/dev/null
 	until_so 10 answer_of "$1"
 }
-answer_of() { grep -ohE 'pii1[^ "]*|Ada|PERMISSION_DENIED' "$CELL_RUNDIR/log/$1"*; }
+answer_of() { grep -ohE 'pii1[^ "]*|Ada|\<[0-9a-f]{32}\>|PERMISSION_DENIED' "$CELL_RUNDIR/log/$1"*; }
 
 @test "a forgotten key is in no file and no cache, and its id can name a new person" {
 	ada=$(sealer seal shop/customer:7 Ada)
@@ -61,8 +61,79 @@ answer_of() { grep -ohE 'pii1[^ "]*|Ada|PERMISSION_DENIED' "$CELL_RUNDIR/log/$1"
 	is_forgotten "$bill"
 }
 
-@test "cell spy shows no key" {
+@test "a cell gets the hash key of its store, and of the subjects in its tables" {
+	hash=$(sealer hash shop ada)
+	[ "$(as_cell shop 'security = app' hash shop ada)" = "$hash" ]
+	compile_setup
+	project_enter "$BATS_TEST_TMPDIR/billing" billing
+	cat >bill.c <<-'E'
+		#include <cell/cell.h>
+
+		struct [[db::table, security::subject(id, of = "shop/customer")]] bill {
+			[[db::key]] uint64_t id;
+			[[security::pii, db::index]] const char *email;
+		};
+	E
+	# shellcheck disable=SC2086 # a list of words
+	cellc --start $flags -c bill.c
+	[ "$(as_cell billing 'security = app' hash shop ada)" = "$hash" ]
+	[ "$(as_cell reports 'security = app' hash shop ada)" = PERMISSION_DENIED ]
+}
+
+@test "cell test seals and finds personal data" {
+	skip_if_sanitized
+	compile_by_make
+	cell -q new notes
+	cd notes
+	rm test.sh
+	cat >author.h <<-'E'
+		#include <cell/cell.h>
+
+		struct [[db::table, security::subject(id)]] author {
+			[[db::key]] uint64_t id;
+			[[security::pii, db::unique]] const char *email;
+		};
+	E
+	echo '#include "author.h"' >author.c
+	cat >test.c <<-'E'
+		#include "author.h"
+
+		[[test::program]];
+
+		int main(void)
+		{
+			struct cell_call *call = cell_open("test");
+			struct author ada = { .id = 7, .email = "ada@example.org" };
+			int err = author_put(call, &ada) ?: author_by_email(call, ada.email, &ada);
+
+			return cell_exit(call, err);
+		}
+	E
+	cell build --fix
+	cell test
+}
+
+@test "a deleted key file is reported, and no new hash key hides the rows" {
+	hash=$(sealer hash shop ada)
+	rm "$dir/$KEY_FILE"
+	run -8 cell security keys
+	[[ $output == *'cell security backup FILE'* ]]
+	cell -q security backup saved.keys
+	is_lost() { [[ $(sealer hash shop ada) == *'the key file was lost'* ]]; }
+	cell -q retire security
+	until_so 30 is_lost
+	node_kill security
+	until_so 30 is_lost
+	run -8 cell health security
+	cell -q security restore saved.keys
+	prints "$hash" sealer hash shop ada
+	cell -q security accept
+	until_so 30 is_healthy
+}
+
+@test "cell spy and core dumps show no key" {
 	ada=$(sealer seal shop/customer:7 Ada)
+	prints 00000000 cat "/proc/$(node_pids security)/coredump_filter"
 	mkdir spied
 	cell spy --json security >spied/seen 3>&- &
 	is_seen() {
@@ -82,7 +153,7 @@ answer_of() { grep -ohE 'pii1[^ "]*|Ada|PERMISSION_DENIED' "$CELL_RUNDIR/log/$1"
 	[[ $output == DATA_LOSS* ]]
 	run -8 cell health security
 	[[ $output == *'cell security restore FILE'* ]]
-	run -1 cell security backup --force saved.keys
+	run -1 cell security backup second.keys
 	cell -q security restore saved.keys
 	opens "$ada" Ada
 	is_healthy
@@ -103,7 +174,7 @@ answer_of() { grep -ohE 'pii1[^ "]*|Ada|PERMISSION_DENIED' "$CELL_RUNDIR/log/$1"
 	[[ $output == RESOURCE_EXHAUSTED* ]]
 	run -8 cell health security
 	opens "$ada" Ada
-	cell -q security restore tombstone
+	cell -q security restore --force tombstone
 	is_forgotten "$ada"
 	rm "$disk/filler"
 	mount -o remount,size=9M "$disk"

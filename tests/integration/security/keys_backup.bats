@@ -8,7 +8,7 @@ load keys
 
 setup() {
 	node_start
-	cd "$BATS_TEST_TMPDIR"
+	cd "$BATS_TEST_TMPDIR" || return
 	ada=$(sealer seal shop/customer:7 Ada)
 	bob=$(sealer seal shop/customer:8 Bob)
 	hash=$(sealer hash shop ada@example.org)
@@ -74,6 +74,27 @@ is_whole() {
 	is_whole
 }
 
+@test "a node with older keys replaces no newer key file, and keeps a new person" {
+	cell -q backup --keys older.keys node.tar
+	eve=$(sealer seal shop/customer:9 Eve)
+	cell -q backup --keep 3 saves
+	sealer seal shop/customer:10 Ann
+	forget shop/customer:10
+	cell -q security backup --no-keys tombstone
+	restore --keys older.keys node.tar
+	run -8 cell backup --keep 3 saves
+	[[ $output == *'no older copy of these keys'* ]]
+	run -7 cell security backup --force saves/*.keys
+	cell -q security restore saves/*.keys
+	opens "$eve" Eve
+	run -7 cell security backup --force --no-keys saves/*.keys
+	cell -q backup --keep 3 saves
+
+	joe=$(sealer new shop/customer:10 Joe)
+	run -7 cell security restore tombstone
+	opens "$joe" Joe
+}
+
 @test "a restore without keys says so, and its backups replace no key file" {
 	cell -q backup node.tar
 	mv ./*.keys elsewhere
@@ -126,6 +147,13 @@ is_whole() {
 	[ ${#files[@]} = 2 ]
 	restore "$bucket/saves"
 	is_whole
+
+	cell -q backup older.tar
+	forget shop/customer:7
+	cell -q backup --keep 1 "$bucket/saves"
+	restore older.tar
+	run -8 cell backup --keep 1 "$bucket/saves"
+	[[ $output == *'no older copy of these keys'* ]]
 }
 
 @test "the first formats are read" {

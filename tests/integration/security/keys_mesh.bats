@@ -5,7 +5,7 @@
 load ../backup/mesh
 load keys
 
-setup() { cd "$BATS_TEST_TMPDIR"; }
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() {
 	program_stop
 	mesh_stop
@@ -45,6 +45,9 @@ has_key() { [ -n "$(secret_of "${home[$1]}" "$2" 2>/dev/null)" ]; }
 
 	mesh_on 4 cell -q backup --mesh mesh.tar
 	[ "$(files_with "$(secret_of "${home[4]}" shop/customer:8)" "$PWD")" = "$(echo "$PWD"/*.keys)" ]
+	mesh_on 2 forget shop/customer:8
+	mesh_on 2 cell -q backup later.tar
+	counts="$((${SUBJECTS:-3000} - 2)) whole, 2 forgotten"
 	servers_lose 2 3 4
 	servers_new 5 6 7
 	cell -q restore mesh.tar
@@ -75,6 +78,17 @@ has_key() { [ -n "$(secret_of "${home[$1]}" "$2" 2>/dev/null)" ]; }
 	until_so 60 prints '' files_with "$secret" "${home[@]}"
 	until_so 30 mesh_on 3 is_forgotten "$ada"
 	mesh_on 3 opens "$bob" Bob
+}
+
+@test "health names the server that the first use waits for" {
+	servers_new 1 2 3
+	mesh_kill 3
+	run -1 mesh_on 1 sealer hash shop ada
+	run -8 mesh_on 1 cell health security
+	[[ $output == *"start or remove the others; ${name[3]}"* ]]
+	servers_remove 3 1 2
+	until_so 60 mesh_on 1 sealer hash shop ada
+	until_so 30 mesh_on 1 is_healthy
 }
 
 @test "a program on a node that is cut off loses a forgotten key" {

@@ -48,3 +48,17 @@ TEST(refuses_malformed_subjects)
 		ck_assert_msg(!cell_personal_is_subject(wrong[i]), "%zu", i);
 	ck_assert(cell_personal_is_subject("a/b:Zo\xc3\xab"));
 }
+
+TEST(a_forked_process_repeats_no_nonce_for_another_envelope, .times = 4)
+{
+	struct cell_bytes text = { .at = (const uint8_t *)"ab", .len = 2 };
+	uint8_t seed[ENVELOPE_KEY_BYTES] = { 0 }, copy[ENVELOPE_KEY_BYTES] = { 0 };
+	struct envelope first = model, second = model;
+
+	cell_envelope_choose_nonce(&first, text, seed);
+	second.label.is_audited = _i == 0;
+	second.id += _i == 1;
+	text.len -= _i == 2;
+	cell_envelope_choose_nonce(&second, text, _i == 3 ? seed : copy);
+	ck_assert_mem_ne(first.nonce, second.nonce, sizeof first.nonce);
+}

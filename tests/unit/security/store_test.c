@@ -16,7 +16,7 @@ static struct cell_error err;
 static void reopen(void)
 {
 	store_close(&store);
-	ck_assert_msg(store_open(&store, scratch, &err) == 0, "%s", err.text);
+	ck_assert_msg(store_open(&store, scratch, false, &err) == 0, "%s", err.text);
 }
 
 static void setup(void)
