@@ -3,6 +3,7 @@
 #include "key.h"
 
 #include <cell/cell.h>
+#include <cell/internal/personal_marks.h>
 
 struct named {
 	struct cell_pattern name;
@@ -29,6 +30,16 @@ static int mutex_check(struct cell_macro_work *work, const struct macro_attribut
 	wrapper->before = ((struct named *)arguments)->wait
 				  ? "cell_guard_mutex($CALL$, $lease$, false, $name$)"
 				  : "cell_guard_mutex($CALL$, $lease$, true, $name$)";
+	return name_check(work, mine, arguments, wrapper);
+}
+
+/* The mark stores a handler's reply. */
+static int once_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      void *arguments, struct cell_wrapper *wrapper)
+{
+	if (cell_macro_has(work, "cell", "handler") &&
+	    macro_need_reply_subject(work, mine) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return name_check(work, mine, arguments, wrapper);
 }
 
@@ -88,7 +99,7 @@ static const struct cell_kit_macro macros[] = {
 	  .wrapper = { CELL_ORDER_ONCE,
 		       .before = "cell_guard_once($CALL$, $lease$, $REPLY$, $DONE$, $name$)",
 		       .after = LEAVE },
-	  .check = name_check },
+	  .check = once_check },
 	{ .name = "rate_limit",
 	  .doc = "Limits the calls of all instances together.\n"
 		 "Calls beyond the limit fail with RESOURCE_EXHAUSTED.",

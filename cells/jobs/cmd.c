@@ -1,5 +1,6 @@
 /* cell jobs: tasks, schedules and workflows. See cell-jobs(1). */
 #include "client/signal_text.h"
+#include "input_plan.h"
 #include "jobs.cell.h"
 
 #include <cell/cell.h>
@@ -324,12 +325,10 @@ static int show(struct command *command, const struct options *options,
 static int request_seal(struct cell_call *call, const struct jobs_details *types,
 			struct jobs_order *order)
 {
-	const struct cell_bytes set = { .at = types->schema, .len = types->n_schema };
 	struct cell_bytes input = { .at = order->input, .len = order->n_input };
 	const struct cell_personal_plan *plan = NULL;
 	const int err =
-		personal_plan_for_store(call, set, types->input_type, types->program,
-					cell_arena(call), &plan)
+		input_plan(call, types, &plan)
 			?: cell_personal_seal_message(call, plan, CELL_PERSONAL_SEAL, &input);
 
 	order->input = input.at;
@@ -340,13 +339,18 @@ static int request_seal(struct cell_call *call, const struct jobs_details *types
 static int signal_send(struct cell_call *call, struct jobs_sending signal)
 {
 	const struct jobs_query query = { .job = signal.job, .id = signal.id };
+	const struct cell_personal_plan *plan;
 	struct jobs_details run;
+	struct cell_bytes input;
+	int err;
 
 	/* Signal says what is wrong with the job or the id. */
-	if (signal.text && jobs_show(call, &query, &run) == 0 &&
-	    cell_jobs_signal_seal(call, run.input, run.n_input, &signal) < 0)
-		return cell_error(call)->code;
-	return jobs_signal(call, &signal);
+	if (!signal.text || jobs_show(call, &query, &run) < 0)
+		return jobs_signal(call, &signal);
+	input = (struct cell_bytes){ .at = run.input, .len = run.n_input };
+	err = input_plan(call, &run, &plan)
+		      ?: cell_jobs_signal_seal(call, plan, input, &signal);
+	return err ?: jobs_signal(call, &signal);
 }
 
 static int request_read(struct cell_call *call, const char *text, struct jobs_order *order)

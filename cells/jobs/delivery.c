@@ -10,6 +10,7 @@
 #include <cell/internal/error_mark.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/raw.h>
 #include <cell/permanent.h>
 #include <stdio.h>
@@ -240,7 +241,8 @@ static int loss_explain(struct cell_call *task, struct delivery *delivery,
 			   delivery->reason);
 }
 
-static int deliver(struct cell_call *task, struct delivery *delivery, struct outcome *outcome)
+static int input_send(struct cell_call *task, struct delivery *delivery,
+		      struct cell_bytes input, struct outcome *outcome)
 {
 	static struct cell_ref none = { .cell = "" };
 	const char *name = cell_arena_strdup(cell_arena(task), delivery->job->method) ?: "";
@@ -250,8 +252,7 @@ static int deliver(struct cell_call *task, struct delivery *delivery, struct out
 					    .channel = CELL_CHANNEL_DELIVER,
 					    .in = &cell_raw_type,
 					    .out = &cell_raw_type };
-	const struct cell_raw request = { .bytes = delivery->run.input,
-					  .len = delivery->run.n_input };
+	const struct cell_raw request = { .bytes = input.at, .len = input.len };
 	struct cell_call *call = call_for(task, delivery);
 	struct cell_future future = cell_invoke_start(call, &none, &method, &request);
 	const struct cell_error at_start = *cell_error(call);
@@ -283,6 +284,16 @@ static int deliver(struct cell_call *task, struct delivery *delivery, struct out
 	    (outcome->code == CELL_CANCELLED || delivery->is_dropped))
 		outcome->was_interrupted = true;
 	return outcome->code;
+}
+
+static int deliver(struct cell_call *task, struct delivery *delivery, struct outcome *outcome)
+{
+	struct cell_bytes input = run_input(&delivery->run);
+	const struct cell_bytes members = cell_personal_members_take(&input);
+
+	if (!personal_delivery_make(cell_arena(task), members, &input))
+		return no_memory(cell_error_slot(task), "a request");
+	return input_send(task, delivery, input, outcome);
 }
 
 /* The same for a TEST that stands in for the program. It is on this node, so no lease ends.

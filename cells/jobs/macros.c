@@ -155,7 +155,7 @@ static int schedule_check(struct cell_macro_work *work, const struct macro_attri
 	if (to->mark.zone && zone_check(to->mark.zone, &err) < 0)
 		return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "zone"),
 					 "%s", err.text);
-	return 0;
+	return macro_need_reply_subject(work, mine);
 }
 
 /* ---- tasks and workflows ---- */
@@ -175,7 +175,7 @@ static const char workflow_text[] =
 	"{\n\treturn cell_jobs_cancel(call, \"$name$\", id);\n}\n\n"
 	"$linkage$int $function$_signal(struct cell_call *call, const char *id, const char *name,\n"
 	"\tconst char *text)\n"
-	"{\n\treturn cell_jobs_signal(call, \"$name$\", id, name, text);\n}\n\n";
+	"{\n\treturn $signal$, \"$name$\", id, name, text);\n}\n\n";
 
 static const char task_prototype[] =
 	"$linkage$int $function$_later(struct cell_call *$call$, $request$const char *cell_delay);\n";
@@ -275,6 +275,14 @@ static int queue_plan(struct cell_macro_work *work, const struct macro_attribute
 		       ?: functions_plan(work, mine, arguments, MACRO_PIECE_KIND_INLINE);
 }
 
+/* The start of the call that sends a signal. */
+static const char *signal_call(struct cell_macro_work *work, const struct message *in)
+{
+	if (in->declared && macro_subject(work, in->declared, &(struct macro_subject){ 0 }))
+		return print("cell_jobs_signal_typed(call, %s", in->type);
+	return "cell_jobs_signal(call";
+}
+
 /* The functions stand before the job, so that it can start its successor. */
 static int queue_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 			const void *arguments)
@@ -292,6 +300,7 @@ static int queue_expand(struct cell_macro_work *work, const struct macro_attribu
 		"name",     from->mark.name,
 		"request",  request,
 		"in",       print("%s, %s", in->type, in->parameter ?: "NULL"),
+		"signal",   signal_call(work, in),
 		"reply",    reply,
 		"out",      print("%s, %s", out->type, out->tag ? "out" : "NULL"),
 		NULL,

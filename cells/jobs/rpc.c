@@ -1,4 +1,5 @@
 /* The methods of proto/jobs.proto, proto/deliver.proto and proto/ops_release.proto. */
+#include "input_plan.h"
 #include "jobs.h"
 #include "stand_in.h"
 
@@ -9,6 +10,7 @@
 #include <cell/internal/personal_message.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
+#include <cell/personal.h>
 
 #define LIMIT_DEFAULT 100
 #define LIMIT_MAX     10000
@@ -426,21 +428,17 @@ static int random_id_check(struct cell_call *call, const struct job *job)
 static int input_check(struct cell_call *call, const struct jobs *all, const struct job *job,
 		       const struct run *run)
 {
-	struct cell_bytes input = { .at = run->input, .len = run->n_input };
-	const struct cell_personal_plan *plan = NULL;
+	struct cell_bytes input = run_input(run), rest;
+	const struct cell_personal_plan *plan;
 	struct jobs_details types = { 0 };
 	int err;
 
 	types_fill(all, job, &types);
-	if (!types.n_schema || cell_personal_message_is_sealed(input))
-		return 0;
-	err = personal_plan_for_store(
-		call, (struct cell_bytes){ .at = types.schema, .len = types.n_schema },
-		types.input_type, job->program, cell_arena(call), &plan);
-	if (err)
-		return err;
-	err = cell_personal_seal_message(call, plan, CELL_PERSONAL_OMIT, &input);
-	if (err || input.len == run->n_input)
+	(void)cell_personal_members_take(&input);
+	rest = input;
+	err = input_plan(call, &types, &plan)
+		      ?: cell_personal_seal_message(call, plan, CELL_PERSONAL_OMIT, &rest);
+	if (err || rest.len == input.len)
 		return err;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "the request of %s must be sealed; use `cell jobs run`",
@@ -584,6 +582,31 @@ static int cancel(struct cell_call *call, void *self, const struct jobs_query *i
 	return change(call, &changing, JOBS_STATE_WAITING, JOBS_STATE_PAUSED, out);
 }
 
+/* This cell has no keys, so the caller must have sealed a personal text. */
+static int signal_check(struct cell_call *call, const struct jobs *all, const struct job *job,
+			const struct jobs_sending *in)
+{
+	const struct cell_bytes sealed = { .at = in->sealed, .len = in->n_sealed };
+	const struct cell_personal_plan *plan;
+	struct jobs_details types = { 0 };
+	const char *subject = NULL;
+	struct run run;
+	int err;
+
+	if (sealed.len && !cell_personal_peek(sealed, &(struct cell_personal_label){ 0 }))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "`sealed` is no envelope");
+	types_fill(all, job, &types);
+	err = input_plan(call, &types, &plan);
+	if (err || !plan || !*in->text)
+		return err;
+	err = cell_jobs_run_get(call, &job->queue->tables, job->stored, in->id, &run)
+		      ?: cell_personal_subject_of(call, plan, run_input(&run), &subject);
+	if (err || !subject)
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "the text must be sealed for %s; use `cell jobs signal`", subject);
+}
+
 static int signal_send(struct cell_call *call, void *self, const struct jobs_sending *in)
 {
 	struct job *job = NULL;
@@ -594,7 +617,9 @@ static int signal_send(struct cell_call *call, void *self, const struct jobs_sen
 	if (job->policy.kind != KIND_WORKFLOW)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s is no workflow, so it takes no signal", job->name);
-	return cell_jobs_run_signal(call, &job->queue->tables, job->stored, in);
+	return signal_check(call, self, job, in)
+		       ?: cell_jobs_run_signal(call, &job->queue->tables, job->stored, NULL,
+					       in);
 }
 
 /* ---- programs ---- */

@@ -128,6 +128,28 @@ static int subject_expand(struct cell_macro_work *work, const struct macro_attri
 
 /* --- pii ----------------------------------------------------------------------------- */
 
+/* A personal struct is sealed as a whole, so a forget of its own subject would miss it. */
+static int inner_subject_check(struct cell_macro_work *work,
+			       const struct macro_attribute *mine)
+{
+	const struct macro_type *type = own_type(work);
+
+	for (size_t i = 0; i < type->n_members; i++) {
+		const struct macro_attribute *pii = macro_pii(work, &type->members[i]);
+		const struct macro_type *inner = cell_macro_type(work, type->members[i].type);
+
+		while (inner && inner->element)
+			inner = cell_macro_type(work, inner->element);
+		if (pii && pii->id == mine->id && inner &&
+		    macro_subject(work, inner, &(struct macro_subject){ 0 }))
+			return cell_macro_refuse(
+				work, mine, NULL,
+				"struct %s has a subject of its own; mark its members instead",
+				inner->tag);
+	}
+	return 0;
+}
+
 static int pii_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		    const void *arguments)
 {
@@ -143,7 +165,7 @@ static int pii_plan(struct cell_macro_work *work, const struct macro_attribute *
 		return cell_macro_refuse(
 			work, mine, NULL,
 			"'%s' needs the attribute db::table or cell::message", type->tag);
-	return 0;
+	return inner_subject_check(work, mine);
 }
 
 static int pii_expand(struct cell_macro_work *work, const struct macro_attribute *mine,

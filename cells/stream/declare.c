@@ -2,6 +2,7 @@
 #include "follow.h"
 #include "holders.h"
 #include "raft.h"
+#include "sealing.h"
 #include "secrecy.h"
 #include "stream.h"
 
@@ -181,7 +182,7 @@ static int schema_replace(struct cell_call *call, const struct topic *old,
 	return r;
 }
 
-/* Keep the publisher's schema if it has a new name or a new secret. Adds to *FIELDS. */
+/* Keep the publisher's schema if it has a new name, secret or subject. Adds to *FIELDS. */
 static int schema_merge(struct cell_call *call, const struct topic *old,
 			const struct stream_topic *in, const struct declaring *how,
 			struct stream_topic *next, struct fields *fields)
@@ -201,8 +202,11 @@ static int schema_merge(struct cell_call *call, const struct topic *old,
 				"the schema has no message '%.80s'", in->type);
 	if (r == 0 && old && old->type)
 		r = publisher_check(call, old, type, how->by);
-	if (r == 0 && (!old || !old->type || !fit_is_subset(old->type, type) ||
-		       secrecy_grows(old->schema, schema)))
+	if (r == 0 && old && !how->is_learned)
+		r = sealing_check_type(old, call, how->by, type, *fields);
+	if (r == 0 &&
+	    (!old || !old->type || !fit_is_subset(old->type, type) ||
+	     secrecy_grows(old->schema, schema) || sealing_kinds_differ(old->type, type)))
 		r = schema_replace(call, old, in, type, next);
 	schema_release(schema);
 	return r;
@@ -267,19 +271,6 @@ static int history_learn(struct cell_call *call, const struct stream_topic *in,
 	return r;
 }
 
-/* Only the topic's own program may stop sealing a field, as in a rollback. */
-static int sealing_check(struct cell_call *call, const struct stream_topic *topic,
-			 struct fields own, const char *by)
-{
-	const struct stream_field *clear = fields_find_sealed(FIELDS_OF(topic), &own);
-
-	if (!clear || !*topic->program || strcmp(topic->program, by) == 0)
-		return 0;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "topic %s holds '%s' sealed; mark it as %s does", topic->name,
-			   clear->path, topic->program);
-}
-
 static int fields_update(struct cell_call *call, const struct topic *old,
 			 const struct stream_topic *in, struct declaring *how,
 			 struct stream_topic *next)
@@ -304,8 +295,6 @@ static int fields_update(struct cell_call *call, const struct topic *old,
 			"topic %s has messages of another type: %s; give the member "
 			"or the topic another name",
 			in->name, why.text);
-	if (in->n_schema && sealing_check(call, next, own, how->by) < 0)
-		return CELL_FAILED_PRECONDITION;
 	r = fields_merge(call, &all, own);
 	/* A subscriber may include an old header of the topic. That unseals nothing. */
 	if (r == 0 && (in->n_schema || !fields_find_sealed(all, &own)))

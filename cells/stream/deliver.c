@@ -2,6 +2,7 @@
 #include "../../core/libcell-json/json.h"
 #include "client/resume.h"
 #include "replay.h"
+#include "sealing.h"
 #include "stand_in.h"
 #include "stream.h"
 #include "translate.h"
@@ -15,6 +16,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/node.h>
+#include <cell/internal/personal_message.h>
 #include <cell/internal/raw.h>
 #include <cell/permanent.h>
 #include <cell/pool.h>
@@ -112,6 +114,8 @@ static int fit_learn(struct group *group, struct cell_call *call)
 				 "%s does not fit the topic", group->declared.cell);
 	if (topic_check_reader(topic, call, group->declared.cell) < 0)
 		return CELL_PERMISSION_DENIED;
+	if (sealing_check_kind(topic, call, group->declared.cell, group->type) < 0)
+		return CELL_FAILED_PRECONDITION;
 	if (topic->type && !fit_is_subset(topic->type, group->type))
 		group->fit = FIT_RENUMBERED;
 	else
@@ -153,7 +157,7 @@ static int request_make(const struct group *group, struct cell_call *call,
 	char why[RECORD_TEXT_MAX + 1];
 	int r = 0;
 
-	if (*record_text(record, HEADER_UNDECODED, why))
+	if (*record_text(record, HEADER_UNDECODED, why) && strcmp(why, UNDECODED_SEALED) != 0)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", why);
 	if (record_is_json(record))
 		r = translate_json(&translation, value, ret_request);
@@ -257,19 +261,39 @@ static void on_reply(void *event)
 	cell_event_set(event);
 }
 
+/* The status of a call that reaches no handler. TO keeps its error. */
+static int probe(struct cell_call *to, struct cell_ref *ref, const char *method,
+		 const char *request)
+{
+	const struct cell_error before = *cell_error(to);
+	struct cell_bytes reply;
+	int r = cell_invoke_bytes(to, ref, CELL_CHANNEL_DELIVER, method,
+				  (const uint8_t *)request, strlen(request), &reply.at,
+				  &reply.len);
+
+	*cell_error_slot(to) = before;
+	return r;
+}
+
 /*
  * Whether the cell refuses every call, as one on another node may. No method has an empty
  * name.
  */
 static bool refuses_all(struct cell_call *to, struct cell_ref *ref)
 {
-	const struct cell_error before = *cell_error(to);
-	struct cell_bytes reply;
-	int r = cell_invoke_bytes(to, ref, CELL_CHANNEL_DELIVER, "", NULL, 0, &reply.at,
-				  &reply.len);
+	return probe(to, ref, "", "") == CELL_PERMISSION_DENIED;
+}
 
-	*cell_error_slot(to) = before;
-	return r == CELL_PERMISSION_DENIED;
+/* A library that opens sealed members reports damaged ones as CELL_DATA_LOSS. */
+static int opening_check(struct cell_call *to, struct cell_ref *ref, const char *method)
+{
+	static const char damaged[] = CELL_PERSONAL_TAG "\x01\xff" PERSONAL_MUST_OPEN;
+
+	if (probe(to, ref, method, damaged) != CELL_INVALID_ARGUMENT)
+		return 0;
+	return cell_refuse(to, CELL_FAILED_PRECONDITION,
+			   "the subscriber's libcell is too old for sealed members; "
+			   "build and deploy it again");
 }
 
 /* A call of a subscriber that waits for its answer. */
@@ -311,7 +335,7 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	struct cell_event replied = { 0 };
 	struct attempt attempt = { 0 };
 	struct cell_future future;
-	bool was_lost, was_cut, was_sent;
+	bool was_lost, was_cut, was_sent, is_permanent;
 	int waited, r;
 
 	to = cell_within_ms(to, timeout_ms);
@@ -324,7 +348,11 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	was_lost = cell_future_was_lost(&future);
 	was_cut = cell_future_was_cut(&future);
 	r = cell_future_take(&future, &out, &was_sent);
-	if (cell_error_is_permanent(to, r))
+	is_permanent = cell_error_is_permanent(to, r);
+	if (r == CELL_INVALID_ARGUMENT && cell_personal_message_is_sealed(request) &&
+	    opening_check(to, &ref, name) < 0)
+		return OUTCOME_UNREACHED;
+	if (is_permanent)
 		return OUTCOME_BROKEN;
 	if (r < 0 && error_has_mark(to, MARK_NO_KEY))
 		return OUTCOME_UNREACHED;

@@ -16,6 +16,8 @@
 #define MEMBER_TOMBSTONE "cell_tombstone"
 /* Why a broker could not turn the value into JSON. */
 #define HEADER_UNDECODED "cell-undecoded"
+/* Its text on a sealed record. Only a node that would lose the sealed members heeds it. */
+#define UNDECODED_SEALED "sealed; upgrade this node"
 /*
  * A record that has moved to the replicated log: its node, and the groups that had it
  * there.

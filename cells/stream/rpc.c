@@ -6,6 +6,7 @@
 #include "metrics.h"
 #include "raft.h"
 #include "replay.h"
+#include "sealing.h"
 #include "stand_in.h"
 #include "stream.h"
 #include "subject.h"
@@ -16,6 +17,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/release.h>
+#include <cell/personal_message.h>
 #include <cell/test_node.h>
 
 #define TAIL_RECORDS 256
@@ -129,6 +131,7 @@ static const char *trace_of(struct cell_call *call, const struct stream_message 
 static int record_make(struct stream *self, struct cell_call *call, const char *from,
 		       const struct stream_message *in, struct stream_record *record)
 {
+	const struct cell_bytes value = { .at = in->value, .len = in->n_value };
 	const struct {
 		const char *name, *text;
 	} headers[] = {
@@ -138,6 +141,8 @@ static int record_make(struct stream *self, struct cell_call *call, const char *
 		{ HEADER_FROM, from },
 		{ HEADER_USER, in->user },
 		{ HEADER_TRACE, trace_of(call, in) },
+		{ HEADER_UNDECODED,
+		  cell_personal_message_is_sealed(value) ? UNDECODED_SEALED : "" },
 	};
 
 	*record = (struct stream_record){ .n_key = in->n_key,
@@ -152,20 +157,6 @@ static int record_make(struct stream *self, struct cell_call *call, const char *
 			return r;
 	}
 	return 0;
-}
-
-/* JSON has no place for sealed members, and this cell has no keys. */
-static int json_check(struct cell_call *call, const struct topic *topic)
-{
-	const struct stream_field *sealed =
-		fields_find_sealed(FIELDS_OF(&topic->declared), NULL);
-
-	if (!sealed)
-		return 0;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "topic %s holds '%s' sealed, so it takes no JSON; `cell stream "
-			   "publish` can seal once a program has published",
-			   topic->name, sealed->path);
 }
 
 static int target_find(struct stream *self, struct cell_call *call, const char *from,
@@ -183,11 +174,9 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 			return r;
 		r = rpc_topic(self, call, in->topic, ret_topic);
 	}
-	if (r == 0 && in->is_json)
-		r = json_check(call, *ret_topic);
-	if (r < 0 || cell_call_peer(call)->is_owner)
-		return r;
-	return topic_check_writer(*ret_topic, call, from);
+	if (r == 0 && !cell_call_peer(call)->is_owner)
+		r = topic_check_writer(*ret_topic, call, from);
+	return r ?: sealing_check_message(*ret_topic, call, from, in);
 }
 
 static int records_append(struct stream *self, struct cell_call *call, struct topic *topic,

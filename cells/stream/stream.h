@@ -71,6 +71,7 @@ struct topic {
 	bool is_news;                      /* other nodes have not heard of its last change */
 	bool is_outdated;                  /* a release on other nodes keeps it longer */
 	bool has_expiry;                   /* retention.c will look at it again */
+	bool has_logged_clear;             /* a message that its program did not seal */
 	struct cell_error trouble;         /* of the last publish */
 	uint64_t troubled_ms;
 	uint64_t troubled_room_bytes; /* that the local store had then */

@@ -309,7 +309,7 @@ int translate_sealed(const struct translation *it, struct cell_bytes members,
 		return cell_fail(it->err, CELL_INVALID_ARGUMENT,
 				 "the record's sealed members are damaged");
 	if (out.failed || path.failed ||
-	    !personal_members_prepend(it->arena, personal_bytes_of(&out), request))
+	    !personal_delivery_make(it->arena, personal_bytes_of(&out), request))
 		return no_memory(it->err, "a message of %zu bytes", request->len);
 	return 0;
 }

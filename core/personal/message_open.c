@@ -65,6 +65,20 @@ static int keys_prepare(const struct opener *it)
 	return cell_personal_prepare_open(it->call, envelopes, n);
 }
 
+/* Without its schema, each part of a struct may be a text or another struct. */
+static void texts_note(struct cell_call *call, struct part message, unsigned depth)
+{
+	struct part part;
+
+	while (depth < CELL_NESTING_MAX && descriptor_next(&message, 0, &part)) {
+		if (part.wire != 2)
+			continue;
+		if (cell_text_is_valid(part.at, part_len(&part)))
+			personal_text_note(call, personal_value_of(part));
+		texts_note(call, part, depth + 1);
+	}
+}
+
 /* `at` of *VALUE stays NULL if the member is absent. */
 static int value_open(struct opener *it, struct cell_bytes *value)
 {
@@ -81,9 +95,13 @@ static int value_open(struct opener *it, struct cell_bytes *value)
 	if (err)
 		return err;
 	err = cell_personal_open(it->call, it->member.envelope, value);
-	if (!err && value->at && type == FIELD_STRING)
+	if (err || !value->at)
+		return err;
+	if (type == FIELD_STRING)
 		personal_text_note(it->call, *value);
-	return err;
+	if (type == FIELD_MESSAGE)
+		texts_note(it->call, descriptor_of(value->at, value->len), 0);
+	return 0;
 }
 
 static int member_put(struct opener *it, uint32_t field, struct strbuf *out)
@@ -167,6 +185,8 @@ int personal_message_show(struct cell_call *call, bool shows_secrets,
 	it.later = cell_personal_members_take(&rest);
 	if (!it.later.len)
 		return 0;
+	if (rest.len && *rest.at == *PERSONAL_MUST_OPEN)
+		rest = (struct cell_bytes){ .at = rest.at + 1, .len = rest.len - 1 };
 	it.has_member = cell_personal_members_next(&it.later, &it.member);
 	err = message_fill(&it, (struct cell_bytes){ .at = rest.at }, 0, &rest);
 	if (err)

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/personal_numbers.h>
 
@@ -235,6 +236,25 @@ static void node_prune(struct node *node)
 	node->plan.n_fields = n;
 }
 
+static uint32_t digest_of(const struct node *nodes)
+{
+	uint32_t digest = 0;
+
+	for (const struct node *node = nodes; node; node = node->next)
+		for (size_t i = 0; i < node->plan.n_fields; i++) {
+			const struct personal_field *field = &node->fields[i];
+
+			digest = fnv32(digest, field->name, strlen(field->name));
+			digest = fnv32(digest, field->inner ? "." : ",", 1);
+		}
+	return digest;
+}
+
+uint32_t cell_personal_plan_digest(const struct cell_personal_plan *plan)
+{
+	return plan ? plan->digest : 0;
+}
+
 int personal_plan_make(const struct plan_request *request, struct cell_arena *arena,
 		       const struct cell_personal_plan **ret_plan, struct cell_error *err)
 {
@@ -257,6 +277,10 @@ int personal_plan_make(const struct plan_request *request, struct cell_arena *ar
 		continue;
 	for (struct node *node = it.nodes; node; node = node->next)
 		node_prune(node);
-	*ret_plan = it.nodes && it.nodes->is_personal ? &it.nodes->plan : NULL;
+	*ret_plan = NULL;
+	if (!it.nodes || (!it.nodes->is_personal && !it.nodes->plan.id.number))
+		return 0;
+	it.nodes->plan.digest = digest_of(it.nodes);
+	*ret_plan = &it.nodes->plan;
 	return 0;
 }

@@ -93,8 +93,38 @@ static int owner_find(const struct sealer *it, const struct cell_personal_plan *
 	return 0;
 }
 
-static int owner_refuse(const struct sealer *it, const struct owner *owner)
+int cell_personal_subject_of(struct cell_call *call, const struct cell_personal_plan *plan,
+			     struct cell_bytes message, const char **ret_subject)
 {
+	const struct sealer it = { .call = call };
+	struct cell_bytes members = cell_personal_members_take(&message);
+	struct cell_personal_member member;
+	struct cell_personal_label label;
+	struct owner owner = { 0 };
+
+	if (plan && plan->id.number &&
+	    owner_find(&it, plan, descriptor_of(message.at, message.len), &owner) < 0)
+		return cell_error(call)->code;
+	*ret_subject = owner.subject;
+	while (!*ret_subject && cell_personal_members_next(&members, &member)) {
+		if (!cell_personal_peek(member.envelope, &label) ||
+		    strstr(label.subject, "/" PERSONAL_ENCRYPTED_KIND ":"))
+			continue;
+		*ret_subject = cell_arena_strdup(cell_arena(call), label.subject);
+		if (!*ret_subject)
+			return out_of_memory(&it);
+	}
+	return 0;
+}
+
+/* The present value has no subject. */
+static int owner_miss(const struct sealer *it, const struct owner *owner)
+{
+	if (it->mode == CELL_PERSONAL_SEAL_OR_OMIT) {
+		cell_log(CELL_LOG_WARN, "personal", "not_stored",
+			 "member=%s reason=\"it has no subject\"", it->name.text);
+		return 0;
+	}
 	if (!owner->plan)
 		return cell_refuse_as(it->call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
 				      "'%s' is personal, so its message needs "
@@ -123,7 +153,7 @@ static int value_take(struct sealer *it, const struct personal_field *field,
 	if (it->mode == CELL_PERSONAL_OMIT)
 		return 0;
 	if (!field->store && !owner->subject)
-		return it->mode == CELL_PERSONAL_SEAL ? owner_refuse(it, owner) : 0;
+		return owner_miss(it, owner);
 	value = array_push(arena, it->values, it->n_values);
 	if (!value)
 		return out_of_memory(it);
@@ -252,7 +282,7 @@ int cell_personal_seal_message(struct cell_call *call, const struct cell_persona
 	struct cell_bytes rest = *message;
 	int err;
 
-	if (!plan)
+	if (!plan || !plan->n_fields)
 		return 0;
 	it.path = strbuf_new(members.arena);
 	it.name = strbuf_new(members.arena);

@@ -59,20 +59,33 @@ void personal_member_put(struct strbuf *members, const struct cell_personal_memb
 	strbuf_add(members, numbers, sizeof numbers);
 }
 
-bool personal_members_prepend(struct cell_arena *arena, struct cell_bytes members,
-			      struct cell_bytes *message)
+static bool prepend(struct cell_arena *arena, struct cell_bytes members, const char *between,
+		    struct cell_bytes *message)
 {
 	struct strbuf out = { .arena = arena };
 
 	if (!members.len)
 		return true;
 	personal_field_put(&out, PERSONAL_FIELD, 2, members);
+	strbuf_add(&out, between, strlen(between));
 	if (message->len)
 		strbuf_add(&out, (const char *)message->at, message->len);
 	if (out.failed)
 		return false;
 	*message = personal_bytes_of(&out);
 	return true;
+}
+
+bool personal_members_prepend(struct cell_arena *arena, struct cell_bytes members,
+			      struct cell_bytes *message)
+{
+	return prepend(arena, members, "", message);
+}
+
+bool personal_delivery_make(struct cell_arena *arena, struct cell_bytes members,
+			    struct cell_bytes *message)
+{
+	return prepend(arena, members, PERSONAL_MUST_OPEN, message);
 }
 
 struct cell_bytes cell_personal_members_take(struct cell_bytes *message)

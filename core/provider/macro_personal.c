@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
+#include <cell/kit.h>
 #include <string.h>
 
 #define NAMESPACE  "security"
@@ -177,4 +178,13 @@ int macro_need_subject(struct cell_macro_work *work, const struct macro_attribut
 		work,
 		"say whose data it is: put security::subject(MEMBER, of = \"customer\") on the struct");
 	return CELL_INVALID_ARGUMENT;
+}
+
+int macro_need_reply_subject(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
+		if (cell_macro_is_output(work, i) &&
+		    macro_need_subject(work, mine, cell_macro_pointee(work, i)) < 0)
+			return CELL_INVALID_ARGUMENT;
+	return 0;
 }

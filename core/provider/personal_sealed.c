@@ -9,7 +9,6 @@
 
 struct walk {
 	struct cell_macro_work *work;
-	const struct macro_attribute *mine;
 	struct cell_piece *piece; /* gets the marks; or NULL */
 	const struct macro_type *const *seen;
 	size_t n_seen, n_found;
@@ -71,7 +70,7 @@ static int type_walk(struct walk *walk, const struct macro_type *type)
 int macro_seal_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		    const struct macro_type *first, const struct macro_type *second)
 {
-	struct walk walk = { .work = work, .mine = mine };
+	struct walk walk = { .work = work };
 	const int r = type_walk(&walk, first) ?: type_walk(&walk, second);
 
 	if (r < 0)
@@ -88,7 +87,6 @@ int macro_seal_expand(struct cell_macro_work *work, const struct macro_attribute
 {
 	struct walk walk = {
 		.work = work,
-		.mine = mine,
 		.piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE),
 	};
 

@@ -101,7 +101,7 @@ static int personal_hash(struct cell_inbox *inbox)
 	uint8_t salted[HASH_BYTES];
 	const int err = personal_plan_of_request(inbox->call, &plan);
 
-	if (err || !plan)
+	if (err || !plan || !plan->n_fields)
 		return err;
 	(void)crypto_generichash(salted, sizeof salted, root->idempotency_key,
 				 root->idempotency_key_len, inbox->plain_hash, HASH_BYTES);

@@ -162,11 +162,8 @@ int macro_idempotent_plan(struct cell_macro_work *work, const struct macro_attri
 {
 	const struct macro_declaration *function = cell_macro_declaration(work);
 
-	/* The inbox stores the reply. */
-	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
-		if (cell_macro_is_output(work, i) &&
-		    macro_need_subject(work, mine, cell_macro_pointee(work, i)) < 0)
-			return CELL_INVALID_ARGUMENT;
+	if (macro_need_reply_subject(work, mine) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (!cell_macro_has(work, "cell", "handler")) {
 		(void)cell_macro_refuse(work, mine, NULL,
 					"only the call of a handler has a key");

@@ -50,6 +50,10 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id);
 int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,
 		     const char *name, const char *text);
+/* The same for a workflow whose request, a TYPE, names a subject. */
+int cell_jobs_signal_typed(struct cell_call *call, const struct cell_message_type *type,
+			   const char *job, const char *id, const char *name,
+			   const char *text);
 
 /* Around a workflow. */
 int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t retries);

@@ -120,6 +120,7 @@ struct change {
 	const struct tables *tables;
 	const char *job, *id;
 	const struct jobs_sending *signal;
+	const struct cell_personal_plan *plan;
 	const struct run *run;
 	bool may_replace, has_undo;
 };
@@ -212,7 +213,7 @@ static int signal_add(struct cell_call *call, void *userdata)
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
 				   "run '%s' of %s has had %d signals, which is the limit",
 				   run.id, run.job, RUN_SIGNALS_MAX);
-	err = cell_jobs_signal_seal(call, run.input, run.n_input, &signal);
+	err = cell_jobs_signal_seal(call, change->plan, run_input(&run), &signal);
 	if (err)
 		return err;
 	step.text = signal.text;
@@ -229,10 +230,11 @@ static int signal_add(struct cell_call *call, void *userdata)
 }
 
 int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, const char *job,
+			 const struct cell_personal_plan *plan,
 			 const struct jobs_sending *signal)
 {
 	struct change change = {
-		.tables = tables, .job = job, .id = signal->id, .signal = signal
+		.tables = tables, .job = job, .id = signal->id, .signal = signal, .plan = plan
 	};
 	int err = cell_jobs_name_check(call, "a signal's name", signal->name, RUN_NAME_MAX);
 

@@ -7,6 +7,7 @@
 
 #include <cell/call.h>
 #include <cell/own.h>
+#include <cell/personal_message.h>
 #include <cell/table.h>
 #include <cell/time.h>
 #include <jobs.cell.h>
@@ -53,6 +54,11 @@ struct run {
 	size_t n_input, n_output, n_trace;
 	const uint8_t *input, *output, *trace;
 };
+
+static inline struct cell_bytes run_input(const struct run *run)
+{
+	return (struct cell_bytes){ .at = run->input, .len = run->n_input };
+}
 
 enum run_key { RUN_BY_ID, RUN_BY_DUE, RUN_BY_SLOT };
 
@@ -143,8 +149,9 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, const char *job,
 			 const char *id, bool has_undo);
 
-/* CELL_FAILED_PRECONDITION if the run has ended. */
+/* CELL_FAILED_PRECONDITION if the run has ended. PLAN is that of its input. */
 int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, const char *job,
+			 const struct cell_personal_plan *plan,
 			 const struct jobs_sending *signal);
 
 /* All steps of the run with KEY, by kind, name and count. They live in CALL. */

@@ -160,15 +160,24 @@ int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
 		       ?: cell_jobs_run_cancel(call, &tables, job, id, true);
 }
 
+int cell_jobs_signal_typed(struct cell_call *call, const struct cell_message_type *type,
+			   const char *job, const char *id, const char *name,
+			   const char *text)
+{
+	const struct jobs_sending signal = { .id = id, .name = name, .text = text ?: "" };
+	const struct cell_personal_plan *plan = NULL;
+	struct tables tables;
+	int err;
+
+	call = cell_to_default(call);
+	err = cell_jobs_tables(call, &tables) ?: cell_personal_plan(call, type, &plan);
+	return err ?: cell_jobs_run_signal(call, &tables, job, plan, &signal);
+}
+
 int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,
 		     const char *name, const char *text)
 {
-	const struct jobs_sending signal = { .id = id, .name = name, .text = text ?: "" };
-	struct tables tables;
-
-	call = cell_to_default(call);
-	return cell_jobs_tables(call, &tables)
-		       ?: cell_jobs_run_signal(call, &tables, job, &signal);
+	return cell_jobs_signal_typed(call, NULL, job, id, name, text);
 }
 
 /* A wait outlasts the default deadline of a call, and a restart of a cell. */

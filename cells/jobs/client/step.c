@@ -139,6 +139,26 @@ static int result_return(struct cell_call *call, struct attempt *attempt,
 	return 0;
 }
 
+/*
+ * The hash of an input omits its personal members. It would confirm a guess, and a forget
+ * would change it. So only hashes under the same marks can be compared. Such a hash has 16
+ * bits of ones, 24 of the marks' digest, and 24 of the input.
+ */
+#define HASH_MARKED UINT64_C(0xffff000000000000)
+#define HASH_PART   UINT64_C(0xffffff)
+
+static uint64_t hash_mark(uint64_t hash, uint32_t digest)
+{
+	if (!digest)
+		return hash;
+	return HASH_MARKED | (digest & HASH_PART) << 24 | (hash & HASH_PART);
+}
+
+static uint64_t marks_of(uint64_t hash)
+{
+	return hash >= HASH_MARKED ? hash & ~HASH_PART : 0;
+}
+
 static int replay(struct cell_call *call, struct attempt *attempt, struct step_call *step,
 		  const struct step *stored)
 {
@@ -149,9 +169,8 @@ static int replay(struct cell_call *call, struct attempt *attempt, struct step_c
 			call, attempt, HALT_PAUSE,
 			"step '%s' was (%s) when the run passed it, and is now (%s)",
 			row->name, stored->shape, row->shape);
-	/* The run may have passed the step before its input had personal members. */
 	if (stored->input_hash != row->input_hash &&
-	    stored->input_hash != hash_of(step->input.at, step->input.len))
+	    marks_of(stored->input_hash) == marks_of(row->input_hash))
 		return cell_jobs_halt(call, attempt, HALT_PAUSE,
 				      "call %" PRIu32 " of step '%s' has another input than "
 				      "before; compute what may change inside a step",
@@ -164,19 +183,21 @@ static int replay(struct cell_call *call, struct attempt *attempt, struct step_c
 	return result_return(call, attempt, step);
 }
 
-/* The hash omits personal members. It would confirm a guess, and a forget would change it. */
 static int input_keep(struct cell_call *call, struct attempt *attempt, struct step_call *step,
 		      const void *in)
 {
+	const struct cell_personal_plan *plan = NULL;
 	struct cell_bytes rest;
 	int err = cell_jobs_encode(call, &attempt->arena, step->in_type, in, &step->input);
 
 	if (err)
 		return err;
 	rest = step->input;
-	err = cell_personal_seal_typed(call, step->in_type, CELL_PERSONAL_OMIT, &rest);
+	err = cell_personal_plan(call, step->in_type, &plan)
+		      ?: cell_personal_seal_message(call, plan, CELL_PERSONAL_OMIT, &rest);
 	if (!err)
-		step->row.input_hash = hash_of(rest.at, rest.len);
+		step->row.input_hash = hash_mark(hash_of(rest.at, rest.len),
+						 cell_personal_plan_digest(plan));
 	return err;
 }
 

@@ -18,7 +18,7 @@
 extern "C" {
 #endif
 
-/* The personal members of a type, at any depth. NULL stands for a type that has none. */
+/* The personal members of a type, at any depth. NULL: it has none, and names no subject. */
 struct cell_personal_plan;
 
 /* The plan of TYPE, by the marks from BEGIN to END. It is made once for each cell_open(). */
@@ -45,9 +45,12 @@ int cell_personal_plan_described(struct cell_call *call, struct cell_bytes set,
 int cell_personal_plan_of_reply(struct cell_call *call,
 				const struct cell_personal_plan **ret_plan);
 
+/* A number that changes when a member gets or loses its mark; 0 without any. It is stored. */
+uint32_t cell_personal_plan_digest(const struct cell_personal_plan *plan);
+
 enum cell_personal_mode {
 	CELL_PERSONAL_SEAL,         /* a member without a subject is an error */
-	CELL_PERSONAL_SEAL_OR_OMIT, /* such a member is left out */
+	CELL_PERSONAL_SEAL_OR_OMIT, /* such a member is left out, and the log says so */
 	CELL_PERSONAL_OMIT          /* all personal members are left out; it needs no key */
 };
 
@@ -68,6 +71,13 @@ static inline int cell_personal_seal_typed(struct cell_call *call,
 		return err;
 	return cell_personal_seal_message(call, plan, mode, message);
 }
+
+/*
+ * Find whose data a stored MESSAGE is: the subject that it names, or else that of its first
+ * sealed member. *RET_SUBJECT is NULL if there is none. It needs no key.
+ */
+int cell_personal_subject_of(struct cell_call *call, const struct cell_personal_plan *plan,
+			     struct cell_bytes message, const char **ret_subject);
 
 /* A sealed message begins with the field 19055. Protobuf lets no schema use that number. */
 #define CELL_PERSONAL_TAG "\xfa\xa6\x09"

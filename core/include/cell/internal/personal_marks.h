@@ -31,6 +31,9 @@ const struct macro_member *macro_find_pii(const struct cell_macro_work *work,
  * MINE. */
 int macro_need_subject(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       const struct macro_type *type);
+/* The same for a macro that stores the reply of its function. */
+int macro_need_reply_subject(struct cell_macro_work *work,
+			     const struct macro_attribute *mine);
 
 /* 0 if KIND, from the argument NAME, is "KIND" or "STORE/KIND"; else it refuses MINE. */
 int macro_need_kind(struct cell_macro_work *work, const struct macro_attribute *mine,

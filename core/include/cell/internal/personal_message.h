@@ -14,6 +14,12 @@
 /* The header of a record whose value has no room for its sealed members, as in Avro. */
 #define PERSONAL_HEADER "cell-sealed"
 
+/*
+ * In a delivery, this byte follows the sealed members. Opening removes it. It is no
+ * valid tag, so a library that cannot open them fails, and does not take them for absent.
+ */
+#define PERSONAL_MUST_OPEN "\x07"
+
 /* A field that is sealed, or a message with such fields. */
 struct personal_field {
 	const char *name;
@@ -30,6 +36,7 @@ struct cell_personal_plan {
 	size_t n_fields;
 	struct personal_field id; /* its number is 0 if the message names no subject */
 	const char *of;           /* "STORE/KIND"; NULL if the id is the whole subject */
+	uint32_t digest;          /* only of the outermost message */
 };
 
 /* ---- the bytes; these are pure ---- */
@@ -44,6 +51,9 @@ void personal_member_put(struct strbuf *members, const struct cell_personal_memb
 /* The reverse of cell_personal_members_take(). False without memory. */
 bool personal_members_prepend(struct cell_arena *arena, struct cell_bytes members,
 			      struct cell_bytes *message);
+/* The same, with PERSONAL_MUST_OPEN. */
+bool personal_delivery_make(struct cell_arena *arena, struct cell_bytes members,
+			    struct cell_bytes *message);
 
 static inline struct cell_bytes personal_bytes_of(const struct strbuf *buf)
 {

@@ -119,6 +119,93 @@ static int admit(struct cell_call *call, const struct guest *in, struct guest *o
 	return jobs_await(call, "end", NULL, NULL);
 }
 
+/* Its request has no personal member, but its signal is about that member. */
+struct [[cell::message, security::subject(id, of = "club/member")]] visit {
+	uint64_t id;
+};
+
+[[jobs::workflow(unique = "{id}")]]
+static int poll_visitor(struct cell_call *call, const struct visit *in)
+{
+	for (;;) {
+		const char *word;
+		const int err = jobs_await(call, "word", NULL, &word);
+
+		if (err)
+			return err;
+		(void)show("poll", in->id, word);
+	}
+}
+
+struct [[cell::message, db::table]] locker {
+	[[db::key]] uint64_t id;
+	[[db::encrypted]] const char *code;
+};
+
+[[jobs::task(unique = "{id}", seal = true)]]
+static int unlock(struct cell_call *call, const struct locker *in, struct locker *out)
+{
+	(void)call;
+	*out = *in;
+	return show("locker", in->id, in->code);
+}
+
+[[cell::handler]]
+static int enter(struct cell_call *call, const struct guest *in)
+{
+	const char *id;
+	const int err = poll_visitor_start(call, &(struct visit){ .id = in->id }, &id)
+				?: poll_visitor_signal(call, id, "word", in->name);
+
+	return err
+		       ?: unlock_later(call,
+				       &(struct locker){ .id = in->id, .code = in->name },
+				       NULL);
+}
+
+/* ---- ids of other types, and members of other types ---- */
+
+enum diet { ANY, VEGAN };
+
+struct [[cell::message]] doctor {
+	const char *name;
+};
+
+struct [[cell::message, mail::template("welcome.txt"),
+	 security::subject(id, of = "club/pet")]] pet {
+	uint8_t id[16];
+	[[security::pii]] const char *name;
+};
+
+struct [[cell::message, stream::topic("patients"),
+	 security::subject(id, of = "club/patient")]] patient {
+	const char *id;
+	[[security::pii]] enum diet diet;
+	[[security::pii]] struct doctor doctor;
+	struct pet pet;
+};
+
+[[stream::subscribe("patients", group = "cure", retries = 0)]]
+static int cure(struct cell_call *call, const struct patient *in)
+{
+	(void)show("doctor", in->diet, in->doctor.name);
+	(void)show("pet", in->diet, in->pet.name);
+	return cell_refuse(call, CELL_INVALID_ARGUMENT, "who is %s?", in->doctor.name);
+}
+
+[[cell::handler]]
+static int treat(struct cell_call *call, const struct person *in)
+{
+	const struct patient patient = { .id = "a-7",
+					 .diet = VEGAN,
+					 .doctor.name = in->name,
+					 .pet = { .id = { 0xab, [15] = 1 },
+						  .name = in->email } };
+
+	return patient_publish(call, &patient)
+		       ?: pet_send(call, "pet@example.org", &patient.pet);
+}
+
 /* ---- events ---- */
 
 struct [[events::aggregate(snapshot = 1),
