@@ -4,6 +4,7 @@
 #include "security.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
 #include <string.h>
 #include <termios.h>
@@ -234,5 +235,10 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	if (command.opts.command != &table)
 		verb = cell_container_of(command.opts.command, const struct verb, table);
+	/* `cell backup` and `cell restore` pass their files as "-". */
+	if (!options.only_verifies && !options.only_compares &&
+	    strcmp(command_arg(&command, 0) ?: "", "-") != 0)
+		command_audit(&command, "security.backup security.restore security.accept",
+			      argv);
 	return command_end(&command, verb->run(&command, &options));
 }

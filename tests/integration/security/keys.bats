@@ -128,6 +128,8 @@ answer_of() { grep -ohE 'pii1[^ "]*|Ada|\<[0-9a-f]{32}\>|PERMISSION_DENIED' "$CE
 	cell -q security restore saved.keys
 	prints "$hash" sealer hash shop ada
 	cell -q security accept
+	is_audited() { [ "$(cell audit list --outcome ok | grep -cE 'security.(backup|restore|accept)')" = 3 ]; }
+	until_so 60 is_audited
 	until_so 30 is_healthy
 }
 
