@@ -1,5 +1,7 @@
 #include <cell/internal/personal_marks.h>
 
+#include "macro_work.h"
+
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
 #include <cell/kit.h>
@@ -8,13 +10,22 @@
 #define NAMESPACE  "security"
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
 
+/* The answer takes a list of all cells, so WORK keeps it. */
+static bool is_taken(struct cell_macro_work *work)
+{
+	if (!work->has_asked_security)
+		work->is_security_taken = macro_namespace_is_taken(work->call, NAMESPACE);
+	work->has_asked_security = true;
+	return work->is_security_taken;
+}
+
 static const struct macro_attribute *find(const struct cell_macro_work *work,
 					  const struct macro_attribute *attributes, size_t n,
 					  const char *name)
 {
 	const struct macro_attribute *found = cell_macro_find(attributes, n, NAMESPACE, name);
 
-	if (found && macro_namespace_is_taken(cell_macro_call(work), NAMESPACE))
+	if (found && is_taken((struct cell_macro_work *)work))
 		return NULL;
 	return found;
 }
