@@ -163,6 +163,11 @@ int cell_sealed_migrate(struct cell_call *call, const struct cell_sealed_table *
 	r = range_migrate(call, &m, 0, sealed->stamp - 1);
 	if (r == 0)
 		r = range_migrate(call, &m, sealed->stamp + 1, INT32_MAX);
+	if (r == CELL_ALREADY_EXISTS)
+		return cell_wrap(
+			cell_error_slot(call), r,
+			"older rows of %s have equal values; change them with cell db put",
+			sealed->table->name);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "sealing the older rows of %s",
 				 sealed->table->name);

@@ -23,6 +23,10 @@ static const uint8_t column_wire_types[] = {
 	[CELL_COLUMN_MESSAGE] = WIRE_BYTES,  [CELL_COLUMN_NESTED] = WIRE_BYTES,
 };
 
+/* The name of COLUMN as users know it: the hash of personal data stands for its member. */
+const char *table_column_name(const struct cell_table *table,
+			      const struct cell_column *column);
+
 static inline const void *column_member(const struct cell_column *column, const void *row)
 {
 	return (const uint8_t *)row + column->offset;

@@ -211,8 +211,8 @@ const char *table_key_print(const struct cell_table *table, unsigned key, const 
 	out[0] = '\0';
 	for (unsigned i = 0; i < table->keys[key].n && at < size; i++) {
 		const struct cell_column *column = key_column(table, key, i);
-		int n = snprintf(out + at, size - at, "%s%.*s ", i ? ", " : "",
-				 personal_name_len(column->name), column->name);
+		int n = snprintf(out + at, size - at, "%s%s ", i ? ", " : "",
+				 table_column_name(table, column));
 
 		at += n > 0 ? (size_t)n : 0;
 		if (at < size) {
@@ -221,4 +221,20 @@ const char *table_key_print(const struct cell_table *table, unsigned key, const 
 		}
 	}
 	return out;
+}
+
+const char *table_column_name(const struct cell_table *table,
+			      const struct cell_column *column)
+{
+	const size_t len = len_before(column->name, PERSONAL_HASH);
+
+	if (!len || strcmp(table->columns[table->n_columns - 1].name, PERSONAL_STAMP) != 0)
+		return column->name;
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const char *name = table->columns[i].name;
+
+		if (strncmp(name, column->name, len) == 0 && !name[len])
+			return name;
+	}
+	return column->name;
 }

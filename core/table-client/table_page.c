@@ -4,7 +4,6 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/table/personal_names.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -147,9 +146,10 @@ int table_token_check(const struct table_order *order, struct cell_error *err)
 {
 	const struct cell_column *column;
 
+	/* The hash of personal data may show. */
 	for (unsigned i = 0; (column = order_column(order, i)); i++)
 		if (column->flags & CELL_COLUMN_SECRET &&
-		    !len_before(column->name, PERSONAL_HASH))
+		    table_column_name(order->table, column) == column->name)
 			return cell_fail(err, CELL_FAILED_PRECONDITION,
 					 "a page token would show %s.%s, which is secret",
 					 order->table->name, column->name);

@@ -5,7 +5,6 @@
 #include "tables.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/personal_names.h>
 #include <errno.h>
 
 static int taken(struct cell_call *call, const struct cell_table *table, unsigned number,
@@ -20,7 +19,7 @@ static int taken(struct cell_call *call, const struct cell_table *table, unsigne
 	char text[CELL_ERROR_TEXT_MAX];
 
 	for (size_t i = 0; names && i < key->n; i++)
-		names[i] = table->columns[key->columns[i]].name;
+		names[i] = table_column_name(table, &table->columns[key->columns[i]]);
 	(void)call_refuse(call, CELL_ALREADY_EXISTS, "%s with %s exists already", table->name,
 			  table_key_print(table, number, row, text, sizeof text));
 	if (names)
@@ -79,10 +78,7 @@ bool cell_error_violates(struct cell_call *call, const char *table, const char *
 	for (size_t i = 0; i < broken.n_columns; i++) {
 		size_t len = strcspn(columns, ", ");
 
-		if (strncmp(broken.columns[i], columns, len) != 0)
-			return false;
-		if (broken.columns[i][len] &&
-		    strcmp(broken.columns[i] + len, PERSONAL_HASH) != 0)
+		if (strncmp(broken.columns[i], columns, len) != 0 || broken.columns[i][len])
 			return false;
 		columns += len + strspn(columns + len, ", ");
 	}

@@ -7,6 +7,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/personal.h>
 
 struct sql_copy {
 	size_t from, to, len;
@@ -39,6 +40,21 @@ static void column_put(struct sql_exec *exec, const char *before,
 	strbuf_put(&exec->select, "\"%s\"", column->name);
 }
 
+/* A personal column has another name on the server, so a NULL of its type stands for it. */
+static void neighbour_put(struct sql_exec *exec, const char *before,
+			  const struct table_column *column)
+{
+	const char *type = column->type == TABLE_COLUMN_TYPE_TEXT ? "text" : "bytea";
+
+	if (!personal_is_member(exec->table, column->name))
+		column_put(exec, before, column);
+	else if (*column->native)
+		strbuf_put(&exec->select, "%sNULL::%s", before, column->native);
+	else
+		strbuf_put(&exec->select, "%sNULL::%s%s", before, type,
+			   column->repeated ? "[]" : "");
+}
+
 /* Errors show the name of a result. With its dot it hides no column from an ORDER BY. */
 static void name_put(struct sql_exec *exec, const char *before,
 		     const struct table_column *column)
@@ -60,12 +76,12 @@ static void head_put(struct sql_exec *exec)
 			phrase_put(exec, "(", result->value, ")");
 		} else if (has_value) {
 			phrase_put(exec, "CASE WHEN true THEN (", result->value, ")");
-			column_put(exec, " ELSE ", result->column);
+			neighbour_put(exec, " ELSE ", result->column);
 			strbuf_put(&exec->select, " END");
 		} else if (result->column->encrypted) {
 			strbuf_put(&exec->select, "NULL");
 		} else {
-			column_put(exec, "", result->column);
+			neighbour_put(exec, "", result->column);
 		}
 		name_put(exec, " AS ", result->column);
 	}

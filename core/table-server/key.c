@@ -6,7 +6,7 @@
 
 #include <cell/codec.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/table/personal_names.h>
+#include <cell/internal/table/personal.h>
 
 /*
  * A column begins with one of these. Whole numbers take 8 bytes whatever their type, and reals
@@ -259,8 +259,9 @@ const char *row_key_print(const struct schema *schema, const struct schema_key *
 		const char *part =
 			column->secret ? "(secret)" : print_part(value, column, arena);
 
-		text = part ? cell_arena_printf(arena, "%s%s%.*s %s", text, i ? ", " : "",
-						personal_name_len(column->name), column->name,
+		text = part ? cell_arena_printf(arena, "%s%s%s %s", text, i ? ", " : "",
+						personal_name_of(schema->told,
+								 key->columns[i]),
 						part)
 			    : NULL;
 		if (!text)

@@ -1,9 +1,11 @@
 /* What would have to be done. */
+#include <cell/internal/table/expression.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/text.h>
+#include <cell/personal.h>
 
 #include <errno.h>
 #include <string.h>
@@ -278,17 +280,67 @@ static bool fills_itself(const struct schema_column *column)
 	       column->fallback != SCHEMA_FALLBACK_NONE;
 }
 
+/* A check that each value of MEMBER has a subject. "" if that is certain. */
+static const char *subject_check(const struct planning *p, const struct table_column *member)
+{
+	const struct table_table *after = p->after->told;
+	const struct table_column *id = after_column(p, personal_subject_of(after));
+	const int id_max =
+		CELL_PERSONAL_SUBJECT_MAX - 1 - (int)strlen(personal_kind_of(after));
+	const char *size = member->repeated ? "count" : "length";
+
+	if (id->type == TABLE_COLUMN_TYPE_TEXT)
+		return cell_arena_printf(
+			p->arena,
+			"%s(%s) == 0 || (!is_null(%s) && length(%s) > 0 && length(%s) <= %d)",
+			size, member->name, id->name, id->name, id->name, id_max);
+	if (id->nullable)
+		return cell_arena_printf(p->arena, "%s(%s) == 0 || !is_null(%s)", size,
+					 member->name, id->name);
+	return "";
+}
+
+/*
+ * STEP may add a hidden column, which the program must be able to fill. An envelope needs a
+ * subject. A hash that comes back brings its stamp back, so no row may still have that.
+ */
+static void plan_sealing(struct planning *p, struct migration_step *step)
+{
+	const struct table_table *after = p->after->told;
+	const int member = personal_member_of(after, (size_t)step->after);
+	struct cell_error err;
+	int r = -ENOMEM;
+
+	if (member < 0 || p->was[member] < 0 || personal_subject_of(after) < 0)
+		return;
+	if (len_before(step->member, PERSONAL_SEALED))
+		step->check_text = subject_check(p, after_column(p, member));
+	else
+		step->check_text = cell_arena_printf(p->arena, PERSONAL_STAMP " != %u",
+						     personal_stamp_of(after));
+	if (step->check_text && !*step->check_text)
+		return;
+	if (step->check_text)
+		r = expression_parse(&step->check, step->check_text, after->columns,
+				     after->n_columns, p->arena, NULL, &err);
+	if (r == 0)
+		step->count = MIGRATION_COUNT_VIOLATIONS;
+	step->member = after_column(p, member)->name;
+	p->is_out_of_memory |= r == -ENOMEM;
+}
+
 static void plan_columns(struct planning *p)
 {
 	for (size_t i = 0; i < p->after->n_columns; i++) {
-		if (p->was[i] >= 0)
+		if (p->was[i] >= 0) {
 			plan_column(p, (int)i);
-		else
-			add_column_step(p, MIGRATION_ADD_COLUMN,
-					fills_itself(&p->after->columns[i])
-						? MIGRATION_COUNT_NOTHING
-						: MIGRATION_COUNT_ROWS,
-					(int)i, "table");
+			continue;
+		}
+		add_column_step(p, MIGRATION_ADD_COLUMN,
+				fills_itself(&p->after->columns[i]) ? MIGRATION_COUNT_NOTHING
+								    : MIGRATION_COUNT_ROWS,
+				(int)i, "table");
+		plan_sealing(p, &p->steps[p->n - 1]);
 	}
 }
 
@@ -398,6 +450,8 @@ static void plan_checks(struct planning *p)
 			continue;
 		step = add(p, MIGRATION_ADD_CHECK, MIGRATION_COUNT_VIOLATIONS, -1, (int)i);
 		step->member = check->column;
+		step->check = p->after->checks[i];
+		step->check_text = check->text;
 		/* There may be several. */
 		step->macro = cell_arena_printf(p->arena, "check(%s)", check->text);
 		if (!step->macro)

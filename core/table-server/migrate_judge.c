@@ -23,6 +23,8 @@ struct judging {
 
 #define SAY(where, ...) ((void)snprintf((where), TEXT_MAX, __VA_ARGS__))
 
+#define FILTER_NOTE "change or delete them first; the filter !(%s) finds them"
+
 /* "17 rows", "1 row" */
 #define ROWS_FORMAT "%" PRIu64 " row%s"
 #define ROWS(n)	    (n), (n) == 1 ? "" : "s"
@@ -75,12 +77,27 @@ static void needs_default(struct judging *j, const struct table_column *column, 
 	SAY(j->note, "write [[%s::default(%s)]] before it, or %s", j->ns, literal, may_be);
 }
 
+static bool judge_sealing(struct judging *j, const struct migration_step *step)
+{
+	if (len_before(after_column(j, step)->name, PERSONAL_HASH)) {
+		SAY(j->text, "the removal of the index of '%s' is unfinished", step->member);
+		SAY(j->note, "run the program without the index once, then add it again");
+		return false;
+	}
+	SAY(j->text, ROWS_FORMAT " %s no subject, so '%s' cannot be sealed", ROWS(step->n),
+	    VERB(step->n, "names", "name"), step->member);
+	SAY(j->note, FILTER_NOTE, step->check_text);
+	return false;
+}
+
 static bool judge_added(struct judging *j, const struct migration_step *step)
 {
 	const struct table_column *column = after_column(j, step);
 
 	if (!step->n || step->count == MIGRATION_COUNT_NOTHING)
 		return true;
+	if (step->count == MIGRATION_COUNT_VIOLATIONS)
+		return judge_sealing(j, step);
 	SAY(j->text, "'%s' would have no value in the " ROWS_FORMAT " that %s there", column->name,
 	    ROWS(step->n), VERB(step->n, "is", "are"));
 	needs_default(j, column,
@@ -316,8 +333,9 @@ static bool judge_index(struct judging *j, const struct migration_step *step)
 	if (!step->n || step->count == MIGRATION_COUNT_NOTHING)
 		return true;
 	for (size_t i = 0, len = 0; i < key->n && len < sizeof names - 1; i++)
-		len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", i ? ", " : "",
-					after->told->columns[key->columns[i]].name);
+		len += (size_t)snprintf(names + len, sizeof names - len, "%s%s",
+					i ? ", " : "",
+					personal_name_of(after->told, key->columns[i]));
 	SAY(j->text, ROWS_FORMAT " %s the same %s as another", ROWS(step->n),
 	    VERB(step->n, "has", "have"), names);
 	SAY(j->note, "change or delete them first, or write [[%s::index]]", j->ns);
@@ -326,12 +344,12 @@ static bool judge_index(struct judging *j, const struct migration_step *step)
 
 static bool judge_check(struct judging *j, const struct migration_step *step)
 {
-	const char *text = j->migration->after->told->checks[step->after].text;
+	const char *text = step->check_text;
 
 	if (!step->n)
 		return true;
 	SAY(j->text, ROWS_FORMAT " violate%s %s", ROWS(step->n), VERB(step->n, "s", ""), text);
-	SAY(j->note, "change or delete them first; the filter !(%s) finds them", text);
+	SAY(j->note, FILTER_NOTE, text);
 	return false;
 }
 

@@ -33,6 +33,8 @@ int personal_subject_of(const struct table_table *table)
 
 int personal_stamp_column(const struct table_table *table)
 {
+	if (!personal_kind_of(table))
+		return -1;
 	return column_find(table, "", 0, PERSONAL_STAMP);
 }
 
@@ -59,10 +61,16 @@ int personal_member_of(const struct table_table *table, size_t i)
 	return column_find(table, name, len, "");
 }
 
+const char *personal_name_of(const struct table_table *table, size_t i)
+{
+	const int member = personal_member_of(table, i);
+
+	return table->columns[member < 0 ? i : (size_t)member].name;
+}
+
 bool personal_is_hidden(const struct table_table *table, size_t i)
 {
-	return personal_member_of(table, i) >= 0 ||
-	       strcmp(table->columns[i].name, PERSONAL_STAMP) == 0;
+	return personal_member_of(table, i) >= 0 || personal_stamp_column(table) == (int)i;
 }
 
 bool personal_is_audited(const struct table_table *table, const char *name)

@@ -88,20 +88,11 @@ static void member_check(struct read *read, size_t i)
 		}
 }
 
-/* macro_pii() asks cellcore whose the namespace is. One answer serves the whole table. */
-static const struct macro_attribute *pii_of(const struct read *read,
-					    const struct macro_member *member)
-{
-	if (!read->n_personal)
-		return macro_pii(read->work, member);
-	return cell_macro_find(member->attributes, member->n_attributes, "security", "pii");
-}
-
 static void members_find(struct read *read)
 {
 	for (size_t i = 0; i < read->n_columns; i++) {
 		struct read_column *c = &read->columns[i];
-		const struct macro_attribute *pii = pii_of(read, c->member.at);
+		const struct macro_attribute *pii = macro_pii(read->work, c->member.at);
 		const struct macro_member *inner =
 			macro_find_pii(read->work,
 				       cell_macro_plain_type(read->work, c->member.value));
@@ -216,17 +207,16 @@ static struct read_column *hidden_add(struct read *read, const struct read_colum
 	return c;
 }
 
-/* A forget finds the hashes by the subject's column, so that must keep its value. */
-static void hash_check(struct read *read, const struct read_column *c)
+/* An export and a forget find rows by the subject's column, so that must keep its value. */
+static void set_null_check(struct read *read)
 {
 	for (size_t i = 0; i < read->n_references; i++)
 		if (&read->columns[read->references[i].column] == read->subject &&
 		    read->references[i].on_delete == TABLE_ON_DELETE_SET_NULL)
 			(void)READ_REFUSE_MEMBER(
 				read, read->subject->column.name,
-				"after set_null, a forget would miss the hash of '%s': take "
-				"another on_delete, or remove that index",
-				c->column.name);
+				"after set_null, an export or a forget would miss the row: take "
+				"another on_delete");
 }
 
 static void member_hide(struct read *read, size_t i)
@@ -239,8 +229,6 @@ static void member_hide(struct read *read, size_t i)
 	for (size_t k = 1; !c->hash && k < read->n_keys; k++)
 		if (place_in(&read->keys[k], i) >= 0)
 			c->hash = hidden_add(read, c, READ_HASH, PERSONAL_HASH);
-	if (c->hash)
-		hash_check(read, c);
 	if (c->is_audited)
 		entry_add(read, cell_macro_printf(read->work, PERSONAL_AUDITED_ENTRY "%s",
 						  c->column.name));
@@ -304,5 +292,6 @@ void read_personal(struct read *read)
 		if (read->columns[i].role == READ_CLEAR)
 			member_hide(read, i);
 	}
+	set_null_check(read);
 	stamp_add(read);
 }

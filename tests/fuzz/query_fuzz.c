@@ -109,7 +109,11 @@ static void personal_check(const char *text, struct cell_arena *arena)
 		{ .name = "i" },       { .name = "s" },           { .name = "s__sealed" },
 		{ .name = "s__hash" }, { .name = "cell__stamp" },
 	};
-	const struct table_table table = { .name = "t", .columns = stored, .n_columns = 5 };
+	const struct table_table table = { .name = "t",
+					   .columns = stored,
+					   .n_columns = 5,
+					   .dropped = (const char *[]){ "subject i a/t" },
+					   .n_dropped = 1 };
 	struct sql_personal sql = {
 		.text = text, .tables = &table, .n_tables = 1, .arena = arena
 	};

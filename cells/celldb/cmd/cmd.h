@@ -154,6 +154,10 @@ int db_personal_decode(const struct db_table *table, const uint8_t *bytes, size_
 /* Refuse a range of KEY, or a filter, that needs personal values. */
 int db_personal_check_scan(const struct db_table *table, const struct options *options,
 			   unsigned key);
+/* Fail if the program has yet to seal rows of the table. Until then, they have no hashes. */
+int db_personal_need_sealed(const struct db_table *table);
+/* The same, if KEY has a personal member. */
+int db_personal_check_key(const struct db_table *table, unsigned key);
 /* Give COMMIT sealed copies of its writes, which are all of one kind. */
 int db_personal_seal(const struct db_table *table, struct table_commit_request *commit);
 

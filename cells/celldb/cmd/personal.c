@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/part.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <cell/personal.h>
@@ -134,6 +135,42 @@ int db_index_encode(const struct db_table *table, unsigned key, const struct val
 	return r ?: db_row_encode(&stored, only, ret_bytes, ret_len);
 }
 
+static int on_stamp(void *userdata, const uint8_t *bytes, size_t len)
+{
+	const struct db_table *stored = userdata;
+	const struct table_table *declaration = stored->schema->told;
+	struct value *row = db_row_new(stored);
+	const int r = db_row_decode(stored, bytes, len, row);
+
+	if (r < 0 ||
+	    row[personal_stamp_column(declaration)].integer == personal_stamp_of(declaration))
+		return r;
+	return command_fail(
+		stored->command, CELL_FAILED_PRECONDITION,
+		"%s has rows that are not sealed yet: start its program, and try again",
+		declaration->name);
+}
+
+/* Any other stamp is at one end of the index. */
+int db_personal_need_sealed(const struct db_table *table)
+{
+	struct db_table stored = stored_of(table);
+	struct table_scan_request scan = { .table = &table->ref, .limit = 1, .where = "" };
+	const int r = db_key_find(&stored, PERSONAL_STAMP, &scan.index)
+			      ?: db_scan_each(&stored, &scan, on_stamp, &stored);
+
+	scan.backwards = true;
+	return r ?: db_scan_each(&stored, &scan, on_stamp, &stored);
+}
+
+int db_personal_check_key(const struct db_table *table, unsigned key)
+{
+	for (size_t i = 0; i < table->schema->keys[key].n; i++)
+		if (is_personal(table, table->schema->keys[key].columns[i]))
+			return db_personal_need_sealed(table);
+	return 0;
+}
+
 static int refuse_search(const struct db_table *table, size_t i)
 {
 	return command_fail(
@@ -155,8 +192,9 @@ int db_personal_check_scan(const struct db_table *table, const struct options *o
 	for (size_t i = 0; !is_equality && i < schema->keys[key].n; i++)
 		if (is_personal(table, schema->keys[key].columns[i]))
 			return refuse_search(table, schema->keys[key].columns[i]);
-	if (!o->where || !*o->where)
-		return 0;
+	r = db_personal_check_key(table, key);
+	if (r < 0 || !o->where || !*o->where)
+		return r;
 	r = expression_parse(&filter, o->where, schema->told->columns, schema->n_columns,
 			     cell_arena(table->call), &place, &table->command->error);
 	for (size_t i = 0; r == 0 && i < schema->n_columns; i++)
@@ -166,6 +204,57 @@ int db_personal_check_scan(const struct db_table *table, const struct options *o
 }
 
 /* ---- writing ---- */
+
+/*
+ * A gossip table merges the columns that writes have changed. So a value that stays keeps its
+ * envelope, which would else win over another node's change, and part from its hash.
+ */
+static int envelopes_keep(const struct db_table *stored, const struct value *clear,
+			  struct value *row)
+{
+	const struct table_table *declaration = stored->schema->told;
+	const int subject = personal_subject_of(declaration);
+	struct table_get_request in = { .table = &stored->ref };
+	struct value *old = db_row_new(stored), was;
+	struct table_get_reply out;
+	int r;
+
+	if (row_key_has_null(stored->schema->keys, row))
+		return 0;
+	r = db_key_encode(stored, row, &in.key, &in.n_key)
+		    ?: table_tables_get(stored->call, &in, &out);
+	if (r < 0 || !out.found)
+		return r;
+	r = db_row_decode(stored, out.row, out.n_row, old);
+	if (r < 0 || !value_equal(&old[subject], &row[subject]))
+		return r;
+	for (size_t i = 0; r == 0 && i < declaration->n_columns; i++) {
+		const struct table_column *column = &declaration->columns[i];
+		const int sealed =
+			personal_hidden_of(declaration, column->name, PERSONAL_SEALED);
+
+		if (sealed < 0 || old[sealed].kind == VALUE_NULL)
+			continue;
+		r = personal_value_open(command_call(stored->command), column, &old[sealed],
+					&was);
+		if (r == 0 && value_equal(&was, &clear[i]))
+			row[sealed] = old[sealed];
+	}
+	return r;
+}
+
+static int write_seal(const struct db_table *stored, const struct value *clear,
+		      struct table_write *write)
+{
+	const struct table_table *declaration = stored->schema->told;
+	struct value *row =
+		memcpy(db_row_new(stored), clear, declaration->n_columns * sizeof *row);
+	int r = personal_row_seal(command_call(stored->command), declaration, row);
+
+	if (r == 0 && table_mode_of(declaration) == TABLE_GOSSIP)
+		r = envelopes_keep(stored, clear, row);
+	return r ?: db_row_encode(stored, row, &write->row, &write->n_row);
+}
 
 /* Seal the N WRITES, whose keys fit the cache. */
 static int writes_seal(const struct db_table *stored, struct table_write *writes, size_t n)
@@ -185,9 +274,7 @@ static int writes_seal(const struct db_table *stored, struct table_write *writes
 	if (r == 0)
 		r = cell_personal_prepare_seal(call, subjects, n, 0);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = personal_row_seal(call, declaration, rows[i])
-			    ?: db_row_encode(stored, rows[i], &writes[i].row,
-					     &writes[i].n_row);
+		r = write_seal(stored, rows[i], &writes[i]);
 	return r;
 }
 
@@ -201,6 +288,11 @@ int db_personal_seal(const struct db_table *table, struct table_commit_request *
 	if (!n || commit->writes->kind == TABLE_WRITE_KIND_DELETE ||
 	    commit->writes->kind == TABLE_WRITE_KIND_REMOVE)
 		return 0;
+	/* Updates stay possible: they mend the equal values that stop the sealing. */
+	for (unsigned i = 1; r == 0 && i < table->schema->n_keys; i++)
+		if (table->schema->keys[i].is_unique &&
+		    commit->writes->kind != TABLE_WRITE_KIND_UPDATE)
+			r = db_personal_check_key(table, i);
 	commit->writes = memcpy(writes, commit->writes, n * sizeof *writes);
 	for (size_t i = 0; r == 0 && i < n; i += CELL_PERSONAL_BATCH_MAX)
 		r = writes_seal(&stored, writes + i, MIN(n - i, CELL_PERSONAL_BATCH_MAX));

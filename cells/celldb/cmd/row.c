@@ -144,6 +144,8 @@ static int row_get(const struct db_table *table, unsigned key, const struct valu
 	struct table_get_reply out;
 	int r = db_index_encode(table, key, values, &in.key, &in.n_key);
 
+	if (r == 0 && table->stored)
+		r = db_personal_check_key(table, key);
 	if (r == 0 && table->max_age_ms)
 		r = table_replicated_get(table->call,
 					 &(struct table_stale_get){ &in, table->max_age_ms },

@@ -298,9 +298,23 @@ static int personal_read(struct sql *sql, const char *typed)
 	return sql_personal_rewrite(&sql->personal) < 0 ? fail_personal(sql, typed) : 0;
 }
 
+static int sealed_check(const struct sql *sql, size_t i)
+{
+	struct db_table table = { .command = sql->command,
+				  .call = sql->call,
+				  .ref = sql->tables[i] };
+	int r = db_schema_make(&table, &sql->declarations[i]) ?: db_personal_reveal(&table);
+
+	if (r == 0 && table.stored)
+		r = db_personal_need_sealed(&table);
+	db_table_done(&table);
+	return r;
+}
+
 static int personal_finish(struct sql *sql, const char *typed)
 {
 	struct sql_personal *personal = &sql->personal;
+	int r = 0;
 
 	if (sql_personal_finish(personal, sql->exec.table ? &sql->exec : NULL) < 0)
 		return fail_personal(sql, typed);
@@ -310,7 +324,10 @@ static int personal_finish(struct sql *sql, const char *typed)
 				sql->command, CELL_INVALID_ARGUMENT,
 				"'%s' is personal data: set it with cell db put or cell db update",
 				personal->uses[i].column->name);
-	return 0;
+	for (size_t i = 0; r == 0 && personal->n_shifts && i < sql->n_tables; i++)
+		if (personal->is_used[i])
+			r = sealed_check(sql, i);
+	return r;
 }
 
 /* If the statement writes, fill `exec`. */

@@ -77,13 +77,12 @@ static int row_convert(struct work *work, bool *unfit, struct cell_error *err)
 	return 0;
 }
 
-static bool violates(struct work *work, int check)
+static bool violates(struct work *work, const struct expression *check)
 {
 	struct cell_error err;
 	struct value value;
 
-	if (expression_value(work->alter->after.schema->checks[check], work->is, &value,
-			     work->alter->arena, &err) < 0)
+	if (expression_value(check, work->is, &value, work->alter->arena, &err) < 0)
 		return true;
 	return value.kind == VALUE_BOOL && !value.boolean;
 }
@@ -160,7 +159,7 @@ static int step_count(struct work *work, struct migration_step *step, struct cel
 								   step->lasting, was, &same)
 				       : work->unfit[step->after];
 		break;
-	case MIGRATION_COUNT_VIOLATIONS: counts = violates(work, step->after); break;
+	case MIGRATION_COUNT_VIOLATIONS: counts = violates(work, step->check); break;
 	case MIGRATION_COUNT_ORPHANS:
 		r = is_orphan(work, &work->alter->after.schema->told->references[step->after],
 			      &counts, err);

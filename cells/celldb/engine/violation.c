@@ -1,5 +1,7 @@
 #include "violation.h"
 
+#include <cell/internal/table/personal.h>
+
 void violation_note(struct draft *draft, enum table_violation_kind kind,
 		    const struct catalog_table *table, const uint16_t *columns, size_t n)
 {
@@ -8,7 +10,7 @@ void violation_note(struct draft *draft, enum table_violation_kind kind,
 	if (!draft->violation || !names)
 		return;
 	for (size_t i = 0; i < n; i++)
-		names[i] = table->schema->columns[columns[i]].told->name;
+		names[i] = personal_name_of(table->schema->told, columns[i]);
 	*draft->violation = (struct table_violation){
 		.kind = kind, .table = table->name, .n_columns = n, .columns = names
 	};

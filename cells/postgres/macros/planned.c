@@ -4,6 +4,7 @@
  */
 #include "../sql/ddl.h"
 #include "labels.h"
+#include "provision.h"
 #include "../macros.h"
 #include "../rpc/query_declared.h"
 
@@ -56,6 +57,7 @@ static int try_change(struct driver_session *s, const struct schema *before,
 	struct lineage lineage;
 	int r = driver_lineage(s, before->told->store, place->name, &lineage);
 
+	r = r ?: provision_name_clear(s, before->told, false);
 	r = r ? r : migration_plan(&migration, before, after, &lineage, cell_arena(call));
 	for (size_t i = 0; !r && i < migration.n_steps; i++) {
 		struct ddl ddl;

@@ -122,7 +122,7 @@ static int remember(struct driver_provision *p, const struct driver_record *)
 		{ .bytes = &is_shared, .len = 1, .oid = BOOL_OID },
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
 	};
-	int r = provision_triggers(p);
+	int r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
 
 	if (r)
 		return r;

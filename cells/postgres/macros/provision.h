@@ -18,6 +18,10 @@ int provision_rename(struct driver_provision *p, struct driver_view *from,
 /* Refuse an enum whose type belongs to another one. */
 int provision_check_labels(struct driver_provision *p);
 
+/* Give TABLE's personal columns the names of view_clear_name(), or their members' again. */
+int provision_name_clear(struct driver_session *s, const struct table_table *table,
+			 bool hides);
+
 /* Run the statements that create AFTER. */
 int provision_create(struct driver_provision *p);
 

@@ -122,6 +122,7 @@ static int adopt_checks(struct driver_provision *p)
 		const struct migration_step step = { .kind = MIGRATION_ADD_CHECK,
 						     .before = -1,
 						     .after = (int)i,
+						     .check = p->after->checks[i],
 						     .count = MIGRATION_COUNT_VIOLATIONS };
 		const char *text =
 			ddl_count(&as_is, &step, &place, NULL, cell_arena(p->call));

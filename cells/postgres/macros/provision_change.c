@@ -86,28 +86,28 @@ static int count_steps(struct driver_provision *p, const struct migration *migra
 	return 0;
 }
 
-/*
- * The new column I may hold the envelopes of a member. Another node's cell does not learn of
- * that mark, so the server refuses its clear text. The check names both columns, and so goes
- * with either.
- */
-static int clear_text_forbid(struct driver_provision *p, size_t i)
+int provision_name_clear(struct driver_session *s, const struct table_table *table,
+			 bool hides)
 {
-	const struct table_table *table = p->after->told;
 	const struct ddl_place place = ddl_place_of(table);
-	const int member = personal_member_of(table, i);
-	const char *text;
+	struct cell_arena *arena = cell_arena(s->call);
+	int r = 0;
 
-	if (member < 0 || !len_before(table->columns[i].name, PERSONAL_SEALED))
-		return 0;
-	text = cell_arena_printf(
-		cell_arena(p->call),
-		"ALTER TABLE \"%s\".\"%s\" ADD CONSTRAINT personal_data_is_sealed_%u "
-		"CHECK (\"%s\" IS NULL AND length(\"%s\") > 0) NOT VALID",
-		place.schema, table->name, table->columns[i].number,
-		table->columns[member].name, table->columns[i].name);
-	return text ? session_do(p->session, text)
-		    : cell_refuse(p->call, -ENOMEM, "a statement");
+	for (size_t i = 0; !r && i < table->n_columns; i++) {
+		const char *name = table->columns[i].name, *hidden;
+
+		if (!personal_is_member(table, name))
+			continue;
+		hidden = view_clear_name(table, table->columns[i].number, arena);
+		if (!hidden)
+			return cell_refuse(s->call, -ENOMEM, "a statement");
+		r = session_do(s, cell_arena_printf(
+					  arena,
+					  "ALTER TABLE \"%s\".\"%s\" RENAME \"%s\" TO \"%s\"",
+					  place.schema, place.name, hides ? name : hidden,
+					  hides ? hidden : name));
+	}
+	return r;
 }
 
 static int take_step(struct driver_provision *p, const struct migration *migration,
@@ -123,8 +123,6 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 
 	for (size_t i = 0; !r && i < ddl.n; i++)
 		r = session_do(p->session, ddl.texts[i]);
-	if (!r && step->kind == MIGRATION_ADD_COLUMN)
-		r = clear_text_forbid(p, (size_t)step->after);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
 		r = reseal_column(p->session, migration, step);
 	return r ? cell_wrap(cell_error_slot(p->call), r, "%s", said ?: "a change") : 0;
@@ -132,6 +130,10 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 
 int provision_count(struct driver_provision *p, struct migration *migration)
 {
+	const int r = provision_name_clear(p->session, p->before->told, false);
+
+	if (r)
+		return r;
 	return provision_check_labels(p) ?: provision_partition_plan(p, migration) ?: count_steps(p, migration);
 }
 

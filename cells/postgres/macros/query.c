@@ -202,6 +202,22 @@ static int check_columns(struct signature *q, struct pg_session *session,
 	return r ? r : signature_check_members(q);
 }
 
+/* A statement is rewritten only for the personal data that its own file declares. */
+static int check_personal(struct signature *q, struct pg_session *session)
+{
+	struct cell_call *call = cell_macro_call(q->work);
+	const struct pg_result *result;
+	int r = pg_do(call, session,
+		      "SELECT c.relname::text FROM pg_attribute a JOIN pg_class c "
+		      "ON c.oid = a.attrelid WHERE a.attname = '" PERSONAL_STAMP "' "
+		      "AND c.relkind IN ('r', 'p') AND pg_table_is_visible(c.oid)",
+		      NULL, 0, &result);
+
+	for (size_t i = 0; !r && i < pg_rows(result); i++)
+		r = signature_need_table(q, SQL_SYNTAX_POSTGRES, pg_text(result, i, 0));
+	return r;
+}
+
 /* With the tables that the program declares, made and forgotten again. */
 static int describe(struct signature *q, struct pg_session *session, struct pg_described *ret)
 {
@@ -213,6 +229,7 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 
 	program = *program ? program : "default";
 	r = r ? r : planned_begin(&s, program);
+	r = r ?: check_personal(q, session);
 	return r ? r : pg_describe(call, session, q->text, ret);
 }
 
@@ -234,22 +251,6 @@ static int check_reads_only(struct signature *q, struct pg_session *session)
 		"with atomic = true a query only reads, and needs no lock: write with the table's functions");
 }
 
-/* A statement is rewritten only for the personal data that its own file declares. */
-static int check_personal(struct signature *q, struct pg_session *session)
-{
-	struct cell_call *call = cell_macro_call(q->work);
-	const struct pg_result *result;
-	int r = pg_do(call, session,
-		      "SELECT c.relname::text FROM pg_attribute a JOIN pg_class c "
-		      "ON c.oid = a.attrelid WHERE a.attname = '" PERSONAL_STAMP "' "
-		      "AND c.relkind IN ('r', 'p') AND pg_table_is_visible(c.oid)",
-		      NULL, 0, &result);
-
-	for (size_t i = 0; !r && i < pg_rows(result); i++)
-		r = signature_need_table(q, SQL_SYNTAX_POSTGRES, pg_text(result, i, 0));
-	return r;
-}
-
 static int check_in(struct signature *q, struct pg_session *session)
 {
 	struct cell_call *call = cell_macro_call(q->work);
@@ -265,7 +266,7 @@ static int check_in(struct signature *q, struct pg_session *session)
 	}
 	if (r)
 		return r;
-	r = check_personal(q, session) ?: query_types(call, session, &described, &types);
+	r = query_types(call, session, &described, &types);
 	r = r ? r : check_parameters(q, session, &described, &types);
 	r = r ? r : check_columns(q, session, &described, &types);
 	return r || !q->joins ? r : check_reads_only(q, session);

@@ -1,16 +1,21 @@
 #include "violation.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/personal_names.h>
 
 /*
  * The server names the table, and the index or constraint. That name may be anybody's, so its
  * columns come from the catalog. An expression in an index has the name "", unless
- * it is the hash of a long column.
+ * it is the hash of a long column. The hash of personal data stands for its member.
  */
 static const char columns_sql[] =
-	"SELECT root.relname::text, coalesce(a.attname::text, substring(pg_get_indexdef("
+	"SELECT root.relname::text, regexp_replace("
+	"coalesce(a.attname::text, substring(pg_get_indexdef("
 	"to_regclass(format('%I.%I', n.nspname, $3)), k.place::int, false) "
-	"FROM '^sha256[(](?:decode[(]replace[(])?[(\"]*([[:alnum:]_]+)'), '') FROM pg_class t "
+	"FROM '^sha256[(](?:decode[(]replace[(])?[(\"]*([[:alnum:]_]+)'), ''), "
+	"CASE WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = t.oid "
+	"AND attname = '" PERSONAL_STAMP "') THEN '" PERSONAL_HASH "$' ELSE '$' END, '') "
+	"FROM pg_class t "
 	"JOIN pg_namespace n ON n.oid = t.relnamespace "
 	"JOIN pg_class root ON root.oid = coalesce(pg_partition_root(t.oid)::oid, t.oid) "
 	"CROSS JOIN LATERAL unnest(CASE WHEN $4 = '23505' THEN "

@@ -160,7 +160,7 @@ const char *ddl_count(const struct migration *m, const struct migration_step *st
 		sql = strbuf_new(arena);
 		strbuf_put(&sql, "SELECT count(*) FROM ");
 		put_rows_to_be(&sql, m, place);
-		text = expression_sql(m->after->checks[step->after], arena);
+		text = expression_sql(step->check, arena);
 		strbuf_put(&sql, " WHERE NOT (%s)", text ? text : "");
 		sql.failed |= !text;
 		break;

@@ -3,6 +3,7 @@
 #include "sql.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +16,30 @@ const struct fact *fact_find(const struct fact *facts, size_t n, const char *nam
 		if (strcmp(facts[i].name, name) == 0)
 			return &facts[i];
 	return NULL;
+}
+
+const char *view_clear_name(const struct table_table *table, uint32_t number,
+			    struct cell_arena *arena)
+{
+	return cell_arena_printf(arena, "cell__clear_%u_%u", number,
+				 personal_stamp_of(table));
+}
+
+/* A personal column has its member's name only during a migration. */
+static int clear_fill(struct driver_view *view, size_t i, const struct fact *facts,
+		      size_t n_facts, struct cell_error *err)
+{
+	struct driver_column *column = &view->columns[i];
+
+	if (!personal_is_member(view->schema->told, column->told->name))
+		return 0;
+	if (fact_find(facts, n_facts, column->told->name) && view == view->now)
+		column->name = column->told->name;
+	else
+		column->name = view_clear_name(view->now->schema->told, column->told->number,
+					       &view->arena);
+	column->quoted = column->name ? sql_name(column->name, &view->arena) : NULL;
+	return column->quoted ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
 static int column_fill(struct driver_view *view, size_t i, const struct fact *facts,
@@ -79,7 +104,8 @@ int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts
 	if (!view->relation || !view->own)
 		return cell_fail(err, -ENOMEM, "table %s", view->name);
 	for (size_t i = 0; !r && i < n; i++)
-		r = column_fill(view, i, facts, n_facts, err);
+		r = clear_fill(view, i, facts, n_facts, err)
+			    ?: column_fill(view, i, facts, n_facts, err);
 	if (r || !now->expires)
 		return r;
 	return expiry_fill(view, now, facts, n_facts, err);

@@ -20,6 +20,13 @@ struct fact {
 int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts,
 	      struct cell_error *err);
 
+/*
+ * PostgreSQL's name for the personal column NUMBER of TABLE; NULL without memory. It changes
+ * with the marks and indexes, because other nodes notice a change only if a statement fails.
+ */
+const char *view_clear_name(const struct table_table *table, uint32_t number,
+			    struct cell_arena *arena);
+
 static inline const struct type *view_type(const struct driver_view *view, size_t column)
 {
 	const struct type *types = view->own;

@@ -2,6 +2,7 @@
 #include "apply.h"
 
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/personal.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
@@ -82,7 +83,7 @@ void apply_violate(struct applying *a, enum table_violation_kind kind,
 	if (!names)
 		return;
 	for (size_t i = 0; i < key->n; i++)
-		names[i] = view->columns[key->columns[i]].name;
+		names[i] = personal_name_of(view->schema->told, key->columns[i]);
 	a->commit->violation = (struct table_violation){
 		.kind = kind, .table = view->name, .n_columns = key->n, .columns = names
 	};

@@ -86,8 +86,8 @@ static int on_check(struct reading *reading, const struct driver_row *row)
 
 	if (!values)
 		return r;
-	r = expression_value(c->to->schema->checks[c->step->after], values, &holds,
-			     reading->env.arena, reading->env.err);
+	r = expression_value(c->step->check, values, &holds, reading->env.arena,
+			     reading->env.err);
 	c->step->n += r || (holds.kind == VALUE_BOOL && !holds.boolean);
 	return r == -ENOMEM ? r : 0;
 }

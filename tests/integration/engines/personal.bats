@@ -80,7 +80,10 @@ guests_fill() {
 	mv guest old
 	build guest "$marks"
 	refuses "is personal data now" ./old 7@x
-	[ "$database" != postgres ] || refuses is_sealed sql "UPDATE guest SET name = 'x'"
+	# An older query, or the cell of another node, sends such statements.
+	[ "$database" != postgres ] || refuses "does not exist" sql "SELECT name FROM guest"
+	refuses "not sealed yet" cell db count guest --index email --from 7@x --to 7@x
+	[ "$database" != celldb ] || refuses "not sealed yet" cell db sql 'SELECT name FROM guest'
 	# The first run is killed at its first report. Two others go on together.
 	mkfifo log
 	CELL_LOG=info ./guest 7@x 2>log &
@@ -97,6 +100,35 @@ guests_fill() {
 	build guest "$marks; s/db::default(\"none\")/db::unique, db::renamed(from = \"name\")/; s/\\([*> ]\\)name\\>/\\1nick/"
 	[ "$(./guest 9@x)" = "9 n9" ]
 	[ "$(cell db get guest --index nick n500 --json | jq .id)" = 500 ]
+}
+
+@test "a table does not change if the program could not seal or hash its rows" {
+	host='s/db::key.*/& bool has_host; int64_t host;/; s/ifdef QUERIES/if 0/'
+	marked="$marks; $host; s/subject(id/subject(host, of = \"inn\/host\"/"
+	build guest "$host"
+	guests_fill 2
+	refuses "2 rows name no subject" build guest "$marked"
+	filter=$(sed -n 's/.*the filter \(.*\) finds them.*/\1/p' <<<"$output" | head -1)
+	cell -q db update guest --where "$filter" host=1
+
+	unique="$marked; s/db::default(\"none\")/db::unique/"
+	cell -q db put guest id=2 name=n1
+	build guest "$unique"
+	refuses "not sealed yet" cell db put guest id=3 host=1 name=n1
+	refuses "have equal values" ./guest 1@x
+	cell -q db put guest id=2 name=n2
+	[ "$(./guest 1@x)" = "1 n1" ]
+
+	# The index goes, and comes back with the older lock.
+	cp .cell/*.schema.lock "$dir"
+	build guest "$marked"
+	cp "$dir"/*.schema.lock .cell
+	refuses "without the index once" build guest "$unique"
+}
+
+@test "a plain column may have a name like that of a hash" {
+	build namesake
+	./namesake
 }
 
 @test "a renamed program keeps its subjects, and a dropped member takes its envelopes" {
@@ -120,6 +152,12 @@ guests_fill() {
 		guests_fill 20
 		build guest "$marks; $edit"
 		[ "$(./guest 20@x)" = "20 n20" ]
+		if [ $mode = gossip ]; then
+			was=$(cell db sql --csv 'SELECT hex(email__sealed) FROM guest')
+			cell -q db put guest id=20 name=other
+			[ "$(cell db sql --csv 'SELECT hex(email__sealed) FROM guest')" = "$was" ]
+			[ "$(./guest 20@x)" = "20 other" ]
+		fi
 		cell -q db drop --force people/guest
 	done
 }
@@ -128,6 +166,9 @@ guests_fill() {
 	refuses "cannot be in the key" build guest "$marks; s/db::index/db::key/"
 	refuses "cannot be in a check" build guest "$marks; s/db::index/&, db::check(email != \"\")/"
 	refuses "no ranges" build guest "$marks; s/guest_by_email/&_with_prefix/"
+	refuses "would keep it in plain text" build guest "$marks; s/db::table/&, search::index/; s/db::index/&, search::text/"
+	refuses "after set_null" build guest "$marks; s/subject(id/subject(host/; s/db::index, security::pii/db::index/
+		s/db::key.*/& bool has_host; [[db::ref(\"guest\", on_delete = \"set_null\")]] int64_t host;/"
 	engine_has_queries || return 0
 	refuses "cannot read, order or search" build guest "$marks; s/email = /email LIKE /"
 	refuses "give it an index" build guest "$marks; s/email = /name = /"

@@ -76,6 +76,9 @@ struct migration_step {
 	/* Of MIGRATION_SET_VALUES: the old column, with only the values that keep their
 	 * meaning. */
 	const struct table_column *lasting;
+	/* Of MIGRATION_COUNT_VIOLATIONS: the check, over the new columns. */
+	const struct expression *check;
+	const char *check_text;
 };
 
 struct migration {

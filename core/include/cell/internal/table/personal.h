@@ -31,6 +31,8 @@ int personal_hidden_of(const struct table_table *table, const char *name, const 
 /* The index of the column that the hidden column I belongs to, or -1. */
 int personal_member_of(const struct table_table *table, size_t i);
 bool personal_is_hidden(const struct table_table *table, size_t i);
+/* The name of the column I as users know it: a hash stands for its member. */
+const char *personal_name_of(const struct table_table *table, size_t i);
 /* Whether the column NAME is personal data, and whether its reads are logged. */
 bool personal_is_member(const struct table_table *table, const char *name);
 bool personal_is_audited(const struct table_table *table, const char *name);

@@ -11,12 +11,6 @@
 /* One for all columns: their names and numbers may change, and their hashes must not. */
 #define PERSONAL_HASH_DOMAIN "column"
 
-/* The length of a column's NAME as users know it: a hash stands for its member. */
-static inline int personal_name_len(const char *name)
-{
-	return (int)(len_before(name, PERSONAL_HASH) ?: strlen(name));
-}
-
 /* A UUID as the id of a subject. NULL without memory. */
 static inline const char *personal_uuid_print(const uint8_t id[static 16],
 					      struct cell_arena *arena)
