@@ -24,8 +24,7 @@ static int cell_check(struct cell_call *call, const struct payment_account *acco
 			   cell, account->name, account->name, cell);
 }
 
-/* On a server, and on a plain member that runs the programs of other nodes. */
-static int node_is_shared(struct cell_call *call, bool *ret_is_shared)
+int node_is_shared(struct cell_call *call, bool *ret_is_shared)
 {
 	struct core_deployers deployers;
 	struct core_replicas replicas;

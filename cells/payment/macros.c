@@ -48,6 +48,14 @@ static const struct {
 	  "cell_reference, cell_amount, cell_key" },
 };
 
+static const char start_text[] =
+	"static int cell_payment_start_$prefix$(struct cell_call *cell_call, void *cell_self)\n"
+	"{\n\t(void)cell_self;\n\treturn cell_payment_announce(cell_call, \"$key$\");\n}\n\n"
+	"static const struct cell_linked_hook cell_payment_hook_$prefix$ = {\n"
+	"\t{ CELL_LINKED_START, sizeof(struct cell_linked_hook) },\n"
+	"\t\"\", \"payment::stripe\", cell_payment_start_$prefix$\n};\n"
+	"CELL_LINK(cell_payment_account_$prefix$, cell_payment_hook_$prefix$);\n\n";
+
 static int stripe_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       const void *arguments)
 {
@@ -85,6 +93,9 @@ static int stripe_expand(struct cell_macro_work *work, const struct macro_attrib
 			"\t%s)\n{\n\treturn cell_payment_%s(cell_call, \"%s\", %s);\n}\n\n",
 			from->prefix, functions[i].verb, functions[i].parameters,
 			functions[i].verb, from->key, functions[i].arguments);
+	cell_piece_template(piece, start_text,
+			    (const char *const[]){ "prefix", from->prefix, "key", from->key,
+						   NULL });
 	return 0;
 }
 

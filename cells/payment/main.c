@@ -28,5 +28,6 @@ int main(void)
 	struct payments all = { .root = call };
 
 	list_init(&all.busy);
+	list_init(&all.endpoints);
 	return cell_exit(call, start(&all, call) ?: cell_loop_run(call));
 }

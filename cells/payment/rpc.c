@@ -29,22 +29,41 @@ static int reply_fill(struct cell_call *call, const struct payment_record *recor
 	return 0;
 }
 
-/* The test ledger must not answer for a payment that the account has made at Stripe. */
+/* *RET_IS_LIVE says that the key of ACCOUNT moves real money: "sk_live_" or "rk_live_". */
+static int key_is_live(struct cell_call *call, const char *account, bool *ret_is_live)
+{
+	const char *key = "";
+	const int err = stripe_secret(call, account, &key);
+
+	if (!err)
+		*ret_is_live = strstr(key, "_live_") != NULL;
+	return err;
+}
+
+/* The ledger must not answer for a payment at Stripe, nor a test payment for a real one. */
 static int provider_check(struct cell_call *call, struct payments *all,
 			  const struct payment_account *account, const char *reference)
 {
+	struct payment_record record;
 	char id[HASH_LEN + 1];
-	int err;
+	bool is_live = false;
+	int err = store_get(&all->store, call, record_id(id, false, account->name, reference),
+			    &record);
 
-	if (*account->url)
-		return 0;
-	err = store_get(&all->store, call, record_id(id, false, account->name, reference),
-			&(struct payment_record){ 0 });
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	return cell_refuse(call, CELL_UNAVAILABLE,
-			   "payment %s is at Stripe, but %s uses the test ledger now", id,
-			   account->name);
+	if (!*account->url)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "payment %s is at Stripe, but %s uses the test ledger now",
+				   id, account->name);
+	if (record.is_test)
+		err = key_is_live(call, account->name, &is_live);
+	if (err || !is_live)
+		return err;
+	return cell_refuse(
+		call, CELL_ALREADY_EXISTS,
+		"payment %s was made in Stripe's test mode; a live charge needs a new reference",
+		id);
 }
 
 /* ---- charges ---- */
@@ -62,12 +81,31 @@ static int repeat_check(struct cell_call *call, struct payment_record *record,
 		record->id);
 }
 
-static void refusal_note(struct payments *all, const char *account, const char *cell)
+/* As account_of_caller(), and health tells of a refusal. */
+static int account_need(struct payments *all, struct cell_call *call, const char *name,
+			struct payment_account *ret_account)
 {
-	(void)snprintf(all->refusal.account, sizeof all->refusal.account, "%s", account);
-	(void)snprintf(all->refusal.cell, sizeof all->refusal.cell, "%s", cell);
+	const struct cell_peer *peer = cell_call_peer(call);
+	const int err = account_of_caller(all, call, name, ret_account);
+
+	if (err != CELL_PERMISSION_DENIED || peer->is_outside)
+		return err;
+	(void)snprintf(all->refusal.account, sizeof all->refusal.account, "%s", name);
+	(void)snprintf(all->refusal.cell, sizeof all->refusal.cell, "%s", peer->cell);
 	all->refusal.at_ns = cell_now_ns();
 	cell_event_set(&all->wake);
+	return err;
+}
+
+static int announce(struct cell_call *call, void *all, const struct payment_call *in,
+		    struct payment_reply *)
+{
+	bool is_shared = false;
+	const int err = node_is_shared(call, &is_shared);
+
+	if (err || !is_shared)
+		return err;
+	return account_need(all, call, in->account, &(struct payment_account){ 0 });
 }
 
 static int charge(struct cell_call *call, void *all, const struct payment_charge_call *in,
@@ -80,10 +118,8 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 				 .userdata = &fresh,
 				 .tells_program = true };
 	struct payment_account account;
-	int err = account_of_caller(all, call, in->account, &account);
+	int err = account_need(all, call, in->account, &account);
 
-	if (err == CELL_PERMISSION_DENIED && !peer->is_outside)
-		refusal_note(all, in->account, peer->cell);
 	if (err)
 		return err;
 	err = record_make(&account, in->request, cell_time_now(), cell_arena(call), &fresh,
@@ -198,31 +234,6 @@ static int refund(struct cell_call *call, void *all, const struct payment_call *
 
 /* ---- webhooks ---- */
 
-static int signature_check(struct cell_call *call, struct payments *all,
-			   const struct payment_webhook *in, struct cell_bytes body)
-{
-	struct payment_account account;
-	const char *secret = "";
-	int err = account_of_caller(all, call, in->account, &account);
-
-	/* Anybody can send any name, so that is no fault of this server. */
-	if (err == CELL_PERMISSION_DENIED || (!err && !*account.url))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "this cell has no account of that name at Stripe");
-	if (err)
-		return err;
-	if (!*account.webhook_secret)
-		return cell_refuse(
-			call, CELL_PERMISSION_DENIED,
-			"the account %s has no --webhook-secret; see cell-payment(1)",
-			account.name);
-	err = stripe_secret(call, account.webhook_secret, &secret);
-	if (err)
-		return err;
-	return webhook_verify(in->signature, body, secret, cell_time_now(),
-			      cell_error_slot(call));
-}
-
 /* Events come in any order. So none sets a state; it only causes a look at Stripe. */
 static int event_match(struct cell_call *call, struct payments *all,
 		       struct payment_event *event)
@@ -250,7 +261,8 @@ static int verify(struct cell_call *call, void *self, const struct payment_webho
 	const struct cell_bytes body = { .at = in->body, .len = in->n_body };
 	struct payments *all = self;
 	struct payment_event event;
-	int err = signature_check(call, all, in, body);
+	bool is_live = false;
+	int err = endpoint_verify(all, call, in);
 
 	if (err) {
 		all->n_webhooks_refused++;
@@ -259,6 +271,11 @@ static int verify(struct cell_call *call, void *self, const struct payment_webho
 	all->n_webhooks++;
 	err = webhook_read(body, cell_arena(call), &event, cell_error_slot(call));
 	if (err || !event.type)
+		return err;
+	/* The webhook secret may still be that of the test mode. */
+	if (event.is_test)
+		err = key_is_live(call, in->account, &is_live);
+	if (err || is_live)
 		return err;
 	event.account = in->account;
 	return event_match(call, all, &event)
@@ -271,4 +288,5 @@ const struct payment_api_handlers payments_api = {
 	.capture = capture,
 	.refund = refund,
 	.verify = verify,
+	.announce = announce,
 };

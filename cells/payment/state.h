@@ -9,6 +9,9 @@
 #include <ops_erase.cell.h>
 #include <ops_metrics.cell.h>
 
+/* Health tells of a refusal for so long, unless its cause ends. */
+#define REFUSAL_NS UINT64_C(3600000000000)
+
 struct payments {
 	struct cell_call *root;
 	struct store store;
@@ -16,10 +19,11 @@ struct payments {
 	struct cell_event wake; /* they need to look */
 	struct list busy;       /* the payments for which this instance is asking Stripe */
 	struct condition released;
-	struct { /* the last charge that had no account */
+	struct { /* the last caller that had no account */
 		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];
 		uint64_t at_ns; /* 0: none */
 	} refusal;
+	struct list endpoints; /* of endpoint.c */
 	uint64_t n_webhooks, n_webhooks_refused;
 };
 
@@ -30,6 +34,8 @@ extern const struct ops_metrics_handlers payments_metrics;
 
 /* ---- account.c ---- */
 
+/* On a server, and on a plain member that runs the programs of other nodes. */
+int node_is_shared(struct cell_call *call, bool *ret_is_shared);
 /* The account NAME for CELL; "" is the node's owner. CELL_PERMISSION_DENIED has the remedy.
  */
 int account_find(struct payments *all, struct cell_call *call, const char *name,
@@ -40,6 +46,14 @@ int account_of_caller(struct payments *all, struct cell_call *call, const char *
 /* Check ACCOUNT, try its server, and store it. */
 int account_set(struct payments *all, struct cell_call *call,
 		const struct payment_account *account);
+
+/* ---- endpoint.c ---- */
+
+/* Check the caller's account and the signature, and note the result for health. */
+int endpoint_verify(struct payments *all, struct cell_call *call,
+		    const struct payment_webhook *in);
+/* An error with the remedy, if the webhooks of an account are refused. */
+int endpoints_check(struct payments *all, struct cell_call *call);
 
 /* ---- settle.c ---- */
 

@@ -13,8 +13,7 @@
 #define PAUSE_MAX_MS   3000
 /* Changes within this time share one look. */
 #define GATHER_MS 50
-/* Health tells of a refused charge for so long, unless its account is set up. */
-#define REFUSAL_NS       UINT64_C(3600000000000)
+
 #define REFUSAL_CHECK_US (2 * CELL_TIME_SECOND)
 
 struct look {
@@ -64,7 +63,8 @@ static int health_update(struct look *look, struct cell_call *call)
 		return err;
 	if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
-	} else if (is_still_refused(look->all, call)) {
+	} else if (is_still_refused(look->all, call) ||
+		   endpoints_check(look->all, call) < 0) {
 		trouble = *cell_error(call);
 		if (look->next > cell_time_now() + REFUSAL_CHECK_US)
 			look->next = cell_time_now() + REFUSAL_CHECK_US;

@@ -280,6 +280,51 @@ posts() {
 	until_so 60 prints 'refunded:a:250 succeeded:a:1000 succeeded:b:1000' heard
 }
 
+@test "health tells of a webhook's wrong secret or missing grant, but not of a stranger" {
+	local paid forged
+	stripe_use --no-search
+	till charge a
+	paid=$(api /v1/events | jq '.data[] | select(.type == "payment_intent.succeeded")')
+	forged=$(signed "$paid" 0 whsec_other)
+	[ "$(posts "${paid//pi_/pi_x}" "$forged")" = 400 ]
+	till charge b
+	cell health payment
+
+	cell payment stripe stripe-key "$url" --cell office --webhook-secret stripe-hook --no-search
+	[ "$(posts "$paid" "$(signed "$paid")")" = 400 ]
+	until_so 60 health_says 'cell payment grant stripe-key till'
+	cell payment grant stripe-key till
+	until_so 60 cell health payment
+
+	[ "$(posts "$paid" "$(signed "$paid" 0 whsec_new)")" = 400 ]
+	until_so 60 health_says 'cell secret set stripe-hook'
+	cell secret set stripe-hook <<<whsec_new
+	until_so 60 cell health payment
+
+	[ "$(posts "$paid" "$(signed "$paid" 0 whsec_new)")" = 204 ]
+	[ "$(posts "$paid" "$forged")" = 400 ]
+	till charge c
+	cell health payment
+}
+
+@test "a payment of the test mode does not count under a live key" {
+	local paid
+	stripe_use --no-search
+	till charge a
+	paid=$(api /v1/events | jq '.data[] | select(.type == "payment_intent.succeeded")')
+	cell secret set stripe-key <<<sk_live_123
+	for method in charge await capture; do
+		run ! till $method a
+		[[ $output == *'a live charge needs a new reference'* ]]
+	done
+	[ "$(posts "$paid" "$(signed "$paid")")" = 204 ]
+	# This twin would make no run if the first had made one.
+	paid=$(jq '.livemode = true | .data.object.amount_received = 7' <<<"$paid")
+	[ "$(posts "$paid" "$(signed "$paid")")" = 204 ]
+	until_so 60 prints succeeded:a:7 heard
+	till charge b
+}
+
 @test "checkouts with dropped replies and kills charge once each, without idempotency keys" {
 	local n=${CHECKOUTS:-500} victims=(payment till egress payment jobs celldb) first victim
 	stripe_use --no-search

@@ -25,6 +25,9 @@ int cell_payment_capture(struct cell_call *call, const char *account, const char
 int cell_payment_refund(struct cell_call *call, const char *account, const char *reference,
 			int64_t amount, const char *key);
 
+/* For the program's start; it does not wait. ACCOUNT must be static. */
+int cell_payment_announce(struct cell_call *call, const char *account);
+
 typedef int cell_payment_event_fn(struct cell_call *call, const struct payment_event *event);
 
 /* A function with payment::on. */

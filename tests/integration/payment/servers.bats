@@ -16,8 +16,11 @@ references() { cell payment list --json | jq -r '.payments[].reference' | xargs;
 	cd ..
 	printf '%s\n' '[app]' 'cells = till' >market.app
 	cell -q deploy
-	run ! till charge a
+	until_so 60 health_says 'is not set up'
+	cell payment ledger other-key
 	until_so 60 health_says 'cell payment ledger stripe-key'
+	run ! cell health --mesh
+	run ! till charge a
 	cell payment ledger stripe-key
 	until_so 60 cell health payment
 	till charge a

@@ -72,6 +72,7 @@ sign_up() { token=$(site_get 1 https://shop.example.org/users --json '{"text": "
 	run -0 typed 'SETTING UP' '4,$'
 	[[ $output == *' at https://shop.example.org'* && $output != *127.0.0.1* ]]
 	[ "$(blocks cell-production.7 'SETTING UP' | grep -o 'cell [a-z]' | wc -l)" -le 7 ]
+	mesh_on 1 cell payment ledger stripe-key
 	until_so 60 sign_up
 	until_so 60 all_say '1 50 tea'
 	[ "$(site_get 3 http://shop.example.org/about -o /dev/null -w '%{redirect_url}')" = https://shop.example.org/about ]
