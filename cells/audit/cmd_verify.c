@@ -9,7 +9,7 @@
 
 #define CHECKPOINT_FILE_BYTES (1 << 20)
 /* An entry has 64 KiB, and JSON may write six bytes for one. */
-#define LINE_BYTES   (1 << 20)
+#define LINE_BYTES (1 << 20)
 
 static const struct {
 	const char *word, *text;

@@ -9,7 +9,7 @@
 #define PAGE_BYTES   (1 << 20)
 #define PAGE_BLOCKS  512
 #define SWEEP_BLOCKS 32
-#define SEEN_BITS 1024
+#define SEEN_BITS    1024
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);

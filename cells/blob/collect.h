@@ -15,8 +15,8 @@ int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 	    struct blob_collected *collected);
 
 /* Delete the object KEY, unless it is newer than UNTIL. Its content gets no hour of grace. */
-int object_condemn(struct cell_call *call, const struct rows *rows, const struct blob_key *key,
-		   cell_time until);
+int object_condemn(struct cell_call *call, const struct rows *rows,
+		   const struct blob_key *key, cell_time until);
 
 /* Remove the contents of such objects of PROGRAM. Errors as for collect(). */
 int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program);

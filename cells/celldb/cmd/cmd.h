@@ -52,7 +52,7 @@ struct db_table {
 	struct command *command;
 	struct cell_call *call; /* to the database; has its memory */
 	const struct celldb_table_info *info;
-	struct schema *schema;      /* as it is now */
+	struct schema *schema; /* as it is now */
 	struct schema *stored; /* see personal.c; NULL = SCHEMA is what the database has */
 	struct table_table_ref ref; /* the table as it is, whatever its version */
 	const struct facts *engine; /* NULL for celldb */

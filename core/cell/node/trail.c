@@ -1,4 +1,5 @@
-/* Commands put their audit entries into the auditor's folder, so they need no running cell. */
+/* Commands put their audit entries into the auditor's folder, so they need no running cell.
+ */
 #include <cell/internal/trail.h>
 
 #include "core.cell.h"
@@ -68,8 +69,9 @@ int trail_log_offline(struct cell_call *call, const char *statedir,
 	bytes = message_encode(cell_arena(call), &trail_batch_type,
 			       &(struct trail_batch){ .n_entries = 1, .entries = &bytes });
 	if (folder)
-		path = cell_arena_printf(cell_arena(call), "%s%" PRId64 "-%d" TRAIL_SPOOL_SUFFIX,
-					 folder, cell_time_now(), getpid());
+		path = cell_arena_printf(cell_arena(call),
+					 "%s%" PRId64 "-%d" TRAIL_SPOOL_SUFFIX, folder,
+					 cell_time_now(), getpid());
 	if (!bytes.at || !path)
 		return no_memory(cell_error_slot(call), "an audit entry");
 	/* The cell may run as another user. The folder keeps all others out. */
@@ -100,9 +102,9 @@ int trail_log_command(struct cell_call *call, const struct trail_entry *entry)
 		return r;
 	/* If it does not answer, it looks at its next start. */
 	if (auditor_has_work(call, node.statedir))
-		(void)trail_record(
-			cell_within_ms(cell_to(call, trail_auditor()->name, 0), WAKE_MS),
-			&(struct trail_batch){ 0 });
+		(void)trail_record(cell_within_ms(cell_to(call, trail_auditor()->name, 0),
+						  WAKE_MS),
+				   &(struct trail_batch){ 0 });
 	*cell_error_slot(call) = before;
 	return 0;
 }

@@ -99,10 +99,11 @@ int cell_personal_decode(struct cell_call *call, const struct cell_message_type 
 
 /* One sealed member, or one item of a list. Its bytes point into the message. */
 struct cell_personal_member {
-	struct cell_bytes path; /* varints: a field and an index for each level, then a field */
-	struct cell_bytes name; /* "buyer.email" */
-	uint32_t type;          /* a FieldDescriptorProto.Type */
-	uint32_t wire;          /* the wire type of its value */
+	struct cell_bytes
+		path; /* varints: a field and an index for each level, then a field */
+	struct cell_bytes name;     /* "buyer.email" */
+	uint32_t type;              /* a FieldDescriptorProto.Type */
+	uint32_t wire;              /* the wire type of its value */
 	struct cell_bytes envelope; /* of cell/personal.h */
 };
 
