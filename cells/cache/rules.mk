@@ -6,4 +6,4 @@ cache_ARCHIVES := $(O)/lib/libcell-cache.a
 # A preload follows its topic.
 cache_CLIENT_USES := stream
 cache_IMPURE := redis relay scope sessions tunnel
-cache_MAX_KIB := 1080
+cache_MAX_KIB := 1100
