@@ -2,7 +2,7 @@
 # A short run of the story in steps.bash. `make check-site` has the long one.
 
 # shellcheck disable=SC2034 # for bats
-BATS_TEST_TIMEOUT=280
+BATS_TEST_TIMEOUT=560
 load steps
 
 teardown() { site_close; }

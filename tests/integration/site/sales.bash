@@ -23,6 +23,16 @@ events_count() { cell analytics --json | jq '[.counts[] | select(.event == "sold
 payments() { cell payment list --state "$1" --limit 10000 --json | jq -r '.payments[].amount' | sort -n; }
 sales() { sql front "SELECT id FROM purchase WHERE id % 10 = 0 AND $1 ORDER BY id"; }
 
+# buyers: billing answers commands only on the servers where it runs
+buyers() {
+	local i
+	for i in "${live[@]}"; do
+		if mesh_on "$i" cell call billing buyers 2>"$work/buyers.log"; then return 0; fi
+	done
+	cat "$work/buyers.log" >&2
+	return 1
+}
+
 sales_agree() {
 	local paid n
 	paid=$(sales 'id % 3 != 0')
@@ -34,7 +44,7 @@ sales_agree() {
 		jq -r '.entries[].arguments.id' | newer)" || return
 	same 'analytics' "$n" "$(events_count)" || return
 	same 'addresses' "$(grep -vxF "$forgotten" <<<"$paid" | sed 's/$/ Quince Lane/')" \
-		"$(cell call billing buyers | jq -r '.address // empty')"
+		"$(buyers | jq -r '.address // empty')"
 }
 
 # A mail may arrive twice, but with one Message-ID. A restore loses some orders that had a mail.
