@@ -125,6 +125,10 @@ int check_version(struct command *command, const struct options *o,
 	if (err)
 		return err;
 	check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
+	if (has_stable && stable.may_open_sealed && !next.may_open_sealed)
+		strbuf_put(&harms,
+			   "this version cannot open the personal data that %s has sealed; "
+			   "build it again, with security = app under [uses]\n", wanted->cell);
 	if (harms.failed || added.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
 	if (added.len && !harms.len)

@@ -74,19 +74,25 @@ int program_read_sections(struct command *command, const char *path, struct prog
 	return r;
 }
 
+/* Whether MANIFEST may call the shipped CELL on CHANNEL, and no user's cell has that name. */
+static bool uses_shipped(struct cell_call *call, const struct cell_manifest *manifest,
+			 const struct facts *cell, unsigned channel)
+{
+	struct cell_channels channels = cell_manifest_uses(manifest, cell->name, false);
+	struct core_cell_page page = { 0 };
+
+	if (!cell_channels_has(&channels, channel))
+		return false;
+	if (facts_give_way(cell))
+		(void)core_list_cells(call, &(struct core_list_request){ .cell = cell->name },
+				      &page);
+	return !page.n_cells || !page.cells->of_user;
+}
+
 bool program_declares_at(struct cell_call *call, const struct cell_manifest *manifest,
 			 const struct facts *engine)
 {
-	struct cell_channels channels = cell_manifest_uses(manifest, engine->name, false);
-	struct core_cell_page page = { 0 };
-
-	if (!cell_channels_has(&channels, CELL_CHANNEL_MACRO))
-		return false;
-	if (facts_give_way(engine))
-		(void)core_list_cells(call,
-				      &(struct core_list_request){ .cell = engine->name },
-				      &page);
-	return !page.n_cells || !page.cells->of_user;
+	return uses_shipped(call, manifest, engine, CELL_CHANNEL_MACRO);
 }
 
 static bool declares_tables(struct command *command, const struct cell_manifest *manifest)
@@ -117,6 +123,8 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	if (err)
 		return err;
 	program.ready_timeout_ms = manifest->ready_timeout_ns / 1000000;
+	program.may_open_sealed = uses_shipped(command_call(command), manifest,
+					       facts_shipped("security"), CELL_CHANNEL_APP);
 	if (!cell_manifest_is_hosted(manifest)) {
 		program.may_have_tables = declares_tables(command, manifest);
 		err = program_read_sections(command, manifest->program, &program);

@@ -139,6 +139,8 @@ club_build() {
 	[ "$(cell call club PageMember '{}' | jq -r '.rows[0].email')" = ada@x ]
 	[ "$(cell call club Find '{"hobby": "chess"}' | jq -r .email)" = ada@x ]
 	refuses "is personal data now" 1 rollout undo club
+	sed -i /^security/d club.cell
+	refuses "cannot open the personal data" 1 deploy .
 
 	cell security forget --yes club/member:1
 	[ "$(cell call club GetMember '{"id": 1}' | jq -r '.email + .hobby')" = chess ]
