@@ -13,7 +13,7 @@ club_build() {
 
 club_start() {
 	club_build "$dir/project"
-	cell_from club club 'celldb = app macro' 'analytics = app'
+	cell_from club club 'celldb = app macro' 'analytics = app' 'security = app'
 }
 
 # events_put NAME FIRST END [SECONDS-AGO]: as another language does, with these ids

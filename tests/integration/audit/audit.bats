@@ -56,9 +56,9 @@ teardown() { node_stop; }
 	[ "$("$vault/writers" Force 1 2 5)" = 0 ]
 	auditor=$(node_pids audit)
 	kill -STOP "$auditor"
-	is_late() { cell logs vault | grep -q entry_not_written; }
-	until_so 30 is_late || true
-	kill -CONT "$auditor"
+	until_so 60 grep -rq entry_not_written "$CELL_RUNDIR/log"
+	# On a slow machine, cellcore has replaced the stopped cell by now.
+	kill -CONT "$auditor" || true
 	[ "$("$vault/writers" Force 1 2 2)" = 0 ]
 	cell -q retire vault
 	[ "$(entries .count --action forced | sort | xargs)" = '2 5' ]
