@@ -35,7 +35,7 @@ teardown() {
 	servers_new 1
 	events_put owners 0 1
 	club_build "${home[1]}/app/club"
-	printf '%s\n' '[cell]' 'exec = club' '[uses]' 'analytics = app' 'celldb = app macro' >club.cell
+	printf '%s\n' '[cell]' 'exec = club' '[uses]' {analytics,security}' = app' 'celldb = app macro' >club.cell
 	cd ..
 	printf '%s\n' '[app]' 'cells = club' >clubs.app
 	cell -q deploy

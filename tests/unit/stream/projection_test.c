@@ -6,7 +6,7 @@
 
 #include <cell/cell.h>
 
-static const struct stream_field wanted[] = { { "name", "string" }, { "id", "uint64" } };
+static const struct stream_field wanted[] = { { .path = "name", .type = "string" }, { .path = "id", .type = "uint64" } };
 
 TEST(picks_fields_by_name_and_numbers_them_in_order)
 {
@@ -36,10 +36,10 @@ TEST(picks_fields_by_name_and_numbers_them_in_order)
 TEST(refuses_what_is_no_plain_field_on_top)
 {
 	char too_long[200] = "";
-	const struct stream_field wrong[] = { { "price", "double" },
-					      { "tags", "repeated string" },
-					      { "items.count", "uint32" },
-					      { memset(too_long, 'x', 199), "bool" } };
+	const struct stream_field wrong[] = { { .path = "price", .type = "double" },
+					      { .path = "tags", .type = "repeated string" },
+					      { .path = "items.count", .type = "uint32" },
+					      { .path = memset(too_long, 'x', 199), .type = "bool" } };
 	struct cell_call *call = cell_open("test");
 	const struct schema_message *type;
 	struct schema *schema;
