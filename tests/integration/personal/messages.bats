@@ -39,7 +39,8 @@ shown() { cell "${@:2}" --json | jq -r "$1"; }
 # Each try has another input, because the cache may not have reached Redis yet.
 redis_has_result() {
 	asked="{\"id\": 7, \"name\": \"$RANDOM\"}"
-	[[ $(cell call club look "$asked") == *zebra-ada* ]] && [ -n "$(redis_do --scan --pattern 'cell:e:*')" ]
+	[[ $(cell call club look "$asked") == *zebra-ada* ]] || return
+	[ -n "$(redis_do --scan --pattern 'cell:e:*')" ]
 }
 
 # trip_run SCRIPT: the version of trip.c that sed makes

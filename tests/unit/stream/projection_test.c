@@ -6,7 +6,8 @@
 
 #include <cell/cell.h>
 
-static const struct stream_field wanted[] = { { .path = "name", .type = "string" }, { .path = "id", .type = "uint64" } };
+static const struct stream_field wanted[] = { { .path = "name", .kind = "string" },
+					      { .path = "id", .kind = "uint64" } };
 
 TEST(picks_fields_by_name_and_numbers_them_in_order)
 {
@@ -36,10 +37,10 @@ TEST(picks_fields_by_name_and_numbers_them_in_order)
 TEST(refuses_what_is_no_plain_field_on_top)
 {
 	char too_long[200] = "";
-	const struct stream_field wrong[] = { { .path = "price", .type = "double" },
-					      { .path = "tags", .type = "repeated string" },
-					      { .path = "items.count", .type = "uint32" },
-					      { .path = memset(too_long, 'x', 199), .type = "bool" } };
+	const struct stream_field wrong[] = { { .path = "price", .kind = "double" },
+					      { .path = "tags", .kind = "repeated string" },
+					      { .path = "items.count", .kind = "uint32" },
+					      { .path = memset(too_long, 'x', 199), .kind = "bool" } };
 	struct cell_call *call = cell_open("test");
 	const struct schema_message *type;
 	struct schema *schema;
