@@ -39,7 +39,7 @@ struct cell_macro_work {
 	const struct macro_attribute *asked;      /* whose macro plans or expands now; or NULL */
 	const struct kit_use *use;                /* while a kit's macro expands; or NULL */
 	bool is_out_of_memory;
-	bool has_asked_security, is_security_taken; /* whether a user's cell has security:: */
+	bool has_asked_security, is_security_taken; /* by a user's cell */
 	int bug; /* CELL_INTERNAL once something is wrong with the provider itself */
 
 	struct macro_list diagnostics; /* struct macro_diagnostic */
