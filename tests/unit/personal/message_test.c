@@ -25,7 +25,8 @@ static struct cell_bytes file_of(struct cell_call *call, const char *name)
 /* message Tree { uint64 id = 1; string name = 2 [pii]; Tree children = 3; } */
 static const struct cell_personal_plan *tree_plan(struct cell_call *call)
 {
-	const struct cell_bytes set = file_of(call, "fuzz/corpus/personal_message/schema");
+	const struct cell_bytes set =
+		file_of(call, "fuzz/corpus/personal_message_fuzz/schema");
 	const struct cell_personal_plan *plan;
 
 	ck_assert_int_eq(personal_plan_for_store(call, set, "Tree", "club", cell_arena(call),
