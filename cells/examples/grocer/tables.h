@@ -1,5 +1,5 @@
 /*
- * What the grocer stores. Each struct is a table, and gets functions such as product_get();
+ * The grocer's data. Each struct is a table, and gets functions such as product_get();
  * db-macros(7) lists them. Prices are in cents.
  *
  * db::crud gives the service methods to create, get, update, delete and list the rows.
