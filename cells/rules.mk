@@ -1,6 +1,6 @@
 # Every folder here with a main.c is a cell, one with only a cmd.c a command:
 #   main.c and the other files    $(O)/cells/NAME/NAME, beside its manifest; a large cell
-#                                 keeps them in folders, one level deep
+#                                 keeps them in folders, up to two levels deep
 #   client/*.c                    $(O)/lib/libcell-NAME.a, for the programs of users
 #   client/NAME.h                 its public header, <cell/NAME.h>
 #   cmd.c, cmd_*.c and cmd/*.c    $(O)/bin/cell-NAME
@@ -36,7 +36,7 @@ CELL_LIBS := $(call pkg_libs,jansson) $(BASE_LIBS) $(STORE_LIBS)
 
 # One cell. Its logic is also an archive, for the tests.
 define cell
-$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/cmd/% cells/$(1)/client/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
+$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/cmd/% cells/$(1)/client/% cells/$(1)/share/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c cells/$(1)/*/*/*.c)))
 $(1)_OBJECTS := $$(call objects,$$($(1)_FILES)) $($(1)_GENERATED)
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
