@@ -214,8 +214,7 @@ static void base64_put(struct json_out *out, const uint8_t *bytes, size_t len)
 	free(text);
 }
 
-/* The BITS of an integer FIELD, widened to 64. */
-static uint64_t integer_of(const struct schema_field *field, uint64_t bits)
+uint64_t json_integer_of(const struct schema_field *field, uint64_t bits)
 {
 	uint32_t low = (uint32_t)bits;
 
@@ -279,8 +278,8 @@ static int scalar_put(struct json_decoder *d, const struct schema_message *type,
 	case FIELD_SFIXED64:
 	case FIELD_SINT64:
 	case FIELD_UINT64:
-	case FIELD_FIXED64: return wide_put(d, type, field, integer_of(field, piece->bits));
-	default: json_out_integer(&d->out, integer_of(field, piece->bits), true, false);
+	case FIELD_FIXED64: return wide_put(d, type, field, json_integer_of(field, piece->bits));
+	default: json_out_integer(&d->out, json_integer_of(field, piece->bits), true, false);
 	}
 	return 0;
 }
@@ -343,7 +342,7 @@ static __attribute__((noinline)) int entry_put(struct json_decoder *d,
 	if (key->type == FIELD_BOOL)
 		text = piece.bits ? "true" : "false";
 	else if (key->type != FIELD_STRING)
-		text = text_integer_write(number, integer_of(key, piece.bits),
+		text = text_integer_write(number, json_integer_of(key, piece.bits),
 					  is_signed(key));
 	if (!json_out_key(&d->out, text,
 			  key->type == FIELD_STRING ? piece.bits : strlen(text)))

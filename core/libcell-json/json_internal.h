@@ -107,6 +107,9 @@ struct json_decoder {
 int json_broken(struct json_decoder *d, const struct schema_message *type,
 		const struct schema_field *field, const char *why);
 
+/* The BITS of an integer FIELD, widened to 64. */
+uint64_t json_integer_of(const struct schema_field *field, uint64_t bits);
+
 /* What a field without presence shows when it is not there. */
 json_t *json_default(const struct schema_field *field);
 

@@ -127,3 +127,21 @@ const struct schema_field *fields_find(const struct schema_message *type, const 
 		field = fields_step(field_object(field), &path);
 	return field;
 }
+
+int field_time_digits(const struct schema_field *field, const char *unit, int *ret_digits,
+		      struct cell_error *err)
+{
+	static const char *const units[] = { "s", "ms", "us", "ns" };
+	int i = 0;
+
+	while (i < 4 && strcmp(unit, units[i]) != 0)
+		i++;
+	if (i == 4 || field->message || field->enumeration ||
+	    !strstr(schema_type_name(field), "64"))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"the time '%s' must be an integer of 64 bits, in s, ms, us or ns",
+			field->name);
+	*ret_digits = 3 * i;
+	return 0;
+}

@@ -31,6 +31,10 @@ const struct schema_field *fields_step(const struct schema_message *type, const 
 /* The field at the end of PATH. NULL if there is none. */
 const struct schema_field *fields_find(const struct schema_message *type, const char *path);
 
+/* The digits of the UNIT in FIELD's http::time. Returns 0 or CELL_INVALID_ARGUMENT. */
+int field_time_digits(const struct schema_field *field, const char *unit, int *ret_digits,
+		      struct cell_error *err);
+
 /* The message of FIELD if that is one object with members of its own; else NULL. */
 static inline const struct schema_message *field_object(const struct schema_field *field)
 {

@@ -10,19 +10,14 @@
 
 static int time_add(struct planner *p, const struct schema_field *field, const char *unit)
 {
-	static const char *const units[] = { "s", "ms", "us", "ns" };
 	struct json_style *style = &p->plan->style;
-	int i = 0;
+	int digits, r = field_time_digits(field, unit, &digits, p->err);
 
-	while (i < 4 && strcmp(unit, units[i]) != 0)
-		i++;
-	if (i == 4 || !is_integer(field) || !strstr(schema_type_name(field), "64"))
-		return refuse(
-			p, "the time '%s' must be an integer of 64 bits, in s, ms, us or ns",
-			field->name);
+	if (r < 0)
+		return r;
 	if (!array_push(p->arena, style->times, style->n_times))
 		return plan_no_memory(p);
-	style->times[style->n_times - 1] = (struct json_time){ field, 3 * i };
+	style->times[style->n_times - 1] = (struct json_time){ field, digits };
 	return 0;
 }
 

@@ -10,9 +10,8 @@ static const json_t *member_of(const json_t *object, const struct schema_field *
 		       ?: json_object_get(object, field->json_name);
 }
 
-/* The value at PATH, which the plan has checked. The members of a null are null. */
-static const json_t *value_at(const struct schema_message *type, const json_t *value,
-			      const char *path)
+const json_t *sent_value(const struct schema_message *type, const json_t *value,
+			 const char *path)
 {
 	while (*path && value && !json_is_null(value)) {
 		const struct schema_field *field = fields_step(type, &path);
@@ -33,7 +32,7 @@ int sent_add_flags(struct json_encoder *e, const struct rest_plan *plan, const j
 
 		if (b->place != REST_SENT && b->place != REST_SENT_NULL)
 			continue;
-		value = value_at(plan->in.free, sent, b->name);
+		value = sent_value(plan->in.free, sent, b->name);
 		if (value && (b->place == REST_SENT || json_is_null(value)))
 			r = rest_flag_set(e, b->field);
 	}
