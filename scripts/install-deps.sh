@@ -21,6 +21,7 @@ Installs the missing Debian packages of a set, and says which:
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
   check-cache     test, and what `make check-cache` uses
+  check-train     test, and what `make check-train` uses
   check-mongo     test, and what `make check-mongo` uses
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
@@ -94,7 +95,8 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
-	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil'
+	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil
+	libxgboost0'
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
@@ -155,6 +157,7 @@ check-influx) wanted="$everything $test influxdb" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-cache) wanted="$everything $test redis-server" ;;
+check-train) wanted="$everything $test python3-pip python3-sklearn python3-xgboost" ;;
 check-mongo) wanted="$everything $test python3-pymongo" ;;
 check-nginx) wanted="$everything $test nginx wrk" ;;
 check-patroni) wanted="$everything $test patroni python3-etcd etcd-server etcd-client" ;;

@@ -1,6 +1,19 @@
 #include "macros.h"
 
+#include "train/macros.h"
+
 static const struct cell_kit_macro macros[] = {
+	{ .name = "train",
+	  .doc = "Trains a model on the table's rows, again and again.\n"
+		 "It gives NAME_predict() and NAME_train().",
+	  .arguments = train_arguments,
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .plan = train_plan,
+	  .expand = train_expand },
+	{ .name = "ignore",
+	  .doc = "ml::train does not learn from this member.",
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
+	  .plan = ignore_plan },
 	{ 0 },
 };
 
@@ -10,4 +23,5 @@ const struct cell_kit ml_kit = {
 	.header = "<cell/ml.h>",
 	.link = "-lcell-ml",
 	.calls = "ml",
+	.provider.provision = train_provision,
 };

@@ -1,12 +1,18 @@
 /* ml: runs the models of programs, and trains models on their tables. See cell-ml(8). */
 #include "macros.h"
+#include "metrics.h"
+#include "train/trainer.h"
 
 #include <cell/cell.h>
 
-static int serve(struct cell_call *call)
+static int serve(struct cell_call *call, struct trainer *trainer)
 {
-	int r = cell_provide_kit(call, &ml_kit, NULL);
+	int r = cell_provide_kit(call, &ml_kit, trainer);
 
+	if (r < 0)
+		return r;
+	r = trainer_open(trainer, call)
+		    ?: cell_serve(call, &ops_metrics_service, &metrics_handlers, trainer);
 	if (r < 0)
 		return r;
 	return cell_loop_run(call);
@@ -15,6 +21,9 @@ static int serve(struct cell_call *call)
 int main(void)
 {
 	struct cell_call *call = cell_open("ml");
+	struct trainer trainer = { 0 };
+	const int exit_code = cell_exit(call, serve(call, &trainer));
 
-	return cell_exit(call, serve(call));
+	trainer_close(&trainer);
+	return exit_code;
 }

@@ -8,6 +8,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/noun.h>
 #include <reader.cell.h>
 
 static const char types[] =
@@ -62,19 +63,6 @@ static const char *database_of(const struct cell_macro_work *work)
 
 /* ---- planning ---- */
 
-/* Facts come only after the plan, which must already know the names. */
-static const char *noun_of(const struct cell_macro_work *work)
-{
-	const struct macro_type *type = struct_of(work);
-	const struct macro_attribute *table =
-		table_engine_find(work, type->attributes, type->n_attributes, "table");
-
-	for (size_t i = 0; table && i < table->n_values; i++)
-		if (strcmp(table->values[i].name, "prefix") == 0)
-			return table->values[i].text;
-	return cell_macro_declaration(work)->name;
-}
-
 static int language_check(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	struct guess guess = { .word = cell_macro_text(work, mine, "language", "none") };
@@ -97,7 +85,7 @@ static int language_check(struct cell_macro_work *work, const struct macro_attri
 static int index_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const enum macro_piece_kind piece = MACRO_PIECE_KIND_INLINE;
-	const char *noun = noun_of(work);
+	const char *noun = table_noun(work);
 
 	if (!table_engine_attribute(work, "table"))
 		return cell_macro_refuse(work, mine, NULL,
@@ -206,7 +194,7 @@ static int index_declare_for(struct cell_macro_work *work, const struct macro_at
 
 static int index_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
-	const char *const words[] = { "noun", noun_of(work), "tag",
+	const char *const words[] = { "noun", table_noun(work), "tag",
 				      cell_macro_declaration(work)->name, NULL };
 	struct reader_facts facts;
 	struct cell_bytes fact;

@@ -36,3 +36,15 @@ browse() {
 	mesh_begin 1 cell pinger --rate 200 --method greet --duration 0 "greeter@${name[3]}" >/dev/null 2>&1
 	LAST_NODE=${home[2]}/run browse browser.mjs
 }
+
+@test "it plots the scores and the latency of models" {
+	load "$CELL_TOP/tests/integration/ml/churn"
+	mesh_start 1
+	dir=${home[1]} mesh_on 1 churn_start
+	mesh_on 1 fill
+	mesh_on 1 cell ml train customer
+	mesh_on 1 fill 'end: 100, is_inverted: true'
+	mesh_on 1 cell ml train customer
+	mesh_on 1 judge
+	browse models.mjs
+}

@@ -7,7 +7,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo ch
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop
-HEAVY_CHECKS += check-avro check-influx
+HEAVY_CHECKS += check-avro check-influx check-train
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
@@ -126,6 +126,11 @@ check-payment: everything $(TEST_TOOLS)
 		GOBIN=$(STRIPE_TOOLS) go install github.com/stripe/stripe-mock@v0.203.0; }
 	@O=$(O) STRIPE_TOOLS=$(STRIPE_TOOLS) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
 		sh tests/run.sh tests/real/payment.bats
+
+# ROWS makes it smaller.
+check-train: everything $(TEST_TOOLS) $(O)/tests/unit/ml/fit_test
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/train.bats
 
 check-payment-short:
 	@CHECKOUTS=120 $(MAKE) --no-print-directory check-payment

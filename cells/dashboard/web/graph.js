@@ -142,6 +142,21 @@ export function graph() {
   );
 }
 
+/** @param {{ kind: string, title: string, figure: string, label: string, path: string }} parts */
+function plot({ kind, title, figure, label, path }) {
+  return h(
+    `div.card.plot.${kind}`,
+    {},
+    h("span.dim", {}, title),
+    h("strong", {}, figure),
+    h(
+      "svg",
+      { viewBox: "0 0 200 40", preserveAspectRatio: "none", role: "img", "aria-label": label },
+      h("path", { d: path }),
+    ),
+  );
+}
+
 /** Five plots of a NAME in the history. A line has gaps where nothing is known.
  * @param {string} name @param {string} [calls] the title of the first */
 export function plots(name, calls = "Calls") {
@@ -165,22 +180,26 @@ export function plots(name, calls = "Calls") {
         const move = sample.at - (known[i - 1]?.at ?? 0) > 6000 ? "M" : "L";
         return `${move}${(200 - ((now - sample.at) / span) * 200).toFixed(1)} ${(38 - (sample[key] / most) * 34).toFixed(1)}`;
       });
-      return h(
-        `div.card.plot.${key}`,
-        {},
-        h("span.dim", {}, title, last && now - last.at > 3000 && " (old)"),
-        h("strong", {}, format(last?.[key] ?? NaN)),
-        h(
-          "svg",
-          {
-            viewBox: "0 0 200 40",
-            preserveAspectRatio: "none",
-            role: "img",
-            "aria-label": `${title}: at most ${format(most)}`,
-          },
-          h("path", { d: d.join("") }),
-        ),
-      );
+      return plot({
+        kind: key,
+        title: last && now - last.at > 3000 ? `${title} (old)` : title,
+        figure: format(last?.[key] ?? NaN),
+        label: `${title}: at most ${format(most)}`,
+        path: d.join(""),
+      });
     }),
   );
+}
+
+/** A plot of VALUES at even distances, from the least to the most.
+ * @param {string} title @param {number[]} values @param {(n: number) => string} format */
+export function series(title, values, format) {
+  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const points = (values.length > 1 ? values : [most, most]).map((value, i, all) => {
+    const share = most > least ? (value - least) / (most - least) : 0.5;
+    return `${((i / (all.length - 1)) * 200).toFixed(1)} ${(38 - share * 34).toFixed(1)}`;
+  });
+  const label = `${title}: ${format(least)} to ${format(most)}`;
+  const figure = format(values.at(-1) ?? NaN);
+  return plot({ kind: "series", title: label, figure, label, path: `M${points.join("L")}` });
 }

@@ -2,14 +2,14 @@
 import { picture } from "./app.js";
 import { badge, card, h, patch, percent, rate, size, table, text, time, to } from "./dom.js";
 import { ask, poll, run } from "./feed.js";
-import { age, graph, plots } from "./graph.js";
+import { age, graph, plots, series } from "./graph.js";
 import { UNKNOWN, applications, nodes, runs, update } from "./mesh.js";
 
 /** @import { Kid } from "./dom.js" */
 /** @import { Release } from "./app.js" */
 /** @import { Answer, Values } from "./feed.js" */
 /** @typedef {Record<string, unknown>} Row */
-/** @typedef {{ page?: string, title: string, rows: string, columns: string, needs?: string, anywhere?: boolean, every?: number }} View */
+/** @typedef {{ page?: string, title: string, rows: string, columns: string, plots?: string, needs?: string, anywhere?: boolean, every?: number }} View */
 /** @typedef {{ name: string, comment: string, request: string }} Method */
 /** @typedef {{ name: string, type: string, label: string, comment: string }} Field */
 /** @typedef {{ services: { name: string, methods: Method[] }[], messages: { name: string, fields: Field[] }[] }} Schema */
@@ -85,14 +85,27 @@ function member(row, key) {
       : text(value);
 }
 
+const titleOf = (/** @type {string} */ key) => key.replace(/.*\.|_(.s|bytes)$/g, "");
+
 /** @param {unknown} rows @param {string} columns */
 function list(rows, columns) {
   const keys = columns.split(" ");
-  const titles = keys.map((key) => key.replace(/.*\.|_(.s|bytes)$/g, ""));
   return table(
-    titles,
+    keys.map(titleOf),
     /** @type {Row[]} */ (rows ?? []).map((row) => keys.map((key) => member(row, key))),
   );
+}
+
+/** The plots of a ROW. Its first column names them. @param {View} view @param {Row} row */
+function rowPlots(view, row) {
+  const name = text(row[view.columns.split(" ")[0] ?? ""]);
+  const parts = view.plots?.split(" ").map((key) => {
+    const values = /** @type {number[]} */ (row[key] ?? []);
+    const format = (/** @type {number} */ n) =>
+      text(member({ [key]: Number(n.toPrecision(4)) }, key));
+    return values.length > 0 && series(`${name} ${titleOf(key)}`, values, format);
+  });
+  return parts && h("div.plots", {}, parts);
 }
 
 /** The lists that cells declare for PAGE. @param {string} page @param {string} [cell] */
@@ -108,7 +121,12 @@ function declared(page, cell) {
       const isOld = error && rows;
       return (
         (!cell || !!rows?.length) &&
-        card(`${view.title}${isOld ? " (old)" : ""}`, trouble(error), list(rows, view.columns))
+        card(
+          `${view.title}${isOld ? " (old)" : ""}`,
+          trouble(error),
+          rows?.map((row) => rowPlots(view, row)),
+          list(rows, view.columns),
+        )
       );
     });
 }

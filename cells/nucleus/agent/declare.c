@@ -22,6 +22,7 @@ static const struct provider {
 	{ JOBS_CELL, .timeout_ms = 30000 },
 	{ "search", .timeout_ms = 30000, .is_local = true },
 	{ "blob", .timeout_ms = 30000, .is_local = true },
+	{ "ml", .timeout_ms = 30000, .is_local = true },
 	{ HTTP_CELL, .timeout_ms = 8000, .is_optional = true },
 };
 

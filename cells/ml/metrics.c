@@ -1,0 +1,17 @@
+#include "metrics.h"
+
+#include "train/trainer.h"
+
+#include <cell/internal/samples.h>
+
+static int collect(struct cell_call *call, void *self, struct ops_sample_list *out)
+{
+	struct samples samples;
+	const int err = samples_begin(&samples, call, out);
+
+	if (err)
+		return err;
+	return trainer_collect(self, &samples) ?: samples.err;
+}
+
+const struct ops_metrics_handlers metrics_handlers = { .collect = collect };

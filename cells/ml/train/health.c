@@ -1,0 +1,84 @@
+#include "trainer.h"
+
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* Another node may mend the trouble. Without one, the task sleeps. */
+#define POLL_MS 2000
+#define ASK_MS  10000
+
+/* The first trouble goes to FOUND. */
+static int trouble_find(struct trainer *trainer, struct cell_call *call,
+			struct cell_error *found)
+{
+	const struct ml_training *all = NULL;
+	size_t n = 0;
+	const int err = store_list(cell_within_ms(call, ASK_MS), &all, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const char *name = all[i].name, *unloaded = served_trouble(trainer, &all[i]);
+
+		if (training_has_failed(&all[i]))
+			return cell_fail(
+				found, CELL_FAILED_PRECONDITION,
+				"a run has failed; `cell ml train %s` starts another: %s",
+				name, all[i].error);
+		if (unloaded)
+			return cell_fail(found, CELL_FAILED_PRECONDITION,
+					 "the promoted model of %s cannot be loaded: %s",
+					 name, unloaded);
+	}
+	return err;
+}
+
+static void health_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct trainer *trainer = userdata;
+
+	cell_idle_begin(call);
+	while (!cell_call_is_cancelled(call)) {
+		struct cell_error found = { 0 };
+		const int err = trouble_find(trainer, call, &found);
+
+		/* The database reports its own troubles. */
+		if (!err || found.code)
+			cell_set_health(call, found.text);
+		(void)cell_event_wait(err ? cell_within_ms(call, POLL_MS) : call,
+				      &trainer->health_changed);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
+static const char *mark_path(char path[static PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder() ?: ".");
+	return path;
+}
+
+int health_resume(struct trainer *trainer, struct cell_call *call)
+{
+	char path[PATH_MAX];
+
+	trainer->is_active = access(mark_path(path), F_OK) == 0;
+	return trainer->is_active ? cell_spawn_task(call, health_task, trainer) : 0;
+}
+
+int health_activate(struct trainer *trainer, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	int err;
+
+	cell_event_set(&trainer->health_changed);
+	if (trainer->is_active)
+		return 0;
+	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
+	if (err)
+		return path_fail(cell_error_slot(call), err, "write", path);
+	return health_resume(trainer, trainer->root);
+}

@@ -1,0 +1,91 @@
+#!/usr/bin/env bats
+# ml::train: targets, mistakes, the schedule and kills.
+# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
+
+load churn
+
+setup() {
+	compile_setup
+	node_start
+}
+teardown() { node_stop; }
+
+@test "enums and numbers are targets, and personal members are left out" {
+	project_enter "$dir/project" targets
+	cp "$BATS_TEST_DIRNAME/targets.c" .
+	cellc --start $flags -o targets targets.c $libs
+	run ! grep -w jobs <(cell ps)
+	./targets
+	[[ $(cell ml show person) == *'id (a key), born (personal), badge (a key), tags (no single'* ]]
+	[ "$(shown .serving.rows flat)" = 120 ]
+	cell ml forget flat
+	cell ml forget person
+	[ "$(n_blobs)" = 0 ]
+	run ! cell ml show flat
+}
+
+@test "a mistake is a compile error" {
+	project_enter "$dir/project" wrong
+	refuses() {
+		echo "struct [[$1]] t { $2 };" | cat <(echo '#include <cell/cell.h>') - >wrong.c
+		run ! cellc --start $flags -c wrong.c
+		[[ $output == *"$3"* ]]
+	}
+	key='[[db::key]] uint64_t id;'
+	refuses 'ml::train(y)' 'bool x, y;' 'is not a table'
+	refuses 'db::table, ml::train(churnd)' "$key bool x, churned;" "did you mean 'churned'"
+	refuses 'db::table, ml::train(y)' "$key bool x; const char *y;" "'y' is a text"
+	refuses 'db::table, ml::train(y)' "$key bool y;" 'has no feature'
+	refuses 'db::table, ml::train(y)' "[[security::subject]] $key bool x; [[security::pii]] uint32_t y;" "'y' is personal"
+	refuses 'db::table' "$key [[ml::ignore]] bool y;" 'has no ml::train'
+}
+
+@test "runs come on schedule, and old models are pruned" {
+	churn_start 's/rounds = 20/&, every = "1s"/'
+	fill
+	until_so 60 prints '1 stays' judge
+	for _ in {1..11}; do
+		cell ml train customer
+	done
+	[ "$(shown '.versions | length') $(judge)" = '10 1 stays' ]
+	until_so 60 prints 10 n_blobs
+}
+
+@test "a killed run leaves the old model serving" {
+	churn_start
+	fill
+	cell ml train customer
+	fill 'is_inverted: true'
+	# The run cannot end while blob stands still.
+	mapfile -t stopped < <(node_pids blob)
+	kill -STOP "${stopped[@]}"
+	cell ml train customer &>/dev/null 3>&- &
+	until_so 60 prints training shown .state
+	node_kill ml
+	kill -CONT "${stopped[@]}"
+	until_so 60 health_says 'was interrupted'
+	[ "$(judge)" = '1 stays' ]
+	cell ml train customer
+	[ "$(judge)" = '2 leaves' ]
+	until_so 30 cell health
+}
+
+@test "a lost model is reported, and the next run replaces it" {
+	churn_start
+	fill
+	cell ml train customer
+	cell blob delete --prefix ml/models churn/
+	run ! cell call churn judge '{}'
+	until_so 30 health_says 'cannot be loaded'
+	cell ml train customer
+	[ "$(judge)" = '2 stays' ]
+	until_so 30 cell health
+}
+
+@test "it reads a table of another engine" {
+	uses+=('sqlite = app macro')
+	churn_start 's/\<db::/sqlite::/g'
+	fill
+	cell ml train customer
+	[ "$(judge 'plan: 7') $(judge)" = '1 leaves 1 stays' ]
+}

@@ -1,0 +1,123 @@
+/* make check-train also runs this with later versions of XGBoost. */
+#include "ml/train/fit.h"
+#include "ml/train/score.h"
+
+#include "test.h"
+
+#include <cell/ml.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static struct ml_member target = { .name = "y", .kind = ML_KIND_BOOL };
+static const struct ml_member features[] = { { .kind = ML_KIND_NUMBER },
+					     { .kind = ML_KIND_TEXT },
+					     { .kind = ML_KIND_ENUM } };
+static struct ml_declaration declaration = { .target = &target,
+					     .classes = (const int32_t[]){ 1, 0, 5 },
+					     .n_classes = 3,
+					     .features = features,
+					     .n_features = 3,
+					     .rounds = 20,
+					     .depth = 2 };
+static const struct schema_key key = { .n = 1, .columns = (const uint16_t[]){ 0 } };
+static const struct schema schema = { .keys = &key };
+static struct dataset dataset = { .declaration = &declaration,
+				  .schema = &schema,
+				  .target = 1,
+				  .features = { 0, 2, 3 },
+				  .trained.n_max = 800,
+				  .held_out.n_max = 200 };
+static struct fit fit = { .dataset = &dataset };
+static struct cell_error err;
+
+/* The target says whether the text is a vowel. The enum is always absent. */
+static void rows_add(uint64_t n)
+{
+	for (uint64_t id = 0; id < n; id++) {
+		const char *letter = &"abcdefghi"[id % 9];
+		const struct value values[] = {
+			{ VALUE_UINT, .natural = id },
+			{ VALUE_INT, .integer = strchr("aei", *letter) != NULL },
+			{ VALUE_TEXT, .bytes = (const uint8_t *)letter, .len = 1 },
+			{ .kind = VALUE_NULL },
+		};
+
+		ck_assert_int_eq(dataset_add(&dataset, values, &err), 0);
+	}
+}
+
+static double predict(struct cell_bytes blob, const char *text)
+{
+	cell_cleanup(predictor_deinit) struct predictor predictor = { 0 };
+	const uint32_t row[] = { cell_ml_number(1e300), cell_ml_text(text, 9),
+				 cell_ml_enum(4) };
+	struct ml_answer answer = { 0 };
+	const int r =
+		predictor_init(&predictor, blob, &err)
+			?: predictor_answer(&predictor, &declaration, row, &answer, &err);
+
+	ck_assert_msg(r == 0, "%s", err.text);
+	return answer.value;
+}
+
+static int go_on(void *, uint32_t)
+{
+	return 0;
+}
+
+TEST(learns_each_kind_of_target, .from = ML_KIND_NUMBER, .to = ML_KIND_TEXT)
+{
+	target.kind = (enum ml_kind)_i;
+	rows_add(500);
+	fit.on_round = go_on;
+	ck_assert_msg(fit_run(&fit) == 0, "%s", fit.error.text);
+	ck_assert(score_beats(target.kind, fit.score, fit.rival_score));
+	ck_assert_double_eq_tol(predict(fit.blob, "e"), 1, 0.01);
+	ck_assert_double_eq_tol(predict(fit.blob, "f"), 0, 0.01);
+}
+
+TEST(reads_a_stored_model)
+{
+	char path[4096];
+	uint8_t bytes[8192];
+	struct cell_bytes blob = { .at = bytes };
+	FILE *file;
+
+	(void)snprintf(path, sizeof path, "%s/tests/formats/ml-model-1",
+		       getenv("CELL_TOP") ?: ".");
+	file = fopen(path, "r");
+	ck_assert_ptr_nonnull(file);
+	blob.len = fread(bytes, 1, sizeof bytes, file);
+	(void)fclose(file);
+	ck_assert_double_eq(predict(blob, "i"), 1);
+	ck_assert_double_eq(predict(blob, "b"), 0);
+}
+
+TEST(the_held_out_keys_never_change)
+{
+	static const int ids[] = { 6, 9, 10, 14, 17, 24 };
+
+	rows_add(30);
+	ck_assert_uint_eq(dataset.held_out.n, sizeof ids / sizeof *ids);
+	for (size_t i = 0; i < dataset.held_out.n; i++)
+		ck_assert_uint_eq(dataset.held_out.features[3 * i], cell_ml_number(ids[i]));
+}
+
+TEST(a_sample_covers_the_whole_table)
+{
+	size_t n_late = 0;
+
+	rows_add(10000);
+	ck_assert_uint_eq(dataset.trained.n + dataset.held_out.n, 1000);
+	for (size_t i = 0; i < dataset.trained.n; i++)
+		n_late += dataset.trained.features[3 * i] >= cell_ml_number(5000);
+	ck_assert(n_late > 350 && n_late < 450);
+}
+
+TEST(auc_counts_a_tie_half)
+{
+	static float labels[] = { 1, 0, 1, 0 }, outputs[] = { 9, 5, 5, 1 };
+
+	dataset.held_out = (struct examples){ .labels = labels, .n = 4 };
+	ck_assert_double_eq(score_of(&dataset, outputs), 3.5 / 4);
+}

@@ -1,0 +1,81 @@
+#include "ml/train/training.h"
+
+#include "test.h"
+
+#define DAY_MS    INT64_C(86400000)
+#define MINUTE_US INT64_C(60000000)
+
+static const struct ml_declaration first = { .signature = 1, .every_ms = DAY_MS };
+static const struct ml_declaration second = { .signature = 2, .every_ms = DAY_MS };
+static struct ml_training training = { .name = "shop/customer" };
+static struct cell_arena arena;
+static struct cell_error err;
+
+static uint32_t serving(void)
+{
+	const struct ml_version *it =
+		training_serving(&training, training.declaration->signature);
+
+	return it ? it->version : 0;
+}
+
+static void add(uint32_t rival, bool wins)
+{
+	const struct ml_version version = { .signature = training.declaration->signature,
+					    .rival = rival };
+
+	training.is_ordered = false;
+	ck_assert_int_eq(training_add(&training, version, wins, &arena), 0);
+}
+
+static void setup(void)
+{
+	training_declare(&training, &first);
+}
+
+TEST_DEFAULTS(.before = setup);
+
+TEST(a_first_model_must_beat_a_guess)
+{
+	add(0, false);
+	ck_assert_uint_eq(serving(), 0);
+	ck_assert_int_eq(training_due_us(&training), MINUTE_US);
+}
+
+TEST(a_win_does_not_count_after_an_undo_during_the_run)
+{
+	add(0, true);
+	add(1, true);
+	ck_assert_int_eq(training_undo(&training, &err), 0);
+	add(2, true);
+	ck_assert_uint_eq(serving(), 1);
+}
+
+TEST(pruning_keeps_the_models_for_an_undo_and_a_rollback)
+{
+	add(0, true);
+	training_declare(&training, &second);
+	ck_assert_uint_eq(serving(), 0);
+	ck_assert_int_eq(training_due_us(&training), 0);
+	add(0, true);
+	add(2, true);
+	for (int i = 0; i < 30; i++)
+		add(3, false);
+	ck_assert_uint_eq(training.n_versions, VERSIONS_MAX);
+	ck_assert_uint_eq(training.versions[VERSIONS_MAX - 1].version, 33);
+	ck_assert_int_eq(training_undo(&training, &err), 0);
+	ck_assert_uint_eq(serving(), 2);
+	ck_assert_int_eq(training_undo(&training, &err), CELL_FAILED_PRECONDITION);
+	training_declare(&training, &first);
+	ck_assert_uint_eq(serving(), 1);
+	ck_assert_int_eq(training_due_us(&training), DAY_MS * 1000);
+}
+
+TEST(failed_runs_are_repeated_within_an_hour)
+{
+	add(0, true);
+	for (int i = 0; i < 100; i++)
+		training_fail(&training, "too few rows", true, 0);
+	ck_assert(training_has_failed(&training));
+	ck_assert_int_eq(training_due_us(&training), 60 * MINUTE_US);
+}
