@@ -47,7 +47,7 @@ LEFT_OUT_PROGRAMS := $(foreach c,$(LEFT_OUT),$(call cell_programs,$(c)))
 LEFT_OUT_OBJECTS := $(foreach c,$(LEFT_OUT),$($(c)_OBJECTS) $(call objects,$(wildcard cells/$(c)/*.c)))
 
 # needs,NAME: its libraries, by their names in Debian if it declares those
-needs = $(or $(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
+needs = $(or $($(1)_NEEDS),$(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
 reason = $(if $(filter $(1),$(LACKING)),it needs $(call needs,$(1)),the mesh runs without it)
 
 .PHONY: everything left-out list-cells $(OPTIONAL)

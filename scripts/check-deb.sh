@@ -84,6 +84,13 @@ make_base() {
 	[ -d "$work/base" ] || download sh scripts/container.sh create "$work/base" "$release"
 }
 
+# The root gets this machine's yffi, which saves a Rust toolchain and its build.
+copy_yffi() {
+	sh scripts/install-deps.sh cells collab &&
+		cp -R --parents /usr/local/lib/yffi-* /usr/local/lib/pkgconfig/yffi-*.pc "$work/build" &&
+		download in_root build apt-get install -y pkgconf
+}
+
 # make_build_root COMMIT: all commits are built in /src, so that the cache serves both
 make_build_root() {
 	[ -d "$work/build" ] || cp -a "$work/base" "$work/build" || return
@@ -91,6 +98,7 @@ make_build_root() {
 	git init -q "$work/build/src" &&
 		git -C "$work/build/src" fetch -q --depth 1 "$PWD" "$1" &&
 		git -C "$work/build/src" checkout -q "$1" &&
+		copy_yffi &&
 		download in_root build sh /src/scripts/install-deps.sh deb &&
 		download in_root build apt-get install -y lintian ccache
 }

@@ -35,6 +35,7 @@ Installs the missing Debian packages of a set, and says which:
   check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
+Sets with the cell collab also run install-yffi.sh.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
   -l      only print the set, one a line
@@ -115,6 +116,15 @@ toolchain() {
 	printf ' %s' "$@"
 }
 
+rust() {
+	# Debian 12's plain rustc is too old for prost and tokio.
+	if [ "$release" = 12 ]; then
+		toolchain cargo cargo-web rustc-web rustfmt-web rust-web-clippy
+	else
+		toolchain cargo cargo rustc rustfmt rust-clippy
+	fi
+}
+
 # languages: the packages for clients/
 languages() {
 	printf 'python3-pip python3-venv python3-protobuf protoc-gen-go libprotobuf-java junit4'
@@ -123,12 +133,7 @@ languages() {
 	toolchain npm npm
 	toolchain javac default-jdk-headless
 	toolchain mvn maven
-	# Debian 12's plain rustc is too old for prost and tokio.
-	if [ "$release" = 12 ]; then
-		toolchain cargo cargo-web rustc-web rustfmt-web rust-web-clippy
-	else
-		toolchain cargo cargo rustc rustfmt rust-clippy
-	fi
+	rust
 }
 
 case ${1:-run} in
@@ -171,11 +176,22 @@ if $lists; then
 	exit 0
 fi
 
+# Debian lacks the library of the cell collab. The sets with cbindgen build it, last.
+yffi=
+if echo "$wanted" | grep -qx cbindgen && ! yffi=$(sh ../scripts/install-yffi.sh -n); then
+	wanted="$wanted$(rust)"
+fi
+finish() {
+	[ -n "$yffi" ] || exit 0
+	! $dry || exec sh ../scripts/install-yffi.sh -n
+	exec sh ../scripts/install-yffi.sh
+}
+
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
 	echo "install-deps: no apt-get here; please see to it that you have what Debian calls:" >&2
 	echo "$wanted" | fmt >&2
 	echo 'install-deps: "man man/cell-install.7" has the names for Fedora and Arch' >&2
-	exit 0
+	finish
 fi
 
 # One query for all: a package that dpkg does not know is simply not in the answer.
@@ -186,7 +202,7 @@ missing=
 for package in $wanted; do
 	printf '%s\n' "$present" | grep -qx "$package" || missing="$missing $package"
 done
-[ -n "$missing" ] || exit 0
+[ -n "$missing" ] || finish
 if $dry; then
 	printf '%s\n' "$missing" | tr ' ' '\n' | sed 1d
 	exit 1
@@ -234,3 +250,4 @@ for package in $missing; do
 		run update-rc.d "$service" disable
 	fi
 done
+finish

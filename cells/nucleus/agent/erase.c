@@ -89,8 +89,8 @@ static int eraser_ask(struct cell_call *call, const char *eraser,
 static int erasers_ask(struct cell_call *call, const struct ops_erasure *in,
 		       struct ops_erased *out)
 {
-	static const char *const last[] = { "stream",    "jobs",    "mail", "influx",
-					    "analytics", "payment", "ml" };
+	static const char *const last[] = { "stream",    "jobs",    "mail",   "influx",
+					    "analytics", "payment", "collab", "ml" };
 	int err = eraser_ask(call, "blob", in, out);
 
 	table_engine_each(engine)

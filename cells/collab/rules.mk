@@ -1,0 +1,10 @@
+# Debian lacks yrs. scripts/install-deps.sh builds it with scripts/install-yffi.sh.
+collab_PKGS := yffi-0.28.0
+collab_HEADERS := libyrs.h
+collab_DEBS := cbindgen ca-certificates
+collab_NEEDS := the crate yffi
+collab_DRIVER := yes
+collab_CMD_SOURCES := cells/collab/name.c
+collab_IMPURE := admin content document job route session writer
+collab_IMPURE += worker/packet worker/process worker/serve
+collab_MAX_KIB := 2000

@@ -1,0 +1,38 @@
+/* The state of the cell. */
+#pragma once
+
+#include "writer.h"
+
+#include <cell/internal/condition.h>
+#include <cell/internal/hash.h>
+#include <ops_erase.cell.h>
+#include <ops_metrics.cell.h>
+
+#define REFUSED_MAX 1024
+
+struct collab {
+	const char *node;
+	struct hash documents; /* those that this node owns, by name */
+	struct list loaded;    /* those with a worker, the least recently used first */
+	size_t n_loaded, n_sessions, backlog_bytes;
+	struct writer writer;
+	bool is_draining;
+	struct condition drain;
+	uint64_t seed;                 /* of hashes */
+	uint64_t refused[REFUSED_MAX]; /* a cache: the hashes of updates that yrs failed on */
+	bool has_refused;
+	struct cell_error trouble; /* the last failure that was no client's fault */
+	uint64_t trouble_ms;
+	struct {
+		uint64_t updates, broken, incomplete, read_only, crashes, slow, compactions,
+			takeovers;
+	} counts;
+};
+
+extern const struct collab_admin_handlers admin_handlers;
+extern const struct ops_eraser_handlers eraser_handlers;
+extern const struct ops_metrics_handlers metrics_handlers;
+
+/* Log CALL's error, and keep it for `cell health`. Returns CELL_UNAVAILABLE. */
+int health_complain(struct collab *collab, struct cell_call *call);
+void health_update(struct cell_call *call, void *collab);

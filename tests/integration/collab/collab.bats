@@ -1,0 +1,85 @@
+#!/usr/bin/env bats
+# Documents on one node: cell-collab(1), cell-collab(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/integration/resilience/cells"
+load clients
+
+setup() {
+	node_start
+	cd "$BATS_TEST_TMPDIR" || return
+}
+teardown() { node_stop; }
+
+@test "clients share edits and presence, and a reader changes nothing" {
+	WRITES=false attend ada a "$(present 7 1 '{"n":1}')" "$(update "$(typed 7 0 no)")"
+	heard ada ^0200
+	visit a "$(present 1 4 '{}')" "$(update "$(typed 1 0 hello)")"
+	heard visitor "$(present 7 1 '{"n":1}')"
+	until_so 60 heard ada "$(update "$(typed 1 0 hello)")"
+	until_so 60 heard ada "$(present 1 4 null)"
+	node_kill collab celldb
+	until_so 60 prints hello text_of a
+	visit a "$ALL"
+	heard visitor "$(difference "$(typed 1 0 hello)")"
+	run ! heard visitor ^01
+}
+
+@test "an update that comes early is dropped, and its sender is asked for the rest" {
+	attend ada a "$(difference "$(typed 1 0 a)")" "$(update "$(typed 1 2 c)")"
+	until_so 60 heard ada '^000003010101$'
+	visit a "$(update "$(typed 1 1 b)")"
+	[ "$(text_of a)" = ab ]
+	cell retire collab
+	until_so 60 grep UNAVAILABLE ada.end
+}
+
+@test "a broken update changes nothing, and spares its neighbours" {
+	attend ada a "$(update "$(typed 1 0 a)")"
+	# yrs takes the first block of this one, and then finds that a text is no parent.
+	half=01020200040101740158040001000159''00
+	for message in 0002 "$(update FFFFFF)" 000001FF "$(update $half)" "$(update $half)"; do
+		run ! visit a "$message"
+		[[ $output == *INVALID_ARGUMENT* ]]
+	done
+	[[ $output == *'refused before'* ]]
+	run ! visit a "$(update "$(typed 1 1 b)")" "$(update "$(typed 1 2 c)")" "$(difference $half)"
+	[ "$(text_of a)" = abc ]
+	run ! heard ada 0158
+	[ ! -s ada.end ]
+}
+
+@test "the command moves and removes documents, and names mistakes" {
+	cell collab
+	run -3 cell collab show talks/deck/a
+	[[ $(cell db tables 2>&1) != *cell_collab* ]]
+	put a "$(typed 1 0 hello)"
+	put a 010202002801016D016B017D050801016C02787700''00
+	cell collab export talks/deck/a a.yjs
+	cell collab import talks/deck/b/c a.yjs
+	[ "$(cell collab show talks/deck/b/c)" = '{"l":[true,""],"m":{"k":5},"t":"hello"}' ]
+	run ! cell collab show a
+	[[ $output == *PROGRAM/KIND/ID* ]]
+	run ! cell collab import talks/deck/d - <<<'{"t": "hello"}'
+	[[ $output == *'no Yjs update'* ]]
+	run ! put d "$(typed 1 5 late)"
+	[[ $output == *'needs earlier ones'* ]]
+
+	attend ada a
+	cell collab remove talks/deck/a
+	until_so 60 grep 'was removed' ada.end
+	[ "$(cell collab --json | jq -r '.documents[].name')" = talks/deck/b/c ]
+	[ "$(cell db count collab/cell_collab_records)" = 1 ]
+	cell health
+}
+
+@test "a snapshot replaces a long log" {
+	put a "$(typed 1 0 a)"
+	put a "$(typed 1 1 b)"
+	[ "$(listed a records)" = 2 ]
+	put a "$(typed 1 2 "$(letters 70000)")"
+	put a "$(typed 1 70002 c)"
+	[ "$(cell db count collab/cell_collab_records)" = 2 ]
+	cell retire collab
+	[ "$(text_of a)" = "ab$(letters 70000)c" ]
+}
