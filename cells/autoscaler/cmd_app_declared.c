@@ -4,6 +4,7 @@
 
 #include "../../core/libcell-json/schema.h"
 #include "auth_marks.cell.h"
+#include "graphql_marks.cell.h"
 #include "http_marks.cell.h"
 #include "jobs_marks.cell.h"
 #include "ops_release.cell.h"
@@ -236,6 +237,19 @@ static void rpc_add(struct lister *lister, const struct schema_method *method)
 			  message_encode(lister->arena, &http_access_type, &access));
 }
 
+static void resolvers_add(struct lister *lister, const struct schema_method *method)
+{
+	struct graphql_resolver mark;
+
+	for (uint32_t number = MARK_QUERY; number <= MARK_FIELD; number++)
+		if (mark_read(lister, &method->options, number, &graphql_resolver_type, &mark))
+			route_add(lister, "GRAPHQL",
+				  command_text(lister->command, "%s %s", resolver_word(number),
+					       method->name),
+				  mark.of,
+				  message_encode(lister->arena, &graphql_resolver_type, &mark));
+}
+
 static void folders_add(struct lister *lister, const struct schema_service *service)
 {
 	struct http_files files;
@@ -262,6 +276,7 @@ static void service_add(struct lister *lister, const struct schema_service *serv
 		group_add(lister, &service->methods[i]);
 		rests_add(lister, &service->methods[i]);
 		rpc_add(lister, &service->methods[i]);
+		resolvers_add(lister, &service->methods[i]);
 	}
 }
 

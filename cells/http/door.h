@@ -22,6 +22,7 @@ struct door {
 	struct route_table *table;    /* never NULL while it serves */
 	struct stat loaded;           /* of the file that the table was made from */
 	uint64_t n_tables;            /* so far */
+	uint64_t n_changes;           /* so far, of the instances of cells with routes */
 	struct cell_event wake;       /* something may have changed for a cell with routes */
 	ev_stat file;
 	struct task_lock looking;
@@ -79,6 +80,13 @@ struct witness {
 /* Such instances of CELL in the whole mesh, as far as they can be found; in CALL. Waits. */
 const struct witness *follow_witnesses(const struct door *door, struct cell_call *call,
 				       const char *cell, size_t *ret_n);
+
+/*
+ * CALL, directed to an instance whose version has ROUTE; CALL itself if none is found. PIN is
+ * zeroed at first, and keeps the answer for a while. May wait.
+ */
+struct cell_call *follow_pin(const struct door *door, struct cell_call *call,
+			     const struct route *route, struct route_pin *pin);
 
 /* Ask CELL for its routes, and store them. Waits. */
 int follow_add(struct door *door, struct cell_call *call, const char *cell);

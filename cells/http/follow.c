@@ -11,12 +11,14 @@
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
+#include <stdio.h>
 
 #define ASK_MS   2000
 #define START_MS 10000 /* for the cell auth */
@@ -141,6 +143,34 @@ static int schema_ask(struct cell_call *call, struct http_version *version)
 	return err
 		       ?: message_decode(cell_arena(call), &ops_schema_report_type, bytes,
 					 report, cell_error_slot(call));
+}
+
+static struct route_pin pin_find(const struct door *door, struct cell_call *call,
+				 const struct route *route)
+{
+	struct route_pin pin = { .n_changes = door->n_changes };
+	struct http_version version = { .cell = route->cell->ref.cell };
+	size_t n;
+	const struct witness *all = follow_witnesses(door, call, version.cell, &n);
+
+	for (size_t i = 0; i < n && !*pin.place; i++) {
+		if (schema_ask(briefly(call, all[i].place, all[i].instance), &version) < 0 ||
+		    !route_is_served_by(route, version.schema))
+			continue;
+		(void)snprintf(pin.place, sizeof pin.place, "%s", all[i].place);
+		pin.instance = all[i].instance;
+	}
+	if (!cell_call_is_cancelled(call))
+		pin.until_ns = cell_now_ns() + RETRY_MS * UINT64_C(1000000);
+	return pin;
+}
+
+struct cell_call *follow_pin(const struct door *door, struct cell_call *call,
+			     const struct route *route, struct route_pin *pin)
+{
+	if (pin->n_changes != door->n_changes || cell_now_ns() >= pin->until_ns)
+		*pin = pin_find(door, call, route);
+	return *pin->place ? cell_to(call, pin->place, pin->instance) : call;
 }
 
 /* *ret_n versions that run. Later instances come first. */
@@ -304,8 +334,10 @@ int follow_add(struct door *door, struct cell_call *call, const char *cell)
 static void on_change(struct door *door, const char *cell)
 {
 	for (size_t i = 0; i < door->table->n_cells; i++)
-		if (!*cell || strcmp(door->table->cells[i].ref.cell, cell) == 0)
+		if (!*cell || strcmp(door->table->cells[i].ref.cell, cell) == 0) {
+			door->n_changes++;
 			cell_event_set(&door->wake);
+		}
 }
 
 static void on_instance(void *userdata, const struct core_instance_info *, const char *cell)

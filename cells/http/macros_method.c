@@ -3,7 +3,7 @@
 #include "route/pattern.h"
 
 #include <cell/internal/guess.h>
-#include <cell/internal/macrocheck.h>
+#include <cell/internal/macro_route.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 
@@ -23,40 +23,6 @@ int path_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 	return r < 0 ? cell_macro_refuse_at(work, mine, value, (pattern ?: &plain)->at, "%s",
 					    why.text)
 		     : 0;
-}
-
-static bool guard_is_among(const struct macro_attribute *attributes, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (macro_is_guard(attributes[i].ns, attributes[i].name))
-			return true;
-	return false;
-}
-
-/*
- * Whether a guard is on the declaration, at file scope, or on the handler's service. The
- * registration checks it again, with the whole schema.
- */
-static bool is_guarded(struct cell_macro_work *work)
-{
-	const struct macro_plan_request *request = cell_macro_request(work);
-	const struct macro_type *state =
-		request->declaration->n_parameters > 1 ? cell_macro_pointee(work, 1) : NULL;
-
-	return guard_is_among(request->attributes, request->n_attributes) ||
-	       guard_is_among(request->context, request->n_context) ||
-	       (state && guard_is_among(state->attributes, state->n_attributes));
-}
-
-static int public_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-			bool is_public)
-{
-	if (is_public || is_guarded(work))
-		return 0;
-	(void)cell_macro_refuse(work, mine, NULL, "a route needs `public = true`");
-	cell_macro_note(work, "with it, anybody who reaches the port may call the handler");
-	cell_macro_note(work, "or give it a guard, such as auth::protected");
-	return CELL_INVALID_ARGUMENT;
 }
 
 static const struct macro_attribute *attribute_find(const struct macro_type *type,
@@ -119,30 +85,6 @@ static const struct macro_attribute *first_of(const struct cell_macro_work *work
 	return NULL;
 }
 
-/* The schema tells callers the guards, but only validate::checked enforces them. */
-static void guards_check(struct cell_macro_work *work, const struct macro_attribute *mine)
-{
-	const struct macro_declaration *function = cell_macro_declaration(work);
-
-	if (cell_macro_has(work, "validate", "checked"))
-		return;
-	for (size_t i = 1; i < function->n_parameters; i++) {
-		const struct macro_type *type = cell_macro_pointee(work, i);
-
-		for (size_t k = 0;
-		     type && !cell_macro_is_output(work, i) && k < type->n_members; k++) {
-			const struct macro_member *member = &type->members[k];
-
-			for (size_t a = 0; a < member->n_attributes; a++)
-				if (strcmp(member->attributes[a].ns, "validate") == 0)
-					return cell_macro_warn(
-						work, mine,
-						"nothing checks the guard of '%s'; add validate::checked",
-						member->name);
-		}
-	}
-}
-
 int route_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		 const void *arguments)
 {
@@ -158,7 +100,7 @@ int route_expand(struct cell_macro_work *work, const struct macro_attribute *min
 					&route.patch };
 	struct pattern pattern;
 	int r = path_check(work, mine, "path", &pattern)
-			?: public_check(work, mine, in->is_public);
+			?: macro_need_guard(work, mine, "route", in->is_public);
 
 	for (size_t i = 0; r == 0 && i < pattern.n_names; i++)
 		r = member_check(work, mine, "path", pattern.names[i], false);
@@ -169,7 +111,7 @@ int route_expand(struct cell_macro_work *work, const struct macro_attribute *min
 	for (size_t i = 0; i < N_VERBS; i++)
 		*paths[i] = strcmp(mine->name, verbs[i]) == 0 ? in->path : NULL;
 	if (first_of(work, verbs, N_VERBS)->id == mine->id)
-		guards_check(work, mine);
+		macro_warn_unchecked(work, mine);
 	/* The marks of one method merge. */
 	return r
 		       ?: mark_put(work, mine, MARK_ROUTE, &http_route_type,
@@ -186,8 +128,8 @@ int rpc_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 	bool is_method = cell_macro_declaration(work)->place == MACRO_PLACE_FUNCTION;
 
 	if (!first_of(work, verbs, N_VERBS))
-		guards_check(work, mine);
-	return (is_method ? 0 : service_check(work, mine)) ?: public_check(work, mine, in->flag)
+		macro_warn_unchecked(work, mine);
+	return (is_method ? 0 : service_check(work, mine)) ?: macro_need_guard(work, mine, "route", in->flag)
 		       ?: mark_put(work, mine, is_method ? MARK_RPC : MARK_SERVICE_RPC,
 				   &http_access_type, &(struct http_access){ in->flag });
 }

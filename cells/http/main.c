@@ -1,6 +1,7 @@
 /* http: passes requests from the web to the methods that are marked for it. */
 #include "checks.h"
 #include "door.h"
+#include "graphql/graph.h"
 #include "macros.h"
 #include "route/dispatch.h"
 #include <cell/internal/http/server.h>
@@ -18,6 +19,8 @@ static void health_check(struct cell_call *call, void *userdata)
 
 	if (r == 0)
 		r = sites_check(&door->sites, &err) ?: http_server_check(door->server, &err);
+	if (r == 0 && !door->refused.code)
+		r = graphs_check(door->table, &err);
 	cell_set_health(call, r                    ? err.text
 			      : door->refused.code ? door->refused.text
 						   : passes_trouble(&door->passes));

@@ -1,5 +1,6 @@
 /* The methods of proto/http.proto. */
 #include "door.h"
+#include "graphql/graph.h"
 #include "openapi/openapi.h"
 #include "site/list.h"
 #include <cell/internal/http/server.h>
@@ -144,6 +145,19 @@ static int describe(struct cell_call *call, void *self, const struct http_subjec
 	return err;
 }
 
+static int describe_graph(struct cell_call *call, void *self, const struct http_host_name *in,
+			  struct http_graph_schema *out)
+{
+	struct door *door = self;
+	int err = owner_check(call, NULL);
+
+	if (err)
+		return err;
+	(void)follow_look(door, call);
+	return graph_describe(&out->sdl, door->table, in->host, cell_arena(call),
+			      cell_error_slot(call));
+}
+
 static int address(struct cell_call *, void *self, struct http_addresses *out)
 {
 	out->urls = http_server_urls(((struct door *)self)->server, &out->n_urls);
@@ -196,4 +210,5 @@ const struct http_handlers door_handlers = {
 	.leave = leave,
 	.close = close_,
 	.follow = follow,
+	.describe_graph = describe_graph,
 };

@@ -6,3 +6,4 @@ http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
 http_MAX_KIB := 1550
 http_IMPURE += checks feed gzip
+http_IMPURE += graphql/calls graphql/graphql graphql/operation graphql/socket

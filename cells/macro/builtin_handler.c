@@ -256,7 +256,7 @@ static int delivered_check(struct cell_macro_work *work, const struct signature 
 		return cell_macro_refuse(work, NULL, NULL, "a function with %s::%s cannot stream",
 					 by->ns, by->name);
 	for (const struct macro_attribute *it = request->attributes; it < end; it++) {
-		if (!macro_is_guard(it->ns, it->name) && strcmp(it->ns, "http") != 0)
+		if (!macro_is_guard(it->ns, it->name) && !macro_makes_routes(it->ns))
 			continue;
 		(void)cell_macro_refuse(work, NULL, NULL,
 					"no user calls a function with %s::%s; remove %s::%s",

@@ -119,7 +119,8 @@ struct request {
 	struct cell_call *call; /* NULL: its task is not running */
 	struct cell_arena arena;
 	struct cell_event can_read, can_write;
-	bool is_started, has_task, is_lasting;
+	bool is_started, has_task;
+	uint16_t n_lasting; /* of exchange_admit_stream() */
 	int32_t stream_id;
 	double started_at;
 

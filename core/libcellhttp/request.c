@@ -144,9 +144,17 @@ int exchange_admit_stream(struct cell_call *call, struct exchange *exchange)
 		http_server_warn_full(request->server, "too many streams");
 		return cell_refuse(call, CELL_UNAVAILABLE, "the server has too many streams");
 	}
-	request->is_lasting = true;
+	request->n_lasting++;
 	request->server->n_lasting++;
 	return 0;
+}
+
+void exchange_release_stream(struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	request->n_lasting--;
+	request->server->n_lasting--;
 }
 
 static void request_run(struct cell_call *call, void *userdata)
@@ -157,8 +165,7 @@ static void request_run(struct cell_call *call, void *userdata)
 	request->call = call;
 	if (request->conn)
 		server->handler(call, &request->exchange, server->userdata);
-	if (request->is_lasting)
-		server->n_lasting--;
+	server->n_lasting -= request->n_lasting;
 	request_finish(request);
 	if (--server->n_tasks == 0 && !server->n_conns)
 		cell_event_set(&server->is_empty);

@@ -16,16 +16,20 @@ static int refuse(struct visitor *visitor, int code, const char *why)
 	return visitor->code = code;
 }
 
-/* R is a failure of passes_ticket(). */
-static int trade_refuse(struct visitor *visitor, int r)
+const char *visitor_refusal_text(int r)
 {
 	if (r == CELL_UNAUTHENTICATED)
-		return refuse(visitor, r, "the credential is wrong, expired or revoked");
+		return "the credential is wrong, expired or revoked";
 	if (r == CELL_PERMISSION_DENIED)
-		return refuse(visitor, r, "this user has no access");
+		return "this user has no access";
 	if (r == CELL_RESOURCE_EXHAUSTED)
-		return refuse(visitor, r, "too many attempts; try again later");
-	return refuse(visitor, r, "the credential cannot be checked now");
+		return "too many attempts; try again later";
+	return "the credential cannot be checked now";
+}
+
+static int trade_refuse(struct visitor *visitor, int r)
+{
+	return refuse(visitor, r, visitor_refusal_text(r));
 }
 
 static bool route_streams(const struct route *route)
@@ -76,13 +80,13 @@ static int ticket_get(struct visitor *visitor, struct cell_call *call)
 	return r < 0 ? trade_refuse(visitor, r) : 0;
 }
 
-static int admit(struct visitor *visitor, struct cell_call *call)
+static int admit(struct visitor *visitor, struct cell_call *call, struct exchange *head)
 {
 	const struct route *route = visitor->route;
 	struct exchange *exchange = visitor->exchange;
 
 	if (route->guard.text || route->is_of_auth)
-		visitor->credential = handlers_find(&route->cell->handlers, exchange);
+		visitor->credential = handlers_find(&route->cell->handlers, head);
 	if (may_be_forged(visitor))
 		return refuse(visitor, CELL_PERMISSION_DENIED,
 			      "this origin is not listed under `origins` in http.conf");
@@ -93,21 +97,21 @@ static int admit(struct visitor *visitor, struct cell_call *call)
 	if (route->guard.text && !visitor->protocol &&
 	    credential_protocol_is_offered(exchange))
 		exchange_add_header(exchange, "sec-websocket-protocol", BEARER_PROTOCOL);
-	if (credential_hide(exchange,
+	if (credential_hide(head,
 			    route->is_of_auth   ? FOR_AUTH
 			    : route->guard.text ? FOR_GUARDED
 						: FOR_PUBLIC,
 			    cell_arena(call)) < 0 ||
-	    handlers_hide(&route->cell->handlers, route->guard.text, exchange,
+	    handlers_hide(&route->cell->handlers, route->guard.text, head,
 			  cell_arena(call)) < 0)
 		return refuse(visitor, CELL_UNAVAILABLE, "the server has no memory");
 	return 0;
 }
 
-int visitor_admit(struct visitor *visitor, struct cell_call *call)
+int visitor_admit_head(struct visitor *visitor, struct cell_call *call, struct exchange *head)
 {
 	const struct route *route = visitor->route;
-	const int r = admit(visitor, call);
+	const int r = admit(visitor, call, head);
 
 	if (r < 0 && route->guard.audit_action)
 		cell_trail_count_refusal(call, route->raw.full_name, route->guard.audit_action,

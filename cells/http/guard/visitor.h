@@ -28,10 +28,17 @@ struct visitor {
 };
 
 /*
- * Check the request's origin, trade its credential, and take that out of the headers. CALL is
- * the request's task. May wait. Returns 0, or the visitor's code.
+ * Check the request's origin, trade its credential, and take that out of the headers. Those
+ * are in HEAD, which is the visitor's exchange or a copy of it. CALL is the request's task.
+ * May wait. Returns 0, or the visitor's code.
  */
-int visitor_admit(struct visitor *visitor, struct cell_call *call);
+int visitor_admit_head(struct visitor *visitor, struct cell_call *call, struct exchange *head);
+
+static inline int visitor_admit(struct visitor *visitor, struct cell_call *call)
+{
+	return visitor_admit_head(visitor, call, visitor->exchange);
+}
+
 void visitor_deinit(struct visitor *visitor);
 
 /* As route_invoke(), with the ticket. If a guard refuses that, this trades again, once. */
@@ -50,3 +57,6 @@ int visitor_verdict(struct visitor *visitor, struct cell_call *call, int r);
 
 /* The header WWW-Authenticate of a 401; NULL if the route takes no credential of ours. */
 const char *visitor_challenge(const struct visitor *visitor);
+
+/* The text for the client after passes_ticket() has failed with R. */
+const char *visitor_refusal_text(int r);

@@ -164,17 +164,23 @@ static bool list_has(const char *list, const char *word)
 	return false;
 }
 
+bool request_offers(const struct exchange *exchange, const char *protocol)
+{
+	for (size_t i = 0; i < exchange->n_headers; i++) {
+		const struct exchange_header *header = &exchange->headers[i];
+
+		if (strcmp(header->name, "sec-websocket-protocol") == 0 &&
+		    list_has(header->value, protocol))
+			return true;
+	}
+	return false;
+}
+
 const char *request_protocol(const struct rest_plan *plan, const struct exchange *exchange)
 {
-	for (size_t i = 0; i < plan->n_protocols; i++) {
-		for (size_t k = 0; k < exchange->n_headers; k++) {
-			const struct exchange_header *header = &exchange->headers[k];
-
-			if (strcmp(header->name, "sec-websocket-protocol") == 0 &&
-			    list_has(header->value, plan->protocols[i]))
-				return plan->protocols[i];
-		}
-	}
+	for (size_t i = 0; i < plan->n_protocols; i++)
+		if (request_offers(exchange, plan->protocols[i]))
+			return plan->protocols[i];
 	return NULL;
 }
 
@@ -212,6 +218,23 @@ static bool is_too_deep(struct cell_bytes text)
 		depth -= !is_quoted && (c == '}' || c == ']') && depth;
 	}
 	return depth > JSON_NESTING_MAX;
+}
+
+int request_parse_json(json_t **ret_value, struct cell_bytes text, struct cell_error *err)
+{
+	unsigned line, column;
+	char *at;
+	int r;
+
+	if (text.len > JSON_NESTING_MAX && is_too_deep(text))
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "the JSON nests more than 100 deep");
+	r = json_parse(ret_value, (const char *)text.at, text.len, "", err);
+	if (r == 0 || r == -ENOMEM)
+		return r;
+	/* The rest of the error quotes the text, which may be a secret. */
+	line = (unsigned)strtoul(err->text + 1, &at, 10);
+	column = (unsigned)strtoul(at + 1, NULL, 10);
+	return cell_fail(err, r, "not valid JSON in UTF-8, at line %u, column %u", line, column);
 }
 
 /* A client may send back all that it got. The path's members are the path's, though. */
@@ -269,24 +292,12 @@ int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
 {
 	json_t *whole = NULL, *value;
 	struct cell_error err;
-	unsigned line, column;
-	int r;
+	int r = request_parse_json(&whole, text, &err);
 
-	if (text.len > JSON_NESTING_MAX && is_too_deep(text))
-		return json_add_fault(e, "", "the JSON nests more than 100 deep");
-	r = json_parse(&whole, (const char *)text.at, text.len, "", &err);
 	if (r == -ENOMEM)
 		return no_memory(e->err, "a body of JSON");
-	if (r < 0) {
-		/* The rest of the error quotes the text, which may be a secret. */
-		char *at;
-
-		line = (unsigned)strtoul(err.text + 1, &at, 10);
-		column = (unsigned)strtoul(at + 1, NULL, 10);
-		(void)cell_fail(&err, r, "not valid JSON in UTF-8, at line %u, column %u",
-				line, column);
+	if (r < 0)
 		return json_add_fault(e, "", err.text);
-	}
 	if (!plan->in.body) {
 		r = undeclared_add(e, plan, whole);
 		json_decref(whole);

@@ -21,6 +21,12 @@ int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
 int request_add_event_id(struct json_encoder *e, const struct rest_plan *plan,
 			 const struct exchange *exchange);
 
+/* As json_parse(), for a client's TEXT: its depth has a limit, and no error quotes it. */
+int request_parse_json(json_t **ret_value, struct cell_bytes text, struct cell_error *err);
+
+/* Whether the handshake of a WebSocket offers the subprotocol PROTOCOL. */
+bool request_offers(const struct exchange *exchange, const char *protocol);
+
 /* The best of the plan's subprotocols that EXCHANGE offers; or NULL. */
 const char *request_protocol(const struct rest_plan *plan, const struct exchange *exchange);
 

@@ -10,7 +10,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <cell/internal/zone.h>
-#include <google/rpc/error_details.cell.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <strings.h>
@@ -21,31 +20,6 @@ int serving_refuse(struct serving *s, int code, unsigned status, const char *det
 {
 	s->problem = (struct problem){ .status = status, .code = code, .detail = detail };
 	return code;
-}
-
-/* The client sees only an error's bad fields, or the handler's own words. */
-static void error_show(struct serving *s, int r)
-{
-	const struct failure failure = failure_report(s->call, s->plan->method->full_name, r);
-	struct cell_arena *arena = cell_arena(s->call);
-	struct problem *problem = &s->problem;
-	struct rpc_bad_request bad;
-
-	problem->code = failure.code;
-	if (failure.is_shown)
-		problem->detail = cell_error_text(s->call);
-	if (failure.code != r || !cell_error_detail(s->call, &rpc_bad_request_type, &bad))
-		return;
-	for (size_t i = 0; i < bad.n_field_violations; i++) {
-		struct json_fault *fault =
-			array_push(arena, problem->faults, problem->n_faults);
-
-		if (!fault)
-			return;
-		fault->field =
-			problem_field_name(s->plan, bad.field_violations[i].field, arena);
-		fault->why = bad.field_violations[i].description;
-	}
 }
 
 /* Some APIs report a bad credential as a bad field. */
@@ -78,7 +52,7 @@ const char *serving_problem(struct serving *s, int r)
 		(void)serving_refuse(s, r, s->exchange->read_status,
 				     cell_error(s->call)->text);
 	if (!problem->code)
-		error_show(s, r);
+		failure_explain(problem, s->call, s->plan, r);
 	if (!problem->status)
 		problem->status = s->plan->statuses[cell_status_to_wire(problem->code)];
 	problem->title =

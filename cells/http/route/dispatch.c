@@ -3,6 +3,7 @@
 #include "../blobs/blobs.h"
 #include "../door.h"
 #include "../files/files.h"
+#include "../graphql/graphql.h"
 #include "../grpc/grpc.h"
 #include "../guard/visitor.h"
 #include "../rest/rest.h"
@@ -82,28 +83,23 @@ static void trace_take(struct cell_call *call, const char *text)
 		cell_call_set_trace(call, trace);
 }
 
-/* A request whose client has gone without an answer counts as the client's failure. */
-static void count(struct cell_call *call, const struct exchange *exchange,
-		  const struct route *route, uint64_t began_ns)
+void route_count(struct cell_call *call, const struct route *route, uint64_t began_ns,
+		 unsigned http_status)
 {
 	struct route_tally *tally = (struct route_tally *)&route->tally;
 
 	if (!tally->path)
 		*tally = (struct route_tally){ route->cell->ref.cell, route->verb,
 					       route->path, NULL };
-	figures_count_route(call, tally, began_ns, exchange_status(exchange) ?: 400);
+	figures_count_route(call, tally, began_ns, http_status);
 }
 
-/* CALL with the request's context. A key that is too long gives way to its hash. */
-static struct cell_call *context_take(struct cell_call *call, struct exchange *exchange)
+struct cell_call *route_with_key(struct cell_call *call, const char *key)
 {
-	const char *key = exchange_header(exchange, "idempotency-key");
-	size_t len = key ? strlen(key) : 0;
+	size_t len = strlen(key);
 	uint8_t hash[crypto_hash_sha256_BYTES];
 	char hex[2 * sizeof hash + 1];
 
-	if (!key)
-		return call;
 	/* The IETF draft has it in quotes; most clients send it bare. */
 	if (len >= 2 && *key == '"' && key[len - 1] == '"') {
 		key++;
@@ -138,22 +134,27 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	struct route_table *table = door->table;
 	struct visitor visitor = { &door->passes, exchange, .route = match->route };
 	const char *parent = exchange_header(exchange, "traceparent");
+	const char *key = exchange_header(exchange, "idempotency-key");
 	const struct trace_span *span;
 
 	if (parent)
 		trace_take(call, parent);
 	span = trace_begin(call);
-	call = context_take(call, exchange);
+	if (key && match->route->kind != ROUTE_GRAPHQL)
+		call = route_with_key(call, key);
 	table->n_refs++;
 	switch (match->route->kind) {
 	case ROUTE_REST: rest_serve(call, &visitor, match); break;
 	case ROUTE_RPC: grpc_serve(call, &visitor); break;
 	case ROUTE_FILES: files_serve(call, exchange, match, door); break;
+	case ROUTE_GRAPHQL: graphql_serve(call, exchange, door, match->route->graph); break;
+	case ROUTE_RESOLVER: break;
 	}
 	if (span)
 		span_end(call, span, exchange, match->route);
 	visitor_deinit(&visitor);
-	count(call, exchange, match->route, began_ns);
+	/* A request whose client has gone without an answer counts as the client's failure. */
+	route_count(call, match->route, began_ns, exchange_status(exchange) ?: 400);
 	route_table_unref(table);
 }
 

@@ -23,3 +23,10 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 /* The same as cell_stream_open_bytes(). IN is not used if the client streams. */
 struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
 				 const uint8_t *in, size_t in_len);
+
+/* CALL with a client's idempotency KEY. A key that is too long gives way to its hash. */
+struct cell_call *route_with_key(struct cell_call *call, const char *key);
+
+/* Count a request in ROUTE's metrics, as figures_count_route() does. */
+void route_count(struct cell_call *call, const struct route *route, uint64_t began_ns,
+		 unsigned http_status);

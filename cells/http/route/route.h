@@ -15,6 +15,7 @@
 #include <cell/internal/http_marks.h>
 #include <cell/internal/proxy.h>
 
+struct graph;
 struct rest_plan;
 struct route_node;
 
@@ -38,7 +39,15 @@ struct route_cell {
 	uint64_t asked; /* for follow.c: which instances it has asked last */
 };
 
-enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES };
+/* No path leads to a ROUTE_RESOLVER. Requests reach it through a ROUTE_GRAPHQL. */
+enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES, ROUTE_GRAPHQL, ROUTE_RESOLVER };
+
+/* An instance that serves a route, as follow_pin() has found it. */
+struct route_pin {
+	char place[128]; /* "" if there is none */
+	uint64_t instance;
+	uint64_t n_changes, until_ns; /* it holds until either is passed */
+};
 
 /* The guards of a method and of its service. The cell checks them. */
 struct route_guard {
@@ -51,7 +60,7 @@ struct route_guard {
 
 struct route {
 	enum route_kind kind;
-	const char *verb; /* "GET"; for the other kinds "RPC" and "FILES" */
+	const char *verb; /* "GET"; for the other kinds "RPC", "FILES" and "GRAPHQL" */
 	const char *path; /* with the service's prefix */
 	struct pattern pattern;
 	struct route_cell *cell;
@@ -63,14 +72,24 @@ struct route {
 	struct route_tally tally; /* the one part that changes: dispatch.c fills it */
 	bool is_of_auth; /* its cell is `auth` */
 
-	/* Only for ROUTE_REST. google.api.http has become such a mark, too. */
+	/* For REST and resolvers. google.api.http has become such a mark, too. */
 	struct http_route mark;    /* `body` is never "" */
 	const char *const *names; /* of the placeholders: "id", "book.id" */
 	size_t n_names;
 	struct rest_plan *plan;
 
 	struct http_folder folder; /* only for ROUTE_FILES */
+	const struct graph *graph; /* only for ROUTE_GRAPHQL */
+	uint32_t resolver_mark;    /* only for ROUTE_RESOLVER: MARK_QUERY or the like */
 };
+
+static inline bool route_needs_auth(const struct route *route)
+{
+	return route->guard.text && !route->guard.is_off && !route->is_of_auth;
+}
+
+/* Whether a cell with this SCHEMA lets the door call ROUTE's method. */
+bool route_is_served_by(const struct route *route, const struct ops_schema_report *schema);
 
 /* The routes for one host name. */
 struct route_host {
@@ -91,6 +110,7 @@ struct route_table {
 	struct route_node *root;         /* of the routes without a host */
 	struct route_host *hosts;
 	size_t n_hosts;
+	struct graph *graphs;
 	struct cell_arena arena;
 	unsigned n_refs;
 };

@@ -1,4 +1,5 @@
 /* Reads the marks of schemas, and makes routes of them. */
+#include "../graphql/graph.h"
 #include "../rest/fields.h"
 #include "audit_marks.cell.h"
 #include "auth_marks.cell.h"
@@ -7,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
@@ -187,6 +189,21 @@ static int rpc_read(struct reader *reader)
 								   method->full_name) });
 }
 
+/* graphs_enter() reads the marks. */
+static int resolvers_read(struct reader *reader)
+{
+	const struct schema_options *options = &reader->method->options;
+	struct route route = { .kind = ROUTE_RESOLVER, .verb = "GRAPHQL", .path = GRAPHQL_PATH };
+	int r = 0;
+
+	for (uint32_t mark = MARK_QUERY; r == 0 && mark <= MARK_FIELD; mark++) {
+		route.resolver_mark = mark;
+		if (descriptor_get(descriptor_of(options->bytes, options->len), mark).field)
+			r = route_add(reader, route);
+	}
+	return r;
+}
+
 static void guard_print(struct strbuf *text, const struct auth_guard *mark)
 {
 	for (size_t i = 0; i < mark->n_require; i++)
@@ -253,6 +270,8 @@ static int service_read(struct reader *reader, const struct schema_service *serv
 	for (size_t i = 0; r == 0 && i < service->n_methods; i++) {
 		reader->method = &service->methods[i];
 		r = guard_read(reader) ?: rest_read(reader) ?: rpc_read(reader);
+		if (r == 0)
+			r = resolvers_read(reader);
 		if (r < 0)
 			return cell_wrap(reader->err, r, "%s", reader->method->name);
 	}
@@ -300,11 +319,6 @@ static int cell_read(struct reader *reader, const struct http_version *version)
 	return r;
 }
 
-static bool needs_auth(const struct route *route)
-{
-	return route->guard.text && !route->guard.is_off && !route->is_of_auth;
-}
-
 /* Returns 1; 0 if a newer version of its cell has the route there already; or an error. */
 static int tree_enter(struct route_table *table, struct route_node **root,
 		      const struct route *route, struct cell_error *err)
@@ -348,7 +362,7 @@ static int trees_enter(struct route_table *table, const struct route *route,
 		r = tree_enter(table, &host->root, route, err);
 		if (r < 0)
 			return cell_wrap(err, r, "%s", site->hosts[i]);
-		host->needs_auth |= r && needs_auth(route);
+		host->needs_auth |= r && route_needs_auth(route);
 		is_taken |= r;
 	}
 	return is_taken;
@@ -358,12 +372,13 @@ static int trees_enter(struct route_table *table, const struct route *route,
 static int route_enter(struct route_table *table, struct cell_error *err)
 {
 	struct route *route = &table->routes[table->n_routes];
-	int r = trees_enter(table, route, err);
+	int r = route->kind == ROUTE_RESOLVER ? graphs_enter(table, route, err)
+					      : trees_enter(table, route, err);
 
 	if (r <= 0)
 		return r;
 	table->n_routes++;
-	table->needs_auth |= needs_auth(route);
+	table->needs_auth |= route_needs_auth(route);
 	route->names = route->pattern.names;
 	route->n_names = route->pattern.n_names;
 	if (route->kind == ROUTE_REST)
@@ -397,7 +412,7 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 		table->routes[table->n_routes] = reader.routes[i];
 		r = route_enter(table, err);
 	}
-	return r;
+	return r ?: graphs_finish(table, err);
 }
 
 int route_table_new(struct route_table **ret_table, const struct http_stored *stored,
@@ -422,8 +437,26 @@ void route_table_unref(struct route_table *table)
 {
 	if (!table || --table->n_refs)
 		return;
+	graphs_deinit(table);
 	for (size_t i = 0; i < table->n_cells; i++)
 		schema_release(table->cells[i].schema);
 	cell_arena_deinit(&table->arena);
 	free(table);
+}
+
+/* USERDATA points to the name that is missing so far. */
+static void on_method(void *userdata, const char *method)
+{
+	const char **missing = userdata;
+
+	if (*missing && strcmp(*missing, method) == 0)
+		*missing = NULL;
+}
+
+bool route_is_served_by(const struct route *route, const struct ops_schema_report *schema)
+{
+	const char *missing = route->raw.full_name;
+
+	(void)http_marks_scan(schema, on_method, &missing, &(size_t){ 0 });
+	return !missing;
 }

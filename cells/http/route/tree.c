@@ -144,7 +144,7 @@ static void allow_add(struct search *search, const struct route_node *node)
 	for (size_t i = 0; i < node->n_routes; i++) {
 		const struct route *route = node->routes[i];
 
-		if (route->kind == ROUTE_REST &&
+		if ((route->kind == ROUTE_REST || route->kind == ROUTE_GRAPHQL) &&
 		    is_same(route->pattern.suffix, search->suffix) &&
 		    !strstr(search->allow.text ?: "", route->verb))
 			strbuf_put(&search->allow, "%s%s%s", search->allow.len ? ", " : "",

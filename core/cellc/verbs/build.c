@@ -160,7 +160,8 @@ static int routes(struct command *command, const struct project *project, int *r
 	struct cell_call *call;
 	int r = 0;
 
-	if (project->offline || !steps_uses(project, HTTP_CELL))
+	if (project->offline ||
+	    (!steps_uses(project, HTTP_CELL) && !steps_uses(project, "graphql")))
 		return 0;
 	/* An argument may be another target, such as `clean`. */
 	if (!command->opts.n_args && *steps_program(".", &arena))

@@ -50,6 +50,11 @@ struct method_stats *figures_of(struct cell_call *call, const struct cell_method
 	return &server_find(call->root->rt, method->channel, method->hash)->stats;
 }
 
+uint64_t figures_now(void)
+{
+	return clock_fast_ns();
+}
+
 uint64_t figures_begin(struct method_stats *stats)
 {
 	stats->calls++;

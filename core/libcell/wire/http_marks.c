@@ -25,6 +25,15 @@ static bool has(struct descriptor_marks marks, uint32_t mark)
 	return descriptor_mark(marks, mark).field != 0;
 }
 
+static bool is_marked(struct descriptor_marks marks)
+{
+	for (struct part mark; descriptor_next_mark(&marks, 0, &mark);)
+		if (mark.field == MARK_ROUTE || mark.field == MARK_RPC ||
+		    (mark.field >= MARK_QUERY && mark.field <= MARK_FIELD))
+			return true;
+	return false;
+}
+
 static void scan_folders(struct scan *scan, struct descriptor_marks marks)
 {
 	struct part mark;
@@ -60,7 +69,7 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 
 		if (deliverer_of(options))
 			continue;
-		if (!is_whole && !has(options, MARK_ROUTE) && !has(options, MARK_RPC) &&
+		if (!is_whole && !is_marked(options) &&
 		    !(has(options, MARK_GOOGLE) && has(own, MARK_SERVICE_ROUTES))) {
 			scan->n_private += has(options, MARK_GOOGLE);
 			continue;

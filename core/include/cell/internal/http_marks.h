@@ -18,6 +18,16 @@ enum {
 	MARK_GOOGLE = 72295728
 };
 
+/* Those of proto/graphql_marks.proto. */
+enum { MARK_QUERY = 211032, MARK_MUTATION, MARK_SUBSCRIPTION, MARK_FIELD };
+
+static inline const char *resolver_word(unsigned mark)
+{
+	static const char *const words[] = { "query", "mutation", "subscription", "field" };
+
+	return words[mark - MARK_QUERY];
+}
+
 /*
  * Call FN, unless it is NULL, with the full name of each served method that `http` may call.
  * Those are the marked ones, and all of the package cell.http.v1. Returns their number,

@@ -67,7 +67,13 @@ bool macro_is_without(const struct cell_macro_work *work, const char *change);
 /* The namespace of the guards. Its attributes stay when its feature is off. */
 #define MACRO_GUARDS "auth"
 
-/* Whether NS::NAME is a guard. Routes need one, so `http` also sees those at file scope. */
+/* Whether the macros of NS open handlers to the web. They also see guards at file scope. */
+static inline bool macro_makes_routes(const char *ns)
+{
+	return strcmp(ns, "http") == 0 || strcmp(ns, "graphql") == 0;
+}
+
+/* Whether NS::NAME is a guard. */
 static inline bool macro_is_guard(const char *ns, const char *name)
 {
 	return strcmp(ns, MACRO_GUARDS) == 0 && strcmp(name, "role") != 0 &&

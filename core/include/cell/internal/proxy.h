@@ -22,6 +22,9 @@ struct route_tally {
 	struct route_figures *figures; /* NULL at first; then the runtime's */
 };
 
+/* The time, as figures_begin() returns it. */
+uint64_t figures_now(void);
+
 /* Count a request that began at BEGAN_NS of figures_begin(), and got HTTP_STATUS. */
 void figures_count_route(struct cell_call *call, struct route_tally *route, uint64_t began_ns,
 			 unsigned http_status);

@@ -58,10 +58,12 @@ typedef void exchange_handler(struct cell_call *call, struct exchange *exchange,
 bool exchange_should_end(const struct exchange *exchange);
 
 /*
- * Call this once, before serving a stream that may stay open and idle. Such streams get only
+ * Call this before serving each stream that may stay open and idle. Such streams get only
  * a part of the server's tasks. Returns 0, or CELL_UNAVAILABLE: then refuse the request.
  */
 int exchange_admit_stream(struct cell_call *call, struct exchange *exchange);
+/* Such a stream has ended, and the request goes on. */
+void exchange_release_stream(struct exchange *exchange);
 
 /* ---- the request ---- */
 

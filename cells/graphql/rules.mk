@@ -1,0 +1,1 @@
+graphql_MAX_KIB := 150

@@ -1,0 +1,46 @@
+/* Makes the calls of a GraphQL operation. Each is admitted like a request to its own route.
+ */
+#pragma once
+
+#include "../guard/visitor.h"
+#include "graph.h"
+
+struct door;
+
+/* All calls of one operation share this. */
+struct calls {
+	struct door *door;
+	struct exchange *exchange;
+	const struct exchange
+		*head;        /* the same, or a copy with the credential of a WebSocket */
+	unsigned n_mutations; /* so far */
+	bool has_secrets, is_personal; /* as in the plans of the resolvers so far */
+};
+
+/*
+ * Make the remaining calls of RUN, level by level. The replies live in CALL. Waits. Returns 0
+ * with the response, or -ENOMEM, also if RUN is NULL.
+ */
+int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
+	      struct cell_bytes *ret_json);
+
+/* One call on its way. It must not move. */
+struct resolving {
+	struct visitor visitor;
+	struct cell_metadata metadata;
+	struct cell_call *call; /* to make it with */
+	struct cell_bytes request;
+};
+
+/*
+ * Admit the visitor for WANTED, and complete its request. May wait. Returns 0 or a status.
+ * In both cases the caller must deinit the visitor.
+ */
+int resolving_begin(struct resolving *it, struct calls *calls, struct cell_call *call,
+		    const struct gql_call *wanted);
+
+/* The part of IT's failure R that the client may see, in the call's arena. Logs the cause. */
+struct gql_failure resolving_failure(struct resolving *it, int r);
+
+/* Count IT in the metrics of its resolver. STATUS is that of its failure, or 0. */
+void resolving_count(const struct resolving *it, uint64_t began_ns, int status);

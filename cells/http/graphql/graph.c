@@ -1,0 +1,280 @@
+#include "graph.h"
+
+#include "../rest/plan.h"
+#include "../route/host.h"
+#include "../route/tree.h"
+#include "graphql_marks.cell.h"
+#include "language/sdl.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <ctype.h>
+#include <strings.h>
+
+struct graph *graph_find(const struct route_table *table, const char *host)
+{
+	struct graph *graph = table->graphs;
+
+	while (graph && strcasecmp(graph->host, host) != 0)
+		graph = graph->next;
+	return graph;
+}
+
+static bool is_same_cell(const struct route_cell *a, const struct route_cell *b)
+{
+	return strcmp(a->ref.cell, b->ref.cell) == 0;
+}
+
+/* ---- resolvers ---- */
+
+/* Why ROUTE cannot have MARK; or NULL. */
+static const char *mark_fault(const struct route *route, const struct graphql_resolver *mark)
+{
+	const struct schema_method *method = route->method;
+
+	if (!mark->public_ && !route->guard.text)
+		return "a resolver needs `public: true`, or a guard";
+	if (method->client_streams)
+		return "a resolver takes one request, and no stream";
+	if (route->resolver_mark == MARK_SUBSCRIPTION && !method->server_streams)
+		return "a subscription must stream its replies";
+	if (route->resolver_mark != MARK_SUBSCRIPTION && method->server_streams)
+		return "it streams its replies, so it must be a subscription";
+	if (route->resolver_mark == MARK_FIELD && !*mark->of)
+		return "a field needs `of`, the type that gets it";
+	if (route->resolver_mark != MARK_FIELD && *mark->of)
+		return "only a field has `of`";
+	return NULL;
+}
+
+/* Fill BOUND from ROUTE's mark. The plan of REST places the headers and cookies. */
+static int resolver_read(struct gql_resolver *bound, struct route *route,
+			 struct cell_arena *arena, struct cell_error *err)
+{
+	static const char *const roots[] = { "Query", "Mutation", "Subscription" };
+	const struct schema_method *method = route->method;
+	struct graphql_resolver mark;
+	int r = schema_mark(&method->options, route->resolver_mark, &graphql_resolver_type,
+			    &mark, arena, err);
+
+	if (r < 0)
+		return r;
+	if (mark_fault(route, &mark))
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s", mark_fault(route, &mark));
+	*bound = (struct gql_resolver){ .cell = route->cell->ref.cell,
+					.method = method,
+					.name = mark.name };
+	if (!*mark.name)
+		bound->name = cell_arena_printf(arena, "%c%s", tolower(*method->name),
+						method->name + 1);
+	if (!bound->name)
+		return no_memory(err, "a resolver");
+	if (route->resolver_mark == MARK_FIELD)
+		bound->of = mark.of;
+	else
+		bound->kind = route->resolver_mark - MARK_QUERY;
+	route->path = cell_arena_printf(arena, "%s.%s", bound->of ?: roots[bound->kind],
+					bound->name);
+	if (!route->path)
+		return no_memory(err, "a resolver");
+	route->mark = (struct http_route){ .body = "*", .response_body = "", .envelope = "" };
+	return rest_plan_make(&route->plan, route, arena, err);
+}
+
+/* The graph of HOST; a new one if need be. NULL without memory. */
+static struct graph *graph_get(struct route_table *table, const char *host)
+{
+	struct graph *graph = graph_find(table, host);
+
+	if (graph)
+		return graph;
+	graph = cell_arena_alloc(&table->arena, sizeof *graph);
+	if (!graph)
+		return NULL;
+	*graph = (struct graph){ .next = table->graphs,
+				 .host = host,
+				 .api = gql_api_new(&table->arena) };
+	if (!graph->api)
+		return NULL;
+	table->graphs = graph;
+	return graph;
+}
+
+static int resolver_add(struct route_table *table, const char *host,
+			const struct resolver *model, struct cell_error *err)
+{
+	struct resolver *resolver = arena_copy(&table->arena, model, sizeof *model);
+	struct graph *graph = graph_get(table, host);
+
+	if (!resolver || !graph ||
+	    !array_push(&table->arena, graph->resolvers, graph->n_resolvers))
+		return no_memory(err, "a resolver");
+	graph->resolvers[graph->n_resolvers - 1] = resolver;
+	resolver->bound.userdata = resolver;
+	return gql_api_add(graph->api, &resolver->bound, err);
+}
+
+static bool is_partial(const struct route_table *table, const struct route *route)
+{
+	for (size_t i = 0; i < table->n_cells; i++) {
+		const struct route_cell *other = &table->cells[i];
+
+		if (other != route->cell && is_same_cell(other, route->cell) &&
+		    !route_is_served_by(route, other->report))
+			return true;
+	}
+	return false;
+}
+
+static bool is_listed(const struct route_table *table, const struct route *route)
+{
+	for (size_t i = 0; i < table->n_routes; i++)
+		if (is_same_cell(table->routes[i].cell, route->cell) &&
+		    strcmp(table->routes[i].path, route->path) == 0)
+			return true;
+	return false;
+}
+
+int graphs_enter(struct route_table *table, struct route *route, struct cell_error *err)
+{
+	const struct ops_site *site = route->cell->site;
+	struct resolver model = { .is_partial = is_partial(table, route) };
+	int r = resolver_read(&model.bound, route, &table->arena, err);
+
+	if (r < 0)
+		return cell_wrap(err, r, "%s", route->method->name);
+	model.route = *route;
+	if (!site->n_hosts)
+		r = resolver_add(table, "", &model, err);
+	for (size_t i = 0; r == 0 && i < site->n_hosts; i++) {
+		struct route_host *host = route_host_add(table, route->cell, site->hosts[i]);
+
+		if (!host)
+			return no_memory(err, "a host");
+		host->needs_auth |= route_needs_auth(route);
+		r = resolver_add(table, site->hosts[i], &model, err);
+	}
+	return r < 0 ? r : !is_listed(table, route);
+}
+
+/* ---- graphs ---- */
+
+/* Whether VERSION has no resolver in GRAPH, but another version of its cell has. */
+static bool is_changing_over(const struct graph *graph, const struct route_cell *version)
+{
+	bool has_other = false;
+
+	for (size_t i = 0; i < graph->n_resolvers; i++) {
+		const struct route_cell *cell = graph->resolvers[i]->route.cell;
+
+		if (cell == version)
+			return false;
+		has_other |= is_same_cell(cell, version);
+	}
+	return has_other;
+}
+
+/* A cell may replace its own route with resolvers. That route answers until the rollout ends.
+ */
+static int path_enter(struct route_table *table, const struct route *route,
+		      struct cell_error *err)
+{
+	const struct graph *graph = route->graph;
+	struct route_node **root = &table->root;
+	const struct route *other;
+
+	if (*graph->host)
+		root = &route_host_find(table, graph->host)->root;
+	if (tree_add(root, &table->arena, route, &other) < 0)
+		return no_memory(err, "a route");
+	if (!other || is_changing_over(graph, other->cell))
+		return 0;
+	return cell_fail(err, CELL_ALREADY_EXISTS,
+			 "the cell %s has the route %s %s, which the resolvers of %s need; "
+			 "give that route another path",
+			 other->cell->ref.cell, other->verb, other->path,
+			 graph->resolvers[0]->bound.cell);
+}
+
+static int graph_finish(struct route_table *table, struct graph *graph,
+			struct cell_error *err)
+{
+	const struct route *first = &graph->resolvers[0]->route;
+	int r = gql_api_finish(graph->api, err);
+
+	if (r < 0)
+		return r;
+	graph->cache = gql_cache_new(graph->api);
+	if (!graph->cache)
+		return no_memory(err, "a cache of documents");
+	graph->door = (struct route_cell){ .ref.cell = HTTP_CELL, .site = first->cell->site };
+	graph->get = (struct route){ .kind = ROUTE_GRAPHQL,
+				     .verb = "GET",
+				     .path = GRAPHQL_PATH,
+				     .pattern = first->pattern,
+				     .cell = &graph->door,
+				     .graph = graph };
+	graph->post = graph->get;
+	graph->post.verb = "POST";
+	return path_enter(table, &graph->get, err) ?: path_enter(table, &graph->post, err);
+}
+
+int graphs_finish(struct route_table *table, struct cell_error *err)
+{
+	int r = 0;
+
+	for (struct graph *graph = table->graphs; r == 0 && graph; graph = graph->next)
+		r = graph_finish(table, graph, err);
+	return r;
+}
+
+void graphs_deinit(struct route_table *table)
+{
+	for (struct graph *graph = table->graphs; graph; graph = graph->next)
+		gql_cache_free(graph->cache);
+}
+
+int graphs_check(const struct route_table *table, struct cell_error *err)
+{
+	for (const struct graph *graph = table->graphs; graph; graph = graph->next) {
+		for (size_t i = 0; i < graph->n_resolvers; i++) {
+			const struct gql_resolver *it = &graph->resolvers[i]->bound;
+
+			if (it->is_orphan)
+				return cell_fail(
+					err, CELL_FAILED_PRECONDITION,
+					"GraphQL lacks the field '%s' of the cell %s, since "
+					"no resolver returns '%s'; start a cell that does%s%s",
+					it->name, it->cell, it->of,
+					*graph->host ? ", with the host " : "", graph->host);
+		}
+	}
+	return 0;
+}
+
+int graph_describe(const char **ret_sdl, const struct route_table *table, const char *host,
+		   struct cell_arena *arena, struct cell_error *err)
+{
+	const struct graph *graph = graph_find(table, host);
+	const char *sdl;
+
+	if (!table->graphs)
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "no cell has a resolver here; see graphql-macros(7)");
+	if (!*host && !table->graphs->next)
+		graph = table->graphs;
+	if (!graph && *host)
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "no resolver has the host '%.100s'; see `cell http routes`",
+				 host);
+	if (!graph)
+		return cell_fail(
+			err, CELL_NOT_FOUND,
+			"each host has its own schema; name one: cell graphql schema %s",
+			table->graphs->host);
+	sdl = gql_sdl_print(arena, gql_api_schema(graph->api));
+	if (!sdl)
+		return no_memory(err, "a schema");
+	*ret_sdl = sdl;
+	return 0;
+}

@@ -1,0 +1,27 @@
+/* The parameters of a GraphQL request, as a URL's query, a body and connection_init have
+ * them. */
+#include "http/graphql/params.h"
+
+#include <cell/cell.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const char *text = cell_arena_strndup(&arena, (const char *)data, size);
+	const struct cell_bytes body = { .at = data, .len = size };
+	json_auto_t *object = NULL;
+	struct exchange head = { 0 };
+	struct gql_params params;
+	struct cell_error err;
+
+	if (params_parse_json(&object, body, "the body", &err) < 0 &&
+	    params_parse_url(&object, text, &arena, &err) < 0)
+		return 0;
+	if (params_read(&params, object, &err) == 0)
+		cell_assert(!params.query[params.query_len]);
+	if (params_add_credential(&head, object, &arena, &err) == 0 && head.n_headers)
+		cell_assert(!strpbrk(head.headers->value, "\r\n"));
+	return 0;
+}

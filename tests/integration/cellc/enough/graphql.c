@@ -1,0 +1,11 @@
+[[cell::service("enough")]];
+struct [[cell::message]] page {
+	const char *title;
+};
+
+[[cell::handler, graphql::query(public = true)]]
+static int page(struct cell_call *, struct page *out)
+{
+	out->title = "enough";
+	return 0;
+}

@@ -1,0 +1,47 @@
+/* A second cell. Its flags choose its resolvers. */
+#include <cell/cell.h>
+
+/* clang-format off */
+[[cell::service("stars")]];
+
+struct [[cell::message]] rating { int32_t stars; };
+
+#ifdef FIELD
+struct [[cell::message]] user { uint64_t id; };
+
+[[cell::handler, graphql::field(of = "user", public = true)]]
+static int rating(struct cell_call *, const struct user *in, struct rating *out)
+{
+	out->stars = (int32_t)in->id;
+	return 0;
+}
+#endif
+
+#ifdef RIVAL
+struct [[cell::message]] user { bool is_other; };
+
+[[cell::handler, graphql::query(public = true)]]
+static int rival(struct cell_call *, struct user *) { return 0; }
+#endif
+
+#ifdef ROUTE
+[[cell::handler, http::post("/graphql", public = true)]]
+static int own(struct cell_call *) { return 0; }
+#endif
+
+#ifdef GUARDED
+[[auth::protected]];
+
+[[cell::handler, graphql::query]]
+static int closed(struct cell_call *, struct rating *) { return 0; }
+#endif
+
+#ifdef OLD
+[[cell::handler, graphql::query(public = true)]]
+static int older(struct cell_call *, struct rating *out) { out->stars = 1; return 0; }
+#endif
+
+#ifdef NEW
+[[cell::handler, graphql::query(public = true)]]
+static int newer(struct cell_call *, struct rating *out) { out->stars = 2; return 0; }
+#endif
