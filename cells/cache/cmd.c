@@ -202,37 +202,6 @@ static int drop(struct command *command, const char *cell, const char *tag)
 
 /* --- settings -------------------------------------------------------------------------- */
 
-/* TEXT NULL removes the override. */
-static int restart_with(struct command *command, const char *path, const char *text)
-{
-	struct cell_call *call = command_call(command);
-	struct core_instance_info instance;
-	struct core_cell_page page;
-	int err =
-		core_list_cells(call, &(struct core_list_request){ .cell = "cache" }, &page);
-
-	if (err)
-		return err;
-	if (page.n_cells && page.cells->of_user)
-		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
-			"this needs Cell's own cache, but a user's cell has that name; "
-			"rename that cell to use both");
-	if (text)
-		err = path_write(path, text, strlen(text), cell_error_slot(call));
-	else
-		err = path_remove(path, cell_error_slot(call));
-	if (err)
-		return err;
-	err = core_retire(call, &(struct core_retire_request){ .cell = "cache" }, &instance);
-	if (err && err != CELL_NOT_FOUND)
-		return err;
-	return core_spawn(call,
-			  &(struct core_spawn_request){ .cell = "cache",
-							.only_if_none = true },
-			  &instance);
-}
-
 /* A setting that does not work is taken back. */
 static int choose(struct command *command, const char *name, const char *text,
 		  bool needs_redis)
@@ -248,7 +217,7 @@ static int choose(struct command *command, const char *name, const char *text,
 	if (err)
 		return err;
 	(void)path_read(path, 65536, cell_arena(call), &before, &len, NULL);
-	err = restart_with(command, path, text);
+	err = override_apply(command_call(command), "cache", path, text);
 	if (!err)
 		err = describe(command, &now);
 	if (!err && needs_redis && *now.redis_error)
@@ -257,7 +226,7 @@ static int choose(struct command *command, const char *name, const char *text,
 	if (!err)
 		return status(command);
 	error = *cell_error(call);
-	(void)restart_with(command, path, before);
+	(void)override_apply(command_call(command), "cache", path, before);
 	*cell_error_slot(call) = error;
 	return err;
 }

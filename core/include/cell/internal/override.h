@@ -11,5 +11,10 @@
 /* The path of NAME, such as "secret.cell.d/vault.conf". It lives in CALL. Asks cellcore. */
 int override_find(struct cell_call *call, const char *name, const char **ret_path);
 
+/* Write TEXT to PATH, or remove that if TEXT is NULL. Then start the shipped CELL anew.
+ * Waits. */
+int override_apply(struct cell_call *call, const char *cell, const char *path,
+		   const char *text);
+
 /* Whether SERVER, which is HOST or HOST:PORT, is on this machine. */
 bool server_is_local(const char *server);
