@@ -3,6 +3,8 @@
 #include "../lock/key.h"
 #include "../util/writer.h"
 
+#include <cell/internal/facts.h>
+#include <cell/internal/part.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <errno.h>
@@ -10,6 +12,10 @@
 #include <sodium/utils.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* An outline keeps all values up to this size, and opens larger ones to this depth. */
+#define OUTLINE_VALUE_BYTES 512
+#define OUTLINE_DEPTH       3
 
 /* The path WRITTEN in the file SOURCE, as seen from the current folder. */
 static const char *path_beside(const char *source, const char *written,
@@ -58,37 +64,69 @@ static bool files_have(const struct file_arguments *files, const char *name)
 	return false;
 }
 
-static int files_add(struct file_arguments *files, const char *path, const char *root,
-		     struct cell_arena *arena, const char **ret_base64,
+/* The protobuf message from AT to END without its large values. Empty if it is no message. */
+static struct strbuf outline_of(const uint8_t *at, const uint8_t *end, unsigned depth,
+				struct cell_arena *arena)
+{
+	struct strbuf out = writer_new(arena), inner;
+	uint8_t head[20], *head_end;
+	struct part part;
+
+	while (depth && at < end) {
+		if (!part_next(&at, end, &part) || !part.field ||
+		    out.len > FILE_ARGUMENTS_MAX_BYTES)
+			return writer_new(arena);
+		if (part_len(&part) <= OUTLINE_VALUE_BYTES) {
+			strbuf_add(&out, (const char *)part.start, (size_t)(at - part.start));
+			continue;
+		}
+		inner = outline_of(part.at, part.end, depth - 1, arena);
+		head_end = cell_encode_varint(head, part.field << 3 | part.wire);
+		head_end = cell_encode_varint(head_end, inner.len);
+		strbuf_add(&out, (const char *)head, (size_t)(head_end - head));
+		strbuf_add(&out, inner.text, inner.len);
+	}
+	return out;
+}
+
+static int files_add(struct file_arguments *files, struct file_argument *file,
+		     const char *root, struct cell_arena *arena, const char **ret_base64,
 		     struct cell_error *err)
 {
-	struct file_argument file = { .path = path };
-	char *bytes;
-	size_t len;
-	int r = file_locate(&file, root, arena, err);
+	const size_t max =
+		file->is_embedded ? FILE_EMBEDDED_MAX_BYTES : FILE_ARGUMENTS_MAX_BYTES;
+	struct strbuf content;
+	int r = file_locate(file, root, arena, err);
 
 	if (r < 0)
 		return r;
-	r = path_read(path, FILE_ARGUMENTS_MAX_BYTES - files->size_bytes, arena, &bytes, &len,
+	r = path_read(file->path, max - files->size_bytes, arena, &content.text, &content.len,
 		      err);
 	if (r == -EFBIG)
 		return cell_fail(
 			err, r,
-			"'%s' is too large: the files of a declaration may have %d MiB", path,
-			FILE_ARGUMENTS_MAX_BYTES >> 20);
+			"'%s' is too large: the files of a declaration may have %zu MiB",
+			file->path, max >> 20);
 	if (r < 0)
 		return r;
-	files->size_bytes += len;
-	file.hash = key_hash(bytes, len, arena);
-	if (!files_have(files, file.name))
-		*must_add(arena, files->list, files->n) = file;
-	*ret_base64 = base64_of(bytes, len, arena);
+	file->size_bytes = content.len;
+	file->hash = key_hash(content.text, content.len, arena);
+	if (files->size_bytes + content.len > FILE_ARGUMENTS_MAX_BYTES)
+		content = outline_of((uint8_t *)content.text,
+				     (uint8_t *)content.text + content.len, OUTLINE_DEPTH,
+				     arena);
+	if (files->size_bytes + content.len > FILE_ARGUMENTS_MAX_BYTES)
+		content.len = 0;
+	files->size_bytes += content.len;
+	if (!files_have(files, file->name))
+		*must_add(arena, files->list, files->n) = *file;
+	*ret_base64 = base64_of(content.text, content.len, arena);
 	return 0;
 }
 
-/* Append BASE64 to ATTRIBUTE's values, as the child of value I. */
-static void content_append(struct macro_attribute *attribute, size_t i, const char *base64,
-			   struct cell_arena *arena)
+/* Append TEXT and NUMBER to ATTRIBUTE's values, as a child of value I. */
+static void child_append(struct macro_attribute *attribute, size_t i, const char *text,
+			 size_t number, struct cell_arena *arena)
 {
 	struct macro_value *values =
 		must_new(arena, struct macro_value, attribute->n_values + 1);
@@ -97,7 +135,8 @@ static void content_append(struct macro_attribute *attribute, size_t i, const ch
 	values[attribute->n_values++] = (struct macro_value){
 		.kind = MACRO_VALUE_KIND_STRING,
 		.name = "",
-		.text = base64,
+		.text = text,
+		.integer = (int64_t)number,
 		.parent = (uint32_t)i + 1,
 	};
 	attribute->values = values;
@@ -122,21 +161,26 @@ int file_arguments_read(struct file_arguments *files, struct macro_attribute *at
 {
 	for (size_t i = 0, n = attribute->n_values; i < n; i++) {
 		const char *written = attribute->values[i].text, *base64 = NULL;
+		struct file_argument file = { 0 };
 		struct cell_error err;
 		int r;
 
 		if (attribute->values[i].kind != MACRO_VALUE_KIND_FILE)
 			continue;
+		file.path = path_beside(source->at.file, written, arena);
+		file.is_embedded = facts_have(facts_shipped(attribute->ns), "macros",
+					      "embeds", attribute->name);
 		if (!*written || *written == '/')
 			r = cell_fail(&err, -ENOENT, "'%s' is not a relative path", written);
 		else
-			r = files_add(files, path_beside(source->at.file, written, arena),
-				      root, arena, &base64, &err);
+			r = files_add(files, &file, root, arena, &base64, &err);
 		if (r < 0) {
 			report(source, i, &err, diag);
 			return -EINVAL;
 		}
-		content_append(attribute, i, base64, arena);
+		child_append(attribute, i, base64, 0, arena);
+		if (file.is_embedded)
+			child_append(attribute, i, file.hash, file.size_bytes, arena);
 	}
 	return 0;
 }

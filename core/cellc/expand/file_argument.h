@@ -8,11 +8,15 @@
 
 /* Of all files of one declaration. In base64, they still fit into one message. */
 #define FILE_ARGUMENTS_MAX_BYTES (8 * 1024 * 1024)
+/* Of a file that goes into the program. Code reaches only 2 GiB of data. */
+#define FILE_EMBEDDED_MAX_BYTES (1024 * 1024 * 1024)
 
 struct file_argument {
 	const char *path; /* from the current folder, as make needs it */
 	const char *name; /* from the project's root, behind all links */
 	const char *hash; /* 64 digits */
+	size_t size_bytes;
+	bool is_embedded; /* see `embeds` in cell-facts(5) */
 };
 
 /* The files of one declaration, each once. */

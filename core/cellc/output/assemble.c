@@ -396,6 +396,24 @@ static const char *remote_types(const struct assembly *a, const struct declarati
 	return out.text;
 }
 
+/* Define cell_file_HASH, once in a program. No lock has this text, since its path varies. */
+static void embed(struct assembly *a, const struct file_argument *file, const char *stem)
+{
+	struct strbuf path = writer_new(a->arena);
+
+	for (const char *c = file->path; *c; c++)
+		strbuf_put(&path, "\\\\%03o", (uint8_t)*c);
+	assemble_insert(
+		a, a->unit->len, must_printf(a->arena, "exp/%s.file.c", stem),
+		must_printf(
+			a->arena,
+			"__asm__(\".ifndef %1$s\\n\"\n"
+			"\t\".pushsection .rodata.%1$s,\\\"aG\\\",%%progbits,%1$s,comdat\\n\"\n"
+			"\t\".weak %1$s\\n.hidden %1$s\\n%1$s: .incbin \\\"%2$s\\\"\\n\"\n"
+			"\t\".popsection\\n.endif\");\n",
+			must_printf(a->arena, "cell_file_%s", file->hash), path.text));
+}
+
 void assemble_add(struct assembly *a, const struct prepared *prepared,
 		  const struct answer *answer, const char *key)
 {
@@ -424,6 +442,9 @@ void assemble_add(struct assembly *a, const struct prepared *prepared,
 		}
 		assemble_insert(a, at, path, piece->text);
 	}
+	for (size_t i = 0; i < prepared->files.n; i++)
+		if (prepared->files.list[i].is_embedded)
+			embed(a, &prepared->files.list[i], stem);
 	insert_own(a, a->unit->len, stem, "provision", provisions(a, prepared, code));
 	insert_own(a, a->unit->len, stem, "layout",
 		   assemble_layout(&prepared->request, a->grown, a->n_grown, a->arena));
