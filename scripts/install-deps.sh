@@ -31,6 +31,7 @@ Installs the missing Debian packages of a set, and says which:
   check-avro      test, and what `make check-avro` uses
   check-payment   test, and what `make check-payment` uses
   check-influx    test, and what `make check-influx` uses
+  check-ml    test, and what `make check-ml` and `make bench-ml` use
   check-models    test, and what `make check-models` uses
   check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
@@ -158,6 +159,7 @@ check-stream) wanted="$everything $test nats-server kcat$(toolchain java default
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-ml) wanted="$everything $test python3-venv wrk" ;;
 check-influx) wanted="$everything $test influxdb" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;

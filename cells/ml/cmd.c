@@ -1,4 +1,6 @@
 /* cell ml: look at models, train them, and choose the one that serves. See cell-ml(1). */
+#include "cmd_model.h"
+
 #include "ml.cell.h"
 
 #include <cell/cell.h>
@@ -20,6 +22,21 @@ static const struct opts_argument table_arguments[] = {
 static const struct opts_argument promote_arguments[] = {
 	{ "TABLE", .help = "with ml::train; NAME or PROGRAM/NAME" },
 	{ "VERSION", .help = "a number that `cell ml show` lists" },
+	{ 0 },
+};
+static const struct opts_argument runtime_arguments[] = {
+	{ "PLACE", .help = "the folder of ONNX Runtime, a server's URL, or `system`",
+	  .is_optional = true },
+	{ 0 },
+};
+
+struct options {
+	const char *token_secret;
+};
+
+static const struct opts_option runtime_options[] = {
+	{ 0, "token-secret", OPTS_TEXT, offsetof(struct options, token_secret),
+	  .value = "NAME", .help = "the secret with the server's bearer token" },
 	{ 0 },
 };
 
@@ -52,11 +69,17 @@ static const struct opts_command forget_verb = {
 	.summary = "delete all models of a table",
 	.arguments = table_arguments,
 };
+static const struct opts_command runtime_verb = {
+	.name = "runtime",
+	.summary = "show or set what runs the ONNX models of this node",
+	.options = runtime_options,
+	.arguments = runtime_arguments,
+};
 
 static const struct opts_command table = {
 	.name = "cell ml",
 	.summary = "list, train and promote models",
-	.text = "Programs declare them with ml-macros(7).",
+	.text = "Programs declare them with ml-model(7) and ml-macros(7).",
 	.examples =
 		(const struct opts_example[]){
 			{ "cell ml", "the models and their scores" },
@@ -66,7 +89,7 @@ static const struct opts_command table = {
 		},
 	.commands = (const struct opts_command *const[]){ &list_verb, &show_verb, &train_verb,
 							  &promote_verb, &undo_verb,
-							  &forget_verb, NULL },
+							  &forget_verb, &runtime_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -110,10 +133,15 @@ static int list(struct command *command)
 			     { "note", .may_shrink = true } },
 		.keys = "trainings(name state note serving(version metric score trained_us) "
 			"next_us scores predictions latency_ns)",
-		.none = "no table has ml::train",
+		.none = "no table has ml::train, and no ONNX model is loaded here",
 	};
+	struct ml_listing trainings;
+	const int err = ml_list(command_call(command), &trainings);
 
-	return show_method(command, &ml_ref, &ml_service, "List", NULL, &listing);
+	if (err)
+		return err;
+	return cmd_list_with(command, show_value(&ml_listing_type, &trainings, listing.keys),
+			     &listing);
 }
 
 static void members_print(const char *title, const struct ml_member *members, size_t n)
@@ -264,7 +292,7 @@ static int undo(struct command *command, const struct ml_choice *choice)
 		       ?: serving_print(command, &summary);
 }
 
-static int run(struct command *command)
+static int run(struct command *command, const struct options *options)
 {
 	const struct opts_command *verb = command->opts.command;
 	const struct ml_choice choice = { .name = command_arg(command, 0) };
@@ -279,15 +307,18 @@ static int run(struct command *command)
 		return undo(command, &choice);
 	if (verb == &forget_verb)
 		return ml_forget(command_call(command), &choice);
+	if (verb == &runtime_verb)
+		return cmd_runtime(command, command_arg(command, 0), options->token_secret);
 	return list(command);
 }
 
 int main(int argc, char **argv)
 {
+	struct options options = { 0 };
 	struct command command;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	command_audit(&command, "ml.train ml.promote ml.undo ml.forget", argv);
-	return command_end(&command, run(&command));
+	return command_end(&command, run(&command, &options));
 }

@@ -1,13 +1,22 @@
 /* ml: runs the models of programs, and trains models on their tables. See cell-ml(8). */
 #include "macros.h"
 #include "metrics.h"
+#include "model/models.h"
 #include "train/trainer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/health.h>
+
+static void on_health(struct cell_call *call, void *userdata)
+{
+	const struct trainer *trainer = userdata;
+
+	cell_set_health(call, models_trouble() ?: trainer->trouble.text);
+}
 
 static int serve(struct cell_call *call, struct trainer *trainer)
 {
-	int r = cell_provide_kit(call, &ml_kit, trainer);
+	int r = cell_provide_kit(call, &ml_kit, trainer) ?: models_serve(call);
 
 	if (r < 0)
 		return r;
@@ -15,7 +24,10 @@ static int serve(struct cell_call *call, struct trainer *trainer)
 		    ?: cell_serve(call, &ops_metrics_service, &metrics_handlers, trainer);
 	if (r < 0)
 		return r;
-	return cell_loop_run(call);
+	health_on_ask(call, on_health, trainer);
+	r = cell_loop_run(call);
+	models_close();
+	return r;
 }
 
 int main(void)

@@ -1,5 +1,6 @@
 #include "metrics.h"
 
+#include "model/models.h"
 #include "train/trainer.h"
 
 #include <cell/internal/samples.h>
@@ -11,6 +12,7 @@ static int collect(struct cell_call *call, void *self, struct ops_sample_list *o
 
 	if (err)
 		return err;
+	models_collect(&samples);
 	return trainer_collect(self, &samples) ?: samples.err;
 }
 

@@ -217,6 +217,10 @@ bench-engines:
 bench-audit: all
 	O=$(O) tests/bench/audit.sh
 
+.PHONY: bench-ml
+bench-ml: all ml-tools
+	O=$(O) ML_PYTHON=$(ML_PYTHON) tests/bench/ml.sh
+
 .PHONY: bench-outbox
 bench-outbox: all
 	O=$(O) tests/bench/outbox.sh
@@ -319,6 +323,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,$(MAKE) --no-print-directory bench-ml)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/attributes.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_APP_RUN))

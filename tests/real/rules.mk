@@ -8,6 +8,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo ch
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop
 HEAVY_CHECKS += check-avro check-influx check-train
+HEAVY_CHECKS += check-ml
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
@@ -116,6 +117,20 @@ check-influx: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) POINTS=$(or $(POINTS),1000000) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/integration/influx/server.bats
+
+# ONNXRUNTIME names an installation of that library. One story downloads a model of 90 MB.
+ML_PYTHON ?= $(abspath $(O))/ml-python/bin/python
+.PHONY: ml-tools
+ml-tools:
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ml)
+	@[ -x $(dir $(ML_PYTHON))mlserver ] || { python3 -m venv $(O)/ml-python && \
+		$(ML_PYTHON) -m pip -q install huggingface_hub mlserver onnxruntime skl2onnx tokenizers; }
+
+check-ml: everything $(TEST_TOOLS) ml-tools
+	@: >$(O)/$@.txt
+	@O=$(O) ML_PYTHON=$(ML_PYTHON) RESULTS=$(abspath $(O))/$@.txt TEST_TIMEOUT=1800 \
+		BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/real/ml_model.bats
+	@cat $(O)/$@.txt
 
 # CHECKOUTS is a multiple of 20. stripe-mock has the API version of cells/payment/protocol.h.
 STRIPE_TOOLS ?= $(abspath $(O))/stripe

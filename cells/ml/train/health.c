@@ -47,7 +47,7 @@ static void health_task(struct cell_call *call, void *userdata)
 
 		/* The database reports its own troubles. */
 		if (!err || found.code)
-			cell_set_health(call, found.text);
+			trainer->trouble = found;
 		(void)cell_event_wait(err ? cell_within_ms(call, POLL_MS) : call,
 				      &trainer->health_changed);
 		cell_rewind(call, mark);

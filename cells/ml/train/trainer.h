@@ -14,6 +14,7 @@ struct trainer {
 	struct list served;       /* of serve.c */
 	bool is_active; /* this node has had a training, so the cell starts with it */
 	struct cell_event health_changed;
+	struct cell_error trouble; /* for the cell's health */
 };
 
 /* --- rpc.c --- */

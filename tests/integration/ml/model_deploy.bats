@@ -1,0 +1,66 @@
+#!/usr/bin/env bats
+# A model is part of its release.
+# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
+
+load model/story
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/deploy"
+
+setup() {
+	compile_setup
+	runtime_get
+	runtime_needed
+}
+
+teardown() {
+	shop_callers_end || true
+	runtime_remove
+	[ -z "$runtime" ] || mesh_stop
+}
+
+# release MODEL [OPTION...]
+release() {
+	cp "$1.onnx" model.onnx
+	cellc --start $flags -o scorer scorer.c $main $libs
+	cell deploy . "${@:2}"
+}
+score() { cell call scorer judge '{}' | jq .score; }
+# resident CELL: the KiB of each instance on this node
+resident() { for pid in $(node_pids "$1"); do awk '/^VmRSS/ { print $2 }' "/proc/$pid/status"; done; }
+calls_pass() { [ "$(loaded large .calls)" -gt "$1" ]; }
+
+@test "a model reaches the node with the label, and is replaced under load without a lost call" {
+	conf[2]='labels = models=yes'
+	shop_mesh
+	mesh_on 2 cell ml runtime "$runtime"
+	models_project "$BATS_TEST_TMPDIR/scorer" scorer
+	printf '%s\n' '[cell]' 'exec = scorer' '[uses]' 'ml = app' '[serves]' 'remote = */*' \
+		'[deploy]' 'requires = models=yes' 'wait = 200ms' >scorer.cell
+	release fraud --instances 3
+	[ "$(score)" = 321 ]
+
+	# The three instances share one copy of 16 MiB.
+	shop_at 2
+	[ "$(loaded large .cell)" = scorer ]
+	[ "$(resident scorer | awk '$1 < 10000' | wc -l)" = 3 ]
+	steady_caller scorer cell.scorer.v1.Scorer/Judge '' 8 5 "$BATS_TEST_TMPDIR/stop" 3>&- &
+	shop_pids+=($!)
+	until_so 60 calls_pass 100
+
+	shop_at 1
+	release better --strategy canary
+	[ "$(score)" = 642 ]
+	run ! release unknown
+	[[ $output == *NoSuchOperator* ]]
+	[ "$(score)" = 642 ]
+	cell rollout undo scorer
+	[ "$(score)" = 321 ]
+
+	shop_at 2
+	cell -q retire ml
+	until_so 60 calls_pass 100
+	node_kill ml
+	until_so 60 calls_pass 100
+	shop_callers_end
+}
