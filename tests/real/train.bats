@@ -15,7 +15,7 @@ table_make() {
 	project_enter "$dir/$1" "$1"
 	expected=$(OMP_NUM_THREADS=1 /usr/bin/python3 "$BATS_TEST_DIRNAME/train.py" "$2")
 	cellc --start $flags -o table table.c $libs
-	cell -q db import "$1/sample" table.csv
+	cell -q db put "$1/sample" --csv <table.csv
 }
 
 @test "the AUC is within 0.01 of Python's" {
@@ -31,8 +31,8 @@ table_make() {
 	for version in '' ==3.0.0; do
 		folder=$CELL_BUILD/real/xgboost${version#==}
 		[ -d "$folder" ] || pip -q install --no-deps --target "$folder" "xgboost-cpu$version"
-		[ -e "$folder/xgboost/lib/libxgboost.so" ]
-		LD_LIBRARY_PATH=$folder/xgboost/lib "$CELL_BUILD/tests/unit/ml/fit_test"
+		run -0 env LD_DEBUG=libs LD_LIBRARY_PATH=$folder/xgboost/lib "$CELL_BUILD/tests/unit/ml/fit_test"
+		[[ $output == *"calling init: $folder/xgboost/lib/libxgboost.so"* ]]
 	done
 }
 
@@ -45,7 +45,7 @@ table_make() {
 		awk '/^VmHWM/ { print $2 }' "/proc/$pid/status"
 	done | sort -n | tail -1)
 	echo "# $ROWS rows: $((peak_kib >> 10)) MiB, $(shown .serving.took_ms sample) ms" >&3
-	# The features alone take the first. The second is half of the limit.
+	# The features alone take the first. A run may use the second.
 	((peak_kib > ROWS * 120 / 1024 && peak_kib < 1 << 20))
 
 	script -qfc 'stty cols 100; cell ml train sample' again </dev/null &>/dev/null 3>&- &

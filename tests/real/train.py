@@ -31,7 +31,7 @@ def write(features: Numbers, labels: Numbers) -> None:
     Path("table.c").write_text(
         "#include <cell/cell.h>\n"
         "struct [[db::table, ml::train(y)]] sample {\n"
-        f"[[db::key]] uint64_t id; float {', '.join(names)}; bool y; }};\n"
+        f"[[db::key]] uint64_t id; double {', '.join(names)}; bool y; }};\n"
         "int main(void) { return 0; }\n"
     )
     rows = numpy.column_stack([numpy.arange(len(labels)) + 1, features, labels])
@@ -55,8 +55,8 @@ def invent(rows: int, width: int) -> None:
     random = numpy.random.default_rng(1)
     features = random.normal(size=(rows, width)).round(3)
     labels = features[:, 0] * features[:, 1] + features[:, 2] > random.normal(size=rows)
-    # XGBoost needs more memory for a matrix with gaps.
-    features[::10, -1] = numpy.nan
+    # XGBoost needs more memory for a matrix with gaps. This value is absent.
+    features[::10, -1] = 1e300
     write(features, labels)
 
 

@@ -56,6 +56,9 @@ static int provision(struct trainer *trainer, struct cell_call *call, struct cel
 
 	if (err)
 		return err;
+	/* Its release has done all, so it starts also without a majority. */
+	if (release_is_in_force(call, declaration.store))
+		return 0;
 	/* A build starts no run. */
 	if (facts_caller_is(call, "macro"))
 		return declare(call, name, built, NULL);

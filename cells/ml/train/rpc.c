@@ -58,7 +58,7 @@ static const char *state_of(const struct ml_training *training)
 	if (due_us && due_us + OVERDUE_US < cell_time_now())
 		return "overdue";
 	if (training->run)
-		return "training";
+		return due_us < cell_time_now() ? "failed" : "training";
 	if (training_has_failed(training))
 		return "failed";
 	return training_serving(training, training->declaration->signature) ? "ready"

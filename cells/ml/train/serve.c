@@ -32,6 +32,7 @@ struct served {
 	struct task_lock refreshing;
 	uint64_t fresh_until_ns;
 	bool is_scheduled;
+	int64_t due_us; /* of the training, when it was scheduled */
 
 	struct predictor predictor;
 	uint64_t id;
@@ -159,6 +160,21 @@ struct refreshing {
 	const struct ml_declaration *declaration;
 };
 
+/* Only the node of an ordered run has a task for it and its retries. That node may be lost.
+ */
+static void schedule_check(struct cell_call *call, const struct refreshing *it,
+			   const struct ml_training *training)
+{
+	struct served *served = it->served;
+	const int64_t due_us = training_due_us(training);
+	const bool is_late = due_us && due_us < cell_time_now();
+
+	if (served->is_scheduled && (!is_late || due_us == served->due_us))
+		return;
+	served->is_scheduled = schedule_next(it->trainer, call, training) == 0;
+	served->due_us = due_us;
+}
+
 /* A program that is no cell has no start. Its first prediction stands for that. */
 static int training_need(struct cell_call *call, const struct refreshing *it,
 			 struct ml_training *ret)
@@ -173,8 +189,8 @@ static int training_need(struct cell_call *call, const struct refreshing *it,
 			      ?: store_create(call, served->name, it->declaration)
 			      ?: store_get(call, served->name, ret);
 	}
-	if (!err && !served->is_scheduled)
-		served->is_scheduled = schedule_next(it->trainer, call, ret) == 0;
+	if (!err)
+		schedule_check(call, it, ret);
 	return err;
 }
 

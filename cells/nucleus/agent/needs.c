@@ -34,6 +34,9 @@ static const char *need_find(const struct nucleus *nucleus, struct cell_call *ca
 
 	for (size_t i = 0; i < all->n_items; i++) {
 		has_bucket |= declares_bucket(&all->items[i]);
+		/* Trained models are in a bucket. */
+		has_bucket |= strcmp(all->items[i].cell, "ml") == 0 &&
+			      starts_with(all->items[i].name, "training ");
 		has_variant |= strcmp(all->items[i].cell, "image") == 0 &&
 			       starts_with(all->items[i].name, "variant ");
 	}

@@ -34,3 +34,11 @@ judge() {
 		jq -r .text
 }
 verdict() { judge | cut -d " " -f 2; }
+
+# run_hold: start a run that cannot end, because the processes $stopped of blob stand still
+run_hold() {
+	mapfile -t stopped < <(node_pids blob)
+	kill -STOP "${stopped[@]}"
+	cell ml train customer &>/dev/null 3>&- &
+	until_so 60 prints training shown .state
+}

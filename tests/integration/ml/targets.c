@@ -4,9 +4,9 @@
 
 enum size { SIZE_NONE, SIZE_SMALL = 5, SIZE_LARGE = -3, SIZE_UNSEEN = 8 };
 
-struct [[db::table, ml::train(size, rounds = 10)]] person {
-	[[db::key, security::subject]] uint64_t id;
-	[[security::pii]] uint32_t born;
+struct [[db::table, security::subject(id), ml::train(size, rounds = 10)]] person {
+	[[db::key]] uint64_t id;
+	[[security::pii]] const char *born;
 	[[db::unique]] uint64_t badge;
 	size_t n_tags;
 	const char *const *tags;
@@ -29,7 +29,7 @@ struct [[db::table(prefix = "home"), ml::train(price, rounds = 30)]] flat {
 
 	for (uint32_t i = 1; !err && i <= 140; i++) {
 		struct person person = { .id = i,
-					 .born = i,
+					 .born = "1990",
 					 .badge = i,
 					 .height = (float)(i % 3),
 					 .size = sizes[i % 3] };

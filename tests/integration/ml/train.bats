@@ -36,7 +36,7 @@ teardown() { node_stop; }
 	refuses 'db::table, ml::train(churnd)' "$key bool x, churned;" "did you mean 'churned'"
 	refuses 'db::table, ml::train(y)' "$key bool x; const char *y;" "'y' is a text"
 	refuses 'db::table, ml::train(y)' "$key bool y;" 'has no feature'
-	refuses 'db::table, ml::train(y)' "[[security::subject]] $key bool x; [[security::pii]] uint32_t y;" "'y' is personal"
+	refuses 'db::table, security::subject(id), ml::train(y)' "$key bool x; [[security::pii]] const char *y;" "'y' is personal, so"
 	refuses 'db::table' "$key [[ml::ignore]] bool y;" 'has no ml::train'
 }
 
@@ -56,11 +56,7 @@ teardown() { node_stop; }
 	fill
 	cell ml train customer
 	fill 'is_inverted: true'
-	# The run cannot end while blob stands still.
-	mapfile -t stopped < <(node_pids blob)
-	kill -STOP "${stopped[@]}"
-	cell ml train customer &>/dev/null 3>&- &
-	until_so 60 prints training shown .state
+	run_hold
 	node_kill ml
 	kill -CONT "${stopped[@]}"
 	until_so 60 health_says 'was interrupted'
@@ -88,4 +84,29 @@ teardown() { node_stop; }
 	fill
 	cell ml train customer
 	[ "$(judge 'plan: 7') $(judge)" = '1 leaves 1 stays' ]
+}
+
+@test "another program gets no predictions" {
+	churn_start
+	cat >other.c <<-'C'
+		#include <cell/cell.h>
+		#include <ml.cell.h>
+		[[cell::service("other")]];
+		[[cell::handler]] static int ask(struct cell_call *call)
+		{
+			const struct ml_member member = { .name = "calls" };
+			const struct ml_declaration it = { .cell = "celldb", .store = "churn",
+				.table = "customer", .target = &member, .features = &member,
+				.n_features = 1, .every_ms = 1000, .rounds = 1, .depth = 1 };
+			uint8_t bytes[1024];
+			const struct ml_question question = { .declaration = bytes,
+				.n_declaration = (size_t)(ml_declaration_type.encode(&it, bytes) - bytes) };
+
+			return ml_predict(call, &question, &(struct ml_answer){ 0 });
+		}
+	C
+	cellc $flags -o other other.c "$CELL_BUILD/lib/libcell-ml.a" $main $libs
+	cell_from other other 'ml = app'
+	run ! cell call other ask '{}'
+	[[ $output == *PERMISSION_DENIED*'belong to churn'* ]]
 }

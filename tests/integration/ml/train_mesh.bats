@@ -36,18 +36,22 @@ churn_deploy() {
 	cell ml train customer
 	cd "$BATS_TEST_TMPDIR"
 	cell -q backup --mesh mesh.tar
+	# Node 1 is lost in the middle of a run.
+	run_hold
 	mesh_kill 1
 	for i in 2 3; do
 		servers_at $i
 		until_so 90 prints leaves verdict
 	done
+	notices_loss() { verdict && [[ $(shown .note) == *interrupted ]]; }
+	until_so 90 notices_loss
 	until_so 60 fill
 	until_so 90 cell ml train customer
 	servers_at 2
 	until_so 60 prints stays verdict
 
 	servers_lose 2 3
-	servers_new 4
+	servers_new 4 5 6
 	cell -q restore mesh.tar
 	until_so 90 prints leaves verdict
 	fill
@@ -69,7 +73,7 @@ churn_deploy() {
 	[[ $output == *'other features'* ]]
 	until_so 60 health_says 'same value'
 
-	cell -q rollback
+	cell -q rollout undo shop
 	until_so 60 prints ready shown .state
 	[ "$(judge 'country: "SE"')" = '1 leaves' ]
 	until_so 60 cell health
