@@ -2,11 +2,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
-#include <cell/internal/encode.h>
 #include <cell/internal/http_marks.h>
-#include <cell/internal/macrocheck.h>
+#include <cell/internal/macro_method.h>
 #include <cell/internal/manifest.h>
-#include <cell/internal/strbuf.h>
 #include <cell/internal/table/own_macro.h>
 #include <ctype.h>
 #include <http_marks.cell.h>
@@ -163,36 +161,6 @@ static int on_plan(struct cell_macro_work *work, const struct macro_attribute *m
 		       ?: cell_plan_use(work, mine, "celldb", "macro");
 }
 
-/* The option NUMBER of a method, as the inside of a string literal. NULL without memory. */
-static const char *option_text(struct cell_arena *arena, uint32_t number,
-			       const struct cell_message_type *type, const void *message)
-{
-	const struct cell_bytes value = message_encode(arena, type, message);
-	struct strbuf text = strbuf_new(arena);
-	uint8_t head[20];
-	const uint8_t *end =
-		cell_encode_varint(cell_encode_varint(head, number << 3 | 2), value.len);
-
-	if (!value.at)
-		return NULL;
-	for (const uint8_t *at = head; at < end; at++)
-		strbuf_put(&text, "\\%03o", *at);
-	for (size_t i = 0; i < value.len; i++)
-		strbuf_put(&text, isalpha(value.at[i]) ? "%c" : "\\%03o", value.at[i]);
-	return strbuf_text(&text);
-}
-
-/* "cell.tea_shop.v1.TeaShop" of "tea-shop" */
-static const char *full_name_of(struct cell_macro_work *work, const char *service)
-{
-	char *name = cell_arena_printf(cell_arena(cell_macro_call(work)), "cell.%s.v1.%s",
-				       service, macro_camel(work, service) ?: "");
-
-	for (char *dash; name && (dash = strchr(name, '-'));)
-		*dash = '_';
-	return name;
-}
-
 static int on_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		     const void *arguments)
 {
@@ -207,9 +175,9 @@ static int on_expand(struct cell_macro_work *work, const struct macro_attribute 
 				      .own_tables = true };
 	const struct http_route post = { .post = print("/webhooks/%s/{account}", service),
 					 .public_ = true };
-	const char *task = option_text(arena, MARK_JOBS_FIRST, &jobs_job_type, &job);
-	const char *route = option_text(arena, MARK_ROUTE, &http_route_type, &post);
-	const char *full = full_name_of(work, service),
+	const char *task = macro_option_text(arena, MARK_JOBS_FIRST, &jobs_job_type, &job);
+	const char *route = macro_option_text(arena, MARK_ROUTE, &http_route_type, &post);
+	const char *full = macro_service_full_name(work, service),
 		   *method = macro_camel(work, from->name);
 	const char *run = print("%s(cell_call", function);
 	struct cell_piece *piece =

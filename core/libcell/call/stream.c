@@ -12,6 +12,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/raw.h>
+#include <cell/ready.h>
 #include <cell/stream.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -360,6 +361,16 @@ unsigned stream_poll(struct cell_stream *stream)
 	    stream->pending->conn->goaway_id == UINT64_MAX)
 		state |= STREAM_LEAVING;
 	return state;
+}
+
+bool cell_stream_can_recv(struct cell_stream *stream)
+{
+	return !stream->root || stream_poll(stream) & (STREAM_READABLE | STREAM_AT_END);
+}
+
+bool cell_stream_can_send(struct cell_stream *stream)
+{
+	return stream->root && stream_poll(stream) & STREAM_WRITABLE;
 }
 
 bool cell_stream_is_readable(struct cell_stream *stream)
