@@ -1,6 +1,8 @@
 /* collab: keeps Yjs documents, and serves them by the y-websocket protocol. */
 #include "document.h"
+#include "macros/macros.h"
 #include "route.h"
+#include "typed/service.h"
 #include "worker/process.h"
 
 #include <cell/cell.h>
@@ -27,6 +29,10 @@ static int serve(struct collab *collab, struct cell_call *call)
 {
 	int err = cell_serve(call, &collab_service, &client_handlers, collab);
 
+	if (!err)
+		err = cell_provide_kit(call, &collab_kit, NULL);
+	if (!err)
+		err = cell_serve(call, &collab_members_service, &members_handlers, collab);
 	if (!err)
 		err = cell_serve(call, &collab_peer_service, &peer_handlers, collab);
 	if (!err)

@@ -6,5 +6,5 @@ collab_NEEDS := the crate yffi
 collab_DRIVER := yes
 collab_CMD_SOURCES := cells/collab/name.c
 collab_IMPURE := admin content document job route session writer
-collab_IMPURE += worker/packet worker/process worker/serve
+collab_IMPURE += typed/service worker/packet worker/process worker/serve
 collab_MAX_KIB := 2000

@@ -6,7 +6,7 @@ LIGHT_CHECKS += check-payment-short
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
-	check-upgrade check-conduit check-react check-shop
+	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-avro check-influx check-train
 HEAVY_CHECKS += check-ml
 HEAVY_CHECKS += check-payment
@@ -176,6 +176,11 @@ s3-tools:
 check-s3: everything $(TEST_TOOLS) s3-tools
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/s3/bin" TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/real/s3.bats
+
+# EDITS and KILLS change the size.
+check-collab: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
+	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/collab.bats
 
 check-dashboard: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)

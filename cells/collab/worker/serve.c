@@ -1,4 +1,5 @@
 /* The worker's side: one function for each action. */
+#include "../typed/members.h"
 #include "../yjs/wire.h"
 #include "packet.h"
 #include "process.h"
@@ -98,7 +99,22 @@ static int show(struct request *request)
 	return replica_show(request->replica, &request->output, &request->error);
 }
 
+static int members_read(struct request *request)
+{
+	return typed_read(request->replica->doc, request->input, &request->replica->arena,
+			  &request->output, &request->error);
+}
+
+static int member_edit(struct request *request)
+{
+	struct replica *replica = request->replica;
+
+	return typed_edit(replica->doc, request->input, &replica->arena, &request->error)
+		       ?: replica_adopt(replica, &request->error);
+}
+
 static int (*const actions[])(struct request *) = {
+	[COLLAB_ACTION_READ] = members_read, [COLLAB_ACTION_EDIT] = member_edit,
 	[COLLAB_ACTION_SHOW] = show,         [COLLAB_ACTION_EXPORT] = difference,
 	[COLLAB_ACTION_IMPORT] = import,     [COLLAB_ACTION_LOAD] = load,
 	[COLLAB_ACTION_APPLY] = apply,       [COLLAB_ACTION_VECTOR] = vector,
@@ -109,7 +125,6 @@ static int request_run(struct request *request)
 {
 	const size_t action = request->work.action;
 	struct itimerval limit = { .it_value.tv_sec = WORK_CPU_S };
-	int r;
 
 	if (action >= sizeof actions / sizeof *actions || !actions[action])
 		return cell_fail(&request->error, CELL_UNIMPLEMENTED,
@@ -121,10 +136,7 @@ static int request_run(struct request *request)
 	(void)setitimer(ITIMER_PROF, &limit, NULL);
 	if (request->work.n_inputs)
 		request->input = request->work.inputs[0];
-	r = actions[action](request);
-	if (r == 0 && action == COLLAB_ACTION_EDIT)
-		r = replica_adopt(request->replica, &request->error);
-	return r;
+	return actions[action](request);
 }
 
 static int request_serve(struct replica *replica)

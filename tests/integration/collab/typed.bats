@@ -1,0 +1,73 @@
+#!/usr/bin/env bats
+# The typed functions of collab::live. tests/real/collab.bats has the clients of its WebSocket.
+
+load talks
+
+setup_file() { talks_start; }
+teardown_file() { node_stop; }
+setup() {
+	skip_if_sanitized
+	id=test$BATS_TEST_NUMBER
+}
+teardown() { [ -z "${follower:-}" ] || kill "$follower"; }
+
+# edit VERB [MEMBERS]
+edit() { cell call talks edit "{\"id\": \"$id\", \"verb\": \"$1\"${2:+, $2}}"; }
+board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
+
+@test "positions count bytes, and no edit cuts a character" {
+	edit set '"text": "a😀é"'
+	edit insert '"at": 5, "text": "b"'
+	edit append '"text": "!"'
+	[ "$(board .body)" = 'a😀bé!' ]
+	run ! edit insert '"at": 3, "text": "x"'
+	[[ $output == *"member 'body': byte 3 is inside a character"* ]]
+	run ! edit delete '"at": 1, "len": 9'
+	[[ $output == *'the text has only 9 bytes'* ]]
+	run ! edit replace '"old": "z"'
+	[[ $output == *'lacks the part to replace'* ]]
+	run ! edit latin
+	[[ $output == *UTF-8* ]]
+	edit replace '"old": "😀", "text": "😁"'
+	edit delete '"at": 5, "len": 3'
+	[ "$(board .body)" = 'a😁!' ]
+}
+
+@test "plain members and lists keep their values" {
+	[ "$(board)" = '{}' ]
+	edit numbers
+	[ "$(board)" = '{"big":"1152921504606846977","done":true,"mood":"BUSY","ratio":0.1,"votes":4294967295}' ]
+	edit tag '"text": "c"'
+	edit tag '"text": "a"'
+	edit tag '"at": 1, "text": "😀"'
+	edit untag '"len": 1'
+	run ! edit untag '"at": 1, "len": 2'
+	[[ $output == *'the list has only 2 items'* ]]
+	[ "$(board .tags)" = '["😀","c"]' ]
+	edit append '"text": "x"'
+	edit clear
+	[ "$(board '[.body, .tags, .votes, .done]')" = '[null,null,null,true]' ]
+}
+
+@test "a repeated edit counts once, and a waiter goes on, also after a crash" {
+	local heard=$BATS_TEST_TMPDIR/heard
+	cell call talks follow "{\"id\": \"$id\"}" >"$heard" 3>&- &
+	follower=$!
+	until_so 30 has_lines "$heard" 1
+	edit append '"text": "a", "key": "job-1"'
+	until_so 30 has_lines "$heard" 2
+	node_kill collab
+	edit append '"text": "a", "key": "job-1"'
+	edit append '"text": "b", "key": "job-1"'
+	until_so 30 has_lines "$heard" 3
+	[ "$(jq -cs 'map(.body)' "$heard")" = '[null,"a","ab"]' ]
+	edit append '"text": "c"'
+	edit append '"text": "c"'
+	[ "$(board .body)" = abcc ]
+}
+
+@test "only a public document opens without a user" {
+	[ "$(http_code /collab/deck/a)" = 401 ]
+	[ "$(http_code /collab/diary/a)" = 401 ]
+	[ "$(http_code /live/boards/a)" = 426 ]
+}
