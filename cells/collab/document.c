@@ -56,10 +56,14 @@ void document_close(struct document *document, int code, const char *text)
 	cell_event_set(&document->wake);
 }
 
+static bool is_urgent(const struct document *document)
+{
+	return document->n_urgent || document->queued_bytes >= QUEUE_BYTES_MAX;
+}
+
 void document_wake(struct document *document)
 {
-	if (!document->is_pausing || document->n_urgent ||
-	    document->queued_bytes >= QUEUE_BYTES_MAX)
+	if (!document->is_pausing || is_urgent(document))
 		cell_event_set(&document->wake);
 }
 
@@ -144,7 +148,8 @@ static void upkeep(struct document *document, struct cell_call *call, uint64_t n
 
 static void round_run(struct document *document, struct cell_call *call, uint64_t now_ms)
 {
-	document->round_ms = now_ms - now_ms % ROUND_MS + ROUND_MS;
+	document->round_ms = 0;
+	document->collab->round_ms = now_ms - now_ms % ROUND_MS + ROUND_MS;
 	if (document->presence.is_changed) {
 		sessions_send(document, call, WIRE_PRESENCE,
 			      presence_encode(&document->presence, PRESENCE_CHANGES,
@@ -165,14 +170,15 @@ static void step(struct document *document, struct cell_call *call)
 	const bool has_work =
 		!list_is_empty(&document->jobs) || document->presence.is_changed;
 
+	if (has_work && !document->round_ms)
+		document->round_ms = document->collab->round_ms;
 	if (now_ms >= document->upkeep_ms) {
 		document->upkeep_ms = now_ms + CHECK_MS;
 		upkeep(document, call, now_ms);
 	} else if (!has_work) {
 		(void)cell_event_wait(cell_within_ms(call, document->upkeep_ms - now_ms),
 				      &document->wake);
-	} else if (now_ms >= document->round_ms || document->n_urgent ||
-		   document->queued_bytes >= QUEUE_BYTES_MAX) {
+	} else if (now_ms >= document->round_ms || is_urgent(document)) {
 		round_run(document, call, now_ms);
 	} else {
 		document->is_pausing = true;

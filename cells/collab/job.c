@@ -48,7 +48,7 @@ static void job_end(struct document *document, struct job *job, int status, cons
 	}
 	if (status && job->session)
 		session_end(job->session, status, text);
-	if (job->session && --job->session->n_jobs == 0)
+	if (job->session && --job->session->n_jobs == 0 && job->session->is_leaving)
 		cell_event_set(&job->session->wake);
 	free(job);
 }
@@ -305,7 +305,7 @@ void jobs_run(struct document *document, struct cell_call *call)
 
 	job->is_started = true;
 	if (job_is_refused(document, job)) {
-		document->round_ms = 0;
+		document->round_ms = 1; /* the other jobs have waited already */
 		job_refuse(document, job, CELL_INVALID_ARGUMENT,
 			   "this update was refused before");
 		return;

@@ -198,6 +198,7 @@ static int serve(struct session *session, struct cell_call *call, struct cell_st
 			document->end.code ? &document->end : &session->end;
 		const unsigned state = stream_poll(stream);
 
+		session->is_leaving = state & STREAM_AT_END;
 		if (end->code)
 			return cell_refuse(call, end->code, "%s", end->text);
 		if ((state & STREAM_WRITABLE) && session->backlog_bytes)
@@ -205,7 +206,7 @@ static int serve(struct session *session, struct cell_call *call, struct cell_st
 		else if ((state & STREAM_READABLE) &&
 			 document->queued_bytes < QUEUE_BYTES_MAX)
 			err = frame_take(session, call, cell_stream_recv(stream));
-		else if ((state & STREAM_AT_END) && !session->n_jobs)
+		else if (session->is_leaving && !session->n_jobs)
 			return 0;
 		else
 			err = cell_event_wait(call, &session->wake);

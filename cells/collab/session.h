@@ -9,6 +9,7 @@ struct session {
 	struct presence_sender sender;
 	bool may_write;
 	bool was_denied;
+	bool is_leaving;      /* it only waits for its jobs */
 	bool owes_difference; /* it was asked for all that the document lacks */
 	struct list backlog;  /* the messages that wait for it */
 	size_t backlog_bytes, n_jobs;

@@ -16,6 +16,7 @@ struct collab {
 	struct list loaded;    /* those with a worker, the least recently used first */
 	size_t n_loaded, n_sessions, backlog_bytes;
 	struct writer writer;
+	uint64_t round_ms; /* new changes of clients wait until then */
 	bool is_draining;
 	struct condition drain;
 	uint64_t seed;                 /* of hashes */

@@ -213,6 +213,15 @@ bench bench-check bench-engines: all $(BENCH_OUT)/engines_library $(BENCH_OUT)/k
 bench-engines:
 	O=$(O) tests/bench/engines.sh $(if $(OTHER),-b '$(OTHER)') $(PARTS)
 
+BENCH_COLLAB := $(BENCH_OUT)/collab/package.json
+$(BENCH_COLLAB): tests/bench/collab/package.json
+	$(ts_install)
+
+.PHONY: bench-collab
+bench bench-check bench-collab: all $(BENCH_COLLAB)
+bench-collab:
+	O=$(O) tests/bench/collab.sh
+
 .PHONY: bench-audit
 bench-audit: all
 	O=$(O) tests/bench/audit.sh
@@ -324,6 +333,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(MAKE) --no-print-directory bench-ml)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/collab.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/attributes.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_APP_RUN))
@@ -404,6 +414,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/logins.sh -n 1
 	O=$(O) tests/bench/guards.sh -n 1
 	O=$(O) tests/bench/cache.sh -q
+	O=$(O) ROUNDS=1 TURN=1 tests/bench/collab.sh 1x2x10
 	O=$(O) tests/bench/attributes.sh -q
 	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60
 	O=$(O) tests/bench/app.sh -n 1 -t 1

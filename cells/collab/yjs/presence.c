@@ -2,9 +2,12 @@
 
 #include "wire.h"
 
+#include <cell/internal/json_depth.h>
 #include <cell/internal/memory.h>
 #include <jansson.h>
 #include <stdlib.h>
+
+#define DEPTH_MAX 100
 
 static const struct cell_bytes absent = { .at = (const uint8_t *)"null", .len = 4 };
 
@@ -118,8 +121,10 @@ static bool claim_apply(struct presence *presence, struct presence_sender *sende
 	if (presence->size_bytes + claim->state.len >
 	    PRESENCE_BYTES_MAX + (old ? old->len : 0))
 		return true;
-	return state_is_broken(claim->state) ||
-	       entry_replace(presence, old, sender, claim, now_ms);
+	if (json_is_too_deep(claim->state.at, claim->state.len, DEPTH_MAX) ||
+	    state_is_broken(claim->state))
+		return true;
+	return entry_replace(presence, old, sender, claim, now_ms);
 }
 
 int presence_apply(struct presence *presence, struct presence_sender *sender,

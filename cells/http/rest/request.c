@@ -4,6 +4,7 @@
 #include "sent.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/json_depth.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
@@ -203,30 +204,13 @@ int request_add_path(struct json_encoder *e, const struct rest_plan *plan,
 
 /* ---- JSON ---- */
 
-/* jansson goes down 2,048 levels, which is too much for a task's stack. */
-static bool is_too_deep(struct cell_bytes text)
-{
-	bool is_quoted = false;
-	size_t depth = 0;
-
-	for (size_t i = 0; i < text.len && depth <= JSON_NESTING_MAX; i++) {
-		uint8_t c = text.at[i];
-
-		is_quoted ^= c == '"';
-		i += c == '\\';
-		depth += !is_quoted && (c == '{' || c == '[');
-		depth -= !is_quoted && (c == '}' || c == ']') && depth;
-	}
-	return depth > JSON_NESTING_MAX;
-}
-
 int request_parse_json(json_t **ret_value, struct cell_bytes text, struct cell_error *err)
 {
 	unsigned line, column;
 	char *at;
 	int r;
 
-	if (text.len > JSON_NESTING_MAX && is_too_deep(text))
+	if (json_is_too_deep(text.at, text.len, JSON_NESTING_MAX))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "the JSON nests more than 100 deep");
 	r = json_parse(ret_value, (const char *)text.at, text.len, "", err);
 	if (r == 0 || r == -ENOMEM)

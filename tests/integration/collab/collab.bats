@@ -83,3 +83,10 @@ teardown() { node_stop; }
 	cell retire collab
 	[ "$(text_of a)" = "ab$(letters 70000)c" ]
 }
+
+@test "documents of format 1 are read" {
+	gunzip <"$CELL_TOP/tests/formats/collab-1.gz" >backup
+	cell db -q restore backup
+	put a "$(typed 1 5 '!')"
+	[ "$(text_of a)" = 'hello!' ]
+}
