@@ -398,6 +398,7 @@ help:
 #: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
 #: make check-avro    trade Avro with Confluent's client, through Kafka and a schema registry
 #: make check-collab   edit live documents with y-websocket and Chromium, with kills
+#: make check-ai      review 60 functions with llama.cpp, and count the findings
 #: make check-payment  charge 500 cards at localstripe, with kills and lost replies
 #: make check-influx  send a million points to an InfluxDB that is killed meanwhile
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect

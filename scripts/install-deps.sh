@@ -29,6 +29,7 @@ Installs the missing Debian packages of a set, and says which:
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
   check-avro      test, and what `make check-avro` uses
+  check-ai        test, and what `make check-ai` uses
   check-payment   test, and what `make check-payment` uses
   check-influx    test, and what `make check-influx` uses
   check-ml    test, and what `make check-ml` and `make bench-ml` use
@@ -161,6 +162,7 @@ check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchai
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test python3-venv wrk" ;;
 check-influx) wanted="$everything $test influxdb" ;;
+check-ai) wanted="$everything $test python3-venv" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-cache) wanted="$everything $test redis-server" ;;

@@ -8,7 +8,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo ch
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-avro check-influx check-train
-HEAVY_CHECKS += check-ml
+HEAVY_CHECKS += check-ml check-ai
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
@@ -107,6 +107,22 @@ check-stream: everything $(TEST_TOOLS)
 			tests/integration/personal/messages.bats tests/real/kafka.bats tests/real/broadcast.bats; \
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
+
+# MODEL names another GGUF file, and TOKENS the length of its answers.
+AI_TOOLS := $(abspath $(O))/ai-tools
+check-ai: everything $(TEST_TOOLS) $(if $(MODEL),,$(AI_TOOLS)/model.gguf)
+	@command -v llama-server >/dev/null || [ -x $(AI_TOOLS)/llama/bin/llama-server ] || \
+		micromamba create -qy -p $(AI_TOOLS)/llama -c conda-forge llama.cpp || \
+		{ echo 'check-ai needs llama-server or micromamba in PATH' >&2; exit 1; }
+	@O=$(O) PATH="$$PATH:$(AI_TOOLS)/llama/bin" MODEL=$(abspath $(or $(MODEL),$(AI_TOOLS)/model.gguf)) \
+		RESULTS=$(abspath $(O))/$@.txt TEST_TIMEOUT=7200 BATS_TEST_TIMEOUT=7200 \
+		sh tests/run.sh tests/real/ai.bats
+	@cat $(O)/$@.txt
+
+$(AI_TOOLS)/model.gguf:
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ai)
+	@python3 -m venv $(@D)/py && $(@D)/py/bin/pip -q install gguf huggingface_hub numpy
+	@HF_HUB_DISABLE_TELEMETRY=1 $(@D)/py/bin/python tests/real/ai/convert.py $(@D)
 
 check-avro: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

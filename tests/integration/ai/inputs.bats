@@ -1,0 +1,37 @@
+#!/usr/bin/env bats
+# Generated inputs: ai-macros(7).
+
+load project
+load "$CELL_TOP/tests/lib/follow"
+
+@test "the page's example works as typed" {
+	follow ai-macros.7 EXAMPLES
+}
+
+@test "inputs keep the rules and reach their edges, and a second review agrees" {
+	cp "$BATS_TEST_DIRNAME"/kinds.[ch] .
+	cell -q build --fix
+	echo 'assert(keeps_rules && bad_wrapped(call, &(struct order){ .email = "", .name = "" }) < 0);' |
+		install -D /dev/stdin .cell/ai/kinds.c.bad_wrapped.test
+	run -0 cell ai review
+	echo "$output"
+	[[ $output == *'bad_edge: '*'{count = 1000,'* ]]
+	[[ $output == *'bad_loop: it computes for more than 2 s'* ]]
+	[[ $output == *"stream: inputs of the type 'struct item_sink *' cannot be generated"* ]]
+	prints "$(echo bad_{copy,edge}:inputs bad_header:{analyzer,inputs} bad_loop:inputs bad_wrapped:{analyzer,inputs})" found
+	cp -r .cell/ai first
+	cell ai review bad_copy bad_edge
+	diff -r first .cell/ai
+}
+
+@test "a test covers other files, and a program with its own main" {
+	echo '[[ai::test]] int outer(int n) { int inner(int); return inner(n); } int main(void) {}' >bank.c
+	mkdir lib
+	echo 'int inner(int n) { return n + 1; }' >lib/inner.c
+	cell ai review
+	prints outer:inputs found
+	echo 'int inner(int n) { return n; }' >lib/inner.c
+	cd lib
+	cell ai review
+	prints '' found
+}

@@ -1,0 +1,5 @@
+[[ai::review, ai::test]]
+int half(int n)
+{
+	return n / 2;
+}
