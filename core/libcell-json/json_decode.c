@@ -278,7 +278,8 @@ static int scalar_put(struct json_decoder *d, const struct schema_message *type,
 	case FIELD_SFIXED64:
 	case FIELD_SINT64:
 	case FIELD_UINT64:
-	case FIELD_FIXED64: return wide_put(d, type, field, json_integer_of(field, piece->bits));
+	case FIELD_FIXED64:
+		return wide_put(d, type, field, json_integer_of(field, piece->bits));
 	default: json_out_integer(&d->out, json_integer_of(field, piece->bits), true, false);
 	}
 	return 0;

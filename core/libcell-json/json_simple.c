@@ -1,11 +1,12 @@
 /*
- * A short way for the JSON that most requests have: strings without escapes, small integers,
+ * A short way for the JSON that most requests have: strings without \u, small integers,
  * and little nesting. jansson takes about 200 instructions a byte, so it gets only the rest.
  * That includes all text that is wrong, so errors have one source.
  */
 #include "json_internal.h"
 
 #include <cell/codec.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SIMPLE_NESTING_MAX 16
@@ -59,6 +60,42 @@ static bool text_read(struct input *in, const char **ret, size_t *ret_len)
 	return bits < 0x80 || cell_text_is_valid((const uint8_t *)*ret, *ret_len);
 }
 
+/* The rest of a string with escapes of one letter, such as a text of several lines. */
+static json_t *escaped_read(struct input *in)
+{
+	static const char plain[256] = { ['"'] = '"',  ['\\'] = '\\', ['/'] = '/',
+					 ['n'] = '\n', ['r'] = '\r',  ['t'] = '\t' };
+	const char *at = in->at, *end = at;
+	json_t *value = NULL;
+	size_t len = 0;
+	char *text;
+
+	while (end < in->end && *end != '"' && (uint8_t)*end >= ' ')
+		end += *end == '\\' && end + 1 < in->end ? 2 : 1;
+	if (end == in->end || *end != '"' || !(text = malloc((size_t)(end - at))))
+		return NULL;
+	for (; at < end; at++)
+		text[len++] = *at == '\\' ? plain[(uint8_t)*++at] : *at;
+	/* Any other escape has left a NUL. */
+	if (!memchr(text, 0, len) && cell_text_is_valid((const uint8_t *)text, len))
+		value = json_stringn_nocheck(text, len);
+	free(text);
+	in->at = end + 1;
+	return value;
+}
+
+static json_t *string_read(struct input *in)
+{
+	struct input again = *in;
+	const char *text;
+	size_t len;
+
+	if (text_read(in, &text, &len))
+		return json_stringn_nocheck(text, len);
+	*in = again;
+	return escaped_read(in);
+}
+
 /* What follows it is the caller's to check, as a fraction or a further digit. */
 static json_t *integer_read(struct input *in)
 {
@@ -108,11 +145,8 @@ static json_t *items_read(struct input *in, json_t *all, char last, unsigned dep
 
 static json_t *value_read(struct input *in, unsigned depth)
 {
-	const char *text;
-	size_t len;
-
 	if (sign_read(in, '"'))
-		return text_read(in, &text, &len) ? json_stringn_nocheck(text, len) : NULL;
+		return string_read(in);
 	if (word_read(in, "{"))
 		return items_read(in, json_object(), '}', depth + 1);
 	if (word_read(in, "["))

@@ -87,6 +87,29 @@ char *text_integer_write(char out[TEXT_NUMBER_SIZE], uint64_t value, bool is_sig
 	return at;
 }
 
+/* Most numbers have few decimals. This writes them as "%.15g" does, in far less time. */
+static bool short_decimal_write(char out[TEXT_NUMBER_SIZE], double value)
+{
+	const double magnitude = fabs(value);
+	char whole[TEXT_NUMBER_SIZE];
+	uint64_t millionths;
+
+	if (value != 0 && !(magnitude >= 1e-4 && magnitude < 1e9))
+		return false;
+	millionths = (uint64_t)(int64_t)(magnitude * 1e6 + 0.25);
+	if ((double)millionths / 1e6 != magnitude)
+		return false;
+	if (value < 0)
+		*out++ = '-';
+	out = stpcpy(out, text_integer_write(whole, millionths / 1000000, false));
+	if (millionths % 1000000)
+		*out++ = '.';
+	for (uint32_t rest = millionths % 1000000; rest; rest = rest % 100000 * 10)
+		*out++ = (char)('0' + rest / 100000);
+	*out = '\0';
+	return true;
+}
+
 void text_double_write(char out[TEXT_NUMBER_SIZE], double value)
 {
 	/* Many readers take "-0" for the integer 0. */
@@ -94,6 +117,8 @@ void text_double_write(char out[TEXT_NUMBER_SIZE], double value)
 		(void)snprintf(out, TEXT_NUMBER_SIZE, "-0.0");
 		return;
 	}
+	if (short_decimal_write(out, value))
+		return;
 	/* 15 digits always survive, 17 always suffice. */
 	for (int digits = DBL_DIG; digits <= 17; digits++) {
 		(void)snprintf(out, TEXT_NUMBER_SIZE, "%.*g", digits, value);

@@ -259,6 +259,22 @@ TEST(floats_take_few_digits)
 	ck_assert(text_float_as_double(16777216.0f) == 16777216.0);
 }
 
+TEST(short_decimals_look_as_printf_writes_them)
+{
+	static const double divisors[] = { 1, -100, 1e6, 1e7 };
+	char out[TEXT_NUMBER_SIZE], expected[TEXT_NUMBER_SIZE];
+
+	for (int64_t n = 999999999999999; n > 0; n = n * 49 / 50) {
+		for (size_t i = 0; i < sizeof divisors / sizeof *divisors; i++) {
+			const double value = (double)n / divisors[i];
+
+			text_double_write(out, value);
+			(void)snprintf(expected, sizeof expected, "%.15g", value);
+			ck_assert_str_eq(out, expected);
+		}
+	}
+}
+
 TEST(base64_goes_there_and_back)
 {
 	uint8_t bytes[64], back[96];
