@@ -329,6 +329,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/graphql.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
@@ -343,6 +344,26 @@ bench-conduit: $(BENCH_CONDUIT)
 
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
+
+# gqlgen writes its code beside the sources, so they are copied.
+BENCH_GRAPHQL := $(BENCH_OUT)/graphql
+$(BENCH_GRAPHQL)/gqlgen/server: tests/bench/graphql/schema.graphql $(wildcard tests/bench/graphql/gqlgen/*)
+	@mkdir -p $(@D) && cp $^ $(@D)
+	$(call say,GO,$@) cd $(@D) && export GOWORK=off && go tool gqlgen generate && \
+		go build -buildvcs=false -o server
+
+$(BENCH_GRAPHQL)/mercurius/package.json: tests/bench/graphql/mercurius/package.json
+	$(ts_install)
+
+$(BENCH_GRAPHQL)/mercurius/server.js: tests/bench/graphql/mercurius/server.ts $(BENCH_GRAPHQL)/mercurius/package.json
+	@cp $< $(@D)
+	$(call say,TSC,$@) cd $(@D) && \
+		node_modules/.bin/tsc --strict --skipLibCheck --noEmitOnError --module nodenext server.ts
+
+.PHONY: bench-graphql
+bench bench-check bench-graphql: $(BENCH_GRAPHQL)/gqlgen/server $(BENCH_GRAPHQL)/mercurius/server.js
+bench-graphql: all
+	O=$(O) tests/bench/graphql.sh
 
 .PHONY: bench-blob
 bench-blob: all
@@ -410,6 +431,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
+	O=$(O) tests/bench/graphql.sh -n 1 -t 1 20
 	O=$(O) tests/bench/blob.sh -n 1 -t 1 1M
 	O=$(O) tests/bench/logins.sh -n 1
 	O=$(O) tests/bench/guards.sh -n 1

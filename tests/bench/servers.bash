@@ -1,4 +1,4 @@
-# Starts and measures the servers of http.sh, blob.sh, conduit.sh and app.sh.
+# Starts and measures the servers of http.sh, graphql.sh, blob.sh, conduit.sh and app.sh.
 # shellcheck disable=SC2034 # they use the variables
 
 declare -gA pids=() urls=()

@@ -25,7 +25,7 @@ done
 # staticcheck leaves out some checks in a file that says it is generated. Ours must pass all.
 sed -i 1,2d "$module"/gen/*/*.cell.go
 
-unformatted=$(gofmt -s -d "$module" clients/go tests/bench/clients/go tests/bench/app/go tests/real/resilience cells/examples/bank-hosted/go 2>&1) || true
+unformatted=$(gofmt -s -d "$module" clients/go tests/bench/clients/go tests/bench/app/go tests/bench/graphql/gqlgen tests/real/resilience cells/examples/bank-hosted/go 2>&1) || true
 [ -z "$unformatted" ] || { printf '%s\n' "$unformatted" >&2; exit 1; }
 cd "$module"
 go vet ./... cell.internal/cell/...

@@ -54,7 +54,7 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 		$(TS_PROTOS) $(LINT_PROTOS) $(GENERATOR)
 	$(call ts_stage,$(TS_LINT))
 	$(call say,LINT,TypeScript) $(TS_LINT)/node_modules/.bin/prettier --check --log-level warn \
-		--print-width 100 '{clients,tests/clients,tests/bench/clients}/typescript/**/*.{js,ts,json}' tests/real/models/*.ts man/html/search.js cells/dashboard/web/*.js
+		--print-width 100 '{clients,tests/clients,tests/bench/clients}/typescript/**/*.{js,ts,json}' tests/real/models/*.ts tests/bench/graphql/mercurius man/html/search.js cells/dashboard/web/*.js
 	@cd $(TS_LINT) && node_modules/.bin/tsc && node_modules/.bin/eslint --max-warnings 0 runtime src
 	@install -D -m 644 -t $(TS_LINT)/manual man/html/search.js cells/dashboard/web/*.js
 	@echo '{"extends": "../tsconfig.json", "include": ["."], "compilerOptions": {"lib": ["es2023", "dom"], "types": []}}' \

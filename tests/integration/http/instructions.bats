@@ -1,13 +1,15 @@
 #!/usr/bin/env bats
 # How many instructions the cell http takes for a request, in user space. libcell/instructions.bats says
 # why they are counted. One client asks and waits, so each request also pays for two turns of
-# the loop. The routes are those of `make bench-http`.
+# the loop. The routes are those of `make bench-http` and `make bench-graphql`.
 #
 #                          measured (gcc 12, x86-64, Debian 12)
 #   a GET of JSON          14100
 #   a POST of JSON         19700
 #   a unary gRPC call      27000
 #   a file of 4 KiB        10800
+#   GraphQL, 1 user        54200
+#   GraphQL, 20 users     256400
 #
 # Bounds are up to 30 % above, as libraries do much of the work.
 # If you make one cheaper, lower its bound and its figure.
@@ -72,4 +74,13 @@ takes() {
 	takes 24000 /echo 35 --h1 -d "$dir/json" -H 'content-type: application/json'
 	takes 35000 /cell.bench.v1.Bench/Echo 31 -d "$dir/request" -H 'content-type: application/grpc'
 	takes 14000 /small 4096 --h1
+}
+
+@test "a nested GraphQL query takes no more instructions than it did" {
+	local bench=$CELL_TOP/tests/bench/graphql REQUESTS=100
+	http_app shop "$bench/shop.c"
+	jq -cRs '{query: ., variables: {first: 1}}' "$bench/query.graphql" >"$dir/json"
+	takes 68000 /graphql 360 --h1 -d "$dir/json" -H 'content-type: application/json'
+	jq -cRs '{query: ., variables: {first: 20}}' "$bench/query.graphql" >"$dir/json"
+	takes 310000 /graphql 6950 --h1 -d "$dir/json" -H 'content-type: application/json'
 }
