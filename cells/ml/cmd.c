@@ -202,6 +202,8 @@ static int show(struct command *command, const struct ml_choice *choice)
 	struct ml_summary summary;
 	const int err = ml_show(command_call(command), choice, &summary);
 
+	if (err == CELL_NOT_FOUND)
+		return cmd_show_loaded(command, choice->name);
 	if (err)
 		return err;
 	if (!command->is_json)

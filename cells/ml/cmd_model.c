@@ -136,20 +136,21 @@ int cmd_runtime(struct command *command, const char *place, const char *token_se
 	return runtime_set(command, text);
 }
 
+static const struct show_column columns[] = {
+	{ "name", .title = "MODEL" },
+	{ .key = "cell" },
+	{ .key = "version" },
+	{ .key = "size_bytes" },
+	{ .key = "calls" },
+	{ .key = "failures", .style_if_set = OUT_BAD },
+	{ .key = "runs" },
+	{ "run_ns", .title = "TIME" },
+	{ .key = "batching" },
+	{ 0 },
+};
+
 int cmd_list_with(struct command *command, json_t *trainings, const struct show *how)
 {
-	static const struct show_column columns[] = {
-		{ "name", .title = "MODEL" },
-		{ .key = "cell" },
-		{ .key = "version" },
-		{ .key = "size_bytes" },
-		{ .key = "calls" },
-		{ .key = "failures", .style_if_set = OUT_BAD },
-		{ .key = "runs" },
-		{ "run_ns", .title = "TIME" },
-		{ .key = "batching" },
-		{ 0 },
-	};
 	json_auto_t *all = trainings;
 	struct ml_model_listing loaded;
 	const int r = ml_model_runner_list(command_call(command), &loaded);
@@ -163,6 +164,32 @@ int cmd_list_with(struct command *command, json_t *trainings, const struct show 
 		show_table(&command->out, json_object_get(all, how->rows), how->columns);
 		printf("\n");
 	}
+	show_table(&command->out, json_object_get(all, "models"), columns);
+	return 0;
+}
+
+int cmd_show_loaded(struct command *command, const char *name)
+{
+	struct cell_call *call = command_call(command);
+	struct ml_model_listing loaded = { 0 }, named = { 0 };
+	json_auto_t *all = NULL;
+	int r = ml_model_runner_list(call, &loaded);
+
+	for (size_t i = 0; r == 0 && i < loaded.n_models; i++) {
+		const struct ml_model_loaded *it = &loaded.models[i];
+
+		if (strcmp(name, it->name) == 0 ||
+		    strcmp(name, command_text(command, "%s/%s", it->cell, it->name)) == 0)
+			r = cell_append(call, named.n_models, named.models, *it);
+	}
+	if (r < 0)
+		return r;
+	if (!named.n_models)
+		return command_fail(command, CELL_NOT_FOUND,
+				    "there is no model '%s'; `cell ml` lists them", name);
+	all = show_value(&ml_model_listing_type, &named, "models");
+	if (command->is_json)
+		return command_json(command, json_incref(all));
 	show_table(&command->out, json_object_get(all, "models"), columns);
 	return 0;
 }

@@ -8,3 +8,6 @@ int cmd_runtime(struct command *command, const char *place, const char *token_se
 
 /* Show TRAININGS as HOW says, and this node's ONNX models with them. Takes TRAININGS. */
 int cmd_list_with(struct command *command, json_t *trainings, const struct show *how);
+
+/* Show the loaded versions of the ONNX model NAME, or CELL/NAME. */
+int cmd_show_loaded(struct command *command, const char *name);

@@ -13,7 +13,8 @@ static int collect(struct cell_call *call, void *self, struct ops_sample_list *o
 	if (err)
 		return err;
 	models_collect(&samples);
-	return trainer_collect(self, &samples) ?: samples.err;
+	served_collect(self, &samples);
+	return samples.err;
 }
 
 const struct ops_metrics_handlers metrics_handlers = { .collect = collect };

@@ -10,7 +10,8 @@
 #include <math.h>
 
 #define HELD_OUT_ONE_IN 5
-/* A share of the cell's limit. The costs include XGBoost's copies; make check-train tests them.
+/* A share of the cell's limit. The costs include XGBoost's copies; make check-train tests
+ * them.
  */
 #define RUN_BYTES     ((size_t)1 << 30)
 #define ROW_BYTES     80

@@ -3,7 +3,6 @@
 #include "trainer.h"
 
 #include <cell/extend.h>
-#include <cell/internal/samples.h>
 #include <core.cell.h>
 #include <stdio.h>
 
@@ -121,28 +120,6 @@ static int show(struct cell_call *call, void *self, const struct ml_choice *in,
 
 	return training_find(call, in->name, &training)
 		       ?: summarize(self, call, &training, out);
-}
-
-int trainer_collect(struct trainer *trainer, struct samples *samples)
-{
-	struct ml_listing all = { 0 };
-	const int err = trainer->is_active ? summarize_all(trainer, samples->call, &all) : 0;
-
-	for (size_t i = 0; i < all.n_trainings; i++) {
-		const struct ml_summary *it = &all.trainings[i];
-
-		SAMPLE(samples, COUNTER, "ml_predictions_total",
-		       "Predictions of trained models.", it->predictions, "table", it->name);
-		SAMPLE(samples, COUNTER, "ml_prediction_seconds_total",
-		       "The time that they have taken.", (double)it->busy_ns / 1e9, "table",
-		       it->name);
-		if (it->serving)
-			SAMPLE(samples, GAUGE, "ml_score",
-			       "The score of the promoted model on its held-out rows.",
-			       it->serving->score, "table", it->name, "metric",
-			       it->serving->metric);
-	}
-	return err;
 }
 
 /* ---- training ---- */

@@ -5,6 +5,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/samples.h>
 #include <cell/offload.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +38,7 @@ struct served {
 	struct predictor predictor;
 	uint64_t id;
 	uint32_t version; /* 0: none is loaded */
+	double score;
 	uint64_t failed_id;
 	struct cell_error failure; /* of loading that model */
 
@@ -150,6 +152,7 @@ static int load(struct served *served, struct cell_call *call,
 	served->predictor = it.predictor;
 	served->id = version->id;
 	served->version = version->version;
+	served->score = version->score;
 	served->failed_id = 0;
 	return 0;
 }
@@ -320,4 +323,26 @@ const char *served_trouble(const struct trainer *trainer, const struct ml_traini
 	if (!served || !version || served->failed_id != version->id)
 		return NULL;
 	return served->failure.text;
+}
+
+void served_collect(const struct trainer *trainer, struct samples *samples)
+{
+	struct served *it;
+
+	list_walk(it, &trainer->served, struct served, link) {
+		char hash[17];
+
+		if (!it->version)
+			continue;
+		(void)snprintf(hash, sizeof hash, "%016" PRIx64, it->signature);
+		SAMPLE(samples, COUNTER, "ml_predictions_total",
+		       "Predictions of trained models.", it->n_predictions, "table", it->name,
+		       "features", hash);
+		SAMPLE(samples, COUNTER, "ml_prediction_seconds_total",
+		       "The time that they have taken.", (double)it->busy_ns / 1e9, "table",
+		       it->name, "features", hash);
+		SAMPLE(samples, GAUGE, "ml_score",
+		       "The score of the loaded model on its held-out rows.", it->score,
+		       "table", it->name, "features", hash);
+	}
 }

@@ -22,8 +22,6 @@ struct trainer {
 /* Serve all methods. TRAINER is zeroed before, and is closed after CALL. */
 int trainer_open(struct trainer *trainer, struct cell_call *call);
 void trainer_close(struct trainer *trainer);
-/* Add the metrics. Waits. */
-int trainer_collect(struct trainer *trainer, struct samples *samples);
 
 /* --- declare.c --- */
 
@@ -57,6 +55,8 @@ int served_describe(const struct trainer *trainer, struct cell_call *call,
 		    struct ml_summary *summary);
 /* Why this node could not load the promoted model of TRAINING; or NULL. */
 const char *served_trouble(const struct trainer *trainer, const struct ml_training *training);
+/* Add the metrics. */
+void served_collect(const struct trainer *trainer, struct samples *samples);
 void served_free_all(struct trainer *trainer);
 
 /* --- health.c --- */

@@ -21,6 +21,8 @@ teardown() { node_stop; }
 	[[ $(judge 'city: "Lima"') == '1 '* ]]
 	[[ $(cell ml show customer) == *'id (a key), said_goodbye (ignored)'* ]]
 	[[ $(cell ml) == *churn/customer*ready*'auc 1 '*7* ]]
+	is_counted() { [[ $(cell telemetry metrics) =~ cell_ml_predictions_total[{][^}]*[}]\ 7 ]]; }
+	until_so 30 is_counted
 	run ! cell ml undo customer
 
 	[[ $(cell ml train customer) == 'version 2 is not promoted'* ]]

@@ -84,6 +84,7 @@ refused() {
 	runtime_needed
 	./suite lone shapes crowds lookups
 	cell ml list
+	[ "$(cell ml show --json fraud | jq -r '.models[].name')" = fraud ]
 	[ "$(loaded fraud '.batching == "on" and .runs < .calls')" = true ]
 	[ "$(loaded lookup .batching) $(loaded classifier .batching)" = 'on on' ]
 	[ "$(loaded moment .batching)" = off ]
