@@ -5,6 +5,9 @@
 #include <cell/internal/table/row.h>
 #include <reader.cell.h>
 
+/* Predictions get their turn after so many rows. An item may have only a few. */
+#define TURN_ROWS 2048
+
 static struct table_table_ref ref_of(const struct ml_declaration *declaration)
 {
 	return (struct table_table_ref){ .store = declaration->store,
@@ -111,8 +114,8 @@ int source_read(struct source *source, struct cell_call *call, struct ml_progres
 			return cell_refuse(call, why.code, "%s", why.text);
 		}
 		progress->done += item->n_rows;
-		/* Predictions get their turn. */
-		(void)cell_sleep_ms(call, 0);
+		if (progress->done % TURN_ROWS < item->n_rows)
+			(void)cell_sleep_ms(call, 0);
 	}
 	return cell_stream_end(stream, NULL);
 }
