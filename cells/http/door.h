@@ -31,6 +31,7 @@ struct door {
 	uint64_t auth_refused_by; /* the last table that had no room for the routes of `auth`
 				   */
 	struct list readers;      /* of feed.c */
+	size_t graphql_bytes;     /* held by all operations: see calls_charge() */
 	struct copies copies;
 	struct blobs blobs;
 	struct passes passes;

@@ -19,6 +19,24 @@
 /* Calls of one level that are under way at a time. */
 #define CALLS_AT_ONCE 16
 
+/* For all operations. Small ones always run, since the server bounds their number. */
+#define HELD_MAX_BYTES (256 * 1024 * 1024)
+#define SMALL_BYTES    (64 * 1024)
+
+bool calls_charge(struct calls *calls, size_t bytes)
+{
+	calls->door->graphql_bytes -= calls->charged_bytes;
+	calls->charged_bytes = calls->request_bytes + bytes;
+	calls->door->graphql_bytes += calls->charged_bytes;
+	return calls->charged_bytes <= SMALL_BYTES ||
+	       calls->door->graphql_bytes <= HELD_MAX_BYTES;
+}
+
+void calls_deinit(struct calls *calls)
+{
+	calls->door->graphql_bytes -= calls->charged_bytes;
+}
+
 /* ---- one call ---- */
 
 /* Append the members that come from HEAD: headers, cookies and the client's address. */
@@ -168,6 +186,7 @@ struct level {
 	struct gql_call *wanted;
 	size_t n, n_taken;
 	size_t reply_bytes; /* of the whole run */
+	size_t held_bytes;  /* in the arenas of all tasks */
 };
 
 /* Take calls from the level until none is left. Several tasks do so at once. */
@@ -180,11 +199,14 @@ static int level_work(struct cell_call *call, void *userdata)
 
 		if (level->reply_bytes > GQL_TRAFFIC_MAX_BYTES)
 			wanted->failure.status = CELL_RESOURCE_EXHAUSTED;
+		else if (!calls_charge(level->calls, level->held_bytes))
+			wanted->failure.status = CELL_UNAVAILABLE;
 		else if (cell_call_is_cancelled(call))
 			wanted->failure.status = CELL_DEADLINE_EXCEEDED;
 		else
 			resolve(level->calls, call, wanted);
 		level->reply_bytes += wanted->reply.len;
+		level->held_bytes += wanted->reply.len;
 	}
 	return 0;
 }
@@ -196,6 +218,7 @@ static void level_run(struct level *level, struct cell_call *call)
 	size_t n = 0;
 
 	level->n_taken = 0;
+	level->held_bytes = cell_arena(call)->held_bytes;
 	while (n + 1 < CALLS_AT_ONCE && n + 1 < level->n &&
 	       (branches[n] = cell_branch_start(call, level_work, level)))
 		n++;
@@ -214,5 +237,9 @@ int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
 	call = cell_within_ms(call, CELL_CALL_TIMEOUT_MS);
 	while ((level.n = gql_run_next(run, &level.wanted)))
 		level_run(&level, call);
-	return gql_run_response(run, ret_json);
+	if (gql_run_response(run, ret_json) < 0)
+		return -ENOMEM;
+	/* Sending makes a copy, and may wait for the client. */
+	return calls_charge(calls, cell_arena(call)->held_bytes + ret_json->len) ? 0
+										 : -ENOMEM;
 }

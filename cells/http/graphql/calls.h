@@ -15,11 +15,20 @@ struct calls {
 		*head;        /* the same, or a copy with the credential of a WebSocket */
 	unsigned n_mutations; /* so far */
 	bool has_secrets, is_personal; /* as in the plans of the resolvers so far */
+	size_t request_bytes; /* the memory of the request, outside the call's arena */
+	size_t charged_bytes;
 };
 
 /*
- * Make the remaining calls of RUN, level by level. The replies live in CALL. Waits. Returns 0
- * with the response, or -ENOMEM, also if RUN is NULL.
+ * Note that the operation now holds its request and BYTES more. Returns false if it is large,
+ * and all operations together hold too much. calls_deinit() takes the charge back.
+ */
+bool calls_charge(struct calls *calls, size_t bytes);
+void calls_deinit(struct calls *calls);
+
+/*
+ * Make the remaining calls of RUN, level by level. The replies live in CALL, and are charged.
+ * Waits. Returns 0 with the response, or -ENOMEM, also if RUN is NULL.
  */
 int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
 	      struct cell_bytes *ret_json);

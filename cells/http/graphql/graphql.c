@@ -64,13 +64,16 @@ static bool should_compress(const struct calls *calls, size_t len)
 
 static void execute(struct answering *a, struct door *door, const struct gql_request *request)
 {
-	struct calls calls = { .door = door, .exchange = a->exchange, .head = a->exchange };
+	cell_cleanup(calls_deinit) struct calls calls = { .door = door,
+							  .exchange = a->exchange,
+							  .head = a->exchange };
 	struct strbuf packed = { .arena = cell_arena(a->call) };
 	struct cell_bytes json;
 
-	if (calls_run(&calls, a->call, gql_run_new(request, cell_arena(a->call)), &json) < 0)
-		return;
-	if (!should_compress(&calls, json.len)) {
+	if (calls_run(&calls, a->call, gql_run_new(request, cell_arena(a->call)), &json) <
+	    0) {
+		(void)refuse(a, 503, CELL_UNAVAILABLE, "the server has no memory");
+	} else if (!should_compress(&calls, json.len)) {
 		respond(a, 200, json.at, json.len);
 	} else if (gzip_add(&(struct gzip){ 0 }, a->call, &packed, json, true) == 0) {
 		exchange_add_header(a->exchange, "content-encoding", "gzip");

@@ -6,6 +6,9 @@
 #include <cell/internal/stream_poll.h>
 #include <errno.h>
 
+/* A parsed document and its variables take about so many times their text. */
+#define PARSED_FACTOR 32
+
 struct running {
 	struct cell_call *call; /* the branch */
 	struct socket *socket;
@@ -45,6 +48,8 @@ static int event_send(struct running *op, struct cell_bytes event)
 		first->reply = event;
 	r = result_send(op, run);
 	cell_rewind(op->call, mark);
+	cell_arena_trim(cell_arena(op->call));
+	(void)calls_charge(&op->calls, cell_arena(op->call)->held_bytes);
 	return r;
 }
 
@@ -130,6 +135,9 @@ static int answer(struct running *op, struct operation *operation, const struct 
 
 	if (!graph)
 		return socket_close(op->socket, CLOSE_GOING_AWAY, "");
+	op->calls.request_bytes = operation->message_len * PARSED_FACTOR;
+	if (!calls_charge(&op->calls, 0))
+		return -ENOMEM;
 	r = gql_request_new(&op->request, graph->cache, &operation->params, &errors);
 	json_decref(cell_steal(&operation->message));
 	if (r == 0)
@@ -159,6 +167,7 @@ int operation_run(struct cell_call *call, void *userdata)
 	r = answer(&op, operation, graph_find(table, socket->graph->host));
 	if (r < 0 && !cell_call_is_cancelled(call))
 		(void)socket_close(socket, CLOSE_TRY_LATER, "");
+	calls_deinit(&op.calls);
 	gql_request_free(op.request);
 	route_table_unref(table);
 	cell_rewind(call, mark);

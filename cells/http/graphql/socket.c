@@ -87,7 +87,7 @@ static struct operation *operation_find(struct socket *socket, const char *id)
 	return NULL;
 }
 
-static int operation_start(struct socket *socket, const char *id, json_t *message,
+static int operation_start(struct socket *socket, const char *id, json_t *message, size_t len,
 			   const struct gql_params *params)
 {
 	struct operation *operation;
@@ -103,6 +103,7 @@ static int operation_start(struct socket *socket, const char *id, json_t *messag
 		return -ENOMEM;
 	*operation = (struct operation){ .socket = socket,
 					 .message = json_incref(message),
+					 .message_len = len,
 					 .params = *params };
 	memcpy(operation->id, id, strlen(id) + 1);
 	list_append(&socket->operations, &operation->node);
@@ -183,21 +184,22 @@ static int id_read(struct socket *socket, const json_t *message, char id[ID_MAX_
 	return 0;
 }
 
-static int on_subscribe(struct socket *socket, json_t *message, const json_t *payload)
+static int on_subscribe(struct socket *socket, json_t *message, size_t len)
 {
 	char id[ID_MAX_BYTES + 1];
 	struct gql_params params;
 	int r = id_read(socket, message, id);
 
 	if (r == 0)
-		r = params_read(&params, payload, cell_error_slot(socket->call));
+		r = params_read(&params, json_object_get(message, "payload"),
+				cell_error_slot(socket->call));
 	if (r < 0)
 		return r;
 	if (!socket->is_acknowledged)
 		return socket_close(socket, CLOSE_NO_INIT, "send connection_init first");
 	if (operation_find(socket, id))
 		return socket_close(socket, CLOSE_ID_TAKEN, "another operation has this id");
-	return operation_start(socket, id, message, &params);
+	return operation_start(socket, id, message, len, &params);
 }
 
 static int on_complete(struct socket *socket, const json_t *message)
@@ -232,7 +234,7 @@ static int on_message(struct socket *socket, struct cell_bytes text)
 	if (strcmp(type, "connection_init") == 0)
 		return on_init(socket, payload);
 	if (strcmp(type, "subscribe") == 0)
-		return on_subscribe(socket, message, payload);
+		return on_subscribe(socket, message, text.len);
 	if (strcmp(type, "complete") == 0)
 		return on_complete(socket, message);
 	if (strcmp(type, "ping") == 0)

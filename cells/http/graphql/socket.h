@@ -40,6 +40,7 @@ struct operation {
 	struct socket *socket;
 	struct cell_branch *branch;
 	json_t *message; /* NULL once PARAMS, which points into it, has been used */
+	size_t message_len;
 	struct gql_params params;
 	bool is_done;
 	char id[]; /* as JSON, with its quotes */

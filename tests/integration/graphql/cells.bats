@@ -20,7 +20,7 @@ setup() {
 	[[ $output == *"the field 'rating' of the cell stars"* ]]
 	cell -q http add shop
 	cell health http
-	cell -q stop stars
+	cell -q retire stars
 	cell -q forget stars
 	run -0 cell graphql schema
 	[[ $output != *Rating* ]]
@@ -32,6 +32,7 @@ setup() {
 	run ! cell run ./rival
 	[[ $output == *User* && $output == *shop* ]]
 	[ "$(cell graphql schema)" = "$before" ]
+	cell -q forget rival
 }
 
 @test "an application keeps its own /graphql" {
@@ -42,14 +43,16 @@ setup() {
 	run ! cell http add shop
 	[[ $output == *'the cell own has the route POST /graphql'* ]]
 	[ "$(http_code /graphql -X POST)" = 204 ]
-	cell -q http remove own
+	cell -q retire own
+	cell -q forget own
 	cell -q http add shop
 }
 
 @test "a guard at file scope counts" {
 	http_app closed "$sources/stars.c" -DGUARDED
 	[ "$(ask '{ closed { stars } }' | codes)" = UNAUTHENTICATED ]
-	cell -q http remove closed
+	cell -q retire closed
+	cell -q forget closed
 }
 
 @test "a Python cell has resolvers, and the door checks its marks" {

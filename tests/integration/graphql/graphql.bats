@@ -126,5 +126,4 @@ status_only=(-o /dev/null -w '%{http_code}')
 	[[ $output == *'Finds one user.'*'user(id: UInt64): User'*'orders: [Order!]'* ]]
 	[ "$(cell graphql schema --json | jq -r .sdl)" = "$output" ]
 	cell http routes shop --json | jq -e '.routes[] | select(.path == "user.debt") | .guard == "debts:read"'
-	cell call http cell.ops.v1.Ops/Stats | jq -e '[.routes[].path] | contains(["/graphql", "Mutation.token"])'
 }

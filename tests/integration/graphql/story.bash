@@ -7,10 +7,10 @@ load "$CELL_TOP/tests/lib/http"
 
 sources=$CELL_TOP/tests/integration/graphql
 
-# shop_start: a node with the cell shop. For setup_file.
+# shop_start [LINE...]: a node with these lines in node.conf, and the cell shop
 shop_start() {
 	! has_sanitizer || return 0
-	node_start
+	node_start "$@"
 	export dir core
 	MANIFEST='[uses]\nauth = issue' http_app shop "$sources/shop.c" \
 		-Wl,-u,cell_issue_hash "$CELL_BUILD/lib/libcell-issue.a"

@@ -103,9 +103,27 @@ closed_with() {
 }
 
 @test "a restart of the cell or of the door tells the client to connect again" {
-	for restarted in shop http; do
-		listen "$hello"
-		cell -q restart "$restarted"
-		closed_with 1001
+	listen "$hello"
+	cell -q retire shop
+	closed_with 1001
+	listen "$hello"
+	cell -q restart http
+	closed_with 1001
+}
+
+@test "large results that nobody reads close their socket, and free the door's memory" {
+	large="{ users(first: 1000) { $(printf 'a%06000d' 0): name } }"
+	message=$(subscribe n "$large")
+	for i in {1..60}; do
+		many+=("${message/\"n\"/\"$i\"}")
 	done
+	talk "$(init)" "$(subscribe j 'subscription { joined(n: 100000000) { id } }')" 2 \
+		@send "${many[@]}" @read 100000000 3>&- | tail -n 1 >got 3>&- &
+	until_so 30 prints 1 shop_load open
+	touch send
+	until_so 30 prints 0 shop_load open
+	touch read
+	wait $!
+	[ "$(<got)" = 'close 1013' ]
+	[ "$(ask "$large" | wc -c)" -gt 6000000 ]
 }

@@ -16,6 +16,8 @@ def show(got: BinaryIO) -> None:
     kind, size = got.read(2)
     if size == 126:
         (size,) = struct.unpack(">H", got.read(2))
+    elif size == 127:
+        (size,) = struct.unpack(">Q", got.read(8))
     body = got.read(size)
     if kind == 0x88:
         print("close", *struct.unpack(">H", body[:2]), flush=True)
