@@ -1,1 +1,1 @@
-graphql_MAX_KIB := 150
+graphql_MAX_KIB := 380

@@ -1,5 +1,4 @@
-/* Makes the calls of a GraphQL operation. Each is admitted like a request to its own route.
- */
+/* Makes the calls of a GraphQL operation. Each is admitted like a request of REST. */
 #pragma once
 
 #include "../guard/visitor.h"

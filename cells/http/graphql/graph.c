@@ -174,8 +174,7 @@ static bool is_changing_over(const struct graph *graph, const struct route_cell 
 	return has_other;
 }
 
-/* A cell may replace its own route with resolvers. That route answers until the rollout ends.
- */
+/* A cell may replace its own route with resolvers. The route lasts as its version does. */
 static int path_enter(struct route_table *table, const struct route *route,
 		      struct cell_error *err)
 {

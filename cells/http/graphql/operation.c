@@ -8,6 +8,8 @@
 
 /* A parsed document and its variables take about so many times their text. */
 #define PARSED_FACTOR 32
+/* After so many events in a row, other requests get a turn. */
+#define EVENTS_IN_A_ROW 256
 
 struct running {
 	struct cell_call *call; /* the branch */
@@ -59,6 +61,7 @@ static int event_send(struct running *op, struct cell_bytes event)
  */
 static int events_send(struct running *op, struct cell_stream *stream)
 {
+	unsigned n_in_a_row = 0;
 	int r = 0;
 
 	while (r == 0) {
@@ -70,12 +73,15 @@ static int events_send(struct running *op, struct cell_stream *stream)
 		if (!(state & (STREAM_READABLE | STREAM_AT_END))) {
 			/* Any change of the stream ends this wait. */
 			r = cell_event_wait(op->call, &(struct cell_event){ 0 });
+			n_in_a_row = 0;
 			continue;
 		}
 		event.at = cell_stream_recv_bytes(stream, &event.len);
 		if (!event.at)
 			break;
 		r = event_send(op, event);
+		if (r == 0 && ++n_in_a_row % EVENTS_IN_A_ROW == 0)
+			r = cell_sleep_ms(op->call, 0);
 	}
 	return r;
 }

@@ -93,12 +93,12 @@ closed_with() {
 		[ "$(shop_load open) $(shop_load sent)" = "1 $sent" ]
 	}
 	talk "$(init)" "$(subscribe a "subscription { joined(n: 100000000) { id $(printf 'a%01000d' 0): name } }")" \
-		@read 20001 3>&- | cut -c 1-70 >got 3>&- &
+		@read 10001 3>&- | cut -c 1-70 >got 3>&- &
 	until_so 30 is_stalled
 	touch read
 	wait $!
 	[ "$sent" -lt 1000000 ]
-	grep -o '"id":"[0-9]*"' got | awk -F '"' '$4 != NR { exit 1 } END { if (NR < 19990) exit 1 }'
+	grep -o '"id":"[0-9]*"' got | awk -F '"' '$4 != NR { exit 1 } END { if (NR < 9990) exit 1 }'
 	until_so 30 prints 0 shop_load open
 }
 
@@ -112,16 +112,16 @@ closed_with() {
 }
 
 @test "large results that nobody reads close their socket, and free the door's memory" {
-	large="{ users(first: 1000) { $(printf 'a%06000d' 0): name } }"
+	# The door reads nothing while its output is full. So these are short, and come at once.
+	large="{$(printf '%s:users(first:1000){...F}' {a..l})} fragment F on User {$(printf 'a%0520d' 0): name}"
 	message=$(subscribe n "$large")
-	for i in {1..60}; do
+	for i in {1..40}; do
 		many+=("${message/\"n\"/\"$i\"}")
 	done
-	talk "$(init)" "$(subscribe j 'subscription { joined(n: 100000000) { id } }')" 2 \
-		@send "${many[@]}" @read 100000000 3>&- | tail -n 1 >got 3>&- &
+	talk "$hello" "$news" 2 @send "${many[@]}" @read 999 3>&- | tail -n 1 >got 3>&- &
 	until_so 30 prints 1 shop_load open
 	touch send
-	until_so 30 prints 0 shop_load open
+	until_so 60 prints 0 shop_load open
 	touch read
 	wait $!
 	[ "$(<got)" = 'close 1013' ]

@@ -1,7 +1,7 @@
 """talk.py URL [STEP...]: open /graphql as a WebSocket, and take the steps in turn.
 
 A number prints so many messages, or the close. @FILE waits until that file exists. Any other
-step is sent. $HEADERS has more lines for the handshake.
+step is sent, in one write with its neighbours. $HEADERS has more lines for the handshake.
 """
 
 import os
@@ -46,16 +46,21 @@ def main() -> None:
         return
     while got.readline().strip():
         pass
+    unsent = b""
     for step in sys.argv[2:]:
+        if not step.isdigit() and not step.startswith("@"):
+            unsent += frame(step.encode())
+            continue
+        if unsent:
+            sock.sendall(unsent)
+            unsent = b""
         if step.isdigit():
             for _ in range(int(step)):
                 show(got)
-        elif step.startswith("@"):
+        else:
             deadline = time.monotonic() + 120
             while not os.path.exists(step[1:]) and time.monotonic() < deadline:
                 time.sleep(0.05)
-        else:
-            sock.sendall(frame(step.encode()))
 
 
 main()
