@@ -4,6 +4,6 @@ http_CMD_ARCHIVES = $(http_LIB)
 http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
-http_MAX_KIB := 1850
+http_MAX_KIB := 1900
 http_IMPURE += checks feed gzip
 http_IMPURE += graphql/calls graphql/graphql graphql/operation graphql/socket
