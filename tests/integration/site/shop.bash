@@ -13,12 +13,13 @@ work=$BATS_TEST_TMPDIR
 # shop_build: both versions, in $work/v1 and $work/v2, on a developer's own node
 shop_build() (
 	local version cell
-	local -A more=([billing]=${has_sales:+-DSALES sales.c})
+	local -A more=([billing]=${has_sales:+-DSALES sales.c} [front]=${has_sales:+notice.c})
 	NODE_NAME=developer$$ node_start
 	trap node_stop EXIT
 	cell -q secret set motto <<<unused
 	cp -rT "$CELL_TOP/tests/integration/site/shop" "$work/v1"
 	[ -n "$has_sales" ] || sed -i '/for sales.c/,$d' "$work/v1/billing/billing.cell"
+	[ -n "$has_sales" ] || sed -i '/^collab/d' "$work/v1/front/front.cell"
 	for version in 1 2; do
 		[ $version = 1 ] || cp -rT "$work/v1" "$work/v2"
 		sed -i "s/^config.page-size.*/config.page-size = ${version}00/" "$work/v$version/shop.app"
@@ -98,6 +99,9 @@ catalog_change() {
 	visit "${live[1]}" /pages/1 -X PUT --json "{\"title\": \"$word\"}"
 }
 
+# notice_add I TEXT: append to the live document, at door I
+notice_add() { visit "$1" /notice --max-time 40 --json "{\"text\": \"$2\"}"; }
+
 # ---- What must hold ----
 
 # sql STORE STATEMENT: its rows, without a header
@@ -164,6 +168,23 @@ doors_agree() {
 	done
 }
 
+# notice_check: each door adds to the document, and has all of $notice
+notice_check() {
+	local i
+	for i in "${live[@]}"; do
+		notice_add "$i" "$word🍵$i "
+		notice+="$word🍵$i "
+	done
+	settles 30 notices_agree
+}
+notices_agree() {
+	local i
+	for i in "${live[@]}"; do
+		same "document at door $i" "$notice" "$(visit "$i" /graphql -H "Authorization: Bearer $token" \
+			--json '{"query": "{ notice { text } }"}' | jq -r .data.notice.text)" || return
+	done
+}
+
 firings() { sql billing "SELECT count(*) FROM firing WHERE job = 'tick$1'"; }
 has_fired() { (($(firings "$1") >= $2)); }
 
@@ -180,7 +201,7 @@ only_current_schedule_fires() {
 nothing_is_listed() {
 	local i verb listed
 	for i in "${live[@]}"; do
-		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail influx 'http routes'; do
+		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail influx 'collab list' 'http routes'; do
 			# shellcheck disable=SC2086 # words
 			listed=$(mesh_on "$i" cell $verb --json) || return
 			same "cell $verb on server $i" '' "$(grep -oE '"(shop|front|billing|orders)\b[^"]*"' <<<"$listed")" || return
@@ -214,6 +235,7 @@ shop_check() {
 	settles 60 orders_are_billed_once
 	[ -z "${receipts_after:-}" ] || settles 60 receipts_are_filed_and_mailed_once
 	[ -z "$has_sales" ] || sales_check
+	[ -z "$has_sales" ] || notice_check
 	settles 60 projections_equal_events
 	settles 30 doors_agree
 	orders_begin

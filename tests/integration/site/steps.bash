@@ -50,6 +50,7 @@ visitors_begin() {
 	token=$(visit "${live[0]}" /users --json '{"text": "ada"}' | jq -r .text)
 	[ -e "$work/next" ] || echo 1 >"$work/next"
 	[ -z "$has_sales" ] || sales_begin
+	notice=
 	: >"$work/acknowledged"
 	orders_begin
 }
@@ -138,6 +139,7 @@ step_restore() {
 	local n i
 	n=$(orders_count)
 	cell backup --mesh "$work/backup.tar"
+	[ -z "$has_sales" ] || notice_add "$victim" 'after the backup'
 	settles 60 redundancy_is_told
 	orders_pass
 	orders_end
