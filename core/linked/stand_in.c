@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/stand_in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -66,6 +67,14 @@ static int join_ends(struct runtime *rt, const char *cell, struct connection **r
 	return r;
 }
 
+static bool can_stand_in(const struct linked_service *service)
+{
+	for (size_t i = 0; i < service->n_methods; i++)
+		if (!(service->methods[i]->method.flags & CELL_METHOD_NO_STAND_IN))
+			return true;
+	return false;
+}
+
 int linked_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 		   struct connection **ret_conn)
 {
@@ -78,7 +87,7 @@ int linked_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 	if (r < 0)
 		return r;
 	service = rt->linked ? linked_find(rt->linked, cell) : NULL;
-	if (!service || service->n_methods == 0)
+	if (!service || !can_stand_in(service))
 		return LINKED_NONE;
 	r = is_instance_of(rt, call, cell);
 	if (r != 0)

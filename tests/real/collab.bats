@@ -9,12 +9,7 @@ load "$CELL_TOP/tests/lib/servers"
 
 judges=$CELL_BUILD/real/collab
 
-setup_file() {
-	mkdir -p "$judges"
-	npm install --silent --ignore-scripts --no-audit --prefix "$judges" \
-		playwright-core@1.66.1 ws@8.23.4 y-websocket@3.1.0 yjs@13.6.33
-	cp -R "$BATS_TEST_DIRNAME"/{collab,react} "$judges"
-}
+setup_file() { judges_install "$judges" playwright-core@1.66.1; }
 
 teardown() {
 	local i
@@ -23,13 +18,6 @@ teardown() {
 		mesh_on "$i" timeout 10 cell logs --level warn -n 30 | grep -v event=no_user || true
 	done
 	mesh_stop
-}
-
-@test "clients get their rights, and bad input changes nothing" {
-	mesh_up 1
-	talks_build
-	cell -q run "$dir/talks"
-	node "$judges/collab/node.mjs" "$(cell http address)"
 }
 
 # owner: the number of the node that has the document open

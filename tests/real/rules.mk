@@ -196,7 +196,8 @@ check-s3: everything $(TEST_TOOLS) s3-tools
 # EDITS and KILLS change the size.
 check-collab: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
-	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/collab.bats
+	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh \
+		tests/integration/collab/socket.bats tests/real/collab.bats
 
 check-dashboard: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cell/linked.h>
+#include <cell/stand_in.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -31,8 +32,9 @@ enum cell_collab_type {
 	CELL_COLLAB_STRING
 };
 
+/* PROGRAM is the project's cell. It counts for a test or a tool, which is no cell itself. */
 struct cell_collab_member {
-	const char *kind, *name;
+	const char *program, *kind, *name;
 	enum cell_collab_shape shape;
 	enum cell_collab_type type; /* of the value, or of each item */
 	bool is_optional;
@@ -41,7 +43,7 @@ struct cell_collab_member {
 };
 
 struct cell_collab_kind {
-	const char *name;
+	const char *program, *name;
 	size_t size; /* of the struct */
 	size_t n_members;
 	const struct cell_collab_member *members;

@@ -49,7 +49,7 @@ static int edit_send(struct cell_call *call, const struct cell_collab_member *me
 				   member->name);
 	if (getentropy(key, sizeof key) < 0)
 		return cell_fail(cell_error_slot(call), -errno, "making a key for an edit");
-	edit.name = &(struct collab_name){ .program = cell_own_name(call),
+	edit.name = &(struct collab_name){ .program = member->program,
 					   .kind = member->kind,
 					   .id = id };
 	edit.member = &(struct collab_member){ .name = member->name,

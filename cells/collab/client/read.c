@@ -124,7 +124,7 @@ static int view_get(struct cell_call *call, const struct cell_collab_kind *kind,
 {
 	struct collab_member *members =
 		cell_arena_calloc(cell_arena(call), kind->n_members + 1, sizeof *members);
-	const struct collab_name name = { .program = cell_own_name(call),
+	const struct collab_name name = { .program = kind->program,
 					  .kind = kind->name,
 					  .id = id };
 	const struct collab_query query = { .name = &name,

@@ -49,7 +49,7 @@ static const struct verb {
 };
 
 struct output {
-	const char *kind, *tag;
+	const char *program, *kind, *tag;
 	struct strbuf rows, functions;
 	size_t n_members;
 };
@@ -96,11 +96,12 @@ static void row_put(struct output *out, const struct cell_macro_member *member)
 {
 	const struct macro_member *lead = member->has ?: member->count;
 
-	strbuf_put(&out->rows,
-		   "\t{ .kind = \"%s\", .name = \"%s\", .shape = CELL_COLLAB_%s,\n"
-		   "\t  .type = CELL_COLLAB_%s, .offset = offsetof(struct %s, %s)",
-		   out->kind, member->at->name, shapes[shape_of(member)],
-		   types[member->kind].name, out->tag, member->at->name);
+	strbuf_put(
+		&out->rows,
+		"\t{ .program = \"%s\", .kind = \"%s\", .name = \"%s\", .shape = CELL_COLLAB_%s,\n"
+		"\t  .type = CELL_COLLAB_%s, .offset = offsetof(struct %s, %s)",
+		out->program, out->kind, member->at->name, shapes[shape_of(member)],
+		types[member->kind].name, out->tag, member->at->name);
 	if (lead)
 		strbuf_put(&out->rows, ",\n\t  .lead_offset = offsetof(struct %s, %s)",
 			   out->tag, lead->name);
@@ -162,11 +163,21 @@ static const char *whole_text(struct cell_arena *arena, struct output *out)
 		out->tag, rows);
 	strbuf_put(&text,
 		   "static const struct cell_collab_kind cell_live_kind_%s = {\n"
-		   "\t\"%s\", sizeof(struct %s), %zu, cell_live_members_%s\n};\n\n%s",
-		   out->tag, out->kind, out->tag, out->n_members, out->tag, functions);
+		   "\t\"%s\", \"%s\", sizeof(struct %s), %zu, cell_live_members_%s\n};\n\n%s",
+		   out->tag, out->program, out->kind, out->tag, out->n_members, out->tag,
+		   functions);
 	readers_put(&text, out->tag, false);
 	readers_put(&text, out->tag, true);
 	return strbuf_text(&text);
+}
+
+static const char *program_of(const struct cell_macro_work *work)
+{
+	const char *program = cell_macro_request(work)->program;
+
+	if (*program)
+		return program;
+	return cell_macro_service(work) ?: "";
 }
 
 int functions_text(struct cell_macro_work *work, const char *kind, const char **ret_text)
@@ -174,7 +185,8 @@ int functions_text(struct cell_macro_work *work, const char *kind, const char **
 	const struct macro_type *type =
 		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
 	struct cell_arena *arena = cell_arena(cell_macro_call(work));
-	struct output out = { .kind = kind,
+	struct output out = { .program = program_of(work),
+			      .kind = kind,
 			      .tag = type->tag,
 			      .rows = strbuf_new(arena),
 			      .functions = strbuf_new(arena) };

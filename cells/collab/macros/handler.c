@@ -10,21 +10,23 @@
 
 #define print(...) (cell_macro_printf(work, __VA_ARGS__) ?: "")
 
+/* The symbol has the tag: the linker must not choose between two structs of one kind. */
 static const char method_text[] =
-	"static int cell_live_relay_$name$(const void *cell_handlers,\n"
+	"static int cell_live_relay_$tag$(const void *cell_handlers,\n"
 	"\tstruct cell_call *cell_call, void *cell_self, const void *cell_in, void *cell_out)\n"
 	"{\n\t(void)cell_handlers;\n\t(void)cell_self;\n\t(void)cell_in;\n"
-	"\treturn cell_collab_relay(cell_call, &cell_live_route_$name$, cell_out);\n}\n\n"
-	"const struct cell_linked_method cell_live_method_$name$ = {\n"
+	"\treturn cell_collab_relay(cell_call, &cell_live_route_$tag$, cell_out);\n}\n\n"
+	"const struct cell_linked_method cell_live_method_$tag$ = {\n"
 	"\t.linked = { CELL_LINKED_METHOD, sizeof(struct cell_linked_method) },\n"
 	"\t.service = \"$service$\",\n"
 	"\t.method = { .name = \"$method$\", .full_name = \"$full$/$method$\",\n"
 	"\t\t.hash = $hash$, .channel = CELL_CHANNEL_APP,\n"
-	"\t\t.flags = CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM,\n"
+	"\t\t.flags = CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM |\n"
+	"\t\t\tCELL_METHOD_NO_STAND_IN,\n"
 	"\t\t.in = &cell_collab_request_type, .out = &cell_collab_reply_type },\n"
-	"\t.invoke = cell_live_relay_$name$,\n"
+	"\t.invoke = cell_live_relay_$tag$,\n"
 	"\t.doc = \"Opens a live document, by the protocol of y-websocket.\",\n};\n"
-	"CELL_LINK(cell_live_link_$name$, cell_live_method_$name$);\n";
+	"CELL_LINK(cell_live_link_$tag$, cell_live_method_$tag$);\n";
 
 /* A struct in a header does not see the service of the file that includes it. */
 static const char *service_of(const struct cell_macro_work *work)
@@ -32,15 +34,14 @@ static const char *service_of(const struct cell_macro_work *work)
 	return cell_macro_service(work) ?: cell_macro_request(work)->program;
 }
 
-int handler_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
-		 const struct live_arguments *live)
+int handler_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	if (!*service_of(work))
 		return cell_macro_refuse(work, mine, NULL,
 					 "its WebSocket belongs to no service; write "
 					 "[[cell::service(\"talks\")]]; in this file");
 	return cell_plan_symbol(work, mine, MACRO_PIECE_KIND_ONCE, "cell_live_method_%s",
-				live->name);
+				cell_macro_declaration(work)->name);
 }
 
 static void route_put(struct cell_piece *piece, const struct live_arguments *live)
@@ -53,9 +54,8 @@ static void route_put(struct cell_piece *piece, const struct live_arguments *liv
 			"\tint (struct cell_call *, const char *, enum collab_access *)),\n"
 			"\t\"write: int %s(struct cell_call *, const char *id, enum collab_access *)\");\n",
 			live->access, live->access);
-	cell_piece_put(piece,
-		       "static const struct cell_collab_route cell_live_route_%s = {\n",
-		       live->name);
+	cell_kit_put(piece,
+		     "static const struct cell_collab_route cell_live_route_$NOUN$ = {\n");
 	cell_kit_put(piece, "\t.kind = $name$, .write = $write$, .read = $read$,\n"
 			    "\t.is_public = $public$, .recheck_ms = $recheck$,\n");
 	if (live->access)
@@ -95,7 +95,7 @@ int handler_expand(struct cell_macro_work *work, const struct macro_attribute *m
 	route_put(piece, live);
 	/* clang-format off */
 	cell_piece_template(piece, method_text, (const char *const[]){
-		"name",    live->name,
+		"tag",     cell_macro_declaration(work)->name,
 		"service", service_of(work),
 		"full",    full,
 		"method",  method,

@@ -66,7 +66,7 @@ static int live_plan(struct cell_macro_work *work, const struct macro_attribute 
 	if (err)
 		return err;
 	return cell_plan_text(work, mine, MACRO_PIECE_KIND_INLINE, text)
-		       ?: handler_plan(work, mine, live);
+		       ?: handler_plan(work, mine);
 }
 
 static int live_expand(struct cell_macro_work *work, const struct macro_attribute *mine,

@@ -17,7 +17,6 @@ int functions_text(struct cell_macro_work *work, const char *kind, const char **
 
 /* The handler of the WebSocket, with its route and its guard. These return as the kit's do.
  */
-int handler_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
-		 const struct live_arguments *live);
+int handler_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int handler_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		   const struct live_arguments *live);

@@ -4,6 +4,7 @@
 #include "tape.h"
 
 #include <cell/facts.h>
+#include <cell/stand_in.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -36,12 +37,13 @@ static bool is_of_node(const struct cell_outgoing *outgoing)
 static bool has_stand_in(const char *cell)
 {
 	for (const struct cell_linked *const *at = __start_cell_linked;
-	     at < __stop_cell_linked; at++)
-		if ((*at)->kind == CELL_LINKED_METHOD &&
-		    strcmp(cell_container_of(*at, const struct cell_linked_method, linked)
-				   ->service,
-			   cell) == 0)
+	     at < __stop_cell_linked; at++) {
+		const struct cell_linked_method *it = (const void *)*at;
+
+		if ((*at)->kind == CELL_LINKED_METHOD && strcmp(it->service, cell) == 0 &&
+		    !(it->method.flags & CELL_METHOD_NO_STAND_IN))
 			return true;
+	}
 	return false;
 }
 

@@ -17,3 +17,11 @@ talks_start() {
 	cell -q run "$dir/talks"
 	url=$(cell http address)
 }
+
+# judges_install FOLDER [PACKAGE...]: the scripts of tests/real/collab, with the client of y-websocket
+judges_install() {
+	mkdir -p "$1"
+	npm install --silent --ignore-scripts --no-audit --prefix "$1" \
+		ws@8.23.4 y-websocket@3.1.0 yjs@13.6.33 "${@:2}"
+	cp -R "$CELL_TOP"/tests/real/{collab,react} "$1"
+}

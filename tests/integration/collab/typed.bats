@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
-# The typed functions of collab::live. tests/real/collab.bats has the clients of its WebSocket.
+# The typed functions of collab::live. socket.bats has the clients of its WebSocket.
 
 load talks
+load "$CELL_TOP/tests/integration/web/project"
 
 setup_file() { talks_start; }
 teardown_file() { node_stop; }
@@ -70,4 +71,34 @@ board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
 	[ "$(http_code /collab/deck/a)" = 401 ]
 	[ "$(http_code /collab/diary/a)" = 401 ]
 	[ "$(http_code /live/boards/a)" = 426 ]
+}
+
+@test "a test that includes the struct shares the cell's documents, and a kind has one struct" {
+	make_setup
+	cd "$dir"
+	cell -q new --web pads
+	cd pads
+	rm notes.[ch]
+	echo 'struct [[collab::live("pad", write = "staff")]] pad { int32_t page; };' >pad.h
+	cat >pad.c <<-'C'
+		#include "pad.h"
+		[[cell::service("pads")]];
+		[[cell::handler]] static int turn(struct cell_call *call) { return pad_page_set(call, "a", 2); }
+	C
+	cat >test.c <<-'C'
+		#include "pad.h"
+		[[cell::remote(app = "pads")]];
+		int main(void)
+		{
+			struct cell_call *call = cell_open("test");
+			struct pad pad = { 0 };
+
+			return cell_exit(call, app_turn(call) ?: pad_read(call, "a", &pad)) || pad.page != 2;
+		}
+	C
+	cell build --fix
+	cell test
+	echo 'struct [[collab::live("pad", public = true)]] twin { int32_t page; };' >twin.c
+	run ! sh -c 'cell build && cell run --new .'
+	[[ $output == *CollabPad* ]]
 }

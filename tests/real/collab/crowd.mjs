@@ -62,7 +62,7 @@ async function program(goesOn) {
     const order = { id: "crowd", verb: "title", text: character(), key: String(count.ofC++) };
 
     await until(async () => (await edit(door(randomInt(3)), order).catch(() => 0)) === 204, 120);
-    await sleep(5);
+    await sleep(100);
   }
 }
 
@@ -84,9 +84,10 @@ await until(() => clients.every((it) => it.synced));
 for (let round = 1; round <= rounds; round++) {
   const hasEdits = () => count.inserts + count.deletes < (edits * round) / rounds;
   const writers = clients.map((it) => person(it, hasEdits));
+  const programs = [...urls, ...urls].map(() => program(() => hasEdits() || count.faults < round));
 
   console.log(`round ${round}`);
-  await Promise.all([...writers, program(() => hasEdits() || count.faults < round)]);
+  await Promise.all([...writers, ...programs]);
   await until(() => clients.every((it) => it.synced), 120);
 }
 await agree(clients);

@@ -1,5 +1,3 @@
-[[cell::service("talks")]];
-
 struct [[collab::live("deck", write = "presenter", read = "attendee")]] deck {
 	[[collab::text]] const char *title;
 	[[collab::presence]] uint32_t slide;
