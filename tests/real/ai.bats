@@ -17,7 +17,8 @@ row() { printf '%-28s %6s %6s\n' "$1" "$(count faulty "$2")" "$(count sound "$2"
 	server=$!
 	until_so 120 curl -sf --noproxy '*' "http://127.0.0.1:$port/health"
 	server_name "$port" small 'key = sesame' "max-tokens = ${TOKENS:-64}" 'timeout = 20m' 'parallel = 15'
-	cell ai review >"$RESULTS.log" 2>&1
+	names=$(sed -nE 's/^static .*[ *]([a-z_]+)\(.*/\1/p' sound.c | head -n "${PAIRS:=30}")
+	cell ai review $names >"$RESULTS.log" 2>&1
 	{
 		printf '%-28s %6s %6s\n' 'functions with' faulty sound
 		for source in analyzer inputs model test; do
@@ -27,7 +28,7 @@ row() { printf '%-28s %6s %6s\n' "$1" "$(count faulty "$2")" "$(count sound "$2"
 		row 'a test that compiles' .test
 	} >"$RESULTS"
 	for file in faulty sound; do
-		prints 30 count $file '.analyzer and .inputs and .reviewed_by and .tested_by'
+		prints "$PAIRS" count $file '.analyzer and .inputs and .reviewed_by and .tested_by'
 	done
 	[ "$(count faulty .model)" -gt 0 ]
 

@@ -108,7 +108,7 @@ check-stream: everything $(TEST_TOOLS)
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 
-# MODEL names another GGUF file, and TOKENS the length of its answers.
+# MODEL names another GGUF file, and TOKENS the length of its answers. PAIRS makes it smaller.
 AI_TOOLS := $(abspath $(O))/ai-tools
 check-ai: everything $(TEST_TOOLS) $(if $(MODEL),,$(AI_TOOLS)/model.gguf)
 	@command -v llama-server >/dev/null || [ -x $(AI_TOOLS)/llama/bin/llama-server ] || \
