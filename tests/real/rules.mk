@@ -3,7 +3,8 @@
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx check-serializable-sqlite
 LIGHT_CHECKS += check-payment-short
-HEAVY_CHECKS := check-cache check-dashboard check-etcd check-grpc check-mongo check-oidc check-otlp \
+HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc check-mongo \
+	check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
@@ -217,6 +218,12 @@ check-shop: everything $(TEST_TOOLS) s3-tools
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/s3/bin" TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 \
 		sh tests/run.sh tests/real/shop.bats
+
+# QUERIES and SEED choose the requests. It leaves a screenshot in $(O)/real/graphql.
+check-graphql: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
+	@O=$(O) TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/graphql.bats
+	@cat $(O)/real/graphql/report
 
 check-conduit: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

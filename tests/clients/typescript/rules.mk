@@ -66,6 +66,9 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 TS_WEB := cells/web/share $(wildcard tests/real/collab tests/real/react)
 TS_PAGES := clients/templates/react/web cells/examples/shop/web tests/integration/web/kinds
 
+TS_WEB += $(wildcard tests/real/graphql/judges)
+TS_PAGES += $(wildcard tests/real/graphql/page)
+
 .PHONY: lint-web
 lint-typescript: lint-web
 lint-web: $(TS_LINT)/package.json
