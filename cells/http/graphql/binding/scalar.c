@@ -137,6 +137,9 @@ bool gql_scalar_accepts_literal(const struct gql_type *type, const struct gql_va
 {
 	json_auto_t *value = gql_literal_json(literal, NULL);
 
+	/* As for Int, 1.0 is not an integer. */
+	if (literal->kind == GQL_VALUE_FLOAT && strcmp(type->name, scalars[ANY].name) != 0)
+		return false;
 	return value && literal->kind != GQL_VALUE_ENUM && gql_scalar_accepts(type, value);
 }
 

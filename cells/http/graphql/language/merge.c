@@ -9,7 +9,10 @@
 
 #include <cell/internal/text.h>
 
-/* Introspection's lists are cyclic, and far longer than GQL_LIST_FACTOR assumes. */
+/*
+ * Introspection's lists are cyclic, and far longer than GQL_LIST_FACTOR assumes. graphql-js
+ * has the same limit, so clients keep to it.
+ */
 #define TYPE_LISTS_MAX 2
 
 struct merge {
@@ -89,8 +92,8 @@ static void collect(struct gql_validator *v, struct gql_names *fields,
 
 static bool is_type_list(const struct gql_field *field)
 {
-	static const char *const names[] = { "fields", "inputFields", "interfaces",
-					     "possibleTypes" };
+	static const char *const names[] = { "args",        "enumValues", "fields",
+					     "inputFields", "interfaces", "possibleTypes" };
 
 	return starts_with(gql_type_named(field->type)->name, "__") &&
 	       strings_have(names, sizeof names / sizeof *names, field->name);

@@ -119,6 +119,7 @@ TEST(refuses_bad_values_before_any_call)
 	contains(start(query, NULL, "{'k':{'numbers':[1,null]}}"), "$k.numbers[1]");
 	contains(start(query, NULL, "{'k':{'at':'noon'}}"), "Timestamp");
 	contains(start("{echo(big:9223372036854775808){big}}", NULL, "{}"), "Int64");
+	contains(start("{echo(big:1.0){big}}", NULL, "{}"), "Int64");
 	starts("{echo(text:'a',nothing:true){big}}");
 	contains(response(), "only one of 'text' and 'nothing'");
 }

@@ -173,6 +173,8 @@ TEST(limits_the_depth)
 	is_past_limit("{ __type(name: \"User\") { fields { type { fields { type { "
 		      "fields { name } } } } } } }",
 		      "depth of introspection");
+	is_past_limit("{ __schema { types { interfaces { fields { args { name } } } } } }",
+		      "depth of introspection");
 }
 
 TEST(counts_the_aliases_of_a_fragment_at_each_place)
