@@ -16,7 +16,7 @@
 #include <cell/arena.h>
 #include <cell/error.h>
 
-/* The executor defines this. It ties a part of a schema to protobuf. */
+/* The executor defines this. It ties a field to protobuf. */
 struct gql_binding;
 
 enum gql_kind { GQL_SCALAR, GQL_OBJECT, GQL_ENUM, GQL_INPUT_OBJECT, GQL_LIST, GQL_NON_NULL };
@@ -43,7 +43,6 @@ struct gql_field {
 	struct gql_fields arguments;
 	const char *default_text; /* of an input: its default as GraphQL text, or NULL */
 	bool has_resolver;        /* so it costs more; see limit.h */
-	int32_t number;           /* of a value of an enum, in protobuf */
 	const struct gql_binding *binding;
 };
 
@@ -58,10 +57,7 @@ struct gql_type {
 	bool is_built_in;
 
 	enum gql_scalar scalar;
-	const char *specified_by; /* a URL, or NULL */
 	bool (*accepts)(const struct gql_type *type, const struct gql_value *literal);
-
-	const struct gql_binding *binding;
 };
 
 struct gql_directive_type {

@@ -58,17 +58,6 @@ static void put_description(struct strbuf *out, const char *text, int indent)
 	strbuf_put(out, "\n");
 }
 
-/* Nothing if VALUE is NULL. */
-static void put_directive(struct strbuf *out, const char *name, const char *argument,
-			  const char *value)
-{
-	if (!value)
-		return;
-	strbuf_put(out, " @%s(%s: ", name, argument);
-	put_string(out, value);
-	strbuf_put(out, ")");
-}
-
 static void put_arguments(struct strbuf *out, const struct gql_fields *arguments);
 
 static void put_field(struct strbuf *out, const struct gql_field *field)
@@ -85,7 +74,11 @@ static void put_field(struct strbuf *out, const struct gql_field *field)
 	}
 	if (field->default_text)
 		strbuf_put(out, " = %s", field->default_text);
-	put_directive(out, "deprecated", "reason", field->deprecation);
+	if (field->deprecation) {
+		strbuf_put(out, " @deprecated(reason: ");
+		put_string(out, field->deprecation);
+		strbuf_put(out, ")");
+	}
 }
 
 static void put_lines(struct strbuf *out, const struct gql_fields *fields, int indent)
@@ -133,7 +126,6 @@ static void put_type(struct strbuf *out, const struct gql_type *type)
 	strbuf_put(out, "\n");
 	put_description(out, type->description, 0);
 	strbuf_put(out, "%s %s", keywords[type->kind], type->name);
-	put_directive(out, "specifiedBy", "url", type->specified_by);
 	if (type->fields.n) {
 		strbuf_put(out, " {\n");
 		put_lines(out, &type->fields, INDENT);
