@@ -140,7 +140,7 @@ static const struct show_column columns[] = {
 	{ "name", .title = "MODEL" },
 	{ .key = "cell" },
 	{ .key = "version" },
-	{ .key = "size_bytes" },
+	{ "size_bytes", .title = "SIZE" },
 	{ .key = "calls" },
 	{ .key = "failures", .style_if_set = OUT_BAD },
 	{ .key = "runs" },

@@ -8,8 +8,7 @@ load "$CELL_TOP/tests/lib/follow"
 setup_file() {
 	local flags
 	runtime_get
-	suite_start
-	cell ml runtime "$runtime"
+	suite_start 'resolver = nucleus' 'gateway = gateway' 'spawn = nucleus'
 	"$ML_PYTHON" "$BATS_TEST_DIRNAME/ml_model/export.py" minilm
 	cp "$BATS_TEST_DIRNAME/ml_model/compare.c" .
 	compile_setup
@@ -23,6 +22,7 @@ teardown_file() {
 
 setup() {
 	compile_setup
+	cell ml runtime "$runtime"
 	cd "$dir/suite" || return
 }
 
@@ -91,7 +91,6 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 	mlserver_start
 	./suite lone
 	cell health
-	cell ml runtime "$runtime"
 }
 
 @test "the example of the manual runs as typed" {

@@ -141,7 +141,7 @@ ML_PYTHON ?= $(abspath $(O))/ml-python/bin/python
 ml-tools:
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ml)
 	@[ -x $(dir $(ML_PYTHON))mlserver ] || { python3 -m venv $(O)/ml-python && \
-		$(ML_PYTHON) -m pip -q install huggingface_hub mlserver onnxruntime skl2onnx tokenizers; }
+		$(ML_PYTHON) -m pip -q install huggingface_hub mlserver onnxruntime skl2onnx; }
 
 check-ml: everything $(TEST_TOOLS) ml-tools
 	@: >$(O)/$@.txt

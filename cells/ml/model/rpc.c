@@ -56,7 +56,7 @@ static int probe(struct cell_call *call, void *, struct ml_model_backend *out)
 		return server_probe(&models, call, NULL);
 	r = runtime_open(cell_error_slot(call));
 	out->runtime = runtime_version();
-	out->library = getenv(ENV_RUNTIME);
+	out->library = runtime_path();
 	return r;
 }
 
@@ -113,7 +113,7 @@ int models_serve(struct cell_call *call)
 		return cell_error(call)->code;
 	/* Its folder may bring a newer libstdc++, and the first one stays. A load reports
 	 * errors. */
-	if (getenv(ENV_RUNTIME) && !models.server)
+	if (runtime_path() && !models.server)
 		(void)runtime_open(&(struct cell_error){ 0 });
 	return cell_serve(call, &ml_model_runner_service, &handlers, &models);
 }

@@ -7,7 +7,10 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
 #include <dlfcn.h>
+#include <unistd.h>
 
+/* The sandboxes of all nodes see it there, also those of `cell test`. */
+#define LOCAL_LIBRARY "/usr/local/lib/onnxruntime/lib/libonnxruntime.so"
 /* Callers get the errors. A log line could show their inputs. */
 #define LOG_ONLY_FATAL 4
 /* Of one output of a batch. */
@@ -47,9 +50,18 @@ static int check(void *status, int code, struct cell_error *err)
 	return code;
 }
 
-static int library_open(const struct api_base **ret_base, struct cell_error *err)
+const char *runtime_path(void)
 {
 	const char *path = getenv(ENV_RUNTIME);
+
+	if (!path && access(LOCAL_LIBRARY, F_OK) == 0)
+		return LOCAL_LIBRARY;
+	return path;
+}
+
+static int library_open(const struct api_base **ret_base, struct cell_error *err)
+{
+	const char *path = runtime_path();
 	void *library = dlopen(path ?: "libonnxruntime.so", RTLD_NOW);
 	const struct api_base *(*get_base)(void);
 

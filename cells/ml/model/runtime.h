@@ -11,6 +11,8 @@ struct stopper;
  */
 int runtime_open(struct cell_error *err);
 const char *runtime_version(void);
+/* The library that the user has installed. NULL: the distribution's. */
+const char *runtime_path(void);
 
 /*
  * Load the model FILE with its external DATA. Both may be freed afterwards. Blocks.

@@ -7,6 +7,8 @@
 #include <cell/internal/url.h>
 
 #define PROBE_MS 5000
+/* MLServer drops a connection after each failure, when the next request may be on its way. */
+#define TRIES 4
 
 static int token_add(struct cell_call *call, struct egress_request *request)
 {
@@ -17,7 +19,8 @@ static int token_add(struct cell_call *call, struct egress_request *request)
 	if (!name.name)
 		return 0;
 	if (secret_get(call, &name, &secret) < 0)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no token");
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "no token for the inference server");
 	header.value = cell_arena_printf(cell_arena(call), "Bearer %.*s", (int)secret.n_value,
 					 (const char *)secret.value ?: "");
 	if (!header.value)
@@ -42,14 +45,21 @@ static const char *path_of(struct cell_call *call, const struct model *model,
 static int ask(struct models *models, struct cell_call *call, struct egress_request *request,
 	       struct egress_reply *ret_reply)
 {
+	int r;
+
 	request->url = models->server;
 	if (!request->path)
 		return no_memory(cell_error_slot(call), "a request");
-	if (token_add(call, request) < 0 ||
-	    fetch_send(call, request, "run `cell ml runtime URL` again", ret_reply) < 0)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
-				 "the inference server");
-	return 0;
+	r = token_add(call, request);
+	if (r < 0)
+		return r;
+	r = CELL_UNAVAILABLE;
+	for (int i = 0; i < TRIES && r == CELL_UNAVAILABLE; i++)
+		r = egress_fetch(call, request, ret_reply);
+	if (r == 0)
+		return 0;
+	r = fetch_fail(call, r, request, "run `cell ml runtime URL` again");
+	return cell_wrap(cell_error_slot(call), r, "the inference server");
 }
 
 /* Servers answer 400, 422 or 500 when a model fails on its input. */

@@ -49,7 +49,8 @@ calls_pass() { [ "$(loaded large .calls)" -gt "$1" ]; }
 	until_so 60 calls_pass 100
 
 	shop_at 1
-	release better --strategy canary
+	echo 'strategy = canary' >>scorer.cell
+	release better
 	[ "$(score)" = 642 ]
 	run ! release unknown
 	[[ $output == *NoSuchOperator* ]]

@@ -21,9 +21,9 @@ from sklearn.ensemble import RandomForestClassifier
 from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
-from tokenizers import Tokenizer
 
 MINILM = "Xenova/all-MiniLM-L6-v2"
+START, END = 101, 102  # its tokens around a text
 
 
 def record(values: Any, kind: type) -> bytes:
@@ -45,12 +45,11 @@ def classifier(name: str, estimator: Any) -> None:
 
 def minilm() -> None:
     shutil.copyfile(hf_hub_download(MINILM, "onnx/model.onnx"), "minilm.onnx")
-    tokenizer = Tokenizer.from_file(hf_hub_download(MINILM, "tokenizer.json"))
-    tokenizer.no_padding()
+    words = np.random.default_rng(1)
     session = onnxruntime.InferenceSession("minilm.onnx")
     cases = b""
     for i in range(60):
-        ids = np.array([tokenizer.encode(f"{i} cats sleep" + " and dream" * (i % 3)).ids])
+        ids = np.array([[START, *words.integers(2000, 30000, 3 + i % 3 * 4), END]])
         (state,) = session.run(
             None, {"input_ids": ids, "attention_mask": ids * 0 + 1, "token_type_ids": ids * 0})
         cases += record(ids, np.int64) + record(state, np.float32)

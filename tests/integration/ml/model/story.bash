@@ -34,11 +34,11 @@ models_project() {
 	python3 "$CELL_TOP/tests/integration/ml/model/models.py"
 }
 
-# suite_start: a node, and ./suite
+# suite_start [CONF-LINE...]: a node, and ./suite
 suite_start() {
 	local flags
 	compile_setup
-	node_start
+	node_start "$@"
 	export dir core
 	models_project "$dir/suite" suite
 	cellc --start $flags -o suite suite.c $libs
