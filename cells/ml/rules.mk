@@ -1,1 +1,3 @@
-ml_MAX_KIB := 1200
+ml_MAX_KIB := 1300
+# It reads JSON with the code of the commands.
+ml_ARCHIVES += $(COMMAND_LIB)

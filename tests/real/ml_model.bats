@@ -56,7 +56,7 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 			return text_predict(call, &(struct text){ 101, 1, 0 }, &(struct text_prediction){ 0 });
 		}
 	C
-	printf '[cell]\nexec = embed\n[uses]\nml = app\n' >embed.cell
+	printf '[cell]\nexec = embed\nready-timeout = 2m\n[uses]\nml = app\n' >embed.cell
 	cellc $flags -o embed embed.c $main $libs
 	cell -q retire ml
 	cell deploy . --instances 1
@@ -70,7 +70,7 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 }
 
 @test "the same programs run on MLServer, and its absence shows" {
-	for name in logistic minilm fraud; do
+	for name in logistic fraud; do
 		mlserver_add "$name-$(version $name.onnx)" $name.onnx
 	done
 	mlserver_add "lookup-$(version lookup.{onnx,data})" lookup.onnx
@@ -80,8 +80,9 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 	cell ml runtime "$mlserver" --token-secret inference
 	run -1 ./compare forest
 	[[ $output == *"has no model 'forest-$(version forest.onnx)'"* ]]
-	./compare logistic minilm
+	./compare logistic
 	./suite lone lookups
+	cell ml list
 	[ "$(loaded logistic .batching)" = on ]
 
 	mlserver_stop

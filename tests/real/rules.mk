@@ -146,7 +146,8 @@ ml-tools:
 check-ml: everything $(TEST_TOOLS) ml-tools
 	@: >$(O)/$@.txt
 	@O=$(O) ML_PYTHON=$(ML_PYTHON) RESULTS=$(abspath $(O))/$@.txt TEST_TIMEOUT=1800 \
-		BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/real/ml_model.bats
+		BATS_TEST_TIMEOUT=900 STRATEGY=canary \
+		sh tests/run.sh tests/real/ml_model.bats tests/integration/ml/model_deploy.bats
 	@cat $(O)/$@.txt
 
 # CHECKOUTS is a multiple of 20. stripe-mock has the API version of cells/payment/protocol.h.

@@ -6,6 +6,8 @@ static bool may_join(const struct batch *batch, const struct ml_model_request *r
 {
 	const struct ml_model_request *first = batch->calls[0]->request;
 
+	if (batch->batching->n_passed < BATCH_TRIALS && batch->n_calls == BATCH_TRIAL_CALLS)
+		return false;
 	if (batch->n_calls == BATCH_CALLS_MAX || batch->batching->is_off ||
 	    !first->may_batch || !request->may_batch)
 		return false;

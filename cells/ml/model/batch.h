@@ -14,6 +14,8 @@
 #define BATCH_INPUT_BYTES (64 << 10)
 #define BATCH_TRIALS      16
 #define BATCH_TRIAL_EVERY 256
+/* The calls of a trial run one after the other, so the first trials are small. */
+#define BATCH_TRIAL_CALLS 4
 
 /* The experience with one model. It starts zeroed. */
 struct batching {

@@ -1,5 +1,3 @@
 ml_PROTOS += ml_model
 ml_CLIENT_CALLS += ml_model
 ml_IMPURE += model/load model/models model/queue model/rpc model/runtime model/server
-# It reads JSON with the code of the commands.
-ml_ARCHIVES += $(COMMAND_LIB)

@@ -1,22 +1,23 @@
 #!/usr/bin/env bats
-# A model is part of its release.
-# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
+# A model is part of its release. STRATEGY=canary takes two minutes longer.
+# shellcheck disable=SC2034,SC2086,SC2154 # variables of the helpers; lists of words
 
 load model/story
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/deploy"
 
+setup_file() { runtime_get; }
+teardown_file() { runtime_remove; }
+
 setup() {
 	compile_setup
-	runtime_get
 	runtime_needed
 }
 
 teardown() {
 	shop_callers_end || true
-	runtime_remove
-	[ -z "$runtime" ] || mesh_stop
+	mesh_stop
 }
 
 # release MODEL [OPTION...]
@@ -35,7 +36,7 @@ calls_pass() { [ "$(loaded large .calls)" -gt "$1" ]; }
 	shop_mesh
 	mesh_on 2 cell ml runtime "$runtime"
 	models_project "$BATS_TEST_TMPDIR/scorer" scorer
-	printf '%s\n' '[cell]' 'exec = scorer' '[uses]' 'ml = app' '[serves]' 'remote = */*' \
+	printf '%s\n' '[cell]' 'exec = scorer' 'ready-timeout = 1m' '[uses]' 'ml = app' '[serves]' 'remote = */*' \
 		'[deploy]' 'requires = models=yes' 'wait = 200ms' >scorer.cell
 	release fraud --instances 3
 	[ "$(score)" = 321 ]
@@ -49,8 +50,7 @@ calls_pass() { [ "$(loaded large .calls)" -gt "$1" ]; }
 	until_so 60 calls_pass 100
 
 	shop_at 1
-	echo 'strategy = canary' >>scorer.cell
-	release better
+	release better ${STRATEGY:+--strategy $STRATEGY}
 	[ "$(score)" = 642 ]
 	run ! release unknown
 	[[ $output == *NoSuchOperator* ]]
