@@ -15,6 +15,9 @@
 #define LOG_RECORDS_MAX 500
 #define LOG_REPLAY_MS   5000
 
+/* Each start of a worker takes a thread. */
+#define STARTING_MAX 32
+
 #define EDIT_IDS_BYTES ((size_t)EDIT_IDS_MAX * EDIT_ID_SIZE)
 
 bool content_has_edit(const struct document *document, const uint8_t *edit_id)
@@ -72,7 +75,8 @@ static int ask(struct document *document, struct cell_call *call,
 	return err;
 }
 
-static int room_make(struct collab *collab, struct cell_call *call, uint64_t size_bytes)
+/* False if all workers are busy. */
+static bool room_make(struct collab *collab, uint64_t size_bytes)
 {
 	struct document *other;
 
@@ -85,30 +89,43 @@ static int room_make(struct collab *collab, struct cell_call *call, uint64_t siz
 		size_bytes -= other->head.size_bytes;
 		content_unload(other);
 	}
-	if (collab->n_loaded < WORKERS_MAX)
-		return 0;
-	return cell_refuse(call, CELL_UNAVAILABLE,
-			   "%d documents are busy, which is the limit; add a node",
-			   WORKERS_MAX);
+	return collab->n_loaded < WORKERS_MAX;
+}
+
+static int worker_add(struct document *document, struct cell_call *call)
+{
+	struct collab *collab = document->collab;
+	int err = 0;
+
+	while (!err && (collab->n_starting >= STARTING_MAX ||
+			!room_make(collab, document->head.size_bytes)))
+		err = condition_wait(&collab->vacancy, call);
+	if (err)
+		return err;
+	collab->n_loaded++;
+	collab->n_starting++;
+	err = process_start(call, &document->worker);
+	collab->n_starting--;
+	condition_wake(&collab->vacancy);
+	if (err)
+		collab->n_loaded--;
+	else
+		list_append(&collab->loaded, &document->in_loaded);
+	return err;
 }
 
 static int load(struct document *document, struct cell_call *call)
 {
 	struct collab_work work = { .action = COLLAB_ACTION_LOAD };
-	struct collab *collab = document->collab;
 	struct collab_result result;
 	struct collab_record all;
 	int err;
 
 	document->edit_ids_len = 0;
-	err = store_read(call, &document->head, &all) ?: edits_note(document, call, &all);
+	err = store_read(call, &document->head, &all) ?: edits_note(document, call, &all) ?: worker_add(document, call);
 	if (err)
 		return err;
-	err = room_make(collab, call, document->head.size_bytes)
-		      ?: process_start(call, &document->worker);
-	if (err)
-		return err;
-	collab->n_loaded++;
+
 	work.inputs = all.updates;
 	work.n_inputs = all.n_updates;
 	err = ask(document, call, &work, &result);

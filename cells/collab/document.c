@@ -162,6 +162,7 @@ static void round_run(struct document *document, struct cell_call *call, uint64_
 	document->is_busy = true;
 	jobs_run(document, call);
 	document->is_busy = false;
+	condition_wake(&document->collab->vacancy);
 }
 
 static void step(struct document *document, struct cell_call *call)

@@ -182,7 +182,7 @@ static void job_refuse(struct document *document, struct job *job, int status,
 	char name[512], reason[512];
 
 	document->collab->counts.broken++;
-	cell_log(CELL_LOG_WARN, COLLAB_CELL, "refused", "document=%s reason=%s",
+	cell_log(CELL_LOG_WARN, COLLAB_CELL, "refused", "document=\"%s\" reason=\"%s\"",
 		 cell_log_quote(name, sizeof name, document->name),
 		 cell_log_quote(reason, sizeof reason, text));
 	job_end(document, job, status, text);

@@ -21,7 +21,7 @@ int health_complain(struct collab *collab, struct cell_call *call)
 
 	cell_error_slot(call)->code = CELL_UNAVAILABLE;
 	if (!has_trouble(collab))
-		cell_log(CELL_LOG_WARN, COLLAB_CELL, "unavailable", "reason=%s",
+		cell_log(CELL_LOG_WARN, COLLAB_CELL, "unavailable", "reason=\"%s\"",
 			 cell_log_quote(reason, sizeof reason, cell_error(call)->text));
 	collab->trouble = *cell_error(call);
 	collab->trouble_ms = clock_ms(CLOCK_MONOTONIC);

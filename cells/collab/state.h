@@ -15,6 +15,8 @@ struct collab {
 	struct hash documents; /* those that this node owns, by name */
 	struct list loaded;    /* those with a worker, the least recently used first */
 	size_t n_loaded, n_sessions, backlog_bytes;
+	size_t n_starting;        /* workers; n_loaded counts them too */
+	struct condition vacancy; /* a worker has started, or is no longer busy */
 	struct writer writer;
 	uint64_t round_ms; /* new changes of clients wait until then */
 	bool is_draining;

@@ -45,6 +45,7 @@ measure() {
 	echo >&"${COPROC[1]}"
 	read -r edits <&"${COPROC[0]}" || die "$2 has lost edits"
 	echo "$edits $(($(cpu_ns "${all[@]}") - before))"
+	[ "$(family "${all[0]}" | xargs)" = "${all[*]}" ] || die 'processes came or went; use a quiet machine'
 	echo >&"${COPROC[1]}"
 	wait
 }

@@ -5,6 +5,7 @@
 
 #include <cell/internal/fd.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/thread.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,8 +13,10 @@
 /* A worker limits its own CPU time. This is for one that does not run. */
 #define PATIENCE_MS 120000
 
-static int start(int *ret_fd)
+/* On a thread: it waits until the new process has run, which takes long on a busy machine. */
+static int start(void *userdata)
 {
+	int *ret_fd = userdata;
 	const char *const argv[] = { "collab", WORKER_OPTION, NULL };
 	struct subprocess program = SUBPROCESS("/proc/self/exe", argv);
 	int r, ends[2];
@@ -39,7 +42,7 @@ static int start(int *ret_fd)
 
 int process_start(struct cell_call *call, int *ret_fd)
 {
-	const int r = start(ret_fd);
+	const int r = thread_run(call, start, ret_fd);
 
 	if (r < 0)
 		return cell_refuse(call, CELL_UNAVAILABLE, "cannot start a worker: %s",

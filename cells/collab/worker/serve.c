@@ -6,6 +6,7 @@
 #include "replica.h"
 
 #include <cell/internal/clock.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -167,6 +168,7 @@ int process_serve(void)
 {
 	struct replica replica;
 
+	(void)prctl(PR_SET_NAME, "collab-worker");
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
 #if !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
 	(void)setrlimit(RLIMIT_DATA, &(struct rlimit){ .rlim_cur = MEMORY_BYTES_MAX,

@@ -63,7 +63,7 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 
 # The build step of the cell web, and its pages. The pages import generated modules, so the
 # stories of tests/integration/web check their types.
-TS_WEB := cells/web/share $(wildcard tests/real/collab tests/real/react)
+TS_WEB := cells/web/share $(wildcard tests/bench/collab tests/real/collab tests/real/react)
 TS_PAGES := clients/templates/react/web cells/examples/shop/web tests/integration/web/kinds
 
 TS_WEB += $(wildcard tests/real/graphql/judges)

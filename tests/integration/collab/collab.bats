@@ -37,7 +37,7 @@ teardown() { node_stop; }
 @test "a broken update changes nothing, and spares its neighbours" {
 	attend ada a "$(update "$(typed 1 0 a)")"
 	# yrs takes the first block of this one, and then finds that a text is no parent.
-	half=01020200040101740158040001000159''00
+	half=0102020004010174015804000100015900
 	for message in 0002 "$(update FFFFFF)" 000001FF "$(update $half)" "$(update $half)"; do
 		run ! visit a "$message"
 		[[ $output == *INVALID_ARGUMENT* ]]
@@ -54,7 +54,7 @@ teardown() { node_stop; }
 	run -3 cell collab show talks/deck/a
 	[[ $(cell db tables 2>&1) != *cell_collab* ]]
 	put a "$(typed 1 0 hello)"
-	put a 010202002801016D016B017D050801016C02787700''00
+	put a 010202002801016D016B017D050801016C0278770000
 	cell collab export talks/deck/a a.yjs
 	cell collab import talks/deck/b/c a.yjs
 	[ "$(cell collab show talks/deck/b/c)" = '{"l":[true,""],"m":{"k":5},"t":"hello"}' ]

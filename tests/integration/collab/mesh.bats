@@ -48,9 +48,10 @@ teardown() {
 	until_so 60 prints abc text_of a
 
 	{ unhex <<<"010101002301016D016B$(number 8388000)" && head -c 8388001 /dev/zero; } >large
-	cell collab import talks/deck/large large
+	until_so 120 cell collab import talks/deck/large large
 	cell retire collab
-	mesh_on 1 cell collab export talks/deck/large - | cmp - large
+	until_so 120 mesh_on 1 cell collab export talks/deck/large "$PWD/copy"
+	cmp copy large
 }
 
 @test "a restored mesh has its documents, and takes new edits" {
