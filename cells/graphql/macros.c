@@ -15,6 +15,67 @@ static bool name_is_valid(const char *name)
 	return !isdigit((uint8_t)*name) && !starts_with(name, "__");
 }
 
+/* ENDING is "_source" for the requests, or "_sink" for the replies. */
+static bool has_stream(struct cell_macro_work *work, const char *ending)
+{
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++) {
+		const struct macro_type *type = cell_macro_pointee(work, i);
+
+		if (type && !type->size && len_before(type->tag, ending))
+			return true;
+	}
+	return false;
+}
+
+static int streams_check(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const bool is_subscription = strcmp(mine->name, "subscription") == 0;
+
+	if (has_stream(work, "_source"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "a resolver takes one request, and no stream");
+	if (is_subscription && !has_stream(work, "_sink"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "a subscription must stream its replies to a sink");
+	if (!is_subscription && has_stream(work, "_sink"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "the handler streams; use graphql::subscription");
+	return 0;
+}
+
+static bool service_has_rpc(struct cell_macro_work *work)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct macro_type *state =
+		request->declaration->n_parameters > 1 ? cell_macro_pointee(work, 1) : NULL;
+
+	return cell_macro_find(request->context, request->n_context, "http", "rpc") ||
+	       (state &&
+		cell_macro_find(state->attributes, state->n_attributes, "http", "rpc"));
+}
+
+/* A field trusts its parent, so clients may have no other way to its handler. */
+static int field_check(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *it = &request->attributes[i];
+
+		if (it->id != mine->id && macro_makes_routes(it->ns))
+			return cell_macro_refuse(
+				work, mine, NULL,
+				"no client may supply a field's parent; put %s::%s on another handler",
+				it->ns, it->name);
+	}
+	if (service_has_rpc(work))
+		return cell_macro_refuse(
+			work, mine, NULL,
+			"no client may supply a field's parent; move http::rpc from the "
+			"service to the other handlers");
+	return 0;
+}
+
 /* The door checks the handler's types, since only it has the schemas of all cells. */
 static int resolver_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 			   const void *arguments)
@@ -25,6 +86,10 @@ static int resolver_expand(struct cell_macro_work *work, const struct macro_attr
 				  .value = resolver };
 	int r = macro_need_guard(work, mine, "resolver", resolver->public_);
 
+	if (r == 0)
+		r = streams_check(work, mine);
+	if (r == 0 && strcmp(mine->name, "field") == 0)
+		r = field_check(work, mine);
 	if (r < 0)
 		return r;
 	if (resolver->name && !name_is_valid(resolver->name))

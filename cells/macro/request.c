@@ -110,8 +110,7 @@ const struct macro_plan_request *request_for(struct cell_arena *arena,
 
 		if (is_seen(part, it->ns))
 			context[own->n_context++] = *it;
-		else if (macro_makes_routes(part->namespaces[0]) &&
-			 macro_is_guard(it->ns, it->name))
+		else if (macro_sees_access(part->namespaces[0], it->ns, it->name))
 			context[own->n_context++] = (struct macro_attribute){
 				.id = it->id, .ns = it->ns, .name = it->name
 			};

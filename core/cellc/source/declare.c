@@ -564,7 +564,7 @@ static bool is_needed_by(const struct attribute *attribute,
 {
 	if (is_service(attribute->ns, attribute->name))
 		return facts_have(facts_shipped(macro->ns), "macros", "methods", macro->name);
-	return macro_makes_routes(macro->ns) && macro_is_guard(attribute->ns, attribute->name);
+	return macro_sees_access(macro->ns, attribute->ns, attribute->name);
 }
 
 /* Of a namespace that is ON the declaration or concerns one, of its file, and not its own. */

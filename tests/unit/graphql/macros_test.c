@@ -15,3 +15,22 @@ TEST_EXPANSIONS(
 	{ ON("graphql::field(public = true)"), .refuses = "'of'" },
 	{ ON("graphql::query(public = true, name = \"a-b\")"), .refuses = "a name has" },
 	{ ON("graphql::query(public = true, name = \"__a\")"), .refuses = "a name has" });
+
+#define WITH(kind, stream)                                                                   \
+	"struct " stream "; [[cell::handler, graphql::" kind "(public = true)]]"             \
+	"static int find(struct cell_call *, struct " stream " *) { return 0; }"
+
+TEST_EXPANSIONS(only_a_subscription_streams, expansion_kit(&graphql_kit),
+		"[[cell::service(\"shop\")]];",
+		{ WITH("subscription", "user_sink"), .said = "" },
+		{ WITH("query", "user_sink"), .refuses = "use graphql::subscription" },
+		{ WITH("mutation", "user_source"), .refuses = "one request" },
+		{ ON("graphql::subscription(public = true)"), .refuses = "must stream" });
+
+#define FIELD "graphql::field(of = \"user\"), auth::protected, "
+
+TEST_EXPANSIONS(a_field_has_no_other_route, expansion_kit(&graphql_kit),
+		"[[cell::service(\"shop\")]];",
+		{ ON(FIELD "http::post(\"/a\")"), .refuses = "put http::post on another" },
+		{ ON(FIELD "http::rpc"), .refuses = "put http::rpc on another" },
+		{ ON(FIELD "graphql::query"), .refuses = "put graphql::query on another" });

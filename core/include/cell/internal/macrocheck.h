@@ -67,7 +67,7 @@ bool macro_is_without(const struct cell_macro_work *work, const char *change);
 /* The namespace of the guards. Its attributes stay when its feature is off. */
 #define MACRO_GUARDS "auth"
 
-/* Whether the macros of NS open handlers to the web. They also see guards at file scope. */
+/* Whether the macros of NS open handlers to the web. */
 static inline bool macro_makes_routes(const char *ns)
 {
 	return strcmp(ns, "http") == 0 || strcmp(ns, "graphql") == 0;
@@ -78,6 +78,14 @@ static inline bool macro_is_guard(const char *ns, const char *name)
 {
 	return strcmp(ns, MACRO_GUARDS) == 0 && strcmp(name, "role") != 0 &&
 	       strcmp(name, "handler") != 0;
+}
+
+/* Whether the macros of READER see that NS::NAME stands at file scope. */
+static inline bool macro_sees_access(const char *reader, const char *ns, const char *name)
+{
+	if (strcmp(ns, "http") == 0 && strcmp(name, "rpc") == 0)
+		return strcmp(reader, "graphql") == 0;
+	return macro_makes_routes(reader) && macro_is_guard(ns, name);
 }
 
 #ifdef __cplusplus
