@@ -18,6 +18,7 @@
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
+#include <ctype.h>
 #include <google/api/http.cell.h>
 
 #define NS_IN_MS UINT64_C(1000000)
@@ -239,15 +240,21 @@ static void rpc_add(struct lister *lister, const struct schema_method *method)
 
 static void resolvers_add(struct lister *lister, const struct schema_method *method)
 {
-	struct graphql_resolver mark;
+	for (uint32_t number = MARK_QUERY; number <= MARK_FIELD; number++) {
+		const char *word = resolver_word(number);
+		struct graphql_resolver mark;
 
-	for (uint32_t number = MARK_QUERY; number <= MARK_FIELD; number++)
-		if (mark_read(lister, &method->options, number, &graphql_resolver_type, &mark))
-			route_add(lister, "GRAPHQL",
-				  command_text(lister->command, "%s %s", resolver_word(number),
-					       method->name),
-				  mark.of,
-				  message_encode(lister->arena, &graphql_resolver_type, &mark));
+		if (!mark_read(lister, &method->options, number, &graphql_resolver_type, &mark))
+			continue;
+		if (!*mark.of)
+			mark.of = command_text(lister->command, "%c%s", toupper(*word), word + 1);
+		if (!*mark.name)
+			mark.name = command_text(lister->command, "%c%s", tolower(*method->name),
+						 method->name + 1);
+		route_add(lister, "GRAPHQL",
+			  command_text(lister->command, "%s.%s", mark.of, mark.name), method->name,
+			  message_encode(lister->arena, &graphql_resolver_type, &mark));
+	}
 }
 
 static void folders_add(struct lister *lister, const struct schema_service *service)
