@@ -4,7 +4,7 @@
 #include "blobs/blobs.h"
 #include "files/copies.h"
 #include "guard/passes.h"
-#include "route/route.h"
+#include "route/pin.h"
 #include "site/ready.h"
 #include "site/sites.h"
 
@@ -49,7 +49,7 @@ int store_load(struct door *door, struct cell_error *err);
 
 /*
  * Give CELL the N VERSIONS. With KEEPS_OLD its other versions stay behind these.
- * Errors are those of route_table_new() and -errno; then nothing has changed.
+ * Errors are those of route_table_new() and graphs_compare(), or -errno; nothing changes.
  */
 int store_put(struct door *door, const char *cell, const struct http_version *versions,
 	      size_t n, bool keeps_old, struct cell_error *err);
@@ -83,11 +83,11 @@ const struct witness *follow_witnesses(const struct door *door, struct cell_call
 				       const char *cell, size_t *ret_n);
 
 /*
- * CALL, directed to an instance whose version has ROUTE; CALL itself if none is found. PIN is
- * zeroed at first, and keeps the answer for a while. May wait.
+ * Direct CALL to the next instance of ROUTE's version. PIN is zeroed at first, and keeps the
+ * instances for a while. May wait. Returns 0 or a status: CELL_UNAVAILABLE if none runs.
  */
-struct cell_call *follow_pin(const struct door *door, struct cell_call *call,
-			     const struct route *route, struct route_pin *pin);
+int follow_pin(const struct door *door, struct cell_call *call, const struct route *route,
+	       struct route_pin *pin, struct cell_call **ret_call);
 
 /* Ask CELL for its routes, and store them. Waits. */
 int follow_add(struct door *door, struct cell_call *call, const char *cell);

@@ -18,7 +18,6 @@
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
-#include <stdio.h>
 
 #define ASK_MS   2000
 #define START_MS 10000 /* for the cell auth */
@@ -28,6 +27,7 @@
 /* The node's report on one cell. */
 struct survey {
 	const char *cell;
+	bool wants_all; /* and not only one witness for each revision */
 	bool is_known, is_deployed, is_starting;
 	struct witness *witnesses;
 	size_t n_witnesses;
@@ -39,14 +39,23 @@ static struct cell_call *briefly(struct cell_call *call, const char *cell, uint6
 	return cell_within_ms(cell_to(call, cell, instance), ASK_MS);
 }
 
+/* Whether one of the N witnesses in ALL has the revision of WITNESS. */
+static bool revision_is_among(const struct witness *witness, const struct witness *all, size_t n)
+{
+	for (size_t i = 0; witness->revision && i < n; i++)
+		if (strcmp(all[i].revision ?: "", witness->revision) == 0)
+			return true;
+	return false;
+}
+
 static int witness_add(struct cell_call *call, struct survey *survey, struct witness witness)
 {
 	struct witness *added;
 
 	survey->n_instances++;
-	for (size_t i = 0; witness.revision && i < survey->n_witnesses; i++)
-		if (strcmp(survey->witnesses[i].revision ?: "", witness.revision) == 0)
-			return 0;
+	if (!survey->wants_all &&
+	    revision_is_among(&witness, survey->witnesses, survey->n_witnesses))
+		return 0;
 	added = array_push(cell_arena(call), survey->witnesses, survey->n_witnesses);
 	if (!added || !witness.place)
 		return no_memory(cell_error_slot(call), "the instances of %s", survey->cell);
@@ -145,32 +154,68 @@ static int schema_ask(struct cell_call *call, struct http_version *version)
 					 report, cell_error_slot(call));
 }
 
-static struct route_pin pin_find(const struct door *door, struct cell_call *call,
-				 const struct route *route)
+static void pin_add(struct route_pin *pin, struct witness witness)
 {
-	struct route_pin pin = { .n_changes = door->n_changes };
-	struct http_version version = { .cell = route->cell->ref.cell };
-	size_t n;
-	const struct witness *all = follow_witnesses(door, call, version.cell, &n);
-
-	for (size_t i = 0; i < n && !*pin.place; i++) {
-		if (schema_ask(briefly(call, all[i].place, all[i].instance), &version) < 0 ||
-		    !route_is_served_by(route, version.schema))
-			continue;
-		(void)snprintf(pin.place, sizeof pin.place, "%s", all[i].place);
-		pin.instance = all[i].instance;
-	}
-	if (!cell_call_is_cancelled(call))
-		pin.until_ns = cell_now_ns() + RETRY_MS * UINT64_C(1000000);
-	return pin;
+	witness.place = cell_arena_strdup(&pin->arena, witness.place);
+	if (witness.revision)
+		witness.revision = cell_arena_strdup(&pin->arena, witness.revision);
+	if (witness.place && array_push(&pin->arena, pin->instances, pin->n_instances))
+		pin->instances[pin->n_instances - 1] = witness;
 }
 
-struct cell_call *follow_pin(const struct door *door, struct cell_call *call,
-			     const struct route *route, struct route_pin *pin)
+/* A start function may add services, so a schema need not be any of the stored ones. */
+static bool witness_serves(const struct door *door, struct cell_call *call, const struct witness *witness,
+			   const struct route *route)
 {
+	struct http_version version = { .cell = route->cell->ref.cell };
+
+	if (schema_ask(briefly(call, witness->place, witness->instance), &version) < 0)
+		return false;
+	for (size_t i = 0; i < door->table->n_cells; i++)
+		if (door->table->cells[i].report->fingerprint == version.schema->fingerprint)
+			return route->cell->report->fingerprint == version.schema->fingerprint;
+	return route_is_served_by(route, version.schema);
+}
+
+/* The first instance of a revision answers for the others. */
+static void pin_fill(const struct door *door, struct cell_call *call,
+		     const struct route *route, struct route_pin *pin)
+{
+	struct survey survey = { .cell = route->cell->ref.cell, .wants_all = true };
+
+	cell_arena_deinit(&pin->arena);
+	pin->instances = NULL;
+	pin->n_instances = 0;
+	pin->n_changes = door->n_changes;
+	pin->until_ns = 0;
+	(void)survey_take(door, call, &survey);
+	for (size_t i = 0; i < survey.n_witnesses; i++) {
+		const struct witness *it = &survey.witnesses[i];
+
+		if (revision_is_among(it, pin->instances, pin->n_instances) ||
+		    (!revision_is_among(it, survey.witnesses, i) && witness_serves(door, call, it, route)))
+			pin_add(pin, *it);
+	}
+	if (!cell_call_is_cancelled(call))
+		pin->until_ns = cell_now_ns() + RETRY_MS * UINT64_C(1000000);
+}
+
+int follow_pin(const struct door *door, struct cell_call *call, const struct route *route,
+	       struct route_pin *pin, struct cell_call **ret_call)
+{
+	const struct witness *next;
+	int err = task_lock_take(&pin->finding, call);
+
+	if (err)
+		return err;
 	if (pin->n_changes != door->n_changes || cell_now_ns() >= pin->until_ns)
-		*pin = pin_find(door, call, route);
-	return *pin->place ? cell_to(call, pin->place, pin->instance) : call;
+		pin_fill(door, call, route, pin);
+	task_lock_release(&pin->finding);
+	if (!pin->n_instances)
+		return cell_fail(cell_error_slot(call), CELL_UNAVAILABLE, "no instance of the right version of %s is ready", route->cell->ref.cell);
+	next = &pin->instances[pin->turn++ % pin->n_instances];
+	*ret_call = cell_to(call, next->place, next->instance);
+	return 0;
 }
 
 /* *ret_n versions that run. Later instances come first. */
@@ -228,6 +273,8 @@ static int look_at(struct door *door, struct cell_call *call, struct route_cell 
 	if (!survey.n_witnesses)
 		n = survey.is_known || survey.is_deployed || stored->is_added;
 	err = witnesses_ask(call, &survey, versions, &n);
+	for (size_t i = 0; i < n; i++)
+		versions[i].has_unmarked_peer = n < survey.n_witnesses;
 	err = err ?: store_load(door, cell_error_slot(call));
 	if (err)
 		return err;

@@ -59,6 +59,8 @@ static int routes_put(struct door *door, const struct ops_release *in, struct ce
 						       .schema = in->versions[i].schema,
 						       .site = in->versions[i].site,
 						       .is_released = true };
+	for (size_t i = 0; i < n; i++)
+		versions[i].has_unmarked_peer = n < in->n_versions;
 	return store_put(door, in->program, versions, n, false, err);
 }
 

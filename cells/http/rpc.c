@@ -29,8 +29,8 @@ static int routes_register(struct cell_call *call, void *self,
 	/* A new instance often comes with new files. */
 	copies_expire(&door->copies);
 	err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
-	if (err == CELL_ALREADY_EXISTS) {
-		/* The other cell may have gone without a word. */
+	if (err == CELL_ALREADY_EXISTS || err == CELL_INVALID_ARGUMENT) {
+		/* Another cell or version may have gone without a word. */
 		(void)follow_look(door, call);
 		err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
 	}

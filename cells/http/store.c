@@ -1,4 +1,5 @@
 #include "door.h"
+#include "graphql/graph.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -116,6 +117,7 @@ static bool is_among(const struct http_version *one, const struct http_version *
 		if (all[i].schema->fingerprint == one->schema->fingerprint &&
 		    all[i].is_added == one->is_added &&
 		    all[i].is_released == one->is_released &&
+		    all[i].has_unmarked_peer == one->has_unmarked_peer &&
 		    is_same_site(all[i].site, one->site))
 			return true;
 	return false;
@@ -163,7 +165,9 @@ int store_put(struct door *door, const char *cell, const struct http_version *ve
 	r = route_table_new(&table, &(struct http_stored){ n_all + n_own, all }, err);
 	if (r < 0)
 		return r;
-	r = file_write(door, &table->stored, &arena, &file, err);
+	r = graphs_compare(table, door->table, err);
+	if (r == 0)
+		r = file_write(door, &table->stored, &arena, &file, err);
 	if (r < 0) {
 		route_table_unref(table);
 		return r;

@@ -103,8 +103,8 @@ int resolving_begin(struct resolving *it, struct calls *calls, struct cell_call 
 		r = head_append(it, &head);
 	if (r == 0 && route->resolver_mark == MARK_MUTATION)
 		r = key_add(it, calls);
-	if (r == 0 && resolver->is_partial)
-		it->call = follow_pin(calls->door, it->call, route, &resolver->pin);
+	if (r == 0 && (resolver->is_partial || wanted->needs_version))
+		r = follow_pin(calls->door, it->call, route, &resolver->pin, &it->call);
 	return r;
 }
 

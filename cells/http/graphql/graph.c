@@ -7,6 +7,7 @@
 #include "language/sdl.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
 #include <ctype.h>
 #include <strings.h>
@@ -27,6 +28,12 @@ static bool is_same_cell(const struct route_cell *a, const struct route_cell *b)
 
 /* ---- resolvers ---- */
 
+bool graph_method_has_mark(const struct schema_method *method, uint32_t mark)
+{
+	return descriptor_get(descriptor_of(method->options.bytes, method->options.len), mark)
+		.field;
+}
+
 /* Why ROUTE cannot have MARK; or NULL. */
 static const char *mark_fault(const struct route *route, const struct graphql_resolver *mark)
 {
@@ -44,6 +51,9 @@ static const char *mark_fault(const struct route *route, const struct graphql_re
 		return "a field needs `of`, the type that gets it";
 	if (route->resolver_mark != MARK_FIELD && *mark->of)
 		return "only a field has `of`";
+	if (route->has_siblings)
+		return "no client may supply a field's parent; put routes, rpc and other "
+		       "resolvers on other methods, and not on the service";
 	return NULL;
 }
 
@@ -78,7 +88,11 @@ static int resolver_read(struct gql_resolver *bound, struct route *route,
 	if (!route->path)
 		return no_memory(err, "a resolver");
 	route->mark = (struct http_route){ .body = "*", .response_body = "", .envelope = "" };
-	return rest_plan_make(&route->plan, route, arena, err);
+	r = rest_plan_make(&route->plan, route, arena, err);
+	if (r == 0 && (route->plan->in.raw || route->plan->out.raw))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "a resolver has no raw body; use a plain member of bytes");
+	return r;
 }
 
 /* The graph of HOST; a new one if need be. NULL without memory. */
@@ -100,8 +114,10 @@ static struct graph *graph_get(struct route_table *table, const char *host)
 	return graph;
 }
 
+/* FAULT is that of MODEL, if it has a code. */
 static int resolver_add(struct route_table *table, const char *host,
-			const struct resolver *model, struct cell_error *err)
+			const struct resolver *model, const struct cell_error *fault,
+			struct cell_error *err)
 {
 	struct resolver *resolver = arena_copy(&table->arena, model, sizeof *model);
 	struct graph *graph = graph_get(table, host);
@@ -111,16 +127,31 @@ static int resolver_add(struct route_table *table, const char *host,
 		return no_memory(err, "a resolver");
 	graph->resolvers[graph->n_resolvers - 1] = resolver;
 	resolver->bound.userdata = resolver;
-	return gql_api_add(graph->api, &resolver->bound, err);
+	if (graph->fault.code)
+		return 0;
+	if (fault->code)
+		graph->fault = *fault;
+	else if (gql_api_add(graph->api, &resolver->bound, err) < 0)
+		graph->fault = *err;
+	return 0;
+}
+
+static bool has_resolver(const struct route_cell *version, const struct route *route)
+{
+	const struct schema_method *method =
+		schema_method(version->schema, route->raw.full_name);
+
+	return method && graph_method_has_mark(method, route->resolver_mark);
 }
 
 static bool is_partial(const struct route_table *table, const struct route *route)
 {
+	if (table->stored.versions[route->cell - table->cells].has_unmarked_peer)
+		return true;
 	for (size_t i = 0; i < table->n_cells; i++) {
 		const struct route_cell *other = &table->cells[i];
 
-		if (other != route->cell && is_same_cell(other, route->cell) &&
-		    !route_is_served_by(route, other->report))
+		if (is_same_cell(other, route->cell) && !has_resolver(other, route))
 			return true;
 	}
 	return false;
@@ -139,39 +170,40 @@ int graphs_enter(struct route_table *table, struct route *route, struct cell_err
 {
 	const struct ops_site *site = route->cell->site;
 	struct resolver model = { .is_partial = is_partial(table, route) };
-	int r = resolver_read(&model.bound, route, &table->arena, err);
+	struct cell_error fault = { 0 };
+	int r = 0;
 
-	if (r < 0)
-		return cell_wrap(err, r, "%s", route->method->name);
+	if (resolver_read(&model.bound, route, &table->arena, err) < 0)
+		(void)cell_fail(&fault, err->code, "%s: %s: %s", route->cell->ref.cell,
+				route->method->name, err->text);
 	model.route = *route;
 	if (!site->n_hosts)
-		r = resolver_add(table, "", &model, err);
+		r = resolver_add(table, "", &model, &fault, err);
 	for (size_t i = 0; r == 0 && i < site->n_hosts; i++) {
 		struct route_host *host = route_host_add(table, route->cell, site->hosts[i]);
 
 		if (!host)
 			return no_memory(err, "a host");
 		host->needs_auth |= route_needs_auth(route);
-		r = resolver_add(table, site->hosts[i], &model, err);
+		r = resolver_add(table, site->hosts[i], &model, &fault, err);
 	}
-	return r < 0 ? r : !is_listed(table, route);
+	if (r < 0 || fault.code)
+		return r;
+	return !is_listed(table, route);
 }
 
 /* ---- graphs ---- */
 
-/* Whether VERSION has no resolver in GRAPH, but another version of its cell has. */
+/* Whether all resolvers in GRAPH are of other versions of VERSION's cell. */
 static bool is_changing_over(const struct graph *graph, const struct route_cell *version)
 {
-	bool has_other = false;
-
 	for (size_t i = 0; i < graph->n_resolvers; i++) {
 		const struct route_cell *cell = graph->resolvers[i]->route.cell;
 
-		if (cell == version)
+		if (cell == version || !is_same_cell(cell, version))
 			return false;
-		has_other |= is_same_cell(cell, version);
 	}
-	return has_other;
+	return true;
 }
 
 /* A cell may replace its own route with resolvers. The route lasts as its version does. */
@@ -189,20 +221,18 @@ static int path_enter(struct route_table *table, const struct route *route,
 	if (!other || is_changing_over(graph, other->cell))
 		return 0;
 	return cell_fail(err, CELL_ALREADY_EXISTS,
-			 "the cell %s has the route %s %s, which the resolvers of %s need; "
+			 "the cell %s has the route %s %s, which GraphQL needs; "
 			 "give that route another path",
-			 other->cell->ref.cell, other->verb, other->path,
-			 graph->resolvers[0]->bound.cell);
+			 other->cell->ref.cell, other->verb, other->path);
 }
 
 static int graph_finish(struct route_table *table, struct graph *graph,
 			struct cell_error *err)
 {
 	const struct route *first = &graph->resolvers[0]->route;
-	int r = gql_api_finish(graph->api, err);
 
-	if (r < 0)
-		return r;
+	if (!graph->fault.code && gql_api_finish(graph->api, err) < 0)
+		graph->fault = *err;
 	graph->cache = gql_cache_new(graph->api);
 	if (!graph->cache)
 		return no_memory(err, "a cache of documents");
@@ -215,7 +245,10 @@ static int graph_finish(struct route_table *table, struct graph *graph,
 				     .graph = graph };
 	graph->post = graph->get;
 	graph->post.verb = "POST";
-	return path_enter(table, &graph->get, err) ?: path_enter(table, &graph->post, err);
+	if (path_enter(table, &graph->get, err) < 0 ||
+	    path_enter(table, &graph->post, err) < 0)
+		graph->fault = *err;
+	return graph->fault.code == -ENOMEM ? no_memory(err, "the GraphQL schema") : 0;
 }
 
 int graphs_finish(struct route_table *table, struct cell_error *err)
@@ -229,13 +262,37 @@ int graphs_finish(struct route_table *table, struct cell_error *err)
 
 void graphs_deinit(struct route_table *table)
 {
-	for (struct graph *graph = table->graphs; graph; graph = graph->next)
+	for (struct graph *graph = table->graphs; graph; graph = graph->next) {
+		for (size_t i = 0; i < graph->n_resolvers; i++)
+			cell_arena_deinit(&graph->resolvers[i]->pin.arena);
 		gql_cache_free(graph->cache);
+	}
+}
+
+int graphs_compare(const struct route_table *table, const struct route_table *old,
+		   struct cell_error *err)
+{
+	for (const struct graph *graph = table->graphs; graph; graph = graph->next) {
+		const struct graph *before = graph_find(old, graph->host);
+
+		if (graph->fault.code && !(before && before->fault.code))
+			return cell_fail(err, graph->fault.code, "%s", graph->fault.text);
+	}
+	return 0;
+}
+
+static int fault_report(const struct graph *graph, struct cell_error *err)
+{
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "%s" GRAPHQL_PATH " is not served: %s", graph->host,
+			 graph->fault.text);
 }
 
 int graphs_check(const struct route_table *table, struct cell_error *err)
 {
 	for (const struct graph *graph = table->graphs; graph; graph = graph->next) {
+		if (graph->fault.code)
+			return fault_report(graph, err);
 		for (size_t i = 0; i < graph->n_resolvers; i++) {
 			const struct gql_resolver *it = &graph->resolvers[i]->bound;
 
@@ -271,6 +328,8 @@ int graph_describe(const char **ret_sdl, const struct route_table *table, const 
 			err, CELL_NOT_FOUND,
 			"each host has its own schema; name one: cell graphql schema %s",
 			table->graphs->host);
+	if (graph->fault.code)
+		return fault_report(graph, err);
 	sdl = gql_sdl_print(arena, gql_api_schema(graph->api));
 	if (!sdl)
 		return no_memory(err, "a schema");

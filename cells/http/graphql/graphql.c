@@ -169,6 +169,10 @@ void graphql_serve(struct cell_call *call, struct exchange *exchange, struct doo
 			       .errors.arena = cell_arena(call) };
 	struct gql_request *request = NULL;
 
+	if (graph->fault.code) {
+		(void)refuse(&a, 503, CELL_UNAVAILABLE, "the server's schema is not valid");
+		return;
+	}
 	if (exchange->wants_websocket) {
 		socket_serve(call, exchange, door, graph);
 		return;

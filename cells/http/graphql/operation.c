@@ -116,8 +116,11 @@ static int subscribe(struct running *op, const struct gql_call *wanted)
 	visitor_deinit(&it.visitor);
 	if (!failure.status)
 		return r ?: complete_send(op);
-	return socket_refuse(op->socket, op->call, op->id, failure.status,
-			     failure.message ?: cell_status_name(failure.status));
+	/* An instance that ends says so, too. After an error no client would subscribe again.
+	 */
+	if (failure.status == CELL_UNAVAILABLE)
+		return socket_close(op->socket, CLOSE_GOING_AWAY, failure.message ?: "");
+	return socket_refuse(op->socket, op->call, op->id, failure);
 }
 
 /* ---- any operation ---- */
@@ -139,7 +142,7 @@ static int answer(struct running *op, struct operation *operation, const struct 
 	const char *json;
 	int r;
 
-	if (!graph)
+	if (!graph || graph->fault.code)
 		return socket_close(op->socket, CLOSE_GOING_AWAY, "");
 	op->calls.request_bytes = operation->message_len * PARSED_FACTOR;
 	if (!calls_charge(&op->calls, 0))

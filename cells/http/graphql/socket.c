@@ -46,14 +46,11 @@ int socket_send(struct socket *socket, struct cell_call *call, const char *type,
 	return r;
 }
 
-int socket_refuse(struct socket *socket, struct cell_call *call, const char *id, int code,
-		  const char *why)
+int socket_refuse(struct socket *socket, struct cell_call *call, const char *id,
+		  struct gql_failure failure)
 {
-	struct gql_errors errors = { .arena = cell_arena(call) };
-	const char *json;
+	const char *json = gql_failure_json(&failure, cell_arena(call));
 
-	(void)gql_errors_add(&errors, (struct gql_location){ 0 }, "%s", why);
-	json = gql_errors_json(&errors, code);
 	return json ? socket_send(socket, call, "error", id, json) : -ENOMEM;
 }
 
@@ -93,11 +90,16 @@ static int operation_start(struct socket *socket, const char *id, json_t *messag
 	struct operation *operation;
 
 	if (socket->n_operations == OPERATIONS_MAX)
-		return socket_refuse(socket, socket->call, id, CELL_RESOURCE_EXHAUSTED,
-				     "this connection has too many operations");
+		return socket_refuse(
+			socket, socket->call, id,
+			(struct gql_failure){
+				.status = CELL_RESOURCE_EXHAUSTED,
+				.message = "this connection has too many operations" });
 	if (exchange_admit_stream(socket->call, socket->exchange) < 0)
-		return socket_refuse(socket, socket->call, id, CELL_UNAVAILABLE,
-				     cell_error_text(socket->call));
+		return socket_refuse(socket, socket->call, id,
+				     (struct gql_failure){
+					     .status = CELL_UNAVAILABLE,
+					     .message = cell_error_text(socket->call) });
 	operation = malloc(sizeof *operation + strlen(id) + 1);
 	if (!operation)
 		return -ENOMEM;

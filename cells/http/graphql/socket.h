@@ -53,9 +53,9 @@ void socket_serve(struct cell_call *call, struct exchange *exchange, struct door
 int socket_send(struct socket *socket, struct cell_call *call, const char *type,
 		const char *id, const char *payload);
 
-/* End the operation ID with one error, which has the status CODE. Waits. */
-int socket_refuse(struct socket *socket, struct cell_call *call, const char *id, int code,
-		  const char *why);
+/* End the operation ID with one error. Waits. */
+int socket_refuse(struct socket *socket, struct cell_call *call, const char *id,
+		  struct gql_failure failure);
 
 /* Close SOCKET, which ends all its operations. Never waits. Returns CELL_CANCELLED. */
 int socket_close(struct socket *socket, enum close_code code, const char *why);

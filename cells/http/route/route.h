@@ -42,13 +42,6 @@ struct route_cell {
 /* No path leads to a ROUTE_RESOLVER. Requests reach it through a ROUTE_GRAPHQL. */
 enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES, ROUTE_GRAPHQL, ROUTE_RESOLVER };
 
-/* An instance that serves a route, as follow_pin() has found it. */
-struct route_pin {
-	char place[128]; /* "" if there is none */
-	uint64_t instance;
-	uint64_t n_changes, until_ns; /* it holds until either is passed */
-};
-
 /* The guards of a method and of its service. The cell checks them. */
 struct route_guard {
 	const char *text; /* for people: "articles:write, owner(id)"; NULL if there is none */
@@ -65,7 +58,7 @@ struct route {
 	struct pattern pattern;
 	struct route_cell *cell;
 	const struct schema_method *method; /* NULL for files */
-	bool has_siblings;                  /* its method has other routes of this kind */
+	bool has_siblings; /* its method has other REST routes; a field's, any others */
 	struct cell_method raw; /* the method by bytes, on the channel http */
 	struct route_guard guard;
 	const struct schema_field *address; /* the member for http::address; or NULL */
@@ -125,7 +118,7 @@ struct match {
 /*
  * Make a table of STORED, which it copies. Of a cell's versions, the first that has a route
  * answers it. Returns 0; CELL_ALREADY_EXISTS if two cells have one route for a host;
- * CELL_INVALID_ARGUMENT for a wrong mark; -ENOMEM.
+ * CELL_INVALID_ARGUMENT for a wrong mark; -ENOMEM. A wrong resolver only spoils its graph.
  */
 int route_table_new(struct route_table **ret_table, const struct http_stored *stored,
 		    struct cell_error *err);

@@ -8,7 +8,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/descriptor.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
@@ -189,17 +188,22 @@ static int rpc_read(struct reader *reader)
 								   method->full_name) });
 }
 
-/* graphs_enter() reads the marks. */
-static int resolvers_read(struct reader *reader)
+/* graphs_enter() reads the marks. The method's other routes begin at FIRST. */
+static int resolvers_read(struct reader *reader, size_t first)
 {
-	const struct schema_options *options = &reader->method->options;
 	struct route route = { .kind = ROUTE_RESOLVER, .verb = "GRAPHQL", .path = GRAPHQL_PATH };
 	int r = 0;
 
 	for (uint32_t mark = MARK_QUERY; r == 0 && mark <= MARK_FIELD; mark++) {
+		if (!graph_method_has_mark(reader->method, mark))
+			continue;
+		/* Through any other route, a client could supply the field's parent. */
+		if (mark == MARK_FIELD) {
+			route.has_siblings = reader->n_routes > first;
+			reader->n_routes = first;
+		}
 		route.resolver_mark = mark;
-		if (descriptor_get(descriptor_of(options->bytes, options->len), mark).field)
-			r = route_add(reader, route);
+		r = route_add(reader, route);
 	}
 	return r;
 }
@@ -268,10 +272,12 @@ static int service_read(struct reader *reader, const struct schema_service *serv
 			      (struct route){ ROUTE_FILES, "FILES", files.folders[i].path,
 					      .folder = files.folders[i] });
 	for (size_t i = 0; r == 0 && i < service->n_methods; i++) {
+		const size_t first = reader->n_routes;
+
 		reader->method = &service->methods[i];
 		r = guard_read(reader) ?: rest_read(reader) ?: rpc_read(reader);
 		if (r == 0)
-			r = resolvers_read(reader);
+			r = resolvers_read(reader, first);
 		if (r < 0)
 			return cell_wrap(reader->err, r, "%s", reader->method->name);
 	}

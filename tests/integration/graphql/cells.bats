@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # One schema from several cells.
-# shellcheck disable=SC2154 # the helpers set $dir and $sources
+# shellcheck disable=SC2034,SC2154 # the helpers share $dir, $sources and $url
 
 load story
 
@@ -43,9 +43,50 @@ setup() {
 	run ! cell http add shop
 	[[ $output == *'the cell own has the route POST /graphql'* ]]
 	[ "$(http_code /graphql -X POST)" = 204 ]
+
+	# It may change to resolvers. It cannot change back once other cells need the path.
+	http_app own "$sources/stars.c" -DNEW
+	until_so 30 prints '{"data":{"newer":{"stars":2}}}' ask '{ newer { stars } }'
+	cell -q http add shop
+	http_build own "$sources/stars.c" -DROUTE
+	run ! cell run ./own
+	[[ $output == *'the cell own has the route POST /graphql'* ]]
 	cell -q retire own
 	cell -q forget own
+}
+
+@test "rpc on the service of a field is refused, and so is a raw body" {
+	run ! http_build open "$sources/stars.c" -DFIELD -DRPC
+	[[ $output == *'move http::rpc from the service'* ]]
+	http_build raw "$sources/stars.c" -DRAW
+	run ! cell run ./raw
+	[[ $output == *'no raw body'* ]]
+	cell -q forget raw
+}
+
+# A release without GraphQL stores the marks, and does not check them.
+@test "a stored schema with a fault stops only GraphQL" {
+	cell http routes >/dev/null
+	LC_ALL=C sed -i s/Debt/Name/ "$(find "$CELL_STATEDIR" -path '*/http/routes')"
+	cell -q restart http
+	url=$(cell http address)
+	[ "$(http_code /graphql)" = 503 ]
+	[ "$(http_code /auth/login -d username=a -d password=b)" = 401 ]
+	run ! cell health http
+	[[ $output == *'/graphql is not served'*'User.name twice'* ]]
+	cell -q http remove shop
 	cell -q http add shop
+	cell health http
+}
+
+@test "a user's cell named graphql keeps its name, and may have resolvers" {
+	http_build graphql "$sources/stars.c" -DOLD
+	cell -q retire graphql
+	cell -q run ./graphql
+	cell call graphql older | jq -e '.stars == 1'
+	ask '{ older { stars } }' | jq -e '.data.older.stars == 1'
+	cell -q retire graphql
+	cell -q forget graphql
 }
 
 @test "a guard at file scope counts" {
@@ -67,6 +108,15 @@ setup() {
 	cell -q run .
 	ask '{ echo(text: "café") { text } user(id: 1) { name } }' | grep -q 'café.*Ada'
 	cell graphql schema | grep -q Hisses
+
+	cp snake.proto good
+	sed -i '/^package/a import "http_marks.proto";
+		/^service/a option (cell.http.service_rpc) = { public: true };
+		s/graphql.query) = {/graphql.field) = { of: "user",/' snake.proto
+	make snake_cell.py
+	run ! cell run .
+	[[ $output == *"Echo: no client may supply a field's parent"* ]]
+	mv good snake.proto
 
 	sed -i 's/graphql.query/graphql.subscription/' snake.proto
 	make snake_cell.py

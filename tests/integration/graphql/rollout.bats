@@ -15,23 +15,51 @@ setup() {
 }
 teardown() { mesh_stop; }
 
-# deploy CELL FLAG LINES [OPTION...]: stars.c with that flag, and these lines of [deploy]
+# deploy CELL FLAGS LINES [OPTION...]: stars.c with these flags, and these lines of [deploy]
 deploy() {
-	MANIFEST="[serves]\nremote = */*\n[deploy]\nwait = 100ms\n$3" http_build "$1" "$sources/stars.c" "$2"
+	# shellcheck disable=SC2086 # a list of words
+	MANIFEST="[serves]\nremote = */*\n[deploy]\nwait = 100ms\n$3" http_build "$1" "$sources/stars.c" $2
 	cell deploy "$dir/$1" --node "${name[2]}" "${@:4}"
 }
 stars() { ask "$@" | jq -c '[.data[]?.stars]'; }
 
 @test "both versions answer during a rollout" {
-	deploy stars -DOLD '' --instances 2
-	deploy stars -DNEW '' --force --strategy canary --steps 50%,100% --wait 10m --detach
+	deploy stars '-DOLD -DECHO' '' --instances 2
+	deploy stars '-DNEW -DECHO' '' --force --strategy canary --steps 50%,100% --wait 10m --detach
 	until_so 60 prints '[1,2]' stars '{ a: older { stars } b: newer { stars } }'
 	for _ in {1..20}; do
 		[ "$(stars '{ a: older { stars } b: newer { stars } }')" = '[1,2]' ]
+		[ "$(stars '{ echo(stars: 5) { stars } }')" = '[5]' ]
 	done
 	cell -q rollout undo stars
 	until_so 60 eval '! cell graphql schema | grep -q newer'
 	[ "$(stars '{ older { stars } }')" = '[1]' ]
+}
+
+@test "the first resolver of a cell runs on all new instances, and on no old one" {
+	deploy stars -DNONE '' --instances 4
+	deploy stars -DCOUNT='"count"' '' --force --strategy canary --steps 50%,100% --wait 10m --detach
+	# Each instance counts its own calls.
+	alternate() { for _ in 1 2 3; do stars '{ count { stars } }'; done | jq -es 'add | all and .[2] == .[0] + 1'; }
+	until_so 60 alternate
+	for _ in {1..20}; do
+		ask '{ count { stars } }' | jq -e .data.count.stars
+	done
+}
+
+@test "the plan of an application names fields, and not their handlers" {
+	for it in one two; do
+		MANIFEST='[deploy]\nwait = 10ms' http_build "$it" "$sources/stars.c" -DCOUNT="\"$it\""
+	done
+	mkdir "$dir/app"
+	cd "$dir/app"
+	cp ../one/one{,.cell} ../two/two{,.cell} .
+	printf '[app]\ncells = one two\n' >both.app
+	run -0 cell deploy --plan
+	[[ $output == *'GRAPHQL Query.one'* && $output == *'GRAPHQL Query.two'* ]]
+	cp one two
+	run ! cell deploy --plan
+	[[ $output == *'needs the route GRAPHQL Query.one'* ]]
 }
 
 @test "each host has its own schema, and a deployment cannot take a field" {

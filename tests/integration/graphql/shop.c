@@ -143,7 +143,7 @@ static int n_sent, n_open;
 [[cell::handler, graphql::subscription(public = true)]]
 static int joined(struct cell_call *, const struct count *in, struct user_sink *out)
 {
-	int err = 0;
+	int err = in->n < 0 ? CELL_UNAVAILABLE : 0;
 
 	n_open++;
 	for (n_sent = 0; !err && n_sent < in->n; n_sent++)

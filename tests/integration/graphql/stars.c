@@ -6,6 +6,13 @@
 
 struct [[cell::message]] rating { int32_t stars; };
 
+[[cell::handler]]
+static int inner(struct cell_call *) { return 0; }
+
+#ifdef RPC
+[[http::rpc(public = true)]];
+#endif
+
 #ifdef FIELD
 struct [[cell::message]] user { uint64_t id; };
 
@@ -44,4 +51,34 @@ static int older(struct cell_call *, struct rating *out) { out->stars = 1; retur
 #ifdef NEW
 [[cell::handler, graphql::query(public = true)]]
 static int newer(struct cell_call *, struct rating *out) { out->stars = 2; return 0; }
+#endif
+
+#ifdef ECHO
+struct [[cell::message]] vote {
+	int32_t id;
+#ifdef NEW
+	int32_t stars;
+#endif
+};
+
+[[cell::handler, graphql::query(public = true)]]
+static int echo(struct cell_call *, const struct vote *in, struct vote *out) { *out = *in; return 0; }
+#endif
+
+#ifdef COUNT
+[[cell::handler, graphql::query(name = COUNT, public = true)]]
+static int count(struct cell_call *, struct rating *out)
+{
+	static int n;
+
+	out->stars = ++n;
+	return 0;
+}
+#endif
+
+#ifdef RAW
+struct [[cell::message]] upload { size_t n_body; [[http::raw]] const uint8_t *body; };
+
+[[cell::handler, graphql::mutation(public = true)]]
+static int put(struct cell_call *, const struct upload *) { return 0; }
 #endif

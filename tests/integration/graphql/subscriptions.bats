@@ -103,6 +103,8 @@ closed_with() {
 }
 
 @test "a restart of the cell or of the door tells the client to connect again" {
+	# A handler may hear of its end before the door does.
+	[ "$(last "$hello" "$(subscribe a 'subscription { joined(n: -1) { id } }')" 2)" = 'close 1001' ]
 	listen "$hello"
 	cell -q retire shop
 	closed_with 1001

@@ -300,12 +300,26 @@ static int resolver_bind(struct gql_api *api, struct gql_binding *b, struct cell
 	return root ? field_bind(api, b, root, err) : -ENOMEM;
 }
 
+static void version_link(const struct gql_api *api, struct gql_binding *b)
+{
+	const struct gql_resolver *own = b->resolver;
+
+	for (const struct gql_binding *it = b + 1;
+	     !b->next_version && it < api->bindings + api->n_bindings; it++)
+		if (it->resolver->kind == own->kind && !it->parent == !b->parent &&
+		    strcmp(it->resolver->cell, own->cell) == 0 &&
+		    strcmp(it->resolver->method->full_name, own->method->full_name) == 0)
+			b->next_version = it;
+}
+
 int gql_api_finish(struct gql_api *api, struct cell_error *err)
 {
 	struct gql_schema *schema = api->schema;
 	int r = gql_shapes_merge(&api->shapes);
 
 	api->types.err = err;
+	for (size_t i = 0; i < api->n_bindings; i++)
+		version_link(api, &api->bindings[i]);
 	for (size_t i = 0; r == 0 && i < api->n_bindings; i++)
 		r = type_bind(api, &api->bindings[i]);
 	for (size_t i = 0; r == 0 && i < api->n_bindings; i++)

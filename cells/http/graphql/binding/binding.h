@@ -6,6 +6,7 @@
 struct gql_binding {
 	struct gql_resolver *resolver;
 	struct gql_shape *request, *reply;
+	const struct gql_binding *next_version; /* of the same method; or NULL */
 
 	const struct gql_shape *parent;          /* the resolver's copy; NULL for a root */
 	const struct schema_field *parent_field; /* NULL if the whole request is the parent */

@@ -46,13 +46,13 @@ static const struct gql_conversion *conversion_intern(struct gql_conversions *al
 	return all->items[all->n - 1];
 }
 
-/* A key that is always zero would go unnoticed. But a version on its way out may lack it. */
+/* A key that is zero would go unnoticed. Each version of another cell must have it. */
 static int member_check(const struct gql_conversion *c, const struct gql_member *to,
 			struct cell_error *err)
 {
 	const struct gql_member *from = gql_member_own(c->from, to->name);
 
-	if (c->from->is_superseded || gql_shapes_are_versions(c->from, c->to))
+	if (gql_shapes_are_versions(c->from, c->to))
 		return 0;
 	if (from && !gql_members_are_alike(from, to))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,

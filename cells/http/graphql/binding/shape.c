@@ -226,7 +226,6 @@ int gql_shapes_merge(struct gql_shapes *shapes)
 
 			if (i == j || !gql_shapes_are_versions(shape, other))
 				continue;
-			shape->is_superseded |= j < i;
 			for (size_t m = 0; m < other->n_own; m++)
 				if (member_merge(shapes->arena, shape, other,
 						 other->members[m]) < 0)

@@ -31,7 +31,6 @@ struct gql_shape {
 	size_t n_members, n_own;
 	struct gql_flag *flags;
 	size_t n_flags;
-	bool is_superseded; /* a preferred version has this message, too */
 
 	struct gql_type *object, *input; /* NULL unless the schema uses it so */
 	/* The slot plus 1, for single scalars outside any oneof. 0 for all other tags. */

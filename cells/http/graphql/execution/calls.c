@@ -5,6 +5,11 @@
 #include <cell/internal/array.h>
 #include <errno.h>
 
+static const struct gql_failure no_version = {
+	.status = CELL_FAILED_PRECONDITION,
+	.message = "no single version of the resolver has all these arguments and fields"
+};
+
 /* Fail all results of QUEUE, and of the others in its batch. */
 static void batch_fail(struct gql_run *run, struct gql_queue *queue,
 		       struct gql_failure failure)
@@ -102,7 +107,8 @@ static int call_add(struct gql_run *run, const struct gql_queue *queue,
 	if (run->abort_reason || !gql_run_charge(run, e->len))
 		return -EMSGSIZE;
 	run->calls_left--;
-	call->resolver = queue->node->field->binding->resolver;
+	call->resolver = queue->resolver;
+	call->needs_version = queue->needs_version;
 	call->request = message_keep(run, e);
 	e->len = 0;
 	return 0;
@@ -141,6 +147,8 @@ void gql_calls_make(struct gql_run *run)
 	for (queue = run->level; queue && !run->abort_reason; queue = queue->next_in_level) {
 		int r;
 
+		if (queue->has_own_calls && !gql_version_choose(queue))
+			batch_fail(run, queue, no_version);
 		if (!queue->has_own_calls)
 			continue;
 		queue->first_call = run->n_calls;

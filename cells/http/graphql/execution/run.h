@@ -19,6 +19,8 @@ struct gql_queue {
 	struct gql_result *results; /* one for each parent */
 	size_t n_results, n_written;
 	struct cell_bytes arguments;
+	const struct gql_resolver *resolver; /* these two as in its calls */
+	bool needs_version;
 	size_t first_call;
 	bool has_own_calls;
 	struct gql_queue *next_in_level, *next_in_batch;
@@ -50,6 +52,9 @@ struct gql_piece gql_run_message(struct gql_run *run, const struct schema_field 
 /* calls.c: make the calls of the run's level; turn their outcomes into its results. */
 void gql_calls_make(struct gql_run *run);
 void gql_calls_take(struct gql_run *run);
+
+/* versions.c: set the resolver of the batch FIRST. False if no version can answer it. */
+bool gql_version_choose(struct gql_queue *first);
 
 /* Count SIZE_BYTES of requests or replies. False if that ends the run. */
 bool gql_run_charge(struct gql_run *run, size_t size_bytes);

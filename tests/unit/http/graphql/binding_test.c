@@ -136,11 +136,40 @@ TEST(answers_the_clients_of_both_versions)
 	     "enum Role { GUEST = 0; KING = 1; } message User { string name = 1; int32 age = 2; Role role = 3; }",
 	     QUERY("me"));
 	finishes();
-	starts("{me(name:'Al',age:3,role:KING,fresh:true){name title age role fresh}}");
+	starts("{me(name:'Al',age:3,role:KING){name title age role}}");
 	level_has(1);
-	ck_assert_ptr_eq(calls->resolver->method->in->schema, schemas[0]);
 	calls->reply = calls->request;
-	gives("{'me':{'name':'Al','title':'Al','age':3,'role':'KING','fresh':true}}");
+	gives("{'me':{'name':'Al','title':'Al','age':3,'role':'KING'}}");
+}
+
+static const char *version_for(const char *query)
+{
+	starts(query);
+	if (!gql_run_next(run, &calls))
+		return "neither";
+	if (!calls->needs_version)
+		return "either";
+	return calls->resolver->method->in->schema == schemas[0] ? "new" : "old";
+}
+
+TEST(calls_a_version_that_has_the_arguments_and_members)
+{
+	adds("a",
+	     "enum Role { GUEST = 0; KING = 1; } message User { string title = 1; Role role = 3; User boss = 4; bool fresh = 5; }",
+	     QUERY("me") "; rpc " FIELD("ok"));
+	adds("a",
+	     "enum Role { GUEST = 0; } message User { string name = 1; int32 age = 2; Role role = 3; User boss = 4; }",
+	     QUERY("me"));
+	finishes();
+	ck_assert_str_eq(version_for("{me(name:'Al'){name boss{title}}}"), "either");
+	ck_assert_str_eq(version_for("{me(boss:{fresh:true}){role}}"), "new");
+	ck_assert_str_eq(version_for("{me(role:KING){role}}"), "new");
+	ck_assert_str_eq(version_for("{me{boss{fresh}}}"), "new");
+	ck_assert_str_eq(version_for("{me{ok}}"), "new");
+	ck_assert_str_eq(version_for("{me(age:3){role}}"), "old");
+	ck_assert_str_eq(version_for("{me{age}}"), "old");
+	ck_assert_str_eq(version_for("{me{age fresh}}"), "neither");
+	contains(response(), "no single version");
 }
 
 TEST(does_not_read_a_member_that_took_a_number_over)
@@ -188,6 +217,14 @@ TEST(refuses_a_copy_that_the_parent_cannot_fill)
 	adds("b", "message User { string id = 1; }", FIELD("ok"));
 	refuses(CELL_INVALID_ARGUMENT,
 		"User.id has one type in the cell 'b', and another in 'a'");
+}
+
+TEST(refuses_a_copy_that_an_older_version_cannot_fill)
+{
+	adds("a", "message User { int32 id = 1; int32 key = 2; }", QUERY("me"));
+	adds("a", "message User { int32 id = 1; }", QUERY("me"));
+	adds("b", "message User { int32 key = 1; }", FIELD("ok"));
+	refuses(CELL_INVALID_ARGUMENT, "'b' needs User.key, which the cell 'a' lacks");
 }
 
 TEST(refuses_a_field_with_unfit_messages)
