@@ -150,8 +150,16 @@ $(O)/%.cell.h $(O)/%.cell.c: %.proto
 $(cell_generated:.h=.o): %.o: %.c $(O)/.flags | $(cell_generated)
 	$(call cell_say,CC,$<) $(COMPILE) -w -MMD -MP -c -o $@ $<
 
--include $(wildcard $(cell_common:.o=.d) $(patsubst %.c,$(O)/%.d,$(cell_own) $(cell_others:=.c) \
+cell_depfiles := $(wildcard $(cell_common:.o=.d) $(patsubst %.c,$(O)/%.d,$(cell_own) $(cell_others:=.c) \
 	$(cell_tools) $(cell_tests) $(cell_helpers) $(cell_runtime)))
+-include $(cell_depfiles)
+
+# A file that an attribute names may be replaced by one with an older date, as a download has.
+cell_replaced := $(shell grep ':$$' $(cell_depfiles) /dev/null | grep -vE '\.([cho]|cell):$$|\.cell/' | \
+	while IFS=: read list file _; do for links in -P -H; do \
+		find $$links "$$file" -prune -cnewer $${list%d}o -printf "$${list%d}o " 2>/dev/null; \
+	done; done)
+$(sort $(cell_replaced)): cell_always
 
 # ---- Linking ----
 
