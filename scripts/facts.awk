@@ -32,7 +32,8 @@ function define_all() {
 	define("backup", "order", "one", "first late last")
 	define("backup", "outside key-file", "text")
 	define("backup-files", "keep never key node node-key replicated immutable outside", "text")
-	define("calls", "record", "one", "yes no")
+	define("calls", "record slow-start", "one", "yes no")
+	define("calls", "cpu-metric", "text")
 	define("calls", "repeat", "one", "always never http")
 	define("calls", "faults", "some",
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")

@@ -110,6 +110,9 @@ bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-de
 	nginx wrk nghttp2-client curl openssl'
 # Not every release has h2o. The bench says when it is missing.
 [ "$release" != 12 ] || bench="$bench h2o"
+# Debian 12 lacks ONNX Runtime. There, the stories fetch it with micromamba.
+onnx=
+[ "$release" != 13 ] || onnx=libonnxruntime-dev
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {
@@ -145,7 +148,7 @@ cells) shift; wanted=$(libraries "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
 test) wanted="$everything $test" ;;
-test-all) wanted="$everything $test $test_all $wasm $(languages)" ;;
+test-all) wanted="$everything $test $test_all $onnx $wasm $(languages)" ;;
 bench) wanted="$everything $bench $(languages)" ;;
 search) wanted="$everything postgresql python3-xapian" ;;
 replicas) wanted="$everything postgresql go-dqlite jq" ;;
@@ -160,7 +163,7 @@ check-stream) wanted="$everything $test nats-server kcat$(toolchain java default
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
-check-ml) wanted="$everything $test python3-venv wrk" ;;
+check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
 check-influx) wanted="$everything $test influxdb" ;;
 check-ai) wanted="$everything $test python3-venv" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;

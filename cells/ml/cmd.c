@@ -32,11 +32,14 @@ static const struct opts_argument runtime_arguments[] = {
 
 struct options {
 	const char *token_secret;
+	bool allow_personal;
 };
 
 static const struct opts_option runtime_options[] = {
 	{ 0, "token-secret", OPTS_TEXT, offsetof(struct options, token_secret),
 	  .value = "NAME", .help = "the secret with the server's bearer token" },
+	{ 0, "allow-personal", OPTS_FLAG, offsetof(struct options, allow_personal),
+	  .help = "the server may get personal and secret inputs" },
 	{ 0 },
 };
 
@@ -310,7 +313,8 @@ static int run(struct command *command, const struct options *options)
 	if (verb == &forget_verb)
 		return ml_forget(command_call(command), &choice);
 	if (verb == &runtime_verb)
-		return cmd_runtime(command, command_arg(command, 0), options->token_secret);
+		return cmd_runtime(command, command_arg(command, 0), options->token_secret,
+				   options->allow_personal);
 	return list(command);
 }
 

@@ -113,15 +113,17 @@ static int runtime_set(struct command *command, const char *text)
 		       ?: command_fail(command, r, "nothing was changed: %s", why.text);
 }
 
-int cmd_runtime(struct command *command, const char *place, const char *token_secret)
+int cmd_runtime(struct command *command, const char *place, const char *token_secret,
+		bool allow_personal)
 {
 	const bool is_url = place && strstr(place, "://");
 	const char *text = NULL;
 	int r = 0;
 
-	if (token_secret && !is_url)
-		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "--token-secret needs a server's URL");
+	if ((token_secret || allow_personal) && !is_url)
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"--token-secret and --allow-personal need a server's URL");
 	if (!place)
 		return show_method(command, &ml_model_runner_ref, &ml_model_runner_service,
 				   "Probe", NULL, &backend_columns);
@@ -131,6 +133,8 @@ int cmd_runtime(struct command *command, const char *place, const char *token_se
 		r = folder_override(command, place, &text);
 	if (r < 0)
 		return r;
+	if (allow_personal)
+		text = command_text(command, "%senv = " ENV_PERSONAL "=yes\n", text);
 	command_audit(command, "ml.runtime", NULL);
 	command_audit_set_subject(place);
 	return runtime_set(command, text);

@@ -4,7 +4,8 @@
 #include <cell/internal/show.h>
 
 /* PLACE is a folder, a URL or "system"; NULL shows the setting. TOKEN_SECRET may be NULL. */
-int cmd_runtime(struct command *command, const char *place, const char *token_secret);
+int cmd_runtime(struct command *command, const char *place, const char *token_secret,
+		bool allow_personal);
 
 /* Show TRAININGS as HOW says, and this node's ONNX models with them. Takes TRAININGS. */
 int cmd_list_with(struct command *command, json_t *trainings, const struct show *how);

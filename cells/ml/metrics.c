@@ -7,8 +7,10 @@
 
 static int collect(struct cell_call *call, void *self, struct ops_sample_list *out)
 {
-	struct samples samples;
-	const int err = samples_begin(&samples, call, out);
+	struct samples samples = { .call = call, .out = out };
+	/* The nucleus reads the CPU time of models, for autoscaling. */
+	const int err =
+		facts_caller_is(call, "nucleus") ? 0 : samples_begin(&samples, call, out);
 
 	if (err)
 		return err;

@@ -3,6 +3,7 @@
 #include <cell/internal/manifest.h>
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
@@ -204,6 +205,11 @@ static int finish(struct parser *parser)
 		r = manifest_deploy_finish(parser);
 	if (r < 0)
 		return r;
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		if (facts_have(facts_shipped(manifest->uses[i].cell), "calls", "slow-start",
+			       "yes") &&
+		    !is_given(parser, "cell", "ready-timeout"))
+			manifest->ready_timeout_ns = 300 * NS_PER_S;
 	/* A program that is not libcell has nothing that would handle SIGSYS. */
 	if (!is_given(parser, "sandbox", "report-denied"))
 		manifest->report_denied =

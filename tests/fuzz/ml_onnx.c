@@ -1,17 +1,19 @@
 /* The input as an ONNX file. */
-#include "ml/model/onnx.h"
+#include "ml/model/rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	const struct cell_bytes file = { .at = data, .len = size };
 	struct cell_arena arena = { 0 };
 	struct onnx_signature signature;
 
-	if (onnx_read((struct cell_bytes){ .at = data, .len = size }, &arena, &signature,
-		      NULL) == 0) {
+	if (onnx_read(file, &arena, &signature, NULL) == 0) {
 		(void)onnx_describe(signature.inputs, &arena);
 		(void)onnx_expose_sources(&signature, &arena);
+		(void)rows_are_independent(file, &signature, &arena);
+		(void)rows_share_a_scale(file);
 	}
 	cell_arena_deinit(&arena);
 	return 0;

@@ -56,7 +56,7 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 			return text_predict(call, &(struct text){ 101, 1, 0 }, &(struct text_prediction){ 0 });
 		}
 	C
-	printf '[cell]\nexec = embed\nready-timeout = 2m\n[uses]\nml = app\n' >embed.cell
+	printf '[cell]\nexec = embed\n[uses]\nml = app\n' >embed.cell
 	cellc $flags -o embed embed.c $main $libs
 	cell -q retire ml
 	cell deploy . --instances 1
@@ -73,15 +73,20 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 	for name in logistic fraud; do
 		mlserver_add "$name-$(version $name.onnx)" $name.onnx
 	done
-	mlserver_add "lookup-$(version lookup.{onnx,data})" lookup.onnx
+	for name in lookup person; do
+		mlserver_add "$name-$(version lookup.{onnx,data})" lookup.onnx
+	done
 	mlserver_start
 	run ! cell ml runtime "$mlserver" --token-secret inference
 	cell -q secret set inference --cell ml <<<sesame
 	cell ml runtime "$mlserver" --token-secret inference
 	run -1 ./compare forest
 	[[ $output == *"has no model 'forest-$(version forest.onnx)'"* ]]
+	run -1 ./suite personal
+	[[ $output == *--allow-personal* ]]
+	cell ml runtime "$mlserver" --token-secret inference --allow-personal
 	./compare logistic
-	./suite lone lookups
+	./suite lone lookups personal
 	cell ml list
 	[ "$(loaded logistic .batching)" = on ]
 

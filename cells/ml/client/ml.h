@@ -39,7 +39,7 @@ struct cell_ml_model {
 	const char *name;
 	struct cell_ml_file file, data;
 	size_t n_inputs, n_outputs;
-	bool may_batch;
+	bool may_batch, is_personal;
 };
 
 struct cell_ml_input {

@@ -13,6 +13,8 @@
 #define LOAD_MS     300000
 /* The cell may end during a load, or right after it. */
 #define LOAD_TRIES 3
+/* Each crash of another call may cost two. */
+#define PREDICT_TRIES 12
 
 static int no_memory(struct cell_call *call)
 {
@@ -23,7 +25,8 @@ static struct ml_model_id id_of(const struct cell_ml_model *model)
 {
 	return (struct ml_model_id){ .name = model->name,
 				     .hash = model->file.hash,
-				     .data_hash = model->data.hash };
+				     .data_hash = model->data.hash,
+				     .is_personal = model->is_personal };
 }
 
 /* The program does not read FILE again, so it need not stay in memory. */
@@ -164,23 +167,26 @@ static int output_unpack(struct cell_call *call, const struct ml_model_tensor *t
 		return 0;
 	}
 	if (n != output->n_items)
-		return cell_refuse(
-			call, CELL_INTERNAL,
-			"the model's output '%s' has %zu values, not %zu; if its first "
-			"dimension is no batch, add `batch = false` to ml::model",
-			output->name, n, output->n_items);
+		return cell_refuse(call, CELL_INTERNAL,
+				   "the output '%s' has %zu values, not %zu", output->name, n,
+				   output->n_items);
 	memcpy(output->member, items, n * (output->item_bytes ?: sizeof(char *)));
 	return 0;
 }
 
 static int ask(struct cell_call *call, const struct cell_ml_model *model,
-	       const struct ml_model_request *request, struct ml_model_prediction *ret_reply)
+	       struct ml_model_request request, struct ml_model_prediction *ret_reply)
 {
-	for (int i = 0; i < LOAD_TRIES; i++) {
-		int r = ml_model_runner_predict(call, request, ret_reply);
+	for (int i = 0; i < PREDICT_TRIES; i++) {
+		int r = ml_model_runner_predict(call, &request, ret_reply);
 
-		if (r < 0 || !ret_reply->needs_load)
+		if (r == 0 && *ret_reply->server_error)
+			return cell_refuse(call, CELL_UNAVAILABLE, "%s",
+					   ret_reply->server_error);
+		if (r != CELL_UNAVAILABLE && (r < 0 || !ret_reply->needs_load))
 			return r;
+		/* A batch may have crashed the cell. Alone, the bad input shows. */
+		request.may_batch = false;
 		r = cell_ml_model_load(call, model);
 		if (r < 0)
 			return r;
@@ -196,22 +202,28 @@ int cell_ml_model_predict(struct cell_call *call, const struct cell_ml_model *mo
 {
 	struct ml_model_tensor *tensors =
 		cell_arena_calloc(cell_arena(call), model->n_inputs, sizeof *tensors);
+	uint32_t *counts =
+		cell_arena_calloc(cell_arena(call), model->n_outputs, sizeof *counts);
 	struct ml_model_id id = id_of(model);
 	const struct ml_model_request request = { .id = &id,
 						  .inputs = tensors,
 						  .n_inputs = model->n_inputs,
+						  .output_items = counts,
+						  .n_output_items = model->n_outputs,
 						  .may_batch = model->may_batch };
 	struct ml_model_prediction reply;
 	int r;
 
-	if (!tensors)
+	if (!tensors || !counts)
 		return no_memory(call);
+	for (size_t i = 0; i < model->n_outputs; i++)
+		counts[i] = (uint32_t)outputs[i].n_items;
 	for (size_t i = 0; i < model->n_inputs; i++) {
 		r = input_pack(call, &inputs[i], &tensors[i]);
 		if (r < 0)
 			return r;
 	}
-	r = ask(call, model, &request, &reply);
+	r = ask(call, model, request, &reply);
 	if (r < 0)
 		return r;
 	if (reply.n_outputs != model->n_outputs)

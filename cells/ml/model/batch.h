@@ -1,9 +1,9 @@
 /*
  * Runs several calls of a model at once, where that changes no result. Pure.
  *
- * A file does not say whether its rows are independent: the first dimension may be time. So
- * the first batches are trials. Their calls run alone, and get those results. Then they run
- * together, and one difference ends batching for good. Some later batches are trials, too.
+ * The user's word that rows are independent may be wrong. So the first batches are trials.
+ * Their calls run alone, and get those results. Then they run together, and one difference
+ * ends batching for good. Some later batches are trials, too.
  */
 #pragma once
 

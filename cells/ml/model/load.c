@@ -1,4 +1,6 @@
 /* Takes a model from a program, and makes it ready. */
+#include "guard.h"
+#include "rows.h"
 #include "state.h"
 
 #include <cell/cell.h>
@@ -66,6 +68,7 @@ static int prepare(void *userdata)
 	r = onnx_read(file, &model->arena, &model->signature, &load->err);
 	if (r < 0 || !load->needs_session)
 		return r;
+	model->is_steady = rows_are_independent(file, &model->signature, &model->arena);
 	more = onnx_expose_sources(&model->signature, &model->arena);
 	grown = more.at ? realloc(load->file, file.len + more.len) : NULL;
 	if (!grown)
@@ -81,6 +84,7 @@ static int load_run(struct models *models, struct cell_call *call,
 {
 	int r;
 
+	guard_install();
 	if (models->server)
 		r = server_probe(models, call, load->model);
 	else

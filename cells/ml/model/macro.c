@@ -1,7 +1,9 @@
 #include "macro.h"
 
 #include "bind.h"
+#include "rows.h"
 
+#include <cell/internal/macrocheck.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -20,6 +22,7 @@ struct arguments {
 	struct cell_file_argument file, data;
 	bool batch;
 	/* model_check() sets the rest. */
+	bool is_one_row, is_personal;
 	const struct macro_value *file_id, *data_id;
 	struct onnx_signature signature;
 	struct binding *bindings;
@@ -32,7 +35,7 @@ const struct cell_kit_argument model_arguments[] = {
 	{ "file", CELL_KIT_FILE, INTO(file), .is_positional = true, .is_required = true,
 	  .doc = "the ONNX model" },
 	{ "data", CELL_KIT_FILE, INTO(data), .doc = "its external data, if it has any" },
-	{ "batch", CELL_KIT_FLAG, INTO(batch), .fallback = "true",
+	{ "batch", CELL_KIT_FLAG, INTO(batch),
 	  .doc = "a free first dimension counts independent rows" },
 	{ 0 },
 };
@@ -95,7 +98,30 @@ static bool gives_one_row(const struct arguments *it, const struct onnx_value *o
 		if (is_one_row(it, i) &&
 		    strcmp(it->signature.inputs[i].symbols[0] ?: "", output->symbols[0]) == 0)
 			return true;
-	return it->batch;
+	return it->is_one_row;
+}
+
+/* Calls run together only by a proof, or on the user's word. */
+static int batch_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		       struct cell_bytes file, struct arguments *it)
+{
+	const struct macro_value *said = cell_macro_argument(work, mine, "batch");
+
+	it->is_one_row = !said || it->batch;
+	for (size_t i = 0; i < it->signature.n_inputs; i++)
+		it->is_one_row &= is_one_row(it, i);
+	if (it->batch && !it->is_one_row)
+		return cell_macro_refuse(
+			work, mine, said,
+			"for batches, a call must give one row of each input's free first dimension");
+	if (it->batch && rows_share_a_scale(file))
+		return cell_macro_refuse(
+			work, mine, said,
+			"the model quantizes dynamically, so the calls of a batch would change each other's results");
+	if (!said && it->is_one_row)
+		it->batch = rows_are_independent(file, &it->signature,
+						 cell_arena(cell_macro_call(work)));
+	return 0;
 }
 
 static int results_make(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -155,9 +181,9 @@ int model_check(struct cell_macro_work *work, const struct macro_attribute *mine
 	r = bind_inputs(work, mine, &it->signature, &it->bindings);
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < it->signature.n_inputs; i++)
-		it->batch &= is_one_row(it, i);
-	return results_make(work, mine, it);
+	for (size_t i = 0; i < type->n_members; i++)
+		it->is_personal |= macro_is_secret(&type->members[i]);
+	return batch_check(work, mine, file, it) ?: results_make(work, mine, it);
 }
 
 int model_plan(struct cell_macro_work *work, const struct macro_attribute *mine, const void *)
@@ -203,8 +229,10 @@ static void model_put(struct cell_piece *piece, const struct arguments *it)
 	file_put(piece, "file", it->file_id);
 	if (it->data_id)
 		file_put(piece, "data", it->data_id);
-	cell_piece_put(piece, "\t.n_inputs = %zu, .n_outputs = %zu, .may_batch = %d\n};\n\n",
-		       it->signature.n_inputs, it->signature.n_outputs, it->batch);
+	cell_piece_put(
+		piece,
+		"\t.n_inputs = %zu, .n_outputs = %zu, .may_batch = %d, .is_personal = %d\n};\n\n",
+		it->signature.n_inputs, it->signature.n_outputs, it->batch, it->is_personal);
 }
 
 static void input_put(struct cell_piece *piece, const struct onnx_value *input,

@@ -31,6 +31,7 @@ struct model *model_find(struct models *models, const struct cell_call *call,
 
 	list_walk_back(model, &models->all, struct model, node)
 		if (has_name(model, cell_call_peer(call)->cell, id->name) &&
+		    model->id.is_personal == id->is_personal &&
 		    strcmp(model->id.hash, id->hash) == 0 &&
 		    strcmp(model->id.data_hash, id->data_hash) == 0)
 			return model;

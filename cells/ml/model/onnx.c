@@ -1,20 +1,12 @@
 #include "onnx.h"
 
+#include "fields.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/part.h>
 #include <cell/internal/strbuf.h>
 #include <ctype.h>
 #include <inttypes.h>
-
-/* Field numbers of onnx.proto. */
-enum { MODEL_GRAPH = 7, MODEL_OPSET = 8, OPSET_DOMAIN = 1 };
-enum { GRAPH_NODE = 1, GRAPH_INITIALIZER = 5, GRAPH_INPUT = 11, GRAPH_OUTPUT = 12 };
-enum { NODE_INPUT = 1, NODE_OUTPUT = 2, NODE_OP = 4, NODE_ATTRIBUTE = 5, NODE_DOMAIN = 7 };
-enum { ATTRIBUTE_INTS = 8, ATTRIBUTE_STRINGS = 9 };
-enum { TENSOR_NAME = 8, TENSOR_EXTERNAL = 13, ENTRY_KEY = 1, ENTRY_VALUE = 2 };
-enum { VALUE_NAME = 1, VALUE_TYPE = 2, TYPE_TENSOR = 1, TYPE_ELEMENT = 1, TYPE_SHAPE = 2 };
-enum { SHAPE_DIMENSION = 1, DIMENSION_SIZE = 1, DIMENSION_SYMBOL = 2 };
 
 #define WIRE_BYTES     2
 #define IDENTITIES_MAX 4
@@ -45,32 +37,6 @@ static const struct onnx_type *type_of(uint64_t code)
 	return NULL;
 }
 
-/* Move PART, which starts zeroed, to the next field NUMBER of OUTER. */
-static bool next(const struct part *outer, uint32_t number, struct part *part)
-{
-	for (const uint8_t *at = part->end ?: outer->at; part_next(&at, outer->end, part);)
-		if (part->field == number)
-			return true;
-	return false;
-}
-
-static bool field_is(const struct part *outer, uint32_t number, const char *text)
-{
-	const struct part field = part_find(outer, number);
-
-	return part_is(&field, text);
-}
-
-/* The item of the list LIST in OUTER whose field KEY is TEXT; or an empty part. */
-static struct part item_find(const struct part *outer, uint32_t list, uint32_t key,
-			     const char *text)
-{
-	for (struct part item = { 0 }; next(outer, list, &item);)
-		if (field_is(&item, key, text))
-			return item;
-	return (struct part){ .at = outer->end, .end = outer->end };
-}
-
 static const char *text_of(struct reader *reader, const struct part *outer, uint32_t number)
 {
 	const struct part field = part_find(outer, number);
@@ -96,7 +62,7 @@ static bool has_operator_sets(struct reader *reader)
 {
 	const char *known = NULL;
 
-	for (struct part node = { 0 }; next(&reader->graph, GRAPH_NODE, &node);) {
+	for (struct part node = { 0 }; field_next(&reader->graph, GRAPH_NODE, &node);) {
 		if (known && field_is(&node, NODE_DOMAIN, known))
 			continue;
 		known = text_of(reader, &node, NODE_DOMAIN);
@@ -117,7 +83,7 @@ static int shape_read(struct reader *reader, const struct part *shape,
 		      struct onnx_value *value)
 {
 	value->has_shape = shape->field;
-	for (struct part dimension = { 0 }; next(shape, SHAPE_DIMENSION, &dimension);) {
+	for (struct part dimension = { 0 }; field_next(shape, SHAPE_DIMENSION, &dimension);) {
 		const int64_t size = (int64_t)part_find(&dimension, DIMENSION_SIZE).value;
 		const char *symbol = text_of(reader, &dimension, DIMENSION_SYMBOL);
 
@@ -137,14 +103,10 @@ static int shape_read(struct reader *reader, const struct part *shape,
 static int64_t classes_count(const struct part *zipmap)
 {
 	const struct part labels = part_find(zipmap, NODE_ATTRIBUTE);
-	int64_t n = 0;
+	int64_t n = numbers_count(&labels, ATTRIBUTE_INTS);
 
-	for (struct part label = { 0 }; next(&labels, ATTRIBUTE_STRINGS, &label);)
+	for (struct part label = { 0 }; field_next(&labels, ATTRIBUTE_STRINGS, &label);)
 		n++;
-	/* Packed or not, each number has one byte below 0x80. */
-	for (struct part label = { 0 }; next(&labels, ATTRIBUTE_INTS, &label);)
-		for (const uint8_t *at = label.at; at < label.end; at++)
-			n += *at < 0x80;
 	return n ?: ONNX_FREE;
 }
 
@@ -194,7 +156,7 @@ static int value_read(struct reader *reader, const struct part *info,
 static int values_read(struct reader *reader, uint32_t list, struct onnx_value **values,
 		       size_t *n)
 {
-	for (struct part info = { 0 }; next(&reader->graph, list, &info);) {
+	for (struct part info = { 0 }; field_next(&reader->graph, list, &info);) {
 		const char *name = text_of(reader, &info, VALUE_NAME);
 		struct onnx_value *value;
 		int r;
@@ -231,7 +193,8 @@ static int external_data_read(struct reader *reader)
 {
 	struct onnx_signature *signature = &reader->signature;
 
-	for (struct part tensor = { 0 }; next(&reader->graph, GRAPH_INITIALIZER, &tensor);) {
+	for (struct part tensor = { 0 };
+	     field_next(&reader->graph, GRAPH_INITIALIZER, &tensor);) {
 		const char *path = external_entry(reader, &tensor, "location");
 		uint64_t offset, length, end;
 

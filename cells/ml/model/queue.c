@@ -10,10 +10,20 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/thread.h>
+#include <cell/log.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #define QUEUE_MAX 4096
 /* A runner looks so far for calls of the same shape. */
 #define LOOK_AHEAD (4 * BATCH_CALLS_MAX)
+/* To pass such a run to a thread would keep the loop about as busy as the run does. */
+#define SHORT_RUN_NS 50000
+/* After so many lone runs in a row, the next is likely to be one, too. */
+#define LONE_RUNS 16
+/* After a crash, the loop has so long to send one reply. */
+#define LAST_REPLY_MS 20
 
 /* One batch under way. */
 struct runner {
@@ -40,6 +50,56 @@ static int on_worker(void *run, struct cell_error *err)
 	return session_run(run, err);
 }
 
+static bool is_lone(const struct runner *runner)
+{
+	return runner->batch.n_calls == 1 && runner->model->n_runners == 1 &&
+	       !runner->model->n_queued;
+}
+
+/* With several callers, a thread is better: the next batch gathers meanwhile. */
+static int run_here(struct runner *runner, struct session_run *run)
+{
+	struct model *model = runner->model;
+	int r;
+
+	if (is_lone(runner) && runner->batch.input_bytes <= model->short_bytes)
+		r = session_run(run, cell_error_slot(runner->call));
+	else
+		r = workers_run(&model->models->workers, runner->call, on_worker, run);
+	model->n_lone = is_lone(runner) ? model->n_lone + 1 : 0;
+	model->short_bytes = 0;
+	if (r == 0 && model->n_lone >= LONE_RUNS && model->is_steady &&
+	    run->cpu_ns < SHORT_RUN_NS)
+		model->short_bytes = runner->batch.input_bytes;
+	return r;
+}
+
+static void exit_soon(struct cell_call *call, void *)
+{
+	(void)cell_sleep_ms(call, LAST_REPLY_MS);
+	_exit(EXIT_FAILURE);
+}
+
+/*
+ * A bad division harms nothing. Any other crash may have damaged memory, so no further result
+ * may leave this process. Only a call that ran alone gets its error. The others ask again.
+ */
+static void crash_handle(struct runner *runner, int signal)
+{
+	struct model *model = runner->model;
+
+	if (signal && signal != SIGFPE) {
+		cell_log(CELL_LOG_ERR, "model", "crashed", "program=%s version=%s signal=%d",
+			 model->info.cell, model->info.version, signal);
+		model->models->is_damaged = true;
+		if (runner->batch.n_calls == 1 &&
+		    cell_spawn_task(runner->call, exit_soon, NULL) == 0)
+			return;
+	}
+	if (model->models->is_damaged)
+		exit_soon(runner->call, NULL);
+}
+
 static int run_once(struct batch *batch, const struct ml_model_tensor *inputs,
 		    struct ml_model_tensor *outputs, struct cell_error *err)
 {
@@ -55,13 +115,19 @@ static int run_once(struct batch *batch, const struct ml_model_tensor *inputs,
 	int r;
 
 	if (model->session)
-		r = workers_run(&model->models->workers, runner->call, on_worker, &run);
+		r = run_here(runner, &run);
 	else
 		r = server_run(model->models, runner->call, model, inputs, outputs);
+	crash_handle(runner, run.signal);
+	model->cpu_ns += run.cpu_ns;
 	model->info.runs++;
 	model->info.run_ns += cell_now_ns() - start_ns;
 	if (runner->n_abandoned == batch->n_calls)
 		return cell_fail(err, CELL_UNAVAILABLE, "all callers gave up");
+	if (r == CELL_INVALID_ARGUMENT && model->id.is_personal)
+		return cell_fail(
+			err, r,
+			"the model fails on this input; the reason may quote a personal or secret member");
 	if (r < 0)
 		return cell_fail(err, r, "%s", cell_error(runner->call)->text);
 	return 0;
@@ -163,6 +229,28 @@ static void job_abandon(struct model *model, struct job *job)
 	thread_wait_event(job->call, &job->done);
 }
 
+/* Some exporters declare a wrong shape. */
+static int outputs_check(struct model *model, const struct job *job)
+{
+	const struct ml_model_request *request = job->work.request;
+
+	for (size_t i = 0; i < request->n_output_items && i < job->reply->n_outputs; i++) {
+		const struct onnx_value *output = &model->signature.outputs[i];
+		const size_t n = tensor_count(&job->reply->outputs[i]);
+
+		if (!request->output_items[i] || request->output_items[i] == n)
+			continue;
+		(void)cell_refuse(
+			job->call, CELL_INTERNAL,
+			"the model '%s' declares '%s' as %s, but gives %zu values; export it "
+			"with the right shape, or add `batch = false` to ml::model",
+			model->id.name, output->name,
+			onnx_describe(output, cell_arena(job->call)), n);
+		return models_note_trouble(model->models, job->call);
+	}
+	return 0;
+}
+
 static int job_run(struct model *model, struct job *job)
 {
 	struct cell_call *call = job->call;
@@ -186,9 +274,10 @@ static int job_run(struct model *model, struct job *job)
 		job_abandon(model, job);
 		return r;
 	}
+	thread_poll_caller(call);
 	if (job->work.error.code)
 		return cell_refuse(call, job->work.error.code, "%s", job->work.error.text);
-	return 0;
+	return outputs_check(model, job);
 }
 
 int model_predict(struct cell_call *call, void *models, const struct ml_model_request *in,
@@ -203,9 +292,13 @@ int model_predict(struct cell_call *call, void *models, const struct ml_model_re
 		return 0;
 	}
 	model->n_users++;
+	model->may_batch |= in->may_batch;
 	r = job_run(model, &job);
 	model->info.calls++;
 	model->info.failures += r < 0;
 	model_release(models, model);
-	return r;
+	if (r != CELL_UNAVAILABLE || model->session)
+		return r;
+	out->server_error = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+	return out->server_error ? 0 : r;
 }

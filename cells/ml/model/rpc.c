@@ -17,11 +17,11 @@
 
 static struct models models = { .workers.timeout_ms = RUN_MAX_MS };
 
-static const char *batching_name(const struct batching *batching)
+static const char *batching_name(const struct model *model)
 {
-	if (batching->is_off)
+	if (model->batching.is_off || (model->info.calls && !model->may_batch))
 		return "off";
-	return batching->n_passed < BATCH_TRIALS ? "untested" : "on";
+	return model->batching.n_passed < BATCH_TRIALS ? "untested" : "on";
 }
 
 static int owner_check(struct cell_call *call)
@@ -38,7 +38,7 @@ static int list(struct cell_call *call, void *, struct ml_model_listing *out)
 	int r = owner_check(call);
 
 	list_walk_back(model, &models.all, struct model, node) {
-		model->info.batching = batching_name(&model->batching);
+		model->info.batching = batching_name(model);
 		if (r == 0 && model->is_ready)
 			r = cell_append(call, out->n_models, out->models, model->info);
 	}
@@ -76,6 +76,8 @@ void models_collect(struct samples *samples)
 		MODEL_SAMPLE("runs", "Runs of a model, each for one call or a batch.",
 			     it->runs);
 		MODEL_SAMPLE("seconds", "The time of all runs.", (double)it->run_ns / 1e9);
+		MODEL_SAMPLE("cpu_seconds", "The CPU time of all runs.",
+			     (double)model->cpu_ns / 1e9);
 	}
 }
 

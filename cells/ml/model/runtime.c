@@ -1,9 +1,11 @@
 #include "runtime.h"
 
+#include "guard.h"
 #include "runtime_api.h"
 #include "settings.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
 #include <dlfcn.h>
@@ -259,11 +261,29 @@ static int output_read(const struct session_run *run, size_t i, void *value,
 	return tensor->data ? 0 : no_memory(err, "an output");
 }
 
-/* NAMES and VALUES have room for the inputs, and then the outputs. */
-static int run_with(const struct session_run *run, const char **names, void **values,
+struct attempt {
+	struct session_run *run;
+	/* Both have the inputs, and then the outputs. */
+	const char **names;
+	void **values;
+	void *status;
+};
+
+static void attempt_run(void *userdata)
+{
+	struct attempt *it = userdata;
+	const size_t n_in = it->run->signature->n_inputs;
+
+	it->status =
+		ort.Run(it->run->session, it->run->stopper, it->names, it->values, n_in,
+			it->names + n_in, it->run->signature->n_outputs, it->values + n_in);
+}
+
+static int run_with(struct session_run *run, const char **names, void **values,
 		    struct cell_error *err)
 {
 	const size_t n_in = run->signature->n_inputs, n_out = run->signature->n_outputs;
+	struct attempt attempt = { .run = run, .names = names, .values = values };
 	int r;
 
 	for (size_t i = 0; i < n_in; i++) {
@@ -274,16 +294,20 @@ static int run_with(const struct session_run *run, const char **names, void **va
 	}
 	for (size_t i = 0; i < n_out; i++)
 		names[n_in + i] = run->signature->outputs[i].source;
-	r = check(ort.Run(run->session, run->stopper, names, values, n_in, names + n_in,
-			  n_out, values + n_in),
-		  CELL_INVALID_ARGUMENT, err);
+	run->signal = guard_run(attempt_run, &attempt);
+	if (run->signal)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "ONNX Runtime crashes on this input, with SIG%s",
+				 sigabbrev_np(run->signal));
+	r = check(attempt.status, CELL_INVALID_ARGUMENT, err);
 	for (size_t i = 0; i < n_out && r == 0; i++)
 		r = output_read(run, i, values[n_in + i], err);
 	return r;
 }
 
-int session_run(const struct session_run *run, struct cell_error *err)
+int session_run(struct session_run *run, struct cell_error *err)
 {
+	const uint64_t start_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
 	const size_t n = run->signature->n_inputs + run->signature->n_outputs;
 	const char **names = cell_arena_calloc(run->arena, n, sizeof *names);
 	void **values = cell_arena_calloc(run->arena, n, sizeof *values);
@@ -294,6 +318,7 @@ int session_run(const struct session_run *run, struct cell_error *err)
 	r = run_with(run, names, values, err);
 	for (size_t i = 0; i < n; i++)
 		ort.ReleaseValue(values[i]);
+	run->cpu_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID) - start_ns;
 	return r;
 }
 

@@ -29,10 +29,13 @@ struct session_run {
 	const struct ml_model_tensor *inputs; /* they fit the signature */
 	struct ml_model_tensor *outputs; /* room for them; their contents go to the arena */
 	struct cell_arena *arena;
+	/* session_run() sets these. */
+	int signal; /* with which the library has crashed, or 0 */
+	uint64_t cpu_ns;
 };
 
 /* Blocks. Returns 0, CELL_INVALID_ARGUMENT if the model fails, or another status. */
-int session_run(const struct session_run *run, struct cell_error *err);
+int session_run(struct session_run *run, struct cell_error *err);
 
 /* NULL without memory. The other two accept that. */
 struct stopper *stopper_new(void);

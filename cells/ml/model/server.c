@@ -45,6 +45,7 @@ static const char *path_of(struct cell_call *call, const struct model *model,
 static int ask(struct models *models, struct cell_call *call, struct egress_request *request,
 	       struct egress_reply *ret_reply)
 {
+	struct egress_hidden_reply hidden;
 	int r;
 
 	request->url = models->server;
@@ -55,9 +56,13 @@ static int ask(struct models *models, struct cell_call *call, struct egress_requ
 		return r;
 	r = CELL_UNAVAILABLE;
 	for (int i = 0; i < TRIES && r == CELL_UNAVAILABLE; i++)
-		r = egress_fetch(call, request, ret_reply);
-	if (r == 0)
+		r = egress_fetch_hidden(call,
+					&(struct egress_hidden_request){ .request = request },
+					&hidden);
+	if (r == 0) {
+		*ret_reply = *hidden.reply;
 		return 0;
+	}
 	r = fetch_fail(call, r, request, "run `cell ml runtime URL` again");
 	return cell_wrap(cell_error_slot(call), r, "the inference server");
 }
@@ -79,10 +84,15 @@ static struct cell_bytes body_of(const struct egress_reply *reply)
 	return (struct cell_bytes){ .at = reply->body, .len = reply->n_body };
 }
 
-static int reply_check(struct cell_call *call, const struct egress_reply *reply)
+static int reply_check(struct cell_call *call, const struct model *model,
+		       const struct egress_reply *reply)
 {
 	if (reply->status == 200)
 		return 0;
+	/* The reason may quote an input. */
+	if (model && model->id.is_personal)
+		return cell_refuse(call, code_of(reply->status),
+				   "the inference server answers %u", reply->status);
 	return cell_refuse(call, code_of(reply->status),
 			   "the inference server answers %u: %s", reply->status,
 			   protocol_read_error(body_of(reply), cell_arena(call)));
@@ -94,8 +104,15 @@ int server_probe(struct models *models, struct cell_call *call, const struct mod
 					  .path = model ? path_of(call, model, "ready")
 							: "/v2/health/live" };
 	struct egress_reply reply = { 0 };
-	int r = ask(models, cell_within_ms(call, PROBE_MS), &request, &reply);
+	int r;
 
+	if (model && model->id.is_personal && !getenv(ENV_PERSONAL))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the model '%s' has personal or secret inputs; if the server may get them, "
+			"add --allow-personal to `cell ml runtime URL`",
+			model->id.name);
+	r = ask(models, cell_within_ms(call, PROBE_MS), &request, &reply);
 	if (r < 0)
 		return r;
 	if (model && (reply.status == 400 || reply.status == 404))
@@ -103,7 +120,7 @@ int server_probe(struct models *models, struct cell_call *call, const struct mod
 			call, CELL_FAILED_PRECONDITION,
 			"%s has no model '%s-%s'; load the file there under that name",
 			models->server, model->info.name, model->info.version);
-	return reply_check(call, &reply);
+	return reply_check(call, model, &reply);
 }
 
 int server_run(struct models *models, struct cell_call *call, const struct model *model,
@@ -124,7 +141,7 @@ int server_run(struct models *models, struct cell_call *call, const struct model
 		return r;
 	request.body = body.at;
 	request.n_body = body.len;
-	r = ask(models, call, &request, &reply) ?: reply_check(call, &reply);
+	r = ask(models, call, &request, &reply) ?: reply_check(call, model, &reply);
 	if (r == 0)
 		r = protocol_read_reply(&model->signature, body_of(&reply), cell_arena(call),
 					ret_outputs, cell_error_slot(call));

@@ -16,8 +16,14 @@ struct model {
 	struct session *session; /* NULL on a server */
 	bool is_ready;
 	unsigned n_users; /* handlers and tasks; it stays while it has any */
-	uint64_t used_at_ns;
+	uint64_t used_at_ns, cpu_ns;
 
+	bool is_steady;     /* the time of a run depends only on the size of its inputs */
+	size_t short_bytes; /* the last run was lone and short, with inputs of this size; or 0
+			     */
+	unsigned n_lone;    /* runs in a row that met no other call */
+
+	bool may_batch; /* some call has said so */
 	struct batching batching;
 	struct list queue;
 	unsigned n_queued, n_runners;
@@ -32,6 +38,7 @@ struct models {
 	struct workers workers;
 	unsigned runners_max; /* of one model */
 	const char *server;   /* its URL, or NULL */
+	bool is_damaged;      /* by a crash; the process is about to end */
 	struct cell_error trouble;
 	uint64_t trouble_until_ns;
 };

@@ -3,9 +3,11 @@
 #include "holding.h"
 
 #include "ops.cell.h"
+#include "ops_metrics.cell.h"
 #include "telemetry.cell.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/latency.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
@@ -19,7 +21,7 @@ struct sample {
 	bool is_seen;       /* by the current reading */
 	uint64_t uptime_ms; /* then; 0: it was never measured */
 	uint64_t silent_ms; /* since when it does not answer; 0: it does */
-	uint64_t calls, faults, cpu_us, in_flight;
+	uint64_t calls, faults, cpu_us, lent_us, in_flight;
 	uint64_t handler[LATENCY_BUCKETS], response[LATENCY_BUCKETS];
 };
 
@@ -111,19 +113,22 @@ static void add_calls(struct sum *sum, struct sample *sample,
 /* REPLY is NULL if it did not answer: an overloaded instance still counts, by its CPU. */
 static void add_instance(struct sum *sum, struct sample *sample,
 			 const struct core_instance_info *info,
-			 const struct ops_load_report *reply, uint64_t warm_ms)
+			 const struct ops_load_report *reply, const struct reading *reading)
 {
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	uint64_t cpu_us = rise(&sample->cpu_us, info->cpu_us);
+	uint64_t lent_us = rise(&sample->lent_us, reading->lent_us);
 	uint64_t span_ms = info->started_ms_ago - sample->uptime_ms, stuck_ms;
 
+	if (reading->lent_us != UINT64_MAX)
+		cpu_us += lent_us / reading->n_ready;
 	if (reply)
 		add_calls(sum, sample, reply);
 	sample->silent_ms = reply ? 0 : sample->silent_ms ?: now_ms - ASK_MS;
 	stuck_ms = reply ? reply->oldest_ms : now_ms - sample->silent_ms;
 	if (stuck_ms > sum->load.stuck_ms)
 		sum->load.stuck_ms = stuck_ms;
-	if (sample->uptime_ms && sample->uptime_ms >= warm_ms) {
+	if (sample->uptime_ms && sample->uptime_ms >= reading->measure->warm_ms) {
 		sum->load.measured_ms += span_ms;
 		sum->load.cpu_us += cpu_us;
 		sum->load.memory_bytes_ms += (double)info->memory_bytes * (double)span_ms;
@@ -161,6 +166,32 @@ static void add_metric(struct reading *reading, struct cell_call *call,
 	holding->metric = sum;
 }
 
+/* See `cpu-metric` in cell-facts(5). This starts no cell. */
+static int lent_add(struct reading *reading, struct cell_call *call,
+		    const struct facts *lender)
+{
+	const char *metric = facts_get(lender, "calls", "cpu-metric");
+	struct ops_sample_list list = { 0 };
+	struct instances its;
+	int err = 0;
+
+	if (!metric || instances_list(call, lender->name, &its) < 0)
+		return 0;
+	if (its.n && its.all[0].state == CORE_INSTANCE_STATE_READY)
+		err = ops_metrics_collect(cell_within_ms(cell_to(call, lender->name,
+								 its.all[0].instance),
+							 ASK_MS),
+					  &list);
+	for (size_t i = 0; !err && i < list.n_samples; i++) {
+		const struct ops_sample *it = &list.samples[i];
+
+		if (strcmp(it->name, metric) == 0 && it->n_labels >= 2 &&
+		    strcmp(it->labels[1], reading->holding->cell) == 0)
+			reading->lent_us += (uint64_t)(it->value * 1e6);
+	}
+	return err;
+}
+
 /* ---- the report ---- */
 
 int meter_begin(struct reading *reading, struct cell_call *call)
@@ -175,11 +206,17 @@ int meter_begin(struct reading *reading, struct cell_call *call)
 		cell_arena_calloc(cell_arena(call), instances->n + 1, sizeof *reading->loads);
 	if (!reading->loads)
 		return no_memory(cell_error_slot(call), "the loads of %s", cell);
+	for (const struct facts *it = NULL; !err && (it = facts_next(it));)
+		err = lent_add(reading, call, it);
+	if (err)
+		reading->lent_us = UINT64_MAX;
 	for (size_t i = 0; i < instances->n; i++)
 		if (instances->all[i].state == CORE_INSTANCE_STATE_READY &&
-		    instance_revision(&instances->all[i]))
+		    instance_revision(&instances->all[i])) {
+			reading->n_ready++;
 			reading->loads[i] = ops_load_start(cell_within_ms(
 				cell_to(call, cell, instances->all[i].instance), ASK_MS));
+		}
 	return 0;
 }
 
@@ -199,8 +236,7 @@ static void count_instance(struct reading *reading, size_t i,
 		err = ops_load_wait(&reading->loads[i], &reply);
 		sample = sample_of(reading->holding, info->instance);
 		if (sample && (!err || err == CELL_DEADLINE_EXCEEDED))
-			add_instance(sum, sample, info, err ? NULL : &reply,
-				     reading->measure->warm_ms);
+			add_instance(sum, sample, info, err ? NULL : &reply, reading);
 	}
 	report->ready += reply.healthy;
 	if (!reply.healthy && !report->failures)

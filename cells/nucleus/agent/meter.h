@@ -14,6 +14,9 @@ struct reading {
 	struct instances instances;
 	struct ops_load_future *loads; /* one for each instance */
 	bool has_metric;               /* it was read */
+	uint64_t lent_us; /* CPU time that other cells have spent for it; UINT64_MAX: unknown
+			   */
+	size_t n_ready;   /* instances, which share that time */
 };
 
 /* Set `holding` and `measure` first. Errors are in CALL. */

@@ -56,13 +56,17 @@ int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata)
 	return job.result;
 }
 
-/* The loop has slept meanwhile. Let it poll for the next request, as after any other call. */
-static void caller_poll(struct runtime *rt, struct connection *conn)
+void thread_poll_caller(struct cell_call *call)
 {
+	struct connection *conn;
+
+	if (!call->root->is_served)
+		return;
+	conn = cell_container_of(call->root, struct served, root)->conn;
 	if (conn->is_broken || conn->is_hot || conn->carrier.kind != CARRIER_RING)
 		return;
 	ring_awake(&conn->carrier.ring);
-	runtime_make_hot(rt, conn);
+	runtime_make_hot(call->root->rt, conn);
 }
 
 bool thread_is_alone(const struct cell_call *call)
@@ -88,8 +92,7 @@ int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
 	}
 	rt->n_thread_waits--;
 	(void)eventfd_read(fd, &count);
-	if (call->root->is_served)
-		caller_poll(rt, cell_container_of(call->root, struct served, root)->conn);
+	thread_poll_caller(call);
 	return r;
 }
 

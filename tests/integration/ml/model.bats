@@ -21,6 +21,8 @@ setup() {
 	cd "$dir/suite" || return
 }
 
+teardown() { [ -z "${crashing:-}" ] || rm -r "$crashing"; }
+
 # refused ARGUMENTS MEMBERS WORDS
 refused() {
 	echo "struct [[ml::model($1)]] it { $2 };" >wrong.c
@@ -37,6 +39,32 @@ refused() {
 	refused '"classifier.onnx"' 'float x[2];' "lacks the member 'city'"
 	refused '"classifier.onnx"' 'float x[2], y; const char *city;' "no input 'y'"
 	refused '"half.onnx"' 'float x;' 'export it as float'
+}
+
+@test "the build allows batches only where the operators keep rows apart" {
+	for file in {apart,mixed}-*.onnx; do
+		name=${file%.onnx}
+		echo "struct [[ml::model(\"$file\")]] ${name/-/_} { float x[2]; };"
+	done >rows.c
+	cellc $flags -E rows.c | awk -F '"' '/\.name = / { name = $2 } /may_batch = 1/ { print name }' >batched
+	[ "$(xargs <batched)" = 'apart_add apart_concat apart_gemm' ]
+	refused '"mixed-scale.onnx", batch = true' 'float x[2];' 'quantizes dynamically'
+	refused '"loop.onnx", batch = true' 'int64_t n;' 'one row'
+}
+
+@test "a new model is built in, also with an old date and through ccache" {
+	project_enter "$dir/dated" dated
+	compile_by_make
+	# shellcheck disable=SC2016 # for make
+	echo 'include $(shell cellc --makefile)' >Makefile
+	printf '[uses]\nml = app\n' >dated.cell
+	echo 'struct [[ml::model("a model")]] it { float x[3]; };' >dated.c
+	for name in fraud better fraud; do
+		cp -p ../suite/$name.onnx 'a model'
+		CCACHE_DIR=$dir/ccache CELLC_CC='ccache gcc' make build/dated.o
+		[ "$(grep -aoE 'fraud|better' build/dated.o)" = $name ]
+	done
+	[[ $(make build/dated.o) != *CC* ]]
 }
 
 @test "a cut file is a compile error, whatever its size" {
@@ -87,13 +115,22 @@ refused() {
 	[ "$(cell ml show --json fraud | jq -r '.models[].name')" = fraud ]
 	[ "$(loaded fraud '.batching == "on" and .runs < .calls')" = true ]
 	[ "$(loaded lookup .batching) $(loaded classifier .batching)" = 'on on' ]
-	[ "$(loaded moment .batching)" = off ]
+	[ "$(loaded moment .batching) $(loaded capped .batching)" = 'off off' ]
 }
 
 @test "a bad input fails alone, and a run ends with its deadline" {
 	runtime_needed
-	./suite refusals endless
+	./suite refusals personal endless
 	cell health
+}
+
+@test "an output of another shape than declared is counted, and shows in the health" {
+	runtime_needed
+	./suite wider
+	[ "$(loaded wider .failures)" = 1 ]
+	run ! cell health --json
+	[[ $output == *'float[N, 1], but gives 2 values'* ]]
+	cell -q retire ml
 }
 
 @test "a runtime that does not work is taken back" {
@@ -119,4 +156,23 @@ refused() {
 	cell ml runtime "$runtime"
 	./suite lone
 	cell health
+}
+
+@test "an input that crashes the library fails only its own call" {
+	runtime_needed
+	crashing=$(TMPDIR=/var/tmp folder_new crashing)
+	real=libonnxruntime.so
+	if [ "$runtime" != system ]; then
+		cp -al "$runtime" "$crashing/real"
+		real=$crashing/real/$real
+	fi
+	cc -shared -fPIC -DREAL="\"$real\"" -o "$crashing/libonnxruntime.so" crashing.c \
+		-I "$(find "$ONNXRUNTIME/include" -name onnxruntime_c_api.h -printf %h -quit)"
+	cell ml runtime "$crashing"
+	pid=$(node_pids ml)
+	./suite bad_division
+	[ "$(node_pids ml)" = "$pid" ]
+	./suite bad_address
+	[ "$(node_pids ml)" != "$pid" ]
+	cell ml runtime "$runtime"
 }

@@ -15,7 +15,7 @@ struct [[ml::model("forest.onnx")]] forest {
 	float x[4];
 };
 
-struct [[ml::model("minilm.onnx")]] minilm {
+struct [[ml::model("minilm.onnx", batch = true)]] minilm {
 	size_t n_input_ids;
 	const int64_t *input_ids;
 	size_t n_attention_mask;

@@ -28,6 +28,9 @@ int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up);
 /* Wait for EVENT even though CALL is cancelled, since a thread still uses its memory. */
 void thread_wait_event(struct cell_call *call, struct cell_event *event);
 
+/* The loop has slept for a thread. Let it poll for the next request of CALL's peer again. */
+void thread_poll_caller(struct cell_call *call);
+
 /* Whether the loop has nothing in sight but CALL: no other caller, and no thread_wait(). */
 bool thread_is_alone(const struct cell_call *call);
 

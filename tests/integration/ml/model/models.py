@@ -91,6 +91,29 @@ def loop() -> None:
     save("loop", node("Loop", "n,,n", "last", attribute), takes("n", INT64), gives("last", INT64))
 
 
+def number(name: str, value: int) -> bytes:
+    return field(5, field(1, name) + field(3, value % 2**64) + field(20, 2))
+
+
+def layer(name: str, op: str, inputs: str, more: bytes = b"") -> None:
+    """These are only compiled."""
+    save(name, node(op, inputs, "y", more), takes("x", FLOAT, "N", 2), gives("y", FLOAT, "N", 2),
+         weights("row", FLOAT, [1, 2], b""), weights("square", FLOAT, [2, 2], b""))
+
+
+layer("apart-add", "Add", "x,row")
+layer("apart-gemm", "Gemm", "x,square,row")
+layer("apart-concat", "Concat", "x,x", number("axis", -1))
+layer("mixed-add", "Add", "x,square")
+layer("mixed-gemm", "Gemm", "x,square", number("transA", 1))
+layer("mixed-matmul", "MatMul", "square,x")
+layer("mixed-softmax", "Softmax", "x", number("axis", -2))
+layer("mixed-argmax", "ArgMax", "x")
+layer("mixed-gather", "Gather", "x,row")
+layer("mixed-scale", "DynamicQuantizeLinear", "x")
+save("capped", node("ReduceMax", "x", "top"), node("Max", "top,least", "scale"),
+     node("Div", "x,scale", "y"), weights("least", FLOAT, [], field(9, floats([1024]))),
+     takes("x", FLOAT, "N"), gives("y", FLOAT, "N"))
 linear("fraud", field(9, floats([1, 10, 100])))
 linear("better", field(9, floats([2, 20, 200])))
 linear("unknown", field(9, floats([1, 2, 3])), op="NoSuchOperator")
@@ -101,6 +124,7 @@ save("running", node("CumSum", "x,axis", "sum"), weights("axis", INT64, [], fiel
      takes("x", FLOAT, "T"), gives("sum", FLOAT, "T"))
 save("picture", node("Neg", "x", "y"),
      takes("x", FLOAT, "N", 2, "H", "W"), gives("y", FLOAT, "N", 2, "H", "W"))
+save("wider", node("Neg", "x", "y"), takes("x", FLOAT, "N", "M"), gives("y", FLOAT, "N", 1))
 save("half", node("Neg", "x", "y"), takes("x", HALF, 1), gives("y", HALF, 1))
 classifier()
 loop()

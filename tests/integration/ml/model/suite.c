@@ -2,6 +2,8 @@
 #include "crowd.h"
 #include "expect.h"
 
+#include <signal.h>
+
 struct [[ml::model("fraud.onnx")]] fraud {
 	float amount, velocity, age;
 };
@@ -18,7 +20,7 @@ struct [[ml::model("classifier.onnx")]] classifier {
 	float x[2];
 };
 
-struct [[ml::model("running.onnx")]] moment {
+struct [[ml::model("running.onnx", batch = true)]] moment {
 	float x;
 };
 
@@ -37,6 +39,19 @@ struct [[ml::model("loop.onnx")]] loop {
 
 struct [[ml::model("unknown.onnx")]] unknown {
 	float x[3];
+};
+
+struct [[ml::model("capped.onnx")]] capped {
+	float x;
+};
+
+struct [[cell::message, ml::model("lookup.onnx", data = "lookup.data")]] person {
+	[[security::pii]] int64_t ids;
+	bool mask_0;
+};
+
+struct [[ml::model("wider.onnx")]] wider {
+	float x[2];
 };
 
 static const bool mask[] = { true, false, true };
@@ -86,6 +101,60 @@ static void moment_once(struct cell_call *call, int i)
 	EXPECT(out.sum == i);
 }
 
+/* No trial has a number that makes the rows mix. */
+static void capped_once(struct cell_call *call, int i)
+{
+	struct capped_prediction out;
+
+	EXPECT(capped_predict(call, &(struct capped){ i == 900 ? 4096 : i }, &out) == 0);
+	EXPECT(out.y == (i == 900 ? 1 : i / 1024.0));
+}
+
+static void personal(struct cell_call *call)
+{
+	struct person_prediction out;
+
+	EXPECT(person_predict(call, &(struct person){ .ids = 7 }, &out) == 0);
+	EXPECT(person_predict(call, &(struct person){ .ids = 5000 }, &out) < 0);
+	EXPECT(!SAYS("5000"));
+}
+
+static void wider(struct cell_call *call)
+{
+	EXPECT(wider_predict(call, &(struct wider){ 0 }, &(struct wider_prediction){ 0 }) ==
+	       CELL_INTERNAL);
+}
+
+static int crash_signal;
+
+/* With crashing.c. */
+static void crash_once(struct cell_call *call, int i)
+{
+	struct fraud_prediction out;
+
+	if (i != 500) {
+		fraud_once(call, i);
+		return;
+	}
+	EXPECT(fraud_predict(call, &(struct fraud){ .age = -crash_signal }, &out) ==
+	       CELL_INVALID_ARGUMENT);
+	EXPECT(SAYS("crashes on this input"));
+}
+
+static void bad_division(struct cell_call *call)
+{
+	crash_signal = SIGFPE;
+	crowd_run(call, 1, 600, crash_once);
+	crowd_run(call, 32, 1000, crash_once);
+}
+
+static void bad_address(struct cell_call *call)
+{
+	crash_signal = SIGSEGV;
+	crowd_run(call, 1, 600, crash_once);
+	crowd_run(call, 32, 1000, crash_once);
+}
+
 static void lone(struct cell_call *call)
 {
 	fraud_once(call, 1);
@@ -108,10 +177,12 @@ static void crowds(struct cell_call *call)
 	crowd_run(call, 64, 2500, fraud_once);
 	crowd_run(call, 64, 1500, classifier_once);
 	crowd_run(call, 64, 300, moment_once);
+	crowd_run(call, 64, 1000, capped_once);
 }
 
 static void lookups(struct cell_call *call)
 {
+	crowd_run(call, 1, 102, lookup_once);
 	crowd_run(call, 64, 1500, lookup_once);
 }
 
@@ -153,10 +224,11 @@ static void endless(struct cell_call *call)
 
 int main(int, char **argv)
 {
-	static const struct named_case cases[] = { CASE(lone),     CASE(shapes),
-						   CASE(crowds),   CASE(lookups),
-						   CASE(refusals), CASE(endless),
-						   { 0 } };
+	static const struct named_case cases[] = {
+		CASE(lone),         CASE(shapes),      CASE(crowds),   CASE(lookups),
+		CASE(refusals),     CASE(endless),     CASE(personal), CASE(wider),
+		CASE(bad_division), CASE(bad_address), { 0 }
+	};
 
 	return cases_run(cases, argv + 1);
 }
