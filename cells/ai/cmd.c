@@ -1,6 +1,7 @@
 /* cell ai: review and test the marked functions of a project. See cell-ai(1). */
 #include "cmd/findings.h"
 #include "cmd/review.h"
+#include "cmd/stamp.h"
 
 #include <cell/internal/path.h>
 #include <cell/internal/xdg.h>
@@ -151,6 +152,7 @@ static int check(struct project *project)
 	/* With -flto, only the program shows its marks. */
 	if (r == 0 && !project->n_functions)
 		r = project_add_recorded(project);
+	stamp_check(project);
 	return r ?: findings_warn(project);
 }
 
@@ -166,6 +168,7 @@ static int run(struct project *project, const struct options *options)
 	r = project_enter(project) ?: project_add_recorded(project) ?: project_choose(project);
 	if (r < 0)
 		return r;
+	stamp_check(project);
 	if (verb == &diff_command)
 		return findings_diff(project);
 	if (verb == &dismiss_command)

@@ -99,14 +99,9 @@ static json_t *rows_new(const struct project *project)
 	return rows;
 }
 
-/* A review may have been interrupted, or one of its tools may have failed. */
 static bool needs_review(const struct function *function)
 {
-	if (function->wants_review && !json_object_get(function->record, BY_ANALYZER))
-		return true;
-	if (json_object_get(function->inputs, "members"))
-		return !json_object_get(function->record, BY_INPUTS);
-	return !function->is_reviewed;
+	return !function->is_reviewed || !function->is_current;
 }
 
 static void unreviewed_note(const struct project *project)
@@ -124,10 +119,12 @@ static void unreviewed_note(const struct project *project)
 	if (n > 1)
 		others = command_text(project->command, ", like %zu more", n - 1);
 	if (first)
-		function_say(project, first, first->span.name, "note",
-			     command_text(project->command,
-					  "it needs a review%s; run `cell ai review`",
-					  others));
+		function_say(
+			project, first, first->span.name, "note",
+			command_text(
+				project->command,
+				"it has no review of the present sources%s; run `cell ai review`",
+				others));
 }
 
 int findings_list(struct project *project)

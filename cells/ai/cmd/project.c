@@ -10,7 +10,6 @@
 #include <cell/internal/url.h>
 #include <sodium.h>
 
-#define RECORD_FORMAT    1
 #define RECORD_MAX_BYTES (1 << 20)
 
 void function_say(const struct project *project, const struct function *function,
@@ -37,8 +36,7 @@ const char *function_test_path(const struct project *project, const struct funct
 
 /* ---- records ---- */
 
-/* NULL if it is missing, damaged or of another format. */
-static json_t *record_read(const struct project *project, const char *path)
+json_t *record_read(const struct project *project, const char *path)
 {
 	json_auto_t *record = NULL;
 	size_t len;
@@ -50,18 +48,24 @@ static json_t *record_read(const struct project *project, const char *path)
 	return show_number(record, "format") == RECORD_FORMAT ? json_incref(record) : NULL;
 }
 
-static void record_load(const struct project *project, struct function *function)
+const char *project_hash(const struct project *project, const char *text)
 {
-	const char *text =
-		command_text(project->command, "%s\n%s", function->file, function->text);
 	uint8_t hash[crypto_generichash_BYTES];
 	char hex[2 * sizeof hash + 1];
 
 	(void)crypto_generichash(hash, sizeof hash, (const uint8_t *)text, strlen(text), NULL,
 				 0);
-	function->path =
-		command_text(project->command, RECORDS "/%s-%.16s.json", function->name,
-			     sodium_bin2hex(hex, sizeof hex, hash, sizeof hash));
+	return command_text(project->command, "%.16s",
+			    sodium_bin2hex(hex, sizeof hex, hash, sizeof hash));
+}
+
+static void record_load(const struct project *project, struct function *function)
+{
+	const char *text =
+		command_text(project->command, "%s\n%s", function->file, function->text);
+
+	function->path = command_text(project->command, RECORDS "/%s-%s.json", function->name,
+				      project_hash(project, text));
 	function->record = record_read(project, function->path);
 	function->is_reviewed = function->record != NULL;
 	if (!function->record)
@@ -90,17 +94,22 @@ int project_write(struct project *project, const char *path, const char *text)
 	return r < 0 ? path_fail(&project->command->error, r, "write", path) : 0;
 }
 
-int record_save(struct project *project, struct function *function)
+int record_write(struct project *project, const char *path, const json_t *record)
 {
-	char *text = json_dumps(function->record,
-				JSON_INDENT(2) | JSON_SORT_KEYS | JSON_ENSURE_ASCII);
+	char *text = json_dumps(record, JSON_INDENT(2) | JSON_SORT_KEYS | JSON_ENSURE_ASCII);
 	int r;
 
 	if (!text)
 		return no_memory(&project->command->error, "a record");
-	r = project_write(project, function->path,
-			  command_text(project->command, "%s\n", text));
+	r = project_write(project, path, command_text(project->command, "%s\n", text));
 	free(text);
+	return r;
+}
+
+int record_save(struct project *project, struct function *function)
+{
+	const int r = record_write(project, function->path, function->record);
+
 	function->is_reviewed = r == 0;
 	return r;
 }

@@ -11,6 +11,7 @@
 #include <cell/internal/command_arena.h>
 
 #define RECORDS        ".cell/ai"
+#define RECORD_FORMAT  1
 #define FILE_MAX_BYTES ((size_t)512 << 20)
 
 #define NO_MARKS                                                                             \
@@ -37,6 +38,7 @@ struct function {
 	const char *path; /* of its record, with its hash */
 	json_t *record;
 	bool is_reviewed; /* the record is stored */
+	bool is_current;  /* no source has changed since; see stamp.h */
 	bool is_chosen;
 };
 
@@ -61,6 +63,12 @@ int project_add_recorded(struct project *project);
 int project_choose(struct project *project);
 void project_deinit(struct project *project);
 
+/* 16 hexadecimal digits. */
+const char *project_hash(const struct project *project, const char *text);
+
+/* NULL if it is missing, damaged or of another format. The caller owns it. */
+json_t *record_read(const struct project *project, const char *path);
+int record_write(struct project *project, const char *path, const json_t *record);
 int record_save(struct project *project, struct function *function);
 /* Remove the records of functions that have changed, or are gone. */
 int records_prune(struct project *project);

@@ -7,6 +7,7 @@
 #include "../chat.h"
 #include "findings.h"
 #include "http.h"
+#include "stamp.h"
 #include "tests.h"
 
 #include <cell/internal/fd.h>
@@ -226,16 +227,31 @@ static int inputs_test(struct review *review, struct function *function)
 	return 0;
 }
 
+/* Returns whether all of its tests have run. */
+static bool function_test(struct review *review, struct function *function)
+{
+	bool has_run;
+
+	if (!function->inputs)
+		return true;
+	if (!review->can_test)
+		return false;
+	has_run = is_fine(review, inputs_test(review, function));
+	return is_fine(review, written_test(review, function)) && has_run;
+}
+
 static int functions_review(struct review *review, struct tools *tools)
 {
 	struct project *project = review->project;
-	bool has_tests = false;
+	json_auto_t *files = stamp_hash_files(project);
+	bool has_tests = false, is_analyzed = true;
 	size_t n = 0;
 	int r = 0;
 
+	stamp_check(project);
 	task_run(review, &review_task);
 	for (size_t i = 0; i < project->n_units; i++)
-		(void)is_fine(review, tools_analyze(tools, i));
+		is_analyzed &= is_fine(review, tools_analyze(tools, i));
 	for (size_t i = 0; i < project->n_functions; i++)
 		has_tests |= project->functions[i].is_chosen && project->functions[i].inputs;
 	review->can_test = has_tests && is_fine(review, tests_open(&review->tests, tools));
@@ -244,13 +260,13 @@ static int functions_review(struct review *review, struct tools *tools)
 
 		if (!function->is_chosen)
 			continue;
-		if (function->inputs && review->can_test) {
-			(void)is_fine(review, inputs_test(review, function));
-			(void)is_fine(review, written_test(review, function));
-		}
+		function->is_current = function_test(review, function) &&
+				       (is_analyzed || !function->wants_review);
 		r = record_save(project, function);
 		n++;
 	}
+	if (r == 0)
+		r = stamp_save(project, files);
 	if (r == 0)
 		task_run(review, &test_task);
 	command_note(project->command, "functions: %zu; questions to a model: %u", n,

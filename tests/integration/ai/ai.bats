@@ -57,5 +57,6 @@ load project
 @test "stored findings of format 1 are read" {
 	cp "$BATS_TEST_DIRNAME/bank.c" .
 	cp -r "$CELL_TOP/tests/formats/ai-1" .cell/ai
+	[[ $(cell ai list 2>&1) != *'no review'* ]]
 	prints 'share:analyzer share:inputs' found
 }

@@ -77,3 +77,10 @@ load project
 	run -0 cell build
 	[[ $output == *'note: share: '*'cell ai review'* ]]
 }
+
+@test "the shipped cell does not stand in for a user's cell named ai" {
+	cell -q run ai
+	printf '%s\n' '#include <cell/cell.h>' '[[cell::remote("ai")]];' >bank.c
+	run ! cell build
+	[[ $output == *'run your cell of that name'* ]]
+}

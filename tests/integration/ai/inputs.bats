@@ -22,16 +22,24 @@ load "$CELL_TOP/tests/lib/follow"
 	cp -r .cell/ai first
 	cell ai review bad_copy bad_edge
 	diff -r first .cell/ai
+	echo '#define MORE 1' >>kinds.h
+	[[ $(cell ai list bad_edge 2>&1) == *'no review'* ]]
 }
 
-@test "a test covers other files, and a program with its own main" {
+@test "a test covers other files, whose change outdates it, and a program with its own main" {
 	echo '[[ai::test]] int outer(int n) { int inner(int); return inner(n); } int main(void) {}' >bank.c
 	mkdir lib
 	echo 'int inner(int n) { return n + 1; }' >lib/inner.c
 	cell ai review
 	prints outer:inputs found
+	run -0 cell build
+	[[ $output != *'no review'* ]]
 	echo 'int inner(int n) { return n; }' >lib/inner.c
+	run -0 cell build
+	[[ $output == *'note: outer: it has no review of the present sources'* ]]
 	cd lib
+	[[ $(cell ai list 2>&1) == *'no review'* ]]
 	cell ai review
+	[[ $(cell ai list 2>&1) != *'no review'* ]]
 	prints '' found
 }
