@@ -3,7 +3,7 @@
 
 load "$CELL_TOP/tests/integration/mail/smtp"
 
-# If a story empties this, the shop is built without sales, and without its notice board.
+# If a story empties this, the shop is built without sales, its notice board and its model.
 has_sales=yes
 
 sales_open() {

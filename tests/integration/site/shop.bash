@@ -13,13 +13,13 @@ work=$BATS_TEST_TMPDIR
 # shop_build: both versions, in $work/v1 and $work/v2, on a developer's own node
 shop_build() (
 	local version cell
-	local -A more=([billing]=${has_sales:+-DSALES sales.c} [front]=${has_sales:+notice.c})
+	local -A more=([billing]=${has_sales:+-DSALES sales.c} [front]=${has_sales:+notice.c delay.c})
 	NODE_NAME=developer$$ node_start
 	trap node_stop EXIT
 	cell -q secret set motto <<<unused
 	cp -rT "$CELL_TOP/tests/integration/site/shop" "$work/v1"
 	[ -n "$has_sales" ] || sed -i '/for sales.c/,$d' "$work/v1/billing/billing.cell"
-	[ -n "$has_sales" ] || sed -i '/^collab/d' "$work/v1/front/front.cell"
+	[ -n "$has_sales" ] || sed -i '/^collab/d; /^ml /d' "$work/v1/front/front.cell"
 	for version in 1 2; do
 		[ $version = 1 ] || cp -rT "$work/v1" "$work/v2"
 		sed -i "s/^config.page-size.*/config.page-size = ${version}00/" "$work/v$version/shop.app"
@@ -101,6 +101,11 @@ catalog_change() {
 
 # notice_add I TEXT: append to the live document, at door I
 notice_add() { visit "$1" /notice --max-time 40 --json "{\"text\": \"$2\"}"; }
+
+model_begin() {
+	visit "${live[0]}" /deliveries -X POST
+	model_train
+}
 
 # ---- What must hold ----
 
@@ -185,6 +190,19 @@ notices_agree() {
 	done
 }
 
+# model_check: each door predicts with a model from before the step, and a new run succeeds
+model_check() {
+	settles 30 delays_agree
+	model_train
+}
+model_train() { settles 90 visit "${live[0]}" /delay -X POST --max-time 60; }
+delays_agree() {
+	local i
+	for i in "${live[@]}"; do
+		same "prediction at door $i" true "$(visit "$i" /delay | jq '.[]')" || return
+	done
+}
+
 firings() { sql billing "SELECT count(*) FROM firing WHERE job = 'tick$1'"; }
 has_fired() { (($(firings "$1") >= $2)); }
 
@@ -201,7 +219,7 @@ only_current_schedule_fires() {
 nothing_is_listed() {
 	local i verb listed
 	for i in "${live[@]}"; do
-		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail influx 'collab list' 'http routes'; do
+		for verb in 'app list' ps 'db tables' 'stream topics' 'stream lag' jobs search blob mail influx ml 'collab list' 'http routes'; do
 			# shellcheck disable=SC2086 # words
 			listed=$(mesh_on "$i" cell $verb --json) || return
 			same "cell $verb on server $i" '' "$(grep -oE '"(shop|front|billing|orders)\b[^"]*"' <<<"$listed")" || return
@@ -236,6 +254,7 @@ shop_check() {
 	[ -z "${receipts_after:-}" ] || settles 60 receipts_are_filed_and_mailed_once
 	[ -z "$has_sales" ] || sales_check
 	[ -z "$has_sales" ] || notice_check
+	[ -z "$has_sales" ] || model_check
 	settles 60 projections_equal_events
 	settles 30 doors_agree
 	orders_begin

@@ -50,6 +50,7 @@ visitors_begin() {
 	token=$(visit "${live[0]}" /users --json '{"text": "ada"}' | jq -r .text)
 	[ -e "$work/next" ] || echo 1 >"$work/next"
 	[ -z "$has_sales" ] || sales_begin
+	[ -z "$has_sales" ] || model_begin
 	notice=
 	: >"$work/acknowledged"
 	orders_begin
