@@ -6,6 +6,9 @@
 #include <cell/internal/table/personal.h>
 #include <endian.h>
 
+#define REASON_PERSONAL "personal"
+#define REASON_SECRET   "secret"
+
 static bool index_has(const struct table_index *index, const struct table_column *column)
 {
 	for (size_t i = 0; index && i < index->n_columns; i++)
@@ -32,9 +35,9 @@ static const char *obstacle_of(const struct table_table *table,
 {
 	if (personal_is_member(table, column->name) ||
 	    personal_is_hidden(table, (size_t)(column - table->columns)))
-		return "personal";
+		return REASON_PERSONAL;
 	if (column->encrypted || column->secret)
-		return "secret";
+		return REASON_SECRET;
 	if (is_key(table, column))
 		return "a key";
 	if (column->repeated || column_is_nested(column) ||
@@ -98,6 +101,62 @@ uint64_t declaration_sign(const struct ml_declaration *it, const struct table_ta
 size_t declaration_outputs(const struct ml_declaration *it)
 {
 	return it->target->kind == ML_KIND_ENUM ? it->n_classes : 1;
+}
+
+/* The index of the feature NAME, or -1. The search begins at FIRST, where it usually is. */
+static int feature_find(const struct ml_declaration *it, const char *name, size_t first)
+{
+	for (size_t i = first; i < first + it->n_features; i++)
+		if (strcmp(it->features[i % it->n_features].name, name) == 0)
+			return (int)(i % it->n_features);
+	return -1;
+}
+
+static bool have_same_target(const struct ml_declaration *a, const struct ml_declaration *b)
+{
+	if (strcmp(a->target->name, b->target->name) != 0 ||
+	    a->target->kind != b->target->kind || a->n_classes != b->n_classes)
+		return false;
+	return !a->n_classes ||
+	       memcmp(a->classes, b->classes, a->n_classes * sizeof *a->classes) == 0;
+}
+
+bool declaration_select(const struct ml_declaration *program,
+			const struct ml_declaration *model, const uint32_t *from,
+			uint32_t to[static FEATURES_MAX])
+{
+	for (size_t i = 0; i < model->n_features; i++) {
+		const int at = feature_find(program, model->features[i].name, i);
+
+		if (at < 0 || program->features[at].kind != model->features[i].kind)
+			return false;
+		to[i] = from[at];
+	}
+	return have_same_target(program, model);
+}
+
+bool declaration_covers(const struct ml_declaration *program,
+			const struct ml_declaration *model)
+{
+	uint32_t unused[FEATURES_MAX] = { 0 };
+
+	return declaration_select(program, model, unused, unused);
+}
+
+bool declaration_forbids(const struct ml_declaration *program,
+			 const struct ml_declaration *model)
+{
+	for (size_t i = 0; i < program->n_left_out; i++) {
+		const struct ml_member *it = &program->left_out[i];
+
+		if (strcmp(it->reason, REASON_PERSONAL) != 0 &&
+		    strcmp(it->reason, REASON_SECRET) != 0)
+			continue;
+		if (feature_find(model, it->name, 0) >= 0 ||
+		    strcmp(model->target->name, it->name) == 0)
+			return true;
+	}
+	return false;
 }
 
 static bool is_whole(const struct ml_declaration *it)

@@ -5,8 +5,9 @@
 #include <ml.cell.h>
 #include <table.cell.h>
 
-/* It stands before the name of a training, among the things that a program declares. */
-#define TRAINING_TITLE "training "
+/* It stands before the name of a training, among the things that a program declares. ml.facts
+ * has the word, too. A user's own provider named ml does not use it. */
+#define TRAINING_TITLE "cell-training "
 
 /* With these limits, XGBoost's histograms and trees fit into memory. */
 #define FEATURES_MAX 200
@@ -29,6 +30,18 @@ uint64_t declaration_sign(const struct ml_declaration *declaration,
 			  const struct table_table *table);
 /* The numbers that a model gives for each row. */
 size_t declaration_outputs(const struct ml_declaration *declaration);
+
+/* Whether PROGRAM has the target of MODEL, and all of its features. */
+bool declaration_covers(const struct ml_declaration *program,
+			const struct ml_declaration *model);
+/* The same. It also picks the features of MODEL FROM those of PROGRAM, and writes them to TO.
+ */
+bool declaration_select(const struct ml_declaration *program,
+			const struct ml_declaration *model, const uint32_t *from,
+			uint32_t to[static FEATURES_MAX]);
+/* Whether MODEL has learned a member that is personal or secret in PROGRAM. */
+bool declaration_forbids(const struct ml_declaration *program,
+			 const struct ml_declaration *model);
 
 /* Both return 0, -ENOMEM or CELL_INVALID_ARGUMENT. The results live in ARENA. */
 int declaration_check(const struct ml_declaration *declaration, struct cell_error *err);

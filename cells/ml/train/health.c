@@ -28,9 +28,10 @@ static int trouble_find(struct trainer *trainer, struct cell_call *call,
 				"a run has failed; `cell ml train %s` starts another: %s",
 				name, all[i].error);
 		if (unloaded)
-			return cell_fail(found, CELL_FAILED_PRECONDITION,
-					 "the promoted model of %s cannot be loaded: %s",
-					 name, unloaded);
+			return cell_fail(
+				found, CELL_FAILED_PRECONDITION,
+				"a promoted model cannot be loaded; `cell ml train %s` replaces a lost one: %s",
+				name, unloaded);
 	}
 	return err;
 }

@@ -20,7 +20,7 @@ static const char type_text[] = "\nstruct $noun$_prediction {\n"
 				"};\n";
 
 static const char head_text[] =
-	"/* Predict $target$. CELL_FAILED_PRECONDITION while no model has these features. */\n"
+	"/* Predict $target$. CELL_FAILED_PRECONDITION while no model fits these features. */\n"
 	"static inline int $noun$_predict(struct cell_call *call, const struct $tag$ *row,\n"
 	"\tstruct $noun$_prediction *ret_prediction)\n"
 	"{\n"
@@ -122,7 +122,8 @@ static int member_declare(struct cell_call *call, const struct macro_member *fro
 		return 0;
 	member.kind = feature_kind(column);
 	member.reason = feature_obstacle(table, column);
-	if (cell_macro_find(from->attributes, from->n_attributes, "ml", "ignore"))
+	if (!member.reason &&
+	    cell_macro_find(from->attributes, from->n_attributes, "ml", "ignore"))
 		member.reason = "ignored";
 	if (member.reason)
 		return cell_append(call, to->n_left_out, to->left_out, member);

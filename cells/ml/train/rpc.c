@@ -60,8 +60,7 @@ static const char *state_of(const struct ml_training *training)
 		return due_us < cell_time_now() ? "failed" : "training";
 	if (training_has_failed(training))
 		return "failed";
-	return training_serving(training, training->declaration->signature) ? "ready"
-									    : "waiting";
+	return training_model(training, training->declaration) ? "ready" : "waiting";
 }
 
 static int summarize(struct trainer *trainer, struct cell_call *call,
@@ -73,11 +72,11 @@ static int summarize(struct trainer *trainer, struct cell_call *call,
 	*to = (struct ml_summary){ .name = training->name,
 				   .state = state_of(training),
 				   .note = training->error,
-				   .serving = training_serving(training, signature),
+				   .serving = training_model(training, training->declaration),
 				   .declaration = training->declaration,
 				   .versions = training->versions,
 				   .n_versions = training->n_versions };
-	if (!to->serving)
+	if (!training_serving(training, signature))
 		to->note = training_explain(training, signature);
 	if (!training->run && !training->is_withdrawn)
 		to->next_us = training_due_us(training);

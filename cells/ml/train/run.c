@@ -163,6 +163,7 @@ static int model_make(struct run *run, struct cell_call *call)
 	run->version = (struct ml_version){
 		.id = run->claim.id,
 		.signature = declaration->signature,
+		.declaration = declaration,
 		.node = run->claim.node,
 		.metric = score_name(declaration->target->kind),
 		.rows = rows->trained.n_seen + rows->held_out.n_seen,

@@ -4,6 +4,7 @@
 #include "trainer.h"
 
 #include <cell/extend.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/samples.h>
 #include <cell/offload.h>
@@ -36,6 +37,7 @@ struct served {
 	int64_t due_us; /* of the training, when it was scheduled */
 
 	struct predictor predictor;
+	struct ml_declaration learned; /* in the predictor's arena */
 	uint64_t id;
 	uint32_t version; /* 0: none is loaded */
 	double score;
@@ -137,7 +139,9 @@ static int load(struct served *served, struct cell_call *call,
 		const struct ml_version *version)
 {
 	struct loading it = { 0 };
-	const int err = store_get_model(call, served->name, version, &it.blob)
+	struct ml_declaration learned;
+	const int err = message_copy(&it.predictor.arena, &ml_declaration_type, version->declaration, &learned, cell_error_slot(call))
+				?: store_get_model(call, served->name, version, &it.blob)
 				?: cell_offload(call, load_thread, &it);
 
 	if (it.error.code)
@@ -150,6 +154,7 @@ static int load(struct served *served, struct cell_call *call,
 	}
 	predictor_deinit(&served->predictor);
 	served->predictor = it.predictor;
+	served->learned = learned;
 	served->id = version->id;
 	served->version = version->version;
 	served->score = version->score;
@@ -208,7 +213,7 @@ static int refresh(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	version = training_serving(&training, served->signature);
+	version = training_model(&training, it->declaration);
 	if (!version) {
 		served->version = 0;
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
@@ -228,8 +233,12 @@ static int refresh(struct cell_call *call, void *userdata)
 static int refresh_if_old(struct cell_call *call, struct refreshing *it)
 {
 	struct served *served = it->served;
-	int err = task_lock_take(&served->refreshing, call);
+	int err;
 
+	/* Another call is refreshing it, which may take seconds. */
+	if (served->version && served->n_users > 1)
+		return 0;
+	err = task_lock_take(&served->refreshing, call);
 	if (err)
 		return err;
 	if (!served->version || cell_now_ns() >= served->fresh_until_ns) {
@@ -261,6 +270,19 @@ static void latency_add(struct served *served, uint64_t began_ns)
 	served->busy_ns += now_ns - began_ns;
 }
 
+static int answer(const struct served *served, struct cell_call *call,
+		  const struct ml_declaration *declaration, const uint32_t *features,
+		  struct ml_answer *out)
+{
+	uint32_t selected[FEATURES_MAX];
+
+	if (!declaration_select(declaration, &served->learned, features, selected))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the model has other features");
+	return predictor_answer(&served->predictor, &served->learned, selected, out,
+				cell_error_slot(call));
+}
+
 int served_predict(struct cell_call *call, void *trainer, const struct ml_question *in,
 		   struct ml_answer *out)
 {
@@ -284,8 +306,7 @@ int served_predict(struct cell_call *call, void *trainer, const struct ml_questi
 		return no_memory(cell_error_slot(call), "another model");
 	it.served->n_users++;
 	err = refresh_if_old(call, &it)
-		      ?: predictor_answer(&it.served->predictor, &declaration, in->features,
-					  out, cell_error_slot(call));
+		      ?: answer(it.served, call, &declaration, in->features, out);
 	it.served->n_users--;
 	if (err)
 		return err;
@@ -318,7 +339,7 @@ const char *served_trouble(const struct trainer *trainer, const struct ml_traini
 {
 	const uint64_t signature = training->declaration->signature;
 	const struct served *served = served_find(trainer, training->name, signature);
-	const struct ml_version *version = training_serving(training, signature);
+	const struct ml_version *version = training_model(training, training->declaration);
 
 	if (!served || !version || served->failed_id != version->id)
 		return NULL;

@@ -37,10 +37,13 @@ static int table_find(struct cell_call *call, const struct cell_table **ret_tabl
 static int row_parse(struct cell_call *call, const struct row *row, struct ml_training *ret)
 {
 	const struct cell_bytes bytes = { .at = row->training, .len = row->n_training };
+	struct cell_error *why = cell_error_slot(call);
+	int err = message_decode(cell_arena(call), &ml_training_type, bytes, ret, why)
+			  ?: declaration_check(ret->declaration, why);
 
-	return message_decode(cell_arena(call), &ml_training_type, bytes, ret,
-			      cell_error_slot(call))
-		       ?: declaration_check(ret->declaration, cell_error_slot(call));
+	for (size_t i = 0; !err && i < ret->n_versions; i++)
+		err = declaration_check(ret->versions[i].declaration, why);
+	return err;
 }
 
 static int row_make(struct cell_call *call, const struct ml_training *training,

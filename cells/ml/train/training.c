@@ -31,13 +31,28 @@ const struct ml_version *training_serving(const struct ml_training *training,
 	return promoted_before(training, signature, UINT32_MAX);
 }
 
+const struct ml_version *training_model(const struct ml_training *training,
+					const struct ml_declaration *program)
+{
+	const struct ml_version *own = training_serving(training, program->signature);
+
+	for (size_t i = training->n_versions; !own && i > 0; i--) {
+		const struct ml_version *it = &training->versions[i - 1];
+
+		if (it == training_serving(training, it->signature) &&
+		    declaration_covers(program, it->declaration))
+			return it;
+	}
+	return own;
+}
+
 const char *training_state_of(const struct ml_training *training,
 			      const struct ml_version *version)
 {
+	if (version == training_model(training, training->declaration))
+		return "serving";
 	if (version->signature != training->declaration->signature)
 		return "other features";
-	if (version == training_serving(training, version->signature))
-		return "serving";
 	return version->promotion ? "replaced" : "rejected";
 }
 
@@ -102,10 +117,10 @@ static enum use use_of(const struct ml_training *training, const struct ml_versi
 {
 	const struct ml_version *serving = training_serving(training, version->signature);
 
+	if (version == training_model(training, training->declaration))
+		return USE_SERVING;
 	if (version->signature != training->declaration->signature)
 		return version == serving ? USE_ROLLBACK : USE_NONE;
-	if (version == serving)
-		return USE_SERVING;
 	if (serving &&
 	    version == promoted_before(training, version->signature, serving->promotion))
 		return USE_UNDO;
@@ -123,6 +138,17 @@ static void prune(struct ml_training *training, struct ml_version *versions)
 	training->n_versions--;
 	memmove(&versions[least], &versions[least + 1],
 		(training->n_versions - least) * sizeof *versions);
+}
+
+/* This waits for a new model, since the older program may still need one. */
+static void forbidden_drop(struct ml_training *training, struct ml_version *versions)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < training->n_versions; i++)
+		if (!declaration_forbids(training->declaration, versions[i].declaration))
+			versions[n++] = versions[i];
+	training->n_versions = n;
 }
 
 void training_fail(struct ml_training *training, const char *error, bool lacks_rows,
@@ -151,6 +177,8 @@ int training_add(struct ml_training *training, struct ml_version version, bool w
 	training->n_versions++;
 	if (wins && (!serving || serving->version == version.rival))
 		promote(training, &versions[n]);
+	if (version.signature == training->declaration->signature)
+		forbidden_drop(training, versions);
 	if (training->n_versions > VERSIONS_MAX)
 		prune(training, versions);
 	training->run = NULL;

@@ -8,7 +8,11 @@
 
 #define VERSIONS_MAX 10
 
-/* The model for programs with SIGNATURE; or NULL. */
+/* The model for PROGRAM: that of its signature, or else the newest that it covers; or NULL.
+ */
+const struct ml_version *training_model(const struct ml_training *training,
+					const struct ml_declaration *program);
+/* The promoted model of SIGNATURE; or NULL. */
 const struct ml_version *training_serving(const struct ml_training *training,
 					  uint64_t signature);
 /* For Version.state. */

@@ -8,7 +8,10 @@ setup() {
 	compile_setup
 	node_start
 }
-teardown() { node_stop; }
+teardown() {
+	[ -z "${disk:-}" ] || umount -l "$disk"
+	node_stop
+}
 
 @test "enums and numbers are targets, and personal members are left out" {
 	project_enter "$dir/project" targets
@@ -76,6 +79,36 @@ teardown() { node_stop; }
 	cell ml train customer
 	[ "$(judge)" = '2 stays' ]
 	until_so 30 cell health
+}
+
+@test "a full disk fails a run, and the old model serves on" {
+	mkdir -p "$CELL_STATEDIR/blob.shipped"
+	mount -t tmpfs -o size=74M tmpfs "$CELL_STATEDIR/blob.shipped" 2>/dev/null || skip "no small disk: for root only"
+	disk=$CELL_STATEDIR/blob.shipped
+	churn_start
+	fill
+	cell ml train customer
+	fill 'is_inverted: true'
+	run ! dd if=/dev/zero of="$disk/other" bs=1M
+	run ! cell ml train customer
+	[[ $output == *'storing the model'*'is full'* ]]
+	until_so 30 health_says 'a run has failed'
+	[ "$(judge)" = '1 stays' ]
+	rm "$disk/other"
+	cell ml train customer
+	[ "$(verdict)" = leaves ]
+	until_so 30 cell health
+}
+
+@test "a member that becomes personal takes its models with it" {
+	churn_start
+	fill
+	cell ml train customer
+	# The older program goes on, as in a rollout.
+	churn_build 's/db::table/&, security::subject(id)/; s/const char .city/[[security::pii, ml::ignore]] &/'
+	cell ml train customer
+	[ "$(shown '.versions[0].version') $(judge 'country: "SE"')" = '2 2 leaves' ]
+	until_so 30 prints 1 n_blobs
 }
 
 @test "it reads a table of another engine" {

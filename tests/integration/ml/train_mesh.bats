@@ -59,14 +59,17 @@ churn_deploy() {
 	[ "$(verdict)" = stays ]
 }
 
-@test "a model serves only its own features, and goes with its application" {
+@test "a model serves only while its features exist, and goes with its application" {
 	servers_new 1
 	churn_deploy '' 1
 	until_so 60 lacks_rows
 	fill
 	cell ml train customer
+	# All further runs fail. The new feature comes before most others.
 	fill 'all_stay: true'
-	churn_deploy 's/char country/[[ml::ignore]] &/' 1
+	churn_deploy 's/int32_t calls;/& [[db::default(0)]] int32_t visits;/' 1
+	[ "$(judge 'visits: 7') $(judge 'plan: 7') $(shown .serving.version)" = '1 stays 1 leaves 1' ]
+	churn_deploy 's/int32_t calls;/& [[db::default(0)]] int32_t visits;/; s/char country/[[ml::ignore]] &/' 1
 	run ! cell call churn judge '{}'
 	[[ $output == *'no model yet'* ]]
 	run ! cell ml promote customer 1
@@ -74,10 +77,27 @@ churn_deploy() {
 	until_so 60 health_says 'same value'
 
 	cell -q rollout undo shop
-	until_so 60 prints ready shown .state
-	[ "$(judge 'country: "SE"')" = '1 leaves' ]
+	until_so 60 prints '1 leaves' judge 'country: "SE"'
+	fill
+	cell ml train customer
+	[ "$(judge)" = '2 stays' ]
 	until_so 60 cell health
 
 	cell app remove --data shop <<<shop
 	[ "$(cell ml --json | jq '.trainings | length') $(n_blobs)" = '0 0' ]
+}
+
+@test "a program runs only on servers, and its model learns from all shards" {
+	servers_new 1
+	mesh_up 2 "deployers = ${name[1]}"
+	mesh_join 2
+	mesh_wait 2
+	servers_at 1
+	cell -q db shards 2
+	churn_deploy 's/db::table/&(replicate = "sharded", key = id)/' 2
+	[ -z "$(mesh_on 2 node_pids churn)" ]
+	[ "$(node_pids churn | wc -w)" = 2 ]
+	fill
+	cell ml train customer
+	[ "$(shown .serving.rows) $(verdict)" = '600 stays' ]
 }

@@ -5,16 +5,25 @@
 #define DAY_MS    INT64_C(86400000)
 #define MINUTE_US INT64_C(60000000)
 
-static const struct ml_declaration first = { .signature = 1, .every_ms = DAY_MS };
-static const struct ml_declaration second = { .signature = 2, .every_ms = DAY_MS };
+static const struct ml_member target = { .name = "y" };
+static const struct ml_member members[] = { { .name = "a" }, { .name = "b" } };
+static const struct ml_declaration first = { .signature = 1,
+					     .every_ms = DAY_MS,
+					     .target = &target,
+					     .features = &members[1],
+					     .n_features = 1 };
+static struct ml_declaration second = { .signature = 2,
+					.every_ms = DAY_MS,
+					.target = &target,
+					.features = members,
+					.n_features = 1 };
 static struct ml_training training = { .name = "shop/customer" };
 static struct cell_arena arena;
 static struct cell_error err;
 
 static uint32_t serving(void)
 {
-	const struct ml_version *it =
-		training_serving(&training, training.declaration->signature);
+	const struct ml_version *it = training_model(&training, training.declaration);
 
 	return it ? it->version : 0;
 }
@@ -22,6 +31,7 @@ static uint32_t serving(void)
 static void add(uint32_t rival, bool wins)
 {
 	const struct ml_version version = { .signature = training.declaration->signature,
+					    .declaration = training.declaration,
 					    .rival = rival };
 
 	training.is_ordered = false;
@@ -78,4 +88,22 @@ TEST(failed_runs_are_repeated_within_an_hour)
 		training_fail(&training, "too few rows", true, 0);
 	ck_assert(training_has_failed(&training));
 	ck_assert_int_eq(training_due_us(&training), 60 * MINUTE_US);
+}
+
+TEST(an_old_model_serves_while_its_target_and_features_exist)
+{
+	static const struct ml_member retyped = { .name = "b", .kind = ML_KIND_TEXT };
+
+	add(0, true);
+	add(1, false);
+	second.n_features = 2;
+	training_declare(&training, &second);
+	ck_assert_int_eq(training_due_us(&training), 0);
+	ck_assert_uint_eq(serving(), 1);
+	second.target = members;
+	ck_assert_uint_eq(serving(), 0);
+	second = (struct ml_declaration){
+		.signature = 2, .target = &target, .features = &retyped, .n_features = 1
+	};
+	ck_assert_uint_eq(serving(), 0);
 }
