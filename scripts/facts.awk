@@ -27,6 +27,9 @@ function define_all() {
 	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase " \
 	       "source-queries one-store")
 	define("deliver", "marks", "numbers")
+	define("deploy", "releases", "one", "local")
+	define("deploy", "buckets", "text")
+	define("deploy", "erases", "one", "yes no")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh", "one", "yes no")
 	define("backup", "order", "one", "first late last")

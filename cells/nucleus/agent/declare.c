@@ -20,9 +20,7 @@ static const struct provider {
 } providers[] = {
 	{ STREAM_CELL, .timeout_ms = 30000 },
 	{ JOBS_CELL, .timeout_ms = 30000 },
-	{ "search", .timeout_ms = 30000, .is_local = true },
-	{ "blob", .timeout_ms = 30000, .is_local = true },
-	{ "ml", .timeout_ms = 30000, .is_local = true },
+	{ .timeout_ms = 30000, .is_local = true }, /* each cell whose facts say so */
 	{ HTTP_CELL, .timeout_ms = 8000, .is_optional = true },
 };
 
@@ -38,6 +36,13 @@ struct round {
 	bool holds_back, lacks_instance;
 };
 
+static bool provider_has(const struct provider *provider, const char *cell)
+{
+	if (provider->is_local)
+		return facts_have(facts_shipped(cell), "deploy", "releases", "local");
+	return strcmp(provider->cell, cell) == 0;
+}
+
 bool declare_depends_on(const struct holding *holding, const struct core_instance_info *info)
 {
 	if (!holding->kept.accepted)
@@ -51,7 +56,7 @@ bool declare_depends_on(const struct holding *holding, const struct core_instanc
 	if (info->state != CORE_INSTANCE_STATE_READY)
 		return false;
 	for (size_t i = 0; i < N_PROVIDERS; i++)
-		if (strcmp(providers[i].cell, info->cell) == 0)
+		if (provider_has(&providers[i], info->cell))
 			return true;
 	return holding->declaring.lacks_instance && strcmp(holding->cell, info->cell) == 0;
 }
@@ -189,6 +194,19 @@ static void provider_match(struct round *round, struct cell_call *call,
 	round->holds_back |= holds_back;
 }
 
+static void providers_match(struct round *round, struct cell_call *call,
+			    const struct provider *row)
+{
+	struct provider provider = *row;
+
+	for (const struct facts *it = facts_next(NULL); it && !round->holds_back;
+	     it = facts_next(it)) {
+		provider.cell = it->name;
+		if (provider_has(row, it->name))
+			provider_match(round, call, &provider);
+	}
+}
+
 void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
@@ -202,8 +220,8 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	err = request_make(&round, call);
 	if (err)
 		(void)cell_fail(&round.trouble, err, "%s", cell_error(call)->text);
-	for (size_t i = 0; !err && !round.holds_back && i < N_PROVIDERS; i++)
-		provider_match(&round, call, &providers[i]);
+	for (size_t i = 0; !err && i < N_PROVIDERS; i++)
+		providers_match(&round, call, &providers[i]);
 	if (round.trouble.code && round.trouble.code != declaring->trouble.code &&
 	    !cell_call_is_cancelled(call))
 		cell_log(CELL_LOG_WARN, "agent", "release_unmatched", "of=%s reason=\"%s\"",

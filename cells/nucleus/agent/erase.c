@@ -89,15 +89,17 @@ static int eraser_ask(struct cell_call *call, const char *eraser,
 static int erasers_ask(struct cell_call *call, const struct ops_erasure *in,
 		       struct ops_erased *out)
 {
-	static const char *const last[] = { "stream",    "jobs",    "mail",   "influx",
-					    "analytics", "payment", "collab", "ml" };
 	int err = eraser_ask(call, "blob", in, out);
 
 	table_engine_each(engine)
 		if (!err && table_engine_has(engine, ENGINE_ERASE))
 			err = eraser_ask(call, engine->name, in, out);
-	for (size_t i = 0; !err && i < sizeof last / sizeof *last; i++)
-		err = eraser_ask(call, last[i], in, out);
+	if (!err)
+		err = eraser_ask(call, "stream", in, out)
+			      ?: eraser_ask(call, "jobs", in, out);
+	for (const struct facts *it = facts_next(NULL); !err && it; it = facts_next(it))
+		if (facts_have(it, "deploy", "erases", "yes"))
+			err = eraser_ask(call, it->name, in, out);
 	return err;
 }
 

@@ -25,6 +25,13 @@ static bool is_plain_member(const struct nucleus *nucleus, struct cell_call *cal
 	return false;
 }
 
+static bool needs_bucket(const struct ops_declaration *item)
+{
+	const char *word = facts_get(facts_shipped(item->cell), "deploy", "buckets");
+
+	return word && starts_with(item->name, word) && item->name[strlen(word)] == ' ';
+}
+
 /* NULL also if a question fails: no instance should move for that. */
 static const char *need_find(const struct nucleus *nucleus, struct cell_call *call,
 			     const struct ops_declarations *all)
@@ -33,10 +40,7 @@ static const char *need_find(const struct nucleus *nucleus, struct cell_call *ca
 	struct core_cell_info image;
 
 	for (size_t i = 0; i < all->n_items; i++) {
-		has_bucket |= declares_bucket(&all->items[i]);
-		/* Trained models are in a bucket. */
-		has_bucket |= strcmp(all->items[i].cell, "ml") == 0 &&
-			      starts_with(all->items[i].name, "training ");
+		has_bucket |= needs_bucket(&all->items[i]);
 		has_variant |= strcmp(all->items[i].cell, "image") == 0 &&
 			       starts_with(all->items[i].name, "variant ");
 	}
