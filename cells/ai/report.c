@@ -3,7 +3,7 @@
 #include "client/runner.h"
 
 #include <cell/internal/text.h>
-#include <sys/wait.h>
+#include <stdlib.h>
 
 /* The first "FILE:LINE" of TEXT that lies in SPAN, as a finding's line; or 0. */
 static json_int_t line_find(const char *text, const char *file, const struct span *span)

@@ -109,7 +109,8 @@ check-stream: everything $(TEST_TOOLS)
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 
-# MODEL names another GGUF file, and TOKENS the length of its answers. PAIRS makes it smaller.
+# MODEL names another GGUF file, and TOKENS the length of its answers.
+# PAIRS=1 TOKENS=200 is a short run.
 AI_TOOLS := $(abspath $(O))/ai-tools
 check-ai: everything $(TEST_TOOLS) $(if $(MODEL),,$(AI_TOOLS)/model.gguf)
 	@command -v llama-server >/dev/null || [ -x $(AI_TOOLS)/llama/bin/llama-server ] || \

@@ -8,6 +8,8 @@
 #include <sys/param.h>
 
 #define SMALL_ROUNDS 200
+/* Later rounds also try the numbers in the function's text, and their neighbors. */
+#define PLAIN_ROUNDS 1000
 /* The longest string or list without a rule, and with one. */
 #define LENGTH_USUAL 300
 #define LENGTH_MAX   65536
@@ -24,6 +26,7 @@ __extension__ typedef __int128 wide;
 struct maker {
 	unsigned short *seed;
 	bool is_small;
+	const json_t *literals;
 	size_t bytes;
 	struct cell_call *call;
 	char *text;
@@ -94,10 +97,17 @@ static const json_t *choose(struct maker *maker, const json_t *type)
 static wide integer_between(struct maker *maker, wide min, wide max)
 {
 	const wide edges[] = { min, min + 1, max - 1, max, -1, 0, 1 };
+	const size_t n_literals = json_array_size(maker->literals);
 	wide value;
 
 	if (min >= max)
 		return min;
+	if (n_literals && below(maker, 3)) {
+		value = json_integer_value(
+			json_array_get(maker->literals, below(maker, n_literals)));
+		value += (wide)below(maker, 3) - 1;
+		return MIN(MAX(value, min), max);
+	}
 	switch (maker->is_small ? 0 : below(maker, 5)) {
 	case 0: value = (wide)below(maker, 16) - 3; break;
 	case 1: value = PICK(maker, edges); break;
@@ -402,6 +412,8 @@ void *cell_ai_inputs(const json_t *description, unsigned round, struct cell_call
 	char *arguments = allocate(&maker, size_of(description));
 
 	*text = '\0';
+	if (round >= PLAIN_ROUNDS)
+		maker.literals = json_object_get(description, "literals");
 	members_fill(&maker, description, arguments);
 	if (strlen(text) == INPUTS_TEXT_SIZE - 1)
 		(void)stpcpy(text + INPUTS_TEXT_SIZE - sizeof "...", "...");

@@ -12,7 +12,7 @@
 #define RUNNER_PREFIX "cell-ai-result:"
 #define RUNNER_TEST   "cell_ai_test"
 
-#define RUNNER_ROUNDS 1000
+#define RUNNER_ROUNDS 1500
 /* For one input, or for one written test. */
 #define RUNNER_CPU_S      2
 #define RUNNER_MEMORY_MIB 512

@@ -28,6 +28,9 @@ struct review {
 	struct cell_error failure; /* the first */
 };
 
+/* A result of `take`, beside 0 and errors. */
+enum { OLD_ANSWER_STAYS = 1 };
+
 /* A kind of question to the model. */
 struct task {
 	const char *key; /* of the record: the model that has answered */
@@ -62,14 +65,14 @@ static int review_take(struct review *review, struct function *function, const c
 {
 	json_auto_t *list = json_array();
 
-	(void)json_object_del(function->record, BY_MODEL);
-	if (chat_read_findings(content, &function->span, list))
+	if (chat_read_findings(content, &function->span, list)) {
 		(void)json_object_set(function->record, BY_MODEL, list);
-	else
-		note(review, function,
-		     "the model's review is unreadable, or longer than max-tokens; "
-		     "--again asks again");
-	return 0;
+		return 0;
+	}
+	note(review, function,
+	     "the model's review is unreadable, or longer than max-tokens; "
+	     "--again asks again");
+	return json_object_get(function->record, BY_MODEL) ? OLD_ANSWER_STAYS : 0;
 }
 
 static bool test_is_wanted(const struct review *review, const struct function *function)
@@ -119,6 +122,7 @@ static int answer_take(struct review *review, const struct task *task,
 		       struct function *function, const struct question *question)
 {
 	struct command *command = review->project->command;
+	int r;
 
 	if (!question->request) {
 		note(review, function, "its text is not UTF-8, so the model is not asked");
@@ -132,10 +136,12 @@ static int answer_take(struct review *review, const struct task *task,
 				    "%s did not answer all; run this again, or add --local",
 				    review->server->url);
 	}
+	r = task->take(review, function, question->content);
+	if (r != 0)
+		return r;
 	(void)json_object_set_new(function->record, task->key,
 				  json_string(review->server->model));
-	return task->take(review, function, question->content)
-		       ?: record_save(review->project, function);
+	return record_save(review->project, function);
 }
 
 static void batch_ask(struct review *review, const struct task *task, struct function **batch,

@@ -10,10 +10,13 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define CALL_SYMBOL "cell_ai_call_%td"
+
+#define LITERALS_MAX 100
 
 #define TIME_LIMIT   "60s"
 #define MEMORY_LIMIT "1G"
@@ -168,19 +171,48 @@ int tests_open(struct tests *tests, struct tools *tools)
 		"the test program does not start in the sandbox; try `cell-sandbox --check`");
 }
 
+/* The distinct integers in TEXT. */
+static json_t *literals_find(const char *text)
+{
+	json_t *list = json_array();
+
+	for (const char *at = text + 1; *at && json_array_size(list) < LITERALS_MAX; at++) {
+		json_auto_t *number = NULL;
+
+		if (!isdigit((unsigned char)*at) || isalnum((unsigned char)at[-1]))
+			continue;
+		number = json_integer(strtoll(at - (at[-1] == '-'), NULL, 0));
+		if (!finding_is_in(list, number))
+			(void)json_array_append(list, number);
+	}
+	return list;
+}
+
+/* The description for the runner. */
+static const char *inputs_print(struct command *command, const struct function *function)
+{
+	json_auto_t *inputs = json_copy(function->inputs);
+	size_t len;
+	char *text;
+
+	(void)json_object_set_new(inputs, "literals", literals_find(function->text));
+	len = json_dumpb(inputs, NULL, 0, JSON_COMPACT);
+	text = command_alloc(command, len);
+	(void)json_dumpb(inputs, text, len, JSON_COMPACT);
+	return text;
+}
+
 int tests_run_inputs(struct tests *tests, struct function *function)
 {
 	struct project *project = tests->tools->project;
 	const char *symbol =
 		command_text(project->command, CALL_SYMBOL, function - project->functions);
-	size_t len = json_dumpb(function->inputs, NULL, 0, JSON_COMPACT);
-	char *inputs = command_alloc(project->command, len);
+	const char *inputs = inputs_print(project->command, function);
 	json_auto_t *list = json_array();
 	int r = sandbox_clear(tests);
 
 	if (r < 0)
 		return r;
-	(void)json_dumpb(function->inputs, inputs, len, JSON_COMPACT);
 	if (program_run(tests, WORDS(symbol, inputs), function, list) == RUNNER_NOT_LOADED)
 		return command_fail(
 			project->command, CELL_UNKNOWN,

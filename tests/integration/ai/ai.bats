@@ -47,11 +47,13 @@ load project
 	run -1 cell ai review
 	prints 2 jq -s length "$mock/asked"
 
+	echo nonsense >"$mock/review"
+	run -1 cell ai review --again
 	cell ai diff | patch -p1
 	grep -qx $'\treturn amount \\* 2;' bank.c
 	cell ai review --local
 	prints '[[]]' jq -sc 'map(.test)' .cell/ai/*.json
-	prints 2 jq -s length "$mock/asked"
+	prints 3 jq -s length "$mock/asked"
 }
 
 @test "stored findings of format 1 are read" {

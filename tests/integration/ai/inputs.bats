@@ -26,6 +26,16 @@ load "$CELL_TOP/tests/lib/follow"
 	[[ $(cell ai list bad_edge 2>&1) == *'no review'* ]]
 }
 
+@test "the numbers in a function are edges" {
+	cat >bank.c <<-'C'
+		#include <string.h>
+		[[ai::test]] int name(const char *s) { char b[40]; return strlen(s) > 40 ? 0 : *strcpy(b, s); }
+		[[ai::test]] int rate(int day) { return day < 0 || day > 365 ? 0 : 1000 / (365 - day); }
+	C
+	cell ai review
+	prints 'name:inputs rate:inputs' found
+}
+
 @test "a test covers other files, whose change outdates it, and a program with its own main" {
 	echo '[[ai::test]] int outer(int n) { int inner(int); return inner(n); } int main(void) {}' >bank.c
 	mkdir lib
