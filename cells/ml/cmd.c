@@ -12,7 +12,7 @@
 
 #define VERSION_KEYS                                                                         \
 	"version state metric score rival rival_score rows trained_rows held_out_rows "      \
-	"size_bytes node trained_us took_ms"
+	"auc size_bytes node trained_us took_ms"
 #define BAR "##############################"
 
 static const struct opts_argument table_arguments[] = {
@@ -177,6 +177,8 @@ static void summary_print(const struct ml_summary *it)
 	members_print("target", declaration->target, 1);
 	members_print("features", declaration->features, declaration->n_features);
 	members_print("left out", declaration->left_out, declaration->n_left_out);
+	if (it->serving && declaration->target->kind == ML_KIND_BOOL)
+		printf("AUC       %.4g\n", it->serving->auc);
 	if (left_us > 0)
 		printf("next run  in %s\n", out_duration(time, (uint64_t)left_us * 1000));
 	if (it->predictions)

@@ -21,7 +21,7 @@ table_make() {
 @test "the AUC is within 0.01 of Python's" {
 	for set in breast_cancer diabetes digits; do
 		table_make "${set/_/-}" $set
-		score=$(cell ml train --json "${set/_/-}/sample" | jq .score)
+		score=$(cell ml train --json "${set/_/-}/sample" | jq .auc)
 		echo "# $set: $score, and Python has $expected" >&3
 		jq -en "$score - $expected | fabs < 0.01"
 	done
@@ -39,7 +39,7 @@ table_make() {
 @test "a million rows stay within the memory limit, and a kill in the fit loses nothing" {
 	table_make large "${ROWS:=1000000}x30"
 	script -qec 'stty cols 100; cell ml train sample' screen >/dev/null
-	grep -Eq 'fitting \[#+ +\] [0-9]+/100' screen
+	grep -Eq 'fitting \[#+ +\] [0-9]+/200' screen
 	[ "$(shown '.serving | .trained_rows + .held_out_rows' sample)" = "$ROWS" ]
 	peak_kib=$(for pid in $(node_pids ml); do
 		awk '/^VmHWM/ { print $2 }' "/proc/$pid/status"

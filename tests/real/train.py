@@ -15,15 +15,27 @@ MASK = 2**64 - 1
 Numbers = NDArray[numpy.float64]
 
 
+def splitmix(seed: int, n: int) -> int:
+    """The Nth random number after SEED."""
+    x = seed + n * 0x9E3779B97F4A7C15 & MASK
+    x = (x ^ x >> 30) * 0xBF58476D1CE4E5B9 & MASK
+    x = (x ^ x >> 27) * 0x94D049BB133111EB & MASK
+    return x ^ x >> 31
+
+
 def is_held_out(key: int) -> bool:
     """As cells/ml/train/dataset.c chooses."""
     x = 0xCBF29CE484222325
     for byte in key.to_bytes(8, "little"):
         x = (x ^ byte) * 0x100000001B3 & MASK
-    x = x + 0x9E3779B97F4A7C15 & MASK
-    x = (x ^ x >> 30) * 0xBF58476D1CE4E5B9 & MASK
-    x = (x ^ x >> 27) * 0x94D049BB133111EB & MASK
-    return (x ^ x >> 31) % 5 == 0
+    return splitmix(x, 1) % 5 == 0
+
+
+def shuffle(rows: list[int]) -> None:
+    """As that file does."""
+    for i in range(1, len(rows)):
+        other = splitmix(0, i) % (i + 1)
+        rows[i], rows[other] = rows[other], rows[i]
 
 
 def write(features: Numbers, labels: Numbers) -> None:
@@ -44,10 +56,14 @@ def compare(name: str) -> None:
     labels = target > target.mean()
     write(features, labels)
     held_out = numpy.array([is_held_out(i + 1) for i in range(len(labels))])
+    rows = [i for i in range(len(labels)) if not held_out[i]]
+    shuffle(rows)
+    x, y, n = features[rows], labels[rows], len(rows) // 5
     # These are the defaults since version 2.
-    base = labels[~held_out].mean()
-    model = xgboost.XGBClassifier(n_jobs=1, tree_method="hist", base_score=base)
-    model.fit(features[~held_out], labels[~held_out])
+    settings = {"n_jobs": 1, "tree_method": "hist", "base_score": y.mean()}
+    trial = xgboost.XGBClassifier(early_stopping_rounds=10, **settings)
+    trial.fit(x[n:], y[n:], eval_set=[(x[:n], y[:n])], verbose=False)
+    model = xgboost.XGBClassifier(n_estimators=trial.best_iteration + 1, **settings).fit(x, y)
     print(metrics.roc_auc_score(labels[held_out], model.predict_proba(features[held_out])[:, 1]))
 
 

@@ -14,7 +14,7 @@
  * them.
  */
 #define RUN_BYTES     ((size_t)1 << 30)
-#define ROW_BYTES     80
+#define ROW_BYTES     88
 #define FEATURE_BYTES 26
 #define OUTPUT_BYTES  24
 #define BINS_BYTES    4096 /* of one feature, in one node of a tree */
@@ -98,15 +98,15 @@ static uint32_t feature_of(const struct value *value, enum ml_kind kind)
 }
 
 /* NaN if there is none. */
-static float label_of(const struct ml_declaration *declaration, const struct value *value)
+static double label_of(const struct ml_declaration *declaration, const struct value *value)
 {
 	const double number = number_of(value);
 
 	if (declaration->target->kind != ML_KIND_ENUM)
-		return fabs(number) <= FLT_MAX ? (float)number : NAN;
+		return fabs(number) <= FLT_MAX ? number : nan("");
 	for (size_t i = 0; i < declaration->n_classes; i++)
 		if (declaration->classes[i] == number)
-			return (float)i;
+			return (double)i;
 	return NAN;
 }
 
@@ -132,7 +132,7 @@ int dataset_add(struct dataset *dataset, const struct value *values, struct cell
 {
 	const struct ml_declaration *declaration = dataset->declaration;
 	const size_t width = declaration->n_features;
-	const float label = label_of(declaration, &values[dataset->target]);
+	const double label = label_of(declaration, &values[dataset->target]);
 	uint64_t random = key_hash(&dataset->schema->keys[0], values);
 	struct examples *to = random_below(&random, HELD_OUT_ONE_IN) ? &dataset->trained
 								     : &dataset->held_out;
@@ -181,4 +181,24 @@ int dataset_check(const struct dataset *dataset, struct cell_error *err)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "'%s' has the same value in all held-out rows", target);
 	return 0;
+}
+
+void dataset_shuffle(struct dataset *dataset)
+{
+	const size_t width = dataset->declaration->n_features,
+		     size = width * sizeof(uint32_t);
+	struct examples *rows = &dataset->trained;
+	uint64_t random = 0;
+
+	for (size_t i = 1; i < rows->n; i++) {
+		const size_t other = random_below(&random, i + 1);
+		const double label = rows->labels[i];
+		uint32_t row[FEATURES_MAX];
+
+		rows->labels[i] = rows->labels[other];
+		rows->labels[other] = label;
+		memcpy(row, rows->features + i * width, size);
+		memmove(rows->features + i * width, rows->features + other * width, size);
+		memcpy(rows->features + other * width, row, size);
+	}
 }

@@ -9,7 +9,7 @@
 
 struct examples {
 	uint32_t *features; /* row after row; see <cell/ml.h> */
-	float *labels;      /* of an enum: the index of its class */
+	double *labels;     /* of an enum: the index of its class */
 	size_t n, n_max, features_room, labels_room;
 	uint64_t n_seen; /* above n_max, the rows are a uniform sample */
 };
@@ -37,3 +37,6 @@ int dataset_add(struct dataset *dataset, const struct value *values, struct cell
 
 /* CELL_FAILED_PRECONDITION unless the rows are enough to train and to judge a model. */
 int dataset_check(const struct dataset *dataset, struct cell_error *err);
+
+/* Put the training rows into a random order, which is the same in each run. */
+void dataset_shuffle(struct dataset *dataset);

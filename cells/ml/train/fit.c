@@ -37,20 +37,28 @@ void predictor_deinit(struct predictor *predictor)
 /* VALUES is room for the N encoded rows. */
 static int predict(const struct predictor *predictor,
 		   const struct ml_declaration *declaration, const uint32_t *features,
-		   size_t n, float *values, float *outputs, struct cell_error *err)
+		   size_t n, float *values, double *outputs, struct cell_error *err)
 {
+	int r;
+
 	if (predictor->fitted.n_features != declaration->n_features)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "the model has other features");
 	encodings_apply(&predictor->fitted, features, n, values);
-	return booster_predict(predictor->booster, declaration, values, n, outputs, err);
+	r = booster_predict(predictor->booster, declaration, values, n, outputs, err);
+	if (r < 0 || declaration->target->kind != ML_KIND_NUMBER)
+		return r;
+	for (size_t i = 0; i < n; i++)
+		outputs[i] = outputs[i] * predictor->fitted.scale + predictor->fitted.offset;
+	return 0;
 }
 
 int predictor_answer(const struct predictor *predictor,
 		     const struct ml_declaration *declaration, const uint32_t *features,
 		     struct ml_answer *answer, struct cell_error *err)
 {
-	float values[FEATURES_MAX], outputs[CLASSES_MAX] = { 0 };
+	float values[FEATURES_MAX];
+	double outputs[CLASSES_MAX] = { 0 };
 	const int r = predict(predictor, declaration, features, 1, values, outputs, err);
 	size_t best = 0;
 
@@ -71,10 +79,10 @@ int predictor_answer(const struct predictor *predictor,
 	return 0;
 }
 
-static void guess_repeat(const struct dataset *dataset, float *outputs)
+static void guess_repeat(const struct dataset *dataset, double *outputs)
 {
 	const size_t width = declaration_outputs(dataset->declaration);
-	float guess[CLASSES_MAX];
+	double guess[CLASSES_MAX];
 
 	score_guess(dataset, guess);
 	for (size_t i = 0; i < dataset->held_out.n; i++)
@@ -83,16 +91,16 @@ static void guess_repeat(const struct dataset *dataset, float *outputs)
 
 /* The new model is judged from its blob, too. So the score is that of the stored bytes. */
 static int judge(const struct dataset *dataset, struct cell_bytes blob, double *ret_score,
-		 struct cell_error *err)
+		 double *ret_auc, struct cell_error *err)
 {
 	cell_cleanup(predictor_deinit) struct predictor predictor = { 0 };
 	const struct ml_declaration *declaration = dataset->declaration;
 	const struct examples *rows = &dataset->held_out;
 	float *values = cell_arena_calloc(&predictor.arena, rows->n * declaration->n_features,
 					  sizeof *values);
-	float *outputs = cell_arena_calloc(&predictor.arena,
-					   rows->n * declaration_outputs(declaration),
-					   sizeof *outputs);
+	double *outputs = cell_arena_calloc(&predictor.arena,
+					    rows->n * declaration_outputs(declaration),
+					    sizeof *outputs);
 	int r = 0;
 
 	if (!values || !outputs)
@@ -106,6 +114,8 @@ static int judge(const struct dataset *dataset, struct cell_bytes blob, double *
 	if (r < 0)
 		return r;
 	*ret_score = score_of(dataset, outputs);
+	if (ret_auc && declaration->target->kind == ML_KIND_BOOL)
+		*ret_auc = score_auc(rows, outputs);
 	if (!isfinite(*ret_score))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "the score is no number; look for huge values of '%s'",
@@ -113,14 +123,28 @@ static int judge(const struct dataset *dataset, struct cell_bytes blob, double *
 	return 0;
 }
 
+/* XGBoost has only floats, and makes no split for a tiny gain. */
+static void labels_standardize(struct examples *rows, double mean, struct ml_fitted *fitted)
+{
+	double sum = 0;
+
+	for (size_t i = 0; i < rows->n; i++)
+		sum += pow(rows->labels[i] - mean, 2);
+	fitted->offset = mean;
+	fitted->scale = sqrt(sum / (double)rows->n);
+	for (size_t i = 0; i < rows->n; i++)
+		rows->labels[i] = (rows->labels[i] - mean) / fitted->scale;
+}
+
 static int blob_make(struct fit *fit)
 {
-	const struct dataset *dataset = fit->dataset;
-	const struct examples *rows = &dataset->trained;
+	struct dataset *dataset = fit->dataset;
+	struct examples *rows = &dataset->trained;
 	struct ml_fitted fitted = { .format = FORMAT,
 				    .features = encodings_learn(dataset, &fit->arena),
 				    .n_features = dataset->declaration->n_features };
-	float *values = (void *)rows->features, guess[CLASSES_MAX];
+	float *values = (void *)rows->features;
+	double guess[CLASSES_MAX];
 	struct boosting boosting = { .declaration = dataset->declaration,
 				     .encodings = fitted.features,
 				     .values = values,
@@ -133,9 +157,13 @@ static int blob_make(struct fit *fit)
 
 	if (!fitted.features)
 		return no_memory(&fit->error, "the categories");
+	dataset_shuffle(dataset);
 	encodings_apply(&fitted, rows->features, rows->n, values);
 	score_guess(dataset, guess);
-	boosting.mean = guess[0];
+	if (dataset->declaration->target->kind == ML_KIND_NUMBER)
+		labels_standardize(rows, guess[0], &fitted);
+	else
+		boosting.mean = guess[0];
 	r = booster_train(&boosting, &fit->arena, &model, &fit->error);
 	if (r < 0)
 		return r;
@@ -147,9 +175,10 @@ static int blob_make(struct fit *fit)
 
 int fit_run(struct fit *fit)
 {
-	const int r = judge(fit->dataset, fit->rival, &fit->rival_score, &fit->error);
+	const int r = judge(fit->dataset, fit->rival, &fit->rival_score, NULL, &fit->error);
 
 	if (r < 0)
 		return cell_wrap(&fit->error, r, "judging the old model");
-	return blob_make(fit) ?: judge(fit->dataset, fit->blob, &fit->score, &fit->error);
+	return blob_make(fit)
+		       ?: judge(fit->dataset, fit->blob, &fit->score, &fit->auc, &fit->error);
 }

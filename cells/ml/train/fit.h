@@ -20,14 +20,14 @@ int predictor_answer(const struct predictor *predictor,
 		     struct ml_answer *answer, struct cell_error *err);
 
 struct fit {
-	struct dataset *dataset; /* the features of its training rows are used up */
+	struct dataset *dataset; /* its training rows are used up */
 	struct cell_bytes rival; /* an encoded Fitted; empty: a constant guess */
 	int (*on_round)(void *userdata, uint32_t n_done); /* see struct boosting */
 	void *userdata;
 	/* The results. The caller frees the arena. */
 	struct cell_arena arena;
 	struct cell_bytes blob;
-	double score, rival_score;
+	double score, rival_score, auc;
 	struct cell_error error;
 };
 

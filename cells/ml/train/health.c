@@ -22,6 +22,11 @@ static int trouble_find(struct trainer *trainer, struct cell_call *call,
 	for (size_t i = 0; i < n; i++) {
 		const char *name = all[i].name, *unloaded = served_trouble(trainer, &all[i]);
 
+		if (training_has_failed(&all[i]) && !*all[i].error)
+			return cell_fail(
+				found, CELL_FAILED_PRECONDITION,
+				"%s has no model any more: its new features do not beat a constant guess; deploy the old ones",
+				name);
 		if (training_has_failed(&all[i]))
 			return cell_fail(
 				found, CELL_FAILED_PRECONDITION,

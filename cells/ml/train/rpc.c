@@ -251,11 +251,34 @@ static int undo(struct cell_call *call, void *self, const struct ml_choice *in,
 	return choose(self, call, in, promotion_undo, out);
 }
 
+static int reset(struct cell_call *, struct ml_training *training, void *)
+{
+	*training = (struct ml_training){ .name = training->name,
+					  .declaration = training->declaration,
+					  .is_released = training->is_released,
+					  .is_withdrawn = training->is_withdrawn,
+					  .runs = training->runs,
+					  .is_ordered = true };
+	return 0;
+}
+
+/* A table that still has the attribute starts anew. */
+static int models_forget(struct trainer *trainer, struct cell_call *call,
+			 struct ml_training *training)
+{
+	cell_cleanup(source_close) struct source source = { 0 };
+
+	if (training->is_withdrawn ||
+	    source_open(&source, call, training->declaration) == CELL_NOT_FOUND)
+		return store_delete(call, training->name);
+	return store_change(call, training->name, reset, NULL, training) ?: schedule_next(trainer, call, training) ?: store_prune(call, training->name);
+}
+
 static int forget(struct cell_call *call, void *self, const struct ml_choice *in)
 {
 	struct ml_training training = { 0 };
-	const int err =
-		training_find(call, in->name, &training) ?: store_delete(call, training.name);
+	const int err = training_find(call, in->name, &training)
+				?: models_forget(self, call, &training);
 
 	served_expire(self);
 	return err;

@@ -131,14 +131,16 @@ static int model_fit(struct run *run, struct cell_call *call, struct fit *fit)
 
 	if (err)
 		return err;
-	run->progress = (struct ml_progress){ .stage = "fitting",
-					      .total = run->training.declaration->rounds };
+	run->progress = (struct ml_progress){
+		.stage = "fitting", .total = 2 * (uint64_t)run->training.declaration->rounds
+	};
 	err = cell_offload(call, fit_thread, fit);
 	if (fit->error.code)
 		return cell_refuse(call, fit->error.code, "%s", fit->error.text);
 	if (err)
 		return err;
 	run->version.score = fit->score;
+	run->version.auc = fit->auc;
 	run->version.rival_score = fit->rival_score;
 	run->version.size_bytes = fit->blob.len;
 	return store_put_model(call, run->training.name, run->claim.id, fit->blob);
@@ -182,8 +184,7 @@ static int model_make(struct run *run, struct cell_call *call)
 static int finish(struct cell_call *call, struct ml_training *training, void *userdata)
 {
 	const struct run *run = userdata;
-	const bool wins = score_beats(run->training.declaration->target->kind,
-				      run->version.score, run->version.rival_score);
+	const bool wins = run->version.score < run->version.rival_score;
 
 	if (!is_claimed(training, run))
 		return 0;

@@ -6,20 +6,13 @@
 #define PROBABILITY_MIN 1e-15
 
 struct ranked {
-	float output;
+	double output;
 	bool is_true;
 };
 
 const char *score_name(enum ml_kind kind)
 {
-	if (kind == ML_KIND_BOOL)
-		return "auc";
-	return kind == ML_KIND_ENUM ? "logloss" : "rmse";
-}
-
-bool score_beats(enum ml_kind kind, double score, double rival)
-{
-	return kind == ML_KIND_BOOL ? score > rival : score < rival;
+	return kind == ML_KIND_NUMBER ? "rmse" : "logloss";
 }
 
 static int by_output(const void *a, const void *b)
@@ -30,7 +23,7 @@ static int by_output(const void *a, const void *b)
 }
 
 /* The chance that a true row ranks above a false one. A tie counts half. */
-static double auc(const struct examples *rows, const float *outputs)
+double score_auc(const struct examples *rows, const double *outputs)
 {
 	struct ranked *all = calloc(rows->n, sizeof *all);
 	double wins = 0, n_false = 0;
@@ -54,7 +47,7 @@ static double auc(const struct examples *rows, const float *outputs)
 	return wins / (n_false * ((double)rows->n - n_false));
 }
 
-static double log_loss(const struct examples *rows, const float *outputs, size_t n_classes)
+static double log_loss(const struct examples *rows, const double *outputs, size_t n_classes)
 {
 	double sum = 0;
 
@@ -64,27 +57,37 @@ static double log_loss(const struct examples *rows, const float *outputs, size_t
 	return sum / (double)rows->n;
 }
 
-static double rmse(const struct examples *rows, const float *outputs)
+static double bool_log_loss(const struct examples *rows, const double *outputs)
 {
 	double sum = 0;
 
 	for (size_t i = 0; i < rows->n; i++)
-		sum += pow((double)outputs[i] - rows->labels[i], 2);
+		sum -= log(fmax(rows->labels[i] > 0 ? outputs[i] : 1 - outputs[i],
+				PROBABILITY_MIN));
+	return sum / (double)rows->n;
+}
+
+static double rmse(const struct examples *rows, const double *outputs)
+{
+	double sum = 0;
+
+	for (size_t i = 0; i < rows->n; i++)
+		sum += pow(outputs[i] - rows->labels[i], 2);
 	return sqrt(sum / (double)rows->n);
 }
 
-double score_of(const struct dataset *dataset, const float *outputs)
+double score_of(const struct dataset *dataset, const double *outputs)
 {
 	const struct ml_declaration *declaration = dataset->declaration;
 
 	if (declaration->target->kind == ML_KIND_BOOL)
-		return auc(&dataset->held_out, outputs);
+		return bool_log_loss(&dataset->held_out, outputs);
 	if (declaration->target->kind == ML_KIND_ENUM)
 		return log_loss(&dataset->held_out, outputs, declaration->n_classes);
 	return rmse(&dataset->held_out, outputs);
 }
 
-void score_guess(const struct dataset *dataset, float outputs[static CLASSES_MAX])
+void score_guess(const struct dataset *dataset, double outputs[static CLASSES_MAX])
 {
 	const struct examples *rows = &dataset->trained;
 	double sums[CLASSES_MAX] = { 0 };
@@ -96,5 +99,5 @@ void score_guess(const struct dataset *dataset, float outputs[static CLASSES_MAX
 			sums[0] += rows->labels[i];
 	}
 	for (size_t i = 0; i < CLASSES_MAX; i++)
-		outputs[i] = (float)(sums[i] / (double)rows->n);
+		outputs[i] = sums[i] / (double)rows->n;
 }

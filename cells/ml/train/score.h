@@ -3,12 +3,14 @@
 
 #include "dataset.h"
 
-/* For a target of KIND: "auc", "logloss" or "rmse". */
+/* For a target of KIND: "logloss" or "rmse". Lower is better. */
 const char *score_name(enum ml_kind kind);
-bool score_beats(enum ml_kind kind, double score, double rival);
 
-/* OUTPUTS has declaration_outputs() numbers for each held-out row. NaN without memory. */
-double score_of(const struct dataset *dataset, const float *outputs);
+/* OUTPUTS has declaration_outputs() numbers for each held-out row. */
+double score_of(const struct dataset *dataset, const double *outputs);
+/* For a bool. It sees only the order, so it cannot judge probabilities. NaN without memory.
+ */
+double score_auc(const struct examples *rows, const double *outputs);
 
 /* The best constant outputs for the training rows: their mean, or the share of each class. */
-void score_guess(const struct dataset *dataset, float outputs[static CLASSES_MAX]);
+void score_guess(const struct dataset *dataset, double outputs[static CLASSES_MAX]);

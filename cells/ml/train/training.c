@@ -71,8 +71,11 @@ const char *training_explain(const struct ml_training *training, uint64_t signat
 
 bool training_has_failed(const struct ml_training *training)
 {
-	if (training->is_withdrawn || (training->lacks_rows && !training->n_versions))
+	if (training->is_withdrawn || (training->lacks_rows && !training->had_model))
 		return false;
+	if (training->had_model && training->retries &&
+	    !training_model(training, training->declaration))
+		return true;
 	return *training->error;
 }
 
@@ -96,8 +99,11 @@ void training_declare(struct ml_training *training, const struct ml_declaration 
 
 	training->declaration = declaration;
 	training->is_withdrawn = false;
-	if (before && before->signature == declaration->signature)
+	if (before && before->signature == declaration->signature) {
+		training->is_ordered |= before->rounds != declaration->rounds ||
+					before->depth != declaration->depth;
 		return;
+	}
 	training->is_ordered = !training_serving(training, declaration->signature);
 	training->retries = 0;
 	training->error = "";
@@ -108,6 +114,7 @@ static void promote(struct ml_training *training, const struct ml_version *versi
 	const struct ml_version *serving = training_serving(training, version->signature);
 
 	((struct ml_version *)version)->promotion = serving ? serving->promotion + 1 : 1;
+	training->had_model = true;
 }
 
 /* Models are pruned in this order. */

@@ -26,7 +26,7 @@ bool training_has_failed(const struct ml_training *training);
 /* The time of the next run, or the end of the lease of the present one. */
 int64_t training_due_us(const struct ml_training *training);
 
-/* Features without a model order a run. DECLARATION is not copied. */
+/* Features without a model order a run, as new parameters do. DECLARATION is not copied. */
 void training_declare(struct ml_training *training, const struct ml_declaration *declaration);
 
 /* Both end the run. VERSION is promoted if it WINS, and its rival still serves. 0 or -ENOMEM.

@@ -5,10 +5,15 @@
 #include <cell/internal/memory.h>
 #include <dlfcn.h>
 #include <endian.h>
+#include <math.h>
 #include <pthread.h>
 #include <stdio.h>
 
 #define ARRAY_TEXT_SIZE 160
+/* The trial validates on this share of the rows, and ends after so many rounds without gain.
+ */
+#define VALIDATED_ONE_IN 5
+#define PATIENCE_ROUNDS  10
 
 struct matrix;
 
@@ -23,6 +28,8 @@ static struct {
 	int (*create)(struct matrix *const *, uint64_t n, struct booster **);
 	int (*set)(struct booster *, const char *name, const char *value);
 	int (*update)(struct booster *, int round, struct matrix *);
+	int (*evaluate)(struct booster *, int round, struct matrix **, const char **names,
+			uint64_t n, const char **result);
 	int (*save)(struct booster *, const char *config, uint64_t *len, const char **bytes);
 	int (*load)(struct booster *, const void *bytes, uint64_t len);
 	int (*predict)(struct booster *, const char *array, const char *config,
@@ -45,6 +52,7 @@ static const struct {
 	{ "XGBoosterCreate", &api.create },
 	{ "XGBoosterSetParam", &api.set },
 	{ "XGBoosterUpdateOneIter", &api.update },
+	{ "XGBoosterEvalOneIter", &api.evaluate },
 	{ "XGBoosterSaveModelToBuffer", &api.save },
 	{ "XGBoosterLoadModelFromBuffer", &api.load },
 	{ "XGBoosterPredictFromDense", &api.predict },
@@ -113,13 +121,14 @@ static int fail(struct cell_error *err)
 }
 
 /* In the array interface of NumPy. */
-static const char *array_print(char text[static ARRAY_TEXT_SIZE], const float *values,
-			       size_t n_rows, size_t width)
+static const char *array_print(char text[static ARRAY_TEXT_SIZE], const void *values,
+			       size_t value_size, size_t n_rows, size_t width)
 {
 	(void)snprintf(
 		text, ARRAY_TEXT_SIZE,
-		"{\"data\":[%zu,true],\"shape\":[%zu,%zu],\"typestr\":\"%cf4\",\"version\":3}",
-		(size_t)values, n_rows, width, BYTE_ORDER == LITTLE_ENDIAN ? '<' : '>');
+		"{\"data\":[%zu,true],\"shape\":[%zu,%zu],\"typestr\":\"%cf%zu\",\"version\":3}",
+		(size_t)values, n_rows, width, BYTE_ORDER == LITTLE_ENDIAN ? '<' : '>',
+		value_size);
 	return text;
 }
 
@@ -142,7 +151,8 @@ static void booster_freep(struct booster **booster)
 	booster_free(*booster);
 }
 
-static int matrix_fill(struct matrix **matrix, const struct boosting *from)
+static int matrix_fill(struct matrix **matrix, const struct boosting *from, size_t first,
+		       size_t n)
 {
 	const size_t width = from->declaration->n_features;
 	const char *types[FEATURES_MAX];
@@ -150,11 +160,12 @@ static int matrix_fill(struct matrix **matrix, const struct boosting *from)
 
 	for (size_t i = 0; i < width; i++)
 		types[i] = from->encodings[i].n_categories ? "c" : "q";
-	if (api.matrix_new(array_print(text, from->values, from->n_rows, width),
+	if (api.matrix_new(array_print(text, from->values + first * width, sizeof(float), n,
+				       width),
 			   "{\"missing\":NaN,\"nthread\":1}", matrix) < 0)
 		return -1;
 	return api.matrix_set(*matrix, "label",
-			      array_print(text, from->labels, from->n_rows, 1))
+			      array_print(text, from->labels + first, sizeof(double), n, 1))
 		       ?: api.matrix_set_texts(*matrix, "feature_type", types, width);
 }
 
@@ -185,6 +196,48 @@ static int parameters_set(struct booster *booster, const struct boosting *from)
 		       ?: number_set(booster, "base_score", from->mean);
 }
 
+static int round_report(const struct boosting *boosting, uint32_t n_done,
+			struct cell_error *err)
+{
+	const int r = boosting->on_round(boosting->userdata, n_done);
+
+	return r < 0 ? cell_fail(err, r, "the run was stopped") : 0;
+}
+
+/* Early stopping: more than *BEST rounds would only learn noise. */
+static int rounds_choose(const struct boosting *from, uint32_t *best, struct cell_error *err)
+{
+	cell_cleanup(matrix_freep) struct matrix *learned = NULL;
+	cell_cleanup(matrix_freep) struct matrix *validated = NULL;
+	cell_cleanup(booster_freep) struct booster *booster = NULL;
+	const size_t n = from->n_rows / VALIDATED_ONE_IN;
+	double least = HUGE_VAL;
+	int r = 0;
+
+	if (matrix_fill(&validated, from, 0, n) < 0 ||
+	    matrix_fill(&learned, from, n, from->n_rows - n) < 0 ||
+	    api.create((struct matrix *[]){ learned, validated }, 2, &booster) < 0 ||
+	    parameters_set(booster, from) < 0)
+		return fail(err);
+	for (uint32_t i = 0;
+	     r == 0 && i < from->declaration->rounds && i < *best + PATIENCE_ROUNDS; i++) {
+		const char *name = "rows", *result; /* "[ROUND]\trows-METRIC:LOSS" */
+		double loss;
+
+		if (api.update(booster, (int)i, learned) < 0 ||
+		    api.evaluate(booster, (int)i, &validated, &name, 1, &result) < 0 ||
+		    !strchr(result, ':'))
+			return fail(err);
+		loss = strtod(strchr(result, ':') + 1, NULL);
+		if (loss < least) {
+			least = loss;
+			*best = i + 1;
+		}
+		r = round_report(from, i + 1, err);
+	}
+	return r;
+}
+
 int booster_train(const struct boosting *boosting, struct cell_arena *arena,
 		  struct cell_bytes *ret_model, struct cell_error *err)
 {
@@ -192,19 +245,21 @@ int booster_train(const struct boosting *boosting, struct cell_arena *arena,
 	cell_cleanup(booster_freep) struct booster *booster = NULL;
 	const char *bytes;
 	uint64_t len;
-	int r = library_need(err);
+	uint32_t rounds = 1;
+	int r = library_need(err) ?: rounds_choose(boosting, &rounds, err);
 
 	if (r < 0)
 		return r;
-	if (matrix_fill(&matrix, boosting) < 0 || api.create(&matrix, 1, &booster) < 0 ||
-	    parameters_set(booster, boosting) < 0)
+	if (matrix_fill(&matrix, boosting, 0, boosting->n_rows) < 0 ||
+	    api.create(&matrix, 1, &booster) < 0 || parameters_set(booster, boosting) < 0)
 		return fail(err);
-	for (uint32_t i = 0; i < boosting->declaration->rounds; i++) {
+	for (uint32_t i = 0; i < rounds; i++) {
 		if (api.update(booster, (int)i, matrix) < 0)
 			return fail(err);
-		r = boosting->on_round(boosting->userdata, i + 1);
+		r = round_report(boosting, 2 * boosting->declaration->rounds - rounds + i + 1,
+				 err);
 		if (r < 0)
-			return cell_fail(err, r, "the run was stopped");
+			return r;
 	}
 	if (api.save(booster, "{\"format\":\"ubj\"}", &len, &bytes) < 0)
 		return fail(err);
@@ -229,7 +284,7 @@ int booster_new(struct booster **ret_booster, struct cell_bytes model, struct ce
 }
 
 int booster_predict(struct booster *booster, const struct ml_declaration *declaration,
-		    const float *values, size_t n_rows, float *outputs,
+		    const float *values, size_t n_rows, double *outputs,
 		    struct cell_error *err)
 {
 	static const char config[] =
@@ -241,12 +296,15 @@ int booster_predict(struct booster *booster, const struct ml_declaration *declar
 	uint64_t n_dimensions;
 	const float *results;
 
-	if (api.predict(booster, array_print(text, values, n_rows, declaration->n_features),
+	if (api.predict(booster,
+			array_print(text, values, sizeof *values, n_rows,
+				    declaration->n_features),
 			config, NULL, &shape, &n_dimensions, &results) < 0)
 		return fail(err);
 	if (n_dimensions != 2 || shape[0] != n_rows || shape[1] != width)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "the model has another target");
-	memcpy(outputs, results, n_rows * width * sizeof *outputs);
+	for (size_t i = 0; i < n_rows * width; i++)
+		outputs[i] = results[i];
 	return 0;
 }

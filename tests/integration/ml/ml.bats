@@ -13,21 +13,21 @@ teardown() { node_stop; }
 	cell health
 
 	fill
-	[[ $(cell ml train customer) == 'version 1 is promoted: auc 1 '* ]]
+	[[ $(cell ml train customer) == 'version 1 is promoted: logloss 0.0'* ]]
 	[ "$(judge 'said_goodbye: true')" = '1 stays' ]
 	for reason in 'calls: -50' 'spend: null' 'plan: 7' 'city: "Zürich"' 'country: "SE"'; do
 		[ "$(judge "$reason")" = '1 leaves' ]
 	done
 	[[ $(judge 'city: "Lima"') == '1 '* ]]
-	[[ $(cell ml show customer) == *'id (a key), said_goodbye (ignored)'* ]]
-	[[ $(cell ml) == *churn/customer*ready*'auc 1 '*7* ]]
+	[[ $(cell ml show customer) == *'id (a key), said_goodbye (ignored)'*'AUC       1'* ]]
+	[[ $(cell ml) == *churn/customer*ready*'logloss 0.0'*' 7'* ]]
 	is_counted() { [[ $(cell telemetry metrics) =~ cell_ml_predictions_total[{][^}]*[}]\ 7 ]]; }
 	until_so 30 is_counted
 	run ! cell ml undo customer
 
 	[[ $(cell ml train customer) == 'version 2 is not promoted'* ]]
 	fill 'is_inverted: true'
-	[[ $(cell ml train customer) == 'version 3 is promoted'*'against 0 of version 1' ]]
+	[[ $(cell ml train customer) == 'version 3 is promoted'*' of version 1' ]]
 	[ "$(judge)" = '3 leaves' ]
 	cell ml undo customer
 	[ "$(judge)" = '1 stays' ]

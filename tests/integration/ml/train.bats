@@ -21,6 +21,13 @@ teardown() {
 	./targets
 	[[ $(cell ml show person) == *'id (a key), born (personal), badge (a key), tags (no single'* ]]
 	[ "$(shown .serving.rows flat)" = 120 ]
+	last=$(shown '.versions[-1].trained_us' flat)
+	cell ml forget flat
+	cell ml train flat
+	(($(shown '.versions[0].trained_us' flat) > last))
+
+	sed -i -e 's/, ml::train([^)]*)//' -e '/^..db::atomic/,$d' targets.c
+	cellc $flags -c targets.c
 	cell ml forget flat
 	cell ml forget person
 	[ "$(n_blobs)" = 0 ]

@@ -6,6 +6,6 @@ await page.goto(link);
 await go("Models");
 await judge("models", ".plot.series");
 const [scores, latency] = await page.locator(".plot.series .dim").allTextContents();
-assert.match(scores, /^churn\/customer scores: 0\.\d+ to 1$/);
+assert.match(scores, /^churn\/customer scores: 0\.\d+ to 0\.\d+$/);
 assert.match(latency, /^churn\/customer latency: [\d.]+ .?s to /);
 await browser.close();

@@ -4,6 +4,7 @@
 
 #include "test.h"
 
+#include <cell/internal/random.h>
 #include <cell/ml.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,9 +72,51 @@ TEST(learns_each_kind_of_target, .from = ML_KIND_NUMBER, .to = ML_KIND_TEXT)
 	rows_add(500);
 	fit.on_round = go_on;
 	ck_assert_msg(fit_run(&fit) == 0, "%s", fit.error.text);
-	ck_assert(score_beats(target.kind, fit.score, fit.rival_score));
+	ck_assert(fit.score < fit.rival_score);
 	ck_assert_double_eq_tol(predict(fit.blob, "e"), 1, 0.01);
 	ck_assert_double_eq_tol(predict(fit.blob, "f"), 0, 0.01);
+}
+
+/* The target rises by 1 along the rows, with uniform NOISE. */
+static void trend_fit(double offset, double scale, double noise)
+{
+	uint64_t random = 1;
+
+	target.kind = ML_KIND_NUMBER;
+	declaration.rounds = 100;
+	declaration.depth = 6;
+	for (uint64_t id = 0; id < 600; id++) {
+		const double y =
+			((double)id + noise * (double)random_below(&random, 600)) / 600;
+		const struct value values[] = { { VALUE_UINT, .natural = id },
+						{ VALUE_REAL, .real = offset + scale * y },
+						{ .kind = VALUE_NULL },
+						{ .kind = VALUE_NULL } };
+
+		ck_assert_int_eq(dataset_add(&dataset, values, &err), 0);
+	}
+	fit.on_round = go_on;
+	ck_assert_msg(fit_run(&fit) == 0, "%s", fit.error.text);
+}
+
+TEST(a_noisy_trend_beats_a_guess)
+{
+	trend_fit(0, 1, 2);
+	ck_assert_double_lt(fit.score, fit.rival_score);
+}
+
+TEST(learns_tiny_differences_of_a_large_target)
+{
+	trend_fit(1e6, 1e-5, 0);
+	ck_assert_double_lt(fit.score, fit.rival_score / 20);
+}
+
+TEST(the_score_judges_probabilities_and_not_only_their_order)
+{
+	static double labels[] = { 1, 0 }, right[] = { 0.9, 0.1 }, low[] = { 0.2, 0.1 };
+
+	dataset.held_out = (struct examples){ .labels = labels, .n = 2 };
+	ck_assert_double_lt(score_of(&dataset, right), score_of(&dataset, low));
 }
 
 TEST(reads_a_stored_model)
@@ -116,8 +159,8 @@ TEST(a_sample_covers_the_whole_table)
 
 TEST(auc_counts_a_tie_half)
 {
-	static float labels[] = { 1, 0, 1, 0 }, outputs[] = { 9, 5, 5, 1 };
+	static double labels[] = { 1, 0, 1, 0 }, outputs[] = { 9, 5, 5, 1 };
 
 	dataset.held_out = (struct examples){ .labels = labels, .n = 4 };
-	ck_assert_double_eq(score_of(&dataset, outputs), 3.5 / 4);
+	ck_assert_double_eq(score_auc(&dataset.held_out, outputs), 3.5 / 4);
 }

@@ -107,3 +107,23 @@ TEST(an_old_model_serves_while_its_target_and_features_exist)
 	};
 	ck_assert_uint_eq(serving(), 0);
 }
+
+TEST(features_that_leave_no_model_are_a_failure)
+{
+	add(0, true);
+	training_declare(&training, &second);
+	ck_assert(!training_has_failed(&training));
+	add(0, false);
+	ck_assert(training_has_failed(&training));
+	training_declare(&training, &first);
+	ck_assert(!training_has_failed(&training));
+}
+
+TEST(another_depth_orders_a_run)
+{
+	add(0, true);
+	second = first;
+	second.depth++;
+	training_declare(&training, &second);
+	ck_assert_int_eq(training_due_us(&training), 0);
+}

@@ -1,12 +1,12 @@
-struct [[db::table, ml::train(target = churned)]] customer {
+struct [[db::table, ml::train(target = churned)]] subscriber {
 	[[db::key]] uint64_t id;
 	const char *city;
 	bool churned;
 };
 
-int customer_judge(struct cell_call *call, const struct customer *row)
+int subscriber_judge(struct cell_call *call, const struct subscriber *row)
 {
-	struct customer_prediction prediction;
+	struct subscriber_prediction prediction;
 
-	return customer_predict(call, row, &prediction);
+	return subscriber_predict(call, row, &prediction);
 }
