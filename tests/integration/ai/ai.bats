@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Reviews and tests: ai-macros(7), cell-ai(1). tests/real/ai.bats has a real model.
+# shellcheck disable=SC2154 # project.bash sets them
 
 load project
 

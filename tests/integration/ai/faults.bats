@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Bad servers, bad tests and bad projects: cell-ai(1).
+# shellcheck disable=SC2154 # project.bash sets them
 
 load project
 

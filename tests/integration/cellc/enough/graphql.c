@@ -4,7 +4,7 @@ struct [[cell::message]] page {
 };
 
 [[cell::handler, graphql::query(public = true)]]
-static int page(struct cell_call *, struct page *out)
+static int graph_page(struct cell_call *, struct page *out)
 {
 	out->title = "enough";
 	return 0;
