@@ -52,7 +52,7 @@ endif
 # ---- What is missing gets installed, before anything else is read -------------
 
 GOALS := $(or $(MAKECMDGOALS),all)
-QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-checks
+QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-omitted list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
 ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
@@ -372,7 +372,7 @@ help:
 
 #: make               build into build/ (programs in build/bin); leaves out a cell that lacks a library
 #: make kafka         install the libraries of that cell, and add it; also image, nats, postgres and others
-#: make everything    the same for all cells; fails if it cannot build one
+#: make everything    the same for all cells whose libraries Debian has; fails if it cannot build one
 #: make test          the first tier of tests; T=word runs all whose path has the word
 #: make test-all      the second tier, and the unit tests and corpora under sanitizers
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n

@@ -27,6 +27,13 @@ endif
 # Only these goals may leave out a cell. All others, such as the tests, require every cell.
 PARTIAL_GOALS := all install html lists run-mesh run-shop $(OPTIONAL) $(QUIET_GOALS) $(O)/%
 REQUIRED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS)),$(OPTIONAL),$(filter $(OPTIONAL),$(GOALS)))
+# Debian lacks the library of some cells. Only their own goals and the full checks require those.
+FULL_GOALS := test-all lint check-docs check-layers bench-check
+OMITTED :=
+ifeq ($(filter $(FULL_GOALS),$(GOALS)),)
+OMITTED := $(foreach c,$(LACKING),$(if $($(c)_NEEDS),$(if $(filter $(c) %-$(c),$(GOALS)),,$(c))))
+endif
+REQUIRED := $(filter-out $(OMITTED),$(REQUIRED))
 # The list of attributes comes from the running providers.
 ifneq ($(filter lists,$(GOALS)),)
 REQUIRED += $(basename $(notdir $(shell grep -l '^\[macros\]' cells/*/*.cell)))
@@ -50,7 +57,7 @@ LEFT_OUT_OBJECTS := $(foreach c,$(LEFT_OUT),$($(c)_OBJECTS) $(call objects,$(wil
 needs = $(or $($(1)_NEEDS),$(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
 reason = $(if $(filter $(1),$(LACKING)),it needs $(call needs,$(1)),the mesh runs without it)
 
-.PHONY: everything left-out list-cells $(OPTIONAL)
+.PHONY: everything left-out list-cells list-omitted $(OPTIONAL)
 everything $(OPTIONAL): all
 all: $(if $(LEFT_OUT),left-out)
 
@@ -66,6 +73,8 @@ endif
 # For scripts: each folder's name, its bound in KiB, and its verbs.
 list-cells:
 	@$(foreach c,$(CELL_FOLDERS),echo $(c) $(or $($(c)_MAX_KIB),$(DEFAULT_MAX_KIB)) $(call cell_verbs,$(c));)
+list-omitted:
+	@echo $(OMITTED)
 
 # ---- The rows of <cell/internal/optional.h> ----
 

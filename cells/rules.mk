@@ -11,7 +11,8 @@
 #   NAME_HEADERS  a header of each library. The cell is left out if a header or a package
 #                is missing; client/ is always built, so it may use neither
 #   NAME_DEBS    the Debian packages with those libraries; NAME_DEBS_12 replaces it on Debian 12
-#   NAME_NEEDS   the name of its library in messages, if Debian lacks it
+#   NAME_NEEDS   the name of its library in messages, if Debian lacks it. The first tier of
+#                tests and the packages then do without the cell, until it is installed
 #   NAME_DRIVER  yes: only `make NAME` installs its libraries, as for a driver of a server.
 #                A script reads this and NAME_DEBS: plain words, in the cell's top rules.mk
 #   NAME_MAX_KIB  the bound on its installed files; see scripts/check-size.sh

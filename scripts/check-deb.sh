@@ -84,11 +84,10 @@ make_base() {
 	[ -d "$work/base" ] || download sh scripts/container.sh create "$work/base" "$release"
 }
 
-# The root gets this machine's yffi, which saves a Rust toolchain and its build.
+# The root gets this machine's yffi, as Debian's Rust cannot build it.
 copy_yffi() {
-	sh scripts/install-deps.sh cells collab &&
-		cp -R --parents /usr/local/lib/yffi-* /usr/local/lib/pkgconfig/yffi-*.pc "$work/build" &&
-		download in_root build apt-get install -y pkgconf
+	ls /usr/local/lib/pkgconfig/yffi-*.pc || return 0
+	cp -R --parents /usr/local/lib/yffi-* /usr/local/lib/pkgconfig/yffi-*.pc "$work/build"
 }
 
 # make_build_root COMMIT: all commits are built in /src, so that the cache serves both

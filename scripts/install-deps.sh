@@ -37,7 +37,7 @@ Installs the missing Debian packages of a set, and says which:
   check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
-Sets with the cell collab also run install-yffi.sh.
+Sets with the cell collab also run install-yffi.sh. Only "cells" fails without its Rust.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
   -l      only print the set, one a line
@@ -141,10 +141,11 @@ languages() {
 	rust
 }
 
+yffi_options=-o
 case ${1:-run} in
 run) wanted=$run ;;
 run-shop) wanted="$run$(toolchain node nodejs)$(toolchain npm npm)" ;;
-cells) shift; wanted=$(libraries "$@") ;;
+cells) shift; yffi_options=; wanted=$(libraries "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
 test) wanted="$everything $test" ;;
@@ -184,14 +185,12 @@ if $lists; then
 fi
 
 # Debian lacks the library of the cell collab. The sets with cbindgen build it, last.
-yffi=
-if echo "$wanted" | grep -qx cbindgen && ! yffi=$(sh ../scripts/install-yffi.sh -n); then
-	wanted="$wanted$(rust)"
-fi
 finish() {
-	[ -n "$yffi" ] || exit 0
-	! $dry || exec sh ../scripts/install-yffi.sh -n
-	exec sh ../scripts/install-yffi.sh
+	echo "$wanted" | grep -qx cbindgen || exit 0
+	! $dry || yffi_options="$yffi_options -n"
+	# shellcheck disable=SC2086 # words
+	sh ../scripts/install-yffi.sh $yffi_options
+	exit
 }
 
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then

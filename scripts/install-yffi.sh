@@ -4,13 +4,14 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-yffi.sh [-h] [-n] [PREFIX]
+usage: install-yffi.sh [-h] [-n] [-o] [PREFIX]
 
 Builds the crate yffi, unless pkg-config finds it. Installs it in PREFIX/lib/yffi-VERSION, with a
 file in PREFIX/lib/pkgconfig. PREFIX is /usr/local. Needs cbindgen, and Rust 1.95 or later.
 Uses sudo if PREFIX is not writable.
 
   -n      only print its name if it is missing, and exit 1 then
+  -o      optional: without such a Rust, only say that collab is left out
   -h      this help
 TXT
 }
@@ -24,18 +25,27 @@ fail() {
 	exit 1
 }
 
-case ${1:-} in
--h) usage; exit 0 ;;
--n | /* | '') ;;
-*) usage >&2; exit 2 ;;
-esac
+dry=false optional=false
+while getopts hno option; do
+	case $option in
+	h) usage; exit 0 ;;
+	n) dry=true ;;
+	o) optional=true ;;
+	*) usage >&2; exit 2 ;;
+	esac
+done
+shift $((OPTIND - 1))
+prefix=$(realpath -m "${1:-/usr/local}")
 ! pkg-config --exists "$name" 2>/dev/null || exit 0
-[ "${1:-}" != -n ] || { echo "$name"; exit 1; }
-prefix=${1:-/usr/local}
 
 minor=$(rustc --version 2>/dev/null | cut -d. -f2)
-[ "${minor:-0}" -ge 95 ] ||
-	fail 'yrs needs Rust 1.95 or later; install the package rustup, and run: rustup default stable'
+if [ "${minor:-0}" -lt 95 ]; then
+	advice='it needs Rust 1.95 or later; get that from https://rustup.rs, and run: make collab'
+	$optional || fail "cannot build yrs: $advice"
+	echo "collab is left out: $advice" >&2
+	exit 0
+fi
+! $dry || { echo "$name"; exit 1; }
 
 temp=$(mktemp -d)
 trap 'rm -rf "$temp"' EXIT

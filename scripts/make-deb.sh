@@ -51,6 +51,9 @@ TXT
 # The options and variables of the calling make are not meant for this build.
 unset MAKEFLAGS MFLAGS MAKELEVEL O SAN FUZZ DESTDIR
 DEB_BUILD_OPTIONS=${DEB_BUILD_OPTIONS-noautodbgsym} dpkg-buildpackage --build=binary --no-sign
+for cell in $(make -s list-omitted); do
+	echo "make deb: cell-$cell is left out; to get it, first run: make $cell" >&2
+done
 cd ..
 for package in *.deb; do
 	echo "$folder/$package"

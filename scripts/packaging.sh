@@ -9,6 +9,7 @@ usage: packaging.sh [-h] FOLDER
 Makes the new FOLDER a copy of scripts/debian, with the build dependencies for this release of
 Debian. A cell with a file debian.control gets the package cell-NAME, which has its daemon,
 its verbs and their pages. That file is its paragraph of debian/control.
+A cell gets none if both Debian and this machine lack its library.
 TXT
 }
 
@@ -38,9 +39,16 @@ depends=$(sh scripts/install-deps.sh -l build-depends)
 sed -i "s/@BUILD_DEPENDS@/$(echo "$depends" | paste -sd, | sed 's/,/, /g')/" "$folder/control"
 
 cells=$(MAKEFLAGS='' make -s --no-print-directory list-cells)
+omitted=$(MAKEFLAGS='' make -s --no-print-directory list-omitted)
+: >"$folder/not-installed"
 echo "$cells" | while read -r name _ verbs; do
 	control=cells/$name/debian.control
 	[ -e "$control" ] || continue
+	if echo "$omitted" | grep -qw "$name"; then
+		# shellcheck disable=SC2086 # words
+		files "$name" $verbs >>"$folder/not-installed"
+		continue
+	fi
 	grep -qx "Package: cell-$name" "$control" || {
 		echo "packaging: $control needs the line \"Package: cell-$name\"" >&2
 		exit 1

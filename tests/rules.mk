@@ -9,6 +9,11 @@ TEST_SOURCES := $(sort $(shell find tests/unit tests/sim tests/fault -name '*.c'
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
 BATS_FILES := $(sort $(shell find tests/integration -name '*.bats' 2>/dev/null))
 
+OMITTED_TESTS := $(foreach c,$(OMITTED),tests/unit/$(c)/% tests/fuzz/$(c)_% tests/integration/$(c)/%)
+TEST_SOURCES := $(filter-out $(OMITTED_TESTS),$(TEST_SOURCES))
+FUZZ_SOURCES := $(filter-out $(OMITTED_TESTS),$(FUZZ_SOURCES))
+BATS_FILES := $(filter-out $(OMITTED_TESTS),$(BATS_FILES))
+
 CHECK_LIBS = $(call pkg_libs,check)
 TEST_CFLAGS = -Itests/lib -Icore -Icells -I. $(call pkg_cflags,check)
 $(O)/obj/tests/%.o: private EXTRA = $(TEST_CFLAGS)
@@ -166,7 +171,8 @@ late = $(call longest_first,$(filter-out $(call early,$(1)),$(1)))
 builds = $(call client_builds,$(1)) $(filter $(O)/%,$(1))
 
 # What each target leaves to the other.
-test_NOTE = echo 'Left out; "make test-all" runs them:'; \
+test_NOTE = $(foreach c,$(OMITTED),echo 'Left out: $(c) and its tests; "make $(c)" adds them.';) \
+	echo 'Left out; "make test-all" runs them:'; \
 	printf '%5d files: %s\n' $(words $(OTHER_STORIES)) 'further stories' \
 	$(words $(LONG_PROGRAMS)) 'simulations and fault tests' \
 	$(words $(ETCD_TESTS)) 'stories again, on etcd' \

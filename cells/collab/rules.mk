@@ -2,7 +2,7 @@
 collab_PKGS := yffi-0.28.0
 collab_HEADERS := libyrs.h
 collab_DEBS := cbindgen ca-certificates
-collab_NEEDS := the crate yffi
+collab_NEEDS := the crate yffi, and Rust 1.95 to build that
 collab_DRIVER := yes
 collab_CMD_SOURCES := cells/collab/name.c
 collab_IMPURE := admin content document job metrics route session writer

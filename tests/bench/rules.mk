@@ -334,7 +334,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(MAKE) --no-print-directory bench-ml)
-	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/collab.sh)
+	$(if $(filter --json --only=%,$(BENCH))$(filter collab,$(OMITTED)),,O=$(O) tests/bench/collab.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/attributes.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_APP_RUN))

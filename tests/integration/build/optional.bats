@@ -65,6 +65,25 @@ advises() {
 	done
 }
 
+@test "without a recent Rust, the tests and the packages leave collab out" {
+	mkdir old
+	printf '#!/bin/sh\necho rustc 1.85.0\n' >old/rustc
+	chmod +x old/rustc
+	export PATH=$PWD/old:$PATH PKG_CONFIG_LIBDIR
+	PKG_CONFIG_LIBDIR=$(pkg-config --variable pc_path pkg-config | tr : '\n' | grep -v /local/ | paste -sd:)
+	run -0 sh scripts/install-deps.sh -n everything
+	[[ $output == 'collab is left out: it needs Rust 1.95'* ]]
+	run -1 sh scripts/install-deps.sh -n cells collab
+	run -0 "${make[@]}" -n left-out
+	[[ $output == *'collab is left out'* ]]
+	run -2 "${make[@]}" left-out collab
+	[[ $output == *'cannot build collab'* ]]
+	run -0 make -s -C "$CELL_TOP" list-checks
+	run -1 grep '^first .*collab' <<<"$output"
+	sh scripts/packaging.sh old/debian
+	run -1 grep cell-collab old/debian/control
+}
+
 @test "make lists requires only the cells that provide macros" {
 	run -2 hidden "${make[@]}" lists
 	[ "$(grep 'cannot build' <<<"$output")" = "cannot build postgres: it needs libpq-dev" ]
