@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macro_roles.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
@@ -47,44 +48,14 @@ static int text_add(struct cell_macro_work *work, const char *const **list, size
 
 /* --- roles ------------------------------------------------------------------------------ */
 
-static int roles_add(struct cell_macro_work *work, const struct macro_attribute *list,
-		     size_t n, struct auth_guard *guard)
-{
-	for (const struct macro_attribute *it = list; it < list + n; it++) {
-		const struct macro_value *may;
-		struct auth_role *roles, *role;
-
-		if (!is_macro(it, "role"))
-			continue;
-		roles = array_copy(cell_arena(cell_macro_call(work)), guard->roles,
-				   guard->n_roles, 1, sizeof *roles);
-		if (!roles)
-			return -ENOMEM;
-		guard->roles = roles;
-		role = &roles[guard->n_roles++];
-		*role = (struct auth_role){ .name = cell_macro_text(work, it, "name", "") };
-		may = cell_macro_argument(work, it, "may");
-		for_each_item(item, it, may) if (text_add(work, &role->may, &role->n_may,
-							  item->text) < 0) return -ENOMEM;
-	}
-	return 0;
-}
-
 /* Those of the file and its headers, and those in the same brackets. */
 static int roles_read(struct cell_macro_work *work, struct auth_guard *guard)
 {
 	const struct macro_plan_request *request = cell_macro_request(work);
 
-	return roles_add(work, request->context, request->n_context, guard)
-		       ?: roles_add(work, request->attributes, request->n_attributes, guard);
-}
-
-static bool is_role(const struct auth_guard *guard, const char *name)
-{
-	for (size_t i = 0; i < guard->n_roles; i++)
-		if (strcmp(guard->roles[i].name, name) == 0)
-			return true;
-	return false;
+	return macro_roles_add(work, request->context, request->n_context, guard)
+		       ?: macro_roles_add(work, request->attributes, request->n_attributes,
+					  guard);
 }
 
 static int name_check(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -111,49 +82,12 @@ static int role_plan(struct cell_macro_work *work, const struct macro_attribute 
 	for_each_item(item, mine, may)
 	{
 		r = r ?: name_check(work, mine, item);
-		if (r == 0 && is_role(&all, item->text))
+		if (r == 0 && macro_has_role(&all, item->text))
 			r = cell_macro_refuse(work, mine, item,
 					      "'%s' is a role; list its permissions instead",
 					      item->text);
 	}
 	return r;
-}
-
-/* VALUE must name a declared role. Unless ONLY_ROLES, a permission will do. */
-static int grant_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-		       const struct macro_value *value, const struct auth_guard *guard,
-		       bool only_roles)
-{
-	struct guess guess = { .word = value->text };
-	const char *what = only_roles ? "role" : "role or permission";
-
-	/* Sources from before the guards have the feature off, and declare nothing. */
-	if (is_role(guard, value->text) || (guard->off && !guard->n_roles))
-		return 0;
-	for (size_t i = 0; i < guard->n_roles; i++) {
-		const struct auth_role *role = &guard->roles[i];
-
-		if (strings_have(role->may, role->n_may, value->text))
-			return only_roles
-				       ? cell_macro_refuse(work, mine, value,
-							   "'%s' is a permission; leave out "
-							   "`role =`",
-							   value->text)
-				       : 0;
-		guess_try(&guess, role->name);
-		for (size_t k = 0; !only_roles && k < role->n_may; k++)
-			guess_try(&guess, role->may[k]);
-	}
-	if (guess.best)
-		return cell_macro_refuse(work, mine, value,
-					 "no %s '%s' is declared (did you mean '%s'?)", what,
-					 value->text, guess.best);
-	(void)cell_macro_refuse(work, mine, value, "no %s '%.80s' is declared", what,
-				value->text);
-	cell_macro_note(work,
-			"declare it in this file or a header: [[auth::role(\"%.80s\")]];",
-			value->text);
-	return CELL_INVALID_ARGUMENT;
 }
 
 /* --- guards ----------------------------------------------------------------------------- */
@@ -169,7 +103,7 @@ static int require_read(struct cell_macro_work *work, const struct macro_attribu
 		return cell_macro_refuse(
 			work, mine, NULL,
 			"needs one role or permission: auth::require(\"admin\")");
-	return grant_check(work, mine, value, guard, role)
+	return macro_grant_check(work, mine, value, guard, role)
 		       ?: text_add(work, &guard->require, &guard->n_require, value->text);
 }
 
@@ -229,7 +163,7 @@ static int owner_read(struct cell_macro_work *work, const struct macro_attribute
 
 	guard->owner = member->text;
 	for_each_item(item, mine, others)
-		r = r		      ?: grant_check(work, mine, item, guard, false)
+		r = r		      ?: macro_grant_check(work, mine, item, guard, false)
 			    ?: text_add(work, &guard->owner_or, &guard->n_owner_or, item->text);
 	return r;
 }

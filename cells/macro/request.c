@@ -1,5 +1,6 @@
 #include "request.h"
 
+#include <cell/internal/implied.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
@@ -80,6 +81,19 @@ static int by_name(const void *a, const void *b)
 	return order ? order : by_id(a, b);
 }
 
+static bool is_seen_role(const struct macro_plan_request *request,
+			 const struct plan_part *part, const struct macro_attribute *other)
+{
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *it = &request->attributes[i];
+
+		if (is_own(part, it->ns) &&
+		    macro_sees_role(it->ns, it->name, other->ns, other->name))
+			return true;
+	}
+	return false;
+}
+
 const struct macro_plan_request *request_for(struct cell_arena *arena,
 					     const struct macro_plan_request *request,
 					     const struct plan_part *part)
@@ -108,7 +122,7 @@ const struct macro_plan_request *request_for(struct cell_arena *arena,
 	for (size_t i = 0; i < request->n_context; i++) {
 		const struct macro_attribute *it = &request->context[i];
 
-		if (is_seen(part, it->ns))
+		if (is_seen(part, it->ns) || is_seen_role(request, part, it))
 			context[own->n_context++] = *it;
 		else if (macro_sees_access(part->namespaces[0], it->ns, it->name))
 			context[own->n_context++] = (struct macro_attribute){

@@ -4,6 +4,7 @@
 #include <auth_marks.cell.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/macro_method.h>
+#include <cell/internal/macro_roles.h>
 #include <cell/internal/ticket.h>
 #include <errno.h>
 #include <http_marks.cell.h>
@@ -71,11 +72,13 @@ static int marks_put(struct cell_macro_work *work, struct cell_piece *piece,
 	const char *path = live->path ?: print("/collab/%s", live->name);
 	const struct http_route get = { .get = print("%s/{id=**}", path),
 					.public_ = !is_guarded };
-	const struct auth_guard users = { .optional = live->is_public };
+	const struct macro_plan_request *request = cell_macro_request(work);
+	struct auth_guard users = { .optional = live->is_public };
+	const int err = macro_roles_add(work, request->context, request->n_context, &users);
 	const char *route = macro_option_text(arena, MARK_ROUTE, &http_route_type, &get);
 	const char *guard = macro_option_text(arena, MARK_GUARD, &auth_guard_type, &users);
 
-	if (!route || !guard)
+	if (err || !route || !guard)
 		return -ENOMEM;
 	cell_piece_put(piece, "CELL_LINK_MARK(\"%s\", \"%s\", \"\", \"%s%s\", 0);\n",
 		       service_of(work), method, route, is_guarded ? guard : "");

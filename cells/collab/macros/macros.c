@@ -1,6 +1,6 @@
 #include "macros.h"
 
-#include <cell/internal/macrocheck.h>
+#include <cell/internal/macro_roles.h>
 #include <ctype.h>
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
@@ -20,11 +20,23 @@ static int role_check(struct cell_macro_work *work, const struct macro_attribute
 		      const char *argument)
 {
 	const struct macro_value *role = cell_macro_argument(work, mine, argument);
+	const struct macro_plan_request *request = cell_macro_request(work);
+	struct auth_guard declared = { 0 };
+	const int err =
+		macro_roles_add(work, request->context, request->n_context, &declared);
 
-	if (!role || is_made_of(role->text, PATH_CHARACTERS ":"))
-		return 0;
-	return cell_macro_refuse(work, mine, role,
-				 "name one role; a function in `access` can check several");
+	if (err || !role)
+		return err;
+	if (!is_made_of(role->text, PATH_CHARACTERS ":"))
+		return cell_macro_refuse(
+			work, mine, role,
+			"name one role; a function in `access` can check several");
+	if (declared.n_roles)
+		return macro_grant_check(work, mine, role, &declared, false);
+	cell_macro_warn(work, mine,
+			"no role is declared; add to this file: [[auth::role(\"%s\")]];",
+			role->text);
+	return 0;
 }
 
 static int live_check(struct cell_macro_work *work, const struct macro_attribute *mine,

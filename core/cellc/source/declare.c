@@ -562,6 +562,8 @@ static bool is_service(const char *ns, const char *name)
 static bool is_needed_by(const struct attribute *attribute,
 			 const struct macro_attribute *macro)
 {
+	if (macro_sees_role(macro->ns, macro->name, attribute->ns, attribute->name))
+		return true;
 	if (is_service(attribute->ns, attribute->name))
 		return facts_have(facts_shipped(macro->ns), "macros", "methods", macro->name);
 	return macro_sees_access(macro->ns, attribute->ns, attribute->name);

@@ -1,3 +1,6 @@
+[[auth::role("presenter")]];
+[[auth::role("attendee")]];
+
 struct [[collab::live("deck", write = "presenter", read = "attendee")]] deck {
 	[[collab::text]] const char *title;
 	[[collab::presence]] uint32_t slide;

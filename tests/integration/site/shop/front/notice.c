@@ -3,6 +3,7 @@
 #include <cell/collab.h>
 
 [[cell::service("front")]];
+[[auth::role("staff")]];
 
 struct [[cell::message, collab::live("notice", write = "staff")]] notice {
 	[[collab::text]] const char *text;
