@@ -16,6 +16,7 @@ struct websocket {
 	wslay_event_context_ptr wslay;
 	struct buffer messages; /* each is a struct websocket_message, and then its bytes */
 	size_t given;           /* bytes of those that the handler has */
+	unsigned fault_code;    /* 0: wslay chooses it */
 };
 
 static ssize_t on_recv(wslay_event_context_ptr wslay, uint8_t *room, size_t size, int,
@@ -114,6 +115,11 @@ int websocket_accept(struct cell_call *call, struct exchange *exchange)
 	return exchange_begin(call, exchange, 101, NULL, EXCHANGE_UNKNOWN);
 }
 
+void websocket_set_fault_code(struct exchange *exchange, unsigned code)
+{
+	request_of(exchange)->websocket->fault_code = code;
+}
+
 void websocket_free(struct websocket *websocket)
 {
 	if (!websocket)
@@ -135,6 +141,24 @@ static void websocket_flush(struct request *request, int r)
 	conn_touch(request->conn);
 }
 
+static void websocket_receive(struct request *request)
+{
+	wslay_event_context_ptr wslay = request->websocket->wslay;
+	const unsigned code = request->websocket->fault_code;
+	const uint8_t close_frame[] = { 0x88, 2, (uint8_t)(code >> 8), (uint8_t)code };
+	const int r = wslay_event_recv(wslay);
+
+	if (!code || wslay_event_get_read_enabled(wslay) ||
+	    wslay_event_get_close_received(wslay)) {
+		websocket_flush(request, r);
+		return;
+	}
+	/* wslay has queued its own code, and takes no other. */
+	(void)on_send(wslay, close_frame, sizeof close_frame, 0, request);
+	exchange_end(&request->exchange);
+	conn_touch(request->conn);
+}
+
 int websocket_read_now(struct cell_call *call, struct exchange *exchange,
 		       struct websocket_message *ret_message)
 {
@@ -144,7 +168,7 @@ int websocket_read_now(struct cell_call *call, struct exchange *exchange,
 	buffer_drop(messages, request->websocket->given);
 	request->websocket->given = 0;
 	if (!buffer_len(messages) && request->conn && !request->is_ended)
-		websocket_flush(request, wslay_event_recv(request->websocket->wslay));
+		websocket_receive(request);
 	if (request->is_aborted || (!request->conn && !request->is_ended))
 		return cell_refuse(call, CELL_CANCELLED, "the WebSocket has ended");
 	if (!buffer_len(messages))

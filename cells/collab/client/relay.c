@@ -4,9 +4,12 @@
 #include <cell/auth.h>
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/origin.h>
 #include <cell/ready.h>
 #include <collab.cell.h>
 #include <string.h>
+
+#define NO_ACCESS "no access to this document"
 
 struct relay {
 	struct cell_call *call;
@@ -18,6 +21,33 @@ struct relay {
 	bool has_left;  /* the visitor sends no more */
 	bool has_ended; /* the document sends no more */
 };
+
+/* A client gives up only after the handler's own refusal. These errors become one. */
+static int refusal_adopt(struct cell_call *call, int err, const char *text)
+{
+	const bool is_final = err == CELL_INVALID_ARGUMENT || err == CELL_OUT_OF_RANGE ||
+			      err == CELL_NOT_FOUND || err == CELL_PERMISSION_DENIED;
+
+	if (!is_final || cell_error_origin(call, err) != CELL_ORIGIN_OTHER)
+		return err;
+	return cell_refuse(call, err, "%s", text);
+}
+
+/* The front door has decoded all of PATH but "%2F" and "%25". NULL without memory. */
+static const char *id_decode(struct cell_call *call, const char *path)
+{
+	char *id = cell_arena_calloc(cell_arena(call), strlen(path) + 1, 1);
+
+	for (char *to = id; id && *path; to++) {
+		const bool is_slash = strncasecmp(path, "%2F", 3) == 0;
+
+		*to = *path;
+		if (is_slash)
+			*to = '/';
+		path += is_slash || strncmp(path, "%25", 3) == 0 ? 3 : 1;
+	}
+	return id;
+}
 
 static enum collab_access access_of_roles(const struct cell_call *call,
 					  const struct cell_collab_route *route)
@@ -48,12 +78,11 @@ static int access_decide(struct relay *relay)
 	relay->recheck_at_ns = cell_now_ns() + route->recheck_ms * 1000000;
 	err = route->access(call, relay->id, &given);
 	if (err)
-		return err;
+		return refusal_adopt(call, err, NO_ACCESS);
 	if (given == COLLAB_READ)
 		relay->access = COLLAB_READ;
 	else if (given != COLLAB_WRITE)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "no access to this document");
+		return cell_refuse(call, CELL_PERMISSION_DENIED, NO_ACCESS);
 	return 0;
 }
 
@@ -149,7 +178,7 @@ int cell_collab_relay(struct cell_call *call, const struct cell_collab_route *ro
 	if (!first || !first->id || !*first->id)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the path lacks a document's id");
-	relay.id = cell_arena_strndup(cell_arena(call), first->id, strlen(first->id));
+	relay.id = id_decode(call, first->id);
 	if (!relay.id)
 		return -ENOMEM;
 	err = access_decide(&relay);
@@ -158,5 +187,7 @@ int cell_collab_relay(struct cell_call *call, const struct cell_collab_route *ro
 	document_open(&relay);
 	while (!err && !relay.has_ended)
 		err = relay_step(&relay);
-	return err ?: cell_stream_end(relay.document, NULL);
+	if (!err)
+		err = cell_stream_end(relay.document, NULL);
+	return refusal_adopt(call, err, cell_error(call)->text);
 }

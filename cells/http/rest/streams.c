@@ -15,6 +15,8 @@
 #define SOCKET_END_MS 5000
 /* When their cell drains, events and WebSockets have this long to end by themselves. */
 #define LEAVE_MS 2000
+/* A client may send a whole live document at once. Its cell checks the exact limit. */
+#define DOCUMENT_MESSAGE_MAX (9u << 20)
 
 /* ---- items to the handler ---- */
 
@@ -319,6 +321,25 @@ static int protocol_answer(struct serving *s)
 	return json_add_bytes(&s->e, s->plan->in.protocol, protocol, strlen(protocol));
 }
 
+/* Its client gives up after a close code from 4400 to 4499, and tries again after all others.
+ */
+static bool is_live_document(const struct serving *s)
+{
+	return strcmp(s->plan->method->in->name, "cell.collab.v1.SocketRequest") == 0;
+}
+
+static void socket_fail(struct serving *s, int r)
+{
+	(void)serving_problem(s, r);
+	/* Without a text, neither the guard nor the handler has refused the client. */
+	if (is_live_document(s) && !s->problem.detail && !s->problem.n_faults) {
+		websocket_close(s->exchange, 4503, "");
+		return;
+	}
+	websocket_close(s->exchange, 4000 + s->problem.status,
+			problem_message(&s->problem, cell_arena(s->call)));
+}
+
 int stream_socket(struct serving *s)
 {
 	int r;
@@ -329,8 +350,12 @@ int stream_socket(struct serving *s)
 	r = protocol_answer(s);
 	if (r < 0)
 		return r;
+	if (is_live_document(s))
+		s->exchange->body_max = DOCUMENT_MESSAGE_MAX;
 	if (websocket_accept(s->call, s->exchange) < 0)
 		return 0;
+	if (is_live_document(s))
+		websocket_set_fault_code(s->exchange, 4400);
 	s->stream = visitor_stream(s->visitor, s->call, (struct cell_bytes){ 0 });
 	if (s->e.len || s->plan->in.bound->n_fields)
 		(void)stream_item_send(s);
@@ -340,9 +365,7 @@ int stream_socket(struct serving *s)
 	} else if (r == CELL_UNAVAILABLE && s->leaves_ms) {
 		websocket_close(s->exchange, 1001, "");
 	} else if (r < 0) {
-		(void)serving_problem(s, r);
-		websocket_close(s->exchange, 4000 + s->problem.status,
-				problem_message(&s->problem, cell_arena(s->call)));
+		socket_fail(s, r);
 	} else {
 		websocket_close(s->exchange, 1000, "");
 	}

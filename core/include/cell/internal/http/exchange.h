@@ -174,6 +174,9 @@ void exchange_abort(struct exchange *exchange);
  */
 int websocket_accept(struct cell_call *call, struct exchange *exchange);
 
+/* From now on, a message that is broken or too large closes the socket with CODE. */
+void websocket_set_fault_code(struct exchange *exchange, unsigned code);
+
 struct websocket_message {
 	const uint8_t *bytes; /* until the next read; at most body_max */
 	size_t len;
