@@ -230,7 +230,8 @@ int content_run(struct document *document, struct cell_call *call,
 {
 	int err = ask(document, call, work, ret_result);
 
-	if (err || !ret_result->n_updates)
+	/* An edit that changes nothing now could do so when it is repeated. */
+	if (err || (!ret_result->n_updates && !edit_id))
 		return err;
 	err = changes_store(document, call, ret_result, edit_id);
 	if (err)

@@ -122,8 +122,13 @@ static void release(struct document *document, struct cell_call *call)
 	commit.after.owner = "";
 	if (!document->head.size_bytes)
 		commit.after.token = 0;
-	document_close(document, CELL_UNAVAILABLE, "the document was idle");
 	(void)document_commit(document, call, &commit);
+}
+
+static void close_as_idle(struct document *document)
+{
+	document->was_idle = true;
+	document_close(document, CELL_UNAVAILABLE, "the document was idle");
 }
 
 /* A damaged document stays, so that it is not loaded again and again. */
@@ -141,7 +146,7 @@ static void upkeep(struct document *document, struct cell_call *call, uint64_t n
 	if (is_idle)
 		content_unload(document);
 	if (is_idle && is_unused(document))
-		release(document, call);
+		close_as_idle(document);
 	else if (now_ms >= document->checked_ms + CHECK_MS)
 		(void)document_check(document, call);
 }
@@ -202,6 +207,8 @@ static void document_run(struct cell_call *call, void *userdata)
 	document_close(document, CELL_UNAVAILABLE, "collab is stopping");
 	jobs_cancel(document);
 	content_unload(document);
+	if (document->was_idle && document->is_claimed)
+		release(document, call);
 	document_unref(document);
 }
 
@@ -215,7 +222,7 @@ static int room_make(struct collab *collab, struct cell_call *call)
 		struct document *document = cell_container_of(link, struct document, link);
 
 		if (is_unused(document)) {
-			document_close(document, CELL_UNAVAILABLE, "the document was idle");
+			close_as_idle(document);
 			return 0;
 		}
 	}

@@ -33,6 +33,7 @@ struct document {
 	unsigned n_refs;
 	struct head head; /* as it is stored */
 	bool is_claimed;
+	bool was_idle;            /* when it was closed; its task gives the claim up */
 	struct cell_error end;    /* why it was closed; no code while it is open */
 	struct condition changed; /* claim, content, presence or end */
 

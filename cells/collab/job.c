@@ -136,7 +136,7 @@ static bool reply_fill(struct document *document, struct job *job, struct cell_b
 
 		if (!entry->is_present)
 			continue;
-		it.user = cell_arena_strdup(arena, entry->sender->user);
+		it.user = cell_arena_strdup(arena, entry->user);
 		it.state = cell_arena_strdup(arena, entry->state);
 		if (!it.user || !it.state ||
 		    cell_append(job->call, reply->n_presence, reply->presence, it) < 0)
@@ -304,6 +304,11 @@ void jobs_run(struct document *document, struct cell_call *call)
 	int err;
 
 	job->is_started = true;
+	/* Nobody would read the answer. */
+	if (!job->call && !job->session && job->action != COLLAB_ACTION_APPLY) {
+		job_end(document, job, 0, NULL);
+		return;
+	}
 	if (job_is_refused(document, job)) {
 		document->round_ms = 1; /* the other jobs have waited already */
 		job_refuse(document, job, CELL_INVALID_ARGUMENT,

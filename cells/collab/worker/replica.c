@@ -1,5 +1,7 @@
 #include "replica.h"
 
+#include "../typed/value.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <jansson.h>
@@ -145,28 +147,36 @@ int replica_snapshot(struct replica *replica, struct cell_bytes *ret_update,
 	return 0;
 }
 
-/* Updates do not say which type a root has. Without keys or characters, it is an array. */
-static json_t *root_show(YDoc *doc, const char *name, bool is_map)
-{
-	Branch *root = is_map ? ymap(doc, name) : yarray(doc, name);
-	YTransaction *txn = ydoc_read_transaction(doc);
-	char *text = ytext_string(root, txn);
-	json_t *json;
+/* A root keeps the type as which it was first read. So one copy is only read as texts. */
+struct copies {
+	YDoc *texts, *others;
+};
 
-	if (*text) {
-		json = json_string(text);
-	} else {
-		ystring_destroy(text);
-		text = ybranch_json(root, txn);
-		json = json_loads(text, JSON_ALLOW_NUL, NULL);
-	}
+static json_t *branch_show(YDoc *doc, Branch *root)
+{
+	YTransaction *txn = ydoc_read_transaction(doc);
+	char *text = ybranch_json(root, txn);
+	json_t *json = value_parse(text);
+
 	ystring_destroy(text);
 	ytransaction_commit(txn);
 	return json ?: json_null();
 }
 
-static void roots_show(YDoc *doc, const struct update_run *run, struct cell_arena *arena,
-		       json_t *roots)
+/* Updates do not say which type a root has. Without keys or characters, it is an array. */
+static json_t *root_show(struct copies copies, const char *name, bool is_map)
+{
+	json_t *text = branch_show(copies.texts, ytext(copies.texts, name));
+
+	if (json_string_length(text))
+		return text;
+	json_decref(text);
+	return branch_show(copies.others,
+			   is_map ? ymap(copies.others, name) : yarray(copies.others, name));
+}
+
+static void roots_show(struct copies copies, const struct update_run *run,
+		       struct cell_arena *arena, json_t *roots)
 {
 	for (size_t i = 0; i < run->n_blocks; i++) {
 		const struct update_block *block = &run->blocks[i];
@@ -178,7 +188,7 @@ static void roots_show(YDoc *doc, const struct update_run *run, struct cell_aren
 						       block->root.len));
 		if (!json_object_get(roots, name))
 			(void)json_object_set_new(roots, name,
-						  root_show(doc, name, block->has_key));
+						  root_show(copies, name, block->has_key));
 	}
 }
 
@@ -187,22 +197,23 @@ int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct ce
 	const struct cell_bytes bytes = replica_difference(replica, empty_vector);
 	struct update update;
 	const int r = update_decode(bytes, &replica->arena, &update, err);
+	struct copies copies;
 	json_t *roots;
-	YDoc *copy;
 	char *text;
 
 	if (r < 0)
 		return r;
-	/* A root keeps the type as which it was first read. */
-	copy = replica_need(doc_new(bytes));
+	copies.texts = replica_need(doc_new(bytes));
+	copies.others = replica_need(doc_new(bytes));
 	roots = json_object();
 	for (size_t i = 0; i < update.n_runs; i++)
-		roots_show(copy, &update.runs[i], &replica->arena, roots);
+		roots_show(copies, &update.runs[i], &replica->arena, roots);
 	text = replica_need(json_dumps(roots, JSON_COMPACT | JSON_SORT_KEYS));
 	*ret_json = bytes_copy(replica, text, strlen(text));
 	free(text);
 	json_decref(roots);
-	ydoc_destroy(copy);
+	ydoc_destroy(copies.texts);
+	ydoc_destroy(copies.others);
 	return 0;
 }
 

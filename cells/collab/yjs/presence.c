@@ -67,7 +67,9 @@ static bool entry_replace(struct presence *presence, struct presence_entry *old,
 			  struct presence_sender *sender, const struct claim *claim,
 			  uint64_t now_ms)
 {
-	struct presence_entry *entry = calloc(1, sizeof *entry + claim->state.len + 1);
+	const size_t user_size = strlen(sender->user) + 1;
+	struct presence_entry *entry =
+		calloc(1, sizeof *entry + claim->state.len + 1 + user_size);
 
 	if (!entry)
 		return false;
@@ -79,6 +81,7 @@ static bool entry_replace(struct presence *presence, struct presence_entry *old,
 					  .is_changed = true,
 					  .len = claim->state.len };
 	memcpy(entry->state, claim->state.at, entry->len);
+	entry->user = memcpy(entry->state + entry->len + 1, sender->user, user_size);
 	if (!old || !old->is_present || !state_is(claim->state, old->state, old->len))
 		presence->version++;
 	if (old)
@@ -112,7 +115,7 @@ static bool claim_apply(struct presence *presence, struct presence_sender *sende
 			entry_withdraw(presence, old, old->heard_ms);
 		return true;
 	}
-	if (old && old->is_present && strcmp(old->sender->user, sender->user) != 0)
+	if (old && strcmp(old->user, sender->user) != 0)
 		return true;
 	if (!old && presence->n_entries >= PRESENCE_ENTRIES_MAX)
 		return true;

@@ -22,6 +22,7 @@ struct presence_entry {
 	struct list node;
 	uint64_t client, clock, heard_ms;
 	struct presence_sender *sender; /* NULL once that has closed */
+	const char *user;               /* nobody else may replace it, even then */
 	bool is_present; /* if not, it stays for a while, to outdate late echoes */
 	bool is_changed;
 	size_t len;

@@ -54,6 +54,20 @@ teardown() {
 	cmp copy large
 }
 
+@test "a user's cell named collab keeps its name, and gets no edit" {
+	mesh_up 1
+	talks_build
+	cell -q run "$dir/talks"
+	cell -q retire collab
+	mkdir "$dir/collab"
+	cp "$CELL_BUILD/cells/greeter/greeter" "$dir/collab"
+	sed 's/^name = .*/name = collab/' "$CELL_BUILD/cells/greeter/greeter.cell" >"$dir/collab/collab.cell"
+	cell -q run "$dir/collab"
+	cell call collab greet '{"name": "Ada"}'
+	run ! cell call talks edit '{"id": "a", "verb": "title", "text": "a"}'
+	[[ $output == *"a user's cell has that name"* ]]
+}
+
 @test "a restored mesh has its documents, and takes new edits" {
 	servers_new 1
 	put a "$(typed 1 0 a)"

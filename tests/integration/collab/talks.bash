@@ -4,7 +4,7 @@
 load "$CELL_TOP/tests/lib/http"
 
 talks_build() {
-	MANIFEST='[uses]\ncollab = app\n[serves]\nremote = */*' \
+	MANIFEST='[uses]\ncollab = app' \
 		http_build talks "$CELL_TOP/tests/integration/collab/talks.c"
 }
 

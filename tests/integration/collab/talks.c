@@ -6,8 +6,10 @@
 #include <string.h>
 
 [[cell::service("talks")]];
+[[auth::role("presenter", may = ["decks:edit"])]];
+[[auth::role("attendee")]];
 
-struct [[collab::live("deck", write = "presenter", read = "attendee")]] deck {
+struct [[collab::live("deck", write = "decks:edit", read = "attendee")]] deck {
 	[[collab::text]] const char *title;
 	[[collab::presence]] uint32_t slide;
 };
@@ -39,6 +41,11 @@ static int diary_access(struct cell_call *call, const char *id, enum collab_acce
 
 	if (err)
 		return err;
+	/* A table may fail in these ways. */
+	if (strcmp(id, "busy") == 0)
+		return CELL_ABORTED;
+	if (strcmp(id, "gone") == 0)
+		return CELL_NOT_FOUND;
 	if (strcmp(auth_user(call), id) == 0)
 		*ret_access = COLLAB_WRITE;
 	else if (strcmp(auth_user(call), board.label) == 0)

@@ -67,6 +67,14 @@ board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
 	[ "$(board .body)" = abcc ]
 }
 
+@test "a repeated edit does nothing, even if the first one changed nothing" {
+	for _ in 1 2; do
+		edit clear '"key": "job-1"'
+		edit append '"text": "a", "key": "job-1"'
+	done
+	[ "$(board .body)" = a ]
+}
+
 @test "only a public document opens without a user" {
 	[ "$(http_code /collab/deck/a)" = 401 ]
 	[ "$(http_code /collab/diary/a)" = 401 ]
@@ -96,7 +104,12 @@ board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
 			return cell_exit(call, app_turn(call) ?: pad_read(call, "a", &pad)) || pad.page != 2;
 		}
 	C
-	cell build --fix
+	run -0 cell build --fix
+	[[ $output == *'no role is declared'* ]]
+	sed -i '1i [[auth::role("stuff")]];' pad.h
+	run ! cell build
+	[[ $output == *"did you mean 'stuff'"* ]]
+	sed -i s/stuff/staff/ pad.h
 	cell test
 	echo 'struct [[collab::live("pad", public = true)]] twin { int32_t page; };' >twin.c
 	run ! sh -c 'cell build && cell run --new .'

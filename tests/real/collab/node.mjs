@@ -115,6 +115,14 @@ test("the program's function decides, and may change its mind", async () => {
   assert.equal(text(owner, "body"), "Dear");
 });
 
+test("a passing failure does not make a client give up", async () => {
+  const client = begin("/collab/diary", "busy", ada);
+
+  assert.equal(await closeCode(client), 4503);
+  client.disconnect();
+  assert.equal(await closeCode(begin("/collab/diary", "gone", ada)), 4404);
+});
+
 test("the last edits of a client that leaves are kept", async () => {
   const client = await open("/collab/deck", "d", ada);
 
@@ -122,6 +130,27 @@ test("the last edits of a client that leaves are kept", async () => {
   close(client);
   const next = await open("/collab/deck", "d", bob);
   await until(() => text(next).length === 1000);
+});
+
+test("a message may be as large as a document, and a larger one is final", async () => {
+  const writer = await open("/collab/deck", "large", ada);
+  const reader = await open("/collab/deck", "large", bob);
+
+  writer.doc.getText("title").insert(0, "x".repeat(6 << 20));
+  await until(() => reader.doc.getText("title").length === 6 << 20);
+  for (const mebibytes of [8.5, 10]) {
+    const sender = await open("/collab/deck", "larger", ada);
+
+    sender.doc.getText("title").insert(0, "x".repeat(mebibytes * 2 ** 20));
+    assert.equal(await closeCode(sender), 4400);
+  }
+});
+
+test("an encoded room is the document that C means", async () => {
+  const id = "x/y 100% %2F";
+
+  await edit(url, { id, verb: "title", text: "one" });
+  assert.equal(text(await open("/collab/deck", encodeURIComponent(id), bob)), "one");
 });
 
 test("a browser gets the values of C in its own types", async () => {
@@ -163,6 +192,7 @@ test("C reads values of other types as absent", async () => {
     ratio: 2,
     tags: ["a\ufffd", "", ""],
   });
+  assert.match(cell("collab", "show", "talks/board/f"), /"done": ?"yes"/);
   await edit(url, { id: "f", verb: "insert", at: 7, text: "a" });
   await until(() => text(client, "body") === "\0😀ab");
 });

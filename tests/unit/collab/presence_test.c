@@ -41,6 +41,16 @@ TEST(lets_only_the_same_user_replace_a_state)
 	presence_deinit(&presence);
 }
 
+TEST(keeps_a_client_for_its_user_while_it_connects_again)
+{
+	presence_init(&presence);
+	ck_assert(claim(&ada, 1, 1, "{}"));
+	presence_leave(&presence, &ada, 0);
+	ck_assert(!claim(&bob, 1, 100, "{}"));
+	ck_assert(claim(&ada_again, 1, 2, "{}"));
+	presence_deinit(&presence);
+}
+
 TEST(answers_a_late_echo_with_the_removal)
 {
 	presence_init(&presence);
