@@ -60,7 +60,7 @@ static int edit_send(struct cell_call *call, const struct cell_collab_member *me
 	do
 		err = collab_members_change(call, &edit);
 	while (should_retry(call, err, &until_ns));
-	return err;
+	return denial_explain(call, err);
 }
 
 int cell_collab_set(struct cell_call *call, const struct cell_collab_member *member,

@@ -114,7 +114,7 @@ static int view_await(struct cell_call *call, const struct collab_query *query,
 			err = collab_members_read(call, query, ret_view);
 		while (should_retry(call, err, &until_ns));
 		if (err || ret_view->version != query->seen)
-			return err;
+			return denial_explain(call, err);
 	}
 }
 

@@ -1,5 +1,6 @@
 /* The handler of a document's WebSocket. It decides on access, and reads no message. */
 #include "collab.h"
+#include "retry.h"
 
 #include <cell/auth.h>
 #include <cell/cell.h>
@@ -189,5 +190,6 @@ int cell_collab_relay(struct cell_call *call, const struct cell_collab_route *ro
 		err = relay_step(&relay);
 	if (!err)
 		err = cell_stream_end(relay.document, NULL);
+	err = denial_explain(call, err);
 	return refusal_adopt(call, err, cell_error(call)->text);
 }

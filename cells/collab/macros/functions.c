@@ -2,6 +2,7 @@
 #include "../client/collab.h"
 #include "macros.h"
 
+#include <cell/cell.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/strbuf.h>
 #include <errno.h>
@@ -180,7 +181,31 @@ static const char *program_of(const struct cell_macro_work *work)
 	return cell_macro_service(work) ?: "";
 }
 
-int functions_text(struct cell_macro_work *work, const char *kind, const char **ret_text)
+static const char *stored_type_of(const struct cell_macro_member *member)
+{
+	if (shape_of(member) == CELL_COLLAB_TEXT)
+		return "Y.Text";
+	if (member->kind == CELL_MEMBER_TEXT)
+		return "string";
+	return member->kind == CELL_MEMBER_BOOL ? "bool" : "number";
+}
+
+static int stored_add(struct cell_macro_work *work, const char *kind,
+		      const struct cell_macro_member *member, struct macro_kept_of *stored)
+{
+	const struct macro_kept line = {
+		.key = cell_macro_printf(work, "member %s.%s", kind, member->at->name),
+		.value = cell_macro_printf(work, "%s%s", stored_type_of(member),
+					   member->is_repeated ? "[]" : ""),
+	};
+
+	if (!line.key || !line.value)
+		return -ENOMEM;
+	return cell_append(cell_macro_call(work), stored->n_kept, stored->kept, line);
+}
+
+int functions_text(struct cell_macro_work *work, const char *kind,
+		   struct macro_kept_of *stored, const char **ret_text)
 {
 	const struct macro_type *type =
 		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
@@ -202,6 +227,9 @@ int functions_text(struct cell_macro_work *work, const char *kind, const char **
 		if (fault)
 			return cell_macro_refuse_member(work, member.at->name, "'%s' %s",
 							member.at->name, fault);
+		if (shape_of(&member) != CELL_COLLAB_PRESENCE &&
+		    stored_add(work, kind, &member, stored) < 0)
+			return -ENOMEM;
 		row_put(&out, &member);
 		for (const struct verb *verb = verbs; verb->name; verb++)
 			if (verb->shapes & 1u << shape_of(&member))

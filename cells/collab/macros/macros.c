@@ -65,6 +65,9 @@ static int live_check(struct cell_macro_work *work, const struct macro_attribute
 			work, mine, NULL,
 			"say who may open it, with `write`, `read`, `access` "
 			"or `public = true`");
+	if (!live->access && cell_macro_argument(work, mine, "recheck"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "`recheck` needs a function in `access`");
 	return role_check(work, mine, "write") ?: role_check(work, mine, "read");
 }
 
@@ -73,7 +76,7 @@ static int live_plan(struct cell_macro_work *work, const struct macro_attribute 
 {
 	const struct live_arguments *live = arguments;
 	const char *text;
-	const int err = functions_text(work, live->name, &text);
+	const int err = functions_text(work, live->name, &(struct macro_kept_of){ 0 }, &text);
 
 	if (err)
 		return err;
@@ -85,8 +88,10 @@ static int live_expand(struct cell_macro_work *work, const struct macro_attribut
 		       const void *arguments)
 {
 	const struct live_arguments *live = arguments;
+	struct macro_kept_of stored = { 0 };
 	const char *text;
-	const int err = functions_text(work, live->name, &text);
+	const int err = functions_text(work, live->name, &stored, &text)
+				?: lock_update(work, mine, &stored);
 
 	if (err)
 		return err;

@@ -11,9 +11,16 @@ struct live_arguments {
 	bool is_public;
 };
 
-/* The typed functions of the declared struct, as C. Returns 0, or negative after a refusal.
+/*
+ * The typed functions of the declared struct, as C. STORED gets its lines of the lock.
+ * Returns 0, or negative after a refusal.
  */
-int functions_text(struct cell_macro_work *work, const char *kind, const char **ret_text);
+int functions_text(struct cell_macro_work *work, const char *kind,
+		   struct macro_kept_of *stored, const char **ret_text);
+
+/* Keep STORED in the lock. Refuses if one member has gone and another has come. */
+int lock_update(struct cell_macro_work *work, const struct macro_attribute *mine,
+		const struct macro_kept_of *stored);
 
 /* The handler of the WebSocket, with its route and its guard. These return as the kit's do.
  */

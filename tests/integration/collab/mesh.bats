@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Documents on servers: cell-collab(8).
 # second tier: takes long
-# shellcheck disable=SC2046,SC2154 # lists of words, which the helpers set
+# shellcheck disable=SC2034,SC2046,SC2154 # lists of words, which the helpers set
 
 load "$CELL_TOP/tests/integration/backup/mesh"
 load clients
@@ -52,6 +52,18 @@ teardown() {
 	cell retire collab
 	until_so 120 mesh_on 1 cell collab export talks/deck/large "$PWD/copy"
 	cmp copy large
+}
+
+@test "a node without collab blames itself, and not the visitor" {
+	servers_start 2
+	mesh_on 2 cell -q run collab
+	talks_build
+	cell -q run "$dir/talks"
+	url=$(cell http address)
+	cell -q disable collab
+	until_so 60 prints 500 http_code /boards/a
+	run ! cell call talks show '{"id": "a"}'
+	[[ $output == *'enable the cell collab on this node'* ]]
 }
 
 @test "a user's cell named collab keeps its name, and gets no edit" {

@@ -111,6 +111,13 @@ board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
 	[[ $output == *"did you mean 'stuff'"* ]]
 	sed -i s/stuff/staff/ pad.h
 	cell test
+	sed -i 's/int32_t page;/& [[collab::text]] const char *body;/' pad.h
+	cell build
+	sed -i 's/..collab::text..//' pad.h
+	run ! cell build
+	[[ $output == *'pad.body (string) would not have the content of member pad.body (Y.Text)'* ]]
+	sed -i '/member pad.body/d' .cell/collab.schema.lock
+	cell build
 	echo 'struct [[collab::live("pad", public = true)]] twin { int32_t page; };' >twin.c
 	run ! sh -c 'cell build && cell run --new .'
 	[[ $output == *CollabPad* ]]

@@ -14,6 +14,7 @@ TEST_EXPANSIONS(names_a_wrong_argument, expansion_kit(&collab_kit), "",
 	{ WITH("\"deck\", public = true, read = \"a\""), .refuses = "remove one of the two" },
 	{ WITH("\"deck\", write = \"a, b\""), .refuses = "name one role" },
 	{ WITH("\"deck\", public = true, path = \"/d/{id}\""), .refuses = "the id follows it" },
+	{ WITH("\"deck\", public = true, recheck = \"1s\""), .refuses = "needs a function" },
 	{ WITH("\"deck\", public = true"), .refuses = "belongs to no service" });
 
 TEST_EXPANSIONS(names_a_wrong_member, expansion_kit(&collab_kit), "",
