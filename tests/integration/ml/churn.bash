@@ -33,7 +33,7 @@ judge() {
 	cell call -t 60s churn judge "$(jq -n "{calls: 3, spend: 0, city: \"Oslo\", country: \"NO\"} + {${1:-}}")" |
 		jq -r .text
 }
-verdict() { judge | cut -d " " -f 2; }
+verdict() { judge '' | cut -d " " -f 2; }
 
 # run_hold: start a run that cannot end, because the processes $stopped of blob stand still
 run_hold() {
