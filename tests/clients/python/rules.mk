@@ -36,7 +36,7 @@ $(PY_OUT)/newest.stamp $(PY_OUT)/linters.stamp: $(PY_OUT)/%.stamp: $(PY_DIR)/req
 PY_RUFF := RUFF_NO_CACHE=true $(PY_OUT)/linters/bin/ruff -q
 PY_TYPED := .ci/plan.py clients/python/src clients/python/tests $(PY_DIR) $(wildcard cells/examples/bank-hosted/*/*.py)
 PY_TYPED += tests/integration/s3/server.py tests/integration/egress/proxy.py
-PY_TYPED += tests/integration/ai/server.py
+PY_TYPED += tests/integration/ai/chat_server.py
 PY_WRITTEN := $(PY_TYPED) tests/clients/conformance tests/real/models $(wildcard tests/bench/*.py tests/bench/clients/*.py tests/bench/clients/python)
 PY_WRITTEN += tests/real/ai
 # Scripts of stories need no annotations.

@@ -1,4 +1,4 @@
-"""chat_server.py FOLDER: a mock of chat completions. It writes FOLDER/port, and logs to FOLDER/asked.
+"""chat_server.py FOLDER: a mock of chat completions. It writes FOLDER/port and FOLDER/asked.
 
 The files FOLDER/review and FOLDER/test have its answers, or the name of a fault.
 """
