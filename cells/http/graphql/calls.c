@@ -14,6 +14,7 @@
 #include <cell/hook.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/log.h>
 #include <strings.h>
 
 /* Calls of one level that are under way at a time. */
@@ -237,6 +238,9 @@ int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
 	call = cell_within_ms(call, CELL_CALL_TIMEOUT_MS);
 	while ((level.n = gql_run_next(run, &level.wanted)))
 		level_run(&level, call);
+	if (gql_run_fault(run))
+		cell_log(CELL_LOG_WARN, "graphql", "reply_refused", "reason=\"%s\"",
+			 gql_run_fault(run));
 	if (gql_run_response(run, ret_json) < 0)
 		return -ENOMEM;
 	/* Sending makes a copy, and may wait for the client. */

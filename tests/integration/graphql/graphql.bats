@@ -102,6 +102,11 @@ status_only=(-o /dev/null -w '%{http_code}')
 	until_so 30 grep -rq 'call_failed.*Broken.*hidden' "$CELL_RUNDIR/log"
 }
 
+@test "a list of the wrong length is logged" {
+	[ "$(ask '{ user(id: "999999") { orders { id } } }' "${as[@]}" | codes)" = INTERNAL ]
+	until_so 30 grep -rq 'reply_refused.*User.orders got a list of 1' "$CELL_RUNDIR/log"
+}
+
 @test "a resolver gets headers, the address and its own key, but no credential" {
 	[ "$(ask 'mutation { greet { text } }' "${as[@]}" -H 'X-Tenant: north' -D head | jq -r .data.greet.text)" = \
 		"shop:$name|127.0.0.1|north|" ]

@@ -65,6 +65,9 @@ static int orders(struct cell_call *call, const struct user_list *in, struct ord
 		const struct order order = { .id = 7000 + in->users[i].id, .buyer = in->users[i] };
 		struct order_list list = { 0 };
 
+		/* A mistake: this user gets no list. */
+		if (in->users[i].id == 999999)
+			continue;
 		err = cell_append(call, list.n_orders, list.orders, order);
 		if (!err)
 			err = cell_append(call, out->n_lists, out->lists, list);

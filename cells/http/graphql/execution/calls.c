@@ -202,6 +202,7 @@ static void batch_take(struct gql_run *run, struct gql_queue *first)
 			run->arena,
 			"the resolver of %s.%s got a list of %zu, but returned a list of %zu",
 			node->owner->name, node->field->name, n_parents, n_items);
+	run->fault = failure.message;
 	batch_fail(run, first, failure);
 }
 
@@ -219,4 +220,9 @@ void gql_calls_take(struct gql_run *run)
 			queue->results[i] =
 				result_of(run, &run->calls[queue->first_call + i]);
 	}
+}
+
+const char *gql_run_fault(const struct gql_run *run)
+{
+	return run->fault;
 }

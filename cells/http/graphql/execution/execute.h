@@ -92,5 +92,8 @@ struct gql_run *gql_run_new(const struct gql_request *request, struct cell_arena
 /* Take the outcomes of the last level. Returns how many calls the next has; 0 at the end. */
 size_t gql_run_next(struct gql_run *run, struct gql_call **ret_calls);
 
+/* The last reason why a reply did not fit its list of parents, for the log. Or NULL. */
+const char *gql_run_fault(const struct gql_run *run);
+
 /* {"data":...,"errors":[...]}, with a NUL behind it. Call it once. Returns 0 or -ENOMEM. */
 int gql_run_response(struct gql_run *run, struct cell_bytes *ret_json);

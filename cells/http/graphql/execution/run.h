@@ -39,6 +39,7 @@ struct gql_run {
 
 	size_t calls_left, results_left, traffic_left_bytes;
 	const char *abort_reason; /* NULL while all is well */
+	const char *fault;
 };
 
 /* End RUN, which has no memory left. Or which has passed its LIMIT of THINGS. */
