@@ -220,6 +220,23 @@ test("presence that nests deeply does not hide the others", async () => {
   assert.deepEqual(await get(`${url}/decks/h/slides/2`), { text: "ada" });
 });
 
+test("with the manual's lines, a client that connects again sees an idle peer", async () => {
+  const idle = await open("/collab/deck", "idle", ada);
+  const provider = await open("/collab/deck", "idle", bob);
+  const sees = () => provider.awareness.states.has(idle.doc.clientID);
+
+  provider.on("status", () => {
+    const { meta, states, clientID } = provider.awareness;
+    for (const id of meta.keys()) if (id !== clientID && !states.has(id)) meta.delete(id);
+  });
+  idle.awareness.setLocalStateField("slide", 1);
+  await until(sees);
+  provider.ws?.close();
+  await closeCode(provider);
+  await until(() => provider.synced);
+  assert(sees());
+});
+
 test("a client comes back after each cell on its way has stopped", async () => {
   const client = await open("/collab/deck", "i", ada);
 
