@@ -1,8 +1,10 @@
 /* The methods of the node's owner, and `cell app remove --data`. */
+#include "document.h"
 #include "name.h"
 #include "route.h"
 
 #include <cell/internal/erase.h>
+#include <cell/internal/text.h>
 
 static int owner_check(struct cell_call *call)
 {
@@ -11,20 +13,53 @@ static int owner_check(struct cell_call *call)
 	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
 }
 
-static int entry_send(struct cell_call *, const struct head *head, void *out)
+struct listing {
+	const struct collab *collab;
+	struct collab_entry_sink *out;
+	const char **silent; /* nodes that are not asked again */
+	size_t n_silent;
+};
+
+/* A row still names its owner after a crash or a restore. */
+static bool is_open(struct listing *listing, struct cell_call *call, const struct head *head)
 {
+	struct collab_name name;
+	const char *node;
+	int err;
+
+	if (!*head->owner || strings_have(listing->silent, listing->n_silent, head->owner))
+		return false;
+	if (strcmp(head->owner, listing->collab->node) == 0)
+		return document_is_here(listing->collab, head->name);
+	err = name_split(head->name, cell_arena(call), &name, cell_error_slot(call))
+		      ?: route_probe(call, head->owner, &name, NULL);
+	if (!err || err == CELL_NOT_FOUND)
+		return !err;
+	node = cell_arena_strdup(cell_arena(call), head->owner);
+	if (node)
+		(void)cell_append(call, listing->n_silent, listing->silent, node);
+	return false;
+}
+
+static int entry_send(struct cell_call *call, const struct head *head, void *userdata)
+{
+	struct listing *listing = userdata;
 	const struct collab_entry entry = { .name = head->name,
-					    .owner = head->owner,
+					    .owner = is_open(listing, call, head)
+							     ? head->owner
+							     : "",
 					    .stored_bytes = head->size_bytes,
 					    .records = head->next - head->first,
 					    .changed_us = head->changed };
 
-	return entry.records ? collab_entry_send(out, &entry) : 0;
+	return entry.records ? collab_entry_send(listing->out, &entry) : 0;
 }
 
-static int list(struct cell_call *call, void *, struct collab_entry_sink *out)
+static int list(struct cell_call *call, void *collab, struct collab_entry_sink *out)
 {
-	return owner_check(call) ?: store_each(call, "", entry_send, out);
+	struct listing listing = { .collab = collab, .out = out };
+
+	return owner_check(call) ?: store_each(call, "", entry_send, &listing);
 }
 
 static int existence_check(struct cell_call *call, const struct collab_name *name)

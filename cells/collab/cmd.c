@@ -1,4 +1,5 @@
 /* cell collab: live documents. See cell-collab(1). */
+#include "../../core/libcell-json/schema.h"
 #include "bounds.h"
 #include "name.h"
 
@@ -8,7 +9,11 @@
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <fcntl.h>
+#include <ops.cell.h>
+#include <stdio.h>
 #include <string.h>
+
+#define SCHEMA_MS 10000
 
 #define DOCUMENT "DOCUMENT", .help = "PROGRAM/KIND/ID, as `cell collab list` shows it"
 
@@ -122,12 +127,41 @@ static int document_export(struct command *command, const char *path)
 	return err ? path_fail(&command->error, err, "write", path) : 0;
 }
 
+/* Only a warning: documents may arrive before their program. */
+static void kind_check(struct command *command)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), SCHEMA_MS);
+	const struct schema_method *method;
+	struct ops_schema_report report;
+	struct collab_name name;
+	struct schema *schema;
+	char wanted[128];
+
+	if (name_split(command_arg(command, 0), cell_arena(call), &name, NULL) < 0)
+		return;
+	if (ops_schema(cell_to(call, name.program, 0), &report) < 0 ||
+	    schema_parse(&schema, report.file_descriptor_set, report.n_file_descriptor_set,
+			 report.services, report.n_services, cell_error_slot(call)) < 0) {
+		command_note(command, "imported, but cannot ask %s for its kinds: %s",
+			     name.program, cell_error(call)->text);
+		return;
+	}
+	/* Each kind has a method for its WebSocket. */
+	(void)snprintf(wanted, sizeof wanted, "collab_%s", name.kind);
+	if (schema_find_method(schema, wanted, &method, cell_error_slot(call)) ==
+	    CELL_NOT_FOUND)
+		command_note(command, "imported, but %s declares no kind '%s'", name.program,
+			     name.kind);
+	schema_release(schema);
+}
+
 static int document_import(struct command *command, const char *path)
 {
 	uint8_t *bytes =
 		cell_arena_alloc(cell_arena(command_call(command)), DOCUMENT_BYTES_MAX + 1);
 	int fd = STDIN_FILENO;
 	ssize_t len;
+	int err;
 
 	if (!bytes)
 		return no_memory(&command->error, "a document");
@@ -144,9 +178,12 @@ static int document_import(struct command *command, const char *path)
 		return command_fail(command, CELL_OUT_OF_RANGE,
 				    "%s has more than the limit of %u bytes", path,
 				    DOCUMENT_BYTES_MAX);
-	return run(command, COLLAB_ACTION_IMPORT,
-		   (struct cell_bytes){ .at = bytes, .len = (size_t)len },
-		   &(struct collab_reply){ 0 });
+	err = run(command, COLLAB_ACTION_IMPORT,
+		  (struct cell_bytes){ .at = bytes, .len = (size_t)len },
+		  &(struct collab_reply){ 0 });
+	if (!err)
+		kind_check(command);
+	return err;
 }
 
 static int act(struct command *command)

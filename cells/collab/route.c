@@ -42,6 +42,20 @@ static int name_authorize(struct cell_call *call, const struct collab_name *give
 	return 0;
 }
 
+int route_probe(struct cell_call *call, const char *node, const struct collab_name *name,
+		struct cell_call **ret_remote)
+{
+	const char *peer = cell_arena_printf(cell_arena(call), COLLAB_CELL "@%s", node);
+	int err;
+
+	if (!peer)
+		return no_memory(cell_error_slot(call), "a name");
+	err = collab_peer_probe(cell_within_ms(cell_to(call, peer, 0), PROBE_MS), name);
+	if (!err && ret_remote)
+		*ret_remote = cell_to(call, peer, 0);
+	return err;
+}
+
 /* Leaves OWNER empty if another node was quicker. */
 static int owner_ask(struct collab *collab, struct cell_call *call,
 		     const struct collab_name *name, const char *text, struct owner *owner)
@@ -58,15 +72,7 @@ static int owner_ask(struct collab *collab, struct cell_call *call,
 	}
 	is_takeover = *head.owner && strcmp(head.owner, collab->node) != 0;
 	if (is_takeover) {
-		const char *peer =
-			cell_arena_printf(cell_arena(call), COLLAB_CELL "@%s", head.owner);
-
-		if (!peer)
-			return no_memory(cell_error_slot(call), "a name");
-		err = collab_peer_probe(cell_within_ms(cell_to(call, peer, 0), PROBE_MS),
-					name);
-		if (!err)
-			owner->remote = cell_to(call, peer, 0);
+		err = route_probe(call, head.owner, name, &owner->remote);
 		if (!err || cell_call_is_cancelled(call))
 			return err;
 		is_takeover = !document_is_here(collab, text);

@@ -15,3 +15,7 @@ int route_run(struct collab *collab, struct cell_call *call,
 /* The same for the program that REQUEST names, whoever calls. */
 int route_run_trusted(struct collab *collab, struct cell_call *call,
 		      const struct collab_request *request, struct collab_reply *ret_reply);
+
+/* 0 if the other NODE has NAME open. *RET_REMOTE, unless NULL, then calls that node. */
+int route_probe(struct cell_call *call, const char *node, const struct collab_name *name,
+		struct cell_call **ret_remote);

@@ -4,6 +4,7 @@ collab_HEADERS := libyrs.h
 collab_DEBS := cbindgen ca-certificates
 collab_NEEDS := the crate yffi, and Rust 1.95 to build that
 collab_DRIVER := yes
+collab_ARCHIVES := $(COMMAND_LIB)
 collab_CMD_SOURCES := cells/collab/name.c
 collab_IMPURE := admin content document job metrics route session writer
 collab_IMPURE += typed/service worker/packet worker/process worker/serve

@@ -23,31 +23,25 @@ static void root_close(struct root *root)
 		ytransaction_commit(root->txn);
 }
 
-static bool has_characters(const struct root *root)
-{
-	char *text = ytext_string(root->branch, root->txn);
-	const bool has = *text;
-
-	ystring_destroy(text);
-	return has;
-}
-
-static int root_open(struct root *root, YDoc *doc, const char *kind,
+static int root_open(struct root *root, struct replica *replica, const char *kind,
 		     const struct collab_member *member, struct cell_error *err)
 {
+	YDoc *doc = replica->doc;
+
 	switch (member->shape) {
 	case COLLAB_SHAPE_PLAIN: root->branch = ymap(doc, kind); break;
 	case COLLAB_SHAPE_TEXT: root->branch = ytext(doc, member->name); break;
 	case COLLAB_SHAPE_LIST: root->branch = yarray(doc, member->name); break;
 	default: return cell_fail(err, CELL_INVALID_ARGUMENT, "it is not a stored member");
 	}
-	root->txn = ydoc_write_transaction(doc, 0, NULL);
 	if (member->shape == COLLAB_SHAPE_TEXT && ytype_kind(root->branch) != Y_TEXT)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "it is not a Y.Text");
 	/* yrs never ends its walk through an array that has the characters of an emoji. */
 	if (member->shape == COLLAB_SHAPE_LIST &&
-	    (ytype_kind(root->branch) != Y_ARRAY || has_characters(root)))
+	    (ytype_kind(root->branch) != Y_ARRAY ||
+	     replica_has_characters(replica, member->name)))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "it is not a Y.Array");
+	root->txn = ydoc_write_transaction(doc, 0, NULL);
 	return 0;
 }
 
@@ -68,7 +62,7 @@ static int content_read(const struct root *root, const struct collab_member *mem
 	return 0;
 }
 
-int typed_read(YDoc *doc, struct cell_bytes input, struct cell_arena *arena,
+int typed_read(struct replica *replica, struct cell_bytes input, struct cell_arena *arena,
 	       struct cell_bytes *ret_output, struct cell_error *err)
 {
 	struct collab_content *members;
@@ -88,7 +82,7 @@ int typed_read(YDoc *doc, struct cell_bytes input, struct cell_arena *arena,
 
 		if (member->shape == COLLAB_SHAPE_PRESENCE)
 			continue;
-		r = root_open(&root, doc, query.name->kind, member, err)
+		r = root_open(&root, replica, query.name->kind, member, err)
 			    ?: content_read(&root, member, arena, &members[i], err);
 		/* Content of another type counts as absent. */
 		if (r < 0 && r != CELL_INVALID_ARGUMENT)
@@ -194,7 +188,7 @@ static int member_edit(const struct root *root, const struct collab_edit *edit,
 	return 0;
 }
 
-int typed_edit(YDoc *doc, struct cell_bytes input, struct cell_arena *arena,
+int typed_edit(struct replica *replica, struct cell_bytes input, struct cell_arena *arena,
 	       struct cell_error *err)
 {
 	cell_cleanup(root_close) struct root root = { 0 };
@@ -206,7 +200,7 @@ int typed_edit(YDoc *doc, struct cell_bytes input, struct cell_arena *arena,
 	if (!edit.name || !edit.member)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the edit needs a name and a member");
-	r = root_open(&root, doc, edit.name->kind, edit.member, err)
+	r = root_open(&root, replica, edit.name->kind, edit.member, err)
 		    ?: member_edit(&root, &edit, arena, err);
 	return r < 0 ? cell_wrap(err, r, "member '%s'", edit.member->name) : 0;
 }

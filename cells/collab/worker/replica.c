@@ -5,6 +5,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <jansson.h>
+#include <string.h>
 
 static const struct cell_bytes empty_vector;
 
@@ -217,7 +218,45 @@ int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct ce
 	return 0;
 }
 
+static bool copy_has_characters(struct replica *replica, const char *name)
+{
+	YDoc *copy = replica_need(doc_new(replica_difference(replica, empty_vector)));
+	json_auto_t *text = branch_show(copy, ytext(copy, name));
+
+	ydoc_destroy(copy);
+	return json_string_length(text) > 0;
+}
+
+bool replica_has_characters(struct replica *replica, const char *name)
+{
+	const Branch *root = yarray(replica->doc, name);
+	YTransaction *txn;
+	char *text;
+	bool has;
+
+	/* ytext_string() is faster, but aborts at a NUL. */
+	if (replica->has_nul)
+		return copy_has_characters(replica, name);
+	txn = ydoc_read_transaction(replica->doc);
+	text = ytext_string(root, txn);
+	has = *text;
+	ystring_destroy(text);
+	ytransaction_commit(txn);
+	return has;
+}
+
 /* ---- changing ---- */
+
+static bool run_has_nul(const struct update_run *run)
+{
+	for (size_t i = 0; i < run->n_blocks; i++) {
+		const struct cell_bytes text = run->blocks[i].text;
+
+		if (text.len && memchr(text.at, 0, text.len))
+			return true;
+	}
+	return false;
+}
 
 static struct cell_bytes repaired(struct replica *replica, struct update *update)
 {
@@ -262,6 +301,8 @@ int replica_apply(struct replica *replica, struct cell_bytes bytes, bool may_tri
 	replica->is_touched = true;
 	if (!clocks_add(&replica->clocks, &update))
 		return no_memory(err, "an update");
+	for (size_t i = 0; i < update.n_runs; i++)
+		replica->has_nul |= run_has_nul(&update.runs[i]);
 	has_split = clocks_split(&replica->clocks, &update);
 	if (has_split && doc_repair(replica, err) < 0)
 		return inconsistent(err);

@@ -9,6 +9,7 @@ struct replica {
 	YDoc *doc;
 	YTransaction *txn; /* that of replica_apply(), until replica_commit() */
 	struct clocks clocks;
+	bool has_nul; /* some text has had one */
 	/* The rest belongs to one request. */
 	struct cell_arena arena;
 	struct cell_bytes *changes; /* the updates that yrs has made of its transactions */
@@ -34,6 +35,9 @@ int replica_apply(struct replica *replica, struct cell_bytes bytes, bool may_tri
 int replica_commit(struct replica *replica, struct cell_error *err);
 /* The same after transactions that the caller has made on `doc`. */
 int replica_adopt(struct replica *replica, struct cell_error *err);
+
+/* Whether a client has used the array NAME as a text. */
+bool replica_has_characters(struct replica *replica, const char *name);
 
 /* Results are in the replica's arena. */
 struct cell_bytes replica_vector(struct replica *replica);

@@ -102,7 +102,7 @@ static int show(struct request *request)
 
 static int members_read(struct request *request)
 {
-	return typed_read(request->replica->doc, request->input, &request->replica->arena,
+	return typed_read(request->replica, request->input, &request->replica->arena,
 			  &request->output, &request->error);
 }
 
@@ -110,7 +110,7 @@ static int member_edit(struct request *request)
 {
 	struct replica *replica = request->replica;
 
-	return typed_edit(replica->doc, request->input, &replica->arena, &request->error)
+	return typed_edit(replica, request->input, &replica->arena, &request->error)
 		       ?: replica_adopt(replica, &request->error);
 }
 

@@ -88,6 +88,8 @@ teardown() {
 	servers_new 2
 	cell collab
 	cell -q restore mesh.tar
+	until_so 60 prints 1 listed a records
+	[ -z "$(listed a owner)" ]
 	until_so 60 put a "$(typed 1 1 b)"
 	[ "$(text_of a)" = ab ]
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The typed functions of collab::live. socket.bats has the clients of its WebSocket.
 
+load clients
 load talks
 load "$CELL_TOP/tests/integration/web/project"
 
@@ -48,6 +49,26 @@ board() { http_get "/boards/$id" | jq -cr "${1:-.}"; }
 	edit append '"text": "x"'
 	edit clear
 	[ "$(board '[.body, .tags, .votes, .done]')" = '[null,null,null,true]' ]
+}
+
+@test "text with a NUL in a list spares the other members" {
+	edit append '"text": "a"'
+	unhex <<<"010101000401$(string tags)$(sized 00F09F9880)00" | cell collab import "talks/board/$id" -
+	[ "$(board)" = '{"body":"a"}' ]
+	cell retire collab
+	run ! edit tag '"text": "b"'
+	[[ $output == *'not a Y.Array'* ]]
+}
+
+@test "an import warns of a kind that no cell declares" {
+	cd "$BATS_TEST_TMPDIR"
+	typed 1 0 a | unhex >a.yjs
+	run -0 cell collab import "talks/deck/$id" a.yjs
+	[ -z "$output" ]
+	run -0 cell collab import "talks/dek/$id" a.yjs
+	[[ $output == *"talks declares no kind 'dek'"* ]]
+	run -0 cell collab import "tolks/deck/$id" a.yjs
+	[[ $output == *'cannot ask tolks'* ]]
 }
 
 @test "a repeated edit counts once, and a waiter goes on, also after a crash" {
