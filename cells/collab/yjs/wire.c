@@ -1,6 +1,5 @@
 #include "wire.h"
 
-
 enum protocol { PROTOCOL_SYNC, PROTOCOL_AWARENESS, PROTOCOL_AUTH, PROTOCOL_QUERY };
 
 uint64_t wire_read_number(struct cell_reader *reader)
