@@ -15,8 +15,14 @@ HEAVY_CHECKS += check-payment
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
 .PHONY: check-real $(LIGHT_CHECKS) $(HEAVY_CHECKS)
+# It takes hours, so it goes on after a failure. REAL_CHECKS='check-a check-b' runs only those.
 check-real:
-	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
+	@failed=; for check in $(REAL_CHECKS); do \
+		began=$$(date +%s); \
+		$(MAKE) --no-print-directory T= $$check || failed="$$failed $$check"; \
+		echo "check-real: $$check: $$(($$(date +%s) - began)) s"; \
+	done; \
+	[ -z "$$failed" ] || { echo "check-real: FAILED:$$failed" >&2; exit 1; }
 
 # The stories of the second tier, at their full size and with the promised time.
 WRITES ?= 1000000
@@ -93,7 +99,6 @@ check-nginx: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats
 
-# Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
 check-prometheus: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=400 sh tests/run.sh tests/real/prometheus.bats
@@ -169,6 +174,7 @@ check-train: everything $(TEST_TOOLS) $(O)/tests/unit/ml/fit_test
 check-payment-short:
 	@CHECKOUTS=120 $(MAKE) --no-print-directory check-payment
 
+# Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
 check-vault: everything $(TEST_TOOLS)
 	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
 		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
