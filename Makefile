@@ -334,6 +334,7 @@ INSTALLED := \
 	$(foreach f,$(CLIENT_HEADERS),data:$(f):include/cell/$(notdir $(f))) \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress secret,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
 	data:$(O)/gen/payment.cell.h:include/cell/payment.cell.h \
+	data:$(O)/gen/chain.cell.h:include/cell/chain.cell.h \
 	data:$(O)/gen/mail.cell.h:include/cell/mail.cell.h \
 	$(foreach f,$(wildcard proto/*.proto proto/google/*/*.proto) $(CLIENT_FILES),data:$(f):share/cell/$(f)) \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \

@@ -1,0 +1,9 @@
+/* chain: calls contracts on Ethereum, and has each transaction mined once. */
+#include <cell/cell.h>
+
+int main(void)
+{
+	struct cell_call *call = cell_open("chain");
+
+	return cell_exit(call, cell_loop_run(call));
+}
