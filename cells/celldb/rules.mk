@@ -1,4 +1,4 @@
-celldb_PROTOS := move replica spread upkeep
+celldb_PROTOS := locator move replica spread upkeep
 # `cell db` is what people type; restoring looks at a store while no cell has it.
 celldb_VERBS := db
 celldb_CMD_LIBS := $(STORE_LIBS)
