@@ -4,6 +4,7 @@
 #include "grant.h"
 #include "partner.h"
 #include "search.h"
+#include "sign.h"
 #include "state.h"
 
 #include <cell/internal/memory.h>
@@ -267,4 +268,6 @@ const struct mesh_handlers federation_handlers = {
 	.rename = rename_mesh,
 	.publish = publish,
 	.find = find,
+	.sign = federation_sign,
+	.verify = federation_verify,
 };
