@@ -1,0 +1,202 @@
+/* The service Admin. */
+#include "account.h"
+#include "budget.h"
+#include "catalog.h"
+#include "quotes.h"
+#include "receipts.h"
+#include "services.h"
+#include "sync.h"
+
+#include <cell/internal/identity.h>
+#include <cell/internal/memory.h>
+
+#define LIST_DEFAULT 100
+
+static int owner_check(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
+}
+
+static int owner_begin(struct market *market, struct cell_call *call)
+{
+	return owner_check(call) ?: market_open(market, call);
+}
+
+/* A revoked mesh has no name, so NAME may be any key. */
+static int key_of(struct cell_call *call, const char *name, const char **ret_key)
+{
+	struct peer peer = { .key = name };
+	uint8_t key[IDENTITY_KEY_SIZE];
+	int err = 0;
+
+	if (identity_parse(key, name, NULL) < 0)
+		err = peer_get(call, name, &peer);
+	*ret_key = peer.key;
+	return err;
+}
+
+static int list_offers(struct cell_call *call, void *market, struct market_offer_list *out)
+{
+	return owner_check(call) ?: catalog_list(market, call, "", out);
+}
+
+static int find(struct cell_call *call, void *market, const struct market_want *in,
+		struct market_candidate_list *out)
+{
+	return owner_check(call) ?: quotes_get(market, call, in, 0, out);
+}
+
+/* ---- statements ---- */
+
+static int line_compare(struct market *market, struct cell_call *call,
+			struct market_statement_line *line)
+{
+	struct market_totals ours, theirs;
+	struct peer peer;
+	int err = peer_get(call, line->key, &peer);
+
+	if (err)
+		return err;
+	line->mesh = peer.name;
+	err = sync_compare(market, call, &peer, &ours, &theirs);
+	if (err)
+		return err;
+	if (totals_agree(&ours, &theirs)) {
+		line->check = MARKET_STATEMENT_LINE_CHECK_AGREES;
+		return 0;
+	}
+	line->check = MARKET_STATEMENT_LINE_CHECK_DIFFERS;
+	return cell_refuse(
+		call, CELL_ABORTED,
+		"it counts other receipts; if no call is in flight, run `cell market sync %s`",
+		peer.name);
+}
+
+static int line_add(struct market *market, struct cell_call *call, const char *key,
+		    struct market_statement *out)
+{
+	struct market_statement_line line = { .mesh = key, .key = key };
+	struct market_totals totals;
+	struct account account;
+	int err;
+
+	if (line_compare(market, call, &line) < 0)
+		line.problem = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+	err = account_get(market, call, key, &account)
+		      ?: account_totals(call, &account, &totals);
+	if (err)
+		return err;
+	line.bought = totals.bought;
+	line.sold = totals.sold;
+	if (account.served > account.sold)
+		line.unsigned_credits = account.served - account.sold;
+	line.paid = account.paid;
+	line.received = account.received;
+	line.balance =
+		(int64_t)(account.sold + account.paid - account.bought - account.received);
+	return cell_append(call, out->n_meshes, out->meshes, line);
+}
+
+static int get_statement(struct cell_call *call, void *market,
+			 const struct market_selection *in, struct market_statement *out)
+{
+	const struct account *accounts;
+	const char *key;
+	size_t n;
+	int err = owner_begin(market, call);
+
+	if (err)
+		return err;
+	if (*in->name)
+		return key_of(call, in->name, &key) ?: line_add(market, call, key, out);
+	err = accounts_list(market, call, &accounts, &n);
+	for (size_t i = 0; !err && i < n; i++)
+		err = line_add(market, call, accounts[i].key, out);
+	return err;
+}
+
+static int list_receipts(struct cell_call *call, void *market,
+			 const struct market_selection *in, struct market_receipt_list *out)
+{
+	const char *key = NULL;
+	const int err = owner_begin(market, call) ?: key_of(call, in->name, &key);
+
+	return err
+		       ?: receipts_list(market,
+					cell_page(call, in->limit ?: LIST_DEFAULT, NULL,
+						  NULL),
+					key, out);
+}
+
+static int sync_with(struct cell_call *call, void *market, const struct market_selection *in,
+		     struct market_synced *out)
+{
+	struct peer peer;
+	const int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
+
+	if (err)
+		return err;
+	return sync_send(market, call, &peer, &out->sent)
+		       ?: sync_fetch(market, call, &peer, &out->fetched);
+}
+
+/* ---- scores and budgets ---- */
+
+static int list_scores(struct cell_call *call, void *market, struct market_score_list *out)
+{
+	const struct account *accounts = NULL;
+	struct mesh_state meshes;
+	size_t n = 0;
+	int err = owner_begin(market, call) ?: accounts_list(market, call, &accounts, &n);
+
+	if (!err && n)
+		err = mesh_show(call, &meshes);
+	for (size_t i = 0; !err && i < n; i++) {
+		const struct account *it = &accounts[i];
+		struct market_score score = { .mesh = it->key,
+					      .good = it->good,
+					      .failed = it->failed,
+					      .wrong = it->wrong };
+		struct peer peer;
+
+		if (meshes_find(&meshes, it->key, &peer))
+			score.mesh = peer.name;
+		if (it->good || it->failed || it->wrong)
+			err = cell_append(call, out->n_scores, out->scores, score);
+	}
+	return err;
+}
+
+static int reset_score(struct cell_call *call, void *market,
+		       const struct market_selection *in)
+{
+	const char *key = NULL;
+	const int err = owner_begin(market, call) ?: key_of(call, in->name, &key);
+
+	return err ?: account_reset_score(market, call, key);
+}
+
+static int list_budgets(struct cell_call *call, void *market, struct market_budget_list *out)
+{
+	return owner_begin(market, call) ?: budgets_list(market, call, out);
+}
+
+static int reset_budget(struct cell_call *call, void *market,
+			const struct market_selection *in)
+{
+	return owner_begin(market, call) ?: budget_refill(market, call, in->name);
+}
+
+const struct market_admin_handlers market_for_owner = {
+	.list_offers = list_offers,
+	.find = find,
+	.get_statement = get_statement,
+	.list_receipts = list_receipts,
+	.sync = sync_with,
+	.list_scores = list_scores,
+	.reset_score = reset_score,
+	.list_budgets = list_budgets,
+	.reset_budget = reset_budget,
+};

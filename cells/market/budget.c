@@ -1,0 +1,184 @@
+#include "budget.h"
+
+#include "scan.h"
+
+#include <cell/internal/memory.h>
+#include <cell/own.h>
+#include <inttypes.h>
+
+/* A hold outlasts its call's deadline by so much. */
+#define HOLD_US (600 * CELL_TIME_SECOND)
+
+struct budget_row {
+	const char *name;
+	uint64_t ceiling, spent;
+	uint64_t n_holds; /* each hold changes the row, so two cannot take the same credits */
+};
+
+enum { COLUMN_SPENT = 2 };
+static const struct cell_column budget_columns[] = {
+	CELL_OWN_COLUMN(budget_row, name, TEXT),
+	CELL_OWN_COLUMN(budget_row, ceiling, UINT64),
+	[COLUMN_SPENT] = CELL_OWN_COLUMN(budget_row, spent, UINT64),
+	CELL_OWN_COLUMN(budget_row, n_holds, UINT64),
+};
+static const struct cell_table_key budget_keys[] = { CELL_OWN_KEY("name", true, 0) };
+static const struct cell_own_table budgets = {
+	CELL_OWN_TABLE("cell_market_budgets", budget_row, budget_columns, budget_keys),
+};
+
+struct hold {
+	const char *budget, *id;
+	uint64_t cost;
+	cell_time expires;
+};
+
+static const struct cell_column hold_columns[] = {
+	CELL_OWN_COLUMN(hold, budget, TEXT),
+	CELL_OWN_COLUMN(hold, id, TEXT),
+	CELL_OWN_COLUMN(hold, cost, UINT64),
+	CELL_OWN_TIME(hold, expires),
+};
+static const struct cell_table_key hold_keys[] = { CELL_OWN_KEY("budget, id", true, 0, 1),
+						   CELL_OWN_EXPIRES(3) };
+static const struct cell_own_table holds = {
+	CELL_OWN_TABLE("cell_market_holds", hold, hold_columns, hold_keys),
+};
+
+int budgets_open(struct market *market, struct cell_call *call)
+{
+	return cell_own_table(call, &budgets, &market->budgets)
+		       ?: cell_own_table(call, &holds, &market->holds);
+}
+
+static int holds_sum(struct market *market, struct cell_call *call, const char *name,
+		     uint64_t *ret_held)
+{
+	struct cell_cursor cursor =
+		scan_like(call, market->holds, &(struct hold){ .budget = name });
+
+	*ret_held = 0;
+	for (const struct hold *hold; (hold = cell_cursor_next(&cursor));)
+		*ret_held += hold->cost;
+	return cell_cursor_end(&cursor);
+}
+
+int budgets_list(struct market *market, struct cell_call *call,
+		 struct market_budget_list *ret_list)
+{
+	struct cell_cursor cursor =
+		cell_table_scan(call, market->budgets, &(struct cell_scan){ 0 });
+	const struct budget_row *row;
+	int err = 0;
+
+	*ret_list = (struct market_budget_list){ 0 };
+	while (!err && (row = cell_cursor_next(&cursor))) {
+		struct market_budget budget = { .name = cell_arena_strdup(cell_arena(call),
+									  row->name),
+						.limit = row->ceiling,
+						.spent = row->spent };
+
+		if (!budget.name)
+			return scan_end(&cursor,
+					no_memory(cell_error_slot(call), "a budget"));
+		err = holds_sum(market, call, budget.name, &budget.held)
+			      ?: cell_append(call, ret_list->n_budgets, ret_list->budgets,
+					     budget);
+	}
+	return scan_end(&cursor, err);
+}
+
+static int spent_clear(struct market *market, struct cell_call *call, const char *name)
+{
+	struct budget_row row = { .name = name };
+	const int err = cell_table_get(call, market->budgets, 0, &row, &row);
+
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, err,
+				   "there is no budget '%.100s'; see `cell market budgets`",
+				   name);
+	row.spent = 0;
+	return err ?: cell_table_put(call, market->budgets, &row);
+}
+
+int budget_refill(struct market *market, struct cell_call *call, const char *name)
+{
+	struct cell_atomic atomic = cell_atomic_begin(call);
+	int err;
+
+	do
+		err = spent_clear(market, call, name);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
+/* ---- one purchase ---- */
+
+static int hold_add(struct market *market, struct cell_call *call, struct purchase *purchase)
+{
+	const uint64_t left_ns = cell_call_left_ns(call);
+	struct hold hold = { .budget = purchase->budget,
+			     .id = purchase->id,
+			     .cost = purchase->cost,
+			     .expires = cell_time_now() + HOLD_US };
+	struct budget_row row = { .name = purchase->budget };
+	int err = cell_table_get(call, market->budgets, 0, &row, &row);
+	uint64_t held;
+
+	purchase->failure = PURCHASE_OWN_FAULT;
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	err = holds_sum(market, call, row.name, &held);
+	if (err)
+		return err;
+	if (row.spent + held + hold.cost > purchase->limit) {
+		purchase->failure = PURCHASE_OVER_BUDGET;
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "the budget has used %" PRIu64 " of %" PRIu64
+				   " credits, and this costs %" PRIu64
+				   "; raise it, or run `cell market refill %s`",
+				   row.spent + held, purchase->limit, hold.cost, row.name);
+	}
+	if (left_ns != UINT64_MAX)
+		hold.expires += (cell_time)(left_ns / 1000);
+	row.ceiling = purchase->limit;
+	row.n_holds++;
+	return cell_table_put(call, market->budgets, &row)
+		       ?: cell_table_put(call, market->holds, &hold);
+}
+
+int budget_hold(struct market *market, struct cell_call *call, struct purchase *purchase)
+{
+	struct cell_atomic atomic;
+	int err;
+
+	if (!purchase->budget || !purchase->cost)
+		return 0;
+	atomic = cell_atomic_begin(call);
+	do
+		err = hold_add(market, call, purchase);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
+int budget_spend(struct market *market, struct cell_call *call,
+		 const struct purchase *purchase)
+{
+	const struct hold hold = { .budget = purchase->budget, .id = purchase->id };
+	const struct budget_row row = { .name = purchase->budget };
+
+	if (!purchase->budget || !purchase->cost)
+		return 0;
+	return cell_table_delete(call, market->holds, &hold)
+		       ?: cell_table_increment(call, market->budgets, &row, COLUMN_SPENT,
+					       (int64_t)purchase->cost);
+}
+
+int budget_release(struct market *market, struct cell_call *call,
+		   const struct purchase *purchase)
+{
+	if (!purchase->budget || !purchase->cost)
+		return 0;
+	return row_remove(call, market->holds,
+			  &(struct hold){ .budget = purchase->budget, .id = purchase->id });
+}

@@ -1,0 +1,22 @@
+/*
+ * Named sums that the whole mesh may spend. A purchase holds its cost before the seller
+ * works. The hold of a buyer that has died expires.
+ */
+#pragma once
+
+#include "purchase.h"
+
+int budgets_open(struct market *market, struct cell_call *call);
+int budgets_list(struct market *market, struct cell_call *call,
+		 struct market_budget_list *ret_list);
+int budget_refill(struct market *market, struct cell_call *call, const char *name);
+
+/* These do nothing for a PURCHASE without a budget. */
+
+/* If the cost does not fit, it sets `failure` and returns CELL_RESOURCE_EXHAUSTED. */
+int budget_hold(struct market *market, struct cell_call *call, struct purchase *purchase);
+/* In the transaction that stores the receipt. It fails if the hold has expired. */
+int budget_spend(struct market *market, struct cell_call *call,
+		 const struct purchase *purchase);
+int budget_release(struct market *market, struct cell_call *call,
+		   const struct purchase *purchase);

@@ -1,0 +1,189 @@
+/* Programs register only at their start, so a file keeps their offers for this cell's next.
+ */
+#include "catalog.h"
+
+#include "offer.h"
+#include "services.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/zone.h>
+#include <core.cell.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define FILE_MAX_BYTES (4 << 20)
+
+static const char *file_path(char path[static PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/offers", cell_state_folder());
+	return path;
+}
+
+static int file_load(struct cell_call *call, struct market_offer_list *ret_list)
+{
+	char path[PATH_MAX], *bytes;
+	size_t len;
+	int err = path_read(file_path(path), FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
+			    cell_error_slot(call));
+
+	*ret_list = (struct market_offer_list){ 0 };
+	if (err)
+		return err == -ENOENT ? 0 : err;
+	err = market_offer_list_type.decode(ret_list, (const uint8_t *)bytes, len, 0,
+					    cell_arena(call), NULL);
+	if (err)
+		return cell_refuse(
+			call, CELL_DATA_LOSS,
+			"%s is damaged; remove it, and restart the cells with offers", path);
+	return 0;
+}
+
+static int file_save(struct cell_call *call, const struct market_offer_list *list)
+{
+	const struct cell_bytes bytes =
+		message_encode(cell_arena(call), &market_offer_list_type, list);
+	char path[PATH_MAX];
+	int err;
+
+	if (!bytes.at || bytes.len > FILE_MAX_BYTES)
+		return no_memory(cell_error_slot(call), "%zu offers", list->n_offers);
+	err = path_put(file_path(path), bytes.at, bytes.len, 0600,
+		       PUT_SYNC | PUT_ONLY_WRITER);
+	return err ? path_fail(cell_error_slot(call), err, "write", path) : 0;
+}
+
+/* ---- instances ---- */
+
+static int instances_list(struct cell_call *call, const char *program,
+			  struct core_instance_page *all)
+{
+	struct core_list_request request = { .cell = program };
+	struct core_instance_page page;
+
+	do {
+		int err = core_list_instances(call, &request, &page);
+
+		for (size_t i = 0; !err && i < page.n_instances; i++) {
+			request.after = page.instances[i].instance;
+			err = cell_append(call, all->n_instances, all->instances,
+					  page.instances[i]);
+		}
+		if (err)
+			return err;
+	} while (page.more);
+	return 0;
+}
+
+static const struct core_instance_info *instance_find(const struct core_instance_page *all,
+						      const char *program, uint64_t id)
+{
+	for (size_t i = 0; i < all->n_instances; i++)
+		if (all->instances[i].instance == id &&
+		    strcmp(all->instances[i].cell, program) == 0)
+			return &all->instances[i];
+	return NULL;
+}
+
+/* A node numbers its instances anew at each start, so the pid must match, too. */
+static enum core_instance_state offer_state(const struct core_instance_page *all,
+					    const struct market_offer *offer)
+{
+	const struct core_instance_info *info =
+		instance_find(all, offer->program, offer->instance);
+
+	return info && info->pid == offer->pid ? info->state : CORE_INSTANCE_STATE_GONE;
+}
+
+int catalog_list(struct market *, struct cell_call *call, const char *program,
+		 struct market_offer_list *ret_list)
+{
+	const int64_t now_s = cell_time_seconds(cell_time_now());
+	struct core_instance_page instances = { 0 };
+	struct market_offer_list stored;
+	int err = file_load(call, &stored);
+
+	*ret_list = (struct market_offer_list){ 0 };
+	if (!err && stored.n_offers)
+		err = instances_list(call, program, &instances);
+	for (size_t i = 0; !err && i < stored.n_offers; i++) {
+		struct market_offer offer = stored.offers[i];
+
+		if (offer_state(&instances, &offer) != CORE_INSTANCE_STATE_READY)
+			continue;
+		offer.open =
+			hours_contain(offer.hours, now_s + zone_offset(offer.zone, now_s));
+		err = cell_append(call, ret_list->n_offers, ret_list->offers, offer);
+	}
+	return err;
+}
+
+/* ---- a program starts ---- */
+
+static int offer_add(struct cell_call *call, struct market_offer_list *list,
+		     const struct core_instance_info *info, struct market_offer offer)
+{
+	struct strbuf tag = strbuf_new(cell_arena(call));
+
+	strbuf_put(&tag, "%s", info->cell);
+	if (*offer.capability)
+		strbuf_put(&tag, ":%s", offer.capability);
+	for (size_t i = 0; i < info->n_capabilities; i++)
+		strbuf_put(&tag, ":%s", info->capabilities[i]);
+	if (tag.failed)
+		return no_memory(cell_error_slot(call), "an offer");
+	offer.capability = tag.text;
+	offer.program = info->cell;
+	offer.instance = info->instance;
+	offer.pid = info->pid;
+	return zone_check(offer.zone, cell_error_slot(call))
+		       ?: cell_append(call, list->n_offers, list->offers, offer);
+}
+
+/* Store the caller's N OFFERS, and drop those of instances that have ended. */
+static int offers_replace(struct cell_call *call, const struct market_offer *offers, size_t n)
+{
+	const struct cell_peer *caller = cell_call_peer(call);
+	struct market_offer_list stored = { 0 }, next = { 0 };
+	struct core_instance_page instances = { 0 };
+	const struct core_instance_info *info;
+	int err = instances_list(call, "", &instances) ?: file_load(call, &stored);
+
+	if (err)
+		return err;
+	info = instance_find(&instances, caller->cell, caller->instance);
+	if (!info)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only a cell of this node can make offers; start it with `cell run`");
+	for (size_t i = 0; !err && i < stored.n_offers; i++)
+		if (stored.offers[i].instance != info->instance &&
+		    offer_state(&instances, &stored.offers[i]) != CORE_INSTANCE_STATE_GONE)
+			err = cell_append(call, next.n_offers, next.offers, stored.offers[i]);
+	for (size_t i = 0; !err && i < n; i++)
+		err = offer_add(call, &next, info, offers[i]);
+	return err ?: file_save(call, &next);
+}
+
+static int on_register(struct cell_call *call, void *self, const struct ops_schema_report *in)
+{
+	struct market *market = self;
+	struct market_offer *offers = NULL;
+	size_t n = 0;
+	int err = market_check_local(call)
+			  ?: offers_read(in, cell_arena(call), &offers, &n,
+					 cell_error_slot(call));
+
+	if (!err)
+		err = task_lock_take(&market->catalog_lock, call);
+	if (err)
+		return err;
+	err = offers_replace(call, offers, n);
+	task_lock_release(&market->catalog_lock);
+	cell_event_set(&market->wake);
+	return err ?: market_enable(market, call);
+}
+
+const struct deliver_deliverer_handlers market_deliverer = { .register_ = on_register };

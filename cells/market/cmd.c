@@ -1,0 +1,232 @@
+/* cell market: offers, receipts and statements. See cell-market(1). */
+#include <cell/cell.h>
+#include <cell/internal/command_audit.h>
+#include <cell/internal/show.h>
+#include <market_admin.cell.h>
+
+/* For verbs that make many calls to other meshes. Each of those has its own deadline. */
+#define LONG_WAIT_MS (UINT64_C(3600) * 1000)
+
+struct options {
+	uint64_t limit;
+};
+
+#define MESH "MESH", .help = "a name of `cell mesh list`, or a key"
+
+static const struct opts_argument one_mesh[] = { { MESH }, { 0 } };
+static const struct opts_argument any_mesh[] = { { MESH, .is_optional = true }, { 0 } };
+
+static const struct opts_command offers_verb = {
+	.name = "offers",
+	.summary = "list the offers of this node",
+};
+static const struct opts_command find_verb = {
+	.name = "find",
+	.summary = "ask the accepted meshes for quotes",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "CAPABILITY", .help = "a cell's name, or a tag such as gpu:fast",
+			  .is_optional = true },
+			{ 0 },
+		},
+};
+static const struct opts_command statement_verb = {
+	.name = "statement",
+	.summary = "add up the receipts, and compare the sums",
+	.arguments = any_mesh,
+};
+static const struct opts_command receipts_verb = {
+	.name = "receipts",
+	.summary = "list the receipts with a mesh, the newest first",
+	.arguments = one_mesh,
+	.options =
+		(const struct opts_option[]){
+			{ 'n', "limit", OPTS_NUMBER, offsetof(struct options, limit),
+			  .value = "N", .min = 1, .max = 10000,
+			  .help = "at most so many receipts (100)" },
+			{ 0 },
+		},
+};
+static const struct opts_command sync_verb = {
+	.name = "sync",
+	.summary = "exchange the receipts that one side has lost",
+	.arguments = one_mesh,
+};
+static const struct opts_command scores_verb = {
+	.name = "scores",
+	.summary = "count the good and bad answers of each seller",
+};
+static const struct opts_command forgive_verb = {
+	.name = "forgive",
+	.summary = "clear the score of a seller",
+	.arguments = one_mesh,
+};
+static const struct opts_command budgets_verb = {
+	.name = "budgets",
+	.summary = "list the budgets of this mesh's programs",
+};
+static const struct opts_command refill_verb = {
+	.name = "refill",
+	.summary = "let a budget be spent again",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "BUDGET", .help = "a name of `cell market budgets`" },
+			{ 0 },
+		},
+};
+
+static const struct opts_command table = {
+	.name = "cell market",
+	.summary = "find offers of other meshes, and add up receipts",
+	.text = "Programs buy and sell with market-macros(7).",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell market", "list the offers of this node" },
+			{ "cell market find gpu", "ask for quotes" },
+			{ "cell market statement", "see who owes how much" },
+			{ 0 },
+		},
+	.commands =
+		(const struct opts_command *const[]){
+			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
+			&scores_verb, &forgive_verb, &budgets_verb, &refill_verb, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+static const struct show offers = {
+	.rows = "offers",
+	.columns = { { "program", .title = "CELL" },
+		     { "instance", .title = "ID" },
+		     { "method", .may_shrink = true },
+		     { "capability", .may_shrink = true },
+		     { .key = "price" },
+		     { .key = "hours" },
+		     { "zone", .none = "UTC" },
+		     { .key = "open" } },
+	.none = "no running cell of this node has an offer; see market-macros(7)",
+};
+static const struct show quotes = {
+	.rows = "candidates",
+	.columns = { { .key = "node" },
+		     { "quote.method", "METHOD", .may_shrink = true },
+		     { "quote.capability", "CAPABILITY", .may_shrink = true },
+		     { "quote.price", .title = "PRICE" },
+		     { .key = "rtt_us" } },
+	.none = "no accepted mesh offers that now",
+};
+static const struct show lines = {
+	.rows = "meshes",
+	.columns = { { .key = "mesh" },
+		     { "bought.credits", .title = "BOUGHT" },
+		     { "sold.credits", .title = "SOLD" },
+		     { "unsigned_credits", .title = "UNSIGNED" },
+		     { .key = "paid" },
+		     { .key = "received" },
+		     { .key = "balance" },
+		     { .key = "check" } },
+	.none = "this mesh has not bought or sold anything",
+};
+static const struct show receipts = {
+	.rows = "receipts",
+	.columns = { { "terms.id", .title = "ID" },
+		     { "terms.time_ms", "TIME", .as = SHOW_DAY },
+		     { "is_sale", "SIDE", .words = "sold|bought" },
+		     { "terms.method", "METHOD", .may_shrink = true },
+		     { .key = "credits" } },
+	.none = "there is no receipt with that mesh",
+};
+static const struct show scores = { .rows = "scores", .none = "no seller has a score" };
+static const struct show budgets = { .rows = "budgets", .none = "no budget is in use" };
+
+static int find(struct command *command)
+{
+	const struct market_want want = { .capability = command_arg(command, 0) };
+	struct market_candidate_list list;
+	const int err =
+		market_admin_find(command_call(command), &want, &list)
+			?: show_reply(command, &market_candidate_list_type, &list, &quotes);
+
+	for (size_t i = 0; !err && !command->is_json && i < list.n_problems; i++)
+		command_note(command, "%s", list.problems[i]);
+	return err;
+}
+
+static struct cell_call *long_call(struct command *command)
+{
+	return cell_within_ms(command_call(command), LONG_WAIT_MS);
+}
+
+static int statement(struct command *command, const struct market_selection *mesh)
+{
+	struct market_statement reply;
+	bool differs = false;
+	const int err =
+		market_admin_get_statement(long_call(command), mesh, &reply)
+			?: show_reply(command, &market_statement_type, &reply, &lines);
+
+	if (err || command->is_json)
+		return err;
+	for (size_t i = 0; i < reply.n_meshes; i++) {
+		const struct market_statement_line *line = &reply.meshes[i];
+
+		if (*line->problem)
+			command_note(command, "%s: %s", line->mesh, line->problem);
+		differs |= line->check == MARKET_STATEMENT_LINE_CHECK_DIFFERS;
+	}
+	return differs ? command_fail(command, CELL_ABORTED, "the statements differ") : 0;
+}
+
+static int sync_with(struct command *command, const struct market_selection *mesh)
+{
+	struct market_synced reply;
+
+	return market_admin_sync(long_call(command), mesh, &reply)
+		       ?: show_reply(command, &market_synced_type, &reply,
+				     &(struct show){ 0 });
+}
+
+static int list(struct command *command, const char *method, const void *request,
+		const struct show *how)
+{
+	return show_method(command, &market_admin_ref, &market_admin_service, method, request,
+			   how);
+}
+
+static int act(struct command *command, const struct options *options)
+{
+	const struct opts_command *verb = command->opts.command;
+	const struct market_selection named = { .name = command_arg(command, 0),
+						.limit = (uint32_t)options->limit };
+
+	if (verb == &find_verb)
+		return find(command);
+	if (verb == &statement_verb)
+		return statement(command, &named);
+	if (verb == &receipts_verb)
+		return list(command, "ListReceipts", &named, &receipts);
+	if (verb == &sync_verb)
+		return sync_with(command, &named);
+	if (verb == &scores_verb)
+		return list(command, "ListScores", NULL, &scores);
+	if (verb == &forgive_verb)
+		return market_admin_reset_score(command_call(command), &named)
+			       ?: list(command, "ListScores", NULL, &scores);
+	if (verb == &budgets_verb)
+		return list(command, "ListBudgets", NULL, &budgets);
+	if (verb == &refill_verb)
+		return market_admin_reset_budget(command_call(command), &named)
+			       ?: list(command, "ListBudgets", NULL, &budgets);
+	return list(command, "ListOffers", NULL, &offers);
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { 0 };
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	command_audit(&command, "market.sync market.forgive market.refill", argv);
+	return command_end(&command, act(&command, &options));
+}

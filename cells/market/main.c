@@ -1,0 +1,35 @@
+/* market: buys and sells calls among accepted meshes. */
+#include "quotes.h"
+#include "services.h"
+
+#include <cell/internal/state.h>
+
+static int start(struct market *market, struct cell_call *call)
+{
+	int err;
+
+	if (!cell_state_folder())
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "it has no state folder; start it with: cell run market");
+	err = cell_serve(call, &market_peer_service, &market_for_peers, market)
+		      ?: cell_serve(call, &market_admin_service, &market_for_owner, market);
+	if (err)
+		return err;
+	err = cell_serve(call, &deliver_deliverer_service, &market_deliverer, market)
+		      ?: cell_serve(call, &ops_metrics_service, &market_metrics, market);
+	if (err)
+		return err;
+	return market_resume(market);
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open(MARKET_CELL);
+	struct market market = { .root = call };
+	int code;
+
+	list_init(&market.searches);
+	code = cell_exit(call, start(&market, call) ?: cell_loop_run(call));
+	quotes_deinit(&market);
+	return code;
+}

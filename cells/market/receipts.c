@@ -1,0 +1,302 @@
+#include "receipts.h"
+
+#include "account.h"
+#include "scan.h"
+#include "terms.h"
+
+#include <cell/internal/encode.h>
+#include <cell/own.h>
+
+/* A buyer that never signs gets so many calls in that time. */
+#define UNSIGNED_MAX 1000
+#define UNSIGNED_US  (3600 * CELL_TIME_SECOND)
+
+struct row {
+	const char *mesh, *id;
+	bool is_sale;
+	uint64_t time_ms;
+	size_t n_receipt;
+	const uint8_t *receipt;
+};
+
+static const struct cell_column columns[] = {
+	CELL_OWN_COLUMN(row, mesh, TEXT),    CELL_OWN_COLUMN(row, id, TEXT),
+	CELL_OWN_COLUMN(row, is_sale, BOOL), CELL_OWN_COLUMN(row, time_ms, UINT64),
+	CELL_OWN_BYTES(row, receipt),
+};
+enum { BY_ID, BY_TIME };
+static const struct cell_table_key keys[] = {
+	[BY_ID] = CELL_OWN_KEY("mesh, id, is_sale", true, 0, 1, 2),
+	[BY_TIME] = CELL_OWN_KEY("time", false, 0, 3),
+};
+static const struct cell_own_table receipts = {
+	CELL_OWN_TABLE("cell_market_receipts", row, columns, keys),
+};
+
+/* A receipt that is not complete on both sides. */
+struct pending {
+	const char *mesh, *id;
+	cell_time expires;
+};
+
+static const struct cell_column unsent_columns[] = {
+	CELL_OWN_COLUMN(pending, mesh, TEXT),
+	CELL_OWN_COLUMN(pending, id, TEXT),
+};
+static const struct cell_table_key unsent_keys[] = { CELL_OWN_KEY("mesh, id", true, 0, 1) };
+static const struct cell_own_table unsent = {
+	CELL_OWN_TABLE("cell_market_unsent", pending, unsent_columns, unsent_keys),
+};
+
+static const struct cell_column unsigned_columns[] = {
+	CELL_OWN_COLUMN(pending, mesh, TEXT),
+	CELL_OWN_COLUMN(pending, id, TEXT),
+	CELL_OWN_TIME(pending, expires),
+};
+static const struct cell_table_key unsigned_keys[] = { CELL_OWN_KEY("mesh, id", true, 0, 1),
+						       CELL_OWN_EXPIRES(2) };
+static const struct cell_own_table unsigned_sales = {
+	CELL_OWN_TABLE("cell_market_unsigned", pending, unsigned_columns, unsigned_keys),
+};
+
+int receipts_open(struct market *market, struct cell_call *call)
+{
+	const int err = cell_own_table(call, &receipts, &market->receipts)
+				?: cell_own_table(call, &unsent, &market->unsent);
+
+	return err ?: cell_own_table(call, &unsigned_sales, &market->unsigned_sales);
+}
+
+static int line_of(struct cell_call *call, const struct market_receipt *receipt,
+		   struct market_receipt_line *line)
+{
+	struct market_terms *terms = cell_arena_calloc(cell_arena(call), 1, sizeof *terms);
+	int err;
+
+	*line = (struct market_receipt_line){ .terms = terms, .receipt = receipt };
+	if (!terms)
+		return no_memory(cell_error_slot(call), "a receipt");
+	err = terms_read(receipt, cell_arena(call), terms, cell_error_slot(call));
+	line->credits = terms->price * terms->units;
+	return err;
+}
+
+static int row_decode(struct cell_call *call, const struct row *row,
+		      struct market_receipt_line *line)
+{
+	const struct cell_bytes bytes = { .at = row->receipt, .len = row->n_receipt };
+	struct market_receipt *receipt = cell_arena_alloc(cell_arena(call), sizeof *receipt);
+	int err;
+
+	if (!receipt)
+		return no_memory(cell_error_slot(call), "a receipt");
+	err = message_decode(cell_arena(call), &market_receipt_type, bytes, receipt,
+			     cell_error_slot(call))
+		      ?: line_of(call, receipt, line);
+	line->is_sale = row->is_sale;
+	return err;
+}
+
+/* ---- adding ---- */
+
+/* In a transaction: the row, and the account's three sums. */
+static int line_store(struct market *market, struct cell_call *call, const char *key,
+		      const struct market_receipt_line *line)
+{
+	const struct cell_bytes bytes =
+		message_encode(cell_arena(call), &market_receipt_type, line->receipt);
+	const enum account_column first = line->is_sale ? ACCOUNT_N_SOLD : ACCOUNT_N_BOUGHT;
+	const uint64_t amounts[] = { 1, line->credits, receipt_checksum(line->receipt) };
+	struct row row = { .mesh = key,
+			   .id = line->terms->id,
+			   .is_sale = line->is_sale,
+			   .time_ms = line->terms->time_ms,
+			   .n_receipt = bytes.len,
+			   .receipt = bytes.at };
+	int err;
+
+	if (!bytes.at)
+		return no_memory(cell_error_slot(call), "a receipt");
+	err = cell_table_insert(call, market->receipts, &row);
+	for (unsigned i = 0; !err && i < sizeof amounts / sizeof *amounts; i++)
+		err = account_add(market, call, key, first + i, amounts[i]);
+	return err;
+}
+
+int receipt_add_purchase(struct market *market, struct cell_call *call,
+			 const struct market_receipt *receipt)
+{
+	struct market_receipt_line line;
+	struct pending pending;
+	const int err = line_of(call, receipt, &line);
+
+	if (err)
+		return err;
+	pending = (struct pending){ .mesh = line.terms->seller, .id = line.terms->id };
+	return line_store(market, call, pending.mesh, &line)
+		       ?: cell_table_put(call, market->unsent, &pending);
+}
+
+static bool is_between(const struct market_terms *terms, const char *seller,
+		       const char *buyer)
+{
+	return strcmp(terms->seller, seller) == 0 && strcmp(terms->buyer, buyer) == 0;
+}
+
+static int receipt_check(struct cell_call *call, const struct peer *peer,
+			 const struct market_receipt *receipt,
+			 struct market_receipt_line *line)
+{
+	const int err = line_of(call, receipt, line);
+
+	if (err)
+		return err;
+	line->is_sale = is_between(line->terms, peer->own_key, peer->key);
+	if (!line->is_sale && !is_between(line->terms, peer->key, peer->own_key))
+		return cell_refuse(call, CELL_UNAUTHENTICATED,
+				   "the receipt is between other meshes");
+	return receipt_verify_seller(call, receipt, line->terms)
+		       ?: receipt_verify_buyer(call, receipt, line->terms);
+}
+
+static int line_accept(struct market *market, struct cell_call *call, const char *key,
+		       const struct market_receipt_line *line)
+{
+	struct pending pending = { .mesh = key, .id = line->terms->id };
+	int err = line_store(market, call, key, line);
+
+	if (err || !line->is_sale)
+		return err;
+	err = cell_table_get(call, market->unsigned_sales, 0, &pending, &pending);
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: cell_table_delete(call, market->unsigned_sales, &pending);
+}
+
+int receipt_accept(struct market *market, struct cell_call *call, const struct peer *peer,
+		   const struct market_receipt *receipt)
+{
+	struct market_receipt_line line;
+	struct cell_atomic atomic;
+	int err = receipt_check(call, peer, receipt, &line);
+
+	if (err) {
+		market->n_receipts_refused++;
+		cell_log(CELL_LOG_WARN, "market", "receipt_refused", "mesh=%s status=%s",
+			 peer->name, cell_status_name(err));
+		return err;
+	}
+	err = account_create(market, call, peer->key);
+	if (err)
+		return err;
+	atomic = cell_atomic_begin(call);
+	do
+		err = line_accept(market, call, peer->key, &line);
+	while (cell_atomic_again(&atomic, &err));
+	if (err == CELL_ALREADY_EXISTS)
+		return cell_refuse(call, err, "the receipt %s is counted already",
+				   line.terms->id);
+	return err;
+}
+
+int receipts_list(struct market *market, struct cell_call *call, const char *key,
+		  struct market_receipt_list *ret_list)
+{
+	const struct row bound = { .mesh = key };
+	const struct cell_scan scan = { .key = BY_TIME,
+					.from = &bound,
+					.n_from = 1,
+					.to = &bound,
+					.n_to = 1,
+					.is_backwards = true };
+	struct cell_cursor cursor = cell_table_scan(call, market->receipts, &scan);
+	const struct row *row;
+	int err = 0;
+
+	*ret_list = (struct market_receipt_list){ 0 };
+	while (!err && (row = cell_cursor_next(&cursor))) {
+		struct market_receipt_line line = { 0 };
+
+		err = row_decode(call, row, &line)
+			      ?: cell_append(call, ret_list->n_receipts, ret_list->receipts,
+					     line);
+	}
+	return scan_end(&cursor, err);
+}
+
+/* ---- the buyer's unsent receipts ---- */
+
+int receipt_send(struct market *market, struct cell_call *call, struct cell_call *to,
+		 const struct market_receipt *receipt)
+{
+	struct market_receipt_line line;
+	int err = line_of(call, receipt, &line) ?: market_peer_submit(to, receipt);
+
+	if (err && err != CELL_ALREADY_EXISTS)
+		return err;
+	err = row_remove(call, market->unsent,
+			 &(struct pending){ .mesh = line.terms->seller,
+					    .id = line.terms->id });
+	/* Another task has removed it since this call read it. */
+	return err == CELL_ABORTED ? 0 : err;
+}
+
+int unsent_flush(struct market *market, struct cell_call *call, const struct peer *peer)
+{
+	struct cell_cursor cursor =
+		scan_like(call, market->unsent, &(struct pending){ .mesh = peer->key });
+	const struct pending *pending;
+	int err = 0;
+
+	while (!err && (pending = cell_cursor_next(&cursor))) {
+		struct row row = { .mesh = peer->key, .id = pending->id };
+		struct market_receipt_line line = { 0 };
+
+		err = cell_table_get(call, market->receipts, BY_ID, &row, &row)
+			      ?: row_decode(call, &row, &line);
+		if (!err)
+			err = receipt_send(market, call, to_peer(call, peer), line.receipt);
+	}
+	return scan_end(&cursor, err);
+}
+
+int unsent_count(struct market *market, struct cell_call *call, const char *key,
+		 uint64_t *ret_n)
+{
+	struct cell_cursor cursor =
+		scan_like(call, market->unsent, &(struct pending){ .mesh = key });
+
+	return cell_cursor_count(&cursor, ret_n);
+}
+
+/* ---- the seller's unsigned receipts ---- */
+
+int unsigned_add(struct market *market, struct cell_call *call, const char *key,
+		 const char *id, uint64_t cost)
+{
+	struct pending pending = { .mesh = key,
+				   .id = id,
+				   .expires = cell_time_now() + UNSIGNED_US };
+	struct cell_atomic atomic = cell_atomic_begin(call);
+	int err;
+
+	do
+		err = cell_table_insert(call, market->unsigned_sales, &pending)
+			      ?: account_add(market, call, key, ACCOUNT_SERVED, cost);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
+int unsigned_check(struct market *market, struct cell_call *call, const char *key)
+{
+	struct cell_cursor cursor =
+		scan_like(call, market->unsigned_sales, &(struct pending){ .mesh = key });
+	uint64_t n;
+	const int err = cell_cursor_count(&cursor, &n);
+
+	if (err || n < UNSIGNED_MAX)
+		return err;
+	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+			   "the buyer has left %d receipts unsigned within an hour",
+			   UNSIGNED_MAX);
+}

@@ -1,0 +1,34 @@
+/*
+ * The stored receipts. The buyer's commit decides a sale. That commit also notes the receipt
+ * as unsent, and the buyer repeats it until the seller has it. KEY is the other mesh's.
+ */
+#pragma once
+
+#include "meshes.h"
+
+int receipts_open(struct market *market, struct cell_call *call);
+
+/* In a transaction: store a RECEIPT that this mesh has just signed as the buyer. */
+int receipt_add_purchase(struct market *market, struct cell_call *call,
+			 const struct market_receipt *receipt);
+/* Check and store a RECEIPT that PEER has sent. Errors as for Peer.Submit. */
+int receipt_accept(struct market *market, struct cell_call *call, const struct peer *peer,
+		   const struct market_receipt *receipt);
+
+/* The newest first. Limit CALL with cell_page(). */
+int receipts_list(struct market *market, struct cell_call *call, const char *key,
+		  struct market_receipt_list *ret_list);
+
+/* Give the seller one unsent RECEIPT, through the call TO. */
+int receipt_send(struct market *market, struct cell_call *call, struct cell_call *to,
+		 const struct market_receipt *receipt);
+/* Give it all of them. */
+int unsent_flush(struct market *market, struct cell_call *call, const struct peer *peer);
+int unsent_count(struct market *market, struct cell_call *call, const char *key,
+		 uint64_t *ret_n);
+
+/* The seller has worked. It remembers that for an hour, or until the buyer signs. */
+int unsigned_add(struct market *market, struct cell_call *call, const char *key,
+		 const char *id, uint64_t cost);
+/* CELL_RESOURCE_EXHAUSTED if the buyer has left too many. */
+int unsigned_check(struct market *market, struct cell_call *call, const char *key);

@@ -1,0 +1,208 @@
+/* The cell's tasks: they send unsent receipts, fetch lost ones, and set the health. */
+#include "account.h"
+#include "budget.h"
+#include "catalog.h"
+#include "receipts.h"
+#include "sync.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define PAUSE_FIRST_MS 1000
+#define PAUSE_MAX_MS   8000
+/* For one attempt to fetch lost receipts, and for the pause between two. */
+#define RECOVER_MAX_MS (UINT64_C(3600) * 1000)
+
+typedef int peer_fn(struct market *market, struct cell_call *call, const struct peer *peer);
+
+/* Run FN for each accepted mesh that has an account. Returns the last error. */
+static int peers_visit(struct market *market, struct cell_call *call, peer_fn *fn)
+{
+	const struct account *accounts = NULL;
+	struct cell_error last = { 0 };
+	struct mesh_state meshes;
+	size_t n = 0;
+	int err = market_open(market, call) ?: accounts_list(market, call, &accounts, &n);
+
+	if (err || !n)
+		return err;
+	err = mesh_show(call, &meshes);
+	if (err)
+		return err;
+	for (size_t i = 0; i < n; i++) {
+		struct peer peer;
+
+		if (meshes_find(&meshes, accounts[i].key, &peer) &&
+		    fn(market, call, &peer) < 0)
+			last = *cell_error(call);
+	}
+	return last.code ? cell_refuse(call, last.code, "%s", last.text) : 0;
+}
+
+/* ---- unsent receipts, and health ---- */
+
+static int peer_check(struct market *market, struct cell_call *call, const struct peer *peer)
+{
+	int err = unsent_flush(market, call, peer);
+
+	if (err)
+		return cell_wrap(
+			cell_error_slot(call), err,
+			"receipts wait for mesh %s; if it is gone for good, run `cell mesh revoke %s`",
+			peer->name, peer->name);
+	err = unsigned_check(market, call, peer->key);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "sales to mesh %s pause; `cell mesh revoke %s` ends them",
+				 peer->name, peer->name);
+	return 0;
+}
+
+static int offers_check(struct market *market, struct cell_call *call)
+{
+	struct market_offer_list list;
+	int err = catalog_list(market, call, "", &list);
+
+	if (err || !list.n_offers)
+		return err;
+	err = meshes_get(call, &(struct mesh_state){ 0 });
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "nobody can buy from %s",
+				 list.offers[0].program);
+	return 0;
+}
+
+static int sweep_once(struct cell_call *call, void *market)
+{
+	return peers_visit(market, call, peer_check) ?: offers_check(market, call);
+}
+
+static void sweep_task(struct cell_call *call, void *userdata)
+{
+	struct market *market = userdata;
+	uint64_t pause_ms = PAUSE_FIRST_MS;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms) == 0) {
+		if (cell_call_apart(call, sweep_once, market) < 0) {
+			cell_set_health(call, cell_error(call)->text);
+			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+			continue;
+		}
+		cell_set_health(call, NULL);
+		pause_ms = PAUSE_FIRST_MS;
+		(void)cell_event_wait(call, &market->wake);
+	}
+	cell_idle_end(call);
+}
+
+/* Each node watches, so the receipts of a lost node are sent, too. */
+static void watch_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct market *market = userdata;
+
+	cell_idle_begin(call);
+	do {
+		if (market_open(market, call) == 0) {
+			struct cell_cursor cursor =
+				cell_table_watch(call, market->unsent, UINT64_MAX);
+
+			do
+				cell_event_set(&market->wake);
+			while (cell_cursor_next(&cursor));
+			(void)cell_cursor_end(&cursor);
+		}
+		cell_rewind(call, mark);
+	} while (cell_sleep_ms(call, PAUSE_FIRST_MS) == 0);
+	cell_idle_end(call);
+}
+
+/* ---- each start may follow a restore ---- */
+
+static int peer_recover(struct market *market, struct cell_call *call,
+			const struct peer *peer)
+{
+	struct market_totals ours, theirs;
+	uint64_t n = 0;
+	int err = sync_compare(market, call, peer, &ours, &theirs);
+
+	if (err || !totals_show_loss(&ours, &theirs))
+		return err;
+	err = sync_fetch(market, cell_within_ms(call, RECOVER_MAX_MS), peer, &n);
+	cell_log(CELL_LOG_WARN, "market", "receipts_lost",
+		 "mesh=%s fetched=%" PRIu64 " status=%s", peer->name, n,
+		 cell_status_name(err));
+	return err;
+}
+
+static void recover_task(struct cell_call *call, void *market)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	uint64_t pause_ms = PAUSE_FIRST_MS;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms) == 0 &&
+	       peers_visit(market, call, peer_recover) < 0) {
+		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, RECOVER_MAX_MS);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
+/* ---- starting ---- */
+
+static int tasks_start(struct market *market)
+{
+	int err;
+
+	market->is_enabled = true;
+	err = cell_spawn_task(market->root, sweep_task, market)
+		      ?: cell_spawn_task(market->root, watch_task, market);
+	if (!err)
+		err = cell_spawn_task(market->root, recover_task, market);
+	if (err)
+		cell_loop_stop(market->root); /* the next instance tries again */
+	return err;
+}
+
+static const char *mark_path(char path[static PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder());
+	return path;
+}
+
+int market_resume(struct market *market)
+{
+	char path[PATH_MAX];
+
+	return path_exists(mark_path(path)) ? tasks_start(market) : 0;
+}
+
+int market_enable(struct market *market, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	int err;
+
+	if (market->is_enabled)
+		return 0;
+	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
+	if (err)
+		return path_fail(cell_error_slot(call), err, "write", path);
+	return tasks_start(market);
+}
+
+int market_open(struct market *market, struct cell_call *call)
+{
+	if (accounts_open(market, call) < 0 || receipts_open(market, call) < 0 ||
+	    budgets_open(market, call) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "the market has no tables");
+	return market_enable(market, call);
+}
