@@ -35,7 +35,7 @@ function check_argument(attribute, argument,    list, pages, i) {
 	if (match(attribute, /^(postgres|sqlite|mongo)::/))
 		list = list " man/db-macros.7" pages_of["db::" substr(attribute, RLENGTH + 1)]
 	for (i = split(list, pages); i > 0; i--)
-		if ((pages[i], argument) in is_term)
+		if ((pages[i], tolower(argument)) in is_term)
 			return
 	print namespace_page ": does not tell of the argument " argument " of " attribute
 }

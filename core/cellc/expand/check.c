@@ -354,6 +354,31 @@ static void check_arguments(struct checking *c)
 	}
 }
 
+static const struct macro_argument *argument_find(const struct macro_macro_description *macro,
+						  const char *name)
+{
+	for (size_t i = 0; i < macro->n_arguments; i++)
+		if (strcmp(macro->arguments[i].name, name) == 0)
+			return &macro->arguments[i];
+	return NULL;
+}
+
+/* The provider checks arguments with any names. If its argument NAME is a file, they are. */
+static void files_mark(struct checking *c)
+{
+	const struct macro_argument *any = argument_find(c->macro, "NAME");
+
+	if (!any || any->kind != MACRO_VALUE_KIND_FILE)
+		return;
+	for (size_t i = 0; i < c->attribute->n_values; i++) {
+		const struct macro_argument *argument =
+			argument_find(c->macro, c->values[i].name) ?: any;
+
+		if (!c->values[i].parent)
+			(void)is_kind(&c->values[i], argument->kind);
+	}
+}
+
 int check_attribute(const struct signatures *signatures, const struct attribute *attribute,
 		    enum macro_place place, struct macro_value *values, struct diag *diag)
 {
@@ -372,7 +397,9 @@ int check_attribute(const struct signatures *signatures, const struct attribute 
 		return wrong_place(c.macro, attribute, place, diag);
 	if (c.macro->raw_argument)
 		check_raw(&c);
-	else if (!c.macro->any_arguments)
+	else if (c.macro->any_arguments)
+		files_mark(&c);
+	else
 		check_arguments(&c);
 	return c.err;
 }
