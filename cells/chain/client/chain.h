@@ -106,6 +106,40 @@ const char *cell_chain_hex_format(const uint8_t *bytes, size_t len, char *out);
 struct cell_bytes32 cell_keccak256(const void *bytes, size_t len);
 #undef CELL_CHECKED
 
+/* --- contracts --- */
+
+/* As the node's owner has set a contract up. */
+struct cell_chain_setup {
+	uint64_t chain_id;
+	struct cell_chain_address account, contract;
+};
+
+/* An event that is not decoded yet. */
+struct cell_chain_log {
+	const char *contract;
+	struct cell_bytes topics, data;
+};
+
+/* The log in a subscriber's MESSAGE, which has these members of struct chain_event. */
+#define CELL_CHAIN_LOG(message)                                                              \
+	((struct cell_chain_log){ .contract = (message)->contract,                           \
+				  .topics = { (message)->n_topics, (message)->topics },      \
+				  .data = { (message)->n_data, (message)->data } })
+
+/* The encoded error of CALL's last read, send or wait; empty if it has none. Lives in CALL.
+ */
+struct cell_bytes cell_chain_revert(const struct cell_call *call);
+
+/*
+ * Send WEI without a contract; and wait for the confirmations. They return as a contract's
+ * functions do. ACCOUNT may be NULL if the cell has only one. RECEIPT may be NULL.
+ */
+int cell_chain_pay(struct cell_call *call, const char *account, const char *reference,
+		   struct cell_chain_address to, struct cell_uint256 wei,
+		   struct chain_receipt *receipt);
+int cell_chain_wait(struct cell_call *call, const char *account, const char *reference,
+		    struct chain_receipt *receipt);
+
 /* --- what generated code calls --- */
 
 /* Locks keep the tables that follow, so their members stay. */
@@ -144,6 +178,31 @@ struct cell_chain_contract {
 	const char *name, *account;
 	const struct cell_abi_entry *const *errors; /* NULL ends them */
 };
+
+int cell_chain_encode(struct cell_call *call, const struct cell_abi_entry *function,
+		      const void *inputs, struct cell_bytes *ret_data);
+int cell_chain_read(struct cell_call *call, const struct cell_chain_contract *contract,
+		    const struct cell_abi_entry *function, const void *inputs,
+		    const struct cell_uint256 *wei, void *ret_outputs);
+int cell_chain_contract_describe(struct cell_call *call,
+				 const struct cell_chain_contract *contract,
+				 struct cell_chain_setup *ret_setup);
+int cell_chain_send(struct cell_call *call, const struct cell_chain_contract *contract,
+		    const struct cell_abi_entry *function, const void *inputs,
+		    const struct cell_uint256 *wei, const char *reference,
+		    struct chain_receipt *receipt);
+int cell_chain_contract_find(struct cell_call *call,
+			     const struct cell_chain_contract *contract,
+			     const char *reference, struct chain_receipt *receipt);
+int cell_chain_contract_wait(struct cell_call *call,
+			     const struct cell_chain_contract *contract,
+			     const char *reference, struct chain_receipt *receipt);
+int cell_chain_decode_event(struct cell_call *call,
+			    const struct cell_chain_contract *contract,
+			    const struct cell_abi_entry *event, struct cell_chain_log log,
+			    void *ret_event);
+int cell_chain_decode_error(struct cell_call *call, const struct cell_abi_entry *error,
+			    struct cell_bytes data, void *ret_error);
 
 #ifdef __cplusplus
 }
