@@ -111,6 +111,8 @@ static int unit_expand(struct job *job, const struct project *project, struct un
 	r = unit_find_clients(unit, &options, job->arena, job->diag, &job->err);
 	if (r == 0 && unit->n_declarations)
 		r = expand_types(unit, job->session, project, job->arena, job->diag);
+	if (includes_are_pending(job->includes) && !diag_errors(job->diag))
+		return NEEDS_HEADERS;
 	if (r == 0)
 		r = unit_parse(unit, &options, job->arena, job->diag, &job->err);
 	if (r < 0)
