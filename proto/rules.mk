@@ -26,7 +26,7 @@ PLUGIN := $(O)/bin/protoc-gen-cell
 PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.proto)) google/api/http google/rpc/error_details)
 
 # libcell speaks these itself; the rest is for whoever talks to that cell.
-LIBCELL_PROTOS := $(filter common coord core dht http_files intake macro nucleus ops personal query table test_node ticket trail txn,$(PROTOS))
+LIBCELL_PROTOS := $(filter common coord core dht http_files intake macro nucleus ops personal query steering table test_node ticket trail txn,$(PROTOS))
 # Cells with a run-time library, which carries their stubs; see cells/rules.mk.
 CLIENTS := $(sort $(foreach f,$(wildcard cells/*/client/*.c),$(word 2,$(subst /, ,$(f)))))
 # What protobuf brings for everybody's schemas: in libcell too, so that a program has it once.
@@ -44,6 +44,7 @@ $(O)/gen/$(1).cell.h $(O)/gen/$(1).cell.c &: $(2)/$(1).proto $(PLUGIN)
 endef
 # A user's own core.proto has the same names in C, so those of libcell are others for the linker.
 intake_MORE := ,cell=telemetry
+steering_MORE := ,cell=nucleus
 ticket_MORE := ,cell=auth
 personal_MORE := ,shipped,cell=security
 trail_MORE := ,shipped
@@ -73,7 +74,7 @@ endif
 
 # Objects and programs of the first libcell ask for the names without libcell_, so it has them as
 # well, weak: a program may define them. Only the assembler can say so for all of a file.
-RELEASED_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(filter-out coord dht http_files intake personal query test_node ticket trail,$(LIBCELL_PROTOS)))
+RELEASED_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(filter-out coord dht http_files intake personal query steering test_node ticket trail,$(LIBCELL_PROTOS)))
 # Loaders complain of a table that is longer than a program knows it.
 $(O)/obj/gen/core.cell.o: RELEASED_SIZES := .size core_methods, 17 * 48; .size core_instance_methods, 5 * 48
 $(RELEASED_OBJECTS): $(O)/obj/gen/%.o: $(O)/gen/%.c $(O)/flags

@@ -170,6 +170,14 @@ static int nothing_offered(struct client *c)
 	return cell_macro_refuse(c->work, c->mine, c->value, "cell '%s' offers no methods", c->cell);
 }
 
+static int headers_plan(struct client *c, const struct gen_model *model)
+{
+	for (size_t i = 0; i < model->n_files; i++)
+		if (gen_file_is_steered(&model->files[i]))
+			return cell_plan_header(c->work, "<cell/steer.h>");
+	return 0;
+}
+
 static int emit(struct client *c, const struct gen_model *model)
 {
 	struct gen_text types = { .len = 0 }, stubs = { .len = 0 }, once = { .len = 0 };
@@ -201,7 +209,10 @@ static int emit(struct client *c, const struct gen_model *model)
 		}
 	}
 	if (!c->expands) {
-		r = cell_plan_text(c->work, c->mine, MACRO_PIECE_KIND_DECL, types.bytes);
+		r = headers_plan(c, model);
+		if (r == 0)
+			r = cell_plan_text(c->work, c->mine, MACRO_PIECE_KIND_DECL,
+					   types.bytes);
 		return r ? r : cell_plan_text(c->work, c->mine, MACRO_PIECE_KIND_INLINE, stubs.bytes);
 	}
 	put_piece(c->work, c->mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_DECL, &types);

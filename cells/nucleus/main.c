@@ -12,6 +12,7 @@
 #include "nucleus.h"
 #include "peers.h"
 #include "resolve.h"
+#include "steer/rpc.h"
 
 #include "core.cell.h"
 #include "nucleus.cell.h"
@@ -47,6 +48,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 		err = agent_start(nucleus, call);
 	if (!err)
 		err = witness_serve(call, &nucleus->agent);
+	if (!err)
+		err = steering_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);

@@ -372,6 +372,7 @@ static void method_build(struct gen_model *model, const struct gen_service *serv
 		options && options->has_idempotency_level &&
 		options->idempotency_level !=
 			GOOGLE__PROTOBUF__METHOD_OPTIONS__IDEMPOTENCY_LEVEL__IDEMPOTENCY_UNKNOWN;
+	gen_steer_read(method, options);
 	method->in = message_find(model, proto->input_type);
 	method->out = message_find(model, proto->output_type);
 	if (!method->in || !method->out)

@@ -54,6 +54,7 @@ static void emit_methods(struct gen_text *out, const struct gen_file *file,
 	}
 	gen_add(out, service->n_methods ? "" : "\t{ .name = NULL },\n");
 	gen_add(out, "};\n\n");
+	gen_emit_steer(out, service);
 }
 
 void gen_emit_service(struct gen_text *out, const struct gen_file *file,

@@ -51,6 +51,8 @@ void gen_emit_source(struct gen_text *out, const struct gen_model *model,
 	gen_put(out, "#include \"%s.cell.h\"\n\n#include <cell/error.h>\n\n", file->stem);
 	if (file->is_shipped)
 		gen_add(out, "#include <cell/facts.h>\n\n");
+	if (gen_file_is_steered(file))
+		gen_add(out, "#include <cell/steer.h>\n\n");
 	if (file->n_messages || file->n_services)
 		gen_emit_schema(out, model, file, "");
 	for (size_t i = 0; i < file->n_messages; i++)

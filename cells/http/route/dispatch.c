@@ -14,6 +14,7 @@
 #include <cell/cell.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/raw.h>
+#include <cell/internal/steer.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trace.h>
 #include <sodium.h>
@@ -42,9 +43,13 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 	const unsigned n = route->cell->n_instances;
 	struct cell_ref *ref =
 		lane_next(call, route->cell, 0, n < LANES_UNARY ? n : LANES_UNARY);
-	struct cell_raw reply;
-	int r = cell_invoke(call, ref, &route->raw, &(struct cell_raw){ in, in_len }, &reply);
+	struct cell_raw request = { .bytes = in, .len = in_len }, reply;
+	int r;
 
+	if (route->steer.is_near || route->steer.budget_ms)
+		r = steer_invoke(call, ref, &route->raw, route->steer, &request, &reply);
+	else
+		r = cell_invoke(call, ref, &route->raw, &request, &reply);
 	if (r < 0)
 		return r;
 	*ret_bytes = reply.bytes;

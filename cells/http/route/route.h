@@ -14,6 +14,7 @@
 #include <cell/call.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/proxy.h>
+#include <cell/steer.h>
 
 struct graph;
 struct rest_plan;
@@ -60,6 +61,7 @@ struct route {
 	const struct schema_method *method; /* NULL for files */
 	bool has_siblings; /* its method has other REST routes; a field's, any others */
 	struct cell_method raw; /* the method by bytes, on the channel http */
+	struct cell_steer_marks steer;
 	struct route_guard guard;
 	const struct schema_field *address; /* the member for http::address; or NULL */
 	struct route_tally tally; /* the one part that changes: dispatch.c fills it */

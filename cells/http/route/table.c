@@ -4,6 +4,7 @@
 #include "audit_marks.cell.h"
 #include "auth_marks.cell.h"
 #include "host.h"
+#include "place_marks.cell.h"
 #include "tree.h"
 
 #include <cell/cell.h>
@@ -11,6 +12,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
+#include <cell/internal/steer_marks.h>
 #include <cell/internal/ticket.h>
 #include <cell/internal/trail.h>
 #include <google/api/http.cell.h>
@@ -33,6 +35,20 @@ struct reader {
 #define mark_of(reader, element, number, type, ret_mark)                                     \
 	schema_mark(&(element)->options, number, type, ret_mark, (reader)->arena,            \
 		    (reader)->err)
+
+static int steer_read(struct reader *reader, struct cell_steer_marks *marks)
+{
+	struct place_budget budget;
+	struct place_near near;
+	int r = mark_of(reader, reader->method, MARK_BUDGET, &place_budget_type, &budget);
+
+	if (r >= 0)
+		r = mark_of(reader, reader->method, MARK_NEAR, &place_near_type, &near);
+	if (r < 0)
+		return r;
+	*marks = (struct cell_steer_marks){ .is_near = r > 0, .budget_ms = budget.ms };
+	return 0;
+}
 
 static int route_add(struct reader *reader, struct route route)
 {
@@ -68,6 +84,9 @@ static int route_add(struct reader *reader, struct route route)
 	*added = route;
 	if (!method)
 		return 0;
+	r = steer_read(reader, &added->steer);
+	if (r < 0)
+		return r;
 	return fields_find_address(&added->address, method->in, reader->arena, reader->err);
 }
 

@@ -33,6 +33,12 @@ static int revision_of(const struct field *field, const struct nucleus_entry *en
 		       : -1;
 }
 
+int pick_revision_of(const struct deploy_deployment *wanted,
+		     const struct nucleus_entry *entry)
+{
+	return revision_of(&(struct field){ .wanted = wanted }, entry);
+}
+
 static unsigned revisions_ready(const struct field *field,
 				const struct nucleus_entry *entries, size_t n)
 {

@@ -34,4 +34,8 @@ const struct nucleus_entry *pick(struct picker *picker,
 				 const struct nucleus_entry *entries, size_t n,
 				 const char *node);
 
+/* The index of ENTRY's revision in WANTED; -1 if it may get no new connection. */
+int pick_revision_of(const struct deploy_deployment *wanted,
+		     const struct nucleus_entry *entry);
+
 void picker_deinit(struct picker *picker);

@@ -41,9 +41,10 @@ struct cell_outgoing {
 	unsigned n_repeats; /* that libcell made itself */
 	struct cell_metadata metadata;
 
-	struct cell_ref *ref; /* these two are libcell's */
+	struct cell_ref *ref; /* these three are libcell's */
 	const void *position;
-	void *reserved[2];
+	void *preferred; /* the connection for the first attempt, or NULL */
+	void *reserved[1];
 };
 
 enum { CELL_LINKED_HOOK = 10 };

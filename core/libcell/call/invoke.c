@@ -165,10 +165,14 @@ invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_method *m
 
 	for (struct repeats repeats = { 0 };;) {
 		struct connection *conn;
-		int r = outgoing ? call_connect_unhooked(call, ref, method, deadline.at_ns,
-							 &conn)
-				 : call_connect(call, ref, method, deadline.at_ns, &conn);
+		int r = 0;
 
+		if (!outgoing)
+			r = call_connect(call, ref, method, deadline.at_ns, &conn);
+		else if (outgoing->preferred && repeats.all == 0)
+			conn = outgoing->preferred;
+		else
+			r = call_connect_unhooked(call, ref, method, deadline.at_ns, &conn);
 		if (r < 0)
 			return r;
 		pending_init(pending, method, payload, true);

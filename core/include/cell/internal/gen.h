@@ -228,6 +228,8 @@ struct gen_method {
 	bool server_streams;
 	bool is_idempotent;
 	bool is_hidden; /* as its service */
+	bool is_near;   /* it has the mark `near` */
+	uint32_t budget_ms; /* of the mark `budget`; 0 = none */
 	const struct gen_message *in;
 	const struct gen_message *out;
 	struct gen_origin origin;
@@ -428,6 +430,14 @@ void gen_emit_client(struct gen_text *out, const struct gen_file *file,
 		     const struct gen_service *service);
 void gen_emit_client_methods(struct gen_text *out, const struct gen_file *file,
 			     const struct gen_service *service);
+
+/* Read the marks `near` and `budget` into METHOD. OPTIONS may be NULL. */
+void gen_steer_read(struct gen_method *method,
+		    const Google__Protobuf__MethodOptions *options);
+/* Whether a method of FILE has one of them. Its code then needs <cell/steer.h>. */
+bool gen_file_is_steered(const struct gen_file *file);
+/* A hook for each such method of SERVICE. */
+void gen_emit_steer(struct gen_text *out, const struct gen_service *service);
 
 /* Thunks, methods and the service itself. */
 void gen_emit_service(struct gen_text *out, const struct gen_file *file,

@@ -1,0 +1,1 @@
+nucleus_IMPURE += steer/layouts steer/rpc
