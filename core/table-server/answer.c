@@ -53,7 +53,7 @@ int answer_remember(const struct read *read)
 	const char *key =
 		table_state_id(arena, cell_macro_request(read->work)->program, read->name);
 	uint32_t numbers[READ_KEY_COLUMNS_MAX];
-	const struct table_table table = {
+	struct table_table table = {
 		.store = read->store,
 		.name = read->name,
 		.shared = read->is_shared,
@@ -72,6 +72,10 @@ int answer_remember(const struct read *read)
 	}
 	for (size_t i = 0; i < read->keys[0].n; i++)
 		numbers[i] = read->keys[0].columns[i] + 1u;
+	if (read->mode != TABLE_LOCAL &&
+	    !table_mode_set(&table, read->mode, (uint32_t)read->shard_column + 1,
+			    read->regions, arena))
+		return -ENOMEM;
 	facts = message_encode(arena, &reader_facts_type,
 			       &(struct reader_facts){ .cell = read->provider->cell,
 						       .table = &table });

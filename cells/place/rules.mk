@@ -1,0 +1,1 @@
+place_MAX_KIB := 200
