@@ -105,6 +105,31 @@ int account_reset_score(struct market *market, struct cell_call *call, const cha
 	return err;
 }
 
+static int payments_raise(struct market *market, struct cell_call *call,
+			  const struct account *counted)
+{
+	struct account account;
+	const int err = account_get(market, call, counted->key, &account);
+
+	if (account.paid < counted->paid)
+		account.paid = counted->paid;
+	if (account.received < counted->received)
+		account.received = counted->received;
+	return err ?: cell_table_put(call, market->accounts, &account);
+}
+
+int account_raise_payments(struct market *market, struct cell_call *call,
+			   const struct account *counted)
+{
+	struct cell_atomic atomic = cell_atomic_begin(call);
+	int err;
+
+	do
+		err = payments_raise(market, call, counted);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
 int account_totals(struct cell_call *call, const struct account *account,
 		   struct market_totals *ret_totals)
 {
@@ -120,6 +145,9 @@ int account_totals(struct cell_call *call, const struct account *account,
 
 	if (!copy)
 		return no_memory(cell_error_slot(call), "a statement");
-	*ret_totals = (struct market_totals){ .bought = &copy[0], .sold = &copy[1] };
+	*ret_totals = (struct market_totals){ .bought = &copy[0],
+					      .sold = &copy[1],
+					      .paid = account->paid,
+					      .received = account->received };
 	return 0;
 }

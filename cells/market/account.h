@@ -39,6 +39,9 @@ int account_create(struct market *market, struct cell_call *call, const char *ke
 int account_add(struct market *market, struct cell_call *call, const char *key,
 		enum account_column column, uint64_t amount);
 int account_reset_score(struct market *market, struct cell_call *call, const char *key);
+/* Store `paid` and `received` of COUNTED, unless the stored ones are larger. */
+int account_raise_payments(struct market *market, struct cell_call *call,
+			   const struct account *counted);
 
 /* Its sums as a message in CALL. */
 int account_totals(struct cell_call *call, const struct account *account,

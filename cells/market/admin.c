@@ -5,6 +5,7 @@
 #include "quotes.h"
 #include "receipts.h"
 #include "services.h"
+#include "settle.h"
 #include "sync.h"
 
 #include <cell/internal/identity.h>
@@ -63,14 +64,14 @@ static int line_compare(struct market *market, struct cell_call *call,
 	err = sync_compare(market, call, &peer, &ours, &theirs);
 	if (err)
 		return err;
-	if (totals_agree(&ours, &theirs)) {
+	if (totals_agree(&ours, &theirs) && payments_agree(&ours, &theirs)) {
 		line->check = MARKET_STATEMENT_LINE_CHECK_AGREES;
 		return 0;
 	}
 	line->check = MARKET_STATEMENT_LINE_CHECK_DIFFERS;
 	return cell_refuse(
 		call, CELL_ABORTED,
-		"it counts other receipts; if no call is in flight, run `cell market sync %s`",
+		"it has other sums; if no call is in flight, run `cell market sync %s`",
 		peer.name);
 }
 
@@ -133,13 +134,27 @@ static int list_receipts(struct cell_call *call, void *market,
 static int sync_with(struct cell_call *call, void *market, const struct market_selection *in,
 		     struct market_synced *out)
 {
+	struct market_totals ours, theirs;
+	struct peer peer;
+	int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
+
+	if (!err)
+		err = sync_compare(market, call, &peer, &ours, &theirs);
+	if (!err && !totals_agree(&ours, &theirs))
+		err = sync_send(market, call, &peer, &out->sent)
+			      ?: sync_fetch(market, call, &peer, &out->fetched);
+	if (err || payments_agree(&ours, &theirs))
+		return err;
+	return settle_count(market, call, &peer);
+}
+
+static int settle(struct cell_call *call, void *market, const struct market_selection *in,
+		  struct market_settlement *out)
+{
 	struct peer peer;
 	const int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
 
-	if (err)
-		return err;
-	return sync_send(market, call, &peer, &out->sent)
-		       ?: sync_fetch(market, call, &peer, &out->fetched);
+	return err ?: settle_pay(market, call, &peer, out);
 }
 
 /* ---- scores and budgets ---- */
@@ -195,6 +210,7 @@ const struct market_admin_handlers market_for_owner = {
 	.get_statement = get_statement,
 	.list_receipts = list_receipts,
 	.sync = sync_with,
+	.settle = settle,
 	.list_scores = list_scores,
 	.reset_score = reset_score,
 	.list_budgets = list_budgets,

@@ -52,6 +52,11 @@ static const struct opts_command sync_verb = {
 	.summary = "exchange the receipts that one side has lost",
 	.arguments = one_mesh,
 };
+static const struct opts_command settle_verb = {
+	.name = "settle",
+	.summary = "pay a mesh for all purchases, on the ledger",
+	.arguments = one_mesh,
+};
 static const struct opts_command scores_verb = {
 	.name = "scores",
 	.summary = "count the good and bad answers of each seller",
@@ -86,10 +91,11 @@ static const struct opts_command table = {
 			{ "cell market statement", "see who owes how much" },
 			{ 0 },
 		},
-	.commands =
-		(const struct opts_command *const[]){
-			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
-			&scores_verb, &forgive_verb, &budgets_verb, &refill_verb, NULL },
+	.commands = (const struct opts_command *const[]){ &offers_verb, &find_verb,
+							  &statement_verb, &receipts_verb,
+							  &sync_verb, &settle_verb,
+							  &scores_verb, &forgive_verb,
+							  &budgets_verb, &refill_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -186,6 +192,15 @@ static int sync_with(struct command *command, const struct market_selection *mes
 				     &(struct show){ 0 });
 }
 
+static int settle(struct command *command, const struct market_selection *mesh)
+{
+	struct market_settlement reply;
+
+	return market_admin_settle(long_call(command), mesh, &reply)
+		       ?: show_reply(command, &market_settlement_type, &reply,
+				     &(struct show){ 0 });
+}
+
 static int list(struct command *command, const char *method, const void *request,
 		const struct show *how)
 {
@@ -207,6 +222,8 @@ static int act(struct command *command, const struct options *options)
 		return list(command, "ListReceipts", &named, &receipts);
 	if (verb == &sync_verb)
 		return sync_with(command, &named);
+	if (verb == &settle_verb)
+		return settle(command, &named);
 	if (verb == &scores_verb)
 		return list(command, "ListScores", NULL, &scores);
 	if (verb == &forgive_verb)
@@ -227,6 +244,7 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command, "market.sync market.forgive market.refill", argv);
+	command_audit(&command, "market.sync market.settle market.forgive market.refill",
+		      argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -78,12 +78,17 @@ struct cell_call *to_node(struct cell_call *call, const char *node)
 	return cell_to(call, name ?: MARKET_CELL "@" FOREIGN_PREFIX, 0);
 }
 
-struct cell_call *to_peer(struct cell_call *call, const struct peer *peer)
+struct cell_call *to_mesh(struct cell_call *call, const struct peer *peer)
 {
 	char place[FOREIGN_PLACE_SIZE];
 
 	(void)snprintf(place, sizeof place, FOREIGN_PREFIX "%s", peer->name);
-	return to_node(cell_within_ms(call, PEER_WAIT_MS), place);
+	return to_node(call, place);
+}
+
+struct cell_call *to_peer(struct cell_call *call, const struct peer *peer)
+{
+	return to_mesh(cell_within_ms(call, PEER_WAIT_MS), peer);
 }
 
 /* ---- signatures ---- */

@@ -24,7 +24,9 @@ int peer_of_caller(struct cell_call *call, struct peer *ret_peer);
 
 /* CALL, but to the market on NODE of another mesh. */
 struct cell_call *to_node(struct cell_call *call, const char *node);
-/* CALL, but to any node of PEER, and for at most PEER_WAIT_MS. */
+/* CALL, but to any node of PEER. */
+struct cell_call *to_mesh(struct cell_call *call, const struct peer *peer);
+/* The same, for at most PEER_WAIT_MS. */
 struct cell_call *to_peer(struct cell_call *call, const struct peer *peer);
 
 int signature_make(struct cell_call *call, const char *purpose, struct cell_bytes data,

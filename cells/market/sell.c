@@ -75,6 +75,19 @@ static int instance_pick(struct market *market, struct cell_call *call,
 	return 0;
 }
 
+/* The call of an instance that has just ended also fails with CELL_NOT_FOUND. */
+static int instance_check(struct market *market, struct cell_call *call, const char *program,
+			  uint64_t instance)
+{
+	struct market_offer_list list;
+	const int err = catalog_list(market, call, program, &list);
+
+	for (size_t i = 0; !err && i < list.n_offers; i++)
+		if (list.offers[i].instance == instance)
+			return 0;
+	return err ?: cell_refuse(call, CELL_UNAVAILABLE, "%s has ended", program);
+}
+
 /* Whether a handler says with ERR that the request is at fault. */
 static bool is_refusal(int err)
 {
@@ -108,7 +121,7 @@ static int work_do(struct market *market, struct cell_call *call,
 		return err;
 	out->status = cell_status_to_wire(err);
 	out->error = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
-	return 0;
+	return instance_check(market, call, quote->program, instance);
 }
 
 static int order_admit(struct market *market, struct cell_call *call,

@@ -3,6 +3,7 @@
 #include "budget.h"
 #include "catalog.h"
 #include "receipts.h"
+#include "settle.h"
 #include "sync.h"
 
 #include <cell/extend.h>
@@ -133,13 +134,15 @@ static int peer_recover(struct market *market, struct cell_call *call,
 	uint64_t n = 0;
 	int err = sync_compare(market, call, peer, &ours, &theirs);
 
-	if (err || !totals_show_loss(&ours, &theirs))
+	if (!err && totals_show_loss(&ours, &theirs)) {
+		err = sync_fetch(market, cell_within_ms(call, RECOVER_MAX_MS), peer, &n);
+		cell_log(CELL_LOG_WARN, "market", "receipts_lost",
+			 "mesh=%s fetched=%" PRIu64 " status=%s", peer->name, n,
+			 cell_status_name(err));
+	}
+	if (err || payments_agree(&ours, &theirs))
 		return err;
-	err = sync_fetch(market, cell_within_ms(call, RECOVER_MAX_MS), peer, &n);
-	cell_log(CELL_LOG_WARN, "market", "receipts_lost",
-		 "mesh=%s fetched=%" PRIu64 " status=%s", peer->name, n,
-		 cell_status_name(err));
-	return err;
+	return settle_count(market, call, peer);
 }
 
 static void recover_task(struct cell_call *call, void *market)

@@ -201,6 +201,11 @@ bool totals_agree(const struct market_totals *ours, const struct market_totals *
 	       sums_agree(ours->sold, theirs->bought);
 }
 
+bool payments_agree(const struct market_totals *ours, const struct market_totals *theirs)
+{
+	return ours->paid == theirs->received && ours->received == theirs->paid;
+}
+
 /* A buyer stores each receipt before the seller does. */
 bool totals_show_loss(const struct market_totals *ours, const struct market_totals *theirs)
 {

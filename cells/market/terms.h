@@ -54,5 +54,6 @@ uint32_t receipt_checksum(const struct market_receipt *receipt);
 
 /* Both have all their sums. */
 bool totals_agree(const struct market_totals *ours, const struct market_totals *theirs);
+bool payments_agree(const struct market_totals *ours, const struct market_totals *theirs);
 /* Whether we have lost receipts. OURS must be the later reading. */
 bool totals_show_loss(const struct market_totals *ours, const struct market_totals *theirs);

@@ -1,0 +1,19 @@
+/*
+ * Settlement on the ledger of the cell bft. A payment's reference has both meshes and the sum
+ * of all earlier payments. The ledger takes a reference once, so no credit is paid twice.
+ * Both meshes learn the sums from the ledger, by following the references.
+ */
+#pragma once
+
+#include "meshes.h"
+
+/* Peer.CountPayments, for the caller PEER. */
+int settle_answer(struct market *market, struct cell_call *call, const struct peer *peer,
+		  const struct market_member *theirs, struct market_member *ret_ours);
+
+/* Have both meshes count the payments between them. */
+int settle_count(struct market *market, struct cell_call *call, const struct peer *peer);
+
+/* Pay for all purchases from PEER that are not paid yet. */
+int settle_pay(struct market *market, struct cell_call *call, const struct peer *peer,
+	       struct market_settlement *ret_settlement);
