@@ -27,6 +27,7 @@ function define_all() {
 	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase " \
 	       "source-queries one-store")
 	define("deliver", "marks", "numbers")
+	define("deliver", "local", "one", "yes no")
 	define("deploy", "releases", "one", "local")
 	define("deploy", "buckets", "text")
 	define("deploy", "erases", "one", "yes no")

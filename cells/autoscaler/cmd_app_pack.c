@@ -115,7 +115,7 @@ static bool is_caller(const struct packing *packing, const struct source *source
 		      const struct facts *cell)
 {
 	if (cell->roles & (ROLE_FRONT_DOOR | ROLE_DELIVERER))
-		return true;
+		return !facts_have(cell, "deliver", "local", "yes");
 	if (!(cell->roles & ROLE_TABLE_KEEPER))
 		return false;
 	/* The line would also admit a user's cell of that name. */

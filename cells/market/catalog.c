@@ -57,19 +57,27 @@ static int file_save(struct cell_call *call, const struct market_offer_list *lis
 
 /* ---- instances ---- */
 
-static int instances_list(struct cell_call *call, const char *program,
-			  struct core_instance_page *all)
+struct instances {
+	uint32_t node_pid;
+	const struct core_instance_info *items;
+	size_t n;
+};
+
+static int instances_list(struct cell_call *call, const char *program, struct instances *all)
 {
 	struct core_list_request request = { .cell = program };
 	struct core_instance_page page;
+	struct core_node_status node;
+	int err = core_status(call, &node);
 
+	if (err)
+		return err;
+	all->node_pid = node.pid;
 	do {
-		int err = core_list_instances(call, &request, &page);
-
+		err = core_list_instances(call, &request, &page);
 		for (size_t i = 0; !err && i < page.n_instances; i++) {
 			request.after = page.instances[i].instance;
-			err = cell_append(call, all->n_instances, all->instances,
-					  page.instances[i]);
+			err = cell_append(call, all->n, all->items, page.instances[i]);
 		}
 		if (err)
 			return err;
@@ -77,31 +85,32 @@ static int instances_list(struct cell_call *call, const char *program,
 	return 0;
 }
 
-static const struct core_instance_info *instance_find(const struct core_instance_page *all,
+static const struct core_instance_info *instance_find(const struct instances *all,
 						      const char *program, uint64_t id)
 {
-	for (size_t i = 0; i < all->n_instances; i++)
-		if (all->instances[i].instance == id &&
-		    strcmp(all->instances[i].cell, program) == 0)
-			return &all->instances[i];
+	for (size_t i = 0; i < all->n; i++)
+		if (all->items[i].instance == id && strcmp(all->items[i].cell, program) == 0)
+			return &all->items[i];
 	return NULL;
 }
 
-/* A node numbers its instances anew at each start, so the pid must match, too. */
-static enum core_instance_state offer_state(const struct core_instance_page *all,
+/* A node numbers its instances anew at each start, so its pid must match, too. */
+static enum core_instance_state offer_state(const struct instances *all,
 					    const struct market_offer *offer)
 {
 	const struct core_instance_info *info =
 		instance_find(all, offer->program, offer->instance);
 
-	return info && info->pid == offer->pid ? info->state : CORE_INSTANCE_STATE_GONE;
+	if (!info || all->node_pid != offer->node_pid)
+		return CORE_INSTANCE_STATE_GONE;
+	return info->state;
 }
 
 int catalog_list(struct market *, struct cell_call *call, const char *program,
 		 struct market_offer_list *ret_list)
 {
 	const int64_t now_s = cell_time_seconds(cell_time_now());
-	struct core_instance_page instances = { 0 };
+	struct instances instances = { 0 };
 	struct market_offer_list stored;
 	int err = file_load(call, &stored);
 
@@ -137,17 +146,16 @@ static int offer_add(struct cell_call *call, struct market_offer_list *list,
 	offer.capability = tag.text;
 	offer.program = info->cell;
 	offer.instance = info->instance;
-	offer.pid = info->pid;
 	return zone_check(offer.zone, cell_error_slot(call))
 		       ?: cell_append(call, list->n_offers, list->offers, offer);
 }
 
 /* Store the caller's N OFFERS, and drop those of instances that have ended. */
-static int offers_replace(struct cell_call *call, const struct market_offer *offers, size_t n)
+static int offers_replace(struct cell_call *call, struct market_offer *offers, size_t n)
 {
 	const struct cell_peer *caller = cell_call_peer(call);
 	struct market_offer_list stored = { 0 }, next = { 0 };
-	struct core_instance_page instances = { 0 };
+	struct instances instances = { 0 };
 	const struct core_instance_info *info;
 	int err = instances_list(call, "", &instances) ?: file_load(call, &stored);
 
@@ -162,8 +170,10 @@ static int offers_replace(struct cell_call *call, const struct market_offer *off
 		if (stored.offers[i].instance != info->instance &&
 		    offer_state(&instances, &stored.offers[i]) != CORE_INSTANCE_STATE_GONE)
 			err = cell_append(call, next.n_offers, next.offers, stored.offers[i]);
-	for (size_t i = 0; !err && i < n; i++)
+	for (size_t i = 0; !err && i < n; i++) {
+		offers[i].node_pid = instances.node_pid;
 		err = offer_add(call, &next, info, offers[i]);
+	}
 	return err ?: file_save(call, &next);
 }
 
