@@ -36,6 +36,7 @@ Installs the missing Debian packages of a set, and says which:
   check-models    test, and what `make check-models` uses
   check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
+  check-chain   test, and what `make check-chain` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Sets with the cell collab also run install-yffi.sh. Only "cells" fails without its Rust.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -158,6 +159,7 @@ check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-cron) wanted="$everything python3-venv" ;;
 check-models) wanted="$everything $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-web) wanted="$everything $test $wasm chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-chain) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$everything $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;

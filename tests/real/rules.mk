@@ -8,7 +8,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
-HEAVY_CHECKS += check-avro check-influx check-train
+HEAVY_CHECKS += check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-ml check-ai
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -249,3 +249,13 @@ check-search: everything $(TEST_TOOLS)
 check-patroni: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/patroni.bats
+
+# TRANSFERS and CASES change the size.
+ETH_TOOLS ?= $(abspath $(O))/eth
+check-chain: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@[ -x $(ETH_TOOLS)/node_modules/.bin/solcjs ] || \
+		npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ETH_TOOLS) \
+		@foundry-rs/anvil@1.7.1 @openzeppelin/contracts@5.7.0 ethers@6.17.0 solc@0.8.39
+	@O=$(O) ETH_TOOLS=$(ETH_TOOLS) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh tests/real/chain*.bats

@@ -1,0 +1,258 @@
+#include "answer.h"
+
+#include "amount.h"
+#include "hex.h"
+
+#include <cell/internal/text.h>
+#include <ctype.h>
+#include <strings.h>
+
+#define CODE_REVERTED     3
+#define MESSAGE_BYTES_MAX 160
+#define REVERT_DIGITS_MAX 8192
+#define TOPICS_MAX        4
+
+static void fail(struct answer *answer, const char *key)
+{
+	if (!answer->bad)
+		answer->bad = key ?: "result";
+}
+
+static const json_t *member(const struct answer *answer, const json_t *object,
+			    const char *key)
+{
+	if (key)
+		return json_object_get(object, key);
+	return object ?: answer->result;
+}
+
+static bool has(const json_t *object, const char *key)
+{
+	return json_is_string(json_object_get(object, key));
+}
+
+/* The digits behind "0x", or NULL. */
+static const char *digits_of(const json_t *value)
+{
+	const char *digits = text_after(json_string_value(value) ?: "", "0x");
+
+	if (!digits ||
+	    strspn(digits, "0123456789abcdefABCDEF") + 2 != json_string_length(value))
+		return NULL;
+	return digits;
+}
+
+/* Servers put the contract's error into `data`, or into `data` of that. */
+static void error_read(struct answer *answer, const json_t *error)
+{
+	const char *text = json_string_value(json_object_get(error, "message")) ?: "";
+	char *message =
+		cell_arena_strndup(answer->arena, text, strnlen(text, MESSAGE_BYTES_MAX));
+	const json_t *data = json_object_get(error, "data");
+
+	for (char *at = message; at && *at; at++)
+		if (*at < ' ' || *at > '~')
+			*at = '?';
+	answer->message = message ?: "";
+	answer->code = json_integer_value(json_object_get(error, "code"));
+	if (json_is_object(data))
+		data = json_object_get(data, "data");
+	if (digits_of(data) && json_string_length(data) <= REVERT_DIGITS_MAX)
+		answer->revert = answer_hex(answer, data, NULL, 0);
+	else if (answer->code == CODE_REVERTED)
+		answer->revert = "0x";
+}
+
+void answer_init(struct answer *answer, struct cell_bytes body, struct cell_arena *arena)
+{
+	json_t *root = json_loadb((const char *)body.at, body.len, JSON_ALLOW_NUL, NULL);
+	const json_t *error = json_object_get(root, "error");
+
+	*answer = (struct answer){ .arena = arena, .root = root };
+	if (json_is_object(error)) {
+		error_read(answer, error);
+		return;
+	}
+	answer->result = json_object_get(root, "result");
+	if (!answer->result)
+		fail(answer, NULL);
+}
+
+void answer_deinit(struct answer *answer)
+{
+	json_decref(answer->root);
+	answer->root = NULL;
+}
+
+/* ---- values ---- */
+
+/* Below 2^60, so that sums of a few numbers do not overflow. */
+uint64_t answer_number(struct answer *answer, const json_t *object, const char *key)
+{
+	const char *digits = digits_of(member(answer, object, key));
+
+	if (digits && *digits && strlen(digits + strspn(digits, "0")) < 16)
+		return strtoull(digits, NULL, 16);
+	fail(answer, key);
+	return 0;
+}
+
+const char *answer_amount(struct answer *answer, const json_t *object, const char *key)
+{
+	const json_t *value = member(answer, object, key);
+	const char *text = NULL;
+	struct cell_uint256 amount;
+
+	if (digits_of(value) && amount_read(json_string_value(value), &amount))
+		text = amount_text(amount, answer->arena);
+	if (!text)
+		fail(answer, key);
+	return text ?: "0";
+}
+
+const char *answer_hex(struct answer *answer, const json_t *object, const char *key,
+		       size_t n_bytes)
+{
+	const json_t *value = member(answer, object, key);
+	const char *digits = digits_of(value);
+	char *text = NULL;
+
+	if (digits && strlen(digits) % 2 == 0 && (!n_bytes || strlen(digits) == 2 * n_bytes))
+		text = cell_arena_strdup(answer->arena, json_string_value(value));
+	if (!text) {
+		fail(answer, key);
+		return "0x";
+	}
+	for (char *at = text; *at; at++)
+		*at = (char)tolower(*at);
+	return text;
+}
+
+/* ---- objects ---- */
+
+struct block answer_block(struct answer *answer)
+{
+	const json_t *block = answer->result;
+
+	return (struct block){ .number = answer_number(answer, block, "number"),
+			       .time_s = answer_number(answer, block, "timestamp"),
+			       .base_fee = answer_number(answer, block, "baseFeePerGas"),
+			       .gas_limit = answer_number(answer, block, "gasLimit"),
+			       .hash = answer_hex(answer, block, "hash", HASH_BYTES) };
+}
+
+static const char *tag_read(struct answer *answer, const json_t *transaction)
+{
+	const json_t *list = json_object_get(transaction, "accessList");
+	const json_t *entry = json_array_get(list, 0);
+	const json_t *key = json_array_get(json_object_get(entry, "storageKeys"), 0);
+
+	/* Without the list, one of ours would seem to be of another wallet, and be sent
+	 * again. */
+	if (has(transaction, "maxFeePerGas") && !json_is_array(list) &&
+	    answer_number(answer, transaction, "type") == 2)
+		fail(answer, "accessList");
+	if (!key ||
+	    strcmp(answer_hex(answer, entry, "address", ADDRESS_BYTES), TAG_ADDRESS) != 0)
+		return NULL;
+	return answer_hex(answer, key, NULL, HASH_BYTES);
+}
+
+struct sighting answer_sighting(struct answer *answer, const json_t *transaction)
+{
+	struct sighting seen = {
+		.hash = answer_hex(answer, transaction, "hash", HASH_BYTES),
+		.to = "",
+		.value = answer_amount(answer, transaction, "value"),
+		.data = "0x",
+		.tag = tag_read(answer, transaction),
+		.is_mined = has(transaction, "blockNumber"),
+	};
+
+	if (has(transaction, "to"))
+		seen.to = answer_hex(answer, transaction, "to", ADDRESS_BYTES);
+	if (!seen.tag)
+		return seen;
+	seen.data = answer_hex(answer, transaction, "input", 0);
+	seen.gas = answer_number(answer, transaction, "gas");
+	seen.max_fee = answer_number(answer, transaction, "maxFeePerGas");
+	seen.tip = answer_number(answer, transaction, "maxPriorityFeePerGas");
+	return seen;
+}
+
+struct sighting answer_search(struct answer *answer, const char *sender, uint64_t nonce)
+{
+	const json_t *list = json_object_get(answer->result, "transactions");
+
+	if (!json_is_array(list))
+		fail(answer, "transactions");
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *it = json_array_get(list, i);
+		const char *from = json_string_value(json_object_get(it, "from"));
+
+		if (!from)
+			fail(answer, "from");
+		else if (strcasecmp(from, sender) == 0 &&
+			 answer_number(answer, it, "nonce") == nonce)
+			return answer_sighting(answer, it);
+	}
+	return (struct sighting){ 0 };
+}
+
+struct outcome answer_outcome(struct answer *answer)
+{
+	const json_t *receipt = answer->result;
+
+	return (struct outcome){
+		.block = answer_number(answer, receipt, "blockNumber"),
+		.gas_used = answer_number(answer, receipt, "gasUsed"),
+		.block_hash = answer_hex(answer, receipt, "blockHash", HASH_BYTES),
+		.is_success = answer_number(answer, receipt, "status") == 1,
+	};
+}
+
+static const uint8_t *bytes_read(struct answer *answer, const json_t *object, const char *key,
+				 size_t n_bytes, size_t *ret_len)
+{
+	const struct cell_bytes bytes =
+		hex_decode(answer_hex(answer, object, key, n_bytes), answer->arena);
+
+	if (!bytes.at)
+		fail(answer, key);
+	*ret_len = bytes.len;
+	return bytes.at;
+}
+
+static void topics_read(struct answer *answer, const json_t *list, struct chain_event *event)
+{
+	uint8_t *topics = cell_arena_calloc(answer->arena, TOPICS_MAX, HASH_BYTES);
+
+	if (!topics || !json_is_array(list) || json_array_size(list) > TOPICS_MAX) {
+		fail(answer, "topics");
+		return;
+	}
+	for (size_t i = 0; i < json_array_size(list); i++)
+		hex_copy(topics + i * HASH_BYTES, HASH_BYTES,
+			 answer_hex(answer, json_array_get(list, i), NULL, HASH_BYTES));
+	event->topics = topics;
+	event->n_topics = json_array_size(list) * HASH_BYTES;
+}
+
+struct contract_log answer_log(struct answer *answer, const json_t *log)
+{
+	struct chain_event event = { .block = answer_number(answer, log, "blockNumber"),
+				     .index = answer_number(answer, log, "logIndex") };
+
+	if (json_is_true(json_object_get(log, "removed")))
+		fail(answer, "removed");
+	event.address = bytes_read(answer, log, "address", ADDRESS_BYTES, &event.n_address);
+	event.data = bytes_read(answer, log, "data", 0, &event.n_data);
+	event.transaction =
+		bytes_read(answer, log, "transactionHash", HASH_BYTES, &event.n_transaction);
+	topics_read(answer, json_object_get(log, "topics"), &event);
+	return (struct contract_log){
+		.event = event,
+		.address = answer_hex(answer, log, "address", ADDRESS_BYTES),
+		.block_hash = answer_hex(answer, log, "blockHash", HASH_BYTES),
+	};
+}

@@ -1,0 +1,62 @@
+/* The answers of Ethereum's JSON-RPC, checked. Pure. Hexadecimal text is in lower case. */
+#pragma once
+
+#include <cell/error.h>
+#include <chain.cell.h>
+#include <jansson.h>
+
+/* The access list of each of our transactions has this address, "cell", with the record's id.
+ */
+#define TAG_ADDRESS "0x0000000000000000000000000000000063656c6c"
+
+struct answer {
+	struct cell_arena *arena; /* has all that the functions below return */
+	json_t *root;
+	const json_t *result; /* NULL: the server has sent an error */
+	int64_t code;
+	const char *message; /* only for people */
+	const char *revert;  /* the contract's error; NULL if it is no revert */
+	const char *bad;     /* the first member that was wrong; or NULL */
+};
+
+struct block {
+	uint64_t number, time_s, base_fee, gas_limit;
+	const char *hash;
+};
+
+/* A transaction as the server knows it. */
+struct sighting {
+	const char *hash, *to, *value, *data;
+	const char *tag; /* NULL if it is of another wallet */
+	uint64_t gas, max_fee, tip;
+	bool is_mined;
+};
+
+struct outcome {
+	uint64_t block, gas_used;
+	const char *block_hash;
+	bool is_success;
+};
+
+struct contract_log {
+	struct chain_event event;
+	const char *address, *block_hash;
+};
+
+/* These functions do not fail. They set `bad`, so check that once at the end. */
+void answer_init(struct answer *answer, struct cell_bytes body, struct cell_arena *arena);
+void answer_deinit(struct answer *answer);
+
+/* The member KEY of OBJECT, or the result itself if both are NULL. */
+uint64_t answer_number(struct answer *answer, const json_t *object, const char *key);
+const char *answer_amount(struct answer *answer, const json_t *object, const char *key);
+/* It must have N_BYTES, unless that is 0. */
+const char *answer_hex(struct answer *answer, const json_t *object, const char *key,
+		       size_t n_bytes);
+
+struct block answer_block(struct answer *answer);
+struct sighting answer_sighting(struct answer *answer, const json_t *transaction);
+/* The transaction of SENDER with NONCE in a whole block. `hash` is NULL if there is none. */
+struct sighting answer_search(struct answer *answer, const char *sender, uint64_t nonce);
+struct outcome answer_outcome(struct answer *answer);
+struct contract_log answer_log(struct answer *answer, const json_t *log);

@@ -1,0 +1,57 @@
+/*
+ * Requests to an account's server, through the cell egress. Each function waits, and its
+ * results live in the call. All failures are CELL_UNAVAILABLE, unless a comment names
+ * another.
+ */
+#pragma once
+
+#include "answer.h"
+
+#include <chain_admin.cell.h>
+
+/* In place of a block's number. */
+#define BLOCK_LATEST  UINT64_MAX
+#define BLOCK_PENDING (UINT64_MAX - 1)
+
+struct server {
+	struct cell_call *call;
+	const struct chain_account *account;
+	const char *path; /* from `url_secret`, once it is read */
+	/* Of the last request: */
+	bool has_refused;   /* the server has sent an error, and is not just busy */
+	const char *revert; /* as in struct answer */
+};
+
+/* CELL_FAILED_PRECONDITION if the server has another chain than the account. */
+int ethereum_check_chain(struct server *server);
+/* `hash` is NULL if there is no such block. */
+int ethereum_get_block(struct server *server, uint64_t number, struct block *ret_block);
+/* How many nonces the account has used up to BLOCK. */
+int ethereum_count_nonces(struct server *server, uint64_t block, uint64_t *ret_n);
+int ethereum_get_balance(struct server *server, uint64_t block, const char **ret_wei);
+int ethereum_get_tip(struct server *server, uint64_t *ret_wei);
+int ethereum_has_code(struct server *server, const char *address, bool *ret_has_code);
+
+/* These two run RECORD without a transaction. A revert is a failure. */
+int ethereum_call(struct server *server, const struct chain_record *record, uint64_t block,
+		  const char **ret_data);
+int ethereum_estimate(struct server *server, const struct chain_record *record,
+		      uint64_t *ret_gas);
+int ethereum_send(struct server *server, const char *raw);
+
+/* In these two, `hash` is NULL if there is no such transaction. */
+int ethereum_find(struct server *server, const char *hash, struct sighting *ret_seen);
+int ethereum_search(struct server *server, uint64_t block, uint64_t nonce,
+		    struct sighting *ret_seen);
+int ethereum_get_outcome(struct server *server, const char *hash,
+			 struct outcome *ret_outcome);
+
+struct log_range {
+	const char *address;
+	uint64_t first, last; /* blocks */
+	size_t n_logs;
+	const struct contract_log *logs;
+};
+
+/* Fill in the logs of RANGE. */
+int ethereum_get_logs(struct server *server, struct log_range *range);

@@ -1,0 +1,119 @@
+/*
+ * Publishes the confirmed logs of contracts. The position is stored after the messages. A
+ * crash between the two repeats them with the same ids, and the topic drops such repeats.
+ */
+#include "round.h"
+
+#include <cell/internal/encode.h>
+#include <stream.cell.h>
+#include <sys/param.h>
+
+#define SPAN_MAX     1000
+#define BATCH_MAX    100
+#define PUBLISH_MS   10000
+#define RETENTION_MS (30 * UINT64_C(86400000))
+
+int events_declare(struct cell_call *call, const char *topic)
+{
+	const struct stream_settings settings = { .key = "contract",
+						  .retention_ms = RETENTION_MS,
+						  .is_replicated = true,
+						  .n_writers = 1,
+						  .writers = (const char *[]){ CHAIN_CELL } };
+	const struct stream_topic declared = { .name = topic,
+					       .settings = &settings,
+					       .type = chain_event_type.name,
+					       .n_schema = chain_api_service.schema_len,
+					       .schema = chain_api_service.schema };
+
+	return stream_declare(cell_within_ms(call, PUBLISH_MS), &declared);
+}
+
+static int batch_add(struct round *round, struct stream_batch *batch,
+		     const struct chain_contract *contract, struct contract_log log)
+{
+	struct cell_arena *arena = cell_arena(round->call);
+	struct stream_message message = {
+		.topic = contract->topic,
+		.n_key = strlen(contract->name),
+		.key = (const uint8_t *)contract->name,
+		.type = chain_event_type.name,
+		.id = cell_arena_printf(arena, "%s-%" PRIu64, log.block_hash,
+					log.event.index),
+	};
+	struct cell_bytes value;
+
+	log.event.contract = contract->name;
+	log.event.chain_id = round->account.chain_id;
+	value = message_encode(arena, &chain_event_type, &log.event);
+	if (!value.at || !message.id)
+		return no_memory(cell_error_slot(round->call), "an event");
+	message.value = value.at;
+	message.n_value = value.len;
+	return cell_append(round->call, batch->n_messages, batch->messages, message);
+}
+
+static int range_publish(struct round *round, const struct chain_contract *contract,
+			 const struct log_range *range)
+{
+	struct stream_batch batch = { 0 };
+	int err = range->n_logs ? events_declare(round->call, contract->topic) : 0;
+
+	for (size_t i = 0; !err && i < range->n_logs; i++) {
+		err = batch_add(round, &batch, contract, range->logs[i]);
+		if (err || (batch.n_messages < BATCH_MAX && i + 1 < range->n_logs))
+			continue;
+		err = stream_publish(cell_within_ms(round->call, PUBLISH_MS), &batch,
+				     &(struct stream_receipt){ 0 });
+		batch = (struct stream_batch){ 0 };
+	}
+	return err;
+}
+
+/* Each server has its own limits on blocks and results. So any failure halves the range. */
+static int range_read(struct round *round, struct log_range *range)
+{
+	uint64_t *span = &round->worker->log_span;
+	int err;
+
+	if (!*span)
+		*span = SPAN_MAX;
+	range->last = MIN(round->confirmed, range->first + *span - 1);
+	err = ethereum_get_logs(&round->server, range);
+	if (err)
+		*span = (range->last - range->first) / 2 + 1;
+	else
+		*span = MIN(SPAN_MAX, *span + *span / 8 + 1);
+	return err;
+}
+
+/* Only a failed commit is an error, so that a broken topic stops no transaction. */
+static int contract_follow(struct round *round, struct chain_contract *contract)
+{
+	struct log_range range = { .address = contract->address,
+				   .first = contract->next_block };
+	const int err = range_read(round, &range) ?: range_publish(round, contract, &range);
+
+	if (err) {
+		(void)cell_fail(&round->trouble, err,
+				"the events of %s wait at block %" PRIu64 ": %s",
+				contract->name, range.first, cell_error(round->call)->text);
+		return 0;
+	}
+	round->worker->all->n_events += range.n_logs;
+	round->has_more |= range.last < round->confirmed;
+	contract->next_block = range.last + 1;
+	return round_commit(round, NULL, 0);
+}
+
+int events_publish(struct round *round)
+{
+	struct chain_account *account = &round->account;
+	struct chain_contract *contracts;
+	int err = contracts_edit(round->call, account, &contracts);
+
+	for (size_t i = 0; !err && i < account->n_contracts; i++)
+		if (*contracts[i].topic && contracts[i].next_block <= round->confirmed)
+			err = contract_follow(round, &contracts[i]);
+	return err;
+}

@@ -1,0 +1,158 @@
+#include "round.h"
+
+#include "wallet.h"
+
+#include <core.cell.h>
+#include <sys/param.h>
+
+#define LEASE_US (15 * CELL_TIME_SECOND)
+/* Health reports a chain that has no new block for so long. */
+#define STILL_US (600 * CELL_TIME_SECOND)
+
+int round_commit(struct round *round, struct chain_record *records, size_t n)
+{
+	round->account.lease_end_us = cell_time_now() + LEASE_US;
+	return store_commit(round->store, round->call, &round->account, records, n);
+}
+
+int round_renew(struct round *round)
+{
+	if (round->account.lease_end_us - cell_time_now() > LEASE_US / 2)
+		return 0;
+	return round_commit(round, NULL, 0);
+}
+
+/* Check that the chain still has all that was taken as confirmed, and move the anchor on. */
+static int anchor_move(struct round *round)
+{
+	struct chain_account *account = &round->account;
+	struct block newest, anchor;
+	const int err =
+		ethereum_get_block(&round->server, round->confirmed, &newest)
+			?: ethereum_get_block(&round->server, account->anchor_block, &anchor);
+
+	if (err)
+		return err;
+	if (!anchor.hash || !newest.hash)
+		return cell_refuse(
+			round->call, CELL_UNAVAILABLE,
+			"the server lacks the confirmed block %" PRIu64
+			"; let it catch up, or for a new chain run: cell chain remove %s",
+			account->anchor_block, account->name);
+	if (*account->anchor_hash && strcmp(anchor.hash, account->anchor_hash) != 0)
+		return cell_refuse(
+			round->call, CELL_FAILED_PRECONDITION,
+			"nothing is sent, as the confirmed block %" PRIu64
+			" was replaced; see cell-chain(8), and run: cell chain resume %s",
+			account->anchor_block, account->name);
+	if (round->confirmed >= account->anchor_block) {
+		account->anchor_block = round->confirmed;
+		account->anchor_hash = newest.hash;
+	}
+	return 0;
+}
+
+static int chain_look(struct round *round)
+{
+	struct server *server = &round->server;
+	struct worker *worker = round->worker;
+	int err = ethereum_get_block(server, BLOCK_LATEST, &round->head);
+
+	if (err)
+		return err;
+	if (!worker->head_seen || worker->head != round->head.number) {
+		worker->head = round->head.number;
+		worker->head_seen = cell_time_now();
+	}
+	round->confirmed = round->head.number -
+			   MIN(round->head.number, round->account.confirmations - 1);
+	err = anchor_move(round);
+	if (err)
+		return err;
+	err = ethereum_count_nonces(server, BLOCK_PENDING, &round->n_known)
+		      ?: ethereum_count_nonces(server, BLOCK_LATEST, &round->n_mined);
+	round->n_known = MAX(round->n_known, round->n_mined);
+	return err;
+}
+
+static int work_find(struct round *round, bool *ret_has_work)
+{
+	const struct chain_account *account = &round->account;
+	struct chain_listing queued;
+	const int err = store_get_stage(round->store, round->call, account->name,
+					STAGE_QUEUED, 1, &queued);
+
+	if (err)
+		return err;
+	*ret_has_work = queued.n_transactions ||
+			account->settled_nonce < MAX(account->next_nonce, round->n_known);
+	for (size_t i = 0; i < account->n_contracts; i++)
+		if (*account->contracts[i].topic)
+			*ret_has_work = true;
+	return 0;
+}
+
+static int work_do(struct round *round, const char *node)
+{
+	struct worker *worker = round->worker;
+	int err;
+
+	if (cell_time_now() - worker->head_seen > STILL_US)
+		(void)cell_fail(
+			&round->trouble, CELL_UNAVAILABLE,
+			"the server has had no new block for 10 minutes; check that it is in sync");
+	if (strcmp(round->account.holder, node) != 0)
+		round->account.lease_end_us = 0;
+	round->account.holder = node;
+	err = round_renew(round) ?: events_publish(round);
+	if (err)
+		return err;
+	err = settle_all(round) ?: send_all(round);
+	worker->due = cell_time_now();
+	if (!round->has_more)
+		worker->due += (cell_time)round->account.poll_ms * 1000;
+	return err;
+}
+
+/* A lease that ends much too late comes from a wrong clock. */
+static bool is_leased_to_other(const struct chain_account *account, const char *node)
+{
+	const cell_time left = account->lease_end_us - cell_time_now();
+
+	return strcmp(account->holder, node) != 0 && left > 0 && left < 4 * LEASE_US;
+}
+
+int round_run(struct round *round)
+{
+	struct chain_account *account = &round->account;
+	struct worker *worker = round->worker;
+	struct core_node_status own;
+	bool stands_by, has_work = false;
+	int err = core_status(round->call, &own);
+
+	if (err)
+		return err;
+	stands_by = is_leased_to_other(account, own.node);
+	if (stands_by)
+		worker->due = MIN(worker->due, account->lease_end_us);
+	else if (worker->has_news || worker->version != account->version)
+		worker->due = 0;
+	if (cell_time_now() < worker->due) {
+		round->trouble = worker->trouble;
+		return 0;
+	}
+	worker->has_news = false;
+
+	/* A node that fails here takes no lease, so another one can. */
+	err = wallet_identify(round->call, account) ?: ethereum_check_chain(&round->server);
+	worker->is_able = !err;
+	worker->due = stands_by ? account->lease_end_us : INT64_MAX;
+	if (err || stands_by)
+		return err;
+	err = chain_look(round) ?: work_find(round, &has_work);
+	if (err || !has_work) {
+		worker->head_seen = 0;
+		return err;
+	}
+	return work_do(round, own.node);
+}

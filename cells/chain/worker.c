@@ -1,0 +1,123 @@
+/* One task for each account runs its rounds. Their results are the cell's health. */
+#include "round.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PAUSE_FIRST_MS 100
+#define PAUSE_MAX_MS   5000
+/* Changes within this time share one round. */
+#define GATHER_MS 20
+
+void workers_report_health(struct chains *all)
+{
+	struct cell_error first = all->trouble;
+	const struct worker *it;
+
+	list_walk(it, &all->workers, struct worker, node)
+		if (!first.code && it->trouble.code)
+			(void)cell_fail(&first, it->trouble.code, "%s: %s", it->account,
+					it->trouble.text);
+	list_walk(it, &all->workers, struct worker, node)
+		if (!first.code)
+			first = it->alert;
+	cell_set_health(all->root, first.text);
+}
+
+static int alert_read(struct worker *worker, struct cell_call *call)
+{
+	struct chain_listing alerts;
+	const int err = store_get_alert(&worker->all->store, call, worker->account, &alerts);
+
+	if (err)
+		return err;
+	worker->alert = (struct cell_error){ 0 };
+	if (alerts.n_transactions)
+		(void)cell_fail(
+			&worker->alert, CELL_UNAVAILABLE,
+			"see `cell chain list --trouble`, then run `cell chain dismiss %s`: %s",
+			worker->account, alerts.transactions->reason);
+	return 0;
+}
+
+static int turn(struct cell_call *call, void *userdata)
+{
+	struct worker *worker = userdata;
+	struct round round = { .worker = worker, .call = call, .store = &worker->all->store };
+	int err = store_get_account(round.store, call, worker->account, &round.account);
+
+	/* The task of a removed account sleeps until its name is used again. */
+	if (err == CELL_NOT_FOUND) {
+		worker->trouble = worker->alert = (struct cell_error){ 0 };
+		worker->due = INT64_MAX;
+		worker->version = 0;
+		return 0;
+	}
+	if (err)
+		return err;
+	round.server = (struct server){ .call = call, .account = &round.account };
+	err = alert_read(worker, call) ?: round_run(&round);
+	worker->version = round.account.version;
+	if (!err)
+		worker->trouble = round.trouble;
+	return err;
+}
+
+static void worker_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct worker *worker = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms ?: GATHER_MS) == 0) {
+		const int err = cell_call_apart(call, turn, worker);
+		const cell_time left = worker->due - cell_time_now();
+
+		/* A single failure may be a lost race, or a reorganisation. */
+		if (err && pause_ms)
+			worker->trouble = *cell_error(call);
+		workers_report_health(worker->all);
+		pause_ms = err ? backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS) : 0;
+		if (err)
+			worker->due = 0;
+		else if (worker->due == INT64_MAX)
+			(void)cell_event_wait(call, &worker->wake);
+		else if (left > 0)
+			(void)cell_event_wait(cell_within_ms(call, (uint64_t)left / 1000 + 1),
+					      &worker->wake);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	list_unlink(&worker->node);
+	free(worker);
+}
+
+static bool worker_start(struct chains *all, const char *account)
+{
+	struct worker *worker = calloc(1, sizeof *worker);
+
+	if (!worker)
+		return false;
+	worker->all = all;
+	(void)snprintf(worker->account, sizeof worker->account, "%s", account);
+	list_append(&all->workers, &worker->node);
+	return cell_spawn_task(all->root, worker_task, worker) == 0;
+}
+
+void worker_wake(struct chains *all, const char *account, bool has_news)
+{
+	struct worker *it;
+
+	list_walk(it, &all->workers, struct worker, node) {
+		if (strcmp(it->account, account) != 0)
+			continue;
+		it->has_news |= has_news;
+		cell_event_set(&it->wake);
+		return;
+	}
+	if (!worker_start(all, account))
+		cell_loop_stop(all->root); /* the next instance tries again */
+}

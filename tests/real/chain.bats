@@ -1,0 +1,244 @@
+#!/usr/bin/env bats
+# Transactions and events on anvil: `make check-chain`. TRANSFERS is a multiple of 10.
+# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load chain/anvil
+
+setup_file() { token_compile; }
+
+setup() {
+	anvil_start
+	node_start
+	compile_setup
+	project_enter "$dir/project" purse
+	if [ ! -e "$BATS_FILE_TMPDIR/purse" ]; then
+		cp "$BATS_TEST_DIRNAME/chain/purse.c" .
+		cp "$BATS_FILE_TMPDIR/Token_sol_Token.abi" token.json
+		cellc --start $flags -o "$BATS_FILE_TMPDIR/purse" purse.c $main $libs
+	fi
+	cp "$BATS_FILE_TMPDIR/purse" .
+	printf '%s\n' '[cell]' 'exec = purse' '[uses]' 'celldb = app macro' 'stream = app macro' 'chain = app' >purse.cell
+	cell -q run purse.cell
+	account_set
+}
+
+teardown() {
+	cell chain list -n 20 || true
+	cell health chain || true
+	anvil_stop
+	node_stop
+}
+
+# purse METHOD REFERENCE [AMOUNT]
+purse() { cell call --timeout 2m purse "$1" "{\"reference\": \"$2\", \"amount\": ${3:-0}}"; }
+# queue FIRST [LAST]: a transfer of each amount, which is also its reference
+queue() { cell call purse pay_all "{\"amount\": $1, \"last\": ${2:-$1}}"; }
+heard() { cell db scan heard --json | jq -r .amount | sort -n | xargs; }
+n_sent() { grep -c eth_sendRawTransaction "$faults/requests" || true; }
+has_sent() { [ "$(n_sent)" -ge "$1" ]; }
+has_mined() { [ "$(n_nonces)" -ge "$1" ]; }
+
+tables_restore() {
+	cell -q disable celldb
+	until_so 60 prints '' node_pids celldb
+	rm -r "$CELL_STATEDIR/celldb"
+	cell db -q restore "$dir/backup"
+	cell -q enable celldb
+}
+
+@test "transfers under kills and reorganisations are each mined once, and each has one event" {
+	local n=${TRANSFERS:-200} victims=(chain egress chain celldb chain stream chain purse) first victim
+	local before n_undone=0
+	cell chain account treasury --raise-after 2s
+	for ((first = 1; first < n; first += 10)); do
+		victim=${victims[first / 10 % 8]}
+		before=$(n_sent)
+		if ((first / 10 % 3)); then rm -f "$faults/mute"; else touch "$faults/mute"; fi
+		# Each transfer but the last ten is asked for twice.
+		until_so 120 queue $((first > 10 ? first - 10 : 1)) $((first + 9))
+		mining has_sent $((before + 1))
+		until_so 60 node_kill "$victim"
+		mining has_mined $((first + 5))
+		before=$(n_nonces)
+		rpc anvil_reorg "$((1 + RANDOM % 3)), []"
+		n_undone=$((n_undone + before - $(n_nonces)))
+	done
+	mining prints "$n" n_confirmed
+	echo "# $((n / 10)) kills; reorganisations have undone $n_undone transactions" >&3
+	[ "$n_undone" -gt 0 ]
+	[ "$(transfers)" = "$(seq -s ' ' "$n")" ]
+	[ "$(n_nonces pending)" = $((n + 1)) ]
+	[ "$(cell call purse paid | jq -r .amount)" = $((n * (n + 1) / 2)) ]
+	until_so 120 prints "$(transfers)" heard
+	[ "$(n_events)" = "$n" ]
+	until_so 60 cell health chain
+}
+
+@test "a revert gives its reason, before and after the send" {
+	run ! purse pay much 2000000000
+	[[ $output == *ERC20InsufficientBalance* ]]
+	run ! purse pay odd 666
+	[[ $output == *'returns false'* ]]
+	[ "$(n_sent)" = 0 ]
+	purse pay late 5
+	wallet_sends "$stranger" "$token"
+	mining prints reverted record_of late
+	run ! purse confirm late
+	[[ $output == *'closed for today'* ]]
+	until_so 60 health_says 'cell chain dismiss treasury'
+	cell chain dismiss treasury
+	until_so 60 cell health chain
+}
+
+@test "a wrong chain id sends nothing, and nor does another key" {
+	cell -q secret set other --cell chain <<<"$key"
+	run ! cell chain account other "$url" --chain-id 1 --limit 1ether
+	[[ $output == *'chain id 31337'* ]]
+	run ! cell chain account other "$url" --chain-id 31337 --limit 1ether
+	[[ $output == *'treasury has this key'* ]]
+	echo 0x1 >"$faults/chain-id"
+	until_so 60 health_says 'has the chain id 1,'
+	run ! purse pay a 1
+	[[ $output == *'has the chain id 1,'* ]]
+	run ! cell call purse paid
+	queue 2
+	until_so 60 prints queued record_of 2
+	printf '%064d' 7 | cell -q secret set treasury --cell chain
+	until_so 60 health_says 'a new key'
+	rm "$faults/chain-id"
+	[ "$(n_sent)" = 0 ]
+	cell -q secret set treasury --cell chain <<<"$key"
+	mining prints 2 heard
+}
+
+@test "limits hold for coins and for tokens, and only for cells with a grant" {
+	cell chain contract treasury token --token-limit 100
+	purse pay a 60
+	purse pay a 60
+	run ! purse pay a 61
+	[[ $output == *'other values'* ]]
+	run ! purse pay b 41
+	[[ $output == *'over the token limit'* ]]
+	until_so 60 health_says --token-limit
+	cell chain contract treasury token --token-limit 101
+	cell chain account treasury --limit 1gwei
+	run ! purse pay b 41
+	[[ $output == *'over the spending limit'* ]]
+	cell chain account treasury --limit 1ether
+	cell chain revoke treasury purse
+	run ! purse pay b 41
+	[[ $output == *'cell chain grant treasury purse'* ]]
+	cell chain grant treasury purse
+	purse pay b 41
+	mining prints '41 60' heard
+	until_so 60 cell health chain
+	run ! cell chain contract treasury typo "$payee"
+	[[ $output == *'has no contract at'* ]]
+	rpc anvil_setBalance "\"$me\", \"0x1\""
+	mine
+	queue 0
+	until_so 60 health_says 'send coins to'
+}
+
+@test "a stuck fee rises up to its bound, and a cancelled transfer moves nothing" {
+	touch "$faults/deaf"
+	purse pay a 1
+	purse pay b 2
+	rpc anvil_setNextBlockBaseFeePerGas 500000000000
+	mine
+	rm "$faults/deaf"
+	cell chain account treasury --raise-after 1s
+	until_so 60 health_says --max-fee
+	cell chain cancel treasury b
+	cell chain account treasury --max-fee 2000gwei
+	until_so 60 prints true record_of b '.max_fee > 500e9'
+	until_so 60 prints 3 n_nonces pending
+	mine 4
+	purse confirm a
+	[ "$(record_of a '.hashes | length')" = 2 ]
+	until_so 60 prints cancelled record_of b
+	[ "$(transfers)" = 1 ]
+}
+
+@test "another wallet takes a nonce, and the transfer gets the next one" {
+	purse pay a 1
+	purse pay b 2
+	wallet_sends "$me" "$stranger" 'nonce: "0x1"'
+	mining prints 2 n_confirmed
+	wallet_sends "$me" "$stranger"
+	queue 3
+	mining prints 3 n_confirmed
+	[ "$(transfers)" = '1 2 3' ]
+	[ "$(record_of a .nonce) $(record_of 3 .nonce)" = '3 5' ]
+}
+
+@test "after a restore nothing is sent twice, even if the server has no old state" {
+	touch "$faults/deaf"
+	purse pay raised 1
+	cell db -q backup "$dir/backup"
+	cell chain account treasury --raise-after 1s
+	mining prints true record_of raised '.hashes | length > 1'
+	rm "$faults/deaf"
+	queue 2 3
+	mining prints 3 n_confirmed
+	mine 40
+	purse pay 4 4
+	until_so 60 prints 5 n_nonces pending
+	touch "$faults/pruned"
+	tables_restore
+	until_so 60 queue 2 5
+	until_so 60 prints queued record_of 5
+	mining prints 5 n_confirmed
+	mining prints 5 n_events
+	[ "$(transfers)" = '1 2 3 4 5' ]
+	[ "$(cell chain contracts --json | jq -r '.contracts[].spent')" = 15 ]
+
+	# A backup may also be older than the account.
+	cell chain remove treasury
+	account_set
+	purse pay raised 1
+	run ! purse pay 2 7
+	[[ $output == *'other values'* ]]
+	[ "$(n_nonces pending)" = 6 ]
+}
+
+@test "a reorganisation of confirmed blocks stops the account until it is resumed" {
+	wallet_sends "$me" "$stranger"
+	mine 4
+	purse pay a 1
+	until_so 60 prints 3 n_nonces pending
+	mine 4
+	purse confirm a
+	rpc anvil_reorg '8, []'
+	until_so 60 health_says 'cell chain resume treasury'
+	[ "$(transfers)" = '' ]
+	queue 2
+	cell chain account treasury --raise-after 1s
+	cell chain resume treasury
+	mining prints confirmed record_of 2
+	[ "$(transfers)" = '1 2' ]
+	until_so 60 cell health chain
+}
+
+@test "a URL's path stays secret, and a long search can be skipped" {
+	cell chain remove treasury
+	mine 400
+	wallet_sends "$me" "$stranger"
+	mine 20
+	touch "$faults/pruned" "$faults/slow"
+	cell -q secret set rpc-path --cell chain <<<$'/v3/marker\r'
+	account_set --url-secret rpc-path
+	until_so 90 health_says 'cell chain skip treasury'
+	cell chain skip treasury
+	touch "$faults/deaf"
+	purse pay a 1
+	[ "$(record_of a .nonce)" = 2 ]
+	grep -q ' /v3/marker$' "$faults/requests"
+	run ! cell chain remove treasury
+	kill "${anvil_pids[1]}"
+	unset 'anvil_pids[1]'
+	until_so 60 health_says 'no answer'
+	run ! health_says marker
+}
