@@ -401,6 +401,7 @@ help:
 #: make check-chain    send 200 transfers on anvil, with kills and reorganisations
 #: make check-collab   edit live documents with y-websocket and Chromium, with kills
 #: make check-ai      review 60 functions with llama.cpp, and count the findings
+#: make check-market   buy 1,000 tasks from four sellers; one dies, and one lies
 #: make check-payment  charge 500 cards at localstripe, with kills and lost replies
 #: make check-influx  send a million points to an InfluxDB that is killed meanwhile
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect

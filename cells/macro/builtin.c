@@ -158,6 +158,7 @@ const struct cell_macro_provider cell_builtin = {
 	.namespaces = (const char *const[]){ "cell", NULL },
 	.macros = macros,
 	.states = builtin_states,
+	.query = builtin_query,
 };
 
 /* --- types ------------------------------------------------------------------------------ */

@@ -22,6 +22,9 @@ int builtin_config_plan(struct cell_macro_work *work, const struct macro_attribu
 int builtin_config_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_remote_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_remote_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+/* Answers "schema CELL", for attributes that stand beside cell::remote. */
+int builtin_query(struct cell_call *call, void *self, const struct macro_query *query,
+		  struct macro_query_result *ret_result);
 int builtin_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
 		   size_t *ret_n);
 

@@ -32,13 +32,22 @@ struct client {
 	bool expands;
 };
 
-static void remember(struct builtin *self, const char *cell)
+static bool is_remembered(const struct builtin *self, const char *cell)
 {
 	for (size_t i = 0; i < self->n_cells; i++)
 		if (strcmp(self->cells[i], cell) == 0)
-			return;
+			return true;
+	return false;
+}
+
+static void remember(struct builtin *self, const char *cell)
+{
+	if (is_remembered(self, cell))
+		return;
+	/* A full list gives up its last entry, as builtin_query() needs the newest. */
 	if (self->n_cells < sizeof self->cells / sizeof *self->cells)
-		(void)snprintf(self->cells[self->n_cells++], sizeof *self->cells, "%s", cell);
+		self->n_cells++;
+	(void)snprintf(self->cells[self->n_cells - 1], sizeof *self->cells, "%s", cell);
 }
 
 void builtin_recall(struct builtin *self, const char *const *ids, size_t n)
@@ -116,6 +125,19 @@ int builtin_states(struct cell_call *call, void *self, const struct macro_state 
 	}
 	*ret_states = states;
 	*ret_n = n;
+	return 0;
+}
+
+int builtin_query(struct cell_call *call, void *self, const struct macro_query *query,
+		  struct macro_query_result *ret_result)
+{
+	const char *cell = text_after(query->key, "schema ");
+
+	ret_result->outcome = MACRO_QUERY_RESULT_OUTCOME_UNKNOWN;
+	/* A provider learns only the schemas that some source has asked for. */
+	if (cell && self && is_remembered(self, cell) &&
+	    schema_ask(call, cell, &ret_result->value, &ret_result->n_value) == 0)
+		ret_result->outcome = MACRO_QUERY_RESULT_OUTCOME_VALUE;
 	return 0;
 }
 

@@ -20,7 +20,7 @@ static int owner_check(struct cell_call *call)
 	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
 }
 
-static int owner_begin(struct market *market, struct cell_call *call)
+int owner_begin(struct market *market, struct cell_call *call)
 {
 	return owner_check(call) ?: market_open(market, call);
 }

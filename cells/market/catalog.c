@@ -4,6 +4,7 @@
 
 #include "offer.h"
 #include "services.h"
+#include "storage/rentals.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
@@ -106,7 +107,7 @@ static enum core_instance_state offer_state(const struct instances *all,
 	return info->state;
 }
 
-int catalog_list(struct market *, struct cell_call *call, const char *program,
+int catalog_list(struct market *market, struct cell_call *call, const char *program,
 		 struct market_offer_list *ret_list)
 {
 	const int64_t now_s = cell_time_seconds(cell_time_now());
@@ -126,7 +127,9 @@ int catalog_list(struct market *, struct cell_call *call, const char *program,
 			hours_contain(offer.hours, now_s + zone_offset(offer.zone, now_s));
 		err = cell_append(call, ret_list->n_offers, ret_list->offers, offer);
 	}
-	return err;
+	if (err || *program)
+		return err;
+	return rentals_offer(market, call, ret_list);
 }
 
 /* ---- a program starts ---- */

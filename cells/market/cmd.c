@@ -3,12 +3,14 @@
 #include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
 #include <market_admin.cell.h>
+#include <market_storage.cell.h>
 
 /* For verbs that make many calls to other meshes. Each of those has its own deadline. */
 #define LONG_WAIT_MS (UINT64_C(3600) * 1000)
 
 struct options {
 	uint64_t limit;
+	struct market_space space; /* UINT64_MAX: not given */
 };
 
 #define MESH "MESH", .help = "a name of `cell mesh list`, or a key"
@@ -79,6 +81,23 @@ static const struct opts_command refill_verb = {
 			{ 0 },
 		},
 };
+static const struct opts_command storage_verb = {
+	.name = "storage",
+	.summary = "show the space that this mesh rents out",
+};
+static const struct opts_command rent_out_verb = {
+	.name = "rent-out",
+	.summary = "offer space for the sealed objects of other meshes",
+	.options =
+		(const struct opts_option[]){
+			{ 0, "space", OPTS_SIZE, offsetof(struct options, space.space_bytes),
+			  .value = "SIZE",
+			  .help = "for all objects together; 0 ends the offer" },
+			{ 0, "price", OPTS_NUMBER, offsetof(struct options, space.price),
+			  .value = "CREDITS", .help = "for a MiB and a day" },
+			{ 0 },
+		},
+};
 
 static const struct opts_command table = {
 	.name = "cell market",
@@ -91,11 +110,11 @@ static const struct opts_command table = {
 			{ "cell market statement", "see who owes how much" },
 			{ 0 },
 		},
-	.commands = (const struct opts_command *const[]){ &offers_verb, &find_verb,
-							  &statement_verb, &receipts_verb,
-							  &sync_verb, &settle_verb,
-							  &scores_verb, &forgive_verb,
-							  &budgets_verb, &refill_verb, NULL },
+	.commands =
+		(const struct opts_command *const[]){
+			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
+			&settle_verb, &scores_verb, &forgive_verb, &budgets_verb,
+			&refill_verb, &storage_verb, &rent_out_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -208,6 +227,22 @@ static int list(struct command *command, const char *method, const void *request
 			   how);
 }
 
+static int storage(struct command *command)
+{
+	return show_method(command, &market_storage_ref, &market_storage_service, "GetOffer",
+			   NULL, &(struct show){ 0 });
+}
+
+static int rent_out(struct command *command, struct market_space space)
+{
+	if (!space.space_bytes)
+		space.price = 0;
+	if (space.space_bytes == UINT64_MAX || space.price == UINT64_MAX)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give a size and a price, such as --space 10G --price 2");
+	return market_storage_set_offer(command_call(command), &space) ?: storage(command);
+}
+
 static int act(struct command *command, const struct options *options)
 {
 	const struct opts_command *verb = command->opts.command;
@@ -229,6 +264,10 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &forgive_verb)
 		return market_admin_reset_score(command_call(command), &named)
 			       ?: list(command, "ListScores", NULL, &scores);
+	if (verb == &storage_verb)
+		return storage(command);
+	if (verb == &rent_out_verb)
+		return rent_out(command, options->space);
 	if (verb == &budgets_verb)
 		return list(command, "ListBudgets", NULL, &budgets);
 	if (verb == &refill_verb)
@@ -239,12 +278,15 @@ static int act(struct command *command, const struct options *options)
 
 int main(int argc, char **argv)
 {
-	struct options options = { 0 };
+	struct options options = { .space = { .price = UINT64_MAX,
+					      .space_bytes = UINT64_MAX } };
 	struct command command;
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command, "market.sync market.settle market.forgive market.refill",
-		      argv);
+	command_audit(
+		&command,
+		"market.sync market.settle market.forgive market.refill market.rent-out",
+		argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -1,4 +1,6 @@
 /* market: buys and sells calls among accepted meshes. */
+#include "buy/buy.h"
+#include "macros/macros.h"
 #include "quotes.h"
 #include "services.h"
 
@@ -19,7 +21,12 @@ static int start(struct market *market, struct cell_call *call)
 		      ?: cell_serve(call, &ops_metrics_service, &market_metrics, market);
 	if (err)
 		return err;
-	return market_resume(market);
+	err = cell_serve(call, &market_service, &market_for_programs, market)
+		      ?: cell_serve(call, &market_storage_service, &market_storage_for_owner,
+				    market);
+	if (err)
+		return err;
+	return cell_provide_kit(call, &market_kit, NULL) ?: market_resume(market);
 }
 
 int main(void)
@@ -30,6 +37,7 @@ int main(void)
 
 	list_init(&market.searches);
 	code = cell_exit(call, start(&market, call) ?: cell_loop_run(call));
+	buy_deinit(&market);
 	quotes_deinit(&market);
 	return code;
 }

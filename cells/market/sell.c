@@ -4,6 +4,7 @@
 #include "catalog.h"
 #include "offer.h"
 #include "receipts.h"
+#include "storage/rentals.h"
 #include "terms.h"
 
 #include <cell/internal/clock.h>
@@ -103,8 +104,11 @@ static int work_do(struct market *market, struct cell_call *call,
 {
 	static struct cell_ref none = { .cell = "" };
 	uint64_t instance = 0;
-	int err = instance_pick(market, call, quote, &instance);
+	int err;
 
+	if (strcmp(quote->program, MARKET_CELL) == 0)
+		return rentals_serve(market, call, quote, order, out);
+	err = instance_pick(market, call, quote, &instance);
 	if (err)
 		return err;
 	if (order->units != 1)

@@ -19,6 +19,12 @@ struct market {
 	struct cell_event wake; /* they need to look */
 	struct list searches;   /* of quotes.c */
 	uint64_t n_orders, n_quotes, n_receipts_refused;
+	struct seller *sellers; /* of buy/buy.c */
+	/* Of storage/rentals.c. */
+	const struct cell_table *space, *rentals;
+	struct cell_event rentals_changed;
+	struct cell_error rentals_error;
+	bool has_seen_space;
 };
 
 /* Start the tasks. From now on the cell starts with its node, so buyers can find it. */

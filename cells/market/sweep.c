@@ -4,6 +4,7 @@
 #include "catalog.h"
 #include "receipts.h"
 #include "settle.h"
+#include "storage/rentals.h"
 #include "sync.h"
 
 #include <cell/extend.h>
@@ -81,7 +82,7 @@ static int offers_check(struct market *market, struct cell_call *call)
 
 static int sweep_once(struct cell_call *call, void *market)
 {
-	return peers_visit(market, call, peer_check) ?: offers_check(market, call);
+	return peers_visit(market, call, peer_check) ?: offers_check(market, call) ?: rentals_check(market, call);
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)
@@ -169,7 +170,8 @@ static int tasks_start(struct market *market)
 	err = cell_spawn_task(market->root, sweep_task, market)
 		      ?: cell_spawn_task(market->root, watch_task, market);
 	if (!err)
-		err = cell_spawn_task(market->root, recover_task, market);
+		err = cell_spawn_task(market->root, recover_task, market)
+			      ?: cell_spawn_task(market->root, rentals_expire_task, market);
 	if (err)
 		cell_loop_stop(market->root); /* the next instance tries again */
 	return err;

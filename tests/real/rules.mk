@@ -9,6 +9,8 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-avro check-influx check-train check-chain
+HEAVY_CHECKS += check-market
+HEAVY_CHECKS += check-avro check-influx check-train
 HEAVY_CHECKS += check-ml check-ai
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -52,6 +54,10 @@ check-workflows: everything $(TEST_TOOLS)
 # MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
 check-stream-backlog: everything $(TEST_TOOLS)
 	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/stream_backlog.bats
+
+check-market: everything $(TEST_TOOLS)
+	@O=$(O) TASKS=$(or $(TASKS),1000) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/market/agree.bats
 
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats
