@@ -73,6 +73,8 @@ static void log_place(const struct catalog *catalog, struct named_log *log)
 	log->is_held = catalog_holds(log, catalog->member);
 	if (!log->is_held)
 		log->released = log->has_followed = 0;
+	if (catalog_home_of(log->listing.name))
+		group_note_home(log->group);
 	group_place(log->group, catalog_is_placed(&log->placement), log->is_held);
 }
 
@@ -100,6 +102,13 @@ struct named_log *catalog_find_name(const struct catalog *catalog, const char *o
 		    strcmp(log->listing.owner, owner) == 0)
 			return log;
 	return NULL;
+}
+
+const char *catalog_home_of(const char *name)
+{
+	const char *sign = strchr(name, '@');
+
+	return sign ? sign + 1 : NULL;
 }
 
 bool catalog_is_placed(const struct consensus_placement *placement)
@@ -278,6 +287,8 @@ int catalog_check_name(const char *name, struct cell_error *err)
 {
 	size_t len = strspn(name, NAME_BYTES);
 
+	if (len && name[len] == '@' && name[len + 1])
+		len += 1 + strspn(name + len + 1, NAME_BYTES);
 	if (name[len])
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "name: byte %zu is not one of letters, digits and . _ - /",

@@ -102,3 +102,9 @@ int catalog_propose(struct catalog *catalog, struct cell_call *call,
 
 /* Bring TROUBLE_LOGS up to date. To be called every few seconds. */
 void catalog_look(struct catalog *catalog);
+
+/*
+ * The region that the log NAME never leaves, or NULL. It is in the name, since a member of an
+ * older release would drop a new field from the placements that it writes.
+ */
+const char *catalog_home_of(const char *name);

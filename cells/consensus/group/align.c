@@ -41,6 +41,21 @@ bool groups_have_placed(const struct groups *groups)
 	return false;
 }
 
+void group_note_home(struct group *group)
+{
+	group->has_home = true;
+}
+
+bool groups_have_home(const struct groups *groups)
+{
+	const struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all)
+		if (group->has_home)
+			return true;
+	return false;
+}
+
 bool groups_are_aligned(const struct groups *groups)
 {
 	const struct group *group;

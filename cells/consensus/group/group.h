@@ -168,3 +168,9 @@ int group_change(struct group *group, struct cell_call *call,
 		 const struct consensus_members *members);
 /* Wait until MEMBER leads; 0 = any other. CELL_DEADLINE_EXCEEDED: it did not. */
 int group_transfer(struct group *group, struct cell_call *call, uint64_t member);
+
+/* The group's log has a home: see catalog_home_of(). */
+void group_note_home(struct group *group);
+bool groups_have_home(const struct groups *groups);
+#define OLDER_THAN_HOMES                                                                     \
+	"%s runs an older release, which cannot keep a log in its region: upgrade Cell there"

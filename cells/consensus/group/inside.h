@@ -114,6 +114,7 @@ struct group {
 	bool must_announce, is_resigning, is_dropped;
 
 	/* Of a named log: */
+	bool has_home;
 	bool is_placed, is_asleep, is_owner_full;
 	uint64_t n_beats;
 	uint64_t past[2];      /* COMMIT, up to two election time-outs ago, and up to one */

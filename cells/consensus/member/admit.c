@@ -172,6 +172,8 @@ static int check_reach(const struct members *members, struct cell_call *call,
 			"%s runs an older release, which keeps each named log on all "
 			"members: upgrade Cell there",
 			node);
+	if (!err && !standing.keeps_homes && groups_have_home(members->groups))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, OLDER_THAN_HOMES, node);
 	return err;
 }
 

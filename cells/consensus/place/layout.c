@@ -67,6 +67,10 @@ static uint32_t choose_all(const struct planner *planner, const struct layout_lo
 	/* That holder may be in the very region that seems to lack a copy. */
 	if (log->holders & planner->staying & planner->unknown)
 		return log->holders & planner->staying;
+	if (log->has_home) {
+		set = layout_members_in(planner->layout, log->regions[0]);
+		return choose(planner, log, set, log->copies) ?: log->holders;
+	}
 	for (size_t i = 0; i < log->n_regions; i++)
 		set |= choose(planner, log,
 			      layout_members_in(planner->layout, log->regions[i]), 1);

@@ -21,7 +21,8 @@ struct layout_log {
 	const char *const *regions;
 	size_t n_regions;
 	uint32_t holders; /* bit N is member N */
-	uint32_t wanted;  /* the result; 0 only if all members leave */
+	uint32_t wanted;  /* the result; 0 only if no member may hold it */
+	bool has_home;    /* all COPIES are in its one region, and never elsewhere */
 };
 
 struct layout {

@@ -164,7 +164,13 @@ static int refuse_holder(const struct consensus *consensus, struct cell_call *ca
 {
 	const struct consensus_member *newcomer =
 		group_find_member(consensus->store.group, log->newcomer);
+	const char *home = catalog_home_of(log->listing.name);
 
+	if (home && !log->placement.is_moving)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%s still holds '%.80s', which never leaves the region '%s': add a member there, and run this command again",
+			node, log->listing.name, home);
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,
 		"%s still holds %zu named log%s: '%.40s' waits until its owner '%s' has "

@@ -8,6 +8,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/region.h>
 #include <string.h>
 
 #define REGION_MAX 63
@@ -25,10 +26,17 @@ struct survey {
 	uint64_t term; /* of the catalog */
 };
 
-int placer_check(const struct consensus_placement *placement, struct cell_error *err)
+int placer_check(const char *name, const struct consensus_placement *placement,
+		 struct cell_error *err)
 {
 	const char *const *regions = placement->regions;
+	const char *home = catalog_home_of(name);
 
+	if (home && (!placement->copies || placement->n_regions != 1 ||
+		     strcmp(regions[0], home) != 0))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "all copies of the log '%s' stay in the region '%s'", name,
+				 home);
 	if (placement->copies > RAFT_MEMBERS_MAX || placement->n_regions > RAFT_MEMBERS_MAX)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: a log has at most %d",
 				 placement->n_regions > RAFT_MEMBERS_MAX ? "regions"
@@ -48,19 +56,6 @@ int placer_check(const struct consensus_placement *placement, struct cell_error 
 
 /* ---- what there is ---- */
 
-static const char *region_among(struct cell_call *call, const char *words)
-{
-	static const char key[] = "region=";
-
-	for (size_t len; *words; words += len + strspn(words + len, " \t")) {
-		len = strcspn(words, " \t");
-		if (strncmp(words, key, strlen(key)) == 0)
-			return cell_arena_strndup(cell_arena(call), words + strlen(key),
-						  len - strlen(key));
-	}
-	return "";
-}
-
 /* A node without a resolver knows only its own labels. */
 static int list_labels(struct cell_call *call, struct nucleus_node_list *ret_nodes,
 		       const char **ret_own)
@@ -70,7 +65,7 @@ static int list_labels(struct cell_call *call, struct nucleus_node_list *ret_nod
 
 	if (err)
 		return err;
-	*ret_own = region_among(call, status.labels);
+	*ret_own = region_among(status.labels, cell_arena(call));
 	return *status.resolver ? nucleus_nodes(call, ret_nodes) : 0;
 }
 
@@ -155,9 +150,10 @@ static int survey_members(struct survey *survey, const struct consensus *consens
 }
 
 /* LOG shall have the copies or regions of DESIRED. NULL: a new log. */
-static void survey_add(struct survey *survey, struct named_log *log,
+static void survey_add(struct survey *survey, struct named_log *log, const char *name,
 		       const struct consensus_placement *desired)
 {
+	const bool has_home = catalog_home_of(name) && desired->n_regions;
 	struct layout *layout = &survey->layout;
 	uint32_t holders = 0;
 
@@ -167,7 +163,8 @@ static void survey_add(struct survey *survey, struct named_log *log,
 	layout->logs[layout->n_logs++] = (struct layout_log){ .copies = desired->copies,
 							      .regions = desired->regions,
 							      .n_regions = desired->n_regions,
-							      .holders = holders };
+							      .holders = holders,
+							      .has_home = has_home };
 }
 
 /* All placed logs but SKIPPED. There is room for one more. */
@@ -192,7 +189,7 @@ static int survey_take(struct survey *survey, struct consensus *consensus,
 		return no_memory(cell_error_slot(call), "a plan");
 	list_walk(log, &catalog->logs, struct named_log, node)
 		if (log != skipped && !log->is_dropped && catalog_is_placed(&log->placement))
-			survey_add(survey, log, &log->placement);
+			survey_add(survey, log, log->listing.name, &log->placement);
 	return 0;
 }
 
@@ -234,14 +231,18 @@ static int record(struct consensus *consensus, struct cell_call *call,
 }
 
 /* A member of an older release would bring the log to all members when it leads. */
-static int check_releases(const struct survey *survey, struct cell_call *call)
+static int check_releases(const struct survey *survey, struct cell_call *call, bool has_home)
 {
 	for (size_t i = 0; i < survey->layout.n_members; i++) {
 		struct consensus_standing standing;
 
-		if (!survey->layout.members[i].is_silent &&
-		    route_ask(call, survey->members[i].node, &standing) == 0 &&
-		    !standing.places_logs)
+		if (survey->layout.members[i].is_silent ||
+		    route_ask(call, survey->members[i].node, &standing) != 0)
+			continue;
+		if (has_home && !standing.keeps_homes)
+			return cell_refuse(call, CELL_FAILED_PRECONDITION, OLDER_THAN_HOMES,
+					   survey->members[i].node);
+		if (!standing.places_logs)
 			return cell_refuse(
 				call, CELL_FAILED_PRECONDITION,
 				"%s runs an older release, which keeps each named log "
@@ -272,16 +273,19 @@ static int place(struct consensus *consensus, struct cell_call *call, struct nam
 		 const struct consensus_listing *listing)
 {
 	const struct consensus_placement *desired = listing->placement;
+	const char *name = log ? log->listing.name : listing->name;
+	const bool has_home = catalog_home_of(name);
 	struct survey survey;
 	int err = survey_take(&survey, consensus, call, log, desired->n_regions);
 
-	if (!err && !survey.layout.n_logs)
-		err = check_releases(&survey, call);
 	if (!err)
 		err = check_regions(&survey.layout, call, desired);
+	if (!err &&
+	    (!survey.layout.n_logs || (has_home && !groups_have_home(consensus->groups))))
+		err = check_releases(&survey, call, has_home);
 	if (err)
 		return err;
-	survey_add(&survey, log, desired);
+	survey_add(&survey, log, name, desired);
 	layout_make(&survey.layout);
 	return record(consensus, call, &survey, survey.layout.n_logs - 1, *listing);
 }
@@ -385,6 +389,8 @@ static void replan(struct consensus *consensus, struct cell_call *call, struct s
 		const struct layout_log *planned = &survey->layout.logs[i];
 		const struct named_log *log = survey->logs[i];
 
+		if (planned->has_home && !planned->wanted)
+			continue;
 		/* The second: it wants a member that has left the cluster. */
 		if (planned->wanted != planned->holders ||
 		    (size_t)__builtin_popcount(planned->holders) != log->placement.n_wanted)

@@ -17,8 +17,9 @@ struct placer {
 	uint64_t members_hash, changed_ms; /* of the members and their regions */
 };
 
-/* 0, or CELL_INVALID_ARGUMENT for its copies or regions. */
-int placer_check(const struct consensus_placement *placement, struct cell_error *err);
+/* 0, or CELL_INVALID_ARGUMENT for the copies or regions of the log NAME. */
+int placer_check(const char *name, const struct consensus_placement *placement,
+		 struct cell_error *err);
 
 /* On the catalog's leader: Leader.Arrange of proto/consensus.proto. */
 int placer_arrange(struct consensus *consensus, struct cell_call *call,

@@ -147,10 +147,10 @@ int rpc_place(struct cell_call *call, void *self, const struct logs_placing *in,
 						       .regions = in->regions };
 	const struct consensus_listing listing = { .log = in->log, .placement = &placement };
 	struct named_log *log;
-	int err = placer_check(&placement, cell_error_slot(call));
+	int err = rpc_find_log(self, call, in->log, cell_call_peer(call)->is_owner, &log);
 
 	if (!err)
-		err = rpc_find_log(self, call, in->log, cell_call_peer(call)->is_owner, &log);
+		err = placer_check(log->listing.name, &placement, cell_error_slot(call));
 	return err ? err : rpc_update_catalog(self, call, &listing);
 }
 

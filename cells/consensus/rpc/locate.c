@@ -16,7 +16,7 @@ static int look_up(struct consensus *consensus, struct cell_call *call,
 	struct consensus_listing listing = { .owner = search->owner,
 					     .name = search->creates && !is_placed ? name
 										   : "" };
-	int err = placer_check(&placement, cell_error_slot(call));
+	int err = placer_check(name, &placement, cell_error_slot(call));
 
 	if (!err)
 		err = rpc_update_catalog(consensus, call, &listing);

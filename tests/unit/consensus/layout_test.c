@@ -135,3 +135,25 @@ TEST(evens_out_any_coming_and_going_and_then_rests)
 		ck_assert_int_eq(move(), 0);
 	}
 }
+
+TEST(keeps_a_log_with_a_home_in_its_region)
+{
+	begin(6, (struct layout_log){ .copies = 3,
+				      .regions = (const char *const[]){ "eu" },
+				      .n_regions = 1,
+				      .has_home = true });
+	for (size_t i = 0; i < 4; i++)
+		layout.members[i].region = "eu";
+	(void)move();
+	for (size_t i = 0; i < 4; i++)
+		ck_assert_int_eq(share_of(i), 12);
+	layout.members[1].region = layout.members[2].region = "us";
+	layout.members[3].is_leaving = true;
+	(void)move();
+	layout.members[0].is_leaving = true;
+	ck_assert_int_eq(move(), 0);
+	for (size_t i = 0; i < N_LOGS; i++)
+		ck_assert_uint_eq(logs[i].holders, 1);
+	logs[0].holders = 0;
+	ck_assert_int_eq(move(), 0);
+}
