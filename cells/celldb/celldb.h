@@ -64,6 +64,7 @@ extern const struct table_tables_handlers celldb_tables_handlers;
 extern const struct table_replicated_handlers celldb_replicated_handlers;
 extern const struct celldb_admin_handlers celldb_admin_handlers;
 /* Readers of reader.proto. */
+extern const struct locator_handlers celldb_locator_handlers;
 extern const struct reader_readers_handlers celldb_readers_handlers;
 
 /* For cell_macro_provider: SELF is a struct celldb. */

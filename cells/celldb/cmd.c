@@ -132,6 +132,8 @@ static const struct opts_option replicate_options[] = {
 	  .help = "the node that has the rows (this one), or a folder: aside/NAME" },
 	{ 0, "key", OPTS_TEXT, offsetof(struct options, shard_key), .value = "COLUMN",
 	  .help = "the shard key" },
+	{ 0, "home", OPTS_TEXT, offsetof(struct options, home), .value = "COLUMN",
+	  .help = "it names the region that keeps each row" },
 	{ 0, "regions", OPTS_TEXT, offsetof(struct options, regions), .value = "NAME[,NAME]",
 	  .help = "the regions of the shards' copies" },
 	{ 0, "merge", OPTS_LIST, offsetof(struct options, merges), .value = "COLUMN=HOW",
@@ -221,6 +223,11 @@ static const struct opts_argument copy_arguments[] = {
 	  .words = OPTS_OWN, .repeats = true },
 	{ 0 },
 };
+static const struct opts_option shards_options[] = {
+	{ 0, "forget", OPTS_TEXT, offsetof(struct options, forget), .value = "REGION",
+	  .help = "give up a region whose shards are lost" },
+	{ 0 },
+};
 static const struct opts_argument shards_argument[] = {
 	{ "N", .help = "so many; only before the first sharded table", .is_optional = true },
 	{ 0 },
@@ -303,7 +310,7 @@ static const struct verb verbs[] = {
 	{ { "compact", .summary = "give free room back to the disk" }, db_compact },
 	{ { "rotate-key", .summary = "seal encrypted columns with a new key" },
 	  db_rotate_key },
-	{ { "shards", "show the shards, or choose their number",
+	{ { "shards", "show the shards, or choose their number", .options = shards_options,
 	    .arguments = shards_argument },
 	  db_shards },
 };
@@ -395,6 +402,8 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	if (!options.into)
 		command_audit(&command, "db.restore", argv);
+	if (options.forget)
+		command_audit(&command, "db.shards", argv);
 	if (!options.limit)
 		err = command_fail(&command, CELL_INVALID_ARGUMENT,
 				   "--limit must be at least 1; leave it out for no limit");

@@ -26,6 +26,7 @@
 #include <cell/cell.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
+#include <locator.cell.h>
 #include <malloc.h>
 #include <pthread.h>
 
@@ -81,6 +82,8 @@ int main(void)
 				 db);
 	if (!err)
 		err = cell_serve(call, &reader_readers_service, &celldb_readers_handlers, db);
+	if (!err)
+		err = cell_serve(call, &locator_service, &celldb_locator_handlers, db);
 	if (!err)
 		err = cell_serve(call, &query_queries_service, &query_handlers, db);
 	if (!err)

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/region.h>
 #include <cell/internal/text.h>
 #include <limits.h>
 #include <stdio.h>
@@ -25,6 +26,8 @@ struct peers {
 	size_t n_nodes;
 	uint64_t nodes_until_ms; /* NODES are fresh */
 	uint64_t alone_until_ms; /* PEERS_ALONE is fresh; 0 = it was not the last answer */
+	char region[64];
+	uint64_t region_until_ms; /* REGION is fresh; 0 = it is not known */
 	bool has_gateway;
 	bool has_cluster; /* once seen, it stays: the rows are there */
 };
@@ -256,6 +259,47 @@ int peers_cluster(struct peers *peers, struct cell_call *call)
 	peers->alone_until_ms =
 		r == PEERS_ALONE ? clock_ms(CLOCK_MONOTONIC) + PEERS_FRESH_MS : 0;
 	return peers->has_cluster ? 0 : r;
+}
+
+/* ---- the region ---- */
+
+static int region_refresh(struct peers *peers, struct cell_call *call)
+{
+	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	const bool is_known = peers->region_until_ms != 0;
+	struct core_node_status status;
+	const char *region;
+	int err;
+
+	if (now_ms < peers->region_until_ms)
+		return 0;
+	if (is_known) {
+		peers->region_until_ms = now_ms + PEERS_FRESH_MS;
+		call = cell_within_ms(call, ASK_MS);
+	}
+	err = core_status(call, &status);
+	if (err)
+		return is_known ? 0 : err;
+	region = region_among(status.labels, cell_arena(call));
+	if (!region)
+		return no_memory(cell_error_slot(call), "a region");
+	(void)snprintf(peers->region, sizeof peers->region, "%s", region);
+	peers->region_until_ms = now_ms + PEERS_FRESH_MS;
+	return 0;
+}
+
+int peers_check_home(struct peers *peers, struct cell_call *call, const char *region)
+{
+	int err = region_refresh(peers, call);
+
+	if (err || strcmp(peers->region, region) == 0)
+		return err;
+	if (!*peers->region && peers_cluster(peers, call) == PEERS_ALONE)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "the row's home is '%s', and %s is not there: the cluster needs a "
+			   "member with region=%s in `labels` of its node.conf",
+			   region, peers->self, region);
 }
 
 /* ---- opening ---- */

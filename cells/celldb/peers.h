@@ -59,3 +59,9 @@ int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret
  * CELL_UNAVAILABLE: consensus or the gateway does not say.
  */
 int peers_cluster(struct peers *peers, struct cell_call *call);
+
+/*
+ * 0 if this node may keep rows whose home is REGION: it is there, or it is alone and in no
+ * region. Else CELL_FAILED_PRECONDITION, or why cellcore does not say.
+ */
+int peers_check_home(struct peers *peers, struct cell_call *call, const char *region);

@@ -195,6 +195,9 @@ int declared_make(struct read *read, struct declared *ret)
 			    read->columns[read->shard_column].column.number, read->regions,
 			    cell_arena(cell_macro_call(read->work))))
 		return -ENOMEM;
+	if (read->home && !table_home_set(&table, read->home->number,
+					  cell_arena(cell_macro_call(read->work))))
+		return -ENOMEM;
 	body = read_take(read, table_table_type.bound(&table), 1);
 	if (!body)
 		return -ENOMEM;

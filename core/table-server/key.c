@@ -1,6 +1,8 @@
 /* Keys that memcmp() orders. */
 #include <cell/internal/table/row.h>
 
+#include "mode_check.h"
+
 #include <sodium.h>
 #include <string.h>
 
@@ -256,8 +258,9 @@ const char *row_key_print(const struct schema *schema, const struct schema_key *
 		const struct table_column *column = &schema->told->columns[key->columns[i]];
 		const struct value *value = &values[key->columns[i]];
 
-		const char *part =
-			column->secret ? "(secret)" : print_part(value, column, arena);
+		const char *part = mode_hides_column(schema, key->columns[i])
+					   ? "(secret)"
+					   : print_part(value, column, arena);
 
 		text = part ? cell_arena_printf(arena, "%s%s%s %s", text, i ? ", " : "",
 						personal_name_of(schema->told,

@@ -406,8 +406,21 @@ static void plan_shard_key(struct planning *p)
 			  after);
 }
 
+static void plan_home(struct planning *p)
+{
+	int before = schema_column_by_number(p->before, table_home_column(p->before->told));
+	int after = schema_column_by_number(p->after, table_home_column(p->after->told));
+
+	/* A change of the mode has a refusal of its own. */
+	if (table_mode_of(p->before->told) != table_mode_of(p->after->told))
+		return;
+	if ((before < 0) != (after < 0) || (after >= 0 && p->was[after] != before))
+		(void)add(p, MIGRATION_CHANGE_HOME, MIGRATION_COUNT_NOTHING, before, after);
+}
+
 static void plan_keys(struct planning *p)
 {
+	plan_home(p);
 	plan_shard_key(p);
 	if (!same_key(p, &p->before->keys[0], &p->after->keys[0]))
 		blame_key(p, add(p, MIGRATION_CHANGE_KEY, MIGRATION_COUNT_ROWS, 0, 0), "key");

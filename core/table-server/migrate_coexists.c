@@ -163,6 +163,8 @@ static int check_mode(const struct table_table *old, const struct table_table *n
 			      table_mode_name(table_mode_of(now)));
 	if (table_shard_column(old) != table_shard_column(now))
 		return REFUSE("another shard key of %s", now->name);
+	if (table_home_column(old) != table_home_column(now))
+		return REFUSE("another home of %s", now->name);
 	return 0;
 }
 

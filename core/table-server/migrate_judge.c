@@ -417,6 +417,26 @@ static bool judge_shard_key(struct judging *j, const struct migration_step *step
 	return false;
 }
 
+static bool judge_home(struct judging *j, const struct migration_step *step)
+{
+	const struct table_table *table = j->migration->before->told;
+
+	if (step->before < 0) {
+		SAY(j->text,
+		    "%s is sharded without a home; first run: cell db replicate %s/%s --to raft",
+		    table->name, table->store, table->name);
+		SAY(j->note,
+		    "the next build then names the command that moves the rows home");
+		return false;
+	}
+	SAY(j->text,
+	    "the home of %s is '%s', and cannot change: rows never leave their region",
+	    table->name, before_column(j, step)->name);
+	SAY(j->note, "keep home = %s, or make a table of another name and copy the rows",
+	    before_column(j, step)->name);
+	return false;
+}
+
 /* --- all ---------------------------------------------------------------------------------------------- */
 
 static bool judge(struct judging *j, const struct migration_step *step)
@@ -439,6 +459,7 @@ static bool judge(struct judging *j, const struct migration_step *step)
 	case MIGRATION_DROP_CHECK: return judge_dropped_check(j, step);
 	case MIGRATION_ADD_REFERENCE: return judge_reference(j, step);
 	case MIGRATION_CHANGE_MERGE: return judge_merge(j, step);
+	case MIGRATION_CHANGE_HOME: return judge_home(j, step);
 	case MIGRATION_CHANGE_SHARD_KEY: return judge_shard_key(j, step);
 	case MIGRATION_CHANGE_KEY: return judge_key(j, step);
 	case MIGRATION_RENUMBER_COLUMN: return judge_renumbered(j, step);

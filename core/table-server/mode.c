@@ -9,6 +9,7 @@
 #define MODE_PREFIX    "replicate="
 #define KEY_PREFIX     " key="
 #define REGIONS_PREFIX " regions="
+#define HOME_PREFIX    " home="
 #define MERGE_PREFIX   "merge="
 
 static const char *const modes[TABLE_MODES] = { [TABLE_LOCAL] = "local",
@@ -53,6 +54,21 @@ uint32_t table_shard_column(const struct table_table *table)
 	const char *number = setting(table, KEY_PREFIX);
 
 	return number ? (uint32_t)strtoul(number, NULL, 10) : 0;
+}
+
+uint32_t table_home_column(const struct table_table *table)
+{
+	const char *number = setting(table, HOME_PREFIX);
+
+	return number ? (uint32_t)strtoul(number, NULL, 10) : 0;
+}
+
+bool table_home_set(struct table_table *table, uint32_t column, struct cell_arena *arena)
+{
+	if (column)
+		table->schema = cell_arena_printf(arena, "%s" HOME_PREFIX "%u", table->schema,
+						  column);
+	return table->schema != NULL;
 }
 
 int table_regions(const struct table_table *table, struct cell_arena *arena,

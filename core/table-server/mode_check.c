@@ -80,6 +80,7 @@ static bool is_spelled_right(const struct table_table *told)
 		   regions_are_valid(regions, n) &&
 		   table_mode_set(&again, table_mode_of(told), table_shard_column(told),
 				  list ? list + strlen("regions=") : NULL, &arena) &&
+		   table_home_set(&again, table_home_column(told), &arena) &&
 		   strcmp(again.schema, told->schema) == 0;
 	cell_arena_deinit(&arena);
 	return is_right;
@@ -281,6 +282,62 @@ static void check_sharded(struct checking *c)
 			      reference_member(c, i), key);
 }
 
+/* Why column I cannot name the rows' regions, or NULL. */
+static const char *home_obstacle(const struct schema *schema, int i)
+{
+	const struct schema_column *column = &schema->columns[i];
+
+	if (!column->is_key)
+		return "is not in the primary key";
+	if (column->told->number == table_shard_column(schema->told))
+		return "is the shard key";
+	if (column->told->type != TABLE_COLUMN_TYPE_TEXT)
+		return "is not text";
+	return column->computed ? "is computed" : NULL;
+}
+
+/* No rule may need the rows of another region. */
+static void check_home(struct checking *c)
+{
+	const struct schema *schema = c->schema;
+	int column = schema_column_by_number(schema, table_home_column(schema->told));
+	const char *home;
+
+	if (column < 0) {
+		fault(c, "", "home", 0,
+		      "the home column does not exist\nname a member of the primary key");
+		return;
+	}
+	home = column_at(c, (size_t)column)->name;
+	if (home_obstacle(schema, column)) {
+		fault(c, "", "home", 0,
+		      "the home '%s' %s\nname a second member of the key, such as "
+		      "[[db::key]] char region[16]",
+		      home, home_obstacle(schema, column));
+		return;
+	}
+	for (size_t i = 1; i < schema->n_keys; i++) {
+		const struct schema_key *index = &schema->keys[i];
+
+		if (index->is_unique && !key_has(index, column))
+			fault(c, column_at(c, index->columns[0])->name, "unique", i,
+			      "'%s' cannot be unique without the home '%s': each region sees "
+			      "only its own rows\nadd '%s' to the index, or write db::index",
+			      index->name, home, home);
+	}
+	for (size_t i = 0; i < schema->told->n_references; i++)
+		fault(c, reference_member(c, i), "ref", 0,
+		      "a table with a home cannot have a reference: the other row is in "
+		      "another shard\nwrite db::index in its place");
+}
+
+bool mode_hides_column(const struct schema *schema, size_t i)
+{
+	const struct schema_column *column = &schema->columns[i];
+
+	return column->told->secret || (!column->is_key && table_home_column(schema->told));
+}
+
 size_t mode_check(const struct schema *schema, mode_fault_fn *found, void *userdata)
 {
 	struct checking c = { .schema = schema, .found = found, .userdata = userdata };
@@ -297,5 +354,7 @@ size_t mode_check(const struct schema *schema, mode_fault_fn *found, void *userd
 		check_gossip(&c);
 	if (table_mode_of(schema->told) == TABLE_SHARDED)
 		check_sharded(&c);
+	if (!c.n && table_home_column(schema->told))
+		check_home(&c);
 	return c.n;
 }

@@ -11,8 +11,7 @@
 
 struct mode_fault {
 	const char *member; /* the column that is at fault; "" = the table */
-	const char *
-		macro; /* its attribute: "merge", "serial", "ref", "unique", "check"; or "" */
+	const char *macro;  /* its attribute, such as "ref" or "unique"; "home"; or "" */
 	size_t index;  /* of "unique": in schema->keys; of "check": in schema->checks */
 	char text[256];
 	char note[256]; /* the way out */
@@ -28,3 +27,7 @@ bool mode_region_is_valid(const char *name);
 
 /* Why column I cannot be incremented, such as "is computed"; or NULL. */
 const char *mode_counter_obstacle(const struct schema *schema, size_t i);
+
+/* Whether errors must not show the values of column I. A caller in any region may log them.
+ */
+bool mode_hides_column(const struct schema *schema, size_t i);

@@ -73,6 +73,7 @@ struct read {
 	bool is_partial; /* persist stands on members: the others are no columns */
 	enum table_mode mode;
 	size_t shard_column; /* of TABLE_SHARDED: its index */
+	const struct table_column *home; /* names each row's region; or NULL */
 	const char *regions; /* "eu,us", or NULL */
 	const struct table_column *month; /* picks the partition; or NULL */
 	const struct table_column *hash;  /* picks one of N_SHARDS partitions; or NULL */

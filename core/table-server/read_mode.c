@@ -1,10 +1,10 @@
-/* replicate, key and regions of a table, and merge at its members. mode_check.c has the
- * rules. */
+/* The mode of a table, and merge at its members. mode_check.c has the rules. */
 #include "read.h"
 
 #include "mode_check.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/text.h>
 #include <string.h>
 
@@ -100,6 +100,39 @@ static void read_regions(struct read *read, const struct macro_value *list)
 		       "write regions = [\"eu\", \"us\", \"asia\"], or leave it out");
 }
 
+/* A shipped reader keeps what it has read on its own node. */
+static void refuse_readers(struct read *read)
+{
+	for (size_t i = 0; i < read->type->n_attributes; i++) {
+		const struct macro_attribute *at = &read->type->attributes[i];
+
+		if (!facts_have(facts_shipped(at->ns), "macros", "readers", at->name))
+			continue;
+		(void)READ_REFUSE(read, read->mine, argument(read, "home"),
+				  "%s::%s would copy the rows out of their home", at->ns,
+				  at->name);
+		cell_macro_note(
+			read->work,
+			"put it on another table, with only the members that may leave");
+	}
+}
+
+static void read_home(struct read *read, const struct macro_value *value)
+{
+	int column = read_column_by_name(read, value->text);
+
+	if (read->regions)
+		refuse(read, read->mine, value,
+		       "'home' keeps a row in one region, and 'regions' copies it to several",
+		       "leave one of them out");
+	else if (column < 0)
+		(void)read_no_column(read, read->mine, value,
+				     *value->text ? value->text : read_literal(read, value));
+	else
+		read->home = &read->columns[column].column;
+	refuse_readers(read);
+}
+
 static void read_merge(struct read *read, struct read_column *c)
 {
 	const struct macro_attribute *at = read_find(read, c->member.at->attributes,
@@ -127,8 +160,9 @@ void read_mode(struct read *read)
 {
 	const struct macro_value *replicate = argument(read, "replicate"),
 				 *key = argument(read, "key"),
-				 *regions = argument(read, "regions");
-	const struct macro_value *extra = key ? key : regions;
+				 *regions = argument(read, "regions"),
+				 *home = argument(read, "home");
+	const struct macro_value *extra = key ?: regions ?: home;
 
 	if ((replicate || extra) &&
 	    lacks_modes(read, read->mine, replicate ? replicate : extra))
@@ -143,6 +177,8 @@ void read_mode(struct read *read)
 		read_shard_key(read, key);
 		if (regions)
 			read_regions(read, regions);
+		if (home)
+			read_home(read, home);
 	} else if (extra) {
 		(void)READ_REFUSE(read, read->mine, extra,
 				  "only a sharded table has '%s', and this one is %s",
@@ -180,7 +216,8 @@ void read_mode_fault(void *userdata, const struct mode_fault *fault)
 {
 	struct read *read = userdata;
 	const struct macro_attribute *at = fault_attribute(read, fault);
+	const char *blamed = strcmp(fault->macro, "home") == 0 ? "home" : "key";
 
-	refuse(read, at, at == read->mine ? argument(read, "key") : NULL, fault->text,
+	refuse(read, at, at == read->mine ? argument(read, blamed) : NULL, fault->text,
 	       fault->note);
 }

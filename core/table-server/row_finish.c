@@ -2,6 +2,8 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
 
+#include "mode_check.h"
+
 #include <cell/time.h>
 #include <math.h>
 #include <sodium.h>
@@ -256,9 +258,10 @@ static const char *print_used(struct finishing *f, const struct expression *expr
 		text = cell_arena_printf(f->arena, "%s%s%s is %s", text, *text ? ", " : ": ",
 					 column->name,
 					 column->encrypted ? "encrypted"
-					 : column->secret  ? "(secret)"
-							  : value_print(&f->values[i], column,
-									f->arena));
+					 : mode_hides_column(f->schema, i)
+						 ? "(secret)"
+						 : value_print(&f->values[i], column,
+							       f->arena));
 	}
 	return text ? text : "";
 }

@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include "core.cell.h"
+#include "locator.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/backup_file.h>
@@ -60,6 +61,21 @@ static void note_personal(struct command *command)
 			     "copy; `cell security backup FILE` saves them");
 }
 
+static void note_homes(struct command *command)
+{
+	struct locator_homes all;
+
+	if (locator_list_homes(db_call(command, false), &(struct locator_homes_request){ 0 },
+			       &all) < 0)
+		return;
+	for (size_t i = 0; i < all.n_homes; i++)
+		if (!all.homes[i].is_here)
+			command_note(
+				command,
+				"warning: the rows whose home is '%s' are not in the copy; run this on a node there, too",
+				all.homes[i].region);
+}
+
 int db_backup(struct command *command, const struct options *options)
 {
 	const char *path = command_arg(command, 0);
@@ -82,6 +98,7 @@ int db_backup(struct command *command, const struct options *options)
 	if (!keys.path)
 		note_key(command);
 	note_personal(command);
+	note_homes(command);
 	if (!data.temporary || (keys.path && !keys.temporary))
 		return 0;
 	if (command->is_json)

@@ -156,6 +156,7 @@ int db_replicate(struct command *command, const struct options *options)
 				    .to = options->to,
 				    .key = options->shard_key,
 				    .regions = options->regions,
+				    .home = options->home,
 				    .merges = options->merges.items,
 				    .n_merges = options->merges.n,
 				    .force = options->force,

@@ -1,6 +1,8 @@
 /* Tables: found by name, listed, described. */
 #include "cmd.h"
 
+#include "../move/plan.h"
+
 #include "database.cell.h"
 
 #include <cell/cell.h>
@@ -483,6 +485,7 @@ static json_t *describe_json(const struct db_table *table)
 	(void)json_object_set_new(all, "checks", checks);
 	(void)json_object_set_new(all, "references", references);
 	(void)json_object_set_new(all, "shard_key", json_string(shard_key(schema)));
+	(void)json_object_set_new(all, "home", json_string(plan_home_name(schema->told)));
 	(void)json_object_set_new(all, "regions", regions_json(table));
 	(void)json_object_set_new(all, "doc", json_string(schema->told->doc));
 	return all;
@@ -563,6 +566,8 @@ static void mode_print(const struct db_table *table)
 	line_print(table, "mode", "%s%s%s",
 		   table_mode_name(table_mode_of(table->schema->told)), *key ? " by " : "",
 		   key);
+	if (table_home_column(table->schema->told))
+		line_print(table, "home", "%s", plan_home_name(table->schema->told));
 	(void)table_regions(table->schema->told, cell_arena(table->call), &regions, &n);
 	for (size_t i = 0; i < n; i++)
 		line_print(table, "region", "%s", regions[i]);

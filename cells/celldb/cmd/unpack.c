@@ -1,6 +1,8 @@
 /* cell db restore: the records of an archive become stores and key files. */
 #include "restore.h"
 
+#include "../raft/home_name.h"
+
 #include <cell/bytes.h>
 #include <cell/internal/path.h>
 #include <cell/internal/table/mode.h>
@@ -46,7 +48,8 @@ static int database_begin(struct unpacking *u, bool is_keys)
 {
 	const char *name = u->reader.name;
 	struct restoring *r = u->r;
-	int mode = starts_with(name, "shard-") ? TABLE_SHARDED : table_mode_by_name(name);
+	bool is_shard = starts_with(name, "shard-") || starts_with(name, HOME_PREFIX);
+	int mode = is_shard ? TABLE_SHARDED : table_mode_by_name(name);
 	int err = store_end(u);
 
 	u->dir = NULL;

@@ -6,6 +6,7 @@
 #include "shared_key.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <stdio.h>
@@ -570,4 +571,24 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 	if (alter.after.schema)
 		schema_free(schema);
 	return r;
+}
+
+int alter_add_past(struct engine *engine, const struct catalog_table *table,
+		   const struct table_table *declaration, struct cell_arena *arena,
+		   struct cell_error *err)
+{
+	struct cell_bytes body = message_encode(arena, &table_table_type, declaration);
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct layout_key key;
+	int r;
+
+	if (!body.at)
+		return no_memory(err, "a declaration");
+	r = schema_new(&schema, body.at, body.len, err);
+	if (r < 0 || !table)
+		return r;
+	engine_alter(engine, table->id);
+	layout_version(&key, table->id, schema->digest);
+	return cell_store_put(&engine->txn, layout_bytes(&key),
+			      (struct cell_store_bytes){ body.at, body.len }, err);
 }

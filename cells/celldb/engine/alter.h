@@ -39,3 +39,8 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 		size_t len, const struct macro_provision_request *together, bool only_check,
 		struct alter_report *report, struct cell_arena *arena,
 		struct cell_error *err);
+
+/* Remember a DECLARATION that TABLE has had in another database. TABLE may be NULL. */
+int alter_add_past(struct engine *engine, const struct catalog_table *table,
+		   const struct table_table *declaration, struct cell_arena *arena,
+		   struct cell_error *err);

@@ -4,6 +4,7 @@
 #include "../raft/replica.h"
 #include "../rpc/serve.h"
 #include "../shard/shards.h"
+#include "../shard/steps.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -60,10 +61,31 @@ static int part_open(struct location *location, const char *below, const char *k
 	}
 }
 
+static int shards_open(struct location *location)
+{
+	struct shard_map *map = &location->map;
+	char name[SHARD_NAME_SIZE];
+	struct shard_state state;
+	int r = 0;
+
+	map->n_common = SHARDS_MAX;
+	for (uint32_t i = 0; r == 0 && i < SHARDS_MAX; i++)
+		if (path_exists(path_below(location, shard_name(map, i, name))))
+			r = part_open(location, name, NULL);
+	if (r < 0 || !location->n_parts)
+		return r;
+	r = location_ask(location, 0, OP_SHARD_STATE, &(struct shard_state){ 0 }, &state);
+	if (r == 0)
+		r = steps_map(&state, map, cell_error_slot(location->call));
+	map->n_common = location->n_parts;
+	while (r == 0 && location->n_parts < shard_map_size(map))
+		r = part_open(location, shard_name(map, location->n_parts, name), NULL);
+	return r;
+}
+
 /* A folder holds one database, or the generations of a raft copy, or one for each shard. */
 static int folder_open(struct location *location)
 {
-	char name[SHARD_NAME_SIZE];
 	const char **stores, *newest = NULL;
 	size_t n;
 	int r = folder_list(path_below(location, ""), "store.[0-9]*",
@@ -79,24 +101,25 @@ static int folder_open(struct location *location)
 		return part_open(location, newest, path_below(location, "keys"));
 	if (path_exists(path_below(location, "data.mdb")))
 		return part_open(location, ".", NULL);
-	for (uint32_t i = 0; r == 0 && i < SHARDS_MAX; i++)
-		if (path_exists(path_below(location, shard_name(i, name))))
-			r = part_open(location, name, NULL);
-	return r;
+	return shards_open(location);
 }
 
 int location_open(struct location *ret, struct modes *modes, struct cell_call *call,
 		  const char *name)
 {
+	int r;
+
 	*ret = (struct location){
 		.modes = modes, .call = call, .name = name, .mode = table_mode_by_name(name)
 	};
 	if (location_is_folder(ret))
 		return folder_open(ret);
 	ret->n_parts = 1;
-	if (ret->mode == TABLE_SHARDED)
-		return shards_count(modes->shards, call, &ret->n_parts);
-	return 0;
+	if (ret->mode != TABLE_SHARDED)
+		return 0;
+	r = shards_map(modes->shards, call, &ret->map);
+	ret->n_parts = shard_map_size(&ret->map);
+	return r;
 }
 
 static const char *aside_name(struct cell_call *call, const char *kind)
@@ -118,7 +141,7 @@ int location_create(struct location *ret, const struct location *from)
 
 void location_close(struct location *location)
 {
-	for (uint32_t i = 0; i < SHARDS_MAX; i++)
+	for (uint32_t i = 0; i < SHARDS_ALL_MAX; i++)
 		database_unref(cell_steal(&location->databases[i]));
 }
 
@@ -241,7 +264,8 @@ static int serve_once(const struct location *location, uint32_t part,
 	if (location->mode != TABLE_SHARDED || part == LOCATION_WHOLE)
 		return modes_serve(location->modes, (enum table_mode)location->mode,
 				   location->call, request);
-	r = shards_replica(location->modes->shards, location->call, part, &replica);
+	r = shards_replica(location->modes->shards, location->call, &location->map, part,
+			   &replica);
 	if (r < 0)
 		return r;
 	return replica_serve(replica, location->call, request);

@@ -21,14 +21,24 @@ struct location {
 	struct modes *modes;
 	struct cell_call *call;
 	const char *name;
-	int mode;         /* -1: it is a folder */
-	uint32_t n_parts; /* shards; else 1. 0: the folder has no database */
-	struct database *databases[SHARDS_MAX]; /* of a folder */
+	int mode;             /* -1: it is a folder */
+	uint32_t n_parts;     /* shards; else 1. 0: the folder has no database */
+	struct shard_map map; /* of the parts, if they are shards */
+	struct database *databases[SHARDS_ALL_MAX]; /* of a folder */
 };
 
 static inline bool location_is_folder(const struct location *location)
 {
 	return location->mode < 0;
+}
+
+/* So many parts, from the first on, have the table DECLARATION. */
+static inline uint32_t location_parts_of(const struct location *location,
+					 const struct table_table *declaration)
+{
+	if (table_home_column(declaration))
+		return location->n_parts;
+	return location->n_parts - location->map.n_homes * HOME_SHARDS;
 }
 
 /* NAME is a mode, or a folder. *ret is for location_close(), also after an error. */

@@ -86,7 +86,7 @@ static void desired_assign(struct move_job *job, struct plan_table *group, size_
 			desired = mover_desired(job->mover, table->declaration->store,
 						table->declaration->name);
 		if (order && strcmp(order->name, table->declaration->name) == 0 &&
-		    (*order->key || *order->regions || order->n_merges))
+		    (*order->key || *order->regions || *order->home || order->n_merges))
 			table->desired = order;
 		else if (desired && strcmp(desired->to, mode) == 0)
 			table->desired = message_clone(cell_arena(job->call),
@@ -174,6 +174,11 @@ static int group_move(struct move_job *job, const struct location *from,
 	desired_assign(job, group, n, to.name);
 	if (r == 0 && job->order && !job->order->drops_rules)
 		r = losses_check(job, group, n, mode);
+	if (r == 0)
+		r = plan_declare(group, n, mode, cell_arena(job->call),
+				 cell_error_slot(job->call));
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = rows_make_homes(from, &to, group[i].declaration, &group[i].after);
 	if (r)
 		return r;
 	r = transfer_run(from, &to, group, n, mode);
@@ -292,6 +297,9 @@ static int table_add(struct move_job *job, const struct location *from,
 			job->call, CELL_FAILED_PRECONDITION,
 			"this node has no table '%s' to add to: start its program here first",
 			declaration->name);
+	if (r)
+		return r;
+	r = rows_make_homes(from, &to, declaration, theirs.declaration);
 	if (r)
 		return r;
 	r = rows_add(from, &to, declaration, theirs.declaration, ret);
@@ -557,6 +565,11 @@ static int table_stay(struct move_job *job, const char *mode)
 	current = plan_order_for(table.declaration, cell_arena(job->call));
 	if (!current)
 		return no_memory(cell_error_slot(job->call), "a declaration");
+	if (*order->home && strcmp(order->home, current->home) != 0)
+		return cell_refuse(
+			job->call, CELL_FAILED_PRECONDITION,
+			"'%s' is sharded already; to give it a home, move it --to raft first",
+			table.declaration->name);
 	if (changes_options(order, current))
 		return cell_refuse(
 			job->call, CELL_FAILED_PRECONDITION,

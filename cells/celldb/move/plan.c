@@ -120,6 +120,29 @@ static int shard_key_choose(const struct plan_table *table, uint32_t *ret,
 	return 0;
 }
 
+const char *plan_home_name(const struct table_table *declaration)
+{
+	const struct table_column *home =
+		column_numbered(declaration, table_home_column(declaration));
+
+	return home ? home->name : "";
+}
+
+static int home_declare(struct plan_table *table, struct cell_arena *arena,
+			struct cell_error *err)
+{
+	const char *name = table->desired ? table->desired->home : NULL;
+	const struct table_column *column;
+
+	if (!name || !*name)
+		return 0;
+	column = column_named(table->declaration, name, strlen(name));
+	if (!column)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no column '%.60s'",
+				 table->declaration->name, name);
+	return table_home_set(&table->after, column->number, arena) ? 0 : -ENOMEM;
+}
+
 static int merges_set(struct plan_table *table, struct table_column *columns,
 		      struct cell_error *err)
 {
@@ -177,9 +200,19 @@ static bool stays_in_shard(const struct plan_table *group, const struct plan_tab
 
 	while (parent < table && strcmp(parent->declaration->name, reference->table) != 0)
 		parent++;
+	if (table_home_column(&parent->after) || table_home_column(&table->after))
+		return false;
 	key = column_numbered(parent->declaration, table_shard_column(&parent->after));
 	return key && reference->column == table_shard_column(&table->after) &&
 	       (!*reference->ref_column || strcmp(reference->ref_column, key->name) == 0);
+}
+
+static bool can_be_unique(const struct table_table *table, const struct table_index *index)
+{
+	const uint32_t home = table_home_column(table);
+
+	return index_has(index, table_shard_column(table)) &&
+	       (!home || index_has(index, home));
 }
 
 /* Gossip and shards see only some rows when they write. */
@@ -197,7 +230,7 @@ static int rules_declare(const struct plan_table *group, struct plan_table *tabl
 	if (!indexes || !references)
 		return -ENOMEM;
 	for (size_t i = 0; r == 0 && i < declaration->n_indexes; i++)
-		if (indexes[i].unique && !index_has(&indexes[i], table_shard_column(after))) {
+		if (indexes[i].unique && !can_be_unique(after, &indexes[i])) {
 			indexes[i].unique = false;
 			r = note(table, "the uniqueness of", indexes[i].name, arena);
 		}
@@ -264,7 +297,7 @@ static int table_declare(const struct plan_table *group, struct plan_table *tabl
 		return r;
 	if (!table_mode_set(&table->after, mode, key, regions, arena))
 		return -ENOMEM;
-	r = columns_declare(table, mode, arena, err);
+	r = home_declare(table, arena, err) ?: columns_declare(table, mode, arena, err);
 	if (r == 0 && (mode == TABLE_GOSSIP || mode == TABLE_SHARDED))
 		r = rules_declare(group, table, arena);
 	if (r == 0 && mode == TABLE_GOSSIP)
@@ -304,6 +337,7 @@ struct move_order *plan_order_for(const struct table_table *declaration,
 				      .key = key ? key->name : "",
 				      .regions =
 					      regions ? text_after(regions, "regions=") : "",
+				      .home = plan_home_name(declaration),
 				      .merges = merges };
 
 	if (!merges)

@@ -31,3 +31,6 @@ int plan_declare(struct plan_table *group, size_t n, enum table_mode mode,
 /* The order that moves a table to the mode of DECLARATION, in ARENA. NULL without memory. */
 struct move_order *plan_order_for(const struct table_table *declaration,
 				  struct cell_arena *arena);
+
+/* The name of the home column, or "". */
+const char *plan_home_name(const struct table_table *declaration);

@@ -1,5 +1,8 @@
 #include "rows.h"
 
+#include "../peers.h"
+#include "../shard/homes.h"
+
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -56,7 +59,7 @@ int rows_scan(const struct location *from, const struct table_table *declaration
 	};
 	int r = 0;
 
-	for (uint32_t part = 0; r == 0 && part < from->n_parts; part++)
+	for (uint32_t part = 0; r == 0 && part < location_parts_of(from, declaration); part++)
 		r = location_serve(from, part, &request);
 	return r;
 }
@@ -255,6 +258,23 @@ static int row_find(struct row_copier *copier, const struct batch_row *row,
 
 /* ---- from the scan ---- */
 
+static int row_place(struct row_copier *copier, struct batch_row *row)
+{
+	const struct location *to = copier->to;
+	struct shard_key key;
+	int r = shard_key_of_row(copier->theirs, row->bytes.at, row->bytes.len, &key,
+				 &copier->arena, cell_error_slot(to->call));
+
+	if (r < 0)
+		return r;
+	if (shard_key_is_unsure(&key, &to->map))
+		return cell_refuse(to->call, CELL_ABORTED,
+				   "%s has got a row of a new region: try again",
+				   copier->ref.name);
+	row->part = shard_span_of(&key, &to->map).first;
+	return 0;
+}
+
 static int row_take(struct row_copier *copier, struct cell_bytes bytes)
 {
 	struct cell_error *err = cell_error_slot(copier->to->call);
@@ -270,8 +290,7 @@ static int row_take(struct row_copier *copier, struct cell_bytes bytes)
 	if (copier->tally)
 		r = row_convert(copier, &row.bytes, &values);
 	if (r == 0 && copier->to->mode == TABLE_SHARDED)
-		r = shard_of_row(copier->theirs, row.bytes.at, row.bytes.len,
-				 copier->to->n_parts, &row.part, &copier->arena, err);
+		r = row_place(copier, &row);
 	if (r == 0 && copier->tally)
 		r = row_find(copier, &row, values);
 	if (r == ROW_IS_THERE)
@@ -363,4 +382,67 @@ int rows_add(const struct location *from, const struct location *to,
 		r = copier_run(from, to, ours, theirs, ret);
 	} while (r == 0 && ret->left && ret->added > before && theirs->n_references);
 	return r;
+}
+
+/* ---- homes ---- */
+
+struct home_finder {
+	struct sink sink;
+	struct location *to;
+	const struct schema *schema;
+	struct value *values;
+	int column;
+};
+
+static int on_homes(struct sink *sink, const void *item)
+{
+	struct home_finder *finder = cell_container_of(sink, struct home_finder, sink);
+	const struct value *home = &finder->values[finder->column];
+	const struct table_rows *rows = item;
+	struct location *to = finder->to;
+	struct cell_arena_mark mark = cell_mark(to->call);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < rows->n_rows; i++) {
+		r = row_decode(finder->schema, rows->rows[i].at, rows->rows[i].len,
+			       finder->values, cell_arena(to->call),
+			       cell_error_slot(to->call));
+		if (r == 0 && home->kind == VALUE_TEXT &&
+		    !shard_map_find(&to->map, home->bytes, home->len))
+			r = homes_add(to->modes->shards, to->call, home, &to->map);
+	}
+	to->n_parts = shard_map_size(&to->map);
+	cell_rewind(to->call, mark);
+	return r;
+}
+
+int rows_make_homes(const struct location *from, struct location *to,
+		    const struct table_table *ours, const struct table_table *theirs)
+{
+	struct home_finder finder = { .sink.send = on_homes, .to = to };
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	const char *home = plan_home_name(theirs);
+	int r;
+
+	if (!*home && table_home_column(ours) &&
+	    peers_cluster(to->modes->context->peers, to->call) != PEERS_ALONE)
+		return cell_refuse(
+			to->call, CELL_FAILED_PRECONDITION,
+			"'%s' has a home, and this move would take its rows out of their regions",
+			ours->name);
+	if (!*home)
+		return 0;
+	r = schema_of(&schema, to->call, ours);
+	if (r)
+		return r;
+	finder.schema = schema;
+	finder.column = schema_column_by_name(schema, home);
+	if (finder.column < 0)
+		return cell_refuse(to->call, CELL_FAILED_PRECONDITION,
+				   "the rows of '%s' lack their home '%s'", ours->name, home);
+	finder.values = cell_arena_calloc(cell_arena(to->call), schema->n_columns,
+					  sizeof *finder.values);
+	if (!finder.values)
+		return no_memory(cell_error_slot(to->call), "a row");
+	return rows_scan(from, ours, &finder.sink);
 }

@@ -22,3 +22,10 @@ struct rows_tally {
 int rows_add(const struct location *from, const struct location *to,
 	     const struct table_table *ours, const struct table_table *theirs,
 	     struct rows_tally *ret);
+
+/*
+ * Before rows of the table OURS go into THEIRS: give each of their homes its shards in TO.
+ * CELL_FAILED_PRECONDITION: a region has no member, or the rows would leave their regions.
+ */
+int rows_make_homes(const struct location *from, struct location *to,
+		    const struct table_table *ours, const struct table_table *theirs);

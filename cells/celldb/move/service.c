@@ -74,6 +74,8 @@ static int order_check(struct cell_call *call, const struct move_order *in)
 		wrong = "name the table that is to move";
 	else if ((*in->key || *in->regions) && mode != TABLE_SHARDED)
 		wrong = "--key and --regions need --to sharded";
+	else if (*in->home && (!*in->key || *in->regions))
+		wrong = "--home needs --to sharded and --key, and no --regions";
 	else if (in->n_merges && mode != TABLE_GOSSIP)
 		wrong = "--merge needs --to gossip";
 	else

@@ -210,7 +210,7 @@ static int counter_read(const struct location *from, const struct table_table *d
 	const struct table_next_request in = { .table = &ref, .column = column, .n = 1 };
 
 	*ret = 1;
-	for (uint32_t part = 0; part < from->n_parts; part++) {
+	for (uint32_t part = 0; part < location_parts_of(from, declaration); part++) {
 		struct table_next_reply next;
 		int r = location_ask(from, part, OP_NEXT, &in, &next);
 

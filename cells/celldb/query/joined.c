@@ -98,7 +98,9 @@ static void range_narrow(struct cursor *cursor)
 	struct cell_arena *arena = &overlay->joined->arena;
 	struct table_range_read *read = &overlay->joined->ranges[cursor->range - 1];
 	struct table_scan_request *scan = arena_copy(arena, read->scan, sizeof *scan);
-	uint32_t n_shards = (uint32_t)(read->n_mark / SHARD_MARK_SIZE), shard = SHARD_ALL;
+	const struct shard_map map = { .n_common =
+					       (uint32_t)(read->n_mark / SHARD_MARK_SIZE) };
+	struct shard_key key = { 0 };
 	struct value *values = rows_values(table, arena);
 	struct cell_error err;
 
@@ -109,11 +111,14 @@ static void range_narrow(struct cursor *cursor)
 		       arena, cursor->backwards ? &scan->from : &scan->to,
 		       cursor->backwards ? &scan->n_from : &scan->n_to) < 0)
 		return;
-	if (n_shards > 1 &&
-	    shard_of_range(table->schema, scan, n_shards, &shard, arena, &err) < 0)
+	if (map.n_common > 1 &&
+	    shard_key_of_range(table->schema, scan, &key, arena, &err) < 0)
 		return;
-	if (shard != SHARD_ALL) {
-		read->mark += SHARD_MARK_SIZE * (size_t)shard;
+	/* The mark does not tell which of its parts belongs to which home. */
+	if (key.has_home)
+		return;
+	if (key.key.kind != VALUE_NULL) {
+		read->mark += SHARD_MARK_SIZE * (size_t)shard_of_key(&map, &key.key, NULL);
 		read->n_mark = SHARD_MARK_SIZE;
 	}
 	read->scan = scan;

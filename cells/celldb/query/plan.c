@@ -259,11 +259,13 @@ static double conditions_note(struct vtab *table, sqlite3_index_info *info, doub
 
 static int shard_column_of(const struct catalog_table *table)
 {
+	const struct table_table *told = table->schema->told;
+
 	return schema_column_by_number(table->schema,
-				       table_shard_column(table->schema->told));
+				       table_home_column(told) ?: table_shard_column(told));
 }
 
-/* An equality on the shard key picks one shard, whichever index is read. */
+/* An equality on the home or the shard key picks the shards, whichever index is read. */
 static void shard_take(struct plan *plan, const struct vtab *table, sqlite3_index_info *info)
 {
 	int column = shard_column_of(table->source->table);

@@ -20,8 +20,7 @@ struct scan {
 	struct routed *routed;
 	struct cell_arena arena;
 	struct table_scan_request in;
-	bool has_shard; /* only rows whose shard key has this hash are wanted */
-	uint64_t hash;
+	struct value shard; /* as in struct source_range; or VALUE_NULL */
 	struct fan *fan;
 	const struct table_rows *item;
 	size_t at;
@@ -72,15 +71,10 @@ static int scan_ask(void *self, struct cell_call *call, uint32_t,
 {
 	const struct scan *scan = self;
 	struct celldb *celldb = scan->routed->celldb;
-	uint32_t n = 0;
-	int r;
 
-	if (!scan->has_shard)
+	if (scan->shard.kind == VALUE_NULL)
 		return celldb_serve(celldb, scan->routed->mode, call, request);
-	r = shards_count(celldb->modes.shards, call, &n);
-	if (r < 0)
-		return r;
-	return shards_ask(celldb->modes.shards, call, (uint32_t)(scan->hash % n), request);
+	return shards_scan_at(celldb->modes.shards, call, request, &scan->shard);
 }
 
 static int item_next(struct cell_call *call, void *self)
@@ -165,11 +159,18 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 	close_cursor(base);
 	if (!scan)
 		return no_memory(err, "a scan");
-	*scan = (struct scan){ routed->scans, routed, .has_shard = range->shard,
-			       .hash = range->shard ? shard_hash(range->shard) : 0 };
+	*scan = (struct scan){ .next = routed->scans, .routed = routed };
 	cell_arena_init(&scan->arena, 0);
 	cursor->scan = routed->scans = scan;
 	cursor->range = range;
+	if (range->shard)
+		scan->shard = *range->shard;
+	if (scan->shard.kind == VALUE_TEXT || scan->shard.kind == VALUE_BYTES) {
+		scan->shard.bytes =
+			arena_copy(&scan->arena, scan->shard.bytes, scan->shard.len);
+		if (!scan->shard.bytes)
+			return no_memory(err, "a scan");
+	}
 	r = wire_scan(base->source, range, &scan->arena, &scan->in, err);
 	scan->in.table = &routed->ref;
 	if (r < 0)

@@ -26,7 +26,9 @@ struct source_range {
 	size_t n_from, n_to;
 	/* FROM and TO as row_key() has them. Long text is cut, and widens the range. */
 	struct cell_store_bytes low, high;
-	const struct value *shard; /* rows with other shard keys may be left out; or NULL */
+	/* Rows with another home may be left out; without `home`, another shard key. Or NULL.
+	 */
+	const struct value *shard;
 };
 
 /* Valid until the cursor moves. */

@@ -3,6 +3,7 @@
 
 #include "../engine/group_commit.h"
 #include "entry.h"
+#include "home_name.h"
 #include "replica.h"
 #include "spool.h"
 
@@ -11,7 +12,6 @@
 #include <pthread.h>
 #include <replica.cell.h>
 
-#define REPLICA_NAME_BYTES 16
 #define NODE_BYTES         64
 /* As many as a log may have. */
 #define HOLDERS_MAX 16
@@ -86,7 +86,10 @@ struct replica {
 	struct replicas *all;
 	struct context *context;
 	struct list link;
-	char name[REPLICA_NAME_BYTES];
+	char name[SHARD_NAME_SIZE];
+	char log_name[SHARD_NAME_SIZE + 1 + HOME_NAME_MAX];
+	const char *home; /* the region that it never leaves, in LOG_NAME; or NULL */
+	struct replica_fences fences;
 	char dir[256];
 	struct condition news; /* of anything below, and of the copy's commits */
 

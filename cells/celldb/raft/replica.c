@@ -12,6 +12,8 @@
 #include <string.h>
 
 #define HAND_OVER_MS 1000
+/* A node without a copy names the same leader for so long. */
+#define LEADER_FRESH_MS 2000
 
 /* ---- one ---- */
 
@@ -19,7 +21,9 @@ struct logs_name replica_log_name(const struct replica *replica)
 {
 	bool is_shard = strcmp(replica->name, REPLICA_RAFT) != 0;
 
-	return (struct logs_name){ .name = replica->name,
+	return (struct logs_name){ .name = replica->log_name,
+				   .regions = &replica->home,
+				   .n_regions = replica->home != NULL,
 				   .copies = is_shard ? REPLICA_SHARD_COPIES : 0 };
 }
 
@@ -46,6 +50,11 @@ int replica_restate(const struct replica *replica, struct cell_call *call, int s
 {
 	if (status >= 0 || cell_call_is_cancelled(call))
 		return status;
+	if (status == CELL_INVALID_ARGUMENT && replica->home)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"consensus on this node is too old for '%s' (run: cell restart consensus)",
+			replica->name);
 	if (status != CELL_FAILED_PRECONDITION && status != CELL_RESOURCE_EXHAUSTED)
 		status = CELL_UNAVAILABLE;
 	return cell_wrap(cell_error_slot(call), status, "the database '%s'", replica->name);
@@ -117,15 +126,46 @@ bool replica_writes_here(const struct replica *replica)
 	return replica->alone || replica_leads(replica);
 }
 
+const char *replica_leader(struct replica *replica, struct cell_call *call)
+{
+	const struct logs_name name = replica_log_name(replica);
+	struct peers *peers = replica->context->peers;
+	struct logs_location location;
+
+	if (peers_cluster(peers, call) == PEERS_ALONE)
+		return peers_self(peers);
+	if (replica->is_following ||
+	    clock_ms(CLOCK_MONOTONIC) < replica->located_ms + LEADER_FRESH_MS)
+		return replica->leader;
+	if (logs_find(call, &name, &location) < 0)
+		return "";
+	location_note(replica, &location);
+	return replica->leader;
+}
+
 /* ---- all ---- */
 
 static bool is_name(const char *name)
 {
 	const char *number = strncmp(name, "shard-", 6) == 0 ? name + 6 : "";
 	size_t digits = strspn(number, "0123456789");
+	char home[HOME_NAME_MAX + 1];
 
-	return strcmp(name, REPLICA_RAFT) == 0 ||
+	return strcmp(name, REPLICA_RAFT) == 0 || home_of_name(name, home) ||
 	       (digits && digits <= 3 && !number[digits] && (digits == 1 || *number != '0'));
+}
+
+static void names_set(struct replica *replica, const char *name)
+{
+	char home[HOME_NAME_MAX + 1];
+
+	(void)snprintf(replica->name, sizeof replica->name, "%s", name);
+	strcpy(replica->log_name, replica->name);
+	if (!home_of_name(name, home))
+		return;
+	(void)snprintf(replica->log_name, sizeof replica->log_name, "%s@%s", replica->name,
+		       home);
+	replica->home = strchr(replica->log_name, '@') + 1;
 }
 
 int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
@@ -147,7 +187,7 @@ int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 		return no_memory(cell_error_slot(call), "the database '%s'", name);
 	replica->all = all;
 	replica->context = all->context;
-	(void)snprintf(replica->name, sizeof replica->name, "%s", name);
+	names_set(replica, name);
 	(void)snprintf(replica->dir, sizeof replica->dir, "%s/%s", all->context->dir, name);
 	lead_init(replica);
 	list_append(&all->all, &replica->link);

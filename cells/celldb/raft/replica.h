@@ -32,17 +32,23 @@ void replicas_stop(struct replicas *all);
 /* After it is closed. NULL is fine. */
 void replicas_free(struct replicas *all);
 
+/* How far this node has brought its tokens to a database: see split/fence.h. */
+struct replica_fences {
+	bool has_table;    /* it has the tokens from before the start */
+	uint64_t n_claims; /* and this many claims */
+};
+
 /* Runs before each replica_serve(), which returns its error. It may wait. */
 typedef int replica_use_fn(void *self, struct cell_call *call, struct replica *replica,
-			   const char *name, const struct request *request);
+			   struct replica_fences *fences, const struct request *request);
 void replicas_on_use(struct replicas *all, replica_use_fn *fn, void *self);
 
 /* Call FN, which must not wait, with each database that this node leads or has alone. */
 void replicas_each_led(struct replicas *all, void (*fn)(struct database *db));
 
 /*
- * The replica NAME, "raft" or "shard-N". It lives as long as ALL. This opens and creates
- * nothing, and does not wait. CELL_INVALID_ARGUMENT for another name.
+ * The replica NAME, "raft", "shard-N" or "home-REGION-N". It lives as long as ALL. This opens
+ * and creates nothing, and does not wait. CELL_INVALID_ARGUMENT for another name.
  */
 int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 		 struct replica **ret);
@@ -68,6 +74,9 @@ int replica_read_copy(struct replica *replica, struct cell_call *call,
 
 /* Whether this node carries out the writes now: it leads, or has the plain database open. */
 bool replica_writes_here(const struct replica *replica);
+
+/* The node that leads it, or led it a moment ago; "" if that is not known. It may wait. */
+const char *replica_leader(struct replica *replica, struct cell_call *call);
 
 /* ---- for upkeep/; proto/upkeep.proto says what these answer ---- */
 

@@ -7,6 +7,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <split.cell.h>
 #include <string.h>
 
 /* While a majority is in reach, a request waits so long for a copy that answers. */
@@ -97,6 +98,26 @@ static int read_here(struct replica *replica, struct cell_call *call,
 
 /* ---- writes ---- */
 
+static bool writes_rows(const struct request *request)
+{
+	const struct table_commit_request *commit = NULL;
+
+	if (request->op == OP_COMMIT)
+		commit = request->in;
+	if (request->op == OP_PART)
+		commit = ((const struct split_part *)request->in)->commit;
+	return commit && commit->n_writes;
+}
+
+/* A node that gets another label keeps its copy until a member in the region takes it. */
+static int home_check(struct replica *replica, struct cell_call *call,
+		      const struct request *request)
+{
+	if (!replica->home || !writes_rows(request))
+		return 0;
+	return peers_check_home(replica->context->peers, call, replica->home);
+}
+
 /*
  * An answer counts if this node still led after the request came. An entry proves that, if it
  * was sent since then and committed. Else a barrier does.
@@ -111,7 +132,12 @@ static int write_here(struct replica *replica, struct cell_call *call,
 
 	if (!lead)
 		return REPLICA_ELSEWHERE;
-	r = keys_await(replica, call);
+	r = home_check(replica, call, request);
+	/* The other holders may be at home, and one of them will lead. */
+	if (r == CELL_FAILED_PRECONDITION && replica->n_holders > 1)
+		r = REPLICA_ELSEWHERE;
+	if (r == 0)
+		r = keys_await(replica, call);
 	if (r)
 		return r;
 	db = database_ref(replica->copy);
@@ -255,9 +281,9 @@ static int alone_serve(struct replica *replica, struct cell_call *call,
 		       const struct request *request)
 {
 	cell_cleanup(database_unrefp) struct database *db = NULL;
-	int r = 0;
+	int r = home_check(replica, call, request);
 
-	if (!replica->alone) {
+	if (r == 0 && !replica->alone) {
 		r = task_lock_take(&replica->opening, call);
 		if (r < 0)
 			return r;
@@ -290,7 +316,7 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request)
 {
 	struct replicas *all = replica->all;
-	int r = all->on_use(all->on_use_self, call, replica, replica->name, request);
+	int r = all->on_use(all->on_use_self, call, replica, &replica->fences, request);
 
 	if (r == 0 && !replica->is_following)
 		r = peers_cluster(replica->context->peers, call);

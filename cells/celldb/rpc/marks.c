@@ -142,28 +142,6 @@ static int counter_raise(struct engine *engine, const struct move_counter *count
 			      (struct cell_store_bytes){ next, sizeof next }, err);
 }
 
-/* A declaration that the table has had elsewhere. The table's name is that of MARK. */
-static int past_add(struct engine *engine, const struct move_mark *mark,
-		    const struct table_table *declaration, struct cell_arena *arena,
-		    struct cell_error *err)
-{
-	const struct catalog_table *table = table_named(engine, mark->store, mark->name);
-	struct cell_bytes body = message_encode(arena, &table_table_type, declaration);
-	cell_cleanup(schema_freep) struct schema *schema = NULL;
-	struct layout_key key;
-	int r;
-
-	if (!body.at)
-		return no_memory(err, "a declaration");
-	r = schema_new(&schema, body.at, body.len, err);
-	if (r < 0 || !table)
-		return r;
-	engine_alter(engine, table->id);
-	layout_version(&key, table->id, schema->digest);
-	return cell_store_put(&engine->txn, layout_bytes(&key),
-			      (struct cell_store_bytes){ body.at, body.len }, err);
-}
-
 static int run_mark(struct engine *engine, struct job *job)
 {
 	const struct move_marking *in = job->in;
@@ -174,7 +152,9 @@ static int run_mark(struct engine *engine, struct job *job)
 	for (size_t i = 0; r >= 0 && i < in->n_counters; i++)
 		r = counter_raise(engine, &in->counters[i], &job->err);
 	for (size_t i = 0; r >= 0 && in->n_marks && i < in->n_past; i++)
-		r = past_add(engine, in->marks, &in->past[i], &job->arena, &job->err);
+		r = alter_add_past(engine,
+				   table_named(engine, in->marks->store, in->marks->name),
+				   &in->past[i], &job->arena, &job->err);
 	if (r >= 0 && in->version > engine->meta.version) {
 		engine->meta.version = in->version;
 		engine->is_dirty = true;

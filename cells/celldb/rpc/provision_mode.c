@@ -81,6 +81,8 @@ static void put_options(struct strbuf *out, const struct table_table *table,
 
 		if (column->number == table_shard_column(declaration))
 			strbuf_put(out, " --key %s", name);
+		if (column->number == table_home_column(declaration))
+			strbuf_put(out, " --home %s", name);
 		if (table_merge_of(column) != MERGE_NEWEST && has_column(table, name))
 			strbuf_put(out, " --merge %s=%s", name,
 				   table_merge_name(table_merge_of(column)));

@@ -32,6 +32,8 @@ struct lane {
 struct fan {
 	fan_ask_fn *ask;
 	void *self;
+	struct shards *shards; /* of fan_new() */
+	const struct shard_map *map;
 	struct cell_call *call;
 	struct cell_event news;
 	uint32_t n, n_running;
@@ -107,15 +109,25 @@ static void lane_run(struct cell_call *task, void *userdata)
 	cell_event_set(&lane->fan->news);
 }
 
-static int shard_ask(void *shards, struct cell_call *call, uint32_t shard,
+static int shard_ask(void *self, struct cell_call *call, uint32_t shard,
 		     const struct request *request)
 {
-	return shards_ask(shards, call, shard, request);
+	const struct fan *fan = self;
+
+	return shards_ask(fan->shards, call, fan->map, shard, request);
 }
 
-int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n)
+int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call,
+	    const struct shard_map *map, uint32_t n)
 {
-	return fan_new_of(ret, shard_ask, shards, call, n);
+	int r = fan_new_of(ret, shard_ask, NULL, call, n);
+
+	if (r)
+		return r;
+	(*ret)->self = *ret;
+	(*ret)->shards = shards;
+	(*ret)->map = map;
+	return 0;
 }
 
 int fan_new_of(struct fan **ret, fan_ask_fn *ask, void *self, struct cell_call *call,
@@ -219,17 +231,28 @@ int fan_wait(struct fan *fan)
 	return cell_event_wait(fan->call, &fan->news);
 }
 
-int fan_ask(struct shards *shards, struct cell_call *call, uint32_t first, uint32_t n,
-	    const struct request *request, const void **ret_replies)
+int fan_wait_ms(struct fan *fan, uint64_t ms)
+{
+	struct cell_arena_mark mark = cell_mark(fan->call);
+	int r = cell_event_wait(cell_within_ms(fan->call, ms), &fan->news);
+
+	cell_rewind(fan->call, mark);
+	if (r == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(fan->call))
+		return 0;
+	return r;
+}
+
+int fan_ask(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+	    struct shard_span span, const struct request *request, const void **ret_replies)
 {
 	cell_cleanup(fan_freep) struct fan *fan = NULL;
-	int r = fan_new(&fan, shards, call, n);
+	int r = fan_new(&fan, shards, call, map, span.end);
 
-	for (uint32_t i = first; r == 0 && i < n; i++)
+	for (uint32_t i = span.first; r == 0 && i < span.end; i++)
 		fan_start(fan, i, request);
 	while (r == 0 && fan->n_running)
 		r = fan_wait(fan);
-	for (uint32_t i = first; r == 0 && i < n; i++) {
+	for (uint32_t i = span.first; r == 0 && i < span.end; i++) {
 		const void *reply;
 
 		r = fan_peek(fan, i, &reply);

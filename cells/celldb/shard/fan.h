@@ -5,12 +5,14 @@
 #pragma once
 
 #include "../request.h"
+#include "place.h"
 
 struct fan;
 struct shards;
 
-/* N lanes, for fan_freep(). Their requests end with CALL. */
-int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n);
+/* N lanes to the shards of MAP, for fan_freep(). Their requests end with CALL. */
+int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call,
+	    const struct shard_map *map, uint32_t n);
 /* The same, but ASK carries out the request of each lane. */
 typedef int fan_ask_fn(void *self, struct cell_call *call, uint32_t lane,
 		       const struct request *request);
@@ -34,10 +36,12 @@ const void *fan_last(const struct fan *fan, uint32_t shard);
 void fan_drop(struct fan *fan, uint32_t shard);
 /* Wait until a lane may have got an item, or ended. */
 int fan_wait(struct fan *fan);
+/* The same, but it returns 0 after MS at the latest. */
+int fan_wait_ms(struct fan *fan, uint64_t ms);
 
 /*
- * Ask the shards FIRST to N - 1 the same, and wait for all, also if one fails. RET_REPLIES
- * has room for N, or is NULL; replies live in CALL. Returns 0 or the first error.
+ * Ask the shards of SPAN the same, and wait for all, also if one fails. RET_REPLIES
+ * has room for MAP, or is NULL; replies live in CALL. Returns 0 or the first error.
  */
-int fan_ask(struct shards *shards, struct cell_call *call, uint32_t first, uint32_t n,
-	    const struct request *request, const void **ret_replies);
+int fan_ask(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+	    struct shard_span span, const struct request *request, const void **ret_replies);

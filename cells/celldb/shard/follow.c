@@ -1,16 +1,22 @@
 /*
  * Tables.Watch of a sharded table: a watch on each shard, whose changes go out in the order
  * of cuts.h. A shard's item without changes says that it has sent all up to that version.
+ *
+ * The cuts of a table with a home have room for all homes. One without shards is at version
+ * 0.
  */
 #include "cuts.h"
 #include "fan.h"
 #include "inside.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
 /* Each round may cost shard 0 a write, so under load a round takes many changes. */
 #define ROUND_PAUSE_MS 10
+/* Between two looks for new homes. */
+#define HOMES_LOOK_MS 1000
 
 struct follow {
 	struct shards *shards;
@@ -18,7 +24,11 @@ struct follow {
 	const struct request *request;
 	const struct table_watch_request *in;
 	struct fan *fan;
-	uint32_t n;
+	struct shard_map map;
+	bool has_home;
+	uint64_t look_ms;          /* when to look for new homes */
+	uint32_t n;                /* versions in a cut */
+	uint32_t n_lanes;          /* that are started */
 	uint64_t point;            /* of the last cut that was passed */
 	uint64_t done[SHARDS_MAX]; /* no change up to these versions is left to send */
 	uint64_t seen[SHARDS_MAX];
@@ -36,23 +46,25 @@ static int cuts_ask(struct follow *follow, struct shard_cut_request in, bool pro
 	in.seen = follow->seen;
 	in.n_done = in.n_seen = proposes ? follow->n : 0;
 	*ret = (struct shard_cuts){ 0 };
-	r = shards_ask(follow->shards, follow->call, 0,
-		       &(struct request){ .op = OP_SHARD_CUTS,
-					  .peer = follow->request->peer,
-					  .in = &in,
-					  .out = ret });
+	r = shards_ask_first(follow->shards, follow->call,
+			     &(struct request){ .op = OP_SHARD_CUTS,
+						.peer = follow->request->peer,
+						.in = &in,
+						.out = ret });
 	if (r == 0 && (ret->n_versions % follow->n ||
 		       (!ret->n_versions && (proposes || in.point != CUTS_LAST))))
 		return cell_refuse(follow->call, CELL_INTERNAL, "shard 0 sent a broken cut");
 	return r;
 }
 
-static void lanes_start(struct follow *follow)
+static void lanes_start(struct follow *follow, bool has_after)
 {
-	for (uint32_t i = 0; i < follow->n; i++) {
+	while (follow->n_lanes < shard_map_size(&follow->map)) {
+		const uint32_t i = follow->n_lanes++;
 		struct request request = *follow->request;
 
 		follow->watches[i] = *follow->in;
+		follow->watches[i].has_after = has_after;
 		follow->watches[i].after = follow->done[i];
 		request.in = &follow->watches[i];
 		request.max_age_ms = 0;
@@ -60,10 +72,51 @@ static void lanes_start(struct follow *follow)
 	}
 }
 
+static int map_refresh(struct follow *follow, struct cell_call *call)
+{
+	struct shard_map all;
+	int r = shards_map(follow->shards, call, &all);
+
+	if (r == 0 && all.n_homes > follow->map.n_homes)
+		follow->map = shard_map_of_table(&all, true);
+	return r;
+}
+
+/* After a failure the next look finds them, and misses no change. */
+static void homes_look(struct follow *follow)
+{
+	struct cell_arena_mark mark = cell_mark(follow->call);
+
+	if (!follow->has_home || clock_ms(CLOCK_MONOTONIC) < follow->look_ms)
+		return;
+	(void)map_refresh(follow, cell_within_ms(follow->call, HOMES_LOOK_MS));
+	cell_rewind(follow->call, mark);
+	follow->look_ms = clock_ms(CLOCK_MONOTONIC) + HOMES_LOOK_MS;
+	lanes_start(follow, true);
+}
+
+/* Another watcher may have found a new home first. */
+static int lane_need(struct follow *follow, uint32_t shard)
+{
+	int r;
+
+	if (shard < follow->n_lanes)
+		return 0;
+	r = map_refresh(follow, follow->call);
+	if (r < 0)
+		return r;
+	lanes_start(follow, true);
+	if (shard < follow->n_lanes)
+		return 0;
+	return cell_refuse(follow->call, CELL_OUT_OF_RANGE,
+			   "%s has lost a region. Watch from now on, then scan the table",
+			   follow->in->table->name);
+}
+
 static int item_wait(struct follow *follow, uint32_t shard, const struct table_changes **ret)
 {
 	const void *item = NULL;
-	int r = fan_first(follow->fan, shard, &item);
+	int r = lane_need(follow, shard) ?: fan_first(follow->fan, shard, &item);
 
 	*ret = item;
 	/* A watch ends only with an error. */
@@ -78,19 +131,22 @@ static int begin_now(struct follow *follow)
 	struct shard_cuts last;
 	int r = cuts_ask(follow, in, false, &last);
 
+	if (r == 0 && follow->has_home)
+		r = map_refresh(follow, follow->call);
 	if (r == 0)
-		lanes_start(follow);
-	for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
+		lanes_start(follow, false);
+	for (uint32_t i = 0; r == 0 && i < follow->n_lanes; i++) {
 		const struct table_changes *now;
 
 		r = item_wait(follow, i, &now);
 		if (r < 0)
 			return r;
 		follow->done[i] = follow->seen[i] = now->at;
-		/* The shard was restored or recovered, and will use these versions again. */
-		if (last.n_versions && now->at < last.versions[i])
-			in.void_point = last.point;
 	}
+	/* A shard that was restored or recovered will use its versions again. */
+	for (uint32_t i = 0; r == 0 && last.n_versions && i < follow->n; i++)
+		if (follow->done[i] < last.versions[i])
+			in.void_point = last.point;
 	if (r == 0)
 		r = cuts_ask(follow, in, true, &last);
 	if (r < 0)
@@ -117,7 +173,7 @@ static int begin_after(struct follow *follow)
 	else
 		cuts_versions(cuts.versions, cuts.versions, follow->n, 0, follow->done);
 	follow->point = cuts.point;
-	lanes_start(follow);
+	lanes_start(follow, true);
 	return 0;
 }
 
@@ -137,7 +193,8 @@ static int changes_wait(struct follow *follow)
 	bool has_news = false;
 	int r = 0;
 
-	while (r == 0 && !has_news) {
+	while (r == 0) {
+		homes_look(follow);
 		for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
 			const struct table_changes *last;
 			const void *item;
@@ -149,7 +206,11 @@ static int changes_wait(struct follow *follow)
 			has_news |= last != NULL;
 			follow->seen[i] = last ? last->at : follow->done[i];
 		}
-		if (r == 0 && !has_news)
+		if (r || has_news)
+			break;
+		if (follow->has_home)
+			r = fan_wait_ms(follow->fan, HOMES_LOOK_MS);
+		else
 			r = fan_wait(follow->fan);
 	}
 	return r;
@@ -206,12 +267,18 @@ static int round_run(struct follow *follow)
 }
 
 int follow_watch(struct shards *shards, struct cell_call *call, const struct request *request,
-		 uint32_t n)
+		 const struct shard_map *map, bool has_home)
 {
 	struct follow follow = {
-		.shards = shards, .call = call, .request = request, .in = request->in, .n = n
+		.shards = shards,
+		.call = call,
+		.request = request,
+		.in = request->in,
+		.map = *map,
+		.has_home = has_home,
+		.n = map->n_common + (has_home ? HOMES_MAX * HOME_SHARDS : 0),
 	};
-	int r = fan_new(&follow.fan, shards, call, n);
+	int r = fan_new(&follow.fan, shards, call, &follow.map, follow.n);
 
 	if (r)
 		return r;

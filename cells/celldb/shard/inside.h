@@ -1,4 +1,4 @@
-/* What the files of this folder share. N is the number of shards. */
+/* What the files of this folder share. MAP has the shards of the request's table. */
 #pragma once
 
 #include "shards.h"
@@ -6,15 +6,18 @@
 #include <cell/internal/condition.h>
 #include <cell/internal/hash.h>
 
+struct shard_change;
+
 struct shards {
 	struct context *context;
 	struct replicas *replicas;
 	struct replica *each[SHARDS_MAX]; /* NULL until it is used */
 	struct hash schemas;              /* by their versions */
-	uint32_t count;                   /* 0 = not known, or not fixed yet */
+	struct shard_map map;             /* empty if it is not known, or not fixed yet */
 	bool is_count_alone;              /* it is that of a node without a cluster */
 	uint64_t counted_ms;
 	struct task_lock migrating;
+	struct task_lock adding; /* a home */
 	ev_timer finish_timer;
 	bool is_finishing, is_stopped;
 	struct trouble trouble; /* of a migration that cannot be finished */
@@ -22,26 +25,39 @@ struct shards {
 
 /* merge.c. SCHEMA is the caller's version of the table. */
 int merge_scan(struct shards *shards, struct cell_call *call, const struct request *request,
-	       const struct schema *schema, uint32_t n);
+	       const struct schema *schema, const struct shard_map *map,
+	       struct shard_span span);
 int merge_count(struct shards *shards, struct cell_call *call, const struct request *request,
-		uint32_t n);
+		const struct schema *schema, const struct shard_map *map,
+		struct shard_span span);
 /* OP_LIST and OP_DESCRIBE. */
 int merge_tables(struct shards *shards, struct cell_call *call,
 		 const struct request *request);
 /* follow.c */
 int follow_watch(struct shards *shards, struct cell_call *call, const struct request *request,
-		 uint32_t n);
+		 const struct shard_map *map, bool has_home);
 /* serial.c */
 int serial_next(struct shards *shards, struct cell_call *call, const struct request *request,
-		uint32_t n);
+		const struct shard_map *map);
 /* migrate.c */
 int migrate_alter(struct shards *shards, struct cell_call *call,
 		  const struct request *request);
 int migrate_drop(struct shards *shards, struct cell_call *call,
 		 const struct request *request);
+/* CHANGE adds or forgets a home. */
+int migrate_homes(struct shards *shards, struct cell_call *call,
+		  const struct shard_change *change);
+/* Create the shards of SPAN, and wait for their leaders. */
+int migrate_create(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+		   struct shard_span span);
 /* End the migration that is pending on shards which this node leads. */
 int migrate_finish(struct shards *shards, struct cell_call *call);
 
-/* shards.c: as shards_count(), for a read that may be stale. */
-int shards_count_aged(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
-		      uint32_t *ret_n);
+/* homes.c: in the migration ID, give the shards of a new home their tables. */
+int homes_seed(struct shards *shards, struct cell_call *call, const char *region,
+	       uint64_t id);
+/* Fail if the celldb of another node could not read a table with a home. */
+int homes_check_releases(struct shards *shards, struct cell_call *call);
+/* OP_LIST of each shard of the home number I, as fan_ask(). It does not wait for long. */
+int homes_list(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+	       uint32_t i, const struct request *request, const void **ret_replies);

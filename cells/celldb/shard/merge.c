@@ -1,4 +1,5 @@
 /* Reads of all shards, whose answers become one. Each shard reads a snapshot of its own. */
+#include "../storage/mark.h"
 #include "fan.h"
 #include "inside.h"
 
@@ -24,6 +25,7 @@ struct merge {
 	const struct table_scan_request *in;
 	struct sink *out;
 	const struct schema *schema;
+	struct shard_span span;
 	struct fan *fan;
 	struct head heads[SHARDS_MAX];
 	/* Shards that have a row; the one whose row comes next is the last. */
@@ -35,6 +37,12 @@ struct merge {
 	uint64_t versions[ROWS_PER_ITEM];
 	size_t n, bytes;
 };
+
+/* Shard 0 answers for homes that have no shards yet. Those will begin with version 0. */
+static bool has_mark(const struct schema *schema, uint32_t shard)
+{
+	return shard != 0 || !table_home_column(schema->told);
+}
 
 static bool comes_before(const struct merge *merge, uint32_t shard, uint32_t other)
 {
@@ -79,9 +87,9 @@ static int item_next(struct merge *merge, uint32_t shard)
 	if (item && head->item->n_versions != head->item->n_rows)
 		return cell_refuse(merge->call, CELL_INTERNAL,
 				   "shard %u sent rows without versions", shard);
-	if (item && head->item->n_mark == SHARD_MARK_SIZE)
-		memcpy(merge->mark + shard * SHARD_MARK_SIZE, head->item->mark,
-		       SHARD_MARK_SIZE);
+	if (item && head->item->n_mark == SHARD_MARK_SIZE && has_mark(merge->schema, shard))
+		memcpy(merge->mark + (shard - merge->span.first) * SHARD_MARK_SIZE,
+		       head->item->mark, SHARD_MARK_SIZE);
 	return r;
 }
 
@@ -139,12 +147,13 @@ static int row_take(struct merge *merge, struct head *head)
 	return 0;
 }
 
-static int run(struct merge *merge, uint32_t n)
+static int run(struct merge *merge)
 {
+	const struct shard_span span = merge->span;
 	uint64_t left = merge->in->limit ?: UINT64_MAX;
 	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && i < n; i++) {
+	for (uint32_t i = span.first; r == 0 && i < span.end; i++) {
 		merge->heads[i].values =
 			cell_arena_calloc(cell_arena(merge->call), merge->schema->n_columns,
 					  sizeof(struct value));
@@ -162,16 +171,17 @@ static int run(struct merge *merge, uint32_t n)
 			r = head_load(merge, shard);
 	}
 	/* A shard's mark comes with its last item. */
-	for (uint32_t i = 0; merge->in->counts && i < n; i++)
+	for (uint32_t i = span.first; merge->in->counts && i < span.end; i++)
 		while (r == 0 && merge->heads[i].item)
 			r = item_next(merge, i);
 	if (r < 0)
 		return r;
-	return send(merge, merge->in->counts ? n * SHARD_MARK_SIZE : 0);
+	return send(merge, merge->in->counts ? (span.end - span.first) * SHARD_MARK_SIZE : 0);
 }
 
 int merge_scan(struct shards *shards, struct cell_call *call, const struct request *request,
-	       const struct schema *schema, uint32_t n)
+	       const struct schema *schema, const struct shard_map *map,
+	       struct shard_span span)
 {
 	struct merge *merge = cell_arena_calloc(cell_arena(call), 1, sizeof *merge);
 	int r;
@@ -182,21 +192,24 @@ int merge_scan(struct shards *shards, struct cell_call *call, const struct reque
 	merge->in = request->in;
 	merge->out = request->sink;
 	merge->schema = schema;
-	r = fan_new(&merge->fan, shards, call, n);
+	merge->span = span;
+	r = fan_new(&merge->fan, shards, call, map, span.end);
 	if (r < 0)
 		return r;
-	for (uint32_t i = 0; i < n; i++)
+	for (uint32_t i = span.first; i < span.end; i++)
 		fan_start(merge->fan, i, request);
 	cell_arena_init(&merge->arena, 0);
-	r = run(merge, n);
+	r = run(merge);
 	cell_arena_deinit(&merge->arena);
 	fan_freep(&merge->fan);
 	return r;
 }
 
 int merge_count(struct shards *shards, struct cell_call *call, const struct request *request,
-		uint32_t n)
+		const struct schema *schema, const struct shard_map *map,
+		struct shard_span span)
 {
+	const uint32_t n = span.end - span.first;
 	const struct table_scan_request *in = request->in;
 	struct table_counted *out = request->out;
 	uint8_t *mark = cell_arena_calloc(cell_arena(call), n, SHARD_MARK_SIZE);
@@ -205,15 +218,16 @@ int merge_count(struct shards *shards, struct cell_call *call, const struct requ
 
 	if (!mark)
 		return no_memory(cell_error_slot(call), "a mark");
-	r = fan_ask(shards, call, 0, n, request, replies);
+	r = fan_ask(shards, call, map, span, request, replies);
 	if (r < 0)
 		return r;
-	for (uint32_t i = 0; i < n; i++) {
+	for (uint32_t i = span.first; i < span.end; i++) {
 		const struct table_counted *counted = replies[i];
 
 		out->n += counted->n;
-		if (counted->n_mark == SHARD_MARK_SIZE)
-			memcpy(mark + i * SHARD_MARK_SIZE, counted->mark, SHARD_MARK_SIZE);
+		if (counted->n_mark == SHARD_MARK_SIZE && has_mark(schema, i))
+			memcpy(mark + (i - span.first) * SHARD_MARK_SIZE, counted->mark,
+			       SHARD_MARK_SIZE);
 	}
 	if (in->limit && out->n > in->limit)
 		out->n = in->limit;
@@ -232,6 +246,16 @@ static void rows_add(struct celldb_table_info *info, const struct celldb_table_l
 			info->rows += list->tables[i].rows;
 }
 
+static void infos_add(struct celldb_table_info *infos, size_t n, const void *const *lists,
+		      struct shard_span span)
+{
+	for (uint32_t shard = span.first; shard < span.end; shard++)
+		for (size_t i = 0; i < n; i++)
+			rows_add(&infos[i], lists[shard]);
+}
+
+/* A region that is cut off must not stop the tools of all others. A move needs exact counts.
+ */
 int merge_tables(struct shards *shards, struct cell_call *call, const struct request *request)
 {
 	const struct celldb_table_description *description = request->out;
@@ -239,11 +263,12 @@ int merge_tables(struct shards *shards, struct cell_call *call, const struct req
 	bool is_list = request->op == OP_LIST;
 	struct celldb_tables_query query = { .store = "" };
 	struct request each = *request;
-	const void *replies[SHARDS_MAX];
+	const void *replies[SHARDS_ALL_MAX];
 	struct celldb_table_info *infos;
 	size_t n_infos;
-	uint32_t n = 0;
-	int r = shards_ask(shards, call, 0, request);
+	struct shard_span span;
+	struct shard_map map;
+	int r = shards_ask_first(shards, call, request);
 
 	if (r < 0 || (is_list && !list->n_tables))
 		return r;
@@ -253,11 +278,20 @@ int merge_tables(struct shards *shards, struct cell_call *call, const struct req
 	query.store = n_infos == 1 ? infos->store : "";
 	each.op = OP_LIST;
 	each.in = &query;
-	r = shards_count_aged(shards, call, request->max_age_ms, &n);
-	if (r == 0)
-		r = fan_ask(shards, call, 1, n, &each, replies);
-	for (uint32_t i = 1; r == 0 && i < n; i++)
-		for (size_t k = 0; k < n_infos; k++)
-			rows_add(&infos[k], replies[i]);
-	return r;
+	r = shards_map_aged(shards, call, request->max_age_ms, &map);
+	if (r < 0)
+		return r;
+	if (!is_list)
+		map = shard_map_of_table(&map, table_home_column(description->table));
+	span = (struct shard_span){ .first = 1, .end = map.n_common };
+	if (!is_list && strcmp(request->peer.cell, MARK_MOVER) == 0)
+		span.end = shard_map_size(&map);
+	r = fan_ask(shards, call, &map, span, &each, replies);
+	if (r < 0)
+		return r;
+	infos_add(infos, n_infos, replies, span);
+	for (uint32_t i = 0; span.end == map.n_common && i < map.n_homes; i++)
+		if (homes_list(shards, call, &map, i, &each, replies) == 0)
+			infos_add(infos, n_infos, replies, shard_span_of_home(&map, i));
+	return 0;
 }

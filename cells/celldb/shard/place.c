@@ -1,58 +1,38 @@
 #include "place.h"
 
-#include <cell/bytes.h>
-#include <cell/codec.h>
-#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/table/mode.h>
 #include <cell/internal/table/row.h>
 #include <stdio.h>
 
-const char *shard_name(uint32_t shard, char out[static SHARD_NAME_SIZE])
+const char *shard_home(const struct shard_map *map, uint32_t shard)
 {
-	(void)snprintf(out, SHARD_NAME_SIZE, "shard-%u", shard);
+	if (shard < map->n_common)
+		return NULL;
+	return map->homes[(shard - map->n_common) / HOME_SHARDS];
+}
+
+const char *shard_name(const struct shard_map *map, uint32_t shard,
+		       char out[static SHARD_NAME_SIZE])
+{
+	const char *home = shard_home(map, shard);
+
+	if (home)
+		(void)snprintf(out, SHARD_NAME_SIZE, HOME_PREFIX "%.*s-%u", HOME_NAME_MAX,
+			       home, (shard - map->n_common) % HOME_SHARDS);
+	else
+		(void)snprintf(out, SHARD_NAME_SIZE, "shard-%u", shard);
 	return out;
 }
 
-/* A whole number counts as that integer, so both zeros are 0. All NaNs are one value. */
-static uint64_t real_bits(double real)
+struct shard_map shard_map_of_table(const struct shard_map *all, bool has_home)
 {
-	if (real != real)
-		return UINT64_MAX;
-	if (real >= -0x1p63 && real < 0 && real == (double)(int64_t)real)
-		return (uint64_t)(int64_t)real;
-	if (real >= 0 && real < 0x1p64 && real == (double)(uint64_t)real)
-		return (uint64_t)real;
-	return cell_double_bits(real);
-}
+	struct shard_map map = *all;
 
-uint64_t shard_hash(const struct value *value)
-{
-	uint64_t x;
-
-	switch (value->kind) {
-	case VALUE_BOOL: x = value->boolean; break;
-	case VALUE_INT: x = (uint64_t)value->integer; break;
-	case VALUE_UINT: x = value->natural; break;
-	case VALUE_REAL: x = real_bits(value->real); break;
-	default: x = fnv64(FNV64_BASIS, value->bytes, value->len); break;
-	}
-	/* SplitMix64: keys that count up, also in steps of N, spread evenly. */
-	x += UINT64_C(0x9e3779b97f4a7c15);
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
-
-static int column_find(const struct schema *schema, size_t *ret, struct cell_error *err)
-{
-	int column = schema_column_by_number(schema, table_shard_column(schema->told));
-
-	if (column < 0)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no shard key",
-				 schema->told->name);
-	*ret = (size_t)column;
-	return 0;
+	if (has_home)
+		map.n_common = 1;
+	else
+		map.n_homes = 0;
+	return map;
 }
 
 static int decode(const struct schema *schema, const uint8_t *bytes, size_t len,
@@ -64,39 +44,41 @@ static int decode(const struct schema *schema, const uint8_t *bytes, size_t len,
 	return row_decode(schema, bytes, len, *ret, arena, err);
 }
 
-static int row_place(const struct schema *schema, const uint8_t *bytes, size_t len,
-		     uint32_t n_shards, uint32_t *ret_shard, struct cell_arena *arena,
-		     struct cell_error *err)
+/* The value of the column NUMBER in a row, or its default. */
+static int value_take(const struct schema *schema, const struct value *values,
+		      uint32_t number, struct value *ret, struct cell_error *err)
 {
-	const struct value *value;
-	struct value *values;
-	size_t column = 0;
-	int r = column_find(schema, &column, err);
+	int column = schema_column_by_number(schema, number);
 
-	if (r == 0)
-		r = decode(schema, bytes, len, &values, arena, err);
-	if (r != 0)
-		return r;
-	value = &values[column];
-	if (value->kind == VALUE_NULL &&
+	if (column < 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no shard key",
+				 schema->told->name);
+	*ret = values[column];
+	if (ret->kind == VALUE_NULL &&
 	    schema->columns[column].fallback == SCHEMA_FALLBACK_VALUE)
-		value = &schema->columns[column].value;
-	if (value->kind == VALUE_NULL)
+		*ret = schema->columns[column].value;
+	if (ret->kind == VALUE_NULL)
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"%s.%s is missing: give it a value, as it picks the row's shard",
 			schema->told->name, schema->columns[column].told->name);
-	*ret_shard = (uint32_t)(shard_hash(value) % n_shards);
 	return 0;
 }
 
-int shard_of_row(const struct schema *schema, const uint8_t *bytes, size_t len,
-		 uint32_t n_shards, uint32_t *ret_shard, struct cell_arena *arena,
-		 struct cell_error *err)
+int shard_key_of_row(const struct schema *schema, const uint8_t *bytes, size_t len,
+		     struct shard_key *ret, struct cell_arena *arena, struct cell_error *err)
 {
+	const uint32_t home = table_home_column(schema->told);
 	struct cell_arena_mark mark = cell_arena_mark(arena);
-	int r = row_place(schema, bytes, len, n_shards, ret_shard, arena, err);
+	struct value *values;
+	int r = decode(schema, bytes, len, &values, arena, err);
 
+	*ret = (struct shard_key){ .has_home = home != 0 };
+	if (r == 0)
+		r = value_take(schema, values, table_shard_column(schema->told), &ret->key,
+			       err);
+	if (r == 0 && home)
+		r = value_take(schema, values, home, &ret->home, err);
 	cell_arena_rewind(arena, mark);
 	return r;
 }
@@ -114,55 +96,78 @@ static size_t columns_fixed(const struct schema_key *key, const struct value *fr
 	return n;
 }
 
-static int range_place(const struct schema *schema, const struct table_scan_request *scan,
-		       uint32_t n_shards, uint32_t *ret_shard, struct cell_arena *arena,
+int shard_key_of_range(const struct schema *schema, const struct table_scan_request *scan,
+		       struct shard_key *ret, struct cell_arena *arena,
 		       struct cell_error *err)
 {
+	const uint32_t home = table_home_column(schema->told);
+	struct cell_arena_mark mark = cell_arena_mark(arena);
 	const struct schema_key *key;
 	struct value *from, *to;
-	size_t column = 0;
-	int r = column_find(schema, &column, err);
+	size_t n = 0;
+	int r;
 
-	if (r == 0 && scan->index >= schema->n_keys)
-		r = cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no index %u",
-			      schema->told->name, scan->index);
-	if (r == 0)
-		r = decode(schema, scan->from, scan->n_from, &from, arena, err);
+	*ret = (struct shard_key){ .has_home = home != 0 };
+	if (scan->index >= schema->n_keys)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no index %u",
+				 schema->told->name, scan->index);
+	key = &schema->keys[scan->index];
+	r = decode(schema, scan->from, scan->n_from, &from, arena, err);
 	if (r == 0)
 		r = decode(schema, scan->to, scan->n_to, &to, arena, err);
-	if (r != 0)
-		return r;
-	key = &schema->keys[scan->index];
-	*ret_shard = SHARD_ALL;
-	for (size_t i = 0, n = columns_fixed(key, from, to, scan->prefix); i < n; i++)
-		if (key->columns[i] == column)
-			*ret_shard = (uint32_t)(shard_hash(&from[column]) % n_shards);
-	return 0;
-}
+	if (r == 0)
+		n = columns_fixed(key, from, to, scan->prefix);
+	for (size_t i = 0; i < n; i++) {
+		const uint32_t number = schema->columns[key->columns[i]].told->number;
 
-int shard_of_range(const struct schema *schema, const struct table_scan_request *scan,
-		   uint32_t n_shards, uint32_t *ret_shard, struct cell_arena *arena,
-		   struct cell_error *err)
-{
-	struct cell_arena_mark mark = cell_arena_mark(arena);
-	int r = range_place(schema, scan, n_shards, ret_shard, arena, err);
-
+		if (number == table_shard_column(schema->told))
+			ret->key = from[key->columns[i]];
+		if (number == home)
+			ret->home = from[key->columns[i]];
+	}
 	cell_arena_rewind(arena, mark);
 	return r;
 }
 
-int shard_range_read(const struct table_range_read *read, uint32_t where, uint32_t shard,
-		     uint32_t n_shards, struct table_range_read *ret, struct cell_error *err)
+bool shard_key_is_unsure(const struct shard_key *key, const struct shard_map *map)
 {
-	bool is_merged = where == SHARD_ALL;
+	return key->has_home && (key->home.kind == VALUE_NULL ||
+				 !shard_map_find(map, key->home.bytes, key->home.len));
+}
 
-	if (read->n_mark != SHARD_MARK_SIZE * (size_t)(is_merged ? n_shards : 1))
+struct shard_span shard_span_of(const struct shard_key *key, const struct shard_map *map)
+{
+	const struct value *home = key->has_home ? &key->home : NULL;
+	uint32_t first;
+
+	if (home && home->kind == VALUE_NULL)
+		return shard_span_of_all(map);
+	if (key->key.kind != VALUE_NULL) {
+		first = shard_of_key(map, &key->key, home);
+		return (struct shard_span){ .first = first, .end = first + 1 };
+	}
+	if (!home)
+		return (struct shard_span){ .end = map->n_common };
+	first = shard_map_find(map, home->bytes, home->len);
+	return (struct shard_span){ .first = first, .end = first ? first + HOME_SHARDS : 1 };
+}
+
+int shard_range_read(const struct table_range_read *read, const struct shard_key *key,
+		     struct shard_span span, uint32_t shard, struct table_range_read *ret,
+		     struct cell_error *err)
+{
+	static const uint8_t beginning[SHARD_MARK_SIZE];
+	const size_t size = SHARD_MARK_SIZE * (size_t)(span.end - span.first);
+	const size_t at = SHARD_MARK_SIZE * (size_t)(shard - span.first);
+
+	if (read->n_mark > size || (read->n_mark < size && !key->has_home))
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"a range has a mark of %zu bytes, which its scan did not give",
 			read->n_mark);
 	*ret = *read;
-	ret->mark += is_merged ? SHARD_MARK_SIZE * (size_t)shard : 0;
+	/* The scan has seen nothing of a home that came after it. */
+	ret->mark = at + SHARD_MARK_SIZE <= read->n_mark ? read->mark + at : beginning;
 	ret->n_mark = SHARD_MARK_SIZE;
 	return 0;
 }

@@ -9,24 +9,24 @@
 #include <shard.cell.h>
 
 /* Send REQUEST to the shards, and return the largest number in their replies. */
-static int largest_ask(struct shards *shards, struct cell_call *call, uint32_t n,
-		       const struct request *request, int64_t *ret)
+static int largest_ask(struct shards *shards, struct cell_call *call,
+		       const struct shard_map *map, const struct request *request,
+		       int64_t *ret)
 {
 	const struct shard_numbers_request *in = request->in;
 	const void *replies[SHARDS_MAX];
-	uint32_t first = 0;
+	struct shard_span span = shard_span_of_all(map);
 	int r;
 
 	/* A column that is unique by itself is the shard key, so one number has one shard. */
 	if (!in->only_largest && in->next->n == 1) {
 		const struct value number = { .kind = VALUE_INT, .integer = in->first };
 
-		first = (uint32_t)(shard_hash(&number) % n);
-		n = first + 1;
+		span = shard_span_of(&(struct shard_key){ .key = number }, map);
 	}
-	r = fan_ask(shards, call, first, n, request, replies);
+	r = fan_ask(shards, call, map, span, request, replies);
 	*ret = 0;
-	for (uint32_t i = first; r == 0 && i < n; i++) {
+	for (uint32_t i = span.first; r == 0 && i < span.end; i++) {
 		const struct shard_numbers *numbers = replies[i];
 
 		if (numbers->number > *ret)
@@ -36,7 +36,7 @@ static int largest_ask(struct shards *shards, struct cell_call *call, uint32_t n
 }
 
 int serial_next(struct shards *shards, struct cell_call *call, const struct request *request,
-		uint32_t n)
+		const struct shard_map *map)
 {
 	struct shard_numbers_request in = { .next = request->in };
 	struct shard_numbers given;
@@ -53,13 +53,13 @@ int serial_next(struct shards *shards, struct cell_call *call, const struct requ
 		given = (struct shard_numbers){ 0 };
 		in.only_largest = false;
 		ask.op = OP_SHARD_NUMBERS;
-		r = shards_ask(shards, call, 0, &ask);
+		r = shards_ask_first(shards, call, &ask);
 		/* Without a number it has not counted yet, and begins behind all rows. */
 		in.only_largest = !given.number;
 		in.first = given.number;
 		ask.op = given.number ? OP_SHARD_TAKEN : OP_SHARD_NUMBERS;
 		if (r == 0 && (!given.number || given.may_clash))
-			r = largest_ask(shards, call, n, &ask, &taken);
+			r = largest_ask(shards, call, map, &ask, &taken);
 		if (r < 0)
 			return r;
 		if (given.number && (!given.may_clash || !taken))

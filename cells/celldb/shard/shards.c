@@ -29,35 +29,46 @@ struct known_schema {
 
 /* ---- one shard ---- */
 
-int shards_replica(struct shards *shards, struct cell_call *call, uint32_t shard,
-		   struct replica **ret)
+static const struct shard_map only_first = { .n_common = 1 };
+
+int shards_replica(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+		   uint32_t shard, struct replica **ret)
 {
 	char name[SHARD_NAME_SIZE];
 	int r = 0;
 
-	cell_assert(shard < SHARDS_MAX);
+	cell_assert(shard < shard_map_size(map));
+	if (shard_home(map, shard))
+		return replicas_get(shards->replicas, call, shard_name(map, shard, name),
+				    ret);
 	if (!shards->each[shard])
-		r = replicas_get(shards->replicas, call, shard_name(shard, name),
+		r = replicas_get(shards->replicas, call, shard_name(map, shard, name),
 				 &shards->each[shard]);
 	*ret = shards->each[shard];
 	return r;
 }
 
-int shards_ask(struct shards *shards, struct cell_call *call, uint32_t shard,
-	       const struct request *request)
+int shards_ask(struct shards *shards, struct cell_call *call, const struct shard_map *map,
+	       uint32_t shard, const struct request *request)
 {
 	struct replica *replica;
-	int r = shards_replica(shards, call, shard, &replica);
+	int r = shards_replica(shards, call, map, shard, &replica);
 
 	if (r < 0)
 		return r;
 	return replica_serve(replica, call, request);
 }
 
+int shards_ask_first(struct shards *shards, struct cell_call *call,
+		     const struct request *request)
+{
+	return shards_ask(shards, call, &only_first, 0, request);
+}
+
 int shards_exist(struct shards *shards, struct cell_call *call)
 {
 	struct replica *replica;
-	int r = shards_replica(shards, call, 0, &replica);
+	int r = shards_replica(shards, call, &only_first, 0, &replica);
 
 	if (r < 0)
 		return r;
@@ -75,71 +86,96 @@ static int state_read(struct shards *shards, struct cell_call *call, uint32_t ma
 					 .max_age_ms = max_age_ms,
 					 .in = &none,
 					 .out = ret };
-	int r = shards_ask(shards, call, 0, &request);
 
-	if (r == 0 && ret->count > SHARDS_MAX)
-		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
-			"the cluster has %u shards, and this celldb can use %d: upgrade it",
-			ret->count, SHARDS_MAX);
+	return shards_ask_first(shards, call, &request);
+}
+
+int shards_map_aged(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		    struct shard_map *ret)
+{
+	bool is_alone = peers_cluster(shards->context->peers, call) == PEERS_ALONE;
+	struct shard_state state = { 0 };
+	int r = state_read(shards, call, max_age_ms, &state);
+
+	if (r == 0)
+		r = steps_map(&state, ret, cell_error_slot(call));
+	if (r == 0 && state.id) {
+		shards->map = *ret;
+		shards->is_count_alone = is_alone;
+	}
 	return r;
 }
 
-int shards_count_aged(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
-		      uint32_t *ret_n)
+int shards_map(struct shards *shards, struct cell_call *call, struct shard_map *ret)
+{
+	return shards_map_aged(shards, call, 0, ret);
+}
+
+int shards_map_known(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		     struct shard_map *ret)
 {
 	bool is_alone = peers_cluster(shards->context->peers, call) == PEERS_ALONE;
-	bool is_known = shards->count && shards->is_count_alone == is_alone;
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
-	struct shard_state state = { 0 };
-	int r;
 
-	*ret_n = shards->count;
-	if (is_known && now_ms < shards->counted_ms + COUNT_AGAIN_MS)
-		return 0;
-	shards->counted_ms = now_ms;
-	if (is_known) {
-		r = state_read(shards, cell_within_ms(call, COUNT_WAIT_MS), COUNT_AGAIN_MS,
-			       &state);
-		if (r < 0 || !state.id)
-			return 0;
-	} else {
-		r = state_read(shards, call, max_age_ms, &state);
-		if (r < 0)
-			return r;
+	if (!shards->map.n_common || shards->is_count_alone != is_alone) {
+		shards->counted_ms = now_ms;
+		return shards_map_aged(shards, call, max_age_ms, ret);
 	}
-	shards->count = state.id ? state.count : 0;
-	shards->is_count_alone = is_alone;
-	*ret_n = state.count ?: SHARDS_DEFAULT;
+	if (now_ms >= shards->counted_ms + COUNT_AGAIN_MS) {
+		shards->counted_ms = now_ms;
+		(void)shards_map_aged(shards, cell_within_ms(call, COUNT_WAIT_MS),
+				      COUNT_AGAIN_MS, ret);
+	}
+	*ret = shards->map;
 	return 0;
 }
 
-int shards_count(struct shards *shards, struct cell_call *call, uint32_t *ret_n)
+static uint64_t rows_in(const struct celldb_table_list *list)
 {
-	return shards_count_aged(shards, call, 0, ret_n);
+	uint64_t rows = 0;
+
+	for (size_t i = 0; i < list->n_tables; i++)
+		rows += list->tables[i].rows;
+	return rows;
 }
 
 static int rows_count(struct shards *shards, struct cell_call *call,
-		      struct celldb_shards *out)
+		      const struct shard_state *state, struct celldb_shards *out)
 {
-	uint64_t *rows = cell_arena_calloc(cell_arena(call), out->count, sizeof *rows);
+	struct cell_arena *arena = cell_arena(call);
+	uint64_t *rows = cell_arena_calloc(arena, SHARDS_MAX, sizeof *rows);
+	struct celldb_home_rows *homes = cell_arena_calloc(arena, HOMES_MAX, sizeof *homes);
 	const struct celldb_tables_query all = { .store = "" };
 	const struct request request = { .op = OP_LIST, .peer = REQUEST_OWNER, .in = &all };
-	const void *replies[SHARDS_MAX];
-	int r;
+	const void *replies[SHARDS_ALL_MAX];
+	struct shard_map map;
+	int r = steps_map(state, &map, cell_error_slot(call));
 
-	if (!rows)
+	if (!rows || !homes)
 		return no_memory(cell_error_slot(call), "a list of shards");
-	r = fan_ask(shards, call, 0, out->count, &request, replies);
-	for (uint32_t i = 0; r == 0 && i < out->count; i++) {
-		const struct celldb_table_list *list = replies[i];
+	if (r == 0)
+		r = fan_ask(shards, call, &map, (struct shard_span){ .end = map.n_common },
+			    &request, replies);
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < map.n_common; i++)
+		rows[i] = rows_in(replies[i]);
+	for (uint32_t i = 0; i < map.n_homes; i++) {
+		const struct shard_span span = shard_span_of_home(&map, i);
 
-		for (size_t k = 0; k < list->n_tables; k++)
-			rows[i] += list->tables[k].rows;
+		homes[i].region = state->homes[i];
+		r = homes_list(shards, call, &map, i, &request, replies);
+		if (r < 0)
+			homes[i].trouble =
+				cell_arena_strdup(arena, cell_error(call)->text) ?: "?";
+		for (uint32_t shard = span.first; r == 0 && shard < span.end; shard++)
+			homes[i].rows += rows_in(replies[shard]);
 	}
 	out->rows = rows;
-	out->n_rows = out->count;
-	return r;
+	out->n_rows = map.n_common;
+	out->homes = homes;
+	out->n_homes = map.n_homes;
+	return 0;
 }
 
 int shards_choose(struct shards *shards, struct cell_call *call, uint32_t count,
@@ -155,7 +191,7 @@ int shards_choose(struct shards *shards, struct cell_call *call, uint32_t count,
 	int r;
 
 	if (count) {
-		r = shards_ask(shards, call, 0, &choose);
+		r = shards_ask_first(shards, call, &choose);
 	} else {
 		r = shards_exist(shards, call);
 		if (r > 0)
@@ -166,7 +202,7 @@ int shards_choose(struct shards *shards, struct cell_call *call, uint32_t count,
 				       .is_migrating = state.is_pending };
 	if (r < 0 || !state.id)
 		return r;
-	return rows_count(shards, call, ret);
+	return rows_count(shards, call, &state, ret);
 }
 
 static const struct schema *schema_known(const struct shards *shards, uint64_t version)
@@ -205,12 +241,12 @@ static int schema_get(struct shards *shards, struct cell_call *call,
 	*ret = ref->version ? schema_known(shards, ref->version) : NULL;
 	if (*ret)
 		return 0;
-	r = shards_ask(shards, call, 0,
-		       &(struct request){ .op = OP_SHARD_DECLARATION,
-					  .peer = *peer,
-					  .max_age_ms = max_age_ms,
-					  .in = ref,
-					  .out = &declaration });
+	r = shards_ask_first(shards, call,
+			     &(struct request){ .op = OP_SHARD_DECLARATION,
+						.peer = *peer,
+						.max_age_ms = max_age_ms,
+						.in = ref,
+						.out = &declaration });
 	if (r == 0 && !schema_known(shards, declaration.version))
 		r = schema_learn(shards, &declaration, cell_error_slot(call));
 	*ret = schema_known(shards, declaration.version);
@@ -226,46 +262,88 @@ int shards_schema(struct shards *shards, struct cell_call *call,
 
 /* ---- requests ---- */
 
-/* REQUEST is about rows of the table REF. */
-static int rows_serve(struct shards *shards, struct cell_call *call,
-		      const struct request *request, const struct table_table_ref *ref)
+static int key_of(struct cell_call *call, const struct request *request,
+		  const struct schema *schema, struct shard_key *ret)
 {
 	const struct table_get_request *get = request->in;
 	const struct table_turn *turn = request->in;
 	struct cell_error *err = cell_error_slot(call);
+	const enum op op = request->op;
+
+	if (op == OP_GET)
+		return shard_key_of_row(schema, get->key, get->n_key, ret, cell_arena(call),
+					err);
+	if (op == OP_SCAN || op == OP_COUNT)
+		return shard_key_of_range(schema, request->in, ret, cell_arena(call), err);
+	if ((op == OP_TAKE_TURN || op == OP_LEAVE_TURN) && !turn_is_of_table(turn))
+		return shard_key_of_row(schema, turn->key, turn->n_key, ret, cell_arena(call),
+					err);
+	*ret = (struct shard_key){ .has_home = table_home_column(schema->told) != 0 };
+	return 0;
+}
+
+/* Carry out REQUEST on the shards that may have rows of KEY. */
+static int key_serve(struct shards *shards, struct cell_call *call,
+		     const struct request *request, const struct schema *schema,
+		     const struct shard_key *key)
+{
+	struct shard_span span;
+	struct shard_map map;
+	int r = shards_map_known(shards, call, request->max_age_ms, &map);
+
+	if (r == 0 && shard_key_is_unsure(key, &map))
+		r = shards_map_aged(shards, call, request->max_age_ms, &map);
+	if (r < 0)
+		return r;
+	map = shard_map_of_table(&map, key->has_home);
+	if (request->op == OP_WATCH)
+		return follow_watch(shards, call, request, &map, key->has_home);
+	if (request->op == OP_NEXT)
+		return serial_next(shards, call, request, &map);
+	span = shard_span_of(key, &map);
+	if (key->key.kind == VALUE_NULL || shard_key_is_unsure(key, &map)) {
+		if (request->op == OP_SCAN)
+			return merge_scan(shards, call, request, schema, &map, span);
+		if (request->op == OP_COUNT)
+			return merge_count(shards, call, request, schema, &map, span);
+	}
+	for (uint32_t shard = span.first; r == 0 && shard < span.end; shard++)
+		r = shards_ask(shards, call, &map, shard, request);
+	return r;
+}
+
+/* REQUEST is about rows of the table REF. */
+static int rows_serve(struct shards *shards, struct cell_call *call,
+		      const struct request *request, const struct table_table_ref *ref)
+{
 	const struct schema *schema;
-	uint32_t n = 0, shard = 0;
+	struct shard_key key;
 	int r = schema_get(shards, call, &request->peer, ref, request->max_age_ms, &schema);
 
 	if (r == 0)
-		r = shards_count_aged(shards, call, request->max_age_ms, &n);
-	if (r < 0)
+		r = key_of(call, request, schema, &key);
+	if (r)
 		return r;
-	if (request->op == OP_WATCH)
-		return follow_watch(shards, call, request, n);
-	if (request->op == OP_NEXT)
-		return serial_next(shards, call, request, n);
-	if ((request->op == OP_TAKE_TURN || request->op == OP_LEAVE_TURN) &&
-	    turn_is_of_table(turn)) {
-		for (shard = 0; r == 0 && shard < n; shard++)
-			r = shards_ask(shards, call, shard, request);
+	return key_serve(shards, call, request, schema, &key);
+}
+
+int shards_scan_at(struct shards *shards, struct cell_call *call,
+		   const struct request *request, const struct value *value)
+{
+	const struct table_scan_request *scan = request->in;
+	const struct schema *schema;
+	struct shard_key key;
+	int r = shards_schema(shards, call, &request->peer, scan->table, &schema);
+
+	if (r == 0)
+		r = key_of(call, request, schema, &key);
+	if (r)
 		return r;
-	}
-	if (request->op == OP_GET)
-		r = shard_of_row(schema, get->key, get->n_key, n, &shard, cell_arena(call),
-				 err);
-	else if (request->op == OP_TAKE_TURN || request->op == OP_LEAVE_TURN)
-		r = shard_of_row(schema, turn->key, turn->n_key, n, &shard, cell_arena(call),
-				 err);
+	if (key.has_home)
+		key.home = *value;
 	else
-		r = shard_of_range(schema, request->in, n, &shard, cell_arena(call), err);
-	if (r < 0)
-		return r;
-	if (shard != SHARD_ALL)
-		return shards_ask(shards, call, shard, request);
-	if (request->op == OP_SCAN)
-		return merge_scan(shards, call, request, schema, n);
-	return merge_count(shards, call, request, n);
+		key.key = *value;
+	return key_serve(shards, call, request, schema, &key);
 }
 
 int shards_serve(struct shards *shards, struct cell_call *call, const struct request *request)
@@ -298,7 +376,7 @@ int shards_serve(struct shards *shards, struct cell_call *call, const struct req
 	}
 	/* Other reads are about declarations. */
 	if (!operations[request->op].is_write)
-		return shards_ask(shards, call, 0, request);
+		return shards_ask_first(shards, call, request);
 	return cell_refuse(call, CELL_UNIMPLEMENTED, "sharded tables have no operation '%s'",
 			   operations[request->op].name);
 }

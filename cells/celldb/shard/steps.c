@@ -2,7 +2,7 @@
 
 #include "../engine/alter_rows.h"
 #include "../engine/drop.h"
-#include "place.h"
+#include "home_steps.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -23,6 +23,16 @@ int steps_state(const struct view *view, struct shard_state *ret, struct cell_ar
 	if (r)
 		return r < 0 ? r : 0;
 	return shard_state_type.decode(ret, bytes.at, bytes.len, 0, arena, err);
+}
+
+int steps_map(const struct shard_state *state, struct shard_map *ret, struct cell_error *err)
+{
+	if (shard_map_init(ret, state->count ?: SHARDS_DEFAULT, state->homes,
+			   state->n_homes) &&
+	    ret->n_common <= SHARDS_MAX)
+		return 0;
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "the cluster has more shards than this celldb can use: upgrade it");
 }
 
 static int state_put(struct engine *engine, const struct shard_state *state,
@@ -130,6 +140,7 @@ static bool is_due(const struct shard_state *state, const struct shard_step *ste
 
 	switch (step->kind) {
 	case SHARD_STEP_KIND_BEGIN: return !state->is_pending && state->id == step->previous;
+	case SHARD_STEP_KIND_SEED:
 	case SHARD_STEP_KIND_HOLD: return state->id < step->id;
 	case SHARD_STEP_KIND_DECIDE:
 		return is_current && state->phase == SHARD_PHASE_CHECKING;
@@ -146,9 +157,14 @@ static int advance(struct engine *engine, const struct shard_step *step,
 
 	switch (step->kind) {
 	case SHARD_STEP_KIND_CHOOSE: return choose(state, step->count, err);
+	case SHARD_STEP_KIND_SEED:
+		state->id = step->id;
+		return home_steps_seed(engine, step, arena, err);
 	case SHARD_STEP_KIND_BEGIN:
 		*state = (struct shard_state){ .count = state->count ?: SHARDS_DEFAULT,
-					       .change = step->change };
+					       .change = step->change,
+					       .homes = state->homes,
+					       .n_homes = state->n_homes };
 		/* fall through */
 	case SHARD_STEP_KIND_HOLD:
 		state->id = step->id;
@@ -161,7 +177,9 @@ static int advance(struct engine *engine, const struct shard_step *step,
 		return 0;
 	case SHARD_STEP_KIND_END:
 		if (step->phase == SHARD_PHASE_APPLYING)
-			r = apply(engine, step->change, arena, err);
+			r = apply(engine, step->change, arena, err)
+				    ?: home_steps_apply(engine, step->change, state, arena,
+							err);
 		state->id = step->id;
 		state->is_pending = false;
 		state->change = NULL;
@@ -321,9 +339,12 @@ int steps_plan(const struct view *view, const struct shard_change *change,
 	}
 	for (size_t i = 0; r == 0 && i < n_news; i++)
 		r = regions_add(&after, &news[i], arena, err);
-	*out = (struct shard_plan){ .is_needed = n_news || change->drop,
+	*out = (struct shard_plan){ .is_needed = n_news || change->drop ||
+						 change_is_of_homes(change),
 				    .has_other_regions = !regions_are_equal(&before, &after),
 				    .regions = after.names,
 				    .n_regions = after.n };
+	for (size_t i = 0; r == 0 && i < n_news; i++)
+		out->has_new_home |= table_home_column(&news[i]) != 0;
 	return r;
 }

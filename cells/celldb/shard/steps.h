@@ -5,12 +5,16 @@
 #pragma once
 
 #include "../engine/engine.h"
+#include "place.h"
 
 #include <shard.cell.h>
 
 /* *ret lives in ARENA. A shard that has stored none has the zeroed one. */
 int steps_state(const struct view *view, struct shard_state *ret, struct cell_arena *arena,
 		struct cell_error *err);
+
+/* The shards that STATE, of shard 0, names. Fails if this release cannot use so many. */
+int steps_map(const struct shard_state *state, struct shard_map *ret, struct cell_error *err);
 
 /*
  * Take STEP in a transaction of its own, which must be undone after an error. *out, the state

@@ -21,10 +21,6 @@ struct fences {
 	struct database *local;
 	uint64_t n_claims;                /* since the start */
 	struct claim *recent[RECENT_MAX]; /* by their numbers, in a ring */
-	struct {
-		bool has_table;    /* it has the tokens from before the start */
-		uint64_t n_claims; /* and this many claims */
-	} places[PLACE_END];
 };
 
 struct fences *fences_new(struct database *local)
@@ -185,28 +181,28 @@ static int claims_copy(const struct fences *fences, struct cell_call *call, size
 
 /* The table may lack a claim that is not written yet, so the ring is always sent too. */
 static int bring(struct fences *fences, struct cell_call *call, struct replica *replica,
-		 uint32_t place)
+		 struct replica_fences *brought)
 {
 	struct bringing to = { .sink.send = on_rows, .call = call, .replica = replica };
 	uint64_t n_claims = fences->n_claims;
-	uint64_t n = n_claims - fences->places[place].n_claims;
+	uint64_t n = n_claims - brought->n_claims;
 	size_t n_recent = n < RECENT_MAX ? n : RECENT_MAX;
 	struct cell_arena_mark mark;
 	struct split_token *tokens;
 	int r;
 
-	if (fences->places[place].has_table && !n)
+	if (brought->has_table && !n)
 		return 0;
 	mark = cell_mark(call);
 	r = claims_copy(fences, call, n_recent, &tokens);
 	if (r == 0 && n)
 		r = tokens_send(&to, tokens, n_recent);
-	if (r == 0 && (!fences->places[place].has_table || n > RECENT_MAX))
+	if (r == 0 && (!brought->has_table || n > RECENT_MAX))
 		r = tables_bring(fences, &to);
 	cell_rewind(call, mark);
-	if (r == 0 && n_claims >= fences->places[place].n_claims) {
-		fences->places[place].has_table = true;
-		fences->places[place].n_claims = n_claims;
+	if (r == 0 && n_claims >= brought->n_claims) {
+		brought->has_table = true;
+		brought->n_claims = n_claims;
 	}
 	return r;
 }
@@ -228,16 +224,11 @@ static bool uses_rows(const struct request *request)
 }
 
 int fences_bring(void *self, struct cell_call *call, struct replica *replica,
-		 const char *name, const struct request *request)
+		 struct replica_fences *brought, const struct request *request)
 {
-	uint32_t place;
-
 	if (!uses_rows(request))
 		return 0;
-	place = place_by_name(name);
-	if (place == PLACE_END)
-		return 0;
-	return bring(self, call, replica, place);
+	return bring(self, call, replica, brought);
 }
 
 /* ---- commits ---- */

@@ -4,6 +4,7 @@
 #include "../engine/commit.h"
 #include "../peers.h"
 #include "../raft/replica.h"
+#include "../shard/shards.h"
 #include "../storage/layout.h"
 
 #include <cell/cell.h>
@@ -27,9 +28,10 @@
 /* The id is prepared by another transaction, or committed. */
 #define WAS_SENT 1
 
-int place_serve(struct celldb *celldb, uint32_t place, struct cell_call *call,
-		const struct request *request)
+static int place_serve(struct parts *parts, uint32_t place, const struct request *request)
 {
+	struct celldb *celldb = parts->celldb;
+	struct cell_call *call = parts->call;
 	char name[SHARD_NAME_SIZE];
 	struct replica *replica;
 	int r;
@@ -37,7 +39,8 @@ int place_serve(struct celldb *celldb, uint32_t place, struct cell_call *call,
 	if (!place_is_replica(place))
 		return celldb_serve(celldb, place == PLACE_LOCAL ? TABLE_LOCAL : TABLE_GOSSIP,
 				    call, request);
-	r = replicas_get(celldb->modes.replicas, call, place_name(place, name), &replica);
+	r = replicas_get(celldb->modes.replicas, call, place_name(&parts->map, place, name),
+			 &replica);
 	if (r < 0)
 		return r;
 	return replica_serve(replica, call, request);
@@ -45,7 +48,7 @@ int place_serve(struct celldb *celldb, uint32_t place, struct cell_call *call,
 
 static int serve(struct parts *parts, size_t i, enum op op, const void *in, void *out)
 {
-	return place_serve(parts->celldb, parts->plan.pieces[i].place, parts->call,
+	return place_serve(parts, parts->plan.pieces[i].place,
 			   &(struct request){
 				   .op = op, .peer = parts->peer, .in = in, .out = out });
 }
@@ -198,7 +201,7 @@ static int join(struct parts *parts, const uint8_t *txn, struct split_joined *re
 		return r;
 	request.is_replicated = r != PEERS_ALONE;
 	for (size_t i = 0; i < parts->plan.n_pieces; i++)
-		names[i] = place_name(parts->plan.pieces[i].place, texts[i]);
+		names[i] = place_name(&parts->map, parts->plan.pieces[i].place, texts[i]);
 	r = split_coordinator_join(coordinator(call), &request, ret);
 	if (r == CELL_UNIMPLEMENTED)
 		return cell_refuse(
@@ -235,6 +238,22 @@ static int refusal_check(struct parts *parts, size_t i, int refusal)
 	return refusal;
 }
 
+/* With all locks held: a home that came since the plan may have rows that the reads missed.
+ */
+static int homes_check(struct parts *parts)
+{
+	struct shard_map now;
+	int r;
+
+	if (!parts->plan.needs_all_homes)
+		return 0;
+	r = shards_map(parts->celldb->modes.shards, parts->call, &now);
+	if (r < 0 || memcmp(now.homes, parts->map.homes, sizeof now.homes) == 0)
+		return r;
+	return cell_refuse(parts->call, CELL_ABORTED,
+			   "a region has got its first row meanwhile");
+}
+
 /*
  * One after the other, so of two transactions on the same rows one wins. *ret_n are prepared.
  * Returns 0, WAS_SENT, or the first refusal.
@@ -251,7 +270,7 @@ static int prepare_all(struct parts *parts, const struct split_joined *joined, s
 			return WAS_SENT;
 		*ret_n = i + 1;
 	}
-	return 0;
+	return homes_check(parts);
 }
 
 /* txn tells the N prepared pieces too, but the caller may try again before that. */
@@ -373,7 +392,8 @@ static int held_restate(struct parts *parts, int status)
 int parts_commit(struct parts *parts, struct table_committed *out)
 {
 	const struct plan *plan = &parts->plan;
-	bool has_one_phase = plan->n_pieces == 1 || !parts->whole->n_writes ||
+	bool has_one_phase = (plan->n_pieces == 1 && !plan->needs_all_homes) ||
+			     !parts->whole->n_writes ||
 			     plan->pieces[plan->n_pieces - 1].place == PLACE_GOSSIP;
 	uint64_t pause_ms = 0;
 	int r;

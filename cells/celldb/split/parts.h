@@ -14,15 +14,12 @@ struct parts {
 	struct cell_call *call;
 	struct catalog_peer peer;
 	const struct table_commit_request *whole;
+	struct shard_map map;
 	struct plan plan;
 	const struct split_token *tokens; /* one for each of the plan's fences */
 	struct split_promise *promises;   /* one for each piece */
 	bool was_prepared;                /* all of it */
 };
-
-/* Carry out REQUEST on the database at PLACE. */
-int place_serve(struct celldb *celldb, uint32_t place, struct cell_call *call,
-		const struct request *request);
 
 /*
  * Tables.Commit, of all pieces or of none. If its id was committed before, through whichever

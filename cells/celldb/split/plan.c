@@ -20,7 +20,8 @@ struct growing {
 struct planner {
 	const struct table_commit_request *in;
 	const struct plan_table *tables;
-	uint32_t n_shards;
+	const struct shard_map *map;
+	bool may_prepare;
 	struct cell_arena *arena;
 	struct cell_error *err;
 	struct plan plan;
@@ -74,18 +75,25 @@ static int table_place(struct planner *planner, uint32_t table, uint32_t *ret)
 	return 0;
 }
 
-/* The piece for the row or key BYTES of *TABLE, as piece_with(). */
+/* The piece for the row or key BYTES of *TABLE, as piece_with(). Or PLAN_NEW_HOME. */
 static int row_piece(struct planner *planner, uint32_t *table, const uint8_t *bytes,
 		     size_t len, struct growing **ret)
 {
+	struct shard_key key = { 0 };
 	uint32_t place = 0, shard = 0;
 	int r = table_place(planner, *table, &place);
 
 	if (r == 0 && place == PLACE_SHARDS)
-		r = shard_of_row(planner->tables[*table].schema, bytes, len,
-				 planner->n_shards, &shard, planner->arena, planner->err);
+		r = shard_key_of_row(planner->tables[*table].schema, bytes, len, &key,
+				     planner->arena, planner->err);
 	if (r < 0)
 		return r;
+	if (shard_key_is_unsure(&key, planner->map)) {
+		planner->plan.new_home = key.home;
+		return PLAN_NEW_HOME;
+	}
+	if (place == PLACE_SHARDS)
+		shard = shard_span_of(&key, planner->map).first;
 	*ret = piece_with(planner, place + shard, table);
 	if (!*ret)
 		return out_of_memory(planner);
@@ -98,7 +106,12 @@ static int read_add(struct planner *planner, struct table_row_read read)
 	struct growing *it = NULL;
 	int r = row_piece(planner, &read.table, read.key, read.n_key, &it);
 
-	if (r < 0)
+	/* A region without shards has no rows, and no other shard may store this key. */
+	if (r == PLAN_NEW_HOME && !read.version) {
+		planner->plan.needs_all_homes = true;
+		return 0;
+	}
+	if (r)
 		return r;
 	added = array_push(planner->arena, it->reads, it->piece.commit.n_reads);
 	if (!added)
@@ -122,9 +135,38 @@ static int range_add_to(struct planner *planner, uint32_t place,
 	return 0;
 }
 
+static int range_spread(struct planner *planner, struct table_range_read range,
+			const struct shard_key *key)
+{
+	static const struct table_scan_request whole = { .where = "" };
+	const struct shard_map own = shard_map_of_table(planner->map, key->has_home);
+	const uint32_t offset = planner->map->n_common - own.n_common;
+	const struct shard_span span = shard_span_of(key, &own);
+	int r = 0;
+
+	if (shard_key_is_unsure(key, &own)) {
+		planner->plan.needs_all_homes = true;
+		/* A prepared range is stored with its bounds, which may be values of any
+		 * region. */
+		if (planner->may_prepare)
+			range.scan = &whole;
+	}
+	for (uint32_t shard = span.first; r == 0 && shard < span.end; shard++) {
+		struct table_range_read part;
+
+		if (key->has_home && !shard_home(&own, shard))
+			continue;
+		r = shard_range_read(&range, key, span, shard, &part, planner->err);
+		if (r == 0)
+			r = range_add_to(planner, PLACE_SHARDS + offset + shard, part);
+	}
+	return r;
+}
+
 static int range_add(struct planner *planner, const struct table_range_read *range)
 {
-	uint32_t place = 0, where = 0;
+	struct shard_key key;
+	uint32_t place = 0;
 	int r = table_place(planner, range->table, &place);
 
 	if (r < 0)
@@ -134,19 +176,11 @@ static int range_add(struct planner *planner, const struct table_range_read *ran
 	if (!range->scan)
 		return cell_fail(planner->err, CELL_INVALID_ARGUMENT,
 				 "a range lacks its scan");
-	r = shard_of_range(planner->tables[range->table].schema, range->scan,
-			   planner->n_shards, &where, planner->arena, planner->err);
-	for (uint32_t shard = 0; r == 0 && shard < planner->n_shards; shard++) {
-		struct table_range_read part;
-
-		if (where != SHARD_ALL && where != shard)
-			continue;
-		r = shard_range_read(range, where, shard, planner->n_shards, &part,
-				     planner->err);
-		if (r == 0)
-			r = range_add_to(planner, PLACE_SHARDS + shard, part);
-	}
-	return r;
+	r = shard_key_of_range(planner->tables[range->table].schema, range->scan, &key,
+			       planner->arena, planner->err);
+	if (r < 0)
+		return r;
+	return range_spread(planner, *range, &key);
 }
 
 static int write_add(struct planner *planner, size_t i)
@@ -157,7 +191,7 @@ static int write_add(struct planner *planner, size_t i)
 	struct cell_bytes key = write_key(&write);
 	int r = row_piece(planner, &write.table, key.at, key.len, &it);
 
-	if (r < 0)
+	if (r)
 		return r;
 	added = array_push(planner->arena, it->writes, it->piece.commit.n_writes);
 	origin = array_push(planner->arena, it->piece.origins, it->piece.n_origins);
@@ -199,6 +233,14 @@ static int tables_add(struct planner *planner)
 	return 0;
 }
 
+static bool has_pieces(const struct planner *planner)
+{
+	for (uint32_t place = 0; place < PLACE_END; place++)
+		if (planner->at[place])
+			return true;
+	return false;
+}
+
 static int all_add(struct planner *planner)
 {
 	const struct table_commit_request *in = planner->in;
@@ -215,7 +257,7 @@ static int all_add(struct planner *planner)
 		r = range_add(planner, &in->ranges[i]);
 	for (size_t i = 0; r == 0 && i < in->n_writes; i++)
 		r = write_add(planner, i);
-	if (r == 0 && in->n_reads == plan->n_fences && !in->n_ranges && !in->n_writes)
+	if (r == 0 && !has_pieces(planner))
 		r = tables_add(planner);
 	/* The local database does not take part for the fences alone. */
 	for (size_t i = 0; r == 0 && planner->at[PLACE_LOCAL] && i < plan->n_fences; i++)
@@ -278,12 +320,15 @@ static int gossip_check(struct plan *plan, struct cell_error *err)
 }
 
 int plan_make(struct plan *ret, const struct table_commit_request *in,
-	      const struct plan_table *tables, uint32_t n_shards, struct cell_arena *arena,
-	      struct cell_error *err)
+	      const struct plan_table *tables, const struct shard_map *map, bool may_prepare,
+	      struct cell_arena *arena, struct cell_error *err)
 {
-	struct planner planner = {
-		.in = in, .tables = tables, .n_shards = n_shards, .arena = arena, .err = err
-	};
+	struct planner planner = { .in = in,
+				   .tables = tables,
+				   .map = map,
+				   .may_prepare = may_prepare,
+				   .arena = arena,
+				   .err = err };
 	struct plan *plan = &planner.plan;
 	int r;
 
@@ -302,26 +347,17 @@ int plan_make(struct plan *ret, const struct table_commit_request *in,
 	}
 	if (r == 0)
 		r = gossip_check(plan, err);
-	if (r == 0)
+	if (r >= 0)
 		*ret = *plan;
 	return r;
 }
 
-const char *place_name(uint32_t place, char out[static SHARD_NAME_SIZE])
+const char *place_name(const struct shard_map *map, uint32_t place,
+		       char out[static SHARD_NAME_SIZE])
 {
 	if (place == PLACE_RAFT)
 		return "raft";
 	if (place == PLACE_LOCAL)
 		return "";
-	return shard_name(place - PLACE_SHARDS, out);
-}
-
-uint32_t place_by_name(const char *name)
-{
-	const char *number = text_after(name, "shard-");
-	unsigned long shard = number ? strtoul(number, NULL, 10) : SHARDS_MAX;
-
-	if (shard < SHARDS_MAX)
-		return PLACE_SHARDS + (uint32_t)shard;
-	return strcmp(name, "raft") == 0 ? PLACE_RAFT : PLACE_END;
+	return shard_name(map, place - PLACE_SHARDS, out);
 }

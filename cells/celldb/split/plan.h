@@ -13,7 +13,7 @@
 enum {
 	PLACE_RAFT,
 	PLACE_SHARDS, /* and the shard's number */
-	PLACE_LOCAL = PLACE_SHARDS + SHARDS_MAX,
+	PLACE_LOCAL = PLACE_SHARDS + SHARDS_ALL_MAX,
 	PLACE_GOSSIP,
 	PLACE_END
 };
@@ -47,18 +47,25 @@ struct plan {
 	/* Reads of FENCE_TABLE. The raft database and the shards check their tokens. */
 	size_t n_fences;
 	struct table_row_read *fences;
+	/* It has read where a further home could have rows. So the map must still be whole.
+	 */
+	bool needs_all_homes;
+	struct value new_home; /* for PLAN_NEW_HOME */
 };
+
+/* A write is for a region that has no shards. */
+#define PLAN_NEW_HOME 1
 
 /*
  * Split IN. *ret lives in ARENA, and points into IN. A commit that writes other tables is not
- * checked against what it read of gossip tables.
+ * checked against what it read of gossip tables. MAY_PREPARE: the pieces may be stored.
  *
- * Returns 0, -ENOMEM, CELL_INVALID_ARGUMENT, or CELL_FAILED_PRECONDITION if IN writes gossip
- * tables and others.
+ * Returns 0, PLAN_NEW_HOME, -ENOMEM, CELL_INVALID_ARGUMENT, or CELL_FAILED_PRECONDITION if IN
+ * writes gossip tables and others.
  */
 int plan_make(struct plan *ret, const struct table_commit_request *in,
-	      const struct plan_table *tables, uint32_t n_shards, struct cell_arena *arena,
-	      struct cell_error *err);
+	      const struct plan_table *tables, const struct shard_map *map, bool may_prepare,
+	      struct cell_arena *arena, struct cell_error *err);
 
 /* Whether PLACE follows a log once there is a cluster. */
 static inline bool place_is_replica(uint32_t place)
@@ -67,9 +74,8 @@ static inline bool place_is_replica(uint32_t place)
 }
 
 /* The name of such a place, or "" for the local one. The result may be in OUT. */
-const char *place_name(uint32_t place, char out[static SHARD_NAME_SIZE]);
-/* PLACE_END if no such place has NAME. */
-uint32_t place_by_name(const char *name);
+const char *place_name(const struct shard_map *map, uint32_t place,
+		       char out[static SHARD_NAME_SIZE]);
 
 /* Fail: PIECE writes gossip tables, so it cannot be in one transaction with OTHER. */
 int plan_refuse_gossip(const struct piece *piece, const char *other, struct cell_error *err);

@@ -4,7 +4,8 @@
 
 #include "../directory.h"
 #include "../dispatch.h"
-#include "../shard/shards.h"
+#include "../raft/replica.h"
+#include "../shard/homes.h"
 #include "../storage/layout.h"
 
 #include <cell/cell.h>
@@ -33,7 +34,7 @@ static int common_mode(struct celldb *celldb, struct cell_call *call,
 }
 
 static int table_find(struct parts *parts, const struct table_table_ref *ref,
-		      struct plan_table *ret, uint32_t *ret_n_shards)
+		      struct plan_table *ret)
 {
 	struct celldb *celldb = parts->celldb;
 	int r = directory_find(celldb, parts->call, ref, &ret->mode);
@@ -43,15 +44,36 @@ static int table_find(struct parts *parts, const struct table_table_ref *ref,
 	r = shards_schema(celldb->modes.shards, parts->call, &parts->peer, ref, &ret->schema);
 	if (r < 0)
 		return r;
-	return shards_count(celldb->modes.shards, parts->call, ret_n_shards);
+	return shards_map_known(celldb->modes.shards, parts->call, 0, &parts->map);
+}
+
+/* The known map will do, unless the commit has to do with homes that it lacks. */
+static int parts_plan(struct parts *parts, const struct plan_table *tables, bool may_prepare)
+{
+	struct shards *shards = parts->celldb->modes.shards;
+	struct cell_call *call = parts->call;
+
+	for (bool is_fresh = false;; is_fresh = true) {
+		int r = plan_make(&parts->plan, parts->whole, tables, &parts->map,
+				  may_prepare, cell_arena(call), cell_error_slot(call));
+		const bool may_be_stale = r != 0 || parts->plan.needs_all_homes;
+
+		if (!is_fresh && may_be_stale && parts->map.n_common)
+			r = shards_map(shards, call, &parts->map);
+		else if (r == PLAN_NEW_HOME)
+			r = homes_add(shards, call, &parts->plan.new_home, &parts->map);
+		else
+			return r;
+		if (r < 0)
+			return r;
+	}
 }
 
 static int parts_init(struct parts *parts, struct celldb *celldb, struct cell_call *call,
-		      const struct table_commit_request *in)
+		      const struct table_commit_request *in, bool has_other_cells)
 {
 	struct cell_arena *arena = cell_arena(call);
 	struct plan_table *tables = cell_arena_calloc(arena, in->n_tables, sizeof *tables);
-	uint32_t n_shards = 0;
 	int r = 0;
 
 	*parts = (struct parts){
@@ -64,10 +86,9 @@ static int parts_init(struct parts *parts, struct celldb *celldb, struct cell_ca
 	if (!tables)
 		return no_memory(cell_error_slot(call), "a commit");
 	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
-		r = table_find(parts, &in->tables[i], &tables[i], &n_shards);
+		r = table_find(parts, &in->tables[i], &tables[i]);
 	if (r == 0)
-		r = plan_make(&parts->plan, in, tables, n_shards, arena,
-			      cell_error_slot(call));
+		r = parts_plan(parts, tables, has_other_cells || in->n_writes);
 	if (r == 0)
 		r = fences_read(celldb->fences, call, &parts->peer, in, &parts->plan,
 				&parts->tokens);
@@ -88,7 +109,7 @@ static int commit_once(struct celldb *celldb, struct cell_call *call, enum table
 	int r;
 
 	if (mode == TABLE_SHARDED) {
-		r = parts_init(&parts, celldb, call, request->in);
+		r = parts_init(&parts, celldb, call, request->in, false);
 		if (r == 0)
 			r = parts_commit(&parts, request->out);
 	} else {
@@ -152,7 +173,7 @@ int split_prepare(struct cell_call *call, void *self, const struct table_prepare
 		return r;
 	if (mode == TABLE_LOCAL)
 		return database_serve(celldb->modes.local, call, &request);
-	r = parts_init(&parts, celldb, call, in->commit);
+	r = parts_init(&parts, celldb, call, in->commit, true);
 	if (r < 0)
 		return r;
 	last = &parts.plan.pieces[parts.plan.n_pieces - 1];
@@ -180,19 +201,21 @@ static int decide(struct cell_call *call, void *self, const struct split_decisio
 	const struct table_decision decision = { .n_txn = in->n_txn,
 						 .txn = in->txn,
 						 .commit = in->commit };
-	uint32_t place = place_by_name(in->database);
+	struct celldb *celldb = self;
+	struct replica *replica;
+	int r;
 
 	if (strcmp(cell_call_peer(call)->cell, "txn") != 0)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only txn decides transactions");
-	if (place == PLACE_END)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "there is no database '%.40s'", in->database);
-	return place_serve(self, place, call,
-			   &(struct request){ .op = OP_SETTLE,
-					      .peer = REQUEST_OWNER,
-					      .in = &decision,
-					      .out = out });
+	r = replicas_get(celldb->modes.replicas, call, in->database, &replica);
+	if (r < 0)
+		return r;
+	return replica_serve(replica, call,
+			     &(struct request){ .op = OP_SETTLE,
+						.peer = REQUEST_OWNER,
+						.in = &decision,
+						.out = out });
 }
 
 const struct split_databases_handlers split_handlers = { .decide = decide };

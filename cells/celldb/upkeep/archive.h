@@ -4,7 +4,7 @@
  * The file is ARCHIVE_MAGIC and records. A record is a letter, the length of its key in
  * 2 bytes and that of its value in 4, little-endian, and then both:
  *
- *	D name            a database begins: "local", "gossip", "raft", "shard-7"
+ *	D name            a database begins: "local", "gossip", "raft", "shard-7", "home-eu-0"
  *	E key value       an entry of its store
  *	S       key       it has encrypted columns: their key's number (4 bytes) and print
  *	K       text      its key file; only in the file of keys
@@ -21,7 +21,7 @@
 #define ARCHIVE_MAGIC_LEN  (sizeof ARCHIVE_MAGIC - 1)
 #define ARCHIVE_HEAD       7
 #define ARCHIVE_SUM        16
-#define ARCHIVE_NAME_SIZE  16
+#define ARCHIVE_NAME_SIZE  48
 #define ARCHIVE_SEALED_LEN (4 + SEAL_PRINT_BYTES)
 
 enum archive_kind {

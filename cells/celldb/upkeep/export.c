@@ -10,14 +10,18 @@
  * A snapshot is the first item of a stream, and lasts as long as that. So the streams nest:
  * the first item of each opens the one before it, and that of the first one takes step 3.
  * Shard 0 has the serial numbers, and so is saved after all rows of the others.
+ *
+ * The shards of other regions are left out, since the file is written on this node.
  */
 #include "upkeep.h"
 
 #include "../rpc/tools.h"
+#include "../shard/homes.h"
 #include "archive.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <shard.cell.h>
 
@@ -32,11 +36,11 @@ struct export
 {
 	struct cell_call *call;
 	struct celldb_chunk_sink *out;
-	const struct site *sites;
+	struct site *sites;
 	size_t n_sites;
 	struct upkeep_dump_request request;
 	uint64_t id;
-	uint64_t migration; /* the last one of the shards, before step 1 */
+	struct shard_state state; /* of shard 0, before step 1 */
 	size_t n_held;
 	bool has_begun; /* to send */
 	struct archive_sum sum, keys_sum;
@@ -112,7 +116,7 @@ static int hold_one(struct export *export, size_t i, uint32_t ms, uint32_t *ret_
 }
 
 /* Shards must not be saved in the middle of a migration. */
-static int migration_last(const struct export *export, uint64_t *ret)
+static int migration_last(const struct export *export, struct shard_state *ret)
 {
 	struct shard_state state = { 0 };
 	int r = 0;
@@ -121,8 +125,8 @@ static int migration_last(const struct export *export, uint64_t *ret)
 		if (strcmp(export->sites[i].name, "shard-0") == 0)
 			r = site_ask(&export->sites[i], export->call, OP_SHARD_STATE,
 				     &(struct shard_state){ 0 }, &state);
-	*ret = state.id;
-	if (r == 0 && (state.is_pending || (export->n_held && state.id != export->migration)))
+	*ret = state;
+	if (r == 0 && (state.is_pending || (export->n_held && state.id != export->state.id)))
 		return cell_refuse(export->call, CELL_ABORTED,
 				   "a sharded table is being migrated: try again afterwards");
 	return r;
@@ -196,16 +200,55 @@ static int part_take(struct sink *sink, const void *item)
 		       ?: keys_send(export, name, chunk) ?: name_send(export, false, name);
 }
 
+static bool has_home(const struct export *export, const char *region)
+{
+	char home[HOME_NAME_MAX + 1];
+
+	for (size_t i = 0; i < export->n_sites; i++)
+		if (home_of_name(export->sites[i].name, home) && strcmp(home, region) == 0)
+			return true;
+	return false;
+}
+
+/* A restored shard 0 must list only the homes in the file. This entry replaces its own. */
+static int state_send(struct export *export)
+{
+	struct archive_record record = { .kind = ARCHIVE_ENTRY };
+	struct shard_state state = export->state;
+	const char *homes[HOMES_MAX];
+	struct cell_bytes bytes;
+	struct layout_key key;
+
+	state.homes = homes;
+	state.n_homes = 0;
+	for (size_t i = 0; i < export->state.n_homes && i < HOMES_MAX; i++)
+		if (has_home(export, export->state.homes[i]))
+			homes[state.n_homes++] = export->state.homes[i];
+	if (state.n_homes == export->state.n_homes)
+		return 0;
+	bytes = message_encode(cell_arena(export->call), &shard_state_type, &state);
+	if (!bytes.at)
+		return no_memory(cell_error_slot(export->call), "a backup");
+	layout_shard(&key);
+	record.key = layout_bytes(&key);
+	record.value = (struct cell_store_bytes){ bytes.at, bytes.len };
+	return record_send(export, false, &record);
+}
+
 /* Of the first N databases. */
 static int parts_send(struct export *export, size_t n)
 {
 	struct part part = { { part_take }, export, n - 1, false };
 	int r;
 
-	if (n)
-		return site_ask(&export->sites[n - 1], export->call, OP_DUMP,
-				&export->request, &part.sink);
-	r = release(export, migration_last(export, &(uint64_t){ 0 }));
+	if (n) {
+		r = site_ask(&export->sites[n - 1], export->call, OP_DUMP, &export->request,
+			     &part.sink);
+		if (r == 0 && strcmp(export->sites[n - 1].name, "shard-0") == 0)
+			r = state_send(export);
+		return r;
+	}
+	r = release(export, migration_last(export, &(struct shard_state){ 0 }));
 	export->has_begun = r == 0;
 	if (r)
 		return r;
@@ -218,7 +261,7 @@ static int archive_send(struct export *export)
 
 	for (int i = 0; i < TRIES && r == CELL_ABORTED && !export->has_begun; i++) {
 		randombytes_buf(&export->id, sizeof export->id);
-		r = migration_last(export, &export->migration);
+		r = migration_last(export, &export->state);
 		if (r == 0)
 			r = hold(export);
 		if (r == 0)
@@ -265,18 +308,33 @@ static int store_send(struct export *export)
 				   &head.sink);
 }
 
+/* 1 if the backup has SITE, 0 if not, or an error. */
+static int is_saved(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
+		    const struct site *site)
+{
+	char home[HOME_NAME_MAX + 1];
+
+	if (kind == EXPORT_OWN)
+		return !site->replica;
+	if (home_of_name(site->name, home))
+		return homes_is_here(celldb->modes.shards, call, home);
+	return 1;
+}
+
 int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out)
 {
 	struct export export = { .call = call,
 				 .out = out,
 				 .request.keys = kind != EXPORT_TABLES };
-	int r = sites_list(celldb, call, &export.sites, &export.n_sites);
+	const struct site *sites;
+	size_t n = 0;
+	int r = sites_list(celldb, call, &sites, &n);
 
-	/* The replicated databases come first in the list. */
-	while (r == 0 && kind == EXPORT_OWN && export.sites->replica) {
-		export.sites++;
-		export.n_sites--;
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = is_saved(celldb, call, kind, &sites[i]);
+		if (r > 0)
+			r = cell_append(call, export.n_sites, export.sites, sites[i]);
 	}
 	if (r == 0) {
 		if (export.n_sites == 1)

@@ -15,22 +15,22 @@ int sites_list(struct celldb *celldb, struct cell_call *call, const struct site 
 {
 	int has_raft = modes_has(&celldb->modes, TABLE_RAFT, call);
 	int r = has_raft < 0 ? has_raft : modes_has(&celldb->modes, TABLE_SHARDED, call);
-	uint32_t n_shards = 0;
+	struct shard_map map = { 0 };
 	struct site *sites;
 	size_t n = 0;
 
 	if (r > 0)
-		r = shards_count(celldb->modes.shards, call, &n_shards);
+		r = shards_map(celldb->modes.shards, call, &map);
 	if (r < 0)
 		return r;
-	sites = cell_arena_calloc(cell_arena(call), 3 + n_shards, sizeof *sites);
+	sites = cell_arena_calloc(cell_arena(call), 3 + shard_map_size(&map), sizeof *sites);
 	if (!sites)
 		return no_memory(cell_error_slot(call), "the databases");
 	if (has_raft)
 		sites[n++] = (struct site){ REPLICA_RAFT, NULL, celldb->modes.raft };
-	for (uint32_t i = 0; r == 0 && i < n_shards; i++, n++)
-		r = replicas_get(celldb->modes.replicas, call, shard_name(i, sites[n].name),
-				 &sites[n].replica);
+	for (uint32_t i = 0; r == 0 && i < shard_map_size(&map); i++, n++)
+		r = replicas_get(celldb->modes.replicas, call,
+				 shard_name(&map, i, sites[n].name), &sites[n].replica);
 	sites[n++] = (struct site){ "local", celldb->modes.local, NULL };
 	if (gossip_database(celldb->modes.gossip))
 		sites[n++] = (struct site){ "gossip", gossip_database(celldb->modes.gossip),

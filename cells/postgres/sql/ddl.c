@@ -784,6 +784,7 @@ bool ddl_step(const struct migration *m, const struct migration_step *step,
 	case MIGRATION_CREATE: break;          /* ddl_create() */
 	case MIGRATION_RENUMBER_COLUMN: break; /* numbers are the catalog's */
 	case MIGRATION_CHANGE_MERGE:
+	case MIGRATION_CHANGE_HOME:
 	case MIGRATION_CHANGE_SHARD_KEY: break; /* only celldb has modes */
 	case MIGRATION_ADD_COLUMN: add_column(ret, place, ddl_after(m, step), arena); break;
 	case MIGRATION_RENAME_COLUMN: rename_column(ret, m, step, place, arena); break;

@@ -234,7 +234,7 @@ const struct facts *marks_engine(const struct db_table *mark)
 static int mode_add(struct draft *d, const struct db_table *mark)
 {
 	int mode = *mark->replicate ? table_mode_by_name(mark->replicate) : TABLE_LOCAL;
-	uint32_t shard = d->key_columns[0];
+	uint32_t shard = d->key_columns[0], home = 0;
 
 	if (mark->postgres && *mark->database)
 		return REFUSE(d->err, "it has both postgres and database; keep database");
@@ -247,6 +247,8 @@ static int mode_add(struct draft *d, const struct db_table *mark)
 			      mark->replicate);
 	if (mode != TABLE_SHARDED && *mark->shard_key)
 		return REFUSE(d->err, "only a sharded table has a shard_key");
+	if (mode != TABLE_SHARDED && *mark->home)
+		return REFUSE(d->err, "only a sharded table has a home");
 	if (mode == TABLE_LOCAL)
 		return 0;
 	if (marks_engine(mark) != table_engine_default())
@@ -255,9 +257,12 @@ static int mode_add(struct draft *d, const struct db_table *mark)
 		return REFUSE(d->err, "its key has several columns, so it needs a shard_key");
 	if (*mark->shard_key && number_of(d, mark->shard_key, &shard) < 0)
 		return cell_wrap(d->err, CELL_INVALID_ARGUMENT, "shard_key");
-	return table_mode_set(&d->table, (enum table_mode)mode, shard, NULL, d->arena)
-		       ? 0
-		       : no_memory(d->err, "a table");
+	if (*mark->home && number_of(d, mark->home, &home) < 0)
+		return cell_wrap(d->err, CELL_INVALID_ARGUMENT, "home");
+	if (!table_mode_set(&d->table, (enum table_mode)mode, shard, NULL, d->arena) ||
+	    !table_home_set(&d->table, home, d->arena))
+		return no_memory(d->err, "a table");
+	return 0;
 }
 
 static int rules_add(struct draft *d, const struct type_message *message)

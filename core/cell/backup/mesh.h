@@ -104,3 +104,8 @@ int cluster_load_topics(struct command *command, const char *path);
 
 /* A text that says which deployment lacks instances; or NULL. */
 const char *cluster_find_unready(struct command *command);
+
+struct locator_homes;
+
+/* The regions that keep rows of their own. An older celldb has none. */
+int save_list_homes(struct saving *saving, struct locator_homes *ret);

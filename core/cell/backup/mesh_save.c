@@ -2,6 +2,7 @@
 #include "mesh.h"
 
 #include "gateway.cell.h"
+#include "locator.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -62,6 +63,25 @@ static int absent_note(struct mesh_saving *mesh)
 			    "%s is no server; save its state with `cell backup` there", node);
 	}
 	return r;
+}
+
+/* The main server's part has the rows of its region, and comes to this node. */
+static int homes_check(const struct mesh_saving *mesh)
+{
+	struct saving *saving = mesh->saving;
+	struct locator_homes all;
+	int r;
+
+	if (strcmp(mesh->main->name, saving->node.node) == 0 ||
+	    save_is_without(saving, "celldb"))
+		return 0;
+	r = save_list_homes(saving, &all);
+	if (r < 0 || !all.n_homes)
+		return r;
+	return command_fail(
+		saving->command, CELL_FAILED_PRECONDITION,
+		"rows with a home could leave their region: run this on a member of the consensus cluster, such as %s",
+		mesh->main->name);
 }
 
 /* A misspelled name would put into the file what was meant to stay out. */
@@ -194,7 +214,7 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 		return command_fail(
 			mesh->saving->command, CELL_FAILED_PRECONDITION,
 			"none of these servers is a member of a consensus cluster; see `cell consensus status`");
-	r = parts_lead(mesh);
+	r = homes_check(mesh) ?: parts_lead(mesh);
 	if (r < 0)
 		return r;
 	r = file_write(mesh, target->fd);

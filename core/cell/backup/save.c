@@ -3,6 +3,7 @@
 #include "../node/node.h"
 
 #include "celldb.cell.h"
+#include "locator.cell.h"
 #include "ops_checks.cell.h"
 
 #include <cell/cell.h>
@@ -204,6 +205,33 @@ static int tables_receive(struct saving *saving, int tables, int keys)
 	return r < 0 ? r : end;
 }
 
+int save_list_homes(struct saving *saving, struct locator_homes *ret)
+{
+	int r = locator_list_homes(cell_to(command_call(saving->command), "celldb", 0),
+				   &(struct locator_homes_request){ 0 }, ret);
+
+	if (r != CELL_UNIMPLEMENTED)
+		return r;
+	*ret = (struct locator_homes){ 0 };
+	return 0;
+}
+
+/* celldb sends no rows of other regions. */
+static int homes_note(struct saving *saving)
+{
+	struct locator_homes all;
+	int r = save_list_homes(saving, &all);
+
+	for (size_t i = 0; r == 0 && i < all.n_homes; i++)
+		if (!all.homes[i].is_here)
+			save_leave_out(
+				saving,
+				command_text(saving->command, "region %s",
+					     all.homes[i].region),
+				"the rows whose home it is; run `cell backup` on a node there");
+	return r;
+}
+
 static int tables_save(struct saving *saving, uint64_t *bytes)
 {
 	cell_cleanup(fd_close) int tables = spool_open(saving->command, saving->folder);
@@ -221,6 +249,8 @@ static int tables_save(struct saving *saving, uint64_t *bytes)
 	}
 	bar_step(&saving->bar, "reading", "celldb", 0);
 	r = tables_receive(saving, tables, keys);
+	if (r == 0 && saves_replicated(saving))
+		r = homes_note(saving);
 	if (r < 0)
 		return r;
 	r = save_fd(saving, ONLINE_TABLES, tables, bytes);

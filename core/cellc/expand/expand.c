@@ -182,6 +182,7 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	tables_check_references(w, e);
 	nested_check_attributes(w);
 	gossip_check_writers(w);
+	caution_homes(w);
 	engines_check_transactions(w);
 	if (w->err < 0)
 		return;

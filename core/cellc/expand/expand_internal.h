@@ -181,6 +181,9 @@ void nested_check_attributes(struct work *w);
 /* Report each function that writes a gossip table, and could never commit that. */
 void gossip_check_writers(struct work *w);
 
+/* caution_home.c: warn of attributes that may take values out of their home region. */
+void caution_homes(const struct work *w);
+
 /* ---- engines.c ---- */
 
 /* Report each atomic function whose tables are in engines that cannot commit together. */

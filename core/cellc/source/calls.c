@@ -14,7 +14,7 @@ static bool directive_skip(struct lexer *lexer)
 }
 
 /* A name before a '(' is a call within braces. Outside, the last one names the function. */
-static struct calls calls_of_all(const char *text, size_t len, struct cell_arena *arena)
+struct calls calls_of_all(const char *text, size_t len, struct cell_arena *arena)
 {
 	struct token token, last = { 0 }, before = { 0 };
 	int braces = 0, parentheses = 0;

@@ -20,3 +20,5 @@ struct calls {
  */
 struct calls calls_from(const char *text, size_t len, const char *function,
 			struct cell_arena *arena);
+/* The same for all functions of the text. */
+struct calls calls_of_all(const char *text, size_t len, struct cell_arena *arena);

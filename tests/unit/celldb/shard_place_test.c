@@ -41,6 +41,10 @@ static const struct table_table loan = {
 						 INDEX("by_book", 1, 3) },
 };
 
+static const struct shard_map sixteen = { .n_common = 16 };
+/* From range(). */
+#define SHARD_ALL UINT32_MAX
+
 static struct base base;
 static struct schema *schema;
 
@@ -70,10 +74,12 @@ static uint32_t range(uint32_t index, struct cell_bytes from, struct cell_bytes 
 					   .to = to.at,
 					   .n_to = to.len,
 					   .prefix = prefix };
-	uint32_t shard;
+	struct shard_span span;
+	struct shard_key key;
 
-	BASE_OK(&base, shard_of_range(schema, &scan, 16, &shard, &base.arena, &base.err));
-	return shard;
+	BASE_OK(&base, shard_key_of_range(schema, &scan, &key, &base.arena, &base.err));
+	span = shard_span_of(&key, &sixteen);
+	return span.end - span.first == 16 ? SHARD_ALL : span.first;
 }
 
 TEST(the_hash_never_changes)
@@ -109,16 +115,16 @@ TEST(keys_in_steps_of_the_number_of_shards_spread_evenly)
 TEST(the_shard_key_alone_places_a_row)
 {
 	struct cell_bytes row;
-	uint32_t shard;
+	struct shard_key key;
 
 	loan_open();
 	row = ROW("branch", "\"north\"", "member", "7", "book", "\"Emma\"");
 	BASE_OK(&base,
-		shard_of_row(schema, row.at, row.len, 16, &shard, &base.arena, &base.err));
-	ck_assert_uint_eq(shard, 7);
+		shard_key_of_row(schema, row.at, row.len, &key, &base.arena, &base.err));
+	ck_assert_uint_eq(shard_span_of(&key, &sixteen).first, 7);
 	row = ROW("branch", "\"north\"");
-	ck_assert_int_eq(shard_of_row(schema, row.at, row.len, 16, &shard, &base.arena,
-				      &base.err),
+	ck_assert_int_eq(shard_key_of_row(schema, row.at, row.len, &key, &base.arena,
+					  &base.err),
 			 CELL_INVALID_ARGUMENT);
 	ck_assert_ptr_nonnull(strstr(base.err.text, "loan.member is missing"));
 	loan_close();
@@ -149,13 +155,37 @@ TEST(each_shard_checks_its_own_part_of_a_mark)
 {
 	uint8_t mark[3 * SHARD_MARK_SIZE];
 	struct table_range_read read = { .mark = mark, .n_mark = sizeof mark }, own;
+	const struct shard_span all = { .end = 3 }, last = { .first = 2, .end = 3 };
+	const struct shard_key key = { 0 };
 	struct cell_error err;
 
-	ck_assert_int_eq(shard_range_read(&read, SHARD_ALL, 2, 3, &own, &err), 0);
+	ck_assert_int_eq(shard_range_read(&read, &key, all, 2, &own, &err), 0);
 	ck_assert_ptr_eq(own.mark, mark + 2 * SHARD_MARK_SIZE);
 	ck_assert_uint_eq(own.n_mark, SHARD_MARK_SIZE);
-	ck_assert_int_eq(shard_range_read(&read, 2, 2, 3, &own, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(shard_range_read(&read, &key, last, 2, &own, &err),
+			 CELL_INVALID_ARGUMENT);
 	read.n_mark = SHARD_MARK_SIZE;
-	ck_assert_int_eq(shard_range_read(&read, 2, 2, 3, &own, &err), 0);
+	ck_assert_int_eq(shard_range_read(&read, &key, last, 2, &own, &err), 0);
 	ck_assert_ptr_eq(own.mark, mark);
+}
+
+TEST(a_home_has_shards_of_its_own)
+{
+	const struct shard_map map = { .n_common = 16,
+				       .n_homes = 2,
+				       .homes = { "eu-west", "eu" } };
+	char name[SHARD_NAME_SIZE], home[HOME_NAME_MAX + 1];
+
+	ck_assert_str_eq(shard_name(&map, shard_of_key(&map, INT(7), NULL), name), "shard-7");
+	ck_assert_str_eq(shard_name(&map, shard_of_key(&map, INT(7), TEXT("eu")), name),
+			 "home-eu-3");
+	ck_assert_str_eq(shard_name(&map, shard_of_key(&map, INT(1), TEXT("eu-west")), name),
+			 "home-eu-west-1");
+	ck_assert_uint_eq(shard_of_key(&map, INT(7), TEXT("e")), 0);
+	ck_assert(home_of_name(name, home));
+	ck_assert_str_eq(home, "eu-west");
+	ck_assert(!home_of_name("home-eu-4", home));
+	ck_assert(!home_of_name("home--0", home));
+	ck_assert(!home_of_name("home-../x-0", home));
+	ck_assert(!home_is_valid("eu\0x", 4));
 }

@@ -53,7 +53,8 @@ static int make(struct table_commit_request in)
 
 	in.n_tables = N_TABLES;
 	in.tables = refs;
-	return plan_make(&plan, &in, tables, N_SHARDS, &base.arena, &base.err);
+	return plan_make(&plan, &in, tables, &(struct shard_map){ .n_common = N_SHARDS },
+			 true, &base.arena, &base.err);
 }
 
 #define ROW(id)                                                                              \

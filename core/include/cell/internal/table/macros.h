@@ -100,6 +100,10 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.of = MACRO_VALUE_KIND_STRING,                                               \
 		.doc = "db:: only. Each shard has one copy in each of these regions."        \
 	}
+#define TABLE_HOME_ARGUMENT                                                                  \
+	{ .name = "home",                                                                    \
+	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
+	  .doc = "db:: only. The member of the primary key that names a row's region." }
 #define TABLE_PARTITIONS_ARGUMENT                                                            \
 	{                                                                                    \
 		.name = "partitions", .kind = MACRO_VALUE_KIND_STRING,                       \
@@ -121,7 +125,8 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 	TABLE_PARTITIONS_ARGUMENT, TABLE_SHARD_BY_ARGUMENT, TABLE_SHARDS_ARGUMENT,           \
 		TABLE_REPLICA_ARGUMENT
 #define TABLE_MODE_ARGUMENTS                                                                 \
-	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT
+	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT,                \
+		TABLE_HOME_ARGUMENT
 
 /* For cell_macro_provider.comes_before: a table comes before those that refer to it. */
 bool table_comes_before(struct cell_macro_work *work, const struct macro_declared *first,

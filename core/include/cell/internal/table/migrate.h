@@ -43,6 +43,7 @@ enum migration_kind {
 	/* These two are always refused: other nodes may have rows that nobody has counted. */
 	MIGRATION_CHANGE_MERGE,
 	MIGRATION_CHANGE_SHARD_KEY,
+	MIGRATION_CHANGE_HOME,
 	MIGRATION_CHANGE_KEY, /* never safe with rows */
 	/* A number that another column had, or another number: built against another table.
 	   As CHANGE_KEY. */

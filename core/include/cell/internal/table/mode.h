@@ -4,7 +4,8 @@
  * The messages of table.proto cannot grow, so two texts that celldb had no use for say it:
  *
  *	Table.schema    "replicate=raft", "replicate=gossip",
- *	                "replicate=sharded key=1", "replicate=sharded key=1 regions=eu,us"
+ *	                "replicate=sharded key=1", "replicate=sharded key=1 regions=eu,us",
+ *	                "replicate=sharded key=1 home=2"
  *	Column.native   "merge=sum", "merge=max"
  *
  * schema_new() refuses a text that is misspelled, and all that a mode cannot do.
@@ -30,6 +31,8 @@ int table_mode_by_name(const char *name);
 
 /* The number of the column whose value picks the shard; 0 if TABLE is not sharded. */
 uint32_t table_shard_column(const struct table_table *table);
+/* The number of the column that names each row's region; 0 if there is none. */
+uint32_t table_home_column(const struct table_table *table);
 /* The regions of a sharded table, in ARENA; *ret_n may be 0. Returns 0 or -ENOMEM. */
 int table_regions(const struct table_table *table, struct cell_arena *arena,
 		  const char *const **ret_regions, size_t *ret_n);
@@ -40,6 +43,8 @@ int table_regions(const struct table_table *table, struct cell_arena *arena,
  */
 bool table_mode_set(struct table_table *table, enum table_mode mode, uint32_t shard_column,
 		    const char *regions, struct cell_arena *arena);
+/* Afterwards: give the sharded TABLE a home COLUMN, unless that is 0. False: no memory. */
+bool table_home_set(struct table_table *table, uint32_t column, struct cell_arena *arena);
 
 enum table_merge table_merge_of(const struct table_column *column);
 /* "newest", "sum", "max". */
