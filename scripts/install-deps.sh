@@ -167,6 +167,7 @@ check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchai
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
+check-bft) wanted="$everything $test$(toolchain go golang-go)" ;;
 check-influx) wanted="$everything $test influxdb" ;;
 check-ai) wanted="$everything $test python3-venv" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;

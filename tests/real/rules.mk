@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market
-HEAVY_CHECKS += check-avro check-influx check-train
+HEAVY_CHECKS += check-bft
 HEAVY_CHECKS += check-ml check-ai
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -34,6 +34,17 @@ check-cache: everything $(TEST_TOOLS)
 		RESULTS=$(abspath $(O))/check-cache.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
 		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache/mesh.bats \
 		tests/integration/cache/orders.bats tests/integration/cache/race.bats
+
+# COMETBFT=PATH takes a program that is there. Building it needs Go 1.25.
+COMETBFT ?= $(abspath $(O))/cometbft/cometbft
+$(abspath $(O))/cometbft/cometbft:
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-bft)
+	GOBIN=$(@D) go install github.com/cometbft/cometbft/cmd/cometbft@v0.40.1
+
+# KILLS and SEED choose the kills.
+check-bft: everything $(TEST_TOOLS) $(COMETBFT)
+	@O=$(O) COMETBFT=$(COMETBFT) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh tests/real/bft.bats tests/real/bft_use.bats
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)

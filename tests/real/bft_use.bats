@@ -1,0 +1,124 @@
+#!/usr/bin/env bats
+# Small ledgers with real CometBFT: cell-bft(1), cell-bft(7).
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/bft"
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+teardown() {
+	[ -z "${disk:-}" ] || umount -l "$disk"
+	mesh_stop
+}
+
+bft() { mesh_on "$1" cell -q bft "${@:2}"; }
+
+@test "programs and commands use the ledger from any node of the mesh" {
+	mesh_start 2
+	mesh_up 3
+	HEARTBEAT=10s ledger_found 1 3
+	until_so 30 prints "${name[1]}" ledger_says 2 .node
+	mesh_on 1 cell bft
+	run -3 bft 2 get lock
+	bft 2 put --if-version 0 lock mine
+	run ! bft 3 put --if-version 0 lock theirs
+	[[ $output == *'has version 1, not 0'* ]]
+	head -c 65536 /dev/urandom >large
+	bft 3 put --if-version 1 lock - <large
+	bft 2 get lock | cmp - large
+
+	cp "$BATS_TEST_DIRNAME/bft/till.c" .
+	mesh_on 2 cell -q build till.c
+	mesh_on 2 ./till
+	mesh_on 2 ./till
+	run -7 bft 2 transfer m3 31 invoice-7
+	run -3 bft 2 transfer m9 1 other
+	run ! bft 2 transfer m3 971 other
+	[ "$(ledger_says 2 '[.members[].credits]')" = '[970,1030]' ]
+
+	bft 2 init second "${ip[2]}:26656" >card
+	bft 2 found other card >other
+	run -7 bft 2 join other
+	mesh_kill 1
+	run ! bft 2 get lock
+	[ "$status" -ne 3 ]
+	mesh_again 1
+	until_so 120 bft 2 payment m1 invoice-7
+}
+
+@test "the blocks rebuild a lost store, and a successor outlives a lost key" {
+	mesh_up 1
+	mesh_up 2
+	ledger_found 1 2
+	bft 2 transfer m1 7 first
+	mesh_on 2 cell -q backup two.tar
+	bft 1 found --successor early "${home[1]}/card" >early
+	until_so 90 bft 1 put note kept
+	run -7 bft 1 join early
+	mesh_down 1
+	rm -r "${home[1]}"/state/bft.shipped/ledgers/*/store
+	mesh_again 1
+	until_so 90 prints kept bft 1 get note
+
+	mesh_kill 2
+	rm -r "${home[2]}/state"
+	mesh_on 2 cell -q restore --same-node two.tar
+	mesh_again 2
+	ledger_install 2
+	run ! bft 2 takeover "${ip[2]}:26656"
+	[[ $output == *successor* ]]
+	until_so 90 ledger_agrees 1 2
+	mesh_up 3
+	for i in 1 2 3; do
+		bft "$i" init "m$i" "${ip[i]}:26656" >"card$i"
+	done
+	ledger_install 3
+	bft 1 found --successor --credits 5 --heartbeat 1s next card? >next
+	ledger_join next 1 2 3
+	[ "$(bft 3 get note)" = kept ]
+	bft 2 transfer m1 7 first
+	[ "$(ledger_says 2 '[.members[].credits]')" = '[1007,993,5]' ]
+}
+
+@test "a full disk and a taken port are said, and the ledger goes on after them" {
+	mesh_up 1
+	bft 1 init m1 "${ip[1]}:26656" >card
+	disk=${home[1]}/state/bft.shipped/ledgers
+	mesh_down 1
+	mkdir "$disk"
+	mount -t tmpfs -o size=64M tmpfs "$disk" || skip "only root may mount"
+	mesh_again 1
+	ledger_found 1
+	bft 1 put note kept
+	run ! dd if=/dev/zero of="$disk/ballast" bs=1M
+	run -4 bft 1 put large "$(printf %60000s .)"
+	echo "$output"
+	run -8 mesh_on 1 cell health bft
+	rm "$disk/ballast"
+	ledger_await running 1
+	[ "$(bft 1 get note)" = kept ]
+
+	mesh_up 2
+	bft 2 init m2 "${ip[1]}:26656" >card
+	ledger_install 2
+	bft 2 found other card >other
+	bft 2 join other
+	ledger_await failed 2
+	run -8 bft 2 status
+	[[ $output == *'address already in use'* ]]
+	bft 2 takeover "${ip[2]}:26656"
+}
+
+@test "our ABCI has CometBFT's fields, and protoc-gen-cell takes CometBFT's schema" {
+	local includes=() module
+	for module in $(go version -m "$COMETBFT" | awk '$2 ~ /\/(cometbft|gogoproto)$/ && $3 { print $2 "@" $3 }'); do
+		module=$(go mod download -json "$module" | jq -r .Dir)
+		includes+=(-I "$module/proto" -I "$module")
+	done
+	protoc "${includes[@]}" --include_imports -o theirs tendermint/abci/types.proto
+	protoc -I "$CELL_TOP/proto" -o ours bft_abci.proto
+	/usr/bin/python3 "$BATS_TEST_DIRNAME/bft/abci_fields.py" ours theirs
+	protoc "${includes[@]}" --cell_out=. tendermint/{abci/types,crypto/{keys,proof},types/{params,validator}}.proto
+	cc -fsyntax-only -I . -I "$CELL_TOP/core/include" -I "$CELL_BUILD/gen" tendermint/*/*.c
+}
