@@ -8,6 +8,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/pause.h>
 #include <fcntl.h>
@@ -36,8 +37,8 @@ static int lock_take(struct pause *pause, struct cell_error *err)
 }
 
 /* The resolver starts deployed cells. And a Spawn would deploy a cell that only a call
- * started. */
-static bool is_ours_to_start(struct cell_call *call, const char *cell)
+ * started. The node does not know yet of a MARK that the cell has made itself. */
+static bool is_ours_to_start(struct cell_call *call, const char *cell, const char *mark)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct core_cell_page page;
@@ -47,7 +48,7 @@ static bool is_ours_to_start(struct cell_call *call, const char *cell)
 	    core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) < 0 ||
 	    !page.n_cells)
 		return false;
-	return page.cells->boot ||
+	return page.cells->boot || path_exists(mark) ||
 	       cell_manifest_read(&manifest, page.cells->manifest, &ignored) < 0 ||
 	       manifest->start != CELL_START_DEPLOYED;
 }
@@ -56,6 +57,7 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 		const char *folder)
 {
 	struct cell_call *call = command_call(command);
+	const char *mark = command_text(command, "%s/" CELL_DEPLOYED_FILE, folder);
 	const struct core_instance_info *instances;
 	sigset_t ending;
 	size_t n = 0;
@@ -72,7 +74,7 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 	(void)sigaddset(&ending, SIGHUP);
 	(void)sigprocmask(SIG_BLOCK, &ending, &pause->signals);
 	r = r ?: node_instances(call, cell, &instances, &n);
-	if (r == 0 && n && is_ours_to_start(call, cell))
+	if (r == 0 && n && is_ours_to_start(call, cell, mark))
 		for (size_t i = 0; i < n; i++)
 			pause->n_stopped +=
 				instances[i].state == CORE_INSTANCE_STATE_READY ||
