@@ -8,11 +8,12 @@
 #include "comet/client.h"
 #include "health.h"
 
+#include <cell/internal/node.h>
 #include <cell/internal/encode.h>
 #include <inttypes.h>
 #include <sodium.h>
 
-#define REQUESTS_MAX 8192
+#define REQUESTS_MAX 4000 /* below libcell's limit, which also counts our tasks */
 #define RESEND_MS    2000
 #define RETRY_MS     200 /* while CometBFT starts or catches up */
 #define CHECK_MS     1000
@@ -128,6 +129,7 @@ static void writer_run(struct cell_call *call, void *userdata)
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct bft *bft = userdata;
 
+	cell_idle_begin(call);
 	while (!cell_call_is_cancelled(call)) {
 		struct bft_transaction *body;
 
@@ -146,6 +148,7 @@ static void writer_run(struct cell_call *call, void *userdata)
 			requests_end(&bft->writer.sent, false);
 		cell_rewind(call, mark);
 	}
+	cell_idle_end(call);
 }
 
 int writer_start(struct bft *bft, struct cell_call *call)

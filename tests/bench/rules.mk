@@ -222,6 +222,10 @@ bench bench-check bench-collab: all $(BENCH_COLLAB)
 bench-collab:
 	O=$(O) tests/bench/collab.sh
 
+.PHONY: bench-bft
+bench-bft: all $(TEST_TOOLS) $(COMETBFT)
+	O=$(O) COMETBFT=$(COMETBFT) tests/bench/bft.sh
+
 .PHONY: bench-audit
 bench-audit: all
 	O=$(O) tests/bench/audit.sh

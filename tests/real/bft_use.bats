@@ -2,6 +2,7 @@
 # Small ledgers with real CometBFT: cell-bft(1), cell-bft(7).
 # shellcheck disable=SC2154 # the helpers set them
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/bft"
@@ -29,7 +30,9 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	bft 2 get lock | cmp - large
 
 	cp "$BATS_TEST_DIRNAME/bft/till.c" .
-	mesh_on 2 cell -q build till.c
+	compile_setup
+	# shellcheck disable=SC2086 # lists of words
+	mesh_on 2 cellc $flags -o till till.c $libs
 	mesh_on 2 ./till
 	mesh_on 2 ./till
 	run -7 bft 2 transfer m3 31 invoice-7
@@ -83,17 +86,14 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 
 @test "a full disk and a taken port are said, and the ledger goes on after them" {
 	mesh_up 1
-	bft 1 init m1 "${ip[1]}:26656" >card
-	disk=${home[1]}/state/bft.shipped/ledgers
 	mesh_down 1
-	mkdir "$disk"
-	mount -t tmpfs -o size=64M tmpfs "$disk" || skip "only root may mount"
+	disk=${home[1]}/state
+	mount -t tmpfs -o size=256M,mode=755 tmpfs "$disk" || skip "only root may mount"
 	mesh_again 1
 	ledger_found 1
 	bft 1 put note kept
 	run ! dd if=/dev/zero of="$disk/ballast" bs=1M
 	run -4 bft 1 put large "$(printf %60000s .)"
-	echo "$output"
 	run -8 mesh_on 1 cell health bft
 	rm "$disk/ballast"
 	ledger_await running 1

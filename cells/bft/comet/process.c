@@ -5,6 +5,7 @@
 #include "client.h"
 #include "config.h"
 
+#include <cell/internal/node.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
@@ -94,6 +95,7 @@ static int process_start(struct comet *comet, int *ret_output, struct cell_error
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return path_fail(err, -errno, "make a pipe for", argv[0]);
+	(void)signal(SIGCHLD, SIG_DFL); /* libcell ignores it, but we want the status */
 	(void)sigemptyset(&none);
 	(void)unlink(RPC_SOCKET);
 	program.blocked = &none;
@@ -192,6 +194,7 @@ static void supervise(struct cell_call *call, void *userdata)
 	struct bft *bft = userdata;
 	struct comet *comet = &bft->comet;
 
+	cell_idle_begin(call);
 	while (!cell_call_is_cancelled(call)) {
 		struct cell_call *pause = call;
 
@@ -204,6 +207,7 @@ static void supervise(struct cell_call *call, void *userdata)
 		(void)cell_event_wait(pause, &comet->wake);
 		cell_rewind(call, mark);
 	}
+	cell_idle_end(call);
 }
 
 int comet_supervise(struct bft *bft, struct cell_call *call)

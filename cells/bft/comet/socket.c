@@ -2,6 +2,7 @@
 
 #include "abci.h"
 
+#include <cell/internal/node.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
@@ -122,10 +123,12 @@ static void connection_run(struct cell_call *call, void *userdata)
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct connection *connection = userdata;
 
+	cell_idle_begin(call);
 	while (connection_step(connection, call))
 		cell_rewind(call, mark);
 	fd_close(&connection->fd);
 	free(connection);
+	cell_idle_end(call);
 }
 
 static int connection_accept(struct bft *bft, struct cell_call *call)
@@ -150,10 +153,12 @@ static void listener_run(struct cell_call *call, void *userdata)
 {
 	struct bft *bft = userdata;
 
+	cell_idle_begin(call);
 	while (cell_wait_readable(call, bft->comet.listener) == 0)
 		if (connection_accept(bft, call) < 0)
 			(void)cell_sleep_ms(call, 100);
 	fd_close(&bft->comet.listener);
+	cell_idle_end(call);
 }
 
 int abci_listen(struct bft *bft, struct cell_call *call)

@@ -5,7 +5,9 @@
 
 int main(void)
 {
-	const struct ledger_transfer_request order = { .to = "m3", .amount = 30, .reference = "invoice-7" };
+	const struct ledger_transfer_request order = { .to = "m3",
+						       .amount = 30,
+						       .reference = "invoice-7" };
 	struct cell_call *call = cell_open("till");
 	struct ledger_receipt receipt;
 
