@@ -515,7 +515,7 @@ static bool goes_elsewhere(const struct connection *conn, const struct pending *
 	       (!pending->stream && !connection_has_begun(conn, pending->id));
 }
 
-static void take_goaway(struct connection *conn, uint64_t last)
+static void take_goaway(struct connection *conn, uint64_t last, const char *reason)
 {
 	conn->is_going_away = true;
 	conn->goaway_id = last;
@@ -527,7 +527,7 @@ static void take_goaway(struct connection *conn, uint64_t last)
 		if (pending && goes_elsewhere(conn, pending, last)) {
 			(void)connection_unsend(conn, pending->id);
 			pending->must_retry = true;
-			pending_finish(pending, CELL_UNAVAILABLE, "the instance retires");
+			pending_finish(pending, CELL_UNAVAILABLE, reason);
 		} else if (pending && pending->stream &&
 			   pending->method->channel == CELL_CHANNEL_HTTP) {
 			stream_wake_reader(pending->stream); /* for STREAM_LEAVING */
@@ -557,7 +557,7 @@ int client_frame(struct connection *conn, const struct frame *frame, const uint8
 		int status = frame->code ? status_of(frame, body, text) : 0;
 
 		note_cut(conn, frame);
-		take_goaway(conn, frame->call_id);
+		take_goaway(conn, frame->call_id, status ? text : "the instance retires");
 		/* What was accepted is lost on its way. */
 		if (status)
 			connection_break(conn, status, text);
