@@ -2,6 +2,8 @@
 
 #include "stream.h"
 
+#include "core.cell.h"
+
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/deliver.h>
@@ -19,6 +21,8 @@
 /* How often a node that delivers checks whether its copy is stuck. */
 #define LOOK_MS       2000
 #define GUEST_LOOK_MS 500
+/* A standby that runs the subscriber has this long to take a group before the others try. */
+#define HEAD_START_MS 1000
 
 struct cell_call *raft_fellow(struct cell_call *call, const char *node)
 {
@@ -200,6 +204,21 @@ static int holder_read(struct raft *raft, struct cell_call *call, const char *to
 	return r;
 }
 
+static bool runs_subscriber(struct cell_call *call, const struct group *group)
+{
+	struct core_list_request request = { 0 };
+	struct core_instance_page page;
+
+	if (group)
+		request.cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
+	if (!request.cell || core_list_instances(call, &request, &page) < 0)
+		return false;
+	for (size_t i = 0; i < page.n_instances; i++)
+		if (page.instances[i].state == CORE_INSTANCE_STATE_READY)
+			return true;
+	return false;
+}
+
 /* Wait until HOLDER has stopped, or cannot be reached. Then try to take its place. */
 static int holder_succeed(struct raft *raft, struct cell_call *call, const char *topic,
 			  const char *group, const char *holder)
@@ -225,7 +244,10 @@ static int holder_succeed(struct raft *raft, struct cell_call *call, const char 
 		r = topics_fellow_attend_end(&cursor);
 		if (r == CELL_PERMISSION_DENIED)
 			return r;
-		r = cell_sleep_ms(call, AGAIN_MS);
+		if (runs_subscriber(call, group_find(raft->self, topic, group)))
+			r = cell_sleep_ms(call, AGAIN_MS);
+		else
+			r = cell_sleep_ms(call, HEAD_START_MS);
 		if (r < 0)
 			return r;
 	}
@@ -598,10 +620,14 @@ static int steering_await(struct raft *raft, struct cell_call *call, struct grou
 	const struct cell_arena_mark mark = cell_mark(call);
 	int r = condition_wait(&group->steered, cell_within_ms(call, LOOK_MS));
 
-	if (r == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call)) {
-		if (group->troubles[TROUBLE_REACH].code && !group->n_running)
-			return cell_refuse(call, CELL_UNAVAILABLE, "%s does not reach %s",
-					   raft->self->node, group->declared.cell);
+	if (cell_call_is_cancelled(call))
+		return r;
+	if (group->troubles[TROUBLE_REACH].code && !group->n_running) {
+		condition_wake(&group->steered); /* all standbys must hear of it at once */
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s does not reach %s",
+				   raft->self->node, group->declared.cell);
+	}
+	if (r == CELL_DEADLINE_EXCEEDED) {
 		if (!raft->is_guest && copy_is_stuck(raft, call))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
 					   raft->self->node);

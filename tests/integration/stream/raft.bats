@@ -71,6 +71,24 @@ topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[
 	until_so 60 mesh_on 1 is_healthy
 }
 
+@test "a group goes to the standby that runs the subscriber, not to another that is refused" {
+	mesh_start 3
+	consensus_start 3
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	for n in 1 2 3; do until_so 60 mesh_on $n topic_is "raft 0"; done
+	build billing
+	mesh_on 1 cell -q run "$PWD/billing.cell"
+	until_so 60 prints active mesh_on 1 lag .state
+	for n in 2 3; do mesh_on $n cell -q run "$PWD/billing.cell"; done
+	for n in 1 2; do
+		mesh_on $n cell -q disable billing
+		until_so 60 prints "" mesh_on $n node_pids billing
+	done
+	cell stream publish orders '{"id": 7}'
+	until_so 60 prints 7 mesh_on 3 handled
+	[[ $(mesh_on 2 cell logs stream) != *event=group_trouble* ]]
+}
+
 @test "a member that has lost its copy fetches one" {
 	mesh_start 3
 	consensus_start 3
