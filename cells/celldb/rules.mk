@@ -15,4 +15,4 @@ celldb_IMPURE += rpc/turns rpc/look
 celldb_IMPURE += move/location move/mover move/rows move/transfer
 celldb_IMPURE += storage/reader rpc/read rpc/expiry
 celldb_IMPURE += query/joined query/library
-celldb_MAX_KIB := 2620
+celldb_MAX_KIB := 2750

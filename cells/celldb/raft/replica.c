@@ -52,7 +52,7 @@ int replica_restate(const struct replica *replica, struct cell_call *call, int s
 		return status;
 	if (status == CELL_INVALID_ARGUMENT && replica->home)
 		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
+			call, CELL_UNAVAILABLE,
 			"consensus on this node is too old for '%s' (run: cell restart consensus)",
 			replica->name);
 	if (status != CELL_FAILED_PRECONDITION && status != CELL_RESOURCE_EXHAUSTED)

@@ -279,6 +279,29 @@ static int hold_and_check(struct migration_run *run, uint32_t n)
 
 /* ---- driving ---- */
 
+/* A home whose logs were dropped must not keep the migration pending, or nobody could forget
+ * it. */
+static int end_others(struct migration_run *run, uint32_t n)
+{
+	const struct shard_state none = { 0 };
+	int r = step_each(run, SHARD_STEP_KIND_END, 1, n);
+
+	if (r == 0 || !run->map.n_homes)
+		return r;
+	r = step_each(run, SHARD_STEP_KIND_END, 1, run->map.n_common);
+	for (uint32_t i = run->map.n_common; r == 0 && i < n; i++) {
+		struct shard_state state = { 0 };
+		const struct request request = request_of(OP_SHARD_STATE, &none, &state);
+
+		r = shards_ask(run->shards, run->call, &run->map, i, &request);
+		if (r == CELL_FAILED_PRECONDITION)
+			r = 0;
+		else if (r == 0 && state.id)
+			r = step_each(run, SHARD_STEP_KIND_END, i, i + 1);
+	}
+	return r;
+}
+
 /* Take the pending migration to its end. *ret_verdict says why it was not made, or has 0. */
 static int drive(struct migration_run *run, struct cell_error *ret_verdict)
 {
@@ -313,7 +336,7 @@ static int drive(struct migration_run *run, struct cell_error *ret_verdict)
 		ret_verdict->code = 0;
 	if (!run->state.is_pending)
 		return 0;
-	r = step_each(run, SHARD_STEP_KIND_END, 1, n);
+	r = end_others(run, n);
 	if (r < 0)
 		return r;
 	return step_first(run, SHARD_STEP_KIND_END);

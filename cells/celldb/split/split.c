@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/memory.h>
+#include <shard.cell.h>
 #include <string.h>
 
 /* A lost node's locks are gone by then. */
@@ -47,6 +48,26 @@ static int table_find(struct parts *parts, const struct table_table_ref *ref,
 	return shards_map_known(celldb->modes.shards, parts->call, 0, &parts->map);
 }
 
+/* Shard 0 first checks that the caller may use the tables. */
+static int home_add(struct parts *parts, const struct plan_table *tables)
+{
+	struct shards *shards = parts->celldb->modes.shards;
+
+	for (size_t i = 0; i < parts->whole->n_tables; i++) {
+		const struct request request = { .op = OP_SHARD_DECLARATION,
+						 .peer = parts->peer,
+						 .in = &parts->whole->tables[i],
+						 .out = &(struct shard_declaration){ 0 } };
+		int r = 0;
+
+		if (tables[i].mode == TABLE_SHARDED)
+			r = shards_ask_first(shards, parts->call, &request);
+		if (r < 0)
+			return r;
+	}
+	return homes_add(shards, parts->call, &parts->plan.new_home, &parts->map);
+}
+
 /* The known map will do, unless the commit has to do with homes that it lacks. */
 static int parts_plan(struct parts *parts, const struct plan_table *tables, bool may_prepare)
 {
@@ -61,7 +82,7 @@ static int parts_plan(struct parts *parts, const struct plan_table *tables, bool
 		if (!is_fresh && may_be_stale && parts->map.n_common)
 			r = shards_map(shards, call, &parts->map);
 		else if (r == PLAN_NEW_HOME)
-			r = homes_add(shards, call, &parts->plan.new_home, &parts->map);
+			r = home_add(parts, tables);
 		else
 			return r;
 		if (r < 0)

@@ -55,3 +55,14 @@ awaits_other() { [[ $(cell health celldb) == *"stored is moving the tables of it
 	[ ! -e "$id" ]
 	[ ! -e "$CELL_STATEDIR/celldb/aside" ]
 }
+
+# It has the tables of shards/people.c.
+@test "a backup with homes is restored, and each key finds its shard" {
+	files=$CELL_TOP/tests/formats/homes-1
+	cell db -q restore "$files/backup" --keys "$files/keys"
+	cell -q run celldb
+	for id in 1 2 3 4 5 6; do
+		[ "$(cell db get customer eu $id --json | jq -r .name)" = Ada ]
+	done
+	[ "$(cell db get customer us 1 --json | jq -r .pin)" = 1234 ]
+}

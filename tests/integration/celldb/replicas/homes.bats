@@ -129,3 +129,19 @@ compile() {
 	[[ $output == *"warning: stream::topic: values of client"* ]]
 	[[ $output == *"shop.c:5:"*"warning: the outbox: values of client"* ]]
 }
+
+@test "first writes race, and celldb dies while regions get their shards" {
+	./people add eu 1 1 Ada
+	for region in us asia; do
+		writers=()
+		for id in 1 2 3; do
+			until_so 60 cell -q db put customer region=$region id=$id name=Bob 3>&- &
+			writers+=($!)
+		done
+		until_so 30 test -e "$CELL_STATEDIR/celldb/alone/home-$region-3"
+		node_kill celldb
+		wait "${writers[@]}"
+	done
+	[ "$(keys)" = "asia,1 asia,2 asia,3 eu,1 us,1 us,2 us,3" ]
+	[ "$(cell db shards --json | jq -r '.homes[].region' | xargs)" = "eu us asia" ]
+}

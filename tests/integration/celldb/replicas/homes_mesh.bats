@@ -65,7 +65,7 @@ people_start() {
 	grep -q MARK-US "${home[4]}/node.tar"
 
 	regions_cut eu
-	run ! put_on 4 eu 21 MARK-EU
+	run ! mesh_on 4 ./people add eu 21 21 MARK-EU
 	regions_heal eu
 	regions_cut us
 	until_so 60 put_on 2 eu 21 MARK-EU
