@@ -66,7 +66,7 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 TS_WEB := cells/web/share $(wildcard tests/bench/collab tests/real/collab tests/real/react)
 TS_PAGES := clients/templates/react/web cells/examples/shop/web tests/integration/web/kinds
 
-TS_WEB += $(wildcard tests/real/graphql/judges)
+TS_WEB += $(wildcard tests/real/graphql/judges tests/real/chain_ethers/*.mjs)
 TS_PAGES += $(wildcard tests/real/graphql/page)
 
 .PHONY: lint-web
