@@ -1,4 +1,5 @@
 /* The methods of proto/nucleus.proto, in its order. */
+#include "capable.h"
 #include "deploy.h"
 #include "distances.h"
 #include "foreign.h"
@@ -72,13 +73,38 @@ static int await_some(struct cell_call *call, struct nucleus *nucleus,
 	}
 }
 
+/* IN has a capability in place of a cell. */
+static int discover_for_call(struct cell_call *call, struct nucleus *nucleus,
+			     const struct nucleus_query *in, struct nucleus_entry_sink *out)
+{
+	const struct nucleus_query query = { .cell = "",
+					     .node = in->node,
+					     .n_capabilities = 1,
+					     .capabilities = &in->cell,
+					     .passing = true };
+	int err = check(call, nucleus, &query);
+
+	if (err)
+		return err;
+	if (foreign_has_prefix(in->node))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"a call to another mesh must name its cell; `cell discover %s` finds it",
+			in->cell);
+	err = local_refill(nucleus, call, FRESH_MS) ?: await_some(call, nucleus, &query);
+	return err ? err : capable_send(call, nucleus, &query, out);
+}
+
 static int discover(struct cell_call *call, void *self, const struct nucleus_query *in,
 		    struct nucleus_entry_sink *out)
 {
 	struct nucleus *nucleus = self;
 	struct mesh_offers offers;
-	int err = check(call, nucleus, in);
+	int err;
 
+	if (strchr(in->cell, ':'))
+		return discover_for_call(call, nucleus, in, out);
+	err = check(call, nucleus, in);
 	if (!err)
 		err = foreign_discover(call, nucleus, in, &offers);
 	if (!err)

@@ -53,8 +53,8 @@ static const struct opts_option options[] = {
 };
 
 static const struct opts_argument arguments[] = {
-	{ "CELL", .help = "the cell to call; CELL@NODE: on that node", .words = OPTS_CELL,
-	  .may_have_node = true },
+	{ "CELL", .help = "the cell or capability to call; CELL@NODE: on that node",
+	  .words = OPTS_CELL, .may_have_node = true },
 	{ "METHOD", .help = "greet_many, GreetMany or Greeter.GreetMany",
 	  .words = OPTS_METHOD },
 	{ "REQUEST",

@@ -1,6 +1,7 @@
 /* cell run: one instance, ready and healthy, or the reason why not. */
 #include "node/changed.h"
 #include "node/node.h"
+#include "node/region.h"
 #include "node/setup.h"
 
 #include "ops.cell.h"
@@ -18,6 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define READY_TIMEOUT_NS UINT64_C(120000000000)
 /* The answer to "are you well?" of a cell that has just said that it is ready. */
 #define HEALTH_TIMEOUT_MS 2000
 /* While the node still names an instance that has ended. */
@@ -28,6 +30,7 @@
 struct options {
 	bool more;
 	bool only_load;
+	const char *region;
 	uint64_t timeout_ns;
 };
 
@@ -36,6 +39,8 @@ static const struct opts_option options[] = {
 	  .help = "one more instance, even if one runs" },
 	{ 'l', "load", OPTS_FLAG, offsetof(struct options, only_load),
 	  .help = "make the cell known, and start nothing" },
+	{ 'r', "region", OPTS_TEXT, offsetof(struct options, region), .value = "REGION",
+	  .help = "on a node with the label region=REGION; global: on any node" },
 	{ 't', "timeout", OPTS_DURATION, offsetof(struct options, timeout_ns),
 	  .value = "DURATION", .help = "time to wait until it is ready (2m)" },
 	{ 0 },
@@ -324,6 +329,13 @@ static int run(struct command *command, const struct options *o, const char *wha
 	bool by_path = manifest_path_is_meant(what);
 	int err = 0;
 
+	if (o->region && (o->only_load || o->timeout_ns != READY_TIMEOUT_NS))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--load and --timeout do not go with --region");
+	if (o->region) {
+		*ret_is_healthy = true;
+		return region_run(command, what, o->region, o->more);
+	}
 	if (by_path) {
 		err = manifest_path_find(command, what, path);
 		if (err == 0)
@@ -355,7 +367,7 @@ static int run(struct command *command, const struct options *o, const char *wha
 
 int main(int argc, char **argv)
 {
-	struct options o = { .timeout_ns = UINT64_C(120000000000) };
+	struct options o = { .timeout_ns = READY_TIMEOUT_NS };
 	struct command command;
 	bool is_healthy = false;
 	int exit_code;

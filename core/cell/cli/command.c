@@ -23,6 +23,10 @@ static bool is_cell(const struct opts_argument *argument, const char *word)
 {
 	const struct place place = place_of(word);
 
+	/* A call may name a capability. */
+	if (argument[1].words == OPTS_METHOD && !argument[1].is_optional &&
+	    strchr(place.cell, ':'))
+		return true;
 	if (!argument->may_have_node || !place.node || !place.node[0])
 		return cell_name_is_valid(word);
 	return (argument->is_optional && word[0] == '@') || cell_name_is_valid(place.cell);

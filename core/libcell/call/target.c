@@ -1,6 +1,7 @@
 /* Which connection a call takes. If there is none yet, cellcore is asked for one. */
 #include "../base/clock.h"
 #include "../transport/sock.h"
+#include "capability.h"
 #include "client.h"
 #include "control.h"
 #include "hooks.h"
@@ -156,7 +157,32 @@ static bool split_name(const char *name, char out[static TARGET_NAME_MAX],
 	memcpy(out, name, len);
 	out[len] = '\0';
 	*ret_node = name[len] ? name + len + 1 : "";
-	return cell_name_is_valid(out) && (!name[len] || **ret_node);
+	/* The resolver checks a capability. */
+	return (cell_name_is_valid(out) || strchr(out, ':')) && (!name[len] || **ret_node);
+}
+
+static int ask_core(struct cell_call *call, const struct core_connect_request *request,
+		    uint64_t deadline_ns, struct connection **ret_conn)
+{
+	struct runtime *rt = call->root->rt;
+	struct connection *control;
+	struct core_connection answer;
+	struct cell_peer peer;
+	int fds[SOCK_FDS_MAX];
+	size_t n_fds = 0;
+	int r;
+
+	r = runtime_control(rt, call, deadline_ns, &control);
+	if (r < 0)
+		return r;
+	r = connection_invoke(control, call, core_method("Connect"), request, &answer,
+			      deadline_ns, fds, &n_fds);
+	if (r < 0)
+		return r;
+	peer = control_peer(answer.peer);
+	return runtime_adopt(rt, fds, n_fds, n_fds == 1, CONNECTION_CLIENT, &peer,
+			     answer.connection, answer.channels, answer.n_channels, ret_conn,
+			     &call->root->error);
 }
 
 static int ask_for(struct runtime *rt, struct cell_call *call, struct target *target,
@@ -167,26 +193,18 @@ static int ask_for(struct runtime *rt, struct cell_call *call, struct target *ta
 						.instance = target->instance,
 						.shipped = target->wants_shipped };
 	struct connection *control;
-	struct core_connection answer;
-	struct cell_peer peer;
-	int fds[SOCK_FDS_MAX];
-	size_t n_fds = 0;
 	int r;
 
 	cell_assert(split_name(target->cell, cell, &request.node));
+	/* Joining the node names the resolver, and may reset `went_away`. */
 	r = runtime_control(rt, call, deadline_ns, &control);
 	if (r < 0)
 		return r;
 	request.not_instances = target->went_away;
 	request.n_not_instances = target->n_went_away < 8 ? target->n_went_away : 8;
-	r = connection_invoke(control, call, core_method("Connect"), &request, &answer,
-			      deadline_ns, fds, &n_fds);
-	if (r < 0)
-		return r;
-	peer = control_peer(answer.peer);
-	return runtime_adopt(rt, fds, n_fds, n_fds == 1, CONNECTION_CLIENT, &peer,
-			     answer.connection, answer.channels, answer.n_channels, ret_conn,
-			     &call->root->error);
+	if (strchr(cell, ':'))
+		return capability_connect(call, &request, ask_core, deadline_ns, ret_conn);
+	return ask_core(call, &request, deadline_ns, ret_conn);
 }
 
 /*
