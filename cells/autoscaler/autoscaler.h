@@ -18,6 +18,9 @@ struct deployment {
 	struct deploy_deployment wanted;
 	uint64_t modified; /* its key's revision in consensus; 0: it is not there */
 	struct tracker tracker;
+
+	struct cell_arena located; /* of the tracker's locality */
+	uint64_t located_ms, located_attempt;
 };
 
 /* Where the wanted state is kept. */

@@ -1,6 +1,6 @@
 /*
  * cell autoscaler, and the verbs of deploying: cell deploy, swap, restart, scale, rollout,
- * drain and app. One program under eight names; see their pages.
+ * drain, place and app. One program under nine names; see their pages.
  */
 #include "cmd_app.h"
 
@@ -246,7 +246,7 @@ int main(int argc, char **argv)
 	static const struct verb own = { &table, run };
 	const struct verb *const verbs[] = { &deploy_verb, &swap_verb,    &restart_verb,
 					     &scale_verb,  &rollout_verb, &drain_verb,
-					     &app_verb };
+					     &place_verb,  &app_verb };
 	struct options o = { .instances = UNSET,
 			     .min = UNSET,
 			     .max = UNSET,

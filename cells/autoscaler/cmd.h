@@ -26,7 +26,7 @@ struct options {
 	bool separate_tables, plans, removes_data, copies_rows;
 
 	const char *strategy, *steps;
-	uint64_t wait_ns;
+	uint64_t wait_ns, move_after_ns;
 	uint64_t to;
 	bool grant, force, detach, follows, undo;
 
@@ -81,7 +81,7 @@ struct verb {
 };
 
 extern const struct verb deploy_verb, swap_verb, restart_verb, scale_verb, rollout_verb,
-	drain_verb;
+	drain_verb, place_verb;
 
 extern const struct opts_argument deployed_cell[];
 
@@ -126,6 +126,18 @@ struct version;
 int placement_choose(struct command *command, const struct options *o,
 		     const struct deploy_deployment *last, const struct version *version,
 		     struct deploy_order *order);
+
+/* ---- cmd_goals.c, cmd_explain.c ---- */
+
+/* Put the goals of VERSION's marks into its policy. Blocks. */
+int goals_read(struct command *command, struct version *version);
+
+/* Give ORDER the count that a new spread needs, unless it has one. WANTED may be NULL. */
+void goals_raise_count(const struct deploy_deployment *wanted, const struct version *version,
+		       struct deploy_order *order);
+
+/* Warn of each goal that the deployment of CELL misses. */
+void goals_warn(struct command *command, const char *cell);
 
 /* ---- cmd_version.c ---- */
 

@@ -10,6 +10,9 @@
 #include <cell/internal/routes.h>
 #include <cell/internal/text.h>
 
+#define MOVE_AFTER_MIN_NS UINT64_C(1000000000)
+#define MOVE_AFTER_MAX_NS (24 * 3600 * MOVE_AFTER_MIN_NS)
+
 static int release_or_plan(struct command *command, const struct options *o,
 			   const struct version *version)
 {
@@ -46,6 +49,8 @@ static const struct opts_option deploy_options[] = {
 	  .help = "only on nodes with this label; separate several with ','" },
 	{ 'r', "region", OPTS_TEXT, OPTION(region), .value = "REGION",
 	  .help = "only on nodes with the label region=REGION" },
+	{ 0, "move-after", OPTS_DURATION, OPTION(move_after_ns), .value = "DURATION",
+	  .help = "how long a lower price must last before instances move (5m)" },
 	{ 'p', "package", OPTS_TEXT, OPTION(package), .value = "NAME[@VERSION]",
 	  .help = "deploy a published package" },
 	{ 0, "cell", OPTS_TEXT, OPTION(package_cell), .value = "CELL",
@@ -151,6 +156,12 @@ static int deploy(struct command *command, const struct options *given)
 	struct place place = place_of(is_path ? NULL : word);
 	struct options o = *given;
 
+	if (o.move_after_ns &&
+	    (o.move_after_ns < MOVE_AFTER_MIN_NS || o.move_after_ns > MOVE_AFTER_MAX_NS))
+		return command_usage(command, "--move-after must be between 1s and 24h");
+	if (o.move_after_ns && word && !is_path)
+		return command_usage(command,
+				     "--move-after needs a path: cell deploy ./FOLDER");
 	if (word && o.package)
 		return command_usage(command, "'%s' or --package: which?", word);
 	if (place.node && o.node)

@@ -69,6 +69,8 @@ const char *state_text(const struct autoscaler_status *status, char *out, size_t
 	else if (!status->settled || status->ready < wanted->count || status->progress[0])
 		(void)snprintf(out, size, "%u of %u instances are ready", status->ready,
 			       wanted->count);
+	else if (wanted->unmet[0])
+		(void)snprintf(out, size, "%s", wanted->unmet);
 	else if (is_blind(status->decision))
 		(void)snprintf(out, size,
 			       "autoscaling lacks a figure; see `cell autoscaler explain %s`",

@@ -200,6 +200,8 @@ int placement_choose(struct command *command, const struct options *o,
 	if (o->separate_tables && !placement->separate_tables && has_tables)
 		placement->node = "";
 	placement->separate_tables |= o->separate_tables;
+	if (o->move_after_ns)
+		placement->move_after_ms = (uint32_t)(o->move_after_ns / 1000000);
 	if (o->node)
 		placement->node = o->node;
 	if (!o->node && placement->node[0] && !mesh_has(&mesh, placement->node))

@@ -236,6 +236,7 @@ int release_prepare(struct command *command, const struct options *o,
 		order.has_count = true;
 		order.count = status.deployment->last_count;
 	}
+	goals_raise_count(wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
 		err = placement_choose(command, o, status.deployment,
@@ -287,6 +288,8 @@ int release_submit(struct command *command, const struct options *o,
 	is_rollout = order->release || revision_wanted(&result)->number != result.stable;
 	err = follow(command, o, &result,
 		     is_rollout ? result.history[0].revision->number : 0);
+	if (version->policy.goals && err != CELL_CANCELLED)
+		goals_warn(command, order->cell);
 	if (!err)
 		warn_of_name(command, order->cell);
 	/* Without a release, only nodes with an instance have the routes. A site has one. */

@@ -176,7 +176,7 @@ int version_pack(struct command *command, const char *path, const struct options
 		return command_fail(command, CELL_INTERNAL,
 				    "cell-registry has named no bundle");
 	ret_version->source = source;
-	return version_read(command, hash, ret_version);
+	return version_read(command, hash, ret_version) ?: goals_read(command, ret_version);
 }
 
 static int bundle_fetch(struct command *command, const struct deploy_revision *revision,
@@ -215,7 +215,9 @@ int version_fetch(struct command *command, const struct deploy_revision *revisio
 {
 	int err = bundle_fetch(command, revision, ret_version);
 
-	if (!err && revision->policy)
-		ret_version->policy.application = revision->policy->application;
-	return err;
+	if (err || !revision->policy)
+		return err;
+	ret_version->policy.application = revision->policy->application;
+	ret_version->policy.goals = revision->policy->goals;
+	return 0;
 }

@@ -2,6 +2,7 @@
 
 #include "place.h"
 #include "tally.h"
+#include "unmet.h"
 
 #include <errno.h>
 
@@ -34,6 +35,16 @@ static uint32_t count_ready(const struct record *record, const struct mesh *mesh
 	return ready;
 }
 
+/* Autoscaling keeps enough instances for the spread, as far as its maximum allows. */
+static uint32_t least_count(const struct deploy_deployment *wanted)
+{
+	const uint32_t spread = goals_wanted(wanted)->spread_count;
+
+	if (spread > wanted->scaling->max)
+		return wanted->scaling->max;
+	return spread > wanted->scaling->min ? spread : wanted->scaling->min;
+}
+
 static void autoscale(struct record *record, struct tracker *tracker, const struct mesh *mesh,
 		      bool is_busy, uint64_t now_ms)
 {
@@ -44,14 +55,15 @@ static void autoscale(struct record *record, struct tracker *tracker, const stru
 				       .load = &tracker->window,
 				       .is_rolling = wanted->rollout };
 	uint64_t period_ms = scale_period_ms(wanted->scaling);
+	struct deploy_scaling scaling = *wanted->scaling;
 
+	scaling.min = least_count(wanted);
 	tally_load(record, 0, mesh, &tracker->window);
 	/* A period begins when the last change has taken effect, or will not. */
 	if (tracker->window_ms && !(is_busy && now_ms - tracker->scaled_ms < period_ms)) {
 		if (sample.period_ms < period_ms - period_ms / SAMPLES / 2)
 			return;
-		tracker->decision =
-			scale_decide(&tracker->memory, wanted->scaling, &sample, now_ms);
+		tracker->decision = scale_decide(&tracker->memory, &scaling, &sample, now_ms);
 		tracker->decided_ms = now_ms;
 		if (tracker->decision.result != wanted->count)
 			tracker->scaled_ms = now_ms;
@@ -61,13 +73,13 @@ static void autoscale(struct record *record, struct tracker *tracker, const stru
 	tracker->window_ms = now_ms;
 }
 
-static int aim_and_place(struct record *record, struct mesh *mesh, uint32_t *ret_room,
-			 struct cell_arena *arena)
+static int aim_and_place(struct record *record, struct tracker *tracker, struct mesh *mesh,
+			 uint64_t now_ms, uint32_t *ret_room, struct cell_arena *arena)
 {
 	uint32_t wanted[DEPLOYMENT_REVISIONS_MAX];
 
 	rollout_aim(record, wanted);
-	return place(record, mesh, wanted, ret_room, arena);
+	return place(record, mesh, &tracker->place, now_ms, wanted, ret_room, arena);
 }
 
 /* A revision that is not in use stays listed until its last instance is gone. */
@@ -149,6 +161,31 @@ static int note_trouble(struct record *record, struct tracker *tracker,
 	return wanted->trouble ? 0 : -ENOMEM;
 }
 
+/* A missed goal is no trouble that fails an order, but `cell health` shows it. */
+static int note_unmet(struct record *record, struct tracker *tracker, const struct mesh *mesh,
+		      uint64_t now_ms, struct cell_arena *arena)
+{
+	struct strbuf text = strbuf_new(arena);
+
+	unmet_spread(record, mesh, &text);
+	if (!text.len && tracker->place.locality.failure)
+		strbuf_put(
+			&text,
+			"its placement lacks a measurement; `cell place explain %s` says which",
+			record->wanted.cell);
+	if (text.failed)
+		return -ENOMEM;
+	if (!text.len) {
+		tracker->unmet_ms = 0;
+		record->wanted.unmet = "";
+	} else if (!tracker->unmet_ms) {
+		tracker->unmet_ms = now_ms;
+	} else if (now_ms - tracker->unmet_ms >= TROUBLE_AFTER_MS) {
+		record->wanted.unmet = text.text;
+	}
+	return 0;
+}
+
 /* A deployment that is tied to a node follows it to its new name. */
 static int follow_renames(struct record *record, const struct mesh *mesh,
 			  struct cell_arena *arena)
@@ -177,6 +214,8 @@ int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, ui
 		*tracker = (struct tracker){ 0 };
 		return 0;
 	}
+	if (record->wanted.scaling && record->wanted.count < least_count(&record->wanted))
+		record->wanted.count = least_count(&record->wanted);
 	tracker->ready = count_ready(record, mesh, &is_busy);
 	if (record->wanted.scaling && record->wanted.count && record->wanted.stable) {
 		autoscale(record, tracker, mesh, is_busy, now_ms);
@@ -185,12 +224,13 @@ int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, ui
 		tracker->memory.n = 0;
 	}
 	err = follow_renames(record, mesh, arena);
-	err = err ? err : aim_and_place(record, mesh, room, arena);
+	err = err ? err : aim_and_place(record, tracker, mesh, now_ms, room, arena);
 	if (!err && record->wanted.rollout &&
 	    rollout_step(record, &tracker->rollout, mesh, room, now_ms, arena))
-		err = aim_and_place(record, mesh, room, arena);
+		err = aim_and_place(record, tracker, mesh, now_ms, room, arena);
 	if (err)
 		return err;
 	prune(record);
-	return note_trouble(record, tracker, mesh, now_ms, arena);
+	return note_trouble(record, tracker, mesh, now_ms, arena)
+		       ?: note_unmet(record, tracker, mesh, now_ms, arena);
 }

@@ -1,6 +1,7 @@
 /* One turn of one deployment: autoscaling, the rollout, and placement. Pure. */
 #pragma once
 
+#include "place.h"
 #include "rollout.h"
 #include "scale.h"
 
@@ -12,6 +13,8 @@
 /* What the autoscaler remembers of a deployment between turns. Starts zeroed. */
 struct tracker {
 	struct rollout_watch rollout;
+	struct place_memory place;
+	uint64_t unmet_ms; /* since when a goal is missed; 0: none is */
 
 	struct scale_memory memory;
 	struct load window; /* since the period began */

@@ -47,6 +47,14 @@ bool node_obeys(const struct node *node, const char *sender)
 	return strcmp(node->name, sender) == 0;
 }
 
+const char *node_label(const struct node *node, const char *key)
+{
+	for (size_t i = 0; i < node->n_labels; i++)
+		if (strcmp(node->labels[i].key, key) == 0)
+			return node->labels[i].value;
+	return "";
+}
+
 static bool has_label(const struct node *node, const char *label)
 {
 	size_t len = strcspn(label, "=");

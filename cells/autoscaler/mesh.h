@@ -34,5 +34,8 @@ const struct deploy_revision_report *report_revision(const struct deploy_cell_re
 /* Whether NODE, which answers, takes orders from the owner of the node SENDER. */
 bool node_obeys(const struct node *node, const char *sender);
 
+/* The value of its label KEY; "" if it has none. */
+const char *node_label(const struct node *node, const char *key);
+
 /* The first of N LABELS, each KEY=VALUE, that NODE lacks; NULL if it has all. */
 const char *node_missing_label(const struct node *node, const char *const *labels, size_t n);

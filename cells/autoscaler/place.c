@@ -197,6 +197,39 @@ static void deal(struct row **order, size_t n, size_t r, uint32_t wanted, uint32
 	}
 }
 
+/* As deal(), but by the goals of revision R. 0 or -ENOMEM. */
+static int deal_by_goals(struct row **order, size_t n, size_t r, uint32_t wanted,
+			 uint32_t node_max, const struct record *record,
+			 struct place_memory *memory, uint64_t now_ms,
+			 struct cell_arena *arena)
+{
+	struct choice choice = {
+		.goals = goals_of(&record->revisions[r]),
+		.placement = record->wanted.placement,
+		.locality = &memory->locality,
+		.candidates = cell_arena_calloc(arena, n + 1, sizeof(struct candidate)),
+		.n = n,
+	};
+
+	if (!choice.candidates)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		choice.candidates[i] = (struct candidate){
+			.node = order[i]->node,
+			.share = order[i]->seats[r].share,
+			.room = MIN(order[i]->seats[r].room, node_max - order[i]->taken),
+			.newer = order[i]->taken,
+		};
+	choose_nodes(&choice, wanted);
+	if (!record->wanted.rollout && !memory->locality.failure)
+		choose_moves(&choice, &memory->plans, now_ms);
+	for (size_t i = 0; i < n; i++) {
+		order[i]->seats[r].target = choice.candidates[i].target;
+		order[i]->taken += choice.candidates[i].target;
+	}
+	return 0;
+}
+
 static bool is_in_use(const struct record *record, size_t r)
 {
 	const struct deploy_rollout *rollout = record->wanted.rollout;
@@ -239,6 +272,15 @@ static void seat_lower(struct seat *seat, uint32_t *spare)
 	seat->share = seat->target + surplus - retired;
 }
 
+static bool awaits_instance(const struct row *rows, size_t n_rows, size_t n_revisions)
+{
+	for (const struct row *row = rows; row < rows + n_rows; row++)
+		for (size_t r = 0; r < n_revisions; r++)
+			if (row->seats[r].ready < row->seats[r].target)
+				return true;
+	return false;
+}
+
 static void rows_lower(struct row *rows, size_t n_rows, const struct record *record,
 		       const uint32_t *wanted)
 {
@@ -252,6 +294,10 @@ static void rows_lower(struct row *rows, size_t n_rows, const struct record *rec
 			ready += rows[i].seats[r].ready;
 	}
 	spare = ready > record->wanted.count ? ready - record->wanted.count : 0;
+	/* A ready instance in one region does not stand in for one that starts in another. */
+	if (goals_wanted(&record->wanted)->spread_count &&
+	    awaits_instance(rows, n_rows, n_revisions))
+		spare = 0;
 	for (size_t r = n_revisions; r-- > 0;) {
 		/* A revision without weight gets calls only while no other is ready. */
 		bool is_free = is_unused[r] && (ready > 0 || record->wanted.count == 0);
@@ -282,8 +328,9 @@ static int shares_write(struct deploy_revision *revision, const struct row *rows
 	return 0;
 }
 
-int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
-	  uint32_t *ret_room, struct cell_arena *arena)
+int place(struct record *record, struct mesh *mesh, struct place_memory *memory,
+	  uint64_t now_ms, const uint32_t *wanted, uint32_t *ret_room,
+	  struct cell_arena *arena)
 {
 	struct row *rows = cell_arena_calloc(arena, mesh->n + 1, sizeof *rows);
 	struct row **order = cell_arena_alloc(arena, (mesh->n + 1) * sizeof(struct row *));
@@ -293,6 +340,8 @@ int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
 
 	if (!rows || !order)
 		return -ENOMEM;
+	if (record->wanted.rollout || !record->wanted.count)
+		memory->plans.n = 0;
 	rows_read(rows, record, mesh);
 	for (size_t r = 0; r < n_revisions; r++)
 		if (wanted[r] > 0)
@@ -300,7 +349,13 @@ int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
 	for (size_t r = 0; r < n_revisions; r++) {
 		size_t n = rows_order(rows, mesh->n, r, order);
 
-		deal(order, n, r, wanted[r], node_max);
+		if (wanted[r] && goals_choose_nodes(goals_of(&record->revisions[r])))
+			err = deal_by_goals(order, n, r, wanted[r], node_max, record, memory,
+					    now_ms, arena);
+		else
+			deal(order, n, r, wanted[r], node_max);
+		if (err)
+			return err;
 		ret_room[r] = 0;
 		for (size_t i = 0; i < n; i++) {
 			ret_room[r] += order[i]->seats[r].room;

@@ -3,12 +3,12 @@
  *
  * Instances spread evenly over the nodes that may run them, and stay where they are if that
  * is as good. A share rises at once. It falls only as far as ready instances elsewhere keep
- * the count whole, so a move takes two turns: start there, then retire here.
+ * the count whole, so a move takes two turns: start there, then retire here. For a revision
+ * with goals, choose.h picks the nodes.
  */
 #pragma once
 
-#include "mesh.h"
-#include "record.h"
+#include "choose.h"
 
 #include <cell/arena.h>
 
@@ -16,6 +16,12 @@
 #define PLACE_COPIES 3
 /* A node with less free memory gets no further instance. */
 #define PLACE_FREE_MIN_BYTES (UINT64_C(64) << 20)
+
+/* The goals of a deployment need this between turns. Starts zeroed. */
+struct place_memory {
+	struct locality locality;
+	struct move_plans plans;
+};
 
 /* A node, and what it says. */
 struct remark {
@@ -37,5 +43,6 @@ struct remark place_refusal(const struct record *record,
  * WANTED[I] instances; RET_ROOM[I] says how many the mesh could run. Keeps the nodes'
  * `instances` up to date. 0 or -ENOMEM.
  */
-int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
-	  uint32_t *ret_room, struct cell_arena *arena);
+int place(struct record *record, struct mesh *mesh, struct place_memory *memory,
+	  uint64_t now_ms, const uint32_t *wanted, uint32_t *ret_room,
+	  struct cell_arena *arena);

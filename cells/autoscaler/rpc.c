@@ -1,5 +1,6 @@
 /* The methods of proto/autoscaler.proto, in its order. */
 #include "order.h"
+#include "reasons.h"
 #include "status.h"
 #include "store.h"
 #include "survey.h"
@@ -14,6 +15,7 @@
 #include <string.h>
 
 #define MEMBERS_MS 1000
+#define DISTANCES_MS 3000
 
 static int nuclei_only(struct cell_call *call)
 {
@@ -224,10 +226,45 @@ static int wake(struct cell_call *call, void *self, const struct autoscaler_cell
 	return err ? err : change(self, call, in->cell, apply_wake, NULL);
 }
 
+/* ---- placement ---- */
+
+static int explain_locked(struct autoscaler *autoscaler, struct cell_call *call,
+			  const char *cell, const struct nucleus_distance_list *distances,
+			  struct autoscaler_explanation *out)
+{
+	const struct deployment *deployment = store_find(&autoscaler->store, cell);
+	struct autoscaler_explanation explanation;
+
+	if (!deployment || deployment->wanted.ended)
+		return deployment_unknown(cell, cell_error_slot(call));
+	if (reasons_make(&deployment->wanted, &deployment->tracker, &autoscaler->survey.mesh,
+			 distances, cell_arena(call), &explanation))
+		return no_memory(cell_error_slot(call), "an explanation");
+	return message_copy(cell_arena(call), &autoscaler_explanation_type, &explanation, out,
+			    cell_error_slot(call));
+}
+
+static int explain(struct cell_call *call, void *self, const struct autoscaler_cell_name *in,
+		   struct autoscaler_explanation *out)
+{
+	struct autoscaler *autoscaler = self;
+	struct nucleus_distance_list distances;
+	int err = nucleus_distances(cell_within_ms(call, DISTANCES_MS), &distances);
+
+	if (!err)
+		err = turn_await(autoscaler, call) ?: task_lock_take(&autoscaler->lock, call);
+	if (err)
+		return err;
+	err = explain_locked(autoscaler, call, in->cell, &distances, out);
+	task_lock_release(&autoscaler->lock);
+	return err;
+}
+
 const struct autoscaler_handlers autoscaler_handlers = {
 	.submit = submit,
 	.get = get,
 	.list = list,
 	.set_policy = set_policy,
 	.wake = wake,
+	.explain = explain,
 };

@@ -1,7 +1,7 @@
 # The places where the loop, the clock and other cells are.
-autoscaler_IMPURE := audit survey turn
-autoscaler_VERBS := deploy scale swap restart rollout drain app
+autoscaler_IMPURE := audit locate survey turn
+autoscaler_VERBS := deploy scale swap restart rollout drain app place
 autoscaler_LIBS := -lm
-autoscaler_MAX_KIB := 1590
+autoscaler_MAX_KIB := 1700
 # Its command reads the marks in a schema.
 autoscaler_ARCHIVES := $(COMMAND_LIB)

@@ -194,6 +194,7 @@ void store_deinit(struct store *store)
 {
 	for (size_t i = 0; i < store->n; i++) {
 		cell_arena_deinit(&store->all[i]->arena);
+		cell_arena_deinit(&store->all[i]->located);
 		free(store->all[i]);
 	}
 	free(store->all);

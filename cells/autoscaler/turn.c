@@ -1,6 +1,7 @@
 #include "turn.h"
 
 #include "audit.h"
+#include "locate.h"
 #include "store.h"
 #include "survey.h"
 #include "tally.h"
@@ -149,6 +150,7 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 	struct record record;
 	int err;
 
+	locate(call, deployment, mesh);
 	record_open(&record, &deployment->wanted);
 	if (decide(&record, &deployment->tracker, mesh, clock_ms(CLOCK_MONOTONIC),
 		   cell_arena(call)))
@@ -176,6 +178,8 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 			       !tally_is_settled(&record, mesh) ||
 			       deployment->tracker.ready < record.wanted.count;
 	due_within(outlook, decide_measure_ms(&record.wanted));
+	if (goals_choose_nodes(goals_wanted(&record.wanted)) || deployment->tracker.unmet_ms)
+		due_within(outlook, MOVE_LOOK_MS);
 	return 0;
 }
 

@@ -23,6 +23,7 @@ struct program {
 	double fault_share, handler_us;
 	bool crashes, hangs, is_unhealthy;
 	uint32_t node_max;
+	const struct deploy_goals *goals;
 };
 
 struct instance {
@@ -37,6 +38,7 @@ struct machine {
 	bool is_drained;
 	const char *refusal; /* of every revision from 2 on */
 	const char *zone;
+	char price[16];
 	uint64_t generation;
 	struct instance instances[INSTANCES_MAX];
 	size_t n;
@@ -244,11 +246,12 @@ static inline void world_survey(uint64_t span_ms)
 		parts[r] = part_of_calls(&world.wanted.revisions[r]);
 	for (size_t i = 0; i < world.n; i++) {
 		struct machine *machine = &world.machines[i];
-		struct nucleus_label *label = scratch(1, sizeof *label);
+		struct nucleus_label *label = scratch(2, sizeof *label);
 
-		*label = (struct nucleus_label){ "zone", machine->zone ?: "none" };
+		label[0] = (struct nucleus_label){ "zone", machine->zone ?: "none" };
+		label[1] = (struct nucleus_label){ "price", machine->price };
 		world.mesh.nodes[i] =
-			(struct node){ machine->name, machine->state, label, .n_labels = 1 };
+			(struct node){ machine->name, machine->state, label, .n_labels = 2 };
 		if (machine->state == NODE_ANSWERS)
 			world.mesh.nodes[i].report = report_make(machine, parts, span_ms);
 	}
@@ -358,6 +361,7 @@ static inline struct deploy_order release_of(unsigned i)
 	struct deploy_policy *policy = scratch(1, sizeof *policy);
 
 	policy->node_max = world.programs[i].node_max;
+	policy->goals = world.programs[i].goals;
 	*release = (struct deploy_release){ .n_grant = bytes.len, .grant = bytes.at };
 	*revision = (struct deploy_revision){ .bundle = hash,
 					      .deployer = "n0000",

@@ -168,8 +168,11 @@ static const char *trouble_of(const struct holding *holding, struct cell_arena *
 		return cell_arena_printf(arena,
 					 "it runs on, but no autoscaler keeps its count: %s",
 					 headless->text);
-	return holding->wanted.trouble[0] ? cell_arena_strdup(arena, holding->wanted.trouble)
-					  : NULL;
+	if (holding->wanted.trouble[0])
+		return cell_arena_strdup(arena, holding->wanted.trouble);
+	if (holding->wanted.unmet && holding->wanted.unmet[0])
+		return cell_arena_strdup(arena, holding->wanted.unmet);
+	return NULL;
 }
 
 int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)

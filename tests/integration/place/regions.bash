@@ -11,14 +11,28 @@ load "$CELL_TOP/tests/lib/replicas"
 
 # regions_start MEMBERS [CONF-LINE...]: the first MEMBERS nodes form the consensus cluster.
 # Node I is in ${region[I]}. There is no delay yet.
-regions_start() {
+regions_start() { regions_start_first 5 "$@"; }
+
+# regions_start_far MS: the same with 3 members. A round trip to asia takes MS from the start,
+# since the nodes need minutes to believe that a link has become slower.
+regions_start_far() {
+	regions_start_first 4 3
+	mesh_up 5 "deployers = node1-$$"
+	regions_tell asia delay "$(($1 / 2))ms"
+	mesh_join 5
+	until_so 60 mesh_sees 1 5
+	export CELL_RUNDIR=${home[1]}/run CELL_STATEDIR=${home[1]}/state
+}
+
+# regions_start_first NODES MEMBERS [CONF-LINE...]
+regions_start_first() {
 	local i
 	region=([1]=eu eu eu us asia)
 	for i in "${!region[@]}"; do
 		conf[i]="labels = region=${region[i]}"
 	done
 	mesh_apart=unrecorded
-	replicas_start "$1" 5 "deployers = node1-$$" "observers = node1-$$" "${@:2}"
+	replicas_start "$2" "$1" "deployers = node1-$$" "observers = node1-$$" "${@:3}"
 	export CELL_RUNDIR=${home[1]}/run CELL_STATEDIR=${home[1]}/state
 }
 
