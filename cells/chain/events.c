@@ -1,17 +1,20 @@
 /*
- * Publishes the confirmed logs of contracts. The position is stored after the messages. A
- * crash between the two repeats them with the same ids, and the topic drops such repeats.
+ * Publishes the confirmed logs of contracts. They go into the outbox, in one commit with the
+ * new position. So neither a crash nor a backup can come between the two. Each has an id, by
+ * which the topic drops a repeat.
  */
 #include "round.h"
 
 #include <cell/internal/encode.h>
+#include <cell/outbox.h>
 #include <stream.cell.h>
 #include <sys/param.h>
 
 #define SPAN_MAX     1000
-#define BATCH_MAX    100
-#define PUBLISH_MS   10000
+#define DECLARE_MS   10000
 #define RETENTION_MS (30 * UINT64_C(86400000))
+/* A commit has so many logs, and the rest of their last block. */
+#define COMMIT_LOGS 100
 
 int events_declare(struct cell_call *call, const char *topic)
 {
@@ -26,11 +29,11 @@ int events_declare(struct cell_call *call, const char *topic)
 					       .n_schema = chain_api_service.schema_len,
 					       .schema = chain_api_service.schema };
 
-	return stream_declare(cell_within_ms(call, PUBLISH_MS), &declared);
+	return stream_declare(cell_within_ms(call, DECLARE_MS), &declared);
 }
 
-static int batch_add(struct round *round, struct stream_batch *batch,
-		     const struct chain_contract *contract, struct contract_log log)
+static int log_publish(struct round *round, const struct chain_contract *contract,
+		       struct contract_log log)
 {
 	struct cell_arena *arena = cell_arena(round->call);
 	struct stream_message message = {
@@ -50,23 +53,29 @@ static int batch_add(struct round *round, struct stream_batch *batch,
 		return no_memory(cell_error_slot(round->call), "an event");
 	message.value = value.at;
 	message.n_value = value.len;
-	return cell_append(round->call, batch->n_messages, batch->messages, message);
+	return cell_after_commit_joined(round->call, &stream_ref, &stream_methods[0],
+					&(struct stream_batch){ .n_messages = 1,
+								.messages = &message });
 }
 
-static int range_publish(struct round *round, const struct chain_contract *contract,
-			 const struct log_range *range)
+static int range_commit(struct round *round, struct chain_contract *contract,
+			const struct log_range *range)
 {
-	struct stream_batch batch = { 0 };
-	int err = range->n_logs ? events_declare(round->call, contract->topic) : 0;
+	uint64_t n = 0;
+	int err = cell_txn_begin(round->call);
 
+	if (err)
+		return err;
 	for (size_t i = 0; !err && i < range->n_logs; i++) {
-		err = batch_add(round, &batch, contract, range->logs[i]);
-		if (err || (batch.n_messages < BATCH_MAX && i + 1 < range->n_logs))
+		if (range->logs[i].event.block > range->last)
 			continue;
-		err = stream_publish(cell_within_ms(round->call, PUBLISH_MS), &batch,
-				     &(struct stream_receipt){ 0 });
-		batch = (struct stream_batch){ 0 };
+		err = log_publish(round, contract, range->logs[i]);
+		n++;
 	}
+	contract->next_block = range->last + 1;
+	err = cell_txn_end(round->call, err ?: round_commit(round, NULL, 0));
+	if (!err)
+		round->worker->all->n_events += n;
 	return err;
 }
 
@@ -87,23 +96,25 @@ static int range_read(struct round *round, struct log_range *range)
 	return err;
 }
 
-/* Only a failed commit is an error, so that a broken topic stops no transaction. */
+/* Only a failed commit is an error, so that one contract does not stop the others. */
 static int contract_follow(struct round *round, struct chain_contract *contract)
 {
 	struct log_range range = { .address = contract->address,
 				   .first = contract->next_block };
-	const int err = range_read(round, &range) ?: range_publish(round, contract, &range);
+	int err = range_read(round, &range);
 
+	if (!err && range.n_logs)
+		err = events_declare(round->call, contract->topic);
 	if (err) {
 		(void)cell_fail(&round->trouble, err,
 				"the events of %s wait at block %" PRIu64 ": %s",
 				contract->name, range.first, cell_error(round->call)->text);
 		return 0;
 	}
-	round->worker->all->n_events += range.n_logs;
+	if (range.n_logs > COMMIT_LOGS)
+		range.last = range.logs[COMMIT_LOGS].event.block;
 	round->has_more |= range.last < round->confirmed;
-	contract->next_block = range.last + 1;
-	return round_commit(round, NULL, 0);
+	return range_commit(round, contract, &range);
 }
 
 int events_publish(struct round *round)

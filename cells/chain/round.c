@@ -37,7 +37,7 @@ static int anchor_move(struct round *round)
 		return cell_refuse(
 			round->call, CELL_UNAVAILABLE,
 			"the server lacks the confirmed block %" PRIu64
-			"; let it catch up, or for a new chain run: cell chain remove %s",
+			"; let it catch up, or for a new chain run: cell chain remove --force %s",
 			account->anchor_block, account->name);
 	if (*account->anchor_hash && strcmp(anchor.hash, account->anchor_hash) != 0)
 		return cell_refuse(
@@ -104,10 +104,10 @@ static int work_do(struct round *round, const char *node)
 	if (strcmp(round->account.holder, node) != 0)
 		round->account.lease_end_us = 0;
 	round->account.holder = node;
-	err = round_renew(round) ?: events_publish(round);
+	err = round_renew(round) ?: settle_all(round);
 	if (err)
 		return err;
-	err = settle_all(round) ?: send_all(round);
+	err = send_all(round) ?: events_publish(round);
 	worker->due = cell_time_now();
 	if (!round->has_more)
 		worker->due += (cell_time)round->account.poll_ms * 1000;

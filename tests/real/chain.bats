@@ -73,6 +73,8 @@ tables_restore() {
 	[ "$(cell call purse paid | jq -r .amount)" = $((n * (n + 1) / 2)) ]
 	until_so 120 prints "$(transfers)" heard
 	[ "$(n_events)" = "$n" ]
+	cell chain contract treasury token --topic history --from-block 2
+	until_so 120 prints "$n" n_events history
 	until_so 60 cell health chain
 }
 

@@ -45,6 +45,8 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	servers_at 1
 	until_so 60 cell secret share treasury
 	run ! is_redundant
+	mesh_on 2 sends 1
+	until_so 60 mesh_on 2 health_says 'cell chain allow'
 	for i in 1 2 3; do
 		until_so 60 mesh_on $i cell chain allow
 		mesh_on $i sends 1 2 3 4 5 3>&- &
@@ -73,7 +75,6 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	servers_new 4 5 6
 	cell -q restore mesh.tar
 	sends 8 7 6
-	until_so 60 health_says 'cell chain allow'
 	for i in 4 5 6; do
 		until_so 60 mesh_on $i cell chain allow
 	done

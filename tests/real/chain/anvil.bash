@@ -12,16 +12,17 @@ token_compile() (
 	"$ETH_TOOLS/node_modules/.bin/solcjs" Token.sol --abi --bin --base-path . --include-path "$ETH_TOOLS/node_modules"
 )
 
-# anvil_start: sets $url, which is that of proxy.py; $faults is its folder. $me has $key and all tokens.
+# anvil_start: sets $url, which is that of faulty_rpc.py; $faults is its folder. $me has $key and all tokens.
 anvil_start() {
+	local anvil=("$ETH_TOOLS"/node_modules/@foundry-rs/anvil-linux-*/bin/anvil)
 	faults=$BATS_TEST_TMPDIR/anvil
 	mkdir "$faults"
-	"$ETH_TOOLS"/node_modules/@foundry-rs/anvil-linux-*/bin/anvil --host 127.0.0.1 --port 0 --accounts 2 \
+	"${anvil[0]}" --host 127.0.0.1 --port 0 --accounts 2 \
 		--cache-path "$faults/cache" --config-out "$faults/config.json" &>"$faults/log" 3>&- &
 	anvil_pids=($!)
 	until_so 60 grep -q '127.0.0.1:[1-9]' "$faults/log"
 	anvil_port=$(sed -n 's/.*127.0.0.1://p' "$faults/log")
-	env -C "$faults" python3 -B "$CELL_TOP/tests/real/chain/proxy.py" "$anvil_port" &>"$faults/proxy.log" 3>&- &
+	env -C "$faults" python3 -B "$CELL_TOP/tests/real/chain/faulty_rpc.py" "$anvil_port" &>"$faults/proxy.log" 3>&- &
 	anvil_pids+=($!)
 	read -r key me stranger < <(jq -r '[.private_keys[0], .available_accounts[]] | join(" ")' "$faults/config.json")
 	token=$(rpc eth_sendTransactionSync "{from: \"$me\", data: \"0x$(<"$BATS_FILE_TMPDIR/Token_sol_Token.bin")\"}" |
@@ -72,5 +73,5 @@ account_set() {
 # record_of REFERENCE [FILTER]: by default, its state
 record_of() { cell chain list --json --reference "$1" | jq -r ".transactions[0] | ${2:-.state}"; }
 n_confirmed() { cell chain list --json -s confirmed -n 10000 | jq '.transactions | map(select(.is_foreign | not)) | length'; }
-n_events() { cell stream topics --json | jq '.. | select(.name? == "token-events").messages'; }
+n_events() { cell stream topics --json | jq --arg topic "${1:-token-events}" '.. | select(.name? == $topic).messages'; }
 health_says() { [[ $(cell health chain --json | jq -r '.instances[].reason') == *"$1"* ]]; }

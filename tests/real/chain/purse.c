@@ -58,7 +58,8 @@ static int paid(struct cell_call *call, struct payout *out)
 {
 	struct cell_uint256 balance;
 
-	return token_balance_of(call, payee, &balance) ?: cell_uint256_to_u64(balance, &out->amount);
+	return token_balance_of(call, payee, &balance)
+		       ?: cell_uint256_to_u64(balance, &out->amount);
 }
 
 [[stream::subscribe("token-events", retries = 100), db::atomic]]
@@ -66,7 +67,8 @@ static int note(struct cell_call *call, const struct token_log *in)
 {
 	struct token_transfer_event transfer;
 	struct heard row = { 0 };
-	const int err = token_transfer_event_decode(call, CELL_CHAIN_LOG(in), &transfer) ?: cell_uint256_to_u64(transfer.value, &row.amount);
+	const int err = token_transfer_event_decode(call, CELL_CHAIN_LOG(in), &transfer)
+				?: cell_uint256_to_u64(transfer.value, &row.amount);
 
 	return err ?: heard_insert(call, &row);
 }
