@@ -57,7 +57,8 @@ static int order_place(struct cell_call *call, struct purchase *purchase)
 		.input = purchase->input.at,
 	};
 	struct market_outcome outcome;
-	const int err = market_peer_execute(to_node(call, seller->node), &order, &outcome);
+	struct cell_call *timed = cell_within_ms(call, purchase->timeout_ms);
+	const int err = market_peer_execute(to_node(timed, seller->node), &order, &outcome);
 
 	if (err) {
 		purchase->failure = PURCHASE_SELLER_FAILED;

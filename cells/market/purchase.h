@@ -9,8 +9,9 @@ struct purchase {
 	const struct market_candidate *candidate;
 	uint64_t units; /* a call is 1; with 0 there is no cost and no receipt */
 	struct cell_bytes input;
-	const char *budget; /* the name of a sum that the whole mesh shares; or NULL */
-	uint64_t limit;     /* of that sum, in credits */
+	const char *budget;  /* the name of a sum that the whole mesh shares; or NULL */
+	uint64_t limit;      /* of that sum, in credits */
+	uint64_t timeout_ms; /* for the seller; the wait for the budget does not count */
 
 	/* purchase_run() sets these. They live in its call. */
 	struct cell_bytes output;

@@ -34,7 +34,7 @@ struct seller {
 };
 
 struct attempt {
-	struct buying *buying;
+	struct market *market;
 	struct seller *seller;
 	struct purchase purchase;
 	struct cell_branch *branch;
@@ -87,12 +87,14 @@ static int bid_add(struct buying *it, struct cell_call *call,
 		   const struct market_candidate *candidate)
 {
 	const struct attempt attempt = {
-		.buying = it,
+		.market = it->market,
 		.seller = seller_get(it->market, candidate->node),
 		.purchase = { .candidate = candidate,
 			      .units = it->demand->units,
 			      .input = it->demand->input,
 			      .budget = it->budget,
+			      .timeout_ms =
+				      it->demand->policy->timeout_ms ?: TIMEOUT_DEFAULT_MS,
 			      .limit = it->demand->policy->budget },
 	};
 	struct bid bid = { .mesh = candidate->quote->seller,
@@ -135,10 +137,8 @@ static int bids_add(struct buying *it, struct cell_call *call, bool needs_fresh)
 static int attempt_run(struct cell_call *call, void *userdata)
 {
 	struct attempt *attempt = userdata;
-	const struct buying *it = attempt->buying;
 
-	call = cell_within_ms(call, it->demand->policy->timeout_ms ?: TIMEOUT_DEFAULT_MS);
-	return purchase_run(it->market, call, &attempt->purchase);
+	return purchase_run(attempt->market, call, &attempt->purchase);
 }
 
 /* Returns an error only if no other seller would help. */

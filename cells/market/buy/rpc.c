@@ -87,12 +87,13 @@ static int load_from(struct market *market, struct cell_call *call, const struct
 		     const struct market_candidate *seller, struct cell_bytes *ret_data)
 {
 	struct purchase purchase = { .candidate = seller,
+				     .timeout_ms = LOAD_WAIT_MS,
 				     .input = lease_request(lease, NULL, cell_arena(call)) };
 	int err;
 
 	if (!purchase.input.at)
 		return no_memory(cell_error_slot(call), "a request");
-	err = purchase_run(market, cell_within_ms(call, LOAD_WAIT_MS), &purchase);
+	err = purchase_run(market, call, &purchase);
 	if (err && purchase.failure != PURCHASE_REFUSED)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "reading the object");

@@ -53,6 +53,38 @@ bool cell_market_wants(const struct cell_hook *hook, struct cell_call *,
 	       strcmp(outgoing->cell, client->policy.name) == 0;
 }
 
+static bool clients_are_equal(const struct cell_market_client *a,
+			      const struct cell_market_client *b)
+{
+	return a->agree == b->agree && a->policy.budget == b->policy.budget &&
+	       a->policy.max_price == b->policy.max_price &&
+	       a->policy.latency_ms == b->policy.latency_ms &&
+	       a->policy.timeout_ms == b->policy.timeout_ms &&
+	       strcmp(a->policy.capability ?: "", b->policy.capability ?: "") == 0;
+}
+
+/* Each source that includes the attribute has a hook, and only the first one runs. */
+static int client_check(const struct cell_market_client *client, struct cell_call *call,
+			const struct cell_outgoing *outgoing)
+{
+	for (const struct cell_linked *const *at = __start_cell_linked;
+	     at < __stop_cell_linked; at++) {
+		const struct cell_hook *other;
+
+		if ((*at)->kind != CELL_LINKED_HOOK)
+			continue;
+		other = cell_container_of(*at, const struct cell_hook, linked);
+		if (other->wants == cell_market_wants &&
+		    cell_market_wants(other, call, outgoing) &&
+		    !clients_are_equal(client, client_of(other)))
+			return cell_refuse_as(
+				call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+				"two market::buy for %s differ; keep one, in a header",
+				client->policy.name);
+	}
+	return 0;
+}
+
 /* The compiler does not see the marks of a message that comes from a .proto file. */
 static int outgoing_check(struct cell_call *call, const struct cell_outgoing *outgoing)
 {
@@ -104,7 +136,7 @@ int cell_market_around(const struct cell_hook *hook, struct cell_call *call,
 	struct market_buy_reply reply;
 	uint8_t *input;
 	size_t bound;
-	int err = outgoing_check(call, outgoing);
+	int err = client_check(client, call, outgoing) ?: outgoing_check(call, outgoing);
 
 	if (err)
 		return err;

@@ -191,7 +191,6 @@ static int remote_plan(struct cell_macro_work *work, const struct macro_attribut
 static int remote_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const char *cell = remote_cell(work);
-	/* The name is global, so that a second policy for one cell does not link. */
 	const char *name = print("cell_market_for_cell_%s", identifier_of(work, cell));
 	enum macro_query_result_outcome outcome;
 	struct cell_piece *piece;
@@ -205,8 +204,8 @@ static int remote_expand(struct cell_macro_work *work, const struct macro_attrib
 	err = personal_check_schema(work, mine, schema);
 	if (err)
 		return err;
-	piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_ONCE);
-	cell_piece_put(piece, "const struct cell_market_client %s = {\n", name);
+	piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE);
+	cell_piece_put(piece, "static const struct cell_market_client %s = {\n", name);
 	client_members_put(piece, cell);
 	cell_piece_put(piece, "};\nCELL_LINK_HOOK(%s_link, %s.hook);\n", name, name);
 	return 0;

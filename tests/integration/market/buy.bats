@@ -6,7 +6,7 @@ load buyers
 load "$CELL_TOP/tests/lib/follow"
 
 setup() {
-	buyers_start 3
+	mesh_apart=unrecorded buyers_start 3
 	sellers 3 2
 	sellers 5 3
 	until_so 60 prints 2 count_sellers math
@@ -26,7 +26,8 @@ teardown() { mesh_stop; }
 	mesh_on 1 once/squares 1 1
 	[ "$(behave 2 honest) $(behave 3) $(bought)" = "1 2 19" ]
 
-	mesh_on 1 cell -q restart market
+	mesh_on 1 cell -q retire market
+	mesh_on 1 cell -q run market
 	run ! mesh_on 1 once/squares 1 1
 	[[ $output == *"cell market refill once/math"* ]]
 	mesh_on 1 cell market refill once/math
@@ -48,7 +49,6 @@ teardown() { mesh_stop; }
 @test "a client of cell::remote buys without its user, and refuses personal data" {
 	mesh_on 2 cell -q run resilience
 	build 2 front front
-	printf '[cell]\nname = front\nexec = front\n[uses]\nmarket = app ticket\nauth = ticket\n' >front/front.cell
 	mesh_on 1 cell -q auth add --no-password ada
 	mesh_on 1 cell -q run ./front/front.cell
 	run -0 mesh_on 1 cell call --as ada front Ask
@@ -64,7 +64,7 @@ teardown() { mesh_stop; }
 	E
 	mesh_on 1 cell -q run security
 	build 1 post post
-	mesh_on 1 cell -q run ./post/post
+	mesh_on 1 cell -q run ./post/post.cell
 	printf '#include <cell/cell.h>\n[[cell::remote(post = "post"), market::buy(budget = 9)]];\n' >sender/sender.c
 	run ! build 1 sender sender
 	[[ $output == *"'to' in Letter has personal data"* ]]
@@ -78,7 +78,7 @@ teardown() { mesh_stop; }
 	cp number.h shares
 	build 2 halves halves
 	build 1 shares shares
-	mesh_on 2 cell -q run ./halves/halves
+	mesh_on 2 cell -q run ./halves/halves.cell
 	run -0 mesh_on 1 shares/shares
 	[ "${lines[*]} $(bought)" = "1 2 3 15" ]
 
@@ -89,6 +89,39 @@ teardown() { mesh_stop; }
 	E
 	mesh_on 1 cell -q run test
 	build 1 shares shares -DCELL_TEST
-	run -0 mesh_on 1 shares/shares
-	[ "${lines[*]} $(bought)" = "7 7 7 15" ]
+	cd shares
+	printf 'test:\n\t./shares >result\n' >Makefile
+	mesh_on 1 cell test
+	[ "$(xargs <result)" = "7 7 7" ]
+}
+
+is_far() {
+	mesh_on 1 cell market find math --json | jq -e '.candidates | any(.mesh == "m2" and .rtt_us > 110000)'
+}
+
+@test "a seller beyond the latency gets no call" {
+	buyer near 'budget = 20, latency = "100ms"'
+	mesh_between 1 2 delay 200ms
+	until_so 60 is_far
+	until_so 60 mesh_on 1 near/squares 1 1
+	[ "$(behave 2) $(behave 3)" = "0 1" ]
+}
+
+@test "two files may have the same policy for a cell, but not different ones" {
+	mkdir pair
+	echo '[[cell::remote(math = "math"), market::buy(budget = 9)]];' | tee pair/pair.c >pair/other.c
+	cat >>pair/pair.c <<-'E'
+		int main(void)
+		{
+			struct cell_call *call = cell_open("pair");
+			struct math_number n = { 3 };
+			return cell_exit(call, math_square(call, &n, &n));
+		}
+	E
+	build 2 pair pair other.c
+	mesh_on 1 pair/pair
+	sed -i 's/= 9/= 9, agree = 2/' pair/other.c
+	build 2 pair pair other.c
+	run ! mesh_on 1 pair/pair
+	[[ $output == *"two market::buy for math differ"* ]]
 }

@@ -13,22 +13,23 @@ buyers_start() {
 	cd "${home[1]}/work" || return
 }
 
-# build I FOLDER PROGRAM [FLAG...]: FOLDER/PROGRAM, on node I
+# build I FOLDER PROGRAM [FLAG...]: FOLDER/PROGRAM and its manifest, on node I
 build() (
 	project_enter "$2" "$3"
 	cp "$CELL_TOP"/tests/integration/market/buy/* .
+	sed -i "s/POLICY)/${policy:-})/" "$3.c"
+	printf '[cell]\nexec = %s\n[uses]\nmarket = app ticket\nmath = app\npost = app\nauth = ticket\n' "$3" >"$3.cell"
 	# shellcheck disable=SC2086 # lists of words
 	mesh_on "$1" cellc $flags -L"$CELL_BUILD/lib" "${@:4}" -o "$3" "$3.c" $main $libs
 )
 
 # buyer NAME POLICY: the program NAME/squares, whose budget is NAME/math
-buyer() { build 1 "$1" squares -DNAME="\"$1\"" -DPOLICY="$2"; }
+buyer() { policy=$2 build 1 "$1" squares -DNAME="\"$1\""; }
 
 # sellers PRICE I...
 sellers() {
 	local at
 	build 1 "price$1" math -DPRICE="$1"
-	printf '[cell]\nname = math\nexec = math\n' >"price$1/math.cell"
 	for at in "${@:2}"; do
 		mesh_on "$at" cell -q run "./price$1/math.cell"
 	done
