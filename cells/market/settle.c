@@ -32,6 +32,9 @@ static int member_get(struct cell_call *call, struct market_member *ret_member)
 	struct bft_overview ledger;
 	const int err = bft_status(cell_within_ms(call, PEER_WAIT_MS), &ledger);
 
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "settling needs a ledger; install the package cell-bft");
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "settling needs a ledger of cell-bft(1)");

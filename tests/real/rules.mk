@@ -44,7 +44,7 @@ $(abspath $(O))/cometbft/cometbft:
 # KILLS and SEED choose the kills.
 check-bft: everything $(TEST_TOOLS) $(COMETBFT)
 	@O=$(O) COMETBFT=$(COMETBFT) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh tests/real/bft.bats tests/real/bft_use.bats
+		sh tests/run.sh tests/real/bft.bats tests/real/bft_use.bats tests/real/market_settle.bats
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)

@@ -1,5 +1,6 @@
 # Several meshes that have accepted each other. Each has one node of tests/lib/mesh.bash, and the
 # others know mesh I as mI. End them with mesh_stop.
+# shellcheck disable=SC2154 # tests/lib/mesh sets them
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -1,0 +1,95 @@
+#!/usr/bin/env bats
+# Offers, quotes and receipts: cell-market(1), cell-market(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+bats_require_minimum_version 1.5.0
+
+load stall
+
+teardown() { mesh_stop; }
+
+# by_hand I METHOD: the owner of node I sends stdin to mesh 2's market, as its own market would
+by_hand() { mesh_on "$1" cell call market@mesh:m2 "$2" -; }
+
+# to_base64: the members of an object, which commands print as hexadecimal digits
+to_base64() {
+	python3 -c 'import base64, json, sys
+print(json.dumps({k: base64.b64encode(bytes.fromhex(v)).decode() for k, v in json.load(sys.stdin).items()}))'
+}
+
+# submit I [FILTER], order I [FILTER [MEMBERS]]: $receipt, or an order with $quote, after that change
+submit() { jq "${2:-.}" <<<"$receipt" | to_base64 | by_hand "$1" Submit; }
+order() {
+	jq "${2:-.}" <<<"$quote" | to_base64 |
+		jq "{quote: ., id: (\"a\" * 32), units: 1, timeMs: (now * 1000 | floor), input: \"CBU=\"} + {${3:-}}" |
+		by_hand "$1" Execute
+}
+
+# refused TEXT COMMAND...
+refused() {
+	run ! "${@:2}"
+	echo "$output"
+	[[ $output == *"$1"* ]]
+}
+
+@test "a call is sold for a quote, and a changed or repeated receipt is refused" {
+	markets_start 3
+	mkdir "${home[2]}/run/market.cell.d"
+	printf '[serves]\nremote = mesh:*/*\n' >"${home[2]}/run/market.cell.d/serves.conf"
+	stall_open 2 5
+	[ "$(mesh_on 2 cell market --json | jq -c '[.offers[].open]')" = '[true,true,false]' ]
+	[ "$(market_sellers 1 stall)" = 'm2 m2' ]
+	[ "$(market_sellers 1 fast:rack7)" = m2 ]
+	[ "$(market_sellers 1 fast:rack8)" = '' ]
+	run -2 mesh_on 1 cell market find 'a b'
+	refused 'only the cell market' mesh_on 1 cell call stall@mesh:m2 Twice '{"n": 1}'
+
+	buys 1 10
+	buys 1 10
+	refused 'cell market refill story/sums' buys 1 10
+	mesh_on 1 cell market refill story/sums
+	buys 1 10
+	[ "$(mesh_on 1 cell market scores --json | jq '.scores[0].good')" = 3 ]
+
+	# The bytes 28 05 30 01 are the price and the units.
+	receipt=$(mesh_on 1 cell market receipts m2 --json | jq '.receipts[0].receipt')
+	refused 'is counted already' submit 1
+	refused 'sale: the signature is wrong' submit 1 '.terms |= sub("28053001"; "28013001")'
+	refused 'sale: the signature is wrong' submit 1 '.terms |= .[:4] + "61" * 32 + .[68:]'
+	refused 'purchase: the signature is wrong' submit 1 '.buyer_signature = .seller_signature'
+	refused 'purchase: a signature of 0 bytes' submit 1 'del(.buyer_signature)'
+	until_so 60 prints m2 market_sellers 3 math
+	refused 'between other meshes' submit 3
+	signed=$(to_base64 <<<"$receipt")
+	own=$(jq '{purpose: "market sale", data: .terms}' <<<"$signed" |
+		mesh_on 1 cell call gateway cell.mesh.v1.Mesh/Sign - | jq .signature)
+	refused 'another mesh has signed it' by_hand 1 Submit <<<"$(jq ".seller_signature = $own" <<<"$signed")"
+
+	quote=$(mesh_on 1 cell market find math --json | jq '.candidates[0].proof')
+	refused 'the signature is wrong' order 1 '.quote |= sub("300538"; "300138")'
+	refused 'between other meshes' order 3
+	refused 'has no quote' by_hand 1 Execute <<<'{}'
+	refused 'a call is one unit' order 1 . 'units: 0'
+	refused 'sealed personal data' order 1 . 'input: "+qYJAA=="'
+	refused "only the node's owner" by_hand 1 GetStatement <<<'{}'
+	refused 'other meshes may not' by_hand 1 Buy <<<'{}'
+	[ "$(order 1 . 'input: ""' | jq -r .error)" = 'the number is missing' ]
+	order 1
+	refused ALREADY_EXISTS order 1
+
+	market_agrees 1 2
+	[ "$(market_line 2 1 '[.sold.credits, .unsigned_credits, .balance]')" = '[15,5,15]' ]
+	mesh_on 1 cell market statement | grep -E '^m2 +15 +0 +0 +0 +0 +-15 +agrees$'
+	refused 'settling needs a ledger' mesh_on 1 cell market settle m2
+	mesh_on 2 cell call market Collect | jq -e '.samples[] | select(.name == "cell_market_sold_credits").value == 15'
+	mesh_on 2 cell health market
+
+	mesh_on 2 cell -q retire stall
+	refused 'is not on offer now' order 1
+	[ "$(market_sellers 1 stall)" = '' ]
+	mesh_on 1 cell mesh rename m2 m9
+	[ "$(market_line 1 9 .balance)" = -15 ]
+	mesh_on 1 cell mesh revoke m9
+	run -3 mesh_on 1 cell market statement m9
+	[ "$(mesh_on 1 cell market receipts "${keys[2]}" -n 2 --json | jq '.receipts | length')" = 2 ]
+}

@@ -1,0 +1,39 @@
+# The seller stall, and purchases from it.
+# shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/integration/market/markets"
+
+twice=cell.stall.v1.Stall/Twice
+
+# stall_build FOLDER PRICE [HOURS]: by default it is open for the next hours in Kolkata
+stall_build() {
+	local from=$CELL_TOP/tests/integration/market hour
+	hour=$(TZ=Asia/Kolkata date +%-H)
+	compile_setup
+	mkdir -p "$1"
+	sed "s/PRICE/$2/; s/HOURS/${3:-$hour-$(((hour + 2) % 24))}/" "$from/stall.proto" >"$1/stall.proto"
+	protoc -I "$1" -I "$CELL_TOP/proto" --cell_out="$1" "$1/stall.proto"
+	cc $flags -I "$1" -o "$1/stall" "$from/stall.c" "$1/stall.cell.c" $libs
+	printf '%s\n' '[cell]' 'exec = stall' 'capabilities = rack7' '[serves]' 'remote = mesh:*/*' >"$1/stall.cell"
+}
+
+# stall_open I PRICE: node I sells, and node 1 finds it
+stall_open() {
+	stall_build "${home[$1]}/stall" "$2"
+	mesh_on "$1" cell -q run "${home[$1]}/stall/stall.cell"
+	until_so 60 stall_is_found "$2"
+}
+stall_is_found() {
+	mesh_on 1 cell market find math --json | jq -e --argjson price "$1" 'any(.candidates[]; .quote.price == $price)'
+}
+
+# buys I [BUDGET]: node I buys twice 21, and gets 42
+buys() {
+	local request='{"policy": {"program": "story", "name": "sums", "budget": '${2:-1000000}'},
+		"method": "'$twice'", "input": "CBU="}'
+	mesh_on "$1" cell call market Buy "$request" | grep -q CCo=
+}
+
+# health_says I TEXT
+health_says() { [[ $(mesh_on "$1" cell health market --json | jq -r '.instances[].reason') == *"$2"* ]]; }

@@ -1,0 +1,45 @@
+#!/usr/bin/env bats
+# `cell market settle`, on a ledger with CometBFT. Run it with `make check-bft`.
+# shellcheck disable=SC2154 # the helpers set them
+
+bats_require_minimum_version 1.5.0
+
+load "$CELL_TOP/tests/integration/market/stall"
+load "$CELL_TOP/tests/lib/bft"
+
+teardown() { mesh_stop; }
+
+settle() { mesh_on 1 cell market settle m2 --json | jq .paid; }
+credits_are() { prints "$1" ledger_says 2 '[.members[].credits]'; }
+
+@test "each credit is paid once: after a repeat, a race and a kill" {
+	local racers=()
+	markets_start 2
+	ledger_found 1 2
+	stall_open 2 300
+	buys 1
+	[ "$(settle)" = 300 ]
+	[ "$(settle)" = 0 ]
+	[ "$(market_line 2 1 '[.check, .received, .balance]')" = '["agrees",300,0]' ]
+
+	buys 1
+	for _ in 1 2 3; do
+		mesh_begin 1 cell market settle m2
+		racers+=("$begun")
+	done
+	mesh_await "${racers[@]}"
+	until_so 60 credits_are '[400,1600]'
+
+	# A market that dies after its transfer leaves a payment that neither side has counted.
+	buys 1
+	mesh_on 1 cell call bft Transfer '{"to": "m2", "amount": 300, "reference": "'"market ${keys[1]} ${keys[2]} 600"'"}'
+	mesh_on 1 node_kill market
+	until_so 60 prints 0 settle
+	[ "$(market_line 2 1 '[.check, .received, .balance]')" = '["agrees",900,0]' ]
+
+	buys 1
+	run ! mesh_on 1 cell market settle m2
+	[[ $output == *'fewer than 300 credits'* ]]
+	[ "$(market_line 1 2 '[.check, .paid, .balance]')" = '["agrees",900,-300]' ]
+	credits_are '[100,1900]'
+}
