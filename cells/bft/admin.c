@@ -208,19 +208,29 @@ static int join(struct cell_call *call, void *self, const struct bft_charter *in
 	return join_check(bft, call, in) ?: comet_check(err) ?: ledger_enter(bft, call, in, &id);
 }
 
+static bool needs_every_vote(const struct ledger *ledger)
+{
+	return head_quorum(&ledger->head) == ledger->head.n_members;
+}
+
 /* Start CometBFT anew, with a key that may vote. */
 static int takeover_prepare(struct bft *bft, struct cell_call *call)
 {
 	struct cell_error *err = cell_error_slot(call);
 	struct ledger *ledger = bft->ledger;
+	bool is_accused;
 	enum role role;
 	int r = 0;
 
 	comet_restart(&bft->comet);
 	ledger->progress_ms = clock_ms(CLOCK_MONOTONIC);
 	role = keys_role(bft, call);
-	if (role == ROLE_RESTORED || role == ROLE_REPLACED ||
-	    (role == ROLE_VALIDATOR && member_is_accused(ledger_self(ledger))))
+	is_accused = role == ROLE_VALIDATOR && member_is_accused(ledger_self(ledger));
+	if (is_accused && needs_every_vote(ledger))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "a ledger of fewer than four cannot replace a key; "
+				   "found a successor, see cell-bft(7)");
+	if (is_accused || role == ROLE_RESTORED || role == ROLE_REPLACED)
 		r = keys_renew(&bft->keys, err);
 	return r ?: keys_allow_votes(&ledger->id, err);
 }
@@ -238,8 +248,7 @@ static int take_over(struct cell_call *call, void *self, const struct bft_init_r
 	r = listen_save(in, err) ?: takeover_prepare(bft, call);
 	if (r < 0)
 		return r;
-	if (!keys_are_current(bft) &&
-	    head_quorum(&bft->ledger->head) == bft->ledger->head.n_members)
+	if (!keys_are_current(bft) && needs_every_vote(bft->ledger))
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"a ledger of fewer than four cannot replace a validator; this node only "

@@ -4,7 +4,7 @@
 # ledger_install I: give node I its CometBFT
 ledger_install() {
 	local bin=${home[$1]}/state/bft.shipped/bin
-	mkdir -p -m 755 "$bin"
+	install -d "$bin"
 	cp "${COMETBFT:?run make check-bft}" "$bin/cometbft"
 }
 

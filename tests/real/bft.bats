@@ -89,6 +89,7 @@ kills() {
 	# Each block now needs the new key.
 	mesh_kill 3
 	bft 1 put note five
+	rm -r "${home[3]}"/state/bft.shipped/ledgers/*/{blocks,store}
 	mesh_again 3
 	mesh_down 5
 	mesh_again 4

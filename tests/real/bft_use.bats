@@ -20,7 +20,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	mesh_up 3
 	HEARTBEAT=10s ledger_found 1 3
 	until_so 30 prints "${name[1]}" ledger_says 2 .node
-	mesh_on 1 cell bft
+	[[ $(bft 2) == *running*m3*1000* ]]
 	run -3 bft 2 get lock
 	bft 2 put --if-version 0 lock mine
 	run ! bft 3 put --if-version 0 lock theirs
@@ -41,7 +41,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	[ "$(ledger_says 2 '[.members[].credits]')" = '[970,1030]' ]
 
 	bft 2 init second "${ip[2]}:26656" >card
-	bft 2 found other card >other
+	bft 2 found trade2 card >other
 	run -7 bft 2 join other
 	mesh_kill 1
 	run ! bft 2 get lock
@@ -56,7 +56,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	ledger_found 1 2
 	bft 2 transfer m1 7 first
 	mesh_on 2 cell -q backup two.tar
-	bft 1 found --successor early "${home[1]}/card" >early
+	bft 1 found --successor trade2 "${home[1]}/card" >early
 	until_so 90 bft 1 put note kept
 	run -7 bft 1 join early
 	mesh_down 1
@@ -77,7 +77,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 		bft "$i" init "m$i" "${ip[i]}:26656" >"card$i"
 	done
 	ledger_install 3
-	bft 1 found --successor --credits 5 --heartbeat 1s next card? >next
+	bft 1 found --successor --credits 5 --heartbeat 1s trade2 card? >next
 	ledger_join next 1 2 3
 	[ "$(bft 3 get note)" = kept ]
 	bft 2 transfer m1 7 first
@@ -95,6 +95,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	run ! dd if=/dev/zero of="$disk/ballast" bs=1M
 	run -4 bft 1 put large "$(printf %60000s .)"
 	run -8 mesh_on 1 cell health bft
+	[[ $output == *'disk is full'* ]]
 	rm "$disk/ballast"
 	ledger_await running 1
 	[ "$(bft 1 get note)" = kept ]
@@ -102,7 +103,7 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	mesh_up 2
 	bft 2 init m2 "${ip[1]}:26656" >card
 	ledger_install 2
-	bft 2 found other card >other
+	bft 2 found trade2 card >other
 	bft 2 join other
 	ledger_await failed 2
 	run -8 bft 2 status

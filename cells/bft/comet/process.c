@@ -15,11 +15,14 @@
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 
 /* CometBFT's own pauses between tries grow to hours, so we tell it to dial. */
 #define DIAL_MS 10000
-/* After some faults, such as a full disk, it lives on without consensus. */
-#define STUCK_MS 180000
+/* After a failed write, it lives on without consensus. So we end it before the disk is
+ * full, and after so long without a block. */
+#define FREE_MIB_MIN 32
+#define STUCK_MS     180000
 
 struct output {
 	char line[1024];
@@ -45,6 +48,18 @@ int comet_check(struct cell_error *err)
 			err, CELL_FAILED_PRECONDITION,
 			"CometBFT is not installed; run: GOBIN=%s/bin go install " COMET_MODULE,
 			cell_state_folder());
+	return 0;
+}
+
+static int disk_check(struct cell_error *err)
+{
+	struct statvfs disk;
+
+	if (statvfs(".", &disk) == 0 &&
+	    (uint64_t)disk.f_bavail * disk.f_frsize < FREE_MIB_MIN << 20)
+		return cell_fail(err, -ENOSPC,
+				 "the disk is full; the validator needs %d MiB free in %s",
+				 FREE_MIB_MIN, cell_state_folder());
 	return 0;
 }
 
@@ -147,7 +162,7 @@ static bool should_run(const struct bft *bft, struct cell_call *call)
 	return role != ROLE_RESTORED;
 }
 
-/* Returns an error if it has ended by itself. */
+/* Returns an error if it has ended by itself, or cannot go on. */
 static int process_watch(struct bft *bft, struct cell_call *call, int fd)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -157,7 +172,10 @@ static int process_watch(struct bft *bft, struct cell_call *call, int fd)
 
 	while (bft->comet.pid && should_run(bft, call)) {
 		const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+		const int r = disk_check(cell_error_slot(call));
 
+		if (r < 0)
+			return r;
 		if (now_ms > started_ms + STUCK_MS &&
 		    now_ms > bft->ledger->progress_ms + STUCK_MS)
 			break;
@@ -183,9 +201,11 @@ static int process_run(struct bft *bft, struct cell_call *call)
 {
 	struct cell_error *err = cell_error_slot(call);
 	cell_cleanup(fd_close) int fd = -1;
-	const int r = comet_check(err) ?: config_write(bft, call) ?: process_start(&bft->comet, &fd, err);
+	const int r = comet_check(err) ?: disk_check(err) ?: config_write(bft, call);
 
-	return r ?: process_watch(bft, call, fd);
+	if (r < 0)
+		return r;
+	return process_start(&bft->comet, &fd, err) ?: process_watch(bft, call, fd);
 }
 
 static void supervise(struct cell_call *call, void *userdata)
