@@ -22,18 +22,20 @@
 #define MS UINT64_C(1000000)
 /* A call that finds an older plan starts a task, which gets the next one. */
 #define REFRESH_NS (250 * MS)
-/* An older plan is not used, as a rollout may have moved on. */
+/* A call waits for the next one after this time, as a rollout may have moved on. */
 #define EXPIRE_NS (1000 * MS)
 #define ASK_MS    400
+/* The last plan serves so long while the resolver is slow, or restarts. */
+#define KEEP_NS (5000 * MS)
 
 /* The plan for one method of one cell. */
 struct cached_plan {
 	struct cached_plan *next;
 	struct steering_method method; /* its texts are in `names` */
 	uint32_t hash;
-	struct steering_plan plan; /* in `arena`; empty if the resolver has not answered */
+	const struct steering_plan *plan; /* in `arena`; or NULL */
 	struct cell_arena arena;
-	uint64_t asked_ns;
+	uint64_t asked_ns, answered_ns;
 	bool is_fetching;
 	struct condition fetched;
 	uint64_t random;
@@ -91,12 +93,14 @@ static void plan_fetch(struct cell_call *call, void *userdata)
 	struct steering_plan plan;
 	int r = steering_get_plan(cell_within_ms(resolver, ASK_MS), &cached->method, &plan);
 
-	cell_arena_reset(&cached->arena);
-	if (r == 0)
-		r = message_copy(&cached->arena, &steering_plan_type, &plan, &cached->plan,
-				 NULL);
-	if (r < 0)
-		cached->plan = (struct steering_plan){ 0 };
+	if (r == 0 || asked_ns - cached->answered_ns >= KEEP_NS) {
+		cell_arena_reset(&cached->arena);
+		cached->plan = NULL;
+	}
+	if (r == 0) {
+		cached->plan = message_clone(&cached->arena, &steering_plan_type, &plan);
+		cached->answered_ns = asked_ns;
+	}
 	cached->asked_ns = asked_ns;
 	cached->is_fetching = false;
 	condition_wake(&cached->fetched);
@@ -137,7 +141,7 @@ static const struct steering_target *target_choose(struct cached_plan *cached,
 						   const struct cell_outgoing *outgoing)
 {
 	const struct cell_arena_mark mark = cell_arena_mark(arena);
-	const struct steering_layout *layout = cached->plan.layout;
+	const struct steering_layout *layout = cached->plan->layout;
 	const struct steering_target *target;
 	struct cell_bytes request = { 0 };
 
@@ -148,7 +152,7 @@ static const struct steering_target *target_choose(struct cached_plan *cached,
 	} else if (layout && layout->key_field) {
 		request = message_encode(arena, outgoing->method->in, outgoing->in);
 	}
-	target = steer_choose(&cached->plan, request, random_next(&cached->random));
+	target = steer_choose(cached->plan, request, random_next(&cached->random));
 	cell_arena_rewind(arena, mark);
 	return target;
 }
@@ -173,7 +177,7 @@ static struct connection *preferred_connect(struct cell_call *call,
 	if (!rt->resolver[0] || is_directed(call, outgoing))
 		return NULL;
 	cached = plan_get(call, outgoing->cell, outgoing->method);
-	if (!cached || !plan_await(cached, call))
+	if (!cached || !plan_await(cached, call) || !cached->plan)
 		return NULL;
 	target = target_choose(cached, cell_arena(call), outgoing);
 	if (!target || runtime_connect(rt, call, target->name, target->instance,
