@@ -161,6 +161,19 @@ static int column_check(const struct data *data, const struct table_column *colu
 		      member->at->name, data->table, column->name);
 }
 
+static int home_check(const struct data *data, const struct table_column *column)
+{
+	struct cell_macro_member member;
+
+	if (member_find(data, &(struct guess){ .word = column->name }, &member))
+		return column_check(data, column, &member);
+	cell_macro_warn(data->work, data->mine,
+			"struct %s has no member '%s', so callers must guess the row's home",
+			data->message->tag, column->name);
+	cell_macro_note(data->work, "add that member; see place-macros(7)");
+	return 0;
+}
+
 int data_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 	       const char *text, const char **ret_store)
 {
@@ -185,6 +198,8 @@ int data_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 
 		if (column->number == table_shard_column(table))
 			r = column_check(&data, column, &data.key);
+		else if (column->number == table_home_column(table))
+			r = home_check(&data, column);
 		if (r < 0)
 			return r;
 	}

@@ -76,6 +76,10 @@ int answer_remember(const struct read *read)
 	    !table_mode_set(&table, read->mode, (uint32_t)read->shard_column + 1,
 			    read->regions, arena))
 		return -ENOMEM;
+	for (size_t i = 0; i < read->n_columns; i++)
+		if (read->home == &read->columns[i].column &&
+		    !table_home_set(&table, columns[i].number, arena))
+			return -ENOMEM;
 	facts = message_encode(arena, &reader_facts_type,
 			       &(struct reader_facts){ .cell = read->provider->cell,
 						       .table = &table });
