@@ -369,6 +369,10 @@ bench bench-check bench-graphql: $(BENCH_GRAPHQL)/gqlgen/server $(BENCH_GRAPHQL)
 bench-graphql: all
 	O=$(O) tests/bench/graphql.sh
 
+.PHONY: bench-near
+bench-near: all
+	O=$(O) tests/bench/near.sh
+
 .PHONY: bench-blob
 bench-blob: all
 	O=$(O) tests/bench/blob.sh
@@ -440,6 +444,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/logins.sh -n 1
 	O=$(O) tests/bench/guards.sh -n 1
 	O=$(O) tests/bench/cache.sh -q
+	O=$(O) tests/bench/near.sh -q
 	O=$(O) ROUNDS=1 TURN=1 tests/bench/collab.sh 1x2x10
 	O=$(O) tests/bench/attributes.sh -q
 	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60

@@ -13,11 +13,13 @@ load "$CELL_TOP/tests/lib/consensus"
 # replicas_start MEMBERS NODES [CONF-LINE...]: a mesh whose nodes all run celldb and trust each
 # other. The first MEMBERS form a cluster; 0 = there is none. For a network that can be cut, set
 # mesh_apart=unrecorded before. The test's own folder becomes the current one.
+# $consensus_conf has lines for consensus.conf.
 replicas_start() {
 	local i
 	compile_setup
 	cd "$BATS_TEST_TMPDIR" || return
 	mesh_start "$2" "replicas = *" "${@:3}"
+	[ -z "${consensus_conf:-}" ] || consensus_set "$consensus_conf"
 	(($1 == 0)) || consensus_start "$1"
 	for i in "${!home[@]}"; do
 		mesh_on "$i" cell -q run celldb

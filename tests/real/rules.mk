@@ -11,6 +11,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 HEAVY_CHECKS += check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market
 HEAVY_CHECKS += check-bft
+HEAVY_CHECKS += check-place
 HEAVY_CHECKS += check-ml check-ai
 HEAVY_CHECKS += check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -69,6 +70,9 @@ check-stream-backlog: everything $(TEST_TOOLS)
 check-market: everything $(TEST_TOOLS)
 	@O=$(O) TASKS=$(or $(TASKS),1000) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/integration/market/agree.bats
+
+check-place: everything $(TEST_TOOLS)
+	@O=$(O) JOBS=1 TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/real/near.bats
 
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats

@@ -13,7 +13,7 @@ work=$BATS_TEST_TMPDIR
 # shop_build: both versions, in $work/v1 and $work/v2, on a developer's own node
 shop_build() (
 	local version cell
-	local -A more=([billing]=${has_sales:+-DSALES sales.c} [front]=${has_sales:+notice.c delay.c})
+	local -A more=([billing]=${has_sales:+-DSALES sales.c} [front]=${has_sales:+-DPLACE notice.c delay.c})
 	NODE_NAME=developer$$ node_start
 	trap node_stop EXIT
 	cell -q secret set motto <<<unused
@@ -158,6 +158,8 @@ projections_equal_events() {
 	sums=$(sql front 'SELECT sum(cents) FROM purchase GROUP BY customer ORDER BY customer') || return
 	same 'events' "$sums" "$(visit "${live[0]}" '/accounts/[1-8]' | jq -r .cents)" || return
 	same 'projection' "$sums" "$(sql front 'SELECT cents FROM balance ORDER BY id')" || return
+	[ -z "$has_sales" ] ||
+		same 'calls near their rows' "$sums" "$(visit "${live[-1]}" '/customers/[1-8]' | jq -r .cents)" || return
 	same 'sharded table' "$sums" "$(sql front 'SELECT cents FROM customer ORDER BY id')"
 }
 

@@ -240,3 +240,17 @@ static int about(struct cell_call *call, struct facts *out)
 	out->page_size = (int32_t)page_size(call);
 	return motto(call, &out->motto);
 }
+
+#ifdef PLACE
+[[cell::handler, place::near(data = "customer:{id}"), place::budget("5s"),
+  http::get("/customers/{id}", public = true)]]
+static int customer_show(struct cell_call *call, const struct number *in, struct charged *out)
+{
+	struct customer customer;
+	int err = customer_get(call, in->id, &customer);
+
+	if (!err)
+		out->cents = customer.cents;
+	return err;
+}
+#endif
