@@ -23,15 +23,16 @@ prices() {
 	done
 	until_so 30 prints "$*" prices_known $#
 }
-prices_known() { cell topology --json | jq -r "[.nodes | sort_by(.name)[:$1][].labels.price] | join(\" \")"; }
+prices_known() { cell topology --json | jq -r "[.nodes | sort_by(.node)[:$1][].labels.price] | join(\" \")"; }
 instances() { cell discover shop --json | jq -c '[.instances[] | [.node, .instance]] | sort'; }
 health_says() { [[ $(cell health shop 2>&1) == *"$1"* ]]; }
 
 @test "it takes the cheapest node within the budget, and moves only for a fifth" {
-	regions_start_far 400
+	regions_start 3
+	regions_tell asia delay 200ms
 	prices 200 100 105 300 1
 	build -DCHEAP
-	until_so 60 eval "cell topology --json | jq -e '.nodes[] | select(.name == \"${name[5]}\") | .rtt_us > 300000'"
+	until_so 60 eval "cell nucleus --json | jq -e '.nodes[] | select(.node == \"${name[5]}\") | .rtt_us > 300000'"
 	run -2 cell deploy . --move-after 1ms
 	run -0 cell deploy . --move-after 1s
 	[[ $output == *"warning: shop: Add has a budget of 250 ms, but the round trip from a caller on ${name[5]} to ${name[2]}"* ]]

@@ -11,28 +11,14 @@ load "$CELL_TOP/tests/lib/replicas"
 
 # regions_start MEMBERS [CONF-LINE...]: the first MEMBERS nodes form the consensus cluster.
 # Node I is in ${region[I]}. There is no delay yet.
-regions_start() { regions_start_first 5 "$@"; }
-
-# regions_start_far MS: the same with 3 members. A round trip to asia takes MS from the start,
-# since the nodes need minutes to believe that a link has become slower.
-regions_start_far() {
-	regions_start_first 4 3
-	mesh_up 5 "deployers = node1-$$"
-	regions_tell asia delay "$(($1 / 2))ms"
-	mesh_join 5
-	until_so 60 mesh_sees 1 5
-	export CELL_RUNDIR=${home[1]}/run CELL_STATEDIR=${home[1]}/state
-}
-
-# regions_start_first NODES MEMBERS [CONF-LINE...]
-regions_start_first() {
+regions_start() {
 	local i
 	region=([1]=eu eu eu us asia)
 	for i in "${!region[@]}"; do
 		conf[i]="labels = region=${region[i]}"
 	done
 	mesh_apart=unrecorded
-	replicas_start "$2" "$1" "deployers = node1-$$" "observers = node1-$$" "${@:3}"
+	replicas_start "$1" 5 "deployers = node1-$$" "observers = node1-$$" "${@:2}"
 	export CELL_RUNDIR=${home[1]}/run CELL_STATEDIR=${home[1]}/state
 }
 
@@ -54,17 +40,6 @@ regions_apart() { regions_tell . delay "$(($1 / 2))ms"; }
 # regions_cut REGION: it reaches no other region, until regions_heal REGION. The delay stays.
 regions_cut() { regions_tell "$1" cut; }
 regions_heal() { regions_tell "$1" heal; }
-
-# regions_measured I MS: node I expects MS or more to other regions, and less to its own.
-# Use it with until_so.
-regions_measured() {
-	local j far=
-	for j in "${!region[@]}"; do
-		[ "${region[j]}" = "${region[$1]}" ] || far+="${name[j]} "
-	done
-	[ "$(mesh_on "$1" cell topology --json |
-		jq -j "[.nodes[] | select(.rtt_us >= $2 * 1000) | .name + \" \"] | sort[]")" = "$far" ]
-}
 
 # regions_label I KEY=VALUE...: node I has these labels beside its region
 regions_label() {
