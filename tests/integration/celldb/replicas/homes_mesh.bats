@@ -55,12 +55,13 @@ people_start() {
 	refuses "no member of the consensus cluster is in the region 'mars'" put_on 1 mars 1 MARK-MARS
 	# This looks for the marker in all regions, and commits in two phases.
 	until_so 60 mesh_on 5 ./people credit MARK-EU true
-	mesh_on 5 ./people add eu 100 3000 "MARK-EU$(printf %0200d 0)"
-	db_on 5 sql "SELECT name FROM customer ORDER BY name" | grep -c MARK-EU
+	# A large commit travels in parts.
+	until_so 60 mesh_on 5 ./people add eu 100 199 "MARK-EU$(printf %08000d 0)"
+	until_so 60 db_on 5 sql "SELECT name FROM customer ORDER BY name" | grep -c MARK-EU
 	refuses "out of their regions" db_on 4 replicate customer --to local
 	log=$(consensus_on 1 logs --json | jq -r '.logs[] | select(.name == "home-eu-0@eu") | .log')
 	refuses "stay in the region 'eu'" consensus_on 1 place "$log" --all
-	mesh_on 4 cell backup "${home[4]}/node.tar" >said
+	until_so 60 mesh_on 4 cell backup "${home[4]}/node.tar" >said
 	grep -q "region eu" said
 	grep -q MARK-US "${home[4]}/node.tar"
 
@@ -78,7 +79,7 @@ people_start() {
 	until_so 90 removes 3 4
 	until_so 90 is_on eu 1 2
 	until_so 60 put_on 5 eu 22 MARK-EU
-	until_so 60 prints 2943 db_on 5 count customer
+	until_so 60 prints 142 db_on 5 count customer
 	[ "$(holders_of MARK-EU)" = "1 2 3" ]
 	[ "$(holders_of MARK-US)" = 4 ]
 	[ -z "$(holders_of MARK-MARS)" ]
@@ -136,7 +137,7 @@ people_start() {
 	mesh_wait 2
 	consensus_start 2
 	until_so 90 prints 40 db_on 1 count customer
-	mesh_on 2 ./people add eu 21 21 MARK-EU
+	until_so 60 mesh_on 2 ./people add eu 21 21 MARK-EU
 	[ "$(holders_of MARK-EU)" = 1 ]
 	[ "$(holders_of MARK-US)" = 2 ]
 }

@@ -39,7 +39,10 @@ struct [[db::table(replicate = "sharded", key = id, home = region)]] customer {
 			.region = region, .id = id, .name = name, .pin = "1234"
 		};
 
-		err = customer_insert(call, &row);
+		/* A story may repeat a commit whose answer was lost. */
+		err = customer_get(call, region, id, &(struct customer){ 0 });
+		if (err == CELL_NOT_FOUND)
+			err = customer_insert(call, &row);
 	}
 	return err;
 }
