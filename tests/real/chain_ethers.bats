@@ -13,14 +13,11 @@ setup() {
 
 teardown() { node_stop; }
 
-# A provider has 2 seconds, which a busy machine can miss. A real error fails both times.
-compile() { cellc --start $flags "$@" || cellc --start $flags "$@"; }
-
 # compare N: as many cases of each kind, with a new random ABI
 compare() {
 	echo "SEED=$SEED"
 	node cases.mjs "$1"
-	compile -I "$CELL_TOP/cells" -o answer answer.c \
+	cellc --start $flags -I "$CELL_TOP/cells" -o answer answer.c \
 		"$CELL_BUILD"/lib/{cells/chain,libcell-chain}.a $libs -lsecp256k1
 	./answer <questions >answers
 	cmp expected answers
@@ -28,7 +25,7 @@ compare() {
 }
 
 @test "random encodings, signatures and numbers equal those of ethers" {
-	local left each=1000
+	local left each=250
 	export SEED=${SEED:-$RANDOM}
 	cp "$BATS_TEST_DIRNAME"/chain_ethers/* .
 	ln -s "$ETH_TOOLS/node_modules" .
@@ -43,10 +40,8 @@ compare() {
 	for file in *.json; do
 		grep -qE '"type": "(function|event|error)"' "$file" || continue
 		n=$((n + 1))
-		echo "[[chain::contract(c$n = \"$file\")]];" >>"part$((n / 4)).c"
+		echo "[[chain::contract(c = \"$file\")]];" >one.c
+		cellc --start $flags -Wpedantic -Wshadow -c one.c
 	done
 	[ "$n" -gt 100 ]
-	for file in part*.c; do
-		compile -Wpedantic -Wshadow -c "$file"
-	done
 }

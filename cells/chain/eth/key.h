@@ -22,7 +22,6 @@ int eth_key_parse(const char *text, size_t len, struct eth_key *ret_key,
 		  struct cell_error *err);
 void eth_key_wipe(struct eth_key *key);
 
-/* Sign HASH with the nonce of RFC 6979, and the low s of EIP-2. Returns 0 or CELL_INTERNAL.
- */
+/* Sign with the nonce of RFC 6979, and the low s of EIP-2. Returns 0 or CELL_INTERNAL. */
 int eth_key_sign(const struct eth_key *key, struct cell_bytes32 hash,
 		 struct eth_signature *ret_signature, struct cell_error *err);

@@ -1,5 +1,4 @@
-/* Writes Ethereum's recursive length prefix encoding. A failure sticks in the buffer. Pure.
- */
+/* Ethereum's recursive length prefix encoding. The buffer remembers a failure. Pure. */
 #pragma once
 
 #include <cell/chain.h>

@@ -5,9 +5,6 @@
 #include <errno.h>
 
 #define TYPE_EIP_1559 "\x02"
-/* In EIP-155, v is this, twice the chain id, and the parity. */
-#define V_BASE       35
-#define CHAIN_ID_MAX ((UINT64_MAX - V_BASE - 1) / 2)
 
 static void access_put(struct strbuf *out, const struct eth_access *access, size_t n)
 {
@@ -26,47 +23,6 @@ static void access_put(struct strbuf *out, const struct eth_access *access, size
 	rlp_put_list(out, &entries);
 }
 
-/* Both kinds have these fields, in this order. */
-static void common_put(struct strbuf *out, const struct eth_transaction *it)
-{
-	rlp_put_number(out, it->max_fee);
-	rlp_put_number(out, cell_uint256_of(it->gas));
-	rlp_put_bytes(out, it->to.bytes, sizeof it->to);
-	rlp_put_number(out, it->value);
-	rlp_put_bytes(out, it->data.at, it->data.len);
-}
-
-static void signature_put(struct strbuf *out, uint64_t base,
-			  const struct eth_signature *signature)
-{
-	rlp_put_number(out, cell_uint256_of(base + signature->y_parity));
-	rlp_put_number(out, signature->r);
-	rlp_put_number(out, signature->s);
-}
-
-static void eip_155_put(struct strbuf *out, const struct eth_transaction *it,
-			const struct eth_signature *signature)
-{
-	rlp_put_number(out, cell_uint256_of(it->nonce));
-	common_put(out, it);
-	if (signature)
-		signature_put(out, V_BASE + 2 * it->chain_id, signature);
-	else
-		signature_put(out, it->chain_id, &(struct eth_signature){ 0 });
-}
-
-static void eip_1559_put(struct strbuf *out, const struct eth_transaction *it,
-			 const struct eth_signature *signature)
-{
-	rlp_put_number(out, cell_uint256_of(it->chain_id));
-	rlp_put_number(out, cell_uint256_of(it->nonce));
-	rlp_put_number(out, it->priority_fee);
-	common_put(out, it);
-	access_put(out, it->access, it->n_access);
-	if (signature)
-		signature_put(out, 0, signature);
-}
-
 /* Without a SIGNATURE, it gives the bytes to sign. */
 static int encode(struct cell_arena *arena, const struct eth_transaction *it,
 		  const struct eth_signature *signature, struct cell_bytes *ret_bytes,
@@ -74,12 +30,21 @@ static int encode(struct cell_arena *arena, const struct eth_transaction *it,
 {
 	struct strbuf fields = strbuf_new(arena), out = strbuf_new(arena);
 
-	if (it->is_legacy) {
-		eip_155_put(&fields, it, signature);
-	} else {
-		strbuf_put(&out, TYPE_EIP_1559);
-		eip_1559_put(&fields, it, signature);
+	rlp_put_number(&fields, cell_uint256_of(it->chain_id));
+	rlp_put_number(&fields, cell_uint256_of(it->nonce));
+	rlp_put_number(&fields, it->priority_fee);
+	rlp_put_number(&fields, it->max_fee);
+	rlp_put_number(&fields, cell_uint256_of(it->gas));
+	rlp_put_bytes(&fields, it->to.bytes, sizeof it->to);
+	rlp_put_number(&fields, it->value);
+	rlp_put_bytes(&fields, it->data.at, it->data.len);
+	access_put(&fields, it->access, it->n_access);
+	if (signature) {
+		rlp_put_number(&fields, cell_uint256_of(signature->y_parity));
+		rlp_put_number(&fields, signature->r);
+		rlp_put_number(&fields, signature->s);
 	}
+	strbuf_put(&out, TYPE_EIP_1559);
 	rlp_put_list(&out, &fields);
 	if (out.failed)
 		return cell_fail(err, -ENOMEM, "no memory for a transaction");
@@ -95,12 +60,8 @@ int eth_transaction_sign(struct cell_arena *arena, const struct eth_transaction 
 	struct cell_bytes bytes = { 0 };
 	int r;
 
-	if (!transaction->chain_id || transaction->chain_id > CHAIN_ID_MAX)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "the chain id is 0, or too large");
-	if (transaction->is_legacy && transaction->n_access)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "a legacy transaction has no access list");
+	if (!transaction->chain_id)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "the chain id is 0");
 	r = encode(arena, transaction, NULL, &bytes, err);
 	if (r < 0)
 		return r;

@@ -1,4 +1,4 @@
-/* Signed transactions, as eth_sendRawTransaction takes them. */
+/* Signed transactions of EIP-1559, as eth_sendRawTransaction takes them. */
 #pragma once
 
 #include "key.h"
@@ -11,15 +11,12 @@ struct eth_access {
 };
 
 struct eth_transaction {
-	/* EIP-155, and not EIP-1559. Then max_fee is the gas price, and priority_fee is
-	 * unused. */
-	bool is_legacy;
 	uint64_t chain_id, nonce, gas;
 	struct cell_uint256 max_fee, priority_fee; /* in wei for each gas */
 	struct cell_chain_address to;
 	struct cell_uint256 value;
 	struct cell_bytes data;
-	size_t n_access; /* a legacy transaction has none */
+	size_t n_access;
 	const struct eth_access *access;
 };
 

@@ -114,7 +114,6 @@ static void sign(void)
 	struct cell_bytes raw;
 	struct eth_key key;
 
-	READ(it.is_legacy);
 	READ(it.chain_id);
 	READ(it.nonce);
 	READ(it.gas);

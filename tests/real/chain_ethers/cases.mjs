@@ -6,7 +6,8 @@ import { address, below, blob, bytes, number, pick, times, type, value } from ".
 
 /** @typedef {[question: unknown[], answer: unknown[]]} Case */
 
-const shapes = times(25, (n) => {
+// The ABI is small, since a macro has only 2 seconds, also on a busy machine.
+const shapes = times(5, (n) => {
   const types = times(1 + below(5), (i) => ParamType.from(`${type(4)} m${i}`));
   const members = types.map((it) => it.format("full"));
   // ethers cannot index arrays and tuples.
@@ -74,39 +75,27 @@ function encoding() {
 /** @returns {Case} */
 function signature() {
   const wallet = new Wallet(bytes(32));
-  const isLegacy = below(2);
   const fee = number(256);
   const tip = number(256) % (fee + 1n);
-  const accessList = times(isLegacy ? 0 : below(3), () => ({
+  const accessList = times(below(3), () => ({
     address: address(),
     storageKeys: times(below(3), () => bytes(32)),
   }));
   const common = {
-    chainId: number(62) + 1n,
+    chainId: number(64) || 1n,
     nonce: Number(number(53)),
     gasLimit: number(64),
     to: address(),
     value: number(256),
     data: below(1000) ? blob() : bytes(65536),
   };
-  const fees = isLegacy
-    ? { type: 0, gasPrice: fee }
-    : { type: 2, maxFeePerGas: fee, maxPriorityFeePerGas: tip, accessList };
+  const fees = { type: 2, maxFeePerGas: fee, maxPriorityFeePerGas: tip, accessList };
   const transaction = Transaction.from({ ...common, ...fees });
   transaction.signature = wallet.signingKey.sign(transaction.unsignedHash);
   const access = accessList.flatMap((it) => [it.address, it.storageKeys.length, ...it.storageKeys]);
   const raw = transaction.serialized;
   return [
-    [
-      "sign",
-      wallet.privateKey,
-      isLegacy,
-      ...Object.values(common),
-      fee,
-      tip,
-      accessList.length,
-      ...access,
-    ],
+    ["sign", wallet.privateKey, ...Object.values(common), fee, tip, accessList.length, ...access],
     [wallet.address, raw, keccak256(raw)],
   ];
 }

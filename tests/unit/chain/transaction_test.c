@@ -46,10 +46,6 @@ TEST(signs_as_ethers_does_and_only_for_one_chain)
 	ck_assert_str_eq(
 		hash_of(&it),
 		"0x3830244eb3492c480023142a4b85d7e5155f9f200da359748bfbbd37e7efbe18");
-	it.is_legacy = true;
-	ck_assert_str_eq(
-		hash_of(&it),
-		"0x6157daca5bf54c75d2babdb375dd5590e7622d193f4dedb265b2f5190447e1da");
 	it.chain_id = 0;
 	ck_assert_str_eq(hash_of(&it), "INVALID_ARGUMENT");
 }
