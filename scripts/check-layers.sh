@@ -283,7 +283,7 @@ grep -Hn '^#include "\.\./celldb\.h"' cells/celldb/move/*.[ch] cells/celldb/shar
 
 # The generator of codecs is for those whose text is generated.
 grep -rlE '<cell/internal/gen\.h>' core cells --include='*.[ch]' 2>/dev/null |
-	grep -vE '^(core/(libcellgen|protoc-gen-cell)|cells/(macro|codegen))/|^core/table-server/crud_page\.c$' |
+	grep -vE '^(core/(libcellgen|protoc-gen-cell)|cells/(macro|codegen|chain/macros))/|^core/table-server/crud_page\.c$' |
 	sed 's,$,: includes cell/internal/gen.h; that is for generators,' >>"$faults" || true
 
 grep -rlE '<lmdb\.h>' core cells --include='*.[ch]' 2>/dev/null |
