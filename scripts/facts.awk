@@ -21,7 +21,7 @@ function define_all() {
 	define("cell", "plain-state tables reads", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
-	define("macros", "delivered embeds messages methods not-remote readers role-names senders stores table-names", "text")
+	define("macros", "delivered embeds messages methods not-remote publishes readers role-names senders stores table-names", "text")
 	define("tables", "namespace title attribute", "text")
 	define("tables", "features", "some",
 	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase " \

@@ -126,8 +126,7 @@ struct cell_chain_log {
 				  .topics = { (message)->n_topics, (message)->topics },      \
 				  .data = { (message)->n_data, (message)->data } })
 
-/* The encoded error of CALL's last read, send or wait; empty if it has none. Lives in CALL.
- */
+/* The encoded error of CALL's last read, send or wait; or empty. It lives in CALL. */
 struct cell_bytes cell_chain_revert(const struct cell_call *call);
 
 /*
@@ -176,7 +175,7 @@ struct cell_abi_entry {
 
 struct cell_chain_contract {
 	const char *name, *account;
-	const struct cell_abi_entry *const *errors; /* NULL ends them */
+	const struct cell_abi_entry *const *errors, *const *events; /* NULL ends each */
 };
 
 int cell_chain_encode(struct cell_call *call, const struct cell_abi_entry *function,

@@ -270,14 +270,43 @@ int cell_chain_wait(struct cell_call *call, const char *account, const char *ref
 
 /* ---- events and errors ---- */
 
-static size_t indexed_count(const struct cell_abi_type *tuple)
+static bool has_selector(const struct cell_abi_entry *event, struct cell_bytes topics)
 {
-	size_t n = 0;
+	return event->selector && topics.len >= ABI_WORD &&
+	       memcmp(topics.at, event->selector, ABI_WORD) == 0;
+}
 
-	for (struct abi_parts part = abi_parts(tuple, tuple->length); part.i < part.n;
-	     abi_parts_next(&part))
+static size_t topics_len(const struct cell_abi_entry *event)
+{
+	size_t n = event->selector != NULL;
+
+	for (struct abi_parts part = abi_parts(event->inputs, event->inputs->length);
+	     part.i < part.n; abi_parts_next(&part))
 		n += part.type->is_indexed;
-	return n;
+	return n * ABI_WORD;
+}
+
+/* Events may share a selector: ERC-721 indexes one more value of Transfer than ERC-20. */
+static const struct cell_abi_entry *event_find(const struct cell_chain_contract *contract,
+					       struct cell_bytes topics)
+{
+	for (const struct cell_abi_entry *const *event = contract->events; *event; event++)
+		if (has_selector(*event, topics) && topics.len == topics_len(*event))
+			return *event;
+	return NULL;
+}
+
+/* Only its values tell an anonymous event from another. */
+static int anonymous_decode(struct cell_call *call, const struct cell_abi_entry *event,
+			    struct cell_chain_log log, void *ret_event)
+{
+	const void *value;
+
+	if (log.topics.len != topics_len(event) ||
+	    cell_abi_decode(cell_arena(call), event->inputs, log.topics.at, log.data, &value,
+			    NULL) == CELL_DATA_LOSS)
+		return CELL_NOT_FOUND;
+	return decode(call, event->name, event->inputs, log.topics.at, log.data, ret_event);
 }
 
 int cell_chain_decode_event(struct cell_call *call,
@@ -285,26 +314,21 @@ int cell_chain_decode_event(struct cell_call *call,
 			    const struct cell_abi_entry *event, struct cell_chain_log log,
 			    void *ret_event)
 {
-	struct cell_bytes topics = log.topics;
+	const struct cell_abi_entry *found = event_find(contract, log.topics);
 
-	if (strcmp(log.contract ?: "", contract->name) != 0)
+	if (strcmp(log.contract ?: "", contract->name) != 0 || (found && found != event))
 		return CELL_NOT_FOUND;
-	if (event->selector) {
-		if (topics.len < ABI_WORD ||
-		    memcmp(topics.at, event->selector, ABI_WORD) != 0)
-			return CELL_NOT_FOUND;
-		topics.at += ABI_WORD;
-		topics.len -= ABI_WORD;
-	}
-	if (topics.len == ABI_WORD * indexed_count(event->inputs))
-		return decode(call, event->name, event->inputs, topics.at, log.data,
-			      ret_event);
+	if (found)
+		return decode(call, event->name, event->inputs, log.topics.at + ABI_WORD,
+			      log.data, ret_event);
 	if (!event->selector)
+		return anonymous_decode(call, event, log, ret_event);
+	if (!has_selector(event, log.topics))
 		return CELL_NOT_FOUND;
 	/* With a wrong ABI, a subscriber must not skip every event in silence. */
 	return server_fault(call, CELL_DATA_LOSS,
 			    "%s does not fit the ABI: the log has %zu indexed values",
-			    event->name, topics.len / ABI_WORD);
+			    event->name, log.topics.len / ABI_WORD - 1);
 }
 
 int cell_chain_decode_error(struct cell_call *call, const struct cell_abi_entry *error,

@@ -6,6 +6,8 @@
 /* Offsets may point to the same bytes. This bounds the memory for them, and so the time. */
 #define GROWTH_MAX 8
 
+#define REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
+
 struct abi_decoder {
 	struct cell_arena *arena;
 	struct cell_bytes data;
@@ -76,6 +78,34 @@ static int word_get(const struct abi_decoder *from, const struct cell_abi_type *
 	return 0;
 }
 
+/* The bytes of the first character of TEXT. 0 if that is a NUL, or is not UTF-8. */
+static size_t character_len(const uint8_t *text, size_t len)
+{
+	for (size_t n = 1; n <= 4 && n <= len; n++)
+		if (cell_text_is_valid(text, n))
+			return n;
+	return 0;
+}
+
+/* A contract takes any bytes as a string. An error here would let anyone stop its readers. */
+static int text_repair(struct abi_decoder *from, const uint8_t *text, size_t len,
+		       const char **ret_text)
+{
+	char *out = allocate(from, len * strlen(REPLACEMENT) + 1, 1);
+
+	if (!out)
+		return CELL_RESOURCE_EXHAUSTED;
+	*ret_text = out;
+	for (size_t i = 0, n; i < len; i += n ?: 1) {
+		n = character_len(text + i, len - i);
+		if (n)
+			out = mempcpy(out, text + i, n);
+		else
+			out = stpcpy(out, REPLACEMENT);
+	}
+	return 0;
+}
+
 static int bytes_get(struct abi_decoder *from, const struct cell_abi_type *type, size_t at,
 		     void *value)
 {
@@ -93,8 +123,7 @@ static int bytes_get(struct abi_decoder *from, const struct cell_abi_type *type,
 		return 0;
 	}
 	if (!cell_text_is_valid(copy, len))
-		return cell_fail(from->err, CELL_DATA_LOSS,
-				 "the string has a NUL, or is not UTF-8");
+		return text_repair(from, copy, len, value);
 	*(const char **)value = (const char *)copy;
 	return 0;
 }

@@ -110,8 +110,7 @@ int cell_uint256_div(struct cell_uint256 a, struct cell_uint256 b,
 
 	if (cell_uint256_is_zero(b))
 		return CELL_OUT_OF_RANGE;
-	/* Each step shifts a bit of A into the remainder, and a bit of the quotient into A.
-	 */
+	/* Each step shifts a bit of A into the remainder, and one of the quotient in. */
 	for (size_t i = 0; i < 8 * N_BYTES; i++) {
 		const unsigned top_bit = add(&a, a, 0);
 

@@ -195,11 +195,19 @@ static void common_put(struct emitter *to, const char *contract)
 	}
 }
 
+static void list_put(struct emitter *to, const char *contract, const char *name,
+		     struct gen_text entries)
+{
+	gen_put(&to->tables,
+		"static const struct cell_abi_entry *const %s_%s[] = {\n%s\tNULL\n};\n",
+		contract, name, entries.bytes ?: "");
+}
+
 static void contract_put(struct emitter *to, const char *account,
 			 const struct model_entry *entry)
 {
 	const char *contract = gen_printf("cell_chain_%s_contract", to->prefix);
-	struct gen_text errors = { 0 };
+	struct gen_text errors = { 0 }, events = { 0 };
 
 	common_put(to, contract);
 	for (size_t i = 0; entry; entry = entry->next, i++) {
@@ -208,13 +216,14 @@ static void contract_put(struct emitter *to, const char *account,
 		entry_put(to, contract, &it);
 		if (entry->kind == MODEL_ERROR)
 			gen_put(&errors, "\t&%s,\n", it.symbol);
+		if (entry->kind == MODEL_EVENT)
+			gen_put(&events, "\t&%s,\n", it.symbol);
 	}
+	list_put(to, contract, "errors", errors);
+	list_put(to, contract, "events", events);
 	gen_put(&to->tables,
-		"static const struct cell_abi_entry *const %s_errors[] = {\n%s\tNULL\n};\n",
-		contract, errors.bytes ?: "");
-	gen_put(&to->tables,
-		"static const struct cell_chain_contract %s = {\n\t\"%s\", \"%s\", %s_errors\n};\n\n",
-		contract, to->prefix, account, contract);
+		"static const struct cell_chain_contract %s = {\n\t\"%s\", \"%s\", %s_errors, %s_events\n};\n\n",
+		contract, to->prefix, account, contract, contract);
 }
 
 const char *emit_contract(const char *name, const char *account,

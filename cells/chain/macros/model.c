@@ -54,15 +54,15 @@ static void input_index(struct model_type *inputs, struct model_type *input)
 
 static int event_read(const json_t *json, struct model_entry *event, struct cell_error *err)
 {
-	unsigned n_topics;
-
 	event->kind = MODEL_EVENT;
 	event->is_anonymous = flag(json, "anonymous");
-	n_topics = !event->is_anonymous;
+	event->n_topics = !event->is_anonymous;
+	if (event->is_anonymous)
+		event->identity = gen_printf("%s anonymous", event->identity);
 	for (size_t i = 0; i < event->inputs.n_parts; i++) {
 		if (!flag(json_array_get(json_object_get(json, "inputs"), i), "indexed"))
 			continue;
-		if (++n_topics > TOPICS_MAX)
+		if (++event->n_topics > TOPICS_MAX)
 			return wrong(err, "too many inputs are indexed");
 		input_index(&event->inputs, &event->inputs.parts[i]);
 		event->identity = gen_printf("%s %zu", event->identity, i);
@@ -125,6 +125,13 @@ int model_read(const json_t *abi, struct model_entry **ret_first, struct cell_er
 			return cell_wrap(err, r, "%s", entry->name);
 		if (remember(&seen, entry->identity, entry))
 			continue;
+		if (entry->kind == MODEL_EVENT && !entry->is_anonymous &&
+		    remember(&seen, gen_printf("%u %s", entry->n_topics, entry->signature),
+			     entry))
+			return wrong(
+				err,
+				"two events %s index different inputs, and their logs look the same; remove one",
+				entry->name);
 		namesake = remember(&seen, entry->name, entry);
 		if (namesake)
 			namesake->is_overloaded = entry->is_overloaded = true;

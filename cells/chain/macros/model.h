@@ -22,6 +22,7 @@ struct model_entry {
 	const char *name;      /* "balanceOf" */
 	const char *signature; /* "balanceOf(address)" */
 	const char *identity;  /* the same; an event adds which inputs are indexed */
+	unsigned n_topics;     /* of an event */
 	bool is_view, is_payable, is_anonymous, is_overloaded;
 	struct model_type inputs, outputs;
 };

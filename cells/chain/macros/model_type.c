@@ -177,12 +177,27 @@ static int type_read(const json_t *parameter, const char *text, unsigned depth,
 	return members_read(components, depth + 1, type, err);
 }
 
-static bool has_member(const struct model_type *tuple, const char *name)
+static bool has_namesake(const struct model_type *tuple, size_t i)
 {
-	for (size_t i = 0; i < tuple->n_parts; i++)
-		if (strcmp(tuple->parts[i].row.name, name) == 0)
+	for (size_t k = 0; k < tuple->n_parts; k++)
+		if (k != i && strcmp(tuple->parts[k].row.name, tuple->parts[i].row.name) == 0)
 			return true;
 	return false;
+}
+
+/* No member keeps a name that several want. Else `fee` in C could be Solidity's `_fee`. */
+static void namesakes_number(struct model_type *tuple)
+{
+	bool *clashes = gen_take(tuple->n_parts * sizeof *clashes);
+
+	for (size_t i = 0; i < tuple->n_parts; i++)
+		clashes[i] = has_namesake(tuple, i);
+	for (size_t i = 0; i < tuple->n_parts; i++) {
+		struct cell_abi_type *row = &tuple->parts[i].row;
+
+		for (; clashes[i]; clashes[i] = has_namesake(tuple, i))
+			row->name = gen_printf("%s_%zu", row->name, i);
+	}
 }
 
 static int member_add(const json_t *member, unsigned depth, struct model_type *tuple,
@@ -199,8 +214,6 @@ static int member_add(const json_t *member, unsigned depth, struct model_type *t
 	r = type_read(member, text, depth, part, err);
 	if (r < 0)
 		return cell_wrap(err, r, "%s", name);
-	while (has_member(tuple, name))
-		name = gen_printf("%s_%zu", name, i);
 	part->row.name = name;
 	tuple->n_parts++;
 	tuple->row.length++;
@@ -229,6 +242,7 @@ static int members_read(const json_t *members, unsigned depth, struct model_type
 		is_dynamic |= !tuple->parts[i].row.n_words;
 		gen_put(&canonical, "%s%s", i ? "," : "", tuple->parts[i].canonical);
 	}
+	namesakes_number(tuple);
 	gen_add(&canonical, ")");
 	tuple->canonical = canonical.bytes;
 	if (is_dynamic)

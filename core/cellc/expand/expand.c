@@ -183,6 +183,7 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	nested_check_attributes(w);
 	gossip_check_writers(w);
 	caution_homes(w);
+	caution_public(w);
 	engines_check_transactions(w);
 	if (w->err < 0)
 		return;

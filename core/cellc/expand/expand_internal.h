@@ -183,6 +183,8 @@ void gossip_check_writers(struct work *w);
 
 /* caution_home.c: warn of attributes that may take values out of their home region. */
 void caution_homes(const struct work *w);
+/* caution_public.c: warn of personal members in arguments that become public. */
+void caution_public(const struct work *w);
 
 /* ---- engines.c ---- */
 

@@ -46,6 +46,32 @@ refuses() {
 	[[ $output == *book_noted_event* ]]
 }
 
+@test "a log is only its own event" {
+	cp "$BATS_TEST_DIRNAME"/events/* .
+	cellc --start $flags -o events events.c $libs
+	./events
+}
+
+@test "a personal member in an argument gets a warning" {
+	echo '[{"name": "greet", "inputs": [{"type": "string"}]}]' >wall.json
+	cat >wall.c <<-'C'
+		[[chain::contract(wall = "wall.json")]];
+		struct [[cell::message]] guest { const char *id; [[security::pii]] const char *email; };
+		int wall_own(const char *text);
+		int greet(struct cell_call *call, const struct guest *in)
+		{
+			if (wall_greet(call, in->id, (struct guest){ .email = "" }.id, NULL) || wall_own(in->email))
+				return wall_greet(call, (in->id), in->email, NULL);
+			return wall_greet_simulate(call, in[0].email);
+		}
+	C
+	for mode in --start --frozen; do
+		run -0 cellc $mode $flags -c wall.c
+		[[ $output == *"wall.c:7:"*"'email' is personal in struct guest, and wall_greet()"*wall.c:8:* ]]
+		[[ $output != *wall.c:6:* ]]
+	done
+}
+
 @test "a wrong attribute says what to write" {
 	refuses '"book.json"' 'token = "erc20.json"'
 	refuses 'book = 1' 'token = "erc20.json"'

@@ -74,7 +74,18 @@ TEST(names_the_value_that_is_damaged)
 	ck_assert_has(decode_error(DATA("abcd", "", 0, 0, 96, 1)), "notes: the data ends");
 	ck_assert_has(decode_error(DATA("abcd", "a", 0, 0, 96, 1, 32, 2)),
 		      "item 0: the data ends");
-	ck_assert_has(decode_error(DATA("abcd", "\xff", 0, 0, 96, 1, 32, 1)), "not UTF-8");
+}
+
+TEST(replaces_each_byte_of_a_string_that_is_not_text)
+{
+	const struct cell_bytes data = DATA("abcd", "a\xff😀-z\xc3", 0, 0, 96, 1, 32, 9);
+	const char *const *notes;
+	const void *value;
+
+	buffer[data.len - 3] = 0;
+	ck_assert_int_eq(cell_abi_decode_error(&arena, &sample_entry, data, &value, &err), 0);
+	notes = ((const struct sample *)value)->notes.items;
+	ck_assert_str_eq(notes[0], "a\ufffd😀\ufffdz\ufffd");
 }
 
 TEST(offsets_to_the_same_bytes_cannot_fill_the_memory)

@@ -40,7 +40,7 @@ TEST(each_file_gives_its_names_or_its_fault)
 		  "cell_bytes32 value0;" },
 		{ WITH("{'name':'_int','type':'int24'}"), "int32_t int_;" },
 		{ WITH("{'name':'a','type':'bool'},{'name':'_a','type':'bool'}"),
-		  "bool a_1;" },
+		  "bool a_0;\n\tbool a_1;" },
 		{ WITH("{'name':'*/','type':'fixed168x10'}"), "struct cell_int256 value0;" },
 		{ WITH(ORDER("A", "bool") "," ORDER("B", "bool")), "struct c_order value1;" },
 		{ WITH(ORDER("A", "bool") "," ORDER("B", "int8")), "struct c_order_" },
@@ -55,6 +55,9 @@ TEST(each_file_gives_its_names_or_its_fault)
 		{ "[{'type':'event','name':'E','inputs':[" INDEXED "," INDEXED "," INDEXED
 		  "," INDEXED "]}]",
 		  "too many" },
+		{ "[{'type':'event','name':'E','inputs':[" INDEXED ",{'type':'bool[2]'}]},"
+		  "{'type':'event','name':'E','inputs':[{'type':'bool[2]'}," INDEXED "]}]",
+		  "their logs look the same" },
 		{ WITH("{'name':'to','type':'uint7'}"), "f: to: 'uint7' is not a type" },
 		{ WITH("{'type':'bytes33'}"), "is not a type" },
 		{ WITH("{'type':'bool[0]'}"), "such as [3]" },
