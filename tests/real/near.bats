@@ -38,7 +38,7 @@ calls_find_their_place() {
 }
 
 calls_are_five_times_as_fast() {
-	customers=3 near_times >table
+	customers=8 near_times >table
 	cat table >&3
 	awk 'END { exit $NF < 5 }' table
 }
