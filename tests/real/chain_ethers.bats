@@ -25,7 +25,7 @@ compare() {
 }
 
 @test "random encodings, signatures and numbers equal those of ethers" {
-	local left each=250
+	local left each=500
 	export SEED=${SEED:-$RANDOM}
 	cp "$BATS_TEST_DIRNAME"/chain_ethers/* .
 	ln -s "$ETH_TOOLS/node_modules" .
