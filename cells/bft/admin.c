@@ -1,4 +1,5 @@
 /* The methods for the node's owner. They are rare, and wait for the disk on the loop. */
+#include "grants.h"
 #include "keys.h"
 #include "ledger/armor.h"
 #include "route.h"
@@ -153,6 +154,39 @@ static int join_check(struct bft *bft, struct cell_call *call,
 	return 0;
 }
 
+static bool was_joined(const struct ledger_id *id)
+{
+	char folder[PATH_MAX];
+
+	(void)snprintf(folder, sizeof folder, LEDGERS_FOLDER "/%s", id->hex);
+	return path_exists(folder);
+}
+
+/* A founder could forge payments, or put a key of its own under the name of another member.
+ */
+static int claims_check(const struct ledger *ledger, struct cell_call *call,
+			const struct bft_charter *charter)
+{
+	if (!ledger && charter->n_entries)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the charter has rows or payments that this node cannot check; "
+			"if the other members confirm its id, add --confirmed");
+	for (size_t i = 0; ledger && i < ledger->charter.n_cards; i++) {
+		const struct bft_card *old = &ledger->charter.cards[i];
+
+		for (size_t j = 0; j < charter->n_cards; j++)
+			if (strcmp(charter->cards[j].name, old->name) == 0 &&
+			    memcmp(charter->cards[j].key, old->key, IDENTITY_KEY_SIZE) != 0)
+				return cell_refuse(
+					call, CELL_FAILED_PRECONDITION,
+					"the charter gives the credits and rows of %s to a new key; "
+					"if each member confirms its id, add --confirmed",
+					old->name);
+	}
+	return 0;
+}
+
 static void ledger_replace(struct bft *bft, struct ledger *ledger)
 {
 	comet_restart(&bft->comet);
@@ -168,12 +202,10 @@ static int ledger_enter(struct bft *bft, struct cell_call *call,
 		&charter->cards[charter_find(charter, bft->keys.member.key)];
 	struct cell_error *err = cell_error_slot(call);
 	struct ledger *ledger;
-	char folder[PATH_MAX];
 	int r = 0;
 
-	/* Without this folder, the key has never voted in the ledger. */
-	(void)snprintf(folder, sizeof folder, LEDGERS_FOLDER "/%s", id->hex);
-	if (!path_exists(folder) &&
+	/* Only then is it sure that the key has never voted in the ledger. */
+	if (!was_joined(id) &&
 	    memcmp(card->validator, bft->keys.validator.key, IDENTITY_KEY_SIZE) == 0)
 		r = keys_allow_votes(id, err);
 	if (r == 0)
@@ -191,13 +223,17 @@ static int ledger_enter(struct bft *bft, struct cell_call *call,
 	return r;
 }
 
-static int join(struct cell_call *call, void *self, const struct bft_charter *in)
+static int join(struct cell_call *call, void *self, const struct bft_join_request *in)
 {
+	const struct bft_charter *charter = in->charter;
 	struct cell_error *err = cell_error_slot(call);
 	struct bft *bft = self;
 	struct ledger_id id;
-	int r = owner_check(call) ?: charter_check(in, err) ?: charter_hash(in, &id, err);
+	int r;
 
+	if (!charter)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the charter is missing");
+	r = owner_check(call) ?: charter_check(charter, err) ?: charter_hash(charter, &id, err);
 	if (r < 0)
 		return r;
 	r = route_find(bft, call) ?: keys_load(&bft->keys, err);
@@ -205,7 +241,12 @@ static int join(struct cell_call *call, void *self, const struct bft_charter *in
 		return r;
 	if (bft->ledger && strcmp(bft->ledger->id.hex, id.hex) == 0)
 		return 0;
-	return join_check(bft, call, in) ?: comet_check(err) ?: ledger_enter(bft, call, in, &id);
+	r = join_check(bft, call, charter);
+	if (r == 0 && !in->is_confirmed && !was_joined(&id))
+		r = claims_check(bft->ledger, call, charter);
+	if (r < 0)
+		return r;
+	return comet_check(err) ?: ledger_enter(bft, call, charter, &id);
 }
 
 static bool needs_every_vote(const struct ledger *ledger)
@@ -273,10 +314,31 @@ static int leave(struct cell_call *call, void *self)
 	return path_remove(CELL_DEPLOYED_FILE, err);
 }
 
+/* The grants of any other node would have no effect. */
+static int validator_check(const struct bft *bft, struct cell_call *call)
+{
+	if (route_is_remote(bft, call))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this is not the validator's node; see: cell bft status");
+	return owner_check(call);
+}
+
+static int add_grant(struct cell_call *call, void *self, const struct bft_grant *in)
+{
+	return validator_check(self, call) ?: grant_add(call, in);
+}
+
+static int remove_grant(struct cell_call *call, void *self, const struct bft_grant *in)
+{
+	return validator_check(self, call) ?: grant_remove(call, in);
+}
+
 const struct bft_admin_handlers admin_handlers = {
 	.init = init,
 	.found = found,
 	.join = join,
 	.take_over = take_over,
+	.add_grant = add_grant,
+	.remove_grant = remove_grant,
 	.leave = leave,
 };

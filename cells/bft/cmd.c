@@ -18,6 +18,11 @@ static const struct opts_option found_options[] = {
 	  .help = "begin with the state of this node's ledger" },
 	{ 0 },
 };
+static const struct opts_option join_options[] = {
+	{ 0, "confirmed", OPTS_FLAG, offsetof(struct options, is_confirmed),
+	  .help = "each other member has confirmed the charter's id" },
+	{ 0 },
+};
 static const struct opts_option put_options[] = {
 	{ 0, "if-version", OPTS_NUMBER, offsetof(struct options, version), .value = "N",
 	  .help = "only if the row has this version; 0: it is new", .max = INT64_MAX },
@@ -57,6 +62,15 @@ static const struct opts_argument get_arguments[] = {
 	{ "KEY", .help = "the row's key" },
 	{ 0 },
 };
+static const struct opts_argument list_arguments[] = {
+	{ "PREFIX", .help = "only keys that begin so", .is_optional = true },
+	{ 0 },
+};
+static const struct opts_argument grant_arguments[] = {
+	{ "RIGHT", .help = "put or transfer" },
+	{ "CELL", .help = "a cell of this mesh" },
+	{ 0 },
+};
 static const struct opts_argument transfer_arguments[] = {
 	{ "MEMBER", .help = "the payee" },
 	{ "AMOUNT", .help = "whole credits" },
@@ -91,6 +105,7 @@ static const struct verb {
 	{ cmd_join,
 	  { .name = "join",
 	    .summary = "run this mesh's validator on this node",
+	    .options = join_options,
 	    .arguments = charter_arguments } },
 	{ cmd_put,
 	  { .name = "put",
@@ -102,6 +117,11 @@ static const struct verb {
 	    .summary = "print a row's value",
 	    .options = read_options,
 	    .arguments = get_arguments } },
+	{ cmd_list,
+	  { .name = "list",
+	    .summary = "list the rows",
+	    .options = read_options,
+	    .arguments = list_arguments } },
 	{ cmd_transfer,
 	  { .name = "transfer",
 	    .summary = "pay credits to a member",
@@ -111,6 +131,12 @@ static const struct verb {
 	    .summary = "show a transfer",
 	    .options = read_options,
 	    .arguments = payment_arguments } },
+	{ cmd_grant,
+	  { .name = "grant",
+	    .summary = "let a cell write rows, or spend credits",
+	    .arguments = grant_arguments } },
+	{ cmd_revoke,
+	  { .name = "revoke", .summary = "end a grant", .arguments = grant_arguments } },
 	{ cmd_takeover,
 	  { .name = "takeover",
 	    .summary = "make this node the mesh's validator",
@@ -155,6 +181,8 @@ int main(int argc, char **argv)
 		if (command.opts.command == commands[i])
 			run = verbs[i].run;
 	command_audit(&command,
-		      "bft.init bft.join bft.put bft.transfer bft.takeover bft.leave", argv);
+		      "bft.init bft.join bft.put bft.transfer bft.grant bft.revoke "
+		      "bft.takeover bft.leave",
+		      argv);
 	return command_end(&command, run(&command, &options));
 }

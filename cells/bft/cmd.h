@@ -8,6 +8,7 @@ struct options {
 	uint64_t credits;
 	uint64_t heartbeat_ns;
 	bool is_successor;
+	bool is_confirmed;
 	uint64_t version; /* UINT64_MAX: any */
 	bool stale;
 };
@@ -15,4 +16,5 @@ struct options {
 typedef int verb_fn(struct command *command, const struct options *options);
 
 verb_fn cmd_init, cmd_found, cmd_inspect, cmd_join, cmd_takeover, cmd_leave;
-verb_fn cmd_status, cmd_put, cmd_get, cmd_transfer, cmd_payment;
+verb_fn cmd_status, cmd_put, cmd_get, cmd_list, cmd_transfer, cmd_payment, cmd_grant,
+	cmd_revoke;

@@ -126,11 +126,12 @@ int cmd_inspect(struct command *command, const struct options *options)
 int cmd_join(struct command *command, const struct options *options)
 {
 	struct bft_charter charter;
+	const struct bft_join_request request = { .charter = &charter,
+						  .is_confirmed = options->is_confirmed };
 	struct ledger_id id;
 	const int r = charter_read(command, &charter, &id)
-			      ?: bft_admin_join(command_call(command), &charter);
+			      ?: bft_admin_join(command_call(command), &request);
 
-	(void)options;
 	if (r == 0)
 		command_note(command, "joined %s with the id %s; see `cell bft status`",
 			     charter.name, id.hex);

@@ -2,6 +2,7 @@
 #include "cmd.h"
 #include "ledger/charter.h"
 
+#include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
@@ -32,7 +33,12 @@ int cmd_status(struct command *command, const struct options *options)
 	if (!command->is_json) {
 		for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
 			printf("%-8s%s\n", lines[i], show_text(value, lines[i]));
-		printf("height  %" PRIu64 "\n\n", overview.height);
+		printf("height  %" PRIu64 "\n", overview.height);
+		for (size_t i = 0; i < overview.n_may_put; i++)
+			printf("grant   put %s\n", overview.may_put[i]);
+		for (size_t i = 0; i < overview.n_may_transfer; i++)
+			printf("grant   transfer %s\n", overview.may_transfer[i]);
+		(void)putchar('\n');
 	}
 	r = show_json(command, value, &listing);
 	if (r < 0 || !*overview.problem)
@@ -112,6 +118,28 @@ int cmd_get(struct command *command, const struct options *options)
 	return 0;
 }
 
+int cmd_list(struct command *command, const struct options *options)
+{
+	static const struct show listing = { .rows = "rows",
+					     .keys = "rows",
+					     .none = "there is no such row" };
+	struct bft_list_request request = { .prefix = command_arg(command, 0),
+					    .stale = options->stale };
+	struct cell_call *call = command_call(command);
+	struct bft_listing all = { 0 }, page;
+
+	do {
+		int r = bft_list(call, &request, &page);
+
+		for (size_t i = 0; r == 0 && i < page.n_rows; i++)
+			r = cell_append(call, all.n_rows, all.rows, page.rows[i]);
+		if (r < 0)
+			return r;
+		request.start = page.next;
+	} while (*request.start);
+	return show_reply(command, &bft_listing_type, &all, &listing);
+}
+
 int cmd_transfer(struct command *command, const struct options *options)
 {
 	const char *amount = command_arg(command, 1);
@@ -140,4 +168,22 @@ int cmd_payment(struct command *command, const struct options *options)
 
 	return show_method(command, &bft_ref, &bft_service, "GetPayment", &request,
 			   &(struct show){ 0 });
+}
+
+int cmd_grant(struct command *command, const struct options *options)
+{
+	const struct bft_grant grant = { .right = command_arg(command, 0),
+					 .cell = command_arg(command, 1) };
+
+	(void)options;
+	return bft_admin_add_grant(command_call(command), &grant);
+}
+
+int cmd_revoke(struct command *command, const struct options *options)
+{
+	const struct bft_grant grant = { .right = command_arg(command, 0),
+					 .cell = command_arg(command, 1) };
+
+	(void)options;
+	return bft_admin_remove_grant(command_call(command), &grant);
 }

@@ -1,5 +1,6 @@
 #include "health.h"
 
+#include "grants.h"
 #include "keys.h"
 
 #include <cell/internal/checks.h>
@@ -129,8 +130,9 @@ int health_overview(const struct bft *bft, struct cell_call *call, struct bft_ov
 	}
 	if (own_check(bft, call) < 0)
 		overview.problem = cell_error(call)->text;
-	return message_copy(cell_arena(call), &bft_overview_type, &overview, out,
-			    cell_error_slot(call));
+	return grants_list(call, &overview)
+		       ?: message_copy(cell_arena(call), &bft_overview_type, &overview, out,
+				       cell_error_slot(call));
 }
 
 static void on_ask(struct cell_call *call, void *userdata)

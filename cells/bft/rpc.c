@@ -1,8 +1,10 @@
 /* The methods for programs. */
+#include "grants.h"
 #include "health.h"
 #include "route.h"
 
 #include <cell/facts.h>
+#include <cell/internal/facts.h>
 
 /* The manifest admits the cell bft of other nodes, and a user's cell may have that name. */
 static int caller_check(struct cell_call *call)
@@ -14,11 +16,37 @@ static int caller_check(struct cell_call *call)
 	return 0;
 }
 
+static int check_grant(struct cell_call *call, void *self, const struct bft_grant *in)
+{
+	const int r = caller_check(call);
+
+	if (r < 0)
+		return r;
+	if (route_is_remote(self, call))
+		return route_forward(self, call, "CheckGrant", in,
+				     &(struct common_empty){ 0 });
+	return grant_require(call, in);
+}
+
+/* A node checks before it forwards. The market pays only when the node's owner tells it to.
+ */
+static int right_check(struct bft *bft, struct cell_call *call, const char *right)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	if (peer->is_owner || facts_caller_is(call, BFT_CELL) ||
+	    facts_caller_is(call, "market"))
+		return 0;
+	return check_grant(call, bft,
+			   &(struct bft_grant){ .right = right, .cell = peer->cell });
+}
+
 static int change(struct bft *bft, struct cell_call *call, const char *method, const void *in,
 		  struct bft_operation operation, struct bft_receipt *out)
 {
 	const int r =
-		caller_check(call) ?: operation_check(&operation, cell_error_slot(call));
+		operation_check(&operation, cell_error_slot(call))
+			?: right_check(bft, call, operation.transfer ? "transfer" : "put");
 
 	if (r < 0)
 		return r;
@@ -83,6 +111,24 @@ static int get(struct cell_call *call, void *self, const struct bft_get_request 
 	return r;
 }
 
+static int list(struct cell_call *call, void *self, const struct bft_list_request *in,
+		struct bft_listing *out)
+{
+	cell_cleanup(cell_store_abort) struct cell_store_txn txn = { 0 };
+	const int r = caller_check(call);
+	struct machine machine;
+
+	if (r < 0)
+		return r;
+	if (strlen(in->prefix) > KEY_MAX || strlen(in->start) > KEY_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a key has at most %d bytes",
+				   KEY_MAX);
+	if (!reads_here(self, call, in->stale))
+		return route_forward(self, call, "List", in, out);
+	return read_begin(self, call, in->stale, &txn, &machine)
+		       ?: ledger_list(&txn, call, in, out);
+}
+
 static int get_payment(struct cell_call *call, void *self,
 		       const struct bft_payment_request *in, struct bft_payment *out)
 {
@@ -122,5 +168,7 @@ const struct bft_handlers program_handlers = {
 	.transfer = transfer,
 	.get = get,
 	.get_payment = get_payment,
+	.list = list,
+	.check_grant = check_grant,
 	.status = status,
 };

@@ -10,6 +10,9 @@
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
 #include <cell/internal/text.h>
+#include <stdio.h>
+
+#define PAGE_ROWS 1000
 
 /* This bounds the replay after a crash. */
 #define UNSETTLED_BYTES (2u << 20)
@@ -153,6 +156,62 @@ int ledger_read(struct ledger *ledger, struct cell_call *call, struct cell_store
 	*ret_machine =
 		machine_on(&ledger->head, txn, cell_arena(call), cell_error_slot(call));
 	return cell_store_read(ledger->store, txn, cell_error_slot(call));
+}
+
+static int row_append(struct cell_call *call, struct bft_listing *listing, const char *key,
+		      struct cell_store_bytes value)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct cell_bytes bytes = { .at = value.at, .len = value.len };
+	struct bft_row_summary summary;
+	struct bft_row row;
+	const int r =
+		message_decode(&scratch, &bft_row_type, bytes, &row, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	summary = (struct bft_row_summary){
+		.key = key,
+		.bytes = row.n_value,
+		.version = row.version,
+		.writer = cell_arena_strdup(cell_arena(call), row.writer),
+		.height = row.height,
+	};
+	if (!summary.writer)
+		return no_memory(cell_error_slot(call), "a row");
+	return cell_append(call, listing->n_rows, listing->rows, summary);
+}
+
+int ledger_list(struct cell_store_txn *txn, struct cell_call *call,
+		const struct bft_list_request *request, struct bft_listing *listing)
+{
+	cell_cleanup(cell_store_cursor_close) struct cell_store_cursor cursor = { 0 };
+	struct cell_error *err = cell_error_slot(call);
+	struct cell_store_bytes key = { 0 }, value = { 0 };
+	char first[ENTRY_KEY_SIZE];
+	int r;
+
+	(void)snprintf(first, sizeof first, PREFIX_ROW "%s",
+		       strcmp(request->start, request->prefix) > 0 ? request->start
+								   : request->prefix);
+	r = cell_store_cursor_open(txn, &cursor, err)
+		    ?: cell_store_seek(&cursor, key_bytes(first), false, &key, &value, err);
+	while (r == 0) {
+		const char *text = cell_arena_strndup(cell_arena(call), key.at, key.len);
+
+		if (!text)
+			return no_memory(err, "a key");
+		text = text_after(text, PREFIX_ROW);
+		if (!text || !starts_with(text, request->prefix))
+			break;
+		if (listing->n_rows == PAGE_ROWS) {
+			listing->next = text;
+			break;
+		}
+		r = row_append(call, listing, text, value)
+			    ?: cell_store_next(&cursor, false, &key, &value, err);
+	}
+	return r == CELL_STORE_ABSENT ? 0 : r;
 }
 
 static int entry_append(struct cell_call *call, struct bft_charter *charter,

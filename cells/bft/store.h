@@ -8,6 +8,14 @@
 #define CHARTER_FILE   "charter"
 #define LEDGERS_FOLDER "ledgers"
 
+/* Each member has its own share of the mempool, so none can crowd the others out. */
+#define SHARE_BYTES        (2u << 20)
+#define SHARE_TRANSACTIONS 8192u
+
+struct share {
+	size_t bytes, n_transactions;
+};
+
 struct ledger {
 	struct cell_arena arena;
 	struct bft_charter charter;
@@ -25,6 +33,7 @@ struct ledger {
 	uint64_t proposed_height;    /* of the last proposal that this node has judged */
 	uint64_t voted[MEMBERS_MAX]; /* the last height with each member's vote */
 
+	struct share shares[MEMBERS_MAX]; /* admitted since the last commit */
 	struct verifier verifier;
 };
 
@@ -41,6 +50,10 @@ int ledger_commit(struct ledger *ledger, struct cell_error *err);
 /* A machine that reads the committed state, until the caller aborts TXN. */
 int ledger_read(struct ledger *ledger, struct cell_call *call, struct cell_store_txn *txn,
 		struct machine *ret_machine);
+
+/* One page of the rows in TXN, in CALL's memory. */
+int ledger_list(struct cell_store_txn *txn, struct cell_call *call,
+		const struct bft_list_request *request, struct bft_listing *listing);
 
 /* Add all rows and payments to CHARTER, sorted by key, in CALL's memory. */
 int ledger_export(struct ledger *ledger, struct cell_call *call, struct bft_charter *charter);

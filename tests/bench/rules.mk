@@ -223,7 +223,7 @@ bench-collab:
 	O=$(O) tests/bench/collab.sh
 
 .PHONY: bench-bft
-bench-bft: all $(TEST_TOOLS) $(COMETBFT)
+bench-bft: all $(TEST_TOOLS) $(dir $(COMETBFT))abci-cli
 	O=$(O) COMETBFT=$(COMETBFT) tests/bench/bft.sh
 
 .PHONY: bench-audit

@@ -53,3 +53,13 @@ ledger_agrees() {
 		prints "$first" ledger_says "$i" "$filter" || return
 	done
 }
+
+# clerk_run: build and start the cell clerk. It needs tests/lib/compile.
+clerk_run() {
+	cp "$CELL_TOP/tests/integration/bft/clerk.c" .
+	compile_setup
+	# shellcheck disable=SC2086 # lists of words
+	cellc $flags -o clerk clerk.c $main $libs
+	printf '%s\n' '[cell]' 'exec = clerk' '[uses]' 'bft = app' >clerk.cell
+	cell -q run clerk.cell
+}

@@ -2,9 +2,7 @@
 # Small ledgers with real CometBFT: cell-bft(1), cell-bft(7).
 # shellcheck disable=SC2154 # the helpers set them
 
-load "$CELL_TOP/tests/lib/compile"
-load "$CELL_TOP/tests/lib/node"
-load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/integration/backup/mesh"
 load "$CELL_TOP/tests/lib/bft"
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
@@ -29,12 +27,19 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	bft 3 put --if-version 1 lock - <large
 	bft 2 get lock | cmp - large
 
-	cp "$BATS_TEST_DIRNAME/bft/till.c" .
-	compile_setup
-	# shellcheck disable=SC2086 # lists of words
-	mesh_on 2 cellc $flags -o till till.c $libs
-	mesh_on 2 ./till
-	mesh_on 2 ./till
+	mesh_on 1 bft_load row 1100
+	bft 2 list --json row- | jq -r '.rows[].key' | cmp - <(seq -f row-%g 0 1099 | LC_ALL=C sort)
+	[[ $(bft 2 list --stale) == *lock*m3*row-999* ]]
+	[ "$(bft 2 list lo --json | jq -c '.rows[] | [.bytes, .version]')" = '[65536,2]' ]
+
+	mesh_on 2 clerk_run
+	run ! mesh_on 2 cell call clerk pay
+	[[ $output == *'cell bft grant transfer clerk'* ]]
+	bft 1 grant transfer clerk
+	mesh_on 2 cell call clerk pay
+	mesh_on 2 cell call clerk pay
+	bft 1 revoke transfer clerk
+	run ! mesh_on 2 cell call clerk pay
 	run -7 bft 2 transfer m3 31 invoice-7
 	run -3 bft 2 transfer m9 1 other
 	run ! bft 2 transfer m3 971 other
@@ -78,10 +83,41 @@ bft() { mesh_on "$1" cell -q bft "${@:2}"; }
 	done
 	ledger_install 3
 	bft 1 found --successor --credits 5 --heartbeat 1s trade2 card? >next
+	bft 3 init m2 "${ip[3]}:26656" >forged
+	bft 1 found --successor trade2 card1 forged >theft
+	run ! bft 1 join theft
+	[[ $output == *'of m2 to a new key'* ]]
+	run ! bft 3 join next
+	[[ $output == *'cannot check'* ]]
+	bft 3 join --confirmed next
 	ledger_join next 1 2 3
 	[ "$(bft 3 get note)" = kept ]
 	bft 2 transfer m1 7 first
 	[ "$(ledger_says 2 '[.members[].credits]')" = '[1007,993,5]' ]
+}
+
+@test "a backup of the mesh brings its member back on new servers" {
+	servers_new 1 2 3
+	for i in 7 8 9; do
+		mesh_up "$i"
+	done
+	ledger_found 2 7 8 9
+	bft 2 grant put clerk
+	mesh_on 1 cell -q backup --mesh mesh.tar
+	run ! grep -aq -e priv_validator_key -e validator/key mesh.tar
+	until_so 90 bft 3 transfer m7 20 after
+	servers_lose 1 2 3
+
+	servers_new 4 5 6
+	mesh_on 4 cell -q restore mesh.tar
+	run -8 mesh_on 4 cell health --mesh
+	[[ $output == *'cell bft takeover'* ]]
+	run ! bft 4 transfer m7 1 drill
+	ledger_install 5
+	bft 5 takeover "${ip[5]}:26656"
+	[ "$(bft 6 transfer m7 20 after --json | jq .is_repeat)" = true ]
+	[ "$(ledger_says 4 '[.may_put[], .members[0].credits]')" = '["clerk",980]' ]
+	until_so 60 ledger_agrees 5 7 8 9
 }
 
 @test "a full disk and a taken port are said, and the ledger goes on after them" {

@@ -42,6 +42,9 @@ $(abspath $(O))/cometbft/cometbft:
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-bft)
 	GOBIN=$(@D) go install github.com/cometbft/cometbft/cmd/cometbft@v0.40.1
 
+$(dir $(COMETBFT))abci-cli: | $(COMETBFT)
+	GOBIN=$(@D) go install github.com/cometbft/cometbft/abci/cmd/abci-cli@v0.40.1
+
 # KILLS and SEED choose the kills.
 check-bft: everything $(TEST_TOOLS) $(COMETBFT)
 	@O=$(O) COMETBFT=$(COMETBFT) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \

@@ -6,7 +6,7 @@
 #include <sodium.h>
 
 /* Blocks contain these numbers. */
-enum code { CODE_OK = 0, CODE_INVALID = 1, CODE_NONCE = 2 };
+enum code { CODE_OK = 0, CODE_INVALID = 1, CODE_NONCE = 2, CODE_SHARE = 3 };
 
 /* A response, and the parts to which it points. */
 struct answer {
@@ -21,8 +21,12 @@ struct answer {
 	struct abci_key keys[2 * MEMBERS_MAX];
 };
 
-static void info(const struct head *head, struct answer *answer)
+/* CometBFT asks at its start, when its mempool is empty. */
+static void info(struct ledger *ledger, struct answer *answer)
 {
+	const struct head *head = &ledger->head;
+
+	memset(ledger->shares, 0, sizeof ledger->shares);
 	answer->response.info = &answer->info;
 	answer->info = (struct abci_info){
 		.last_block_height = (int64_t)head->height,
@@ -56,10 +60,20 @@ static void query(const struct bft_charter *charter, const char *path, struct an
 	answer->result.code = is_admitted ? CODE_OK : CODE_INVALID;
 }
 
-/* A nonce may be too high here, because this node may be behind. */
-static int check(struct ledger *ledger, struct cell_call *call, struct cell_bytes bytes,
-		 uint32_t *ret_code)
+static bool share_take(struct share *share, size_t bytes)
 {
+	if (share->n_transactions == SHARE_TRANSACTIONS || share->bytes + bytes > SHARE_BYTES)
+		return false;
+	share->n_transactions++;
+	share->bytes += bytes;
+	return true;
+}
+
+/* A nonce may be too high here, because this node may be behind. */
+static int check_tx(struct ledger *ledger, struct cell_call *call,
+		    const struct abci_check *in, struct answer *answer)
+{
+	const struct cell_bytes bytes = { .at = in->tx, .len = in->n_tx };
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct transaction transaction;
 	const int r = transaction_open(&ledger->verifier, bytes, cell_arena(call),
@@ -67,22 +81,15 @@ static int check(struct ledger *ledger, struct cell_call *call, struct cell_byte
 
 	if (r < 0)
 		return r;
+	answer->response.check_tx = &answer->result;
 	if (r == TRANSACTION_INVALID)
-		*ret_code = CODE_INVALID;
+		answer->result.code = CODE_INVALID;
 	else if (transaction.body.nonce <= ledger->head.members[transaction.signer].nonce)
-		*ret_code = CODE_NONCE;
-	else
-		*ret_code = CODE_OK;
+		answer->result.code = CODE_NONCE;
+	else if (!share_take(&ledger->shares[transaction.signer], bytes.len))
+		answer->result.code = CODE_SHARE;
 	cell_rewind(call, mark);
 	return 0;
-}
-
-static int check_tx(struct ledger *ledger, struct cell_call *call,
-		    const struct abci_check *in, struct answer *answer)
-{
-	answer->response.check_tx = &answer->result;
-	return check(ledger, call, (struct cell_bytes){ .at = in->tx, .len = in->n_tx },
-		     &answer->result.code);
 }
 
 /* The genesis limits a block's size, so CometBFT offers no more than fits. */
@@ -96,18 +103,21 @@ static void prepare_proposal(const struct abci_candidates *in, struct answer *an
 static int process_proposal(struct ledger *ledger, struct cell_call *call,
 			    const struct abci_block *block, struct answer *answer)
 {
-	uint32_t code = CODE_OK;
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct transaction transaction;
+	int r = 0;
 
-	for (size_t i = 0; i < block->n_txs && code != CODE_INVALID; i++) {
-		const int r = check(ledger, call, block->txs[i], &code);
-
+	for (size_t i = 0; i < block->n_txs && r == 0; i++) {
+		r = transaction_open(&ledger->verifier, block->txs[i], cell_arena(call),
+				     &transaction, cell_error_slot(call));
 		if (r < 0)
 			return r;
+		cell_rewind(call, mark);
 	}
 	ledger->proposed_height = (uint64_t)block->height;
 	answer->response.process_proposal = &answer->verdict;
 	answer->verdict.status =
-		code == CODE_INVALID ? ABCI_STATUS_REJECT : ABCI_STATUS_ACCEPT;
+		r == TRANSACTION_INVALID ? ABCI_STATUS_REJECT : ABCI_STATUS_ACCEPT;
 	return 0;
 }
 
@@ -245,6 +255,8 @@ static int commit(struct bft *bft, struct cell_call *call)
 
 	if (r < 0)
 		return r;
+	/* CometBFT now shows the rest of its mempool to check_tx() again. */
+	memset(bft->ledger->shares, 0, sizeof bft->ledger->shares);
 	bft->comet.n_failures = 0;
 	writer_on_commit(&bft->writer, ledger_self(bft->ledger)->nonce);
 	return 0;
@@ -265,7 +277,7 @@ int abci_answer(struct bft *bft, struct cell_call *call, const struct abci_reque
 	int r = 0;
 
 	if (request->info)
-		info(&ledger->head, &answer);
+		info(ledger, &answer);
 	else if (request->init_chain)
 		r = init_chain(ledger, call, request->init_chain, &answer);
 	else if (request->query)

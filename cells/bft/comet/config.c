@@ -125,8 +125,10 @@ static const char *settings_text(const struct ledger *ledger, const char *listen
 	strbuf_put(&text,
 		   "[mempool]\n"
 		   "max_tx_bytes = %u\n"
-		   "max_txs_bytes = %u\n",
-		   TRANSACTION_BYTES_MAX, 256 * TRANSACTION_BYTES_MAX);
+		   "max_txs_bytes = %zu\n"
+		   "size = %zu\n",
+		   TRANSACTION_BYTES_MAX, ledger->head.n_members * SHARE_BYTES,
+		   ledger->head.n_members * SHARE_TRANSACTIONS);
 	strbuf_put(&text,
 		   "[consensus]\n"
 		   "wal_file = '../" LEDGERS_FOLDER "/%s/blocks/cs.wal/wal'\n"

@@ -8,7 +8,7 @@
 #define TRANSACTION_BYTES_MAX (256u << 10)
 #define OPERATIONS_MAX        2048
 
-/* Several times the size of the mempool. */
+/* Twice the share of one member in the mempool. */
 #define VERIFIED_MAX 16384
 
 enum { TRANSACTION_INVALID = 1 };

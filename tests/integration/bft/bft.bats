@@ -2,7 +2,9 @@
 # All of cell-bft(1) that needs no CometBFT. tests/real/bft*.bats have the rest.
 # shellcheck disable=SC2154 # the helpers set them
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/bft"
 
 setup() {
 	node_start
@@ -51,6 +53,24 @@ stand_in() {
 	[[ $output == *'no luck'* ]]
 	cell bft leave
 	cell health bft
+}
+
+@test "a cell needs one grant to write, and another to pay" {
+	refused "not the validator's node" grant put clerk
+	stand_in 'echo no luck; exit 3'
+	cell bft join charter
+	clerk_run
+	run ! cell call clerk note
+	[[ $output == *'cell bft grant put clerk'* ]]
+	refused 'not the name of a cell' grant put ../clerk
+	cell bft grant put clerk
+	run ! cell call clerk note
+	[[ $output == *'no luck'* ]]
+	run ! cell call clerk pay
+	[[ $output == *'cell bft grant transfer clerk'* ]]
+	refused 'grant   put clerk' status
+	cell bft revoke put clerk
+	run -3 cell bft revoke put clerk
 }
 
 @test "a restored node lacks the validator's key, and does not vote" {

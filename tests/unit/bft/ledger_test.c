@@ -149,6 +149,39 @@ TEST(takes_each_nonce_once_and_in_order)
 	ck_assert_uint_eq(apply(BOLT, PUT("a")).receipt.version, 2);
 }
 
+TEST(keeps_room_in_the_mempool_for_each_member, .times = 2)
+{
+	static const uint8_t value[VALUE_MAX];
+	const struct cell_bytes flood =
+		sign(BOLT, 99,
+		     OPERATION(put, bft_put_request, .key = "a", .value = value,
+			       .n_value = _i ? sizeof value : 0));
+
+	for (size_t i = 0; i < SHARE_TRANSACTIONS && i < SHARE_BYTES / flood.len; i++)
+		ck_assert(is_admitted(flood));
+	ck_assert(!is_admitted(flood));
+	ck_assert(is_admitted(sign(COGS, 1, PUT("a"))));
+	finalize(NULL, 0);
+	ASK(.commit = &nothing);
+	ck_assert(is_admitted(flood));
+}
+
+/* An error in place of the verdict would stop every validator. */
+TEST(rejects_a_full_block_of_empty_transactions)
+{
+	static struct cell_bytes txs[2 << 20];
+	const struct abci_block block = { .txs = txs, .n_txs = sizeof txs / sizeof *txs };
+	const struct cell_bytes bytes =
+		message_encode(&memory, &abci_request_type,
+			       &(struct abci_request){ .process_proposal = &block });
+	struct abci_request request;
+
+	ck_assert_int_eq(message_decode(cell_arena(call), &abci_request_type, bytes, &request,
+					NULL),
+			 0);
+	ck_assert(ask(&request).process_proposal->status == ABCI_STATUS_REJECT);
+}
+
 TEST(verifies_a_signature_once_and_refuses_each_changed_byte)
 {
 	const struct cell_bytes good = sign(BOLT, 1, PAY("acme", 1, "a"));
