@@ -1,5 +1,6 @@
 /* The methods for the node's owner. They are rare, and wait for the disk on the loop. */
 #include "grants.h"
+#include "health.h"
 #include "keys.h"
 #include "ledger/armor.h"
 #include "route.h"
@@ -14,6 +15,8 @@
 
 /* CometBFT refuses a block from further in the future. */
 #define CLOCK_TOLERANCE_S 60
+/* The others keep their connection to a validator without power for two minutes. */
+#define TAKEOVER_PATIENCE_MS 150000
 
 static int owner_check(struct cell_call *call)
 {
@@ -276,6 +279,25 @@ static int takeover_prepare(struct bft *bft, struct cell_call *call)
 	return r ?: keys_allow_votes(&ledger->id, err);
 }
 
+/* Until CometBFT has started and the others let it in, the ledger seems halted. */
+static int takeover_submit(struct bft *bft, struct cell_call *call,
+			   const struct bft_card *card, struct bft_receipt *out)
+{
+	const struct bft_operation operation = { .takeover = card };
+
+	for (;;) {
+		const int r = writer_submit(bft, call, &operation, out);
+
+		if (r != CELL_UNAVAILABLE || !bft->ledger ||
+		    health_state(bft, call) != BFT_STATE_HALTED)
+			return r;
+		if (clock_ms(CLOCK_MONOTONIC) >
+			    bft->ledger->progress_ms + TAKEOVER_PATIENCE_MS ||
+		    cell_sleep_ms(call, 1000) < 0)
+			return r;
+	}
+}
+
 static int take_over(struct cell_call *call, void *self, const struct bft_init_request *in,
 		     struct bft_receipt *out)
 {
@@ -296,8 +318,7 @@ static int take_over(struct cell_call *call, void *self, const struct bft_init_r
 			"fetches the last blocks. Found a successor; see cell-bft(7)");
 	card.name = ledger_self(bft->ledger)->name;
 	return card_sign(&card, &bft->keys, cell_arena(call), err)
-		       ?: writer_submit(bft, call,
-					&(struct bft_operation){ .takeover = &card }, out);
+		       ?: takeover_submit(bft, call, &card, out);
 }
 
 static int leave(struct cell_call *call, void *self)
