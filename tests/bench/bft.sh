@@ -27,6 +27,25 @@ mapfile -t members < <(seq "${VALIDATORS:-4}")
 
 feed() { python3 "$CELL_TOP/tests/bench/bft/mempool_feed.py" "$@"; }
 
+# peer_begin I LOAD COMMAND...: in the cgroup of node I's cell, to get the same share of the CPU
+peer_begin() {
+	local group
+	mesh_begin "$1" env -C "${home[$1]}/$2" "${@:3}" >>"${home[$1]}/$2/log" 2>&1
+	processes[$2]+=" $begun"
+	group=$(awk -F : '$2 ~ /(^|,)cpu(,|$)/ || $1 == 0 { print $2 $3; exit }' "/proc/$(mesh_on "$1" node_pids bft)/cgroup")
+	[[ $group != */bft-* ]] || echo "$begun" >"/sys/fs/cgroup/$group/cgroup.procs"
+}
+
+# CometBFT may hang at a SIGTERM once its application has ended.
+stop() {
+	local pid
+	for pid in ${processes[kvstore]} ${processes[socket]}; do
+		kill -9 "$pid" || true
+		wait "$pid" || true
+	done 2>/dev/null
+	mesh_stop
+}
+
 # kvstore_start I LOAD PORT: with the settings and keys of node I, but as another chain
 kvstore_start() {
 	local folder=${home[$1]}/$2 app=persistent_kvstore
@@ -37,12 +56,10 @@ kvstore_start() {
 	echo '{}' >"$folder/validator/$(ledger_says "$1" .id).json"
 	if [ "$2" = socket ]; then
 		app=unix://app.sock
-		mesh_begin "$1" env -C "$folder" "${COMETBFT%/*}/abci-cli" kvstore --address $app --persist rows >"$folder/app.log" 2>&1
-		processes[$2]+=" $begun"
+		peer_begin "$1" "$2" "${COMETBFT%/*}/abci-cli" kvstore --address $app --persist rows
 		until_so 60 test -S "$folder/app.sock"
 	fi
-	mesh_begin "$1" env -C "$folder" "$COMETBFT" start --home run --proxy_app $app >"$folder/log" 2>&1
-	processes[$2]+=" $begun"
+	peer_begin "$1" "$2" "$COMETBFT" start --home run --proxy_app $app
 }
 
 calls() {
@@ -77,8 +94,7 @@ timed() {
 }
 median() { sort -n "$1" | sed -n "$(((round + 1) / 2))p"; }
 
-# CometBFT may hang at a SIGTERM once its application has ended.
-trap 'kill -9 ${processes[socket]} 2>/dev/null || true; mesh_stop' EXIT
+trap stop EXIT
 for i in "${members[@]}"; do
 	mesh_up "$i"
 done
@@ -94,7 +110,7 @@ for peer in kvstore socket; do
 done
 processes[calls]=${processes[signed]}
 if [ -z "$puts" ]; then
-	puts=4000 timed kvstore feed kvstore/run/rpc.sock warm 4000
+	puts=2000 timed kvstore feed kvstore/run/rpc.sock warm 2000
 	puts=$((4 * $(<kvstore.rate)))
 	rm kvstore.*
 fi

@@ -22,7 +22,8 @@ replies = connection.makefile("rb")
 
 def request(method: str, params: list[dict[str, str]]) -> bytes:
     body = json.dumps([{"id": 1, "method": method, "params": each} for each in params])
-    return f"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+    head = f"POST / HTTP/1.1\r\nHost: cometbft\r\nContent-Length: {len(body)}\r\n\r\n"
+    return (head + body).encode()
 
 
 def reply() -> bytes:
