@@ -2,6 +2,7 @@
 
 #include "../util/writer.h"
 #include "deployed.h"
+#include "expand.h"
 
 #include "core.cell.h"
 #include "ops.cell.h"
@@ -21,6 +22,8 @@ struct session {
 	struct cell_call *file; /* CALL with the deadline of a file */
 	const char *const *states; /* that locks have */
 	size_t n_states;
+	const char **announced; /* the schemas among them, in any question so far */
+	size_t n_announced;
 	struct macro_macros catalogs;
 	struct macro_macro_info info;
 	bool asked, answered, has_info, warned;
@@ -65,6 +68,26 @@ void session_begin_file(struct session *session)
 		session->file = cell_within_ms(session->call, SESSION_FILE_MS);
 }
 
+/*
+ * The macro cell reports only the schemas that it knows to be in use. Another job of make may
+ * have put one into the lock since the last question. Returns whether there is a new one.
+ */
+static bool schemas_announce(struct session *session)
+{
+	struct cell_arena *arena = cell_arena(session->call);
+	const size_t n_before = session->n_announced;
+
+	for (size_t i = 0; i < session->n_states; i++) {
+		const char *id = session->states[i];
+
+		if (starts_with(id, REMOTE_STATE) &&
+		    !strings_have(session->announced, session->n_announced, id))
+			*must_add(arena, session->announced, session->n_announced) =
+				must_printf(arena, "%s", id);
+	}
+	return session->n_announced > n_before;
+}
+
 const struct macro_macros *session_catalogs(struct session *session)
 {
 	const char *const *off = session->project.features_off;
@@ -80,6 +103,7 @@ const struct macro_macros *session_catalogs(struct session *session)
 	if (!session->asked) {
 		session->asked = true;
 		open_call(session);
+		(void)schemas_announce(session);
 		call = cell_within_ms(session->file, SESSION_HELLO_MS);
 		session->answered = macro_what_macros_do_you_provide(call, &hello,
 								     &session->catalogs) == 0;
@@ -93,6 +117,8 @@ void session_set_states(struct session *session, const char *const *ids, size_t 
 {
 	session->states = ids;
 	session->n_states = n;
+	if (session->answered && schemas_announce(session))
+		session_forget(session);
 }
 
 void session_forget(struct session *session)

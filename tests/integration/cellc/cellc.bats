@@ -63,6 +63,15 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	[[ $output != *"x.c:3:"* ]]
 }
 
+@test "two jobs that meet cell::remote in one header both see that the cell runs" {
+	printf '[cell]\nname = salut\nexec = %s/cells/greeter/greeter\n' "$CELL_BUILD" >"$dir/salut.cell"
+	cell -q run "$dir/salut.cell"
+	printf '#include <cell/cell.h>\n[[cell::remote(salut = "salut")]];\n' >r.h
+	echo '#include "r.h"' | tee a.c >b.c
+	make -j2 -f /dev/null CC=cellc CFLAGS="$flags -Werror" a.o b.o
+	cell -q retire salut
+}
+
 @test "cell::remote of a cell that is gone: as it was, whoever remembers" {
 	printf '[cell]\nname = hola\nexec = %s/cells/greeter/greeter\n' "$CELL_BUILD" >"$dir/hola.cell"
 	cell -q run "$dir/hola.cell"
