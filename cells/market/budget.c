@@ -2,6 +2,7 @@
 
 #include "scan.h"
 
+#include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/own.h>
 #include <inttypes.h>
@@ -13,6 +14,8 @@ struct budget_row {
 	const char *name;
 	uint64_t ceiling, spent;
 	uint64_t n_holds; /* each hold changes the row, so two cannot take the same credits */
+	uint64_t refused; /* the cost of the last purchase, if that did not fit */
+	bool has_refused;
 };
 
 enum { COLUMN_SPENT = 2 };
@@ -21,6 +24,8 @@ static const struct cell_column budget_columns[] = {
 	CELL_OWN_COLUMN(budget_row, ceiling, UINT64),
 	[COLUMN_SPENT] = CELL_OWN_COLUMN(budget_row, spent, UINT64),
 	CELL_OWN_COLUMN(budget_row, n_holds, UINT64),
+	CELL_OWN_MEMBER(budget_row, refused, UINT64, 0,
+			offsetof(struct budget_row, has_refused), UINT32_MAX),
 };
 static const struct cell_table_key budget_keys[] = { CELL_OWN_KEY("name", true, 0) };
 static const struct cell_own_table budgets = {
@@ -88,6 +93,22 @@ int budgets_list(struct market *market, struct cell_call *call,
 	return scan_end(&cursor, err);
 }
 
+int budgets_check(struct market *market, struct cell_call *call)
+{
+	struct cell_cursor cursor =
+		cell_table_scan(call, market->budgets, &(struct cell_scan){ 0 });
+
+	for (const struct budget_row *row; (row = cell_cursor_next(&cursor));)
+		if (row->has_refused && row->spent + row->refused > row->ceiling)
+			return scan_end(
+				&cursor,
+				cell_refuse(
+					call, CELL_RESOURCE_EXHAUSTED,
+					"a budget is spent; raise it, or run `cell market refill %s`",
+					row->name));
+	return cell_cursor_end(&cursor);
+}
+
 static int spent_clear(struct market *market, struct cell_call *call, const char *name)
 {
 	struct budget_row row = { .name = name };
@@ -98,6 +119,7 @@ static int spent_clear(struct market *market, struct cell_call *call, const char
 				   "there is no budget '%.100s'; see `cell market budgets`",
 				   name);
 	row.spent = 0;
+	row.has_refused = false;
 	return err ?: cell_table_put(call, market->budgets, &row);
 }
 
@@ -142,9 +164,40 @@ static int hold_add(struct market *market, struct cell_call *call, struct purcha
 	if (left_ns != UINT64_MAX)
 		hold.expires += (cell_time)(left_ns / 1000);
 	row.ceiling = purchase->limit;
+	row.has_refused = false;
 	row.n_holds++;
 	return cell_table_put(call, market->budgets, &row)
 		       ?: cell_table_put(call, market->holds, &hold);
+}
+
+struct refusal {
+	struct market *market;
+	const struct purchase *purchase;
+};
+
+static int refusal_store(struct cell_call *call, void *userdata)
+{
+	const struct refusal *it = userdata;
+	struct budget_row row = { .name = it->purchase->budget };
+	const int err = cell_table_get(call, it->market->budgets, 0, &row, &row);
+
+	if (err || (row.has_refused && row.refused == it->purchase->cost &&
+		    row.ceiling == it->purchase->limit))
+		return err;
+	row.ceiling = it->purchase->limit;
+	row.refused = it->purchase->cost;
+	row.has_refused = true;
+	return cell_table_put(call, it->market->budgets, &row);
+}
+
+/* For the health. If it fails, the next refusal tries again. */
+static int refusal_note(struct cell_call *call, void *userdata)
+{
+	const struct refusal *it = userdata;
+
+	(void)cell_atomically(cell_within_ms(call, PEER_WAIT_MS), refusal_store, userdata);
+	cell_event_set(&it->market->wake);
+	return 0;
 }
 
 int budget_hold(struct market *market, struct cell_call *call, struct purchase *purchase)
@@ -154,10 +207,21 @@ int budget_hold(struct market *market, struct cell_call *call, struct purchase *
 
 	if (!purchase->budget || !purchase->cost)
 		return 0;
+	if (purchase->cost > purchase->limit) {
+		purchase->failure = PURCHASE_OVER_BUDGET;
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "this costs %" PRIu64
+				   " credits, and the whole budget is %" PRIu64,
+				   purchase->cost, purchase->limit);
+	}
 	atomic = cell_atomic_begin(call);
 	do
 		err = hold_add(market, call, purchase);
 	while (cell_atomic_again(&atomic, &err));
+	if (purchase->failure == PURCHASE_OVER_BUDGET)
+		(void)cell_call_apart(call, refusal_note,
+				      &(struct refusal){ .market = market,
+							 .purchase = purchase });
 	return err;
 }
 

@@ -10,6 +10,8 @@ int budgets_open(struct market *market, struct cell_call *call);
 int budgets_list(struct market *market, struct cell_call *call,
 		 struct market_budget_list *ret_list);
 int budget_refill(struct market *market, struct cell_call *call, const char *name);
+/* For the health: an error while a spent budget refuses purchases. */
+int budgets_check(struct market *market, struct cell_call *call);
 
 /* These do nothing for a PURCHASE without a budget. */
 

@@ -1,5 +1,7 @@
 #include "offer.h"
 
+#include "fields.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/descriptor.h>
 #include <cell/internal/label.h>
@@ -96,6 +98,7 @@ bool want_matches(const struct market_want *want, const char *method, const char
 /* ---- marks ---- */
 
 struct reader {
+	struct part set;
 	struct cell_arena *arena;
 	struct cell_error *err;
 	struct market_offer *offers;
@@ -118,6 +121,7 @@ static int method_read(struct reader *reader, const char *service, struct part m
 {
 	struct market_offer_mark mark;
 	struct market_offer *offer;
+	struct fields fields = { 0 };
 	const char *name;
 	int r = descriptor_decode_mark(descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS),
 				       MARK_OFFER, &market_offer_mark_type, &mark,
@@ -128,7 +132,9 @@ static int method_read(struct reader *reader, const char *service, struct part m
 	r = descriptor_text(method, DESCRIPTOR_NAME, reader->arena, &name, reader->err);
 	if (r < 0)
 		return r;
-	r = mark_check(reader, &mark);
+	r = mark_check(reader, &mark)
+		    ?: fields_of_method(reader->set, method, reader->arena, &fields,
+					reader->err);
 	if (r < 0)
 		return cell_wrap(reader->err, r, "the offer %.100s", name);
 	name = cell_arena_printf(reader->arena, "%s/%s", service, name);
@@ -139,7 +145,9 @@ static int method_read(struct reader *reader, const char *service, struct part m
 					.capability = mark.capability,
 					.price = mark.price,
 					.hours = mark.hours,
-					.zone = mark.zone };
+					.zone = mark.zone,
+					.n_fields = fields.n,
+					.fields = fields.lines };
 	return 0;
 }
 
@@ -148,7 +156,7 @@ int offers_read(const struct ops_schema_report *report, struct cell_arena *arena
 {
 	const struct part set =
 		descriptor_of(report->file_descriptor_set, report->n_file_descriptor_set);
-	struct reader reader = { .arena = arena, .err = err };
+	struct reader reader = { .set = set, .arena = arena, .err = err };
 
 	for (size_t i = 0; i < report->n_services; i++) {
 		struct part service;

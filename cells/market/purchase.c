@@ -55,6 +55,8 @@ static int order_place(struct cell_call *call, struct purchase *purchase)
 		.time_ms = clock_ms(CLOCK_REALTIME),
 		.n_input = purchase->input.len,
 		.input = purchase->input.at,
+		.n_fields = purchase->fields.n,
+		.fields = purchase->fields.lines,
 	};
 	struct market_outcome outcome;
 	struct cell_call *timed = cell_within_ms(call, purchase->timeout_ms);

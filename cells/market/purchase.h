@@ -1,6 +1,7 @@
 /* One paid call, on the buyer's side. The buyer owes nothing until it signs the receipt. */
 #pragma once
 
+#include "fields.h"
 #include "state.h"
 #include "terms.h"
 
@@ -9,6 +10,7 @@ struct purchase {
 	const struct market_candidate *candidate;
 	uint64_t units; /* a call is 1; with 0 there is no cost and no receipt */
 	struct cell_bytes input;
+	struct fields fields;
 	const char *budget;  /* the name of a sum that the whole mesh shares; or NULL */
 	uint64_t limit;      /* of that sum, in credits */
 	uint64_t timeout_ms; /* for the seller; the wait for the budget does not count */

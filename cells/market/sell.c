@@ -2,6 +2,7 @@
 
 #include "account.h"
 #include "catalog.h"
+#include "fields.h"
 #include "offer.h"
 #include "receipts.h"
 #include "storage/rentals.h"
@@ -57,18 +58,32 @@ int sell_quote(struct cell_call *call, void *self, const struct market_want *in,
 
 /* The instances take turns. A call to one by its id never starts a retired program. */
 static int instance_pick(struct market *market, struct cell_call *call,
-			 const struct market_quote *quote, uint64_t *ret_instance)
+			 const struct market_quote *quote, const struct market_order *order,
+			 uint64_t *ret_instance)
 {
+	const struct fields wanted = { .lines = order->fields, .n = order->n_fields };
+	const char *missing = NULL;
 	struct market_offer_list list;
 	const uint64_t *instances = NULL;
 	size_t n = 0;
 	int err = catalog_list(market, call, quote->program, &list);
 
-	for (size_t i = 0; !err && i < list.n_offers; i++)
-		if (list.offers[i].open && strcmp(list.offers[i].method, quote->method) == 0)
-			err = cell_append(call, n, instances, list.offers[i].instance);
+	for (size_t i = 0; !err && i < list.n_offers; i++) {
+		const struct market_offer *offer = &list.offers[i];
+		const struct fields offered = { .lines = offer->fields,
+						.n = offer->n_fields };
+
+		if (!offer->open || strcmp(offer->method, quote->method) != 0)
+			continue;
+		missing = fields_find_missing(offered, wanted);
+		if (!missing)
+			err = cell_append(call, n, instances, offer->instance);
+	}
 	if (err)
 		return err;
+	if (!n && missing)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "the offer has no %.100s",
+				   missing);
 	if (!n)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s is not on offer now",
 				   quote->method);
@@ -108,7 +123,7 @@ static int work_do(struct market *market, struct cell_call *call,
 
 	if (strcmp(quote->program, MARKET_CELL) == 0)
 		return rentals_serve(market, call, quote, order, out);
-	err = instance_pick(market, call, quote, &instance);
+	err = instance_pick(market, call, quote, order, &instance);
 	if (err)
 		return err;
 	if (order->units != 1)

@@ -82,7 +82,11 @@ static int offers_check(struct market *market, struct cell_call *call)
 
 static int sweep_once(struct cell_call *call, void *market)
 {
-	return peers_visit(market, call, peer_check) ?: offers_check(market, call) ?: rentals_check(market, call);
+	const int err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
+
+	if (err)
+		return err;
+	return rentals_check(market, call) ?: budgets_check(market, call);
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)

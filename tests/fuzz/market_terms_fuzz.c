@@ -1,4 +1,5 @@
 /* The input as a quote, as terms, as a program's schema, and as hours and a capability. */
+#include "market/fields.h"
 #include "market/offer.h"
 #include "market/terms.h"
 
@@ -19,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct market_quote quote;
 	struct market_terms terms;
 	struct cell_arena arena;
+	struct fields fields;
 	const char *text;
 	uint32_t hours;
 	size_t n;
@@ -30,6 +32,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		cell_assert(!terms.units || terms.price <= COST_MAX / terms.units);
 	if (offers_read(&report, &arena, &offers, &n, NULL) == 0)
 		cell_assert(n <= OFFERS_MAX);
+	if (fields_read(descriptor_of(data, size), "M", "M", &arena, &fields, NULL) == 0)
+		cell_assert(!fields_find_missing(fields, fields));
 	text = cell_arena_strndup(&arena, (const char *)data, size) ?: "";
 	if (hours_parse(text, &hours, NULL) == 0)
 		cell_assert(hours && hours < 1u << 24);

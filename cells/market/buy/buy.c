@@ -25,12 +25,12 @@
 #define AVOID_NS        UINT64_C(30000000000)
 #define BUDGET_PART_MAX 64
 
-/* This process's experience with a node of another mesh. */
+/* This process's experience with one method at a node of another mesh. */
 struct seller {
 	struct seller *next;
 	unsigned n_running;
 	uint64_t avoid_until_ns;
-	char node[];
+	char name[]; /* "NODE METHOD" */
 };
 
 struct attempt {
@@ -53,17 +53,17 @@ struct buying {
 };
 
 /* NULL without memory. */
-static struct seller *seller_get(struct market *market, const char *node)
+static struct seller *seller_get(struct market *market, const char *name)
 {
-	const size_t size = strlen(node) + 1;
+	const size_t size = strlen(name) + 1;
 	struct seller **at = &market->sellers;
 
 	for (; *at; at = &(*at)->next)
-		if (strcmp((*at)->node, node) == 0)
+		if (strcmp((*at)->name, name) == 0)
 			return *at;
 	*at = calloc(1, sizeof **at + size);
 	if (*at)
-		memcpy((*at)->node, node, size);
+		memcpy((*at)->name, name, size);
 	return *at;
 }
 
@@ -86,12 +86,15 @@ int buy_quotes(struct market *market, struct cell_call *call, const struct marke
 static int bid_add(struct buying *it, struct cell_call *call,
 		   const struct market_candidate *candidate)
 {
+	const char *name = cell_arena_printf(cell_arena(call), "%s %s", candidate->node,
+					     it->demand->method);
 	const struct attempt attempt = {
 		.market = it->market,
-		.seller = seller_get(it->market, candidate->node),
+		.seller = name ? seller_get(it->market, name) : NULL,
 		.purchase = { .candidate = candidate,
 			      .units = it->demand->units,
 			      .input = it->demand->input,
+			      .fields = it->demand->fields,
 			      .budget = it->budget,
 			      .timeout_ms =
 				      it->demand->policy->timeout_ms ?: TIMEOUT_DEFAULT_MS,

@@ -1,6 +1,7 @@
 /* One purchase for a program: it asks sellers until enough of them agree, and pays them. */
 #pragma once
 
+#include "../fields.h"
 #include "../state.h"
 
 #include <market.cell.h>
@@ -9,6 +10,7 @@ struct demand {
 	const struct market_policy *policy; /* as the caller sent it */
 	const char *method;
 	struct cell_bytes input;
+	struct fields fields;
 	uint64_t units;
 	uint32_t agree;
 };

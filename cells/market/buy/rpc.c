@@ -6,6 +6,7 @@
 #include "buy.h"
 
 #include <cell/internal/encode.h>
+#include <cell/personal_message.h>
 #include <sodium.h>
 
 /* For one node of the seller. */
@@ -24,14 +25,27 @@ static int size_check(struct cell_call *call, size_t len)
 			   "a purchase sends at most %u bytes, not %zu", DATA_MAX_BYTES, len);
 }
 
+static int messages_check(struct cell_call *call, const struct market_buy_request *in,
+			  struct demand *demand)
+{
+	if (cell_personal_message_is_sealed(demand->input))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the input has sealed personal data");
+	if (!in->n_schema && !*in->input_type && !*in->output_type)
+		return 0;
+	return fields_read(descriptor_of(in->schema, in->n_schema), in->input_type,
+			   in->output_type, cell_arena(call), &demand->fields,
+			   cell_error_slot(call));
+}
+
 static int on_buy(struct cell_call *call, void *market, const struct market_buy_request *in,
 		  struct market_buy_reply *out)
 {
-	const struct demand demand = { .policy = in->policy,
-				       .method = in->method,
-				       .input = { .at = in->input, .len = in->n_input },
-				       .units = 1,
-				       .agree = in->agree ?: 1 };
+	struct demand demand = { .policy = in->policy,
+				 .method = in->method,
+				 .input = { .at = in->input, .len = in->n_input },
+				 .units = 1,
+				 .agree = in->agree ?: 1 };
 	struct bought bought;
 	int err = caller_admit(market, call) ?: size_check(call, in->n_input);
 
@@ -40,7 +54,7 @@ static int on_buy(struct cell_call *call, void *market, const struct market_buy_
 	if (!strchr(in->method, '/'))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "name a method: PACKAGE.SERVICE/METHOD");
-	err = buy(market, call, &demand, &bought);
+	err = messages_check(call, in, &demand) ?: buy(market, call, &demand, &bought);
 	if (err)
 		return err;
 	*out = (struct market_buy_reply){ .output = bought.output.at,
@@ -122,7 +136,8 @@ static int load(struct market *market, struct cell_call *call, const struct leas
 	identity_print(key, lease->seller);
 	err = cell_refuse(
 		call, CELL_UNAVAILABLE,
-		"the mesh %s has the object, but does not answer; see `cell mesh list`", key);
+		"the seller %s does not answer, or has no storage; see `cell market find storage`",
+		key);
 	for (size_t i = 0; err == CELL_UNAVAILABLE && i < list->n_candidates; i++)
 		if (strcmp(list->candidates[i].quote->seller, key) == 0)
 			err = load_from(market, call, lease, &list->candidates[i], ret_data);

@@ -2,13 +2,13 @@
 #include "market.h"
 
 #include "market.cell.h"
+#include "schema.h"
 
 #include <cell/auth.h>
 #include <cell/extend.h>
 #include <cell/facts.h>
 #include <cell/origin.h>
 #include <cell/personal_message.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A call without a deadline has the time to find sellers, and to wait for so many. */
@@ -124,38 +124,51 @@ static int reply_decode(struct cell_call *call, const struct cell_message_type *
 	return 0;
 }
 
+static int request_fill(struct market_buy_request *request, struct cell_call *call,
+			const struct cell_outgoing *outgoing, struct cell_arena *arena)
+{
+	const struct cell_method *method = outgoing->method;
+	const size_t bound = method->in->bound(outgoing->in);
+	struct cell_bytes schema;
+	uint8_t *input;
+
+	if (bound == SIZE_MAX)
+		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INVALID_ARGUMENT,
+				      "the %s cannot be encoded", method->in->name);
+	input = cell_arena_alloc(arena, bound + 1);
+	if (!input || !cell_market_schema(method, arena, &schema))
+		return cell_refuse(call, -ENOMEM, "no memory for a request");
+	request->method = method->full_name;
+	request->input = input;
+	request->n_input = (size_t)(method->in->encode(outgoing->in, input) - input);
+	request->schema = schema.at;
+	request->n_schema = schema.len;
+	request->input_type = method->in->name;
+	request->output_type = method->out->name;
+	return 0;
+}
+
 int cell_market_around(const struct cell_hook *hook, struct cell_call *call,
 		       struct cell_outgoing *outgoing)
 {
 	const struct cell_market_client *client = client_of(hook);
 	const struct market_policy policy = policy_export(call, &client->policy);
-	const struct cell_method *method = outgoing->method;
-	struct market_buy_request request = { .policy = &policy,
-					      .method = method->full_name,
-					      .agree = client->agree };
+	struct market_buy_request request = { .policy = &policy, .agree = client->agree };
 	struct market_buy_reply reply;
-	uint8_t *input;
-	size_t bound;
+	struct cell_arena arena;
 	int err = client_check(client, call, outgoing) ?: outgoing_check(call, outgoing);
 
 	if (err)
 		return err;
-	bound = method->in->bound(outgoing->in);
-	if (bound == SIZE_MAX)
-		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INVALID_ARGUMENT,
-				      "the %s cannot be encoded", method->in->name);
-	/* In the arena, a long list would keep a copy of each input. */
-	input = malloc(bound + 1);
-	if (!input)
-		return cell_refuse(call, -ENOMEM, "no memory for a request");
-	request.input = input;
-	request.n_input = (size_t)(method->in->encode(outgoing->in, input) - input);
-	outgoing->may_have_arrived = true;
-	err = market_buy(to_market(call, policy.timeout_ms), &request, &reply);
-	free(input);
-	if (err)
-		return err;
-	return reply_decode(call, method->out, &reply, outgoing->out);
+	/* In the call's arena, a long list would keep a copy of each input. */
+	cell_arena_init(&arena, 0);
+	err = request_fill(&request, call, outgoing, &arena);
+	if (!err) {
+		outgoing->may_have_arrived = true;
+		err = market_buy(to_market(call, policy.timeout_ms), &request, &reply);
+	}
+	cell_arena_deinit(&arena);
+	return err ?: reply_decode(call, outgoing->method->out, &reply, outgoing->out);
 }
 
 int cell_market_put(struct cell_call *call, const struct cell_market_policy *policy,

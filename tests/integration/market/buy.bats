@@ -13,6 +13,8 @@ setup() {
 }
 teardown() { mesh_stop; }
 
+is_spent() { mesh_on "$1" cell health market --json | grep "cell market refill $2"; }
+
 @test "the cheapest seller gets the calls until it fails, and a budget outlives the cell" {
 	buyer once 'budget = 20, latency = "10s", timeout = "5s", capability = "exact"'
 	mesh_on 1 once/squares 1 3
@@ -30,7 +32,9 @@ teardown() { mesh_stop; }
 	mesh_on 1 cell -q run market
 	run ! mesh_on 1 once/squares 1 1
 	[[ $output == *"cell market refill once/math"* ]]
+	until_so 60 is_spent 1 once/math
 	mesh_on 1 cell market refill once/math
+	until_so 60 mesh_on 1 cell health market
 	mesh_on 1 once/squares 1 1
 
 	buyer thrifty 'budget = 20, max_price = 4'
@@ -124,4 +128,17 @@ is_far() {
 	build 2 pair pair other.c
 	run ! mesh_on 1 pair/pair
 	[[ $output == *"two market::buy for math differ"* ]]
+}
+
+@test "a seller keeps its calls though its storage is full and its own budget is spent" {
+	build 1 . attic
+	buyer once 'budget = 5'
+	until_so 60 mesh_on 2 once/squares 1 1
+	run ! mesh_on 2 once/squares 1 1
+	until_so 60 is_spent 2 once/math
+	mesh_on 2 cell market rent-out --space 1M --price 1
+	run ! mesh_on 1 ./attic put 60 < <(head -c 2M /dev/zero)
+	[[ $output == *"the space for rent is full"* ]]
+	mesh_on 1 once/squares 1 1
+	[ "$(bought)" -eq 3 ]
 }

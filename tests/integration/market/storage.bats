@@ -28,7 +28,7 @@ used() { mesh_on "$1" cell market storage --json | jq .used_bytes; }
 	large=$(attic put $((3 * 86400)) <file)
 	[ "$(bought)" -eq $((1 + 8 * 3 * 2)) ]
 	run ! attic put $((60 * 86400)) <file
-	[[ $output == *"cell market refill attic/attic"* ]]
+	[[ $output == *"credits, and the whole budget is 100"* ]]
 	run ! attic put 60 < <(cat file file)
 	[[ $output == *"at most 8388608 bytes"* ]]
 	until_so 30 market_agrees 1 3
