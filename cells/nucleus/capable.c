@@ -22,14 +22,6 @@ static struct strbuf without_nearby(const char *tag, struct cell_arena *arena)
 	return rest;
 }
 
-static const char *revision_label(const struct nucleus_entry *entry)
-{
-	for (size_t i = 0; i < entry->n_labels; i++)
-		if (strcmp(entry->labels[i].key, PICK_LABEL) == 0)
-			return entry->labels[i].value;
-	return "";
-}
-
 /* The N ENTRIES are of one cell, the nearest first. A rollout's weights choose the revision.
  */
 static int send_one(struct nucleus *nucleus, const struct nucleus_entry *entries, size_t n,
@@ -44,7 +36,8 @@ static int send_one(struct nucleus *nucleus, const struct nucleus_entry *entries
 	picked = pick(&holding->picker, &holding->wanted, entries, n, nucleus->node);
 	if (!picked)
 		return 0;
-	while (strcmp(revision_label(entries), revision_label(picked)) != 0)
+	while (pick_revision_of(&holding->wanted, entries) !=
+	       pick_revision_of(&holding->wanted, picked))
 		entries++;
 	chosen = wants_nearby ? *entries : *picked;
 	chosen.instance |= CELL_PLACE_PREFERRED;

@@ -7,6 +7,9 @@
 
 #include "callstate.h"
 
+/* A cell's name, '@', a node's, and the NUL. */
+#define TARGET_NAME_MAX 128
+
 struct connection;
 struct core_connect_request;
 
@@ -16,7 +19,8 @@ typedef int capability_connect_fn(struct cell_call *call,
 
 /*
  * CONNECT to the first cell that has the capability `request->cell`, and admits the caller.
- * Waits. CELL_NOT_FOUND: no healthy instance has it.
+ * Cell and node fit in TARGET_NAME_MAX. Waits.
+ * CELL_NOT_FOUND: no healthy instance has it.
  */
 int capability_connect(struct cell_call *call, const struct core_connect_request *request,
 		       capability_connect_fn *connect, uint64_t deadline_ns,

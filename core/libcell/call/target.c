@@ -20,9 +20,6 @@
 
 #include <core.cell.h>
 
-/* A cell's name, '@', a node's, and the NUL. */
-#define TARGET_NAME_MAX 128
-
 /* Idle connections that are closed when there are too many: each time costs a round trip. */
 #define CLOSED_AT_ONCE 32
 /* Their servers see it within that. */

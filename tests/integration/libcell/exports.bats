@@ -29,3 +29,11 @@ listed() { awk '/^ [a-z]/ { print $1 }' "$CELL_TOP/core/symbols/$1.symbols" | so
 	done | LC_ALL=C sort | paste -sd ' ')
 	[ "$static" = "cell cell-sandbox cellc" ]
 }
+
+@test "a static program gets the stubs of nucleus only if it asks for them" {
+	cd "$BATS_TEST_TMPDIR"
+	ld -r -u cell_open -u cell_to -u cell_invoke -o caller.o "$CELL_BUILD/lib/libcell.a"
+	nm caller.o >symbols
+	grep -q 'T cell_invoke$' symbols
+	run -1 grep nucleus_methods symbols
+}

@@ -17,6 +17,7 @@ setup() {
 teardown() { mesh_stop; }
 
 label_of() { cell call "$1" add | jq -r .label; }
+label_on_3() { mesh_on 3 cell call "$1" add | jq -r .label; }
 
 @test "cell run --region starts a cell there, once" {
 	run -3 cell run greeter --region mars
@@ -66,6 +67,15 @@ label_of() { cell call "$1" add | jq -r .label; }
 	sed -i '/^remote/d' "$shop-rival/rival.cell"
 	cell run "$shop-rival/rival.cell"
 	until_so 10 eval 'mesh_on 3 cell call gpu-compute:cheap add 2>&1 | grep "rival.*serves"'
+
+	# Both run on one node, and each refuses in turn. So the first choice refuses once.
+	cell run "$shop" --region eu
+	until_so 10 prints one label_on_3 "gpu-compute:nearby@${name[1]}"
+	sed -i 's|^.serves.$|&\nremote = */*|' "$shop-rival/rival.cell"
+	cell run "$shop-rival/rival.cell"
+	sed -i '/^remote/d' "$shop/shop.cell"
+	cell deploy "$shop" --wait 10ms
+	until_so 10 prints rival label_on_3 "gpu-compute:nearby@${name[1]}"
 }
 
 @test "a caller by capability loses no call in a move or a rollout" {
