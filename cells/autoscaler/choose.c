@@ -20,6 +20,11 @@ static bool is_running(const struct candidate *it)
 	return it->target < it->share;
 }
 
+static bool is_used(const struct candidate *it)
+{
+	return it->target || it->newer;
+}
+
 /* A running instance gets a discount. It still loses against a gain of exactly that much. */
 static uint64_t discounted(const struct candidate *it, uint64_t cost)
 {
@@ -40,7 +45,7 @@ static struct rank rank_of(const struct choice *choice, const struct candidate *
 {
 	const bool adds_group = choice->n_groups < choice->goals->spread_count && it->group &&
 				!it->group->in_group;
-	const bool adds_leader = it->shards && !it->target && !it->newer;
+	const bool adds_leader = it->shards && !is_used(it);
 	struct rank rank = { .by = { [BY_SPREAD] = !adds_group,
 				     [BY_DATA] = !adds_leader,
 				     [BY_BALANCE] = it->target } };
@@ -51,6 +56,7 @@ static struct rank rank_of(const struct choice *choice, const struct candidate *
 		return rank;
 	if (is_over_budget(choice, it))
 		rank.by[BY_BUDGET] = discounted(it, it->rtt_us);
+	rank.by[BY_SECOND_NODE] = choice->n_nodes == 1 && is_used(it);
 	rank.by[BY_PRICE] = it->price == PRICE_NONE ? PRICE_NONE : discounted(it, it->price);
 	return rank;
 }
@@ -101,6 +107,7 @@ static void group_add(struct choice *choice, struct candidate *group)
 
 static void target_raise(struct choice *choice, struct candidate *it)
 {
+	choice->n_nodes += !is_used(it);
 	it->target++;
 	group_add(choice, it->group);
 }
@@ -108,6 +115,7 @@ static void target_raise(struct choice *choice, struct candidate *it)
 static void target_lower(struct choice *choice, struct candidate *it)
 {
 	it->target--;
+	choice->n_nodes -= !is_used(it);
 	if (it->group && --it->group->in_group == 0)
 		choice->n_groups--;
 }
@@ -131,6 +139,7 @@ void choose_nodes(struct choice *choice, uint32_t wanted)
 		it->rtt_us = locality_rtt_us(choice->locality, it->node->name);
 		it->shards = locality_shards(choice->locality, it->node->name);
 		it->group = group_find(choice, it->node);
+		choice->n_nodes += is_used(it);
 		if (it->newer)
 			group_add(choice, it->group);
 	}

@@ -22,7 +22,16 @@
 #define MOVES_MAX 16
 
 /* The reasons to prefer a node, the strongest first. */
-enum criterion { BY_SPREAD, BY_DATA, BY_BUDGET, BY_PRICE, BY_SHARDS, BY_BALANCE, N_CRITERIA };
+enum criterion {
+	BY_SPREAD,
+	BY_DATA,
+	BY_BUDGET,
+	BY_SECOND_NODE,
+	BY_PRICE,
+	BY_SHARDS,
+	BY_BALANCE,
+	N_CRITERIA
+};
 
 /* A move that waits until its gain has lasted. */
 struct move_plan {
@@ -58,7 +67,7 @@ struct choice {
 	const struct locality *locality;
 	struct candidate *candidates; /* of equal ones, the first is taken */
 	size_t n;
-	uint32_t n_groups; /* that have an instance; starts at 0 */
+	uint32_t n_groups, n_nodes; /* that have an instance; they start at 0 */
 };
 
 /* Set the targets, for WANTED instances or as many as fit. */

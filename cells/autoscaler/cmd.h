@@ -133,11 +133,15 @@ int placement_choose(struct command *command, const struct options *o,
 int goals_read(struct command *command, struct version *version);
 
 /* Give ORDER the count that a new spread needs, unless it has one. WANTED may be NULL. */
-void goals_raise_count(const struct deploy_deployment *wanted, const struct version *version,
-		       struct deploy_order *order);
+void goals_set_count(const struct deploy_deployment *wanted, const struct version *version,
+		     struct deploy_order *order);
 
 /* Warn of each goal that the deployment of CELL misses. */
 void goals_warn(struct command *command, const char *cell);
+
+/* The same for the result of ORDER, which deploys VERSION. BEFORE may be NULL. */
+void goals_warn_ahead(struct command *command, const struct deploy_deployment *before,
+		      const struct version *version, const struct deploy_order *order);
 
 /* ---- cmd_version.c ---- */
 

@@ -197,6 +197,7 @@ static int count_restore(struct command *command, const struct deploy_deployment
 			    &(struct deploy_order){ .cell = before->cell,
 						    .has_count = !before->scaling,
 						    .count = before->count,
+						    .base_count = before->base_count,
 						    .scaling = before->scaling,
 						    .placement = before->placement },
 			    &(struct deploy_deployment){ 0 });

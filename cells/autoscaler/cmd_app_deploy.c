@@ -172,7 +172,8 @@ static int step_make(struct command *command, const struct app *app,
 		     const struct deploy_member *member, struct step *step)
 {
 	struct deploy_application *application = command_alloc(command, sizeof *application);
-	int err = version_fetch(command, app_revision(app, member), &step->version);
+	int err = version_fetch(command, app_revision(app, member), &step->version)
+			  ?: goals_read(command, &step->version);
 
 	if (err)
 		return err;

@@ -182,6 +182,8 @@ static void step_add(struct plan *plan, const struct step *step)
 	application_add(plan, step);
 	declarations_add(plan, step);
 	rights_add(plan, step);
+	if (step->version.policy.goals)
+		goals_warn_ahead(plan->command, step->before, &step->version, &step->order);
 }
 
 int plan_show(struct command *command, const struct change *change)

@@ -18,24 +18,68 @@ static void warnings_print(struct command *command, const struct autoscaler_expl
 		command_note(command, "warning: %s: %s", it->cell, it->warnings[i]);
 }
 
-void goals_warn(struct command *command, const char *cell)
+/* Warn for the deployment PLANNED of CELL, or with NULL for the real one. */
+static void warn(struct command *command, const char *cell,
+		 const struct deploy_deployment *planned)
 {
 	struct cell_call *call = command_call(command);
 	const struct cell_error before = *cell_error(call);
 	struct autoscaler_explanation explanation;
-	const int err = explanation_get(command, cell, &explanation);
+	const int err = planned ? autoscaler_preview(cell_within_ms(call, ASK_MS), planned,
+						     &explanation)
+				: explanation_get(command, cell, &explanation);
 
 	if (!err)
 		warnings_print(command, &explanation);
 	else if (err == CELL_UNIMPLEMENTED)
 		command_note(
 			command,
-			"warning: the autoscaler is too old to place %s by its marks; upgrade all nodes, then deploy a new version",
+			"warning: the autoscaler is too old to place %s by its marks; upgrade all nodes",
 			cell);
 	else if (err != CELL_NOT_FOUND)
 		command_note(command, "warning: the placement of %s is not checked: %s", cell,
 			     cell_error(call)->text);
 	*cell_error_slot(call) = before;
+}
+
+void goals_warn(struct command *command, const char *cell)
+{
+	warn(command, cell, NULL);
+}
+
+void goals_warn_ahead(struct command *command, const struct deploy_deployment *before,
+		      const struct version *version, const struct deploy_order *order)
+{
+	struct deploy_revision revision = { .number = 1, .policy = &version->policy };
+	struct deploy_deployment planned = { .cell = order->cell,
+					     .count = 1,
+					     .scaling = version->policy.scaling,
+					     .placement = order->placement,
+					     .stable = 1,
+					     .n_revisions = 1,
+					     .revisions = &revision };
+
+	if (before) {
+		const struct deploy_revision *now = revision_wanted(before);
+		struct deploy_share *shares =
+			command_alloc(command, (now->n_shares + 1) * sizeof *shares);
+
+		/* A new version starts without instances, but prefers the same nodes. */
+		for (size_t i = 0; i < now->n_shares; i++)
+			if (now->shares[i].count)
+				shares[revision.n_shares++] = (struct deploy_share){
+					.node = now->shares[i].node,
+					.count = order->release ? 0 : now->shares[i].count
+				};
+		revision.shares = shares;
+		planned.count = before->count;
+		planned.scaling = before->scaling;
+	}
+	if (order->has_count) {
+		planned.count = order->count;
+		planned.scaling = NULL;
+	}
+	warn(command, order->cell, &planned);
 }
 
 static void goals_print(const struct out *out, const struct autoscaler_explanation *it)

@@ -153,17 +153,23 @@ static uint32_t spread_of(const struct deploy_policy *policy)
 	return policy->goals ? policy->goals->spread_count : 0;
 }
 
-void goals_raise_count(const struct deploy_deployment *wanted, const struct version *version,
-		       struct deploy_order *order)
+void goals_set_count(const struct deploy_deployment *wanted, const struct version *version,
+		     struct deploy_order *order)
 {
 	const uint32_t spread = spread_of(&version->policy);
+	uint32_t base = 1, before = 0;
 
-	if (!spread || order->has_count || version->policy.scaling)
+	if (wanted) {
+		base = wanted->base_count ?: wanted->count;
+		before = spread_of(revision_wanted(wanted)->policy);
+	}
+	if (order->has_count || version->policy.scaling || (wanted && wanted->scaling) ||
+	    !base || spread == before)
 		return;
 	/* The owner may have chosen a count below the present spread. */
-	if (wanted && (wanted->scaling || !wanted->count || wanted->count >= spread ||
-		       spread_of(revision_wanted(wanted)->policy) >= spread))
+	if (wanted && !wanted->base_count && (base >= spread || before > spread))
 		return;
 	order->has_count = true;
-	order->count = spread;
+	order->count = spread > base ? spread : base;
+	order->base_count = base;
 }

@@ -59,7 +59,8 @@ static int allowed_new(struct command *command, const struct version *version,
 	const struct registry_bundle *bundle = &version->bundle;
 	struct deploy_allowed allowed = { .bundle = bundle->hash,
 					  .n_rights = bundle->n_rights,
-					  .rights = bundle->rights };
+					  .rights = bundle->rights,
+					  .goals = version->policy.goals };
 	struct cell_error why;
 	int err = declarations_read(command, version, &allowed.declarations, &why);
 
@@ -236,7 +237,7 @@ int release_prepare(struct command *command, const struct options *o,
 		order.has_count = true;
 		order.count = status.deployment->last_count;
 	}
-	goals_raise_count(wanted, version, &order);
+	goals_set_count(wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
 		err = placement_choose(command, o, status.deployment,

@@ -171,7 +171,7 @@ static int undo(struct command *command, const struct options *o,
 			wanted->cell);
 	before = earlier(wanted, 0);
 	back.goes_back = before && strcmp(before->bundle, revision->bundle) == 0;
-	err = version_fetch(command, revision, &version);
+	err = version_fetch(command, revision, &version) ?: goals_read(command, &version);
 	return err ? err : release(command, &back, &version, false);
 }
 

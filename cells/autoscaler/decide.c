@@ -35,14 +35,25 @@ static uint32_t count_ready(const struct record *record, const struct mesh *mesh
 	return ready;
 }
 
-/* Autoscaling keeps enough instances for the spread, as far as its maximum allows. */
-static uint32_t least_count(const struct deploy_deployment *wanted)
+/* A count that a spread has raised falls again when no version in use needs it. */
+static void count_follow_spread(struct deploy_deployment *wanted)
 {
-	const uint32_t spread = goals_wanted(wanted)->spread_count;
+	const uint32_t stable =
+		goals_of(deployment_revision(wanted, wanted->stable))->spread_count;
+	uint32_t spread = goals_wanted(wanted)->spread_count;
 
-	if (spread > wanted->scaling->max)
-		return wanted->scaling->max;
-	return spread > wanted->scaling->min ? spread : wanted->scaling->min;
+	if (wanted->scaling) {
+		wanted->base_count = 0;
+		if (wanted->count < goals_least_count(wanted))
+			wanted->count = goals_least_count(wanted);
+	}
+	if (!wanted->base_count)
+		return;
+	if (stable > spread && !wanted->revisions[0].policy->singleton)
+		spread = stable;
+	wanted->count = spread > wanted->base_count ? spread : wanted->base_count;
+	if (wanted->count == wanted->base_count && !wanted->rollout)
+		wanted->base_count = 0;
 }
 
 static void autoscale(struct record *record, struct tracker *tracker, const struct mesh *mesh,
@@ -57,7 +68,7 @@ static void autoscale(struct record *record, struct tracker *tracker, const stru
 	uint64_t period_ms = scale_period_ms(wanted->scaling);
 	struct deploy_scaling scaling = *wanted->scaling;
 
-	scaling.min = least_count(wanted);
+	scaling.min = goals_least_count(wanted);
 	tally_load(record, 0, mesh, &tracker->window);
 	/* A period begins when the last change has taken effect, or will not. */
 	if (tracker->window_ms && !(is_busy && now_ms - tracker->scaled_ms < period_ms)) {
@@ -186,6 +197,14 @@ static int note_unmet(struct record *record, struct tracker *tracker, const stru
 	return 0;
 }
 
+bool decide_watches_goals(const struct deploy_deployment *wanted,
+			  const struct tracker *tracker, const struct mesh *mesh)
+{
+	if (tracker->place.locality.failure || (tracker->unmet_ms && !wanted->unmet[0]))
+		return true;
+	return wanted->count && mesh->n > 1 && goals_choose_nodes(goals_wanted(wanted));
+}
+
 /* A deployment that is tied to a node follows it to its new name. */
 static int follow_renames(struct record *record, const struct mesh *mesh,
 			  struct cell_arena *arena)
@@ -214,8 +233,7 @@ int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, ui
 		*tracker = (struct tracker){ 0 };
 		return 0;
 	}
-	if (record->wanted.scaling && record->wanted.count < least_count(&record->wanted))
-		record->wanted.count = least_count(&record->wanted);
+	count_follow_spread(&record->wanted);
 	tracker->ready = count_ready(record, mesh, &is_busy);
 	if (record->wanted.scaling && record->wanted.count && record->wanted.stable) {
 		autoscale(record, tracker, mesh, is_busy, now_ms);

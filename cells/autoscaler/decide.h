@@ -41,3 +41,7 @@ uint64_t decide_measure_ms(const struct deploy_deployment *wanted);
  */
 int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, uint64_t now_ms,
 	   struct cell_arena *arena);
+
+/* Whether the goals of WANTED need a turn every MOVE_LOOK_MS. */
+bool decide_watches_goals(const struct deploy_deployment *wanted,
+			  const struct tracker *tracker, const struct mesh *mesh);

@@ -1,5 +1,7 @@
 #include "goals.h"
 
+#include <cell/internal/array.h>
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +23,45 @@ const struct deploy_goals *goals_wanted(const struct deploy_deployment *wanted)
 bool goals_choose_nodes(const struct deploy_goals *goals)
 {
 	return goals->prefers_cost || goals->spread_count || goals->n_tables;
+}
+
+uint32_t goals_least_count(const struct deploy_deployment *wanted)
+{
+	const uint32_t spread = goals_wanted(wanted)->spread_count;
+
+	if (spread > wanted->scaling->max)
+		return wanted->scaling->max;
+	return spread > wanted->scaling->min ? spread : wanted->scaling->min;
+}
+
+int goals_restore(struct deploy_deployment *wanted, struct cell_arena *arena)
+{
+	struct deploy_revision *revisions =
+		array_copy(arena, wanted->revisions, wanted->n_revisions, 1,
+			   sizeof *revisions);
+	struct deploy_grant grant;
+
+	if (!revisions)
+		return -ENOMEM;
+	/* The nodes report a damaged release. */
+	if (!wanted->release ||
+	    deployment_grant(wanted->release, arena, &grant, &(struct cell_error){ 0 }))
+		return 0;
+	for (size_t r = 0; r < wanted->n_revisions; r++) {
+		const struct deploy_allowed *allowed =
+			deployment_allowed(&grant, revisions[r].bundle);
+		struct deploy_policy *policy;
+
+		if (!allowed || !allowed->goals || revisions[r].policy->goals)
+			continue;
+		policy = message_clone(arena, &deploy_policy_type, revisions[r].policy);
+		if (!policy)
+			return -ENOMEM;
+		policy->goals = allowed->goals;
+		revisions[r].policy = policy;
+	}
+	wanted->revisions = revisions;
+	return 0;
 }
 
 uint64_t goals_budget_us(const struct deploy_goals *goals)

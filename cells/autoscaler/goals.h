@@ -29,6 +29,12 @@ const struct deploy_goals *goals_wanted(const struct deploy_deployment *wanted);
 /* Whether GOALS have a say in the choice of nodes. A budget alone has none. */
 bool goals_choose_nodes(const struct deploy_goals *goals);
 
+/* The minimum of WANTED, which autoscales. It covers the spread, if the maximum allows. */
+uint32_t goals_least_count(const struct deploy_deployment *wanted);
+
+/* Take the goals that an older autoscaler has dropped from the release. 0 or -ENOMEM. */
+int goals_restore(struct deploy_deployment *wanted, struct cell_arena *arena);
+
 /* The smallest budget; UINT64_MAX if there is none. */
 uint64_t goals_budget_us(const struct deploy_goals *goals);
 

@@ -7,6 +7,8 @@
 #include <cell/internal/memory.h>
 
 #define ASK_MS 1000
+/* celldb waits a second for a shard without a leader, and then names the others. */
+#define LEADERS_MS 2000
 
 /* The node of --near, or the first deployer's. If that is gone, the nearest to it. */
 static const struct node *origin_find(const struct deploy_placement *placement,
@@ -52,7 +54,7 @@ static int table_locate(struct cell_call *call, const struct deploy_table_name *
 	const struct locator_table table = { .store = name->store, .name = name->name };
 	struct locator_map map;
 	const char **all;
-	int err = locator_locate(cell_within_ms(call, ASK_MS), &table, &map);
+	int err = locator_locate(cell_within_ms(call, LEADERS_MS), &table, &map);
 
 	/* The first instance creates it. */
 	if (err == CELL_NOT_FOUND)
@@ -76,29 +78,37 @@ static int table_locate(struct cell_call *call, const struct deploy_table_name *
 	return 0;
 }
 
+struct locality locate_now(struct cell_call *call, const struct deploy_deployment *wanted,
+			   const struct mesh *mesh, struct cell_arena *arena)
+{
+	const struct deploy_goals *goals = goals_wanted(wanted);
+	struct locality locality = { 0 };
+	int err = 0;
+
+	if (goals->n_budgets)
+		err = callers_locate(call, origin_find(wanted->placement, mesh), arena,
+				     &locality);
+	for (size_t i = 0; !err && i < goals->n_tables; i++)
+		err = table_locate(call, &goals->tables[i], arena, &locality);
+	if (err)
+		locality.failure =
+			cell_arena_printf(arena, "moves wait for a measurement: %s",
+					  cell_error(call)->text)
+				?: "no memory";
+	return locality;
+}
+
 void locate(struct cell_call *call, struct deployment *deployment, const struct mesh *mesh)
 {
 	const struct deploy_deployment *wanted = &deployment->wanted;
-	const struct deploy_goals *goals = goals_wanted(wanted);
-	struct locality *locality = &deployment->tracker.place.locality;
-	struct cell_arena *arena = &deployment->located;
-	int err = 0;
+	struct cell_arena arena = { 0 };
 
 	if (deployment->located_attempt == wanted->attempt &&
 	    clock_ms(CLOCK_MONOTONIC) - deployment->located_ms < MOVE_LOOK_MS)
 		return;
-	*locality = (struct locality){ 0 };
-	cell_arena_reset(arena);
-	if (goals->n_budgets)
-		err = callers_locate(call, origin_find(wanted->placement, mesh), arena,
-				     locality);
-	for (size_t i = 0; !err && i < goals->n_tables; i++)
-		err = table_locate(call, &goals->tables[i], arena, locality);
-	if (err)
-		locality->failure =
-			cell_arena_printf(arena, "moves wait for a measurement: %s",
-					  cell_error(call)->text)
-				?: "no memory";
+	deployment->tracker.place.locality = locate_now(call, wanted, mesh, &arena);
+	cell_arena_deinit(&deployment->located);
+	deployment->located = arena;
 	deployment->located_attempt = wanted->attempt;
 	deployment->located_ms = clock_ms(CLOCK_MONOTONIC);
 }

@@ -211,6 +211,8 @@ static int deploy(struct record *record, const struct deploy_order *order,
 	if (order->has_count || order->scaling) {
 		record_set_scaling(record, order->scaling);
 		record->rollout.sets_scaling = false;
+		wanted->base_count =
+			order->base_count <= wanted->count ? order->base_count : 0;
 	}
 	wanted->attempt++;
 	return check_count(record, wanted->count, err);

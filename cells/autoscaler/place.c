@@ -276,7 +276,7 @@ static bool awaits_instance(const struct row *rows, size_t n_rows, size_t n_revi
 {
 	for (const struct row *row = rows; row < rows + n_rows; row++)
 		for (size_t r = 0; r < n_revisions; r++)
-			if (row->seats[r].ready < row->seats[r].target)
+			if (row->seats[r].target && !row->seats[r].ready)
 				return true;
 	return false;
 }
@@ -294,8 +294,8 @@ static void rows_lower(struct row *rows, size_t n_rows, const struct record *rec
 			ready += rows[i].seats[r].ready;
 	}
 	spare = ready > record->wanted.count ? ready - record->wanted.count : 0;
-	/* A ready instance in one region does not stand in for one that starts in another. */
-	if (goals_wanted(&record->wanted)->spread_count &&
+	/* With goals, an instance on one node does not stand in for the first on another. */
+	if (goals_choose_nodes(goals_wanted(&record->wanted)) &&
 	    awaits_instance(rows, n_rows, n_revisions))
 		spare = 0;
 	for (size_t r = n_revisions; r-- > 0;) {

@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Of the spread, the cost, the data, and a failure to measure. Each budget may add one. */
-#define WARNINGS_MAX 4
+/* Of the spread, prices, a second node, the data, and measuring. Each budget may add one. */
+#define WARNINGS_MAX 5
 
 struct scene {
 	struct record record;
@@ -49,6 +49,20 @@ static uint64_t highest_price_paid(const struct scene *scene)
 	return highest;
 }
 
+/* Whether NODE has one instance, and one cheaper node has all the others. */
+static bool is_second_node(const struct scene *scene, const struct node *node)
+{
+	const uint32_t count = scene->record.wanted.count;
+	const struct mesh *mesh = scene->mesh;
+
+	for (const struct node *it = mesh->nodes; count > 1 && it < mesh->nodes + mesh->n;
+	     it++)
+		if (shares_on(&scene->record, it) == count - 1 &&
+		    node_price(it) < node_price(node))
+			return true;
+	return false;
+}
+
 static const char *why_used(const struct scene *scene, const struct node *node)
 {
 	const char *label = scene->goals->spread_label;
@@ -62,6 +76,8 @@ static const char *why_used(const struct scene *scene, const struct node *node)
 		return "it leads shards of the data";
 	if (is_over_budget(scene, node))
 		return "no node within the budget has room";
+	if (scene->goals->prefers_cost && is_second_node(scene, node))
+		return "it serves if the cheapest node is lost";
 	if (scene->goals->prefers_cost)
 		return cell_arena_printf(scene->arena, "no move would save %d %%",
 					 MOVE_GAIN_PERCENT);
@@ -97,9 +113,10 @@ static const char *plan_text(const struct scene *scene, const struct move_plan *
 			     const char *direction, const char *other)
 {
 	static const char *const gains[N_CRITERIA] = {
-		[BY_SPREAD] = "the spread",  [BY_DATA] = "the data",
-		[BY_BUDGET] = "the budget",  [BY_PRICE] = "the price",
-		[BY_SHARDS] = "more shards", [BY_BALANCE] = "even counts",
+		[BY_SPREAD] = "the spread",         [BY_DATA] = "the data",
+		[BY_BUDGET] = "the budget",         [BY_PRICE] = "the price",
+		[BY_SHARDS] = "more shards",        [BY_BALANCE] = "even counts",
+		[BY_SECOND_NODE] = "a second node",
 	};
 	const int64_t left_ms = move_left_ms(plan, scene->record.wanted.placement);
 
@@ -173,6 +190,7 @@ static int warnings_add(const struct scene *scene,
 		texts[i] = strbuf_new(scene->arena);
 	unmet_spread(&scene->record, scene->mesh, next++);
 	unmet_cost(&scene->record, scene->mesh, next++);
+	unmet_second_node(&scene->record, scene->mesh, next++);
 	unmet_data(&scene->record, scene->mesh, scene->locality, next++);
 	for (size_t i = 0; i < scene->goals->n_budgets; i++)
 		unmet_budget(&scene->record, scene->mesh, scene->locality,

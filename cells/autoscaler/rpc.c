@@ -1,5 +1,7 @@
 /* The methods of proto/autoscaler.proto, in its order. */
+#include "locate.h"
 #include "order.h"
+#include "preview.h"
 #include "reasons.h"
 #include "status.h"
 #include "store.h"
@@ -260,6 +262,36 @@ static int explain(struct cell_call *call, void *self, const struct autoscaler_c
 	return err;
 }
 
+static int preview(struct cell_call *call, void *self, const struct deploy_deployment *in,
+		   struct autoscaler_explanation *out)
+{
+	struct cell_arena *arena = cell_arena(call);
+	struct tracker *tracker = cell_arena_calloc(arena, 1, sizeof *tracker);
+	struct autoscaler *autoscaler = self;
+	struct nucleus_distance_list distances;
+	struct record record;
+	struct mesh mesh;
+	int err;
+
+	if (in->n_revisions != 1 || in->rollout || !revision_wanted(in) ||
+	    !in->revisions[0].policy)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a preview needs one stable revision with a policy");
+	err = nucleus_distances(cell_within_ms(call, DISTANCES_MS), &distances)
+		      ?: turn_await(autoscaler, call);
+	if (err)
+		return err;
+	if (!tracker || preview_mesh(&autoscaler->survey.mesh, in, cell_call_peer(call)->node,
+				     arena, &mesh))
+		return no_memory(cell_error_slot(call), "a preview");
+	record_open(&record, in);
+	tracker->place.locality = locate_now(call, &record.wanted, &mesh, arena);
+	if (preview_place(&record, &mesh, &tracker->place, arena) ||
+	    reasons_make(&record.wanted, tracker, &mesh, &distances, arena, out))
+		return no_memory(cell_error_slot(call), "a preview");
+	return 0;
+}
+
 const struct autoscaler_handlers autoscaler_handlers = {
 	.submit = submit,
 	.get = get,
@@ -267,4 +299,5 @@ const struct autoscaler_handlers autoscaler_handlers = {
 	.set_policy = set_policy,
 	.wake = wake,
 	.explain = explain,
+	.preview = preview,
 };

@@ -55,7 +55,7 @@ static int remember(struct store *store, struct cell_bytes bytes, uint64_t modif
 	struct deployment fresh = { .bytes.len = bytes.len }, *deployment = NULL;
 	int r = deployment_decode(&fresh.arena, bytes, &fresh.wanted, err);
 
-	if (r == 0)
+	if (r == 0 && goals_restore(&fresh.wanted, &fresh.arena) == 0)
 		fresh.bytes.at = (const uint8_t *)cell_arena_strndup(&fresh.arena,
 								     (const char *)bytes.at,
 								     bytes.len);

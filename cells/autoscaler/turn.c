@@ -178,7 +178,7 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 			       !tally_is_settled(&record, mesh) ||
 			       deployment->tracker.ready < record.wanted.count;
 	due_within(outlook, decide_measure_ms(&record.wanted));
-	if (goals_choose_nodes(goals_wanted(&record.wanted)) || deployment->tracker.unmet_ms)
+	if (decide_watches_goals(&record.wanted, &deployment->tracker, mesh))
 		due_within(outlook, MOVE_LOOK_MS);
 	return 0;
 }

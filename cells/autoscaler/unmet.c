@@ -83,6 +83,28 @@ void unmet_cost(const struct record *record, const struct mesh *mesh, struct str
 	strbuf_put(text, "; add one such as " PRICE_LABEL "=0.25 to `labels` in node.conf");
 }
 
+void unmet_second_node(const struct record *record, const struct mesh *mesh,
+		       struct strbuf *text)
+{
+	const char *used = NULL;
+	bool has_other = false;
+
+	if (!goals_wanted(&record->wanted)->prefers_cost || record->wanted.count < 2)
+		return;
+	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++) {
+		if (!shares_on(record, node))
+			has_other |= may_run(record, node);
+		else if (used)
+			return;
+		else
+			used = node->name;
+	}
+	if (used && has_other)
+		strbuf_put(text,
+			   "all instances are on %s, so its loss would interrupt the calls",
+			   used);
+}
+
 void unmet_data(const struct record *record, const struct mesh *mesh,
 		const struct locality *locality, struct strbuf *text)
 {
@@ -98,13 +120,16 @@ void unmet_data(const struct record *record, const struct mesh *mesh,
 		else
 			barred = node->name;
 	}
-	if (wanted->count && wanted->count < n)
-		strbuf_put(
-			text,
-			"%u nodes lead its data; `cell scale %s %s%u` gives each an instance",
-			n, wanted->cell, wanted->scaling ? "auto --min " : "", n);
-	else if (barred)
+	if (wanted->count && wanted->count < n &&
+	    !revision_wanted(wanted)->policy->singleton) {
+		strbuf_put(text, "%u nodes lead its data; `cell scale %s %s%u", n,
+			   wanted->cell, wanted->scaling ? "auto --min " : "", n);
+		if (wanted->scaling && wanted->scaling->max < n)
+			strbuf_put(text, " --max %u", n);
+		strbuf_put(text, "` gives each an instance");
+	} else if (barred) {
 		strbuf_put(text, "%s leads some of its data, and cannot run it", barred);
+	}
 }
 
 /* The longest way that a call from FROM may take. Its round trip is 0 if none is known. */

@@ -91,14 +91,16 @@ static void jitter(const double bases[5], uint64_t period_ms, uint64_t ms)
 
 TEST(takes_the_cheapest_node_within_the_budget)
 {
-	begin(&cheap, 2, (double[]){ 9, 5, 7, 1, 2 });
-	ck_assert_str_eq(layout(), "00020");
+	begin(&cheap, 3, (double[]){ 9, 5, 7, 1, 2 });
+	ck_assert_str_eq(layout(), "00021");
+	ck_assert_str_eq(explanation().nodes[4].reason,
+			 "it serves if the cheapest node is lost");
 	begin(&cheap_and_fast, 2, (double[]){ 9, 5, 7, 1, 2 });
-	ck_assert_str_eq(layout(), "02000");
+	ck_assert_str_eq(layout(), "01100");
 	ck_assert_str_eq(explanation().nodes[3].reason, "its round trip exceeds the budget");
 	ways[1].rtt_us = 60000;
 	world_run(MOVE_SOON_MS + 3000);
-	ck_assert_str_eq(layout(), "00200");
+	ck_assert_str_eq(layout(), "10100");
 	ck_assert_uint_eq(world.least_ready, 2);
 }
 
@@ -133,7 +135,7 @@ TEST(jitter_does_not_hide_a_real_gain)
 
 TEST(moves_for_a_lasting_fifth_and_starts_before_it_stops)
 {
-	begin(&cheap, 2, (double[]){ 100, 200, 200, 200, 200 });
+	begin(&cheap, 1, (double[]){ 100, 200, 200, 200, 200 });
 	price_set(1, 80.001);
 	world_run(2 * MOVE_AFTER_MS);
 	ck_assert_str_eq(explanation().nodes[1].reason, "it saves 19 %; a move needs 20 %");
@@ -143,12 +145,12 @@ TEST(moves_for_a_lasting_fifth_and_starts_before_it_stops)
 	world_run(MOVE_AFTER_MS);
 	price_set(1, 80);
 	world_run(MOVE_AFTER_MS - 1000);
-	ck_assert_str_eq(layout(), "20000");
+	ck_assert_str_eq(layout(), "10000");
 	ck_assert_str_eq(explanation().nodes[0].reason,
 			 "a move to n0001 is due in 2 s, for the price");
 	world_run(4000);
-	ck_assert_str_eq(layout(), "02000");
-	ck_assert_uint_eq(world.least_ready, 2);
+	ck_assert_str_eq(layout(), "01000");
+	ck_assert_uint_eq(world.least_ready, 1);
 }
 
 TEST(a_move_outlives_the_autoscaler)
@@ -180,7 +182,152 @@ TEST(a_wrong_price_is_no_bargain)
 	}
 }
 
+static void run_on_two_nodes(uint64_t ms)
+{
+	for (uint64_t at = 0; at < ms; at += TURN_MS) {
+		int n = 0;
+
+		world_turn(TURN_MS);
+		for (int i = 0; i < 5; i++)
+			n += count_serving(0, i) > 0;
+		if (n < 2)
+			ck_abort_msg("%s after %u ms", layout(), (unsigned)at);
+	}
+}
+
+TEST(two_nodes_serve_through_moves_drains_and_rollouts, .to = 9)
+{
+	uint64_t generation;
+
+	begin(&cheap, 2 + (uint32_t)_i / 3, (double[]){ 10, 20, 30, 40, 50 });
+	price_set(4, 1);
+	run_on_two_nodes(3 * MOVE_AFTER_MS);
+	ck_assert_uint_eq(count_serving(0, 4), world.wanted.count - 1);
+	ck_assert_uint_eq(count_serving(0, 0), 1);
+	world.machines[0].is_drained = true;
+	run_on_two_nodes(MINUTE_MS);
+	world.calls_per_s = 1000;
+	roll_out(1, (enum deploy_strategy)(_i % 3));
+	run_on_two_nodes(MINUTE_MS);
+	ck_assert_uint_eq(world.wanted.stable, 2);
+	generation = world.wanted.generation;
+	run_on_two_nodes(2 * MOVE_AFTER_MS);
+	ck_assert_uint_eq(world.wanted.generation, generation);
+}
+
+TEST(a_second_node_must_be_within_the_budget)
+{
+	begin(&cheap_and_fast, 2, (double[]){ 1, 2, 3, 4, 5 });
+	ways[1].rtt_us = ways[2].rtt_us = 60000;
+	world_run(MINUTE_MS);
+	ck_assert_str_eq(layout(), "20000");
+	ck_assert_ptr_nonnull(
+		strstr(explanation().warnings[0], "all instances are on n0000"));
+	ways[2].rtt_us = 1000;
+	world_run(MINUTE_MS);
+	ck_assert_str_eq(layout(), "10100");
+}
+
 /* ---- spread ---- */
+
+TEST(repeated_rollouts_and_scaling_down_keep_the_spread, .to = 12)
+{
+	begin(_i % 2 ? &spread : &cheap_spread, 4 + (uint32_t)_i / 2,
+	      (double[]){ 1, 2, 3, 4, 5 });
+	world.calls_per_s = 1000;
+	for (unsigned i = 0; i < 4; i++) {
+		if (i < 3)
+			roll_out(i + 1, (enum deploy_strategy)i);
+		else
+			order((struct deploy_order){ .has_count = true, .count = 3 });
+		for (int turn = 0; turn < 200; turn++) {
+			world_turn(TURN_MS);
+			ck_assert(strncmp(layout(), "000", 3) != 0 &&
+				  !strchr(layout() + 3, '0'));
+		}
+	}
+	ck_assert_uint_eq(count_serving(4, -1), 3);
+}
+
+TEST(a_drained_region_holds_up_no_rollout_and_counts_even_out_afterwards)
+{
+	begin(&spread, 5, NULL);
+	for (unsigned i = 0; i < 5; i++) {
+		world.machines[4 - i].is_drained = true;
+		roll_out(i, DEPLOY_STRATEGY_ROLLING);
+		(void)world_settle();
+		ck_assert_uint_eq(count_serving(i + 2, -1), 5);
+		world.machines[4 - i].is_drained = false;
+	}
+	world_run(MINUTE_MS);
+	ck_assert_str_eq(layout(), "11111");
+	ck_assert_uint_eq(world.least_ready, 5);
+}
+
+TEST(a_node_without_the_label_is_no_region)
+{
+	begin(&spread, 3, NULL);
+	world.machines[4].zone = "";
+	world_run(MINUTE_MS);
+	ck_assert_ptr_nonnull(strstr(world.wanted.unmet, "reaches only 2"));
+	world.machines[2].zone = "asia";
+	world_run(MINUTE_MS);
+	ck_assert_str_eq(layout(), "10110");
+}
+
+/* As `cell deploy` orders it, if the owner has asked for two instances. */
+static void roll_out_with(const struct deploy_goals *goals, bool is_undone)
+{
+	struct deploy_order next;
+
+	world.programs[1].goals = goals;
+	next = release_of(1);
+	next.has_count = true;
+	next.count = goals ? goals->spread_count : 2;
+	next.base_count = 2;
+	order(next);
+	world_turn(TURN_MS);
+	if (is_undone)
+		order((struct deploy_order){ .verb = DEPLOY_VERB_ABORT });
+	world_run(MINUTE_MS);
+}
+
+TEST(a_rollback_restores_the_count)
+{
+	begin(NULL, 2, NULL);
+	roll_out_with(&spread, true);
+	ck_assert_uint_eq(count_running(), 2);
+	roll_out_with(&spread, false);
+	roll_out_with(NULL, true);
+	ck_assert_uint_eq(count_running(), 3);
+	roll_out_with(NULL, false);
+	ck_assert_uint_eq(count_running(), 2);
+}
+
+TEST(goals_that_an_older_autoscaler_has_dropped_come_back)
+{
+	const struct deploy_grant grant = { .n_bundles = 1,
+					    .bundles = &(struct deploy_allowed){
+						    .bundle = "0", .goals = &spread } };
+	struct cell_bytes bytes;
+
+	begin(NULL, 3, NULL);
+	bytes = message_encode(&world.kept, &deploy_grant_type, &grant);
+	world.wanted.release =
+		&(struct deploy_release){ .n_grant = bytes.len, .grant = bytes.at };
+	ck_assert_int_eq(goals_restore(&world.wanted, &world.kept), 0);
+	world_run(MINUTE_MS);
+	ck_assert_str_eq(layout(), "10011");
+}
+
+TEST(goals_do_not_wake_a_lone_node)
+{
+	begin(&spread, 3, NULL);
+	ck_assert(decide_watches_goals(&world.wanted, &world.tracker, &world.mesh));
+	world.n = 1;
+	world_run(MINUTE_MS);
+	ck_assert(!decide_watches_goals(&world.wanted, &world.tracker, &world.mesh));
+}
 
 TEST(the_spread_comes_before_the_price)
 {

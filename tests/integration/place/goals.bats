@@ -34,8 +34,10 @@ health_says() { [[ $(cell health shop 2>&1) == *"$1"* ]]; }
 	build -DCHEAP
 	until_so 60 eval "cell nucleus --json | jq -e '.nodes[] | select(.node == \"${name[5]}\") | .rtt_us > 300000'"
 	run -2 cell deploy . --move-after 1ms
-	run -0 cell deploy . --move-after 1s
-	[[ $output == *"warning: shop: Add has a budget of 250 ms, but the round trip from a caller on ${name[5]} to ${name[2]}"* ]]
+	for option in --plan --move-after=1s; do
+		run -0 cell deploy . "$option"
+		[[ $output == *"warning: shop: Add has a budget of 250 ms, but the round trip from a caller on ${name[5]} to ${name[2]}"* ]]
+	done
 	runs 01000
 	[ "$(explained '.nodes[4].reason')" = 'its round trip exceeds the budget' ]
 	run -0 cell deploy . --near "${name[1]}"
@@ -80,10 +82,11 @@ health_says() { [[ $(cell health shop 2>&1) == *"$1"* ]]; }
 	runs '(100|010|001)11'
 }
 
-@test "its instance goes to the node that leads its data" {
+@test "its instance goes to the home of its rows" {
 	regions_start 4
 	build -DDATA
 	cell deploy . --move-after 1s
+	until_so 60 cell call shop add '{"id": 1, "region": "us"}'
 	until_so 60 runs 00010
 	[ "$(explained '.nodes[3].reason')" = 'it leads shards of the data' ]
 }

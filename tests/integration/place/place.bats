@@ -16,6 +16,9 @@ teardown() { mesh_stop; }
 @test "a version brings its goals, and the deploy warns of those that it misses" {
 	run -2 cell place explain
 	build -DCHEAP
+	run -0 cell deploy . --plan
+	[[ $output == *'warning: shop: prefer(cost) finds no price'* ]]
+	run -3 cell place explain shop
 	run -0 cell deploy .
 	[[ $output == *"warning: shop: prefer(cost) finds no price on ${name[1]};"* ]]
 	cell call shop clear
@@ -26,8 +29,9 @@ teardown() { mesh_stop; }
 	run -0 cell deploy .
 	[[ $output == *'warning: shop: spread(region, 3) reaches only 1'* ]]
 	[ "$(explained '"\(.goals.prefers_cost) \(.nodes[0].count)"')" = 'false 3' ]
+	find "${home[1]}/state" -path "*deployments/shop" -exec cp {} /tmp/sr_goals.deployment \; # TMP
 	cell rollout undo shop
-	[ "$(explained '"\(.goals.prefers_cost) \(.goals.spread_count)"')" = 'true 0' ]
+	[ "$(explained '"\(.goals.prefers_cost) \(.goals.spread_count) \(.nodes[0].count)"')" = 'true 0 1' ]
 	cell forget shop
 	run -3 cell place explain shop
 }

@@ -159,6 +159,17 @@ TEST(reads_a_file_of_an_ended_deployment)
 	ck_assert_str_eq(holding->wanted.last_placement->node, "node1-12346");
 }
 
+TEST(reads_a_file_with_goals)
+{
+	const struct deploy_revision *revision;
+
+	format_read("goals-1.deployment");
+	revision = revision_wanted(&holding->wanted);
+	ck_assert_str_eq(revision->policy->goals->spread_label, "region");
+	ck_assert_uint_eq(holding_allowed(holding, revision->bundle)->goals->spread_count, 3);
+	ck_assert_uint_eq(holding->wanted.base_count, 1);
+}
+
 TEST(reads_a_file_with_declarations)
 {
 	const struct ops_declarations *declared;

@@ -7,6 +7,7 @@ struct [[cell::service("shop")]] shop {
 
 struct [[cell::message]] order {
 	uint64_t id;
+	const char *region;
 };
 
 #if defined(CHEAP)
@@ -14,17 +15,22 @@ struct [[cell::message]] order {
 #elif defined(SPREAD)
 [[place::spread(region, 3)]]
 #elif defined(DATA)
-struct [[db::table(replicate = "sharded", key = id, regions = ["us"])]] item {
+struct [[db::table(replicate = "sharded", key = id, home = region)]] item {
 	[[db::key]] uint64_t id;
+	[[db::key]] const char *region;
 };
 
 [[place::near(data = "item:{id}")]]
 #endif
 [[cell::handler]] static int
-add(struct cell_call *, struct shop *shop, const struct order *in)
+add([[maybe_unused]] struct cell_call *call, struct shop *shop, const struct order *in)
 {
 	shop->last = in->id;
+#ifdef DATA
+	return item_put(call, &(struct item){ .id = in->id, .region = in->region });
+#else
 	return 0;
+#endif
 }
 
 /* It has no deadline, so a slow machine fails no call. */
