@@ -83,7 +83,8 @@ health_says() { [[ $(cell health shop 2>&1) == *"$1"* ]]; }
 }
 
 @test "its instance goes to the home of its rows" {
-	regions_start 4
+	consensus_conf=$'heartbeat = 300ms\nelection-timeout = 3s' regions_start 4
+	until_so 60 cell -q db shards 1
 	build -DDATA
 	cell deploy . --move-after 1s
 	until_so 60 cell call shop add '{"id": 1, "region": "us"}'

@@ -5,7 +5,7 @@ build() {
 	project_enter "$BATS_TEST_TMPDIR/shop"
 	cp "$BATS_TEST_DIRNAME/goals/shop.c" .
 	printf '[serves]\nremote = */*\n[deploy]\nwait = 10ms\n' >shop.cell
-	[ "$*" != -DDATA ] || printf '[uses]\ncelldb = app macro\n' >>shop.cell
+	[ "$*" != -DDATA ] || printf '[cell]\nready-timeout = 1m\n[uses]\ncelldb = app macro\n' >>shop.cell
 	# shellcheck disable=SC2086,SC2154 # lists of words, of compile_setup
 	cellc --start $flags "$@" -o shop shop.c $main $libs
 }
