@@ -2,7 +2,7 @@
 
 # These take a minute or two and judge no times, so they are in the shards of .ci/run.
 LIGHT_CHECKS := check-cron check-go-race check-h2spec check-models check-nginx check-serializable-sqlite
-LIGHT_CHECKS += check-payment-short
+LIGHT_CHECKS += check-payment-short check-chain-short
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc check-mongo \
 	check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
@@ -276,10 +276,14 @@ check-patroni: everything $(TEST_TOOLS)
 
 # TRANSFERS and CASES change the size.
 ETH_TOOLS ?= $(abspath $(O))/eth
+CHAIN_STORIES := tests/real/chain*.bats
 check-chain: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@[ -x $(ETH_TOOLS)/node_modules/.bin/solcjs ] || \
 		npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ETH_TOOLS) \
 		@foundry-rs/anvil@1.7.1 @openzeppelin/contracts@5.7.0 ethers@6.17.0 solc@0.8.39
 	@O=$(O) ETH_TOOLS=$(ETH_TOOLS) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh tests/real/chain*.bats
+		sh tests/run.sh $(CHAIN_STORIES)
+
+check-chain-short:
+	@TRANSFERS=20 $(MAKE) --no-print-directory check-chain CHAIN_STORIES=tests/real/chain.bats
