@@ -255,7 +255,7 @@ static int erase(struct cell_call *call, void *self, const struct ops_erasure *i
 				call, out,
 				cell_arena_printf(cell_arena(call), "chain account %s",
 						  known.accounts[i].name),
-				"its references stay used on the chain; see `cell chain remove`");
+				"its grants and references stay; see `cell chain revoke` and `cell chain remove`");
 	return err;
 }
 

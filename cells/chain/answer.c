@@ -11,6 +11,10 @@
 #define MESSAGE_BYTES_MAX 160
 #define REVERT_DIGITS_MAX 8192
 #define TOPICS_MAX        4
+#define SECRET_BYTES_MIN  8
+
+#define TOPIC_TRANSFER "0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef"
+#define TOPIC_APPROVAL "0x8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925"
 
 static void fail(struct answer *answer, const char *key)
 {
@@ -42,6 +46,21 @@ static const char *digits_of(const json_t *value)
 	return digits;
 }
 
+/* Providers have codes of their own for quotas and outages. So an unknown one rejects
+ * nothing. */
+static void code_read(struct answer *answer, json_int_t code)
+{
+	switch (code) {
+	case CODE_REVERTED: answer->revert = "0x"; break;
+	case -32000: /* invalid input, by EIP-1474 */
+	case -32003: /* transaction rejected */
+	case -32015: /* the virtual machine has failed */ answer->is_rejected = true; break;
+	case -32005: /* limit exceeded */
+	case 429: answer->is_throttled = true; break;
+	default: break;
+	}
+}
+
 /* Servers put the contract's error into `data`, or into `data` of that. */
 static void error_read(struct answer *answer, const json_t *error)
 {
@@ -53,27 +72,40 @@ static void error_read(struct answer *answer, const json_t *error)
 	for (char *at = message; at && *at; at++)
 		if (*at < ' ' || *at > '~')
 			*at = '?';
-	answer->message = message ?: "";
-	answer->code = json_integer_value(json_object_get(error, "code"));
+	answer->message = message;
+	if (!message)
+		fail(answer, "message");
+	code_read(answer, json_integer_value(json_object_get(error, "code")));
 	if (json_is_object(data))
 		data = json_object_get(data, "data");
 	if (digits_of(data) && json_string_length(data) <= REVERT_DIGITS_MAX)
 		answer->revert = answer_hex(answer, data, NULL, 0);
-	else if (answer->code == CODE_REVERTED)
-		answer->revert = "0x";
+	if (answer->revert)
+		answer->is_rejected = true;
+}
+
+/* The replies of a batch come in any order. */
+static const json_t *reply_find(const json_t *batch, json_int_t id)
+{
+	for (size_t i = 0; i < json_array_size(batch); i++)
+		if (json_integer_value(json_object_get(json_array_get(batch, i), "id")) == id)
+			return json_array_get(batch, i);
+	return NULL;
 }
 
 void answer_init(struct answer *answer, struct cell_bytes body, struct cell_arena *arena)
 {
 	json_t *root = json_loadb((const char *)body.at, body.len, JSON_ALLOW_NUL, NULL);
-	const json_t *error = json_object_get(root, "error");
+	const json_t *reply = reply_find(root, ID_REQUEST) ?: root;
+	const json_t *error = json_object_get(reply, "error");
 
 	*answer = (struct answer){ .arena = arena, .root = root };
+	answer->block = json_object_get(reply_find(root, ID_BLOCK), "result");
 	if (json_is_object(error)) {
 		error_read(answer, error);
 		return;
 	}
-	answer->result = json_object_get(root, "result");
+	answer->result = json_object_get(reply, "result");
 	if (!answer->result)
 		fail(answer, NULL);
 }
@@ -82,6 +114,18 @@ void answer_deinit(struct answer *answer)
 {
 	json_decref(answer->root);
 	answer->root = NULL;
+}
+
+void answer_redact(struct answer *answer, const char *secret)
+{
+	for (char *at = answer->message; at && *at; at++) {
+		size_t len = 0;
+
+		while (at[len] && memmem(secret, strlen(secret), at, len + 1))
+			len++;
+		if (len >= SECRET_BYTES_MIN)
+			memset(at, '*', len);
+	}
 }
 
 /* ---- values ---- */
@@ -199,6 +243,21 @@ struct sighting answer_search(struct answer *answer, const char *sender, uint64_
 	return (struct sighting){ 0 };
 }
 
+static bool has_token_event(struct answer *answer, const json_t *logs)
+{
+	if (!json_is_array(logs) && !json_is_null(logs))
+		fail(answer, "logs");
+	for (size_t i = 0; i < json_array_size(logs); i++) {
+		const json_t *topics = json_object_get(json_array_get(logs, i), "topics");
+		const char *topic = json_string_value(json_array_get(topics, 0)) ?: "";
+
+		if (strcasecmp(topic, TOPIC_TRANSFER) == 0 ||
+		    strcasecmp(topic, TOPIC_APPROVAL) == 0)
+			return true;
+	}
+	return false;
+}
+
 struct outcome answer_outcome(struct answer *answer)
 {
 	const json_t *receipt = answer->result;
@@ -208,6 +267,7 @@ struct outcome answer_outcome(struct answer *answer)
 		.gas_used = answer_number(answer, receipt, "gasUsed"),
 		.block_hash = answer_hex(answer, receipt, "blockHash", HASH_BYTES),
 		.is_success = answer_number(answer, receipt, "status") == 1,
+		.has_token_event = has_token_event(answer, json_object_get(receipt, "logs")),
 	};
 }
 

@@ -9,14 +9,19 @@
  */
 #define TAG_ADDRESS "0x0000000000000000000000000000000063656c6c"
 
+/* The ids of a request, and of the one for a block that may go before it in a batch. */
+enum { ID_REQUEST = 1, ID_BLOCK };
+
 struct answer {
 	struct cell_arena *arena; /* has all that the functions below return */
 	json_t *root;
 	const json_t *result; /* NULL: the server has sent an error */
-	int64_t code;
-	const char *message; /* only for people */
-	const char *revert;  /* the contract's error; NULL if it is no revert */
-	const char *bad;     /* the first member that was wrong; or NULL */
+	const json_t *block;  /* the result of ID_BLOCK; or NULL */
+	bool is_rejected;     /* the error is about the request, and not about the server */
+	bool is_throttled;
+	char *message;      /* only for people */
+	const char *revert; /* the contract's error; NULL if it is no revert */
+	const char *bad;    /* the first member that was wrong; or NULL */
 };
 
 struct block {
@@ -36,6 +41,7 @@ struct outcome {
 	uint64_t block, gas_used;
 	const char *block_hash;
 	bool is_success;
+	bool has_token_event; /* Transfer or Approval of ERC-20 */
 };
 
 struct contract_log {
@@ -46,6 +52,8 @@ struct contract_log {
 /* These functions do not fail. They set `bad`, so check that once at the end. */
 void answer_init(struct answer *answer, struct cell_bytes body, struct cell_arena *arena);
 void answer_deinit(struct answer *answer);
+/* Overwrite each longer piece of SECRET in the message. */
+void answer_redact(struct answer *answer, const char *secret);
 
 /* The member KEY of OBJECT, or the result itself if both are NULL. */
 uint64_t answer_number(struct answer *answer, const json_t *object, const char *key);

@@ -5,13 +5,13 @@
 
 #include <cell/internal/fetch.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define REQUEST_MS      10000
 #define REPLY_BYTES_MAX (15 << 20)
-/* Codes of EIP-1474 that say nothing about the request. */
-#define CODE_INTERNAL    (-32603)
-#define CODE_UNAVAILABLE (-32002)
-#define CODE_LIMIT       (-32005)
+/* A round that began anew after each throttled request might never reach its end. */
+#define THROTTLED_TRIES    3
+#define THROTTLED_PAUSE_MS 1000
 
 static int path_read(struct server *server)
 {
@@ -61,40 +61,105 @@ static int checked(struct server *server, const struct answer *answer)
 			   "the server's answer has no valid `%s`", answer->bad);
 }
 
+static json_t *block_name(uint64_t number)
+{
+	if (number == BLOCK_LATEST)
+		return json_string("latest");
+	if (number == BLOCK_PENDING)
+		return json_string("pending");
+	return json_sprintf("0x%" PRIx64, number);
+}
+
+static json_t *request_new(int id, const char *method, json_t *params)
+{
+	return json_pack("{ss si ss so}", "jsonrpc", "2.0", "id", id, "method", method,
+			 "params", params);
+}
+
+/* It takes PARAMS. The caller frees the result, which is NULL without memory. */
+static char *body_new(const struct block *required, const char *method, json_t *params)
+{
+	json_t *request = request_new(ID_REQUEST, method, params);
+	char *body;
+
+	if (required) {
+		json_t *block = json_pack("[o b]", block_name(required->number), false);
+
+		request = json_pack("[o o]",
+				    request_new(ID_BLOCK, "eth_getBlockByNumber", block),
+				    request);
+	}
+	body = json_dumps(request, JSON_COMPACT);
+	json_decref(request);
+	return body;
+}
+
+static int exchange(struct server *server, const char *body, struct answer *answer,
+		    unsigned *ret_status)
+{
+	for (unsigned n = 1;; n++) {
+		struct egress_hidden_reply hidden;
+		int err = post(server, body, &hidden);
+
+		if (err)
+			return err;
+		answer_init(answer,
+			    (struct cell_bytes){ .at = hidden.reply->body,
+						 .len = hidden.reply->n_body },
+			    cell_arena(server->call));
+		answer_redact(answer, server->path ?: "");
+		*ret_status = hidden.reply->status;
+		if (n == THROTTLED_TRIES || (*ret_status != 429 && !answer->is_throttled))
+			return 0;
+		answer_deinit(answer);
+		err = cell_sleep_ms(server->call, THROTTLED_PAUSE_MS);
+		if (err)
+			return err;
+	}
+}
+
+static bool is_behind(const struct server *server, const struct answer *answer)
+{
+	const char *hash = json_string_value(json_object_get(answer->block, "hash")) ?: "";
+
+	return server->required && strcasecmp(hash, server->required->hash) != 0;
+}
+
 /* It takes PARAMS, which is NULL without memory. */
 static int ask(struct server *server, struct answer *answer, const char *method,
 	       json_t *params)
 {
-	json_t *request = json_pack("{ss si ss so}", "jsonrpc", "2.0", "id", 1, "method",
-				    method, "params", params);
-	char *body = json_dumps(request, JSON_COMPACT);
+	char *body = body_new(server->required, method, params);
 	struct cell_call *call = server->call;
-	struct egress_hidden_reply hidden;
+	unsigned status = 0;
 	int err;
 
-	json_decref(request);
-	server->has_refused = false;
+	server->has_error = server->is_rejected = false;
 	server->revert = NULL;
 	if (!body)
 		return no_memory(cell_error_slot(call), "a request");
-	err = path_read(server) ?: post(server, body, &hidden);
+	err = path_read(server) ?: exchange(server, body, answer, &status);
 	free(body);
 	if (err)
 		return err;
-	answer_init(answer,
-		    (struct cell_bytes){ .at = hidden.reply->body,
-					 .len = hidden.reply->n_body },
-		    cell_arena(call));
-	if (hidden.reply->status != 200 && (hidden.reply->status != 400 || !answer->message))
+	if (status != 200 && (status != 400 || !answer->message))
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "the server answers %s with HTTP status %u", method,
-				   hidden.reply->status);
+				   status);
+	if (is_behind(server, answer) && !answer->block)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the server refuses a batch with %s: %s", method,
+				   answer->message ?: "it sends no block");
+	if (is_behind(server, answer))
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the server lacks block %" PRIu64
+				   "; check that it is in sync",
+				   server->required->number);
 	if (answer->bad || answer->result)
 		return checked(server, answer);
+	server->has_error = true;
+	server->is_rejected = answer->is_rejected;
 	server->revert = answer->revert;
-	server->has_refused = answer->revert || (answer->code != CODE_INTERNAL &&
-						 answer->code != CODE_UNAVAILABLE &&
-						 answer->code != CODE_LIMIT);
 	return cell_refuse(call, CELL_UNAVAILABLE, "the server refuses %s: %s", method,
 			   answer->message);
 }
@@ -121,15 +186,6 @@ static int hex_ask(struct server *server, const char *method, json_t *params,
 		return err;
 	*ret_hex = answer_hex(&answer, NULL, NULL, 0);
 	return checked(server, &answer);
-}
-
-static json_t *block_name(uint64_t number)
-{
-	if (number == BLOCK_LATEST)
-		return json_string("latest");
-	if (number == BLOCK_PENDING)
-		return json_string("pending");
-	return json_sprintf("0x%" PRIx64, number);
 }
 
 /* ---- the chain ---- */
@@ -242,7 +298,7 @@ int ethereum_find(struct server *server, const char *hash, struct sighting *ret_
 	/* While geth builds its index, an unknown hash is an error. */
 	*ret_seen = (struct sighting){ 0 };
 	if (err)
-		return server->has_refused ? 0 : err;
+		return server->is_rejected ? 0 : err;
 	if (!json_is_null(answer.result))
 		*ret_seen = answer_sighting(&answer, answer.result);
 	return checked(server, &answer);

@@ -17,9 +17,16 @@ struct server {
 	struct cell_call *call;
 	const struct chain_account *account;
 	const char *path; /* from `url_secret`, once it is read */
+	/*
+	 * A load balancer may choose a server that lags. If this is set, each request goes in
+	 * a batch with one for this block, and its answer counts only if the server has the
+	 * block.
+	 */
+	const struct block *required;
 	/* Of the last request: */
-	bool has_refused;   /* the server has sent an error, and is not just busy */
-	const char *revert; /* as in struct answer */
+	bool has_error;   /* the server has sent one */
+	bool is_rejected; /* these two as in struct answer */
+	const char *revert;
 };
 
 /* CELL_FAILED_PRECONDITION if the server has another chain than the account. */

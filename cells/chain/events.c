@@ -82,13 +82,18 @@ static int range_commit(struct round *round, struct chain_contract *contract,
 /* Each server has its own limits on blocks and results. So any failure halves the range. */
 static int range_read(struct round *round, struct log_range *range)
 {
+	const struct block anchor = { .number = round->account.anchor_block,
+				      .hash = round->account.anchor_hash };
 	uint64_t *span = &round->worker->log_span;
 	int err;
 
 	if (!*span)
 		*span = SPAN_MAX;
 	range->last = MIN(round->confirmed, range->first + *span - 1);
+	/* Many servers leave out the blocks that they lack, and report no error. */
+	round->server.required = &anchor;
 	err = ethereum_get_logs(&round->server, range);
+	round->server.required = NULL;
 	if (err)
 		*span = (range->last - range->first) / 2 + 1;
 	else
@@ -103,6 +108,8 @@ static int contract_follow(struct round *round, struct chain_contract *contract)
 				   .first = contract->next_block };
 	int err = range_read(round, &range);
 
+	if (err && range.first < range.last)
+		return 0; /* the next round tries fewer blocks */
 	if (!err && range.n_logs)
 		err = events_declare(round->call, contract->topic);
 	if (err) {

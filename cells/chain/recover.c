@@ -12,9 +12,14 @@ static int block_is_kept(struct server *server, uint64_t number, const char *has
 	struct block block;
 	const int err = ethereum_get_block(server, number, &block);
 
-	if (!err)
-		*ret_is_kept = block.hash && strcmp(block.hash, hash) == 0;
-	return err;
+	if (err)
+		return err;
+	if (!block.hash)
+		return cell_refuse(server->call, CELL_UNAVAILABLE,
+				   "the server lacks block %" PRIu64 "; let it catch up",
+				   number);
+	*ret_is_kept = strcmp(block.hash, hash) == 0;
+	return 0;
 }
 
 /* It goes back from the newest record. *BLOCK gets that of the first one that is still mined.

@@ -70,7 +70,7 @@ static int chain_look(struct round *round)
 	if (err)
 		return err;
 	err = ethereum_count_nonces(server, BLOCK_PENDING, &round->n_known)
-		      ?: ethereum_count_nonces(server, BLOCK_LATEST, &round->n_mined);
+		      ?: ethereum_count_nonces(server, round->head.number, &round->n_mined);
 	round->n_known = MAX(round->n_known, round->n_mined);
 	return err;
 }

@@ -174,8 +174,30 @@ static int token_try(struct round *round, const struct chain_record *record)
 	err = ethereum_call(&round->server, record, BLOCK_LATEST, &result);
 	if (err || !amount_read(result, &number) || !cell_uint256_is_zero(number))
 		return err;
-	round->server.has_refused = true;
+	round->server.is_rejected = true;
 	return cell_refuse(round->call, CELL_FAILED_PRECONDITION, "the token returns false");
+}
+
+/* Set RECORD's gas. Returns an error only if the chain rejects the call. */
+static int queued_try(struct round *round, struct chain_record *record)
+{
+	struct server *server = &round->server;
+	int err = gas_estimate(round, record) ?: token_try(round, record);
+
+	if (err && server->is_rejected) {
+		/* It may need an earlier one, as transferFrom needs approve. */
+		if (round->account.next_nonce > round->n_mined)
+			return SEND_LATER;
+		server->required = &round->head;
+		err = gas_estimate(round, record) ?: token_try(round, record);
+		server->required = NULL;
+	}
+	if (!err || server->is_rejected)
+		return err;
+	(void)cell_fail(&round->trouble, CELL_UNAVAILABLE,
+			"the oldest of `cell chain list --state queued` waits: %s",
+			cell_error(round->call)->text);
+	return SEND_LATER;
 }
 
 static int queued_sign(struct sender *sender, struct chain_record record)
@@ -183,24 +205,23 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 	struct round *round = sender->round;
 	struct chain_account *account = &round->account;
 	struct cell_error *why = cell_error_slot(round->call);
+	bool is_payable;
 	int err = prices_read(sender);
 
 	if (err)
 		return err;
 	if (limit_permit(account, &record, why) < 0)
 		return refuse(round, &record, CHAIN_STATE_REFUSED);
-	err = gas_estimate(round, &record) ?: token_try(round, &record);
-	if (err && !round->server.has_refused)
+	err = queued_try(round, &record);
+	if (err == SEND_LATER)
 		return err;
-	/* It may need an earlier one, as transferFrom needs approve. */
-	if (err && account->next_nonce > round->n_mined)
-		return SEND_LATER;
 	if (err)
 		return refuse(round, &record, CHAIN_STATE_REFUSED);
-	if (!fees_set(sender, &record))
-		return SEND_LATER;
+	is_payable = fees_set(sender, &record);
 	if (limit_check(account, &record, cell_time_now(), why) < 0)
 		return refuse(round, &record, CHAIN_STATE_OVER_LIMIT);
+	if (!is_payable)
+		return SEND_LATER;
 
 	record.state = CHAIN_STATE_PENDING;
 	record.nonce = account->next_nonce++;

@@ -45,7 +45,7 @@ static uint64_t block_guess(struct round *round, uint64_t nonce)
 		uint64_t n = 0;
 
 		if (ethereum_count_nonces(&round->server, middle, &n) < 0 &&
-		    !round->server.has_refused)
+		    !round->server.has_error)
 			break;
 		if (n > nonce)
 			high = middle;
@@ -102,6 +102,13 @@ static int outcome_invent(struct round *round, struct settlement *it)
 	const char *hash =
 		cell_arena_printf(cell_arena(round->call), "0x%064" PRIx64, it->nonce);
 
+	/* A server with gaps looks the same, and then a new nonce would pay twice. */
+	if (it->holder && !it->holder->wants_cancel)
+		return cell_refuse(
+			round->call, CELL_UNAVAILABLE,
+			"nonce %" PRIu64
+			" is used, but the server has no transaction with it; see cell-chain(8)",
+			it->nonce);
 	if (!hash)
 		return no_memory(cell_error_slot(round->call), "a nonce");
 	it->seen = (struct sighting){ .hash = hash, .to = "", .value = "0", .data = "0x" };
@@ -135,6 +142,23 @@ static int revert_explain(struct round *round, struct chain_record *record)
 	return round->server.revert ? settle_take_revert(round, record) : 0;
 }
 
+/* A token that has returned false has a receipt of success, but lacks the event of ERC-20. */
+static void token_check(const struct chain_account *account, struct settlement *it)
+{
+	struct chain_record *record = it->changes;
+	const struct chain_contract *contract = contract_find(account, record->to);
+	struct cell_uint256 amount;
+
+	if (record->state != CHAIN_STATE_CONFIRMED || it->outcome.has_token_event ||
+	    !tokens_read(record->data, &amount) || cell_uint256_is_zero(amount))
+		return;
+	record->reason = "the token has logged no transfer and no approval";
+	record->has_alert = true;
+	/* Without a token limit, it may be another kind of contract. */
+	if (contract && strcmp(contract->token_limit, LIMIT_NONE) != 0)
+		record->state = CHAIN_STATE_REVERTED;
+}
+
 static int settlement_store(struct round *round, struct settlement *it, cell_time mined_at)
 {
 	struct chain_account *account = &round->account;
@@ -152,6 +176,7 @@ static int settlement_store(struct round *round, struct settlement *it, cell_tim
 					     cell_error_slot(call));
 		if (err)
 			return err;
+		token_check(account, it);
 	}
 	account->search_block = account->settled_block;
 	account->settled_nonce++;

@@ -289,12 +289,17 @@ int store_list(const struct store *store, struct cell_call *call,
 	scan.is_backwards = true;
 	cursor = cell_table_scan(call, store->records, &scan);
 	while (!err && !listing.more && (row = cell_cursor_next(&cursor))) {
+		const struct cell_arena_mark mark = cell_mark(call);
 		struct chain_record record;
 
 		err = record_decode(call, row, &record);
-		if (err || (query->state && query->state != record.state) ||
-		    (query->has_alert && !record.has_alert))
+		if (err)
+			break;
+		if ((query->state && query->state != record.state) ||
+		    (query->has_alert && !record.has_alert)) {
+			cell_rewind(call, mark);
 			continue;
+		}
 		record.data = record.raw = "";
 		listing.more =
 			listing.n_transactions == limit || listing.n_transactions == LIST_MAX;

@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	cell_assert(answer_block(&answer).number < UINT64_C(1) << 60);
 	cell_assert(amount_read(answer_sighting(&answer, answer.result).value, &amount));
 	cell_assert(answer_log(&answer, answer.result).event.n_topics <= 128);
+	answer_redact(&answer, "/v3/0123456789");
 	(void)answer_search(&answer, "0xaa", 1);
 	(void)answer_outcome(&answer);
 	answer_deinit(&answer);

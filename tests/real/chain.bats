@@ -19,7 +19,7 @@ setup() {
 		cellc --start $flags -o "$BATS_FILE_TMPDIR/purse" purse.c $main $libs
 	fi
 	cp "$BATS_FILE_TMPDIR/purse" .
-	printf '%s\n' '[cell]' 'exec = purse' '[uses]' 'celldb = app macro' 'stream = app macro' 'chain = app' >purse.cell
+	printf '%s\n' '[cell]' 'exec = purse' 'ready-timeout = 1m' '[uses]' 'celldb = app macro' 'stream = app macro' 'chain = app' >purse.cell
 	cell -q run purse.cell
 	account_set
 }
@@ -36,8 +36,9 @@ purse() { cell call --timeout 2m purse "$1" "{\"reference\": \"$2\", \"amount\":
 # queue FIRST [LAST]: a transfer of each amount, which is also its reference
 queue() { cell call purse pay_all "{\"amount\": $1, \"last\": ${2:-$1}}"; }
 heard() { cell db scan heard --json | jq -r .amount | sort -n | xargs; }
-n_sent() { grep -c eth_sendRawTransaction "$faults/requests" || true; }
-has_sent() { [ "$(n_sent)" -ge "$1" ]; }
+n_asked() { grep -c "$1" "$faults/requests" || true; }
+has_asked() { [ "$(n_asked "$1")" -ge "$2" ]; }
+n_sent() { n_asked eth_sendRawTransaction; }
 has_mined() { [ "$(n_nonces)" -ge "$1" ]; }
 
 tables_restore() {
@@ -58,11 +59,11 @@ tables_restore() {
 		if ((first / 10 % 3)); then rm -f "$faults/mute"; else touch "$faults/mute"; fi
 		# Each transfer but the last ten is asked for twice.
 		until_so 120 queue $((first > 10 ? first - 10 : 1)) $((first + 9))
-		mining has_sent $((before + 1))
+		mining has_asked eth_sendRawTransaction $((before + 1))
 		until_so 60 node_kill "$victim"
 		mining has_mined $((first + 5))
 		before=$(n_nonces)
-		rpc anvil_reorg "$((1 + RANDOM % 3)), []"
+		rpc anvil_reorg "$((3 - first / 10 % 3)), []"
 		n_undone=$((n_undone + before - $(n_nonces)))
 	done
 	mining prints "$n" n_confirmed
@@ -85,10 +86,12 @@ tables_restore() {
 	[[ $output == *'returns false'* ]]
 	[ "$(n_sent)" = 0 ]
 	purse pay late 5
+	purse pay unmoved 777
 	wallet_sends "$stranger" "$token"
 	mining prints reverted record_of late
 	run ! purse confirm late
 	[[ $output == *'closed for today'* ]]
+	mining prints reverted record_of unmoved
 	until_so 60 health_says 'cell chain dismiss treasury'
 	cell chain dismiss treasury
 	until_so 60 cell health chain
@@ -142,6 +145,8 @@ tables_restore() {
 	mine
 	queue 0
 	until_so 60 health_says 'send coins to'
+	cell chain account treasury --limit 1gwei
+	until_so 60 prints over_limit record_of 0
 }
 
 @test "a stuck fee rises up to its bound, and a cancelled transfer moves nothing" {
@@ -162,6 +167,31 @@ tables_restore() {
 	[ "$(record_of a '.hashes | length')" = 2 ]
 	until_so 60 prints cancelled record_of b
 	[ "$(transfers)" = 1 ]
+}
+
+@test "a provider that lags, has gaps or throttles loses nothing and repeats nothing" {
+	purse pay a 1
+	until_so 60 prints 2 n_nonces pending
+	touch "$faults/gaps" "$faults/lagging"
+	mine 4
+	until_so 60 health_says 'nonce 1 is used'
+	rm "$faults/gaps"
+	purse confirm a
+	until_so 60 health_says 'the events of token wait'
+	before=$(n_asked eth_estimateGas)
+	queue 2
+	until_so 60 has_asked eth_estimateGas $((before + 3))
+	touch "$faults/quota"
+	rm "$faults/lagging"
+	until_so 60 health_says 'refuses eth_estimateGas'
+	until_so 60 prints 1 heard
+	[ "$(record_of 2)" = queued ]
+	touch "$faults/throttled"
+	rm "$faults/quota"
+	until_so 60 prints 3 n_nonces pending
+	rm "$faults/throttled"
+	mining prints '1 2' heard
+	[ "$(transfers)" = '1 2' ]
 }
 
 @test "another wallet takes a nonce, and the transfer gets the next one" {
@@ -238,6 +268,9 @@ tables_restore() {
 	purse pay a 1
 	[ "$(record_of a .nonce)" = 2 ]
 	grep -q ' /v3/marker$' "$faults/requests"
+	touch "$faults/quota"
+	queue 2
+	until_so 60 health_says 'nein: ****'
 	run ! cell chain remove treasury
 	kill "${anvil_pids[1]}"
 	unset 'anvil_pids[1]'

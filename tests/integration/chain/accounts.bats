@@ -17,6 +17,7 @@ refuses() {
 # sends REFERENCE WEI: the amount is in base64
 sends() { cell call chain Send "{\"reference\": \"$1\", \"to\": \"uwAAAAAAAAAAAAAAAAAAAAAAAAA=\", \"value\": \"$2\"}"; }
 health_says() { [[ $(cell health chain --json) == *"$1"* ]]; }
+has_one_unfinished() { [[ $(cell telemetry metrics) =~ cell_chain_unfinished[{][^}]*[}]\ 1 ]]; }
 
 @test "an account needs a chain id, a limit and a key" {
 	local account=(cell chain account treasury http://127.0.0.1:1)
@@ -41,6 +42,7 @@ health_says() { [[ $(cell health chain --json) == *"$1"* ]]; }
 	refuses 'may only be read' cell call chain Send '{"reference": "b", "contract": "token"}'
 	[ "$(sends b BQ== | jq -r .state)" = STATE_QUEUED ]
 	until_so 60 health_says 'cell secret set treasury'
+	until_so 60 has_one_unfinished
 	refuses 'another chain' cell chain account treasury --chain-id 1
 	refuses --force cell chain remove treasury
 	cell chain cancel treasury b

@@ -16,6 +16,7 @@ contract Token is ERC20("Token", "TOK") {
     }
 
     function transfer(address to, uint256 value) public override returns (bool) {
+        if (closed && value == 777) return false;
         require(!closed, "closed for today");
         return value != 666 && super.transfer(to, value);
     }

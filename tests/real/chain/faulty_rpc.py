@@ -5,10 +5,15 @@ mute        it passes a transaction on, and closes the connection
 deaf        it says that it has taken a transaction, and drops it
 pruned      it has no old state, and gives the logs of at most 4 blocks
 slow        a whole block takes half a second
+lagging     logs and estimates come from a server that lacks the blocks
+gaps        it shows no transactions
+quota       it answers estimates with a provider's own code
+throttled   it answers each fifth request with the status 429
 
-Each error has the same text, so a client cannot decide by that.
+Each error has the URL's path as its text, so a client cannot decide by that.
 """
 
+import itertools
 import json
 import sys
 import time
@@ -18,6 +23,7 @@ from pathlib import Path
 from typing import Any
 
 Json = dict[str, Any]
+counter = itertools.count()
 
 
 def anvil(method: str, params: list[Any]) -> Json:
@@ -46,23 +52,46 @@ def answer(method: str, params: list[Any]) -> Json:
         return {"error": {"code": -32000}}
     if method == "eth_getBlockByNumber" and params[1] and Path("slow").exists():
         time.sleep(0.5)
+    if method == "eth_estimateGas" and Path("quota").exists():
+        return {"error": {"code": -32007}}
+    if method == "eth_getTransactionByHash" and Path("gaps").exists():
+        return {"result": None}
+    if method == "eth_getBlockByNumber" and params[1] and Path("gaps").exists():
+        return {"result": {"transactions": []}}
     return anvil(method, params)
 
 
+def answer_lagging(method: str, params: list[Any]) -> Json:
+    if method == "eth_getLogs":
+        return {"result": []}
+    if method == "eth_estimateGas":
+        return {"error": {"code": 3}}
+    return {"result": None}
+
+
 class Handler(BaseHTTPRequestHandler):
-    def do_POST(self) -> None:
-        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        method = request["method"]
+    def reply_to(self, request: Json, lags: bool) -> Json:
         with open("requests", "a") as requests:
-            print(method, self.path, file=requests)
-        reply = answer(method, request["params"])
+            print(request["method"], self.path, file=requests)
+        reply = (answer_lagging if lags else answer)(request["method"], request["params"])
+        if "error" in reply:
+            reply["error"]["message"] = f"nein: {self.path}"
+        return reply | {"id": request["id"]}
+
+    def do_POST(self) -> None:
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if Path("throttled").exists() and next(counter) % 5 == 0:
+            self.send_error(429)
+            return
+        batch = body if isinstance(body, list) else [body]
+        method = batch[-1]["method"]
+        lags = method in ("eth_getLogs", "eth_estimateGas") and Path("lagging").exists()
+        replies = [self.reply_to(request, lags) for request in batch]
         if method == "eth_sendRawTransaction" and Path("mute").exists():
             return
-        if "error" in reply:
-            reply["error"]["message"] = "nein"
         self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(json.dumps(reply).encode())
+        self.wfile.write(json.dumps(replies[::-1] if batch is body else replies[0]).encode())
 
 
 server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
