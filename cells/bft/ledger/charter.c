@@ -1,6 +1,5 @@
 #include "charter.h"
 
-#include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
@@ -36,9 +35,7 @@ int name_check(const char *name, struct cell_error *err)
 static bool host_is_valid(const char *address)
 {
 	const char *colon = strrchr(address, ':');
-	char host[HOST_SIZE] = "";
 	unsigned long port;
-	struct in6_addr ip;
 	size_t len;
 
 	if (!colon || strlen(address) >= HOST_SIZE || colon[1 + strspn(colon + 1, DIGITS)])
@@ -49,8 +46,7 @@ static bool host_is_valid(const char *address)
 		return false;
 	if (address[0] != '[' || address[len - 1] != ']')
 		return strspn(address, LETTERS DIGITS "-.") == len;
-	memcpy(host, address + 1, len - 2);
-	return inet_pton(AF_INET6, host, &ip) == 1;
+	return len > 2 && strspn(address + 1, DIGITS "abcdef:.") == len - 2;
 }
 
 int host_check(const char *address, struct cell_error *err)
