@@ -398,6 +398,7 @@ help:
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
 #: make check-avro    trade Avro with Confluent's client, through Kafka and a schema registry
+#: make check-bft      run ledgers on CometBFT, with kills, splits and restores
 #: make check-chain    send 200 transfers on anvil, with kills and reorganisations
 #: make check-collab   edit live documents with y-websocket and Chromium, with kills
 #: make check-ai      review 60 functions with llama.cpp, and count the findings

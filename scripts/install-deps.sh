@@ -36,6 +36,7 @@ Installs the missing Debian packages of a set, and says which:
   check-models    test, and what `make check-models` uses
   check-shop  test, and what `make check-shop` uses
   check-web   test, and what `make check-web` uses
+  check-bft     test, and what `make check-bft` uses
   check-chain   test, and what `make check-chain` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Sets with the cell collab also run install-yffi.sh. Only "cells" fails without its Rust.
