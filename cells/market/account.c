@@ -4,7 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
-#include <cell/own.h>
+#include <sys/param.h>
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
@@ -25,6 +25,8 @@ static const struct cell_column columns[] = {
 	[ACCOUNT_WRONG] = NUMBER(wrong),
 	NUMBER(paid),
 	NUMBER(received),
+	OPTIONAL_COLUMN(account, debt_limit, UINT64),
+	OPTIONAL_COLUMN(account, differs, BOOL),
 };
 static const struct cell_table_key keys[] = { CELL_OWN_KEY("key", true, 0) };
 static const struct cell_own_table accounts = {
@@ -85,49 +87,88 @@ int account_add(struct market *market, struct cell_call *call, const char *key,
 				    column, (int64_t)amount);
 }
 
-static int score_clear(struct market *market, struct cell_call *call, const char *key)
-{
-	struct account account;
-	const int err = account_get(market, call, key, &account);
+/* Returns whether it has changed ACCOUNT. */
+typedef bool change_fn(struct account *account, const void *value);
 
-	account.good = account.failed = account.wrong = 0;
-	return err ?: cell_table_put(call, market->accounts, &account);
+static int account_change(struct market *market, struct cell_call *call, const char *key,
+			  change_fn *change, const void *value)
+{
+	struct cell_atomic atomic;
+	struct account account;
+	int err = account_get(market, call, key, &account);
+
+	/* The transaction conflicts with each sale, so avoid a needless one. */
+	if (err || !change(&account, value))
+		return err;
+	atomic = cell_atomic_begin(call);
+	do {
+		err = account_get(market, call, key, &account);
+		if (!err && change(&account, value))
+			err = cell_table_put(call, market->accounts, &account);
+	} while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
+static bool score_clear(struct account *account, const void *)
+{
+	account->good = account->failed = account->wrong = 0;
+	return true;
 }
 
 int account_reset_score(struct market *market, struct cell_call *call, const char *key)
 {
-	struct cell_atomic atomic = cell_atomic_begin(call);
-	int err;
-
-	do
-		err = score_clear(market, call, key);
-	while (cell_atomic_again(&atomic, &err));
-	return err;
+	return account_change(market, call, key, score_clear, NULL);
 }
 
-static int payments_raise(struct market *market, struct cell_call *call,
-			  const struct account *counted)
+static bool payments_raise(struct account *account, const void *value)
 {
-	struct account account;
-	const int err = account_get(market, call, counted->key, &account);
+	const struct account *counted = value;
 
-	if (account.paid < counted->paid)
-		account.paid = counted->paid;
-	if (account.received < counted->received)
-		account.received = counted->received;
-	return err ?: cell_table_put(call, market->accounts, &account);
+	if (account->paid >= counted->paid && account->received >= counted->received)
+		return false;
+	account->paid = MAX(account->paid, counted->paid);
+	account->received = MAX(account->received, counted->received);
+	return true;
 }
 
 int account_raise_payments(struct market *market, struct cell_call *call,
 			   const struct account *counted)
 {
-	struct cell_atomic atomic = cell_atomic_begin(call);
-	int err;
+	return account_change(market, call, counted->key, payments_raise, counted);
+}
 
-	do
-		err = payments_raise(market, call, counted);
-	while (cell_atomic_again(&atomic, &err));
-	return err;
+static bool limit_set(struct account *account, const void *limit)
+{
+	account->has_debt_limit = limit;
+	if (limit)
+		account->debt_limit = *(const uint64_t *)limit;
+	return true;
+}
+
+int account_set_limit(struct market *market, struct cell_call *call, const char *key,
+		      const uint64_t *limit)
+{
+	return account_change(market, call, key, limit_set, limit);
+}
+
+static bool differs_set(struct account *account, const void *value)
+{
+	const bool before = account->differs;
+
+	account->has_differs = true;
+	account->differs = *(const bool *)value;
+	return account->differs != before;
+}
+
+int account_set_differs(struct market *market, struct cell_call *call, const char *key,
+			bool differs)
+{
+	return account_change(market, call, key, differs_set, &differs);
+}
+
+int64_t account_balance(const struct account *account)
+{
+	return (int64_t)(account->sold + account->paid - account->bought - account->received);
 }
 
 int account_totals(struct cell_call *call, const struct account *account,

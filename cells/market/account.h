@@ -10,6 +10,9 @@ struct account {
 	uint64_t served; /* credits of all work, whether the buyer has signed or not */
 	uint64_t good, failed, wrong;
 	uint64_t paid, received;
+	uint64_t debt_limit;
+	bool differs; /* the last comparison with that mesh has found other sums */
+	bool has_debt_limit, has_differs;
 };
 
 /* The positions of those members. */
@@ -42,6 +45,14 @@ int account_reset_score(struct market *market, struct cell_call *call, const cha
 /* Store `paid` and `received` of COUNTED, unless the stored ones are larger. */
 int account_raise_payments(struct market *market, struct cell_call *call,
 			   const struct account *counted);
+/* LIMIT is NULL for none. */
+int account_set_limit(struct market *market, struct cell_call *call, const char *key,
+		      const uint64_t *limit);
+int account_set_differs(struct market *market, struct cell_call *call, const char *key,
+			bool differs);
+
+/* The other mesh owes so much. */
+int64_t account_balance(const struct account *account);
 
 /* Its sums as a message in CALL. */
 int account_totals(struct cell_call *call, const struct account *account,

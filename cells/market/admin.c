@@ -95,8 +95,9 @@ static int line_add(struct market *market, struct cell_call *call, const char *k
 		line.unsigned_credits = account.served - account.sold;
 	line.paid = account.paid;
 	line.received = account.received;
-	line.balance =
-		(int64_t)(account.sold + account.paid - account.bought - account.received);
+	line.balance = account_balance(&account);
+	line.has_limit = account.has_debt_limit;
+	line.limit = account.debt_limit;
 	return cell_append(call, out->n_meshes, out->meshes, line);
 }
 
@@ -135,6 +136,7 @@ static int sync_with(struct cell_call *call, void *market, const struct market_s
 		     struct market_synced *out)
 {
 	struct market_totals ours, theirs;
+	struct account account;
 	struct peer peer;
 	int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
 
@@ -143,9 +145,27 @@ static int sync_with(struct cell_call *call, void *market, const struct market_s
 	if (!err && !totals_agree(&ours, &theirs))
 		err = sync_send(market, call, &peer, &out->sent)
 			      ?: sync_fetch(market, call, &peer, &out->fetched);
-	if (err || payments_agree(&ours, &theirs))
+	if (!err && !payments_agree(&ours, &theirs))
+		err = settle_count(market, call, &peer);
+	if (!err)
+		err = sync_compare(market, call, &peer, &ours, &theirs)
+			      ?: account_get(market, call, peer.key, &account);
+	if (err || !account.differs)
 		return err;
-	return settle_count(market, call, &peer);
+	return cell_refuse(
+		call, CELL_ABORTED,
+		"the statements still differ; ask the owner of %s for its statement",
+		peer.name);
+}
+
+static int set_limit(struct cell_call *call, void *market, const struct market_debt_limit *in)
+{
+	const char *key = NULL;
+	const int err = owner_begin(market, call) ?: key_of(call, in->mesh, &key);
+
+	if (err)
+		return err;
+	return account_set_limit(market, call, key, in->has_credits ? &in->credits : NULL);
 }
 
 static int settle(struct cell_call *call, void *market, const struct market_selection *in,
@@ -211,6 +231,7 @@ const struct market_admin_handlers market_for_owner = {
 	.list_receipts = list_receipts,
 	.sync = sync_with,
 	.settle = settle,
+	.set_limit = set_limit,
 	.list_scores = list_scores,
 	.reset_score = reset_score,
 	.list_budgets = list_budgets,

@@ -1,5 +1,4 @@
-/* Programs register only at their start, so a file keeps their offers for this cell's next.
- */
+/* Programs register only at their start, so a file keeps their offers. */
 #include "catalog.h"
 
 #include "offer.h"

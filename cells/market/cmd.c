@@ -10,6 +10,8 @@
 
 struct options {
 	uint64_t limit;
+	bool has_no_limit;
+	uint64_t credits;          /* UINT64_MAX: not given */
 	struct market_space space; /* UINT64_MAX: not given */
 };
 
@@ -58,6 +60,19 @@ static const struct opts_command settle_verb = {
 	.name = "settle",
 	.summary = "pay a mesh for all purchases, on the ledger",
 	.arguments = one_mesh,
+};
+static const struct opts_command limit_verb = {
+	.name = "limit",
+	.summary = "set how much a mesh may owe",
+	.arguments = one_mesh,
+	.options =
+		(const struct opts_option[]){
+			{ 0, "credits", OPTS_NUMBER, offsetof(struct options, credits),
+			  .value = "N", .help = "refuse orders above this debt" },
+			{ 0, "none", OPTS_FLAG, offsetof(struct options, has_no_limit),
+			  .help = "remove the limit" },
+			{ 0 },
+		},
 };
 static const struct opts_command scores_verb = {
 	.name = "scores",
@@ -113,7 +128,7 @@ static const struct opts_command table = {
 	.commands =
 		(const struct opts_command *const[]){
 			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
-			&settle_verb, &scores_verb, &forgive_verb, &budgets_verb,
+			&settle_verb, &limit_verb, &scores_verb, &forgive_verb, &budgets_verb,
 			&refill_verb, &storage_verb, &rent_out_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
@@ -149,6 +164,7 @@ static const struct show lines = {
 		     { .key = "paid" },
 		     { .key = "received" },
 		     { .key = "balance" },
+		     { .key = "limit" },
 		     { .key = "check" } },
 	.none = "this mesh has not bought or sold anything",
 };
@@ -227,6 +243,21 @@ static int list(struct command *command, const char *method, const void *request
 			   how);
 }
 
+static int limit(struct command *command, const struct market_selection *mesh,
+		 const struct options *options)
+{
+	const struct market_debt_limit request = { .mesh = mesh->name,
+						   .credits = options->credits,
+						   .has_credits =
+							   options->credits != UINT64_MAX };
+
+	if (request.has_credits == options->has_no_limit)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give either --credits N or --none");
+	return market_admin_set_limit(command_call(command), &request)
+		       ?: list(command, "GetStatement", mesh, &lines);
+}
+
 static int storage(struct command *command)
 {
 	return show_method(command, &market_storage_ref, &market_storage_service, "GetOffer",
@@ -259,6 +290,8 @@ static int act(struct command *command, const struct options *options)
 		return sync_with(command, &named);
 	if (verb == &settle_verb)
 		return settle(command, &named);
+	if (verb == &limit_verb)
+		return limit(command, &named, options);
 	if (verb == &scores_verb)
 		return list(command, "ListScores", NULL, &scores);
 	if (verb == &forgive_verb)
@@ -278,7 +311,8 @@ static int act(struct command *command, const struct options *options)
 
 int main(int argc, char **argv)
 {
-	struct options options = { .space = { .price = UINT64_MAX,
+	struct options options = { .credits = UINT64_MAX,
+				   .space = { .price = UINT64_MAX,
 					      .space_bytes = UINT64_MAX } };
 	struct command command;
 
@@ -286,7 +320,7 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(
 		&command,
-		"market.sync market.settle market.forgive market.refill market.rent-out",
+		"market.sync market.settle market.limit market.forgive market.refill market.rent-out",
 		argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -5,7 +5,7 @@
 #include "terms.h"
 
 #include <cell/internal/encode.h>
-#include <cell/own.h>
+#include <inttypes.h>
 
 /* A buyer that never signs gets so many calls in that time. */
 #define UNSIGNED_MAX 1000
@@ -37,6 +37,8 @@ static const struct cell_own_table receipts = {
 struct pending {
 	const char *mesh, *id;
 	cell_time expires;
+	uint64_t cost;
+	bool has_cost;
 };
 
 static const struct cell_column unsent_columns[] = {
@@ -52,6 +54,7 @@ static const struct cell_column unsigned_columns[] = {
 	CELL_OWN_COLUMN(pending, mesh, TEXT),
 	CELL_OWN_COLUMN(pending, id, TEXT),
 	CELL_OWN_TIME(pending, expires),
+	OPTIONAL_COLUMN(pending, cost, UINT64),
 };
 static const struct cell_table_key unsigned_keys[] = { CELL_OWN_KEY("mesh, id", true, 0, 1),
 						       CELL_OWN_EXPIRES(2) };
@@ -117,6 +120,7 @@ static int line_store(struct market *market, struct cell_call *call, const char 
 
 	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a receipt");
+	cell_event_set(&market->traded);
 	err = cell_table_insert(call, market->receipts, &row);
 	for (unsigned i = 0; !err && i < sizeof amounts / sizeof *amounts; i++)
 		err = account_add(market, call, key, first + i, amounts[i]);
@@ -271,20 +275,58 @@ int unsent_count(struct market *market, struct cell_call *call, const char *key,
 
 /* ---- the seller's unsigned receipts ---- */
 
+/* It reads the account last, so it cannot miss an order that is signed meanwhile. */
+static int debt_check(struct market *market, struct cell_call *call, const char *key)
+{
+	const struct pending *pending;
+	struct cell_cursor cursor;
+	struct account account;
+	int64_t debt = 0;
+	int err = account_get(market, call, key, &account);
+
+	if (err || !account.has_debt_limit)
+		return err;
+	cursor = scan_like(call, market->unsigned_sales, &(struct pending){ .mesh = key });
+	while ((pending = cell_cursor_next(&cursor)))
+		debt += (int64_t)pending->cost;
+	err = cell_cursor_end(&cursor) ?: account_get(market, call, key, &account);
+	debt += account_balance(&account);
+	if (err || debt <= 0 || (uint64_t)debt <= account.debt_limit)
+		return err;
+	cell_log(CELL_LOG_WARN, MARKET_CELL, "debt_limit_reached", "mesh=%s", key);
+	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+			   "the buyer may owe at most %" PRIu64
+			   " credits; see `cell market statement`",
+			   account.debt_limit);
+}
+
+/* The row comes before the check of the debt, so concurrent orders see each other. */
 int unsigned_add(struct market *market, struct cell_call *call, const char *key,
 		 const char *id, uint64_t cost)
 {
 	struct pending pending = { .mesh = key,
 				   .id = id,
-				   .expires = cell_time_now() + UNSIGNED_US };
-	struct cell_atomic atomic = cell_atomic_begin(call);
-	int err;
+				   .expires = cell_time_now() + UNSIGNED_US,
+				   .cost = cost,
+				   .has_cost = true };
+	int err = unsigned_check(market, call, key)
+			  ?: cell_table_insert(call, market->unsigned_sales, &pending);
 
-	do
-		err = cell_table_insert(call, market->unsigned_sales, &pending)
-			      ?: account_add(market, call, key, ACCOUNT_SERVED, cost);
-	while (cell_atomic_again(&atomic, &err));
-	return err;
+	if (err == CELL_ALREADY_EXISTS)
+		return cell_refuse(call, err, "the order %s is taken already", id);
+	if (err || !cost)
+		return err;
+	err = debt_check(market, call, key);
+	if (err)
+		return unsigned_remove(market, call, key, id) ?: err;
+	return 0;
+}
+
+int unsigned_remove(struct market *market, struct cell_call *call, const char *key,
+		    const char *id)
+{
+	return row_remove(call, market->unsigned_sales,
+			  &(struct pending){ .mesh = key, .id = id });
 }
 
 int unsigned_check(struct market *market, struct cell_call *call, const char *key)

@@ -27,8 +27,14 @@ int unsent_flush(struct market *market, struct cell_call *call, const struct pee
 int unsent_count(struct market *market, struct cell_call *call, const char *key,
 		 uint64_t *ret_n);
 
-/* The seller has worked. It remembers that for an hour, or until the buyer signs. */
+/*
+ * Note an order before the work. It counts for an hour, or until the buyer signs.
+ * CELL_ALREADY_EXISTS; CELL_RESOURCE_EXHAUSTED for too many, or above the limit of the debt.
+ */
 int unsigned_add(struct market *market, struct cell_call *call, const char *key,
 		 const char *id, uint64_t cost);
+/* The work has failed. */
+int unsigned_remove(struct market *market, struct cell_call *call, const char *key,
+		    const char *id);
 /* CELL_RESOURCE_EXHAUSTED if the buyer has left too many. */
 int unsigned_check(struct market *market, struct cell_call *call, const char *key);

@@ -1,7 +1,10 @@
 /* Helpers for the cell's tables. */
 #pragma once
 
-#include <cell/table.h>
+#include <cell/own.h>
+
+#define OPTIONAL_COLUMN(row, member, kind)                                                   \
+	CELL_OWN_MEMBER(row, member, kind, 0, offsetof(struct row, has_##member), UINT32_MAX)
 
 /* The rows whose primary key begins with the same column as that of ROW. */
 static inline struct cell_cursor scan_like(struct cell_call *call,

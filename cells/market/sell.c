@@ -162,7 +162,8 @@ static int order_admit(struct market *market, struct cell_call *call,
 	if (err || !order->units)
 		return err;
 	err = account_create(market, call, buyer.key)
-		      ?: unsigned_check(market, call, buyer.key);
+		      ?: unsigned_add(market, call, buyer.key, order->id,
+				      quote->price * order->units);
 	if (err)
 		cell_event_set(&market->wake); /* for the health */
 	return err;
@@ -173,17 +174,22 @@ int sell_execute(struct cell_call *call, void *market, const struct market_order
 {
 	struct market_quote quote;
 	struct cell_bytes output, terms;
-	int err = order_admit(market, call, order, &quote)
-			  ?: work_do(market, call, &quote, order, out);
+	int err = order_admit(market, call, order, &quote);
 
-	if (err || out->status || !order->units)
+	if (err)
 		return err;
+	err = work_do(market, call, &quote, order, out);
+	/* An order that its buyer has given up still counts as unsigned. */
+	if (!order->units || (err && cell_call_is_cancelled(call)))
+		return err;
+	if (err || out->status)
+		return unsigned_remove(market, call, quote.buyer, order->id) ?: err;
 	output = (struct cell_bytes){ .at = out->output, .len = out->n_output };
 	err = terms_write(order, &quote, output, cell_arena(call), &terms,
 			  cell_error_slot(call));
 	if (err)
 		return err;
 	return signature_make(call, SIGNED_SALE, terms, &out->signature, &out->n_signature)
-		       ?: unsigned_add(market, call, quote.buyer, order->id,
-				       quote.price * order->units);
+		       ?: account_add(market, call, quote.buyer, ACCOUNT_SERVED,
+				      quote.price * order->units);
 }

@@ -15,9 +15,10 @@ struct market {
 	const struct cell_table *accounts, *receipts, *unsent, *unsigned_sales;
 	const struct cell_table *budgets, *holds;
 	struct task_lock catalog_lock;
-	bool is_enabled;        /* the tasks of sweep.c run */
-	struct cell_event wake; /* they need to look */
-	struct list searches;   /* of quotes.c */
+	bool is_enabled;          /* the tasks of sweep.c run */
+	struct cell_event wake;   /* they need to look */
+	struct cell_event traded; /* this node has stored a receipt */
+	struct list searches;     /* of quotes.c */
 	uint64_t n_orders, n_quotes, n_receipts_refused;
 	struct seller *sellers; /* of buy/buy.c */
 	/* Of storage/rentals.c. */

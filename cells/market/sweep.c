@@ -20,6 +20,8 @@
 #define PAUSE_MAX_MS   8000
 /* For one attempt to fetch lost receipts, and for the pause between two. */
 #define RECOVER_MAX_MS (UINT64_C(3600) * 1000)
+/* The sums are compared so long after a trade. */
+#define COMPARE_AFTER_MS 60000
 
 typedef int peer_fn(struct market *market, struct cell_call *call, const struct peer *peer);
 
@@ -49,6 +51,25 @@ static int peers_visit(struct market *market, struct cell_call *call, peer_fn *f
 
 /* ---- unsent receipts, and health ---- */
 
+static int statement_check(struct market *market, struct cell_call *call,
+			   const struct peer *peer)
+{
+	struct market_totals ours, theirs;
+	struct account account;
+	int err = account_get(market, call, peer->key, &account);
+
+	if (err || !account.differs)
+		return err;
+	/* Either mesh may have mended it. */
+	if (sync_compare(market, call, peer, &ours, &theirs) == 0)
+		err = account_get(market, call, peer->key, &account);
+	if (err || !account.differs)
+		return err;
+	return cell_refuse(call, CELL_ABORTED,
+			   "the statement of mesh %s differs; run `cell market sync %s`",
+			   peer->name, peer->name);
+}
+
 static int peer_check(struct market *market, struct cell_call *call, const struct peer *peer)
 {
 	int err = unsent_flush(market, call, peer);
@@ -63,7 +84,7 @@ static int peer_check(struct market *market, struct cell_call *call, const struc
 		return cell_wrap(cell_error_slot(call), err,
 				 "sales to mesh %s pause; `cell mesh revoke %s` ends them",
 				 peer->name, peer->name);
-	return 0;
+	return statement_check(market, call, peer);
 }
 
 static int offers_check(struct market *market, struct cell_call *call)
@@ -130,7 +151,7 @@ static void watch_task(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-/* ---- each start may follow a restore ---- */
+/* ---- either mesh may have been restored ---- */
 
 static int peer_recover(struct market *market, struct cell_call *call,
 			const struct peer *peer)
@@ -150,15 +171,20 @@ static int peer_recover(struct market *market, struct cell_call *call,
 	return settle_count(market, call, peer);
 }
 
-static void recover_task(struct cell_call *call, void *market)
+static void recover_task(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
+	struct market *market = userdata;
 	uint64_t pause_ms = PAUSE_FIRST_MS;
 
 	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms) == 0 &&
-	       peers_visit(market, call, peer_recover) < 0) {
-		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, RECOVER_MAX_MS);
+	while (cell_sleep_ms(call, pause_ms) == 0) {
+		if (peers_visit(market, call, peer_recover) < 0) {
+			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, RECOVER_MAX_MS);
+		} else {
+			(void)cell_event_wait(call, &market->traded);
+			pause_ms = COMPARE_AFTER_MS;
+		}
 		cell_rewind(call, mark);
 	}
 	cell_idle_end(call);

@@ -2,6 +2,7 @@
 
 #include "account.h"
 #include "receipts.h"
+#include "terms.h"
 
 #include <stdio.h>
 
@@ -36,15 +37,28 @@ int sync_page(struct market *market, struct cell_call *call, const char *key,
 int sync_compare(struct market *market, struct cell_call *call, const struct peer *peer,
 		 struct market_totals *ret_ours, struct market_totals *ret_theirs)
 {
-	const int err = unsent_flush(market, call, peer)
-				?: market_peer_get_totals(to_peer(call, peer), ret_theirs);
+	struct market_totals before;
+	bool differs;
+	int err = unsent_flush(market, call, peer)
+			  ?: sync_totals(market, call, peer->key, &before);
 
+	if (!err)
+		err = market_peer_get_totals(to_peer(call, peer), ret_theirs);
 	if (err)
 		return err;
 	if (!ret_theirs->bought || !ret_theirs->sold)
 		return cell_refuse(call, CELL_INTERNAL, "mesh %s has sent no sums",
 				   peer->name);
-	return sync_totals(market, call, peer->key, ret_ours);
+	err = sync_totals(market, call, peer->key, ret_ours);
+	if (err)
+		return err;
+	differs = totals_conflict(&before, ret_theirs) ||
+		  totals_conflict(ret_theirs, ret_ours) ||
+		  !payments_agree(ret_ours, ret_theirs);
+	err = account_set_differs(market, call, peer->key, differs);
+	if (differs)
+		cell_event_set(&market->wake);
+	return err;
 }
 
 /* ERR is the result of storing one receipt. */

@@ -9,7 +9,10 @@ int sync_totals(struct market *market, struct cell_call *call, const char *key,
 int sync_page(struct market *market, struct cell_call *call, const char *key,
 	      const char *token, struct market_receipt_page *ret_page);
 
-/* Send the unsent receipts. Then read PEER's totals, and after them our own. */
+/*
+ * Send the unsent receipts. Then read PEER's totals, and after them our own. It also sets
+ * `differs` of the account, for the health.
+ */
 int sync_compare(struct market *market, struct cell_call *call, const struct peer *peer,
 		 struct market_totals *ret_ours, struct market_totals *ret_theirs);
 

@@ -212,3 +212,11 @@ bool totals_show_loss(const struct market_totals *ours, const struct market_tota
 	return theirs->sold->receipts > ours->bought->receipts ||
 	       theirs->bought->receipts > ours->sold->receipts + theirs->unsent;
 }
+
+bool totals_conflict(const struct market_totals *earlier, const struct market_totals *later)
+{
+	if (earlier->sold->receipts == later->bought->receipts &&
+	    !sums_agree(earlier->sold, later->bought))
+		return true;
+	return totals_show_loss(later, earlier);
+}

@@ -57,3 +57,5 @@ bool totals_agree(const struct market_totals *ours, const struct market_totals *
 bool payments_agree(const struct market_totals *ours, const struct market_totals *theirs);
 /* Whether we have lost receipts. OURS must be the later reading. */
 bool totals_show_loss(const struct market_totals *ours, const struct market_totals *theirs);
+/* Whether calls in flight cannot explain the receipts of two meshes, read in this order. */
+bool totals_conflict(const struct market_totals *earlier, const struct market_totals *later);

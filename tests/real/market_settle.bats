@@ -17,7 +17,9 @@ credits_are() { prints "$1" ledger_says 2 '[.members[].credits]'; }
 	markets_start 2
 	ledger_found 1 2
 	stall_open 2 300
+	mesh_on 2 cell market limit m1 --credits 300
 	buys 1
+	run ! buys 1
 	[ "$(settle)" = 300 ]
 	[ "$(settle)" = 0 ]
 	[ "$(market_line 2 1 '[.check, .received, .balance]')" = '["agrees",300,0]' ]

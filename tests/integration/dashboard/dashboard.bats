@@ -57,3 +57,13 @@ greeting='{"cell": "greeter", "method": "greet", "stdin": "{\"name\": \"Ada\"}"}
 	dashboard_start
 	[ "$(view analytics {} | sed 1d | jq '.counts[0].count')" = 2 ]
 }
+
+first_offer() { view market {} | sed 1d | jq -c '.offers[0] | [.program, .price, .open]'; }
+
+@test "the page gets the offers of the market" {
+	load "$CELL_TOP/tests/integration/market/stall"
+	stall_build "$dir/stall" 5
+	cell -q run "$dir/stall/stall.cell"
+	dashboard_start
+	until_so 60 prints '["stall",5,true]' first_offer
+}

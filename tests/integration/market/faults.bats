@@ -12,7 +12,7 @@ teardown() { mesh_stop; }
 # Each attempt is a line in the file tries.
 buyer_loop() {
 	until [ -e "$BATS_TEST_TMPDIR/stop" ]; do
-		if buys 1 2>/dev/null; then echo good; else echo failed && sleep 0.2; fi >>"$BATS_TEST_TMPDIR/tries"
+		if buys 1; then echo good; else echo failed && sleep 0.2; fi >>"$BATS_TEST_TMPDIR/tries"
 	done
 }
 tries() { grep -c "$1" "$BATS_TEST_TMPDIR/tries" || true; }
@@ -31,6 +31,18 @@ restore() {
 	rm -r "${home[$1]}/state"
 	mesh_on "$1" cell -q restore --same-node "$2"
 	mesh_again "$1"
+}
+
+# Nodes 3 and 4 join mesh 2 as servers.
+seller_grow() {
+	local at
+	mesh_on 2 cell -q init --server "${ip[2]}"
+	for at in 3 4; do
+		mesh_up "$at"
+		servers_join "$at" 2
+		market_join_dht "$at"
+	done
+	until_so 60 servers_vote 2 3
 }
 
 @test "both have the same receipts after kills of either side under load" {
@@ -110,7 +122,9 @@ restore() {
 	until_so 60 prints differs market_line 1 2 .check
 	run -7 mesh_on 1 cell market statement
 	[[ $output == *'cell market sync m2'* ]]
+	until_so 60 health_says 1 'cell market sync m2'
 	mesh_on 1 cell market sync m2
+	until_so 60 mesh_on 1 cell health market
 	until_so 60 market_agrees 1 2
 }
 
@@ -118,13 +132,7 @@ restore() {
 	markets_start 2
 	stall_open 2 5
 	buys 1
-	mesh_on 2 cell -q init --server "${ip[2]}"
-	for i in 3 4; do
-		mesh_up "$i"
-		servers_join "$i" 2
-		market_join_dht "$i"
-	done
-	until_so 60 servers_vote 2 3
+	seller_grow
 	stall_open 4 7
 	until_so 60 prints 5 market_line 4 1 .sold.credits
 	until_so 90 copies_are_safe 2
@@ -132,6 +140,31 @@ restore() {
 	until_so 90 buys 1
 	until_so 60 prints '["agrees",12]' market_line 1 2 '[.check, .bought.credits]'
 	until_so 60 prints '["agrees",12]' market_line 3 1 '[.check, .sold.credits]'
+}
+
+prices() { mesh_on 1 cell market find math --json | jq -c '[.candidates[].quote.price]'; }
+
+@test "a seller on three servers is deployed and rolled back, and no purchase fails" {
+	skip_if_sanitized
+	markets_start 2
+	seller_grow
+	for price in 5 7; do
+		stall_build "$dir/$price/stall" "$price"
+		printf '[cell]\nexec = stall\n[deploy]\nwait = 10ms\n' >"$dir/$price/stall/stall.cell"
+	done
+	mesh_on 2 cell deploy "$dir/5/stall"
+	mesh_on 2 cell scale stall 3
+	until_so 90 prints '[5,5,5]' prices
+	mesh_begin 1 buyer_loop
+	mesh_on 3 cell deploy "$dir/7/stall"
+	until_so 90 prints '[7,7,7]' prices
+	mesh_on 4 cell rollout undo stall
+	until_so 90 prints '[5,5,5]' prices
+	touch "$BATS_TEST_TMPDIR/stop"
+	mesh_await "$begun"
+	has_bought 1
+	[ "$(tries failed)" = 0 ]
+	until_so 60 market_agrees 1 2
 }
 
 @test "wrong hours stop the start, and health reports an offer that nobody can buy" {

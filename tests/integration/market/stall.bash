@@ -32,7 +32,7 @@ stall_is_found() {
 buys() {
 	local request='{"policy": {"program": "story", "name": "sums", "budget": '${2:-1000000}'},
 		"method": "'$twice'", "input": "CBU="}'
-	mesh_on "$1" cell call market Buy "$request" | grep -q CCo=
+	mesh_on "$1" cell call --timeout 60s market Buy "$request" | grep -q CCo=
 }
 
 # health_says I TEXT

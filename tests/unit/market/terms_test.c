@@ -97,10 +97,15 @@ TEST(a_receipt_in_flight_is_no_loss)
 
 	ck_assert(!totals_show_loss(&empty, &buyer));
 	ck_assert(!totals_show_loss(&buyer, &empty));
+	ck_assert(!totals_conflict(&buyer, &empty));
+	ck_assert(!totals_conflict(&empty, &buyer));
 	buyer.unsent = 0;
+	ck_assert(totals_conflict(&buyer, &empty));
+	ck_assert(!totals_conflict(&seller, &buyer));
 	ck_assert(totals_show_loss(&empty, &buyer));
 	ck_assert(totals_show_loss(&empty, &seller));
 	ck_assert(totals_agree(&buyer, &seller));
 	buyer.bought = &(struct market_sum){ .receipts = 1, .checksum = 9 };
 	ck_assert(!totals_agree(&buyer, &seller));
+	ck_assert(totals_conflict(&seller, &buyer));
 }
