@@ -3,6 +3,7 @@
 #include "celldb.h"
 #include "gossip/gossip.h"
 #include "raft/replica.h"
+#include "shard/home_backups.h"
 #include "split/plan.h"
 #include "upkeep/upkeep.h"
 
@@ -143,6 +144,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 		err = gossip_check(&checks, db->modes.gossip);
 	if (err)
 		return err;
+	home_backups_check(db->modes.shards, &checks);
 	return checks.err;
 }
 

@@ -225,7 +225,7 @@ static const struct opts_argument copy_arguments[] = {
 };
 static const struct opts_option shards_options[] = {
 	{ 0, "forget", OPTS_TEXT, offsetof(struct options, forget), .value = "REGION",
-	  .help = "give up a region whose shards are lost" },
+	  .help = "give up a region that is empty or lost" },
 	{ 0 },
 };
 static const struct opts_argument shards_argument[] = {

@@ -49,7 +49,7 @@ replicas_build() {
 		NODE_NAME=build$$ node_start
 		trap node_stop EXIT
 		cell -q run celldb
-		! grep -q sharded "$source" || cell -q db shards 1
+		! grep -q sharded "$source" || cell -q db shards 1 >/dev/null
 		! grep -q coord:: "$source" || cell -q run coord
 		project_enter "$dir/project" "$store"
 		cp "$source" .

@@ -64,9 +64,13 @@ static void note_personal(struct command *command)
 static void note_homes(struct command *command)
 {
 	struct locator_homes all;
+	int r = locator_note_backup(db_call(command, false),
+				    &(struct locator_homes_request){ 0 }, &all);
 
-	if (locator_list_homes(db_call(command, false), &(struct locator_homes_request){ 0 },
-			       &all) < 0)
+	if (r < 0 && r != CELL_UNIMPLEMENTED)
+		command_note(command, "warning: the copy may lack rows of other regions: %s",
+			     cell_error(command_call(command))->text);
+	if (r < 0)
 		return;
 	for (size_t i = 0; i < all.n_homes; i++)
 		if (!all.homes[i].is_here)

@@ -156,7 +156,7 @@ int db_stored_get(const struct db_table *table, unsigned key, const struct value
 	int r;
 
 	*ret = (struct table_get_reply){ .found = false };
-	if (table->info->rows == 0)
+	if (table->info->rows == 0 && !table->info->n_uncounted)
 		return 0;
 	r = db_index_encode(table, key, values, &in.key, &in.n_key);
 	if (r < 0)

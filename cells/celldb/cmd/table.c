@@ -289,12 +289,21 @@ static json_t *info_json(const struct celldb_table_info *info)
 {
 	json_t *value = show_value(
 		&celldb_table_info_type, info,
-		"store name shared rows columns indexes versions version doc mode");
+		"store name shared rows columns indexes versions version doc mode uncounted");
 	char version[17];
 
 	(void)json_object_set_new(value, "version",
 				  json_string(version_text(version, info->version)));
 	return value;
+}
+
+static void uncounted_warn(struct command *command, const struct celldb_table_info *info)
+{
+	for (size_t i = 0; i < info->n_uncounted; i++)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: the count of %s/%s lacks the region '%s' (see: cell db shards)\n",
+			command->name, info->store, info->name, info->uncounted[i]);
 }
 
 int db_list(struct command *command, const struct options *)
@@ -320,6 +329,8 @@ int db_list(struct command *command, const struct options *)
 		json_decref(all);
 		return r;
 	}
+	for (size_t i = 0; i < list.n_tables; i++)
+		uncounted_warn(command, &list.tables[i]);
 	for (size_t i = 0; all && i < list.n_tables; i++)
 		(void)json_array_append_new(all, info_json(&list.tables[i]));
 	if (all)
@@ -330,7 +341,8 @@ int db_list(struct command *command, const struct options *)
 			 list.tables[i].shared ? " (shared)" : "");
 		out_cell(table, OUT_BOLD, "%s", list.tables[i].name);
 		out_cell(table, OUT_PLAIN, "%s", list.tables[i].mode);
-		out_cell(table, OUT_PLAIN, "%" PRIu64, list.tables[i].rows);
+		out_cell(table, OUT_PLAIN, "%" PRIu64 "%s", list.tables[i].rows,
+			 list.tables[i].n_uncounted ? "+" : "");
 		out_cell(table, OUT_PLAIN, "%" PRIu32, list.tables[i].columns);
 		out_cell(table, OUT_PLAIN, "%" PRIu32, list.tables[i].indexes);
 		out_cell(table, OUT_DIM, "%s", list.tables[i].doc);
@@ -605,6 +617,7 @@ int db_describe(struct command *command, const struct options *)
 
 	if (r < 0)
 		return r;
+	uncounted_warn(command, table.info);
 	if (command->is_json) {
 		r = command_json(command, describe_json(&table));
 	} else {

@@ -20,9 +20,10 @@ struct mover {
 	ev_timer timer;
 	bool is_checking, is_stopped;
 	bool is_in_cluster; /* and alone/ is gone */
+	bool lacks_homes;   /* alone/ has only tables that wait for a region */
 	size_t n_folders;   /* under aside/, when they were last judged */
 	bool is_unsure;     /* judge them again, even if there are as many */
-	struct trouble unfinished, aside, shadowed, stranded, renaming;
+	struct trouble unfinished, aside, shadowed, stranded, renaming, traces;
 	struct desired_mode {
 		struct cell_arena arena;
 		const struct move_order *order;
@@ -40,6 +41,7 @@ struct move_job {
 	size_t n_moved;
 	const char **warnings;
 	size_t n_warnings;
+	struct cell_error unmoved; /* why a table with a home stays in alone/ */
 };
 
 /* ---- mover.c ---- */
@@ -52,6 +54,8 @@ int mover_warn(struct move_job *job, const char *text);
 int mover_check(struct move_job *job);
 /* With the lock: finish or undo what was left half-way. */
 int mover_settle(struct mover *mover, struct cell_call *call, bool force);
+/* Tell the cluster of the shards in the folder FROM, before their rows come. */
+int mover_pass_shards(const struct location *from);
 /* The folders under aside/, as locations. */
 int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret_names,
 		  size_t *ret_n);

@@ -3,7 +3,8 @@
 
 #include "../peers.h"
 #include "../raft/replica.h"
-#include "../shard/shards.h"
+#include "../shard/home_backups.h"
+#include "../shard/homes.h"
 #include "transfer.h"
 
 #include <cell/cell.h>
@@ -90,7 +91,7 @@ static bool has_alone(const struct mover *mover)
 }
 
 /* The cluster takes this node's number of shards, unless it has a number already. */
-static int shards_pass(const struct location *from)
+int mover_pass_shards(const struct location *from)
 {
 	const struct shard_state none = { 0 };
 	struct shard_state ours, theirs;
@@ -104,6 +105,8 @@ static int shards_pass(const struct location *from)
 	if (r)
 		return r;
 	r = location_ask(&to, 0, OP_SHARD_STATE, &none, &theirs);
+	if (r == 0)
+		r = home_backups_take(from->modes->shards, from->call, &ours);
 	if (r || theirs.count)
 		return r;
 	return shards_choose(from->modes->shards, from->call, ours.count, &chosen);
@@ -125,13 +128,18 @@ static int alone_empty(struct move_job *job, const char *name, const char *kind)
 	if (r)
 		return r;
 	if (from.n_parts) {
-		r = shards_pass(&from);
+		r = mover_pass_shards(&from);
 		if (r)
 			return r;
 	}
 	r = order_empty(job, &from);
 	if (r)
 		return r;
+	if (job->unmoved.code) {
+		job->mover->lacks_homes = true;
+		homes_set_unmoved(from.modes->shards, &job->unmoved);
+		return homes_check_moved(from.modes->shards, job->call);
+	}
 	r = location_remove(&from, false);
 	if (r || !from.n_parts)
 		return r;
@@ -167,6 +175,7 @@ static int alone_leave(struct move_job *job)
 		r = alone_move(job);
 	if (r == 0) {
 		mover->is_in_cluster = true;
+		homes_set_unmoved(mover->modes->shards, &(struct cell_error){ 0 });
 		return 0;
 	}
 	r = cell_wrap(cell_error_slot(job->call), r,
@@ -184,13 +193,15 @@ int mover_admit(struct mover *mover, struct cell_call *call, enum table_mode mod
 		return 0;
 	if (!ev_is_active(&mover->timer))
 		check_within(mover, mover->is_in_cluster ? CHECK_LATER_S : CHECK_SOON_S);
-	if (mover->is_in_cluster)
+	if (mover->is_in_cluster || mover->lacks_homes)
 		return 0;
 	/* Without a cluster the request goes on: the database answers or refuses it. */
 	r = peers_cluster(mover->modes->context->peers, call);
-	if (r == 0 && has_alone(mover))
-		return mover_run(&(struct move_job){ .mover = mover, .call = call },
-				 alone_leave);
+	if (r == 0 && has_alone(mover)) {
+		r = mover_run(&(struct move_job){ .mover = mover, .call = call },
+			      alone_leave);
+		return mover->lacks_homes ? 0 : r;
+	}
 	mover->is_in_cluster = r == 0;
 	return 0;
 }
@@ -210,6 +221,30 @@ int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret
 			r = no_memory(cell_error_slot(call), "a path");
 	}
 	return r;
+}
+
+/* The files of consensus keep old entries of a shard that has left this node. */
+static void traces_report(struct mover *mover, struct cell_call *call)
+{
+	struct context *context = mover->modes->context;
+	const char **names;
+	size_t n = 0;
+
+	if (folder_list(context->dir, HOME_HELD_PREFIX "*", cell_arena(call), &names, &n,
+			cell_error_slot(call)) < 0)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		const char *home = names[i] + strlen(HOME_HELD_PREFIX);
+
+		if (homes_is_here(mover->modes->shards, call, home) != 0)
+			continue;
+		health_set(
+			&context->health, &mover->traces,
+			"this node has left the region '%s', and its files may keep rows from there: replace it with a wiped node, or accept that and remove %s/%s",
+			home, context->dir, names[i]);
+		return;
+	}
+	health_clear(&context->health, &mover->traces);
 }
 
 /* Remove the empty folders of aside/. Report the others, except old copies of a database. */
@@ -383,8 +418,11 @@ int mover_check(struct move_job *job)
 		r = alone_leave(job);
 	else
 		r = mover_settle(mover, job->call, false);
-	if (r == 0)
+	if (r == 0) {
+		home_backups_report(mover->modes->shards, job->call);
 		shadowed_report(mover, job->call);
+	}
+	traces_report(mover, job->call);
 	peers_refresh(peers, job->call);
 	if (has_alone(mover))
 		check_within(mover, CHECK_SOON_S);
@@ -514,6 +552,7 @@ void mover_free(struct mover *mover)
 	health_clear(&mover->modes->context->health, &mover->shadowed);
 	health_clear(&mover->modes->context->health, &mover->stranded);
 	health_clear(&mover->modes->context->health, &mover->renaming);
+	health_clear(&mover->modes->context->health, &mover->traces);
 	for (size_t i = 0; i < DESIRED_MAX; i++)
 		cell_arena_deinit(&mover->desired[i].arena);
 	free(mover);

@@ -345,6 +345,12 @@ static int refusal_judge(struct move_job *job, const struct table_table *declara
 
 	if (home_find(&home, job, declaration->store, declaration->name, -1, &theirs) < 0)
 		refusal.code = CELL_UNAVAILABLE;
+	/* Its region may lack a member for long, so the other tables go first. */
+	if (refusal.code == CELL_UNAVAILABLE && table_home_column(declaration)) {
+		(void)cell_fail(&job->unmoved, refusal.code, "%s/%s waits: %s",
+				declaration->store, declaration->name, refusal.text);
+		return 0;
+	}
 	*cell_error_slot(job->call) = refusal;
 	return refusal.code;
 }
@@ -460,6 +466,8 @@ static int folder_order(struct move_job *job, const char *name)
 	if (r)
 		return r;
 	r = location_resolve(&from);
+	if (r == 0 && from.map.n_homes && order->action != MOVE_ORDER_ACTION_DROP)
+		r = mover_pass_shards(&from);
 	if (r)
 		return r;
 	if (*order->name)

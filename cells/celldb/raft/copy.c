@@ -238,6 +238,21 @@ int copy_install(struct replica *replica, struct cell_call *call)
 	return store_open(replica, call);
 }
 
+static int home_note(const struct replica *replica, struct cell_call *call)
+{
+	char path[PATH_BYTES];
+	int r;
+
+	if (!replica->home)
+		return 0;
+	(void)snprintf(path, sizeof path, "%s/" HOME_HELD_PREFIX "%s", replica->context->dir,
+		       replica->home);
+	r = path_put(path, "", 0, 0600, PUT_SYNC_NAME);
+	if (r < 0)
+		return path_fail(cell_error_slot(call), r, "write", path);
+	return 0;
+}
+
 int copy_leave(struct replica *replica, struct cell_call *call)
 {
 	const struct logs_name name = replica_log_name(replica);
@@ -247,7 +262,7 @@ int copy_leave(struct replica *replica, struct cell_call *call)
 
 	if (!path_exists(replica->dir))
 		return 0;
-	r = logs_open(call, &name, &log);
+	r = home_note(replica, call) ?: logs_open(call, &name, &log);
 	if (r == 0)
 		r = log_check(replica, call, &log);
 	/* Outside the cluster, or after a recovery, it may have rows that all others lack. */

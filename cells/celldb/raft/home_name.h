@@ -5,6 +5,8 @@
 #include <cell/internal/text.h>
 
 #define HOME_PREFIX "home-"
+/* An empty file "held-eu" says that this node has had a shard of that region. */
+#define HOME_HELD_PREFIX "held-"
 /* Of the name of any raft database. */
 #define SHARD_NAME_SIZE (sizeof HOME_PREFIX "-0" + HOME_NAME_MAX)
 

@@ -168,6 +168,19 @@ static void names_set(struct replica *replica, const char *name)
 	replica->home = strchr(replica->log_name, '@') + 1;
 }
 
+int replicas_check_place(struct cell_call *call, const char *name)
+{
+	struct replica replica = { 0 };
+	struct logs_location location;
+	struct logs_name log;
+	int r;
+
+	names_set(&replica, name);
+	log = replica_log_name(&replica);
+	r = logs_locate(call, &log, &location);
+	return r == CELL_FAILED_PRECONDITION ? r : 0;
+}
+
 int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 		 struct replica **ret)
 {

@@ -47,6 +47,12 @@ void replicas_on_use(struct replicas *all, replica_use_fn *fn, void *self);
 void replicas_each_led(struct replicas *all, void (*fn)(struct database *db));
 
 /*
+ * Create the log of the replica NAME. CELL_FAILED_PRECONDITION if no member may hold it, else
+ * 0. A name from a user needs this first, as a replica is never freed.
+ */
+int replicas_check_place(struct cell_call *call, const char *name);
+
+/*
  * The replica NAME, "raft", "shard-N" or "home-REGION-N". It lives as long as ALL. This opens
  * and creates nothing, and does not wait. CELL_INVALID_ARGUMENT for another name.
  */

@@ -4,6 +4,7 @@
 #include "../dispatch.h"
 #include "../raft/replica.h"
 #include "../shard/fan.h"
+#include "../shard/home_backups.h"
 #include "../shard/homes.h"
 
 #include <cell/cell.h>
@@ -156,6 +157,25 @@ static int list_homes(struct cell_call *call, void *self,
 	return r < 0 ? r : 0;
 }
 
+static int change_finish(struct cell_call *call, struct celldb *celldb,
+			 struct locator_homes *out)
+{
+	home_backups_report(celldb->modes.shards, call);
+	return list_homes(call, celldb, NULL, out);
+}
+
+static int note_backup(struct cell_call *call, void *self,
+		       const struct locator_homes_request *, struct locator_homes *out)
+{
+	const struct celldb *celldb = self;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may record a backup");
+	return home_backups_note(celldb->modes.shards, call)
+		       ?: change_finish(call, self, out);
+}
+
 static int forget_home(struct cell_call *call, void *self, const struct locator_home *in,
 		       struct locator_homes *out)
 {
@@ -165,11 +185,12 @@ static int forget_home(struct cell_call *call, void *self, const struct locator_
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the node's owner may give up a region");
 	return homes_forget(celldb->modes.shards, call, in->region)
-		       ?: list_homes(call, self, NULL, out);
+		       ?: change_finish(call, self, out);
 }
 
 const struct locator_handlers celldb_locator_handlers = {
 	.locate = locate,
 	.list_homes = list_homes,
+	.note_backup = note_backup,
 	.forget_home = forget_home,
 };

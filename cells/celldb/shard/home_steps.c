@@ -66,6 +66,70 @@ int home_steps_seed(struct engine *engine, const struct shard_step *step,
 	return r;
 }
 
+int home_steps_check_empty(struct engine *engine, struct cell_error *err)
+{
+	size_t n;
+	const struct catalog_table *const *tables = catalog_tables(engine->view.catalog, &n);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct celldb_drop_request drop = { .store = tables[i]->store,
+							  .name = tables[i]->name,
+							  .empty = true };
+		uint64_t rows;
+
+		r = drop_check(engine, &drop, &rows, err);
+	}
+	return r;
+}
+
+const struct shard_home_backup *home_steps_backup(const struct shard_state *state,
+						  const char *region)
+{
+	for (size_t i = 0; i < state->n_backups; i++)
+		if (strcmp(state->backups[i].region, region) == 0)
+			return &state->backups[i];
+	return NULL;
+}
+
+/* BACKUP replaces the entry of REGION. NULL removes it. */
+static int backup_replace(struct shard_state *state, const char *region,
+			  const struct shard_home_backup *backup, struct cell_arena *arena,
+			  struct cell_error *err)
+{
+	struct shard_home_backup *all =
+		cell_arena_calloc(arena, state->n_backups + 1, sizeof *all);
+	size_t n = 0;
+
+	if (!all)
+		return no_memory(err, "a list of regions");
+	for (size_t i = 0; i < state->n_backups; i++)
+		if (strcmp(state->backups[i].region, region) != 0)
+			all[n++] = state->backups[i];
+	if (backup)
+		all[n++] = *backup;
+	state->backups = all;
+	state->n_backups = n;
+	return 0;
+}
+
+int home_steps_note(const struct shard_step *step, struct shard_state *state,
+		    struct cell_arena *arena, struct cell_error *err)
+{
+	const struct shard_home_backup *old;
+	struct shard_home_backup backup;
+
+	if (!step->backup)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "a step without its backup");
+	backup = *step->backup;
+	old = home_steps_backup(state, backup.region);
+	if (old && !backup.saved_ms)
+		backup.saved_ms = old->saved_ms;
+	if (old && step->kind == SHARD_STEP_KIND_SAVED)
+		backup.is_missing = old->is_missing;
+	return backup_replace(state, backup.region, &backup, arena, err);
+}
+
 /* The later homes get other numbers, so the points of watches lose their meaning. */
 static int cuts_drop(struct engine *engine, struct cell_error *err)
 {
@@ -91,6 +155,8 @@ int home_steps_apply(struct engine *engine, const struct shard_change *change,
 	const char **homes;
 	size_t n = 0;
 
+	if (change->drops_all)
+		return tables_clear(engine, err);
 	if (!change_is_of_homes(change))
 		return 0;
 	homes = cell_arena_calloc(arena, state->n_homes + 1, sizeof *homes);
@@ -105,5 +171,6 @@ int home_steps_apply(struct engine *engine, const struct shard_change *change,
 	state->n_homes = n;
 	if (adds)
 		return 0;
-	return cuts_drop(engine, err);
+	return backup_replace(state, change->forget_home, NULL, arena, err)
+		       ?: cuts_drop(engine, err);
 }

@@ -23,3 +23,13 @@ int home_steps_seed(struct engine *engine, const struct shard_step *step,
 int home_steps_apply(struct engine *engine, const struct shard_change *change,
 		     struct shard_state *state, struct cell_arena *arena,
 		     struct cell_error *err);
+
+/* CELL_FAILED_PRECONDITION if a table of the shard has rows. */
+int home_steps_check_empty(struct engine *engine, struct cell_error *err);
+
+/* The entry of REGION in STATE, or NULL. */
+const struct shard_home_backup *home_steps_backup(const struct shard_state *state,
+						  const char *region);
+/* Take the step SAVED or RESTORED. The new entries of STATE live in ARENA. */
+int home_steps_note(const struct shard_step *step, struct shard_state *state,
+		    struct cell_arena *arena, struct cell_error *err);

@@ -1,7 +1,9 @@
 #include "homes.h"
 
 #include "../peers.h"
+#include "../raft/replica.h"
 #include "fan.h"
+#include "home_backups.h"
 #include "inside.h"
 
 #include <cell/cell.h>
@@ -70,6 +72,18 @@ int homes_check_releases(struct shards *shards, struct cell_call *call)
 	return r;
 }
 
+void homes_set_unmoved(struct shards *shards, const struct cell_error *why)
+{
+	shards->unmoved = *why;
+}
+
+int homes_check_moved(const struct shards *shards, struct cell_call *call)
+{
+	if (!shards->unmoved.code)
+		return 0;
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", shards->unmoved.text);
+}
+
 /* ---- adding ---- */
 
 /* CELL_RESOURCE_EXHAUSTED if MAP cannot take REGION. */
@@ -79,7 +93,7 @@ static int room_check(struct cell_call *call, const struct shard_map *map, const
 		return 0;
 	return cell_refuse(
 		call, CELL_RESOURCE_EXHAUSTED,
-		"'%s' cannot be a home: the limit is %d regions (see: cell db shards)",
+		"'%s' cannot be a home: the limit is %d regions (to free an empty one: cell db shards --forget REGION)",
 		region, HOMES_MAX);
 }
 
@@ -91,10 +105,9 @@ static int moves_check(struct shards *shards, struct cell_call *call)
 
 	for (size_t i = 0; r == 0 && i < all.n_marks; i++)
 		if (all.marks[i].state != MOVE_MARK_STATE_GONE)
-			return cell_refuse(
-				call, CELL_UNAVAILABLE,
-				"a new region gets its shards when %s/%s has moved",
-				all.marks[i].store, all.marks[i].name);
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "the regions can change when %s/%s has moved",
+					   all.marks[i].store, all.marks[i].name);
 	return r;
 }
 
@@ -148,6 +161,7 @@ static int add(struct shards *shards, struct cell_call *call, const struct value
 	const struct shard_map own = map_of(region->bytes, region->len);
 	struct peers *peers = shards->context->peers;
 	const char *name = own.homes[0];
+	char first[SHARD_NAME_SIZE];
 	int r = shards_map(shards, call, ret_map);
 
 	if (r < 0 || shard_map_find(ret_map, region->bytes, region->len))
@@ -157,6 +171,8 @@ static int add(struct shards *shards, struct cell_call *call, const struct value
 		r = homes_check_releases(shards, call);
 	if (r == 0 && peers_cluster(peers, call) == PEERS_ALONE)
 		r = peers_check_home(peers, call, name);
+	else if (r == 0)
+		r = replicas_check_place(call, shard_name(&own, 0, first));
 	if (r == 0)
 		r = migrate_create(shards, call, &own, shard_span_of_all(&own));
 	if (r < 0)
@@ -192,9 +208,9 @@ int homes_add(struct shards *shards, struct cell_call *call, const struct value 
 
 /* ---- forgetting ---- */
 
-/* A shard without tables takes no rows, even from a node that still knows its region. */
+/* The shard must lose its tables. Then it takes no rows from nodes that still know it. */
 static int unused_check(struct shards *shards, struct cell_call *call,
-			const struct shard_map *map, uint32_t shard)
+			const struct shard_map *map, uint32_t shard, bool *has_tables)
 {
 	const struct celldb_tables_query all = { .store = "" };
 	struct celldb_table_list list = { 0 };
@@ -204,22 +220,26 @@ static int unused_check(struct shards *shards, struct cell_call *call,
 	char name[SHARD_NAME_SIZE];
 	int r = shards_ask(shards, call, map, shard, &request);
 
+	*has_tables |= list.n_tables > 0;
 	/* The first: its log was dropped, and no member could hold a new one. */
-	if (r == CELL_FAILED_PRECONDITION || (r == 0 && !list.n_tables))
+	if (r == CELL_FAILED_PRECONDITION || (r == 0 && !shards_rows_in(&list)))
 		return 0;
-	return cell_refuse(
-		call, CELL_FAILED_PRECONDITION,
-		"'%s' may still have rows: drop the tables with a home, or give up "
-		"its log (see: cell consensus logs, cell consensus drop)",
-		shard_name(map, shard, name));
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "'%s' may still have rows: delete them, or give up "
+			   "its log (see: cell consensus logs, cell consensus drop)",
+			   shard_name(map, shard, name));
 }
 
 int homes_forget(struct shards *shards, struct cell_call *call, const char *region)
 {
 	struct shard_map map = { 0 };
+	struct shard_change change = { .forget_home = region };
 	uint32_t first;
-	int r = shards_exist(shards, call);
+	int r = home_backups_give_up(shards, call, region);
 
+	if (r != CELL_NOT_FOUND)
+		return r;
+	r = shards_exist(shards, call);
 	if (r > 0)
 		r = shards_map(shards, call, &map);
 	if (r < 0)
@@ -230,8 +250,10 @@ int homes_forget(struct shards *shards, struct cell_call *call, const char *regi
 				   "the region '%.40s' has no shards (see: cell db shards)",
 				   region);
 	for (uint32_t i = 0; r == 0 && i < HOME_SHARDS; i++)
-		r = unused_check(shards, call, &map, first + i);
+		r = unused_check(shards, call, &map, first + i, &change.drops_at_homes);
+	if (r == 0 && change.drops_at_homes)
+		r = moves_check(shards, call);
 	if (r < 0)
 		return r;
-	return migrate_homes(shards, call, &(struct shard_change){ .forget_home = region });
+	return migrate_homes(shards, call, &change);
 }

@@ -21,3 +21,10 @@ int homes_forget(struct shards *shards, struct cell_call *call, const char *regi
 
 /* 1 if a backup of this node may have the rows of REGION, 0 if not, or an error. */
 int homes_is_here(struct shards *shards, struct cell_call *call, const char *region);
+
+/*
+ * A table of this node cannot move into the cluster yet, for the reason WHY. Until a zeroed
+ * WHY comes, homes_check_moved() fails. So no program here makes an empty table in its place.
+ */
+void homes_set_unmoved(struct shards *shards, const struct cell_error *why);
+int homes_check_moved(const struct shards *shards, struct cell_call *call);

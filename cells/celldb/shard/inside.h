@@ -6,7 +6,9 @@
 #include <cell/internal/condition.h>
 #include <cell/internal/hash.h>
 
+struct celldb_table_list;
 struct shard_change;
+struct shard_state;
 
 struct shards {
 	struct context *context;
@@ -20,8 +22,15 @@ struct shards {
 	struct task_lock adding; /* a home */
 	ev_timer finish_timer;
 	bool is_finishing, is_stopped;
-	struct trouble trouble; /* of a migration that cannot be finished */
+	struct trouble trouble;        /* of a migration that cannot be finished */
+	struct trouble backup_trouble; /* of a home */
+	struct cell_error unmoved;     /* see homes_set_unmoved() */
 };
+
+/* shards.c: the state of shard 0, and the rows of all tables in LIST. */
+int shards_state(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		 struct shard_state *ret);
+uint64_t shards_rows_in(const struct celldb_table_list *list);
 
 /* merge.c. SCHEMA is the caller's version of the table. */
 int merge_scan(struct shards *shards, struct cell_call *call, const struct request *request,

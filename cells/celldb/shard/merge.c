@@ -254,8 +254,25 @@ static void infos_add(struct celldb_table_info *infos, size_t n, const void *con
 			rows_add(&infos[i], lists[shard]);
 }
 
-/* A region that is cut off must not stop the tools of all others. A move needs exact counts.
- */
+static int infos_lack(struct cell_call *call, struct celldb_table_info *infos, size_t n,
+		      const char *region)
+{
+	const char *copy = cell_arena_strdup(cell_arena(call), region);
+	int r = 0;
+
+	if (!copy)
+		return no_memory(cell_error_slot(call), "a region");
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char **regions = (const char **)infos[i].uncounted;
+
+		if (infos[i].has_home)
+			r = cell_append(call, infos[i].n_uncounted, regions, copy);
+		infos[i].uncounted = regions;
+	}
+	return r;
+}
+
+/* A region that is cut off must not stop the tools of others. A move needs exact counts. */
 int merge_tables(struct shards *shards, struct cell_call *call, const struct request *request)
 {
 	const struct celldb_table_description *description = request->out;
@@ -290,8 +307,10 @@ int merge_tables(struct shards *shards, struct cell_call *call, const struct req
 	if (r < 0)
 		return r;
 	infos_add(infos, n_infos, replies, span);
-	for (uint32_t i = 0; span.end == map.n_common && i < map.n_homes; i++)
+	for (uint32_t i = 0; r == 0 && span.end == map.n_common && i < map.n_homes; i++)
 		if (homes_list(shards, call, &map, i, &each, replies) == 0)
 			infos_add(infos, n_infos, replies, shard_span_of_home(&map, i));
-	return 0;
+		else
+			r = infos_lack(call, infos, n_infos, map.homes[i]);
+	return r;
 }

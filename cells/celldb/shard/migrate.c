@@ -12,8 +12,10 @@
  * The shards of homes take part only for the tables with `home`, and see no others.
  */
 #include "../raft/replica.h"
+#include "../storage/mark.h"
 #include "fan.h"
 #include "home_steps.h"
+#include "homes.h"
 #include "inside.h"
 #include "steps.h"
 
@@ -137,9 +139,14 @@ static int change_take(struct migration_run *run, const struct shard_change *cha
 		r = home_alter_make(run, change->alter);
 	if (!run->home_alter.n_declared && !change->drops_at_homes)
 		run->map.n_homes = 0;
-	if (change_is_of_homes(change))
-		run->map.n_common = 1;
-	return r;
+	if (r < 0 || !change_is_of_homes(change))
+		return r;
+	run->map.n_common = 1;
+	run->at_homes.drops_all = change->drops_at_homes;
+	if (change->drops_at_homes && !shard_map_init(&run->map, 1, &change->forget_home, 1))
+		return cell_refuse(run->call, CELL_INVALID_ARGUMENT,
+				   "the name of the region is too long");
+	return 0;
 }
 
 /* ---- checking ---- */
@@ -421,6 +428,8 @@ static int migrate(struct migration_run *run, const struct shard_change *change)
 		r = first_ask(run, OP_SHARD_STATE, &(struct shard_state){ 0 }, &run->state);
 	if (r == 0)
 		r = change_take(run, change);
+	if (r == 0 && plan.has_new_home && strcmp(change->cell, MARK_MOVER) != 0)
+		r = homes_check_moved(run->shards, run->call);
 	if (r == 0 && plan.has_new_home)
 		r = homes_check_releases(run->shards, run->call);
 	if (r < 0)

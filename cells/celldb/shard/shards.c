@@ -77,8 +77,8 @@ int shards_exist(struct shards *shards, struct cell_call *call)
 
 /* ---- what shard 0 knows ---- */
 
-static int state_read(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
-		      struct shard_state *ret)
+int shards_state(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		 struct shard_state *ret)
 {
 	const struct shard_state none = { 0 };
 	const struct request request = { .op = OP_SHARD_STATE,
@@ -95,7 +95,7 @@ int shards_map_aged(struct shards *shards, struct cell_call *call, uint32_t max_
 {
 	bool is_alone = peers_cluster(shards->context->peers, call) == PEERS_ALONE;
 	struct shard_state state = { 0 };
-	int r = state_read(shards, call, max_age_ms, &state);
+	int r = shards_state(shards, call, max_age_ms, &state);
 
 	if (r == 0)
 		r = steps_map(&state, ret, cell_error_slot(call));
@@ -130,7 +130,7 @@ int shards_map_known(struct shards *shards, struct cell_call *call, uint32_t max
 	return 0;
 }
 
-static uint64_t rows_in(const struct celldb_table_list *list)
+uint64_t shards_rows_in(const struct celldb_table_list *list)
 {
 	uint64_t rows = 0;
 
@@ -159,7 +159,7 @@ static int rows_count(struct shards *shards, struct cell_call *call,
 	if (r < 0)
 		return r;
 	for (uint32_t i = 0; i < map.n_common; i++)
-		rows[i] = rows_in(replies[i]);
+		rows[i] = shards_rows_in(replies[i]);
 	for (uint32_t i = 0; i < map.n_homes; i++) {
 		const struct shard_span span = shard_span_of_home(&map, i);
 
@@ -169,7 +169,7 @@ static int rows_count(struct shards *shards, struct cell_call *call,
 			homes[i].trouble =
 				cell_arena_strdup(arena, cell_error(call)->text) ?: "?";
 		for (uint32_t shard = span.first; r == 0 && shard < span.end; shard++)
-			homes[i].rows += rows_in(replies[shard]);
+			homes[i].rows += shards_rows_in(replies[shard]);
 	}
 	out->rows = rows;
 	out->n_rows = map.n_common;
@@ -195,7 +195,7 @@ int shards_choose(struct shards *shards, struct cell_call *call, uint32_t count,
 	} else {
 		r = shards_exist(shards, call);
 		if (r > 0)
-			r = state_read(shards, call, 0, &state);
+			r = shards_state(shards, call, 0, &state);
 	}
 	*ret = (struct celldb_shards){ .count = state.count ?: SHARDS_DEFAULT,
 				       .is_fixed = state.id != 0,
@@ -482,5 +482,6 @@ void shards_free(struct shards *shards)
 	}
 	hash_deinit(&shards->schemas);
 	health_clear(&shards->context->health, &shards->trouble);
+	health_clear(&shards->context->health, &shards->backup_trouble);
 	free(shards);
 }

@@ -64,8 +64,12 @@ static int store_hold(struct engine *engine, const char *store, struct cell_erro
 static int hold(struct engine *engine, const struct shard_change *change,
 		struct cell_arena *arena, struct cell_error *err)
 {
+	size_t n;
+	const struct catalog_table *const *tables = catalog_tables(engine->view.catalog, &n);
 	int r = 0;
 
+	for (size_t i = 0; r == 0 && change->drops_all && i < n; i++)
+		r = store_hold(engine, tables[i]->store, err);
 	if (change->drop)
 		r = store_hold(engine, change->drop->store, err);
 	if (r || !change->alter)
@@ -157,6 +161,8 @@ static int advance(struct engine *engine, const struct shard_step *step,
 
 	switch (step->kind) {
 	case SHARD_STEP_KIND_CHOOSE: return choose(state, step->count, err);
+	case SHARD_STEP_KIND_SAVED:
+	case SHARD_STEP_KIND_RESTORED: return home_steps_note(step, state, arena, err);
 	case SHARD_STEP_KIND_SEED:
 		state->id = step->id;
 		return home_steps_seed(engine, step, arena, err);
@@ -164,7 +170,9 @@ static int advance(struct engine *engine, const struct shard_step *step,
 		*state = (struct shard_state){ .count = state->count ?: SHARDS_DEFAULT,
 					       .change = step->change,
 					       .homes = state->homes,
-					       .n_homes = state->n_homes };
+					       .n_homes = state->n_homes,
+					       .backups = state->backups,
+					       .n_backups = state->n_backups };
 		/* fall through */
 	case SHARD_STEP_KIND_HOLD:
 		state->id = step->id;
@@ -223,6 +231,8 @@ int steps_take(struct engine *engine, const struct shard_step *step, struct shar
 	if (step->kind == SHARD_STEP_KIND_DRAIN)
 		return drained_check(engine, err);
 	if (step->kind == SHARD_STEP_KIND_CHECK) {
+		if (step->change->drops_all)
+			return home_steps_check_empty(engine, err);
 		if (!step->change->drop)
 			return 0;
 		return drop_check(engine, step->change->drop, &rows, err);

@@ -16,6 +16,7 @@
 #include "upkeep.h"
 
 #include "../rpc/tools.h"
+#include "../shard/home_steps.h"
 #include "../shard/homes.h"
 #include "archive.h"
 
@@ -210,6 +211,22 @@ static bool has_home(const struct export *export, const char *region)
 	return false;
 }
 
+/* Note in STATE whether the file has the rows of REGION. */
+static int home_note(const struct export *export, struct shard_state *state,
+		     const char *region)
+{
+	struct shard_home_backup backup = { .region = region,
+					    .is_missing = !has_home(export, region) };
+	struct shard_step step = { .kind = SHARD_STEP_KIND_RESTORED, .backup = &backup };
+
+	if (!backup.is_missing) {
+		step.kind = SHARD_STEP_KIND_SAVED;
+		backup.saved_ms = clock_ms(CLOCK_REALTIME);
+	}
+	return home_steps_note(&step, state, cell_arena(export->call),
+			       cell_error_slot(export->call));
+}
+
 /* A restored shard 0 must list only the homes in the file. This entry replaces its own. */
 static int state_send(struct export *export)
 {
@@ -219,13 +236,18 @@ static int state_send(struct export *export)
 	struct cell_bytes bytes;
 	struct layout_key key;
 
+	if (!state.n_homes)
+		return 0;
 	state.homes = homes;
 	state.n_homes = 0;
-	for (size_t i = 0; i < export->state.n_homes && i < HOMES_MAX; i++)
+	for (size_t i = 0; i < export->state.n_homes && i < HOMES_MAX; i++) {
+		int r = home_note(export, &state, export->state.homes[i]);
+
+		if (r < 0)
+			return r;
 		if (has_home(export, export->state.homes[i]))
 			homes[state.n_homes++] = export->state.homes[i];
-	if (state.n_homes == export->state.n_homes)
-		return 0;
+	}
 	bytes = message_encode(cell_arena(export->call), &shard_state_type, &state);
 	if (!bytes.at)
 		return no_memory(cell_error_slot(export->call), "a backup");
@@ -329,7 +351,8 @@ int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind k
 				 .request.keys = kind != EXPORT_TABLES };
 	const struct site *sites;
 	size_t n = 0;
-	int r = sites_list(celldb, call, &sites, &n);
+	int r = homes_check_moved(celldb->modes.shards, call)
+			?: sites_list(celldb, call, &sites, &n);
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		r = is_saved(celldb, call, kind, &sites[i]);

@@ -270,6 +270,13 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		return r;
 	if (command->is_json)
 		(void)contents_print(command, contents);
+	if (plan_other_region(contents)) {
+		command->exit_on_error = EXIT_UNHEALTHY;
+		return command_fail(
+			command, CELL_DATA_LOSS,
+			"the doors are open, but the rows of the region '%s' are missing: restore the backup of each other region, as db-home(7) says",
+			plan_other_region(contents));
+	}
 	if (!mesh.lacks_programs) {
 		command_note(command, "restored the mesh as of %s; its doors are open",
 			     show_text(contents, "time"));

@@ -22,6 +22,7 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/region.h>
 #include <cell/internal/restored.h>
 #include <fcntl.h>
 
@@ -216,6 +217,9 @@ static const char *topic_find(struct restoring *it)
 
 static int step_look(struct restoring *it)
 {
+	(void)answer_set(it, "region",
+			 region_among(it->part->node.labels,
+				      cell_arena(command_call(it->command))));
 	if (json_object_get(it->mark, "id")) {
 		(void)json_object_update(it->answer, it->mark);
 		return 0;

@@ -63,8 +63,13 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 	json_t *row =
 		json_pack("{s:s, s:b, s:I, s:I}", "node", node, "is_main", is_main, "offset",
 			  (json_int_t)plan_offset(bytes, end), "bytes", (json_int_t)bytes);
+	json_t *home = json_object_get(part, "home");
 	size_t i;
 
+	if (home) {
+		(void)json_object_set(row, "home", home);
+		(void)json_object_set(contents, "home", home);
+	}
 	(void)json_array_append_new(json_object_get(contents, "nodes"), row);
 	json_array_foreach(json_object_get(part, "cells"), i, row) {
 		json_t *copy = json_copy(row);
@@ -89,6 +94,20 @@ const char *plan_gap(const json_t *contents)
 	json_array_foreach(json_object_get(contents, "left_out"), i, row)
 		if (json_flag(row, "is_gap"))
 			return show_text(row, "what");
+	return NULL;
+}
+
+const char *plan_other_region(const json_t *contents)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "left_out"), i, row) {
+		const char *region = text_after(show_text(row, "name"), LEFT_OUT_REGION);
+
+		if (region)
+			return region;
+	}
 	return NULL;
 }
 
@@ -220,6 +239,27 @@ static struct server *server_vacant(struct server *servers, size_t n)
 	return NULL;
 }
 
+/* The saved node ROW has rows that must stay in their region. */
+static int home_assign(struct server *servers, size_t n, const json_t *row,
+		       struct cell_error *err)
+{
+	const char *node = show_text(row, "node"), *home = show_text(row, "home");
+	const struct server *namesake = server_named(servers, n, node);
+
+	for (struct server *server = servers; server < servers + n; server++) {
+		const bool is_free = namesake ? server == namesake : !server->saved;
+
+		if (is_free && strcmp(show_text(server->answer, "region"), home) == 0) {
+			server->saved = row;
+			return 0;
+		}
+	}
+	return cell_fail(
+		err, CELL_FAILED_PRECONDITION,
+		"the backup has rows whose home is '%s': the server that replaces %s needs region=%s in `labels` of its node.conf",
+		home, node, home);
+}
+
 int plan_assign(struct server *servers, size_t n, const json_t *nodes,
 		const struct opts_list *without, struct server **ret_main,
 		struct cell_error *err)
@@ -239,11 +279,15 @@ int plan_assign(struct server *servers, size_t n, const json_t *nodes,
 		if (namesake && !without_has_node(without, namesake->name))
 			namesake->saved = row;
 	}
+	json_array_foreach(nodes, i, row)
+		if (json_object_get(row, "home") && home_assign(servers, n, row, err) < 0)
+			return CELL_FAILED_PRECONDITION;
 	json_array_foreach(nodes, i, row) {
 		const char *node = show_text(row, "node");
 		struct server *server = server_vacant(servers, n);
 
-		if (without_has_node(without, node) || server_named(servers, n, node))
+		if (without_has_node(without, node) || server_named(servers, n, node) ||
+		    json_object_get(row, "home"))
 			continue;
 		if (!server)
 			return cell_fail(

@@ -44,7 +44,12 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 /* The first thing that the backup with these CONTENTS should have, and lacks; or NULL. */
 const char *plan_gap(const json_t *contents);
 
-/* In the name of such a backup, in place of ".tar". */
+/* The name of a row of "left_out" for a region's rows begins so. */
+#define LEFT_OUT_REGION "region "
+/* The first region whose rows the backup leaves out, or NULL. */
+const char *plan_other_region(const json_t *contents);
+
+/* In the name of a backup with a gap, in place of ".tar". */
 #define INCOMPLETE_END ".incomplete.tar"
 
 /*
@@ -69,7 +74,8 @@ int plan_newest(const char *const *names, size_t n, const char **ret_name,
 
 /*
  * Give each row of NODES, unless WITHOUT names it, to one of the N SERVERS: to that of its
- * name, or else to the first that is free. *RET_MAIN gets the replicated tables.
+ * name, or else to the first that is free. *RET_MAIN gets the replicated tables. If they have
+ * the rows of a home, it is in that region.
  */
 int plan_assign(struct server *servers, size_t n, const json_t *nodes,
 		const struct opts_list *without, struct server **ret_main,

@@ -378,6 +378,10 @@ static void gaps_warn(struct restoring *restoring)
 			backup_warn(command, "the backup lacks %s",
 				    out_plain(path, sizeof path,
 					      show_text(json_array_get(rows, i), "what")));
+		if (starts_with(name, LEFT_OUT_REGION))
+			backup_warn(command,
+				    "the backup lacks the rows of the %s; see db-home(7)",
+				    out_plain(path, sizeof path, name));
 		if (!has_keys && flags_of(contents, name) == TREAT_KEY)
 			backup_warn(command, "put '%s/%s' back before you start the node",
 				    restoring->setup.statedir,

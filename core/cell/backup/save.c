@@ -222,14 +222,35 @@ static int homes_note(struct saving *saving)
 	struct locator_homes all;
 	int r = save_list_homes(saving, &all);
 
-	for (size_t i = 0; r == 0 && i < all.n_homes; i++)
-		if (!all.homes[i].is_here)
+	for (size_t i = 0; r == 0 && i < all.n_homes; i++) {
+		const char *region = all.homes[i].region;
+
+		if (all.homes[i].is_here)
+			(void)json_object_set_new(saving->contents, "home",
+						  json_string(region));
+		else
 			save_leave_out(
 				saving,
-				command_text(saving->command, "region %s",
-					     all.homes[i].region),
+				command_text(saving->command, LEFT_OUT_REGION "%s", region),
 				"the rows whose home it is; run `cell backup` on a node there");
+	}
 	return r;
+}
+
+/* celldb's health names the regions that no backup has. */
+static void homes_record(struct saving *saving)
+{
+	struct cell_call *call = command_call(saving->command);
+	struct locator_homes all;
+
+	if (!json_object_get(saving->contents, "home") &&
+	    !plan_other_region(saving->contents))
+		return;
+	if (locator_note_backup(cell_to(call, "celldb", 0),
+				&(struct locator_homes_request){ 0 }, &all) < 0)
+		backup_warn(saving->command,
+			    "`cell health` will not know which regions are saved: %s",
+			    cell_error(call)->text);
 }
 
 static int tables_save(struct saving *saving, uint64_t *bytes)
@@ -666,6 +687,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 	r = options->mesh ? mesh_save(&saving, &target) : node_save(&saving, &target);
 	if (r < 0)
 		return r;
+	homes_record(&saving);
 	r = contents_print(command, saving.contents);
 	if (r < 0)
 		return r;

@@ -130,3 +130,14 @@ keeps_every_type() {
 	until_so 30 prints 1 cell db count note
 	[ "$(cell db get note 1 --json | jq -r .text)" = '0 came before' ]
 }
+
+@test "a home keeps a row in the shards of its region" {
+	local table='name: "guest", replicate: "sharded", shard_key: "id", home: "region"'
+	local key='[(cell.db.column).key = true]'
+	cell -q db shards 1
+	depot_change "\$a message Guest { option (cell.db.table) = { $table }; string region = 1 $key; uint64 id = 2 $key; }"
+	sed -i 's/^shelves = .*/&\nfrom depot import Guest\nguests = cell.Table(Guest)/' "$dir/depot/app/depot_server.py"
+	cell -q run "$dir/depot"
+	cell -q db put guest region=eu id=1
+	[ "$(cell db shards | tail -1)" = "home eu: 1 row in 4 shards" ]
+}

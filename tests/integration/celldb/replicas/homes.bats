@@ -37,6 +37,8 @@ refuses() {
 	[ "$(sql "SELECT name FROM customer WHERE id = 2 ORDER BY 1")" = "Ada Bob" ]
 	[ "$(sql "SELECT count(*) FROM customer WHERE region = 'eu' AND name = 'Ada'")" = 3 ]
 	[ "$(sql "SELECT count(*) FROM customer WHERE region = 'mars'")" = 0 ]
+	[ "$(sql "SELECT count(*) FROM customer WHERE region IN (5, NULL, 'us')")" = 3 ]
+	[ "$(sql "SELECT count(*) FROM customer WHERE region = 'EU' COLLATE NOCASE")" = 3 ]
 	cell db sql --write "UPDATE customer SET points = 5 WHERE id = 3"
 	[ "$(sql "SELECT sum(points) FROM customer")" = 10 ]
 	cell -q db put customer region=us name=Eve
@@ -81,10 +83,14 @@ refuses() {
 	done
 	refuses "the limit is 7 regions" ./people add h 1 1 Ada
 	refuses "may still have rows" cell db shards --forget b
-	cell -q db drop --force customer
+	cell -q db delete customer b 1
 	cell -q db shards --forget b
 	./people add h 1 1 Ada
-	[ "$(keys)" = h,1 ]
+	[ "$(keys)" = "a,1 c,1 d,1 e,1 f,1 g,1 h,1" ]
+	cell -q db drop --force customer
+	cell -q db shards --forget c
+	./people add b 2 2 Ada
+	[ "$(keys)" = b,2 ]
 }
 
 @test "a table gets a home by a move, and keeps it in a rename" {
@@ -107,7 +113,7 @@ compile() {
 
 @test "the build refuses what cannot stay at home, and warns of the rest" {
 	project_enter "$dir/shop" shop
-	for provider in search sqlite stream; do
+	for provider in ml search sqlite stream; do
 		cell -q run $provider
 	done
 	plain='db::table(replicate = "sharded", key = id)'
@@ -120,6 +126,11 @@ compile() {
 	refuses "leave one of them out" compile "${table/)/, regions = [\"eu\"])}" "$region"
 	refuses "unique without the home" compile "$table, db::unique(id, n)" "$region int32_t n;"
 	refuses "search::index would copy" compile "$table, search::index" "$region [[search::text]] const char *bio;"
+	refuses "ml::train would copy" compile "$table, ml::train(target = left)" "$region int32_t age; bool left;"
+	refuses "cannot have a reference" compile "$plain" "" \
+		"struct [[$table]] visit { [[db::key, db::ref(\"client\")]] uint64_t id; $region };"
+	refuses "unique by itself" compile "$table" "$region" \
+		"struct [[$plain]] visit { [[db::key, db::ref(\"client\")]] uint64_t id; };"
 	run -0 compile "$table" "$region"
 	[[ $output != *warning* ]]
 	refuses "the home of client is 'region'" compile "$plain" "$region"

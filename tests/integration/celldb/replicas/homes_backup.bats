@@ -6,28 +6,53 @@ load "$CELL_TOP/tests/integration/backup/mesh"
 
 teardown() { replicas_stop; }
 
+complains() { [[ $(mesh_on "$1" cell health "${@:3}") == *"$2"* ]]; }
+has_tried() { [ "$(cell backup --schedule --json | jq .last)" != null ]; }
+
+# An election may fail the first backup, and the next would come ten minutes later.
+schedule_works() {
+	cell -q backup --mesh --every 1d backups && until_so 120 has_tried &&
+		[ "$(cell backup --schedule --json | jq .failure)" = null ]
+}
+
 @test "a mesh's backup has the rows of its own region, and new servers get them" {
 	compile_setup
 	cd "$BATS_TEST_TMPDIR"
 	replicas_build "$BATS_TEST_DIRNAME/shards/people.c"
-	for i in 1 3; do
+	for i in 1 3 6; do
 		conf[i]="labels = region=eu"
-		conf[i + 1]="labels = region=us"
 	done
-	servers_new 1 2
+	for i in 2 4 5; do
+		conf[i]="labels = region=us"
+	done
+	servers_new 1 2 3
 	until_so 60 cell -q db shards 2
 	until_so 60 ./people add eu 1 9 MARK-EU
 	until_so 60 ./people add us 1 5 MARK-US
-	run -0 mesh_on 2 cell backup --mesh us.tar
+	until_so 120 schedule_works
+	until_so 120 complains 1 "no backup has the rows of the region 'us'" celldb
+	until_so 60 complains 1 "the region 'us' has no backup" --mesh --redundancy
+	mv backups/*.tar eu.tar
+	run -1 grep -q MARK-US eu.tar
+	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
 	[[ $output == *"region eu"* ]]
 	run -1 grep -q MARK-EU us.tar
-	cell -q backup --mesh eu.tar
-	run -1 grep -q MARK-US eu.tar
+	until_so 60 mesh_on 2 cell health celldb
+	run ! complains 1 "' has no backup" --mesh --redundancy
 
-	servers_lose 1 2
-	servers_new 3 4
-	cell -q restore eu.tar
+	# The first free server is in the wrong region.
+	servers_lose 1 2 3
+	servers_new 4 5
+	run ! cell restore eu.tar
+	[[ $output == *"needs region=eu"* ]]
+	mesh_up 6
+	servers_join 6 4
+	until_so 30 servers_are 6 3
+	until_so 30 servers_vote 6 3
+	run -8 mesh_on 6 cell restore eu.tar
+	[[ $output == *"region 'us' are missing"* ]]
 	until_so 60 prints 9 cell db count customer
+	until_so 60 complains 6 "region 'us' are not restored" celldb
 	tar -xOf us.tar "nodes/${name[2]}.tar" | tar -x online
 	mesh_on 4 cell -q disable celldb
 	db_on 4 -q restore online/celldb --keys online/celldb.keys --only sharded
@@ -36,6 +61,8 @@ teardown() { replicas_stop; }
 	folder=$(db_on 4 replicate | grep -om1 'aside/sharded[.0-9]*')
 	until_so 60 db_on 4 replicate customer --from "$folder" --add
 	[ "$(cell db count customer)" = 14 ]
-	run ! grep -rqs -D skip MARK-EU "${home[4]}"
-	run ! grep -rqs -D skip MARK-US "${home[3]}"
+	db_on 4 -q replicate --from "$folder" --drop || [ ! -e "${home[4]}/state/celldb/$folder" ]
+	until_so 60 mesh_on 6 cell health celldb
+	run ! grep -rqs -D skip MARK-EU "${home[4]}" "${home[5]}"
+	run ! grep -rqs -D skip MARK-US "${home[6]}"
 }

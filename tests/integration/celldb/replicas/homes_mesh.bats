@@ -53,6 +53,7 @@ people_start() {
 	is_on eu 1 2 3
 	is_on us 4
 	refuses "no member of the consensus cluster is in the region 'mars'" put_on 1 mars 1 MARK-MARS
+	[[ $(db_on 1 shards; db_on 1 replicas) != *mars* ]]
 	# This looks for the marker in all regions, and commits in two phases.
 	until_so 60 mesh_on 5 ./people credit MARK-EU true
 	# A large commit travels in parts.
@@ -70,7 +71,9 @@ people_start() {
 	regions_heal eu
 	regions_cut us
 	until_so 60 put_on 2 eu 21 MARK-EU
-	until_so 60 db_on 2 tables
+	until_so 60 db_on 2 tables 2>said
+	grep "people/customer lacks the region 'us'" said
+	run -1 grep people/total said
 	run ! db_on 2 count customer
 	regions_heal us
 
@@ -87,13 +90,37 @@ people_start() {
 	relabel 5 eu
 	until_so 90 is_on eu 1 2 5
 	[ "$(holders_of MARK-EU)" = "1 2 3 5" ]
+
+	until_so 60 db_on 2 -q backup eu.backup
+	relabel 5 asia
+	until_so 90 is_on eu 1 2
+	until_so 60 complains 5 celldb "has left the region 'eu'"
+	until_so 60 eval '! grep -rqs MARK-EU "${home[5]}/state/celldb"'
 }
+
+lacks() { [[ $(cell health celldb) == *"region '$1' are not restored"* ]]; }
+
+# A lone node with the backup of "us" is unhealthy, until it gives up the rows of "eu".
+restores_alone() (
+	node_start
+	trap node_stop EXIT
+	cell -q db restore us.backup --keys us.keys
+	cell -q run celldb
+	until_so 30 lacks eu
+	./people add eu 99 99 Ada
+	cell -q db shards --forget eu
+	cell -q db backup both.backup
+	until_so 30 cell health celldb
+	[ "$(cell db count customer)" = 21 ]
+)
 
 @test "a region's last node keeps its rows, and a backup brings a lost region back" {
 	people_start
 	run -0 db_on 4 backup us.backup --keys us.keys
 	[[ $output == *"whose home is 'eu' are not in the copy"* ]]
 	run ! grep -q MARK-EU us.backup
+	until_so 60 complains 4 celldb "no backup has the rows of the region 'eu'"
+	restores_alone
 	refuses "never leaves the region 'us'" consensus_on 1 remove "${name[4]}"
 	relabel 4 asia
 	until_so 60 complains 1 consensus "no copy in the region 'us'"
@@ -128,10 +155,15 @@ people_start() {
 	db_on 1 -q shards 2
 	mesh_on 1 ./people add us 1 20 MARK-US
 	mesh_on 1 ./people add eu 1 20 MARK-EU
+	mesh_on 1 ./people credit MARK-EU true
 	relabel 1 eu
 	until_so 30 eval '! put_on 1 us 1 MARK-US'
 	consensus_start 1
 	until_so 60 complains 1 celldb "in the region 'us'"
+	until_so 60 prints 1 db_on 1 count total
+	until_so 60 db_on 1 -q put total id=2 n=0
+	refuses "people/customer waits" mesh_on 1 ./people add eu 21 21 MARK-EU
+	refuses "people/customer waits" db_on 1 backup early.backup
 	mesh_up 2 "replicas = *"
 	mesh_join 2
 	mesh_wait 2
@@ -140,4 +172,42 @@ people_start() {
 	until_so 60 mesh_on 2 ./people add eu 21 21 MARK-EU
 	[ "$(holders_of MARK-EU)" = 1 ]
 	[ "$(holders_of MARK-US)" = 2 ]
+}
+
+has_migrated() { (($(mesh_on 1 cell logs celldb -n 1000 | grep -c migrating) > $1)); }
+has_ended() { [ "$(db_on 1 shards --json | jq .is_migrating)" = false ]; }
+
+@test "homes ignore the regions of another table, and a migration outlives a lost home" {
+	conf=([1]="labels = region=eu" "labels = region=eu" "labels = region=us")
+	mesh_apart=unrecorded
+	replicas_start 3 3
+	sed '/]] total/s/key = id/&, regions = ["eu"]/' "$BATS_TEST_DIRNAME/shards/people.c" >people.c
+	replicas_build people.c placed
+	replicas_build people.c next -DNEXT
+	until_so 60 db_on 1 -q shards 1
+	until_so 60 mesh_on 1 ./placed add us 1 9 MARK-US
+	until_so 60 mesh_on 1 ./placed add eu 1 9 MARK-EU
+	until_so 60 mesh_on 1 ./placed credit MARK-US true
+	is_on eu 1 2
+	is_on us 3
+	[ "$(holders_of MARK-US)" = 3 ]
+
+	# The delay lets the home die between two steps.
+	mesh_between 3 1 delay 150ms
+	pid=$(replicas_pids 3 celldb)
+	n=$(mesh_on 1 cell logs celldb -n 1000 | grep -c migrating)
+	mesh_begin 1 ./next add eu 10 10 MARK-EU
+	until_so 60 has_migrated "$n"
+	kill -STOP "$pid"
+	mesh_kill 3
+	wait "$begun" || true
+	until_so 60 put_on 1 eu 11 MARK-EU
+	for log in $(consensus_on 1 logs --json | jq -r '.logs[] | select(.name | endswith("@us")) | .log'); do
+		until_so 30 consensus_on 1 drop "$log"
+	done
+	until_so 90 removes 3 2
+	until_so 60 db_on 1 -q shards --forget us
+	until_so 60 has_ended
+	until_so 60 mesh_on 1 ./next add eu 10 10 MARK-EU
+	until_so 60 prints 11 db_on 2 count customer
 }

@@ -2,8 +2,9 @@
  * A table with a home, for homes*.bats. With -DNEXT it gets a column and a check.
  *
  *	people add REGION FIRST LAST NAME   these ids, in one transaction
- *	people credit NAME COMMAND          add 1 to all of that name, and count them in
- *`total`; COMMAND runs once in between. Prints runs and rows.
+ *	people credit NAME COMMAND          add 1 to all of that name, and count them in `total`
+ *
+ * COMMAND runs once within that transaction. `credit` prints its runs and rows.
  */
 #include <cell/cell.h>
 #include <stdio.h>
