@@ -18,6 +18,18 @@
 	"node.conf; `cell db replicas` shows the copies"
 #define MORE_PEERS "list two more nodes under `replicas` in node.conf, and this one in theirs"
 
+static const char *remedy_of(struct checks *checks, const char *database)
+{
+	char home[HOME_NAME_MAX + 1];
+
+	if (!home_of_name(database, home))
+		return MORE_COPIES;
+	return checks_text(
+		checks,
+		"run celldb on three nodes with region=%s, and `cell consensus add` for each",
+		home);
+}
+
 /* consensus checks the majority of their logs. */
 static int raft_check(struct checks *checks, struct celldb *db)
 {
@@ -39,7 +51,7 @@ static int raft_check(struct checks *checks, struct celldb *db)
 								known->database),
 					    .is_here = serves && !*known->trouble,
 					    .needed = 1,
-					    .remedy = MORE_COPIES,
+					    .remedy = remedy_of(checks, known->database),
 				    });
 	}
 	return 0;

@@ -54,6 +54,7 @@ static void alignment_check(struct checks *checks, const struct named_log *log)
 static void log_check(struct checks *checks, const struct consensus *consensus,
 		      const struct named_log *log)
 {
+	const char *home = catalog_home_of(log->listing.name);
 	struct ops_resource copy = { .check = "copies" };
 	struct consensus_members members;
 	uint32_t n_voters = 0;
@@ -75,6 +76,11 @@ static void log_check(struct checks *checks, const struct consensus *consensus,
 		copy.remedy =
 			checks_text(checks, "cell consensus place %" PRIu64 " --copies 3",
 				    log->number);
+	else if (n_voters < 3 && home)
+		copy.remedy = checks_text(
+			checks,
+			"label three nodes with region=%s, and run `cell consensus add` for each",
+			home);
 	checks_add_resource(checks, copy);
 }
 

@@ -32,6 +32,7 @@ schedule_works() {
 	until_so 120 schedule_works
 	until_so 120 complains 1 "no backup has the rows of the region 'us'" celldb
 	until_so 60 complains 1 "the region 'us' has no backup" --mesh --redundancy
+	until_so 60 complains 1 "three nodes with region=us" --mesh --redundancy
 	mv backups/*.tar eu.tar
 	run -1 grep -q MARK-US eu.tar
 	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
