@@ -9,6 +9,10 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/descriptor.h>
+#include <cell/internal/raw.h>
+#include <cell/internal/steer.h>
+#include <cell/internal/steer_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <google/rpc/error_details.cell.h>
@@ -150,46 +154,11 @@ static int print(struct job *job, const uint8_t *bytes, size_t len, bool is_item
 /* ---- one request, one reply ---------------------------------------------------------------
  */
 
-/* Bytes as a message of their own, for cell_post(). */
-struct raw {
-	const uint8_t *bytes;
-	size_t len;
-};
-
-static size_t raw_bound(const void *message)
+static int post(struct job *job, const struct cell_method *method, const struct cell_raw *in)
 {
-	return ((const struct raw *)message)->len;
-}
-
-static uint8_t *raw_encode(const void *message, uint8_t *out)
-{
-	const struct raw *raw = message;
-
-	if (raw->len)
-		memcpy(out, raw->bytes, raw->len);
-	return out + raw->len;
-}
-
-static int post(struct job *job, const uint8_t *bytes, size_t len)
-{
-	const struct cell_message_type type = {
-		.name = job->method->in->name,
-		.size = sizeof(struct raw),
-		.bound = raw_bound,
-		.encode = raw_encode,
-	};
-	const struct cell_method method = {
-		.name = job->method->name,
-		.full_name = job->method->full_name,
-		.hash = cell_method_hash(job->method->full_name),
-		.channel = channel(job),
-		.in = &type,
-		.out = &type,
-	};
 	struct ops_ping_message pong;
-	int err;
+	int err = cell_post(job->call, &job->ref, method, in);
 
-	err = cell_post(job->call, &job->ref, &method, &(struct raw){ bytes, len });
 	/*
 	 * We end at once, and with us the connection: what the cell has not taken by then is
 	 * lost. It takes frames in order, so its answer to a ping says that it has.
@@ -209,18 +178,36 @@ static int request_whole(struct job *job, const uint8_t **ret_bytes, size_t *ret
 		   : encode(job, job->call, text, len, job->input.name, ret_bytes, ret_len);
 }
 
+static bool is_near(const struct schema_method *method)
+{
+	const struct part marks = descriptor_of(method->options.bytes, method->options.len);
+
+	return part_find(&marks, MARK_NEAR).field == MARK_NEAR;
+}
+
 static int unary(struct job *job)
 {
-	const uint8_t *in, *out;
-	size_t in_len, out_len;
-	int err = request_whole(job, &in, &in_len);
+	const struct cell_method method = {
+		.name = job->method->full_name,
+		.full_name = job->method->full_name,
+		.hash = cell_method_hash(job->method->full_name),
+		.channel = channel(job),
+		.in = &cell_raw_type,
+		.out = &cell_raw_type,
+	};
+	struct cell_raw in, out;
+	int err = request_whole(job, &in.bytes, &in.len);
 
-	if (err == 0 && job->options->one_way)
-		return post(job, in, in_len);
-	if (err == 0)
-		err = cell_invoke_bytes(job->call, &job->ref, channel(job),
-					job->method->full_name, in, in_len, &out, &out_len);
-	return err ? err : print(job, out, out_len, false);
+	if (err)
+		return err;
+	if (job->options->one_way)
+		return post(job, &method, &in);
+	if (is_near(job->method))
+		err = steer_invoke(job->call, &job->ref, &method,
+				   (struct cell_steer_marks){ .is_near = true }, &in, &out);
+	else
+		err = cell_invoke(job->call, &job->ref, &method, &in, &out);
+	return err ? err : print(job, out.bytes, out.len, false);
 }
 
 /* ---- streams ----------------------------------------------------------------------------

@@ -14,7 +14,7 @@ to a handler that reads a row in "eu" ten times: with place::near, and without i
 TXT
 }
 
-calls=20
+calls=5
 while getopts hq option; do
 	case $option in
 	h) usage; exit 0 ;;

@@ -1,5 +1,7 @@
 #include "rpc.h"
 
+#include "../steer/layouts.h"
+#include "../steer/rpc.h"
 #include "admit.h"
 #include "application.h"
 #include "erase.h"
@@ -175,9 +177,9 @@ static const char *trouble_of(const struct holding *holding, struct cell_arena *
 	return NULL;
 }
 
-int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
+static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
+		       struct deploy_copies *out)
 {
-	const struct nucleus *nucleus = self;
 	struct cell_arena *arena = cell_arena(call);
 	size_t n = count_holdings(&nucleus->agent);
 	struct deploy_deployment *all = cell_arena_calloc(arena, n + 1, sizeof *all);
@@ -192,7 +194,8 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
 		const struct cell_bytes bytes = { holding->kept.n_deployment,
 						  holding->kept.deployment };
-		const char *trouble = trouble_of(holding, arena);
+		const char *trouble =
+			trouble_of(holding, arena) ?: steering_trouble(holding, call);
 
 		err = err ? err
 			  : message_decode(arena, &deploy_deployment_type, bytes,
@@ -210,6 +213,12 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 				(struct deploy_trouble){ all[i].cell, trouble };
 	}
 	return err;
+}
+
+int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
+{
+	layouts_recheck(call);
+	return copies_fill(call, self, out);
 }
 
 int agent_start(struct nucleus *nucleus, struct cell_call *call)

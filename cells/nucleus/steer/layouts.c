@@ -14,6 +14,7 @@
 #define METHOD_NAME_MAX 512
 #define REFRESH_MS      500
 #define ASK_MS          5000
+#define RECHECK_MS      500
 #define WARN_EVERY_MS   60000
 
 struct known {
@@ -26,6 +27,7 @@ struct known {
 
 	const struct steering_layout *layout; /* in `arena`; or NULL */
 	struct cell_arena arena;
+	struct cell_error failure; /* of the last refresh */
 	uint64_t refreshed_ms, warn_at_ms;
 	bool is_refreshing;
 	struct condition refreshed;
@@ -146,6 +148,10 @@ static int fetch_here(struct known *known, struct cell_call *call, uint64_t inst
 	if (err || !known->rule.table.name)
 		return err;
 	err = locator_locate(call, &known->rule.table, &map);
+	if (err == CELL_NOT_FOUND || (!err && !map.common))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "celldb has no sharded or raft table '%s'",
+				   known->rule.table.name);
 	if (err)
 		return err;
 	*layout = near_rule_layout(&known->rule, &map);
@@ -178,7 +184,7 @@ static int fetch(struct known *known, struct cell_call *call, struct steering_la
 	const char *other;
 
 	if (!source)
-		return cell_refuse(call, CELL_UNAVAILABLE, "no instance is ready");
+		return cell_refuse(call, CELL_NOT_FOUND, "no instance is ready");
 	if (strcmp(source->node, known->nucleus->node) == 0)
 		return fetch_here(known, call, source->instance, layout);
 	other = cell_arena_printf(cell_arena(call), "nucleus@%s", source->node);
@@ -193,11 +199,13 @@ static void refresh(struct cell_call *call, void *userdata)
 	struct known *known = userdata;
 	int err = fetch(known, cell_within_ms(call, ASK_MS), &layout);
 
+	known->failure.code = 0;
 	if (!err) {
 		cell_arena_reset(&known->arena);
 		known->layout = message_clone(&known->arena, &steering_layout_type, &layout);
 	} else if (err != CELL_CANCELLED) {
-		warn(known, cell_error(call)->text);
+		(void)cell_fail(&known->failure, err, "%s", cell_error(call)->text);
+		warn(known, known->failure.text);
 	}
 	/* After any other error the last layout is still the best guess. */
 	if (err == CELL_NOT_FOUND || err == CELL_INVALID_ARGUMENT)
@@ -207,24 +215,73 @@ static void refresh(struct cell_call *call, void *userdata)
 	condition_wake(&known->refreshed);
 }
 
-const struct steering_layout *layouts_get(struct nucleus *nucleus, struct cell_call *call,
-					  const struct steering_method *method)
+static void refresh_if_due(struct known *known, struct cell_call *call)
+{
+	if (known->is_refreshing ||
+	    clock_ms(CLOCK_MONOTONIC) < known->refreshed_ms + REFRESH_MS)
+		return;
+	known->is_refreshing = true;
+	if (cell_spawn_task(call, refresh, known) < 0)
+		known->is_refreshing = false;
+}
+
+int layouts_get(struct nucleus *nucleus, struct cell_call *call,
+		const struct steering_method *method,
+		const struct steering_layout **ret_layout)
 {
 	struct known *known = known_get(nucleus, call, method);
 
-	if (!known)
-		return NULL;
-	if (!known->is_refreshing &&
-	    clock_ms(CLOCK_MONOTONIC) >= known->refreshed_ms + REFRESH_MS) {
-		known->is_refreshing = true;
-		if (cell_spawn_task(call, refresh, known) < 0)
-			known->is_refreshing = false;
-	}
-	if (known->is_refreshing && !known->refreshed_ms) {
+	if (known)
+		refresh_if_due(known, call);
+	if (known && known->is_refreshing && !known->refreshed_ms) {
 		(void)condition_wait(&known->refreshed, call);
 		known = known_get(nucleus, call, method); /* it may have been dropped */
 	}
-	return known ? known->layout : NULL;
+	*ret_layout = known ? known->layout : NULL;
+	if (*ret_layout)
+		return 0;
+	if (known && known->failure.code)
+		return cell_refuse(call, known->failure.code, "%s", known->failure.text);
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s has no layout yet", nucleus->node);
+}
+
+/* A cell may sleep or drop its mark, and another node may run an older release. */
+static bool is_troubled(const struct known *known)
+{
+	const int code = known->failure.code;
+
+	return !known->layout && code && code != CELL_NOT_FOUND && code != CELL_UNIMPLEMENTED;
+}
+
+void layouts_recheck(struct cell_call *call)
+{
+	const struct layouts *layouts = cell_slot_find(call, &layouts_slot);
+	struct cell_call *within = cell_within_ms(call, RECHECK_MS);
+
+	for (size_t i = 0; layouts && i < layouts->n; i++) {
+		struct known *known = layouts->all[i];
+
+		if (!is_troubled(known))
+			continue;
+		refresh_if_due(known, call);
+		if (known->is_refreshing)
+			(void)condition_wait(&known->refreshed, within);
+	}
+}
+
+const char *layouts_trouble(struct cell_call *call, const char *cell)
+{
+	const struct layouts *layouts = cell_slot_find(call, &layouts_slot);
+
+	for (size_t i = 0; layouts && i < layouts->n; i++) {
+		const struct known *known = layouts->all[i];
+
+		if (is_troubled(known) && strcmp(known->cell, cell) == 0)
+			return cell_arena_printf(cell_arena(call),
+						 "calls of %s ignore `near`: %s", known->name,
+						 known->failure.text);
+	}
+	return NULL;
 }
 
 void layouts_warn(struct nucleus *nucleus, struct cell_call *call,

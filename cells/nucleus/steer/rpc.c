@@ -4,8 +4,11 @@
 #include "choices.h"
 #include "layouts.h"
 
+#include <cell/internal/app_release.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
+
+#define NOT_SERVED "other nodes may refuse a caller; add `remote = */*` under [serves]"
 
 static int plan_fill(struct cell_call *call, const struct holding *holding,
 		     const struct steering_layout *layout, struct steering_plan *out)
@@ -32,7 +35,7 @@ static const char *obstacle_of(const struct holding *holding, const char *caller
 	if (!holding || !holding->is_registered)
 		return "the cell is not deployed; use `cell deploy`";
 	if (!choices_may_cross(&holding->wanted, caller))
-		return "other nodes may refuse a caller; add `remote = */*` under [serves]";
+		return NOT_SERVED;
 	return NULL;
 }
 
@@ -58,8 +61,8 @@ static int get_plan(struct cell_call *call, void *self, const struct steering_me
 		layouts_warn(nucleus, call, in, obstacle);
 		return 0;
 	}
-	layout = layouts_get(nucleus, call, in);
-	if (layout && plan_fill(call, holding, layout, out) < 0)
+	if (layouts_get(nucleus, call, in, &layout) == 0 &&
+	    plan_fill(call, holding, layout, out) < 0)
 		return no_memory(cell_error_slot(call), "a plan");
 	return 0;
 }
@@ -67,16 +70,36 @@ static int get_plan(struct cell_call *call, void *self, const struct steering_me
 static int get_layout(struct cell_call *call, void *self, const struct steering_method *in,
 		      struct steering_layout *out)
 {
-	const struct steering_layout *layout = NULL;
+	const struct steering_layout *layout;
 	struct nucleus *nucleus = self;
+	int err;
 
-	if (holding_find(&nucleus->agent, in->cell))
-		layout = layouts_get(nucleus, call, in);
-	if (!layout)
-		return cell_refuse(call, CELL_NOT_FOUND,
-				   "`cell logs nucleus` on %s has the cause", nucleus->node);
+	if (!holding_find(&nucleus->agent, in->cell))
+		return cell_refuse(call, CELL_NOT_FOUND, "the cell is not deployed on %s",
+				   nucleus->node);
+	err = layouts_get(nucleus, call, in, &layout);
+	if (err)
+		return err;
 	return message_copy(cell_arena(call), &steering_layout_type, layout, out,
 			    cell_error_slot(call));
+}
+
+const char *steering_trouble(const struct holding *holding, struct cell_call *call)
+{
+	const struct deploy_deployment *wanted = &holding->wanted;
+	const struct deploy_revision *revision =
+		wanted->ended ? NULL : revision_wanted(wanted);
+	const struct deploy_policy *policy;
+
+	/* Callers have no choice then. */
+	if (!revision || wanted->count < 2 ||
+	    directory_count_nodes(holding->nucleus->directory) == 1)
+		return NULL;
+	policy = revision->policy;
+	if (policy->goals && policy->goals->n_tables && !policy->serves_mesh &&
+	    !policy->application)
+		return "calls ignore `near`: " NOT_SERVED;
+	return layouts_trouble(call, holding->cell);
 }
 
 int steering_start(struct nucleus *nucleus, struct cell_call *call)

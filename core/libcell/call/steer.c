@@ -120,20 +120,25 @@ static bool plan_check(struct cached_plan *cached, struct cell_call *call)
 }
 
 /*
- * The same, but CALL may wait for a quarter of its time. A program that has left its loop
- * during a fetch first gets that old answer.
+ * As plan_check(), but CALL may wait for a quarter of its time, unless the last fetch has
+ * failed. A program that has left its loop during a fetch first gets that old answer.
  */
-static bool plan_await(struct cached_plan *cached, struct cell_call *call)
+static bool plan_await(struct cached_plan *cached, struct cell_call *call, uint32_t budget_ms)
 {
-	struct cell_call *within = NULL;
+	uint64_t left_ms;
 
-	while (!plan_check(cached, call)) {
-		if (!within)
-			within = cell_within_ms(call, call_deadline(call).left_ns / MS / 4);
-		if (!cached->is_fetching || condition_wait(&cached->fetched, within) < 0)
-			return false;
-	}
-	return true;
+	if (plan_check(cached, call))
+		return true;
+	if (cached->answered_ns != cached->asked_ns)
+		return false;
+	left_ms = call_deadline(call).left_ns / MS;
+	if (budget_ms && budget_ms < left_ms)
+		left_ms = budget_ms;
+	call = cell_within_ms(call, left_ms / 4);
+	while (cached->is_fetching && condition_wait(&cached->fetched, call) >= 0)
+		if (plan_check(cached, call))
+			return true;
+	return false;
 }
 
 static const struct steering_target *target_choose(struct cached_plan *cached,
@@ -157,8 +162,7 @@ static const struct steering_target *target_choose(struct cached_plan *cached,
 	return target;
 }
 
-/* The caller has named a node, an instance or a pool, or this is the second call of a hedge.
- */
+/* The caller has named a node, an instance or a pool, or this is a hedge's second call. */
 static bool is_directed(const struct cell_call *call, const struct cell_outgoing *outgoing)
 {
 	return call->pool || call->to_instance || !cell_name_is_valid(outgoing->cell) ||
@@ -167,7 +171,8 @@ static bool is_directed(const struct cell_call *call, const struct cell_outgoing
 
 /* The connection that the plan prefers, referenced; or NULL. */
 static struct connection *preferred_connect(struct cell_call *call,
-					    const struct cell_outgoing *outgoing)
+					    const struct cell_outgoing *outgoing,
+					    uint32_t budget_ms)
 {
 	struct runtime *rt = call->root->rt;
 	const struct steering_target *target;
@@ -177,7 +182,7 @@ static struct connection *preferred_connect(struct cell_call *call,
 	if (!rt->resolver[0] || is_directed(call, outgoing))
 		return NULL;
 	cached = plan_get(call, outgoing->cell, outgoing->method);
-	if (!cached || !plan_await(cached, call) || !cached->plan)
+	if (!cached || !plan_await(cached, call, budget_ms) || !cached->plan)
 		return NULL;
 	target = target_choose(cached, cell_arena(call), outgoing);
 	if (!target || runtime_connect(rt, call, target->name, target->instance,
@@ -198,7 +203,7 @@ static int steer(struct cell_call *call, struct cell_outgoing *outgoing,
 	if (r < 0)
 		return r;
 	if (marks.is_near && !usual->is_stand_in)
-		outgoing->preferred = preferred_connect(call, outgoing);
+		outgoing->preferred = preferred_connect(call, outgoing, marks.budget_ms);
 	if (marks.budget_ms)
 		call = cell_within_ms(call, marks.budget_ms);
 	r = send(call, outgoing);

@@ -44,6 +44,9 @@ int main(int, char **argv)
 		printf("home-%s-%" PRIu64 " %s %" PRIu32 " %" PRIu64 "\n", in.region,
 		       shard_hash(&key) % HOME_SHARDS, out.node, out.version,
 		       (cell_now_ns() - began_ns) / 1000);
+		(void)fflush(stdout);
+		if (strcmp(argv[1], "rarely") == 0)
+			(void)cell_sleep_ms(call, 1100);
 	}
 	return cell_exit(call, 0);
 }
