@@ -18,7 +18,7 @@ calls=5
 while getopts hq option; do
 	case $option in
 	h) usage; exit 0 ;;
-	q) calls=2 ;;
+	q) calls=3 ;;
 	*) usage >&2; exit 2 ;;
 	esac
 done

@@ -37,18 +37,19 @@ calls_find_their_place() {
 	until_so 30 runs_on 5 5 door/closest
 }
 
-# trips I: the round trips between regions of a new caller's first call, if each takes a second
-trips() { customers=1 near_visit "$1" beside 10 | awk '{ print int($4 / 1e6) }'; }
+# trips I: the round trips between regions of a caller's first and third call. Both go to one shard.
+trips() { customers=3 near_visit "$1" beside 10 | awk 'NR != 2 { print int($4 / 400000) }' | xargs; }
 
+# A new connection takes one more.
 calls_cross_once_at_most() {
-	regions_apart 1000
-	until_so 30 prints 0 trips 2
-	until_so 30 prints 1 trips 4
+	regions_apart 400
+	until_so 30 prints '0 0' trips 2
+	until_so 30 prints '2 1' trips 4
 	regions_apart 80
 }
 
 calls_are_five_times_as_fast() {
-	customers=4 near_times >table
+	customers=5 near_times >table
 	cat table >&3
 	awk 'END { exit $NF < 5 }' table
 }
@@ -90,8 +91,8 @@ no_call_fails_in_a_drain_or_a_canary() {
 
 @test "calls run beside their data, through a new leader, a drain and a canary" {
 	calls_find_their_place
-	calls_cross_once_at_most
 	calls_are_five_times_as_fast
+	calls_cross_once_at_most
 	calls_follow_a_new_leader
 	until_so 60 near_is_beside 4 beside 1
 	no_call_fails_in_a_drain_or_a_canary

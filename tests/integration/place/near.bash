@@ -56,12 +56,13 @@ near_is_beside() {
 }
 
 # near_time I HOW: the mean milliseconds of a call with ten reads. Without `near` a caller stays
-# with one instance, so five callers take their turns. Their first calls connect, and do not count.
+# with one instance, so five callers take their turns. A first call to a node connects, and does
+# not count.
 near_time() {
 	local _
 	for _ in 1 2 3 4 5; do
 		near_visit "$1" "$2" 10 >calls || return
-		tail -n +2 calls
+		awk 'seen[$2]++' calls
 	done >samples
 	awk '{ us += $4 } END { printf "%.1f\n", us / NR / 1000 }' samples
 }
