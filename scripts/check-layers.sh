@@ -205,6 +205,7 @@ for manifest in cells/*/*.cell; do
 	*) ! grep -qs '^reserved.*name' "${manifest%.cell}.facts" || pattern="(^|[^a-z])$name([^a-z]|\$)" ;;
 	esac
 	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
+	[ "$name" != place ] || pattern='place::|cell[-/]place([^a-z_]|$)' # struct cell_place is libcell's
 	# libcell serves the channels of these four.
 	case $name in macro | http | stream | jobs) continue ;; esac
 	# Two functions name the default engine. Released hints name no engine, and mean postgres.
