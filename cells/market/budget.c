@@ -134,58 +134,69 @@ int budget_refill(struct market *market, struct cell_call *call, const char *nam
 	return err;
 }
 
-/* ---- one purchase ---- */
+/* ---- purchases ---- */
 
-static int hold_add(struct market *market, struct cell_call *call, struct purchase *purchase)
+struct holding {
+	struct market *market;
+	const struct claim *claim;
+	uint64_t cost;
+	bool is_refused;
+};
+
+static int hold_put(struct market *market, struct cell_call *call,
+		    const struct purchase *purchase)
 {
 	const uint64_t left_ns = cell_call_left_ns(call);
 	struct hold hold = { .budget = purchase->budget,
 			     .id = purchase->id,
 			     .cost = purchase->cost,
 			     .expires = cell_time_now() + HOLD_US };
-	struct budget_row row = { .name = purchase->budget };
-	int err = cell_table_get(call, market->budgets, 0, &row, &row);
+
+	if (left_ns != UINT64_MAX)
+		hold.expires += (cell_time)(left_ns / 1000);
+	return hold.cost ? cell_table_put(call, market->holds, &hold) : 0;
+}
+
+static int holds_add(struct cell_call *call, void *userdata)
+{
+	struct holding *it = userdata;
+	const struct claim *claim = it->claim;
+	struct budget_row row = { .name = claim->budget };
+	int err = cell_table_get(call, it->market->budgets, 0, &row, &row);
 	uint64_t held;
 
-	purchase->failure = PURCHASE_OWN_FAULT;
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	err = holds_sum(market, call, row.name, &held);
+	err = holds_sum(it->market, call, row.name, &held);
 	if (err)
 		return err;
-	if (row.spent + held + hold.cost > purchase->limit) {
-		purchase->failure = PURCHASE_OVER_BUDGET;
+	it->is_refused = row.spent + held + it->cost > claim->limit;
+	if (it->is_refused)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "the budget has used %" PRIu64 " of %" PRIu64
 				   " credits, and this costs %" PRIu64
 				   "; raise it, or run `cell market refill %s`",
-				   row.spent + held, purchase->limit, hold.cost, row.name);
-	}
-	if (left_ns != UINT64_MAX)
-		hold.expires += (cell_time)(left_ns / 1000);
-	row.ceiling = purchase->limit;
+				   row.spent + held, claim->limit, it->cost, row.name);
+	row.ceiling = claim->limit;
 	row.has_refused = false;
 	row.n_holds++;
-	return cell_table_put(call, market->budgets, &row)
-		       ?: cell_table_put(call, market->holds, &hold);
+	err = cell_table_put(call, it->market->budgets, &row);
+	for (size_t i = 0; !err && i < claim->n_purchases; i++)
+		err = hold_put(it->market, call, claim->purchases[i]);
+	return err;
 }
-
-struct refusal {
-	struct market *market;
-	const struct purchase *purchase;
-};
 
 static int refusal_store(struct cell_call *call, void *userdata)
 {
-	const struct refusal *it = userdata;
-	struct budget_row row = { .name = it->purchase->budget };
+	const struct holding *it = userdata;
+	struct budget_row row = { .name = it->claim->budget };
 	const int err = cell_table_get(call, it->market->budgets, 0, &row, &row);
 
-	if (err || (row.has_refused && row.refused == it->purchase->cost &&
-		    row.ceiling == it->purchase->limit))
+	if (err ||
+	    (row.has_refused && row.refused == it->cost && row.ceiling == it->claim->limit))
 		return err;
-	row.ceiling = it->purchase->limit;
-	row.refused = it->purchase->cost;
+	row.ceiling = it->claim->limit;
+	row.refused = it->cost;
 	row.has_refused = true;
 	return cell_table_put(call, it->market->budgets, &row);
 }
@@ -193,35 +204,33 @@ static int refusal_store(struct cell_call *call, void *userdata)
 /* For the health. If it fails, the next refusal tries again. */
 static int refusal_note(struct cell_call *call, void *userdata)
 {
-	const struct refusal *it = userdata;
+	const struct holding *it = userdata;
 
 	(void)cell_atomically(cell_within_ms(call, PEER_WAIT_MS), refusal_store, userdata);
 	cell_event_set(&it->market->wake);
 	return 0;
 }
 
-int budget_hold(struct market *market, struct cell_call *call, struct purchase *purchase)
+int budget_hold(struct market *market, struct cell_call *call, const struct claim *claim)
 {
-	struct cell_atomic atomic;
+	struct holding it = { .market = market, .claim = claim };
 	int err;
 
-	if (!purchase->budget || !purchase->cost)
+	for (size_t i = 0; i < claim->n_purchases; i++)
+		it.cost += claim->purchases[i]->cost;
+	if (!it.cost)
 		return 0;
-	if (purchase->cost > purchase->limit) {
-		purchase->failure = PURCHASE_OVER_BUDGET;
+	if (it.cost > claim->limit)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "this costs %" PRIu64
 				   " credits, and the whole budget is %" PRIu64,
-				   purchase->cost, purchase->limit);
-	}
-	atomic = cell_atomic_begin(call);
-	do
-		err = hold_add(market, call, purchase);
-	while (cell_atomic_again(&atomic, &err));
-	if (purchase->failure == PURCHASE_OVER_BUDGET)
-		(void)cell_call_apart(call, refusal_note,
-				      &(struct refusal){ .market = market,
-							 .purchase = purchase });
+				   it.cost, claim->limit);
+	err = cell_atomically(call, holds_add, &it);
+	if (it.is_refused)
+		(void)cell_call_apart(call, refusal_note, &it);
+	else if (err) /* The commit may have happened. */
+		for (size_t i = 0; i < claim->n_purchases; i++)
+			purchase_drop(market, call, claim->purchases[i]);
 	return err;
 }
 

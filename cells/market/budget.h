@@ -13,10 +13,19 @@ int budget_refill(struct market *market, struct cell_call *call, const char *nam
 /* For the health: an error while a spent budget refuses purchases. */
 int budgets_check(struct market *market, struct cell_call *call);
 
+/* Purchases that are of use only together. */
+struct claim {
+	const char *budget;
+	uint64_t limit; /* of the budget, in credits */
+	const struct purchase *const *purchases;
+	size_t n_purchases;
+};
+
+/* Hold each cost, or return CELL_RESOURCE_EXHAUSTED and hold none. */
+int budget_hold(struct market *market, struct cell_call *call, const struct claim *claim);
+
 /* These do nothing for a PURCHASE without a budget. */
 
-/* If the cost does not fit, it sets `failure` and returns CELL_RESOURCE_EXHAUSTED. */
-int budget_hold(struct market *market, struct cell_call *call, struct purchase *purchase);
 /* In the transaction that stores the receipt. It fails if the hold has expired. */
 int budget_spend(struct market *market, struct cell_call *call,
 		 const struct purchase *purchase);

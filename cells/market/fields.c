@@ -25,6 +25,7 @@ struct type {
 	const char *label; /* without the package, which a C struct does not have */
 	struct part descriptor;
 	bool is_enum;
+	struct shape *shape; /* type_add() sets it */
 };
 
 struct reader {
@@ -88,18 +89,21 @@ static int type_find(const struct reader *it, const char *name, struct part from
 			 name);
 }
 
-static int type_add(struct reader *it, struct type type)
+static int type_add(struct reader *it, struct type *type)
 {
 	struct type *slot;
 
 	for (size_t i = 0; i < it->n_types; i++)
-		if (it->types[i].descriptor.at == type.descriptor.at &&
-		    strcmp(it->types[i].label, type.label) == 0)
+		if (it->types[i].descriptor.at == type->descriptor.at &&
+		    strcmp(it->types[i].label, type->label) == 0) {
+			*type = it->types[i];
 			return 0;
+		}
+	type->shape = cell_arena_calloc(it->arena, 1, sizeof *type->shape);
 	slot = array_push(it->arena, it->types, it->n_types);
-	if (!slot)
+	if (!slot || !type->shape)
 		return no_memory(it->err, "a type");
-	*slot = type;
+	*slot = *type;
 	return 0;
 }
 
@@ -129,7 +133,7 @@ static int field_type_read(struct reader *it, struct part field, struct type *re
 	r = descriptor_text(field, DESCRIPTOR_FIELD_TYPE_NAME, it->arena, &name, it->err);
 	if (r < 0)
 		return r;
-	return type_find(it, name, field, ret_type) ?: type_add(it, *ret_type);
+	return type_find(it, name, field, ret_type) ?: type_add(it, ret_type);
 }
 
 static const char *field_prefix(struct part field)
@@ -140,7 +144,24 @@ static const char *field_prefix(struct part field)
 									     : "";
 }
 
-static int field_read(struct reader *it, const char *outer, struct part field)
+static int shape_add(struct reader *it, struct shape *outer, struct part field,
+		     const struct shape *inner)
+{
+	struct shape_field *slot = array_push(it->arena, outer->fields, outer->n_fields);
+
+	if (!slot)
+		return no_memory(it->err, "a field");
+	*slot = (struct shape_field){
+		.number = descriptor_get(field, DESCRIPTOR_FIELD_NUMBER).value,
+		.kind = descriptor_get(field, DESCRIPTOR_FIELD_TYPE).value,
+		.is_repeated = descriptor_get(field, DESCRIPTOR_FIELD_LABEL).value ==
+			       DESCRIPTOR_REPEATED,
+		.message = inner,
+	};
+	return 0;
+}
+
+static int field_read(struct reader *it, struct type outer, struct part field)
 {
 	const struct part name = descriptor_get(field, DESCRIPTOR_NAME);
 	const int number = (int)descriptor_get(field, DESCRIPTOR_FIELD_NUMBER).value;
@@ -151,13 +172,14 @@ static int field_read(struct reader *it, const char *outer, struct part field)
 		    .field)
 		return cell_fail(it->err, CELL_FAILED_PRECONDITION,
 				 "%s.%.*s has personal data, which another mesh would see",
-				 outer, TEXT(name));
-	r = field_type_read(it, field, &type);
+				 outer.label, TEXT(name));
+	r = field_type_read(it, field, &type)
+		    ?: shape_add(it, outer.shape, field, type.shape);
 	if (r < 0)
 		return r;
-	return line_add(it,
-			cell_arena_printf(it->arena, "%s.%.*s = %d (%s%s)", outer, TEXT(name),
-					  number, field_prefix(field), type.label));
+	return line_add(it, cell_arena_printf(it->arena, "%s.%.*s = %d (%s%s)", outer.label,
+					      TEXT(name), number, field_prefix(field),
+					      type.label));
 }
 
 static int value_read(struct reader *it, const char *outer, struct part value)
@@ -174,7 +196,7 @@ static int type_read(struct reader *it, struct type type)
 	/* DESCRIPTOR_ENUM_VALUE is the same number. */
 	descriptor_walk(member, type.descriptor, DESCRIPTOR_MESSAGE_FIELD) {
 		const int r = type.is_enum ? value_read(it, type.label, member)
-					   : field_read(it, type.label, member);
+					   : field_read(it, type, member);
 
 		if (r < 0)
 			return r;
@@ -188,7 +210,7 @@ static int root_add(struct reader *it, const char *name, const char *label)
 	const int r = type_find(it, name, it->method, &type);
 
 	type.label = label;
-	return r ?: type_add(it, type);
+	return r ?: type_add(it, &type);
 }
 
 static int roots_read(struct reader *it, const char *input, const char *output,
@@ -206,7 +228,9 @@ static int roots_read(struct reader *it, const char *input, const char *output,
 	if (r < 0)
 		return r;
 	strings_sort(it->lines, it->n_lines);
-	*ret_fields = (struct fields){ .lines = it->lines, .n = it->n_lines };
+	*ret_fields = (struct fields){ .lines = it->lines,
+				       .n = it->n_lines,
+				       .reply = it->types[1].shape };
 	return 0;
 }
 

@@ -6,11 +6,12 @@
  */
 #pragma once
 
-#include <cell/internal/descriptor.h>
+#include "shape.h"
 
 struct fields {
 	const char *const *lines; /* sorted */
 	size_t n;
+	const struct shape *reply; /* NULL without a schema */
 };
 
 /*

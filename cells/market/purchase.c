@@ -28,6 +28,12 @@ static int outcome_take(struct cell_call *call, struct purchase *purchase,
 	}
 	purchase->output =
 		(struct cell_bytes){ .at = outcome->output, .len = outcome->n_output };
+	if (purchase->fields.reply && !shape_fits(purchase->fields.reply, purchase->output)) {
+		purchase->failure = PURCHASE_SELLER_FAILED;
+		return cell_refuse(call, CELL_DATA_LOSS,
+				   "the reply of mesh %s is not a valid message",
+				   purchase->candidate->mesh);
+	}
 	if (!order->units)
 		return 0;
 	err = terms_write(order, quote, purchase->output, cell_arena(call), &terms,
@@ -45,7 +51,7 @@ static int outcome_take(struct cell_call *call, struct purchase *purchase,
 	return err;
 }
 
-static int order_place(struct cell_call *call, struct purchase *purchase)
+int purchase_run(struct cell_call *call, struct purchase *purchase)
 {
 	const struct market_candidate *seller = purchase->candidate;
 	const struct market_order order = {
@@ -69,23 +75,16 @@ static int order_place(struct cell_call *call, struct purchase *purchase)
 	return outcome_take(call, purchase, &order, &outcome);
 }
 
-int purchase_run(struct market *market, struct cell_call *call, struct purchase *purchase)
+int purchase_prepare(struct market *market, struct cell_call *call, struct purchase *purchase)
 {
 	const struct market_quote *quote = purchase->candidate->quote;
 	uint8_t id[RECEIPT_ID_LEN / 2];
-	int err;
 
 	randombytes_buf(id, sizeof id);
 	sodium_bin2hex(purchase->id, sizeof purchase->id, id, sizeof id);
 	purchase->failure = PURCHASE_OWN_FAULT;
-	err = cost_of(quote->price, purchase->units, &purchase->cost, cell_error_slot(call))
-		      ?: account_create(market, call, quote->seller);
-	if (err)
-		return err;
-	err = budget_hold(market, call, purchase) ?: order_place(call, purchase);
-	if (err && purchase->failure != PURCHASE_OVER_BUDGET)
-		purchase_drop(market, call, purchase);
-	return err;
+	return cost_of(quote->price, purchase->units, &purchase->cost, cell_error_slot(call))
+		       ?: account_create(market, call, quote->seller);
 }
 
 struct ending {

@@ -12,15 +12,13 @@ struct purchase {
 	struct cell_bytes input;
 	struct fields fields;
 	const char *budget;  /* the name of a sum that the whole mesh shares; or NULL */
-	uint64_t limit;      /* of that sum, in credits */
 	uint64_t timeout_ms; /* for the seller; the wait for the budget does not count */
 
-	/* purchase_run() sets these. They live in its call. */
+	/* The functions below set these. They live in the call. */
 	struct cell_bytes output;
 	uint64_t cost;
 	enum {
 		PURCHASE_OWN_FAULT,
-		PURCHASE_OVER_BUDGET,
 		PURCHASE_SELLER_FAILED,
 		PURCHASE_REFUSED /* the error is the answer of the seller's handler */
 	} failure;
@@ -28,11 +26,13 @@ struct purchase {
 	struct market_receipt receipt;
 };
 
-/*
- * Hold the cost in the budget, call the seller, and check its signature. After an error
- * nothing is held. After success, one of the next two must follow within 10 minutes.
+/* Set the id and the cost. With a budget, budget_hold() comes next. */
+int purchase_prepare(struct market *market, struct cell_call *call,
+		     struct purchase *purchase);
+
+/* Call the seller, and check its reply. One of the next two ends a hold, within 10 minutes.
  */
-int purchase_run(struct market *market, struct cell_call *call, struct purchase *purchase);
+int purchase_run(struct cell_call *call, struct purchase *purchase);
 
 /* Sign and store the receipt. The seller gets it now, or when it can be reached again. */
 int purchase_sign(struct market *market, struct cell_call *call, struct purchase *purchase);

@@ -208,6 +208,7 @@ int quotes_get(struct market *market, struct cell_call *call, const struct marke
 	struct search *search;
 	int err = 0;
 
+	market->has_searched = true;
 	searches_trim(market);
 	search = search_find(market, want, max_age_ms) ?: search_start(market, want);
 	if (!search)
@@ -219,6 +220,12 @@ int quotes_get(struct market *market, struct cell_call *call, const struct marke
 	search->n_waiters--;
 	if (err)
 		return cell_refuse(call, err, "the search for offers has not ended");
+	if (!search->list.n_candidates)
+		cell_event_set(&market->wake);
+	/* The mesh lacks its key or partners. That must not look like an answer of the
+	 * handler. */
+	if (search->error.code == CELL_FAILED_PRECONDITION)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", search->error.text);
 	if (search->error.code)
 		return cell_refuse(call, search->error.code, "%s", search->error.text);
 	return message_copy(cell_arena(call), &market_candidate_list_type, &search->list,

@@ -19,6 +19,7 @@ struct market {
 	struct cell_event wake;   /* they need to look */
 	struct cell_event traded; /* this node has stored a receipt */
 	struct list searches;     /* of quotes.c */
+	bool has_searched;
 	uint64_t n_orders, n_quotes, n_receipts_refused;
 	struct seller *sellers; /* of buy/buy.c */
 	/* Of storage/rentals.c. */

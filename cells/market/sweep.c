@@ -9,9 +9,11 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/health.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
+#include <dht.cell.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -39,6 +41,10 @@ static int peers_visit(struct market *market, struct cell_call *call, peer_fn *f
 	err = mesh_show(call, &meshes);
 	if (err)
 		return err;
+	if (!*meshes.key)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this mesh has traded, but its key is gone; see \"A lost holder\" in cell-mesh(1)");
 	for (size_t i = 0; i < n; i++) {
 		struct peer peer;
 
@@ -87,6 +93,24 @@ static int peer_check(struct market *market, struct cell_call *call, const struc
 	return statement_check(market, call, peer);
 }
 
+static int dht_check(struct cell_call *call)
+{
+	struct dht_dht_stats stats;
+	const int err = dht_stats(call, &stats);
+
+	if (err || *stats.address)
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "this node is in no DHT; run `cell dht bootstrap ADDRESS` on it");
+}
+
+static int searches_check(struct market *market, struct cell_call *call)
+{
+	const int err = market->has_searched ? dht_check(call) : 0;
+
+	return err ? cell_wrap(cell_error_slot(call), err, "no seller can be found") : 0;
+}
+
 static int offers_check(struct market *market, struct cell_call *call)
 {
 	struct market_offer_list list;
@@ -94,7 +118,7 @@ static int offers_check(struct market *market, struct cell_call *call)
 
 	if (err || !list.n_offers)
 		return err;
-	err = meshes_get(call, &(struct mesh_state){ 0 });
+	err = meshes_get(call, &(struct mesh_state){ 0 }) ?: dht_check(call);
 	if (err)
 		return cell_wrap(cell_error_slot(call), err, "nobody can buy from %s",
 				 list.offers[0].program);
@@ -103,11 +127,12 @@ static int offers_check(struct market *market, struct cell_call *call)
 
 static int sweep_once(struct cell_call *call, void *market)
 {
-	const int err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
+	int err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
 
 	if (err)
 		return err;
-	return rentals_check(market, call) ?: budgets_check(market, call);
+	err = searches_check(market, call) ?: rentals_check(market, call);
+	return err ?: budgets_check(market, call);
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)
@@ -192,11 +217,20 @@ static void recover_task(struct cell_call *call, void *userdata)
 
 /* ---- starting ---- */
 
+/* Neither the gateway nor the DHT announces a change. */
+static void on_health_ask(struct cell_call *, void *userdata)
+{
+	struct market *market = userdata;
+
+	cell_event_set(&market->wake);
+}
+
 static int tasks_start(struct market *market)
 {
 	int err;
 
 	market->is_enabled = true;
+	health_on_ask(market->root, on_health_ask, market);
 	err = cell_spawn_task(market->root, sweep_task, market)
 		      ?: cell_spawn_task(market->root, watch_task, market);
 	if (!err)

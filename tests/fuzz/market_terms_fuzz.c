@@ -32,8 +32,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		cell_assert(!terms.units || terms.price <= COST_MAX / terms.units);
 	if (offers_read(&report, &arena, &offers, &n, NULL) == 0)
 		cell_assert(n <= OFFERS_MAX);
-	if (fields_read(descriptor_of(data, size), "M", "M", &arena, &fields, NULL) == 0)
+	if (fields_read(descriptor_of(data, size), "M", "M", &arena, &fields, NULL) == 0) {
 		cell_assert(!fields_find_missing(fields, fields));
+		(void)shape_fits(fields.reply,
+				 (struct cell_bytes){ .at = data, .len = size });
+	}
 	text = cell_arena_strndup(&arena, (const char *)data, size) ?: "";
 	if (hours_parse(text, &hours, NULL) == 0)
 		cell_assert(hours && hours < 1u << 24);

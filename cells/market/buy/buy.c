@@ -5,7 +5,7 @@
 #include "buy.h"
 
 #include "../account.h"
-#include "../purchase.h"
+#include "../budget.h"
 #include "../quotes.h"
 #include "choice.h"
 
@@ -34,7 +34,6 @@ struct seller {
 };
 
 struct attempt {
-	struct market *market;
 	struct seller *seller;
 	struct purchase purchase;
 	struct cell_branch *branch;
@@ -89,7 +88,6 @@ static int bid_add(struct buying *it, struct cell_call *call,
 	const char *name = cell_arena_printf(cell_arena(call), "%s %s", candidate->node,
 					     it->demand->method);
 	const struct attempt attempt = {
-		.market = it->market,
 		.seller = name ? seller_get(it->market, name) : NULL,
 		.purchase = { .candidate = candidate,
 			      .units = it->demand->units,
@@ -97,8 +95,7 @@ static int bid_add(struct buying *it, struct cell_call *call,
 			      .fields = it->demand->fields,
 			      .budget = it->budget,
 			      .timeout_ms =
-				      it->demand->policy->timeout_ms ?: TIMEOUT_DEFAULT_MS,
-			      .limit = it->demand->policy->budget },
+				      it->demand->policy->timeout_ms ?: TIMEOUT_DEFAULT_MS },
 	};
 	struct bid bid = { .mesh = candidate->quote->seller,
 			   .price = candidate->quote->price,
@@ -137,11 +134,9 @@ static int bids_add(struct buying *it, struct cell_call *call, bool needs_fresh)
 
 /* ---- rounds ---- */
 
-static int attempt_run(struct cell_call *call, void *userdata)
+static int attempt_run(struct cell_call *call, void *purchase)
 {
-	struct attempt *attempt = userdata;
-
-	return purchase_run(attempt->market, call, &attempt->purchase);
+	return purchase_run(call, purchase);
 }
 
 /* Returns an error only if no other seller would help. */
@@ -153,9 +148,11 @@ static int attempt_join(struct buying *it, struct cell_call *call, size_t i)
 					: no_memory(cell_error_slot(call), "a call");
 
 	attempt->seller->n_running--;
-	if (err)
+	if (err) {
 		attempt->error =
 			cell_arena_strdup(cell_arena(call), cell_error(call)->text) ?: "";
+		purchase_drop(it->market, call, &attempt->purchase);
+	}
 	if (!err || attempt->purchase.failure == PURCHASE_REFUSED) {
 		attempt->seller->avoid_until_ns = 0;
 		bid->state = BID_ANSWERED;
@@ -174,22 +171,52 @@ static int attempt_join(struct buying *it, struct cell_call *call, size_t i)
 	return cell_call_is_cancelled(call) ? err : 0;
 }
 
+/* No seller works unless the budget has room for all votes of the round. */
+static int round_hold(struct buying *it, struct cell_call *call)
+{
+	const struct purchase *purchases[AGREE_MAX];
+	struct claim claim = { .budget = it->budget,
+			       .limit = it->demand->policy->budget,
+			       .purchases = purchases };
+	int err = 0;
+
+	for (size_t i = 0; !err && i < it->n_bids; i++) {
+		if (it->bids[i].state != BID_ASKED)
+			continue;
+		purchases[claim.n_purchases++] = &it->attempts[i].purchase;
+		err = purchase_prepare(it->market, call, &it->attempts[i].purchase);
+	}
+	return err ?: budget_hold(it->market, call, &claim);
+}
+
+static void round_add_load(struct buying *it, int change)
+{
+	for (size_t i = 0; i < it->n_bids; i++)
+		if (it->bids[i].state == BID_ASKED)
+			it->attempts[i].seller->n_running += (unsigned)change;
+}
+
 static int round_run(struct buying *it, struct cell_call *call)
 {
 	struct cell_error fault = { 0 };
+	int err;
 
+	/* Other purchases choose their sellers while this one waits for the budget. */
+	round_add_load(it, 1);
+	err = round_hold(it, call);
+	if (err) {
+		round_add_load(it, -1);
+		return err;
+	}
 	for (size_t i = 0; i < it->n_bids; i++) {
 		struct attempt *attempt = &it->attempts[i];
 
 		if (it->bids[i].state != BID_ASKED)
 			continue;
-		attempt->seller->n_running++;
-		attempt->branch = cell_branch_start(call, attempt_run, attempt);
+		attempt->branch = cell_branch_start(call, attempt_run, &attempt->purchase);
 	}
 	for (size_t i = 0; i < it->n_bids; i++) {
-		const int err =
-			it->bids[i].state == BID_ASKED ? attempt_join(it, call, i) : 0;
-
+		err = it->bids[i].state == BID_ASKED ? attempt_join(it, call, i) : 0;
 		if (err)
 			(void)cell_fail(&fault, err, "%s", it->attempts[i].error);
 	}

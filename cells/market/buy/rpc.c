@@ -31,8 +31,10 @@ static int messages_check(struct cell_call *call, const struct market_buy_reques
 	if (cell_personal_message_is_sealed(demand->input))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "the input has sealed personal data");
-	if (!in->n_schema && !*in->input_type && !*in->output_type)
-		return 0;
+	if (!*in->input_type || !*in->output_type)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"a purchase needs schema, input_type and output_type; see market-macros(7)");
 	return fields_read(descriptor_of(in->schema, in->n_schema), in->input_type,
 			   in->output_type, cell_arena(call), &demand->fields,
 			   cell_error_slot(call));
@@ -107,7 +109,7 @@ static int load_from(struct market *market, struct cell_call *call, const struct
 
 	if (!purchase.input.at)
 		return no_memory(cell_error_slot(call), "a request");
-	err = purchase_run(market, call, &purchase);
+	err = purchase_prepare(market, call, &purchase) ?: purchase_run(call, &purchase);
 	if (err && purchase.failure != PURCHASE_REFUSED)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "reading the object");

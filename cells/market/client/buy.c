@@ -37,6 +37,15 @@ static struct cell_call *to_market(struct cell_call *call, uint64_t timeout_ms)
 	return call;
 }
 
+static int transaction_check(struct cell_call *call)
+{
+	if (!cell_txn_depth(call))
+		return 0;
+	return cell_refuse_as(
+		call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
+		"a transaction cannot roll a purchase back; buy outside of db::atomic");
+}
+
 static const struct cell_market_client *client_of(const struct cell_hook *hook)
 {
 	return cell_container_of(hook, const struct cell_market_client, hook);
@@ -96,7 +105,7 @@ static int outgoing_check(struct cell_call *call, const struct cell_outgoing *ou
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_UNIMPLEMENTED,
 				      "%s: streams, payloads and posts cannot be bought",
 				      method->name);
-	err = cell_personal_plan(call, method->in, &plan);
+	err = transaction_check(call) ?: cell_personal_plan(call, method->in, &plan);
 	if (err)
 		return err;
 	if (cell_personal_plan_digest(plan))
@@ -179,7 +188,9 @@ int cell_market_put(struct cell_call *call, const struct cell_market_policy *pol
 		.policy = &exported, .n_data = len, .data = bytes, .seconds = seconds
 	};
 	struct market_lease_text reply;
-	const int err = market_store(to_market(call, policy->timeout_ms), &request, &reply);
+	const int err = transaction_check(call)
+				?: market_store(to_market(call, policy->timeout_ms), &request,
+						&reply);
 
 	if (!err)
 		*ret_lease = reply.lease;

@@ -49,7 +49,7 @@ int cell_market_map(struct cell_call *call, cell_market_fn *function, size_t n,
 
 	for (size_t i = 0; results && i < n; i++)
 		results[i] = CELL_CANCELLED;
-	/* A branch has no transaction, so it cannot tell this one not to run again. */
+	/* A branch has no transaction, so it would not refuse the purchase. */
 	if (cell_txn_depth(call))
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
 				      "market_map() cannot run in a transaction");

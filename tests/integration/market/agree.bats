@@ -35,7 +35,7 @@ teardown() { mesh_stop; }
 	run ! mesh_on 1 twice/squares 1 "$tasks"
 	[[ $output == *" right, 0 wrong"* && $output == *"cell market refill twice/math"* ]]
 	spent=$(budget twice/math spent)
-	((spent <= limit && spent > limit - 5))
+	((spent <= limit && spent > limit - 10))
 	[ "$(budget twice/math held)" -eq 0 ]
 	[ "$(bought)" -eq "$spent" ]
 

@@ -57,6 +57,8 @@ is_spent() { mesh_on "$1" cell health market --json | grep "cell market refill $
 	mesh_on 1 cell -q run ./front/front.cell
 	run -0 mesh_on 1 cell call --as ada front Ask
 	[[ $output == *"ada; the seller sees user '', 0 values"* ]]
+	run ! mesh_on 1 cell call front Book
+	[[ $output == *"buy outside of db::atomic"* ]]
 
 	mkdir post sender
 	cat >post/post.c <<-'E'

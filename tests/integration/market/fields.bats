@@ -36,6 +36,8 @@ buys_with() {
 	stall_open 2 5
 	cp -r "${home[2]}/stall" own
 	buys_with own | grep CCo=
+	run ! mesh_on 1 cell call market Buy '{"method": "'"$twice"'", "input": "CBU="}'
+	[[ $output == *"a purchase needs schema"* ]]
 	run ! buys_with own Numeral
 	[[ $output == *"the schema has no type 'cell.stall.v1.Numeral'"* ]]
 

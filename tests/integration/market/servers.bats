@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # mesh.bash sets them
 
 load buyers
+load stall
 load "$CELL_TOP/tests/lib/servers"
 
 setup() {
@@ -44,7 +45,8 @@ grow() {
 	[ "$(get 1 "$(<lease)") $(score 2 wrong)" = "second 0" ]
 }
 
-@test "a buyer loses a server, and keeps its lease and its budget" {
+@test "a buyer loses a server, and keeps its lease, its budget and its key" {
+	mesh_on 1 cell -q backup one.tar
 	grow 1
 	until_so 90 prints first get 3 "$first"
 	mesh_kill 1
@@ -53,6 +55,20 @@ grow() {
 	run ! put 4 third
 	[[ $output == *"has used 80 of 100 credits"* ]]
 	until_so 90 prints agrees market_line 4 2 .check
+
+	holder=$(mesh_on 3 cell mesh --json | jq -r .holder)
+	run -0 mesh_on 3 cell gateway trust remove "$holder"
+	[[ $output == *'held the mesh key'* ]]
+	mesh_on 4 cell gateway trust remove "$holder"
+	until_so 90 health_says 4 'its key is gone'
+	run ! buys 4
+	[[ $output == *UNAVAILABLE* ]]
+	mesh_down 3
+	(umask 077 && tar -xOf one.tar state/gateway/federation >"${home[3]}/state/gateway/federation")
+	mesh_again 3
+	until_so 90 prints first get 4 "$first"
+	until_so 90 mesh_on 4 cell market refill "$(mesh_on 4 cell market budgets --json | jq -r '.budgets[0].name')"
+	until_so 90 put_second 4
 }
 
 @test "a restored seller has the objects of its backup, and the loss of a newer one is reported" {

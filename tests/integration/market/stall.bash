@@ -14,7 +14,7 @@ stall_build() {
 	mkdir -p "$1"
 	sed "s/PRICE/$2/; s/HOURS/${3:-$hour-$(((hour + 2) % 24))}/" "$from/stall.proto" >"$1/stall.proto"
 	protoc -I "$1" -I "$CELL_TOP/proto" --cell_out="$1" "$1/stall.proto"
-	cc $flags -I "$1" -o "$1/stall" "$from/stall.c" "$1/stall.cell.c" $libs
+	cc $flags ${stall_flags:-} -I "$1" -o "$1/stall" "$from/stall.c" "$1/stall.cell.c" $libs
 	printf '%s\n' '[cell]' 'exec = stall' 'capabilities = rack7' '[serves]' 'remote = mesh:*/*' >"$1/stall.cell"
 }
 
@@ -28,10 +28,21 @@ stall_is_found() {
 	mesh_on 1 cell market find math --json | jq -e --argjson price "$1" 'any(.candidates[]; .quote.price == $price)'
 }
 
-# buys I [BUDGET]: node I buys twice 21, and gets 42
+# stall_order: the members of a BuyRequest for twice 21
+stall_order() {
+	local schema
+	schema=$(protoc --encode google.protobuf.FileDescriptorSet google/protobuf/descriptor.proto <<<'
+		file { message_type { name: "Number"
+			field { name: "n" number: 1 type: TYPE_UINT32 }
+			field { name: "note" number: 3 type: TYPE_STRING } } }' | base64 -w0)
+	echo '"method": "'$twice'", "input": "CBU=", "schema": "'$schema'", "input_type": "Number", "output_type": "Number"'
+}
+
+# buys I [BUDGET [AGREE]]: node I buys twice 21, and gets 42
 buys() {
-	local request='{"policy": {"program": "story", "name": "sums", "budget": '${2:-1000000}'},
-		"method": "'$twice'", "input": "CBU="}'
+	local request
+	request='{"policy": {"program": "story", "name": "sums", "budget": '${2:-1000000}'},
+		"agree": '${3:-1}", $(stall_order)}"
 	mesh_on "$1" cell call --timeout 60s market Buy "$request" | grep -q CCo=
 }
 
