@@ -5,6 +5,7 @@
 #include <cell/internal/identity.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
+#include <mesh.cell.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -248,12 +249,20 @@ static int read_node(struct command *command, struct gateway_member_name *ret_na
 	return 0;
 }
 
+static bool holds_mesh_key(struct command *command, const char *node)
+{
+	struct mesh_state mesh;
+
+	return mesh_show(command_call(command), &mesh) == 0 && strcmp(mesh.holder, node) == 0;
+}
+
 static int take_out(struct command *command, const struct options *options)
 {
 	struct gateway_member_name in;
 	struct gateway_member_list before;
 	struct gateway_member out;
 	int err = read_node(command, &in);
+	const bool is_holder = !err && holds_mesh_key(command, in.node);
 
 	err = err ? err : cmd_check_voters(command, options, in.node);
 	/* Afterwards they are members on this node's word. */
@@ -267,6 +276,11 @@ static int take_out(struct command *command, const struct options *options)
 	} else {
 		note_missing(command, &before, &out);
 	}
+	if (is_holder)
+		command_note(command,
+			     "%s held the mesh key, so calls to and from other meshes end; "
+			     "see \"A lost holder\" in cell-mesh(1)",
+			     out.node);
 	return 0;
 }
 
