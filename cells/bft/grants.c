@@ -1,6 +1,6 @@
 #include "grants.h"
 
-#include <cell/cell.h>
+#include <cell/internal/erase.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <stdio.h>
@@ -73,3 +73,33 @@ int grants_list(struct cell_call *call, struct bft_overview *overview)
 	overview->may_transfer = payers;
 	return r;
 }
+
+static int right_erase(struct cell_call *call, const char *right,
+		       const struct ops_erasure *in, struct ops_erased *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < in->n_programs; i++) {
+		const struct bft_grant grant = { .right = right, .cell = in->programs[i] };
+
+		if (grant_require(call, &grant) < 0)
+			continue;
+		r = erased_add(call, out,
+			       cell_arena_printf(cell_arena(call), "bft grant %s %s", right,
+						 grant.cell),
+			       NULL);
+		if (r == 0 && !in->only_lists)
+			r = grant_remove(call, &grant);
+	}
+	return r;
+}
+
+static int erase(struct cell_call *call, void *, const struct ops_erasure *in,
+		 struct ops_erased *out)
+{
+	const int r = erasure_check(call) ?: right_erase(call, "transfer", in, out);
+
+	return r ?: right_erase(call, "put", in, out);
+}
+
+const struct ops_eraser_handlers grants_eraser = { .erase = erase };

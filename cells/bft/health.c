@@ -12,6 +12,8 @@
 
 /* Beyond the heartbeat. It covers two rounds whose proposers are down. */
 #define HALTED_MS 15000
+/* Health shows a call without a validator for so long. */
+#define MISSED_US (600 * CELL_TIME_SECOND)
 
 static uint64_t silence_ms(const struct ledger *ledger)
 {
@@ -141,6 +143,10 @@ static void on_ask(struct cell_call *call, void *userdata)
 
 	if (bft->ledger && own_check(bft, call) < 0)
 		cell_set_health(call, cell_error(call)->text);
+	else if (!bft->ledger && cell_time_now() - bft->missed < MISSED_US)
+		cell_set_health(
+			call,
+			"a cell has found no validator in this mesh; for a lost one, see cell-bft(8)");
 	else
 		cell_set_health(call, NULL);
 }

@@ -1,5 +1,6 @@
 /* bft: runs CometBFT, and is its application. */
 #include "comet/socket.h"
+#include "grants.h"
 #include "health.h"
 #include "keys.h"
 #include "ledger/armor.h"
@@ -31,12 +32,16 @@ static int load(struct bft *bft, struct cell_error *err)
 
 static int serve(struct bft *bft, struct cell_call *call)
 {
-	const int r = writer_start(bft, call) ?: abci_listen(bft, call) ?: comet_supervise(bft, call);
+	int r = writer_start(bft, call) ?: abci_listen(bft, call) ?: comet_supervise(bft, call);
 
 	if (r < 0)
 		return r;
-	return cell_serve(call, &bft_service, &program_handlers, bft)
-		?: cell_serve(call, &bft_admin_service, &admin_handlers, bft) ?: health_serve(bft, call);
+	r = cell_serve(call, &bft_service, &program_handlers, bft)
+		    ?: cell_serve(call, &bft_admin_service, &admin_handlers, bft);
+	if (r < 0)
+		return r;
+	return cell_serve(call, &ops_eraser_service, &grants_eraser, NULL)
+		       ?: health_serve(bft, call);
 }
 
 static int start(struct bft *bft, struct cell_call *call)

@@ -101,8 +101,12 @@ int route_forward(struct bft *bft, struct cell_call *call, const char *method, c
 		r = route_find(bft, call);
 	if (r < 0)
 		return r;
-	if (!*bft->validator_node)
+	if (!*bft->validator_node) {
+		if (!cell_call_peer(call)->is_owner)
+			bft->missed = cell_time_now();
 		return refuse_alone(bft, call);
+	}
+	bft->missed = 0;
 	r = node_call(call, bft->validator_node, &call)
 		    ?: cell_invoke(call, &bft_ref, method_find(method), in, out);
 	if (r == CELL_NOT_FOUND) {

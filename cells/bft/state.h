@@ -16,6 +16,7 @@ struct bft {
 	struct comet comet;
 	struct writer writer;
 	char validator_node[128]; /* where calls were forwarded last; or "" */
+	cell_time missed;         /* when a cell last found no validator; or 0 */
 };
 
 extern const struct bft_handlers program_handlers;

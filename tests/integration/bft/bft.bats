@@ -58,8 +58,11 @@ stand_in() {
 @test "a cell needs one grant to write, and another to pay" {
 	refused "not the validator's node" grant put clerk
 	stand_in 'echo no luck; exit 3'
-	cell bft join charter
 	clerk_run
+	run ! cell call clerk note
+	run -8 cell health bft
+	[[ $output == *'no validator'* ]]
+	cell bft join charter
 	run ! cell call clerk note
 	[[ $output == *'cell bft grant put clerk'* ]]
 	refused 'not the name of a cell' grant put ../clerk
