@@ -231,12 +231,44 @@ const struct chain_admin_handlers chains_admin = {
 
 /* ---- cell app remove --data ---- */
 
-static bool is_used_by(const struct chain_account *account, const struct ops_erasure *erasure)
+static int grant_erase(struct chains *all, struct cell_call *call, const char *account,
+		       const char *cell)
 {
-	for (size_t i = 0; i < account->n_cells; i++)
-		if (erasure_has(erasure, account->cells[i]))
-			return true;
-	return false;
+	const struct chain_order order = { .action = CHAIN_ACTION_REVOKE,
+					   .account = account,
+					   .subject = cell };
+	struct work work = { .store = &all->store, .order = &order };
+	const int err = cell_atomically(call, order_apply, &work);
+
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+static int grants_erase(struct chains *all, struct cell_call *call,
+			const struct chain_account *account, const struct ops_erasure *in,
+			struct ops_erased *out)
+{
+	struct cell_arena *arena = cell_arena(call);
+	bool is_used = false;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < account->n_cells; i++) {
+		const char *cell = account->cells[i];
+
+		if (!erasure_has(in, cell))
+			continue;
+		is_used = true;
+		err = erased_add(call, out,
+				 cell_arena_printf(arena, "chain grant %s %s", account->name,
+						   cell),
+				 NULL);
+		if (!err && !in->only_lists)
+			err = grant_erase(all, call, account->name, cell);
+	}
+	if (err || !is_used)
+		return err;
+	return erased_add(
+		call, out, cell_arena_printf(arena, "chain account %s", account->name),
+		"its transactions go on, and their references stay used; see `cell chain list`");
 }
 
 static int erase(struct cell_call *call, void *self, const struct ops_erasure *in,
@@ -250,12 +282,7 @@ static int erase(struct cell_call *call, void *self, const struct ops_erasure *i
 		return err == CELL_NOT_FOUND ? 0 : err;
 	err = store_get_accounts(&all->store, call, &known);
 	for (size_t i = 0; !err && i < known.n_accounts; i++)
-		if (is_used_by(&known.accounts[i], in))
-			err = erased_add(
-				call, out,
-				cell_arena_printf(cell_arena(call), "chain account %s",
-						  known.accounts[i].name),
-				"its grants and references stay; see `cell chain revoke` and `cell chain remove`");
+		err = grants_erase(all, call, &known.accounts[i], in, out);
 	return err;
 }
 

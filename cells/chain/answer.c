@@ -10,6 +10,7 @@
 #define CODE_REVERTED     3
 #define MESSAGE_BYTES_MAX 160
 #define REVERT_DIGITS_MAX 8192
+#define BLOOM_BYTES       256
 #define TOPICS_MAX        4
 #define SECRET_BYTES_MIN  8
 
@@ -177,12 +178,37 @@ const char *answer_hex(struct answer *answer, const json_t *object, const char *
 struct block answer_block(struct answer *answer)
 {
 	const json_t *block = answer->result;
+	const char *bloom = NULL;
 
+	if (json_string_length(json_object_get(block, "logsBloom")) == 2 + 2 * BLOOM_BYTES)
+		bloom = answer_hex(answer, block, "logsBloom", BLOOM_BYTES);
 	return (struct block){ .number = answer_number(answer, block, "number"),
 			       .time_s = answer_number(answer, block, "timestamp"),
 			       .base_fee = answer_number(answer, block, "baseFeePerGas"),
 			       .gas_limit = answer_number(answer, block, "gasLimit"),
-			       .hash = answer_hex(answer, block, "hash", HASH_BYTES) };
+			       .hash = answer_hex(answer, block, "hash", HASH_BYTES),
+			       .bloom = bloom };
+}
+
+/* Each of the hash's first three pairs of bytes names one bit, counted from the end. */
+bool block_may_have_logs(const struct block *block, const char *address)
+{
+	uint8_t bloom[BLOOM_BYTES] = { 0 }, bytes[ADDRESS_BYTES] = { 0 };
+	struct cell_bytes32 hash;
+
+	if (!block->bloom)
+		return true;
+	hex_copy(bloom, sizeof bloom, block->bloom);
+	hex_copy(bytes, sizeof bytes, address);
+	hash = cell_keccak256(bytes, sizeof bytes);
+	for (size_t i = 0; i < 6; i += 2) {
+		const unsigned bit =
+			(hash.bytes[i] * 256u + hash.bytes[i + 1]) % (8 * BLOOM_BYTES);
+
+		if (!(bloom[BLOOM_BYTES - 1 - bit / 8] & (1u << bit % 8)))
+			return false;
+	}
+	return true;
 }
 
 static const char *tag_read(struct answer *answer, const json_t *transaction)

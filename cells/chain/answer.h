@@ -27,6 +27,7 @@ struct answer {
 struct block {
 	uint64_t number, time_s, base_fee, gas_limit;
 	const char *hash;
+	const char *bloom; /* of its logs; NULL if the server sends none */
 };
 
 /* A transaction as the server knows it. */
@@ -63,6 +64,8 @@ const char *answer_hex(struct answer *answer, const json_t *object, const char *
 		       size_t n_bytes);
 
 struct block answer_block(struct answer *answer);
+/* False only if the bloom filter shows that BLOCK has no log of ADDRESS. */
+bool block_may_have_logs(const struct block *block, const char *address);
 struct sighting answer_sighting(struct answer *answer, const json_t *transaction);
 /* The transaction of SENDER with NONCE in a whole block. `hash` is NULL if there is none. */
 struct sighting answer_search(struct answer *answer, const char *sender, uint64_t nonce);

@@ -118,6 +118,13 @@ static int exchange(struct server *server, const char *body, struct answer *answ
 	}
 }
 
+static int refuse_behind(struct server *server, uint64_t block)
+{
+	return cell_refuse(server->call, CELL_UNAVAILABLE,
+			   "the server lacks block %" PRIu64 "; check that it is in sync",
+			   block);
+}
+
 static bool is_behind(const struct server *server, const struct answer *answer)
 {
 	const char *hash = json_string_value(json_object_get(answer->block, "hash")) ?: "";
@@ -151,10 +158,7 @@ static int ask(struct server *server, struct answer *answer, const char *method,
 				   "the server refuses a batch with %s: %s", method,
 				   answer->message ?: "it sends no block");
 	if (is_behind(server, answer))
-		return cell_refuse(call, CELL_UNAVAILABLE,
-				   "the server lacks block %" PRIu64
-				   "; check that it is in sync",
-				   server->required->number);
+		return refuse_behind(server, server->required->number);
 	if (answer->bad || answer->result)
 		return checked(server, answer);
 	server->has_error = true;
@@ -332,13 +336,10 @@ int ethereum_get_outcome(struct server *server, const char *hash, struct outcome
 	return checked(server, &answer);
 }
 
-int ethereum_get_logs(struct server *server, struct log_range *range)
+static int logs_ask(struct server *server, json_t *params, struct log_range *range)
 {
 	cell_cleanup(answer_deinit) struct answer answer = { 0 };
-	int err =
-		ask(server, &answer, "eth_getLogs",
-		    json_pack("[{ss so so}]", "address", range->address, "fromBlock",
-			      block_name(range->first), "toBlock", block_name(range->last)));
+	int err = ask(server, &answer, "eth_getLogs", params);
 
 	if (err)
 		return err;
@@ -355,4 +356,30 @@ int ethereum_get_logs(struct server *server, struct log_range *range)
 		err = cell_append(server->call, range->n_logs, range->logs, log);
 	}
 	return err ?: checked(server, &answer);
+}
+
+int ethereum_get_logs(struct server *server, struct log_range *range)
+{
+	return logs_ask(server,
+			json_pack("[{ss so so}]", "address", range->address, "fromBlock",
+				  block_name(range->first), "toBlock",
+				  block_name(range->last)),
+			range);
+}
+
+int ethereum_add_logs(struct server *server, uint64_t number, struct log_range *range)
+{
+	struct block block;
+	const int err = ethereum_get_block(server, number, &block);
+
+	if (err)
+		return err;
+	if (!block.hash)
+		return refuse_behind(server, number);
+	if (!block_may_have_logs(&block, range->address))
+		return 0;
+	return logs_ask(server,
+			json_pack("[{ss ss}]", "address", range->address, "blockHash",
+				  block.hash),
+			range);
 }

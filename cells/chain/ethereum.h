@@ -62,3 +62,5 @@ struct log_range {
 
 /* Fill in the logs of RANGE. */
 int ethereum_get_logs(struct server *server, struct log_range *range);
+/* Append those of one block, by its hash. A server that lacks it must fail, by EIP-234. */
+int ethereum_add_logs(struct server *server, uint64_t number, struct log_range *range);

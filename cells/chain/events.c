@@ -15,6 +15,9 @@
 #define RETENTION_MS (30 * UINT64_C(86400000))
 /* A commit has so many logs, and the rest of their last block. */
 #define COMMIT_LOGS 100
+/* So many of the newest confirmed blocks are checked one by one; so many in one round. */
+#define RECENT_BLOCKS 256
+#define RECENT_SPAN   32
 
 int events_declare(struct cell_call *call, const char *topic)
 {
@@ -79,6 +82,22 @@ static int range_commit(struct round *round, struct chain_contract *contract,
 	return err;
 }
 
+/* A provider may split a batch over its servers. So only a log proves that the server had a
+ * block. */
+static int range_complete(struct round *round, struct log_range *range)
+{
+	uint64_t next =
+		MAX(range->first, round->confirmed - MIN(round->confirmed, RECENT_BLOCKS));
+	int err = 0;
+
+	for (size_t i = 0; i < range->n_logs; i++)
+		next = MAX(next, range->logs[i].event.block + 1);
+	range->last = MIN(range->last, next + RECENT_SPAN - 1);
+	for (; !err && next <= range->last; next++)
+		err = ethereum_add_logs(&round->server, next, range);
+	return err;
+}
+
 /* Each server has its own limits on blocks and results. So any failure halves the range. */
 static int range_read(struct round *round, struct log_range *range)
 {
@@ -94,6 +113,8 @@ static int range_read(struct round *round, struct log_range *range)
 	round->server.required = &anchor;
 	err = ethereum_get_logs(&round->server, range);
 	round->server.required = NULL;
+	if (!err)
+		err = range_complete(round, range);
 	if (err)
 		*span = (range->last - range->first) / 2 + 1;
 	else

@@ -2,8 +2,14 @@
 #include "macros/macros.h"
 #include "state.h"
 
+#include <cell/internal/health.h>
 #include <cell/internal/state.h>
 #include <sodium.h>
+
+static void on_health_ask(struct cell_call *, void *all)
+{
+	workers_report_health(all);
+}
 
 static int start(struct chains *all, struct cell_call *call)
 {
@@ -14,6 +20,7 @@ static int start(struct chains *all, struct cell_call *call)
 				   "it has no state folder; start it with: cell run chain");
 	if (sodium_init() < 0)
 		return cell_refuse(call, CELL_INTERNAL, "cannot set up libsodium");
+	health_on_ask(call, on_health_ask, all);
 	err = cell_serve(call, &chain_api_service, &chains_api, all)
 		      ?: cell_serve(call, &chain_admin_service, &chains_admin, all);
 	if (err)

@@ -8,6 +8,7 @@
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <stdio.h>
 
 #define DATA_BYTES_MAX      65536
 #define REFERENCE_BYTES_MAX 200
@@ -69,6 +70,23 @@ static int account_choose(struct cell_call *call, struct work *work,
 		*in->account ? in->account : "ACCOUNT", in->contract);
 }
 
+/* Health shows a denial, as the owner may have mistyped a name. */
+static void denial_update(struct chains *all, struct cell_call *call,
+			  const struct chain_request *in, int err)
+{
+	char use[sizeof all->denial.use];
+
+	(void)snprintf(use, sizeof use, "%.63s %.63s %.63s", cell_call_peer(call)->cell,
+		       in->account, in->contract);
+	if (err) {
+		memcpy(all->denial.use, use, strlen(use) + 1);
+		all->denial.error = *cell_error(call);
+		all->denial.time = cell_time_now();
+	} else if (strcmp(use, all->denial.use) == 0) {
+		all->denial.time = 0;
+	}
+}
+
 static int work_open(struct cell_call *call, struct work *work,
 		     const struct chain_request *in)
 {
@@ -85,6 +103,8 @@ static int work_open(struct cell_call *call, struct work *work,
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 	err = account_choose(call, work, &known, in);
+	if (!peer->is_owner)
+		denial_update(work->all, call, in, err);
 	work->asked = record_new(&work->account, NULL, cell_time_now());
 	return err;
 }

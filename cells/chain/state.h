@@ -15,6 +15,12 @@ struct chains {
 	struct store store;
 	bool is_started;           /* the tasks of watch.c run */
 	struct cell_error trouble; /* of those */
+	/* The last call of a cell that found no account. */
+	struct {
+		struct cell_error error;
+		char use[256]; /* "CELL ACCOUNT CONTRACT" */
+		cell_time time;
+	} denial;
 	struct list workers, waiters;
 	uint64_t n_signed, n_raised, n_events;
 };

@@ -10,6 +10,8 @@
 #define PAUSE_MAX_MS   5000
 /* Changes within this time share one round. */
 #define GATHER_MS 20
+/* Health shows a denied call for so long. */
+#define DENIAL_US (600 * CELL_TIME_SECOND)
 
 void workers_report_health(struct chains *all)
 {
@@ -23,6 +25,8 @@ void workers_report_health(struct chains *all)
 	list_walk(it, &all->workers, struct worker, node)
 		if (!first.code)
 			first = it->alert;
+	if (!first.code && cell_time_now() - all->denial.time < DENIAL_US)
+		first = all->denial.error;
 	cell_set_health(all->root, first.text);
 }
 

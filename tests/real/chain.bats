@@ -194,6 +194,24 @@ tables_restore() {
 	[ "$(transfers)" = '1 2' ]
 }
 
+@test "a provider that splits a batch loses no event" {
+	touch "$faults/split"
+	queue 1 3
+	until_so 60 prints 4 n_nonces pending
+	mine 50
+	until_so 60 prints '1 2 3' heard
+	[ "$(n_events)" = 3 ]
+}
+
+@test "health reports a cell that lacks its grant" {
+	cell chain revoke treasury purse
+	run ! purse pay a 1
+	until_so 60 health_says 'cell chain grant treasury purse'
+	cell chain grant treasury purse
+	purse pay a 1
+	until_so 60 cell health chain
+}
+
 @test "another wallet takes a nonce, and the transfer gets the next one" {
 	purse pay a 1
 	purse pay b 2

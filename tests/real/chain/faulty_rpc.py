@@ -6,6 +6,7 @@ deaf        it says that it has taken a transaction, and drops it
 pruned      it has no old state, and gives the logs of at most 4 blocks
 slow        a whole block takes half a second
 lagging     logs and estimates come from a server that lacks the blocks
+split       only ranges of logs do, also within a batch
 gaps        it shows no transactions
 quota       it answers estimates with a provider's own code
 throttled   it answers each fifth request with the status 429
@@ -36,7 +37,7 @@ def anvil(method: str, params: list[Any]) -> Json:
 
 
 def is_pruned(method: str, params: list[Any]) -> bool:
-    if method == "eth_getLogs":
+    if method == "eth_getLogs" and "toBlock" in params[0]:
         return int(params[0]["toBlock"], 16) - int(params[0]["fromBlock"], 16) >= 4
     if method == "eth_getTransactionCount" and params[1].startswith("0x"):
         return int(params[1], 16) + 8 < int(anvil("eth_blockNumber", [])["result"], 16)
@@ -52,6 +53,8 @@ def answer(method: str, params: list[Any]) -> Json:
         return {"error": {"code": -32000}}
     if method == "eth_getBlockByNumber" and params[1] and Path("slow").exists():
         time.sleep(0.5)
+    if method == "eth_getLogs" and "toBlock" in params[0] and Path("split").exists():
+        return {"result": []}
     if method == "eth_estimateGas" and Path("quota").exists():
         return {"error": {"code": -32007}}
     if method == "eth_getTransactionByHash" and Path("gaps").exists():
@@ -63,7 +66,7 @@ def answer(method: str, params: list[Any]) -> Json:
 
 def answer_lagging(method: str, params: list[Any]) -> Json:
     if method == "eth_getLogs":
-        return {"result": []}
+        return {"result": []} if "toBlock" in params[0] else {"error": {"code": -32000}}
     if method == "eth_estimateGas":
         return {"error": {"code": 3}}
     return {"result": None}
