@@ -9,6 +9,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
@@ -143,10 +144,12 @@ static void sweep_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (cell_sleep_ms(call, pause_ms) == 0) {
 		if (cell_call_apart(call, sweep_once, market) < 0) {
-			cell_set_health(call, cell_error(call)->text);
+			market->trouble = *cell_error(call);
+			cell_set_health(call, market->trouble.text);
 			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 			continue;
 		}
+		market->trouble = (struct cell_error){ 0 };
 		cell_set_health(call, NULL);
 		pause_ms = PAUSE_FIRST_MS;
 		(void)cell_event_wait(call, &market->wake);
@@ -217,11 +220,16 @@ static void recover_task(struct cell_call *call, void *userdata)
 
 /* ---- starting ---- */
 
-/* Neither the gateway nor the DHT announces a change. */
-static void on_health_ask(struct cell_call *, void *userdata)
+static void on_health_ask(struct cell_call *call, void *userdata)
 {
 	struct market *market = userdata;
 
+	/* The text names partners and budgets, which another mesh must not learn. */
+	if (market->trouble.code && foreign_has_prefix(cell_call_peer(call)->node))
+		cell_set_health(call, "its owner sees the reason with `cell health market`");
+	else
+		cell_set_health(call, market->trouble.text);
+	/* Neither the gateway nor the DHT announces a change. */
 	cell_event_set(&market->wake);
 }
 

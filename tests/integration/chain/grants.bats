@@ -26,7 +26,7 @@ teardown() { mesh_stop; }
 	done
 	clerk_run
 	cell forget clerk
-	cd ..
+	cd "$dir/app"
 	printf '%s\n' '[app]' 'cells = clerk' >office.app
 	cell -q deploy
 	run -0 cell app remove --data office <<<office

@@ -131,13 +131,17 @@ refused() {
 	mesh_on 2 cell market limit m1 --none
 	buys 1
 
-	for first in {1..10}00; do
-		quote=$(mesh_on 1 cell market find math --json | jq '.candidates[0].proof')
-		orders "$first" $((first + 99)) >/dev/null
-	done
-	[ "$(market_line 2 1 .unsigned_credits)" = 5000 ]
+	# Copies of one row stand for most of the 1,000 orders.
+	until_so 60 prints 10 market_line 2 1 .unsigned_credits
+	row=$(mesh_on 2 cell db scan cell_market_unsigned --json | jq -s first)
+	jq -c '.id = "copy\(range(995))"' <<<"$row" | mesh_on 2 cell db -q put cell_market_unsigned
+	quote=$(mesh_on 1 cell market find math --json | jq '.candidates[0].proof')
+	orders 11 15
+	[ "$(market_line 2 1 .unsigned_credits)" = 25 ]
 	refused '1000 receipts unsigned' buys 1
 	until_so 60 health_says 2 'sales to mesh m1 pause'
+	by_hand 1 Health <<<'{}' | grep 'its owner sees the reason'
+	health_says 2 'sales to mesh m1 pause'
 	mesh_on 2 cell mesh revoke m1
 	until_so 60 health_says 2 'nobody can buy'
 }
