@@ -26,10 +26,13 @@ static struct bft_charter charter = {
 
 static void members_make(void)
 {
-	for (uint8_t i = 0; i < N_MEMBERS; i++) {
-		identity_from_seed(&keys[i].member, (uint8_t[IDENTITY_KEY_SIZE]){ i, 1 });
-		identity_from_seed(&keys[i].validator, (uint8_t[IDENTITY_KEY_SIZE]){ i, 2 });
-		identity_from_seed(&keys[i].peer, (uint8_t[IDENTITY_KEY_SIZE]){ i, 3 });
+	for (int i = 0; i < N_MEMBERS; i++) {
+		identity_from_seed(&keys[i].member,
+				   (uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)i, 1 });
+		identity_from_seed(&keys[i].validator,
+				   (uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)i, 2 });
+		identity_from_seed(&keys[i].peer,
+				   (uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)i, 3 });
 		cell_assert(card_sign(&cards[i], &keys[i], &memory, NULL) == 0);
 	}
 }
