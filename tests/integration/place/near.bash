@@ -55,23 +55,24 @@ near_is_beside() {
 		END { printf "%s: %d of %d calls ran beside their data\n", what, n, all; exit n < .95 * all }' - calls
 }
 
-# near_time I HOW: the mean milliseconds of a call with ten reads. Without `near` a caller stays
-# with one instance, so five callers take their turns. A first call to a node connects, and does
-# not count.
+# near_time I HOW...: the mean milliseconds of a call with ten reads, with a caller for each HOW.
+# A first call to a node connects, and does not count.
 near_time() {
-	local _
-	for _ in 1 2 3 4 5; do
-		near_visit "$1" "$2" 10 >calls || return
+	local how
+	for how in "${@:2}"; do
+		near_visit "$1" "$how" 10 >calls || return
 		awk 'seen[$2]++' calls
 	done >samples
 	awk '{ us += $4 } END { printf "%.1f\n", us / NR / 1000 }' samples
 }
 
 # near_times: a table of those times for each node. Its last word is the gain over all.
+# Without `near`, the instances take equal turns.
 near_times() {
 	local i with without
 	for i in 1 2 3 4 5; do
-		with=$(near_time "$i" beside) && without=$(near_time "$i" anywhere) || return
+		with=$(near_time "$i" beside beside beside beside beside) || return
+		without=$(near_time "$i" "${name[@]/#/crm@}") || return
 		echo "${region[i]} $with $without"
 	done >means
 	awk 'function row(name, a, b) { printf "%-6s %9.1f %12.1f %6.1f\n", name, a, b, b / a }

@@ -74,9 +74,3 @@ static int closest(struct cell_call *call, const struct who *in, struct where *o
 {
 	return answer(call, in, out);
 }
-
-[[cell::handler]]
-static int anywhere(struct cell_call *call, const struct who *in, struct where *out)
-{
-	return answer(call, in, out);
-}

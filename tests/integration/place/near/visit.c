@@ -18,8 +18,6 @@ static int ask(struct cell_call *call, const char *how, const struct crm_who *in
 
 	if (strcmp(how, "closest") == 0)
 		return crm_closest(call, in, out);
-	if (strcmp(how, "anywhere") == 0)
-		return crm_anywhere(call, in, out);
 	if (strchr(how, '@'))
 		return crm_beside(cell_to(call, how, 0), in, out);
 	if (strcmp(how, "future") != 0)
