@@ -44,6 +44,10 @@ static int raft_check(struct checks *checks, struct celldb *db)
 				    known->state == CELLDB_COPY_STATE_FOLLOWER ||
 				    known->state == CELLDB_COPY_STATE_ALONE;
 
+		/* consensus reports a region with one member, once for all its shards. */
+		if (starts_with(known->database, HOME_PREFIX) && known->n_nodes == 1 &&
+		    known->state != CELLDB_COPY_STATE_ALONE)
+			continue;
 		checks_add_resource(checks,
 				    (struct ops_resource){
 					    .check = "copies",

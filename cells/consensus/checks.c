@@ -72,15 +72,19 @@ static void log_check(struct checks *checks, const struct consensus *consensus,
 	copy.needed = majority_of(n_voters);
 	copy.remedy =
 		"bring back its holders, or add members; `cell consensus logs` lists them";
-	if (n_voters < 3 && log->placement.copies < 3)
+	if (n_voters < 3 && log->placement.copies < 3) {
 		copy.remedy =
 			checks_text(checks, "cell consensus place %" PRIu64 " --copies 3",
 				    log->number);
-	else if (n_voters < 3 && home)
+	} else if (n_voters < 3 && home) {
+		/* All logs of the region share one finding. */
+		copy.name = checks_text(checks, "the data of the region '%s'", home);
+		copy.needed = majority_of(3);
 		copy.remedy = checks_text(
 			checks,
 			"label three nodes with region=%s, and run `cell consensus add` for each",
 			home);
+	}
 	checks_add_resource(checks, copy);
 }
 

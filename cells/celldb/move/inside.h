@@ -56,6 +56,8 @@ int mover_check(struct move_job *job);
 int mover_settle(struct mover *mover, struct cell_call *call, bool force);
 /* Tell the cluster of the shards in the folder FROM, before their rows come. */
 int mover_pass_shards(const struct location *from);
+/* The regions of the folder FROM are restored, if it has none of their rows left. */
+int mover_finish_homes(const struct location *from);
 /* The folders under aside/, as locations. */
 int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret_names,
 		  size_t *ret_n);

@@ -112,6 +112,25 @@ int mover_pass_shards(const struct location *from)
 	return shards_choose(from->modes->shards, from->call, ours.count, &chosen);
 }
 
+int mover_finish_homes(const struct location *from)
+{
+	struct plan_table *tables;
+	struct shard_state state;
+	size_t n = 0;
+	int r;
+
+	if (!from->map.n_homes)
+		return 0;
+	r = location_tables(from, "", &tables, &n);
+	if (r)
+		return r;
+	for (size_t i = 0; i < n; i++)
+		if (tables[i].rows && table_home_column(tables[i].declaration))
+			return 0;
+	return location_ask(from, 0, OP_SHARD_STATE, &(struct shard_state){ 0 }, &state)
+		       ?: home_backups_finish(from->modes->shards, from->call, &state);
+}
+
 /* Move the folder NAME into the cluster. Tables that cannot move are set aside. */
 static int alone_empty(struct move_job *job, const char *name, const char *kind)
 {
@@ -132,7 +151,7 @@ static int alone_empty(struct move_job *job, const char *name, const char *kind)
 		if (r)
 			return r;
 	}
-	r = order_empty(job, &from);
+	r = order_empty(job, &from) ?: mover_finish_homes(&from);
 	if (r)
 		return r;
 	if (job->unmoved.code) {

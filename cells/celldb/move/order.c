@@ -474,6 +474,8 @@ static int folder_order(struct move_job *job, const char *name)
 		r = folder_table_order(job, &from);
 	else
 		r = order_empty(job, &from);
+	if (r == 0 && order->action != MOVE_ORDER_ACTION_DROP)
+		r = mover_finish_homes(&from);
 	if (r)
 		return r;
 	return location_remove(&from, false);

@@ -93,6 +93,25 @@ int replica_locate(struct replica *replica, struct cell_call *call)
 	return 0;
 }
 
+void replica_refresh(struct replica *replica, struct cell_call *call)
+{
+	const struct logs_name name = replica_log_name(replica);
+	struct logs_location location;
+	int r;
+
+	if (!replica->home || !replica->log || replica->copy)
+		return;
+	r = logs_find(call, &name, &location);
+	if (r == 0)
+		location_note(replica, &location);
+	if (r != CELL_NOT_FOUND || replica->is_following)
+		return;
+	replica->log = 0;
+	replica->located_ms = 0;
+	replica->n_holders = 0;
+	replica->leader[0] = '\0';
+}
+
 int replica_exists(struct replica *replica, struct cell_call *call)
 {
 	struct peers *peers = replica->context->peers;

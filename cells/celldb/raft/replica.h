@@ -61,6 +61,11 @@ int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 
 /* 1 if the database exists, 0 if not, or why that is not known. It creates nothing. */
 int replica_exists(struct replica *replica, struct cell_call *call);
+/* For a shard of a home on other nodes: learn its holders, or that its log was dropped. */
+void replica_refresh(struct replica *replica, struct cell_call *call);
+/* Try a read once on each known holder. Unlike replica_serve(), this never makes a log. */
+int replica_peek(struct replica *replica, struct cell_call *call,
+		 const struct request *request);
 
 /*
  * Carry out REQUEST; the database is created if it is not there. Reads and refusals are

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 
@@ -104,6 +105,7 @@ static void holders_learn(struct replicas *all, struct cell_call *call)
 {
 	struct logs_log_list list;
 	struct replica *replica;
+	uint64_t until_ms;
 
 	if (logs_list(cell_within_ms(call, ASK_MS), &(struct logs_list_request){ 0 }, &list) <
 	    0)
@@ -113,6 +115,10 @@ static void holders_learn(struct replicas *all, struct cell_call *call)
 		    !replica->is_following)
 			replica_note(replica, replica->leader, list.logs[i].nodes,
 				     list.logs[i].n_nodes);
+	until_ms = clock_ms(CLOCK_MONOTONIC) + ASK_MS;
+	list_walk(replica, &all->all, struct replica, link)
+		if (replica->home && clock_ms(CLOCK_MONOTONIC) < until_ms)
+			replica_refresh(replica, cell_within_ms(call, ASK_MS));
 }
 
 int replicas_report(struct replicas *all, struct cell_call *call, struct upkeep_report *ret)

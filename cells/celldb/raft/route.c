@@ -185,6 +185,19 @@ static int read_anywhere(struct replica *replica, struct cell_call *call,
 	return r;
 }
 
+int replica_peek(struct replica *replica, struct cell_call *call,
+		 const struct request *request)
+{
+	int r = read_here(replica, call, request);
+
+	if (r == REPLICA_ELSEWHERE)
+		r = read_anywhere(replica, call, request);
+	if (r == REPLICA_ELSEWHERE)
+		return cell_refuse(call, CELL_UNAVAILABLE, "no copy of '%s' answers",
+				   replica->name);
+	return r;
+}
+
 /* Locate also waits for a leader, and refuses at once if this node reaches no majority. */
 static int try_leader(struct replica *replica, struct cell_call *call,
 		      const struct request *request)

@@ -17,6 +17,9 @@
 #define REMEDY                                                                               \
 	"run `cell backup --every 1d backups` on a node in that region; on a server, add --mesh"
 
+#define NOT_RESTORED                                                                         \
+	"the rows of the region '%s' are not restored yet (see: man db-home); to give them up: cell db shards --forget %s"
+
 static int state_read(struct shards *shards, struct cell_call *call, struct shard_state *ret)
 {
 	int r = shards_exist(shards, call);
@@ -71,14 +74,62 @@ int home_backups_take(struct shards *shards, struct cell_call *call,
 		const struct shard_home_backup *backup = &folder->backups[i];
 		const struct shard_home_backup *known =
 			home_steps_backup(&state, backup->region);
-		const bool is_new =
-			!known && !strings_have(state.homes, state.n_homes, backup->region);
-		const bool is_back = known && known->is_missing && !backup->is_missing;
 
-		if (is_new || is_back)
+		if (!known && !strings_have(state.homes, state.n_homes, backup->region))
 			r = step_take(shards, call, SHARD_STEP_KIND_RESTORED, backup);
 	}
 	return r;
+}
+
+int home_backups_finish(struct shards *shards, struct cell_call *call,
+			const struct shard_state *folder)
+{
+	struct shard_state state;
+	int r = state_read(shards, call, &state);
+
+	for (size_t i = 0; r == 0 && i < state.n_backups; i++) {
+		const char *region = state.backups[i].region;
+		const struct shard_home_backup *backup = home_steps_backup(folder, region);
+
+		if (state.backups[i].is_missing && backup && !backup->is_missing &&
+		    strings_have(folder->homes, folder->n_homes, region))
+			r = step_take(shards, call, SHARD_STEP_KIND_RESTORED, backup);
+	}
+	return r;
+}
+
+const char *home_backups_missing(const struct shard_state *state, const struct value *home)
+{
+	for (size_t i = 0; i < state->n_backups; i++) {
+		const char *region = state->backups[i].region;
+
+		if (!state->backups[i].is_missing)
+			continue;
+		if (!home || home->kind == VALUE_NULL)
+			return region;
+		if (home->kind == VALUE_TEXT && home->len == strlen(region) &&
+		    memcmp(home->bytes, region, home->len) == 0)
+			return region;
+	}
+	return NULL;
+}
+
+int home_backups_admit(struct shards *shards, struct cell_call *call,
+		       const struct value *home)
+{
+	struct shard_state state;
+	const char *missing;
+	int r;
+
+	if (!shards->lacks_rows)
+		return 0;
+	r = state_read(shards, call, &state);
+	if (r < 0)
+		return r;
+	missing = home_backups_missing(&state, home);
+	if (!missing)
+		return 0;
+	return cell_refuse(call, CELL_UNAVAILABLE, NOT_RESTORED, missing, missing);
 }
 
 int home_backups_give_up(struct shards *shards, struct cell_call *call, const char *region)
@@ -99,7 +150,7 @@ int home_backups_give_up(struct shards *shards, struct cell_call *call, const ch
 void home_backups_report(struct shards *shards, struct cell_call *call)
 {
 	struct health *health = &shards->context->health;
-	const char *missing = NULL, *unsaved = NULL;
+	const char *missing, *lost, *unsaved = NULL;
 	struct shard_state state;
 
 	if (state_read(shards, call, &state) < 0)
@@ -107,18 +158,20 @@ void home_backups_report(struct shards *shards, struct cell_call *call)
 	for (size_t i = 0; i < state.n_backups; i++) {
 		const struct shard_home_backup *backup = &state.backups[i];
 
-		if (backup->is_missing)
-			missing = backup->region;
 		if (!backup->saved_ms &&
 		    strings_have(state.homes, state.n_homes, backup->region))
 			unsaved = backup->region;
 	}
-	shards->backup_trouble.is_symptom = true;
+	missing = home_backups_missing(&state, NULL);
+	lost = homes_find_lost(shards, call, &state);
+	shards->backup_trouble.is_symptom = !lost;
 	if (missing)
+		health_set(health, &shards->backup_trouble, NOT_RESTORED, missing, missing);
+	else if (lost)
 		health_set(
 			health, &shards->backup_trouble,
-			"the rows of the region '%s' are not restored yet (see: man db-home); to give them up: cell db shards --forget %s",
-			missing, missing);
+			"the region '%s' has lost its shards: run `cell db shards --forget %s`, then restore its backup (see: man db-home)",
+			lost, lost);
 	else if (unsaved)
 		health_set(health, &shards->backup_trouble,
 			   "no backup has the rows of the region '%s'; " REMEDY, unsaved);

@@ -208,6 +208,56 @@ int homes_add(struct shards *shards, struct cell_call *call, const struct value 
 
 /* ---- forgetting ---- */
 
+/* How many tables with a home SHARD has, or an error. */
+static int tables_count(struct shards *shards, struct cell_call *call,
+			const struct shard_map *map, uint32_t shard)
+{
+	const struct celldb_tables_query all = { .store = "" };
+	struct celldb_table_list list = { 0 };
+	const struct request request = {
+		.op = OP_LIST, .peer = REQUEST_OWNER, .in = &all, .out = &list
+	};
+	struct replica *replica;
+	int r = shards_replica(shards, call, map, shard, &replica);
+
+	if (r < 0)
+		return r;
+	replica_refresh(replica, call);
+	r = replica_exists(replica, call);
+	if (r <= 0)
+		return r;
+	r = replica_peek(replica, call, &request);
+	for (size_t i = 0; r >= 0 && i < list.n_tables; i++)
+		r += list.tables[i].has_home;
+	return r;
+}
+
+static bool is_lost(struct shards *shards, struct cell_call *call, const char *region)
+{
+	const struct shard_map map = map_of(region, strnlen(region, HOME_NAME_MAX));
+	int n = 1;
+
+	for (uint32_t i = 0; n > 0 && i < HOME_SHARDS; i++)
+		n = tables_count(shards, cell_within_ms(call, ASK_MS), &map, i);
+	return n == 0 &&
+	       tables_count(shards, call, &(struct shard_map){ .n_common = 1 }, 0) > 0;
+}
+
+const char *homes_find_lost(struct shards *shards, struct cell_call *call,
+			    const struct shard_state *state)
+{
+	struct shard_state now = { 0 };
+
+	if (!state->n_homes || peers_cluster(shards->context->peers, call) != 0)
+		return NULL;
+	/* During a migration the shards may differ. */
+	for (size_t i = 0; !state->is_pending && i < state->n_homes; i++)
+		if (is_lost(shards, call, state->homes[i]) &&
+		    shards_state(shards, call, 0, &now) == 0 && now.id == state->id)
+			return state->homes[i];
+	return NULL;
+}
+
 /* The shard must lose its tables. Then it takes no rows from nodes that still know it. */
 static int unused_check(struct shards *shards, struct cell_call *call,
 			const struct shard_map *map, uint32_t shard, bool *has_tables)

@@ -17,6 +17,7 @@ struct shards {
 	struct hash schemas;              /* by their versions */
 	struct shard_map map;             /* empty if it is not known, or not fixed yet */
 	bool is_count_alone;              /* it is that of a node without a cluster */
+	bool lacks_rows;                  /* of a region, when the map was last read */
 	uint64_t counted_ms;
 	struct task_lock migrating;
 	struct task_lock adding; /* a home */
@@ -67,6 +68,9 @@ int homes_seed(struct shards *shards, struct cell_call *call, const char *region
 	       uint64_t id);
 /* Fail if the celldb of another node could not read a table with a home. */
 int homes_check_releases(struct shards *shards, struct cell_call *call);
+/* A home of STATE with a shard whose log was dropped, or NULL. */
+const char *homes_find_lost(struct shards *shards, struct cell_call *call,
+			    const struct shard_state *state);
 /* OP_LIST of each shard of the home number I, as fan_ask(). It does not wait for long. */
 int homes_list(struct shards *shards, struct cell_call *call, const struct shard_map *map,
 	       uint32_t i, const struct request *request, const void **ret_replies);

@@ -4,6 +4,7 @@
 #include "inside.h"
 
 #include <cell/cell.h>
+#include <shard.cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
@@ -272,6 +273,18 @@ static int infos_lack(struct cell_call *call, struct celldb_table_info *infos, s
 	return r;
 }
 
+static int infos_lack_unrestored(struct shards *shards, struct cell_call *call,
+				 struct celldb_table_info *infos, size_t n)
+{
+	struct shard_state state = { 0 };
+	int r = shards_state(shards, call, 0, &state);
+
+	for (size_t i = 0; r == 0 && i < state.n_backups; i++)
+		if (state.backups[i].is_missing)
+			r = infos_lack(call, infos, n, state.backups[i].region);
+	return r;
+}
+
 /* A region that is cut off must not stop the tools of others. A move needs exact counts. */
 int merge_tables(struct shards *shards, struct cell_call *call, const struct request *request)
 {
@@ -312,5 +325,7 @@ int merge_tables(struct shards *shards, struct cell_call *call, const struct req
 			infos_add(infos, n_infos, replies, shard_span_of_home(&map, i));
 		else
 			r = infos_lack(call, infos, n_infos, map.homes[i]);
+	if (r == 0 && shards->lacks_rows)
+		r = infos_lack_unrestored(shards, call, infos, n_infos);
 	return r;
 }

@@ -2,8 +2,10 @@
 
 #include "../peers.h"
 #include "../raft/replica.h"
+#include "../storage/mark.h"
 #include "../storage/reader.h"
 #include "fan.h"
+#include "home_backups.h"
 #include "steps.h"
 
 #include <cell/cell.h>
@@ -99,6 +101,8 @@ int shards_map_aged(struct shards *shards, struct cell_call *call, uint32_t max_
 
 	if (r == 0)
 		r = steps_map(&state, ret, cell_error_slot(call));
+	if (r == 0)
+		shards->lacks_rows = home_backups_missing(&state, NULL) != NULL;
 	if (r == 0 && state.id) {
 		shards->map = *ret;
 		shards->is_count_alone = is_alone;
@@ -282,6 +286,15 @@ static int key_of(struct cell_call *call, const struct request *request,
 	return 0;
 }
 
+/* A move brings the missing rows, so it must not wait for them. */
+static bool needs_rows(const struct request *request)
+{
+	const enum op op = request->op;
+
+	return (op == OP_GET || op == OP_SCAN || op == OP_COUNT || op == OP_WATCH) &&
+	       strcmp(request->peer.cell, MARK_MOVER) != 0;
+}
+
 /* Carry out REQUEST on the shards that may have rows of KEY. */
 static int key_serve(struct shards *shards, struct cell_call *call,
 		     const struct request *request, const struct schema *schema,
@@ -293,6 +306,8 @@ static int key_serve(struct shards *shards, struct cell_call *call,
 
 	if (r == 0 && shard_key_is_unsure(key, &map))
 		r = shards_map_aged(shards, call, request->max_age_ms, &map);
+	if (r == 0 && key->has_home && needs_rows(request))
+		r = home_backups_admit(shards, call, &key->home);
 	if (r < 0)
 		return r;
 	map = shard_map_of_table(&map, key->has_home);

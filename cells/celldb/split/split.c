@@ -5,6 +5,7 @@
 #include "../directory.h"
 #include "../dispatch.h"
 #include "../raft/replica.h"
+#include "../shard/home_backups.h"
 #include "../shard/homes.h"
 #include "../storage/layout.h"
 
@@ -65,7 +66,29 @@ static int home_add(struct parts *parts, const struct plan_table *tables)
 		if (r < 0)
 			return r;
 	}
-	return homes_add(shards, parts->call, &parts->plan.new_home, &parts->map);
+	return home_backups_admit(shards, parts->call, &parts->plan.new_home)
+		       ?: homes_add(shards, parts->call, &parts->plan.new_home, &parts->map);
+}
+
+/* A region that is being restored has shards before it has all its rows. */
+static int homes_admit(struct parts *parts)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < parts->plan.n_pieces; i++) {
+		const uint32_t place = parts->plan.pieces[i].place;
+		const char *home = NULL;
+
+		if (place >= PLACE_SHARDS &&
+		    place - PLACE_SHARDS < shard_map_size(&parts->map))
+			home = shard_home(&parts->map, place - PLACE_SHARDS);
+		if (home)
+			r = home_backups_admit(parts->celldb->modes.shards, parts->call,
+					       &(struct value){ .kind = VALUE_TEXT,
+								.bytes = (const void *)home,
+								.len = strlen(home) });
+	}
+	return r;
 }
 
 /* The known map will do, unless the commit has to do with homes that it lacks. */
@@ -110,6 +133,8 @@ static int parts_init(struct parts *parts, struct celldb *celldb, struct cell_ca
 		r = table_find(parts, &in->tables[i], &tables[i]);
 	if (r == 0)
 		r = parts_plan(parts, tables, has_other_cells || in->n_writes);
+	if (r == 0 && parts->map.n_homes)
+		r = homes_admit(parts);
 	if (r == 0)
 		r = fences_read(celldb->fences, call, &parts->peer, in, &parts->plan,
 				&parts->tokens);

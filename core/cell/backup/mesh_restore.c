@@ -220,6 +220,9 @@ static int restore(struct mesh_restoring *mesh)
 	if (r < 0)
 		return r;
 	r = plan_progress(mesh->servers.all, mesh->servers.n, mesh->id, &command->error);
+	if (r == CELL_ALREADY_EXISTS && plan_is_of_one_region(mesh->contents))
+		return command_fail(command, r,
+				    "the servers are not new; " ADD_REGION_ADVICE);
 	if (r < 0)
 		return r;
 	r = steps_take(mesh, r == PLAN_DATA_IS_WHOLE);

@@ -97,6 +97,11 @@ const char *plan_gap(const json_t *contents)
 	return NULL;
 }
 
+bool plan_is_of_one_region(const json_t *contents)
+{
+	return json_object_get(contents, "home") && plan_other_region(contents);
+}
+
 const char *plan_other_region(const json_t *contents)
 {
 	const json_t *row;

@@ -48,6 +48,10 @@ const char *plan_gap(const json_t *contents);
 #define LEFT_OUT_REGION "region "
 /* The first region whose rows the backup leaves out, or NULL. */
 const char *plan_other_region(const json_t *contents);
+/* Whether the backup has the rows of one region out of several. */
+bool plan_is_of_one_region(const json_t *contents);
+#define ADD_REGION_ADVICE                                                                    \
+	"to add the rows of this file's region to a running mesh, see \"Backup and restore\" in db-home(7)"
 
 /* In the name of a backup with a gap, in place of ".tar". */
 #define INCOMPLETE_END ".incomplete.tar"

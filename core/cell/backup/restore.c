@@ -88,6 +88,13 @@ int backup_verify(struct command *command, const struct backup_options *options,
 			    ?: key_file_verify(&restoring.keys, command);
 	if (r < 0)
 		return r;
+	if (plan_other_region(restoring.contents)) {
+		backup_warn(
+			command,
+			"'%s' is undamaged, but lacks the rows of the region '%s': each region needs its own backup; see db-home(7)",
+			path, plan_other_region(restoring.contents));
+		return 0;
+	}
 	command_note(command, "'%s' is whole: %s%s at %s", path,
 		     is_of_mesh(restoring.contents) ? "the mesh of " : "",
 		     show_text(restoring.contents, "node"),
@@ -105,11 +112,16 @@ static int statedir_take(struct restoring *restoring)
 	int r;
 
 	if (restoring->setup.has_node &&
-	    core_status(command_call(command), &(struct core_node_status){ 0 }) == 0)
+	    core_status(command_call(command), &(struct core_node_status){ 0 }) == 0) {
+		if (plan_is_of_one_region(restoring->contents))
+			return command_fail(command, CELL_FAILED_PRECONDITION,
+					    "a node runs in '%s'; " ADD_REGION_ADVICE,
+					    restoring->setup.rundir);
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir",
 			restoring->setup.rundir);
+	}
 	if (folder_create_above(command_text(command, "%s", path), 0755) < 0 ||
 	    (mkdir(path, 0700) < 0 && errno != EEXIST) ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)

@@ -7,6 +7,10 @@ load "$CELL_TOP/tests/integration/backup/mesh"
 teardown() { replicas_stop; }
 
 complains() { [[ $(mesh_on "$1" cell health "${@:3}") == *"$2"* ]]; }
+lacks_us() {
+	local said
+	! said=$("$@" 2>&1) && [[ $said == *"region 'us' are not restored"* ]]
+}
 has_tried() { [ "$(cell backup --schedule --json | jq .last)" != null ]; }
 
 # An election may fail the first backup, and the next would come ten minutes later.
@@ -33,8 +37,11 @@ schedule_works() {
 	until_so 120 complains 1 "no backup has the rows of the region 'us'" celldb
 	until_so 60 complains 1 "the region 'us' has no backup" --mesh --redundancy
 	until_so 60 complains 1 "three nodes with region=us" --mesh --redundancy
+	until_so 60 prints 1 eval "cell health --mesh --redundancy | grep -c region=us"
 	mv backups/*.tar eu.tar
 	run -1 grep -q MARK-US eu.tar
+	run -0 cell backup --verify eu.tar
+	[[ $output == *"lacks the rows of the region 'us'"* && $output != *"eu.tar' is whole"* ]]
 	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
 	[[ $output == *"region eu"* ]]
 	run -1 grep -q MARK-EU us.tar
@@ -52,7 +59,15 @@ schedule_works() {
 	until_so 30 servers_vote 6 3
 	run -8 mesh_on 6 cell restore eu.tar
 	[[ $output == *"region 'us' are missing"* ]]
-	until_so 60 prints 9 cell db count customer
+	until_so 60 cell db get customer eu 1
+	until_so 60 cell -q db put customer region=eu id=1 name=Ada
+	until_so 60 lacks_us cell db count customer
+	until_so 60 lacks_us cell db get customer us 1
+	until_so 60 lacks_us cell db sql "SELECT sum(points) FROM customer"
+	until_so 60 lacks_us ./people add us 1 1 Eve
+	[[ $(cell db tables 2>&1) == *"lacks the region 'us'"* ]]
+	run ! cell restore us.tar
+	[[ $output == *"db-home(7)"* ]]
 	until_so 60 complains 6 "region 'us' are not restored" celldb
 	tar -xOf us.tar "nodes/${name[2]}.tar" | tar -x online
 	mesh_on 4 cell -q disable celldb
@@ -60,6 +75,7 @@ schedule_works() {
 	mesh_on 4 cell -q enable celldb
 	until_so 60 db_on 4 tables
 	folder=$(db_on 4 replicate | grep -om1 'aside/sharded[.0-9]*')
+	until_so 60 lacks_us cell db get customer us 1
 	until_so 60 db_on 4 replicate customer --from "$folder" --add
 	[ "$(cell db count customer)" = 14 ]
 	db_on 4 -q replicate --from "$folder" --drop || [ ! -e "${home[4]}/state/celldb/$folder" ]

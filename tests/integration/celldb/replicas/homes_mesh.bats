@@ -107,8 +107,9 @@ restores_alone() (
 	cell -q db restore us.backup --keys us.keys
 	cell -q run celldb
 	until_so 30 lacks eu
-	./people add eu 99 99 Ada
+	refuses "are not restored" cell db put customer region=eu id=99 name=Ada
 	cell -q db shards --forget eu
+	./people add eu 99 99 Ada
 	cell -q db backup both.backup
 	until_so 30 cell health celldb
 	[ "$(cell db count customer)" = 21 ]
@@ -133,8 +134,10 @@ restores_alone() (
 		until_so 30 consensus_on 1 drop "$log"
 	done
 	until_so 90 removes 4 4
+	until_so 90 complains 1 celldb "cell db shards --forget us"
 	until_so 60 db_on 1 -q shards --forget us
 	until_so 60 prints 20 db_on 2 count customer
+	until_so 60 eval '[[ $(db_on 1 replicas) != *home-us* ]]'
 
 	relabel 5 us
 	mesh_on 5 cell -q disable celldb
