@@ -43,7 +43,7 @@ const char *remark_text(struct remark remark, struct cell_arena *arena)
 		return remark.text;
 	return cell_arena_printf(
 		       arena,
-		       "it lacks the label %s (add it to `labels` in its node.conf, and send SIGHUP to the pid in its cellcore.pid)",
+		       "it lacks the label %s (set it in `labels` of its node.conf, in place of any other value, and send SIGHUP to the pid in its cellcore.pid)",
 		       remark.label)
 		       ?: remark.text;
 }

@@ -1,5 +1,6 @@
 #include "conf.h"
 
+#include <cell/internal/text.h>
 #include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/label.h>
@@ -96,17 +97,38 @@ static bool is_label(const char *word)
 	       label_is_word(word + key_len + 1, strlen(word + key_len + 1));
 }
 
+/* Cut the next word off *REST. "price=0,4" stays one word, or the node would cost 0. */
+static const char *label_next(char **rest)
+{
+	char digit;
+
+	if (*rest && sscanf(*rest, "price=%*[0-9.],%c", &digit) == 1 && digit >= '0' &&
+	    digit <= '9') {
+		char *word = *rest;
+
+		*rest = strchr(word, ',') + 1;
+		(void)strsep(rest, SETTINGS_BLANKS);
+		return word;
+	}
+	return strsep(rest, SETTINGS_BLANKS);
+}
+
 /* Rewrite LIST as the resolver takes it: only valid labels, with a space between them. */
 static void labels_clean(struct setting_reader *reader, char *list)
 {
 	char copy[SETTINGS_LIST_MAX], *rest = copy, *end = list;
+	unsigned n_regions = 0;
 
 	(void)snprintf(copy, sizeof copy, "%s", list);
 	for (char *at = copy; (at = strstr(at, SETTING_NO_BREAK_SPACE));)
 		memset(at, ' ', strlen(SETTING_NO_BREAK_SPACE));
 	*list = '\0';
-	for (const char *word; (word = strsep(&rest, SETTINGS_BLANKS));) {
-		if (is_label(word))
+	for (const char *word; (word = label_next(&rest));) {
+		if (is_label(word) && starts_with(word, "region=") && n_regions++)
+			inifile_warn(&reader->file, reader->column,
+				     "labels: '%s' is ignored, as a node has one region",
+				     word);
+		else if (is_label(word))
 			end += sprintf(end, "%s%s", end > list ? " " : "", word);
 		else if (*word)
 			inifile_warn(&reader->file, reader->column,

@@ -60,19 +60,26 @@ TEST(reads_quotas_of_kinds_and_of_owners)
 	ck_assert_uint_eq(conf.limits.max[QUOTA_CONNECTIONS], 10);
 	ck_assert_uint_eq(conf.limits_owner.max[QUOTA_CONNECTIONS], 4096);
 	ck_assert_uint_eq(conf.limits_boot.max[QUOTA_CONNECTIONS], 256);
-	ck_assert_uint_eq(settings_limits(&conf, "greeter", &conf.limits)->max[QUOTA_RING_BYTES],
-			  1u << 30);
-	ck_assert_uint_eq(settings_limits(&conf, "greeter", &conf.limits)->max[QUOTA_CONNECTIONS], 10);
-	ck_assert_uint_eq(settings_limits(&conf, "greeter", &conf.limits)->activations_per_s, 3);
-	ck_assert_uint_eq(settings_limits(&conf, "uid:1000", &conf.limits)->max[QUOTA_PENDING], 7);
-	ck_assert_uint_eq(settings_limits(&conf, "node:node2", &conf.limits_node)->max[QUOTA_CONNECTIONS],
+	ck_assert_uint_eq(
+		settings_limits(&conf, "greeter", &conf.limits)->max[QUOTA_RING_BYTES],
+		1u << 30);
+	ck_assert_uint_eq(
+		settings_limits(&conf, "greeter", &conf.limits)->max[QUOTA_CONNECTIONS], 10);
+	ck_assert_uint_eq(settings_limits(&conf, "greeter", &conf.limits)->activations_per_s,
+			  3);
+	ck_assert_uint_eq(
+		settings_limits(&conf, "uid:1000", &conf.limits)->max[QUOTA_PENDING], 7);
+	ck_assert_uint_eq(settings_limits(&conf, "node:node2", &conf.limits_node)
+				  ->max[QUOTA_CONNECTIONS],
 			  20);
-	ck_assert_ptr_eq(settings_limits(&conf, "other", &conf.limits_boot), &conf.limits_boot);
+	ck_assert_ptr_eq(settings_limits(&conf, "other", &conf.limits_boot),
+			 &conf.limits_boot);
 }
 
 TEST(names_the_line_and_what_was_meant)
 {
-	ck_assert_int_eq(parse("[node]\nname = n1\nresolvr = nucleus\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(parse("[node]\nname = n1\nresolvr = nucleus\n"),
+			 CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text,
 			 "node.conf:3:1: unknown key 'resolvr'; did you mean 'resolver'?");
 }
@@ -165,6 +172,12 @@ TEST(cells_get_only_labels_and_names_that_they_can_read)
 	ck_assert_ok(parse("[node]\nlabels = city=Köln a=1\n"), &err);
 	ck_assert_str_eq(conf.labels, "a=1");
 	ck_assert_has(warning.text, "node.conf:2:10: labels: 'city=Köln' is ignored");
+	ck_assert_ok(parse("[node]\nlabels = price=0,4,a=1\n"), &err);
+	ck_assert_str_eq(conf.labels, "a=1");
+	ck_assert_has(warning.text, "'price=0,4' is ignored");
+	ck_assert_ok(parse("[node]\nlabels = price=1,region=us region=eu\n"), &err);
+	ck_assert_str_eq(conf.labels, "price=1 region=us");
+	ck_assert_has(warning.text, "'region=eu' is ignored");
 	ck_assert_ok(parse("[node]\nobservers = n1\xa0n2 n3\n"), &err);
 	ck_assert_str_eq(conf.observers, "n1?n2 n3");
 	ck_assert_has(warning.text, "no-break space");
