@@ -1,5 +1,5 @@
 /* cell place: why a deployment runs where it does. */
-#include "cmd.h"
+#include "cmd_app.h"
 
 #include <cell/internal/show.h>
 
@@ -102,7 +102,7 @@ static void goals_print(const struct out *out, const struct autoscaler_explanati
 		out_print(out, OUT_PLAIN, "callers  on %s\n", it->origin);
 }
 
-static int explain_nodes(struct command *command, const struct options *)
+static int cell_explain(struct command *command, const char *cell)
 {
 	static const struct show listing = {
 		.rows = "nodes",
@@ -114,7 +114,6 @@ static int explain_nodes(struct command *command, const struct options *)
 			     { .key = "count" },
 			     { .key = "reason" } },
 	};
-	const char *cell = command_arg(command, 0);
 	struct autoscaler_explanation explanation;
 	const struct deploy_deployment *wanted;
 	/* The first call waits while another autoscaler takes over. */
@@ -129,6 +128,27 @@ static int explain_nodes(struct command *command, const struct options *)
 	(void)fflush(command->out.file);
 	if (!command->is_json)
 		warnings_print(command, &explanation);
+	return err;
+}
+
+static int explain_nodes(struct command *command, const struct options *)
+{
+	const char *name = command_arg(command, 0), *gap = "";
+	struct app app;
+	int err = 0;
+
+	if (is_deployed(command, name) || app_get(command, name, &app) < 0 || !app.current)
+		return cell_explain(command, name);
+	for (size_t i = 0; !err && i < app.n_cells; i++) {
+		const char *cell = app.deployments[i].cell;
+
+		if (!app_has(&app, &app.deployments[i]))
+			continue;
+		if (!command->is_json)
+			out_print(&command->out, OUT_BOLD, "%scell     %s\n", gap, cell);
+		gap = "\n";
+		err = cell_explain(command, cell);
+	}
 	return err;
 }
 

@@ -44,6 +44,7 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[ "$(app_page)" = '20 EUR' ]
 	[ "$(cell app list --json | jq -c '.apps[] | [.app, .release, .state]')" = '["shop",5,"as wanted"]' ]
 
+	[ "$(cell place explain shop --json | jq -r .cell | sort | xargs)" = "billing front" ]
 	run -3 cell scale shop 2
 	[[ $output == *'shop is an application; scale one of its cells'* ]]
 	run -3 cell app remove shpo

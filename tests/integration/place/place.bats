@@ -29,7 +29,6 @@ teardown() { mesh_stop; }
 	run -0 cell deploy .
 	[[ $output == *'warning: shop: spread(region, 3) reaches only 1'* ]]
 	[ "$(explained '"\(.goals.prefers_cost) \(.nodes[0].count)"')" = 'false 3' ]
-	find "${home[1]}/state" -path "*deployments/shop" -exec cp {} /tmp/sr_goals.deployment \; # TMP
 	cell rollout undo shop
 	[ "$(explained '"\(.goals.prefers_cost) \(.goals.spread_count) \(.nodes[0].count)"')" = 'true 0 1' ]
 	cell forget shop
