@@ -1,15 +1,23 @@
 #include "settle.h"
 
 #include "account.h"
+#include "sync.h"
 #include "terms.h"
 
 #include <bft.cell.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #define REFERENCE_SIZE 160
 /* A fresh read or a transfer waits for a block. */
 #define LEDGER_WAIT_MS 30000
+/* A concurrent payment may fall between counting and comparing. */
+#define COMPARISONS 3
+
+struct debt {
+	uint64_t bought, paid;
+};
 
 struct members {
 	struct market_member ours, theirs;
@@ -116,6 +124,36 @@ int settle_count(struct market *market, struct cell_call *call, const struct pee
 	return both_count(market, call, peer, &(struct members){ 0 });
 }
 
+/*
+ * References have the meshes' keys, so the ledger alone does not show the payments under an
+ * earlier key. Only sums that the seller has too are safe to pay.
+ */
+static int debt_agree(struct market *market, struct cell_call *call, const struct peer *peer,
+		      struct members *members, struct debt *ret_debt)
+{
+	for (int i = 0; i < COMPARISONS; i++) {
+		struct market_totals ours, theirs;
+		struct account account;
+		int err = both_count(market, call, peer, members);
+
+		if (!err)
+			err = sync_compare(market, call, peer, &ours, &theirs)
+				      ?: account_get(market, call, peer->key, &account);
+		if (err)
+			return err;
+		if (account.differs || !payments_agree(&ours, &theirs))
+			continue;
+		*ret_debt = (struct debt){ .bought = MIN(ours.bought->credits,
+							 theirs.sold->credits),
+					   .paid = ours.paid };
+		return 0;
+	}
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the statements differ, so nothing is paid; run `cell market sync %s`. A mesh with a new key first needs its old one: `cell restore --mesh-key BACKUP`",
+		peer->name);
+}
+
 int settle_pay(struct market *market, struct cell_call *call, const struct peer *peer,
 	       struct market_settlement *ret_settlement)
 {
@@ -123,19 +161,18 @@ int settle_pay(struct market *market, struct cell_call *call, const struct peer 
 	struct bft_transfer_request transfer = { .reference = reference };
 	struct members members = { 0 };
 	struct bft_receipt receipt;
-	struct account account;
-	int err = both_count(market, call, peer, &members)
-			  ?: account_get(market, call, peer->key, &account);
+	struct debt debt = { 0 };
+	int err = debt_agree(market, call, peer, &members, &debt);
 
 	if (err)
 		return err;
 	*ret_settlement = (struct market_settlement){ .mesh = peer->name,
 						      .member = members.theirs.name };
-	if (account.bought <= account.paid)
+	if (debt.bought <= debt.paid)
 		return 0;
-	reference_print(reference, buying_from(peer), account.paid);
+	reference_print(reference, buying_from(peer), debt.paid);
 	transfer.to = members.theirs.name;
-	transfer.amount = account.bought - account.paid;
+	transfer.amount = debt.bought - debt.paid;
 	err = bft_transfer(cell_within_ms(call, LEDGER_WAIT_MS), &transfer, &receipt)
 		      ?: settle_count(market, call, peer);
 	if (err)
