@@ -84,6 +84,10 @@ static const struct opts_command restore_table = {
 		(const struct opts_option[]){
 			{ 0, "same-node", OPTS_FLAG, AT(same_node),
 			  .help = "also restore the node's key, and its place in the mesh" },
+			{ 0, "same-mesh", OPTS_FLAG, AT(same_mesh),
+			  .help = "also restore the mesh's key, and its place in the DHT" },
+			{ 0, "mesh-key", OPTS_FLAG, AT(mesh_key),
+			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
 			  .help = "only give the running node its lost objects" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
@@ -115,6 +119,13 @@ static bool has_saving_option(const struct backup_options *options)
 {
 	return options->force || options->no_keys || options->without.n || options->mesh ||
 	       options->pipe || options->keep != UNSET;
+}
+
+/* Whether an option is given that only a whole restore takes. */
+static bool has_restoring_option(const struct backup_options *options)
+{
+	return options->same_node || options->same_mesh || options->statedir ||
+	       options->db_keys || options->keys || options->without.n;
 }
 
 /* What is wrong with the options, or NULL. */
@@ -183,10 +194,12 @@ int main(int argc, char **argv)
 			   &options))
 		return command.exit_code;
 	path = command_arg(&command, 0);
-	if (options.objects && (options.same_node || options.statedir || options.db_keys ||
-				options.keys || options.without.n))
+	if (options.objects && (options.mesh_key || has_restoring_option(&options)))
 		return command_usage(&command,
 				     "--objects goes only with --secret: leave out the rest");
+	if (options.mesh_key && has_restoring_option(&options))
+		return command_usage(
+			&command, "--mesh-key goes only with --secret: leave out the rest");
 	command_audit(&command, "restore", argv);
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));

@@ -11,6 +11,7 @@ teardown() { mesh_stop; }
 
 settle() { mesh_on 1 cell market settle m2 --json | jq .paid; }
 credits_are() { prints "$1" ledger_says 2 '[.members[].credits]'; }
+is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements differ'; }
 
 @test "each credit is paid once: after a repeat, a race and a kill" {
 	local racers=()
@@ -44,4 +45,35 @@ credits_are() { prints "$1" ledger_says 2 '[.members[].credits]'; }
 	[[ $output == *'fewer than 300 credits'* ]]
 	[ "$(market_line 1 2 '[.check, .paid, .balance]')" = '["agrees",900,-300]' ]
 	credits_are '[100,1900]'
+}
+
+@test "a restored buyer pays nothing twice, also under a new key" {
+	cd "$BATS_TEST_TMPDIR"
+	markets_start 2
+	ledger_found 1 2
+	stall_open 2 100
+	buys 1
+	mesh_on 1 cell -q backup one.tar
+	[ "$(settle)" = 100 ]
+	buys 1
+
+	# Only the tables go back, so that the ledger goes on.
+	mesh_down 1
+	mesh_on 1 cell -q restore --same-node --statedir "$PWD/old" one.tar
+	rm -r "${home[1]}/state/celldb"
+	mv old/celldb "${home[1]}/state"
+	mesh_again 1
+	until_so 60 mesh_on 1 cell call gateway DeleteKey
+	mesh_on 1 cell mesh create
+	mesh_on 1 cell mesh accept "${keys[2]}" as m2
+	mesh_on 2 cell mesh accept "$(mesh_on 1 cell mesh key)" as new
+	until_so 60 is_refused
+	credits_are '[900,1100]'
+
+	run -7 mesh_on 1 cell restore --mesh-key one.tar
+	mesh_on 1 cell call gateway DeleteKey
+	mesh_on 1 cell restore --mesh-key one.tar
+	until_so 60 mesh_on 1 cell market sync m2
+	[ "$(settle)" = 100 ]
+	until_so 60 credits_are '[800,1200]'
 }

@@ -259,6 +259,52 @@ static int find(struct cell_call *call, void *self, const struct mesh_find_reque
 	return search_offers(call, self, in, out);
 }
 
+/* Chosen nodes may be gone. An empty choice would publish all, so this node stands in. */
+static void published_prune(struct policy *policy, const struct gateway *gateway)
+{
+	const size_t n = policy->n_published;
+
+	policy->n_published = 0;
+	for (size_t i = 0; i < n; i++)
+		if (roster_trusts(gateway->roster, policy->published[i]))
+			memmove(policy->published[policy->n_published++],
+				policy->published[i], IDENTITY_KEY_SIZE);
+	if (n && !policy->n_published)
+		(void)policy_publish(policy, gateway->identity.key, NULL);
+}
+
+static int restore_key(struct cell_call *call, void *self, const struct mesh_saved_key *in,
+		       struct mesh_state *out)
+{
+	struct federation *federation = self;
+	struct policy *policy = &federation->policy;
+	cell_cleanup(policy_wipe) struct policy saved = { 0 };
+	const int r =
+		owner_only(call)
+			?: policy_parse(&saved, in->text, federation->gateway->identity.key,
+					cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	if (saved.role != POLICY_HOLDER)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the text has no mesh key");
+	if (policy->role == POLICY_NO_KEY) {
+		published_prune(&saved, federation->gateway);
+		*policy = saved;
+	}
+	if (memcmp(policy->certificate.mesh, saved.certificate.mesh, IDENTITY_KEY_SIZE) != 0)
+		return cell_refuse(
+			call, CELL_ALREADY_EXISTS,
+			"this mesh has another key; to give that up, run `cell mesh delete` on %s",
+			holder_name(federation));
+	if (policy->role == POLICY_MEMBER)
+		return cell_refuse(
+			call, CELL_ALREADY_EXISTS,
+			"node %s holds this key; run this there, or if it is lost, first run `cell gateway trust remove %s`",
+			holder_name(federation), holder_name(federation));
+	return commit(call, federation, 0, out);
+}
+
 const struct mesh_handlers federation_handlers = {
 	.show = show,
 	.create_key = create_key,
@@ -270,4 +316,5 @@ const struct mesh_handlers federation_handlers = {
 	.find = find,
 	.sign = federation_sign,
 	.verify = federation_verify,
+	.restore_key = restore_key,
 };

@@ -24,6 +24,7 @@
 
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
+	bool same_mesh, mesh_key;
 	struct opts_list without;
 	const char *statedir, *db_keys, *keys, *pipe, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -230,6 +231,19 @@ int key_file_restore(const struct key_file *file, struct command *command,
 /* Check every byte of it. A missing one is a warning, since it may be kept elsewhere. */
 int key_file_verify(const struct key_file *file, struct command *command);
 void key_file_close(struct key_file *file);
+
+/* ---- mesh_key.c: FD is a checked backup with these CONTENTS ---- */
+
+struct servers;
+
+/* The running node holds the saved mesh key, and joins the DHT. For a mesh, all servers join.
+ * SERVERS are their open sessions, or NULL. */
+int mesh_key_restore(struct command *command, const struct backup_options *options, int fd,
+		     const json_t *contents, struct servers *servers);
+/* Say what a restore from PATH has left out, and how to get it. */
+void mesh_key_warn(struct command *command, const char *path, int fd, const json_t *contents);
+/* Join a DHT, unless the node is in one. The keys of SEEDS are addresses. */
+int mesh_key_join(struct command *command, json_t *seeds);
 
 /* ---- restore.c ---- */
 

@@ -193,6 +193,12 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 		if (r < 0)
 			return r;
 	}
+	if (mesh->options->same_mesh) {
+		r = mesh_key_restore(mesh->command, mesh->options, mesh->fd, mesh->contents,
+				     &mesh->servers);
+		if (r < 0)
+			return r;
+	}
 	r = key_file_restore(mesh->keys, mesh->command, NULL) ?: programs_start(mesh);
 	if (r < 0)
 		return r;

@@ -517,18 +517,32 @@ static int step_end(struct restoring *it)
 	return path_rename(stage, kept, err);
 }
 
+static int step_dht(struct restoring *it)
+{
+	return mesh_key_join(it->command, json_object_get(it->part->step, "seeds"));
+}
+
 static const struct step {
 	const char *name;
 	int (*take)(struct restoring *it);
 } steps[] = {
-	{ "look", step_look },           { "shut", step_shut },
-	{ "unpack", step_unpack },       { "objects", step_objects },
-	{ "cluster", step_cluster },     { "stream", step_stream },
-	{ "topics", step_topics },       { "place", step_place },
-	{ "databases", step_databases }, { "tables", step_tables },
-	{ "whole", step_whole },         { "start", step_start },
-	{ "tokens", step_tokens },       { "programs", step_programs },
-	{ "open", step_open },           { "end", step_end },
+	{ "look", step_look },
+	{ "shut", step_shut },
+	{ "unpack", step_unpack },
+	{ "objects", step_objects },
+	{ "cluster", step_cluster },
+	{ "stream", step_stream },
+	{ "topics", step_topics },
+	{ "place", step_place },
+	{ "databases", step_databases },
+	{ "tables", step_tables },
+	{ "whole", step_whole },
+	{ "start", step_start },
+	{ "tokens", step_tokens },
+	{ "programs", step_programs },
+	{ "open", step_open },
+	{ "end", step_end },
+	{ "dht", step_dht },
 };
 
 static int step_take(struct restoring *it)

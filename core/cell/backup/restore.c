@@ -522,6 +522,10 @@ static int options_check(const struct restoring *restoring)
 	const struct backup_options *options = restoring->options;
 	struct command *command = restoring->command;
 
+	if (options->same_mesh)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is the backup of one node, so give --same-node",
+				    restoring->path);
 	if (options->without.n)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "'%s' is the backup of one node, so leave out --without",
@@ -558,12 +562,20 @@ int backup_restore(struct command *command, const struct backup_options *options
 		return r;
 	if (options->objects)
 		return missing_restore(command, restoring.fd, restoring.contents);
+	if (options->mesh_key)
+		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
+					NULL);
 	r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
 			  restoring.contents);
 	if (r < 0)
 		return r;
 	if (is_of_mesh(restoring.contents))
-		return mesh_restore(command, options, restoring.fd, restoring.contents,
-				    &restoring.keys, &restoring.bar);
-	return options_check(&restoring) ?: restore(&restoring);
+		r = mesh_restore(command, options, restoring.fd, restoring.contents,
+				 &restoring.keys, &restoring.bar);
+	else
+		r = options_check(&restoring) ?: restore(&restoring);
+	if ((r == 0 || command->exit_on_error == EXIT_UNHEALTHY) && !options->same_node &&
+	    !options->same_mesh)
+		mesh_key_warn(command, path, restoring.fd, restoring.contents);
+	return r;
 }

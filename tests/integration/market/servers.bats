@@ -56,6 +56,8 @@ grow() {
 	[[ $output == *"has used 80 of 100 credits"* ]]
 	until_so 90 prints agrees market_line 4 2 .check
 
+	run -7 mesh_on 3 cell restore --mesh-key one.tar
+	[[ $output == *'cell gateway trust remove'* ]]
 	holder=$(mesh_on 3 cell mesh --json | jq -r .holder)
 	run -0 mesh_on 3 cell gateway trust remove "$holder"
 	[[ $output == *'held the mesh key'* ]]
@@ -63,9 +65,7 @@ grow() {
 	until_so 90 health_says 4 'its key is gone'
 	run ! buys 4
 	[[ $output == *UNAVAILABLE* ]]
-	mesh_down 3
-	(umask 077 && tar -xOf one.tar state/gateway/federation >"${home[3]}/state/gateway/federation")
-	mesh_again 3
+	mesh_on 3 cell restore --mesh-key one.tar
 	until_so 90 prints first get 4 "$first"
 	until_so 90 mesh_on 4 cell market refill "$(mesh_on 4 cell market budgets --json | jq -r '.budgets[0].name')"
 	until_so 90 put_second 4
