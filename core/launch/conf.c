@@ -126,9 +126,9 @@ static void labels_clean(struct setting_reader *reader, char *list)
 	for (const char *word; (word = label_next(&rest));) {
 		if (is_label(word) && starts_with(word, "region=") && n_regions++)
 			inifile_warn(&reader->file, reader->column,
-				     "labels: '%s' is ignored, as a node has one region",
+				     "labels: '%s' is a second region; tables use the first",
 				     word);
-		else if (is_label(word))
+		if (is_label(word))
 			end += sprintf(end, "%s%s", end > list ? " " : "", word);
 		else if (*word)
 			inifile_warn(&reader->file, reader->column,

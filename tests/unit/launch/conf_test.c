@@ -176,8 +176,8 @@ TEST(cells_get_only_labels_and_names_that_they_can_read)
 	ck_assert_str_eq(conf.labels, "a=1");
 	ck_assert_has(warning.text, "'price=0,4' is ignored");
 	ck_assert_ok(parse("[node]\nlabels = price=1,region=us region=eu\n"), &err);
-	ck_assert_str_eq(conf.labels, "price=1 region=us");
-	ck_assert_has(warning.text, "'region=eu' is ignored");
+	ck_assert_str_eq(conf.labels, "price=1 region=us region=eu");
+	ck_assert_has(warning.text, "'region=eu' is a second region");
 	ck_assert_ok(parse("[node]\nobservers = n1\xa0n2 n3\n"), &err);
 	ck_assert_str_eq(conf.observers, "n1?n2 n3");
 	ck_assert_has(warning.text, "no-break space");
