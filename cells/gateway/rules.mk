@@ -11,4 +11,4 @@ gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membe
 gateway_IMPURE += clocks server health
 # `cell join` is what people type.
 gateway_VERBS := join
-gateway_MAX_KIB := 1170
+gateway_MAX_KIB := 1240

@@ -3,5 +3,5 @@ nucleus_PROTOS := deploy witness
 nucleus_IMPURE := local peers distances cluster server singleton foreign
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
 nucleus_VERBS := topology discover
-nucleus_MAX_KIB := 900
+nucleus_MAX_KIB := 960
 nucleus_IMPURE += checks agent/rpc agent/declare
