@@ -9,11 +9,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-avro check-influx check-train check-chain
-HEAVY_CHECKS += check-market
-HEAVY_CHECKS += check-bft
-HEAVY_CHECKS += check-place
-HEAVY_CHECKS += check-ml check-ai
-HEAVY_CHECKS += check-payment
+HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 

@@ -9,14 +9,18 @@ teardown() { replicas_stop; }
 complains() { [[ $(mesh_on "$1" cell health "${@:3}") == *"$2"* ]]; }
 lacks_us() {
 	local said
-	! said=$("$@" 2>&1) && [[ $said == *"region 'us' are not restored"* ]]
+	if said=$("$@" 2>&1); then
+		return 1
+	fi
+	[[ $said == *"region 'us' are not restored"* ]]
 }
 has_tried() { [ "$(cell backup --schedule --json | jq .last)" != null ]; }
 
 # An election may fail the first backup, and the next would come ten minutes later.
 schedule_works() {
-	cell -q backup --mesh --every 1d backups && until_so 120 has_tried &&
-		[ "$(cell backup --schedule --json | jq .failure)" = null ]
+	cell -q backup --mesh --every 1d backups || return
+	until_so 120 has_tried || return
+	[ "$(cell backup --schedule --json | jq .failure)" = null ]
 }
 
 @test "a mesh's backup has the rows of its own region, and new servers get them" {
