@@ -273,7 +273,7 @@ check-patroni: everything $(TEST_TOOLS)
 # TRANSFERS and CASES change the size.
 ETH_TOOLS ?= $(abspath $(O))/eth
 CHAIN_STORIES := tests/real/chain*.bats
-check-chain: everything $(TEST_TOOLS)
+check-chain: everything $(TEST_TOOLS) $(O)/lib/cells/chain.a
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@[ -x $(ETH_TOOLS)/node_modules/.bin/solcjs ] || \
 		npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ETH_TOOLS) \
