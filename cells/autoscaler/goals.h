@@ -23,7 +23,7 @@ struct locality {
 /* Never NULL. REVISION may be. */
 const struct deploy_goals *goals_of(const struct deploy_revision *revision);
 
-/* Those of the revision that WANTED runs, or rolls out. */
+/* The goals of the revision that WANTED runs, or rolls out. */
 const struct deploy_goals *goals_wanted(const struct deploy_deployment *wanted);
 
 /* Whether GOALS have a say in the choice of nodes. A budget alone has none. */

@@ -1,4 +1,4 @@
-/* What the files of this folder share. MAP has the shards of the request's table. */
+/* The files of this folder share these. MAP has the shards of the request's table. */
 #pragma once
 
 #include "shards.h"

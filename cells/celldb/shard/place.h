@@ -45,7 +45,7 @@ const char *shard_home(const struct shard_map *map, uint32_t shard);
 const char *shard_name(const struct shard_map *map, uint32_t shard,
 		       char out[static SHARD_NAME_SIZE]);
 
-/* Those of ALL shards that a table uses. */
+/* The shards that a table uses, out of ALL. */
 struct shard_map shard_map_of_table(const struct shard_map *all, bool has_home);
 
 /*
