@@ -2,14 +2,8 @@
 #include "state.h"
 
 #include <cell/internal/erase.h>
+#include <cell/internal/owner.h>
 #include <cell/test_node.h>
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 static int trouble_add(struct analytics *analytics, struct cell_call *call, const char *group,
 		       struct analytics_counts *out)

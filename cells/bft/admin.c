@@ -8,6 +8,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/owner.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <limits.h>
@@ -17,14 +18,6 @@
 #define CLOCK_TOLERANCE_S 60
 /* The others keep their connection to a validator without power for two minutes. */
 #define TAKEOVER_PATIENCE_MS 150000
-
-static int owner_check(struct cell_call *call)
-{
-	if (!cell_call_peer(call)->is_owner)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only the node's owner may do this");
-	return 0;
-}
 
 static int ledger_check(const struct bft *bft, struct cell_call *call)
 {

@@ -9,6 +9,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/owner.h>
 #include <cell/internal/text.h>
 
 static int on_verify(struct cell_call *call, void *self)

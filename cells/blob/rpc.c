@@ -5,6 +5,7 @@
 #include "repair.h"
 #include "s3/s3.h"
 
+#include <cell/internal/owner.h>
 #include <string.h>
 
 static int on_declare(struct cell_call *call, void *self, const struct blob_bucket *in)
@@ -146,13 +147,6 @@ static int on_delete(struct cell_call *call, void *self, const struct blob_key *
 }
 
 /* ---- for the owner ---- */
-
-int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 static int on_buckets(struct cell_call *call, void *self, struct blob_bucket_list *out)
 {

@@ -59,9 +59,6 @@ extern const struct cell_kit blob_kit;
 extern const struct blob_handlers blob_rpc;
 extern const struct blob_peer_handlers blob_peer_rpc;
 
-/* 0 if the caller of the handler CALL is the node's owner. */
-int owner_check(struct cell_call *call);
-
 int blob_backup_serve(struct cell_call *call, struct blob *blob);
 int blob_checks_serve(struct cell_call *call, struct blob *blob);
 int blob_erase_serve(struct cell_call *call, struct blob *blob);

@@ -5,6 +5,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/holder.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/owner.h>
 
 #define WAIT_MAX_MS 1000
 #define LIFE_MAX_MS (UINT64_C(1000) * 86400 * 366 * 2)
@@ -14,13 +15,6 @@
 static bool is_remote(const struct cache *cache, const struct cell_call *call)
 {
 	return strcmp(cell_call_peer(call)->node, cell_call_peer(cache->root)->node) != 0;
-}
-
-static int need_owner(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
 }
 
 /*
@@ -332,7 +326,7 @@ static int invalidate(struct cell_call *call, void *self, const struct cache_tag
 	const char *name = *in->cell ? in->cell : caller_name(cache, call, in->program);
 	uint64_t cell;
 
-	if (!name || ((*in->cell || in->is_for_all) && need_owner(call) < 0))
+	if (!name || ((*in->cell || in->is_for_all) && owner_check(call) < 0))
 		return cell_error(call)->code;
 	cell = in->is_for_all ? 0 : scope_id(name);
 	for (size_t i = 0; i < in->n_names; i++) {
@@ -362,7 +356,7 @@ static int describe(struct cell_call *call, void *self, struct cache_status *out
 	struct cache *cache = self;
 	struct cache_usage *cells;
 
-	if (strcmp(cell_call_peer(call)->cell, "telemetry") != 0 && need_owner(call) < 0)
+	if (strcmp(cell_call_peer(call)->cell, "telemetry") != 0 && owner_check(call) < 0)
 		return CELL_PERMISSION_DENIED;
 	if (cell_call_peer(call)->is_owner)
 		redis_describe(cache->redis, call, out);

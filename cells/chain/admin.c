@@ -4,14 +4,7 @@
 #include "state.h"
 
 #include <cell/internal/erase.h>
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "only the node's owner may manage accounts");
-}
+#include <cell/internal/owner.h>
 
 static int admin_open(struct chains *all, struct cell_call *call)
 {

@@ -4,14 +4,8 @@
 #include "route.h"
 
 #include <cell/internal/erase.h>
+#include <cell/internal/owner.h>
 #include <cell/internal/text.h>
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 struct listing {
 	const struct collab *collab;

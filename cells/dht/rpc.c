@@ -8,14 +8,7 @@
 
 #include <cell/internal/address.h>
 #include <cell/internal/memory.h>
-
-static int owner_only(struct cell_call *call)
-{
-	return cell_call_peer(call)->is_owner
-		       ? 0
-		       : cell_refuse(call, CELL_PERMISSION_DENIED,
-				     "only the node's owner may do that");
-}
+#include <cell/internal/owner.h>
 
 static const char *address_copy(struct cell_call *call, const struct endpoint *at)
 {
@@ -69,7 +62,7 @@ static int bootstrap(struct cell_call *call, void *self,
 {
 	struct conf_seeds addresses = { 0 };
 	struct endpoint listen;
-	int err = owner_only(call);
+	int err = owner_check(call);
 
 	if (!err && in->n_addresses > CONF_BOOTSTRAP_MAX)
 		err = cell_refuse(call, CELL_INVALID_ARGUMENT, "%zu addresses, limit %d",
@@ -85,7 +78,7 @@ static int bootstrap(struct cell_call *call, void *self,
 
 static int leave(struct cell_call *call, void *self, struct dht_dht_stats *out)
 {
-	int err = owner_only(call);
+	int err = owner_check(call);
 
 	err = err ? err : membership_leave(self, call);
 	return err ? err : stats(call, self, out);
@@ -106,7 +99,7 @@ static int ping(struct cell_call *call, void *self, const struct dht_ping_reques
 {
 	struct kad_contact contact = { 0 };
 	struct dht *dht = self;
-	int err = owner_only(call);
+	int err = owner_check(call);
 
 	err = err ? err
 		  : endpoint_parse_peer(&contact.at, in->address, cell_error_slot(call));

@@ -2,16 +2,10 @@
 #include "state.h"
 
 #include <cell/internal/erase.h>
+#include <cell/internal/owner.h>
 #include <cell/test_node.h>
 
 #define PROBE_MS 5000
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 static int get_server(struct cell_call *call, void *, struct influx_server *out)
 {

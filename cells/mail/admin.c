@@ -6,16 +6,10 @@
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/erase.h>
+#include <cell/internal/owner.h>
 #include <cell/test_node.h>
 
 #define LIST_DEFAULT 100
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 /* ---- finding ---- */
 

@@ -10,15 +10,9 @@
 
 #include <cell/internal/identity.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/owner.h>
 
 #define LIST_DEFAULT 100
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 int owner_begin(struct market *market, struct cell_call *call)
 {

@@ -3,13 +3,7 @@
 #include "state.h"
 
 #include <cell/internal/erase.h>
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
+#include <cell/internal/owner.h>
 
 static int list(struct cell_call *call, void *self, const struct payment_query *in,
 		struct payment_listing *out)

@@ -16,6 +16,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/owner.h>
 #include <cell/internal/release.h>
 #include <cell/personal_message.h>
 #include <cell/test_node.h>
@@ -52,13 +53,6 @@ int rpc_topic(struct stream *self, struct cell_call *call, const char *name,
 		return 0;
 	return cell_refuse(call, CELL_NOT_FOUND,
 			   "there is no topic '%.128s'; see: cell stream topics", name);
-}
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
 }
 
 int rpc_check_test(struct cell_call *call)

@@ -4,6 +4,7 @@
 #include "../names.h"
 #include "../peers.h"
 
+#include <cell/internal/owner.h>
 #include <string.h>
 
 struct change {

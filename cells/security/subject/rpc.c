@@ -11,18 +11,12 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/owner.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trail.h>
 #include <sys/param.h>
 
 #define PIECE_BYTES (64 << 10)
-
-static int owner_check(struct cell_call *call)
-{
-	if (cell_call_peer(call)->is_owner)
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
-}
 
 static int rights_check(struct cell_call *call, const struct subjects *subjects,
 			const struct ops_subject *subject)
