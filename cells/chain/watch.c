@@ -3,11 +3,7 @@
 #include "state.h"
 
 #include <cell/extend.h>
-#include <cell/internal/node.h>
-#include <cell/internal/path.h>
-#include <cell/internal/state.h>
-#include <limits.h>
-#include <stdio.h>
+#include <cell/internal/deployed_mark.h>
 
 #define PAUSE_MS 1000
 
@@ -104,34 +100,20 @@ static int tasks_start(struct chains *all)
 	return err;
 }
 
-static const char *mark_path(char path[static PATH_MAX])
-{
-	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder());
-	return path;
-}
-
 int watch_resume(struct chains *all)
 {
-	char path[PATH_MAX];
-
-	return path_exists(mark_path(path)) ? tasks_start(all) : 0;
+	return deployed_mark_exists() ? tasks_start(all) : 0;
 }
 
 int watch_open(struct chains *all, struct cell_call *call)
 {
-	char path[PATH_MAX];
-	int err;
-
 	/* Steps and outboxes try again after this status. */
 	if (store_open(&all->store, call) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "chain has no tables");
 	if (all->is_started)
 		return 0;
-	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
-	if (err)
-		return path_fail(cell_error_slot(call), err, "write", path);
-	return tasks_start(all);
+	return deployed_mark_put(cell_error_slot(call)) ?: tasks_start(all);
 }
 
 int watch_open_existing(struct chains *all, struct cell_call *call)

@@ -2,12 +2,9 @@
 #include "mailer.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/backoff.h>
-#include <cell/internal/node.h>
-#include <cell/internal/path.h>
-#include <cell/internal/state.h>
-#include <limits.h>
-#include <stdio.h>
+#include <cell/internal/deployed_mark.h>
 
 #define PAUSE_FIRST_MS 100
 #define PAUSE_MAX_MS   3000
@@ -144,22 +141,13 @@ static int tasks_start(struct mailer *mailer)
 	return 0;
 }
 
-static const char *mark_path(char path[static PATH_MAX])
-{
-	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder());
-	return path;
-}
-
 int queue_resume(struct mailer *mailer)
 {
-	char path[PATH_MAX];
-
-	return path_exists(mark_path(path)) ? tasks_start(mailer) : 0;
+	return deployed_mark_exists() ? tasks_start(mailer) : 0;
 }
 
 int queue_open(struct mailer *mailer, struct cell_call *call)
 {
-	char path[PATH_MAX];
 	int err = store_open(&mailer->store, call);
 
 	/* An outbox keeps trying after this status. */
@@ -168,10 +156,7 @@ int queue_open(struct mailer *mailer, struct cell_call *call)
 				 "mail has no tables");
 	if (mailer->is_started)
 		return 0;
-	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
-	if (err)
-		return path_fail(cell_error_slot(call), err, "write", path);
-	return tasks_start(mailer);
+	return deployed_mark_put(cell_error_slot(call)) ?: tasks_start(mailer);
 }
 
 int queue_open_existing(struct mailer *mailer, struct cell_call *call)

@@ -9,15 +9,11 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
-#include <cell/internal/node.h>
-#include <cell/internal/path.h>
-#include <cell/internal/state.h>
 #include <dht.cell.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
 
 #define PAUSE_FIRST_MS 1000
 #define PAUSE_MAX_MS   8000
@@ -249,30 +245,16 @@ static int tasks_start(struct market *market)
 	return err;
 }
 
-static const char *mark_path(char path[static PATH_MAX])
-{
-	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder());
-	return path;
-}
-
 int market_resume(struct market *market)
 {
-	char path[PATH_MAX];
-
-	return path_exists(mark_path(path)) ? tasks_start(market) : 0;
+	return deployed_mark_exists() ? tasks_start(market) : 0;
 }
 
 int market_enable(struct market *market, struct cell_call *call)
 {
-	char path[PATH_MAX];
-	int err;
-
 	if (market->is_enabled)
 		return 0;
-	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
-	if (err)
-		return path_fail(cell_error_slot(call), err, "write", path);
-	return tasks_start(market);
+	return deployed_mark_put(cell_error_slot(call)) ?: tasks_start(market);
 }
 
 int market_open(struct market *market, struct cell_call *call)

@@ -1,11 +1,7 @@
 #include "trainer.h"
 
-#include <cell/internal/node.h>
-#include <cell/internal/path.h>
-#include <cell/internal/state.h>
-#include <limits.h>
-#include <stdio.h>
-#include <unistd.h>
+#include <cell/extend.h>
+#include <cell/internal/deployed_mark.h>
 
 /* Another node may mend the trouble. Without one, the task sleeps. */
 #define POLL_MS 2000
@@ -61,30 +57,17 @@ static void health_task(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-static const char *mark_path(char path[static PATH_MAX])
-{
-	(void)snprintf(path, PATH_MAX, "%s/" CELL_DEPLOYED_FILE, cell_state_folder() ?: ".");
-	return path;
-}
-
 int health_resume(struct trainer *trainer, struct cell_call *call)
 {
-	char path[PATH_MAX];
-
-	trainer->is_active = access(mark_path(path), F_OK) == 0;
+	trainer->is_active = deployed_mark_exists();
 	return trainer->is_active ? cell_spawn_task(call, health_task, trainer) : 0;
 }
 
 int health_activate(struct trainer *trainer, struct cell_call *call)
 {
-	char path[PATH_MAX];
-	int err;
-
 	cell_event_set(&trainer->health_changed);
 	if (trainer->is_active)
 		return 0;
-	err = path_put(mark_path(path), "", 0, 0600, PUT_SYNC_NAME);
-	if (err)
-		return path_fail(cell_error_slot(call), err, "write", path);
-	return health_resume(trainer, trainer->root);
+	return deployed_mark_put(cell_error_slot(call))
+		       ?: health_resume(trainer, trainer->root);
 }
