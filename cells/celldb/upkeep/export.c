@@ -4,7 +4,8 @@
  *	1. Each database stops preparing, and waits for the decisions of what it has prepared.
  *	   They do so in the order in which transactions prepare, so nobody waits in a circle.
  *	2. Each takes a snapshot. No transaction over several of them is under way now.
- *	3. All prepare again. If one has done so on its own, the backup begins again.
+ *	3. All prepare again. The backup begins again if one has done so on its own, or if a
+ *	   table has moved.
  *	4. The snapshots are sent, one after the other.
  *
  * A snapshot is the first item of a stream, and lasts as long as that. So the streams nest:
@@ -19,6 +20,7 @@
 #include "../shard/home_steps.h"
 #include "../shard/homes.h"
 #include "archive.h"
+#include "inventory.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -32,11 +34,14 @@
 #define DRAIN_MS 3000
 #define PAUSE_MS 2
 #define TRIES    3
+#define RETRY_MS 200
 
 struct export
 {
+	struct celldb *celldb;
 	struct cell_call *call;
 	struct celldb_chunk_sink *out;
+	struct inventory inventory; /* from before step 1 */
 	struct site *sites;
 	size_t n_sites;
 	struct upkeep_dump_request request;
@@ -174,6 +179,17 @@ static int release(struct export *export, int status)
 	return status;
 }
 
+/* Step 3. If it returns 0, the snapshots may be sent. */
+static int snapshots_accept(struct export *export)
+{
+	const int r =
+		release(export, migration_last(export, &(struct shard_state){ 0 }))
+			?: inventory_check(export->celldb, export->call, &export->inventory);
+
+	export->has_begun = r == 0;
+	return r;
+}
+
 /* ---- steps 2 and 4 ---- */
 
 struct part {
@@ -270,8 +286,7 @@ static int parts_send(struct export *export, size_t n)
 			r = state_send(export);
 		return r;
 	}
-	r = release(export, migration_last(export, &(struct shard_state){ 0 }));
-	export->has_begun = r == 0;
+	r = snapshots_accept(export);
 	if (r)
 		return r;
 	return file_begin(export, false) ?: file_begin(export, true);
@@ -279,20 +294,11 @@ static int parts_send(struct export *export, size_t n)
 
 static int archive_send(struct export *export)
 {
-	int r = CELL_ABORTED;
+	int r = migration_last(export, &export->state) ?: hold(export);
 
-	for (int i = 0; i < TRIES && r == CELL_ABORTED && !export->has_begun; i++) {
-		randombytes_buf(&export->id, sizeof export->id);
-		r = migration_last(export, &export->state);
-		if (r == 0)
-			r = hold(export);
-		if (r == 0)
-			r = parts_send(export, export->n_sites);
-		r = release(export, r);
-	}
-	if (r)
-		return r;
-	return file_end(export, false);
+	if (r == 0)
+		r = parts_send(export, export->n_sites);
+	return release(export, r) ?: file_end(export, false);
 }
 
 /* ---- only local tables: the backup is their store ---- */
@@ -302,8 +308,9 @@ static int store_take(struct sink *sink, const void *item)
 {
 	struct export *export = cell_container_of(sink, struct part, sink)->export;
 	const struct cell_bytes *bytes = item;
+	const int r = export->has_begun ? 0 : snapshots_accept(export);
 
-	return release(export, 0) ?: bytes_send(export, false, bytes->at, bytes->len);
+	return r ?: bytes_send(export, false, bytes->at, bytes->len);
 }
 
 static int head_take(struct sink *sink, const void *item)
@@ -315,10 +322,8 @@ static int store_send(struct export *export)
 {
 	struct part store = { .sink = { .send = store_take }, .export = export },
 		    head = { .sink = { .send = head_take }, .export = export };
-	int r;
+	int r = hold(export);
 
-	randombytes_buf(&export->id, sizeof export->id);
-	r = hold(export);
 	if (r == 0)
 		r = backup_stream(export->sites->db, export->call, &store.sink);
 	r = release(export, r);
@@ -343,29 +348,48 @@ static int is_saved(struct celldb *celldb, struct cell_call *call, enum export_k
 	return 1;
 }
 
+static int sites_choose(struct export *export, enum export_kind kind)
+{
+	struct cell_call *call = export->call;
+	const struct site *sites;
+	size_t n = 0;
+	int r = homes_check_moved(export->celldb->modes.shards, call)
+			?: sites_list(export->celldb, call, &sites, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = is_saved(export->celldb, call, kind, &sites[i]);
+		if (r > 0)
+			r = cell_append(call, export->n_sites, export->sites, sites[i]);
+	}
+	return r;
+}
+
+static int export_try(struct export *export, enum export_kind kind)
+{
+	int r = inventory_take(export->celldb, export->call, kind == EXPORT_OWN,
+			       &export->inventory)
+			?: sites_choose(export, kind);
+
+	if (r)
+		return r;
+	randombytes_buf(&export->id, sizeof export->id);
+	r = export->n_sites == 1 ? store_send(export) : archive_send(export);
+	return r ?: file_end(export, true);
+}
+
 int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out)
 {
-	struct export export = { .call = call,
-				 .out = out,
-				 .request.keys = kind != EXPORT_TABLES };
-	const struct site *sites;
-	size_t n = 0;
-	int r = homes_check_moved(celldb->modes.shards, call)
-			?: sites_list(celldb, call, &sites, &n);
+	for (int n_tries = 1;; n_tries++) {
+		struct export export = { .celldb = celldb,
+					 .call = call,
+					 .out = out,
+					 .request.keys = kind != EXPORT_TABLES };
+		const int r = export_try(&export, kind);
 
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		r = is_saved(celldb, call, kind, &sites[i]);
-		if (r > 0)
-			r = cell_append(call, export.n_sites, export.sites, sites[i]);
+		if (r != CELL_ABORTED || export.has_begun || n_tries == TRIES)
+			return r;
+		if (cell_sleep_ms(call, RETRY_MS) < 0)
+			return r;
 	}
-	if (r == 0) {
-		if (export.n_sites == 1)
-			r = store_send(&export);
-		else
-			r = archive_send(&export);
-	}
-	if (r)
-		return r;
-	return file_end(&export, true);
 }
