@@ -6,6 +6,7 @@
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #define CODE_REVERTED     3
 #define MESSAGE_BYTES_MAX 160
@@ -13,6 +14,8 @@
 #define BLOOM_BYTES       256
 #define TOPICS_MAX        4
 #define SECRET_BYTES_MIN  8
+/* The search for a rare address compares so many logs with each other. */
+#define SAMPLE_LOGS 256
 
 #define TOPIC_TRANSFER "0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef"
 #define TOPIC_APPROVAL "0x8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925"
@@ -341,4 +344,28 @@ struct contract_log answer_log(struct answer *answer, const json_t *log)
 		.address = answer_hex(answer, log, "address", ADDRESS_BYTES),
 		.block_hash = answer_hex(answer, log, "blockHash", HASH_BYTES),
 	};
+}
+
+const char *answer_rarest_address(struct answer *answer)
+{
+	const size_t n = MIN(json_array_size(answer->result), SAMPLE_LOGS);
+	const json_t *rarest = NULL;
+	size_t fewest = SIZE_MAX;
+
+	for (size_t i = 0; i < n; i++) {
+		const json_t *log = json_array_get(answer->result, i);
+		const json_t *address = json_object_get(log, "address");
+		size_t n_same = 0;
+
+		for (size_t k = 0; k < n; k++)
+			if (json_equal(address,
+				       json_object_get(json_array_get(answer->result, k),
+						       "address")))
+				n_same++;
+		if (n_same < fewest) {
+			fewest = n_same;
+			rarest = log;
+		}
+	}
+	return rarest ? answer_hex(answer, rarest, "address", ADDRESS_BYTES) : NULL;
 }

@@ -71,3 +71,5 @@ struct sighting answer_sighting(struct answer *answer, const json_t *transaction
 struct sighting answer_search(struct answer *answer, const char *sender, uint64_t nonce);
 struct outcome answer_outcome(struct answer *answer);
 struct contract_log answer_log(struct answer *answer, const json_t *log);
+/* The contract with the fewest of the result's logs, or NULL without logs. */
+const char *answer_rarest_address(struct answer *answer);

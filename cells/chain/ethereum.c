@@ -6,6 +6,7 @@
 #include <cell/internal/fetch.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #define REQUEST_MS      10000
 #define REPLY_BYTES_MAX (15 << 20)
@@ -336,6 +337,21 @@ int ethereum_get_outcome(struct server *server, const char *hash, struct outcome
 	return checked(server, &answer);
 }
 
+/* ---- logs ---- */
+
+int ethereum_find_witness(struct server *server, uint64_t block, const char **ret_address)
+{
+	cell_cleanup(answer_deinit) struct answer answer = { 0 };
+	const int err = ask(server, &answer, "eth_getLogs",
+			    json_pack("[{so so}]", "fromBlock", block_name(block), "toBlock",
+				      block_name(block)));
+
+	if (err)
+		return err;
+	*ret_address = answer_rarest_address(&answer);
+	return checked(server, &answer);
+}
+
 static int logs_ask(struct server *server, json_t *params, struct log_range *range)
 {
 	cell_cleanup(answer_deinit) struct answer answer = { 0 };
@@ -349,21 +365,24 @@ static int logs_ask(struct server *server, json_t *params, struct log_range *ran
 		const struct contract_log log =
 			answer_log(&answer, json_array_get(answer.result, i));
 
-		if (strcmp(log.address, range->address) != 0)
-			answer.bad = "address";
 		if (log.event.block < range->first || log.event.block > range->last)
 			answer.bad = "blockNumber";
-		err = cell_append(server->call, range->n_logs, range->logs, log);
+		range->unproven = MAX(range->unproven, log.event.block + 1);
+		if (strcmp(log.address, range->address) == 0)
+			err = cell_append(server->call, range->n_logs, range->logs, log);
+		else if (!range->witness || strcmp(log.address, range->witness) != 0)
+			answer.bad = "address";
 	}
 	return err ?: checked(server, &answer);
 }
 
 int ethereum_get_logs(struct server *server, struct log_range *range)
 {
+	range->unproven = range->first;
 	return logs_ask(server,
-			json_pack("[{ss so so}]", "address", range->address, "fromBlock",
-				  block_name(range->first), "toBlock",
-				  block_name(range->last)),
+			json_pack("[{s[s s*] so so}]", "address", range->address,
+				  range->witness, "fromBlock", block_name(range->first),
+				  "toBlock", block_name(range->last)),
 			range);
 }
 

@@ -55,12 +55,16 @@ int ethereum_get_outcome(struct server *server, const char *hash,
 
 struct log_range {
 	const char *address;
+	const char *witness;  /* NULL, or a contract whose logs only move `unproven` */
 	uint64_t first, last; /* blocks */
+	uint64_t unproven;    /* the first block after all logs of the answer */
 	size_t n_logs;
 	const struct contract_log *logs;
 };
 
-/* Fill in the logs of RANGE. */
+/* The contract with the fewest logs in BLOCK, or NULL if there is no log. */
+int ethereum_find_witness(struct server *server, uint64_t block, const char **ret_address);
+/* Fill in the logs of RANGE, and `unproven`. */
 int ethereum_get_logs(struct server *server, struct log_range *range);
 /* Append those of one block, by its hash. A server that lacks it must fail, by EIP-234. */
 int ethereum_add_logs(struct server *server, uint64_t number, struct log_range *range);

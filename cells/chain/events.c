@@ -15,9 +15,8 @@
 #define RETENTION_MS (30 * UINT64_C(86400000))
 /* A commit has so many logs, and the rest of their last block. */
 #define COMMIT_LOGS 100
-/* So many of the newest confirmed blocks are checked one by one; so many in one round. */
-#define RECENT_BLOCKS 256
-#define RECENT_SPAN   32
+/* A round checks at most so many blocks one by one. */
+#define HEADERS_MAX 32
 
 int events_declare(struct cell_call *call, const char *topic)
 {
@@ -82,19 +81,37 @@ static int range_commit(struct round *round, struct chain_contract *contract,
 	return err;
 }
 
-/* A provider may split a batch over its servers. So only a log proves that the server had a
- * block. */
-static int range_complete(struct round *round, struct log_range *range)
+/*
+ * Ask again for the logs of RANGE, together with those of a witness: any contract that has a
+ * log in the last block. It saves a header for each block. If it fails, RANGE stays as it is.
+ */
+static void range_ask_with_witness(struct server *server, struct log_range *range)
 {
-	uint64_t next =
-		MAX(range->first, round->confirmed - MIN(round->confirmed, RECENT_BLOCKS));
+	struct log_range again = { .address = range->address,
+				   .first = range->first,
+				   .last = range->last };
+
+	if (ethereum_find_witness(server, range->last, &again.witness) < 0 || !again.witness)
+		return;
+	if (strcmp(again.witness, range->address) == 0)
+		again.witness = NULL;
+	if (ethereum_get_logs(server, &again) == 0 && again.unproven > range->unproven)
+		*range = again;
+}
+
+/*
+ * A provider may split a batch over its servers, and one of those may lag. So only a log
+ * proves that the server had a block. The blocks after the last log are checked one by one.
+ */
+static int range_complete(struct server *server, struct log_range *range)
+{
 	int err = 0;
 
-	for (size_t i = 0; i < range->n_logs; i++)
-		next = MAX(next, range->logs[i].event.block + 1);
-	range->last = MIN(range->last, next + RECENT_SPAN - 1);
-	for (; !err && next <= range->last; next++)
-		err = ethereum_add_logs(&round->server, next, range);
+	if (range->unproven + HEADERS_MAX <= range->last)
+		range_ask_with_witness(server, range);
+	range->last = MIN(range->last, range->unproven + HEADERS_MAX - 1);
+	for (uint64_t block = range->unproven; !err && block <= range->last; block++)
+		err = ethereum_add_logs(server, block, range);
 	return err;
 }
 
@@ -114,7 +131,7 @@ static int range_read(struct round *round, struct log_range *range)
 	err = ethereum_get_logs(&round->server, range);
 	round->server.required = NULL;
 	if (!err)
-		err = range_complete(round, range);
+		err = range_complete(&round->server, range);
 	if (err)
 		*span = (range->last - range->first) / 2 + 1;
 	else

@@ -36,6 +36,7 @@ purse() { cell call --timeout 2m purse "$1" "{\"reference\": \"$2\", \"amount\":
 # queue FIRST [LAST]: a transfer of each amount, which is also its reference
 queue() { cell call purse pay_all "{\"amount\": $1, \"last\": ${2:-$1}}"; }
 heard() { cell db scan heard --json | jq -r .amount | sort -n | xargs; }
+next_block() { cell chain contracts --json | jq -r '.. | .next_block? // empty'; }
 n_asked() { grep -c "$1" "$faults/requests" || true; }
 has_asked() { [ "$(n_asked "$1")" -ge "$2" ]; }
 n_sent() { n_asked eth_sendRawTransaction; }
@@ -198,9 +199,29 @@ tables_restore() {
 	touch "$faults/split"
 	queue 1 3
 	until_so 60 prints 4 n_nonces pending
-	mine 50
+	cell -q disable chain
+	until_so 60 prints '' node_pids chain
+	mine 300
+	cell -q enable chain
+	until_so 60 cell chain accounts
 	until_so 60 prints '1 2 3' heard
 	[ "$(n_events)" = 3 ]
+}
+
+@test "the log of another contract proves many blocks at once, and is no event" {
+	queue 1
+	until_so 60 prints 2 n_nonces pending
+	cell -q disable chain
+	until_so 60 prints '' node_pids chain
+	mine 300
+	rpc eth_sendTransaction "{from: \"$stranger\", data: \"0x$(<"$BATS_FILE_TMPDIR/Token_sol_Token.bin")\"}"
+	mine 4
+	: >"$faults/requests"
+	cell -q enable chain
+	until_so 60 prints $(($(rpc eth_blockNumber) - 2)) next_block
+	[ "$(n_asked eth_getLogs)" = 3 ]
+	until_so 60 prints 1 heard
+	[ "$(n_events)" = 1 ]
 }
 
 @test "health reports a cell that lacks its grant" {
