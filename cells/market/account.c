@@ -1,6 +1,7 @@
 #include "account.h"
 
 #include "scan.h"
+#include "terms.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -87,6 +88,29 @@ int account_add(struct market *market, struct cell_call *call, const char *key,
 				    column, (int64_t)amount);
 }
 
+int account_subtract(struct market *market, struct cell_call *call, const char *key,
+		     const struct market_receipt_line *line)
+{
+	struct account account;
+	const int err = account_get(market, call, key, &account);
+
+	if (err)
+		return err;
+	if (line->is_sale) {
+		account.n_sold--;
+		account.sold -= line->credits;
+		account.sold_checksum -= receipt_checksum(line->receipt);
+		account.served -= MIN(account.served, line->credits);
+		account.received = 0;
+	} else {
+		account.n_bought--;
+		account.bought -= line->credits;
+		account.bought_checksum -= receipt_checksum(line->receipt);
+		account.paid = 0;
+	}
+	return cell_table_put(call, market->accounts, &account);
+}
+
 /* Returns whether it has changed ACCOUNT. */
 typedef bool change_fn(struct account *account, const void *value);
 
@@ -120,10 +144,18 @@ int account_reset_score(struct market *market, struct cell_call *call, const cha
 	return account_change(market, call, key, score_clear, NULL);
 }
 
+struct count {
+	const struct account *before, *after;
+};
+
 static bool payments_raise(struct account *account, const void *value)
 {
-	const struct account *counted = value;
+	const struct count *count = value;
+	const struct account *counted = count->after;
 
+	if (account->paid < count->before->paid ||
+	    account->received < count->before->received)
+		return false;
 	if (account->paid >= counted->paid && account->received >= counted->received)
 		return false;
 	account->paid = MAX(account->paid, counted->paid);
@@ -132,9 +164,11 @@ static bool payments_raise(struct account *account, const void *value)
 }
 
 int account_raise_payments(struct market *market, struct cell_call *call,
-			   const struct account *counted)
+			   const struct account *before, const struct account *counted)
 {
-	return account_change(market, call, counted->key, payments_raise, counted);
+	const struct count count = { .before = before, .after = counted };
+
+	return account_change(market, call, counted->key, payments_raise, &count);
 }
 
 static bool limit_set(struct account *account, const void *limit)

@@ -41,10 +41,16 @@ int account_create(struct market *market, struct cell_call *call, const char *ke
 /* Add to a column of an existing account. Concurrent additions do not conflict. */
 int account_add(struct market *market, struct cell_call *call, const char *key,
 		enum account_column column, uint64_t amount);
+/* In a transaction: take LINE out of the sums. The payments must then be counted anew. */
+int account_subtract(struct market *market, struct cell_call *call, const char *key,
+		     const struct market_receipt_line *line);
 int account_reset_score(struct market *market, struct cell_call *call, const char *key);
-/* Store `paid` and `received` of COUNTED, unless the stored ones are larger. */
+/*
+ * Store `paid` and `received` of COUNTED, unless the stored ones are larger. The count began
+ * at those of BEFORE, and is dropped if they were cleared since.
+ */
 int account_raise_payments(struct market *market, struct cell_call *call,
-			   const struct account *counted);
+			   const struct account *before, const struct account *counted);
 /* LIMIT is NULL for none. */
 int account_set_limit(struct market *market, struct cell_call *call, const char *key,
 		      const uint64_t *limit);

@@ -119,37 +119,61 @@ static int list_receipts(struct cell_call *call, void *market,
 	const char *key = NULL;
 	const int err = owner_begin(market, call) ?: key_of(call, in->name, &key);
 
-	return err
-		       ?: receipts_list(market,
-					cell_page(call, in->limit ?: LIST_DEFAULT, NULL,
-						  NULL),
-					key, out);
+	if (err)
+		return err;
+	return receipts_list(market, cell_page(call, in->limit ?: LIST_DEFAULT, NULL, NULL),
+			     key, out);
 }
 
-static int sync_with(struct cell_call *call, void *market, const struct market_selection *in,
-		     struct market_synced *out)
+static int books_mend(struct market *market, struct cell_call *call, const struct peer *peer,
+		      struct market_synced *out)
+{
+	struct market_totals ours, theirs;
+	int err = sync_compare(market, call, peer, &ours, &theirs);
+
+	if (err)
+		return err;
+	if (!totals_agree(&ours, &theirs))
+		err = sync_send(market, call, peer, &out->sent)
+			      ?: sync_fetch(market, call, peer, &out->fetched);
+	if (err || payments_agree(&ours, &theirs))
+		return err;
+	return settle_count(market, call, peer);
+}
+
+static int books_check(struct market *market, struct cell_call *call, const struct peer *peer)
 {
 	struct market_totals ours, theirs;
 	struct account account;
-	struct peer peer;
-	int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
+	const int err = sync_compare(market, call, peer, &ours, &theirs)
+				?: account_get(market, call, peer->key, &account);
 
-	if (!err)
-		err = sync_compare(market, call, &peer, &ours, &theirs);
-	if (!err && !totals_agree(&ours, &theirs))
-		err = sync_send(market, call, &peer, &out->sent)
-			      ?: sync_fetch(market, call, &peer, &out->fetched);
-	if (!err && !payments_agree(&ours, &theirs))
-		err = settle_count(market, call, &peer);
-	if (!err)
-		err = sync_compare(market, call, &peer, &ours, &theirs)
-			      ?: account_get(market, call, peer.key, &account);
 	if (err || !account.differs)
 		return err;
 	return cell_refuse(
 		call, CELL_ABORTED,
 		"the statements still differ; ask the owner of %s for its statement",
-		peer.name);
+		peer->name);
+}
+
+static int sync_with(struct cell_call *call, void *market, const struct market_selection *in,
+		     struct market_synced *out)
+{
+	struct peer peer;
+	const int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
+
+	if (err)
+		return err;
+	return books_mend(market, call, &peer, out) ?: books_check(market, call, &peer);
+}
+
+static int prune(struct cell_call *call, void *market, const struct market_selection *in,
+		 struct market_pruned *out)
+{
+	struct peer peer;
+	const int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
+
+	return err ?: sync_prune(market, call, &peer, out);
 }
 
 static int set_limit(struct cell_call *call, void *market, const struct market_debt_limit *in)
@@ -224,6 +248,7 @@ const struct market_admin_handlers market_for_owner = {
 	.get_statement = get_statement,
 	.list_receipts = list_receipts,
 	.sync = sync_with,
+	.prune = prune,
 	.settle = settle,
 	.set_limit = set_limit,
 	.list_scores = list_scores,

@@ -56,6 +56,11 @@ static const struct opts_command sync_verb = {
 	.summary = "exchange the receipts that one side has lost",
 	.arguments = one_mesh,
 };
+static const struct opts_command prune_verb = {
+	.name = "prune",
+	.summary = "remove the receipts of this mesh's earlier keys",
+	.arguments = one_mesh,
+};
 static const struct opts_command settle_verb = {
 	.name = "settle",
 	.summary = "pay a mesh for all purchases, on the ledger",
@@ -128,8 +133,8 @@ static const struct opts_command table = {
 	.commands =
 		(const struct opts_command *const[]){
 			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
-			&settle_verb, &limit_verb, &scores_verb, &forgive_verb, &budgets_verb,
-			&refill_verb, &storage_verb, &rent_out_verb, NULL },
+			&prune_verb, &settle_verb, &limit_verb, &scores_verb, &forgive_verb,
+			&budgets_verb, &refill_verb, &storage_verb, &rent_out_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -227,6 +232,15 @@ static int sync_with(struct command *command, const struct market_selection *mes
 				     &(struct show){ 0 });
 }
 
+static int prune(struct command *command, const struct market_selection *mesh)
+{
+	struct market_pruned reply;
+
+	return market_admin_prune(long_call(command), mesh, &reply)
+		       ?: show_reply(command, &market_pruned_type, &reply,
+				     &(struct show){ 0 });
+}
+
 static int settle(struct command *command, const struct market_selection *mesh)
 {
 	struct market_settlement reply;
@@ -288,6 +302,8 @@ static int act(struct command *command, const struct options *options)
 		return list(command, "ListReceipts", &named, &receipts);
 	if (verb == &sync_verb)
 		return sync_with(command, &named);
+	if (verb == &prune_verb)
+		return prune(command, &named);
 	if (verb == &settle_verb)
 		return settle(command, &named);
 	if (verb == &limit_verb)
@@ -320,7 +336,7 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(
 		&command,
-		"market.sync market.settle market.limit market.forgive market.refill market.rent-out",
+		"market.sync market.prune market.settle market.limit market.forgive market.refill market.rent-out",
 		argv);
 	return command_end(&command, act(&command, &options));
 }

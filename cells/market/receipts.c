@@ -100,6 +100,17 @@ static int row_decode(struct cell_call *call, const struct row *row,
 	return err;
 }
 
+/* In a transaction, whose commit would fail if it deleted a missing row. */
+static int pending_remove(struct cell_call *call, const struct cell_table *table,
+			  struct pending *pending)
+{
+	const int err = cell_table_get(call, table, 0, pending, pending);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: cell_table_delete(call, table, pending);
+}
+
 /* ---- adding ---- */
 
 /* In a transaction: the row, and the account's three sums. */
@@ -167,14 +178,11 @@ static int line_accept(struct market *market, struct cell_call *call, const char
 		       const struct market_receipt_line *line)
 {
 	struct pending pending = { .mesh = key, .id = line->terms->id };
-	int err = line_store(market, call, key, line);
+	const int err = line_store(market, call, key, line);
 
 	if (err || !line->is_sale)
 		return err;
-	err = cell_table_get(call, market->unsigned_sales, 0, &pending, &pending);
-	if (err == CELL_NOT_FOUND)
-		return 0;
-	return err ?: cell_table_delete(call, market->unsigned_sales, &pending);
+	return pending_remove(call, market->unsigned_sales, &pending);
 }
 
 int receipt_accept(struct market *market, struct cell_call *call, const struct peer *peer,
@@ -228,6 +236,53 @@ int receipts_list(struct market *market, struct cell_call *call, const char *key
 	return scan_end(&cursor, err);
 }
 
+/* ---- receipts of an earlier key ---- */
+
+bool receipt_has_own_key(const struct peer *peer, const struct market_receipt_line *line)
+{
+	const char *key = line->is_sale ? line->terms->seller : line->terms->buyer;
+
+	return strcmp(key, peer->own_key) == 0;
+}
+
+int receipt_check_own_key(struct cell_call *call, const struct peer *peer,
+			  const struct market_receipt_line *line)
+{
+	if (receipt_has_own_key(peer, line))
+		return 0;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"some receipts have an earlier key of this mesh; restore that key, or see cell-market(1) and run: cell market prune %s",
+		peer->name);
+}
+
+static int line_remove(struct market *market, struct cell_call *call, const char *key,
+		       const struct market_receipt_line *line)
+{
+	const struct row row = { .mesh = key,
+				 .id = line->terms->id,
+				 .is_sale = line->is_sale };
+	struct pending pending = { .mesh = key, .id = row.id };
+	const int err = cell_table_delete(call, market->receipts, &row)
+				?: account_subtract(market, call, key, line);
+
+	if (err || line->is_sale)
+		return err;
+	return pending_remove(call, market->unsent, &pending);
+}
+
+int receipt_remove(struct market *market, struct cell_call *call, const char *key,
+		   const struct market_receipt_line *line)
+{
+	struct cell_atomic atomic = cell_atomic_begin(call);
+	int err;
+
+	do
+		err = line_remove(market, call, key, line);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
 /* ---- the buyer's unsent receipts ---- */
 
 int receipt_send(struct market *market, struct cell_call *call, struct cell_call *to,
@@ -259,7 +314,9 @@ int unsent_flush(struct market *market, struct cell_call *call, const struct pee
 		err = cell_table_get(call, market->receipts, BY_ID, &row, &row)
 			      ?: row_decode(call, &row, &line);
 		if (!err)
-			err = receipt_send(market, call, to_peer(call, peer), line.receipt);
+			err = receipt_check_own_key(call, peer, &line)
+				      ?: receipt_send(market, call, to_peer(call, peer),
+						      line.receipt);
 	}
 	return scan_end(&cursor, err);
 }

@@ -19,6 +19,14 @@ int receipt_accept(struct market *market, struct cell_call *call, const struct p
 int receipts_list(struct market *market, struct cell_call *call, const char *key,
 		  struct market_receipt_list *ret_list);
 
+/* Whether LINE has this mesh's present key. If not, the check fails with advice. */
+bool receipt_has_own_key(const struct peer *peer, const struct market_receipt_line *line);
+int receipt_check_own_key(struct cell_call *call, const struct peer *peer,
+			  const struct market_receipt_line *line);
+/* Remove the stored LINE, also from the account. Not in a transaction. */
+int receipt_remove(struct market *market, struct cell_call *call, const char *key,
+		   const struct market_receipt_line *line);
+
 /* Give the seller one unsent RECEIPT, through the call TO. */
 int receipt_send(struct market *market, struct cell_call *call, struct cell_call *to,
 		 const struct market_receipt *receipt);

@@ -77,20 +77,21 @@ static int payments_count(struct market *market, struct cell_call *call,
 {
 	const struct parties selling = { .seller = peer->own_key, .buyer = peer->key };
 	const char *us = members->ours.name;
-	struct account account;
+	struct account before, account;
 	int err;
 
 	if (strcmp(members->ours.ledger, members->theirs.ledger) != 0)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"the two meshes are in different ledgers; compare `cell bft status`");
-	err = account_get(market, call, peer->key, &account);
+	err = account_get(market, call, peer->key, &before);
 	if (err)
 		return err;
+	account = before;
 	err = payments_follow(call, buying_from(peer), us, NULL, &account.paid)
 		      ?: payments_follow(call, selling, members->theirs.name, us,
 					 &account.received);
-	return err ?: account_raise_payments(market, call, &account);
+	return err ?: account_raise_payments(market, call, &before, &account);
 }
 
 int settle_answer(struct market *market, struct cell_call *call, const struct peer *peer,
@@ -150,7 +151,7 @@ static int debt_agree(struct market *market, struct cell_call *call, const struc
 	}
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,
-		"the statements differ, so nothing is paid; run `cell market sync %s`. A mesh with a new key first needs its old one: `cell restore --mesh-key BACKUP`",
+		"the statements differ, so nothing is paid; run `cell market sync %s`",
 		peer->name);
 }
 

@@ -93,24 +93,63 @@ int sync_fetch(struct market *market, struct cell_call *call, const struct peer 
 	return 0;
 }
 
-int sync_send(struct market *market, struct cell_call *call, const struct peer *peer,
-	      uint64_t *n)
+typedef int visit_fn(struct market *market, struct cell_call *call, const struct peer *peer,
+		     const struct market_receipt_line *line, void *userdata);
+
+/* Call VISIT for each of our receipts with PEER. It may remove that receipt. */
+static int receipts_visit(struct market *market, struct cell_call *call,
+			  const struct peer *peer, visit_fn *visit, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	char token[TOKEN_SIZE] = "";
 
 	do {
-		struct market_receipt_page page;
-		int err = sync_page(market, call, peer->key, token, &page);
+		struct market_receipt_list list;
+		const char *next = "";
+		int err = receipts_list(market, cell_page(call, PAGE_RECEIPTS, token, &next),
+					peer->key, &list);
 
-		for (size_t i = 0; !err && i < page.n_receipts; i++)
-			err = count_new(market_peer_submit(to_peer(call, peer),
-							   &page.receipts[i]),
-					n);
+		for (size_t i = 0; !err && i < list.n_receipts; i++)
+			err = visit(market, call, peer, &list.receipts[i], userdata);
 		if (err)
 			return err;
-		(void)snprintf(token, sizeof token, "%s", page.next);
+		(void)snprintf(token, sizeof token, "%s", next);
 		cell_rewind(call, mark);
 	} while (*token);
 	return 0;
+}
+
+static int line_send(struct market *, struct cell_call *call, const struct peer *peer,
+		     const struct market_receipt_line *line, void *n)
+{
+	return receipt_check_own_key(call, peer, line)
+		       ?: count_new(market_peer_submit(to_peer(call, peer), line->receipt),
+				    n);
+}
+
+int sync_send(struct market *market, struct cell_call *call, const struct peer *peer,
+	      uint64_t *n)
+{
+	return receipts_visit(market, call, peer, line_send, n);
+}
+
+static int line_prune(struct market *market, struct cell_call *call, const struct peer *peer,
+		      const struct market_receipt_line *line, void *userdata)
+{
+	struct market_pruned *pruned = userdata;
+
+	if (receipt_has_own_key(peer, line))
+		return 0;
+	pruned->receipts++;
+	if (line->is_sale)
+		pruned->sold += line->credits;
+	else
+		pruned->bought += line->credits;
+	return receipt_remove(market, call, peer->key, line);
+}
+
+int sync_prune(struct market *market, struct cell_call *call, const struct peer *peer,
+	       struct market_pruned *pruned)
+{
+	return receipts_visit(market, call, peer, line_prune, pruned);
 }

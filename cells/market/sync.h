@@ -21,3 +21,8 @@ int sync_fetch(struct market *market, struct cell_call *call, const struct peer 
 	       uint64_t *n);
 int sync_send(struct market *market, struct cell_call *call, const struct peer *peer,
 	      uint64_t *n);
+
+/* Remove the receipts with PEER that have another key of this mesh, and add them to PRUNED.
+ */
+int sync_prune(struct market *market, struct cell_call *call, const struct peer *peer,
+	       struct market_pruned *pruned);

@@ -63,10 +63,7 @@ is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements diffe
 	rm -r "${home[1]}/state/celldb"
 	mv old/celldb "${home[1]}/state"
 	mesh_again 1
-	until_so 60 mesh_on 1 cell call gateway DeleteKey
-	mesh_on 1 cell mesh create
-	mesh_on 1 cell mesh accept "${keys[2]}" as m2
-	mesh_on 2 cell mesh accept "$(mesh_on 1 cell mesh key)" as new
+	key_replace 1 2
 	until_so 60 is_refused
 	credits_are '[900,1100]'
 
@@ -75,5 +72,20 @@ is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements diffe
 	mesh_on 1 cell restore --mesh-key one.tar
 	until_so 60 mesh_on 1 cell market sync m2
 	[ "$(settle)" = 100 ]
+	until_so 60 credits_are '[800,1200]'
+}
+
+@test "a buyer that has lost its key for good pays for its new purchases" {
+	markets_start 2
+	ledger_found 1 2
+	stall_open 2 100
+	buys 1
+	[ "$(settle)" = 100 ]
+	key_replace 1 2
+	until_so 60 buys 1
+	is_refused
+	mesh_on 1 cell market prune m2
+	[ "$(settle)" = 100 ]
+	[ "$(settle)" = 0 ]
 	until_so 60 credits_are '[800,1200]'
 }

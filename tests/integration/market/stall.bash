@@ -48,3 +48,11 @@ buys() {
 
 # health_says I TEXT
 health_says() { [[ $(mesh_on "$1" cell health market --json | jq -r '.instances[].reason') == *"$2"* ]]; }
+
+# key_replace I J: mesh I gets a new key, which mesh J accepts as "new"
+key_replace() {
+	until_so 60 mesh_on "$1" cell call gateway DeleteKey
+	mesh_on "$1" cell mesh create
+	mesh_on "$1" cell mesh accept "${keys[$2]}" as "m$2"
+	mesh_on "$2" cell mesh accept "$(mesh_on "$1" cell mesh key)" as new
+}
