@@ -65,6 +65,28 @@ static void placement_add(struct plan *plan, const struct step *step)
 		 list_text(plan, next->labels, next->n_labels));
 }
 
+static const char *spread_text(struct plan *plan, const struct deploy_goals *goals)
+{
+	if (!goals || !goals->spread_count)
+		return NULL;
+	return command_text(plan->command, "%s, %u", goals->spread_label, goals->spread_count);
+}
+
+static const char *prefer_text(const struct deploy_goals *goals)
+{
+	return goals && goals->prefers_cost ? "cost" : NULL;
+}
+
+static void goals_add(struct plan *plan, const struct step *step)
+{
+	const struct deploy_goals *now = NULL, *next = step->version.policy.goals;
+
+	if (step->before)
+		now = revision_wanted(step->before)->policy->goals;
+	plan_add(plan, "spread", spread_text(plan, now), spread_text(plan, next));
+	plan_add(plan, "prefer", prefer_text(now), prefer_text(next));
+}
+
 /* The value in APPLICATION of the setting that LINE, "NAME=VALUE", is about; or NULL. */
 static const char *setting_find(const struct deploy_application *application,
 				const char *line)
@@ -179,6 +201,7 @@ static void step_add(struct plan *plan, const struct step *step)
 	plan_add(plan, "bundle", now, bundle_text(plan->command, step->version.bundle.hash));
 	count_add(plan, step);
 	placement_add(plan, step);
+	goals_add(plan, step);
 	application_add(plan, step);
 	declarations_add(plan, step);
 	rights_add(plan, step);

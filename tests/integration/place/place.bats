@@ -26,6 +26,8 @@ teardown() { mesh_stop; }
 	[[ $output == *'250ms for Add'*'prefer   cost'*"${name[1]}"*eu*low* ]]
 
 	build -DSPREAD
+	[ "$(cell deploy . --plan --json | jq -c '[.changes[] | select(.what | IN("spread", "prefer")) | .now, .next]')" = \
+		'[null,"region, 3","cost",null]' ]
 	run -0 cell deploy .
 	[[ $output == *'warning: shop: spread(region, 3) reaches only 1'* ]]
 	[ "$(explained '"\(.goals.prefers_cost) \(.nodes[0].count)"')" = 'false 3' ]
