@@ -692,6 +692,11 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	target_note(&target, options->mesh ? "the mesh" : saving.node.node, saving.tar.bytes);
+	if (command->opts.common.quiet && plan_other_region(saving.contents))
+		backup_warn(command,
+			    "the rows of the region '%s' are left out: each region needs a "
+			    "backup of its own; see db-home(7)",
+			    plan_other_region(saving.contents));
 	return contents_check(command, saving.contents,
 			      key_file_advice(saving.contents)
 				      ?: gap_advice(command, options));

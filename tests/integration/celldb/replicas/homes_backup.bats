@@ -48,6 +48,8 @@ schedule_works() {
 	[[ $output == *"lacks the rows of the region 'us'"* && $output != *"eu.tar' is whole"* ]]
 	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
 	[[ $output == *"region eu"* ]]
+	run -0 until_so 120 mesh_on 2 cell -q backup --mesh quiet.tar
+	[[ $output == *"warning: the rows of the region 'eu' are left out"* ]]
 	run -1 grep -q MARK-EU us.tar
 	until_so 60 mesh_on 2 cell health celldb
 	run ! complains 1 "' has no backup" --mesh --redundancy
