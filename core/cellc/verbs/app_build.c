@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/app_file.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <limits.h>
@@ -144,6 +145,21 @@ static int project_build(const struct app *app, const struct app_cell *cell,
 	return r;
 }
 
+/* A cell without a Makefile must bring its program. `cell run` reports a wrong manifest. */
+static int program_check(const struct app_cell *cell, struct command *command)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+
+	if (cell->project || cell_manifest_read(&manifest, cell->manifest, NULL) < 0)
+		return 0;
+	if (cell_manifest_is_hosted(manifest) || path_exists(manifest->program))
+		return 0;
+	return command_fail(
+		command, CELL_NOT_FOUND,
+		"%s has no Makefile, so nothing builds its program: add one as `cell new` does, or build %s yourself",
+		cell->name, manifest->program);
+}
+
 /* Cell's own rules start the cell, and may start a sanitized build of it. */
 static bool is_started_by_make(const struct app_cell *cell, struct cell_arena *arena)
 {
@@ -165,7 +181,7 @@ static int cell_start(const struct app *app, const struct app_cell *cell,
 	/* A deployed cell runs already, from its own copy. */
 	if (deployed_advice(cell->name, cell->home, app->arena))
 		return 0;
-	return step_run(run, ret_status, &command->error);
+	return program_check(cell, command) ?: step_run(run, ret_status, &command->error);
 }
 
 static int cells_build(const struct app *app, const struct app_build *how,

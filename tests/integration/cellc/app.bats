@@ -80,6 +80,11 @@ built() { sed -n 's/^cell [a-z]*: building //p' <<<"$output" | xargs; }
 
 	sed -i 's/price.cent/&s/' front/front.c
 	cell -q build clean
+	mv audit/Makefile saved
+	run -3 cell build
+	[[ $output == *'audit has no Makefile, so nothing builds its program'* ]]
+	mv saved audit/Makefile
+	cell -q build clean
 	[ ! -e front/build ]
 	cell -q down
 	cell -q build --frozen
