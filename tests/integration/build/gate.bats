@@ -26,7 +26,7 @@ small_tree() {
 	touch scripts/{install-deps,lint}.sh
 	cat >Makefile <<-'END'
 		list-checks: ; @printf 'make %s\n' a b c
-		everything check-layers check-docs: ; @:
+		everything collab check-layers check-docs: ; @:
 		test a b c: ; @echo $@ >>../ran; [ $@ != "$$BROKEN" ]
 	END
 	git init -q
