@@ -17,11 +17,13 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define READY_TIMEOUT_NS UINT64_C(120000000000)
-/* The answer to "are you well?" of a cell that has just said that it is ready. */
-#define HEALTH_TIMEOUT_MS 2000
+/* The wait for a ready instance's health follows --timeout. The node may be starting many. */
+#define HEALTH_MIN_MS 2000
+#define HEALTH_MAX_MS 20000
 /* While the node still names an instance that has ended. */
 #define TRIES_MAX    50
 #define TRY_PAUSE_MS 20
@@ -98,12 +100,13 @@ static void missing_note(struct command *command, const char *cell)
 }
 
 static int health_check(struct command *command, const struct core_instance_info *instance,
-			bool *ret_is_healthy)
+			uint64_t timeout_ms, bool *ret_is_healthy)
 {
+	const uint64_t wait_ms = MIN(MAX(timeout_ms, HEALTH_MIN_MS), HEALTH_MAX_MS);
 	struct cell_call *call = command_call(command);
 	struct ops_health_report report;
 	int err = ops_health(cell_within_ms(cell_to(call, instance->cell, instance->instance),
-					    HEALTH_TIMEOUT_MS),
+					    wait_ms),
 			     &report);
 
 	/* A program that speaks no OPS is as well as it says by being ready. */
@@ -186,7 +189,8 @@ static int instance_await(struct command *command, const struct options *o, cons
 			return err;
 		is_older =
 			instance->started_ms_ago > clock_ms(CLOCK_MONOTONIC) - began_ms + 1;
-		err = health_check(command, instance, ret_is_healthy);
+		err = health_check(command, instance, o->timeout_ns / 1000000,
+				   ret_is_healthy);
 		if (!is_older || tries == TRIES_MAX ||
 		    (err != CELL_UNAVAILABLE && err != CELL_NOT_FOUND))
 			return err;

@@ -115,3 +115,15 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	run cell doctor
 	[[ $output == *"node.conf:"*"labels: 'c=3:4' is ignored"* ]]
 }
+
+@test "cell run waits for the health of an instance that gets no CPU for a while" {
+	mesh_up 1
+	cell run greeter
+	pid=$(node_pids greeter)
+	kill -STOP "$pid"
+	cell run greeter 3>&- &
+	patient=$!
+	run -6 cell run --timeout 3s greeter
+	kill -CONT "$pid"
+	wait $patient
+}
