@@ -93,7 +93,8 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 			.is_first = i == 0,
 		};
 	}
-	r = is_control ? 0 : guards_read(rt, service, entries, err);
+	/* The built-in services have no guards, so no process reads their schemas at its start. */
+	r = is_control || service == &ops_service ? 0 : guards_read(rt, service, entries, err);
 	if (r < 0 || service->n_methods == 0)
 		free(entries);
 	if (r < 0)

@@ -3,17 +3,17 @@
 # attributes, and one whose expansion it remembers. The compiler is not counted.
 #
 #                                  measured (gcc 12, x86-64 with AVX2)
-#   no attributes, known            356,000
-#   no attributes, new              871,000
-#   remembered, nobody asked      1,530,000
-#   remembered, macro cell asked  1,670,000
-#   a function was edited        10,460,000
+#   no attributes, known            365,000
+#   no attributes, new              874,000
+#   remembered, nobody asked      1,550,000
+#   remembered, macro cell asked  1,770,000
+#   a function was edited        11,290,000
 #   1,000 files more in the lock  9,900,000
 #
 # Of the first, 260,000 are the dynamic linker's; of the remembered half is the hash of 100 kB of
 # preprocessed text.
 #
-# Bounds are 15 % above. Who makes it cheaper lowers them, and the table.
+# Bounds are at most 15 % above. Who makes it cheaper lowers them, and the table.
 
 load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/node"
@@ -40,10 +40,17 @@ total() {
 	sed -n 's/^\(totals\|summary\): //p' "$1" | head -n 1
 }
 
+# with_own_variables COMMAND...: the dynamic linker takes 500 instructions for each variable
+with_own_variables() (
+	# shellcheck disable=SC2046 # names
+	export -n $(compgen -e | grep -vE '^(CELL|XDG_|LC_|(PATH|HOME|PWD|TMPDIR)$)')
+	exec "$@"
+)
+
 # count WORDS...: sets $count to what cellc executed before it became the compiler, or ended
 count() {
 	rm -f callgrind.*
-	valgrind --tool=callgrind --callgrind-out-file=callgrind.out --dump-before=process_exec \
+	with_own_variables valgrind --tool=callgrind --callgrind-out-file=callgrind.out --dump-before=process_exec \
 		"$(command -v cellc)" "$@" >log 2>&1 || { cat log; return 1; }
 	# The part up to the exec is numbered.
 	[ ! -e callgrind.out.1 ] || mv callgrind.out.1 callgrind.out
