@@ -47,21 +47,27 @@ is_within() {
 	[[ "$2" -gt 200 && "$2" -le "$3" ]]
 }
 
+total() { sed -n 's/^totals: //p' "$dir/out/$1"; }
+
+# inside PART PATTERN: the instructions of those functions, with all that they call
+inside() {
+	callgrind_annotate --auto=no --inclusive=yes --threshold=100 "$dir/out/$1" |
+		awk -v name=":$2 " 'match($0 " ", name) && !seen[substr($0 " ", RSTART, RLENGTH)]++ {
+			gsub(",", "", $1); sum += $1 } END { print sum + 0 }'
+}
+
 # takes PART MOST: whether a row of that part took at most MOST instructions
-takes() { is_within "a row of $1" $(($(sed -n 's/^totals: //p' "$dir/out/$1") / ROWS)) "$2"; }
+takes() { is_within "a row of $1" $(($(total "$1") / ROWS)) "$2"; }
 
 # query_takes PART MOST: the same for a small query
-query_takes() { is_within "a query of $1" $(($(sed -n 's/^totals: //p' "$dir/out/$1") / LOOK_UPS)) "$2"; }
+query_takes() { is_within "a query of $1" $(($(total "$1") / LOOK_UPS)) "$2"; }
 
 # engine_takes PART MOST: the same for a commit. Only the engine counts, because the clock
 # decides which thread writes, and when the store moves rows to its file.
-engine_takes() {
-	local count
-	count=$(callgrind_annotate --auto=no --inclusive=yes --threshold=100 "$dir/out/$1" |
-		awk 'match($0, /:engine_(commit|end) /) && !seen[substr($0, RSTART, RLENGTH)]++ {
-			gsub(",", "", $1); sum += $1 } END { print sum + 0 }')
-	is_within "a commit of $1" $((count / COMMITS)) "$2"
-}
+engine_takes() { is_within "a commit of $1" $(($(inside "$1" 'engine_(commit|end)') / COMMITS)) "$2"; }
+
+# awake_takes PART MOST: as takes, but without the sleeps. The scheduler decides their number.
+awake_takes() { is_within "a row of $1" $((($(total "$1") - $(inside "$1" sleep_until_event)) / ROWS)) "$2"; }
 
 @test "a get, a row of a scan or a query, and a commit take no more instructions than they did" {
 	# The best of three: on a busy machine a side now and then waits once more for the other.
@@ -71,7 +77,7 @@ engine_takes() {
 		rm -f "$dir"/out/*
 		with_node "$dir/celldb.sh" valgrind -q --tool=callgrind --zero-before=counted \
 			--dump-after=counted --callgrind-out-file="$dir/out/client" table_work use
-		if takes client.1 3650 && takes celldb.2 3750; then get=good; fi
+		if takes client.1 3650 && awake_takes celldb.2 3750; then get=good; fi
 		if takes client.2 1020 && takes celldb.3 1030; then scan=good; fi
 		if takes celldb.4 6600; then query=good; fi
 		if engine_takes celldb.5 34500; then commit=good; fi
