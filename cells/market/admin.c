@@ -2,6 +2,7 @@
 #include "account.h"
 #include "budget.h"
 #include "catalog.h"
+#include "prune.h"
 #include "quotes.h"
 #include "receipts.h"
 #include "services.h"
@@ -173,7 +174,7 @@ static int prune(struct cell_call *call, void *market, const struct market_selec
 	struct peer peer;
 	const int err = owner_begin(market, call) ?: peer_get(call, in->name, &peer);
 
-	return err ?: sync_prune(market, call, &peer, out);
+	return err ?: prune_receipts(market, call, &peer, out);
 }
 
 static int set_limit(struct cell_call *call, void *market, const struct market_debt_limit *in)

@@ -2,6 +2,8 @@
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
+#include <cell/internal/strbuf.h>
+#include <inttypes.h>
 #include <market_admin.cell.h>
 #include <market_storage.cell.h>
 
@@ -234,11 +236,22 @@ static int sync_with(struct command *command, const struct market_selection *mes
 
 static int prune(struct command *command, const struct market_selection *mesh)
 {
+	static const struct show sums = {
+		.columns = { { .key = "receipts" }, { .key = "bought" }, { .key = "sold" } }
+	};
+	struct cell_arena *arena = cell_arena(command_call(command));
 	struct market_pruned reply;
+	const int err = market_admin_prune(long_call(command), mesh, &reply)
+				?: show_reply(command, &market_pruned_type, &reply, &sums);
 
-	return market_admin_prune(long_call(command), mesh, &reply)
-		       ?: show_reply(command, &market_pruned_type, &reply,
-				     &(struct show){ 0 });
+	if (err || !reply.unpaid)
+		return err;
+	out_print(&command->err, OUT_WARN,
+		  "%s: the old key has a debt; pay it with: cell bft transfer %s %" PRIu64
+		  " '%s'\n",
+		  command->name, shell_word(arena, reply.member) ?: "MEMBER", reply.unpaid,
+		  reply.reference);
+	return 0;
 }
 
 static int settle(struct command *command, const struct market_selection *mesh)

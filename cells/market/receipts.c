@@ -238,17 +238,15 @@ int receipts_list(struct market *market, struct cell_call *call, const char *key
 
 /* ---- receipts of an earlier key ---- */
 
-bool receipt_has_own_key(const struct peer *peer, const struct market_receipt_line *line)
+const char *receipt_own_key(const struct market_receipt_line *line)
 {
-	const char *key = line->is_sale ? line->terms->seller : line->terms->buyer;
-
-	return strcmp(key, peer->own_key) == 0;
+	return line->is_sale ? line->terms->seller : line->terms->buyer;
 }
 
 int receipt_check_own_key(struct cell_call *call, const struct peer *peer,
 			  const struct market_receipt_line *line)
 {
-	if (receipt_has_own_key(peer, line))
+	if (strcmp(receipt_own_key(line), peer->own_key) == 0)
 		return 0;
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,

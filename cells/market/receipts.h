@@ -19,8 +19,8 @@ int receipt_accept(struct market *market, struct cell_call *call, const struct p
 int receipts_list(struct market *market, struct cell_call *call, const char *key,
 		  struct market_receipt_list *ret_list);
 
-/* Whether LINE has this mesh's present key. If not, the check fails with advice. */
-bool receipt_has_own_key(const struct peer *peer, const struct market_receipt_line *line);
+/* This mesh's key in LINE. The check fails with advice unless that is its present one. */
+const char *receipt_own_key(const struct market_receipt_line *line);
 int receipt_check_own_key(struct cell_call *call, const struct peer *peer,
 			  const struct market_receipt_line *line);
 /* Remove the stored LINE, also from the account. Not in a transaction. */

@@ -5,6 +5,7 @@
 #include "terms.h"
 
 #include <bft.cell.h>
+#include <cell/internal/memory.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -183,4 +184,27 @@ int settle_pay(struct market *market, struct cell_call *call, const struct peer 
 	if (!receipt.is_repeat)
 		ret_settlement->paid = transfer.amount;
 	return 0;
+}
+
+int settle_find_unpaid(struct market *market, struct cell_call *call, const struct peer *peer,
+		       const char *old_key, struct market_pruned *pruned)
+{
+	const struct parties parties = { .seller = peer->key, .buyer = old_key };
+	char reference[REFERENCE_SIZE];
+	struct members members = { 0 };
+	uint64_t paid = 0;
+	int err = both_count(market, call, peer, &members);
+
+	if (err == CELL_FAILED_PRECONDITION)
+		return 0; /* the two meshes share no ledger */
+	if (err)
+		return err;
+	err = payments_follow(call, parties, members.ours.name, NULL, &paid);
+	if (err || paid >= pruned->bought)
+		return err;
+	reference_print(reference, parties, paid);
+	pruned->unpaid = pruned->bought - paid;
+	pruned->member = members.theirs.name;
+	pruned->reference = cell_arena_strdup(cell_arena(call), reference);
+	return pruned->reference ? 0 : no_memory(cell_error_slot(call), "a reference");
 }

@@ -17,3 +17,7 @@ int settle_count(struct market *market, struct cell_call *call, const struct pee
 /* Pay for all purchases from PEER that are not paid yet. */
 int settle_pay(struct market *market, struct cell_call *call, const struct peer *peer,
 	       struct market_settlement *ret_settlement);
+
+/* Fill in the transfer that pays the rest of what PRUNED has bought, under our OLD_KEY. */
+int settle_find_unpaid(struct market *market, struct cell_call *call, const struct peer *peer,
+		       const char *old_key, struct market_pruned *pruned);

@@ -93,12 +93,8 @@ int sync_fetch(struct market *market, struct cell_call *call, const struct peer 
 	return 0;
 }
 
-typedef int visit_fn(struct market *market, struct cell_call *call, const struct peer *peer,
-		     const struct market_receipt_line *line, void *userdata);
-
-/* Call VISIT for each of our receipts with PEER. It may remove that receipt. */
-static int receipts_visit(struct market *market, struct cell_call *call,
-			  const struct peer *peer, visit_fn *visit, void *userdata)
+int sync_visit(struct market *market, struct cell_call *call, const struct peer *peer,
+	       receipt_fn *visit, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	char token[TOKEN_SIZE] = "";
@@ -130,26 +126,5 @@ static int line_send(struct market *, struct cell_call *call, const struct peer 
 int sync_send(struct market *market, struct cell_call *call, const struct peer *peer,
 	      uint64_t *n)
 {
-	return receipts_visit(market, call, peer, line_send, n);
-}
-
-static int line_prune(struct market *market, struct cell_call *call, const struct peer *peer,
-		      const struct market_receipt_line *line, void *userdata)
-{
-	struct market_pruned *pruned = userdata;
-
-	if (receipt_has_own_key(peer, line))
-		return 0;
-	pruned->receipts++;
-	if (line->is_sale)
-		pruned->sold += line->credits;
-	else
-		pruned->bought += line->credits;
-	return receipt_remove(market, call, peer->key, line);
-}
-
-int sync_prune(struct market *market, struct cell_call *call, const struct peer *peer,
-	       struct market_pruned *pruned)
-{
-	return receipts_visit(market, call, peer, line_prune, pruned);
+	return sync_visit(market, call, peer, line_send, n);
 }

@@ -22,7 +22,9 @@ int sync_fetch(struct market *market, struct cell_call *call, const struct peer 
 int sync_send(struct market *market, struct cell_call *call, const struct peer *peer,
 	      uint64_t *n);
 
-/* Remove the receipts with PEER that have another key of this mesh, and add them to PRUNED.
- */
-int sync_prune(struct market *market, struct cell_call *call, const struct peer *peer,
-	       struct market_pruned *pruned);
+typedef int receipt_fn(struct market *market, struct cell_call *call, const struct peer *peer,
+		       const struct market_receipt_line *line, void *userdata);
+
+/* Call VISIT for each of our receipts with PEER. It may remove LINE, but must not keep it. */
+int sync_visit(struct market *market, struct cell_call *call, const struct peer *peer,
+	       receipt_fn *visit, void *userdata);

@@ -75,17 +75,28 @@ is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements diffe
 	until_so 60 credits_are '[800,1200]'
 }
 
-@test "a buyer that has lost its key for good pays for its new purchases" {
+@test "a buyer that has lost its key pays old and new debts once, also if the key comes back" {
+	cd "$BATS_TEST_TMPDIR"
 	markets_start 2
+	mesh_on 1 cell -q backup one.tar
 	ledger_found 1 2
 	stall_open 2 100
 	buys 1
 	[ "$(settle)" = 100 ]
+	buys 1
+	until_so 60 prints agrees market_line 1 2 .check
 	key_replace 1 2
 	until_so 60 buys 1
 	is_refused
-	mesh_on 1 cell market prune m2
+	run -0 mesh_on 1 cell market prune m2
+	mesh_on 1 sh -c "$(grep -o 'cell bft transfer.*' <<<"$output")"
 	[ "$(settle)" = 100 ]
+	until_so 60 credits_are '[700,1300]'
+
+	mesh_on 1 cell call gateway DeleteKey
+	mesh_on 1 cell restore --mesh-key one.tar
+	run -0 until_so 60 mesh_on 1 cell market prune m2
+	[[ $output != *transfer* ]]
+	mesh_on 1 cell market sync m2
 	[ "$(settle)" = 0 ]
-	until_so 60 credits_are '[800,1200]'
 }
