@@ -245,11 +245,6 @@ static int join(struct cell_call *call, void *self, const struct bft_join_reques
 	return comet_check(err) ?: ledger_enter(bft, call, charter, &id);
 }
 
-static bool needs_every_vote(const struct ledger *ledger)
-{
-	return head_quorum(&ledger->head) == ledger->head.n_members;
-}
-
 /* Start CometBFT anew, with a key that may vote. */
 static int takeover_prepare(struct bft *bft, struct cell_call *call)
 {
@@ -263,7 +258,7 @@ static int takeover_prepare(struct bft *bft, struct cell_call *call)
 	ledger->progress_ms = clock_ms(CLOCK_MONOTONIC);
 	role = keys_role(bft, call);
 	is_accused = role == ROLE_VALIDATOR && member_is_accused(ledger_self(ledger));
-	if (is_accused && needs_every_vote(ledger))
+	if (is_accused && head_needs_every_vote(&ledger->head))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "a ledger of fewer than four cannot replace a key; "
 				   "found a successor, see cell-bft(7)");
@@ -304,7 +299,7 @@ static int take_over(struct cell_call *call, void *self, const struct bft_init_r
 	r = listen_save(in, err) ?: takeover_prepare(bft, call);
 	if (r < 0)
 		return r;
-	if (!keys_are_current(bft) && needs_every_vote(bft->ledger))
+	if (!keys_are_current(bft) && head_needs_every_vote(&bft->ledger->head))
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"a ledger of fewer than four cannot replace a validator; this node only "

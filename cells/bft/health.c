@@ -88,6 +88,10 @@ static int own_check(const struct bft *bft, struct cell_call *call)
 
 	if (r < 0 || health_state(bft, call) != BFT_STATE_RUNNING)
 		return r;
+	if (!keys_are_current(bft) && head_needs_every_vote(&bft->ledger->head))
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "a ledger of fewer than four cannot replace a validator; "
+				   "found a successor, see cell-bft(7)");
 	if (!keys_are_current(bft))
 		return cell_refuse(
 			call, CELL_UNAVAILABLE,

@@ -91,6 +91,11 @@ static inline size_t head_quorum(const struct head *head)
 	return 2 * head->n_members / 3 + 1;
 }
 
+static inline bool head_needs_every_vote(const struct head *head)
+{
+	return head_quorum(head) == head->n_members;
+}
+
 /* The first height at which its present key votes. CometBFT delays a change by two blocks. */
 static inline uint64_t member_since(const struct member *member)
 {
