@@ -170,7 +170,7 @@ void home_backups_report(struct shards *shards, struct cell_call *call)
 	else if (lost)
 		health_set(
 			health, &shards->backup_trouble,
-			"the region '%s' has lost its shards: run `cell db shards --forget %s`, then restore its backup (see: man db-home)",
+			"the region '%s' has lost its shards: run `cell db shards --forget %s`, then add the copies that its nodes set aside, or restore its backup (first see: man db-home)",
 			lost, lost);
 	else if (unsaved)
 		health_set(health, &shards->backup_trouble,

@@ -96,7 +96,9 @@ static void trouble_find(struct judging *j, const struct celldb_copy *copies, si
 			leader = copy;
 	}
 	if (untrusted)
-		trouble_add(j, cell_arena_printf(j->arena, "%s holds database %s: %s",
+		trouble_add(j, cell_arena_printf(j->arena,
+						 "%s holds database %s: %s; if it was removed, "
+						 "see: cell health consensus",
 						 untrusted->node, name, judge_untrusted));
 	else if (!leader && n_up <= n / 2)
 		trouble_add(j, cell_arena_printf(

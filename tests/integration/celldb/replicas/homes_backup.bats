@@ -89,3 +89,30 @@ schedule_works() {
 	run ! grep -rqs -D skip MARK-EU "${home[4]}" "${home[5]}"
 	run ! grep -rqs -D skip MARK-US "${home[6]}"
 }
+
+folders_aside() { cell db replicate | grep -o 'aside/home-eu[-.0-9]*' | sort -u; }
+
+@test "a region that loses one server of two gets its rows back from the other" {
+	compile_setup
+	cd "$BATS_TEST_TMPDIR"
+	replicas_build "$BATS_TEST_DIRNAME/shards/people.c"
+	conf=([1]="labels = region=eu" [2]="labels = region=eu" [3]="labels = region=us")
+	servers_new 1 2 3
+	until_so 60 cell -q db shards 1
+	until_so 60 ./people add eu 1 20 MARK-EU
+	until_so 60 cell db verify
+
+	mesh_kill 2
+	servers_remove 2 1 3
+	until_so 60 complains 1 'cell consensus drop' --mesh
+	for log in $(cell consensus logs --json | jq -r '.logs[] | select(.name | endswith("@eu")) | .log'); do
+		until_so 30 cell consensus drop "$log"
+	done
+	until_so 90 complains 1 'add the copies that its nodes set aside' celldb
+	until_so 60 cell -q db shards --forget eu
+	until_so 60 prints 4 eval 'folders_aside | wc -l'
+	for folder in $(folders_aside); do
+		until_so 60 cell db replicate --from "$folder" --add
+	done
+	[ "$(cell db count customer)" = 20 ]
+}
