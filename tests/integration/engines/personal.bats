@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Personal data in tables: db-personal(7).
-# bats file_tags=engines
 # shellcheck disable=SC2016,SC2086,SC2154 # SQL has $1; the helpers set lists of words
 
 load "$CELL_TOP/tests/lib/engine"
@@ -41,6 +40,7 @@ guests_fill() {
 	seq "$1" | sed 's/.*/{"id": &, "email": "&@x", "name": "n&"}/' | cell -q db put guest
 }
 
+# bats test_tags=engines
 @test "programs and commands see the values, and no file has them" {
 	build people
 	./people fill
@@ -74,6 +74,7 @@ guests_fill() {
 	refuses "keys of personal data" ./people get
 }
 
+# bats test_tags=engines
 @test "a new mark seals the rows, and shuts out the older program" {
 	build guest
 	guests_fill 1700
@@ -102,6 +103,7 @@ guests_fill() {
 	[ "$(cell db get guest --index nick n500 --json | jq .id)" = 500 ]
 }
 
+# bats test_tags=engines
 @test "a table does not change if the program could not seal or hash its rows" {
 	host='s/db::key.*/& bool has_host; int64_t host;/; s/ifdef QUERIES/if 0/'
 	marked="$marks; $host; s/subject(id/subject(host, of = \"inn\/host\"/"
@@ -126,13 +128,14 @@ guests_fill() {
 	refuses "without the index once" build guest "$unique"
 }
 
+# bats test_tags=engines
 @test "a plain column may have a name like that of a hash" {
 	build namesake
 	./namesake
 }
 
+# Only celldb renames a store.
 @test "a renamed program keeps its subjects, and a dropped member takes its envelopes" {
-	[ "$database" = celldb ] || skip "cell db rename moves the tables of celldb"
 	build guest "$marks; s/db::key.*/&[[security::pii]] const char *note;/"
 	cell -q db put guest id=1 email=1@x name=n1 note=hi
 	run -0 cell db rename people folk
@@ -144,8 +147,8 @@ guests_fill() {
 	[[ $(cell db describe guest) != *note__sealed* ]]
 }
 
+# Only celldb has modes.
 @test "replicated tables are sealed too" {
-	[ "$database" = celldb ] || skip "only celldb has modes"
 	for mode in raft gossip sharded; do
 		edit="s/db::table/&(replicate = \"$mode\")/; s/ifdef QUERIES/if 0/"
 		build guest "$edit"
@@ -162,6 +165,7 @@ guests_fill() {
 	done
 }
 
+# bats test_tags=engines
 @test "whatever needs the value in the database is a compile error" {
 	refuses "cannot be in the key" build guest "$marks; s/db::index/db::key/"
 	refuses "cannot be in a check" build guest "$marks; s/db::index/&, db::check(email != \"\")/"
