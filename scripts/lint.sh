@@ -61,7 +61,7 @@ analyzed() {
 
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq vips'
 packages="$packages $(pkg-config --exists mongoc2 && echo mongoc2 || echo libmongoc-1.0)"
-packages="$packages $(sed -n 's/^collab_PKGS := //p' cells/collab/rules.mk)"
+[ ! -d cells/collab ] || packages="$packages $(sed -n 's/^collab_PKGS := //p' cells/collab/rules.mk)"
 printf '#define CELL_VERSION "lint"\n' >"$temp/lint.h"
 # shellcheck disable=SC2086 # words
 flags="-D_GNU_SOURCE -include $temp/lint.h -Icore/include -I$O/gen $(pkg-config --cflags $packages)"

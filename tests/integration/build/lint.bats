@@ -8,7 +8,6 @@ setup() {
 	mkdir -p scripts clients
 	cp "$CELL_TOP"/scripts/{lint.sh,lint-bats.awk} scripts
 	cp "$CELL_TOP/.clang-format" .
-	install -D {"$CELL_TOP",.}/cells/collab/rules.mk
 	echo 'int  old ( void ) ;' >clients/old.h
 	echo clients/old.h >scripts/unformatted.txt
 }
