@@ -11,6 +11,7 @@
  */
 #include "mesh.h"
 
+#include "celldb.cell.h"
 #include "ops.cell.h"
 #include "topics_backup.cell.h"
 
@@ -170,15 +171,13 @@ static int snapshots_take(struct saving *saving, struct cell_stream **holding)
 	return hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
 }
 
-int part_snapshots_take(struct saving *saving)
+static int snapshots_take_held(struct saving *saving)
 {
 	struct cell_call *call = command_call(saving->command);
 	struct cell_stream *holding = NULL;
 	struct cell_error before;
 	int r;
 
-	if (!saving->part)
-		return 0;
 	if (!save_is_without(saving, "stream"))
 		holding = topics_backup_hold_open(cell_within_ms(call, HOLD_MS)).stream;
 	r = snapshots_take(saving, &holding);
@@ -190,6 +189,54 @@ int part_snapshots_take(struct saving *saving)
 		(void)cell_stream_end(holding, NULL);
 	*cell_error_slot(call) = before;
 	return r;
+}
+
+/* Add each table of this node's celldb to SET, as a key that also has its mode. */
+static int tables_list(struct saving *saving, json_t *set)
+{
+	struct cell_call *call = cell_within_ms(command_call(saving->command), START_MS);
+	const struct celldb_tables_query all = { .store = "" };
+	struct celldb_table_list list;
+	int r;
+
+	if (!save_has_tables(saving))
+		return 0;
+	r = celldb_admin_list_tables(call, &all, &list);
+	if (r < 0)
+		return save_blame(saving, r, "celldb");
+	for (size_t i = 0; i < list.n_tables; i++) {
+		const struct celldb_table_info *it = &list.tables[i];
+		const char *key = command_text(saving->command, "%s table %s/%s", it->mode,
+					       it->store, it->name);
+
+		if (json_object_set_new(set, key, json_true()) < 0)
+			return no_memory(&saving->command->error, "the list of tables");
+	}
+	return 0;
+}
+
+/* A table that moves between this node and the cluster could be in neither's snapshot. */
+int part_snapshots_take(struct saving *saving)
+{
+	json_auto_t *before = json_object(), *after = json_object();
+	const char *table;
+	json_t *value;
+	int r;
+
+	if (!saving->part)
+		return 0;
+	r = tables_list(saving, before) ?: snapshots_take_held(saving);
+	if (r < 0)
+		return r;
+	r = tables_list(saving, after);
+	if (r < 0)
+		return r;
+	json_object_foreach(before, table, value)
+		if (!json_object_get(after, table))
+			return command_fail(saving->command, CELL_ABORTED,
+					    "the %s was moved or dropped meanwhile; try again",
+					    table);
+	return 0;
 }
 
 /* ---- the steps ---- */

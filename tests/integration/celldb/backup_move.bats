@@ -67,3 +67,23 @@ modes_change() {
 	saves_during modes_change
 	all_are_whole
 }
+
+modes_change_until() {
+	until [ -e "$1" ]; do
+		modes_change || return
+	done
+}
+mesh_refuses() { mesh_on 2 cell -q backup --mesh --force mesh.tar 2>&1 | grep 'table bank/.* was moved'; }
+
+@test "the backup of a mesh fails if a table moves on another server meanwhile" {
+	cell -q init --server "${ip[1]}"
+	servers_join 2
+	servers_at 1
+	until_so 60 mesh_on 2 cell -q backup --mesh mesh.tar
+	modes_change_until enough 3>&- &
+	mover=$!
+	until_so 90 mesh_refuses
+	touch enough
+	wait $mover
+	mesh_on 2 cell -q backup --mesh --force mesh.tar
+}
