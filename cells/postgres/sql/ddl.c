@@ -1,7 +1,5 @@
 #include "ddl_part.h"
 
-#include "retype.h"
-
 #include <cell/internal/fnv.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/former.h>
@@ -13,11 +11,13 @@
 /* Longer identifiers PostgreSQL cuts off. */
 #define IDENTIFIER_MAX 63
 
-/* "account_owner_key", quoted; one that is too long ends in a number that is made of it all. */
-static const char *object_name(const char *table, const char *what, const char *suffix,
-			       struct cell_arena *arena)
+/* "account_owner_key", quoted; one that is too long ends in a number that is made of it all.
+ */
+const char *ddl_object_name(const char *table, const char *what, const char *suffix,
+			    struct cell_arena *arena)
 {
-	const char *name = cell_arena_printf(arena, "%s_%s%s%s", table, what, *what ? "_" : "", suffix);
+	const char *name =
+		cell_arena_printf(arena, "%s_%s%s%s", table, what, *what ? "_" : "", suffix);
 
 	if (name && strlen(name) > IDENTIFIER_MAX)
 		name = cell_arena_printf(arena, "%.50s_%08x_%.3s", name, fnv32_text(name),
@@ -25,23 +25,23 @@ static const char *object_name(const char *table, const char *what, const char *
 	return name ? sql_name(name, arena) : NULL;
 }
 
-static const char *check_name(const char *table, const char *text, struct cell_arena *arena)
+const char *ddl_check_name(const char *table, const char *text, struct cell_arena *arena)
 {
 	char hash[12];
 
 	(void)snprintf(hash, sizeof hash, "%08x", fnv32_text(text));
-	return object_name(table, hash, "check", arena);
+	return ddl_object_name(table, hash, "check", arena);
 }
 
-static const char *index_name(const struct schema *schema, const struct schema_key *key,
-			      const char *table, struct cell_arena *arena)
+const char *ddl_index_name(const struct schema *schema, const struct schema_key *key,
+			   const char *table, struct cell_arena *arena)
 {
 	if (key == &schema->keys[0])
-		return object_name(table, "", "pkey", arena);
-	return object_name(table, key->name, key->is_unique ? "key" : "idx", arena);
+		return ddl_object_name(table, "", "pkey", arena);
+	return ddl_object_name(table, key->name, key->is_unique ? "key" : "idx", arena);
 }
 
-/* ---- columns -------------------------------------------------------------------------------------- */
+/* ---- columns ---- */
 
 bool ddl_is_enum(const struct table_column *column)
 {
@@ -69,7 +69,7 @@ const char *ddl_enum_add(const struct table_column *column, size_t i,
 
 /* The type of an enum that is to be there, with its labels: CREATE TYPE, if it is not there.
  */
-static const char *ddl_enum(const struct table_column *column, struct cell_arena *arena)
+const char *ddl_enum_create(const struct table_column *column, struct cell_arena *arena)
 {
 	const char *name = ddl_enum_name(column, arena);
 	struct strbuf sql = strbuf_new(arena);
@@ -173,12 +173,13 @@ void ddl_put_default(struct strbuf *sql, const struct schema_column *column)
 static bool is_textual(const struct table_column *column)
 {
 	return column->type == TABLE_COLUMN_TYPE_TEXT && !column->encrypted &&
-	       !starts_with(column->native, "json") && !starts_with(column->native, "numeric") &&
+	       !starts_with(column->native, "json") &&
+	       !starts_with(column->native, "numeric") &&
 	       !starts_with(column->native, "decimal");
 }
 
 /* The type, and for text the order of its bytes. */
-static void put_type(struct strbuf *sql, const struct table_column *column)
+void ddl_put_type(struct strbuf *sql, const struct table_column *column)
 {
 	const char *type = type_declared(column, sql->arena);
 
@@ -194,14 +195,14 @@ void ddl_put_name(struct strbuf *sql, const char *name)
 	strbuf_put(sql, "%s", quoted ? quoted : "");
 }
 
-static void put_column(struct strbuf *sql, const struct schema_column *column)
+void ddl_put_column(struct strbuf *sql, const struct schema_column *column)
 {
 	const struct table_column *declared = column->told;
 	const char *computed;
 
 	ddl_put_name(sql, declared->name);
 	strbuf_put(sql, " ");
-	put_type(sql, declared);
+	ddl_put_type(sql, declared);
 	if (column->computed) {
 		computed = expression_sql(column->computed, sql->arena);
 		sql->failed |= !computed;
@@ -216,7 +217,7 @@ static void put_column(struct strbuf *sql, const struct schema_column *column)
 		strbuf_put(sql, " NOT NULL");
 }
 
-/* ---- keys, checks, references -------------------------------------------------------------------- */
+/* ---- keys, checks, references ---- */
 
 static bool is_hashed(const struct schema_key *key, const struct table_column *column)
 {
@@ -263,7 +264,7 @@ static const char *btree_create(const struct schema *schema, const struct schema
 				const struct ddl_place *place, struct cell_arena *arena)
 {
 	struct strbuf sql = strbuf_new(arena);
-	const char *name = index_name(schema, key, place->name, arena);
+	const char *name = ddl_index_name(schema, key, place->name, arena);
 	const char *on = ddl_relation(place, arena);
 	int column;
 
@@ -283,11 +284,11 @@ static const char *btree_create(const struct schema *schema, const struct schema
 }
 
 /* A long index comes with a hash index, which finds rows by the value itself. */
-static const char *index_create(const struct schema *schema, const struct schema_key *key,
-				const struct ddl_place *place, struct cell_arena *arena)
+const char *ddl_index_create(const struct schema *schema, const struct schema_key *key,
+			     const struct ddl_place *place, struct cell_arena *arena)
 {
 	const char *btree = btree_create(schema, key, place, arena);
-	const char *name = object_name(place->name, key->name, "hash", arena),
+	const char *name = ddl_object_name(place->name, key->name, "hash", arena),
 		   *on = ddl_relation(place, arena);
 
 	if (!btree || !name || !on)
@@ -304,18 +305,18 @@ static const char *index_create(const struct schema *schema, const struct schema
 	return btree;
 }
 
-static void put_check(struct strbuf *sql, const struct schema *schema, size_t i,
-		      const char *table)
+void ddl_put_check(struct strbuf *sql, const struct schema *schema, size_t i,
+		   const char *table)
 {
-	const char *name = check_name(table, schema->told->checks[i].text, sql->arena);
+	const char *name = ddl_check_name(table, schema->told->checks[i].text, sql->arena);
 	const char *text = expression_sql(schema->checks[i], sql->arena);
 
 	sql->failed |= !name || !text;
 	strbuf_put(sql, "CONSTRAINT %s CHECK (%s)", name ? name : "", text ? text : "");
 }
 
-static void put_reference(struct strbuf *sql, const struct schema *schema, size_t i,
-			  const struct ddl_place *place)
+void ddl_put_reference(struct strbuf *sql, const struct schema *schema, size_t i,
+		       const struct ddl_place *place)
 {
 	static const char *const actions[] = {
 		[TABLE_ON_DELETE_RESTRICT] = "RESTRICT",
@@ -330,7 +331,8 @@ static void put_reference(struct strbuf *sql, const struct schema *schema, size_
 		sql->failed = true;
 		return;
 	}
-	name = object_name(place->name, schema->columns[column].told->name, "fkey", sql->arena);
+	name = ddl_object_name(place->name, schema->columns[column].told->name, "fkey",
+			       sql->arena);
 	sql->failed |= !name || !to;
 	strbuf_put(sql, "CONSTRAINT %s FOREIGN KEY (", name ? name : "");
 	ddl_put_name(sql, schema->columns[column].told->name);
@@ -343,27 +345,30 @@ static void put_reference(struct strbuf *sql, const struct schema *schema, size_
 	strbuf_put(sql, " ON DELETE %s", actions[reference->on_delete]);
 }
 
-static bool has_sequence(const struct table_column *column)
+bool ddl_has_sequence(const struct table_column *column)
 {
 	return column->serial && column->type == TABLE_COLUMN_TYPE_UINT64;
 }
 
-/* A bigint's identity cannot be: a sequence of its own, which the column owns, is the same. */
-static const char *sequence_create(const struct table_column *column, const struct ddl_place *place,
-				   struct cell_arena *arena)
+/* A bigint's identity cannot be: a sequence of its own, which the column owns, is the same.
+ */
+const char *ddl_sequence_create(const struct table_column *column,
+				const struct ddl_place *place, struct cell_arena *arena)
 {
-	const char *name = object_name(place->name, column->name, "seq", arena);
+	const char *name = ddl_object_name(place->name, column->name, "seq", arena);
 	const char *schema = sql_name(place->schema, arena), *on = ddl_relation(place, arena);
 	const char *quoted = sql_name(column->name, arena);
-	const char *sequence = name && schema ? cell_arena_printf(arena, "%s.%s", schema, name) : NULL;
+	const char *sequence =
+		name && schema ? cell_arena_printf(arena, "%s.%s", schema, name) : NULL;
 	const char *literal = sequence ? sql_literal(sequence, arena) : NULL;
 
 	if (!on || !quoted || !literal)
 		return NULL;
-	return cell_arena_printf(arena,
-				 "DO $cell$ BEGIN CREATE SEQUENCE %s OWNED BY %s.%s; "
-				 "ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(%s); END $cell$",
-				 sequence, on, quoted, on, quoted, literal);
+	return cell_arena_printf(
+		arena,
+		"DO $cell$ BEGIN CREATE SEQUENCE %s OWNED BY %s.%s; "
+		"ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(%s); END $cell$",
+		sequence, on, quoted, on, quoted, literal);
 }
 
 size_t ddl_create_bound(const struct schema *schema)
@@ -371,8 +376,8 @@ size_t ddl_create_bound(const struct schema *schema)
 	return 3 + 2 * schema->n_columns + schema->n_keys;
 }
 
-bool ddl_create(const struct schema *schema, const struct ddl_place *place, struct cell_arena *arena,
-		const char **texts, size_t *ret_n)
+bool ddl_create(const struct schema *schema, const struct ddl_place *place,
+		struct cell_arena *arena, const char **texts, size_t *ret_n)
 {
 	const struct schema_key *key = &schema->keys[0];
 	struct strbuf sql = strbuf_new(arena);
@@ -384,28 +389,29 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 	if (!quoted || !on)
 		return false;
 	if (strcmp(place->schema, SQL_SCHEMA_DEFAULT) != 0)
-		texts[n++] = cell_arena_printf(arena, "CREATE SCHEMA IF NOT EXISTS %s", quoted);
+		texts[n++] =
+			cell_arena_printf(arena, "CREATE SCHEMA IF NOT EXISTS %s", quoted);
 	for (size_t i = 0; i < schema->n_columns; i++)
 		if (ddl_is_enum(schema->columns[i].told))
-			texts[n++] = ddl_enum(schema->columns[i].told, arena);
+			texts[n++] = ddl_enum_create(schema->columns[i].told, arena);
 	strbuf_put(&sql, "CREATE TABLE %s (", on);
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		strbuf_put(&sql, i ? ", " : "");
-		put_column(&sql, &schema->columns[i]);
+		ddl_put_column(&sql, &schema->columns[i]);
 	}
 	if (key->n) {
 		strbuf_put(&sql, ", CONSTRAINT %s PRIMARY KEY (",
-			   index_name(schema, key, place->name, arena));
+			   ddl_index_name(schema, key, place->name, arena));
 		ddl_put_key_columns(&sql, schema, key, false);
 		strbuf_put(&sql, ")");
 	}
 	for (size_t i = 0; i < schema->n_checks; i++) {
 		strbuf_put(&sql, ", ");
-		put_check(&sql, schema, i, place->name);
+		ddl_put_check(&sql, schema, i, place->name);
 	}
 	for (size_t i = 0; i < schema->told->n_references; i++) {
 		strbuf_put(&sql, ", ");
-		put_reference(&sql, schema, i, place);
+		ddl_put_reference(&sql, schema, i, place);
 	}
 	strbuf_put(&sql, ")");
 	if (split >= 0)
@@ -415,415 +421,19 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 	texts[n++] = strbuf_text(&sql);
 	/* The one row of a table without a key. */
 	if (!key->n)
-		texts[n++] = cell_arena_printf(arena, "CREATE UNIQUE INDEX %s ON %s ((true))",
-					       index_name(schema, key, place->name, arena), on);
+		texts[n++] =
+			cell_arena_printf(arena, "CREATE UNIQUE INDEX %s ON %s ((true))",
+					  ddl_index_name(schema, key, place->name, arena),
+					  on);
 	for (size_t i = 1; i < schema->n_keys; i++)
-		texts[n++] = index_create(schema, &schema->keys[i], place, arena);
+		texts[n++] = ddl_index_create(schema, &schema->keys[i], place, arena);
 	for (size_t i = 0; i < schema->n_columns; i++)
-		if (has_sequence(schema->columns[i].told))
-			texts[n++] = sequence_create(schema->columns[i].told, place, arena);
+		if (ddl_has_sequence(schema->columns[i].told))
+			texts[n++] =
+				ddl_sequence_create(schema->columns[i].told, place, arena);
 	for (size_t i = 0; i < n; i++)
 		if (!texts[i])
 			return false;
 	*ret_n = n;
-	return true;
-}
-
-/* ---- steps ----------------------------------------------------------------------------------------- */
-
-static void ddl_add(struct ddl *ddl, const char *text)
-{
-	if (ddl->n < DDL_MAX)
-		ddl->texts[ddl->n++] = text;
-	else
-		ddl->texts[0] = NULL; /* ddl_step() fails */
-}
-
-/* "ALTER TABLE t ALTER COLUMN c " and what follows. */
-static void add_alter_column(struct ddl *ddl, const struct ddl_place *place,
-			     const struct schema_column *column, const char *what,
-			     struct cell_arena *arena)
-{
-	const char *name = sql_name(column->told->name, arena), *on = ddl_relation(place, arena);
-
-	ddl_add(ddl, name && on && what
-			     ? cell_arena_printf(arena, "ALTER TABLE %s ALTER COLUMN %s %s", on, name, what)
-			     : NULL);
-}
-
-static void add_alter(struct ddl *ddl, const struct ddl_place *place, const char *what,
-		      struct cell_arena *arena)
-{
-	const char *on = ddl_relation(place, arena);
-
-	ddl_add(ddl, on && what ? cell_arena_printf(arena, "ALTER TABLE %s %s", on, what) : NULL);
-}
-
-static void add_column(struct ddl *ddl, const struct ddl_place *place,
-		       const struct schema_column *column, struct cell_arena *arena)
-{
-	struct strbuf sql = strbuf_new(arena);
-
-	if (ddl_is_enum(column->told))
-		ddl_add(ddl, ddl_enum(column->told, arena));
-	strbuf_put(&sql, "ADD COLUMN ");
-	put_column(&sql, column);
-	add_alter(ddl, place, strbuf_text(&sql), arena);
-	if (has_sequence(column->told))
-		ddl_add(ddl, sequence_create(column->told, place, arena));
-}
-
-static void drop_column(struct ddl *ddl, const struct ddl_place *place, const char *name,
-			struct cell_arena *arena)
-{
-	const char *quoted = sql_name(name, arena);
-
-	add_alter(ddl, place, quoted ? cell_arena_printf(arena, "DROP COLUMN IF EXISTS %s", quoted) : NULL, arena);
-}
-
-static void retype(struct ddl *ddl, const struct ddl_place *place, const struct table_column *before,
-		   const struct schema_column *after, struct cell_arena *arena)
-{
-	const char *name = sql_name(after->told->name, arena);
-	struct strbuf sql = strbuf_new(arena);
-
-	strbuf_put(&sql, "TYPE ");
-	put_type(&sql, after->told);
-	strbuf_put(&sql, " USING ");
-	sql.failed |= !name;
-	retype_put_value(&sql, before, after->told, name ? name : "");
-	/* A default of the old type may not become one of the new. */
-	add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
-	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
-	if (ddl_has_default(after)) {
-		sql = strbuf_new(arena);
-		strbuf_put(&sql, "SET DEFAULT ");
-		ddl_put_default(&sql, after);
-		add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
-	}
-}
-
-static void set_fallback(struct ddl *ddl, const struct ddl_place *place,
-			 const struct schema_column *after, struct cell_arena *arena)
-{
-	struct strbuf sql = strbuf_new(arena);
-
-	if (!ddl_has_default(after)) {
-		add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
-		return;
-	}
-	strbuf_put(&sql, "SET DEFAULT ");
-	ddl_put_default(&sql, after);
-	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
-}
-
-static void drop_constraint(struct ddl *ddl, const struct ddl_place *place, const char *name,
-			    struct cell_arena *arena)
-{
-	add_alter(ddl, place,
-		  name ? cell_arena_printf(arena, "DROP CONSTRAINT IF EXISTS %s", name) : NULL, arena);
-}
-
-static void drop_index(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
-		       const struct ddl_place *place, struct cell_arena *arena)
-{
-	const struct schema_key *key = &m->before->keys[step->before];
-	const char *names[] = { index_name(m->before, key, place->name, arena),
-				object_name(place->name, key->name, "hash", arena) };
-	const char *schema = sql_name(place->schema, arena);
-
-	for (int i = 0; i <= key->is_long; i++)
-		ddl_add(ddl, names[i] && schema
-				     ? cell_arena_printf(arena, "DROP INDEX IF EXISTS %s.%s",
-							 schema, names[i])
-				     : NULL);
-}
-
-static void change_key(struct ddl *ddl, const struct migration *m, const struct ddl_place *place,
-		       struct cell_arena *arena)
-{
-	const struct schema_key *before = &m->before->keys[0], *after = &m->after->keys[0];
-	const char *old = index_name(m->before, before, place->name, arena);
-	const char *on = ddl_relation(place, arena), *schema = sql_name(place->schema, arena);
-	struct strbuf sql = strbuf_new(arena);
-
-	if (!old || !on || !schema) {
-		ddl_add(ddl, NULL);
-		return;
-	}
-	if (before->n)
-		drop_constraint(ddl, place, old, arena);
-	else
-		ddl_add(ddl, cell_arena_printf(arena, "DROP INDEX IF EXISTS %s.%s", schema, old));
-	if (!after->n) {
-		ddl_add(ddl, cell_arena_printf(arena, "CREATE UNIQUE INDEX %s ON %s ((true))", old, on));
-		return;
-	}
-	strbuf_put(&sql, "ADD CONSTRAINT %s PRIMARY KEY (", old);
-	ddl_put_key_columns(&sql, m->after, after, false);
-	strbuf_put(&sql, ")");
-	add_alter(ddl, place, strbuf_text(&sql), arena);
-}
-
-static void add_check(struct ddl *ddl, const struct migration *m, size_t i,
-		      const struct ddl_place *place, struct cell_arena *arena)
-{
-	struct strbuf sql = strbuf_new(arena);
-
-	strbuf_put(&sql, "ADD ");
-	put_check(&sql, m->after, i, place->name);
-	add_alter(ddl, place, strbuf_text(&sql), arena);
-}
-
-static void add_reference(struct ddl *ddl, const struct migration *m, size_t i,
-			  const struct ddl_place *place, struct cell_arena *arena)
-{
-	struct strbuf sql = strbuf_new(arena);
-
-	strbuf_put(&sql, "ADD ");
-	put_reference(&sql, m->after, i, place);
-	add_alter(ddl, place, strbuf_text(&sql), arena);
-}
-
-static void drop_reference(struct ddl *ddl, const struct migration *m, size_t i,
-			   const struct ddl_place *place, struct cell_arena *arena)
-{
-	int column = schema_column_by_number(m->before, m->before->told->references[i].column);
-
-	if (column >= 0)
-		drop_constraint(ddl, place,
-				object_name(place->name, m->before->columns[column].told->name, "fkey",
-					    arena),
-				arena);
-}
-
-/* ---- names
- * -----------------------------------------------------------------------------------------
- */
-
-/*
- * Later steps find constraints, indexes and sequences by their names, which are made of the
- * table's and the column's. An adopted table lacks them. These are statements of a DO block.
- */
-static void put_rename(struct strbuf *sql, const char *what, const struct ddl_place *place,
-		       const char *from, const char *to)
-{
-	const char *schema = sql_name(place->schema, sql->arena);
-
-	sql->failed |= !schema || !from || !to;
-	if (!sql->failed)
-		strbuf_put(sql, "ALTER %s IF EXISTS %s.%s RENAME TO %s; ", what, schema, from,
-			   to);
-}
-
-static void put_rename_constraint(struct strbuf *sql, const struct ddl_place *place,
-				  const char *from, const char *to)
-{
-	const char *on = ddl_relation(place, sql->arena);
-
-	sql->failed |= !on || !from || !to;
-	if (!sql->failed)
-		strbuf_put(sql,
-			   "BEGIN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; "
-			   "EXCEPTION WHEN undefined_object THEN NULL; END; ",
-			   on, from, to);
-}
-
-/* What is named after COLUMN of SCHEMA, which is NAME of the table at PLACE now. */
-static void put_column_names(struct strbuf *sql, const struct schema *schema,
-			     const struct table_column *column, const struct ddl_place *place,
-			     const char *name)
-{
-	const char *table = schema->told->name;
-	struct cell_arena *arena = sql->arena;
-
-	if (has_sequence(column))
-		put_rename(sql, "SEQUENCE", place,
-			   object_name(table, column->name, "seq", arena),
-			   object_name(place->name, name, "seq", arena));
-	for (size_t i = 0; i < schema->told->n_references; i++)
-		if (schema->told->references[i].column == column->number)
-			put_rename_constraint(sql, place,
-					      object_name(table, column->name, "fkey", arena),
-					      object_name(place->name, name, "fkey", arena));
-}
-
-const char *ddl_rename(const struct schema *schema, const struct ddl_place *place,
-		       struct cell_arena *arena)
-{
-	const struct table_table *declared = schema->told;
-	const char *from = sql_relation(place->schema, declared->name, arena);
-	struct strbuf sql = strbuf_new(arena);
-
-	if (!from)
-		return NULL;
-	strbuf_put(&sql, "DO $cell$ BEGIN ALTER TABLE %s RENAME TO ", from);
-	ddl_put_name(&sql, place->name);
-	strbuf_put(&sql, "; ");
-	for (size_t i = 0; i < schema->n_keys; i++)
-		put_rename(&sql, "INDEX", place,
-			   index_name(schema, &schema->keys[i], declared->name, arena),
-			   index_name(schema, &schema->keys[i], place->name, arena));
-	for (const struct schema_key *key = schema->keys; key < schema->keys + schema->n_keys;
-	     key++)
-		if (key->is_long)
-			put_rename(&sql, "INDEX", place,
-				   object_name(declared->name, key->name, "hash", arena),
-				   object_name(place->name, key->name, "hash", arena));
-	for (size_t i = 0; i < declared->n_checks; i++)
-		put_rename_constraint(&sql, place,
-				      check_name(declared->name, declared->checks[i].text,
-						 arena),
-				      check_name(place->name, declared->checks[i].text,
-						 arena));
-	for (size_t i = 0; i < declared->n_columns; i++)
-		put_column_names(&sql, schema, &declared->columns[i], place,
-				 declared->columns[i].name);
-	strbuf_put(&sql, "END $cell$");
-	return strbuf_text(&sql);
-}
-
-static void rename_column(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
-			  const struct ddl_place *place, struct cell_arena *arena)
-{
-	const struct table_column *before = ddl_before(m, step)->told;
-	const char *name = ddl_after(m, step)->told->name;
-	const char *from = sql_name(before->name, arena), *to = sql_name(name, arena);
-	struct strbuf sql = strbuf_new(arena);
-
-	add_alter(ddl, place,
-		  from && to ? cell_arena_printf(arena, "RENAME COLUMN %s TO %s", from, to) : NULL, arena);
-	strbuf_put(&sql, "DO $cell$ BEGIN ");
-	put_column_names(&sql, m->before, before, place, name);
-	strbuf_put(&sql, "END $cell$");
-	ddl_add(ddl, strbuf_text(&sql));
-}
-
-/* ---- columns that are made anew
- * -------------------------------------------------------------------- */
-
-static bool has_step(const struct migration *m, enum migration_kind kind, size_t after)
-{
-	for (size_t i = 0; i < m->n_steps; i++)
-		if (m->steps[i].kind == kind && m->steps[i].after == (int)after)
-			return true;
-	return false;
-}
-
-/* Whether STEP makes the column BEFORE, of what there was, go: a generated one, of a retyped one. */
-static bool is_made_of(const struct migration *m, const struct migration_step *step, size_t before)
-{
-	const struct expression *computed = m->before->columns[before].computed;
-
-	return computed && expression_uses(computed, (size_t)step->before);
-}
-
-/* Whether STEP makes the column AFTER anew. */
-static bool is_anew(const struct migration *m, const struct migration_step *step, size_t after)
-{
-	int before = schema_column_by_number(m->before, m->after->told->columns[after].number);
-
-	if (step->kind == MIGRATION_SET_COMPUTED)
-		return (size_t)step->after == after;
-	return before >= 0 && is_made_of(m, step, (size_t)before) &&
-	       !has_step(m, MIGRATION_SET_COMPUTED, after);
-}
-
-/* The columns that STEP makes anew, and the indexes and checks that went with the old ones. */
-static void add_anew(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
-		     const struct ddl_place *place, struct cell_arena *arena)
-{
-	const struct schema *after = m->after;
-
-	for (size_t i = 0; i < after->n_columns; i++)
-		if (is_anew(m, step, i))
-			add_column(ddl, place, &after->columns[i], arena);
-	for (size_t i = 1; i < after->n_keys; i++) {
-		bool went = false;
-
-		for (size_t k = 0; k < after->keys[i].n && !went; k++)
-			went = is_anew(m, step, after->keys[i].columns[k]);
-		if (went && !has_step(m, MIGRATION_ADD_INDEX, i))
-			ddl_add(ddl, index_create(after, &after->keys[i], place, arena));
-	}
-	for (size_t i = 0; i < after->n_checks; i++) {
-		bool went = false;
-
-		for (size_t k = 0; k < after->n_columns && !went; k++)
-			went = expression_uses(after->checks[i], k) && is_anew(m, step, k);
-		if (went && !has_step(m, MIGRATION_ADD_CHECK, i))
-			add_check(ddl, m, i, place, arena);
-	}
-}
-
-/* PostgreSQL changes no type that a generated column is made of: those go, and come back. */
-static void retype_column(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
-			  const struct ddl_place *place, struct cell_arena *arena)
-{
-	const struct schema *before = m->before;
-
-	for (size_t i = 0; i < before->n_columns; i++) {
-		const struct table_column *declared = before->told->columns + i;
-		int at = schema_column_by_number(m->after, declared->number);
-
-		if (is_made_of(m, step, i))
-			drop_column(ddl, place,
-				    at < 0 ? declared->name
-					   : m->after->told->columns[at].name,
-				    arena);
-	}
-	retype(ddl, place, ddl_before(m, step)->told, ddl_after(m, step), arena);
-	add_anew(ddl, m, step, place, arena);
-}
-
-bool ddl_step(const struct migration *m, const struct migration_step *step,
-	      const struct ddl_place *place, struct cell_arena *arena, struct ddl *ret)
-{
-	ret->n = 0;
-	switch (step->kind) {
-	case MIGRATION_CREATE: break;          /* ddl_create() */
-	case MIGRATION_RENUMBER_COLUMN: break; /* numbers are the catalog's */
-	case MIGRATION_CHANGE_MERGE:
-	case MIGRATION_CHANGE_HOME:
-	case MIGRATION_CHANGE_SHARD_KEY: break; /* only celldb has modes */
-	case MIGRATION_ADD_COLUMN: add_column(ret, place, ddl_after(m, step), arena); break;
-	case MIGRATION_RENAME_COLUMN: rename_column(ret, m, step, place, arena); break;
-	case MIGRATION_DROP_COLUMN:
-		drop_column(ret, place, ddl_before(m, step)->told->name, arena);
-		break;
-	case MIGRATION_RETYPE_COLUMN:
-		retype_column(ret, m, step, place, arena);
-		break;
-	case MIGRATION_SET_NULLABLE:
-		add_alter_column(ret, place, ddl_after(m, step), "DROP NOT NULL", arena);
-		break;
-	case MIGRATION_SET_REQUIRED:
-		add_alter_column(ret, place, ddl_after(m, step), "SET NOT NULL", arena);
-		break;
-	case MIGRATION_SET_FALLBACK: set_fallback(ret, place, ddl_after(m, step), arena); break;
-	case MIGRATION_SET_ENCRYPTED: break; /* rpc/reseal.c, which has the key */
-	case MIGRATION_SET_COMPUTED:
-		drop_column(ret, place, ddl_after(m, step)->told->name, arena);
-		add_anew(ret, m, step, place, arena);
-		break;
-	case MIGRATION_SET_VALUES:
-		break; /* macros/labels.c, before it begins; of numbers the cell knows */
-	case MIGRATION_ADD_INDEX:
-		ddl_add(ret, index_create(m->after, &m->after->keys[step->after], place, arena));
-		break;
-	case MIGRATION_DROP_INDEX: drop_index(ret, m, step, place, arena); break;
-	case MIGRATION_ADD_CHECK: add_check(ret, m, (size_t)step->after, place, arena); break;
-	case MIGRATION_DROP_CHECK:
-		drop_constraint(ret, place,
-				check_name(place->name, m->before->told->checks[step->before].text, arena),
-				arena);
-		break;
-	case MIGRATION_ADD_REFERENCE: add_reference(ret, m, (size_t)step->after, place, arena); break;
-	case MIGRATION_DROP_REFERENCE: drop_reference(ret, m, (size_t)step->before, place, arena); break;
-	case MIGRATION_CHANGE_KEY: change_key(ret, m, place, arena); break;
-	}
-	for (size_t i = 0; i < ret->n; i++)
-		if (!ret->texts[i])
-			return false;
 	return true;
 }
