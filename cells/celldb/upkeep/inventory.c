@@ -83,15 +83,16 @@ int inventory_take(struct celldb *celldb, struct cell_call *call, bool is_own,
 	return mover_admit(celldb->mover, call, TABLE_RAFT) ?: sites_add(ret, celldb, call);
 }
 
-/* Both lists have the same order. A new table does no harm. */
-static bool keeps_all(const struct inventory *now, const struct inventory *before)
+/* Both lists have the same order. */
+bool inventory_keeps(const struct inventory *now, const struct inventory *before)
 {
 	size_t n_kept = 0;
 
 	for (size_t i = 0; i < now->n_items && n_kept < before->n_items; i++)
 		if (strcmp(now->items[i], before->items[n_kept]) == 0)
 			n_kept++;
-	return n_kept == before->n_items && now->n_marks == before->n_marks;
+	return n_kept == before->n_items && now->n_marks == before->n_marks &&
+	       now->is_alone == before->is_alone;
 }
 
 int inventory_check(struct celldb *celldb, struct cell_call *call,
@@ -102,7 +103,8 @@ int inventory_check(struct celldb *celldb, struct cell_call *call,
 
 	if (r < 0)
 		return r;
-	if (keeps_all(&now, before) && is_alone(celldb, call) == before->is_alone)
+	now.is_alone = is_alone(celldb, call);
+	if (inventory_keeps(&now, before))
 		return 0;
 	return cell_refuse(call, CELL_ABORTED,
 			   "tables are being moved or dropped: try again afterwards");

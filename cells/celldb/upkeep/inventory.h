@@ -17,6 +17,8 @@ struct inventory {
 /* It first waits until a former lone node's tables are in the cluster. *RET lives in CALL. */
 int inventory_take(struct celldb *celldb, struct cell_call *call, bool is_own,
 		   struct inventory *ret);
+/* Whether NOW differs from BEFORE by new tables at most. */
+bool inventory_keeps(const struct inventory *now, const struct inventory *before);
 /* CELL_ABORTED if a table has gone since BEFORE, or a move has taken a step. */
 int inventory_check(struct celldb *celldb, struct cell_call *call,
 		    const struct inventory *before);
