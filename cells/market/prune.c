@@ -1,15 +1,63 @@
 #include "prune.h"
 
 #include "receipts.h"
+#include "scan.h"
 #include "settle.h"
 #include "sync.h"
 
 #include <cell/internal/identity.h>
 #include <stdio.h>
 
+/* What an earlier key has bought from a mesh. The sum outlives the receipts. */
+struct old_key {
+	const char *mesh, *key;
+	uint64_t bought;
+};
+
+static const struct cell_column columns[] = {
+	CELL_OWN_COLUMN(old_key, mesh, TEXT),
+	CELL_OWN_COLUMN(old_key, key, TEXT),
+	CELL_OWN_COLUMN(old_key, bought, UINT64),
+};
+static const struct cell_table_key keys[] = { CELL_OWN_KEY("mesh, key", true, 0, 1) };
+static const struct cell_own_table old_keys = {
+	CELL_OWN_TABLE("cell_market_old_keys", old_key, columns, keys),
+};
+
+/* A run that follows an interrupted one counts fewer receipts, so the larger sum stays. */
+static int old_key_raise(struct cell_call *call, const struct cell_table *table,
+			 const struct old_key *counted)
+{
+	struct cell_atomic atomic = cell_atomic_begin(call);
+	struct old_key stored;
+	int err;
+
+	do {
+		err = cell_table_get(call, table, 0, counted, &stored);
+		if (err == CELL_NOT_FOUND || (!err && stored.bought < counted->bought))
+			err = cell_table_put(call, table, counted);
+	} while (cell_atomic_again(&atomic, &err));
+	return err;
+}
+
+/* Fill in the transfer for the first old key that has a debt. */
+static int debt_find(struct market *market, struct cell_call *call, const struct peer *peer,
+		     const struct cell_table *table, struct market_pruned *pruned)
+{
+	struct cell_cursor cursor =
+		scan_like(call, table, &(struct old_key){ .mesh = peer->key });
+	const struct old_key *old;
+	int err = 0;
+
+	while (!err && !pruned->unpaid && (old = cell_cursor_next(&cursor)))
+		if (strcmp(old->key, peer->own_key) != 0)
+			err = settle_find_unpaid(market, call, peer, old->key, old->bought,
+						 pruned);
+	return scan_end(&cursor, err);
+}
+
 struct pruning {
-	char key[IDENTITY_TEXT_SIZE]; /* the newest of the earlier keys; "" until it is found
-				       */
+	char key[IDENTITY_TEXT_SIZE]; /* the newest of the earlier keys, or "" */
 	struct market_pruned sums;
 };
 
@@ -43,10 +91,17 @@ int prune_receipts(struct market *market, struct cell_call *call, const struct p
 		   struct market_pruned *ret_pruned)
 {
 	struct pruning it = { 0 };
-	int err = sync_visit(market, call, peer, line_count, &it);
+	const struct cell_table *table;
+	int err = cell_own_table(call, &old_keys, &table)
+			  ?: sync_visit(market, call, peer, line_count, &it);
+	const struct old_key counted = { .mesh = peer->key,
+					 .key = it.key,
+					 .bought = it.sums.bought };
 
-	if (!err && it.sums.bought)
-		err = settle_find_unpaid(market, call, peer, it.key, &it.sums);
+	if (!err && counted.bought)
+		err = old_key_raise(call, table, &counted);
+	if (!err)
+		err = debt_find(market, call, peer, table, &it.sums);
 	if (err)
 		return err;
 	*ret_pruned = it.sums;

@@ -187,7 +187,7 @@ int settle_pay(struct market *market, struct cell_call *call, const struct peer 
 }
 
 int settle_find_unpaid(struct market *market, struct cell_call *call, const struct peer *peer,
-		       const char *old_key, struct market_pruned *pruned)
+		       const char *old_key, uint64_t bought, struct market_pruned *pruned)
 {
 	const struct parties parties = { .seller = peer->key, .buyer = old_key };
 	char reference[REFERENCE_SIZE];
@@ -200,10 +200,10 @@ int settle_find_unpaid(struct market *market, struct cell_call *call, const stru
 	if (err)
 		return err;
 	err = payments_follow(call, parties, members.ours.name, NULL, &paid);
-	if (err || paid >= pruned->bought)
+	if (err || paid >= bought)
 		return err;
 	reference_print(reference, parties, paid);
-	pruned->unpaid = pruned->bought - paid;
+	pruned->unpaid = bought - paid;
 	pruned->member = members.theirs.name;
 	pruned->reference = cell_arena_strdup(cell_arena(call), reference);
 	return pruned->reference ? 0 : no_memory(cell_error_slot(call), "a reference");

@@ -18,6 +18,6 @@ int settle_count(struct market *market, struct cell_call *call, const struct pee
 int settle_pay(struct market *market, struct cell_call *call, const struct peer *peer,
 	       struct market_settlement *ret_settlement);
 
-/* Fill in the transfer that pays the rest of what PRUNED has bought, under our OLD_KEY. */
+/* Fill in the transfer that pays the rest of what our OLD_KEY has BOUGHT. */
 int settle_find_unpaid(struct market *market, struct cell_call *call, const struct peer *peer,
-		       const char *old_key, struct market_pruned *pruned);
+		       const char *old_key, uint64_t bought, struct market_pruned *pruned);

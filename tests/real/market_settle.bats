@@ -100,3 +100,33 @@ is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements diffe
 	mesh_on 1 cell market sync m2
 	[ "$(settle)" = 0 ]
 }
+
+receipts_count() { cell db sql --csv --store market 'SELECT count(*) FROM cell_market_receipts' | tr -dc 0-9; }
+has_fewer_receipts() { (($(receipts_count) < $1)); }
+
+@test "a prune that was killed half-way still names the whole debt" {
+	markets_start 2
+	ledger_found 1 2
+	stall_open 2 1
+	for _ in {1..250}; do buys 1; done
+	until_so 60 prints agrees market_line 1 2 .check
+	key_replace 1 2
+	until_so 60 buys 1
+	market=$(mesh_on 1 node_pids market)
+	mesh_on 1 node_slow celldb 1
+	tracer=$!
+	mesh_begin 1 cell market prune m2
+	until_so 120 mesh_on 1 has_fewer_receipts 251
+	kill -9 "$begun" "$market"
+	kill "$tracer"
+	run ! mesh_on 1 has_fewer_receipts 2
+
+	run -0 until_so 60 mesh_on 1 cell market prune m2
+	transfer=$(grep -o 'cell bft transfer [^ ]* 250 .*' <<<"$output")
+	[ "$(mesh_on 1 receipts_count)" = 1 ]
+	run -0 mesh_on 1 cell market prune m2
+	[[ $output == *"$transfer"* ]]
+	mesh_on 1 sh -c "$transfer"
+	run -0 mesh_on 1 cell market prune m2
+	[[ $output != *transfer* ]]
+}

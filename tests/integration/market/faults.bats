@@ -189,3 +189,14 @@ prices() { mesh_on 1 cell market find math --json | jq -c '[.candidates[].quote.
 	[ "$(cell market receipts "$key" --json | jq -r '.receipts[].terms.method')" = "$twice" ]
 	[ "$(cell market budgets --json | jq '.budgets[].spent')" = 5 ]
 }
+
+@test "so is the table of old keys" {
+	mesh_up 1
+	gunzip <"$CELL_TOP/tests/formats/market-old-keys-1.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	cell mesh create
+	cell mesh accept "$(cell market statement --json | jq -r '.meshes[].key')" as seller
+	cell market prune seller
+	run -0 cell db sql --csv --store market 'SELECT sum(bought) FROM cell_market_old_keys'
+	[ "${lines[1]}" = 15 ]
+}
