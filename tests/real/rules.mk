@@ -95,12 +95,11 @@ check-serializable: everything $(TEST_TOOLS)
 check-serializable-sqlite:
 	@$(MAKE) --no-print-directory check-serializable ENGINE=sqlite
 
-# The long story of an application. STEPS and SEEDS choose it.
+# The long story of an application. STEPS and SEEDS choose it. Three seeds run at a time.
 check-site: everything $(TEST_TOOLS)
-	@for seed in $(or $(SEEDS),1 2 3); do \
-		O=$(O) SEED=$$seed STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
-			sh tests/run.sh tests/real/site.bats || exit; \
-	done
+	@printf '%s\n' $(or $(SEEDS),1 2 3) | \
+		O=$(O) STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
+		xargs -P 3 -I % env SEED=% sh tests/run.sh -m 'That was seed %.' tests/real/site.bats
 
 # The same story, from nodes and programs of the last release without servers on.
 RELEASED := d30578d4
