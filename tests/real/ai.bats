@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # cell ai against llama.cpp, which serves the file $MODEL. The counts go to $RESULTS.
 
+: "${PAIRS:=30}"
 load "$CELL_TOP/tests/integration/ai/project"
 
 # count FILE CONDITION: the functions of FILE.c whose record meets it
@@ -17,7 +18,7 @@ row() { printf '%-28s %6s %6s\n' "$1" "$(count faulty "$2")" "$(count sound "$2"
 	server=$!
 	until_so 120 curl -sf --noproxy '*' "http://127.0.0.1:$port/health"
 	server_name "$port" small 'key = sesame' "max-tokens = ${TOKENS:-64}" 'timeout = 20m' 'parallel = 15'
-	names=$(sed -nE 's/^static .*[ *]([a-z_]+)\(.*/\1/p' sound.c | head -n "${PAIRS:=30}")
+	names=$(sed -nE 's/^static .*[ *]([a-z_]+)\(.*/\1/p' sound.c | head -n "$PAIRS")
 	cell ai review $names >"$RESULTS.log" 2>&1
 	{
 		printf '%-28s %6s %6s\n' 'functions with' faulty sound
