@@ -8,7 +8,7 @@
 #include <cell/internal/identity.h>
 #include <stdio.h>
 
-/* What an earlier key has bought from a mesh. The sum outlives the receipts. */
+/* A row sums the purchases of one earlier key from one mesh. It outlives the receipts. */
 struct old_key {
 	const char *mesh, *key;
 	uint64_t bought;

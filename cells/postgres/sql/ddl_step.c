@@ -218,7 +218,7 @@ static void put_rename_constraint(struct strbuf *sql, const struct ddl_place *pl
 			   on, from, to);
 }
 
-/* What is named after COLUMN of SCHEMA, which is NAME of the table at PLACE now. */
+/* Rename the objects that are named after COLUMN. It is now NAME, in the table at PLACE. */
 static void put_column_names(struct strbuf *sql, const struct schema *schema,
 			     const struct table_column *column, const struct ddl_place *place,
 			     const char *name)
