@@ -72,8 +72,8 @@ orders_place() {
 	until [ -e "$work/enough" ]; do
 		first=$(<"$work/next")
 		echo $((first + 5)) >"$work/next"
-		curl -s --noproxy '*' --max-time 5 --rate "${order_rate:-20/s}" -X POST -o /dev/null \
-			-w '%{http_code} %{url}\n' "$(shuf -n 1 "$work/doors")/orders/[$first-$((first + 4))]" |
+		curl -s --noproxy '*' --max-time 5 --rate 20/s -X POST -o /dev/null -w '%{http_code} %{url}\n' \
+			"$(shuf -n 1 "$work/doors")/orders/[$first-$((first + 4))]" |
 			sed -n 's,^204 .*/,,p' >>"$work/acknowledged"
 	done
 }
@@ -142,8 +142,6 @@ receipts_list() {
 }
 
 # One door signs the addresses, and another serves them. Orders up to $receipts_after have none.
-# Reading all files after each step would take hours. So this reads the newest 100, and 100 others,
-# unless $reads_all_files is set.
 receipts_are_filed_and_mailed_once() {
 	local ids is_due="\$1 > $receipts_after"
 	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
@@ -151,7 +149,6 @@ receipts_are_filed_and_mailed_once() {
 	same 'mails' "$ids" "$(cell mail list --limit 5000 --json | jq -r '.mails[].subject' | awk "$is_due" | sort -n)" || return
 	same 'points' "$ids" "$(cell influx read sale --limit 10000 --json | jq '.points[].id' | awk "$is_due" | sort -n)" || return
 	same 'names of files' "$ids" "$(receipts_list | awk "$is_due" | sort -n)" || return
-	[ -n "${reads_all_files:-}" ] || ids=$(tail -n 100 <<<"$ids" && head -n -100 <<<"$ids" | shuf -n 100)
 	same 'files' "$ids" "$(visit "${live[0]}" "/receipts/{${ids//$'\n'/,}}" |
 		jq -r "\"url = ${door[live[2]]}\" + .text" | curl -sSf --noproxy '*' --max-time 10 -w '\n' -K -)"
 }

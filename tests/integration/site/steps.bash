@@ -196,7 +196,6 @@ step_take() {
 
 shop_remove() {
 	orders_end
-	[ -z "${receipts_after:-}" ] || reads_all_files=yes settles 60 receipts_are_filed_and_mailed_once
 	[ -z "$has_sales" ] || sales_end
 	cell app remove --data shop
 	settles 60 is_green
