@@ -141,7 +141,19 @@ receipts_list() {
 	[ -z "$next" ] || receipts_list "$next"
 }
 
-# One door signs the addresses, and another serves them. Orders up to $receipts_after have none.
+# receipts_read ID...: a line for each. One door signs the addresses, and another serves them.
+receipts_read() (
+	local together=(--no-progress-meter --parallel --parallel-immediate --parallel-max 32)
+	local IFS=,
+	rm -rf "$work/receipts"
+	mkdir "$work/receipts" && cd "$work/receipts" || return
+	visit "${live[0]}" "/receipts/{$*}" "${together[@]}" -o '#1' || return
+	jq -r --arg door "${door[live[2]]}" '"url = \($door)\(.text)\noutput = \(input_filename).txt"' "$@" |
+		curl -sSf --noproxy '*' --max-time 10 "${together[@]}" -K - || return
+	awk 1 "${@/%/.txt}"
+)
+
+# Orders up to $receipts_after have no receipt.
 receipts_are_filed_and_mailed_once() {
 	local ids is_due="\$1 > $receipts_after"
 	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
@@ -149,8 +161,8 @@ receipts_are_filed_and_mailed_once() {
 	same 'mails' "$ids" "$(cell mail list --limit 5000 --json | jq -r '.mails[].subject' | awk "$is_due" | sort -n)" || return
 	same 'points' "$ids" "$(cell influx read sale --limit 10000 --json | jq '.points[].id' | awk "$is_due" | sort -n)" || return
 	same 'names of files' "$ids" "$(receipts_list | awk "$is_due" | sort -n)" || return
-	same 'files' "$ids" "$(visit "${live[0]}" "/receipts/{${ids//$'\n'/,}}" |
-		jq -r "\"url = ${door[live[2]]}\" + .text" | curl -sSf --noproxy '*' --max-time 10 -w '\n' -K -)"
+	# shellcheck disable=SC2086 # numbers
+	same 'files' "$ids" "$(receipts_read $ids)"
 }
 
 projections_equal_events() {
