@@ -23,7 +23,8 @@
 struct file {
 	struct file *next;
 	char cell[64];
-	int fd; /* -1: not open */
+	int fd;      /* -1: not open */
+	bool is_cut; /* it ends inside a line, after a full disk or a crash */
 	uint64_t size;
 	uint64_t total;
 	uint64_t used_at; /* of `files->clock` */
@@ -66,6 +67,8 @@ static int file_write(struct file *file)
 	}
 	/* What could not be written is lost, and counted by who asked. */
 	file->size += done;
+	if (done)
+		file->is_cut = file->buffer[done - 1] != '\n';
 	file->len = 0;
 	return r;
 }
@@ -110,6 +113,13 @@ static void make_room(struct files *files)
 		file_shut(files, oldest);
 }
 
+static bool ends_inside_line(int fd, off_t size)
+{
+	char last;
+
+	return size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+}
+
 static int file_open(struct files *files, struct file *file)
 {
 	char name[NAME_MAX + 1];
@@ -122,7 +132,7 @@ static int file_open(struct files *files, struct file *file)
 	if (!file->buffer)
 		return -ENOMEM;
 	file->fd = openat(files->dir, name,
-			  O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+			  O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (file->fd < 0 || fstat(file->fd, &st) < 0) {
 		int r = -errno;
 
@@ -134,6 +144,7 @@ static int file_open(struct files *files, struct file *file)
 		return r;
 	}
 	file->size = (uint64_t)st.st_size;
+	file->is_cut = ends_inside_line(file->fd, st.st_size);
 	files->n_open++;
 	return 0;
 }
@@ -183,7 +194,7 @@ int files_append(struct files *files, const struct recent_line *line, uint64_t t
 		return cell_fail(err, -ENOMEM, "%s: no memory", line->cell);
 	head_len = rotate_head_write(head, line);
 	len = head_len + line->text_len + 1;
-	if (len > BUFFER_SIZE)
+	if (len >= BUFFER_SIZE) /* one byte may end a cut line */
 		return cell_fail(err, -EMSGSIZE, "%s: a line of %zu bytes", line->cell, len);
 	file->used_at = ++files->clock;
 	if (file->fd < 0)
@@ -194,6 +205,8 @@ int files_append(struct files *files, const struct recent_line *line, uint64_t t
 		r = file_write(file);
 	if (r < 0)
 		return cell_fail(err, r, "%s.log: %s", line->cell, strerror(-r));
+	if (file->is_cut && !file->len)
+		file->buffer[file->len++] = '\n';
 	memcpy(file->buffer + file->len, head, head_len);
 	memcpy(file->buffer + file->len + head_len, line->text, line->text_len);
 	file->buffer[file->len + len - 1] = '\n';
@@ -218,7 +231,8 @@ bool files_have_room(const struct files *files)
 {
 	struct statvfs disk;
 
-	return fstatvfs(files->dir, &disk) == 0 && disk.f_bavail * disk.f_frsize >= BUFFER_SIZE;
+	return fstatvfs(files->dir, &disk) == 0 &&
+	       disk.f_bavail * disk.f_frsize >= BUFFER_SIZE;
 }
 
 /* ---- what was written before ------------------------------------------------------------

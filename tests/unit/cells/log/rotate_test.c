@@ -2,9 +2,12 @@
 
 #include "log/file.h"
 
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -139,4 +142,47 @@ TEST(files_rotate_and_are_read_again)
 	ck_assert_int_eq(system(command), 0);
 	ck_assert_ptr_null(files_open("/nonexistent"));
 	files_close(NULL);
+}
+
+static void flush_fails_at(struct files *files, rlim_t size)
+{
+	struct rlimit usual;
+	int err;
+
+	ck_assert(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+	ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	(void)setrlimit(RLIMIT_FSIZE, &(struct rlimit){ size, usual.rlim_max });
+	err = files_flush(files, NULL);
+	(void)setrlimit(RLIMIT_FSIZE, &usual);
+	ck_assert_int_eq(err, -EFBIG);
+}
+
+#define HEAD "1970-01-01T00:00:00.000000Z one/1 0 "
+
+TEST(a_cut_line_does_not_swallow_the_next, .before = scratch_setup, .after = scratch_teardown)
+{
+	struct files *files = files_open(scratch);
+
+	append(files, "one", 0, "first", 0);
+	flush_fails_at(files, strlen(HEAD "fi"));
+	append(files, "one", 0, "lost", 0);
+	flush_fails_at(files, strlen(HEAD "fi"));
+	append(files, "one", 0, "third", 0);
+	append(files, "one", 0, "fourth", 0);
+	files_close(files);
+	ck_assert_str_eq(file_get(scratch_path("one.log"), NULL),
+			 HEAD "fi\n" HEAD "third\n" HEAD "fourth\n");
+}
+
+TEST(a_cut_line_is_ended_after_a_restart, .before = scratch_setup, .after = scratch_teardown)
+{
+	file_put(scratch_path("one.log"), HEAD "fi");
+	for (int i = 0; i < 2; i++) {
+		struct files *files = files_open(scratch);
+
+		append(files, "one", 0, "next", 0);
+		files_close(files);
+	}
+	ck_assert_str_eq(file_get(scratch_path("one.log"), NULL),
+			 HEAD "fi\n" HEAD "next\n" HEAD "next\n");
 }
