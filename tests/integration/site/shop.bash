@@ -125,11 +125,13 @@ same() {
 }
 
 orders_are_billed_once() {
-	local ids
+	local ids once
 	ids=$(sql front 'SELECT id FROM purchase ORDER BY id') || return
+	# Bash's own replacement takes quadratic time.
+	once=$(awk '{ print $0 ",1" }' <<<"$ids")
 	same 'acknowledged orders that are lost' '' "$(grep -vxFf <(echo "$ids") "$work/acknowledged")" || return
-	same 'invoices' "${ids//$'\n'/,1$'\n'},1" "$(sql billing 'SELECT id, times FROM invoice ORDER BY id')" || return
-	same 'tasks' "${ids//$'\n'/,1$'\n'},1" "$(sql front 'SELECT id, times FROM confirmation ORDER BY id')"
+	same 'invoices' "$once" "$(sql billing 'SELECT id, times FROM invoice ORDER BY id')" || return
+	same 'tasks' "$once" "$(sql front 'SELECT id, times FROM confirmation ORDER BY id')"
 }
 
 # receipts_list [AFTER]: the names in the bucket
