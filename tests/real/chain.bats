@@ -208,9 +208,10 @@ tables_restore() {
 	[ "$(n_events)" = 3 ]
 }
 
-@test "the log of another contract proves many blocks at once, and is no event" {
-	queue 1
-	until_so 60 prints 2 n_nonces pending
+# catch_up N: the cell misses transfer N, 300 blocks and the log of another contract, and reads them
+catch_up() {
+	queue "$1"
+	until_so 60 prints $(($1 + 1)) n_nonces pending
 	cell -q disable chain
 	until_so 60 prints '' node_pids chain
 	mine 300
@@ -219,9 +220,24 @@ tables_restore() {
 	: >"$faults/requests"
 	cell -q enable chain
 	until_so 60 prints $(($(rpc eth_blockNumber) - 2)) next_block
+}
+
+@test "the log of another contract proves many blocks at once, and is no event" {
+	catch_up 1
 	[ "$(n_asked eth_getLogs)" = 3 ]
 	until_so 60 prints 1 heard
 	[ "$(n_events)" = 1 ]
+}
+
+@test "a provider that refuses the logs of other contracts loses no event" {
+	touch "$faults/addresses-2"
+	catch_up 1
+	[ -s "$faults/addresses-2" ]
+	touch "$faults/addresses-0"
+	catch_up 2
+	[ -s "$faults/addresses-0" ]
+	until_so 60 prints '1 2' heard
+	until_so 60 cell health chain
 }
 
 @test "health reports a cell that lacks its grant" {

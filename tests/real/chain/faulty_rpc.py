@@ -7,6 +7,7 @@ pruned      it has no old state, and gives the logs of at most 4 blocks
 slow        a whole block takes half a second
 lagging     logs and estimates come from a server that lacks the blocks
 split       only ranges of logs do, also within a batch
+addresses-N it refuses queries for logs that name N contracts, and says so in the file
 gaps        it shows no transactions
 quota       it answers estimates with a provider's own code
 throttled   it answers each fifth request with the status 429
@@ -44,6 +45,15 @@ def is_pruned(method: str, params: list[Any]) -> bool:
     return False
 
 
+def refuses_addresses(query: Json) -> bool:
+    addresses = query.get("address", [])
+    fault = Path(f"addresses-{len(addresses)}")
+    if not isinstance(addresses, list) or not fault.exists():
+        return False
+    fault.write_text("refused")
+    return True
+
+
 def answer(method: str, params: list[Any]) -> Json:
     if method == "eth_chainId" and Path("chain-id").exists():
         return {"result": Path("chain-id").read_text().strip()}
@@ -55,6 +65,8 @@ def answer(method: str, params: list[Any]) -> Json:
         time.sleep(0.5)
     if method == "eth_getLogs" and "toBlock" in params[0] and Path("split").exists():
         return {"result": []}
+    if method == "eth_getLogs" and refuses_addresses(params[0]):
+        return {"error": {"code": -32602}}
     if method == "eth_estimateGas" and Path("quota").exists():
         return {"error": {"code": -32007}}
     if method == "eth_getTransactionByHash" and Path("gaps").exists():
