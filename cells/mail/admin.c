@@ -16,6 +16,7 @@
 struct search {
 	const struct mail_query *query;
 	const char *program; /* NULL: any */
+	const char *after;   /* NULL: from the newest */
 	size_t limit;
 	bool opens; /* the personal members */
 	struct mail_listing found;
@@ -58,6 +59,9 @@ static int search_run(struct mailer *mailer, struct cell_call *call, struct sear
 		return 0;
 	if (err)
 		return err;
+	if (!*query->id && search->after)
+		return store_walk_after(&mailer->store, call, query->state, search->after,
+					on_entry, search);
 	if (!*query->id)
 		return store_walk(&mailer->store, call, query->state, 0, on_entry, search);
 	err = store_get(&mailer->store, call, query->id, &entry);
@@ -70,6 +74,7 @@ static int list(struct cell_call *call, void *mailer, const struct mail_query *i
 		struct mail_listing *out)
 {
 	struct search search = { .query = in,
+				 .after = *in->after ? in->after : NULL,
 				 .limit = in->limit ?: LIST_DEFAULT,
 				 .opens = true };
 	const int err = owner_check(call) ?: search_run(mailer, call, &search);

@@ -22,6 +22,8 @@ static const struct opts_option list_options[] = {
 	{ TO },
 	{ 'n', "limit", OPTS_NUMBER, AT(limit), .value = "N", .min = 1, .max = 5000,
 	  .help = "at most so many mails (100)" },
+	{ 0, "after", OPTS_TEXT, AT(after), .value = "ID",
+	  .help = "go on behind this mail, with older ones" },
 	{ 0 },
 };
 static const struct opts_option show_options[] = {
@@ -138,6 +140,7 @@ static int act(struct command *command, const struct options *options)
 		.to = options->to,
 		.limit = (uint32_t)options->limit,
 		.wants_raw = options->raw,
+		.after = options->after,
 	};
 
 	/* To the cell it means any recipient, so `drop` would delete the mail of all. */

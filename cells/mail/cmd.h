@@ -9,7 +9,7 @@
 #define CHANGE_TIMEOUT_MS 600000
 
 struct options {
-	const char *state, *to;
+	const char *state, *to, *after;
 	uint64_t limit;
 	bool html, raw;
 	const char *from, *user, *password_secret, *ca_file;

@@ -39,8 +39,9 @@ int cmd_list(struct command *command, const struct mail_query *query)
 					  "date",
 					  json_string(date_print(date, &listing.mails[i])));
 	err = show_json(command, json, &rows);
-	if (listing.more && !command->is_json)
-		command_note(command, "there is older mail; --limit shows more");
+	if (listing.more && listing.n_mails && !command->is_json)
+		command_note(command, "there is older mail; add: --after %s",
+			     listing.mails[listing.n_mails - 1].id);
 	return err;
 }
 

@@ -347,15 +347,22 @@ static int walk(struct cell_call *call, struct cell_cursor cursor, store_visit_f
 }
 
 static struct cell_cursor state_scan(const struct store *store, struct cell_call *call,
-				     enum mail_state state, uint64_t limit)
+				     enum mail_state state, cell_time newest, uint64_t limit)
 {
-	const struct mail_row bound = { .state = state };
-	struct cell_scan scan = { .key = BY_CREATED, .is_backwards = true, .limit = limit };
+	const struct mail_row bound = { .state = state, .created = newest };
+	struct cell_scan scan = {
+		.key = BY_CREATED,
+		.to = &bound,
+		.n_to = 1,
+		.is_backwards = true,
+		.limit = limit,
+	};
 
 	if (state != MAIL_STATE_ANY) {
 		scan.key = BY_STATE;
-		scan.from = scan.to = &bound;
-		scan.n_from = scan.n_to = 1;
+		scan.from = &bound;
+		scan.n_from = 1;
+		scan.n_to = 2;
 	}
 	return cell_table_scan(call, store->mails, &scan);
 }
@@ -363,7 +370,37 @@ static struct cell_cursor state_scan(const struct store *store, struct cell_call
 int store_walk(const struct store *store, struct cell_call *call, enum mail_state state,
 	       uint64_t limit, store_visit_fn *visit, void *userdata)
 {
-	return walk(call, state_scan(store, call, state, limit), visit, userdata);
+	return walk(call, state_scan(store, call, state, MAIL_NEVER, limit), visit, userdata);
+}
+
+struct page {
+	struct entry last; /* of the page before */
+	store_visit_fn *visit;
+	void *userdata;
+};
+
+/* The scan begins at a time. Mails of the same time are in the order of their ids. */
+static int on_page_entry(struct cell_call *call, const struct entry *entry, void *userdata)
+{
+	const struct page *page = userdata;
+	const struct mail_summary *last = &page->last.summary;
+
+	if (entry->summary.created_us == last->created_us &&
+	    strcmp(entry->summary.id, last->id) >= 0)
+		return 0;
+	return page->visit(call, entry, page->userdata);
+}
+
+int store_walk_after(const struct store *store, struct cell_call *call, enum mail_state state,
+		     const char *id, store_visit_fn *visit, void *userdata)
+{
+	struct page page = { .visit = visit, .userdata = userdata };
+	const int err = store_get(store, call, id, &page.last);
+
+	if (err)
+		return err;
+	return walk(call, state_scan(store, call, state, page.last.summary.created_us, 0),
+		    on_page_entry, &page);
 }
 
 int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
@@ -378,7 +415,7 @@ int store_walk_queue(const struct store *store, struct cell_call *call, store_vi
 int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
 		uint64_t *ret_n)
 {
-	struct cell_cursor cursor = state_scan(store, call, state, 0);
+	struct cell_cursor cursor = state_scan(store, call, state, MAIL_NEVER, 0);
 
 	return cell_cursor_count(&cursor, ret_n);
 }

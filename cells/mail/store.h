@@ -60,6 +60,9 @@ typedef int store_visit_fn(struct cell_call *call, const struct entry *entry, vo
 /* Visit the mails in STATE, the newest first; at most LIMIT, unless that is 0. */
 int store_walk(const struct store *store, struct cell_call *call, enum mail_state state,
 	       uint64_t limit, store_visit_fn *visit, void *userdata);
+/* Visit the mails in STATE that follow the mail ID in that order. */
+int store_walk_after(const struct store *store, struct cell_call *call, enum mail_state state,
+		     const char *id, store_visit_fn *visit, void *userdata);
 /* Visit the queue in the order of its due times. */
 int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
 		     void *userdata);

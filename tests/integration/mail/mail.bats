@@ -37,6 +37,27 @@ teardown() {
 	[ "$(cell mail drop --state mailbox --json | jq .mails)" = 2 ]
 }
 
+@test "the list has pages, and new mail does not shift them" {
+	local name last
+	page() { cell mail list --json -n 2 "$@" | jq -r '[.mails[].to[:1], .more] | join(" ")'; }
+	for name in a b a c d e; do
+		mail_to $name@example.org
+	done
+	run -0 cell mail list -n 2
+	last=${output##*--after }
+	last=${last:0:24}
+	mail_to f@example.org
+	[ "$(page --after "$last")" = 'c a true' ]
+	[ "$(page --after "$last" --state mailbox)" = 'c a true' ]
+	[ "$(page --after "$last" --state sent)" = false ]
+	[ "$(page --after "$last" --to a@example.org)" = 'a a false' ]
+	last=$(cell mail list --json -n 2 --after "$last" | jq -r '.mails[-1].id')
+	[ "$(page --after "$last")" = 'b a false' ]
+	cell mail drop "$last"
+	run -3 cell mail list --after "$last"
+	[[ $output == *"there is no mail '$last'"* ]]
+}
+
 @test "Python reads names, subjects and attachments back unchanged, over STARTTLS" {
 	local name='Zoë "Z" Åström-Żółć, 日本語のとても長い名前の持ち主' file='Rechnung für "Zoë" 100%.pdf'
 	local subject=' Grüße 🎉 =?utf-8?Q?x?= und ein Betreff, der für eine Zeile viel zu läng ist '

@@ -143,6 +143,14 @@ receipts_list() {
 	[ -z "$next" ] || receipts_list "$next"
 }
 
+subjects_list() {
+	local page=$work/mails.json next
+	cell mail list --limit 2000 --after "${1:-}" --json >"$page" || return
+	jq -r '.mails[].subject' "$page"
+	next=$(jq -r 'select(.more).mails[-1].id' "$page")
+	[ -z "$next" ] || subjects_list "$next"
+}
+
 # receipts_read ID...: a line for each. One door signs the addresses, and another serves them.
 receipts_read() (
 	local together=(--no-progress-meter --parallel --parallel-immediate --parallel-max 32)
@@ -160,7 +168,7 @@ receipts_are_filed_and_mailed_once() {
 	local ids is_due="\$1 > $receipts_after"
 	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
 	[ -n "$ids" ] || return
-	same 'mails' "$ids" "$(cell mail list --limit 5000 --json | jq -r '.mails[].subject' | awk "$is_due" | sort -n)" || return
+	same 'mails' "$ids" "$(subjects_list | awk "$is_due" | sort -n)" || return
 	same 'points' "$ids" "$(cell influx read sale --limit 10000 --json | jq '.points[].id' | awk "$is_due" | sort -n)" || return
 	same 'names of files' "$ids" "$(receipts_list | awk "$is_due" | sort -n)" || return
 	# shellcheck disable=SC2086 # numbers
