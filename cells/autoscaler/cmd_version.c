@@ -207,6 +207,9 @@ static int bundle_fetch(struct command *command, const struct deploy_revision *r
 	while (registry_fetch_next(&cursor))
 		;
 	err = registry_fetch_end(&cursor);
+	if (err == CELL_UNAVAILABLE)
+		return cell_wrap(cell_error_slot(call), err,
+				 "start a node that has this version, or deploy it again");
 	return err ? err : version_read(command, revision->bundle, ret_version);
 }
 

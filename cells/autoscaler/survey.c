@@ -2,6 +2,7 @@
 
 #include "store.h"
 
+#include <cell/internal/app_release.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +22,10 @@ bool survey_is_behind(const struct node *node, const struct deployment *deployme
 {
 	const struct deploy_cell_report *report = node_cell(node, deployment->wanted.cell);
 
-	return report ? report->generation < deployment->wanted.generation
-		      : !deployment->wanted.ended;
+	if (report)
+		return report->generation < deployment->wanted.generation;
+	/* Commands find the former cells of an application in their node's copies. */
+	return !deployment->wanted.ended || application_last(&deployment->wanted);
 }
 
 bool survey_is_ahead(const struct store *store, const struct deploy_cell_report *report)

@@ -46,6 +46,13 @@ struct declaring {
 	bool lacks_instance; /* a version had none here to ask for its schema */
 };
 
+/* How far a server has fetched a deployment's earlier versions. See retain.h. */
+struct history_fetch {
+	uint64_t generation;         /* of the deployment, when all were here */
+	uint64_t pause_ms, retry_ms; /* after a failure: how long, and until when */
+	bool is_running;
+};
+
 /* This node's part in one deployment. It is never freed while the nucleus runs. */
 struct holding {
 	struct list in_agent; /* ordered by name */
@@ -75,6 +82,7 @@ struct holding {
 	double metric;
 	struct picker picker;
 	struct declaring declaring;
+	struct history_fetch history;
 };
 
 struct agent {

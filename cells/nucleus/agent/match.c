@@ -4,8 +4,7 @@
 #include "declare.h"
 #include "holding.h"
 #include "instances.h"
-
-#include "registry.cell.h"
+#include "retain.h"
 
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
@@ -18,6 +17,8 @@
 /* Pauses after starts that fail. */
 #define PAUSE_MIN_MS 250
 #define PAUSE_MAX_MS 30000
+/* An earlier version may be lost for good. */
+#define HISTORY_PAUSE_MAX_MS (3600 * 1000)
 /* A start or an end takes as long as the manifest allows: an hour at most, twice. */
 #define ORDER_MS      (3 * 3600 * 1000)
 #define HUNG_DRAIN_MS 1000
@@ -27,7 +28,7 @@
 
 struct job {
 	struct holding *holding;
-	uint64_t number; /* of a revision or an instance */
+	uint64_t number; /* of a revision, an instance or a generation */
 	void (*run)(struct holding *holding, struct cell_call *call, uint64_t number);
 };
 
@@ -131,15 +132,23 @@ static void retire(struct holding *holding, struct cell_call *call, uint64_t ins
 
 static void keep(struct holding *holding, struct cell_call *call, uint64_t unused)
 {
-	char bundles[DEPLOYMENT_REVISIONS_MAX][DEPLOYMENT_HASH_SIZE];
-	const char *hashes[DEPLOYMENT_REVISIONS_MAX];
-	struct registry_keep_request request = { holding->cell, holding->wanted.n_revisions,
-						 hashes };
-
 	(void)unused;
-	for (size_t i = 0; i < request.n_hashes; i++)
-		hashes[i] = strcpy(bundles[i], holding->slots[i].bundle);
-	(void)registry_keep(call, &request);
+	retain_prune(holding, call);
+}
+
+static void fetch_history(struct holding *holding, struct cell_call *call,
+			  uint64_t generation)
+{
+	struct history_fetch *history = &holding->history;
+
+	if (retain_fetch_history(holding, call) == 0) {
+		*history = (struct history_fetch){ .generation = generation };
+		return;
+	}
+	history->is_running = false;
+	history->pause_ms =
+		backoff_next(history->pause_ms, PAUSE_MIN_MS, HISTORY_PAUSE_MAX_MS);
+	history->retry_ms = clock_ms(CLOCK_MONOTONIC) + history->pause_ms;
 }
 
 static void declare(struct holding *holding, struct cell_call *call, uint64_t unused)
@@ -239,6 +248,22 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 		slot->n_spawning++;
 }
 
+static void match_history(struct turn *turn)
+{
+	struct holding *holding = turn->holding;
+	struct history_fetch *history = &holding->history;
+	const struct job job = {
+		.holding = holding,
+		.number = holding->wanted.generation,
+		.run = fetch_history,
+	};
+
+	if (history->is_running || history->generation == job.number)
+		return;
+	if (retain_wants_history(holding) && is_due(turn, history->retry_ms))
+		history->is_running = job_start(job);
+}
+
 /* Instances that `cell run` started before the deploy serve until its rollout is over. */
 static bool is_stray(const struct turn *turn, const struct core_instance_info *info)
 {
@@ -282,6 +307,7 @@ static void match(struct turn *turn, struct cell_call *call)
 	    (holding->slots[0].manifest[0] ||
 	     strcmp(holding->wanted.revisions[0].deployer, holding->nucleus->node) == 0))
 		holding->must_keep = !job_start((struct job){ holding, 0, keep });
+	match_history(turn);
 }
 
 static void match_task(struct cell_call *call, void *userdata)

@@ -25,6 +25,15 @@ static inline const struct deploy_application *application_of(
 	return revision ? revision->policy->application : NULL;
 }
 
+/* The release that brought WANTED's last revision, also if it has ended; or NULL. */
+static inline const struct deploy_application *application_last(
+	const struct deploy_deployment *wanted)
+{
+	const struct deploy_policy *policy = wanted->history[0].revision->policy;
+
+	return policy ? policy->application : NULL;
+}
+
 /* Whether WANTED is deployed now, as a cell of the application NAME. */
 static inline bool application_has(const char *name, const struct deploy_deployment *wanted)
 {
