@@ -66,7 +66,7 @@ static int count_again(struct blob *blob, struct cell_call *call)
 	if (!programs_have(blob, NULL) || blob->n_objects > COUNT_MAX)
 		return 0;
 	err = peers_list(blob, call, &peers) ?: repair(blob, call, &peers, true, &counted);
-	if (counted.lost || (peers.n && counted.single))
+	if (repair_is_needed(blob))
 		cell_event_set(&blob->has_work);
 	return err;
 }

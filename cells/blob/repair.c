@@ -124,6 +124,11 @@ static int page_repair(struct cell_call *call, const struct page *page, void *re
 				   &it->presence[i]);
 	for (size_t i = 0; !err && i < page->n; i++)
 		err = object_repair(it, call, page, i);
+	/* Health must not wait for the end of a long count. */
+	if (it->nodes.n > 1 && it->report.single > it->blob->n_single) {
+		it->blob->n_single = it->report.single;
+		it->blob->has_peers = true;
+	}
 	return err;
 }
 
@@ -153,7 +158,7 @@ int repair(struct blob *blob, struct cell_call *call, const struct peers *peers,
 	blob->n_single = it.report.single;
 	blob->n_lost = it.report.lost;
 	blob->has_peers = peers->n;
-	if (!only_counts)
+	if (!only_counts || !it.report.single)
 		blob->copy_failure = it.failure;
 	return message_copy(cell_arena(call), &blob_repaired_type, &it.report, report,
 			    cell_error_slot(call));

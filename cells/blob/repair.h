@@ -8,6 +8,12 @@ struct page;
 int presence_ask(struct blob *blob, struct cell_call *call, const char *node,
 		 const struct page *page, struct blob_presence *ret_presence);
 
+/* Whether the last count has found work for a repair. */
+static inline bool repair_is_needed(const struct blob *blob)
+{
+	return blob->n_lost || (blob->has_peers && blob->n_single);
+}
+
 /*
  * PEERS are from peers_greet(). Fills the zeroed REPORT, and the counts in BLOB. A copy that
  * cannot be made is no error: the last reason is in `copy_failure` of BLOB. Waits.

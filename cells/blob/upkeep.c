@@ -49,21 +49,31 @@ static void verify_if_due(struct cell_call *call, void *userdata)
 
 /* ---- rounds ---- */
 
+/* Copying may take hours, as after a restore. Health shows the count meanwhile. */
+static int count_and_repair(struct blob *blob, struct cell_call *call,
+			    const struct peers *peers)
+{
+	const int err = repair(blob, call, peers, true, &(struct blob_repaired){ 0 });
+
+	if (blob->absence.code && cell_now_ns() - blob->absent_since_ns < ABSENCE_NS)
+		return err;
+	/* A table that cannot be read must not hold up the others. */
+	if (!err && !repair_is_needed(blob))
+		return 0;
+	return repair(blob, call, peers, false, &(struct blob_repaired){ 0 });
+}
+
 static int round_run(struct blob *blob, struct cell_call *call)
 {
 	struct blob_collected collected = { 0 };
-	struct blob_repaired repaired = { 0 };
 	struct cell_error failure = { 0 };
 	struct peers peers;
-	bool only_counts;
 	int err = peers_greet(blob, call, &peers);
 
 	if (err)
 		return err;
 	undeclared_find(blob, call);
-	only_counts =
-		blob->absence.code && cell_now_ns() - blob->absent_since_ns < ABSENCE_NS;
-	if (repair(blob, call, &peers, only_counts, &repaired) < 0 ||
+	if (count_and_repair(blob, call, &peers) < 0 ||
 	    buckets_compare(blob, call, &peers) < 0)
 		failure = *cell_error(call);
 	(void)cell_spawn_task(blob->root, verify_if_due, blob);
