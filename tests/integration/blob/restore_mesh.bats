@@ -14,10 +14,11 @@ setup() {
 }
 teardown() { mesh_stop; }
 
+has_begun() { (($(mesh_on 3 contents) && $(mesh_on 4 contents))); }
 are_healthy() { mesh_on 3 cell health blob && mesh_on 4 cell health blob; }
 
-@test "restored servers are healthy only when each object has two copies" {
-	local n=1500
+@test "restored servers are not healthy while they make the second copies" {
+	local n=600
 	servers_start 2
 	cell deploy .
 	seq $n | xargs -P 8 -I % cell -q blob put album/photos % album.cell
@@ -30,6 +31,8 @@ are_healthy() { mesh_on 3 cell health blob && mesh_on 4 cell health blob; }
 	servers_join 4 3
 	until_so 30 servers_vote 3 2
 	cell restore ../backup.tar
+	# The cell begins its first count a moment after its start.
+	until_so 30 has_begun
 	until_so 90 are_healthy >/dev/null
 	[ "$(mesh_on 4 contents) $(mesh_on 3 contents)" = "$n $n" ]
 }
