@@ -6,11 +6,6 @@
 
 #define ASK_MS 10000
 
-static const struct deploy_application *application_in(const struct deploy_revision *revision)
-{
-	return revision && revision->policy ? revision->policy->application : NULL;
-}
-
 bool app_has(const struct app *app, const struct deploy_deployment *wanted)
 {
 	return application_has(app->name, wanted);

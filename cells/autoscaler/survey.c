@@ -25,7 +25,8 @@ bool survey_is_behind(const struct node *node, const struct deployment *deployme
 	if (report)
 		return report->generation < deployment->wanted.generation;
 	/* Commands find the former cells of an application in their node's copies. */
-	return !deployment->wanted.ended || application_last(&deployment->wanted);
+	return !deployment->wanted.ended ||
+	       application_in(deployment->wanted.history[0].revision);
 }
 
 bool survey_is_ahead(const struct store *store, const struct deploy_cell_report *report)

@@ -58,7 +58,8 @@ void retain_prune(const struct holding *holding, struct cell_call *call)
 /* The undo of an application brings back a cell that a later release has dropped. */
 static bool may_return(const struct holding *ended)
 {
-	const struct deploy_application *last = application_last(&ended->wanted);
+	const struct deploy_application *last =
+		application_in(ended->wanted.history[0].revision);
 	const struct holding *other;
 
 	if (!last)

@@ -25,13 +25,11 @@ static inline const struct deploy_application *application_of(
 	return revision ? revision->policy->application : NULL;
 }
 
-/* The release that brought WANTED's last revision, also if it has ended; or NULL. */
-static inline const struct deploy_application *application_last(
-	const struct deploy_deployment *wanted)
+/* The release that brought REVISION, which may be NULL or of the history; or NULL. */
+static inline const struct deploy_application *application_in(
+	const struct deploy_revision *revision)
 {
-	const struct deploy_policy *policy = wanted->history[0].revision->policy;
-
-	return policy ? policy->application : NULL;
+	return revision && revision->policy ? revision->policy->application : NULL;
 }
 
 /* Whether WANTED is deployed now, as a cell of the application NAME. */
