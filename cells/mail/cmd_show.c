@@ -40,7 +40,8 @@ int cmd_list(struct command *command, const struct mail_query *query)
 					  json_string(date_print(date, &listing.mails[i])));
 	err = show_json(command, json, &rows);
 	if (listing.more && listing.n_mails && !command->is_json)
-		command_note(command, "there is older mail; add: --after %s",
+		command_note(command,
+			     "there is older mail; `cell mail list` goes on with --after %s",
 			     listing.mails[listing.n_mails - 1].id);
 	return err;
 }
