@@ -304,9 +304,9 @@ static int wrong_chain_check(struct cell_call *call, struct work *work)
 
 	if (err != CELL_NOT_FOUND)
 		return err;
-	return server_check(work, &server) == CELL_FAILED_PRECONDITION
-		       ? CELL_FAILED_PRECONDITION
-		       : 0;
+	if (server_check(work, &server) == CELL_FAILED_PRECONDITION)
+		return CELL_FAILED_PRECONDITION;
+	return 0;
 }
 
 static int on_send(struct cell_call *call, void *all, const struct chain_request *in,

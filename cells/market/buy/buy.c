@@ -122,14 +122,22 @@ static int bids_add(struct buying *it, struct cell_call *call, bool needs_fresh)
 	const struct market_want want = { .capability = it->demand->policy->capability,
 					  .method = it->demand->method };
 	struct market_candidate_list list;
-	int err = needs_fresh ? quotes_get(it->market, call, &want, 0, &list)
-			      : buy_quotes(it->market, call, &want, &list);
+	int err;
 
-	if (!err && !it->problem && list.n_problems)
+	if (needs_fresh)
+		err = quotes_get(it->market, call, &want, 0, &list);
+	else
+		err = buy_quotes(it->market, call, &want, &list);
+	if (err)
+		return err;
+	if (!it->problem && list.n_problems)
 		it->problem = list.problems[0];
-	for (size_t i = 0; !err && i < list.n_candidates; i++)
+	for (size_t i = 0; i < list.n_candidates; i++) {
 		err = bid_add(it, call, &list.candidates[i]);
-	return err;
+		if (err)
+			return err;
+	}
+	return 0;
 }
 
 /* ---- rounds ---- */
@@ -144,9 +152,12 @@ static int attempt_join(struct buying *it, struct cell_call *call, size_t i)
 {
 	struct attempt *attempt = &it->attempts[i];
 	struct bid *bid = &it->bids[i];
-	const int err = attempt->branch ? cell_branch_join(call, attempt->branch)
-					: no_memory(cell_error_slot(call), "a call");
+	int err;
 
+	if (attempt->branch)
+		err = cell_branch_join(call, attempt->branch);
+	else
+		err = no_memory(cell_error_slot(call), "a call");
 	attempt->seller->n_running--;
 	if (err) {
 		attempt->error =
@@ -216,11 +227,15 @@ static int round_run(struct buying *it, struct cell_call *call)
 		attempt->branch = cell_branch_start(call, attempt_run, &attempt->purchase);
 	}
 	for (size_t i = 0; i < it->n_bids; i++) {
-		err = it->bids[i].state == BID_ASKED ? attempt_join(it, call, i) : 0;
+		if (it->bids[i].state != BID_ASKED)
+			continue;
+		err = attempt_join(it, call, i);
 		if (err)
 			(void)cell_fail(&fault, err, "%s", it->attempts[i].error);
 	}
-	return fault.code ? cell_refuse(call, fault.code, "%s", fault.text) : 0;
+	if (fault.code)
+		return cell_refuse(call, fault.code, "%s", fault.text);
+	return 0;
 }
 
 /* Until there is a winner, or too few sellers are left. */
@@ -343,7 +358,9 @@ static int bids_settle(struct cell_call *call, void *userdata)
 		if (err)
 			(void)cell_fail(&fault, err, "%s", cell_error(call)->text);
 	}
-	return fault.code ? cell_refuse(call, fault.code, "%s", fault.text) : 0;
+	if (fault.code)
+		return cell_refuse(call, fault.code, "%s", fault.text);
+	return 0;
 }
 
 /* ---- one purchase ---- */
