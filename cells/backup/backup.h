@@ -7,6 +7,8 @@
 #include <cell/internal/condition.h>
 #include <sys/types.h>
 
+#define PRINTED_MAX_BYTES 4096
+
 struct backups {
 	struct cell_call *root;
 	const char *folder;
@@ -20,6 +22,7 @@ struct backups {
 	bool is_running;
 	uint64_t began_ms;            /* of the last backup, since 1970 */
 	struct cell_error file_error; /* of reading or writing the schedule */
+	char warnings[PRINTED_MAX_BYTES + 1]; /* of the last backup, if that is whole */
 };
 
 /* ---- program.c ---- */

@@ -15,7 +15,6 @@
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 
-#define PRINTED_MAX_BYTES 4096
 /* The command starts a drained cell again before it ends. */
 #define STOP_MS 20000
 

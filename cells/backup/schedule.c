@@ -103,8 +103,10 @@ int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule 
 
 	if (err)
 		return err;
-	return message_copy(cell_arena(call), &backup_schedule_type, &self->schedule, out,
-			    cell_error_slot(call));
+	err = message_copy(cell_arena(call), &backup_schedule_type, &self->schedule, out,
+			   cell_error_slot(call));
+	out->warnings = self->warnings;
+	return err;
 }
 
 /* ---- following it ---- */
@@ -165,6 +167,7 @@ static const char *backup_make(struct backups *self, struct cell_call *call)
 		err = program_wait(&program, call, &status);
 	printed = program_printed(&program, call);
 	printed_log(printed);
+	(void)snprintf(self->warnings, sizeof self->warnings, "%s", status ? "" : printed);
 	if (err)
 		failure = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
 	else if (status)

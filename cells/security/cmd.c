@@ -169,10 +169,23 @@ static const struct opts_option backup_options[] = {
 static const struct opts_option restore_options[] = {
 	{ 'f', "force", OPTS_FLAG, AT(is_forced),
 	  .help = "let its hash keys and tombstones always win" },
+	{ 0, "forget", OPTS_FLAG, AT(may_forget),
+	  .help = "also forget the subjects that only FILE has forgotten" },
+	{ 0, "same-lineage", OPTS_FLAG, AT(is_same_lineage),
+	  .help = "take the place of the nodes that wrote FILE" },
 	{ 0, "verify", OPTS_FLAG, AT(only_verifies),
 	  .help = "check FILE, and restore nothing" },
 	{ 0, "compare", OPTS_FLAG, AT(only_compares),
 	  .help = "only check that this node has all that FILE has" },
+	{ 0, "still-held", OPTS_FLAG, AT(only_lists_held),
+	  .help = "only list the forgotten subjects whose keys FILE still has" },
+	{ 0, "into", OPTS_TEXT, AT(folder), .value = "DIR",
+	  .help = "the cell's state folder, on a node that does not run",
+	  .words = OPTS_FOLDER },
+	{ 0 },
+};
+
+static const struct opts_option fork_options[] = {
 	{ 0, "into", OPTS_TEXT, AT(folder), .value = "DIR",
 	  .help = "the cell's state folder, on a node that does not run",
 	  .words = OPTS_FOLDER },
@@ -202,6 +215,9 @@ static const struct verb {
 	{ verb_restore,
 	  { "restore", "add the keys of such a file", .arguments = file_argument,
 	    .options = restore_options } },
+	{ verb_fork,
+	  { "fork", "begin a new lineage of keys, on a copy of another node",
+	    .options = fork_options } },
 	{ verb_accept,
 	  { .name = "accept", .summary = "go on without keys that are missing or damaged" } },
 };
@@ -236,7 +252,7 @@ int main(int argc, char **argv)
 	if (command.opts.command != &table)
 		verb = cell_container_of(command.opts.command, const struct verb, table);
 	/* `cell backup` and `cell restore` pass their files as "-". */
-	if (!options.only_verifies && !options.only_compares &&
+	if (!options.only_verifies && !options.only_compares && !options.only_lists_held &&
 	    strcmp(command_arg(&command, 0) ?: "", "-") != 0)
 		command_audit(&command, "security.backup security.restore security.accept",
 			      argv);

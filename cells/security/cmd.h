@@ -6,6 +6,7 @@
 struct options {
 	bool is_csv, is_partial, is_sure;
 	bool is_forced, is_local, no_keys, only_verifies, only_compares;
+	bool only_lists_held, may_forget, is_same_lineage;
 	const char *folder;
 };
 
@@ -16,4 +17,5 @@ struct cell_call *long_call(struct command *command);
 int verb_keys(struct command *command, const struct options *options);
 int verb_backup(struct command *command, const struct options *options);
 int verb_restore(struct command *command, const struct options *options);
+int verb_fork(struct command *command, const struct options *options);
 int verb_accept(struct command *command, const struct options *options);

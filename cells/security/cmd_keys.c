@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/backup_file.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/internal/rfc3339.h>
@@ -95,7 +96,9 @@ static int node_compare(struct command *command, struct archive *archive)
 /* The file at PATH may have the only copy of a key. */
 static int replaced_check(struct command *command, const char *path, bool no_keys)
 {
+	struct keys_status status;
 	struct archive old;
+	int err;
 
 	if (archive_open(command, path, &old) < 0) {
 		command->error.code = 0;
@@ -104,6 +107,12 @@ static int replaced_check(struct command *command, const char *path, bool no_key
 	if (no_keys && old.n_keys)
 		return command_fail(command, CELL_ALREADY_EXISTS,
 				    "'%s' has keys: give --no-keys another name", path);
+	err = keys_admin_describe(long_call(command), &status);
+	if (err)
+		return err;
+	if (status.lineage != old.lineage.id)
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' is of another lineage: give another name", path);
 	return node_compare(command, &old);
 }
 
@@ -145,16 +154,68 @@ static void trouble_warn(struct command *command, const struct archive *archive,
 		out_print(&command->err, OUT_WARN, "%s: warning: %s\n", command->name, text);
 }
 
-static int node_load(struct command *command, struct archive *archive, bool replaces)
+/* Print the subjects that ARCHIVE still holds, or else those that it would forget. Returns
+ * their number. */
+static int differences_print(struct command *command, struct archive archive, bool lists_held)
+{
+	int n_printed = 0;
+
+	while (archive.records.len) {
+		const struct cell_bytes page = archive_take(&archive, LOAD_RECORDS);
+		const struct keys_chunk chunk = { .data = page.at, .n_data = page.len };
+		char plain[CELL_ERROR_TEXT_MAX];
+		struct keys_differences found;
+		const char *const *names;
+		size_t n;
+		int err = keys_admin_review(long_call(command), &chunk, &found);
+
+		if (err)
+			return err;
+		names = lists_held ? found.still_held : found.would_forget;
+		n = lists_held ? found.n_still_held : found.n_would_forget;
+		for (size_t i = 0; i < n; i++)
+			out_print(&command->out, OUT_PLAIN, "%s\n",
+				  out_plain(plain, sizeof plain, names[i]));
+		n_printed += (int)n;
+	}
+	(void)fflush(command->out.file);
+	return n_printed;
+}
+
+/* The lineage proves nothing here: older releases let a copy write the original's file. */
+static int forgets_check(struct command *command, const struct archive *archive,
+			 const struct options *options)
+{
+	const int n = differences_print(command, *archive, false);
+
+	if (n <= 0)
+		return n;
+	if (!options->may_forget && !options->is_forced)
+		return command_fail(
+			command, CELL_ALREADY_EXISTS,
+			"the file would forget the listed subjects (%d) for good, so nothing has "
+			"changed; if a drill wrote it, leave it out; if they must go, add --forget",
+			n);
+	command_note(command, "the file forgets the listed subjects (%d)", n);
+	return 0;
+}
+
+static int node_load(struct command *command, struct archive *archive,
+		     const struct options *options)
 {
 	struct keys_status status;
-	int err = 0;
+	int err = forgets_check(command, archive, options);
 
 	while (!err && archive->records.len) {
 		const struct cell_bytes page = archive_take(archive, LOAD_RECORDS);
 		const struct keys_load_request request = { .records = page.at,
 							   .n_records = page.len,
-							   .replaces = replaces,
+							   .replaces = options->is_forced,
+							   .origin_ms =
+								   archive->lineage.origin_ms,
+							   .lineage = archive->lineage.id,
+							   .continues =
+								   options->is_same_lineage,
 							   .is_last = !archive->records.len };
 
 		err = keys_admin_load(long_call(command), &request);
@@ -178,16 +239,41 @@ static bool store_lacks_keys(struct store *store)
 	return false;
 }
 
+/* Open STORE, and find its lineages. NULL: the error is in ERROR. */
+static const struct history *folder_open(struct store *store, const char *folder,
+					 struct cell_error *error)
+{
+	if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
+		(void)path_fail(error, -errno, "make", folder);
+		return NULL;
+	}
+	if (store_open(store, folder, false, error) < 0)
+		return NULL;
+	return store_find(store, LINEAGE_NAME, error);
+}
+
+static int lineage_put(struct store *store, const struct history *lineages, uint64_t id,
+		       struct cell_error *error)
+{
+	const struct record record = lineage_record(lineages, id);
+
+	return store_merge(store, &record, error) ?: store_sync(store, error);
+}
+
 static int folder_load(struct command *command, const struct archive *archive,
-		       const char *folder)
+		       const struct options *options)
 {
 	cell_cleanup(store_close) struct store store = { .fd = -1 };
 	struct cell_error *error = &command->error;
-	int err;
+	const struct history *lineages = folder_open(&store, options->folder, error);
+	int err = 0;
 
-	if (mkdir(folder, 0700) < 0 && errno != EEXIST)
-		return path_fail(error, -errno, "make", folder);
-	err = store_open(&store, folder, false, error);
+	if (!lineages)
+		return error->code;
+	if (options->is_same_lineage)
+		err = lineage_put(&store, lineages, archive->lineage.id, error);
+	else if (lineage_needs_fork(lineages, store.oldest_ms, archive->lineage))
+		err = lineage_put(&store, lineages, clock_ms(CLOCK_REALTIME), error);
 	if (err)
 		return err;
 	err = store_merge_all(&store, archive->records, error) ?: store_sync(&store, error);
@@ -209,6 +295,11 @@ int verb_restore(struct command *command, const struct options *options)
 		return err;
 	if (options->only_compares)
 		return node_compare(command, &archive);
+	if (options->only_lists_held) {
+		const int n = differences_print(command, archive, true);
+
+		return n < 0 ? n : 0;
+	}
 	(void)text_timestamp_write(time, (int64_t)(archive.time_ms / 1000), 0);
 	if (options->only_verifies) {
 		command_note(command,
@@ -218,13 +309,36 @@ int verb_restore(struct command *command, const struct options *options)
 		return 0;
 	}
 	if (options->folder)
-		err = folder_load(command, &archive, options->folder);
+		err = folder_load(command, &archive, options);
 	else
-		err = node_load(command, &archive, options->is_forced);
+		err = node_load(command, &archive, options);
 	if (!err)
 		command_note(command,
 			     "restored the keys of personal data as of %s; if a subject was "
 			     "forgotten later on nodes that are lost, forget it again",
 			     time);
+	return err;
+}
+
+static int folder_fork(const char *folder, struct cell_error *error)
+{
+	cell_cleanup(store_close) struct store store = { .fd = -1 };
+	const struct history *lineages = folder_open(&store, folder, error);
+
+	if (!lineages)
+		return error->code;
+	return lineage_put(&store, lineages, clock_ms(CLOCK_REALTIME), error);
+}
+
+int verb_fork(struct command *command, const struct options *options)
+{
+	int err;
+
+	if (options->folder)
+		err = folder_fork(options->folder, &command->error);
+	else
+		err = keys_admin_fork(long_call(command));
+	if (!err)
+		command_note(command, "the next backup saves the keys in a new file");
 	return err;
 }

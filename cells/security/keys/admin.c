@@ -3,7 +3,6 @@
 #include "state.h"
 
 #include <cell/internal/memory.h>
-#include <stdio.h>
 
 #define CHUNK_BYTES (60 * 1024)
 
@@ -21,6 +20,16 @@ static int copy_add(struct cell_call *call, struct keys_status *out, struct keys
 	if (!copy.state)
 		copy.state = has_joined ? "ok" : "catching up";
 	return cell_append(call, out->n_copies, out->copies, copy);
+}
+
+static int lineage_get(struct cell_call *call, struct keys *keys, uint64_t *ret_id)
+{
+	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
+
+	if (!history)
+		return cell_error(call)->code;
+	*ret_id = lineage_id(history);
+	return 0;
 }
 
 static int describe(struct cell_call *call, void *self, struct keys_status *out)
@@ -49,7 +58,7 @@ static int describe(struct cell_call *call, void *self, struct keys_status *out)
 	out->forgotten = keys->store.n_tombstones;
 	out->bytes = (uint64_t)keys->store.n_slots * SLOT_BYTES;
 	out->trouble = keys_trouble(call, keys);
-	return err;
+	return err ?: lineage_get(call, keys, &out->lineage);
 }
 
 /* ---- backup ---- */
@@ -168,13 +177,16 @@ static int save(struct cell_call *call, void *self, const struct keys_save_reque
 {
 	struct record end = keys_record_new(RECORD_FRAME, "", 0);
 	struct keys *keys = self;
+	struct lineage lineage = { 0 };
 	struct saving *it;
 	uint32_t late;
 	int err = owner_check(call);
 
 	if (!err && !in->is_local)
 		err = quorum_pull(call, keys);
-	if (err || (in->no_keys && keys->store.n_slots == 1))
+	if (!err)
+		err = lineage_get(call, keys, &lineage.id);
+	if (err || (in->no_keys && store_is_empty(&keys->store)))
 		return err;
 	it = cell_arena_calloc(cell_arena(call), 1, sizeof *it);
 	if (!it)
@@ -183,7 +195,8 @@ static int save(struct cell_call *call, void *self, const struct keys_save_reque
 	it->keys = keys;
 	it->in = in;
 	it->out = out;
-	it->len = (size_t)sprintf((char *)it->chunk, ARCHIVE_LINE, keys->store.oldest_ms);
+	lineage.origin_ms = keys->store.oldest_ms;
+	it->len = archive_line_write((char *)it->chunk, lineage);
 	err = hash_keys_send(it) ?: tombstones_send(it);
 	late = keys->store.n_slots;
 	if (!err)
@@ -200,26 +213,84 @@ static int compare(struct cell_call *call, void *self, const struct keys_chunk *
 	int err = owner_check(call);
 
 	while (!err && !cell_reader_is_done(&reader)) {
-		const struct history *history;
 		struct record record;
+		const struct history *history = keys_find_next(call, self, &reader, &record);
 
-		if (!record_read(&reader, &record))
-			return cell_refuse(call, CELL_INVALID_ARGUMENT,
-					   "a key's record is malformed");
-		history = keys_find(call, self, record.name);
 		if (!history)
 			return cell_error(call)->code;
 		if (history_lacks(history, &record))
 			return cell_refuse(
 				call, CELL_ALREADY_EXISTS,
-				"the file knows more of %.80s than this node; add it "
-				"with `cell security restore FILE`, or move it away",
+				"the file knows more of %.80s than this node; if a copy wrote it, "
+				"move it away; if not, add it: cell security restore FILE",
 				record.name);
 	}
 	return err;
 }
 
+static int review(struct cell_call *call, void *self, const struct keys_chunk *in,
+		  struct keys_differences *out)
+{
+	struct cell_reader reader = cell_reader(in->data, in->n_data);
+	struct keys *keys = self;
+	int err = owner_check(call) ?: quorum_pull(call, keys);
+
+	while (!err && !cell_reader_is_done(&reader)) {
+		struct record record;
+		const struct history *history = keys_find_next(call, keys, &reader, &record);
+		const char *name;
+
+		if (!history)
+			return cell_error(call)->code;
+		name = cell_arena_strdup(cell_arena(call), record.name);
+		if (!name)
+			return no_memory(cell_error_slot(call), "a subject");
+		if (record.kind == RECORD_TOMBSTONE && keys->store.n_keys &&
+		    history_lacks(history, &record))
+			err = cell_append(call, out->n_would_forget, out->would_forget, name);
+		if (record.kind == RECORD_KEY &&
+		    history_find(history, RECORD_ERASED, record.id))
+			err = cell_append(call, out->n_still_held, out->still_held, name);
+	}
+	return err;
+}
+
 /* ---- restore ---- */
+
+static int lineage_set(struct cell_call *call, struct keys *keys, uint64_t id)
+{
+	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
+	struct record record;
+
+	if (!history)
+		return cell_error(call)->code;
+	record = lineage_record(history, id);
+	/* Generation 0 is of a node that was restored alone. If it joins, the mesh wins. */
+	record.generation++;
+	return quorum_write(call, keys, &record);
+}
+
+static int lineage_fork(struct cell_call *call, void *self)
+{
+	int err = owner_check(call) ?: quorum_pull(call, self);
+
+	return err ?: lineage_set(call, self, clock_ms(CLOCK_REALTIME));
+}
+
+static int lineage_load(struct cell_call *call, struct keys *keys,
+			const struct keys_load_request *in)
+{
+	const struct lineage file = { .origin_ms = in->origin_ms, .id = in->lineage };
+	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
+
+	if (!history)
+		return cell_error(call)->code;
+	if (in->continues && (!history->n || lineage_id(history) != file.id))
+		return lineage_set(call, keys, file.id);
+	if (lineage_needs_fork(history, keys->store.oldest_ms, file))
+		return lineage_fork(call, keys);
+	return 0;
+}
 
 /* A node that was restored from an older backup gives out the same serial ids again. */
 static int tombstone_check(struct cell_call *call, struct keys *keys,
@@ -280,7 +351,8 @@ static int load(struct cell_call *call, void *self, const struct keys_load_reque
 					    cell_error_slot(call));
 	}
 	if (!err)
-		err = quorum_exchange(call, keys, records, NULL, 0);
+		err = lineage_load(call, keys, in)
+			      ?: quorum_exchange(call, keys, records, NULL, 0);
 	if (err || !in->is_last)
 		return err;
 	return store_clear_damage(&keys->store, false, cell_error_slot(call))
@@ -329,6 +401,8 @@ const struct keys_admin_handlers admin_handlers = {
 	.describe = describe,
 	.save = save,
 	.compare = compare,
+	.review = review,
+	.fork = lineage_fork,
 	.load = load,
 	.accept = faults_accept,
 };

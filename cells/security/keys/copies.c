@@ -71,7 +71,8 @@ int copies_pull(struct cell_call *call, struct peer *peer, bool only_notices)
 							   .has_news =
 								   peer->n_told != n_slots };
 		struct keys_page page;
-		int err = keys_peer_pull(peer_call(call, peer), &request, &page);
+		int err = introduction_send(call, peer)
+				  ?: keys_peer_pull(peer_call(call, peer), &request, &page);
 
 		err = peer_take(call, peer, err, &page);
 		if (err)
@@ -157,9 +158,10 @@ static int exchange(struct cell_call *call, void *self, const struct keys_offer 
 {
 	const struct cell_bytes records = { .at = in->records, .len = in->n_records };
 	struct keys *keys = self;
+	struct peer *peer = peers_admit(call, keys);
 	int err = 0;
 
-	if (!peers_admit(call, keys))
+	if (!peer || introduction_send(call, peer) < 0)
 		return cell_error(call)->code;
 	if (records.len)
 		err = keys_merge(call, keys, records) ?: keys_sync(call, keys);
@@ -206,7 +208,7 @@ static int pull(struct cell_call *call, void *self, const struct keys_pull_reque
 	struct peer *peer = peers_admit(call, keys);
 	int err;
 
-	if (!peer)
+	if (!peer || introduction_send(call, peer) < 0)
 		return cell_error(call)->code;
 	if (in->has_news)
 		follow(peer);
@@ -217,4 +219,8 @@ static int pull(struct cell_call *call, void *self, const struct keys_pull_reque
 	return err;
 }
 
-const struct keys_peer_handlers copies_handlers = { .exchange = exchange, .pull = pull };
+const struct keys_peer_handlers copies_handlers = {
+	.exchange = exchange,
+	.pull = pull,
+	.introduce = introduction_take,
+};

@@ -72,6 +72,17 @@ static int unknown_check(struct cell_call *call, struct keys *keys)
 	return missing_fail(call, unknown->name);
 }
 
+/* A restored copy and a mesh that refuses its tombstones share nothing. */
+static int refusal_check(struct cell_call *call, struct keys *keys)
+{
+	const struct peer *peer;
+
+	list_walk(peer, &keys->peers, struct peer, node)
+		if (peer->is_listed && peer->error.code == CELL_FAILED_PRECONDITION)
+			return cell_refuse(call, peer->error.code, "%s", peer->error.text);
+	return 0;
+}
+
 static int trouble_find(struct cell_call *call, struct keys *keys)
 {
 	const uint32_t n_reserved = keys->store.n_reserved;
@@ -94,6 +105,8 @@ static int trouble_find(struct cell_call *call, struct keys *keys)
 	if (keys->write_error.code)
 		return cell_refuse(call, keys->write_error.code, "%s; make room for '%s'",
 				   keys->write_error.text, keys->folder);
+	if (refusal_check(call, keys) < 0)
+		return cell_error(call)->code;
 	if (keys->quorum_error.code && keys->n_voters > keys->votes)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s", keys->quorum_error.text);
 	return health_check_store(call, keys) ?: unknown_check(call, keys);
@@ -119,7 +132,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	struct checks checks;
 	int err = checks_begin(&checks, call, out) ?: peers_refresh(call, keys);
 
-	if (err || keys->store.n_slots == 1 || !keys->votes)
+	if (err || store_is_empty(&keys->store) || !keys->votes)
 		return err;
 	file.is_here =
 		copies_has_joined(keys) && !keys->store.failure && !keys->write_error.code;

@@ -34,6 +34,15 @@ const struct history *keys_find(struct cell_call *call, struct keys *keys, const
 	return store_find(&keys->store, name, cell_error_slot(call));
 }
 
+const struct history *keys_find_next(struct cell_call *call, struct keys *keys,
+				     struct cell_reader *reader, struct record *record)
+{
+	if (record_read(reader, record))
+		return keys_find(call, keys, record->name);
+	(void)cell_refuse(call, CELL_INVALID_ARGUMENT, "a key's record is malformed");
+	return NULL;
+}
+
 /* ---- writing: all writes that arrive during one sync share the next ---- */
 
 static bool mark_put(const struct keys *keys, const char *name)

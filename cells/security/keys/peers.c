@@ -80,6 +80,7 @@ static bool peers_mark(struct keys *keys, const struct mesh *mesh, bool has_serv
 		if (peer->is_listed != (member != NULL) || peer->votes != votes) {
 			has_changed = true;
 			peer->is_caught_up = false;
+			peer->has_accepted = false;
 			peer->n_told = 0;
 		}
 		peer->is_listed = member;

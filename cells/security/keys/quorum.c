@@ -42,12 +42,13 @@ static void round_unref(struct round *round)
 static int peer_ask(struct cell_call *call, struct peer *peer, const struct round *round)
 {
 	struct keys_page page;
+	int err;
 
 	if (!round->offer)
 		return copies_pull(call, peer, round->only_notices);
-	return peer_take(call, peer,
-			 keys_peer_exchange(peer_call(call, peer), round->offer, &page),
-			 &page);
+	err = introduction_send(call, peer)
+		      ?: keys_peer_exchange(peer_call(call, peer), round->offer, &page);
+	return peer_take(call, peer, err, &page);
 }
 
 static void request_run(struct cell_call *call, void *userdata)

@@ -25,6 +25,7 @@ struct peer {
 	bool votes;
 	bool has_joined;   /* as it said last */
 	bool is_caught_up; /* we have read its file to the end */
+	bool has_accepted; /* our introduction */
 	struct personal_cursor cursor, notice_cursor;
 	uint32_t n_told;       /* it knows that we have so many slots */
 	bool is_due, has_task; /* of the pull in the background */
@@ -77,6 +78,9 @@ struct keys {
 struct record keys_record_new(enum record_kind kind, const char *name, uint32_t generation);
 /* As store_find(); a wait ends the result, too. Never waits. */
 const struct history *keys_find(struct cell_call *call, struct keys *keys, const char *name);
+/* Read the next RECORD of a message, and find its name. */
+const struct history *keys_find_next(struct cell_call *call, struct keys *keys,
+				     struct cell_reader *reader, struct record *record);
 /* Add RECORDS here. They are synced and copied in the background. Never waits. */
 int keys_merge(struct cell_call *call, struct keys *keys, struct cell_bytes records);
 /* Wait until all writes so far are durable. */
@@ -120,6 +124,12 @@ int copies_pull(struct cell_call *call, struct peer *peer, bool only_notices);
 void copies_update(struct keys *keys);
 /* Whether this node counts for a majority. New damage starts its repair here. */
 bool copies_has_joined(struct keys *keys);
+
+/* --- introduce.c --- */
+
+/* Call it before PEER gets any record. CELL_FAILED_PRECONDITION: it refuses this node. */
+int introduction_send(struct cell_call *call, struct peer *peer);
+int introduction_take(struct cell_call *call, void *self, const struct keys_introduction *in);
 
 /* --- cursors.c --- */
 

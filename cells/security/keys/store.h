@@ -9,8 +9,8 @@
  */
 #pragma once
 
-#include "history.h"
 #include "index.h"
+#include "lineage.h"
 
 #include <cell/internal/guess.h>
 #include <personal.cell.h>
@@ -45,7 +45,7 @@ struct store {
 		  [GUESS_MAX]; /* "STORE/KIND" of the keys, to find typing errors */
 	size_t n_kinds;
 
-	uint32_t n_keys, n_tombstones;
+	uint32_t n_keys, n_tombstones, n_lineages;
 	uint64_t oldest_ms; /* of all keys, also erased ones; 0: there is none */
 };
 
@@ -57,6 +57,12 @@ struct store {
 int store_open(struct store *store, const char *folder, bool was_used,
 	       struct cell_error *err);
 void store_close(struct store *store);
+
+/* A lineage alone is nothing to save. */
+static inline bool store_is_empty(const struct store *store)
+{
+	return store->n_slots == 1 + store->n_lineages;
+}
 
 /* A damaged slot reads as RECORD_BLANK, and is noted. */
 int store_read(struct store *store, uint32_t slot, struct record *ret,

@@ -67,6 +67,8 @@ int backup_list(struct command *command, const char *folder, const char *pattern
 int backup_run(struct command *command, const char *const *argv, int out);
 /* The same with IN as its stdin. */
 int backup_feed(struct command *command, const char *const *argv, int in);
+/* The same with both. */
+int backup_filter(struct command *command, const char *const *argv, int in, int out);
 
 /* ---- pause.c: see <cell/internal/pause.h> ---- */
 
@@ -87,6 +89,9 @@ void pause_end(struct pause *pause, struct command *command);
 void pause_await(struct command *command, const json_t *cells);
 
 /* ---- target.c ---- */
+
+/* In the state directory of a restored copy: a word for the names of its backups. */
+#define COPY_FILE "backup" SHIPPED_STATE_SUFFIX "/copy"
 
 struct target {
 	struct command *command;
@@ -115,6 +120,8 @@ int target_open(struct target *ret, struct command *command,
 int target_finish(struct target *target, const json_t *contents);
 /* Open the file NAME beside BACKUP. target_finish() replaces an older one. */
 int target_open_beside(struct target *ret, const struct target *backup, const char *name);
+/* Give the backups of the node in STATEDIR names of their own, unlike its original's. */
+int target_mark_copy(struct command *command, const char *statedir);
 /* Say where WHAT has gone. */
 void target_note(const struct target *target, const char *what, uint64_t bytes);
 void target_close(struct target *target);
@@ -215,6 +222,7 @@ struct key_file {
 	const char *path;          /* for messages */
 	int fd;                    /* -1: it is missing */
 	int list;                  /* the backup's member ONLINE_FORGOTTEN, or -1 */
+	bool is_same_lineage;      /* the restore takes the original's place */
 };
 
 /*

@@ -2,6 +2,9 @@
  * The keys of personal data have a file of their own, which each backup replaces. So a key
  * that is destroyed today opens no older backup. The cell with the fact `[backup] key-file`
  * writes and reads that file, by its verbs `backup` and `restore`.
+ *
+ * The file's first line ends with its lineage: ORIGIN, or ORIGIN-ID after a restore. Related
+ * files have one origin, and a later lineage sorts later. Each lineage has its own file.
  */
 #include "remote.h"
 
@@ -13,7 +16,9 @@
 #include <sys/sendfile.h>
 
 #define WHAT       "the keys of personal data"
-#define LINE_BYTES 64
+#define LINE_BYTES 256
+#define MAGIC      "cell-keys "
+#define PREFIX     "personal-"
 
 static const struct facts *keeper_find(void)
 {
@@ -48,17 +53,38 @@ static json_t *row_find(struct command *command, const json_t *contents,
 	return NULL;
 }
 
-/* ---- saving ---- */
-
-/* The last word of the first line. Unrelated keys have another, and so another file. */
-static const char *lineage_of(struct command *command, int fd)
+static const char *first_line(struct command *command, int fd)
 {
 	char line[LINE_BYTES] = "";
 
 	if (pread(fd, line, sizeof line - 1, 0) < 0)
 		return "";
 	line[strcspn(line, "\n")] = '\0';
-	return strchr(line, ' ') ? command_text(command, "%s", strrchr(line, ' ') + 1) : "";
+	return command_text(command, "%s", line);
+}
+
+/* "" if FD is no key file. */
+static const char *lineage_of(struct command *command, int fd)
+{
+	const char *line = first_line(command, fd);
+
+	return starts_with(line, MAGIC) ? strrchr(line, ' ') + 1 : "";
+}
+
+/* The path of NAME in the folder of the file PATH. */
+static const char *sibling_path(struct command *command, const char *path, const char *name)
+{
+	return command_text(command, "%.*s%s", (int)(base_name(path) - path), path, name);
+}
+
+/* ---- saving ---- */
+
+static int sibling_open(const struct target *file, const char *name)
+{
+	if (file->remote)
+		return remote_download_sibling(file, name);
+	return path_open(sibling_path(file->command, file->path, name), SIZE_MAX,
+			 &(size_t){ 0 }, &file->command->error);
 }
 
 static int given_open(struct target *ret, struct saving *saving)
@@ -71,28 +97,91 @@ static int given_open(struct target *ret, struct saving *saving)
 }
 
 /* A node that was restored with older keys lacks some of those that FILE would replace. */
-static int replaced_check(const struct target *file, const struct facts *facts)
+static int replaced_check(const struct target *file, const struct facts *facts,
+			  const char *lineage)
 {
 	const char *const argv[] = { "cell", facts->name, "restore", "--compare", "-", NULL };
 	struct command *command = file->command;
-	cell_cleanup(fd_close) int old = -1;
+	cell_cleanup(fd_close) int old = sibling_open(file, base_name(file->path));
 
-	if (file->remote)
-		old = remote_download_replaced(file);
-	else
-		old = path_open(file->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
 	if (old == -ENOENT || old == CELL_NOT_FOUND) {
 		command->error.code = 0;
 		return 0;
 	}
 	if (old < 0)
 		return old;
+	/* Only the IDs count: the origin changes with the first key. */
+	if (strcmp(strchrnul(lineage_of(command, old), '-'), strchrnul(lineage, '-')) != 0)
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' is of another lineage: give --keys another name",
+				    base_name(file->path));
 	if (backup_feed(command, argv, old) == 0)
 		return 0;
 	return command_fail(
 		command, CELL_ALREADY_EXISTS,
-		"'%s' is no older copy of these keys: add it with `cell %s restore FILE`, or move it away",
-		file->path, facts->name);
+		"'%s' is no older copy of these keys: move it away if a drill wrote it, or else add it with `cell %s restore FILE`",
+		base_name(file->path), facts->name);
+}
+
+/* Warn if the file NAME beside FILE has the key of a forgotten subject. */
+static int sibling_check(const struct target *file, const struct facts *facts,
+			 const char *name)
+{
+	const char *const argv[] = {
+		"cell", facts->name, "restore", "--still-held", "-", NULL
+	};
+	struct command *command = file->command;
+	cell_cleanup(fd_close) int old = sibling_open(file, name);
+	cell_cleanup(fd_close) int held = -1;
+	int r;
+
+	if (old < 0)
+		return old;
+	if (!*lineage_of(command, old))
+		return 0;
+	held = spool_open(command, file->folder);
+	if (held < 0)
+		return held;
+	r = backup_filter(command, argv, old, held);
+	if (r < 0 || !*first_line(command, held))
+		return r;
+	backup_warn(
+		command,
+		"'%s' still has the keys of forgotten subjects, such as %s; delete it once its "
+		"nodes are gone and you need none of their backups",
+		sibling_path(command, file->path, name), first_line(command, held));
+	return 0;
+}
+
+/* The backup or the restore goes on without that check. */
+static void unchecked_warn(struct command *command, const char *what)
+{
+	backup_warn(command, "cannot check %s: %s", what, backup_error(command)->text);
+	command->error.code = 0;
+	command->exit_on_error = 0;
+}
+
+/* No backup replaces the file of another lineage, so no forget reaches it. */
+static void siblings_check(const struct target *file, const struct facts *facts)
+{
+	struct command *command = file->command;
+	const char **names;
+	size_t n = 0;
+	int r;
+
+	if (file->remote)
+		r = s3_list(command_call(command), &file->remote->s3, PREFIX, &names, &n);
+	else
+		r = backup_list(command, file->folder, "*", &names, &n);
+	if (r < 0)
+		unchecked_warn(command, "the other key files");
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (!strstr(names[i], ".keys") ||
+		    strcmp(names[i], base_name(file->path)) == 0)
+			continue;
+		if (sibling_check(file, facts, names[i]) < 0)
+			unchecked_warn(command, names[i]);
+	}
 }
 
 static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
@@ -110,10 +199,10 @@ static int keys_write(struct saving *saving, const struct facts *facts, const ch
 				 "with --pipe, name their file: --keys FILE");
 	else
 		r = target_open_beside(&file, saving->target,
-				       command_text(command, "personal-%s.keys", lineage));
+				       command_text(command, PREFIX "%s.keys", lineage));
 	if (r < 0)
 		return r;
-	r = replaced_check(&file, facts) ?: backup_run(command, argv, file.fd);
+	r = replaced_check(&file, facts, lineage) ?: backup_run(command, argv, file.fd);
 	if (r == 0)
 		r = target_finish(&file, NULL);
 	if (r < 0)
@@ -122,6 +211,7 @@ static int keys_write(struct saving *saving, const struct facts *facts, const ch
 	command_note(command,
 		     "saved " WHAT " in '%s': a restore needs it; keep no older copy",
 		     file.path);
+	siblings_check(&file, facts);
 	return 0;
 }
 
@@ -214,23 +304,76 @@ static int list_extract(struct key_file *file, struct command *command, int fd,
 	return 0;
 }
 
+/* OTHER is the lineage of the file at PATH, which lies beside FILE. */
+static void later_warn(const struct key_file *file, struct command *command, const char *path,
+		       const char *other)
+{
+	const char *own = lineage_of(command, file->fd < 0 ? file->list : file->fd);
+
+	if (!*own || strncmp(own, other, strcspn(own, "-")) != 0 || strcmp(other, own) <= 0)
+		return;
+	backup_warn(
+		command,
+		"'%s' has a later lineage of these keys, which is not used; unless a drill "
+		"wrote it, add a local copy after the restore: cell %s restore %s",
+		path, file->facts->name, shell_word(cell_arena(command_call(command)), path));
+}
+
+static int local_open(struct key_file *file, struct command *command, const char *path)
+{
+	const char **names;
+	size_t n = 0;
+	const int r =
+		backup_list(command, sibling_path(command, path, "."), "*.keys", &names, &n);
+
+	if (r < 0)
+		unchecked_warn(command, "the other key files");
+	file->path = path;
+	file->fd = path_open(path, SIZE_MAX, &(size_t){ 0 }, &command->error);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *other = sibling_path(command, path, names[i]);
+		cell_cleanup(fd_close) int fd =
+			path_open(other, SIZE_MAX, &(size_t){ 0 }, NULL);
+
+		later_warn(file, command, other, lineage_of(command, fd));
+	}
+	return file->fd < 0 ? file->fd : 0;
+}
+
+/* On S3, each key file has its lineage in its name. */
+static int url_open(struct key_file *file, struct command *command,
+		    const struct backup_options *options, const char *url, const char *name)
+{
+	json_auto_t *listed = json_array();
+	const struct beside beside = { .name = name, .prefix = PREFIX, .listed = listed };
+	struct bar bar;
+
+	bar_init(&bar, command);
+	file->path = name;
+	file->fd = remote_download_beside(command, options, url, &beside, &bar);
+	for (size_t i = 0; i < json_array_size(listed); i++) {
+		const char *other = json_string_value(json_array_get(listed, i));
+		const char *rest = text_after(other, PREFIX) ?: "";
+
+		later_warn(file, command, other,
+			   command_text(command, "%.*s", (int)len_before(rest, ".keys"),
+					rest));
+	}
+	return file->fd < 0 ? file->fd : 0;
+}
+
 static int beside_open(struct key_file *file, struct command *command,
 		       const struct backup_options *options, const char *path,
 		       const char *name)
 {
-	struct bar bar;
+	int r;
 
-	if (remote_is_url(path)) {
-		bar_init(&bar, command);
-		file->path = name;
-		file->fd = remote_download_beside(command, options, path, name, &bar);
-	} else {
-		file->path = command_text(command, "%.*s%s", (int)(base_name(path) - path),
-					  path, name);
-		file->fd = path_open(file->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
-	}
-	if (file->fd < 0 && file->fd != -ENOENT && file->fd != CELL_NOT_FOUND)
-		return file->fd;
+	if (remote_is_url(path))
+		r = url_open(file, command, options, path, name);
+	else
+		r = local_open(file, command, sibling_path(command, path, name));
+	if (r < 0 && r != -ENOENT && r != CELL_NOT_FOUND)
+		return r;
 	command->error.code = 0;
 	return 0;
 }
@@ -248,13 +391,11 @@ int key_file_open(struct key_file *ret, struct command *command,
 	    (!options->keys && !row_find(command, contents, facts)))
 		return 0;
 	ret->facts = facts;
+	ret->is_same_lineage = options->same_node || options->same_mesh;
 	if (entry && list_extract(ret, command, fd, entry) < 0)
 		return command->error.code;
-	if (options->keys) {
-		ret->path = options->keys;
-		ret->fd = path_open(ret->path, SIZE_MAX, &(size_t){ 0 }, &command->error);
-		return ret->fd < 0 ? ret->fd : 0;
-	}
+	if (options->keys)
+		return local_open(ret, command, options->keys);
 	if (!*out_plain(name, sizeof name, base_name(show_text(entry, "name"))))
 		return 0;
 	return beside_open(ret, command, options, path, command_text(command, "%s", name));
@@ -264,11 +405,19 @@ int key_file_open(struct key_file *ret, struct command *command,
 static int feed(const struct key_file *file, struct command *command, int fd,
 		const char *option)
 {
-	const bool is_quiet = fd == file->list || command->opts.common.quiet;
-	const char *const argv[] = { "cell", file->facts->name,      "restore", option,
-				     "-",    is_quiet ? "-q" : NULL, NULL };
-	int r = fd < 0 ? 0 : backup_feed(command, argv, fd);
+	const char *argv[8] = { "cell", file->facts->name, "restore", option, "-" };
+	size_t n = 5;
+	int r;
 
+	if (fd < 0)
+		return 0;
+	if (fd == file->list || command->opts.common.quiet)
+		argv[n++] = "-q";
+	/* The backup's own lineage goes on, also if --keys names the file of another. */
+	if (file->is_same_lineage && (fd == file->list || file->list < 0))
+		argv[n++] = "--same-lineage";
+	/* Our stdout has the list of contents. */
+	r = backup_filter(command, argv, fd, STDERR_FILENO);
 	if (r < 0 && fd == file->fd)
 		return cell_wrap(&command->error, r, "'%s'", file->path);
 	return r;
@@ -284,10 +433,20 @@ static void missing_warn(const struct key_file *file, struct command *command,
 		backup_warn(command, "the backup was made without " WHAT "; %s", advice);
 }
 
+/* INTO is an option, or NULL. */
+static int lineage_begin(const struct key_file *file, struct command *command,
+			 const char *into)
+{
+	const char *const argv[] = { "cell", file->facts->name, "fork", "-q", into, NULL };
+
+	return file->is_same_lineage ? 0 : backup_run(command, argv, -1);
+}
+
 int key_file_restore(const struct key_file *file, struct command *command,
 		     const char *statedir)
 {
 	const char *option = "--force";
+	int r;
 
 	if (!file->facts)
 		return 0;
@@ -301,6 +460,9 @@ int key_file_restore(const struct key_file *file, struct command *command,
 	if (statedir)
 		option = command_text(command, "--into=%s",
 				      folder_of(command, statedir, file->facts));
+	r = lineage_begin(file, command, statedir ? option : NULL);
+	if (r < 0)
+		return r;
 	/* In this order, the key of a forgotten subject never reaches the disk. */
 	return feed(file, command, file->list, option)
 		       ?: feed(file, command, file->fd, option);

@@ -431,8 +431,24 @@ static int step_tables(struct restoring *it)
 
 /* ---- the programs ---- */
 
+/* With --same-mesh, backups get the names of the saved node's. */
+static int copy_mark(struct restoring *it)
+{
+	const char *saved = stage_path(it, "state/" COPY_FILE);
+
+	if (json_flag(it->part->step, "is_copy"))
+		return target_mark_copy(it->command, it->part->node.statedir);
+	if (!path_exists(saved))
+		return 0;
+	return path_rename(saved, part_path(it->part, COPY_FILE), &it->command->error);
+}
+
 static int step_whole(struct restoring *it)
 {
+	int r = copy_mark(it);
+
+	if (r < 0)
+		return r;
 	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
 	(void)json_object_set_new(it->mark, "is_whole", json_true());
 	return mark_write(it);

@@ -151,7 +151,7 @@ int remote_finish(const struct target *target)
 struct fetching {
 	struct command *command;
 	struct remote remote;
-	const char *beside; /* fetch this file of the backup's folder; or NULL */
+	const struct beside *beside; /* NULL: fetch the backup itself */
 	struct bar *bar;
 	int fd;
 };
@@ -194,16 +194,30 @@ static int backup_find(struct fetching *it, struct cell_call *call, uint64_t *re
 	return s3_size(call, &it->remote.s3, it->remote.name, ret_size);
 }
 
+static int beside_find(struct fetching *it, struct cell_call *call, uint64_t *ret_size)
+{
+	const char **names;
+	size_t n = 0;
+	const int r = s3_list(call, &it->remote.s3, it->beside->prefix, &names, &n);
+
+	/* A key that may only read still restores. */
+	if (r < 0)
+		backup_warn(it->command, "cannot look for later keys: %s",
+			    cell_error(call)->text);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		(void)json_array_append_new(it->beside->listed, json_string(names[i]));
+	it->remote.name = it->beside->name;
+	return s3_size(call, &it->remote.s3, it->remote.name, ret_size);
+}
+
 static int fetch(struct cell_call *call, void *userdata)
 {
 	struct fetching *it = userdata;
 	uint64_t size = 0;
 	int r = backup_find(it, call, &size);
 
-	if (r == 0 && it->beside) {
-		it->remote.name = it->beside;
-		r = s3_size(call, &it->remote.s3, it->beside, &size);
-	}
+	if (r == 0 && it->beside)
+		r = beside_find(it, call, &size);
 	if (r < 0)
 		return r;
 	bar_step(it->bar, "downloading", "the backup", size);
@@ -219,11 +233,11 @@ int remote_download(struct command *command, const struct backup_options *option
 }
 
 int remote_download_beside(struct command *command, const struct backup_options *options,
-			   const char *url, const char *name, struct bar *bar)
+			   const char *url, const struct beside *beside, struct bar *bar)
 {
 	const bool has_node =
 		core_status(command_call(command), &(struct core_node_status){ 0 }) == 0;
-	struct fetching it = { .command = command, .beside = name, .bar = bar };
+	struct fetching it = { .command = command, .beside = beside, .bar = bar };
 	int r = remote_init(&it.remote, command, has_node ? options->secret : NULL, url);
 
 	if (r < 0)
@@ -242,14 +256,14 @@ int remote_download_beside(struct command *command, const struct backup_options 
 	return it.fd;
 }
 
-int remote_download_replaced(const struct target *target)
+int remote_download_sibling(const struct target *target, const char *name)
 {
 	struct cell_call *call = command_call(target->command);
 	const struct remote *remote = target->remote;
 	struct bar bar;
 	struct fetching it = { .command = target->command, .bar = &bar };
 	uint64_t size;
-	int r = s3_size(call, &remote->s3, remote->name, &size);
+	int r = s3_size(call, &remote->s3, name, &size);
 
 	if (r < 0)
 		return r;
@@ -257,8 +271,8 @@ int remote_download_replaced(const struct target *target)
 	if (it.fd < 0)
 		return it.fd;
 	bar_init(&bar, it.command);
-	bar_step(&bar, "downloading", remote->name, size);
-	r = s3_read(call, &remote->s3, remote->name, 0, size, on_bytes, &it);
+	bar_step(&bar, "downloading", name, size);
+	r = s3_read(call, &remote->s3, name, 0, size, on_bytes, &it);
 	out_progress_end(&bar.line);
 	if (r == 0)
 		return it.fd;

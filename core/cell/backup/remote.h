@@ -27,12 +27,18 @@ int remote_finish(const struct target *target);
 int remote_download(struct command *command, const struct backup_options *options,
 		    const char *url, struct bar *bar);
 
-/* The same for the file NAME beside that backup. CELL_NOT_FOUND: there is none. */
-int remote_download_beside(struct command *command, const struct backup_options *options,
-			   const char *url, const char *name, struct bar *bar);
+struct beside {
+	const char *name;   /* of the file to fetch */
+	const char *prefix; /* of the files to list */
+	json_t *listed;     /* an array, which gets their names */
+};
 
-/* The same for the file that TARGET will replace. */
-int remote_download_replaced(const struct target *target);
+/* The same for a file beside that backup. CELL_NOT_FOUND: there is none. */
+int remote_download_beside(struct command *command, const struct backup_options *options,
+			   const char *url, const struct beside *beside, struct bar *bar);
+
+/* The same for the file NAME in TARGET's folder. */
+int remote_download_sibling(const struct target *target, const char *name);
 
 /* ---- scratch_node.c ---- */
 

@@ -136,7 +136,7 @@ int backup_list(struct command *command, const char *folder, const char *pattern
 			   ret_n, &command->error);
 }
 
-static int run(struct command *command, const char *const *argv, int in, int out)
+int backup_filter(struct command *command, const char *const *argv, int in, int out)
 {
 	char *path = program_path("cell");
 	struct subprocess program = SUBPROCESS(path, argv);
@@ -158,10 +158,10 @@ static int run(struct command *command, const char *const *argv, int in, int out
 
 int backup_run(struct command *command, const char *const *argv, int out)
 {
-	return run(command, argv, -1, out);
+	return backup_filter(command, argv, -1, out);
 }
 
 int backup_feed(struct command *command, const char *const *argv, int in)
 {
-	return run(command, argv, in, -1);
+	return backup_filter(command, argv, in, -1);
 }

@@ -196,8 +196,9 @@ static bool is_wanted(void *userdata, const char *member)
 
 	if (flags & TREAT_NEVER)
 		return false;
-	/* It goes to schedule_restore(), not into the node's folder. */
-	if (restoring->is_part && strcmp(member, SCHEDULE_MEMBER) == 0)
+	/* These stay in the stage, where later steps read them. */
+	if (restoring->is_part &&
+	    (strcmp(member, SCHEDULE_MEMBER) == 0 || strcmp(member, "state/" COPY_FILE) == 0))
 		return true;
 	return restoring->options->same_node || !(flags & TREAT_SAME_NODE);
 }
@@ -324,6 +325,8 @@ static int stage_fill(struct restoring *restoring)
 	if (r < 0)
 		return r;
 	r = key_file_restore(&restoring->keys, restoring->command, "state");
+	if (r == 0 && !restoring->options->same_node)
+		r = target_mark_copy(restoring->command, "state");
 	if (r < 0)
 		return r;
 	r = restored_bind_tables("state/celldb", err);

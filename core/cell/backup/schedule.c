@@ -158,7 +158,7 @@ int schedule_show(struct command *command)
 		out_print(&command->out, OUT_BAD, "the backup of %s has failed: %s\n", tried,
 			  schedule.failure);
 	else if (*tried)
-		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n", tried);
+		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried, schedule.warnings);
 	return 0;
 }
 

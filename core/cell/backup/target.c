@@ -10,7 +10,10 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/ioctl.h>
+#include <sys/random.h>
 #include <time.h>
+
+#define COPY_DIGITS 8
 
 /* ---- files without a name, which vanish if we are killed ---- */
 
@@ -86,7 +89,46 @@ int target_make_folder(struct command *command, const char *path)
 	return 0;
 }
 
-static void name_choose(struct target *target, const char *folder, const char *node)
+int target_mark_copy(struct command *command, const char *statedir)
+{
+	const char *path = command_text(command, "%s/" COPY_FILE, statedir);
+	uint32_t id;
+	int r = folder_create_above(command_text(command, "%s", path), 0700);
+
+	if (r == 0 && getrandom(&id, sizeof id, 0) < 0)
+		r = -errno;
+	if (r == 0)
+		r = path_put(path, command_text(command, "%0*" PRIx32 "\n", COPY_DIGITS, id),
+			     COPY_DIGITS + 1, 0600, PUT_SYNC | PUT_SYNC_NAME);
+	return r < 0 ? path_fail(&command->error, r, "write", path) : 0;
+}
+
+/* A copy may have the original's name, and --keep must not remove the original's backups. */
+static int stem_choose(struct target *target, const struct core_node_status *node)
+{
+	struct command *command = target->command;
+	const char *path = command_text(command, "%s/" COPY_FILE, node->statedir);
+	const char *kind = target->options->mesh ? ".mesh" : "";
+	size_t len;
+	char *id;
+	int r;
+
+	if (!path_exists(path)) {
+		target->stem = command_text(command, "%s%s", node->node, kind);
+		return 0;
+	}
+	r = path_read(path, COPY_DIGITS + 1, cell_arena(command_call(command)), &id, &len,
+		      &command->error);
+	if (r < 0)
+		return r;
+	if (strspn(id, "0123456789abcdef") != COPY_DIGITS)
+		return command_fail(command, CELL_DATA_LOSS,
+				    "'%s' is damaged: write any %d digits into it", path, COPY_DIGITS);
+	target->stem = command_text(command, "%s.%.*s%s", node->node, COPY_DIGITS, id, kind);
+	return 0;
+}
+
+static void name_choose(struct target *target, const char *folder)
 {
 	char text[sizeof "20261230-223500"];
 	struct timespec now;
@@ -94,13 +136,11 @@ static void name_choose(struct target *target, const char *folder, const char *n
 
 	(void)clock_gettime(CLOCK_REALTIME, &now);
 	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
-	target->stem = command_text(target->command, "%s%s", node,
-				    target->options->mesh ? ".mesh" : "");
 	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", folder,
 				    target->stem, text, now.tv_nsec / 1000000);
 }
 
-static int url_open(struct target *target, const char *url, const char *node)
+static int url_open(struct target *target, const char *url)
 {
 	struct command *command = target->command;
 	int len = (int)strcspn(url, "?");
@@ -110,8 +150,7 @@ static int url_open(struct target *target, const char *url, const char *node)
 	target->remote = command_alloc(command, sizeof *target->remote);
 	if (target->options->keep) {
 		name_choose(target,
-			    command_text(command, "%.*s", len - (url[len - 1] == '/'), url),
-			    node);
+			    command_text(command, "%.*s", len - (url[len - 1] == '/'), url));
 		target->remote->name = base_name(target->path);
 		target->path = command_text(command, "%s%s", target->path, url + len);
 	}
@@ -123,10 +162,12 @@ int target_open(struct target *ret, struct command *command,
 		const char *path)
 {
 	*ret = (struct target){ .command = command, .options = options, .fd = -1 };
+	if (options->keep && stem_choose(ret, node) < 0)
+		return command->error.code;
 	if (options->pipe) {
 		ret->folder = spool_folder();
 	} else if (remote_is_url(path)) {
-		int r = url_open(ret, path, node->node);
+		int r = url_open(ret, path);
 
 		if (r < 0)
 			return r;
@@ -136,7 +177,7 @@ int target_open(struct target *ret, struct command *command,
 		if (r < 0)
 			return r;
 		ret->folder = path;
-		name_choose(ret, path, node->node);
+		name_choose(ret, path);
 	} else {
 		ret->path = path;
 		ret->folder = ".";

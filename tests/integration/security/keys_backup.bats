@@ -46,7 +46,7 @@ is_whole() {
 	forget shop/customer:7
 	cell -q backup --keep 3 saves
 	[ -z "$(files_with "$secret" saves)" ]
-	restore "$older"
+	restore --same-node "$older"
 	is_forgotten "$ada"
 	is_whole
 
@@ -81,7 +81,7 @@ is_whole() {
 	sealer seal shop/customer:10 Ann
 	forget shop/customer:10
 	cell -q security backup --no-keys tombstone
-	restore --keys older.keys node.tar
+	restore --same-node --keys older.keys node.tar
 	run -8 cell backup --keep 3 saves
 	[[ $output == *'no older copy of these keys'* ]]
 	run -7 cell security backup --force saves/*.keys
@@ -91,7 +91,7 @@ is_whole() {
 	cell -q backup --keep 3 saves
 
 	joe=$(sealer new shop/customer:10 Joe)
-	run -7 cell security restore tombstone
+	run -7 cell security restore --forget tombstone
 	opens "$joe" Joe
 }
 
@@ -100,7 +100,7 @@ is_whole() {
 	mv ./*.keys elsewhere
 	run -0 cell backup --verify node.tar
 	[[ $output == *".keys' is missing"* ]]
-	restore node.tar
+	restore --same-node node.tar
 	[[ $output == *".keys' is missing"*'cell security restore FILE'* ]]
 	run -1 sealer open "$ada"
 	[[ $output == DATA_LOSS* ]]
@@ -151,7 +151,7 @@ is_whole() {
 	cell -q backup older.tar
 	forget shop/customer:7
 	cell -q backup --keep 1 "$bucket/saves"
-	restore older.tar
+	restore --same-node older.tar
 	run -8 cell backup --keep 1 "$bucket/saves"
 	[[ $output == *'no older copy of these keys'* ]]
 }
