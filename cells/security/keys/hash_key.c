@@ -83,6 +83,24 @@ static int choose(struct cell_call *call, struct keys *keys, const char *name)
 	}
 }
 
+/* No other server gives a lone node its lost key back, and a new one would find no row. */
+static int loss_note(struct cell_call *call, struct keys *keys, const char *name)
+{
+	const struct record expected = keys_record_new(RECORD_EXPECTED, name, 0);
+	const struct history *history = keys_find(call, keys, name);
+	bool has_hashes = false;
+	int err;
+
+	if (!history)
+		return cell_error(call)->code;
+	if (history->n || keys->n_voters > keys->votes)
+		return 0;
+	err = hashed_rows_find(call, name, &has_hashes);
+	if (err || !has_hashes)
+		return err;
+	return quorum_write(call, keys, &expected);
+}
+
 int hash_key_settle(struct cell_call *call, struct keys *keys, const char *name)
 {
 	const struct history *history = keys_find(call, keys, name);
@@ -95,7 +113,7 @@ int hash_key_settle(struct cell_call *call, struct keys *keys, const char *name)
 	err = task_lock_take(&keys->choosing, call);
 	if (err)
 		return err;
-	err = choose(call, keys, name);
+	err = loss_note(call, keys, name) ?: choose(call, keys, name);
 	task_lock_release(&keys->choosing);
 	return err;
 }

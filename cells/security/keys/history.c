@@ -145,6 +145,8 @@ const struct record *history_missing(const struct history *history)
 		if (it->kind != RECORD_EXPECTED ||
 		    it->generation < history_first_live(history))
 			continue;
+		if (!it->id && history_hash_key(history))
+			continue;
 		if (!history_find(history, RECORD_KEY, it->id) &&
 		    !history_find(history, RECORD_HASH_KEY, it->id) &&
 		    !history_find(history, RECORD_WAIVED, it->id))

@@ -21,7 +21,7 @@ enum record_kind {
 	RECORD_HASH_KEY = 4,  /* of a store; the highest generation counts */
 	RECORD_BALLOT = 5,    /* these two choose a hash key; see hash_key.c */
 	RECORD_VOTE = 6,
-	RECORD_EXPECTED = 7, /* restored data needs the key with this id */
+	RECORD_EXPECTED = 7, /* restored data needs the key with this id; 0: any hash key */
 	RECORD_WAIVED = 8,   /* the owner has given that key up */
 	/* These two are parts of a file, and are never merged. */
 	RECORD_FRAME = 9,

@@ -141,6 +141,11 @@ int cursors_save(struct cell_call *call, struct keys *keys);
 /* Make sure that the store NAME has exactly one hash key. */
 int hash_key_settle(struct cell_call *call, struct keys *keys, const char *name);
 
+/* --- hashed_rows.c --- */
+
+/* Whether the first or last rows of a table have a hash under the key of STORE. */
+int hashed_rows_find(struct cell_call *call, const char *store, bool *ret_is_found);
+
 /* --- rights.c: these fail with CELL_PERMISSION_DENIED --- */
 
 /* Never waits. */

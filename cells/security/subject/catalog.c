@@ -62,6 +62,7 @@ static int source_add(struct cell_call *call, const struct core_cell_page *all,
 	}
 	if (!own)
 		return 0;
+	source.is_used = is_used;
 	source.is_running = own->state != CORE_INSTANCE_STATE_GONE;
 	source.is_optional = !is_used && (needs_server || own->disabled);
 	/* The programs here use another node's instance. A disabled cell is passive, too. */

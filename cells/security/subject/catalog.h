@@ -11,6 +11,7 @@ struct source {
 	const struct facts *facts;
 	bool is_engine;
 	bool is_running;
+	bool is_used;     /* by a program here, or it is the default engine */
 	bool is_optional; /* no program here needs it, so its failure is only listed */
 };
 

@@ -107,3 +107,27 @@ print(*(row["value"] for row in csv.DictReader(open("ada.csv", encoding="utf-8-s
 	[[ $output != *security.export* ]]
 	[ "$(held 7 'table club/member' email) $(faces eve)" = 'eve@example.org 1' ]
 }
+
+@test "a lone node that has lost the cell's folder makes no new hash key" {
+	folder_lose() {
+		kill "$core"
+		wait "$core"
+		rm -r "$CELL_STATEDIR/security.shipped"
+		node_run
+		club_run
+	}
+	cell -q security backup saved.keys
+	folder_lose
+	run ! enrol 8 ada
+	[[ $output == *'keys are missing'*'cell security restore FILE'* ]]
+	run -8 cell health security
+	cell -q security restore saved.keys
+	run -7 enrol 8 ada
+	enrol 9 eve
+	cell security keys
+
+	folder_lose
+	run ! enrol 10 joe
+	cell -q security accept
+	enrol 10 joe
+}
