@@ -114,12 +114,34 @@ static int on_restore(struct cell_call *call, void *self, struct ops_file_piece_
 	return err;
 }
 
+static int on_replicate(struct cell_call *call, void *self)
+{
+	struct blob_repaired report = { 0 };
+	struct blob *blob = self;
+	struct peers peers;
+	int err = owner_check(call) ?: peers_greet(blob, call, &peers);
+
+	if (err || !peers.n)
+		return err;
+	err = repair(blob, call, &peers, false, &report);
+	if (err)
+		return err;
+	/* It may have the only copy. */
+	if (report.lost && blob->absence.code)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", blob->absence.text);
+	if (report.single)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "objects with only one copy: %" PRIu64, report.single);
+	return 0;
+}
+
 int blob_backup_serve(struct cell_call *call, struct blob *blob)
 {
 	static const struct ops_immutable_handlers handlers = {
 		.verify = on_verify,
 		.find_missing = on_find_missing,
 		.restore = on_restore,
+		.replicate = on_replicate,
 	};
 
 	return cell_serve(call, &ops_immutable_service, &handlers, blob);

@@ -48,6 +48,9 @@ static void health_check(struct cell_call *call, void *userdata)
 	else if (blob->has_peers && blob->n_single)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, SINGLE_TEXT "; %s", blob->n_single,
 				single_remedy(blob));
+	else if (programs_have(blob, NULL) && blob->awaits_count)
+		(void)cell_fail(&why, CELL_UNAVAILABLE,
+				"it still counts the copies of its objects; wait for that");
 	else if (programs_have(blob, NULL))
 		(void)disk_check_room(blob, BLOCK_BYTES, &why);
 	if (!why.code)

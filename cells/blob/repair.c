@@ -158,6 +158,7 @@ int repair(struct blob *blob, struct cell_call *call, const struct peers *peers,
 	blob->n_single = it.report.single;
 	blob->n_lost = it.report.lost;
 	blob->has_peers = peers->n;
+	blob->awaits_count = false;
 	if (!only_counts || !it.report.single)
 		blob->copy_failure = it.failure;
 	return message_copy(cell_arena(call), &blob_repaired_type, &it.report, report,

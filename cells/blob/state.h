@@ -49,6 +49,7 @@ struct blob {
 	/* The last count of copies. */
 	uint64_t n_objects, n_single, n_lost;
 	bool has_peers;
+	bool awaits_count; /* it has started with programs and peers, and has not counted */
 	struct cell_error copy_failure;
 
 	/* Since the start. */

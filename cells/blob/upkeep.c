@@ -179,8 +179,14 @@ static void on_instance(void *userdata, const struct core_instance_info *info, c
 
 int upkeep_start(struct blob *blob, struct cell_call *call)
 {
-	int err;
+	struct core_replicas replicas;
+	int err = core_get_replicas(call, &replicas);
 
+	if (err)
+		return err;
+	for (size_t i = 0; i < replicas.n_nodes; i++)
+		if (strcmp(replicas.nodes[i], blob->node) != 0)
+			blob->awaits_count = programs_have(blob, NULL);
 	blob->may_lack_copies = true;
 	cell_on_instance(call, on_instance, blob);
 	err = core_watch(call, &(struct core_watch_request){ .cell = "" });

@@ -203,10 +203,14 @@ int immutable_save(struct saving *saving, const struct facts *facts, int *fd);
 
 /* ---- missing.c ---- */
 
+#define REPLICATE_ADVICE "objects may lack their second copy, so run `cell blob repair`"
+
 /* Have the cell set its damaged files aside. A failure makes the backup incomplete. */
 void missing_verify(struct saving *saving, const struct facts *facts);
 /* List the objects that no saved node has. Call it before any node copies its files. */
 void missing_note(struct saving *saving, const struct facts *facts);
+/* Have the cells of the running node in STATEDIR make the second copies of their objects. */
+int missing_replicate(struct command *command, const char *statedir);
 /* Give the running node its lost objects from the checked backup FD. */
 int missing_restore(struct command *command, int fd, const json_t *contents);
 

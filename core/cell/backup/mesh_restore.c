@@ -14,6 +14,8 @@
 #define NOTE_MS 30000
 /* The doors open after this time, also if a program does not start. */
 #define PROGRAMS_MS 120000
+/* No later try at the second copies begins. One try may take much longer. */
+#define COPIES_MS 30000
 
 /* A step still waits for something at the end of its time. */
 enum { STEP_IS_LATE = 1 };
@@ -30,6 +32,7 @@ struct mesh_restoring {
 	struct bar *bar;
 	int fd;
 	bool lacks_programs; /* the doors have opened without them */
+	bool lacks_copies;
 };
 
 static int nodes_assign(struct mesh_restoring *mesh)
@@ -184,6 +187,19 @@ static void schedules_warn(const struct mesh_restoring *mesh)
 	}
 }
 
+/* The restore has ended by now, so a failure needs no second run. */
+static void copies_await(struct mesh_restoring *mesh)
+{
+	const int r = step_await(mesh, "copies", COPIES_MS);
+
+	mesh->lacks_copies = r != 0;
+	if (r == STEP_IS_LATE)
+		backup_warn(mesh->command, "%s", waiting_find(mesh));
+	if (r < 0)
+		backup_warn(mesh->command, "%s", backup_error(mesh->command)->text);
+	mesh->command->error.code = 0;
+}
+
 static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 {
 	int r;
@@ -209,9 +225,11 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 	if (r < 0)
 		return r;
 	r = step_take(mesh, "end");
-	if (r == 0)
-		schedules_warn(mesh);
-	return r;
+	if (r < 0)
+		return r;
+	schedules_warn(mesh);
+	copies_await(mesh);
+	return 0;
 }
 
 static int restore(struct mesh_restoring *mesh)
@@ -286,7 +304,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 			"the doors are open, but the rows of the region '%s' are missing: restore the backup of each other region, as db-home(7) says",
 			plan_other_region(contents));
 	}
-	if (!mesh.lacks_programs) {
+	if (!mesh.lacks_programs && !mesh.lacks_copies) {
 		command_note(command, "restored the mesh as of %s; its doors are open",
 			     show_text(contents, "time"));
 		return 0;
@@ -294,5 +312,6 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 	command->exit_on_error = EXIT_UNHEALTHY;
 	return command_fail(
 		command, CELL_UNAVAILABLE,
-		"the data is whole and the doors are open, but not all programs run");
+		"the data is whole and the doors are open, but %s",
+mesh.lacks_programs ? "not all programs run" : REPLICATE_ADVICE);
 }

@@ -93,6 +93,18 @@ void missing_note(struct saving *saving, const struct facts *facts)
 
 /* ---- restoring ---- */
 
+int missing_replicate(struct command *command, const char *statedir)
+{
+	int r = 0;
+
+	for (const struct facts *it = facts_next(NULL); r == 0 && it; it = facts_next(it))
+		if (facts_get(it, "backup-files", "immutable") &&
+		    path_exists(command_text(command, "%s/%s%s", statedir, it->name,
+					     facts_state_suffix(it, statedir))))
+			r = ops_immutable_replicate(call_to(command, it));
+	return r;
+}
+
 struct recovery {
 	struct command *command;
 	const struct facts *facts;
@@ -229,8 +241,9 @@ int missing_restore(struct command *command, int fd, const json_t *contents)
 	struct recovery it = { .command = command, .missing = missing, .unpacked = unpacked };
 	char path[PATH_MAX];
 	cell_cleanup(path_removep) const char *folder = NULL;
+	struct core_node_status node;
 	/* Connect first: the run directory may be a relative path. */
-	int r = core_status(command_call(command), &(struct core_node_status){ 0 });
+	int r = core_status(command_call(command), &node);
 
 	if (r < 0)
 		return r;
@@ -243,5 +256,10 @@ int missing_restore(struct command *command, int fd, const json_t *contents)
 			r = backup_search(&it, fd, json_object_get(contents, "nodes"));
 	if (r < 0)
 		return r;
-	return recovery_report(&it);
+	if (!it.n_restored || missing_replicate(command, node.statedir) == 0)
+		return recovery_report(&it);
+	backup_warn(command, "%s", backup_error(command)->text);
+	command->exit_on_error = EXIT_UNHEALTHY;
+	return recovery_report(&it)
+		       ?: command_fail(command, CELL_UNAVAILABLE, REPLICATE_ADVICE);
 }

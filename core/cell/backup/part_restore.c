@@ -533,6 +533,14 @@ static int step_end(struct restoring *it)
 	return path_rename(stage, kept, err);
 }
 
+/* A backup has each object once. */
+static int step_copies(struct restoring *it)
+{
+	if (missing_replicate(it->command, it->part->node.statedir) == 0)
+		return 0;
+	return answer_set(it, "waits", backup_error(it->command)->text);
+}
+
 static int step_dht(struct restoring *it)
 {
 	return mesh_key_join(it->command, json_object_get(it->part->step, "seeds"));
@@ -558,6 +566,7 @@ static const struct step {
 	{ "programs", step_programs },
 	{ "open", step_open },
 	{ "end", step_end },
+	{ "copies", step_copies },
 	{ "dht", step_dht },
 };
 

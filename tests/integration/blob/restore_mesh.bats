@@ -14,11 +14,10 @@ setup() {
 }
 teardown() { mesh_stop; }
 
-has_begun() { (($(mesh_on 3 contents) && $(mesh_on 4 contents))); }
 are_healthy() { mesh_on 3 cell health blob && mesh_on 4 cell health blob; }
 
-@test "restored servers are not healthy while they make the second copies" {
-	local n=600
+@test "a restore ends when the objects have their second copies" {
+	local n=200
 	servers_start 2
 	cell deploy .
 	seq $n | xargs -P 8 -I % cell -q blob put album/photos % album.cell
@@ -31,8 +30,14 @@ are_healthy() { mesh_on 3 cell health blob && mesh_on 4 cell health blob; }
 	servers_join 4 3
 	until_so 30 servers_vote 3 2
 	cell restore ../backup.tar
-	# The cell begins its first count a moment after its start.
-	until_so 30 has_begun
-	until_so 90 are_healthy >/dev/null
 	[ "$(mesh_on 4 contents) $(mesh_on 3 contents)" = "$n $n" ]
+	until_so 90 are_healthy >/dev/null
+
+	# Health fails while copies are missing, from the cell's start on.
+	mesh_on 4 cell -q disable blob
+	until_so 30 prints '' mesh_on 4 node_pids blob
+	rm -r "${home[4]}"/state/blob*/contents/*
+	mesh_on 4 cell -q enable blob
+	until_so 90 mesh_on 4 cell health blob >/dev/null
+	prints $n mesh_on 4 contents
 }
