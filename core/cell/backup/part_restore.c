@@ -16,6 +16,7 @@
 #include "celldb.cell.h"
 #include "deploy.cell.h"
 #include "ops.cell.h"
+#include "secret.cell.h"
 #include "stream.cell.h"
 
 #include <cell/cell.h>
@@ -454,9 +455,34 @@ static int step_whole(struct restoring *it)
 	return mark_write(it);
 }
 
+/* The new mesh may place a program on another server than the old one did. */
+static void secrets_warn(struct restoring *it)
+{
+	struct cell_call *call = command_call(it->command);
+	struct secret_listing listing;
+	struct core_servers servers;
+
+	if (core_get_servers(call, &servers) < 0 || servers.n_nodes < 2)
+		return;
+	if (!path_exists(part_path(it->part, "secret")) || secret_list(call, &listing) < 0)
+		return;
+	for (size_t i = 0; i < listing.n_secrets; i++) {
+		const struct secret_info *secret = &listing.secrets[i];
+
+		if (!secret->shared && secret->n_cells && secret->source == SECRET_SOURCE_FILE)
+			backup_warn(it->command,
+				    "%s may lack a secret on the other servers; run on %s: cell secret share %s",
+				    secret->cells[0], it->part->node.node, secret->name);
+	}
+}
+
 static int step_start(struct restoring *it)
 {
-	return cells_enable(it, 0);
+	int r = cells_enable(it, 0);
+
+	if (r == 0)
+		secrets_warn(it);
+	return r;
 }
 
 static int step_tokens(struct restoring *it)
