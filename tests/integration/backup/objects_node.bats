@@ -13,6 +13,8 @@ schedule_fails() { [[ $(cell health backup 2>&1) == *'lacks the bytes of 1 objec
 @test "a schedule and a restore name the gap, and --objects closes it" {
 	album_run
 	put cat 'a cat on a mat'
+	# The first check of the cell itself must not find the damage.
+	until_so 60 test -e "$(state)/verified"
 	cell -q backup good.tar
 	# This backup waits between its check and its copy.
 	exec {lock}>>"$CELL_STATEDIR/celldb/outbox.pause"
