@@ -22,7 +22,9 @@ static int verb_export(struct command *command, const struct options *options)
 {
 	struct security_export_request request = { .subject = command_arg(command, 0),
 						   .format = SECURITY_FORMAT_TEXT,
-						   .may_be_partial = options->is_partial };
+						   .may_be_partial = options->is_partial,
+						   .is_same_person =
+							   options->is_same_person };
 	struct security_export_cursor cursor;
 	const struct security_piece *piece;
 
@@ -144,6 +146,8 @@ static const struct opts_option export_options[] = {
 	{ 0, "csv", OPTS_FLAG, AT(is_csv), .help = "print CSV, for a spreadsheet" },
 	{ 0, "partial", OPTS_FLAG, AT(is_partial),
 	  .help = "go on without servers and cells that do not answer" },
+	{ 0, "same-person", OPTS_FLAG, AT(is_same_person),
+	  .help = "confirm that a deleted row and the new one are of one person" },
 	{ 0 },
 };
 

@@ -1,4 +1,5 @@
 /* security: the keys of personal data. See cell-security(8). */
+#include "keys/ids.h"
 #include "keys/keys.h"
 #include "macros.h"
 #include "subject/subjects.h"
@@ -24,7 +25,7 @@ static void health_update(struct cell_call *call, void *userdata)
 
 static int serve(struct cell_call *call, struct keys *keys, struct subjects *subjects)
 {
-	int err = subjects_start(call, subjects, keys);
+	int err = ids_serve(call, keys) ?: subjects_start(call, subjects, keys);
 
 	if (err)
 		return err;

@@ -4,6 +4,8 @@
  * The cache has a short lease. The first use after its end asks that cell, whose reply names
  * the subjects that were forgotten meanwhile. So nobody has to reach or wake a program.
  */
+#include "value.h"
+
 #include "key_cache.h"
 
 #include <cell/extend.h>
@@ -61,7 +63,7 @@ static struct keyring *keyring_get(struct cell_call *call)
 }
 
 /* Callers must not take a failure for a forgotten subject, or for a missing row. */
-static int fetch_fail(struct cell_call *call, int err)
+int personal_keys_fail(struct cell_call *call, int err)
 {
 	const struct cell_error cause = *cell_error(call);
 
@@ -85,7 +87,7 @@ static int fetch(struct cell_call *call, struct keyring *ring,
 	int err = personal_keys_fetch(cell_to_default(call), &request, &reply);
 
 	if (err)
-		return fetch_fail(call, err);
+		return personal_keys_fail(call, err);
 	if (reply.n_keys != n || !reply.cursor)
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_INTERNAL,
 				      "keys of personal data: the reply is incomplete");

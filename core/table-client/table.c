@@ -1,3 +1,4 @@
+#include "sealed_ids.h"
 #include "table_fence.h"
 #include "table_getter.h"
 #include "tables.h"
@@ -395,13 +396,18 @@ int table_write_now(struct cell_call *call, const struct cell_table *table,
 {
 	struct cell_arena_mark mark = cell_arena_mark(&call->root->arena);
 	struct table_committed committed;
+	struct personal_subjects deleted = { 0 };
 	struct batch batch;
 	int r = batch_new(call, &batch, 1);
 
 	if (r == 0)
 		r = batch_add(call, &batch, table, kind, row);
+	if (r == 0 && kind == TABLE_WRITE_KIND_REMOVE && &ids_hook)
+		r = ids_hook.list_row(call, table, row, &deleted);
 	if (r == 0)
 		r = batch_send(call, &batch, table, &committed, false);
+	if (r == 0 && deleted.n)
+		ids_hook.note(call, deleted);
 	cell_arena_rewind(&call->root->arena, mark);
 	return r;
 }

@@ -1,3 +1,4 @@
+#include "sealed_ids.h"
 #include "table_column.h"
 #include "table_violation.h"
 #include "tables.h"
@@ -139,6 +140,21 @@ static int serial_next(struct cell_call *call, const struct cell_table *table,
 	return 0;
 }
 
+/* A restored or new table counts again. A new person must not get a former one's id. */
+static int serial_next_unused(struct cell_call *call, const struct cell_table *table,
+			      const struct cell_column *column, uint64_t n_more, int64_t *ret)
+{
+	for (uint64_t n_skipped = 0;; n_skipped++) {
+		bool is_used = false;
+		int r = serial_next(call, table, column, n_more + n_skipped, ret);
+
+		if (r == 0 && &ids_hook)
+			r = ids_hook.probe(call, table, column, *ret, &is_used);
+		if (r < 0 || !is_used)
+			return r;
+	}
+}
+
 static bool number_is_zero(const struct cell_column *column, const void *row)
 {
 	const uint8_t *at = (const uint8_t *)row + column->offset;
@@ -181,7 +197,7 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 
 	if (!(column->flags & CELL_COLUMN_SERIAL))
 		return column_complete(column, row, &call->root->error);
-	r = serial_next(call, table, column, n_more, &number);
+	r = serial_next_unused(call, table, column, n_more, &number);
 	if (r < 0)
 		return r;
 	if (column->size == 4 && (number < INT32_MIN || number > INT32_MAX))

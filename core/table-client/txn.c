@@ -1,3 +1,4 @@
+#include "sealed_ids.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -439,6 +440,22 @@ void table_txn_clear(struct call_tables *tables)
 	cell_arena_reset(&tables->arena);
 }
 
+static int writes_commit(struct cell_call *call, const struct txn *txn)
+{
+	struct personal_subjects deleted = { 0 };
+	int r = &ids_hook ? ids_hook.list_txn(call, &deleted) : 0;
+
+	if (r < 0)
+		return r;
+	if (txn->n_parties == 1)
+		r = table_txn_commit_at(call, txn->parties);
+	else
+		r = table_txn_commit_over_cells(call);
+	if (r == 0 && deleted.n)
+		ids_hook.note(call, deleted);
+	return r;
+}
+
 int table_txn_commit(struct cell_call *call, int err)
 {
 	struct txn *txn = call_txn(call);
@@ -458,8 +475,7 @@ int table_txn_commit(struct cell_call *call, int err)
 		return r;
 	if (!txn->writes)
 		return table_txn_check(call);
-	return txn->n_parties == 1 ? table_txn_commit_at(call, txn->parties)
-				   : table_txn_commit_over_cells(call);
+	return writes_commit(call, txn);
 }
 
 int table_txn_leave(struct cell_call *call, int err)

@@ -205,16 +205,15 @@ int db_get(struct command *command, const struct options *options)
 int db_commit(const struct db_table *table, struct table_commit_request *in,
 	      struct table_committed *ret)
 {
-	const int r = table->stored ? db_personal_seal(table, in) : 0;
 	uint8_t id[16];
 
-	if (r < 0)
-		return r;
 	randombytes_buf(id, sizeof id);
 	in->n_id = sizeof id;
 	in->id = id;
 	in->n_tables = 1;
 	in->tables = &table->ref;
+	if (table->stored)
+		return db_personal_commit(table, in, ret);
 	return table_tables_commit(table->call, in, ret);
 }
 

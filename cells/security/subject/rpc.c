@@ -1,4 +1,5 @@
 /* The methods of proto/security.proto, and who may call them. */
+#include "../keys/ids.h"
 #include "catalog.h"
 #include "core.cell.h"
 #include "forget.h"
@@ -12,6 +13,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/owner.h>
+#include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trail.h>
 #include <sys/param.h>
@@ -109,6 +111,33 @@ static int former_exclude(struct cell_call *call, const struct subjects *subject
 	return keys_reused_since(call, subjects->keys, subject->name, &subject->forgotten_us);
 }
 
+/* Without a forget between two people, nothing tells their records apart. */
+static int reuse_check(struct cell_call *call, const struct subjects *subjects,
+		       const struct findings *findings, bool is_same_person)
+{
+	const char *name = findings->subject.name;
+	const struct trail_entry entry = { .action = "security.same_person",
+					   .subject = name,
+					   .outcome = TRAIL_OUTCOME_OK };
+	bool was_deleted = false;
+	int err;
+
+	/* The row may be in a place that has not answered. */
+	if (!findings_have_own_row(findings) && !findings->is_partial)
+		return 0;
+	err = ids_was_deleted(call, subjects->keys, name, &was_deleted);
+	if (err || !was_deleted)
+		return err;
+	if (!is_same_person)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this id may name two people, since its row was once deleted without a forget; if it is one person, run `cell security export --same-person %s`",
+			shell_word(cell_arena(call), name) ?: "");
+	if (!findings_have_own_row(findings))
+		return 0;
+	return trail_log(call, &entry) ?: ids_confirm(call, subjects->keys, name);
+}
+
 static int on_export(struct cell_call *call, void *subjects,
 		     const struct security_export_request *in,
 		     struct security_piece_sink *out)
@@ -129,6 +158,9 @@ static int on_export(struct cell_call *call, void *subjects,
 		return err;
 	if (state == SUBJECT_UNKNOWN && !findings.is_partial && findings_are_empty(&findings))
 		return unknown_refuse(call, &findings.subject);
+	err = reuse_check(call, subjects, &findings, in->is_same_person);
+	if (err)
+		return err;
 	(void)json_object_set(findings.document, "forgotten",
 			      json_boolean(state == SUBJECT_FORGOTTEN));
 	entry.subject = findings.subject.name;

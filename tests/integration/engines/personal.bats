@@ -134,6 +134,46 @@ guests_fill() {
 	./namesake
 }
 
+# bats test_tags=engines
+@test "an id that comes again without a forget is not exported" {
+	build reuse
+	for id in 1 2 3 4; do ./reuse add $id; done
+	./reuse delete 1
+	./reuse commit 2
+	cell -q db delete tenant --where 'id == 3'
+	cell -q db delete clerk 3
+	./reuse rollback 4
+	cell security export people/tenant:1
+	cell security export people/tenant:4
+	for id in 1 2 3; do
+		./reuse add $id
+		refuses "two people" cell security export people/clerk:$id
+		refuses "two people" cell security export people/tenant:$id
+	done
+	eval "$(cut -s -d'`' -f2 <<<"$output")" | grep Ada
+	cell security export people/tenant:3
+	./reuse delete 3
+	./reuse add 3
+	refuses "two people" cell security export people/tenant:3
+	./reuse delete 3
+	cell security forget --yes people/tenant:3
+	./reuse add 3
+	cell security export people/tenant:3
+	[ "$database" != celldb ] || refuses "cell db delete" cell db sql --write 'DELETE FROM tenant WHERE id = 4'
+}
+
+# The file has the keys of the tenants 1 to 4. The rows 1 to 3 were deleted, and 3 is confirmed.
+# bats test_tags=engines
+@test "a serial id does not come again when the keys are newer than the table" {
+	build reuse
+	cell -q security restore "$CELL_TOP/tests/formats/personal-notes-1"
+	[ "$(./reuse add 0)" = 5 ]
+	./reuse add 1
+	./reuse add 3
+	refuses "two people" cell security export people/tenant:1
+	cell security export people/tenant:3
+}
+
 # Only celldb renames a store.
 @test "a renamed program keeps its subjects, and a dropped member takes its envelopes" {
 	build guest "$marks; s/db::key.*/&[[security::pii]] const char *note;/"
