@@ -6,6 +6,7 @@
 #include "sealed.h"
 
 #include <cell/extend.h>
+#include <cell/internal/array.h>
 #include <cell/row.h>
 
 /* Of one commit. */
@@ -15,6 +16,8 @@
 /* A step that has lost a race waits, and then takes half as many rows. */
 #define RETRY_PAUSE_MS 20
 #define RETRIES_MAX    500
+/* A gossip table that is in use is searched so often for rows from before the mark. */
+#define SEARCH_PAUSE_NS UINT64_C(1000000000)
 
 struct migrating {
 	const struct cell_sealed_table *sealed;
@@ -153,13 +156,55 @@ static int range_migrate(struct cell_call *call, struct migrating *m, uint32_t f
 	}
 }
 
+/* The gossip tables that this thread has searched in the current period. */
+struct searched {
+	uint64_t until_ns;
+	const struct cell_sealed_table **tables;
+	size_t n, room;
+};
+
+static void searched_end(void *state)
+{
+	struct searched *searched = state;
+
+	free(searched->tables);
+}
+
+/* A node that was cut off during the marking brings its rows at any later time. */
+static int merged_migrate(struct cell_call *call, struct migrating *m)
+{
+	static const struct cell_slot slot = { .size = sizeof(struct searched),
+					       .is_shared = true,
+					       .on_end = searched_end };
+	struct searched *searched = cell_slot_get(call, &slot);
+	const uint64_t now_ns = cell_now_ns();
+	int r;
+
+	if (!searched)
+		return cell_error(call)->code;
+	if (now_ns >= searched->until_ns) {
+		searched->until_ns = now_ns + SEARCH_PAUSE_NS;
+		searched->n = 0;
+	}
+	for (size_t i = 0; i < searched->n; i++)
+		if (searched->tables[i] == m->sealed)
+			return 0;
+	r = range_migrate(call, m, 0, 0);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "sealing the merged rows of %s",
+				 m->sealed->table->name);
+	if (array_reserve(searched->tables, searched->room, searched->n + 1))
+		searched->tables[searched->n++] = m->sealed;
+	return 0;
+}
+
 int cell_sealed_migrate(struct cell_call *call, const struct cell_sealed_table *sealed)
 {
 	struct migrating m = { .sealed = sealed, .limit = STEP_ROWS_MAX };
 	int r;
 
 	if (__atomic_load_n(sealed->is_migrated, __ATOMIC_RELAXED))
-		return 0;
+		return sealed->merges_columns ? merged_migrate(call, &m) : 0;
 	r = range_migrate(call, &m, 0, sealed->stamp - 1);
 	if (r == 0)
 		r = range_migrate(call, &m, sealed->stamp + 1, INT32_MAX);

@@ -3,6 +3,7 @@
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/personal.h>
 #include <errno.h>
 #include <string.h>
 
@@ -226,6 +227,17 @@ int columns_fill(const struct schema *schema, struct spread_row *row,
 	return r;
 }
 
+/* A write from before a mark may merge into a sealed row. Programs seal rows with stamp 0. */
+static void unsealed_flag(const struct table_table *table, struct value *values)
+{
+	const int stamp = personal_stamp_column(table);
+
+	for (size_t i = 0; stamp >= 0 && i < table->n_columns; i++)
+		if (values[i].kind != VALUE_NULL &&
+		    personal_is_member(table, table->columns[i].name))
+			values[stamp].integer = 0;
+}
+
 int columns_show(const struct schema *schema, const struct spread_row *row,
 		 struct value *values, struct cell_arena *arena)
 {
@@ -261,6 +273,7 @@ int columns_show(const struct schema *schema, const struct spread_row *row,
 		    !blank(column, arena, value))
 			return -ENOMEM;
 	}
+	unsealed_flag(schema->told, values);
 	r = row_finish(schema, values, false, &(struct row_moment){ 0 }, arena, &err);
 	if (r == -ENOMEM)
 		return r;
@@ -298,6 +311,11 @@ int columns_agree(const struct schema *schema, const struct table_table *theirs,
 				there->number, there->name,
 				table_merge_name(table_merge_of(there)), here->number,
 				here->name, table_merge_name(table_merge_of(here)));
+		/* Its sealed values would show as empty ones. */
+		if (personal_is_member(theirs, there->name) &&
+		    !personal_is_member(schema->told, here->name))
+			return cell_fail(err, CELL_FAILED_PRECONDITION,
+					 "'%s' is personal data there, but not here", here->name);
 	}
 	if (n != (b ? b->n_columns : 0) ||
 	    (n && memcmp(a->columns, b->columns, n * sizeof(uint32_t))))
