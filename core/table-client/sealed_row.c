@@ -1,6 +1,7 @@
 /* Seals and opens the personal members of one stored row. */
 #include "sealed.h"
 
+#include <cell/internal/personal_message.h>
 #include <cell/internal/table/personal_names.h>
 
 void *sealed_rows_new(struct cell_call *call, const struct cell_sealed_row *type,
@@ -219,6 +220,7 @@ int sealed_member_open(struct cell_call *call, const struct cell_sealed_row *typ
 	}
 	if (!text.at)
 		*value = (struct cell_sealed_value){ 0 };
+	personal_column_note(call, text);
 	return text_decode("envelope", column, text, stored, arena, cell_error_slot(call));
 }
 

@@ -97,3 +97,19 @@ static int leave_atomically(struct cell_call *call, const struct line *in)
 {
 	return cell_security_forget(call, in->text);
 }
+
+[[jobs::task]]
+static int write_to(struct cell_call *call, const struct joined *in)
+{
+	struct member member;
+
+	return member_get(call, in->id, &member)
+		       ?: cell_refuse(call, CELL_INVALID_ARGUMENT, "no mailbox <%s>",
+				      member.email);
+}
+
+[[cell::handler]]
+static int notify(struct cell_call *call, const struct joined *in)
+{
+	return write_to_later(call, in, "1ms");
+}

@@ -121,3 +121,9 @@ is_dropped() { [ "$(club Recall ada)" != "$cached" ]; }
 	run -1 grep 'ada@' club.spied security.spied
 	grep 'data.*secret' security.spied
 }
+
+@test "a stored error does not quote a personal value of a table" {
+	cell call club Notify '{"id": 7}'
+	until_so 60 grep -rqa 'no mailbox <[a*]' "$CELL_STATEDIR"/celldb*
+	run -1 grep -rla ada@example.org "$CELL_STATEDIR"
+}

@@ -89,3 +89,5 @@ int personal_request_open(struct cell_call *call, struct cell_bytes *request);
 
 /* Remember TEXT for cell_personal_redact(). */
 void personal_text_note(struct cell_call *call, struct cell_bytes text);
+/* The same for the texts of a table's opened envelope, if CALL is a delivery. */
+void personal_column_note(struct cell_call *call, struct cell_bytes fields);
