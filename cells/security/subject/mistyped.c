@@ -1,27 +1,50 @@
 #include "mistyped.h"
 
 #include "catalog.h"
+#include "name.h"
 
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 
-static bool is_table(struct cell_call *call, const char *kind)
-{
-	struct catalog catalog = { 0 };
+struct search {
+	struct subjects *subjects;
+	const struct ops_subject *subject;
+	char own[CELL_PERSONAL_SUBJECT_MAX + 1]; /* its STORE/KIND */
+	struct catalog catalog;
+};
 
-	(void)catalog_read_all(call, &catalog);
-	for (size_t i = 0; i < catalog.n; i++)
-		if (strcmp(text_after(catalog.at[i].place, "table "), kind) == 0)
+static bool is_table(const struct catalog *catalog, const char *kind)
+{
+	for (size_t i = 0; i < catalog->n; i++)
+		if (strcmp(text_after(catalog->at[i].place, "table "), kind) == 0)
 			return true;
 	return false;
 }
 
-static int kind_check(struct cell_call *call, struct subjects *subjects, const char *kind,
-		      const char *id, struct security_report *report)
+/* A kind needs no table, so one that has nothing in common with ours raises no alarm. */
+static bool is_suspect(const struct search *search, const char *kind,
+		       const struct ops_subject *other)
 {
-	const char *name = cell_arena_printf(cell_arena(call), "%s:%s", kind, id);
+	struct guess guess = { .word = search->own };
+
+	guess_try(&guess, kind);
+	if (guess.best)
+		return true;
+	return is_table(&search->catalog, search->own) &&
+	       (strcmp(other->store, search->subject->store) == 0 ||
+		strcmp(other->kind, search->subject->kind) == 0);
+}
+
+static int kind_check(struct cell_call *call, struct search *search, const char *kind,
+		      struct security_report *report)
+{
+	const char *name =
+		cell_arena_printf(cell_arena(call), "%s:%s", kind, search->subject->id);
+	struct subjects *subjects = search->subjects;
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	struct ops_subject other;
 	enum subject_state state;
 	int err;
 
@@ -29,10 +52,24 @@ static int kind_check(struct cell_call *call, struct subjects *subjects, const c
 		return no_memory(cell_error_slot(call), "a name");
 	if (!cell_personal_is_subject(name))
 		return 0;
-	err = keys_state(call, subjects->keys, name, &state);
-	if (err || state != SUBJECT_LIVE || is_table(call, kind))
+	err = subject_parse(cell_arena(call), name, "", &other, cell_error_slot(call));
+	if (err || starts_with(other.kind, "cell_"))
 		return err;
-	(void)snprintf(subjects->mistyped, sizeof subjects->mistyped, "%s", name);
+	err = keys_state(call, subjects->keys, name, &state);
+	if (err || state != SUBJECT_LIVE)
+		return err;
+	if (!search->catalog.n)
+		(void)catalog_read_all(call, &search->catalog);
+	if (is_table(&search->catalog, kind))
+		return 0;
+	cell_log(CELL_LOG_WARN, "forget", "subject_without_table", "subject=\"%s\"",
+		 cell_log_quote(quoted, sizeof quoted, name));
+	if (is_suspect(search, kind, &other))
+		(void)snprintf(subjects->mistyped, sizeof subjects->mistyped, "%s", name);
+	/* A program must not learn whom other programs know. */
+	if (!cell_call_peer(call)->is_owner &&
+	    strcmp(other.store, search->subject->store) != 0)
+		return 0;
 	return report_skip(
 		call, report, name,
 		"it has data, but no table here has that name; if it is the same person, forget it too");
@@ -41,19 +78,15 @@ static int kind_check(struct cell_call *call, struct subjects *subjects, const c
 int mistyped_report(struct cell_call *call, struct subjects *subjects,
 		    const struct ops_subject *subject, struct security_report *report)
 {
-	char own[CELL_PERSONAL_SUBJECT_MAX + 1];
+	struct search search = { .subjects = subjects, .subject = subject };
 	const char *kind;
 	int err = 0;
 
 	if (strcmp(subjects->mistyped, subject->name) == 0)
 		*subjects->mistyped = '\0';
-	(void)snprintf(own, sizeof own, "%s/%s", subject->store, subject->kind);
-	for (size_t i = 0; !err && (kind = keys_kind(subjects->keys, i)); i++) {
-		struct guess guess = { .word = own };
-
-		guess_try(&guess, kind);
-		if (guess.best && strcmp(kind, own) != 0)
-			err = kind_check(call, subjects, kind, subject->id, report);
-	}
+	(void)snprintf(search.own, sizeof search.own, "%s/%s", subject->store, subject->kind);
+	for (size_t i = 0; !err && (kind = keys_kind(subjects->keys, i)); i++)
+		if (strcmp(kind, search.own) != 0)
+			err = kind_check(call, &search, kind, report);
 	return err;
 }

@@ -83,6 +83,16 @@ is_dropped() { [ "$(club Recall ada)" != "$cached" ]; }
 	until_so 30 cell health security
 }
 
+@test "they also tell of a name that is far from the right one" {
+	sealer seal association/member:7 Ada
+	sealer seal society/people:7 Ada
+	sealer seal society/guests:8 Bob
+	run -0 cell security forget --yes club/member:7
+	[[ $output == *association/member:7* && $output == *society/people:7* && $output != *guests* ]]
+	run -8 cell health security
+	[[ $output == *association/member:7* ]]
+}
+
 @test "the hashes and files in an older backup are cleared again" {
 	cell backup old.tar
 	cell security forget --yes club/member:7
