@@ -5,6 +5,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/text.h>
+#include <cell/internal/trail.h>
 #include <stdio.h>
 
 /* All programs share its hash key. Each hash also needs the key of the request. */
@@ -43,6 +44,19 @@ static bool table_admits(struct cell_call *call, const struct held_table *table,
 	       grant_of_caller(declared, call) != GRANT_NONE;
 }
 
+/* The other store has no say in this grant, so the owner must be able to see it. */
+static void grant_record(struct cell_call *call, const struct held_table *table,
+			 const char *store)
+{
+	const char *cell = cell_call_peer(call)->cell;
+	const struct trail_entry entry = { .action = "security.hash_key",
+					   .subject = store,
+					   .outcome = TRAIL_OUTCOME_OK };
+
+	if (strcmp(table->declared->store, store) != 0 && trail_log(call, &entry) < 0)
+		cell_log(CELL_LOG_WARN, "keys", "hash_key_not_audited", "to=%s", cell);
+}
+
 static int tables_check(struct cell_call *call, const char *store)
 {
 	struct cell_error failure = { 0 };
@@ -57,9 +71,12 @@ static int tables_check(struct cell_call *call, const char *store)
 
 		if (catalog_read(call, engine->facts, &catalog) < 0 && !engine->is_optional)
 			failure = *cell_error(call);
-		for (size_t k = 0; k < catalog.n; k++)
-			if (table_admits(call, &catalog.at[k], store))
+		for (size_t k = 0; k < catalog.n; k++) {
+			if (table_admits(call, &catalog.at[k], store)) {
+				grant_record(call, &catalog.at[k], store);
 				return 0;
+			}
+		}
 	}
 	if (failure.code)
 		return cell_refuse(call, CELL_UNAVAILABLE, "listing the tables: %s",

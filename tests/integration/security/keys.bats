@@ -78,6 +78,8 @@ answer_of() { grep -ohE 'pii1[^ "]*|Ada|\<[0-9a-f]{32}\>|PERMISSION_DENIED' "$CE
 	cellc --start $flags -c bill.c
 	[ "$(as_cell billing 'security = app' hash shop ada)" = "$hash" ]
 	[ "$(as_cell reports 'security = app' hash shop ada)" = PERMISSION_DENIED ]
+	grants() { cell audit list --action security.hash_key --json | jq -r '.entries[] | .caller + " " + .subject'; }
+	until_so 60 prints 'billing shop' grants
 }
 
 @test "cell test seals and finds personal data" {
