@@ -112,6 +112,13 @@ int trail_log(struct cell_call *call, const struct trail_entry *entry)
 			    &(struct trail_batch){ .n_entries = 1, .entries = &bytes });
 }
 
+static const struct cell_slot omit_slot = { .size = 1 };
+
+int trail_omit_reads(struct cell_call *call)
+{
+	return cell_slot_get(call, &omit_slot) ? 0 : cell_error(call)->code;
+}
+
 int trail_log_read(struct cell_call *call, const char *subject)
 {
 	const struct cell_method *method = cell_call_method(call);
@@ -125,6 +132,8 @@ int trail_log_read(struct cell_call *call, const char *subject)
 	/* CALL may be one of cell_after_commit(), but a rollback does not undo a read. */
 	struct cell_call own = { .root = call->root, .deadline_ns = call->deadline_ns };
 
+	if (cell_slot_find(call, &omit_slot))
+		return 0;
 	/* A reader may take another status for that of its row. */
 	if (trail_log(&own, &entry) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,

@@ -2,6 +2,7 @@
 
 #include "security.cell.h"
 
+#include <cell/auth.h>
 #include <cell/extend.h>
 #include <cell/origin.h>
 #include <errno.h>
@@ -26,7 +27,8 @@ int cell_security_export(struct cell_call *call, const char *subject,
 	const struct security_export_request request = { .subject = subject,
 							 .format =
 								 (enum security_format)format,
-							 .may_lack_servers = true };
+							 .may_lack_servers = true,
+							 .user = auth_user(call) };
 	char *bytes = NULL, *text = NULL;
 	size_t len = 0;
 	FILE *file = open_memstream(&bytes, &len);
@@ -49,7 +51,8 @@ int cell_security_export(struct cell_call *call, const char *subject,
 
 int cell_security_forget(struct cell_call *call, const char *subject)
 {
-	const struct security_forget_request request = { .subject = subject };
+	const struct security_forget_request request = { .subject = subject,
+							 .user = auth_user(call) };
 	struct security_report report;
 
 	if (cell_txn_depth(call))

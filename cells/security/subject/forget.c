@@ -17,12 +17,15 @@
 struct batch {
 	struct job *jobs[BATCH_MAX];
 	size_t n;
+	const char *user; /* who has asked; NULL in a later attempt */
 };
 
-static int job_log(struct cell_call *call, const struct job *job, enum trail_outcome outcome)
+static int job_log(struct cell_call *call, const struct job *job, const char *user,
+		   enum trail_outcome outcome)
 {
 	const struct trail_entry entry = { .action = "security.forget",
 					   .subject = job->subject,
+					   .user = user,
 					   .outcome = outcome,
 					   .run = (uint64_t)job->entry.asked_us };
 	int err = trail_log(cell_within_ms(call, STEP_MS), &entry);
@@ -71,7 +74,7 @@ static int batch_attempt(struct cell_call *call, struct subjects *subjects,
 	if (!err && report->n_unfinished)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s", report->unfinished[0]);
 	for (size_t i = 0; !err && i < batch->n; i++)
-		err = job_log(call, batch->jobs[i], TRAIL_OUTCOME_OK);
+		err = job_log(call, batch->jobs[i], batch->user, TRAIL_OUTCOME_OK);
 	return err;
 }
 
@@ -101,7 +104,7 @@ static int batch_run(struct cell_call *call, struct subjects *subjects,
 }
 
 int forget_run(struct cell_call *call, struct subjects *subjects, const char *subject,
-	       struct security_report *report)
+	       const char *user, struct security_report *report)
 {
 	const struct security_entry entry = { .subject = subject,
 					      .asked_us = cell_time_now() };
@@ -113,14 +116,15 @@ int forget_run(struct cell_call *call, struct subjects *subjects, const char *su
 	if (!job)
 		return cell_error(call)->code;
 	job->is_taken = true;
-	err = job_log(call, job, TRAIL_OUTCOME_STARTED) ?: journal_save(call, subjects);
+	err = job_log(call, job, user, TRAIL_OUTCOME_STARTED) ?: journal_save(call, subjects);
 	if (err) {
 		job_free(job);
 		/* Another job may have saved it meanwhile. */
 		(void)journal_save(call, subjects);
 		return err;
 	}
-	err = batch_run(call, subjects, &(struct batch){ .jobs = { job }, .n = 1 }, report);
+	err = batch_run(call, subjects,
+			&(struct batch){ .jobs = { job }, .n = 1, .user = user }, report);
 	if (!err)
 		return 0;
 	cell_event_set(&subjects->has_jobs);

@@ -6,7 +6,7 @@
 
 /* Returns 0 once the key is destroyed. The task below takes over what has failed. */
 int forget_run(struct cell_call *call, struct subjects *subjects, const char *subject,
-	       struct security_report *report);
+	       const char *user, struct security_report *report);
 
 /* A task for a struct subjects. It repeats each unfinished forget until it succeeds. */
 void forgets_resume(struct cell_call *call, void *subjects);

@@ -4,6 +4,7 @@
 #include "tables.h"
 
 #include <cell/internal/table/personal.h>
+#include <cell/internal/trail.h>
 #include <sys/param.h>
 
 #define HOLDER_BATCH 256
@@ -44,8 +45,9 @@ static int holder_find(struct cell_call *call, const struct facts *holder,
 
 int node_find(struct cell_call *call, struct findings *findings)
 {
-	struct sources sources;
-	int err = sources_list(call, &sources);
+	struct sources sources = { 0 };
+	/* The server that was asked logs the export, before it shows anything. */
+	int err = trail_omit_reads(call) ?: sources_list(call, &sources);
 
 	for (size_t i = 0; !err && i < sources.n; i++) {
 		const struct source *it = &sources.at[i];
@@ -168,6 +170,8 @@ int node_clear(struct cell_call *call, const struct security_journal *forgotten,
 	struct sources sources = { 0 };
 	int err = subjects_sort(call, forgotten, &subjects) ?: sources_list(call, &sources);
 
+	if (!err)
+		err = trail_omit_reads(call);
 	call = cell_within_ms(call, CLEAR_MS);
 	for (size_t i = 0; !err && i < sources.n; i++) {
 		const struct source *it = &sources.at[i];

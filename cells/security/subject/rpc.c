@@ -138,6 +138,12 @@ static int reuse_check(struct cell_call *call, const struct subjects *subjects,
 	return trail_log(call, &entry) ?: ids_confirm(call, subjects->keys, name);
 }
 
+/* This cell gets no tickets. A cell names its user, as it does in its own audit entries. */
+static const char *user_of(struct cell_call *call, const char *claimed)
+{
+	return cell_call_peer(call)->is_outside ? "" : claimed;
+}
+
 static int on_export(struct cell_call *call, void *subjects,
 		     const struct security_export_request *in,
 		     struct security_piece_sink *out)
@@ -146,6 +152,7 @@ static int on_export(struct cell_call *call, void *subjects,
 		.may_be_partial = in->may_be_partial, .may_lack_servers = in->may_lack_servers
 	};
 	struct trail_entry entry = { .action = "security.export",
+				     .user = user_of(call, in->user),
 				     .outcome = TRAIL_OUTCOME_OK };
 	enum subject_state state = SUBJECT_UNKNOWN;
 	int err = request_begin(call, subjects, in->subject, &findings, &state);
@@ -189,7 +196,8 @@ static int on_forget(struct cell_call *call, void *subjects,
 	if (in->only_checks)
 		return 0;
 	err = mistyped_report(call, subjects, &findings.subject, out)
-		      ?: forget_run(call, subjects, out->subject, out);
+		      ?: forget_run(call, subjects, out->subject, user_of(call, in->user),
+				    out);
 	return err ?: report_add_limits(call, out);
 }
 

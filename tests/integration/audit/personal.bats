@@ -47,6 +47,7 @@ teardown() { node_stop; }
 	cell -q enable audit
 
 	cell security export clinic/patient:7 | grep 'arguments.name.*MARKER-name'
+	[ "$(entries .program --action security.read | sort -u)" = clinic ]
 	cell audit verify --save kept
 	cell security forget --yes clinic/patient:7
 	[[ $(cell security export clinic/patient:7) != *MARKER* ]]

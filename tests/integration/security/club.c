@@ -113,3 +113,9 @@ static int notify(struct cell_call *call, const struct joined *in)
 {
 	return write_to_later(call, in, "1ms");
 }
+
+[[cell::handler, auth::protected]]
+static int resign(struct cell_call *call, const struct line *in, struct line *out)
+{
+	return show(call, in, out) ?: leave(call, in);
+}

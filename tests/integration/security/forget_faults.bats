@@ -137,3 +137,10 @@ is_dropped() { [ "$(club Recall ada)" != "$cached" ]; }
 	until_so 60 grep -rqa 'no mailbox <[a*]' "$CELL_STATEDIR"/celldb*
 	run -1 grep -rla ada@example.org "$CELL_STATEDIR"
 }
+
+@test "the export and the forget of a program name its user" {
+	cell -q auth add ada <<<'correct horse'
+	cell call -t 1m --as ada club Resign '{"text": "member:7"}'
+	users() { cell audit list --subject club/member:7 --json | jq -r '.entries[].user' | xargs; }
+	until_so 60 prints 'ada ada ada' users
+}

@@ -35,6 +35,8 @@ int trail_log(struct cell_call *call, const struct trail_entry *entry);
 
 /* The same for a read of an audited value of SUBJECT. */
 int trail_log_read(struct cell_call *call, const char *subject);
+/* CALL logs no more reads: it shows the values to nobody, or has one entry for all. */
+int trail_omit_reads(struct cell_call *call);
 
 /* ---- for the commands of the node's owner; these block, and need no cell ---- */
 
