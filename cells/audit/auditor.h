@@ -27,7 +27,7 @@ struct auditor {
 	uint64_t invite_at_ns;
 
 	/* Each has the code 0 while all is well. */
-	struct cell_error chain_trouble, upkeep_trouble, spool_trouble, damage;
+	struct cell_error chain_trouble, upkeep_trouble, spool_trouble, copy_trouble, damage;
 };
 
 /* ---- writer.c ---- */

@@ -37,6 +37,8 @@ int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_er
 			"audit entries cannot enter the chain: %.150s; see `cell health celldb`",
 			auditor->chain_trouble.code ? auditor->chain_trouble.text
 						    : auditor->upkeep_trouble.text);
+	else if (auditor->copy_trouble.code && !auditor->is_started)
+		health = auditor->copy_trouble;
 	cell_set_health(call, health.text);
 	return err;
 }

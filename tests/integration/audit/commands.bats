@@ -129,6 +129,18 @@ success() { entries --action "$1" --outcome ok | jq -r "$2"; }
 	[ "$(outcomes secret.set)" = 'started ok' ]
 }
 
+@test "health names a server that lacks waiting entries, until it has got them" {
+	servers_new 1 2 3
+	mesh_kill 3
+	cell secret set --local late-key <<<value
+	is_reported() { [[ $(cell health audit 2>&1) == *"not copied to ${name[3]}"* ]]; }
+	until_so 60 is_reported
+	mesh_again 3
+	servers_at 1
+	until_so 60 cell health audit
+	grep -q late-key "${home[3]}"/state/audit.shipped/*.entries
+}
+
 @test "a grant works without a quorum, and its entry follows" {
 	servers_start 3
 	servers_at 1
