@@ -18,6 +18,7 @@
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/table/personal.h>
 #include <reader.cell.h>
 
 #define LISTEN_MS     500
@@ -124,6 +125,30 @@ int postgres_log_check(struct driver_session *s, uint64_t after, uint64_t *memo)
 	return restored_check(s->call, s->connection, &catalog->restored, after);
 }
 
+/* The JSON in $1, with the present names of columns that were renamed or marked since. */
+static void renamed_put(struct strbuf *sql, const struct driver_view *view)
+{
+	strbuf_put(sql, "SELECT json_object_agg(CASE WHEN false THEN key");
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct table_column *column = view->schema->columns[i].told;
+
+		if (*column->renamed_from || personal_is_member(view->schema->told, column->name))
+			strbuf_put(sql,
+				   " WHEN key IN ('%s', '%s') OR "
+				   "starts_with(key, 'cell__clear_%u_') THEN '%s'",
+				   column->name, column->renamed_from, column->number,
+				   view->columns[i].name);
+	}
+	strbuf_put(sql, " ELSE key END, value) AS cell__json FROM json_each($1::json)");
+}
+
+/* The line has a column that the table lacks, and lacks one: it may have got another name. */
+#define LOGGED_KEYS  "SELECT json_object_keys(cell__json)"
+#define PRESENT_KEYS "SELECT json_object_keys(to_json(cell__row))"
+#define IS_AMBIGUOUS \
+	"EXISTS (" LOGGED_KEYS " EXCEPT " PRESENT_KEYS ") AND " \
+	"EXISTS (" PRESENT_KEYS " EXCEPT " LOGGED_KEYS ")"
+
 /* Replace the JSON of a trigger's line by the row. The server reads it into the columns. */
 static int row_from_json(struct driver_session *s, const struct driver_view *view,
 			 struct cell_bytes *row)
@@ -137,14 +162,22 @@ static int row_from_json(struct driver_session *s, const struct driver_view *vie
 
 	if (!row->len)
 		return 0;
-	strbuf_put(&sql, "SELECT 0");
+	strbuf_put(&sql, "SELECT " IS_AMBIGUOUS);
 	sql_put_columns(&sql, view);
-	strbuf_put(&sql, " FROM json_populate_record(NULL::%s, $1::json)", view->relation);
+	strbuf_put(&sql, " FROM (");
+	renamed_put(&sql, view);
+	strbuf_put(&sql, ") cell__line, json_populate_record(NULL::%s, cell__json) cell__row",
+		   view->relation);
 	if (!strbuf_text(&sql))
 		return no_memory(env.err, "a change");
 	r = pg_do(s->call, s->connection, sql.text, &json, 1, &result);
 	if (r)
 		return r;
+	if (pg_integer(result, 0, 0))
+		return cell_refuse(s->call, CELL_OUT_OF_RANGE,
+				   "older changes of '%s' have other columns: "
+				   "read the table again, and watch from there",
+				   view->name);
 	return rows_check(s->call, view, result, 1) ?: rows_values(s->call, view, result, 0, 1, &values) ?: driver_row_encode(&env, view, values, row);
 }
 

@@ -33,12 +33,12 @@ build() {
 		int main(void)
 		{
 			struct cell_call *call = cell_open("notes");
-			struct note_change_cursor all = note_watch(call, UINT64_MAX);
+			struct note_change_cursor all = note_watch(call, ${after:-UINT64_MAX});
 			int err = note_put(call, &(struct note){ .id = 1, .text = "own" });
 
 			for (const struct note_change *c; !err && (c = note_change_next(&all)); fflush(stdout))
 				printf("%s>%s %zu\n", c->before ? c->before->text : "",
-				       c->row ? c->row->text : "", c->row ? c->row->n_bytes : 0);
+				       c->row ? c->row->${shown:-text} : "", c->row ? c->row->n_bytes : 0);
 			return cell_exit(call, err ? err : note_change_end(&all));
 		}
 	C
@@ -66,4 +66,28 @@ triggers() { sql "SELECT count(*) FROM pg_trigger WHERE NOT tgisinternal"; }
 	[ "$(triggers)" = 2 ]
 	run -1 build ', postgres::outside_writes' 'bool has_pin; [[postgres::encrypted]] const char *pin;'
 	[[ $output == *"other programs cannot write the encrypted column 'pin'"* ]]
+}
+
+# replay: the first change in the log, or the error
+replay() {
+	: >seen
+	./notes >seen 2>&1 3>&- &
+	watcher=$!
+	until_so 60 grep -q '^>\|other columns' seen
+	kill "$watcher" 2>/dev/null || true
+	grep -m1 '^>\|other columns' seen
+}
+
+@test "older changes keep a member that was marked or renamed since, or are refused" {
+	local after=1 shown=town marked=', postgres::outside_writes, security::subject(id)'
+	build ', postgres::outside_writes' 'const char *town;'
+	sql "INSERT INTO note VALUES (2, '', '', 'Oslo')"
+	build "$marked" '[[security::pii]] const char *town;'
+	[ "$(replay)" = '>Oslo 0' ]
+	shown=city
+	build "$marked" '[[security::pii, postgres::renamed(from = "town")]] const char *city;'
+	[ "$(replay)" = '>Oslo 0' ]
+	shown=place
+	build "$marked" '[[security::pii, postgres::renamed(from = "city")]] const char *place;'
+	[[ $(replay) == *'read the table again'* ]]
 }
