@@ -113,9 +113,9 @@ static const char facts_text[] =
 	"CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END, "
 	"format_type(a.atttypid, a.atttypmod), NOT a.attnotnull, "
 	"a.atthasdef OR a.attidentity <> '' OR a.attgenerated <> '', "
-	"a.attgenerated <> '' OR a.attidentity = 'a', "
+	"a.attgenerated <> '', "
 	"a.attcollation = 0 OR c.collname IN ('C', 'POSIX'), "
-	"t.typtype = 'e', e.oid, t.typarray "
+	"t.typtype = 'e', e.oid, t.typarray, a.attidentity = 'a' "
 	"FROM pg_catalog.pg_attribute a "
 	"JOIN pg_catalog.pg_type t ON t.oid = a.atttypid "
 	"LEFT JOIN pg_catalog.pg_type e ON e.typarray = t.oid AND e.typtype = 'e' "
@@ -163,6 +163,7 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 		fact->has_default = pg_integer(result, i, 4);
 		fact->is_generated = pg_integer(result, i, 5);
 		fact->sorts_by_bytes = pg_integer(result, i, 6);
+		fact->is_identity = pg_integer(result, i, 10);
 		if (!fact->name || !fact->type.name)
 			return cell_refuse(call, -ENOMEM, "table %s", name);
 	}

@@ -62,9 +62,9 @@ int rows_check(struct cell_call *call, const struct driver_view *view,
 	       const struct pg_result *result, size_t first);
 int rows_parameter(struct cell_call *call, const struct driver_view *view, size_t column,
 		   const struct value *value, struct pg_value *ret);
-/* A stored row as the parameters of a write: all columns that are not generated. */
+/* A stored row as the parameters of a write: one for each column. */
 int rows_parameters(struct cell_call *call, const struct driver_view *view,
-		    const struct value *values, struct pg_value **ret, size_t *ret_n);
+		    const struct value *values, struct pg_value **ret);
 /* The columns of KEY as parameters, with room for one more. */
 int rows_key(struct cell_call *call, const struct driver_view *view,
 	     const struct schema_key *key, const struct value *values, struct pg_value **ret);

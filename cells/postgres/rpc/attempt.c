@@ -143,11 +143,12 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 /* ---- writes ---- */
 
 static const char *write_text(const struct driver_view *view, const struct driver_view *now,
-			      enum table_write_kind kind, struct cell_arena *arena)
+			      enum table_write_kind kind, const struct value *row,
+			      struct cell_arena *arena)
 {
 	switch (kind) {
-	case TABLE_WRITE_KIND_PUT: return sql_put_row(view, now, arena);
-	case TABLE_WRITE_KIND_INSERT: return sql_insert_row(view, now, arena);
+	case TABLE_WRITE_KIND_PUT: return sql_put_row(view, now, row, arena);
+	case TABLE_WRITE_KIND_INSERT: return sql_insert_row(view, now, row, arena);
 	case TABLE_WRITE_KIND_INCREMENT:
 	case TABLE_WRITE_KIND_UPDATE: return sql_update_row(view, now, arena);
 	case TABLE_WRITE_KIND_DELETE:
@@ -250,23 +251,26 @@ static int add_write(struct committing *c, struct trip *trip, size_t index,
 	const struct driver_write *write = &c->commit->writes[index];
 	const struct driver_view *view = write->view;
 	const struct schema_key *key = &view->schema->keys[0];
-	const char *text =
-		write_text(view, view->now, write->told->kind, cell_arena(c->call));
+	struct value *values = write->values;
+	size_t n = view->schema->n_columns;
 	struct pg_value *parameters;
-	struct value *values;
-	size_t n = key->n;
+	const char *text;
 	int r;
 
+	if (driver_write_deletes(write)) {
+		r = rows_key(c->call, view, key, values, &parameters);
+		n = key->n;
+	} else {
+		r = row_make(c, write, found, &values)
+			    ?: rows_parameters(c->call, view, values, &parameters);
+	}
+	if (r)
+		return r;
+	text = write_text(view, view->now, write->told->kind, values, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
-	if (driver_write_deletes(write))
-		r = rows_key(c->call, view, key, write->values, &parameters);
-	else
-		r = row_make(c, write, found, &values)
-			    ?: rows_parameters(c->call, view, values, &parameters, &n);
-	if (!r)
-		trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
-	return r;
+	trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
+	return 0;
 }
 
 /* Whether write INDEX is an increment, or is of a program that may lack nested members. */
@@ -366,6 +370,33 @@ static void add_change(struct committing *c, size_t index)
 	       values, 6);
 }
 
+/* If the server generates another key, a put has reached another row, and an update has moved
+ * one. */
+static int check_generated_key(struct committing *c, const struct driver_write *write,
+			       const struct value *after)
+{
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+
+	for (size_t i = 0; i < key->n; i++) {
+		const struct driver_column *column = &view->columns[key->columns[i]];
+		int at;
+
+		if (!column->is_generated && !column->is_identity)
+			continue;
+		at = schema_column_by_number(view->now->schema, column->told->number);
+		if (at >= 0 &&
+		    value_compare(&write->values[key->columns[i]], &after[at]) != 0)
+			return cell_refuse(
+				c->call, CELL_INVALID_ARGUMENT,
+				"%s with %s: PostgreSQL generates another '%s' for this row; "
+				"only an insert may leave its key to the server",
+				view->name, driver_write_print(c->commit, write),
+				column->name);
+	}
+	return 0;
+}
+
 /* Record what the write at INDEX did, as RESULT says. Its change is added to the next trip.
  */
 static int take_write(struct committing *c, size_t index, const struct pg_result *result)
@@ -391,6 +422,8 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 		r = row_read(c, now, result, 1, &before);
 	if (!r && pg_integer(result, 0, n + 1))
 		r = row_read(c, now, result, n + 2, &after);
+	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)
+		r = check_generated_key(c, write, after);
 	if (!r)
 		r = driver_commit_record(c->commit, write, now, before, after);
 	/* With outside writes, a trigger has added the change. */

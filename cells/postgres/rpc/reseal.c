@@ -75,7 +75,7 @@ static const char *update_text(const struct resealing *s)
 
 static int row_update(struct resealing *s, const char *text, const struct pg_result *result, size_t row)
 {
-	size_t n_columns = s->to->schema->n_columns, n = 0, n_all = 0;
+	size_t n_columns = s->to->schema->n_columns, n = 0;
 	struct pg_value *all,
 		*some = cell_arena_calloc(cell_arena(s->call), n_columns + 2, sizeof *some);
 	struct value *values;
@@ -88,16 +88,12 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 	if (r || s->only_counts)
 		return r;
 	r = driver_row_seal(&s->env, s->to, values, &values);
-	r = r ? r : rows_parameters(s->call, s->to, values, &all, &n_all);
+	r = r ? r : rows_parameters(s->call, s->to, values, &all);
 	if (r)
 		return r;
-	for (size_t i = 0, at = 0; i < n_columns; i++) {
-		if (s->to->columns[i].is_generated)
-			continue;
+	for (size_t i = 0; i < n_columns; i++)
 		if (is_written(s, i))
-			some[n++] = all[at];
-		at++;
-	}
+			some[n++] = all[i];
 	some[n].oid = 27; /* tid */
 	some[n].bytes = pg_cell(result, row, 0, &some[n].len);
 	some[n + 1].oid = 26; /* oid: each partition has its own places */

@@ -60,19 +60,21 @@ int rows_parameter(struct cell_call *call, const struct driver_view *view, size_
 }
 
 int rows_parameters(struct cell_call *call, const struct driver_view *view,
-		    const struct value *values, struct pg_value **ret, size_t *ret_n)
+		    const struct value *values, struct pg_value **ret)
 {
-	size_t n_columns = view->schema->n_columns, n = 0;
+	static const struct value unused = { .kind = VALUE_NULL };
+	size_t n_columns = view->schema->n_columns;
 	struct pg_value *out = cell_arena_calloc(cell_arena(call), n_columns + 1, sizeof *out);
 	int r = 0;
 
 	if (!out)
 		return cell_refuse(call, -ENOMEM, "a row of %s", view->name);
-	for (size_t i = 0; !r && i < n_columns; i++)
-		if (!view->columns[i].is_generated)
-			r = rows_parameter(call, view, i, &values[i], &out[n++]);
+	for (size_t i = 0; !r && i < n_columns; i++) {
+		bool is_used = !view->columns[i].is_generated || view->schema->columns[i].is_key;
+
+		r = rows_parameter(call, view, i, is_used ? &values[i] : &unused, &out[i]);
+	}
 	*ret = out;
-	*ret_n = n;
 	return r;
 }
 

@@ -47,14 +47,14 @@ static void put_returning(struct strbuf *sql, const struct driver_view *now)
 }
 
 const char *sql_put_row(const struct driver_view *view, const struct driver_view *now,
-			struct cell_arena *arena)
+			const struct value *row, struct cell_arena *arena)
 {
 	const struct schema_key *key = &view->schema->keys[0];
 	struct strbuf sql = strbuf_new(arena);
 
 	put_was(&sql, view, now);
 	strbuf_put(&sql, "now AS (");
-	sql_put_insert(&sql, view);
+	sql_put_insert(&sql, view, row);
 	strbuf_put(&sql, " ON CONFLICT (");
 	if (!key->n)
 		strbuf_put(&sql, "(true)");
@@ -77,12 +77,12 @@ static void put_no_row(struct strbuf *sql, const struct driver_view *now)
 }
 
 const char *sql_insert_row(const struct driver_view *view, const struct driver_view *now,
-			   struct cell_arena *arena)
+			   const struct value *row, struct cell_arena *arena)
 {
 	struct strbuf sql = strbuf_new(arena);
 
 	strbuf_put(&sql, "WITH now AS (");
-	sql_put_insert(&sql, view);
+	sql_put_insert(&sql, view, row);
 	put_returning(&sql, now);
 	strbuf_put(&sql, " SELECT ");
 	put_no_row(&sql, now);

@@ -14,12 +14,12 @@ const char *sql_relation(const char *schema, const char *name, struct cell_arena
  * A write through VIEW; NOW is the newest version, whose columns are given back. Gives one
  * row if there was something to write: whether there was a row before (NULL; false if it had
  * expired), its columns, whether there is one now, its columns. Parameters: all columns of
- * VIEW that are not generated, in order; of a deletion, the key's.
+ * VIEW, in order; of a deletion, the key's. ROW is for sql_put_insert().
  */
 const char *sql_put_row(const struct driver_view *view, const struct driver_view *now,
-			struct cell_arena *arena);
+			const struct value *row, struct cell_arena *arena);
 const char *sql_insert_row(const struct driver_view *view, const struct driver_view *now,
-			   struct cell_arena *arena);
+			   const struct value *row, struct cell_arena *arena);
 const char *sql_update_row(const struct driver_view *view, const struct driver_view *now,
 			   struct cell_arena *arena);
 const char *sql_delete_row(const struct driver_view *view, const struct driver_view *now,

@@ -58,7 +58,11 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 			"column '%s' of table %s is %s in PostgreSQL, and %s in the struct",
 			declared->name, view->relation, fact->type.name,
 			type_member(declared, &view->arena));
-	view->columns[i].is_generated = fact->is_generated;
+	/* A program relies on its keys and serial numbers, so an insert must store those. */
+	if (declared->serial || view->schema->columns[i].is_key)
+		view->columns[i].is_identity = fact->is_identity;
+	view->columns[i].is_generated =
+		fact->is_generated || (fact->is_identity && !view->columns[i].is_identity);
 	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
 	types[i] = fact->type;
 	types[i].name = cell_arena_strdup(&view->arena, fact->type.name);

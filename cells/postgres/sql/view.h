@@ -11,7 +11,8 @@ struct fact {
 	struct type type;    /* codec TYPE_UNKNOWN: none that we know */
 	bool is_nullable;
 	bool has_default;    /* of any kind, identity and generated ones too */
-	bool is_generated;   /* GENERATED ALWAYS AS (…) STORED, or identity ALWAYS */
+	bool is_generated;   /* GENERATED ALWAYS AS (…) STORED */
+	bool is_identity;    /* GENERATED ALWAYS AS IDENTITY */
 	bool sorts_by_bytes; /* or has no collation at all */
 };
 

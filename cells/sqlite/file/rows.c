@@ -86,6 +86,11 @@ int rows_name(struct driver_view *view, struct cell_error *err)
 	return view->relation ? 0 : no_memory(err, "a name");
 }
 
+static void insert_put(struct strbuf *sql, const struct driver_view *view)
+{
+	sql_put_insert(sql, view, NULL);
+}
+
 int rows_bind(struct db *db, struct store *store, struct driver_view *view)
 {
 	struct binding *own = cell_arena_alloc(&view->arena, sizeof *own);
@@ -100,7 +105,7 @@ int rows_bind(struct db *db, struct store *store, struct driver_view *view)
 	*own = (struct binding){
 		.store = store,
 		.get = sql_get(view, view->schema->keys, &view->arena),
-		.insert = text_of(sql_put_insert, view),
+		.insert = text_of(insert_put, view),
 		.update_verb = "UPDATE",
 		.delete = text_of(sql_put_delete, view),
 	};

@@ -344,16 +344,6 @@ const struct value *sql_scan_parameter(const struct driver_scan *scan, size_t i,
 
 /* ---- writes ---- */
 
-/* The number that the parameter for column COLUMN has. */
-static size_t parameter_of(const struct driver_view *view, size_t column)
-{
-	size_t n = 1;
-
-	for (size_t i = 0; i < column; i++)
-		n += !view->columns[i].is_generated;
-	return n;
-}
-
 void sql_put_row_is(struct strbuf *sql, const struct driver_view *view)
 {
 	const struct schema_key *key = &view->schema->keys[0];
@@ -363,35 +353,47 @@ void sql_put_row_is(struct strbuf *sql, const struct driver_view *view)
 	for (size_t i = 0; i < key->n; i++)
 		strbuf_put(sql, "%s%s = %c%zu", i ? " AND " : "",
 			   key_column(view, key, i)->quoted, sign(view),
-			   parameter_of(view, key->columns[i]));
+			   (size_t)key->columns[i] + 1);
 }
 
-void sql_put_insert(struct strbuf *sql, const struct driver_view *view)
+void sql_put_insert(struct strbuf *sql, const struct driver_view *view,
+		    const struct value *row)
 {
-	bool any = false;
+	bool any = false, has_identity = false;
 
 	strbuf_put(sql, "INSERT INTO %s (", view->relation);
 	for (size_t i = 0; i < view->schema->n_columns; i++)
 		if (!view->columns[i].is_generated) {
 			strbuf_put(sql, "%s%s", any ? ", " : "", view->columns[i].quoted);
+			has_identity |= view->columns[i].is_identity;
 			any = true;
 		}
-	strbuf_put(sql, ") VALUES (");
+	strbuf_put(sql, ")%s VALUES (", has_identity ? " OVERRIDING SYSTEM VALUE" : "");
 	any = false;
-	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (!view->columns[i].is_generated) {
-			strbuf_put(sql, "%s%c%zu", any ? ", " : "", sign(view),
-				   parameter_of(view, i));
-			any = true;
-		}
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		if (view->columns[i].is_generated)
+			continue;
+		if (any)
+			strbuf_put(sql, ", ");
+		if (view->columns[i].is_identity && row[i].integer == 0)
+			strbuf_put(sql, "DEFAULT");
+		else
+			strbuf_put(sql, "%c%zu", sign(view), i + 1);
+		any = true;
+	}
 	strbuf_put(sql, ")");
+}
+
+static bool is_settable(const struct driver_column *column)
+{
+	return !column->is_generated && !column->is_identity;
 }
 
 static void put_assignment(struct strbuf *sql, const struct driver_view *view, size_t column,
 			   bool is_first)
 {
 	strbuf_put(sql, "%s%s = %c%zu", is_first ? " SET " : ", ",
-		   view->columns[column].quoted, sign(view), parameter_of(view, column));
+		   view->columns[column].quoted, sign(view), column + 1);
 }
 
 void sql_put_set(struct strbuf *sql, const struct driver_view *view)
@@ -399,11 +401,15 @@ void sql_put_set(struct strbuf *sql, const struct driver_view *view)
 	size_t n = 0;
 
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (!view->columns[i].is_generated && !view->schema->columns[i].is_key)
+		if (is_settable(&view->columns[i]) && !view->schema->columns[i].is_key)
 			put_assignment(sql, view, i, n++ == 0);
 	/* A row that has only its key is written too, so that it gets a new version. */
-	if (!n && view->schema->keys[0].n)
-		put_assignment(sql, view, view->schema->keys[0].columns[0], true);
+	for (size_t i = 0; !n && i < view->schema->n_columns; i++)
+		if (is_settable(&view->columns[i]))
+			put_assignment(sql, view, i, n++ == 0);
+	/* No column can be set. The engine refuses this, and says why. */
+	if (!n)
+		put_assignment(sql, view, 0, true);
 }
 
 void sql_put_update(struct strbuf *sql, const struct driver_view *view)

@@ -114,7 +114,7 @@ TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
 
 TEST(what_postgresql_computes_is_not_written)
 {
-	const char *text = sql_put_row(view, view, &arena);
+	const char *text = sql_put_row(view, view, NULL, &arena);
 
 	ck_assert_has(text,
 		      "INSERT INTO \"public\".\"pay\" (\"city\", \"number\", \"tag\") "

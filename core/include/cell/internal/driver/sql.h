@@ -31,8 +31,12 @@ const char *sql_count(const struct driver_scan *scan, struct cell_arena *arena);
 const struct value *sql_scan_parameter(const struct driver_scan *scan, size_t i,
 				       size_t *ret_column);
 
-/* The parameters of these are all columns that are not generated, in order. */
-void sql_put_insert(struct strbuf *sql, const struct driver_view *view);
+/*
+ * The parameters of these are all columns, in order; some may stay unused. The engine numbers
+ * an identity column that is 0 in ROW. Without such columns, ROW may be NULL.
+ */
+void sql_put_insert(struct strbuf *sql, const struct driver_view *view,
+		    const struct value *row);
 void sql_put_update(struct strbuf *sql, const struct driver_view *view);
 void sql_put_set(struct strbuf *sql, const struct driver_view *view);    /* " SET …" */
 void sql_put_row_is(struct strbuf *sql, const struct driver_view *view); /* by its key */

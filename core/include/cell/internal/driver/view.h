@@ -20,6 +20,7 @@ struct driver_column {
 	const char *name;                  /* that it has now */
 	const char *quoted;                /* the same as SQL */
 	bool is_generated;                 /* the engine computes it: it is never written */
+	bool is_identity;                  /* only an insert may set it */
 	bool sorts_by_bytes;               /* true unless the engine says otherwise */
 };
 

@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# Adopted tables with identity and generated columns.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() {
+	compile_setup
+	node_start
+	postgres_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	postgres_stop
+	node_stop
+}
+
+# build MEMBERS [STATEMENTS]: the program ./shop, with the table bill
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		#include <stdio.h>
+		struct [[postgres::table]] bill { $1 };
+		int main(void) { struct cell_call *call = cell_open("shop"); int err = 0; ${2:-} return cell_exit(call, err); }
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+rows() { sql 'SELECT * FROM bill ORDER BY id' | xargs; }
+
+identity='bigint GENERATED ALWAYS AS IDENTITY'
+
+@test "each write reaches the row of its identity key, and an insert tells its numbers" {
+	sql "CREATE TABLE bill (id $identity PRIMARY KEY, payer bigint NOT NULL, ticket $identity (START 11));
+		INSERT INTO bill (payer) VALUES (7), (8), (9)"
+	build '[[postgres::key, postgres::serial]] int64_t id; int64_t payer; [[postgres::serial]] int64_t ticket;' '
+		struct bill fresh = { .payer = 5 };
+		err = bill_update(call, &(struct bill){ .id = 3, .payer = 1 })
+			?: bill_put(call, &(struct bill){ .id = 2, .payer = 3, .ticket = 12 }) ?: bill_insert(call, &fresh);
+		printf("%d %d", (int)fresh.id, (int)fresh.ticket);'
+	run -0 ./shop
+	[ "$(rows)" = '1|7|11 2|3|12 3|1|13 4|5|14' ]
+	[ "$output" = '4 14' ]
+}
+
+@test "an identity may be part of a key, among generated columns" {
+	sql "CREATE TABLE bill (twice bigint NOT NULL GENERATED ALWAYS AS (2 * shop) STORED, id $identity,
+		ticket $identity (START 11), shop bigint, PRIMARY KEY (id, shop)); INSERT INTO bill (shop) VALUES (7)"
+	build 'int64_t twice; [[postgres::key]] int64_t id; int64_t ticket; [[postgres::key]] int64_t shop;' '
+		struct bill first = { .id = 1, .shop = 7 }, fresh = { .shop = 8, .ticket = 11 };
+		err = bill_insert(call, &fresh) ?: bill_update(call, &first) ?: bill_put(call, &first)
+			?: bill_put(call, &fresh);'
+	run ! ./shop
+	[[ $output == *"id 0"*"generates another 'id'"* ]]
+	[ "$(rows)" = '14|1|11|7 16|2|12|8' ]
+}
+
+@test "a write whose computed key would be another is refused" {
+	sql "CREATE TABLE bill (id bigint GENERATED ALWAYS AS (n + 1) STORED PRIMARY KEY, n bigint NOT NULL,
+		cents bigint NOT NULL); INSERT INTO bill (n, cents) VALUES (1, 10), (2, 20)"
+	build '[[postgres::key]] int64_t id; int64_t n; int64_t cents;' \
+		'err = bill_update(call, &(struct bill){ .id = 3, .n = 2, .cents = 21 })
+			?: bill_put(call, &(struct bill){ .id = 3, .n = 1, .cents = 99 });'
+	run ! ./shop
+	[[ $output == *"generates another 'id'"* ]]
+	[ "$(rows)" = '2|1|10 3|2|21' ]
+}
