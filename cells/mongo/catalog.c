@@ -7,7 +7,7 @@
 #define MIGRATION_MS 120000
 
 static int version_add(struct cell_arena *arena, struct catalog_table *table,
-		       const bson_t *doc, bool is_adopted)
+		       const bson_t *doc, const bson_t *entry)
 {
 	struct driver_record *record = array_push(arena, table->records, table->n_records);
 	uint64_t version = (uint64_t)doc_integer(doc, "version");
@@ -16,10 +16,12 @@ static int version_add(struct cell_arena *arena, struct catalog_table *table,
 	body.at = arena_copy(arena, body.at, body.len);
 	if (!record || !body.at)
 		return -ENOMEM;
-	*record = (struct driver_record){ .version = version,
-					  .body = body,
-					  .is_current = version == table->version,
-					  .is_adopted = is_adopted };
+	*record =
+		(struct driver_record){ .version = version,
+					.body = body,
+					.is_current = version == table->version,
+					.is_adopted = doc_integer(entry, "adopted"),
+					.expiry_waits = doc_integer(entry, "expiry_waits") };
 	if (record->is_current)
 		table->body = body;
 	return 0;
@@ -48,7 +50,7 @@ int catalog_add(struct catalog *catalog, const bson_t *doc)
 	if (!doc_find(doc, "versions", &at) || !bson_iter_recurse(&at, &item))
 		return 0;
 	while (!r && bson_iter_next(&item) && doc_open(&item, &version))
-		r = version_add(arena, table, &version, doc_integer(doc, "adopted"));
+		r = version_add(arena, table, &version, doc);
 	return r;
 }
 

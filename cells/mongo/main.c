@@ -77,6 +77,7 @@ static const struct driver_ops ops = {
 	.log_read = log_read,
 	.log_look = log_look,
 	.prune = log_prune,
+	.expiry_start = mongo_expiry_start,
 	.trouble = trouble,
 	.status = status,
 	.place = place,

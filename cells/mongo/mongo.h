@@ -98,3 +98,4 @@ int macros_native(struct cell_macro_work *work, const struct macro_member *membe
 		  struct table_column *column);
 
 extern const struct driver_provision_ops mongo_provision;
+int mongo_expiry_start(struct driver_session *s, const struct driver_view *view);

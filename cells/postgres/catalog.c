@@ -198,7 +198,8 @@ static int records_select(struct driver_session *s, const struct driver_filter *
 	size_t n = 0;
 
 	strbuf_put(&sql,
-		   "SELECT store, name, version, body, v.digest = t.digest, is_adopted "
+		   "SELECT store, name, version, body, v.digest = t.digest, is_adopted, "
+		   "v.made = 'infinity' "
 		   "FROM cell.tables t JOIN cell.versions v USING (store, name) WHERE %s",
 		   filter->only_current ? "v.digest = t.digest" : "true");
 	if (filter->store) {
@@ -252,11 +253,25 @@ int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 				.body = { .at = arena_copy(arena, body, len), .len = len },
 				.is_current = pg_integer(result, i, 4),
 				.is_adopted = pg_integer(result, i, 5),
+				.expiry_waits = pg_integer(result, i, 6),
 			};
 		if (!it || !it->store || !it->name || !it->body.at)
 			return cell_refuse(s->call, -ENOMEM, "the tables");
 	}
 	return r;
+}
+
+int postgres_expiry_start(struct driver_session *s, const struct driver_view *view)
+{
+	const uint64_t version = __builtin_bswap64(view->schema->version);
+	const struct pg_value values[] = { pg_text_value(view->store),
+					   pg_text_value(view->name),
+					   { .bytes = &version, .len = 8, .oid = INT8_OID } };
+
+	return pg_do(s->call, s->connection,
+		     "UPDATE cell.versions SET made = now() "
+		     "WHERE store = $1 AND name = $2 AND version = $3",
+		     values, 3, NULL);
 }
 
 int catalog_declarations(struct cell_call *call, struct pg_session *session, const char *text,

@@ -6,6 +6,9 @@
  *	cell.commits   id → the answer to a commit, for an hour
  *	cell.changes   transaction, number → a row before and after, for a day
  *	cell.restores  where this is, and was before: restored.h
+ *
+ * While the expiry of a version waits for its program, its time `made` is 'infinity'. That
+ * needs no new column, which only the owner of the schema could add.
  */
 #pragma once
 
@@ -43,6 +46,7 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 
 int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 		  struct driver_record **ret, size_t *ret_n);
+int postgres_expiry_start(struct driver_session *s, const struct driver_view *view);
 int postgres_bind(struct driver_session *s, struct driver_view *view);
 
 /* The declarations that the statement TEXT selects, decoded in CALL's arena. */

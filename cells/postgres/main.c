@@ -102,6 +102,7 @@ static const struct driver_ops ops = {
 	.log_look = postgres_log_look,
 	.log_check = postgres_log_check,
 	.prune = postgres_prune,
+	.expiry_start = postgres_expiry_start,
 	.reseal = postgres_reseal,
 	.trouble = postgres_trouble,
 	.place = postgres_place,

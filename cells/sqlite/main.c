@@ -37,6 +37,7 @@ static const struct driver_ops ops = {
 	.log_read = sqlite_log_read,
 	.log_look = sqlite_log_look,
 	.prune = sqlite_prune,
+	.expiry_start = sqlite_expiry_start,
 	.trouble = trouble,
 	.status = status,
 	.provision = &sqlite_provision,

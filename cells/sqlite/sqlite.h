@@ -23,6 +23,7 @@ int sqlite_serve(struct sqlite *sqlite);
 extern const struct table_provider sqlite_provider;
 extern const struct cell_macro sqlite_macros[];
 extern const struct driver_provision_ops sqlite_provision;
+int sqlite_expiry_start(struct driver_session *s, const struct driver_view *view);
 
 /* rpc/read.c */
 int sqlite_list(struct driver_session *s, const struct driver_filter *filter,

@@ -411,13 +411,34 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 		"$setOnInsert", "{", "_id", BCON_INT64(id_new()),
 			"collection", BCON_UTF8(collection),
 			"adopted", BCON_BOOL(record->is_adopted), "}",
-		"$set", "{", "current", BCON_INT64(version), "}",
+		"$set", "{", "current", BCON_INT64(version),
+			"expiry_waits", BCON_BOOL(record->expiry_waits), "}",
 		"$addToSet", "{", "versions", "{", "version", BCON_INT64(version), "body",
 			BCON_BIN(BSON_SUBTYPE_BINARY, record->body.at, (uint32_t)record->body.len),
 		"}", "}"));
 	/* clang-format on */
 
 	return r ?: serials_adopt(p, record);
+}
+
+int mongo_expiry_start(struct driver_session *s, const struct driver_view *view)
+{
+	cell_cleanup(catalog_deinit) struct catalog catalog = { 0 };
+	struct link *link;
+	struct head head;
+	int r = session_link(s, &link) ?: head_lock(link, 1, &head);
+
+	if (r)
+		return r;
+	/* clang-format off */
+	r = link_run(link, LINK_WRITE, BCON_NEW("update", OWN_TABLES, "updates", "[", "{",
+		"q", "{", "current", BCON_INT64((int64_t)view->schema->version), "}",
+		"u", "{", "$set", "{", "expiry_waits", BCON_BOOL(false), "}", "}", "}", "]"), NULL);
+	/* clang-format on */
+	if (!r)
+		r = catalog_publish(link, &catalog) ?: link_commit(link);
+	link_abort(link);
+	return r;
 }
 
 const struct driver_provision_ops mongo_provision = {

@@ -101,18 +101,20 @@ int provision_check_labels(struct driver_provision *p)
 }
 
 /* With has_references, the record is always that of AFTER. */
-static int remember(struct driver_provision *p, const struct driver_record *)
+static int remember(struct driver_provision *p, const struct driver_record *record)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct table_table *declared = p->after->told;
 	const uint64_t version = __builtin_bswap64(p->after->version);
 	const uint8_t is_adopted = p->is_adopted, is_shared = declared->shared;
+	const uint8_t expiry_waits = record->expiry_waits;
 	const struct pg_value of_version[] = {
 		pg_text_value(declared->store),
 		pg_text_value(declared->name),
 		{ .bytes = &version, .len = 8, .oid = INT8_OID },
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
 		{ .bytes = p->body.at, .len = p->body.len, .oid = BYTEA_OID },
+		{ .bytes = &expiry_waits, .len = 1, .oid = BOOL_OID },
 	};
 	const struct pg_value of_table[] = {
 		pg_text_value(declared->store),
@@ -127,9 +129,10 @@ static int remember(struct driver_provision *p, const struct driver_record *)
 	if (r)
 		return r;
 	pg_add(p->session->connection,
-	       "INSERT INTO cell.versions (store, name, version, digest, body) "
-	       "VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING",
-	       of_version, 5);
+	       "INSERT INTO cell.versions (store, name, version, digest, body, made) "
+	       "VALUES ($1, $2, $3, $4, $5, CASE WHEN $6 THEN 'infinity' ELSE now() END) "
+	       "ON CONFLICT (store, name, version) DO UPDATE SET made = EXCLUDED.made",
+	       of_version, 6);
 	pg_add(p->session->connection,
 	       "INSERT INTO cell.tables (store, name, schema, is_adopted, is_shared, digest) "
 	       "VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (store, name) DO UPDATE "

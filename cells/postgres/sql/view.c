@@ -63,6 +63,7 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 		view->columns[i].is_identity = fact->is_identity;
 	view->columns[i].is_generated =
 		fact->is_generated || (fact->is_identity && !view->columns[i].is_identity);
+	view->columns[i].is_date = fact->type.codec == TYPE_TIMESTAMP;
 	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
 	types[i] = fact->type;
 	types[i].name = cell_arena_strdup(&view->arena, fact->type.name);

@@ -8,6 +8,9 @@
 #define FORMAT     1
 #define OWN_STORES "(?1, ?1 || '" OUTBOX_OUTSIDE "')"
 
+/* `is_adopted` is 0, 1 or this: adopted, and its expiry waits. */
+#define EXPIRY_WAITS 2
+
 static const char *const own_tables[] = {
 	"CREATE TABLE _cell_state (format INTEGER, identity INTEGER, last INTEGER, pruned INTEGER)",
 	/* AUTOINCREMENT also makes sqlite_sequence, which serial columns use. */
@@ -33,6 +36,7 @@ bool catalog_equal(const struct catalog *a, const struct catalog *b)
 		return false;
 	for (size_t i = 0; i < a->n; i++)
 		if (a->records[i].version != b->records[i].version ||
+		    a->records[i].expiry_waits != b->records[i].expiry_waits ||
 		    a->records[i].is_current != b->records[i].is_current)
 			return false;
 	return true;
@@ -169,6 +173,7 @@ int catalog_read(struct db *db, const char *store, struct catalog *catalog)
 			.body = db_bytes_of(row[2]),
 			.is_current = row[3].integer,
 			.is_adopted = row[4].integer,
+			.expiry_waits = row[4].integer == EXPIRY_WAITS,
 		};
 	}
 	return 0;
@@ -189,14 +194,20 @@ int catalog_remember(struct db *db, const struct driver_record *record)
 		DB_ARGS(db_text(record->store), db_text(LAYOUT_NAME(record)),
 			db_int((int64_t)record->version),
 			db_blob(record->body.at, record->body.len),
-			db_int(record->is_adopted));
+			db_int(record->expiry_waits ? EXPIRY_WAITS : record->is_adopted));
 
 	return db_run(db,
 		      "INSERT OR IGNORE INTO _cell_tables VALUES (NULL, ?1, ?2, ?3, ?4, 1, ?5)",
 		      args, NULL)
 		       ?: db_run(db,
-				 "UPDATE _cell_tables SET is_current = (version = ?3) WHERE name = ?2",
+				 "UPDATE _cell_tables SET is_current = (version = ?3), is_adopted = ?5 WHERE name = ?2",
 				 args, NULL);
+}
+
+int catalog_expiry_start(struct db *db, const struct driver_view *view)
+{
+	return db_run(db, "UPDATE _cell_tables SET is_adopted = 1 WHERE version = ?1",
+		      DB_ARGS(db_int((int64_t)view->schema->version)), NULL);
 }
 
 int catalog_rename(struct db *db, const char *from, const char *to)

@@ -23,7 +23,8 @@ int catalog_prepare(struct db *db);
 /* Replace CATALOG by the records of STORE. */
 int catalog_read(struct db *db, const char *store, struct catalog *catalog);
 
-/* These three need a transaction. The first forgets tables that another tool has dropped. */
+/* These need a transaction. The first forgets tables that another tool has dropped. */
 int catalog_clean(struct db *db, const char *store);
 int catalog_remember(struct db *db, const struct driver_record *record);
+int catalog_expiry_start(struct db *db, const struct driver_view *view);
 int catalog_rename(struct db *db, const char *from, const char *to);

@@ -226,6 +226,22 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 		       ?: session_run(p->session, store_of(p), restage, store_of(p));
 }
 
+static int expiry_store(struct db *db, void *view)
+{
+	return catalog_expiry_start(db, view);
+}
+
+int sqlite_expiry_start(struct driver_session *s, const struct driver_view *view)
+{
+	struct store *store = rows_store(view);
+	int r = writer_run(s, store, expiry_store, view->now);
+
+	for (size_t i = 0; !r && i < store->catalog.n; i++)
+		if (store->catalog.records[i].version == view->schema->version)
+			store->catalog.records[i].expiry_waits = false;
+	return r;
+}
+
 const struct driver_provision_ops sqlite_provision = {
 	.has_rollback = true,
 	.prepare = prepare,

@@ -1,6 +1,8 @@
 /* Runs a commit on an engine that only stores rows. Pure. */
 #include "apply.h"
 
+#include "unit.h"
+
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/array.h>
@@ -167,6 +169,8 @@ static int before_read(struct applying *a, const struct driver_write *write,
 	r = driver_row_unseal(a->env, view, row.values, &row.values);
 	if (r)
 		return r;
+	if (unit_is_coarse(view, row.values))
+		return unit_fail(a->env->err, view, UNIT_COARSE);
 	if (is_expired(a, view, row.values))
 		return apply_store(a, NULL,
 				   (struct applied){ .view = view, .before = row.values })

@@ -4,6 +4,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/table/tapped.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/personal.h>
@@ -220,9 +221,11 @@ int driver_view_of(struct cell_call *call, const struct driver_record *record,
 	int r = schema_new(&schema, record->body.at, record->body.len, err)
 			?: driver_view_new(ret, schema, now, err);
 
-	if (!r)
-		(*ret)->is_adopted = record->is_adopted;
-	return r;
+	if (r)
+		return r;
+	(*ret)->is_adopted = record->is_adopted;
+	(*ret)->expiry_waits = record->expiry_waits;
+	return 0;
 }
 
 int driver_bind(struct driver_session *s, struct driver_view *view)
@@ -384,6 +387,18 @@ static enum grant caller_grant(const struct driver_session *s, const struct driv
 	return grant_of_caller(table, s->call);
 }
 
+/* Whether the caller is the table's own program. Commands name no version. */
+static bool is_program(const struct driver_session *s, const struct table_table_ref *ref,
+		       const struct driver_view *view)
+{
+	const struct cell_peer *peer = cell_call_peer(s->call);
+
+	if (!ref->version || peer == cell_call_peer(s->driver->call))
+		return false;
+	return peer->is_outside || !*peer->cell || strcmp(peer->cell, view->store) == 0 ||
+	       (view->schema->told->shared && !facts_shipped(peer->cell));
+}
+
 int driver_view_find(struct driver_session *s, const struct table_table_ref *ref,
 		     struct driver_view **ret)
 {
@@ -400,6 +415,8 @@ int driver_view_find(struct driver_session *s, const struct table_table_ref *ref
 			s->call, CELL_PERMISSION_DENIED,
 			"store '%s' is private to its program; cell '%s' may not use it",
 			ref->store, cell_call_peer(s->call)->cell);
+	if (view->now->expiry_waits && view->schema->expires && is_program(s, ref, view))
+		view->now->has_program = true;
 	*ret = cell_steal(&view);
 	return 0;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "reading.h"
+#include "unit.h"
 
 #include <cell/cell.h>
 #include <cell/internal/driver/provision.h>
@@ -84,6 +85,9 @@ extern const struct reader_readers_handlers driver_readers;
 /* ---- sweep.c ---- */
 
 void driver_expire_all(struct cell_call *call, struct driver *driver);
+/* The program of DECLARED has started. If the expiry of that table waits, start it. */
+int driver_expiry_start(struct cell_call *call, struct driver *driver,
+			const struct macro_declared *declared);
 /* Seal the rows of VIEW again, by commits. Adds their number to *N. */
 int driver_reseal(struct cell_call *call, struct driver *driver,
 		  const struct driver_view *view, uint64_t *n);
@@ -120,6 +124,19 @@ const struct driver_provision *driver_provision_sibling(const struct driver_prov
 int driver_provision_check_references(struct driver_provision *p);
 /* After a rename: make the other tables refer to the new name. */
 int driver_provision_repoint(struct driver_provision *p);
+
+/* ---- times.c ---- */
+
+/* Whether the bound VIEW has a row, expired or not, whose time of expiry is in RANGE. */
+int driver_has_times(struct driver_session *s, const struct driver_view *view,
+		     struct time_range range, bool *ret);
+/* Limit SCAN to the rows that have a time of RANGE in the one column of its key. */
+int driver_scan_times(const struct driver_env *env, struct driver_scan *scan,
+		      struct time_range range);
+/* After `create` or `migrate`: check the unit of new times, and set `expiry_waits`. */
+int driver_provision_times(struct driver_provision *p);
+/* Tell the user the warnings of that check. */
+void driver_provision_warn(const struct driver_provision *p);
 
 /* ---- convert.c ---- */
 

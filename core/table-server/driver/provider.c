@@ -200,6 +200,17 @@ static int on_states(struct cell_call *call, void *self, const struct macro_stat
 	return 0;
 }
 
+static int on_provision(struct cell_macro_work *work, const struct macro_declared *declared,
+			bool only_check)
+{
+	const struct driver_provision p = { .call = cell_macro_call(work) };
+	int r = driver_on_provision(work, declared, only_check);
+
+	if (r || only_check || driver_provision_is_compiling(&p))
+		return r;
+	return driver_expiry_start(p.call, cell_macro_self(work), declared);
+}
+
 int driver_provide(struct driver *driver)
 {
 	static const char *namespaces[2];
@@ -207,7 +218,7 @@ int driver_provide(struct driver *driver)
 		.namespaces = namespaces,
 		.states = on_states,
 		.query = table_answer,
-		.provision = driver_on_provision,
+		.provision = on_provision,
 		.comes_before = table_comes_before,
 	};
 

@@ -54,6 +54,7 @@ static struct driver_record record_of(const struct driver_provision *p)
 				       .body = p->body,
 				       .is_current = true,
 				       .is_adopted = p->is_adopted,
+				       .expiry_waits = p->expiry_waits,
 				       .table = p->after->told };
 }
 
@@ -233,6 +234,8 @@ static int provision_one(struct driver_provision *p)
 	r = driver_provision_check_references(p);
 	if (!r)
 		r = p->before ? migrate(p) : create(p);
+	if (!r && !p->is_refused)
+		r = driver_provision_times(p);
 	if (r || p->is_refused || p->is_dry)
 		return r;
 	record = record_of(p);
@@ -317,6 +320,8 @@ static int pass(const struct driver_provision *model, bool commits, bool tells)
 	for (struct driver_provision *p = all; p < all + n; p++) {
 		for (size_t i = 0; !r && tells && i < p->n_changes; i++)
 			r = cell_provision_changed(p->work, "%s", p->changes[i]);
+		if (!r && tells)
+			driver_provision_warn(p);
 		if (commits)
 			forget(p);
 		schema_free(p->after);

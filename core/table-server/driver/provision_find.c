@@ -33,6 +33,7 @@ static int before_take(struct driver_provision *p, const char *store, const char
 	if (r)
 		return r == CELL_NOT_FOUND ? 0 : r;
 	p->is_adopted = record.is_adopted;
+	p->expiry_waits = record.expiry_waits;
 	return driver_view_of(p->call, &record, NULL, &p->stored)
 		       ?: schema_new(&p->before, record.body.at, record.body.len,
 				     cell_error_slot(p->call));

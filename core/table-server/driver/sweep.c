@@ -3,6 +3,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/table/expiry.h>
+#include <cell/internal/table/token.h>
 
 #define RESEAL_BATCH 32
 
@@ -10,12 +11,12 @@ struct sweeping {
 	struct cell_call *call;
 	struct driver *driver;
 	struct driver_scan scan;
-	/* It may return AGAIN, to get the page as it is then. */
+	/* It may return AGAIN, to get the page as it is then. COARSE ends the pass. */
 	int (*on_page)(struct sweeping *it, const struct driver_row *rows, size_t n);
 	uint64_t n;
 };
 
-enum { AGAIN = 1 };
+enum { AGAIN = 1, COARSE };
 
 static struct table_table_ref ref_of(const struct driver_view *view)
 {
@@ -73,7 +74,7 @@ static int page_delete(struct sweeping *it, const struct driver_row *rows, size_
 	batch->table = ref_of(view);
 	batch->commit = driver_on_commit;
 	batch->self = it->driver;
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n && !unit_is_coarse(view, rows[i].values); i++) {
 		struct value *key;
 
 		r = driver_row_copy(&env, view, rows[i].values, &key)
@@ -87,50 +88,117 @@ static int page_delete(struct sweeping *it, const struct driver_row *rows, size_
 			 view->name, env.err->text);
 		it->driver->warn_at_ms = clock_ms(CLOCK_MONOTONIC) + EXPIRY_REST_MS;
 	}
+	if (!r && batch->n < n)
+		return COARSE;
 	return r;
 }
 
-/* An engine without filters gets the times up to now as a range. */
-static int expired_bound(const struct driver_env *env, struct driver_scan *scan)
+/* Delete expired rows from the time FIRST on. COARSE: it has stopped at UNIT_COARSE. */
+static int rows_expire(struct cell_call *call, struct driver *driver,
+		       const struct driver_view *view, int64_t first)
 {
-	uint16_t column = scan->key->columns[0];
-	enum value_kind kind = value_kind_of(scan->view->columns[column].told->type);
-	struct value *from, *to;
-	int r = driver_row_new(env, scan->view, &from)
-			?: driver_row_new(env, scan->view, &to);
+	const struct driver_env env = driver_env_of(call, driver);
+	const struct time_range range = { .first = first,
+					  .last = (int64_t)clock_us(CLOCK_REALTIME) };
+	struct sweeping it = {
+		.call = call,
+		.driver = driver,
+		.scan = { .view = view,
+			  .key = &view->schema->keys[view->schema->expires],
+			  .limit = EXPIRY_BATCH,
+			  .only_expired = true },
+		.on_page = page_delete,
+	};
+	int r = driver_scan_times(&env, &it.scan, range);
+
+	/* Such an engine goes by its own clock. */
+	if (driver->ops->has_filters)
+		it.scan.n_to = 0;
+	return r ?: sweep(&it);
+}
+
+/* The newest view of a table. Its expiry starts if IS_USED, or if a program has used it. */
+static int view_take(struct cell_call *call, struct driver *driver,
+		     const struct table_table_ref *ref, bool is_used,
+		     struct driver_view **ret)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	DRIVER_VIEW *known = NULL;
+	struct driver_view *view;
+	int r = driver_open(&s) ?: driver_view_find(&s, ref, &known);
 
 	if (r)
 		return r;
-	from[column] = (struct value){ .kind = kind, .integer = 1 };
-	to[column] =
-		(struct value){ .kind = kind, .integer = (int64_t)clock_us(CLOCK_REALTIME) };
-	scan->from = from;
-	scan->to = to;
-	scan->n_from = scan->n_to = 1;
+	view = known->now;
+	if (view->expiry_waits && (is_used || view->has_program)) {
+		r = driver->ops->expiry_start(&s, view);
+		if (r)
+			return r;
+		view->expiry_waits = false;
+	}
+	*ret = driver_view_ref(view);
 	return 0;
 }
 
-static void table_expire(struct cell_call *call, struct driver *driver, const char *store,
-			 const char *name)
+int driver_expiry_start(struct cell_call *call, struct driver *driver,
+			const struct macro_declared *declared)
 {
-	const struct driver_env env = driver_env_of(call, driver);
-	const struct table_table_ref ref = { .store = cell_arena_strdup(env.arena, store),
-					     .name = cell_arena_strdup(env.arena, name) };
-	struct sweeping it = { .call = call, .driver = driver, .on_page = page_delete };
-	struct driver_session s = { .call = call, .driver = driver };
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	DRIVER_VIEW *view = NULL;
+	struct table_table_ref ref;
+	int r = schema_new(&schema, declared->body, declared->n_body, cell_error_slot(call));
+
+	if (r || !schema->expires)
+		return r;
+	ref = (struct table_table_ref){ .store = schema->told->store,
+					.name = schema->told->name,
+					.version = schema->version };
+	/* After a failure, the program's first use of the table starts it. */
+	(void)view_take(call, driver, &ref, true, &view);
+	return 0;
+}
+
+static bool has_nanoseconds(struct cell_call *call, struct driver *driver,
+			    const struct driver_view *view)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	bool has = false;
+
+	if (driver_open(&s) == 0)
+		(void)driver_has_times(&s, view, UNIT_FINE, &has);
+	return has;
+}
+
+/* TROUBLE, which may be NULL, gets an error if rows have times in another unit. */
+static void table_expire(struct cell_call *call, struct driver *driver, const char *store,
+			 const char *name, bool is_used, struct cell_error *trouble)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const struct table_table_ref ref = { .store = cell_arena_strdup(arena, store),
+					     .name = cell_arena_strdup(arena, name) };
 	DRIVER_VIEW *view = NULL;
 
-	if (ref.store && ref.name && driver_open(&s) == 0)
-		(void)driver_view_find(&s, &ref, &view);
-	driver_close(&s);
-	if (!view || !view->schema->expires)
+	if (!ref.store || !ref.name || view_take(call, driver, &ref, is_used, &view))
 		return;
-	it.scan = (struct driver_scan){ .view = view,
-					.key = &view->schema->keys[view->schema->expires],
-					.limit = EXPIRY_BATCH,
-					.only_expired = true };
-	if (driver->ops->has_filters || expired_bound(&env, &it.scan) == 0)
-		(void)sweep(&it);
+	if (!view->schema->expires || view->expiry_waits)
+		return;
+	if (rows_expire(call, driver, view, 1) == COARSE) {
+		(void)unit_fail(trouble, view, UNIT_COARSE);
+		(void)rows_expire(call, driver, view, UNIT_COARSE.last + 1);
+	} else if (trouble && view->is_adopted && has_nanoseconds(call, driver, view)) {
+		(void)unit_fail(trouble, view, UNIT_FINE);
+	}
+}
+
+static bool query_names(struct cell_call *call, const char *text, const char *name)
+{
+	const struct sql_token *at =
+		sql_tokens_in(SQL_SYNTAX_POSTGRES, text, cell_arena(call));
+
+	for (; at && at->kind != SQL_END; at++)
+		if (sql_token_is_name(at) && strcasecmp(at->text, name) == 0)
+			return true;
+	return false;
 }
 
 void driver_expire(struct cell_call *call, struct driver *driver, const char *text)
@@ -138,13 +206,31 @@ void driver_expire(struct cell_call *call, struct driver *driver, const char *te
 	const struct driver_view *view;
 
 	/* After a start or a migration, not all tables are cached. */
-	if (driver->swept != driver->n_forgets + 1) {
+	if (driver->swept != driver->n_forgets + 1)
 		driver_expire_all(call, driver);
-		return;
-	}
 	for (size_t i = 0; (view = driver_expiring(driver, i)); i++)
 		if (!text || strcasestr(text, view->name))
-			table_expire(call, driver, view->store, view->name);
+			table_expire(call, driver, view->store, view->name,
+				     text && view->expiry_waits &&
+					     query_names(call, text, view->name),
+				     NULL);
+}
+
+/* Another node may have changed a table, or started its expiry. */
+static void stale_forget(struct driver *driver, const struct driver_record *expiring,
+			 size_t n)
+{
+	const struct driver_view *view;
+
+	for (size_t i = 0; (view = driver_expiring(driver, i)); i++) {
+		bool is_current = false;
+
+		for (size_t k = 0; k < n; k++)
+			is_current |= expiring[k].version == view->schema->version &&
+				      expiring[k].expiry_waits == view->expiry_waits;
+		if (!is_current)
+			driver_forget(driver, NULL, NULL);
+	}
 }
 
 void driver_expire_all(struct cell_call *call, struct driver *driver)
@@ -152,17 +238,21 @@ void driver_expire_all(struct cell_call *call, struct driver *driver)
 	const struct driver_filter filter = { .word = SCHEMA_EXPIRES, .only_current = true };
 	struct driver_session s = { .call = call, .driver = driver, .is_passive = true };
 	uint64_t n_forgets = driver->n_forgets;
+	struct cell_error trouble = { .code = 0 };
 	struct driver_record *records = NULL;
 	size_t n = 0;
 
-	if (driver_open(&s) == 0)
-		(void)driver_list(&s, &filter, &records, &n);
+	if (driver_open(&s) == 0 && driver_list(&s, &filter, &records, &n) == 0)
+		stale_forget(driver, records, n);
 	driver_close(&s);
 	for (size_t i = 0; i < n; i++)
-		table_expire(call, driver, records[i].store, records[i].name);
+		table_expire(call, driver, records[i].store, records[i].name, false,
+			     &trouble);
 	/* Another caller has seen only its own tables. */
-	if (cell_call_peer(call) == cell_call_peer(driver->call))
-		driver->swept = n_forgets + 1;
+	if (cell_call_peer(call) != cell_call_peer(driver->call))
+		return;
+	driver->swept = n_forgets + 1;
+	driver->unit_trouble = trouble;
 }
 
 /* ---- a new key ---- */

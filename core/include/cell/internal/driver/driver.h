@@ -50,6 +50,7 @@ struct driver {
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	bool was_used;       /* a table, since the last pruning */
 	bool is_asleep;      /* the timers are stopped */
+	struct cell_error unit_trouble; /* of the last pass over all expiring tables */
 };
 
 /* One handler's use of the engine. */
@@ -73,6 +74,7 @@ struct driver_record {
 	struct cell_bytes body;   /* an encoded table.v1.Table */
 	bool is_current;
 	bool is_adopted;
+	bool expiry_waits; /* no row is deleted yet: the program has only been built */
 	const struct table_table *table; /* BODY; the shared code decodes it */
 };
 
@@ -172,6 +174,9 @@ struct driver_ops {
 	int (*log_check)(struct driver_session *s, uint64_t after, uint64_t *memo);
 	/* Once a minute: delete old replies and changes. */
 	int (*prune)(struct driver_session *s);
+
+	/* Clear `expiry_waits` in the record of VIEW. */
+	int (*expiry_start)(struct driver_session *s, const struct driver_view *view);
 
 	/* May be NULL: then commits do it. Seal all rows with the newest key; add to *N. */
 	int (*reseal)(struct driver_session *s, struct driver_view *view, uint64_t *n);

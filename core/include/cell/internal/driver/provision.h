@@ -25,6 +25,7 @@ struct driver_provision {
 	struct driver_view *stored; /* the table as the engine has it */
 	bool is_bound;              /* STORED is */
 	bool may_retry;
+	bool expiry_waits;
 	const struct driver_provision *all; /* that are declared together */
 	size_t n_all;
 	struct lineage lineage; /* of BEFORE */
@@ -32,6 +33,8 @@ struct driver_provision {
 	bool is_refused;
 	size_t n_changes;
 	const char *const *changes;
+	size_t n_warnings;
+	const char *const *warnings;
 };
 
 /*

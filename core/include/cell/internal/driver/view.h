@@ -21,6 +21,7 @@ struct driver_column {
 	const char *quoted;                /* the same as SQL */
 	bool is_generated;                 /* the engine computes it: it is never written */
 	bool is_identity;                  /* only an insert may set it */
+	bool is_date;                      /* the engine's type for times, not a number */
 	bool sorts_by_bytes;               /* true unless the engine says otherwise */
 };
 
@@ -34,6 +35,10 @@ struct driver_view {
 	bool has_encrypted;
 	uint64_t bound_us;             /* of CLOCK_MONOTONIC */
 	struct driver_column *columns; /* as in the schema */
+
+	/* Only the loop uses these two, and it may change them. */
+	bool expiry_waits; /* as in its record */
+	bool has_program;  /* a program that knows of the expiry has used the table */
 
 	/* The engine's `bind` sets the rest, in ARENA. */
 	void *own;
