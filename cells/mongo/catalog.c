@@ -3,9 +3,6 @@
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 
-/* An index gets 30 s, and a transaction 60 s. */
-#define MIGRATION_MS 120000
-
 static int version_add(struct cell_arena *arena, struct catalog_table *table,
 		       const bson_t *doc, const bson_t *entry)
 {

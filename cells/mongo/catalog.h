@@ -5,6 +5,9 @@
 
 #include <cell/internal/driver/driver.h>
 
+/* An index gets 30 s, and a transaction 60 s. */
+#define MIGRATION_MS 120000
+
 struct catalog_table {
 	int64_t id; /* random; a rename keeps it */
 	const char *store, *name, *collection;

@@ -13,6 +13,7 @@
 #define OWN_REPLIES "cell-replies"
 #define OWN_CHANGES "cell-changes"
 #define OWN_SERIALS "cell-serials"
+#define OWN_CLAIMS  "cell-claims"
 
 /* All is zero while the database has no head. */
 struct head {

@@ -1,6 +1,8 @@
 /* mongo: typed tables on a MongoDB replica set. See cell-mongo(8). */
 #include "mongo.h"
 
+#include "provision/claim.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
@@ -9,7 +11,7 @@
 
 static const char *trouble(struct cell_call *call, struct driver *driver)
 {
-	const struct mongo *mongo = cell_container_of(driver, struct mongo, driver);
+	struct mongo *mongo = cell_container_of(driver, struct mongo, driver);
 	const struct server *server = &mongo->server;
 
 	/* A node that does not use MongoDB has no settings, and is healthy. */
@@ -27,7 +29,7 @@ static const char *trouble(struct cell_call *call, struct driver *driver)
 				"wrong: build its program again, or restart its cell",
 				table->store, table->name);
 	}
-	return NULL;
+	return claim_trouble(call, mongo);
 }
 
 static int status(struct cell_call *call, struct driver *driver,

@@ -16,6 +16,7 @@ struct mongo {
 	uint64_t lease_ends_ms;
 	uint64_t wanted_until_ms; /* a program has asked in vain, so settings are needed */
 	struct task_lock provisioning;
+	int64_t unclaimed_generation; /* of the catalog, when there last was no claim */
 
 	struct list queue; /* commits that wait for the next batch */
 	bool is_writing;

@@ -32,6 +32,27 @@ build() {
 	cellc --start $flags -o one one.c $libs
 }
 
+n_indexes() { mongo_py "print(len(db.note.index_information()))"; }
+
+# index_builds_hang alwaysOn|off
+index_builds_hang() { mongo_py "client.admin.command('configureFailPoint', 'hangAfterStartingIndexBuild', mode='$1')"; }
+
+# build_killed DECLARATIONS: the server still builds its index of note, since two minutes ago
+build_killed() {
+	local builder
+	index_builds_hang alwaysOn
+	build "$1" 3>&- &
+	builder=$!
+	until_so 60 prints 2 n_indexes
+	kill $(pgrep -P "$builder") || true
+	node_kill mongo
+	wait "$builder" || true
+	mongo_py "db['cell-tables'].update_many({'name': 'note'}, {'\$inc': {'migrating': -120000}})
+db['cell-claims'].replace_one({'_id': 'note', 'since': {'\$gt': 0}}, $(<"$CELL_TOP/tests/formats/mongo-claim-1.json"))
+db['cell-head'].update_one({}, {'\$inc': {'generation': 2}})"
+	until_so 60 sh -c 'cell mongo --json | grep -q clinic'
+}
+
 @test "pymongo reads our documents, we read its, and unknown fields survive an update" {
 	clinic_build
 	./clinic put 18446744073709551615
@@ -135,7 +156,6 @@ db.users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'sc
 
 @test "health reports a killed migration, and the next build removes its index" {
 	local note='struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; const char *text; };' builder
-	n_indexes() { mongo_py "print(len(db.note.index_information()))"; }
 
 	build "$note" 'for (uint64_t id = 1; !err && id < 3; id++) err = note_put(call, &(struct note){ id, "same" });'
 	mv one old
@@ -157,6 +177,36 @@ assert db['cell-tables'].update_one({'migrating': {'\$gt': 0}}, {'\$inc': {'migr
 	run ! ./old
 	build "$note"
 	./old
+	until_so 60 cell health mongo
+}
+
+@test "health reports a killed adoption until its index is dropped, or a build finishes it" {
+	local note='struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; [[mongo::unique]] const char *text; };'
+
+	build 'struct [[mongo::collection]] other { [[mongo::key]] uint64_t id; };'
+	mongo_py "db.note.insert_one({'_id': 1, 'text': 'a'})"
+	for remedy in drop build; do
+		build_killed "$note"
+		index_builds_hang off
+		until_so 30 sh -c 'cell health 2>&1 | grep -q "adoption of collection note has not finished"'
+		case $remedy in
+		drop) mongo_py 'db.note.drop_indexes()' ;;
+		build) build "$note" ;;
+		esac
+		until_so 60 cell health mongo
+	done
+}
+
+@test "an older program leaves an index alone that the server still builds" {
+	local note='struct [[mongo::collection]] note { [[mongo::key]] uint64_t id; const char *text; };'
+
+	build "$note"
+	mongo_py "db.note.insert_one({'_id': 1, 'text': 'a'})"
+	build_killed "${note/const/[[mongo::unique]] const}"
+	run build "$note"
+	index_builds_hang off
+	[ "$status $(n_indexes)" = '0 2' ]
+	build "${note/const/[[mongo::unique]] const}"
 	until_so 60 cell health mongo
 }
 

@@ -140,3 +140,34 @@ int collection_trim(struct link *link, const char *collection, const struct layo
 
 	return link->fault.code == FAULT_NAMESPACE_NOT_FOUND ? 0 : r;
 }
+
+/* An unfinished index comes as { spec, buildUUID }. */
+static int indexes_count(void *userdata, const bson_t *indexes, size_t n)
+{
+	struct own_indexes *own = userdata;
+
+	for (size_t i = 0; i < n; i++) {
+		bool is_building = bson_has_field(&indexes[i], "buildUUID");
+
+		if (!starts_with(doc_text(&indexes[i], is_building ? "spec.name" : "name"),
+				 INDEX_PREFIX))
+			continue;
+		own->n++;
+		own->is_building |= is_building;
+	}
+	return 0;
+}
+
+int collection_indexes(struct link *link, const char *collection, struct own_indexes *ret)
+{
+	struct own_indexes own = { 0 };
+	int r = link_each(link, LINK_PLAIN,
+			  BCON_NEW("listIndexes", BCON_UTF8(collection), "includeBuildUUIDs",
+				   BCON_BOOL(true)),
+			  indexes_count, &own);
+
+	if (r && link->fault.code != FAULT_NAMESPACE_NOT_FOUND)
+		return r;
+	*ret = own;
+	return 0;
+}

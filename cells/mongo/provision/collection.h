@@ -13,6 +13,14 @@ int collection_build(struct link *link, const struct layout *layout);
 /* Drop our indexes that LAYOUT does not need. NULL needs none. */
 int collection_trim(struct link *link, const char *collection, const struct layout *layout);
 
+struct own_indexes {
+	size_t n;
+	bool is_building; /* the server still works on one of them */
+};
+
+/* Count our indexes of COLLECTION. */
+int collection_indexes(struct link *link, const char *collection, struct own_indexes *ret);
+
 /* ---- rewrite.c ---- */
 
 /* Whether a column of FROM is dropped in TO, or has another field or form there. */

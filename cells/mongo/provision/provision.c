@@ -2,8 +2,10 @@
  * MongoDB cannot build an index in a transaction. So the dry pass finds the tables that will
  * change, and their new indexes are built first. The real pass is one transaction. After it,
  * each collection keeps the indexes of the declaration that it then has. Meanwhile the
- * catalog marks each table, so that an interrupted migration is noticed.
+ * catalog marks each table, so that an interrupted migration is noticed. A new table has a
+ * claim instead.
  */
+#include "claim.h"
 #include "collection.h"
 
 #include <cell/internal/clock.h>
@@ -25,7 +27,7 @@ struct provisioning {
 	struct driver_provision *all;
 	struct plan *plans;
 	size_t n;
-	bool has_changes, migrates, moves_fields;
+	bool has_changes, moves_fields;
 };
 
 static int64_t id_new(void)
@@ -99,6 +101,21 @@ static bool will_change(const struct driver_provision *p, const struct catalog_t
 	return true;
 }
 
+/* While the server builds an index, its migration may be slow rather than interrupted. */
+static int needs_repair(struct link *link, const struct catalog_table *table, bool *ret)
+{
+	struct own_indexes indexes;
+	int r;
+
+	*ret = false;
+	if (!catalog_is_overdue(table, clock_ms(CLOCK_REALTIME)))
+		return 0;
+	r = collection_indexes(link, table->collection, &indexes);
+	if (!r)
+		*ret = !indexes.is_building;
+	return r;
+}
+
 static int plan_make(struct provisioning *state, struct driver_provision *p,
 		     struct plan *plan)
 {
@@ -106,11 +123,12 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	struct cell_arena *arena = cell_arena(p->call);
 	const struct catalog_table *table =
 		catalog_find(&state->catalog, was->store, was->name);
-	bool changes = will_change(p, table);
+	bool changes = will_change(p, table), repairs = false;
 	struct layout after;
+	int r = changes ? 0 : needs_repair(p->session->connection, table, &repairs);
 
-	if (!changes && !catalog_is_overdue(table, clock_ms(CLOCK_REALTIME)))
-		return 0;
+	if (!changes && !repairs)
+		return r;
 	*plan = (struct plan){
 		.collection =
 			catalog_collection(&state->catalog, was->store, was->name, arena),
@@ -120,7 +138,6 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	if (!plan->collection || layout_init(&after, p->after, "", arena, NULL))
 		return no_memory(cell_error_slot(p->call), "a migration");
 	state->has_changes = true;
-	state->migrates |= table != NULL;
 	if (!changes)
 		return 0;
 	plan->body = p->body;
@@ -147,14 +164,11 @@ static int catalog_publish(struct link *link, struct catalog *catalog)
 	return r ?: catalog_load(link, &head, catalog);
 }
 
-static int tables_mark(struct link *link, struct provisioning *state, uint64_t migrating_ms)
+/* In the open transaction. */
+static int marks_put(struct link *link, struct provisioning *state, uint64_t migrating_ms)
 {
-	struct head head;
-	int r;
+	int r = 0;
 
-	if (!state->migrates)
-		return 0;
-	r = head_lock(link, 1, &head);
 	for (size_t i = 0; !r && i < state->n; i++)
 		if (state->plans[i].collection)
 			r = link_run(link, LINK_WRITE,
@@ -165,9 +179,29 @@ static int tables_mark(struct link *link, struct provisioning *state, uint64_t m
 					      BCON_INT64((int64_t)migrating_ms), "}", "}",
 					      "}", "]"),
 				     NULL);
+	return r;
+}
+
+static int tables_mark(struct link *link, struct provisioning *state, uint64_t migrating_ms)
+{
+	struct head head;
+	int r = head_lock(link, 1, &head) ?: marks_put(link, state, migrating_ms);
+
 	if (r)
 		return r;
 	return catalog_publish(link, &state->catalog) ?: link_commit(link);
+}
+
+/* Call CHANGE for the collection of each new table. */
+static int claims_change(struct link *link, const struct provisioning *state,
+			 int (*change)(struct link *link, const char *collection))
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < state->n; i++)
+		if (state->plans[i].collection && !state->plans[i].version)
+			r = change(link, state->plans[i].collection);
+	return r;
 }
 
 static int race_refuse(struct cell_call *call, const char *name)
@@ -208,7 +242,8 @@ static int changes_begin(struct link *link, struct provisioning *state)
 	struct head head;
 
 	if (!r)
-		r = tables_mark(link, state, clock_ms(CLOCK_REALTIME));
+		r = claims_change(link, state, claim_add)
+			    ?: tables_mark(link, state, clock_ms(CLOCK_REALTIME));
 	for (const struct plan *plan = state->plans; !r && plan < state->plans + state->n;
 	     plan++)
 		if (plan->body.at)
@@ -229,7 +264,8 @@ static int changes_settle(struct link *link, struct provisioning *state)
 		int r = catalog_reload(link, &state->catalog);
 
 		if (!r && settled == state->catalog.generation)
-			return tables_mark(link, state, 0);
+			return claims_change(link, state, claim_remove)
+				       ?: tables_mark(link, state, 0);
 		for (size_t i = 0; !r && i < state->n; i++)
 			if (state->plans[i].collection)
 				r = indexes_settle(link, &state->catalog,
@@ -297,8 +333,11 @@ static int end(struct driver_session *s, bool commits)
 	}
 	if (!state->has_changes)
 		return 0;
+	/* A repair may have taken a mark and its index. If we cannot build that again, health
+	 * says so. */
 	if (commits)
-		r = link_commit(s->connection);
+		r = marks_put(s->connection, state, clock_ms(CLOCK_REALTIME))
+			    ?: link_commit(s->connection);
 	if (r || !commits)
 		changes_undo(s->connection, state, r);
 	else
