@@ -235,6 +235,9 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 							: "it gives no reason");
 		return;
 	}
+	for (size_t i = 0; !err && i < answer.n_diagnostics; i++)
+		if (answer.diagnostics[i].severity == MACRO_DIAGNOSTIC_SEVERITY_WARNING)
+			command_note(check->command, "warning: %s", answer.diagnostics[i].text);
 	for (struct table *table = check->next.at; table < end; table++) {
 		if (!table->harm.code || table->is_reported ||
 		    !is_among(table, ns, replicated))

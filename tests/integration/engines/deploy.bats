@@ -145,3 +145,23 @@ club_build() {
 	cell security forget --yes club/member:1
 	[ "$(cell call club GetMember '{"id": 1}' | jq -r '.email + .hobby')" = chess ]
 }
+
+@test "a deploy warns of milliseconds in a new cell_time" {
+	compile_setup
+	mesh_up 1
+	project_enter "$dir/shop" shop
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		struct [[sqlite::table]] visit { [[sqlite::key]] int64_t id; int64_t at; };
+		[[cell::handler(service = "shop")]] static int hello(struct cell_call *) { return 0; }
+	C
+	printf '[cell]\nexec = shop\n[uses]\nsqlite = app macro\n' >shop.cell
+	sqlite3 dev.db "CREATE TABLE visit (id INTEGER PRIMARY KEY, at INTEGER); INSERT INTO visit VALUES (1, ${EPOCHSECONDS}000)"
+	cell sqlite adopt shop dev.db
+	cellc --start $flags -o shop shop.c $main $libs
+	cell deploy . --wait 10ms
+	sed -i 's/int64_t at/cell_time at/' shop.c
+	cellc --start ${flags/-Werror/} -o shop shop.c $main $libs
+	run cell deploy . --plan
+	[[ $output == *"warning: 'at' of shop/visit"*milliseconds* ]]
+}
