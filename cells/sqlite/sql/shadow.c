@@ -100,6 +100,36 @@ static void table_put(struct strbuf *sql, const struct driver_view *view, size_t
 	strbuf_put(sql, ")");
 }
 
+/* Whether a COLLATE comes before the final ORDER BY. */
+static bool compares_collated(const struct sql_token *at)
+{
+	const struct sql_token *end = at;
+
+	while (end->kind != SQL_END && !sql_token_is(end, "ORDER"))
+		end = end->next;
+	while (at < end && !sql_token_is(at, "COLLATE"))
+		at++;
+	return at < end;
+}
+
+/*
+ * SQLite 3.40 makes an IN of `a = x COLLATE NOCASE OR a = y`. That lacks the collation, so an
+ * index misses rows. A false term between the two prevents it.
+ */
+static void statement_put(struct strbuf *sql, const struct sql_token *at)
+{
+	const bool is_collated = compares_collated(at);
+	const char *rest = at->start;
+
+	for (; is_collated && at->kind != SQL_END; at++) {
+		if (!sql_token_is(at, "OR"))
+			continue;
+		strbuf_put(sql, " %.*s 1 = 0 OR", (int)(at->end - rest), rest);
+		rest = at->end;
+	}
+	strbuf_put(sql, " %s", rest);
+}
+
 const char *shadow_tables(const char *text, struct driver_view *const *views, size_t n,
 			  struct cell_arena *arena)
 {
@@ -119,6 +149,6 @@ const char *shadow_tables(const char *text, struct driver_view *const *views, si
 		at += sql_token_is(at + 1, "RECURSIVE") ? 2 : 1;
 		strbuf_put(&sql, ",");
 	}
-	strbuf_put(&sql, " %s", at->start);
+	statement_put(&sql, at);
 	return strbuf_text(&sql);
 }

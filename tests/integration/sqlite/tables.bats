@@ -166,3 +166,10 @@ query() {
 		[[ $output == *OUT_OF_RANGE*"'number' is NaN or above"* ]]
 	done
 }
+
+@test "an index loses no row of an OR whose sides have different collations" {
+	build
+	./shop add Ada
+	run -0 query "SELECT 7700 + count(*) FROM account WHERE owner = 'ada' COLLATE NOCASE OR owner = 'bob'"
+	[ "$output" = "$(query 'SELECT 7701')" ]
+}
