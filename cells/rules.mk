@@ -10,7 +10,7 @@
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
 #   NAME_HEADERS  a header of each library. The cell is left out if a header or a package
 #                is missing; client/ is always built, so it may use neither
-#   NAME_DEBS    the Debian packages with those libraries; NAME_DEBS_12 replaces it on Debian 12
+#   NAME_DEBS    the Debian packages with those libraries; a,b|c means c if apt lacks a or b
 #   NAME_NEEDS   the name of its library in messages, if Debian lacks it. The first tier of
 #                tests and the packages then do without the cell, until it is installed
 #   NAME_DRIVER  yes: only `make NAME` installs its libraries, as for a driver of a server.

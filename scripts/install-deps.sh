@@ -40,6 +40,7 @@ Installs the missing Debian packages of a set, and says which:
   check-chain   test, and what `make check-chain` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Sets with the cell collab also run install-yffi.sh. Only "cells" fails without its Rust.
+Where releases have different packages, it asks apt which exist.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
   -l      only print the set, one a line
@@ -60,7 +61,24 @@ done
 shift $((OPTIND - 1))
 
 cd "$(dirname "$0")/../cells"
-release=$(sed -n 's/^\([0-9]*\)\..*/\1/p' /etc/debian_version 2>/dev/null) || true
+
+# exist A,B...: each of these packages is installed, or apt can install it
+exist() {
+	for package in $(echo "$1" | tr , ' '); do
+		LC_ALL=C apt-cache policy "$package" 2>/dev/null | grep -q 'Candidate: [0-9]' || return
+	done
+}
+
+# choose WORD...: the packages, one a line. Releases differ, so a word may be a choice:
+# "a,b|c" is a and b if both exist, and else c. "a|" is a if it exists.
+choose() {
+	for word in $(printf '%s\n' "$@" | sort -u); do
+		case $word in
+		*'|'*) if exist "${word%|*}"; then word=${word%|*}; else word=${word#*|}; fi ;;
+		esac
+		[ -z "$word" ] || echo "$word"
+	done | tr , '\n' | sort -u
+}
 
 # declared CELL KEY: the words of CELL_KEY in its rules.mk
 declared() {
@@ -72,13 +90,12 @@ libraries() {
 	for cell; do
 		[ -d "$cell" ] || { echo "install-deps: there is no folder cells/$cell" >&2; exit 2; }
 		[ -e "$cell/rules.mk" ] || continue
-		declared "$cell" "DEBS_$release" | grep . || declared "$cell" DEBS
+		declared "$cell" DEBS
 	done
 }
 
-# Debian 12 has llhttp only as sources.
-llhttp=libllhttp-dev
-[ "$release" != 12 ] || llhttp=node-llhttp
+# Debian 12 and Ubuntu 24.04 have llhttp only as sources.
+llhttp='libllhttp-dev|node-llhttp'
 
 core="pkgconf chrpath libev-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
 	libprotoc-dev libsodium-dev libjansson-dev libxxhash-dev libseccomp-dev liblmdb-dev
@@ -111,25 +128,15 @@ bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-de
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite libmongoc-dev python3-pymongo
 	nginx wrk nghttp2-client curl openssl'
 # Not every release has h2o. The bench says when it is missing.
-[ "$release" != 12 ] || bench="$bench h2o"
+bench="$bench h2o|"
 # Debian 12 lacks ONNX Runtime. There, the stories fetch it with micromamba.
-onnx=
-[ "$release" != 13 ] || onnx=libonnxruntime-dev
+onnx='libonnxruntime-dev|'
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {
 	! command -v "$1" >/dev/null || return 0
 	shift
 	printf ' %s' "$@"
-}
-
-rust() {
-	# Debian 12's plain rustc is too old for prost and tokio.
-	if [ "$release" = 12 ]; then
-		toolchain cargo cargo-web rustc-web rustfmt-web rust-web-clippy
-	else
-		toolchain cargo cargo rustc rustfmt rust-clippy
-	fi
 }
 
 # languages: the packages for clients/
@@ -140,7 +147,8 @@ languages() {
 	toolchain npm npm
 	toolchain javac default-jdk-headless
 	toolchain mvn maven
-	rust
+	# Debian 12's plain rustc is too old for prost and tokio.
+	toolchain cargo 'cargo-web,rustc-web,rustfmt-web,rust-web-clippy|cargo,rustc,rustfmt,rust-clippy'
 }
 
 yffi_options=-o
@@ -182,15 +190,15 @@ check-patroni) wanted="$everything $test patroni python3-etcd etcd-server etcd-c
 esac
 
 # shellcheck disable=SC2086 # the list is words
-wanted=$(printf '%s\n' $wanted | sort -u)
+chosen=$(choose $wanted)
 if $lists; then
-	echo "$wanted"
+	echo "$chosen"
 	exit 0
 fi
 
 # Debian lacks the library of the cell collab. The sets with cbindgen build it, last.
 finish() {
-	echo "$wanted" | grep -qx cbindgen || exit 0
+	echo "$chosen" | grep -qx cbindgen || exit 0
 	! $dry || yffi_options="$yffi_options -n"
 	# shellcheck disable=SC2086 # words
 	sh ../scripts/install-yffi.sh $yffi_options
@@ -199,19 +207,23 @@ finish() {
 
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
 	echo "install-deps: no apt-get here; please see to it that you have what Debian calls:" >&2
-	echo "$wanted" | fmt >&2
+	echo "$chosen" | fmt >&2
 	echo 'install-deps: "man man/cell-install.7" has the names for Fedora and Arch' >&2
 	finish
 fi
 
-# One query for all: a package that dpkg does not know is simply not in the answer.
-# shellcheck disable=SC2086 # the lists are words
-present=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' $wanted 2>/dev/null |
-	sed -n 's/^installed //p') || true
-missing=
-for package in $wanted; do
-	printf '%s\n' "$present" | grep -qx "$package" || missing="$missing $package"
-done
+# absent PACKAGE...: those that are not installed, each after a space
+absent() {
+	# One query for all: a package that dpkg does not know is simply not in the answer.
+	present=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null |
+		sed -n 's/^installed //p') || true
+	for package; do
+		printf '%s\n' "$present" | grep -qx "$package" || printf ' %s' "$package"
+	done
+}
+
+# shellcheck disable=SC2086 # the list is words
+missing=$(absent $chosen)
 [ -n "$missing" ] || finish
 if $dry; then
 	printf '%s\n' "$missing" | tr ' ' '\n' | sed 1d
@@ -240,8 +252,11 @@ run() {
 	}
 }
 
-echo "install-deps: installing$missing (a minute or two)"
+# A new machine has no package lists before this, so choose again.
 run apt-get update -q
+# shellcheck disable=SC2046,SC2086 # the lists are words
+missing=$(absent $(choose $wanted))
+echo "install-deps: installing$missing (a minute or two)"
 # shellcheck disable=SC2086 # the list is words
 run apt-get install -q -y --no-install-recommends $missing
 

@@ -2,8 +2,7 @@
 mail_LIBS := $(filter /%,$(shell $(CC) -print-file-name=libcurl-gnutls.so.4 2>/dev/null))
 mail_PKGS := $(if $(mail_LIBS),,libcurl)
 mail_HEADERS := curl/curl.h
-mail_DEBS := libcurl4-openssl-dev libcurl3t64-gnutls
-mail_DEBS_12 := libcurl4-gnutls-dev
+mail_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 mail_ARCHIVES := $(O)/lib/libcell-mail.a
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
 # mime.c only formats a date, by <time.h>.
