@@ -51,7 +51,7 @@ static int file_save(struct cell_call *call, const struct market_offer_list *lis
 	if (!bytes.at || bytes.len > FILE_MAX_BYTES)
 		return no_memory(cell_error_slot(call), "%zu offers", list->n_offers);
 	err = path_put(file_path(path), bytes.at, bytes.len, 0600,
-		       PUT_SYNC | PUT_ONLY_WRITER);
+		       PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
 	return err ? path_fail(cell_error_slot(call), err, "write", path) : 0;
 }
 

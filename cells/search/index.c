@@ -165,7 +165,7 @@ static int declaration_save(const struct layout *layout, struct cell_error *err)
 	char path[PATH_MAX];
 	int r = path_put(declared_path(path, &layout->declaration), layout->bytes.at,
 			 layout->bytes.len, 0600, PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER)
-			?: path_put(state_path(path, CELL_DEPLOYED_FILE), "", 0, 0644, 0);
+			?: path_put(state_path(path, CELL_DEPLOYED_FILE), "", 0, 0644, PUT_SYNC_NAME);
 
 	return r < 0 ? path_fail(err, r, "write", path) : 0;
 }

@@ -413,6 +413,7 @@ static int link_make(const struct launch *launch, const char *name, const char *
 	(void)unlink(rundir_path(&launch->rundir, fresh, "manifests/.%s.new", name));
 	if (symlink(target, fresh) < 0 || rename(fresh, path) < 0)
 		return cell_fail(err, -errno, "linking '%s': %s", path, strerror(errno));
+	(void)folder_flush_above(path);
 	return 0;
 }
 
@@ -542,6 +543,7 @@ int catalog_unload(struct launch *launch, struct kernel_cell *cell, const char *
 					 "(to keep it from running: cell disable %s)",
 					 cell->name, real, cell->name)
 			       : cell_fail(err, -errno, "%s: %s", path, strerror(errno));
+	(void)folder_flush_above(path);
 	if (cell->userdata)
 		known_forget(launch, cell, cell->userdata);
 	catalog_lookup(&launch->daemon, cell->name);

@@ -1,6 +1,7 @@
 #include "marks.h"
 
 #include <cell/internal/node.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -36,21 +37,28 @@ static int mark(const char *folder, const char *path)
 	if (fd < 0)
 		return errno == EEXIST ? 0 : -errno;
 	(void)close(fd);
-	return 0;
+	return folder_sync(folder, NULL);
+}
+
+static int unmark(const char *folder, const char *path)
+{
+	if (unlink(path) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	return folder_sync(folder, NULL);
 }
 
 int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabled,
 		 struct cell_error *err)
 {
 	char folder[PATH_SIZE], path[PATH_SIZE];
-	int r = 0;
+	int r;
 
 	(void)path_of(launch, "", folder);
 	(void)path_of(launch, cell->name, path);
 	if (is_disabled)
 		r = mark(folder, path);
-	else if (unlink(path) < 0 && errno != ENOENT)
-		r = -errno;
+	else
+		r = unmark(folder, path);
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", path, strerror(-r));
 	cell->is_disabled = is_disabled;

@@ -40,8 +40,11 @@ static void servers_store(struct launch *launch, const char *names)
 		return;
 	(void)snprintf(conf->servers, sizeof conf->servers, "%s", names);
 	(void)path_of(launch, path);
-	if (!*names || path_put(path, names, strlen(names), 0600, PUT_SYNC) < 0)
-		(void)unlink(path);
+	if (!*names || path_put(path, names, strlen(names), 0600, PUT_SYNC) < 0) {
+		if (unlink(path) < 0)
+			return;
+	}
+	(void)folder_flush_above(path);
 }
 
 /* What node.conf says now, so that a new line needs no reload. */

@@ -66,7 +66,7 @@ static int seed_read(uint8_t ret_seed[IDENTITY_KEY_SIZE], const char *path,
 static int seed_write(const char *path, const uint8_t seed[IDENTITY_KEY_SIZE],
 		      struct cell_error *err)
 {
-	int r = path_put(path, seed, IDENTITY_KEY_SIZE, 0600, PUT_SYNC | PUT_NEW);
+	int r = path_put(path, seed, IDENTITY_KEY_SIZE, 0600, PUT_SYNC | PUT_SYNC_NAME | PUT_NEW);
 
 	return r < 0 ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }

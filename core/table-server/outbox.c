@@ -172,7 +172,7 @@ static void boot_mark(void)
 	char path[PATH_MAX];
 
 	if (!is_marked && !path_exists(state_path(path, CELL_DEPLOYED_FILE)))
-		(void)path_put(path, "", 0, 0644, 0);
+		(void)path_put(path, "", 0, 0644, PUT_SYNC_NAME);
 	is_marked = true;
 }
 

@@ -273,7 +273,7 @@ static void boot_mark(const struct gossip *gossip, struct cell_call *call)
 					     gossip->context->dir);
 
 	if (path && !path_exists(path))
-		(void)path_put(path, "", 0, 0644, 0);
+		(void)path_put(path, "", 0, 0644, PUT_SYNC_NAME);
 }
 
 static int review(struct gossip *gossip, struct cell_call *call)

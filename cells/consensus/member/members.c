@@ -10,6 +10,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/path.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -53,6 +54,8 @@ int members_set_wanted(struct members *members, bool is_wanted, struct cell_erro
 		return cell_fail(err, -errno, "%s: %s", path, strerror(errno));
 	if (r >= 0 && is_wanted)
 		(void)close(r);
+	if (r >= 0)
+		(void)folder_flush_above(path);
 	members_check_wanted(members);
 	return 0;
 }

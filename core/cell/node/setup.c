@@ -250,6 +250,8 @@ static int conf_write(const char *path, const char *text, bool replaces, struct 
 {
 	int r = path_put(path, text, strlen(text), 0666, PUT_SYNC | (replaces ? 0 : PUT_NEW));
 
+	if (r == 0)
+		(void)folder_flush_above(path);
 	return r < 0 && r != -EEXIST ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }
 

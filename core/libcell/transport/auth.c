@@ -54,6 +54,8 @@ static int key_write(const char *path, const uint8_t key[static AUTH_KEY_SIZE])
 	if (fd < 0)
 		return -errno;
 	r = fd_write_all(fd, key, AUTH_KEY_SIZE);
+	if (r == 0 && fsync(fd) < 0)
+		r = -errno;
 	if (close(fd) < 0 && r == 0)
 		r = -errno;
 	return r;
@@ -84,12 +86,21 @@ static int key_create(const char *path, struct cell_error *err)
 	return 0;
 }
 
-int auth_key_ensure(uint8_t ret_key[static AUTH_KEY_SIZE], const char *path, struct cell_error *err)
+/* Earlier releases did not sync the key, so a power cut may have left an empty file. */
+static bool key_is_missing(const char *path)
 {
 	struct stat st;
+
+	if (lstat(path, &st) < 0)
+		return errno == ENOENT;
+	return S_ISREG(st.st_mode) && st.st_size == 0;
+}
+
+int auth_key_ensure(uint8_t ret_key[static AUTH_KEY_SIZE], const char *path, struct cell_error *err)
+{
 	int r;
 
-	if (lstat(path, &st) < 0 && errno == ENOENT) {
+	if (key_is_missing(path)) {
 		r = key_create(path, err);
 		if (r < 0)
 			return r;
