@@ -121,6 +121,8 @@ esac
 }
 PATH=$bin:$PATH
 export PATH
+# Each node has its state in its own run directory.
+unset CELL_STATEDIR
 
 if [ "${1:-}" = down ]; then
 	down

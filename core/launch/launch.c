@@ -367,6 +367,13 @@ static int start(struct launch *launch, const char *rundir, const char *statedir
 
 	if (r < 0)
 		return r;
+	r = rundir_lock_state(&launch->rundir, err);
+	if (r < 0 && resume_fd < 0)
+		return r;
+	/* An earlier release has let two nodes start. Ending now would kill our cells. */
+	if (r < 0)
+		cell_log(CELL_LOG_ERR, "resume", "state_shared", "reason=\"%s\"",
+			 QUOTED(err->text));
 	signals_start(launch);
 	orphans_adopt(launch);
 	meters_open(&daemon->meters, daemon->loop, spawn_on_exceeded);

@@ -3,6 +3,7 @@
 #include "../machine/writers.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <dirent.h>
 #include <errno.h>
@@ -14,6 +15,12 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* Not in the table of an upgrade, which earlier releases must be able to read. */
+#define STATE_LOCK_VARIABLE "CELL_STATE_LOCK_FD"
+/* A dying child of the last cellcore, or systemd-tmpfiles, may have the lock for a moment. */
+#define STATE_LOCK_TRIES    50
+#define STATE_LOCK_PAUSE_US 20000
 
 char *rundir_path(const struct rundir *rundir, char out[static RUNDIR_PATH_MAX],
 		  const char *format, ...)
@@ -147,16 +154,14 @@ int rundir_open(struct rundir *rundir, const char *path, const char *state, bool
 {
 	int r;
 
-	rundir->lock = rundir->kept[0] = rundir->kept[1] = -1;
+	rundir->lock = rundir->kept = rundir->state_lock = -1;
 	r = folder_ensure(path, 0700, rundir->path, err);
 	if (r == 0 && lock)
 		r = lock_take(rundir, err);
 	if (r == 0)
 		r = folder_ensure(state, 0700, rundir->state, err);
-	if (r == 0) {
-		rundir->kept[0] = folder_keep(rundir->path);
-		rundir->kept[1] = folder_keep(rundir->state);
-	}
+	if (r == 0 && strcmp(rundir->path, rundir->state) != 0)
+		rundir->kept = folder_keep(rundir->path);
 	/* Other users must be able to reach the sockets of the cells that serve them. */
 	if (r == 0)
 		r = subfolder_ensure(rundir, "cells", 0711, err);
@@ -165,6 +170,41 @@ int rundir_open(struct rundir *rundir, const char *path, const char *state, bool
 	if (r == 0)
 		r = subfolder_ensure(rundir, "log", 0700, err); /* not a cell */
 	return r;
+}
+
+void rundir_pass_state(const struct rundir *rundir, bool passes)
+{
+	char number[16];
+
+	(void)snprintf(number, sizeof number, "%d", rundir->state_lock);
+	if (passes && setenv(STATE_LOCK_VARIABLE, number, 1) == 0) {
+		(void)fcntl(rundir->state_lock, F_SETFD, 0);
+		return;
+	}
+	(void)unsetenv(STATE_LOCK_VARIABLE);
+	(void)fcntl(rundir->state_lock, F_SETFD, FD_CLOEXEC);
+}
+
+int rundir_lock_state(struct rundir *rundir, struct cell_error *err)
+{
+	int fd = (int)strtol(getenv(STATE_LOCK_VARIABLE) ?: "-1", NULL, 10);
+
+	if (fd < 0 || !is_same_file(fd, rundir->state))
+		fd = open(rundir->state, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return path_fail(err, -errno, "open", rundir->state);
+	rundir->state_lock = fd;
+	rundir_pass_state(rundir, false);
+	for (int i = 0; i < STATE_LOCK_TRIES; i++) {
+		/* Other errors mean that the file system cannot lock a folder. */
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+			return 0;
+		(void)usleep(STATE_LOCK_PAUSE_US);
+	}
+	return cell_fail(err, -EEXIST,
+			 "another node or a restore uses the state in '%s'; stop it, or "
+			 "choose another folder with --statedir",
+			 rundir->state);
 }
 
 void rundir_clear(const struct rundir *rundir)
@@ -188,10 +228,8 @@ void rundir_close(struct rundir *rundir, bool keep_socket)
 {
 	char path[RUNDIR_PATH_MAX];
 
-	for (size_t i = 0; i < 2; i++)
-		if (rundir->kept[i] >= 0)
-			(void)close(rundir->kept[i]);
-	rundir->kept[0] = rundir->kept[1] = -1;
+	fd_close(&rundir->kept);
+	fd_close(&rundir->state_lock);
 	if (rundir->lock < 0)
 		return;
 	rundir_clear(rundir);

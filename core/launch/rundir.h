@@ -12,7 +12,8 @@ struct rundir {
 	char path[RUNDIR_PATH_MAX];  /* absolute */
 	char state[RUNDIR_PATH_MAX]; /* the state directory, absolute */
 	int lock;                    /* the pid file, locked while we live; -1 */
-	int kept[2];                 /* both folders, locked against a clean-up of /tmp; -1 */
+	int kept;                    /* the run directory, locked against a clean-up of /tmp; -1 */
+	int state_lock;              /* the state directory, locked against other nodes, too; -1 */
 };
 
 /*
@@ -21,6 +22,12 @@ struct rundir {
  */
 int rundir_open(struct rundir *rundir, const char *path, const char *state, bool lock,
 		struct cell_error *err);
+
+/* Lock the state directory. Blocks for up to a second. -EEXIST if another process has it. */
+int rundir_lock_state(struct rundir *rundir, struct cell_error *err);
+
+/* Whether that lock stays held over an exec, for the next program's rundir_lock_state(). */
+void rundir_pass_state(const struct rundir *rundir, bool passes);
 
 /* Remove the sockets of cells that an earlier cellcore left. */
 void rundir_clear(const struct rundir *rundir);

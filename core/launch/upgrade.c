@@ -213,8 +213,10 @@ static int execute(struct launch *launch, const struct upgrade *upgrade,
 		(void)sigfillset(&all);
 		(void)sigprocmask(SIG_SETMASK, &all, &before);
 		fds_keep(&kept, true);
+		rundir_pass_state(&launch->rundir, true);
 		(void)execv(upgrade->path, argv);
 		r = -errno;
+		rundir_pass_state(&launch->rundir, false);
 		fds_keep(&kept, false);
 		(void)sigprocmask(SIG_SETMASK, &before, NULL);
 	} else {

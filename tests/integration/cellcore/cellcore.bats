@@ -585,7 +585,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 @test "a rundir of another user is not taken for ours" {
 	[ "$(id -u)" -eq 0 ] || skip "only root can give a folder away"
 	mkdir -p "$dir/project/rundir" "$dir/project/src"
-	CELL_RUNDIR=$dir/project/rundir cell -q up
+	CELL_RUNDIR=$dir/project/rundir cell -q up --statedir "$dir/project/state"
 	cd "$dir/project/src"
 	[ -n "$(env -u CELL_RUNDIR cell doctor | grep "$dir/project/rundir")" ]
 	chown 12345 "$dir/project/rundir"
