@@ -31,6 +31,7 @@ struct daemon_hooks {
 	bool (*is_upgrading)(void);                 /* as in struct kernel_end */
 	void (*on_stopping)(void);
 	void (*on_settled)(struct daemon *daemon); /* a turn is over */
+	const char *(*etc_folder)(struct daemon *daemon); /* for ETC_COPIES_VARIABLE */
 };
 
 /* A socket from systemd, for the cell NAME. "CELL.WORD" is for CELL, too. */

@@ -3,6 +3,7 @@
 #include "process.h"
 #include "step.h"
 
+#include "../machine/etc_files.h"
 #include "../machine/processes.h"
 
 #include <cell/internal/clock.h>
@@ -42,6 +43,7 @@
 
 /* All that the child needs. It is made before the fork, because the child cannot allocate. */
 struct child {
+	const char *etc; /* the folder with copies of /etc, or "" */
 	char **argv;
 	char **env;
 	int control[2]; /* ours, the child's */
@@ -147,7 +149,7 @@ static bool env_is_ours(const char *entry)
 	static const char *const names[] = {
 		"CELL_RUNDIR=",    "CELL_STATEDIR=", "CELL_CONTROL_FD=", "CELL_CHECKED_USER=",
 		"CELL_OVERRIDES=", "CELL_METERED=",  "NOTIFY_SOCKET=",   "WATCHDOG_",
-		"LISTEN_",         "CELL_SOCKETS="
+		"LISTEN_",         "CELL_SOCKETS=",  (ETC_COPIES_VARIABLE "=")
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -163,7 +165,7 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 
 	while (environ[n])
 		n++;
-	child->env = cell_arena_calloc(&daemon->arena, n + 8, sizeof *child->env);
+	child->env = cell_arena_calloc(&daemon->arena, n + 9, sizeof *child->env);
 	if (!child->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
@@ -180,8 +182,9 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 				   daemon->conf.overrides);
 	own[5] = cell_arena_printf(&daemon->arena, "CELL_METERED=%d",
 				   child->metered_bytes > 0);
-	own[6] = child->n_sockets ? child->socket_names.text : NULL;
-	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4] || !own[5] ||
+	own[6] = cell_arena_printf(&daemon->arena, ETC_COPIES_VARIABLE "=%s", child->etc);
+	own[7] = child->n_sockets ? child->socket_names.text : NULL;
+	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4] || !own[5] || !own[6] ||
 	    child->socket_names.failed)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	return 0;
@@ -197,6 +200,13 @@ static uint64_t metered_bytes(const struct daemon *daemon,
 	return manifest->memory_bytes;
 }
 
+static const char *etc_folder(struct daemon *daemon, const struct cell_manifest *manifest)
+{
+	if (!manifest || manifest->network != CELL_NETWORK_HOST)
+		return "";
+	return daemon->hooks->etc_folder(daemon);
+}
+
 static int child_prepare(struct daemon *daemon, const struct kernel_instance *instance,
 			  struct child *child, struct cell_error *err)
 {
@@ -205,6 +215,7 @@ static int child_prepare(struct daemon *daemon, const struct kernel_instance *in
 	*child = (struct child){ .control = { -1, -1 }, .log = { -1, -1 },
 				   .status = { -1, -1 }, .parent = getpid() };
 	child->metered_bytes = metered_bytes(daemon, kernel_instance_manifest(instance));
+	child->etc = etc_folder(daemon, kernel_instance_manifest(instance));
 	if (!kernel_instance_path(instance))
 		return cell_fail(err, -ENOENT, "its manifest is gone");
 	child_sockets(daemon, instance->cell->name, child);

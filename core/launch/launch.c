@@ -287,6 +287,12 @@ static void on_settled(struct daemon *daemon)
 		ev_break(daemon->loop, EVBREAK_ALL);
 }
 
+/* inotify does not report a mount over a file, so look again for each new cell. */
+static const char *etc_folder(struct daemon *daemon)
+{
+	return etc_copies_update(&launch_of(daemon)->etc);
+}
+
 static const struct daemon_hooks hooks = {
 	.lookup = catalog_lookup,
 	.orders = launch_orders,
@@ -294,6 +300,7 @@ static const struct daemon_hooks hooks = {
 	.is_upgrading = upgrade_is_unpacking,
 	.on_stopping = on_stopping,
 	.on_settled = on_settled,
+	.etc_folder = etc_folder,
 };
 
 void launch_init(struct launch *launch)
@@ -376,6 +383,7 @@ static int start(struct launch *launch, const char *rundir, const char *statedir
 			 QUOTED(err->text));
 	signals_start(launch);
 	orphans_adopt(launch);
+	etc_copies_open(&launch->etc, daemon->loop, &launch->rundir);
 	meters_open(&daemon->meters, daemon->loop, spawn_on_exceeded);
 	if (resume_fd >= 0)
 		return resume(launch, resume_fd, err);
@@ -399,6 +407,7 @@ static void launch_end(struct launch *launch)
 {
 	daemon_close(&launch->daemon);
 	orphans_end_all();
+	etc_copies_close(&launch->etc);
 	catalog_close(launch);
 	revisions_close(launch);
 	dialer_free_all(launch);

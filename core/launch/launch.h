@@ -5,6 +5,7 @@
 #pragma once
 
 #include "../cellcore/daemon.h"
+#include "etc.h"
 #include "rundir.h"
 
 #include <limits.h>
@@ -21,6 +22,7 @@ struct launch {
 	bool no_sandbox;                /* from the command line; overrides node.conf */
 
 	struct rundir rundir;
+	struct etc_copies etc;
 	bool listener_is_systemd; /* systemd made core.sock, and keeps it */
 	struct list activations;
 	struct activation *by_name; /* connect.sock */

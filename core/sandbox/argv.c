@@ -2,11 +2,13 @@
 
 #include <cell/internal/strbuf.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "../machine/etc_files.h"
 #include "language.h"
 
 /* Words of one vector: options are bounded by the manifest's lists, arguments by ARG_MAX. */
@@ -101,12 +103,27 @@ static void add_namespaces(struct words *words, const struct sandbox_plan *plan)
 	words_add(words, "--hostname", plan->manifest->name, NULL);
 }
 
+static void add_etc_files(struct words *words, const struct sandbox_plan *plan)
+{
+	if (!plan->etc) {
+		for (unsigned i = 0; i < ETC_FILES; i++)
+			words_add(words, "--ro-bind-try", etc_files[i], etc_files[i]);
+		return;
+	}
+	words_add(words, "--ro-bind", plan->etc, SANDBOX_ETC);
+	for (unsigned i = 0; i < ETC_FILES; i++) {
+		word_add(words, "--symlink");
+		word_add(words, cell_arena_printf(words->arena, ".." SANDBOX_ETC "/%s",
+						  etc_file_name(i)));
+		word_add(words, etc_files[i]);
+	}
+}
+
 static void add_system(struct words *words, const struct sandbox_plan *plan)
 {
 	static const char *const always[] = { "/etc/ld.so.cache", "/etc/localtime",
 					      "/etc/alternatives" };
-	static const char *const network[] = { "/etc/resolv.conf", "/etc/hosts",
-					       "/etc/host.conf",   "/etc/gai.conf",
+	static const char *const network[] = { "/etc/host.conf",   "/etc/gai.conf",
 					       "/etc/services",    "/etc/protocols",
 					       "/etc/ssl/certs",   "/etc/ssl/openssl.cnf",
 					       "/etc/pki/tls" };
@@ -128,9 +145,11 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 		file_add(words, plan->group_fd, "0444", "/etc/group");
 	if (plan->nsswitch_fd >= 0)
 		file_add(words, plan->nsswitch_fd, "0444", "/etc/nsswitch.conf");
-	if (plan->manifest->network == CELL_NETWORK_HOST)
-		for (size_t i = 0; i < sizeof network / sizeof network[0]; i++)
-			words_add(words, "--ro-bind-try", network[i], network[i]);
+	if (plan->manifest->network != CELL_NETWORK_HOST)
+		return;
+	for (size_t i = 0; i < sizeof network / sizeof network[0]; i++)
+		words_add(words, "--ro-bind-try", network[i], network[i]);
+	add_etc_files(words, plan);
 }
 
 static void add_private(struct words *words, const struct sandbox_plan *plan)
@@ -208,8 +227,12 @@ static void add_own(struct words *words, const struct sandbox_plan *plan, const 
 		start = SANDBOX_APP;
 		words_add(words, "--dir", start, NULL);
 	}
-	for (size_t i = 0; i < plan->n_mounts; i++)
-		words_add(words, "--ro-bind", plan->mounts[i].source, plan->mounts[i].path);
+	for (size_t i = 0; i < plan->n_mounts; i++) {
+		const struct sandbox_mount *mount = &plan->mounts[i];
+
+		if (!plan->etc || !strings_have(etc_files, ETC_FILES, mount->path))
+			words_add(words, "--ro-bind", mount->source, mount->path);
+	}
 	if (plan->program)
 		words_add(words, "--ro-bind", plan->program, inside);
 	else

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../machine/etc_files.h"
 #include "user.h"
 
 /*
@@ -27,6 +28,7 @@
 #define STAGE         "/sys"
 #define STAGE_PROGRAM STAGE "/program"
 #define STAGE_STATE   STAGE "/state"
+#define STAGE_ETC     STAGE "/etc"
 
 static int program_open(struct files *files, const char *program, struct cell_error *err)
 {
@@ -112,9 +114,12 @@ static int links_find(struct files *files, struct cell_arena *arena, struct cell
 int files_open(struct files *files, const struct cell_manifest *manifest, const char *program,
 	       const char *state, struct cell_arena *arena, struct cell_error *err)
 {
+	const char *etc = getenv(ETC_COPIES_VARIABLE);
 	int r;
 
 	*files = (struct files){ .program_fd = -1, .state_fd = -1, .libraries_fd = -1 };
+	if (etc && *etc && manifest->network == CELL_NETWORK_HOST)
+		files->etc = etc;
 	if (!program && cell_manifest_is_hosted(manifest))
 		r = host_open(files, arena, err);
 	else
@@ -270,10 +275,24 @@ static int stage_library(struct sandbox_library *library, int opened, const stru
 	return 0;
 }
 
+/* OPENED is the result of stage_open(). */
+static void stage_etc(struct files *files, int opened)
+{
+	cell_cleanup(fd_close) int fd = open(files->etc, O_PATH | O_CLOEXEC);
+	const int r = opened ?: stage(fd, files->etc, STAGE_ETC);
+
+	if (r < 0)
+		cell_log(CELL_LOG_WARN, "sandbox", "etc_not_followed",
+			 "reason=\"%s\" advice=\"restart the cell after /etc/resolv.conf or "
+			 "/etc/hosts is replaced\"",
+			 strerror(-r));
+	files->etc = r < 0 ? NULL : STAGE_ETC;
+}
+
 int files_stage(struct files *files, const struct user *user, struct cell_arena *arena,
 		struct cell_error *err)
 {
-	bool has_program, has_state, has_own = true, has_libraries = true;
+	bool has_program, has_state, has_etc, has_own = true, has_libraries = true;
 	struct stat st;
 	int r;
 
@@ -281,13 +300,16 @@ int files_stage(struct files *files, const struct user *user, struct cell_arena 
 		return 0;
 	has_program = user_reaches(user, files->program, R_OK | X_OK);
 	has_state = !files->state || user_reaches(user, files->state, W_OK | X_OK);
+	has_etc = !files->etc || user_reaches(user, files->etc, X_OK);
 	for (size_t i = 0; i < files->mounts.n; i++)
 		has_own &= !needs_stage(files, i, user);
 	for (size_t i = 0; i < files->libraries.n; i++)
 		has_libraries &= user_reaches(user, files->libraries.at[i].source, R_OK);
-	if (has_program && has_state && has_own && has_libraries)
+	if (has_program && has_state && has_etc && has_own && has_libraries)
 		return 0;
 	r = stage_open();
+	if (!has_etc)
+		stage_etc(files, r);
 	for (size_t i = 0; i < files->libraries.n; i++) {
 		int staged = stage_library(&files->libraries.at[i], r, user, arena, err);
 

@@ -18,6 +18,7 @@ struct files {
 	const char *state; /* NULL: none */
 	const char *state_path; /* the same with links resolved, wherever it is staged */
 	int state_fd;
+	const char *etc; /* as in struct sandbox_plan */
 	struct mounts mounts;
 	struct libraries libraries;
 	int libraries_fd; /* of their folder, after files_enter(); -1: none */

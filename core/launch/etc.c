@@ -1,0 +1,158 @@
+#include "etc.h"
+
+#include "../machine/etc_files.h"
+
+#include <cell/cell.h>
+#include <cell/internal/path.h>
+#include <cell/log.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+#define POLL_S    2
+#define LINKS_MAX 8
+/* A hosts file that blocks advertising has a few MiB. */
+#define FILE_MAX_BYTES ((size_t)64 << 20)
+
+#define FOLDER_EVENTS (IN_CREATE | IN_DELETE | IN_MOVE)
+#define FILE_EVENTS   (IN_MODIFY | IN_ATTRIB)
+
+/* ---- watching: false means that a change could go unnoticed ---- */
+
+static bool watch_add(int fd, const char *path, uint32_t events)
+{
+	return inotify_add_watch(fd, path, events) >= 0 || errno == ENOENT;
+}
+
+/* From the top down, so that the parent reports a folder that is still missing. */
+static bool folders_watch(int fd, char *path)
+{
+	bool is_watched = true;
+
+	for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		is_watched &= watch_add(fd, path, FOLDER_EVENTS);
+		*slash = '/';
+	}
+	return is_watched;
+}
+
+/* FILE may be a chain of links, and each of them may be replaced. */
+static bool file_watch(int fd, const char *file)
+{
+	char path[PATH_MAX], target[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s", file);
+	for (int i = 0; i < LINKS_MAX && folders_watch(fd, path); i++) {
+		const ssize_t len = readlink(path, target, sizeof target);
+		char *at;
+
+		if (len <= 0)
+			return watch_add(fd, path, FILE_EVENTS);
+		at = target[0] == '/' ? path : strrchr(path, '/') + 1;
+		if (len >= path + sizeof path - at)
+			return false;
+		memcpy(at, target, (size_t)len);
+		at[len] = '\0';
+	}
+	return false;
+}
+
+/* ---- copying ---- */
+
+static int file_copy(const char *from, const char *to)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	char *bytes, *old;
+	size_t len, old_len;
+	int r = path_read(from, FILE_MAX_BYTES, &arena, &bytes, &len, NULL);
+
+	/* libc, too, takes these as no file. A link to /dev/null gives -EINVAL. */
+	if (r == -ENOENT || r == -EACCES || r == -EINVAL)
+		return path_remove(to, NULL);
+	if (r < 0)
+		return r;
+	if (path_read(to, len, &arena, &old, &old_len, NULL) == 0 && old_len == len &&
+	    memcmp(old, bytes, len) == 0)
+		return 0;
+	return path_put(to, bytes, len, 0644, PUT_EXACT_MODE | PUT_ONLY_WRITER);
+}
+
+static int files_copy(const char *folder)
+{
+	char path[RUNDIR_PATH_MAX + RUNDIR_NAME_MAX];
+	int r = 0;
+
+	/* Cells may run as another user, whatever our umask is. */
+	if (mkdir(folder, 0755) == 0 && chmod(folder, 0755) < 0)
+		return -errno;
+	for (unsigned i = 0; r == 0 && i < ETC_FILES; i++) {
+		(void)snprintf(path, sizeof path, "%s/%s", folder, etc_file_name(i));
+		r = file_copy(etc_files[i], path);
+	}
+	return r;
+}
+
+const char *etc_copies_update(struct etc_copies *copies)
+{
+	bool is_watched = true;
+	int r;
+
+	if (!copies->loop)
+		return "";
+	for (unsigned i = 0; i < ETC_FILES; i++)
+		is_watched &= file_watch(copies->changes.fd, etc_files[i]);
+	r = files_copy(copies->folder);
+	if (r < 0 && !copies->is_stale)
+		cell_log(CELL_LOG_ERR, "daemon", "etc_not_copied", "to=\"%s\" reason=\"%s\"",
+			 copies->folder, strerror(-r));
+	copies->is_stale = r < 0;
+	if (is_watched && !copies->is_stale)
+		ev_timer_stop(copies->loop, &copies->poll);
+	else
+		ev_timer_again(copies->loop, &copies->poll);
+	return copies->is_stale ? "" : copies->folder;
+}
+
+static void on_change(struct ev_loop *, ev_io *io, int)
+{
+	char events[4096];
+
+	if (read(io->fd, events, sizeof events) > 0)
+		(void)etc_copies_update(io->data);
+}
+
+static void on_poll(struct ev_loop *, ev_timer *timer, int)
+{
+	(void)etc_copies_update(timer->data);
+}
+
+void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
+		     const struct rundir *rundir)
+{
+	const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+
+	copies->loop = loop;
+	(void)rundir_path(rundir, copies->folder, "etc-copies");
+	ev_io_init(&copies->changes, on_change, fd, EV_READ);
+	ev_timer_init(&copies->poll, on_poll, 0, POLL_S);
+	copies->changes.data = copies->poll.data = copies;
+	if (fd >= 0)
+		ev_io_start(loop, &copies->changes);
+	(void)etc_copies_update(copies);
+}
+
+void etc_copies_close(struct etc_copies *copies)
+{
+	if (!copies->loop)
+		return;
+	ev_timer_stop(copies->loop, &copies->poll);
+	ev_io_stop(copies->loop, &copies->changes);
+	if (copies->changes.fd >= 0)
+		(void)close(copies->changes.fd);
+	(void)path_remove(copies->folder, NULL);
+	copies->loop = NULL;
+}

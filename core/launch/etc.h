@@ -1,0 +1,23 @@
+/* Keeps the copies of machine/etc_files.h current. */
+#pragma once
+
+#include "rundir.h"
+
+#include <ev.h>
+
+/* A zeroed one is closed. */
+struct etc_copies {
+	struct ev_loop *loop;
+	char folder[RUNDIR_PATH_MAX];
+	ev_io changes; /* of inotify; its fd is -1 if the user has no instance left */
+	ev_timer poll; /* runs only while a watch or a copy fails */
+	bool is_stale;
+};
+
+void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
+		     const struct rundir *rundir);
+
+/* Copy what has changed. Returns the folder, or "" if it is not current. Logs a failure. */
+const char *etc_copies_update(struct etc_copies *copies);
+
+void etc_copies_close(struct etc_copies *copies);

@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# A running cell sees changes in /etc. The node has a mount namespace with an /etc of its own.
+# shellcheck disable=SC2154 # the helpers set $dir
+
+load "$CELL_TOP/tests/lib/node"
+
+setup() {
+	unshare --mount true 2>/dev/null || skip "no mount namespaces: for root only"
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir -p etc/ssl/certs
+	cp /etc/{passwd,group,ld.so.cache} etc
+	echo first | tee etc/{hosts,resolv.conf,ssl/certs/ca-certificates.crt} >/dev/null
+	printf '#!/bin/sh\nmount --bind %s /etc && exec "$@"\n' "$PWD/etc" >apart
+	NODE_IN="unshare --mount sh $PWD/apart" node_start
+	mkdir "$dir/reader"
+	printf '[cell]\nexec = %s\n[sandbox]\nnetwork = host\nread-only = /etc/hosts\n' \
+		"$CELL_BUILD/cells/greeter/greeter" >"$dir/reader/reader.cell"
+	cell -q run "$dir/reader"
+	pid=$(node_pids reader)
+}
+
+teardown() { [ -z "${dir:-}" ] || node_stop; }
+
+# inside COMMAND...: run it with the cell's files and user
+inside() { nsenter -t "$pid" --mount --root --setuid "$(stat -c %u "/proc/$pid")" "$@"; }
+sees() { until_so 20 prints "$2" inside cat "/etc/$1"; }
+
+replace() {
+	echo "$2" >"$1.new"
+	mv "$1.new" "$1"
+}
+
+@test "files that are replaced, or written in place" {
+	for file in hosts resolv.conf ssl/certs/ca-certificates.crt; do
+		sees $file first
+		replace etc/$file second
+		sees $file second
+		echo third >etc/$file
+		sees $file third
+	done
+	cell -q upgrade
+	replace etc/hosts '127.0.0.9 moved.test'
+	until_so 20 inside getent -s files hosts moved.test
+}
+
+@test "links, and a target whose folder comes later" {
+	ln -s "$PWD/run/resolve/stub.conf" etc/middle
+	ln -sf middle etc/resolv.conf
+	until_so 20 inside test ! -e /etc/resolv.conf
+	mkdir -p run/resolve
+	for text in second third; do
+		replace run/resolve/stub.conf $text
+		sees resolv.conf $text
+	done
+}
