@@ -13,6 +13,7 @@
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/steer_marks.h>
+#include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <cell/internal/trail.h>
 #include <google/api/http.cell.h>
@@ -413,6 +414,30 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 		     : 0;
 }
 
+/* Applications could have these paths before auth did. Its logins work without them. */
+static bool is_optional(const struct route *route)
+{
+	return route->is_of_auth && (strcmp(route->path, "/auth/remove") == 0 ||
+				     starts_with(route->path, "/auth/links/") ||
+				     starts_with(route->path, "/auth/pages/"));
+}
+
+/* Whether an application has auth's ROUTE. One with a host comes first anyway. */
+static bool is_overridden(const struct reader *reader, const struct route *route)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct route *other = NULL;
+	struct route_node *root = NULL;
+
+	for (size_t i = 0; i < reader->n_routes; i++) {
+		const struct route *it = &reader->routes[i];
+
+		if (it->kind != ROUTE_RESOLVER && !it->is_of_auth && !it->cell->site->n_hosts)
+			(void)tree_add(&root, &arena, it, &other);
+	}
+	return tree_add(&root, &arena, route, &other) == 0 && other;
+}
+
 static int table_fill(struct route_table *table, struct cell_error *err)
 {
 	struct reader reader = { .arena = &table->arena, .err = err };
@@ -434,6 +459,8 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 		r = handlers_compare(table, err);
 	table->routes = reader.routes;
 	for (size_t i = 0; r == 0 && i < reader.n_routes; i++) {
+		if (is_optional(&reader.routes[i]) && is_overridden(&reader, &reader.routes[i]))
+			continue;
 		table->routes[table->n_routes] = reader.routes[i];
 		r = route_enter(table, err);
 	}
