@@ -32,6 +32,8 @@ struct door {
 				   */
 	struct list readers;      /* of feed.c */
 	size_t graphql_bytes;     /* held by all operations: see calls_charge() */
+	struct cell_error graphql_fault; /* the last reply that did not fit its parents */
+	uint64_t graphql_fault_until_ms; /* health shows it until then */
 	struct copies copies;
 	struct blobs blobs;
 	struct passes passes;

@@ -7,6 +7,7 @@
 #include <cell/internal/http/server.h>
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/health.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/state.h>
@@ -21,9 +22,14 @@ static void health_check(struct cell_call *call, void *userdata)
 		r = sites_check(&door->sites, &err) ?: http_server_check(door->server, &err);
 	if (r == 0 && !door->refused.code)
 		r = graphs_check(door->table, &err);
-	cell_set_health(call, r                    ? err.text
-			      : door->refused.code ? door->refused.text
-						   : passes_trouble(&door->passes));
+	if (r < 0)
+		cell_set_health(call, err.text);
+	else if (door->refused.code)
+		cell_set_health(call, door->refused.text);
+	else if (clock_ms(CLOCK_MONOTONIC) < door->graphql_fault_until_ms)
+		cell_set_health(call, door->graphql_fault.text);
+	else
+		cell_set_health(call, passes_trouble(&door->passes));
 }
 
 int main(void)

@@ -13,6 +13,7 @@
 #include <cell/defaults.h>
 #include <cell/hook.h>
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/log.h>
 #include <strings.h>
@@ -23,6 +24,8 @@
 /* For all operations. Small ones always run, since the server bounds their number. */
 #define HELD_MAX_BYTES (256 * 1024 * 1024)
 #define SMALL_BYTES    (64 * 1024)
+
+#define FAULT_SHOWN_MS 60000
 
 bool calls_charge(struct calls *calls, size_t bytes)
 {
@@ -228,6 +231,15 @@ static void level_run(struct level *level, struct cell_call *call)
 		(void)cell_branch_join(call, branches[i]);
 }
 
+/* The resolver's cell has seen a call that went well, so only we can tell. */
+static void fault_report(struct door *door, const char *fault)
+{
+	cell_log(CELL_LOG_WARN, "graphql", "reply_refused", "reason=\"%s\"", fault);
+	(void)cell_fail(&door->graphql_fault, CELL_INTERNAL,
+			"%s; it must return one item for each parent", fault);
+	door->graphql_fault_until_ms = clock_ms(CLOCK_MONOTONIC) + FAULT_SHOWN_MS;
+}
+
 int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
 	      struct cell_bytes *ret_json)
 {
@@ -239,8 +251,7 @@ int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
 	while ((level.n = gql_run_next(run, &level.wanted)))
 		level_run(&level, call);
 	if (gql_run_fault(run))
-		cell_log(CELL_LOG_WARN, "graphql", "reply_refused", "reason=\"%s\"",
-			 gql_run_fault(run));
+		fault_report(calls->door, gql_run_fault(run));
 	if (gql_run_response(run, ret_json) < 0)
 		return -ENOMEM;
 	/* Sending makes a copy, and may wait for the client. */

@@ -102,9 +102,11 @@ status_only=(-o /dev/null -w '%{http_code}')
 	until_so 30 grep -rq 'call_failed.*Broken.*hidden' "$CELL_RUNDIR/log"
 }
 
-@test "a list of the wrong length is logged" {
+@test "a list of the wrong length is logged, and fails health" {
 	[ "$(ask '{ user(id: "999999") { orders { id } } }' "${as[@]}" | codes)" = INTERNAL ]
 	until_so 30 grep -rq 'reply_refused.*User.orders got a list of 1' "$CELL_RUNDIR/log"
+	run ! cell health http
+	[[ $output == *'User.orders got a list of 1'* ]]
 }
 
 @test "a resolver gets headers, the address and its own key, but no credential" {
