@@ -24,6 +24,23 @@ static void expose(void *rt, const char *method)
 	expose_on(rt, CELL_CHANNEL_APP, method);
 }
 
+static void on_routed_field(void *err, const char *method)
+{
+	(void)cell_fail(err, CELL_INVALID_ARGUMENT,
+			"%s: no client may supply a field's parent; put routes and rpc on "
+			"other methods, and not on the service",
+			method);
+}
+
+/* A door from before GraphQL would serve such a route, so we cannot leave this to the door. */
+static int fields_check(struct cell_call *call, const struct ops_schema_report *report)
+{
+	struct cell_error err = { 0 };
+
+	http_marks_routed_fields(report, on_routed_field, &err);
+	return err.code ? cell_refuse(call, err.code, "%s", err.text) : 0;
+}
+
 int server_expose(struct runtime *rt, struct cell_call *call, bool *ret_has_routes)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -32,6 +49,8 @@ int server_expose(struct runtime *rt, struct cell_call *call, bool *ret_has_rout
 	bool has_folders = false, has_routes;
 	int r = ops_handlers.schema(call, rt, &report);
 
+	if (r == 0)
+		r = fields_check(call, &report);
 	if (r < 0)
 		return r;
 	has_routes = http_marks_scan(&report, expose, rt, &n_private);

@@ -18,6 +18,7 @@ struct scan {
 	void *userdata;
 	size_t n, n_private;
 	void (*on_folder)(void *, const char *, size_t);
+	void (*on_routed_field)(void *, const char *);
 };
 
 static bool has(struct descriptor_marks marks, uint32_t mark)
@@ -25,11 +26,16 @@ static bool has(struct descriptor_marks marks, uint32_t mark)
 	return descriptor_mark(marks, mark).field != 0;
 }
 
-static bool is_marked(struct descriptor_marks marks)
+static bool is_routed(struct descriptor_marks method, struct descriptor_marks service)
+{
+	return has(method, MARK_ROUTE) || has(method, MARK_RPC) ||
+	       (has(method, MARK_GOOGLE) && has(service, MARK_SERVICE_ROUTES));
+}
+
+static bool is_resolver(struct descriptor_marks marks)
 {
 	for (struct part mark; descriptor_next_mark(&marks, 0, &mark);)
-		if (mark.field == MARK_ROUTE || mark.field == MARK_RPC ||
-		    (mark.field >= MARK_QUERY && mark.field <= MARK_FIELD))
+		if (mark.field >= MARK_QUERY && mark.field <= MARK_FIELD)
 			return true;
 	return false;
 }
@@ -66,11 +72,11 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 	descriptor_walk(method, service, DESCRIPTOR_SERVICE_METHOD) {
 		const struct descriptor_marks options =
 			descriptor_marks(method, DESCRIPTOR_METHOD_OPTIONS);
+		const bool has_route = is_whole || is_routed(options, own);
 
 		if (deliverer_of(options))
 			continue;
-		if (!is_whole && !is_marked(options) &&
-		    !(has(options, MARK_GOOGLE) && has(own, MARK_SERVICE_ROUTES))) {
+		if (!has_route && !is_resolver(options)) {
 			scan->n_private += has(options, MARK_GOOGLE);
 			continue;
 		}
@@ -79,6 +85,8 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 		scan->n++;
 		if (scan->fn)
 			scan->fn(scan->userdata, name);
+		if (scan->on_routed_field && has_route && has(options, MARK_FIELD))
+			scan->on_routed_field(scan->userdata, name);
 	}
 }
 
@@ -102,6 +110,12 @@ size_t http_marks_scan(const struct ops_schema_report *report,
 	scan_all(&scan);
 	*ret_n_private = scan.n_private;
 	return scan.n;
+}
+
+void http_marks_routed_fields(const struct ops_schema_report *report,
+			      void (*fn)(void *userdata, const char *method), void *userdata)
+{
+	scan_all(&(struct scan){ report, .userdata = userdata, .on_routed_field = fn });
 }
 
 void http_marks_folders(const struct ops_schema_report *report,

@@ -116,6 +116,11 @@ setup() {
 	make snake_cell.py
 	run ! cell run .
 	[[ $output == *"Echo: no client may supply a field's parent"* ]]
+	# A door from before GraphQL would not refuse it, so the cell needs no door for that.
+	cell -q disable http
+	run ! cell run .
+	cell -q enable http
+	[[ $output == *"Echo: no client may supply a field's parent"* ]]
 	mv good snake.proto
 
 	sed -i 's/graphql.query/graphql.subscription/' snake.proto

@@ -39,6 +39,10 @@ size_t http_marks_scan(const struct ops_schema_report *report,
 		       void (*fn)(void *userdata, const char *method), void *userdata,
 		       size_t *ret_n_private);
 
+/* Call FN with the full name of each field resolver that also has a route or rpc. Pure. */
+void http_marks_routed_fields(const struct ops_schema_report *report,
+			      void (*fn)(void *userdata, const char *method), void *userdata);
+
 /* Call FN with the `dir` of each marked folder, which has no NUL. Pure. */
 void http_marks_folders(const struct ops_schema_report *report,
 			void (*fn)(void *userdata, const char *dir, size_t len),
