@@ -8,6 +8,7 @@
 #include "checks.h"
 #include "events.h"
 #include "local.h"
+#include "majority.h"
 #include "metrics.h"
 #include "nucleus.h"
 #include "peers.h"
@@ -50,6 +51,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 		err = witness_serve(call, &nucleus->agent);
 	if (!err)
 		err = steering_start(nucleus, call);
+	if (!err)
+		err = majority_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);

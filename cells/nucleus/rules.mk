@@ -1,6 +1,6 @@
-nucleus_PROTOS := deploy witness
+nucleus_PROTOS := deploy majority witness
 # The places where the loop, the clock and other cells are.
-nucleus_IMPURE := local peers distances cluster server singleton foreign
+nucleus_IMPURE := local peers distances cluster server singleton foreign majority
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
 nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 960

@@ -6,9 +6,12 @@
 #include "../shard/fan.h"
 #include "../shard/home_backups.h"
 #include "../shard/homes.h"
+#include "../storage/catalog.h"
+#include "../storage/reader.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <locator.cell.h>
 #include <replica.cell.h>
 
@@ -188,9 +191,43 @@ static int forget_home(struct cell_call *call, void *self, const struct locator_
 		       ?: change_finish(call, self, out);
 }
 
+static int stores_add(struct cell_call *call, struct database *db, struct locator_stores *out)
+{
+	const struct catalog_table *const *tables;
+	const struct view *view;
+	size_t n;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	tables = catalog_tables(view->catalog, &n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const enum table_mode mode = table_mode_of(tables[i]->schema->told);
+
+		if ((mode == TABLE_RAFT || mode == TABLE_SHARDED) &&
+		    !strings_have(out->names, out->n_names, tables[i]->store))
+			r = text_append(call, &out->n_names, &out->names, tables[i]->store);
+	}
+	return r;
+}
+
+static int list_stores(struct cell_call *call, void *self,
+		       const struct locator_stores_request *, struct locator_stores *out)
+{
+	struct celldb *celldb = self;
+	struct database *db;
+
+	/* A copy that cannot be read must not hide the others. */
+	list_walk(db, &celldb->context.databases, struct database, link)
+		if (!db->is_retired && stores_add(call, db, out) == -ENOMEM)
+			return -ENOMEM;
+	return 0;
+}
+
 const struct locator_handlers celldb_locator_handlers = {
 	.locate = locate,
 	.list_homes = list_homes,
 	.note_backup = note_backup,
 	.forget_home = forget_home,
+	.list_stores = list_stores,
 };

@@ -29,20 +29,31 @@ static void drained_ask(struct door *door, struct cell_call *call)
 		ready->is_drained = copies.drained;
 }
 
+/* Why this node should get no requests; or NULL. */
+static const char *refusal(const struct readiness *ready, uint64_t now_ms)
+{
+	if (ready->is_drained)
+		return "drained\n";
+	if (now_ms < ready->leaves_until_ms)
+		return "stopping\n";
+	return ready->contact.is_lost ? "no majority\n" : NULL;
+}
+
 void ready_serve(struct cell_call *call, struct exchange *exchange, struct door *door)
 {
 	struct readiness *ready = &door->ready;
 	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
-	const char *text = "ready\n";
+	const char *text;
 
 	probes_note(&ready->probes, exchange->client, now_ms);
+	contact_watch(door, call);
 	drained_ask(door, call);
-	if (ready->is_drained || now_ms < ready->leaves_until_ms) {
-		text = ready->is_drained ? "drained\n" : "stopping\n";
-		if (!ready->turned_ms)
-			ready->turned_ms = now_ms;
-	} else {
+	text = refusal(ready, now_ms);
+	if (!text) {
+		text = "ready\n";
 		ready->turned_ms = 0;
+	} else if (!ready->turned_ms) {
+		ready->turned_ms = now_ms;
 	}
 	exchange_add_header(exchange, "cache-control", "no-store");
 	(void)exchange_reply(call, exchange, ready->turned_ms ? 503 : 200, "text/plain", text,

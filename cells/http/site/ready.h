@@ -1,6 +1,7 @@
 /* Tells load balancers whether to send requests to this node. */
 #pragma once
 
+#include "contact.h"
 #include "http.cell.h"
 #include "probes.h"
 
@@ -10,6 +11,7 @@ struct exchange;
 /* A zeroed one is ready for use. The times are monotonic. */
 struct readiness {
 	struct probes probes;
+	struct contact contact;
 	bool is_drained;          /* the node is, as the resolver has said */
 	uint64_t asked_ms;        /* when we last asked it */
 	uint64_t leaves_until_ms; /* `cell down` is at work until then, if it goes on */

@@ -1,0 +1,88 @@
+#include "contact.h"
+
+#include "../door.h"
+#include "majority.cell.h"
+
+#include <cell/extend.h>
+#include <cell/internal/clock.h>
+#include <cell/log.h>
+
+#define PAUSE_MS 1000
+/* The answer waits for an election. */
+#define ASK_MS 70000
+/* consensus takes about two more seconds to notice the loss. */
+#define PATIENCE_MS 8000
+/* Longer than a balancer's interval. Without a balancer, the door rests. */
+#define WATCH_MS 330000
+
+static int resolver_ask(const struct door *door, struct cell_call *call,
+			struct majority_answer *ret_answer)
+{
+	struct route_table *table = door->table;
+	struct majority_question question = { 0 };
+	const char **cells = NULL;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < table->n_cells; i++)
+		err = cell_append(call, question.n_cells, cells, table->cells[i].ref.cell);
+	if (err)
+		return err;
+	question.cells = cells;
+	table->n_refs++;
+	err = majority_check(cell_within_ms(cell_to(call, door->resolver, 0), ASK_MS),
+			     &question, ret_answer);
+	route_table_unref(table);
+	return err;
+}
+
+static void contact_note(struct contact *contact, const struct majority_answer *answer,
+			 uint64_t now_ms)
+{
+	if (!answer->is_lacking) {
+		if (contact->is_lost)
+			cell_log(CELL_LOG_INFO, "ready", "majority_back", NULL);
+		contact->is_lost = false;
+		contact->lacking_since_ms = 0;
+	} else if (!contact->lacking_since_ms) {
+		contact->lacking_since_ms = now_ms;
+	} else if (!contact->is_lost && now_ms - contact->lacking_since_ms >= PATIENCE_MS) {
+		cell_log(CELL_LOG_WARN, "ready", "no_majority", "needed_by=%s",
+			 answer->needed_by);
+		contact->is_lost = true;
+	}
+}
+
+static void watch_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct door *door = userdata;
+	struct contact *contact = &door->ready.contact;
+
+	cell_idle_begin(call);
+	do {
+		struct majority_answer answer = { 0 };
+		const int err = resolver_ask(door, call, &answer);
+
+		/* Without an answer, the last one holds. An older resolver has none to give.
+		 */
+		if (!err || err == CELL_UNIMPLEMENTED)
+			contact_note(contact, &answer, clock_ms(CLOCK_MONOTONIC));
+		cell_rewind(call, mark);
+	} while (!cell_sleep_ms(call, PAUSE_MS) &&
+		 (contact->lacking_since_ms ||
+		  clock_ms(CLOCK_MONOTONIC) < contact->watched_until_ms));
+	cell_idle_end(call);
+	contact->watched_until_ms = 0;
+}
+
+void contact_watch(struct door *door, struct cell_call *call)
+{
+	struct contact *contact = &door->ready.contact;
+	const bool has_task = contact->watched_until_ms != 0;
+
+	if (!*door->resolver)
+		return;
+	contact->watched_until_ms = clock_ms(CLOCK_MONOTONIC) + WATCH_MS;
+	if (!has_task && cell_spawn_task(call, watch_task, door) < 0)
+		contact->watched_until_ms = 0;
+}

@@ -1,0 +1,174 @@
+#include "majority.h"
+
+#include "agent/holding.h"
+#include "agent/instances.h"
+#include "local.h"
+
+#include "kv.cell.h"
+#include "locator.cell.h"
+#include "majority.cell.h"
+
+#include <cell/extend.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/facts.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/text.h>
+
+#define ASK_MS 2000
+/* consensus refuses at once without a majority. So only an election can take this long. */
+#define READ_MS   60000
+#define CELLS_MAX 1024
+
+/* A walk through the cells of a question, and all that they may call. */
+struct search {
+	struct nucleus *nucleus;
+	struct cell_call *call;
+	struct locator_stores stores;
+	const char **cells;
+	size_t n_cells;
+	const char *needed_by;
+};
+
+/* The cell's name is the first word of TEXT, without a node. */
+static int search_add(struct search *search, const char *text)
+{
+	struct cell_arena *arena = cell_arena(search->call);
+	const char *cell = cell_arena_strndup(arena, text, strcspn(text, " @"));
+
+	if (!cell)
+		return no_memory(cell_error_slot(search->call), "a name");
+	if (search->n_cells == CELLS_MAX || !cell_name_is_valid(cell) ||
+	    strings_have(search->cells, search->n_cells, cell))
+		return 0;
+	return cell_append(search->call, search->n_cells, search->cells, cell);
+}
+
+static bool has_raft_table(const struct ops_declarations *all, struct cell_arena *arena)
+{
+	for (size_t i = 0; all && i < all->n_items; i++) {
+		const struct ops_declaration *item = &all->items[i];
+		struct table_table table;
+
+		if (strcmp(item->ns, "db") != 0 || !starts_with(item->name, "table ") ||
+		    table_table_type.decode(&table, item->body, item->n_body, 0, arena,
+					    NULL) < 0)
+			continue;
+		if (table_mode_of(&table) == TABLE_RAFT ||
+		    table_mode_of(&table) == TABLE_SHARDED)
+			return true;
+	}
+	return false;
+}
+
+/* This node may have neither the manifest of a deployed cell, nor a copy of its tables. */
+static int release_visit(struct search *search, const struct holding *holding)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < holding->wanted.n_revisions; i++) {
+		const struct deploy_allowed *version =
+			holding_allowed(holding, holding->wanted.revisions[i].bundle);
+
+		if (!version)
+			continue;
+		if (has_raft_table(version->declarations, cell_arena(search->call)))
+			search->needed_by = holding->cell;
+		for (size_t k = 0; !err && k < version->n_rights; k++) {
+			const char *used = text_after(version->rights[k], "uses ");
+
+			if (used)
+				err = search_add(search, used);
+		}
+	}
+	return err;
+}
+
+static int cell_visit(struct search *search, const char *cell)
+{
+	/* These need a majority although they have no table. */
+	static const char *const agreeing[] = { CLUSTER_CELL, "coord", "security", "stream" };
+	const struct holding *holding = holding_find(&search->nucleus->agent, cell);
+	struct core_cell_info info;
+	int err;
+
+	if (strings_have(search->stores.names, search->stores.n_names, cell)) {
+		search->needed_by = cell;
+		return 0;
+	}
+	if (holding && holding_is_active(holding))
+		return release_visit(search, holding);
+	err = cell_look_up(search->call, cell, &info);
+	if (err)
+		return err;
+	/* A shipped cell lists all that it could use, as celldb lists consensus. */
+	if (facts_shipped(cell) && !info.of_user) {
+		if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell))
+			search->needed_by = cell;
+		return 0;
+	}
+	for (size_t i = 0; !err && i < info.n_uses; i++)
+		err = search_add(search, info.uses[i]);
+	return err;
+}
+
+/* This starts no celldb. Without its answer, only the releases tell of tables. */
+static struct locator_stores stores_ask(struct nucleus *nucleus, struct cell_call *call)
+{
+	const uint64_t instance = local_ready(nucleus, "celldb");
+	struct locator_stores stores;
+
+	if (!instance ||
+	    locator_list_stores(cell_within_ms(cell_to(call, "celldb", instance), ASK_MS),
+				&(struct locator_stores_request){ 0 }, &stores) < 0)
+		return (struct locator_stores){ 0 };
+	return stores;
+}
+
+/* A majority confirms each read, also of a key that is not there. */
+static bool is_in_reach(struct cell_call *call)
+{
+	const struct kv_range_request read = { .key = (const uint8_t *)"?",
+					       .n_key = 1,
+					       .keys_only = true };
+	const struct cell_bytes request =
+		message_encode(cell_arena(call), &kv_range_request_type, &read);
+	struct cell_bytes reply;
+	/* The stub would link the code of all messages of its service. */
+	const int err = cell_invoke_bytes(cell_within_ms(call, READ_MS), &kv_key_value_ref,
+					  CELL_CHANNEL_APP, "cell.kv.v1.KeyValue/Range",
+					  request.at, request.len, &reply.at, &reply.len);
+
+	return err != CELL_ABORTED && err != CELL_UNAVAILABLE &&
+	       err != CELL_DEADLINE_EXCEEDED;
+}
+
+static int check(struct cell_call *call, void *self, const struct majority_question *in,
+		 struct majority_answer *out)
+{
+	struct search search = { .nucleus = self, .call = call };
+	int err = 0;
+
+	if (!search.nucleus->cluster.is_known)
+		return 0;
+	search.stores = stores_ask(search.nucleus, call);
+	for (size_t i = 0; !err && i < in->n_cells && i < CELLS_MAX; i++)
+		err = search_add(&search, in->cells[i]);
+	for (size_t i = 0; !err && !search.needed_by && i < search.n_cells; i++)
+		err = cell_visit(&search, search.cells[i]);
+	if (err || !search.needed_by)
+		return err;
+	out->needed_by = search.needed_by;
+	cell_idle_begin(call);
+	out->is_lacking = !is_in_reach(call);
+	cell_idle_end(call);
+	return 0;
+}
+
+int majority_start(struct nucleus *nucleus, struct cell_call *call)
+{
+	static const struct majority_handlers handlers = { .check = check };
+
+	return cell_serve(call, &majority_service, &handlers, nucleus);
+}

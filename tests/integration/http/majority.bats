@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# The readiness of servers that lose their leader, and then their majority.
+# shellcheck disable=SC2154 # the helpers set $dir, $home, $name and $wired
+
+load "$CELL_TOP/tests/lib/http"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
+
+setup_file() {
+	node_start
+	http_build page "$BATS_TEST_DIRNAME/site/page.c"
+	MANIFEST='[uses]\ncelldb = app macro' http_build notes "$BATS_TEST_DIRNAME/site/notes.c"
+	cp -r "$dir"/{page,notes} "$BATS_FILE_TMPDIR"
+	node_stop
+}
+
+teardown() { mesh_stop; }
+
+# page_run I CELL: node I gets a cell with routes, which may call CELL
+page_run() {
+	cp -r "$BATS_FILE_TMPDIR/page" "${home[$1]}"
+	printf '[uses]\n%s = app\n' "$2" >>"${home[$1]}/page/page.cell"
+	mesh_on "$1" cell -q run "${home[$1]}/page"
+	door[$1]=$(mesh_on "$1" cell http address)
+}
+
+# ready I: the answer of node I, which is also added to the file I
+ready() {
+	${wired[$1]} curl -sS --noproxy '*' -w '%{http_code}' "${door[$1]}/.well-known/cell/ready" |
+		xargs | tee -a "$1"
+}
+
+# has_turned I: check all nodes, as a balancer does
+has_turned() {
+	for i in 1 2 3; do ready $i >/dev/null; done
+	[ "$(tail -n 1 "$1")" = 'no majority 503' ]
+}
+
+@test "only a server that lacks a majority, and needs one, is not ready" {
+	cd "$BATS_TEST_TMPDIR"
+	mesh_switch
+	servers_start 3
+	cp -r "$BATS_FILE_TMPDIR/notes" "${home[1]}"
+	cell -q run "${home[1]}/notes"
+	page_run 1 notes
+	page_run 2 coord
+	page_run 3 celldb
+	until_so 30 cell -q consensus transfer "${name[1]}"
+
+	began=$SECONDS
+	mesh_unplug 1
+	until_so 30 has_turned 1
+	[ $((SECONDS - began)) -ge 8 ]
+	[ "$(sort -u 2)" = 'ready 200' ]
+
+	mesh_unplug 3
+	until_so 30 has_turned 2
+	mesh_plug 1
+	until_so 60 prints 'ready 200' ready 1
+	until_so 30 prints 'ready 200' ready 2
+	ready 3
+	[ "$(sort -u 3)" = 'ready 200' ]
+}
+
+needed_by() { cell call nucleus Majority.Check "{\"cells\": [\"$1\"]}" | jq -r '.needed_by // .neededBy'; }
+
+@test "releases tell of the need, also where no celldb runs" {
+	cd "$BATS_TEST_TMPDIR"
+	servers_start 1
+	cp -r "$BATS_FILE_TMPDIR"/{page,notes} .
+	printf '[uses]\nnotes = app\n' >>page/page.cell
+	for each in notes page; do
+		printf '[deploy]\nwait = 100ms\n' >>$each/$each.cell
+		cell -q deploy ./$each
+	done
+	cell -q disable celldb
+	until_so 20 prints '' node_pids celldb
+	[ "$(needed_by page)" = notes ]
+}
