@@ -12,11 +12,14 @@
 #include "output/compdb.h"
 #include "output/ide_files.h"
 #include "output/link.h"
+#include "source/unexpanded.h"
 #include "util/fs.h"
 #include "util/process.h"
 
+#include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/program.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -171,7 +174,8 @@ static void diag_open(struct driver *driver)
 		.no_warnings = driver->line.no_warnings,
 	};
 
-	driver->diag = diag_new(&options, STDERR_FILENO);
+	if (!driver->diag)
+		driver->diag = diag_new(&options, STDERR_FILENO);
 }
 
 /*
@@ -196,8 +200,7 @@ static int source_look(struct driver *driver, const struct command_input *input,
 		return r;
 	if (!scan_may_find(source->text.text, source->text.len))
 		return 0;
-	if (!driver->diag)
-		diag_open(driver);
+	diag_open(driver);
 	cache = cell_arena_calloc(&driver->arena, 1, sizeof *cache);
 	if (!cache)
 		return cell_fail(&driver->err, -ENOMEM, "reading '%s'", input->path);
@@ -241,25 +244,83 @@ static int sources_look(struct driver *driver, bool *ret_any)
 	return r;
 }
 
-/* Preprocessed input is compiled unchanged. Warn if that ignores attributes. */
-static void preprocessed_warn(struct driver *driver)
+static bool is_preprocessed(const struct driver *driver, const struct command_input *input)
 {
-	for (size_t i = 0; i < driver->line.n_inputs; i++) {
-		const char *path = driver->line.inputs[i].path, *text;
-		struct scan scan = { 0 };
-		size_t len;
+	if (driver->line.is_preprocessed)
+		return true;
+	if (input->language)
+		return strstr(input->language, "cpp-output") != NULL;
+	return len_before(input->path, ".i") || len_before(input->path, ".ii");
+}
 
-		if (driver->line.inputs[i].kind != COMMAND_INPUT_C ||
-		    on_read(NULL, path, &driver->arena, &text, &len) < 0 ||
-		    !scan_may_find(text, len))
+static bool is_cxx(const struct driver *driver, const struct command_input *input)
+{
+	if (input->kind == COMMAND_INPUT_C)
+		return driver->compiler.is_cxx;
+	if (input->language)
+		return starts_with(input->language, "c++");
+	return command_is_cxx_file(input->path);
+}
+
+/* Check INPUT if it goes to the compiler unexpanded. Returns 0 or -errno. */
+static int input_check(struct driver *driver, const struct command_input *input)
+{
+	bool is_stdin = strcmp(input->path, "-") == 0, is_final = is_preprocessed(driver, input);
+	struct preprocessed source = { .text = "" };
+	int r = 0;
+
+	if (!is_final && !is_cxx(driver, input))
+		return 0;
+	if (is_stdin && driver->in < 0)
+		r = input_copy(driver);
+	if (r < 0)
+		return r;
+	/* The compiler reports a file that it cannot read or preprocess. */
+	if (!is_final)
+		r = preprocess_source(&source, &driver->line, &driver->compiler, input,
+				      driver->in, &driver->arena, &driver->err);
+	else if (is_stdin)
+		r = process_text(driver->in, &source.text, &source.len, &driver->err);
+	else
+		(void)on_read(NULL, input->path, &driver->arena, &source.text, &source.len);
+	if (r < 0)
+		return r;
+	diag_open(driver);
+	unexpanded_check(source.text, source.len, is_stdin ? "<stdin>" : input->path, is_final, driver->diag);
+	return 0;
+}
+
+/* The objects of a link may come from a C++ compiler, which cellc does not wrap. */
+static void project_check(struct driver *driver)
+{
+	struct project project;
+
+	if (project_find(&project, "-", NULL, &driver->arena, &(struct cell_error){ 0 }) < 0 ||
+	    (!project.settings && !project.manifest))
+		return;
+	diag_open(driver);
+	unexpanded_check_folder(project.root, driver->diag);
+}
+
+/* Fail if the compiler would drop a guard or a wrapper. Returns an exit status. */
+static int unexpanded_refuse(struct driver *driver)
+{
+	const struct command_line *line = &driver->line;
+	bool has_errors;
+
+	for (size_t i = 0; i < line->n_inputs; i++) {
+		const struct command_input *input = &line->inputs[i];
+
+		if (input->kind != COMMAND_INPUT_C && input->kind != COMMAND_INPUT_OTHER)
 			continue;
-		if (!driver->diag)
-			diag_open(driver);
-		if (scan_text(&scan, text, len, path, &driver->arena, driver->diag) == 0 &&
-		    scan.n_attributes > 0)
-			diag_say(driver->diag, SEVERITY_WARNING, &scan.attributes[0].at, NULL,
-				 "cell attributes in preprocessed input are not expanded");
+		if (input_check(driver, input) < 0)
+			return fail(&driver->err);
 	}
+	if (line->mode == COMMAND_LINK && (!driver->diag || !diag_errors(driver->diag)))
+		project_check(driver);
+	has_errors = driver->diag && diag_errors(driver->diag);
+	diag_free(cell_steal(&driver->diag));
+	return has_errors;
 }
 
 /* Write the files for `cell ide`, and compile nothing. */
@@ -416,8 +477,8 @@ int main(int argc, char **argv)
 		return fail(&driver.err);
 	if (!driver.ide)
 		commands_record(&driver);
-	if (driver.line.mode == COMMAND_PASS && driver.line.is_preprocessed)
-		preprocessed_warn(&driver);
+	if (!driver.ide && unexpanded_refuse(&driver) != 0)
+		return 1;
 	if (driver.line.mode == COMMAND_PASS)
 		return pass(&driver, driver.line.why_pass);
 	if (driver.line.n_sources == 0)

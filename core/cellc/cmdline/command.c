@@ -108,13 +108,16 @@ static bool ends_in(const char *path, const char *const *suffixes)
 	return false;
 }
 
+bool command_is_cxx_file(const char *path)
+{
+	static const char *const suffixes[] = { ".cc", ".cp", ".cxx", ".cpp", ".CPP", ".c++", ".C", ".hh", ".hpp", ".hxx", NULL };
+
+	return ends_in(path, suffixes);
+}
+
 static void input_file(struct parser *parser, const char *path, size_t word)
 {
-	static const char *const others[] = { ".i",   ".ii", ".s",   ".S",   ".sx",  ".h",
-					      ".cc",  ".cp", ".cxx", ".cpp", ".CPP", ".c++",
-					      ".C",   ".hh", ".hpp", ".m",   ".mm",  ".f",
-					      ".f90", ".F",  ".F90", ".go",  ".d",   ".adb",
-					      ".ads", ".ll", ".bc",  NULL };
+	static const char *const others[] = { ".i", ".ii", ".s", ".S", ".sx", ".h", ".m", ".mm", ".f", ".f90", ".F", ".F90", ".go", ".d", ".adb", ".ads", ".ll", ".bc", NULL };
 	static const char *const c[] = { ".c", NULL };
 	enum command_input_kind kind = COMMAND_INPUT_LINKED;
 
@@ -123,7 +126,7 @@ static void input_file(struct parser *parser, const char *path, size_t word)
 							  : COMMAND_INPUT_OTHER;
 	else if (ends_in(path, c))
 		kind = COMMAND_INPUT_C;
-	else if (ends_in(path, others) || strcmp(path, "-") == 0)
+	else if (ends_in(path, others) || command_is_cxx_file(path) || strcmp(path, "-") == 0)
 		kind = COMMAND_INPUT_OTHER;
 	input_push(parser, kind, path, word);
 }

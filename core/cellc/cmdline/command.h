@@ -110,6 +110,9 @@ enum compiler_kind command_compiler_kind(const char *name);
 /* Whether the words before the compiler's are those of ccache and its like. */
 bool command_is_wrapper(const char *name);
 
+/* Whether the name PATH is that of a C++ source or header. */
+bool command_is_cxx_file(const char *path);
+
 /* ---- the compiler's default file names ---- */
 
 /* The output of SOURCE in this mode; NULL for -E and -fsyntax-only, or when linking. */

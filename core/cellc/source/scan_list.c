@@ -107,6 +107,11 @@ static const char *read_item(struct scanner *scanner, struct token *token, struc
 	if (token->kind != TOKEN_IDENTIFIER)
 		return "a name must follow";
 	scan_next(scanner, token);
+	if (token->kind == TOKEN_IDENTIFIER && lex_is(lexer, &item->name, "using")) {
+		item->ns = item->name = *token;
+		item->is_ours = !scan_is_foreign(lexer, &item->ns);
+		return "'using' is C++; write the namespace before each attribute";
+	}
 	if (token->kind == TOKEN_PUNCTUATOR && token->punctuator == PUNCTUATOR_SCOPE) {
 		item->ns = item->name;
 		item->is_ours = !scan_is_foreign(lexer, &item->ns);

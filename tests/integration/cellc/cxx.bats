@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# The compiler drops the attributes of C++ and of preprocessed input. No guard is lost so.
+
+load "$CELL_TOP/tests/lib/until"
+
+setup() {
+	project_enter "$BATS_TEST_TMPDIR/notes" notes
+	echo '[[auth::protected]] int show(struct cell_call *) { return 0; }' >show.txt
+}
+
+# refuses PLACE ATTRIBUTE COMMAND...
+refuses() {
+	run -1 "${@:3}"
+	echo "$output"
+	[[ $output == *"$1: error: $2 would have no effect"* ]]
+}
+
+@test "a guard in C++ fails the build, however the language is chosen" {
+	cp show.txt show.cc
+	cp show.txt show.c
+	refuses show.cc:1:3 auth::protected cellc -w -c show.cc
+	refuses show.cc:1:3 auth::protected env CELLC_CC=clang++ cellc -c show.cc
+	refuses show.c:1:3 auth::protected env CELLC_CC=g++ cellc -c show.c
+	refuses show.txt:1:3 auth::protected cellc -x c++ -c show.txt
+	refuses '<stdin>:1:3' auth::protected sh -c 'cellc -x c++ -c - <show.txt'
+	[ ! -e show.o ]
+}
+
+@test "so does one in a header, a macro or a using list, and any wrapper" {
+	echo '#include "show.txt"' >a.cpp
+	refuses show.txt:1:3 auth::protected cellc -c a.cpp
+	printf '#define GUARD [[auth::protected]]\nGUARD int show();\n' >a.cpp
+	refuses a.cpp:1:17 auth::protected cellc -c a.cpp
+	printf '#include <cstddef>\n[[using auth: protected]] std::size_t show();\n' >a.cpp
+	refuses a.cpp:2:3 auth:: cellc -c a.cpp
+	sed s/auth::protected/db::atomic/ show.txt >a.cpp
+	refuses a.cpp:1:3 db::atomic cellc -c a.cpp
+}
+
+@test "so does one in preprocessed input" {
+	cp show.txt show.i
+	cp show.txt show.c
+	refuses show.i:1:3 auth::protected cellc -w -c show.i
+	refuses show.c:1:3 auth::protected cellc -fpreprocessed -c show.c
+}
+
+@test "a link and cell build find a guard that g++ has compiled" {
+	mkdir src
+	cp show.txt src/show.cpp
+	echo 'int main(void) { return 0; }' >main.c
+	g++ -w -c src/show.cpp
+	refuses src/show.cpp:1:3 auth::protected cellc -o notes main.c show.o
+	printf 'notes:\n\tg++ -o notes main.c show.o\n' >Makefile
+	refuses src/show.cpp:1:3 auth::protected cell build --offline
+	[ ! -e notes ]
+}
+
+@test "C++ with a shared header and another tool's attributes gives the compiler's object" {
+	cat >notes.h <<-'C'
+		[[auth::role("editor", may = ["notes:write"])]];
+		struct [[db::table]] note { [[db::key]] int id; };
+		[[db::query("SELECT count(*) FROM note")]] int count(struct cell_call *, int *);
+	C
+	cat >a.cc <<-'C'
+		#include "notes.h"
+		// [[auth::protected]]
+		const char *text = R"("[[auth::protected]])";
+		[[using other: one, two]] [[other::action(= 1)]] int id(note *it) { return it->id; }
+		[[gnu::cold]] int show(cell_call *) { return 0; }
+	C
+	gcc -w -MD -c a.cc
+	mkdir theirs
+	mv a.o a.d theirs
+	[ -z "$(cellc -w -MD -c a.cc 2>&1)" ]
+	cmp a.o theirs/a.o
+	cmp a.d theirs/a.d
+}
