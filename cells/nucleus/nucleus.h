@@ -17,10 +17,7 @@
 #include <cell/internal/watchers.h>
 #include <ev.h>
 
-/*
- * Each holds 10 KiB. Where rlimits stand in for cgroups its whole stack counts, and these are
- * 384 of 512 MiB.
- */
+/* Each is a waiting handler, and holds 10 KiB. */
 #define NUCLEUS_WATCHERS_MAX 1536
 
 struct nucleus_handlers;

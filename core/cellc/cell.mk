@@ -109,6 +109,13 @@ cell_flags = -std=gnu2x -D_GNU_SOURCE= $(WARNINGS) $(CPPFLAGS) $(CFLAGS) $(cell_
 cell_archives := $(CELL)/lib/libcell.a $(wildcard $(CELL)/lib/libcellstore.a) \
 	$(filter-out %-main.a %-stubs.a,$(sort $(wildcard $(CELL)/lib/libcell-*.a)))
 
+# With stack probes, no frame of any size steps over the guard below its stack. That guard is
+# large, so gcc need not touch each page. clang has no such parameters.
+cell_sparse := --param=stack-clash-protection-guard-size=16 \
+	--param=stack-clash-protection-probe-interval=16
+cell_probes = $(eval cell_probes := -fstack-clash-protection \
+	$$(shell $$(CC) -v 2>&1 | grep -q '^COLLECT_GCC=' && echo $(cell_sparse)))$(cell_probes)
+
 COMPILE = $(CC) $(cell_flags) $(cell_pkgs_cflags)
 CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs) -L$(CELL)/lib \
 	-Wl,--start-group $(cell_archives) -Wl,--end-group -Wl,--as-needed \
@@ -137,7 +144,7 @@ $(O)/.flags $(O)/.links: $$(call cell_if_changed,$$(@F))
 
 $(O)/%.o: %.c $(O)/.flags | $(cell_generated)
 	@mkdir -p $(@D)
-	$(call cell_say,CC,$<) $(COMPILE) $(cell_pic) -MMD -MP -c -o $@ $<
+	$(call cell_say,CC,$<) $(COMPILE) $(cell_probes) $(cell_pic) -MMD -MP -c -o $@ $<
 
 # `cell build` names the folders that have the protos of packages.
 vpath %.proto $(CELL_PROTO_PATH)

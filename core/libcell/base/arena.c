@@ -1,6 +1,6 @@
 #include <cell/arena.h>
 
-#include "arena_move.h"
+#include "arena_private.h"
 #include "asan.h"
 
 #include <cell/internal/array.h>
@@ -14,6 +14,7 @@
 
 /* Chunks double up to here; larger allocations get a chunk of their own size. */
 #define ARENA_CHUNK_MAX ((size_t)1 << 20)
+#define ARENA_CHUNK_SMALL 512
 /* Sizes of a chunk that is worth keeping for the next large allocation. */
 #define ARENA_SPARE_MIN ((size_t)64 << 10)
 #define ARENA_SPARE_MAX ((size_t)4 << 20)
@@ -235,6 +236,19 @@ static struct cell_arena_chunk *arena_add(struct cell_arena *arena, size_t need)
 	}
 	arena_link(arena, chunk, grown);
 	return chunk;
+}
+
+void arena_start_small(struct cell_arena *arena)
+{
+	struct cell_arena_chunk *chunk;
+
+	if (asan_is_users())
+		return;
+	chunk = malloc(ARENA_CHUNK_SMALL);
+	if (!chunk)
+		return;
+	chunk->size = ARENA_CHUNK_SMALL - sizeof *chunk;
+	arena_link(arena, chunk, chunk->size);
 }
 
 /*

@@ -1,5 +1,7 @@
 #include "task.h"
 
+#include "task_exceptions.h"
+
 #include <cell/cell.h>
 #include <errno.h>
 #include <sched.h>
@@ -17,10 +19,14 @@ enum task_state { TASK_RUNNING, TASK_WAITING, TASK_PARKED };
 /* After so many switches, parked stacks that none of them needed are dropped. */
 #define SWITCHES_PER_REVIEW 1024
 
+/* How far task_pool_trim_idle() has come with a stack since it began to wait. */
+enum task_age { TASK_FRESH, TASK_SEEN, TASK_TRIMMED };
+
 struct task {
 	struct task_stack stack;
 	struct task_pool *pool;
 	enum task_state state;
+	enum task_age age;
 	struct task *parked_next;
 	struct task *next; /* among all tasks of the process */
 	struct task **link;
@@ -43,7 +49,11 @@ struct task_pool {
 	unsigned n_switches;
 
 	unsigned n_waiting, waits_max;
+	unsigned n_trimmed; /* of those that wait */
 	unsigned forbidden;
+
+	struct task_exceptions *exceptions; /* the thread's; NULL without C++ */
+	unsigned long long n_loads;
 };
 
 /* The pool that this thread gave a trace last. A switch of stacks then costs nothing more. */
@@ -141,6 +151,7 @@ int task_pool_new(struct task_pool **ret_pool, task_loop_fn *loop, void *userdat
 	pool->ready_end = &pool->ready;
 	pool->current = &pool->first;
 	pool->first.pool = pool;
+	pool->exceptions = task_exceptions_find(&pool->n_loads);
 	task_stack_init_own(&pool->first.stack);
 	all_add(&pool->first);
 	*ret_pool = pool;
@@ -248,6 +259,43 @@ void task_pool_trim(struct task_pool *pool)
 
 /* ---- Waiting -------------------------------------------------------------------------- */
 
+bool task_pool_can_trim_idle(const struct task_pool *pool)
+{
+	return pool->n_waiting - pool->n_trimmed > TASK_UNTRIMMED_MAX;
+}
+
+void task_pool_trim_idle(struct task_pool *pool)
+{
+	all_lock();
+	for (struct task *task = task_all; task; task = task->next) {
+		if (task->pool != pool || task == &pool->first || task->state != TASK_WAITING)
+			continue;
+		if (task->age == TASK_FRESH) {
+			task->age = TASK_SEEN;
+		} else if (task->age == TASK_SEEN) {
+			task_stack_trim(&task->stack);
+			task->age = TASK_TRIMMED;
+			pool->n_trimmed++;
+		}
+	}
+	all_unlock();
+}
+
+/* The loop is outside any catch block where it parks, so only a wait needs this. */
+static void switch_keeping_exceptions(struct task_pool *pool, struct task *to)
+{
+	struct task_exceptions own;
+
+	if (!pool->exceptions) {
+		task_switch(pool, to);
+		return;
+	}
+	own = *pool->exceptions;
+	*pool->exceptions = (struct task_exceptions){ 0 };
+	task_switch(pool, to);
+	*pool->exceptions = own;
+}
+
 int task_wait(struct task_pool *pool, struct task_wait *wait)
 {
 	struct task *self = pool->current, *next;
@@ -265,11 +313,15 @@ int task_wait(struct task_pool *pool, struct task_wait *wait)
 	if (!next)
 		return -ENOMEM;
 
+	if (is_counted && !pool->exceptions)
+		pool->exceptions = task_exceptions_find(&pool->n_loads);
 	wait->task = self;
 	self->state = TASK_WAITING;
+	self->age = TASK_FRESH;
 	pool->n_waiting += is_counted;
-	task_switch(pool, next);
+	switch_keeping_exceptions(pool, next);
 	pool->n_waiting -= is_counted;
+	pool->n_trimmed -= self->age == TASK_TRIMMED;
 	return 0;
 }
 

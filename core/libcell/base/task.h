@@ -96,3 +96,12 @@ bool task_pool_can_trim(const struct task_pool *pool);
  * not use: for a loop that has nothing to do. Costs a system call per stack.
  */
 void task_pool_trim(struct task_pool *pool);
+
+/* So few waiting stacks are not worth a wake-up. */
+#define TASK_UNTRIMMED_MAX 32
+
+/* Whether more than those still hold the pages that their earlier calls have touched. */
+bool task_pool_can_trim_idle(const struct task_pool *pool);
+
+/* Give back those pages of each stack that has waited since the last call of this. */
+void task_pool_trim_idle(struct task_pool *pool);

@@ -270,17 +270,9 @@ void task_stack_init_own(struct task_stack *stack)
 
 int task_stack_init(struct task_stack *stack, void (*entry)(void *argument), void *argument)
 {
-	uint8_t *area = mmap(NULL, TASK_GUARD_SIZE + TASK_STACK_SIZE, PROT_NONE,
-			     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
-
-	*stack = (struct task_stack){ 0 };
-	if (area == MAP_FAILED)
+	*stack = (struct task_stack){ .base = task_memory_map() };
+	if (!stack->base)
 		return -ENOMEM;
-	if (mprotect(area + TASK_GUARD_SIZE, TASK_STACK_SIZE, PROT_READ | PROT_WRITE) < 0) {
-		(void)munmap(area, TASK_GUARD_SIZE + TASK_STACK_SIZE);
-		return -ENOMEM;
-	}
-	stack->base = area + TASK_GUARD_SIZE;
 	stack->bottom = stack->base;
 	stack->size = TASK_STACK_SIZE;
 	stack->valgrind_id =
@@ -304,11 +296,14 @@ void task_stack_deinit(struct task_stack *stack)
 	__tsan_destroy_fiber(stack->fiber);
 #endif
 	if (asan_is_present()) {
+		uint8_t *top = stack->base + TASK_STACK_SIZE;
+		uint8_t *lowest = stack->saved ? stack->saved : stack->base;
+
 		/* The next user of these addresses must not inherit dead frames' red zones. */
-		__asan_unpoison_memory_region(stack->base, TASK_STACK_SIZE);
+		__asan_unpoison_memory_region(lowest, (size_t)(top - lowest));
 		__lsan_unregister_root_region(stack->base, TASK_STACK_SIZE);
 	}
-	(void)munmap(stack->base - TASK_GUARD_SIZE, TASK_GUARD_SIZE + TASK_STACK_SIZE);
+	task_memory_unmap(stack->base);
 	*stack = (struct task_stack){ 0 };
 }
 

@@ -4,6 +4,8 @@
  */
 #pragma once
 
+#include "task_memory.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,11 +16,6 @@
 #ifdef TASK_UCONTEXT
 #include <ucontext.h>
 #endif
-
-/* Bytes of a stack, its guard not included. */
-#define TASK_STACK_SIZE (256u * 1024)
-/* Address space below a stack that faults. More than a page: a large frame steps over one. */
-#define TASK_GUARD_SIZE (64u * 1024)
 
 struct task_stack {
 	void *saved;   /* the stack pointer, while it does not run */

@@ -4,7 +4,7 @@
  */
 #include "branch.h"
 
-#include "../base/arena_move.h"
+#include "../base/arena_private.h"
 #include "../wire/entries.h"
 #include "outcome.h"
 

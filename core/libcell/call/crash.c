@@ -26,6 +26,8 @@
 #define STEP_TIMEOUT_S 5
 /* Linux maps nothing below this address. A member of a null struct lies there. */
 #define NULL_PAGE_BYTES 65536
+/* A fault so close to the stack pointer is taken for an overflow. */
+#define NEAR_STACK_BYTES 65536
 
 struct crash {
 	int signal; /* 0: the sanitizer has found an error */
@@ -64,6 +66,12 @@ static uintptr_t handler_stack(void)
 	return thread.rt ? (uintptr_t)task_pool_stack(thread.rt->tasks) : 0;
 }
 
+/* The lowest writable byte of the stack at BASE. */
+static uintptr_t stack_limit(uintptr_t base)
+{
+	return base + TASK_STACK_SIZE - task_memory_writable();
+}
+
 static bool is_handler_overflow(const siginfo_t *info)
 {
 	uintptr_t address = (uintptr_t)info->si_addr, base;
@@ -71,7 +79,16 @@ static bool is_handler_overflow(const siginfo_t *info)
 	if (info->si_signo != SIGSEGV || !is_fault(info))
 		return false;
 	base = handler_stack();
-	return address < base && address >= base - TASK_GUARD_SIZE;
+	return base && address >= base - TASK_GUARD_SIZE && address < stack_limit(base);
+}
+
+static const char *overflow_reason(void)
+{
+	static_assert(TASK_STACK_SIZE == 8 << 20, "as the text says");
+	static_assert(TASK_STACK_COMMITTED_SIZE == 256 << 10, "as the text says");
+	if (task_memory_writable() == TASK_STACK_SIZE)
+		return "stack of handler overflowed (8 MiB)";
+	return "stack of handler overflowed (256 KiB, since vm.overcommit_memory is 2)";
 }
 
 static const char *segv_reason(void)
@@ -79,15 +96,14 @@ static const char *segv_reason(void)
 	uintptr_t address = (uintptr_t)crash.info->si_addr;
 	uintptr_t sp = cell_crash_stack_pointer(crash.context);
 
-	static_assert(TASK_STACK_SIZE == 256 * 1024, "as the text says");
 	/* The kernel gives no address for one that the processor cannot even form. */
 	if (crash.info->si_code == SI_KERNEL)
 		return "invalid address";
 	if (address < NULL_PAGE_BYTES)
 		return "null pointer";
 	if (is_handler_overflow(crash.info))
-		return "stack of handler overflowed (256 KiB)";
-	if (address + TASK_GUARD_SIZE > sp && address < sp + TASK_GUARD_SIZE)
+		return overflow_reason();
+	if (address + NEAR_STACK_BYTES > sp && address < sp + NEAR_STACK_BYTES)
 		return "stack overflowed";
 	if (crash.info->si_code == SEGV_ACCERR)
 		return "protected memory";
@@ -142,8 +158,8 @@ static bool runs_here(const struct served *served)
 			return true;
 		sp = cell_crash_stack_pointer(crash.context);
 	}
-	if (sp < base || sp > base + TASK_STACK_SIZE)
-		sp = base;
+	if (sp < stack_limit(base) || sp > base + TASK_STACK_SIZE)
+		sp = stack_limit(base);
 	return has_pointer(sp, base + TASK_STACK_SIZE, served);
 }
 

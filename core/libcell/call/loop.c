@@ -1,3 +1,4 @@
+#include "../base/arena_private.h"
 #include "loop.h"
 
 #include "../base/clock.h"
@@ -218,6 +219,8 @@ int cell_spawn_task(struct cell_call *call, void (*fn)(struct cell_call *, void 
 	if (!spawned)
 		return CELL_RESOURCE_EXHAUSTED;
 	cell_arena_init(&spawned->root.arena, 0);
+	if (rt->n_serving >= RUNTIME_SERVED_KEPT)
+		arena_start_small(&spawned->root.arena);
 	call_root_init(&spawned->root, rt, &rt->self, UINT64_MAX);
 	spawned->fn = fn;
 	spawned->userdata = userdata;

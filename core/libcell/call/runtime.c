@@ -120,7 +120,7 @@ const char *runtime_why(int status)
 	switch (status) {
 	case CELL_RESOURCE_EXHAUSTED:
 		return NUMBER(CELL_WAITING_HANDLERS_MAX) " handlers of this process wait already";
-	case -ENOMEM: return "no memory for one more handler that waits";
+	case -ENOMEM: return "no memory or address space for one more handler that waits";
 	default: return cell_status_name(status);
 	}
 }
@@ -502,6 +502,8 @@ static void sleep_until_event(struct runtime *rt)
 	}
 	if (task_pool_can_trim(rt->tasks))
 		trim_tasks(rt, clock_now_ns());
+	if (task_pool_can_trim_idle(rt->tasks))
+		runtime_trim_later(rt);
 	rt->slept_at_ns = rt->wake_mode == WAKE_MODE_ADAPTIVE ? clock_now_ns() : 0;
 	if (ev_is_active(&rt->poll.check))
 		runtime_poll_or_sleep(rt);
@@ -760,6 +762,7 @@ static void on_trim_due(struct wheel_timer *timer)
 	server_trim(rt);
 	if (task_pool_can_trim(rt->tasks))
 		give_back_tasks(rt);
+	task_pool_trim_idle(rt->tasks);
 	free(rt->spare_outgoing);
 	rt->spare_outgoing = NULL;
 	rt->spare_outgoing_size = 0;

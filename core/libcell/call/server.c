@@ -1,5 +1,6 @@
 #include "server.h"
 
+#include "../base/arena_private.h"
 #include "../base/clock.h"
 #include "context.h"
 #include "guard.h"
@@ -78,6 +79,9 @@ static struct served *served_new(struct connection *conn, const struct frame *fr
 			return NULL;
 		cell_arena_init(&served->root.arena, 0);
 		served->root.is_served = true;
+		served->has_small_arena = rt->n_serving >= RUNTIME_SERVED_KEPT;
+		if (served->has_small_arena)
+			arena_start_small(&served->root.arena);
 	}
 	call_root_init(&served->root, rt, &conn->peer, UINT64_MAX);
 	if (frame->timeout_ns && frame->timeout_ns < UINT64_MAX / 4)
@@ -120,6 +124,10 @@ static void served_free(struct served *served)
 		stream_free(served->stream);
 	if (rt->n_served_free < RUNTIME_SERVED_KEPT) {
 		call_root_reset(&served->root);
+		if (CELL_UNLIKELY(served->has_small_arena)) {
+			cell_arena_deinit(&served->root.arena);
+			served->has_small_arena = false;
+		}
 		if (served->root.arena.spare)
 			runtime_trim_later(rt);
 		served->next = rt->served_free;

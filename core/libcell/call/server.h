@@ -59,6 +59,7 @@ struct served {
 	bool is_running;
 	bool is_reply_raw; /* it is a struct cell_raw */
 	bool is_one_way;
+	bool has_small_arena; /* which no later call must inherit */
 	int fds[SOCK_FDS_MAX];   /* control */
 	size_t n_fds;
 };

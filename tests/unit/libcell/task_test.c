@@ -393,6 +393,38 @@ TEST(an_idle_loop_can_give_stacks_back)
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 0);
 }
 
+static uint8_t *deep_pages[WAITS_MAX];
+
+static void job_touch_and_wait(unsigned number)
+{
+	deep_pages[number] = (uint8_t *)task_pool_stack(loop.pool) + TASK_STACK_SIZE - 65536;
+	*deep_pages[number] = 1;
+	job_wait(number);
+}
+
+TEST(stacks_that_wait_long_give_back_the_pages_of_earlier_calls)
+{
+	const unsigned n = TASK_UNTRIMMED_MAX + 1;
+
+	for (unsigned round = 0; round < 2; round++) {
+		for (unsigned i = 0; i < n; i++)
+			add(job_touch_and_wait, i);
+		run_all();
+		task_pool_trim_idle(loop.pool);
+		ck_assert(task_pool_can_trim_idle(loop.pool));
+		ck_assert_uint_eq(*deep_pages[0], 1);
+		task_pool_trim_idle(loop.pool);
+		ck_assert(!task_pool_can_trim_idle(loop.pool));
+#ifndef TASK_UCONTEXT
+		for (unsigned i = 0; i < n; i++)
+			ck_assert_uint_eq(*deep_pages[i], 0);
+#endif
+		add(job_wake_all, n);
+		run_all();
+		ck_assert(!task_pool_can_trim_idle(loop.pool));
+	}
+}
+
 /* The outer loop on main's own stack: parked there, too, and never dropped. */
 static unsigned own_turns;
 

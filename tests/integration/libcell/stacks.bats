@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# Code that was written for threads runs on the stacks of handlers.
+# shellcheck disable=SC2086 # lists of words
+
+load "$CELL_TOP/tests/lib/until"
+load "$CELL_TOP/tests/lib/compile"
+
+setup() {
+	compile_setup
+	sources=$BATS_TEST_DIRNAME/stacks
+	cd "$BATS_TEST_TMPDIR"
+}
+
+# As a library or a released Makefile would: without stack probes.
+frames_build() {
+	gcc $flags -D_GNU_SOURCE -I"$CELL_TOP/core" -g -fno-stack-clash-protection -o frames "$sources/frames.c" \
+		${libs#-Wl,--strip-debug}
+}
+
+@test "frames of 7 MiB stay apart" {
+	frames_build
+	[ "$(./frames large)" = 8 ]
+}
+
+@test "a limit on reserved memory does not count stacks" {
+	frames_build
+	[ "$(prlimit --data=$((64 << 20)) ./frames many)" = 4000 ]
+}
+
+# A page of stack, a page of page tables, and the call with its arena.
+@test "a waiting task holds under 9.5 KiB" {
+	[ "$(getconf PAGESIZE)" = 4096 ] || skip "the bound is for pages of 4 KiB"
+	frames_build
+	run -0 ./frames idle
+	[ "$output" -gt 4096 ]
+	[ "$output" -lt 9728 ]
+}
+
+@test "in a small address space, further waits fail, and malloc still works" {
+	frames_build
+	run -0 prlimit --as=$((512 << 20)) ./frames many
+	[ "$output" -ge 25 ]
+	[ "$output" -lt 4000 ]
+}
+
+@test "without overcommit, a large frame crashes with its line" {
+	frames_build
+	echo 2 >mode
+	run -139 unshare -rm sh -c 'mount --bind mode /proc/sys/vm/overcommit_memory && exec ./frames large'
+	[[ $output == *'overflowed (256 KiB, since vm.overcommit_memory is 2)" function=large at="'*'frames.c:'* ]]
+}
+
+@test "each task keeps its C++ exceptions, however the library is loaded" {
+	gcc $flags -c "$sources/catching.c"
+	g++ -std=c++17 -fPIC -c "$sources/throwing.cc"
+	g++ -shared -o libthrowing.so throwing.o
+
+	g++ -o catching catching.o throwing.o $libs
+	[ "$(./catching)" = 4 ]
+	g++ -static-libstdc++ -o catching catching.o throwing.o $libs
+	[ "$(./catching)" = 4 ]
+	gcc -o catching catching.o $libs
+	[ "$(./catching ./libthrowing.so)" = 4 ]
+}
