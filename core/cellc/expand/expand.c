@@ -195,6 +195,8 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	e->splice.n_insertions = assembly.n_insertions;
 	e->splice.renamings = assembly.renamings;
 	e->splice.n_renamings = assembly.n_renamings;
+	e->splice.barriers = assembly.barriers;
+	e->splice.n_barriers = assembly.n_barriers;
 	e->units = assembly.units;
 	e->n_units = assembly.n_units;
 }

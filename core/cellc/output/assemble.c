@@ -276,6 +276,33 @@ static bool is_defined_by_all(const struct prepared *prepared,
 	return false;
 }
 
+static bool is_wrapped(const struct macro_generated_code *code)
+{
+	for (size_t i = 0; i < code->n_pieces; i++)
+		if (code->pieces[i].anchor == MACRO_ANCHOR_WRAP)
+			return true;
+	return false;
+}
+
+static void add_barrier(struct assembly *a, const struct prepared *prepared)
+{
+	/* These must come first in a block, or allow no cleanup. */
+	static const char *const conflicts[] = { "__label__", "pragma STDC", "pragma clang fp",
+						 "float_control", "musttail" };
+	const struct macro_declaration *function = prepared->request.declaration;
+	const struct declaration *d = prepared->declaration;
+	const char *body = a->unit->text + d->open;
+
+	if (!d->open || *body != '{' || (function->is_inline && !function->is_static))
+		return;
+	for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++)
+		if (memmem(body, d->close - d->open, conflicts[i], strlen(conflicts[i])))
+			return;
+	*must_add(a->arena, a->barriers, a->n_barriers) = (struct barrier){
+		.start = d->start, .body = d->open + 1, .name = function->name
+	};
+}
+
 /* The body and what is around it come before all that may use them; the innermost first. */
 static void add_function(struct assembly *a, const struct prepared *prepared,
 			 const struct answer *answer, const char *stem)
@@ -288,6 +315,8 @@ static void add_function(struct assembly *a, const struct prepared *prepared,
 				       prepared->request.declaration->name));
 	if (*code->rename && prepared->declaration->open)
 		rename_function(a, prepared, code->rename, stem);
+	if (is_wrapped(code))
+		add_barrier(a, prepared);
 	for (size_t i = 0; i < code->n_pieces; i++)
 		if (code->pieces[i].anchor == MACRO_ANCHOR_BODY)
 			add_body(a, prepared, &code->pieces[i],

@@ -25,6 +25,8 @@ struct assembly {
 	size_t n_insertions;
 	struct renaming *renamings;
 	size_t n_renamings;
+	struct barrier *barriers;
+	size_t n_barriers;
 	struct expansion_unit *units;
 	size_t n_units;
 	/* Texts of cellc's own that markers name: to be written beside the pieces. */

@@ -2,6 +2,7 @@
 
 #include "../source/lex.h"
 #include "../util/vector.h"
+#include "../util/writer.h"
 
 #include <cell/internal/text.h>
 #include <errno.h>
@@ -15,12 +16,13 @@ struct event {
 	size_t index; /* equal ones stay in order */
 	enum event_kind {
 		EVENT_INSERT,
+		EVENT_TEXT, /* of cellc's own, on the user's line */
 		EVENT_RENAME,
 		EVENT_NAME_KEPT, /* __func__ is from here on */
 		EVENT_NAME_FREED,
 		EVENT_NAME, /* __func__ itself, where macros are expanded */
 	} kind;
-	const void *what; /* struct insertion or renaming */
+	const void *what; /* struct insertion or renaming, or the text */
 };
 
 struct splicer {
@@ -193,6 +195,10 @@ static void put_event(struct splicer *splicer, const struct event *event)
 
 	switch (event->kind) {
 	case EVENT_INSERT: put_insertion(splicer, event->what); break;
+	case EVENT_TEXT:
+		put_string(splicer, event->what);
+		put_return(splicer, event->at, "");
+		break;
 	case EVENT_RENAME:
 		put_string(splicer, renaming->new_name);
 		put_return(splicer, event->at + event->skip, "");
@@ -241,6 +247,8 @@ static size_t event_room(const struct splicer *splicer, const struct event *even
 	const struct insertion *insertion = event->what;
 	const struct renaming *renaming = event->what;
 
+	if (event->kind == EVENT_TEXT)
+		return room + strlen(event->what);
 	if (event->kind == EVENT_INSERT) {
 		place = lines_place(&splicer->lines, event->at + event->skip, 0);
 		return room + 2 * strlen(insertion->file) + strlen(insertion->text) +
@@ -263,11 +271,28 @@ static void names_replace(struct splicer *splicer, const struct renaming *renami
 					token.end - token.start;
 }
 
+static void barrier_add(struct splicer *splicer, const struct barrier *barrier)
+{
+	event_add(splicer, EVENT_TEXT, barrier->start,
+		  must_printf(splicer->arena,
+			      "static __inline__ __attribute__((__always_inline__)) void "
+			      "cell_barrier_%s(char *cell_at) "
+			      "{ (void)cell_at; __asm__(\"\" : : : \"memory\"); }",
+			      barrier->name));
+	event_add(splicer, EVENT_TEXT, barrier->body,
+		  must_printf(splicer->arena,
+			      " char cell_barrier "
+			      "__attribute__((__unused__, __cleanup__(cell_barrier_%s))) = 0;",
+			      barrier->name));
+}
+
 static int events_make(struct splicer *splicer, const struct splice *splice,
 		       struct cell_error *err)
 {
 	size_t len = splicer->unit->len;
 
+	for (size_t i = 0; i < splice->n_barriers; i++)
+		barrier_add(splicer, &splice->barriers[i]);
 	for (size_t i = 0; i < splice->n_renamings; i++) {
 		const struct renaming *one = &splice->renamings[i];
 		size_t n = strlen(one->name);

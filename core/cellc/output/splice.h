@@ -23,11 +23,24 @@ struct renaming {
 	const char *new_name;
 };
 
+/*
+ * A function that generated code calls gets a compiler barrier behind each return value. Else
+ * its last statement becomes a tail call or a part of the caller, and a crash there names no
+ * line of the user's. The function can still be inlined.
+ */
+struct barrier {
+	size_t start; /* of the definition */
+	size_t body;  /* behind its opening brace */
+	const char *name;
+};
+
 struct splice {
 	const struct insertion *insertions;
 	size_t n_insertions;
 	const struct renaming *renamings;
 	size_t n_renamings;
+	const struct barrier *barriers;
+	size_t n_barriers;
 	const char *const *blank_namespaces; /* NULL: all of ours */
 	size_t n_blank_namespaces;
 };

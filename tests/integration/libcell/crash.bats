@@ -68,10 +68,24 @@ names() {
 
 @test "an overflowed stack is named" {
 	crash deep
-	[[ $output == *'"stack of handler overflowed (256 KiB)" method=cell.faulty.v1.Faulty/Deep function=descend '* ]]
+	[[ $output == *'"stack of handler overflowed (8 MiB)" method=cell.faulty.v1.Faulty/Deep function=descend '* ]]
 	[[ $output == *' repeated"'* ]]
 	crash sink
 	[[ $output == *'"stack overflowed" method=cell.faulty.v1.Faulty/Sink function=descend '* ]]
+}
+
+@test "a frame that is larger than the stack and its guard is named" {
+	crash vast
+	[[ $output == *'"stack of handler overflowed (8 MiB)" '*'function=vast_frame at="'*/faulty.c:* ]]
+}
+
+@test "a crash in a handler's return value names that line, also under a wrapper" {
+	crash load
+	names 'null pointer' Load load
+	crash tail '{}'
+	names 'null pointer' Tail tail
+	crash plain '{}'
+	names 'null pointer' Plain plain
 }
 
 @test "a crash in libcell and libc names the user's line" {

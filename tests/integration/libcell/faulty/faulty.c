@@ -65,6 +65,36 @@ static __attribute__((noinline)) int descend(void *above)
 	return descend(call);
 }
 
+static __attribute__((noinline)) int vast_frame(void)
+{
+	char room[32 << 20];
+
+	kept = room;
+	return *kept = 0;
+}
+
+[[cell::handler]] static int vast(struct cell_call *)
+{
+	return vast_frame();
+}
+
+[[cell::handler, resilience::timeout("5s")]]
+static int load(struct cell_call *)
+{
+	return *(int *)nowhere; /* at: load */
+}
+
+[[cell::handler, resilience::timeout("5s")]]
+static int tail(struct cell_call *, const struct word *in)
+{
+	return strcmp(nowhere, in->text); /* at: tail */
+}
+
+[[cell::handler]] static int plain(struct cell_call *, const struct word *in)
+{
+	return strcoll(nowhere, in->text); /* at: plain */
+}
+
 [[cell::handler]] static int library(struct cell_call *call)
 {
 	kept = cell_arena_strdup(cell_arena(call), nowhere); /* at: library */
