@@ -111,10 +111,9 @@ cell_archives := $(CELL)/lib/libcell.a $(wildcard $(CELL)/lib/libcellstore.a) \
 
 # With stack probes, no frame of any size steps over the guard below its stack. That guard is
 # large, so gcc need not touch each page. clang has no such parameters.
-cell_sparse := --param=stack-clash-protection-guard-size=16 \
-	--param=stack-clash-protection-probe-interval=16
-cell_probes = $(eval cell_probes := -fstack-clash-protection \
-	$$(shell $$(CC) -v 2>&1 | grep -q '^COLLECT_GCC=' && echo $(cell_sparse)))$(cell_probes)
+cell_is_clang = $(findstring clang,$(CC) $(CELLC_CC) $(file <.cell/project))
+cell_probes = -fstack-clash-protection $(if $(cell_is_clang),, \
+	--param=stack-clash-protection-guard-size=16 --param=stack-clash-protection-probe-interval=16)
 
 COMPILE = $(CC) $(cell_flags) $(cell_pkgs_cflags)
 CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs) -L$(CELL)/lib \
