@@ -73,10 +73,11 @@ function digest(file) {
 /**
  * Do WORK, unless SETTINGS and the files that it read and wrote are as they were the last time.
  * Returns those files. Contents count, not times: a checkout and `cell dev` change the times.
+ * Work that has read more files than it can name is never skipped.
  * @param {string} name
  * @param {unknown} settings
  * @param {string[]} inputs the files that it is known to read
- * @param {() => Promise<{ read: string[], written: string[] }>} work
+ * @param {() => Promise<{ read: string[], written: string[], hasReadMore?: boolean }>} work
  */
 export async function unlessDone(name, settings, inputs, work) {
   const stamp = `${SCRATCH}/${name}.stamp`;
@@ -90,10 +91,10 @@ export async function unlessDone(name, settings, inputs, work) {
     hash(JSON.stringify([fixed, files.map((file) => before.get(file) ?? digest(file))]));
 
   if (sum(lastFiles) === last) return lastFiles;
-  const { read, written } = await work();
+  const { read, written, hasReadMore } = await work();
   const files = [...new Set([...inputs, ...read, ...written])];
 
   for (const file of written) before.delete(file);
-  write(stamp, [sum(files), ...files].join("\0"));
+  write(stamp, [hasReadMore ? "" : sum(files), ...files].join("\0"));
   return files;
 }

@@ -12,6 +12,8 @@ import { BuildError, attempt, packageCommand, requirePackages, say } from "./too
 const TYPESCRIPT = /\.m?tsx?$/;
 const TAILWIND_IMPORT = /@import\s+["']tailwindcss/;
 const TAILWIND_RULE = /@(apply|reference|theme|utility|variant)\b/;
+const TAILWIND_FILE =
+  /@(config|source)\s+["']|source\(["']|@(import|reference|plugin)\s+(url\()?["']?[./]/;
 
 /** For a project without a tsconfig.json. @param {string} entry */
 function defaultConfig(entry) {
@@ -151,6 +153,16 @@ async function bundleWithStyles(bundle) {
   return runEsbuild(bundle, tailwind, [standardStyles(path.dirname(bundle.entry))]);
 }
 
+/**
+ * Whether a sheet names further files for Tailwind, which does not tell what it has read.
+ * @param {string[]} files
+ */
+function namesFilesForTailwind(files) {
+  return files
+    .filter((it) => it.endsWith(".css") && !it.startsWith(SCRATCH) && fs.existsSync(it))
+    .some((it) => TAILWIND_FILE.test(fs.readFileSync(it, "utf8")));
+}
+
 /** The folder that is served changes only if all tools pass. @param {Bundle} bundle */
 async function build(bundle) {
   const isTyped = TYPESCRIPT.test(bundle.entry);
@@ -164,9 +176,11 @@ async function build(bundle) {
     isTyped ? checkTypes(bundle.entry) : [],
     bundleWithStyles(bundle),
   ]);
+  const bundled = Object.keys(metafile.inputs);
 
   return {
-    read: [...checked, ...Object.keys(metafile.inputs)],
+    read: [...checked, ...bundled],
+    hasReadMore: bundle.hasTailwind && namesFilesForTailwind(bundled),
     written: publish(bundle, outputFiles, metafile),
   };
 }

@@ -193,6 +193,16 @@ uses() {
 	grep -q '\.bg-own{' build/web.dist/page/_assets/*.css
 }
 
+@test "a class in a file that Tailwind reads outside the entry's folder reaches the page" {
+	mkdir parts
+	echo '@import "tailwindcss"; @source "../parts";' >web/other.css
+	echo 'import "./other.css";' >web/main.ts
+	cell build
+	echo '<p class="line-through">' >parts/new.html
+	cell build
+	grep -q '\.line-through{' build/web.dist/page/_assets/*.css
+}
+
 @test "a page without WebAssembly may import styles, with the template's tsconfig.json" {
 	cp "$CELL_TOP/clients/templates/react/tsconfig.json" .
 	echo '.own { color: red }' >web/a.module.css
