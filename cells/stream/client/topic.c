@@ -14,6 +14,7 @@
 #include <cell/origin.h>
 #include <cell/outbox.h>
 #include <cell/personal_message.h>
+#include <cell/test_node.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
 #include <string.h>
@@ -178,13 +179,20 @@ int cell_topic_prefer_raft(struct cell_call *call, const char *topic)
 
 /* ---- publishing ---- */
 
+/* A test runs the subscribers of its service itself, and may be any user on its node. */
+static bool is_delivery(struct cell_call *call)
+{
+	if (strcmp(cell_call_peer(call)->cell, "stream") == 0)
+		return !cell_caller_is_namesake(call);
+	return cell_node_need_test(call) == 0;
+}
+
 /* A subscriber passes on the user of its message. Other callers could claim any. */
 static const char *user_of(struct cell_call *call)
 {
 	const char *user = auth_user(call);
 
-	if (!user && strcmp(cell_call_peer(call)->cell, "stream") == 0 &&
-	    !cell_caller_is_namesake(call))
+	if (!user && cell_call_value(call, "cell-user") && is_delivery(call))
 		user = cell_call_value(call, "cell-user");
 	return user && strlen(user) <= USER_MAX ? user : "";
 }

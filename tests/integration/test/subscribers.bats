@@ -46,6 +46,12 @@ billed_by_cell() { cell call till count | jq -r '.nBilledHere // 0'; }
 	./tested chain
 }
 
+@test "a subscriber in a test passes on the user of its message" {
+	./tested relays
+	run -0 cell stream tail sales --json
+	[ "$(jq -r '.. | objects | select(.key == "relayed") | .user' <<<"$output")" = grace ]
+}
+
 @test "a projection runs in the test" {
 	./tested projects
 }

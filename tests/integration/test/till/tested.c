@@ -42,6 +42,12 @@ static void chain(struct cell_call *call)
 	EXPECT(test_run_jobs() == 0 && fake_count() == 5);
 }
 
+static void relays(struct cell_call *call)
+{
+	EXPECT(till_sell(test_as(call, "grace"), &(struct till_sale){ .card = "relay" }) == 0);
+	EXPECT(test_run_jobs() == 0 && fake_count() == 2);
+}
+
 static void projects(struct cell_call *call)
 {
 	struct till_tally tally;
@@ -73,7 +79,7 @@ int main(int, char **argv)
 #ifdef SLEEPS
 		CASE(sleeps),
 #else
-		CASE(messages), CASE(chain), CASE(projects), CASE(retries), CASE(twice),
+		CASE(messages), CASE(chain), CASE(relays), CASE(projects), CASE(retries), CASE(twice),
 #endif
 		{ 0 }
 	};
