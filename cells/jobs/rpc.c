@@ -341,7 +341,9 @@ static int steps_fill(struct cell_call *call, const struct job *job, const char 
 	if (n)
 		qsort(steps, n, sizeof *steps, by_time);
 	for (size_t i = 0; !err && i < n; i++)
-		err = cell_append(call, out->n_steps, out->steps, step_describe(&steps[i]));
+		if (steps[i].kind != STEP_PENDING)
+			err = cell_append(call, out->n_steps, out->steps,
+					  step_describe(&steps[i]));
 	return err;
 }
 

@@ -100,9 +100,10 @@ struct change {
 static int steps_count(struct cell_call *call, const struct tables *tables, const char *key,
 		       uint32_t *ret_n)
 {
-	const struct step bound = { .run = key };
+	/* A withdrawal is no progress. */
+	const struct step bound = { .run = key, .kind = STEP_UNDO };
 	const struct cell_scan scan = {
-		.from = &bound, .n_from = 1, .to = &bound, .n_to = 1, .limit = 1
+		.from = &bound, .n_from = 1, .to = &bound, .n_to = 2, .limit = 1
 	};
 	struct cell_cursor cursor = cell_table_scan(call, tables->steps, &scan);
 	uint64_t n = 0;

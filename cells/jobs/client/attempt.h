@@ -49,7 +49,18 @@ struct attempt {
 	const struct step *keyed; /* the step or undo that runs now */
 	unsigned depth;           /* of steps inside steps */
 	bool is_committed;        /* the current step's transaction has its row */
+	bool has_pending;         /* the run has a withdrawal of pending.c */
 };
+
+/* FNV-1a. Its values are stored. */
+static inline uint64_t hash_of(const void *bytes, size_t len)
+{
+	uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
+	return hash;
+}
 
 /* CALL's attempt, or NULL if it serves no workflow. */
 struct attempt *cell_jobs_attempt(const struct cell_call *call);
@@ -62,9 +73,17 @@ int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt ha
 bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err);
 
 /*
- * Store STEP in the call's transaction, or in a new one. Only an await may be there already.
+ * Store STEP in the call's transaction, or in a new one. Only an await or a withdrawal may be
+ * there already.
  */
 int cell_jobs_store(struct cell_call *call, struct step *step);
+
+/* What jobs_key() gives in STEP, in CALL. NULL without memory. */
+const char *cell_jobs_step_key(struct cell_call *call, const struct attempt *attempt,
+			       const struct step *step);
+
+/* The run has failed or is cancelled: send the withdrawals that no undo makes needless. */
+int cell_jobs_pending_withdraw(struct cell_call *call, const struct attempt *attempt);
 
 /* MESSAGE as bytes in ARENA; none if TYPE is NULL. CELL_OUT_OF_RANGE if it is too large. */
 int cell_jobs_encode(struct cell_call *call, struct cell_arena *arena,

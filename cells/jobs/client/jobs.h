@@ -70,6 +70,30 @@ bool cell_jobs_may_sleep(const struct cell_call *call);
 /* The last thing inside the transaction of a step. */
 int cell_jobs_step_commit(struct cell_call *call, int err);
 
+/*
+ * Another cell may go on with a request after the step has left, as with a charge. An undo
+ * cannot take that back, since it runs only if its step has succeeded. So a run-time library
+ * first stores a withdrawal, which the run sends if it gives the step up. It may come twice,
+ * and also if the request has never arrived.
+ */
+struct cell_jobs_withdrawal {
+	const char *cell, *method; /* the method's full name */
+	const struct cell_message_type *type;
+	const void *message;
+};
+
+/* The request and its withdrawal have this value: the key of their step. */
+#define CELL_JOBS_VALUE_STEP "cell-step"
+/* A withdrawal has this value if its step has no known outcome. */
+#define CELL_JOBS_VALUE_IN_DOUBT "cell-step-in-doubt"
+
+/*
+ * Store WITHDRAWAL for the running step, and set *RET_KEY to the step's key. Outside of a step
+ * it does neither. Waits. Not in a transaction.
+ */
+int cell_jobs_pending_add(struct cell_call *call, const struct cell_jobs_withdrawal *withdrawal,
+			  const char **ret_key);
+
 #ifdef __cplusplus
 }
 #endif

@@ -68,7 +68,8 @@ enum step_kind {
 	STEP_AWAIT,
 	STEP_SIGNAL,  /* its count is among all signals of the run */
 	STEP_FAILURE, /* the workflow has failed, and is being undone */
-	STEP_UNDO     /* of the call with this name and count */
+	STEP_UNDO,    /* of the call with this name and count */
+	STEP_PENDING  /* see pending.c */
 };
 
 struct step {

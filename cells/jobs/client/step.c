@@ -6,25 +6,14 @@
 #include <cell/personal.h>
 #include <string.h>
 
-/* FNV-1a. Its values are stored. */
-static uint64_t hash_of(const void *bytes, size_t len)
-{
-	uint64_t hash = UINT64_C(0xcbf29ce484222325);
-
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
-	return hash;
-}
-
 const char *jobs_id(struct cell_call *call)
 {
 	return cell_call_value(call, RUN_VALUE_ID) ?: "";
 }
 
-/* NULL without memory. */
-static const char *step_key(struct cell_call *call, const struct attempt *attempt)
+const char *cell_jobs_step_key(struct cell_call *call, const struct attempt *attempt,
+			       const struct step *step)
 {
-	const struct step *step = attempt->keyed;
 	const uint64_t hash = hash_of(step->name, strlen(step->name));
 
 	return cell_arena_printf(cell_arena(call), "%s-%016" PRIx64 "-%s%" PRIu32,
@@ -41,7 +30,7 @@ const char *jobs_key(struct cell_call *call)
 	if (!key || !*jobs_id(call))
 		return "";
 	if (attempt && attempt->keyed)
-		return step_key(call, attempt) ?: "";
+		return cell_jobs_step_key(call, attempt, attempt->keyed) ?: "";
 	return cell_arena_strndup(cell_arena(call), (const char *)key, len) ?: "";
 }
 

@@ -101,7 +101,7 @@ static int step_put(struct cell_call *call, const struct attempt *attempt, struc
 		step->shape = "";
 	if (!step->text)
 		step->text = "";
-	if (step->kind == STEP_AWAIT)
+	if (step->kind == STEP_AWAIT || step->kind == STEP_PENDING)
 		return cell_table_put(call, attempt->tables.steps, step);
 	/* An earlier commit that seemed to fail may have stored it. An insert changes its
 	 * row. */
@@ -162,6 +162,9 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 		return cell_refuse(call, -ENOMEM, "no memory for %zu steps", n);
 	attempt->run = run;
 	attempt->failure = cell_jobs_history_find(&attempt->history, STEP_FAILURE, "", 1);
+	for (size_t i = 0; i < n; i++)
+		if (steps[i].kind == STEP_PENDING)
+			attempt->has_pending = true;
 	return 0;
 }
 
@@ -232,6 +235,18 @@ static void undo_halt(struct cell_call *call, struct attempt *attempt, const cha
 			     cell_jobs_error(call, err).text);
 }
 
+static void withdraw_all(struct cell_call *call, struct attempt *attempt)
+{
+	const int err = cell_jobs_pending_withdraw(call, attempt);
+
+	if (!err)
+		return;
+	(void)cell_jobs_halt(call, attempt,
+			     cell_jobs_may_retry(call, attempt, err) ? HALT_RETRY : HALT_PAUSE,
+			     "it cannot take back the request of a step: %s",
+			     cell_jobs_error(call, err).text);
+}
+
 static void undo_all(struct cell_call *call, struct attempt *attempt,
 		     const struct cell_error *error, struct cell_bytes origin)
 {
@@ -243,8 +258,10 @@ static void undo_all(struct cell_call *call, struct attempt *attempt,
 			"step '%s' needs its undo, but the workflow has failed before "
 			"it came to that step: %s",
 			missed->name, error->text);
-	else if (attempt->to_undo && !attempt->failure)
+	else if ((attempt->to_undo || attempt->has_pending) && !attempt->failure)
 		failure_store(call, attempt, error, origin);
+	if (attempt->has_pending && !attempt->halt)
+		withdraw_all(call, attempt);
 	/* Steps inside an undo are plain calls. */
 	attempt->depth = 2;
 	for (struct step_call *it = attempt->to_undo; it && !attempt->halt; it = it->next) {
