@@ -50,13 +50,21 @@ static int order_apply(struct cell_call *call, struct payment_record *record,
 	}
 }
 
-static int change(struct cell_call *call, void *all, const struct payment_order *in,
+static int change(struct cell_call *call, void *self, const struct payment_order *in,
 		  struct payment_record *out)
 {
 	const struct change change = { .id = in->id, .edit = order_apply, .userdata = in };
-	const int err = owner_check(call) ?: sweep_open_existing(all, call);
+	struct payments *all = self;
+	int err = owner_check(call) ?: sweep_open_existing(all, call);
 
-	return err ?: settle(all, call, &change, out);
+	if (!err)
+		err = store_get(&all->store, call, in->id, out);
+	if (err)
+		return err;
+	/* The owner may look before abandoning a charge. That must not make it. */
+	if (in->action == PAYMENT_ACTION_CHECK && record_has_work(out))
+		return settle_read(all, call, in->id, out);
+	return settle(all, call, &change, out);
 }
 
 static int list_accounts(struct cell_call *call, void *self, struct payment_accounts *out)

@@ -1,6 +1,7 @@
 /*
  * The webhooks of each account, and their health. Anybody can send a bad one. So a refusal
- * counts only if it names a payment of the account, and no good one has come of late.
+ * counts only if it names a payment of the account. If a good one has come of late, Stripe
+ * is also asked whether it is trying to deliver that event.
  */
 #include "state.h"
 #include "stripe.h"
@@ -11,10 +12,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* A stranger causes at most one request to Stripe in this time. */
+#define QUESTION_PAUSE_NS UINT64_C(1000000000)
+#define QUESTION_MS       3000
+
 struct endpoint {
 	struct list node;
 	char account[CELL_NAME_MAX + 1];
-	uint64_t good_until_ns, refused_until_ns;
+	uint64_t good_until_ns, refused_until_ns, next_question_ns;
 	char cell[CELL_NAME_MAX + 1], secret_hash[HASH_LEN + 1]; /* of the refusal */
 };
 
@@ -81,6 +86,28 @@ static bool names_payment(struct payments *all, struct cell_call *call,
 	return !err;
 }
 
+/* True also if Stripe does not tell. It keeps the call's error. */
+static bool may_be_from_stripe(struct payments *all, struct cell_call *call,
+			       struct endpoint *endpoint, const struct payment_webhook *in)
+{
+	json_auto_t *event =
+		protocol_parse((struct cell_bytes){ .at = in->body, .len = in->n_body });
+	const struct cell_error kept = *cell_error(call);
+	const char *id = protocol_text(event, "id");
+	struct payment_account account;
+	struct stripe stripe = { .call = cell_within_ms(call, QUESTION_MS),
+				 .account = &account };
+	bool is_pending = true;
+
+	if (!cell_payment_is_id(id, "evt_") || cell_now_ns() < endpoint->next_question_ns)
+		return false;
+	endpoint->next_question_ns = cell_now_ns() + QUESTION_PAUSE_NS;
+	if (account_find(all, call, in->account, "", &account) == 0 && *account.url)
+		(void)stripe_event_is_pending(&stripe, id, &is_pending);
+	*cell_error_slot(call) = kept;
+	return is_pending;
+}
+
 int endpoint_verify(struct payments *all, struct cell_call *call,
 		    const struct payment_webhook *in)
 {
@@ -97,7 +124,8 @@ int endpoint_verify(struct payments *all, struct cell_call *call,
 	if (!err) {
 		endpoint->good_until_ns = cell_now_ns() + REFUSAL_NS;
 		endpoint->refused_until_ns = 0;
-	} else if (cell_now_ns() >= endpoint->good_until_ns) {
+	} else if (cell_now_ns() >= endpoint->good_until_ns ||
+		   may_be_from_stripe(all, call, endpoint, in)) {
 		endpoint->refused_until_ns = cell_now_ns() + REFUSAL_NS;
 		(void)snprintf(endpoint->cell, sizeof endpoint->cell, "%s", peer->cell);
 		(void)texts_hash(endpoint->secret_hash,

@@ -24,6 +24,23 @@ static const struct card {
 	  "The test ledger takes only test cards, such as pm_card_visa." },
 };
 
+/* The currencies of ISO 4217, without funds and metals. Stripe takes most of them. */
+static const char currencies[] =
+	"aed afn all amd ang aoa ars aud awg azn bam bbd bdt bgn bhd bif bmd bnd bob "
+	"brl bsd btn bwp byn bzd cad cdf chf clp cny cop crc cuc cup cve czk djf dkk "
+	"dop dzd egp ern etb eur fjd fkp gbp gel ghs gip gmd gnf gtq gyd hkd hnl hrk "
+	"htg huf idr ils inr iqd irr isk jmd jod jpy kes kgs khr kmf kpw krw kwd kyd "
+	"kzt lak lbp lkr lrd lsl lyd mad mdl mga mkd mmk mnt mop mru mur mvr mwk mxn "
+	"myr mzn nad ngn nio nok npr nzd omr pab pen pgk php pkr pln pyg qar ron rsd "
+	"rub rwf sar sbd scr sdg sek sgd shp sle sll sos srd ssp std stn svc syp szl "
+	"thb tjs tmt tnd top try ttd twd tzs uah ugx usd uyu uzs ved ves vnd vuv wst "
+	"xaf xcd xcg xof xpf yer zar zmw zwg zwl ";
+static const struct card wrong_currency = {
+	.status = INTENT_FAILED,
+	.code = "invalid_currency",
+	.message = "The test ledger knows no such currency."
+};
+
 static struct intent intent_after(const struct payment_record *record,
 				  const struct card *card)
 {
@@ -44,6 +61,8 @@ static struct intent intent_of(const struct payment_record *record)
 
 	while (card->method && strcmp(card->method, record->method) != 0)
 		card++;
+	if (record->state == PAYMENT_STATE_UNKNOWN && !strstr(currencies, record->currency))
+		card = &wrong_currency;
 	if (state_is_open(record->state))
 		return intent_after(record, card);
 	if (record->state == PAYMENT_STATE_AUTHORIZED)

@@ -191,6 +191,24 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 	return 0;
 }
 
+void record_repeat(struct payment_record *record, const char *step)
+{
+	if (state_is_open(record->state))
+		record->step = step;
+	else if (strcmp(record->step, step) != 0)
+		record->step = ""; /* a second caller relies on the outcome */
+}
+
+bool record_may_withdraw(const struct payment_record *record, const char *step,
+			 bool is_in_doubt)
+{
+	if (!*step || strcmp(record->step, step) != 0)
+		return false;
+	if (state_is_paid(record->state))
+		return is_in_doubt || record->is_unclaimed;
+	return state_is_open(record->state);
+}
+
 void record_set_refunded(struct payment_record *record, int64_t sum)
 {
 	record->refunded = sum < record->captured ? sum : record->captured;

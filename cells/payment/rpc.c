@@ -6,6 +6,7 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/jobs.h>
 #include <stdio.h>
 
 /* A program remembers an event for longer. */
@@ -73,8 +74,10 @@ static int repeat_check(struct cell_call *call, struct payment_record *record,
 {
 	const struct payment_record *fresh = userdata;
 
-	if (strcmp(record->idempotency_key, fresh->idempotency_key) == 0)
+	if (strcmp(record->idempotency_key, fresh->idempotency_key) == 0) {
+		record_repeat(record, fresh->step);
 		return 0;
+	}
 	return cell_refuse(
 		call, CELL_ALREADY_EXISTS,
 		"payment %s has this reference, with other values; a new charge needs a new reference",
@@ -129,40 +132,73 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 	if (err)
 		return err;
 	fresh.program = peer->cell;
+	fresh.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
 	change.id = fresh.id;
 	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
 }
 
 /* ---- payments that exist ---- */
 
-static int change_run(struct cell_call *call, struct payments *all,
-		      const struct payment_call *in, struct change change,
-		      struct payment_record *ret_record)
+/* Check that the caller may use the payment of IN, and write its ID. */
+static int payment_identify(struct cell_call *call, struct payments *all,
+			    const struct payment_call *in, char id[static HASH_LEN + 1])
 {
 	struct payment_account account;
-	char id[HASH_LEN + 1];
 	int err = cell_payment_check_name("reference", in->reference, cell_error_slot(call));
 
 	if (err)
 		return err;
 	err = account_of_caller(all, call, in->account, &account)
 		      ?: provider_check(call, all, &account, in->reference);
-	if (err)
-		return err;
-	change.id = record_id(id, !*account.url, account.name, in->reference);
+	if (!err)
+		(void)record_id(id, !*account.url, account.name, in->reference);
+	return err;
+}
+
+static int change_run(struct cell_call *call, struct payments *all,
+		      const struct payment_call *in, struct change change,
+		      struct payment_record *ret_record)
+{
+	char id[HASH_LEN + 1];
+
+	change.id = id;
 	change.userdata = in;
 	change.when = in->when;
 	change.tells_program = true;
-	return settle(all, call, &change, ret_record);
+	return payment_identify(call, all, in, id) ?: settle(all, call, &change, ret_record);
+}
+
+static int resume(struct cell_call *call, void *all, const struct payment_call *in,
+		  struct payment_reply *out)
+{
+	struct payment_record record;
+
+	return change_run(call, all, in, (struct change){ 0 }, &record)
+		       ?: reply_fill(call, &record, out);
+}
+
+/* A workflow of an earlier release waits with Find. It has not left its payment. */
+static bool is_released_wait(struct cell_call *call, const struct payment_call *in,
+			     const struct payment_record *record)
+{
+	return in->when == PAYMENT_WHEN_NOW && record->wait_us &&
+	       cell_call_value(call, "cell-run") &&
+	       strcmp(record->program, cell_call_peer(call)->cell) == 0;
 }
 
 static int find(struct cell_call *call, void *all, const struct payment_call *in,
 		struct payment_reply *out)
 {
 	struct payment_record record;
+	char id[HASH_LEN + 1];
+	const int err =
+		payment_identify(call, all, in, id) ?: settle_read(all, call, id, &record);
 
-	return change_run(call, all, in, (struct change){ 0 }, &record)
-		       ?: reply_fill(call, &record, out);
+	if (err)
+		return err;
+	if (record.is_unclaimed && is_released_wait(call, in, &record))
+		return resume(call, all, in, out);
+	return reply_fill(call, &record, out);
 }
 
 static int progress_check(struct cell_call *call, const struct payment_call *in,
@@ -232,6 +268,34 @@ static int refund(struct cell_call *call, void *all, const struct payment_call *
 		       ?: reply_fill(call, &record, out);
 }
 
+static int withdrawal_order(struct cell_call *call, struct payment_record *record,
+			    const void *)
+{
+	const char *step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
+
+	if (!record_may_withdraw(record, step,
+				 cell_call_value(call, CELL_JOBS_VALUE_IN_DOUBT)))
+		return 0;
+	return record_order_refund(record, 0, "", cell_arena(call), cell_error_slot(call));
+}
+
+static int withdraw(struct cell_call *call, void *all, const struct payment_call *in,
+		    struct payment_reply *)
+{
+	char id[HASH_LEN + 1];
+	const struct change change = { .id = id,
+				       .edit = withdrawal_order,
+				       .when = PAYMENT_WHEN_LATER };
+	int err = payment_identify(call, all, in, id);
+
+	if (!err)
+		err = settle(all, call, &change, &(struct payment_record){ 0 });
+	/* The charge has never arrived, or it was refused in the same way. */
+	if (err == CELL_NOT_FOUND || err == CELL_ALREADY_EXISTS)
+		return 0;
+	return err;
+}
+
 /* ---- webhooks ---- */
 
 /* Events come in any order. So none sets a state; it only causes a look at Stripe. */
@@ -289,4 +353,6 @@ const struct payment_api_handlers payments_api = {
 	.refund = refund,
 	.verify = verify,
 	.announce = announce,
+	.resume = resume,
+	.withdraw = withdraw,
 };

@@ -26,6 +26,7 @@ struct work {
 	struct payment_record record;
 	struct cell_bytes stored; /* the record as it was read */
 	bool is_overtaken;        /* somebody else has written it since */
+	bool only_reads;
 };
 
 /* ---- the table ---- */
@@ -226,7 +227,9 @@ static int provider_ask(struct cell_call *call, struct work *work)
 {
 	struct payment_record *record = &work->record;
 	struct payment_account account;
-	struct stripe stripe = { .call = call, .account = &account };
+	struct stripe stripe = { .call = call,
+				 .account = &account,
+				 .only_reads = work->only_reads };
 	int err = account_find(work->all, call, record->account, "", &account);
 
 	if (err)
@@ -269,7 +272,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
 	err = provider_ask(within_half(call), work);
-	if (work->is_overtaken)
+	if (work->is_overtaken || (err && work->only_reads))
 		return err;
 	if (err) {
 		record->error = error_copy(call);
@@ -347,6 +350,25 @@ int settle(struct payments *all, struct cell_call *call, const struct change *ch
 	if (!err)
 		*ret_record = work.record;
 	return err;
+}
+
+int settle_read(struct payments *all, struct cell_call *call, const char *id,
+		struct payment_record *ret_record)
+{
+	const struct change stale = { .id = id,
+				      .edit = settle_mark_stale,
+				      .when = PAYMENT_WHEN_LATER };
+	struct work work = { .all = all,
+			     .change = &(struct change){ .id = id },
+			     .only_reads = true };
+	const int err = store_get(&all->store, call, id, ret_record);
+
+	if (err || !*ret_record->provider_id || !needs_stripe(ret_record))
+		return err;
+	/* The customer's action has failed. sweep.c hears of that as from a webhook. */
+	if (attempt(call, &work, false) == STRIPE_NOT_SENT && !record_has_work(ret_record))
+		return settle(all, call, &stale, ret_record);
+	return store_get(&all->store, call, id, ret_record);
 }
 
 int settle_mark_stale(struct cell_call *, struct payment_record *record, const void *)

@@ -74,6 +74,9 @@ struct change {
  */
 int settle(struct payments *all, struct cell_call *call, const struct change *change,
 	   struct payment_record *ret_record);
+/* The payment ID, with the state that Stripe tells. Stripe is asked to do nothing. */
+int settle_read(struct payments *all, struct cell_call *call, const char *id,
+		struct payment_record *ret_record);
 /* An edit after which Stripe is asked. */
 int settle_mark_stale(struct cell_call *call, struct payment_record *record,
 		      const void *userdata);

@@ -80,8 +80,11 @@ static int request_send(struct stripe *stripe, struct request request, json_t **
 				       .headers = headers };
 	struct egress_hidden_reply hidden;
 	const char *secret = "";
-	int err = stripe_secret(call, stripe->account->name, &secret);
+	int err;
 
+	if (request.form && stripe->only_reads)
+		return cell_refuse(call, STRIPE_NOT_SENT, "a read changes nothing at Stripe");
+	err = stripe_secret(call, stripe->account->name, &secret);
 	if (err)
 		return err;
 	headers[0].value = cell_arena_printf(cell_arena(call), "Bearer %s", secret);
@@ -286,5 +289,21 @@ int stripe_refund(struct stripe *stripe, struct payment_record *record,
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is not the refund");
 	record_set_refunded(record, record->refunded + amount);
+	return 0;
+}
+
+/* ---- events ---- */
+
+int stripe_event_is_pending(struct stripe *stripe, const char *id, bool *ret_is_pending)
+{
+	json_auto_t *event = NULL;
+	char path[LINE_BYTES];
+	int err;
+
+	(void)snprintf(path, sizeof path, "/v1/events/%s", id);
+	err = request_send(stripe, (struct request){ .path = path }, &event);
+	if (err && err != STRIPE_REFUSED)
+		return err;
+	*ret_is_pending = protocol_number(event, "pending_webhooks") > 0;
 	return 0;
 }

@@ -7,12 +7,16 @@
 
 #include "protocol.h"
 
-#define STRIPE_REFUSED CELL_FAILED_PRECONDITION
+#include <errno.h>
+
+#define STRIPE_REFUSED  CELL_FAILED_PRECONDITION
+#define STRIPE_NOT_SENT (-EROFS)
 
 struct stripe {
 	struct cell_call *call;
 	const struct payment_account *account;
 	const char *code, *message; /* of the last refusal */
+	bool only_reads;            /* other requests fail with STRIPE_NOT_SENT */
 };
 
 /* The value of the secret NAME, without white space around it. */
@@ -33,3 +37,6 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 int stripe_list_refunds(struct stripe *stripe, struct payment_record *record);
 int stripe_refund(struct stripe *stripe, struct payment_record *record,
 		  const struct payment_refund_order *refund, int64_t amount);
+
+/* Whether Stripe has the event ID, and has yet to deliver it to some URL. */
+int stripe_event_is_pending(struct stripe *stripe, const char *id, bool *ret_is_pending);

@@ -1,8 +1,13 @@
 #include "charge.h"
 
+#include <cell/context.h>
 #include <cell/extend.h>
+#include <cell/jobs.h>
 #include <cell/origin.h>
 #include <cell/outbox.h>
+
+/* Only a program with a workflow links it, and with it the tables of jobs. */
+#pragma weak cell_jobs_pending_add
 
 typedef int change_fn(struct cell_call *, const struct payment_call *,
 		      struct payment_reply *);
@@ -36,6 +41,29 @@ int cell_payment_outcome(struct cell_call *call, const struct payment_receipt *r
 			   "the outcome of payment %s is not known yet", receipt->id);
 }
 
+static int charge_send(struct cell_call *call, const struct payment_charge_call *in,
+		       struct payment_reply *reply)
+{
+	const struct payment_call payment = { .account = in->account,
+					      .reference = in->request->reference };
+	const struct cell_jobs_withdrawal withdrawal = {
+		.cell = "payment",
+		.method = "cell.payment.v1.Api/Withdraw",
+		.type = &payment_call_type,
+		.message = &payment
+	};
+	const char *step = NULL;
+
+	if (cell_jobs_pending_add) {
+		const int err = cell_jobs_pending_add(call, &withdrawal, &step);
+
+		if (err)
+			return err;
+	}
+	return payment_api_charge(cell_with_value(call, CELL_JOBS_VALUE_STEP, step), in,
+				  reply);
+}
+
 int cell_payment_charge(struct cell_call *call, const char *account,
 			const struct payment_request *request,
 			struct payment_receipt *receipt)
@@ -56,7 +84,7 @@ int cell_payment_charge(struct cell_call *call, const char *account,
 	/* A card's number does not leave the program. */
 	if (cell_payment_check(request, &wait_us, &why) < 0)
 		return cell_refuse(call, why.code, "%s", why.text);
-	err = payment_api_charge(cell_to_default(call), &in, &reply)
+	err = charge_send(cell_to_default(call), &in, &reply)
 		      ?: reply_take(call, &reply, receipt);
 	if (err || (wait_us && state_is_open(reply.receipt->state)))
 		return err;
@@ -66,11 +94,25 @@ int cell_payment_charge(struct cell_call *call, const char *account,
 int cell_payment_find(struct cell_call *call, const char *account, const char *reference,
 		      struct payment_receipt *receipt)
 {
-	const struct payment_call in = { .account = account, .reference = reference };
+	const struct payment_call in = { .account = account,
+					 .reference = reference,
+					 .when = PAYMENT_WHEN_NEVER };
 	struct payment_reply reply;
 
 	return payment_api_find(cell_to_default(call), &in, &reply)
 		       ?: reply_take(call, &reply, receipt);
+}
+
+int cell_payment_resume(struct cell_call *call, const struct payment_call *in,
+			struct payment_receipt *receipt)
+{
+	struct payment_reply reply;
+	int err = payment_api_resume(cell_to_default(call), in, &reply);
+
+	/* The cell of an earlier release does this in Find. */
+	if (err == CELL_UNIMPLEMENTED)
+		err = payment_api_find(cell_to_default(call), in, &reply);
+	return err ?: reply_take(call, &reply, receipt);
 }
 
 /* In a transaction, the cell checks the change now, and gets it from the outbox. */

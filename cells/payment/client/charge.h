@@ -9,3 +9,7 @@ extern int (*cell_payment_on_events)(struct cell_call *call,
 
 /* 0 if RECEIPT is paid, or else the error for its state. */
 int cell_payment_outcome(struct cell_call *call, const struct payment_receipt *receipt);
+
+/* Api.Resume. Waits. */
+int cell_payment_resume(struct cell_call *call, const struct payment_call *in,
+			struct payment_receipt *receipt);

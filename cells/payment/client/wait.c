@@ -21,7 +21,7 @@ static int look(struct cell_call *call, const struct payment_call *in,
 
 	if (err || is_done)
 		return err;
-	err = cell_payment_find(call, in->account, in->reference, receipt);
+	err = cell_payment_resume(call, in, receipt);
 	receipt->client_secret = "";
 	return cell_jobs_step_end(call, err);
 }

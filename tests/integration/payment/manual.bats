@@ -28,6 +28,13 @@ teardown() { node_stop; }
 	[ "$(cell call payment Charge "$charge" | jq -r .receipt.refunded)" = 300 ]
 }
 
+@test "a payment of format 2 keeps the key of its step" {
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-2.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	[[ $(cell call payment List '{}' | jq -r '.payments[] | .state, .step' | xargs) == 'STATE_SUCCEEDED '*-1 ]]
+}
+
 # shellcheck disable=SC2086 # lists of words
 @test "a test runs a checkout and its listener, with its own clock" {
 	compile_setup

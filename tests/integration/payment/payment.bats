@@ -31,6 +31,10 @@ teardown() { node_stop; }
 	cell payment list --state declined | grep generic_decline
 	until_so 60 prints 'succeeded:a:1000 succeeded:a:7' heard
 
+	cell call payment Charge '{"account": "stripe-key", "request": {"reference": "e",
+		"amount": 5, "currency": "eru", "method": "pm_card_visa"}}'
+	[ "$(payment_of e .decline_code)" = invalid_currency ]
+
 	run ! cell payment stripe stripe-key http://127.0.0.1:1 --cell till
 	[[ $output == *"a test's node has only the test ledger"* ]]
 	cell health payment

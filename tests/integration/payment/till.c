@@ -69,6 +69,12 @@ static int await(struct cell_call *call, const struct sale *in)
 }
 
 [[cell::handler]]
+static int find(struct cell_call *call, const struct sale *in)
+{
+	return payment_find(call, in->reference, NULL);
+}
+
+[[cell::handler]]
 static int capture(struct cell_call *call, const struct sale *in)
 {
 	return payment_capture(call, in->reference, in->amount);
@@ -109,6 +115,12 @@ static int checkout(struct cell_call *call, const struct sale *in)
 	if (!err && in->fails)
 		return cell_refuse(call, CELL_NOT_FOUND, "sold out");
 	return err;
+}
+
+[[jobs::workflow(unique = "{reference}", retries = 0)]]
+static int hasty(struct cell_call *call, const struct sale *in)
+{
+	return pay(call, in);
 }
 
 [[cell::handler]]

@@ -149,3 +149,18 @@ TEST(an_abandoned_charge_is_not_refunded_and_may_be_paid)
 	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
 	ck_assert(record_is_in_trouble(&record));
 }
+
+TEST(only_the_step_that_relies_on_a_charge_withdraws_it)
+{
+	ck_assert(!record_may_withdraw(&record, "", true));
+	record_repeat(&record, "first");
+	ck_assert(record_may_withdraw(&record, "first", false));
+	ck_assert(!record_may_withdraw(&record, "second", true));
+	meets(INTENT_SUCCEEDED, 0);
+	record_repeat(&record, "first");
+	ck_assert(record_may_withdraw(&record, "first", true));
+	ck_assert(!record_may_withdraw(&record, "first", false));
+	record_repeat(&record, "second");
+	ck_assert(!record_may_withdraw(&record, "first", true));
+	ck_assert(!record_may_withdraw(&record, "second", true));
+}
