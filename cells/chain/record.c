@@ -27,6 +27,7 @@ struct chain_record record_new(const struct chain_account *account, const char *
 				      .account = account->name,
 				      .reference = "",
 				      .program = "",
+				      .step = "",
 				      .to = "",
 				      .value = "0",
 				      .data = "0x",
@@ -63,6 +64,17 @@ void record_fail(struct chain_record *record, enum chain_state state, const char
 	record->state = state;
 	record->reason = reason;
 	record->has_alert = record->is_unattended || state != CHAIN_STATE_REFUSED;
+}
+
+void record_withdraw(struct chain_record *record)
+{
+	record->is_withdrawn = true;
+	if (record->state == CHAIN_STATE_QUEUED)
+		record->state = CHAIN_STATE_CANCELLED;
+	if (record->state == CHAIN_STATE_CONFIRMED && !record->has_alert) {
+		record->reason = "it was mined, but its workflow has given it up";
+		record->has_alert = true;
+	}
 }
 
 /* ---- fees ---- */
@@ -186,6 +198,8 @@ void record_settle(const struct chain_account *account, struct settlement *settl
 					   : "it was mined before it was cancelled";
 		record->has_alert = true;
 	}
+	if (record->is_withdrawn)
+		record_withdraw(record);
 }
 
 void record_reopen(struct chain_record *record, cell_time now)

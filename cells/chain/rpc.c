@@ -8,6 +8,7 @@
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <cell/jobs.h>
 #include <stdio.h>
 
 #define DATA_BYTES_MAX      65536
@@ -286,6 +287,11 @@ static int send_store(struct cell_call *call, void *userdata)
 		return limit_permit(&work->account, &record, cell_error_slot(call))
 			       ?: store_put(store, call, &record);
 	}
+	if (*record.step && strcmp(record.step, work->asked.step) != 0) {
+		record.step = ""; /* a second caller relies on it */
+		record.is_withdrawn = false;
+		return store_put(store, call, &record);
+	}
 	if (*record.reference)
 		return 0;
 	record.reference = work->asked.reference;
@@ -324,6 +330,7 @@ static int on_send(struct cell_call *call, void *all, const struct chain_request
 		return err;
 	work.asked.state = CHAIN_STATE_QUEUED;
 	work.asked.program = cell_call_peer(call)->cell;
+	work.asked.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
 	work.asked.is_unattended = in->until == CHAIN_UNTIL_STORED;
 	err = cell_atomically(call, send_store, &work)
 		      ?: record_await(call, &work, in->until, &record);
@@ -364,9 +371,41 @@ static int on_find(struct cell_call *call, void *all, const struct chain_request
 	return err ?: receipt_fill(call, &work, &record, out);
 }
 
+static int withdrawal_store(struct cell_call *call, void *userdata)
+{
+	const struct work *work = userdata;
+	const struct store *store = &work->all->store;
+	struct chain_record record;
+	const int err = store_get(store, call, work->account.name, work->asked.id, &record);
+
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	if (record.is_withdrawn || strcmp(record.step, work->asked.step) != 0)
+		return 0;
+	record_withdraw(&record);
+	return store_put(store, call, &record);
+}
+
+static int on_withdraw(struct cell_call *call, void *all, const struct chain_request *in,
+		       struct chain_result *)
+{
+	const char *step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
+	struct work work = { .all = all };
+	int err;
+
+	if (!*step || !cell_call_value(call, CELL_JOBS_VALUE_IN_DOUBT))
+		return 0;
+	err = work_open(call, &work, in) ?: reference_take(call, &work, in);
+	if (err)
+		return err;
+	work.asked.step = step;
+	return cell_atomically(call, withdrawal_store, &work);
+}
+
 const struct chain_api_handlers chains_api = {
 	.read = on_read,
 	.send = on_send,
 	.find = on_find,
 	.describe = on_describe,
+	.withdraw = on_withdraw,
 };

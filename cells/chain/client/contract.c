@@ -1,10 +1,15 @@
 /* The calls of the cell chain. Visitors see none of these errors: they name balances. */
 #include "abi.h"
 
+#include <cell/context.h>
 #include <cell/extend.h>
+#include <cell/jobs.h>
 #include <cell/origin.h>
 #include <cell/outbox.h>
 #include <string.h>
+
+/* Only a program with a workflow links it. */
+#pragma weak cell_jobs_pending_add
 
 /* The bound of proto/chain.proto. */
 #define REFERENCE_MAX 200
@@ -168,6 +173,29 @@ static int outcome_of(struct cell_call *call, const struct cell_chain_contract *
 		      "the outcome of the transaction is not known yet");
 }
 
+static int send_now(struct cell_call *call, const struct chain_request *request,
+		    struct chain_receipt *reply)
+{
+	const struct chain_request names = { .account = request->account,
+					     .contract = request->contract,
+					     .reference = request->reference };
+	const struct cell_jobs_withdrawal withdrawal = { .cell = "chain",
+							 .method =
+								 "cell.chain.v1.Api/Withdraw",
+							 .type = &chain_request_type,
+							 .message = &names };
+	const char *step = NULL;
+
+	if (cell_jobs_pending_add) {
+		const int err = cell_jobs_pending_add(call, &withdrawal, &step);
+
+		if (err)
+			return err;
+	}
+	return chain_api_send(cell_with_value(call, CELL_JOBS_VALUE_STEP, step), request,
+			      reply);
+}
+
 static int request_send(struct cell_call *call, const struct cell_chain_contract *contract,
 			struct chain_request *request, struct chain_receipt *receipt)
 {
@@ -185,7 +213,7 @@ static int request_send(struct cell_call *call, const struct cell_chain_contract
 		return chain_api_send(cell_after_commit(cell_to_default(call)), request,
 				      &reply);
 	request->until = CHAIN_UNTIL_SIGNED;
-	err = chain_api_send(cell_to_default(call), request, &reply);
+	err = send_now(cell_to_default(call), request, &reply);
 	if (err)
 		return err;
 	if (receipt)

@@ -108,3 +108,16 @@ TEST(the_margin_of_gas_fits_into_a_block)
 	ck_assert_uint_eq(record_gas(900000, 1000000), 1000000);
 	ck_assert_uint_eq(record_gas(16000000, 30000000), 1 << 24);
 }
+
+TEST(reports_a_signed_transaction_that_is_mined_after_its_withdrawal)
+{
+	struct chain_record record = pending("a", 5);
+	struct settlement it;
+
+	record_withdraw(&record);
+	ck_assert(record.state == CHAIN_STATE_PENDING && !record.has_alert);
+	it = mined(record, &record);
+	record_settle(&account, &it, 0);
+	ck_assert(it.changes[0].state == CHAIN_STATE_CONFIRMED && it.changes[0].has_alert);
+	ck_assert_ptr_nonnull(strstr(it.changes[0].reason, "workflow"));
+}
