@@ -1,5 +1,7 @@
 #include "record.h"
 
+#include "grants.h"
+
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
@@ -194,16 +196,18 @@ static uint64_t time_after(uint64_t before_ms, uint64_t now_ms)
 	return now_ms > before_ms ? now_ms : before_ms + 1;
 }
 
-void record_stamp(struct secret_record *record, const struct secret_record *before,
-		  const struct secret_edit *edit, uint64_t now_ms)
+int record_stamp(struct secret_record *record, const struct secret_record *before,
+		  const struct secret_edit *edit, uint64_t now_ms, struct cell_arena *arena, struct cell_error *err)
 {
 	bool is_fresh =
 		edit->removes || before->is_removed || (edit->shares && !before->is_shared);
 
 	if (is_fresh || edit->sets)
 		record->changed_ms = time_after(before->changed_ms, now_ms);
-	if (is_fresh || edit->n_cells)
-		record->granted_ms = time_after(before->granted_ms, now_ms);
+	if (!is_fresh && !edit->n_cells)
+		return 0;
+	record->granted_ms = time_after(before->granted_ms, now_ms);
+	return grants_note(record, is_fresh ? NULL : before, edit, arena, err);
 }
 
 /* At the same time, the removal wins, or else the greater value. */
@@ -218,25 +222,14 @@ static bool has_newer_value(const struct secret_record *a, const struct secret_r
 	return a->n_value && memcmp(a->value, b->value, a->n_value) > 0;
 }
 
-/* At the same time, the shorter list wins. */
-static bool has_newer_cells(const struct secret_record *a, const struct secret_record *b)
-{
-	if (a->granted_ms != b->granted_ms)
-		return a->granted_ms > b->granted_ms;
-	if (a->n_cells != b->n_cells)
-		return a->n_cells < b->n_cells;
-	for (size_t i = 0; i < a->n_cells; i++)
-		if (strcmp(a->cells[i], b->cells[i]) != 0)
-			return strcmp(a->cells[i], b->cells[i]) < 0;
-	return false;
-}
-
 int record_merge(struct secret_record *record, const struct secret_record *theirs,
 		 struct cell_arena *arena, struct cell_error *err)
 {
 	bool takes_value = has_newer_value(theirs, record);
-	bool takes_cells = has_newer_cells(theirs, record);
+	const int r = grants_merge(record, theirs, arena, err);
 
+	if (r < 0)
+		return r;
 	if (takes_value) {
 		record->changed_ms = theirs->changed_ms;
 		record->is_removed = theirs->is_removed;
@@ -244,15 +237,10 @@ int record_merge(struct secret_record *record, const struct secret_record *their
 		record->value = theirs->value;
 		record->n_value = theirs->is_removed ? 0 : theirs->n_value;
 	}
-	if (takes_cells) {
-		record->granted_ms = theirs->granted_ms;
-		record->cells = theirs->cells;
-		record->n_cells = theirs->n_cells;
-	}
 	while (record->is_removed && record->n_nodes)
 		if (!node_change(record, record->nodes[0], false, false, arena))
 			return no_memory(err, "grants");
-	return takes_value || takes_cells;
+	return takes_value || r > 0;
 }
 
 size_t value_trimmed_len(const uint8_t *value, size_t len)

@@ -29,14 +29,14 @@ int record_edit(struct secret_record *record, const struct secret_edit *edit,
 
 /*
  * RECORD is a shared one, and EDIT has made it of BEFORE. Give it times that are later than
- * BEFORE's, also if the clock is behind.
+ * BEFORE's, also if the clock is behind. Returns as grants_note().
  */
-void record_stamp(struct secret_record *record, const struct secret_record *before,
-		  const struct secret_edit *edit, uint64_t now_ms);
+int record_stamp(struct secret_record *record, const struct secret_record *before,
+		  const struct secret_edit *edit, uint64_t now_ms, struct cell_arena *arena, struct cell_error *err);
 
 /*
- * Take into the shared RECORD what is newer in THEIRS: the value or the removal, and the
- * cells. These count apart, so a grant on a server that is behind brings back no old value.
+ * Take into the shared RECORD what is newer in THEIRS: the value or the removal, and each
+ * grant. These count apart, so a grant on a server that is behind brings back no old value.
  * The order of merges does not matter. Returns 1 if RECORD has changed, 0, or -ENOMEM.
  */
 int record_merge(struct secret_record *record, const struct secret_record *theirs,

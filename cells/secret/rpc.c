@@ -101,8 +101,8 @@ static int edit_apply(struct cell_call *call, const struct secrets *secrets,
 	err = record_edit(record, edit, cell_arena(call), cell_error_slot(call));
 	if (err || !record->is_shared)
 		return err;
-	record_stamp(record, &before, edit, now_ms);
-	return servers_leave_out(call, secrets, record);
+	err = record_stamp(record, &before, edit, now_ms, cell_arena(call), cell_error_slot(call));
+	return err ?: servers_leave_out(call, secrets, record);
 }
 
 /* The record that EDIT makes, as things are now. */

@@ -46,6 +46,10 @@ static int sealed_write(const struct secrets *secrets, struct cell_call *call,
 	randombytes_buf(nonce, sizeof nonce);
 	sealed = seal_encrypt(&secrets->keys, name, nonce, plain, cell_arena(call));
 	seal_wipe(plain);
+	if (sealed.len > FILE_MAX_BYTES)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "%s and its grants need over %d KiB; remove it, and set it again",
+				   name, FILE_MAX_BYTES >> 10);
 	return file_put(call, path_of(secrets, call, name, SUFFIX), sealed);
 }
 

@@ -44,6 +44,19 @@ cells_are() { [ "$(mesh_on "$1" cell secret --json | jq -r '.secrets[0].cells | 
 	run ! grep -rlaF -D skip MARKER "${home[@]}"
 }
 
+@test "a revoked grant stays revoked, though a server that was away grants another" {
+	servers_start 2
+	cell secret set key --cell shop --cell web <<<one
+	mesh_down 2
+	run -4 mesh_on 1 cell secret revoke key shop
+	mesh_down 1
+	mesh_again 2
+	run -4 mesh_on 2 cell secret grant key till
+	mesh_again 1
+	until_so 30 cells_are 1 "till web"
+	until_so 30 cells_are 2 "till web"
+}
+
 @test "files of shared secrets, as an earlier release wrote them, reach a new server" {
 	mesh_up 1
 	install -D -m 600 -t "$CELL_STATEDIR/secret" "$CELL_TOP"/tests/formats/secret-2/*
@@ -56,6 +69,19 @@ cells_are() { [ "$(mesh_on "$1" cell secret --json | jq -r '.secrets[0].cells | 
 	until_so 10 test -e "${home[2]}/state/secret/removed.sealed"
 	lacks 2 removed
 	cells_are 2 shop
+}
+
+@test "a revocation in a file of format 3 outlasts a later grant on a file of format 2" {
+	for i in 1 2; do
+		mesh_up $i
+		install -D -m 600 -t "${home[i]}/state/secret" "$CELL_TOP/tests/formats/secret-$((i + 1))/key.sealed"
+		(umask 077 && printf '%032d' 1 >"${home[i]}/state/secret/master.key")
+	done
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	mesh_on 1 cell secret grant key web
+	servers_join 2
+	until_so 30 cells_are 2 "till web"
+	until_so 30 cells_are 1 "till web"
 }
 
 @test "older secrets spread only when their owner says so, and never to plain members" {

@@ -3,6 +3,8 @@
 
 #include "test.h"
 
+#include <cell/cell.h>
+
 static size_t trimmed(const char *text)
 {
 	return value_trimmed_len((const uint8_t *)text, strlen(text));
@@ -89,6 +91,7 @@ TEST(servers_agree_in_any_order)
 					     shared("new", 5, &shop, 1),
 					     shared("now", 5, &shop, 9),
 					     shared("", 4, NULL, 4) };
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 
 	for (size_t first = 0; first < 4; first++) {
 		for (size_t step = 1; step <= 3; step += 2) {
@@ -97,11 +100,11 @@ TEST(servers_agree_in_any_order)
 			for (size_t i = 1; i < 4; i++)
 				ck_assert_int_ge(record_merge(&record,
 							      &all[(first + i * step) % 4],
-							      NULL, NULL),
+							      &arena, NULL),
 						 0);
 			ck_assert_mem_eq(record.value, "now", 3);
 			ck_assert_str_eq(record.cells[0], "shop");
-			ck_assert_int_eq(record_merge(&record, &all[first], NULL, NULL), 0);
+			ck_assert_int_eq(record_merge(&record, &all[first], &arena, NULL), 0);
 		}
 	}
 }
@@ -110,9 +113,10 @@ TEST(a_change_wins_also_if_the_clock_is_behind)
 {
 	struct secret_record before = shared("old", 900, NULL, 900),
 			     after = shared("", 900, NULL, 900);
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 
-	record_stamp(&after, &before, &(struct secret_edit){ .removes = true }, 100);
+	ck_assert_int_eq(record_stamp(&after, &before, &(struct secret_edit){ .removes = true }, 100, &arena, NULL), 0);
 	ck_assert_uint_eq(after.changed_ms, 901);
-	ck_assert_int_eq(record_merge(&before, &after, NULL, NULL), 1);
+	ck_assert_int_eq(record_merge(&before, &after, &arena, NULL), 1);
 	ck_assert(before.is_removed);
 }
