@@ -55,7 +55,7 @@ static int search_run(struct mailer *mailer, struct cell_call *call, struct sear
 	struct entry entry;
 	int err = queue_open_existing(mailer, call);
 
-	if (err == CELL_NOT_FOUND && !*query->id)
+	if (err == CELL_NOT_FOUND && !*query->id && !search->after)
 		return 0;
 	if (err)
 		return err;

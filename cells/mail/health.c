@@ -1,9 +1,63 @@
 #include "mailer.h"
 
 #include "core.cell.h"
+#include "secret.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/manifest.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* After the end of a watch. So one that always fails causes no busy loop. */
+#define WATCH_PAUSE_MS 500
+
+struct password_watch {
+	struct list node;
+	struct mailer *mailer;
+	char secret[CELL_NAME_MAX + 1];
+};
+
+/* The watch ends if the secret is removed or revoked. The next look then reports that. */
+static void password_task(struct cell_call *call, void *userdata)
+{
+	struct password_watch *watch = userdata;
+	struct secret_watch_cursor cursor;
+
+	cell_idle_begin(call);
+	cursor = secret_watch(call, &(struct secret_name){ .name = watch->secret });
+	while (secret_watch_next(&cursor))
+		continue;
+	(void)secret_watch_end(&cursor);
+	(void)cell_sleep_ms(call, WATCH_PAUSE_MS);
+	cell_idle_end(call);
+	cell_event_set(&watch->mailer->wake);
+	list_unlink(&watch->node);
+	free(watch);
+}
+
+static int password_watch(struct mailer *mailer, struct cell_call *call, const char *secret)
+{
+	struct password_watch *watch;
+
+	if (!*secret)
+		return 0;
+	list_walk(watch, &mailer->password_watches, struct password_watch, node)
+		if (strcmp(watch->secret, secret) == 0)
+			return 0;
+	watch = calloc(1, sizeof *watch);
+	if (!watch)
+		return no_memory(cell_error_slot(call), "a watch");
+	watch->mailer = mailer;
+	(void)snprintf(watch->secret, sizeof watch->secret, "%s", secret);
+	if (cell_spawn_task(mailer->root, password_task, watch) < 0) {
+		free(watch);
+		return no_memory(cell_error_slot(call), "a task");
+	}
+	list_append(&mailer->password_watches, &watch->node);
+	return 0;
+}
 
 static int on_newest(struct cell_call *call, const struct entry *entry, void *summary)
 {
@@ -61,7 +115,8 @@ int health_update(struct mailer *mailer, struct cell_call *call)
 	err = store_get_server(&mailer->store, call, &server);
 	if (err)
 		return err;
-	err = delivery_password(call, &server, &password);
+	err = delivery_password(call, &server, &password)
+		      ?: password_watch(mailer, call, server.password_secret);
 	if (err)
 		return err;
 	for (enum mail_state state = MAIL_STATE_STUCK; state <= MAIL_STATE_FAILED; state++) {

@@ -20,6 +20,7 @@ struct mailer {
 	uint64_t invited_at_ns;          /* when the other servers were last asked to join */
 	size_t n_invited;
 	uint64_t n_attempts;
+	struct list password_watches; /* of health.c */
 };
 
 extern const struct mail_handlers mailer_rpc;

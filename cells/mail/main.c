@@ -49,6 +49,7 @@ int main(void)
 	int err;
 
 	list_init(&mailer.deliveries);
+	list_init(&mailer.password_watches);
 	err = smtp_init(call) ?: start(&mailer, call);
 	return cell_exit(call, err ?: cell_loop_run(call));
 }

@@ -221,6 +221,22 @@ static void unknown_cells_note(struct command *command, const struct secret_edit
 	}
 }
 
+/* A granted cell may run on another node, or read the secret only now and then. */
+static void readers_warn(struct command *command, const struct secret_listing *before,
+			 const char *name)
+{
+	for (size_t i = 0; i < before->n_secrets; i++) {
+		const struct secret_info *info = &before->secrets[i];
+
+		if (strcmp(info->name, name) != 0)
+			continue;
+		for (size_t k = 0; k < info->n_cells; k++)
+			out_print(&command->err, OUT_WARN,
+				  "%s: %s has lost %s; if it needs it, run: cell secret set %s --cell %s\n",
+				  command->name, info->cells[k], name, name, info->cells[k]);
+	}
+}
+
 static int change_report(struct command *command, const struct secret_edit *edit,
 			 const struct secret_info *info)
 {
@@ -267,6 +283,7 @@ static int change(struct command *command, const struct options *options)
 		.shares = opts->command == &share_table,
 		.is_local = options->is_local,
 	};
+	struct secret_listing before = { 0 };
 	struct secret_info info;
 	int err = record_check_name(edit.name, &command->error);
 
@@ -283,8 +300,13 @@ static int change(struct command *command, const struct options *options)
 		err = member_check(command, edit.nodes[i]);
 	if (!err && sets)
 		err = value_choose(command, options, &edit);
+	if (!err && edit.removes)
+		err = secret_list(command_call(command), &before);
 	err = err ?: secret_change(command_call(command), &edit, &info);
-	return err ?: change_report(command, &edit, &info);
+	if (err)
+		return err;
+	readers_warn(command, &before, edit.name);
+	return change_report(command, &edit, &info);
 }
 
 static int sender_accept(struct command *command, const struct options *options)

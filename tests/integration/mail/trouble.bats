@@ -52,6 +52,21 @@ refused() {
 	cell health mail
 }
 
+@test "an unknown id is refused also before the first mail" {
+	run -3 cell mail list --after 0123456789abcdef01234567
+}
+
+@test "the removal of the password warns, and health tells of it with no mail waiting" {
+	smtp_start
+	smtp_use
+	until_so 60 cell health mail
+	run -0 cell secret remove smtp-key
+	until_so 30 mail_health_says smtp-key
+	[[ $output == *'mail has lost smtp-key'* ]]
+	sh -c "$(grep -o 'cell secret set.*' <<<"$output")" <<<sesame
+	until_so 60 cell health mail
+}
+
 @test "mail waits for the right password, also over a restart of the node" {
 	smtp_start
 	smtp_use wrong
