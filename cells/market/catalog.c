@@ -11,8 +11,12 @@
 #include <cell/internal/strbuf.h>
 #include <cell/internal/zone.h>
 #include <core.cell.h>
+#include <cell/internal/text.h>
+#include <deploy.cell.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define FILE_MAX_BYTES (4 << 20)
 
@@ -129,6 +133,83 @@ int catalog_list(struct market *market, struct cell_call *call, const char *prog
 	if (err || *program)
 		return err;
 	return rentals_offer(market, call, ret_list);
+}
+
+/* ---- rollouts ---- */
+
+/* 0 if it is not deployed, or has ended. */
+static uint64_t revision_of(const struct instances *all, const char *program, uint64_t id)
+{
+	const struct core_instance_info *info = instance_find(all, program, id);
+
+	if (!info || !info->n_labels)
+		return 0;
+	return strtoull(text_after(info->labels[0], "revision=") ?: "", NULL, 10);
+}
+
+static size_t revision_count(const uint64_t *revisions, size_t n, uint64_t revision)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		count += revisions[i] == revision;
+	return count;
+}
+
+/* Draw one of the N REVISIONS by their weights. *CHOSEN stays if none has a weight. */
+static int revision_draw(struct cell_call *call, const char *program,
+			 const uint64_t *revisions, size_t n, uint64_t *chosen)
+{
+	struct deploy_deployment deployment = { 0 };
+	struct deploy_copies copies;
+	uint32_t total = 0;
+	const int err = deploy_agent_list(call, &copies);
+
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "the shares of a rollout");
+	for (size_t i = 0; i < copies.n_deployments; i++)
+		if (strcmp(copies.deployments[i].cell, program) == 0)
+			deployment = copies.deployments[i];
+	for (size_t i = 0; i < deployment.n_revisions; i++) {
+		const struct deploy_revision *it = &deployment.revisions[i];
+
+		if (!revision_count(revisions, n, it->number))
+			continue;
+		total += it->weight;
+		if (randombytes_uniform(total) < it->weight)
+			*chosen = it->number;
+	}
+	return 0;
+}
+
+int catalog_choose(struct market *market, struct cell_call *call, const char *program,
+		   const uint64_t *ids, size_t n, uint64_t *ret_id)
+{
+	uint64_t *revisions = cell_arena_calloc(cell_arena(call), n, sizeof *revisions);
+	struct instances instances = { 0 };
+	uint64_t chosen, turn;
+	size_t n_chosen;
+	int err = 0;
+
+	if (!revisions)
+		return no_memory(cell_error_slot(call), "%zu instances", n);
+	if (n > 1)
+		err = instances_list(call, program, &instances);
+	for (size_t i = 0; i < n; i++)
+		revisions[i] = revision_of(&instances, program, ids[i]);
+	chosen = revisions[0];
+	if (!err && revision_count(revisions, n, chosen) < n)
+		err = revision_draw(call, program, revisions, n, &chosen);
+	if (err)
+		return err;
+	n_chosen = revision_count(revisions, n, chosen);
+	cell_assert(n_chosen > 0);
+	turn = market->n_orders++ % n_chosen;
+	for (size_t i = 0; i < n; i++)
+		if (revisions[i] == chosen && turn-- == 0)
+			*ret_id = ids[i];
+	return 0;
 }
 
 /* ---- a program starts ---- */

@@ -56,7 +56,7 @@ int sell_quote(struct cell_call *call, void *self, const struct market_want *in,
 
 /* ---- an order ---- */
 
-/* The instances take turns. A call to one by its id never starts a retired program. */
+/* A call to an instance by its id never starts a retired program. */
 static int instance_pick(struct market *market, struct cell_call *call,
 			 const struct market_quote *quote, const struct market_order *order,
 			 uint64_t *ret_instance)
@@ -87,8 +87,7 @@ static int instance_pick(struct market *market, struct cell_call *call,
 	if (!n)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s is not on offer now",
 				   quote->method);
-	*ret_instance = instances[market->n_orders++ % n];
-	return 0;
+	return catalog_choose(market, call, quote->program, instances, n, ret_instance);
 }
 
 /* The call of an instance that has just ended also fails with CELL_NOT_FOUND. */

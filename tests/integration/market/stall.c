@@ -9,6 +9,9 @@ static int twice(struct cell_call *call, void *, const struct stall_number *in,
 	if (!in->n)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the number is missing");
 	out->n = 2 * in->n;
+#ifdef MISCOUNTS
+	out->n++;
+#endif
 #ifdef GARBLES
 	out->note = "\xff";
 #endif
