@@ -84,6 +84,9 @@ static int line_add(struct market *market, struct cell_call *call, const char *k
 		      ?: account_totals(call, &account, &totals);
 	if (err)
 		return err;
+	/* Without a ledger the stored sum stands. The line says that it is not checked. */
+	if (!line.check && account.sold > account.received)
+		(void)settle_find_received(call, key, &account.received);
 	line.bought = totals.bought;
 	line.sold = totals.sold;
 	if (account.served > account.sold)

@@ -6,6 +6,7 @@
 #include "sync.h"
 
 #include <cell/internal/identity.h>
+#include <inttypes.h>
 #include <stdio.h>
 
 /* A row sums the purchases of one earlier key from one mesh. It outlives the receipts. */
@@ -56,6 +57,28 @@ static int debt_find(struct market *market, struct cell_call *call, const struct
 	return scan_end(&cursor, err);
 }
 
+int prune_check_debts(struct market *market, struct cell_call *call, const struct peer *peer)
+{
+	struct market_pruned debt = { 0 };
+	const struct cell_table *table;
+	int err = cell_own_table_of(call, &old_keys, "celldb", MARKET_CELL, &table)
+			  ?: cell_table_count(call, table, &(uint64_t){ 0 });
+
+	if (err == CELL_NOT_FOUND)
+		return 0; /* nothing was ever pruned */
+	if (!err)
+		err = debt_find(market, call, peer, table, &debt);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "looking for debts of an old key");
+	if (!debt.unpaid)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "an old key of this mesh owes mesh %s %" PRIu64
+			   " credits; `cell market prune %s` prints the transfer",
+			   peer->name, debt.unpaid, peer->name);
+}
+
 struct pruning {
 	char key[IDENTITY_TEXT_SIZE]; /* the newest of the earlier keys, or "" */
 	struct market_pruned sums;
@@ -100,6 +123,8 @@ int prune_receipts(struct market *market, struct cell_call *call, const struct p
 
 	if (!err && counted.bought)
 		err = old_key_raise(call, table, &counted);
+	market->are_old_debts_paid = false;
+	cell_event_set(&market->wake);
 	if (!err)
 		err = debt_find(market, call, peer, table, &it.sums);
 	if (err)

@@ -208,3 +208,20 @@ int settle_find_unpaid(struct market *market, struct cell_call *call, const stru
 	pruned->reference = cell_arena_strdup(cell_arena(call), reference);
 	return pruned->reference ? 0 : no_memory(cell_error_slot(call), "a reference");
 }
+
+int settle_find_received(struct cell_call *call, const char *buyer_key, uint64_t *received)
+{
+	struct bft_overview ledger;
+	struct mesh_state own;
+	int err = mesh_show(call, &own)
+			  ?: bft_status(cell_within_ms(call, PEER_WAIT_MS), &ledger);
+
+	for (size_t i = 0; !err && i < ledger.n_members; i++) {
+		const struct parties parties = { .seller = own.key, .buyer = buyer_key };
+		const char *payer = ledger.members[i].name;
+
+		if (strcmp(payer, ledger.member) != 0)
+			err = payments_follow(call, parties, payer, ledger.member, received);
+	}
+	return err;
+}

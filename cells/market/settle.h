@@ -21,3 +21,9 @@ int settle_pay(struct market *market, struct cell_call *call, const struct peer 
 /* Fill in the transfer that pays the rest of what our OLD_KEY has BOUGHT. */
 int settle_find_unpaid(struct market *market, struct cell_call *call, const struct peer *peer,
 		       const char *old_key, uint64_t bought, struct market_pruned *pruned);
+
+/*
+ * Raise *RECEIVED by the later payments for the purchases of BUYER_KEY, whoever has made
+ * them. A mesh that has lost that key cannot tell us who it is in the ledger.
+ */
+int settle_find_received(struct cell_call *call, const char *buyer_key, uint64_t *received);

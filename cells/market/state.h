@@ -20,6 +20,7 @@ struct market {
 	struct cell_event traded; /* this node has stored a receipt */
 	struct list searches;     /* of quotes.c */
 	bool has_searched;
+	bool are_old_debts_paid;   /* those of prune.c */
 	struct cell_error trouble; /* of the last sweep */
 	uint64_t n_orders, n_quotes, n_receipts_refused;
 	struct seller *sellers; /* of buy/buy.c */

@@ -2,6 +2,7 @@
 #include "account.h"
 #include "budget.h"
 #include "catalog.h"
+#include "prune.h"
 #include "receipts.h"
 #include "settle.h"
 #include "storage/rentals.h"
@@ -122,6 +123,20 @@ static int offers_check(struct market *market, struct cell_call *call)
 	return 0;
 }
 
+/* This waits for the ledger. So once all is paid, only a prune causes another look. */
+static int old_debts_check(struct market *market, struct cell_call *call)
+{
+	int err;
+
+	if (market->are_old_debts_paid)
+		return 0;
+	market->are_old_debts_paid = true; /* first, since a prune may come meanwhile */
+	err = peers_visit(market, call, prune_check_debts);
+	if (err)
+		market->are_old_debts_paid = false;
+	return err;
+}
+
 static int sweep_once(struct cell_call *call, void *market)
 {
 	int err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
@@ -129,7 +144,9 @@ static int sweep_once(struct cell_call *call, void *market)
 	if (err)
 		return err;
 	err = searches_check(market, call) ?: rentals_check(market, call);
-	return err ?: budgets_check(market, call);
+	if (err)
+		return err;
+	return budgets_check(market, call) ?: old_debts_check(market, call);
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)

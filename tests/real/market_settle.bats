@@ -89,7 +89,11 @@ is_refused() { mesh_on 1 cell market settle m2 2>&1 | grep 'the statements diffe
 	until_so 60 buys 1
 	is_refused
 	run -0 mesh_on 1 cell market prune m2
+	until_so 60 health_says 1 'owes mesh m2 100 credits'
+	[ "$(market_line 2 1 .balance)" = 100 ]
 	mesh_on 1 sh -c "$(grep -o 'cell bft transfer.*' <<<"$output")"
+	until_so 60 prints 0 market_line 2 1 .balance
+	until_so 60 mesh_on 1 cell health market
 	[ "$(settle)" = 100 ]
 	until_so 60 credits_are '[700,1300]'
 
