@@ -30,6 +30,17 @@ const char *bundle_text(struct command *command, const char *hash)
 	return command_text(command, "%.*s", HASH_SHOWN, digits ? digits + 1 : hash);
 }
 
+void warn_always(struct command *command, const char *format, ...)
+{
+	va_list args;
+
+	out_print(&command->err, OUT_PLAIN, "%s: warning: ", command->name);
+	va_start(args, format);
+	out_printv(&command->err, OUT_PLAIN, format, args);
+	va_end(args);
+	(void)fputc('\n', command->err.file);
+}
+
 int status_get(struct command *command, const char *cell,
 	       struct autoscaler_status *ret_status)
 {

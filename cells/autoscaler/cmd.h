@@ -20,12 +20,13 @@ struct options {
 	const char *node, *near, *label, *region, *package, *package_cell, *acme_root;
 	const char *manifest; /* no option: a file that is packed in place of the manifest */
 	bool resumes; /* no option: an ended deployment gets its last count and placement */
+	bool is_undo; /* no option: any undo, or the rollback of an application */
 	bool goes_back; /* no option: an undo to the version that ran just before */
 	bool is_of_application;    /* no option */
 	bool has_replicated_table; /* no option: some cell of the application has one */
 	bool separate_tables, plans, removes_data, copies_rows;
 
-	const char *strategy, *steps;
+	const char *strategy, *steps, *accept;
 	uint64_t wait_ns, move_after_ns;
 	uint64_t to;
 	bool grant, force, detach, follows, undo;
@@ -64,6 +65,13 @@ struct options {
 		  OPTION(wait_ns),                                                           \
 		  .value = "DURATION",                                                       \
 		  .help = "how long the gate watches each step" },                           \
+		{ 0,                                                                         \
+		  "accept",                                                                  \
+		  OPTS_TEXT,                                                                 \
+		  OPTION(accept),                                                            \
+		  .value = "RISK",                                                           \
+		  .choices = "slower",                                                       \
+		  .help = "go on despite this risk" },                                       \
 		OPTION_DETACH
 /* Of each verb that may bring new files. */
 #define OPTIONS_CONSENT                                                                      \
@@ -91,6 +99,10 @@ extern const struct opts_argument deployed_cell[];
  */
 
 /* ---- cmd.c ---- */
+
+/* Print a warning, also with --quiet. For lost data or failing calls. */
+void warn_always(struct command *command, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 /* The status of CELL, also if its deployment has ended. CELL_NOT_FOUND: it never had one. */
 int status_get(struct command *command, const char *cell,

@@ -163,6 +163,7 @@ static int version_restore(struct command *command, const struct step *step)
 				   .separate_tables = before->placement->separate_tables,
 				   .strategy = "rolling",
 				   .wait_ns = step->o.wait_ns,
+				   .is_undo = true,
 				   .grant = true,
 				   .force = true };
 	struct version version;

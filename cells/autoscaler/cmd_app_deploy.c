@@ -211,6 +211,7 @@ static int undo(struct command *command, const struct options *o, const struct a
 			return err;
 		change.steps[place].o = *o;
 		change.steps[place].o.resumes = true;
+		change.steps[place].o.is_undo = true;
 		change.steps[place].o.goes_back =
 			before && before->release == target->release;
 	}

@@ -41,6 +41,7 @@ int app_leave(struct command *command, const struct options *o, const struct app
 
 		*step = (struct step){ .cell = app->current->members[i].cell, .o = *o };
 		step->o.resumes = true;
+		step->o.is_undo = true;
 		step->o.goes_back = true;
 		err = version_fetch(command, former_revision(app, step->cell),
 				    &step->version);

@@ -318,6 +318,10 @@ static int judge(struct command *command, const struct autoscaler_status *status
 			     state_text(status, state, sizeof state));
 		return 0;
 	}
+	if (past && past->reason[0]) {
+		warn_always(command, "%s is back, but %s", wanted->cell, past->reason);
+		say_logs(command, wanted->cell);
+	}
 	warn_of_refusals(command, status);
 	say_where(command, status);
 	if (wanted->trouble[0] || status->progress[0])

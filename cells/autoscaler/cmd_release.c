@@ -42,12 +42,26 @@ static int pace_choose(struct command *command, const struct options *o,
 					   : DEPLOY_STRATEGY_ROLLING;
 	if (strategy != pace->strategy)
 		*pace = (struct deploy_pace){ .strategy = strategy };
+	pace->is_undo = o->is_undo;
+	pace->accepts_slower = o->accept && strcmp(o->accept, "slower") == 0;
 	if (o->wait_ns)
 		pace->wait_ms = o->wait_ns / 1000000;
 	if (o->steps && strategy == DEPLOY_STRATEGY_BLUE_GREEN)
 		return command_usage(
 			command, "blue-green has no --steps: it switches all calls at once");
 	return o->steps ? steps_parse(command, o->steps, pace) : 0;
+}
+
+/* Whether a rollout of WANTED is under way, whose gate compares more than PACE allows. */
+static bool has_stricter_gate(const struct deploy_deployment *wanted,
+			      const struct deploy_pace *pace)
+{
+	const struct deploy_rollout *rollout = wanted->rollout;
+
+	if (!rollout || !rollout->from || rollout->phase > DEPLOY_PHASE_WATCHING ||
+	    !rollout->pace || rollout->pace->is_undo)
+		return false;
+	return pace->is_undo || (pace->accepts_slower && !rollout->pace->accepts_slower);
 }
 
 /* ---- the release ---- */
@@ -247,7 +261,7 @@ int release_prepare(struct command *command, const struct options *o,
 				   &(struct planned){ .wanted = wanted,
 						      .version = version,
 						      .order = &order });
-	if (!err && (is_again || !wanted ||
+	if (!err && (is_again || !wanted || has_stricter_gate(wanted, order.pace) ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
 	if (!err && order.release)
@@ -280,6 +294,9 @@ int release_submit(struct command *command, const struct options *o,
 		err = order_submit(command, order, &result);
 	if (err)
 		return err;
+	if (has_stricter_gate(&result, order->pace))
+		warn_always(command, "the autoscaler is of an earlier release, and may still "
+				     "refuse this version as slower; upgrade its node");
 	warn_of_callers(command, version, order);
 	if (order->has_count && (version->policy.scaling || was_scaled))
 		command_note(command,

@@ -170,6 +170,8 @@ static int undo(struct command *command, const struct options *o,
 			wanted->cell, o->to ? "such revision" : "earlier version",
 			wanted->cell);
 	before = earlier(wanted, 0);
+	/* --to may also name a version that the gate has refused. */
+	back.is_undo = deployment_has_passed(wanted, revision->bundle);
 	back.goes_back = before && strcmp(before->bundle, revision->bundle) == 0;
 	err = version_fetch(command, revision, &version) ?: goals_read(command, &version);
 	return err ? err : release(command, &back, &version, false);

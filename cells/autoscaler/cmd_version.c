@@ -74,9 +74,10 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 		.period_ms = time_in(1000000, said->period_ns),
 		.cooldown_ms = time_in(1000000, said->cooldown_ns),
 	};
-	const struct deploy_pace pace = { (enum deploy_strategy)said->strategy, said->steps.n,
-					  said->steps.percents,
-					  time_in(1000000, said->wait_ns) };
+	const struct deploy_pace pace = { .strategy = (enum deploy_strategy)said->strategy,
+					  .n_steps = said->steps.n,
+					  .steps = said->steps.percents,
+					  .wait_ms = time_in(1000000, said->wait_ns) };
 	const struct deploy_policy policy = { .scaling = said->max ? &scaling : NULL,
 					      .pace = &pace,
 					      .n_labels = said->n_labels,

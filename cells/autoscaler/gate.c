@@ -19,6 +19,10 @@
 #define SLOW_FOR_MS   3000
 /* A difference that may be chance must last so long. */
 #define MAYBE_SLOW_FOR_MS 30000
+/* A version that may be slower hangs after this time. It is below a call's default timeout.
+ */
+#define SLOWER_HANG_MS 25000
+#define SLOWER_ADVICE  "; if it needs that time, add --accept slower"
 
 /* Two shares that are so many standard errors apart do not differ by chance. */
 #define STANDARD_ERRORS 4
@@ -87,10 +91,10 @@ static bool is_surely_slower(const struct load *new, const struct load *old, uin
 			 share_above(&old->handler, old_ns - 1), 0);
 }
 
-/* Long calls may be the cell's nature, so the old version's count against them. */
-static bool is_stuck(const struct gate *gate, const struct load *old, uint64_t for_ms)
+/* Long calls may be the cell's nature, so those of USUAL count against them. */
+static bool is_stuck(const struct gate *gate, const struct load *usual, uint64_t for_ms)
 {
-	uint64_t usual_ms = latency_quantile(&old->handler, 0.999) / 1000000;
+	uint64_t usual_ms = latency_quantile(&usual->handler, 0.999) / 1000000;
 
 	if (gate->old.stuck_ms > usual_ms)
 		usual_ms = gate->old.stuck_ms;
@@ -115,41 +119,67 @@ static enum gate_verdict judge_latency(struct gate *gate, const struct load *old
 		for_ms = SLOW_FOR_MS;
 	return SAY(
 		now_ms - gate->slow_since_ms < for_ms ? GATE_WAITS : GATE_FAILS,
-		"it is slower: a quarter of its calls take %.3g ms or more, against %.3g ms",
+		"it is slower: a quarter of its calls take %.3g ms or more, against %.3g ms" SLOWER_ADVICE,
 		(double)new_ns / 1e6, (double)old_ns / 1e6);
 }
 
-enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
-			     char why[static CELL_ERROR_TEXT_MAX])
+/* Only the version's own answers say what is late. */
+static enum gate_verdict judge_slower(const struct gate *gate,
+				      char why[static CELL_ERROR_TEXT_MAX])
 {
-	const struct load *new = &gate->new;
-	const struct load *old =
-		gate->old.calls >= GATE_CALLS_MIN || gate->old.calls >= gate->earlier.calls
-			? &gate->old
-			: &gate->earlier;
-	uint64_t age_ms = now_ms - gate->opened_ms;
-	bool is_idle = !new->calls && !gate->old.calls && !new->stuck_ms;
+	if (is_stuck(gate, &gate->new, SLOWER_HANG_MS))
+		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s",
+			   gate->new.stuck_ms / 1000);
+	if (is_stuck(gate, &gate->new, IDLE_MS))
+		return SAY(GATE_WAITS, "an answer is late");
+	return GATE_PASSES;
+}
+
+static enum gate_verdict compare(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
+				 char why[static CELL_ERROR_TEXT_MAX])
+{
+	const struct load *new = &gate->new, *old = &gate->old;
 	enum gate_verdict latency;
 
-	if (is_stuck(gate, old, DEPLOYMENT_HANG_MS))
-		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s",
+	if (old->calls < GATE_CALLS_MIN && old->calls < gate->earlier.calls)
+		old = &gate->earlier;
+	if (!rule.accepts_slower && is_stuck(gate, old, DEPLOYMENT_HANG_MS))
+		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s" SLOWER_ADVICE,
 			   new->stuck_ms / 1000);
 	if (has_more_faults(new, old))
 		return SAY(GATE_FAILS,
 			   "it failed %" PRIu64 " of %" PRIu64
 			   " calls, the old version %" PRIu64 " of %" PRIu64,
 			   new->faults, new->calls, old->faults, old->calls);
+	if (rule.accepts_slower)
+		return judge_slower(gate, why);
 	latency = judge_latency(gate, old, now_ms, why);
-	if (latency != GATE_PASSES)
-		return latency;
-	if (is_stuck(gate, old, IDLE_MS))
+	if (latency == GATE_PASSES && is_stuck(gate, old, IDLE_MS))
 		return SAY(GATE_WAITS, "an answer is late");
+	return latency;
+}
+
+enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
+			     char why[static CELL_ERROR_TEXT_MAX])
+{
+	const struct load *new = &gate->new;
+	uint64_t age_ms = now_ms - gate->opened_ms;
+	bool is_idle = !new->calls && !gate->old.calls && !new->stuck_ms;
+
+	if (!rule.is_undo) {
+		enum gate_verdict verdict = compare(gate, rule, now_ms, why);
+
+		if (verdict != GATE_PASSES)
+			return verdict;
+	}
 	if (is_idle && !rule.needs_calls && age_ms >= IDLE_MS)
 		return SAY(GATE_PASSES, "it is healthy, and gets no calls");
 	if (age_ms < rule.wait_ms)
 		return SAY(GATE_WAITS,
 			   "watching for %" PRIu64 " s more; %" PRIu64 " calls so far",
 			   (rule.wait_ms - age_ms + 999) / 1000, new->calls);
+	if (rule.is_undo)
+		return SAY(GATE_PASSES, "it is healthy");
 	if (new->calls >= GATE_CALLS_MIN || rule.is_standby ||
 	    (!rule.needs_calls && age_ms >= rule.wait_ms + PATIENCE_MS))
 		return SAY(GATE_PASSES, "%" PRIu64 " calls went well", new->calls);

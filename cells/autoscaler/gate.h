@@ -17,6 +17,8 @@ struct gate_rule {
 	uint64_t wait_ms; /* it watches at least so long, if there are calls */
 	bool needs_calls; /* without them it never passes */
 	bool is_standby;  /* the new version gets none */
+	bool is_undo;     /* the old version is the bad one, so nothing is compared */
+	bool accepts_slower;
 };
 
 /* A zeroed one knows nothing. */

@@ -3,6 +3,7 @@
 #include "steps.h"
 #include "tally.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define PROGRESS(watch, ...)                                                                 \
@@ -128,6 +129,20 @@ static bool are_ready(const struct turn *turn, const struct step *step)
 	       (new->placed >= step->new || !new->is_unheard || has_stalled(turn));
 }
 
+/* Failed calls do not stop an undo, but its owner must hear of them. */
+static void note_faults(struct turn *turn)
+{
+	const struct load *load = &turn->watch->gate.new;
+	const char *text;
+
+	if (!load->faults)
+		return;
+	text = cell_arena_printf(turn->arena, "it failed %" PRIu64 " of %" PRIu64 " calls",
+				 load->faults, load->calls);
+	if (text)
+		turn->record->history[0].reason = text;
+}
+
 static bool watch_step(struct turn *turn, const struct step *step)
 {
 	struct rollout_watch *watch = turn->watch;
@@ -140,6 +155,8 @@ static bool watch_step(struct turn *turn, const struct step *step)
 	if (verdict != GATE_PASSES || turn->record->rollout.paused)
 		return false;
 	rollout_pass(turn->record);
+	if (step->rule.is_undo && !is_under_way(turn->record))
+		note_faults(turn);
 	return true;
 }
 

@@ -37,7 +37,9 @@ size_t steps_make(struct step steps[static DEPLOYMENT_STEPS_MAX],
 	size_t n_percents = is_given ? pace->n_steps : strategies[kind].n, n = 0;
 	struct gate_rule rule = { .wait_ms = pace && pace->wait_ms ? pace->wait_ms
 								   : strategies[kind].wait_ms,
-				  .needs_calls = kind == DEPLOY_STRATEGY_CANARY };
+				  .needs_calls = kind == DEPLOY_STRATEGY_CANARY,
+				  .is_undo = pace && pace->is_undo,
+				  .accepts_slower = pace && pace->accepts_slower };
 	uint32_t proven = 0, weight = 0; /* by the step before */
 
 	for (size_t i = 0; i < n_percents && n < DEPLOYMENT_STEPS_MAX; i++) {
@@ -57,9 +59,11 @@ size_t steps_make(struct step steps[static DEPLOYMENT_STEPS_MAX],
 			step.weight_before = percent_of(proven, proven + step.old);
 			step.weight = percent_of(step.new, step.new + step.old);
 		}
-		if (percent == 0)
-			step.rule = (struct gate_rule){ .wait_ms = STANDBY_MS,
-							.is_standby = true };
+		if (percent == 0) {
+			step.rule.wait_ms = STANDBY_MS;
+			step.rule.needs_calls = false;
+			step.rule.is_standby = true;
+		}
 		steps[n++] = step;
 		proven = percent ? step.new : 0;
 		weight = step.weight;

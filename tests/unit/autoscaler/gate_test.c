@@ -54,3 +54,33 @@ TEST(a_version_that_may_be_slower_fails_after_30_s)
 	ck_assert_int_eq(gate_judge(&gate, rule, 30999, why), GATE_WAITS);
 	ck_assert_int_eq(gate_judge(&gate, rule, 31000, why), GATE_FAILS);
 }
+
+TEST(an_undo_is_not_compared_and_needs_no_calls)
+{
+	const struct gate_rule undo = { .wait_ms = 2000,
+					.needs_calls = true,
+					.is_undo = true };
+	struct gate gate = { .new = { .faults = 20, .stuck_ms = 9000 } };
+
+	calls_add(&gate.old, 100, 1);
+	calls_add(&gate.new, 100, 30);
+	ck_assert_int_eq(gate_judge(&gate, undo, 1999, why), GATE_WAITS);
+	ck_assert_int_eq(gate_judge(&gate, undo, 2000, why), GATE_PASSES);
+	gate_open(&gate, 2000);
+	ck_assert_int_eq(gate_judge(&gate, undo, 4000, why), GATE_PASSES);
+}
+
+TEST(a_version_that_may_take_seconds_must_neither_hang_nor_fail)
+{
+	const struct gate_rule slower = { .wait_ms = 2000, .accepts_slower = true };
+	struct gate gate = { .new.stuck_ms = 25000 };
+
+	calls_add(&gate.old, 100, 1);
+	ck_assert_int_eq(gate_judge(&gate, slower, 25000, why), GATE_FAILS);
+	gate.new.stuck_ms = 6000;
+	ck_assert_int_eq(gate_judge(&gate, slower, 25000, why), GATE_WAITS);
+	calls_add(&gate.new, 100, 7000);
+	ck_assert_int_eq(gate_judge(&gate, slower, 25000, why), GATE_PASSES);
+	gate.new.faults = 50;
+	ck_assert_int_eq(gate_judge(&gate, slower, 25000, why), GATE_FAILS);
+}

@@ -159,6 +159,13 @@ TEST(reads_a_file_of_an_ended_deployment)
 	ck_assert_str_eq(holding->wanted.last_placement->node, "node1-12346");
 }
 
+TEST(reads_a_file_of_an_undo)
+{
+	format_read("undo-1.deployment");
+	ck_assert(holding->wanted.rollout->pace->is_undo);
+	ck_assert(holding->wanted.rollout->pace->accepts_slower);
+}
+
 TEST(reads_a_file_with_goals)
 {
 	const struct deploy_revision *revision;
