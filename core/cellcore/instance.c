@@ -297,7 +297,7 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 	struct kernel_cell *cell = instance->cell;
 	struct supervise_end fate = {
 		.was_asked = instance_was_asked(kernel, instance),
-		.is_clean = end->is_clean,
+		.is_clean = end->is_clean && !instance->is_late,
 		.was_ready = instance->ready_ns != 0,
 		.ready_ns = instance->ready_ns ? now_ns - instance->ready_ns : 0,
 	};
@@ -406,6 +406,7 @@ bool kernel_instance_timeout(struct kernel *kernel, struct kernel_instance *inst
 	if (instance->state == KERNEL_STARTING) {
 		(void)snprintf(reason, sizeof reason, "not ready within %" PRIu64 " ms",
 			       (now_ns - instance->started_ns) / MS);
+		instance->is_late = true;
 		kernel_instance_stop(kernel, instance, reason, now_ns);
 		return true;
 	}

@@ -129,6 +129,7 @@ struct kernel_instance {
 	bool has_process; /* spawned (or about to be), and its end not seen */
 	bool was_asked_to_end;
 	bool was_forced;      /* after that, it got TERM or KILL */
+	bool is_late;         /* it was stopped at its ready-timeout */
 	bool has_crashed;     /* it has ended badly, and was not forced */
 	bool is_replaced;     /* a caller had its successor started before it was gone */
 	bool is_retried; /* its start failed during an upgrade: callers wait for the next */

@@ -348,8 +348,8 @@ void match_wake(struct holding *holding)
 }
 
 /*
- * A crash is the version's failure. An end after a drain was ordered, by a backup for
- * example. Any other end counts only if it happens to the successor, too.
+ * A crash is the version's failure. An end that was ordered, by a backup for example, is
+ * none. Any other end counts only if it happens to the successor, too.
  */
 static void note_end(const struct holding *holding, struct slot *slot,
 		     const struct core_instance_info *info)
@@ -359,7 +359,7 @@ static void note_end(const struct holding *holding, struct slot *slot,
 
 	if (info->instance > slot->last_seen)
 		slot->last_seen = info->instance;
-	if (info->state == CORE_INSTANCE_STATE_DRAINING &&
+	if (info->state == CORE_INSTANCE_STATE_DRAINING && info->retired &&
 	    info->instance > slot->last_drained)
 		slot->last_drained = info->instance;
 	if ((!has_crashed && info->state != CORE_INSTANCE_STATE_GONE) ||

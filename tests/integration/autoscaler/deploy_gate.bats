@@ -86,3 +86,16 @@ bad_replaces_good() {
 	[[ $output == *'shop, revision 2'*'store is as it was before' ]]
 	prints good shop_label
 }
+
+@test "a version in another language that never gets ready is rolled back" {
+	good
+	cell deploy ./shop
+	echo 'import signal; signal.pause()' >shop/main.py
+	for restart in on-failure never; do
+		printf '%s\n' '[cell]' 'language = python' 'exec = /usr/bin/python3 main.py' \
+			'ready-timeout = 1s' "restart = $restart" '[sandbox]' 'files = main.py' >shop/shop.cell
+		run -8 timeout 50 cell deploy ./shop --grant
+		[[ $output == *'it failed on'*'not ready within'*'was rolled back' ]]
+		prints good shop_label
+	done
+}

@@ -965,6 +965,21 @@ TEST(not_ready_in_time_is_an_end)
 	ck_assert_str_eq(bank->reason, "not ready within 3000 ms");
 }
 
+TEST(not_ready_in_time_is_a_failure_also_after_a_clean_exit)
+{
+	struct kernel_instance *bank;
+	struct kernel_request *request;
+
+	cell("bank", "ready-timeout = 3s\n");
+	request = ordered(&owner, KERNEL_SPAWN, "bank");
+	bank = spawned();
+	pass(3 * SECOND);
+	expect_refused(request, CELL_UNAVAILABLE, "not ready within 3000 ms");
+	expect_work(bank, KERNEL_WORK_TERM);
+	ended(bank, true);
+	ck_assert_int_eq(bank->state, KERNEL_BACKOFF);
+}
+
 static void fail_five_times(void)
 {
 	struct kernel_request *request = ordered(&owner, KERNEL_SPAWN, "bank");
