@@ -189,10 +189,9 @@ void declarations_name_losses(struct command *command, const struct ops_declarat
 	for (size_t i = 0; i < before->n_items; i++)
 		if (declares_bucket(&before->items[i]) &&
 		    !item_find(after, &before->items[i]))
-			command_note(
-				command,
-				"warning: the new version lacks the %s; its objects stay behind",
-				before->items[i].name);
+			warn_always(command,
+				    "the new version lacks the %s; its objects stay behind",
+				    before->items[i].name);
 	for (size_t i = 0; i < after->n_items; i++) {
 		const struct ops_declaration *item = &after->items[i];
 		const struct stream_settings *was = settings_find(arena, before, item);
@@ -201,15 +200,14 @@ void declarations_name_losses(struct command *command, const struct ops_declarat
 		if (!was || !is || item_find(after, item) != item || !is->retention_ms ||
 		    (was->retention_ms && was->retention_ms <= is->retention_ms))
 			continue;
-		command_note(
-			command,
-			"warning: the retention of %s falls from %s to %s; older messages "
-			"are deleted once the rollout has passed",
-			item->name,
-			was->retention_ms
-				? out_duration(texts[0], was->retention_ms * 1000000)
-				: "forever",
-			out_duration(texts[1], is->retention_ms * 1000000));
+		warn_always(command,
+			    "the retention of %s falls from %s to %s; older messages "
+			    "are deleted once the rollout has passed",
+			    item->name,
+			    was->retention_ms
+				    ? out_duration(texts[0], was->retention_ms * 1000000)
+				    : "forever",
+			    out_duration(texts[1], is->retention_ms * 1000000));
 	}
 }
 

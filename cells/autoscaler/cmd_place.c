@@ -140,8 +140,8 @@ static int tie(struct command *command, const struct options *o,
 				    "--separate-tables accepts that",
 				    order->cell, tied);
 	if (placement->node[0] && former[0] && strcmp(former, placement->node) != 0)
-		command_note(command, "warning: the earlier rows of %s stay on %s",
-			     order->cell, former);
+		warn_always(command, "the earlier rows of %s stay on %s",
+			    order->cell, former);
 	if (placement->node[0])
 		return 0;
 	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0]))

@@ -3,6 +3,7 @@
 
 #include "base/disk.h"
 #include "build/build.h"
+#include "bundle/ignore.h"
 #include "bundle/pack.h"
 #include "bundle/pieces.h"
 #include "bundle/stale.h"
@@ -79,15 +80,41 @@ static int files_list(struct command *command, const struct registry_inventory *
 	return 0;
 }
 
+/* The bundle is not what its owner means to ship, so --quiet does not hide this. */
+static void warn(struct command *command, const char *text)
+{
+	out_print(&command->err, OUT_PLAIN, "%s: warning: %s\n", command->name, text);
+}
+
+static void secrets_warn(struct command *command, const struct cell_manifest *manifest,
+			 const struct strings *secrets)
+{
+	const struct strings named = { .items = (const char **)manifest->own_files,
+				       .n = manifest->n_own_files };
+
+	for (size_t i = 0; i < secrets->n; i++) {
+		const char *path = secrets->items[i];
+		const char *remedy = "take it out of `files` in";
+
+		if (!strings_has(&named, path))
+			remedy = string_format("add the line /%s to " IGNORE_FILE " beside",
+					       path);
+		warn(command,
+		     string_format("%s looks like a secret, and every member of the mesh can "
+				   "read a bundle; %s %s.cell, and see cell-secret(1)",
+				   path, remedy, manifest->name));
+	}
+}
+
 /* `cell dev --sanitize` leaves such a program behind. */
 static void sanitizer_warn(struct command *command, const struct registry_inventory *content)
 {
 	for (size_t i = 0; i < content->n_libraries; i++)
 		if (text_after(content->libraries[i].name, "libasan."))
-			command_note(command,
-				     "warning: %s has AddressSanitizer, which makes it slow and "
-				     "large; `cell build` builds it without",
-				     content->cell);
+			warn(command,
+			     string_format("%s has AddressSanitizer, which makes it slow and "
+					   "large; `cell build` builds it without",
+					   content->cell));
 }
 
 /* A bundle gets the program as it is, also after a build has failed. */
@@ -100,10 +127,11 @@ static void stale_warn(struct command *command, const struct cell_manifest *mani
 		return;
 	source = stale_source(folder, manifest->program);
 	if (source)
-		command_note(command,
-			     "warning: %s has changed since %s was last built, and that change is "
+		warn(command,
+		     string_format(
+			     "%s has changed since %s was last built, and that change is "
 			     "left out; run `cell build` first",
-			     source, manifest->name);
+			     source, manifest->name));
 }
 
 /* SOURCE is what --json says of where it came from. */
@@ -112,6 +140,7 @@ static int bundle(struct command *command, const struct options *options, const 
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct meter meter = meter_start(command, "packing");
+	struct strings secrets = { 0 };
 	struct inventory inventory;
 	int r = cell_manifest_read(&manifest, path, &command->error);
 
@@ -122,15 +151,16 @@ static int bundle(struct command *command, const struct options *options, const 
 		command_note(command, "warning: %s.facts: a deployed cell gets no roles",
 			     manifest->name);
 	stale_warn(command, manifest);
-	r = pack_cell(path, options->manifest, on_progress, &meter, &inventory,
+	r = pack_cell(path, options->manifest, on_progress, &meter, &secrets, &inventory,
 		      &command->error);
 	out_progress_end(&meter.line);
-	if (r == 0)
-		sanitizer_warn(command, &inventory.content);
-	if (r == 0 && options->lists_files)
+	if (r < 0)
+		return r;
+	sanitizer_warn(command, &inventory.content);
+	secrets_warn(command, manifest, &secrets);
+	if (options->lists_files)
 		return files_list(command, &inventory.content);
-	if (r == 0)
-		r = upload(command, path_parent(path), &inventory);
+	r = upload(command, path_parent(path), &inventory);
 	if (r < 0)
 		return r;
 	if (command->is_json)

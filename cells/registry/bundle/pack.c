@@ -2,7 +2,9 @@
 
 #include "../base/disk.h"
 #include "../base/map.h"
+#include "../base/secret.h"
 #include "../base/text.h"
+#include "ignore.h"
 #include "needs.h"
 #include "pieces.h"
 
@@ -21,6 +23,7 @@ struct packer {
 	struct registry_entry *entries;
 	size_t n;
 	struct map seen; /* each entry's struct stat, from before it was read */
+	struct strings *secrets;
 	uint8_t *buffer;
 	uint64_t done_bytes;
 	pack_progress_fn *on_progress;
@@ -55,6 +58,8 @@ static int hash_file(struct packer *packer, const char *path, struct registry_en
 
 		if (!piece_read(path, &piece, packer->buffer))
 			return changed(packer, entry->path);
+		if (i == 0 && secret_is_likely(entry->path, packer->buffer, piece.size_bytes))
+			strings_add(packer->secrets, entry->path);
 		piece_hash(packer->buffer, piece.size_bytes, hashes + i * PIECE_HASH_BYTES);
 		packer->done_bytes += piece.size_bytes;
 		packer->on_progress(packer->userdata, packer->done_bytes);
@@ -71,16 +76,13 @@ static const char *link_target(const char *path)
 	return readlink(path, target, sizeof target - 1) > 0 ? string_copy(target) : "";
 }
 
-static int add_entry(void *userdata, const char *path, const struct stat *status)
+static int add_entry(struct packer *packer, const char *path, const struct stat *status)
 {
-	struct packer *packer = userdata;
 	const char *name = text_after(path + strlen(packer->folder), "/") ?: "";
 	const char *rest = text_after(name, packer->manifest);
 	struct registry_entry entry = { .target = "" };
 	int r = 0;
 
-	if (!status)
-		return path_fail(packer->err, -errno, "read", path);
 	if (!name[0] || map_get(&packer->seen, name) ||
 	    (rest && (!rest[0] || strcmp(rest, ".signer") == 0)))
 		return 0;
@@ -102,6 +104,42 @@ static int add_entry(void *userdata, const char *path, const struct stat *status
 		memcpy(memory_alloc(sizeof *status), status, sizeof *status));
 	array_add(packer->entries, packer->n, entry);
 	return r < 0 ? r : entry_check(&entry, packer->err);
+}
+
+/* Add all below FOLDER that is not ignored. RULES are those of the folders above it. */
+static int add_content(struct packer *packer, const char *folder, const struct ignore *rules)
+{
+	struct strings names = { 0 };
+	int r = ignore_enter(&rules, folder, packer->err)
+			?: folder_names(folder, &names, packer->err);
+
+	for (size_t i = 0; r == 0 && i < names.n; i++) {
+		const char *path = string_concat(folder, "/", names.items[i]);
+		struct stat status;
+
+		if (lstat(path, &status) < 0)
+			return path_fail(packer->err, -errno, "read", path);
+		if (ignore_matches(rules, path, S_ISDIR(status.st_mode)))
+			continue;
+		r = add_entry(packer, path, &status);
+		if (r == 0 && S_ISDIR(status.st_mode))
+			r = add_content(packer, path, rules);
+	}
+	return r;
+}
+
+/* The manifest names PATH, so only what is below it can be ignored. */
+static int add_below(struct packer *packer, const char *path)
+{
+	const struct ignore *rules = NULL;
+	struct stat status;
+
+	if (stat(path, &status) < 0)
+		return path_fail(packer->err, -errno, "read", path);
+	if (!S_ISDIR(status.st_mode))
+		return 0;
+	return ignore_enter_parents(&rules, packer->folder, path, packer->err)
+		       ?: add_content(packer, path, rules);
 }
 
 /* The sandbox shows the end of that way, and some links in /usr lead on to /etc. */
@@ -165,7 +203,7 @@ static int add_named(struct packer *packer, const char *name, const char **ret_r
 			return path_fail(packer->err, -ELOOP, "read", path);
 	}
 	*ret_real = text_after(at + strlen(packer->folder), "/") ?: "";
-	return path_walk(at, add_entry, packer);
+	return add_below(packer, at);
 }
 
 /* The sandbox's rule: a bare name in another language may be an installed command. */
@@ -218,10 +256,12 @@ static int by_path(const void *a, const void *b)
 }
 
 int pack_cell(const char *path, const char *substitute, pack_progress_fn *on_progress,
-	      void *userdata, struct inventory *ret_inventory, struct cell_error *err)
+	      void *userdata, struct strings *secrets, struct inventory *ret_inventory,
+	      struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct packer packer = { .folder = path_parent(path),
+				 .secrets = secrets,
 				 .buffer = memory_alloc(PIECE_BYTES),
 				 .on_progress = on_progress,
 				 .userdata = userdata,

@@ -1,6 +1,7 @@
 #include "checklist.h"
 
 #include "../base/disk.h"
+#include "../base/secret.h"
 #include "../base/text.h"
 #include "../build/language.h"
 #include "../build/recipe.h"
@@ -244,6 +245,20 @@ void checklist_changes(const struct draft *draft, struct problems *problems)
 		missing(problems, "'%s' has changed; commit it first", path);
 }
 
+static void check_secrets(const struct draft *draft, struct strings *warnings)
+{
+	for (size_t i = 0; i < draft->tree.n; i++) {
+		const struct tree_entry *entry = &draft->tree.entries[i];
+
+		if (entry->content &&
+		    secret_is_likely(entry->path, entry->content, entry->size_bytes))
+			text_add(
+				warnings,
+				"%s looks like a secret, and each user of the package gets it",
+				entry->path);
+	}
+}
+
 /* In the order in which a user can mend them. */
 void checklist_run(const struct draft *draft, const struct cell_error *read,
 		   struct problems *problems, struct strings *warnings)
@@ -278,6 +293,7 @@ void checklist_run(const struct draft *draft, const struct cell_error *read,
 		return;
 	check_paths(draft, problems);
 	check_lfs(draft, problems, warnings);
+	check_secrets(draft, warnings);
 	if (!has_vendor_target(folder) && file_text(folder, "cell.mk", NULL) &&
 	    !draft->package.command)
 		strings_add(

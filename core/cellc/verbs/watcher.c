@@ -1,10 +1,10 @@
 #include "watcher.h"
 
-#include "../util/gitignore.h"
 #include "../util/writer.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/gitignore.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <errno.h>

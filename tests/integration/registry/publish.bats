@@ -232,3 +232,11 @@ versions() { cell registry show --json "$1" | jq -r '[.releases[].version] | joi
 	echo attrs >>snake/requirements.txt
 	refuses 1 'third_party is older than requirements.txt' publish snake
 }
+
+@test "a committed secret gets a warning" {
+	cd packages/json
+	echo PASSWORD=made-up >.env
+	git add .
+	git commit -qm Settings
+	[[ $(cell registry publish --dry-run 2>&1) == *'warning: .env looks like a secret'* ]]
+}

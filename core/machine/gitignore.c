@@ -1,4 +1,4 @@
-#include "gitignore.h"
+#include <cell/internal/gitignore.h>
 
 #include <cell/internal/text.h>
 #include <fnmatch.h>

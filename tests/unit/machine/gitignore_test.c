@@ -1,4 +1,4 @@
-#include "cellc/util/gitignore.h"
+#include <cell/internal/gitignore.h>
 
 #include "test.h"
 
