@@ -155,10 +155,17 @@ int engines_copy_rows(struct command *command, const struct version *version);
 
 /* ---- cmd_holders.c ---- */
 
-/* Fill RET_NODES with the nodes that have a file with rows of VERSION, and a NULL. */
+/*
+ * Fill RET_NODES with the nodes that have local rows of VERSION, and a NULL. celldb is asked
+ * only if the deploy IS_FIRST: later, the placement says where its rows are.
+ */
 struct nucleus_node_list;
-int holders_find(struct command *command, const struct version *version,
+int holders_find(struct command *command, const struct version *version, bool is_first,
 		 const struct nucleus_node_list *mesh, const char **ret_nodes);
+
+/* Refuse a first deploy that declares another node's local rows in a new engine or mode. */
+int holders_check(struct command *command, const struct options *o,
+		  const struct version *version);
 
 /* ---- cmd_check_topics.c ---- */
 

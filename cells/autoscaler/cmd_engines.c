@@ -140,6 +140,31 @@ static void own_move_find(struct moves *moves, const struct program *old_program
 	moves->has_local_target = next.own_place == CELL_OWN_LOCAL;
 }
 
+static bool has_own_rows(const struct moves *moves, const struct facts *engine)
+{
+	const struct table_table blobs = { .store = moves->cell, .name = "cell_blobs" };
+	const struct table_table events = { .store = moves->cell, .name = "cell_events" };
+
+	return has_rows(moves, engine, &blobs) || has_rows(moves, engine, &events);
+}
+
+/* The same without an old version, as after `cell run`. */
+static void own_move_find_by_rows(struct moves *moves)
+{
+	struct cell_call *call = command_call(moves->command);
+	const struct own_data own = own_data_read(moves->command, &moves->program);
+
+	if (!own.engine)
+		return;
+	table_engine_each(from) {
+		if (from == own.engine || !table_engine_runs(call, from) ||
+		    !has_own_rows(moves, from) || has_own_rows(moves, own.engine))
+			continue;
+		moves->own = (struct move){ .from = from, .to = own.engine };
+		moves->has_local_target = own.is_local;
+	}
+}
+
 static bool moves_are_none(const struct moves *moves)
 {
 	return !moves->n && !moves->own.from;
@@ -167,9 +192,13 @@ static int moves_find(struct moves *moves, const struct deploy_deployment *last,
 	table_engine_each(from)
 		for (size_t i = 0; !err && i < moves->next.n; i++)
 			err = move_find(moves, &moves->next.at[i], from);
-	if (!err && !moves->n)
+	if (err || moves->n)
+		return err;
+	if (program.manifest)
 		own_move_find(moves, &program);
-	return err;
+	else
+		own_move_find_by_rows(moves);
+	return 0;
 }
 
 /* ---- checking ---- */
@@ -226,6 +255,8 @@ int check_engines(struct command *command, const struct options *o,
 	const bool is_live = status->deployment && !status->deployment->ended;
 	int err = moves_find(&moves, status->deployment, version);
 
+	if (!err && !writer_of(status->deployment))
+		err = holders_check(command, o, version);
 	if (err || moves_are_none(&moves))
 		return err;
 	if (o->copies_rows) {

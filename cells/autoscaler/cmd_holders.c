@@ -1,10 +1,99 @@
-/* Finds the nodes that have a file with a program's rows, such as an adopted one. */
+/* Finds the nodes with local rows of a program: in an adopted file, or from `cell run`. */
 #include "cmd_tables.h"
 
 #include "nucleus.cell.h"
 #include "ops_checks.cell.h"
 
+#include <cell/internal/release.h>
+#include <cell/own.h>
+
 #define ASK_MS 10000
+
+/* The data that a version declares. */
+struct data {
+	struct command *command;
+	const char *cell;
+	struct tables tables;
+	struct own_data own;
+};
+
+/* What the version would do with some rows, if it ran on their node. */
+enum fate { FATE_UNRELATED, FATE_USED, FATE_LEFT };
+
+static void data_deinit(struct data *data)
+{
+	tables_deinit(&data->tables);
+}
+
+struct own_data own_data_read(struct command *command, const struct program *program)
+{
+	struct own_data own = { 0 };
+	struct ops_description all;
+	struct cell_error why;
+
+	if (!program->may_have_tables || program_list(command, program, &all, &why) < 0 ||
+	    all.own_place == CELL_OWN_ANYWHERE)
+		return own;
+	for (size_t i = 0; i < all.n_items; i++)
+		if (declares_aggregate(&all.items[i]) || declares_bucket(&all.items[i]))
+			own.engine = table_engine_of_cell(all.own_engine);
+	own.is_local = all.own_place == CELL_OWN_LOCAL;
+	return own;
+}
+
+static int data_read(struct data *data, const struct version *version)
+{
+	struct program program;
+	int err = program_read(data->command, &version->bundle, &program);
+
+	if (err)
+		return err;
+	data->cell = version->bundle.cell;
+	data->own = own_data_read(data->command, &program);
+	return tables_parse(data->command, &program, &data->tables, &data->command->error);
+}
+
+static bool data_uses(const struct data *data, const struct facts *engine)
+{
+	for (size_t i = 0; i < data->tables.n; i++)
+		if (table_engine_of_namespace(data->tables.at[i].declared.ns) == engine)
+			return true;
+	return data->own.engine == engine;
+}
+
+/* An engine reports its local rows as resources, each named STORE or STORE/TABLE. */
+static bool resource_has(const char *resource, const char *store, const char *table)
+{
+	const size_t len = strlen(store);
+
+	if (strncmp(resource, store, len) != 0)
+		return false;
+	return !resource[len] ||
+	       (resource[len] == '/' && strcmp(resource + len + 1, table) == 0);
+}
+
+static enum fate fate_of(const struct data *data, const struct facts *engine,
+			 const char *resource)
+{
+	enum fate fate = FATE_UNRELATED;
+
+	for (size_t i = 0; i < data->tables.n; i++) {
+		const struct table *table = &data->tables.at[i];
+
+		if (!resource_has(resource, table->schema->told->store,
+				  table->schema->told->name))
+			continue;
+		if (table_engine_of_namespace(table->declared.ns) == engine &&
+		    table_is_local(table))
+			return FATE_USED;
+		fate = FATE_LEFT;
+	}
+	if (data->own.engine && (resource_has(resource, data->cell, "cell_blobs") ||
+				 resource_has(resource, data->cell, "cell_events")))
+		return data->own.engine == engine && data->own.is_local ? FATE_USED
+									: FATE_LEFT;
+	return fate;
+}
 
 static struct cell_call *call_at(struct command *command, const char *cell, const char *node)
 {
@@ -13,67 +102,98 @@ static struct cell_call *call_at(struct command *command, const char *cell, cons
 			      ASK_MS);
 }
 
-static bool has_store(const struct tables *tables, const struct facts *engine,
-		      const char *store)
+/* The name of some rows with FATE that ENGINE has on NODE; or NULL. */
+static const char *rows_find(const struct data *data, const char *node,
+			     const struct facts *engine, enum fate fate)
 {
-	for (const struct table *it = tables->at; it < tables->at + tables->n; it++)
-		if (table_engine_of_namespace(it->declared.ns) == engine &&
-		    (!store || strcmp(it->schema->told->store, store) == 0))
-			return true;
-	return false;
-}
-
-/* Returns 1, 0 or an error. ENGINE reports each store that has rows as a resource. */
-static int node_has_rows(struct command *command, const char *node,
-			 const struct facts *engine, const struct tables *tables)
-{
+	struct command *command = data->command;
 	struct ops_check_report report = { 0 };
 	struct ops_host_survey survey;
-	int err = ops_host_survey(call_at(command, "nucleus", node), &survey);
+	int err;
 
+	if (table_engine_has(engine, ENGINE_SAME_ROWS))
+		return NULL;
+	err = ops_host_survey(call_at(command, "nucleus", node), &survey);
 	for (size_t i = 0; !err && i < survey.n_reporters; i++)
 		if (strcmp(survey.reporters[i].cell, engine->name) == 0)
 			err = ops_checks_report(call_at(command, engine->name, node),
 						&report);
-	for (size_t i = 0; !err && i < report.n_resources; i++)
-		if (has_store(tables, engine, report.resources[i].name))
-			return 1;
-	return err;
+	if (err) {
+		command_note(command,
+			     "warning: %s does not say whether it has rows in %s: %s", node,
+			     engine->name, cell_error(command_call(command))->text);
+		return NULL;
+	}
+	for (size_t i = 0; i < report.n_resources; i++)
+		if (fate_of(data, engine, report.resources[i].name) == fate)
+			return report.resources[i].name;
+	return NULL;
 }
 
-static bool is_holder(struct command *command, const char *node, const struct tables *tables)
+static bool is_holder(const struct data *data, const char *node, bool asks_default)
 {
 	table_engine_each(engine) {
-		int r;
-
-		if (engine == table_engine_default() ||
-		    table_engine_has(engine, ENGINE_SAME_ROWS) ||
-		    !has_store(tables, engine, NULL))
+		if (engine == table_engine_default() && !asks_default)
 			continue;
-		r = node_has_rows(command, node, engine, tables);
-		if (r > 0)
+		if (data_uses(data, engine) && rows_find(data, node, engine, FATE_USED))
 			return true;
-		if (r < 0)
-			command_note(command,
-				     "warning: %s does not say whether it has rows in %s: %s",
-				     node, engine->name,
-				     cell_error(command_call(command))->text);
 	}
 	return false;
 }
 
-int holders_find(struct command *command, const struct version *version,
+int holders_find(struct command *command, const struct version *version, bool is_first,
 		 const struct nucleus_node_list *mesh, const char **ret_nodes)
 {
-	cell_cleanup(tables_deinit) struct tables tables = { 0 };
-	struct program program;
-	int err = program_read(command, &version->bundle, &program);
+	cell_cleanup(data_deinit) struct data data = { .command = command };
+	size_t n = 0;
+	int err = data_read(&data, version);
 
-	if (!err)
-		err = tables_parse(command, &program, &tables, &command->error);
-	for (size_t i = 0; !err && i < mesh->n_nodes; i++)
-		if (is_holder(command, mesh->nodes[i].name, &tables))
-			*ret_nodes++ = mesh->nodes[i].name;
-	*ret_nodes = NULL;
-	return err;
+	if (err)
+		return err;
+	for (size_t i = 1; i < mesh->n_nodes; i++)
+		if (is_holder(&data, mesh->nodes[i].name, is_first))
+			ret_nodes[n++] = mesh->nodes[i].name;
+	/* This node is the default, so its celldb matters only beside another holder. */
+	if (is_holder(&data, mesh->nodes[0].name, is_first && n > 0))
+		ret_nodes[n++] = mesh->nodes[0].name;
+	ret_nodes[n] = NULL;
+	return 0;
+}
+
+/* Returns whether there are any. */
+static bool left_rows_print(const struct data *data, const char *node,
+			    const struct facts *engine)
+{
+	const char *name = rows_find(data, node, engine, FATE_LEFT);
+
+	if (name)
+		out_print(
+			&data->command->err, OUT_WARN,
+			"  the rows of %s stay in %s on %s, where this version does not look\n",
+			name, engine->name, node);
+	return name != NULL;
+}
+
+int holders_check(struct command *command, const struct options *o,
+		  const struct version *version)
+{
+	cell_cleanup(data_deinit) struct data data = { .command = command };
+	struct nucleus_node_list mesh;
+	bool leaves_rows = false;
+	int err = data_read(&data, version);
+
+	if (err || (!data.tables.n && !data.own.engine))
+		return err;
+	err = nucleus_nodes(command_call(command), &mesh);
+	if (err)
+		return err;
+	/* check_engines() looks at this node. */
+	for (size_t i = 1; i < mesh.n_nodes; i++)
+		table_engine_each(engine)
+			leaves_rows |= left_rows_print(&data, mesh.nodes[i].name, engine);
+	if (!leaves_rows || o->force)
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"nothing was changed; to take the rows along, first deploy the version that wrote them; --force leaves them behind");
 }

@@ -140,8 +140,8 @@ static int tie(struct command *command, const struct options *o,
 				    "--separate-tables accepts that",
 				    order->cell, tied);
 	if (placement->node[0] && former[0] && strcmp(former, placement->node) != 0)
-		warn_always(command, "the earlier rows of %s stay on %s",
-			    order->cell, former);
+		warn_always(command, "the earlier rows of %s stay on %s", order->cell,
+			    former);
 	if (placement->node[0])
 		return 0;
 	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0]))
@@ -154,27 +154,32 @@ static int tie(struct command *command, const struct options *o,
 	return 0;
 }
 
-/* The same, but a node that has a file with rows of VERSION stands in for FORMER. */
+/* The same, but a node that has rows of VERSION stands in for FORMER. */
 static int tie_to_rows(struct command *command, const struct options *o,
 	       const struct deploy_deployment *wanted, const struct version *version, const char *former,
 	       const struct nucleus_node_list *mesh, struct deploy_order *order,
 	       struct deploy_placement *placement)
 {
 	const char **holders = command_alloc(command, (mesh->n_nodes + 1) * sizeof *holders);
-	int err = mesh->n_nodes > 1 ? holders_find(command, version, mesh, holders) : 0;
+	int err = 0;
 
+	if (mesh->n_nodes > 1)
+		err = holders_find(command, version, !wanted && !former[0], mesh, holders);
 	if (err)
 		return err;
 	if (!placement->node[0] && !former[0] && holders[0]) {
 		if (holders[1])
-			return command_fail(command, CELL_FAILED_PRECONDITION,
-				"both %s and %s have a file with rows of %s; choose one with --node", holders[0], holders[1], order->cell);
+			return command_fail(
+				command, CELL_FAILED_PRECONDITION,
+				"both %s and %s have rows of %s; choose one with --node",
+				holders[0], holders[1], order->cell);
 		former = holders[0];
 	}
 	err = tie(command, o, wanted, former, mesh, order, placement);
 	for (; !err && *holders; holders++)
 		if (strcmp(*holders, placement->node) != 0)
-			command_note(command, "warning: %s runs on %s, and does not see the rows in its file on %s", order->cell, placement->node, *holders);
+			warn_always(command, "%s runs on %s, and does not see its rows on %s",
+				    order->cell, placement->node, *holders);
 	return err;
 }
 

@@ -33,3 +33,12 @@ struct macro_declared table_declare(struct command *command, const char *ns, con
 
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
+
+/* Where a program keeps its events and buckets. */
+struct own_data {
+	const struct facts *engine; /* NULL: it has none, or several engines may have them */
+	bool is_local;
+};
+
+/* Blocks. */
+struct own_data own_data_read(struct command *command, const struct program *program);

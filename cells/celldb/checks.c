@@ -103,6 +103,13 @@ static void local_table_check(struct checks *checks, const struct celldb_table_i
 		return;
 	if (is_of_shipped_cell(checks->call, table))
 		return;
+	/* `cell deploy` finds the rows by this. */
+	checks_add_resource(checks, (struct ops_resource){
+					    .check = "copies",
+					    .name = checks_text(checks, "%s/%s", table->store,
+								table->name),
+					    .is_here = true,
+				    });
 	if (strcmp(table->name, "cell_blobs") == 0)
 		what = "buckets with database";
 	checks_fail(

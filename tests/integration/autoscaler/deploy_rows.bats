@@ -1,0 +1,62 @@
+#!/usr/bin/env bats
+# A deploy does not leave local rows behind in silence.
+
+load ../blob/suite
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
+
+setup() { skip_if_sanitized; }
+teardown() { mesh_stop; }
+
+# notes_build ATTRIBUTE
+# shellcheck disable=SC2086,SC2154 # lists of words, of compile_setup
+notes_build() {
+	compile_setup
+	project_enter "$BATS_TEST_TMPDIR/notes" notes
+	printf '%s\n' '[uses]' {celldb,sqlite}' = app macro' '[serves]' 'remote = */*' >notes.cell
+	cat >notes.c <<-C
+		#include <cell/cell.h>
+		[[cell::service("notes")]];
+		struct [[$1, cell::message]] note { [[${1%%:*}::key]] uint32_t id; };
+		[[cell::handler]] static int add(struct cell_call *call, const struct note *in) { struct note row = *in; return note_insert(call, &row); }
+	C
+	cellc --start $flags -o notes notes.c $main $libs
+}
+
+album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, database = \"$1\"&/"; }
+
+@test "a first deploy finds the rows that cell run has left on another node" {
+	servers_start 2
+	servers_at 2
+	notes_build db::table
+	cell run .
+	cell call notes add '{"id": 1}'
+	cell forget notes
+	cp -r . ../first
+
+	servers_at 1
+	notes_build sqlite::table
+	refused "the rows of notes/note stay in celldb on ${name[2]}" cell deploy .
+	run -0 cell deploy ../first
+	[[ $output == *"notes runs only on ${name[2]}"* ]]
+	run -7 mesh_on 2 cell call notes add '{"id": 1}'
+	refused --copy-rows cell deploy .
+}
+
+@test "a bucket that changes its database takes its objects along" {
+	mesh_up 1
+	album_in raft
+	cell run .
+	put a mine
+	cell forget album
+
+	album_in sqlite
+	refused 'buckets of album stay in celldb' cell deploy .
+	refused 'cell blob forget album' cell deploy . --copy-rows
+	cell blob forget album
+	cell deploy .
+	prints mine get a
+
+	album_in raft
+	refused 'buckets of album stay in sqlite' cell deploy .
+}
