@@ -163,15 +163,20 @@ const struct deploy_past *app_first_past(const struct app *app,
 					 const struct deploy_deployment *wanted,
 					 uint64_t number)
 {
+	const struct deploy_past *first = NULL;
+
 	/* Later entries of the same release are restarts, or took a failed release back. */
 	for (size_t i = wanted->n_history; i-- > 0;) {
 		const struct deploy_application *release =
 			release_of(app, &wanted->history[i]);
 
-		if (release && release->release == number)
-			return &wanted->history[i];
+		if (!release || release->release != number)
+			continue;
+		/* A restart during the rollout carries it on. */
+		if (!first || first->outcome == DEPLOY_OUTCOME_REPLACED)
+			first = &wanted->history[i];
 	}
-	return NULL;
+	return first;
 }
 
 /*
@@ -204,13 +209,38 @@ bool app_was_rolled_back(const struct app *app, uint64_t number)
 	return is_taken_back;
 }
 
+/* A killed deploy leaves no entry in the cells that the release NUMBER has not reached. */
+static bool has_reached(const struct app *app, uint64_t number,
+			const struct deploy_member *member)
+{
+	const struct deploy_deployment *wanted = app_deployment(app, member->cell);
+	/* The entry that tells may have left the history. */
+	bool has_bundle = wanted->history[wanted->n_history - 1].revision->number > 1;
+	uint64_t newest = 0;
+
+	for (size_t i = wanted->n_history; i-- > 0;) {
+		const struct deploy_past *past = &wanted->history[i];
+		const struct deploy_application *it = release_of(app, past);
+
+		if (!it || it->release > number || past->outcome != DEPLOY_OUTCOME_DONE)
+			continue;
+		if (it->release > newest) {
+			newest = it->release;
+			has_bundle = false;
+		}
+		has_bundle |= strcmp(past->revision->bundle, member->bundle) == 0;
+	}
+	return has_bundle;
+}
+
 static bool ran_whole(const struct app *app, const struct deploy_application *release)
 {
 	for (size_t i = 0; i < app->n_cells; i++)
 		if (was_taken_back(app, app->cells[i].deployment, release->release))
 			return false;
 	for (size_t i = 0; i < release->n_members; i++)
-		if (!app_revision(app, &release->members[i]))
+		if (!app_revision(app, &release->members[i]) ||
+		    !has_reached(app, release->release, &release->members[i]))
 			return false;
 	return true;
 }

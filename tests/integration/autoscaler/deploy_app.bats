@@ -143,6 +143,36 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	cell health
 }
 
+outcomes() { cell rollout history shop --json | jq -r '[.history[].outcome] | join(", ")'; }
+
+# deploy_kill [OPTION...]: kill a deploy during the rollout of billing
+deploy_kill() {
+	cell deploy "$@" --wait 1m 2>said 3>&- &
+	until_so 60 grep -q 'billing: revision 2' said
+	kill -9 $!
+	wait $! || true
+}
+
+@test "history: a release that reached only one cell is not whole, and an undo skips it" {
+	cell deploy
+	app_write 'config.currency = NOK' 'config.page-size = 50'
+	deploy_kill
+	cell rollout status billing --wait
+	sed -i s/NOK/SEK/ shop.app
+	cell deploy
+	prints 'done, not whole, done' outcomes
+	cell rollout undo shop
+	prints '20 EUR' app_page
+}
+
+@test "history: a release that a restart has finished is done" {
+	cell deploy
+	app_write 'config.currency = NOK'
+	deploy_kill --strategy canary
+	cell restart billing
+	prints 'done, done' outcomes
+}
+
 @test "a deploy that changes nothing still fails if a cell is not as wanted" {
 	cell deploy
 	cell drain --detach "${name[1]}"
