@@ -118,6 +118,9 @@ int change_apply(struct command *command, const struct change *change);
 /* Fail if two cells would have one route after some step of the prepared CHANGE. */
 int change_check_routes(struct command *command, const struct change *change);
 
+/* The same for the other cells at this node's door. In a rollout, the door itself refuses. */
+int change_check_door(struct command *command, const struct change *change);
+
 /* ---- cmd_app_pack.c ---- */
 
 /* Pack the cells of FILE, and make the steps that run them as ENV and O say. */

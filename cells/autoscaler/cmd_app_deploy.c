@@ -91,7 +91,7 @@ static int change_run(struct command *command, const struct options *o, struct c
 	if (err)
 		return err;
 	if (o->plans)
-		return plan_show(command, change);
+		return change_check_door(command, change) ?: plan_show(command, change);
 	err = change_apply(command, change);
 	if (err)
 		return err;

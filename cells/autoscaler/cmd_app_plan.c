@@ -232,5 +232,5 @@ int plan_version(struct command *command, const struct options *o,
 	struct step step = { .cell = version->bundle.cell, .version = *version, .o = *o };
 	struct change change = { .name = step.cell, .steps = &step, .n_steps = 1 };
 
-	return change_prepare(command, &change) ?: plan_show(command, &change);
+	return change_prepare(command, &change) ?: change_check_door(command, &change) ?: plan_show(command, &change);
 }

@@ -2,7 +2,12 @@
  * has. */
 #include "cmd_app.h"
 
+#include "core.cell.h"
+#include "http.cell.h"
+
+#include <cell/internal/http_marks.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 
 static struct declared_list declared_before(struct command *command, const struct step *step)
 {
@@ -94,4 +99,77 @@ int change_check_routes(struct command *command, const struct change *change)
 		}
 	}
 	return 0;
+}
+
+/* ---- cells that are no part of the change ---- */
+
+static bool change_has(const struct change *change, const char *cell)
+{
+	for (size_t i = 0; i < change->n_steps; i++)
+		if (strcmp(change->steps[i].cell, cell) == 0)
+			return true;
+	return false;
+}
+
+static struct declared_list declared_by_route(struct command *command,
+					      const struct http_route_info *route)
+{
+	struct declared *items = command_alloc(command, (route->n_hosts + 1) * sizeof *items);
+
+	items[0].name = command_text(command, "route %s %s", route->method, route->path);
+	for (size_t i = 0; i < route->n_hosts; i++)
+		items[i + 1].name = command_text(command, "host %s", route->hosts[i]);
+	return (struct declared_list){ .items = items, .n = route->n_hosts + 1 };
+}
+
+static bool may_bring_routes_here(const struct step *step)
+{
+	const struct deploy_placement *placement = step->order.placement;
+
+	if (!step->order.release)
+		return false;
+	if (step->version.policy.serves_mesh || step->version.policy.application)
+		return true;
+	if (placement->node[0])
+		return strcmp(placement->node, step->order.revision->deployer) == 0;
+	return !placement->n_labels;
+}
+
+static int step_check_door(struct command *command, const struct change *change,
+			   const struct step *step, const struct http_route_list *door)
+{
+	const struct declared_list next =
+		declared_list(command, step->order.release, step->version.bundle.hash);
+
+	for (size_t i = 0; i < door->n_routes; i++) {
+		const struct declared_list served =
+			declared_by_route(command, &door->routes[i]);
+		const struct step holder = { .cell = door->routes[i].cell };
+		const char *route = common_route(&next, &served);
+
+		/* An application may have its own /auth/login. */
+		if (route && !change_has(change, holder.cell) &&
+		    strcmp(holder.cell, AUTH_CELL) != 0)
+			return clash_fail(command, step, &holder, route);
+	}
+	return 0;
+}
+
+int change_check_door(struct command *command, const struct change *change)
+{
+	struct cell_call *call = command_call(command);
+	struct http_route_list door;
+	struct core_cell_page page;
+	int err = core_list_cells(call, &(struct core_list_request){ .cell = HTTP_CELL },
+				  &page);
+
+	/* A question would start it. */
+	if (err || !page.n_cells || page.cells->of_user ||
+	    page.cells->state != CORE_INSTANCE_STATE_READY)
+		return 0;
+	err = http_routes(call, &(struct http_cell_name){ .cell = "" }, &door);
+	for (size_t i = 0; !err && i < change->n_steps; i++)
+		if (may_bring_routes_here(&change->steps[i]))
+			err = step_check_door(command, change, &change->steps[i], &door);
+	return err;
 }

@@ -50,3 +50,16 @@ cells() { printf '[app]\ncells = %s\n' "$*" >help.app; }
 	cell deploy
 	[ "$(http_get /tickets/7 | jq -r .key)" = 7 ]
 }
+
+@test "a plan sees the route of a cell that is no part of it" {
+	program desk id
+	program support key
+	cell deploy ./desk
+	cells support
+	for path in help.app ./support; do
+		run ! cell deploy $path --plan
+		[[ $output == *'support needs the route GET /tickets/{key}, which desk has'* ]]
+	done
+	cells desk
+	cell deploy --plan
+}
