@@ -1,5 +1,6 @@
 #include "checks.h"
 
+#include "agent/retain.h"
 #include "agent/rpc.h"
 #include "core.cell.h"
 
@@ -191,6 +192,8 @@ static int instances_check(struct checks *checks, struct nucleus *nucleus)
 	for (size_t i = 0; i < all.n_cells; i++)
 		if (all.cells[i].of_user && all.cells[i].state == CORE_INSTANCE_STATE_READY)
 			instance_add(checks, &all.cells[i], &copies);
+	for (size_t i = 0; nucleus->server.is_server && i < copies.n_deployments; i++)
+		retain_check(checks, &copies.deployments[i]);
 	/* No node would report a deployment that runs nowhere. */
 	for (size_t i = 0; i < copies.n_deployments; i++) {
 		const struct deploy_deployment *it = &copies.deployments[i];

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <cell/internal/app_release.h>
+#include <cell/internal/checks.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 
@@ -116,4 +117,23 @@ int retain_fetch_history(const struct holding *holding, struct cell_call *call)
 			last = err;
 	}
 	return last;
+}
+
+void retain_check(struct checks *checks, const struct deploy_deployment *wanted)
+{
+	struct ops_resource resource = {
+		.check = "instances",
+		.remedy = "start a server that has it, or deploy a new version",
+	};
+	struct registry_bundle_name name;
+	struct registry_bundle bundle;
+	struct versions versions;
+
+	versions_list(wanted, &versions);
+	if (wanted->ended || versions.n == versions.n_running)
+		return;
+	name = (struct registry_bundle_name){ .hash = versions.hashes[versions.n_running] };
+	resource.name = checks_text(checks, "the version for an undo of %s", wanted->cell);
+	resource.is_here = registry_get_bundle(checks->call, &name, &bundle) == 0;
+	checks_add_resource(checks, resource);
 }

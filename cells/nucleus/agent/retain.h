@@ -9,5 +9,9 @@ void retain_prune(const struct holding *holding, struct cell_call *call);
 /* Whether this node should have HOLDING's earlier versions, also those that it never ran. */
 bool retain_wants_history(const struct holding *holding);
 
+/* Report whether this node has the version that an undo of WANTED needs. Waits. */
+struct checks;
+void retain_check(struct checks *checks, const struct deploy_deployment *wanted);
+
 /* Fetch those that it lacks from the other servers. Waits. Returns 0, or the last error. */
 int retain_fetch_history(const struct holding *holding, struct cell_call *call);

@@ -67,3 +67,19 @@ bundles_on() { mesh_on "$1" cell registry bundles --json | jq -r '.bundles[].has
 	cell rollout undo shop --to 3
 	[ "$(shop_label)" = 3 ]
 }
+
+@test "health tells when no server has the version to go back to" {
+	local first
+	misses_version() { [[ $(cell health --mesh --redundancy 2>&1) == *'for an undo of shop'* ]]; }
+	shop_version one
+	cell deploy "$shop"
+	first=$(bundles_on 1)
+	shop_version two
+	cell deploy "$shop"
+	run ! misses_version
+	rm -r "${home[1]}/state/registry/bundles/${first#sha256:}"
+	misses_version
+	shop_version three
+	cell deploy "$shop"
+	run ! misses_version
+}
