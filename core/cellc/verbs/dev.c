@@ -176,6 +176,27 @@ static void ready_report(const struct dev *dev, uint64_t took_ns)
 		command_note(dev->command, "%s is ready (%s)", dev->cells.name, took);
 }
 
+static void failure_report(const struct dev *dev, bool has_instance)
+{
+	if (!has_instance) {
+		command_note(dev->command, "failed; waiting for a save");
+		return;
+	}
+	for (size_t i = 0; i < dev->cells.n; i++) {
+		const char *lost = dev_cell_lost_use(&dev->cells.list[i]);
+
+		if (!lost)
+			continue;
+		command_note(
+			dev->command,
+			"failed, and the running %s may no longer call %s, which has left [uses]; waiting for a save",
+			dev->cells.list[i].name, lost);
+		return;
+	}
+	command_note(dev->command, "failed, but %s still serves; waiting for a save",
+		     dev->cells.name);
+}
+
 /* A build that fails is no error: the next save may mend it. */
 static int build(struct dev *dev)
 {
@@ -191,13 +212,12 @@ static int build(struct dev *dev)
 	r = steps_run(dev, &status);
 	if (r < 0 || steps_signal())
 		return r;
-	if (status == 0)
-		ready_report(dev, clock_ns(CLOCK_MONOTONIC) - began_ns);
-	else if (dev_cells_give_up(&dev->cells))
-		command_note(dev->command, "failed, but %s still serves; waiting for a save",
-			     dev->cells.name);
-	else
-		command_note(dev->command, "failed; waiting for a save");
+	if (status != 0) {
+		failure_report(dev, dev_cells_give_up(&dev->cells));
+		return 0;
+	}
+	dev_cells_note_uses(&dev->cells);
+	ready_report(dev, clock_ns(CLOCK_MONOTONIC) - began_ns);
 	return 0;
 }
 

@@ -272,6 +272,35 @@ bool dev_cells_give_up(const struct dev_cells *cells)
 	return has_ready;
 }
 
+void dev_cells_note_uses(struct dev_cells *cells)
+{
+	cell_cleanup(call_close) struct cell_call *call = cell_open("cell dev");
+
+	for (size_t i = 0; i < cells->n; i++) {
+		struct dev_cell *cell = &cells->list[i];
+		const struct core_cell_info *info = info_find(call, cell->name);
+
+		cell->uses = NULL;
+		cell->n_uses = 0;
+		for (size_t k = 0; info && k < info->n_uses; k++) {
+			const char **use = must_add(&cells->arena, cell->uses, cell->n_uses);
+
+			*use = must_printf(&cells->arena, "%s", info->uses[k]);
+		}
+	}
+}
+
+const char *dev_cell_lost_use(const struct dev_cell *cell)
+{
+	cell_cleanup(call_close) struct cell_call *call = cell_open("cell dev");
+	const struct core_cell_info *info = info_find(call, cell->name);
+
+	for (size_t i = 0; info && i < cell->n_uses; i++)
+		if (!strings_have(info->uses, info->n_uses, cell->uses[i]))
+			return cell->uses[i];
+	return NULL;
+}
+
 const char *dev_cells_address(const struct dev_cells *cells, struct cell_arena *arena)
 {
 	cell_cleanup(call_close) struct cell_call *call = cell_open("cell dev");

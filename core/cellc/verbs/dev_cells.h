@@ -11,7 +11,9 @@ struct dev_cell {
 	const char *name;
 	const char *manifest, *folder; /* real paths */
 	bool is_claimed;
-	bool was_known; /* to the node, before we claimed it */
+	bool was_known;    /* to the node, before we claimed it */
+	const char **uses; /* the cells that its last good build could call */
+	size_t n_uses;
 };
 
 struct dev_cells {
@@ -42,6 +44,12 @@ int dev_cells_claim(struct dev_cells *cells, struct cell_error *err);
 
 /* End the node's attempts to start them. Returns whether an instance of one is ready. */
 bool dev_cells_give_up(const struct dev_cells *cells);
+
+/* Remember which cells they may call now. */
+void dev_cells_note_uses(struct dev_cells *cells);
+
+/* One of those that CELL may no longer call, or NULL. A saved manifest counts at once. */
+const char *dev_cell_lost_use(const struct dev_cell *cell);
 
 /* Where their routes are, in ARENA; NULL if they have none. */
 const char *dev_cells_address(const struct dev_cells *cells, struct cell_arena *arena);

@@ -140,6 +140,14 @@ word_start() {
 	prints 5 rounds
 }
 
+@test "a failed build names a cell that the old version may no longer call" {
+	word_start
+	saved sed -i '$a [uses]\ngreeter = app' word.cell
+	saved sed -i '1i oops' word.c
+	saved sed -i /greeter/d word.cell
+	shows 'failed, and the running word may no longer call greeter'
+}
+
 @test "the old version serves after an error, and after a crash at the start" {
 	word_start
 	saved sed -i '1i oops' word.c
