@@ -167,6 +167,11 @@ int holders_find(struct command *command, const struct version *version, bool is
 int holders_check(struct command *command, const struct options *o,
 		  const struct version *version);
 
+/* Refuse the placement NEXT if it lets WANTED's stable version run away from its rows. */
+int holders_check_stable(struct command *command, const struct options *o,
+			 const struct deploy_deployment *wanted,
+			 const struct deploy_placement *next);
+
 /* ---- cmd_check_topics.c ---- */
 
 /*

@@ -197,3 +197,31 @@ int holders_check(struct command *command, const struct options *o,
 		command, CELL_FAILED_PRECONDITION,
 		"nothing was changed; to take the rows along, first deploy the version that wrote them; --force leaves them behind");
 }
+
+int holders_check_stable(struct command *command, const struct options *o,
+			 const struct deploy_deployment *wanted,
+			 const struct deploy_placement *next)
+{
+	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
+	cell_cleanup(data_deinit) struct data data = { .command = command };
+	const char *node = wanted->placement->node;
+	struct version old;
+
+	if (!stable || !node[0] || strcmp(node, next->node) == 0)
+		return 0;
+	/* The old version stays stopped after a copy. */
+	if (next->separate_tables || o->force || (o->copies_rows && !wanted->count))
+		return 0;
+	/* check_tables() warns of an old version that no node has. */
+	if (version_fetch(command, stable, &old) || data_read(&data, &old)) {
+		command->error = (struct cell_error){ .code = 0 };
+		return 0;
+	}
+	if (!is_holder(&data, node, true))
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"the running version of %s needs its rows on %s until the rollout has passed, "
+		"so nothing was changed; deploy without --node first, and then with it",
+		wanted->cell, node);
+}

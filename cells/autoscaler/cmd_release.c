@@ -268,6 +268,8 @@ int release_prepare(struct command *command, const struct options *o,
 		err = check_engines(command, o, &status, version, &order);
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
+	if (!err && wanted)
+		err = holders_check_stable(command, o, wanted, order.placement);
 	if (!err)
 		*ret_order = order;
 	return err;

@@ -60,3 +60,15 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	album_in raft
 	refused 'buckets of album stay in sqlite' cell deploy .
 }
+
+@test "the old version does not leave the node of its rows during a rollout" {
+	servers_start 2
+	servers_at 1
+	notes_build db::table
+	cell deploy .
+	cell call notes add '{"id": 1}'
+	notes_build 'db::table(name = "memo", replicate = "raft")'
+	refused 'deploy without --node first' cell deploy . --node '' --instances 2
+	cell deploy . --instances 2 --wait 10ms
+	cell deploy . --node '' --instances 2
+}
