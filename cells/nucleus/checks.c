@@ -3,6 +3,7 @@
 #include "agent/retain.h"
 #include "agent/rpc.h"
 #include "core.cell.h"
+#include "mesh.cell.h"
 
 #include <cell/internal/app_release.h>
 #include <cell/internal/checks.h>
@@ -14,8 +15,10 @@
 #include <string.h>
 #include <time.h>
 
-/* It has the time of the last backup, in seconds since 1970. */
-#define BACKUP_FILE "last-backup"
+/* The time of the last backup in seconds since 1970, and the mesh key that it has, if any. */
+#define BACKUP_FILE       "last-backup"
+#define BACKUP_FILE_BYTES 160
+#define GATEWAY_WAIT_MS   3000
 /* A daily backup may be two hours late. */
 #define BACKUP_MAX_HOURS 26
 /* The alert CellDiskFull has the same bound. */
@@ -228,6 +231,37 @@ static void disk_check(struct checks *checks)
 			    "free or add space on the disk with the state directory");
 }
 
+/* Set *KEY to the public mesh key, if this node has the private one. */
+static int held_key_get(struct cell_call *call, const char **key)
+{
+	struct core_node_status own;
+	struct mesh_state mesh;
+	int err = core_status(call, &own);
+
+	if (err || !*own.gateway)
+		return err;
+	err = mesh_show(cell_within_ms(call, GATEWAY_WAIT_MS), &mesh);
+	if (!err && strcmp(mesh.holder, own.node) == 0)
+		*key = mesh.key;
+	return err;
+}
+
+/* No other node has a copy, so only a backup can bring the key back. */
+static void mesh_key_check(struct checks *checks, const char *last_backup)
+{
+	const char *key = "";
+
+	if (held_key_get(checks->call, &key) < 0)
+		checks_unknown(checks, "backup",
+			       "its gateway does not tell who has the mesh key",
+			       "see `cell health gateway`");
+	else if (*key && !strstr(last_backup, key))
+		checks_fail(
+			checks, "backup",
+			"only this node has the mesh key, and no backup of that is on record",
+			"run `cell backup --force node.tar`, and keep the file elsewhere");
+}
+
 static void backup_check(struct checks *checks, bool is_server)
 {
 	const char *remedy =
@@ -236,10 +270,11 @@ static void backup_check(struct checks *checks, bool is_server)
 			: "run `cell backup --force node.tar` daily, and keep the file elsewhere";
 	const char *path = checks_text(checks, "%s/" BACKUP_FILE, cell_state_folder() ?: "");
 	long long saved_s = 0, hours;
-	char text[32];
+	char text[BACKUP_FILE_BYTES] = "";
 
 	if (file_read(path, text, sizeof text) > 0)
 		saved_s = strtoll(text, NULL, 10);
+	mesh_key_check(checks, text);
 	if (saved_s <= 0) {
 		checks_fail(checks, "backup", "it has no backup on record", remedy);
 		return;
@@ -256,12 +291,14 @@ static void backup_check(struct checks *checks, bool is_server)
 
 static int note_backup(struct cell_call *call, void *)
 {
-	char text[32];
+	char text[BACKUP_FILE_BYTES];
+	const char *key = "";
 
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the node's owner may record a backup");
-	(void)snprintf(text, sizeof text, "%lld\n", (long long)time(NULL));
+	(void)held_key_get(call, &key); /* else the key counts as not saved */
+	(void)snprintf(text, sizeof text, "%lld\n%s\n", (long long)time(NULL), key);
 	return file_replace(cell_state_folder() ?: "", BACKUP_FILE, text,
 			    cell_error_slot(call));
 }

@@ -70,6 +70,19 @@ obey() {
 	until_so 60 cell health --mesh --redundancy
 }
 
+@test "the mesh key is on one node, so it needs a backup" {
+	mesh_up 1
+	until_so 40 cell health nucleus
+	cell -q backup first.tar
+	is backup passing
+	cell mesh create
+	is backup failed "only this node has the mesh key"
+	obey
+	is backup passing
+	cp "$CELL_TOP/tests/formats/last-backup-2" "${home[1]}/state/nucleus/last-backup"
+	is backup failed "hours old"
+}
+
 @test "a node is unknown until it lets us observe, and then its faults count" {
 	mesh_start 2
 	shop_at 1
