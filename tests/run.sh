@@ -31,6 +31,7 @@ A program that dies or takes longer than TEST_TIMEOUT seconds (default 300, a
 bats test 120) counts as failed. So does a test during which a sanitizer reports anything,
 in whichever process: commands, daemons and sandboxed cells. A test that the
 machine cannot run counts as skipped; with NO_SKIPS=1 it counts as failed.
+With RESULTS_KEY, scripts/results.sh keeps the result of each test.
 TXT
 }
 
@@ -46,13 +47,14 @@ while :; do
 done
 
 O=${O:-build}
+results_key=${RESULTS_KEY:-}
 limit=${TEST_TIMEOUT:-300}
 # A test waits for half of its time. More jobs than this push slow tests to their limits.
 jobs=${JOBS:-$((($(nproc) * 3 + 1) / 2))}
 jobs_max=${JOBS:-$((jobs * 2))}
 
-# This folder holds, for the Nth test: N.output, N.reports/ of sanitizers, N.pid while it runs,
-# and at the end N.said, N.sums and, if it failed, N.failures.
+# This folder holds, for the Nth test: N.name, N.output, N.reports/ of sanitizers, N.pid while it
+# runs, and at the end N.said, N.sums and, if it failed, N.failures.
 work=$(mktemp -d)
 # Cells are other users, and reach their folder for reports.
 chmod 711 "$work"
@@ -96,7 +98,7 @@ export CELL_TOP
 export TEST_SHARED="$work/shared"
 mkdir "$TEST_SHARED"
 # A test that calls make starts one of its own, not a part of the one that runs us.
-unset MAKEFLAGS MFLAGS MAKELEVEL TEST_LIST SAN V
+unset MAKEFLAGS MFLAGS MAKELEVEL TEST_LIST RESULTS_KEY SAN V
 
 # use_build FOLDER: the test gets its commands and libraries from there
 use_build() {
@@ -247,6 +249,14 @@ measure() {
 	busy_before=$busy idle_before=$idle
 }
 
+# keep TEST FAILURES: only this process does it, so an interrupted test has no result
+keep() {
+	[ -n "$results_key" ] || return 0
+	verdict=passed
+	[ "$2" -eq 0 ] || verdict=failed
+	sh scripts/results.sh add "$results_key" "$verdict" "test $1"
+}
+
 # await: until a test has ended or the clock ticks; shows what can be shown in order
 await() {
 	has_room=false
@@ -257,6 +267,7 @@ await() {
 		shown=$((shown + 1))
 		cat "$work/$shown.said"
 		read -r n_ok n_bad n_skip <"$work/$shown.sums"
+		keep "$(cat "$work/$shown.name")" "$n_bad"
 		passed=$((passed + n_ok)) failed=$((failed + n_bad)) skipped=$((skipped + n_skip))
 	done
 }
@@ -274,6 +285,7 @@ start() {
 		if $has_room && [ "$running" -lt "$jobs_max" ]; then break; fi
 	done
 	started=$((started + 1)) running=$((running + 1))
+	echo "$1" >"$work/$started.name"
 	run "$started" "$1" &
 }
 

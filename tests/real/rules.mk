@@ -14,14 +14,10 @@ HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payme
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
 .PHONY: check-real $(LIGHT_CHECKS) $(HEAVY_CHECKS)
-# It takes hours, so it goes on after a failure. REAL_CHECKS='check-a check-b' runs only those.
+# REAL_CHECKS='check-a check-b' runs only those. `make -n` must not run the script.
 check-real:
-	@failed=; for check in $(REAL_CHECKS); do \
-		began=$$(date +%s); \
-		$(MAKE) --no-print-directory T= $$check || failed="$$failed $$check"; \
-		echo "check-real: $$check: $$(($$(date +%s) - began)) s"; \
-	done; \
-	[ -z "$$failed" ] || { echo "check-real: FAILED:$$failed" >&2; exit 1; }
+	@MAKEFLAGS=$$(echo "$$MAKEFLAGS" | sed 's/ --jobserver-[^ ]*//') \
+		LIGHT_CHECKS='$(LIGHT_CHECKS)' sh scripts/check-real.sh $(REAL_CHECKS)
 
 # The stories of the second tier, at their full size and with the promised time.
 WRITES ?= 1000000

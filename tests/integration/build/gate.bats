@@ -17,6 +17,7 @@ plan() {
 
 # small_tree: enter a repository with the gate, whose make has only the checks a, b and c.
 # Each check fills a shard, notes its name in ../ran, and fails if $BROKEN names it.
+# If $STOPPED names it, it ends its process group.
 small_tree() {
 	mkdir -p "$BATS_TEST_TMPDIR/tree/scripts"
 	cd "$BATS_TEST_TMPDIR/tree"
@@ -24,14 +25,22 @@ small_tree() {
 	printf '9999 %s\n' a b c >.ci/costs
 	printf 'base=HEAD\ncounter=2\n' >.ci/state
 	touch scripts/{install-deps,lint}.sh
+	cp "$CELL_TOP"/scripts/{results,check-real}.sh scripts
+	mkdir -p tests/real
+	echo 'STEPS ?= 200' >tests/real/rules.mk
+	unset T
 	cat >Makefile <<-'END'
 		list-checks: ; @printf 'make %s\n' a b c
 		everything collab check-layers check-docs: ; @:
-		test a b c: ; @echo $@ >>../ran; [ $@ != "$$BROKEN" ]
+		test a b c: ; @echo $@ >>../ran; [ $@ != "$$STOPPED" ] || kill 0; [ $@ != "$$BROKEN" ]
 	END
 	git init -q
+	commit
+}
+
+commit() {
 	git add .
-	git -c user.name=Ada -c user.email=ada@example.org commit -qm first
+	git -c user.name=Ada -c user.email=ada@example.org commit -qm change
 }
 
 ran() { xargs <../ran; }
@@ -87,6 +96,59 @@ ran() { xargs <../ran; }
 	small_tree
 	BROKEN='test' run -1 .ci/run --all
 	[ "$(ran)" = 'test a b c' ]
+}
+
+@test "--all goes on after a break, and a failure stays" {
+	small_tree
+	BROKEN=a STOPPED=b run ! setsid -w .ci/run --all
+	run -1 .ci/run --status
+	grep -qx 'passed make test' <<<"$output"
+	grep -qx 'failed make a' <<<"$output"
+	grep -qx 'not-run make b' <<<"$output"
+	run -1 .ci/run --all
+	[ "${lines[-1]}" = 'ci: FAILED: make a, in an earlier run' ]
+	[ "$(ran)" = 'test a b b c' ]
+	run -1 .ci/run --status
+	[[ ${lines[-1]} == *' 1 failed, 0 not run' ]]
+}
+
+@test "kept results count neither for the gate nor for another tree" {
+	small_tree
+	.ci/run --all
+	.ci/run --status
+	rm ../ran
+	.ci/run
+	touch new
+	.ci/run --all
+	commit
+	run -1 .ci/run --status
+	[[ ${lines[-1]} == 'ci: 0 passed, 0 failed, '* ]]
+	[ "$(ran)" = 'test a test a b c' ]
+}
+
+@test "--all keeps the result of each test of the second tier" {
+	small_tree
+	cp "$CELL_TOP/tests/run.sh" tests
+	printf '#!/bin/sh\necho good >>../ran; echo ok 1\n' >tests/good.sh
+	printf '#!/bin/sh\necho bad >>../ran; echo not ok 1\n' >tests/bad.sh
+	chmod +x tests/*.sh
+	sed -i '1s/make %s\(.*\) a b c/test %s\1 tests\/good.sh tests\/bad.sh/' Makefile
+	echo 'test-all: ; @JOBS=1 sh tests/run.sh $(shell cat $(TEST_LIST))' >>Makefile
+	commit
+	run -1 .ci/run --all
+	run -1 .ci/run --all
+	[ "${lines[-1]}" = 'ci: FAILED: test tests/bad.sh, in an earlier run' ]
+	[ "$(ran)" = 'test bad good' ]
+}
+
+@test "check-real goes on after a break, and keeps no result of a smaller run" {
+	small_tree
+	STEPS=2 sh scripts/check-real.sh c
+	BROKEN=a STOPPED=b run ! setsid -w sh scripts/check-real.sh a b c
+	run -1 sh scripts/check-real.sh a b c
+	[ "${lines[-1]}" = 'check-real: FAILED: a' ]
+	sh scripts/check-real.sh b c
+	[ "$(ran)" = 'c a b b c' ]
 }
 
 @test "--shard runs one shard, and refuses one that does not exist" {
