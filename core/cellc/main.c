@@ -178,6 +178,15 @@ static void diag_open(struct driver *driver)
 		driver->diag = diag_new(&options, STDERR_FILENO);
 }
 
+/* Returns an exit status. */
+static int diag_close(struct driver *driver)
+{
+	bool has_errors = driver->diag && diag_errors(driver->diag);
+
+	diag_free(cell_steal(&driver->diag));
+	return has_errors;
+}
+
 /*
  * Preprocess a source and look for attributes. Returns 0, PREPROCESS_REFUSED if the
  * compiler rejects it, -EINVAL after reporting errors, or -errno.
@@ -306,7 +315,6 @@ static void project_check(struct driver *driver)
 static int unexpanded_refuse(struct driver *driver)
 {
 	const struct command_line *line = &driver->line;
-	bool has_errors;
 
 	for (size_t i = 0; i < line->n_inputs; i++) {
 		const struct command_input *input = &line->inputs[i];
@@ -318,9 +326,7 @@ static int unexpanded_refuse(struct driver *driver)
 	}
 	if (line->mode == COMMAND_LINK && (!driver->diag || !diag_errors(driver->diag)))
 		project_check(driver);
-	has_errors = driver->diag && diag_errors(driver->diag);
-	diag_free(cell_steal(&driver->diag));
-	return has_errors;
+	return diag_close(driver);
 }
 
 /* Write the files for `cell ide`, and compile nothing. */
@@ -442,6 +448,14 @@ static int prepare(struct driver *driver, char **argv)
 	return 0;
 }
 
+/* cellc --check-cxx FOLDER: what `cell build` runs before make. */
+static int folder_check(struct driver *driver, const char *folder)
+{
+	diag_open(driver);
+	unexpanded_check_folder(folder, driver->diag);
+	return diag_close(driver);
+}
+
 /* $CELLC_COMPDB records every source, with or without attributes. */
 static void commands_record(struct driver *driver)
 {
@@ -464,6 +478,8 @@ int main(int argc, char **argv)
 	cell_arena_init(&driver.arena, 0);
 	if (argc == 2 && strcmp(argv[1], "--prepare") == 0)
 		return prepare(&driver, argv);
+	if (argc == 3 && strcmp(argv[1], "--check-cxx") == 0)
+		return folder_check(&driver, argv[2]);
 	if (argc == 5 && strcmp(argv[1], "--trust") == 0)
 		return trust(&driver, argv[2], argv[3], argv[4]);
 	if (argc > 3 && strcmp(argv[1], "--ide") == 0) {

@@ -2,7 +2,6 @@
 
 #include "../expand/grant_list.h"
 #include "../expand/request.h"
-#include "../source/unexpanded.h"
 #include "../expand/session.h"
 #include "core.cell.h"
 
@@ -294,39 +293,28 @@ bool steps_has_target(char *const *words, size_t n)
 }
 
 /* Through env(1): our own environment must not grow with each round of --watch. */
-/* cellc checks this when it links, but a Makefile may link with the C++ compiler. */
-static bool has_guard_in_cxx(const struct project *project)
-{
-	struct diag *diag = diag_new(&(struct diag_options){ 0 }, STDERR_FILENO);
-	size_t n_errors;
-
-	unexpanded_check_folder(project->root, diag);
-	n_errors = diag_errors(diag);
-	diag_free(diag);
-	return n_errors > 0;
-}
-
 int step_make(const struct project *project, const char *target, char *const *args,
 	      size_t n_args, int *ret_status, struct cell_error *err)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
+	const char *const check[] = { "cellc", "--check-cxx", project->root, NULL };
 	char root[PATH_MAX];
 	const char **words;
 	size_t n = 0;
+	int r;
 
 	cell_arena_init(&arena, 0);
-	if (has_guard_in_cxx(project)) {
-		*ret_status = 1;
-		return 0;
-	}
+	/* A link checks this too, but a Makefile may link with the C++ compiler. */
+	r = step_run(check, ret_status, err);
+	if (r < 0 || *ret_status)
+		return r;
 	(void)grant_list_update(project, !project->locked, &arena);
 	/* env and its variables, make, CC, the target, ARGS, NULL. */
 	words = cell_arena_calloc(&arena, PACKAGES_ENVIRON_SIZE + n_args + 5, sizeof *words);
 	if (!words)
 		return no_memory(err, "make's arguments");
 	if (packages_find(root)) {
-		int r = packages_environ(root, &arena, words + 1, err);
-
+		r = packages_environ(root, &arena, words + 1, err);
 		if (r < 0)
 			return r;
 		words[0] = "env";

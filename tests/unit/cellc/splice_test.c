@@ -273,7 +273,10 @@ static void expand(const struct compiler *compiler, const char *name, const char
 	char text[4096], path[64], out[4096], *source;
 	struct insertion insertions[3] = { 0 };
 	struct renaming renaming = { .name = "checkout", .new_name = "cell_body_checkout" };
-	const struct splice splice = { insertions, 3, &renaming, 1, NULL, 0 };
+	const struct splice splice = { .insertions = insertions,
+				       .n_insertions = 3,
+				       .renamings = &renaming,
+				       .n_renamings = 1 };
 	struct scene scene;
 	FILE *file;
 
