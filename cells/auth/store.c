@@ -8,10 +8,15 @@
 #include "auth.h"
 
 #include "celldb.cell.h"
+#include "core.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <cell/internal/state.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
@@ -303,6 +308,27 @@ static int tables_declare(struct cell_call *call, enum conf_tables place)
 	return err;
 }
 
+static bool state_has(struct cell_call *call, const char *name)
+{
+	const char *path = cell_arena_printf(cell_arena(call), "%s/%s",
+					     cell_state_folder() ?: ".", name);
+
+	return path && path_exists(path);
+}
+
+/* Whether the tables that this node lacks may be in the backup of another node. */
+static bool awaits_restore(struct cell_call *call)
+{
+	struct core_replicas replicas;
+
+	if (!state_has(call, RESTORED_TIME_FILE))
+		return false;
+	/* If auth had run here, local tables would have come back with it. */
+	if (state_has(call, CELL_DEPLOYED_FILE))
+		return true;
+	return core_get_replicas(call, &replicas) == 0 && replicas.n_nodes > 0;
+}
+
 /*
  * Where the tables are. *RET_PLACE is CONF_TABLES_AUTO if they are new in a mesh. A wrong
  * guess of "local" would hide the users of the cluster, so doubt counts as raft.
@@ -321,11 +347,12 @@ static int place_find(struct auth *auth, struct cell_call *call, enum conf_table
 	if (err)
 		return err;
 	err = celldb_admin_describe_table(cell_within_ms(call, PROBE_MS), &name, &found);
-	if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED) {
-		*ret_place = CONF_TABLES_RAFT;
-	} else if (!err) {
+	if (!err) {
 		*ret_place = strcmp(found.info->mode, "raft") == 0 ? CONF_TABLES_RAFT
 								   : CONF_TABLES_LOCAL;
+	} else if ((err != CELL_NOT_FOUND && err != CELL_PERMISSION_DENIED) ||
+		   awaits_restore(call)) {
+		*ret_place = CONF_TABLES_RAFT;
 	} else {
 		if (*auth->resolver &&
 		    (err = nucleus_nodes(cell_to(call, auth->resolver, 0), &mesh)))

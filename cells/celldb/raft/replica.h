@@ -63,6 +63,12 @@ int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 int replica_exists(struct replica *replica, struct cell_call *call);
 /* For a shard of a home on other nodes: learn its holders, or that its log was dropped. */
 void replica_refresh(struct replica *replica, struct cell_call *call);
+/*
+ * A read while the cluster does not answer: of this node's copy however old, or of the rows
+ * that wait here for a cluster. With neither, the reply stays empty.
+ */
+int replica_read_own(struct replica *replica, struct cell_call *call,
+		     const struct request *request);
 /* Try a read once on each known holder. Unlike replica_serve(), this never makes a log. */
 int replica_peek(struct replica *replica, struct cell_call *call,
 		 const struct request *request);

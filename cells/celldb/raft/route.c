@@ -351,6 +351,26 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 	return r;
 }
 
+int replica_read_own(struct replica *replica, struct cell_call *call,
+		     const struct request *request)
+{
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	const char *dir = alone_dir(replica, call);
+
+	if (!dir)
+		return -ENOMEM;
+	if (replica->copy) {
+		db = database_ref(replica->copy);
+		return database_serve(db, call, request);
+	}
+	if (!path_exists(dir))
+		return 0;
+	/* With a cluster, the mover has the folder. */
+	if (peers_cluster(replica->context->peers, call) == 0)
+		return alone_check(replica, call);
+	return alone_serve(replica, call, request);
+}
+
 int replica_read_copy(struct replica *replica, struct cell_call *call,
 		      const struct request *request, struct database **ret)
 {

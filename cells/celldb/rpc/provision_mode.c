@@ -4,6 +4,8 @@
 #include "../dispatch.h"
 #include "../move/mover.h"
 #include "../peers.h"
+#include "../raft/replica.h"
+#include "../shard/shards.h"
 
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
@@ -37,7 +39,33 @@ static int look_up(struct provisioning *p, struct cell_call *call,
 	return r;
 }
 
-/* The same, but a table without a log does not fail with the cluster. */
+/* The same for a MODE with a log, by what this node has of it. */
+static int look_up_here(struct provisioning *p, const struct table_table *declaration,
+			const char *name, enum table_mode mode,
+			const struct table_table **ret)
+{
+	const struct table_table_ref ref = { .store = declaration->store, .name = name };
+	struct replica *replica = p->celldb->modes.raft;
+	struct replica_found found = { 0 };
+	const struct request request = {
+		.op = OP_FIND, .peer = REQUEST_OWNER, .in = &ref, .out = &found
+	};
+	int r = 0;
+
+	if (mode == TABLE_SHARDED)
+		r = shards_replica(p->celldb->modes.shards, p->call,
+				   &(struct shard_map){ .n_common = 1 }, 0, &replica);
+	if (r == 0)
+		r = replica_read_own(replica, p->call, &request);
+	if (found.table && found.table->shared == declaration->shared)
+		*ret = found.table;
+	return r;
+}
+
+/*
+ * As look_up(), but a table without a log does not fail with the cluster. It still must not
+ * hide one that this node knows.
+ */
 static int find(struct provisioning *p, const struct table_table *declaration,
 		const char *name, enum table_mode mode, const struct table_table **ret)
 {
@@ -46,7 +74,7 @@ static int find(struct provisioning *p, const struct table_table *declaration,
 	*ret = NULL;
 	p->is_cut_off = p->is_cut_off || look_up(p, cell_within_ms(p->call, GLANCE_MS),
 						 declaration, name, mode, ret) < 0;
-	return 0;
+	return p->is_cut_off ? look_up_here(p, declaration, name, mode, ret) : 0;
 }
 
 static int cannot_look(struct provisioning *p, const struct provision_item *item, int status)
