@@ -79,6 +79,11 @@ int restored_finish(struct move_job *job);
 
 /* Read the unfinished `cell db rename` into CALL's arena, and update the cell's health. */
 int rename_load(struct mover *mover, struct cell_call *call, struct move_rename *ret);
+/* This node's gossip tables of STORE, in CALL. */
+int rename_list_gossip(struct mover *mover, struct cell_call *call, const char *store,
+		       struct plan_table **ret, size_t *ret_n);
+/* Refuse to begin IN if another node may have gossip rows that this one lacks. Waits. */
+int rename_check(struct mover *mover, struct cell_call *call, const struct move_rename *in);
 /* As Mover.SetRename. */
 int rename_store(struct mover *mover, struct cell_call *call, const struct move_rename *in);
 /* The order that gives TABLE back the mode that it had before RENAME, or NULL. */

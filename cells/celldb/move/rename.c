@@ -4,12 +4,15 @@
  */
 #include "inside.h"
 
+#include "../peers.h"
+
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 
 #define RENAME_FILE      "rename"
 #define RENAME_MAX_BYTES (16 << 20)
+#define ASK_MS           20000
 #define UNFINISHED       "a rename is not finished; if it was cut off, run: cell db rename %s %s"
 
 int rename_load(struct mover *mover, struct cell_call *call, struct move_rename *ret)
@@ -36,6 +39,76 @@ int rename_load(struct mover *mover, struct cell_call *call, struct move_rename 
 	}
 	health_set(health, &mover->renaming, UNFINISHED, ret->from, ret->to);
 	return 0;
+}
+
+int rename_list_gossip(struct mover *mover, struct cell_call *call, const char *store,
+		       struct plan_table **ret, size_t *ret_n)
+{
+	struct location gossip;
+
+	*ret = NULL;
+	*ret_n = 0;
+	if (!modes_has(mover->modes, TABLE_GOSSIP, call))
+		return 0;
+	return location_open(&gossip, mover->modes, call, "gossip")
+		       ?: location_tables(&gossip, store, ret, ret_n);
+}
+
+static uint64_t rows_of(const struct plan_table *tables, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(tables[i].declaration->name, name) == 0)
+			return tables[i].rows;
+	return 0;
+}
+
+static int copies_check(struct mover *mover, struct cell_call *call, const char *store,
+			const char *node)
+{
+	const struct move_order count = { .action = MOVE_ORDER_ACTION_COUNT, .store = store };
+	struct move_outcome theirs;
+	struct plan_table *ours;
+	struct cell_call *to;
+	size_t n;
+	int r = peers_to(mover->modes->context->peers, call, node, &to);
+
+	if (r == 0)
+		r = move_mover_replicate(cell_within_ms(to, ASK_MS), &count, &theirs);
+	/* It shares no tables with this node. */
+	if (r == CELL_PERMISSION_DENIED)
+		return 0;
+	if (r == CELL_INVALID_ARGUMENT)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%s cannot list its gossip tables: upgrade Cell there first", node);
+	if (r < 0)
+		return cell_wrap(
+			cell_error_slot(call), CELL_FAILED_PRECONDITION,
+			"%s may have gossip tables of %s; start that node, or remove it from the mesh",
+			node, store);
+	r = rename_list_gossip(mover, call, store, &ours, &n);
+	for (size_t i = 0; r == 0 && i < theirs.n_tables; i++)
+		if (theirs.tables[i].rows > rows_of(ours, n, theirs.tables[i].name))
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s has rows of the gossip table %s/%s that would stay behind; run this command there, or run the old program here until they have come",
+				node, store, theirs.tables[i].name);
+	return r;
+}
+
+int rename_check(struct mover *mover, struct cell_call *call, const struct move_rename *in)
+{
+	const char *const *nodes;
+	struct move_rename stored;
+	size_t n = 0;
+	int r = rename_load(mover, call, &stored);
+
+	if (r < 0 || stored.n_tables || !in->n_tables)
+		return r;
+	r = peers_list(mover->modes->context->peers, call, &nodes, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = copies_check(mover, call, in->from, nodes[i]);
+	return r;
 }
 
 int rename_store(struct mover *mover, struct cell_call *call, const struct move_rename *in)

@@ -180,6 +180,22 @@ static int gossip_count(struct mover *mover, struct cell_call *call,
 	return 0;
 }
 
+static int gossip_count_all(struct mover *mover, struct cell_call *call, const char *store,
+			    struct move_outcome *out)
+{
+	struct plan_table *tables;
+	size_t n = 0;
+	int r = rename_list_gossip(mover, call, store, &tables, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct move_moved table = { .name = tables[i].declaration->name,
+						  .rows = tables[i].rows };
+
+		r = cell_append(call, out->n_tables, out->tables, table);
+	}
+	return r;
+}
+
 /* Pass the order on to the node that it names. */
 static int order_forward(struct peers *peers, struct cell_call *call,
 			 const struct move_order *in, struct move_outcome *out)
@@ -212,6 +228,8 @@ static int replicate(struct cell_call *call, void *self, const struct move_order
 		return yield_refuse(&job);
 	if (r)
 		return r;
+	if (in->action == MOVE_ORDER_ACTION_COUNT && !*in->name)
+		return gossip_count_all(self, call, in->store, out);
 	r = order_check(call, in);
 	if (r)
 		return r;
@@ -289,7 +307,7 @@ static int get_rename(struct cell_call *call, void *self, struct move_rename *ou
 
 static int set_rename(struct cell_call *call, void *self, const struct move_rename *in)
 {
-	return owner_check(call) ?: rename_store(self, call, in);
+	return owner_check(call) ?: rename_check(self, call, in) ?: rename_store(self, call, in);
 }
 
 const struct move_mover_handlers mover_handlers = {

@@ -90,6 +90,27 @@ holders() {
 	for i in 1 2 3; do mesh_on "$i" cell health celldb; done
 }
 
+@test "a rename leaves no table behind that only other nodes have" {
+	start 4
+	mesh_on 4 ./tally add 1 2
+	until_so 30 prints "1 2 4" holders
+	project_enter "$BATS_TEST_TMPDIR/plain" tally
+	printf '#include <cell/cell.h>\nstruct [[db::table]] plain { [[db::key]] int id; };\n' >a.c
+	# shellcheck disable=SC2086,SC2154 # a list of words, from compile_setup
+	mesh_on 3 cellc --start $flags -c a.c
+	run -1 db_on 3 rename tally score
+	[[ $output == *"tally/item that would stay behind"* ]]
+
+	mesh_on 3 ../tally open
+	until_so 30 prints "1 2 3 4" holders
+	mesh_down 4
+	run -1 db_on 3 rename tally score
+	[[ $output == *"${name[4]} may have gossip tables"* ]]
+	mesh_again 4
+	until_so 60 db_on 3 rename tally score
+	[ "$(db_on 3 count score/item)" = 1 ]
+}
+
 @test "a write reaches the watch of another node at once" {
 	local median
 	start 3
