@@ -18,7 +18,7 @@
 	"run `cell backup --every 1d backups` on a node in that region; on a server, add --mesh"
 
 #define NOT_RESTORED                                                                         \
-	"the rows of the region '%s' are not restored yet (see: man db-home); to give them up: cell db shards --forget %s"
+	"the rows of the region '%s' are not restored yet (see: man db-home); to go on without the missing ones: cell db shards --forget %s"
 
 static int state_read(struct shards *shards, struct cell_call *call, struct shard_state *ret)
 {
@@ -130,6 +130,12 @@ int home_backups_admit(struct shards *shards, struct cell_call *call,
 	if (!missing)
 		return 0;
 	return cell_refuse(call, CELL_UNAVAILABLE, NOT_RESTORED, missing, missing);
+}
+
+int home_backups_await(struct shards *shards, struct cell_call *call, const char *region)
+{
+	return step_take(shards, call, SHARD_STEP_KIND_RESTORED,
+			 &(struct shard_home_backup){ .region = region, .is_missing = true });
 }
 
 int home_backups_give_up(struct shards *shards, struct cell_call *call, const char *region)

@@ -22,6 +22,8 @@ const char *home_backups_missing(const struct shard_state *state, const struct v
 /* CELL_UNAVAILABLE if that finds one. The caller has just got the map. */
 int home_backups_admit(struct shards *shards, struct cell_call *call,
 		       const struct value *home);
+/* The rows of REGION are missing from now on. */
+int home_backups_await(struct shards *shards, struct cell_call *call, const char *region);
 /* Stop waiting for a restore of REGION. CELL_NOT_FOUND: its rows are not missing. */
 int home_backups_give_up(struct shards *shards, struct cell_call *call, const char *region);
 

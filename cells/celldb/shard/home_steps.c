@@ -152,6 +152,7 @@ int home_steps_apply(struct engine *engine, const struct shard_change *change,
 		     struct cell_error *err)
 {
 	const bool adds = change_adds_home(change);
+	const struct shard_home_backup *backup;
 	const char **homes;
 	size_t n = 0;
 
@@ -171,6 +172,9 @@ int home_steps_apply(struct engine *engine, const struct shard_change *change,
 	state->n_homes = n;
 	if (adds)
 		return 0;
+	backup = home_steps_backup(state, change->forget_home);
+	if (backup && backup->is_missing)
+		return cuts_drop(engine, err);
 	return backup_replace(state, change->forget_home, NULL, arena, err)
 		       ?: cuts_drop(engine, err);
 }

@@ -260,7 +260,7 @@ const char *homes_find_lost(struct shards *shards, struct cell_call *call,
 
 /* The shard must lose its tables. Then it takes no rows from nodes that still know it. */
 static int unused_check(struct shards *shards, struct cell_call *call,
-			const struct shard_map *map, uint32_t shard, bool *has_tables)
+			const struct shard_map *map, uint32_t shard, int *n_whole)
 {
 	const struct celldb_tables_query all = { .store = "" };
 	struct celldb_table_list list = { 0 };
@@ -270,7 +270,7 @@ static int unused_check(struct shards *shards, struct cell_call *call,
 	char name[SHARD_NAME_SIZE];
 	int r = shards_ask(shards, call, map, shard, &request);
 
-	*has_tables |= list.n_tables > 0;
+	*n_whole += list.n_tables > 0;
 	/* The first: its log was dropped, and no member could hold a new one. */
 	if (r == CELL_FAILED_PRECONDITION || (r == 0 && !shards_rows_in(&list)))
 		return 0;
@@ -280,16 +280,13 @@ static int unused_check(struct shards *shards, struct cell_call *call,
 			   shard_name(map, shard, name));
 }
 
-int homes_forget(struct shards *shards, struct cell_call *call, const char *region)
+/* How many shards of REGION have tables. An error if one may have rows. */
+static int region_check(struct shards *shards, struct cell_call *call, const char *region)
 {
 	struct shard_map map = { 0 };
-	struct shard_change change = { .forget_home = region };
 	uint32_t first;
-	int r = home_backups_give_up(shards, call, region);
+	int n = 0, r = shards_exist(shards, call);
 
-	if (r != CELL_NOT_FOUND)
-		return r;
-	r = shards_exist(shards, call);
 	if (r > 0)
 		r = shards_map(shards, call, &map);
 	if (r < 0)
@@ -300,9 +297,44 @@ int homes_forget(struct shards *shards, struct cell_call *call, const char *regi
 				   "the region '%.40s' has no shards (see: cell db shards)",
 				   region);
 	for (uint32_t i = 0; r == 0 && i < HOME_SHARDS; i++)
-		r = unused_check(shards, call, &map, first + i, &change.drops_at_homes);
-	if (r == 0 && change.drops_at_homes)
-		r = moves_check(shards, call);
+		r = unused_check(shards, call, &map, first + i, &n);
+	return r < 0 ? r : n;
+}
+
+/* Calls must not answer without the rows of lost shards, until the owner gives them up too.
+ */
+static int loss_note(struct shards *shards, struct cell_call *call, const char *region)
+{
+	struct celldb_table_list list = { 0 };
+	int r = first_ask(shards, call, OP_LIST, &(struct celldb_tables_query){ .store = "" },
+			  &list);
+
+	for (size_t i = 0; r == 0 && i < list.n_tables; i++)
+		if (list.tables[i].has_home)
+			return home_backups_await(shards, call, region);
+	return r;
+}
+
+int homes_forget(struct shards *shards, struct cell_call *call, const char *region)
+{
+	const int n_whole = region_check(shards, call, region);
+	const struct cell_error refusal = *cell_error(call);
+	const struct shard_change change = { .forget_home = region,
+					     .drops_at_homes = n_whole > 0 };
+	int r;
+
+	if (n_whole >= 0 && n_whole < HOME_SHARDS) {
+		r = loss_note(shards, call, region);
+		if (r < 0)
+			return r;
+	} else {
+		r = home_backups_give_up(shards, call, region);
+		if (r != CELL_NOT_FOUND)
+			return r;
+	}
+	if (n_whole < 0)
+		return cell_refuse(call, n_whole, "%s", refusal.text);
+	r = change.drops_at_homes ? moves_check(shards, call) : 0;
 	if (r < 0)
 		return r;
 	return migrate_homes(shards, call, &change);

@@ -112,7 +112,9 @@ folders_aside() { cell db replicate | grep -o 'aside/home-eu[-.0-9]*' | sort -u;
 	until_so 60 cell -q db shards --forget eu
 	until_so 60 prints 4 eval 'folders_aside | wc -l'
 	for folder in $(folders_aside); do
+		run -4 cell db count customer
 		until_so 60 cell db replicate --from "$folder" --add
 	done
+	${output##*missing ones: }
 	[ "$(cell db count customer)" = 20 ]
 }

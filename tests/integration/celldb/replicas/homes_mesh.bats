@@ -136,7 +136,8 @@ restores_alone() (
 	until_so 90 removes 4 4
 	until_so 90 complains 1 celldb "cell db shards --forget us"
 	until_so 60 db_on 1 -q shards --forget us
-	until_so 60 prints 20 db_on 2 count customer
+	refuses "are not restored" db_on 2 count customer
+	refuses "are not restored" db_on 3 sql "SELECT count(*) FROM customer"
 	until_so 60 eval '[[ $(db_on 1 replicas) != *home-us* ]]'
 
 	relabel 5 us
@@ -212,5 +213,7 @@ has_ended() { [ "$(db_on 1 shards --json | jq .is_migrating)" = false ]; }
 	until_so 60 db_on 1 -q shards --forget us
 	until_so 60 has_ended
 	until_so 60 mesh_on 1 ./next add eu 10 10 MARK-EU
+	refuses "are not restored" db_on 2 count customer
+	mesh_on 1 ${output##*missing ones: }
 	until_so 60 prints 11 db_on 2 count customer
 }
