@@ -69,7 +69,8 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/table-server/driver/view.c core/table-server/driver/request.c
 	core/table-server/driver/reading.c core/table-server/driver/sql.c
 	core/table-server/driver/apply.c core/table-server/driver/reference.c
-	core/table-server/migrate_coexists.c core/table-server/rename.c'
+	core/table-server/migrate_coexists.c core/table-server/rename.c
+	core/table-server/rules.c'
 # The pure files of core/cellcore. Each may use only those before it.
 kernel_pure='quota supervise settings kernel link instance pulse rights request choice remote
 	route broker deployment permit boot shutdown step'

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/rules.h>
 #include <cell/internal/table/signature.h>
 
 static const char *const namespaces[] = { "db", NULL };
@@ -28,6 +29,9 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 		.query = table_answer,
 		.provision = celldb_provision,
 	};
+	const struct rules_engine engine = { .tables = &db->provider,
+					     .macros = &provider,
+					     .self = db };
 
 	db->provider = (struct table_provider){ .ns = "db",
 						.cell = "celldb",
@@ -39,5 +43,5 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 		provider.macros = table_macros(own);
 	if (!provider.macros)
 		return no_memory(cell_error_slot(call), "the macros of db");
-	return cell_provide_macros(call, &provider, db);
+	return rules_serve(call, &engine) ?: cell_provide_macros(call, &provider, db);
 }

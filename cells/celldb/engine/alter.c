@@ -9,6 +9,8 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/rules.h>
+#include <macro.cell.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -415,11 +417,21 @@ static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *
 }
 
 /* An older program starts: the table stays as it is. */
-static int coexist(struct alter *alter, struct cell_error *err)
+static int coexist(struct alter *alter, const struct catalog_peer *peer,
+		   struct cell_error *err)
 {
+	static const char *restored[] = { RULES_RESTORED_TEXT };
+	const struct rules_pair pair = { .wanted = alter->after.schema,
+					 .now = alter->before->schema };
 	const char *member;
-	int r = migration_coexists(alter->after.schema, alter->before->schema, &member, err);
+	int r = migration_coexists(pair.wanted, pair.now, &member, err);
 
+	/* The owner checks a version before its deploy. */
+	if (r < 0 && peer->is_owner && alter->together && alter->together->only_check &&
+	    rules_can_restore(pair, alter->arena)) {
+		*alter->report = (struct alter_report){ .changes = restored, .n_changes = 1 };
+		return 0;
+	}
 	if (r < 0)
 		refuse(alter, member, "table", err->text, "");
 	return r;
@@ -517,7 +529,7 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 	    (is_known && !memcmp(digest, alter->before->schema->digest, LAYOUT_DIGEST)))
 		return r;
 	if (is_known && !alter->is_compiling)
-		return coexist(alter, err);
+		return coexist(alter, peer, err);
 	if (alter->before)
 		r = before_prepare(alter, err);
 	if (r == 0 && is_known)

@@ -10,6 +10,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/deferred.h>
+#include <cell/internal/table/rules.h>
+#include <ops_rules.cell.h>
 #include <replica.cell.h>
 #include <string.h>
 
@@ -61,9 +63,10 @@ static int share_alter(const struct provisioning *p, struct share *share, bool o
 {
 	const struct replica_altered *altered = &share->altered;
 	/* A start, unlike the compiler, never goes back to an older declaration. */
+	const bool is_owner = share->is_for_start || rules_are_restored_by(p->call);
 	const struct request request = { .op = OP_ALTER,
-					 .peer = share->is_for_start ? REQUEST_OWNER
-								     : request_peer(p->call),
+					 .peer = is_owner ? REQUEST_OWNER
+							  : request_peer(p->call),
 					 .in = &share->request,
 					 .out = &share->altered };
 	size_t n = share->request.n_declared;
@@ -100,6 +103,29 @@ static int changes_tell(struct cell_macro_work *work, const struct share *share,
 	return 0;
 }
 
+/* The start will take a declaration that was changed back for that of an old program. */
+static void changed_back_warn(const struct provisioning *p, const struct provision_item *item)
+{
+	const struct rules_engine engine = { .tables = &p->celldb->provider,
+					     .self = p->celldb };
+	const struct macro_attribute at = { .id = item->declared->attribute,
+					    .ns = item->declared->ns };
+	const struct ops_rules_request one = { .program = item->declaration->store,
+					       .tables = item->declared,
+					       .n_tables = 1 };
+	struct macro_provision_request needed;
+
+	if (rules_plan(p->call, &engine, &one, &needed) < 0 || !needed.n_declared)
+		return;
+	cell_macro_warn(
+		p->work, &at,
+		"the cluster's table %s has later rules, and a start does not take them back",
+		item->declaration->name);
+	cell_macro_note(
+		p->work,
+		"`cell deploy` does; or make this a new declaration: add db::dropped with a name that it has never had");
+}
+
 /* Nothing changes unless all modes agree. If a later one fails then, the next try goes on. */
 static int provision_all(struct provisioning *p, bool only_check)
 {
@@ -122,6 +148,9 @@ static int provision_all(struct provisioning *p, bool only_check)
 			r = changes_tell(p->work, share,
 					 share->is_for_start && !only_check ? TABLE_DEFERRED
 									    : "");
+		for (size_t i = 0; r == 0 && i < share->request.n_declared; i++)
+			if (share->is_for_start && !only_check)
+				changed_back_warn(p, share->items[i]);
 	}
 	return r;
 }

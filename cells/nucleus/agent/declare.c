@@ -2,9 +2,11 @@
 
 #include "holding.h"
 #include "instances.h"
+#include "rules.h"
 
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/table/engine.h>
 
 /* For an instance's schema, and for a cell that only has to withdraw something. */
 #define ASK_MS 2000
@@ -32,6 +34,7 @@ struct round {
 	struct plan plan;
 	struct ops_declarations versions[RELEASE_VERSIONS_MAX];
 	struct ops_release release;
+	struct rules_round rules;
 	struct cell_error trouble; /* the first */
 	bool holds_back, lacks_instance;
 };
@@ -55,6 +58,8 @@ bool declare_depends_on(const struct holding *holding, const struct core_instanc
 		return true;
 	if (info->state != CORE_INSTANCE_STATE_READY)
 		return false;
+	if (table_engine_of_cell(info->cell))
+		return true;
 	for (size_t i = 0; i < N_PROVIDERS; i++)
 		if (provider_has(&providers[i], info->cell))
 			return true;
@@ -88,6 +93,28 @@ static int versions_copy(struct round *round, struct cell_call *call)
 				   cell_error_slot(call));
 	}
 	return err;
+}
+
+/* The release has two versions, also after one of them has lost its say. */
+static int replaced_copy(struct round *round, struct cell_call *call)
+{
+	struct holding *holding = round->holding;
+	const char *wanted = holding_slot(holding, round->plan.revisions[0])->bundle;
+
+	holding->declaring.is_replacing |= round->plan.is_mixed;
+	for (size_t i = 0; holding->declaring.is_replacing && i < holding->grant.n_bundles;
+	     i++) {
+		const struct deploy_allowed *other = &holding->grant.bundles[i];
+
+		if (!other->declarations || strcmp(other->bundle, wanted) == 0)
+			continue;
+		round->rules.replaced =
+			message_clone(cell_arena(call), &ops_declarations_type,
+				      other->declarations);
+		if (!round->rules.replaced)
+			return no_memory(cell_error_slot(call), "a release");
+	}
+	return 0;
 }
 
 /* A start function may serve further services, which the deploy could not see. */
@@ -126,6 +153,8 @@ static int request_make(struct round *round, struct cell_call *call)
 	err = instances_list(call, holding->cell, &round->instances);
 	if (!err)
 		err = versions_copy(round, call);
+	if (!err && round->release.n_versions)
+		err = replaced_copy(round, call);
 	task_lock_release(lock);
 	for (size_t i = 0; !err && i < round->release.n_versions; i++)
 		version_complete(round, call, i);
@@ -207,6 +236,22 @@ static void providers_match(struct round *round, struct cell_call *call,
 	}
 }
 
+/* Rows that break a rule stop only a new version. An undo must get through. */
+static void tables_match(struct round *round, struct cell_call *call)
+{
+	struct rules_round *rules = &round->rules;
+
+	rules->holding = round->holding;
+	rules->plan = &round->plan;
+	rules->wanted = &round->versions[0];
+	rules_match(rules, call);
+	round->trouble = rules->trouble;
+	round->holds_back =
+		round->plan.is_new && rules->trouble.code == CELL_FAILED_PRECONDITION;
+	if (!rules->is_unfinished && !round->plan.is_mixed)
+		round->holding->declaring.is_replacing = false;
+}
+
 void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
@@ -220,6 +265,8 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	err = request_make(&round, call);
 	if (err)
 		(void)cell_fail(&round.trouble, err, "%s", cell_error(call)->text);
+	else if (round.release.n_versions)
+		tables_match(&round, call);
 	for (size_t i = 0; !err && i < N_PROVIDERS; i++)
 		providers_match(&round, call, &providers[i]);
 	if (round.trouble.code && round.trouble.code != declaring->trouble.code &&
@@ -231,8 +278,10 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	declaring->lacks_instance = round.lacks_instance;
 	declaring->trouble = round.trouble;
 	declaring->held_back = round.holds_back ? round.plan.revisions[0] : 0;
-	declaring->pause_ms = round.trouble.code ? backoff_next(declaring->pause_ms,
-								PAUSE_MIN_MS, PAUSE_MAX_MS)
-						 : 0;
+	if (round.trouble.code || round.rules.is_unfinished)
+		declaring->pause_ms =
+			backoff_next(declaring->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+	else
+		declaring->pause_ms = 0;
 	declaring->retry_ms = clock_ms(CLOCK_MONOTONIC) + declaring->pause_ms;
 }

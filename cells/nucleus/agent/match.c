@@ -202,7 +202,7 @@ static bool match_declarations(struct turn *turn)
 	if (declaring->is_running)
 		return is_tried;
 	if (!is_tried || declaring->must_repeat ||
-	    (declaring->trouble.code && is_due(turn, declaring->retry_ms)))
+	    (declaring->pause_ms && is_due(turn, declaring->retry_ms)))
 		declaring->is_running = job_start((struct job){ holding, 0, declare });
 	return is_tried;
 }

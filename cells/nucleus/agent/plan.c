@@ -81,6 +81,7 @@ struct plan plan_make(const struct agent *agent, const struct holding *holding,
 		plan.serves_mesh |=
 			revision->policy->serves_mesh || revision->policy->application;
 	}
+	plan.is_mixed = n > 0 && wanted->rollout && wanted->rollout->from;
 	plan.is_behind = n == 0 && !wanted->ended;
 	return plan;
 }
@@ -90,5 +91,6 @@ bool plan_equal(const struct plan *a, const struct plan *b)
 	return a->serial == b->serial && a->state == b->state && a->is_new == b->is_new &&
 	       a->is_behind == b->is_behind && a->may_go_back == b->may_go_back &&
 	       memcmp(a->revisions, b->revisions, sizeof a->revisions) == 0 &&
-	       a->runs_here == b->runs_here && a->serves_mesh == b->serves_mesh;
+	       a->is_mixed == b->is_mixed && a->runs_here == b->runs_here &&
+	       a->serves_mesh == b->serves_mesh;
 }

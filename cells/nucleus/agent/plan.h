@@ -12,6 +12,7 @@ struct plan {
 	enum ops_release_state state;
 	uint64_t revisions[RELEASE_VERSIONS_MAX]; /* the newest first; then 0 */
 	bool is_new, is_behind, may_go_back;      /* as in struct ops_release */
+	bool is_mixed;                            /* another version may have instances */
 	bool runs_here;                           /* NODE has a share */
 	bool serves_mesh; /* the http, jobs and stream of every node may call it */
 };

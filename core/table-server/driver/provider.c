@@ -4,6 +4,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/rules.h>
 
 #define PLANS_MAX 512
 
@@ -221,6 +222,9 @@ int driver_provide(struct driver *driver)
 		.provision = on_provision,
 		.comes_before = table_comes_before,
 	};
+	const struct rules_engine engine = { .tables = &driver->provider,
+					     .macros = &provider,
+					     .self = driver };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.live = on_live;
@@ -229,5 +233,6 @@ int driver_provide(struct driver *driver)
 	provider.macros = table_macros(driver->ops->macros);
 	if (!provider.macros)
 		return no_memory(cell_error_slot(driver->call), "the macros");
-	return cell_provide_macros(driver->call, &provider, driver);
+	return rules_serve(driver->call, &engine)
+		       ?: cell_provide_macros(driver->call, &provider, driver);
 }

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/table/rules.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -188,10 +189,15 @@ static int before_rename(struct driver_provision *p)
 /* An older program starts. The table stays as it is. */
 static int coexist(struct driver_provision *p)
 {
+	const struct rules_pair pair = { .wanted = p->after, .now = p->before };
 	const char *member;
 
 	if (migration_coexists(p->after, p->before, &member, cell_error_slot(p->call)) == 0)
 		return 0;
+	/* The owner checks a version before its deploy. */
+	if (p->only_check && cell_call_peer(p->call)->is_owner &&
+	    rules_can_restore(pair, cell_arena(p->call)))
+		return driver_provision_changed(p, RULES_RESTORED_TEXT);
 	return driver_provision_refuse(p, member, "table", "%s", cell_error(p->call)->text);
 }
 
@@ -259,7 +265,8 @@ static int prepare(struct driver_provision *p)
 				   table_mode_name(table_mode_of(declared)),
 				   p->session->driver->provider.no_modes);
 	if (!declared->shared && !peer->is_outside && *peer->cell &&
-	    !driver_provision_is_compiling(p) && strcmp(peer->cell, declared->store) != 0)
+	    !driver_provision_is_compiling(p) && !rules_are_restored_by(p->call) &&
+	    strcmp(peer->cell, declared->store) != 0)
 		return cell_refuse(
 			p->call, CELL_PERMISSION_DENIED,
 			"store '%s' is private to its program; cell '%s' may not change it",
@@ -335,9 +342,11 @@ int driver_on_provision(struct cell_macro_work *work, const struct macro_declare
 			bool only_check)
 {
 	DRIVER_SESSION s = { .call = cell_macro_call(work), .driver = cell_macro_self(work) };
-	struct driver_provision model = {
-		.work = work, .declared = declared, .call = s.call, .session = &s
-	};
+	struct driver_provision model = { .work = work,
+					  .declared = declared,
+					  .call = s.call,
+					  .session = &s,
+					  .only_check = only_check };
 	size_t n;
 	int r;
 

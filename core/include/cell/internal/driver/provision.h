@@ -26,6 +26,7 @@ struct driver_provision {
 	bool is_bound;              /* STORED is */
 	bool may_retry;
 	bool expiry_waits;
+	bool only_check;
 	const struct driver_provision *all; /* that are declared together */
 	size_t n_all;
 	struct lineage lineage; /* of BEFORE */

@@ -1,0 +1,119 @@
+#include "rules.h"
+
+#include "instances.h"
+#include "summon.h"
+
+#include "autoscaler.cell.h"
+#include "ops_rules.cell.h"
+
+#include <cell/internal/table/engine.h>
+
+/* Instances wait for these calls. Outside of a rollout, they must start without a majority.
+ */
+#define GLANCE_MS  2000
+#define ASK_MS     20000
+#define MIGRATE_MS 600000
+
+static int tables_collect(struct cell_call *call, const struct ops_declarations *version,
+			  const char *engine, const struct macro_declared **tables, size_t *n)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && version && i < version->n_items; i++) {
+		const struct ops_declaration *item = &version->items[i];
+		const struct macro_declared table = { .body = item->body,
+						      .n_body = item->n_body };
+
+		if (strcmp(item->cell, engine) == 0)
+			err = cell_append(call, *n, *tables, table);
+	}
+	return err;
+}
+
+/* Other nodes use the same tables. A node that was away must not take their release back. */
+static int plan_confirm(const struct rules_round *round, struct cell_call *call)
+{
+	const struct autoscaler_cell_name name = { .cell = round->holding->cell };
+	const struct deploy_rollout *rollout;
+	struct autoscaler_status status;
+	struct cell_call *there;
+	uint64_t wanted;
+	int err = summon(round->holding->nucleus, call, &there);
+
+	if (!err)
+		err = autoscaler_get(there, &name, &status);
+	if (err)
+		return err;
+	rollout = status.deployment->rollout;
+	wanted = status.deployment->stable;
+	if (rollout && rollout->phase <= DEPLOY_PHASE_WATCHING)
+		wanted = rollout->to;
+	if (status.deployment->ended || wanted != round->plan->revisions[0])
+		return cell_refuse(call, CELL_ABORTED, "this node lacks the newest release");
+	return 0;
+}
+
+static int engine_restore(struct rules_round *round, struct cell_call *call,
+			  const char *engine, struct ops_rules_request *request)
+{
+	const uint64_t ask_ms = round->replaced ? ASK_MS : GLANCE_MS;
+	struct cell_call *to = cell_to(call, engine, 0);
+	struct ops_rules_reply found;
+	int err;
+
+	request->only_compare = true;
+	err = ops_table_rules_restore(cell_within_ms(to, ask_ms), request, &found);
+	/* An engine that cannot read its tables says so in its own health. */
+	if (err == CELL_INVALID_ARGUMENT)
+		(void)cell_fail(&round->trouble, err,
+				"a table cannot get the rules of its release: %s",
+				cell_error(call)->text);
+	if (err || !found.n_tables)
+		return err;
+	request->only_compare = false;
+	err = plan_confirm(round, cell_within_ms(call, ask_ms));
+	if (!err)
+		err = ops_table_rules_restore(cell_within_ms(to, MIGRATE_MS), request,
+					      &(struct ops_rules_reply){ 0 });
+	if (err)
+		(void)cell_fail(&round->trouble, err,
+				"table %s%s the rules of its release: %s", found.tables[0],
+				found.n_tables > 1 ? " and others lack" : " lacks",
+				cell_error(call)->text);
+	return err;
+}
+
+static int engine_match(struct rules_round *round, struct cell_call *call, const char *engine)
+{
+	struct ops_rules_request request = { .program = round->holding->cell,
+					     .is_mixed = round->plan->is_mixed };
+	const bool is_needed = round->replaced && round->plan->runs_here;
+	struct core_cell_info info;
+	int err = tables_collect(call, round->wanted, engine, &request.tables,
+				 &request.n_tables);
+
+	if (err || !request.n_tables)
+		return err;
+	err = tables_collect(call, round->replaced, engine, &request.replaced,
+			     &request.n_replaced);
+	if (!err)
+		err = cell_look_up(call, engine, &info);
+	if (err || !info.name || info.of_user)
+		return err;
+	/* It hears of the release once it runs. */
+	if (info.state != CORE_INSTANCE_STATE_READY && (!is_needed || info.disabled))
+		return 0;
+	return engine_restore(round, call, engine, &request);
+}
+
+void rules_match(struct rules_round *round, struct cell_call *call)
+{
+	table_engine_each(engine) {
+		const int err = engine_match(round, call, engine->name);
+
+		/* The engine is of an earlier release, or this node shares no tables. */
+		if (err == CELL_UNIMPLEMENTED || err == CELL_PERMISSION_DENIED)
+			continue;
+		round->is_unfinished |= err != 0;
+	}
+}

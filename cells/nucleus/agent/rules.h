@@ -1,0 +1,18 @@
+/* Has this node's engines give tables the rules of a release: proto/ops_rules.proto. */
+#pragma once
+
+#include "../nucleus.h"
+
+struct rules_round {
+	struct holding *holding;
+	const struct plan *plan;
+	const struct ops_declarations *wanted;
+	const struct ops_declarations *replaced; /* by a rollout or a rollback; or NULL */
+
+	/* The outcome. */
+	struct cell_error trouble; /* a table has other rules, and keeps them */
+	bool is_unfinished;        /* try again later */
+};
+
+/* Waits. */
+void rules_match(struct rules_round *round, struct cell_call *call);

@@ -1,0 +1,63 @@
+/*
+ * A table gets back the rules of a declaration that it has had before: defaults, computed
+ * values, checks, references, unique indexes, expiry, encryption, grants and regions. Its
+ * columns, their types and all names stay.
+ *
+ * The result is a declaration that the table has never had, so an engine takes it as any
+ * other migration. All nodes derive the same one, so a late second copy changes nothing.
+ */
+#pragma once
+
+#include <cell/internal/table/rename.h>
+
+struct cell_call;
+struct cell_macro_provider;
+struct macro_provision_request;
+struct ops_rules_request;
+struct table_provider;
+
+/* ---- pure ---- */
+
+struct rules_pair {
+	const struct schema *wanted;
+	const struct schema *now;
+};
+
+struct rules_scope {
+	/* The program's tables. A reference may name one that has another name now. */
+	const struct rules_pair *tables;
+	size_t n_tables;
+	bool is_mixed; /* another version runs too, so all indexes and grants stay */
+};
+
+/*
+ * NOW with the rules of WANTED. *RET has no schema if NOW has them already, or if a program
+ * with WANTED could not use the result. Returns as schema_new().
+ */
+int rules_restore(struct derived *ret, struct rules_pair pair,
+		  const struct rules_scope *scope, struct cell_arena *arena,
+		  struct cell_error *err);
+
+/* Whether that gives a schema. */
+bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena);
+
+/* The change that a check reports for it. */
+#define RULES_RESTORED_TEXT "a deploy gives the table its earlier rules"
+
+/* ---- these wait ---- */
+
+struct rules_engine {
+	const struct table_provider *tables;
+	const struct cell_macro_provider *macros; /* only for rules_serve() */
+	void *self;                               /* of both */
+};
+
+/* The migrations that IN needs, each with its table's name. They live in CALL. */
+int rules_plan(struct cell_call *call, const struct rules_engine *engine,
+	       const struct ops_rules_request *in, struct macro_provision_request *ret);
+
+/* Serve proto/ops_rules.proto. ENGINE is copied. */
+int rules_serve(struct cell_call *call, const struct rules_engine *engine);
+
+/* Whether that service provisions in CALL. It has checked the program's rights then. */
+bool rules_are_restored_by(const struct cell_call *call);
