@@ -1,2 +1,3 @@
 security_PROTOS := security_keys
+security_IMPURE := keys/ids
 security_MAX_KIB := 1000

@@ -4,13 +4,12 @@
  * The cache has a short lease. The first use after its end asks that cell, whose reply names
  * the subjects that were forgotten meanwhile. So nobody has to reach or wake a program.
  */
-#include "value.h"
-
 #include "key_cache.h"
 
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/personal_ids.h>
 #include <cell/internal/trail.h>
 #include <cell/origin.h>
 #include <sodium.h>
@@ -62,26 +61,15 @@ static struct keyring *keyring_get(struct cell_call *call)
 	return ring->idle ? ring : NULL;
 }
 
-/* Callers must not take a failure for a forgotten subject, or for a missing row. */
-int personal_keys_fail(struct cell_call *call, int err)
-{
-	const struct cell_error cause = *cell_error(call);
-
-	if (err == CELL_FAILED_PRECONDITION || err == CELL_NOT_FOUND)
-		err = CELL_UNAVAILABLE;
-	return cell_refuse_as(call, CELL_ORIGIN_SERVER, err, "keys of personal data: %s",
-			      cause.text);
-}
-
 /* Answer N queries into the cache. RET_FIRST may be NULL. */
 static int fetch(struct cell_call *call, struct keyring *ring,
 		 const struct personal_query *queries, size_t n, struct data_key *ret_first)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	const struct personal_cursor cursor = ring->cache.cursor;
-	const struct personal_request request = { .queries = queries,
-						  .n_queries = n,
-						  .cursor = &cursor };
+	const struct personal_request request = {
+		.queries = queries, .n_queries = n, .cursor = &cursor, .notes_births = true
+	};
 	const uint64_t sent_ms = clock_ms(LEASE_CLOCK);
 	struct personal_reply reply;
 	int err = personal_keys_fetch(cell_to_default(call), &request, &reply);

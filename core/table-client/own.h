@@ -48,3 +48,6 @@ int own_table_open(struct cell_call *call, const struct cell_own_table *own,
 bool own_is_declared(const struct cell_call *call, const char *cell);
 /* Send those declarations again. */
 int own_provision_again(struct cell_call *call, const char *cell);
+
+/* The record that declares TABLE, or NULL. */
+const struct cell_provision *table_provision_find(const struct cell_table *table);

@@ -7,19 +7,6 @@
 #include <cell/internal/table/former.h>
 #include <sodium.h>
 
-static const struct cell_provision *provision_find(const struct cell_table *table)
-{
-	for (const struct cell_linked *const *at = table->ref->linked;
-	     at != table->ref->linked_end; at++) {
-		const struct cell_provision *record = (const void *)*at;
-
-		if ((*at)->kind == CELL_LINKED_PROVISION &&
-		    cell_load_u64(record->digest) == table->version)
-			return record;
-	}
-	return NULL;
-}
-
 /* It has no references, no grants and no former name. False: no memory. */
 static bool shadow_declare(struct table_table *told, struct cell_arena *arena)
 {
@@ -39,7 +26,7 @@ static bool shadow_declare(struct table_table *told, struct cell_arena *arena)
 int cell_table_shadow(struct cell_call *call, const struct cell_table *table,
 		      const struct cell_table **ret_shadow)
 {
-	const struct cell_provision *found = provision_find(table);
+	const struct cell_provision *found = table_provision_find(table);
 	struct cell_arena *arena = cell_arena(call);
 	struct cell_table *shadow = arena_copy(arena, table, sizeof *table);
 	struct cell_provision record;

@@ -1,6 +1,7 @@
 /* Sends a program's declarations, such as its tables, to the cells that provide them. */
 #include "own.h"
 
+#include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
 #include <core.cell.h>
@@ -13,6 +14,19 @@ static const struct cell_provision *provision_of(const struct cell_linked *recor
 	if (record->kind != CELL_LINKED_PROVISION)
 		return NULL;
 	return cell_container_of(record, const struct cell_provision, linked);
+}
+
+const struct cell_provision *table_provision_find(const struct cell_table *table)
+{
+	for (const struct cell_linked *const *at = table->ref->linked;
+	     at != table->ref->linked_end; at++) {
+		const struct cell_provision *record = (const void *)*at;
+
+		if ((*at)->kind == CELL_LINKED_PROVISION &&
+		    cell_load_u64(record->digest) == table->version)
+			return record;
+	}
+	return NULL;
 }
 
 /*

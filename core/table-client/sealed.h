@@ -26,10 +26,6 @@ const struct cell_sealed_table *sealed_table_of(const struct cell_table *table);
 
 /* --- sealed_row.c --- */
 
-/* "STORE/KIND:ID"; "" if ROW names nobody; NULL without memory. */
-const char *sealed_subject_print(const struct cell_sealed_table *sealed, const void *row,
-				 struct cell_arena *arena);
-
 /* Stored rows with copies of the N structs at ROWS. NULL, with an error, without memory. */
 void *sealed_rows_new(struct cell_call *call, const struct cell_sealed_row *type,
 		      const void *rows, size_t n);

@@ -7,6 +7,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/births.h>
 #include <cell/row.h>
 
 /* Of one commit. */
@@ -120,7 +121,8 @@ static int step(struct cell_call *call, void *userdata)
 	r = rows_read(call, m, rows);
 	if (r < 0 || !m->n_rows)
 		return r;
-	r = sealed_rows_prepare(call, m->sealed, rows, m->n_rows);
+	r = sealed_rows_prepare(call, m->sealed, rows, m->n_rows)
+		    ?: table_births_backfill(call, table, rows, m->n_rows);
 	for (size_t i = 0; r == 0 && i < m->n_rows; i++)
 		r = row_migrate(call, m->sealed, rows + i * table->row_size);
 	if (r < 0)

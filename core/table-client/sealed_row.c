@@ -105,7 +105,8 @@ static const char *id_print(const struct cell_column *column, const void *row,
 	}
 }
 
-const char *sealed_subject_print(const struct cell_sealed_table *sealed, const void *row,
+/* The same for the whole subject. */
+static const char *subject_print(const struct cell_sealed_table *sealed, const void *row,
 				 struct cell_arena *arena)
 {
 	const char *id = id_print(sealed->subject, row, arena);
@@ -134,7 +135,7 @@ int sealed_member_seal(struct cell_call *call, const struct cell_sealed_table *s
 {
 	const struct cell_sealed_member *member = &sealed->row.members[i];
 	struct cell_sealed_value *value = sealed_value(sealed->row.size, stored, i);
-	const char *subject = sealed_subject_print(sealed, stored, cell_arena(call));
+	const char *subject = subject_print(sealed, stored, cell_arena(call));
 	const char *table = sealed->table->name, *name = member->column.name;
 	const bool is_empty = table_column_is_lacking(&member->column, stored);
 	struct cell_bytes text, envelope;
@@ -192,7 +193,7 @@ int sealed_rows_prepare(struct cell_call *call, const struct cell_sealed_table *
 	if (!subjects)
 		return no_memory(cell_error_slot(call), "%zu subjects", n);
 	for (size_t i = 0; i < n; i++, row += sealed->table->row_size)
-		subjects[i] = sealed_subject_print(sealed, row, cell_arena(call)) ?: "";
+		subjects[i] = subject_print(sealed, row, cell_arena(call)) ?: "";
 	return cell_personal_prepare_seal(call, subjects, n, 0);
 }
 

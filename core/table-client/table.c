@@ -1,10 +1,10 @@
-#include "sealed_ids.h"
 #include "table_fence.h"
 #include "table_getter.h"
 #include "tables.h"
 
 #include <cell/cell.h>
 #include <cell/internal/error_mark.h>
+#include <cell/internal/table/births.h>
 #include <errno.h>
 #include <string.h>
 
@@ -375,8 +375,13 @@ static int batch_send(struct cell_call *call, struct batch *batch,
 		.writes = batch->writes,
 		.want_rows = want_rows,
 	};
-	int r = table_txn_send(call, table->ref, &request, ret);
+	struct table_births births = { 0 };
+	int r = table_births_list(call, table, &request, 0, &births) ?: table_births_begin(call, &births);
 
+	if (r < 0)
+		return r;
+	r = table_txn_send(call, table->ref, &request, ret);
+	r = table_births_end(call, &births, r);
 	/* The getter may have given an old row. The caller's next try must not get it. */
 	if ((r == CELL_ABORTED || r == CELL_ALREADY_EXISTS || r == CELL_NOT_FOUND) &&
 	    table_getter_of(call, table))
@@ -396,18 +401,13 @@ int table_write_now(struct cell_call *call, const struct cell_table *table,
 {
 	struct cell_arena_mark mark = cell_arena_mark(&call->root->arena);
 	struct table_committed committed;
-	struct personal_subjects deleted = { 0 };
 	struct batch batch;
 	int r = batch_new(call, &batch, 1);
 
 	if (r == 0)
 		r = batch_add(call, &batch, table, kind, row);
-	if (r == 0 && kind == TABLE_WRITE_KIND_REMOVE && &ids_hook)
-		r = ids_hook.list_row(call, table, row, &deleted);
 	if (r == 0)
 		r = batch_send(call, &batch, table, &committed, false);
-	if (r == 0 && deleted.n)
-		ids_hook.note(call, deleted);
 	cell_arena_rewind(&call->root->arena, mark);
 	return r;
 }

@@ -1,4 +1,3 @@
-#include "sealed_ids.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -9,6 +8,7 @@
 #include <cell/internal/part.h>
 #include <cell/internal/table/row.h>
 #include <cell/time.h>
+#include <cell/internal/table/births.h>
 #include <errno.h>
 #include <string.h>
 
@@ -440,25 +440,44 @@ void table_txn_clear(struct call_tables *tables)
 	cell_arena_reset(&tables->arena);
 }
 
+static int births_list(struct cell_call *call, const struct txn_table *where,
+		       struct table_births *births)
+{
+	const struct subject_table *subjects = NULL;
+	struct table_commit_request request;
+	struct cell_call to;
+	const int r = subject_table_find(call, where->table, &subjects);
+
+	if (r < 0 || !subjects)
+		return r;
+	to = table_txn_call_to(call, where->party);
+	return table_txn_request(call, where->party, cell_arena(call), &request)
+		       ?: table_births_list(&to, where->table, &request, where->number, births);
+}
+
 static int writes_commit(struct cell_call *call, const struct txn *txn)
 {
-	struct personal_subjects deleted = { 0 };
-	int r = &ids_hook ? ids_hook.list_txn(call, &deleted) : 0;
+	struct table_births births = { 0 };
+	int r = 0;
 
+	for (const struct txn_table *it = txn->tables; r == 0 && it; it = it->next)
+		if (it->n_writes)
+			r = births_list(call, it, &births);
+	if (r == 0)
+		r = table_births_begin(call, &births);
 	if (r < 0)
 		return r;
 	if (txn->n_parties == 1)
 		r = table_txn_commit_at(call, txn->parties);
 	else
 		r = table_txn_commit_over_cells(call);
-	if (r == 0 && deleted.n)
-		ids_hook.note(call, deleted);
-	return r;
+	return table_births_end(call, &births, r);
 }
 
 int table_txn_commit(struct cell_call *call, int err)
 {
 	struct txn *txn = call_txn(call);
+	struct cell_arena_mark mark;
 	int r;
 
 	if (err)
@@ -475,7 +494,10 @@ int table_txn_commit(struct cell_call *call, int err)
 		return r;
 	if (!txn->writes)
 		return table_txn_check(call);
-	return writes_commit(call, txn);
+	mark = cell_mark(call);
+	r = writes_commit(call, txn);
+	cell_rewind(call, mark);
+	return r;
 }
 
 int table_txn_leave(struct cell_call *call, int err)

@@ -24,13 +24,6 @@ const char *personal_kind_of(const struct table_table *table)
 	return space ? space + 1 : NULL;
 }
 
-bool personal_rows_are_subjects(const struct table_table *table)
-{
-	const char *rest = text_after(personal_kind_of(table) ?: "", table->store);
-
-	return rest && *rest == '/' && strcmp(rest + 1, table->name) == 0;
-}
-
 int personal_subject_of(const struct table_table *table)
 {
 	const char *entry = former_entry(table, PERSONAL_SUBJECT_ENTRY);

@@ -219,24 +219,6 @@ static void set_null_check(struct read *read)
 				"another on_delete");
 }
 
-/* No program sees such a delete, so none can note that the id is free again. */
-static void unseen_deletes_warn(struct read *read)
-{
-	const struct table_column *id = &read->subject->column;
-	bool is_unseen = read->expires;
-
-	for (size_t i = 0; i < read->n_references; i++)
-		is_unseen |= read->references[i].on_delete == TABLE_ON_DELETE_CASCADE;
-	if (!is_unseen || !read->makes_subjects || id->serial ||
-	    id->type == TABLE_COLUMN_TYPE_BYTES)
-		return;
-	cell_macro_warn(read->work, read->mine,
-			"after an expiry or a cascade, a new person with the same '%s' "
-			"could export the former one's data",
-			id->name);
-	cell_macro_note(read->work, "make it serial, or a UUID as uint8_t[16]");
-}
-
 static void member_hide(struct read *read, size_t i)
 {
 	struct read_column *c = &read->columns[i];
@@ -311,6 +293,5 @@ void read_personal(struct read *read)
 			member_hide(read, i);
 	}
 	set_null_check(read);
-	unseen_deletes_warn(read);
 	stamp_add(read);
 }

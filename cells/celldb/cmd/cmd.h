@@ -158,9 +158,8 @@ int db_personal_check_scan(const struct db_table *table, const struct options *o
 int db_personal_need_sealed(const struct db_table *table);
 /* The same, if KEY has a personal member. */
 int db_personal_check_key(const struct db_table *table, unsigned key);
-/* Seal the writes of COMMIT, which are all of one kind, and send it. */
-int db_personal_commit(const struct db_table *table, struct table_commit_request *commit,
-		       struct table_committed *ret);
+/* Give COMMIT sealed copies of its writes, which are all of one kind. */
+int db_personal_seal(const struct db_table *table, struct table_commit_request *commit);
 
 /* ---- json.c ---- */
 

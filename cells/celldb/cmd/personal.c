@@ -3,11 +3,10 @@
  * columns. Rows are opened as they are decoded, and sealed as they are committed.
  */
 #include "cmd.h"
-#include "import.h"
 
 #include <cell/cell.h>
 #include <cell/internal/part.h>
-#include <cell/internal/personal_ids.h>
+#include <cell/internal/table/births.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
@@ -42,9 +41,10 @@ int db_personal_reveal(struct db_table *table)
 	struct table_table shown = *stored;
 	struct table_column *columns;
 	struct table_index *indexes;
+	const int r = subject_table_declare(table->call, stored);
 
-	if (personal_stamp_column(stored) < 0 || personal_subject_of(stored) < 0)
-		return 0;
+	if (r < 0 || personal_stamp_column(stored) < 0 || personal_subject_of(stored) < 0)
+		return r;
 	table->stored = cell_steal(&table->schema);
 	shown.columns = columns = db_take(table->call, stored->n_columns, sizeof *columns);
 	shown.indexes = indexes = db_take(table->call, stored->n_indexes, sizeof *indexes);
@@ -280,13 +280,16 @@ static int writes_seal(const struct db_table *stored, struct table_write *writes
 	return r;
 }
 
-static int commit_seal(const struct db_table *table, struct table_commit_request *commit)
+int db_personal_seal(const struct db_table *table, struct table_commit_request *commit)
 {
 	const struct db_table stored = stored_of(table);
 	const size_t n = commit->n_writes;
 	struct table_write *writes = db_take(table->call, n, sizeof *writes);
 	int r = 0;
 
+	if (!n || commit->writes->kind == TABLE_WRITE_KIND_DELETE ||
+	    commit->writes->kind == TABLE_WRITE_KIND_REMOVE)
+		return 0;
 	/* Updates stay possible: they mend the equal values that stop the sealing. */
 	for (unsigned i = 1; r == 0 && i < table->schema->n_keys; i++)
 		if (table->schema->keys[i].is_unique &&
@@ -295,47 +298,5 @@ static int commit_seal(const struct db_table *table, struct table_commit_request
 	commit->writes = memcpy(writes, commit->writes, n * sizeof *writes);
 	for (size_t i = 0; r == 0 && i < n; i += CELL_PERSONAL_BATCH_MAX)
 		r = writes_seal(&stored, writes + i, MIN(n - i, CELL_PERSONAL_BATCH_MAX));
-	return r;
-}
-
-/* Add the subject whose row WRITE deletes. */
-static int deleted_add(const struct db_table *stored, const struct table_write *write,
-		       struct personal_subjects *subjects)
-{
-	const struct table_table *declaration = stored->schema->told;
-	struct value *row = db_row_new(stored);
-	struct table_get_reply old = { 0 };
-	const char *subject;
-	int r = db_row_decode(stored, write->row, write->n_row, row);
-
-	if (r == 0 && !stored->schema->columns[personal_subject_of(declaration)].is_key)
-		r = db_stored_get(stored, 0, row, &old);
-	if (r == 0 && old.found)
-		r = db_row_decode(stored, old.row, old.n_row, row);
-	if (r < 0)
-		return r;
-	subject = personal_subject_print(declaration, row, cell_arena(stored->call));
-	if (!subject || !cell_personal_is_subject(subject))
-		return 0;
-	return cell_append(stored->call, subjects->n, subjects->at, subject);
-}
-
-int db_personal_commit(const struct db_table *table, struct table_commit_request *commit,
-		       struct table_committed *ret)
-{
-	const struct db_table stored = stored_of(table);
-	struct personal_subjects deleted = { 0 };
-	int r = 0;
-
-	if (commit->n_writes && commit->writes->kind != TABLE_WRITE_KIND_DELETE &&
-	    commit->writes->kind != TABLE_WRITE_KIND_REMOVE)
-		r = commit_seal(table, commit);
-	else if (personal_rows_are_subjects(stored.schema->told))
-		for (size_t i = 0; r == 0 && i < commit->n_writes; i++)
-			r = deleted_add(&stored, &commit->writes[i], &deleted);
-	if (r == 0)
-		r = table_tables_commit(table->call, commit, ret);
-	if (r == 0)
-		personal_deletes_note(table->call, deleted);
 	return r;
 }

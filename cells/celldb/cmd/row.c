@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/table/births.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/row.h>
 #include <errno.h>
@@ -202,19 +203,37 @@ int db_get(struct command *command, const struct options *options)
 	return r;
 }
 
+static int commit_send(const struct db_table *table, const struct table_commit_request *in,
+		       struct table_committed *ret)
+{
+	static struct cell_ref celldb = { .cell = "celldb" };
+	const struct cell_table target = { .ref = &celldb,
+					   .store = table->ref.store,
+					   .name = table->ref.name };
+	struct table_births births = { 0 };
+	int r = table_births_list(table->call, &target, in, 0, &births)
+			?: table_births_begin(table->call, &births);
+
+	if (r < 0)
+		return r;
+	r = table_tables_commit(table->call, in, ret);
+	return table_births_end(table->call, &births, r);
+}
+
 int db_commit(const struct db_table *table, struct table_commit_request *in,
 	      struct table_committed *ret)
 {
+	const int r = table->stored ? db_personal_seal(table, in) : 0;
 	uint8_t id[16];
 
+	if (r < 0)
+		return r;
 	randombytes_buf(id, sizeof id);
 	in->n_id = sizeof id;
 	in->id = id;
 	in->n_tables = 1;
 	in->tables = &table->ref;
-	if (table->stored)
-		return db_personal_commit(table, in, ret);
-	return table_tables_commit(table->call, in, ret);
+	return commit_send(table, in, ret);
 }
 
 static int delete_row(const struct db_table *table)

@@ -3,7 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/exec.h>
-#include <cell/internal/table/personal.h>
+#include <cell/internal/table/births.h>
 #include <string.h>
 
 static struct cell_ref celldb = { .cell = "celldb" };
@@ -178,16 +178,10 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 	int r = parameters_read(&(struct db_table){ .command = command, .call = call },
 				personal, exec, description, &query, members);
 
+	if (r == 0)
+		r = subject_table_declare(call, exec->table);
 	if (r < 0)
 		return r;
-	if (exec->kind == TABLE_WRITE_KIND_DELETE &&
-	    personal_rows_are_subjects(exec->table) &&
-	    personal_stamp_column(exec->table) >= 0)
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"these rows are subjects, and SQL would not note their ids; "
-			"use: cell db delete %s/%s --where FILTER",
-			target.store, target.name);
 	target_describe(call, exec->table, &target);
 	for (size_t i = 0; i < request->n_tables; i++) {
 		others[i] = (struct cell_table){ .ref = &celldb,

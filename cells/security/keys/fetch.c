@@ -5,6 +5,7 @@
  * random id, which is in the envelope. So it opens exactly the subjects whose values a table
  * or a topic has let it read.
  */
+#include "births.h"
 #include "state.h"
 
 #include <cell/internal/array.h>
@@ -117,6 +118,8 @@ static int seal_answer(struct fetching *it, const struct personal_query *query,
 	} else {
 		key = keys_record_new(RECORD_KEY, query->name, history_first_live(history));
 		key.maker = maker;
+		if (it->in->notes_births)
+			births_exempt_key(&key);
 		/* A later query for the same subject must find it. */
 		err = keys_merge(it->call, it->keys,
 				 (struct cell_bytes){ .at = bytes,

@@ -1,61 +1,57 @@
-/*
- * A note is stored as a key that seals nothing. So each release copies, saves and erases it.
- * Its `maker` counts up: an odd number is a delete, and the next one withdraws it.
- */
 #include "ids.h"
 
+#include "../subject/catalog.h"
+#include "births.h"
 #include "state.h"
 
+#include <cell/internal/table/births.h>
+#include <cell/internal/text.h>
+#include <sodium.h>
 #include <stdio.h>
 
-/* The makers of real keys are digests of 64 bits. */
-#define NOTES_MAX 65536
-
-static uint64_t notes_count(const struct history *history)
+static int note_append(struct cell_call *call, const struct history *history,
+		       const char *subject, enum note_kind kind, uint64_t token,
+		       struct cell_bytes *records)
 {
-	const uint32_t first_live = history_first_live(history);
-	uint64_t n = 0;
+	struct record note =
+		keys_record_new(RECORD_KEY, subject, history_first_live(history));
 
-	for (size_t i = 0; i < history->n; i++) {
-		const struct record *it = &history->records[i];
-
-		if (it->kind == RECORD_KEY && it->generation >= first_live &&
-		    it->maker < NOTES_MAX && it->maker > n)
-			n = it->maker;
-	}
-	return n;
+	note.maker = kind;
+	note.id = kind == NOTE_WITHDRAWAL ? ~token : token;
+	return record_append(cell_arena(call), records, &note, cell_error_slot(call));
 }
 
-static bool was_deleted(const struct history *history)
+static int notes_write(struct cell_call *call, struct keys *keys,
+		       const struct personal_notes *in)
 {
-	return notes_count(history) % 2 == 1;
-}
-
-static int notes_write(struct cell_call *call, struct keys *keys, const char *const *subjects,
-		       size_t n, bool is_deleted)
-{
+	const enum note_kind kind =
+		in->event == PERSONAL_EVENT_WITHDRAWAL ? NOTE_WITHDRAWAL : NOTE_BIRTH;
 	struct cell_bytes records = { 0 };
-	int err = quorum_exchange(call, keys, records, subjects, n);
+	int err = 0;
 
-	for (size_t i = 0; !err && i < n; i++) {
-		const struct history *history = keys_find(call, keys, subjects[i]);
-		struct record note;
+	/* A withdrawal is stored even without a majority, as its birth may have been. */
+	if (kind == NOTE_BIRTH)
+		err = quorum_exchange(call, keys, records, in->subjects, in->n_subjects);
+	for (size_t i = 0; !err && i < in->n_subjects; i++) {
+		const struct history *history = keys_find(call, keys, in->subjects[i]);
 
 		if (!history)
 			return cell_error(call)->code;
-		if (history_is_forgotten(history) || was_deleted(history) == is_deleted)
+		if (history_is_forgotten(history) || births_are_full(history))
 			continue;
-		note = keys_record_new(RECORD_KEY, subjects[i], history_first_live(history));
-		note.maker = notes_count(history) + 1;
-		err = record_append(cell_arena(call), &records, &note, cell_error_slot(call));
+		if (in->event == PERSONAL_EVENT_BACKFILL && births_count(history))
+			continue;
+		if (kind == NOTE_WITHDRAWAL && !history_find(history, RECORD_KEY, in->token))
+			continue;
+		err = note_append(call, history, in->subjects[i], kind, in->token, &records);
 	}
 	if (err || !records.len)
 		return err;
-	return quorum_exchange(call, keys, records, subjects, n);
+	return quorum_exchange(call, keys, records, in->subjects, in->n_subjects);
 }
 
-int ids_was_deleted(struct cell_call *call, struct keys *keys, const char *subject,
-		    bool *ret_was_deleted)
+int ids_is_reused(struct cell_call *call, struct keys *keys, const char *subject,
+		  bool *ret_is_reused)
 {
 	const struct history *history;
 	const int err = quorum_read(call, keys, subject);
@@ -65,13 +61,29 @@ int ids_was_deleted(struct cell_call *call, struct keys *keys, const char *subje
 	history = keys_find(call, keys, subject);
 	if (!history)
 		return cell_error(call)->code;
-	*ret_was_deleted = was_deleted(history);
+	*ret_is_reused = births_count(history) > 1 || births_are_full(history);
 	return 0;
 }
 
 int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject)
 {
-	return notes_write(call, keys, &subject, 1, false);
+	const struct history *history = keys_find(call, keys, subject);
+	struct cell_bytes records = { 0 };
+	uint64_t token;
+	int err;
+
+	if (!history)
+		return cell_error(call)->code;
+	if (history_is_forgotten(history) || births_are_full(history))
+		return 0;
+	/* The birth that stays is a new one, which no failed commit can withdraw. */
+	randombytes_buf(&token, sizeof token);
+	err = note_append(call, history, subject, NOTE_BIRTH, token, &records);
+	for (size_t i = 0; !err && i < history->n; i++)
+		if (births_include(history, &history->records[i]))
+			err = note_append(call, history, subject, NOTE_WITHDRAWAL,
+					  history->records[i].id, &records);
+	return err ?: quorum_exchange(call, keys, records, &subject, 1);
 }
 
 /* The caller needs a table with subjects of that store, as for its hash key. */
@@ -101,24 +113,54 @@ static int on_probe(struct cell_call *call, void *keys, const struct personal_id
 	return 0;
 }
 
-static int on_note_deleted(struct cell_call *call, void *keys,
-			   const struct personal_id_list *in)
+static bool is_rival(const struct held_table *table, const struct personal_claim *claim)
+{
+	return table->kind && strcmp(table->kind, claim->kind) == 0 &&
+	       strcmp(text_after(table->place, "table "), claim->table) != 0 &&
+	       subject_table_claim(table->declared) >= claim->strength;
+}
+
+static int on_find_rival(struct cell_call *call, void *keys, const struct personal_claim *in,
+			 struct personal_rival *out)
+{
+	struct catalog catalog = { 0 };
+	struct sources sources = { 0 };
+	int err = rights_check_caller(call) ?: sources_list(call, &sources);
+
+	(void)keys;
+	if (err)
+		return err;
+	for (size_t i = 0; i < sources.n && sources.at[i].is_engine; i++)
+		if (catalog_read(call, sources.at[i].facts, &catalog) < 0 &&
+		    !sources.at[i].is_optional)
+			err = cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+					"listing the tables");
+	for (size_t i = 0; i < catalog.n; i++)
+		out->is_found |= is_rival(&catalog.at[i], in);
+	return out->is_found ? 0 : err;
+}
+
+static int on_note(struct cell_call *call, void *keys, const struct personal_notes *in)
 {
 	int err = 0;
 
+	if ((unsigned)in->event > PERSONAL_EVENT_BACKFILL)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the event is unknown");
 	if (!in->n_subjects || in->n_subjects > PAGE_RECORDS)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "name 1 to %d subjects",
 				   PAGE_RECORDS);
 	for (size_t i = 0; !err && i < in->n_subjects; i++)
 		err = subject_check(call, keys, in->subjects[i]);
-	return err ?: notes_write(call, keys, in->subjects, in->n_subjects, true);
+	return err ?: notes_write(call, keys, in);
 }
 
 int ids_serve(struct cell_call *root, struct keys *keys)
 {
-	static const struct personal_ids_handlers handlers = { .probe = on_probe,
-							       .note_deleted =
-								       on_note_deleted };
+	static const struct personal_ids_handlers handlers = {
+		.probe = on_probe,
+		.find_rival = on_find_rival,
+		.note = on_note,
+	};
 
 	return cell_serve(root, &personal_ids_service, &handlers, keys);
 }

@@ -1,4 +1,4 @@
-/* Notes that a subject's own row was deleted, so that its id may now name another person. */
+/* Keeps two people with one id apart, with the notes of births.h. */
 #pragma once
 
 #include "keys.h"
@@ -6,9 +6,9 @@
 /* Serve Ids of proto/personal.proto. */
 int ids_serve(struct cell_call *root, struct keys *keys);
 
-/* Ask a majority whether SUBJECT has such a note. A forget ends it. Waits. */
-int ids_was_deleted(struct cell_call *call, struct keys *keys, const char *subject,
-		    bool *ret_was_deleted);
+/* Ask a majority whether the row of SUBJECT was made twice since its last forget. Waits. */
+int ids_is_reused(struct cell_call *call, struct keys *keys, const char *subject,
+		  bool *ret_is_reused);
 
-/* Withdraw the note: the same person has come back. Waits. */
+/* Count all births so far as one: the same person has come back. Waits. */
 int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject);

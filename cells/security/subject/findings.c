@@ -1,11 +1,9 @@
 #include "findings.h"
 
 #include "member.h"
-#include "name.h"
 
 #include <cell/internal/descriptor.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/text.h>
 #include <cell/personal.h>
 
 static int no_room(struct cell_call *call)
@@ -31,20 +29,6 @@ void findings_deinit(struct findings *findings)
 bool findings_are_empty(const struct findings *findings)
 {
 	return json_array_size(json_object_get(findings->document, "records")) == 0;
-}
-
-bool findings_have_own_row(const struct findings *findings)
-{
-	const json_t *records = json_object_get(findings->document, "records");
-
-	for (size_t i = 0; i < json_array_size(records); i++) {
-		const json_t *place = json_object_get(json_array_get(records, i), "place");
-		const char *table = text_after(json_string_value(place) ?: "", "table ");
-
-		if (table && subject_is_of(findings->subject.name, table))
-			return true;
-	}
-	return false;
 }
 
 /* Append ITEM to the LIST of the document, once. */

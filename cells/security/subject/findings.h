@@ -24,8 +24,6 @@ int findings_init(struct cell_call *call, struct findings *findings);
 void findings_deinit(struct findings *findings);
 
 bool findings_are_empty(const struct findings *findings);
-/* Whether the table of the subjects has a row for this one. */
-bool findings_have_own_row(const struct findings *findings);
 
 /* Add a record, unless the object VALUES is empty or an equal record is there. */
 int findings_add(struct cell_call *call, struct findings *findings, const char *place,

@@ -113,28 +113,21 @@ static int former_exclude(struct cell_call *call, const struct subjects *subject
 
 /* Without a forget between two people, nothing tells their records apart. */
 static int reuse_check(struct cell_call *call, const struct subjects *subjects,
-		       const struct findings *findings, bool is_same_person)
+		       const char *name, bool is_same_person)
 {
-	const char *name = findings->subject.name;
 	const struct trail_entry entry = { .action = "security.same_person",
 					   .subject = name,
 					   .outcome = TRAIL_OUTCOME_OK };
-	bool was_deleted = false;
-	int err;
+	bool is_reused = false;
+	const int err = ids_is_reused(call, subjects->keys, name, &is_reused);
 
-	/* The row may be in a place that has not answered. */
-	if (!findings_have_own_row(findings) && !findings->is_partial)
-		return 0;
-	err = ids_was_deleted(call, subjects->keys, name, &was_deleted);
-	if (err || !was_deleted)
+	if (err || !is_reused)
 		return err;
 	if (!is_same_person)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"this id may name two people, since its row was once deleted without a forget; if it is one person, run `cell security export --same-person %s`",
+			"this id may name two people, since its row was made again without a forget; if it is one person, run `cell security export --same-person %s`",
 			shell_word(cell_arena(call), name) ?: "");
-	if (!findings_have_own_row(findings))
-		return 0;
 	return trail_log(call, &entry) ?: ids_confirm(call, subjects->keys, name);
 }
 
@@ -165,7 +158,7 @@ static int on_export(struct cell_call *call, void *subjects,
 		return err;
 	if (state == SUBJECT_UNKNOWN && !findings.is_partial && findings_are_empty(&findings))
 		return unknown_refuse(call, &findings.subject);
-	err = reuse_check(call, subjects, &findings, in->is_same_person);
+	err = reuse_check(call, subjects, findings.subject.name, in->is_same_person);
 	if (err)
 		return err;
 	(void)json_object_set(findings.document, "forgotten",

@@ -33,6 +33,10 @@ refuses() {
 	[[ $output == *"$1"* ]]
 }
 
+# is_one SUBJECT..., is_two SUBJECT...: how many people the export takes each for
+is_one() { for it; do cell security export "people/$it"; done; }
+is_two() { for it; do refuses "two people" cell security export "people/$it"; done; }
+
 marks='s/]] guest {/, security::subject(id)&/; s/]] const char/, security::pii&/'
 
 # guests_fill N
@@ -143,35 +147,100 @@ guests_fill() {
 	cell -q db delete tenant --where 'id == 3'
 	cell -q db delete clerk 3
 	./reuse rollback 4
-	cell security export people/tenant:1
-	cell security export people/tenant:4
-	for id in 1 2 3; do
-		./reuse add $id
-		refuses "two people" cell security export people/clerk:$id
-		refuses "two people" cell security export people/tenant:$id
-	done
+	is_one tenant:1 tenant:4
+	./reuse replace 4
+	for id in 1 2 3; do ./reuse add $id; done
+	is_two clerk:{1,2,3,4} tenant:{1,2,4,3}
 	eval "$(cut -s -d'`' -f2 <<<"$output")" | grep Ada
-	cell security export people/tenant:3
+	is_one tenant:3
 	./reuse delete 3
-	./reuse add 3
-	refuses "two people" cell security export people/tenant:3
-	./reuse delete 3
+	cell -q db put tenant id=3 name=Eve
+	is_two tenant:3
+	cell -q db delete tenant 3
 	cell security forget --yes people/tenant:3
 	./reuse add 3
-	cell security export people/tenant:3
-	[ "$database" != celldb ] || refuses "cell db delete" cell db sql --write 'DELETE FROM tenant WHERE id = 4'
+	is_one tenant:3
+
+	cell -q db put clerk id=5 login=eve
+	cell -q db put clerk id=6 login=joe
+	cell -q db put clerk id=5 login=eva
+	cell -q db put clerk id=6 login=eve
+	is_one clerk:eva
+	is_two clerk:eve
 }
 
-# The file has the keys of the tenants 1 to 4. The rows 1 to 3 were deleted, and 3 is confirmed.
 # bats test_tags=engines
-@test "a serial id does not come again when the keys are newer than the table" {
+@test "updates, failed inserts and other rows of a subject are no second person" {
+	build reuse
+	./reuse add 1
+	./reuse clash 2
+	./reuse add 2
+	keys=$(cell security keys --json | jq .keys)
+	./reuse touch 2
+	cell -q db put tenant id=2 name=Eve
+	cell -q db put desk tenant=2
+	[ "$(cell security keys --json | jq .keys)" = "$keys" ]
+	is_one tenant:{1,2} clerk:{1,2}
+}
+
+@test "the notes of one id have a limit, behind which each export must be confirmed" {
+	build reuse
+	./reuse add 1
+	for _ in $(seq 64); do ./reuse clash 2; done
+	keys=$(cell security keys --json | jq .keys)
+	./reuse clash 2
+	[ "$(cell security keys --json | jq .keys)" = "$keys" ]
+	cell security export --same-person people/tenant:2
+	is_two tenant:2
+}
+
+@test "it does not matter how the first row went, or whether it had personal members" {
+	build reuse
+	for id in 1 2 3; do ./reuse add $id; done
+	cell db sql --write 'DELETE FROM tenant WHERE id < 3'
+	./reuse add 1
+	cell db sql --write 'INSERT INTO tenant (id) VALUES (2)'
+	is_two tenant:{1,2} badge:1
+
+	cell -q db put badge id=3 ends=2001-01-01T00:00:00Z
+	cell -q db put badge id=3 tenant=3 ends=2999-01-01T00:00:00Z
+	is_two badge:3
+
+	is_one clerk:1
+	cell -q db drop --force people/clerk
+	./reuse add 4
+	cell -q db put clerk id=1 login=1
+	is_two clerk:1
+
+	cell disable security
+	cell -q db delete badge 4
+	refuses "keys of personal data" cell db put badge id=4 tenant=4 ends=2999-01-01T00:00:00Z
+	run -3 cell db get badge 4
+}
+
+@test "a row from before the mark counts, also in a renamed table" {
+	build guest
+	guests_fill 2
+	build guest "$marks"
+	./guest 1@x
+	build guest "$marks; s/guest/lodger/g; s/subject(id)/subject(id, of = \"people\/guest\"), db::renamed(from = \"guest\")/"
+	cell -q db delete lodger 1
+	for id in 1 2 3; do cell -q db put lodger id=$id email=$id@y name=m; done
+	is_two guest:1
+	is_one guest:{2,3}
+}
+
+# In the file, tenant 1 is from a release without notes. 2 was made twice, 3 twice and then
+# confirmed, and the insert of 4 has failed.
+# bats test_tags=engines
+@test "ids are known when the keys are newer than the table" {
 	build reuse
 	cell -q security restore "$CELL_TOP/tests/formats/personal-notes-1"
 	[ "$(./reuse add 0)" = 5 ]
-	./reuse add 1
-	./reuse add 3
-	refuses "two people" cell security export people/tenant:1
-	cell security export people/tenant:3
+	is_one tenant:{1,3}
+	for id in 1 3 4; do ./reuse add $id; done
+	is_two tenant:{1,2,3}
+	is_one tenant:4
 }
 
 # Only celldb renames a store.

@@ -53,16 +53,3 @@ lacks() {
 		[[ $output == *'cannot be switched off'* ]]
 	done
 }
-
-@test "the build warns if the database itself can free the id of a subject" {
-	flags=${flags//-Werror/}
-	local rest='[[db::ref("room", on_delete = "cascade")]] uint64_t room; [[security::pii]] const char *name; };'
-	run -0 link_with "struct [[db::table, security::subject(id)]] a { [[db::key]] uint64_t id; $rest"
-	[ "$(grep -c 'a new person' <<<"$output")" = 1 ]
-	run -0 link_with "struct [[db::table, security::subject(id)]] b { [[db::key, db::serial]] uint64_t id; $rest"
-	[[ $output != *'a new person'* ]]
-	rest='[[db::expires]] cell_time end; [[security::pii]] const char *name; };'
-	run -0 link_with "#include <cell/time.h>
-		struct [[db::table, security::subject(id)]] c { [[db::key]] uint64_t id; $rest"
-	[[ $output == *'a new person'* ]]
-}

@@ -23,8 +23,6 @@
 
 /* "STORE/KIND"; NULL if TABLE has no security::subject. */
 const char *personal_kind_of(const struct table_table *table);
-/* Whether the rows of TABLE are the subjects themselves. */
-bool personal_rows_are_subjects(const struct table_table *table);
 /* The index of the column with the subject's id, or -1. */
 int personal_subject_of(const struct table_table *table);
 

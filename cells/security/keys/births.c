@@ -1,0 +1,57 @@
+#include "births.h"
+
+/* Each use of a subject reads all its records. */
+#define NOTES_MAX 128
+
+static uint64_t exempt_id(const struct record *key)
+{
+	return record_digest(key->secret, sizeof key->secret);
+}
+
+/* A record has no spare member. This id is as hard to guess as a random one. */
+void births_exempt_key(struct record *key)
+{
+	key->id = exempt_id(key);
+}
+
+static bool is_live(const struct history *history, const struct record *record)
+{
+	return record->kind == RECORD_KEY &&
+	       record->generation >= history_first_live(history);
+}
+
+bool births_include(const struct history *history, const struct record *record)
+{
+	return is_live(history, record) && record->maker != NOTE_WITHDRAWAL &&
+	       record->id != exempt_id(record) &&
+	       !history_find(history, RECORD_KEY, ~record->id);
+}
+
+size_t births_count(const struct history *history)
+{
+	uint64_t noted_ms = UINT64_MAX, unnoted_ms = UINT64_MAX;
+	size_t n = 0;
+
+	for (size_t i = 0; i < history->n; i++) {
+		const struct record *it = &history->records[i];
+		uint64_t *first_ms = it->maker == NOTE_BIRTH ? &noted_ms : &unnoted_ms;
+
+		if (!births_include(history, it))
+			continue;
+		n += it->maker == NOTE_BIRTH;
+		if (it->time_ms < *first_ms)
+			*first_ms = it->time_ms;
+	}
+	/* The keys of older programs count once, if they came before the first note. */
+	return n + (unnoted_ms < noted_ms);
+}
+
+bool births_are_full(const struct history *history)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < history->n; i++)
+		n += history->records[i].maker <= NOTE_WITHDRAWAL &&
+		     is_live(history, &history->records[i]);
+	return n >= NOTES_MAX;
+}

@@ -1,0 +1,25 @@
+/*
+ * Counts how often a subject's own row was made since its last forget. Pure.
+ *
+ * A note is stored as a key that seals nothing. So each release copies, saves and erases it.
+ */
+#pragma once
+
+#include "history.h"
+
+/* The `maker` of a note. That of a real key is a digest of 64 bits. */
+enum note_kind {
+	NOTE_BIRTH = 1,
+	NOTE_WITHDRAWAL = 2 /* its id is the complement of the id that it withdraws */
+};
+
+/* The new KEY is for a program that notes births. Any other key may stand for a birth. */
+void births_exempt_key(struct record *key);
+
+/* Whether RECORD tells of a row, and is not withdrawn. */
+bool births_include(const struct history *history, const struct record *record);
+
+size_t births_count(const struct history *history);
+
+/* Whether the subject takes no more notes. Its count is then unknown. */
+bool births_are_full(const struct history *history);
