@@ -25,6 +25,7 @@ struct visit {
 	const char *bucket;
 	struct ops_held_place place;
 	const struct ops_subject *subject;
+	bool only_counts;
 };
 
 static int object_send(const struct visit *it, const struct blob_object *object)
@@ -54,6 +55,10 @@ static int object_visit(struct cell_call *call, struct visit *it,
 	const struct blob_key key = { .bucket = it->bucket, .name = object->name };
 	const bool is_newer = object->stored_us > it->subject->forgotten_us;
 
+	if (it->only_counts) {
+		it->place.count += is_newer;
+		return 0;
+	}
 	if (it->walk->sink)
 		return is_newer ? object_send(it, object) : 0;
 	if (is_newer)
@@ -114,6 +119,27 @@ static bool may_be_mistyped(const char *kind, const struct ops_subject_list *sub
 	return guess.best;
 }
 
+/* The files may be another person's, so an export only says that it leaves them out. */
+static int mistyped_send(struct cell_call *call, struct visit *it, const char *kind)
+{
+	const char *text =
+		cell_arena_printf(cell_arena(call),
+				  "its files, since its subject is spelled %s", kind);
+	const struct ops_held_value value = held_text("missing", text ?: kind);
+	const struct ops_held_record record = { .place = it->place.place,
+						.id = it->walk->subjects.subjects->id,
+						.n_values = 1,
+						.values = &value };
+	int err;
+
+	it->subject = it->walk->subjects.subjects;
+	it->only_counts = true;
+	err = subject_visit(call, it);
+	if (err || !it->place.count)
+		return err;
+	return ops_held_record_send(it->walk->sink, &record);
+}
+
 static int bucket_visit(struct cell_call *call, struct walk *walk, const struct page *page,
 			const struct blob_bucket *bucket)
 {
@@ -135,10 +161,12 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 		it.subject = &walk->subjects.subjects[i];
 		err = subject_visit(call, &it);
 	}
-	if (err || walk->sink)
+	if (err || (walk->sink && it.subject))
 		return err;
 	if (!it.subject && !may_be_mistyped(bucket->subject, &walk->subjects))
 		return 0;
+	if (walk->sink)
+		return mistyped_send(call, &it, bucket->subject);
 	if (!it.subject)
 		it.place.outcome =
 			cell_arena_printf(walk->arena,

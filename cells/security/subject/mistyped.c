@@ -8,11 +8,15 @@
 #include <cell/internal/text.h>
 #include <stdio.h>
 
+#define NO_TABLE "it has data, but no table here has that name; if it is the same person, "
+
 struct search {
 	struct subjects *subjects;
 	const struct ops_subject *subject;
 	char own[CELL_PERSONAL_SUBJECT_MAX + 1]; /* its STORE/KIND */
 	struct catalog catalog;
+	struct security_report *report; /* of a forget, or NULL */
+	struct findings *findings;      /* of an export, or NULL */
 };
 
 static bool is_table(const struct catalog *catalog, const char *kind)
@@ -37,8 +41,7 @@ static bool is_suspect(const struct search *search, const char *kind,
 		strcmp(other->kind, search->subject->kind) == 0);
 }
 
-static int kind_check(struct cell_call *call, struct search *search, const char *kind,
-		      struct security_report *report)
+static int kind_check(struct cell_call *call, struct search *search, const char *kind)
 {
 	const char *name =
 		cell_arena_printf(cell_arena(call), "%s:%s", kind, search->subject->id);
@@ -64,29 +67,46 @@ static int kind_check(struct cell_call *call, struct search *search, const char 
 		return 0;
 	cell_log(CELL_LOG_WARN, "forget", "subject_without_table", "subject=\"%s\"",
 		 cell_log_quote(quoted, sizeof quoted, name));
-	if (is_suspect(search, kind, &other))
+	if (search->report && is_suspect(search, kind, &other))
 		(void)snprintf(subjects->mistyped, sizeof subjects->mistyped, "%s", name);
 	/* A program must not learn whom other programs know. */
 	if (!cell_call_peer(call)->is_owner &&
 	    strcmp(other.store, search->subject->store) != 0)
 		return 0;
-	return report_skip(
-		call, report, name,
-		"it has data, but no table here has that name; if it is the same person, forget it too");
+	if (search->findings)
+		return findings_skip(call, search->findings, name, NO_TABLE "export it too");
+	return report_skip(call, search->report, name, NO_TABLE "forget it too");
+}
+
+static int search_run(struct cell_call *call, struct search *search)
+{
+	const char *kind;
+	int err = 0;
+
+	(void)snprintf(search->own, sizeof search->own, "%s/%s", search->subject->store,
+		       search->subject->kind);
+	for (size_t i = 0; !err && (kind = keys_kind(search->subjects->keys, i)); i++)
+		if (strcmp(kind, search->own) != 0)
+			err = kind_check(call, search, kind);
+	return err;
 }
 
 int mistyped_report(struct cell_call *call, struct subjects *subjects,
 		    const struct ops_subject *subject, struct security_report *report)
 {
-	struct search search = { .subjects = subjects, .subject = subject };
-	const char *kind;
-	int err = 0;
+	struct search search = { .subjects = subjects, .subject = subject, .report = report };
 
 	if (strcmp(subjects->mistyped, subject->name) == 0)
 		*subjects->mistyped = '\0';
-	(void)snprintf(search.own, sizeof search.own, "%s/%s", subject->store, subject->kind);
-	for (size_t i = 0; !err && (kind = keys_kind(subjects->keys, i)); i++)
-		if (strcmp(kind, search.own) != 0)
-			err = kind_check(call, &search, kind, report);
-	return err;
+	return search_run(call, &search);
+}
+
+int mistyped_list(struct cell_call *call, struct subjects *subjects,
+		  struct findings *findings)
+{
+	struct search search = { .subjects = subjects,
+				 .subject = &findings->subject,
+				 .findings = findings };
+
+	return search_run(call, &search);
 }

@@ -1,7 +1,7 @@
-/* No build can check `of = "shop/custmer"`, so a forget looks for such names among the keys.
- */
+/* No build can check `of = "shop/custmer"`, so these look for such names among the keys. */
 #pragma once
 
+#include "findings.h"
 #include "ops_subject.cell.h"
 #include "report.h"
 #include "subjects.h"
@@ -10,3 +10,7 @@
  */
 int mistyped_report(struct cell_call *call, struct subjects *subjects,
 		    const struct ops_subject *subject, struct security_report *report);
+
+/* List such subjects as missing from an export. Waits. */
+int mistyped_list(struct cell_call *call, struct subjects *subjects,
+		  struct findings *findings);

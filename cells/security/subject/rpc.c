@@ -161,6 +161,9 @@ static int on_export(struct cell_call *call, void *subjects,
 	err = reuse_check(call, subjects, findings.subject.name, in->is_same_person);
 	if (err)
 		return err;
+	err = mistyped_list(call, subjects, &findings);
+	if (err)
+		return err;
 	(void)json_object_set(findings.document, "forgotten",
 			      json_boolean(state == SUBJECT_FORGOTTEN));
 	entry.subject = findings.subject.name;

@@ -73,6 +73,15 @@ is_dropped() { [ "$(club Recall ada)" != "$cached" ]; }
 	run ! is_dropped
 }
 
+@test "an export tells of data under a mistyped table" {
+	[[ $(cell security export club/member:7) != *missing* ]]
+	sealer seal club/membre:7 Ada
+	cell blob put club/scans 7/passport /dev/null
+	run -0 cell security export club/member:7
+	[[ $output == *'missing: club/membre:7: it has data'*'club/scans'*'spelled club/membr'* ]]
+	[[ $output != *passport* ]]
+}
+
 @test "forget and health tell of data under a mistyped table" {
 	sealer seal club/membre:7 Ada
 	run -0 cell security forget --yes club/member:7
