@@ -66,8 +66,18 @@ void record_fail(struct chain_record *record, enum chain_state state, const char
 	record->has_alert = record->is_unattended || state != CHAIN_STATE_REFUSED;
 }
 
+void record_claim(struct chain_record *record)
+{
+	if (record->is_unclaimed && record->state == CHAIN_STATE_CONFIRMED) {
+		record->reason = "";
+		record->has_alert = false;
+	}
+	record->is_unclaimed = false;
+}
+
 void record_withdraw(struct chain_record *record)
 {
+	record_claim(record);
 	record->is_withdrawn = true;
 	if (record->state == CHAIN_STATE_QUEUED)
 		record->state = CHAIN_STATE_CANCELLED;
@@ -196,6 +206,13 @@ void record_settle(const struct chain_account *account, struct settlement *settl
 	if (!record->is_cancelling && (is_repeat || owner->state == CHAIN_STATE_CANCELLED)) {
 		record->reason = is_repeat ? "this reference was mined twice"
 					   : "it was mined before it was cancelled";
+		record->has_alert = true;
+	}
+	/* A claim must not end an alert that has another reason. */
+	if (record->has_alert)
+		record->is_unclaimed = false;
+	if (record->is_unclaimed && record->state == CHAIN_STATE_CONFIRMED) {
+		record->reason = "it was mined after its run had left";
 		record->has_alert = true;
 	}
 	if (record->is_withdrawn)

@@ -17,8 +17,10 @@ struct chain_record record_payload(const struct chain_account *account,
 				   const struct chain_record *record);
 /* End RECORD in STATE. Health reports it unless it is a refusal that a caller hears of. */
 void record_fail(struct chain_record *record, enum chain_state state, const char *reason);
-/* Its workflow has given it up. One that is signed goes on, and gets an alert once mined. */
+/* Its run has given it up. One that is signed goes on, and gets an alert once mined. */
 void record_withdraw(struct chain_record *record);
+/* A caller has heard that it is signed. That ends the alert of an unclaimed record. */
+void record_claim(struct chain_record *record);
 
 /* ---- fees, in wei for each unit of gas ---- */
 

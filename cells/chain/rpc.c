@@ -219,6 +219,29 @@ static bool must_wait(const struct chain_record *record, enum chain_until until)
 	       (record->state == CHAIN_STATE_PENDING && until >= CHAIN_UNTIL_FINAL);
 }
 
+static int claim_store(struct cell_call *call, void *userdata)
+{
+	const struct work *work = userdata;
+	const struct store *store = &work->all->store;
+	struct chain_record record;
+	const int err = store_get(store, call, work->account.name, work->asked.id, &record);
+
+	if (err)
+		return err;
+	record_claim(&record);
+	return store_put(store, call, &record);
+}
+
+/* A caller that has waited for RECORD claims it. One that only reads does not. */
+static int claim(struct cell_call *call, struct work *work, enum chain_until until,
+		 struct chain_record *record)
+{
+	if (!record->is_unclaimed || until == CHAIN_UNTIL_STORED)
+		return 0;
+	record_claim(record);
+	return cell_atomically(call, claim_store, work);
+}
+
 static int record_await(struct cell_call *call, struct work *work, enum chain_until until,
 			struct chain_record *ret_record)
 {
@@ -255,7 +278,8 @@ static int receipt_fill(struct cell_call *call, const struct work *work,
 				       .gas_used = record->gas_used,
 				       .reason = record->reason };
 	if (record->state == CHAIN_STATE_CANCELLED)
-		out->reason = "the node's owner has cancelled it";
+		out->reason = record->is_withdrawn ? "its run has given it up"
+						   : "the node's owner has cancelled it";
 	return bytes_fill(call, record->hash, &out->n_hash, &out->hash)
 		       ?: bytes_fill(call, record->revert, &out->n_revert, &out->revert);
 }
@@ -330,13 +354,16 @@ static int on_send(struct cell_call *call, void *all, const struct chain_request
 		return err;
 	work.asked.state = CHAIN_STATE_QUEUED;
 	work.asked.program = cell_call_peer(call)->cell;
-	work.asked.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
 	work.asked.is_unattended = in->until == CHAIN_UNTIL_STORED;
+	if (!work.asked.is_unattended)
+		work.asked.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: cell_call_value(call, CELL_JOBS_VALUE_RUN) ?: "";
+	work.asked.is_unclaimed = *work.asked.step;
 	err = cell_atomically(call, send_store, &work)
 		      ?: record_await(call, &work, in->until, &record);
 	if (err)
 		return err;
-	return repeat_check(call, &work, &record) ?: receipt_fill(call, &work, &record, out);
+	err = repeat_check(call, &work, &record) ?: claim(call, &work, in->until, &record);
+	return err ?: receipt_fill(call, &work, &record, out);
 }
 
 /* After a restore, the chain may have a reference that the table lacks. */
@@ -368,7 +395,10 @@ static int on_find(struct cell_call *call, void *all, const struct chain_request
 	err = record_await(call, &work, in->until, &record);
 	if (err == CELL_NOT_FOUND)
 		return absence_check(call, &work);
-	return err ?: receipt_fill(call, &work, &record, out);
+	if (err)
+		return err;
+	return claim(call, &work, in->until, &record)
+		       ?: receipt_fill(call, &work, &record, out);
 }
 
 static int withdrawal_store(struct cell_call *call, void *userdata)

@@ -6,10 +6,13 @@
 #include "round.h"
 #include "wallet.h"
 
+#include <jobs_cancel.cell.h>
+
 /* The pool of geth guarantees so many places to one sender. */
 #define UNMINED_MAX 16
 /* Health reports a transaction that waits for so many times `raise_after_ms`. */
 #define STUCK_PERIODS 5
+#define JOBS_MS       3000
 
 /* The transaction has to wait. The round's `trouble` has the reason, if that is a fault. */
 enum { SEND_LATER = 1 };
@@ -200,6 +203,18 @@ static int queued_try(struct round *round, struct chain_record *record)
 	return SEND_LATER;
 }
 
+/* If jobs does not answer, the transaction goes on, and health reports it as unclaimed. */
+static bool is_given_up(struct cell_call *call, const struct chain_record *record)
+{
+	const struct jobs_run_handle run = { .text = record->step };
+	struct jobs_cancellation reply;
+
+	if (!*record->step)
+		return false;
+	return jobs_cancellations_check(cell_within_ms(call, JOBS_MS), &run, &reply) == 0 &&
+	       reply.is_cancelled;
+}
+
 static int queued_sign(struct sender *sender, struct chain_record record)
 {
 	struct round *round = sender->round;
@@ -210,6 +225,10 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 
 	if (err)
 		return err;
+	if (is_given_up(round->call, &record)) {
+		record_withdraw(&record);
+		return round_commit(round, &record, 1);
+	}
 	if (limit_permit(account, &record, why) < 0)
 		return refuse(round, &record, CHAIN_STATE_REFUSED);
 	err = queued_try(round, &record);

@@ -154,6 +154,7 @@ static void token_check(const struct chain_account *account, struct settlement *
 		return;
 	record->reason = "the token has logged no transfer and no approval";
 	record->has_alert = true;
+	record->is_unclaimed = false; /* a claim would end the alert */
 	/* Without a token limit, it may be another kind of contract. */
 	if (contract && strcmp(contract->token_limit, LIMIT_NONE) != 0)
 		record->state = CHAIN_STATE_REVERTED;

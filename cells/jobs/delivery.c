@@ -1,4 +1,5 @@
 /* One attempt: a call of the program, the lease while it lasts, and its outcome. */
+#include "handle.h"
 #include "jobs.h"
 #include "stand_in.h"
 
@@ -12,6 +13,7 @@
 #include <cell/internal/node.h>
 #include <cell/internal/personal_message.h>
 #include <cell/internal/raw.h>
+#include <cell/jobs.h>
 #include <cell/permanent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +21,7 @@
 #define HOLD_FIRST_MS 100
 #define HOLD_MAX_MS   10000
 #define SETTLE_TRIES  8
-#define N_VALUES      3
+#define N_VALUES      4
 #define DAY_S         86400
 /* From a lost connection to the end of its process. It fits into the lease. */
 #define END_MS 10000
@@ -163,7 +165,7 @@ static int renew(struct cell_call *call, void *userdata)
 
 /* The values of a delivery's call. */
 struct values {
-	char token[24], keep[24];
+	char token[24], keep[24], handle[HANDLE_SIZE];
 	struct jobs_value items[N_VALUES];
 };
 
@@ -181,6 +183,9 @@ static void values_fill(struct values *values, const struct delivery *delivery)
 	values->items[1] =
 		(struct jobs_value){ .name = RUN_VALUE_TOKEN, .text = values->token };
 	values->items[2] = (struct jobs_value){ .name = "cell-keep", .text = values->keep };
+	handle_write(values->handle, delivery->job, &delivery->run);
+	values->items[3] =
+		(struct jobs_value){ .name = CELL_JOBS_VALUE_RUN, .text = values->handle };
 }
 
 /* The call with the run's key and values, and the job's deadline. */

@@ -1,5 +1,6 @@
 /* jobs: calls the tasks, schedules and workflows of programs when they are due. */
 #include "checks.h"
+#include "handle.h"
 #include "jobs.h"
 #include "metrics.h"
 
@@ -43,6 +44,9 @@ static int services_serve(struct jobs *all, struct cell_call *call)
 	if (err)
 		return err;
 	err = jobs_checks_serve(call, all);
+	if (err)
+		return err;
+	err = handles_serve(call, all);
 	if (err)
 		return err;
 	err = jobs_erase_serve(call, all);

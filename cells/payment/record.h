@@ -65,7 +65,7 @@ int record_order_capture(struct payment_record *record, int64_t amount,
 int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
 			struct cell_arena *arena, struct cell_error *err);
 
-/* STEP repeats the charge; "" is a caller outside of a workflow. */
+/* STEP repeats the charge; "" is a caller outside of a run. */
 void record_repeat(struct payment_record *record, const char *step);
 /* Whether the charge must be cancelled or refunded, now that its run has given STEP up. */
 bool record_may_withdraw(const struct payment_record *record, const char *step,

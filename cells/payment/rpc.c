@@ -132,7 +132,7 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 	if (err)
 		return err;
 	fresh.program = peer->cell;
-	fresh.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: "";
+	fresh.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: cell_call_value(call, CELL_JOBS_VALUE_RUN) ?: "";
 	change.id = fresh.id;
 	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
 }

@@ -12,12 +12,14 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
+#include <jobs_cancel.cell.h>
 
 /* Attempts while a program waits. */
 #define ATTEMPTS 3
 #define PAUSE_MS 200
 /* Of one attempt: confirm, capture, cancel. */
 #define VERBS_MAX 3
+#define JOBS_MS   3000
 
 struct work {
 	struct list node; /* in `busy` */
@@ -262,15 +264,37 @@ static struct cell_call *within_half(struct cell_call *call)
 	return left_ns == UINT64_MAX ? call : cell_within_ms(call, left_ns / 2000000);
 }
 
+/* If jobs does not answer, the charge goes on, and health reports it as unclaimed. */
+static bool is_given_up(struct cell_call *call, struct work *work)
+{
+	struct payment_record *record = &work->record;
+	const struct jobs_run_handle run = { .text = record->step };
+	struct jobs_cancellation reply;
+
+	if (work->change->tells_program || !*record->step || !state_is_open(record->state) ||
+	    record_next_refund(record))
+		return false;
+	return jobs_cancellations_check(cell_within_ms(call, JOBS_MS), &run, &reply) == 0 &&
+	       reply.is_cancelled;
+}
+
 static int attempt(struct cell_call *call, struct work *work, bool is_last)
 {
 	struct payment_record *record = &work->record;
-	bool was_unknown;
+	bool was_unknown, is_unwanted;
 	int err = load(call, work);
 
 	if (err || !needs_stripe(record))
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
+	is_unwanted = is_given_up(within_half(call), work);
+	if (is_unwanted && !work->only_reads) {
+		err = record_order_refund(record, 0, "", cell_arena(call),
+					  cell_error_slot(call))
+			      ?: save(call, work);
+		if (err)
+			return err;
+	}
 	err = provider_ask(within_half(call), work);
 	if (work->is_overtaken || (err && work->only_reads))
 		return err;
@@ -284,7 +308,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	}
 	if (!state_is_paid(record->state))
 		record->is_unclaimed = false;
-	else if (was_unknown)
+	else if (was_unknown || is_unwanted)
 		record->is_unclaimed = !work->change->tells_program;
 	return err || is_changed(call, work) ? save(call, work) : 0;
 }

@@ -332,3 +332,28 @@ catch_up() {
 	until_so 60 health_says 'no answer'
 	run ! health_says marker
 }
+
+has_failed() { cell jobs show payer/tip "$1" --json | jq -e '(.run // .).error | length > 0'; }
+
+@test "a cancelled task stops its queued transaction, and health reports one that a task has left" {
+	project_enter "$dir/payer" payer
+	cp "$CELL_TOP/tests/integration/chain/payer.c" .
+	cellc --start $flags -o payer payer.c "$CELL_BUILD/lib/libcell-chain.a" $main $libs
+	printf '%s\n' '[cell]' 'exec = payer' '[uses]' 'celldb = app macro' 'jobs = app' 'chain = app' >payer.cell
+	cell chain grant treasury payer
+	cell -q run payer.cell
+	touch "$faults/quota"
+	for name in early late; do
+		cell jobs run payer/tip --id $name "{\"reference\": \"$name\"}"
+		until_so 60 has_failed $name
+	done
+	cell jobs cancel payer/tip early
+	rm "$faults/quota"
+	mining prints confirmed record_of late
+	[ "$(record_of early)" = cancelled ]
+	until_so 60 health_says 'after its run had left'
+	cell call chain Find '{"reference": "late"}'
+	[ "$(record_of late .has_alert)" = true ]
+	cell jobs retry payer/tip late
+	until_so 60 cell health chain
+}

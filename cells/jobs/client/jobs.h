@@ -86,6 +86,8 @@ struct cell_jobs_withdrawal {
 #define CELL_JOBS_VALUE_STEP "cell-step"
 /* A withdrawal has this value if its step has no known outcome. */
 #define CELL_JOBS_VALUE_IN_DOUBT "cell-step-in-doubt"
+/* Any request of a run has this value, also without a withdrawal; see jobs_cancel.proto. */
+#define CELL_JOBS_VALUE_RUN "cell-run-handle"
 
 /*
  * Store WITHDRAWAL for the running step, and set *RET_KEY to the step's key. Outside of a step

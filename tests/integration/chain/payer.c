@@ -1,4 +1,4 @@
-/* A workflow that pays, for cancel.bats. */
+/* A workflow and a task that pay. */
 #include <cell/cell.h>
 #include <cell/chain.h>
 #include <cell/jobs.h>
@@ -15,6 +15,11 @@ struct [[cell::message]] payout {
 	const struct cell_uint256 wei = { .bytes = { [31] = 5 } };
 
 	return cell_chain_pay(cell_within_ms(call, 5000), NULL, in->reference, to, wei, NULL);
+}
+
+[[jobs::task(backoff = "1h")]] static int tip(struct cell_call *call, const struct payout *in)
+{
+	return pay(call, in);
 }
 
 [[jobs::workflow]] static int reward(struct cell_call *call, const struct payout *in)

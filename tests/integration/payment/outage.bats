@@ -32,6 +32,11 @@ cancel_in_outage() {
 	rm down
 }
 
+bill() {
+	cell jobs run till/bill --id "$1" "{\"reference\": \"$1\"}"
+	until_so 60 prints true payment_of "$1" '.error | length > 0'
+}
+
 # webhook EVENT SECRET
 webhook() {
 	local now=$EPOCHSECONDS body mac
@@ -75,6 +80,20 @@ is_reported() { ! webhook "$@" && health_says 'cell secret set stripe-hook'; }
 	cancel_in_outage
 	until_so 90 prints refunded payment_of a
 	until_so 60 cell health payment
+}
+
+@test "a cancelled task takes its charge back, and another task keeps its own" {
+	touch then-down
+	bill 'lost reply'
+	bill unsent
+	bill wanted
+	cell jobs cancel till/bill 'lost reply'
+	cell jobs cancel till/bill unsent
+	rm down
+	until_so 90 prints refunded payment_of 'lost reply'
+	until_so 90 prints cancelled payment_of unsent
+	until_so 90 prints 0 payment_of wanted '.error | length'
+	till charge wanted
 }
 
 @test "health tells of a broken webhook secret soon after a good webhook" {

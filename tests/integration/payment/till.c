@@ -117,6 +117,14 @@ static int checkout(struct cell_call *call, const struct sale *in)
 	return err;
 }
 
+[[jobs::task(backoff = "1h")]]
+static int bill(struct cell_call *call, const struct sale *in)
+{
+	const struct payment_request request = request_of(in);
+
+	return payment_charge(call, &request, NULL);
+}
+
 [[jobs::workflow(unique = "{reference}", retries = 0)]]
 static int hasty(struct cell_call *call, const struct sale *in)
 {
