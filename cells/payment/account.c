@@ -87,6 +87,16 @@ int account_of_caller(struct payments *all, struct cell_call *call, const char *
 	return account_find(all, call, name, peer->is_owner ? "" : peer->cell, ret_account);
 }
 
+static int cells_check(struct cell_call *call, const struct payment_account *account)
+{
+	for (size_t i = 0; i < account->n_cells; i++)
+		if (!cell_name_is_valid(account->cells[i]))
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "'%s' is not the name of a cell",
+					   account->cells[i]);
+	return 0;
+}
+
 static int server_check(struct cell_call *call, const struct payment_account *account)
 {
 	const char *secret;
@@ -94,11 +104,6 @@ static int server_check(struct cell_call *call, const struct payment_account *ac
 	if (cell_node_need_test(call) == 0)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "a test's node has only the test ledger");
-	for (size_t i = 0; i < account->n_cells; i++)
-		if (!cell_name_is_valid(account->cells[i]))
-			return cell_refuse(call, CELL_INVALID_ARGUMENT,
-					   "'%s' is not the name of a cell",
-					   account->cells[i]);
 	if (starts_with(account->webhook_secret, "whsec_"))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "give the name of the webhook secret, and not its value");
@@ -117,10 +122,59 @@ int account_set(struct payments *all, struct cell_call *call,
 	int err = name_check(call, account->name);
 
 	if (!err && *account->url)
-		err = server_check(call, account);
+		err = cells_check(call, account) ?: server_check(call, account);
 	if (err)
 		return err;
 	err = sweep_open(all, call) ?: store_put_account(&all->store, call, account);
 	cell_event_set(&all->wake);
 	return err;
+}
+
+struct grant {
+	const struct store *store;
+	const struct payment_account *change;
+	struct payment_account account;
+};
+
+static int grant_store(struct cell_call *call, void *userdata)
+{
+	struct grant *grant = userdata;
+	const struct payment_account *change = grant->change;
+	struct payment_account *account = &grant->account;
+	struct payment_accounts known;
+	int err = store_get_accounts(grant->store, call, &known);
+
+	if (err)
+		return err;
+	account->url = "";
+	for (size_t i = 0; i < known.n_accounts; i++)
+		if (strcmp(known.accounts[i].name, change->name) == 0)
+			*account = known.accounts[i];
+	if (!*account->url)
+		return CELL_NOT_FOUND;
+	for (size_t i = 0; !err && i < change->n_cells; i++)
+		if (!strings_have(account->cells, account->n_cells, change->cells[i]))
+			err = cell_append(call, account->n_cells, account->cells,
+					  change->cells[i]);
+	return err ?: store_put_account(grant->store, call, account);
+}
+
+int account_grant(struct payments *all, struct cell_call *call,
+		  const struct payment_account *change, struct payment_account *ret_account)
+{
+	struct grant grant = { .store = &all->store, .change = change };
+	int err = cells_check(call, change);
+
+	if (err)
+		return err;
+	err = sweep_open_existing(all, call) ?: cell_atomically(call, grant_store, &grant);
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(
+			call, err,
+			"Stripe has no account of that name here; see: cell payment accounts");
+	if (err)
+		return err;
+	cell_event_set(&all->wake);
+	*ret_account = grant.account;
+	return 0;
 }

@@ -82,11 +82,18 @@ static int set_account(struct cell_call *call, void *all, const struct payment_a
 	return owner_check(call) ?: account_set(all, call, in);
 }
 
+static int grant(struct cell_call *call, void *all, const struct payment_account *in,
+		 struct payment_account *out)
+{
+	return owner_check(call) ?: account_grant(all, call, in, out);
+}
+
 const struct payment_admin_handlers payments_admin = {
 	.list = list,
 	.change = change,
 	.list_accounts = list_accounts,
 	.set_account = set_account,
+	.grant = grant,
 };
 
 /* ---- cell app remove --data ---- */

@@ -87,6 +87,18 @@ static void next_steps_note(struct command *command, const struct payment_accoun
 		command_note(command, "on each other node, run: cell payment allow");
 }
 
+static int change_finish(struct command *command, const struct payment_account *account)
+{
+	const int err = hosts_allow(command, "");
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return cmd_accounts(command);
+	next_steps_note(command, account);
+	return 0;
+}
+
 int cmd_set(struct command *command, struct payment_account account)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), WAIT_MS);
@@ -105,36 +117,21 @@ int cmd_set(struct command *command, struct payment_account account)
 		return hosts_allow(command, "")
 			       ?: command_fail(command, why.code, "%s", why.text);
 	}
-	err = hosts_allow(command, "");
-	if (err)
-		return err;
-	if (command->is_json)
-		return cmd_accounts(command);
-	next_steps_note(command, &account);
-	return 0;
+	return change_finish(command, &account);
 }
 
 int cmd_grant(struct command *command, const char *name, const char *cell)
 {
-	struct cell_call *call = command_call(command);
-	struct payment_accounts known;
-	const int err = payment_admin_list_accounts(call, &known);
+	const struct payment_account change = { .name = name, .cells = &cell, .n_cells = 1 };
+	struct payment_account account;
+	const int err = payment_admin_grant(cell_within_ms(command_call(command), WAIT_MS),
+					    &change, &account);
 
-	if (err)
-		return err;
-	for (size_t i = 0; i < known.n_accounts; i++) {
-		struct payment_account account = known.accounts[i];
-
-		if (strcmp(account.name, name) != 0 || !*account.url)
-			continue;
-		if (strings_have(account.cells, account.n_cells, cell))
-			return cmd_set(command, account);
-		return cell_append(call, account.n_cells, account.cells, cell)
-			       ?: cmd_set(command, account);
-	}
-	return command_fail(
-		command, CELL_NOT_FOUND,
-		"Stripe has no account of that name here; see: cell payment accounts");
+	if (err == CELL_UNIMPLEMENTED)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"the cell payment is of an earlier release; first run: cell retire payment");
+	return err ?: change_finish(command, &account);
 }
 
 int cmd_allow(struct command *command)

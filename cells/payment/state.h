@@ -46,6 +46,9 @@ int account_of_caller(struct payments *all, struct cell_call *call, const char *
 /* Check ACCOUNT, try its server, and store it. */
 int account_set(struct payments *all, struct cell_call *call,
 		const struct payment_account *account);
+/* Admin.Grant, in one transaction. */
+int account_grant(struct payments *all, struct cell_call *call,
+		  const struct payment_account *change, struct payment_account *ret_account);
 
 /* ---- endpoint.c ---- */
 

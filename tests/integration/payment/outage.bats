@@ -96,6 +96,22 @@ is_reported() { ! webhook "$@" && health_says 'cell secret set stripe-hook'; }
 	till charge wanted
 }
 
+@test "a grant does not bring back one that has ended meanwhile" {
+	local pid
+	touch hold
+	cell payment grant stripe-key second >granted --json 3>&- &
+	pid=$!
+	until_so 60 test -e held -o -s granted
+	cell payment ledger stripe-key
+	rm -f hold held
+	wait $pid
+	[[ $(cell payment accounts) != *till* ]]
+	run ! cell payment grant stripe-key till
+	cell payment stripe stripe-key "http://127.0.0.1:$(<port)" --cell first --no-search
+	printf '%s\n' a b c d | xargs -P 4 -n 1 cell payment grant stripe-key
+	[ "$(cell payment accounts --json | jq -r '.accounts[0].cells | sort | join(" ")')" = 'a b c d first' ]
+}
+
 @test "health tells of a broken webhook secret soon after a good webhook" {
 	till charge a
 	webhook evt_good whsec_story

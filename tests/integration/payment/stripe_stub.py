@@ -3,10 +3,12 @@
 It writes the file `port`, and lists each POST in `posts`, also one that fails.
 Requests that match the pattern in the file `down` get 503.
 With the file `then-down`, a confirmation takes effect, and from then on all requests get 503.
+One request renames the file `hold` to `held`, and waits until that is gone.
 """
 
 import json
 import re
+import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import Any
@@ -52,6 +54,10 @@ class Handler(BaseHTTPRequestHandler):
         if self.command == "POST":
             with open("posts", "a") as file:
                 print(path[-1], file=file)
+        if Path("hold").exists():
+            Path("hold").rename("held")
+            while Path("held").exists():
+                time.sleep(0.05)
         body = None
         if not self.is_down():
             body = post(path, form) if self.command == "POST" else get(path)
