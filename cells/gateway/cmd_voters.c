@@ -6,9 +6,13 @@
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <string.h>
 
 #define ASK_MS 5000
+/* How long to wait for a new leader. */
+#define ELECTION_MS       5000
+#define ELECTION_PAUSE_MS 100
 
 struct count {
 	size_t voters;
@@ -70,6 +74,36 @@ static struct count count_voters(const struct kv_cluster_status *status,
 	return count;
 }
 
+/* Only a leader knows how far the logs of the members are. */
+static bool is_from_leader(const struct kv_cluster_status *status)
+{
+	for (size_t i = 0; i < status->n_members; i++)
+		if (status->members[i].leads && status->members[i].match)
+			return true;
+	return false;
+}
+
+/*
+ * A follower that cannot reach its leader tells whom it has heard itself. That is the lost
+ * leader, and seldom another follower. So wait for the next leader's list.
+ */
+static int status_read(struct cell_call *call, struct kv_cluster_status *status)
+{
+	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + ELECTION_MS;
+
+	for (;;) {
+		int err = kv_cluster_status(cell_within_ms(call, ASK_MS),
+					    &(struct kv_status_request){ 0 }, status);
+
+		if (err || !status->n_members || is_from_leader(status) ||
+		    clock_ms(CLOCK_MONOTONIC) >= until_ms)
+			return err;
+		err = cell_sleep_ms(call, ELECTION_PAUSE_MS);
+		if (err)
+			return err;
+	}
+}
+
 static int refuse(struct command *command, const struct count *count, const char *node,
 		  const char *own)
 {
@@ -101,7 +135,7 @@ int cmd_check_voters(struct command *command, const struct options *options, con
 	if (err || !own.members || (node && strcmp(node, own.node) == 0) ||
 	    !has_consensus(call))
 		return err;
-	err = kv_cluster_status(call, &(struct kv_status_request){ 0 }, &status);
+	err = status_read(command_call(command), &status);
 	if (err && err != CELL_NOT_FOUND)
 		command_note(command, "cannot tell what the consensus cluster loses: %s",
 			     cell_error(call)->text);
