@@ -145,7 +145,8 @@ static void note_mistakes(struct command *command)
 	for (size_t i = 0; i < list.n_mistakes; i++) {
 		const struct core_mistake *mistake = &list.mistakes[i];
 
-		if (mistake->is_warning || !*mistake->cell)
+		if (mistake->is_warning || !*mistake->cell ||
+		    strcmp(mistake->cell, "cellcore") == 0)
 			command_note(command, "warning: %s", mistake->text);
 		else
 			command_note(command, "%s cannot start: %s", mistake->cell,

@@ -81,23 +81,32 @@ static int file_copy(const char *from, const char *to)
 	return path_put(to, bytes, len, 0644, PUT_EXACT_MODE | PUT_ONLY_WRITER);
 }
 
-static int files_copy(const char *folder)
+/* A file that fails does not hold back the others. */
+static int files_copy(const char *folder, struct cell_error *err)
 {
 	char path[RUNDIR_PATH_MAX + RUNDIR_NAME_MAX];
-	int r = 0;
 
+	*err = (struct cell_error){ 0 };
 	/* Cells may run as another user, whatever our umask is. */
 	if (mkdir(folder, 0755) == 0 && chmod(folder, 0755) < 0)
-		return -errno;
-	for (unsigned i = 0; r == 0 && i < ETC_FILES; i++) {
+		return path_fail(err, -errno, "create", folder);
+	for (unsigned i = 0; i < ETC_FILES; i++) {
+		int r;
+
 		(void)snprintf(path, sizeof path, "%s/%s", folder, etc_file_name(i));
 		r = file_copy(etc_files[i], path);
+		if (r < 0)
+			(void)cell_fail(
+				err, r,
+				"cannot copy %s to %s: %s; running cells keep the old file",
+				etc_files[i], folder, strerror(-r));
 	}
-	return r;
+	return err->code;
 }
 
 const char *etc_copies_update(struct etc_copies *copies)
 {
+	const bool was_stale = copies->failure.code < 0;
 	bool is_watched = true;
 	int r;
 
@@ -105,16 +114,15 @@ const char *etc_copies_update(struct etc_copies *copies)
 		return "";
 	for (unsigned i = 0; i < ETC_FILES; i++)
 		is_watched &= file_watch(copies->changes.fd, etc_files[i]);
-	r = files_copy(copies->folder);
-	if (r < 0 && !copies->is_stale)
+	r = files_copy(copies->folder, &copies->failure);
+	if (r < 0 && !was_stale)
 		cell_log(CELL_LOG_ERR, "daemon", "etc_not_copied", "to=\"%s\" reason=\"%s\"",
 			 copies->folder, strerror(-r));
-	copies->is_stale = r < 0;
-	if (is_watched && !copies->is_stale)
+	if (is_watched && r == 0)
 		ev_timer_stop(copies->loop, &copies->poll);
 	else
 		ev_timer_again(copies->loop, &copies->poll);
-	return copies->is_stale ? "" : copies->folder;
+	return r < 0 ? "" : copies->folder;
 }
 
 static void on_change(struct ev_loop *, ev_io *io, int)

@@ -3,6 +3,7 @@
 
 #include "rundir.h"
 
+#include <cell/error.h>
 #include <ev.h>
 
 /* A zeroed one is closed. */
@@ -11,7 +12,7 @@ struct etc_copies {
 	char folder[RUNDIR_PATH_MAX];
 	ev_io changes; /* of inotify; its fd is -1 if the user has no instance left */
 	ev_timer poll; /* runs only while a watch or a copy fails */
-	bool is_stale;
+	struct cell_error failure; /* of the last update; its code is 0 if that passed */
 };
 
 void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,

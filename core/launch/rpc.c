@@ -152,6 +152,7 @@ static int order_list_mistakes(struct order_call *call)
 	const struct kernel *kernel = &call->daemon->kernel;
 	struct core_mistake *all = cell_arena_calloc(arena, MISTAKES_MAX, sizeof *all);
 	struct core_mistake_list *list = call->out;
+	struct etc_copies *etc = &launch_of(call->daemon)->etc;
 	struct inifile_warning warning;
 	size_t *n = &list->n_mistakes;
 	struct settings conf;
@@ -162,6 +163,8 @@ static int order_list_mistakes(struct order_call *call)
 	list->mistakes = all;
 	if (launch_conf_read(launch_of(call->daemon), &conf, &warning, &why) < 0)
 		mistake_add(all, n, "", cell_arena_strdup(arena, why.text), false);
+	(void)etc_copies_update(etc);
+	mistake_add(all, n, "cellcore", etc->failure.text, false);
 	catalog_scan_again(launch_of(call->daemon));
 	for (size_t i = 0; i < kernel->n_cells; i++) {
 		const struct kernel_cell *cell = kernel->cells[i];

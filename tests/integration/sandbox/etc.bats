@@ -53,3 +53,13 @@ replace() {
 		sees resolv.conf $text
 	done
 }
+
+@test "health fails while a file cannot be copied" {
+	truncate -s 65M etc/resolv.conf
+	run -8 cell health
+	[[ $output == *'cannot copy /etc/resolv.conf'* ]]
+	replace etc/hosts second
+	sees hosts second
+	replace etc/resolv.conf second
+	cell health
+}
