@@ -183,14 +183,16 @@ static void failure_report(const struct dev *dev, bool has_instance)
 		return;
 	}
 	for (size_t i = 0; i < dev->cells.n; i++) {
-		const char *lost = dev_cell_lost_use(&dev->cells.list[i]);
+		char name[CELL_CHANNEL_NAME_MAX];
+		uint8_t channel;
+		const char *lost = dev_cell_lost_use(&dev->cells.list[i], &channel);
 
 		if (!lost)
 			continue;
 		command_note(
 			dev->command,
-			"failed, and the running %s may no longer call %s, which has left [uses]; waiting for a save",
-			dev->cells.list[i].name, lost);
+			"failed, and the running %s may no longer call %s on the channel %s, which has left [uses]; waiting for a save",
+			dev->cells.list[i].name, lost, cell_channel_name(channel, name));
 		return;
 	}
 	command_note(dev->command, "failed, but %s still serves; waiting for a save",

@@ -274,30 +274,43 @@ bool dev_cells_give_up(const struct dev_cells *cells)
 
 void dev_cells_note_uses(struct dev_cells *cells)
 {
-	cell_cleanup(call_close) struct cell_call *call = cell_open("cell dev");
-
 	for (size_t i = 0; i < cells->n; i++) {
+		cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 		struct dev_cell *cell = &cells->list[i];
-		const struct core_cell_info *info = info_find(call, cell->name);
+		struct cell_error why;
 
+		if (cell_manifest_read(&manifest, cell->manifest, &why) < 0)
+			continue;
 		cell->uses = NULL;
 		cell->n_uses = 0;
-		for (size_t k = 0; info && k < info->n_uses; k++) {
-			const char **use = must_add(&cells->arena, cell->uses, cell->n_uses);
+		for (size_t k = 0; k < manifest->n_uses; k++) {
+			struct cell_manifest_use use = manifest->uses[k];
 
-			*use = must_printf(&cells->arena, "%s", info->uses[k]);
+			use.cell = must_printf(&cells->arena, "%s", use.cell);
+			*must_add(&cells->arena, cell->uses, cell->n_uses) = use;
 		}
 	}
 }
 
-const char *dev_cell_lost_use(const struct dev_cell *cell)
+const char *dev_cell_lost_use(const struct dev_cell *cell, uint8_t *ret_channel)
 {
-	cell_cleanup(call_close) struct cell_call *call = cell_open("cell dev");
-	const struct core_cell_info *info = info_find(call, cell->name);
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct cell_error why;
 
-	for (size_t i = 0; info && i < cell->n_uses; i++)
-		if (!strings_have(info->uses, info->n_uses, cell->uses[i]))
-			return cell->uses[i];
+	if (cell_manifest_read(&manifest, cell->manifest, &why) < 0)
+		return NULL;
+	for (size_t i = 0; i < cell->n_uses; i++) {
+		const struct cell_manifest_use *was = &cell->uses[i];
+		const struct cell_channels now =
+			cell_manifest_uses(manifest, was->cell, false);
+
+		for (unsigned channel = 0; channel <= UINT8_MAX; channel++)
+			if (cell_channels_has(&was->channels, channel) &&
+			    !cell_channels_has(&now, channel)) {
+				*ret_channel = channel;
+				return was->cell;
+			}
+	}
 	return NULL;
 }
 

@@ -6,13 +6,14 @@
 
 #include <cell/arena.h>
 #include <cell/internal/command.h>
+#include <cell/internal/manifest.h>
 
 struct dev_cell {
 	const char *name;
 	const char *manifest, *folder; /* real paths */
 	bool is_claimed;
-	bool was_known;    /* to the node, before we claimed it */
-	const char **uses; /* the cells that its last good build could call */
+	bool was_known;                 /* to the node, before we claimed it */
+	struct cell_manifest_use *uses; /* of its last good build */
 	size_t n_uses;
 };
 
@@ -48,8 +49,8 @@ bool dev_cells_give_up(const struct dev_cells *cells);
 /* Remember which cells they may call now. */
 void dev_cells_note_uses(struct dev_cells *cells);
 
-/* One of those that CELL may no longer call, or NULL. A saved manifest counts at once. */
-const char *dev_cell_lost_use(const struct dev_cell *cell);
+/* One to which CELL has lost a channel, or NULL. A saved manifest counts at once. */
+const char *dev_cell_lost_use(const struct dev_cell *cell, uint8_t *ret_channel);
 
 /* Where their routes are, in ARENA; NULL if they have none. */
 const char *dev_cells_address(const struct dev_cells *cells, struct cell_arena *arena);

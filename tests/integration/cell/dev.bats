@@ -142,10 +142,12 @@ word_start() {
 
 @test "a failed build names a cell that the old version may no longer call" {
 	word_start
-	saved sed -i '$a [uses]\ngreeter = app' word.cell
+	saved sed -i '$a [uses]\ngreeter = app ops' word.cell
 	saved sed -i '1i oops' word.c
+	saved sed -i 's/app ops/app/' word.cell
+	shows 'failed, and the running word may no longer call greeter on the channel ops'
 	saved sed -i /greeter/d word.cell
-	shows 'failed, and the running word may no longer call greeter'
+	shows 'failed, and the running word may no longer call greeter on the channel app'
 }
 
 @test "the old version serves after an error, and after a crash at the start" {
