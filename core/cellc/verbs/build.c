@@ -18,8 +18,10 @@
 #include <cell/internal/path.h>
 #include <cell/internal/policy.h>
 #include <cell/internal/text.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <stdlib.h>
 #include <sys/auxv.h>
 #include <unistd.h>
@@ -116,6 +118,21 @@ static int ide(struct command *command, const struct project *project, int build
 	return step_run(words, &status, &command->error);
 }
 
+/* The time is that of the file system, whose clock may differ from ours. */
+static void stamp_write(void)
+{
+	struct stat status;
+	char text[48];
+
+	if (path_put(BUILD_STAMP, "", 0, 0666, 0) < 0 || stat(BUILD_STAMP, &status) < 0)
+		return;
+	(void)snprintf(text, sizeof text, BUILD_STAMP_FORMAT,
+		       (long long)status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
+	if (path_put(BUILD_STAMP, text, strlen(text), 0666, 0) == 0)
+		(void)utimensat(AT_FDCWD, BUILD_STAMP,
+				(struct timespec[]){ status.st_atim, status.st_mtim }, 0);
+}
+
 static int make(struct command *command, const struct project *project, int *ret_status)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -130,7 +147,7 @@ static int make(struct command *command, const struct project *project, int *ret
 	if (r < 0 || *ret_status)
 		return r;
 	if (!project->locked && !steps_has_target(command->opts.args, command->opts.n_args))
-		(void)path_put(BUILD_STAMP, "", 0, 0666, 0);
+		stamp_write();
 	if (advice)
 		command_note(command, "%s", advice);
 	return 0;

@@ -162,6 +162,14 @@ waits_beside_ready() {
 	cell -q build -- -s
 	run -0 cell registry bundle .
 	[[ $output != *warning* ]]
+	touch -r .cell/state/built -d '0.01 seconds' client.c
+	run -0 cell registry bundle .
+	[[ $output == *'warning: client.c has changed'* ]]
+	# A copy gives the files new times, in any order.
+	touch .cell/state/built
+	touch -r .cell/state/built -d '0.01 seconds' client.c
+	run -0 cell registry bundle .
+	[[ $output != *warning* ]]
 	touch -d '1 minute ago' build/shop .cell/state/built
 	touch -d '2 minutes ago' -- *.[ch]
 	echo 'wrong' >>client.c
