@@ -15,6 +15,12 @@ struct alter_refusal {
 
 struct alter_report {
 	struct alter_refusal *refusals;
+	/*
+	 * Rows would expire by times in another unit. The caller refuses that, unless the
+	 * change is decided: a shard must finish what the check of an older release has
+	 * allowed.
+	 */
+	struct alter_refusal *wrong_unit;
 	size_t n_changes;
 	const char **changes; /* for people: what was, or would be, done */
 };

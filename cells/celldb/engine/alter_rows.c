@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/unit.h>
 #include <string.h>
 
 /* From so many rows on, their changes take megabytes, and seldom fit the journal. */
@@ -15,7 +16,8 @@
 struct work {
 	struct alter *alter;
 	struct view view;
-	bool rewrites;
+	bool rewrites, has_new_expiry;
+	const char *wrong_unit; /* of some time in that column; or NULL */
 	uint64_t rows;
 	/* the row at hand */
 	struct cell_store_bytes key;
@@ -227,6 +229,16 @@ static int rewrite(struct work *work, struct cell_error *err)
 			      err);
 }
 
+static void unit_check(struct work *work)
+{
+	const struct value *time = &work->is[expiry_column(work->alter->after.schema)];
+
+	if (time_range_has(UNIT_COARSE, time))
+		work->wrong_unit = UNIT_COARSE.unit;
+	else if (time_range_has(UNIT_FINE, time))
+		work->wrong_unit = UNIT_FINE.unit;
+}
+
 /* KEY and VALUE are copies. */
 static int row_alter(struct work *work, struct cell_error *err)
 {
@@ -243,6 +255,8 @@ static int row_alter(struct work *work, struct cell_error *err)
 			alter->arena, err);
 	if (r == 0)
 		r = row_convert(work, unfit, err);
+	if (r == 0 && work->has_new_expiry)
+		unit_check(work);
 	for (size_t i = 0; r == 0 && i < alter->migration.n_steps; i++)
 		r = step_count(work, &alter->migration.steps[i], err);
 	if (r == 0)
@@ -281,6 +295,24 @@ static int entry_alter(struct work *work, struct cell_store_bytes key,
 	return row_alter(work, err);
 }
 
+static int unit_report(struct alter *alter, const char *unit, struct cell_error *err)
+{
+	const struct catalog_table *table = &alter->after;
+	const char *column = table->schema->columns[expiry_column(table->schema)].told->name;
+	const struct alter_refusal refusal = {
+		.text = cell_arena_printf(alter->arena, UNIT_TEXT, column, table->store,
+					  table->name, unit),
+		.note = "",
+		.member = cell_arena_strdup(alter->arena, column),
+		.macro = "expires",
+	};
+
+	alter->report->wrong_unit = arena_copy(alter->arena, &refusal, sizeof refusal);
+	if (!refusal.text || !refusal.member || !alter->report->wrong_unit)
+		return no_memory(err, "a change of a table");
+	return 0;
+}
+
 int alter_rows_expect(struct engine *engine, const struct catalog_table *table,
 		      struct cell_error *err)
 {
@@ -308,7 +340,10 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 	/* Encrypted values are bound to the table's store and name. */
 	if (alter->before && alter->before->has_sealed && alter_is_renaming(alter))
 		work.rewrites = true;
-	if (!alter->before || !(is_needed || work.rewrites))
+	if (!alter->before)
+		return 0;
+	work.has_new_expiry = expiry_is_new(alter->before->schema, alter->after.schema);
+	if (!is_needed && !work.rewrites && !work.has_new_expiry)
 		return 0;
 	if (work.rewrites)
 		alter->after.log_from = alter->engine->meta.version;
@@ -322,6 +357,8 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 		r = entry_alter(&work, all.key, all.value, err);
 		cell_arena_rewind(alter->arena, mark);
 	}
+	if (r == 0 && work.wrong_unit)
+		return unit_report(alter, work.wrong_unit, err);
 	return r;
 }
 

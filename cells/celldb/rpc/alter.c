@@ -26,6 +26,11 @@ static int alter_all(struct engine *engine, struct job *job, bool only_check)
 			r = alter_table(engine, &job->peer, declared->body, declared->n_body,
 					in, only_check && i + 1 == in->n_declared,
 					&reports[i], &job->arena, &job->err);
+		if (r == 0 && reports[i].wrong_unit) {
+			reports[i].refusals = reports[i].wrong_unit;
+			r = cell_fail(&job->err, CELL_FAILED_PRECONDITION, "%s",
+				      reports[i].refusals->text);
+		}
 	}
 	return r;
 }

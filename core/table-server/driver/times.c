@@ -86,14 +86,6 @@ static int column_before(const struct driver_provision *p, size_t column)
 	return schema_column_by_number(p->before, p->after->columns[column].told->number);
 }
 
-static bool is_new_expiry(const struct driver_provision *p, size_t column)
-{
-	const int before = column_before(p, column);
-
-	return (int)column == expiry_column(p->after) &&
-	       (before < 0 || before != expiry_column(p->before));
-}
-
 static bool is_new_time(const struct driver_provision *p, size_t column)
 {
 	const struct table_column *declared = p->after->columns[column].told;
@@ -188,7 +180,8 @@ int driver_provision_times(struct driver_provision *p)
 	if ((!p->before && !p->is_adopted) || (p->is_dry && p->former_name))
 		return 0;
 	for (size_t i = 0; !r && i < p->after->n_columns; i++) {
-		const bool expires = is_new_expiry(p, i);
+		const bool expires = (int)i == expiry_column(p->after) &&
+				     expiry_is_new(p->before, p->after);
 
 		if (!expires && !(p->is_adopted && is_new_time(p, i)))
 			continue;

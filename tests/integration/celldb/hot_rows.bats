@@ -68,3 +68,17 @@ compile() {
 	run -1 compile '[[db::expires]] int64_t until;' 'replicate = "gossip"'
 	[[ $output = *'the rows of a gossip table cannot expire'* ]]
 }
+
+@test "db::expires is refused for times in another unit" {
+	local soon=$((EPOCHSECONDS + 3600)) time
+	compile '[[db::index]] int64_t until;'
+	cell -q db put page id=1 until="${soon}000000"
+	for time in "$soon" "${soon}000" "${soon}000000000"; do
+		cell -q db put page id=2 until="$time"
+		run -1 compile '[[db::index, db::expires]] int64_t until;'
+		[[ $output == *"db::expires: 'until' of site/page has times that look like"* ]]
+	done
+	cell -q db put page id=2 until="${soon}000000"
+	compile '[[db::index, db::expires]] int64_t until;'
+	[ "$(cell db count page)" -eq 2 ]
+}
