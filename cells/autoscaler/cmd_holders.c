@@ -1,4 +1,4 @@
-/* Finds the nodes with local rows of a program: in an adopted file, or from `cell run`. */
+/* Finds the nodes with rows of a program: in an adopted file, or from `cell run`. */
 #include "cmd_tables.h"
 
 #include "nucleus.cell.h"
@@ -61,7 +61,7 @@ static bool data_uses(const struct data *data, const struct facts *engine)
 	return data->own.engine == engine;
 }
 
-/* An engine reports its local rows as resources, each named STORE or STORE/TABLE. */
+/* An engine reports its rows as resources, each named STORE or STORE/TABLE. */
 static bool resource_has(const char *resource, const char *store, const char *table)
 {
 	const size_t len = strlen(store);
@@ -75,6 +75,7 @@ static bool resource_has(const char *resource, const char *store, const char *ta
 static enum fate fate_of(const struct data *data, const struct facts *engine,
 			 const char *resource)
 {
+	const bool is_outside = table_engine_has(engine, ENGINE_SAME_ROWS);
 	enum fate fate = FATE_UNRELATED;
 
 	for (size_t i = 0; i < data->tables.n; i++) {
@@ -84,14 +85,15 @@ static enum fate fate_of(const struct data *data, const struct facts *engine,
 				  table->schema->told->name))
 			continue;
 		if (table_engine_of_namespace(table->declared.ns) == engine &&
-		    table_is_local(table))
+		    (is_outside || table_is_local(table)))
 			return FATE_USED;
 		fate = FATE_LEFT;
 	}
 	if (data->own.engine && (resource_has(resource, data->cell, "cell_blobs") ||
 				 resource_has(resource, data->cell, "cell_events")))
-		return data->own.engine == engine && data->own.is_local ? FATE_USED
-									: FATE_LEFT;
+		return data->own.engine == engine && (is_outside || data->own.is_local)
+			       ? FATE_USED
+			       : FATE_LEFT;
 	return fate;
 }
 
@@ -111,8 +113,6 @@ static const char *rows_find(const struct data *data, const char *node,
 	struct ops_host_survey survey;
 	int err;
 
-	if (table_engine_has(engine, ENGINE_SAME_ROWS))
-		return NULL;
 	err = ops_host_survey(call_at(command, "nucleus", node), &survey);
 	for (size_t i = 0; !err && i < survey.n_reporters; i++)
 		if (strcmp(survey.reporters[i].cell, engine->name) == 0)
@@ -133,7 +133,8 @@ static const char *rows_find(const struct data *data, const char *node,
 static bool is_holder(const struct data *data, const char *node, bool asks_default)
 {
 	table_engine_each(engine) {
-		if (engine == table_engine_default() && !asks_default)
+		if (table_engine_has(engine, ENGINE_SAME_ROWS) ||
+		    (engine == table_engine_default() && !asks_default))
 			continue;
 		if (data_uses(data, engine) && rows_find(data, node, engine, FATE_USED))
 			return true;
@@ -160,18 +161,21 @@ int holders_find(struct command *command, const struct version *version, bool is
 	return 0;
 }
 
-/* Returns whether there are any. */
-static bool left_rows_print(const struct data *data, const char *node,
+/* Returns whether NODE has any. OWN is this node. */
+static bool left_rows_print(const struct data *data, const char *node, const char *own,
 			    const struct facts *engine)
 {
 	const char *name = rows_find(data, node, engine, FATE_LEFT);
 
-	if (name)
-		out_print(
-			&data->command->err, OUT_WARN,
-			"  the rows of %s stay in %s on %s, where this version does not look\n",
-			name, engine->name, node);
-	return name != NULL;
+	/* check_engines() deals with the rows that this node reaches too. */
+	if (!name || (table_engine_has(engine, ENGINE_SAME_ROWS) &&
+		      table_engine_runs(command_call(data->command), engine) &&
+		      rows_find(data, own, engine, FATE_LEFT)))
+		return false;
+	out_print(&data->command->err, OUT_WARN,
+		  "  the rows of %s stay in %s on %s, where this version does not look\n",
+		  name, engine->name, node);
+	return true;
 }
 
 int holders_check(struct command *command, const struct options *o,
@@ -179,7 +183,7 @@ int holders_check(struct command *command, const struct options *o,
 {
 	cell_cleanup(data_deinit) struct data data = { .command = command };
 	struct nucleus_node_list mesh;
-	bool leaves_rows = false;
+	const char *advice = NULL;
 	int err = data_read(&data, version);
 
 	if (err || (!data.tables.n && !data.own.engine))
@@ -189,13 +193,23 @@ int holders_check(struct command *command, const struct options *o,
 		return err;
 	/* check_engines() looks at this node. */
 	for (size_t i = 1; i < mesh.n_nodes; i++)
-		table_engine_each(engine)
-			leaves_rows |= left_rows_print(&data, mesh.nodes[i].name, engine);
-	if (!leaves_rows || o->force)
+		table_engine_each(engine) {
+			const char *node = mesh.nodes[i].name;
+
+			if (!left_rows_print(&data, node, mesh.nodes[0].name, engine))
+				continue;
+			if (table_engine_has(engine, ENGINE_SAME_ROWS))
+				advice = command_text(command,
+						      "deploy on %s with --copy-rows", node);
+			else
+				advice = "first deploy the version that wrote them";
+		}
+	if (!advice || o->force)
 		return 0;
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
-		"nothing was changed; to take the rows along, first deploy the version that wrote them; --force leaves them behind");
+		"nothing was changed; to take the rows along, %s; --force leaves them behind",
+		advice);
 }
 
 int holders_check_stable(struct command *command, const struct options *o,

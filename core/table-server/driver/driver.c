@@ -192,7 +192,7 @@ static int keys_open(struct driver *driver)
 
 int driver_run(struct driver *driver)
 {
-	int r = keys_open(driver) ?: serve(driver) ?: driver_provide(driver);
+	int r = keys_open(driver) ?: serve(driver) ?: driver_checks_serve(driver) ?: driver_provide(driver);
 
 	if (r)
 		return r;

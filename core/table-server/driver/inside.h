@@ -125,6 +125,11 @@ int driver_provision_check_references(struct driver_provision *p);
 /* After a rename: make the other tables refer to the new name. */
 int driver_provision_repoint(struct driver_provision *p);
 
+/* ---- checks.c ---- */
+
+/* Serve Checks, unless the engine has local rows: then it does that itself. */
+int driver_checks_serve(struct driver *driver);
+
 /* ---- times.c ---- */
 
 /* Whether the bound VIEW has a row, expired or not, whose time of expiry is in RANGE. */

@@ -1,23 +1,27 @@
 #!/usr/bin/env bats
-# A deploy does not leave local rows behind in silence.
+# A deploy does not lose rows, or leave them behind, in silence.
 
 load ../blob/suite
 load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/postgres"
 load "$CELL_TOP/tests/lib/servers"
 
 setup() { skip_if_sanitized; }
-teardown() { mesh_stop; }
+teardown() {
+	postgres_stop
+	mesh_stop
+}
 
-# notes_build ATTRIBUTE
+# notes_build ATTRIBUTE [MEMBERS]
 # shellcheck disable=SC2086,SC2154 # lists of words, of compile_setup
 notes_build() {
 	compile_setup
 	project_enter "$BATS_TEST_TMPDIR/notes" notes
-	printf '%s\n' '[uses]' {celldb,sqlite}' = app macro' '[serves]' 'remote = */*' >notes.cell
+	printf '%s\n' '[uses]' {celldb,sqlite,postgres}' = app macro' '[serves]' 'remote = */*' >notes.cell
 	cat >notes.c <<-C
 		#include <cell/cell.h>
 		[[cell::service("notes")]];
-		struct [[$1, cell::message]] note { [[${1%%:*}::key]] uint32_t id; };
+		struct [[$1, cell::message]] note { [[${1%%:*}::key]] uint32_t id; ${2:-} };
 		[[cell::handler]] static int add(struct cell_call *call, const struct note *in) { struct note row = *in; return note_insert(call, &row); }
 	C
 	cellc --start $flags -o notes notes.c $main $libs
@@ -71,4 +75,50 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	refused 'deploy without --node first' cell deploy . --node '' --instances 2
 	cell deploy . --instances 2 --wait 10ms
 	cell deploy . --node '' --instances 2
+}
+
+@test "a first deploy finds the rows in a PostgreSQL that only another node uses" {
+	servers_start 2
+	servers_at 2
+	postgres_start
+	notes_build postgres::table
+	cell run .
+	cell call notes add '{"id": 1}'
+	cell forget notes
+
+	servers_at 1
+	notes_build db::table
+	refused "the rows of notes/note stay in postgres on ${name[2]}" cell deploy .
+	refused "on ${name[2]} with --copy-rows" cell deploy . --copy-rows
+	servers_at 2
+	cell deploy . --copy-rows
+	run -7 cell call notes add '{"id": 1}'
+}
+
+# expiry_is_refused ATTRIBUTE: node 1 has a row in seconds, and node 2 only builds
+expiry_is_refused() {
+	local text="'until' of notes/note has times that look like seconds"
+	servers_start 1
+	mesh_up 2
+	notes_build "$1" 'int64_t until;'
+	cp -r . ../first
+	notes_build "$1" '[[db::expires]] int64_t until;'
+	servers_at 1
+	cell run ../first
+	cell call notes add "{\"id\": 1, \"until\": $((EPOCHSECONDS + 3600))}"
+	cell forget notes
+	run ! cell run .
+	[[ $output == *"$text"* ]]
+	cell forget notes
+	cell deploy ../first
+	refused "$text" cell deploy .
+	[ "$(cell db count note)" = 1 ]
+}
+
+@test "neither a start nor a deploy lets seconds expire in a raft table" {
+	expiry_is_refused 'db::table(replicate = "raft")'
+}
+
+@test "neither a start nor a deploy lets seconds expire in a sharded table" {
+	expiry_is_refused 'db::table(replicate = "sharded")'
 }
