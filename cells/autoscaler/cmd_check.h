@@ -124,6 +124,10 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
  */
 void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
 
+/* For a first deploy: print the warnings of the engines that adopt tables. */
+void check_adoptions(struct command *command, const struct version *version,
+		     const struct deploy_placement *placement);
+
 /* Whether VERSION has a raft, sharded or gossip table. */
 bool has_replicated_table(struct command *command, const struct version *version);
 
@@ -163,7 +167,7 @@ struct nucleus_node_list;
 int holders_find(struct command *command, const struct version *version, bool is_first,
 		 const struct nucleus_node_list *mesh, const char **ret_nodes);
 
-/* Refuse a first deploy that declares another node's local rows in a new engine or mode. */
+/* Refuse a first deploy that declares another node's rows in a new engine or mode. */
 int holders_check(struct command *command, const struct options *o,
 		  const struct version *version);
 

@@ -321,6 +321,54 @@ void check_tables(struct command *command, const struct planned *cell, const str
 	tables_deinit(&check.next);
 }
 
+bool tables_use(const struct tables *tables, const struct facts *engine)
+{
+	for (size_t i = 0; i < tables->n; i++)
+		if (table_engine_of_namespace(tables->at[i].declared.ns) == engine)
+			return true;
+	return false;
+}
+
+static void adoptions_check_at(struct check *check, const struct facts *engine,
+			       const struct deploy_placement *placement, const char *own)
+{
+	if (engine == table_engine_default() || !tables_use(&check->next, engine))
+		return;
+	/* With labels this node may have no use for the engine, and a call would start it. */
+	if (placement->node[0])
+		check_node(check, engine, placement->node, own);
+	else if (!placement->n_labels ||
+		 table_engine_runs(command_call(check->command), engine))
+		check_node(check, engine, own, own);
+	else
+		command_note(
+			check->command,
+			"warning: the rows in %s were not checked: it does not run on this node",
+			engine->name);
+}
+
+void check_adoptions(struct command *command, const struct version *version,
+		     const struct deploy_placement *placement)
+{
+	/* A table may need a cell that is deployed before it. So only the start may refuse.
+	 */
+	struct strbuf refusals = strbuf_new(cell_arena(command_call(command)));
+	struct check check = { .command = command,
+			       .cell = version->bundle.cell,
+			       .harms = &refusals };
+	struct program program;
+	struct cell_error why;
+
+	if (program_read(command, &version->bundle, &program) == 0 &&
+	    tables_parse(command, &program, &check.next, &why) == 0)
+		table_engine_each(engine)
+			adoptions_check_at(&check, engine, placement, program.node.node);
+	if (refusals.len)
+		command_note(command, "warning: %.*s", (int)strcspn(refusals.text, "\n"),
+			     refusals.text);
+	tables_deinit(&check.next);
+}
+
 void shards_prepare(struct command *command, const struct version *version)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);

@@ -55,10 +55,7 @@ static int data_read(struct data *data, const struct version *version)
 
 static bool data_uses(const struct data *data, const struct facts *engine)
 {
-	for (size_t i = 0; i < data->tables.n; i++)
-		if (table_engine_of_namespace(data->tables.at[i].declared.ns) == engine)
-			return true;
-	return data->own.engine == engine;
+	return tables_use(&data->tables, engine) || data->own.engine == engine;
 }
 
 /* An engine reports its rows as resources, each named STORE or STORE/TABLE. */

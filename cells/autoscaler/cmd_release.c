@@ -266,6 +266,8 @@ int release_prepare(struct command *command, const struct options *o,
 		err = release_add(command, o, status.deployment, version, &order);
 	if (!err && order.release)
 		err = check_engines(command, o, &status, version, &order);
+	if (!err && order.release && !wanted)
+		check_adoptions(command, version, order.placement);
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err && wanted)

@@ -31,6 +31,9 @@ void tables_deinit(struct tables *tables);
 struct macro_declared table_declare(struct command *command, const char *ns, const char *name,
 				    struct cell_bytes body);
 
+/* Whether one of TABLES is in ENGINE. */
+bool tables_use(const struct tables *tables, const struct facts *engine);
+
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 

@@ -164,4 +164,12 @@ club_build() {
 	cellc --start ${flags/-Werror/} -o shop shop.c $main $libs
 	run cell deploy . --plan
 	[[ $output == *"warning: 'at' of shop/visit"*milliseconds* ]]
+
+	# A first deploy, on a node that has not seen the build.
+	mesh_up 2
+	cell deploy . --plan
+	sqlite3 live.db "CREATE TABLE visit (id INTEGER PRIMARY KEY, at INTEGER); INSERT INTO visit VALUES (1, ${EPOCHSECONDS}000)"
+	cell sqlite adopt shop live.db
+	run -0 cell deploy .
+	[[ $output == *"warning: 'at' of shop/visit"*milliseconds* ]]
 }
