@@ -52,8 +52,7 @@ struct task_pool {
 	unsigned n_trimmed; /* of those that wait */
 	unsigned forbidden;
 
-	struct task_exceptions *exceptions; /* the thread's; NULL without C++ */
-	unsigned long long n_loads;
+	struct task_exceptions exceptions;
 };
 
 /* The pool that this thread gave a trace last. A switch of stacks then costs nothing more. */
@@ -151,7 +150,7 @@ int task_pool_new(struct task_pool **ret_pool, task_loop_fn *loop, void *userdat
 	pool->ready_end = &pool->ready;
 	pool->current = &pool->first;
 	pool->first.pool = pool;
-	pool->exceptions = task_exceptions_find(&pool->n_loads);
+	task_exceptions_init(&pool->exceptions);
 	task_stack_init_own(&pool->first.stack);
 	all_add(&pool->first);
 	*ret_pool = pool;
@@ -282,18 +281,19 @@ void task_pool_trim_idle(struct task_pool *pool)
 }
 
 /* The loop is outside any catch block where it parks, so only a wait needs this. */
-static void switch_keeping_exceptions(struct task_pool *pool, struct task *to)
+static __attribute__((noinline)) void switch_keeping_exceptions(struct task_pool *pool, struct task *to)
 {
-	struct task_exceptions own;
+	struct task_exception_record *const *records = pool->exceptions.records;
+	struct task_exception_record own[TASK_RUNTIMES_MAX];
+	const unsigned n = pool->exceptions.n;
 
-	if (!pool->exceptions) {
-		task_switch(pool, to);
-		return;
+	for (unsigned i = 0; i < n; i++) {
+		own[i] = *records[i];
+		*records[i] = (struct task_exception_record){ 0 };
 	}
-	own = *pool->exceptions;
-	*pool->exceptions = (struct task_exceptions){ 0 };
 	task_switch(pool, to);
-	*pool->exceptions = own;
+	for (unsigned i = 0; i < n; i++)
+		*records[i] = own[i];
 }
 
 int task_wait(struct task_pool *pool, struct task_wait *wait)
@@ -313,13 +313,16 @@ int task_wait(struct task_pool *pool, struct task_wait *wait)
 	if (!next)
 		return -ENOMEM;
 
-	if (is_counted && !pool->exceptions)
-		pool->exceptions = task_exceptions_find(&pool->n_loads);
+	if (is_counted)
+		task_exceptions_update(&pool->exceptions);
 	wait->task = self;
 	self->state = TASK_WAITING;
 	self->age = TASK_FRESH;
 	pool->n_waiting += is_counted;
-	switch_keeping_exceptions(pool, next);
+	if (pool->exceptions.n)
+		switch_keeping_exceptions(pool, next);
+	else
+		task_switch(pool, next);
 	pool->n_waiting -= is_counted;
 	pool->n_trimmed -= self->age == TASK_TRIMMED;
 	return 0;

@@ -60,5 +60,17 @@ frames_build() {
 	g++ -static-libstdc++ -o catching catching.o throwing.o $libs
 	[ "$(./catching)" = 4 ]
 	gcc -o catching catching.o $libs
-	[ "$(./catching ./libthrowing.so)" = 4 ]
+	[ "$(./catching ./libthrowing.so 2>&1)" = 4 ]
+	g++ -shared -static-libstdc++ -o libthrowing.so throwing.o
+	[ "$(./catching ./libthrowing.so 2>&1)" = 4 ]
+	g++ -static-libstdc++ -o catching catching.o throwing.o $libs
+	[ "$(./catching ./libthrowing.so 2>&1)" = 4 ]
+}
+
+@test "a library that hides its own C++ run-time library is named" {
+	gcc $flags -o catching "$sources/catching.c" $libs
+	g++ -std=c++17 -fPIC -shared -s -static-libstdc++ -Wl,--exclude-libs,ALL -o libthrowing.so \
+		"$sources/throwing.cc"
+	run ./catching ./libthrowing.so
+	[[ $output == *'event=own_cxx_runtime library="./libthrowing.so"'* ]]
 }
