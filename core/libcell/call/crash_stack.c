@@ -31,10 +31,23 @@ uintptr_t cell_crash_stack_pointer([[maybe_unused]] const ucontext_t *context)
 
 /* ---- addresses ---- */
 
+#define INNERMOST_CALLS 20
+
 struct unwinding {
 	struct crash_stack *stack;
 	bool is_in_handler; /* the frames of the signal handler are left out */
 };
+
+/* Beyond the innermost calls, each counts once. So a recursion leaves room for its caller. */
+static bool is_repeat(const struct crash_stack *stack, uintptr_t address)
+{
+	if (stack->n_addresses < INNERMOST_CALLS)
+		return false;
+	for (size_t i = 0; i < stack->n_addresses; i++)
+		if (stack->addresses[i] == address)
+			return true;
+	return false;
+}
 
 static _Unwind_Reason_Code on_address(struct _Unwind_Context *frame, void *userdata)
 {
@@ -48,7 +61,10 @@ static _Unwind_Reason_Code on_address(struct _Unwind_Context *frame, void *userd
 	if (unwinding->is_in_handler || !address)
 		return _URC_NO_REASON;
 	/* A return address may belong to the next line, or even to the next function. */
-	stack->addresses[stack->n_addresses++] = was_interrupted ? address : address - 1;
+	if (!was_interrupted)
+		address--;
+	if (!is_repeat(stack, address))
+		stack->addresses[stack->n_addresses++] = address;
 	return stack->n_addresses < CRASH_FRAMES_MAX ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
 

@@ -10,7 +10,7 @@
 #include <ucontext.h>
 
 /* Enough to get from a crash deep in a library to its caller. */
-#define CRASH_FRAMES_MAX 64
+#define CRASH_FRAMES_MAX 256
 
 struct crash_frame {
 	const char *function; /* NULL: not known */

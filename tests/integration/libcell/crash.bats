@@ -69,7 +69,7 @@ names() {
 @test "an overflowed stack is named" {
 	crash deep
 	[[ $output == *'"stack of handler overflowed (8 MiB)" method=cell.faulty.v1.Faulty/Deep function=descend '* ]]
-	[[ $output == *' repeated"'* ]]
+	[[ $output == *' repeated < deep (faulty.c:'* ]]
 	crash sink
 	[[ $output == *'"stack overflowed" method=cell.faulty.v1.Faulty/Sink function=descend '* ]]
 }
