@@ -295,7 +295,7 @@ static int input_check(struct driver *driver, const struct command_input *input)
 	if (r < 0)
 		return r;
 	diag_open(driver);
-	unexpanded_check(source.text, source.len, is_stdin ? "<stdin>" : input->path, is_final, driver->diag);
+	unexpanded_check(source.text, source.len, is_stdin ? "<stdin>" : input->path, is_final ? UNEXPANDED_PREPROCESSED : UNEXPANDED_CXX, driver->diag);
 	return 0;
 }
 

@@ -8,12 +8,15 @@
 
 #include "../util/diag.h"
 
-/*
- * Report each such attribute in the LEN bytes at TEXT, the content of PATH. With
- * IS_PREPROCESSED, other attributes get one warning.
- */
-void unexpanded_check(const char *text, size_t len, const char *path, bool is_preprocessed,
-		      struct diag *diag);
+enum unexpanded_kind {
+	UNEXPANDED_CXX,
+	UNEXPANDED_HEADER,       /* that C++ includes, and C may expand */
+	UNEXPANDED_PREPROCESSED, /* its other attributes get one warning */
+};
+
+/* Report each such attribute in the LEN bytes at TEXT, the content of PATH. */
+void unexpanded_check(const char *text, size_t len, const char *path,
+		      enum unexpanded_kind kind, struct diag *diag);
 
 /* The same for the C++ files below FOLDER, which a Makefile may give to another compiler. */
 void unexpanded_check_folder(const char *folder, struct diag *diag);

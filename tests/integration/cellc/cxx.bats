@@ -55,6 +55,16 @@ refuses() {
 	[ ! -e notes ]
 }
 
+@test "a guard on a prototype in a header that only C++ includes is found" {
+	mkdir src
+	echo '[[auth::protected]] int show(struct cell_call *);' >show.h
+	printf '#pragma once\n#include "all.h"\n# include <show.h>\n' >src/all.h
+	cellc --check-cxx .
+	echo '#include "all.h"' >src/show.cpp
+	refuses show.h:1:3 auth::protected cellc --check-cxx .
+	refuses show.h:1:3 auth::protected cellc -I. -c src/show.cpp
+}
+
 @test "C++ with a shared header and another tool's attributes gives the compiler's object" {
 	cat >notes.h <<-'C'
 		[[auth::role("editor", may = ["notes:write"])]];
@@ -74,4 +84,5 @@ refuses() {
 	[ -z "$(cellc -w -MD -c a.cc 2>&1)" ]
 	cmp a.o theirs/a.o
 	cmp a.d theirs/a.d
+	cellc --check-cxx .
 }
