@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/deferred.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -78,12 +79,16 @@ void provision_say(const struct expansion *e, const struct macro_diagnostic *d,
 						    : NULL;
 	const char *ns = *d->ns ? d->ns : site ? site->ns : NULL, *name = NULL;
 	const struct expansion_spot *spot = NULL;
+	enum severity severity = (enum severity)d->severity;
 
+	/* An engine warns of its tables' state. The source must still build with -Werror. */
+	if (severity == SEVERITY_WARNING && ns && table_engine_of_namespace(ns))
+		severity = SEVERITY_CAUTION;
 	if (site && strcmp(site->ns, ns) == 0) {
 		spot = find_spot(site, d, e->origin->arena);
 		name = spot && *spot->macro ? spot->macro : site->name;
 	}
-	diag_say(diag, (enum severity)d->severity,
+	diag_say(diag, severity,
 		 spot   ? &spot->at
 		 : site ? &site->at
 			: NULL,

@@ -69,7 +69,7 @@ start() {
 	billing_fill
 	billing_build 1 's/\* 19/* 16/'
 	start
-	flags="$flags -Wno-error"
+	flags="$flags -Werror"
 	run -0 billing_build 1
 	[[ $output == *"table invoice has later rules"* ]]
 	billing_build 1 's/]] invoice/, db::dropped("again")&/'
