@@ -115,6 +115,8 @@ GENERATED_HEADERS += $(O)/gen/marks.set.h
 $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
 # These parse arguments and wait for answers. Their size counts more than their speed.
 COLD_SOURCES := $(wildcard core/cell/*.c core/cell/cli/*.c core/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
+# These run once for a start, a release or a check of health.
+COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/nucleus/agent/rules*.c)
 $(call objects,$(filter-out core/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)

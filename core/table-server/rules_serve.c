@@ -73,7 +73,7 @@ static int present_read(struct cell_call *call, const struct rules_engine *engin
 }
 
 static int known_read(struct cell_call *call, const struct rules_engine *engine,
-		      const char *program, const struct macro_declared *all, size_t n,
+		      const char *program, const struct cell_bytes *all, size_t n,
 		      struct known *known)
 {
 	known->at = cell_arena_calloc(cell_arena(call), n + 1, sizeof *known->at);
@@ -82,8 +82,7 @@ static int known_read(struct cell_call *call, const struct rules_engine *engine,
 	for (size_t i = 0; i < n; i++) {
 		cell_cleanup(schema_freep) struct schema *wanted = NULL;
 		struct schema *now = NULL;
-		int r = schema_new(&wanted, all[i].body, all[i].n_body,
-				   cell_error_slot(call));
+		int r = schema_new(&wanted, all[i].at, all[i].len, cell_error_slot(call));
 
 		if (r == 0 && may_declare(program, wanted->told))
 			r = present_read(call, engine, wanted->told, &now);

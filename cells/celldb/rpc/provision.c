@@ -110,8 +110,10 @@ static void changed_back_warn(const struct provisioning *p, const struct provisi
 					     .self = p->celldb };
 	const struct macro_attribute at = { .id = item->declared->attribute,
 					    .ns = item->declared->ns };
+	const struct cell_bytes body = { .at = item->declared->body,
+					 .len = item->declared->n_body };
 	const struct ops_rules_request one = { .program = item->declaration->store,
-					       .tables = item->declared,
+					       .tables = &body,
 					       .n_tables = 1 };
 	struct macro_provision_request needed;
 

@@ -15,14 +15,13 @@
 #define MIGRATE_MS 600000
 
 static int tables_collect(struct cell_call *call, const struct ops_declarations *version,
-			  const char *engine, const struct macro_declared **tables, size_t *n)
+			  const char *engine, const struct cell_bytes **tables, size_t *n)
 {
 	int err = 0;
 
 	for (size_t i = 0; !err && version && i < version->n_items; i++) {
 		const struct ops_declaration *item = &version->items[i];
-		const struct macro_declared table = { .body = item->body,
-						      .n_body = item->n_body };
+		const struct cell_bytes table = { .at = item->body, .len = item->n_body };
 
 		if (strcmp(item->cell, engine) == 0)
 			err = cell_append(call, *n, *tables, table);
