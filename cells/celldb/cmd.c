@@ -218,6 +218,11 @@ static const struct opts_argument rename_arguments[] = {
 	{ "NEW", .help = "its present name" },
 	{ 0 },
 };
+static const struct opts_argument rules_arguments[] = {
+	TABLE_ARGUMENT,
+	{ "PROGRAM", .help = "one that runs on this node" },
+	{ 0 },
+};
 static const struct opts_argument copy_arguments[] = {
 	{ "TABLE", .help = "NAME or STORE/NAME; name all that refer to each other",
 	  .words = OPTS_OWN, .repeats = true },
@@ -293,6 +298,9 @@ static const struct verb verbs[] = {
 	{ { "rename", "give a renamed program its tables and buckets",
 	    .arguments = rename_arguments },
 	  db_rename },
+	{ { "apply-rules", "give a table the rules of a running program",
+	    .arguments = rules_arguments },
+	  db_apply_rules },
 	{ { "copy", "copy rows from one engine to another", .options = copy_options,
 	    .arguments = copy_arguments },
 	  db_copy },

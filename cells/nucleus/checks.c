@@ -2,6 +2,7 @@
 
 #include "agent/retain.h"
 #include "agent/rpc.h"
+#include "agent/rules_running.h"
 #include "core.cell.h"
 #include "mesh.cell.h"
 
@@ -98,10 +99,16 @@ static int troubles_add(struct cell_call *call, struct nucleus *nucleus,
 			struct ops_host_survey *out)
 {
 	struct deploy_copies copies;
+	struct ops_comparison rules = { 0 };
 	int err = agent_list(call, nucleus, &copies);
 
 	for (size_t i = 0; !err && i < copies.n_troubles; i++)
 		err = fault_add(call, copies.troubles[i].cell, copies.troubles[i].text, out);
+	if (!err)
+		err = rules_compare(call, nucleus, &(struct ops_compare_request){ 0 }, &rules);
+	for (size_t i = 0; !err && i < rules.n_uses; i++)
+		if (*rules.uses[i].fault)
+			err = fault_add(call, rules.uses[i].program, rules.uses[i].fault, out);
 	return err;
 }
 
@@ -324,7 +331,11 @@ int nucleus_checks_serve(struct cell_call *call, struct nucleus *nucleus)
 	static const struct ops_checks_handlers handlers = { .report = report };
 	static const struct ops_host_handlers host = { .survey = survey,
 						       .note_backup = note_backup };
+	static const struct ops_running_rules_handlers rules = { .compare = rules_compare };
+	const int err = cell_serve(call, &ops_running_rules_service, &rules, nucleus);
 
+	if (err)
+		return err;
 	return cell_serve(call, &ops_checks_service, &handlers, nucleus)
 		       ?: cell_serve(call, &ops_host_service, &host, nucleus);
 }

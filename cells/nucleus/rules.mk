@@ -4,4 +4,4 @@ nucleus_IMPURE := local peers distances cluster server singleton foreign majorit
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
 nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 960
-nucleus_IMPURE += checks agent/rpc agent/declare agent/retain
+nucleus_IMPURE += checks agent/rpc agent/declare agent/retain agent/rules_running

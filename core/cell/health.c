@@ -6,14 +6,18 @@
 #include "node/redundancy.h"
 
 #include "ops.cell.h"
+#include "ops_running.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/command.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
+#include <cell/internal/table/engine.h>
 #include <errno.h>
 #include <string.h>
+
+#define RULES_ASK_MS 2000
 
 struct options {
 	uint64_t timeout_ns;
@@ -247,6 +251,46 @@ static int faults_add(struct cell_call *call, const struct place *place,
 	return 0;
 }
 
+/* A cell that does not answer has a line of its own. */
+static int rules_ask(struct cell_call *call, const char *cell, const struct place *place,
+		     const struct core_instance_info **instances, size_t *n)
+{
+	struct ops_comparison found;
+	int err = 0;
+
+	if (!cell || !node_runs(call, cell) ||
+	    ops_running_rules_compare(cell_within_ms(cell_to(call, cell, 0), RULES_ASK_MS),
+				      &(struct ops_compare_request){ 0 }, &found) < 0)
+		return 0;
+	for (size_t i = 0; !err && i < found.n_uses; i++) {
+		const struct ops_table_use *use = &found.uses[i];
+
+		if (*use->fault && (!*place->cell || strcmp(place->cell, use->program) == 0))
+			err = cell_append(call, *n, *instances,
+					  absent(use->program, use->fault));
+	}
+	return err;
+}
+
+/* So does a program whose table has other rules. A nucleus speaks for its engines. */
+static int rules_add(struct cell_call *call, const struct place *place,
+		     const struct core_instance_info **instances, size_t *n)
+{
+	const char *nucleus = "nucleus";
+
+	if (place->node)
+		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
+	if (place->node || node_runs(call, nucleus))
+		return rules_ask(call, nucleus, place, instances, n);
+	table_engine_each(engine) {
+		const int err = rules_ask(call, engine->name, place, instances, n);
+
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
 static int health(struct command *command, const struct options *o, const char *only,
 		  bool *ret_is_healthy)
 {
@@ -261,6 +305,8 @@ static int health(struct command *command, const struct options *o, const char *
 
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
+	if (!err)
+		err = rules_add(call, &place, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)

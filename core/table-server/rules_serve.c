@@ -1,5 +1,5 @@
 /* Finds the tables that lack the rules of a release, and has their engine migrate them. */
-#include <cell/internal/table/rules.h>
+#include "rules_inside.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -13,13 +13,7 @@
 #include <ops_rules.cell.h>
 #include <string.h>
 
-/* The declarations of one version that their tables have had. It owns the schemas. */
-struct known {
-	struct rules_pair *at;
-	size_t n;
-};
-
-static void known_deinit(struct known *known)
+void rules_known_deinit(struct known *known)
 {
 	for (size_t i = 0; i < known->n; i++) {
 		schema_free((struct schema *)known->at[i].wanted);
@@ -72,9 +66,9 @@ static int present_read(struct cell_call *call, const struct rules_engine *engin
 	return 0;
 }
 
-static int known_read(struct cell_call *call, const struct rules_engine *engine,
-		      const char *program, const struct cell_bytes *all, size_t n,
-		      struct known *known)
+int rules_known_read(struct cell_call *call, const struct rules_engine *engine,
+		     const char *program, const struct cell_bytes *all, size_t n,
+		     struct known *known)
 {
 	known->at = cell_arena_calloc(cell_arena(call), n + 1, sizeof *known->at);
 	if (!known->at)
@@ -123,8 +117,8 @@ static bool is_due(struct rules_pair pair, const struct schema *next,
 	       migration_harms(replaced, next, NULL) == 0;
 }
 
-static int declared_add(struct cell_call *call, const struct rules_engine *engine,
-			const struct derived *next, struct macro_provision_request *request)
+int rules_declared_add(struct cell_call *call, const struct rules_engine *engine,
+		       const struct derived *next, struct macro_provision_request *request)
 {
 	const struct schema *schema = next->schema;
 	const struct macro_declared declared = {
@@ -144,12 +138,13 @@ static int declared_add(struct cell_call *call, const struct rules_engine *engin
 int rules_plan(struct cell_call *call, const struct rules_engine *engine,
 	       const struct ops_rules_request *in, struct macro_provision_request *ret)
 {
-	cell_cleanup(known_deinit) struct known wanted = { 0 }, replaced = { 0 };
-	int r = known_read(call, engine, in->program, in->tables, in->n_tables, &wanted);
+	cell_cleanup(rules_known_deinit) struct known wanted = { 0 }, replaced = { 0 };
+	int r = rules_known_read(call, engine, in->program, in->tables, in->n_tables,
+				 &wanted);
 
 	if (r == 0)
-		r = known_read(call, engine, in->program, in->replaced, in->n_replaced,
-			       &replaced);
+		r = rules_known_read(call, engine, in->program, in->replaced, in->n_replaced,
+				     &replaced);
 	*ret = (struct macro_provision_request){ .program = in->program };
 	for (size_t i = 0; r == 0 && i < wanted.n; i++) {
 		const struct rules_pair pair = wanted.at[i];
@@ -164,7 +159,7 @@ int rules_plan(struct cell_call *call, const struct rules_engine *engine,
 				  cell_error_slot(call));
 		if (next.schema &&
 		    is_due(pair, next.schema, other, in->is_mixed, cell_arena(call)))
-			r = declared_add(call, engine, &next, ret);
+			r = rules_declared_add(call, engine, &next, ret);
 		schema_free(next.schema);
 	}
 	return r;
@@ -191,8 +186,8 @@ static int caller_check(struct cell_call *call)
 	return 0;
 }
 
-static int migrate(struct cell_call *call, const struct rules_engine *engine,
-		   const struct macro_provision_request *request)
+int rules_migrate(struct cell_call *call, const struct rules_engine *engine,
+		  const struct macro_provision_request *request)
 {
 	struct macro_provisioned done;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
@@ -220,7 +215,7 @@ static int restore(struct cell_call *call, void *engine, const struct ops_rules_
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
 	if (r < 0 || in->only_compare || !request.n_declared)
 		return r;
-	return migrate(call, engine, &request);
+	return rules_migrate(call, engine, &request);
 }
 
 int rules_serve(struct cell_call *call, const struct rules_engine *engine)
@@ -230,5 +225,6 @@ int rules_serve(struct cell_call *call, const struct rules_engine *engine)
 
 	if (!copy)
 		return no_memory(cell_error_slot(call), "a service");
-	return cell_serve(call, &ops_table_rules_service, &handlers, copy);
+	return cell_serve(call, &ops_table_rules_service, &handlers, copy)
+		       ?: rules_running_serve(call, copy);
 }

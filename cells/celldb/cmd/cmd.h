@@ -257,8 +257,9 @@ int db_sql(struct command *command, const struct options *options);
 /* Check all rows of stdin, and then write them. */
 int db_import(const struct db_table *table, const struct options *options);
 
-/* ---- copy.c, rename.c, replicate.c ---- */
+/* ---- copy.c, rename.c, replicate.c, rules.c ---- */
 
+int db_apply_rules(struct command *command, const struct options *options);
 int db_copy(struct command *command, const struct options *options);
 int db_rename(struct command *command, const struct options *options);
 int db_replicate(struct command *command, const struct options *options);

@@ -125,7 +125,7 @@ static void changed_back_warn(const struct provisioning *p, const struct provisi
 		item->declaration->name);
 	cell_macro_note(
 		p->work,
-		"`cell deploy` does; or make this a new declaration: add db::dropped with a name that it has never had");
+		"`cell deploy` does; or start the program, and follow the advice of `cell health`");
 }
 
 /* Nothing changes unless all modes agree. If a later one fails then, the next try goes on. */
@@ -202,6 +202,8 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 	p.is_compiling = strcmp(request_peer(p.call).cell, ALTER_COORDINATOR) == 0;
 	p.only_check = only_check;
 	r = provision_all(&p, only_check);
+	if (r == 0 && !only_check)
+		rules_note_start(work);
 	reported = states_tell(&p);
 	return r < 0 ? r : reported;
 }

@@ -209,6 +209,8 @@ static int on_provision(struct cell_macro_work *work, const struct macro_declare
 
 	if (r || only_check || driver_provision_is_compiling(&p))
 		return r;
+	if (declared == cell_provision_together(work, &(size_t){ 0 })[0])
+		rules_note_start(work);
 	return driver_expiry_start(p.call, cell_macro_self(work), declared);
 }
 

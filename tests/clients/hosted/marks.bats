@@ -118,7 +118,7 @@ keeps_every_type() {
 	END
 }
 
-@test "the example of cell-hosted(7) runs" {
+example_write() {
 	depot_write python
 	cd "$dir/depot"
 	for file in notes.proto main.py; do
@@ -126,6 +126,25 @@ keeps_every_type() {
 	done
 	cell generate -q app/notes.proto -l python -o app/notes.py
 	sed -i 's/depot_server/main/' depot.cell
+}
+
+@test "a check that is changed back fails health, until it is applied" {
+	example_write
+	for least in 0 1 0; do
+		sed -i "s/> [01]/> $least/" app/notes.proto
+		cell generate -q app/notes.proto -l python -o app/notes.py
+		cell -q retire depot || true
+		until_so 30 prints '' node_pids depot
+		cell -q run .
+	done
+	run -8 cell health depot
+	grep -o 'cell db apply-rules.*' <<<"$output" | sh -e
+	cell health depot
+	cell db put note id=99 text=x
+}
+
+@test "the example of cell-hosted(7) runs" {
+	example_write
 	cell -q run .
 	until_so 30 prints 1 cell db count note
 	[ "$(cell db get note 1 --json | jq -r .text)" = '0 came before' ]

@@ -42,3 +42,12 @@ first_rules_check() {
 	invoice_put 2 net=200 until=2001-01-01T00:00:00Z
 	[ "$(tax 2)" = 38 ]
 }
+
+has_other_rules() { [[ $(cell health "$@" 2>&1) == *"cell db apply-rules"* ]]; }
+
+advice_follow() {
+	until_so 60 has_other_rules
+	run -8 cell health billing
+	grep -o 'cell db apply-rules.*' <<<"$output" | sh -e
+	cell health billing
+}

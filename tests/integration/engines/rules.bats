@@ -55,8 +55,20 @@ are_ready() { [ "$(cell ps billing | grep -cw ready)" = 2 ]; }
 	until_so 60 has_other "$both"
 	until_so 60 are_ready
 	[ "$(tax)" = 16 ]
+	run ! has_other_rules
 	cell -q rollout undo billing
 	first_rules_check
+}
+
+@test "a rollback by the gate brings the rules back" {
+	old=$(node_pids billing)
+	cell -q deploy . --detach --strategy canary --wait 1h
+	until_so 60 are_ready
+	[ "$(tax)" = 16 ]
+	kill -9 "$(has_other "$old")"
+	first_rules_check
+	cell rollout status billing | grep 'rolled.back'
+	until_so 60 cell -q health
 }
 
 health_names_rule() { [[ $(cell health 2>&1) == *"invoice lacks the rules"*"net > 0"* ]]; }

@@ -5,6 +5,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/rules.h>
+#include <running.cell.h>
 
 #include "test.h"
 
@@ -80,6 +81,27 @@ TEST(derives_the_declaration_that_releases_have_stored)
 	ck_assert_int_eq(path_read(path, 4096, &test_arena, &bytes, &len, NULL), 0);
 	ck_assert_int_eq(schema_new(&stored, (uint8_t *)bytes, len, &test_err), 0);
 	ck_assert_uint_eq(derived->version, stored->version);
+}
+
+TEST(reads_the_starts_that_releases_have_recorded)
+{
+	const char *path = cell_arena_printf(&test_arena, "%s/tests/formats/db-running-1",
+					     getenv("CELL_TOP"));
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct running_tables all;
+	char *bytes;
+	size_t len;
+
+	ck_assert_int_eq(path_read(path, 4096, &test_arena, &bytes, &len, NULL), 0);
+	ck_assert_int_eq(running_tables_type.decode(&all, (uint8_t *)bytes, len, 0,
+						    &test_arena, NULL),
+			 0);
+	ck_assert_uint_eq(all.n_tables, 1);
+	ck_assert_str_eq(all.tables->program, "billing");
+	ck_assert_uint_eq(all.tables->instance, 7);
+	ck_assert_uint_eq(all.tables->at_ms, 42);
+	ck_assert_int_eq(schema_new(&schema, all.tables->body, all.tables->n_body, &test_err),
+			 0);
 }
 
 TEST(an_expression_follows_a_renamed_column)

@@ -68,11 +68,15 @@ start() {
 	start
 	billing_fill
 	billing_build 1 's/\* 19/* 16/'
-	start
+	cp -r . ../later
+	mesh_on 2 cell -q run ../later
 	flags="$flags -Werror"
 	run -0 billing_build 1
 	[[ $output == *"table invoice has later rules"* ]]
-	billing_build 1 's/]] invoice/, db::dropped("again")&/'
-	start
+	cell -q run .
+	run ! has_other_rules
+	mesh_on 2 cell -q retire billing
+	until_so 60 has_other_rules --mesh
+	advice_follow
 	[ "$(tax)" = 19 ]
 }

@@ -12,6 +12,7 @@
 
 struct cell_call;
 struct cell_macro_provider;
+struct cell_macro_work;
 struct macro_provision_request;
 struct ops_rules_request;
 struct table_provider;
@@ -56,7 +57,10 @@ struct rules_engine {
 int rules_plan(struct cell_call *call, const struct rules_engine *engine,
 	       const struct ops_rules_request *in, struct macro_provision_request *ret);
 
-/* Serve proto/ops_rules.proto. ENGINE is copied. */
+/* Call it after WORK has provisioned. If an instance has asked, its tables are recorded. */
+void rules_note_start(struct cell_macro_work *work);
+
+/* Serve proto/ops_rules.proto and ops_running.proto. ENGINE is copied. */
 int rules_serve(struct cell_call *call, const struct rules_engine *engine);
 
 /* Whether that service provisions in CALL. It has checked the program's rights then. */

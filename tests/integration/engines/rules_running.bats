@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# A program that is not deployed starts with an earlier declaration.
+# shellcheck disable=SC2154 # variables of the helpers
+# bats file_tags=engines
+
+load "$CELL_TOP/tests/lib/engine"
+load billing
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+	project_enter "$BATS_TEST_TMPDIR/billing" billing
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# first_start SED-SCRIPT: the first version starts, after the build of a later one
+first_start() {
+	billing_build 1
+	cp -r . ../first
+	billing_build 2 "$1"
+	cell -q run ../first
+}
+
+@test "health fails for other rules, also after a crash of the engine, and its advice works" {
+	first_start "$later"
+	billing_fill
+	[ "$(tax)" = 16 ]
+	engine_crash_cell
+	invoice_put 3 net=0
+	run ! cell db apply-rules "$database:billing/invoice" billing
+	[[ $output == *"net > 0"* ]]
+	cell -q db delete "$database:billing/invoice" 3
+	run -3 cell db apply-rules "$database:billing/invoice" nobody
+	advice_follow
+	[ "$(tax)" = 19 ]
+	run ! cell call billing leave
+}
+
+@test "a shared table counts too, and only while its program runs" {
+	to_engine='/] invoice/s/db::table/&(shared = "books.invoice")/; s/\[\[db::ref[^]]*]]//; '$to_engine
+	first_start "$later"
+	until_so 60 has_other_rules
+	cell -q retire billing
+	until_so 60 cell -q health
+	cell -q run ../first
+	advice_follow
+}
+
+@test "an added column is no other rule" {
+	first_start 's|/\* more \*/|[[db::default(1), db::index]] int64_t more;|'
+	cell health
+}
