@@ -116,7 +116,12 @@ $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS): private CELL_CFLAGS += -f
 # These parse arguments and wait for answers. Their size counts more than their speed.
 COLD_SOURCES := $(wildcard core/cell/*.c core/cell/cli/*.c core/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 # These run once for a start, a release or a check of health.
-COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/nucleus/agent/rules*.c)
+COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/nucleus/checks.c \
+	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase retain rules*))
+# These expand the macros of tables, and check and plan migrations.
+COLD_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
+	$(patsubst %,core/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
+	read read_* rename* schema_check signature* driver/provi*))
 $(call objects,$(filter-out core/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
