@@ -191,12 +191,30 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 	return 0;
 }
 
+bool record_is_capturing(const struct payment_record *record)
+{
+	return record->state == PAYMENT_STATE_AUTHORIZED && record->to_capture;
+}
+
 void record_repeat(struct payment_record *record, const char *step)
 {
+	if (record_is_capturing(record))
+		return;
 	if (state_is_open(record->state))
 		record->step = step;
 	else if (strcmp(record->step, step) != 0)
 		record->step = ""; /* a second caller relies on the outcome */
+}
+
+void record_claim_capture(struct payment_record *record, const char *step)
+{
+	/* No run may give up what a handler or a transaction has ordered. */
+	if (record->to_capture && !*record->step)
+		return;
+	if (record->state == PAYMENT_STATE_AUTHORIZED)
+		record->step = step;
+	else
+		record_repeat(record, step);
 }
 
 bool record_may_withdraw(const struct payment_record *record, const char *step,
@@ -205,8 +223,15 @@ bool record_may_withdraw(const struct payment_record *record, const char *step,
 	if (!*step || strcmp(record->step, step) != 0)
 		return false;
 	if (state_is_paid(record->state))
-		return is_in_doubt || record->is_unclaimed;
+		return is_in_doubt || record->is_unclaimed || record_is_capturing(record);
 	return state_is_open(record->state);
+}
+
+int record_withdraw(struct payment_record *record, struct cell_arena *arena,
+		    struct cell_error *err)
+{
+	record->to_capture = record->captured;
+	return record_order_refund(record, 0, "", arena, err);
 }
 
 void record_set_refunded(struct payment_record *record, int64_t sum)
@@ -334,7 +359,7 @@ int record_abandon(struct payment_record *record, struct cell_error *err)
 
 bool record_has_work(const struct payment_record *record)
 {
-	if (record->state == PAYMENT_STATE_AUTHORIZED && record->to_capture)
+	if (record_is_capturing(record))
 		return true;
 	return record->state == PAYMENT_STATE_UNKNOWN || record->is_stale || *record->error ||
 	       has_waiting_refund(record);

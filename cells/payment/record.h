@@ -67,9 +67,16 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 
 /* STEP repeats the charge; "" is a caller outside of a run. */
 void record_repeat(struct payment_record *record, const char *step);
+/* STEP asks for the capture. Call it before record_order_capture(). */
+void record_claim_capture(struct payment_record *record, const char *step);
+/* Whether a capture is ordered, and not known to be made. */
+bool record_is_capturing(const struct payment_record *record);
 /* Whether the charge must be cancelled or refunded, now that its run has given STEP up. */
 bool record_may_withdraw(const struct payment_record *record, const char *step,
 			 bool is_in_doubt);
+/* Drop a pending capture, and order that the payment is cancelled or refunded. */
+int record_withdraw(struct payment_record *record, struct cell_arena *arena,
+		    struct cell_error *err);
 
 /* The refund with KEY, or NULL. */
 struct payment_refund_order *record_refund(struct payment_record *record, const char *key);

@@ -67,6 +67,16 @@ static int provider_check(struct cell_call *call, struct payments *all,
 		id);
 }
 
+/* Who may give the request up: a step's key, a run's handle, or "". */
+static const char *step_of(struct cell_call *call)
+{
+	const char *step = cell_call_value(call, CELL_JOBS_VALUE_STEP);
+
+	if (step)
+		return step;
+	return cell_call_value(call, CELL_JOBS_VALUE_RUN) ?: "";
+}
+
 /* ---- charges ---- */
 
 static int repeat_check(struct cell_call *call, struct payment_record *record,
@@ -132,7 +142,7 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 	if (err)
 		return err;
 	fresh.program = peer->cell;
-	fresh.step = cell_call_value(call, CELL_JOBS_VALUE_STEP) ?: cell_call_value(call, CELL_JOBS_VALUE_RUN) ?: "";
+	fresh.step = step_of(call);
 	change.id = fresh.id;
 	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
 }
@@ -221,6 +231,7 @@ static int capture_order(struct cell_call *call, struct payment_record *record,
 {
 	const struct payment_call *in = userdata;
 
+	record_claim_capture(record, in->when == PAYMENT_WHEN_NOW ? step_of(call) : "");
 	return record_order_capture(record, in->amount, cell_error_slot(call));
 }
 
@@ -276,7 +287,7 @@ static int withdrawal_order(struct cell_call *call, struct payment_record *recor
 	if (!record_may_withdraw(record, step,
 				 cell_call_value(call, CELL_JOBS_VALUE_IN_DOUBT)))
 		return 0;
-	return record_order_refund(record, 0, "", cell_arena(call), cell_error_slot(call));
+	return record_withdraw(record, cell_arena(call), cell_error_slot(call));
 }
 
 static int withdraw(struct cell_call *call, void *all, const struct payment_call *in,

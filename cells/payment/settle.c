@@ -12,7 +12,9 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
+#include <core.cell.h>
 #include <jobs_cancel.cell.h>
+#include <stdio.h>
 
 /* Attempts while a program waits. */
 #define ATTEMPTS 3
@@ -20,6 +22,9 @@
 /* Of one attempt: confirm, capture, cancel. */
 #define VERBS_MAX 3
 #define JOBS_MS   3000
+/* The requests under a lease end before it does, even if the clocks differ a little. */
+#define LEASE_US      (30 * CELL_TIME_SECOND)
+#define LEASE_WORK_MS 25000
 
 struct work {
 	struct list node; /* in `busy` */
@@ -111,6 +116,46 @@ static int save(struct cell_call *call, struct work *work)
 	return 0;
 }
 
+/* ---- the lease ---- */
+
+static int node_learn(struct payments *all, struct cell_call *call)
+{
+	struct core_node_status own;
+	int err;
+
+	if (*all->node)
+		return 0;
+	err = core_status(call, &own);
+	if (!err)
+		(void)snprintf(all->node, sizeof all->node, "%s", own.node);
+	return err;
+}
+
+static bool is_leased_elsewhere(const struct work *work)
+{
+	const struct payment_record *record = &work->record;
+
+	return record->lease_end_us > cell_time_now() &&
+	       strcmp(record->lease_node, work->all->node) != 0;
+}
+
+/* Only a refund can happen twice. So a caller's charge or capture saves this commit. */
+static bool needs_lease(struct work *work)
+{
+	return !work->only_reads &&
+	       (!work->change->tells_program || record_next_refund(&work->record));
+}
+
+static int lease_take(struct stripe *stripe, struct work *work)
+{
+	struct cell_call *call = stripe->call;
+
+	work->record.lease_node = work->all->node;
+	work->record.lease_end_us = cell_time_now() + LEASE_US;
+	stripe->call = cell_within_ms(call, LEASE_WORK_MS);
+	return save(call, work);
+}
+
 /* ---- Stripe ---- */
 
 /* The call's error as UTF-8, which a cut may have broken. */
@@ -195,13 +240,17 @@ static int refunds_follow(struct stripe *stripe, struct payment_record *record)
 	return err;
 }
 
-static int intent_follow(struct stripe *stripe, struct payment_record *record)
+static int intent_follow(struct stripe *stripe, struct work *work)
 {
+	struct payment_record *record = &work->record;
 	const enum payment_state before = record->state;
 	struct intent intent;
 	enum verb verb;
 	int n_sent = 0, err = stripe_get(stripe, record, &intent);
 
+	/* The read comes first, so a node that cannot reach Stripe keeps no other from it. */
+	if (!err && needs_lease(work))
+		err = lease_take(stripe, work);
 	if (err)
 		return err;
 	while ((verb = record_decide(record, &intent, cell_time_now())) != VERB_NONE) {
@@ -245,7 +294,7 @@ static int provider_ask(struct cell_call *call, struct work *work)
 	if (err)
 		return err;
 	if (*record->provider_id)
-		return intent_follow(&stripe, record);
+		return intent_follow(&stripe, work);
 	record_observe(record, &(struct intent){ .status = INTENT_FAILED, .is_live = true });
 	return 0;
 }
@@ -264,33 +313,50 @@ static struct cell_call *within_half(struct cell_call *call)
 	return left_ns == UINT64_MAX ? call : cell_within_ms(call, left_ns / 2000000);
 }
 
-/* If jobs does not answer, the charge goes on, and health reports it as unclaimed. */
+/* If jobs does not answer, the payment goes on, and health reports it as unclaimed. */
 static bool is_given_up(struct cell_call *call, struct work *work)
 {
 	struct payment_record *record = &work->record;
 	const struct jobs_run_handle run = { .text = record->step };
 	struct jobs_cancellation reply;
 
-	if (work->change->tells_program || !*record->step || !state_is_open(record->state) ||
-	    record_next_refund(record))
+	if (!*record->step || record_next_refund(record))
+		return false;
+	if (!record_is_capturing(record) &&
+	    (work->change->tells_program || !state_is_open(record->state)))
 		return false;
 	return jobs_cancellations_check(cell_within_ms(call, JOBS_MS), &run, &reply) == 0 &&
 	       reply.is_cancelled;
 }
 
+/* As load(), but a program's call waits for another node's lease while it has time. */
+static int load_in_turn(struct cell_call *call, struct work *work)
+{
+	struct cell_call *waiting = within_half(call);
+
+	for (;;) {
+		const int err = load(call, work);
+
+		if (err || !work->change->tells_program || !is_leased_elsewhere(work))
+			return err;
+		if (cell_sleep_ms(waiting, PAUSE_MS) < 0)
+			return 0;
+	}
+}
+
 static int attempt(struct cell_call *call, struct work *work, bool is_last)
 {
 	struct payment_record *record = &work->record;
-	bool was_unknown, is_unwanted;
-	int err = load(call, work);
+	bool was_unknown, was_run_capturing, is_unwanted;
+	int err = node_learn(work->all, call) ?: load_in_turn(call, work);
 
-	if (err || !needs_stripe(record))
+	if (err || !needs_stripe(record) || is_leased_elsewhere(work))
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
+	was_run_capturing = *record->step && record_is_capturing(record);
 	is_unwanted = is_given_up(within_half(call), work);
 	if (is_unwanted && !work->only_reads) {
-		err = record_order_refund(record, 0, "", cell_arena(call),
-					  cell_error_slot(call))
+		err = record_withdraw(record, cell_arena(call), cell_error_slot(call))
 			      ?: save(call, work);
 		if (err)
 			return err;
@@ -298,6 +364,10 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	err = provider_ask(within_half(call), work);
 	if (work->is_overtaken || (err && work->only_reads))
 		return err;
+	if (!work->only_reads) {
+		record->lease_node = "";
+		record->lease_end_us = 0;
+	}
 	if (err) {
 		record->error = error_copy(call);
 		record->attempts += is_last;
@@ -308,7 +378,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	}
 	if (!state_is_paid(record->state))
 		record->is_unclaimed = false;
-	else if (was_unknown || is_unwanted)
+	else if (was_unknown || is_unwanted || (was_run_capturing && record->captured))
 		record->is_unclaimed = !work->change->tells_program;
 	return err || is_changed(call, work) ? save(call, work) : 0;
 }
@@ -344,7 +414,7 @@ static bool is_busy(struct payments *all, const char *id)
 	return false;
 }
 
-/* This only saves requests. Other nodes may work on the same payment. */
+/* A lease is for a whole node, so the calls on that node take turns. */
 static int attempts_run_alone(struct cell_call *call, struct work *work)
 {
 	struct cell_call *waiting = within_half(call);

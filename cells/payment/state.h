@@ -15,9 +15,10 @@
 struct payments {
 	struct cell_call *root;
 	struct store store;
-	bool is_started;        /* the tasks of sweep.c run */
-	struct cell_event wake; /* they need to look */
-	struct list busy;       /* the payments for which this instance is asking Stripe */
+	char node[CELL_NAME_MAX + 1]; /* its name, from the first attempt on */
+	bool is_started;              /* the tasks of sweep.c run */
+	struct cell_event wake;       /* they need to look */
+	struct list busy; /* the payments for which this instance is asking Stripe */
 	struct condition released;
 	struct { /* the last caller that had no account */
 		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];

@@ -173,6 +173,8 @@ int store_put(const struct store *store, struct cell_call *call,
 	};
 	struct cell_bytes bytes;
 
+	if (row.due < record->lease_end_us)
+		row.due = record->lease_end_us;
 	record->version++;
 	bytes = message_encode(cell_arena(call), &payment_record_type, record);
 	if (!bytes.at)

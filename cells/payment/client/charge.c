@@ -41,25 +41,32 @@ int cell_payment_outcome(struct cell_call *call, const struct payment_receipt *r
 			   "the outcome of payment %s is not known yet", receipt->id);
 }
 
-static int charge_send(struct cell_call *call, const struct payment_charge_call *in,
-		       struct payment_reply *reply)
+/* In a workflow's step, store how to take the payment back, and set *STEP to the step's key.
+ */
+static int withdrawal_add(struct cell_call *call, const char *account, const char *reference,
+			  const char **step)
 {
-	const struct payment_call payment = { .account = in->account,
-					      .reference = in->request->reference };
+	const struct payment_call payment = { .account = account, .reference = reference };
 	const struct cell_jobs_withdrawal withdrawal = {
 		.cell = "payment",
 		.method = "cell.payment.v1.Api/Withdraw",
 		.type = &payment_call_type,
 		.message = &payment
 	};
+
+	if (!cell_jobs_pending_add)
+		return 0;
+	return cell_jobs_pending_add(call, &withdrawal, step);
+}
+
+static int charge_send(struct cell_call *call, const struct payment_charge_call *in,
+		       struct payment_reply *reply)
+{
 	const char *step = NULL;
+	const int err = withdrawal_add(call, in->account, in->request->reference, &step);
 
-	if (cell_jobs_pending_add) {
-		const int err = cell_jobs_pending_add(call, &withdrawal, &step);
-
-		if (err)
-			return err;
-	}
+	if (err)
+		return err;
 	return payment_api_charge(cell_with_value(call, CELL_JOBS_VALUE_STEP, step), in,
 				  reply);
 }
@@ -137,8 +144,20 @@ int cell_payment_capture(struct cell_call *call, const char *account, const char
 	const struct payment_call in = { .account = account,
 					 .reference = reference,
 					 .amount = amount };
+	const char *step = NULL;
+	struct cell_error why;
+	int err;
 
-	return change(call, payment_api_capture, in);
+	/* The cell would refuse its withdrawal, too. */
+	if (cell_payment_check_name("reference", reference, &why) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
+	if (cell_txn_depth(call))
+		return change(call, payment_api_capture, in);
+	err = withdrawal_add(cell_to_default(call), account, reference, &step);
+	if (err)
+		return err;
+	return change(cell_with_value(call, CELL_JOBS_VALUE_STEP, step), payment_api_capture,
+		      in);
 }
 
 int cell_payment_refund(struct cell_call *call, const char *account, const char *reference,

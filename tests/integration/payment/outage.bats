@@ -37,6 +37,31 @@ bill() {
 	until_so 60 prints true payment_of "$1" '.error | length > 0'
 }
 
+run_has() { cell jobs show "till/$1" "$2" --json | jq -e "(.run // .) | $3"; }
+
+# capture_fails JOB REFERENCE
+capture_fails() {
+	cell jobs run "till/$1" --id "$2" "{\"reference\": \"$2\"}"
+	until_so 60 run_has "$1" "$2" '.error | length > 0'
+}
+
+# captures_cancel JOB
+captures_cancel() {
+	till charge lost 'hold: true'
+	till charge unsent 'hold: true'
+	touch then-down
+	for name in lost unsent; do
+		capture_fails "$1" $name
+		cell jobs cancel "till/$1" $name
+		until_so 60 run_has "$1" $name '.state == "cancelled"'
+	done
+	rm down
+	until_so 60 cell health payment
+	until_so 30 prints refunded payment_of lost
+	until_so 30 prints cancelled payment_of unsent
+	[ "$(grep -c capture posts)" = 1 ]
+}
+
 # webhook EVENT SECRET
 webhook() {
 	local now=$EPOCHSECONDS body mac
@@ -94,6 +119,26 @@ is_reported() { ! webhook "$@" && health_says 'cell secret set stripe-hook'; }
 	until_so 90 prints cancelled payment_of unsent
 	until_so 90 prints 0 payment_of wanted '.error | length'
 	till charge wanted
+}
+
+@test "a cancelled workflow stops its capture, or pays it back" { captures_cancel ship; }
+
+@test "a cancelled task stops its capture, or pays it back" { captures_cancel collect; }
+
+@test "health reports a capture that its run has left, and a handler's capture outlasts a cancel" {
+	till charge left 'hold: true'
+	till charge shared 'hold: true'
+	touch down
+	run -4 till capture shared
+	capture_fails collect shared
+	cell jobs cancel till/collect shared
+	capture_fails collect left
+	rm down
+	until_so 90 prints succeeded payment_of shared
+	until_so 90 prints succeeded payment_of left
+	[ "$(payment_of left .is_unclaimed)" = true ]
+	cell jobs retry till/collect left
+	until_so 60 cell health payment
 }
 
 @test "a grant does not bring back one that has ended meanwhile" {

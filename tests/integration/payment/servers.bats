@@ -1,12 +1,15 @@
 #!/usr/bin/env bats
-# The test ledger on servers: cell-payment(8).
+# Payments on servers: cell-payment(8).
 # shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/integration/backup/mesh"
 load till
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
-teardown() { mesh_stop; }
+teardown() {
+	[ -z "${server_pid:-}" ] || kill "$server_pid"
+	mesh_stop
+}
 
 references() { cell payment list --json | jq -r '.payments[].reference' | xargs; }
 
@@ -47,6 +50,36 @@ references() { cell payment list --json | jq -r '.payments[].reference' | xargs;
 	until_so 60 charges late
 	charges early
 	[ "$(references)" = 'late early' ]
+}
+
+# refunds KEY WHEN
+refunds() {
+	cell call payment Refund '{"account": "stripe-key", "reference": "a", "amount": 1,
+		"key": "'"$1"'", "when": "'"$2"'"}'
+}
+
+@test "one of three servers sends a refund, with or without callers" {
+	local server=$PWD pids=()
+	touch slow
+	python3 -B "$BATS_TEST_DIRNAME/stripe_stub.py" 2>log 3>&- &
+	server_pid=$!
+	servers_new 1 2 3
+	until_so 60 test -s "$server/port"
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	until_so 60 cell payment stripe stripe-key "http://127.0.0.1:$(<"$server/port")" --cell till --no-search
+	for i in 1 2 3; do
+		until_so 60 mesh_on $i cell payment allow
+		until_so 60 mesh_on $i charges a
+	done
+	until_so 60 refunds first WHEN_LATER
+	until_so 60 prints true payment_of a '.refunded > 0'
+	[ "$(grep -c refunds "$server/posts")" = 1 ]
+	for i in 1 2 3; do
+		until_so 60 mesh_on $i refunds second WHEN_NOW 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	[ "$(grep -c refunds "$server/posts") $(payment_of a .refunded)" = '2 2' ]
 }
 
 @test "a node that works for others refuses the ledger, too" {

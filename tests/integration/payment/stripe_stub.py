@@ -2,20 +2,23 @@
 
 It writes the file `port`, and lists each POST in `posts`, also one that fails.
 Requests that match the pattern in the file `down` get 503.
-With the file `then-down`, a confirmation takes effect, and from then on all requests get 503.
+With the file `then-down`, a change of an intent takes effect, and then all requests get 503.
+With the file `slow`, a refund takes a second. Idempotency keys are ignored.
 One request renames the file `hold` to `held`, and waits until that is gone.
 """
 
+import itertools
 import json
 import re
 import time
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 intents: dict[str, dict[str, Any]] = {}
 refunds: list[dict[str, Any]] = []
+numbers = itertools.count()
 
 
 def get(path: list[str]) -> dict[str, Any]:
@@ -28,14 +31,20 @@ def get(path: list[str]) -> dict[str, Any]:
 
 def post(path: list[str], form: dict[str, str]) -> dict[str, Any]:
     if path[0] == "refunds":
+        if Path("slow").exists():
+            time.sleep(1)
         marks = {"cell_key": form["metadata[cell_key]"]}
         refunds.append({"status": "succeeded", "amount": int(form["amount"]), "metadata": marks})
         return refunds[-1]
     if not path[1:]:
-        name = f"pi_a{len(intents)}"
+        name = f"pi_a{next(numbers)}"
         intents[name] = {"id": name, "status": "requires_confirmation"}
+        intents[name]["capture_method"] = form.get("capture_method")
         return intents[name]
-    intents[path[1]]["status"] = {"confirm": "succeeded", "cancel": "canceled"}[path[2]]
+    after = {"confirm": "succeeded", "capture": "succeeded", "cancel": "canceled"}
+    if intents[path[1]]["capture_method"] == "manual":
+        after["confirm"] = "requires_capture"
+    intents[path[1]]["status"] = after[path[2]]
     if Path("then-down").exists():
         Path("then-down").rename("down")
     return intents[path[1]]
@@ -71,6 +80,6 @@ class Handler(BaseHTTPRequestHandler):
     do_POST = do_GET
 
 
-server = HTTPServer(("127.0.0.1", 0), Handler)
+server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
 Path("port").write_text(str(server.server_port))
 server.serve_forever()

@@ -131,6 +131,24 @@ static int hasty(struct cell_call *call, const struct sale *in)
 	return pay(call, in);
 }
 
+[[jobs::step]]
+static int take(struct cell_call *call, const struct sale *in)
+{
+	return capture(call, in);
+}
+
+[[jobs::workflow(backoff = "1h")]]
+static int ship(struct cell_call *call, const struct sale *in)
+{
+	return take(call, in);
+}
+
+[[jobs::task(backoff = "1h")]]
+static int collect(struct cell_call *call, const struct sale *in)
+{
+	return capture(call, in);
+}
+
 [[cell::handler]]
 static int order(struct cell_call *call, const struct sale *in)
 {
