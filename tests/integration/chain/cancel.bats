@@ -15,6 +15,8 @@ state_of() { cell call chain Find "{\"reference\": \"$1\"}" | jq -r .state; }
 	node_start
 	gunzip <"$CELL_TOP/tests/formats/chain-2.gz" >"$dir/backup"
 	cell db -q restore "$dir/backup"
+	cell call chain List '{}' | jq -e '.. | select(.reference? == "task") |
+		.isUnclaimed and (.step | test("^payer/tip .+ task$"))'
 	project_enter "$dir/project" payer
 	cp "$BATS_TEST_DIRNAME/payer.c" .
 	cellc --start $flags -o payer payer.c "$CELL_BUILD/lib/libcell-chain.a" $main $libs

@@ -28,11 +28,13 @@ teardown() { node_stop; }
 	[ "$(cell call payment Charge "$charge" | jq -r .receipt.refunded)" = 300 ]
 }
 
-@test "a payment of format 2 keeps the key of its step" {
+@test "a payment of format 2 keeps its step, its run and its lease" {
 	node_start
 	gunzip <"$CELL_TOP/tests/formats/payment-2.gz" >"$dir/backup"
 	cell db -q restore "$dir/backup"
-	[[ $(cell call payment List '{}' | jq -r '.payments[] | .state, .step' | xargs) == 'STATE_SUCCEEDED '*-1 ]]
+	[[ $(cell call payment List '{"reference": "a"}' | jq -r '.payments[] | .state, .step' | xargs) == 'STATE_SUCCEEDED '*-1 ]]
+	[[ $(cell call payment List '{"reference": "b"}' | jq -r '.payments[].step') == 'till/bill '*' b' ]]
+	cell call payment List '{"reference": "b"}' | jq -e '.payments[] | .leaseNode > "" and .leaseEndUs > "0"'
 }
 
 # shellcheck disable=SC2086 # lists of words
