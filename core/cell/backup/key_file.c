@@ -147,8 +147,8 @@ static int sibling_check(const struct target *file, const struct facts *facts,
 		return r;
 	backup_warn(
 		command,
-		"'%s' still has the keys of forgotten subjects, such as %s; delete it once its "
-		"nodes are gone and you need none of their backups",
+		"'%s' still has the keys of forgotten subjects, such as %s; keep it if other "
+		"nodes use it, as the original of a drill does: their backups need it; see Lineages in cell-security(8)",
 		sibling_path(command, file->path, name), first_line(command, held));
 	return 0;
 }

@@ -42,7 +42,8 @@ drill() {
 	forget shop/customer:7
 	run -0 cell -q backup --keep 1 "$1"
 	b2sum -c sums
-	[[ $output == *"$first' still has the keys"*shop/customer:7* ]]
+	[[ $output == *"$first' still has the keys"*shop/customer:7*"keep it"* ]]
+	[[ $output != *delete* ]]
 	cell -q backup --every 1h --keep 1 "$1" "${@:3}"
 	until_so 60 schedule_says "$first' still has the keys"
 	b2sum -c sums
