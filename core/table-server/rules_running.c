@@ -108,6 +108,14 @@ static bool some_have_rules(const struct findings *all, const char *table)
 	return false;
 }
 
+/* A restored copy would change the original's table. */
+static const char *caution_of(const struct rules_engine *engine)
+{
+	if (table_engine_has(table_engine_of_cell(engine->tables->cell), ENGINE_SAME_ROWS))
+		return ", but never in a drill,";
+	return "";
+}
+
 static int compare(struct cell_call *call, void *engine, const struct ops_compare_request *,
 		   struct ops_comparison *out)
 {
@@ -131,8 +139,8 @@ static int compare(struct cell_call *call, void *engine, const struct ops_compar
 		else if (!use.fault)
 			use.fault = cell_arena_printf(
 				cell_arena(call),
-				"its table has the rules of another version; start that version, or run: cell db apply-rules %s %s",
-				use.table, use.program);
+				"its table has the rules of another version; start that version, or%s run: cell db apply-rules %s %s",
+				caution_of(engine), use.table, use.program);
 		if (!use.fault)
 			return no_memory(cell_error_slot(call), "table %s", use.table);
 		r = cell_append(call, out->n_uses, out->uses, use);

@@ -105,11 +105,27 @@ static int engine_match(struct rules_round *round, struct cell_call *call, const
 	return engine_restore(round, call, engine, &request);
 }
 
+/* Whether a rollout is under way that began while this nucleus ran, so not in a backup. */
+static bool has_new_rollout(const struct holding *holding)
+{
+	const struct deploy_deployment *wanted = &holding->wanted;
+
+	if (!wanted->rollout && !holding->declaring.is_replacing)
+		return false;
+	return wanted->n_history && wanted->history[0].at_ms >= holding->nucleus->incarnation;
+}
+
 void rules_match(struct rules_round *round, struct cell_call *call)
 {
-	table_engine_each(engine) {
-		const int err = engine_match(round, call, engine->name);
+	const bool is_ordered = has_new_rollout(round->holding);
 
+	table_engine_each(engine) {
+		int err;
+
+		/* A restored node has an old release, but the original's server. */
+		if (!is_ordered && table_engine_has(engine, ENGINE_SAME_ROWS))
+			continue;
+		err = engine_match(round, call, engine->name);
 		/* The engine is of an earlier release, or this node shares no tables. */
 		if (err == CELL_UNIMPLEMENTED || err == CELL_PERMISSION_DENIED)
 			continue;
