@@ -222,6 +222,9 @@ static const struct verb {
 	{ verb_fork,
 	  { "fork", "begin a new lineage of keys, on a copy of another node",
 	    .options = fork_options } },
+	{ verb_take_over,
+	  { .name = "take-over",
+	    .summary = "tell a restored copy that its original is gone" } },
 	{ verb_accept,
 	  { .name = "accept", .summary = "go on without keys that are missing or damaged" } },
 };
@@ -258,7 +261,9 @@ int main(int argc, char **argv)
 	/* `cell backup` and `cell restore` pass their files as "-". */
 	if (!options.only_verifies && !options.only_compares && !options.only_lists_held &&
 	    strcmp(command_arg(&command, 0) ?: "", "-") != 0)
-		command_audit(&command, "security.backup security.restore security.accept",
-			      argv);
+		command_audit(
+			&command,
+			"security.backup security.restore security.accept security.take-over",
+			argv);
 	return command_end(&command, verb->run(&command, &options));
 }

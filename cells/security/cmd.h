@@ -18,4 +18,5 @@ int verb_keys(struct command *command, const struct options *options);
 int verb_backup(struct command *command, const struct options *options);
 int verb_restore(struct command *command, const struct options *options);
 int verb_fork(struct command *command, const struct options *options);
+int verb_take_over(struct command *command, const struct options *options);
 int verb_accept(struct command *command, const struct options *options);

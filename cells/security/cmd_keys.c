@@ -40,6 +40,15 @@ int verb_keys(struct command *command, const struct options *)
 	return command_fail(command, CELL_FAILED_PRECONDITION, "%s", status.trouble);
 }
 
+int verb_take_over(struct command *command, const struct options *)
+{
+	int err = keys_admin_take_over(long_call(command));
+
+	if (!err)
+		command_note(command, "a forget now also clears rows on database servers");
+	return err;
+}
+
 int verb_accept(struct command *command, const struct options *)
 {
 	int err = keys_admin_accept(long_call(command));

@@ -277,6 +277,43 @@ static int lineage_fork(struct cell_call *call, void *self)
 	return err ?: lineage_set(call, self, clock_ms(CLOCK_REALTIME));
 }
 
+/* The lineage, unless it is the first or has taken over; else 0. */
+static int copy_id_find(struct cell_call *call, struct keys *keys, uint64_t *ret_id)
+{
+	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
+
+	if (!history)
+		return cell_error(call)->code;
+	*ret_id = lineage_id(history);
+	history = keys_find(call, keys, TAKEOVER_NAME);
+	if (!history)
+		return cell_error(call)->code;
+	if (history_find(history, RECORD_WAIVED, *ret_id))
+		*ret_id = 0;
+	return 0;
+}
+
+int keys_is_copy(struct cell_call *call, struct keys *keys, bool *ret)
+{
+	uint64_t id = 0;
+	const int err = copy_id_find(call, keys, &id);
+
+	*ret = id != 0;
+	return err;
+}
+
+static int take_over(struct cell_call *call, void *self)
+{
+	struct record record = { .kind = RECORD_WAIVED, .name = TAKEOVER_NAME };
+	int err = owner_check(call) ?: quorum_pull(call, self);
+
+	if (!err)
+		err = copy_id_find(call, self, &record.id);
+	if (err || !record.id)
+		return err;
+	return quorum_write(call, self, &record);
+}
+
 static int lineage_load(struct cell_call *call, struct keys *keys,
 			const struct keys_load_request *in)
 {
@@ -403,6 +440,7 @@ const struct keys_admin_handlers admin_handlers = {
 	.compare = compare,
 	.review = review,
 	.fork = lineage_fork,
+	.take_over = take_over,
 	.load = load,
 	.accept = faults_accept,
 };

@@ -32,6 +32,9 @@ int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
 		      int64_t *ret_us);
 
+/* Whether this node is a restored copy whose original may still run. Never waits. */
+int keys_is_copy(struct cell_call *call, struct keys *keys, bool *ret);
+
 /* The "STORE/KIND" number I among this node's keys; NULL after the last. */
 const char *keys_kind(const struct keys *keys, size_t i);
 

@@ -11,6 +11,8 @@
 
 /* Of those records. It names no subject and no store. */
 #define LINEAGE_NAME ":lineage"
+/* Records of the same kind. Each has the id of a lineage whose original is gone. */
+#define TAKEOVER_NAME ":takeover"
 
 struct lineage {
 	uint64_t origin_ms; /* of the oldest key, so copies share it; 0: there is none */

@@ -179,7 +179,8 @@ static int record_enter(struct store *store, const struct record *record,
 		kind_enter(store, record->name);
 	store->n_keys += record->kind == RECORD_KEY;
 	store->n_tombstones += record->kind == RECORD_TOMBSTONE;
-	store->n_lineages += strcmp(record->name, LINEAGE_NAME) == 0;
+	store->n_lineages += strcmp(record->name, LINEAGE_NAME) == 0 ||
+			     strcmp(record->name, TAKEOVER_NAME) == 0;
 	if (is_key && (!store->oldest_ms || record->time_ms < store->oldest_ms))
 		store->oldest_ms = record->time_ms;
 	if (!record_is_notice(record))

@@ -141,7 +141,7 @@ int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 	       const struct security_journal *forgotten, struct security_report *report)
 {
 	struct others others = { 0 };
-	int err = node_clear(call, forgotten, CLEAR_ALL, report)
+	int err = node_clear(call, subjects->keys, forgotten, CLEAR_ALL, report)
 			  ?: others_list(call, subjects, &others);
 
 	for (size_t i = 0; !err && i < others.n; i++) {

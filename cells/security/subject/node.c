@@ -3,6 +3,7 @@
 #include "name.h"
 #include "tables.h"
 
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/trail.h>
 #include <sys/param.h>
@@ -67,6 +68,26 @@ int node_find(struct cell_call *call, struct findings *findings)
 
 /* ---- clearing ---- */
 
+/* The clearing guards each row, too: an engine may be away now, or on another node. */
+int node_check_copy(struct cell_call *call, struct keys *keys, const char *subject)
+{
+	struct catalog catalog = { 0 };
+	bool is_copy;
+	int err = keys_is_copy(call, keys, &is_copy);
+
+	if (err || !is_copy)
+		return err;
+	err = catalog_read_all(call, &catalog);
+	for (size_t i = 0; !err && i < catalog.n; i++) {
+		const struct held_table *table = &catalog.at[i];
+
+		if (table->kind && subject_is_of(subject, table->kind) &&
+		    table_engine_has(table_engine_of_cell(table->engine), ENGINE_SAME_ROWS))
+			return table_refuse_copy(call, table);
+	}
+	return err;
+}
+
 /* ALL are sorted, so those of one kind are together. */
 static struct ops_subject_list subjects_of(struct ops_subject_list all, const char *kind)
 {
@@ -99,14 +120,19 @@ static int table_report(struct cell_call *call, const struct held_table *table,
 	return report_add(call, report, place);
 }
 
-static int engine_clear(struct cell_call *call, const struct facts *engine,
+static int engine_clear(struct cell_call *call, struct keys *keys, const struct facts *engine,
 			struct ops_subject_list subjects, struct security_report *report)
 {
 	struct catalog catalog = { 0 };
+	bool is_copy = false;
 	int err = catalog_read(call, engine, &catalog);
 
-	for (size_t i = 0; !err && i < catalog.n; i++)
+	if (!err && table_engine_has(engine, ENGINE_SAME_ROWS))
+		err = keys_is_copy(call, keys, &is_copy);
+	for (size_t i = 0; !err && i < catalog.n; i++) {
+		catalog.at[i].is_of_original = is_copy;
 		err = table_report(call, &catalog.at[i], subjects, report);
+	}
 	return err;
 }
 
@@ -163,8 +189,9 @@ static int subjects_sort(struct cell_call *call, const struct security_journal *
 	return 0;
 }
 
-int node_clear(struct cell_call *call, const struct security_journal *forgotten,
-	       struct clear_scope scope, struct security_report *report)
+int node_clear(struct cell_call *call, struct keys *keys,
+	       const struct security_journal *forgotten, struct clear_scope scope,
+	       struct security_report *report)
 {
 	struct ops_subject_list subjects = { 0 };
 	struct sources sources = { 0 };
@@ -181,7 +208,7 @@ int node_clear(struct cell_call *call, const struct security_journal *forgotten,
 		if (!scope.starts_cells && !it->is_running)
 			continue;
 		if (it->is_engine)
-			err = engine_clear(call, it->facts, subjects, report);
+			err = engine_clear(call, keys, it->facts, subjects, report);
 		else
 			err = holder_clear(call, it->facts, subjects, report);
 		if (err && it->is_optional)

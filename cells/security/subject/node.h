@@ -1,6 +1,7 @@
 /* Export and forget in the cells of this node. These wait. */
 #pragma once
 
+#include "../keys/keys.h"
 #include "findings.h"
 #include "report.h"
 
@@ -16,6 +17,10 @@ struct clear_scope {
 
 #define CLEAR_ALL ((struct clear_scope){ .starts_cells = true })
 
+/* Fails if this is a restored copy, and SUBJECT has a table on a database server. */
+int node_check_copy(struct cell_call *call, struct keys *keys, const char *subject);
+
 /* Clear the hashes, files and caches of FORGOTTEN. A place that fails is only in REPORT. */
-int node_clear(struct cell_call *call, const struct security_journal *forgotten,
-	       struct clear_scope scope, struct security_report *report);
+int node_clear(struct cell_call *call, struct keys *keys,
+	       const struct security_journal *forgotten, struct clear_scope scope,
+	       struct security_report *report);

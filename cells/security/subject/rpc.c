@@ -173,10 +173,11 @@ static int on_export(struct cell_call *call, void *subjects,
 	return document_send(call, findings.document, in->format, out);
 }
 
-static int on_forget(struct cell_call *call, void *subjects,
+static int on_forget(struct cell_call *call, void *self,
 		     const struct security_forget_request *in, struct security_report *out)
 {
 	cell_cleanup(findings_deinit) struct findings findings = { 0 };
+	struct subjects *subjects = self;
 	enum subject_state state = SUBJECT_UNKNOWN;
 	int err = request_begin(call, subjects, in->subject, &findings, &state);
 
@@ -189,8 +190,9 @@ static int on_forget(struct cell_call *call, void *subjects,
 			return err ?: unknown_refuse(call, &findings.subject);
 	}
 	out->subject = findings.subject.name;
-	if (in->only_checks)
-		return 0;
+	err = node_check_copy(call, subjects->keys, out->subject);
+	if (err || in->only_checks)
+		return err;
 	err = mistyped_report(call, subjects, &findings.subject, out)
 		      ?: forget_run(call, subjects, out->subject, user_of(call, in->user),
 				    out);
@@ -233,10 +235,13 @@ static int on_find(struct cell_call *call, void *subjects,
 	return err ?: document_send(call, findings.document, SECURITY_FORMAT_JSON, out);
 }
 
-static int on_clear(struct cell_call *call, void *, const struct security_journal *in,
+static int on_clear(struct cell_call *call, void *self, const struct security_journal *in,
 		    struct security_report *out)
 {
-	return mesh_check_caller(call) ?: node_clear(call, in, CLEAR_ALL, out);
+	const struct subjects *subjects = self;
+
+	return mesh_check_caller(call)
+		       ?: node_clear(call, subjects->keys, in, CLEAR_ALL, out);
 }
 
 /* ---- start and stop ---- */

@@ -50,7 +50,9 @@ static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32
 		if (err)
 			return err;
 	}
-	return forgotten.n_entries ? node_clear(call, &forgotten, scope, report) : SWEEP_DONE;
+	if (!forgotten.n_entries)
+		return SWEEP_DONE;
+	return node_clear(call, subjects->keys, &forgotten, scope, report);
 }
 
 /* Sweep the subjects behind *POSITION of the key file, and note the result for the health. */

@@ -4,6 +4,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/value_json.h>
@@ -296,6 +297,14 @@ static int row_update(struct cell_call *call, const struct scan *scan, const str
 				   &committed);
 }
 
+int table_refuse_copy(struct cell_call *call, const struct held_table *table)
+{
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"this restored copy may share %s with its original; only if that is gone, run: cell security take-over",
+		table_engine_title(table_engine_of_cell(table->engine)));
+}
+
 static int row_clear(struct cell_call *call, struct scan *scan, const struct row *row)
 {
 	int r = row_check(call, scan->table->declared, row);
@@ -304,6 +313,8 @@ static int row_clear(struct cell_call *call, struct scan *scan, const struct row
 		return r;
 	if (r == ROW_IS_LIVE || !personal_row_clear(scan->table->declared, row->values))
 		return 0;
+	if (scan->table->is_of_original)
+		return table_refuse_copy(call, scan->table);
 	r = row_update(call, scan, row);
 	*scan->n_cleared += r == 0;
 	return r;

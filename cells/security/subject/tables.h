@@ -11,3 +11,6 @@ int table_find(struct cell_call *call, const struct held_table *table,
  */
 int table_clear(struct cell_call *call, const struct held_table *table,
 		struct ops_subject_list subjects, uint64_t *n_rows);
+
+/* The error for a change of TABLE by a restored copy. Never waits. */
+int table_refuse_copy(struct cell_call *call, const struct held_table *table);

@@ -14,6 +14,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -414,6 +415,26 @@ static void gaps_warn(struct restoring *restoring)
 		backup_warn(command, "the backup has no bundles: deploy each cell again");
 }
 
+/* A copy has the original's settings, so it connects to the same servers. */
+static void servers_warn(struct command *command, const json_t *contents)
+{
+	const json_t *row;
+	size_t i;
+
+	table_engine_each(engine)
+		if (has_left_out(contents, table_engine_title(engine)))
+			backup_warn(
+				command,
+				"this copy uses the original's %s server, and its programs write there; "
+				"only if the original is gone, allow forgets on the running copy: cell security take-over",
+				table_engine_title(engine));
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (flags_of(contents, show_text(row, "name")) & TREAT_OUTSIDE)
+			backup_warn(
+				command,
+				"this copy uses the original's S3 bucket, but deletes nothing there; see cell-s3(7)");
+}
+
 static int report(struct restoring *restoring)
 {
 	struct command *command = restoring->command;
@@ -578,7 +599,9 @@ int backup_restore(struct command *command, const struct backup_options *options
 	else
 		r = options_check(&restoring) ?: restore(&restoring);
 	if ((r == 0 || command->exit_on_error == EXIT_UNHEALTHY) && !options->same_node &&
-	    !options->same_mesh)
+	    !options->same_mesh) {
+		servers_warn(command, restoring.contents);
 		mesh_key_warn(command, path, restoring.fd, restoring.contents);
+	}
 	return r;
 }

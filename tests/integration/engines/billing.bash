@@ -7,7 +7,7 @@ later='s/\* 19/* 16/; s/restrict/cascade/; s/\[\[db::check[^]]*]]//
 
 # billing_build VERSION [SED-SCRIPT]: the current folder
 billing_build() {
-	printf '%s\n' '[uses]' "$database = app macro" '[deploy]' 'wait = 10ms' \
+	printf '%s\n' '[uses]' "$database = app macro" "${uses:-}" '[deploy]' 'wait = 10ms' \
 		'[serves]' 'remote = */*' '[cell]' 'ready-timeout = 60s' "summary = $1" >billing.cell
 	sed -e "${2:-}" -e "$to_engine" >billing.c <<-'C'
 		#include <cell/cell.h>

@@ -1,0 +1,88 @@
+#!/usr/bin/env bats
+# A restored copy has the original's database server.
+# shellcheck disable=SC2154 # variables of the helpers
+# bats file_tags=engines
+
+load "$CELL_TOP/tests/lib/engine"
+load "$CELL_TOP/tests/lib/mesh"
+load billing
+
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
+setup() {
+	engine_has_server || skip "a copy has its own rows"
+	compile_setup
+	mesh_up 1
+	engine_start
+	project_enter "$BATS_TEST_TMPDIR/billing" billing
+}
+
+teardown() {
+	engine_stop
+	mesh_stop
+}
+
+copy_start() {
+	mesh_down 1
+	mv "$dir/state" "$dir/original"
+	run -0 cell -q restore ../node.tar
+	restored=$output
+	# The server's socket is in the original's state.
+	if [ "$database" = postgres ]; then
+		rm -rf "$PG_SOCKET"
+		mv "$dir/original/postgres/s" "$PG_SOCKET"
+		chmod 711 "$dir/state" "$PG_STATE"
+	fi
+	node_run
+	cores[1]=$core
+	cell -q run "$database"
+}
+
+@test "a copy with an older release leaves the rules alone" {
+	billing_build 1
+	cell -q deploy .
+	billing_fill
+	cell -q backup ../node.tar
+	billing_build 2 "$later"
+	cell -q deploy .
+	copy_start
+	until_so 60 has_other_rules
+	run -8 cell health billing
+	[[ $output == *"never in a drill"* ]]
+	[ "$(tax)" = 16 ]
+	advice_follow
+	[ "$(tax)" = 19 ]
+}
+
+people_make() {
+	uses='security = app macro' billing_build 1 's/]] person {\(.*\)};/, security::subject(id)]] person {\1 [[security::pii]] const char *email; };/'
+	person=$database:billing/person
+	for id in 1 2; do cell -q db put "$person" id=$id email=$id@x; done
+}
+
+@test "a copy clears no row until it has taken over" {
+	people_make
+	cell -q backup ../node.tar
+	copy_start
+	run ! cell security forget --yes billing/person:1
+	[[ $output == *"run: cell security take-over" ]]
+	[[ $restored == *"uses the original's $(engine_fact title)"* ]]
+	cell db get "$person" 1 | grep 1@x
+
+	# Without its engine, the forget cannot know of the table.
+	cell -q retire "$database"
+	cell security forget --yes billing/person:2
+	cell -q run "$database"
+	run ! cell security sweep
+	[[ $output == *"run: cell security take-over"* ]]
+
+	cell -q security take-over
+	cell security forget --yes billing/person:1 | grep '1  rows cleared'
+	cell security sweep
+}
+
+@test "a stored take-over is read" {
+	install -Dm600 "$CELL_TOP/tests/formats/key-slots-1-takeover" "$dir/state/security.shipped/keys"
+	people_make
+	cell security forget --yes billing/person:1 | grep '1  rows cleared'
+}
