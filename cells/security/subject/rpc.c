@@ -290,7 +290,7 @@ struct cell_error subjects_trouble(const struct subjects *subjects)
 	if (!why.code && *subjects->mistyped)
 		(void)cell_fail(
 			&why, CELL_FAILED_PRECONDITION,
-			"a forget has left %s, whose table may be mistyped in a program; forget it too, or, if it is somebody else, run `cell restart security`",
+			"a forget has left %s, whose table may be mistyped in a program; forget it too, or, if it is somebody else, run `cell retire security`",
 			subjects->mistyped);
 	list_walk(job, &subjects->jobs, struct job, node)
 		if (job->setback.code)
