@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A restored copy has the original's database server.
+# A restored copy has the original's database server. Without a server, it has its own rows.
 # shellcheck disable=SC2154 # variables of the helpers
 # bats file_tags=engines
 
@@ -10,7 +10,6 @@ load billing
 export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
 
 setup() {
-	engine_has_server || skip "a copy has its own rows"
 	compile_setup
 	mesh_up 1
 	engine_start
@@ -46,6 +45,10 @@ copy_start() {
 	billing_build 2 "$later"
 	cell -q deploy .
 	copy_start
+	if ! engine_has_server; then
+		[ "$(tax)" = 19 ]
+		return
+	fi
 	until_so 60 has_other_rules
 	run -8 cell health billing
 	[[ $output == *"never in a drill"* ]]
@@ -60,10 +63,14 @@ people_make() {
 	for id in 1 2; do cell -q db put "$person" id=$id email=$id@x; done
 }
 
-@test "a copy clears no row until it has taken over" {
+@test "a copy clears no row on a server until it has taken over" {
 	people_make
 	cell -q backup ../node.tar
 	copy_start
+	if ! engine_has_server; then
+		cell security forget --yes billing/person:1 | grep '1  rows cleared'
+		return
+	fi
 	run ! cell security forget --yes billing/person:1
 	[[ $output == *"run: cell security take-over" ]]
 	[[ $restored == *"uses the original's $(engine_fact title)"* ]]
