@@ -9,6 +9,7 @@
 #include "majority.cell.h"
 
 #include <cell/extend.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
@@ -20,6 +21,8 @@
 /* consensus refuses at once without a majority. So only an election can take this long. */
 #define READ_MS   60000
 #define CELLS_MAX 1024
+/* After so long without a check, the majority may have been back meanwhile. */
+#define GAP_MS 60000
 
 /* A walk through the cells of a question, and all that they may call. */
 struct search {
@@ -28,17 +31,22 @@ struct search {
 	struct locator_stores stores;
 	const char **cells;
 	size_t n_cells;
+	const char **stream_users;
+	size_t n_stream_users;
 	const char *needed_by;
 };
 
-/* The cell's name is the first word of TEXT, without a node. */
-static int search_add(struct search *search, const char *text)
+/* The cell's name is the first word of TEXT, without a node. USER calls it, or is NULL. */
+static int search_add(struct search *search, const char *user, const char *text)
 {
 	struct cell_arena *arena = cell_arena(search->call);
 	const char *cell = cell_arena_strndup(arena, text, strcspn(text, " @"));
 
 	if (!cell)
 		return no_memory(cell_error_slot(search->call), "a name");
+	if (user && strcmp(cell, "stream") == 0 &&
+	    cell_append(search->call, search->n_stream_users, search->stream_users, user))
+		return -ENOMEM;
 	if (search->n_cells == CELLS_MAX || !cell_name_is_valid(cell) ||
 	    strings_have(search->cells, search->n_cells, cell))
 		return 0;
@@ -62,11 +70,29 @@ static bool has_raft_table(const struct ops_declarations *all, struct cell_arena
 	return false;
 }
 
+/* Only a majority can start another instance. */
+static bool lacks_instance(const struct search *search, const struct holding *holding)
+{
+	const struct nucleus_query query = {
+		.cell = holding->cell, .node = "", .passing = true, .limit = 1
+	};
+	struct nucleus_entry *entries;
+	size_t n;
+
+	if (holding->wanted.count == 0 && !holding->wanted.scaling)
+		return false;
+	return directory_find(search->nucleus->directory, &query, cell_arena(search->call),
+			      &entries, &n) == 0 &&
+	       n == 0;
+}
+
 /* This node may have neither the manifest of a deployed cell, nor a copy of its tables. */
 static int release_visit(struct search *search, const struct holding *holding)
 {
 	int err = 0;
 
+	if (lacks_instance(search, holding))
+		search->needed_by = holding->cell;
 	for (size_t i = 0; !err && i < holding->wanted.n_revisions; i++) {
 		const struct deploy_allowed *version =
 			holding_allowed(holding, holding->wanted.revisions[i].bundle);
@@ -79,7 +105,7 @@ static int release_visit(struct search *search, const struct holding *holding)
 			const char *used = text_after(version->rights[k], "uses ");
 
 			if (used)
-				err = search_add(search, used);
+				err = search_add(search, holding->cell, used);
 		}
 	}
 	return err;
@@ -88,9 +114,10 @@ static int release_visit(struct search *search, const struct holding *holding)
 static int cell_visit(struct search *search, const char *cell)
 {
 	/* These need a majority although they have no table. */
-	static const char *const agreeing[] = { CLUSTER_CELL, "coord", "security", "stream" };
+	static const char *const agreeing[] = { CLUSTER_CELL, "coord", "security" };
 	const struct holding *holding = holding_find(&search->nucleus->agent, cell);
 	struct core_cell_info info;
+	const char *node;
 	int err;
 
 	if (strings_have(search->stores.names, search->stores.n_names, cell)) {
@@ -108,8 +135,11 @@ static int cell_visit(struct search *search, const char *cell)
 			search->needed_by = cell;
 		return 0;
 	}
+	if (!info.name && directory_resolve(search->nucleus->directory, cell, &node, NULL) ==
+				  CELL_UNAVAILABLE)
+		search->needed_by = cell;
 	for (size_t i = 0; !err && i < info.n_uses; i++)
-		err = search_add(search, info.uses[i]);
+		err = search_add(search, cell, info.uses[i]);
 	return err;
 }
 
@@ -124,6 +154,35 @@ static struct locator_stores stores_ask(struct nucleus *nucleus, struct cell_cal
 				&(struct locator_stores_request){ 0 }, &stores) < 0)
 		return (struct locator_stores){ 0 };
 	return stores;
+}
+
+/* This starts no stream. One that has a topic runs from the node's start. */
+static void stream_ask(struct search *search)
+{
+	const uint64_t instance = local_ready(search->nucleus, "stream");
+	const struct majority_question question = { .cells = search->stream_users,
+						    .n_cells = search->n_stream_users };
+	struct majority_answer answer;
+
+	if (instance && question.n_cells &&
+	    majority_check(cell_within_ms(cell_to(search->call, "stream", instance), ASK_MS),
+			   &question, &answer) == 0 &&
+	    *answer.needed_by)
+		search->needed_by = answer.needed_by;
+}
+
+/* For a door that has restarted. */
+static void lack_measure(struct nucleus *nucleus, struct majority_answer *answer,
+			 uint64_t now_ms)
+{
+	if (!answer->is_lacking) {
+		nucleus->lacking_since_ms = 0;
+		return;
+	}
+	if (!nucleus->lacking_since_ms || now_ms - nucleus->lacking_until_ms > GAP_MS)
+		nucleus->lacking_since_ms = now_ms;
+	nucleus->lacking_until_ms = now_ms;
+	answer->lacking_ms = now_ms - nucleus->lacking_since_ms;
 }
 
 /* A majority confirms each read, also of a key that is not there. */
@@ -154,15 +213,20 @@ static int check(struct cell_call *call, void *self, const struct majority_quest
 		return 0;
 	search.stores = stores_ask(search.nucleus, call);
 	for (size_t i = 0; !err && i < in->n_cells && i < CELLS_MAX; i++)
-		err = search_add(&search, in->cells[i]);
+		err = search_add(&search, NULL, in->cells[i]);
 	for (size_t i = 0; !err && !search.needed_by && i < search.n_cells; i++)
 		err = cell_visit(&search, search.cells[i]);
-	if (err || !search.needed_by)
+	if (err)
 		return err;
-	out->needed_by = search.needed_by;
-	cell_idle_begin(call);
-	out->is_lacking = !is_in_reach(call);
-	cell_idle_end(call);
+	if (!search.needed_by)
+		stream_ask(&search);
+	if (search.needed_by) {
+		out->needed_by = search.needed_by;
+		cell_idle_begin(call);
+		out->is_lacking = !is_in_reach(call);
+		cell_idle_end(call);
+	}
+	lack_measure(search.nucleus, out, clock_ms(CLOCK_MONOTONIC));
 	return 0;
 }
 

@@ -63,6 +63,9 @@ struct nucleus {
 	bool is_retiring;       /* an instance of a singleton that is one too many */
 	uint64_t forget_due_ms; /* what ran on dead nodes; UINT64_MAX: nothing */
 	uint64_t lease_due_ms;  /* of registrations */
+
+	/* The first and the last check in a row that found no majority; 0: none. */
+	uint64_t lacking_since_ms, lacking_until_ms;
 };
 
 /* Report on_change, if the directory has changed since the last call. */

@@ -3,6 +3,7 @@
 #include "checks.h"
 #include "deliver.cell.h"
 #include "follow.h"
+#include "majority.h"
 #include "metrics.h"
 #include "raft.h"
 #include "replay.h"
@@ -461,6 +462,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 
 	if (!err)
 		err = stream_checks_serve(call, self);
+	if (!err)
+		err = stream_majority_serve(call, self);
 	if (!err)
 		err = release_serve(self, call);
 	if (!err)

@@ -7,7 +7,8 @@
 #include <cell/internal/clock.h>
 #include <cell/log.h>
 
-#define PAUSE_MS 1000
+#define PAUSE_MS        1000
+#define FIRST_ANSWER_MS 400
 /* The answer waits for an election. */
 #define ASK_MS 70000
 /* consensus takes about two more seconds to notice the loss. */
@@ -35,17 +36,13 @@ static int resolver_ask(const struct door *door, struct cell_call *call,
 	return err;
 }
 
-static void contact_note(struct contact *contact, const struct majority_answer *answer,
-			 uint64_t now_ms)
+static void contact_note(struct contact *contact, const struct majority_answer *answer)
 {
-	if (!answer->is_lacking) {
-		if (contact->is_lost)
-			cell_log(CELL_LOG_INFO, "ready", "majority_back", NULL);
+	contact->is_lacking = answer->is_lacking;
+	if (contact->is_lost && !answer->is_lacking) {
+		cell_log(CELL_LOG_INFO, "ready", "majority_back", NULL);
 		contact->is_lost = false;
-		contact->lacking_since_ms = 0;
-	} else if (!contact->lacking_since_ms) {
-		contact->lacking_since_ms = now_ms;
-	} else if (!contact->is_lost && now_ms - contact->lacking_since_ms >= PATIENCE_MS) {
+	} else if (!contact->is_lost && answer->lacking_ms >= PATIENCE_MS) {
 		cell_log(CELL_LOG_WARN, "ready", "no_majority", "needed_by=%s",
 			 answer->needed_by);
 		contact->is_lost = true;
@@ -66,10 +63,11 @@ static void watch_task(struct cell_call *call, void *userdata)
 		/* Without an answer, the last one holds. An older resolver has none to give.
 		 */
 		if (!err || err == CELL_UNIMPLEMENTED)
-			contact_note(contact, &answer, clock_ms(CLOCK_MONOTONIC));
+			contact_note(contact, &answer);
+		condition_wake(&contact->answered);
 		cell_rewind(call, mark);
 	} while (!cell_sleep_ms(call, PAUSE_MS) &&
-		 (contact->lacking_since_ms ||
+		 (contact->is_lacking ||
 		  clock_ms(CLOCK_MONOTONIC) < contact->watched_until_ms));
 	cell_idle_end(call);
 	contact->watched_until_ms = 0;
@@ -83,6 +81,10 @@ void contact_watch(struct door *door, struct cell_call *call)
 	if (!*door->resolver)
 		return;
 	contact->watched_until_ms = clock_ms(CLOCK_MONOTONIC) + WATCH_MS;
-	if (!has_task && cell_spawn_task(call, watch_task, door) < 0)
+	if (has_task)
+		return;
+	if (cell_spawn_task(call, watch_task, door) < 0)
 		contact->watched_until_ms = 0;
+	else
+		(void)condition_wait_ms(&contact->answered, call, FIRST_ANSWER_MS);
 }

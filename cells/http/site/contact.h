@@ -2,15 +2,17 @@
 #pragma once
 
 #include <cell/cell.h>
+#include <cell/internal/condition.h>
 
 struct door;
 
 /* A zeroed one is ready for use. The times are monotonic. */
 struct contact {
 	uint64_t watched_until_ms; /* 0: no task watches */
-	uint64_t lacking_since_ms; /* 0: nothing is lacking */
-	bool is_lost;              /* for so long that balancers must know */
+	struct condition answered;
+	bool is_lacking;
+	bool is_lost; /* for so long that balancers must know */
 };
 
-/* Keep DOOR's contact current for the next minutes. Never waits. */
+/* Keep DOOR's contact current for the next minutes. The first call waits briefly. */
 void contact_watch(struct door *door, struct cell_call *call);

@@ -10,7 +10,11 @@ setup_file() {
 	node_start
 	http_build page "$BATS_TEST_DIRNAME/site/page.c"
 	MANIFEST='[uses]\ncelldb = app macro' http_build notes "$BATS_TEST_DIRNAME/site/notes.c"
-	cp -r "$dir"/{page,notes} "$BATS_FILE_TMPDIR"
+	for mode in local raft; do
+		sed "s/TOPIC/$mode/g" "$BATS_TEST_DIRNAME/site/news.c" >"$dir/news.c"
+		MANIFEST='[uses]\nstream = app macro' http_build "news-$mode" "$dir/news.c"
+	done
+	cp -r "$dir"/{page,notes,news-local,news-raft} "$BATS_FILE_TMPDIR"
 	node_stop
 }
 
@@ -76,4 +80,43 @@ needed_by() { cell call nucleus Majority.Check "{\"cells\": [\"$1\"]}" | jq -r '
 	cell -q disable celldb
 	until_so 20 prints '' node_pids celldb
 	[ "$(needed_by page)" = notes ]
+}
+
+# deploy_on I CELL
+deploy_on() {
+	cp -r "$BATS_FILE_TMPDIR/$2" .
+	printf '[deploy]\nwait = 100ms\n' >>"$2/$2.cell"
+	printf '[app]\ncells = %s\n' "$2" >"$2.app"
+	cell -q deploy --node "${name[$1]}" "./$2.app"
+}
+
+@test "a raft topic needs a majority, and a local one beside it does not" {
+	cd "$BATS_TEST_TMPDIR"
+	servers_start 1
+	deploy_on 1 news-local
+	deploy_on 1 news-raft
+	[[ $(needed_by news-local) =~ ^(null)?$ ]]
+	[ "$(needed_by news-raft)" = news-raft ]
+}
+
+@test "without a majority, only the door that reaches an instance is ready" {
+	cd "$BATS_TEST_TMPDIR"
+	mesh_switch
+	servers_start 3
+	deploy_on 1 news-local
+	for i in 1 2 3; do
+		door[i]=$(mesh_on $i cell http address)
+		until_so 30 ${wired[i]} curl -sS --fail-with-body --noproxy '*' "${door[i]}/local"
+	done
+	mesh_unplug 1
+	mesh_unplug 3
+	until_so 40 has_turned 3
+	[ "$(sort -u 1)" = 'ready 200' ]
+
+	mesh_on 3 cell -q retire http
+	door[3]=$(mesh_on 3 cell http address)
+	[ "$(ready 3)" = 'no majority 503' ]
+	mesh_plug 1
+	mesh_plug 3
+	until_so 60 prints 'ready 200' ready 3
 }
