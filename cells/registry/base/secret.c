@@ -1,11 +1,15 @@
 #include "secret.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 
 /* Other people's packages have keys for their tests. */
 #define PACKAGES "?(*/)@(node_modules|site-packages|third_party|vendor)/*"
 #define EXAMPLES "*.@(example|sample|template|dist)?(.*)"
+/* Room for a key's header, the fields of its encryption, and its first line. */
+#define KEY_START_BYTES 256
+#define KEY_LINE_MIN    60
 
 static const struct sign {
 	const char *name; /* a pattern */
@@ -26,6 +30,38 @@ static bool matches(const char *pattern, const char *text)
 	return fnmatch(pattern, text, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
+static bool is_base64(unsigned char c)
+{
+	return isalnum(c) || c == '+' || c == '/';
+}
+
+/* Whether base64 follows the header that is at AT. Code that reads keys has only the header.
+ */
+static bool has_key_body(const char *at, const char *end)
+{
+	size_t run = 0;
+
+	for (size_t i = 0; i < KEY_START_BYTES && at + i < end && run < KEY_LINE_MIN; i++)
+		run = is_base64((unsigned char)at[i]) ? run + 1 : 0;
+	return run == KEY_LINE_MIN;
+}
+
+/* PEM, OpenSSH and OpenPGP. Only in text: crypto libraries have keys for self-tests. */
+static bool has_private_key(const char *content, size_t len)
+{
+	static const char *const headers[] = { " PRIVATE KEY-----",
+					       " PRIVATE KEY BLOCK-----" };
+	const char *end = content + strnlen(content, len);
+
+	for (size_t i = 0; i < sizeof headers / sizeof *headers; i++)
+		for (const char *at = content;
+		     (at = memmem(at, (size_t)(end - at), headers[i], strlen(headers[i])));
+		     at++)
+			if (has_key_body(at, end))
+				return true;
+	return false;
+}
+
 bool secret_is_likely(const char *path, const void *content, size_t len)
 {
 	const char *slash = strrchr(path, '/');
@@ -33,6 +69,8 @@ bool secret_is_likely(const char *path, const void *content, size_t len)
 
 	if (len == 0)
 		return false;
+	if (has_private_key(content, len))
+		return !matches(PACKAGES, path);
 	for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
 		if (matches(signs[i].name, name) &&
 		    memmem(content, len, signs[i].text, strlen(signs[i].text)))

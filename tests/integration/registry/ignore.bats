@@ -66,6 +66,17 @@ warnings() { { cell -q registry bundle --files . >/dev/null; } 2>&1; }
 	[[ $(warnings) == *'.env looks like a secret'*'take it out of'* ]]
 }
 
+@test "a private key gets a warning under any name, but its bare header does not" {
+	mkdir .ssh
+	printf -- '-----BEGIN OPENSSH PRIVATE KEY-----\n%070d\n' 0 >.ssh/deploy
+	openssl genpkey -algorithm ed25519 >prod.pem.bak
+	openssl genrsa -traditional -aes256 -passout pass:word 1024 >locked
+	sed 's/^/  /' prod.pem.bak >values.yaml
+	openssl pkey -pubout <prod.pem.bak >public
+	echo 'HEADER = "-----BEGIN PRIVATE KEY-----"' >parse.py
+	[ "$(warnings | grep -o '[^ ]* looks' | cut -d ' ' -f 1 | xargs)" = '.ssh/deploy locked prod.pem.bak values.yaml' ]
+}
+
 @test "--quiet does not hide a stale program" {
 	touch -d '1 minute' Makefile site.c
 	[[ $(warnings) == *'site.c has changed since site was last built'* ]]
