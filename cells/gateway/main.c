@@ -22,6 +22,20 @@
 #include <cell/internal/state.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Without a list of members the key has signed nothing, so nobody misses it. */
+static void empty_key_remove(const char *path)
+{
+	char members[4096];
+	struct stat status;
+
+	(void)snprintf(members, sizeof members, "%s/members", cell_state_folder());
+	if (lstat(path, &status) == 0 && status.st_size == 0 && access(members, F_OK) < 0 &&
+	    errno == ENOENT)
+		(void)unlink(path);
+}
 
 static int open_state(struct gateway *gateway, struct cell_error *err)
 {
@@ -35,6 +49,7 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 			"a gateway is started by its node: `gateway = gateway` in node.conf");
 	(void)snprintf(gateway->node, sizeof gateway->node, "%s", node);
 	(void)snprintf(path, sizeof path, "%s/key", folder);
+	empty_key_remove(path);
 	r = identity_load(&gateway->identity, path, err);
 	if (r == 0)
 		r = roster_new(&gateway->roster, &gateway->identity, gateway->node,

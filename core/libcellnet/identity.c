@@ -34,7 +34,7 @@ static int check_file(int fd, const char *path, struct cell_error *err)
 	if (fstat(fd, &status) < 0)
 		return cell_fail(err, -errno, "%s: %s", path, strerror(errno));
 	if (!S_ISREG(status.st_mode) || status.st_size != IDENTITY_KEY_SIZE)
-		return cell_fail(err, CELL_DATA_LOSS, "%s: not a node key (%d bytes)", path,
+		return cell_fail(err, CELL_DATA_LOSS, "%s: not a key of %d bytes: restore it, or remove it for a new identity", path,
 				 IDENTITY_KEY_SIZE);
 	if (status.st_mode & 077)
 		return cell_fail(err, CELL_PERMISSION_DENIED,
