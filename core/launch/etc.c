@@ -6,6 +6,7 @@
 #include <cell/internal/path.h>
 #include <cell/log.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -107,7 +108,7 @@ static int files_copy(const char *folder, struct cell_error *err)
 const char *etc_copies_update(struct etc_copies *copies)
 {
 	const bool was_stale = copies->failure.code < 0;
-	bool is_watched = true;
+	bool is_watched = copies->mounts.fd >= 0;
 	int r;
 
 	if (!copies->loop)
@@ -115,6 +116,8 @@ const char *etc_copies_update(struct etc_copies *copies)
 	for (unsigned i = 0; i < ETC_FILES; i++)
 		is_watched &= file_watch(copies->changes.fd, etc_files[i]);
 	r = files_copy(copies->folder, &copies->failure);
+	copies->folder_watch =
+		inotify_add_watch(copies->changes.fd, copies->folder, IN_DELETE);
 	if (r < 0 && !was_stale)
 		cell_log(CELL_LOG_ERR, "daemon", "etc_not_copied", "to=\"%s\" reason=\"%s\"",
 			 copies->folder, strerror(-r));
@@ -125,12 +128,36 @@ const char *etc_copies_update(struct etc_copies *copies)
 	return r < 0 ? "" : copies->folder;
 }
 
+bool etc_copies_are_lost(const struct etc_copies *copies, pid_t pid)
+{
+	struct stat ours, theirs;
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/proc/%d/root" ETC_COPIES_MOUNT, (int)pid);
+	return stat(path, &theirs) == 0 && stat(copies->folder, &ours) == 0 &&
+	       theirs.st_ino != ours.st_ino;
+}
+
+/* A deleted copy comes back after a pause, so that `rm -r` can finish. */
 static void on_change(struct ev_loop *, ev_io *io, int)
 {
-	char events[4096];
+	struct etc_copies *copies = io->data;
+	union {
+		struct inotify_event first;
+		char bytes[4096];
+	} events;
 
-	if (read(io->fd, events, sizeof events) > 0)
-		(void)etc_copies_update(io->data);
+	if (read(io->fd, &events, sizeof events) <= 0)
+		return;
+	if (events.first.wd == copies->folder_watch)
+		ev_timer_again(copies->loop, &copies->poll);
+	else
+		(void)etc_copies_update(copies);
+}
+
+static void on_mount(struct ev_loop *, ev_io *io, int)
+{
+	(void)etc_copies_update(io->data);
 }
 
 static void on_poll(struct ev_loop *, ev_timer *timer, int)
@@ -142,14 +169,19 @@ void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 		     const struct rundir *rundir)
 {
 	const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	const int mounts_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 
 	copies->loop = loop;
 	(void)rundir_path(rundir, copies->folder, "etc-copies");
 	ev_io_init(&copies->changes, on_change, fd, EV_READ);
+	/* It is never writable. A mount raises POLLERR once, which libev gives to writers. */
+	ev_io_init(&copies->mounts, on_mount, mounts_fd, EV_WRITE);
 	ev_timer_init(&copies->poll, on_poll, 0, POLL_S);
-	copies->changes.data = copies->poll.data = copies;
+	copies->changes.data = copies->mounts.data = copies->poll.data = copies;
 	if (fd >= 0)
 		ev_io_start(loop, &copies->changes);
+	if (mounts_fd >= 0)
+		ev_io_start(loop, &copies->mounts);
 	(void)etc_copies_update(copies);
 }
 
@@ -161,6 +193,9 @@ void etc_copies_close(struct etc_copies *copies)
 	ev_io_stop(copies->loop, &copies->changes);
 	if (copies->changes.fd >= 0)
 		(void)close(copies->changes.fd);
+	ev_io_stop(copies->loop, &copies->mounts);
+	if (copies->mounts.fd >= 0)
+		(void)close(copies->mounts.fd);
 	(void)path_remove(copies->folder, NULL);
 	copies->loop = NULL;
 }

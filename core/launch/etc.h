@@ -11,7 +11,9 @@ struct etc_copies {
 	struct ev_loop *loop;
 	char folder[RUNDIR_PATH_MAX];
 	ev_io changes; /* of inotify; its fd is -1 if the user has no instance left */
-	ev_timer poll; /* runs only while a watch or a copy fails */
+	int folder_watch;
+	ev_io mounts;  /* of mountinfo; its fd may be -1 */
+	ev_timer poll; /* runs only while a watch or a copy fails, or a copy is missing */
 	struct cell_error failure; /* of the last update; its code is 0 if that passed */
 };
 
@@ -20,5 +22,8 @@ void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 
 /* Copy what has changed. Returns the folder, or "" if it is not current. Logs a failure. */
 const char *etc_copies_update(struct etc_copies *copies);
+
+/* Whether the sandbox of PID has a former folder, which somebody has deleted or moved. */
+bool etc_copies_are_lost(const struct etc_copies *copies, pid_t pid);
 
 void etc_copies_close(struct etc_copies *copies);

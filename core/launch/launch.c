@@ -287,7 +287,7 @@ static void on_settled(struct daemon *daemon)
 		ev_break(daemon->loop, EVBREAK_ALL);
 }
 
-/* inotify does not report a mount over a file, so look again for each new cell. */
+/* A new cell must not wait for the next poll. */
 static const char *etc_folder(struct daemon *daemon)
 {
 	return etc_copies_update(&launch_of(daemon)->etc);

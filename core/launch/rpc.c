@@ -146,13 +146,30 @@ static void mistake_add(struct core_mistake *mistakes, size_t *n, const char *ce
 							  .is_warning = is_warning };
 }
 
+static void etc_mistakes_add(struct daemon *daemon, struct core_mistake *mistakes, size_t *n)
+{
+	struct etc_copies *etc = &launch_of(daemon)->etc;
+	const struct kernel_instance *instance;
+
+	(void)etc_copies_update(etc);
+	mistake_add(mistakes, n, "cellcore", etc->failure.text, false);
+	list_walk(instance, &daemon->kernel.instances, struct kernel_instance, in_all) {
+		const char *name = instance->cell->name, *text;
+
+		if (!instance->has_process || !etc_copies_are_lost(etc, instance->pid))
+			continue;
+		text = cell_arena_printf(&daemon->arena,
+			"it has lost /etc/resolv.conf and /etc/hosts, because %s was deleted; run: cell retire %s", etc->folder, name);
+		mistake_add(mistakes, n, name, text, false);
+	}
+}
+
 static int order_list_mistakes(struct order_call *call)
 {
 	struct cell_arena *arena = &call->daemon->arena;
 	const struct kernel *kernel = &call->daemon->kernel;
 	struct core_mistake *all = cell_arena_calloc(arena, MISTAKES_MAX, sizeof *all);
 	struct core_mistake_list *list = call->out;
-	struct etc_copies *etc = &launch_of(call->daemon)->etc;
 	struct inifile_warning warning;
 	size_t *n = &list->n_mistakes;
 	struct settings conf;
@@ -163,8 +180,7 @@ static int order_list_mistakes(struct order_call *call)
 	list->mistakes = all;
 	if (launch_conf_read(launch_of(call->daemon), &conf, &warning, &why) < 0)
 		mistake_add(all, n, "", cell_arena_strdup(arena, why.text), false);
-	(void)etc_copies_update(etc);
-	mistake_add(all, n, "cellcore", etc->failure.text, false);
+	etc_mistakes_add(call->daemon, all, n);
 	catalog_scan_again(launch_of(call->daemon));
 	for (size_t i = 0; i < kernel->n_cells; i++) {
 		const struct kernel_cell *cell = kernel->cells[i];

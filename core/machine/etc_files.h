@@ -7,6 +7,8 @@
 
 /* For cell-sandbox: that folder. Unset or "" if there are no current copies. */
 #define ETC_COPIES_VARIABLE "CELL_ETC_COPIES"
+/* Where a cell sees that folder. */
+#define ETC_COPIES_MOUNT "/cell/.etc"
 
 static const char *const etc_files[] = { "/etc/resolv.conf", "/etc/hosts" };
 

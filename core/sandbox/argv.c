@@ -110,10 +110,10 @@ static void add_etc_files(struct words *words, const struct sandbox_plan *plan)
 			words_add(words, "--ro-bind-try", etc_files[i], etc_files[i]);
 		return;
 	}
-	words_add(words, "--ro-bind", plan->etc, SANDBOX_ETC);
+	words_add(words, "--ro-bind", plan->etc, ETC_COPIES_MOUNT);
 	for (unsigned i = 0; i < ETC_FILES; i++) {
 		word_add(words, "--symlink");
-		word_add(words, cell_arena_printf(words->arena, ".." SANDBOX_ETC "/%s",
+		word_add(words, cell_arena_printf(words->arena, ".." ETC_COPIES_MOUNT "/%s",
 						  etc_file_name(i)));
 		word_add(words, etc_files[i]);
 	}

@@ -21,8 +21,6 @@ struct cell_manifest;
 #define SANDBOX_STATE_PATH_MAX 160
 /* Cell's shared libraries are here. No cell's name starts with a dot. */
 #define SANDBOX_LIBRARIES SANDBOX_PROGRAM_FOLDER ".lib"
-/* The copies of machine/etc_files.h are here. */
-#define SANDBOX_ETC SANDBOX_PROGRAM_FOLDER ".etc"
 /* The cell's own `files` are here. */
 #define SANDBOX_APP  "/app"
 #define SANDBOX_PATH "/usr/local/bin:/usr/bin:/bin"
@@ -65,7 +63,7 @@ struct sandbox_plan {
 	const char *command; /* if the program is cell-host, it starts this; else NULL */
 	const char *state; /* such a path; NULL: no state directory */
 	const char *state_path; /* where people find it, links resolved; or NULL */
-	const char *etc; /* the folder for SANDBOX_ETC; NULL: mount the files themselves */
+	const char *etc; /* the folder for ETC_COPIES_MOUNT; NULL: mount the files themselves */
 	const struct sandbox_link *links;
 	size_t n_links;
 	const struct sandbox_mount *mounts;

@@ -63,3 +63,27 @@ replace() {
 	replace etc/resolv.conf second
 	cell health
 }
+
+@test "a mount over a file, and its end" {
+	core=$(cat "$CELL_RUNDIR/cellcore.pid")
+	echo second >other
+	nsenter -t "$core" --mount mount --bind "$PWD/other" /etc/resolv.conf
+	sees resolv.conf second
+	echo third >other
+	sees resolv.conf third
+	nsenter -t "$core" --mount umount /etc/resolv.conf
+	sees resolv.conf first
+}
+
+@test "a deleted copy comes back, and a deleted folder fails health" {
+	rm "$CELL_RUNDIR/etc-copies/hosts"
+	sees hosts first
+	rm -r "$CELL_RUNDIR/etc-copies"
+	run -8 cell health
+	[[ $output == *'run: cell retire reader'* ]]
+	grep -o 'cell retire .*' <<<"$output" | sh -e
+	cell -q run reader
+	pid=$(node_pids reader)
+	sees hosts first
+	cell health
+}
