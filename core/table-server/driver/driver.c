@@ -49,8 +49,8 @@ static void health_report(struct cell_call *call, struct driver *driver)
 
 	if (driver->ops->trouble)
 		of_engine = driver->ops->trouble(call, driver);
-	if (!of_engine && driver->unit_trouble.code)
-		of_engine = driver->unit_trouble.text;
+	if (!of_engine && driver->expiry_trouble.code)
+		of_engine = driver->expiry_trouble.text;
 	/* With no news of either, health stays as it is. */
 	if (of_engine || !r)
 		cell_set_health(call, of_engine ?: of_outbox);

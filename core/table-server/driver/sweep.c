@@ -6,6 +6,8 @@
 #include <cell/internal/table/token.h>
 
 #define RESEAL_BATCH 32
+/* A lock or a migration may fail a pass of expiry. So many in a row fail health. */
+#define FAILED_PASSES_MAX 5
 
 struct sweeping {
 	struct cell_call *call;
@@ -83,6 +85,8 @@ static int page_delete(struct sweeping *it, const struct driver_row *rows, size_
 			return r;
 	}
 	r = expiry_delete(it->call, batch);
+	if (!r)
+		it->n += batch->n - batch->n_kept;
 	if (batch->n_kept && clock_ms(CLOCK_MONOTONIC) >= it->driver->warn_at_ms) {
 		cell_log(CELL_LOG_WARN, "expiry", "rows_kept", "table=%s reason=\"%s\"",
 			 view->name, env.err->text);
@@ -114,7 +118,12 @@ static int rows_expire(struct cell_call *call, struct driver *driver,
 	/* Such an engine goes by its own clock. */
 	if (driver->ops->has_filters)
 		it.scan.n_to = 0;
-	return r ?: sweep(&it);
+	if (!r)
+		r = sweep(&it);
+	/* Many rows take several passes. */
+	if (r == CELL_DEADLINE_EXCEEDED && it.n)
+		return 0;
+	return r;
 }
 
 /* The newest view of a table. Its expiry starts if IS_USED, or if a program has used it. */
@@ -169,24 +178,48 @@ static bool has_nanoseconds(struct cell_call *call, struct driver *driver,
 	return has;
 }
 
-/* TROUBLE, which may be NULL, gets an error if rows have times in another unit. */
+/* What a pass over all tables has found. */
+struct findings {
+	struct cell_error unit; /* rows have times in another unit */
+	struct cell_error failure;
+};
+
+static void failure_note(struct cell_call *call, const struct table_table_ref *ref, int r,
+			 struct findings *found)
+{
+	/* A table may be dropped during the pass. */
+	if (r < 0 && r != CELL_NOT_FOUND && found && !found->failure.code)
+		(void)cell_fail(&found->failure, r, "the expiry of %s/%s fails: %s",
+				ref->store, ref->name, cell_error(call)->text);
+}
+
+/* FOUND may be NULL. */
 static void table_expire(struct cell_call *call, struct driver *driver, const char *store,
-			 const char *name, bool is_used, struct cell_error *trouble)
+			 const char *name, bool is_used, struct findings *found)
 {
 	struct cell_arena *arena = cell_arena(call);
 	const struct table_table_ref ref = { .store = cell_arena_strdup(arena, store),
 					     .name = cell_arena_strdup(arena, name) };
 	DRIVER_VIEW *view = NULL;
+	int r;
 
-	if (!ref.store || !ref.name || view_take(call, driver, &ref, is_used, &view))
+	if (!ref.store || !ref.name)
 		return;
-	if (!view->schema->expires || view->expiry_waits)
+	r = view_take(call, driver, &ref, is_used, &view);
+	failure_note(call, &ref, r, found);
+	if (r || !view->schema->expires || view->expiry_waits)
 		return;
-	if (rows_expire(call, driver, view, 1) == COARSE) {
-		(void)unit_fail(trouble, view, UNIT_COARSE);
-		(void)rows_expire(call, driver, view, UNIT_COARSE.last + 1);
-	} else if (trouble && view->is_adopted && has_nanoseconds(call, driver, view)) {
-		(void)unit_fail(trouble, view, UNIT_FINE);
+	r = rows_expire(call, driver, view, 1);
+	failure_note(call, &ref, r, found);
+	if (found && r == COARSE)
+		(void)unit_fail(&found->unit, view, UNIT_COARSE);
+	/* Seconds with a fraction cannot even be read. Neither kind holds up the other rows.
+	 */
+	if (r == COARSE || r == CELL_DATA_LOSS || r == CELL_FAILED_PRECONDITION) {
+		r = rows_expire(call, driver, view, UNIT_COARSE.last + 1);
+		failure_note(call, &ref, r, found);
+	} else if (found && view->is_adopted && has_nanoseconds(call, driver, view)) {
+		(void)unit_fail(&found->unit, view, UNIT_FINE);
 	}
 }
 
@@ -238,21 +271,23 @@ void driver_expire_all(struct cell_call *call, struct driver *driver)
 	const struct driver_filter filter = { .word = SCHEMA_EXPIRES, .only_current = true };
 	struct driver_session s = { .call = call, .driver = driver, .is_passive = true };
 	uint64_t n_forgets = driver->n_forgets;
-	struct cell_error trouble = { .code = 0 };
+	struct findings found = { 0 };
 	struct driver_record *records = NULL;
 	size_t n = 0;
 
 	if (driver_open(&s) == 0 && driver_list(&s, &filter, &records, &n) == 0)
 		stale_forget(driver, records, n);
 	driver_close(&s);
-	for (size_t i = 0; i < n; i++)
-		table_expire(call, driver, records[i].store, records[i].name, false,
-			     &trouble);
+	for (size_t i = 0; i < n && !cell_call_is_cancelled(call); i++)
+		table_expire(call, driver, records[i].store, records[i].name, false, &found);
 	/* Another caller has seen only its own tables. */
 	if (cell_call_peer(call) != cell_call_peer(driver->call))
 		return;
 	driver->swept = n_forgets + 1;
-	driver->unit_trouble = trouble;
+	driver->n_failed_passes = found.failure.code ? driver->n_failed_passes + 1 : 0;
+	driver->expiry_trouble = found.unit;
+	if (driver->n_failed_passes >= FAILED_PASSES_MAX)
+		driver->expiry_trouble = found.failure;
 }
 
 /* ---- a new key ---- */

@@ -133,9 +133,10 @@ static int expiry_check(struct driver_provision *p, const struct driver_view *vi
 	p->expiry_waits = true;
 	return driver_provision_changed(
 		p,
-		cell_macro_printf(p->work,
-				  "expired rows of %s will be deleted once the program runs",
-				  view->name));
+		cell_macro_printf(
+			p->work,
+			"expired rows of %s will be deleted once the program runs; `cell build` with the standard Makefile runs it now",
+			view->name));
 }
 
 static int time_warn_unit(struct driver_provision *p, const struct driver_view *view,

@@ -141,3 +141,17 @@ expires='[[db::expires]] int64_t'
 	owner_put 2 "${soon}000000"
 	until_so 60 cell health
 }
+
+@test "a time with a fraction fails health, and holds up no other row" {
+	[ "$database" != postgres ] || skip "a bigint has no fraction"
+	owner_put 1 "${soon}000000"
+	build "$expires"
+	./shop
+	owner_put 2 "$soon.5"
+	owner_put 3 "${past}000000"
+	until_so 30 health_says "the expiry of shop/login fails"
+	health_says until
+	[ "$(ids login)" = '1 2' ]
+	owner_put 2 "${soon}000000"
+	until_so 60 cell health
+}

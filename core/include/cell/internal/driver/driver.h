@@ -50,7 +50,8 @@ struct driver {
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	bool was_used;       /* a table, since the last pruning */
 	bool is_asleep;      /* the timers are stopped */
-	struct cell_error unit_trouble; /* of the last pass over all expiring tables */
+	struct cell_error expiry_trouble; /* of the last pass over all expiring tables */
+	unsigned n_failed_passes;         /* in a row */
 };
 
 /* One handler's use of the engine. */
