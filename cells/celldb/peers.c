@@ -232,7 +232,8 @@ static int cluster_ask(const struct peers *peers, struct cell_call *call)
 		return r < 0 ? r : PEERS_ALONE;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "in a mesh, raft and sharded tables need a consensus cluster "
-			   "(run: cell deploy consensus --instances %d)%s",
+			   "(run: cell deploy consensus --instances %d)%s; after a restore, use the "
+			   "`cell consensus restore --replace` that it printed",
 			   n < 2 ? 1 : 3,
 			   peers_are_named(peers) ? ""
 						  : ", and \"replicas =\" in each node.conf");

@@ -216,19 +216,36 @@ int db_table_find(struct db_table *ret, struct command *command)
 	return db_table_find_stale(ret, command, &(struct options){ 0 });
 }
 
+static const char *column_names(const struct db_table *table)
+{
+	struct strbuf names = strbuf_new(cell_arena(table->call));
+
+	for (size_t i = 0; i < table->schema->n_columns; i++)
+		strbuf_put(&names, "%s%s", i ? ", " : "",
+			   table->schema->columns[i].told->name);
+	return strbuf_text(&names) ?: "";
+}
+
 int db_no_column(const struct db_table *table, const char *name)
 {
+	const char *typed = command_arg(table->command, 0);
 	struct guess guess = { .word = name };
 
+	/* `cell db describe` is only for celldb, and takes no engine. */
+	(void)engine_take(&typed);
 	for (size_t i = 0; i < table->schema->n_columns; i++)
 		guess_try(&guess, table->schema->columns[i].told->name);
 	if (guess.best)
 		return command_fail(table->command, CELL_INVALID_ARGUMENT,
 				    "%s has no column '%.60s'; did you mean '%s'?",
 				    table->info->name, name, guess.best);
+	if (table->engine)
+		return command_fail(table->command, CELL_INVALID_ARGUMENT,
+				    "%s has no column '%.60s'; it has %s", table->info->name,
+				    name, column_names(table));
 	return command_fail(table->command, CELL_INVALID_ARGUMENT,
 			    "%s has no column '%.60s' (see: cell db describe %s)",
-			    table->info->name, name, command_arg(table->command, 0));
+			    table->info->name, name, typed);
 }
 
 void db_table_done(struct db_table *table)

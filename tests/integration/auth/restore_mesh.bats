@@ -32,6 +32,7 @@ restore_all() {
 	for i in 1 2 3; do
 		refuses 'need a consensus cluster' mesh_on $i cell auth key ada
 	done
+	refuses 'cell consensus restore --replace' mesh_on 1 cell auth key ada
 	mesh_on 1 cell -q run consensus
 	key=$(until_so 60 mesh_on 1 cell -q auth key ada)
 	for i in 1 2 3; do
