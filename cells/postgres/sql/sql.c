@@ -90,6 +90,25 @@ const char *sql_insert_row(const struct driver_view *view, const struct driver_v
 	return strbuf_text(&sql);
 }
 
+static bool has_settable(const struct driver_view *view)
+{
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->columns[i].is_generated && !view->columns[i].is_identity)
+			return true;
+	return false;
+}
+
+/* The update of a row in which no column can be set only finds and locks it. */
+static void put_unchanged(struct strbuf *sql, const struct driver_view *view,
+			  const struct driver_view *now)
+{
+	strbuf_put(sql, "SELECT true AS there");
+	sql_put_columns(sql, now);
+	strbuf_put(sql, " FROM %s WHERE ", view->relation);
+	sql_put_row_is(sql, view);
+	strbuf_put(sql, " FOR NO KEY UPDATE)");
+}
+
 const char *sql_update_row(const struct driver_view *view, const struct driver_view *now,
 			   struct cell_arena *arena)
 {
@@ -97,8 +116,12 @@ const char *sql_update_row(const struct driver_view *view, const struct driver_v
 
 	put_was(&sql, view, now);
 	strbuf_put(&sql, "now AS (");
-	sql_put_update(&sql, view);
-	put_returning(&sql, now);
+	if (has_settable(view)) {
+		sql_put_update(&sql, view);
+		put_returning(&sql, now);
+	} else {
+		put_unchanged(&sql, view, now);
+	}
 	strbuf_put(&sql, " SELECT was.*, now.* FROM now LEFT JOIN was ON true");
 	return strbuf_text(&sql);
 }

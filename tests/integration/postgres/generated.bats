@@ -67,3 +67,14 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	[[ $output == *"generates another 'id'"* ]]
 	[ "$(rows)" = '2|1|10 3|2|21' ]
 }
+
+@test "a row that is only an identity can be updated" {
+	sql "CREATE TABLE bill (id $identity PRIMARY KEY); INSERT INTO bill DEFAULT VALUES"
+	build '[[postgres::key]] int64_t id;' \
+		'err = bill_update(call, &(struct bill){ .id = 1 }) ?: bill_update(call, &(struct bill){ .id = 2 });'
+	run ! ./shop
+	[[ $output == *"no bill with id 2"* ]]
+	[ "$(rows)" = 1 ]
+	run ! cell db put postgres:shop/bill nothing=1
+	[[ $output == *"no column 'nothing'; it has id" ]]
+}
