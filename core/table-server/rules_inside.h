@@ -22,6 +22,13 @@ int rules_declared_add(struct cell_call *call, const struct rules_engine *engine
 int rules_migrate(struct cell_call *call, const struct rules_engine *engine,
 		  const struct macro_provision_request *request);
 
+/* ---- rules_partly.c ---- */
+
+/* Migrate each table of REQUEST alone. One that fails still loses an expiry that IN lacks. */
+int rules_migrate_partly(struct cell_call *call, const struct rules_engine *engine,
+			 const struct ops_rules_request *in,
+			 const struct macro_provision_request *request);
+
 /* ---- rules_starts.c ---- */
 
 /* The tables of the instances that run now. Waits. */

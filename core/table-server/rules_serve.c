@@ -215,7 +215,12 @@ static int restore(struct cell_call *call, void *engine, const struct ops_rules_
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
 	if (r < 0 || in->only_compare || !request.n_declared)
 		return r;
-	return rules_migrate(call, engine, &request);
+	r = rules_migrate(call, engine, &request);
+	/* During a rollout, the refusal may still stop the version. Then nothing must change.
+	 */
+	if (r != CELL_FAILED_PRECONDITION || in->is_mixed)
+		return r;
+	return rules_migrate_partly(call, engine, in, &request);
 }
 
 int rules_serve(struct cell_call *call, const struct rules_engine *engine)

@@ -57,7 +57,10 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 {
 	const uint64_t ask_ms = round->replaced ? ASK_MS : GLANCE_MS;
 	struct cell_call *to = cell_to(call, engine, 0);
-	struct ops_rules_reply found;
+	struct ops_rules_reply found, left;
+	const char *remedy = "";
+	struct cell_error why;
+	bool is_confirmed;
 	int err;
 
 	request->only_compare = true;
@@ -71,15 +74,24 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 		return err;
 	request->only_compare = false;
 	err = plan_confirm(round, cell_within_ms(call, ask_ms));
-	if (!err)
+	is_confirmed = !err;
+	if (is_confirmed)
 		err = ops_table_rules_restore(cell_within_ms(to, MIGRATE_MS), request,
 					      &(struct ops_rules_reply){ 0 });
-	if (err)
-		(void)cell_fail(&round->trouble, err,
-				"table %s%s the rules of its release: %s", found.tables[0],
-				found.n_tables > 1 ? " and others lack" : " lacks",
-				cell_error(call)->text);
-	return err;
+	if (!err)
+		return 0;
+	why = *cell_error(call);
+	if (is_confirmed && err == CELL_FAILED_PRECONDITION) {
+		remedy = "; mend the rows, or deploy a version without that rule";
+		/* The other tables may have their rules now. */
+		request->only_compare = true;
+		if (!ops_table_rules_restore(cell_within_ms(to, ask_ms), request, &left) &&
+		    left.n_tables)
+			found = left;
+	}
+	return cell_fail(&round->trouble, err, "table %s%s the rules of its release: %s%s",
+			 found.tables[0], found.n_tables > 1 ? " and others lack" : " lacks",
+			 why.text, remedy);
 }
 
 static int engine_match(struct rules_round *round, struct cell_call *call, const char *engine)
