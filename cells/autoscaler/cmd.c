@@ -30,6 +30,14 @@ const char *bundle_text(struct command *command, const char *hash)
 	return command_text(command, "%.*s", HASH_SHOWN, digits ? digits + 1 : hash);
 }
 
+bool options_accept(const struct options *o, const char *risk)
+{
+	for (size_t i = 0; i < o->accept.n; i++)
+		if (strcmp(o->accept.items[i], risk) == 0)
+			return true;
+	return false;
+}
+
 void warn_always(struct command *command, const char *format, ...)
 {
 	va_list args;

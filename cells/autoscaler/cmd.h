@@ -26,7 +26,8 @@ struct options {
 	bool has_replicated_table; /* no option: some cell of the application has one */
 	bool separate_tables, plans, removes_data, copies_rows;
 
-	const char *strategy, *steps, *accept;
+	const char *strategy, *steps;
+	struct opts_list accept;
 	uint64_t wait_ns, move_after_ns;
 	uint64_t to;
 	bool grant, force, detach, follows, undo;
@@ -37,6 +38,9 @@ struct options {
 
 	char **argv; /* the whole command line; its arguments stand last */
 };
+
+/* Whether --accept names RISK. */
+bool options_accept(const struct options *o, const char *risk);
 
 #define OPTION(member) offsetof(struct options, member)
 #define OPTION_DETACH                                                                        \
@@ -67,10 +71,10 @@ struct options {
 		  .help = "how long the gate watches each step" },                           \
 		{ 0,                                                                         \
 		  "accept",                                                                  \
-		  OPTS_TEXT,                                                                 \
+		  OPTS_LIST,                                                                 \
 		  OPTION(accept),                                                            \
 		  .value = "RISK",                                                           \
-		  .choices = "slower",                                                       \
+		  .choices = "slower|expiry",                                                \
 		  .help = "go on despite this risk" },                                       \
 		OPTION_DETACH
 /* Of each verb that may bring new files. */

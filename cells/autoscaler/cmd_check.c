@@ -103,11 +103,13 @@ int check_version(struct command *command, const struct options *o,
 	struct strbuf *gone = &harms;
 	struct program stable, next;
 	struct version old;
-	bool has_stable;
+	bool has_stable, is_changed_back;
 	int err;
 
-	if (!revision || strcmp(revision->bundle, version->bundle.hash) == 0)
+	if (!revision)
 		return 0;
+	if (strcmp(revision->bundle, version->bundle.hash) == 0)
+		return check_expiry(command, o, cell, true);
 	err = program_read(command, &version->bundle, &next);
 	if (err)
 		return err;
@@ -124,7 +126,7 @@ int check_version(struct command *command, const struct options *o,
 		err = check_newer_callers(command, o, wanted, &harms);
 	if (err)
 		return err;
-	check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
+	is_changed_back = check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
 	if (has_stable && stable.may_open_sealed && !next.may_open_sealed)
 		strbuf_put(&harms,
 			   "this version cannot open the personal data that %s has sealed; "
@@ -138,12 +140,14 @@ int check_version(struct command *command, const struct options *o,
 	if (harms.len || !command->opts.common.quiet)
 		lines_print(command, &added);
 	lines_print(command, &harms);
-	if (harms.len == 0)
-		return 0;
+	err = check_expiry(command, o, cell, is_changed_back);
+	if (harms.len == 0 || (err && o->force))
+		return err;
 	if (o->force) {
 		command_note(command,
-			     "warning: a rollback keeps the tables as the new version leaves "
-			     "them, so revision %" PRIu64 " may fail on them for good",
+			     "warning: a rollback keeps the tables' new columns, so revision %" PRIu64
+			     " may fail on them for good; it brings the old rules back, "
+			     "and an old expiry then deletes rows",
 			     wanted->stable);
 		return 0;
 	}

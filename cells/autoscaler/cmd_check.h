@@ -95,6 +95,19 @@ void declarations_list_grants(const struct ops_declarations *before,
 int check_version(struct command *command, const struct options *o,
 		  const struct planned *cell);
 
+/* ---- cmd_check_expiry.c ---- */
+
+/*
+ * Refuse the version of CELL if it brings an expiry back, unless O accepts that. The history
+ * tells that from a first expiry. It is short, so the caller may know more: IS_CHANGED_BACK.
+ */
+int check_expiry(struct command *command, const struct options *o, const struct planned *cell,
+		 bool is_changed_back);
+
+/* The same for the stable version, before the rollout of WANTED is rolled back. */
+int check_abort(struct command *command, const struct options *o,
+		const struct deploy_deployment *wanted);
+
 /* ---- cmd_check_undo.c ---- */
 
 /* Whether VERSION first ran before the stable version of WANTED did. */
@@ -121,8 +134,9 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
 /*
  * Add a line to HARMS for each table that NEXT, the program of CELL, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.
+ * Returns whether an engine knows a declaration as one that is changed back.
  */
-void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
+bool check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
 
 /* For a first deploy: print the warnings of the engines that adopt tables. */
 void check_adoptions(struct command *command, const struct version *version,

@@ -7,6 +7,7 @@
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/rules.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
 #include <sodium.h>
@@ -19,6 +20,7 @@ struct check {
 	struct tables next;
 	struct strbuf *harms;
 	bool has_run; /* the new version has started before, so it has migrated already */
+	bool is_changed_back; /* an engine would give a table its earlier rules */
 };
 
 void tables_deinit(struct tables *tables)
@@ -164,8 +166,7 @@ bool has_local_rows(struct command *command, const struct deploy_deployment *wan
 	return false;
 }
 
-/* Whether the old version's table A is the new one's B. */
-static bool is_same(const struct table *a, const struct table *b)
+bool table_is_same(const struct table *a, const struct table *b)
 {
 	const struct table_table *old = a->schema->told, *now = b->schema->told;
 
@@ -180,7 +181,7 @@ static void harms_find(const struct tables *stable, struct tables *next)
 	for (struct table *now = next->at; now < next->at + next->n; now++)
 		for (const struct table *old = stable->at; old < stable->at + stable->n;
 		     old++)
-			if (is_same(old, now)) {
+			if (table_is_same(old, now)) {
 				(void)migration_harms(old->schema, now->schema, &now->harm);
 				if (mode_of(old) != mode_of(now))
 					now->other_mode = &old->declared;
@@ -235,6 +236,9 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 							: "it gives no reason");
 		return;
 	}
+	for (size_t i = 0; !err && i < answer.n_changes; i++)
+		if (strstr(answer.changes[i], RULES_RESTORED_TEXT))
+			check->is_changed_back = true;
 	for (size_t i = 0; !err && i < answer.n_diagnostics; i++)
 		if (answer.diagnostics[i].severity == MACRO_DIAGNOSTIC_SEVERITY_WARNING)
 			command_note(check->command, "warning: %s", answer.diagnostics[i].text);
@@ -288,7 +292,7 @@ static bool may_hide_tables(const struct program *program)
 	return program->may_have_tables && !program->tables[0] && !program->declared[0];
 }
 
-void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
+bool check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
 	struct check check = { command, wanted->cell, .harms = harms };
@@ -300,7 +304,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 				 strcmp(wanted->history[i].revision->bundle,
 					cell->version->bundle.hash) == 0;
 	if (!next->tables[0] && !may_hide_tables(next))
-		return;
+		return false;
 	if (!stable)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "no node has the old version");
 	else if (!next->tables[0] || may_hide_tables(stable))
@@ -319,6 +323,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 		command_note(command, "warning: the tables of %s were not compared: %s",
 			     wanted->cell, why.text);
 	tables_deinit(&check.next);
+	return check.is_changed_back;
 }
 
 bool tables_use(const struct tables *tables, const struct facts *engine)

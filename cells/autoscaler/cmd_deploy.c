@@ -128,7 +128,7 @@ static int deploy_name(struct command *command, const struct options *o, const c
 
 	if (is_deployed(command, cell))
 		return add_to_count(command, o, cell);
-	if (o->strategy || o->steps || o->wait_ns || o->accept)
+	if (o->strategy || o->steps || o->wait_ns || o->accept.n)
 		return command_usage(command, "a rollout needs a path: cell deploy ./FOLDER");
 	if (has_file && place_check_cell(command_call(command), cell) == CELL_NOT_FOUND)
 		return deploy_files(command, o, manifest);

@@ -260,6 +260,20 @@ static void warn_of_refusals(struct command *command, const struct autoscaler_st
 			     n - WARNINGS_MAX, status->deployment->cell);
 }
 
+/* An undo gets through although a table cannot get its rules back. */
+static void warn_of_trouble(struct command *command, const struct autoscaler_status *status)
+{
+	for (size_t i = 0; i < status->n_seats; i++) {
+		const struct autoscaler_seat *seat = &status->seats[i];
+
+		if (seat->ready && seat->note[0] && !seat->refused) {
+			warn_always(command, "%s on %s: %s", status->deployment->cell,
+				    seat->node, seat->note);
+			return;
+		}
+	}
+}
+
 static void say_where(struct command *command, const struct autoscaler_status *status)
 {
 	const struct deploy_deployment *wanted = status->deployment;
@@ -350,6 +364,8 @@ int follow(struct command *command, const struct options *o,
 			     wanted->cell);
 	if (err || o->detach)
 		return err;
+	if (o->is_undo)
+		warn_of_trouble(command, &status);
 	command->exit_on_error = EXIT_UNHEALTHY;
 	return judge(command, &status, number);
 }

@@ -43,7 +43,7 @@ static int pace_choose(struct command *command, const struct options *o,
 	if (strategy != pace->strategy)
 		*pace = (struct deploy_pace){ .strategy = strategy };
 	pace->is_undo = o->is_undo;
-	pace->accepts_slower = o->accept && strcmp(o->accept, "slower") == 0;
+	pace->accepts_slower = options_accept(o, "slower");
 	if (o->wait_ns)
 		pace->wait_ms = o->wait_ns / 1000000;
 	if (o->steps && strategy == DEPLOY_STRATEGY_BLUE_GREEN)

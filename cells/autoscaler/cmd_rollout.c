@@ -1,5 +1,6 @@
 /* cell rollout: watch a rollout, steer it, and go back. */
 #include "cmd_app.h"
+#include "cmd_check.h"
 
 #include <cell/internal/show.h>
 
@@ -160,8 +161,10 @@ static int undo(struct command *command, const struct options *o,
 
 	if (wanted->ended)
 		return deployment_unknown(wanted->cell, &command->error);
-	if (!o->to && wanted->rollout && wanted->rollout->phase <= DEPLOY_PHASE_WATCHING)
-		return steer(command, o, wanted->cell, DEPLOY_VERB_ABORT);
+	if (!o->to && wanted->rollout && wanted->rollout->phase <= DEPLOY_PHASE_WATCHING) {
+		back.is_undo = true;
+		return check_abort(command, o, wanted) ?: steer(command, &back, wanted->cell, DEPLOY_VERB_ABORT);
+	}
 	revision = earlier(wanted, o->to);
 	if (!revision)
 		return command_fail(

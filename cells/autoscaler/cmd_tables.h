@@ -1,4 +1,4 @@
-/* The tables that a program declares, for cmd_check_tables.c and cmd_engines.c. */
+/* The tables that a program declares, for cmd_check_*.c and cmd_engines.c. */
 #pragma once
 
 #include "cmd_check.h"
@@ -30,6 +30,9 @@ void tables_deinit(struct tables *tables);
 /* BODY is the encoded table NAME of the namespace NS. */
 struct macro_declared table_declare(struct command *command, const char *ns, const char *name,
 				    struct cell_bytes body);
+
+/* Whether the old version's table A is the new one's B. */
+bool table_is_same(const struct table *a, const struct table *b);
 
 /* Whether one of TABLES is in ENGINE. */
 bool tables_use(const struct tables *tables, const struct facts *engine);

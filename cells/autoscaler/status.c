@@ -31,8 +31,10 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 					       report->reason[0] ? ": " : "", report->reason);
 	else if (seat->count && place_refusal(record, revision, node).node)
 		seat->note = remark_text(place_refusal(record, revision, node), arena);
+	else if (seat->ready < seat->count)
+		seat->note = report->reason;
 	else
-		seat->note = seat->ready < seat->count ? report->reason : "";
+		seat->note = node_cell(node, record->wanted.cell)->trouble ?: "";
 	return seat->count || seat->instances || seat->refused;
 }
 

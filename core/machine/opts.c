@@ -147,13 +147,15 @@ static int value_set(const struct opts_option *option, void *into, const char *t
 	case OPTS_FLAG: *(bool *)member = true; break;
 	case OPTS_COUNT: ++*(unsigned *)member; break;
 	case OPTS_TEXT:
+	case OPTS_LIST:
 		(void)snprintf(what, sizeof what, "--%s", option->name);
 		r = option->choices ? choice_check(what, option->choices, text, err) : 0;
+		if (r == 0 && option->type == OPTS_LIST)
+			return list_add(option, text, member, err);
 		if (r == 0)
 			*(const char **)member = text;
 		break;
 	case OPTS_NUMBER: return number_parse(option, text, member, err);
-	case OPTS_LIST: return list_add(option, text, member, err);
 	case OPTS_DURATION:
 		if (cell_duration_parse(text, member) < 0)
 			r = cell_fail(

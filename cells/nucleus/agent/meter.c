@@ -296,6 +296,9 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .n_revisions = n,
 						   .revisions = reports };
 	ret_report->is_declaring = !plan_equal(&plan, &holding->declaring.tried);
+	if (holding->declaring.trouble.code)
+		ret_report->trouble =
+			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);
 	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
 		ret_report->former_node =
 			cell_arena_strdup(cell_arena(call), holding->kept.node);

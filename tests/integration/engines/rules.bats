@@ -27,6 +27,12 @@ teardown() {
 	mesh_stop
 }
 
+expiry_is_refused() {
+	run -1 cell "$@"
+	[[ $output == *"expiry of billing/invoice"*"add --accept expiry"* ]]
+	cell db get "$database:billing/invoice" 2
+}
+
 @test "a revert, an undo and a redo each bring their rules" {
 	cell -q deploy .
 	[ "$(tax)" = 16 ]
@@ -36,7 +42,8 @@ teardown() {
 	cell -q deploy .
 	first_rules_check
 
-	cell -q rollout undo billing
+	expiry_is_refused rollout undo billing
+	cell -q rollout undo billing --accept expiry --accept slower
 	[ "$(tax)" = 16 ]
 	run ! cell db get "$database:billing/invoice" 2
 	cell -q rollout undo billing
@@ -45,6 +52,22 @@ teardown() {
 
 has_other() { node_pids billing | grep -vxFf <(echo "$1"); }
 are_ready() { [ "$(cell ps billing | grep -cw ready)" = 2 ]; }
+
+@test "neither a deploy nor the undo of a running rollout brings an expiry back unasked" {
+	cell -q deploy .
+	billing_build 3 "$later; s/..db::expires..//"
+	cell -q deploy . --force --detach --strategy canary --wait 1h
+	until_so 60 are_ready
+	invoice_put 2 net=1 until=2001-01-01T00:00:00Z
+	expiry_is_refused rollout undo billing
+	billing_build 4 "$later; s/..db::expires..//"
+	cell -q deploy . --force
+	billing_build 5 "$later"
+	expiry_is_refused deploy .
+	run -2 cell deploy . --accept all
+	cell -q deploy . --force
+	run ! cell db get "$database:billing/invoice" 2
+}
 
 @test "an old instance that restarts changes nothing, and a rollback does" {
 	old=$(node_pids billing)
@@ -85,4 +108,19 @@ health_names_rule() { [[ $(cell health 2>&1) == *"invoice lacks the rules"*"net 
 	cell -q db delete "$database:billing/invoice" 3
 	until_so 60 cell -q health
 	first_rules_check
+}
+
+@test "a row that breaks a rule keeps no expiry going, and no other table from its rules" {
+	rate='s/person { [^;]*;/& [[db::computed(id * RATE)]] int64_t rate;/'
+	cp ../*.lock .cell
+	billing_build 3 "${rate/RATE/19}"
+	cell -q deploy .
+	billing_build 4 "$later; ${rate/RATE/16}"
+	cell -q deploy .
+	invoice_put 3 net=0
+	run -0 cell rollout undo billing
+	[[ $output == *"warning: "*"invoice lacks the rules"*"net > 0; mend the rows"* ]]
+	[ "$(cell db get "$database:billing/person" 1 --json | jq -r .rate)" = 19 ]
+	invoice_put 4 net=100 until=2001-01-01T00:00:00Z
+	[ "$(tax 4)" = 16 ]
 }

@@ -80,3 +80,16 @@ start() {
 	advice_follow
 	[ "$(tax)" = 19 ]
 }
+
+@test "an undo warns of a table on another node that cannot get its rules" {
+	to_engine=
+	billing_build 1
+	until_so 30 cell -q autoscaler
+	cell -q deploy . --node "${name[2]}"
+	billing_build 2 "$later"
+	cell -q deploy .
+	mesh_on 2 billing_fill
+	mesh_on 2 invoice_put 3 net=0
+	run -0 cell rollout undo billing
+	[[ $output == *"warning: "*"invoice lacks the rules"* ]]
+}
