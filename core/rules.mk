@@ -112,14 +112,18 @@ $(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
 		od -An -v -tu1 $(@:.h=) | sed 's/[0-9][0-9]*/&,/g'; echo '};'; } >$@
 GENERATED_HEADERS += $(O)/gen/marks.set.h
 # Each program has its own copy of these, and calls few of their functions. The linker drops the rest.
-$(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
+COPIED_OBJECTS := $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS) $(TABLE_OBJECTS) \
+	$(call objects,$(wildcard core/libcellnet/*.c core/cellc/*/*.c))
+$(COPIED_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
 # These parse arguments and wait for answers. Their size counts more than their speed.
 COLD_SOURCES := $(wildcard core/cell/*.c core/cell/cli/*.c core/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 # These run once for a start, a release or a check of health.
-COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/nucleus/checks.c \
-	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase retain rules*))
+COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/celldb/checks.c \
+	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
+	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
 # These expand the macros of tables, and check and plan migrations.
 COLD_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
+	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
 	$(patsubst %,core/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
 	read read_* rename* schema_check signature* driver/provi*))
 $(call objects,$(filter-out core/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
