@@ -51,6 +51,11 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 	(void)snprintf(path, sizeof path, "%s/key", folder);
 	empty_key_remove(path);
 	r = identity_load(&gateway->identity, path, err);
+	if (r == CELL_DATA_LOSS)
+		return cell_fail(err, r,
+				 "%s is damaged: restore it; or remove it and the file members, "
+			"and repeat `cell join` or `cell init --server`",
+				 path);
 	if (r == 0)
 		r = roster_new(&gateway->roster, &gateway->identity, gateway->node,
 			       clock_ms(CLOCK_REALTIME), membership_on_member, gateway, err);

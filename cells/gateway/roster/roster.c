@@ -418,7 +418,7 @@ int roster_restore(struct roster *roster, const struct roster_member *member,
 		return check_renamed(roster, err);
 	}
 	if (member_is_active(member) && name_is_stored(roster, member))
-		return cell_fail(err, CELL_DATA_LOSS, "%s: a second node of that name",
+		return cell_fail(err, CELL_DATA_LOSS, "%s: a second node of that name; if this node has a new key, remove this file, and join the mesh again",
 				 member->name);
 	entry = roster_get(roster, member->key, err);
 	if (!entry)

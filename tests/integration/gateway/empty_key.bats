@@ -8,7 +8,7 @@ load "$CELL_TOP/tests/lib/servers"
 
 teardown() { mesh_stop; }
 
-is_advised() { [[ $(mesh_on "$1" cell health) == *'remove it for a new identity'* ]]; }
+is_advised() { [[ $(mesh_on "$1" cell health) == *'remove it and the file members'* ]]; }
 
 # key_empty I
 key_empty() {
@@ -32,10 +32,12 @@ key_empty() {
 	key_empty 2
 	mesh_again 2
 	until_so 20 is_advised 2
-	rm "$key"
+	rm "${key%/*}/members" "$key"
 	until_so 30 mesh_on 2 cell gateway trust
 	mesh_on 1 cell gateway trust remove "${name[2]}"
 	mesh_join 2 1
+	mesh_down 2
+	mesh_again 2
 	mesh_wait 2
 }
 
@@ -44,8 +46,11 @@ key_empty() {
 	key_empty 1
 	mesh_again 1
 	until_so 20 is_advised 1
-	rm "$key"
+	rm "${key%/*}/members" "$key"
 	until_so 30 cell -q health >/dev/null
-	until_so 10 servers_are 1 1
+	cell -q init --server "${ip[1]}"
+	mesh_down 1
+	mesh_again 1
+	until_so 30 servers_are 1 1
 	until_so 30 servers_vote 1 1
 }
