@@ -34,6 +34,10 @@ endif
 ifeq ($(origin CC),default)
 CC := cellc
 endif
+# cellc refuses a guard that C++ would drop, in whichever header.
+ifeq ($(origin CXX),default)
+CXX := env CELLC_CC=$(CXX) $(CELL)/bin/cellc
+endif
 ifeq ($(wildcard .cell/project)$(findstring cellc,$(CC))$(filter clean,$(MAKECMDGOALS)),.cell/project)
 $(error '$(CC)' is not cellc: use `cell build`)
 endif

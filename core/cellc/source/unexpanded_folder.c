@@ -14,30 +14,48 @@
 #include <stdlib.h>
 
 struct walk {
-	const char *root;
 	struct diag *diag;
 	struct cell_arena *arena;
+	const char **files; /* all of the project */
+	size_t n_files;
+	const char **searched; /* names of includes, among those files */
+	size_t n_searched;
 	const char **headers; /* real paths */
 	size_t n_headers;
 };
 
-/* The compiler's -I options are not known here, so look in the usual folders. */
-static void header_add(struct walk *walk, const char *includer, const char *name)
+/* False if PATH does not exist. */
+static bool header_add(struct walk *walk, const char *path)
 {
-	static const char *const folders[] = { ".", "src", "lib", "include" };
-	int folder_len = (int)(base_name(includer) - includer);
-	const char *path = must_printf(walk->arena, "%.*s%s", folder_len, includer, name);
 	char real[PATH_MAX];
 
-	for (size_t i = 0; !realpath(path, real); i++) {
-		if (i == sizeof folders / sizeof *folders)
-			return;
-		path = must_printf(walk->arena, "%s/%s/%s", walk->root, folders[i], name);
+	if (!realpath(path, real))
+		return false;
+	if (!strings_have(walk->headers, walk->n_headers, real)) {
+		path = must_printf(walk->arena, "%s", real);
+		*must_add(walk->arena, walk->headers, walk->n_headers) = path;
 	}
-	if (strings_have(walk->headers, walk->n_headers, real))
+	return true;
+}
+
+/* The compiler's -I options are not known here, so any folder of the project may have NAME.
+ */
+static void include_follow(struct walk *walk, const char *includer, const char *name)
+{
+	int folder_len = (int)(base_name(includer) - includer);
+
+	if (header_add(walk, must_printf(walk->arena, "%.*s%s", folder_len, includer, name)))
 		return;
-	path = must_printf(walk->arena, "%s", real);
-	*must_add(walk->arena, walk->headers, walk->n_headers) = path;
+	if (strings_have(walk->searched, walk->n_searched, name))
+		return;
+	name = must_printf(walk->arena, "%s", name);
+	*must_add(walk->arena, walk->searched, walk->n_searched) = name;
+	for (size_t i = 0; i < walk->n_files; i++) {
+		size_t len = len_before(walk->files[i], name);
+
+		if (len && walk->files[i][len - 1] == '/')
+			(void)header_add(walk, walk->files[i]);
+	}
 }
 
 static void file_check(struct walk *walk, const char *path, enum unexpanded_kind kind)
@@ -55,13 +73,13 @@ static void file_check(struct walk *walk, const char *path, enum unexpanded_kind
 		if (strchr(line, '#') &&
 		    sscanf(line, " # include %*[\"<]%255[^\">]", name) == 1 &&
 		    !command_is_cxx_file(name))
-			header_add(walk, path, name);
+			include_follow(walk, path, name);
 }
 
 void unexpanded_check_folder(const char *folder, struct diag *diag)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	struct walk walk = { .root = folder, .diag = diag, .arena = &arena };
+	struct walk walk = { .diag = diag, .arena = &arena };
 	char *const roots[] = { (char *)folder, NULL };
 	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR | FTS_NOSTAT,
 			     NULL);
@@ -74,10 +92,14 @@ void unexpanded_check_folder(const char *folder, struct diag *diag)
 			continue;
 		if (entry->fts_name[0] == '.' || strcmp(entry->fts_name, "node_modules") == 0)
 			(void)fts_set(tree, entry, FTS_SKIP);
-		else if (command_is_cxx_file(entry->fts_name))
-			file_check(&walk, entry->fts_path, UNEXPANDED_CXX);
+		else
+			*must_add(&arena, walk.files, walk.n_files) =
+				must_printf(&arena, "%s", entry->fts_path);
 	}
 	(void)fts_close(tree);
+	for (size_t i = 0; i < walk.n_files; i++)
+		if (command_is_cxx_file(walk.files[i]))
+			file_check(&walk, walk.files[i], UNEXPANDED_CXX);
 	for (size_t i = 0; i < walk.n_headers; i++)
 		file_check(&walk, walk.headers[i], UNEXPANDED_HEADER);
 }

@@ -2,6 +2,7 @@
 # The compiler drops the attributes of C++ and of preprocessed input. No guard is lost so.
 
 load "$CELL_TOP/tests/lib/until"
+load "$CELL_TOP/tests/lib/compile"
 
 setup() {
 	project_enter "$BATS_TEST_TMPDIR/notes" notes
@@ -56,13 +57,30 @@ refuses() {
 }
 
 @test "a guard on a prototype in a header that only C++ includes is found" {
-	mkdir src
-	echo '[[auth::protected]] int show(struct cell_call *);' >show.h
+	mkdir src inc
+	echo '[[auth::protected]] int show(struct cell_call *);' >inc/show.h
 	printf '#pragma once\n#include "all.h"\n# include <show.h>\n' >src/all.h
 	cellc --check-cxx .
 	echo '#include "all.h"' >src/show.cpp
 	refuses show.h:1:3 auth::protected cellc --check-cxx .
-	refuses show.h:1:3 auth::protected cellc -I. -c src/show.cpp
+	refuses show.h:1:3 auth::protected cellc -Iinc -c src/show.cpp
+}
+
+@test "the rules of cell-make(7) for C++ follow a header outside the project, and check it" {
+	skip_if_sanitized
+	project_enter "$BATS_TEST_TMPDIR/bank" bank
+	printf '[cell]\nexec = bank\n' >bank.cell
+	echo 'int rate(void); int main(void) { return rate(); }' >main.c
+	printf '#include <rate.h>\nextern "C" int rate() { return RATE; }\n' >rates.cc
+	echo '#define RATE 3' >../rate.h
+	# shellcheck disable=SC2016 # for make
+	echo 'include $(shell cellc --makefile)' >Makefile
+	sed -n '/^LDLIBS += -lstdc++/,/^-include/p' "$CELL_TOP/man/cell-make.7" >>Makefile
+	export CPATH=..
+	cell build --offline
+	run -3 ./bank
+	cat ../notes/show.txt >>../rate.h
+	refuses rate.h:2:3 auth::protected cell build --offline
 }
 
 @test "C++ with a shared header and another tool's attributes gives the compiler's object" {
