@@ -53,7 +53,7 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 	r = identity_load(&gateway->identity, path, err);
 	if (r == CELL_DATA_LOSS)
 		return cell_fail(err, r,
-				 "%s is damaged: restore it; or remove it and the file members, "
+				 "%s is damaged: stop the node and restore it; or remove it and the file members, "
 			"and repeat `cell join` or `cell init --server`",
 				 path);
 	if (r == 0)

@@ -32,7 +32,9 @@ key_empty() {
 	key_empty 2
 	mesh_again 2
 	until_so 20 is_advised 2
-	rm "${key%/*}/members" "$key"
+	mesh_down 2
+	rm "$key" "${key%/*}/members"
+	mesh_again 2
 	until_so 30 mesh_on 2 cell gateway trust
 	mesh_on 1 cell gateway trust remove "${name[2]}"
 	mesh_join 2 1
@@ -46,11 +48,13 @@ key_empty() {
 	key_empty 1
 	mesh_again 1
 	until_so 20 is_advised 1
-	rm "${key%/*}/members" "$key"
-	until_so 30 cell -q health >/dev/null
+	mesh_down 1
+	rm "$key" "${key%/*}/members"
+	mesh_again 1
 	cell -q init --server "${ip[1]}"
 	mesh_down 1
 	mesh_again 1
 	until_so 30 servers_are 1 1
 	until_so 30 servers_vote 1 1
+	until_so 30 cell health
 }
