@@ -28,13 +28,17 @@ teardown() { node_stop; }
 	[ "$(cell call payment Charge "$charge" | jq -r .receipt.refunded)" = 300 ]
 }
 
+b_has() { cell call payment List '{"reference": "b"}' | jq -e ".payments[] | $1"; }
+
 @test "a payment of format 2 keeps its step, its run and its lease" {
 	node_start
 	gunzip <"$CELL_TOP/tests/formats/payment-2.gz" >"$dir/backup"
 	cell db -q restore "$dir/backup"
 	[[ $(cell call payment List '{"reference": "a"}' | jq -r '.payments[] | .state, .step' | xargs) == 'STATE_SUCCEEDED '*-1 ]]
 	[[ $(cell call payment List '{"reference": "b"}' | jq -r '.payments[].step') == 'till/bill '*' b' ]]
-	cell call payment List '{"reference": "b"}' | jq -e '.payments[] | .leaseNode > "" and .leaseEndUs > "0"'
+	# The lease has ended long ago, so this node takes the payment over, maybe at once.
+	b_has '(.version | tonumber) > 5 or (.leaseNode > "" and .leaseEndUs > "0")'
+	until_so 30 b_has '.leaseNode == null and .attempts > 0'
 }
 
 # shellcheck disable=SC2086 # lists of words
