@@ -112,7 +112,7 @@ static bool some_have_rules(const struct findings *all, const char *table)
 static const char *caution_of(const struct rules_engine *engine)
 {
 	if (table_engine_has(table_engine_of_cell(engine->tables->cell), ENGINE_SAME_ROWS))
-		return ", but never in a drill,";
+		return " (not in a drill)";
 	return "";
 }
 
@@ -139,7 +139,7 @@ static int compare(struct cell_call *call, void *engine, const struct ops_compar
 		else if (!use.fault)
 			use.fault = cell_arena_printf(
 				cell_arena(call),
-				"its table has the rules of another version; start that version, or%s run: cell db apply-rules %s %s",
+				"its table has the rules of another version; start that version, or change the table%s: cell db apply-rules %s %s",
 				caution_of(engine), use.table, use.program);
 		if (!use.fault)
 			return no_memory(cell_error_slot(call), "table %s", use.table);

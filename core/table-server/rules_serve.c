@@ -6,6 +6,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
@@ -117,6 +118,16 @@ static bool is_due(struct rules_pair pair, const struct schema *next,
 	       migration_harms(replaced, next, NULL) == 0;
 }
 
+/* A restored copy has the original's server. Only a changed declaration counts there. */
+static bool is_left_alone(const struct rules_engine *engine, const struct schema *wanted,
+			  const struct schema *replaced)
+{
+	if (!table_engine_has(table_engine_of_cell(engine->tables->cell), ENGINE_SAME_ROWS))
+		return false;
+	return !replaced ||
+	       memcmp(replaced->digest, wanted->digest, sizeof wanted->digest) == 0;
+}
+
 int rules_declared_add(struct cell_call *call, const struct rules_engine *engine,
 		       const struct derived *next, struct macro_provision_request *request)
 {
@@ -155,6 +166,8 @@ int rules_plan(struct cell_call *call, const struct rules_engine *engine,
 		const struct schema *other = known_find(&replaced, pair.now->told);
 		struct derived next;
 
+		if (is_left_alone(engine, pair.wanted, other))
+			continue;
 		r = rules_restore(&next, pair, &scope, cell_arena(call),
 				  cell_error_slot(call));
 		if (next.schema &&

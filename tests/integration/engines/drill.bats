@@ -38,8 +38,12 @@ copy_start() {
 }
 
 @test "a copy with an older release leaves the rules alone" {
+	billing_build 0 's/\* 19/* 7/'
+	cell -q deploy .
 	billing_build 1
 	cell -q deploy .
+	cp -r . ../same
+	sed -i 's/^summary.*/summary = same tables/' ../same/billing.cell
 	billing_fill
 	cell -q backup ../node.tar
 	billing_build 2 "$later"
@@ -51,7 +55,13 @@ copy_start() {
 	fi
 	until_so 60 has_other_rules
 	run -8 cell health billing
-	[[ $output == *"never in a drill"* ]]
+	[[ $output == *"not in a drill"* ]]
+	[ "$(tax)" = 16 ]
+	cell -q restart billing
+	cell -q scale billing 2
+	cell -q deploy ../same
+	until_so 60 is_settled
+	until_so 60 has_other_rules
 	[ "$(tax)" = 16 ]
 	advice_follow
 	[ "$(tax)" = 19 ]
