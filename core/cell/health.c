@@ -17,7 +17,8 @@
 #include <errno.h>
 #include <string.h>
 
-#define RULES_ASK_MS 2000
+/* A nucleus may take 3.5 s. */
+#define RULES_ASK_MS 4000
 
 struct options {
 	uint64_t timeout_ns;
@@ -251,20 +252,34 @@ static int faults_add(struct cell_call *call, const struct place *place,
 	return 0;
 }
 
-/* A cell that does not answer has a line of its own. */
-static int rules_ask(struct cell_call *call, const char *cell, const struct place *place,
+/* It is no fault: the machine may be busy, and a broken cell has a line of its own. */
+static void silence_note(struct command *command, const char *cell)
+{
+	command_note(command, "the rules of some tables are not checked: %s gave no answer",
+		     cell);
+}
+
+static int rules_ask(struct command *command, const char *cell, const struct place *place,
 		     const struct core_instance_info **instances, size_t *n)
 {
+	struct cell_call *call = command_call(command);
 	struct ops_comparison found;
-	int err = 0;
+	int err;
 
-	if (!cell || !node_runs(call, cell) ||
-	    ops_running_rules_compare(cell_within_ms(cell_to(call, cell, 0), RULES_ASK_MS),
-				      &(struct ops_compare_request){ 0 }, &found) < 0)
+	if (!cell || !node_runs(call, cell))
 		return 0;
+	err = ops_running_rules_compare(cell_within_ms(cell_to(call, cell, 0), RULES_ASK_MS),
+					&(struct ops_compare_request){ 0 }, &found);
+	if (err) {
+		if (err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
+			silence_note(command, cell);
+		return 0;
+	}
 	for (size_t i = 0; !err && i < found.n_uses; i++) {
 		const struct ops_table_use *use = &found.uses[i];
 
+		if (!*use->table)
+			silence_note(command, use->program);
 		if (*use->fault && (!*place->cell || strcmp(place->cell, use->program) == 0))
 			err = cell_append(call, *n, *instances,
 					  absent(use->program, use->fault));
@@ -273,17 +288,18 @@ static int rules_ask(struct cell_call *call, const char *cell, const struct plac
 }
 
 /* So does a program whose table has other rules. A nucleus speaks for its engines. */
-static int rules_add(struct cell_call *call, const struct place *place,
+static int rules_add(struct command *command, const struct place *place,
 		     const struct core_instance_info **instances, size_t *n)
 {
+	struct cell_call *call = command_call(command);
 	const char *nucleus = "nucleus";
 
 	if (place->node)
 		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
 	if (place->node || node_runs(call, nucleus))
-		return rules_ask(call, nucleus, place, instances, n);
+		return rules_ask(command, nucleus, place, instances, n);
 	table_engine_each(engine) {
-		const int err = rules_ask(call, engine->name, place, instances, n);
+		const int err = rules_ask(command, engine->name, place, instances, n);
 
 		if (err)
 			return err;
@@ -306,7 +322,7 @@ static int health(struct command *command, const struct options *o, const char *
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
 	if (!err)
-		err = rules_add(call, &place, &instances, &n);
+		err = rules_add(command, &place, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)

@@ -7,22 +7,23 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/table/engine.h>
 
-/* For all questions together. `cell health` waits 2 s. */
-#define ASK_MS 1500
+/* For all engines, and then for all other nodes, which wait for their own engines. */
+#define ENGINES_MS 1500
+#define NODES_MS   2000
 
 static const struct ops_compare_request here = { .only_here = true };
 
-/* An engine that cannot read its tables says so in its own health. */
-static struct ops_comparison engine_ask(struct cell_call *call, const char *engine)
+struct question {
+	const char *engine;
+	struct ops_running_rules_compare_future future;
+};
+
+static bool engine_runs(struct cell_call *call, const char *engine)
 {
 	struct core_cell_info info;
-	struct ops_comparison found;
 
-	if (cell_look_up(call, engine, &info) < 0 || !info.name || info.of_user ||
-	    info.state != CORE_INSTANCE_STATE_READY ||
-	    ops_running_rules_compare(cell_to(call, engine, 0), &here, &found) < 0)
-		return (struct ops_comparison){ 0 };
-	return found;
+	return cell_look_up(call, engine, &info) == 0 && info.name && !info.of_user &&
+	       info.state == CORE_INSTANCE_STATE_READY;
 }
 
 /* Whether the program's release is changing its tables, or reports why it cannot. */
@@ -82,26 +83,66 @@ static int nodes_ask(struct cell_call *call, const struct nucleus *nucleus,
 	return 0;
 }
 
+/* A use without a table names an engine that gave no answer. */
+static int answer_add(struct cell_call *call, const struct nucleus *nucleus,
+		      struct question *question, struct ops_comparison *out)
+{
+	const struct ops_table_use silent = { .program = question->engine,
+					      .table = "",
+					      .fault = "" };
+	struct ops_comparison found;
+	int err = ops_running_rules_compare_wait(&question->future, &found);
+
+	/* The engine is of an earlier release. */
+	if (err == CELL_UNIMPLEMENTED)
+		return 0;
+	if (err)
+		return cell_append(call, out->n_uses, out->uses, silent);
+	for (size_t i = 0; !err && i < found.n_uses; i++) {
+		struct ops_table_use use = found.uses[i];
+
+		if (is_in_rollout(nucleus, use.program))
+			use.fault = "";
+		err = cell_append(call, out->n_uses, out->uses, use);
+	}
+	return err;
+}
+
+/* All at once, so that a slow engine hides no other. */
+static int engines_ask(struct cell_call *call, const struct nucleus *nucleus,
+		       struct ops_comparison *out)
+{
+	const struct question *running = NULL;
+	struct question *questions;
+	size_t n = 0;
+	int err = 0;
+
+	table_engine_each(engine) {
+		const struct question question = { .engine = engine->name };
+
+		if (engine_runs(call, engine->name))
+			err = cell_append(call, n, running, question);
+		if (err)
+			return err;
+	}
+	questions = (struct question *)running;
+	for (size_t i = 0; i < n; i++)
+		questions[i].future = ops_running_rules_compare_start(
+			cell_within_ms(cell_to(call, questions[i].engine, 0), ENGINES_MS),
+			&here);
+	for (size_t i = 0; !err && i < n; i++)
+		err = answer_add(call, nucleus, &questions[i], out);
+	return err;
+}
+
 int rules_compare(struct cell_call *call, void *self, const struct ops_compare_request *in,
 		  struct ops_comparison *out)
 {
-	struct cell_call *bounded = cell_within_ms(call, ASK_MS);
 	int err = facts_caller_is(call, "nucleus") ? 0 : checks_permit(call);
 
-	if (err)
+	if (!err)
+		err = engines_ask(call, self, out);
+	if (err || in->only_here)
 		return err;
-	table_engine_each(engine) {
-		const struct ops_comparison found = engine_ask(bounded, engine->name);
-
-		for (size_t i = 0; i < found.n_uses; i++) {
-			struct ops_table_use use = found.uses[i];
-
-			if (is_in_rollout(self, use.program))
-				use.fault = "";
-			err = cell_append(call, out->n_uses, out->uses, use);
-			if (err)
-				return err;
-		}
-	}
-	return in->only_here ? 0 : nodes_ask(bounded, self, out);
+	return nodes_ask(cell_within_ms(call, NODES_MS), self, out);
 }

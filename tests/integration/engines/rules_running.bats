@@ -4,16 +4,18 @@
 # bats file_tags=engines
 
 load "$CELL_TOP/tests/lib/engine"
+load "$CELL_TOP/tests/lib/mesh"
 load billing
 
 setup() {
 	compile_setup
-	node_start
+	if [[ $BATS_TEST_DESCRIPTION == *nucleus* ]]; then mesh_up 1; else node_start; fi
 	engine_start
 	project_enter "$BATS_TEST_TMPDIR/billing" billing
 }
 
 teardown() {
+	[ -z "${stopped:-}" ] || kill -CONT "$stopped" || true
 	engine_stop
 	node_stop
 }
@@ -49,6 +51,19 @@ first_start() {
 	until_so 60 cell -q health
 	cell -q run ../first
 	advice_follow
+}
+
+@test "the nucleus names a silent engine, which hides no other and fails no program" {
+	other=celldb
+	[ "$database" != celldb ] || other=sqlite
+	first_start "$later"
+	cell -q run "$other"
+	stopped=$(node_pids "$other")
+	kill -STOP "$stopped"
+	until_so 60 has_other_rules billing
+	cell -q db apply-rules "$database:billing/invoice" billing
+	run -0 cell health billing
+	[[ $output == *"not checked: $other gave no answer"* ]]
 }
 
 @test "an added column is no other rule" {
