@@ -231,9 +231,9 @@ static int cluster_ask(const struct peers *peers, struct cell_call *call)
 	if (r < 0 || n == 0)
 		return r < 0 ? r : PEERS_ALONE;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "in a mesh, raft and sharded tables need a consensus cluster "
-			   "(run: cell deploy consensus --instances %d)%s; after a restore, use the "
-			   "`cell consensus restore --replace` that it printed",
+			   "raft and sharded tables need a consensus cluster "
+			   "(run: cell deploy consensus --instances %d)%s; after a restore: "
+			   "cell consensus restore --replace",
 			   n < 2 ? 1 : 3,
 			   peers_are_named(peers) ? ""
 						  : ", and \"replicas =\" in each node.conf");

@@ -126,7 +126,7 @@ static int reuse_check(struct cell_call *call, const struct subjects *subjects,
 	if (!is_same_person)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"this id may name two people, since its row was made again without a forget; if it is one person, run `cell security export --same-person %s`",
+			"this id may name two people: its row was made again without a forget; if so, give the new person another id and forget this one; if not, run `cell security export --same-person %s`",
 			shell_word(cell_arena(call), name) ?: "");
 	return trail_log(call, &entry) ?: ids_confirm(call, subjects->keys, name);
 }
