@@ -29,7 +29,7 @@
 #define CELL_HELLO_TIMEOUT_MS 5000
 /*
  * One for each connection: whoever watches something waits. A waiting handler holds a stack of
- * 256 KiB, of which it has used 4 to 8 KiB.
+ * 8 MiB, of which it has used 4 to 8 KiB.
  */
 #define CELL_WAITING_HANDLERS_MAX 4096
 
