@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #define POLL_S    2
+#define FOLDER    "etc-copies"
 #define LINKS_MAX 8
 /* A hosts file that blocks advertising has a few MiB. */
 #define FILE_MAX_BYTES ((size_t)64 << 20)
@@ -172,7 +173,7 @@ void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 	const int mounts_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 
 	copies->loop = loop;
-	(void)rundir_path(rundir, copies->folder, "etc-copies");
+	(void)rundir_path(rundir, copies->folder, FOLDER);
 	ev_io_init(&copies->changes, on_change, fd, EV_READ);
 	/* It is never writable. A mount raises POLLERR once, which libev gives to writers. */
 	ev_io_init(&copies->mounts, on_mount, mounts_fd, EV_WRITE);
@@ -183,6 +184,13 @@ void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 	if (mounts_fd >= 0)
 		ev_io_start(loop, &copies->mounts);
 	(void)etc_copies_update(copies);
+}
+
+void etc_copies_resume(struct etc_copies *copies, struct ev_loop *loop,
+		       const struct rundir *rundir)
+{
+	if (access(rundir_path(rundir, copies->folder, FOLDER), F_OK) == 0)
+		etc_copies_open(copies, loop, rundir);
 }
 
 void etc_copies_close(struct etc_copies *copies)

@@ -17,8 +17,13 @@ struct etc_copies {
 	struct cell_error failure; /* of the last update; its code is 0 if that passed */
 };
 
+/* Each mount on the machine then wakes the loop, so do this only when a cell needs it. */
 void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 		     const struct rundir *rundir);
+
+/* The same, but only if an earlier cellcore has left copies, as in an upgrade. */
+void etc_copies_resume(struct etc_copies *copies, struct ev_loop *loop,
+		       const struct rundir *rundir);
 
 /* Copy what has changed. Returns the folder, or "" if it is not current. Logs a failure. */
 const char *etc_copies_update(struct etc_copies *copies);

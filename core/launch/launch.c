@@ -290,7 +290,11 @@ static void on_settled(struct daemon *daemon)
 /* A new cell must not wait for the next poll. */
 static const char *etc_folder(struct daemon *daemon)
 {
-	return etc_copies_update(&launch_of(daemon)->etc);
+	struct launch *launch = launch_of(daemon);
+
+	if (!launch->etc.loop)
+		etc_copies_open(&launch->etc, daemon->loop, &launch->rundir);
+	return etc_copies_update(&launch->etc);
 }
 
 static const struct daemon_hooks hooks = {
@@ -383,7 +387,7 @@ static int start(struct launch *launch, const char *rundir, const char *statedir
 			 QUOTED(err->text));
 	signals_start(launch);
 	orphans_adopt(launch);
-	etc_copies_open(&launch->etc, daemon->loop, &launch->rundir);
+	etc_copies_resume(&launch->etc, daemon->loop, &launch->rundir);
 	meters_open(&daemon->meters, daemon->loop, spawn_on_exceeded);
 	if (resume_fd >= 0)
 		return resume(launch, resume_fd, err);

@@ -18,9 +18,9 @@
 
 /* Not in the table of an upgrade, which earlier releases must be able to read. */
 #define STATE_LOCK_VARIABLE "CELL_STATE_LOCK_FD"
-/* A dying child of the last cellcore, or systemd-tmpfiles, may have the lock for a moment. */
-#define STATE_LOCK_TRIES    50
-#define STATE_LOCK_PAUSE_US 20000
+/* A dying cellcore, its child, or systemd-tmpfiles may have a lock for a moment. */
+#define LOCK_TRIES    100
+#define LOCK_PAUSE_US 20000
 
 char *rundir_path(const struct rundir *rundir, char out[static RUNDIR_PATH_MAX],
 		  const char *format, ...)
@@ -92,13 +92,32 @@ static bool is_same_file(int fd, const char *path)
 	       ours.st_dev == named.st_dev;
 }
 
+/* A killed process loses its program at once. Closing its inotify takes some ticks more. */
+static bool is_dying(long pid)
+{
+	char path[64], byte;
+
+	(void)snprintf(path, sizeof path, "/proc/%ld/exe", pid);
+	return pid > 0 && readlink(path, &byte, 1) < 0 && errno == ENOENT;
+}
+
+static bool lock_acquire(int fd)
+{
+	for (int i = 0; flock(fd, LOCK_EX | LOCK_NB) < 0; i++) {
+		if (i == LOCK_TRIES || !is_dying(lock_holder(fd)))
+			return false;
+		(void)usleep(LOCK_PAUSE_US);
+	}
+	return true;
+}
+
 static int lock_try(struct rundir *rundir, const char *path, struct cell_error *err)
 {
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
 
 	if (fd < 0)
 		return cell_fail(err, -errno, "'%s': %s", path, strerror(errno));
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+	if (!lock_acquire(fd)) {
 		long pid = lock_holder(fd);
 
 		(void)close(fd);
@@ -195,11 +214,11 @@ int rundir_lock_state(struct rundir *rundir, struct cell_error *err)
 		return path_fail(err, -errno, "open", rundir->state);
 	rundir->state_lock = fd;
 	rundir_pass_state(rundir, false);
-	for (int i = 0; i < STATE_LOCK_TRIES; i++) {
+	for (int i = 0; i < LOCK_TRIES; i++) {
 		/* Other errors mean that the file system cannot lock a folder. */
 		if (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
 			return 0;
-		(void)usleep(STATE_LOCK_PAUSE_US);
+		(void)usleep(LOCK_PAUSE_US);
 	}
 	return cell_fail(err, -EEXIST,
 			 "another node or a restore uses the state in '%s'; stop it, or "

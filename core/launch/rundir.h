@@ -23,7 +23,7 @@ struct rundir {
 int rundir_open(struct rundir *rundir, const char *path, const char *state, bool lock,
 		struct cell_error *err);
 
-/* Lock the state directory. Blocks for up to a second. -EEXIST if another process has it. */
+/* Lock the state directory. Blocks for up to 2 s. -EEXIST if another process has it. */
 int rundir_lock_state(struct rundir *rundir, struct cell_error *err);
 
 /* Whether that lock stays held over an exec, for the next program's rundir_lock_state(). */

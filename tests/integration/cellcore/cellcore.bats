@@ -195,6 +195,16 @@ field() { jq -r "$1"; }
 	[ "$(cell call greeter greet '{"name":"Ada"}')" = '{"text":"Hello, Ada!","number":"1"}' ]
 }
 
+@test "up waits for the lock of a cellcore that is still dying" {
+	cell -q init
+	sh -c 'echo $$' >"$CELL_RUNDIR/cellcore.pid"
+	{
+		flock 8
+		sleep 0.3 3>&- &
+	} 8<"$CELL_RUNDIR/cellcore.pid"
+	cell -q up
+}
+
 @test "its parent starts a cellcore that crashed" {
 	cell -q up
 	pid=$(cell up --json | field .pid)
