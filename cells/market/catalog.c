@@ -5,6 +5,7 @@
 #include "services.h"
 #include "storage/rentals.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
@@ -19,6 +20,10 @@
 #include <stdlib.h>
 
 #define FILE_MAX_BYTES (4 << 20)
+
+/* A warning may delay only few sales, and not for long. */
+#define CANARY_PERIOD_MS 2000
+#define CANARY_ASK_MS    200
 
 static const char *file_path(char path[static PATH_MAX])
 {
@@ -183,6 +188,50 @@ static int revision_draw(struct cell_call *call, const char *program,
 	return 0;
 }
 
+static bool is_canary(const struct deploy_deployment *deployment, uint64_t revision)
+{
+	const struct deploy_rollout *rollout = deployment->rollout;
+
+	if (!rollout || !rollout->from || rollout->to != revision)
+		return false;
+	for (size_t i = 0; i < deployment->n_revisions; i++)
+		if (deployment->revisions[i].number == revision)
+			return deployment->revisions[i].weight < 100;
+	return false;
+}
+
+/* The instance ID has no rival of another version. Warn if it is a canary. */
+static void canary_check(struct market *market, struct cell_call *call, const char *program,
+			 uint64_t id)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	uint64_t *warned = &market->warned_canaries[id % CANARY_SLOTS];
+	struct instances instances = { 0 };
+	struct deploy_copies copies;
+	uint64_t revision;
+
+	if (*warned == id || now_ms < market->canary_check_due_ms)
+		return;
+	market->canary_check_due_ms = now_ms + CANARY_PERIOD_MS;
+	call = cell_within_ms(call, CANARY_ASK_MS);
+	if (instances_list(call, program, &instances) < 0)
+		return;
+	revision = revision_of(&instances, program, id);
+	if (!revision || deploy_agent_list(call, &copies) < 0)
+		return;
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &copies.deployments[i];
+
+		if (strcmp(it->cell, program) != 0 || !is_canary(it, revision))
+			continue;
+		*warned = id;
+		cell_log(
+			CELL_LOG_WARN, MARKET_CELL, "share_exceeded",
+			"program=%s reason=\"only the new version sells on this node, so it gets all sales here\"",
+			program);
+	}
+}
+
 int catalog_choose(struct market *market, struct cell_call *call, const char *program,
 		   const uint64_t *ids, size_t n, uint64_t *ret_id)
 {
@@ -205,6 +254,8 @@ int catalog_choose(struct market *market, struct cell_call *call, const char *pr
 		return err;
 	n_chosen = revision_count(revisions, n, chosen);
 	cell_assert(n_chosen > 0);
+	if (n_chosen == n)
+		canary_check(market, call, program, ids[0]);
 	turn = market->n_orders++ % n_chosen;
 	for (size_t i = 0; i < n; i++)
 		if (revisions[i] == chosen && turn-- == 0)

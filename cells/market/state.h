@@ -10,6 +10,8 @@
 /* Another mesh has so long for an answer that needs no work. */
 #define PEER_WAIT_MS 5000
 
+#define CANARY_SLOTS 16
+
 struct market {
 	struct cell_call *root;
 	const struct cell_table *accounts, *receipts, *unsent, *unsigned_sales;
@@ -24,6 +26,9 @@ struct market {
 	struct cell_error trouble; /* of the last sweep */
 	uint64_t n_orders, n_quotes, n_receipts_refused;
 	struct seller *sellers; /* of buy/buy.c */
+	/* Of catalog.c. */
+	uint64_t warned_canaries[CANARY_SLOTS]; /* instances */
+	uint64_t canary_check_due_ms;
 	/* Of storage/rentals.c. */
 	const struct cell_table *space, *rentals;
 	struct cell_event rentals_changed;
