@@ -4,6 +4,7 @@
 #include "node.h"
 
 #include "ops.cell.h"
+#include "ops_running.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -338,6 +339,27 @@ static json_t *node_json(const struct mesh_node *it)
 			 it->gap.reason ? it->gap.reason : "", "faults", faults);
 }
 
+/* A survey has only faults, so it does not name an engine that gave no answer. */
+static void silent_engines_note(struct command *command, const struct mesh_node *node,
+				uint64_t timeout_ns)
+{
+	const struct ops_compare_request here = { .only_here = true };
+	struct cell_call *call = command_call(command);
+	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node->name);
+	struct ops_comparison found;
+
+	if (!name || !node->is_surveyed)
+		return;
+	call = cell_within_ms(cell_to(call, name, 0), timeout_ns / 1000000);
+	if (ops_running_rules_compare(call, &here, &found) < 0)
+		return;
+	for (size_t i = 0; i < found.n_uses; i++)
+		if (!*found.uses[i].table)
+			command_note(command,
+				"the rules of some tables are not checked: %s@%s gave no answer",
+				found.uses[i].program, node->name);
+}
+
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		bool *ret_is_healthy)
 {
@@ -378,6 +400,8 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		troubles_print(command, troubles, n_troubles);
 	if (!command->is_json)
 		details_print(command, all, n);
+	for (size_t i = 0; !err && !command->is_json && i < n; i++)
+		silent_engines_note(command, &all[i], timeout_ns);
 	json_decref(troubled);
 	json_decref(nodes);
 	return err;

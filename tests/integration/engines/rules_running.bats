@@ -64,6 +64,8 @@ first_start() {
 	cell -q db apply-rules "$database:billing/invoice" billing
 	run -0 cell health billing
 	[[ $output == *"not checked: $other gave no answer"* ]]
+	run -0 cell health --mesh --timeout 10s billing
+	[[ $output == *"not checked: $other@"*" gave no answer"* ]]
 }
 
 @test "an added column is no other rule" {
