@@ -46,6 +46,33 @@ size_t births_count(const struct history *history)
 	return n + (unnoted_ms < noted_ms);
 }
 
+static uint64_t confirmed_id(const struct record *note)
+{
+	return exempt_id(note) ^ 1;
+}
+
+void births_mark_confirmed(struct record *note)
+{
+	note->id = confirmed_id(note);
+}
+
+enum birth_evidence births_evidence(const struct history *history)
+{
+	enum birth_evidence evidence = BIRTH_UNSEEN;
+
+	for (size_t i = 0; i < history->n; i++) {
+		const struct record *it = &history->records[i];
+
+		/* The note of a row from before the mark has the id 0. */
+		if (it->maker != NOTE_BIRTH || !it->id || !births_include(history, it))
+			continue;
+		if (it->id == confirmed_id(it))
+			return BIRTH_CONFIRMED;
+		evidence = BIRTH_NOTED;
+	}
+	return evidence;
+}
+
 bool births_are_full(const struct history *history)
 {
 	size_t n = 0;

@@ -21,5 +21,16 @@ bool births_include(const struct history *history, const struct record *record);
 
 size_t births_count(const struct history *history);
 
+/* The new NOTE of a birth also says that all earlier records are of this person. */
+void births_mark_confirmed(struct record *note);
+
+enum birth_evidence {
+	BIRTH_UNSEEN, /* a row, if there is one, came before any note of it */
+	BIRTH_NOTED,
+	BIRTH_CONFIRMED
+};
+
+enum birth_evidence births_evidence(const struct history *history);
+
 /* Whether the subject takes no more notes. Its count is then unknown. */
 bool births_are_full(const struct history *history);

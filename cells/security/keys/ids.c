@@ -6,7 +6,6 @@
 
 #include <cell/internal/table/births.h>
 #include <cell/internal/text.h>
-#include <sodium.h>
 #include <stdio.h>
 
 static int note_append(struct cell_call *call, const struct history *history,
@@ -50,8 +49,8 @@ static int notes_write(struct cell_call *call, struct keys *keys,
 	return quorum_exchange(call, keys, records, in->subjects, in->n_subjects);
 }
 
-int ids_is_reused(struct cell_call *call, struct keys *keys, const char *subject,
-		  bool *ret_is_reused)
+int ids_read_usage(struct cell_call *call, struct keys *keys, const char *subject,
+		   struct id_usage *ret_usage)
 {
 	const struct history *history;
 	const int err = quorum_read(call, keys, subject);
@@ -61,7 +60,8 @@ int ids_is_reused(struct cell_call *call, struct keys *keys, const char *subject
 	history = keys_find(call, keys, subject);
 	if (!history)
 		return cell_error(call)->code;
-	*ret_is_reused = births_count(history) > 1 || births_are_full(history);
+	ret_usage->evidence = births_evidence(history);
+	ret_usage->is_reused = births_count(history) > 1 || births_are_full(history);
 	return 0;
 }
 
@@ -69,7 +69,7 @@ int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject)
 {
 	const struct history *history = keys_find(call, keys, subject);
 	struct cell_bytes records = { 0 };
-	uint64_t token;
+	struct record note;
 	int err;
 
 	if (!history)
@@ -77,8 +77,10 @@ int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject)
 	if (history_is_forgotten(history) || births_are_full(history))
 		return 0;
 	/* The birth that stays is a new one, which no failed commit can withdraw. */
-	randombytes_buf(&token, sizeof token);
-	err = note_append(call, history, subject, NOTE_BIRTH, token, &records);
+	note = keys_record_new(RECORD_KEY, subject, history_first_live(history));
+	note.maker = NOTE_BIRTH;
+	births_mark_confirmed(&note);
+	err = record_append(cell_arena(call), &records, &note, cell_error_slot(call));
 	for (size_t i = 0; !err && i < history->n; i++)
 		if (births_include(history, &history->records[i]))
 			err = note_append(call, history, subject, NOTE_WITHDRAWAL,

@@ -92,7 +92,8 @@ int sources_list(struct cell_call *call, struct sources *ret_sources)
 /* ---- tables ---- */
 
 static int table_add(struct cell_call *call, const char *engine,
-		     const struct table_table *declared, struct catalog *catalog)
+		     const struct table_table *declared, bool is_adopted,
+		     struct catalog *catalog)
 {
 	const struct held_table table = {
 		.engine = engine,
@@ -100,6 +101,7 @@ static int table_add(struct cell_call *call, const char *engine,
 					   declared->name),
 		.kind = personal_kind_of(declared),
 		.declared = declared,
+		.is_adopted = is_adopted,
 	};
 
 	if (!table.place)
@@ -121,7 +123,8 @@ static int celldb_read(struct cell_call *call, struct catalog *catalog)
 		struct celldb_table_description description;
 
 		err = celldb_admin_describe_table(call, &name, &description)
-			      ?: table_add(call, ENGINE_DEFAULT, description.table, catalog);
+			      ?: table_add(call, ENGINE_DEFAULT, description.table, false,
+					   catalog);
 	}
 	return err;
 }
@@ -142,7 +145,8 @@ static int driver_read(struct cell_call *call, const char *engine, struct catalo
 		if (!declared)
 			return no_memory(cell_error_slot(call), "a table");
 		err = database_describe(call, &ref, declared)
-			      ?: table_add(call, engine, declared, catalog);
+			      ?: table_add(call, engine, declared, status.tables[i].adopted,
+					   catalog);
 		/* A table without a subject gives this cell no grant. */
 		if (err == CELL_PERMISSION_DENIED)
 			err = 0;

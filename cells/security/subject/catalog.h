@@ -32,6 +32,7 @@ struct held_table {
 	const char *place; /* "table shop/customer" */
 	const char *kind;  /* of its subjects; NULL for an own table with sealed messages */
 	const struct table_table *declared;
+	bool is_adopted;
 	bool is_of_original; /* this node is a copy, and must not change its rows */
 };
 

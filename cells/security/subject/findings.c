@@ -31,6 +31,20 @@ bool findings_are_empty(const struct findings *findings)
 	return json_array_size(json_object_get(findings->document, "records")) == 0;
 }
 
+bool findings_have_place(const struct findings *findings, const char *place)
+{
+	json_t *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(findings->document, "records"), i, record) {
+		const char *its = json_string_value(json_object_get(record, "place"));
+
+		if (its && strcmp(its, place) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Append ITEM to the LIST of the document, once. */
 static int item_add(struct cell_call *call, struct findings *findings, const char *list,
 		    json_t *item)

@@ -1,6 +1,7 @@
 /* The records of one subject, as an export collects them. Errors are in the call. */
 #pragma once
 
+#include "catalog.h"
 #include "ops_subject.cell.h"
 
 #include <cell/cell.h>
@@ -11,8 +12,9 @@
 
 struct findings {
 	struct ops_subject subject;
-	json_t *document; /* see render.h */
-	json_t *seen;     /* each record as a key */
+	json_t *document;       /* see render.h */
+	json_t *seen;           /* each record as a key */
+	struct catalog catalog; /* the tables of this node that were searched */
 	size_t size_bytes;
 	bool may_lack_servers;
 	bool is_partial; /* a server or cell has not answered */
@@ -24,6 +26,7 @@ int findings_init(struct cell_call *call, struct findings *findings);
 void findings_deinit(struct findings *findings);
 
 bool findings_are_empty(const struct findings *findings);
+bool findings_have_place(const struct findings *findings, const char *place);
 
 /* Add a record, unless the object VALUES is empty or an equal record is there. */
 int findings_add(struct cell_call *call, struct findings *findings, const char *place,

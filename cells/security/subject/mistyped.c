@@ -91,6 +91,41 @@ static int search_run(struct cell_call *call, struct search *search)
 	return err;
 }
 
+static int table_check(struct cell_call *call, const struct search *search,
+		       const struct held_table *table)
+{
+	const struct ops_subject *subject = search->subject;
+	struct guess guess = { .word = search->own };
+	const char *reason;
+
+	if (!table->kind || strcmp(table->kind, search->own) == 0)
+		return 0;
+	guess_try(&guess, table->kind);
+	if (!guess.best || is_table(&search->catalog, table->kind))
+		return 0;
+	if (!cell_call_peer(call)->is_owner &&
+	    strcmp(table->declared->store, subject->store) != 0)
+		return 0;
+	reason = cell_arena_printf(
+		cell_arena(call),
+		"its subjects have no table here; if that is a typing error, it knows this person as %s:%s",
+		table->kind, subject->id);
+	if (!reason)
+		return no_memory(cell_error_slot(call), "a name");
+	if (search->findings)
+		return findings_skip(call, search->findings, table->place, reason);
+	return report_skip(call, search->report, table->place, reason);
+}
+
+static int tables_check(struct cell_call *call, const struct search *search)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < search->catalog.n; i++)
+		err = table_check(call, search, &search->catalog.at[i]);
+	return err;
+}
+
 int mistyped_report(struct cell_call *call, struct subjects *subjects,
 		    const struct ops_subject *subject, struct security_report *report)
 {
@@ -101,12 +136,23 @@ int mistyped_report(struct cell_call *call, struct subjects *subjects,
 	return search_run(call, &search);
 }
 
+int mistyped_report_tables(struct cell_call *call, const struct ops_subject *subject,
+			   struct security_report *report)
+{
+	struct search search = { .subject = subject, .report = report };
+
+	(void)snprintf(search.own, sizeof search.own, "%s/%s", subject->store, subject->kind);
+	(void)catalog_read_all(call, &search.catalog);
+	return tables_check(call, &search);
+}
+
 int mistyped_list(struct cell_call *call, struct subjects *subjects,
 		  struct findings *findings)
 {
 	struct search search = { .subjects = subjects,
 				 .subject = &findings->subject,
+				 .catalog = findings->catalog,
 				 .findings = findings };
 
-	return search_run(call, &search);
+	return search_run(call, &search) ?: tables_check(call, &search);
 }

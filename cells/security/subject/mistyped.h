@@ -11,6 +11,10 @@
 int mistyped_report(struct cell_call *call, struct subjects *subjects,
 		    const struct ops_subject *subject, struct security_report *report);
 
-/* List such subjects as missing from an export. Waits. */
+/* Put the tables with such a name in `of` into REPORT. Their rows may have no keys. Waits. */
+int mistyped_report_tables(struct cell_call *call, const struct ops_subject *subject,
+			   struct security_report *report);
+
+/* List such subjects and tables as missing from an export. Waits. */
 int mistyped_list(struct cell_call *call, struct subjects *subjects,
 		  struct findings *findings);

@@ -16,12 +16,13 @@
 static int engine_find(struct cell_call *call, const struct facts *engine,
 		       struct findings *findings)
 {
-	struct catalog catalog = { 0 };
-	int err = catalog_read(call, engine, &catalog);
+	struct catalog *catalog = &findings->catalog;
+	const size_t first = catalog->n;
+	int err = catalog_read(call, engine, catalog);
 
-	for (size_t i = 0; !err && i < catalog.n; i++)
-		if (table_find(call, &catalog.at[i], findings) < 0)
-			err = findings_fail(call, findings, catalog.at[i].place);
+	for (size_t i = first; !err && i < catalog->n; i++)
+		if (table_find(call, &catalog->at[i], findings) < 0)
+			err = findings_fail(call, findings, catalog->at[i].place);
 	return err;
 }
 

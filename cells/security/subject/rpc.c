@@ -1,5 +1,4 @@
 /* The methods of proto/security.proto, and who may call them. */
-#include "../keys/ids.h"
 #include "catalog.h"
 #include "core.cell.h"
 #include "forget.h"
@@ -8,12 +7,12 @@
 #include "mistyped.h"
 #include "name.h"
 #include "render.h"
+#include "reuse.h"
 #include "sweep.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/owner.h>
-#include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trail.h>
 #include <sys/param.h>
@@ -111,26 +110,6 @@ static int former_exclude(struct cell_call *call, const struct subjects *subject
 	return keys_reused_since(call, subjects->keys, subject->name, &subject->forgotten_us);
 }
 
-/* Without a forget between two people, nothing tells their records apart. */
-static int reuse_check(struct cell_call *call, const struct subjects *subjects,
-		       const char *name, bool is_same_person)
-{
-	const struct trail_entry entry = { .action = "security.same_person",
-					   .subject = name,
-					   .outcome = TRAIL_OUTCOME_OK };
-	bool is_reused = false;
-	const int err = ids_is_reused(call, subjects->keys, name, &is_reused);
-
-	if (err || !is_reused)
-		return err;
-	if (!is_same_person)
-		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
-			"this id may name two people: its row was made again without a forget; if so, give the new person another id and forget this one; if not, run `cell security export --same-person %s`",
-			shell_word(cell_arena(call), name) ?: "");
-	return trail_log(call, &entry) ?: ids_confirm(call, subjects->keys, name);
-}
-
 /* This cell gets no tickets. A cell names its user, as it does in its own audit entries. */
 static const char *user_of(struct cell_call *call, const char *claimed)
 {
@@ -158,7 +137,7 @@ static int on_export(struct cell_call *call, void *subjects,
 		return err;
 	if (state == SUBJECT_UNKNOWN && !findings.is_partial && findings_are_empty(&findings))
 		return unknown_refuse(call, &findings.subject);
-	err = reuse_check(call, subjects, findings.subject.name, in->is_same_person);
+	err = reuse_check(call, subjects, &findings, state, in->is_same_person);
 	if (err)
 		return err;
 	err = mistyped_list(call, subjects, &findings);
@@ -196,6 +175,9 @@ static int on_forget(struct cell_call *call, void *self,
 	err = mistyped_report(call, subjects, &findings.subject, out)
 		      ?: forget_run(call, subjects, out->subject, user_of(call, in->user),
 				    out);
+	/* An engine that does not answer must not delay the report a second time. */
+	if (!err && !out->n_unfinished)
+		err = mistyped_report_tables(call, &findings.subject, out);
 	return err ?: report_add_limits(call, out);
 }
 

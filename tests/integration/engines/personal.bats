@@ -37,6 +37,22 @@ refuses() {
 is_one() { for it; do cell security export "people/$it"; done; }
 is_two() { for it; do refuses "two people" cell security export "people/$it"; done; }
 
+# is_sure SUBJECT, is_unsure SUBJECT REASON: whether the export knows the history of the id
+is_sure() {
+	run -0 cell security export "people/$1"
+	[[ $output != *"cannot tell"* ]]
+}
+is_unsure() {
+	run -0 cell security export "people/$1"
+	[[ $output == *"missing: "*"cannot tell whether an earlier person"*"$2"* ]]
+}
+
+# advice_follow: run the command that the last export has named
+advice_follow() {
+	run -0 eval "$(cut -s -d'`' -f2 <<<"$output")"
+	[[ $output == people/* && $output != *"cannot tell"* ]]
+}
+
 marks='s/]] guest {/, security::subject(id)&/; s/]] const char/, security::pii&/'
 
 # guests_fill N
@@ -158,8 +174,9 @@ guests_fill() {
 	is_two tenant:3
 	cell -q db delete tenant 3
 	cell security forget --yes people/tenant:3
+	is_sure tenant:3
 	./reuse add 3
-	is_one tenant:3
+	is_sure tenant:3
 
 	cell -q db put clerk id=5 login=eve
 	cell -q db put clerk id=6 login=joe
@@ -230,6 +247,60 @@ guests_fill() {
 	is_one guest:{2,3}
 }
 
+# bats test_tags=engines
+@test "an export tells of a row whose birth nobody has noted" {
+	build guest
+	guests_fill 2
+	build guest "$marks"
+	./guest 1@x
+	cell -q db put guest id=3 email=3@x name=n3
+	is_sure guest:3
+	is_unsure guest:1 "without a note"
+	advice_follow
+	is_sure guest:1
+	cell security export --json people/guest:2 | jq -r '.missing[]' | grep "cannot tell"
+}
+
+# bats test_tags=engines
+@test "an export tells of a table that other clients write" {
+	if [ "$database" = postgres ]; then
+		sql 'CREATE TABLE owner (id bigint PRIMARY KEY)'
+		build unseen 's/]] buyer/, db::outside_writes&/'
+	else
+		build unseen
+	fi
+	for table in owner buyer; do
+		cell -q db put $table id=1
+		if [ "$database" = postgres ]; then
+			is_unsure $table:1 "other clients"
+			advice_follow
+		fi
+		is_sure $table:1
+	done
+}
+
+@test "an export tells of subjects without a single table, unless they have UUIDs" {
+	uuid=01234567-89ab-4def-8123-456789abcdef
+	build unseen
+	cell -q db put lodger id=1
+	cell -q db put visit id=1 visitor=0x${uuid//-/}
+	is_sure visitor:$uuid
+	is_unsure guest:1 "no single table"
+	advice_follow
+	is_sure guest:1
+}
+
+@test "an export tells of a mistyped table without personal members, and so does a forget" {
+	build unseen
+	cell -q db put buyer id=1
+	cell -q db put bill id=5 buyer=1
+	for verb in export 'forget --yes'; do
+		run -0 cell security $verb people/buyer:1
+		[[ $output == *'table people/bill: '*people/byuer:1* && $output != *people/visit* ]]
+	done
+	cell security export people/byuer:1 | grep 'people/bill, id 5'
+}
+
 # In the file, tenant 1 is from a release without notes. 2 was made twice, 3 twice and then
 # confirmed, and the insert of 4 has failed.
 # bats test_tags=engines
@@ -241,6 +312,14 @@ guests_fill() {
 	for id in 1 3 4; do ./reuse add $id; done
 	is_two tenant:{1,2,3}
 	is_one tenant:4
+}
+
+@test "a confirmation comes back with the keys" {
+	build unseen
+	cell -q security restore "$CELL_TOP/tests/formats/personal-notes-confirmed-1"
+	for id in 1 2; do cell -q db put lodger id=$id; done
+	is_sure guest:1
+	is_unsure guest:2 "no single table"
 }
 
 # Only celldb renames a store.
