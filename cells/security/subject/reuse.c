@@ -59,7 +59,7 @@ static const char *doubt_find(const struct findings *findings, const char *names
 {
 	struct own_table own = own_table_find(&findings->catalog, findings->subject.name);
 
-	if (evidence == BIRTH_CONFIRMED || is_uuid(findings->subject.id))
+	if (is_uuid(findings->subject.id))
 		return NULL;
 	/* That table may be on another server. */
 	if (!own.place && findings_have_place(findings, namesake))
@@ -108,6 +108,8 @@ int reuse_check(struct cell_call *call, const struct subjects *subjects,
 		doubt = doubt_find(findings, namesake, usage.evidence);
 	if (!usage.is_reused && !doubt)
 		return 0;
+	if (is_same_person && !usage.is_reused && usage.evidence == BIRTH_CONFIRMED)
+		return trail_log(call, &entry);
 	if (is_same_person)
 		return trail_log(call, &entry)
 			       ?: ids_confirm(call, subjects->keys, subject->name);

@@ -274,8 +274,10 @@ guests_fill() {
 		if [ "$database" = postgres ]; then
 			is_unsure $table:1 "other clients"
 			advice_follow
+			is_unsure $table:1 "other clients"
+		else
+			is_sure $table:1
 		fi
-		is_sure $table:1
 	done
 }
 
@@ -287,7 +289,8 @@ guests_fill() {
 	is_sure visitor:$uuid
 	is_unsure guest:1 "no single table"
 	advice_follow
-	is_sure guest:1
+	is_unsure guest:1 "no single table"
+	advice_follow
 }
 
 @test "an export tells of a mistyped table without personal members, and so does a forget" {
@@ -315,11 +318,12 @@ guests_fill() {
 }
 
 @test "a confirmation comes back with the keys" {
-	build unseen
+	build guest
+	guests_fill 2
 	cell -q security restore "$CELL_TOP/tests/formats/personal-notes-confirmed-1"
-	for id in 1 2; do cell -q db put lodger id=$id; done
+	build guest 's/]] guest {/, security::subject(id)&/'
 	is_sure guest:1
-	is_unsure guest:2 "no single table"
+	is_unsure guest:2 "without a note"
 }
 
 # Only celldb renames a store.
