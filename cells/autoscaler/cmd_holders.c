@@ -17,7 +17,7 @@ struct data {
 	struct own_data own;
 };
 
-/* What the version would do with some rows, if it ran on their node. */
+/* The fate of some rows if the version ran on their node. */
 enum fate { FATE_UNRELATED, FATE_USED, FATE_LEFT };
 
 static void data_deinit(struct data *data)

@@ -67,7 +67,7 @@ static int provider_check(struct cell_call *call, struct payments *all,
 		id);
 }
 
-/* Who may give the request up: a step's key, a run's handle, or "". */
+/* The owner of the request: a step's key, a run's handle, or "". */
 static const char *step_of(struct cell_call *call)
 {
 	const char *step = cell_call_value(call, CELL_JOBS_VALUE_STEP);

@@ -6,7 +6,7 @@
 
 #define CELLS_MAX 1024
 
-/* What shows that a cell uses a topic. The surest comes last. */
+/* The evidence that a cell uses a topic. The surest comes last. */
 enum evidence { EVIDENCE_NONE, EVIDENCE_SETTINGS, EVIDENCE_RELEASE };
 
 static enum evidence evidence_of(const struct stream_topic *topic, const char *cell)

@@ -78,7 +78,7 @@ bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, 
  */
 int cell_jobs_store(struct cell_call *call, struct step *step);
 
-/* What jobs_key() gives in STEP, in CALL. NULL without memory. */
+/* The result of jobs_key() in STEP, in CALL. NULL without memory. */
 const char *cell_jobs_step_key(struct cell_call *call, const struct attempt *attempt,
 			       const struct step *step);
 

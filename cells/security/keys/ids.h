@@ -7,7 +7,7 @@
 /* Serve Ids of proto/personal.proto. */
 int ids_serve(struct cell_call *root, struct keys *keys);
 
-/* What is known of an id since its last forget. */
+/* The known use of an id since its last forget. */
 struct id_usage {
 	bool is_reused; /* its row was made twice */
 	enum birth_evidence evidence;

@@ -36,7 +36,7 @@ int subject_table_declare(struct cell_call *call, const struct table_table *decl
 
 /* --- births.c; these may wait --- */
 
-/* Those of one commit. They live in the call's arena. */
+/* The births of one commit. They live in the call's arena. */
 struct table_births {
 	struct personal_births expected;
 	struct personal_births unlikely; /* an insert of an id that has a row */
