@@ -92,7 +92,7 @@ endif
 
 # Debug data for backtraces only, unless someone will read variables: those take a fifth of a build.
 FULL_DEBUG := $(GDB)$(FUZZ)
-$(O)/obj/core/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-tasks.py
+$(O)/obj/core/runtime/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-tasks.py
 
 # Optimizing a sanitizer's checks takes longer than running them.
 OPTIMIZE := $(if $(SAN),-Og,-O2)
@@ -158,7 +158,7 @@ objects = $(addsuffix .o,$(addprefix $(O)/obj/,$(basename $(1))))
 # Files that define main(): each is a program, the rest of its folder is shared.
 PAREN := (
 MAIN_FILES := $(shell grep -lE \
-	'^(int[[:space:]]+)?main[[:space:]]*[$(PAREN)]' $(wildcard core/*/*.c core/cellc/verbs/*.c cells/*/*.c tests/lib/*.c) /dev/null 2>/dev/null)
+	'^(int[[:space:]]+)?main[[:space:]]*[$(PAREN)]' $(wildcard core/*/*/*.c cells/*/*.c tests/lib/*.c) /dev/null 2>/dev/null)
 
 ALL_OBJECTS :=
 PROGRAMS :=
@@ -247,7 +247,7 @@ $(SHARED_FOLDERS): $(O)/share/cell/%: | cells/%/share
 $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS):
 	@mkdir -p $(@D)
 	@ln -sfn $(CURDIR)/$(firstword $|) $@
-$(O)/share/cell/cell.mk: core/cellc/cell.mk
+$(O)/share/cell/cell.mk: core/compiler/cellc/cell.mk
 	@mkdir -p $(@D)
 	@cp $< $@
 $(O)/bin/cellc: | $(O)/share/cell/cell.mk
@@ -314,7 +314,7 @@ CONFIGURED := cell.pc cell-json.pc $(if $(STORE_LIB),cellstore.pc) cellcore.serv
 $(O)/%: core/%.in $(O)/prefix
 	@sed 's,@PREFIX@,$(PREFIX),g; s,@VERSION@,$(VERSION),g' $< | \
 		sed 's,@LIBDIR@,$(LIBDIR),; s,^libdir=$(PREFIX)/,libdir=$${prefix}/,' >$@
-$(O)/%: core/systemd/%.in $(O)/prefix
+$(O)/%: core/kernel/systemd/%.in $(O)/prefix
 	@sed 's,@PREFIX@,$(PREFIX),g; s,@VERSION@,$(VERSION),g' $< >$@
 $(O)/prefix: FORCE
 	@mkdir -p $(@D)
@@ -340,15 +340,15 @@ INSTALLED := \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \
 	$(foreach f,$(sort $(shell find cells/*/share -type f)),data:$(f):$(subst /share/,/,$(f:cells/%=share/cell/%))) \
 	data:$(O)/share/cell/summaries:share/cell/summaries \
-	data:core/cellc/cell.mk:share/cell/cell.mk \
-	data:core/cell/cli/completion.bash:share/bash-completion/completions/cell \
-	data:core/cell/cli/completion.zsh:share/zsh/site-functions/_cell \
-	data:core/cell/cli/completion.fish:share/fish/vendor_completions.d/cell.fish \
+	data:core/compiler/cellc/cell.mk:share/cell/cell.mk \
+	data:core/commands/cell/cli/completion.bash:share/bash-completion/completions/cell \
+	data:core/commands/cell/cli/completion.zsh:share/zsh/site-functions/_cell \
+	data:core/commands/cell/cli/completion.fish:share/fish/vendor_completions.d/cell.fish \
 	$(foreach p,cell cell-json,data:$(O)/$(p).pc:LIBDIR/pkgconfig/$(p).pc) \
 	$(if $(STORE_LIB),data:$(O)/cellstore.pc:LIBDIR/pkgconfig/cellstore.pc) \
 	$(foreach u,service socket,data:$(O)/cellcore.$(u):lib/systemd/system/cellcore.$(u)) \
-	data:core/systemd/cell.sysusers:lib/sysusers.d/cell.conf \
-	data:core/systemd/cell.tmpfiles:lib/tmpfiles.d/cell.conf
+	data:core/kernel/systemd/cell.sysusers:lib/sysusers.d/cell.conf \
+	data:core/kernel/systemd/cell.tmpfiles:lib/tmpfiles.d/cell.conf
 
 INSTALL_SH = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" LIBDIR="$(LIBDIR)" STRIP="$(STRIP)" \
 	sh scripts/install.sh $(if $(SYSTEM_LIBDIR),-s)

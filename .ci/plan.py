@@ -46,6 +46,7 @@ STORY_FOLDERS = {
     "machine": "cellcore",
     "templates": "web",
     "nats": "stream",
+    "project": "cellc",
     "provider": "macro",
     "sqlite": "engines",
     "table-server": "celldb",
@@ -82,7 +83,7 @@ def folder_of(name: str) -> str:
     """The cell, library or language that a path or a check belongs to; "" if none."""
     patterns = (
         rf"(?:@|^lint-|^check-)({'|'.join(LANGUAGES.values())})\b",
-        r"(?:^cells|^core|\bclients|tests/integration|tests/unit)/([\w-]+)",
+        r"(?:^cells|^core/\w+(?=/[\w-]+/)(?<!include)|^core|\bclients|tests/integration|tests/unit)/([\w-]+)",
         r"(?:^proto|tests/fault|tests/fuzz/corpus|tests/fuzz|tests/sim)/([a-z]+)",
     )
     for pattern in patterns:

@@ -11,11 +11,11 @@ BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -
 LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine linked personal provider table-client trail
 # Releases had these run-time libraries in libcell, so it keeps a copy. This list never grows.
 RELEASED_CLIENTS := $(wildcard cells/coord/client/*.c cells/dht/client/*.c)
-LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)
+LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/runtime/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)
 # crash_stack.o gets private copies of gcc's libbacktrace and unwinder, so that no program has
 # to link or load a library for them. Without libbacktrace, a crash report has only addresses.
 LIBBACKTRACE := $(filter /%,$(shell $(CC) -print-file-name=libbacktrace.a 2>/dev/null))
-CRASH_STACK := $(O)/obj/core/libcell/call/crash_stack
+CRASH_STACK := $(O)/obj/core/runtime/libcell/call/crash_stack
 $(CRASH_STACK).o: private CELL_CPPFLAGS += $(LIBBACKTRACE:%/libbacktrace.a=-DLIBBACKTRACE_HEADER='"%/include/backtrace.h"')
 $(CRASH_STACK).o: private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
 $(CRASH_STACK)_whole.o: $(CRASH_STACK).o
@@ -29,11 +29,11 @@ $(eval $(call archive,$(O)/lib/libcell.a,$(LIBCELL_OBJECTS)))
 LIBRARIES += $(LIBCELL)
 
 # ---- a main() for programs whose handlers are all there is to them ----
-$(eval $(call archive,$(O)/lib/libcell-main.a,$(call objects,$(wildcard core/libcell-main/*.c))))
+$(eval $(call archive,$(O)/lib/libcell-main.a,$(call objects,$(wildcard core/runtime/libcell-main/*.c))))
 LIBRARIES += $(O)/lib/libcell-main.a
 
 # ---- libcellstore: the only library that knows LMDB ----
-STORE_OBJECTS := $(call objects,$(wildcard core/libcellstore/*.c))
+STORE_OBJECTS := $(call objects,$(wildcard core/tables/libcellstore/*.c))
 STORE_LIB := $(if $(STORE_OBJECTS),$(O)/lib/libcellstore.a)
 $(eval $(call archive,$(O)/lib/libcellstore.a,$(STORE_OBJECTS)))
 LIBRARIES += $(STORE_LIB)
@@ -42,9 +42,9 @@ LIBRARIES += $(STORE_LIB)
 include core/symbols/rules.mk
 
 # ---- libcell-json: messages as JSON; our own programs get its objects from $(COMMAND_LIB) ----
-$(eval $(call generate,known,core/libcell-json))
+$(eval $(call generate,known,core/runtime/libcell-json))
 GENERATED_HEADERS += $(O)/gen/known.cell.h
-JSON_OBJECTS := $(call objects,$(wildcard core/libcell-json/*.c)) $(O)/obj/gen/known.cell.o
+JSON_OBJECTS := $(call objects,$(wildcard core/runtime/libcell-json/*.c)) $(O)/obj/gen/known.cell.o
 # Users get one object, in which only the listed names can meet those of their programs.
 JSON_PARTS := $(JSON_OBJECTS) $(filter %/descriptor.o %/guess.o %/rfc3339.o %/strbuf.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
 $(JSON_PARTS): private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
@@ -56,55 +56,56 @@ $(eval $(call archive,$(O)/lib/libcell-json.a,$(SYMBOLS)/libcell-json.o))
 LIBRARIES += $(O)/lib/libcell-json.a
 
 # ---- table-server: what the cells that keep tables have in common; not installed ----
-TABLE_OBJECTS := $(call objects,$(wildcard core/table-server/*.c core/table-server/*/*.c))
+TABLE_OBJECTS := $(call objects,$(wildcard core/tables/table-server/*.c core/tables/table-server/*/*.c))
 TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libtable-server.a)
 $(eval $(call archive,$(O)/lib/libtable-server.a,$(TABLE_OBJECTS)))
 
 # ---- libcellnet: keys and addresses, for the cells that use the network; not installed ----
 NET_LIB := $(O)/lib/libcellnet.a
-$(eval $(call archive,$(NET_LIB),$(call objects,$(wildcard core/libcellnet/*.c))))
+$(eval $(call archive,$(NET_LIB),$(call objects,$(wildcard core/shared/libcellnet/*.c))))
 
-include core/libcellhttp/rules.mk
+include core/shared/libcellhttp/rules.mk
 
 # ---- libcellbroker: what the cells kafka and nats share; not installed ----
 BROKER_LIB := $(O)/lib/libcellbroker.a
-$(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/libcellbroker/*.c))))
+$(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/shared/libcellbroker/*.c))))
 
 # ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
 S3_LIB := $(O)/lib/libcells3.a
 S3_LIBS := $(call pkg_libs,expat)
-$(eval $(call archive,$(S3_LIB),$(call objects,$(wildcard core/libcells3/*.c))))
+$(eval $(call archive,$(S3_LIB),$(call objects,$(wildcard core/shared/libcells3/*.c))))
 
 # folder,name: an archive of all but main.c for the tests, and the program
-# $(1) folder under core, $(2) program, $(3) archives, $(4) libraries
+# $(1) folder in a layer, $(2) program, $(3) archives, $(4) libraries
+folder_path = $(wildcard core/*/$(1))
 define core_program
-$(1)_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES) core/$(1)/verbs/%,$(wildcard core/$(1)/*.c core/$(1)/*/*.c)))
+$(1)_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard $(folder_path)/*.c $(folder_path)/*/*.c)))
 $$(eval $$(call archive,$(O)/lib/lib$(1).a,$$($(1)_OBJECTS)))
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/lib$(1).a)
-ifneq ($(filter core/$(1)/main.c,$(MAIN_FILES)),)
-$$(eval $$(call program,$(O)/bin/$(2),$(O)/obj/core/$(1)/main.o $$($(1)_OBJECTS),$(3),$(4)))
+ifneq ($(filter $(folder_path)/main.c,$(MAIN_FILES)),)
+$$(eval $$(call program,$(O)/bin/$(2),$(O)/obj/$(folder_path)/main.o $$($(1)_OBJECTS),$(3),$(4)))
 PROGRAMS += $(O)/bin/$(2)
 endif
 endef
 SANDBOX_LIBS := $(call pkg_libs,libseccomp)
-$(O)/obj/core/sandbox/%.o: EXTRA = $(if $(SAN),-DCELL_SANITIZED)
+$(O)/obj/core/kernel/sandbox/%.o: EXTRA = $(if $(SAN),-DCELL_SANITIZED)
 $(eval $(call core_program,sandbox,cell-sandbox,$(LIBCELL),$(BASE_LINKED_IN) $(SANDBOX_LIBS)))
 # cellcore is the kernel and the program around it.
 $(eval $(call core_program,cellcore))
 $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 
 # ---- cell-host: process 1 of cells that are not written in C ----
-HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cell-host/*.c)))
-include core/cell-host/assist/rules.mk
+HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c)))
+include core/commands/cell-host/assist/rules.mk
 HOST_LIB := $(O)/lib/libcellhost.a
 $(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))
-$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/cell-host/main.o,$(HOST_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
+$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/commands/cell-host/main.o,$(HOST_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 PROGRAMS += $(O)/bin/cell-host
 
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----
 # libcell.so uses neither jansson nor protobuf-c, so each command may have its own copy.
 COMMAND_LIBS := $(foreach l,jansson protobuf-c,$(call linked_in,$(l))) $(call pkg_libs,ncursesw) $(BASE_LIBS)
-COMMAND_OBJECTS := $(call objects,$(wildcard core/cell/*/*.c)) $(JSON_OBJECTS)
+COMMAND_OBJECTS := $(call objects,$(wildcard core/commands/cell/*/*.c)) $(JSON_OBJECTS)
 # `cell describe` knows the marks of all our cells.
 $(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
 	$(call say,GEN,$@) protoc -Iproto --include_imports -o $(@:.h=) $(sort $^) && \
@@ -113,33 +114,33 @@ $(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
 GENERATED_HEADERS += $(O)/gen/marks.set.h
 # Each program has its own copy of these, and calls few of their functions. The linker drops the rest.
 COPIED_OBJECTS := $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS) $(TABLE_OBJECTS) \
-	$(call objects,$(wildcard core/libcellnet/*.c core/cellc/*/*.c))
+	$(call objects,$(wildcard core/shared/libcellnet/*.c core/compiler/cellc/*/*.c core/commands/project/*.c))
 $(COPIED_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
 # These parse arguments and wait for answers. Their size counts more than their speed.
-COLD_SOURCES := $(wildcard core/cell/*.c core/cell/cli/*.c core/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
+COLD_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 # These run once for a start, a release or a check of health.
-COLD_SOURCES += $(wildcard core/table-server/rules*.c cells/celldb/checks.c \
+COLD_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
 # These expand the macros of tables, and check and plan migrations.
 COLD_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
-	$(patsubst %,core/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
+	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
 	read read_* rename* schema_check signature* driver/provi*))
-$(call objects,$(filter-out core/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
+$(call objects,$(filter-out core/commands/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
 
-VERBS := $(patsubst core/cell/%.c,%,$(filter-out core/cell/main.c,$(filter core/cell/%,$(MAIN_FILES))))
-COMMANDS := $(if $(filter core/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
+VERBS := $(patsubst core/commands/cell/%.c,%,$(filter-out core/commands/cell/main.c,$(filter core/commands/cell/%,$(MAIN_FILES))))
+COMMANDS := $(if $(filter core/commands/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
 backup_VERB_LIBS := $(call pkg_libs,libarchive) $(S3_LIBS)
-$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cell/$(v).o,$(COMMAND_ARCHIVES),$($(v)_VERB_LIBS) $(COMMAND_LIBS))))
+$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/commands/cell/$(v).o,$(COMMAND_ARCHIVES),$($(v)_VERB_LIBS) $(COMMAND_LIBS))))
 $(O)/bin/cell-restore: $(O)/bin/cell-backup
 	@ln -sf cell-backup $@
 COMMANDS += $(O)/bin/cell-restore
 # `cell` starts before each verb, so it loads no library but libc.
-$(if $(filter core/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/cell/main.o,$(COMMAND_LIB) $(LIBCELL))))
+$(if $(filter core/commands/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/commands/cell/main.o,$(COMMAND_LIB) $(LIBCELL))))
 PROGRAMS += $(COMMANDS)
 
 # ---- cellc: the compiler driver; libclang is opened when it is needed ----
@@ -148,12 +149,12 @@ PROGRAMS += $(COMMANDS)
 CELLC_LIBS := $(BASE_LINKED_IN) -ldl
 $(eval $(call core_program,cellc,cellc,$(PROTO_LIB) $(LIBCELL),$(CELLC_LIBS)))
 
-# verbs/NAME.c with a main() becomes cell-NAME. The verbs share the other files there.
-CELLC_VERB_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cellc/verbs/*.c)))
+# project/NAME.c with a main() becomes cell-NAME. The verbs share the other files there.
+CELLC_VERB_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/project/*.c)))
 CELLC_VERB_LIB := $(O)/lib/libcellc-verbs.a
 $(eval $(call archive,$(CELLC_VERB_LIB),$(CELLC_VERB_OBJECTS)))
-CELLC_VERBS := $(patsubst core/cellc/verbs/%.c,%,$(filter core/cellc/verbs/%,$(MAIN_FILES)))
-$(foreach v,$(CELLC_VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cellc/verbs/$(v).o,$(CELLC_VERB_LIB) $(cellc_LIB) $(COMMAND_ARCHIVES),$(COMMAND_LIBS) -ldl)))
+CELLC_VERBS := $(patsubst core/commands/project/%.c,%,$(filter core/commands/project/%,$(MAIN_FILES)))
+$(foreach v,$(CELLC_VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/commands/project/$(v).o,$(CELLC_VERB_LIB) $(cellc_LIB) $(COMMAND_ARCHIVES),$(COMMAND_LIBS) -ldl)))
 $(O)/bin/cell-dev: $(O)/bin/cell-build
 	@ln -sf cell-build $@
 CELLC_VERBS += dev
@@ -162,4 +163,4 @@ PROGRAMS += $(CELLC_VERBS:%=$(O)/bin/cell-%)
 
 # The oldest header: what it has, every libclang that may be opened has, too.
 LIBCLANG_HEADER := $(firstword $(sort $(wildcard /usr/lib/llvm-*/include/clang-c/Index.h)))
-$(O)/obj/core/cellc/source/clang.o: EXTRA = $(LIBCLANG_HEADER:%/clang-c/Index.h=-isystem %)
+$(O)/obj/core/compiler/cellc/source/clang.o: EXTRA = $(LIBCLANG_HEADER:%/clang-c/Index.h=-isystem %)

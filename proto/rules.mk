@@ -19,8 +19,8 @@ DESCRIPTOR_LIB := $(O)/lib/libcelldescriptor.a
 $(eval $(call archive,$(DESCRIPTOR_LIB),$(GOOGLE_OBJECTS)))
 
 # Without the plugin there is nothing to generate with.
-PLUGIN_SOURCES := $(if $(wildcard core/protoc-gen-cell/main.c),$(wildcard core/protoc-gen-cell/*.c))
-GEN_SOURCES := $(wildcard core/libcellgen/*.c)
+PLUGIN_SOURCES := $(if $(wildcard core/compiler/protoc-gen-cell/main.c),$(wildcard core/compiler/protoc-gen-cell/*.c))
+GEN_SOURCES := $(wildcard core/compiler/libcellgen/*.c)
 GEN_LIB := $(O)/lib/libcellgen.a
 PLUGIN := $(O)/bin/protoc-gen-cell
 PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.proto)) google/api/http google/rpc/error_details)

@@ -106,7 +106,7 @@ verbs=$(sed -n '/^\.Ss Verbs/,/^\.El/s/^\.It .* Ta //p' man/cell.1 | tr -s ', ' 
 for verb in $verbs; do
 	[ -x "$O/bin/cell-$verb" ] || fault "man/cell.1: there is no verb $verb"
 done
-for source in core/cell/*.c core/cellc/verbs/*.c; do
+for source in core/commands/cell/*.c core/commands/project/*.c; do
 	verb=$(basename "$source" .c)
 	[ ! -x "$O/bin/cell-$verb" ] || echo "$verbs" | grep -qx "$verb" ||
 		fault "man/cell.1: does not list the verb $verb"

@@ -8,26 +8,28 @@ usage: O=BUILD check-layers.sh [-h] [-c]
 
 Checks the rules that cells/README.md and core/README.md state, printing one line
 for each breach; exits 1 if there is one.
+  - a layer of core uses only those before it: runtime, compiler, tables, shared, commands.
+    The kernel uses only the runtime, and no other layer or cell uses the kernel
   - no file includes one of a sibling's folder: a cell only its own files,
     <cell/...> and headers generated from a proto; each part of core likewise,
     and the parts of libcell below it
   - pure files include no header for I/O, clocks or randomness, and their objects
     call no such function: every .c in cells/NAME/ but main, store, rpc, cmd, cmd_*, cmd/*,
     macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
-  - core/libcell uses the other folders of its library only through hooks, and
+  - core/runtime/libcell uses the other folders of its library only through hooks, and
     its folders base, wire and transport use nothing of call
   - the folders of core that make libcell name no provider, but for macro, http, stream
     and jobs
   - cells/NAME/client uses only its own files, public headers and stable symbols
-  - core/cellcore uses nothing of core/launch, and no function that reads a
+  - core/kernel/cellcore uses nothing of core/kernel/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
-  - core/cellcore and core/launch name no cell, apart from the keys and defaults of node.conf
+  - core/kernel/cellcore and core/kernel/launch name no cell, apart from the keys and defaults of node.conf
   - the gateway's files call each other in no circle, and use only federation.h of federation
   - the layers of celldb, as its README lists them, call each other one way only
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
   - LMDB is seen by libcellstore and the cells' store.c alone
   - libcellgen is for protoc-gen-cell, the cells macro and codegen, and the pages of crud
-Then prints how many lines core/cellcore and core/launch have.
+Then prints how many lines core/kernel/cellcore and core/kernel/launch have.
 -c checks only the cells.
 TXT
 }
@@ -39,39 +41,41 @@ faults=$(mktemp)
 undefined=$(mktemp)
 trap 'rm -f "$faults" "$undefined"' EXIT
 
-core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/encode.c
-	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c core/cell/node/verdict.c
-	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
-	core/libcell/wire/secrets.c core/libcell/wire/descriptor.c core/libcell/wire/records.c
-	core/personal/envelope.c core/personal/key_cache.c
-	core/personal/message_plan.c core/personal/message_wire.c
-	core/provider/macro_check.c core/provider/macro_text.c
-	core/libcell/call/crash_text.c
-	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c
-	core/cell-host/services.c core/libcellnet/endpoint.c
-	core/libcells3/location.c core/libcells3/reply.c core/libcells3/sign.c core/libcells3/xml.c
-	core/libcellhttp/body.c core/libcellhttp/buffer.c core/libcellhttp/conf.c
-	core/libcellhttp/http1.c core/libcellhttp/http2.c core/libcellhttp/origin.c
-	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c
-	core/cellc/source/scan_directive.c core/cellc/source/scan_list.c core/cellc/plain/glance.c
-	core/cellc/source/calls.c core/cellc/source/names.c core/cellc/source/mentions.c
-	core/cellc/source/outline.c core/cellc/source/declare_doc.c core/cellc/source/declare.c core/cellc/output/splice.c
-	core/cellc/cmdline/command.c core/cellc/cmdline/command_names.c core/cellc/cmdline/option.c
-	core/cellc/cmdline/own_option.c core/cellc/cmdline/command_words.c
-	core/table-server/value.c core/table-server/value_parse.c core/table-server/literal.c
-	core/table-server/nested.c core/table-server/nested_shape.c
-	core/table-server/schema.c core/table-server/schema_check.c
-	core/table-server/row.c core/table-server/row_finish.c core/table-server/key.c
-	core/table-server/expression.c core/table-server/expression_type.c
-	core/table-server/expression_value.c core/table-server/expression_sql.c
-	core/table-server/migrate.c core/table-server/migrate_convert.c
-	core/table-server/migrate_judge.c core/table-server/migrate_print.c
-	core/table-server/driver/view.c core/table-server/driver/request.c
-	core/table-server/driver/reading.c core/table-server/driver/sql.c
-	core/table-server/driver/apply.c core/table-server/driver/reference.c
-	core/table-server/migrate_coexists.c core/table-server/rename.c
-	core/table-server/rules.c'
-# The pure files of core/cellcore. Each may use only those before it.
+# sources FOLDER STEM...: the paths of these files of core
+sources() {
+	folder=$1
+	shift
+	printf "core/$folder/%s.c\n" "$@"
+}
+
+core_pure=$(
+	sources commands/cell-host services
+	sources commands/cell/node verdict
+	sources compiler/cellc/cmdline command command_names command_words option \
+		own_option
+	sources compiler/cellc/output splice
+	sources compiler/cellc/plain glance
+	sources compiler/cellc/source arguments calls declare declare_doc lex lines \
+		mentions names outline scan scan_directive scan_list
+	sources compiler/libcellgen check decode encode header model names service stubs
+	sources runtime/libcell/base wheel
+	sources runtime/libcell/call crash_text
+	sources runtime/libcell/wire codec descriptor fileset frame http_marks records \
+		secrets
+	sources runtime/personal envelope key_cache message_plan message_wire
+	sources runtime/provider ctext macro_check macro_text
+	sources shared/libcellhttp body buffer conf http1 http2 origin
+	sources shared/libcellnet endpoint
+	sources shared/libcells3 location reply sign xml
+	sources tables/table-server expression expression_sql expression_type \
+		expression_value key literal migrate migrate_coexists migrate_convert \
+		migrate_judge migrate_print nested nested_shape rename row row_finish rules \
+		schema schema_check value value_parse
+	sources tables/table-server/driver apply reading reference request sql view
+)
+# Each layer of core may use only those before it. None uses the kernel.
+layers='runtime compiler tables shared commands'
+# The pure files of core/kernel/cellcore. Each may use only those before it.
 kernel_pure='quota supervise settings kernel link instance pulse rights request choice remote
 	route broker deployment permit boot shutdown step'
 reading_headers='dirent|ftw|fts|glob|ini|sys/inotify|cell/internal/file'
@@ -87,24 +91,23 @@ fault() {
 # below FOLDER: the other folders whose headers it may include
 below() {
 	case $1 in
-	cells/*) ! grep -qs "^${1#cells/}_ARCHIVES.*COMMAND_LIB" "$1/rules.mk" || echo core/libcell-json ;;
-	core/libcell | core/libcellstore) ;;
-	core/machine | core/provider | core/trail) echo core/libcell ;;
-	core/personal) echo core/libcell core/trail ;;
-	core/table-client) echo core/libcell core/personal ;;
-	core/cell-host) echo core/libcell core/machine core/table-client ;;
-	core/linked) echo core/libcell core/table-client ;;
-	core/launch) echo core/libcell core/machine core/cellcore ;;
-	core/cell) echo core/libcell core/machine core/libcell-json ;;
-	core/table-server) echo core/libcell core/provider ;;
-	*) echo core/libcell core/machine ;;
+	cells/* | core/runtime/libcell | core/tables/libcellstore) ;;
+	core/runtime/machine | core/runtime/provider | core/runtime/trail) echo core/runtime/libcell ;;
+	core/runtime/personal) echo core/runtime/libcell core/runtime/trail ;;
+	core/runtime/table-client) echo core/runtime/libcell core/runtime/personal ;;
+	core/commands/cell-host) echo core/runtime/libcell core/runtime/machine core/runtime/table-client ;;
+	core/runtime/linked) echo core/runtime/libcell core/runtime/table-client ;;
+	core/kernel/launch) echo core/runtime/libcell core/runtime/machine core/kernel/cellcore ;;
+	core/commands/project) echo core/runtime/libcell core/runtime/machine core/compiler/cellc ;;
+	core/tables/table-server) echo core/runtime/libcell core/runtime/provider ;;
+	*) echo core/runtime/libcell core/runtime/machine ;;
 	esac
 }
 
 # check_includes FOLDER: the quoted includes of its files are generated, in FOLDER, or below it
 check_includes() {
 	# shellcheck disable=SC2016 # for awk
-	find "$1" -maxdepth 2 -name '*.[ch]' -exec awk -v folders="$1 $(below "$1")" '
+	find "$1" -name share -prune -o -name '*.[ch]' -exec awk -v folders="$1 $(below "$1")" '
 	function is_allowed(header,    path, i, line) {
 		path = FILENAME
 		sub("[^/]*$", header, path)
@@ -127,8 +130,8 @@ check_includes() {
 	}' {} + >>"$faults"
 }
 
-for folder in core/*/ cells/*/; do
-	case $folder in core/include/ | cells/examples/) ;; *) check_includes "${folder%/}" ;; esac
+for folder in core/*/*/ cells/*/; do
+	case $folder in core/include/* | cells/examples/) ;; *) check_includes "${folder%/}" ;; esac
 done
 
 # nm runs once for all objects, because each start loads the plugins of all compilers.
@@ -189,9 +192,40 @@ check_calls() {
 		sed "s,.*,$1: uses & ($3)," >>"$faults" || true
 }
 
-optional_symbols=$(symbols --defined-only core/machine/*.c core/linked/*.c \
-	core/personal/*.c core/provider/*.c core/table-client/*.c core/trail/*.c | grep -v '_hook$' || true)
-for file in core/libcell/*/*.c; do
+for folder in core/*/; do
+	case " $layers kernel include symbols " in
+	*" $(basename "$folder") "*) ;;
+	*) fault "$folder: is not a layer of core" ;;
+	esac
+done
+
+# Programs may have functions of the same name. So one definition that may be used is enough.
+# shellcheck disable=SC2046 # a list of files
+symbols -AP $(find core cells -name '*.c') | sed 's,.*/obj/,,; s,\.o:,.c,' | awk -v layers="$layers cells" '
+	function may_use(user, owner) {
+		if (user == owner || owner == "runtime")
+			return 1
+		return user != "kernel" && owner != "kernel" && rank[owner] < rank[user]
+	}
+	BEGIN { for (i = split(layers, names, " "); i > 0; i--) rank[names[i]] = i }
+	{ split($1, path, "/"); layer[$1] = path[1] == "core" ? path[2] : "cells" }
+	/^cells\/(coord|dht)\/client\// { layer[$1] = "runtime" } # libcell has a copy
+	$3 == "U" { uses[$1, $2] }
+	$3 !~ /[Uwv]/ { owners[$2] = owners[$2] " " layer[$1] }
+	END {
+		for (use in uses) {
+			split(use, u, SUBSEP)
+			n = split(owners[u[2]], found, " ")
+			for (i = 1; i <= n && !may_use(layer[u[1]], found[i]); i++)
+				;
+			if (n > 0 && i > n)
+				print u[1] ": uses " u[2] " (that is in the layer " found[1] ")"
+		}
+	}' | sort >>"$faults"
+
+optional_symbols=$(symbols --defined-only core/runtime/machine/*.c core/runtime/linked/*.c \
+	core/runtime/personal/*.c core/runtime/provider/*.c core/runtime/table-client/*.c core/runtime/trail/*.c | grep -v '_hook$' || true)
+for file in core/runtime/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
 done
 
@@ -211,15 +245,15 @@ for manifest in cells/*/*.cell; do
 	case $name in macro | http | stream | jobs) continue ;; esac
 	# Two functions name the default engine. Released hints name no engine, and mean postgres.
 	# All providers that store messages share one advice about personal data.
-	grep -rniE "$pattern" core/libcell core/linked core/machine \
-		core/provider core/table-client |
-		grep -vE '^core/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
-		grep -vE '^core/table-client/own_home\.c:.*"postgres"' |
-		grep -vE '^core/provider/macro_personal\.c:.*security::subject' |
+	grep -rniE "$pattern" core/runtime/libcell core/runtime/linked core/runtime/machine \
+		core/runtime/provider core/runtime/table-client |
+		grep -vE '^core/runtime/table-client/table\.c:.*return strcmp\(ref->cell, "celldb"\) == 0;' |
+		grep -vE '^core/runtime/table-client/own_home\.c:.*"postgres"' |
+		grep -vE '^core/runtime/provider/macro_personal\.c:.*security::subject' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
 
-private_symbols=$(symbols --defined-only core/libcell/*/*.c | grep -vxF -e "$(sed -n \
+private_symbols=$(symbols --defined-only core/runtime/libcell/*/*.c | grep -vxF -e "$(sed -n \
 	's/^ \(.*\)@.*/\1/p' core/symbols/libcell.symbols)" || true)
 for file in cells/*/client/*.[ch]; do
 	grep -HnE '^#include (<cell/internal/|"\.\./)' "$file" |
@@ -227,30 +261,30 @@ for file in cells/*/client/*.[ch]; do
 	check_calls "$file" "$private_symbols" 'that is private to libcell'
 done
 
-calls_symbols=$(symbols --defined-only core/libcell/call/*.c)
-for file in core/libcell/base/*.c core/libcell/wire/*.c core/libcell/transport/*.c; do
+calls_symbols=$(symbols --defined-only core/runtime/libcell/call/*.c)
+for file in core/runtime/libcell/base/*.c core/runtime/libcell/wire/*.c core/runtime/libcell/transport/*.c; do
 	check_calls "$file" "$calls_symbols" 'that is in a layer above it'
 done
 
-launch_symbols=$(symbols --defined-only core/launch/*.c)
-for file in core/cellcore/*.c; do
-	check_calls "$file" "$launch_symbols" 'that is in core/launch'
-	check_calls "$file" "$reading_calls" 'only core/launch reads files and folders' -E
+launch_symbols=$(symbols --defined-only core/kernel/launch/*.c)
+for file in core/kernel/cellcore/*.c; do
+	check_calls "$file" "$launch_symbols" 'that is in core/kernel/launch'
+	check_calls "$file" "$reading_calls" 'only core/kernel/launch reads files and folders' -E
 done
-grep -nE "^[ \t]*#[ \t]*include[ \t]+<($reading_headers)\.h>" core/cellcore/*.[ch] |
-	sed 's,$,    (only core/launch reads files and folders),' >>"$faults" || true
+grep -nE "^[ \t]*#[ \t]*include[ \t]+<($reading_headers)\.h>" core/kernel/cellcore/*.[ch] |
+	sed 's,$,    (only core/kernel/launch reads files and folders),' >>"$faults" || true
 
 # cellcore knows cells by their roles. A line that says "not a cell" has the word in another sense.
 names=$(printf '%s\n' cells/*/*.cell | cut -d / -f 2 | paste -sd '|')
 macros=$(grep -rhE "^#define +[A-Z_]+[[:space:]]+\"($names)\"" core | awk '{ printf "|%s", $2 }')
-grep -HnE "\"($names)[\"@]|\\b([A-Z]+_CELL$macros)\\b" core/cellcore/*.[ch] core/launch/*.[ch] |
+grep -HnE "\"($names)[\"@]|\\b([A-Z]+_CELL$macros)\\b" core/kernel/cellcore/*.[ch] core/kernel/launch/*.[ch] |
 	grep -vE '^[^ ]*:[[:space:]]*(/\*|\* )|/\* (not a cell|a default of node.conf) \*/$' |
-	grep -vE '^core/launch/conf\.c:[0-9]+:[[:space:]]*\{ "' |
+	grep -vE '^core/kernel/launch/conf\.c:[0-9]+:[[:space:]]*\{ "' |
 	sed 's,$,    (cellcore names no cell; give it a role in cell-facts(5)),' >>"$faults" || true
 
-above=$(printf '%s\n' core/cellcore/*.c)
+above=$(printf '%s\n' core/kernel/cellcore/*.c)
 for stem in $kernel_pure; do
-	file=core/cellcore/$stem.c
+	file=core/kernel/cellcore/$stem.c
 	above=$(echo "$above" | grep -vxF "$file")
 	check_pure "$file"
 	# shellcheck disable=SC2086 # a list of files
@@ -285,11 +319,11 @@ grep -Hn '^#include "\.\./celldb\.h"' cells/celldb/move/*.[ch] cells/celldb/shar
 
 # The generator of codecs is for those whose text is generated.
 grep -rlE '<cell/internal/gen\.h>' core cells --include='*.[ch]' 2>/dev/null |
-	grep -vE '^(core/(libcellgen|protoc-gen-cell)|cells/(macro|codegen|chain/macros))/|^core/table-server/crud_page\.c$' |
+	grep -vE '^(core/compiler/(libcellgen|protoc-gen-cell)|cells/(macro|codegen|chain/macros))/|^core/tables/table-server/crud_page\.c$' |
 	sed 's,$,: includes cell/internal/gen.h; that is for generators,' >>"$faults" || true
 
 grep -rlE '<lmdb\.h>' core cells --include='*.[ch]' 2>/dev/null |
-	grep -vE '^(core/libcellstore/.*|cells/[^/]+/store\.[ch]|core/include/cell/store\.h)$' |
+	grep -vE '^(core/tables/libcellstore/.*|cells/[^/]+/store\.[ch]|core/include/cell/store\.h)$' |
 	sed 's,$,: includes lmdb.h; that is for store.c,' >>"$faults" || true
 
 check_links() {
@@ -319,5 +353,5 @@ if [ -s "$faults" ]; then
 	echo "check-layers: $(wc -l <"$faults") breaches" >&2
 	exit 1
 fi
-echo "check-layers: nothing to report; core/cellcore has $(cat core/cellcore/*.[ch] | wc -l) lines," \
-	"core/launch $(cat core/launch/*.[ch] | wc -l)"
+echo "check-layers: nothing to report; core/kernel/cellcore has $(cat core/kernel/cellcore/*.[ch] | wc -l) lines," \
+	"core/kernel/launch $(cat core/kernel/launch/*.[ch] | wc -l)"

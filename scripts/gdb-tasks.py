@@ -7,7 +7,7 @@ usage, on a running cell or a core file:
 	(gdb) cell-tasks bt ADDRESS ... of one
 
 gdb follows only stacks that run. For the others we answer as an unwinder: the frame that
-gdb is at was called by what task_stack_swap() left on the stack (core/libcell/base/task_stack.c
+gdb is at was called by what task_stack_swap() left on the stack (core/runtime/libcell/base/task_stack.c
 says in which order). Needs the debug information of libcell, and a libcell that switches
 by assembly.
 """

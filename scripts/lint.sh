@@ -65,14 +65,14 @@ packages="$packages $(pkg-config --exists mongoc2 && echo mongoc2 || echo libmon
 printf '#define CELL_VERSION "lint"\n' >"$temp/lint.h"
 # shellcheck disable=SC2086 # words
 flags="-D_GNU_SOURCE -include $temp/lint.h -Icore/include -I$O/gen $(pkg-config --cflags $packages)"
-# core/cellc/source/clang.c alone sees libclang's headers; the oldest, as in core/rules.mk.
+# core/compiler/cellc/source/clang.c alone sees libclang's headers; the oldest, as in core/rules.mk.
 for clang_header in /usr/lib/llvm-*/include/clang-c/Index.h; do
 	[ ! -e "$clang_header" ] || flags="$flags -isystem ${clang_header%/clang-c/Index.h}"
 	break
 done
 backtrace_header=$(gcc -print-file-name=include/backtrace.h)
 [ ! -e "$backtrace_header" ] || flags="$flags -DLIBBACKTRACE_HEADER=\"$backtrace_header\""
-test_flags='-Itests/lib -Icore -Icells -I.'
+test_flags="-Itests/lib $(printf -- '-I%s ' core/*/) -Icells -I."
 
 cat >"$temp/one.sh" <<'SH'
 # One tool on one file, or clang-tidy on some with the same flags. The environment says the rest.

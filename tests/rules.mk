@@ -2,8 +2,8 @@
 # under tests/fuzz a harness, every .bats file under tests/integration a story.
 #
 # A test links what it includes: "dht/route.h" brings in the cell dht, "cellcore/kernel.h"
-# cellcore; so does its folder (tests/unit/dht/route.c). Includes are looked up in core/
-# and cells/ for tests only.
+# cellcore; so does its folder (tests/unit/dht/route.c). Includes are looked up in cells/
+# and in the layers of core/, for tests only.
 
 TEST_SOURCES := $(sort $(shell find tests/unit tests/sim tests/fault -name '*.c' 2>/dev/null))
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
@@ -15,7 +15,7 @@ FUZZ_SOURCES := $(filter-out $(OMITTED_TESTS),$(FUZZ_SOURCES))
 BATS_FILES := $(filter-out $(OMITTED_TESTS),$(BATS_FILES))
 
 CHECK_LIBS = $(call pkg_libs,check)
-TEST_CFLAGS = -Itests/lib -Icore -Icells -I. $(call pkg_cflags,check)
+TEST_CFLAGS = -Itests/lib $(addprefix -Icore/,runtime kernel compiler tables shared commands) -Icells -I. $(call pkg_cflags,check)
 $(O)/obj/tests/%.o: private EXTRA = $(TEST_CFLAGS)
 
 # Test programs get no debug data unless someone will read it: copying it is half of a link.

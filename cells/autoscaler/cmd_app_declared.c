@@ -2,7 +2,6 @@
 #include "cmd_app.h"
 #include "cmd_check.h"
 
-#include "../../core/libcell-json/schema.h"
 #include "auth_marks.cell.h"
 #include "graphql_marks.cell.h"
 #include "http_marks.cell.h"
@@ -15,6 +14,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>

@@ -1,10 +1,10 @@
 /* Before a rollout: would the new version break the callers, or the old version? */
 #include "cmd_check.h"
 
-#include "../../core/libcell-json/schema.h"
 #include "jobs_marks.cell.h"
 
 #include <cell/internal/deliver.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/losses.h>
 
 #define SCHEMA_MS 3000

@@ -1,12 +1,12 @@
 /* Before a deploy: would the messages of a topic stay on one node, away from their groups? */
 #include "cmd_check.h"
 
-#include "../../core/libcell-json/schema.h"
 #include "events.cell.h"
 #include "nucleus.cell.h"
 #include "stream_marks.cell.h"
 
 #include <cell/internal/deliver.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/stream_overview.h>
 #include <cell/internal/text.h>
 

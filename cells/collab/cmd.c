@@ -1,10 +1,10 @@
 /* cell collab: live documents. See cell-collab(1). */
-#include "../../core/libcell-json/schema.h"
 #include "bounds.h"
 #include "name.h"
 
 #include <cell/internal/command_audit.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>

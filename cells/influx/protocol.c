@@ -1,8 +1,7 @@
 #include "protocol.h"
 
-#include "../../core/libcell-json/json_internal.h"
-
 #include <cell/internal/array.h>
+#include <cell/internal/json/parts.h>
 #include <cell/internal/memory.h>
 #include <inttypes.h>
 

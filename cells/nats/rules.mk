@@ -3,6 +3,5 @@ nats_HEADERS := nats/nats.h
 nats_DEBS := libnats-dev
 nats_DRIVER := yes
 nats_ARCHIVES := $(BROKER_LIB)
-nats_CMD_ARCHIVES := $(BROKER_LIB)
 nats_IMPURE := cursor link streams records
 nats_MAX_KIB := 490

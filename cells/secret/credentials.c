@@ -1,4 +1,4 @@
-/* systemd's credentials. cell-sandbox reads them for us: see core/sandbox/secrets.h. */
+/* systemd's credentials. cell-sandbox reads them for us: see core/kernel/sandbox/secrets.h. */
 #include "secret.h"
 
 #include <cell/cell.h>

@@ -1,5 +1,4 @@
 /* Each delivery is a task that makes one attempt, and then tells the schedule. */
-#include "../../core/libcell-json/json.h"
 #include "client/resume.h"
 #include "replay.h"
 #include "sealing.h"
@@ -15,6 +14,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/error_mark.h>
+#include <cell/internal/json/json.h>
 #include <cell/internal/node.h>
 #include <cell/internal/personal_message.h>
 #include <cell/internal/raw.h>

@@ -6,8 +6,9 @@
  */
 #pragma once
 
-#include "../../core/libcell-json/schema.h"
 #include "stream.cell.h"
+
+#include <cell/internal/json/schema.h>
 
 /* Of a topic or a group. It does not learn further ones. */
 #define FORMER_NAMES_MAX 2048

@@ -1,9 +1,9 @@
 #include "translate.h"
 
-#include "../../core/libcell-json/json.h"
 #include "fit.h"
 
 #include <cell/internal/descriptor.h>
+#include <cell/internal/json/json.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/personal_message.h>
 #include <ctype.h>

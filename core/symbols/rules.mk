@@ -16,7 +16,7 @@ link_shared = $(call say,LD,$@) mkdir -p $(@D) && $(CC) $(CELL_CFLAGS) $(CFLAGS)
 
 # Our programs share all that these headers declare with the library.
 INNER_HEADERS := $(sort $(wildcard core/include/cell/*.h core/include/cell/internal/*.h \
-	$(LIBCELL_FOLDERS:%=core/%/*.h)) $(LIBCELL_GEN_OBJECTS:$(O)/obj/%.o=$(O)/%.h))
+	$(LIBCELL_FOLDERS:%=core/runtime/%/*.h)) $(LIBCELL_GEN_OBJECTS:$(O)/obj/%.o=$(O)/%.h))
 
 $(SYMBOLS)/libcell.map: core/symbols/libcell.symbols core/symbols/libcell-stubs.symbols $(INNER_HEADERS)
 	@mkdir -p $(@D)

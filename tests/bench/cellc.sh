@@ -50,7 +50,7 @@ shift $((OPTIND - 1))
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
 O=$(realpath "${O:-build}")
-[ $# -gt 0 ] || set -- core/machine/guess.c core/cellc/source/scan.c
+[ $# -gt 0 ] || set -- core/runtime/machine/guess.c core/compiler/cellc/source/scan.c
 PATH=$O/bin:$PATH
 for program in cellc cellcore cell; do
 	[ -x "$O/bin/$program" ] || { echo "cellc.sh: no $O/bin/$program: build it first" >&2; exit 1; }

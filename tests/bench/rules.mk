@@ -428,7 +428,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP) $(BENCH_CONDUIT) $(BENCH_APP)
 	$(BENCH_OUT)/bench --check
 	$(BENCH_OUT)/scale --check
-	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
+	O=$(O) tests/bench/cellc.sh -n 1 core/runtime/machine/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
 	O=$(O) tests/bench/queries.sh -q

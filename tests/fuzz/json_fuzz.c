@@ -5,10 +5,9 @@
  * FileDescriptorSet (u16 length) and a message's bytes for each type that it defines.
  * What was accepted once must survive the way there and back.
  */
-#include "libcell-json/json.h"
-
 #include <cell/arena.h>
 #include <cell/cell.h>
+#include <cell/internal/json/json.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,10 +4,9 @@
 #include "stream/translate.h"
 #include "topics.cell.h"
 
-#include "../../core/libcell-json/json.h"
-
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/json/json.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

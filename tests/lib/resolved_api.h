@@ -3,10 +3,10 @@
 
 #include "http/graphql/binding/types.h"
 #include "http/graphql/execution/execute.h"
-#include "libcell-json/json.h"
 #include "resolved.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/json/json.h>
 
 /* Add the methods of the service Resolved in SCHEMA. Returns as gql_api_add(). */
 static inline int resolved_add(struct gql_api *api, const char *cell,

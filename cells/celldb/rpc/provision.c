@@ -159,7 +159,7 @@ static int provision_all(struct provisioning *p, bool only_check)
 
 /*
  * The answer names the states of these tables alone, not of all that the database has. That
- * of a replicated table is as it is declared: see depend_on_declared() in core/table-server.
+ * of a replicated table is as it is declared: see depend_on_declared() in core/tables/table-server.
  */
 static int states_tell(const struct provisioning *p)
 {

@@ -2,7 +2,7 @@
  * Fencing tokens in the raft database and the shards.
  *
  * A holder of a lock knows one cell_fence in celldb, the local table. It claims its token
- * there, and each of its commits names that row (core/table-client/table_fence.c). Its reads
+ * there, and each of its commits names that row (core/runtime/table-client/table_fence.c). Its reads
  * name nothing. So before this node uses another database, it brings it all tokens that were
  * claimed here. A commit carries its tokens, and each database refuses those that are too
  * old.

@@ -1,7 +1,6 @@
 #include "envelope.h"
 
-#include "../../../core/libcell-json/text.h"
-
+#include <cell/internal/json/text.h>
 #include <endian.h>
 #define ZLIB_CONST
 #include <zlib.h>

@@ -1,7 +1,7 @@
 #include "flow.h"
 
-#include "../../../core/libcell-json/json.h"
 #include <cell/internal/http/exchange.h>
+#include <cell/internal/json/json.h>
 #include "metadata.h"
 
 #include <cell/internal/memory.h>

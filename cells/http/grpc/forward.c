@@ -1,9 +1,9 @@
 /* A call from outside becomes a call of its route's method. */
-#include "../../../core/libcell-json/json.h"
 #include "../guard/visitor.h"
 #include "../route/failure.h"
 #include "../route/route.h"
 #include <cell/internal/http/exchange.h>
+#include <cell/internal/json/json.h>
 #include "flow.h"
 #include "grpc.h"
 #include "metadata.h"

@@ -1,7 +1,7 @@
 #include "metadata.h"
 
-#include "../../../core/libcell-json/text.h"
 #include <cell/internal/http/exchange.h>
+#include <cell/internal/json/text.h>
 #include "grpc_status.cell.h"
 
 #include <cell/internal/array.h>

@@ -1,10 +1,10 @@
 #include "reflection.h"
 
-#include "../../../core/libcell-json/schema.h"
 #include "google/protobuf/descriptor.pb-c.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/text.h>
 
 typedef Google__Protobuf__FileDescriptorProto FileProto;

@@ -1,7 +1,7 @@
 /* The services that every gRPC server has: health and reflection. */
-#include "../../../core/libcell-json/json.h"
 #include "../route/dispatch.h"
 #include <cell/internal/http/exchange.h>
+#include <cell/internal/json/json.h>
 #include "flow.h"
 #include "grpc.h"
 #include "grpc_health.cell.h"

@@ -4,7 +4,6 @@
  */
 #pragma once
 
-#include "../../../core/libcell-json/schema.h"
 #include "../guard/handler.h"
 #include "../site/plan.h"
 #include "http.cell.h"
@@ -13,6 +12,7 @@
 
 #include <cell/call.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/proxy.h>
 #include <cell/steer.h>
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../../../core/libcell-json/json.h"
+#include <cell/internal/json/json.h>
 
 struct codec;
 

@@ -1,11 +1,11 @@
 /* The files of the codec share these. A node is the JSON of one type in a schema. */
 #pragma once
 
-#include "../../../core/libcell-json/json_internal.h"
-#include "../../../core/libcell-json/text.h"
 #include "codec.h"
 
 #include <avro.h>
+#include <cell/internal/json/parts.h>
+#include <cell/internal/json/text.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 

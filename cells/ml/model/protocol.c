@@ -1,7 +1,6 @@
 #include "protocol.h"
 
-#include "../../../core/libcell-json/json.h"
-
+#include <cell/internal/json/json.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
 #include <jansson.h>

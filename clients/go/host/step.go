@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// The numbers in this file are those of core/cell-host/assist/assist.proto.
+// The numbers in this file are those of core/commands/cell-host/assist/assist.proto.
 const (
 	opDefine = iota + 1
 	opDeclare

@@ -1,4 +1,4 @@
-// Sends steps to cell-host. The contract is core/cell-host/assist/assist.proto.
+// Sends steps to cell-host. The contract is core/commands/cell-host/assist/assist.proto.
 "use strict";
 /** @import { Context, Entry, Trace } from "./api.js" */
 /** @import { Schema, Value } from "./host.js" */

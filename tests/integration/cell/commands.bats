@@ -121,7 +121,7 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 	[ "$(cell --complete call x y '')" = ":files" ]
 	[ -z "$(cell --complete call '')" ]
 	[ -z "$(cell --complete nosuchverb '')" ]
-	source "$CELL_TOP/core/cell/cli/completion.bash"
+	source "$CELL_TOP/core/commands/cell/cli/completion.bash"
 	COMP_WORDS=(cell hea) COMP_CWORD=1
 	_cell
 	[ "${COMPREPLY[*]}" = health ]

@@ -101,7 +101,7 @@ each() {
 	[ -e "$CELL_BUILD/gen/common.cell.h" ] || skip "the tree is built elsewhere"
 	cd "$CELL_TOP"
 	set -- -std=gnu2x -D_GNU_SOURCE '-DCELL_VERSION="0"' -Icore/include "-I$CELL_BUILD/gen" -g -Wall -Wextra -Wpadded
-	for file in core/libcell/{base/arena,transport/sock}.c; do
+	for file in core/runtime/libcell/{base/arena,transport/sock}.c; do
 		gcc "$@" -c "$file" -o "$dir/o" 2>"$dir/expected.err" && mv "$dir/o" "$dir/expected.o"
 		cellc "$@" -c "$file" -o "$dir/o" 2>"$dir/got.err"
 		cmp "$dir/expected.o" "$dir/o"

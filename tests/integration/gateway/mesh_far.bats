@@ -99,7 +99,7 @@ says_line() {
 	done
 	mesh_on 2 cell top --json -n 50ms "$there" | json_says '.instances[0].cell == "greeter"'
 	[ "$(mesh_on 2 cell --complete logs greeter@ | cut -f1)" = "$there" ]
-	source "$CELL_TOP/core/cell/cli/completion.bash"
+	source "$CELL_TOP/core/commands/cell/cli/completion.bash"
 	COMP_LINE="cell logs greeter@no" COMP_WORDS=(cell logs greeter @no) COMP_CWORD=3 COMP_WORDBREAKS=' @'
 	mesh_on 2 _cell
 	[ "${COMPREPLY[*]}" = "@${name[3]}" ]

@@ -13,7 +13,7 @@ setup() {
 
 # As a library or a released Makefile would: without stack probes.
 frames_build() {
-	gcc $flags -D_GNU_SOURCE -I"$CELL_TOP/core" -g -fno-stack-clash-protection -o frames "$sources/frames.c" \
+	gcc $flags -D_GNU_SOURCE -I"$CELL_TOP/core/runtime" -g -fno-stack-clash-protection -o frames "$sources/frames.c" \
 		${libs#-Wl,--strip-debug}
 }
 

@@ -1,8 +1,7 @@
 /* The schema of tests/unit/cell/fixture.proto, as protoc gives it. */
 #pragma once
 
-#include "libcell-json/schema.h"
-
+#include <cell/internal/json/schema.h>
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>

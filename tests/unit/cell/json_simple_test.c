@@ -1,9 +1,8 @@
 /* The short way of parsing gives jansson's value, or none. */
-#include "libcell-json/json_internal.h"
-
 #include "chance.h"
 #include "test.h"
 
+#include <cell/internal/json/parts.h>
 #include <stdlib.h>
 #include <string.h>
 

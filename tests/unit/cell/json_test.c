@@ -1,8 +1,7 @@
-#include "libcell-json/json.h"
-
 #include "fixture.h"
 
 #include <cell/arena.h>
+#include <cell/internal/json/json.h>
 #include <errno.h>
 #include <unistd.h>
 

@@ -1,6 +1,5 @@
+#include <cell/internal/json/text.h>
 #include <cell/internal/out.h>
-
-#include "libcell-json/text.h"
 
 #include <stdlib.h>
 #include <string.h>

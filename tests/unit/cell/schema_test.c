@@ -1,7 +1,6 @@
-#include "libcell-json/schema.h"
-
 #include "fixture.h"
 
+#include <cell/internal/json/schema.h>
 #include <errno.h>
 
 #include "test.h"

@@ -1,13 +1,13 @@
 /* The pure parts of gRPC, gRPC-Web and Connect. */
 #include "test.h"
 
-#include "../../../core/libcell-json/schema.h"
 #include "greeter.cell.h"
 #include "http/grpc/dialect.h"
 #include "http/grpc/envelope.h"
 #include "http/grpc/metadata.h"
 #include "http/grpc/reflection.h"
 #include <cell/internal/http/exchange.h>
+#include <cell/internal/json/schema.h>
 #include "ops.cell.h"
 
 #include <cell/internal/encode.h>

@@ -35,7 +35,7 @@ TEST(names_the_users_frame_and_leaves_out_what_is_around_it)
 {
 	frame(NULL, NULL, 0, "/lib/libc.so.6");
 	frame("memset", "/usr/include/bits/string_fortified.h", 59, "/cell/bank");
-	frame("cell_arena_strdup", "./core/libcell/base/arena.c", 3, "/cell/bank");
+	frame("cell_arena_strdup", "./core/runtime/libcell/base/arena.c", 3, "/cell/bank");
 	frame("account_put", "/my bank/.cell/state/exp/db/1.c", 4, "/cell/bank");
 	frame("cell_body_deposit", "/my bank/bank.c", 12, "/cell/bank");
 	frame("cell_run_deposit", ".cell/state/exp/cell/2.c", 5, "/cell/bank");

@@ -29,7 +29,7 @@ static char folder[32], kept[32]; /* of one test; for all of them */
 static const char compilers[][32] = { "gcc", "clang-14", "clang-19" };
 #define FLAGS                                                                       \
 	"-O2 -Wall -Wextra -Wpedantic -Werror -Wshadow "       \
-	"-D_GNU_SOURCE -I'%s/core/include' -I'%s/core' -I'%s/gen'"
+	"-D_GNU_SOURCE -I'%s/core/include' -I'%s/core/runtime' -I'%s/gen'"
 
 /* --- the source --------------------------------------------------------------------------- */
 

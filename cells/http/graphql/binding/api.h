@@ -13,8 +13,9 @@
  */
 #pragma once
 
-#include "../../../../core/libcell-json/schema.h"
 #include "../language/schema.h"
+
+#include <cell/internal/json/schema.h>
 
 /* A marked method of one version of a cell. */
 struct gql_resolver {

@@ -1,8 +1,7 @@
 #include "parent.h"
 
-#include "../../../../core/libcell-json/json_internal.h"
-
 #include <cell/internal/array.h>
+#include <cell/internal/json/parts.h>
 #include <errno.h>
 
 /* The resolver gets this for a value that its copy of an enum lacks. */

@@ -4,8 +4,9 @@
  */
 #pragma once
 
-#include "../../../../core/libcell-json/json.h"
 #include "wire.h"
+
+#include <cell/internal/json/json.h>
 
 struct gql_conversion {
 	const struct gql_shape *from, *to;

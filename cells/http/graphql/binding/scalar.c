@@ -1,7 +1,6 @@
 #include "scalar.h"
 
-#include "../../../../core/libcell-json/json_internal.h"
-
+#include <cell/internal/json/parts.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,10 +1,10 @@
 #include "input.h"
 
-#include "../../../../core/libcell-json/json_internal.h"
 #include "../../rest/sent.h"
 #include "../binding/scalar.h"
 #include "../language/limit.h"
 
+#include <cell/internal/json/parts.h>
 #include <errno.h>
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* Scalars and enums, from the wire to JSON. */
-#include "../../../../core/libcell-json/json_internal.h"
-#include "../../../../core/libcell-json/text.h"
 #include "writer.h"
 
+#include <cell/internal/json/parts.h>
+#include <cell/internal/json/text.h>
 #include <math.h>
 
 static bool real_write(struct gql_writer *w, const struct gql_path *path,

@@ -4,9 +4,9 @@
  */
 #pragma once
 
-#include "../../../../core/libcell-json/json_out.h"
 #include "run.h"
 
+#include <cell/internal/json/out.h>
 #include <string.h>
 
 /* A place in the response: the field NODE, or an item of its list. */

@@ -1,4 +1,4 @@
-"""Sends steps to cell-host. The contract is core/cell-host/assist/assist.proto."""
+"""Sends steps to cell-host. The contract is core/commands/cell-host/assist/assist.proto."""
 
 import asyncio
 import contextlib

@@ -59,7 +59,7 @@ static inline bool outbox_lease_holds(cell_time until, cell_time now)
 	return until > now && until - now <= OUTBOX_LEASE_MAX;
 }
 
-/* ---- for the databases: core/table-server/outbox.c ---- */
+/* ---- for the databases: core/tables/table-server/outbox.c ---- */
 
 /* How a database reads its own tables. */
 struct outbox_reader {

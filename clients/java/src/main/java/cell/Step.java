@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A request to cell-host. The contract is core/cell-host/assist/assist.proto. */
+/** A request to cell-host. The contract is core/commands/cell-host/assist/assist.proto. */
 final class Step {
   /** In the order of their numbers. */
   enum Op {

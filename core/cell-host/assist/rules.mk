@@ -1,8 +1,0 @@
-# cell-host gives its program tables and locks.
-ASSIST_PROTOS := assist excerpt
-$(foreach p,$(ASSIST_PROTOS),$(eval $(call generate,$(p),core/cell-host/assist)))
-GENERATED_HEADERS += $(ASSIST_PROTOS:%=$(O)/gen/%.cell.h)
-HOST_OBJECTS += $(call objects,$(wildcard core/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
-# The installation's size counts for more here than speed.
-$(patsubst %,$(O)/obj/gen/%.cell.o,$(ASSIST_PROTOS) db_marks): private EXTRA += -Os
-$(O)/obj/core/cell-host/assist/%.o: private EXTRA += -Os

@@ -1,0 +1,129 @@
+#include "ending.h"
+
+#include "../../runtime/libcell/call/callstate.h"
+#include "host.h"
+
+#include <cell/defaults.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+/* From the end of the host stream to TERM, and from there to KILL: less than `cell down`
+ * waits. */
+#define EXIT_WITHIN_MS 3000
+#define TERM_WITHIN_MS 1000
+
+struct verdict {
+	int status;            /* as of waitpid() */
+	struct cell_error why; /* its code is 0 after an orderly end */
+	bool is_in_status;     /* cellcore needs no text; it also sees if memory ran out */
+};
+
+static bool exits_within(struct host *host, uint64_t ms)
+{
+	struct cell_call *call = cell_within_ms(host->call, ms);
+
+	while (child_is_running(&host->child) && cell_event_wait(call, &host->news) == 0)
+		continue;
+	return !child_is_running(&host->child);
+}
+
+static void terminate(struct host *host)
+{
+	child_signal(&host->child, SIGTERM);
+	if (!exits_within(host, TERM_WITHIN_MS))
+		child_signal(&host->child, SIGKILL);
+}
+
+static struct verdict judge_exit(const struct host *host, bool was_asked)
+{
+	const char *when = host->is_registered ? "" : " before it served";
+	int status = host->child.status;
+	struct verdict verdict = { .status = status };
+
+	verdict.is_in_status = host->is_registered || WIFSIGNALED(status);
+	if (WIFSIGNALED(status))
+		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE,
+				"the program was killed by SIG%s%s",
+				sigabbrev_np(WTERMSIG(status)) ?: "?", when);
+	else if (!host->is_registered && assist_refusal(host))
+		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE, "%s", assist_refusal(host));
+	else if (status != 0 || !was_asked)
+		(void)cell_fail(&verdict.why, CELL_UNAVAILABLE,
+				"the program exited with status %d%s", WEXITSTATUS(status),
+				when);
+	if (status == 0 && !host->is_registered)
+		verdict.status = W_EXITCODE(1, 0);
+	return verdict;
+}
+
+static struct verdict judge(struct host *host, int result)
+{
+	struct verdict failed = { .status = W_EXITCODE(1, 0) };
+	bool is_lost = host->program ? host->program->is_broken : host->child.has_ended;
+
+	host_hang_up(host);
+	if (host->is_stopped)
+		return (struct verdict){ 0 };
+	if (host->breach.code)
+		(void)cell_fail(&failed.why, CELL_INTERNAL,
+				"the program broke the protocol: %s", host->breach.text);
+	else if (result < 0 && !is_lost)
+		failed.why = *cell_error(host->call);
+	else if (exits_within(host, EXIT_WITHIN_MS))
+		return judge_exit(host, !is_lost);
+	else
+		(void)cell_fail(&failed.why, CELL_INTERNAL,
+				"the program did not exit within %d s after %s",
+				EXIT_WITHIN_MS / 1000,
+				is_lost ? "it stopped serving" : "the drain");
+	return failed;
+}
+
+/* Closing the control socket also stops cellcore from sending callers here. */
+static void tell_cellcore(struct host *host, const struct verdict *verdict)
+{
+	struct runtime *rt = host->rt;
+
+	if (verdict->why.code && !verdict->is_in_status)
+		runtime_say_failed(rt, host->call, verdict->why.code, verdict->why.text);
+	runtime_flush(rt);
+	if (rt->control)
+		connection_break(rt->control, CELL_UNAVAILABLE, "the instance ends");
+}
+
+/* A goaway with a code ends the calls in flight as a lost connection does, but says why. */
+static void tell_callers(struct runtime *rt, const char *why)
+{
+	struct connection *conn;
+
+	list_walk(conn, &rt->connections, struct connection, all) {
+		if (conn->role != CONNECTION_SERVER || conn->refuses_calls)
+			continue;
+		conn->refuses_calls = true;
+		connection_send_status(conn, FRAME_GOAWAY, 0, conn->last_request_id,
+				       conn->n_served ? CELL_UNAVAILABLE : 0,
+				       conn->n_served ? why : "");
+	}
+	runtime_flush(rt);
+}
+
+int ending_run(struct host *host, int result)
+{
+	struct verdict verdict = judge(host, result);
+	const char *why = verdict.why.code ? verdict.why.text : "the drain timed out";
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	terminate(host);
+	if (verdict.status == 0 && host->is_registered)
+		relays_flush(&host->relays,
+			     cell_within_ms(host->call, CELL_CLOSE_TIMEOUT_MS));
+	output_close(&host->output);
+	if (verdict.why.code)
+		cell_log(verdict.status ? CELL_LOG_ERR : CELL_LOG_INFO, "host",
+			 "program_ended", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, verdict.why.text));
+	tell_cellcore(host, &verdict);
+	loans_close(host, why);
+	tell_callers(host->rt, why);
+	return verdict.status;
+}
