@@ -228,7 +228,10 @@ $(O)/deps-cells.mk: $(O)/deps-run.mk $(if $(MAKE_RESTARTS),,FORCE)
 	@touch $@
 endif
 
-$(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
+# One name for all generated headers: make would else look at each of them for each object.
+.PHONY: generated-headers
+generated-headers: $(GENERATED_HEADERS)
+$(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | generated-headers
 
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 

@@ -73,7 +73,9 @@ TEST_INCLUDES += $(patsubst %,%:gateway,$(shell grep -lxE '\#include "gateways.h
 TEST_INCLUDES += tests/lib/consensus_files.c:consensus
 # The HTTP server needs the libraries that the front door names.
 TEST_INCLUDES += $(patsubst %,%:http,tests/lib/http_echo.c $(wildcard tests/fuzz/http_*.c))
-test_cells = $(sort $(foreach c,$(CELLS) $(LOGIC_ONLY),$(if $(filter $(1):$(c),$(TEST_INCLUDES))$(findstring /$(c)/,$(1)),$(c))))
+# A variable for each file: a search of the whole list for each test would take seconds.
+$(foreach pair,$(TEST_INCLUDES),$(eval INCLUDED_BY_$(subst :, += ,$(pair))))
+test_cells = $(filter $(INCLUDED_BY_$(1)) $(subst /, ,$(dir $(1))),$(CELL_FOLDERS))
 test_archives = $(foreach c,$(call test_cells,$(1)),$($(c)_LIB) $(filter $(CLIENT_LIBS),$($(c)_ARCHIVES)))
 test_libs = $(foreach c,$(call test_cells,$(1)),$($(c)_ALL_LIBS))
 
