@@ -2,7 +2,7 @@
 # Code that was written for threads runs on the stacks of handlers.
 # shellcheck disable=SC2086 # lists of words
 
-load "$CELL_TOP/tests/lib/until"
+load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/compile"
 
 setup() {
@@ -10,6 +10,8 @@ setup() {
 	sources=$BATS_TEST_DIRNAME/stacks
 	cd "$BATS_TEST_TMPDIR"
 }
+
+teardown() { [ -z "${dir:-}" ] || node_stop; }
 
 # As a library or a released Makefile would: without stack probes.
 frames_build() {
@@ -67,10 +69,35 @@ frames_build() {
 	[ "$(./catching ./libthrowing.so 2>&1)" = 4 ]
 }
 
-@test "a library that hides its own C++ run-time library is named" {
+hiding='-std=c++17 -s -static-libstdc++ -Wl,--exclude-libs,ALL'
+
+@test "a library that hides its own C++ run-time library is named, wherever it lies" {
 	gcc $flags -o catching "$sources/catching.c" $libs
-	g++ -std=c++17 -fPIC -shared -s -static-libstdc++ -Wl,--exclude-libs,ALL -o libthrowing.so \
-		"$sources/throwing.cc"
+	g++ $hiding -static-libgcc -fPIC -shared -o libthrowing.so "$sources/throwing.cc"
 	run ./catching ./libthrowing.so
 	[[ $output == *'event=own_cxx_runtime library="./libthrowing.so"'* ]]
+	run ./catching "/usr/lib/../..$PWD/libthrowing.so"
+	[[ $output == *'event=own_cxx_runtime library="/usr/lib/'* ]]
+}
+
+@test "so is a program that hides it from a shared libcell" {
+	gcc $flags -c "$sources/catching.c"
+	g++ $hiding -o catching catching.o "$sources/throwing.cc" "$CELL_BUILD/lib/libcell.so.0"
+	LD_LIBRARY_PATH=$CELL_BUILD/lib run ./catching
+	[[ $output == *'event=own_cxx_runtime library="catching"'* ]]
+}
+
+@test "health fails once a handler has waited in such a library, and only then" {
+	g++ $hiding -fPIC -shared -o libthrowing.so "$sources/throwing.cc"
+	gcc $flags -o hiding "$sources/hiding.c" "$CELL_BUILD/gen/greeter.cell.c" -L. -lthrowing \
+		-Wl,-rpath,/app $libs
+	printf '[cell]\nexec = hiding\n[sandbox]\nfiles = libthrowing.so\n' >hiding.cell
+	node_start
+	cell run ./hiding.cell
+	cell call hiding greet '{"name": "beside"}'
+	cell health hiding
+	cell call hiding greet '{"name": "within"}'
+	run -8 cell health hiding
+	[[ $output == *'libthrowing.so hides its own libstdc++'* ]]
+	cell call hiding greet '{"name": "beside"}'
 }

@@ -100,6 +100,7 @@ static void task_start(void *argument)
 	struct task *task = argument;
 
 	task_stack_begin(&task->stack);
+	task->pool->exceptions.outermost = __builtin_return_address(0);
 	task->pool->loop(task->pool->userdata);
 	cell_assert(!"an outer loop has returned");
 }

@@ -1,5 +1,6 @@
 #include "callstate.h"
 #include "../base/clock.h"
+#include "../base/task_exceptions.h"
 #include "../wire/fileset.h"
 #include "../wire/secrets.h"
 #include "guard.h"
@@ -55,6 +56,17 @@ void health_on_ask(struct cell_call *call, void (*fn)(struct cell_call *, void *
 	call->root->rt->before_health = (struct runtime_hook){ (void (*)(void))fn, userdata };
 }
 
+/* Cells route calls by health. They are not told, since each instance has the library. */
+static void exceptions_report(struct cell_call *call, struct ops_health_report *report)
+{
+	const char *path = task_exceptions_fault();
+
+	if (!path || !report->healthy || *cell_call_peer(call)->cell)
+		return;
+	report->healthy = false;
+	report->reason = cell_arena_printf(cell_arena(call), "%s %s", path, TASK_EXCEPTIONS_ADVICE) ?: path;
+}
+
 static int health(struct cell_call *call, void *self, struct ops_health_report *out)
 {
 	struct runtime *rt = self;
@@ -73,6 +85,7 @@ static int health(struct cell_call *call, void *self, struct ops_health_report *
 	if (out->healthy)
 		out->reason = guards_warning(rt);
 	server_fault_report(call, out);
+	exceptions_report(call, out);
 	return 0;
 }
 
