@@ -253,7 +253,10 @@ $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS
 $(O)/share/cell/cell.mk: core/compiler/cellc/cell.mk
 	@mkdir -p $(@D)
 	@cp $< $@
-$(O)/bin/cellc: | $(O)/share/cell/cell.mk
+CXX_CHECKS := lib/cell/cxx/cc1plus lib/cell/cxx/clang++
+$(CXX_CHECKS:%=$(O)/%): core/compiler/cellc/cxx-check.sh
+	@install -D $< $@
+$(O)/bin/cellc: | $(O)/share/cell/cell.mk $(CXX_CHECKS:%=$(O)/%)
 
 run-mesh: all
 	@O=$(O) sh scripts/run-mesh.sh
@@ -344,6 +347,7 @@ INSTALLED := \
 	$(foreach f,$(sort $(shell find cells/*/share -type f)),data:$(f):$(subst /share/,/,$(f:cells/%=share/cell/%))) \
 	data:$(O)/share/cell/summaries:share/cell/summaries \
 	data:core/compiler/cellc/cell.mk:share/cell/cell.mk \
+	$(CXX_CHECKS:%=script:core/compiler/cellc/cxx-check.sh:%) \
 	data:core/commands/cell/cli/completion.bash:share/bash-completion/completions/cell \
 	data:core/commands/cell/cli/completion.zsh:share/zsh/site-functions/_cell \
 	data:core/commands/cell/cli/completion.fish:share/fish/vendor_completions.d/cell.fish \

@@ -9,6 +9,7 @@ usage: DESTDIR= PREFIX=DIR LIBDIR=DIR STRIP=PROGRAM install.sh [-h] [-s] [-u] KI
 Installs each SOURCE; -u removes each TARGET, and the folders that are empty then.
 A TARGET is below PREFIX, or below LIBDIR if it starts with LIBDIR/. The kinds:
   data     a copy
+  script   an executable copy
   library  a copy without debug data
   program  the same, executable
   link     a relative link; SOURCE is the TARGET of an earlier entry
@@ -85,6 +86,7 @@ put() {
 	[ "$kind" = link ] || [ ! -L "$source" ] || kind=copied-link
 	case $kind in
 	data) data "$source" "$path" ;;
+	script) install -m 755 "$source" "$path" ;;
 	library) binary 644 "$source" "$path" ;;
 	program) binary 755 "$source" "$path" ;;
 	link) link "$source" "$path" ;;

@@ -1,5 +1,6 @@
 #include "steps.h"
 
+#include "../../compiler/cellc/cmdline/compiler.h"
 #include "../../compiler/cellc/expand/grant_list.h"
 #include "../../compiler/cellc/expand/request.h"
 #include "../../compiler/cellc/expand/session.h"
@@ -26,6 +27,8 @@
 
 #define LOOK_MS 2000
 
+#define CXX_CHECK_FOLDER "../lib/cell/cxx"
+
 /* Signals are blocked and read from here, so that none comes between a look and a wait. */
 static struct {
 	int fd;
@@ -33,10 +36,38 @@ static struct {
 	sigset_t before; /* what steps get */
 } signals = { .fd = -1 };
 
+static int folder_prepend(const char *variable, const char *folder, struct cell_error *err)
+{
+	const char *others = getenv(variable) ?: "";
+	char *joined;
+
+	if (asprintf(&joined, "%s%s%s", folder, *others ? ":" : "", others) < 0)
+		return no_memory(err, "$%s", variable);
+	(void)setenv(variable, joined, 1);
+	free(joined);
+	return 0;
+}
+
+/* Put cxx-check.sh before the C++ compilers. A missing clang++ must not seem to exist. */
+static int cxx_check_enable(struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	char *folder = program_beside(CXX_CHECK_FOLDER);
+	struct compiler clang;
+	int r;
+
+	if (!folder)
+		return cell_fail(err, -ENOENT, "%s/" CXX_CHECK_FOLDER " is missing; install Cell again", program_folder());
+	r = folder_prepend("COMPILER_PATH", folder, err);
+	if (r == 0 && compiler_find(&clang, "clang++", &arena, &(struct cell_error){ 0 }) == 0)
+		r = folder_prepend("PATH", folder, err);
+	free(folder);
+	return r;
+}
+
 int steps_begin(struct cell_error *err)
 {
 	const char *path = getenv("PATH");
-	char *joined;
 	sigset_t set;
 
 	(void)sigemptyset(&set);
@@ -49,12 +80,9 @@ int steps_begin(struct cell_error *err)
 		return cell_fail(err, -errno, "signalfd: %s", strerror(errno));
 	if (!*program_folder())
 		return cell_fail(err, -errno, "/proc/self/exe: %s", strerror(errno));
-	if (asprintf(&joined, "%s:%s", program_folder(),
-		     path && *path ? path : "/usr/bin:/bin") < 0)
-		return no_memory(err, "$PATH");
-	(void)setenv("PATH", joined, 1);
-	free(joined);
-	return 0;
+	if (!path || !*path)
+		(void)setenv("PATH", "/usr/bin:/bin", 1);
+	return cxx_check_enable(err) ?: folder_prepend("PATH", program_folder(), err);
 }
 
 int steps_signal_fd(void)

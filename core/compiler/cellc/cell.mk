@@ -38,6 +38,14 @@ endif
 ifeq ($(origin CXX),default)
 CXX := env CELLC_CC=$(CXX) $(CELL)/bin/cellc
 endif
+# So it does for a compiler that a rule calls by name. `cell build` sets the same variables.
+cell_cxx := $(CELL)/lib/cell/cxx
+ifeq ($(findstring $(cell_cxx),$(COMPILER_PATH)),)
+export COMPILER_PATH := $(cell_cxx)$(if $(COMPILER_PATH),:$(COMPILER_PATH))
+ifneq ($(wildcard $(addsuffix /clang++,$(subst :, ,$(PATH)))),)
+export PATH := $(cell_cxx):$(PATH)
+endif
+endif
 ifeq ($(wildcard .cell/project)$(findstring cellc,$(CC))$(filter clean,$(MAKECMDGOALS)),.cell/project)
 $(error '$(CC)' is not cellc: use `cell build`)
 endif

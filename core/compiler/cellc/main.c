@@ -18,9 +18,11 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/text.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -451,8 +453,27 @@ static int prepare(struct driver *driver, char **argv)
 /* cellc --check-cxx FOLDER: what `cell build` runs before make. */
 static int folder_check(struct driver *driver, const char *folder)
 {
+	cell_cleanup(fd_close) int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0) {
+		(void)path_fail(&driver->err, -errno, "read", folder);
+		return fail(&driver->err);
+	}
 	diag_open(driver);
 	unexpanded_check_folder(folder, driver->diag);
+	return diag_close(driver);
+}
+
+/* cellc --check-cxx -: what cxx-check.sh runs. */
+static int text_check(struct driver *driver)
+{
+	const char *text;
+	size_t len;
+
+	if (input_copy(driver) < 0 || process_text(driver->in, &text, &len, &driver->err) < 0)
+		return fail(&driver->err);
+	diag_open(driver);
+	unexpanded_check(text, len, "<stdin>", UNEXPANDED_CXX, driver->diag);
 	return diag_close(driver);
 }
 
@@ -479,7 +500,7 @@ int main(int argc, char **argv)
 	if (argc == 2 && strcmp(argv[1], "--prepare") == 0)
 		return prepare(&driver, argv);
 	if (argc == 3 && strcmp(argv[1], "--check-cxx") == 0)
-		return folder_check(&driver, argv[2]);
+		return strcmp(argv[2], "-") == 0 ? text_check(&driver) : folder_check(&driver, argv[2]);
 	if (argc == 5 && strcmp(argv[1], "--trust") == 0)
 		return trust(&driver, argv[2], argv[3], argv[4]);
 	if (argc > 3 && strcmp(argv[1], "--ide") == 0) {

@@ -83,6 +83,42 @@ refuses() {
 	refuses rate.h:2:3 auth::protected cell build --offline
 }
 
+@test "a compiler that the Makefile calls by name finds a guard outside the project" {
+	mkdir ../outside
+	echo '#include <show.h>' >show.cc
+	for compiler in g++ "$(command -v g++) -MMD -pipe" 'gcc -save-temps' 'clang++ -MMD -oshow.o'; do
+		printf 'show.o:\n\t%s -w -I../outside -c show.cc\n' "$compiler" >Makefile
+		cp show.txt ../outside/show.h
+		refuses show.h:1:3 auth::protected cell build --offline
+		[ ! -e show.o ]
+		printf '#ifndef __cplusplus\n%s\n#endif\nint shown;\n' "$(<show.txt)" >../outside/show.h
+		cell build --offline
+		nm show.o | grep -q shown
+		rm show.o
+	done
+}
+
+@test "so it does under plain make with Cell's rules, and for standard input" {
+	cat >Makefile <<-'END'
+		NAME = notes
+		include $(shell cellc --makefile)
+		show.o: ; cat show.txt | $(CXX) -x c++ -c -o $@ -
+	END
+	for compiler in clang++ g++; do
+		run -2 make show.o CXX=$compiler
+		[[ $output == *'<stdin>:1:3: error: auth::protected would have no effect'* ]]
+	done
+	echo 'int shown;' >show.txt
+	make show.o
+	nm show.o | grep -q shown
+}
+
+@test "--check-cxx fails for what is no folder" {
+	run -1 cellc --check-cxx nosuch
+	[[ $output == *"cannot read 'nosuch'"* ]]
+	run -1 cellc --check-cxx show.txt
+}
+
 @test "C++ with a shared header and another tool's attributes gives the compiler's object" {
 	cat >notes.h <<-'C'
 		[[auth::role("editor", may = ["notes:write"])]];
