@@ -8,6 +8,7 @@
 #include "app_build.h"
 #include "dev.h"
 #include "http.cell.h"
+#include "saves.h"
 #include "steps.h"
 #include "watcher.h"
 
@@ -133,21 +134,47 @@ static void stamp_write(void)
 				(struct timespec[]){ status.st_atim, status.st_mtim }, 0);
 }
 
+static bool is_whole(const struct command *command)
+{
+	return !steps_has_target(command->opts.args, command->opts.n_args);
+}
+
+/* *SAVED becomes a source that has changed meanwhile, or NULL. */
+static int make_once(struct command *command, const struct project *project,
+		     struct cell_arena *arena, const char **saved, int *ret_status)
+{
+	struct saves saves;
+	int r;
+
+	saves_begin(&saves, arena);
+	r = step_make(project, NULL, command->opts.args, command->opts.n_args, ret_status,
+		      &command->error);
+	if (r == 0 && *ret_status == 0 && !project->locked && is_whole(command))
+		stamp_write();
+	*saved = saves_touch(&saves);
+	return r;
+}
+
 static int make(struct command *command, const struct project *project, int *ret_status)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	const char *advice =
 		project->offline ? NULL
 				 : deployed_advice(project->program, project->root, &arena);
+	const char *saved;
 	int r;
 
 	(void)setenv(POLICY_BUILD_VARIABLE, advice ?: "", 1);
-	r = step_make(project, NULL, command->opts.args, command->opts.n_args, ret_status,
-		      &command->error);
+	r = make_once(command, project, &arena, &saved, ret_status);
+	if (r == 0 && *ret_status == 0 && saved && is_whole(command))
+		r = make_once(command, project, &arena, &saved, ret_status);
 	if (r < 0 || *ret_status)
 		return r;
-	if (!project->locked && !steps_has_target(command->opts.args, command->opts.n_args))
-		stamp_write();
+	if (saved && is_whole(command))
+		out_print(&command->err, OUT_PLAIN,
+			  "%s: warning: %s has changed during the build, so build again; "
+			  "if the build writes it, let it write to build/\n",
+			  command->name, saved);
 	if (advice)
 		command_note(command, "%s", advice);
 	return 0;

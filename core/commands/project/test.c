@@ -6,6 +6,7 @@
 #include "app_build.h"
 #include "findings.h"
 #include "recordings.h"
+#include "saves.h"
 #include "steps.h"
 
 #include <cell/cell.h>
@@ -111,15 +112,18 @@ static int make_test(struct command *command, const struct project *project,
 	const size_t n = command->opts.n_args;
 	char **args = must_new(recordings->arena, char *, n + 1);
 	int r = recordings_begin(recordings, folder, &command->error);
+	struct saves saves;
 	bool is_all;
 
 	args[0] = (char[]){ "CC=cellc -DCELL_TEST" };
 	for (size_t i = 0; i < n; i++)
 		args[i + 1] = command->opts.args[i];
 	is_all = !steps_has_target(args, n + 1);
+	saves_begin(&saves, recordings->arena);
 	if (r == 0)
 		r = step_make(project, is_all ? "test" : NULL, args, n + 1, ret_status,
 			      &command->error);
+	(void)saves_touch(&saves);
 	if (r == 0 && *ret_status && recordings->records)
 		command_note(command, "the tests failed, so " RECORDINGS " is as it was");
 	return r < 0 || *ret_status ? r : recordings_end(recordings, is_all, command);
