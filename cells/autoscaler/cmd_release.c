@@ -10,6 +10,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/routes.h>
+#include <cell/internal/old_libcell.h>
 #include <cell/internal/strbuf.h>
 #include <stdlib.h>
 
@@ -251,6 +252,8 @@ int release_prepare(struct command *command, const struct options *o,
 		order.has_count = true;
 		order.count = status.deployment->last_count;
 	}
+	if (libcell_age_of_bundle(command, &version->bundle) == LIBCELL_OLD)
+		warn_always(command, "%s " OLD_LIBCELL_ADVICE, order.cell);
 	goals_set_count(wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)

@@ -2,6 +2,7 @@
 #include "node/deployed.h"
 #include "node/mesh.h"
 #include "node/node.h"
+#include "node/old_programs.h"
 #include "node/part.h"
 #include "node/redundancy.h"
 
@@ -307,6 +308,19 @@ static int rules_add(struct command *command, const struct place *place,
 	return 0;
 }
 
+/* So does a program with an old libcell. */
+static int old_programs_add(struct command *command, const struct place *place,
+			    const struct core_instance_info **instances, size_t *n)
+{
+	const struct ops_fault *old;
+	const size_t n_old = old_programs_find(command, place->node, place->cell, &old);
+	int err = 0;
+
+	for (size_t i = 0; !err && i < n_old; i++)
+		err = cell_append(command_call(command), *n, *instances, absent(old[i].cell, old[i].reason));
+	return err;
+}
+
 static int health(struct command *command, const struct options *o, const char *only,
 		  bool *ret_is_healthy)
 {
@@ -323,6 +337,8 @@ static int health(struct command *command, const struct options *o, const char *
 		err = faults_add(call, &place, &instances, &n);
 	if (!err)
 		err = rules_add(command, &place, &instances, &n);
+	if (!err)
+		err = old_programs_add(command, &place, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)

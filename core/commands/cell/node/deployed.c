@@ -3,6 +3,7 @@
 #include "node.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deployment.h>
 #include <string.h>
 
 #define ASK_MS 2000
@@ -29,6 +30,20 @@ bool deployed_has(struct cell_call *call, const char *cell)
 	/* cellcore remembers it while nucleus restarts. */
 	return core_get_deployment(call, &(struct core_deployment_request){ cell },
 				   &(struct core_deployment){ 0 }) == 0;
+}
+
+const char *deployed_bundle(struct cell_call *call, const char *cell, uint64_t number)
+{
+	struct deploy_copies copies = copies_get(call, NULL);
+
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &copies.deployments[i];
+		const struct deploy_revision *revision = deployment_revision(it, number);
+
+		if (revision && strcmp(it->cell, cell) == 0)
+			return revision->bundle;
+	}
+	return NULL;
 }
 
 size_t deployed_troubles(struct cell_call *call, const char *node, const char *cell,

@@ -11,6 +11,9 @@
 /* Whether CELL is deployed, as far as this node has heard. */
 bool deployed_has(struct cell_call *call, const char *cell);
 
+/* The hash of the bundle of that revision of CELL, in CALL. NULL if it is not known. */
+const char *deployed_bundle(struct cell_call *call, const char *cell, uint64_t number);
+
 /*
  * The troubles that NODE (NULL: this one) knows of CELL (NULL: of all), in CALL. Returns how
  * many: 0 if no nucleus runs there, or if it does not tell.

@@ -2,6 +2,7 @@
 
 #include "deployed.h"
 #include "node.h"
+#include "old_programs.h"
 
 #include "ops.cell.h"
 #include "ops_running.cell.h"
@@ -360,6 +361,21 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 				found.uses[i].program, node->name);
 }
 
+/* Not in the survey: --redundancy must still allow the restarts of an upgrade. */
+static int old_programs_add(struct command *command, struct mesh_node *node, const char *cell)
+{
+	const struct ops_fault *old;
+	size_t n;
+	int err = 0;
+
+	if (!node->is_surveyed)
+		return 0;
+	n = old_programs_find(command, node->name, cell ?: "", &old);
+	for (size_t i = 0; !err && i < n; i++)
+		err = fault_add(command_call(command), node, old[i].cell, old[i].reason);
+	return err;
+}
+
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		bool *ret_is_healthy)
 {
@@ -369,6 +385,8 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	size_t n, n_troubles;
 	int err = mesh_survey(command_call(command), cell, timeout_ns, &all, &n);
 
+	for (size_t i = 0; !err && i < n; i++)
+		err = old_programs_add(command, &all[i], cell);
 	if (err)
 		return err;
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);

@@ -1,0 +1,16 @@
+/*
+ * The running programs that have an old libcell. Only `cell health` looks for them: rollouts,
+ * routing and upgrades must treat them as healthy.
+ */
+#pragma once
+
+#include "ops_checks.cell.h"
+
+#include <cell/internal/command.h>
+
+/*
+ * A fault for each such cell on NODE (NULL: this one), or only for CELL (unless ""). Returns
+ * how many. Prints a note if some programs cannot be read from here.
+ */
+size_t old_programs_find(struct command *command, const char *node, const char *cell,
+			 const struct ops_fault **ret_faults);

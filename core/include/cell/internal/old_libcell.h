@@ -1,0 +1,25 @@
+/*
+ * Finds a program that has its own copy of libcell from the release f218aac6 or earlier. The
+ * size of its stacks is compiled in, so only a new link mends it.
+ */
+#pragma once
+
+#include <cell/internal/command.h>
+
+struct registry_bundle;
+
+/* It follows the program's name. A packaged libcell.a may be older than the program: -B. */
+#define OLD_LIBCELL_ADVICE                                                                   \
+	"has an old libcell, which can mix the data of two requests or of two people; "      \
+	"run `cell build -- -B` in its project, and deploy or run it again"
+
+enum libcell_age {
+	LIBCELL_UNKNOWN, /* the program cannot be read */
+	LIBCELL_FINE,    /* or it has no copy */
+	LIBCELL_OLD,
+};
+
+/* Of the program at PATH, or of that in a BUNDLE of this node. Both block. */
+enum libcell_age libcell_age_of_file(const char *path);
+enum libcell_age libcell_age_of_bundle(struct command *command,
+				       const struct registry_bundle *bundle);

@@ -1,0 +1,68 @@
+#!/usr/bin/env bats
+# A program with its own copy of an old libcell keeps working, and is named.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/deploy"
+
+teardown() { mesh_stop; }
+
+# The old releases lack this text.
+shop_old() {
+	shop_version old
+	LC_ALL=C sed s/own_cxx_runtime/_______________/ "$shop/shop" >"$shop/old"
+	install "$shop/old" "$shop/shop"
+}
+
+shop_new() {
+	rm "$shop/shop"
+	shop_version new
+}
+
+is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; }
+
+@test "health names the program that runs, not the file that has replaced it" {
+	mesh_up 1
+	shop_old
+	cell run "$shop"
+	shop_new
+	run -8 cell health
+	is_named
+	run -8 cell health --mesh
+	is_named
+	cell run "$shop"
+	until_so 30 cell health
+}
+
+@test "a deploy and an undo warn and succeed, and health names it on another node" {
+	mesh_start 2 "deployers = node1-$$" "observers = node1-$$"
+	consensus_start 1
+	shop_at 1
+	shop_old
+	run -0 cell -q deploy "$shop" --node "${name[2]}"
+	is_named
+	run -8 cell health "shop@${name[2]}"
+	is_named
+	run -8 cell health --mesh shop
+	is_named
+	run cell health --mesh --redundancy
+	[[ $output != *libcell* ]]
+
+	shop_new
+	run -0 cell deploy "$shop" --wait 100ms --steps 100
+	[[ $output != *libcell* ]]
+	until_so 30 cell health --mesh shop
+	run -0 cell rollout undo shop --wait 100ms --steps 100
+	is_named
+	mesh_on 2 cell upgrade
+	[ "$(shop_label)" = old ]
+}
+
+@test "a program that only its own node can check gets a note" {
+	mesh_start 2 "observers = node1-$$"
+	shop_old
+	mesh_on 2 cell run "$shop"
+	run -0 mesh_on 1 cell health "shop@${name[2]}"
+	[[ $output == *"some programs on ${name[2]} are not checked for an old libcell"* ]]
+}
