@@ -27,6 +27,15 @@ bool births_include(const struct history *history, const struct record *record)
 	       !history_find(history, RECORD_KEY, ~record->id);
 }
 
+const struct record *births_find_old_key(const struct history *history, uint64_t maker)
+{
+	for (size_t i = 0; i < history->n; i++)
+		if (history->records[i].maker == maker &&
+		    births_include(history, &history->records[i]))
+			return &history->records[i];
+	return NULL;
+}
+
 size_t births_count(const struct history *history)
 {
 	uint64_t noted_ms = UINT64_MAX, unnoted_ms = UINT64_MAX;
@@ -64,11 +73,14 @@ enum birth_evidence births_evidence(const struct history *history)
 		const struct record *it = &history->records[i];
 
 		/* The note of a row from before the mark has the id 0. */
-		if (it->maker != NOTE_BIRTH || !it->id || !births_include(history, it))
+		if (!it->id || !births_include(history, it))
 			continue;
+		if (it->maker != NOTE_BIRTH)
+			return BIRTH_OLD_WRITER;
 		if (it->id == confirmed_id(it))
-			return BIRTH_CONFIRMED;
-		evidence = BIRTH_NOTED;
+			evidence = BIRTH_CONFIRMED;
+		else if (evidence == BIRTH_UNSEEN)
+			evidence = BIRTH_NOTED;
 	}
 	return evidence;
 }

@@ -19,13 +19,17 @@ void births_exempt_key(struct record *key);
 /* Whether RECORD tells of a row, and is not withdrawn. */
 bool births_include(const struct history *history, const struct record *record);
 
+/* MAKER's key that tells of a program without notes, unless it is withdrawn. Or NULL. */
+const struct record *births_find_old_key(const struct history *history, uint64_t maker);
+
 size_t births_count(const struct history *history);
 
 /* The new NOTE of a birth also says that all earlier records are of this person. */
 void births_mark_confirmed(struct record *note);
 
 enum birth_evidence {
-	BIRTH_UNSEEN, /* a row, if there is one, came before any note of it */
+	BIRTH_UNSEEN,     /* a row, if there is one, came before any note of it */
+	BIRTH_OLD_WRITER, /* a program that leaves no notes may have made the row again */
 	BIRTH_NOTED,
 	BIRTH_CONFIRMED
 };

@@ -102,7 +102,9 @@ static int seal_answer(struct fetching *it, const struct personal_query *query,
 		       const struct history *history, struct personal_key *answer)
 {
 	const uint64_t maker = maker_of(it->call, query->name);
-	const struct record *known = history_key_of(history, maker);
+	const struct record *known = it->in->notes_births
+					     ? history_key_of(history, maker)
+					     : births_find_old_key(history, maker);
 	uint8_t bytes[RECORD_MAX_BYTES];
 	struct record key;
 	int err = 0;

@@ -69,7 +69,7 @@ int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject)
 {
 	const struct history *history = keys_find(call, keys, subject);
 	struct cell_bytes records = { 0 };
-	struct record note;
+	struct record note, notice;
 	int err;
 
 	if (!history)
@@ -80,12 +80,20 @@ int ids_confirm(struct cell_call *call, struct keys *keys, const char *subject)
 	note = keys_record_new(RECORD_KEY, subject, history_first_live(history));
 	note.maker = NOTE_BIRTH;
 	births_mark_confirmed(&note);
-	err = record_append(cell_arena(call), &records, &note, cell_error_slot(call));
+	/* It drops the key from all caches, so that an older program shows its next write. */
+	notice = keys_record_new(RECORD_WAIVED, subject, note.generation);
+	notice.id = note.id;
+	err = record_append(cell_arena(call), &records, &note, cell_error_slot(call))
+		      ?: record_append(cell_arena(call), &records, &notice,
+				       cell_error_slot(call));
 	for (size_t i = 0; !err && i < history->n; i++)
 		if (births_include(history, &history->records[i]))
 			err = note_append(call, history, subject, NOTE_WITHDRAWAL,
 					  history->records[i].id, &records);
-	return err ?: quorum_exchange(call, keys, records, &subject, 1);
+	if (err)
+		return err;
+	return quorum_exchange(call, keys, records, &subject, 1)
+		       ?: cell_sleep_ms(call, LEASE_MS);
 }
 
 /* The caller needs a table with subjects of that store, as for its hash key. */

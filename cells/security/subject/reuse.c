@@ -70,8 +70,10 @@ static const char *doubt_find(const struct findings *findings, const char *names
 		return "it finds no single table of these subjects";
 	if (own.has_other_writers)
 		return "other clients may write the table of these subjects";
-	if (evidence == BIRTH_UNSEEN && findings_have_place(findings, own.place))
-		return "the subject's row was made without a note";
+	if (evidence == BIRTH_OLD_WRITER)
+		return "a program with an older libcell has written this subject's data";
+	if (evidence == BIRTH_UNSEEN)
+		return "any row of this subject was made without a note";
 	return NULL;
 }
 

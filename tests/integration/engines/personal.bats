@@ -261,6 +261,33 @@ guests_fill() {
 	cell security export --json people/guest:2 | jq -r '.missing[]' | grep "cannot tell"
 }
 
+# old_seal SUBJECT [CURSOR]: ask for a key, as a library does that leaves no notes
+old_seal() {
+	cell call security Keys.Fetch \
+		"{\"queries\": [{\"purpose\": \"SEAL_NEW\", \"name\": \"people/$1\"}], \"cursor\": ${2:-null}}"
+}
+
+@test "an export tells of each write by an older library, and of a row that came and went unseen" {
+	build reuse
+	for id in 1 2; do ./reuse add $id; done
+	cursor=$(old_seal tenant:1 | jq .cursor)
+	is_unsure tenant:1 "older libcell"
+	advice_follow
+	./reuse touch 1
+	is_sure tenant:1
+	is_sure tenant:2
+
+	# The program must ask again, and not write with the key in its cache.
+	old_seal tenant:1 "$cursor" | jq -e '.dropped == ["people/tenant:1"]'
+	is_unsure tenant:1 "older libcell"
+	keys=$(cell security keys --json | jq .keys)
+	old_seal tenant:1
+	[ "$(cell security keys --json | jq .keys)" = "$keys" ]
+
+	cell -q db put desk tenant=3
+	is_unsure tenant:3 "without a note"
+}
+
 # bats test_tags=engines
 @test "an export tells of a table that other clients write" {
 	if [ "$database" = postgres ]; then
