@@ -248,24 +248,21 @@ static bool store_lacks_keys(struct store *store)
 	return false;
 }
 
-/* Open STORE, and find its lineages. NULL: the error is in ERROR. */
-static const struct history *folder_open(struct store *store, const char *folder,
-					 struct cell_error *error)
+static int folder_open(struct store *store, const char *folder, struct cell_error *error)
 {
-	if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
-		(void)path_fail(error, -errno, "make", folder);
-		return NULL;
-	}
-	if (store_open(store, folder, false, error) < 0)
-		return NULL;
-	return store_find(store, LINEAGE_NAME, error);
+	if (mkdir(folder, 0700) < 0 && errno != EEXIST)
+		return path_fail(error, -errno, "make", folder);
+	return store_open(store, folder, false, error);
 }
 
-static int lineage_put(struct store *store, const struct history *lineages, uint64_t id,
-		       struct cell_error *error)
+static int lineage_put(struct store *store, uint64_t id, struct cell_error *error)
 {
-	const struct record record = lineage_record(lineages, id);
+	const struct history *lineages = store_find(store, LINEAGE_NAME, error);
+	struct record record;
 
+	if (!lineages)
+		return error->code;
+	record = lineage_record(lineages, id);
 	return store_merge(store, &record, error) ?: store_sync(store, error);
 }
 
@@ -274,15 +271,14 @@ static int folder_load(struct command *command, const struct archive *archive,
 {
 	cell_cleanup(store_close) struct store store = { .fd = -1 };
 	struct cell_error *error = &command->error;
-	const struct history *lineages = folder_open(&store, options->folder, error);
-	int err = 0;
+	int err = folder_open(&store, options->folder, error);
 
-	if (!lineages)
-		return error->code;
+	if (err)
+		return err;
 	if (options->is_same_lineage)
-		err = lineage_put(&store, lineages, archive->lineage.id, error);
-	else if (lineage_needs_fork(lineages, store.oldest_ms, archive->lineage))
-		err = lineage_put(&store, lineages, clock_ms(CLOCK_REALTIME), error);
+		err = lineage_put(&store, archive->lineage.id, error);
+	else if (store_needs_fork(&store, archive->lineage.origin_ms))
+		err = lineage_put(&store, clock_ms(CLOCK_REALTIME), error);
 	if (err)
 		return err;
 	err = store_merge_all(&store, archive->records, error) ?: store_sync(&store, error);
@@ -329,22 +325,15 @@ int verb_restore(struct command *command, const struct options *options)
 	return err;
 }
 
-static int folder_fork(const char *folder, struct cell_error *error)
-{
-	cell_cleanup(store_close) struct store store = { .fd = -1 };
-	const struct history *lineages = folder_open(&store, folder, error);
-
-	if (!lineages)
-		return error->code;
-	return lineage_put(&store, lineages, clock_ms(CLOCK_REALTIME), error);
-}
-
 int verb_fork(struct command *command, const struct options *options)
 {
+	cell_cleanup(store_close) struct store store = { .fd = -1 };
 	int err;
 
 	if (options->folder)
-		err = folder_fork(options->folder, &command->error);
+		err = folder_open(&store, options->folder, &command->error)
+			      ?: lineage_put(&store, clock_ms(CLOCK_REALTIME),
+					     &command->error);
 	else
 		err = keys_admin_fork(long_call(command));
 	if (!err)

@@ -277,38 +277,29 @@ static int lineage_fork(struct cell_call *call, void *self)
 	return err ?: lineage_set(call, self, clock_ms(CLOCK_REALTIME));
 }
 
-/* The lineage, unless it is the first or has taken over; else 0. */
-static int copy_id_find(struct cell_call *call, struct keys *keys, uint64_t *ret_id)
+int keys_is_copy(struct cell_call *call, struct keys *keys, bool *ret)
 {
-	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
+	const struct history *history;
+	uint64_t id = 0;
+	const int err = lineage_get(call, keys, &id);
 
-	if (!history)
-		return cell_error(call)->code;
-	*ret_id = lineage_id(history);
+	if (err)
+		return err;
 	history = keys_find(call, keys, TAKEOVER_NAME);
 	if (!history)
 		return cell_error(call)->code;
-	if (history_find(history, RECORD_WAIVED, *ret_id))
-		*ret_id = 0;
+	*ret = id && !history_find(history, RECORD_WAIVED, id);
 	return 0;
 }
 
-int keys_is_copy(struct cell_call *call, struct keys *keys, bool *ret)
-{
-	uint64_t id = 0;
-	const int err = copy_id_find(call, keys, &id);
-
-	*ret = id != 0;
-	return err;
-}
-
+/* A known record is sent, too: a crash may have left it on this node alone. */
 static int take_over(struct cell_call *call, void *self)
 {
 	struct record record = { .kind = RECORD_WAIVED, .name = TAKEOVER_NAME };
 	int err = owner_check(call) ?: quorum_pull(call, self);
 
 	if (!err)
-		err = copy_id_find(call, self, &record.id);
+		err = lineage_get(call, self, &record.id);
 	if (err || !record.id)
 		return err;
 	return quorum_write(call, self, &record);
@@ -317,14 +308,13 @@ static int take_over(struct cell_call *call, void *self)
 static int lineage_load(struct cell_call *call, struct keys *keys,
 			const struct keys_load_request *in)
 {
-	const struct lineage file = { .origin_ms = in->origin_ms, .id = in->lineage };
 	const struct history *history = keys_find(call, keys, LINEAGE_NAME);
 
 	if (!history)
 		return cell_error(call)->code;
-	if (in->continues && (!history->n || lineage_id(history) != file.id))
-		return lineage_set(call, keys, file.id);
-	if (lineage_needs_fork(history, keys->store.oldest_ms, file))
+	if (in->continues && (!history->n || lineage_id(history) != in->lineage))
+		return lineage_set(call, keys, in->lineage);
+	if (store_needs_fork(&keys->store, in->origin_ms))
 		return lineage_fork(call, keys);
 	return 0;
 }

@@ -105,7 +105,6 @@ static int seal_answer(struct fetching *it, const struct personal_query *query,
 	const struct record *known = it->in->notes_births
 					     ? history_key_of(history, maker)
 					     : births_find_old_key(history, maker);
-	uint8_t bytes[RECORD_MAX_BYTES];
 	struct record key;
 	int err = 0;
 
@@ -123,9 +122,7 @@ static int seal_answer(struct fetching *it, const struct personal_query *query,
 		if (it->in->notes_births)
 			births_exempt_key(&key);
 		/* A later query for the same subject must find it. */
-		err = keys_merge(it->call, it->keys,
-				 (struct cell_bytes){ .at = bytes,
-						      .len = record_encode(&key, bytes) });
+		err = keys_add(it->call, it->keys, &key);
 	}
 	/* A known key is sent, too: a crash may have left it on this node alone. */
 	if (!err)

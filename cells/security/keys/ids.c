@@ -52,12 +52,8 @@ static int notes_write(struct cell_call *call, struct keys *keys,
 int ids_read_usage(struct cell_call *call, struct keys *keys, const char *subject,
 		   struct id_usage *ret_usage)
 {
-	const struct history *history;
-	const int err = quorum_read(call, keys, subject);
+	const struct history *history = keys_read_subject(call, keys, subject);
 
-	if (err)
-		return err;
-	history = keys_find(call, keys, subject);
 	if (!history)
 		return cell_error(call)->code;
 	ret_usage->evidence = births_evidence(history);
@@ -130,24 +126,18 @@ static bool is_rival(const struct held_table *table, const struct personal_claim
 	       subject_table_claim(table->declared) >= claim->strength;
 }
 
-static int on_find_rival(struct cell_call *call, void *keys, const struct personal_claim *in,
+static int on_find_rival(struct cell_call *call, void *, const struct personal_claim *in,
 			 struct personal_rival *out)
 {
 	struct catalog catalog = { 0 };
-	struct sources sources = { 0 };
-	int err = rights_check_caller(call) ?: sources_list(call, &sources);
+	const int err = rights_check_caller(call) ?: catalog_read_all(call, &catalog);
 
-	(void)keys;
-	if (err)
-		return err;
-	for (size_t i = 0; i < sources.n && sources.at[i].is_engine; i++)
-		if (catalog_read(call, sources.at[i].facts, &catalog) < 0 &&
-		    !sources.at[i].is_optional)
-			err = cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
-					"listing the tables");
 	for (size_t i = 0; i < catalog.n; i++)
 		out->is_found |= is_rival(&catalog.at[i], in);
-	return out->is_found ? 0 : err;
+	if (catalog.is_partial && !out->is_found)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "listing the tables");
+	return err;
 }
 
 static int on_note(struct cell_call *call, void *keys, const struct personal_notes *in)

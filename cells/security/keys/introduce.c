@@ -91,22 +91,18 @@ static int first_keep(struct cell_call *call, struct keys *keys, uint64_t their_
 {
 	const struct record first = lineage_record(&(struct history){ 0 }, 0);
 	const struct store *store = &keys->store;
-	uint8_t bytes[RECORD_MAX_BYTES];
 
 	if (store->n_lineages || !store->oldest_ms)
 		return 0;
 	/* With their older keys, the first lineage would be that of their original. */
 	if (their_origin_ms && their_origin_ms < store->oldest_ms)
 		return 0;
-	return keys_merge(call, keys,
-			  (struct cell_bytes){ .at = bytes,
-					       .len = record_encode(&first, bytes) });
+	return keys_add(call, keys, &first);
 }
 
 int introduction_take(struct cell_call *call, void *self, const struct keys_introduction *in)
 {
-	const struct cell_bytes encoded = { .at = in->lineage, .len = in->n_lineage };
-	struct cell_reader reader = cell_reader(encoded.at, encoded.len);
+	struct cell_reader reader = cell_reader(in->lineage, in->n_lineage);
 	const struct history *history;
 	struct keys *keys = self;
 	struct record theirs;
@@ -122,5 +118,5 @@ int introduction_take(struct cell_call *call, void *self, const struct keys_intr
 	err = tombstones_check(call, keys, in);
 	if (err || !in->is_last)
 		return err;
-	return first_keep(call, keys, in->origin_ms) ?: keys_merge(call, keys, encoded);
+	return first_keep(call, keys, in->origin_ms) ?: keys_add(call, keys, &theirs);
 }

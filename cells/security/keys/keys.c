@@ -124,11 +124,18 @@ int keys_merge(struct cell_call *call, struct keys *keys, struct cell_bytes reco
 	return sync_start(call, keys) ?: err;
 }
 
+int keys_add(struct cell_call *call, struct keys *keys, const struct record *record)
+{
+	uint8_t bytes[RECORD_MAX_BYTES];
+	const size_t len = record_encode(record, bytes);
+
+	return keys_merge(call, keys, (struct cell_bytes){ .at = bytes, .len = len });
+}
+
 /* ---- subjects ---- */
 
-/* NULL: the error is in CALL. */
-static const struct history *subject_read(struct cell_call *call, struct keys *keys,
-					  const char *subject)
+const struct history *keys_read_subject(struct cell_call *call, struct keys *keys,
+					const char *subject)
 {
 	if (!cell_personal_is_subject(subject)) {
 		(void)cell_refuse(call, CELL_INVALID_ARGUMENT,
@@ -142,7 +149,7 @@ static const struct history *subject_read(struct cell_call *call, struct keys *k
 
 int keys_destroy(struct cell_call *call, struct keys *keys, const char *subject)
 {
-	const struct history *history = subject_read(call, keys, subject);
+	const struct history *history = keys_read_subject(call, keys, subject);
 	const struct record *key, *last;
 	struct record tombstone;
 
@@ -163,7 +170,7 @@ int keys_destroy(struct cell_call *call, struct keys *keys, const char *subject)
 int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 	       enum subject_state *ret_state)
 {
-	const struct history *history = subject_read(call, keys, subject);
+	const struct history *history = keys_read_subject(call, keys, subject);
 
 	if (!history)
 		return cell_error(call)->code;
@@ -177,7 +184,7 @@ int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
 		      int64_t *ret_us)
 {
-	const struct history *history = subject_read(call, keys, subject);
+	const struct history *history = keys_read_subject(call, keys, subject);
 	const struct record *last;
 
 	if (!history)

@@ -29,11 +29,3 @@ struct record lineage_record(const struct history *history, uint64_t id)
 		record.generation = current->generation + 1;
 	return record;
 }
-
-bool lineage_needs_fork(const struct history *history, uint64_t origin_ms,
-			struct lineage file)
-{
-	if (history->n || !file.origin_ms)
-		return false;
-	return !origin_ms || file.origin_ms < origin_ms;
-}

@@ -27,7 +27,3 @@ uint64_t lineage_id(const struct history *history);
 
 /* The record that makes ID the lineage. */
 struct record lineage_record(const struct history *history, uint64_t id);
-
-/* Whether a node would take on FILE's name by loading it. ORIGIN_MS is the node's. */
-bool lineage_needs_fork(const struct history *history, uint64_t origin_ms,
-			struct lineage file);

@@ -78,11 +78,15 @@ struct keys {
 struct record keys_record_new(enum record_kind kind, const char *name, uint32_t generation);
 /* As store_find(); a wait ends the result, too. Never waits. */
 const struct history *keys_find(struct cell_call *call, struct keys *keys, const char *name);
+/* The same, after it has asked a majority. */
+const struct history *keys_read_subject(struct cell_call *call, struct keys *keys,
+					const char *subject);
 /* Read the next RECORD of a message, and find its name. */
 const struct history *keys_find_next(struct cell_call *call, struct keys *keys,
 				     struct cell_reader *reader, struct record *record);
 /* Add RECORDS here. They are synced and copied in the background. Never waits. */
 int keys_merge(struct cell_call *call, struct keys *keys, struct cell_bytes records);
+int keys_add(struct cell_call *call, struct keys *keys, const struct record *record);
 /* Wait until all writes so far are durable. */
 int keys_sync(struct cell_call *call, struct keys *keys);
 

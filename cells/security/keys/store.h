@@ -64,6 +64,14 @@ static inline bool store_is_empty(const struct store *store)
 	return store->n_slots == 1 + store->n_lineages;
 }
 
+/* Whether a node would take on the name of a file with ORIGIN_MS by loading it. */
+static inline bool store_needs_fork(const struct store *store, uint64_t origin_ms)
+{
+	if (store->n_lineages || !origin_ms)
+		return false;
+	return !store->oldest_ms || origin_ms < store->oldest_ms;
+}
+
 /* A damaged slot reads as RECORD_BLANK, and is noted. */
 int store_read(struct store *store, uint32_t slot, struct record *ret,
 	       struct cell_error *err);

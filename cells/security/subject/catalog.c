@@ -168,7 +168,8 @@ int catalog_read_all(struct cell_call *call, struct catalog *catalog)
 	int err = sources_list(call, &sources);
 
 	for (size_t i = 0; !err && i < sources.n; i++)
-		if (sources.at[i].is_engine)
-			(void)catalog_read(call, sources.at[i].facts, catalog);
+		if (sources.at[i].is_engine &&
+		    catalog_read(call, sources.at[i].facts, catalog) < 0)
+			catalog->is_partial |= !sources.at[i].is_optional;
 	return err;
 }

@@ -39,6 +39,7 @@ struct held_table {
 struct catalog {
 	struct held_table *at;
 	size_t n;
+	bool is_partial; /* an engine that is not optional has not answered */
 };
 
 /* Add the tables of ENGINE to CATALOG. Waits. */
