@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <cell/internal/restored.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -204,6 +205,15 @@ void rundir_pass_state(const struct rundir *rundir, bool passes)
 	(void)fcntl(rundir->state_lock, F_SETFD, FD_CLOEXEC);
 }
 
+static int state_check(const struct rundir *rundir, struct cell_error *err)
+{
+	if (faccessat(rundir->state_lock, RESTORE_STAGE "/" RESTORE_MOVING, F_OK, 0) < 0)
+		return 0;
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "a restore into '%s' did not finish; remove that folder, and restore again",
+			 rundir->state);
+}
+
 int rundir_lock_state(struct rundir *rundir, struct cell_error *err)
 {
 	int fd = (int)strtol(getenv(STATE_LOCK_VARIABLE) ?: "-1", NULL, 10);
@@ -217,7 +227,7 @@ int rundir_lock_state(struct rundir *rundir, struct cell_error *err)
 	for (int i = 0; i < LOCK_TRIES; i++) {
 		/* Other errors mean that the file system cannot lock a folder. */
 		if (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
-			return 0;
+			return state_check(rundir, err);
 		(void)usleep(LOCK_PAUSE_US);
 	}
 	return cell_fail(err, -EEXIST,

@@ -21,10 +21,12 @@ teardown() {
 	mesh_stop
 }
 
+# copy_start [OPTION]
 copy_start() {
 	mesh_down 1
+	rm -rf "$dir/original"
 	mv "$dir/state" "$dir/original"
-	run -0 cell -q restore ../node.tar
+	run -0 cell -q restore "$@" ../node.tar
 	restored=$output
 	# The server's socket is in the original's state.
 	if [ "$database" = postgres ]; then
@@ -96,6 +98,21 @@ people_make() {
 	cell -q security take-over
 	cell security forget --yes billing/person:1 | grep '1  rows cleared'
 	cell security sweep
+}
+
+@test "a copy from before the first key clears no row on a server either" {
+	billing_build 1
+	cell -q backup ../node.tar
+	copy_start
+	cell -q backup --force ../node.tar
+	copy_start --same-node
+	people_make
+	if engine_has_server; then
+		run ! cell security forget --yes billing/person:1
+		[[ $output == *"run: cell security take-over" ]]
+		cell -q security take-over
+	fi
+	cell security forget --yes billing/person:1 | grep '1  rows cleared'
 }
 
 @test "a stored take-over is read" {

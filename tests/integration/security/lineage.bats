@@ -148,3 +148,30 @@ drill() {
 	prints "$(head -n 1 "$formats/keys-backup-2")" head -n 1 saves/*.keys
 	ls saves/*."$(<"$formats/backup-copy-1")"-*.tar
 }
+
+# killed_at CALL N COMMAND...: it dies just before its Nth such system call
+killed_at() { run -137 strace -o /dev/null -e "inject=$1:signal=KILL:when=$2" "${@:3}"; }
+
+@test "no node starts on half of a restore" {
+	cell -q backup node.tar
+	shelve original
+	killed_at /^renameat 2 cell -q restore node.tar
+	run ! timeout 60 cellcore --rundir "$dir/run" --statedir "$dir/state"
+	[[ $output == *"a restore into '$dir/state' did not finish"* ]]
+	rm -r "$dir/state"
+	cell -q restore node.tar
+	node_run
+	opens "$ada" Ada
+}
+
+@test "a backup from before the first key takes the named keys" {
+	cell -q security backup named.keys
+	shelve original
+	node_run
+	cell -q run security
+	cell -q backup node.tar
+	shelve empty
+	cell -q restore --keys named.keys node.tar
+	node_run
+	opens "$ada" Ada
+}

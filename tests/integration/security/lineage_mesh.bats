@@ -63,3 +63,14 @@ health_says() { [[ $(cell health security) == *"$1"* ]]; }
 	prints 0 mesh_on 1 lineage
 	until_so 30 mesh_on 1 is_healthy
 }
+
+@test "a restored mesh without keys begins a lineage if it has a database server" {
+	servers_new 1
+	mkdir "${home[1]}/state/postgres"
+	touch "${home[1]}/state/postgres/used"
+	cell -q backup --mesh mesh.tar
+	servers_lose 1
+	servers_new 2
+	cell -q restore mesh.tar
+	[ "$(lineage)" -gt 0 ]
+}

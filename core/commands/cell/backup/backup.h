@@ -18,8 +18,7 @@
 /* The forgotten subjects, so that an older key file revives none of them. */
 #define ONLINE_FORGOTTEN "online/forgotten"
 
-/* In the state directory: a restore's work in progress, and what it leaves for the owner. */
-#define RESTORE_STAGE ".restoring"
+/* In the state directory: what a restore leaves for the owner. */
 #define RESTORE_KEPT  ".restored"
 
 struct backup_options {
@@ -227,6 +226,7 @@ struct key_file {
 	int fd;                    /* -1: it is missing */
 	int list;                  /* the backup's member ONLINE_FORGOTTEN, or -1 */
 	bool is_same_lineage;      /* the restore takes the original's place */
+	bool needs_only_lineage;   /* it has no keys, but a copy shares a database server */
 };
 
 /*
@@ -236,7 +236,9 @@ struct key_file {
 int key_file_open(struct key_file *ret, struct command *command,
 		  const struct backup_options *options, const char *path, int fd,
 		  const json_t *contents);
-/* Give the keys to a stopped node with the folder STATEDIR; or with NULL, to the running one.
+/*
+ * Give the keys to a stopped node with the folder STATEDIR; or with NULL, to the running one.
+ * A copy must have its COPY_FILE already.
  */
 int key_file_restore(const struct key_file *file, struct command *command,
 		     const char *statedir);
@@ -267,6 +269,8 @@ int backup_restore(struct command *command, const struct backup_options *options
 int restore_stage(struct command *command, const struct core_node_status *node, int fd);
 /* Unpack only its immutable files. */
 int restore_immutable(struct command *command, int fd);
+/* Whether CONTENTS list NAME as left out. */
+bool restore_lacks(const json_t *contents, const char *name);
 
 /* ---- schedule.c ---- */
 

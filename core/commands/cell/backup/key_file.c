@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <limits.h>
 #include <sys/sendfile.h>
@@ -378,6 +379,14 @@ static int beside_open(struct key_file *file, struct command *command,
 	return 0;
 }
 
+static bool has_database_server(const json_t *contents)
+{
+	table_engine_each(engine)
+		if (restore_lacks(contents, table_engine_title(engine)))
+			return true;
+	return false;
+}
+
 int key_file_open(struct key_file *ret, struct command *command,
 		  const struct backup_options *options, const char *path, int fd,
 		  const json_t *contents)
@@ -387,12 +396,15 @@ int key_file_open(struct key_file *ret, struct command *command,
 	char name[NAME_MAX + 1];
 
 	*ret = (struct key_file){ .fd = -1, .list = -1 };
-	if (!facts || json_is_false(entry) ||
-	    (!options->keys && !row_find(command, contents, facts)))
+	if (!facts)
 		return 0;
+	if (!options->keys && (json_is_false(entry) || !row_find(command, contents, facts))) {
+		ret->needs_only_lineage = has_database_server(contents);
+		return 0;
+	}
 	ret->facts = facts;
 	ret->is_same_lineage = options->same_node || options->same_mesh;
-	if (entry && list_extract(ret, command, fd, entry) < 0)
+	if (json_is_object(entry) && list_extract(ret, command, fd, entry) < 0)
 		return command->error.code;
 	if (options->keys)
 		return local_open(ret, command, options->keys);
@@ -434,20 +446,40 @@ static void missing_warn(const struct key_file *file, struct command *command,
 }
 
 /* INTO is an option, or NULL. */
-static int lineage_begin(const struct key_file *file, struct command *command,
-			 const char *into)
+static int lineage_begin(struct command *command, const char *into)
 {
-	const char *const argv[] = { "cell", file->facts->name, "fork", "-q", into, NULL };
+	const char *const argv[] = { "cell", keeper_find()->name, "fork", "-q", into, NULL };
 
-	return file->is_same_lineage ? 0 : backup_run(command, argv, -1);
+	return backup_run(command, argv, -1);
+}
+
+static const char *into_option(struct command *command, const char *statedir)
+{
+	if (!statedir)
+		return NULL;
+	return command_text(command, "--into=%s",
+			    folder_of(command, statedir, keeper_find()));
+}
+
+/* A backup without keys has no lineage to continue. The node's mark tells of a copy. */
+static int keyless_restore(struct command *command, const char *statedir)
+{
+	struct core_node_status node = { .statedir = statedir };
+	const int r = statedir ? 0 : core_status(command_call(command), &node);
+
+	if (r < 0 || !path_exists(command_text(command, "%s/" COPY_FILE, node.statedir)))
+		return r;
+	return lineage_begin(command, into_option(command, statedir));
 }
 
 int key_file_restore(const struct key_file *file, struct command *command,
 		     const char *statedir)
 {
-	const char *option = "--force";
-	int r;
+	const char *into;
+	int r = 0;
 
+	if (file->needs_only_lineage)
+		return keyless_restore(command, statedir);
 	if (!file->facts)
 		return 0;
 	if (file->fd < 0)
@@ -457,15 +489,14 @@ int key_file_restore(const struct key_file *file, struct command *command,
 				command,
 				"that data is unreadable until the node joins servers that have them, or you run: cell %s restore FILE",
 				file->facts->name));
-	if (statedir)
-		option = command_text(command, "--into=%s",
-				      folder_of(command, statedir, file->facts));
-	r = lineage_begin(file, command, statedir ? option : NULL);
+	into = into_option(command, statedir);
+	if (!file->is_same_lineage)
+		r = lineage_begin(command, into);
 	if (r < 0)
 		return r;
 	/* In this order, the key of a forgotten subject never reaches the disk. */
-	return feed(file, command, file->list, option)
-		       ?: feed(file, command, file->fd, option);
+	return feed(file, command, file->list, into ?: "--force")
+		       ?: feed(file, command, file->fd, into ?: "--force");
 }
 
 int key_file_verify(const struct key_file *file, struct command *command)

@@ -159,7 +159,7 @@ static int data_restore(struct mesh_restoring *mesh)
 /* STEP_IS_LATE: a program lacks instances. */
 static int programs_start(struct mesh_restoring *mesh)
 {
-	int r = step_take(mesh, "whole");
+	int r = step_take(mesh, "whole") ?: key_file_restore(mesh->keys, mesh->command, NULL);
 
 	if (r < 0)
 		return r;
@@ -215,7 +215,7 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 		if (r < 0)
 			return r;
 	}
-	r = key_file_restore(mesh->keys, mesh->command, NULL) ?: programs_start(mesh);
+	r = programs_start(mesh);
 	if (r < 0)
 		return r;
 	mesh->lacks_programs = r == STEP_IS_LATE;

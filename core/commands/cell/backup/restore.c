@@ -325,9 +325,10 @@ static int stage_fill(struct restoring *restoring)
 
 	if (r < 0)
 		return r;
-	r = key_file_restore(&restoring->keys, restoring->command, "state");
-	if (r == 0 && !restoring->options->same_node)
+	if (!restoring->options->same_node)
 		r = target_mark_copy(restoring->command, "state");
+	if (r == 0)
+		r = key_file_restore(&restoring->keys, restoring->command, "state");
 	if (r < 0)
 		return r;
 	r = restored_bind_tables("state/celldb", err);
@@ -355,20 +356,20 @@ static int stage_move(struct restoring *restoring, int statedir)
 
 	if (r < 0)
 		return r;
-	if (syncfs(statedir) < 0)
+	if (rename("state", RESTORE_MOVING) < 0 || syncfs(statedir) < 0)
 		return path_fail(err, -errno, "sync", restoring->setup.statedir);
 	for (size_t i = 0; i < n; i++)
-		if (renameat(AT_FDCWD, command_text(restoring->command, "state/%s", names[i]),
+		if (renameat(AT_FDCWD, command_text(restoring->command, RESTORE_MOVING "/%s", names[i]),
 			     statedir, names[i]) < 0)
 			return path_fail(err, -errno, "move the state of", names[i]);
-	if (rmdir("state") < 0 ||
+	if (rmdir(RESTORE_MOVING) < 0 ||
 	    renameat(statedir, RESTORE_STAGE, statedir, RESTORE_KEPT) < 0 ||
 	    fsync(statedir) < 0)
 		return path_fail(err, -errno, "finish", restoring->setup.statedir);
 	return 0;
 }
 
-static bool has_left_out(const json_t *contents, const char *name)
+bool restore_lacks(const json_t *contents, const char *name)
 {
 	const json_t *rows = json_object_get(contents, "left_out");
 
@@ -403,7 +404,7 @@ static void gaps_warn(struct restoring *restoring)
 				    restoring->setup.statedir,
 				    out_plain(path, sizeof path, name + strlen("state/")));
 	}
-	if (has_left_out(contents, ONLINE_KEYS) && !restoring->db_keys)
+	if (restore_lacks(contents, ONLINE_KEYS) && !restoring->db_keys)
 		backup_warn(
 			command,
 			"no encrypted column can be read; if there is one, restore again with --db-keys");
@@ -411,7 +412,7 @@ static void gaps_warn(struct restoring *restoring)
 		backup_warn(
 			command,
 			"this is one node of a mesh's backup; only the whole file brings back replicated topics and tables, and all objects");
-	if (has_left_out(contents, "state/registry"))
+	if (restore_lacks(contents, "state/registry"))
 		backup_warn(command, "the backup has no bundles: deploy each cell again");
 }
 
@@ -422,7 +423,7 @@ static void servers_warn(struct command *command, const json_t *contents)
 	size_t i;
 
 	table_engine_each(engine)
-		if (has_left_out(contents, table_engine_title(engine)))
+		if (restore_lacks(contents, table_engine_title(engine)))
 			backup_warn(
 				command,
 				"this copy uses the original's %s server, and its programs write there; "
@@ -489,11 +490,14 @@ static int restore(struct restoring *restoring)
 		return statedir;
 	if (mkdir(stage, 0700) < 0 || chdir(stage) < 0)
 		return path_fail(&command->error, -errno, "make", stage);
-	r = stage_fill(restoring) ?: stage_move(restoring, statedir);
+	r = stage_fill(restoring);
 	if (r < 0) {
 		(void)path_remove(stage, NULL);
 		return r;
 	}
+	r = stage_move(restoring, statedir);
+	if (r < 0)
+		return r;
 	command_audit_set_statedir(restoring->setup.statedir);
 	return report(restoring);
 }
@@ -559,7 +563,7 @@ static int options_check(const struct restoring *restoring)
 			command, CELL_FAILED_PRECONDITION,
 			"'%s' was made with --no-keys, so --same-node finds no key in it",
 			restoring->path);
-	if (options->same_node && has_left_out(restoring->contents, "state/gateway"))
+	if (options->same_node && restore_lacks(restoring->contents, "state/gateway"))
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"'%s' was made with --without gateway, so --same-node finds no key in it",

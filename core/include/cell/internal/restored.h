@@ -20,6 +20,11 @@
 /* In that of the cell `backup`, while a mesh is restored. The restore removes it. */
 #define RESTORING_FILE "restoring"
 
+/* In the state directory: a restore's work in progress. */
+#define RESTORE_STAGE ".restoring"
+/* In that, while the cells' folders move into place. No node may start with only some. */
+#define RESTORE_MOVING "moving"
+
 /* Room for the text of the first two, which is a decimal number and a line end. */
 #define RESTORED_TEXT_SIZE 32
 
