@@ -111,6 +111,16 @@ static int release_visit(struct search *search, const struct holding *holding)
 	return err;
 }
 
+/* While the node starts, these two cannot tell yet whether they have replicated data. */
+static bool is_need_unknown(const struct search *search, const char *cell,
+			    const struct core_cell_info *info)
+{
+	if (strcmp(cell, "celldb") != 0 && strcmp(cell, "stream") != 0)
+		return false;
+	return !search->nucleus->has_seen_majority && info->name &&
+	       info->state != CORE_INSTANCE_STATE_GONE && !local_ready(search->nucleus, cell);
+}
+
 static int cell_visit(struct search *search, const char *cell)
 {
 	/* These need a majority although they have no table. */
@@ -131,7 +141,8 @@ static int cell_visit(struct search *search, const char *cell)
 		return err;
 	/* A shipped cell lists all that it could use, as celldb lists consensus. */
 	if (facts_shipped(cell) && !info.of_user) {
-		if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell))
+		if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell) ||
+		    is_need_unknown(search, cell, &info))
 			search->needed_by = cell;
 		return 0;
 	}
@@ -179,6 +190,10 @@ static void lack_measure(struct nucleus *nucleus, struct majority_answer *answer
 		nucleus->lacking_since_ms = 0;
 		return;
 	}
+	if (!nucleus->has_seen_majority) {
+		answer->lacking_ms = UINT64_MAX;
+		return;
+	}
 	if (!nucleus->lacking_since_ms || now_ms - nucleus->lacking_until_ms > GAP_MS)
 		nucleus->lacking_since_ms = now_ms;
 	nucleus->lacking_until_ms = now_ms;
@@ -224,6 +239,7 @@ static int check(struct cell_call *call, void *self, const struct majority_quest
 		out->needed_by = search.needed_by;
 		cell_idle_begin(call);
 		out->is_lacking = !is_in_reach(call);
+		search.nucleus->has_seen_majority |= !out->is_lacking;
 		cell_idle_end(call);
 	}
 	lack_measure(search.nucleus, out, clock_ms(CLOCK_MONOTONIC));

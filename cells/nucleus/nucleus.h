@@ -66,6 +66,7 @@ struct nucleus {
 
 	/* The first and the last check in a row that found no majority; 0: none. */
 	uint64_t lacking_since_ms, lacking_until_ms;
+	bool has_seen_majority; /* in a check */
 };
 
 /* Report on_change, if the directory has changed since the last call. */

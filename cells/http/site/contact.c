@@ -7,8 +7,10 @@
 #include <cell/internal/clock.h>
 #include <cell/log.h>
 
-#define PAUSE_MS        1000
-#define FIRST_ANSWER_MS 400
+#define PAUSE_MS 1000
+/* A check waits so long. A new door should not fail it for an election. */
+#define FIRST_ANSWER_MS 4000
+#define FRESH_ANSWER_MS 400
 /* The answer waits for an election. */
 #define ASK_MS 70000
 /* consensus takes about two more seconds to notice the loss. */
@@ -38,6 +40,7 @@ static int resolver_ask(const struct door *door, struct cell_call *call,
 
 static void contact_note(struct contact *contact, const struct majority_answer *answer)
 {
+	contact->is_known = true;
 	contact->is_lacking = answer->is_lacking;
 	if (contact->is_lost && !answer->is_lacking) {
 		cell_log(CELL_LOG_INFO, "ready", "majority_back", NULL);
@@ -60,9 +63,9 @@ static void watch_task(struct cell_call *call, void *userdata)
 		struct majority_answer answer = { 0 };
 		const int err = resolver_ask(door, call, &answer);
 
-		/* Without an answer, the last one holds. An older resolver has none to give.
-		 */
-		if (!err || err == CELL_UNIMPLEMENTED)
+		/* Without an answer, the last one holds. An older resolver has none to give,
+		 * and neither has one that is not installed. */
+		if (!err || err == CELL_UNIMPLEMENTED || err == CELL_NOT_FOUND)
 			contact_note(contact, &answer);
 		condition_wake(&contact->answered);
 		cell_rewind(call, mark);
@@ -78,13 +81,15 @@ void contact_watch(struct door *door, struct cell_call *call)
 	struct contact *contact = &door->ready.contact;
 	const bool has_task = contact->watched_until_ms != 0;
 
-	if (!*door->resolver)
+	if (!*door->resolver) {
+		contact->is_known = true;
 		return;
+	}
 	contact->watched_until_ms = clock_ms(CLOCK_MONOTONIC) + WATCH_MS;
-	if (has_task)
-		return;
-	if (cell_spawn_task(call, watch_task, door) < 0)
+	if (!has_task && cell_spawn_task(call, watch_task, door) < 0)
 		contact->watched_until_ms = 0;
-	else
+	else if (!contact->is_known)
 		(void)condition_wait_ms(&contact->answered, call, FIRST_ANSWER_MS);
+	else if (!has_task)
+		(void)condition_wait_ms(&contact->answered, call, FRESH_ANSWER_MS);
 }

@@ -10,9 +10,10 @@ struct door;
 struct contact {
 	uint64_t watched_until_ms; /* 0: no task watches */
 	struct condition answered;
+	bool is_known; /* the resolver has answered once, or there is none */
 	bool is_lacking;
 	bool is_lost; /* for so long that balancers must know */
 };
 
-/* Keep DOOR's contact current for the next minutes. The first call waits briefly. */
+/* Keep DOOR's contact current for the next minutes. Waits briefly if it is stale. */
 void contact_watch(struct door *door, struct cell_call *call);

@@ -36,6 +36,8 @@ static const char *refusal(const struct readiness *ready, uint64_t now_ms)
 		return "drained\n";
 	if (now_ms < ready->leaves_until_ms)
 		return "stopping\n";
+	if (!ready->contact.is_known)
+		return "starting\n";
 	return ready->contact.is_lost ? "no majority\n" : NULL;
 }
 

@@ -50,6 +50,7 @@ has_turned() {
 	page_run 2 coord
 	page_run 3 celldb
 	until_so 30 cell -q consensus transfer "${name[1]}"
+	for i in 1 2 3; do prints 'ready 200' ready $i; done
 
 	began=$SECONDS
 	mesh_unplug 1
@@ -119,4 +120,24 @@ deploy_on() {
 	mesh_plug 1
 	mesh_plug 3
 	until_so 60 prints 'ready 200' ready 3
+}
+
+# says I TEXT: the door of node I may not listen yet
+says() { door[$1]=$(mesh_on "$1" cell http address) && prints "$2" ready "$1"; }
+
+@test "a server that starts while it is cut off is not ready before it has seen a majority" {
+	cd "$BATS_TEST_TMPDIR"
+	mesh_switch
+	servers_start 3
+	deploy_on 1 news-raft
+	until_so 30 says 1 'ready 200'
+	until_so 30 ${wired[1]} curl -sS --fail-with-body --noproxy '*' "${door[1]}/raft"
+	mesh_down 1
+	mesh_unplug 1
+	rm 1
+	mesh_again 1
+	until_so 60 says 1 'no majority 503'
+	run -1 grep -c 200 1
+	mesh_plug 1
+	until_so 60 says 1 'ready 200'
 }
