@@ -62,7 +62,7 @@ static int record_write(struct cell_call *call, const char *name,
 		if (!bytes.at)
 			return no_memory(cell_error_slot(call), "the secret %s", name);
 	}
-	err = secret_keep(cell_within_ms(call, WRITE_MS),
+	err = secret_keep(call,
 			  &(struct secret_kept){
 				  .name = name, .n_value = bytes.len, .value = bytes.at });
 	if (err)
@@ -134,7 +134,7 @@ static int attempt_fail(struct cell_call *call, struct attempt *attempt,
 	record.reason = problem->reason;
 	record.is_limited = problem->kind == PROBLEM_LIMIT;
 	record.retry_ms = clock_ms(CLOCK_REALTIME) + pause_ms;
-	err = record_write(call, attempt->name, &http_attempt_type, &record);
+	err = record_write(cell_within_ms(call, WRITE_MS), attempt->name, &http_attempt_type, &record);
 	if (err)
 		return err;
 	return cell_refuse(call, CELL_ABORTED, "%s", problem->reason);
@@ -165,19 +165,22 @@ static int attempt_run(struct cell_call *call, struct attempt *attempt)
 				   .userdata = attempt };
 	char name[ORDER_NAME_SIZE];
 	struct cell_error why;
+	/* A write that timed out may still be stored, and would pause all doors for minutes. */
+	struct cell_call *ordering = cell_within_ms(call, ORDER_MS);
 	/* Write the record first: then a crash also pauses, and the secrets work. */
-	int err = record_write(call, attempt->name, &http_attempt_type, &attempt->record);
+	int err = record_write(ordering, attempt->name, &http_attempt_type, &attempt->record);
 
 	if (err)
 		return err;
 	cell_log(CELL_LOG_INFO, "site", "ordering", "host=%s directory=%s", spec->host,
 		 spec->directory);
-	if (!acme_run(cell_within_ms(call, ORDER_MS), &acme))
+	if (!acme_run(ordering, &acme))
 		return attempt_fail(call, attempt, &acme.problem);
 	if (pem_check(&acme.pem, spec->host, &why) < 0) {
 		acme.problem = problem_read("", "", why.text, 0);
 		return attempt_fail(call, attempt, &acme.problem);
 	}
+	call = cell_within_ms(call, 2 * WRITE_MS);
 	err = record_write(call, order_secret_name(name, plan_id(spec)), &http_issued_type,
 			   &(struct http_issued){ .chain = acme.pem.chain,
 						  .key = acme.pem.key });

@@ -89,3 +89,17 @@ code_at() { site_get 1 "$@" -o /dev/null -w '%{http_code} %{redirect_url}'; }
 	[[ $output == *"the CA's limit lasts for 120 min more"* ]]
 	[ "$(grep -c GET "$pebble/limited")" = 1 ]
 }
+
+@test "a disk that stalls once does not put the order off" {
+	pebble_start
+	mesh_up 1
+	cell -q secret set any <<<thing
+	# Storing one secret then takes over ten seconds.
+	node_slow secret 4
+	tracer=$!
+	site_deploy
+	is_stored() { cell secret list | grep http-; }
+	until_so 90 is_stored
+	kill "$tracer"
+	until_so 60 grep -q 'GET /dir' "$pebble/log"
+}
