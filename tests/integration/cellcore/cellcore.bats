@@ -198,11 +198,15 @@ field() { jq -r "$1"; }
 @test "up waits for the lock of a cellcore that is still dying" {
 	cell -q init
 	sh -c 'echo $$' >"$CELL_RUNDIR/cellcore.pid"
+	trace=$BATS_TEST_TMPDIR/trace
 	{
 		flock 8
-		sleep 0.3 3>&- &
+		until_so 60 grep -qs 'cellcore.pid>, LOCK_EX.*EAGAIN' "$trace" 3>&- &
 	} 8<"$CELL_RUNDIR/cellcore.pid"
-	cell -q up
+	holder=$!
+	# LeakSanitizer cannot work under a tracer.
+	ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 strace -Dfqqy -e trace=flock -o "$trace" cell -q up 3>&-
+	wait "$holder"
 }
 
 @test "its parent starts a cellcore that crashed" {
