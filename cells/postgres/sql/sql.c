@@ -46,6 +46,25 @@ static void put_returning(struct strbuf *sql, const struct driver_view *now)
 	strbuf_put(sql, ")");
 }
 
+static bool has_settable(const struct driver_view *view)
+{
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->columns[i].is_generated && !view->columns[i].is_identity)
+			return true;
+	return false;
+}
+
+/* The update of a row in which no column can be set only finds and locks it. */
+static void put_unchanged(struct strbuf *sql, const struct driver_view *view,
+			  const struct driver_view *now)
+{
+	strbuf_put(sql, "SELECT true AS there");
+	sql_put_columns(sql, now);
+	strbuf_put(sql, " FROM %s WHERE ", view->relation);
+	sql_put_row_is(sql, view);
+	strbuf_put(sql, " FOR NO KEY UPDATE)");
+}
+
 const char *sql_put_row(const struct driver_view *view, const struct driver_view *now,
 			const struct value *row, struct cell_arena *arena)
 {
@@ -53,7 +72,7 @@ const char *sql_put_row(const struct driver_view *view, const struct driver_view
 	struct strbuf sql = strbuf_new(arena);
 
 	put_was(&sql, view, now);
-	strbuf_put(&sql, "now AS (");
+	strbuf_put(&sql, "%s AS (", has_settable(view) ? "now" : "added");
 	sql_put_insert(&sql, view, row);
 	strbuf_put(&sql, " ON CONFLICT (");
 	if (!key->n)
@@ -61,9 +80,18 @@ const char *sql_put_row(const struct driver_view *view, const struct driver_view
 	for (size_t i = 0; i < key->n; i++)
 		strbuf_put(&sql, "%s%s", i ? ", " : "",
 			   view->columns[key->columns[i]].quoted);
-	strbuf_put(&sql, ") DO UPDATE");
-	sql_put_set(&sql, view);
-	put_returning(&sql, now);
+	if (has_settable(view)) {
+		strbuf_put(&sql, ") DO UPDATE");
+		sql_put_set(&sql, view);
+		put_returning(&sql, now);
+	} else {
+		/* A concurrent insert of this key aborts the serializable transaction. */
+		strbuf_put(&sql, ") DO NOTHING");
+		put_returning(&sql, now);
+		strbuf_put(&sql, ", kept AS (");
+		put_unchanged(&sql, view, now);
+		strbuf_put(&sql, ", now AS (TABLE added UNION ALL TABLE kept)");
+	}
 	strbuf_put(&sql, " SELECT was.*, now.* FROM now LEFT JOIN was ON true");
 	return strbuf_text(&sql);
 }
@@ -88,25 +116,6 @@ const char *sql_insert_row(const struct driver_view *view, const struct driver_v
 	put_no_row(&sql, now);
 	strbuf_put(&sql, ", now.* FROM now");
 	return strbuf_text(&sql);
-}
-
-static bool has_settable(const struct driver_view *view)
-{
-	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (!view->columns[i].is_generated && !view->columns[i].is_identity)
-			return true;
-	return false;
-}
-
-/* The update of a row in which no column can be set only finds and locks it. */
-static void put_unchanged(struct strbuf *sql, const struct driver_view *view,
-			  const struct driver_view *now)
-{
-	strbuf_put(sql, "SELECT true AS there");
-	sql_put_columns(sql, now);
-	strbuf_put(sql, " FROM %s WHERE ", view->relation);
-	sql_put_row_is(sql, view);
-	strbuf_put(sql, " FOR NO KEY UPDATE)");
 }
 
 const char *sql_update_row(const struct driver_view *view, const struct driver_view *now,

@@ -78,3 +78,11 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	run ! cell db put postgres:shop/bill nothing=1
 	[[ $output == *"no column 'nothing'; it has id" ]]
 }
+
+@test "a row that is only an identity can be put" {
+	sql "CREATE TABLE bill (id $identity PRIMARY KEY); INSERT INTO bill DEFAULT VALUES"
+	build '[[postgres::key]] int64_t id;' \
+		'err = bill_put(call, &(struct bill){ .id = 1 }) ?: bill_put(call, &(struct bill){ .id = 5 });'
+	./shop
+	[ "$(rows)" = '1 5' ]
+}
