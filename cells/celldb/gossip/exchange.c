@@ -288,6 +288,13 @@ static bool is_behind(const struct spread_page *ours, const struct spread_page *
 	return false;
 }
 
+bool exchange_has_missed(const struct spread_wish *request, const struct spread_page *page)
+{
+	const struct spread_page ours = { .known = request->known, .n_known = request->n_known };
+
+	return page->n_rows || is_behind(&ours, page);
+}
+
 /*
  * Whether the node of PAGE has had each write in ROW. Its tag alone does not say: a merge or
  * a migration makes a new tag, too.

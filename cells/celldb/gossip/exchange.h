@@ -66,6 +66,9 @@ static inline bool session_must_wait(const struct session *session)
 bool session_receive(const struct session *session, uint32_t table,
 		     const struct spread_page *page, struct spread_taking *taking);
 
+/* Whether PAGE, which answers the prompt REQUEST, shows a change that the asker has not had. */
+bool exchange_has_missed(const struct spread_wish *request, const struct spread_page *page);
+
 struct taken {
 	bool is_behind;         /* nothing was taken: copy anew */
 	bool is_whole;          /* this node has all that the other had */

@@ -9,6 +9,7 @@
 struct gossip;
 struct macro_declared;
 struct spread_handlers;
+struct table_table;
 
 /* Opens the database if its folder exists; else the first declaration makes it. */
 int gossip_open(struct gossip **ret, struct context *context, struct cell_call *call);
@@ -27,6 +28,13 @@ int gossip_serve(struct gossip *gossip, struct cell_call *call,
 
 /* A program of this node has declared this table. Its copies elsewhere then follow. */
 void gossip_note_declared(struct gossip *gossip, const struct macro_declared *declared);
+
+/*
+ * CELL_FAILED_PRECONDITION if NODE has a write, a delete or a column that this node's table
+ * OURS lacks. Else 0, or the error of a call to NODE. Waits.
+ */
+int gossip_compare(struct gossip *gossip, struct cell_call *call, const char *node,
+		   const struct table_table *ours);
 
 /* cell.replica.spread.v1.Spread; SELF is a struct celldb. */
 extern const struct spread_handlers gossip_handlers;

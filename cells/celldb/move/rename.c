@@ -4,6 +4,7 @@
  */
 #include "inside.h"
 
+#include "../gossip/gossip.h"
 #include "../peers.h"
 
 #include <cell/cell.h>
@@ -93,6 +94,10 @@ static int copies_check(struct mover *mover, struct cell_call *call, const char 
 				call, CELL_FAILED_PRECONDITION,
 				"%s has rows of the gossip table %s/%s that would stay behind; run this command there, or run the old program here until they have come",
 				node, store, theirs.tables[i].name);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (!ours[i].declaration->shared)
+			r = gossip_compare(mover->modes->gossip, call, node,
+					   ours[i].declaration);
 	return r;
 }
 

@@ -111,6 +111,31 @@ holders() {
 	[ "$(db_on 3 count score/item)" = 1 ]
 }
 
+@test "a rename leaves no change behind, though the counts of rows agree" {
+	mesh_apart=unrecorded start 2
+	build_newer
+	sed 's/merge(max)/merge(newest)/' "$BATS_TEST_DIRNAME/tally.c" >tally.c
+	replicas_build tally.c other
+	# These two declarations exchange no rows.
+	mesh_around 2 cut
+	mesh_on 1 ./tally add 1 1
+	mesh_on 2 ./other add 1 2
+	mesh_around 2 heal
+	until_so 60 health_has 1 'gets no rows'
+	run -1 db_on 1 rename tally score
+	[[ $output == *"${name[2]} has changes of the gossip table tally/item"* ]]
+
+	db_on 2 drop tally/item --force
+	mesh_on 2 ./newer fill 2 3000 word
+	db_on 2 put item id=0 secret=swordfish
+	until_so 60 prints 3002 db_on 1 count item
+	run -1 db_on 1 rename tally score
+	[[ $output == *"${name[2]} has the column 'secret'"* ]]
+	mesh_on 1 ./newer open
+	until_so 60 db_on 1 rename tally score
+	[ "$(db_on 1 get score/item 0 --json | jq -r .secret)" = swordfish ]
+}
+
 @test "a write reaches the watch of another node at once" {
 	local median
 	start 3
