@@ -253,10 +253,12 @@ int check_engines(struct command *command, const struct options *o,
 	cell_cleanup(moves_deinit) struct moves moves = { .command = command,
 							  .cell = order->cell };
 	const bool is_live = status->deployment && !status->deployment->ended;
-	int err = moves_find(&moves, status->deployment, version);
+	int err = 0;
 
-	if (!err && !writer_of(status->deployment))
+	if (!writer_of(status->deployment))
 		err = holders_check(command, o, version);
+	if (!err)
+		err = moves_find(&moves, status->deployment, version);
 	if (err || moves_are_none(&moves))
 		return err;
 	if (o->copies_rows) {

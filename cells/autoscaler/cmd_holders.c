@@ -2,9 +2,11 @@
 #include "cmd_tables.h"
 
 #include "nucleus.cell.h"
+#include "ops.cell.h"
 #include "ops_checks.cell.h"
 
 #include <cell/internal/release.h>
+#include <cell/internal/text.h>
 #include <cell/own.h>
 
 #define ASK_MS 10000
@@ -15,6 +17,12 @@ struct data {
 	const char *cell;
 	struct tables tables;
 	struct own_data own;
+};
+
+struct node {
+	const char *name;
+	bool answers;
+	struct ops_host_survey survey;
 };
 
 /* The fate of some rows if the version ran on their node. */
@@ -101,24 +109,51 @@ static struct cell_call *call_at(struct command *command, const char *cell, cons
 			      ASK_MS);
 }
 
+static struct node node_survey(const struct data *data, const char *name)
+{
+	struct command *command = data->command;
+	struct node node = { .name = name };
+
+	node.answers = ops_host_survey(call_at(command, "nucleus", name), &node.survey) == 0;
+	if (!node.answers)
+		warn_always(command, "%s does not say whether it has rows of %s: %s", name,
+			    data->cell, cell_error(command_call(command))->text);
+	return node;
+}
+
+static bool node_is_old(const struct node *node)
+{
+	return node->answers && !node->survey.n_with_state;
+}
+
+/* A question starts ENGINE. One that was never used must not look for a server. */
+static bool may_have_rows(const struct node *node, const struct facts *engine)
+{
+	const struct ops_host_survey *survey = &node->survey;
+
+	if (!node->answers)
+		return false;
+	if (!node_is_old(node))
+		return strings_have(survey->with_state, survey->n_with_state, engine->name);
+	for (size_t i = 0; i < survey->n_reporters; i++)
+		if (strcmp(survey->reporters[i].cell, engine->name) == 0)
+			return true;
+	return !table_engine_has(engine, ENGINE_SAME_ROWS);
+}
+
 /* The name of some rows with FATE that ENGINE has on NODE; or NULL. */
-static const char *rows_find(const struct data *data, const char *node,
+static const char *rows_find(const struct data *data, const struct node *node,
 			     const struct facts *engine, enum fate fate)
 {
 	struct command *command = data->command;
-	struct ops_check_report report = { 0 };
-	struct ops_host_survey survey;
-	int err;
+	struct ops_check_report report;
 
-	err = ops_host_survey(call_at(command, "nucleus", node), &survey);
-	for (size_t i = 0; !err && i < survey.n_reporters; i++)
-		if (strcmp(survey.reporters[i].cell, engine->name) == 0)
-			err = ops_checks_report(call_at(command, engine->name, node),
-						&report);
-	if (err) {
-		command_note(command,
-			     "warning: %s does not say whether it has rows in %s: %s", node,
-			     engine->name, cell_error(command_call(command))->text);
+	if (!may_have_rows(node, engine))
+		return NULL;
+	if (ops_checks_report(call_at(command, engine->name, node->name), &report) < 0) {
+		warn_always(command, "%s does not say whether it has rows in %s: %s",
+			    node->name, engine->name,
+			    cell_error(command_call(command))->text);
 		return NULL;
 	}
 	for (size_t i = 0; i < report.n_resources; i++)
@@ -127,13 +162,17 @@ static const char *rows_find(const struct data *data, const char *node,
 	return NULL;
 }
 
-static bool is_holder(const struct data *data, const char *node, bool asks_default)
+static bool is_holder(const struct data *data, const char *name, bool asks_default)
 {
+	struct node node = { .name = NULL };
+
 	table_engine_each(engine) {
-		if (table_engine_has(engine, ENGINE_SAME_ROWS) ||
+		if (table_engine_has(engine, ENGINE_SAME_ROWS) || !data_uses(data, engine) ||
 		    (engine == table_engine_default() && !asks_default))
 			continue;
-		if (data_uses(data, engine) && rows_find(data, node, engine, FATE_USED))
+		if (!node.name)
+			node = node_survey(data, name);
+		if (rows_find(data, &node, engine, FATE_USED))
 			return true;
 	}
 	return false;
@@ -159,20 +198,31 @@ int holders_find(struct command *command, const struct version *version, bool is
 }
 
 /* Returns whether NODE has any. OWN is this node. */
-static bool left_rows_print(const struct data *data, const char *node, const char *own,
-			    const struct facts *engine)
+static bool left_rows_print(const struct data *data, const struct node *node,
+			    const struct node *own, const struct facts *engine)
 {
 	const char *name = rows_find(data, node, engine, FATE_LEFT);
 
 	/* check_engines() deals with the rows that this node reaches too. */
 	if (!name || (table_engine_has(engine, ENGINE_SAME_ROWS) &&
-		      table_engine_runs(command_call(data->command), engine) &&
 		      rows_find(data, own, engine, FATE_LEFT)))
 		return false;
 	out_print(&data->command->err, OUT_WARN,
 		  "  the rows of %s stay in %s on %s, where this version does not look\n",
-		  name, engine->name, node);
+		  name, engine->name, node->name);
 	return true;
+}
+
+static struct node node_survey_fully(const struct data *data, const char *name)
+{
+	const struct node node = node_survey(data, name);
+
+	if (node_is_old(&node))
+		warn_always(
+			data->command,
+			"%s runs an older release, so it may have rows of %s that this command cannot find",
+			name, data->cell);
+	return node;
 }
 
 int holders_check(struct command *command, const struct options *o,
@@ -181,6 +231,7 @@ int holders_check(struct command *command, const struct options *o,
 	cell_cleanup(data_deinit) struct data data = { .command = command };
 	struct nucleus_node_list mesh;
 	const char *advice = NULL;
+	struct node own;
 	int err = data_read(&data, version);
 
 	if (err || (!data.tables.n && !data.own.engine))
@@ -188,19 +239,29 @@ int holders_check(struct command *command, const struct options *o,
 	err = nucleus_nodes(command_call(command), &mesh);
 	if (err)
 		return err;
-	/* check_engines() looks at this node. */
-	for (size_t i = 1; i < mesh.n_nodes; i++)
-		table_engine_each(engine) {
-			const char *node = mesh.nodes[i].name;
+	/* check_engines() looks at this node, but only in engines that run. This starts them.
+	 */
+	own = node_survey_fully(&data, mesh.nodes[0].name);
+	table_engine_each(engine)
+		(void)rows_find(&data, &own, engine, FATE_LEFT);
+	for (size_t i = 1; i < mesh.n_nodes; i++) {
+		const struct node node = node_survey_fully(&data, mesh.nodes[i].name);
 
-			if (!left_rows_print(&data, node, mesh.nodes[0].name, engine))
+		/* Start this node's celldb too: it reaches the replicated tables. */
+		if (may_have_rows(&node, table_engine_default()))
+			(void)ops_health(call_at(command, ENGINE_DEFAULT, own.name),
+					 &(struct ops_health_report){ 0 });
+		table_engine_each(engine) {
+			if (!left_rows_print(&data, &node, &own, engine))
 				continue;
 			if (table_engine_has(engine, ENGINE_SAME_ROWS))
-				advice = command_text(command,
-						      "deploy on %s with --copy-rows", node);
+				advice =
+					command_text(command, "deploy on %s with --copy-rows",
+						     node.name);
 			else
 				advice = "first deploy the version that wrote them";
 		}
+	}
 	if (!advice || o->force)
 		return 0;
 	return command_fail(

@@ -134,6 +134,10 @@ static int survey(struct cell_call *call, void *self, struct ops_host_survey *ou
 		err = cells_list(call, &all);
 	for (size_t i = 0; !err && i < all.n_cells; i++)
 		err = reporter_add(call, &all.cells[i], out);
+	for (size_t i = 0; !err && i < all.n_cells; i++)
+		if (all.cells[i].has_state && !all.cells[i].of_user)
+			err = cell_append(call, out->n_with_state, out->with_state,
+					  all.cells[i].name);
 	if (!err)
 		err = core_status(call, &status);
 	if (!err)

@@ -76,6 +76,13 @@ static const char *path_in_cell(const struct launch *launch, const struct kernel
 	return out;
 }
 
+bool state_folder_exists(const struct launch *launch, const struct kernel_cell *cell)
+{
+	char path[PATH_SIZE];
+
+	return access(path_in_cell(launch, cell, "", path), F_OK) == 0;
+}
+
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)
 {
 	char path[PATH_SIZE];

@@ -17,6 +17,8 @@ bool disabled_has(const struct launch *launch, const char *name);
 int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabled,
 		 struct cell_error *err);
 
+bool state_folder_exists(const struct launch *launch, const struct kernel_cell *cell);
+
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell);
 
 /* 0, or -errno with the path in ERR. */

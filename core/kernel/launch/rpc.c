@@ -96,6 +96,7 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 						: cell->reason,
 	};
 	info->boot = kernel_cell_starts_with_node(cell);
+	info->has_state = state_folder_exists(launch_of(daemon), cell);
 	info->of_user = cell->origin.is_user;
 	info->disabled = cell->is_disabled;
 	info->passive = kernel_cell_is_passive(&daemon->kernel, cell);

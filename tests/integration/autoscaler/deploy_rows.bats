@@ -47,6 +47,30 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	refused --copy-rows cell deploy .
 }
 
+@test "a first deploy finds the rows of a stopped engine, or says that it cannot" {
+	servers_start 2
+	servers_at 2
+	notes_build sqlite::table
+	cell run .
+	cell call notes add '{"id": 1}'
+	cell forget notes
+	servers_at 1
+	notes_build db::table
+
+	mesh_on 2 cell disable sqlite
+	run -0 cell -q deploy . --plan
+	[[ $output == *"${name[2]} does not say whether it has rows in sqlite"* ]]
+	[[ $output != *"older release"* ]]
+	# An engine that a call has started has no such mark.
+	rm "${home[2]}"/state/sqlite*/deployed
+	mesh_on 2 cell enable sqlite
+	refused "the rows of notes stay in sqlite on ${name[2]}" cell deploy .
+	[[ $(cell ps) != *sqlite* ]]
+	servers_at 2
+	cell retire sqlite
+	refused 'the rows of notes/note stay in sqlite, but' cell deploy .
+}
+
 @test "a bucket that changes its database takes its objects along" {
 	mesh_up 1
 	album_in raft
