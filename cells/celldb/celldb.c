@@ -131,11 +131,14 @@ static void rest(struct ev_loop *loop, struct celldb *celldb)
 static void on_doubt_timer(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct celldb *celldb = cell_container_of(timer, struct celldb, doubt_timer);
+	struct database *db;
 
 	doubt_ask(celldb->modes.local);
 	replicas_each_led(celldb->modes.replicas, doubt_ask);
 	expiry_sweep(celldb->modes.local);
 	replicas_each_led(celldb->modes.replicas, expiry_sweep);
+	list_walk(db, &celldb->context.databases, struct database, link)
+		expiry_report(db);
 	survey_look(celldb);
 	timer->repeat = DOUBT_INTERVAL_S;
 	ev_timer_again(loop, timer);

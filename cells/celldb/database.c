@@ -181,6 +181,8 @@ void database_unref(struct database *db)
 	list_unlink(&db->link);
 	turns_deinit(&db->turns);
 	health_clear(&db->context->health, &db->trouble);
+	health_clear(&db->context->health, &db->expiry.unit);
+	health_clear(&db->context->health, &db->expiry.failure);
 	if (db->context->call)
 		ev_timer_stop(cell_loop_ev(db->context->call), &db->watch_timer);
 	if (db->is_left)

@@ -24,6 +24,14 @@ struct pulse;
 struct reader;
 struct sequences;
 
+/* Of rpc/expiry.c. */
+struct expiry_state {
+	uint64_t sweep_at_ms; /* the next pass is due; UINT64_MAX: one is running */
+	unsigned n_failed_passes; /* in a row */
+	bool is_led; /* expiry_sweep() was called since the last expiry_report() */
+	struct trouble unit, failure;
+};
+
 struct database {
 	struct context *context;
 	struct list link;            /* among the context's */
@@ -39,8 +47,7 @@ struct database {
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
 	uint64_t paused_until_ms; /* prepares wait so long, since a backup is starting */
-	uint64_t sweep_at_ms; /* expired rows stay so long; UINT64_MAX: they are being deleted
-			       */
+	struct expiry_state expiry;
 	unsigned n_refs;
 	bool is_retired; /* another takes its place: watches end */
 	bool is_asking;  /* for decisions */

@@ -4,6 +4,7 @@
 #include "conflict.h"
 #include "reference.h"
 #include "unique.h"
+#include "unit.h"
 #include "violation.h"
 
 #include <cell/cell.h>
@@ -57,8 +58,12 @@ static int row_is_unchanged(struct commit *commit, const struct table_row_read *
 		r = rows_key(version->table, values, draft->arena, &key, err);
 	if (r == 0)
 		r = rows_get(draft->view, version->table, key, &row, err);
-	if (r == 0 && rows_is_expired(version->table, row.bytes, draft->now_us))
+	if (r == 0 && rows_is_expired(version->table, row.bytes, draft->now_us)) {
+		/* No write may rest on its absence. That includes the deletions of expiry. */
+		if (commit->in->n_writes && unit_is_coarse(version->table, row.bytes))
+			return unit_fail(err, version->table);
 		row.version = 0;
+	}
 	if (r == 0 && row.version != read->version && draft->rider) {
 		r = draft->rider->forgives(draft->rider, draft, version, key, read->version,
 					   err);
@@ -146,6 +151,12 @@ static int absent(struct draft *draft, const struct catalog_table *table,
 			 rows_print(table, values, draft->arena));
 }
 
+/* The writer cannot have seen such a row, so it may only delete it. */
+static bool is_hidden_by_unit(const struct draft *draft, const struct draft_row *row)
+{
+	return draft->now_us && !row->was_deleted && unit_is_coarse(row->table, row->stored);
+}
+
 static int write_row(struct commit *commit, const struct catalog_version *version,
 		     const struct table_write *write, struct draft_row **ret_row,
 		     const struct draft_moment *moment, struct cell_error *err)
@@ -168,6 +179,8 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 		r = draft_row(draft, table, key, &row, err);
 	if (r < 0)
 		return r;
+	if (is_hidden_by_unit(draft, row))
+		return unit_fail(err, table);
 	if (write->kind == TABLE_WRITE_KIND_INSERT && row->after) {
 		violation_note_index(draft, table, 0);
 		return cell_fail(err, CELL_ALREADY_EXISTS, "there is %s already",
@@ -196,6 +209,8 @@ static int increment_row(struct draft *draft, struct draft_row *row,
 	const struct schema *schema = row->table->schema;
 	int r;
 
+	if (is_hidden_by_unit(draft, row))
+		return unit_fail(err, row->table);
 	/* A rider measures the change from the row that was read. */
 	memcpy(values, row->read && !row->is_changed ? row->read : row->after,
 	       schema->n_columns * sizeof *values);

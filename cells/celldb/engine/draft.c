@@ -1,5 +1,7 @@
 #include "draft.h"
 
+#include "unit.h"
+
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
@@ -132,7 +134,8 @@ int draft_row(struct draft *draft, const struct catalog_table *table,
 	*draft->last = row;
 	draft->last = &row->next;
 	draft->n_rows++;
-	if (rows_is_expired(table, row->stored, draft->now_us)) {
+	if (rows_is_expired(table, row->stored, draft->now_us) &&
+	    !unit_is_coarse(table, row->stored)) {
 		row->has_expired = true;
 		draft_change(draft, row, NULL);
 	}

@@ -2,6 +2,7 @@
  * Deleting the rows that have expired. These are commits like any other: the leader makes
  * them, and references and watches follow.
  */
+#include "../engine/unit.h"
 #include "../storage/walk.h"
 #include "serve.h"
 
@@ -23,13 +24,11 @@ static int commit(struct cell_call *call, void *db, const struct table_commit_re
 						 .out = out });
 }
 
-/* Fill BATCH with expired rows from the index entry FROM on, and move FROM behind them. */
-static int batch_fill(struct cell_call *call, const struct view *view,
-		      const struct catalog_table *table, struct layout_key *from,
+/* Add the rows of TIMES to BATCH from the index entry FROM on, and move FROM behind them. */
+static int batch_add(struct cell_call *call, const struct view *view,
+		      const struct catalog_table *table, struct time_range times, struct layout_key *from,
 		      struct expiry_batch *batch)
 {
-	const struct database *db = batch->self;
-	const cell_time now = mesh_clock_earliest(db->reader->clock);
 	struct cell_arena *arena = cell_arena(call);
 	struct cell_error *err = cell_error_slot(call);
 	struct value *values = rows_values(table, arena);
@@ -39,19 +38,16 @@ static int batch_fill(struct cell_call *call, const struct view *view,
 	size_t n;
 	int r;
 
-	batch->table =
-		(struct table_table_ref){ .store = cell_arena_strdup(arena, table->store),
-					  .name = cell_arena_strdup(arena, table->name),
-					  .version = table->schema->version };
-	if (!values || !batch->table.store || !batch->table.name)
+	if (!values)
 		return no_memory(err, "expired rows");
-	r = range_of_expired(&range, table, now, arena, err);
+	r = range_of_expired(&range, table, times.first, times.last, arena, err);
 	if (r == 0)
 		r = walk_open(&walk, view->txn, &range, false, err);
 	if (r < 0)
 		return r;
 	/* Another table may have taken this one's place in the list. */
-	if (from->len && memcmp(from->bytes, range.low.bytes, LAYOUT_INDEX_SIZE) == 0)
+	if (from->len && memcmp(from->bytes, range.low.bytes, LAYOUT_INDEX_SIZE) == 0 &&
+	    !range_is_past(&range, true, layout_bytes(from)))
 		range.low = *from;
 	while (r == 0 && batch->n < EXPIRY_BATCH) {
 		r = walk_next(&walk, view, 1, &row, &n, err);
@@ -64,8 +60,32 @@ static int batch_fill(struct cell_call *call, const struct view *view,
 			r = expiry_add(call, batch, table->stored, values);
 	}
 	walk_close(&walk);
-	(void)layout_append(from, "", 1);
 	return r < 0 ? r : 0;
+}
+
+/* The same for all expired rows. Those in another unit lie between the two ranges. */
+static int batch_fill(struct cell_call *call, const struct view *view,
+		      const struct catalog_table *table, struct layout_key *from,
+		      struct expiry_batch *batch)
+{
+	const struct database *db = batch->self;
+	const struct time_range tiny = { .first = 1, .last = UNIT_COARSE.first - 1 };
+	const struct time_range past = { .first = UNIT_COARSE.last + 1,
+					 .last = mesh_clock_earliest(db->reader->clock) };
+	struct cell_arena *arena = cell_arena(call);
+	int r;
+
+	batch->table =
+		(struct table_table_ref){ .store = cell_arena_strdup(arena, table->store),
+					  .name = cell_arena_strdup(arena, table->name),
+					  .version = table->schema->version };
+	if (!batch->table.store || !batch->table.name)
+		return no_memory(cell_error_slot(call), "expired rows");
+	r = batch_add(call, view, table, tiny, from, batch);
+	if (r == 0)
+		r = batch_add(call, view, table, past, from, batch);
+	(void)layout_append(from, "", 1);
+	return r;
 }
 
 /* The first table from *AT on whose rows expire, or NULL. One that moves has to wait. */
@@ -83,6 +103,17 @@ static const struct catalog_table *table_next(struct database *db, size_t *at,
 	return *at < n ? tables[*at] : NULL;
 }
 
+/* A pass has ended with FAILURE, whose code may be 0. */
+static void failure_note(struct database *db, const struct cell_error *failure)
+{
+	if (!failure->code) {
+		db->expiry.n_failed_passes = 0;
+		health_clear(&db->context->health, &db->expiry.failure);
+	} else if (++db->expiry.n_failed_passes >= EXPIRY_FAILED_PASSES_MAX) {
+		health_set(&db->context->health, &db->expiry.failure, "%s", failure->text);
+	}
+}
+
 static void sweep_task(struct cell_call *call, void *userdata)
 {
 	static uint64_t warn_at_ms;
@@ -92,6 +123,7 @@ static void sweep_task(struct cell_call *call, void *userdata)
 	struct layout_key from = { .len = 0 };
 	const struct catalog_table *table;
 	const struct view *view;
+	struct cell_error failure = { .code = 0 };
 	uint64_t rest_ms = 0;
 
 	for (size_t at = 0; batch && !cell_call_is_cancelled(call) &&
@@ -105,6 +137,12 @@ static void sweep_task(struct cell_call *call, void *userdata)
 			r = expiry_delete(call, batch);
 		has_failed = r < 0 && r != CELL_UNAVAILABLE;
 		rest_ms += has_failed ? EXPIRY_REST_MS : batch->n_kept * KEPT_REST_MS;
+		if (has_failed)
+			(void)cell_fail(&batch->failure, r, "%s", cell_error(call)->text);
+		if (batch->failure.code)
+			(void)cell_fail(&failure, batch->failure.code, EXPIRY_FAILURE_TEXT,
+					batch->table.store ?: "", batch->table.name ?: "",
+					batch->failure.text);
 		if ((has_failed || batch->n_kept) &&
 		    clock_ms(CLOCK_MONOTONIC) >= warn_at_ms) {
 			cell_log(CELL_LOG_WARN, "expiry", "rows_kept",
@@ -115,9 +153,10 @@ static void sweep_task(struct cell_call *call, void *userdata)
 		at += r < 0 || batch->n < EXPIRY_BATCH;
 		cell_rewind(call, mark);
 	}
+	failure_note(db, &failure);
 	if (rest_ms > EXPIRY_REST_MS)
 		rest_ms = EXPIRY_REST_MS;
-	db->sweep_at_ms = rest_ms ? clock_ms(CLOCK_MONOTONIC) + rest_ms : 0;
+	db->expiry.sweep_at_ms = rest_ms ? clock_ms(CLOCK_MONOTONIC) + rest_ms : 0;
 	database_unref(db);
 }
 
@@ -126,32 +165,66 @@ void expiry_sweep(struct database *db)
 	const struct mesh_clock *clock = db->reader->clock;
 	const struct view *view;
 
+	db->expiry.is_led = true;
 	if (clock && !clock->is_known)
 		return;
-	if (db->sweep_at_ms > clock_ms(CLOCK_MONOTONIC) ||
+	if (db->expiry.sweep_at_ms > clock_ms(CLOCK_MONOTONIC) ||
 	    !table_next(db, &(size_t){ 0 }, &view) ||
 	    cell_spawn_task(db->context->call, sweep_task, db) < 0)
 		return;
-	database_ref(db)->sweep_at_ms = UINT64_MAX;
+	database_ref(db)->expiry.sweep_at_ms = UINT64_MAX;
 }
 
-bool expiry_comes_by(struct database *db, int64_t at_us)
+/* Find a table with a row that expires in TIMES. 0, CELL_STORE_ABSENT or an error. */
+static int table_find(struct database *db, struct time_range times,
+		      const struct catalog_table **ret)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	const struct catalog_table *table;
-	int r = CELL_STORE_ABSENT;
 	const struct view *view;
 	struct cell_error err;
 	struct range range;
 	struct walk walk;
 
-	for (size_t at = 0; r == CELL_STORE_ABSENT && (table = table_next(db, &at, &view));
-	     at++) {
-		if (range_of_expired(&range, table, at_us, &arena, &err) < 0 ||
-		    walk_open(&walk, view->txn, &range, false, &err) < 0)
-			return true;
+	for (size_t at = 0; (table = table_next(db, &at, &view)); at++) {
+		int r = range_of_expired(&range, table, times.first, times.last, &arena, &err);
+
+		if (r == 0)
+			r = walk_open(&walk, view->txn, &range, false, &err);
+		if (r < 0)
+			return r;
 		r = walk_next(&walk, view, 1, NULL, &(size_t){ 0 }, &err);
 		walk_close(&walk);
+		if (r == 0)
+			*ret = table;
+		if (r != CELL_STORE_ABSENT)
+			return r;
 	}
-	return r != CELL_STORE_ABSENT;
+	return CELL_STORE_ABSENT;
+}
+
+void expiry_report(struct database *db)
+{
+	const struct catalog_table *table;
+	const struct view *view;
+	struct cell_error err;
+
+	/* No further pass would clear the failure. */
+	if (!db->expiry.is_led || !table_next(db, &(size_t){ 0 }, &view))
+		failure_note(db, &(struct cell_error){ .code = 0 });
+	db->expiry.is_led = false;
+	if (db->is_retired || table_find(db, UNIT_COARSE, &table) != 0) {
+		health_clear(&db->context->health, &db->expiry.unit);
+		return;
+	}
+	(void)unit_fail(&err, table);
+	health_set(&db->context->health, &db->expiry.unit, "%s", err.text);
+}
+
+bool expiry_comes_by(struct database *db, int64_t at_us)
+{
+	const struct time_range times = { .first = 1, .last = at_us };
+	const struct catalog_table *table;
+
+	return db->expiry.n_failed_passes || table_find(db, times, &table) != CELL_STORE_ABSENT;
 }

@@ -168,7 +168,7 @@ static int count_whole(struct cell_call *call, struct snapshot *snapshot,
 
 	if (r < 0 || !table->schema->expires)
 		return r;
-	r = range_of_expired(&expired, table, snapshot->view.now_us, cell_arena(call), err);
+	r = range_of_expired(&expired, table, 1, snapshot->view.now_us, cell_arena(call), err);
 	snapshot->view.now_us = 0;
 	if (r == 0)
 		r = count_rows(call, snapshot, &expired, 0, &n_expired);

@@ -71,5 +71,7 @@ void doubt_ask(struct database *db);
 
 /* expiry.c: begin to delete the rows that have expired, unless that is under way. */
 void expiry_sweep(struct database *db);
-/* Whether a row expires by AT_US, of the wall clock. True in doubt. */
+/* Update the health of any copy, after each round of expiry_sweep(). */
+void expiry_report(struct database *db);
+/* Whether a row expires by AT_US, of the wall clock. True in doubt, or after a failure. */
 bool expiry_comes_by(struct database *db, int64_t at_us);

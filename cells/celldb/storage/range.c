@@ -155,8 +155,8 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	return 0;
 }
 
-int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t now_us,
-		     struct cell_arena *arena, struct cell_error *err)
+int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t first_us,
+		     int64_t last_us, struct cell_arena *arena, struct cell_error *err)
 {
 	const struct cell_store_bytes any = { "", 0 };
 	struct value *values = rows_values(table, arena), *time;
@@ -166,9 +166,9 @@ int range_of_expired(struct range *ret, const struct catalog_table *table, int64
 		return no_memory(err, "a key");
 	*ret = (struct range){ .table = table, .index = table->schema->expires };
 	time = &values[table->indexes[ret->index].key.columns[0]];
-	*time = (struct value){ .kind = VALUE_INT, .integer = 1 };
+	*time = (struct value){ .kind = VALUE_INT, .integer = first_us };
 	r = rows_index_key(table, ret->index, values, any, &ret->low, err);
-	time->integer = now_us;
+	time->integer = last_us;
 	if (r < 0)
 		return r;
 	return rows_index_key(table, ret->index, values, any, &ret->high, err);

@@ -35,10 +35,9 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	     const struct table_scan_request *scan, struct cell_arena *arena,
 	     struct cell_error *err);
 
-/* The rows of TABLE that have expired by NOW_US. Walk over them with a view that has no time.
- */
-int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t now_us,
-		     struct cell_arena *arena, struct cell_error *err);
+/* The rows of TABLE that expire from FIRST_US to LAST_US. Walk with a view that has no time. */
+int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t first_us,
+		     int64_t last_us, struct cell_arena *arena, struct cell_error *err);
 
 /*
  * This plus a column's number names the index of that column alone. So a query can use the

@@ -25,6 +25,14 @@ int expiry_add(struct cell_call *call, struct expiry_batch *batch,
 	return 0;
 }
 
+static bool is_held_by_reference(struct cell_call *call)
+{
+	struct table_violation broken;
+
+	return cell_error_detail(call, &table_violation_type, &broken) &&
+	       broken.kind == TABLE_VIOLATION_KIND_REFERENCE;
+}
+
 /* A commit that fails for some of its rows is halved, so that they do not hold up the others.
  */
 static int some_delete(struct cell_call *call, struct expiry_batch *batch, size_t from,
@@ -49,7 +57,11 @@ static int some_delete(struct cell_call *call, struct expiry_batch *batch, size_
 	if (n > 1)
 		return some_delete(call, batch, from, n / 2)
 			       ?: some_delete(call, batch, from + n / 2, n - n / 2);
-	batch->n_kept += r != CELL_ABORTED;
+	if (r == CELL_ABORTED)
+		return 0;
+	batch->n_kept++;
+	if (!is_held_by_reference(call))
+		(void)cell_fail(&batch->failure, r, "%s", cell_error(call)->text);
 	return 0;
 }
 

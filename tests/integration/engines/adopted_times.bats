@@ -155,3 +155,22 @@ expires='[[db::expires]] int64_t'
 	owner_put 2 "${soon}000000"
 	until_so 60 cell health
 }
+
+@test "a row whose deletion breaks a check fails health" {
+	build int64_t '
+		struct [[db::table]] hold { [[db::key, db::ref("probe")]] int64_t id; };
+		struct [[db::table, db::check(!is_null(probe))]] cart {
+			[[db::key]] int64_t id;
+			bool has_probe;
+			[[db::ref("probe", on_delete = "set_null")]] int64_t probe;
+		};'
+	for id in 1 2; do cell db put probe id=$id until=0; done
+	cell db put hold id=1
+	cell db put cart id=1 probe=2
+	for id in 1 2 3; do cell db put probe id=$id until=1; done
+	until_so 30 health_says 'the expiry of shop/probe fails'
+	[ "$(ids probe)" = '1 2' ]
+	cell db delete cart 1
+	until_so 30 cell health
+	[ "$(ids probe)" = 1 ]
+}

@@ -6,8 +6,6 @@
 #include <cell/internal/table/token.h>
 
 #define RESEAL_BATCH 32
-/* A lock or a migration may fail a pass of expiry. So many in a row fail health. */
-#define FAILED_PASSES_MAX 5
 
 struct sweeping {
 	struct cell_call *call;
@@ -16,6 +14,7 @@ struct sweeping {
 	/* It may return AGAIN, to get the page as it is then. COARSE ends the pass. */
 	int (*on_page)(struct sweeping *it, const struct driver_row *rows, size_t n);
 	uint64_t n;
+	struct cell_error failure; /* of a row that the pass has skipped */
 };
 
 enum { AGAIN = 1, COARSE };
@@ -87,6 +86,8 @@ static int page_delete(struct sweeping *it, const struct driver_row *rows, size_
 	r = expiry_delete(it->call, batch);
 	if (!r)
 		it->n += batch->n - batch->n_kept;
+	if (batch->failure.code)
+		it->failure = batch->failure;
 	if (batch->n_kept && clock_ms(CLOCK_MONOTONIC) >= it->driver->warn_at_ms) {
 		cell_log(CELL_LOG_WARN, "expiry", "rows_kept", "table=%s reason=\"%s\"",
 			 view->name, env.err->text);
@@ -120,6 +121,8 @@ static int rows_expire(struct cell_call *call, struct driver *driver,
 		it.scan.n_to = 0;
 	if (!r)
 		r = sweep(&it);
+	if (!r && it.failure.code)
+		return cell_refuse(call, it.failure.code, "%s", it.failure.text);
 	/* Many rows take several passes. */
 	if (r == CELL_DEADLINE_EXCEEDED && it.n)
 		return 0;
@@ -189,8 +192,8 @@ static void failure_note(struct cell_call *call, const struct table_table_ref *r
 {
 	/* A table may be dropped during the pass. */
 	if (r < 0 && r != CELL_NOT_FOUND && found && !found->failure.code)
-		(void)cell_fail(&found->failure, r, "the expiry of %s/%s fails: %s",
-				ref->store, ref->name, cell_error(call)->text);
+		(void)cell_fail(&found->failure, r, EXPIRY_FAILURE_TEXT, ref->store,
+				ref->name, cell_error(call)->text);
 }
 
 /* FOUND may be NULL. */
@@ -286,7 +289,7 @@ void driver_expire_all(struct cell_call *call, struct driver *driver)
 	driver->swept = n_forgets + 1;
 	driver->n_failed_passes = found.failure.code ? driver->n_failed_passes + 1 : 0;
 	driver->expiry_trouble = found.unit;
-	if (driver->n_failed_passes >= FAILED_PASSES_MAX)
+	if (driver->n_failed_passes >= EXPIRY_FAILED_PASSES_MAX)
 		driver->expiry_trouble = found.failure;
 }
 
