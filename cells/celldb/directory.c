@@ -6,6 +6,7 @@
 #include "storage/reader.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/rules.h>
 #include <cell/internal/table/tapped.h>
 #include <replica.cell.h>
 #include <sodium.h>
@@ -139,14 +140,17 @@ int directory_find_aged(struct celldb *celldb, struct cell_call *call,
 	if (ref->version &&
 	    (pair[0].version == ref->version || pair[1].version == ref->version)) {
 		*ret_mode = pair[pair[0].version != ref->version].mode;
+		rules_note_use(call, ref, *ret_mode);
 		return mover_admit(celldb->mover, call, *ret_mode);
 	}
 	r = reader_view(celldb->modes.local->reader, &view, cell_error_slot(call));
 	if (r < 0)
 		return r;
 	if (!catalog_by_ref(view->catalog, ref))
-		return search(celldb, call, ref, max_age_ms, ret_mode);
-	if (ref->version)
+		r = search(celldb, call, ref, max_age_ms, ret_mode);
+	else if (ref->version)
 		remember(celldb->directory, ref->version, TABLE_LOCAL, NULL);
-	return 0;
+	if (r == 0)
+		rules_note_use(call, ref, *ret_mode);
+	return r;
 }

@@ -11,7 +11,6 @@
 #include <cell/cell.h>
 #include <cell/internal/table/deferred.h>
 #include <cell/internal/table/rules.h>
-#include <ops_rules.cell.h>
 #include <replica.cell.h>
 #include <string.h>
 
@@ -106,18 +105,12 @@ static int changes_tell(struct cell_macro_work *work, const struct share *share,
 /* The start will take a declaration that was changed back for that of an old program. */
 static void changed_back_warn(const struct provisioning *p, const struct provision_item *item)
 {
-	const struct rules_engine engine = { .tables = &p->celldb->provider,
-					     .self = p->celldb };
 	const struct macro_attribute at = { .id = item->declared->attribute,
 					    .ns = item->declared->ns };
 	const struct cell_bytes body = { .at = item->declared->body,
 					 .len = item->declared->n_body };
-	const struct ops_rules_request one = { .program = item->declaration->store,
-					       .tables = &body,
-					       .n_tables = 1 };
-	struct macro_provision_request needed;
 
-	if (rules_plan(p->call, &engine, &one, &needed) < 0 || !needed.n_declared)
+	if (item->declaration->shared || !rules_differ(p->call, body))
 		return;
 	cell_macro_warn(
 		p->work, &at,

@@ -294,10 +294,13 @@ static int rules_add(struct command *command, const struct place *place,
 {
 	struct cell_call *call = command_call(command);
 	const char *nucleus = "nucleus";
+	struct core_node_status status;
+	/* Only as the resolver may it call them. */
+	const bool is_resolver = core_status(call, &status) == 0 && strcmp(status.resolver, nucleus) == 0;
 
 	if (place->node)
 		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
-	if (place->node || node_runs(call, nucleus))
+	if (place->node || (is_resolver && node_runs(call, nucleus)))
 		return rules_ask(command, nucleus, place, instances, n);
 	table_engine_each(engine) {
 		const int err = rules_ask(command, engine->name, place, instances, n);

@@ -165,12 +165,16 @@ static bool index_stays(const struct restoring *it, size_t i)
 
 static bool indexes_restore(struct restoring *it)
 {
-	size_t n = it->wanted->n_indexes;
-	struct table_index *all = array_copy(it->arena, it->wanted->indexes, n,
-					     it->now->n_indexes + 1, sizeof *all);
+	struct table_index *all =
+		cell_arena_calloc(it->arena, it->wanted->n_indexes + it->now->n_indexes + 1,
+				  sizeof *all);
+	size_t n = 0;
 
 	if (!all)
 		return false;
+	for (size_t i = 0; i < it->wanted->n_indexes; i++)
+		if (!it->scope->drops_expiry || i + 1 != it->pair.wanted->expires)
+			all[n++] = it->wanted->indexes[i];
 	for (size_t i = 0; i < it->now->n_indexes; i++)
 		if (index_stays(it, i + 1))
 			all[n++] = it->now->indexes[i];
@@ -299,7 +303,8 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 	int r;
 
 	*ret = (struct derived){ 0 };
-	if (pair.wanted->version == pair.now->version || !has_columns(pair))
+	if ((pair.wanted->version == pair.now->version && !scope->drops_expiry) ||
+	    !has_columns(pair))
 		return 0;
 	regions_restore(&it);
 	if (columns_restore(&it) && indexes_restore(&it) && checks_restore(&it) &&
@@ -313,7 +318,7 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 	if (migration_plan(&migration, pair.now, schema, NULL, arena) < 0)
 		return no_memory(err, "table %s", it.now->name);
 	if ((migration.n_steps || it.differs) &&
-	    migration_harms(pair.wanted, schema, NULL) == 0)
+	    (scope->drops_expiry || migration_harms(pair.wanted, schema, NULL) == 0))
 		*ret = (struct derived){ .schema = cell_steal(&schema),
 					 .body = body.at,
 					 .len = body.len };

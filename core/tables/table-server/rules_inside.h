@@ -6,34 +6,44 @@
 
 /* ---- rules_serve.c ---- */
 
-/* The declarations of one version that their tables have had. It owns the schemas. */
+extern struct rules_engine rules_engine;
+
+/* Declarations that their tables have had. It owns the schemas. */
 struct known {
-	struct rules_pair *at;
+	const struct rules_pair *at;
 	size_t n;
 };
 
-int rules_known_read(struct cell_call *call, const struct rules_engine *engine,
-		     const char *program, const struct cell_bytes *all, size_t n,
-		     struct known *known);
+/* Add BODY, if its table has had it and PROGRAM may declare it. NULL stands for its store. */
+int rules_known_add(struct cell_call *call, const char *program, struct cell_bytes body,
+		    struct known *known);
 void rules_known_deinit(struct known *known);
 
-int rules_declared_add(struct cell_call *call, const struct rules_engine *engine,
-		       const struct derived *next, struct macro_provision_request *request);
-int rules_migrate(struct cell_call *call, const struct rules_engine *engine,
-		  const struct macro_provision_request *request);
+/* The declarations that a table has had, the present one first. */
+struct history {
+	const struct past {
+		struct cell_bytes body;
+		uint64_t version;
+	} *at;
+	size_t n;
+};
 
-/* ---- rules_partly.c ---- */
+int rules_history_read(struct cell_call *call, enum table_mode mode, const char *store,
+		       const char *name, struct history *ret);
+const struct past *rules_history_find(const struct history *history, uint64_t version);
 
-/* Migrate each table of REQUEST alone. One that fails still loses an expiry that IN lacks. */
-int rules_migrate_partly(struct cell_call *call, const struct rules_engine *engine,
-			 const struct ops_rules_request *in,
-			 const struct macro_provision_request *request);
+/* Migrate one table to what rules_restore() gives. */
+int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,
+		const struct rules_scope *scope);
 
-/* ---- rules_starts.c ---- */
+/* Whether all nodes, and their restored copies, have the same rows. */
+bool rules_engine_has_server(void);
 
-/* The tables of the instances that run now. Waits. */
-int rules_starts_read(struct cell_call *call, struct running_tables *ret);
+/* ---- rules_uses.c ---- */
+
+/* The tables of the instances that run now, and of programs outside the node. Waits. */
+int rules_uses_read(struct cell_call *call, struct running_tables *ret);
 
 /* ---- rules_running.c ---- */
 
-int rules_running_serve(struct cell_call *call, struct rules_engine *engine);
+int rules_running_serve(struct cell_call *call);

@@ -1,6 +1,7 @@
 /* Finds the tables that lack the rules of a release, and has their engine migrate them. */
 #include "rules_inside.h"
 
+#include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -9,10 +10,19 @@
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
-#include <cell/internal/table/mode.h>
+#include <cell/internal/table/unit.h>
 #include <core.cell.h>
 #include <ops_rules.cell.h>
+#include <sodium.h>
 #include <string.h>
+
+struct rules_engine rules_engine;
+
+bool rules_engine_has_server(void)
+{
+	return table_engine_has(table_engine_of_cell(rules_engine.tables->cell),
+				ENGINE_SAME_ROWS);
+}
 
 void rules_known_deinit(struct known *known)
 {
@@ -30,65 +40,79 @@ static bool may_declare(const char *program, const struct table_table *table)
 		!facts_have(facts_shipped(program), "cell", "tables", table->name));
 }
 
-static int lineage_read(struct cell_call *call, const struct rules_engine *engine,
-			const struct table_table *table, struct lineage *ret)
+int rules_history_read(struct cell_call *call, enum table_mode mode, const char *store,
+		       const char *name, struct history *ret)
 {
-	if (engine->tables->replicated)
-		return engine->tables->replicated(call, engine->self, table_mode_of(table),
-						  table->store, table->name, ret);
-	return engine->tables->past(call, engine->self, table->store, table->name, ret);
-}
-
-/* The present schema of the table that has had WANTED. *RET stays NULL if there is none. */
-static int present_read(struct cell_call *call, const struct rules_engine *engine,
-			const struct table_table *wanted, struct schema **ret)
-{
-	struct cell_arena *arena = cell_arena(call);
-	const struct cell_bytes body = message_encode(arena, &table_table_type, wanted);
-	struct cell_bytes present = { 0 };
+	const struct table_provider *tables = rules_engine.tables;
 	struct lineage lineage;
-	int r = lineage_read(call, engine, wanted, &lineage);
+	int r;
 
-	if (r < 0 || !lineage.n || lineage.versions->shared != wanted->shared ||
-	    strcmp(lineage.versions->store, wanted->store) != 0)
-		return r;
-	for (size_t i = 0; i < lineage.n; i++) {
-		const struct cell_bytes past =
-			message_encode(arena, &table_table_type, &lineage.versions[i]);
+	*ret = (struct history){ 0 };
+	if (tables->replicated)
+		r = tables->replicated(call, rules_engine.self, mode, store, name, &lineage);
+	else
+		r = tables->past(call, rules_engine.self, store, name, &lineage);
+	for (size_t i = 0; r == 0 && i < lineage.n; i++) {
+		struct past past = { .body = message_encode(cell_arena(call),
+							    &table_table_type,
+							    &lineage.versions[i]) };
+		uint8_t digest[crypto_generichash_BYTES];
 
-		if (!body.at || !past.at)
-			return no_memory(cell_error_slot(call), "table %s", wanted->name);
-		if (i == 0)
-			present = past;
-		if (past.len == body.len && memcmp(past.at, body.at, body.len) == 0)
-			return schema_new(ret, present.at, present.len,
-					  cell_error_slot(call));
+		if (!past.body.at)
+			return no_memory(cell_error_slot(call), "table %s", name);
+		(void)crypto_generichash(digest, sizeof digest, past.body.at, past.body.len,
+					 NULL, 0);
+		past.version = cell_load_u64(digest);
+		r = cell_append(call, ret->n, ret->at, past);
 	}
-	return 0;
+	return r;
 }
 
-int rules_known_read(struct cell_call *call, const struct rules_engine *engine,
-		     const char *program, const struct cell_bytes *all, size_t n,
-		     struct known *known)
+const struct past *rules_history_find(const struct history *history, uint64_t version)
 {
-	known->at = cell_arena_calloc(cell_arena(call), n + 1, sizeof *known->at);
-	if (!known->at)
-		return no_memory(cell_error_slot(call), "%zu tables", n);
-	for (size_t i = 0; i < n; i++) {
-		cell_cleanup(schema_freep) struct schema *wanted = NULL;
-		struct schema *now = NULL;
-		int r = schema_new(&wanted, all[i].at, all[i].len, cell_error_slot(call));
+	for (size_t i = 0; i < history->n; i++)
+		if (history->at[i].version == version)
+			return &history->at[i];
+	return NULL;
+}
 
-		if (r == 0 && may_declare(program, wanted->told))
-			r = present_read(call, engine, wanted->told, &now);
-		if (r < 0)
-			return r;
-		if (now)
-			known->at[known->n++] =
-				(struct rules_pair){ .wanted = cell_steal(&wanted),
-						     .now = now };
-	}
-	return 0;
+static int schema_parse(struct cell_call *call, struct cell_bytes body, struct schema **ret)
+{
+	return schema_new(ret, body.at, body.len, cell_error_slot(call));
+}
+
+int rules_known_add(struct cell_call *call, const char *program, struct cell_bytes body,
+		    struct known *known)
+{
+	cell_cleanup(schema_freep) struct schema *wanted = NULL, *now = NULL;
+	const struct table_table *table;
+	struct history history;
+	int r = schema_parse(call, body, &wanted);
+
+	if (r < 0 || !may_declare(program ?: wanted->told->store, wanted->told))
+		return r;
+	table = wanted->told;
+	r = rules_history_read(call, table_mode_of(table), table->store, table->name,
+			       &history);
+	if (r < 0 || !rules_history_find(&history, wanted->version))
+		return r;
+	r = schema_parse(call, history.at->body, &now);
+	if (r < 0 || now->told->shared != table->shared ||
+	    strcmp(now->told->store, table->store) != 0)
+		return r;
+	r = cell_append(call, known->n, known->at,
+			(struct rules_pair){ .wanted = wanted, .now = now });
+	if (r == 0)
+		wanted = now = NULL;
+	return r;
+}
+
+bool rules_differ(struct cell_call *call, struct cell_bytes body)
+{
+	cell_cleanup(rules_known_deinit) struct known known = { 0 };
+
+	return rules_known_add(call, NULL, body, &known) == 0 && known.n &&
+	       rules_can_restore(*known.at, cell_arena(call));
 }
 
 /* How KNOWN declares TABLE; or NULL. */
@@ -119,21 +143,20 @@ static bool is_due(struct rules_pair pair, const struct schema *next,
 }
 
 /* A restored copy has the original's server. Only a changed declaration counts there. */
-static bool is_left_alone(const struct rules_engine *engine, const struct schema *wanted,
-			  const struct schema *replaced)
+static bool is_left_alone(const struct schema *wanted, const struct schema *replaced)
 {
-	if (!table_engine_has(table_engine_of_cell(engine->tables->cell), ENGINE_SAME_ROWS))
+	if (!rules_engine_has_server())
 		return false;
 	return !replaced ||
 	       memcmp(replaced->digest, wanted->digest, sizeof wanted->digest) == 0;
 }
 
-int rules_declared_add(struct cell_call *call, const struct rules_engine *engine,
-		       const struct derived *next, struct macro_provision_request *request)
+static int declared_add(struct cell_call *call, const struct derived *next,
+			struct macro_provision_request *request)
 {
 	const struct schema *schema = next->schema;
 	const struct macro_declared declared = {
-		.ns = engine->tables->ns,
+		.ns = rules_engine.tables->ns,
 		.name = cell_arena_strdup(cell_arena(call), schema->told->name),
 		.digest = arena_copy(cell_arena(call), schema->digest, sizeof schema->digest),
 		.n_digest = sizeof schema->digest,
@@ -146,16 +169,17 @@ int rules_declared_add(struct cell_call *call, const struct rules_engine *engine
 	return cell_append(call, request->n_declared, request->declared, declared);
 }
 
-int rules_plan(struct cell_call *call, const struct rules_engine *engine,
-	       const struct ops_rules_request *in, struct macro_provision_request *ret)
+/* The migrations that IN needs, each with its table's name. */
+static int plan(struct cell_call *call, const struct ops_rules_request *in,
+		struct macro_provision_request *ret)
 {
 	cell_cleanup(rules_known_deinit) struct known wanted = { 0 }, replaced = { 0 };
-	int r = rules_known_read(call, engine, in->program, in->tables, in->n_tables,
-				 &wanted);
+	int r = 0;
 
-	if (r == 0)
-		r = rules_known_read(call, engine, in->program, in->replaced, in->n_replaced,
-				     &replaced);
+	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
+		r = rules_known_add(call, in->program, in->tables[i], &wanted);
+	for (size_t i = 0; r == 0 && i < in->n_replaced; i++)
+		r = rules_known_add(call, in->program, in->replaced[i], &replaced);
 	*ret = (struct macro_provision_request){ .program = in->program };
 	for (size_t i = 0; r == 0 && i < wanted.n; i++) {
 		const struct rules_pair pair = wanted.at[i];
@@ -166,13 +190,13 @@ int rules_plan(struct cell_call *call, const struct rules_engine *engine,
 		const struct schema *other = known_find(&replaced, pair.now->told);
 		struct derived next;
 
-		if (is_left_alone(engine, pair.wanted, other))
+		if (!in->is_first && is_left_alone(pair.wanted, other))
 			continue;
 		r = rules_restore(&next, pair, &scope, cell_arena(call),
 				  cell_error_slot(call));
 		if (next.schema &&
 		    is_due(pair, next.schema, other, in->is_mixed, cell_arena(call)))
-			r = rules_declared_add(call, engine, &next, ret);
+			r = declared_add(call, &next, ret);
 		schema_free(next.schema);
 	}
 	return r;
@@ -199,12 +223,12 @@ static int caller_check(struct cell_call *call)
 	return 0;
 }
 
-int rules_migrate(struct cell_call *call, const struct rules_engine *engine,
-		  const struct macro_provision_request *request)
+static int migrate(struct cell_call *call, const struct macro_provision_request *request)
 {
 	struct macro_provisioned done;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
-	int r = cell_macro_provision(call, engine->macros, engine->self, request, &done);
+	int r = cell_macro_provision(call, rules_engine.macros, rules_engine.self, request,
+				     &done);
 
 	if (r < 0)
 		return r;
@@ -218,31 +242,97 @@ int rules_migrate(struct cell_call *call, const struct rules_engine *engine,
 	return 0;
 }
 
-static int restore(struct cell_call *call, void *engine, const struct ops_rules_request *in,
+int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,
+		const struct rules_scope *scope)
+{
+	struct macro_provision_request request = { .program = program };
+	struct derived next;
+	int r = rules_restore(&next, pair, scope, cell_arena(call), cell_error_slot(call));
+
+	if (next.schema)
+		r = declared_add(call, &next, &request) ?: migrate(call, &request);
+	schema_free(next.schema);
+	return r;
+}
+
+/* End an expiry that BODY lacks. Another program may want that of a shared table. */
+static int expiry_end(struct cell_call *call, const char *program, struct cell_bytes body)
+{
+	cell_cleanup(rules_known_deinit) struct known known = { 0 };
+	int r = rules_known_add(call, program, body, &known);
+
+	if (!known.n || known.at->now->told->shared ||
+	    !expiry_is_new(known.at->wanted, known.at->now))
+		return r;
+	return rules_apply(call, program,
+			   (struct rules_pair){ .wanted = known.at->now,
+						.now = known.at->now },
+			   &(struct rules_scope){ .drops_expiry = true });
+}
+
+/* Migrate each table of ALL alone. One that fails still loses an expiry that IN lacks. */
+static int migrate_partly(struct cell_call *call, const struct ops_rules_request *in,
+			  const struct macro_provision_request *all)
+{
+	struct macro_provision_request one = { .program = in->program, .n_declared = 1 };
+	struct cell_error first = { .code = 0 };
+	int r = 0;
+
+	for (size_t i = 0; i < all->n_declared; i++) {
+		one.declared = &all->declared[i];
+		if (migrate(call, &one) < 0 && !first.code)
+			first = *cell_error(call);
+	}
+	if (!first.code)
+		return 0;
+	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
+		r = expiry_end(call, in->program, in->tables[i]);
+	return r ?: cell_refuse(call, first.code, "%s", first.text);
+}
+
+static int restore(struct cell_call *call, void *, const struct ops_rules_request *in,
 		   struct ops_rules_reply *out)
 {
 	struct macro_provision_request request = { 0 };
-	int r = caller_check(call) ?: rules_plan(call, engine, in, &request);
+	int r = caller_check(call) ?: plan(call, in, &request);
 
 	for (size_t i = 0; r == 0 && i < request.n_declared; i++)
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
 	if (r < 0 || in->only_compare || !request.n_declared)
 		return r;
-	r = rules_migrate(call, engine, &request);
+	r = migrate(call, &request);
 	/* During a rollout, the refusal may still stop the version. Then nothing must change.
 	 */
 	if (r != CELL_FAILED_PRECONDITION || in->is_mixed)
 		return r;
-	return rules_migrate_partly(call, engine, in, &request);
+	return migrate_partly(call, in, &request);
+}
+
+static int get_history(struct cell_call *call, void *, const struct ops_history_request *in,
+		       struct ops_table_history *out)
+{
+	struct history history;
+	int r;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may ask");
+	if (in->mode >= TABLE_MODES)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table has this mode");
+	r = rules_history_read(call, in->mode, in->store, in->name, &history);
+	for (size_t i = 0; r == 0 && i < history.n; i++)
+		r = cell_append(call, out->n_declarations, out->declarations,
+				history.at[i].body);
+	return r;
 }
 
 int rules_serve(struct cell_call *call, const struct rules_engine *engine)
 {
-	static const struct ops_table_rules_handlers handlers = { .restore = restore };
-	struct rules_engine *copy = arena_copy(cell_arena(call), engine, sizeof *engine);
+	static const struct ops_table_rules_handlers handlers = { .restore = restore,
+								  .get_history =
+									  get_history };
 
-	if (!copy)
-		return no_memory(cell_error_slot(call), "a service");
-	return cell_serve(call, &ops_table_rules_service, &handlers, copy)
-		       ?: rules_running_serve(call, copy);
+	rules_engine = *engine;
+	return cell_serve(call, &ops_table_rules_service, &handlers, NULL)
+		       ?: rules_running_serve(call);
 }

@@ -72,3 +72,57 @@ first_start() {
 	first_start 's|/\* more \*/|[[db::default(1), db::index]] int64_t more;|'
 	cell health
 }
+
+# tool_build RATE: the program ../RATE/billing has no handler. It writes an invoice.
+tool_build() {
+	main='' billing_build 1 "s/\* 19/* $1/; /cell::service/d; /cell::handler/c\\
+		int main(int argc, char **) { struct cell_call *call = cell_open(\"billing\"); \
+		int r = invoice_put(call, \&(struct invoice){ .id = 1, .who = 1, .net = 100 }); \
+		return cell_exit(call, r || argc > 1 ? r : cell_loop_run(call)); }"
+	cp -r . "../$1"
+}
+
+@test "a program from a shell fails health, until it or the table has changed" {
+	tool_build 19
+	billing_fill
+	../19/billing once
+	tool_build 16
+	cell health
+	../19/billing once
+	until_so 60 has_other_rules
+	../16/billing once
+	until_so 60 cell -q health
+
+	engine_crash_cell
+	../19/billing once
+	until_so 60 has_other_rules
+	engine_crash_cell
+	run -8 cell health
+	grep -o 'cell db apply-rules.*' <<<"$output" | sh -e
+	[ "$(tax)" = 19 ]
+	../19/billing once
+	cell health
+	tool_build 7
+	cell health
+}
+
+@test "an instance without handlers counts" {
+	[ "$database" != celldb ] || to_engine='s/db::table/&(replicate = "raft")/'
+	tool_build 19
+	billing_fill
+	tool_build 16
+	cell -q run ../19
+	until_so 60 has_logged 'other_rules of=billing table=invoice'
+	advice_follow
+	[ "$(tax)" = 19 ]
+}
+
+has_logged() { grep -rq "$1" "$CELL_RUNDIR/log"; }
+
+@test "the log tells too, and a directory that was started by hand hides nothing" {
+	first_start "$later"
+	cell -q run nucleus
+	run -8 cell health billing
+	advice_follow
+	until_so 60 has_logged 'invoice keeps the rules of another version'
+}

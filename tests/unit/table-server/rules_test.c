@@ -83,10 +83,10 @@ TEST(derives_the_declaration_that_releases_have_stored)
 	ck_assert_uint_eq(derived->version, stored->version);
 }
 
-TEST(reads_the_starts_that_releases_have_recorded)
+static const struct running_table *use_read(const char *file)
 {
-	const char *path = cell_arena_printf(&test_arena, "%s/tests/formats/db-running-1",
-					     getenv("CELL_TOP"));
+	const char *path = cell_arena_printf(&test_arena, "%s/tests/formats/%s",
+					     getenv("CELL_TOP"), file);
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
 	struct running_tables all;
 	char *bytes;
@@ -98,10 +98,20 @@ TEST(reads_the_starts_that_releases_have_recorded)
 			 0);
 	ck_assert_uint_eq(all.n_tables, 1);
 	ck_assert_str_eq(all.tables->program, "billing");
-	ck_assert_uint_eq(all.tables->instance, 7);
-	ck_assert_uint_eq(all.tables->at_ms, 42);
 	ck_assert_int_eq(schema_new(&schema, all.tables->body, all.tables->n_body, &test_err),
 			 0);
+	return all.tables;
+}
+
+TEST(reads_the_uses_that_releases_have_recorded)
+{
+	const struct running_table *start = use_read("db-running-1");
+	const struct running_table *outside = use_read("db-running-1-outside");
+
+	ck_assert_uint_eq(start->instance, 7);
+	ck_assert_uint_eq(start->at_ms, 42);
+	ck_assert_uint_eq(outside->instance, 0);
+	ck_assert_uint_eq(outside->present, 42);
 }
 
 TEST(an_expression_follows_a_renamed_column)

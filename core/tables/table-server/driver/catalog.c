@@ -5,6 +5,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/table/rules.h>
 #include <cell/internal/table/tapped.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/personal.h>
@@ -417,6 +418,7 @@ int driver_view_find(struct driver_session *s, const struct table_table_ref *ref
 			ref->store, cell_call_peer(s->call)->cell);
 	if (view->now->expiry_waits && view->schema->expires && is_program(s, ref, view))
 		view->now->has_program = true;
+	rules_note_use(s->call, ref, TABLE_LOCAL);
 	*ret = cell_steal(&view);
 	return 0;
 }
@@ -429,6 +431,7 @@ struct driver_view *driver_view_cached(struct driver_session *s,
 
 	if (!view || caller_grant(s, view) == GRANT_NONE)
 		return NULL;
+	rules_note_use(s->call, ref, TABLE_LOCAL);
 	return driver_view_ref(view);
 }
 

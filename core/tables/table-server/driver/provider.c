@@ -207,10 +207,12 @@ static int on_provision(struct cell_macro_work *work, const struct macro_declare
 	const struct driver_provision p = { .call = cell_macro_call(work) };
 	int r = driver_on_provision(work, declared, only_check);
 
-	if (r || only_check || driver_provision_is_compiling(&p))
+	if (r || only_check)
 		return r;
 	if (declared == cell_provision_together(work, &(size_t){ 0 })[0])
 		rules_note_start(work);
+	if (driver_provision_is_compiling(&p))
+		return 0;
 	return driver_expiry_start(p.call, cell_macro_self(work), declared);
 }
 

@@ -8,13 +8,12 @@
  */
 #pragma once
 
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/rename.h>
 
 struct cell_call;
 struct cell_macro_provider;
 struct cell_macro_work;
-struct macro_provision_request;
-struct ops_rules_request;
 struct table_provider;
 
 /* ---- pure ---- */
@@ -28,7 +27,8 @@ struct rules_scope {
 	/* The program's tables. A reference may name one that has another name now. */
 	const struct rules_pair *tables;
 	size_t n_tables;
-	bool is_mixed; /* another version runs too, so all indexes and grants stay */
+	bool is_mixed;     /* another version runs too, so all indexes and grants stay */
+	bool drops_expiry; /* as if the wanted declaration had none */
 };
 
 /*
@@ -45,23 +45,29 @@ bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena);
 /* The change that a check reports for it. */
 #define RULES_RESTORED_TEXT "a deploy gives the table its earlier rules"
 
-/* ---- these wait ---- */
+/* ---- in an engine ---- */
 
 struct rules_engine {
 	const struct table_provider *tables;
-	const struct cell_macro_provider *macros; /* only for rules_serve() */
-	void *self;                               /* of both */
+	const struct cell_macro_provider *macros;
+	void *self; /* of both */
 };
 
-/* The migrations that IN needs, each with its table's name. They live in CALL. */
-int rules_plan(struct cell_call *call, const struct rules_engine *engine,
-	       const struct ops_rules_request *in, struct macro_provision_request *ret);
+/* Serve proto/ops_rules.proto and ops_running.proto. Call it once. ENGINE is copied. */
+int rules_serve(struct cell_call *call, const struct rules_engine *engine);
 
-/* Call it after WORK has provisioned. If an instance has asked, its tables are recorded. */
+/* Whether the table has had the declaration BODY, and has other rules now. Waits. */
+bool rules_differ(struct cell_call *call, struct cell_bytes body);
+
+/*
+ * Call it after WORK has provisioned. It records an instance's tables, and tells a program
+ * which of them have other rules. Waits.
+ */
 void rules_note_start(struct cell_macro_work *work);
 
-/* Serve proto/ops_rules.proto and ops_running.proto. ENGINE is copied. */
-int rules_serve(struct cell_call *call, const struct rules_engine *engine);
+/* The caller uses REF. This finds the programs that do not provision. Never waits. */
+void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
+		    enum table_mode mode);
 
 /* Whether that service provisions in CALL. It has checked the program's rights then. */
 bool rules_are_restored_by(const struct cell_call *call);
