@@ -31,15 +31,21 @@ struct slot {
 	uint64_t
 		suspect_above; /* instances above it replace one that ended by itself; or 0 */
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */
-	char reason[CELL_ERROR_TEXT_MAX];  /* of the last failure */
+	char reason[2 * CELL_ERROR_TEXT_MAX]; /* of the last failure */
 	char refusal[CELL_ERROR_TEXT_MAX]; /* it lasts until the next order */
 	const char *unmet_need;            /* see needs.h; or NULL */
+};
+
+/* As struct cell_error, with room for the whole text of one, its context and advice. */
+struct trouble {
+	int code;
+	char text[2 * CELL_ERROR_TEXT_MAX];
 };
 
 /* How far the providers have followed a deployment. See declare.h. */
 struct declaring {
 	struct plan tried; /* last */
-	struct cell_error trouble;
+	struct trouble trouble;
 	uint64_t held_back;          /* the revision that must not start for that; or 0 */
 	uint64_t pause_ms, retry_ms; /* after a trouble: how long, and until when */
 	bool is_running, must_repeat;
@@ -64,6 +70,8 @@ struct holding {
 	struct deploy_kept kept; /* without `loaded`, which the slots have */
 	struct deploy_deployment wanted;
 	struct deploy_grant grant; /* of kept.accepted; no bundles if there is none */
+
+	uint64_t first_seen; /* the newest revision when this process met the deployment */
 
 	struct slot slots[DEPLOYMENT_REVISIONS_MAX];
 	struct cell_error

@@ -35,7 +35,7 @@ struct round {
 	struct ops_declarations versions[RELEASE_VERSIONS_MAX];
 	struct ops_release release;
 	struct rules_round rules;
-	struct cell_error trouble; /* the first */
+	struct trouble trouble; /* the first */
 	bool holds_back, lacks_instance;
 };
 
@@ -218,7 +218,7 @@ static void provider_match(struct round *round, struct cell_call *call,
 		     (!provider->is_optional || err == CELL_ALREADY_EXISTS ||
 		      err == CELL_INVALID_ARGUMENT);
 	if (!round->trouble.code || holds_back)
-		(void)cell_fail(&round->trouble, err, "%s does not take its release: %s",
+		trouble_set(&round->trouble, err, "%s does not take its release: %s",
 				provider->cell, cell_error(call)->text);
 	round->holds_back |= holds_back;
 }
@@ -256,7 +256,7 @@ void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
 	struct round round = { .holding = holding, .plan = declaring->tried };
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	char quoted[2 * sizeof round.trouble.text];
 	int err;
 
 	declaring->must_repeat = false;
@@ -264,7 +264,7 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	declaring->lacks_instance = true;
 	err = request_make(&round, call);
 	if (err)
-		(void)cell_fail(&round.trouble, err, "%s", cell_error(call)->text);
+		trouble_set(&round.trouble, err, "%s", cell_error(call)->text);
 	else if (round.release.n_versions)
 		tables_match(&round, call);
 	for (size_t i = 0; !err && i < N_PROVIDERS; i++)

@@ -80,6 +80,15 @@ static int parse(struct holding *fresh, struct cell_bytes bytes, struct cell_err
 		       : deployment_grant(kept->accepted, &fresh->arena, &fresh->grant, err);
 }
 
+/* Whether the history of FRESH has the newest revision of HELD. */
+static bool is_continued(const struct deploy_deployment *held, const struct deploy_deployment *fresh)
+{
+	for (size_t i = 0; held->n_history && i < fresh->n_history; i++)
+		if (fresh->history[i].at_ms == held->history[0].at_ms)
+			return true;
+	return false;
+}
+
 static int take(struct agent *agent, struct cell_bytes bytes, struct holding **ret_holding,
 		struct cell_error *err)
 {
@@ -95,6 +104,8 @@ static int take(struct agent *agent, struct cell_bytes bytes, struct holding **r
 		return r ? r : no_memory(err, "a deployment");
 	}
 	is_new_attempt = holding->wanted.attempt != fresh.wanted.attempt;
+	if (fresh.wanted.n_history && !is_continued(&holding->wanted, &fresh.wanted))
+		holding->first_seen = fresh.wanted.history[0].revision->number;
 	cell_arena_deinit(&holding->arena);
 	holding->arena = fresh.arena;
 	holding->kept = fresh.kept;
@@ -156,6 +167,16 @@ int holding_decode(struct agent *agent, struct cell_bytes file, struct holding *
 				       loaded->manifest);
 	}
 	return r;
+}
+
+void trouble_set(struct trouble *trouble, int code, const char *format, ...)
+{
+	va_list args;
+
+	trouble->code = code;
+	va_start(args, format);
+	(void)vsnprintf(trouble->text, sizeof trouble->text, format, args);
+	va_end(args);
 }
 
 void holdings_free(struct agent *agent)

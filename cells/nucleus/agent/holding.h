@@ -43,3 +43,5 @@ bool holding_is_active(const struct holding *holding);
 
 /* Why this node does not run SLOT; NULL if it may. */
 const char *holding_refusal(const struct holding *holding, const struct slot *slot);
+
+__attribute__((format(printf, 3, 4))) void trouble_set(struct trouble *trouble, int code, const char *format, ...);

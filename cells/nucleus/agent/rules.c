@@ -1,5 +1,6 @@
 #include "rules.h"
 
+#include "holding.h"
 #include "instances.h"
 #include "summon.h"
 
@@ -67,9 +68,9 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 	err = ops_table_rules_restore(cell_within_ms(to, ask_ms), request, &found);
 	/* An engine that cannot read its tables says so in its own health. */
 	if (err == CELL_INVALID_ARGUMENT)
-		(void)cell_fail(&round->trouble, err,
-				"a table cannot get the rules of its release: %s",
-				cell_error(call)->text);
+		trouble_set(&round->trouble, err,
+			    "a table cannot get the rules of its release: %s",
+			    cell_error(call)->text);
 	if (err || !found.n_tables)
 		return err;
 	request->only_compare = false;
@@ -89,14 +90,17 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 		    left.n_tables)
 			found = left;
 	}
-	return cell_fail(&round->trouble, err, "table %s%s the rules of its release: %s%s",
-			 found.tables[0], found.n_tables > 1 ? " and others lack" : " lacks",
-			 why.text, remedy);
+	trouble_set(&round->trouble, err, "table %s%s the rules of its release: %s%s",
+		    found.tables[0], found.n_tables > 1 ? " and others lack" : " lacks",
+		    why.text, remedy);
+	return err;
 }
 
 static int engine_match(struct rules_round *round, struct cell_call *call, const char *engine)
 {
+	const struct deploy_rollout *rollout = round->holding->wanted.rollout;
 	struct ops_rules_request request = { .program = round->holding->cell,
+					     .is_first = rollout && !rollout->from,
 					     .is_mixed = round->plan->is_mixed };
 	const bool is_needed = round->replaced && round->plan->runs_here;
 	struct core_cell_info info;
@@ -117,14 +121,32 @@ static int engine_match(struct rules_round *round, struct cell_call *call, const
 	return engine_restore(round, call, engine, &request);
 }
 
-/* Whether a rollout is under way that began while this nucleus ran, so not in a backup. */
+/* The deploy that brought the newest version. A restart only repeats it. */
+static const struct deploy_past *last_change(const struct deploy_deployment *wanted)
+{
+	const struct deploy_past *it = wanted->history;
+
+	while (it + 1 < wanted->history + wanted->n_history &&
+	       it[1].outcome != DEPLOY_OUTCOME_ROLLED_BACK &&
+	       strcmp(it[1].revision->bundle, it->revision->bundle) == 0)
+		it++;
+	return it;
+}
+
+/*
+ * Whether a rollout is under way that this nucleus saw begin, so it is not from a backup.
+ * The time counts too: a node's backup may have an older copy than its autoscaler's.
+ */
 static bool has_new_rollout(const struct holding *holding)
 {
 	const struct deploy_deployment *wanted = &holding->wanted;
+	const struct deploy_past *change;
 
-	if (!wanted->rollout && !holding->declaring.is_replacing)
+	if (!wanted->n_history || (!wanted->rollout && !holding->declaring.is_replacing))
 		return false;
-	return wanted->n_history && wanted->history[0].at_ms >= holding->nucleus->incarnation;
+	change = last_change(wanted);
+	return change->revision->number > holding->first_seen &&
+	       change->at_ms >= holding->nucleus->incarnation;
 }
 
 void rules_match(struct rules_round *round, struct cell_call *call)

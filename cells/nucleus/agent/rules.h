@@ -10,8 +10,8 @@ struct rules_round {
 	const struct ops_declarations *replaced; /* by a rollout or a rollback; or NULL */
 
 	/* The outcome. */
-	struct cell_error trouble; /* a table has other rules, and keeps them */
-	bool is_unfinished;        /* try again later */
+	struct trouble trouble; /* a table has other rules, and keeps them */
+	bool is_unfinished;     /* try again later */
 };
 
 /* Waits. */
