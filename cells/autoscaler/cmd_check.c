@@ -103,13 +103,11 @@ int check_version(struct command *command, const struct options *o,
 	struct strbuf *gone = &harms;
 	struct program stable, next;
 	struct version old;
-	bool has_stable, is_changed_back;
+	bool has_stable;
 	int err;
 
-	if (!revision)
+	if (!revision || strcmp(revision->bundle, version->bundle.hash) == 0)
 		return 0;
-	if (strcmp(revision->bundle, version->bundle.hash) == 0)
-		return check_expiry(command, o, cell, true);
 	err = program_read(command, &version->bundle, &next);
 	if (err)
 		return err;
@@ -126,7 +124,7 @@ int check_version(struct command *command, const struct options *o,
 		err = check_newer_callers(command, o, wanted, &harms);
 	if (err)
 		return err;
-	is_changed_back = check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
+	check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
 	if (has_stable && stable.may_open_sealed && !next.may_open_sealed)
 		strbuf_put(&harms,
 			   "this version cannot open the personal data that %s has sealed; "
@@ -140,9 +138,8 @@ int check_version(struct command *command, const struct options *o,
 	if (harms.len || !command->opts.common.quiet)
 		lines_print(command, &added);
 	lines_print(command, &harms);
-	err = check_expiry(command, o, cell, is_changed_back);
-	if (harms.len == 0 || (err && o->force))
-		return err;
+	if (harms.len == 0)
+		return 0;
 	if (o->force) {
 		command_note(command,
 			     "warning: a rollback keeps the tables' new columns, so revision %" PRIu64

@@ -98,11 +98,12 @@ int check_version(struct command *command, const struct options *o,
 /* ---- cmd_check_expiry.c ---- */
 
 /*
- * Refuse the version of CELL if it brings an expiry back, unless O accepts that. The history
- * tells that from a first expiry. It is short, so the caller may know more: IS_CHANGED_BACK.
+ * Refuse VERSION if it brings an expiry back or may do so, unless O accepts that.
+ * BEFORE is the cell's deployment, also one that has ended; or NULL.
  */
-int check_expiry(struct command *command, const struct options *o, const struct planned *cell,
-		 bool is_changed_back);
+int check_expiry(struct command *command, const struct options *o,
+		 const struct deploy_deployment *before, const struct version *version,
+		 const struct deploy_placement *placement);
 
 /* The same for the stable version, before the rollout of WANTED is rolled back. */
 int check_abort(struct command *command, const struct options *o,
@@ -134,9 +135,8 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
 /*
  * Add a line to HARMS for each table that NEXT, the program of CELL, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.
- * Returns whether an engine knows a declaration as one that is changed back.
  */
-bool check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
 
 /* For a first deploy: print the warnings of the engines that adopt tables. */
 void check_adoptions(struct command *command, const struct version *version,

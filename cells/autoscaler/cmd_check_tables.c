@@ -7,7 +7,6 @@
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
-#include <cell/internal/table/rules.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
 #include <sodium.h>
@@ -20,7 +19,6 @@ struct check {
 	struct tables next;
 	struct strbuf *harms;
 	bool has_run; /* the new version has started before, so it has migrated already */
-	bool is_changed_back; /* an engine would give a table its earlier rules */
 };
 
 void tables_deinit(struct tables *tables)
@@ -236,9 +234,6 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 							: "it gives no reason");
 		return;
 	}
-	for (size_t i = 0; !err && i < answer.n_changes; i++)
-		if (strstr(answer.changes[i], RULES_RESTORED_TEXT))
-			check->is_changed_back = true;
 	for (size_t i = 0; !err && i < answer.n_diagnostics; i++)
 		if (answer.diagnostics[i].severity == MACRO_DIAGNOSTIC_SEVERITY_WARNING)
 			command_note(check->command, "warning: %s", answer.diagnostics[i].text);
@@ -292,7 +287,7 @@ static bool may_hide_tables(const struct program *program)
 	return program->may_have_tables && !program->tables[0] && !program->declared[0];
 }
 
-bool check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
 	struct check check = { command, wanted->cell, .harms = harms };
@@ -304,7 +299,7 @@ bool check_tables(struct command *command, const struct planned *cell, const str
 				 strcmp(wanted->history[i].revision->bundle,
 					cell->version->bundle.hash) == 0;
 	if (!next->tables[0] && !may_hide_tables(next))
-		return false;
+		return;
 	if (!stable)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "no node has the old version");
 	else if (!next->tables[0] || may_hide_tables(stable))
@@ -323,7 +318,6 @@ bool check_tables(struct command *command, const struct planned *cell, const str
 		command_note(command, "warning: the tables of %s were not compared: %s",
 			     wanted->cell, why.text);
 	tables_deinit(&check.next);
-	return check.is_changed_back;
 }
 
 bool tables_use(const struct tables *tables, const struct facts *engine)

@@ -124,3 +124,28 @@ health_names_rule() { [[ $(cell health 2>&1) == *"invoice lacks the rules"*"net 
 	invoice_put 4 net=100 until=2001-01-01T00:00:00Z
 	[ "$(tax 4)" = 16 ]
 }
+
+@test "an expiry does not come back unasked after a forget" {
+	cell -q deploy .
+	cp -r . ../expiring
+	billing_build 3 "$later; s/..db::expires..//"
+	cell -q deploy . --force
+	invoice_put 2 net=1 until=2001-01-01T00:00:00Z
+	cell -q forget billing
+	expiry_is_refused deploy ../expiring
+	cell -q deploy ../expiring --accept expiry
+	run ! cell db get "$database:billing/invoice" 2
+}
+
+@test "the advice for a long rule is whole" {
+	billing_build 3 "s/net > 0/&$(printf ' \\&\\& net != %s' {1000001..1000009})/"
+	cell -q deploy . --force
+	billing_build 4 "$later"
+	cell -q deploy .
+	invoice_put 3 net=0
+	run -0 cell rollout undo billing
+	[[ $output == *"deploy a version without"* ]]
+	[[ $output == *1000009* ]]
+	run -8 cell health
+	[[ $output != *…* ]]
+}

@@ -93,3 +93,18 @@ start() {
 	run -0 cell rollout undo billing
 	[[ $output == *"warning: "*"invoice lacks the rules"* ]]
 }
+
+@test "another node's table gets no expiry back unasked, if the running version's files are lost" {
+	to_engine=
+	billing_build 1 "$later"
+	cp -r . ../expiring
+	until_so 30 cell -q autoscaler
+	cell -q deploy . --node "${name[2]}"
+	billing_build 2 "$later; s/..db::expires..//"
+	cell -q deploy . --force
+	until_so 60 is_settled
+	rm -r "${home[1]}"/state/registry/bundles/* "${home[2]}"/state/registry/bundles/*
+	run -1 cell deploy ../expiring
+	[[ $output == *"expiry of billing/invoice"*"add --accept expiry"* ]]
+	cell -q deploy ../expiring --accept expiry
+}
