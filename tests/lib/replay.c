@@ -4,6 +4,7 @@
  * Feeds the harness every file of the given folders (or files), byte for byte,
  * so that each input that ever broke a parser is tried on every `make test`.
  */
+#include <cell/internal/invariant.h>
 #include <dirent.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -15,6 +16,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 __attribute__((weak)) int LLVMFuzzerInitialize(int *argc, char ***argv);
+
+const bool cell_wants_costly_checks = true;
 
 static unsigned int n_replayed;
 

@@ -1,5 +1,6 @@
 #include "sim.h"
 
+#include <cell/internal/invariant.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,6 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
+
+const bool cell_wants_costly_checks = true;
 
 struct sim sim;
 

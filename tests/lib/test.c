@@ -1,9 +1,12 @@
 #include "test.h"
 
+#include <cell/internal/invariant.h>
 #include <stdbool.h>
 #include <stdlib.h>
 
 #define TESTS_MAX 1024
+
+const bool cell_wants_costly_checks = true;
 
 static struct test tests[TESTS_MAX];
 static size_t n_tests;
