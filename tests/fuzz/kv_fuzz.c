@@ -76,6 +76,20 @@ static bool look(struct kv *kv)
 	       kv_lease_list(kv, 0, &arena, &leases, &err) == 0 && apply(kv, NULL, 0) == 0;
 }
 
+/* As a leader at NOW_NS: renew the leases with odd ids, and look for those that are over. */
+static void leases_tend(struct kv *kv, uint64_t now_ns)
+{
+	struct kv_lease_list list = { 0 };
+	struct kv_lease kept;
+
+	(void)kv_lease_list(kv, now_ns, &arena, &list, &err);
+	for (size_t i = 0; i < list.n_leases; i++)
+		if (list.leases[i].lease % 2)
+			(void)kv_lease_keep(kv, list.leases[i].lease, now_ns, &kept, &err);
+	while (kv_lease_expired(kv, now_ns))
+		continue;
+}
+
 /* No entry and no backup may stop a store. Only a snapshot that lies about itself may. */
 static void steps_run(struct kv *kv, struct cell_reader input)
 {
@@ -98,6 +112,7 @@ static void steps_run(struct kv *kv, struct cell_reader input)
 		if (kind == 's' || kind == 'p')
 			is_foreign |= install(kv, bytes);
 		cell_assert(look(kv) || is_foreign);
+		leases_tend(kv, (uint64_t)bytes.len << 30); /* the clock jumps both ways */
 	}
 }
 

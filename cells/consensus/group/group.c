@@ -89,10 +89,11 @@ static int apply_one(struct group *group, const struct consensus_entry *entry,
 {
 	const struct group_owner *owner = &group->owner;
 	struct request *request = request_of(group, entry);
-	int r = owner->apply ? owner->apply(owner->self, entry,
-					    request ? request->asker : NULL, err)
-			     : 0;
+	int r = 0;
 
+	cell_assert(entry->index == group->applied + 1 && entry->index <= group->commit);
+	if (owner->apply)
+		r = owner->apply(owner->self, entry, request ? request->asker : NULL, err);
 	if (r < 0)
 		return r;
 	if (request)

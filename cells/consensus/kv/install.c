@@ -184,6 +184,8 @@ int kv_install_finish(struct kv_install *install, struct cell_error *err)
 		kv->folder++;
 		r = kv_load(kv, &kv->failed);
 	}
+	if (r == 0 && kv->leads)
+		r = kv_leases_begin(kv, &kv->failed);
 	install_free(install);
 	return r < 0 ? cell_fail(err, r, "%s", kv->failed.text) : 0;
 }

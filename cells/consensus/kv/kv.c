@@ -171,6 +171,7 @@ uint64_t kv_durable(struct kv *kv, uint64_t *ret_term)
 
 	if (!mark.index)
 		mark = kv->loaded;
+	cell_assert(mark.index <= kv->frozen && kv->frozen <= kv->state.applied);
 	if (!kv_map_frozen(kv->map) &&
 	    clock_ns(CLOCK_MONOTONIC) - kv->frozen_at_ns > FREEZE_NS)
 		(void)kv_freeze(kv, NULL);

@@ -245,8 +245,11 @@ int kv_lease_keep(struct kv *kv, uint64_t lease, uint64_t now_ns, struct kv_leas
 	if (timer->is_ending)
 		return cell_fail(err, CELL_ABORTED,
 				 "lease %" PRIu64 " may be over: try again", lease);
+	if (costly_checks_run() && !kv->failed.code)
+		cell_assert(timer->granted == record.granted);
 	if (timer->end_ns < now_ns + timer->ttl_ns)
 		lease_move(&kv->leases, timer, now_ns + timer->ttl_ns);
+	cell_assert(!timer->is_ending && timer->end_ns >= now_ns + timer->ttl_ns);
 	*ret_lease = (struct kv_lease){ .lease = lease,
 					.ttl_ms = record.ttl_ms,
 					.left_ms = left_ms(timer, now_ns),
@@ -263,10 +266,13 @@ uint64_t kv_lease_expired(struct kv *kv, uint64_t now_ns)
 			lease_move(&kv->leases, timer, now_ns + timer->ttl_ns);
 			continue;
 		}
+		cell_assert(kv->leads && (!timer->is_new || !timer->ttl_ns));
 		timer->is_ending = true;
 		lease_move(&kv->leases, timer, now_ns + AGAIN_NS);
 		return timer->id;
 	}
+	if (costly_checks_run())
+		lease_clock_assert(&kv->leases);
 	return 0;
 }
 

@@ -81,13 +81,15 @@ int lease_set(struct lease_clock *clock, uint64_t id, uint64_t ttl_ns, uint64_t 
 	timer->ttl_ns = ttl_ns;
 	timer->granted = granted;
 	timer->is_ending = false;
-	lease_move(clock, timer, 0);
 	timer->is_new = true;
+	timer->end_ns = 0;
+	sift(clock, timer);
 	return 0;
 }
 
 void lease_move(struct lease_clock *clock, struct lease_timer *timer, uint64_t end_ns)
 {
+	cell_assert(end_ns >= timer->end_ns);
 	timer->end_ns = end_ns;
 	timer->is_new = false;
 	sift(clock, timer);
@@ -100,6 +102,7 @@ void lease_remove(struct lease_clock *clock, uint64_t id)
 
 	if (!timer)
 		return;
+	cell_assert(clock->heap[timer->place] == timer);
 	hash_remove(&clock->ids, &timer->link);
 	last = clock->heap[--clock->n];
 	if (last != timer) {
@@ -112,4 +115,13 @@ void lease_remove(struct lease_clock *clock, uint64_t id)
 struct lease_timer *lease_first(const struct lease_clock *clock)
 {
 	return clock->n ? clock->heap[0] : NULL;
+}
+
+void lease_clock_assert(const struct lease_clock *clock)
+{
+	cell_assert(clock->ids.n == clock->n);
+	for (size_t i = 0; i < clock->n; i++) {
+		cell_assert(clock->heap[i]->place == i);
+		cell_assert(i == 0 || clock->heap[(i - 1) / 2]->end_ns <= clock->heap[i]->end_ns);
+	}
 }

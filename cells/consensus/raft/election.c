@@ -13,6 +13,7 @@ void raft_reset_election_timer(struct raft *raft)
 
 static void vote_for(struct raft *raft, uint64_t member)
 {
+	cell_assert(!raft->hard.vote || raft->hard.vote == member);
 	raft->must_write_hard |= raft->hard.vote != member;
 	raft->hard.vote = member;
 	raft_reset_election_timer(raft);
@@ -20,6 +21,7 @@ static void vote_for(struct raft *raft, uint64_t member)
 
 void raft_become_follower(struct raft *raft, uint64_t term)
 {
+	cell_assert(term >= raft->hard.term);
 	if (raft->role == RAFT_LEADER) {
 		raft->is_removed = !raft_find_peer(raft, raft->config.id);
 		raft->leading = (struct raft_leading){ 0 };

@@ -63,11 +63,13 @@ int raft_append_own(struct raft *raft, enum consensus_entry_kind kind, const voi
 					       .n_data = len,
 					       .data = data };
 
+	cell_assert(raft->role == RAFT_LEADER);
 	return raft_append(raft, &entry, 1);
 }
 
 void raft_truncate(struct raft *raft, uint64_t from)
 {
+	cell_assert(raft->role == RAFT_FOLLOWER && from > raft->commit);
 	raft->config.log.truncate(raft->config.log.self, from);
 	raft->must_write_log = true;
 	raft->cuts++;
@@ -81,6 +83,8 @@ void raft_commit_to(struct raft *raft, uint64_t index)
 	bool commits_members =
 		raft->commit < raft->members_index && raft->members_index <= index;
 
+	if (raft->role == RAFT_LEADER && index > raft->commit)
+		cell_assert(index >= raft->leading.first_index);
 	raft->commit = MAX(raft->commit, index);
 	if (commits_members)
 		raft_load_members(raft);

@@ -82,6 +82,7 @@ void raft_on_installed(struct raft *raft)
 {
 	uint64_t index = raft_first(raft) - 1, term = raft_term_at(raft, index);
 
+	cell_assert(raft->role != RAFT_LEADER && index > raft->commit);
 	if (raft->role != RAFT_FOLLOWER || term > raft->hard.term)
 		raft_become_follower(raft, MAX(term, raft->hard.term));
 	raft->cuts++;

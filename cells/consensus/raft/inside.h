@@ -7,10 +7,14 @@
 #include "raft.h"
 #include "window.h"
 
+#include <cell/internal/invariant.h>
 #include <sys/param.h>
 
 /* The members of the latest configuration and, until that is committed, of the one before. */
 #define RAFT_PEERS_MAX (2 * RAFT_MEMBERS_MAX)
+
+/* No group gets this far. Sums of terms and indices below it cannot overflow. */
+#define RAFT_NUMBER_MAX (UINT64_C(1) << 62)
 
 enum raft_flow {
 	RAFT_PROBING,     /* where the logs match is unknown: one message at a time */
@@ -208,3 +212,6 @@ int raft_read(struct raft *raft);
 void raft_reads_start_round(struct raft *raft);
 void raft_reads_confirm(struct raft *raft);
 void raft_reads_fail(struct raft *raft);
+
+/* invariants.c */
+COSTLY_CHECK void raft_assert(const struct raft *raft);

@@ -13,6 +13,7 @@ void raft_become_leader(struct raft *raft)
 	uint64_t last = raft_last(raft);
 	int r;
 
+	cell_assert(raft->role == RAFT_CANDIDATE && raft->hard.vote == raft->config.id);
 	raft->role = RAFT_LEADER;
 	raft->leader = raft->config.id;
 	raft->is_removed = false;

@@ -2,9 +2,6 @@
  */
 #include "inside.h"
 
-/* No group gets this far. Sums of terms and indices below it cannot overflow. */
-#define NUMBER_MAX (UINT64_C(1) << 62)
-
 static bool must_wait_for_disk(const struct raft *raft,
 			       const struct consensus_message *message)
 {
@@ -51,7 +48,7 @@ static bool message_is_valid(const struct raft *raft, const struct consensus_mes
 	    !message->from || message->from == raft->config.id)
 		return false;
 	if ((unsigned)message->kind > CONSENSUS_MESSAGE_KIND_REMOVED ||
-	    message->term > NUMBER_MAX || message->index > NUMBER_MAX ||
+	    message->term > RAFT_NUMBER_MAX || message->index > RAFT_NUMBER_MAX ||
 	    message->index_term > message->term)
 		return false;
 	for (size_t i = 0; i < message->n_entries; i++) {

@@ -10,6 +10,7 @@ static int check_config(const struct raft_config *config, struct cell_error *err
 {
 	const struct raft_log *log = &config->log;
 	uint64_t first = log->first(log->self), last = log->last(log->self);
+	uint64_t last_term = log->term(log->self, last);
 
 	if (!config->id || !config->heartbeat_ns ||
 	    config->election_ns <= config->heartbeat_ns || !config->window_bytes ||
@@ -19,6 +20,11 @@ static int check_config(const struct raft_config *config, struct cell_error *err
 			"group %" PRIu64
 			" needs a member id, a window, and a heartbeat shorter than its election time-out",
 			config->group);
+	/* A member counts on from the highest number that it accepts. */
+	if (MAX(last, MAX(last_term, config->hard.term)) > 2 * RAFT_NUMBER_MAX)
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "the log of group %" PRIu64 " has an impossible term or index",
+				 config->group);
 	if (config->applied < first - 1 || config->applied > last)
 		return cell_fail(err, CELL_DATA_LOSS,
 				 "group %" PRIu64 " is applied up to entry %" PRIu64
@@ -126,11 +132,16 @@ static void begin_step(struct raft *raft, uint64_t now_ns, struct raft_output *o
 static void end_step(struct raft *raft)
 {
 	struct raft_output *out = raft->out;
+	uint64_t last = raft_last(raft);
 
+	cell_assert(raft->commit <= last && raft->durable_index <= last);
+	cell_assert(raft->following.acknowledged <= raft->durable_index);
+	if (costly_checks_run())
+		raft_assert(raft);
 	out->hard = raft->hard;
 	out->has_hard |= raft->must_write_hard;
 	out->has_entries |= raft->must_write_log;
-	out->mark = (struct raft_mark){ .index = raft_last(raft),
+	out->mark = (struct raft_mark){ .index = last,
 					.cuts = raft->cuts,
 					.term = raft->hard.term };
 	out->commit = MIN(raft->commit, raft->durable_index);
@@ -163,6 +174,8 @@ void raft_flush(struct raft *raft, uint64_t now_ns, struct raft_output *out)
 bool raft_needs_snapshot(const struct raft *raft, uint64_t index, uint64_t term)
 {
 	if (raft->has_failed || raft->role == RAFT_LEADER)
+		return false;
+	if (index > RAFT_NUMBER_MAX || term > RAFT_NUMBER_MAX)
 		return false;
 	return index > raft->commit && !raft_has_entry(raft, index, term);
 }

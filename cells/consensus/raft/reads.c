@@ -50,6 +50,7 @@ void raft_reads_confirm(struct raft *raft)
 	round = raft_quorum(raft, measure_round);
 	if (round <= raft->reads.done)
 		return;
+	cell_assert(raft_is_ready(raft) && round <= raft->reads.asked);
 	raft->reads.done = round;
 	raft->out->reads_ready = round;
 	raft->out->read_index = raft->commit;

@@ -67,6 +67,21 @@ SNAPSHOT_TEST(takes_the_place_of_what_was_there)
 	ck_assert(keys_has(&to, "key1", "more"));
 }
 
+SNAPSHOT_TEST(a_leader_times_the_leases_of_the_snapshot)
+{
+	struct kv_grant_request grant = { .lease = 7, .ttl_ms = 5000 };
+	const struct kv_command command = { .kind = KV_GRANT, .grant = &grant };
+	struct kv_lease lease;
+
+	ck_ok(kv_leases_begin(to.kv, &to.err), &to);
+	ck_ok(keys_run(&to, command), &to);
+	grant.ttl_ms = 9000;
+	ck_ok(keys_run(&from, command), &from);
+	ck_ok(snapshot(0), &to);
+	ck_ok(kv_lease_keep(to.kv, 7, 1, &lease, &to.err), &to);
+	ck_assert_uint_eq(lease.left_ms, 9000);
+}
+
 SNAPSHOT_TEST(half_of_one_changes_nothing)
 {
 	ck_assert_int_eq(snapshot(1), CELL_DATA_LOSS);

@@ -243,6 +243,25 @@ SCENE(a_state_that_is_ahead_of_its_log_is_data_loss)
 	ck_assert_int_eq(raft_new(&raft, &cluster.config, 0, NULL), CELL_DATA_LOSS);
 }
 
+SCENE(a_stored_term_that_would_overflow_is_data_loss)
+{
+	struct raft *raft;
+
+	cluster_init(1, 1, ONLY(1));
+	cluster.config.id = 1;
+	cluster.config.log = M(1)->log;
+	cluster.config.hard.term = UINT64_MAX;
+	ck_assert_int_eq(raft_new(&raft, &cluster.config, 0, NULL), CELL_DATA_LOSS);
+}
+
+SCENE(a_snapshot_whose_numbers_would_overflow_is_refused)
+{
+	begin(3, 3);
+	ck_assert(raft_needs_snapshot(M(2)->raft, 9, 9));
+	ck_assert(!raft_needs_snapshot(M(2)->raft, UINT64_MAX, 9));
+	ck_assert(!raft_needs_snapshot(M(2)->raft, 9, UINT64_MAX));
+}
+
 /* The core allocates only for its output. */
 SCENE(busy_turns_reuse_their_memory)
 {
