@@ -283,10 +283,12 @@ static int unwrite(struct journal *journal, int r)
 int journal_write(struct journal *journal)
 {
 	size_t len = journal->record ? padded(journal->used) : journal->used;
-	int r = journal->record ? fd_write_all_at(journal->fds[journal->current],
-						  journal->record, len, journal->at)
-				: 0;
+	int r = 0;
 
+	cell_assert(journal_has_room(journal));
+	if (journal->record)
+		r = fd_write_all_at(journal->fds[journal->current], journal->record, len,
+				    journal->at);
 	if (r < 0)
 		return unwrite(journal, as_full(r));
 	journal->at += len;

@@ -331,3 +331,16 @@ const struct change *recent_before(const struct recent *recent,
 	}
 	return found;
 }
+
+void recent_assert(const struct recent *recent)
+{
+	const struct key_node *node, *next;
+
+	for (node = load(&recent->heads[0]); node; node = next) {
+		next = load(&node->next[0]);
+		cell_assert(!next || is_before(node, node_key(next)));
+		cell_assert(key_index_find(&recent->index, node_key(node)) == node);
+		for (const struct change *at = node->newest; at->older; at = at->older)
+			cell_assert(commit_of(at->older) < commit_of(at));
+	}
+}

@@ -9,6 +9,8 @@
  */
 #pragma once
 
+#include <cell/internal/invariant.h>
+
 #include "change.h"
 
 struct recent;
@@ -50,3 +52,6 @@ const struct change *recent_next(const struct change *change, uint64_t commit);
 const struct change *recent_before(const struct recent *recent,
 				   const struct cell_store_bytes *key, bool strictly,
 				   uint64_t commit);
+
+/* Assert that keys and changes are in order, and in the index. Nobody may add meanwhile. */
+COSTLY_CHECK void recent_assert(const struct recent *recent);

@@ -146,6 +146,7 @@ int settle_end_journal(struct cell_store *store, struct cell_error *err)
 {
 	int r;
 
+	cell_assert(!store->frozen && !store->active_since_ns);
 	if (store->holds_over) {
 		r = journal_remove(&store->folder, err);
 		store->holds_over = r < 0;

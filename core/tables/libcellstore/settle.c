@@ -107,6 +107,8 @@ static int table_settle(struct cell_store *store, const struct recent *recent, u
 	MDB_txn *txn;
 	int rc;
 
+	if (costly_checks_run())
+		recent_assert(recent);
 	if (!recent_after(recent, (struct cell_store_bytes){ 0 }, false, last))
 		return 0;
 	rc = map_begin(store, recent, 0, last, &txn);
@@ -149,6 +151,7 @@ static int frozen_settle(struct cell_store *store, struct cell_error *err)
 /* With `lock` and `writer`; there is no frozen table. */
 static void freeze(struct cell_store *store, struct recent *next)
 {
+	cell_assert(!store->frozen);
 	store->frozen = store->active;
 	store->active = next;
 	store->active_since_ns = 0;
@@ -557,6 +560,13 @@ int settle_make_direct(struct cell_store_txn *txn, struct cell_error *err)
 	return 0;
 }
 
+/* With `lock`. A gap in the numbers would end the replay of the journal. */
+static void commit_show(const struct cell_store_txn *txn)
+{
+	cell_assert(txn->commit == txn->store->commit + 1);
+	txn->store->commit = txn->commit;
+}
+
 static int direct_commit(struct cell_store_txn *txn, struct cell_error *err)
 {
 	struct cell_store *store = txn->store;
@@ -565,7 +575,7 @@ static int direct_commit(struct cell_store_txn *txn, struct cell_error *err)
 
 	if (r == 0) {
 		pthread_mutex_lock(&store->lock);
-		store->commit = txn->commit;
+		commit_show(txn);
 		pthread_mutex_unlock(&store->lock);
 	}
 	direct_end(txn);
@@ -584,6 +594,7 @@ static int commit_write(struct cell_store_txn *txn, struct recent **next,
 	int r = 0;
 
 	if (!journal_has_room(journal)) {
+		cell_assert(!store->frozen); /* the map has all of the other file */
 		*next = recent_new(&store->memory);
 		if (!*next)
 			return cell_fail(err, -ENOMEM, "writing to '%s'",
@@ -606,7 +617,7 @@ static void publish(struct cell_store_txn *txn, struct recent *next)
 	struct cell_store *store = txn->store;
 
 	pthread_mutex_lock(&store->lock);
-	store->commit = txn->commit;
+	commit_show(txn);
 	if (!store->active_since_ns) {
 		store->active_since_ns = clock_ns(CLOCK_MONOTONIC);
 		if (!next)
