@@ -3,6 +3,7 @@
 #include "../storage/ties.h"
 
 #include <cell/cell.h>
+#include <cell/internal/invariant.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -174,6 +175,26 @@ static int log_write(struct draft *draft, uint64_t version, uint32_t n,
 	return cell_store_put(draft->view->txn, layout_bytes(&key), bytes, err);
 }
 
+/* No row of DRAFT has deleted a new index entry of another. */
+COSTLY_CHECK static void entries_assert(const struct draft *draft)
+{
+	for (const struct draft_row *row = draft->first; row; row = row->next) {
+		if (!row->is_changed || !row->after)
+			continue;
+		for (size_t i = 1; i < row->table->n_indexes; i++) {
+			struct cell_store_bytes value;
+			struct layout_key place;
+			int entry;
+
+			if (draft_keeps_entry(row, i) ||
+			    rows_index_key(row->table, i, row->after, row->key, &place, NULL) < 0)
+				continue;
+			entry = cell_store_get(draft->view->txn, layout_bytes(&place), &value, NULL);
+			cell_assert(entry != CELL_STORE_ABSENT);
+		}
+	}
+}
+
 int apply_draft(struct draft *draft, uint64_t version, int64_t now_us, uint64_t *ret_changes,
 		struct cell_error *err)
 {
@@ -200,6 +221,8 @@ int apply_draft(struct draft *draft, uint64_t version, int64_t now_us, uint64_t 
 	}
 	if (r == 0)
 		r = counts_write(draft, err);
+	if (r == 0 && costly_checks_run())
+		entries_assert(draft);
 	*ret_changes = n;
 	return r;
 }

@@ -8,6 +8,7 @@
 #include "violation.h"
 
 #include <cell/cell.h>
+#include <cell/internal/invariant.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
@@ -336,6 +337,19 @@ static bool has_sql(const struct table_commit_request *in)
 	return false;
 }
 
+/* No prepared transaction holds a row that DRAFT changes. */
+COSTLY_CHECK static void locks_assert(const struct draft *draft)
+{
+	for (const struct draft_row *row = draft->first; row; row = row->next) {
+		struct layout_key key;
+
+		if (!row->is_changed || (!row->before && !row->after))
+			continue;
+		rows_place(row->table, row->key, &key);
+		cell_assert(!participants_holder(draft->participants, layout_bytes(&key), true));
+	}
+}
+
 int commit_check(struct commit *commit, const struct table_commit_request *in,
 		 const struct catalog_peer *peer, uint64_t log_from,
 		 const struct draft_moment *moment, struct cell_error *err)
@@ -359,6 +373,8 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 		r = reference_check(&commit->draft, moment, err);
 	if (r == 0)
 		r = unique_check(&commit->draft, err);
+	if (r == 0 && costly_checks_run())
+		locks_assert(&commit->draft);
 	return r;
 }
 

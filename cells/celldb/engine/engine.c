@@ -404,10 +404,12 @@ int engine_end(struct engine *engine, struct cell_error *err)
 	int r = engine->txn.failed;
 
 	if (!engine->is_dirty && r == 0) {
+		cell_assert(engine->meta.version == engine->durable.version);
 		cell_store_abort(&engine->txn);
 		transaction_end(engine, false);
 		return 0;
 	}
+	cell_assert(r < 0 || engine->meta.version >= engine->durable.version);
 	if (r == 0 && has_altered && engine->rider && (r = rider_follow(engine, err)) < 0) {
 		engine_abort(engine);
 		return r;
@@ -512,6 +514,12 @@ int engine_write(struct engine *engine, struct draft *draft, struct cell_error *
 	uint64_t changes;
 	int r;
 
+	cell_assert(!draft->takes_locks); /* a promise writes no row */
+	/* A move or a copy may bring any version. A commit takes up to two. */
+	if (engine->meta.version > UINT64_MAX - 2) {
+		r = cell_fail(err, CELL_DATA_LOSS, "the database has an impossible version");
+		return engine_spoil(engine, r);
+	}
 	if (draft->size_bytes > LARGE_BYTES || engine->quota.bytes > LARGE_BYTES) {
 		r = cell_store_make_direct(&engine->txn, err);
 		if (r < 0)

@@ -232,6 +232,7 @@ static void on_end(struct engine_log *log, struct engine *engine, bool is_commit
 
 	if (writer->engine != engine || !writer->is_recording)
 		return;
+	cell_assert(!is_committed || writer->has_appended);
 	cell_store_on_change(engine->store, NULL, NULL);
 	if (is_committed && changes_are_audit(writer->changes))
 		audit_pin(replica, engine);

@@ -656,6 +656,26 @@ TEST(numbers_that_rows_have_are_passed_over)
 	ck_assert_int_lt(next_number(), 600);
 }
 
+/* A move sets the version to that of its source. */
+TEST(the_version_does_not_overflow)
+{
+	const struct table_table_ref table = base_ref(account);
+	const struct cell_bytes bytes = row("1", "\"Ada\"", "1");
+	const struct table_write write = { .n_row = bytes.len, .row = bytes.at };
+	const uint8_t id[16] = { 9 };
+	const struct table_commit_request request = { .n_id = 16, .id = id, .n_tables = 1,
+						      .tables = &table, .n_writes = 1,
+						      .writes = &write };
+	struct table_committed out;
+
+	base_begin(&base);
+	base.engine->meta.version = UINT64_MAX;
+	ck_assert_int_eq(
+		engine_commit(base.engine, &other_cell, &request, &out, &base.arena, &base.err),
+		CELL_DATA_LOSS);
+	engine_abort(base.engine);
+}
+
 TEST(stores_are_private)
 {
 	struct table_table_ref table = base_ref(account);
