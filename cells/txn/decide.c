@@ -65,6 +65,7 @@ static void tell_more(struct decide *decide, uint64_t now_ms, struct decide_effe
 			struct part *part =
 				list_first(&participant->queue, struct part, link);
 
+			cell_assert(part->transaction->stage == DECIDE_COMMITTED);
 			list_unlink(&part->link);
 			part->is_queued = false;
 			tell(decide, participant, part->transaction->id, true, out);
@@ -75,6 +76,7 @@ static void tell_more(struct decide *decide, uint64_t now_ms, struct decide_effe
 
 static void queue_part(struct part *part, bool is_first)
 {
+	cell_assert(!part->is_queued && !part->is_acked);
 	if (is_first)
 		list_append(part->participant->queue.next, &part->link);
 	else
@@ -92,6 +94,7 @@ static void queue_part(struct part *part, bool is_first)
 static void give_up(struct decide *decide, struct transaction *transaction, uint64_t now_ms,
 		    struct decide_effects *out)
 {
+	cell_assert(transaction->stage != DECIDE_COMMITTED);
 	for (size_t i = 0; i < transaction->n_parts; i++)
 		if (may_tell(decide, transaction->parts[i].participant, now_ms))
 			tell(decide, transaction->parts[i].participant, transaction->id,
@@ -109,13 +112,6 @@ static void answer(struct transaction *transaction, struct decide_effects *out)
 	effect(out, DECIDE_ANSWER, transaction->id);
 }
 
-static void forget(struct decide *decide, struct transaction *transaction,
-		   struct decide_effects *out)
-{
-	effect(out, DECIDE_FORGET, transaction->id)->lease = transaction->lease;
-	transaction_remove(decide, transaction);
-}
-
 static bool is_known_everywhere(const struct transaction *transaction)
 {
 	return transaction->n_acked == transaction->n_parts;
@@ -124,6 +120,14 @@ static bool is_known_everywhere(const struct transaction *transaction)
 static bool is_finished(const struct transaction *transaction)
 {
 	return is_known_everywhere(transaction) && !transaction->holds_key;
+}
+
+static void forget(struct decide *decide, struct transaction *transaction,
+		   struct decide_effects *out)
+{
+	cell_assert(transaction->stage == DECIDE_COMMITTED && is_finished(transaction));
+	effect(out, DECIDE_FORGET, transaction->id)->lease = transaction->lease;
+	transaction_remove(decide, transaction);
 }
 
 /* Reads of replicated tables are linearizable, so these must know before the caller does. */
@@ -154,6 +158,8 @@ static void propose(struct decide *decide, struct transaction *transaction,
 /* From the log, or just decided. */
 static void commit(struct decide *decide, struct transaction *transaction, uint64_t now_ms)
 {
+	cell_assert(transaction->stage != DECIDE_COMMITTED);
+	cell_assert(!transaction->lease || transaction->holds_key);
 	transaction->stage = DECIDE_COMMITTED;
 	transaction->due_ms = now_ms + DECIDE_KEEP_MS;
 	transaction_move(&decide->keeping, transaction);
@@ -542,6 +548,8 @@ static void on_time(struct decide *decide, uint64_t now_ms, struct decide_effect
 int decide_step(struct decide *decide, const struct decide_event *event, uint64_t now_ms,
 		struct decide_effects *out, struct cell_error *err)
 {
+	if (costly_checks_run())
+		decide_assert(decide);
 	out->n = 0;
 	switch (event->kind) {
 	case DECIDE_BEGIN: return on_begin(decide, event, now_ms, err);

@@ -202,3 +202,17 @@ void owner_drop(struct decide *decide, const char *name)
 	list_unlink(&owner->link);
 	free(owner);
 }
+
+void decide_assert(const struct decide *decide)
+{
+	const struct participant *participant;
+	const struct owner *owner;
+	size_t in_flight = 0, n_pending = 0;
+
+	list_walk(participant, &decide->participants, struct participant, link)
+		in_flight += participant->in_flight;
+	list_walk(owner, &decide->owners, struct owner, link)
+		n_pending += owner->pending;
+	cell_assert(in_flight == decide->in_flight && in_flight <= DECIDE_TELLS_MAX);
+	cell_assert(n_pending == decide->n_pending);
+}

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cell/internal/hash.h>
+#include <cell/internal/invariant.h>
 #include <cell/internal/list.h>
 
 #include "decide.h"
@@ -89,3 +90,6 @@ struct participant *participant_find(const struct decide *decide, const char *na
 size_t owner_pending(const struct decide *decide, const char *name);
 bool owner_add(struct decide *decide, const char *name);
 void owner_drop(struct decide *decide, const char *name);
+
+/* Assert that the totals of DECIDE are the sums over its owners and participants. */
+COSTLY_CHECK void decide_assert(const struct decide *decide);
