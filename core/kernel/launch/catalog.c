@@ -42,13 +42,11 @@ struct known {
 /* The real path of a regular file at PATH, or NULL. The caller frees it. */
 static char *file_at(const char *path)
 {
-	char *real = realpath(path, NULL);
 	struct stat st;
 
-	if (real && stat(real, &st) == 0 && S_ISREG(st.st_mode))
-		return real;
-	free(real);
-	return NULL;
+	if (stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+		return NULL;
+	return realpath(path, NULL);
 }
 
 /* Copy the next folder of a colon-separated list to OUT. False at its end. */

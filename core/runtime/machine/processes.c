@@ -3,6 +3,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/file.h>
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/kcmp.h>
@@ -13,6 +14,7 @@
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -238,8 +240,18 @@ static bool is_left(const struct processes *processes, pid_t pid, const void *us
 	return *session ? relation.session == *session : relation.session != getsid(0);
 }
 
+static bool has_children(void)
+{
+	siginfo_t info;
+
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 ||
+	       errno != ECHILD;
+}
+
 void processes_add_left(struct processes *processes, pid_t session)
 {
+	if (!has_children())
+		return;
 	while (add_each(processes, is_left, &session))
 		;
 }
@@ -300,8 +312,18 @@ static bool has_locked(const struct processes *, pid_t pid, const void *userdata
 pid_t processes_add_locker(struct processes *processes, const char *path)
 {
 	struct stat file;
+	char text[32];
 
-	return stat(path, &file) == 0 ? add_each(processes, has_locked, &file) : 0;
+	if (stat(path, &file) < 0)
+		return 0;
+	/* The search looks at every descriptor of the machine, so try the file's pid first. */
+	if (file_read(path, text, sizeof text) > 0) {
+		pid_t pid = (pid_t)strtol(text, NULL, 10);
+
+		if (add_if(processes, pid, has_locked, &file))
+			return pid;
+	}
+	return add_each(processes, has_locked, &file);
 }
 
 static bool program_of(pid_t pid, char out[static PATH_MAX])
