@@ -97,6 +97,8 @@ export CELL_TOP
 # Tests keep here what they make once for the whole run.
 export TEST_SHARED="$work/shared"
 mkdir "$TEST_SHARED"
+# Nobody writes to it, so a read with a time-out is a pause.
+mkfifo "$TEST_SHARED/silence"
 # A test that calls make starts one of its own, not a part of the one that runs us.
 unset MAKEFLAGS MFLAGS MAKELEVEL TEST_LIST RESULTS_KEY SAN V
 
@@ -145,11 +147,16 @@ failures() {
 		tail -n 3 "$this.output"
 }
 
+has_reports() {
+	set -- "$this.reports"/*
+	[ -e "$1" ]
+}
+
 # result NAME PASSED FAILED SKIPPED: one line for the eye, and the sums
 result() {
 	[ -z "${NO_SKIPS:-}" ] || set -- "$1" "$2" "$(($3 + $4))" 0
 	# The search for leaks writes this line, and finds nothing, if its process is killed meanwhile.
-	if grep -rqav '^==[0-9]*==Unable to get registers from thread' "$this.reports"; then
+	if has_reports && grep -rqav '^==[0-9]*==Unable to get registers from thread' "$this.reports"; then
 		cat "$this.reports"/* >>"$this.output"
 		set -- "$1" "$2" "$(($3 + 1))" "$4"
 	fi
@@ -162,7 +169,7 @@ result() {
 	else
 		[ -z "${VERBOSE:-}" ] || cat "$this.output"
 		printf '  ok    %s (%d, %d s)\n' "$1" "$2" $(($(date +%s) - began))
-		sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p; s/^SKIPPED: /  skip  /p' "$this.output"
+		[ "$4" -eq 0 ] || sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p; s/^SKIPPED: /  skip  /p' "$this.output"
 	fi >"$this.said"
 	echo "$2 $3 $4" >"$this.new"
 	mv "$this.new" "$this.sums"
@@ -249,12 +256,12 @@ measure() {
 	busy_before=$busy idle_before=$idle
 }
 
-# keep TEST FAILURES: only this process does it, so an interrupted test has no result
+# keep N FAILURES: only this process does it, so an interrupted test has no result
 keep() {
 	[ -n "$results_key" ] || return 0
 	verdict=passed
 	[ "$2" -eq 0 ] || verdict=failed
-	sh scripts/results.sh add "$results_key" "$verdict" "test $1"
+	sh scripts/results.sh add "$results_key" "$verdict" "test $(cat "$work/$1.name")"
 }
 
 # await: until a test has ended or the clock ticks; shows what can be shown in order
@@ -267,7 +274,7 @@ await() {
 		shown=$((shown + 1))
 		cat "$work/$shown.said"
 		read -r n_ok n_bad n_skip <"$work/$shown.sums"
-		keep "$(cat "$work/$shown.name")" "$n_bad"
+		keep "$shown" "$n_bad"
 		passed=$((passed + n_ok)) failed=$((failed + n_bad)) skipped=$((skipped + n_skip))
 	done
 }

@@ -28,9 +28,9 @@ node_run() {
 	# shellcheck disable=SC2086 # $NODE_IN is a command, such as nsenter, or nothing
 	${NODE_IN:-} cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >>"$dir/log" 2>&1 3>&- &
 	core=$!
-	until cell ps >/dev/null 2>&1; do
+	until [ -S "$CELL_RUNDIR/core.sock" ] && cell ps >/dev/null 2>&1; do
 		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
+		until_pause 10000
 	done
 }
 

@@ -1,5 +1,8 @@
 # What all stories share. node.bash, until.bash and registry.bash load it.
 
+# Most stories load it several times.
+! declare -F project_enter >/dev/null || return 0
+
 # For `run -N COMMAND`, which fails the story unless COMMAND exits with N.
 # In bats 1.8 it also overwrites the variable i.
 bats_require_minimum_version 1.5.0

@@ -4,6 +4,18 @@
 
 load "$CELL_TOP/tests/lib/story"
 
+# until_pause MICROSECONDS: sleep for less than a second. Under tests/run.sh it starts no process.
+until_pause() {
+	local pipe=${TEST_SHARED:-}/silence seconds
+	printf -v seconds 0.%06d "$1"
+	# Only a new process follows the fast clock.
+	if [[ -p $pipe && -z ${TEST_CLOCK:-} ]]; then
+		read -rt "$seconds" _ <>"$pipe" || true
+	else
+		sleep "$seconds"
+	fi
+}
+
 # until_so SECONDS COMMAND...: wait until it succeeds; fails if that takes longer.
 # Each try costs CPU time, so the pauses grow from 20 ms to 150 ms.
 until_so() {
@@ -12,7 +24,7 @@ until_so() {
 	until "$@"; do
 		((left_us = until - ${EPOCHREALTIME/./}, pause_us += pause_us < 150000 ? 10000 : 0, left_us > 0)) ||
 			return 1
-		sleep "$((pause_us < left_us ? pause_us : left_us))e-6"
+		until_pause $((pause_us < left_us ? pause_us : left_us))
 	done
 }
 
