@@ -32,7 +32,7 @@ server_name() {
 }
 
 mock_start() {
-	python3 "$CELL_TOP/tests/integration/ai/chat_server.py" "$mock" 2>/dev/null 3>&- &
+	/usr/bin/python3 "$CELL_TOP/tests/integration/ai/chat_server.py" "$mock" 2>/dev/null 3>&- &
 	server=$!
 	until_so 30 test -s "$mock/port"
 	port=$(<"$mock/port")

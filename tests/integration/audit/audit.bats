@@ -78,7 +78,7 @@ teardown() { node_stop; }
 	cell call audit Append "{\"entries\": [\"$entry\"]}"
 	run -2 cell call audit Append '{"entries": ["AAAA"]}'
 	cell audit export --csv >trail.csv
-	python3 - <<-'E2'
+	/usr/bin/python3 - <<-'E2'
 		import csv, json
 		rows = list(csv.DictReader(open("trail.csv", newline="", encoding="utf-8-sig")))
 		notes = [json.loads(r["arguments"])["note"] for r in rows if r["action"] == "visited"]
@@ -104,7 +104,7 @@ teardown() { node_stop; }
 	cell db scan $table --json >rows
 	edit() { jq -c "$1" rows | cell -q db put $table; }
 
-	python3 -c 'import base64, json, sys
+	/usr/bin/python3 -c 'import base64, json, sys
 row = json.loads(sys.stdin.readlines()[2])
 row["block"] = base64.b64encode(base64.b64decode(row["block"]).replace(b"rented", b"Rented")).decode()
 print(json.dumps(row))' <rows | cell -q db put $table

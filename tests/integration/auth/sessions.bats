@@ -73,6 +73,10 @@ rotation_holds() {
 @test "a login beyond 256 ends the oldest" {
 	node_start
 	ada_add
+	# A login costs what the stored hash says. This is the same password at the lowest cost.
+	# shellcheck disable=SC2016 # no variables
+	cell db -q put users name=ada \
+		'hash=$argon2id$v=19$m=8,t=1,p=1$3RSEHOFTv/AKaKHnHIUP6Q$YGg6nDKfLsXnx0XpmsL2U1emBIBCsNYyVExH8AGUyzk'
 	url=$(door)
 	login >first
 	login >second

@@ -13,7 +13,7 @@ setup_file() {
 	export dir servers web second unlisted right other own closed
 	project_enter "$dir/project" caller
 	certificates_make
-	python3 "$BATS_TEST_DIRNAME/servers.py" 2>servers.log 3>&- &
+	/usr/bin/python3 "$BATS_TEST_DIRNAME/servers.py" 2>servers.log 3>&- &
 	servers=$!
 	until_so 30 test -e ports
 	read -r web second unlisted right other own closed <ports

@@ -154,7 +154,7 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	before=$(whole)
 	# These fill the stream's window, so replies are due when the close comes. No reply may
 	# cancel the call then.
-	mapfile -t many < <(printf '{"fullName":"%0100d"}\n' {1..6000})
+	mapfile -t many <<<"$(printf '{"fullName":"%0100d"}\n' {1..6000})"
 	[ "$(talk /talk/5 "${many[@]}" close | tail -n 1)" = 'close 1000' ]
 	until_so 30 prints $((before + 1)) whole
 	[ "$(http_code /talk/5)" = 426 ]

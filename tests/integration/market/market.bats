@@ -13,7 +13,7 @@ by_hand() { mesh_on "$1" cell call market@mesh:m2 "$2" -; }
 
 # to_base64: the members of an object, which commands print as hexadecimal digits
 to_base64() {
-	python3 -c 'import base64, json, sys
+	/usr/bin/python3 -S -c 'import base64, json, sys
 print(json.dumps({k: base64.b64encode(bytes.fromhex(v)).decode() for k, v in json.load(sys.stdin).items()}))'
 }
 

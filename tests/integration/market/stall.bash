@@ -5,6 +5,10 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/integration/market/markets"
 
 twice=cell.stall.v1.Stall/Twice
+stall_schema=$(protoc --encode google.protobuf.FileDescriptorSet google/protobuf/descriptor.proto <<<'
+	file { message_type { name: "Number"
+		field { name: "n" number: 1 type: TYPE_UINT32 }
+		field { name: "note" number: 3 type: TYPE_STRING } } }' | base64 -w0)
 
 # stall_build FOLDER PRICE [HOURS]: by default it is open for the next hours in Kolkata
 stall_build() {
@@ -30,12 +34,7 @@ stall_is_found() {
 
 # stall_order: the members of a BuyRequest for twice 21
 stall_order() {
-	local schema
-	schema=$(protoc --encode google.protobuf.FileDescriptorSet google/protobuf/descriptor.proto <<<'
-		file { message_type { name: "Number"
-			field { name: "n" number: 1 type: TYPE_UINT32 }
-			field { name: "note" number: 3 type: TYPE_STRING } } }' | base64 -w0)
-	echo '"method": "'$twice'", "input": "CBU=", "schema": "'$schema'", "input_type": "Number", "output_type": "Number"'
+	echo '"method": "'$twice'", "input": "CBU=", "schema": "'$stall_schema'", "input_type": "Number", "output_type": "Number"'
 }
 
 # buys I [BUDGET [AGREE]]: node I buys twice 21, and gets 42

@@ -6,7 +6,7 @@ s3_start() {
 	s3=$BATS_TEST_TMPDIR/s3
 	mkdir -p "$s3"/{bucket,uploads}
 	: >"$s3/faults"
-	env -C "$s3" python3 "$CELL_TOP/tests/integration/s3/server.py" 2>"$s3/log" 3>&- &
+	env -C "$s3" /usr/bin/python3 "$CELL_TOP/tests/integration/s3/server.py" 2>"$s3/log" 3>&- &
 	s3_pid=$!
 	until_so 30 test -s "$s3/port"
 	export bucket

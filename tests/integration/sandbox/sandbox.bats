@@ -281,7 +281,7 @@ cpu = 20'
 	[[ $output == *"my.scope' holds other processes and is not delegated"* ]]
 	[ -z "$(find "$top" -name cell)" ]
 
-	python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.delegate", b"1")' "$unit" ||
+	/usr/bin/python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.delegate", b"1")' "$unit" ||
 		skip "no extended attributes in $dir"
 	start_in_unit
 	[ "$(find "$top" -name memory.max)" = "$unit/cell/hand/probe-0/memory.max" ]

@@ -5,13 +5,8 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
-setup() {
-	compile_setup
-	export CELL_TELEMETRY_HTTP=127.0.0.1:0
-	node_start
-	for cell in macro validate telemetry; do
-		cell -q run $cell
-	done
+# project_build: the programs bank and teller. The build of teller needs a running bank.
+project_build() {
 	mkdir -p "$dir/project/.cell"
 	cp "$CELL_TOP"/tests/integration/cellc/bank/bank.* "$dir/project"
 	cd "$dir/project" || return
@@ -42,6 +37,23 @@ setup() {
 	echo '[project]
 program = teller' >.cell/project
 	cellc $flags -o teller teller.c "-L$CELL_BUILD/lib" -lcell-main -lcell
+}
+
+setup() {
+	compile_setup
+	export CELL_TELEMETRY_HTTP=127.0.0.1:0
+	node_start
+	for cell in macro validate telemetry; do
+		cell -q run $cell
+	done
+	if [ -e "$BATS_FILE_TMPDIR/project" ]; then
+		cp -a "$BATS_FILE_TMPDIR/project" "$dir"
+		cd "$dir/project" || return
+		cell -q run bank.cell
+	else
+		project_build
+		cp -a "$dir/project" "$BATS_FILE_TMPDIR"
+	fi
 	cell -q run teller.cell
 }
 

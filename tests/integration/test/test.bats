@@ -92,7 +92,7 @@ teardown() { [ -z "${server:-}" ] || kill "$server" 2>/dev/null || true; }
 @test "cell test records calls without their secrets, and a replay shows what differs" {
 	project_enter "$dir/taped" taped
 	echo '1.25' >rate.txt
-	python3 -u -c 'import http.server as h
+	/usr/bin/python3 -u -c 'import http.server as h
 class Paged(h.SimpleHTTPRequestHandler):
 	def end_headers(self): self.send_header("Link", "</2>"); super().end_headers()
 h.test(Paged, port=0, bind="127.0.0.1")' >server.log 2>&1 3>&- &
