@@ -39,8 +39,9 @@ static void plain_put(struct writer *to, const char *before, const json_t *value
 
 static void text_write(struct writer *to, const json_t *document)
 {
-	json_t *item, *value;
+	const json_t *assumption = json_object_get(document, "assumes");
 	const char *key;
+	json_t *item, *value;
 	size_t i;
 
 	plain_put(to, "", json_object_get(document, "subject"));
@@ -48,6 +49,8 @@ static void text_write(struct writer *to, const json_t *document)
 		(void)fputs(" is forgotten", to->file);
 	json_array_foreach(json_object_get(document, "missing"), i, item)
 		plain_put(to, "\nmissing: ", item);
+	if (assumption)
+		plain_put(to, "\nassumes: ", assumption);
 	json_array_foreach(json_object_get(document, "records"), i, item) {
 		plain_put(to, "\n\n", json_object_get(item, "place"));
 		plain_put(to, ", ", json_object_get(item, "id"));
@@ -90,14 +93,19 @@ static void field_put(struct writer *to, const json_t *value, const char *after)
 
 static void sheet_write(struct writer *to, const json_t *document)
 {
-	json_t *item, *value;
+	const json_t *assumption = json_object_get(document, "assumes");
 	const char *key;
+	json_t *item, *value;
 	size_t i;
 
 	(void)fputs(UTF8_MARK "place,id,name,value\r\n", to->file);
 	json_array_foreach(json_object_get(document, "missing"), i, item) {
 		(void)fputs("missing,,,", to->file);
 		field_put(to, item, "\r\n");
+	}
+	if (assumption) {
+		(void)fputs("assumes,,,", to->file);
+		field_put(to, assumption, "\r\n");
 	}
 	json_array_foreach(json_object_get(document, "records"), i, item) {
 		json_object_foreach(json_object_get(item, "values"), key, value) {

@@ -3,6 +3,8 @@
  *
  *	{ "subject": "shop/customer:7", "forgotten": false, "missing": ["node2: REASON"],
  *	  "records": [{ "place": "table shop/customer", "id": "id 7", "values": {...} }] }
+ *
+ * It may also have the text "assumes".
  */
 #pragma once
 

@@ -59,8 +59,6 @@ static const char *doubt_find(const struct findings *findings, const char *names
 {
 	struct own_table own = own_table_find(&findings->catalog, findings->subject.name);
 
-	if (is_uuid(findings->subject.id))
-		return NULL;
 	/* That table may be on another server. */
 	if (!own.place && findings_have_place(findings, namesake))
 		own.place = namesake;
@@ -89,6 +87,17 @@ static int doubt_add(struct cell_call *call, struct findings *findings, const ch
 	return findings_skip(call, findings, "the history of the id", text);
 }
 
+/* Such a program's commit looks like any other, and no row keeps the time of its insert. */
+static int assumption_add(struct cell_call *call, struct findings *findings)
+{
+	const char *text =
+		"no earlier person has had this id; Cell would not see it if a program with an older libcell, or another client of the database, has made the row again";
+
+	if (json_object_set_new(findings->document, "assumes", json_string(text)) < 0)
+		return no_memory(cell_error_slot(call), "an export");
+	return 0;
+}
+
 int reuse_check(struct cell_call *call, const struct subjects *subjects,
 		struct findings *findings, enum subject_state state, bool is_same_person)
 {
@@ -98,6 +107,7 @@ int reuse_check(struct cell_call *call, const struct subjects *subjects,
 					   .outcome = TRAIL_OUTCOME_OK };
 	const char *namesake = cell_arena_printf(cell_arena(call), "table %s/%s",
 						 subject->store, subject->kind);
+	const bool may_be_shared = state != SUBJECT_FORGOTTEN && !is_uuid(subject->id);
 	const char *doubt = NULL;
 	struct id_usage usage = { 0 };
 	const int err = ids_read_usage(call, subjects->keys, subject->name, &usage);
@@ -106,10 +116,10 @@ int reuse_check(struct cell_call *call, const struct subjects *subjects,
 		return err;
 	if (!namesake)
 		return no_memory(cell_error_slot(call), "a name");
-	if (state != SUBJECT_FORGOTTEN)
+	if (may_be_shared)
 		doubt = doubt_find(findings, namesake, usage.evidence);
 	if (!usage.is_reused && !doubt)
-		return 0;
+		return may_be_shared ? assumption_add(call, findings) : 0;
 	if (is_same_person && !usage.is_reused && usage.evidence == BIRTH_CONFIRMED)
 		return trail_log(call, &entry);
 	if (is_same_person)

@@ -261,6 +261,16 @@ guests_fill() {
 	cell security export --json people/guest:2 | jq -r '.missing[]' | grep "cannot tell"
 }
 
+@test "an export without a doubt says what it assumes, in each format" {
+	build reuse
+	./reuse add 1
+	cell security export people/tenant:1 | grep '^assumes: .*older libcell'
+	cell security export --csv people/tenant:1 | grep '^assumes,,,.*older libcell'
+	cell security export --json people/tenant:1 | jq -e '.missing == [] and .assumes'
+	cell security forget --yes people/tenant:1
+	cell security export --json people/tenant:1 | jq -e '.assumes == null'
+}
+
 # old_seal SUBJECT [CURSOR]: ask for a key, as a library does that leaves no notes
 old_seal() {
 	cell call security Keys.Fetch \
