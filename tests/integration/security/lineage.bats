@@ -175,3 +175,19 @@ killed_at() { run -137 strace -o /dev/null -e "inject=$1:signal=KILL:when=$2" "$
 	node_run
 	opens "$ada" Ada
 }
+
+@test "a killed restore leaves no address of the original" {
+	conf=$dir/run/node.conf
+	echo 'server = 127.0.0.1:7' >>"$conf"
+	cell -q backup node.tar
+	shelve original
+	for n in $(seq 50); do
+		rm -rf "$conf" "$dir/state"
+		run strace -o /dev/null -e "inject=fsync:signal=KILL:when=$n" cell -q restore node.tar
+		[ "$status" = 137 ] || break
+		run ! grep '^server' "$conf"
+	done
+	[[ $n -gt 1 && $status = 0 ]]
+	grep '^; server = 127' "$conf"
+	node_run
+}

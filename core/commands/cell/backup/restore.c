@@ -230,7 +230,7 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 	struct restoring *restoring = userdata;
 	struct command *command = restoring->command;
 	struct cell_arena *arena = cell_arena(command_call(command));
-	const char *conf = restoring->setup.conf, *to = conf;
+	const char *conf = restoring->setup.conf, *to = conf, *server;
 	char *saved, *present;
 	size_t len, present_len;
 	int r;
@@ -255,6 +255,12 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 				    "/%s'",
 				    to, restoring->setup.statedir, path);
 		return 0;
+	}
+	/* A new node must not found a mesh at the address of the old one. */
+	server = setup_server_line(saved);
+	if (server && to == conf && !restoring->options->same_node) {
+		saved = command_text(command, "%.*s; %s", (int)(server - saved), saved, server);
+		len = strlen(saved);
 	}
 	r = folder_create_above(command_text(command, "%s", to), 0755);
 	if (r == 0)
@@ -340,11 +346,7 @@ static int stage_fill(struct restoring *restoring)
 	r = setup_make(&restoring->setup, NULL, err);
 	if (r < 0)
 		return r;
-	r = settings_place(restoring);
-	if (r < 0 || restoring->setup.is_made || restoring->options->same_node)
-		return r;
-	/* A new node must not found a mesh at the address of the old one. */
-	return setup_drop_server(&restoring->setup, err);
+	return settings_place(restoring);
 }
 
 static int stage_move(struct restoring *restoring, int statedir)

@@ -312,19 +312,14 @@ void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 	out[strcspn(out, ".")] = '\0';
 }
 
-int setup_drop_server(const struct setup *setup, struct cell_error *err)
+const char *setup_server_line(char *text)
 {
-	char text[CONF_TEXT_MAX + 1], changed[sizeof text + 2], value[4];
-	const char *line;
-	int r = conf_text_read(setup->conf, text, err);
+	const char *line = key_line(text, "server");
+	char value[4];
 
-	if (r < 0)
-		return r;
-	line = key_line(text, "server");
 	if (!line || sscanf(line, " server = %3s", value) != 1 || strcmp(value, "no") == 0)
-		return 0;
-	(void)snprintf(changed, sizeof changed, "%.*s; %s", (int)(line - text), text, line);
-	return conf_write(setup->conf, changed, true, err);
+		return NULL;
+	return line;
 }
 
 int setup_set(const struct setup *setup, const char *key, const char *value,

@@ -40,8 +40,8 @@ int setup_make(struct setup *setup, const char *name, struct cell_error *err);
 /* What the node is called: by its node.conf, else as the host up to its first dot. */
 void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE]);
 
-/* Make the line `server = ADDRESS` of node.conf a comment, if there is one. */
-int setup_drop_server(const struct setup *setup, struct cell_error *err);
+/* The line `server = ADDRESS` in the TEXT of a node.conf, or NULL. */
+const char *setup_server_line(char *text);
 
 /* Set KEY under [node] in node.conf to a short VALUE. The rest stays as it is. */
 int setup_set(const struct setup *setup, const char *key, const char *value,
