@@ -313,10 +313,11 @@ static int rules_add(struct command *command, const struct place *place,
 
 /* So does a program with an old libcell. */
 static int old_programs_add(struct command *command, const struct place *place,
+			    json_t *unchecked,
 			    const struct core_instance_info **instances, size_t *n)
 {
 	const struct ops_fault *old;
-	const size_t n_old = old_programs_find(command, place->node, place->cell, &old);
+	const size_t n_old = old_programs_find(command, place->node, place->cell, unchecked, &old);
 	int err = 0;
 
 	for (size_t i = 0; !err && i < n_old; i++)
@@ -332,6 +333,7 @@ static int health(struct command *command, const struct options *o, const char *
 	const struct core_instance_info *instances;
 	struct verdict *verdicts;
 	struct out_table *rows;
+	json_auto_t *unchecked = json_array();
 	json_t *list;
 	size_t n;
 	int err = node_instances(call, only ? only : "", &instances, &n);
@@ -341,7 +343,7 @@ static int health(struct command *command, const struct options *o, const char *
 	if (!err)
 		err = rules_add(command, &place, &instances, &n);
 	if (!err)
-		err = old_programs_add(command, &place, &instances, &n);
+		err = old_programs_add(command, &place, unchecked, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)
@@ -375,8 +377,9 @@ static int health(struct command *command, const struct options *o, const char *
 			*ret_is_healthy && (verdict.is_healthy || verdict.is_refused);
 	}
 	if (command->is_json)
-		err = command_json(command, json_pack("{s:b, s:O}", "healthy",
-						      *ret_is_healthy, "instances", list));
+		err = command_json(command, json_pack("{s:b, s:O, s:O}", "healthy",
+						      *ret_is_healthy, "instances", list,
+						      "unchecked", unchecked));
 	else
 		out_table_print(rows, &command->out);
 	if (n == 0)

@@ -56,6 +56,8 @@ builds() {
 	printf '[deploy]\nmin = 2\nwait = 10ms\n' >>shop.cell
 	cell deploy .
 	[ "$(node_pids shop | wc -l)" = 2 ]
+	run -0 cell health shop
+	[[ $output != *libcell* ]]
 	echo '# changed' >>main.py
 	run cell swap shop
 	[ "$status" -eq 0 ]

@@ -5,6 +5,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/deploy"
+load "$CELL_TOP/tests/lib/compile"
 
 teardown() { mesh_stop; }
 
@@ -65,4 +66,36 @@ is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; 
 	mesh_on 2 cell run "$shop"
 	run -0 mesh_on 1 cell health "shop@${name[2]}"
 	[[ $output == *"some programs on ${name[2]} are not checked for an old libcell"* ]]
+	mesh_on 1 cell health --json "shop@${name[2]}" | jq -e '.unchecked | length == 1'
+	mesh_on 1 cell health --json --mesh shop | jq -e '.unchecked | length == 1'
+}
+
+@test "health names a deployed cell that has no instance just now" {
+	mesh_up 1
+	shop_old
+	cell -q deploy "$shop"
+	cell scale shop 0
+	until_so 30 shop_has 0
+	run -8 cell health
+	is_named
+	cell forget shop
+	until_so 30 cell health
+}
+
+@test "a copy in a shared library counts too" {
+	skip_if_sanitized
+	mesh_up 1
+	compile_by_make
+	cd "$BATS_TEST_TMPDIR"
+	cell new shop
+	cd shop
+	echo 'const char text[] = "creating a pool of stacks";' | cc -shared -o libown.so -x c -
+	printf '[cell]\nexec = shop\n[sandbox]\nfiles = libown.so\n' >shop.cell
+	echo "LDLIBS += -Wl,--no-as-needed,-rpath,/cell:. -L. -lown" >>Makefile
+	cell build --offline -- program
+	cell run .
+	run -8 cell health
+	is_named
+	run -0 cell -q deploy "$shop" --wait 100ms --steps 100
+	is_named
 }

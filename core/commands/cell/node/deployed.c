@@ -3,7 +3,6 @@
 #include "node.h"
 
 #include <cell/cell.h>
-#include <cell/internal/deployment.h>
 #include <string.h>
 
 #define ASK_MS 2000
@@ -32,18 +31,9 @@ bool deployed_has(struct cell_call *call, const char *cell)
 				   &(struct core_deployment){ 0 }) == 0;
 }
 
-const char *deployed_bundle(struct cell_call *call, const char *cell, uint64_t number)
+struct deploy_copies deployed_list(struct cell_call *call)
 {
-	struct deploy_copies copies = copies_get(call, NULL);
-
-	for (size_t i = 0; i < copies.n_deployments; i++) {
-		const struct deploy_deployment *it = &copies.deployments[i];
-		const struct deploy_revision *revision = deployment_revision(it, number);
-
-		if (revision && strcmp(it->cell, cell) == 0)
-			return revision->bundle;
-	}
-	return NULL;
+	return copies_get(call, NULL);
 }
 
 size_t deployed_troubles(struct cell_call *call, const char *node, const char *cell,

@@ -11,8 +11,8 @@
 /* Whether CELL is deployed, as far as this node has heard. */
 bool deployed_has(struct cell_call *call, const char *cell);
 
-/* The hash of the bundle of that revision of CELL, in CALL. NULL if it is not known. */
-const char *deployed_bundle(struct cell_call *call, const char *cell, uint64_t number);
+/* The deployments that this node has heard of, in CALL. */
+struct deploy_copies deployed_list(struct cell_call *call);
 
 /*
  * The troubles that NODE (NULL: this one) knows of CELL (NULL: of all), in CALL. Returns how

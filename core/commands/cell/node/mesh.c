@@ -362,7 +362,8 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 }
 
 /* Not in the survey: --redundancy must still allow the restarts of an upgrade. */
-static int old_programs_add(struct command *command, struct mesh_node *node, const char *cell)
+static int old_programs_add(struct command *command, struct mesh_node *node, const char *cell,
+			    json_t *unchecked)
 {
 	const struct ops_fault *old;
 	size_t n;
@@ -370,7 +371,7 @@ static int old_programs_add(struct command *command, struct mesh_node *node, con
 
 	if (!node->is_surveyed)
 		return 0;
-	n = old_programs_find(command, node->name, cell ?: "", &old);
+	n = old_programs_find(command, node->name, cell ?: "", unchecked, &old);
 	for (size_t i = 0; !err && i < n; i++)
 		err = fault_add(command_call(command), node, old[i].cell, old[i].reason);
 	return err;
@@ -381,12 +382,13 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 {
 	struct mesh_node *all;
 	const struct deploy_trouble *troubles;
+	json_auto_t *unchecked = json_array();
 	json_t *nodes, *troubled;
 	size_t n, n_troubles;
 	int err = mesh_survey(command_call(command), cell, timeout_ns, &all, &n);
 
 	for (size_t i = 0; !err && i < n; i++)
-		err = old_programs_add(command, &all[i], cell);
+		err = old_programs_add(command, &all[i], cell, unchecked);
 	if (err)
 		return err;
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
@@ -410,8 +412,9 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	}
 	if (command->is_json)
 		err = command_json(command,
-				   json_pack("{s:b, s:O, s:O}", "healthy", *ret_is_healthy,
-					     "nodes", nodes, "troubles", troubled));
+				   json_pack("{s:b, s:O, s:O, s:O}", "healthy", *ret_is_healthy,
+					     "nodes", nodes, "troubles", troubled,
+					     "unchecked", unchecked));
 	else
 		print(command, all, n);
 	if (n_troubles && !command->is_json)

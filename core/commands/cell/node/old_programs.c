@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/deployment.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/old_libcell.h>
 #include <cell/internal/place.h>
@@ -15,6 +16,18 @@
 #include <string.h>
 
 #define ASK_MS 2000
+
+struct search {
+	struct command *command;
+	const char *node;
+	bool is_here;
+	const struct core_instance_info *instances;
+	size_t n_instances;
+	struct deploy_copies copies;
+	struct ops_fault *faults;
+	size_t n_faults;
+	json_t *unchecked;
+};
 
 /* 0 if INSTANCE is not deployed. */
 static uint64_t revision_of(const struct core_instance_info *instance)
@@ -25,76 +38,128 @@ static uint64_t revision_of(const struct core_instance_info *instance)
 }
 
 /* By this node's copy of the bundle. */
-static enum libcell_age age_of_revision(struct command *command, const char *cell,
-					uint64_t revision)
+static enum libcell_age age_of_revision(struct command *command,
+					const struct deploy_revision *revision)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
-	const struct registry_bundle_name name = { .hash = deployed_bundle(call, cell,
-									   revision) };
 	struct registry_bundle bundle;
 
-	if (!name.hash || registry_get_bundle(call, &name, &bundle) < 0)
+	if (!revision ||
+	    registry_get_bundle(call,
+				&(struct registry_bundle_name){ .hash = revision->bundle },
+				&bundle) < 0)
 		return LIBCELL_UNKNOWN;
 	return libcell_age_of_bundle(command, &bundle);
 }
 
-static enum libcell_age age_of(struct command *command,
-			       const struct core_instance_info *instance, bool is_here)
+static enum libcell_age age_of(const struct search *search,
+			       const struct core_instance_info *instance)
 {
 	enum libcell_age age = LIBCELL_UNKNOWN;
 
-	if (is_here)
-		age = libcell_age_of_file(
-			command_text(command, "/proc/%" PRIu32 "/exe", instance->pid));
+	if (search->is_here)
+		age = libcell_age_of_process(search->command, instance->pid);
 	if (age != LIBCELL_UNKNOWN)
 		return age;
-	if (revision_of(instance))
-		return age_of_revision(command, instance->cell, revision_of(instance));
-	return facts_shipped(instance->cell) ? LIBCELL_FINE : LIBCELL_UNKNOWN;
+	if (!revision_of(instance))
+		return facts_shipped(instance->cell) ? LIBCELL_FINE : LIBCELL_UNKNOWN;
+	for (size_t i = 0; i < search->copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &search->copies.deployments[i];
+
+		if (strcmp(it->cell, instance->cell) == 0)
+			return age_of_revision(search->command,
+					       deployment_revision(it,
+								   revision_of(instance)));
+	}
+	return LIBCELL_UNKNOWN;
 }
 
-static bool faults_have(const struct ops_fault *faults, size_t n, const char *cell)
+static void fault_add(struct search *search, const char *cell)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(faults[i].cell, cell) == 0)
+	for (size_t i = 0; i < search->n_faults; i++)
+		if (strcmp(search->faults[i].cell, cell) == 0)
+			return;
+	search->faults[search->n_faults++] =
+		(struct ops_fault){ .cell = cell, .reason = "it " OLD_LIBCELL_ADVICE };
+}
+
+static void gap_report(const struct search *search, const char *node)
+{
+	const char *text = command_text(
+		search->command,
+		"some programs on %s are not checked for an old libcell; "
+		"run `cell health` there, as the node's user, and restart those whose libraries were replaced",
+		node);
+
+	if (search->command->is_json)
+		(void)json_array_append_new(search->unchecked, json_string(text));
+	else
+		command_note(search->command, "%s", text);
+}
+
+static bool is_running(const struct search *search, const char *cell)
+{
+	for (size_t i = 0; i < search->n_instances; i++)
+		if (search->instances[i].state == CORE_INSTANCE_STATE_READY &&
+		    strcmp(search->instances[i].cell, cell) == 0)
 			return true;
 	return false;
 }
 
+/* A deployment that wants no instance has no node, so this one speaks for it. */
+static void stopped_check(struct search *search, const struct deploy_deployment *it)
+{
+	const struct deploy_revision *stable = deployment_revision(it, it->stable);
+	enum libcell_age age;
+
+	if (it->ended || !stable || is_running(search, it->cell))
+		return;
+	if (it->count ? !deployment_share(stable, search->node) : !search->is_here)
+		return;
+	age = age_of_revision(search->command, stable);
+	if (age == LIBCELL_OLD)
+		fault_add(search, it->cell);
+	if (age == LIBCELL_UNKNOWN)
+		gap_report(search, it->count ? search->node : stable->deployer);
+}
+
 size_t old_programs_find(struct command *command, const char *node, const char *cell,
-			 const struct ops_fault **ret_faults)
+			 json_t *unchecked, const struct ops_fault **ret_faults)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
-	const struct core_instance_info *instances = NULL;
-	struct place place = { .node = node };
-	size_t n = 0, n_faults = 0;
+	struct search search = { .command = command, .unchecked = unchecked };
 	struct core_node_status own;
-	struct ops_fault *faults;
+	struct place place = { 0 };
 	bool has_gap;
 
-	if (node && core_status(call, &own) == 0 && strcmp(own.node, node) == 0)
-		place.node = NULL;
-	has_gap = node_instances(call, place_name(call, &place, cell), &instances, &n) < 0;
-	faults = command_alloc(command, n * sizeof *faults);
-	for (size_t i = 0; i < n; i++) {
-		const struct core_instance_info *it = &instances[i];
+	if (core_status(call, &own) < 0)
+		own.node = "this node";
+	search.node = node ?: own.node;
+	search.is_here = strcmp(search.node, own.node) == 0;
+	if (!search.is_here)
+		place.node = node;
+	has_gap = node_instances(call, place_name(call, &place, cell), &search.instances,
+				 &search.n_instances) < 0;
+	search.copies = deployed_list(command_call(command));
+	search.faults =
+		command_alloc(command, (search.n_instances + search.copies.n_deployments) *
+					       sizeof *search.faults);
+	for (size_t i = 0; i < search.n_instances; i++) {
+		const struct core_instance_info *it = &search.instances[i];
 		enum libcell_age age;
 
-		if (it->state != CORE_INSTANCE_STATE_READY ||
-		    faults_have(faults, n_faults, it->cell))
+		if (it->state != CORE_INSTANCE_STATE_READY)
 			continue;
-		age = age_of(command, it, !place.node);
+		age = age_of(&search, it);
 		has_gap |= age == LIBCELL_UNKNOWN;
 		if (age == LIBCELL_OLD)
-			faults[n_faults++] =
-				(struct ops_fault){ .cell = it->cell,
-						    .reason = "it " OLD_LIBCELL_ADVICE };
+			fault_add(&search, it->cell);
 	}
-	if (has_gap && !command->is_json)
-		command_note(command,
-			     "some programs on %s are not checked for an old libcell; "
-			     "run `cell health` there, as the node's user",
-			     node ?: "this node");
-	*ret_faults = faults;
-	return n_faults;
+	for (size_t i = 0; i < search.copies.n_deployments; i++)
+		if (!*cell || strcmp(search.copies.deployments[i].cell, cell) == 0)
+			stopped_check(&search, &search.copies.deployments[i]);
+	if (has_gap)
+		gap_report(&search, search.node);
+	*ret_faults = search.faults;
+	return search.n_faults;
 }

@@ -1,6 +1,6 @@
 /*
- * The running programs that have an old libcell. Only `cell health` looks for them: rollouts,
- * routing and upgrades must treat them as healthy.
+ * The running or deployed programs that have an old libcell. Only `cell health` looks for
+ * them: rollouts, routing and upgrades must treat them as healthy.
  */
 #pragma once
 
@@ -10,7 +10,8 @@
 
 /*
  * A fault for each such cell on NODE (NULL: this one), or only for CELL (unless ""). Returns
- * how many. Prints a note if some programs cannot be read from here.
+ * how many. Prints a note if some programs cannot be read from here. With --json, it adds
+ * that to the array UNCHECKED.
  */
 size_t old_programs_find(struct command *command, const char *node, const char *cell,
-			 const struct ops_fault **ret_faults);
+			 json_t *unchecked, const struct ops_fault **ret_faults);
