@@ -1,6 +1,7 @@
 #include "saves.h"
 
 #include "../../compiler/cellc/util/writer.h"
+#include "other_code.h"
 
 #include <cell/cell.h>
 #include <cell/internal/build_sources.h>
@@ -64,16 +65,24 @@ void saves_begin(struct saves *saves, struct cell_arena *arena)
 				 .began_ns = (int64_t)clock_ns(CLOCK_REALTIME) };
 	(void)build_sources_each(".", source_note, saves);
 	(void)build_step_sources_each(".", source_note, saves);
+	other_code_each(source_note, source_note, saves);
 	if (saves->n_before)
 		qsort(saves->before, saves->n_before, sizeof *saves->before, by_name);
 }
 
+static const struct source_state *state_find(const struct saves *saves, const char *name)
+{
+	const struct source_state key = { .name = name };
+
+	if (!saves->n_before)
+		return NULL;
+	return bsearch(&key, saves->before, saves->n_before, sizeof key, by_name);
+}
+
 static bool has_changed(const struct saves *saves, const char *name)
 {
-	const struct source_state key = { .name = name }, *before = NULL;
+	const struct source_state *before = state_find(saves, name);
 
-	if (saves->n_before)
-		before = bsearch(&key, saves->before, saves->n_before, sizeof key, by_name);
 	if (!before)
 		return modified_ns(name) > saves->began_ns;
 	if (modified_ns(name) == before->modified_ns)
@@ -105,9 +114,16 @@ static bool source_touch(void *userdata, const char *name)
 	return false;
 }
 
+/* A new file in another folder is the build's own output. */
+static bool known_source_touch(void *saves, const char *name)
+{
+	return state_find(saves, name) && source_touch(saves, name);
+}
+
 const char *saves_touch(struct saves *saves)
 {
 	(void)build_sources_each(".", source_touch, saves);
 	(void)build_step_sources_each(".", source_touch, saves);
+	other_code_each(known_source_touch, source_touch, saves);
 	return saves->changed;
 }

@@ -50,3 +50,16 @@ packs_quietly() { [ -z "$(cell registry bundle --files . 2>&1 >/dev/null)" ]; }
 	[ "$(wc -l <runs)" -eq 1 ]
 	packs_quietly
 }
+
+@test "a save in any other folder is taken, also outside the project" {
+	mkdir -p app/deep build ../common
+	for source in app/deep/notes.c ../common/notes.c; do
+		cp notes.c $source
+		echo "notes: $source" >build/notes.d
+		printf 'include build/notes.d\nnotes: ; @cp $< read && sh editor && install read $@\n' >Makefile
+		echo "sed -i s/old/new/ $source" >editor
+		rm -f notes
+		cell build --offline
+		[ "$(./notes)" = new ]
+	done
+}
