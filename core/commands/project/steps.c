@@ -4,6 +4,7 @@
 #include "../../compiler/cellc/expand/grant_list.h"
 #include "../../compiler/cellc/expand/request.h"
 #include "../../compiler/cellc/expand/session.h"
+#include "clang_jobs.h"
 #include "core.cell.h"
 
 #include <cell/cell.h>
@@ -327,8 +328,8 @@ int step_make(const struct project *project, const char *target, char *const *ar
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
 	const char *const check[] = { "cellc", "--check-cxx", project->root, NULL };
 	char root[PATH_MAX];
-	const char **words;
-	size_t n = 0;
+	const char **words, *recording;
+	size_t n = 0, n_prefix;
 	int r;
 
 	cell_arena_init(&arena, 0);
@@ -338,23 +339,30 @@ int step_make(const struct project *project, const char *target, char *const *ar
 		return r;
 	(void)grant_list_update(project, !project->locked, &arena);
 	/* env and its variables, make, CC, the target, ARGS, NULL. */
-	words = cell_arena_calloc(&arena, PACKAGES_ENVIRON_SIZE + n_args + 5, sizeof *words);
+	words = cell_arena_calloc(&arena, PACKAGES_ENVIRON_SIZE + n_args + 6, sizeof *words);
 	if (!words)
 		return no_memory(err, "make's arguments");
+	words[n++] = "env";
 	if (packages_find(root)) {
 		r = packages_environ(root, &arena, words + 1, err);
 		if (r < 0)
 			return r;
-		words[0] = "env";
-		n = 1 + PACKAGES_ENVIRON_SIZE;
+		n += PACKAGES_ENVIRON_SIZE;
 	}
+	n_prefix = n;
+	recording = clang_jobs_variable(&arena);
+	if (recording)
+		words[n++] = recording;
 	words[n++] = "make";
 	words[n++] = "CC=cellc";
 	if (target)
 		words[n++] = target;
 	for (size_t i = 0; i < n_args; i++)
 		words[n++] = args[i];
-	return step_run(words, ret_status, err);
+	r = step_run(words, ret_status, err);
+	if (r == 0 && *ret_status == 0)
+		*ret_status = clang_jobs_check(words, n_prefix, &arena);
+	return r;
 }
 
 /* ROOT has a cell.package, or a manifest and a Makefile. The folder .cell tells cellc so. */

@@ -36,6 +36,8 @@ if [ "$name" = cc1plus ]; then
 else
 	PATH=$(others "$PATH")
 	real=$name
+	# `cell build` need not check this compilation again.
+	export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} X-gen-cdb-fragment-path"
 fi
 
 reads_input=false

@@ -147,7 +147,7 @@ static int headers_add(struct job *job, const struct unit *unit)
 	*source = (struct compile_source){ .input = job->source->input,
 					   .stdin_fd = job->source->stdin_fd };
 	r = preprocess_source(&source->text, job->line, job->compiler, source->input,
-			      source->stdin_fd, job->arena, &job->err);
+			      source->stdin_fd, false, job->arena, &job->err);
 	if (r == PREPROCESS_REFUSED)
 		return headers_refused(job, first);
 	if (r < 0)

@@ -206,7 +206,7 @@ static int source_look(struct driver *driver, const struct command_input *input,
 	source->stdin_fd = driver->in;
 	if (r == 0)
 		r = preprocess_source(&source->text, &driver->line, &driver->compiler, input,
-				      driver->in, &driver->arena, &driver->err);
+				      driver->in, false, &driver->arena, &driver->err);
 	if (r != 0)
 		return r;
 	if (!scan_may_find(source->text.text, source->text.len))
@@ -289,7 +289,8 @@ static int input_check(struct driver *driver, const struct command_input *input)
 	/* The compiler reports a file that it cannot read or preprocess. */
 	if (!is_final)
 		r = preprocess_source(&source, &driver->line, &driver->compiler, input,
-				      driver->in, &driver->arena, &driver->err);
+				      driver->in, driver->compiler.kind == COMPILER_CLANG,
+				      &driver->arena, &driver->err);
 	else if (is_stdin)
 		r = process_text(driver->in, &source.text, &source.len, &driver->err);
 	else

@@ -113,6 +113,29 @@ refuses() {
 	nm show.o | grep -q shown
 }
 
+# shellcheck disable=SC2016 # for make
+@test "clang++ by its full path fails each build, until the guard has gone" {
+	mkdir ../outside
+	cp show.txt ../outside/show.h
+	printf '#include <show.h>\nint main() {}\n' >show.cc
+	printf 'show: show.o\n\t$(X) -Werror -o $@ $<\nshow.o:\n\t$(X) -isystem ../outside -c show.cc\n' >Makefile
+	echo "X = $(command -v clang++)" >>Makefile
+	for _ in 1 2; do refuses show.h:1:3 auth::protected cell build --offline; done
+	: >../outside/show.h
+	run -0 cell build --offline
+	[[ $output != *warning* ]]
+
+	echo 'piped: ; $(X) -w -x c++ -c -o $@ - <show.txt' >>Makefile
+	run -0 cell build --offline -- piped
+	[[ $output == *"warning: '-' is not checked"* ]]
+}
+
+@test "a guard that C++ skips is no error" {
+	printf '#ifndef __cplusplus\n%s\n#endif\n' "$(<show.txt)" >../show.h
+	echo '#include "../show.h"' >show.cc
+	for compiler in g++ clang++; do CELLC_CC=$compiler cellc -c show.cc; done
+}
+
 @test "--check-cxx fails for what is no folder" {
 	run -1 cellc --check-cxx nosuch
 	[[ $output == *"cannot read 'nosuch'"* ]]

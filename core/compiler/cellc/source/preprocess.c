@@ -44,6 +44,7 @@ struct attempt {
 	const char *const *dependencies;
 	const char *const *input;
 	char **environment;
+	bool is_plain;
 	int in, out, messages, rules;
 };
 
@@ -117,10 +118,11 @@ static int preprocess_into(struct preprocessed *ret, struct attempt *attempt,
 	static const char *const plain[] = { "-E", NULL };
 	static const char *const gcc[] = { "-E", "-fdirectives-only", NULL };
 	static const char *const clang[] = { "-E", "-frewrite-includes", NULL };
-	int r;
+	int r = PREPROCESS_REFUSED;
 
 	attempt->flags = attempt->compiler->kind == COMPILER_CLANG ? clang : gcc;
-	r = attempt_run(attempt, arena, err);
+	if (!attempt->is_plain)
+		r = attempt_run(attempt, arena, err);
 	/* __COUNTER__ in an #if; a compiler that knows no such option. */
 	if (r == PREPROCESS_REFUSED) {
 		ret->is_plain = true;
@@ -154,7 +156,8 @@ static void descriptor_close(int fd)
 
 int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 		      const struct compiler *compiler, const struct command_input *source,
-		      int stdin_fd, struct cell_arena *arena, struct cell_error *err)
+		      int stdin_fd, bool is_plain, struct cell_arena *arena,
+		      struct cell_error *err)
 {
 	const char *input[] = { source->language ? "-x" : source->path,
 				source->language ? source->language : NULL, source->path,
@@ -164,6 +167,7 @@ int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 				   .preprocess = line->preprocess,
 				   .input = input,
 				   .environment = process_environment(arena),
+				   .is_plain = is_plain,
 				   .in = stdin_fd,
 				   .out = process_memory("text", err),
 				   .messages = process_memory("messages", err),

@@ -22,7 +22,9 @@ struct preprocessed {
 /*
  * Preprocess SOURCE. STDIN_FD is what it reads as standard input, -1 = ours. Everything
  * lives as long as ARENA or the process. Returns 0, PREPROCESS_REFUSED, or -errno.
+ * IS_PLAIN asks for plain -E. Without it, clang keeps the lines that an #if skips.
  */
 int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 		      const struct compiler *compiler, const struct command_input *source,
-		      int stdin_fd, struct cell_arena *arena, struct cell_error *err);
+		      int stdin_fd, bool is_plain, struct cell_arena *arena,
+		      struct cell_error *err);
