@@ -1,16 +1,16 @@
 #include "clang_jobs.h"
 
-#include "../../compiler/cellc/source/unexpanded.h"
-#include "../../compiler/cellc/util/process.h"
 #include "../../compiler/cellc/util/writer.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -74,39 +74,40 @@ static bool source_is_gone(const struct job *job)
 	return strcmp(job->source, "-") != 0 && faccessat(folder, job->source, F_OK, 0) < 0;
 }
 
-static void job_check(const struct job *job, struct diag *diag)
+static bool succeeds(const struct subprocess *program)
 {
-	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	cell_cleanup(fd_close) int out = process_memory("text", NULL);
-	struct subprocess clang = SUBPROCESS(NULL, job->argv);
-	const char *text;
-	size_t len;
 	int status;
+
+	return subprocess_run(program, &status) == 0 && status == 0;
+}
+
+static bool job_passes(const struct job *job)
+{
+	static const char *const check[] = { "cellc", "--check-cxx", "-", NULL };
+	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	cell_cleanup(fd_close) int text = memfd_create("text", MFD_CLOEXEC);
+	struct subprocess clang = SUBPROCESS(NULL, job->argv);
+	struct subprocess cellc = SUBPROCESS(NULL, check);
 
 	clang.folder = job->folder;
 	clang.in = clang.err = null;
-	clang.out = out;
-	if (strcmp(job->source, "-") == 0 || out < 0 || subprocess_run(&clang, &status) < 0 ||
-	    status != 0 || process_text(out, &text, &len, NULL) < 0) {
-		diag_say(
-			diag, SEVERITY_WARNING, NULL, NULL,
-			"'%s' is not checked for guards that C++ drops; compile it with `CELLC_CC=clang++ cellc`",
-			job->source);
-		return;
-	}
-	unexpanded_check(text, len, job->source, UNEXPANDED_CXX, diag);
-	(void)munmap((void *)text, len);
+	clang.out = cellc.in = text;
+	if (strcmp(job->source, "-") != 0 && text >= 0 && succeeds(&clang))
+		return lseek(text, 0, SEEK_SET) == 0 && succeeds(&cellc);
+	(void)fprintf(stderr,
+		      "cellc: warning: '%s' is not checked for guards that C++ drops; "
+		      "compile it with `CELLC_CC=clang++ cellc`\n",
+		      job->source);
+	return true;
 }
 
 int clang_jobs_check(const char *const *prefix, size_t n, struct cell_arena *arena)
 {
-	struct diag *diag = diag_new(&(struct diag_options){ 0 }, STDERR_FILENO);
-	bool has_failed = false;
 	const char **names;
 	size_t n_names = 0;
 
 	(void)folder_list(RECORDS, "*.json", arena, &names, &n_names, NULL);
-	for (size_t i = 0; i < n_names && !has_failed; i++) {
+	for (size_t i = 0; i < n_names; i++) {
 		const char *path = must_printf(arena, RECORDS "/%s", names[i]);
 		/* A comma follows it. */
 		json_auto_t *record = json_load_file(path, JSON_DISABLE_EOF_CHECK, NULL);
@@ -114,17 +115,16 @@ int clang_jobs_check(const char *const *prefix, size_t n, struct cell_arena *are
 
 		for (size_t k = 0; k < n; k++)
 			*must_add(arena, job.argv, job.argc) = prefix[k];
-		if (job_parse(&job, record, arena) && !source_is_gone(&job))
-			job_check(&job, diag);
-		has_failed = diag_errors(diag) > 0;
-		if (has_failed)
-			diag_say(
-				diag, SEVERITY_NOTE, NULL, NULL,
-				"clang has compiled '%s' without it, and the program may run already; if that rule has changed since, remove %s",
+		if (job_parse(&job, record, arena) && !source_is_gone(&job) &&
+		    !job_passes(&job)) {
+			(void)fprintf(
+				stderr,
+				"cellc: note: clang has compiled '%s', and the program may run already; "
+				"if that rule has changed since, remove %s\n",
 				job.source, path);
-		else
-			(void)unlink(path);
+			return 1;
+		}
+		(void)unlink(path);
 	}
-	diag_free(diag);
-	return has_failed;
+	return 0;
 }
