@@ -340,7 +340,7 @@ int db_rename(struct command *command, const struct options *)
 		if (strcmp(it.tables[i].to, "gossip") == 0)
 			command_note(
 				command,
-				"if other nodes have the old table, run there: cell db drop --force %s/%s",
+				"if other nodes have the old table, save what was written to it since, and run there: cell db drop --force %s/%s",
 				it.from, name);
 	}
 	return 0;

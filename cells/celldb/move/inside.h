@@ -23,7 +23,7 @@ struct mover {
 	bool lacks_homes;   /* alone/ has only tables that wait for a region */
 	size_t n_folders;   /* under aside/, when they were last judged */
 	bool is_unsure;     /* judge them again, even if there are as many */
-	struct trouble unfinished, aside, shadowed, stranded, renaming, traces;
+	struct trouble unfinished, aside, shadowed, stranded, renaming, renamed, traces;
 	struct desired_mode {
 		struct cell_arena arena;
 		const struct move_order *order;
@@ -77,18 +77,28 @@ int restored_finish(struct move_job *job);
 
 /* ---- rename.c ---- */
 
+/* A missing file stands for a rename without tables. *RET is in CALL's arena. */
+int rename_file_read(struct cell_call *call, const char *path, struct move_rename *ret);
+int rename_file_write(struct cell_call *call, const char *path, const struct move_rename *in);
 /* Read the unfinished `cell db rename` into CALL's arena, and update the cell's health. */
 int rename_load(struct mover *mover, struct cell_call *call, struct move_rename *ret);
 /* This node's gossip tables of STORE, in CALL. */
 int rename_list_gossip(struct mover *mover, struct cell_call *call, const char *store,
 		       struct plan_table **ret, size_t *ret_n);
-/* Refuse to begin IN if another node may have gossip rows that this one lacks. Waits. */
+/* Refuse IN if another node may have gossip rows that this one lacks. Waits. */
 int rename_check(struct mover *mover, struct cell_call *call, const struct move_rename *in);
 /* As Mover.SetRename. */
 int rename_store(struct mover *mover, struct cell_call *call, const struct move_rename *in);
 /* The order that gives TABLE back the mode that it had before RENAME, or NULL. */
 const struct move_order *rename_order(const struct move_rename *rename,
 				      const struct table_table *table);
+
+/* ---- renamed.c: each needs the lock ---- */
+
+/* Remember the old names of the gossip tables that the rename ENDED has moved. */
+int renamed_add(struct mover *mover, struct cell_call *call, const struct move_rename *ended);
+/* Fail health while a node may have a table of such a name. Waits. */
+void renamed_report(struct mover *mover, struct cell_call *call);
 
 /* ---- order.c: each needs the lock ---- */
 

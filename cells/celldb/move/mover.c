@@ -443,9 +443,11 @@ int mover_check(struct move_job *job)
 	}
 	traces_report(mover, job->call);
 	peers_refresh(peers, job->call);
+	if (r == 0)
+		renamed_report(mover, job->call);
 	if (has_alone(mover))
 		check_within(mover, CHECK_SOON_S);
-	else if (peers_are_named(peers))
+	else if (peers_are_named(peers) || *mover->renamed.text)
 		check_within(mover, CHECK_LATER_S);
 	return r;
 }
@@ -571,6 +573,7 @@ void mover_free(struct mover *mover)
 	health_clear(&mover->modes->context->health, &mover->shadowed);
 	health_clear(&mover->modes->context->health, &mover->stranded);
 	health_clear(&mover->modes->context->health, &mover->renaming);
+	health_clear(&mover->modes->context->health, &mover->renamed);
 	health_clear(&mover->modes->context->health, &mover->traces);
 	for (size_t i = 0; i < DESIRED_MAX; i++)
 		cell_arena_deinit(&mover->desired[i].arena);
