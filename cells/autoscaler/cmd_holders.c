@@ -6,10 +6,12 @@
 #include "ops_checks.cell.h"
 
 #include <cell/internal/release.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
 
-#define ASK_MS 10000
+#define ASK_MS        10000
+#define GOSSIP_PREFIX "gossip:"
 
 /* The data that a version declares. */
 struct data {
@@ -66,11 +68,17 @@ static bool data_uses(const struct data *data, const struct facts *engine)
 	return tables_use(&data->tables, engine) || data->own.engine == engine;
 }
 
-/* An engine reports its rows as resources, each named STORE or STORE/TABLE. */
+/* An engine reports its rows as resources, named STORE, STORE/TABLE or gossip:STORE/TABLE. */
+static const char *resource_path(const char *resource)
+{
+	return text_after(resource, GOSSIP_PREFIX) ?: resource;
+}
+
 static bool resource_has(const char *resource, const char *store, const char *table)
 {
 	const size_t len = strlen(store);
 
+	resource = resource_path(resource);
 	if (strncmp(resource, store, len) != 0)
 		return false;
 	return !resource[len] ||
@@ -81,6 +89,7 @@ static enum fate fate_of(const struct data *data, const struct facts *engine,
 			 const char *resource)
 {
 	const bool is_outside = table_engine_has(engine, ENGINE_SAME_ROWS);
+	const bool is_gossip = starts_with(resource, GOSSIP_PREFIX);
 	enum fate fate = FATE_UNRELATED;
 
 	for (size_t i = 0; i < data->tables.n; i++) {
@@ -89,7 +98,10 @@ static enum fate fate_of(const struct data *data, const struct facts *engine,
 		if (!resource_has(resource, table->schema->told->store,
 				  table->schema->told->name))
 			continue;
-		if (table_engine_of_namespace(table->declared.ns) == engine &&
+		/* These rows follow the program to any node. */
+		if (is_gossip && table_mode_of(table->schema->told) == TABLE_GOSSIP)
+			return FATE_UNRELATED;
+		if (!is_gossip && table_engine_of_namespace(table->declared.ns) == engine &&
 		    (is_outside || table_is_local(table)))
 			return FATE_USED;
 		fate = FATE_LEFT;
@@ -141,25 +153,29 @@ static bool may_have_rows(const struct node *node, const struct facts *engine)
 	return !table_engine_has(engine, ENGINE_SAME_ROWS);
 }
 
-/* The name of some rows with FATE that ENGINE has on NODE; or NULL. */
-static const char *rows_find(const struct data *data, const struct node *node,
-			     const struct facts *engine, enum fate fate)
+/* What ENGINE has on NODE; empty if it does not say. */
+static struct ops_check_report report_get(struct command *command, const struct node *node,
+					  const struct facts *engine)
 {
-	struct command *command = data->command;
-	struct ops_check_report report;
+	struct ops_check_report report = { 0 };
 
-	if (!may_have_rows(node, engine))
-		return NULL;
-	if (ops_checks_report(call_at(command, engine->name, node->name), &report) < 0) {
-		warn_always(command, "%s does not say whether it has rows in %s: %s",
-			    node->name, engine->name,
-			    cell_error(command_call(command))->text);
-		return NULL;
-	}
+	if (!may_have_rows(node, engine) ||
+	    ops_checks_report(call_at(command, engine->name, node->name), &report) == 0)
+		return report;
+	warn_always(command, "%s does not say whether it has rows in %s: %s", node->name,
+		    engine->name, cell_error(command_call(command))->text);
+	return (struct ops_check_report){ 0 };
+}
+
+static bool has_used_rows(const struct data *data, const struct node *node,
+			  const struct facts *engine)
+{
+	const struct ops_check_report report = report_get(data->command, node, engine);
+
 	for (size_t i = 0; i < report.n_resources; i++)
-		if (fate_of(data, engine, report.resources[i].name) == fate)
-			return report.resources[i].name;
-	return NULL;
+		if (fate_of(data, engine, report.resources[i].name) == FATE_USED)
+			return true;
+	return false;
 }
 
 static bool is_holder(const struct data *data, const char *name, bool asks_default)
@@ -172,7 +188,7 @@ static bool is_holder(const struct data *data, const char *name, bool asks_defau
 			continue;
 		if (!node.name)
 			node = node_survey(data, name);
-		if (rows_find(data, &node, engine, FATE_USED))
+		if (has_used_rows(data, &node, engine))
 			return true;
 	}
 	return false;
@@ -197,20 +213,44 @@ int holders_find(struct command *command, const struct version *version, bool is
 	return 0;
 }
 
-/* Returns whether NODE has any. OWN is this node. */
-static bool left_rows_print(const struct data *data, const struct node *node,
-			    const struct node *own, const struct facts *engine)
+static bool node_has(struct command *command, const struct node *node,
+		     const struct facts *engine, const char *path)
 {
-	const char *name = rows_find(data, node, engine, FATE_LEFT);
+	const struct ops_check_report report = report_get(command, node, engine);
 
-	/* check_engines() deals with the rows that this node reaches too. */
-	if (!name || (table_engine_has(engine, ENGINE_SAME_ROWS) &&
-		      rows_find(data, own, engine, FATE_LEFT)))
-		return false;
-	out_print(&data->command->err, OUT_WARN,
-		  "  the rows of %s stay in %s on %s, where this version does not look\n",
-		  name, engine->name, node->name);
-	return true;
+	for (size_t i = 0; i < report.n_resources; i++)
+		if (strcmp(resource_path(report.resources[i].name), path) == 0)
+			return true;
+	return false;
+}
+
+/* Returns how to take them along, or NULL if NODE has none. OWN is this node. */
+static const char *left_rows_print(const struct data *data, const struct node *node,
+				   const struct node *own, const struct facts *engine)
+{
+	struct command *command = data->command;
+	const struct ops_check_report report = report_get(command, node, engine);
+
+	for (size_t i = 0; i < report.n_resources; i++) {
+		const char *name = report.resources[i].name;
+		const bool is_shared = table_engine_has(engine, ENGINE_SAME_ROWS) ||
+				       starts_with(name, GOSSIP_PREFIX);
+
+		if (fate_of(data, engine, name) != FATE_LEFT)
+			continue;
+		/* check_engines() deals with the rows that this node reaches too. */
+		if (is_shared && node_has(command, own, engine, resource_path(name)))
+			continue;
+		out_print(
+			&command->err, OUT_WARN,
+			"  the rows of %s stay in %s on %s, where this version does not look\n",
+			resource_path(name), engine->name, node->name);
+		if (is_shared)
+			return command_text(command, "deploy on %s with --copy-rows",
+					    node->name);
+		return "first deploy the version that wrote them";
+	}
+	return NULL;
 }
 
 static struct node node_survey_fully(const struct data *data, const char *name)
@@ -243,7 +283,7 @@ int holders_check(struct command *command, const struct options *o,
 	 */
 	own = node_survey_fully(&data, mesh.nodes[0].name);
 	table_engine_each(engine)
-		(void)rows_find(&data, &own, engine, FATE_LEFT);
+		(void)report_get(command, &own, engine);
 	for (size_t i = 1; i < mesh.n_nodes; i++) {
 		const struct node node = node_survey_fully(&data, mesh.nodes[i].name);
 
@@ -251,16 +291,8 @@ int holders_check(struct command *command, const struct options *o,
 		if (may_have_rows(&node, table_engine_default()))
 			(void)ops_health(call_at(command, ENGINE_DEFAULT, own.name),
 					 &(struct ops_health_report){ 0 });
-		table_engine_each(engine) {
-			if (!left_rows_print(&data, &node, &own, engine))
-				continue;
-			if (table_engine_has(engine, ENGINE_SAME_ROWS))
-				advice =
-					command_text(command, "deploy on %s with --copy-rows",
-						     node.name);
-			else
-				advice = "first deploy the version that wrote them";
-		}
+		table_engine_each(engine)
+			advice = left_rows_print(&data, &node, &own, engine) ?: advice;
 	}
 	if (!advice || o->force)
 		return 0;

@@ -136,6 +136,18 @@ static int tables_check(struct checks *checks, struct database *database,
 	return 0;
 }
 
+/* `cell deploy` finds the rows by this. */
+static void gossip_rows_note(struct checks *checks, const struct celldb_table_info *table)
+{
+	if (!table->rows)
+		return;
+	checks_add_resource(checks, (struct ops_resource){
+		.check = "copies",
+		.name = checks_text(checks, "gossip:%s/%s", table->store, table->name),
+		.is_here = true,
+	});
+}
+
 /* Tables of the same name are copies only if their nodes exchange rows. */
 static int gossip_check(struct checks *checks, struct gossip *gossip)
 {
@@ -143,6 +155,8 @@ static int gossip_check(struct checks *checks, struct gossip *gossip)
 	size_t n = 0;
 	int err = gossip_lags(gossip, checks->call, &lags, &n);
 
+	if (!err)
+		err = tables_check(checks, gossip_database(gossip), gossip_rows_note);
 	if (err < 0)
 		return err;
 	for (size_t i = 0; i < n; i++)

@@ -71,6 +71,26 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	refused 'the rows of notes/note stay in sqlite, but' cell deploy .
 }
 
+@test "a first deploy finds a gossip table that has no copy on its node" {
+	servers_start 2
+	servers_at 2
+	notes_build 'db::table(replicate = "gossip")'
+	cell run .
+	cell call notes add '{"id": 1}'
+	cell forget notes
+	servers_at 1
+	until_so 60 prints 1 cell db count note
+	cell db drop --force notes/note
+	cell deploy . --plan
+
+	notes_build sqlite::table
+	refused "notes/note stay in celldb on ${name[2]}" cell deploy .
+	refused "on ${name[2]} with --copy-rows" cell deploy . --copy-rows
+	servers_at 2
+	cell deploy . --copy-rows
+	run -7 cell call notes add '{"id": 1}'
+}
+
 @test "a bucket that changes its database takes its objects along" {
 	mesh_up 1
 	album_in raft
