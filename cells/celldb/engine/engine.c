@@ -112,10 +112,13 @@ static int on_answer(struct engine *engine, struct cell_store_bytes key,
 static int prepared_read(struct engine *engine, struct cell_error *err)
 {
 	struct layout_key begin;
+	int r;
 
 	participants_clear(engine->participants);
 	layout_all_prepared(&begin);
-	return each(engine, &begin, on_prepared, err);
+	r = each(engine, &begin, on_prepared, err);
+	engine->lacks_prepared = r < 0;
+	return r;
 }
 
 static int memory_read(struct engine *engine, struct cell_error *err)
@@ -239,6 +242,11 @@ int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
 
 	if (r < 0)
 		return r;
+	/* Nothing may be written without their locks. */
+	if (engine->lacks_prepared && (r = prepared_read(engine, err)) < 0) {
+		cell_store_abort(&engine->txn);
+		return r;
+	}
 	if (now_us > engine->now_us)
 		engine->now_us = now_us;
 	engine->expiry_us = expiry_us;
@@ -280,6 +288,7 @@ static void undo(struct engine *engine)
 	answers_undo(engine->answers, engine->durable.version);
 	if (!engine->has_prepared)
 		return;
+	engine->lacks_prepared = true;
 	if (cell_store_read(engine->store, &engine->txn, &err) < 0 ||
 	    prepared_read(engine, &err) < 0)
 		cell_log(CELL_LOG_ERR, "engine", "prepared_unknown", "reason=\"%s\"",

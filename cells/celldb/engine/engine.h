@@ -71,6 +71,7 @@ struct engine {
 	bool has_old;               /* the log has more that may go */
 	uint64_t added;             /* changes, to the log */
 	bool has_prepared;          /* participants have changed */
+	bool lacks_prepared;        /* participants could not be read from the store */
 	bool has_altered;           /* the catalog has */
 	struct layout_key log_begin; /* it has none before; no length: not known */
 	uint64_t log_oldest_us;      /* when its first change was made; 0: not known */

@@ -248,10 +248,15 @@ static void publish(struct group *group, struct job *jobs)
 						: PATIENCE_US;
 	}
 	(void)pthread_mutex_lock(&group->writer.lock);
-	free(group->doubts);
-	group->doubts = doubts;
-	group->n_doubts = doubts ? n : 0;
-	group->stats.prepared = (uint32_t)n;
+	/* With the last whole list, their decisions are still asked for. */
+	if (engine->lacks_prepared) {
+		free(doubts);
+	} else {
+		free(group->doubts);
+		group->doubts = doubts;
+		group->n_doubts = doubts ? n : 0;
+		group->stats.prepared = (uint32_t)n;
+	}
 	group->stats.version = engine->durable.version;
 	group->stats.log_entries = engine->durable.log_entries;
 	group->stats.log_from = engine->durable.log_from;

@@ -584,6 +584,38 @@ TEST(decision_that_is_undone_stays_prepared)
 	ck_assert_uint_eq(participants_count(base.engine->participants), 1);
 }
 
+/* Add or remove a damaged prepared transaction, which is read before all others. */
+static void prepared_damage(bool is_damaged)
+{
+	const struct cell_store_bytes junk = { "\xff", 1 };
+	struct cell_store_txn txn;
+	struct layout_key first;
+
+	layout_prepared(&first, (uint8_t[LAYOUT_ID]){ 0 });
+	BASE_OK(&base, cell_store_write(base.stored.store, &txn, &base.err));
+	if (is_damaged)
+		BASE_OK(&base, cell_store_put(&txn, layout_bytes(&first), junk, &base.err));
+	else
+		BASE_OK(&base, cell_store_delete(&txn, layout_bytes(&first), &base.err));
+	BASE_OK(&base, cell_store_commit(&txn, &base.err));
+}
+
+TEST(nothing_is_written_while_the_locks_are_unknown)
+{
+	const struct base_write write = PUT("1", "\"Ada\"", "5");
+	struct table_decision decision = { .n_txn = 16, .txn = txn_id, .commit = true };
+	struct table_decided out = { 0 };
+
+	BASE_OK(&base, prepare(txn_id, &write));
+	prepared_damage(true);
+	base_begin(&base);
+	BASE_OK(&base, engine_decide(base.engine, &txn_cell, &decision, &out, &base.arena, &base.err));
+	engine_abort(base.engine);
+	ck_assert_int_eq(engine_begin(base.engine, base.now_us, base.now_us, &base.err), CELL_DATA_LOSS);
+	prepared_damage(false);
+	ck_assert_int_eq(BASE_COMMIT(&base, PUT("1", "\"Bo\"", "1")), CELL_ABORTED);
+}
+
 TEST(prepared_insert_keeps_its_parent)
 {
 	struct table_table entry = entry_of("entry", TABLE_ON_DELETE_CASCADE);
