@@ -203,9 +203,21 @@ static int table_find(struct database *db, struct time_range times,
 	return CELL_STORE_ABSENT;
 }
 
-void expiry_report(struct database *db)
+static int units_check(struct database *db, struct cell_error *err)
 {
 	const struct catalog_table *table;
+
+	if (table_find(db, UNIT_COARSE, &table) == 0)
+		return unit_fail(err, table);
+	if (table_find(db, UNIT_FINE, &table) != 0)
+		return 0;
+	return cell_fail(err, CELL_FAILED_PRECONDITION, UNIT_TEXT,
+			 table->schema->columns[expiry_column(table->schema)].told->name,
+			 table->store, table->name, UNIT_FINE.unit);
+}
+
+void expiry_report(struct database *db)
+{
 	const struct view *view;
 	struct cell_error err;
 
@@ -213,12 +225,10 @@ void expiry_report(struct database *db)
 	if (!db->expiry.is_led || !table_next(db, &(size_t){ 0 }, &view))
 		failure_note(db, &(struct cell_error){ .code = 0 });
 	db->expiry.is_led = false;
-	if (db->is_retired || table_find(db, UNIT_COARSE, &table) != 0) {
+	if (!db->is_retired && units_check(db, &err) < 0)
+		health_set(&db->context->health, &db->expiry.unit, "%s", err.text);
+	else
 		health_clear(&db->context->health, &db->expiry.unit);
-		return;
-	}
-	(void)unit_fail(&err, table);
-	health_set(&db->context->health, &db->expiry.unit, "%s", err.text);
 }
 
 bool expiry_comes_by(struct database *db, int64_t at_us)

@@ -3,6 +3,7 @@
 #include "../partition.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/unit.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
@@ -420,6 +421,10 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 		return 0;
 	if (had)
 		r = row_read(c, now, result, 1, &before);
+	/* A read takes such a row for missing, as expiry's does. Only a blind delete may go
+	 * on. */
+	if (!r && had_expired && c->in->n_reads && unit_is_coarse(now, before))
+		return unit_fail(slot(c), now, UNIT_COARSE);
 	if (!r && pg_integer(result, 0, n + 1))
 		r = row_read(c, now, result, n + 2, &after);
 	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)

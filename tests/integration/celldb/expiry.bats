@@ -69,6 +69,15 @@ seconds_stay() {
 	seconds_stay sharded
 }
 
+@test "nanoseconds fail health, and the largest number does not" {
+	start 1
+	build local '[[db::expires]]'
+	cell db put login id=1 until="${EPOCHSECONDS}000000000"
+	until_so 30 health_has 1 "'until' of shop/login has times that look like nanoseconds"
+	cell db put login id=1 until=9223372036854775807
+	until_so 30 cell health celldb
+}
+
 @test "an expiry that fails is in health, but a row that a reference holds is not" {
 	start 1
 	build local '[[db::expires]]' '

@@ -142,6 +142,29 @@ expires='[[db::expires]] int64_t'
 	until_so 60 cell health
 }
 
+@test "a row stays that gets seconds while expiry deletes it" {
+	[ "$database" = postgres ] || skip "only PostgreSQL shows that a deletion waits"
+	build "$expires"
+	owner_put 1 0
+	./shop
+	sql "DO 'BEGIN
+		INSERT INTO login SELECT id, (extract(epoch FROM clock_timestamp()) + 2) * 1e6 FROM generate_series(2, 3) id;
+		COMMIT;
+		UPDATE login SET until = $soon WHERE id = 2;
+		WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted) LOOP PERFORM pg_sleep(0.02); END LOOP;
+	END'"
+	await_sweep
+	until_so 10 prints '1 2' ids login
+}
+
+@test "nanoseconds fail health in a table of our own too, and the largest number does not" {
+	build int64_t
+	cell db put probe id=1 until="${soon}000000000"
+	until_so 30 health_says "'until' of shop/probe has times that look like nanoseconds"
+	cell db put probe id=1 until=9223372036854775807
+	until_so 30 cell health
+}
+
 @test "a time with a fraction fails health, and holds up no other row" {
 	[ "$database" != postgres ] || skip "a bigint has no fraction"
 	owner_put 1 "${soon}000000"

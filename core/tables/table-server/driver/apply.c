@@ -1,8 +1,7 @@
 /* Runs a commit on an engine that only stores rows. Pure. */
 #include "apply.h"
 
-#include "unit.h"
-
+#include <cell/internal/driver/unit.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/array.h>

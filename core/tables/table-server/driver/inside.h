@@ -2,9 +2,9 @@
 #pragma once
 
 #include "reading.h"
-#include "unit.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/unit.h>
 #include <cell/internal/driver/provision.h>
 #include <cell/internal/memory.h>
 

@@ -221,7 +221,7 @@ static void table_expire(struct cell_call *call, struct driver *driver, const ch
 	if (r == COARSE || r == CELL_DATA_LOSS || r == CELL_FAILED_PRECONDITION) {
 		r = rows_expire(call, driver, view, UNIT_COARSE.last + 1);
 		failure_note(call, &ref, r, found);
-	} else if (found && view->is_adopted && has_nanoseconds(call, driver, view)) {
+	} else if (found && has_nanoseconds(call, driver, view)) {
 		(void)unit_fail(&found->unit, view, UNIT_FINE);
 	}
 }
