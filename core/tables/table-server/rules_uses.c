@@ -5,6 +5,7 @@
 #include "rules_inside.h"
 
 #include <cell/cell.h>
+#include <cell/internal/caller.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
@@ -23,7 +24,7 @@
 /* A start waits so long for the look at its tables. */
 #define START_MS 500
 #define LOOK_MS  10000
-/* Between two looks at a table for programs outside, since another node may change it. */
+/* Between two looks at a table for a process outside, since another node may change it. */
 #define PAUSE_MS 1000
 
 /* ---- the file ---- */
@@ -162,9 +163,9 @@ static int outside_record(struct cell_call *call, struct running_table table,
 
 /* ---- requests ---- */
 
-/* A version of a table that an instance, or any program outside, has named. */
+/* A version of a table that a process has named. */
 struct seen {
-	struct hash_link link; /* by version ^ instance */
+	struct hash_link link; /* by version ^ process */
 	uint64_t due_ms;       /* of the next look; UINT64_MAX: never */
 	uint64_t n_provisions; /* at the last look */
 	uint64_t present;      /* the table's version then */
@@ -175,9 +176,9 @@ static struct cell_arena seen_arena;
 static uint64_t n_provisions;
 
 /* Valid until the next wait. NULL without memory. */
-static struct seen *seen_get(uint64_t version, uint64_t instance)
+static struct seen *seen_get(uint64_t version, uint64_t process)
 {
-	struct hash_link *link = hash_first(&seen_all, version ^ instance);
+	struct hash_link *link = hash_first(&seen_all, version ^ process);
 	struct seen *it;
 
 	if (link)
@@ -187,7 +188,7 @@ static struct seen *seen_get(uint64_t version, uint64_t instance)
 		cell_arena_deinit(&seen_arena);
 	}
 	it = cell_arena_calloc(&seen_arena, 1, sizeof *it);
-	if (!it || hash_add(&seen_all, &it->link, version ^ instance) < 0)
+	if (!it || hash_add(&seen_all, &it->link, version ^ process) < 0)
 		return NULL;
 	return it;
 }
@@ -196,6 +197,7 @@ struct look {
 	struct cell_arena arena; /* of the texts */
 	const struct table_table_ref *ref;
 	enum table_mode mode;
+	uint64_t process;
 	struct running_table table;
 };
 
@@ -216,7 +218,7 @@ static void look_record(struct cell_call *call, struct look *look)
 		r = instance_record(call, &look->table, 1);
 	else
 		r = outside_record(call, look->table, &history);
-	seen = seen_get(ref->version, look->table.instance);
+	seen = seen_get(ref->version, look->process);
 	if (seen && r == 0 && look->table.instance)
 		seen->due_ms = UINT64_MAX;
 	if (!seen || seen->present == history.at->version)
@@ -250,13 +252,15 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 	const uint64_t instance = peer->is_outside ? 0 : peer->instance;
+	/* Instances and connections both count from 1. */
+	const uint64_t process = instance ?: ~caller_connection(call);
 	struct seen *seen;
 	struct look *look;
 
 	/* Commands name no version. */
 	if (!ref->version || !rules_engine.tables)
 		return;
-	seen = seen_get(ref->version, instance);
+	seen = seen_get(ref->version, process);
 	if (!seen || seen->due_ms == UINT64_MAX)
 		return;
 	if (seen->n_provisions == n_provisions &&
@@ -272,7 +276,7 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 	look = malloc(sizeof *look);
 	if (!look)
 		return;
-	*look = (struct look){ .mode = mode, .table.instance = instance };
+	*look = (struct look){ .mode = mode, .process = process, .table.instance = instance };
 	look->ref = message_clone(&look->arena, &table_table_ref_type, ref);
 	look->table.program =
 		cell_arena_strdup(&look->arena, *peer->cell ? peer->cell : ref->store);

@@ -106,6 +106,18 @@ tool_build() {
 	cell health
 }
 
+@test "each run from a shell counts, however soon it follows" {
+	tool_build 19
+	billing_fill
+	tool_build 16
+	../19/billing once
+	until_so 30 has_other_rules
+	../16/billing once
+	until_so 30 cell -q health
+	../19/billing once
+	until_so 30 has_other_rules
+}
+
 @test "an instance without handlers counts" {
 	[ "$database" != celldb ] || to_engine='s/db::table/&(replicate = "raft")/'
 	tool_build 19

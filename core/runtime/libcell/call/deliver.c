@@ -4,6 +4,7 @@
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/internal/caller.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
@@ -87,6 +88,13 @@ bool cell_caller_has_channel(const struct cell_call *call, uint8_t channel)
 	return call->root->is_served &&
 	       connection_allows(cell_container_of(call->root, struct served, root)->conn,
 				 channel);
+}
+
+uint64_t caller_connection(const struct cell_call *call)
+{
+	if (!call->root->is_served)
+		return 0;
+	return cell_container_of(call->root, struct served, root)->conn->id;
 }
 
 bool cell_future_was_lost(const struct cell_future *future)
