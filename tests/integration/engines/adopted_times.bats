@@ -9,7 +9,11 @@ load "$CELL_TOP/tests/lib/engine"
 setup() {
 	local create='CREATE TABLE login (id bigint PRIMARY KEY, until bigint NOT NULL)'
 
-	[ "$database" != celldb ] || engine_choose sqlite
+	# Only PostgreSQL shows that a deletion waits. But its bigint has no fraction.
+	case $database:$BATS_TEST_DESCRIPTION in
+	*:PostgreSQL*) engine_choose postgres ;;
+	celldb:* | postgres:*fraction*) engine_choose sqlite ;;
+	esac
 	compile_setup
 	node_start
 	engine_start
@@ -142,8 +146,7 @@ expires='[[db::expires]] int64_t'
 	until_so 60 cell health
 }
 
-@test "a row stays that gets seconds while expiry deletes it" {
-	[ "$database" = postgres ] || skip "only PostgreSQL shows that a deletion waits"
+@test "PostgreSQL keeps a row that gets seconds while expiry deletes it" {
 	build "$expires"
 	owner_put 1 0
 	./shop
@@ -166,7 +169,6 @@ expires='[[db::expires]] int64_t'
 }
 
 @test "a time with a fraction fails health, and holds up no other row" {
-	[ "$database" != postgres ] || skip "a bigint has no fraction"
 	owner_put 1 "${soon}000000"
 	build "$expires"
 	./shop
