@@ -1,29 +1,47 @@
-# A wrong wall clock for cells of one node. Load mesh.bash first.
-# shellcheck disable=SC2154 # mesh.bash sets them
+# Fast and wrong clocks, for all that a story starts: commands, nodes and sandboxed cells.
+#
+#	setup() { clock_start 5; mesh_start 3; }
+#	teardown() { mesh_stop; clock_stop; }
+#
+# clock/preload.c does it. The product has no part in it, so it also works on released nodes.
 
-# clock_fake I CELL...: restart node I without a sandbox; these cells then follow clock_set
-clock_fake() {
-	local cell run=${home[$1]}/run
-	clock_link=${home[$1]}/clock
-	clock_set +0
-	cc -shared -fPIC -o "$clock_link.so" "$CELL_TOP/tests/lib/clock/shift.c"
-	mesh_down "$1"
-	for cell in "${@:2}"; do
-		mkdir "$run/$cell.cell.d"
-		cat >"$run/$cell.cell.d/clock.conf" <<-EOF
-			[cell]
-			exec = /usr/bin/env LD_PRELOAD=$clock_link.so $CELL_BUILD/cells/$cell/$cell
-			[sandbox]
-			env = CLOCK_LINK=$clock_link ASAN_OPTIONS=verify_asan_link_order=0
-		EOF
-	done
-	echo 'sandbox = none' >>"$run/node.conf"
-	mesh_again "$1"
-	mesh_wait ${#home[@]}
+load "$CELL_TOP/tests/lib/until"
+
+# clock_start [SPEED]: before the nodes start. Time runs so much faster on an idle machine.
+clock_start() {
+	local speed=${1:-1}
+	TEST_CLOCK=$(folder_new clock)
+	export TEST_CLOCK
+	cc -std=gnu2x -D_GNU_SOURCE -O1 -I"$CELL_TOP/core/include" -shared -fPIC \
+		-o "$TEST_CLOCK/preload.so" "$CELL_TOP/tests/lib/clock/preload.c"
+	test_clock init "$speed"
+	chmod a+r "$TEST_CLOCK"/*
+	export LD_PRELOAD=$TEST_CLOCK/preload.so
+	export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=0}:verify_asan_link_order=0
+	[ "$speed" != 1 ] || return 0
+	# A process that spins would keep its CPU from looking free.
+	export CELL_BUSY_POLL=0
+	test_clock run 3>&- &
+	clock_pid=$!
 }
 
-# clock_set HOURS: such as +8h
+# clock_set HOURS [CELL...]: shift the wall clock of the current node, such as by +8h.
+# With CELL, only those cells get it. Use one of the two forms for a node.
 clock_set() {
-	ln -s -- "$1" "$clock_link.new"
-	mv "$clock_link.new" "$clock_link"
+	local cell
+	for cell in "${2:-}" "${@:3}"; do
+		test_clock shift "$1" "$cell"
+	done
+}
+
+# clock_stop: after the nodes have ended
+clock_stop() {
+	[ -n "${TEST_CLOCK:-}" ] || return 0
+	unset LD_PRELOAD
+	if [ -n "${clock_pid:-}" ]; then
+		kill "$clock_pid"
+		wait "$clock_pid" || true
+	fi
+	rm -r "$TEST_CLOCK"
+	unset TEST_CLOCK clock_pid
 }

@@ -8,8 +8,7 @@ load "$CELL_TOP/tests/lib/story"
 until_pause() {
 	local pipe=${TEST_SHARED:-}/silence seconds
 	printf -v seconds 0.%06d "$1"
-	# Only a new process follows the fast clock.
-	if [[ -p $pipe && -z ${TEST_CLOCK:-} ]]; then
+	if [[ -p $pipe ]]; then
 		read -rt "$seconds" _ <>"$pipe" || true
 	else
 		sleep "$seconds"
@@ -19,13 +18,22 @@ until_pause() {
 # until_so SECONDS COMMAND...: wait until it succeeds; fails if that takes longer.
 # Each try costs CPU time, so the pauses grow from 20 ms to 150 ms.
 until_so() {
-	local until=$((${EPOCHREALTIME/./} + $1 * 1000000)) pause_us=10000 left_us
+	local now_us until pause_us=10000 left_us
+	now_read
+	until=$((now_us + $1 * 1000000))
 	shift
 	until "$@"; do
-		((left_us = until - ${EPOCHREALTIME/./}, pause_us += pause_us < 150000 ? 10000 : 0, left_us > 0)) ||
+		now_read
+		((left_us = until - now_us, pause_us += pause_us < 150000 ? 10000 : 0, left_us > 0)) ||
 			return 1
 		until_pause $((pause_us < left_us ? pause_us : left_us))
 	done
+}
+
+# now_read: set $now_us. It follows the fast clock of clock.bash, so that loosens no limit.
+now_read() {
+	now_us=${EPOCHREALTIME/./}
+	[ -z "${clock_pid:-}" ] || now_us=$(CELL_RUNDIR='' date +%s%6N)
 }
 
 # prints TEXT COMMAND...: whether that is all of its output; for until_so

@@ -2,12 +2,13 @@
 # The cell dht and its command, on up to four nodes.
 
 load "$CELL_TOP/tests/lib/dht"
+load "$CELL_TOP/tests/lib/clock"
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 
 teardown() {
 	[ -z "${helpers[*]}" ] || kill "${helpers[@]}" 2>/dev/null || true
-	dht_stop
+	dht_stop && clock_stop
 }
 
 # beside FILE I WORD...: `cell dht WORD...` on node I, in the background
@@ -128,11 +129,9 @@ lists() { [ "$(on "$1" dht find "$2" --json | jq '.providers | length')" = "$3" 
 
 @test "a wrong clock is named by put, get and health" {
 	dht_start 1
-	mkdir -m 700 "$dir/3" "$dir/cells"
-	printf '%s\n' '[cell]' "exec = $(command -v faketime) -f -2h $CELL_BUILD/cells/dht/dht" 'init = yes' 'max-instances = 1' \
-		'[sandbox]' 'network = host' 'env = DONT_FAKE_MONOTONIC=1 ASAN_OPTIONS=verify_asan_link_order=0' >"$dir/cells/dht.cell"
-	printf '[node]\nname = slow\ncells = %s\n' "$dir/cells" >"$dir/3/node.conf"
-	dht_up 3 --no-sandbox
+	clock_start
+	CELL_RUNDIR=$dir/3 clock_set -2h dht
+	dht_up 3
 	dht_join 3 "${address[1]}"
 	refused 4 "no other node has stored it: this machine's clock is 2h 0m behind" 3 put k v
 	refused 3 "clock is 2h 0m behind that of its only peer" 3 get nothing

@@ -13,7 +13,7 @@ teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cell health --mesh --redundancy || true
 	[ -z "${disk:-}" ] || umount -l "$disk"
 	[ -z "${etcd_dir:-}" ] || etcd_stop
-	mesh_stop
+	mesh_stop && clock_stop
 }
 
 # is CHECK RESULT [TEXT]: now, with a reason that has TEXT. That finding is left in a file.
@@ -141,8 +141,8 @@ obey() {
 }
 
 @test "a wrong clock fails, and so does a certificate that is single or ends soon" {
+	clock_start
 	mesh_start 2 "observers = *"
-	clock_fake 2 gateway http
 	shop_at 1
 	becomes clocks passing
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -days 1 \
@@ -156,7 +156,7 @@ obey() {
 	becomes certificates failed "only on ${name[1]}"
 	door_open 2
 	becomes certificates passing
-	clock_set +22h
+	mesh_on 2 clock_set +22h gateway http
 	becomes certificates failed "expires in"
 	becomes clocks failed "the clock of"
 }

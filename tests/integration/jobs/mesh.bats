@@ -14,7 +14,7 @@ setup_file() {
 }
 teardown_file() { node_stop; }
 
-teardown() { replicas_stop; }
+teardown() { replicas_stop && clock_stop; }
 
 # shops_run VERSION NODE...
 shops_run() {
@@ -60,9 +60,9 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 }
 
 @test "a node whose clock is ahead keeps the finished runs of the others" {
+	clock_start
 	replicas_start 1 2
-	clock_fake 2 gateway jobs
-	clock_set +192h
+	mesh_on 2 clock_set +192h gateway jobs
 	shops_run raft 1
 	mesh_on 1 start mail 1 plain
 	mesh_on 1 reaches mail 1 'done'

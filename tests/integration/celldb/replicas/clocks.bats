@@ -6,11 +6,12 @@ load "$CELL_TOP/tests/lib/replicas"
 load "$CELL_TOP/tests/lib/clock"
 
 setup() {
+	clock_start
 	replicas_start 1 3
-	clock_fake 1 celldb gateway stream
 }
-teardown() { replicas_stop; }
+teardown() { replicas_stop && clock_stop; }
 
+leader_clock() { mesh_on 1 clock_set "$1" celldb gateway stream; }
 health_has() { [[ $(mesh_on "$1" cell health 2>&1) == *"$2"* ]]; }
 
 # put TABLE FIRST LAST WHEN: rows that expire then
@@ -37,7 +38,7 @@ keeps() {
 	mesh_on 1 ./hotel
 	put offer 1 10 '4 hours'
 	put booking 1 10 '4 hours'
-	clock_set +8h
+	leader_clock +8h
 	keeps offer
 	keeps booking
 
@@ -48,7 +49,7 @@ keeps() {
 	for i in 1 2 3; do
 		until_so 30 health_has $i "the clock of ${name[1]} is 8h 0m ahead of those of 2 nodes"
 	done
-	clock_set +0
+	leader_clock +0
 	for i in 1 2 3; do
 		until_so 30 mesh_on $i cell health gateway
 	done
@@ -57,9 +58,9 @@ keeps() {
 @test "commits follow a clock that was ahead and is mended" {
 	replicas_build "$BATS_TEST_DIRNAME/hotel.c"
 	db_on 1 -q shards 2
-	clock_set +8h
+	leader_clock +8h
 	mesh_on 1 ./hotel
-	clock_set +0
+	leader_clock +0
 	put visit 1 10 '4 hours'
 	keeps visit
 }
@@ -75,12 +76,12 @@ is_stamped_now() {
 @test "now() follows a clock that is mended; in raft tables it does not fall behind the mesh" {
 	replicas_build "$BATS_TEST_DIRNAME/hotel.c"
 	db_on 1 -q shards 2
-	clock_set +8h
+	leader_clock +8h
 	mesh_on 1 ./hotel
-	clock_set +0
+	leader_clock +0
 	is_stamped_now visit 1
 	is_stamped_now offer 1
-	clock_set -8h
+	leader_clock -8h
 	is_stamped_now offer 2
 }
 
@@ -102,18 +103,18 @@ retention_runs() {
 
 @test "a clock that is ahead or behind does not shorten the retention of a raft topic" {
 	retention_runs
-	clock_set -8h
+	leader_clock -8h
 	topic orders 14400000
-	clock_set +0
+	leader_clock +0
 	retention_runs
 	[ "$(messages orders)" = 1 ]
 
 	topic later 3000
 	mesh_down 1
-	clock_set +8h
+	leader_clock +8h
 	mesh_again 1
 	until_so 30 prints 0 messages later
-	clock_set +0
+	leader_clock +0
 	retention_runs
 	[ "$(messages orders)" = 1 ]
 }

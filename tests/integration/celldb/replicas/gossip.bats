@@ -5,8 +5,9 @@
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/clock"
 
-teardown() { replicas_stop; }
+teardown() { replicas_stop && clock_stop; }
 
 # start NODES: a mesh without a cluster, ./tally, and ./newer, which has one more column
 start() {
@@ -33,15 +34,6 @@ are_equal() {
 	done
 }
 health_has() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
-
-# with_clock I OFFSET: the celldb of node I has this clock from its next start on
-with_clock() {
-	mkdir "cells$1"
-	sed -e "s|^exec = .*|exec = $(command -v faketime) -f $2 $CELL_BUILD/cells/celldb/celldb\ninit = yes|" \
-		-e 's|^env = |&DONT_FAKE_MONOTONIC=1 ASAN_OPTIONS=verify_asan_link_order=0 |' \
-		"$CELL_BUILD/cells/celldb/celldb.cell" >"cells$1/celldb.cell"
-	printf 'sandbox = none\ncells = %s\n' "$PWD/cells$1:$CELL_BUILD/cells" >>"${home[$1]}/run/node.conf"
-}
 
 @test "three nodes add to one row at once, and the sum is exact" {
 	local i pids=()
@@ -153,7 +145,8 @@ holders() {
 	local i rows=${GOSSIP_ROWS:-300} began
 	mesh_apart=yes start 3
 	mesh_down 2
-	with_clock 2 +1h
+	clock_start
+	mesh_on 2 clock_set +1h celldb
 	mesh_again 2
 	open_on 1 2 3
 	mesh_on 3 ./tally fill 0 "$rows" old
@@ -228,8 +221,9 @@ is_mended() {
 	mesh_again 1
 	db_on 1 delete item 1
 	mesh_down 1
-	with_clock 1 +40d
-	with_clock 2 +40d
+	clock_start
+	mesh_on 1 clock_set +960h celldb
+	mesh_on 2 clock_set +960h celldb
 	mesh_again 1
 	# This write waits behind the expiry of the mark.
 	db_on 1 put item id=0 word=new
