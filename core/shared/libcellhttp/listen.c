@@ -92,6 +92,7 @@ static int port_choose(struct http_server *server, size_t n, bool is_first,
 	uint64_t seed = clock_ns(CLOCK_REALTIME);
 	char line[LINE_SIZE + 1] = "";
 	unsigned tries = 0;
+	int r;
 
 	(void)!pread(file, line, LINE_SIZE, (off_t)(n * LINE_SIZE));
 	at->port = (uint16_t)strtoul(line, NULL, 10);
@@ -104,7 +105,10 @@ static int port_choose(struct http_server *server, size_t n, bool is_first,
 		at->port = (uint16_t)(PORT_FIRST + random_below(&seed, PORTS));
 	while (is_taken(server->call, at) && ++tries < 100);
 	(void)snprintf(line, sizeof line, "%5u\n", at->port);
-	return fd_write_all_at(file, line, LINE_SIZE, n * LINE_SIZE);
+	r = fd_write_all_at(file, line, LINE_SIZE, n * LINE_SIZE);
+	if (r < 0)
+		return r;
+	return fsync(file) < 0 ? -errno : folder_flush(server->folder);
 }
 
 /* Takes FD. Connections inherit its options. */

@@ -46,3 +46,9 @@ after_cut() {
 	cell -q enable greeter
 	after_cut test ! -e state/.disabled/greeter
 }
+
+@test "the port that the front door has chosen is on the disk" {
+	cell -q up -t 60s 3>&-
+	address=$(cell http address)
+	after_cut grep -q "${address##*:}" state/http/ports
+}
