@@ -8,7 +8,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
-HEAVY_CHECKS += check-avro check-influx check-train check-chain
+HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
@@ -91,11 +91,15 @@ check-serializable: everything $(TEST_TOOLS)
 check-serializable-sqlite:
 	@$(MAKE) --no-print-directory check-serializable ENGINE=sqlite
 
-# The long story of an application. STEPS and SEEDS choose it. Three seeds run at a time.
+# The long story of an application. STEPS, SEEDS, KINDS and SPEED choose it; see its README.md.
+# The clock is fast only while a CPU is free, so the seeds take turns.
 check-site: everything $(TEST_TOOLS)
 	@printf '%s\n' $(or $(SEEDS),1 2 3) | \
-		O=$(O) STEPS=$(or $(STEPS),200) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
-		xargs -P 3 -I % env SEED=% sh tests/run.sh -m 'That was seed %.' tests/real/site.bats
+		O=$(O) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
+		xargs -I % env SEED=% sh tests/run.sh -m 'That was seed %.' tests/real/site.bats
+
+check-site-mutants: everything $(TEST_TOOLS)
+	@O=$(O) sh tests/integration/site/mutate.sh
 
 # The same story, from nodes and programs of the last release without servers on.
 RELEASED := d30578d4

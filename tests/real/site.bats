@@ -1,10 +1,21 @@
 #!/usr/bin/env bats
-# `make check-site`: the long story of tests/integration/site, with STEPS steps that SEED draws.
+# `make check-site`: the long story of tests/integration/site, with STEPS steps that SEED draws
+# from KINDS. SPEED is that of the clock.
+# shellcheck disable=SC2034 # for the helpers
 
 load "$CELL_TOP/tests/integration/site/steps"
+
+speed=${SPEED:-10}
+mesh_apart=unrecorded
+all_kinds='deploy rollback scale drain kill sqlite replace fill restore'
+all_kinds+=' deaf mute freeze crash clock power blackout snapshot'
+
+# Under SAN=, the shop gets the same sanitizers.
+skip_if_sanitized() { :; }
 
 teardown() { site_close; }
 
 @test "a shop outlasts all that happens to its servers" {
-	story_tell "${STEPS:-200}" deploy rollback scale drain kill sqlite replace fill restore
+	# shellcheck disable=SC2086 # words
+	story_tell "${STEPS:-200}" ${KINDS:-$all_kinds}
 }

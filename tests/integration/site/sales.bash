@@ -23,13 +23,13 @@ events_count() { cell analytics --json | jq '[.counts[] | select(.event == "sold
 payments() { cell payment list --state "$1" --limit 10000 --json | jq -r '.payments[].amount' | sort -n; }
 sales() { sql front "SELECT id FROM purchase WHERE id % 10 = 0 AND $1 ORDER BY id"; }
 
-# buyers: billing answers commands only on the servers where it runs
-buyers() {
+# billing_call METHOD JSON: billing answers commands only on the servers where it runs
+billing_call() {
 	local i
 	for i in "${live[@]}"; do
-		if mesh_on "$i" cell call billing buyers 2>"$work/buyers.log"; then return 0; fi
+		if mesh_on "$i" cell call billing "$@" 2>"$work/billing.log"; then return 0; fi
 	done
-	cat "$work/buyers.log" >&2
+	cat "$work/billing.log" >&2
 	return 1
 }
 
@@ -43,8 +43,8 @@ sales_agree() {
 	same 'audit entries' "$paid" "$(cell audit list --action sold --outcome ok --limit 0 --json |
 		jq -r '.entries[].arguments.id' | newer)" || return
 	same 'analytics' "$n" "$(events_count)" || return
-	same 'addresses' "$(grep -vxF "$forgotten" <<<"$paid" | sed 's/$/ Quince Lane/')" \
-		"$(buyers | jq -r '.address // empty')"
+	same 'addresses' "$(grep -vxF "$forgotten" <<<"$paid" | unchecked | sed 's/$/ Quince Lane/')" \
+		"$(billing_call buyers "{\"id\": $checked}" | jq -r '.address // empty')"
 }
 
 # A mail may arrive twice, but with one Message-ID. A restore loses some orders that had a mail.
@@ -64,15 +64,24 @@ sales_check() {
 	settles 90 message_ids_agree
 	cell audit verify
 	id=$(sql billing 'SELECT id FROM buyer ORDER BY id DESC LIMIT 1')
-	[ -n "$id" ] || return 0
-	cell security forget --yes "billing/buyer:$id" >/dev/null
-	forgotten+=$'\n'$id
+	[ -z "$id" ] || grep -qxF "$id" <<<"$forgotten" || buyer_forget "$id"
+}
+
+# buyer_forget ID: billing has the key in its cache, and must not use it afterwards
+buyer_forget() {
+	local subject=billing/buyer:$1 letter opened
+	letter=$(until_so 30 billing_call seal "{\"subject\": \"$subject\", \"bytes\": \"Dear\"}")
+	opened=$(until_so 30 billing_call unseal "$letter")
+	[[ $opened == *Dear* ]]
+	cell security forget --yes "$subject" >/dev/null
+	forgotten+=$'\n'$1
+	opened=$(until_so 30 billing_call unseal "$letter")
+	[[ $opened != *Dear* ]]
 }
 
 # sales_end: no file of a server has an address
 sales_end() {
 	local i
-	settles 90 sales_agree
 	for i in "${live[@]}"; do
 		if grep -rlsF -D skip '0 Quince Lane' "${home[i]}" | grep .; then return 1; fi
 	done

@@ -38,7 +38,7 @@ shop_change() {
 	local try status
 	for try in 1 2 3; do
 		status=0
-		env -C "$work/v$1" cell "${@:2}" || status=$?
+		at_ease env -C "$work/v$1" cell "${@:2}" || status=$?
 		[[ $status == 8 && $try != 3 && ${version:-} ]] || break
 		shop_check
 	done
@@ -68,19 +68,36 @@ orders_begin() {
 	visitor=$!
 }
 orders_place() {
-	local first
+	local first count doors
 	until [ -e "$work/enough" ]; do
-		first=$(<"$work/next")
-		echo $((first + 5)) >"$work/next"
-		curl -s --noproxy '*' --max-time 5 --rate 20/s -X POST -o /dev/null -w '%{http_code} %{url}\n' \
-			"$(shuf -n 1 "$work/doors")/orders/[$first-$((first + 4))]" |
+		first=$(<"$work/next") count=5
+		[ ! -e "$work/waiting" ] || count=1
+		echo $((first + count)) >"$work/next"
+		mapfile -t doors <"$work/doors"
+		curl -s --noproxy '*' --max-time 5 --fail-early --rate 20/s -X POST -o /dev/null -w '%{http_code} %{url}\n' \
+			"${doors[SRANDOM % ${#doors[@]}]}/orders/[$first-$((first + count - 1))]" |
 			sed -n 's,^204 .*/,,p' >>"$work/acknowledged"
+		orders_pause
+	done
+}
+orders_pause() {
+	for _ in 1 2 3; do
+		[[ ! -e $work/waiting || -e $work/enough ]] || sleep 0.33
 	done
 }
 orders_end() {
 	touch "$work/enough"
 	[ -z "${visitor:-}" ] || wait "$visitor"
 	visitor=
+}
+# orders_slow: only one a second comes while the story waits, until orders_rush
+orders_slow() { : >"$work/waiting"; }
+orders_rush() { rm -f "$work/waiting"; }
+# at_ease COMMAND...: one that mostly waits. Under the full load, a fast clock would gain nothing.
+at_ease() {
+	[ "${speed:-1}" = 1 ] || orders_slow
+	"$@" || return
+	orders_rush
 }
 orders_count() { wc -l <"$work/acknowledged"; }
 has_receipt_after() { sed -n "$(($1 + 1)),\$p" "$work/acknowledged" | grep -q '0$'; }
@@ -109,6 +126,13 @@ model_begin() {
 
 # ---- What must hold ----
 
+# The checks compare the orders above $checked. Each is compared after its own step and the next.
+checked=0
+history_advance() { checked=${checked_next:-0} checked_next=$(($(<"$work/next") - 1)); }
+history_recheck() { checked=0 checked_next=0; }
+# unchecked: those lines that begin with the id of such an order, sorted
+unchecked() { awk "\$1 + 0 > $checked" | sort -n; }
+
 # sql STORE STATEMENT: its rows, without a header
 sql() { cell db sql --csv --store "$1" "$2" | tr -d '\r' | sed 1d; }
 
@@ -125,13 +149,13 @@ same() {
 }
 
 orders_are_billed_once() {
-	local ids once
-	ids=$(sql front 'SELECT id FROM purchase ORDER BY id') || return
+	local ids once new="WHERE id > $checked ORDER BY id"
+	ids=$(sql front "SELECT id FROM purchase $new") || return
 	# Bash's own replacement takes quadratic time.
 	once=$(awk '{ print $0 ",1" }' <<<"$ids")
-	same 'acknowledged orders that are lost' '' "$(grep -vxFf <(echo "$ids") "$work/acknowledged")" || return
-	same 'invoices' "$once" "$(sql billing 'SELECT id, times FROM invoice ORDER BY id')" || return
-	same 'tasks' "$once" "$(sql front 'SELECT id, times FROM confirmation ORDER BY id')"
+	same 'acknowledged orders that are lost' '' "$(grep -vxFf <(echo "$ids") "$work/acknowledged" | unchecked)" || return
+	same 'invoices' "$once" "$(sql billing "SELECT id, times FROM invoice $new")" || return
+	same 'tasks' "$once" "$(sql front "SELECT id, times FROM confirmation $new")"
 }
 
 # receipts_list [AFTER]: the names in the bucket
@@ -165,8 +189,8 @@ receipts_read() (
 
 # Orders up to $receipts_after have no receipt.
 receipts_are_filed_and_mailed_once() {
-	local ids is_due="\$1 > $receipts_after"
-	ids=$(sql front 'SELECT id FROM purchase WHERE id % 10 = 0 ORDER BY id' | awk "$is_due")
+	local ids is_due="\$1 > $receipts_after && \$1 > $checked"
+	ids=$(sql front "SELECT id FROM purchase WHERE id > $checked AND id % 10 = 0 ORDER BY id" | awk "$is_due")
 	[ -n "$ids" ] || return
 	same 'mails' "$ids" "$(subjects_list | awk "$is_due" | sort -n)" || return
 	same 'points' "$ids" "$(cell influx read sale --limit 10000 --json | jq '.points[].id' | awk "$is_due" | sort -n)" || return
@@ -230,13 +254,17 @@ delays_agree() {
 firings() { sql billing "SELECT count(*) FROM firing WHERE job = 'tick$1'"; }
 has_fired() { (($(firings "$1") >= $2)); }
 
-only_current_schedule_fires() {
-	local other=$((3 - version)) before
+# schedules_watch N: the current schedule had fired N times when the step ended
+schedules_watch() {
 	# A run that was stored before the step may still be made up.
-	until_so 60 has_fired "$version" $(($(firings "$version") + 1))
-	before=$(firings $other)
-	until_so 60 has_fired "$version" $(($(firings "$version") + 2))
-	[ "$(firings $other)" = "$before" ]
+	until_so 60 has_fired "$version" $(($1 + 1))
+	other_firings=$(firings $((3 - version)))
+	own_firings=$(firings "$version")
+}
+
+only_current_schedule_fires() {
+	until_so 60 has_fired "$version" $((own_firings + 2))
+	[ "$(firings $((3 - version)))" = "$other_firings" ]
 	[ "$(sql billing 'SELECT max(times) FROM firing')" = 1 ]
 }
 
@@ -251,7 +279,8 @@ nothing_is_listed() {
 	done
 }
 
-is_green() { cell health --mesh >"$work/difference" 2>&1; }
+# Asking all cells costs much CPU time, so a failed try pauses.
+is_green() { cell health --mesh >"$work/difference" 2>&1 || { sleep 1 && false; }; }
 # Any node may be lost, unless a cell was scaled to 1.
 redundancy_is_told() {
 	local fewest status=0
@@ -266,20 +295,32 @@ is_red() {
 }
 
 # settles SECONDS COMMAND...: as until_so, and say what differed last
-settles() { until_so "$@" 2>"$work/errors" || { cat "$work/difference" && tail -n 3 "$work/errors" && false; }; }
+settles() {
+	orders_slow
+	until_so "$@" 2>"$work/errors" || { cat "$work/difference"; tail -n 3 "$work/errors"; return 1; }
+	orders_rush
+}
 
-# shop_check: after a step. The visitors pause while the books are compared.
-shop_check() {
-	settles 90 is_green
-	orders_pass
-	orders_end
-	catalog_change
+books_check() {
 	settles 60 orders_are_billed_once
 	[ -z "${receipts_after:-}" ] || settles 60 receipts_are_filed_and_mailed_once
 	[ -z "$has_sales" ] || sales_check
+	settles 60 projections_equal_events
+	history_advance
+}
+
+# shop_check: after a step. The visitors pause while the books are compared.
+shop_check() {
+	local fired
+	settles 90 is_green
+	fired=$(firings "$version")
+	orders_pass
+	orders_end
+	catalog_change
+	schedules_watch "$fired"
+	books_check
 	[ -z "$has_sales" ] || notice_check
 	[ -z "$has_sales" ] || model_check
-	settles 60 projections_equal_events
 	settles 30 doors_agree
 	orders_begin
 	only_current_schedule_fires

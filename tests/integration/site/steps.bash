@@ -2,23 +2,9 @@
 # shellcheck disable=SC2154,SC2034 # the helpers share variables
 
 load "$CELL_TOP/tests/integration/site/shop"
-load "$CELL_TOP/tests/lib/disks"
-
-# machine_new: a node with a small disk of its own, as number $newest
-machine_new() {
-	local disk=$work/$((++newest))
-	mkdir "$disk"
-	mount -t tmpfs -o size=2G,mode=755 tmpfs "$disk" 2>/dev/null || skip "no small disk: for root only"
-	mounted+=("$disk")
-	TMPDIR=$disk mesh_up "$newest"
-}
-
-# machine_discard I: it is lost for good
-machine_discard() {
-	mesh_kill "$1"
-	umount -l "$work/$1"
-	unset "cores[$1]"
-}
+load "$CELL_TOP/tests/integration/site/machines"
+load "$CELL_TOP/tests/integration/site/bad_days"
+load "$CELL_TOP/tests/lib/clock"
 
 # site_new: three empty machines become the servers
 site_new() {
@@ -32,9 +18,12 @@ site_new() {
 	until_so 60 servers_vote "$first" 3
 }
 
+# site_open: with $speed, the servers get the clock of tests/lib/clock
 site_open() {
 	compile_setup
+	! has_sanitizer || flags+=" $(grep -o -- '-f[no-]*sanitize[^ ]*' "$CELL_BUILD/flags" | xargs)"
 	shop_build
+	[ -z "${speed:-}" ] || clock_start "$speed"
 	site_new
 	motto=motto0
 	cell secret set motto --cell front <<<$motto
@@ -52,23 +41,37 @@ visitors_begin() {
 	[ -z "$has_sales" ] || sales_begin
 	[ -z "$has_sales" ] || model_begin
 	notice=
+	history_recheck
 	: >"$work/acknowledged"
 	orders_begin
 }
 
 site_close() {
-	local i
+	machines_thaw
 	orders_end
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || for i in "${live[@]}"; do
-		echo "--- server $i"
-		mesh_on "$i" timeout 10 cell health | grep -v ' healthy ' || true
-		mesh_on "$i" timeout 10 cell logs --level warn -n 60 | grep -v event=no_user || true
-	done
+	[ -n "${BATS_TEST_COMPLETED:-}${BATS_TEST_SKIPPED:-}" ] || site_keep
 	smtp_stop
 	mesh_stop
-	for i in "${mounted[@]}"; do
-		! mountpoint -q "$i" || umount -l "$i"
+	clock_stop
+	machines_unmount
+}
+
+# site_keep: show what is wrong, and save the logs, the servers' folders and the visitors' files
+site_keep() {
+	local kept i
+	mkdir -p "$CELL_BUILD/failed"
+	kept=$(mktemp -d "$CELL_BUILD/failed/site.XXXXXX")
+	for i in "${!cores[@]}"; do
+		echo "--- server $i"
+		mesh_on "$i" timeout 10 cell health | tee "$kept/$i.health" | grep -v ' healthy ' || true
+		mesh_on "$i" timeout 10 cell logs --level warn -n 60 | grep -v event=no_user || true
+		mesh_on "$i" timeout 10 cell logs -n 100000 >"$kept/$i.log" || true
 	done
+	machines_freeze "${!cores[@]}"
+	tar -C "$work" --exclude=./images --exclude=filler --exclude='./*.usr' --sparse \
+		--warning=no-file-ignored -cf "$kept/state.tar" .
+	machines_thaw
+	echo "The state and the logs are in $kept"
 }
 
 # victim_choose [INDEX]: one of $live as $victim, the others as $others. Commands go to one of those.
@@ -130,16 +133,16 @@ step_replace() {
 }
 
 step_fill() {
-	until_so 20 disk_shrink "$work/$victim"
+	machine_fill "$victim"
 	settles 60 is_red
 	orders_pass
-	mount -o remount,size=2G "$work/$victim"
+	rm "$work/$victim/filler"
 }
 
 step_restore() {
 	local n i
 	n=$(orders_count)
-	cell backup --mesh "$work/backup.tar"
+	at_ease cell backup --mesh "$work/backup.tar"
 	[ -z "$has_sales" ] || notice_add "$victim" 'after the backup'
 	settles 60 redundancy_is_told
 	orders_pass
@@ -152,6 +155,7 @@ step_restore() {
 	settles 60 is_green
 	cell restore "$work/backup.tar"
 	rm -f "$work/backup.tar" "$work"/*.keys
+	history_recheck
 	doors_list
 	orders_begin
 }
@@ -172,7 +176,9 @@ memo_text() { mesh_on "$victim" cell call notes GetNote '{"id": 1}' | jq -r .tex
 step_sqlite() {
 	# A second deployment would go back to the first server.
 	[ ! -e "$work/memo" ] || return 0
+	orders_slow
 	memo_build
+	orders_rush
 	run ! memo_deploy
 	[[ $output == *"each node would have its own rows of notes"* ]]
 	sed -i 's/instances = 3/instances = 1/' "$work/memo/memo.app"
@@ -189,13 +195,15 @@ step_sqlite() {
 # step_take NAME [INDEX]
 step_take() {
 	victim_choose "${2:-}"
-	echo "step $((++n_steps)): $1, with server $victim of ${live[*]}"
+	echo "step $((++n_steps)) at $SECONDS s: $1, with server $victim of ${live[*]}"
 	"step_$1"
 	shop_check
 }
 
 shop_remove() {
 	orders_end
+	history_recheck
+	books_check
 	[ -z "$has_sales" ] || sales_end
 	cell app remove --data shop
 	settles 60 is_green

@@ -2,6 +2,7 @@
 #include <cell/cell.h>
 #include <cell/jobs.h>
 #include <cell/payment.h>
+#include <cell/personal.h>
 #include <stdio.h>
 
 [[cell::service("billing")]];
@@ -75,14 +76,45 @@ int sale_begin(struct cell_call *call, uint64_t id)
 	return sell_start(call, &(struct buyer){ .id = id, .address = address }, &run);
 }
 
+struct [[cell::message]] after { uint64_t id; };
+
 [[cell::handler]]
-static int buyers(struct cell_call *call, struct buyer_sink *out)
+static int buyers(struct cell_call *call, const struct after *in, struct buyer_sink *out)
 {
-	struct buyer_cursor all = buyer_each(call);
+	struct buyer_cursor all = buyer_each_from(call, in->id + 1);
 	const struct buyer *buyer;
 	int err = 0;
 
 	while (!err && (buyer = buyer_next(&all)))
 		err = buyer_send(out, buyer);
 	return buyer_end(&all) ?: err;
+}
+
+/* A sealed value outside the tables, where a forget cannot delete it. */
+struct [[cell::message]] letter {
+	const char *subject;
+	size_t n_bytes;
+	const uint8_t *bytes;
+};
+
+[[cell::handler]]
+static int seal(struct cell_call *call, const struct letter *in, struct letter *out)
+{
+	struct cell_bytes text = { .at = in->bytes, .len = in->n_bytes }, sealed = { 0 };
+	int err = cell_personal_seal(call, in->subject, 0, text, &sealed);
+
+	out->bytes = sealed.at;
+	out->n_bytes = sealed.len;
+	return err;
+}
+
+[[cell::handler]]
+static int unseal(struct cell_call *call, const struct letter *in, struct letter *out)
+{
+	struct cell_bytes sealed = { .at = in->bytes, .len = in->n_bytes }, text = { 0 };
+	int err = cell_personal_open(call, sealed, &text);
+
+	out->bytes = text.at;
+	out->n_bytes = text.len;
+	return err;
 }
