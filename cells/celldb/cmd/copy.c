@@ -5,10 +5,12 @@
 #include "import.h"
 
 #include "database.cell.h"
+#include "move.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <inttypes.h>
@@ -165,6 +167,23 @@ static int rows_compare(struct copy *copy, bool is_draft, bool deletes)
 	return rows_each(copy, &copy->to, row_compare);
 }
 
+/* The command sees only this node's copy of a gossip table. */
+static int lag_check(const struct db_table *table)
+{
+	const struct move_order order = { .store = table->info->store,
+					  .name = table->info->name };
+	int r;
+
+	if (table->engine || table_mode_of(table->schema->told) != TABLE_GOSSIP)
+		return 0;
+	r = move_mover_check_copy(table->call, &order);
+	if (r == CELL_UNIMPLEMENTED)
+		return command_fail(
+			table->command, CELL_FAILED_PRECONDITION,
+			"the running celldb is too old to compare gossip tables; first run `cell retire celldb`");
+	return r;
+}
+
 /* A copy that was killed has left only rows of the source. */
 static int target_check(struct copy *copy)
 {
@@ -186,7 +205,7 @@ static int result_check(struct copy *copy, bool deletes)
 {
 	const struct table_scan_request all = { .table = &copy->from.ref, .where = "" };
 	struct table_counted counted;
-	int r = rows_compare(copy, false, deletes);
+	int r = lag_check(&copy->from) ?: rows_compare(copy, false, deletes);
 
 	if (r == 0)
 		r = table_tables_count(copy->from.call, &all, &counted);
@@ -453,6 +472,8 @@ static int copies_run(struct copy *copies, size_t n, bool force)
 	int r = 0;
 
 	copies_sort(copies, n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = lag_check(&copies[i].from) ?: lag_check(&copies[i].to);
 	for (size_t i = 0; r == 0 && !force && i < n; i++)
 		r = target_check(&copies[i]);
 	for (size_t i = 0; r == 0 && i < n; i++)

@@ -1,6 +1,7 @@
 /* The methods of Mover: proto/move.proto says what each promises. */
 #include "inside.h"
 
+#include "../gossip/gossip.h"
 #include "../peers.h"
 #include "rows.h"
 
@@ -310,10 +311,45 @@ static int set_rename(struct cell_call *call, void *self, const struct move_rena
 	return owner_check(call) ?: rename_check(self, call, in) ?: rename_store(self, call, in);
 }
 
+static int copy_compare(struct modes *modes, struct cell_call *call, const char *node, const struct table_table *table)
+{
+	const int r = gossip_compare(modes->gossip, call, node, table);
+
+	/* It shares no tables with this node. */
+	if (r == CELL_PERMISSION_DENIED)
+		return 0;
+	if (r == 0 || r == CELL_FAILED_PRECONDITION)
+		return r;
+	return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
+		"%s may have changes of the gossip table %s/%s; start that node, or remove it from the mesh",
+		node, table->store, table->name);
+}
+
+static int check_copy(struct cell_call *call, void *self, const struct move_order *in)
+{
+	struct mover *mover = self;
+	const char *const *nodes;
+	struct plan_table table;
+	struct location gossip;
+	size_t n = 0;
+	int r = owner_check(call);
+
+	if (r == 0)
+		r = location_open(&gossip, mover->modes, call, "gossip");
+	if (r == 0)
+		r = location_table(&gossip, in->store, in->name, &table);
+	if (r == 0)
+		r = peers_list(mover->modes->context->peers, call, &nodes, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = copy_compare(mover->modes, call, nodes[i], table.declaration);
+	return r;
+}
+
 const struct move_mover_handlers mover_handlers = {
 	.replicate = replicate,
 	.leftovers = leftovers,
 	.show = show,
 	.get_rename = get_rename,
 	.set_rename = set_rename,
+	.check_copy = check_copy,
 };
