@@ -196,6 +196,8 @@ static enum verdict judge(const struct check *check, const struct table *table)
 		return verdict;
 	if (has_run)
 		return deploys_judge(check, table, last);
+	if (!holders_may_exist(check->command, table, check->placement->node))
+		return VERDICT_NO;
 	command_note(
 		check->command,
 		"warning: this node cannot see the table %s; if it exists, it loses all rows whose time has passed",

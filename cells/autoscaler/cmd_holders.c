@@ -6,6 +6,7 @@
 #include "ops_checks.cell.h"
 
 #include <cell/internal/release.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
@@ -211,6 +212,45 @@ int holders_find(struct command *command, const struct version *version, bool is
 		ret_nodes[n++] = mesh->nodes[0].name;
 	ret_nodes[n] = NULL;
 	return 0;
+}
+
+static bool node_may_hold(struct command *command, const char *name,
+			  const struct facts *engine, const struct table_table *table)
+{
+	struct node node = { .name = name };
+	struct ops_check_report report;
+
+	node.answers = ops_host_survey(call_at(command, "nucleus", name), &node.survey) == 0;
+	if (!node.answers || node_is_old(&node))
+		return true;
+	if (!may_have_rows(&node, engine))
+		return false;
+	if (ops_checks_report(call_at(command, engine->name, name), &report) < 0)
+		return true;
+	for (size_t i = 0; i < report.n_resources; i++)
+		if (resource_has(report.resources[i].name, table->store, table->name))
+			return true;
+	return false;
+}
+
+bool holders_may_exist(struct command *command, const struct table *table, const char *node)
+{
+	const struct facts *engine = table_engine_of_namespace(table->declared.ns);
+	const struct table_table *told = table->schema->told;
+	struct nucleus_node_list mesh;
+
+	/* Reports do not show such rows, or show them under another name. */
+	if (!engine || table_mode_of(told) != TABLE_LOCAL || told->shared ||
+	    *former_text(told))
+		return true;
+	if (*node && table_is_local(table))
+		return node_may_hold(command, node, engine, told);
+	if (nucleus_nodes(command_call(command), &mesh) < 0)
+		return true;
+	for (size_t i = 0; i < mesh.n_nodes; i++)
+		if (node_may_hold(command, mesh.nodes[i].name, engine, told))
+			return true;
+	return false;
 }
 
 static bool node_has(struct command *command, const struct node *node,

@@ -40,6 +40,9 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 
+/* False only if NODE says that it has no rows of TABLE; with "", each node. Blocks. */
+bool holders_may_exist(struct command *command, const struct table *table, const char *node);
+
 /* Where a program keeps its events and buckets. */
 struct own_data {
 	const struct facts *engine; /* NULL: it has none, or several engines may have them */
