@@ -8,6 +8,7 @@
 #include "../peers.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 
@@ -41,6 +42,9 @@ int rename_file_write(struct cell_call *call, const char *path, const struct mov
 
 	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a rename");
+	/* The file's alarm must return after a restart of the node. */
+	if (in->n_tables && !deployed_mark_exists())
+		(void)deployed_mark_put(NULL);
 	if (in->n_tables)
 		r = path_put(path, bytes.at, bytes.len, 0600,
 			     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);

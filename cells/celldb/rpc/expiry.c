@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expiry.h>
 
@@ -229,6 +230,9 @@ void expiry_report(struct database *db)
 		health_set(&db->context->health, &db->expiry.unit, "%s", err.text);
 	else
 		health_clear(&db->context->health, &db->expiry.unit);
+	/* The alarm must return after a restart of the node. */
+	if ((*db->expiry.unit.text || *db->expiry.failure.text) && !deployed_mark_exists())
+		(void)deployed_mark_put(NULL);
 }
 
 bool expiry_comes_by(struct database *db, int64_t at_us)

@@ -389,6 +389,18 @@ static int health(struct command *command, const struct options *o, const char *
 	return err;
 }
 
+static void stopped_engines_note(struct command *command)
+{
+	const struct core_cell_info *cells;
+	size_t n;
+
+	if (node_cells(command_call(command), &cells, &n))
+		return;
+	for (const struct core_cell_info *it = cells; it < cells + n; it++)
+		if (it->has_state && !it->of_user && it->state == CORE_INSTANCE_STATE_GONE && table_engine_of_cell(it->name))
+			command_note(command, "%s does not run, so its tables are not checked", it->name);
+}
+
 static void development_note(struct command *command)
 {
 	struct core_node_status status;
@@ -425,6 +437,7 @@ int main(int argc, char **argv)
 		err = health(&command, &o, command_arg(&command, 0), &is_healthy);
 	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json) {
 		mesh_note(&command);
+		stopped_engines_note(&command);
 		development_note(&command);
 	}
 	exit_code = command_end(&command, err);

@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/caller.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/hash.h>
@@ -148,6 +149,9 @@ static int outside_record(struct cell_call *call, struct running_table table,
 	struct running_tables kept = { 0 };
 	int r = 0;
 
+	/* The alarm must return after a restart of the node. */
+	if (!is_present && !deployed_mark_exists())
+		(void)deployed_mark_put(NULL);
 	table.present = history->at->version;
 	if (uses_have(&all, &table))
 		return 0;

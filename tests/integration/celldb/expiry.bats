@@ -97,3 +97,14 @@ seconds_stay() {
 	until_so 30 cell health celldb
 	[ "$(stored)" = 1 ]
 }
+
+@test "the alarm for a row in seconds outlasts a restart" {
+	start 1
+	build local '[[db::expires]]'
+	rm -f "$CELL_STATEDIR/celldb/deployed"
+	cell db put login id=1 until="$EPOCHSECONDS"
+	until_so 30 health_has 1 'look like seconds'
+	mesh_down 1
+	mesh_again 1
+	until_so 30 health_has 1 'look like seconds'
+}

@@ -138,3 +138,19 @@ has_logged() { grep -rq "$1" "$CELL_RUNDIR/log"; }
 	advice_follow
 	until_so 60 has_logged 'invoice keeps the rules of another version'
 }
+
+@test "a nucleus names a shell's program after a restart, and a stopped engine gets a note" {
+	tool_build 19
+	billing_fill
+	tool_build 16
+	# An engine that a call has started has no such mark.
+	rm -f "$CELL_STATEDIR/$database"*/deployed
+	../19/billing once
+	until_so 60 has_other_rules
+	mesh_down 1
+	mesh_again 1
+	until_so 30 has_other_rules
+	cell disable "$database"
+	run cell health
+	[[ $output == *"$database does not run, so its tables are not checked"* ]]
+}

@@ -1,6 +1,7 @@
 /* Starts the services and the background jobs of a driver cell. */
 #include "inside.h"
 
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/health.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
@@ -51,6 +52,9 @@ static void health_report(struct cell_call *call, struct driver *driver)
 		of_engine = driver->ops->trouble(call, driver);
 	if (!of_engine && driver->expiry_trouble.code)
 		of_engine = driver->expiry_trouble.text;
+	/* The alarm must return after a restart of the node. */
+	if (driver->expiry_trouble.code && !deployed_mark_exists())
+		(void)deployed_mark_put(NULL);
 	/* With no news of either, health stays as it is. */
 	if (of_engine || !r)
 		cell_set_health(call, of_engine ?: of_outbox);
