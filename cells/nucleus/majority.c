@@ -7,6 +7,7 @@
 #include "kv.cell.h"
 #include "locator.cell.h"
 #include "majority.cell.h"
+#include "ops.cell.h"
 
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
@@ -34,6 +35,7 @@ struct search {
 	const char **stream_users;
 	size_t n_stream_users;
 	const char *needed_by;
+	bool awaits_celldb; /* the need is assumed, since celldb does not run */
 };
 
 /* The cell's name is the first word of TEXT, without a node. USER calls it, or is NULL. */
@@ -121,10 +123,48 @@ static bool is_need_unknown(const struct search *search, const char *cell,
 	       info->state != CORE_INSTANCE_STATE_GONE && !local_ready(search->nucleus, cell);
 }
 
-static int cell_visit(struct search *search, const char *cell)
+/* auth starts with its first request. Until then, its tables count as replicated. */
+static bool is_auth_unknown(const struct search *search, const char *cell)
+{
+	const uint64_t instance = local_ready(search->nucleus, cell);
+	struct ops_health_report report;
+
+	if (!instance)
+		return true;
+	if (search->stores.n_names || !local_ready(search->nucleus, "celldb"))
+		return false;
+	/* celldb may have had no chance to copy them. */
+	return ops_health(cell_within_ms(cell_to(search->call, cell, instance), ASK_MS),
+			  &report) < 0 ||
+	       !report.healthy;
+}
+
+static bool uses_celldb(const struct core_cell_info *info)
+{
+	for (size_t i = 0; i < info->n_uses; i++)
+		if (starts_with(info->uses[i], "celldb"))
+			return strcmp(info->name, "celldb") != 0;
+	return false;
+}
+
+/* A shipped cell lists all that it could use, as celldb lists consensus. */
+static bool shipped_has_need(struct search *search, const char *cell,
+			     const struct core_cell_info *info)
 {
 	/* These need a majority although they have no table. */
 	static const char *const agreeing[] = { CLUSTER_CELL, "coord", "security" };
+
+	if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell) ||
+	    is_need_unknown(search, cell, info))
+		return true;
+	if (info->name && facts_have_role(facts_shipped(cell), ROLE_TICKET_ISSUER))
+		return is_auth_unknown(search, cell);
+	search->awaits_celldb = uses_celldb(info) && !local_ready(search->nucleus, "celldb");
+	return search->awaits_celldb;
+}
+
+static int cell_visit(struct search *search, const char *cell)
+{
 	const struct holding *holding = holding_find(&search->nucleus->agent, cell);
 	struct core_cell_info info;
 	const char *node;
@@ -139,10 +179,8 @@ static int cell_visit(struct search *search, const char *cell)
 	err = cell_look_up(search->call, cell, &info);
 	if (err)
 		return err;
-	/* A shipped cell lists all that it could use, as celldb lists consensus. */
 	if (facts_shipped(cell) && !info.of_user) {
-		if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell) ||
-		    is_need_unknown(search, cell, &info))
+		if (shipped_has_need(search, cell, &info))
 			search->needed_by = cell;
 		return 0;
 	}
@@ -242,6 +280,11 @@ static int check(struct cell_call *call, void *self, const struct majority_quest
 		search.nucleus->has_seen_majority |= !out->is_lacking;
 		cell_idle_end(call);
 	}
+	/* Only now does its answer matter. This starts it for the next check. */
+	if (out->is_lacking && search.awaits_celldb)
+		(void)locator_list_stores(cell_within_ms(cell_to(call, "celldb", 0), ASK_MS),
+					  &(struct locator_stores_request){ 0 },
+					  &search.stores);
 	lack_measure(search.nucleus, out, clock_ms(CLOCK_MONOTONIC));
 	return 0;
 }

@@ -5,6 +5,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/ticket.h>
 #include <cell/log.h>
 
 #define PAUSE_MS 1000
@@ -28,6 +29,9 @@ static int resolver_ask(const struct door *door, struct cell_call *call,
 
 	for (size_t i = 0; !err && i < table->n_cells; i++)
 		err = cell_append(call, question.n_cells, cells, table->cells[i].ref.cell);
+	/* An application may have taken the routes of auth. */
+	if (!err && table->needs_auth && !table->auth)
+		err = cell_append(call, question.n_cells, cells, (const char *)AUTH_CELL);
 	if (err)
 		return err;
 	question.cells = cells;

@@ -141,3 +141,30 @@ says() { door[$1]=$(mesh_on "$1" cell http address) && prints "$2" ready "$1"; }
 	mesh_plug 1
 	until_so 60 says 1 'ready 200'
 }
+
+@test "auth needs the majority also before it has started" {
+	cd "$BATS_TEST_TMPDIR"
+	mesh_switch
+	servers_start 3
+	cp -r "$BATS_FILE_TMPDIR/page" .
+	printf '[uses]\nauth = app\n[deploy]\nwait = 100ms\n' >>page/page.cell
+	cell -q deploy --grant --node "${name[1]}" ./page
+	mesh_on 2 cell -q auth add ada <<<'correct horse'
+	until_so 30 says 1 'ready 200'
+	mesh_down 1
+	mesh_unplug 1
+	mesh_again 1
+	until_so 30 cell health page
+	[ "$(needed_by auth)" = auth ]
+	until_so 30 says 1 'no majority 503'
+
+	# Only celldb knows whether mail has replicated tables.
+	[ "$(needed_by mail)" = mail ]
+	until_so 30 eval '[[ $(needed_by mail) =~ ^(null)?$ ]]'
+	# This node has no copy of auth's tables.
+	run -8 cell -q run auth
+	cell ps | grep -E "auth +ready"
+	[ "$(needed_by auth)" = auth ]
+	mesh_plug 1
+	until_so 60 says 1 'ready 200'
+}
