@@ -30,8 +30,10 @@ is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; 
 	shop_new
 	run -8 cell health
 	is_named
-	run -8 cell health --mesh
+	until_so 30 cell health --mesh
+	run -0 cell -q health --mesh
 	is_named
+	cell health --mesh --json | jq -e '.healthy and .warnings[0].cell == "shop"'
 	cell run "$shop"
 	until_so 30 cell health
 }
@@ -45,7 +47,7 @@ is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; 
 	is_named
 	run -8 cell health "shop@${name[2]}"
 	is_named
-	run -8 cell health --mesh shop
+	run -0 cell health --mesh shop
 	is_named
 	run cell health --mesh --redundancy
 	[[ $output != *libcell* ]]
@@ -53,7 +55,7 @@ is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; 
 	shop_new
 	run -0 cell deploy "$shop" --wait 100ms --steps 100
 	[[ $output != *libcell* ]]
-	until_so 30 cell health --mesh shop
+	until_so 30 cell health "shop@${name[2]}"
 	run -0 cell rollout undo shop --wait 100ms --steps 100
 	is_named
 	mesh_on 2 cell upgrade

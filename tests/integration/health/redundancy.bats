@@ -180,3 +180,15 @@ obey() {
 	cell -q run consensus
 	becomes voters failed "the etcd cluster is only on etcd1"
 }
+
+@test "an instance that is still starting fails the mesh" {
+	mesh_up 1
+	mkdir slow
+	printf '#!/bin/sh\nexec sleep 600\n' >slow/slow
+	chmod +x slow/slow
+	printf '[cell]\nexec = slow\nready-timeout = 5m\n' >slow/slow.cell
+	cell run ./slow 3>&- &
+	until_so 30 eval 'cell discover slow | grep "${name[1]}"'
+	run -8 cell health --mesh slow
+	[[ $output == *"slow@${name[1]}"*'still starting'* ]]
+}

@@ -8,12 +8,14 @@
 #include "ops_running.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
 /* A last line must not make anybody wait for long. */
 #define NOTE_MS 1000
+#define POLL_MS 200
 
 /* The nucleus knows whether an instance answers, but not what it says of itself. */
 struct questions {
@@ -108,7 +110,7 @@ static int instance_ask(struct cell_call *call, struct questions *questions,
 	if (!name)
 		return no_memory(cell_error_slot(call), "a question");
 	if (entry->health == NUCLEUS_HEALTH_UNKNOWN)
-		return 0;
+		return fault_add(call, node, entry->cell, "it is still starting");
 	if (entry->health != NUCLEUS_HEALTH_PASSING)
 		return fault_add(call, node, entry->cell, entry->reason);
 	question.future = ops_health_start(
@@ -166,6 +168,30 @@ static int entries_list(struct cell_call *call, const struct nucleus_query *quer
 	return nucleus_discover_end(&found) ?: err;
 }
 
+static bool entries_have_starting(const struct entries *entries)
+{
+	for (size_t i = 0; i < entries->n; i++)
+		if (entries->items[i].health == NUCLEUS_HEALTH_UNKNOWN)
+			return true;
+	return false;
+}
+
+/* Cells start on demand at any time. So a start gets as long as an answer does. */
+static int entries_await(struct cell_call *call, const struct nucleus_query *query,
+			 uint64_t timeout_ns, struct entries *entries)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const uint64_t began_ns = cell_now_ns();
+	int err = entries_list(call, query, entries);
+
+	while (!err && entries_have_starting(entries) && cell_now_ns() - began_ns < timeout_ns) {
+		cell_rewind(call, mark);
+		*entries = (struct entries){ 0 };
+		err = cell_sleep_ms(call, POLL_MS) ?: entries_list(call, query, entries);
+	}
+	return err;
+}
+
 static int node_survey(struct cell_call *call, struct mesh_node *node,
 		       const struct entries *entries, const char *cell, uint64_t timeout_ns)
 {
@@ -195,7 +221,7 @@ int mesh_survey(struct cell_call *call, const char *cell, uint64_t timeout_ns,
 	struct entries entries = { 0 };
 	struct nucleus_node_list list;
 	struct mesh_node *nodes;
-	int err = nucleus_nodes(call, &list) ?: entries_list(call, &query, &entries);
+	int err = entries_await(call, &query, timeout_ns, &entries) ?: nucleus_nodes(call, &list);
 
 	if (err)
 		return err;
@@ -361,20 +387,21 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 				found.uses[i].program, node->name);
 }
 
-/* Not in the survey: --redundancy must still allow the restarts of an upgrade. */
-static int old_programs_add(struct command *command, struct mesh_node *node, const char *cell,
-			    json_t *unchecked)
+/* They are no faults here: an upgrade waits for a healthy mesh after each node. */
+static void old_programs_warn(struct command *command, const char *node, const char *cell,
+			      json_t *unchecked, json_t *warnings)
 {
 	const struct ops_fault *old;
-	size_t n;
-	int err = 0;
+	const size_t n = old_programs_find(command, node, cell ?: "", unchecked, &old);
 
-	if (!node->is_surveyed)
-		return 0;
-	n = old_programs_find(command, node->name, cell ?: "", unchecked, &old);
-	for (size_t i = 0; !err && i < n; i++)
-		err = fault_add(command_call(command), node, old[i].cell, old[i].reason);
-	return err;
+	for (size_t i = 0; i < n; i++) {
+		if (command->is_json) {
+			(void)json_array_append_new(warnings, json_pack("{s:s, s:s, s:s}", "node", node, "cell", old[i].cell, "reason", old[i].reason));
+			continue;
+		}
+		out_print(&command->err, OUT_PLAIN, "%s: warning: %s@%s: %s", command->name, old[i].cell, node, old[i].reason);
+		(void)fputc('\n', command->err.file);
+	}
 }
 
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
@@ -383,14 +410,16 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	struct mesh_node *all;
 	const struct deploy_trouble *troubles;
 	json_auto_t *unchecked = json_array();
+	json_auto_t *warnings = json_array();
 	json_t *nodes, *troubled;
 	size_t n, n_troubles;
 	int err = mesh_survey(command_call(command), cell, timeout_ns, &all, &n);
 
-	for (size_t i = 0; !err && i < n; i++)
-		err = old_programs_add(command, &all[i], cell, unchecked);
 	if (err)
 		return err;
+	for (size_t i = 0; i < n; i++)
+		if (all[i].is_surveyed)
+			old_programs_warn(command, all[i].name, cell, unchecked, warnings);
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
 	for (size_t i = 0; !err && i < n; i++)
 		for (size_t k = 0; !err && k < n_troubles; k++)
@@ -412,9 +441,9 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	}
 	if (command->is_json)
 		err = command_json(command,
-				   json_pack("{s:b, s:O, s:O, s:O}", "healthy", *ret_is_healthy,
+				   json_pack("{s:b, s:O, s:O, s:O, s:O}", "healthy", *ret_is_healthy,
 					     "nodes", nodes, "troubles", troubled,
-					     "unchecked", unchecked));
+					     "unchecked", unchecked, "warnings", warnings));
 	else
 		print(command, all, n);
 	if (n_troubles && !command->is_json)
