@@ -64,6 +64,8 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	auth->resolver = status.resolver;
 	hashers_init(&auth->hashers, auth->conf.hashers, auth->conf.hash_queue);
 	err = store_open(auth, call);
+	if (!err)
+		(void)store_trouble(auth);
 	err = err ?: signer_open(auth, call);
 	err = err ?: spread_open(auth, call);
 	err = err ?: tokens_open(auth, call);

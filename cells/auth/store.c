@@ -12,6 +12,7 @@
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
@@ -22,6 +23,7 @@
 #include <cell/internal/table/schema.h>
 
 #define PROBE_MS    10000
+#define RETRY_MS    1000
 #define STORE       "auth"
 #define COUNT(list) (sizeof list / sizeof *list)
 
@@ -267,15 +269,29 @@ static bool may_fork(const struct auth *auth)
 	return auth->conf.tables == CONF_TABLES_AUTO && where == CONF_TABLES_LOCAL;
 }
 
-static void probe_task(struct cell_call *call, void *userdata)
+static int trouble_update(struct auth *auth, struct cell_call *call)
 {
-	struct auth *auth = userdata;
 	struct cell_error found = { 0 };
+	const int err = probe(call, &found);
 
-	(void)probe(call, &found);
 	if (may_fork(auth))
 		fork_find(call, &found);
+	if (auth->store_trouble.code && !found.code)
+		cell_log(CELL_LOG_INFO, "store", "tables_back", NULL);
 	auth->store_trouble = found;
+	return err;
+}
+
+/* Health cannot wait for a probe. So this repeats it until the tables answer. */
+static void probe_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct auth *auth = userdata;
+
+	cell_idle_begin(call);
+	while (trouble_update(auth, call) < 0 && cell_sleep_ms(call, RETRY_MS) == 0)
+		cell_rewind(call, mark);
+	cell_idle_end(call);
 	auth->is_probing = false;
 }
 
@@ -371,8 +387,6 @@ int store_open(struct auth *auth, struct cell_call *call)
 	if (err)
 		return err;
 	err = probe(call, &auth->store_trouble);
-	if (!err)
-		(void)store_trouble(auth);
 	/* A mesh that cannot have raft tables gets local ones. */
 	if (place || (err != CELL_FAILED_PRECONDITION && err != CELL_PERMISSION_DENIED))
 		return 0;

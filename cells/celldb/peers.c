@@ -232,8 +232,8 @@ static int cluster_ask(const struct peers *peers, struct cell_call *call)
 		return r < 0 ? r : PEERS_ALONE;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "raft and sharded tables need a consensus cluster "
-			   "(run: cell deploy consensus --instances %d)%s; after a restore: "
-			   "cell consensus restore --replace",
+			   "(run: cell deploy consensus --instances %d)%s; "
+			   "if restored, see cell-restore(1)",
 			   n < 2 ? 1 : 3,
 			   peers_are_named(peers) ? ""
 						  : ", and \"replicas =\" in each node.conf");

@@ -25,6 +25,8 @@ restore_all() {
 	mesh_wait 3
 }
 
+has_tables() { [[ $(mesh_on "$1" cell logs auth) == *event=tables_back* ]]; }
+
 @test "auth waits for the cluster, also where it had never run" {
 	mesh_on 1 cell -q auth add ada <<<"correct horse"
 	mesh_on 2 cell -q run auth
@@ -32,11 +34,14 @@ restore_all() {
 	for i in 1 2 3; do
 		refuses 'need a consensus cluster' mesh_on $i cell auth key ada
 	done
-	refuses 'cell consensus restore --replace' mesh_on 1 cell auth key ada
+	refuses 'see cell-restore(1)' mesh_on 1 cell auth key ada
 	mesh_on 1 cell -q run consensus
 	key=$(until_so 60 mesh_on 1 cell -q auth key ada)
 	for i in 1 2 3; do
 		until_so 60 mesh_on $i trade "$key"
+		until_so 30 has_tables $i
+		run mesh_on $i cell health auth
+		[[ $output != *'its tables'* ]]
 		until_so 60 mesh_on $i cell health auth
 	done
 }
