@@ -50,8 +50,9 @@ static bool has_first_time(const char *stamp)
 static bool source_check(void *userdata, const char *name)
 {
 	struct search *search = userdata;
+	const char *path = *name == '/' ? name : string_concat(search->folder, "/", name);
 
-	if (modified_ns(string_concat(search->folder, "/", name)) <= search->built_ns)
+	if (modified_ns(path) <= search->built_ns)
 		return false;
 	search->found = string_format("%s", name);
 	return true;
@@ -69,7 +70,7 @@ const char *stale_source(const char *folder, const char *program)
 	if (passed_ns > search.built_ns)
 		search.built_ns = passed_ns;
 	search.built_ns += slack_ns;
-	if (build_sources_each(folder, source_check, &search))
+	if (build_sources_each(folder, source_check, source_check, &search))
 		return search.found;
 	search.built_ns =
 		modified_ns(string_concat(folder, "/" BUILD_STEP_SOURCES)) + slack_ns;

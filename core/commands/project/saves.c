@@ -1,7 +1,6 @@
 #include "saves.h"
 
 #include "../../compiler/cellc/util/writer.h"
-#include "other_code.h"
 
 #include <cell/cell.h>
 #include <cell/internal/build_sources.h>
@@ -63,9 +62,8 @@ void saves_begin(struct saves *saves, struct cell_arena *arena)
 {
 	*saves = (struct saves){ .arena = arena,
 				 .began_ns = (int64_t)clock_ns(CLOCK_REALTIME) };
-	(void)build_sources_each(".", source_note, saves);
+	(void)build_sources_each(".", source_note, source_note, saves);
 	(void)build_step_sources_each(".", source_note, saves);
-	other_code_each(source_note, source_note, saves);
 	if (saves->n_before)
 		qsort(saves->before, saves->n_before, sizeof *saves->before, by_name);
 }
@@ -122,8 +120,7 @@ static bool known_source_touch(void *saves, const char *name)
 
 const char *saves_touch(struct saves *saves)
 {
-	(void)build_sources_each(".", source_touch, saves);
+	(void)build_sources_each(".", source_touch, known_source_touch, saves);
 	(void)build_step_sources_each(".", source_touch, saves);
-	other_code_each(known_source_touch, source_touch, saves);
 	return saves->changed;
 }

@@ -61,5 +61,10 @@ packs_quietly() { [ -z "$(cell registry bundle --files . 2>&1 >/dev/null)" ]; }
 		rm -f notes
 		cell build --offline
 		[ "$(./notes)" = new ]
+		packs_quietly
+		touch -d '1 minute' $source
+		run -0 env -C / cell registry bundle --files "$PWD"
+		[[ $output == *"warning: $source has changed since"* ]]
+		rm $source
 	done
 }

@@ -1,5 +1,7 @@
 #include <cell/internal/build_sources.h>
 
+#include "other_code.h"
+
 #include <cell/cell.h>
 #include <cell/internal/build_stamp.h>
 #include <cell/internal/path.h>
@@ -8,7 +10,6 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#define CODE_FILES   "[!.]*.@(c|h|cc|cpp|cxx|hh|hpp|hxx|proto|go|rs|java|ts)"
 #define CODE_FOLDERS "@(src|lib|include)"
 
 #define LIST_MAX_BYTES (16 << 20)
@@ -72,7 +73,8 @@ static bool lock_each(const struct walk *walk, const char *lock)
 	return false;
 }
 
-bool build_sources_each(const char *folder, build_source_fn *fn, void *userdata)
+bool build_sources_each(const char *folder, build_source_fn *fn, build_source_fn *other,
+			void *userdata)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct walk walk = {
@@ -82,7 +84,7 @@ bool build_sources_each(const char *folder, build_source_fn *fn, void *userdata)
 	const char **names;
 	size_t n;
 
-	if (code_each(&walk))
+	if (code_each(&walk) || other_code_each(folder, other, fn, userdata))
 		return true;
 	if (folder_list(locks, "*.schema.lock", &arena, &names, &n, NULL) < 0)
 		return false;

@@ -7,10 +7,9 @@
 #include <fts.h>
 #include <jansson.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#define CODE_FILES "*.@(c|h|cc|cpp|cxx|C|hh|hpp|hxx|inc|inl|def|S|y|l|proto|go|rs|java|ts)"
 #define RULE_FILES "@(Makefile|*.mk|*.d)"
 #define SKIPPED    "@(.?*|node_modules|target)"
 #define OUTPUT     "@(*/build?(-*)/*|*/CMakeFiles/*|*.cell.[ch])"
@@ -38,37 +37,46 @@ static void words_add(json_t *words, const char *path)
 /* The system's headers are many, and nobody edits them. */
 static bool is_outside_code(const char *root, const char *word)
 {
-	char path[PATH_MAX];
+	char named[2 * PATH_MAX], path[PATH_MAX];
 
-	if (!matches(CODE_FILES, base_name(word)) || !realpath(word, path) ||
+	(void)snprintf(named, sizeof named, "%s/%s", *word == '/' ? "" : root, word);
+	if (!matches(CODE_FILES, base_name(word)) || !realpath(named, path) ||
 	    matches("/usr/@(include|lib)/*", path))
 		return false;
 	return !starts_with(path, root) || path[strlen(root)] != '/';
 }
 
-void other_code_each(build_source_fn *inside, build_source_fn *outside, void *userdata)
+bool other_code_each(const char *folder, build_source_fn *inside, build_source_fn *outside,
+		     void *userdata)
 {
-	char *const roots[] = { (char[]){ "." }, NULL };
-	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
 	json_auto_t *words = json_object();
+	bool has_ended = false;
 	char root[PATH_MAX];
 	const char *word;
 	json_t *unused;
+	FTS *tree;
 
+	if (!realpath(folder, root))
+		return false;
+	tree = fts_open((char *[]){ root, NULL }, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT,
+			NULL);
 	if (!tree)
-		return;
-	for (FTSENT *it; (it = fts_read(tree));) {
+		return false;
+	for (FTSENT *it; !has_ended && (it = fts_read(tree));) {
+		const char *below = it->fts_path + strlen(root);
+
+		if (it->fts_level == FTS_ROOTLEVEL)
+			continue;
 		if (matches(SKIPPED, it->fts_name))
 			(void)fts_set(tree, it, FTS_SKIP);
 		else if (matches(RULE_FILES, it->fts_name))
 			words_add(words, it->fts_path);
-		else if (matches(CODE_FILES, it->fts_name) && !matches(OUTPUT, it->fts_path))
-			(void)inside(userdata, text_after(it->fts_path, "./"));
+		else if (matches(CODE_FILES, it->fts_name) && !matches(OUTPUT, below))
+			has_ended = inside(userdata, text_after(below, "/") ?: below);
 	}
 	(void)fts_close(tree);
-	if (!getcwd(root, sizeof root))
-		return;
 	json_object_foreach(words, word, unused)
-		if (is_outside_code(root, word))
-			(void)outside(userdata, word);
+		if (!has_ended && is_outside_code(root, word))
+			has_ended = outside(userdata, word);
+	return has_ended;
 }
