@@ -212,13 +212,13 @@ void scan_code(struct scanner *scanner)
 		lists_end(scanner, pending, &token);
 }
 
-int scan_text(struct scan *ret, const char *text, size_t len, const char *main_file,
+static int scan_run(struct scan *ret, const char *text, size_t len, const char *main_file, bool is_cxx,
 	      struct cell_arena *arena, struct diag *diag)
 {
-	struct scanner scanner = { .scan = ret, .arena = arena, .diag = diag };
+	struct scanner scanner = { .scan = ret, .arena = arena, .diag = diag, .is_cxx = is_cxx };
 
 	*ret = (struct scan){ 0 };
-	if (!scan_may_find(text, len))
+	if (!is_cxx && !scan_may_find(text, len))
 		return 0;
 	lex_init(&scanner.lexer, text, len, 0);
 	scanner.lexer.comments = &ret->comments;
@@ -231,4 +231,16 @@ int scan_text(struct scan *ret, const char *text, size_t len, const char *main_f
 	ret->attributes = scanner.attributes.items;
 	ret->n_attributes = scanner.attributes.n;
 	return scanner.has_failed ? -EINVAL : 0;
+}
+
+int scan_text(struct scan *ret, const char *text, size_t len, const char *main_file,
+	      struct cell_arena *arena, struct diag *diag)
+{
+	return scan_run(ret, text, len, main_file, false, arena, diag);
+}
+
+int scan_cxx_text(struct scan *ret, const char *text, size_t len, const char *main_file,
+	      struct cell_arena *arena, struct diag *diag)
+{
+	return scan_run(ret, text, len, main_file, true, arena, diag);
 }

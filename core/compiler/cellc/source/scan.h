@@ -76,3 +76,7 @@ bool scan_may_open(const char *text, size_t len);
  */
 int scan_text(struct scan *ret, const char *text, size_t len, const char *main_file,
 	      struct cell_arena *arena, struct diag *diag);
+
+/* The same with the syntax of C++, which adds [[using ns: name]] and [[name...]]. */
+int scan_cxx_text(struct scan *ret, const char *text, size_t len, const char *main_file,
+		  struct cell_arena *arena, struct diag *diag);

@@ -53,6 +53,7 @@ struct scanner {
 	const struct range *parameters; /* of it */
 	size_t n_parameters;
 	bool is_in_list; /* of attributes */
+	bool is_cxx;
 	bool has_failed;
 };
 

@@ -7,6 +7,8 @@
 /* Brackets of one attribute in each other. */
 #define BRACKETS_MAX 256
 
+#define PUNCTUATOR_ELLIPSIS (PUNCTUATOR_2('.', '.') | (uint32_t)'.' << 16)
+
 static struct place place_at(const struct scanner *scanner, size_t start, size_t end)
 {
 	return lines_place(&scanner->scan->lines, start, end);
@@ -126,7 +128,23 @@ static const char *read_item(struct scanner *scanner, struct token *token, struc
 			return "a bracket in its arguments is not closed";
 		scan_next(scanner, token);
 	}
+	if (scanner->is_cxx && token->punctuator == PUNCTUATOR_ELLIPSIS)
+		scan_next(scanner, token);
 	return NULL;
+}
+
+/* Step over "using NS:" at TOKEN, and return NS. Its kind is TOKEN_END if there is none. */
+static struct token read_using(struct scanner *scanner, struct token *token)
+{
+	struct token ns = { .kind = TOKEN_END };
+
+	if (!scanner->is_cxx || !lex_is(&scanner->lexer, token, "using"))
+		return ns;
+	scan_next(scanner, &ns);
+	scan_next(scanner, token);
+	if (token_is(token, ':'))
+		scan_next(scanner, token);
+	return ns;
 }
 
 /*
@@ -135,12 +153,13 @@ static const char *read_item(struct scanner *scanner, struct token *token, struc
  */
 static bool read_list(struct scanner *scanner, struct list *list)
 {
-	struct token token;
+	struct token token, ns;
 	struct item item;
 	const char *wrong;
 	bool has_ours = false;
 
 	scan_next(scanner, &token);
+	ns = read_using(scanner, &token);
 	for (;;) {
 		while (token_is(&token, ',')) {
 			if (list->items.n > list->commas.n)
@@ -160,6 +179,10 @@ static bool read_list(struct scanner *scanner, struct list *list)
 			return false;
 		}
 		wrong = read_item(scanner, &token, &item);
+		if (ns.kind == TOKEN_IDENTIFIER) {
+			item.ns = ns;
+			item.is_ours = !scan_is_foreign(&scanner->lexer, &ns);
+		}
 		has_ours = has_ours || item.is_ours;
 		if (wrong) {
 			if (item.is_ours)

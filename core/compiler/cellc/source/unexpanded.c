@@ -26,11 +26,16 @@ static void refuse(const struct check *check, const struct place *place, const c
 			: "put it on a handler in a C file, and call the C++ code from there");
 }
 
+static bool has_guards(const char *ns)
+{
+	return strcmp(ns, MACRO_GUARDS) == 0 || strcmp(ns, "__" MACRO_GUARDS "__") == 0;
+}
+
 /* Other tools have attributes that the scanner cannot read. Only a guard's error counts. */
 static void on_scan_error(void *userdata, enum severity severity, const struct place *place,
 			  const char *ns, const char *)
 {
-	if (severity == SEVERITY_ERROR && ns && strcmp(ns, MACRO_GUARDS) == 0)
+	if (severity == SEVERITY_ERROR && ns && has_guards(ns))
 		refuse(userdata, place, ns, "");
 }
 
@@ -50,7 +55,7 @@ static bool takes_call(const struct check *check, size_t start, struct token *re
 
 static bool is_lost(const struct check *check, const struct attribute *attribute)
 {
-	bool is_guard = strcmp(attribute->ns, MACRO_GUARDS) == 0;
+	bool is_guard = has_guards(attribute->ns);
 	struct token end;
 
 	if (attribute->is_in_macro)
@@ -70,7 +75,7 @@ void unexpanded_check(const char *text, size_t len, const char *path,
 	struct scan scan;
 
 	diag_listen(quiet, on_scan_error, &check);
-	(void)scan_text(&scan, text, len, path, &arena, quiet);
+	(void)scan_cxx_text(&scan, text, len, path, &arena, quiet);
 	diag_free(quiet);
 	for (size_t i = 0; i < scan.n_attributes; i++) {
 		const struct attribute *attribute = &scan.attributes[i];
