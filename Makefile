@@ -253,7 +253,7 @@ $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS
 $(O)/share/cell/cell.mk: core/compiler/cellc/cell.mk
 	@mkdir -p $(@D)
 	@cp $< $@
-CXX_CHECKS := lib/cell/cxx/cc1plus lib/cell/cxx/clang++
+CXX_CHECKS := lib/cell/cxx/cc1plus
 $(CXX_CHECKS:%=$(O)/%): core/compiler/cellc/cxx-check.sh
 	@install -D $< $@
 $(O)/bin/cellc: | $(O)/share/cell/cell.mk $(CXX_CHECKS:%=$(O)/%)

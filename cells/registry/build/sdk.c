@@ -12,7 +12,7 @@
 static const char *const files[] = {
 	"bin/cell",      "bin/cellc",          "bin/protoc-gen-cell",
 	"lib/libcell.a", "lib/libcellstore.a", "share/cell/cell.mk",
-	"lib/cell/cxx/cc1plus", "lib/cell/cxx/clang++",
+	"lib/cell/cxx/cc1plus",
 };
 #define N_FILES (sizeof files / sizeof files[0])
 

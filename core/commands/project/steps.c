@@ -1,10 +1,9 @@
 #include "steps.h"
 
-#include "../../compiler/cellc/cmdline/compiler.h"
 #include "../../compiler/cellc/expand/grant_list.h"
 #include "../../compiler/cellc/expand/request.h"
 #include "../../compiler/cellc/expand/session.h"
-#include "clang_jobs.h"
+#include "../../compiler/cellc/source/clang_jobs.h"
 #include "core.cell.h"
 
 #include <cell/cell.h>
@@ -49,19 +48,15 @@ static int folder_prepend(const char *variable, const char *folder, struct cell_
 	return 0;
 }
 
-/* Put cxx-check.sh before the C++ compilers. A missing clang++ must not seem to exist. */
+/* Put cxx-check.sh before gcc's C++ compiler. */
 static int cxx_check_enable(struct cell_error *err)
 {
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	char *folder = program_beside(CXX_CHECK_FOLDER);
-	struct compiler clang;
 	int r;
 
 	if (!folder)
 		return cell_fail(err, -ENOENT, "%s/" CXX_CHECK_FOLDER " is missing; install Cell again", program_folder());
 	r = folder_prepend("COMPILER_PATH", folder, err);
-	if (r == 0 && compiler_find(&clang, "clang++", &arena, &(struct cell_error){ 0 }) == 0)
-		r = folder_prepend("PATH", folder, err);
 	free(folder);
 	return r;
 }
@@ -328,7 +323,7 @@ int step_make(const struct project *project, const char *target, char *const *ar
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
 	const char *const check[] = { "cellc", "--check-cxx", project->root, NULL };
 	char root[PATH_MAX];
-	const char **words, *recording;
+	const char **words;
 	size_t n = 0, n_prefix;
 	int r;
 
@@ -349,10 +344,10 @@ int step_make(const struct project *project, const char *target, char *const *ar
 			return r;
 		n += PACKAGES_ENVIRON_SIZE;
 	}
+	words[n] = cell_arena_printf(&arena, CLANG_JOBS_VARIABLE "=%s", clang_jobs_options(&arena));
+	if (!words[n++])
+		return no_memory(err, "make's arguments");
 	n_prefix = n;
-	recording = clang_jobs_variable(&arena);
-	if (recording)
-		words[n++] = recording;
 	words[n++] = "make";
 	words[n++] = "CC=cellc";
 	if (target)
@@ -360,9 +355,13 @@ int step_make(const struct project *project, const char *target, char *const *ar
 	for (size_t i = 0; i < n_args; i++)
 		words[n++] = args[i];
 	r = step_run(words, ret_status, err);
-	if (r == 0 && *ret_status == 0)
-		*ret_status = clang_jobs_check(words, n_prefix, &arena);
-	return r;
+	if (r < 0 || *ret_status)
+		return r;
+	n = n_prefix;
+	words[n++] = "cellc";
+	words[n++] = "--check-clang";
+	words[n] = NULL;
+	return step_run(words, ret_status, err);
 }
 
 /* ROOT has a cell.package, or a manifest and a Makefile. The folder .cell tells cellc so. */

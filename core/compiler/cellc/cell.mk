@@ -42,9 +42,9 @@ endif
 cell_cxx := $(CELL)/lib/cell/cxx
 ifeq ($(findstring $(cell_cxx),$(COMPILER_PATH)),)
 export COMPILER_PATH := $(cell_cxx)$(if $(COMPILER_PATH),:$(COMPILER_PATH))
-ifneq ($(wildcard $(addsuffix /clang++,$(subst :, ,$(PATH)))),)
-export PATH := $(cell_cxx):$(PATH)
 endif
+ifeq ($(findstring -gen-cdb-fragment-path,$(CCC_OVERRIDE_OPTIONS)),)
+export CCC_OVERRIDE_OPTIONS := $(shell $(CELL)/bin/cellc --clang-options)
 endif
 ifeq ($(wildcard .cell/project)$(findstring cellc,$(CC))$(filter clean,$(MAKECMDGOALS)),.cell/project)
 $(error '$(CC)' is not cellc: use `cell build`)
@@ -193,6 +193,7 @@ cell_library_folders = $(patsubst -L%,%,$(filter -L%,$(subst -L ,-L,$(LDFLAGS) $
 
 $(cell_programs) $(cell_tool_programs) $(cell_test_programs): $(cell_common) $(O)/.links \
 		$(cell_archives) $$(wildcard $$(addsuffix /libcell-*.a,$$(cell_library_folders)))
+	$(if $(findstring cellc,$(CC)),,@$(CELL)/bin/cellc --check-clang)
 	$(call cell_say,LD,$@) $(CC) $(CFLAGS) $(cell_sanitize) $(LDFLAGS) -o $@ \
 		$(filter %.o,$^) $(filter %/libcell-main.a,$^) $(CELL_LIBS)
 

@@ -1,9 +1,8 @@
 #!/bin/sh
-# Lets cellc check the C++ that a Makefile gives to another compiler. It is installed under two
-# names. gcc finds cc1plus through $COMPILER_PATH, and make finds clang++ through $PATH.
+# Lets cellc check the C++ that a Makefile gives to gcc, which finds this as cc1plus through
+# $COMPILER_PATH.
 set -euf
 
-name=${0##*/}
 cellc=${0%/*}/../../../bin/cellc
 
 # others LIST: the folders of LIST, without ours
@@ -12,7 +11,7 @@ others() (
 	left=
 	for folder in $1; do
 		# shellcheck disable=SC3013 # every sh has -ef
-		[ "$folder/$name" -ef "$0" ] || left=$left:$folder
+		[ "$folder/cc1plus" -ef "$0" ] || left=$left:$folder
 	done
 	printf '%s\n' "${left#:}"
 )
@@ -25,20 +24,12 @@ preprocess() {
 		[ "${word#-o}" != "$word" ] || [ "$previous" = -o ] || set -- "$@" "$word"
 		previous=$word
 	done
-	[ "$name" = cc1plus ] || set -- "$@" -Qunused-arguments -MF /dev/null
 	"$real" -E "$@" 2>/dev/null
 }
 
-if [ "$name" = cc1plus ]; then
-	COMPILER_PATH=$(others "$COMPILER_PATH")
-	[ -n "$COMPILER_PATH" ] || unset COMPILER_PATH
-	real=$("$COLLECT_GCC" -print-prog-name=cc1plus)
-else
-	PATH=$(others "$PATH")
-	real=$name
-	# `cell build` need not check this compilation again.
-	export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} X-gen-cdb-fragment-path"
-fi
+COMPILER_PATH=$(others "$COMPILER_PATH")
+[ -n "$COMPILER_PATH" ] || unset COMPILER_PATH
+real=$("$COLLECT_GCC" -print-prog-name=cc1plus)
 
 reads_input=false
 previous=

@@ -12,6 +12,7 @@
 #include "output/compdb.h"
 #include "output/ide_files.h"
 #include "output/link.h"
+#include "source/clang_jobs.h"
 #include "source/unexpanded.h"
 #include "util/fs.h"
 #include "util/process.h"
@@ -286,6 +287,8 @@ static int input_check(struct driver *driver, const struct command_input *input)
 		r = input_copy(driver);
 	if (r < 0)
 		return r;
+	if (driver->compiler.kind == COMPILER_CLANG)
+		clang_jobs_skip(input->path, &driver->arena);
 	/* The compiler reports a file that it cannot read or preprocess. */
 	if (!is_final)
 		r = preprocess_source(&source, &driver->line, &driver->compiler, input,
@@ -307,10 +310,13 @@ static void project_check(struct driver *driver)
 {
 	struct project project;
 
+	diag_open(driver);
+	clang_jobs_check(&driver->arena, driver->diag);
+	if (diag_errors(driver->diag))
+		return;
 	if (project_find(&project, "-", NULL, &driver->arena, &(struct cell_error){ 0 }) < 0 ||
 	    (!project.settings && !project.manifest))
 		return;
-	diag_open(driver);
 	unexpanded_check_folder(project.root, driver->diag);
 }
 
@@ -478,6 +484,14 @@ static int text_check(struct driver *driver)
 	return diag_close(driver);
 }
 
+/* cellc --check-clang: for a build that links without cellc. */
+static int records_check(struct driver *driver)
+{
+	diag_open(driver);
+	clang_jobs_check(&driver->arena, driver->diag);
+	return diag_close(driver);
+}
+
 /* $CELLC_COMPDB records every source, with or without attributes. */
 static void commands_record(struct driver *driver)
 {
@@ -502,6 +516,10 @@ int main(int argc, char **argv)
 		return prepare(&driver, argv);
 	if (argc == 3 && strcmp(argv[1], "--check-cxx") == 0)
 		return strcmp(argv[2], "-") == 0 ? text_check(&driver) : folder_check(&driver, argv[2]);
+	if (argc == 2 && strcmp(argv[1], "--clang-options") == 0)
+		return puts(clang_jobs_options(&driver.arena)) < 0;
+	if (argc == 2 && strcmp(argv[1], "--check-clang") == 0)
+		return records_check(&driver);
 	if (argc == 5 && strcmp(argv[1], "--trust") == 0)
 		return trust(&driver, argv[2], argv[3], argv[4]);
 	if (argc > 3 && strcmp(argv[1], "--ide") == 0) {

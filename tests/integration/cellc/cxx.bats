@@ -27,15 +27,29 @@ refuses() {
 	[ ! -e show.o ]
 }
 
-@test "so does one in a header, a macro or a using list, and any wrapper" {
+@test "so does one in a header or a macro, and any wrapper" {
 	echo '#include "show.txt"' >a.cpp
 	refuses show.txt:1:3 auth::protected cellc -c a.cpp
 	printf '#define GUARD [[auth::protected]]\nGUARD int show();\n' >a.cpp
 	refuses a.cpp:1:17 auth::protected cellc -c a.cpp
-	printf '#include <cstddef>\n[[using auth: protected]] std::size_t show();\n' >a.cpp
-	refuses a.cpp:2:3 auth:: cellc -c a.cpp
 	sed s/auth::protected/db::atomic/ show.txt >a.cpp
 	refuses a.cpp:1:3 db::atomic cellc -c a.cpp
+}
+
+@test "no spelling hides an attribute, in C++ or in C" {
+	for list in '[[using auth: protected]]' '[[using db: atomic]]' '[[using __auth__:a,protected]]' \
+		'[[__auth__::__protected__]]' '[[auth::__protected__]]' '<:<:auth::protected:>:>' \
+		'[ /**/ [ auth /**/ :: protected ] ]' '[[,gnu::cold, nodiscard("x"),, auth::protected]]' \
+		'[[other(T)..., auth::protected]]' $'[[au\\\nth:\\\n:protected]]'; do
+		echo "$list"
+		body=';'
+		[[ $list != *db:* ]] || body='{ return 0; }'
+		echo "struct cell_call; $list int show(struct cell_call *call) $body" >show.h
+		echo '#include "show.h"' | tee a.c >a.cc
+		run -1 cellc -w -c a.cc
+		[[ $output == *'would have no effect'* ]]
+		run -1 cellc --offline -w -c a.c
+	done
 }
 
 @test "so does one in preprocessed input" {
@@ -86,7 +100,7 @@ refuses() {
 @test "a compiler that the Makefile calls by name finds a guard outside the project" {
 	mkdir ../outside
 	echo '#include <show.h>' >show.cc
-	for compiler in g++ "$(command -v g++) -MMD -pipe" 'gcc -save-temps' 'clang++ -MMD -oshow.o'; do
+	for compiler in g++ "$(command -v g++) -MMD -pipe" 'gcc -save-temps'; do
 		printf 'show.o:\n\t%s -w -I../outside -c show.cc\n' "$compiler" >Makefile
 		cp show.txt ../outside/show.h
 		refuses show.h:1:3 auth::protected cell build --offline
@@ -104,10 +118,8 @@ refuses() {
 		include $(shell cellc --makefile)
 		show.o: ; cat show.txt | $(CXX) -x c++ -c -o $@ -
 	END
-	for compiler in clang++ g++; do
-		run -2 make show.o CXX=$compiler
-		[[ $output == *'<stdin>:1:3: error: auth::protected would have no effect'* ]]
-	done
+	run -2 make show.o CXX=g++
+	[[ $output == *'<stdin>:1:3: error: auth::protected would have no effect'* ]]
 	echo 'int shown;' >show.txt
 	make show.o
 	nm show.o | grep -q shown
@@ -128,6 +140,52 @@ refuses() {
 	echo 'piped: ; $(X) -w -x c++ -c -o $@ - <show.txt' >>Makefile
 	run -0 cell build --offline -- piped
 	[[ $output == *"warning: '-' is not checked"* ]]
+}
+
+# clang_project RECIPE: Cell's rules link show.o, whose header has a guard
+clang_project() {
+	skip_if_sanitized
+	cp show.txt ../show.h
+	echo '#include <show.h>' >show.cc
+	echo 'int main(void) { return 0; }' >main.c
+	printf '[cell]\nexec = notes\n' >notes.cell
+	# shellcheck disable=SC2016 # for make
+	printf 'include $(shell cellc --makefile)\nnotes: show.o\nshow.o: ; %s\n' "$1" >Makefile
+	export CELLC_FLAGS=--offline CPLUS_INCLUDE_PATH=..
+}
+
+@test "any clang fails the link under plain make, also if .cell takes no records" {
+	clang_project 'clang -x c++ -c show.cc'
+	for _ in 1 2; do
+		TMPDIR=$BATS_TEST_TMPDIR run -2 make
+		[[ $output == *'show.h:1:3: error: auth::protected would have no effect'* ]]
+		[ ! -e notes ]
+		rm -r show.o .cell/state/clang
+		touch .cell/state/clang
+	done
+	TMPDIR=$BATS_TEST_TMPDIR refuses show.h:1:3 auth::protected cell build --offline
+	: >../show.h
+	TMPDIR=$BATS_TEST_TMPDIR run -0 make
+	[[ $output != *warning* ]]
+}
+
+@test "any clang's C++ is named if its source has gone, or its object is a cache's" {
+	clang_project 'cp show.cc gone.cc && clang -c gone.cc -o $@ && rm gone.cc'
+	run -0 cell build --offline
+	[[ $output == *"warning: 'gone.cc' is not checked"* ]]
+	clang++ -c show.cc
+	run -0 make
+	[[ $output == *"warning: 'show.cc' is not checked"* ]]
+	clang_project 'CELLC_CC=clang++ cellc -c show.cc'
+	: >../show.h
+	run -0 make -B
+	[[ $output != *warning* ]]
+}
+
+@test "ccache finds the real clang++, and no script" {
+	echo 'all: ; command -v clang++ >found' >Makefile
+	cell build --offline
+	[ "$(<found)" = "$(command -v clang++)" ]
 }
 
 @test "a guard that C++ skips is no error" {

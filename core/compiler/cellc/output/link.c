@@ -3,6 +3,7 @@
 #include "../cache/object_cache.h"
 #include "../expand/references.h"
 #include "../expand/request.h"
+#include "../source/clang_jobs.h"
 #include "../util/process.h"
 #include "../util/writer.h"
 #include "link_deferred.h"
@@ -10,6 +11,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/path.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -161,6 +163,8 @@ static int file_read(struct link *link, const char *path, const char *name)
 	link->file = name;
 	if (elf_is_archive(bytes, (size_t)st.st_size))
 		return elf_archive_each(bytes, (size_t)st.st_size, on_object, link);
+	if (!link->is_quiet && len_before(path, ".o"))
+		clang_jobs_check_object(bytes, (size_t)st.st_size, link->arena);
 	return on_object(link, "", bytes, (size_t)st.st_size);
 }
 
