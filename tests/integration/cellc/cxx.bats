@@ -52,7 +52,13 @@ refuses() {
 	done
 }
 
-@test "so does one in preprocessed input" {
+@test "a guard in C cannot get its brackets from a macro" {
+	printf '#define LIST(x) [[x]]\nLIST(auth::protected) int show(void);\n' >a.c
+	run -1 cellc -w -c a.c
+	[[ $output == *'a.c:2:6: error: auth: a guard is read before macros'* ]]
+}
+
+@test "a guard in preprocessed input fails the build" {
 	cp show.txt show.i
 	cp show.txt show.c
 	refuses show.i:1:3 auth::protected cellc -w -c show.i
@@ -155,7 +161,7 @@ clang_project() {
 }
 
 @test "any clang fails the link under plain make, also if .cell takes no records" {
-	clang_project 'clang -x c++ -c show.cc'
+	clang_project 'cp show.cc café && clang -x c++ -c café -o $@'
 	for _ in 1 2; do
 		TMPDIR=$BATS_TEST_TMPDIR run -2 make
 		[[ $output == *'show.h:1:3: error: auth::protected would have no effect'* ]]

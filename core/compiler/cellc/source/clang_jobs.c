@@ -116,10 +116,26 @@ void clang_jobs_skip(const char *source, struct cell_arena *arena)
 			     1);
 }
 
+/* clang escapes as YAML does, where \xE9 is a character. In C that is \u00E9. */
+static const char *escapes_convert(const char *text, struct cell_arena *arena)
+{
+	char *copy = must_new(arena, char, 2 * strlen(text) + 1), *to = copy;
+
+	for (bool is_escaped = false; *text; text++) {
+		if (is_escaped && *text == 'x')
+			to = stpcpy(to, "u00");
+		else
+			*to++ = *text;
+		is_escaped = !is_escaped && *text == '\\';
+	}
+	*to = '\0';
+	return copy;
+}
+
 /* PATH has one entry of a compilation database. False while clang still writes it. */
 static bool job_read(struct job *job, const char *path, struct cell_arena *arena)
 {
-	const char *key = NULL, *word;
+	const char *key = NULL, *word, *record;
 	struct lexer lexer;
 	struct token token;
 	char *text;
@@ -127,7 +143,8 @@ static bool job_read(struct job *job, const char *path, struct cell_arena *arena
 
 	if (fs_read_text(path, FS_SOURCE_MAX, arena, &text, &len, NULL) < 0)
 		return false;
-	lex_init(&lexer, text, len, 0);
+	record = escapes_convert(text, arena);
+	lex_init(&lexer, record, strlen(record), 0);
 	while (lex_next(&lexer, &token) != TOKEN_END && !token_is(&token, ']')) {
 		if (token.kind != TOKEN_STRING)
 			continue;

@@ -205,6 +205,8 @@ void scan_code(struct scanner *scanner)
 			lists_end(scanner, pending, &token);
 			pending = NONE;
 		}
+		if (token.punctuator == PUNCTUATOR_SCOPE)
+			scan_stray_scope(scanner);
 		track(scanner, &token);
 		scanner->context.before = token;
 	}

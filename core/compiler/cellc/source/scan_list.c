@@ -2,6 +2,7 @@
 
 #include "arguments.h"
 
+#include <cell/internal/macrocheck.h>
 #include <stdio.h>
 
 /* Brackets of one attribute in each other. */
@@ -62,6 +63,18 @@ static void refuse(struct scanner *scanner, size_t start, size_t end, const stru
 	diag_say(scanner->diag, SEVERITY_ERROR, &place, ns, "%s%s%s: %s", ns,
 		 is_named ? "::" : "", is_named ? name : "", text);
 	scanner->has_failed = true;
+}
+
+void scan_stray_scope(struct scanner *scanner)
+{
+	const struct token *ns = &scanner->context.before;
+
+	/* An undecided branch may be for C++, which has other uses for "::". */
+	if (scanner->is_cxx || scanner->has_failed || !scanner->diag || is_conditional(scanner) ||
+	    !lex_is(&scanner->lexer, ns, MACRO_GUARDS))
+		return;
+	refuse(scanner, ns->start, ns->end, &(struct item){ .ns = *ns, .name = *ns },
+	       "a guard is read before macros are expanded; write its [[ ]] around it here");
 }
 
 /* Arguments behind their parenthesis, to its end. False: they are not balanced. */
