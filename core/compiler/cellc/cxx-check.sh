@@ -24,7 +24,8 @@ preprocess() {
 		[ "${word#-o}" != "$word" ] || [ "$previous" = -o ] || set -- "$@" "$word"
 		previous=$word
 	done
-	"$real" -E "$@" 2>/dev/null
+	# Without __CELLC__, CELL() may expand to nothing.
+	"$real" -E -D__CELLC__ "$@" 2>/dev/null
 }
 
 COMPILER_PATH=$(others "$COMPILER_PATH")

@@ -188,6 +188,15 @@ clang_project() {
 	[[ $output != *warning* ]]
 }
 
+@test "CELL() hides no guard before C++17, where it expands to nothing" {
+	for compiler in g++ 'CELLC_CC=clang++ cellc' clang++; do
+		clang_project "$compiler -std=c++14 -I$CELL_BUILD/include -c show.cc"
+		printf '#include <cell/attr.h>\nCELL(auth::protected) int show(struct cell_call *);\n' >../show.h
+		run -2 make
+		[[ $output == *'auth::protected would have no effect'* ]]
+	done
+}
+
 @test "ccache finds the real clang++, and no script" {
 	echo 'all: ; command -v clang++ >found' >Makefile
 	cell build --offline

@@ -182,7 +182,8 @@ static bool job_is_probe(const struct job *job)
 
 static void job_check(struct job *job, struct cell_arena *arena, struct diag *diag)
 {
-	static const char *const last[] = { "-w", "-E", "-o", "-", NULL };
+	/* Without __CELLC__, CELL() may expand to nothing. */
+	static const char *const last[] = { "-D__CELLC__", "-w", "-E", "-o", "-", NULL };
 	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	cell_cleanup(fd_close) int out = process_memory("text", NULL);
 	struct subprocess clang;

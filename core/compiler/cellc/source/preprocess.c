@@ -159,13 +159,13 @@ int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 		      int stdin_fd, bool is_plain, struct cell_arena *arena,
 		      struct cell_error *err)
 {
-	const char *input[] = { source->language ? "-x" : source->path,
+	const char *input[] = { "-D__CELLC__", source->language ? "-x" : source->path,
 				source->language ? source->language : NULL, source->path,
 				NULL };
 	struct preprocessed made = { .text = "", .messages = "", .rules = "" };
 	struct attempt attempt = { .compiler = compiler,
 				   .preprocess = line->preprocess,
-				   .input = input,
+				   .input = is_plain ? input : input + 1,
 				   .environment = process_environment(arena),
 				   .is_plain = is_plain,
 				   .in = stdin_fd,

@@ -23,6 +23,7 @@ struct preprocessed {
  * Preprocess SOURCE. STDIN_FD is what it reads as standard input, -1 = ours. Everything
  * lives as long as ARENA or the process. Returns 0, PREPROCESS_REFUSED, or -errno.
  * IS_PLAIN asks for plain -E. Without it, clang keeps the lines that an #if skips.
+ * It also defines __CELLC__, so that CELL() keeps its attributes.
  */
 int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 		      const struct compiler *compiler, const struct command_input *source,
