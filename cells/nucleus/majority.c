@@ -147,6 +147,13 @@ static bool uses_celldb(const struct core_cell_info *info)
 	return false;
 }
 
+/* A shipped cell's own tables are raft tables. blob and ml also work without theirs. */
+static bool needs_own_tables(const char *cell)
+{
+	return facts_get(facts_shipped(cell), "cell", "tables") &&
+	       strcmp(cell, "blob") != 0 && strcmp(cell, "ml") != 0;
+}
+
 /* A shipped cell lists all that it could use, as celldb lists consensus. */
 static bool shipped_has_need(struct search *search, const char *cell,
 			     const struct core_cell_info *info)
@@ -155,7 +162,7 @@ static bool shipped_has_need(struct search *search, const char *cell,
 	static const char *const agreeing[] = { CLUSTER_CELL, "coord", "security" };
 
 	if (strings_have(agreeing, sizeof agreeing / sizeof *agreeing, cell) ||
-	    is_need_unknown(search, cell, info))
+	    needs_own_tables(cell) || is_need_unknown(search, cell, info))
 		return true;
 	if (info->name && facts_have_role(facts_shipped(cell), ROLE_TICKET_ISSUER))
 		return is_auth_unknown(search, cell);

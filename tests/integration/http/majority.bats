@@ -158,13 +158,28 @@ says() { door[$1]=$(mesh_on "$1" cell http address) && prints "$2" ready "$1"; }
 	[ "$(needed_by auth)" = auth ]
 	until_so 30 says 1 'no majority 503'
 
-	# Only celldb knows whether mail has replicated tables.
+	# Only celldb knows whether ml has replicated tables.
+	[ "$(needed_by ml)" = ml ]
+	until_so 30 eval '[[ $(needed_by ml) =~ ^(null)?$ ]]'
+	# This node has no copy of these cells' tables.
 	[ "$(needed_by mail)" = mail ]
-	until_so 30 eval '[[ $(needed_by mail) =~ ^(null)?$ ]]'
-	# This node has no copy of auth's tables.
+	[ "$(needed_by payment)" = payment ]
 	run -8 cell -q run auth
 	cell ps | grep -E "auth +ready"
 	[ "$(needed_by auth)" = auth ]
 	mesh_plug 1
 	until_so 60 says 1 'ready 200'
+}
+
+@test "an auth with local tables needs no majority once it runs" {
+	cd "$BATS_TEST_TMPDIR"
+	mesh_switch
+	servers_start 3
+	mkdir -p "${home[1]}/state/auth"
+	printf '[auth]\ntables = local\n' >"${home[1]}/state/auth/auth.conf"
+	page_run 1 auth
+	mesh_unplug 1
+	until_so 30 says 1 'no majority 503'
+	cell run auth
+	until_so 30 says 1 'ready 200'
 }
