@@ -5,6 +5,7 @@
 #include "node/old_programs.h"
 #include "node/part.h"
 #include "node/redundancy.h"
+#include "node/unchecked.h"
 
 #include "ops.cell.h"
 #include "ops_running.cell.h"
@@ -325,6 +326,39 @@ static int old_programs_add(struct command *command, const struct place *place,
 	return err;
 }
 
+/* INSTANCES were asked. An engine that has started since then is not checked either. */
+static void local_engines_note(struct command *command, const struct core_instance_info *instances, size_t n, json_t *unchecked)
+{
+	const struct core_cell_info *cells;
+	size_t n_cells;
+
+	if (node_cells(command_call(command), &cells, &n_cells)) {
+		unchecked_add_node(command, unchecked, "this node");
+		return;
+	}
+	for (const struct core_cell_info *it = cells; it < cells + n_cells; it++)
+		if (it->has_state && !it->of_user && table_engine_of_cell(it->name) && !runs(instances, n, it->name))
+			unchecked_add_engine(command, unchecked, it->name, NULL);
+}
+
+static void remote_engines_note(struct command *command, const struct place *place, const struct core_instance_info *instances, size_t n, json_t *unchecked)
+{
+	struct cell_call *call = command_call(command);
+	struct ops_host_survey survey;
+
+	call = cell_to(call, place_name(call, place, "nucleus"), 0);
+	if (ops_host_survey(cell_within_ms(call, RULES_ASK_MS), &survey) < 0 || !survey.n_with_state) {
+		unchecked_add_node(command, unchecked, place->node);
+		return;
+	}
+	for (size_t i = 0; i < survey.n_with_state; i++) {
+		const char *cell = survey.with_state[i];
+
+		if (table_engine_of_cell(cell) && !runs(instances, n, cell))
+			unchecked_add_engine(command, unchecked, cell, place->node);
+	}
+}
+
 static int health(struct command *command, const struct options *o, const char *only,
 		  bool *ret_is_healthy)
 {
@@ -357,6 +391,10 @@ static int health(struct command *command, const struct options *o, const char *
 		ask(call, &place, &instances[i],
 		    n - i < NODE_ASKED_AT_ONCE ? n - i : NODE_ASKED_AT_ONCE, o->timeout_ns,
 		    &verdicts[i]);
+	if (!*place.cell && place.node)
+		remote_engines_note(command, &place, instances, n, unchecked);
+	else if (!*place.cell)
+		local_engines_note(command, instances, n, unchecked);
 	rows = out_table_new(columns);
 	list = json_array();
 	*ret_is_healthy = n || !only;
@@ -387,18 +425,6 @@ static int health(struct command *command, const struct options *o, const char *
 	json_decref(list);
 	out_table_free(rows);
 	return err;
-}
-
-static void stopped_engines_note(struct command *command)
-{
-	const struct core_cell_info *cells;
-	size_t n;
-
-	if (node_cells(command_call(command), &cells, &n))
-		return;
-	for (const struct core_cell_info *it = cells; it < cells + n; it++)
-		if (it->has_state && !it->of_user && it->state == CORE_INSTANCE_STATE_GONE && table_engine_of_cell(it->name))
-			command_note(command, "%s does not run, so its tables are not checked", it->name);
 }
 
 static void development_note(struct command *command)
@@ -437,7 +463,6 @@ int main(int argc, char **argv)
 		err = health(&command, &o, command_arg(&command, 0), &is_healthy);
 	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json) {
 		mesh_note(&command);
-		stopped_engines_note(&command);
 		development_note(&command);
 	}
 	exit_code = command_end(&command, err);

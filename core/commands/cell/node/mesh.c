@@ -3,6 +3,7 @@
 #include "deployed.h"
 #include "node.h"
 #include "old_programs.h"
+#include "unchecked.h"
 
 #include "ops.cell.h"
 #include "ops_running.cell.h"
@@ -11,6 +12,7 @@
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
 #include <string.h>
 
 /* A last line must not make anybody wait for long. */
@@ -122,7 +124,20 @@ static int instance_ask(struct cell_call *call, struct questions *questions,
 	return questions->n == NODE_ASKED_AT_ONCE ? questions_end(call, questions) : 0;
 }
 
-static int host_ask(struct cell_call *call, struct mesh_node *node, const char *cell,
+struct entries {
+	const struct nucleus_entry *items;
+	size_t n;
+};
+
+static bool entries_have(const struct entries *entries, const char *cell, const char *node)
+{
+	for (size_t i = 0; i < entries->n; i++)
+		if (strcmp(entries->items[i].cell, cell) == 0 && strcmp(entries->items[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+static int host_ask(struct cell_call *call, struct mesh_node *node, const struct entries *entries, const char *cell,
 		    uint64_t timeout_ns)
 {
 	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node->name);
@@ -139,17 +154,19 @@ static int host_ask(struct cell_call *call, struct mesh_node *node, const char *
 	node->is_surveyed = true;
 	node->reporters = survey.reporters;
 	node->n_reporters = survey.n_reporters;
+	node->names_state = survey.n_with_state > 0;
+	for (size_t i = 0; !err && i < survey.n_with_state; i++) {
+		const char *it = survey.with_state[i];
+
+		if (table_engine_of_cell(it) && (!cell || strcmp(cell, it) == 0) && !entries_have(entries, it, node->name))
+			err = cell_append(call, node->n_stopped_engines, node->stopped_engines, it);
+	}
 	for (size_t i = 0; !err && i < survey.n_faults; i++)
 		if (!cell || strcmp(cell, survey.faults[i].cell) == 0)
 			err = fault_add(call, node, survey.faults[i].cell,
 					survey.faults[i].reason);
 	return err;
 }
-
-struct entries {
-	const struct nucleus_entry *items;
-	size_t n;
-};
 
 static int entries_list(struct cell_call *call, const struct nucleus_query *query,
 			struct entries *entries)
@@ -211,7 +228,7 @@ static int node_survey(struct cell_call *call, struct mesh_node *node,
 	}
 	if (err || !asks)
 		return err;
-	return questions_end(call, &questions) ?: host_ask(call, node, cell, timeout_ns);
+	return questions_end(call, &questions) ?: host_ask(call, node, entries, cell, timeout_ns);
 }
 
 int mesh_survey(struct cell_call *call, const char *cell, uint64_t timeout_ns,
@@ -387,6 +404,14 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 				found.uses[i].program, node->name);
 }
 
+static void stopped_engines_note(struct command *command, const struct mesh_node *node, json_t *unchecked)
+{
+	if (node->is_surveyed && !node->names_state)
+		unchecked_add_node(command, unchecked, node->name);
+	for (size_t i = 0; i < node->n_stopped_engines; i++)
+		unchecked_add_engine(command, unchecked, node->stopped_engines[i], node->name);
+}
+
 /* They are no faults here: an upgrade waits for a healthy mesh after each node. */
 static void old_programs_warn(struct command *command, const char *node, const char *cell,
 			      json_t *unchecked, json_t *warnings)
@@ -420,6 +445,9 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	for (size_t i = 0; i < n; i++)
 		if (all[i].is_surveyed)
 			old_programs_warn(command, all[i].name, cell, unchecked, warnings);
+	if (!cell || table_engine_of_cell(cell))
+		for (size_t i = 0; i < n; i++)
+			stopped_engines_note(command, &all[i], unchecked);
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
 	for (size_t i = 0; !err && i < n; i++)
 		for (size_t k = 0; !err && k < n_troubles; k++)

@@ -26,6 +26,9 @@ struct mesh_node {
 	bool is_surveyed;    /* its nucleus has answered */
 	const struct ops_reporter *reporters;
 	size_t n_reporters;
+	bool names_state; /* it has named its cells with state */
+	const char **stopped_engines; /* among those */
+	size_t n_stopped_engines;
 };
 
 /* For the question to CELL that has just failed in CALL. */

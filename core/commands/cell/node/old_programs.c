@@ -2,6 +2,7 @@
 
 #include "deployed.h"
 #include "node.h"
+#include "unchecked.h"
 
 #include "registry.cell.h"
 
@@ -91,10 +92,7 @@ static void gap_report(const struct search *search, const char *node)
 		"run `cell health` there, as the node's user, and restart those whose libraries were replaced",
 		node);
 
-	if (search->command->is_json)
-		(void)json_array_append_new(search->unchecked, json_string(text));
-	else
-		command_note(search->command, "%s", text);
+	unchecked_add(search->command, search->unchecked, text);
 }
 
 static bool is_running(const struct search *search, const char *cell)
