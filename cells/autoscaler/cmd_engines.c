@@ -3,6 +3,7 @@
 
 #include "celldb.cell.h"
 #include "database.cell.h"
+#include "nucleus.cell.h"
 
 #include <cell/internal/release.h>
 #include <cell/internal/encode.h>
@@ -218,6 +219,26 @@ static int node_check(const struct moves *moves, const char *node)
 			    moves->cell, node);
 }
 
+/* A cell of `cell run` has no deployment that counts its instances. */
+static int instances_check(const struct moves *moves)
+{
+	const struct nucleus_query query = { .cell = moves->cell, .node = "" };
+	struct nucleus_discover_cursor cursor =
+		nucleus_discover(command_call(moves->command), &query);
+	const struct nucleus_entry *entry;
+	const char *node = NULL;
+	int err;
+
+	while ((entry = nucleus_discover_next(&cursor)))
+		node = command_text(moves->command, "%s", entry->node);
+	err = nucleus_discover_end(&cursor);
+	if (err || !node)
+		return err;
+	return command_fail(moves->command, CELL_FAILED_PRECONDITION,
+			    "%s could write after the copy; first run `cell forget %s` on %s",
+			    moves->cell, moves->cell, node);
+}
+
 static int copy_check(const struct moves *moves, const struct autoscaler_status *status,
 		      const struct deploy_order *order)
 {
@@ -236,8 +257,10 @@ static int copy_check(const struct moves *moves, const struct autoscaler_status 
 	}
 	if (!err && moves->has_local_target)
 		err = node_check(moves, order->placement->node);
-	if (err || !last || last->ended)
+	if (err)
 		return err;
+	if (!last || last->ended)
+		return instances_check(moves);
 	if (last->count || last->scaling || status->ready || !status->settled)
 		return command_fail(
 			moves->command, CELL_FAILED_PRECONDITION,

@@ -544,8 +544,13 @@ int db_copy(struct command *command, const struct options *options)
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = db_migrations_copy(command, from->name, to->name,
 				       copies[i].to.schema->told);
-	if (r == 0)
+	if (r == 0) {
+		out_print(
+			&command->err, OUT_PLAIN,
+			"%s: warning: later writes to %s are not copied; no program on any node may still write these tables there\n",
+			command->name, from->name);
 		r = copies_tell(command, copies, n);
+	}
 	for (size_t i = 0; i < n; i++) {
 		db_table_done(&copies[i].from);
 		db_table_done(&copies[i].to);

@@ -91,6 +91,22 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	run -7 cell call notes add '{"id": 1}'
 }
 
+@test "a copy of rows refuses a cell that still runs, and warns of other writers" {
+	servers_start 2
+	servers_at 2
+	notes_build 'db::table(replicate = "gossip")'
+	cell run .
+	cell call notes add '{"id": 1}'
+	servers_at 1
+	until_so 60 prints 1 cell db count note
+	notes_build sqlite::table
+	refused "\`cell forget notes\` on ${name[2]}" cell deploy . --copy-rows
+	mesh_on 2 cell forget notes
+	until_so 30 cell deploy . --copy-rows
+	run -0 cell -q db copy --to sqlite notes/note
+	[[ $output == *"later writes to celldb are not copied"* ]]
+}
+
 @test "a bucket that changes its database takes its objects along" {
 	mesh_up 1
 	album_in raft
