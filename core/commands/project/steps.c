@@ -56,6 +56,11 @@ static int cxx_check_enable(struct cell_error *err)
 
 	if (!folder)
 		return cell_fail(err, -ENOENT, "%s/" CXX_CHECK_FOLDER " is missing; install Cell again", program_folder());
+	/* ccache then runs the preprocessor for a hit too, and clang records that. */
+	(void)unsetenv("CCACHE_DIRECT");
+	(void)unsetenv("CCACHE_DEPEND");
+	(void)setenv("CCACHE_NODIRECT", "1", 1);
+	(void)setenv("CCACHE_NODEPEND", "1", 1);
 	r = folder_prepend("COMPILER_PATH", folder, err);
 	free(folder);
 	return r;

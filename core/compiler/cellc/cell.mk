@@ -45,6 +45,15 @@ export COMPILER_PATH := $(cell_cxx)$(if $(COMPILER_PATH),:$(COMPILER_PATH))
 endif
 ifeq ($(findstring -gen-cdb-fragment-path,$(CCC_OVERRIDE_OPTIONS)),)
 export CCC_OVERRIDE_OPTIONS := $(shell $(CELL)/bin/cellc --clang-options)
+# ccache then runs the preprocessor for a hit too, and clang records that.
+unexport CCACHE_DIRECT CCACHE_DEPEND
+export CCACHE_NODIRECT := 1
+export CCACHE_NODEPEND := 1
+# Any rule may link, and make runs nothing at its end. So the check follows each command. The
+# second expansion comes after the Makefile's own .SHELLFLAGS.
+cell_may_link = $(and $(filter-out %clean %.o %.d %.h %.c $(O)/.%,$@),$(filter sh ash bash dash,$(notdir $(SHELL))))
+cell_check = .SHELLFLAGS = $$(if $$(cell_may_link),$(cell_cxx)/cc1plus --recipe $$(SHELL) )$(value .SHELLFLAGS)
+$(lastword $(MAKEFILE_LIST)): $$(eval $$(cell_check))
 endif
 ifeq ($(wildcard .cell/project)$(findstring cellc,$(CC))$(filter clean,$(MAKECMDGOALS)),.cell/project)
 $(error '$(CC)' is not cellc: use `cell build`)

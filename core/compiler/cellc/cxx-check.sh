@@ -1,9 +1,16 @@
 #!/bin/sh
 # Lets cellc check the C++ that a Makefile gives to gcc, which finds this as cc1plus through
-# $COMPILER_PATH.
-set -euf
+# $COMPILER_PATH. With --recipe COMMAND..., it runs the command and checks clang's records.
 
 cellc=${0%/*}/../../../bin/cellc
+
+if [ "${1:-}" = --recipe ]; then
+	shift
+	"$@" || exit
+	exec "$cellc" --check-clang
+fi
+
+set -euf
 
 # others LIST: the folders of LIST, without ours
 others() (

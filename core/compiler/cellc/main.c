@@ -190,6 +190,20 @@ static int diag_close(struct driver *driver)
 	return has_errors;
 }
 
+/* Refuse the attributes that get their brackets from a macro. Returns as source_look(). */
+static int strays_check(struct driver *driver, const struct compile_source *source)
+{
+	struct preprocessed plain = { .text = "" };
+	int r = preprocess_source(&plain, &driver->line, &driver->compiler, source->input,
+				  driver->in, true, &driver->arena, &driver->err);
+
+	/* The compilation reports what cannot be preprocessed. */
+	if (r < 0)
+		return r;
+	unexpanded_check_macros(plain.text, plain.len, source->input->path, &source->scan, driver->diag);
+	return diag_errors(driver->diag) ? -EINVAL : 0;
+}
+
 /*
  * Preprocess a source and look for attributes. Returns 0, PREPROCESS_REFUSED if the
  * compiler rejects it, -EINVAL after reporting errors, or -errno.
@@ -230,6 +244,8 @@ static int source_look(struct driver *driver, const struct command_input *input,
 		      is_stdin ? "<stdin>" : input->path, &driver->arena, driver->diag);
 	unit_cache_capture(cache, false);
 	source->has_attributes = source->scan.n_attributes > 0;
+	if (r == 0 && source->scan.n_strays > 0)
+		return strays_check(driver, source);
 	return r;
 }
 
@@ -292,8 +308,7 @@ static int input_check(struct driver *driver, const struct command_input *input)
 	/* The compiler reports a file that it cannot read or preprocess. */
 	if (!is_final)
 		r = preprocess_source(&source, &driver->line, &driver->compiler, input,
-				      driver->in, driver->compiler.kind == COMPILER_CLANG,
-				      &driver->arena, &driver->err);
+				      driver->in, true, &driver->arena, &driver->err);
 	else if (is_stdin)
 		r = process_text(driver->in, &source.text, &source.len, &driver->err);
 	else

@@ -31,7 +31,7 @@ refuses() {
 	echo '#include "show.txt"' >a.cpp
 	refuses show.txt:1:3 auth::protected cellc -c a.cpp
 	printf '#define GUARD [[auth::protected]]\nGUARD int show();\n' >a.cpp
-	refuses a.cpp:1:17 auth::protected cellc -c a.cpp
+	refuses a.cpp:2:3 auth::protected cellc -c a.cpp
 	sed s/auth::protected/db::atomic/ show.txt >a.cpp
 	refuses a.cpp:1:3 db::atomic cellc -c a.cpp
 }
@@ -56,6 +56,21 @@ refuses() {
 	printf '#define LIST(x) [[x]]\nLIST(auth::protected) int show(void);\n' >a.c
 	run -1 cellc -w -c a.c
 	[[ $output == *'a.c:2:6: error: auth: a guard is read before macros'* ]]
+}
+
+@test "brackets from a macro hide no attribute from any compiler" {
+	printf '#define LIST(x) [[x]]\n#define ATOMIC LIST(db::atomic)\n#ifdef ON\nUSE\n#endif\n' >a.txt
+	for use in 'LIST(db::atomic)' ATOMIC 'LIST(auth::protected)'; do
+		sed "s/USE/$use int show(struct cell_call *call) { return 0; }/" a.txt >a.c
+		for compiler in gcc clang g++; do
+			[ $compiler = g++ ] && std=c++17 || std=gnu2x
+			CELLC_CC=$compiler cellc -std=$std -w -c a.c
+			CELLC_CC=$compiler run -1 cellc -std=$std -DON -w -c a.c
+			[[ $output == *a.c:4:*' error: '*@(before macros|no effect)* ]]
+		done
+	done
+	printf '#define TEXT(x) #x\n[[gnu::used]] char name[] = TEXT(std::string);\n' >a.c
+	cellc -c a.c
 }
 
 @test "a guard in preprocessed input fails the build" {
@@ -175,7 +190,7 @@ clang_project() {
 	[[ $output != *warning* ]]
 }
 
-@test "any clang's C++ is named if its source has gone, or its object is a cache's" {
+@test "any clang's C++ is named if its source has gone, or its object was built elsewhere" {
 	clang_project 'cp show.cc gone.cc && clang -c gone.cc -o $@ && rm gone.cc'
 	run -0 cell build --offline
 	[[ $output == *"warning: 'gone.cc' is not checked"* ]]
@@ -194,6 +209,35 @@ clang_project() {
 		printf '#include <cell/attr.h>\nCELL(auth::protected) int show(struct cell_call *);\n' >../show.h
 		run -2 make
 		[[ $output == *'auth::protected would have no effect'* ]]
+	done
+}
+
+@test "a hit of ccache is checked" {
+	command -v ccache || skip "ccache is not installed"
+	export CCACHE_DIR=$BATS_TEST_TMPDIR/ccache CCACHE_DEPEND=1
+	export CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime
+	clang_project 'ccache clang++ -MD -c show.cc'
+	for build in make make 'cell build --offline'; do
+		# shellcheck disable=SC2086 # words
+		run ! $build
+		[[ $output == *'auth::protected would have no effect'* ]]
+		rm -r show.o .cell/state/clang
+	done
+	ccache --print-stats | grep -E 'cache_hit\s[1-9]'
+}
+
+@test "a rule of one's own that links with clang is checked under plain make" {
+	for setting in '' .ONESHELL: $'SHELL = bash\n.SHELLFLAGS = -o pipefail -c'; do
+		clang_project 'clang++ -c show.cc'
+		printf 'own: show.o ; clang -shared -o "$@" $<\nbad: ; exit 7\n%s\n' "$setting" >>Makefile
+		run -2 make -B own
+		[[ $output == *'auth::protected would have no effect'* ]]
+		[ ! -e own ]
+		make clean
+		: >../show.h
+		make own
+		rm own
+		run -2 make bad
 	done
 }
 

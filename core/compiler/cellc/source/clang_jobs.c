@@ -105,15 +105,20 @@ static void mark(const char *source, struct cell_arena *arena)
 		(void)path_put(path, "", 0, 0666, 0);
 }
 
-void clang_jobs_skip(const char *source, struct cell_arena *arena)
+static void recording_stop(struct cell_arena *arena)
 {
 	const char *options = getenv(CLANG_JOBS_VARIABLE);
 
-	mark(source, arena);
 	/* "X" removes an option and its value. */
 	if (options && strstr(options, OPTION))
 		(void)setenv(CLANG_JOBS_VARIABLE, must_printf(arena, "%s X" OPTION, options),
 			     1);
+}
+
+void clang_jobs_skip(const char *source, struct cell_arena *arena)
+{
+	mark(source, arena);
+	recording_stop(arena);
 }
 
 /* clang escapes as YAML does, where \xE9 is a character. In C that is \u00E9. */
@@ -165,11 +170,13 @@ static bool job_read(struct job *job, const char *path, struct cell_arena *arena
 	return token_is(&token, ']') && job->folder && job->source;
 }
 
+/* With -E and a file, it may be all that ccache has run. */
 static bool job_compiles_cxx(const struct job *job)
 {
 	for (size_t i = 0; i < job->argc; i++)
 		if (starts_with(job->argv[i], "-xc++"))
-			return !strings_have(job->argv, job->argc, "-E");
+			return strcmp(job->source, "-") != 0 ||
+			       !strings_have(job->argv, job->argc, "-E");
 	return false;
 }
 
@@ -214,6 +221,7 @@ void clang_jobs_check(struct cell_arena *arena, struct diag *diag)
 
 	if (!records || folder_list(records, "*.json", arena, &names, &n, NULL) < 0)
 		return;
+	recording_stop(arena);
 	for (size_t i = 0; i < n; i++) {
 		const char *path = must_printf(arena, "%s%s", records, names[i]);
 		struct job job = { 0 };

@@ -24,5 +24,5 @@ void clang_jobs_check(struct cell_arena *arena, struct diag *diag);
 /* This process checks SOURCE itself, so its compiler need not record it. */
 void clang_jobs_skip(const char *source, struct cell_arena *arena);
 
-/* Warn if OBJECT is clang's C++ and has had no record, as after a hit of ccache. */
+/* Warn if OBJECT is clang's C++ and has had no record, as one that was built elsewhere. */
 void clang_jobs_check_object(const uint8_t *object, size_t len, struct cell_arena *arena);

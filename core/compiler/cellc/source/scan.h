@@ -53,6 +53,8 @@ struct attribute {
 struct scan {
 	struct attribute *attributes; /* in order */
 	size_t n_attributes;
+	const char **strays; /* the words before a "::" that is in no list */
+	size_t n_strays;
 	/* For those who look closer. Empty if there are no attributes. */
 	struct lines lines;
 	struct ranges comments;       /* all outside directives */

@@ -79,7 +79,7 @@ const struct definition *scan_definition(const struct scanner *scanner, const ch
  * if it is none.
  */
 bool scan_list(struct scanner *scanner, const struct token *token, bool is_call);
-/* At a "::" outside of lists: refuse a guard that gets its brackets from a macro. */
+/* At a "::" outside of lists: a macro may add the brackets. Note it, or refuse a guard. */
 void scan_stray_scope(struct scanner *scanner);
 
 /* ------------------------------------------------------------------------------------- */

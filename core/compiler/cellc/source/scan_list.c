@@ -1,5 +1,6 @@
 #include "scan_internal.h"
 
+#include "../util/writer.h"
 #include "arguments.h"
 
 #include <cell/internal/macrocheck.h>
@@ -69,9 +70,13 @@ void scan_stray_scope(struct scanner *scanner)
 {
 	const struct token *ns = &scanner->context.before;
 
+	if (scanner->is_cxx || scanner->has_failed || !scanner->diag ||
+	    ns->kind != TOKEN_IDENTIFIER || scan_is_foreign(&scanner->lexer, ns))
+		return;
+	*must_add(scanner->arena, scanner->scan->strays, scanner->scan->n_strays) =
+		lex_text(&scanner->lexer, ns, scanner->arena);
 	/* An undecided branch may be for C++, which has other uses for "::". */
-	if (scanner->is_cxx || scanner->has_failed || !scanner->diag || is_conditional(scanner) ||
-	    !lex_is(&scanner->lexer, ns, MACRO_GUARDS))
+	if (is_conditional(scanner) || !lex_is(&scanner->lexer, ns, MACRO_GUARDS))
 		return;
 	refuse(scanner, ns->start, ns->end, &(struct item){ .ns = *ns, .name = *ns },
 	       "a guard is read before macros are expanded; write its [[ ]] around it here");

@@ -4,6 +4,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 struct check {
@@ -86,4 +88,45 @@ void unexpanded_check(const char *text, size_t len, const char *path,
 	if (kind == UNEXPANDED_PREPROCESSED && scan.n_attributes > 0 && !diag_errors(diag))
 		diag_say(diag, SEVERITY_WARNING, &scan.attributes[0].at, NULL,
 			 "cell attributes in preprocessed input are not expanded");
+}
+
+static bool is_known(const struct scan *before, const struct attribute *attribute)
+{
+	for (size_t i = 0; i < before->n_attributes; i++) {
+		const struct attribute *known = &before->attributes[i];
+		struct place list;
+
+		if (strcmp(known->ns, attribute->ns) != 0 ||
+		    strcmp(known->name, attribute->name) != 0)
+			continue;
+		if (known->is_in_macro &&
+		    !strings_have(before->strays, before->n_strays, known->ns))
+			return true;
+		/* All of a CELL() moves to its first line. */
+		list = lines_place(&before->lines, known->list_start, known->list_start);
+		if (list.line <= attribute->at.line && attribute->at.line <= known->at.line &&
+		    strcmp(base_name(known->at.file), base_name(attribute->at.file)) == 0)
+			return true;
+	}
+	return false;
+}
+
+void unexpanded_check_macros(const char *text, size_t len, const char *path,
+			     const struct scan *before, struct diag *diag)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct diag *quiet = diag_new(&(struct diag_options){ 0 }, -1);
+	struct scan scan;
+
+	(void)scan_text(&scan, text, len, path, &arena, quiet);
+	diag_free(quiet);
+	for (size_t i = 0; i < scan.n_attributes; i++) {
+		const struct attribute *attribute = &scan.attributes[i];
+
+		if (!is_known(before, attribute))
+			diag_say(
+				diag, SEVERITY_ERROR, &attribute->at, NULL,
+				"%s::%s is read before macros are expanded; write its [[ ]] around it",
+				attribute->ns, attribute->name);
+	}
 }

@@ -8,6 +8,8 @@
 
 #include "../util/diag.h"
 
+struct scan;
+
 enum unexpanded_kind {
 	UNEXPANDED_CXX,
 	UNEXPANDED_HEADER,       /* that C++ includes, and C may expand */
@@ -20,3 +22,8 @@ void unexpanded_check(const char *text, size_t len, const char *path,
 
 /* The same for the C++ files below FOLDER, which a Makefile may give to another compiler. */
 void unexpanded_check_folder(const char *folder, struct diag *diag);
+
+/* TEXT is C with its macros expanded. Report the attributes that the scan BEFORE that lacks.
+ */
+void unexpanded_check_macros(const char *text, size_t len, const char *path,
+			     const struct scan *before, struct diag *diag);
