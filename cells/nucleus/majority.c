@@ -88,6 +88,14 @@ static bool lacks_instance(const struct search *search, const struct holding *ho
 	       n == 0;
 }
 
+/* These cells also work without raft tables. The name is the first word of TEXT. */
+static bool has_optional_tables(const char *text)
+{
+	const char *rest = text_after(text, "blob") ?: text_after(text, "ml");
+
+	return rest && strcspn(rest, " @") == 0;
+}
+
 /* This node may have neither the manifest of a deployed cell, nor a copy of its tables. */
 static int release_visit(struct search *search, const struct holding *holding)
 {
@@ -106,8 +114,13 @@ static int release_visit(struct search *search, const struct holding *holding)
 		for (size_t k = 0; !err && k < version->n_rights; k++) {
 			const char *used = text_after(version->rights[k], "uses ");
 
-			if (used)
-				err = search_add(search, holding->cell, used);
+			if (!used)
+				continue;
+			/* Only the node of an instance knows whether it has them. */
+			if (has_optional_tables(used) && holding->wanted.count > 0 &&
+			    !local_ready(search->nucleus, holding->cell))
+				search->needed_by = holding->cell;
+			err = search_add(search, holding->cell, used);
 		}
 	}
 	return err;
@@ -131,7 +144,7 @@ static bool is_auth_unknown(const struct search *search, const char *cell)
 
 	if (!instance)
 		return true;
-	if (search->stores.n_names || !local_ready(search->nucleus, "celldb"))
+	if (!local_ready(search->nucleus, "celldb"))
 		return false;
 	/* celldb may have had no chance to copy them. */
 	return ops_health(cell_within_ms(cell_to(search->call, cell, instance), ASK_MS),
@@ -147,11 +160,10 @@ static bool uses_celldb(const struct core_cell_info *info)
 	return false;
 }
 
-/* A shipped cell's own tables are raft tables. blob and ml also work without theirs. */
+/* A shipped cell's own tables are raft tables. */
 static bool needs_own_tables(const char *cell)
 {
-	return facts_get(facts_shipped(cell), "cell", "tables") &&
-	       strcmp(cell, "blob") != 0 && strcmp(cell, "ml") != 0;
+	return facts_get(facts_shipped(cell), "cell", "tables") && !has_optional_tables(cell);
 }
 
 /* A shipped cell lists all that it could use, as celldb lists consensus. */

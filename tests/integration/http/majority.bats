@@ -183,3 +183,15 @@ says() { door[$1]=$(mesh_on "$1" cell http address) && prints "$2" ready "$1"; }
 	cell run auth
 	until_so 30 says 1 'ready 200'
 }
+
+@test "a user of blob on another node counts as needing the majority" {
+	cd "$BATS_TEST_TMPDIR"
+	servers_start 2
+	cp -r "$BATS_FILE_TMPDIR/page" .
+	printf '[uses]\nblob = app\n[deploy]\nwait = 100ms\n' >>page/page.cell
+	cell -q deploy --grant --node "${name[1]}" ./page
+	for i in 1 2; do mesh_on $i cell -q run celldb; done
+	until_so 30 mesh_on 2 cell discover page
+	until_so 30 eval '[[ $(needed_by page) =~ ^(null)?$ ]]'
+	until_so 10 prints page mesh_on 2 needed_by page
+}
