@@ -55,8 +55,10 @@ GOALS := $(or $(MAKECMDGOALS),all)
 QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-omitted list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
+ifneq ($(filter $(if $(T),test) tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
+else ifneq ($(filter test,$(MAKECMDGOALS)),)
+include $(O)/deps-first-tier.mk
 endif
 ifneq ($(filter test-all lint lint-% clients-% check-real check-etcd check-h2spec check-packages coverage bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test-all.mk
@@ -70,7 +72,8 @@ endif
 
 # make restarts itself after it has made an included file, so the pkg-config
 # calls below always see the packages. The sets are asked for one after the other.
-$(O)/deps-test.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: $(O)/deps-run.mk
+$(O)/deps-first-tier.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: $(O)/deps-run.mk
+$(O)/deps-test.mk: $(O)/deps-first-tier.mk
 $(O)/deps-test-all.mk: $(O)/deps-test.mk
 $(O)/deps-%.mk: scripts/install-deps.sh $(wildcard cells/*/rules.mk)
 	@mkdir -p $(@D)
@@ -86,7 +89,8 @@ WARNINGS := -Wall -Wextra -Wsign-compare -Wshadow -Wstrict-prototypes \
 	-Werror=incompatible-pointer-types
 
 # gcc's idea of a dangling pointer: a list that holds a waiter on another stack, as ours do.
-ifeq ($(findstring clang,$(shell $(CC) --version 2>/dev/null)),)
+IS_CLANG := $(findstring clang,$(shell $(CC) --version 2>/dev/null))
+ifeq ($(IS_CLANG),)
 WARNINGS += -Wno-dangling-pointer
 endif
 
@@ -164,20 +168,21 @@ ALL_OBJECTS :=
 PROGRAMS :=
 LIBRARIES :=
 
+# core/optimize.mk sets these two for single objects.
+LEVEL :=
+PRECOMPILED :=
+COMPILE = $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(PRECOMPILED) $(CELL_CFLAGS) $(LEVEL) $(CFLAGS) $(EXTRA) \
+	-MMD -MF $(@:.o=.d)
+# It starts no process if the target's folder exists.
+MKDIR = $(if $(realpath $(@D)),,@mkdir -p $(@D))
+
 $(O)/obj/gen/%.o: $(O)/gen/%.c $(O)/flags
-	@mkdir -p $(@D)
-	$(call say,CC,$<) $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $(CFLAGS) $(EXTRA) \
-		-MMD -MP -MF $(@:.o=.d) -c -o $@ $<
+	$(MKDIR)
+	$(call say,CC,$<) $(COMPILE) -c -o $@ $<
 
 $(O)/obj/%.o: %.c $(O)/flags
-	@mkdir -p $(@D)
-	$(call say,CC,$<) $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $(CFLAGS) $(EXTRA) $(WERROR) \
-		-MMD -MP -MF $(@:.o=.d) -c -o $@ $<
-
-$(O)/obj/%.o: %.S $(O)/flags
-	@mkdir -p $(@D)
-	$(call say,AS,$<) $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $(CFLAGS) \
-		-MMD -MP -MF $(@:.o=.d) -c -o $@ $<
+	$(MKDIR)
+	$(call say,CC,$<) $(COMPILE) $(WERROR) -c -o $@ $<
 
 # $(eval $(call archive,TARGET,OBJECTS)): nothing at all when there are no objects.
 define archive
@@ -207,6 +212,7 @@ include proto/rules.mk
 include core/rules.mk
 include cells/rules.mk
 include cells/optional.mk
+include core/optimize.mk
 
 # The first build of the product compiles a known number of files.
 ifeq ($(wildcard $(O)/obj)$(filter-out all everything install run-mesh run-shop $(OPTIONAL),$(GOALS)),)
@@ -221,7 +227,7 @@ include scripts/deb.mk
 # The libraries of required cells are installed, too. make then restarts, and looks again.
 ifneq ($(REQUIRED_LACKING),)
 include $(O)/deps-cells.mk
-$(O)/deps-test.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: | $(O)/deps-cells.mk
+$(O)/deps-first-tier.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: | $(O)/deps-cells.mk
 $(O)/deps-cells.mk: $(O)/deps-run.mk $(if $(MAKE_RESTARTS),,FORCE)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh run && \
 		sh scripts/install-deps.sh cells $(REQUIRED_LACKING))
@@ -233,7 +239,11 @@ endif
 generated-headers: $(GENERATED_HEADERS)
 $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | generated-headers
 
--include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
+DEPENDENCY_FILES := $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
+-include $(DEPENDENCY_FILES)
+# make need not look for a way to make those. They may name a header that has moved since.
+$(DEPENDENCY_FILES): ;
+%.h: ;
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
 	run-shop stop-shop check-reproducible html dist install uninstall FORCE
@@ -381,7 +391,7 @@ help:
 #: make               build into build/ (programs in build/bin); leaves out a cell that lacks a library
 #: make kafka         install the libraries of that cell, and add it; also image, nats, postgres and others
 #: make everything    the same for all cells whose libraries Debian has; fails if it cannot build one
-#: make test          the first tier of tests; T=word runs all whose path has the word
+#: make test          the first tier of tests, of the cells that are built; T=word runs all whose path has the word
 #: make test-all      the second tier, and the unit tests and corpora under sanitizers
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
 #: make stop-mesh     end them

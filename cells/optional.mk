@@ -16,16 +16,18 @@ has_libraries = $(shell exec 2>/dev/null; \
 	$(CC) $(CPPFLAGS) $(CFLAGS) $$flags -E -x c - >/dev/null && echo yes)
 
 CELL_FOLDERS := $(sort $(CELLS) $(LOGIC_ONLY))
-OPTIONAL := $(foreach c,$(CELL_FOLDERS),$(if $($(c)_PKGS)$($(c)_CMD_PKGS)$($(c)_HEADERS),$(c)))
-DRIVERS := $(foreach c,$(OPTIONAL),$(if $($(c)_DRIVER),$(c)))
+OPTIONAL := $(foreach c,$(CELL_FOLDERS),$(if $($(c)_PKGS)$($(c)_CMD_PKGS)$($(c)_HEADERS)$($(c)_ON_REQUEST),$(c)))
+ON_REQUEST := $(foreach c,$(OPTIONAL),$(if $($(c)_DRIVER)$($(c)_ON_REQUEST),$(c)))
 
 LACKING :=
 ifeq ($(call has_libraries,$(OPTIONAL)),)
 LACKING := $(strip $(foreach c,$(OPTIONAL),$(if $(call has_libraries,$(c)),,$(c))))
 endif
 
-# Only these goals may leave out a cell. All others, such as the tests, require every cell.
-PARTIAL_GOALS := all install html lists run-mesh run-shop $(OPTIONAL) $(QUIET_GOALS) $(O)/%
+# These goals build no cell of ON_REQUEST that was not built before.
+LEAN_GOALS := run-mesh stop-mesh run-shop stop-shop $(OPTIONAL) $(if $(T),,test build-for-test)
+# Only these goals may leave out a cell. All others require every cell.
+PARTIAL_GOALS := all install html lists $(LEAN_GOALS) $(QUIET_GOALS) $(O)/%
 REQUIRED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS)),$(OPTIONAL),$(filter $(OPTIONAL),$(GOALS)))
 # Debian lacks the library of some cells. Only their own goals and the full checks require those.
 FULL_GOALS := test-all lint check-docs check-layers bench-check
@@ -43,15 +45,15 @@ REQUIRED += image mail search
 endif
 REQUIRED_LACKING := $(filter $(REQUIRED),$(LACKING))
 
-# A driver that was built before stays up to date, or it would not fit the new libcell.
+# A cell that was built before stays up to date, or it would not fit the new libcell.
 UNNEEDED :=
-ifeq ($(filter-out run-mesh stop-mesh run-shop stop-shop $(OPTIONAL),$(GOALS)),)
-UNNEEDED := $(foreach c,$(filter-out $(REQUIRED) $(LACKING),$(DRIVERS)),$(if $(wildcard $(O)/cells/$(c)/$(c)),,$(c)))
+ifeq ($(filter-out $(LEAN_GOALS),$(GOALS)),)
+UNNEEDED := $(foreach c,$(filter-out $(REQUIRED) $(LACKING),$(ON_REQUEST)),$(if $(wildcard $(O)/cells/$(c)/$(c)),,$(c)))
 endif
 
 LEFT_OUT := $(sort $(LACKING) $(UNNEEDED))
 LEFT_OUT_PROGRAMS := $(foreach c,$(LEFT_OUT),$(call cell_programs,$(c)))
-LEFT_OUT_OBJECTS := $(foreach c,$(LEFT_OUT),$($(c)_OBJECTS) $(call objects,$(wildcard cells/$(c)/*.c)))
+LEFT_OUT_OBJECTS := $(foreach c,$(LEFT_OUT),$($(c)_OBJECTS) $(call objects,$(wildcard cells/$(c)/*.c cells/$(c)/cmd/*.c)))
 
 # needs,NAME: its libraries, by their names in Debian if it declares those
 needs = $(or $($(1)_NEEDS),$(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
@@ -78,7 +80,7 @@ list-omitted:
 
 # ---- The rows of <cell/internal/optional.h> ----
 
-MAY_BE_MISSING := $(sort $(LACKING) $(DRIVERS) $(foreach c,$(CELL_FOLDERS),$(if $(call cell_package,$(c)),$(c))))
+MAY_BE_MISSING := $(sort $(LACKING) $(ON_REQUEST) $(foreach c,$(CELL_FOLDERS),$(if $(call cell_package,$(c)),$(c))))
 
 COMMA := ,
 advice_make = run `make $(if $(filter $(1),$(OPTIONAL)),$(1),everything)` in the source tree of Cell

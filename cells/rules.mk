@@ -15,6 +15,8 @@
 #                tests and the packages then do without the cell, until it is installed
 #   NAME_DRIVER  yes: only `make NAME` installs its libraries, as for a driver of a server.
 #                A script reads this and NAME_DEBS: plain words, in the cell's top rules.mk
+#   NAME_ON_REQUEST  yes: like a driver, `make run-mesh` and `make test` do not add it
+#   NAME_TEST_DEBS  the Debian packages that only its own tests of the first tier need
 #   NAME_MAX_KIB  the bound on its installed files; see scripts/check-size.sh
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links

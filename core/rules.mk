@@ -116,18 +116,6 @@ GENERATED_HEADERS += $(O)/gen/marks.set.h
 COPIED_OBJECTS := $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS) $(TABLE_OBJECTS) \
 	$(call objects,$(wildcard core/shared/libcellnet/*.c core/compiler/cellc/*/*.c core/commands/project/*.c))
 $(COPIED_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
-# These parse arguments and wait for answers. Their size counts more than their speed.
-COLD_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
-# These run once for a start, a release or a check of health.
-COLD_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
-	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
-	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
-# These expand the macros of tables, and check and plan migrations.
-COLD_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
-	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
-	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
-	read read_* rename* schema_check signature* driver/provi*))
-$(call objects,$(filter-out core/commands/cell/cli/csv%,$(COLD_SOURCES))): private CELL_CFLAGS += $(if $(SAN),,-Os)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))

@@ -79,8 +79,7 @@ RELEASED_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(filter-out coord dht ht
 $(O)/obj/gen/core.cell.o: RELEASED_SIZES := .size core_methods, 17 * 48; .size core_instance_methods, 5 * 48
 $(RELEASED_OBJECTS): $(O)/obj/gen/%.o: $(O)/gen/%.c $(O)/flags
 	@mkdir -p $(@D)
-	$(call say,CC,$<) $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $(CFLAGS) -fno-lto \
-		-MMD -MP -MF $(@:.o=.d) -MT $@ -S -o $(@:.o=.s) $< && \
+	$(call say,CC,$<) $(COMPILE) -fno-lto -MT $@ -S -o $(@:.o=.s) $< && \
 		sed -n 's/^[[:space:]]*\.globa*l[[:space:]]*libcell_\([a-z0-9_]*\).*/.weak \1; .set \1, libcell_\1/p' \
 		$(@:.o=.s) >$(@:.o=.names.s) && \
 		echo '$(RELEASED_SIZES)' >>$(@:.o=.names.s) && cat $(@:.o=.names.s) >>$(@:.o=.s) && $(CC) -c -o $@ $(@:.o=.s)

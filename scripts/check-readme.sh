@@ -50,7 +50,12 @@ grep -qx 'Hello, Ada!' "$work/log" || fail 'the greeter did not answer'
 ! grep -E 'not found|No such file' "$work/log" || fail 'make used a tool before it installed it'
 [ "$(wc -l <"$work/log")" -le 100 ] || fail 'make run-mesh prints more than 100 lines'
 
+packages_count() { grep -cx 'Status: install ok installed' "$work/root/var/lib/dpkg/status"; }
+before=$(packages_count)
 inside 'make test'
-sed -n '/^  skip /p; $p' "$work/log"
+added=$(($(packages_count) - before))
+echo "check-readme: make test installed $added packages"
+[ "$added" -lt 60 ] || fail 'make test must install under 60 packages'
+sed -n '/^  skip /p; /^Left out with/p; $p' "$work/log"
 # This story reads /proc/locks, which shows less in a container.
 inside 'sh tests/run.sh tests/integration/cell/backup.bats'

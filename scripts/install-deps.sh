@@ -4,7 +4,7 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-l] [-n] [SET | cells NAME...]
+usage: install-deps.sh [-h] [-l] [-n] [SET | cells NAME... | cell-tests NAME...]
 
 Installs the missing Debian packages of a set, and says which:
   run     to run a mesh: all but the drivers of outside servers (the default)
@@ -12,7 +12,9 @@ Installs the missing Debian packages of a set, and says which:
   cells   the libraries of these cells: NAME_DEBS in cells/NAME/rules.mk
   everything  run, and the libraries of all cells
   build-depends   only the tools and libraries that compile everything
-  test    everything, and what `make test` uses
+  first-tier  run, and what `make test` always uses
+  cell-tests  what it uses for these cells: NAME_TEST_DEBS
+  test    everything, and the common tools of all tests
   test-all    test, and what `make test-all` and `make lint` use
   bench   everything, and what `make bench` compares with
   replicas    everything, and what `make bench-replicas` compares with
@@ -85,12 +87,14 @@ declared() {
 	sed -n "s/#.*//; s/^$1_$2 *[:+]\{0,1\}= *//p" "$1/rules.mk"
 }
 
-# libraries CELL...: their Debian packages
-libraries() {
+# packages KEY CELL...: the Debian packages that these cells declare
+packages() {
+	key=$1
+	shift
 	for cell; do
 		[ -d "$cell" ] || { echo "install-deps: there is no folder cells/$cell" >&2; exit 2; }
 		[ -e "$cell/rules.mk" ] || continue
-		declared "$cell" DEBS
+		declared "$cell" "$key"
 	done
 }
 
@@ -101,13 +105,14 @@ core="pkgconf chrpath libev-dev libprotobuf-c-dev protobuf-c-compiler protobuf-c
 	libprotoc-dev libsodium-dev libjansson-dev libxxhash-dev libseccomp-dev liblmdb-dev
 	libncurses-dev libclang-dev libarchive-dev libexpat1-dev
 	libgnutls28-dev libnghttp2-dev $llhttp libwslay-dev zlib1g-dev"
-cells='' drivers=''
+cells='' drivers='' cell_tests=''
 # shellcheck disable=SC2013 # the names are words
 for name in $(grep -l _DEBS -- */rules.mk | cut -d/ -f1); do
+	cell_tests="$cell_tests $(packages TEST_DEBS "$name")"
 	if [ -n "$(declared "$name" DRIVER)" ]; then
-		drivers="$drivers $(libraries "$name")"
+		drivers="$drivers $(packages DEBS "$name")"
 	else
-		cells="$cells $(libraries "$name")"
+		cells="$cells $(packages DEBS "$name")"
 	fi
 done
 build_depends="$core $cells $drivers"
@@ -116,9 +121,9 @@ build_depends="$core $cells $drivers"
 run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db procps git
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
-test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
-	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl python3-aiosmtpd python3-pil
-	libxgboost0'
+first_tier='check bats clang clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
+	iproute2 strace tmux openssl faketime curl python3-aiosmtpd'
+test="$first_tier $cell_tests libclang-rt-dev protoc-gen-go gdb"
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
@@ -155,9 +160,11 @@ yffi_options=-o
 case ${1:-run} in
 run) wanted=$run ;;
 run-shop) wanted="$run$(toolchain node nodejs)$(toolchain npm npm)" ;;
-cells) shift; yffi_options=; wanted=$(libraries "$@") ;;
+cells) shift; yffi_options=; wanted=$(packages DEBS "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
+first-tier) wanted="$run $first_tier" ;;
+cell-tests) shift; wanted=$(packages TEST_DEBS "$@") ;;
 test) wanted="$everything $test" ;;
 test-all) wanted="$everything $test $test_all $onnx $wasm $(languages)" ;;
 bench) wanted="$everything $bench $(languages)" ;;

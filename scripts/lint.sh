@@ -55,8 +55,8 @@ analyzed() {
 		note "$ANALYZED is unknown, or had other checks: all sources are analyzed in full" >&2
 		return 0
 	fi
-	git diff --name-only --no-renames "$ANALYZED" >"$temp/changed"
-	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed" || true
+	git diff --name-only --find-renames=100% --diff-filter=r "$ANALYZED" >"$temp/changed"
+	git ls-files | grep -vxFf "$temp/changed" || true
 }
 
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq vips'

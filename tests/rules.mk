@@ -9,7 +9,9 @@ TEST_SOURCES := $(sort $(shell find tests/unit tests/sim tests/fault -name '*.c'
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
 BATS_FILES := $(sort $(shell find tests/integration -name '*.bats' 2>/dev/null))
 
-OMITTED_TESTS := $(foreach c,$(OMITTED),tests/unit/$(c)/% tests/fuzz/$(c)_% tests/integration/$(c)/%)
+# `make test` tests the cells that are built.
+UNTESTED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS))$(filter list-checks,$(GOALS)),$(OMITTED),$(LEFT_OUT))
+OMITTED_TESTS := $(foreach c,$(UNTESTED),tests/unit/$(c)/% tests/fuzz/$(c)_% tests/integration/$(c)/%)
 TEST_SOURCES := $(filter-out $(OMITTED_TESTS),$(TEST_SOURCES))
 FUZZ_SOURCES := $(filter-out $(OMITTED_TESTS),$(FUZZ_SOURCES))
 BATS_FILES := $(filter-out $(OMITTED_TESTS),$(BATS_FILES))
@@ -26,7 +28,7 @@ TEST_LDFLAGS := -Wl,--strip-debug
 endif
 TEST_LDFLAGS += $(if $(FULL_DEBUG)$(filter -g% --coverage,$(CFLAGS)),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 # Assertions need not be fast. Helpers, simulations and the code under test keep -O2.
-TEST_OPTIMIZE := $(if $(FUZZ)$(SAN)$(filter -O%,$(CFLAGS)),,-O1)
+TEST_OPTIMIZE := $(if $(FUZZ)$(SAN)$(filter -O%,$(CFLAGS)),,-O0 -U_FORTIFY_SOURCE)
 test_objects = $(foreach folder,$(1),$(O)/obj/tests/$(folder)/%.o)
 $(call test_objects,unit fault fuzz): private EXTRA = $(TEST_CFLAGS) $(TEST_DEBUG) $(TEST_OPTIMIZE)
 $(call test_objects,lib linear raft dht sim): private EXTRA = $(TEST_CFLAGS) $(TEST_DEBUG)
@@ -173,7 +175,7 @@ late = $(call longest_first,$(filter-out $(call early,$(1)),$(1)))
 builds = $(call client_builds,$(1)) $(filter $(O)/%,$(1))
 
 # What each target leaves to the other.
-test_NOTE = $(foreach c,$(OMITTED),echo 'Left out: $(c) and its tests; "make $(c)" adds them.';) \
+test_NOTE = $(if $(UNTESTED),echo 'Left out with their tests; "make NAME" adds one: $(UNTESTED)';) \
 	echo 'Left out; "make test-all" runs them:'; \
 	printf '%5d files: %s\n' $(words $(OTHER_STORIES)) 'further stories' \
 	$(words $(LONG_PROGRAMS)) 'simulations and fault tests' \
@@ -200,7 +202,8 @@ build-for-sanitizers: $(LIBRARIES) $(O)/include/cell $(addprefix $(O)/,bin/cellc
 
 test: $(if $(T),build-for-test,$(filter $(O)/$(WAITING),$(test_RUN)))
 test-all: $(filter $(O)/$(WAITING),$(test-all_RUN)) | $(filter test,$(MAKECMDGOALS))
-test test-all: everything $(TEST_TOOLS)
+test test-all: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh cell-tests $(filter-out $(UNTESTED),$(OPTIONAL)))
 	@O=$(O) sh tests/run.sh $(if $(T)$(TEST_LIST),,-m "$$($($@_NOTE))") \
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 

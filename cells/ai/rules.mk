@@ -5,3 +5,4 @@ ai_HEADERS := curl/curl.h
 ai_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 ai_SHARED := yes
 ai_MAX_KIB := 400
+ai_ON_REQUEST := yes

@@ -5,3 +5,4 @@ image_DEBS := libvips-dev
 image_DRIVER := yes
 image_IMPURE := convert worker
 image_MAX_KIB := 330
+image_TEST_DEBS := python3-pil

@@ -3,3 +3,4 @@ market_PKGS := libsodium
 market_IMPURE := account admin budget catalog meshes purchase quotes receipts sell settle sweep sync
 market_IMPURE += buy/buy buy/rpc macros/macros macros/personal storage/bucket storage/rentals
 market_MAX_KIB := 950
+market_ON_REQUEST := yes

@@ -81,3 +81,8 @@ node_slow() {
 		sleep 0.02
 	done
 }
+
+# skip_unless_built CELL: for a story of another folder that needs an optional cell
+skip_unless_built() {
+	[ -x "$CELL_BUILD/cells/$1/$1" ] || skip "it needs \"make $1\""
+}

@@ -8,14 +8,14 @@
 # It listens on a socket in the state folder of the cell postgres, and nowhere else, and runs as
 # the user that cells run as: never root.
 
-# has_postgres: whether there is a server to start; sets $PG_BIN
+# has_postgres: whether there are the cell and a server to start; sets $PG_BIN
 has_postgres() {
 	PG_BIN=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -1)
-	[ -x "$PG_BIN/postgres" ]
+	[[ -x $PG_BIN/postgres && -x $CELL_BUILD/cells/postgres/postgres ]]
 }
 
-# postgres_skip: skip the test, and say so, without a server. Not for setup_file.
-postgres_skip() { has_postgres || skip "PostgreSQL is not installed (apt install postgresql)"; }
+# postgres_skip: skip the test, and say so, without them. Not for setup_file.
+postgres_skip() { has_postgres || skip 'it needs "make postgres", and the package postgresql'; }
 
 # pg_as COMMAND...: as the user that the server runs as
 pg_as() {

@@ -61,6 +61,7 @@ greeting='{"cell": "greeter", "method": "greet", "stdin": "{\"name\": \"Ada\"}"}
 first_offer() { view market {} | sed 1d | jq -c '.offers[0] | [.program, .price, .open]'; }
 
 @test "the page gets the offers of the market" {
+	skip_unless_built market
 	load "$CELL_TOP/tests/integration/market/stall"
 	stall_build "$dir/stall" 5
 	cell -q run "$dir/stall/stall.cell"

@@ -259,6 +259,7 @@ note: add a default" ]
 }
 
 @test "a provider whose server is down says so, and is not taken for dead" {
+	skip_unless_built postgres
 	mkdir -p "$CELL_STATEDIR/postgres"
 	echo "host = /nowhere" >"$CELL_STATEDIR/postgres/postgres.conf"
 	cell -q run postgres

@@ -4,5 +4,5 @@ $(foreach p,$(ASSIST_PROTOS),$(eval $(call generate,$(p),core/commands/cell-host
 GENERATED_HEADERS += $(ASSIST_PROTOS:%=$(O)/gen/%.cell.h)
 HOST_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 # The installation's size counts for more here than speed.
-$(patsubst %,$(O)/obj/gen/%.cell.o,$(ASSIST_PROTOS) db_marks): private EXTRA += -Os
-$(O)/obj/core/commands/cell-host/assist/%.o: private EXTRA += -Os
+$(patsubst %,$(O)/obj/gen/%.cell.o,$(ASSIST_PROTOS)): private LEVEL := -Os
+$(O)/obj/core/commands/cell-host/assist/%.o: private LEVEL := -Os

@@ -1,0 +1,57 @@
+# How hard the compiler works on each file of the product. All that is not named here gets -O2.
+# Optimizing takes two thirds of a build, and reading headers a quarter.
+
+# ---- -Os, where size counts more than speed ----
+
+# These parse arguments and wait for answers.
+SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
+# These run once for a start, a release or a check of health.
+SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
+	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
+	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
+# These expand the macros of tables, and check and plan migrations.
+SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
+	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
+	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
+	read read_* rename* schema_check signature* driver/provi*))
+SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
+
+# ---- -Og, which compiles fastest, for what no request waits for ----
+
+QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c \
+	$(patsubst %,cells/%/*.c,autoscaler chaos codegen codegen/* dashboard http/openapi) \
+	$(patsubst %,cells/registry/%/*.c,build git index package release resolve serve trust) \
+	$(patsubst %,core/commands/%/*.c,project cell/app cell/backup cell/remote cell/scaffold) \
+	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
+# A codec then compiles in a third of the time, and is a third smaller.
+QUICK_PROTOS := %_admin %_marks ops ops_% auth autoscaler backup bft celldb clocks codegen consensus \
+	database deploy figures gateway http issue locator logs macro mail mesh ml move oidc payment \
+	postgres registry secret security security_keys shard signup split sqlite telemetry upkeep
+QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
+	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
+
+ifeq ($(SAN),)
+$(SMALL_OBJECTS): private LEVEL := -Os
+$(QUICK_OBJECTS): private LEVEL := -Og
+endif
+
+# ---- A precompiled header for each level ----
+
+# It saves a tenth of the build. ccache does not keep what is compiled with one, and clang
+# refuses one with other flags. `make lint` does without, so it finds a missing include.
+ifeq ($(IS_CLANG)$(findstring ccache,$(CC) $(realpath $(shell command -v $(firstword $(CC))))),)
+PRECOMPILED_HEADERS := $(patsubst %,$(O)/obj/precompiled%.h.gch,$(if $(SAN),-Og,-O2 -Os -Og))
+$(PRECOMPILED_HEADERS): $(O)/obj/precompiled%.h.gch: core/precompiled.h $(O)/flags
+	@mkdir -p $(@D)
+	@cp $< $(@:.gch=)
+	$(call say,GEN,$@) $(CC) $(CELL_CPPFLAGS) $(CPPFLAGS) $(CELL_CFLAGS) $* $(CFLAGS) \
+		-MMD -MF $(@:.gch=.d) -MT $@ -o $@ $<
+-include $(wildcard $(PRECOMPILED_HEADERS:.gch=.d))
+
+# libcell has more debug data than the header. Run-time libraries compile as they would for a user.
+PRECOMPILED_OMITS := $(O)/obj/core/runtime/libcell/% $(foreach c,$(CLIENTS),$(O)/obj/cells/$(c)/client/%)
+PRECOMPILED_USERS := $(filter-out $(PRECOMPILED_OMITS) $(SYMBOLS)/% $(BOOT_OBJECTS), \
+	$(filter $(O)/obj/core/% $(O)/obj/cells/%,$(sort $(ALL_OBJECTS))))
+$(PRECOMPILED_USERS): $(PRECOMPILED_HEADERS)
+$(PRECOMPILED_USERS): private PRECOMPILED = -include $(O)/obj/precompiled$(or $(LEVEL),$(OPTIMIZE)).h
+endif
