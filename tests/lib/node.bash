@@ -38,9 +38,11 @@ node_run() {
 node_stop() {
 	[ -n "${core:-}" ] || return 0
 	kill "$core" 2>/dev/null || true
-	wait "$core" || true
+	local ended=0
+	wait "$core" || ended=$?
 	core=
-	node_left
+	# A node that a story has killed leaves its sockets. A teardown ignores all but the last status.
+	[ "$ended" -ne 0 ] || until_so 10 node_left || return
 	rm -rf "$dir"
 }
 
