@@ -158,3 +158,13 @@ ran() { xargs <../ran; }
 	[[ $output == *'say 1 to 4'* ]]
 	[ "$(ran)" = c ]
 }
+
+@test "a file that has only moved has not changed" {
+	small_tree
+	seq 100 >same.c
+	seq 200 300 >edited.c
+	commit
+	git mv same.c edited.c scripts
+	echo 301 >>scripts/edited.c
+	[ "$(.ci/run --list | grep '^changed lint')" = 'changed lint scripts/edited.c' ]
+}

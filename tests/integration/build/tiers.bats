@@ -12,7 +12,7 @@ chosen() {
 }
 
 @test "every test is in one tier, and only the second needs other languages" {
-	first=$(chosen test)
+	first=$(chosen everything test)
 	second=$(chosen test-all)
 	[ "$(chosen test T=tests/)" = "$(sort <<<"$first"$'\n'"$(grep -v ^b- <<<"$second")")" ]
 	[ "$(grep -c '^tests/integration/.*\.bats$' <<<"$first"$'\n'"$second")" -eq \
@@ -35,4 +35,14 @@ chosen() {
 	run sh tests/run.sh -m 'Left out: much' "$BATS_TEST_TMPDIR"/{one,two}/tests/unit/a_test 3>&-
 	[ "${lines[-2]}" = 'Left out: much' ]
 	[ "${lines[-1]}" = '2 passed, 0 failed' ]
+}
+
+@test "make test leaves out an optional cell until it is built, and names it" {
+	local build=$BATS_TEST_TMPDIR/b
+	[ "$(chosen test | grep -cE '/(postgres|market)[/_]')" -eq 0 ]
+	install -D /dev/null "$build/cells/postgres/postgres"
+	chosen test | grep -x tests/integration/postgres/postgres.bats
+	said=$(make -n -o all INSTALL_DEPS=no O="$build" SAN= T= test | grep -o "adds one: [^']*")
+	[[ $said == *market* && $said != *postgres* ]]
+	make -s list-checks O="$build" | grep -x 'first tests/integration/market/market.bats'
 }
