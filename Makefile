@@ -241,7 +241,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | generated-headers
 
 DEPENDENCY_FILES := $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 -include $(DEPENDENCY_FILES)
-# make need not look for a way to make those. They may name a header that has moved since.
+# make need not look for a way to make those. They may name a file that has moved since.
 $(DEPENDENCY_FILES): ;
 %.h: ;
 

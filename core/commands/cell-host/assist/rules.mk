@@ -3,6 +3,3 @@ ASSIST_PROTOS := assist excerpt
 $(foreach p,$(ASSIST_PROTOS),$(eval $(call generate,$(p),core/commands/cell-host/assist)))
 GENERATED_HEADERS += $(ASSIST_PROTOS:%=$(O)/gen/%.cell.h)
 HOST_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
-# The installation's size counts for more here than speed.
-$(patsubst %,$(O)/obj/gen/%.cell.o,$(ASSIST_PROTOS)): private LEVEL := -Os
-$(O)/obj/core/commands/cell-host/assist/%.o: private LEVEL := -Os
