@@ -133,6 +133,26 @@ int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bu
 	return err;
 }
 
+static int mark_clear(struct cell_call *call, void *userdata)
+{
+	const struct declaring *it = userdata;
+	struct blob_bucket stored;
+	int err = bucket_read(call, &it->rows, it->bucket->name, &stored);
+
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	stored.is_released = false;
+	return bucket_write(call, &(struct declaring){ .rows = it->rows, .bucket = &stored });
+}
+
+int bucket_leave_release(struct cell_call *call, const struct rows *rows, const char *name)
+{
+	const struct blob_bucket bucket = { .name = name };
+
+	return cell_atomically(call, mark_clear,
+			       &(struct declaring){ .rows = *rows, .bucket = &bucket });
+}
+
 /* The program had its names in another table before. They must not vanish unnoticed. */
 static int former_remove(struct cell_call *call, struct blob_program former, const char *name)
 {

@@ -41,6 +41,9 @@ int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
 int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bucket *bucket,
 		 bool is_of_release);
 
+/* The bucket stays as it is stored, and follows its program's starts again. */
+int bucket_leave_release(struct cell_call *call, const struct rows *rows, const char *name);
+
 /* CELL_NOT_FOUND. */
 int bucket_read(struct cell_call *call, const struct rows *rows, const char *name,
 		struct blob_bucket *ret_bucket);

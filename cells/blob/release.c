@@ -56,8 +56,6 @@ static int wanted_add(struct cell_call *call, struct wanted *wanted, const uint8
 static struct blob_bucket wanted_for(const struct wanted *wanted,
 				     const struct blob_bucket *old)
 {
-	if (wanted->is_unmanaged)
-		return *old;
 	for (size_t i = 0; i < wanted->n; i++)
 		if (strcmp(wanted->buckets[i].name, old->name) == 0)
 			return wanted->buckets[i];
@@ -82,8 +80,10 @@ static int page_match(struct cell_call *call, const struct page *page, void *use
 		bucket.program = page->program.name;
 		bucket.database = page->program.database;
 		bucket.is_released = wanted->is_released;
-		err = bucket_store(wanted->blob, call, &bucket,
-				   wanted->is_released || wanted->is_unmanaged);
+		if (wanted->is_unmanaged)
+			err = bucket_leave_release(call, &page->rows, old.name);
+		else
+			err = bucket_store(wanted->blob, call, &bucket, wanted->is_released);
 		if (err)
 			return err;
 	}
