@@ -198,9 +198,12 @@ static enum verdict judge(const struct check *check, const struct table *table)
 		return deploys_judge(check, table, last);
 	if (!holders_may_exist(check->command, table, check->placement->node))
 		return VERDICT_NO;
-	command_note(
+	if (check->placement->node[0] && table_is_local(table) &&
+	    !table->schema->told->shared)
+		return VERDICT_UNKNOWN;
+	warn_always(
 		check->command,
-		"warning: this node cannot see the table %s; if it exists, it loses all rows whose time has passed",
+		"this node cannot see the table %s; if it exists, it loses all rows whose time has passed",
 		table->schema->told->name);
 	return VERDICT_NO;
 }

@@ -183,15 +183,16 @@ expiry_is_refused() {
 	expiry_is_refused 'db::table(replicate = "sharded")'
 }
 
-@test "a first deploy to another node warns of expiry only if that node has rows" {
+@test "a first deploy to another node asks about expiry only if that node has rows" {
 	servers_start 2
 	servers_at 1
 	notes_build db::table '[[db::expires]] cell_time until;'
 	run -0 cell deploy . --node "${name[2]}" --plan
-	[[ $output != *"loses all rows"* ]]
+	[[ $output != *"whose time has passed"* ]]
 	mesh_on 2 cell run .
 	mesh_on 2 cell call notes add '{"id": 1}'
 	mesh_on 2 cell forget notes
-	run -0 cell deploy . --node "${name[2]}" --plan
-	[[ $output == *"loses all rows"* ]]
+	run ! cell deploy . --node "${name[2]}"
+	[[ $output == *"add --accept expiry"* ]]
+	cell deploy . --node "${name[2]}" --accept expiry
 }
