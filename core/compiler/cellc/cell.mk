@@ -211,6 +211,7 @@ $(cell_programs) $(cell_tool_programs) $(cell_test_programs): $(cell_common) $(O
 # A macro asks for the step of its cell by a text in the program. Only installed steps run, so a
 # provider stays in its sandbox. Each step knows its own inputs, so it runs in every build.
 $(O)/.steps: $(cell_main) $(if $(file <$(O)/.steps),cell_always)
+	@$(CELL)/bin/cellc --check-clang
 	@LC_ALL=C grep -ao 'cell-build-step:[a-z0-9-]*:' $< | cut -d: -f2 | sort -u >$@.new
 	@[ -s $@.new ] || rm -f $(O)/.step-sources
 	@for name in $$(cat $@.new); do \

@@ -280,3 +280,10 @@ clang_project() {
 	cmp a.d theirs/a.d
 	cellc --check-cxx .
 }
+
+@test "a program is checked also if its own link rule has its own shell flags" {
+	clang_project 'clang++ -c show.cc'
+	printf 'notes: .SHELLFLAGS = -ec\nnotes: ; clang -o $@ main.c show.o\n' >>Makefile
+	run -2 make
+	[[ $output == *'auth::protected would have no effect'* ]]
+}
