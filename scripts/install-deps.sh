@@ -122,8 +122,8 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
 first_tier='check bats clang clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
-	iproute2 strace tmux openssl curl python3-aiosmtpd'
-test="$first_tier $cell_tests libclang-rt-dev protoc-gen-go gdb faketime e2fsprogs"
+	iproute2 strace tmux openssl curl python3-aiosmtpd gdb protoc-gen-go'
+test="$first_tier $cell_tests libclang-rt-dev faketime e2fsprogs"
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
