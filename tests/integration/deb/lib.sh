@@ -45,8 +45,8 @@ node_pid() { systemctl show --value --property MainPID cellcore.service; }
 # pid_of CELL: of its ready instance; fails if there is none
 pid_of() { cell ps --json "$1" | jq -e '.instances[] | select(.state == "ready") | .pid'; }
 
-# files: what a package could leave behind. A user's builds have a temporary folder of their own.
+# files: what a package could leave behind
 files() {
-	find /etc /usr /var/lib /var/log /run /tmp -path '/tmp/cell-clang-*' -prune -o \
+	find /etc /usr /var/lib /var/log /run /tmp \
 		\( -name 'cell*' -o -name 'libcell*' -o -name '*[_-]cell*' \) -prune -print | sort
 }

@@ -40,6 +40,21 @@ static void unchecked_warn(const char *source)
 		      source);
 }
 
+/* The records outlast a build, so /tmp is only for a user without a home. */
+static const char *cache_choose(struct cell_arena *arena)
+{
+	const char *home = getenv("HOME"), *cache;
+	struct stat status;
+
+	if (!home || *home != '/' || strchr(home, ' '))
+		return "/tmp";
+	if (stat(home, &status) < 0 || status.st_uid != geteuid())
+		return "/tmp";
+	cache = must_printf(arena, "%s/.cache", home);
+	(void)mkdir(cache, 0700);
+	return access(cache, W_OK) == 0 ? cache : "/tmp";
+}
+
 /* The path has no spaces. The check runs what a record says, so no stranger may write one. */
 static const char *records_choose(struct cell_arena *arena)
 {
@@ -50,7 +65,7 @@ static const char *records_choose(struct cell_arena *arena)
 	if (!getcwd(cwd, sizeof cwd))
 		return NULL;
 	if (!temp || *temp != '/' || strchr(temp, ' '))
-		temp = "/tmp";
+		temp = cache_choose(arena);
 	temp = must_printf(arena, "%s/cell-clang-%u", temp, geteuid());
 	spare = must_printf(arena, "%s/%" PRIx64, temp, fnv64(FNV64_BASIS, cwd, strlen(cwd)));
 	/* clang creates SPARE. From then on it stays in use, so that no record is lost. */
