@@ -39,6 +39,9 @@ COMPILER_PATH=$(others "$COMPILER_PATH")
 [ -n "$COMPILER_PATH" ] || unset COMPILER_PATH
 real=$("$COLLECT_GCC" -print-prog-name=cc1plus)
 
+# See <cell/call.h>.
+set -- -DCELL_CXX_CHECKED "$@"
+
 reads_input=false
 previous=
 for word; do

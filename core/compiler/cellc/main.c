@@ -16,6 +16,7 @@
 #include "source/unexpanded.h"
 #include "util/fs.h"
 #include "util/process.h"
+#include "util/writer.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -290,6 +291,21 @@ static bool is_cxx(const struct driver *driver, const struct command_input *inpu
 	return command_is_cxx_file(input->path);
 }
 
+static void checked_option_add(struct driver *driver)
+{
+	static char option[] = CXX_CHECKED_OPTION;
+	struct command_line *line = &driver->line;
+	char **argv;
+
+	if (line->argv[line->argc - 1] == option)
+		return;
+	argv = must_new(&driver->arena, char *, line->argc + 2);
+	memcpy(argv, line->argv, line->argc * sizeof *argv);
+	argv[line->argc++] = option;
+	argv[line->argc] = NULL;
+	line->argv = argv;
+}
+
 /* Check INPUT if it goes to the compiler unexpanded. Returns 0 or -errno. */
 static int input_check(struct driver *driver, const struct command_input *input)
 {
@@ -304,7 +320,9 @@ static int input_check(struct driver *driver, const struct command_input *input)
 	if (r < 0)
 		return r;
 	if (driver->compiler.kind == COMPILER_CLANG)
-		clang_jobs_skip(input->path, &driver->arena);
+		clang_jobs_stop(&driver->arena);
+	if (!is_final)
+		checked_option_add(driver);
 	/* The compiler reports a file that it cannot read or preprocess. */
 	if (!is_final)
 		r = preprocess_source(&source, &driver->line, &driver->compiler, input,

@@ -22,6 +22,12 @@
 extern "C" {
 #endif
 
+/* C++ drops guards. A link by cellc names each object that was not checked for them. */
+#if defined __cplusplus && !defined CELL_CXX_CHECKED
+extern const char cell_cxx_is_unchecked __attribute__((weak, visibility("hidden")));
+const char cell_cxx_is_unchecked = 1;
+#endif
+
 struct cell_call;
 struct cell_stream;
 

@@ -190,17 +190,34 @@ clang_project() {
 	[[ $output != *warning* ]]
 }
 
-@test "any clang's C++ is named if its source has gone, or its object was built elsewhere" {
+@test "any clang's C++ is named if its source has gone" {
 	clang_project 'cp show.cc gone.cc && clang -c gone.cc -o $@ && rm gone.cc'
 	run -0 cell build --offline
 	[[ $output == *"warning: 'gone.cc' is not checked"* ]]
-	clang++ -c show.cc
-	run -0 make
-	[[ $output == *"warning: 'show.cc' is not checked"* ]]
-	clang_project 'CELLC_CC=clang++ cellc -c show.cc'
+}
+
+# shellcheck disable=SC2016,SC2086 # for make; words
+@test "a link names the C++ of another build, until that is checked" {
+	clang_project '$(X) -c show.cc'
+	echo '#include <cell/cell.h>' >>show.cc
+	CPLUS_INCLUDE_PATH+=:$CELL_BUILD/include
+	for compiler in g++ 'g++ -flto' clang++; do
+		$compiler -w -c show.cc
+		run -0 make
+		[[ $output == *"warning: 'show.o' is not checked"* ]]
+		ar rc libshow.a show.o
+		run -0 cellc main.c -L. -lshow
+		[[ $output == *"libshow.a(show.o)' is not checked"* ]]
+	done
+
 	: >../show.h
-	run -0 make -B
-	[[ $output != *warning* ]]
+	CELLC_CC=c++ cellc -c show.cc
+	run -0 make
+	[[ $output == *LD* && $output != *warning* ]]
+	for compiler in g++ clang++ 'CELLC_CC=clang++ cellc'; do
+		run -0 make -B X="$compiler"
+		[[ $output != *warning* ]]
+	done
 }
 
 @test "CELL() hides no guard before C++17, where it expands to nothing" {

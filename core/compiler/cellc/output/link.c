@@ -3,7 +3,7 @@
 #include "../cache/object_cache.h"
 #include "../expand/references.h"
 #include "../expand/request.h"
-#include "../source/clang_jobs.h"
+#include "../source/unexpanded.h"
 #include "../util/process.h"
 #include "../util/writer.h"
 #include "link_deferred.h"
@@ -142,6 +142,9 @@ static int on_object(void *userdata, const char *member, const uint8_t *bytes, s
 	int r;
 
 	link->member = member;
+	/* A search of all bytes also finds it in an object of -flto. */
+	if (!link->is_quiet && memmem(bytes, len, CXX_UNCHECKED_SYMBOL, strlen(CXX_UNCHECKED_SYMBOL)))
+		unexpanded_warn_unchecked(where(link));
 	r = elf_note_read_object(bytes, len, on_note, link, link->err);
 	return r == -EPROTO ? cell_wrap(link->err, r, "%s", where(link)) : r;
 }
@@ -163,8 +166,6 @@ static int file_read(struct link *link, const char *path, const char *name)
 	link->file = name;
 	if (elf_is_archive(bytes, (size_t)st.st_size))
 		return elf_archive_each(bytes, (size_t)st.st_size, on_object, link);
-	if (!link->is_quiet && len_before(path, ".o"))
-		clang_jobs_check_object(bytes, (size_t)st.st_size, link->arena);
 	return on_object(link, "", bytes, (size_t)st.st_size);
 }
 

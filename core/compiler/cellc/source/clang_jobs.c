@@ -1,6 +1,5 @@
 #include "clang_jobs.h"
 
-#include "../cmdline/command.h"
 #include "../util/fs.h"
 #include "../util/process.h"
 #include "../util/writer.h"
@@ -8,13 +7,12 @@
 #include "unexpanded.h"
 
 #include <cell/cell.h>
-#include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <cell/internal/text.h>
-#include <elf.h>
+#include <cell/internal/xdg.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -32,25 +30,17 @@ struct job {
 	size_t argc;
 };
 
-static void unchecked_warn(const char *source)
-{
-	(void)fprintf(stderr,
-		      "cellc: warning: '%s' is not checked for guards that C++ drops; "
-		      "compile it with `CELLC_CC=clang++ cellc`\n",
-		      source);
-}
-
 /* The records outlast a build, so /tmp is only for a user without a home. */
 static const char *cache_choose(struct cell_arena *arena)
 {
-	const char *home = getenv("HOME"), *cache;
+	const char *cache = xdg_base(must_new(arena, char, PATH_MAX), XDG_CACHE);
 	struct stat status;
 
-	if (!home || *home != '/' || strchr(home, ' '))
+	if (!cache || strchr(cache, ' '))
 		return "/tmp";
-	if (stat(home, &status) < 0 || status.st_uid != geteuid())
+	/* Under sudo, HOME may be another user's. */
+	if (stat(getenv("HOME") ?: cache, &status) < 0 || status.st_uid != geteuid())
 		return "/tmp";
-	cache = must_printf(arena, "%s/.cache", home);
 	(void)mkdir(cache, 0700);
 	return access(cache, W_OK) == 0 ? cache : "/tmp";
 }
@@ -87,40 +77,28 @@ const char *clang_jobs_options(struct cell_arena *arena)
 	const char *records = records_choose(arena);
 
 	if (records)
-		return must_printf(arena, "#^%s ^" OPTION " ^-Qunused-arguments %s", records,
-				   text_after(others, "#") ?: others);
+		return must_printf(arena,
+				   "#^%s ^" OPTION " ^-Qunused-arguments ^" CXX_CHECKED_OPTION
+				   " %s",
+				   records, text_after(others, "#") ?: others);
 	(void)fputs("cellc: warning: C++ that clang compiles is not checked for guards; "
 		    "set TMPDIR to a folder of your own\n",
 		    stderr);
 	return others;
 }
 
-/* The path of NAME and SUFFIX among the records. NULL if clang does not record. */
-static char *record_path(const char *name, const char *suffix, struct cell_arena *arena)
+/* NULL if clang does not record. */
+static const char *records_find(struct cell_arena *arena)
 {
 	const char *start = text_after(getenv(CLANG_JOBS_VARIABLE) ?: "", "#^");
 	const char *end = start ? strstr(start, " ^" OPTION) : NULL;
 
 	if (!end)
 		return NULL;
-	return cell_arena_printf(arena, "%.*s/%s%s", (int)(end - start), start, name, suffix);
+	return must_printf(arena, "%.*s/", (int)(end - start), start);
 }
 
-/* An object has only the base name of its source. */
-static char *mark_path(const char *source, struct cell_arena *arena)
-{
-	return record_path(base_name(source), ".seen", arena);
-}
-
-static void mark(const char *source, struct cell_arena *arena)
-{
-	char *path = mark_path(source, arena);
-
-	if (path && folder_create_above(path, 0777) == 0)
-		(void)path_put(path, "", 0, 0666, 0);
-}
-
-static void recording_stop(struct cell_arena *arena)
+void clang_jobs_stop(struct cell_arena *arena)
 {
 	const char *options = getenv(CLANG_JOBS_VARIABLE);
 
@@ -128,12 +106,6 @@ static void recording_stop(struct cell_arena *arena)
 	if (options && strstr(options, OPTION))
 		(void)setenv(CLANG_JOBS_VARIABLE, must_printf(arena, "%s X" OPTION, options),
 			     1);
-}
-
-void clang_jobs_skip(const char *source, struct cell_arena *arena)
-{
-	mark(source, arena);
-	recording_stop(arena);
 }
 
 /* clang escapes as YAML does, where \xE9 is a character. In C that is \u00E9. */
@@ -222,7 +194,7 @@ static void job_check(struct job *job, struct cell_arena *arena, struct diag *di
 	if (strcmp(job->source, "-") == 0 || starts_with(job->source, "/dev/std") ||
 	    out < 0 || subprocess_run(&clang, &status) < 0 || status != 0 ||
 	    process_text(out, &text, &len, NULL) < 0) {
-		unchecked_warn(job->source);
+		unexpanded_warn_unchecked(job->source);
 		return;
 	}
 	unexpanded_check(text, len, job->source, UNEXPANDED_CXX, diag);
@@ -231,22 +203,20 @@ static void job_check(struct job *job, struct cell_arena *arena, struct diag *di
 
 void clang_jobs_check(struct cell_arena *arena, struct diag *diag)
 {
-	const char *records = record_path("", "", arena), **names;
+	const char *records = records_find(arena), **names;
 	size_t n;
 
 	if (!records || folder_list(records, "*.json", arena, &names, &n, NULL) < 0)
 		return;
-	recording_stop(arena);
+	clang_jobs_stop(arena);
 	for (size_t i = 0; i < n; i++) {
 		const char *path = must_printf(arena, "%s%s", records, names[i]);
 		struct job job = { 0 };
 
 		if (!job_read(&job, path, arena))
 			continue;
-		if (job_compiles_cxx(&job) && !job_is_probe(&job)) {
+		if (job_compiles_cxx(&job) && !job_is_probe(&job))
 			job_check(&job, arena, diag);
-			mark(job.source, arena);
-		}
 		if (diag_errors(diag)) {
 			diag_say(diag, SEVERITY_NOTE, NULL, NULL,
 				 "clang has compiled '%s' without it; "
@@ -256,41 +226,4 @@ void clang_jobs_check(struct cell_arena *arena, struct diag *diag)
 		}
 		(void)unlink(path);
 	}
-}
-
-static bool section_find(const uint8_t *object, size_t len, const char *name,
-			 struct elf_view *ret_section)
-{
-	return elf_section_next(object, len, name, &(uint64_t){ 0 }, ret_section, NULL) == 0;
-}
-
-/* NULL unless clang has written OBJECT. Its symbol 1 names the source. */
-static const char *object_source(const uint8_t *object, size_t len)
-{
-	static const char clang[] = "clang version";
-	struct elf_view comment, symbols, names;
-	bool ok = true;
-	uint64_t at;
-
-	if (!section_find(object, len, ".comment", &comment) ||
-	    !memmem(comment.bytes, comment.len, clang, strlen(clang)) ||
-	    !section_find(object, len, ".symtab", &symbols) ||
-	    !section_find(object, len, ".strtab", &names))
-		return NULL;
-	at = object[EI_CLASS] == ELFCLASS64 ? sizeof(Elf64_Sym) : sizeof(Elf32_Sym);
-	at = elf_number(&symbols, at, sizeof(Elf32_Word), &ok);
-	if (!ok || at >= names.len || names.bytes[names.len - 1])
-		return NULL;
-	return (const char *)names.bytes + at;
-}
-
-void clang_jobs_check_object(const uint8_t *object, size_t len, struct cell_arena *arena)
-{
-	const char *source = object_source(object, len), *path;
-
-	if (!source || !command_is_cxx_file(source))
-		return;
-	path = mark_path(source, arena);
-	if (path && access(path, F_OK) < 0)
-		unchecked_warn(source);
 }

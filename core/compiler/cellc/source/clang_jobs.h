@@ -1,7 +1,6 @@
 /*
  * Finds the guards that clang has dropped in C++. No script can stand before a clang that is
  * called by its path. So clang records each compilation in a folder, and the check follows.
- * An empty file there marks each source that has been dealt with.
  *
  * The checks do nothing unless CLANG_JOBS_VARIABLE has a value of clang_jobs_options().
  */
@@ -10,7 +9,6 @@
 #include "../util/diag.h"
 
 #include <cell/arena.h>
-#include <stdint.h>
 
 #define CLANG_JOBS_VARIABLE "CCC_OVERRIDE_OPTIONS"
 
@@ -21,8 +19,5 @@ const char *clang_jobs_options(struct cell_arena *arena);
 /* Check the records. One stays until it passes, as make does not compile its file again. */
 void clang_jobs_check(struct cell_arena *arena, struct diag *diag);
 
-/* This process checks SOURCE itself, so its compiler need not record it. */
-void clang_jobs_skip(const char *source, struct cell_arena *arena);
-
-/* Warn if OBJECT is clang's C++ and has had no record, as one that was built elsewhere. */
-void clang_jobs_check_object(const uint8_t *object, size_t len, struct cell_arena *arena);
+/* This process checks its sources itself, so its compiler need not record them. */
+void clang_jobs_stop(struct cell_arena *arena);

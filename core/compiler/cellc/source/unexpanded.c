@@ -6,6 +6,7 @@
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
+#include <stdio.h>
 #include <string.h>
 
 struct check {
@@ -129,4 +130,12 @@ void unexpanded_check_macros(const char *text, size_t len, const char *path,
 				"%s::%s is read before macros are expanded; write its [[ ]] around it",
 				attribute->ns, attribute->name);
 	}
+}
+
+void unexpanded_warn_unchecked(const char *name)
+{
+	(void)fprintf(stderr,
+		      "cellc: warning: '%s' is not checked for guards that C++ drops; "
+		      "compile it with `CELLC_CC=c++ cellc`\n",
+		      name);
 }

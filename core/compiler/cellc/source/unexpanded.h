@@ -27,3 +27,10 @@ void unexpanded_check_folder(const char *folder, struct diag *diag);
  */
 void unexpanded_check_macros(const char *text, size_t len, const char *path,
 			     const struct scan *before, struct diag *diag);
+
+/* Without the option, <cell/call.h> puts the symbol into each object of C++. */
+#define CXX_CHECKED_OPTION   "-DCELL_CXX_CHECKED"
+#define CXX_UNCHECKED_SYMBOL "cell_cxx_is_unchecked"
+
+/* Warn that the source or object NAME has had no check. */
+void unexpanded_warn_unchecked(const char *name);
