@@ -7,6 +7,8 @@
 #include <cell/internal/release.h>
 #include <stdio.h>
 
+#define RETRY_MS 2000
+
 /* All buckets of a program. In a rollout, each has the rights of both versions. */
 struct wanted {
 	struct blob *blob;
@@ -192,16 +194,23 @@ int release_provision(struct cell_macro_work *work, const struct macro_declared 
 	return 0;
 }
 
+/* Nobody waits for this, so it tries again until a newer instance starts. */
 static void buckets_withdraw(struct cell_call *call, void *userdata)
 {
 	const struct start *start = userdata;
 	struct wanted none = { .blob = start->blob, .program = start->program };
+	const uint64_t instance = start->instance;
 	char why[CELL_ERROR_TEXT_MAX + 8];
 
-	if (buckets_match(call, &none) < 0)
-		cell_log(CELL_LOG_WARN, "bucket", "withdraw_failed", "of=%s reason=\"%s\"",
-			 start->program,
-			 cell_log_quote(why, sizeof why, cell_error(call)->text));
+	for (unsigned n = 0; start->instance == instance && buckets_match(call, &none) < 0;
+	     n++) {
+		if (n == 0)
+			cell_log(CELL_LOG_WARN, "bucket", "withdraw_failed",
+				 "of=%s reason=\"%s\"", start->program,
+				 cell_log_quote(why, sizeof why, cell_error(call)->text));
+		if (cell_sleep_ms(call, RETRY_MS) < 0)
+			return;
+	}
 }
 
 void release_note_ready(struct blob *blob, const struct core_instance_info *info)
