@@ -52,7 +52,8 @@ grep -qx 'Hello, Ada!' "$work/log" || fail 'the greeter did not answer'
 
 packages_count() { grep -cx 'Status: install ok installed' "$work/root/var/lib/dpkg/status"; }
 before=$(packages_count)
-inside 'make test'
+# The README leaves the mesh running.
+inside 'make run-mesh && make test'
 added=$(($(packages_count) - before))
 echo "check-readme: make test installed $added packages"
 [ "$added" -lt 60 ] || fail 'make test must install under 60 packages'

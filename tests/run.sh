@@ -201,6 +201,8 @@ run_bats() {
 }
 
 run_program() {
+	# Without this, a lost connection would lead to the user's node, such as that of run-mesh.
+	export CELL_RUNDIR="$this.run"
 	limited "$limit" "$@"
 	counts=$(sed -nE 's/^.*: Checks: ([0-9]+), Failures: ([0-9]+), Errors: ([0-9]+).*$/\1 \2 \3/p' "$this.output" |
 		awk '{ c += $1; f += $2 + $3 } END { if (NR) print c - f, f }')
