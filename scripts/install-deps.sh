@@ -122,8 +122,8 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
 first_tier='check bats clang clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
-	iproute2 strace tmux openssl curl python3-aiosmtpd gdb protoc-gen-go'
-test="$first_tier $cell_tests libclang-rt-dev faketime e2fsprogs"
+	iproute2 strace tmux openssl curl python3-aiosmtpd protoc-gen-go'
+test="$first_tier $cell_tests gdb libclang-rt-dev faketime e2fsprogs"
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
@@ -163,7 +163,7 @@ run-shop) wanted="$run$(toolchain node nodejs)$(toolchain npm npm)" ;;
 cells) shift; yffi_options=; wanted=$(packages DEBS "$@") ;;
 everything) wanted=$everything ;;
 build-depends) wanted=$build_depends ;;
-first-tier) wanted="$run $first_tier" ;;
+first-tier) wanted="$run $first_tier$(toolchain gdb gdb-minimal)" ;;
 cell-tests) shift; wanted=$(packages TEST_DEBS "$@") ;;
 test) wanted="$everything $test" ;;
 test-all) wanted="$everything $test $test_all $onnx $wasm $(languages)" ;;
