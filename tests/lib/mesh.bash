@@ -76,34 +76,37 @@ mesh_replicas() {
 	sed -i "/^replicas/d; /^\[node\]/a replicas =$names" "$file"
 }
 
-# mesh_down I: end node I in order. mesh_kill I: kill -9 of all its processes. Its folders stay.
+# mesh_down I: end node I in order. Its folders stay.
 mesh_down() {
 	kill "${cores[$1]}"
 	wait "${cores[$1]}" || true
 }
-mesh_kill() {
-	local pids
-	pids=$(mesh_pids "$1")
-	# shellcheck disable=SC2086 # several
-	kill -9 $pids 2>/dev/null || true
-	wait "${cores[$1]}" 2>/dev/null || true
-	until_so 10 mesh_are_gone "$pids"
-	find "${home[$1]}/run" -type s -delete
-}
-mesh_are_gone() { ! ps -L -o stat= -p "${1//$'\n'/,}" | grep -qv Z; }
 
-# mesh_lose_power I...: of these nodes at the same moment
-mesh_lose_power() {
+# mesh_freeze I...: stop all processes of these nodes, and print their pids.
+# A process may start another meanwhile, so it repeats until it finds no new one.
+mesh_freeze() {
+	local pids stopped=
+	while pids=$(mesh_pids "$@") && [ "$pids" != "$stopped" ]; do
+		# shellcheck disable=SC2086 # several
+		kill -STOP $pids 2>/dev/null || true
+		stopped=$pids
+	done
+	echo "$pids"
+}
+
+# mesh_kill I...: kill -9 of all their processes at the same moment. Their folders stay.
+mesh_kill() {
 	local i pids
-	pids=$(for i; do mesh_pids "$i"; done)
+	pids=$(mesh_freeze "$@")
 	# shellcheck disable=SC2086 # several
 	kill -9 $pids 2>/dev/null || true
-	until_so 10 mesh_are_gone "$pids"
 	for i; do
-		wait "${cores[i]}" || true
+		wait "${cores[i]}" 2>/dev/null || true
 		find "${home[i]}/run" -type s -delete
 	done
+	until_so 10 mesh_are_gone "$pids"
 }
+mesh_are_gone() { ! ps -L -o stat= -p "${1//$'\n'/,}" | grep -qv Z; }
 
 # mesh_again I: start it again, with all that it has kept
 mesh_again() {
@@ -189,10 +192,16 @@ mesh_sees() {
 		jq "[.nodes[] | select(.state == \"${3:-alive}\")] | length")" -eq "$2" ]
 }
 
-# mesh_pids I: all processes of node I
+# mesh_pids I...: all processes of these nodes
 mesh_pids() {
-	ps -eo pid=,ppid= | awk -v root="${cores[$1]}" '{ parent[$1] = $2 }
-		END { for (i in parent) for (at = i; at > 1; at = parent[at]) if (at == root) { print i; break } }'
+	local i roots=' '
+	for i; do roots+="${cores[i]} "; done
+	ps -eo pid=,ppid= | awk -v roots="$roots" '{ pid[NR] = $1; parent[$1] = $2 }
+		END {
+			for (i = 1; i <= NR; i++)
+				for (at = pid[i]; at > 1; at = parent[at])
+					if (index(roots, " " at " ")) { print pid[i]; break }
+		}'
 }
 
 # mesh_finds I CELL J...: node I knows that it runs on those nodes and no other, the best first

@@ -23,7 +23,7 @@ none_is_lost() {
 		mesh_begin "$third" kv_writer "key$loss." >"key$loss."
 		until_so 30 has_lines "key$loss." $((20 + RANDOM % 400))
 		# shellcheck disable=SC2086 # several
-		mesh_lose_power ${victims[loss % 4]}
+		mesh_kill ${victims[loss % 4]}
 		for node in ${victims[loss % 4]}; do
 			mesh_again "$node"
 		done

@@ -50,7 +50,7 @@ machine_fill() {
 # machines_power_off I...: at the same moment. Their disks lose all that was not synced.
 machines_power_off() {
 	local i
-	mesh_lose_power "$@"
+	mesh_kill "$@"
 	for i; do
 		power_cut "$work/$i"
 	done
@@ -69,11 +69,7 @@ machines_power_on() {
 }
 
 # machines_freeze I...: all their processes stand still, until machines_thaw
-machines_freeze() {
-	local i
-	frozen=$(for i; do mesh_pids "$i"; done)
-	frozen_signal STOP
-}
+machines_freeze() { frozen=$(mesh_freeze "$@"); }
 machines_thaw() {
 	frozen_signal CONT
 	frozen=

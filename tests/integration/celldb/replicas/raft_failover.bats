@@ -82,7 +82,7 @@ is_refused() {
 		# Every other time the stores are busy with their files.
 		((loss % 2 == 0)) || teller_on 1 bulk $((1 + RANDOM % 8))
 		deposits_await $((10 + RANDOM % 100)) 1 2 3
-		mesh_lose_power 1 2 3
+		mesh_kill 1 2 3
 		for node in 1 2 3; do
 			mesh_again "$node"
 		done
