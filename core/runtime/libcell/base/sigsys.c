@@ -34,180 +34,180 @@ static const struct {
 	long number;
 	const char *name;
 } names[] = {
-#define NAME(call) { SYS_##call, #call },
+#define NAME(call) { SYS_##call, #call }
 #ifdef SYS_acct
-	NAME(acct)
+	NAME(acct),
 #endif
 #ifdef SYS_add_key
-		NAME(add_key)
+	NAME(add_key),
 #endif
 #ifdef SYS_adjtimex
-			NAME(adjtimex)
+	NAME(adjtimex),
 #endif
 #ifdef SYS_bpf
-				NAME(bpf)
+	NAME(bpf),
 #endif
 #ifdef SYS_chroot
-					NAME(chroot)
+	NAME(chroot),
 #endif
 #ifdef SYS_clock_adjtime
-						NAME(clock_adjtime)
+	NAME(clock_adjtime),
 #endif
 #ifdef SYS_clock_settime
-							NAME(clock_settime)
+	NAME(clock_settime),
 #endif
 #ifdef SYS_clone
-								NAME(clone)
+	NAME(clone),
 #endif
 #ifdef SYS_delete_module
-									NAME(delete_module)
+	NAME(delete_module),
 #endif
 #ifdef SYS_fanotify_init
-										NAME(fanotify_init)
+	NAME(fanotify_init),
 #endif
 #ifdef SYS_finit_module
-											NAME(finit_module)
+	NAME(finit_module),
 #endif
 #ifdef SYS_fsconfig
-												NAME(fsconfig)
+	NAME(fsconfig),
 #endif
 #ifdef SYS_fsmount
-													NAME(fsmount)
+	NAME(fsmount),
 #endif
 #ifdef SYS_fsopen
-														NAME(fsopen)
+	NAME(fsopen),
 #endif
 #ifdef SYS_fspick
-															NAME(fspick)
+	NAME(fspick),
 #endif
 #ifdef SYS_init_module
-																NAME(init_module)
+	NAME(init_module),
 #endif
 #ifdef SYS_io_uring_enter
-																	NAME(io_uring_enter)
+	NAME(io_uring_enter),
 #endif
 #ifdef SYS_io_uring_register
-																		NAME(io_uring_register)
+	NAME(io_uring_register),
 #endif
 #ifdef SYS_io_uring_setup
-																			NAME(io_uring_setup)
+	NAME(io_uring_setup),
 #endif
 #ifdef SYS_ioctl
-																				NAME(ioctl)
+	NAME(ioctl),
 #endif
 #ifdef SYS_ioperm
-																					NAME(ioperm)
+	NAME(ioperm),
 #endif
 #ifdef SYS_iopl
-																						NAME(iopl)
+	NAME(iopl),
 #endif
 #ifdef SYS_kcmp
-																							NAME(kcmp)
+	NAME(kcmp),
 #endif
 #ifdef SYS_kexec_file_load
-																								NAME(kexec_file_load)
+	NAME(kexec_file_load),
 #endif
 #ifdef SYS_kexec_load
-																									NAME(kexec_load)
+	NAME(kexec_load),
 #endif
 #ifdef SYS_keyctl
-																										NAME(keyctl)
+	NAME(keyctl),
 #endif
 #ifdef SYS_lookup_dcookie
-																											NAME(lookup_dcookie)
+	NAME(lookup_dcookie),
 #endif
 #ifdef SYS_modify_ldt
-																												NAME(modify_ldt)
+	NAME(modify_ldt),
 #endif
 #ifdef SYS_mount
-																													NAME(mount)
+	NAME(mount),
 #endif
 #ifdef SYS_mount_setattr
-																														NAME(mount_setattr)
+	NAME(mount_setattr),
 #endif
 #ifdef SYS_move_mount
-																															NAME(move_mount)
+	NAME(move_mount),
 #endif
 #ifdef SYS_name_to_handle_at
-																																NAME(name_to_handle_at)
+	NAME(name_to_handle_at),
 #endif
 #ifdef SYS_open_by_handle_at
-																																	NAME(open_by_handle_at)
+	NAME(open_by_handle_at),
 #endif
 #ifdef SYS_open_tree
-																																		NAME(open_tree)
+	NAME(open_tree),
 #endif
 #ifdef SYS_perf_event_open
-																																			NAME(perf_event_open)
+	NAME(perf_event_open),
 #endif
 #ifdef SYS_personality
-																																				NAME(personality)
+	NAME(personality),
 #endif
 #ifdef SYS_pidfd_getfd
-																																					NAME(pidfd_getfd)
+	NAME(pidfd_getfd),
 #endif
 #ifdef SYS_pivot_root
-																																						NAME(pivot_root)
+	NAME(pivot_root),
 #endif
 #ifdef SYS_process_madvise
-																																							NAME(process_madvise)
+	NAME(process_madvise),
 #endif
 #ifdef SYS_process_vm_readv
-																																								NAME(process_vm_readv)
+	NAME(process_vm_readv),
 #endif
 #ifdef SYS_process_vm_writev
-																																									NAME(process_vm_writev)
+	NAME(process_vm_writev),
 #endif
 #ifdef SYS_ptrace
-																																										NAME(ptrace)
+	NAME(ptrace),
 #endif
 #ifdef SYS_quotactl
-																																											NAME(quotactl)
+	NAME(quotactl),
 #endif
 #ifdef SYS_quotactl_fd
-																																												NAME(quotactl_fd)
+	NAME(quotactl_fd),
 #endif
 #ifdef SYS_reboot
-																																													NAME(reboot)
+	NAME(reboot),
 #endif
 #ifdef SYS_request_key
-																																														NAME(request_key)
+	NAME(request_key),
 #endif
 #ifdef SYS_setdomainname
-																																															NAME(setdomainname)
+	NAME(setdomainname),
 #endif
 #ifdef SYS_sethostname
-																																																NAME(sethostname)
+	NAME(sethostname),
 #endif
 #ifdef SYS_setns
-																																																	NAME(setns)
+	NAME(setns),
 #endif
 #ifdef SYS_settimeofday
-																																																		NAME(settimeofday)
+	NAME(settimeofday),
 #endif
 #ifdef SYS_socket
-																																																			NAME(socket)
+	NAME(socket),
 #endif
 #ifdef SYS_swapoff
-																																																				NAME(swapoff)
+	NAME(swapoff),
 #endif
 #ifdef SYS_swapon
-																																																					NAME(swapon)
+	NAME(swapon),
 #endif
 #ifdef SYS_syslog
-																																																						NAME(syslog)
+	NAME(syslog),
 #endif
 #ifdef SYS_umount2
-																																																							NAME(umount2)
+	NAME(umount2),
 #endif
 #ifdef SYS_unshare
-																																																								NAME(unshare)
+	NAME(unshare),
 #endif
 #ifdef SYS_userfaultfd
-																																																									NAME(userfaultfd)
+	NAME(userfaultfd),
 #endif
 #ifdef SYS_vhangup
-																																																										NAME(vhangup)
+	NAME(vhangup),
 #endif
 #undef NAME
 };
