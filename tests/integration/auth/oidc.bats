@@ -218,7 +218,10 @@ callback() { hop "$(hop "$url/auth/oidc/company/login?${1:-}")"; }
 	[ "$(http_code /auth/me -b jar)" = 401 ]
 	is_refused revoked "$token"
 	trade "$(mint rsa "{\"iat\": $((EPOCHSECONDS + 1))}")"
+	# iat has whole seconds, so a token from the same second counts as older.
+	until_so 30 new_token_is_taken
 }
+new_token_is_taken() { trade "$(mint rsa)"; }
 
 # The user of the login in `jar`
 profile() { http_get /auth/me -b jar | jq -r '"\(.user)|\(.name // "")|\(.email // "")"'; }
