@@ -284,6 +284,28 @@ static bool is_wrapped(const struct macro_generated_code *code)
 	return false;
 }
 
+/* If a macro gives the body, the braces of D belong to whatever comes next. */
+static bool has_own_braces(const struct assembly *a, const struct declaration *d)
+{
+	bool has_parameters = false;
+	struct lexer lexer;
+	struct token token;
+	long depth = 0;
+
+	lex_init(&lexer, a->unit->text, d->open, d->name);
+	while (lex_next(&lexer, &token) != TOKEN_END) {
+		if (token_is(&token, '(') || token_is(&token, '[')) {
+			has_parameters = true;
+			depth++;
+		} else if (token_is(&token, ')') || token_is(&token, ']')) {
+			depth--;
+		} else if (has_parameters && depth <= 0 && token.kind == TOKEN_IDENTIFIER) {
+			return false;
+		}
+	}
+	return true;
+}
+
 static void add_barrier(struct assembly *a, const struct prepared *prepared)
 {
 	/* These must come first in a block, or allow no cleanup. */
@@ -294,6 +316,8 @@ static void add_barrier(struct assembly *a, const struct prepared *prepared)
 	const char *body = a->unit->text + d->open;
 
 	if (!d->open || *body != '{' || (function->is_inline && !function->is_static))
+		return;
+	if (!has_own_braces(a, d))
 		return;
 	for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++)
 		if (memmem(body, d->close - d->open, conflicts[i], strlen(conflicts[i])))
