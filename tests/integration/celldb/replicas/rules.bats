@@ -99,7 +99,10 @@ start() {
 	billing_build 1 "$later"
 	cp -r . ../expiring
 	until_so 30 cell -q autoscaler
-	cell -q deploy . --node "${name[2]}"
+	# Node 2 does not tell this one whether it has rows.
+	run -1 cell deploy . --node "${name[2]}"
+	[[ $output == *"does not say whether"*"add --accept expiry"* ]]
+	cell -q deploy . --node "${name[2]}" --accept expiry
 	billing_build 2 "$later; s/..db::expires..//"
 	cell -q deploy . --force
 	until_so 60 is_settled
