@@ -90,22 +90,35 @@ static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
 	return 0;
 }
 
+static int64_t skew_age_us(const struct job *job)
+{
+	return (int64_t)(cell_now_ns() - job->skew_seen_ns) / 1000;
+}
+
 /*
- * NODE has claimed the times up to COVERED, which is far ahead. Our own clock may be the
+ * A node has claimed the times up to COVERED, which is far ahead. Our own clock may be the
  * wrong one. So the claim holds as long as others follow it, as the schedule demands.
  */
-static bool is_abandoned(struct job *job, const char *node, int64_t covered,
-			 uint64_t revision)
+static bool is_abandoned(struct job *job, int64_t covered, uint64_t revision)
 {
 	const int64_t period_us = policy_next(&job->policy, covered, zone_offset) - covered;
 
-	if (strcmp(node, job->queue->all->node) == 0)
-		return true;
 	if (job->skew_revision != revision) {
 		job->skew_revision = revision;
 		job->skew_seen_ns = cell_now_ns();
 	}
-	return (int64_t)(cell_now_ns() - job->skew_seen_ns) / 1000 - CLAIM_US > period_us;
+	return skew_age_us(job) - CLAIM_US > period_us;
+}
+
+/* That node has started the times that came while it still claimed. Free only later ones. */
+static int claim_shorten(struct cell_call *call, const struct job *job, const char *key, struct firing *firing)
+{
+	const int64_t covered = cell_time_now() - skew_age_us(job);
+	char value[128];
+
+	(void)snprintf(value, sizeof value, "%" PRId64 " 0 %s", covered, job->queue->all->node);
+	*firing = (struct firing){ .next = policy_next(&job->policy, covered, zone_offset) };
+	return key_swap(call, key, job->skew_revision, value);
 }
 
 static void skew_note(struct job *job, const char *node, int64_t covered)
@@ -155,8 +168,10 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 		return 0;
 	}
 	(void)sscanf(rest, "%*s %127s", node);
-	if (is_abandoned(job, node, covered, reply.pairs->modified))
+	if (strcmp(node, all->node) == 0)
 		return key_swap(call, key, reply.pairs->modified, mine);
+	if (is_abandoned(job, covered, reply.pairs->modified))
+		return claim_shorten(call, job, key, firing);
 	skew_note(job, node, covered);
 	return 0;
 }

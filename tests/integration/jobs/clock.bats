@@ -54,4 +54,7 @@ any_has_ticked() { mesh_on 1 has_ticked "$1" || mesh_on 2 has_ticked "$1"; }
 	mesh_on 2 cell jobs forget shop
 	until_so 60 mesh_on 1 has_ticked "$EPOCHSECONDS"
 	until_so 60 mesh_on 1 is_healthy
+	# No due time has run on both nodes.
+	times=$(for node in 1 2; do mesh_on $node cell db sql --csv --store shop 'SELECT what FROM tally'; done | grep Z)
+	[ -z "$(sort <<<"$times" | uniq -d)" ]
 }
