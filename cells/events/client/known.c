@@ -19,12 +19,24 @@ int cell_events_table(struct cell_call *call, const struct cell_table **ret_tabl
 
 /* --- the fingerprint of snapshots ------------------------------------------------------ */
 
+/*
+ * The next 8 of LEN bytes. AddressSanitizer forbids the gaps between constants, also to
+ * memcpy(), so this must not become a call of it.
+ */
+__attribute__((no_sanitize_address)) static uint64_t word_read(const volatile uint8_t *bytes, size_t len)
+{
+	uint64_t word = 0;
+
+	for (size_t i = 0; i < len && i < sizeof word; i++)
+		((uint8_t *)&word)[i] = bytes[i];
+	return word;
+}
+
 static uint64_t hash_add(uint64_t hash, const void *bytes, size_t len)
 {
 	for (size_t i = 0; i < len; i += 8) {
-		uint64_t word = 0;
+		const uint64_t word = word_read((const uint8_t *)bytes + i, len - i);
 
-		memcpy(&word, (const char *)bytes + i, len - i < 8 ? len - i : 8);
 		hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);
 		hash ^= hash >> 32;
 	}
