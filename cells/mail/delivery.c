@@ -1,5 +1,6 @@
 /* One attempt. A claim in the mail's row keeps other nodes away until its lease ends. */
 #include "mailer.h"
+#include "queue_clock.h"
 #include "mime.h"
 #include "smtp.h"
 
@@ -89,7 +90,7 @@ static int claim_take(struct cell_call *call, void *userdata)
 		return err;
 	entry->summary.attempts++;
 	entry->token = it->claim.token;
-	entry->due = cell_time_now() + LEASE_US;
+	entry->due = queue_clock_now() + LEASE_US;
 	it->is_claimed = true;
 	return store_put(store, call, entry);
 }
@@ -114,7 +115,7 @@ static int claim_renew(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	entry.due = cell_time_now() + LEASE_US;
+	entry.due = queue_clock_now() + LEASE_US;
 	return store_put(claim->store, call, &entry);
 }
 
@@ -150,7 +151,7 @@ static void attempt_make(struct cell_call *call, struct delivery *it)
 		cell_personal_redact(call, it->outcome.recipients[i].text);
 	outcome_apply(&it->outcome, summary, it->entry.recipients);
 	it->entry.token = 0;
-	it->entry.due = cell_time_now() + outcome_pause_us(summary->attempts);
+	it->entry.due = queue_clock_now() + outcome_pause_us(summary->attempts);
 	if (summary->state != MAIL_STATE_SENT)
 		cell_log(CELL_LOG_WARN, "smtp", "not_sent", "id=%s attempt=%u reason=\"%s\"",
 			 summary->id, summary->attempts,
@@ -195,7 +196,7 @@ static void delivery_task(struct cell_call *call, void *userdata)
 		mailer->claim_trouble = *cell_error(call);
 		(void)cell_sleep_ms(call, PAUSE_MS);
 	} else if (it->is_claimed) {
-		it->renew_at = cell_time_now() + RENEW_US;
+		it->renew_at = queue_clock_now() + RENEW_US;
 		cell_event_set(&mailer->wake);
 		attempt_make(call, it);
 		outcome_store(call, it);
@@ -247,7 +248,7 @@ bool deliveries_are_full(const struct mailer *mailer)
 
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
-	const cell_time now = cell_time_now();
+	const cell_time now = queue_clock_now();
 	struct claim due[DELIVERIES_MAX]; /* an attempt may end while we wait */
 	struct delivery *it;
 	size_t n = 0;

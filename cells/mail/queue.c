@@ -1,5 +1,6 @@
 /* When to send. The watches and the next due time say so; nothing polls. */
 #include "mailer.h"
+#include "queue_clock.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -35,7 +36,7 @@ static int queue_look(struct cell_call *call, void *userdata)
 {
 	struct look *look = userdata;
 	struct mailer *mailer = look->mailer;
-	int err = store_open(&mailer->store, call);
+	int err = store_open(&mailer->store, call) ?: queue_clock_open(mailer->root, call);
 
 	if (err)
 		return err;
@@ -50,7 +51,7 @@ static int queue_look(struct cell_call *call, void *userdata)
 
 static void change_wait(struct mailer *mailer, struct cell_call *call, cell_time until)
 {
-	const cell_time left = until - cell_time_now();
+	const cell_time left = until - queue_clock_now();
 
 	if (until == MAIL_NEVER)
 		(void)cell_event_wait(call, &mailer->wake);
@@ -148,7 +149,7 @@ int queue_resume(struct mailer *mailer)
 
 int queue_open(struct mailer *mailer, struct cell_call *call)
 {
-	int err = store_open(&mailer->store, call);
+	int err = store_open(&mailer->store, call) ?: queue_clock_open(mailer->root, call);
 
 	/* An outbox keeps trying after this status. */
 	if (err)

@@ -2,6 +2,7 @@
 
 #include "outcome.h"
 #include "privacy.h"
+#include "queue_clock.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -154,13 +155,13 @@ void entry_reset(struct entry *entry, enum mail_state state)
 	entry->summary.state = state;
 	entry->summary.attempts = 0;
 	entry->summary.error = entry->summary.preview = "";
-	entry->due = cell_time_now();
+	entry->due = queue_clock_now();
 	entry->token = 0;
 }
 
 bool entry_is_due(const struct entry *entry)
 {
-	const cell_time left = entry->due - cell_time_now();
+	const cell_time left = entry->due - queue_clock_now();
 
 	return state_is_queued(entry->summary.state) && (left <= 0 || left > DUE_MAX_US);
 }

@@ -3,12 +3,13 @@
 # shellcheck disable=SC2086,SC2154 # lists of words, which the helpers set
 
 load "$CELL_TOP/tests/integration/backup/mesh"
+load "$CELL_TOP/tests/lib/clock"
 load smtp
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() {
 	smtp_stop
-	mesh_stop
+	mesh_stop && clock_stop
 }
 
 n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
@@ -79,4 +80,17 @@ n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
 	until_so 60 mail_is ada@example.org mailbox
 	cell app remove --data society <<<society
 	[ "$(cell mail list --json | jq -r '.mails[].to')" = owner@example.org ]
+}
+
+@test "mail from a server whose clock was ahead does not wait for that time" {
+	clock_start
+	servers_new 1 2 3
+	smtp_start
+	smtp_use
+	clock_set +8h
+	mail_to busy@example.org
+	until_so 60 has_lines "$smtp/offered" 1
+	clock_set +0
+	touch "$smtp/open"
+	until_so 60 smtp_got busy@example.org
 }
