@@ -92,7 +92,8 @@ bool pending_may_retry(const struct pending *pending, int status, struct repeats
 {
 	if (status != CELL_UNAVAILABLE || repeats.all >= REPEATS_MAX)
 		return false;
-	return pending->must_retry || (pending->is_idempotent && pending->was_lost &&
+	/* Only a call that has left can be lost, and only then is `is_idempotent` set. */
+	return pending->must_retry || (pending->was_lost && pending->is_idempotent &&
 				       repeats.after_loss < REPEATS_AFTER_LOSS_MAX);
 }
 
