@@ -7,6 +7,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <cell/internal/table/engine.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -158,8 +159,9 @@ static char **environment_make(struct command *command, const struct program *pr
 	all[4] = command_text(command, "CELL_OVERRIDES=%.*s",
 			      slash ? (int)(slash - node.conf) : 0, node.conf);
 	n = 5;
+	/* Without CELL_REPORTS, the sandbox of a sanitized build blocks the search for leaks. */
 	for (char **at = environ; *at; at++)
-		if (strncmp(*at, "CELL_", strlen("CELL_")) != 0)
+		if (!starts_with(*at, "CELL_") || starts_with(*at, "CELL_REPORTS="))
 			all[n++] = *at;
 	return all;
 }
