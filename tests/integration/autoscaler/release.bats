@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A release holds what its code declares, and the node's cells match it.
 
+load "$CELL_TOP/tests/lib/clock"
 load release/shop
 
 setup_file() {
@@ -13,9 +14,10 @@ setup_file() {
 }
 setup() {
 	skip_if_sanitized
+	clock_start 5
 	mesh_up 1
 }
-teardown() { mesh_stop; }
+teardown() { mesh_stop && clock_stop; }
 
 run_field() { cell jobs show --json shop/fulfil "$1" | jq -r "$2"; }
 

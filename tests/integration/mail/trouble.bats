@@ -2,15 +2,17 @@
 # Wrong settings, large mail, and mail that an earlier release has stored: cell-mail(8).
 
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/clock"
 load smtp
 
 setup() {
+	clock_start 5
 	node_start
 	cd "$BATS_TEST_TMPDIR" || return
 }
 teardown() {
 	smtp_stop
-	node_stop
+	node_stop && clock_stop
 }
 
 # refused TEXT ARGUMENT...: `cell mail server` refuses them, and says so

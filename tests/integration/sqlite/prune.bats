@@ -1,7 +1,14 @@
 #!/usr/bin/env bats
 # The cell prunes its log once a minute. This story waits for that.
 
+load "$CELL_TOP/tests/lib/clock"
 load shop
+
+setup() {
+	clock_start 5
+	shop_setup
+}
+teardown() { node_stop && clock_stop; }
 
 kept() { [ "$(sql 'SELECT min(at) FROM _cell_changes UNION ALL SELECT min(at) FROM _cell_replies' | xargs)" = "$1" ]; }
 

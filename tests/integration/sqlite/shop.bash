@@ -4,7 +4,8 @@
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 
-setup() {
+setup() { shop_setup; }
+shop_setup() {
 	compile_setup
 	node_start
 	cell -q run sqlite
