@@ -162,8 +162,11 @@ static int release_add(struct command *command, const struct options *o,
 	struct deploy_release *release = command_alloc(command, sizeof *release);
 	const struct registry_bundle *bundle = &version->bundle;
 	struct deploy_allowed bundles[2] = { 0 };
-	struct deploy_grant grant = { bundle->cell, clock_ms(CLOCK_REALTIME), 1, bundles,
-				      version->source };
+	struct deploy_grant grant = { .cell = bundle->cell,
+				      .serial = clock_ms(CLOCK_REALTIME),
+				      .n_bundles = 1,
+				      .bundles = bundles,
+				      .manifest = version->source };
 	struct cell_call *call = command_call(command);
 	struct deploy_allowed *next = &bundles[0], *stable = &bundles[1];
 	struct deploy_grant before = { 0 };

@@ -353,8 +353,10 @@ static inline void order(struct deploy_order it)
 static inline struct deploy_order release_of(unsigned i)
 {
 	const char *hash = cell_arena_printf(&world.scratch, "%u", i);
-	const struct deploy_grant grant = { "shop", ++world.serial, 1,
-					    &(struct deploy_allowed){ .bundle = hash }, "" };
+	const struct deploy_grant grant = { .cell = "shop",
+					    .serial = ++world.serial,
+					    .n_bundles = 1,
+					    .bundles = &(struct deploy_allowed){ .bundle = hash } };
 	struct cell_bytes bytes = message_encode(&world.scratch, &deploy_grant_type, &grant);
 	struct deploy_release *release = scratch(1, sizeof *release);
 	struct deploy_revision *revision = scratch(1, sizeof *revision);

@@ -225,27 +225,6 @@ static int unquote(struct inifile *file, const char *line, char **value)
 
 /* ---- lines ---- */
 
-static int section_read(struct inifile *file, const char *line, char *open)
-{
-	size_t column = (size_t)(open - line) + 1;
-	char *close = strchr(open, ']'), *rest;
-
-	if (!close)
-		return inifile_fail(file, column, "the section has no ']'");
-	rest = skip_blanks(close + 1);
-	if (*rest && !starts_comment(rest)) {
-		if (!file->allows_rest)
-			return inifile_fail(file, (size_t)(rest - line) + 1,
-					    "text after the section header");
-		inifile_warn(file, (size_t)(rest - line) + 1,
-			     "text after the section header is ignored");
-	}
-	*close = '\0';
-	file->has_section = true;
-	file->key = NULL;
-	return file->on_section(file->userdata, open + 1, column);
-}
-
 static int continuation_read(struct inifile *file, const char *line, char *value)
 {
 	file->value_column = (size_t)(value - line) + 1;
@@ -292,6 +271,33 @@ static int setting_read(struct inifile *file, const char *line, char *key)
 		return inifile_fail(file, file->value_column, "'%s' has no value",
 				    inifile_show(key).text);
 	return file->on_value(file->userdata, key, column, value);
+}
+
+static int section_read(struct inifile *file, const char *line, char *open)
+{
+	size_t column = (size_t)(open - line) + 1;
+	char *close = strchr(open, ']'), *rest;
+	bool has_setting;
+	int r;
+
+	if (!close)
+		return inifile_fail(file, column, "the section has no ']'");
+	rest = skip_blanks(close + 1);
+	has_setting = file->allows_inline && !starts_comment(rest) && strchr(rest, '=');
+	if (*rest && !starts_comment(rest) && !has_setting) {
+		if (!file->allows_rest)
+			return inifile_fail(file, (size_t)(rest - line) + 1,
+					    "text after the section header");
+		inifile_warn(file, (size_t)(rest - line) + 1,
+			     "text after the section header is ignored");
+	}
+	*close = '\0';
+	file->has_section = true;
+	file->key = NULL;
+	r = file->on_section(file->userdata, open + 1, column);
+	if (r < 0 || !has_setting)
+		return r;
+	return setting_read(file, line, rest);
 }
 
 /* Paths and passwords are bytes, in any encoding. Comments may hold anything but a NUL. */

@@ -39,7 +39,10 @@ static int send(const char *cell, uint64_t serial, const char *from, const char 
 	};
 	struct cell_bytes grant =
 		message_encode(&arena, &deploy_grant_type,
-			       &(struct deploy_grant){ cell, serial, 2, bundles, "" });
+			       &(struct deploy_grant){ .cell = cell,
+						       .serial = serial,
+						       .n_bundles = 2,
+						       .bundles = bundles });
 	const struct deploy_policy policy = { .node_max = 1 };
 	const struct deploy_revision revisions[] = { { 2, to, .policy = &policy },
 						     { 1, from, .policy = &policy } };

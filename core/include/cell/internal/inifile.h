@@ -37,6 +37,7 @@ struct inifile {
 	const char *quotes;   /* of a flat file: characters that may enclose a whole value */
 	bool allows_empty;    /* a key may have no value */
 	bool allows_rest;     /* text after a section header is only a warning */
+	bool allows_inline;   /* "key = value" may follow a section header on its line */
 	bool doubts_comments; /* warn of one like " #1" after a value */
 	bool is_portable;     /* every release must read it: only UTF-8, and short lines */
 
