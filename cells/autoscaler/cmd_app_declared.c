@@ -76,7 +76,7 @@ static void item_add(struct lister *lister, const struct ops_declaration *item)
 	struct stream_topic topic;
 
 	/* group_add() lists the groups, from the schema. */
-	if (starts_with(item->name, "group "))
+	if (starts_with(item->name, "group ") || strcmp(item->name, "signals") == 0)
 		return;
 	if (engine && engine != table_engine_default() && starts_with(item->name, "table "))
 		detail = command_text(lister->command, "in %s", table_engine_title(engine));

@@ -17,6 +17,7 @@ struct program {
 	const char **tables;     /* those of ELF_SECTION_TABLES */
 	const char **settings;   /* those of CELL_CONFIG_SECTION */
 	const char **declared;   /* those of ELF_SECTION_DECLARED */
+	const char **signals;    /* those that CELL_JOBS_NOTE() of cell/jobs.h writes */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	uint64_t ready_timeout_ms;
@@ -47,6 +48,12 @@ int program_describe(struct command *command, const struct program *program,
 /* The same for the rest of what it tells. */
 int program_list(struct command *command, const struct program *program,
 		 struct ops_description *ret_description, struct cell_error *why);
+
+/* ---- cmd_signals.c ---- */
+
+/* Add to ALL the signals that PROGRAM waits for. */
+int signals_declare(struct command *command, const struct program *program,
+		    struct ops_declarations *all);
 
 /* ---- cmd_declarations.c ---- */
 

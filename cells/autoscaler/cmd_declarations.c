@@ -116,6 +116,8 @@ int declarations_read(struct command *command, const struct version *version,
 		return why->code;
 	for (size_t i = 0; !err && program.tables[i]; i++)
 		err = table_add(command, program.tables[i], all);
+	if (!err)
+		err = signals_declare(command, &program, all);
 	if (err)
 		return cell_fail(why, err, "%s", cell_error(call)->text);
 	if (message_encode(cell_arena(call), &ops_declarations_type, all).len >

@@ -71,6 +71,8 @@ int program_read_sections(struct command *command, const char *path, struct prog
 	if (r == 0)
 		r = strings_read(command, file, len, ELF_SECTION_DECLARED,
 				 &program->declared);
+	if (r == 0)
+		r = strings_read(command, file, len, "cell_jobs_signals", &program->signals);
 	(void)munmap(file, len);
 	return r;
 }

@@ -37,6 +37,24 @@ const char *jobs_key(struct cell_call *call);
 
 /* --- what generated code calls; a type is NULL where the function has no such message --- */
 
+/*
+ * Each call of jobs_await() leaves the source text of its name in the program's file, where
+ * `cell deploy` reads it. Only assembly can fill a section from a template of C++.
+ */
+#define jobs_await(...) cell_jobs_await(CELL_JOBS_NOTED(__VA_ARGS__))
+#define CELL_JOBS_NOTED(call, name, ...)                                                     \
+	__extension__({                                                                      \
+		CELL_JOBS_NOTE("signal ", #name);                                            \
+		false;                                                                       \
+	}) ? NULL : call, name, __VA_ARGS__
+#define CELL_JOBS_NOTE(kind, text)                                                           \
+	__asm__(".pushsection cell_jobs_signals, \"aR\"\n"                                   \
+		".ascii " #kind "\n"                                                         \
+		".asciz " #text "\n"                                                         \
+		".popsection")
+int cell_jobs_await(struct cell_call *call, const char *name, const char *timeout,
+		    const char **ret_text);
+
 /* Create the tables, and tell the cell `jobs` where they are. For a program's start. */
 int cell_jobs_attach(struct cell_call *call, void *self);
 

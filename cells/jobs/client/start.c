@@ -11,6 +11,9 @@
 CELL_LINK_OWN(cell_jobs_runs);
 CELL_LINK_OWN(cell_jobs_steps);
 
+/* The program lists its signals, even if it waits for none. */
+CELL_JOBS_NOTE("signals", "");
+
 int cell_jobs_attach(struct cell_call *call, void *)
 {
 	static const struct cell_slot slot = { .size = sizeof(bool), .is_shared = true };

@@ -373,8 +373,8 @@ static int signal_read(struct cell_call *call, struct attempt *attempt,
 	return 0;
 }
 
-int jobs_await(struct cell_call *call, const char *name, const char *timeout,
-	       const char **ret_text)
+int cell_jobs_await(struct cell_call *call, const char *name, const char *timeout,
+		    const char **ret_text)
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
 	const struct step *signal = NULL;
