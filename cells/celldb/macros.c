@@ -2,6 +2,7 @@
 #include "macros.h"
 
 #include "query/query.h"
+#include "rpc/inventory.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -31,7 +32,9 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 	};
 	const struct rules_engine engine = { .tables = &db->provider,
 					     .macros = &provider,
-					     .self = db };
+					     .self = db,
+					     .count = celldb_table_count,
+					     .drop = celldb_table_drop };
 
 	db->provider = (struct table_provider){ .ns = "db",
 						.cell = "celldb",

@@ -480,6 +480,20 @@ int mongo_expiry_start(struct driver_session *s, const struct driver_view *view)
 	return r;
 }
 
+static int drop_refuse(struct driver_session *s, const struct driver_record *record, bool)
+{
+	const char *collection =
+		s->driver->ops->place(s->driver, record->table, cell_arena(s->call));
+
+	if (!collection)
+		return no_memory(cell_error_slot(s->call), "a name");
+	return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+			   "mongo drops no table; in mongosh, run db['%s'].drop() and "
+			   "db['" OWN_TABLES "'].deleteOne({collection: '%s'}), "
+			   "then `cell restart mongo` on each node",
+			   collection, collection);
+}
+
 const struct driver_provision_ops mongo_provision = {
 	.prepare = prepare,
 	.begin = begin,
@@ -488,4 +502,5 @@ const struct driver_provision_ops mongo_provision = {
 	.rename = table_rename,
 	.migrate = migrate,
 	.remember = remember,
+	.drop = drop_refuse,
 };

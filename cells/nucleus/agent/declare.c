@@ -236,7 +236,6 @@ static void providers_match(struct round *round, struct cell_call *call,
 	}
 }
 
-/* Rows that break a rule stop only a new version. An undo must get through. */
 static void tables_match(struct round *round, struct cell_call *call)
 {
 	struct rules_round *rules = &round->rules;
@@ -246,8 +245,7 @@ static void tables_match(struct round *round, struct cell_call *call)
 	rules->wanted = &round->versions[0];
 	rules_match(rules, call);
 	round->trouble = rules->trouble;
-	round->holds_back =
-		round->plan.is_new && rules->trouble.code == CELL_FAILED_PRECONDITION;
+	round->holds_back = rules->holds_back;
 	if (!rules->is_unfinished && !round->plan.is_mixed)
 		round->holding->declaring.is_replacing = false;
 }

@@ -1,4 +1,4 @@
-#include "rules.h"
+#include "rules_inside.h"
 
 #include "holding.h"
 #include "instances.h"
@@ -9,14 +9,8 @@
 
 #include <cell/internal/table/engine.h>
 
-/* Instances wait for these calls. Outside of a rollout, they must start without a majority.
- */
-#define GLANCE_MS  2000
-#define ASK_MS     20000
-#define MIGRATE_MS 600000
-
-static int tables_collect(struct cell_call *call, const struct ops_declarations *version,
-			  const char *engine, const struct cell_bytes **tables, size_t *n)
+int rules_tables_collect(struct cell_call *call, const struct ops_declarations *version,
+			 const char *engine, const struct cell_bytes **tables, size_t *n)
 {
 	int err = 0;
 
@@ -30,8 +24,23 @@ static int tables_collect(struct cell_call *call, const struct ops_declarations 
 	return err;
 }
 
+/* An engine that does not run hears of the release once it does. */
+int rules_engine_look(struct cell_call *call, const char *engine, bool is_needed,
+		      bool *ret_is_asked)
+{
+	struct core_cell_info info;
+	int err = cell_look_up(call, engine, &info);
+
+	if (err)
+		return err;
+	*ret_is_asked =
+		info.name && !info.of_user &&
+		(info.state == CORE_INSTANCE_STATE_READY || (is_needed && !info.disabled));
+	return 0;
+}
+
 /* Other nodes use the same tables. A node that was away must not take their release back. */
-static int plan_confirm(const struct rules_round *round, struct cell_call *call)
+int rules_plan_confirm(const struct rules_round *round, struct cell_call *call)
 {
 	const struct autoscaler_cell_name name = { .cell = round->holding->cell };
 	const struct deploy_rollout *rollout;
@@ -74,7 +83,7 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 	if (err || !found.n_tables)
 		return err;
 	request->only_compare = false;
-	err = plan_confirm(round, cell_within_ms(call, ask_ms));
+	err = rules_plan_confirm(round, cell_within_ms(call, ask_ms));
 	is_confirmed = !err;
 	if (is_confirmed)
 		err = ops_table_rules_restore(cell_within_ms(to, MIGRATE_MS), request,
@@ -103,21 +112,18 @@ static int engine_match(struct rules_round *round, struct cell_call *call, const
 					     .is_first = rollout && !rollout->from,
 					     .is_mixed = round->plan->is_mixed };
 	const bool is_needed = round->replaced && round->plan->runs_here;
-	struct core_cell_info info;
-	int err = tables_collect(call, round->wanted, engine, &request.tables,
-				 &request.n_tables);
+	bool is_asked = false;
+	int err = rules_tables_collect(call, round->wanted, engine, &request.tables,
+				       &request.n_tables);
 
 	if (err || !request.n_tables)
 		return err;
-	err = tables_collect(call, round->replaced, engine, &request.replaced,
-			     &request.n_replaced);
+	err = rules_tables_collect(call, round->replaced, engine, &request.replaced,
+				   &request.n_replaced);
 	if (!err)
-		err = cell_look_up(call, engine, &info);
-	if (err || !info.name || info.of_user)
+		err = rules_engine_look(call, engine, is_needed, &is_asked);
+	if (!is_asked)
 		return err;
-	/* It hears of the release once it runs. */
-	if (info.state != CORE_INSTANCE_STATE_READY && (!is_needed || info.disabled))
-		return 0;
 	return engine_restore(round, call, engine, &request);
 }
 
@@ -133,23 +139,26 @@ static const struct deploy_past *last_change(const struct deploy_deployment *wan
 	return it;
 }
 
-/*
- * Whether a rollout is under way that this nucleus saw begin, so it is not from a backup.
- * The time counts too: a node's backup may have an older copy than its autoscaler's.
- */
-static bool has_new_rollout(const struct holding *holding)
+/* The time counts too: a node's backup may have an older copy than its autoscaler's. */
+bool rules_saw_deploy(const struct holding *holding)
 {
 	const struct deploy_deployment *wanted = &holding->wanted;
 	const struct deploy_past *change;
 
-	if (!wanted->n_history || (!wanted->rollout && !holding->declaring.is_replacing))
+	if (!wanted->n_history)
 		return false;
 	change = last_change(wanted);
 	return change->revision->number > holding->first_seen &&
 	       change->at_ms >= holding->nucleus->incarnation;
 }
 
-void rules_match(struct rules_round *round, struct cell_call *call)
+static bool has_new_rollout(const struct holding *holding)
+{
+	return (holding->wanted.rollout || holding->declaring.is_replacing) &&
+	       rules_saw_deploy(holding);
+}
+
+static void restore_all(struct rules_round *round, struct cell_call *call)
 {
 	const bool is_ordered = has_new_rollout(round->holding);
 
@@ -165,4 +174,19 @@ void rules_match(struct rules_round *round, struct cell_call *call)
 			continue;
 		round->is_unfinished |= err != 0;
 	}
+}
+
+void rules_match(struct rules_round *round, struct cell_call *call)
+{
+	table_engine_each(engine) {
+		rules_names_match(round, call, engine);
+		if (round->holds_back)
+			return;
+	}
+	restore_all(round, call);
+	/* Rows that break a rule stop only a new version. An undo must get through. */
+	round->holds_back =
+		round->plan->is_new && round->trouble.code == CELL_FAILED_PRECONDITION;
+	table_engine_each(engine)
+		rules_unused_match(round, call, engine);
 }

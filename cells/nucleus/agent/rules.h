@@ -1,4 +1,4 @@
-/* Has this node's engines give tables the rules of a release: proto/ops_rules.proto. */
+/* Has this node's engines give tables the names and rules of a release: ops_rules.proto. */
 #pragma once
 
 #include "../nucleus.h"
@@ -10,7 +10,8 @@ struct rules_round {
 	const struct ops_declarations *replaced; /* by a rollout or a rollback; or NULL */
 
 	/* The outcome. */
-	struct trouble trouble; /* a table has other rules, and keeps them */
+	struct trouble trouble; /* a table keeps another name, or other rules */
+	bool holds_back;        /* the wanted version must not start for that */
 	bool is_unfinished;     /* try again later */
 };
 

@@ -42,14 +42,19 @@ static int prepare(struct driver_provision *p)
 	return labels_add(p->call, p->session->connection, &place, p->after);
 }
 
+int provision_lock(struct driver_session *s)
+{
+	pg_add(s->connection, "BEGIN", NULL, 0);
+	return session_do(s, "SELECT pg_advisory_xact_lock(1667591276)");
+}
+
 static int begin(struct driver_provision *p, size_t)
 {
-	pg_add(p->session->connection, "BEGIN", NULL, 0);
-	return session_do(p->session, "SELECT pg_advisory_xact_lock(1667591276)");
+	return provision_lock(p->session);
 }
 
 /* Closing the session rolls back. */
-static int end(struct driver_session *s, bool commits)
+int provision_end(struct driver_session *s, bool commits)
 {
 	int r;
 
@@ -146,11 +151,12 @@ const struct driver_provision_ops postgres_provision = {
 	.has_row_checks = true,
 	.prepare = prepare,
 	.begin = begin,
-	.end = end,
+	.end = provision_end,
 	.check = check,
 	.create = provision_begin,
 	.rename = provision_rename,
 	.count = provision_count,
 	.migrate = provision_change,
 	.remember = remember,
+	.drop = provision_drop,
 };

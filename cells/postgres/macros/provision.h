@@ -15,6 +15,18 @@ int provision_change(struct driver_provision *p, const struct migration *migrati
 int provision_rename(struct driver_provision *p, struct driver_view *from,
 		     struct driver_view *to);
 
+/* These two are `end` and `drop`. */
+int provision_end(struct driver_session *s, bool commits);
+int provision_drop(struct driver_session *s, const struct driver_record *record,
+		   bool only_empty);
+
+/* Begin a transaction, and lock out others who provision. */
+int provision_lock(struct driver_session *s);
+
+/* Refuse if another program has adopted the table DECLARED. CHANGE is a word: "renamed". */
+int provision_check_alone(struct driver_session *s, const struct table_table *declared,
+			  const char *change);
+
 /* Refuse an enum whose type belongs to another one. */
 int provision_check_labels(struct driver_provision *p);
 

@@ -7,23 +7,24 @@
 #include <cell/cell.h>
 
 /* An adopted table may be declared by several programs. The others would lose it. */
-static int check_alone(struct cell_call *call, struct pg_session *session,
-		       const struct table_table *declared, const char *schema)
+int provision_check_alone(struct driver_session *s, const struct table_table *declared,
+			  const char *change)
 {
+	const char *schema = sql_schema_of(declared);
 	const struct pg_value values[] = { pg_text_value(schema),
 					   pg_text_value(declared->name),
 					   pg_text_value(declared->store) };
 	const struct pg_result *result;
 	int r = pg_do(
-		call, session,
+		s->call, s->connection,
 		"SELECT store FROM cell.tables WHERE schema = $1 AND name = $2 AND store <> $3",
 		values, 3, &result);
 
 	if (r || !pg_rows(result))
 		return r;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "table %s.%s cannot be renamed: program '%s' declares it too",
-			   schema, declared->name, pg_text(result, 0, 0));
+	return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+			   "table %s.%s cannot be %s: program '%s' declares it too", schema,
+			   declared->name, change, pg_text(result, 0, 0));
 }
 
 /* What the catalog has under the new name is of a table that was dropped. */
@@ -103,7 +104,7 @@ int provision_rename(struct driver_provision *p, struct driver_view *from,
 	struct cell_call *call = p->call;
 	struct cell_arena *arena = cell_arena(call);
 	int r = check_free(p, declared)
-			?: check_alone(call, session, declared, sql_schema_of(declared));
+			?: provision_check_alone(p->session, declared, "renamed");
 
 	if (!r && strcmp(sql_schema_of(declared), place.schema) != 0)
 		r = run(call, session,

@@ -219,3 +219,12 @@ int catalog_rename(struct db *db, const char *from, const char *to)
 		?: db_run(db, "UPDATE _cell_changes SET name = ?2, "
 			  "former_name = coalesce(former_name, name) WHERE name = ?1", args, NULL);
 }
+
+int catalog_forget(struct db *db, const char *name)
+{
+	const struct db_args args = DB_ARGS(db_text(name));
+
+	return db_run(db, "DELETE FROM _cell_tables WHERE name = ?1", args, NULL)
+		?: db_run(db, "DELETE FROM _cell_serials WHERE name = ?1", args, NULL)
+		?: db_run(db, "DELETE FROM _cell_changes WHERE name = ?1", args, NULL);
+}

@@ -28,3 +28,4 @@ int catalog_clean(struct db *db, const char *store);
 int catalog_remember(struct db *db, const struct driver_record *record);
 int catalog_expiry_start(struct db *db, const struct driver_view *view);
 int catalog_rename(struct db *db, const char *from, const char *to);
+int catalog_forget(struct db *db, const char *name);

@@ -226,6 +226,20 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 		       ?: session_run(p->session, store_of(p), restage, store_of(p));
 }
 
+static int drop(struct driver_session *s, const struct driver_record *record, bool only_empty)
+{
+	struct store *store = store_find(stores_of(s->driver), record->store);
+	struct table_dropping dropping = { .name = LAYOUT_NAME(record),
+					   .only_empty = only_empty };
+	int ended, r = store_begin(s, store, "") ?: driver_drop_check(s, record);
+
+	if (!r)
+		r = session_run(s, store, table_drop, &dropping)
+			    ?: session_run(s, store, restage, store);
+	ended = end(s, !r);
+	return r ?: ended;
+}
+
 static int expiry_store(struct db *db, void *view)
 {
 	return catalog_expiry_start(db, view);
@@ -251,4 +265,5 @@ const struct driver_provision_ops sqlite_provision = {
 	.rename = rename_to,
 	.migrate = migrate,
 	.remember = remember,
+	.drop = drop,
 };

@@ -252,3 +252,26 @@ int table_rename(struct db *db, void *userdata)
 	return catalog_rename(db, LAYOUT_NAME(from), LAYOUT_NAME(to)) ?: indexes_drop_unused(db, to->schema)
 		?: indexes_create_missing(db, to->schema);
 }
+
+static int empty_check(struct db *db, const char *name)
+{
+	const char *sql =
+		cell_arena_printf(db->env.arena, "SELECT 1 FROM \"%s\" LIMIT 1", name);
+	struct db_result found;
+	int r = sql ? db_run(db, sql, DB_NO_ARGS, &found) : db_no_memory(db);
+
+	if (r || !found.n)
+		return r;
+	return cell_fail(db->env.err, CELL_FAILED_PRECONDITION, "table '%s' has rows", name);
+}
+
+int table_drop(struct db *db, void *userdata)
+{
+	const struct table_dropping *dropping = userdata;
+	int r = dropping->only_empty ? empty_check(db, dropping->name) : 0;
+
+	if (r)
+		return r;
+	return db_exec(db, "DROP TABLE \"%s\"", dropping->name)
+		       ?: catalog_forget(db, dropping->name);
+}

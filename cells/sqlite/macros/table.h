@@ -17,3 +17,11 @@ struct table_work {
 int table_create(struct db *db, void *work);
 int table_migrate(struct db *db, void *work);
 int table_rename(struct db *db, void *work);
+
+struct table_dropping {
+	const char *name; /* in SQLite */
+	bool only_empty;
+};
+
+/* A db_fn for a struct table_dropping. */
+int table_drop(struct db *db, void *dropping);

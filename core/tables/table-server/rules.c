@@ -12,9 +12,6 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-/* This entry of `dropped` names the version before. It makes the declaration a new one. */
-#define ENTRY_AFTER "after "
-
 struct restoring {
 	struct rules_pair pair;
 	const struct table_table *wanted, *now;
@@ -225,7 +222,8 @@ static bool entry_is_grant(const char *entry)
 static bool entry_is_rule(const char *entry)
 {
 	return entry_is_grant(entry) || starts_with(entry, FORMER_HEIR) ||
-	       starts_with(entry, FORMER_REPLICA) || strcmp(entry, FORMER_OUTSIDE) == 0;
+	       starts_with(entry, FORMER_REPLICA) || strcmp(entry, FORMER_OUTSIDE) == 0 ||
+	       strcmp(entry, RULES_ENTRY_UNUSED) == 0;
 }
 
 static bool entry_stays(const struct restoring *it, const char *entry)
@@ -245,7 +243,7 @@ static bool entries_restore(struct restoring *it)
 
 	if (!all)
 		return false;
-	all[n++] = cell_arena_printf(it->arena, ENTRY_AFTER "%016" PRIx64,
+	all[n++] = cell_arena_printf(it->arena, RULES_ENTRY_AFTER "%016" PRIx64,
 				     it->pair.now->version);
 	for (size_t i = 0; i < wanted->n_dropped; i++)
 		if (entry_is_rule(wanted->dropped[i]) &&
@@ -256,7 +254,7 @@ static bool entries_restore(struct restoring *it)
 	for (size_t i = 0; i < now->n_dropped; i++)
 		if (!entry_stays(it, now->dropped[i]))
 			it->differs = true;
-		else if (!starts_with(now->dropped[i], ENTRY_AFTER))
+		else if (!starts_with(now->dropped[i], RULES_ENTRY_AFTER))
 			all[n++] = now->dropped[i];
 	it->table.dropped = all;
 	it->table.n_dropped = n;

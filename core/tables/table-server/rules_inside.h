@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cell/internal/table/rules.h>
+#include <macro.cell.h>
+#include <ops_rules.cell.h>
 #include <running.cell.h>
 
 /* ---- rules_serve.c ---- */
@@ -19,25 +21,72 @@ int rules_known_add(struct cell_call *call, const char *program, struct cell_byt
 		    struct known *known);
 void rules_known_deinit(struct known *known);
 
-/* The declarations that a table has had, the present one first. */
-struct history {
-	const struct past {
-		struct cell_bytes body;
-		uint64_t version;
-	} *at;
-	size_t n;
-};
-
-int rules_history_read(struct cell_call *call, enum table_mode mode, const char *store,
-		       const char *name, struct history *ret);
-const struct past *rules_history_find(const struct history *history, uint64_t version);
-
 /* Migrate one table to what rules_restore() gives. */
 int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,
 		const struct rules_scope *scope);
 
 /* Whether all nodes, and their restored copies, have the same rows. */
 bool rules_engine_has_server(void);
+
+/* 0 if this node's nucleus calls. Waits. */
+int rules_caller_check(struct cell_call *call);
+
+/* ---- rules_table.c ---- */
+
+/* The engine has the first rules_n_modes() of these. Those that need no cluster come first.
+ */
+extern const enum table_mode rules_modes[TABLE_MODES];
+size_t rules_n_modes(void);
+
+bool rules_may_declare(const char *program, const struct table_table *table);
+
+/* ITEM is "table STORE/NAME". CELL_NOT_FOUND if it is of another kind. */
+int rules_item_split(struct cell_call *call, const char *item, const char **ret_store,
+		     const char **ret_name);
+
+/* The declarations that a table has had, the present one first. */
+struct history {
+	const struct past {
+		const struct table_table *table;
+		struct cell_bytes body;
+		uint64_t version;
+	} *at;
+	size_t n;
+};
+
+uint64_t rules_version_of(struct cell_bytes body);
+int rules_past_decode(struct cell_call *call, struct cell_bytes body, struct past *ret);
+
+/* Of the table NAME, or else of one that says it is renamed from NAME; or empty. Waits. */
+int rules_history_read(struct cell_call *call, enum table_mode mode, const char *store,
+		       const char *name, struct history *ret);
+/* The same, but only of the table that has NAME now. */
+int rules_table_read(struct cell_call *call, enum table_mode mode, const char *store,
+		     const char *name, struct history *ret);
+const struct past *rules_history_find(const struct history *history, uint64_t version);
+
+/* Append a copy of TABLE to REQUEST. */
+int rules_declared_add(struct cell_call *call, const struct table_table *table,
+		       struct macro_provision_request *request);
+/* Provision REQUEST, and log its changes. Waits. */
+int rules_migrate(struct cell_call *call, const struct macro_provision_request *request);
+
+/* TABLE gets a new `dropped`, with ENTRY and without RULES_ENTRY_AFTER. False: no memory. */
+bool rules_entry_add(struct table_table *table, const char *entry, struct cell_arena *arena);
+/* Migrate a table from NOW to NEXT, also if it has had NEXT before. Waits. */
+int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
+		       struct table_table next);
+
+/* ---- rules_rename.c and rules_retire.c: handlers ---- */
+
+int rules_rename(struct cell_call *call, void *self, const struct ops_rename_request *in,
+		 struct ops_rename_reply *out);
+int rules_retire(struct cell_call *call, void *self, const struct ops_retire_request *in,
+		 struct ops_rules_reply *out);
+
+/* ---- rules_inventory.c ---- */
+
+int rules_inventory_serve(struct cell_call *call);
 
 /* ---- rules_uses.c ---- */
 

@@ -1,19 +1,14 @@
 /* Finds the tables that lack the rules of a release, and has their engine migrate them. */
 #include "rules_inside.h"
 
-#include <cell/bytes.h>
 #include <cell/cell.h>
-#include <cell/internal/array.h>
-#include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/unit.h>
+#include <cell/internal/text.h>
 #include <core.cell.h>
-#include <ops_rules.cell.h>
-#include <sodium.h>
 #include <string.h>
 
 struct rules_engine rules_engine;
@@ -32,50 +27,6 @@ void rules_known_deinit(struct known *known)
 	}
 }
 
-/* A user's cell has the same store as the shipped cell of its name. */
-static bool may_declare(const char *program, const struct table_table *table)
-{
-	return table->shared ||
-	       (strcmp(table->store, program) == 0 &&
-		!facts_have(facts_shipped(program), "cell", "tables", table->name));
-}
-
-int rules_history_read(struct cell_call *call, enum table_mode mode, const char *store,
-		       const char *name, struct history *ret)
-{
-	const struct table_provider *tables = rules_engine.tables;
-	struct lineage lineage;
-	int r;
-
-	*ret = (struct history){ 0 };
-	if (tables->replicated)
-		r = tables->replicated(call, rules_engine.self, mode, store, name, &lineage);
-	else
-		r = tables->past(call, rules_engine.self, store, name, &lineage);
-	for (size_t i = 0; r == 0 && i < lineage.n; i++) {
-		struct past past = { .body = message_encode(cell_arena(call),
-							    &table_table_type,
-							    &lineage.versions[i]) };
-		uint8_t digest[crypto_generichash_BYTES];
-
-		if (!past.body.at)
-			return no_memory(cell_error_slot(call), "table %s", name);
-		(void)crypto_generichash(digest, sizeof digest, past.body.at, past.body.len,
-					 NULL, 0);
-		past.version = cell_load_u64(digest);
-		r = cell_append(call, ret->n, ret->at, past);
-	}
-	return r;
-}
-
-const struct past *rules_history_find(const struct history *history, uint64_t version)
-{
-	for (size_t i = 0; i < history->n; i++)
-		if (history->at[i].version == version)
-			return &history->at[i];
-	return NULL;
-}
-
 static int schema_parse(struct cell_call *call, struct cell_bytes body, struct schema **ret)
 {
 	return schema_new(ret, body.at, body.len, cell_error_slot(call));
@@ -89,7 +40,7 @@ int rules_known_add(struct cell_call *call, const char *program, struct cell_byt
 	struct history history;
 	int r = schema_parse(call, body, &wanted);
 
-	if (r < 0 || !may_declare(program ?: wanted->told->store, wanted->told))
+	if (r < 0 || !rules_may_declare(program ?: wanted->told->store, wanted->told))
 		return r;
 	table = wanted->told;
 	r = rules_history_read(call, table_mode_of(table), table->store, table->name,
@@ -143,30 +94,15 @@ static bool is_due(struct rules_pair pair, const struct schema *next,
 }
 
 /* A restored copy has the original's server. Only a changed declaration counts there. */
-static bool is_left_alone(const struct schema *wanted, const struct schema *replaced)
+static bool is_left_alone(struct rules_pair pair, const struct schema *replaced)
 {
-	if (!rules_engine_has_server())
+	const struct table_table *now = pair.now->told;
+
+	if (!rules_engine_has_server() ||
+	    strings_have(now->dropped, now->n_dropped, RULES_ENTRY_UNUSED))
 		return false;
 	return !replaced ||
-	       memcmp(replaced->digest, wanted->digest, sizeof wanted->digest) == 0;
-}
-
-static int declared_add(struct cell_call *call, const struct derived *next,
-			struct macro_provision_request *request)
-{
-	const struct schema *schema = next->schema;
-	const struct macro_declared declared = {
-		.ns = rules_engine.tables->ns,
-		.name = cell_arena_strdup(cell_arena(call), schema->told->name),
-		.digest = arena_copy(cell_arena(call), schema->digest, sizeof schema->digest),
-		.n_digest = sizeof schema->digest,
-		.body = next->body,
-		.n_body = next->len,
-	};
-
-	if (!declared.name || !declared.digest)
-		return no_memory(cell_error_slot(call), "table %s", schema->told->name);
-	return cell_append(call, request->n_declared, request->declared, declared);
+	       memcmp(replaced->digest, pair.wanted->digest, sizeof replaced->digest) == 0;
 }
 
 /* The migrations that IN needs, each with its table's name. */
@@ -190,13 +126,13 @@ static int plan(struct cell_call *call, const struct ops_rules_request *in,
 		const struct schema *other = known_find(&replaced, pair.now->told);
 		struct derived next;
 
-		if (!in->is_first && is_left_alone(pair.wanted, other))
+		if (!in->is_first && is_left_alone(pair, other))
 			continue;
 		r = rules_restore(&next, pair, &scope, cell_arena(call),
 				  cell_error_slot(call));
 		if (next.schema &&
 		    is_due(pair, next.schema, other, in->is_mixed, cell_arena(call)))
-			r = declared_add(call, &next, ret);
+			r = rules_declared_add(call, next.schema->told, ret);
 		schema_free(next.schema);
 	}
 	return r;
@@ -210,7 +146,7 @@ bool rules_are_restored_by(const struct cell_call *call)
 	return facts_caller_is(call, "nucleus");
 }
 
-static int caller_check(struct cell_call *call)
+int rules_caller_check(struct cell_call *call)
 {
 	struct core_node_status own;
 	int r = core_status(call, &own);
@@ -223,25 +159,6 @@ static int caller_check(struct cell_call *call)
 	return 0;
 }
 
-static int migrate(struct cell_call *call, const struct macro_provision_request *request)
-{
-	struct macro_provisioned done;
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
-	int r = cell_macro_provision(call, rules_engine.macros, rules_engine.self, request,
-				     &done);
-
-	if (r < 0)
-		return r;
-	if (done.status)
-		return cell_refuse(call, cell_status_from_wire(done.status), "%s",
-				   done.n_diagnostics ? done.diagnostics[0].text : "refused");
-	for (size_t i = 0; i < done.n_changes; i++)
-		cell_log(CELL_LOG_INFO, "table", "rule_restored", "of=%s change=\"%s\"",
-			 request->program,
-			 cell_log_quote(quoted, sizeof quoted, done.changes[i]));
-	return 0;
-}
-
 int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,
 		const struct rules_scope *scope)
 {
@@ -250,7 +167,8 @@ int rules_apply(struct cell_call *call, const char *program, struct rules_pair p
 	int r = rules_restore(&next, pair, scope, cell_arena(call), cell_error_slot(call));
 
 	if (next.schema)
-		r = declared_add(call, &next, &request) ?: migrate(call, &request);
+		r = rules_declared_add(call, next.schema->told, &request)
+			    ?: rules_migrate(call, &request);
 	schema_free(next.schema);
 	return r;
 }
@@ -280,7 +198,7 @@ static int migrate_partly(struct cell_call *call, const struct ops_rules_request
 
 	for (size_t i = 0; i < all->n_declared; i++) {
 		one.declared = &all->declared[i];
-		if (migrate(call, &one) < 0 && !first.code)
+		if (rules_migrate(call, &one) < 0 && !first.code)
 			first = *cell_error(call);
 	}
 	if (!first.code)
@@ -294,13 +212,13 @@ static int restore(struct cell_call *call, void *, const struct ops_rules_reques
 		   struct ops_rules_reply *out)
 {
 	struct macro_provision_request request = { 0 };
-	int r = caller_check(call) ?: plan(call, in, &request);
+	int r = rules_caller_check(call) ?: plan(call, in, &request);
 
 	for (size_t i = 0; r == 0 && i < request.n_declared; i++)
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
 	if (r < 0 || in->only_compare || !request.n_declared)
 		return r;
-	r = migrate(call, &request);
+	r = rules_migrate(call, &request);
 	/* During a rollout, the refusal may still stop the version. Then nothing must change.
 	 */
 	if (r != CELL_FAILED_PRECONDITION || in->is_mixed)
@@ -328,11 +246,14 @@ static int get_history(struct cell_call *call, void *, const struct ops_history_
 
 int rules_serve(struct cell_call *call, const struct rules_engine *engine)
 {
-	static const struct ops_table_rules_handlers handlers = { .restore = restore,
-								  .get_history =
-									  get_history };
+	static const struct ops_table_rules_handlers handlers = {
+		.restore = restore,
+		.rename = rules_rename,
+		.retire = rules_retire,
+		.get_history = get_history,
+	};
 
 	rules_engine = *engine;
 	return cell_serve(call, &ops_table_rules_service, &handlers, NULL)
-		       ?: rules_running_serve(call);
+		       ?: rules_running_serve(call) ?: rules_inventory_serve(call);
 }

@@ -125,6 +125,15 @@ int driver_provision_check_references(struct driver_provision *p);
 /* After a rename: make the other tables refer to the new name. */
 int driver_provision_repoint(struct driver_provision *p);
 
+/* ---- inventory.c: `count` and `drop` of struct rules_engine ---- */
+
+struct rules_count;
+
+int driver_table_count(struct cell_call *call, void *self, enum table_mode mode,
+		       const char *store, const char *name, struct rules_count *ret);
+int driver_table_drop(struct cell_call *call, void *self, enum table_mode mode,
+		      const char *store, const char *name, bool only_empty);
+
 /* ---- checks.c ---- */
 
 /* Serve Checks, unless the engine has local rows: then it does that itself. */

@@ -228,7 +228,9 @@ int driver_provide(struct driver *driver)
 	};
 	const struct rules_engine engine = { .tables = &driver->provider,
 					     .macros = &provider,
-					     .self = driver };
+					     .self = driver,
+					     .count = driver_table_count,
+					     .drop = driver_table_drop };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.live = on_live;

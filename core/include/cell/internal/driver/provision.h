@@ -77,7 +77,17 @@ struct driver_provision_ops {
 		       struct driver_view *from, struct driver_view *to);
 	/* Store RECORD, unless it is there, and make it the table's current one. */
 	int (*remember)(struct driver_provision *p, const struct driver_record *record);
+
+	/*
+	 * Drop the table of RECORD with all its records, in a transaction of its own. Call
+	 * driver_drop_check() under the lock of `begin`. CELL_FAILED_PRECONDITION: it stays.
+	 */
+	int (*drop)(struct driver_session *s, const struct driver_record *record,
+		    bool only_empty);
 };
+
+/* 0 if RECORD is still its table's current one, and no other table refers to that. */
+int driver_drop_check(struct driver_session *s, const struct driver_record *record);
 
 /* Refuse at MEMBER ("": the table) and its attribute MACRO. CELL_FAILED_PRECONDITION. */
 int driver_provision_refuse(struct driver_provision *p, const char *member, const char *macro,

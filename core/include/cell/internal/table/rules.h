@@ -18,6 +18,11 @@ struct table_provider;
 
 /* ---- pure ---- */
 
+/* This entry of `dropped` names the version before. It makes the declaration a new one. */
+#define RULES_ENTRY_AFTER "after "
+/* This one marks a table that has lost rules, because its program no longer declares it. */
+#define RULES_ENTRY_UNUSED "not declared"
+
 struct rules_pair {
 	const struct schema *wanted;
 	const struct schema *now;
@@ -47,13 +52,29 @@ bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena);
 
 /* ---- in an engine ---- */
 
+struct rules_count {
+	uint64_t n_rows;
+	bool may_be_more;
+};
+
 struct rules_engine {
 	const struct table_provider *tables;
 	const struct cell_macro_provider *macros;
-	void *self; /* of both */
+	void *self; /* of both, and of the functions below */
+
+	/* Both wait, and return CELL_NOT_FOUND if MODE has no such table. This creates
+	 * nothing. */
+	int (*count)(struct cell_call *call, void *self, enum table_mode mode,
+		     const char *store, const char *name, struct rules_count *ret);
+	/* CELL_FAILED_PRECONDITION: the table must stay. */
+	int (*drop)(struct cell_call *call, void *self, enum table_mode mode,
+		    const char *store, const char *name, bool only_empty);
 };
 
-/* Serve proto/ops_rules.proto and ops_running.proto. Call it once. ENGINE is copied. */
+/*
+ * Serve proto/ops_rules.proto, ops_running.proto and ops_inventory.proto. Call it once.
+ * ENGINE is copied.
+ */
 int rules_serve(struct cell_call *call, const struct rules_engine *engine);
 
 /* Whether the table has had the declaration BODY, and has other rules now. Waits. */

@@ -1,0 +1,9 @@
+/* `count` and `drop` of struct rules_engine. SELF is the struct celldb. */
+#pragma once
+
+#include <cell/internal/table/rules.h>
+
+int celldb_table_count(struct cell_call *call, void *self, enum table_mode mode,
+		       const char *store, const char *name, struct rules_count *ret);
+int celldb_table_drop(struct cell_call *call, void *self, enum table_mode mode,
+		      const char *store, const char *name, bool only_empty);
