@@ -11,6 +11,7 @@
 #include <cell/internal/entries.h>
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 
 #define ASK_MS   (DEPLOYMENT_HANDOVER_MS + 8000)
@@ -36,6 +37,25 @@ bool options_accept(const struct options *o, const char *risk)
 		if (strcmp(o->accept.items[i], risk) == 0)
 			return true;
 	return false;
+}
+
+static int risks_check(struct command *command, const struct options *o)
+{
+	static const char *const named[] = { "slower", "expiry", "callers", "old-version" };
+
+	for (size_t i = 0; i < o->accept.n; i++) {
+		const char *risk = o->accept.items[i];
+		const size_t len = strcspn(risk, ".");
+
+		if (strings_have(named, sizeof named / sizeof *named, risk) ||
+		    (risk[len] && risk[len + 1] && app_kind_is_valid(risk, len)))
+			continue;
+		return command_usage(command,
+				     "--accept: '%.40s' is not slower, expiry, callers, old-version, "
+				     "or a kind and a name, such as topic.orders",
+				     risk);
+	}
+	return 0;
 }
 
 void warn_always(struct command *command, const char *format, ...)
@@ -282,14 +302,15 @@ int main(int argc, char **argv)
 			verb = verbs[i];
 	if (!command_begin(&command, verb->table, argc, argv, &o))
 		return command.exit_code;
+	/* A plan lists the new rights. A check refuses them, as the deploy would. */
+	o.grant |= o.plans && !o.checks;
+	o.plans |= o.checks;
 	if (!o.plans)
 		command_audit(&command,
 			      "deploy swap restart scale rollout.undo rollout.pause "
-			      "rollout.resume app.remove",
+			      "rollout.resume app.remove app.delete",
 			      argv);
-	/* A plan lists the new rights. */
-	o.grant |= o.plans;
-	err = verb->run(&command, &o);
+	err = risks_check(&command, &o) ?: verb->run(&command, &o);
 	/* A usage error has been printed. */
 	if (err > 0 && command_on_end)
 		command_on_end(&command, CELL_INVALID_ARGUMENT);

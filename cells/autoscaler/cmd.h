@@ -24,7 +24,8 @@ struct options {
 	bool goes_back; /* no option: an undo to the version that ran just before */
 	bool is_of_application;    /* no option */
 	bool has_replicated_table; /* no option: some cell of the application has one */
-	bool separate_tables, plans, removes_data, copies_rows;
+	struct changes *changes;   /* no option: of the whole application; or NULL */
+	bool separate_tables, plans, checks, removes_data, copies_rows;
 
 	const char *strategy, *steps;
 	struct opts_list accept;
@@ -74,8 +75,7 @@ bool options_accept(const struct options *o, const char *risk);
 		  OPTS_LIST,                                                                 \
 		  OPTION(accept),                                                            \
 		  .value = "RISK",                                                           \
-		  .choices = "slower|expiry",                                                \
-		  .help = "go on despite this risk" },                                       \
+		  .help = "go on despite this risk, which a refusal has named" },            \
 		OPTION_DETACH
 /* Of each verb that may bring new files. */
 #define OPTIONS_CONSENT                                                                      \
@@ -187,7 +187,7 @@ int version_fetch(struct command *command, const struct deploy_revision *revisio
 int release(struct command *command, const struct options *o, const struct version *version,
 	    bool is_again);
 
-/* The first half of release(): all checks, and the order. It changes nothing. */
+/* The first half of release(): all checks, and the order. O has `changes`. It changes nothing. */
 int release_prepare(struct command *command, const struct options *o,
 		    const struct version *version, bool is_again,
 		    struct deploy_order *ret_order);

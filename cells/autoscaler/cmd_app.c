@@ -33,6 +33,17 @@ static const struct opts_command remove_table = {
 		(const struct opts_argument[]){ { "APP", .help = "an application" }, { 0 } },
 };
 
+static const struct opts_command delete_table = {
+	.name = "delete",
+	.summary = "delete data that an application no longer declares",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "APP", .help = "an application" },
+			{ "KIND", .help = APP_KINDS_TEXT },
+			{ "NAME", .help = "as `cell app show` lists it" },
+			{ 0 } },
+};
+
 static const struct opts_command table = {
 	.name = "cell app",
 	.summary = "list, show and remove deployed applications",
@@ -44,7 +55,8 @@ static const struct opts_command table = {
 			{ "cell app remove shop", "end it, and keep its data" },
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &list_table, &detail_table,
-							  &remove_table, NULL },
+							  &remove_table, &delete_table,
+							  NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -184,9 +196,17 @@ int app_show(struct command *command, const struct app *app)
 		{ "detail", .none = "", .may_shrink = true },
 		{ 0 }
 	};
+	static const struct show_column unused_columns[] = {
+		{ "cell", .style = OUT_BOLD },
+		{ .key = "kind", .title = "UNUSED" },
+		{ .key = "name" },
+		{ "detail", .may_shrink = true },
+		{ 0 }
+	};
 	const struct deploy_application *current = app->current;
-	json_auto_t *all = summary_json(command, app);
+	json_auto_t *all = summary_json(command, app), *unused = json_array();
 	json_t *cells = json_array(), *settings = json_array(), *declarations = json_array();
+	int err;
 
 	for (size_t i = 0; i < app->n_cells; i++) {
 		const struct deploy_deployment *wanted = app->cells[i].deployment;
@@ -200,6 +220,10 @@ int app_show(struct command *command, const struct app *app)
 	(void)json_object_set_new(all, "deployments", cells);
 	(void)json_object_set_new(all, "settings", settings);
 	(void)json_object_set_new(all, "declarations", declarations);
+	(void)json_object_set(all, "unused", unused);
+	err = unused_list(command, app, unused);
+	if (err)
+		return err;
 	if (command->is_json)
 		return command_json(command, json_incref(all));
 	out_print(&command->out, OUT_PLAIN, "%s, release %" PRIu64 "%s%s%s%s: %s\n",
@@ -208,6 +232,7 @@ int app_show(struct command *command, const struct app *app)
 	rows_print(command, json_object_get(all, "deployments"), cell_columns);
 	rows_print(command, json_object_get(all, "settings"), setting_columns);
 	rows_print(command, json_object_get(all, "declarations"), declaration_columns);
+	rows_print(command, unused, unused_columns);
 	return 0;
 }
 
@@ -366,12 +391,15 @@ static int run(struct command *command, const struct options *o)
 		return list(command);
 	if (!name)
 		err = name_choose(command, &name);
-	if (!err && verb == &remove_table && cell_name_is_valid(name))
+	if (!err && verb != &detail_table && cell_name_is_valid(name))
 		err = app_lock_take(command, name, &lock);
 	if (!err)
 		err = app_get(command, name, &app);
 	if (err)
 		return err;
+	if (verb == &delete_table && app.n_cells)
+		return unused_delete(command, &app, command_arg(command, 1),
+				     command_arg(command, 2));
 	if (!app.current && !o->removes_data)
 		return app_unknown(command, name);
 	return verb == &remove_table ? remove_app(command, o, &app) : app_show(command, &app);

@@ -1,9 +1,9 @@
 /*
  * Applications: several deployments that change as one. See cell-app(5).
  *
- * An application has no record of its own. Each revision that one of its deploys makes names
- * it, with the number of that release and the bundles of all its cells. So all is read from
- * the deployments and their histories, and no second record can disagree with them.
+ * An application has no key of its own in consensus. Each revision that one of its deploys
+ * makes names it, with the number of that release and the bundles of all its cells. So all is
+ * read from the deployments and their histories, and nothing can disagree with them.
  *
  * All results live in the command's call. Errors are as in cmd.h.
  */
@@ -99,6 +99,8 @@ struct change {
 	const char *name;   /* of the application */
 	struct step *steps; /* in their order */
 	size_t n_steps;
+	const struct app_file *file; /* NULL unless it is a deploy of one */
+	struct changes *changes;     /* change_prepare() sets it */
 };
 
 /* A change with room for N steps, and for those of change_add_ends(). */
@@ -165,6 +167,15 @@ int erasing_begin(struct command *command, const struct app *app, struct erasing
 int erasing_run(struct command *command, const struct app *app, struct erasing *erasing);
 
 void erasing_deinit(struct erasing *erasing);
+
+/* ---- cmd_app_unused.c ---- */
+
+/* Add a row to ROWS for each item that APP has left with data. */
+int unused_list(struct command *command, const struct app *app, json_t *rows);
+
+/* cell app delete. */
+int unused_delete(struct command *command, const struct app *app, const char *kind,
+		  const char *name);
 
 /* ---- cmd_app_certificates.c ---- */
 

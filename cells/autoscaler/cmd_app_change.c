@@ -1,5 +1,6 @@
 /* Changes the cells of an application one after another, and all of them or none. */
 #include "cmd_app.h"
+#include "cmd_changes.h"
 #include "cmd_check.h"
 
 #include <signal.h>
@@ -67,19 +68,36 @@ static int step_prepare(struct command *command, struct step *step)
 	return release_prepare(command, &step->o, &step->version, moves, &step->order);
 }
 
+/* All steps have the options of one command. */
+static int data_check(struct command *command, struct change *change)
+{
+	struct changed_cell *cells = command_alloc(command, change->n_steps * sizeof *cells);
+
+	for (size_t i = 0; i < change->n_steps; i++) {
+		const struct step *step = &change->steps[i];
+
+		cells[i].name = step->cell;
+		cells[i].version = step->ends ? NULL : &step->version;
+	}
+	return changes_prepare(command, &change->steps[0].o, cells, change->n_steps,
+			       change->file, &change->changes);
+}
+
 int change_prepare(struct command *command, struct change *change)
 {
 	struct planned *cells = command_alloc(command, change->n_steps * sizeof *cells);
 	struct step *const end = change->steps + change->n_steps;
 	bool has_replicated = false;
 	size_t n = 0;
+	int err = data_check(command, change);
 
+	if (err)
+		return err;
 	for (const struct step *step = change->steps; step < end; step++)
 		has_replicated |=
 			!step->ends && has_replicated_table(command, &step->version);
 	for (struct step *step = change->steps; step < end; step++) {
-		int err;
-
+		step->o.changes = change->changes;
 		step->o.is_of_application = true;
 		step->o.has_replicated_table = has_replicated;
 		err = step_prepare(command, step);
@@ -290,7 +308,10 @@ int change_apply(struct command *command, const struct change *change)
 		if (is_unchanged(&change->steps[i]))
 			err = follow(command, &waiting, change->steps[i].before, 0);
 	command->is_json = is_json;
-	if (!err)
-		command->exit_on_error = 0;
-	return err;
+	if (err)
+		return err;
+	if (change->changes)
+		changes_recheck(change->changes);
+	command->exit_on_error = 0;
+	return 0;
 }

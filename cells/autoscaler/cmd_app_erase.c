@@ -6,9 +6,7 @@
  * until they have.
  */
 #include "cmd_app.h"
-
-#include "core.cell.h"
-#include "gateway.cell.h"
+#include "cmd_inventory.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/text.h>
@@ -33,37 +31,6 @@ static void programs_choose(struct command *command, const struct app *app,
 			programs[erasing->erasure.n_programs++] =
 				app->cells[i].deployment->cell;
 	erasing->erasure.programs = programs;
-}
-
-static int nodes_choose(struct command *command, struct erasing *erasing)
-{
-	struct cell_call *call = command_call(command);
-	struct gateway_member_list mesh = { 0 };
-	struct core_node_status own;
-	bool has_servers = false, is_server = false;
-	int err = core_status(call, &own);
-
-	if (!err && own.gateway[0])
-		err = gateway_list_members(cell_within_ms(call, LIST_MS), &mesh);
-	/* A node may be installed without a gateway. */
-	if (err && err != CELL_NOT_FOUND)
-		return err;
-	erasing->nodes =
-		command_alloc(command, (mesh.n_members + 1) * sizeof *erasing->nodes);
-	erasing->nodes[erasing->n_nodes++] = own.node;
-	for (size_t i = 0; i < mesh.n_members; i++) {
-		const struct gateway_member *member = &mesh.members[i];
-
-		if (member->removed)
-			continue;
-		has_servers |= member->server;
-		if (strcmp(member->node, own.node) == 0)
-			is_server = member->server;
-		else
-			erasing->nodes[erasing->n_nodes++] = member->node;
-	}
-	erasing->is_plain_member = has_servers && !is_server;
-	return 0;
 }
 
 static int node_ask(struct command *command, const char *node,
@@ -142,7 +109,8 @@ void erasing_deinit(struct erasing *erasing)
 int erasing_begin(struct command *command, const struct app *app, struct erasing *erasing)
 {
 	const char *left;
-	int err = nodes_choose(command, erasing);
+	int err = members_list(command, &erasing->nodes, &erasing->n_nodes,
+			       &erasing->is_plain_member);
 
 	erasing->deleted = json_object();
 	erasing->kept = json_object();

@@ -359,6 +359,7 @@ int app_pack(struct command *command, const struct options *o, const struct app_
 	if (err)
 		return err;
 	change_add_ends(&change, app);
+	change.file = file;
 	*ret_change = change;
 	return 0;
 }

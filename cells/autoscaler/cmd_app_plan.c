@@ -1,5 +1,6 @@
 /* cell deploy --plan: what a prepared change would do. */
 #include "cmd_app.h"
+#include "cmd_changes.h"
 
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
@@ -9,6 +10,7 @@ struct plan {
 	struct command *command;
 	json_t *rows;
 	const char *cell;
+	struct planner *planner;
 };
 
 /* Add a row if WHAT changes from NOW to NEXT. NULL means that it is absent. */
@@ -153,6 +155,19 @@ static const char *detail_of(const struct declared *item)
 	return *item->detail ? item->detail : "declared";
 }
 
+/* Whether fates_add() tells of DECLARED, which comes or goes, as a rename. */
+static bool is_renamed(const struct plan *plan, const char *declared)
+{
+	for (size_t i = 0; i < plan->planner->n_entries; i++) {
+		const struct entry *entry = plan->planner->entries[i];
+
+		if (entry->former_name && (item_matches(entry->former_name, declared) ||
+					   item_matches(entry->stored.item, declared)))
+			return true;
+	}
+	return false;
+}
+
 static void declarations_add(struct plan *plan, const struct step *step)
 {
 	struct declared_list now = { .is_known = true }, next = { .is_known = true };
@@ -179,10 +194,11 @@ static void declarations_add(struct plan *plan, const struct step *step)
 
 		if (was && was->digest != is->digest && strcmp(was->detail, is->detail) == 0)
 			detail = "changed";
-		plan_add(plan, is->name, detail_of(was), detail);
+		if (was || !is_renamed(plan, is->name))
+			plan_add(plan, is->name, detail_of(was), detail);
 	}
 	for (const struct declared *was = now.items; was < now.items + now.n; was++)
-		if (!declared_find(&next, was->name))
+		if (!declared_find(&next, was->name) && !is_renamed(plan, was->name))
 			plan_add(plan, was->name, detail_of(was), NULL);
 }
 
@@ -209,6 +225,36 @@ static void step_add(struct plan *plan, const struct step *step)
 		goals_warn_ahead(plan->command, step->before, &step->version, &step->order);
 }
 
+/* What becomes of the data of ENTRY; NULL if nothing does. */
+static const char *fate_text(struct plan *plan, const struct entry *entry)
+{
+	if (entry->former_name)
+		return command_text(plan->command, "renamed to %s", item_path(entry->stored.item));
+	if (entry->former_cell)
+		return command_text(plan->command, "moved from %s", entry->former_cell);
+	if (entry->running && entry_is_unused(entry) && !item_is(entry->stored.item, "cell"))
+		return "unused, and kept";
+	return NULL;
+}
+
+static void fates_add(struct plan *plan)
+{
+	for (size_t i = 0; i < plan->planner->n_entries; i++) {
+		struct entry *entry = plan->planner->entries[i];
+		const char *item = entry->former_name ?: entry->stored.item;
+		const char *fate = fate_text(plan, entry), *data;
+		struct amount amount;
+
+		if (!fate)
+			continue;
+		amount = entry_count(plan->planner, entry);
+		data = or_null(amount_text(plan->planner, item, amount)) ?: amount.doubt;
+		plan->cell = entry->stored.cell;
+		if (data || entry->next)
+			plan_add(plan, command_text(plan->command, "data of %s", item), data, fate);
+	}
+}
+
 int plan_show(struct command *command, const struct change *change)
 {
 	static const struct show listing = {
@@ -219,10 +265,13 @@ int plan_show(struct command *command, const struct change *change)
 			     { "next", .may_shrink = true } },
 		.none = "nothing would change",
 	};
-	struct plan plan = { .command = command, .rows = json_array() };
+	struct plan plan = { .command = command,
+			     .rows = json_array(),
+			     .planner = &change->changes->planner };
 
 	for (size_t i = 0; i < change->n_steps; i++)
 		step_add(&plan, &change->steps[i]);
+	fates_add(&plan);
 	return show_json(command, json_pack("{s:o}", "changes", plan.rows), &listing);
 }
 

@@ -82,7 +82,7 @@ const struct ops_declarations *declarations_of(struct command *command,
 					       const struct deploy_deployment *deployment,
 					       const struct deploy_revision *revision);
 
-/* Warn of each bucket that AFTER lacks, and each topic that it keeps for a shorter time. */
+/* Warn of each topic that AFTER keeps for a shorter time. */
 void declarations_name_losses(struct command *command, const struct ops_declarations *before,
 			      const struct ops_declarations *after);
 

@@ -188,12 +188,6 @@ void declarations_name_losses(struct command *command, const struct ops_declarat
 	struct cell_arena *arena = cell_arena(command_call(command));
 	char texts[2][OUT_NUMBER_SIZE];
 
-	for (size_t i = 0; i < before->n_items; i++)
-		if (declares_bucket(&before->items[i]) &&
-		    !item_find(after, &before->items[i]))
-			warn_always(command,
-				    "the new version lacks the %s; its objects stay behind",
-				    before->items[i].name);
 	for (size_t i = 0; i < after->n_items; i++) {
 		const struct ops_declaration *item = &after->items[i];
 		const struct stream_settings *was = settings_find(arena, before, item);

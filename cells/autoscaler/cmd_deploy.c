@@ -61,6 +61,8 @@ static const struct opts_option deploy_options[] = {
 	  .help = "this text in place of the file that NAME.app names" },
 	{ 0, "plan", OPTS_FLAG, OPTION(plans),
 	  .help = "only check it, and show what would change" },
+	{ 0, "check", OPTS_FLAG, OPTION(checks),
+	  .help = "the same, but fail whenever the deploy would be refused" },
 	OPTIONS_PACE,
 	OPTIONS_CONSENT,
 	{ 0 },

@@ -1,5 +1,6 @@
 /* From a version to an order: the checks that come first, and the signature. */
 #include "cmd.h"
+#include "cmd_changes.h"
 #include "cmd_check.h"
 
 #include "core.cell.h"
@@ -182,6 +183,9 @@ static int release_add(struct command *command, const struct options *o,
 		err = check_rights(command, last, next, stable);
 	if (err)
 		return err;
+	err = changes_add(o->changes, &grant, bundles);
+	if (err)
+		return err;
 	if (next->declarations && stable->declarations)
 		declarations_name_losses(command, stable->declarations, next->declarations);
 	if (grant.serial <= before.serial)
@@ -328,11 +332,19 @@ int release_submit(struct command *command, const struct options *o,
 	return err;
 }
 
-int release(struct command *command, const struct options *o, const struct version *version,
-	    bool is_again)
+int release(struct command *command, const struct options *given,
+	    const struct version *version, bool is_again)
 {
+	const struct changed_cell cell = { .name = version->bundle.cell, .version = version };
+	struct options o = *given;
 	struct deploy_order order;
-	int err = release_prepare(command, o, version, is_again, &order);
+	int err = changes_prepare(command, &o, &cell, 1, NULL, &o.changes);
 
-	return err ? err : release_submit(command, o, version, &order);
+	if (!err)
+		err = release_prepare(command, &o, version, is_again, &order);
+	if (!err)
+		err = release_submit(command, &o, version, &order);
+	if (!err && !o.detach)
+		changes_recheck(o.changes);
+	return err;
 }

@@ -18,7 +18,7 @@ static int caller_check(struct nucleus *nucleus, struct cell_call *call)
 		return 0;
 	if (!facts_caller_is(call, "nucleus"))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only the owner of a node may delete data");
+				   "only the owner of a node may count or delete data");
 	err = core_get_deployers(call, &deployers);
 	if (err || strings_have(deployers.nodes, deployers.n_nodes, peer->node))
 		return err;
@@ -103,27 +103,89 @@ static int erasers_ask(struct cell_call *call, const struct ops_erasure *in,
 	return err;
 }
 
+/* *RET_THERE is a call to the nucleus of NODE, or NULL if that is this one. */
+static int order_route(struct nucleus *nucleus, struct cell_call *call, const char *node,
+		       struct cell_call **ret_there)
+{
+	int err = caller_check(nucleus, call);
+
+	*ret_there = NULL;
+	if (err || strcmp(node, nucleus->node) == 0)
+		return err;
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "a node passes on only its owner's orders");
+	*ret_there = nucleus_to(call, node);
+	return *ret_there ? 0 : no_memory(cell_error_slot(call), "a name");
+}
+
 int agent_erase(struct cell_call *call, void *userdata, const struct deploy_erase_request *in,
 		struct ops_erased *out)
 {
 	struct nucleus *nucleus = userdata;
 	const struct ops_erasure *erasure = in->erasure;
-	int err = caller_check(nucleus, call);
+	struct cell_call *there;
+	int err = order_route(nucleus, call, in->node, &there);
 
 	if (err)
 		return err;
 	if (!erasure)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "erase what?");
-	if (strcmp(in->node, nucleus->node) != 0) {
-		struct cell_call *there = nucleus_to(call, in->node);
-
-		if (!cell_call_peer(call)->is_owner)
-			return cell_refuse(call, CELL_PERMISSION_DENIED,
-					   "a node passes on only its owner's orders");
-		return there ? deploy_agent_erase(there, in, out)
-			     : no_memory(cell_error_slot(call), "a name");
-	}
+	if (there)
+		return deploy_agent_erase(there, in, out);
 	for (size_t i = 0; !err && i < erasure->n_programs; i++)
 		err = program_check(nucleus, call, erasure->programs[i], erasure->only_lists);
 	return err ?: erasers_ask(call, erasure, out);
+}
+
+/* ---- single items ---- */
+
+/* *RET_KEEPER is a call to it, or NULL if it has nothing here. A question would start it. */
+static int keeper_reach(struct cell_call *call, const struct deploy_inventory_request *in,
+			struct cell_call **ret_keeper)
+{
+	struct core_cell_info info;
+	int err;
+
+	*ret_keeper = NULL;
+	if (!in->items || !facts_shipped(in->keeper))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "'%.63s' keeps no such items",
+				   in->keeper);
+	err = cell_look_up(call, in->keeper, &info);
+	if (err || !info.name || info.of_user || !info.has_state)
+		return err;
+	*ret_keeper = cell_to(call, in->keeper, 0);
+	return 0;
+}
+
+int agent_count(struct cell_call *call, void *nucleus,
+		const struct deploy_inventory_request *in, struct ops_amounts *out)
+{
+	struct cell_call *there;
+	int err = order_route(nucleus, call, in->node, &there);
+
+	if (err)
+		return err;
+	if (there)
+		return deploy_agent_count(there, in, out);
+	err = keeper_reach(call, in, &there);
+	if (err || !there)
+		return err;
+	return ops_inventory_count(there, in->items, out);
+}
+
+int agent_delete(struct cell_call *call, void *nucleus,
+		 const struct deploy_inventory_request *in)
+{
+	struct cell_call *there;
+	int err = order_route(nucleus, call, in->node, &there);
+
+	if (err)
+		return err;
+	if (there)
+		return deploy_agent_delete(there, in);
+	err = keeper_reach(call, in, &there);
+	if (err || !there)
+		return err;
+	return ops_inventory_delete(there, in->items);
 }

@@ -224,7 +224,8 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 int agent_start(struct nucleus *nucleus, struct cell_call *call)
 {
 	static const struct deploy_agent_handlers handlers = {
-		.sync = sync_, .submit = submit, .list = agent_list, .erase = agent_erase
+		.sync = sync_,        .submit = submit,     .list = agent_list,
+		.erase = agent_erase, .count = agent_count, .delete_ = agent_delete,
 	};
 	struct holding *holding;
 	int err = files_read(nucleus, call);

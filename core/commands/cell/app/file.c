@@ -178,6 +178,92 @@ static int add_setting(struct setting_reader *reader, char *value)
 	return value_add(reader, &env->settings, &env->n_settings, value);
 }
 
+/* ---- [renamed] and [unused] ---- */
+
+bool app_kind_is_valid(const char *word, size_t len)
+{
+	static const char *const kinds[] = { APP_KINDS };
+
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		if (strlen(kinds[i]) == len && strncmp(kinds[i], word, len) == 0)
+			return true;
+	return false;
+}
+
+/* "topic orders", for NAME and the kind with which the key begins. NULL after a failure. */
+static const char *item_make(struct setting_reader *reader, const char *name)
+{
+	const char *key = reader->file.key, *item;
+	const int len = (int)strcspn(key, ".");
+
+	if (!app_kind_is_valid(key, (size_t)len)) {
+		(void)inifile_fail(&reader->file, reader->key_column,
+				   "'%.*s' is no kind; choose " APP_KINDS_TEXT, len > 40 ? 40 : len,
+				   key);
+		return NULL;
+	}
+	if (!*name || strpbrk(name, " \t\"") || *name == '/' || len_before(name, "/")) {
+		(void)setting_fail(reader, "'%s' is not one name", inifile_show(name).text);
+		return NULL;
+	}
+	item = cell_arena_printf(reader->arena, "%.*s %s", len, key, name);
+	if (!item)
+		(void)setting_no_memory(reader);
+	return item;
+}
+
+static int line_add(struct setting_reader *reader, struct app_value **lines, size_t *n,
+		    struct app_value line)
+{
+	struct app_value *added = array_push(reader->arena, *lines, *n);
+
+	if (!added)
+		return setting_no_memory(reader);
+	*added = line;
+	added->line = reader->file.line_number;
+	return 0;
+}
+
+static int add_rename(struct setting_reader *reader, char *value)
+{
+	struct app_file *file = reader->userdata;
+	const char *dot = strchr(reader->file.key, '.');
+	struct app_value line = { 0 };
+
+	if (!dot)
+		return inifile_fail(&reader->file, reader->key_column,
+				    "write the kind and both names: topic.orders = purchases");
+	line.name = item_make(reader, dot + 1);
+	line.value = line.name ? item_make(reader, value) : NULL;
+	if (!line.value)
+		return reader->file.failed;
+	if (strcmp(line.name, line.value) == 0)
+		return setting_fail(reader, "the new name is the old one");
+	for (size_t i = 0; i < file->n_renamed; i++) {
+		const struct app_value *other = &file->renamed[i];
+
+		if (strcmp(other->name, line.name) == 0 || strcmp(other->value, line.value) == 0)
+			return setting_fail(reader, "line %u has one of these names already",
+					    other->line);
+	}
+	return line_add(reader, &file->renamed, &file->n_renamed, line);
+}
+
+static int add_unused(struct setting_reader *reader, char *word)
+{
+	struct app_file *file = reader->userdata;
+	const char *item;
+
+	if (strchr(reader->file.key, '.'))
+		return inifile_fail(&reader->file, reader->key_column,
+				    "write the kind, and then the name: topic = orders");
+	item = item_make(reader, word);
+	if (!item)
+		return reader->file.failed;
+	return line_add(reader, &file->unused, &file->n_unused,
+			(struct app_value){ .name = item });
+}
+
 /* ---- lines ---- */
 
 #define AT(member) SETTING_AT(struct app_env, member)
@@ -197,6 +283,8 @@ static const struct setting rows[] = {
 	SHARED_ROWS("app"),
 	{ "env", "servers", .take = add_server, .list = SETTING_COMMAS },
 	SHARED_ROWS("env"),
+	{ "renamed", "*", .take = add_rename, .repeat = SETTING_REPEAT_ALWAYS },
+	{ "unused", "*", .take = add_unused, .list = SETTING_COMMAS },
 	{ 0 },
 };
 
@@ -238,6 +326,11 @@ static int on_section(void *userdata, const char *name, size_t column)
 		return inifile_fail(&reader->file, column + 1,
 				    "unknown section [%s]; did you mean [env %s]?",
 				    inifile_show(name).text, inifile_show(rest).text);
+	/* The advice of a deploy may be appended to the file, again and again. */
+	if (strcmp(name, "renamed") == 0 || strcmp(name, "unused") == 0) {
+		reader->section = name;
+		return 0;
+	}
 	file->base.line = reader->file.line_number;
 	reader->target = &file->base;
 	return setting_enter(reader, name, column);
@@ -317,6 +410,7 @@ int app_file_parse(const char *path, const char *bytes, size_t len, struct cell_
 	const char *base = base_name(path);
 	struct app_file file = { .base.name = "" };
 	struct setting_reader reader = { .file = { .path = path,
+						   .allows_inline = true,
 						   .doubts_comments = true,
 						   .err = err,
 						   .on_section = on_section,

@@ -13,7 +13,14 @@
 /* Each revision lists all cells, and a deployment keeps ten revisions. */
 #define APP_CELLS_MAX 64
 
-/* One line `config.NAME = VALUE` or `instances.NAME = VALUE`. */
+/* Of what [renamed] and [unused] name. A later kind may lie inside an earlier one. */
+#define APP_KINDS      "cell", "topic", "group", "table", "bucket", "job", "signal"
+#define APP_KINDS_TEXT "cell, table, topic, group, bucket, job or signal"
+
+/*
+ * One line `config.NAME = VALUE` or `instances.NAME = VALUE`. A line of [renamed] has the
+ * name "topic orders" and the value "topic purchases"; one of [unused] has only such a name.
+ */
 struct app_value {
 	const char *name, *value;
 	unsigned line;
@@ -45,6 +52,8 @@ struct app_file {
 	size_t n_cells;
 	struct app_env base, *envs;
 	size_t n_envs;
+	struct app_value *renamed, *unused;
+	size_t n_renamed, n_unused;
 	struct inifile_warning warning;
 };
 
@@ -61,6 +70,9 @@ int app_file_env(const struct app_file *file, const char *name, struct cell_aren
 /* The one called NAME among N VALUES, or NULL. */
 const struct app_value *app_value_find(const struct app_value *values, size_t n,
 				       const char *name);
+
+/* Whether the LEN bytes at WORD are one of APP_KINDS. */
+bool app_kind_is_valid(const char *word, size_t len);
 
 /* ---- find.c ---- */
 

@@ -1,0 +1,512 @@
+/* Would the next release strand work, or lose data from sight? And what would help? */
+#include "planner.h"
+
+#include <cell/internal/text.h>
+
+/* ---- amounts ---- */
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* A keeper may know the data under any of its names. */
+struct amount entry_count(struct planner *planner, struct entry *entry)
+{
+	const struct record_entry *stored = &entry->stored;
+	struct amount *sum = &entry->amount;
+
+	if (entry->is_counted || !*stored->keeper)
+		return *sum;
+	*sum = (struct amount){ 0 };
+	entry->is_counted = true;
+	for (size_t i = 0; i < stored->n_names; i++) {
+		const struct amount its =
+			planner->count(planner->userdata, stored->keeper, stored->names[i]);
+
+		sum->stored = larger(sum->stored, its.stored);
+		sum->waiting = larger(sum->waiting, its.waiting);
+		sum->doubt = sum->doubt ?: its.doubt;
+		sum->old_node = sum->old_node ?: its.old_node;
+	}
+	return *sum;
+}
+
+static const char *unit_of(const char *item)
+{
+	if (item_is(item, "table"))
+		return "row";
+	if (item_is(item, "bucket"))
+		return "object";
+	if (item_is(item, "topic") || item_is(item, "group"))
+		return "message";
+	return "run";
+}
+
+const char *amount_text(struct planner *planner, const char *item, struct amount amount)
+{
+	const char *unit = unit_of(item), *state = "";
+	const uint64_t n = amount.waiting ? amount.waiting : amount.stored;
+
+	if (!n)
+		return "";
+	if (amount.waiting)
+		state = strcmp(unit, "run") == 0 ? "unfinished " : "waiting ";
+	else if (item_is(item, "group"))
+		state = "handled ";
+	return planner_text(planner, "%" PRIu64 " %s%s%s", n, state, unit, n == 1 ? "" : "s");
+}
+
+/* Whether it is work, which stands still if no version declares it. */
+static bool is_work(const char *item)
+{
+	return item_is(item, "group") || item_is(item, "job") || item_is(item, "signal");
+}
+
+/* ---- who goes, and who comes ---- */
+
+static bool goes_now(const struct entry *entry)
+{
+	return entry && entry->running && entry_is_unused(entry);
+}
+
+static struct entry *topic_of(struct planner *planner, const struct entry *group)
+{
+	return entry_named(planner, "topic", item_scope(planner, group->stored.item));
+}
+
+static bool is_listed(const struct planner *planner, const struct entry *entry)
+{
+	for (size_t i = 0; entry && i < planner->n_unused; i++)
+		for (size_t k = 0; k < entry->stored.n_names; k++)
+			if (item_matches(entry->stored.names[k], planner->unused[i].name))
+				return true;
+	return false;
+}
+
+/* A line for a cell or a topic also counts for what goes with it. */
+static bool is_accepted(struct planner *planner, const struct entry *entry)
+{
+	const struct entry *cell = entry_named(planner, "cell", entry->stored.cell);
+
+	if (is_listed(planner, entry))
+		return true;
+	return cell && entry_is_unused(cell) && is_listed(planner, cell);
+}
+
+/* The same types in the same order, or more than half of the old members. */
+static bool has_same_shape(const struct record_entry *old, const struct record_entry *now)
+{
+	bool has_same_types = old->n_shape == now->n_shape;
+	size_t n_kept = 0;
+
+	for (size_t i = 0; i < old->n_shape; i++) {
+		const char *member = old->shape[i];
+
+		n_kept += strings_have(now->shape, now->n_shape, member);
+		if (has_same_types)
+			has_same_types = strcmp(strchr(member, ':') ?: "",
+						strchr(now->shape[i], ':') ?: "") == 0;
+	}
+	return has_same_types || 2 * n_kept > old->n_shape;
+}
+
+static bool is_similar(struct planner *planner, const struct entry *old,
+		       const struct entry *now)
+{
+	const char *was = old->stored.item, *is = now->stored.item;
+
+	if (!item_same_kind(was, is))
+		return false;
+	if (item_is(was, "group"))
+		return topic_of(planner, old) == topic_of(planner, now);
+	if (strcmp(item_base(was), item_base(is)) == 0)
+		return true;
+	if (item_is(was, "table") || item_is(was, "topic"))
+		return has_same_shape(&old->stored, &now->stored);
+	if (!item_same_scope(was, is))
+		return false;
+	return !item_is(was, "job") || has_same_shape(&old->stored, &now->stored);
+}
+
+/* An item that returns to its own data takes nobody's place. */
+static bool is_newcomer(struct planner *planner, const struct entry *old, struct entry *now)
+{
+	if (now->is_new)
+		return true;
+	if (!old->running || item_is(now->stored.item, "group"))
+		return false;
+	return entry_count(planner, now).stored == 0;
+}
+
+/* The item that the next release seems to have in the place of OLD; or NULL. */
+static const struct entry *successor_find(struct planner *planner, const struct entry *old)
+{
+	const struct entry *best = NULL;
+
+	for (size_t i = 0; !planner->goes_back && i < planner->n_entries; i++) {
+		struct entry *now = planner->entries[i];
+
+		if (!now->next || now->running || now->former_name ||
+		    !is_similar(planner, old, now) || !is_newcomer(planner, old, now))
+			continue;
+		if (strcmp(item_base(old->stored.item), item_base(now->stored.item)) == 0)
+			return now;
+		if (!best || (!item_same_scope(old->stored.item, best->stored.item) &&
+			      item_same_scope(old->stored.item, now->stored.item)))
+			best = now;
+	}
+	return best;
+}
+
+/* ---- advice ---- */
+
+/* The name of ITEM in a line: without its scope, if that leaves no doubt. */
+static const char *short_name(const struct planner *planner, const char *item)
+{
+	const struct entry *own = entry_find(planner, item);
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *other = planner->entries[i];
+
+		if (other != own && item_same_kind(other->stored.item, item) &&
+		    strcmp(item_base(other->stored.item), item_base(item)) == 0)
+			return item_path(item);
+	}
+	return item_base(item);
+}
+
+static const char *title_of(struct planner *planner, const char *item)
+{
+	return planner_text(planner, "the %.*s %s", item_kind_len(item), item,
+			    short_name(planner, item));
+}
+
+/* The line that leaves ITEM behind. */
+static const char *unused_line(struct planner *planner, const char *item)
+{
+	const char *name = short_name(planner, item);
+
+	if (!planner->file)
+		return planner_text(planner, "--accept %.*s.%s", item_kind_len(item), item,
+				    name);
+	return planner_text(planner, "[unused] %.*s = %s", item_kind_len(item), item, name);
+}
+
+static const char *rename_advice(struct planner *planner, const char *from, const char *to)
+{
+	if (!planner->file)
+		return "keep its name, or rename it in the file of an application; see "
+		       "cell-changes(7)";
+	return planner_text(planner, "add to %s:   [renamed] %.*s.%s = %s", planner->file,
+			    item_kind_len(from), from, short_name(planner, from),
+			    short_name(planner, to));
+}
+
+const char *move_advice(struct planner *planner, const struct entry *entry, const char *name)
+{
+	const char *item = entry->stored.item;
+
+	if (item_is(item, "group"))
+		return "a group stays with its topic; rename the topic instead";
+	if (item_is(item, "table"))
+		return planner_text(planner,
+				    "keep it in %s, or give %s the attribute "
+				    "db::renamed(from = \"%s\"); see db-macros(7)",
+				    item_scope(planner, item), item_path(name),
+				    item_path(item));
+	return planner_text(planner, "keep it in %s%s", item_scope(planner, item),
+			    is_work(item) ? " until its runs have finished" : "");
+}
+
+static const char *delete_command(struct planner *planner, const char *item)
+{
+	return planner_text(planner, "cell app delete %s %.*s %s%s", planner->application,
+			    item_kind_len(item), item, item_path(item), planner->env);
+}
+
+/* ---- findings ---- */
+
+static void report(struct planner *planner, struct entry *entry, struct finding finding)
+{
+	entry->is_reported = true;
+	for (size_t i = 0; i < planner->n_findings; i++) {
+		const char *known = planner->findings[i].advice[0];
+
+		/* Several items of one cell have one remedy. */
+		if (known && finding.advice[0] && strcmp(known, finding.advice[0]) == 0 &&
+		    !is_work(entry->stored.item) && planner->file)
+			return;
+	}
+	planner_add(planner, finding);
+}
+
+static const char *has_text(struct planner *planner, const char *item, struct amount amount)
+{
+	if (amount.stored || amount.waiting)
+		return planner_text(planner, "%s has %s", title_of(planner, item),
+				    amount_text(planner, item, amount));
+	if (amount.doubt)
+		return planner_text(planner, "%s may have %ss (%s)", title_of(planner, item),
+				    unit_of(item), amount.doubt);
+	return planner_text(planner, "%s has had other names", title_of(planner, item));
+}
+
+/* Whether a new cell has SUCCESSOR, in the place of the cell that had ENTRY. */
+static bool is_cell_replaced(struct planner *planner, const struct entry *entry,
+			     const struct entry *successor)
+{
+	const struct entry *was = entry_named(planner, "cell", entry->stored.cell);
+	const struct entry *is = entry_named(planner, "cell", successor->stored.cell);
+
+	if (item_is(entry->stored.item, "topic") || item_is(entry->stored.item, "group"))
+		return false;
+	return was && is && entry_is_unused(was) && !is->running;
+}
+
+static void replaced_report(struct planner *planner, struct entry *entry,
+			    const struct entry *successor, struct amount amount)
+{
+	const char *from = entry->stored.item, *to = successor->stored.item;
+	struct finding finding = {
+		.refuses = !planner->is_forced,
+		.text = planner_text(planner, "%s, and this release names %s in its place",
+				     has_text(planner, from, amount),
+				     short_name(planner, to)),
+	};
+
+	if (is_cell_replaced(planner, entry, successor)) {
+		from = planner_text(planner, "cell %s", entry->stored.cell);
+		to = planner_text(planner, "cell %s", successor->stored.cell);
+	}
+	if (item_same_scope(from, to) || item_is(from, "group"))
+		finding.advice[0] = rename_advice(planner, from, to);
+	else
+		finding.advice[0] = move_advice(planner, entry, to);
+	finding.advice[1] =
+		planner_text(planner, "or, to leave it:   %s", unused_line(planner, from));
+	report(planner, entry, finding);
+}
+
+static void stranded_report(struct planner *planner, struct entry *entry,
+			    struct amount amount)
+{
+	const char *item = entry->stored.item;
+	const char *lead = planner->file ? planner_text(planner, "add to %s", planner->file)
+					 : "add the option";
+
+	report(planner, entry,
+	       (struct finding){
+		       .refuses = !planner->is_forced,
+		       .text = planner_text(planner, "%s, and this release lacks it",
+					    has_text(planner, item, amount)),
+		       .advice = {
+			       planner_text(planner,
+					    "wait until that work is done, or to leave it, "
+					    "%s:   %s",
+					    lead, unused_line(planner, item)) } });
+}
+
+static void left_report(struct planner *planner, struct entry *entry, struct amount amount)
+{
+	const char *item = entry->stored.item;
+	struct finding finding = {
+		.text = planner_text(planner,
+				     "%s, and this release lacks it; nothing is deleted",
+				     has_text(planner, item, amount)),
+	};
+
+	if (*planner->application)
+		finding.advice[0] = planner_text(planner, "to delete it later:   %s",
+						 delete_command(planner, item));
+	report(planner, entry, finding);
+}
+
+/* The waiting work of the items of KIND that go now, in the scope NAME. */
+static uint64_t waiting_in(struct planner *planner, const char *kind, const char *name)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (goes_now(entry) && item_is(entry->stored.item, kind) &&
+		    strcmp(item_scope(planner, entry->stored.item), name) == 0)
+			sum = larger(sum, entry_count(planner, entry).waiting);
+	}
+	return sum;
+}
+
+/* What ENTRY leaves behind, without what another finding tells. */
+static struct amount amount_left(struct planner *planner, struct entry *entry,
+				 const struct entry *successor)
+{
+	const char *item = entry->stored.item;
+	struct amount amount = entry_count(planner, entry);
+
+	/* The groups of other applications go on. */
+	if (item_is(item, "topic"))
+		amount.waiting = waiting_in(planner, "group", item_path(item));
+	if (item_is(item, "signal") && !successor &&
+	    amount.waiting <= waiting_in(planner, "job", item_scope(planner, item)))
+		return (struct amount){ 0 };
+	return amount;
+}
+
+static void unused_judge(struct planner *planner, struct entry *entry)
+{
+	const char *item = entry->stored.item;
+	const struct entry *successor;
+	struct amount amount;
+	bool has_data;
+
+	if (item_is(item, "cell") || is_accepted(planner, entry))
+		return;
+	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, entry))))
+		return;
+	successor = successor_find(planner, entry);
+	if (!entry->running && !successor)
+		return;
+	amount = amount_left(planner, entry, successor);
+	has_data = amount.stored || amount.waiting || (amount.doubt && entry->running);
+	/* After `cell db rename`, only the record knows under which name the data is. */
+	if (successor && entry->stored.n_names > 1 && !item_is(item, "table"))
+		has_data |= is_cell_replaced(planner, entry, successor);
+	if (successor && has_data)
+		replaced_report(planner, entry, successor, amount);
+	else if (amount.waiting || (has_data && amount.doubt && is_work(item)))
+		stranded_report(planner, entry, amount);
+	else if (has_data && !is_work(item))
+		left_report(planner, entry, amount);
+}
+
+static void line_report(struct planner *planner, struct entry *entry, const char *reason,
+			const char *advice)
+{
+	report(planner, entry,
+	       (struct finding){ .refuses = true,
+				 .text = planner_text(planner, "%s:%u: %s", planner->file,
+						      entry->line->line, reason),
+				 .advice = { advice } });
+}
+
+/* Two items with data cannot become one. */
+static void rival_judge(struct planner *planner, struct entry *entry)
+{
+	const char *from = entry->rival->stored.item;
+	const struct amount amount = entry_count(planner, entry->rival);
+
+	if (!amount.stored && !amount.doubt)
+		return;
+	entry->rival->is_reported = true;
+	line_report(planner, entry,
+		    planner_text(planner, "%s, but %s is in use already",
+				 has_text(planner, from, amount),
+				 item_path(entry->stored.item)),
+		    "choose a name that was never used, or remove the line");
+}
+
+static void line_judge(struct planner *planner, struct entry *entry)
+{
+	const char *item = entry->stored.item, *keeper = entry->stored.keeper;
+	struct amount taken;
+	const char *advice;
+
+	if (!*keeper)
+		return;
+	taken = planner->count(planner->userdata, keeper, item);
+	if (taken.old_node) {
+		line_report(planner, entry,
+			    planner_text(planner, "%s cannot rename a %.*s", taken.old_node,
+					 item_kind_len(item), item),
+			    "upgrade Cell there first");
+		return;
+	}
+	/* A group that was only built has no position. */
+	if (!taken.stored || (item_is(item, "group") && !entry->takes_used_name))
+		return;
+	advice = "choose a name that was never used";
+	if (entry->takes_used_name)
+		advice = planner_text(planner, "choose another name, or delete that:   %s",
+				      delete_command(planner, item));
+	line_report(planner, entry,
+		    planner_text(planner, "%s of its own", has_text(planner, item, taken)),
+		    advice);
+}
+
+/* A renamed cell finds only the data that has been moved to its new name. */
+static void left_judge(struct planner *planner, struct entry *entry)
+{
+	const char *from = entry->left_name, *old = item_scope(planner, from);
+	const char *keeper = entry->stored.keeper,
+		   *now = item_scope(planner, entry->stored.item);
+	const struct item *next = entry->next;
+	struct finding finding = { .refuses = !planner->is_forced };
+	struct amount amount;
+
+	if (next && next->former && strcmp(next->former, from) == 0)
+		return;
+	amount = planner->count(planner->userdata, keeper, from);
+	if (!(is_work(from) ? amount.waiting : amount.stored) && !amount.doubt)
+		return;
+	finding.text = planner_text(planner, "%s, which must move from %s to %s first",
+				    has_text(planner, from, amount), old, now);
+	if (item_is(from, "table") && strcmp(keeper, "celldb") != 0) {
+		finding.advice[0] = planner_text(
+			planner,
+			"give it the attribute db::renamed(from = \"%s\"); see db-macros(7)",
+			item_path(from));
+	} else {
+		finding.advice[0] =
+			planner_text(planner,
+				     "run:   cell forget %s%s && cell db rename %s %s%s", old,
+				     planner->env, old, now, planner->env);
+		finding.advice[1] =
+			"then repeat this command; calls of that cell fail in between";
+	}
+	report(planner, entry, finding);
+}
+
+static void leftovers_judge(struct planner *planner)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (entry->is_reported)
+			continue;
+		if (entry->left_name)
+			left_judge(planner, entry);
+		else if (entry_is_unused(entry))
+			unused_judge(planner, entry);
+	}
+}
+
+void planner_judge(struct planner *planner)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (entry->rival)
+			rival_judge(planner, entry);
+		else if (entry->line)
+			line_judge(planner, entry);
+	}
+	leftovers_judge(planner);
+}
+
+void planner_judge_again(struct planner *planner)
+{
+	planner->n_findings = 0;
+	planner->is_forced = true;
+	for (size_t i = 0; i < planner->n_entries; i++)
+		planner->entries[i]->is_counted = false;
+	leftovers_judge(planner);
+}
+
+bool planner_refuses(const struct planner *planner)
+{
+	for (size_t i = 0; i < planner->n_findings; i++)
+		if (planner->findings[i].refuses)
+			return true;
+	return false;
+}

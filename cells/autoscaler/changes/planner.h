@@ -1,0 +1,138 @@
+/*
+ * The planner compares a release with its application's record; see cell-changes(7). Pure.
+ *
+ * Set the first members of a zeroed planner. Then call planner_load() for each record, the
+ * newest first; planner_resolve(); and planner_judge(). All results live in the arena, and
+ * `failed` says whether some are missing.
+ */
+#pragma once
+
+#include "items.h"
+#include "record.cell.h"
+
+#include <cell/internal/app_file.h>
+
+/* What the mesh has of an item. */
+struct amount {
+	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
+	const char *doubt;        /* why it may have more; or NULL */
+	const char *old_node;     /* one that cannot rename the item; or NULL */
+};
+
+/* Count ITEM, whose data KEEPER has. */
+typedef struct amount count_fn(void *userdata, const char *keeper, const char *item);
+
+/* An item, under all of its names. */
+struct entry {
+	struct record_entry stored;
+	const char *running;     /* its name in the running release; or NULL */
+	const struct item *next; /* NULL: the next release lacks it */
+	bool is_new;             /* the next release is its first */
+	bool is_foreign;         /* a program that the planner does not see may use it */
+
+	/* What the next release changes. Each may be NULL. */
+	const char *former_name;      /* that it has until then */
+	const char *former_cell;      /* of a group that moves */
+	const char *left_name;        /* under which the old name of its cell has the data */
+	const struct app_value *line; /* that renames it for the first time */
+	bool takes_used_name;         /* that line's new name was another item's */
+	struct entry *rival;          /* which a line would rename to this item, but cannot */
+
+	struct amount amount;
+	bool is_counted, is_reported;
+};
+
+/* What the owner must hear. */
+struct finding {
+	bool refuses; /* else it is a warning */
+	const char *text;
+	const char *advice[2]; /* lines, or NULL */
+};
+
+struct planner {
+	struct cell_arena *arena;
+	const char *application; /* "" for a cell that is deployed alone */
+	const char *file;        /* "shop.app"; NULL if the command reads none */
+	const char *env;         /* " --env production", or "" */
+	struct items past;       /* of versions that have ended */
+	struct items running, next;
+	struct items foreign; /* of the other deployments */
+	/* The lines of [renamed] and [unused]. The second also has those of --accept. */
+	const struct app_value *renamed, *unused;
+	size_t n_renamed, n_unused;
+	bool goes_back; /* the next release has run before */
+	bool is_forced; /* it may leave anything behind */
+	count_fn *count;
+	void *userdata;
+
+	struct entry **entries;
+	size_t n_entries;
+	struct finding *findings;
+	size_t n_findings;
+	bool failed;
+};
+
+/* ---- entries.c ---- */
+
+/* Add the entries of RECORD that are not known yet. With a CELL, only those that it has had.
+ */
+void planner_load(struct planner *planner, const struct record_record *record,
+		  const char *cell);
+
+/* The entry that has had the name ITEM, or NULL. */
+struct entry *entry_find(const struct planner *planner, const char *item);
+
+/* Whether no program uses ENTRY, once the next release runs. */
+bool entry_is_unused(const struct entry *entry);
+
+/* The entries, for the record that the next release carries. */
+void planner_store(struct planner *planner, struct record_record *record);
+
+/* Set `renamed` and `unused` of VERSION, whose ITEMS are those of one cell. */
+void planner_declare(struct planner *planner, const struct items *items,
+		     struct ops_declarations *version);
+
+/* ---- resolve.c ---- */
+
+/* Find the entry of each item, and record the names that the next release gives. */
+void planner_resolve(struct planner *planner);
+
+/* ---- judge.c ---- */
+
+/* Add the findings that depend on the data. */
+void planner_judge(struct planner *planner);
+
+/* After the rollout: replace the findings by those about data that came meanwhile. */
+void planner_judge_again(struct planner *planner);
+
+bool planner_refuses(const struct planner *planner);
+
+/* What the mesh has of ENTRY. It asks once. */
+struct amount entry_count(struct planner *planner, struct entry *entry);
+
+/* "14 waiting messages", "3 rows"; "" if there are none. */
+const char *amount_text(struct planner *planner, const char *item, struct amount amount);
+
+/* ---- for these three files ---- */
+
+const char *planner_text(struct planner *planner, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void planner_add(struct planner *planner, struct finding finding);
+
+/* "shop" of "table shop/item". */
+const char *item_scope(struct planner *planner, const char *item);
+/* The entry of the cell or topic NAME; or NULL. */
+struct entry *entry_named(struct planner *planner, const char *kind, const char *name);
+
+/* A new entry for ITEM, or NULL. */
+struct entry *entry_add(struct planner *planner, const struct item *item);
+void entry_remove(struct planner *planner, const struct entry *entry);
+
+/* Give ENTRY the name, the cell and the shape of ITEM. */
+void entry_update(struct planner *planner, struct entry *entry, const struct item *item);
+
+/* Let another item take NAME, which ENTRY does not have now. */
+void entry_free_name(struct planner *planner, struct entry *entry, const char *name);
+
+/* What to do for ENTRY, which cannot follow to the item NAME of another cell or topic. */
+const char *move_advice(struct planner *planner, const struct entry *entry, const char *name);

@@ -1,0 +1,423 @@
+/* Which entry of the record is each item of a release? Names, lines and attributes tell. */
+#include "planner.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/text.h>
+
+/* The name of a later kind may begin with that of an earlier one. */
+static const char *const kinds[] = { APP_KINDS };
+
+#define N_KINDS (sizeof kinds / sizeof *kinds)
+
+/* ---- names ---- */
+
+/* ITEM with another SCOPE and BASE. */
+static const char *name_make(struct planner *planner, const char *item, const char *scope,
+			     const char *base)
+{
+	return planner_text(planner, "%.*s %s/%s", item_kind_len(item), item, scope, base);
+}
+
+/* Whether ITEM is stored under the name of CELL. */
+static bool is_inside(const char *item, const char *cell)
+{
+	const char *rest = text_after(item_path(item), cell);
+
+	return rest && *rest == '/' && !item_is(item, "group");
+}
+
+/* The group BASE of the topic of GROUP, under any name that the topic has had. */
+static struct entry *group_find(struct planner *planner, const char *group, const char *base)
+{
+	const struct entry *topic = entry_named(planner, "topic", item_scope(planner, group));
+
+	for (size_t i = 0; topic && i < topic->stored.n_names; i++) {
+		const char *scope = item_path(topic->stored.names[i]);
+		struct entry *found =
+			entry_find(planner, name_make(planner, group, scope, base));
+
+		if (found)
+			return found;
+	}
+	return NULL;
+}
+
+/* A group that names itself after its cell follows a rename of that. */
+static struct entry *default_group_find(struct planner *planner, const struct item *item)
+{
+	const struct entry *cell = entry_named(planner, "cell", item->cell);
+	const char *method = text_after(item_base(item->name), item->cell);
+
+	for (size_t i = 0; cell && method && *method == '-' && i < cell->stored.n_names;
+	     i++) {
+		const char *base = planner_text(planner, "%s%s",
+						item_path(cell->stored.names[i]), method);
+		struct entry *found = group_find(planner, item->name, base);
+
+		if (found)
+			return found;
+	}
+	return NULL;
+}
+
+static struct entry *name_resolve(struct planner *planner, const char *name)
+{
+	struct entry *entry = entry_find(planner, name);
+
+	if (entry || !item_is(name, "group"))
+		return entry;
+	return group_find(planner, name, item_base(name));
+}
+
+static struct entry *item_resolve(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = name_resolve(planner, item->name);
+
+	if (entry || !item_is(item->name, "group"))
+		return entry;
+	return default_group_find(planner, item);
+}
+
+/* ---- a cell that gets another name ---- */
+
+/* `cell db rename` moves the data, so the names are replaced and not added. */
+static void entry_move(struct planner *planner, struct entry *entry, const char *cell)
+{
+	struct record_entry *stored = &entry->stored;
+	const char **names =
+		cell_arena_calloc(planner->arena, stored->n_names, sizeof *names);
+
+	planner->failed |= !names;
+	if (!names)
+		return;
+	for (size_t i = 0; i < stored->n_names; i++)
+		names[i] =
+			name_make(planner, stored->item, cell, item_base(stored->names[i]));
+	stored->names = names;
+	stored->item = name_make(planner, stored->item, cell, item_base(stored->item));
+}
+
+static void cell_rename(struct planner *planner, const char *from, const char *to,
+			bool is_next)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+		const char *name = entry->stored.item;
+
+		if (!is_inside(name, from))
+			continue;
+		/* A build, or a deploy that has failed, may have left that name. */
+		if (entry_find(planner, name_make(planner, name, to, item_base(name))))
+			continue;
+		entry_move(planner, entry, to);
+		if (is_next)
+			entry->left_name = name;
+	}
+}
+
+/* ---- what runs ---- */
+
+static void running_add(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = item_resolve(planner, item);
+
+	if (!entry)
+		entry = entry_add(planner, item);
+	if (!entry)
+		return;
+	/* During a rollout, both names run. The first one is that of the stable version. */
+	if (entry->running && strcmp(entry->running, item->name) != 0)
+		return;
+	if (item_is(item->name, "cell") && strcmp(entry->stored.item, item->name) != 0)
+		cell_rename(planner, item_path(entry->stored.item), item->cell, false);
+	entry_update(planner, entry, item);
+	entry->running = item->name;
+}
+
+static void past_add(struct planner *planner, const struct item *item)
+{
+	const struct entry *cell = entry_named(planner, "cell", item->cell);
+
+	/* A renamed cell has taken its items along. */
+	if (cell && strcmp(item_path(cell->stored.item), item->cell) != 0)
+		return;
+	if (!item_resolve(planner, item))
+		(void)entry_add(planner, item);
+}
+
+/* ---- the next release ---- */
+
+static void entry_bind(struct planner *planner, struct entry *entry, const struct item *item)
+{
+	const struct record_entry before = entry->stored;
+
+	if (!entry->next && strcmp(before.item, item->name) != 0) {
+		entry->former_name = before.item;
+		if (item_is(item->name, "cell"))
+			cell_rename(planner, item_path(before.item), item->cell, true);
+	}
+	if (item_is(item->name, "group") && strcmp(before.cell, item->cell) != 0)
+		entry->former_cell = before.cell;
+	if (!entry->next)
+		entry->next = item;
+	entry_update(planner, entry, item);
+	entry->stored.item = entry->next->name;
+}
+
+/* The data of these moves to the new name. That of other kinds stays under the first one. */
+static bool may_reuse_name(const char *item)
+{
+	return item_is(item, "table") || item_is(item, "cell");
+}
+
+/* ITEM has a name of ENTRY, which the next release also declares under another. */
+static void clash_resolve(struct planner *planner, struct entry *entry,
+			  const struct item *item)
+{
+	const char *other = entry->next->name;
+
+	/* Each cell goes back alone, and a restart changes nothing. */
+	if (planner->goes_back || (items_find(&planner->running, item->name) &&
+				   items_find(&planner->running, other)))
+		return;
+	if (may_reuse_name(item->name)) {
+		entry_free_name(planner, entry, item->name);
+		return;
+	}
+	planner_add(
+		planner,
+		(struct finding){
+			.refuses = true,
+			.text = planner_text(
+				planner,
+				"%s and %s are two names of one %.*s, and this release has both",
+				item_path(item->name), item_path(other), item_kind_len(other),
+				other),
+			.advice = { "use one of them in all cells, and give a new one a name "
+				    "that was never used" } });
+}
+
+/* With ONLY_PRESENT, bind ITEM only to an entry that has its name now. */
+static void name_bind(struct planner *planner, const struct item *item, bool only_present)
+{
+	struct entry *entry = item_resolve(planner, item);
+
+	if (!entry || (only_present && strcmp(entry->stored.item, item->name) != 0))
+		return;
+	if (entry->next && strcmp(entry->next->name, item->name) != 0)
+		clash_resolve(planner, entry, item);
+	else
+		entry_bind(planner, entry, item);
+}
+
+static const struct app_value *line_find(const struct planner *planner, const char *name)
+{
+	for (size_t i = 0; i < planner->n_renamed; i++)
+		if (item_matches(name, planner->renamed[i].value))
+			return &planner->renamed[i];
+	return NULL;
+}
+
+/* What the lines say that an item was called. */
+struct former {
+	const struct app_value *line; /* the last one that leads to the item */
+	const char *name;
+	struct entry *entry; /* NULL: the record has none of its names */
+};
+
+/* A mesh may have missed releases, so one line may lead to another. */
+static struct former former_find(struct planner *planner, const char *name)
+{
+	struct former former = { .line = line_find(planner, name), .name = name };
+	const struct app_value *line = former.line;
+
+	for (size_t i = 0; line && !former.entry && i < planner->n_renamed; i++) {
+		if (strchr(line->name, '/') || !strchr(former.name, '/'))
+			former.name = line->name;
+		else
+			former.name =
+				name_make(planner, name, item_scope(planner, former.name),
+					  item_path(line->name));
+		former.entry = name_resolve(planner, former.name);
+		line = line_find(planner, former.name);
+	}
+	return former;
+}
+
+static void line_refuse(struct planner *planner, const struct app_value *line,
+			const char *reason, const char *advice)
+{
+	planner_add(planner,
+		    (struct finding){ .refuses = true,
+				      .text = planner_text(planner, "%s:%u: %s",
+							   planner->file, line->line, reason),
+				      .advice = { advice } });
+}
+
+/* Whether the line FORMER would take its item to another cell or topic. */
+static bool line_moves(struct planner *planner, const struct former *former,
+		       const struct item *item)
+{
+	if (item_is(item->name, "group"))
+		return group_find(planner, item->name, item_base(former->name)) !=
+		       former->entry;
+	return !item_same_scope(former->entry->stored.item, item->name);
+}
+
+/* The release declares both names of the line. That is harmless if it was applied before. */
+static void line_skip(struct planner *planner, const struct former *former, struct entry *own)
+{
+	if (own && (own->running || own->is_new) &&
+	    (former->entry->running || former->entry->is_new))
+		entry_free_name(planner, own, former->name);
+	else if (!former->entry->is_new)
+		line_refuse(planner, former->line,
+			    planner_text(planner, "this release still declares the %s",
+					 former->entry->next->name),
+			    "rename it in all cells, or remove the line");
+}
+
+/* OWN is the entry that has the name of ITEM already; or NULL. */
+static void line_apply(struct planner *planner, const struct item *item, struct entry *own)
+{
+	const struct former former = former_find(planner, item->name);
+	struct entry *entry = former.entry;
+
+	if (!entry || entry == own)
+		return;
+	if (own && strings_have(own->stored.freed, own->stored.n_freed, former.name))
+		return;
+	if (entry->next) {
+		line_skip(planner, &former, own);
+		return;
+	}
+	if (line_moves(planner, &former, item)) {
+		line_refuse(planner, former.line,
+			    planner_text(planner, "the %s cannot become %s",
+					 entry->stored.item, item_path(item->name)),
+			    move_advice(planner, entry, item->name));
+		/* One refusal is enough. */
+		entry->is_foreign = true;
+		return;
+	}
+	if (own && (own->running || own->stored.n_names > 1)) {
+		own->rival = entry;
+		own->line = former.line;
+		return;
+	}
+	entry_remove(planner, own);
+	entry->line = former.line;
+	entry->takes_used_name = own != NULL;
+	entry_bind(planner, entry, item);
+}
+
+/* db::renamed has the engine rename the table. One that changes its store does not return. */
+static void attribute_apply(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = entry_find(planner, item->former);
+
+	if (!entry || entry->next)
+		return;
+	if (!item_same_scope(item->former, item->name))
+		entry->stored.n_names = 0;
+	entry_bind(planner, entry, item);
+}
+
+static void next_add(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = entry_find(planner, item->name);
+
+	if (!entry && item->former)
+		attribute_apply(planner, item);
+	if (items_find(&planner->next, item->name) == item)
+		line_apply(planner, item, entry_find(planner, item->name));
+	entry = entry_find(planner, item->name);
+	if (!entry) {
+		entry = entry_add(planner, item);
+		if (entry)
+			entry->is_new = true;
+	}
+	if (entry && (!entry->next || strcmp(entry->next->name, item->name) == 0))
+		entry_bind(planner, entry, item);
+}
+
+static void kind_resolve(struct planner *planner, const char *kind)
+{
+	const struct item *const first = planner->next.at;
+	const struct item *const end = first + planner->next.n;
+
+	for (const struct item *item = first; item < end; item++)
+		if (item_is(item->name, kind))
+			name_bind(planner, item, true);
+	for (const struct item *item = first; item < end; item++)
+		if (item_is(item->name, kind) &&
+		    items_find(&planner->next, item->name) == item)
+			name_bind(planner, item, false);
+	for (const struct item *item = first; item < end; item++)
+		if (item_is(item->name, kind))
+			next_add(planner, item);
+}
+
+/* ---- the rest of the record ---- */
+
+static bool is_foreign(const struct planner *planner, const struct record_entry *stored)
+{
+	const struct items *next = &planner->next, *foreign = &planner->foreign;
+
+	for (size_t i = 0; i < stored->n_names; i++)
+		if (items_find(foreign, stored->names[i]))
+			return true;
+	for (size_t i = 0; i < stored->n_cells; i++)
+		if (strings_have(next->untold_cells, next->n_untold_cells,
+				 stored->cells[i]) ||
+		    strings_have(foreign->untold_cells, foreign->n_untold_cells,
+				 stored->cells[i]))
+			return true;
+	return item_is(stored->item, "signal") &&
+	       strings_have(next->untold_signals, next->n_untold_signals, stored->cell);
+}
+
+static struct entry *pattern_find(const struct planner *planner, const char *pattern)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct record_entry *stored = &planner->entries[i]->stored;
+
+		for (size_t k = 0; k < stored->n_names; k++)
+			if (item_matches(stored->names[k], pattern))
+				return planner->entries[i];
+	}
+	return NULL;
+}
+
+/* A line for an item that goes now must lead to something. */
+static void line_check(struct planner *planner, const struct app_value *line)
+{
+	struct entry *entry = pattern_find(planner, line->name);
+
+	if (!entry || !entry->running || !entry_is_unused(entry) ||
+	    pattern_find(planner, line->value))
+		return;
+	line_refuse(planner, line,
+		    planner_text(planner, "this release declares no %s", line->value),
+		    "correct the name, or build the cells again");
+	entry->is_foreign = true;
+}
+
+void planner_resolve(struct planner *planner)
+{
+	for (size_t k = 0; k < N_KINDS; k++)
+		for (size_t i = 0; i < planner->running.n; i++)
+			if (item_is(planner->running.at[i].name, kinds[k]))
+				running_add(planner, &planner->running.at[i]);
+	for (size_t i = 0; i < planner->past.n; i++)
+		past_add(planner, &planner->past.at[i]);
+	for (size_t k = 0; k < N_KINDS; k++)
+		kind_resolve(planner, kinds[k]);
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		entry->is_foreign |= !entry->next && is_foreign(planner, &entry->stored);
+	}
+	for (size_t i = 0; i < planner->n_renamed; i++)
+		line_check(planner, &planner->renamed[i]);
+}

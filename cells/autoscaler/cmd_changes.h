@@ -1,0 +1,38 @@
+/* A deploy compares its release with the application's record. See cell-changes(7). */
+#pragma once
+
+#include "cmd_inventory.h"
+
+/* It lives in the command's call. */
+struct changes {
+	struct command *command;
+	struct planner planner;
+	struct inventory inventory;
+	struct record_record record; /* that the next release carries */
+	bool is_judged;              /* false for a restart, or a new count */
+};
+
+/* A cell that the command changes. */
+struct changed_cell {
+	const char *name;
+	const struct version *version; /* NULL: it ends */
+};
+
+/*
+ * Plan the change of the N CELLS, which are of one application, or of none. Its other cells
+ * stay as they are. FILE may be NULL. Prints the findings, and fails if one is a refusal.
+ */
+int changes_prepare(struct command *command, const struct options *o,
+		    const struct changed_cell *cells, size_t n, const struct app_file *file,
+		    struct changes **ret_changes);
+
+/* Only read the record of the APPLICATION, as it runs. */
+int changes_read(struct command *command, const char *application,
+		 struct changes **ret_changes);
+
+/* Give GRANT the record. Give its N_BUNDLES versions, at BUNDLES, their former names. */
+int changes_add(struct changes *changes, struct deploy_grant *grant,
+		struct deploy_allowed *bundles);
+
+/* After the rollout: warn of data that the old versions have left meanwhile. */
+void changes_recheck(struct changes *changes);

@@ -1,0 +1,27 @@
+/* What the nodes have of an application's items: proto/ops_inventory.proto. */
+#pragma once
+
+#include "changes/planner.h"
+#include "cmd.h"
+
+/* It starts zeroed but for its command. */
+struct inventory {
+	struct command *command;
+	struct inventory_node *nodes;
+	size_t n_nodes;
+};
+
+/* A count_fn, for a struct inventory. It asks each node. Blocks. */
+struct amount inventory_count(void *inventory, const char *keeper, const char *item);
+
+/* Add the signals that the unfinished runs of CELL know to ITEMS. Blocks. */
+void inventory_list_signals(struct inventory *inventory, const char *cell,
+			    struct items *items);
+
+/* The members of the mesh, this node first. *RET_IS_PLAIN: there are servers, and it is none.
+ */
+int members_list(struct command *command, const char ***ret_nodes, size_t *ret_n,
+		 bool *ret_is_plain);
+
+/* Delete ENTRY on all members. If one does not answer at first, nothing is deleted. */
+int inventory_delete(struct command *command, const struct record_entry *entry);
