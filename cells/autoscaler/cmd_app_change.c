@@ -57,11 +57,12 @@ static int step_prepare(struct command *command, struct step *step)
 	if (err || step->ends)
 		return err;
 	now = step->before ? application_of(step->before) : NULL;
-	if (now && next && strcmp(now->name, next->name) != 0 && !step->o.force)
+	if (now && next && strcmp(now->name, next->name) != 0 && !step->o.force &&
+	    !options_accept(&step->o, "other-app"))
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"the cell %s belongs to the application %s, so nothing was "
-			"changed; --force moves it to %s",
+			"changed; --accept other-app moves it to %s",
 			step->cell, now->name, next->name);
 	/* The bundle does not name the environment. */
 	moves = next && (!now || strcmp(now->env, next->env) != 0);

@@ -103,12 +103,12 @@ static int env_check(struct command *command, const struct options *o, const str
 		     const struct app_env *env)
 {
 	if (!app->current || !app->current->env[0] || o->force ||
-	    strcmp(app->current->env, env->name) == 0)
+	    options_accept(o, "other-env") || strcmp(app->current->env, env->name) == 0)
 		return 0;
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
 		"this mesh is the environment %s of %s, so nothing was changed; use "
-		"--env %s, or --force to change that",
+		"--env %s, or --accept other-env to change that",
 		app->current->env, app->name, app->current->env);
 }
 
@@ -153,14 +153,15 @@ int app_check_alone(struct command *command, const struct options *o, const char
 	const struct deploy_application *application = NULL;
 	struct autoscaler_status status;
 
-	if (!o->force && status_get(command, cell, &status) == 0)
+	if (!o->force && !options_accept(o, "no-app") &&
+	    status_get(command, cell, &status) == 0)
 		application = application_of(status.deployment);
 	if (!application)
 		return 0;
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
-		"%s belongs to the application %s, so deploy %s.app; --force takes "
-		"it out, without its settings",
+		"%s belongs to the application %s, so deploy %s.app; --accept no-app "
+		"takes it out, without its settings",
 		cell, application->name, application->name);
 }
 

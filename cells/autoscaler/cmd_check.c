@@ -2,33 +2,96 @@
 #include "cmd_check.h"
 
 #include "jobs_marks.cell.h"
+#include "stream_marks.cell.h"
 
 #include <cell/internal/deliver.h>
 #include <cell/internal/json/schema.h>
 #include <cell/internal/losses.h>
+#include <cell/internal/text.h>
 
 #define SCHEMA_MS 3000
 
+/* Finds the method that takes another's place in the new version. */
+struct successors {
+	struct command *command;
+	const char *cell;
+	const struct ops_declarations *next; /* NULL: the program registers itself */
+};
+
+/* Whether the new version's item IS is the item WAS, such as "job shop/mail". */
+static bool is_same_item(const struct successors *all, const char *was, const char *is)
+{
+	for (size_t i = 0; all->next && i < all->next->n_renamed; i++) {
+		const struct ops_renamed *renamed = &all->next->renamed[i];
+
+		if (strcmp(renamed->item, is) == 0 &&
+		    strings_have(renamed->names, renamed->n_names, was))
+			return true;
+	}
+	return strcmp(was, is) == 0;
+}
+
 /* The job whose runs METHOD gets. NULL for another method. */
-static const char *job_name(const struct schema_method *method, struct cell_arena *arena)
+static const char *job_item(const struct successors *all, const struct schema_method *method)
 {
 	struct jobs_job job;
 
-	if (schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job, arena,
-			NULL) <= 0)
+	if (schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job,
+			cell_arena(command_call(all->command)), NULL) <= 0)
 		return NULL;
-	return cell_arena_printf(arena, "%s %s", job.workflow ? "workflow" : "job",
-				 *job.name ? job.name : method->name);
+	return command_text(all->command, "job %s/%s", all->cell,
+			    *job.name ? job.name : method->name);
 }
 
-/* A renamed subscriber is a loss: its inbox knows messages by the function's name. */
-static bool is_same_job(const struct schema_method *was, const struct schema_method *is,
-			void *arena)
+static bool is_same_job(const struct successors *all, const struct schema_method *was,
+			const struct schema_method *is)
 {
-	const char *before = job_name(was, arena);
-	const char *after = before ? job_name(is, arena) : NULL;
+	const char *before = job_item(all, was);
+	const char *after = before ? job_item(all, is) : NULL;
 
-	return after && strcmp(before, after) == 0;
+	return after && is_same_item(all, before, after);
+}
+
+/* Returns false if METHOD is no subscriber. */
+static bool subscription_read(const struct successors *all,
+			      const struct schema_method *method,
+			      struct stream_subscription *ret)
+{
+	char name[128];
+
+	if (schema_mark(&method->options, MARK_STREAM_FIRST, &stream_subscription_type, ret,
+			cell_arena(command_call(all->command)), NULL) <= 0)
+		return false;
+	if (!*ret->group)
+		ret->group = command_text(all->command, "%s-%s", all->cell,
+					  schema_snake(name, sizeof name, method->name));
+	return true;
+}
+
+static bool is_same_group(const struct successors *all, const struct schema_method *was,
+			  const struct schema_method *is)
+{
+	struct command *command = all->command;
+	struct stream_subscription old, now;
+	const char *item;
+
+	if (!subscription_read(all, was, &old) || !subscription_read(all, is, &now))
+		return false;
+	item = command_text(command, "group %s/%s", now.topic, now.group);
+	if (is_same_item(all, command_text(command, "group %s/%s", old.topic, old.group),
+			 item))
+		return true;
+	/* A renamed topic takes its groups along. */
+	return is_same_item(all, command_text(command, "topic %s", old.topic),
+			    command_text(command, "topic %s", now.topic)) &&
+	       is_same_item(all, command_text(command, "group %s/%s", now.topic, old.group),
+			    item);
+}
+
+static bool is_successor(const struct schema_method *was, const struct schema_method *is,
+			 void *userdata)
+{
+	return is_same_job(userdata, was, is) || is_same_group(userdata, was, is);
 }
 
 /* Jobs and subscribers. */
@@ -59,13 +122,20 @@ static int stable_schema(struct command *command, const struct deploy_deployment
 	return ops_schema(call, ret_schema) == 0 ? 0 : err;
 }
 
-static void check_methods(struct command *command, const struct deploy_deployment *wanted,
+static void check_methods(struct command *command, const struct planned *cell,
 			  const struct program *stable, const struct program *next,
 			  struct strbuf *harms, struct strbuf *gone)
 {
-	const struct losses_matcher matcher = { .is_successor = is_same_job,
+	const struct deploy_deployment *wanted = cell->wanted;
+	struct successors successors = {
+		.command = command,
+		.cell = wanted->cell,
+		.next = declarations_in(command, cell->order->release,
+					cell->version->bundle.hash),
+	};
+	const struct losses_matcher matcher = { .is_successor = is_successor,
 						.is_stored = is_delivered,
-						.userdata = harms->arena };
+						.userdata = &successors };
 	struct ops_schema_report before, after;
 	struct cell_error why;
 	int err = program_describe(command, next, &after, &why);
@@ -91,19 +161,55 @@ static void lines_print(struct command *command, const struct strbuf *lines)
 	}
 }
 
+/* Print HARMS. Refuse the version, unless O accepts each of them. */
+static int harms_judge(struct command *command, const struct options *o,
+		       const struct deploy_deployment *wanted, const struct harms *harms)
+{
+	const bool hurts_callers = harms->callers.len && !options_accept(o, "callers");
+	const bool hurts_old = harms->old_version.len && !options_accept(o, "old-version");
+	const char *remedy;
+
+	lines_print(command, &harms->callers);
+	lines_print(command, &harms->old_version);
+	lines_print(command, &harms->fatal);
+	if (o->force || (!hurts_callers && !hurts_old && !harms->fatal.len)) {
+		if (harms->old_version.len || harms->fatal.len)
+			command_note(
+				command,
+				"warning: a rollback keeps the tables' new columns, so revision "
+				"%" PRIu64 " may fail on them for good; it brings the old rules "
+				"back, and an old expiry then deletes rows",
+				wanted->stable);
+		return 0;
+	}
+	if (harms->fatal.len)
+		remedy = "change the program or its rows first";
+	else
+		remedy = command_text(command, "to roll it out anyway, add%s%s",
+				      hurts_callers ? " --accept callers" : "",
+				      hurts_old ? " --accept old-version" : "");
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "this version does not fit revision %" PRIu64
+			    " of %s, so nothing was changed; %s",
+			    wanted->stable, wanted->cell, remedy);
+}
+
 int check_version(struct command *command, const struct options *o,
 		  const struct planned *cell)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
 	const struct version *version = cell->version;
 	const struct deploy_revision *revision = deployment_revision(wanted, wanted->stable);
-	struct strbuf harms = strbuf_new(cell_arena(command_call(command)));
+	struct cell_arena *arena = cell_arena(command_call(command));
+	struct harms harms = { .callers = strbuf_new(arena),
+			       .old_version = strbuf_new(arena),
+			       .fatal = strbuf_new(arena) };
 	/* What an undo may take away: the additions of the version that it undoes. */
-	struct strbuf added = strbuf_new(harms.arena);
-	struct strbuf *gone = &harms;
+	struct strbuf added = strbuf_new(arena);
+	struct strbuf *gone = &harms.callers;
 	struct program stable, next;
 	struct version old;
-	bool has_stable;
+	bool has_stable, has_harms;
 	int err;
 
 	if (!revision || strcmp(revision->bundle, version->bundle.hash) == 0)
@@ -118,39 +224,26 @@ int check_version(struct command *command, const struct options *o,
 	if (o->goes_back && is_older_version(wanted, version))
 		gone = &added;
 	if (!o->force)
-		check_methods(command, wanted, has_stable ? &stable : NULL, &next, &harms,
-			      gone);
+		check_methods(command, cell, has_stable ? &stable : NULL, &next,
+			      &harms.callers, gone);
 	if (added.len)
-		err = check_newer_callers(command, o, wanted, &harms);
+		err = check_newer_callers(command, o, wanted, &harms.callers);
 	if (err)
 		return err;
 	check_tables(command, cell, has_stable ? &stable : NULL, &next, &harms);
 	if (has_stable && stable.may_open_sealed && !next.may_open_sealed)
-		strbuf_put(&harms,
+		strbuf_put(&harms.fatal,
 			   "this version cannot open the personal data that %s has sealed; "
 			   "build it again, with security = app under [uses]\n", wanted->cell);
-	if (harms.failed || added.failed)
+	if (harms.callers.failed || harms.old_version.failed || harms.fatal.failed ||
+	    added.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
-	if (added.len && !harms.len)
+	has_harms = harms.callers.len || harms.old_version.len || harms.fatal.len;
+	if (added.len && !has_harms)
 		command_note(command,
 			     "the undo takes away what the newer version of %s has added:",
 			     wanted->cell);
-	if (harms.len || !command->opts.common.quiet)
+	if (has_harms || !command->opts.common.quiet)
 		lines_print(command, &added);
-	lines_print(command, &harms);
-	if (harms.len == 0)
-		return 0;
-	if (o->force) {
-		command_note(command,
-			     "warning: a rollback keeps the tables' new columns, so revision %" PRIu64
-			     " may fail on them for good; it brings the old rules back, "
-			     "and an old expiry then deletes rows",
-			     wanted->stable);
-		return 0;
-	}
-	return command_fail(
-		command, CELL_FAILED_PRECONDITION,
-		"this version does not fit revision %" PRIu64
-		" of %s, so nothing was changed; to roll it out anyway, add --force",
-		wanted->stable, wanted->cell);
+	return harms_judge(command, o, wanted, &harms);
 }

@@ -30,6 +30,13 @@ struct planned {
 	const struct deploy_order *order;
 };
 
+/* What a new version would break, one line for each cause. */
+struct harms {
+	struct strbuf callers;     /* --accept callers */
+	struct strbuf old_version; /* --accept old-version */
+	struct strbuf fatal;       /* the new version itself could not run */
+};
+
 /* ---- cmd_program.c ---- */
 
 int program_read(struct command *command, const struct registry_bundle *bundle,
@@ -96,8 +103,8 @@ void declarations_list_grants(const struct ops_declarations *before,
 /* ---- cmd_check.c ---- */
 
 /*
- * Refuse the version of CELL if it would break the callers, or the stable version.
- * If O forces it, only warn, and only of the tables: a rollback does not mend them.
+ * Refuse the version of CELL if it would break the callers, or the stable version, unless O
+ * accepts that. If O forces it, only warn of the tables: a rollback does not mend them.
  */
 int check_version(struct command *command, const struct options *o,
 		  const struct planned *cell);
@@ -143,7 +150,7 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
  * Add a line to HARMS for each table that NEXT, the program of CELL, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.
  */
-void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms);
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms);
 
 /* For a first deploy: print the warnings of the engines that adopt tables. */
 void check_adoptions(struct command *command, const struct version *version,

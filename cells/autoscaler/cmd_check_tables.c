@@ -17,7 +17,7 @@ struct check {
 	struct command *command;
 	const char *cell;
 	struct tables next;
-	struct strbuf *harms;
+	struct harms *harms;
 	bool has_run; /* the new version has started before, so it has migrated already */
 };
 
@@ -229,7 +229,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
 		for (size_t i = 0; i == 0 || i < answer.n_diagnostics; i++)
-			strbuf_put(check->harms, "%s refuses the new version: %s\n", database,
+			strbuf_put(&check->harms->fatal, "%s refuses the new version: %s\n", database,
 				   answer.n_diagnostics ? answer.diagnostics[i].text
 							: "it gives no reason");
 		return;
@@ -251,7 +251,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 				    !answer.status && !answer.n_changes)
 			continue;
 		table->is_reported = true;
-		strbuf_put(check->harms,
+		strbuf_put(&check->harms->old_version,
 			   "the old version would not survive the migration: it was %s\n",
 			   table->harm.text);
 	}
@@ -287,7 +287,7 @@ static bool may_hide_tables(const struct program *program)
 	return program->may_have_tables && !program->tables[0] && !program->declared[0];
 }
 
-void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct strbuf *harms)
+void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
 	struct check check = { command, wanted->cell, .harms = harms };
@@ -351,10 +351,10 @@ void check_adoptions(struct command *command, const struct version *version,
 {
 	/* A table may need a cell that is deployed before it. So only the start may refuse.
 	 */
-	struct strbuf refusals = strbuf_new(cell_arena(command_call(command)));
+	struct harms harms = { .fatal = strbuf_new(cell_arena(command_call(command))) };
 	struct check check = { .command = command,
 			       .cell = version->bundle.cell,
-			       .harms = &refusals };
+			       .harms = &harms };
 	struct program program;
 	struct cell_error why;
 
@@ -362,9 +362,9 @@ void check_adoptions(struct command *command, const struct version *version,
 	    tables_parse(command, &program, &check.next, &why) == 0)
 		table_engine_each(engine)
 			adoptions_check_at(&check, engine, placement, program.node.node);
-	if (refusals.len)
-		command_note(command, "warning: %.*s", (int)strcspn(refusals.text, "\n"),
-			     refusals.text);
+	if (harms.fatal.len)
+		command_note(command, "warning: %.*s", (int)strcspn(harms.fatal.text, "\n"),
+			     harms.fatal.text);
 	tables_deinit(&check.next);
 }
 

@@ -301,11 +301,11 @@ int check_engines(struct command *command, const struct options *o,
 			&command->err, OUT_WARN,
 			"  the events and buckets of %s stay in %s, but this version uses %s\n",
 			order->cell, moves.own.from->name, moves.own.to->name);
-	if (o->force)
+	if (o->force || options_accept(o, "left-rows"))
 		return 0;
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
-		"nothing was changed; to take the rows along, %sadd --copy-rows; --force leaves them behind",
+		"nothing was changed; to take the rows along, %sadd --copy-rows; --accept left-rows leaves them behind",
 		is_live ? command_text(command, "run `cell scale %s 0`, and ", order->cell)
 			: "");
 }

@@ -334,11 +334,11 @@ int holders_check(struct command *command, const struct options *o,
 		table_engine_each(engine)
 			advice = left_rows_print(&data, &node, &own, engine) ?: advice;
 	}
-	if (!advice || o->force)
+	if (!advice || o->force || options_accept(o, "left-rows"))
 		return 0;
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
-		"nothing was changed; to take the rows along, %s; --force leaves them behind",
+		"nothing was changed; to take the rows along, %s; --accept left-rows leaves them behind",
 		advice);
 }
 

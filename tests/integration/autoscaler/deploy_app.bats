@@ -91,6 +91,7 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 	[[ $(cell build --deployed -C front) == *'`cell deploy` rolls it out' ]]
 	run ! cell swap front
 	[[ $output == *'front belongs to the application shop'* ]]
+	cell deploy ./front --plan --grant --accept no-app
 	[ "$(revisions)" = 'billing:1 front:1' ]
 }
 

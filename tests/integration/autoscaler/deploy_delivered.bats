@@ -39,7 +39,7 @@ build() {
 	[[ $output != *History* ]]
 }
 
-@test "a job may be renamed if it keeps its stored name, but a subscriber may not" {
+@test "a job or subscriber may be renamed or go, and one that goes on must fit its messages" {
 	cat >>bank.c <<-'C'
 		#include <cell/jobs.h>
 		[[jobs::task(retries = 0)]] static int mail(struct cell_call *, const struct paid *) { return 0; }
@@ -47,23 +47,22 @@ build() {
 	C
 	build
 	cell deploy .
-	build 's/int mail/int notify/; s/int book/int enter/'
-	run -1 cell deploy .
-	[[ $output == *'Bank/Mail is gone'* ]]
-	[[ $output == *'Bank/Book is gone'* ]]
-	build 's/retries = 0/&, name = "mail"/; s/"paid"/&, group = "bank-book"/'
-	run -1 cell deploy .
-	[[ $output == *'Bank/Book is gone'* ]]
-	build 's/int enter/int book/'
+	build 's/int mail/int notify/; s/int book/int enter/
+		s/retries = 0/&, name = "mail"/; s/"paid"/&, group = "bank-book"/'
 	cell deploy .
 	cell stream publish paid '{}'
 	until_so 30 prints 1 eval "cell stream lag --json | jq -r '.groups[0].delivered'"
 
-	# The request is still compared.
-	build 's/int notify/int tell/; s/int64_t cents/[[cell::field(5)]] &/'
+	# The requests are still compared: the job's, and then the group's.
+	build 's/int notify/int tell/; s/int64_t cents/[[cell::field(5)]] &/; /subscribe/s|^|//|'
 	run -1 cell deploy .
 	[[ $output == *'the field Paid.cents had the number 1, and now has 5'* ]]
 	[[ $output != *'is gone'* ]]
+	build '/jobs::task/d; s|^//||; s/int enter/int note/'
+	run -1 cell deploy .
+	[[ $output == *'the field Paid.cents had the number 1, and now has 5'*'add --accept callers' ]]
+	build 's/.*subscribe.*/[[cell::handler]] static int ping(struct cell_call *) { return 0; }/'
+	cell deploy .
 }
 
 @test "a run of a renamed job loses no attempt at an instance of the old version" {

@@ -84,10 +84,13 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[[ $output == *'the field Order.amount had the number 2, and now has 3'* ]]
 	[[ $output == *'it was built with item.price, which was dropped'* ]]
 	[[ $output != *warning* ]]
+	[[ $output == *'add --accept callers --accept old-version' ]]
+	run -1 cell swap shop --accept callers
+	[[ $output == *'anyway, add --accept old-version' ]]
 	[[ $(columns) == *price* ]]
 	cell call shop toggle
 	cell call shop toggle
-	run cell swap shop --force
+	run cell swap shop --accept callers --accept old-version
 	[ "$status" -eq 0 ]
 	[[ $output == *'item.price, which was dropped'*'warning: a rollback keeps the tables'* ]]
 	[[ $(columns) != *price* ]]
@@ -96,6 +99,7 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[ "$status" -eq 1 ]
 	[[ $output == *'the field Order.amount had the number 3, and now has 2'* ]]
 	[[ $output == *'celldb refuses the new version: built with item.price'* ]]
+	[[ $output != *' --'[af]* ]]
 }
 
 @test "a version that follows its table into another mode needs no force" {

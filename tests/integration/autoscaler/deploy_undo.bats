@@ -60,7 +60,7 @@ front_write() {
 	front_write three
 	cell deploy ../shop.app
 	run -1 cell rollout undo shop --to 1
-	[[ $output == *'the field Link.stars is gone'*'add --force' ]]
+	[[ $output == *'the field Link.stars is gone'*'add --accept callers' ]]
 }
 
 @test "a caller that came later must go back first" {
@@ -84,7 +84,9 @@ front_write() {
 	build -DJOB -DSTARS
 	cell deploy .
 	run -1 cell rollout undo links
-	[[ $output == *'the field Link.stars is gone'*'add --force' ]]
+	[[ $output == *'the field Link.stars is gone'*'add --accept callers' ]]
+	run -1 cell rollout undo links --accept old-version
+	cell rollout undo links --accept callers
 }
 
 @test "the command that a rolled back deploy prints shows the place of the crash" {

@@ -107,7 +107,7 @@ static const struct schema_method *successor_find(struct losses_matcher matcher,
 							 matcher.userdata))
 					return &service->methods[i];
 		}
-	return schema_method(after, was->full_name);
+	return NULL;
 }
 
 static void method_compare(struct walk *walk, const struct schema_method *was,
@@ -115,6 +115,10 @@ static void method_compare(struct walk *walk, const struct schema_method *was,
 {
 	const struct schema_method *is = successor_find(walk->matcher, was, after);
 
+	/* A stored request goes to its successor, or to no method at all. */
+	if (!is && walk->takes_stored)
+		return;
+	is = is ?: schema_method(after, was->full_name);
 	if (!is || !is->service->is_served) {
 		strbuf_put(walk->gone, "the method %s is gone\n", was->full_name);
 		return;

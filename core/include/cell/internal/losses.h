@@ -12,7 +12,10 @@ struct losses_matcher {
 	/* Whether the callers of WAS will call IS in its place. */
 	bool (*is_successor)(const struct schema_method *was, const struct schema_method *is,
 			     void *userdata);
-	/* Whether requests for METHOD wait in a store, and so outlive their callers. */
+	/*
+	 * Whether requests for METHOD wait in a store, and so outlive their callers. Nobody
+	 * calls such a method by its name, so it is no loss if it has no successor.
+	 */
 	bool (*is_stored)(const struct schema_method *method, void *userdata);
 	void *userdata;
 };
