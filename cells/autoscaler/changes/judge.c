@@ -130,11 +130,11 @@ static bool is_similar(struct planner *planner, const struct entry *old,
 }
 
 /* An item that returns to its own data takes nobody's place. */
-static bool is_newcomer(struct planner *planner, const struct entry *old, struct entry *now)
+static bool is_newcomer(struct planner *planner, struct entry *now)
 {
 	if (now->is_new)
 		return true;
-	if (!old->running || item_is(now->stored.item, "group"))
+	if (item_is(now->stored.item, "group"))
 		return false;
 	return entry_count(planner, now).stored == 0;
 }
@@ -148,7 +148,7 @@ static const struct entry *successor_find(struct planner *planner, const struct 
 		struct entry *now = planner->entries[i];
 
 		if (!now->next || now->running || now->former_name ||
-		    !is_similar(planner, old, now) || !is_newcomer(planner, old, now))
+		    !is_similar(planner, old, now) || !is_newcomer(planner, now))
 			continue;
 		if (strcmp(item_base(old->stored.item), item_base(now->stored.item)) == 0)
 			return now;

@@ -54,6 +54,22 @@ TEST(warns_of_a_comment_that_may_be_meant_as_text)
 	ck_assert_ptr_nonnull(strstr(file.warning.text, "this '#' starts a comment"));
 }
 
+TEST(advice_may_be_appended_as_it_is_printed)
+{
+	struct app_file file;
+
+	ck_assert_int_eq(parse(ENV "[renamed] topic.a.b = c\r\n[unused] job = x, y\n"
+				   "[renamed]\ntable.shop/post = article # later\n",
+			       &file),
+			 0);
+	ck_assert_uint_eq(file.n_renamed, 2);
+	ck_assert_str_eq(file.renamed[0].name, "topic a.b");
+	ck_assert_str_eq(file.renamed[1].value, "table article");
+	ck_assert_uint_eq(file.renamed[1].line, 8);
+	ck_assert_uint_eq(file.n_unused, 2);
+	ck_assert_str_eq(file.unused[1].name, "job y");
+}
+
 TEST(reads_version_1)
 {
 	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.app",
@@ -95,6 +111,13 @@ TEST(a_mistake_has_its_line_and_a_guess)
 		{ ENV "servers = ssh://-V@two\n", "is not ssh://" },
 		{ ENV "servers = ssh://two:0\n", "is not ssh://" },
 		{ ENV "servers = ssh://two/path\n", "is not ssh://" },
+		{ CELLS "[renamed]\ntopik.a = b\n", ":4:1: 'topik' is no kind; choose cell," },
+		{ CELLS "[renamed]\ntopic = b\n", ":4:1: write the kind and both names" },
+		{ CELLS "[renamed] job.a = b c\n", "'b c' is not one name" },
+		{ CELLS "[renamed] job.a = a\n", "the new name is the old one" },
+		{ CELLS "[renamed] job.a = c\n[renamed] job.b = c\n", "line 3 has one of these" },
+		{ CELLS "[unused]\ntopic.a = b\n", ":4:1: write the kind, and then the name" },
+		{ CELLS "[renamd]\n", "did you mean [renamed]?" },
 		{ "", ":1:1: [app] needs a line" },
 	};
 	struct app_file file;

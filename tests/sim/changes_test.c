@@ -1,0 +1,204 @@
+/*
+ * Random edits, reverts, undos and killed deploys against the planner. The developer gives
+ * each thing an identity that the planner does not see, and follows the advice of each
+ * refusal. Each thing must keep finding its own data, and no work may be left without a word.
+ */
+#include "../unit/autoscaler/planner_world.h"
+#include "autoscaler/changes/planner.h"
+#include "chance.h"
+
+#include <cell/internal/text.h>
+#include <stdio.h>
+
+#define SEEDS      250
+#define STEPS      40
+#define THINGS_MAX (STEPS + 1)
+
+static const char *const kinds[] = { "table", "topic", "bucket", "job", "signal" };
+
+#define N_KINDS (sizeof kinds / sizeof *kinds)
+
+/* One commit: the name of each thing, or NULL if it lacks that. */
+struct source {
+	const char *names[THINGS_MAX];
+	const char *lines;
+};
+
+static struct history {
+	unsigned seed, n_things, n_names;
+	const char *kinds[THINGS_MAX];
+	const char *homes[THINGS_MAX]; /* where its data is; NULL until it has some */
+	struct source commits[STEPS + 1], releases[STEPS + 1];
+	unsigned n_commits, n_releases;
+	unsigned n_refusals, n_renames; /* of all seeds */
+} history;
+
+#define text(...) cell_arena_printf(&world.arena, __VA_ARGS__)
+#define claim(condition, said)                                                               \
+	ck_assert_msg(condition, "seed %u: %s; it said: %s", history.seed, #condition, said)
+
+static const char *name_new(unsigned thing)
+{
+	const char *kind = history.kinds[thing];
+
+	return text("%s %sn%u", kind, strcmp(kind, "topic") == 0 ? "" : "shop/",
+		    ++history.n_names);
+}
+
+static struct items items_of(const struct source *source)
+{
+	struct strbuf all = strbuf_new(&world.arena);
+
+	strbuf_put(&all, "shop: table shop/base\n");
+	for (unsigned i = 0; i < history.n_things; i++)
+		if (source->names[i])
+			strbuf_put(&all, "shop: %s = id:4 m%u:t%u\n", source->names[i], i, i);
+	return items_parse(strbuf_text(&all));
+}
+
+/* Add, remove or rename one thing, or revert to an earlier commit. No line is written. */
+static struct source source_edit(struct source source)
+{
+	const unsigned thing = (unsigned)draw(history.n_things + 1);
+
+	if (draw(5) == 0)
+		return history.commits[draw(history.n_commits)];
+	if (draw(6) == 0)
+		source.lines = "";
+	if (thing == history.n_things) {
+		history.kinds[history.n_things++] = kinds[draw(N_KINDS)];
+		source.names[thing] = name_new(thing);
+	} else if (source.names[thing] && draw(3) == 0) {
+		source.names[thing] = NULL;
+	} else if (source.names[thing]) {
+		source.names[thing] = name_new(thing);
+	}
+	return source;
+}
+
+/* The thing whose data the record has under ITEM. */
+static unsigned thing_of(const struct planner *planner, const char *pattern)
+{
+	for (unsigned i = 0; i < history.n_things; i++) {
+		const struct entry *entry =
+			history.homes[i] ? entry_find(planner, history.homes[i]) : NULL;
+
+		if (entry && item_matches(entry->stored.item, pattern))
+			return i;
+	}
+	ck_abort_msg("seed %u: the %s has no data", history.seed, pattern);
+	return 0;
+}
+
+/* Write a line for the first refusal. A stale one for the same name gives way. */
+static void advice_follow(const struct planner *planner, const char *said,
+			  struct source *source)
+{
+	const char *advice = strstr(said, "[unused] ");
+	char kind[16], name[16];
+	struct strbuf lines = strbuf_new(&world.arena);
+	char *old = text("%s", source->lines);
+	const char *now;
+
+	claim(advice && sscanf(advice, "[unused] %15s = %15s", kind, name) == 2, said);
+	now = source->names[thing_of(planner, text("%s %s", kind, name))];
+	for (const char *line; (line = strsep(&old, "\n")) && *line;)
+		if (!now || (!strstr(line, text(".%s =", name)) &&
+			     !len_before(line, text("= %s", item_base(now)))))
+			strbuf_put(&lines, "%s\n", line);
+	if (now)
+		strbuf_put(&lines, "[renamed] %s.%s = %s\n", kind, name, item_base(now));
+	else
+		strbuf_put(&lines, "[unused] %s = %s\n", kind, name);
+	source->lines = strbuf_text(&lines);
+	history.n_refusals++;
+	history.n_renames += now != NULL;
+}
+
+static const char *home_of(struct planner *planner, const char *item)
+{
+	return entry_find(planner, item)->stored.names[0];
+}
+
+/* Each thing of SOURCE finds its own data, and gets some. Work goes only by a line. */
+static void release_check(struct planner *planner, const struct source *source,
+			  const char *said)
+{
+	const struct source *before = &history.releases[history.n_releases - 1];
+
+	for (unsigned i = 0; i < history.n_things; i++) {
+		const char *name = source->names[i], *was = before->names[i];
+		const bool is_work = item_is(text("%s x", history.kinds[i]), "job") ||
+				     item_is(text("%s x", history.kinds[i]), "signal");
+
+		if (!name && was && !planner->goes_back)
+			claim(strstr(source->lines, "[unused]") ||
+				      (!is_work && strstr(said, item_base(was))),
+			      said);
+		if (!name)
+			continue;
+		if (history.homes[i])
+			claim(strcmp(home_of(planner, name), history.homes[i]) == 0, said);
+		else
+			claim(!data_find(home_of(planner, name)), said);
+		history.homes[i] = home_of(planner, name);
+		data_put(history.homes[i], 1, is_work);
+	}
+}
+
+static void release_run(struct source *source, bool goes_back)
+{
+	struct planner planner;
+	const char *said;
+
+	for (unsigned tries = 0;; tries++) {
+		planner = planner_new(items_of(source), goes_back ? "" : source->lines);
+		planner.goes_back = planner.is_forced = goes_back;
+		said = planner_say(&planner);
+		if (!planner_refuses(&planner))
+			break;
+		claim(tries < THINGS_MAX, said);
+		advice_follow(&planner, said, source);
+	}
+	record_sign(&planner);
+	/* A deploy that is killed, or rolled back, has signed its record. */
+	if (draw(6) == 0)
+		return;
+	release_check(&planner, source, said);
+	world.running = planner.next;
+	history.releases[history.n_releases++] = *source;
+}
+
+static void seed_run(unsigned seed)
+{
+	struct source source = { .lines = "" };
+
+	world_begin();
+	draw_state = seed;
+	history = (struct history){ .seed = seed,
+				    .n_commits = 1,
+				    .n_releases = 1,
+				    .commits = { source },
+				    .releases = { source },
+				    .n_refusals = history.n_refusals,
+				    .n_renames = history.n_renames };
+	for (unsigned step = 0; step < STEPS; step++) {
+		struct source back = history.releases[draw(history.n_releases)];
+
+		if (draw(6) == 0) {
+			release_run(&back, true);
+			continue;
+		}
+		source = source_edit(source);
+		release_run(&source, false);
+		history.commits[history.n_commits++] = source;
+	}
+}
+
+TEST(each_thing_keeps_its_data_through_10000_changes)
+{
+	for (unsigned seed = 1; seed <= SEEDS; seed++)
+		seed_run(seed);
+	ck_assert_uint_gt(history.n_renames, SEEDS);
+	ck_assert_uint_gt(history.n_refusals, history.n_renames);
+}

@@ -1,0 +1,255 @@
+#include "autoscaler/changes/planner.h"
+#include "planner_world.h"
+
+#include <cell/internal/path.h>
+
+static struct planner last;
+
+static const char *run(struct planner planner)
+{
+	const char *said;
+
+	last = planner;
+	said = planner_say(&last);
+	if (!planner_refuses(&last)) {
+		record_sign(&last);
+		world.running = last.next;
+	}
+	return said;
+}
+
+static const char *deploy(const char *items, const char *lines)
+{
+	return run(planner_new(items_parse(items), lines));
+}
+
+static const char *undo(const char *items)
+{
+	struct planner planner = planner_new(items_parse(items), "");
+
+	planner.file = NULL;
+	planner.goes_back = true;
+	return run(planner);
+}
+
+static void begin(const char *items)
+{
+	world_begin();
+	ck_assert_str_eq(deploy(items, ""), "");
+}
+
+#define assert_has(text, part) ck_assert_ptr_nonnull(strstr(text, part))
+
+#define ORDERS    "shop: topic orders = id:int64\nshop: group orders/billing\n"
+#define PURCHASES "shop: topic purchases = id:int64\nshop: group purchases/billing\n"
+
+TEST(refuses_a_topic_in_the_place_of_one_with_waiting_messages)
+{
+	begin(ORDERS);
+	data_put("topic orders", 30, 14);
+	data_put("group orders/billing", 30, 14);
+	ck_assert_str_eq(deploy(PURCHASES, ""),
+			 "the topic orders has 14 waiting messages, and this release names "
+			 "purchases in its place\n"
+			 "  add to shop.app:   [renamed] topic.orders = purchases\n"
+			 "  or, to leave it:   [unused] topic = orders\n");
+	ck_assert_str_eq(deploy(PURCHASES, "[unused] topic = orders"), "");
+	ck_assert_str_eq(names_of(&last, "topic purchases"), "");
+}
+
+TEST(a_rename_takes_the_groups_along_and_outlasts_its_line)
+{
+	begin(ORDERS);
+	data_put("topic orders", 30, 14);
+	for (int i = 0; i < 3; i++) {
+		const char *line = i < 2 ? "[renamed]\ntopic.orders = purchases" : "";
+
+		ck_assert_str_eq(deploy(PURCHASES, line), "");
+		ck_assert_str_eq(names_of(&last, "topic purchases"), "orders purchases");
+		ck_assert_str_eq(names_of(&last, "group purchases/billing"),
+				 "orders/billing purchases/billing");
+	}
+	ck_assert_str_eq(undo(ORDERS), "");
+	ck_assert_str_eq(names_of(&last, "topic orders"), "orders purchases");
+	assert_has(deploy(ORDERS "shop: topic purchases", ""), "two names of one topic");
+}
+
+TEST(lines_lead_through_a_release_that_the_mesh_has_missed)
+{
+	begin("shop: bucket shop/a");
+	data_put("bucket shop/a", 1, 0);
+	ck_assert_str_eq(deploy("shop: bucket shop/c",
+				"[renamed]\nbucket.a = b\nbucket.b = c"),
+			 "");
+	ck_assert_str_eq(names_of(&last, "bucket shop/c"), "shop/a shop/c");
+}
+
+TEST(lines_are_harmless_on_a_fresh_mesh)
+{
+	world_begin();
+	ck_assert_str_eq(deploy(PURCHASES, "[renamed] topic.orders = purchases\n"
+					   "[unused] job = mail\n[renamed] table.a = b"),
+			 "");
+	ck_assert_str_eq(names_of(&last, "topic purchases"), "");
+}
+
+TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
+{
+	static const char line[] = "[renamed] table.post = article";
+
+	begin("shop: table shop/post = id:4 text:8");
+	data_put("table shop/post", 5, 0);
+	assert_has(deploy("shop: table shop/post\nshop: table shop/article", line),
+		   "shop.app:3: this release still declares the table shop/post");
+	ck_assert_str_eq(deploy("shop: table shop/article", line), "");
+	ck_assert_str_eq(deploy("shop: table shop/post\nshop: table shop/article", line), "");
+	ck_assert_str_eq(names_of(&last, "table shop/article"), "");
+	assert_has(deploy("shop: table shop/article", line),
+		   "warning: the table post has 5 rows");
+}
+
+TEST(other_data_that_stays_behind_gets_a_warning)
+{
+	begin("shop: table shop/post = id:4 text:8");
+	data_put("table shop/post", 1, 0);
+	ck_assert_str_eq(
+		deploy("shop: table shop/user = id:4 mail:8 age:2", ""),
+		"warning: the table post has 1 row, and this release lacks it; nothing "
+		"is deleted\n  to delete it later:   cell app delete shop table shop/post\n");
+	ck_assert_str_eq(deploy("shop: table shop/user", ""), "");
+	assert_has(deploy("shop: table shop/user\nshop: table shop/note = id:4 text:8 at:12",
+			  ""),
+		   "[renamed] table.post = note");
+}
+
+TEST(what_has_no_data_goes_without_a_word)
+{
+	begin(ORDERS "shop: table shop/post = id:4\nshop: job shop/mail");
+	ck_assert_str_eq(deploy(PURCHASES "shop: table shop/article = id:4", ""), "");
+}
+
+TEST(data_that_comes_during_the_rollout_gets_a_warning)
+{
+	begin("shop: job shop/mail\nshop: table shop/post");
+	ck_assert_str_eq(deploy("shop: table shop/post", ""), "");
+	data_put("job shop/mail", 1, 1);
+	planner_judge_again(&last);
+	ck_assert_uint_eq(last.n_findings, 1);
+	ck_assert(!planner_refuses(&last));
+}
+
+TEST(waiting_runs_stop_an_undo_too_and_one_line_covers_their_signals)
+{
+	begin("shop: table shop/post\nshop: job shop/fulfil\nshop: signal shop/paid");
+	data_put("job shop/fulfil", 9, 2);
+	data_put("signal shop/paid", 2, 2);
+	assert_has(undo("shop: table shop/post"), "add the option:   --accept job.fulfil\n");
+	ck_assert_uint_eq(last.n_findings, 1);
+	ck_assert_str_eq(deploy("shop: table shop/post", "[unused] job = fulfil"), "");
+}
+
+TEST(a_node_that_does_not_answer_may_have_work)
+{
+	begin("shop: table shop/post\nshop: job shop/mail");
+	world.doubt = "two does not answer";
+	assert_has(deploy("shop: table shop/post", ""),
+		   "the job mail may have runs (two does not answer)");
+	ck_assert(planner_refuses(&last));
+}
+
+TEST(a_new_group_on_the_same_topic_would_repeat_its_messages)
+{
+	static const char next[] = "shop: topic orders\nshop: group orders/invoicing";
+
+	begin(ORDERS);
+	data_put("group orders/billing", 3, 0);
+	assert_has(deploy(next, ""), "[renamed] group.billing = invoicing");
+	ck_assert_str_eq(deploy(next, "[renamed] group.billing = invoicing"), "");
+	ck_assert_str_eq(names_of(&last, "group orders/invoicing"),
+			 "orders/billing orders/invoicing");
+}
+
+TEST(a_group_moves_to_another_cell_without_a_line)
+{
+	begin(ORDERS);
+	data_put("group orders/billing", 3, 1);
+	ck_assert_str_eq(deploy("shop: topic orders\nmoney: group orders/billing", ""), "");
+	ck_assert_str_eq(entry_find(&last, "group orders/billing")->former_cell, "shop");
+	ck_assert_str_eq(names_of(&last, "group orders/billing"), "orders/billing");
+}
+
+TEST(a_line_cannot_join_two_items_with_data)
+{
+	static const char line[] = "[renamed] bucket.photos = images";
+
+	begin("shop: bucket shop/photos\nshop: bucket shop/images");
+	data_put("bucket shop/photos", 2, 0);
+	data_put("bucket shop/images", 1, 0);
+	assert_has(deploy("shop: bucket shop/images", line), "shop/images is in use already");
+	(void)deploy("shop: bucket shop/photos", "");
+	assert_has(deploy("shop: bucket shop/images", line),
+		   "cell app delete shop bucket shop/images");
+	data_put("bucket shop/images", 0, 0);
+	ck_assert_str_eq(deploy("shop: bucket shop/images", line), "");
+	ck_assert_str_eq(names_of(&last, "bucket shop/images"), "shop/photos shop/images");
+}
+
+TEST(a_mistyped_line_or_an_old_node_stops_a_rename)
+{
+	begin(ORDERS);
+	assert_has(deploy(PURCHASES, "[renamed] topic.orders = purchses"),
+		   "shop.app:3: this release declares no topic purchses");
+	world.old_node = "two";
+	assert_has(deploy(PURCHASES, "[renamed] topic.orders = purchases"),
+		   "two cannot rename a topic");
+}
+
+TEST(what_another_deployment_declares_is_not_left_behind)
+{
+	struct planner planner;
+
+	begin("shop: table shop/post\nshop: table global.books/bill");
+	data_put("table global.books/bill", 4, 0);
+	planner = planner_new(items_parse("shop: table shop/post"), "");
+	planner.foreign = items_parse("tax: table global.books/bill");
+	ck_assert_str_eq(run(planner), "");
+	ck_assert(!entry_is_unused(entry_find(&last, "table global.books/bill")));
+}
+
+TEST(a_renamed_cell_keeps_the_former_names_of_its_items)
+{
+	static const char next[] = "web: bucket web/images\nweb: table web/post = id:4";
+	static const char line[] = "[renamed] cell.shop = web";
+
+	begin("shop: bucket shop/photos\nshop: table shop/post = id:4");
+	(void)deploy("shop: bucket shop/images\nshop: table shop/post",
+		     "[renamed] bucket.photos = images");
+	data_put("table shop/post", 3, 0);
+	assert_has(deploy(next, ""), "[renamed] cell.shop = web");
+	ck_assert_uint_eq(last.n_findings, 1);
+	assert_has(deploy(next, line), "cell forget shop && cell db rename shop web");
+	data_put("table shop/post", 0, 0);
+	assert_has(deploy(next, ""), "[renamed] cell.shop = web");
+	ck_assert_str_eq(deploy(next, line), "");
+	ck_assert_str_eq(names_of(&last, "bucket web/images"), "web/photos web/images");
+	data_put("table web/post", 3, 0);
+	assert_has(undo("shop: table shop/post"), "cell db rename web shop");
+}
+
+TEST(reads_version_1_of_the_record)
+{
+	struct cell_bytes file;
+	const char *path;
+	char *bytes;
+
+	world_begin();
+	path = cell_arena_printf(&world.arena, "%s/tests/formats/app-record-1",
+				 getenv("CELL_TOP") ?: ".");
+	ck_assert_int_eq(path_read(path, 1 << 20, &world.arena, &bytes, &file.len, NULL), 0);
+	file.at = (const uint8_t *)bytes;
+	ck_assert_int_eq(
+		message_decode(&world.arena, &record_record_type, file, &world.record, NULL), 0);
+	ck_assert_str_eq(deploy(PURCHASES, ""), "");
+	ck_assert_str_eq(names_of(&last, "topic purchases"), "orders purchases");
+	ck_assert(entry_is_unused(entry_find(&last, "table shop/draft")));
+}
