@@ -228,6 +228,9 @@ static void step_add(struct plan *plan, const struct step *step)
 /* What becomes of the data of ENTRY; NULL if nothing does. */
 static const char *fate_text(struct plan *plan, const struct entry *entry)
 {
+	if (entry->former_name && item_is(entry->former_name, "cell"))
+		return command_text(plan->command, "renamed to %s; no undo moves its data back",
+				    item_path(entry->stored.item));
 	if (entry->former_name)
 		return command_text(plan->command, "renamed to %s", item_path(entry->stored.item));
 	if (entry->former_cell)

@@ -128,14 +128,6 @@ static int deployment_read(struct reading *reading, const struct deploy_deployme
 	return revision_read(command, wanted, revision_wanted(wanted), &planner->next);
 }
 
-static int by_age(const void *a, const void *b)
-{
-	const struct copy *left = a, *right = b;
-
-	return (left->record.serial < right->record.serial) -
-	       (left->record.serial > right->record.serial);
-}
-
 static bool has_numbering(const struct record_record *record,
 			  const struct record_numbering *numbering)
 {
@@ -168,19 +160,27 @@ static int record_merge(struct changes *changes, const struct record_record *old
 	return err;
 }
 
+static bool is_ours(const struct reading *reading, const struct copy *copy)
+{
+	const char *application = reading->changes->planner.application;
+
+	return *application && strcmp(copy->record.application, application) == 0;
+}
+
 /* A cell that was deployed alone, or in another application, brings its own entries. */
 static int records_merge(struct reading *reading)
 {
-	const char *application = reading->changes->planner.application;
 	const struct copy *const end = reading->copies + reading->n_copies;
+	const struct record_record *newest = NULL;
 	int err = 0;
 
-	qsort(reading->copies, reading->n_copies, sizeof *reading->copies, by_age);
+	for (const struct copy *it = reading->copies; it < end; it++)
+		if (is_ours(reading, it) && (!newest || it->record.serial > newest->serial))
+			newest = &it->record;
+	if (newest)
+		err = record_merge(reading->changes, newest, NULL);
 	for (const struct copy *it = reading->copies; !err && it < end; it++)
-		if (*application && strcmp(it->record.application, application) == 0)
-			err = record_merge(reading->changes, &it->record, NULL);
-	for (const struct copy *it = reading->copies; !err && it < end; it++)
-		if (changed_find(reading, it->cell))
+		if (!is_ours(reading, it) && changed_find(reading, it->cell))
 			err = record_merge(reading->changes, &it->record, it->cell);
 	return err;
 }
@@ -206,8 +206,9 @@ static int version_read(struct changes *changes, const struct deploy_deployment 
 	const struct ops_declarations *declared = NULL;
 	const char *cell = version->bundle.cell;
 
-	changes->is_judged |= !last || last->ended || !revision_wanted(last) ||
-			      strcmp(revision_wanted(last)->bundle, version->bundle.hash) != 0;
+	changes->is_judged |=
+		!last || last->ended || !revision_wanted(last) ||
+		strcmp(revision_wanted(last)->bundle, version->bundle.hash) != 0;
 	if (last)
 		declared = declarations_in(command, last->release, version->bundle.hash);
 	if (!declared)

@@ -451,7 +451,9 @@ static void left_judge(struct planner *planner, struct entry *entry)
 		return;
 	finding.text = planner_text(planner, "%s, which must move from %s to %s first",
 				    has_text(planner, from, amount), old, now);
-	if (item_is(from, "table") && strcmp(keeper, "celldb") != 0) {
+	if (planner->goes_back) {
+		finding.advice[0] = "an undo cannot do that; deploy the earlier source instead";
+	} else if (item_is(from, "table") && strcmp(keeper, "celldb") != 0) {
 		finding.advice[0] = planner_text(
 			planner,
 			"give it the attribute db::renamed(from = \"%s\"); see db-macros(7)",

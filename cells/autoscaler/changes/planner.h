@@ -1,8 +1,8 @@
 /*
  * The planner compares a release with its application's record; see cell-changes(7). Pure.
  *
- * Set the first members of a zeroed planner. Then call planner_load() for each record, the
- * newest first; planner_resolve(); and planner_judge(). All results live in the arena, and
+ * Set the first members of a zeroed planner. Then call planner_load() for each record;
+ * planner_resolve(); and planner_judge(). All results live in the arena, and
  * `failed` says whether some are missing.
  */
 #pragma once

@@ -94,24 +94,43 @@ static void entry_move(struct planner *planner, struct entry *entry, const char 
 		names[i] =
 			name_make(planner, stored->item, cell, item_base(stored->names[i]));
 	stored->names = names;
-	stored->item = name_make(planner, stored->item, cell, item_base(stored->item));
+	entry_update(planner, entry,
+		     &(struct item){ .name = name_make(planner, stored->item, cell,
+						       item_base(stored->item)),
+				     .cell = cell,
+				     .keeper = stored->keeper });
+}
+
+/* An entry of the cell TO that has the name of one of FROM; or NULL. */
+static struct entry *twin_find(struct planner *planner, const char *from, const char *to)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const char *name = planner->entries[i]->stored.item;
+		struct entry *twin = NULL;
+
+		if (is_inside(name, from))
+			twin = entry_find(planner,
+					  name_make(planner, name, to, item_base(name)));
+		if (twin)
+			return twin;
+	}
+	return NULL;
 }
 
 static void cell_rename(struct planner *planner, const char *from, const char *to,
 			bool is_next)
 {
+	/* A deploy that has failed may have recorded those. */
+	for (struct entry *twin; (twin = twin_find(planner, from, to));)
+		entry_remove(planner, twin);
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		struct entry *entry = planner->entries[i];
-		const char *name = entry->stored.item;
 
-		if (!is_inside(name, from))
+		if (!is_inside(entry->stored.item, from))
 			continue;
-		/* A build, or a deploy that has failed, may have left that name. */
-		if (entry_find(planner, name_make(planner, name, to, item_base(name))))
-			continue;
-		entry_move(planner, entry, to);
 		if (is_next)
-			entry->left_name = name;
+			entry->left_name = entry->stored.item;
+		entry_move(planner, entry, to);
 	}
 }
 

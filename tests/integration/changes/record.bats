@@ -96,8 +96,11 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 	[ "$(site_rows store/post)" = 1 ]
 
 	run ! site_undo
+	[[ $output == *'deploy the earlier source instead'* ]]
+	site_cells shop
+	run ! site_deploy
 	sh -c "$(advice 'cell forget')"
-	site_undo
+	site_deploy
 	[ "$(site_rows shop/post)" = 1 ]
 	cell health
 }

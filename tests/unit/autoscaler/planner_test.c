@@ -233,7 +233,8 @@ TEST(a_renamed_cell_keeps_the_former_names_of_its_items)
 	ck_assert_str_eq(deploy(next, line), "");
 	ck_assert_str_eq(names_of(&last, "bucket web/images"), "web/photos web/images");
 	data_put("table web/post", 3, 0);
-	assert_has(undo("shop: table shop/post"), "cell db rename web shop");
+	assert_has(undo("shop: table shop/post"), "deploy the earlier source");
+	assert_has(deploy("shop: table shop/post", ""), "cell db rename web shop");
 }
 
 TEST(reads_version_1_of_the_record)
