@@ -39,8 +39,8 @@ COMPILER_PATH=$(others "$COMPILER_PATH")
 [ -n "$COMPILER_PATH" ] || unset COMPILER_PATH
 real=$("$COLLECT_GCC" -print-prog-name=cc1plus)
 
-# See <cell/call.h>.
-set -- -DCELL_CXX_CHECKED "$@"
+# The object gets the mark of source/unexpanded.h.
+set -- "$@" -frecord-gcc-switches -fno-builtin-cell_cxx_is_checked
 
 reads_input=false
 previous=

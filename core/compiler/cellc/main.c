@@ -291,17 +291,22 @@ static bool is_cxx(const struct driver *driver, const struct command_input *inpu
 	return command_is_cxx_file(input->path);
 }
 
-static void checked_option_add(struct driver *driver)
+static void checked_mark_add(struct driver *driver)
 {
-	static char option[] = CXX_CHECKED_OPTION;
+	static const char *const of_gcc[] = { "-frecord-gcc-switches",
+					      "-fno-builtin-" CXX_CHECKED_MARK, NULL };
+	static const char *const of_clang[] = { "-Xclang", "-record-command-line", "-Xclang",
+						CXX_CHECKED_MARK, NULL };
+	const char *const *word = driver->compiler.kind == COMPILER_CLANG ? of_clang : of_gcc;
 	struct command_line *line = &driver->line;
 	char **argv;
 
-	if (line->argv[line->argc - 1] == option)
+	if (strstr(line->argv[line->argc - 1], CXX_CHECKED_MARK))
 		return;
-	argv = must_new(&driver->arena, char *, line->argc + 2);
+	argv = must_new(&driver->arena, char *, line->argc + sizeof of_clang / sizeof *of_clang);
 	memcpy(argv, line->argv, line->argc * sizeof *argv);
-	argv[line->argc++] = option;
+	while (*word)
+		argv[line->argc++] = (char *)*word++;
 	argv[line->argc] = NULL;
 	line->argv = argv;
 }
@@ -322,7 +327,7 @@ static int input_check(struct driver *driver, const struct command_input *input)
 	if (driver->compiler.kind == COMPILER_CLANG)
 		clang_jobs_stop(&driver->arena);
 	if (!is_final)
-		checked_option_add(driver);
+		checked_mark_add(driver);
 	/* The compiler reports a file that it cannot read or preprocess. */
 	if (!is_final)
 		r = preprocess_source(&source, &driver->line, &driver->compiler, input,

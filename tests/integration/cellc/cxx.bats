@@ -199,25 +199,73 @@ clang_project() {
 # shellcheck disable=SC2016,SC2086 # for make; words
 @test "a link names the C++ of another build, until that is checked" {
 	clang_project '$(X) -c show.cc'
-	echo '#include <cell/cell.h>' >>show.cc
-	CPLUS_INCLUDE_PATH+=:$CELL_BUILD/include
+	sed -i 's/^/extern "C" /' ../show.h
 	for compiler in g++ 'g++ -flto' clang++; do
 		$compiler -w -c show.cc
 		run -0 make
 		[[ $output == *"warning: 'show.o' is not checked"* ]]
-		ar rc libshow.a show.o
-		run -0 cellc main.c -L. -lshow
-		[[ $output == *"libshow.a(show.o)' is not checked"* ]]
 	done
 
 	: >../show.h
 	CELLC_CC=c++ cellc -c show.cc
 	run -0 make
 	[[ $output == *LD* && $output != *warning* ]]
-	for compiler in g++ clang++ 'CELLC_CC=clang++ cellc'; do
+	for compiler in g++ 'g++ -flto' clang++ 'CELLC_CC=clang++ cellc'; do
 		run -0 make -B X="$compiler"
 		[[ $output != *warning* ]]
 	done
+}
+
+# libraries_link COMPILER...: compile $SOURCE or ../show.cc into each kind of library, and link those
+libraries_link() {
+	mkdir -p lib
+	rm -f lib/*
+	"$@" -w -fPIC -I"$CELL_BUILD/include" -c "${SOURCE:-../show.cc}"
+	ar rc lib/libshow.a show.o
+	ar rcT lib/thin.a show.o
+	gcc -shared -o lib/own.so show.o
+	echo 'int main(void) { return 0; }' | gcc -x c -c -o main.o -
+	LIBRARY_PATH=lib run -0 cellc main.o -lshow lib/thin.a lib/own.so
+}
+
+libraries_are_named() {
+	[[ $output == *"'lib/libshow.a(show.o)' is not checked"* ]]
+	[[ $output == *"'lib/thin.a(../show.o)' is not checked"* ]]
+	[[ $output == *"'lib/own.so' is not checked"* ]]
+}
+
+@test "a link names a library only if its unchecked C++ can have had a guard" {
+	cp show.txt ../show.cc
+	libraries_link g++
+	libraries_are_named
+	sed 's/^/extern "C" /' show.txt >../show.cc
+	libraries_link clang++ -g
+	libraries_are_named
+	echo '#include <cell/call.h>' >../show.cc
+	libraries_link g++
+	libraries_are_named
+	echo 'int show(cell_call *) { return 0; }' >>../show.cc
+	libraries_link cellc
+	[ -z "$output" ]
+
+	echo 'int solve(int) { return 0; }' >../show.cc
+	libraries_link g++ -g
+	[ -z "$output" ]
+	run -0 cellc main.o "$(g++ -print-file-name=libstdc++.a)"
+	[ -z "$output" ]
+	echo 'struct cell_call; int show(struct cell_call *call) { return 0; }' >../show.c
+	SOURCE=../show.c libraries_link gcc -g
+	[ -z "$output" ]
+}
+
+@test "a header that another build has precompiled stays valid" {
+	echo '#include <cell/call.h>' >all.h
+	echo '#include "all.h"' >show.cc
+	g++ -I"$CELL_BUILD/include" -x c++-header all.h
+	cellc -I"$CELL_BUILD/include" -Winvalid-pch -Werror -c show.cc
+	printf 'all: ; g++ -I%s -H -Winvalid-pch -Werror -c show.cc\n' "$CELL_BUILD/include" >Makefile
+	run -0 cell build --offline
+	[[ $output == *'! all.h.gch'* ]]
 }
 
 @test "CELL() hides no guard before C++17, where it expands to nothing" {
@@ -276,7 +324,7 @@ clang_project() {
 	run -1 cellc --check-cxx show.txt
 }
 
-@test "C++ with a shared header and another tool's attributes gives the compiler's object" {
+@test "C++ with a shared header and another tool's attributes gives the compiler's object, with a mark" {
 	cat >notes.h <<-'C'
 		[[auth::role("editor", may = ["notes:write"])]];
 		struct [[db::table]] note { [[db::key]] int id; };
@@ -289,7 +337,7 @@ clang_project() {
 		[[using other: one, two]] [[other::action(= 1)]] int id(note *it) { return it->id; }
 		[[gnu::cold]] int show(cell_call *) { return 0; }
 	C
-	gcc -w -MD -c a.cc
+	gcc -w -MD -c a.cc -frecord-gcc-switches -fno-builtin-cell_cxx_is_checked
 	mkdir theirs
 	mv a.o a.d theirs
 	[ -z "$(cellc -w -MD -c a.cc 2>&1)" ]

@@ -3,9 +3,9 @@
 #include "../cache/object_cache.h"
 #include "../expand/references.h"
 #include "../expand/request.h"
-#include "../source/unexpanded.h"
 #include "../util/process.h"
 #include "../util/writer.h"
+#include "link_cxx.h"
 #include "link_deferred.h"
 #include "link_runtime.h"
 
@@ -142,31 +142,39 @@ static int on_object(void *userdata, const char *member, const uint8_t *bytes, s
 	int r;
 
 	link->member = member;
-	/* A search of all bytes also finds it in an object of -flto. */
-	if (!link->is_quiet && memmem(bytes, len, CXX_UNCHECKED_SYMBOL, strlen(CXX_UNCHECKED_SYMBOL)))
-		unexpanded_warn_unchecked(where(link));
 	r = elf_note_read_object(bytes, len, on_note, link, link->err);
 	return r == -EPROTO ? cell_wrap(link->err, r, "%s", where(link)) : r;
 }
 
-/* A file that people know as NAME. Not unmapped: notes point into it. */
-static int file_read(struct link *link, const char *path, const char *name)
+const uint8_t *link_file_map(const char *path, size_t *ret_len)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	const uint8_t *bytes = MAP_FAILED;
 	struct stat st;
 
 	if (fd < 0)
-		return 0;
+		return NULL;
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0)
 		bytes = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
 	(void)close(fd);
 	if (bytes == MAP_FAILED)
+		return NULL;
+	*ret_len = (size_t)st.st_size;
+	return bytes;
+}
+
+/* A file that people know as NAME. Not unmapped: notes point into it. */
+static int file_read(struct link *link, const char *path, const char *name)
+{
+	size_t len;
+	const uint8_t *bytes = link_file_map(path, &len);
+
+	if (!bytes)
 		return 0;
 	link->file = name;
-	if (elf_is_archive(bytes, (size_t)st.st_size))
-		return elf_archive_each(bytes, (size_t)st.st_size, on_object, link);
-	return on_object(link, "", bytes, (size_t)st.st_size);
+	if (elf_is_archive(bytes, len))
+		return elf_archive_each(bytes, len, on_object, link);
+	return on_object(link, "", bytes, len);
 }
 
 /* -lNAME in the folders of -L; what is the system's is none of ours. */
@@ -263,6 +271,8 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 
 	*ret = (struct link){ .arena = arena, .err = err };
 	ret->is_quiet = line->json_diagnostics || is_asked_for(line, "-w");
+	if (!ret->is_quiet)
+		link_cxx_check(line, arena);
 	for (size_t i = 0; i < line->n_inputs && r == 0; i++) {
 		const struct command_input *input = &line->inputs[i];
 

@@ -31,6 +31,9 @@ struct link {
 	const char *file, *member; /* that is read now */
 };
 
+/* Map the regular file PATH. NULL if it is empty, or cannot be read. */
+const uint8_t *link_file_map(const char *path, size_t *ret_len);
+
 /*
  * Read the notes of what LINE links. OBJECTS has for each of its inputs the object that
  * stands for it, or NULL: the input itself; it may be NULL. Files that cannot be read are

@@ -64,6 +64,12 @@ const char *link_search(const struct command_line *line, const char *name,
 	return path;
 }
 
+const char *link_search_installed(const char *name, struct cell_arena *arena)
+{
+	return in_folders(getenv("LIBRARY_PATH"), name, arena)
+		       ?: in_folders(SYSTEM_FOLDERS, name, arena);
+}
+
 const char *link_runtime_find(const struct command_line *line, const char *flag,
 			      struct cell_arena *arena)
 {

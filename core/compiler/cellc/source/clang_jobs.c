@@ -78,8 +78,8 @@ const char *clang_jobs_options(struct cell_arena *arena)
 
 	if (records)
 		return must_printf(arena,
-				   "#^%s ^" OPTION " ^-Qunused-arguments ^" CXX_CHECKED_OPTION
-				   " %s",
+				   "#^%s ^" OPTION " ^-Qunused-arguments ^" CXX_CHECKED_MARK
+				   " ^-Xclang ^-record-command-line ^-Xclang %s",
 				   records, text_after(others, "#") ?: others);
 	(void)fputs("cellc: warning: C++ that clang compiles is not checked for guards; "
 		    "set TMPDIR to a folder of your own\n",

@@ -28,9 +28,11 @@ void unexpanded_check_folder(const char *folder, struct diag *diag);
 void unexpanded_check_macros(const char *text, size_t len, const char *path,
 			     const struct scan *before, struct diag *diag);
 
-/* Without the option, <cell/call.h> puts the symbol into each object of C++. */
-#define CXX_CHECKED_OPTION   "-DCELL_CXX_CHECKED"
-#define CXX_UNCHECKED_SYMBOL "cell_cxx_is_unchecked"
+/*
+ * A checked compilation has the compiler record this text in the object, as an option. Unlike
+ * a macro or a header, that keeps precompiled headers valid. cxx-check.sh has it too.
+ */
+#define CXX_CHECKED_MARK "cell_cxx_is_checked"
 
 /* Warn that the source or object NAME has had no check. */
 void unexpanded_warn_unchecked(const char *name);
