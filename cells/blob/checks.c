@@ -1,6 +1,7 @@
 /* The cell's health, and its part of `cell health --mesh --redundancy`. */
 #include "disk.h"
 #include "program.h"
+#include "release.h"
 #include "repair.h"
 
 #include <cell/internal/checks.h>
@@ -56,7 +57,7 @@ static void health_check(struct cell_call *call, void *userdata)
 	if (!why.code)
 		why = blob->web.variants.trouble;
 	if (!why.code)
-		why = blob->undeclared;
+		why = release_trouble(blob);
 	cell_set_health(call, why.text);
 }
 

@@ -145,6 +145,7 @@ struct start {
 	struct blob *blob;
 	char program[CELL_NAME_MAX + 1];
 	uint64_t instance;
+	struct cell_error trouble; /* its buckets should have lost their grants */
 };
 
 /* NULL without memory. */
@@ -197,7 +198,7 @@ int release_provision(struct cell_macro_work *work, const struct macro_declared 
 /* Nobody waits for this, so it tries again until a newer instance starts. */
 static void buckets_withdraw(struct cell_call *call, void *userdata)
 {
-	const struct start *start = userdata;
+	struct start *start = userdata;
 	struct wanted none = { .blob = start->blob, .program = start->program };
 	const uint64_t instance = start->instance;
 	char why[CELL_ERROR_TEXT_MAX + 8];
@@ -208,9 +209,15 @@ static void buckets_withdraw(struct cell_call *call, void *userdata)
 			cell_log(CELL_LOG_WARN, "bucket", "withdraw_failed",
 				 "of=%s reason=\"%s\"", start->program,
 				 cell_log_quote(why, sizeof why, cell_error(call)->text));
+		else
+			(void)cell_fail(
+				&start->trouble, CELL_UNAVAILABLE,
+				"the former buckets of %s still have their grants: %s",
+				start->program, cell_error(call)->text);
 		if (cell_sleep_ms(call, RETRY_MS) < 0)
 			return;
 	}
+	start->trouble = (struct cell_error){ 0 };
 }
 
 void release_note_ready(struct blob *blob, const struct core_instance_info *info)
@@ -229,6 +236,14 @@ void release_note_ready(struct blob *blob, const struct core_instance_info *info
 }
 
 /* ---- health ---- */
+
+struct cell_error release_trouble(const struct blob *blob)
+{
+	for (const struct start *start = blob->starts; start; start = start->next)
+		if (start->trouble.code)
+			return start->trouble;
+	return blob->undeclared;
+}
 
 static int page_check(struct cell_call *call, const struct page *page, void *found)
 {

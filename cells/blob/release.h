@@ -17,5 +17,8 @@ int release_provision(struct cell_macro_work *work, const struct macro_declared 
 /* INFO is ready. If it has named no bucket, then it has none. Never waits. */
 void release_note_ready(struct blob *blob, const struct core_instance_info *info);
 
+/* For the health: a withdrawal that keeps failing, or else `undeclared`. */
+struct cell_error release_trouble(const struct blob *blob);
+
 /* Set `undeclared` of BLOB. Waits. */
 void undeclared_find(struct blob *blob, struct cell_call *call);

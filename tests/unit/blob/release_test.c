@@ -125,3 +125,17 @@ TEST(a_start_without_the_bucket_outlasts_an_election)
 		ck_assert_int_eq(cell_sleep_ms(blob.root, 10), 0);
 	ck_assert(stored.is_undeclared);
 }
+
+TEST(health_fails_while_a_withdrawal_keeps_failing)
+{
+	n_failing_scans = 2;
+	release_note_ready(&blob,
+			   &(struct core_instance_info){ .cell = "album", .instance = 1 });
+	for (int i = 0; i < 1000 && n_failing_scans; i++)
+		ck_assert_int_eq(cell_sleep_ms(blob.root, 10), 0);
+	ck_assert_str_eq(release_trouble(&blob).text,
+			 "the former buckets of album still have their grants: no leader");
+	for (int i = 0; i < 1000 && !stored.is_undeclared; i++)
+		ck_assert_int_eq(cell_sleep_ms(blob.root, 10), 0);
+	ck_assert_int_eq(release_trouble(&blob).code, 0);
+}
