@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Of a reason that is too long, so much of the start stays. */
+#define REASON_HEAD_BYTES 24
+
 /* An instance that is doubted is asked so often, and has so long; two answers decide. */
 #define PROBES         3
 #define PROBES_NEEDED  2
@@ -89,6 +92,31 @@ static struct local *local_new(struct nucleus *nucleus, uint64_t id)
 }
 
 /* ---- to the directory ------------------------------------------------------ */
+
+static bool is_inside_character(const char *at)
+{
+	return ((unsigned char)*at & 0xc0) == 0x80;
+}
+
+/* Copy TEXT to SIZE bytes at OUT. A long one loses its middle: the advice is at its end. */
+static void reason_fit(char *out, size_t size, const char *text)
+{
+	static const char gap[] = "…";
+	const size_t len = strlen(text);
+	int head = REASON_HEAD_BYTES;
+	const char *tail;
+
+	if (len < size) {
+		memcpy(out, text, len + 1);
+		return;
+	}
+	tail = text + len - (size - REASON_HEAD_BYTES - sizeof gap);
+	while (head > 0 && is_inside_character(text + head))
+		head--;
+	while (is_inside_character(tail))
+		tail++;
+	(void)snprintf(out, size, "%.*s%s%s", head, text, gap, tail);
+}
 
 static enum nucleus_health health_of(const struct local *local, const char **ret_reason)
 {
@@ -189,7 +217,7 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 	local->is_singleton = info->singleton;
 	local->yields = labels_yield(info->labels, info->n_labels);
 	local->connections = info->connections;
-	(void)snprintf(local->reason, sizeof local->reason, "%s", info->reason);
+	reason_fit(local->reason, sizeof local->reason, info->reason);
 	if (local_tell(nucleus, local, &err))
 		log_failure("put_failed", &err);
 	if (local->state == CORE_INSTANCE_STATE_READY)
@@ -429,8 +457,7 @@ static bool ask(struct cell_call *call, const char *cell, uint64_t instance, cha
 		bool is_bad = err ? err == CELL_DEADLINE_EXCEEDED : !report.healthy;
 
 		if (is_bad)
-			(void)snprintf(reason, size, "%.*s", DIRECTORY_REASON_MAX,
-				       err ? "it does not answer" : report.reason);
+			reason_fit(reason, size, err ? "it does not answer" : report.reason);
 		cell_rewind(call, mark);
 		n_bad += is_bad;
 		if (n_bad == PROBES_NEEDED || i + 1 - n_bad == PROBES_NEEDED)
