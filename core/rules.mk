@@ -92,7 +92,7 @@ $(O)/obj/core/kernel/sandbox/%.o: EXTRA = $(if $(SAN),-DCELL_SANITIZED)
 $(eval $(call core_program,sandbox,cell-sandbox,$(LIBCELL),$(BASE_LINKED_IN) $(SANDBOX_LIBS)))
 # cellcore is the kernel and the program around it.
 $(eval $(call core_program,cellcore))
-$(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
+$(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 
 # ---- cell-host: process 1 of cells that are not written in C ----
 HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c)))

@@ -12,6 +12,7 @@
 #include <cell/internal/namesake.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <outside.cell.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,8 @@ static const struct cell_method *method_find(uint32_t hash)
 	for (size_t i = 0; i < core_service.n_methods; i++)
 		if (core_service.methods[i].hash == hash)
 			return &core_service.methods[i];
+	if (outside_methods->hash == hash)
+		return outside_methods;
 	return test_node_methods->hash == hash ? test_node_methods : NULL;
 }
 

@@ -27,6 +27,7 @@ struct process;
 struct daemon_hooks {
 	kernel_lookup_fn *lookup;   /* its userdata is the daemon */
 	const struct order *orders; /* more orders of the control protocol: rpc.h */
+	void (*on_accepted)(struct daemon *daemon, pid_t pid); /* at core.sock */
 	void (*on_closed)(struct process *process); /* a control connection has ended */
 	bool (*is_upgrading)(void);                 /* as in struct kernel_end */
 	void (*on_stopping)(void);

@@ -452,6 +452,7 @@ static void client_accept(struct daemon *daemon, int fd)
 		cell_log(CELL_LOG_WARN, "process", "client_refused", "reason=\"%s\"", err.text);
 		return;
 	}
+	daemon->hooks->on_accepted(daemon, creds.pid);
 	process_unproven(process);
 }
 

@@ -10,6 +10,7 @@
 #include "dialer.h"
 #include "notify.h"
 #include "orphans.h"
+#include "outside.h"
 #include "resume.h"
 #include "revisions.h"
 #include "rpc.h"
@@ -300,6 +301,7 @@ static const char *etc_folder(struct daemon *daemon)
 static const struct daemon_hooks hooks = {
 	.lookup = catalog_lookup,
 	.orders = launch_orders,
+	.on_accepted = outside_remember,
 	.on_closed = upgrade_forget,
 	.is_upgrading = upgrade_is_unpacking,
 	.on_stopping = on_stopping,

@@ -6,6 +6,7 @@
 
 #include "../cellcore/daemon.h"
 #include "etc.h"
+#include "outside.h"
 #include "rundir.h"
 
 #include <limits.h>
@@ -23,6 +24,7 @@ struct launch {
 
 	struct rundir rundir;
 	struct etc_copies etc;
+	struct outside_paths outside;
 	bool listener_is_systemd; /* systemd made core.sock, and keeps it */
 	struct list activations;
 	struct activation *by_name; /* connect.sock */

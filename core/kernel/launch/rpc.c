@@ -7,6 +7,7 @@
 #include "catalog.h"
 #include "marks.h"
 #include "origin.h"
+#include "outside.h"
 #include "ports.h"
 #include "revisions.h"
 #include "servers.h"
@@ -581,6 +582,7 @@ const struct order launch_orders[] = {
 	{ "BindPort", order_bind_port, ORDER_SPAWNED },
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "MoveClock", order_move_clock, ORDER_WELCOME },
+	{ "ListOutside", outside_list, ORDER_OWNER },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },
 };

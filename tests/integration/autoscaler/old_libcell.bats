@@ -6,8 +6,12 @@ load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/deploy"
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/follow"
 
-teardown() { mesh_stop; }
+teardown() {
+	[ -z "${tool:-}" ] || kill "$tool" || true
+	mesh_stop
+}
 
 # The old releases lack this text.
 shop_old() {
@@ -100,4 +104,57 @@ is_named() { [[ $output == *shop*'has an old libcell'*'`cell build -- -B`'* ]]; 
 	is_named
 	run -0 cell -q deploy "$shop" --wait 100ms --steps 100
 	is_named
+}
+
+# The programs shop-new and shop-old ask the node one thing. With an argument, they then stay.
+# shellcheck disable=SC2086,SC2154 # lists of words, from compile_setup
+tools_build() {
+	compile_setup
+	cd "$BATS_TEST_TMPDIR" || return
+	cat >tool.c <<-'C'
+		#include "core.cell.h"
+		#include <cell/cell.h>
+		#include <stdio.h>
+		#include <unistd.h>
+		int main(int argc, char **)
+		{
+			if (core_status(cell_open("shop"), &(struct core_node_status){ 0 }) < 0)
+				return 1;
+			return argc > 1 && puts("joined") && !fflush(stdout) && pause();
+		}
+	C
+	cc $flags -o shop-new tool.c $libs
+	LC_ALL=C sed s/own_cxx_runtime/_______________/ shop-new >shop-old
+	chmod +x shop-old
+}
+
+@test "health names a program from a shell while it runs, and after that until it is new" {
+	tools_build
+	mesh_up 1
+	./shop-new
+	until_so 30 cell health
+	./shop-old
+	run -8 cell health
+	is_named
+	[[ $output == *"'$PWD/shop-old'"* ]]
+	cell health nucleus
+	run -0 cell health --mesh
+	is_named
+
+	./shop-old stay >joined 3>&- &
+	tool=$!
+	until_so 30 test -s joined
+	mv shop-new shop-old
+	cell upgrade
+	run -8 cell health
+	is_named
+	kill "$tool"
+	./shop-old
+	until_so 30 cell health
+}
+
+@test "the command of cell-upgrading(7) finds old programs on the disk" {
+	tools_build
+	run -0 sh -c "$(blocks cell-upgrading.7 | sed -n '/^find /,/-print$/p')"
+	[ "$output" = ./shop-old ]
 }

@@ -1,4 +1,4 @@
-#include <cell/internal/old_libcell.h>
+#include "old_libcell.h"
 
 #include "core.cell.h"
 #include "registry.cell.h"
@@ -25,7 +25,7 @@ static bool has_text(const struct elf_view *view, const char *text)
 	return memmem(view->bytes, view->len, text, strlen(text) + 1) != NULL;
 }
 
-static enum libcell_age age_of_file(const char *path)
+enum libcell_age libcell_age_of_file(const char *path)
 {
 	size_t len = 0;
 	cell_cleanup(fd_close) int fd = path_open(path, SIZE_MAX, &len, NULL);
@@ -61,7 +61,7 @@ static enum libcell_age age_of_mapping(struct command *command, const char *proc
 	line[strcspn(line, "\n")] = '\0';
 	if (!path || !strstr(line, " r-xp ") || !is_library(path))
 		return LIBCELL_FINE;
-	age = age_of_file(command_text(command, "%s/root%s", process, path));
+	age = libcell_age_of_file(command_text(command, "%s/root%s", process, path));
 	/* Each update of the system replaces some of its libraries. */
 	if (age == LIBCELL_UNKNOWN && starts_with(path, "/usr/lib"))
 		return LIBCELL_FINE;
@@ -71,7 +71,7 @@ static enum libcell_age age_of_mapping(struct command *command, const char *proc
 enum libcell_age libcell_age_of_process(struct command *command, uint32_t pid)
 {
 	const char *process = command_text(command, "/proc/%" PRIu32, pid);
-	enum libcell_age age = age_of_file(command_text(command, "%s/exe", process));
+	enum libcell_age age = libcell_age_of_file(command_text(command, "%s/exe", process));
 	FILE *maps = fopen(command_text(command, "%s/maps", process), "re");
 	char *line = NULL;
 	size_t size = 0;
@@ -91,7 +91,7 @@ enum libcell_age libcell_age_of_process(struct command *command, uint32_t pid)
 
 static int is_old_library(void *, const char *path, const struct stat *)
 {
-	return is_library(path) && age_of_file(path) == LIBCELL_OLD;
+	return is_library(path) && libcell_age_of_file(path) == LIBCELL_OLD;
 }
 
 enum libcell_age libcell_age_of_bundle(struct command *command,
@@ -112,5 +112,5 @@ enum libcell_age libcell_age_of_bundle(struct command *command,
 		return LIBCELL_OLD;
 	if (cell_manifest_is_hosted(manifest))
 		return LIBCELL_FINE;
-	return age_of_file(manifest->program);
+	return libcell_age_of_file(manifest->program);
 }
