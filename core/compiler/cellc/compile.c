@@ -507,7 +507,7 @@ static int job_run(struct job *job)
 /* ---- all sources ---- */
 
 /* Compile one source without attributes, with the user's own arguments. */
-static int plain_run(struct job *job)
+static int plain_run(struct job *job, const struct command_input *source)
 {
 	const struct command_line *line = job->line;
 	const char **words = cell_arena_calloc(job->arena, line->n_expanded, sizeof *words);
@@ -522,7 +522,7 @@ static int plain_run(struct job *job)
 		while (input < line->n_inputs && line->inputs[input].word < i)
 			input++;
 		if (input == line->n_inputs || line->inputs[input].word != i ||
-		    &line->inputs[input] == job->source->input)
+		    &line->inputs[input] == source)
 			words[n++] = line->expanded[i];
 	}
 	argv = compiler_argv(job->compiler, job->arena, words, NULL);
@@ -531,6 +531,21 @@ static int plain_run(struct job *job)
 	process = (struct subprocess)SUBPROCESS(job->compiler->path, argv);
 	r = say(job, process_run(&process, &status, &job->err));
 	return r < 0 ? 1 : status;
+}
+
+/* Compile the sources in other languages. Returns the first status that is not 0. */
+static int others_run(struct job *job)
+{
+	int first = 0;
+
+	for (size_t i = 0; i < job->line->n_inputs; i++) {
+		const struct command_input *input = &job->line->inputs[i];
+		const int status = input->kind == COMMAND_INPUT_OTHER ? plain_run(job, input) : 0;
+
+		if (!first)
+			first = status;
+	}
+	return first;
 }
 
 static int link_all(struct job *job, const char *const *objects)
@@ -587,11 +602,15 @@ int compile_run(const struct command_line *line, const struct compiler *compiler
 			status = job_run(&job);
 			objects[sources[i].input - line->inputs] = job.made;
 		} else if (line->mode != COMMAND_LINK) {
-			status = plain_run(&job);
+			status = plain_run(&job, sources[i].input);
 		}
 		first = first ? first : status;
 	}
-	if (first || line->mode != COMMAND_LINK)
+	if (line->mode != COMMAND_LINK) {
+		status = others_run(&job);
+		return first ? first : status;
+	}
+	if (first)
 		return first;
 	job.line = line;
 	return link_all(&job, objects);

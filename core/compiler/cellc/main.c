@@ -299,16 +299,21 @@ static void checked_mark_add(struct driver *driver)
 						CXX_CHECKED_MARK, NULL };
 	const char *const *word = driver->compiler.kind == COMPILER_CLANG ? of_clang : of_gcc;
 	struct command_line *line = &driver->line;
-	char **argv;
+	const size_t room = sizeof of_clang / sizeof *of_clang;
+	char **argv, **expanded;
 
 	if (strstr(line->argv[line->argc - 1], CXX_CHECKED_MARK))
 		return;
-	argv = must_new(&driver->arena, char *, line->argc + sizeof of_clang / sizeof *of_clang);
+	argv = must_new(&driver->arena, char *, line->argc + room);
+	expanded = must_new(&driver->arena, char *, line->n_expanded + room);
 	memcpy(argv, line->argv, line->argc * sizeof *argv);
-	while (*word)
-		argv[line->argc++] = (char *)*word++;
-	argv[line->argc] = NULL;
+	memcpy(expanded, line->expanded, line->n_expanded * sizeof *expanded);
+	for (; *word; word++) {
+		argv[line->argc++] = (char *)*word;
+		expanded[line->n_expanded++] = (char *)*word;
+	}
 	line->argv = argv;
+	line->expanded = expanded;
 }
 
 /* Check INPUT if it goes to the compiler unexpanded. Returns 0 or -errno. */

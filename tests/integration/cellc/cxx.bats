@@ -3,11 +3,14 @@
 
 load "$CELL_TOP/tests/lib/until"
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
 
 setup() {
 	project_enter "$BATS_TEST_TMPDIR/notes" notes
 	echo '[[auth::protected]] int show(struct cell_call *) { return 0; }' >show.txt
 }
+
+teardown() { [ -z "${core:-}" ] || node_stop; }
 
 # refuses PLACE ATTRIBUTE COMMAND...
 refuses() {
@@ -351,4 +354,17 @@ libraries_are_named() {
 	printf 'notes: .SHELLFLAGS = -ec\nnotes: ; clang -o $@ main.c show.o\n' >>Makefile
 	run -2 make
 	[[ $output == *'auth::protected would have no effect'* ]]
+}
+
+# shellcheck disable=SC2086,SC2154 # lists of words, from compile_setup
+@test "one command compiles C++ beside C that has attributes" {
+	compile_setup
+	node_start
+	printf '#include <cell/cell.h>\n[[cell::service("notes")]];\n' >a.c
+	echo '[[cell::handler]] int hello(struct cell_call *) { return 0; }' >>a.c
+	echo 'int twice(int n) { return 2 * n; }' >b.cc
+	cellc --start -I"$CELL_BUILD/include" -I"$CELL_BUILD/gen" -c a.c b.cc
+	run -0 cellc -o notes a.o b.o $main $libs
+	[[ $output != *warning* ]]
+	run -1 cellc -c -o both.o a.c b.cc
 }

@@ -315,6 +315,15 @@ static int lists_make(struct parser *parser)
 	return 0;
 }
 
+static size_t compiled_count(const struct command_line *line)
+{
+	size_t n = line->n_sources;
+
+	for (size_t i = 0; i < line->n_inputs; i++)
+		n += line->inputs[i].kind == COMMAND_INPUT_OTHER;
+	return n;
+}
+
 static void mode_finish(struct command_line *line)
 {
 	if (line->mode == COMMAND_PASS)
@@ -323,7 +332,7 @@ static void mode_finish(struct command_line *line)
 		pass(line, "the text is preprocessed already");
 	else if (line->mode != COMMAND_LINK && line->n_sources == 0)
 		pass(line, "there is no C source");
-	else if (line->mode != COMMAND_LINK && line->n_sources > 1 && line->output)
+	else if (line->mode != COMMAND_LINK && compiled_count(line) > 1 && line->output)
 		pass(line, "-o names one output for several sources");
 	else if (line->mode == COMMAND_LINK && line->n_inputs == 0)
 		pass(line, "there is no input");
